@@ -189,7 +189,7 @@ struct group_transfer {
 int group_transfer(struct group *g, struct group_transfer *req, uint32_t target_id,
                    group_transfer_cb cb);
 
-/* Server `id` is unfit to lead, because its disk is full. While another connected voter is fit, an
+/* Server `id` is unfit to lead, because its disk is full or slow. While another connected voter is fit, an
  * unfit server campaigns later. It accepts a leadership transfer only if no fit voter except the
  * sender is connected. A leader that closes offers its place to fit servers first. Without any fit
  * server, an unfit one leads. */

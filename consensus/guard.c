@@ -9,17 +9,13 @@
 #include "base/metrics.h"
 #include "consensus/bootstrap.h"
 #include "consensus/group_impl.h"
+#include "consensus/slow_disk.h"
 
 METRIC_STATIC(counter, unavailable_total, "weir_raft_unavailable_total",
               "Restarts of libraft after it became unavailable.");
 
 METRIC_STATIC(counter, elections_total, "weir_raft_elections_won_total", "Elections won here");
 
-/* A disk is stuck when it has completed none of its pending requests for this many election
- * timeouts (a second with 500 ms). A slow disk still completes one now and then, however long its
- * queue is. */
-#define STALL_ELECTIONS 2
-#define STALL_ALONE     5 /* factor while the disk completes requests of other groups */
 /* Election timeouts without a leader before an unfit server campaigns; fit ones wait at most 2. */
 #define UNFIT_ELECTIONS 3
 /* No entries are accepted for this long after the disk was full. */
@@ -168,6 +164,7 @@ void guard_append_done(struct group *g, struct group_append *a, int status)
     }
     a->durable = true;
     g->answered_ns = env_now_ns(g->env);
+    disks_synced(vote_log_disks(g->options.vote_log), a->started_ns, g->answered_ns);
     vote_log_answered(g->options.vote_log);
     if (g->phase == GROUP_CLOSING) {
         group_later(g);
@@ -538,6 +535,18 @@ static void deliver_append(struct group *g, struct group_peer *from, struct mess
     }
 }
 
+/* libraft deposes a leader that gets no results for an election timeout. Guard 3 holds them back
+ * for longer if the leader's disk is slow. */
+static void note_contact(struct group *g, const struct group_peer *from)
+{
+    struct raft *r = &g->raft;
+    for (unsigned i = 0; i < r->configuration.n; i++) {
+        if (r->configuration.servers[i].id == from->id) {
+            r->leader_state.progress[i].recent_recv = true;
+        }
+    }
+}
+
 static void deliver_result(struct group *g, struct group_peer *from, struct message *m)
 {
     const struct raft_append_entries_result *result = &m->raft.append_entries_result;
@@ -546,6 +555,7 @@ static void deliver_result(struct group *g, struct group_peer *from, struct mess
             flow_reset(&from->flow); /* entries in flight did not arrive */
         } else {
             if (results_must_wait(g)) {
+                note_contact(g, from);
                 hold(g, &g->held_results, from, m);
                 return;
             }
@@ -641,7 +651,7 @@ static void deliver(struct group *g, struct group_peer *from, struct message *m)
         if (!guard_on(GUARD_TICK) ||
             (g->n_appends == 0 && !members_sole_voter(g, &g->raft.configuration) &&
              !repair_pending(g) && !repair_lacks_transactions(g) && !g->recovering &&
-             !group_disk_stalls(g) && !members_defers(g, from->id))) {
+             !slow_disk_has_fitter_voter(g) && !members_defers(g, from->id))) {
             pass_on(g, from, m);
         }
         break;
@@ -672,31 +682,6 @@ void guard_receive(struct group *g, struct group_peer *from, struct message *m)
 }
 
 /* --- Time --- */
-
-/* Guard 14: checks this group's appends, and the vote log, which serves all groups of the node. */
-bool group_disk_stalls(const struct group *g)
-{
-    uint64_t patience_ns = (uint64_t)g->options.election_ms * STALL_ELECTIONS * 1000000;
-    const struct group_append *a = first_append(g);
-    while (a != NULL && a->durable) {
-        a = a->link.next == &g->appends ? NULL
-                                        : list_entry(a->link.next, struct group_append, link);
-    }
-    if (vote_log_waits_ns(g->options.vote_log) > patience_ns) {
-        return true;
-    }
-    if (a == NULL) {
-        return false;
-    }
-    /* With a thousand other groups a request may take long. While theirs complete, the disk is slow
-     * and not stuck; but a single file may be stuck. */
-    uint64_t since_ns = a->started_ns > g->answered_ns ? a->started_ns : g->answered_ns;
-    uint64_t other_ns = vote_log_answered_ns(g->options.vote_log);
-    uint64_t now_ns = env_now_ns(g->env);
-    return now_ns - since_ns > STALL_ALONE * patience_ns ||
-           (now_ns - since_ns > patience_ns &&
-            (other_ns < since_ns || now_ns - other_ns > patience_ns));
-}
 
 static void tick_follower(struct group *g)
 {
@@ -742,13 +727,13 @@ void guard_tick(struct group *g)
         /* Guard 5: libraft adopts a configuration when its append completes; an earlier campaign
          * would use the old one. */
         if (g->n_appends > 0 || !list_empty(&g->appends) || in_full_disk_pause(g) ||
-            group_disk_stalls(g)) {
+            slow_disk_has_fitter_voter(g) || slow_disk_awaits_votes(g)) {
             tick_transfer(g);
             return;
         }
         tick_follower(g);
     }
-    if (is_leader(g) && guard_on(GUARD_DISK) && group_disk_stalls(g)) {
+    if (is_leader(g) && guard_on(GUARD_DISK) && slow_disk_has_fitter_majority(g)) {
         log_warn("raft_disk_stalls", "group=%u", g->options.id);
         guard_step_down(g);
         return;
@@ -769,6 +754,9 @@ void guard_tick(struct group *g)
 void guard_campaign(struct group *g)
 {
     struct raft *r = &g->raft;
+    if (slow_disk_awaits_votes(g)) {
+        return;
+    }
     r->election_timer_start = group_now_ms(g) - (raft_time)r->election_timeout * 10;
     guard_tick(g);
 }

@@ -7,6 +7,7 @@
 
 #include "base/logging.h"
 #include "consensus/group_impl.h"
+#include "consensus/slow_disk.h"
 
 static bool is_leader(const struct group *g)
 {
@@ -231,7 +232,7 @@ int members_before_start(struct group *g, struct error *err)
 }
 
 /* The same before a tick that elects it. */
-void members_before_tick(struct group *g)
+static void raise_term_of_sole_voter(struct group *g)
 {
     struct raft *r = &g->raft;
     if (!guard_on(GUARD_SOLE) || r->state != RAFT_FOLLOWER ||
@@ -302,6 +303,7 @@ static void transfer_turn(struct group *g)
     } else if (may_hand_over(g)) {
         t->started = true;
         t->raft.data = g;
+        t->until_ns = env_now_ns(g->env) + slow_disk_vote_ms(g, t->target) * 1000000;
         int rv = raft_transfer(&g->raft, &t->raft, t->target, transferred);
         if (rv != 0) {
             t->started = false;
@@ -309,6 +311,15 @@ static void transfer_turn(struct group *g)
             return;
         }
         guard_settle(g);
+    }
+}
+
+/* libraft gives the target one election timeout, and then accepts entries again. A target that is
+ * still syncing its vote would lack them, and lose the election. */
+static void extend_transfer(struct group *g)
+{
+    if (g->transfer.started && !g->leaving && env_now_ns(g->env) < g->transfer.until_ns) {
+        g->transfer.raft.start = group_now_ms(g);
     }
 }
 
@@ -360,8 +371,11 @@ static int transfer_begin(struct group *g, struct group_transfer *req, uint32_t 
 int group_transfer(struct group *g, struct group_transfer *req, uint32_t target_id,
                    group_transfer_cb cb)
 {
-    return g->leaving ? WEIR_ENOTLEADER
-                      : transfer_begin(g, req, target_id, g->options.election_ms, cb);
+    if (g->leaving) {
+        return WEIR_ENOTLEADER;
+    }
+    uint64_t patience_ms = g->options.election_ms + slow_disk_allowance_ms(g);
+    return transfer_begin(g, req, target_id, patience_ms, cb);
 }
 
 int members_leave(struct group *g, struct group_transfer *req, group_transfer_cb cb)
@@ -395,6 +409,12 @@ bool members_defers(const struct group *g, uint32_t leader)
 }
 
 /* --- Turns and state --- */
+
+void members_before_tick(struct group *g)
+{
+    raise_term_of_sole_voter(g);
+    extend_transfer(g);
+}
 
 void members_turn(struct group *g)
 {

@@ -54,6 +54,7 @@ struct vote_log {
     struct env_defer kick;
     struct env_timer retry;
     struct metric *writes;
+    struct disks disks;
 };
 
 static const uint8_t zeros[VOTE_BLOCK_ALIGN];
@@ -264,6 +265,7 @@ static void on_written(struct env_io *io, int status)
     } else if (log->turning) {
         wipe_other(log);
     }
+    disks_synced(&log->disks, log->began_ns, env_now_ns(log->env));
     log->turning = false;
     notify_slots(log, status);
     if (!list_empty(&log->dirty)) {
@@ -399,7 +401,11 @@ static void on_probed(struct env_io *io, int status)
 {
     struct vote_log *log = io->data;
     log->probing = false;
-    if (!closed(log) && status != 0 && log->failed == 0) {
+    if (closed(log)) {
+        return;
+    }
+    disks_synced(&log->disks, log->probed_ns, env_now_ns(log->env));
+    if (status != 0 && log->failed == 0) {
         fail(log, status);
     }
 }
@@ -412,6 +418,11 @@ void vote_log_answered(struct vote_log *log)
 uint64_t vote_log_answered_ns(const struct vote_log *log)
 {
     return log->answered_ns;
+}
+
+struct disks *vote_log_disks(struct vote_log *log)
+{
+    return &log->disks;
 }
 
 void vote_log_probe(struct vote_log *log)

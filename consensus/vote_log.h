@@ -19,6 +19,7 @@
 #define CONSENSUS_VOTE_LOG_H
 
 #include "base/env.h"
+#include "consensus/disks.h"
 
 struct vote_log;
 
@@ -66,5 +67,7 @@ void vote_log_probe(struct vote_log *log);
 void vote_log_answered(struct vote_log *log);
 /* When vote_log_answered was last called; 0: never. */
 uint64_t vote_log_answered_ns(const struct vote_log *log);
+/* The delays of this disk and of the peers'. The owner of the log samples and exchanges them. */
+struct disks *vote_log_disks(struct vote_log *log);
 
 #endif

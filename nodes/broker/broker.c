@@ -512,6 +512,12 @@ static void metrics_init(struct broker *b)
     b->metrics.disk_full =
         metric_gauge("weir_broker_disk_full", shard,
                      "1 while this node's disk has too little free space for writes.");
+    b->metrics.sync_delay_ms =
+        metric_gauge("weir_broker_sync_delay_ms", shard,
+                     "Duration of the log's last sync, or of a longer pending one.");
+    b->metrics.disk_grade =
+        metric_gauge("weir_broker_disk_grade", shard,
+                     "2 while the disk is far slower than its peers', then 1 for five minutes.");
     b->metrics.failed_replicas = metric_gauge("weir_broker_replicas_failed", shard,
                                               "Replicas on this node that have failed.");
     b->metrics.topics_differing = metric_gauge("weir_broker_topics_differing", shard,

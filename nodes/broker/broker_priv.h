@@ -198,7 +198,7 @@ struct broker {
     struct {
         struct metric *records, *bytes, *repeated, *refused, *invalid, *fetched_bytes, *connections,
             *leading, *disk_full, *failed_replicas, *damaged, *inflight_bytes, *topics_differing,
-            *duplicate, *replaced, *displaced, *no_controller;
+            *duplicate, *replaced, *displaced, *no_controller, *sync_delay_ms, *disk_grade;
         struct metric_histogram *produce_us;
     } metrics;
     char metric_labels[32]; /* names the shard, if there are several */

@@ -3,6 +3,7 @@
 #include <sys/param.h>
 
 #include "nodes/broker/broker_priv.h"
+#include "nodes/broker/cluster/disk_speed.h"
 #include "nodes/broker/cluster/packs.h"
 #include "nodes/broker/kafka/server.h"
 
@@ -112,6 +113,7 @@ static void on_sweep(struct env_timer *timer)
     activity_tick(b, now);
     folders_tick(b);
     clocks_tick(b, now);
+    disk_speed_tick(b, now);
     space_tick(b, now);
     reconcile_tick(b, now);
     report_tick(b, now);

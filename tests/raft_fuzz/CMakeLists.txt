@@ -4,7 +4,7 @@ add_executable(raft_fuzz main.c checks.c members.c producers.c stream.c leaver.c
   fake_transactions.c ${CMAKE_SOURCE_DIR}/log/transactions/open.c
   ${consensus}/group.c ${consensus}/append_clock.c ${consensus}/cluster_clock.c ${consensus}/ages.c ${consensus}/log_time.c ${consensus}/propose.c ${consensus}/guard.c ${consensus}/flow.c ${consensus}/storage.c
   ${consensus}/catchup.c ${consensus}/failover.c ${consensus}/retain.c ${consensus}/bootstrap.c ${consensus}/gate.c ${consensus}/reads.c ${consensus}/repair.c ${consensus}/members.c ${consensus}/peers.c
-  ${consensus}/sleep.c ${consensus}/contradiction.c ${consensus}/message.c ${consensus}/entry_heap.c
+  ${consensus}/disks.c ${consensus}/slow_disk.c ${consensus}/sleep.c ${consensus}/contradiction.c ${consensus}/message.c ${consensus}/entry_heap.c
   ${CMAKE_SOURCE_DIR}/log/control.c ${CMAKE_SOURCE_DIR}/log/producers.c)
 target_compile_definitions(raft_fuzz PRIVATE WEIR_RAFT_FAULTS)
 target_include_directories(raft_fuzz PRIVATE ${CMAKE_BINARY_DIR}/include/log ${CMAKE_BINARY_DIR}/include/consensus)

@@ -72,6 +72,11 @@ uint64_t vote_log_answered_ns(const struct vote_log *log)
     return 0;
 }
 
+struct disks *vote_log_disks(struct vote_log *log)
+{
+    return &((struct sim_node *)(void *)log)->disks;
+}
+
 static void keep(struct sim_votes *v)
 {
     v->durable_term = v->term;

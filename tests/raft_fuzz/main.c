@@ -315,6 +315,7 @@ static void step_unfit(void)
     uint32_t id = 1 + (uint32_t)(sim_random() % sim.n_nodes);
     if (n->up && !n->closing) {
         group_set_unfit(n->group, sim_chance(1, 2) ? n->id : id, sim_chance(2, 3));
+        n->disks.own.delay_ms = sim_chance(1, 4) ? 200 : 0; /* its elections take longer */
     }
 }
 

@@ -105,6 +105,7 @@ struct sim_node {
     struct sim_timer *timers;
     struct sim_disk disk;
     struct sim_votes votes;
+    struct disks disks;
     struct partition partition;
     struct transport transport;
     struct group *group;

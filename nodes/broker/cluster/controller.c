@@ -89,6 +89,21 @@ static void forget_leads(struct controller *k, uint32_t node_id, uint32_t shard,
     }
 }
 
+static void set_bit(uint32_t *bits, uint32_t shard, bool is_set)
+{
+    *bits = (*bits & ~(1u << shard)) | (uint32_t)is_set << shard;
+}
+
+static void take_disk(struct node_seen *n, uint32_t shard, const Weir__Report *m)
+{
+    const Weir__DiskSpeed *speed = m->disk_speed;
+    set_bit(&n->disk_bad, shard, m->disk_bad);
+    set_bit(&n->disk_full, shard, m->disk_full);
+    set_bit(&n->disk_suspect, shard, speed != NULL && speed->is_suspect);
+    set_bit(&n->disk_recovering, shard, speed != NULL && speed->grade == DISK_RECOVERING);
+    set_bit(&n->disk_slow, shard, speed != NULL && speed->grade == DISK_SLOW);
+}
+
 void controller_take(struct controller *k, uint32_t node_id, uint32_t shard, const Weir__Report *m)
 {
     struct node_seen *n = k->leading ? node_seen(k, node_id, true) : NULL;
@@ -98,7 +113,6 @@ void controller_take(struct controller *k, uint32_t node_id, uint32_t shard, con
     }
     n->received_ns = now_ns;
     n->disk_free_bytes = m->disk_free_bytes;
-    uint32_t bit = 1u << shard;
     n->n_behind[shard] = m->n_behind;
     n->level = m->level;
     n->knows_private = m->knows_private != 0;
@@ -110,8 +124,7 @@ void controller_take(struct controller *k, uint32_t node_id, uint32_t shard, con
         n->lines = m->lines;
         n->displaced = m->displaced != 0;
     }
-    n->disk_bad = m->disk_bad ? n->disk_bad | bit : n->disk_bad & ~bit;
-    n->disk_full = m->disk_full ? n->disk_full | bit : n->disk_full & ~bit;
+    take_disk(n, shard, m);
     for (size_t i = 0; i < m->n_partitions; i++) {
         take_part(k, node_id, m->sequence, now_ns, m->partitions[i]);
     }

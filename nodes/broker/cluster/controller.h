@@ -36,7 +36,8 @@ struct node_seen {
     uint32_t id;
     uint64_t received_ns;
     uint64_t disk_free_bytes;
-    uint32_t disk_bad, disk_full; /* a bit for each shard */
+    uint32_t disk_bad, disk_full, disk_suspect, disk_recovering,
+        disk_slow; /* a bit for each shard */
     uint32_t n_behind[SHARDS_MAX];
     bool knows_private, knows_snapshots, knows_homes, knows_more_partitions, has_front;
     uint32_t level; /* that it knows */

@@ -150,12 +150,52 @@ static bool is_usable(const struct leads *leads, uint32_t id)
     return false;
 }
 
+/* The worst of its shards. */
+static enum disk_grade grade_of(const struct controller *k, uint32_t id)
+{
+    const struct node_seen *seen = controller_node(k, id);
+    if (seen == NULL) {
+        return DISK_HEALTHY;
+    }
+    if (seen->disk_slow != 0) {
+        return DISK_SLOW;
+    }
+    return seen->disk_recovering != 0 ? DISK_RECOVERING : DISK_HEALTHY;
+}
+
+/* Its leader has a slow disk, and decides by itself whether a transfer helps (disk_speed.h). */
+static bool has_slow_leader(const struct controller *k, const struct part_seen *p)
+{
+    return grade_of(k, p->leader) == DISK_SLOW;
+}
+
+/* The next seconds show whether its disk is slow. */
+static bool is_suspect(const struct controller *k, uint32_t id)
+{
+    const struct node_seen *seen = controller_node(k, id);
+    return seen != NULL && seen->disk_suspect != 0;
+}
+
+/* The usable nodes with the best grade. */
+static void find_usable(const struct controller *k, struct leads *leads)
+{
+    uint32_t ids[CLUSTER_NODES_MAX];
+    unsigned n = cluster_log_nodes(&k->broker->cluster_view.cluster, ids);
+    for (enum disk_grade grade = DISK_HEALTHY; grade < DISK_SLOW && leads->n_usable == 0; grade++) {
+        for (unsigned i = 0; i < n; i++) {
+            if (controller_usable(k, ids[i]) && grade_of(k, ids[i]) == grade) {
+                leads->usable[leads->n_usable++] = ids[i];
+            }
+        }
+    }
+}
+
 static void fill_lead(const struct controller *k, struct leads *leads, uint32_t index)
 {
     const struct part_seen *p = controller_part(k, index);
     struct placement_lead *lead = &leads->at[index];
     lead->leader = controller_part_is_led(k, index) ? p->leader : 0;
-    lead->movable = p->settled;
+    lead->movable = p->settled && !has_slow_leader(k, p);
     lead->coordinates = strcmp(k->broker->replicas[index]->topic->name, CONFIG_TOPIC_GROUPS) == 0;
     for (unsigned i = 0; i < p->n_members; i++) {
         const struct part_member *m = &p->members[i];
@@ -171,16 +211,10 @@ static struct leads *leads_new(const struct controller *k)
 {
     const struct broker *b = k->broker;
     struct leads *leads = calloc(1, sizeof(*leads) + b->n_replicas * sizeof(leads->at[0]));
-    uint32_t ids[CLUSTER_NODES_MAX];
-    unsigned n = cluster_log_nodes(&b->cluster_view.cluster, ids);
     if (leads == NULL) {
         return NULL;
     }
-    for (unsigned i = 0; i < n; i++) {
-        if (controller_usable(k, ids[i])) {
-            leads->usable[leads->n_usable++] = ids[i];
-        }
-    }
+    find_usable(k, leads);
     for (; leads->n < b->n_replicas; leads->n++) {
         fill_lead(k, leads, leads->n);
     }
@@ -216,6 +250,9 @@ void controller_balance(struct controller *k, uint64_t now_ns)
     for (unsigned n = 0; n <= more && next_lead(leads, &index, &target); n++) {
         struct replica *r = b->replicas[index];
         k->balance_ns = now_ns + BALANCE_NS;
+        if (is_suspect(k, target) || is_suspect(k, r->seen.leader)) {
+            break;
+        }
         log_info("lead_moves", "topic=%s partition=%u from=%u to=%u", r->topic->name, r->partition,
                  r->seen.leader, target);
         report_hand_over(b, r->seen.leader, r->group_id, target);

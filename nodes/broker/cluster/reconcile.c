@@ -2,6 +2,7 @@
 
 #include "base/logging.h"
 #include "nodes/broker/broker_priv.h"
+#include "nodes/broker/cluster/disk_speed.h"
 
 #define CATCHING_UP_MAX 4          /* new replicas that catch up from this node at a time */
 #define QUIET_SWEEPS    8          /* between two checks of a replica without news */
@@ -219,7 +220,8 @@ static void want_of(const struct replica *r, const struct group_member *members,
         w->voters[w->n_voters++] = p->replicas.at[i];
     }
     for (unsigned i = 0; i < n; i++) {
-        if (!has_space(r->broker, members[i].id)) {
+        if (!has_space(r->broker, members[i].id) ||
+            disk_speed_grade(r->broker, members[i].id) != DISK_HEALTHY) {
             w->unfit[w->n_unfit++] = members[i].id;
         }
     }
@@ -262,7 +264,33 @@ static bool is_active_with_space(const void *data, uint32_t id)
     return is_active(data, id) && has_space(data, id);
 }
 
-/* A draining node hands over everything. A node with a full disk hands over what others can
+struct heir_filter {
+    const struct broker *broker;
+    enum disk_grade grade;
+};
+
+static bool passes_filter(const void *data, uint32_t id)
+{
+    const struct heir_filter *filter = data;
+    return is_active_with_space(filter->broker, id) &&
+           disk_speed_grade(filter->broker, id) == filter->grade;
+}
+
+/* An active voter with space and the best grade, which is no worse than `worst`. 0: none. */
+static uint32_t fittest_heir(const struct replica *r, const struct group_member *members,
+                             unsigned n, uint64_t last, enum disk_grade worst)
+{
+    const struct broker *b = r->broker;
+    struct heir_filter filter = {.broker = b, .grade = DISK_HEALTHY};
+    uint32_t heir = 0;
+    for (; heir == 0 && filter.grade <= worst; filter.grade++) {
+        heir = reconcile_heir(members, n, b->self->id, last, r->index + b->sweeps, passes_filter,
+                              &filter);
+    }
+    return heir;
+}
+
+/* A draining node hands over everything. A node with a full or slow disk hands over what others can
  * lead. */
 static uint32_t heir_of(const struct replica *r, const struct group_member *members, unsigned n,
                         uint64_t last)
@@ -271,9 +299,13 @@ static uint32_t heir_of(const struct replica *r, const struct group_member *memb
     const struct cluster_node *self = cluster_view_self(&b->cluster_view);
     bool drains = self != NULL && self->state != CLUSTER_ACTIVE;
     uint64_t turn = r->index + b->sweeps;
+    enum disk_grade grade = disk_speed_grade(b, b->self->id);
     uint32_t heir = 0;
     if (drains || (b->space.full && !space_is_scarce(b, members, n))) {
-        heir = reconcile_heir(members, n, b->self->id, last, turn, is_active_with_space, b);
+        heir = fittest_heir(r, members, n, last, DISK_SLOW);
+    } else if (grade != DISK_HEALTHY && disk_speed_has_fast_majority(b, members, n)) {
+        heir =
+            fittest_heir(r, members, n, last, grade == DISK_SLOW ? DISK_RECOVERING : DISK_HEALTHY);
     }
     if (drains && heir == 0) {
         heir = reconcile_heir(members, n, b->self->id, last, turn, is_active, b);

@@ -4,7 +4,9 @@
 #include <sys/param.h>
 
 #include "base/system/period.h"
+#include "consensus/slow_disk.h"
 #include "nodes/broker/broker_priv.h"
+#include "nodes/broker/cluster/disk_speed.h"
 #include "proto/meta.pb-c.h"
 
 #define REPORT_NS         500000000u
@@ -116,7 +118,7 @@ static void fill_totals(struct broker *b, bool is_last, Weir__Report *m)
         sum->n_replicas += r->group != NULL && r->topic->line != NULL;
         sum->n_behind += replica_is_behind(r);
         sum->disk_bad = sum->disk_bad || r->failed_code == WEIR_EIO ||
-                        (r->group != NULL && group_disk_stalls(r->group));
+                        (r->group != NULL && slow_disk_has_fitter_voter(r->group));
     }
     if (is_last) {
         *previous = *sum;
@@ -133,6 +135,9 @@ static void report(struct broker *b, uint32_t to, struct part_memory *memory,
     Weir__Report m = WEIR__REPORT__INIT;
     struct own_line_texts texts;
     bool is_last = list_empty(&b->activity.unvisited);
+    Weir__DiskSpeed speed;
+    disk_speed_describe(b, &speed);
+    m.disk_speed = &speed;
     own_line_report(b, &m, &texts);
     m.sequence = b->reports;
     m.disk_full = b->space.full;
@@ -145,6 +150,9 @@ static void report(struct broker *b, uint32_t to, struct part_memory *memory,
     (void)env_dir_free_bytes(b->env, b->config->data_dir, &m.disk_free_bytes, NULL);
     m.level = CLUSTER_LEVEL;
     fill_totals(b, is_last, &m);
+    if (to != b->self->id && disks_peer(vote_log_disks(b->votes), to) == NULL) {
+        m.disk_bad |= speed.grade != DISK_HEALTHY; /* a controller of 0.4 knows no grades */
+    }
     LIST_FOREACH(it, &b->activity.replicas)
     {
         if (!fill_news(&memory[m.n_partitions], list_entry(it, struct replica, active_link))) {
@@ -205,6 +213,9 @@ static void send_space(struct broker *b, uint32_t id)
 {
     Weir__Room m = WEIR__ROOM__INIT;
     uint64_t limits[CONFIG_TOPICS_MAX];
+    Weir__DiskSpeed speed;
+    disk_speed_describe(b, &speed);
+    m.disk_speed = &speed;
     m.n_topic_limits = topic_limits_checksums(b->config, limits);
     m.topic_limits = limits;
     m.full = b->space.full;
@@ -279,6 +290,7 @@ static int on_receive(void *data, uint32_t peer_id, uint16_t type, const void *b
         }
         history_take(b, peer_id, m);
         space_take(b, peer_id, m);
+        disk_speed_take(b, peer_id, m->disk_speed);
         topic_limits_take(b, peer_id, m);
         clocks_take(b, peer_id, m->wall_ms);
         weir__room__free_unpacked(m, NULL);

@@ -1,6 +1,6 @@
 /* Messages between brokers, beside those of their groups. Every node reports to the leader of
  * `meta` what it leads, twice a second. That leader requests hand-overs. Every node reports to
- * every other whether its disk has space. A lost message does no harm: the next one replaces it.
+ * every other whether its disk has space, and how fast it is. A lost message does no harm: the next one replaces it.
  * Loop thread.
  *
  * The messages are those of proto/meta.proto and proto/topics.proto, in a frame of the reserved

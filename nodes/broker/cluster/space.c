@@ -6,6 +6,7 @@
 #include "base/logging.h"
 #include "base/system/period.h"
 #include "nodes/broker/broker_priv.h"
+#include "nodes/broker/cluster/disk_speed.h"
 
 #define REPORT_NS  500000000u
 #define COUNT_NS   3000000000u
@@ -135,17 +136,28 @@ static bool any_below(const struct broker *b)
     return any;
 }
 
-/* A checksum of the nodes that lack space. */
+/* A checksum of the nodes that lack space or have a slow disk; 0: none. */
 static uint64_t state_of(const struct broker *b)
 {
-    uint64_t state = 2U * b->space.full + b->space.below;
+    uint64_t state = 4U * disk_speed_grade(b, b->self->id) + 2U * b->space.full + b->space.below;
     for (unsigned i = 0; i < b->space.n_peers; i++) {
         const struct space_peer *p = &b->space.peers[i];
-        if (is_recent(b, p) && (p->full || p->below)) {
-            state = state * 1000003U + 4ULL * p->id + 2ULL * p->full + p->below;
+        enum disk_grade grade = disk_speed_grade(b, p->id);
+        if (is_recent(b, p) && (p->full || p->below || grade != DISK_HEALTHY)) {
+            state = state * 1000003U + 16ULL * p->id + 4ULL * grade + 2ULL * p->full + p->below;
         }
     }
     return state;
+}
+
+/* Nobody defers to a peer that is being drained: it would hand the leadership on. */
+static bool is_unfit(const struct broker *b, const struct space_peer *p)
+{
+    const struct cluster_node *node = cluster_node(&b->cluster_view.cluster, p->id);
+    if (node != NULL && node->state != CLUSTER_ACTIVE) {
+        return true;
+    }
+    return is_recent(b, p) && (p->full || disk_speed_grade(b, p->id) != DISK_HEALTHY);
 }
 
 void space_notify_groups(struct broker *b)
@@ -164,10 +176,11 @@ void space_notify_groups(struct broker *b)
         if (g == NULL || (state == 0 && !replica_is_stirred(r))) {
             continue;
         }
-        group_set_unfit(g, b->self->id, b->space.full);
+        group_set_unfit(g, b->self->id,
+                        b->space.full || disk_speed_grade(b, b->self->id) != DISK_HEALTHY);
         for (unsigned k = 0; k < b->space.n_peers; k++) {
             const struct space_peer *p = &b->space.peers[k];
-            group_set_unfit(g, p->id, is_recent(b, p) && p->full);
+            group_set_unfit(g, p->id, is_unfit(b, p));
         }
         unsigned n = maybe_scarce ? group_members(g, members, CONFIG_NODES_MAX) : 0;
         group_set_scarce(g, !r->uses_reserve && space_is_scarce(b, members, n));

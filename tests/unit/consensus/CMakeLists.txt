@@ -29,3 +29,4 @@ weir_fuzz(peer_message SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/peer_message.c DEP
 if(TARGET fuzz_peer_message)
   target_link_libraries(fuzz_peer_message PRIVATE PkgConfig::raft)
 endif()
+weir_test(disks SOURCES test_disks.c DEPS consensus)

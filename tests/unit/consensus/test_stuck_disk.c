@@ -132,6 +132,99 @@ static void disk_that_completes_other_groups_requests__is_slow_and_not_stuck(voi
     assert_false(group_disk_stalls(g));
 }
 
+/* --- Nodes that report their disks to each other, as brokers do --- */
+
+#define SECOND_NS UINT64_C(1000000000)
+
+static uint64_t sampled_ns, end_ns;
+
+static bool exchange_reports_until_end(struct cluster *cl)
+{
+    if (cl->clock_ns - sampled_ns < DISKS_SAMPLE_NS) {
+        return false;
+    }
+    sampled_ns = cl->clock_ns;
+    for (uint32_t id = 1; id <= CLUSTER_NODES; id++) {
+        if (cl->nodes[id].group == NULL) {
+            continue;
+        }
+        struct disks *disks = vote_log_disks(cl->nodes[id].votes);
+        uint64_t waits_ns = vote_log_waits_ns(cl->nodes[id].votes);
+        disks_sample(disks, waits_ns, cl->clock_ns);
+        for (uint32_t to = 1; to <= CLUSTER_NODES; to++) {
+            if (to != id && cl->nodes[to].group != NULL) {
+                disks_take(vote_log_disks(cl->nodes[to].votes), id, &disks->own, cl->clock_ns);
+            }
+        }
+    }
+    return cl->clock_ns >= end_ns;
+}
+
+/* By the nodes' clock. `nodes` has the bit 1 << id for each. */
+static void pause_disks(unsigned nodes, uint64_t duration_ns)
+{
+    for (uint32_t id = 1; id <= CLUSTER_NODES; id++) {
+        if ((nodes >> id & 1) != 0) {
+            cluster_freeze_disk(&c, id);
+        }
+    }
+    end_ns = c.clock_ns + duration_ns;
+    assert_true(cluster_run_until(&c, exchange_reports_until_end));
+    for (uint32_t id = 1; id <= CLUSTER_NODES; id++) {
+        if ((nodes >> id & 1) != 0) {
+            cluster_thaw_disk(&c, id);
+        }
+    }
+}
+
+#define ALL_NODES 0xeU
+
+static void leader__steps_down_only_for_a_majority_with_working_disks(void **state)
+{
+    (void)state;
+    uint32_t leader = cluster_leader(&c);
+    uint32_t follower = leader % CLUSTER_NODES + 1;
+    struct group *g = c.nodes[leader].group;
+    struct log_term term = group_term(g);
+    pause_disks(1U << leader | 1U << follower, 2 * SECOND_NS);
+    pause_disks(ALL_NODES, 2 * SECOND_NS);
+    cluster_propose_many(&c, 5, 1, 100);
+    assert_int_equal(group_term(g).v, term.v);
+    pause_disks(1U << leader, 6 * SECOND_NS);
+    assert_false(group_is_leader(g));
+}
+
+static void sole_voter__never_steps_down(void **state)
+{
+    (void)state;
+    uint32_t leader = cluster_leader(&c);
+    for (uint32_t id = 1; id <= CLUSTER_NODES; id++) {
+        if (id != leader) {
+            assert_int_equal(cluster_change(&c, id, GROUP_LEARNER), 0);
+        }
+    }
+    pause_disks(1U << leader, 2 * SECOND_NS);
+    assert_true(group_is_leader(c.nodes[leader].group));
+}
+
+static void election__succeeds_when_each_sync_outlasts_the_election_timeout(void **state)
+{
+    (void)state;
+    uint32_t former = cluster_leader(&c);
+    unsigned others = ALL_NODES & ~(1U << former);
+    for (uint32_t id = 1; id <= CLUSTER_NODES; id++) {
+        if (id != former) {
+            cluster_freeze_disk(&c, id);
+        }
+    }
+    pause_disks(0, SECOND_NS);
+    cluster_stop(&c, former);
+    for (unsigned syncs = 0; syncs < 30 && cluster_leader(&c) == 0; syncs++) {
+        pause_disks(others, 6 * SECOND_NS / 5);
+    }
+    assert_int_not_equal(cluster_leader(&c), 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -143,6 +236,11 @@ int main(void)
             disk_that_completes_other_groups_requests__is_slow_and_not_stuck, setup, teardown),
         cmocka_unit_test_setup_teardown(follower_with_a_stuck_disk__refuses_leadership, setup,
                                         teardown),
+        cmocka_unit_test_setup_teardown(leader__steps_down_only_for_a_majority_with_working_disks,
+                                        setup, teardown),
+        cmocka_unit_test_setup_teardown(sole_voter__never_steps_down, setup, teardown),
+        cmocka_unit_test_setup_teardown(
+            election__succeeds_when_each_sync_outlasts_the_election_timeout, setup, teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -51,6 +51,7 @@ static int teardown(void **state)
 }
 
 static bool full; /* in the next report */
+static Weir__DiskSpeed speed = WEIR__DISK_SPEED__INIT;
 
 /* Node `id` leads the partitions `first`..`first + n - 1`; the other two follow closely. */
 static void report_of_shard(uint32_t id, uint32_t shard, uint32_t first, uint32_t n, bool disk_bad)
@@ -78,6 +79,7 @@ static void report_of_shard(uint32_t id, uint32_t shard, uint32_t first, uint32_
     m.last = true;
     m.disk_bad = disk_bad;
     m.disk_full = full;
+    m.disk_speed = &speed;
     controller_take(&broker.controller, id, shard, &m);
 }
 
@@ -106,6 +108,23 @@ static void leaders__do_not_move_to_a_node_with_a_bad_disk(void **state)
     report(3, 0, 0, true);
     assert_false(controller_next_lead(&broker.controller, &index, &target));
     report(3, 0, 0, false); /* the disk answers again */
+    assert_true(controller_next_lead(&broker.controller, &index, &target));
+    assert_int_equal(target, 3);
+}
+
+static void leaders__are_balanced_among_the_best_disks(void **state)
+{
+    (void)state;
+    uint32_t index = 0, target = 0;
+    report(1, 0, 3, false);
+    report(2, 3, 3, false);
+    speed.grade = DISK_RECOVERING;
+    report(3, 0, 0, false);
+    assert_false(controller_next_lead(&broker.controller, &index, &target));
+    assert_true(controller_usable(&broker.controller, 3)); /* for the replicas of a drained node */
+    report(1, 0, 3, false);
+    report(2, 3, 3, false);
+    speed.grade = DISK_HEALTHY;
     assert_true(controller_next_lead(&broker.controller, &index, &target));
     assert_int_equal(target, 3);
 }
@@ -186,6 +205,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(leaders__move_away_from_a_node_with_a_full_disk, setup,
                                         teardown),
         cmocka_unit_test_setup_teardown(leaders__stay_when_all_disks_are_full, setup, teardown),
+        cmocka_unit_test_setup_teardown(leaders__are_balanced_among_the_best_disks, setup,
+                                        teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
