@@ -7,8 +7,9 @@
 #include "base/list.h"
 #include "base/logging.h"
 #include "base/map.h"
+#include "base/system/time_gauge.h"
 
-enum kind { COUNTER, TIME_COUNTER, GAUGE, HISTOGRAM };
+enum kind { COUNTER, TIME_COUNTER, GAUGE, TIME_GAUGE, HISTOGRAM };
 
 /* All metrics of one name, kept together as the format requires. */
 struct family {
@@ -108,6 +109,11 @@ struct metric *metric_time_counter(const char *name, const char *labels, const c
     return &member_get(TIME_COUNTER, name, labels, help)->metric;
 }
 
+struct metric *metric_time_gauge(const char *name, const char *labels, const char *help)
+{
+    return &member_get(TIME_GAUGE, name, labels, help)->metric;
+}
+
 struct metric *metric_gauge(const char *name, const char *labels, const char *help)
 {
     return &member_get(GAUGE, name, labels, help)->metric;
@@ -176,7 +182,7 @@ static void render_member(struct bytes *out, const struct family *f, struct memb
     const char *open = m->labels[0] != '\0' ? "{" : "", *close = m->labels[0] != '\0' ? "}" : "";
     long long value = metric_value(&m->metric);
     bytes_printf(out, "%s%s%s%s ", f->name, open, m->labels, close);
-    if (f->kind == TIME_COUNTER) {
+    if (f->kind == TIME_COUNTER || f->kind == TIME_GAUGE) {
         bytes_printf(out, "%lld.%03lld\n", value / 1000, value % 1000);
     } else {
         bytes_printf(out, "%lld\n", value);
@@ -188,6 +194,7 @@ void metrics_render(struct bytes *out)
     static const char *const types[] = {[COUNTER] = "counter",
                                         [TIME_COUNTER] = "counter",
                                         [GAUGE] = "gauge",
+                                        [TIME_GAUGE] = "gauge",
                                         [HISTOGRAM] = "histogram"};
     pthread_mutex_lock(&lock);
     LIST_FOREACH(it, &families)

@@ -32,6 +32,10 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations: {summary: "The node can't store video, although there is space."}
+      - alert: WeirDiskSlow
+        expr: weir_disk_slow_seconds > 0
+        labels: {severity: warning}
+        annotations: {summary: "This disk of the node is slow or frozen."}
       - alert: WeirDiskLow
         expr: weir_disk_free_bytes < 2 * 1024 * 1024 * 1024
         for: 10m

@@ -8,10 +8,39 @@
 #include "clients/log/user.h"
 #include "config/origin.h"
 
+static bool has_answered(const struct ask_node *n)
+{
+    for (uint32_t k = 0; k < n->n_shards; k++) {
+        if (!n->links[k].ready || n->links[k].request.active) {
+            return false;
+        }
+    }
+    return n->ready;
+}
+
+static bool most_have_answered(const struct ask *a)
+{
+    unsigned n = 0;
+    for (unsigned i = 0; i < a->n_nodes; i++) {
+        n += has_answered(&a->nodes[i]);
+    }
+    return n > a->n_nodes / 2;
+}
+
 static void wait_for_answers(struct ask *a)
 {
+    uint32_t timeout_ms = a->cluster->timeout_ms;
+    a->waited_ms = 0;
+    if (a->n_waiting > 0 && a->cluster->skips_silent_minority && timeout_ms > ASK_MINORITY_MS) {
+        (void)blocking_wait(&a->wait, ASK_MINORITY_MS);
+        a->waited_ms = ASK_MINORITY_MS;
+        if (most_have_answered(a)) {
+            return;
+        }
+    }
     if (a->n_waiting > 0) {
-        (void)blocking_wait(&a->wait, a->cluster->timeout_ms);
+        (void)blocking_wait(&a->wait, timeout_ms - a->waited_ms);
+        a->waited_ms = timeout_ms;
     }
 }
 
@@ -99,7 +128,7 @@ static void fail_pending_links(struct ask_node *n)
 {
     char text[ERROR_TEXT_MAX];
     (void)str_shorten(text, sizeof(text), "broker %s: no answer within %u ms" LINK_SILENT_HELP,
-                      n->address, n->ask->cluster->timeout_ms);
+                      n->address, n->ask->waited_ms);
     for (uint32_t k = 0; k < SHARDS_MAX; k++) {
         struct ask_link *l = &n->links[k];
         if (l->dialled && !l->ready && !l->failed) {
@@ -450,7 +479,7 @@ static void take(struct ask_node *n)
             n->ask->n_waiting--;
             l->status = WEIR_ETIMEOUT;
             (void)str_shorten(l->text, sizeof(l->text), "no answer within %u ms",
-                              n->ask->cluster->timeout_ms);
+                              n->ask->waited_ms);
         }
         ProtobufCMessage *answer = l->answer;
         l->answer = NULL;

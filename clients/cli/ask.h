@@ -18,6 +18,8 @@
  * cluster, which balances them. */
 #define ASK_ELECTION_MS 5000
 #define ASK_RETRY_MS    200
+/* With skips_silent_minority, the wait ends after this time if most nodes have answered. */
+#define ASK_MINORITY_MS 3000
 
 /* One shard of a node. */
 struct ask_link {
@@ -58,6 +60,7 @@ struct ask {
     struct ask_node nodes[ASK_NODES_MAX];
     unsigned n_nodes;
     unsigned n_waiting;
+    uint32_t waited_ms;         /* the limit of the last wait */
     uint32_t groups_partitions; /* of topic `groups`; 0: unknown */
     /* Nodes of the configuration that run and take themselves for members, but are none. */
     struct ask_strangers {

@@ -80,7 +80,8 @@ struct cli_cluster {
     const char *config_path, *brokers_text, *http_text, *secret_path; /* as given */
     const char *login, *password_path; /* clients/cli/login.h; NULL: the cluster secret */
     bool json;
-    uint32_t timeout_ms; /* for a whole answer; default 10,000 */
+    uint32_t timeout_ms;        /* for a whole answer; default 10,000 */
+    bool skips_silent_minority; /* see ASK_MINORITY_MS */
     /* Filled by cli_cluster_resolve. */
     struct config_address brokers[CONFIG_NODES_MAX], http[CONFIG_NODES_MAX];
     /* Parallel to http: where requests with the secret go, over TLS when TLS files are given. */

@@ -14,6 +14,10 @@ struct client_controller {
 /* The leader of `meta`. WEIR_EUNAVAILABLE: not known or not connected now. WEIR_ENOTFOUND: the
  * cluster has no such topic. */
 int client_find_controller(struct weir_client *client, struct client_controller *ret_controller);
+/* Sends a ClusterDescribe with this attachment to each connected node. `requests` has
+ * CONFIG_NODES_MAX inactive items, which get `data`. Returns how many were sent. */
+unsigned client_describe_at_all(struct weir_client *client, const struct bytes *attachment,
+                                struct broker_request *requests, broker_reply_cb cb, void *data);
 /* For thousands of clients of the same brokers. A broker that is down is dialled once a second
  * instead of ten times, and its loss causes no requests for metadata: the others push it. */
 void client_be_one_of_many(struct weir_client *client);

@@ -4,11 +4,13 @@
 #include "base/address.h"
 #include "base/descriptors.h"
 #include "base/logging.h"
+#include "base/system/time_gauge.h"
 #include "base/text/strbuf.h"
 #include "config/shard.h"
 #include "net/tls.h"
 #include "nodes/broker/broker_priv.h"
 #include "nodes/broker/cluster/packs.h"
+#include "nodes/broker/cluster/problems.h"
 #include "nodes/broker/kafka/server.h"
 #include "nodes/broker/scrub.h"
 
@@ -390,6 +392,7 @@ static void broker_free(struct broker *b)
     free(b->kafka);
     lag_close(&b->lag);
     coordinator_free(b->coordinator);
+    broker_problems_close(b);
     controller_close(&b->controller);
     topics_close(b);
     cluster_view_close(&b->cluster_view);
@@ -513,8 +516,8 @@ static void metrics_init(struct broker *b)
         metric_gauge("weir_broker_disk_full", shard,
                      "1 while this node's disk has too little free space for writes.");
     b->metrics.sync_delay_ms =
-        metric_gauge("weir_broker_sync_delay_ms", shard,
-                     "Duration of the log's last sync, or of a longer pending one.");
+        metric_time_gauge("weir_broker_sync_delay_seconds", shard,
+                          "Duration of the log's last sync, or of a longer pending one.");
     b->metrics.disk_grade =
         metric_gauge("weir_broker_disk_grade", shard,
                      "2 while the disk is far slower than its peers', then 1 for five minutes.");

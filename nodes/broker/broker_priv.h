@@ -137,6 +137,7 @@ struct broker {
     struct bandwidth pace;
     struct bandwidth compact_pace;
     struct vote_log *votes;
+    struct problem_report *problems; /* a list; cluster/problems.c */
     struct env_listener *listener;
     struct kafka_server *kafka; /* NULL: off */
     struct topics topics;

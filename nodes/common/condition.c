@@ -1,11 +1,18 @@
 #include "nodes/common/condition.h"
 
 #include <stdio.h>
+#include <sys/param.h>
 
+#include "base/system/time_gauge.h"
 #include "nodes/common/keyring.h"
 
 #define NO_MAJORITY_NS 3000000000u
-#define RECOVER_HELP   "If most disks are lost for good, see `weir cluster recover`"
+#define GRADE_SLOW     2 /* enum disk_grade */
+#define STALLED_MS     1000
+#define FROZEN_MS      15000
+#define DISK_HINDRANCE                                                                             \
+    "slow disk: the log waits for this node's data disk; check the disk, and what else uses it"
+#define RECOVER_HELP "If most disks are lost for good, see `weir cluster recover`"
 
 struct metric *condition_gauge(enum condition_gauge which)
 {
@@ -26,17 +33,111 @@ struct metric *condition_gauge(enum condition_gauge which)
     return metric_gauge(gauges[which].name, "", gauges[which].help);
 }
 
+static uint32_t count_shards(const struct config *config)
+{
+    return (config->roles & CONFIG_ROLE_LOG) != 0 ? config->log_shards : 0;
+}
+
+struct shard_label {
+    char text[32];
+};
+
+static struct shard_label label_of(const struct config *config, uint32_t shard)
+{
+    struct shard_label label = {""};
+    if (config->log_shards > 1) {
+        (void)snprintf(label.text, sizeof(label.text), "shard=\"%u\"", shard);
+    }
+    return label;
+}
+
+/* The broker has described its gauges. */
 int64_t condition_of_log(const struct config *config, const char *name)
 {
     int64_t n = 0;
-    for (uint32_t i = 0; i < config->log_shards && (config->roles & CONFIG_ROLE_LOG) != 0; i++) {
-        char shard[32] = "";
-        if (config->log_shards > 1) {
-            (void)snprintf(shard, sizeof(shard), "shard=\"%u\"", i);
-        }
-        n += metric_value(metric_gauge(name, shard, "")); /* the broker has described it */
+    for (uint32_t i = 0; i < count_shards(config); i++) {
+        n += metric_value(metric_gauge(name, label_of(config, i).text, ""));
     }
     return n;
+}
+
+struct log_disk condition_log_disk(const struct config *config)
+{
+    struct log_disk worst = {0};
+    for (uint32_t i = 0; i < count_shards(config); i++) {
+        const struct shard_label shard = label_of(config, i);
+        int64_t ms =
+            metric_value(metric_time_gauge("weir_broker_sync_delay_seconds", shard.text, ""));
+        int64_t grade = metric_value(metric_gauge("weir_broker_disk_grade", shard.text, ""));
+        worst.delay_ms = MAX(worst.delay_ms, ms);
+        worst.is_slower_than_peers = worst.is_slower_than_peers || grade == GRADE_SLOW;
+    }
+    return worst;
+}
+
+/* --- Disks --- */
+
+static const char *const disk_labels[CONDITION_DISKS] = {
+    [CONDITION_DATA_DISK] = "disk=\"data\"", [CONDITION_MEDIA_DISK] = "disk=\"media\""};
+
+const char *condition_disk_name(enum condition_disk disk)
+{
+    return disk == CONDITION_DATA_DISK ? "data" : "media";
+}
+
+struct metric *condition_disk_delay_ms(enum condition_disk disk)
+{
+    return metric_time_gauge("weir_disk_delay_seconds", disk_labels[disk],
+                             "Duration of the last fsync, or of a pending one.");
+}
+
+struct metric *condition_disk_slow_ms(enum condition_disk disk)
+{
+    return metric_time_gauge("weir_disk_slow_seconds", disk_labels[disk],
+                             "While the disk is slow or frozen, its longest recent fsync; else 0.");
+}
+
+bool condition_data_disk_is_slow(void)
+{
+    return metric_value(condition_disk_slow_ms(CONDITION_DATA_DISK)) > 0 ||
+           metric_value(condition_disk_delay_ms(CONDITION_DATA_DISK)) > STALLED_MS;
+}
+
+/* With more than two nodes, the others would be a majority without this one. */
+static bool disk_explains_silence(const struct config *config)
+{
+    unsigned n_with_log = 0;
+    for (uint32_t i = 0; i < config->n_nodes; i++) {
+        n_with_log += !config->nodes[i].no_log && config->nodes[i].standing != CONFIG_NODE_GONE;
+    }
+    return count_shards(config) > 0 && n_with_log <= 2 && condition_data_disk_is_slow();
+}
+
+uint64_t condition_silent_ns(const struct node *node)
+{
+    if (node->client == NULL || disk_explains_silence(node->config)) {
+        return 0;
+    }
+    return weir_client_silent_ns(node->client);
+}
+
+static void add_disk_problem(struct problems *list, enum condition_disk disk)
+{
+    int64_t slow_ms = metric_value(condition_disk_slow_ms(disk));
+    if (slow_ms > 0) {
+        bool is_frozen = metric_value(condition_disk_delay_ms(disk)) >= FROZEN_MS;
+        problems_add_disk(list, condition_disk_name(disk), slow_ms, is_frozen);
+    }
+}
+
+/* --- The node --- */
+
+void condition_problems(const struct node *node, struct problems *list)
+{
+    add_disk_problem(list, CONDITION_DATA_DISK);
+    if (node->store != NULL) {
+        add_disk_problem(list, CONDITION_MEDIA_DISK);
+    }
 }
 
 static bool is_set(enum condition_gauge which)
@@ -73,9 +174,15 @@ const char *condition_hindrance(const struct node *node)
                "`weir cluster add`";
     }
     if (node->client != NULL && weir_client_no_majority_ns(node->client) > NO_MAJORITY_NS) {
+        if (disk_explains_silence(config)) {
+            return DISK_HINDRANCE;
+        }
         return "no majority: most of the log's nodes don't answer; start them. " RECOVER_HELP;
     }
     if (condition_of_log(config, "weir_broker_no_controller") > 0) {
+        if (condition_data_disk_is_slow()) {
+            return DISK_HINDRANCE;
+        }
         return "no leader: this node is linked to no majority of the cluster; check the other "
                "nodes and the peer ports. A new node needs cluster.join = yes and "
                "`weir cluster add`. " RECOVER_HELP;

@@ -5,6 +5,7 @@
 
 #include "base/metrics.h"
 #include "nodes/common/role.h"
+#include "nodes/homes/problems.h"
 
 enum condition_gauge {
     CONDITION_DATA_MISSING,
@@ -17,6 +18,26 @@ enum condition_gauge {
 struct metric *condition_gauge(enum condition_gauge which);
 /* A gauge of the log role, over all shards; 0 without that role. */
 int64_t condition_of_log(const struct config *config, const char *name);
+
+struct log_disk {
+    int64_t delay_ms;
+    bool is_slower_than_peers;
+};
+/* The worst of all shards. */
+struct log_disk condition_log_disk(const struct config *config);
+
+/* The gauges of nodes/program/disk_watch.h. Both folders may be on one disk. */
+enum condition_disk { CONDITION_DATA_DISK, CONDITION_MEDIA_DISK, CONDITION_DISKS };
+const char *condition_disk_name(enum condition_disk disk);
+struct metric *condition_disk_delay_ms(enum condition_disk disk);
+struct metric *condition_disk_slow_ms(enum condition_disk disk);
+bool condition_data_disk_is_slow(void);
+
+/* Adds what the status, the admin screen and the doctor show about this node. A node that has only
+ * the role `log` has no client and no views. */
+void condition_problems(const struct node *node, struct problems *list);
+/* weir_client_silent_ns, or 0 if the own disk explains the silence. It is a hindrance then. */
+uint64_t condition_silent_ns(const struct node *node);
 
 /* Why this node is no working member of its cluster, with the remedy; NULL: it is one. */
 const char *condition_hindrance(const struct node *node);

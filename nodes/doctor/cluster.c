@@ -3,6 +3,8 @@
 #include <string.h>
 
 #include "config/homes.h"
+#include "nodes/commands/cluster/locate.h"
+#include "nodes/commands/cluster/problems.h"
 #include "nodes/doctor/request.h"
 #include "nodes/homes/homes.h"
 
@@ -22,11 +24,19 @@ static void report_own_words(const struct doctor *d, enum finding_status status,
     doctor_report(d, status, remedy.text, "%s: %.*s", name, (int)len, words);
 }
 
+/* A node's main problem, unless doctor_check_problems reports it. */
+static const char *other_problem(const json_t *state)
+{
+    const json_t *problem = json_object_get(state, "problem");
+    const json_t *first = json_array_get(json_object_get(state, "problems"), 0);
+    return json_equal(problem, json_object_get(first, "text")) ? NULL : json_string_value(problem);
+}
+
 static void check_internal(const struct doctor *d, const struct config_node *node)
 {
     json_t *state = NULL;
     int status = doctor_get_internal(d, node, "/internal/node", &state);
-    const char *problem = json_string_value(json_object_get(state, "problem"));
+    const char *problem = other_problem(state);
     if (status == 401) {
         doctor_report(d, FINDING_PROBLEM,
                       "Give all nodes the same cluster.secret. A node reads it at its start.",
@@ -109,7 +119,7 @@ void doctor_check_other_members(struct doctor *d)
     for (size_t i = 0; i < json_array_size(members); i++) {
         const json_t *member = json_array_get(members, i);
         const char *name = json_string_value(json_object_get(member, "name"));
-        const char *problem = json_string_value(json_object_get(member, "problem"));
+        const char *problem = other_problem(member);
         if (name == NULL || config_node_by_name(d->config, name) != NULL) {
             continue;
         }
@@ -125,4 +135,26 @@ void doctor_check_other_members(struct doctor *d)
         }
     }
     check_division(d, json_array_size(members));
+}
+
+/* If no broker answers, other checks say why. */
+void doctor_check_problems(struct doctor *d)
+{
+    struct cli_cluster cluster = {.timeout_ms = d->timeout_ms, .skips_silent_minority = true};
+    struct ask ask;
+    cluster_locate(&cluster, d->config);
+    if (ask_open(&ask, &cluster) != CLI_OK) {
+        return;
+    }
+    const json_t *problems = cluster_problems_ask(&ask);
+    for (size_t i = 0; i < json_array_size(problems); i++) {
+        const char *node = NULL;
+        const char *text = NULL;
+        int is_failure = 0;
+        if (json_unpack(json_array_get(problems, i), "{s:s, s:s, s:b}", "node", &node, "text",
+                        &text, "failure", &is_failure) == 0) {
+            report_own_words(d, is_failure ? FINDING_PROBLEM : FINDING_WARNING, node, text);
+        }
+    }
+    ask_close(&ask);
 }

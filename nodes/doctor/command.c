@@ -26,6 +26,7 @@ static const struct doctor_check checks[] = {
     {"config", doctor_check_unit, .if_late = LATE_SYSTEMD, .keeps_root = true},
     {"cluster", doctor_check_node, .if_late = LATE_NETWORK, .count = doctor_count_nodes},
     {"cluster", doctor_check_other_members, .if_late = LATE_NETWORK},
+    {"cluster", doctor_check_problems, .if_late = LATE_NETWORK},
     {"ports", doctor_check_ports, .if_late = LATE_NETWORK, .count = doctor_count_nodes,
      .keeps_root = true},
     {"dns", doctor_check_name, .if_late = LATE_NAMES, .count = doctor_count_names},

@@ -73,6 +73,7 @@ unsigned doctor_count_sites(const struct config *config);
 void doctor_check_config(struct doctor *d);
 void doctor_check_unit(struct doctor *d);
 void doctor_check_node(struct doctor *d); /* for each node */
+void doctor_check_problems(struct doctor *d);
 void doctor_check_other_members(struct doctor *d);
 void doctor_check_ports(struct doctor *d); /* for each node */
 void doctor_check_name(struct doctor *d);  /* for each name */

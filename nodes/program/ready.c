@@ -29,8 +29,9 @@ void ready_reasons(const struct ready_state *s, char *out, size_t size)
                       s->replicas_failed);
     }
     if (s->has_views && !s->views_current) {
-        strbuf_printf(&b, "the views have not caught up with the log yet%s\n",
-                      s->disk_full ? "; the disk is full" : "");
+        strbuf_printf(&b, "the views have not caught up with the log yet%s%s\n",
+                      s->disk_full ? "; the disk is full" : "",
+                      s->disk_slow ? "; the disk is slow" : "");
     }
 }
 
@@ -40,10 +41,11 @@ static void reasons_of(const struct node *node, char text[TEXT_BYTES])
     const struct ready_state state = {
         .has_views = node->views != NULL,
         .views_current = node->views != NULL && views_current(node->views),
-        .silent_ns = node->client != NULL ? weir_client_silent_ns(node->client) : 0,
+        .silent_ns = condition_silent_ns(node),
         .hindrance = refusal != NULL ? refusal : condition_hindrance(node),
         .replicas_failed = condition_of_log(node->config, "weir_broker_replicas_failed"),
         .disk_full = condition_of_log(node->config, "weir_broker_disk_full") > 0,
+        .disk_slow = condition_data_disk_is_slow(),
         .is_drained = node->self->no_log && homes_have_left(node->homes),
     };
     ready_reasons(&state, text, TEXT_BYTES);

@@ -21,7 +21,7 @@ struct ready_state {
     uint64_t silent_ns;    /* weir_client_silent_ns */
     const char *hindrance; /* condition_hindrance */
     int64_t replicas_failed;
-    bool disk_full, is_drained;
+    bool disk_full, disk_slow, is_drained;
 };
 /* Writes the lines; "" when it is ready. Pure. */
 void ready_reasons(const struct ready_state *state, char *ret_text, size_t size);

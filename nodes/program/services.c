@@ -17,6 +17,7 @@
 #include "nodes/common/store_routes.h"
 #include "nodes/homes/members.h"
 #include "nodes/program/directory.h"
+#include "nodes/program/problem_reports.h"
 #include "nodes/program/view_origin.h"
 #include "nodes/upkeep/eraser.h"
 #include "nodes/upkeep/events/events.h"
@@ -279,6 +280,7 @@ static const struct service shared[] = {
     {"settings", FRONT, settings_start, .close = settings_stop},
     {"recordings", FRONT, recordings_start, .stop = recordings_stop},
     {"uploads", FRONT, uploads_start, .stop = uploads_stop},
+    {"problems", CONFIG_ROLE_ALL, problem_reports_start, .stop = problem_reports_stop},
 };
 static const struct role *const roles[] = {&role_edge, &role_api, &role_chat, &role_transcode,
                                            &role_ingest};

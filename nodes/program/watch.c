@@ -252,8 +252,10 @@ static void on_timer(struct env_timer *timer)
     const struct node *node = w->node;
     env_timer_start_aligned(timer, TICK_US, on_timer);
     watch_folder(w);
+    disk_watch_tick(&w->data_disk, node, CONDITION_DATA_DISK);
     if (node->store != NULL) {
         watch_video(w);
+        disk_watch_tick(&w->media_disk, node, CONDITION_MEDIA_DISK);
     }
     watch_certificate(node->env, &w->between_nodes, "nodes");
     watch_certificate(node->env, &w->for_viewers, "viewers");
@@ -282,6 +284,8 @@ int watch_start(struct watch *w, const struct node *node, const struct tls_net *
 void watch_stop(struct watch *w)
 {
     env_timer_close(&w->timer);
+    disk_watch_stop(&w->data_disk);
+    disk_watch_stop(&w->media_disk);
     if (w->probe != NULL) {
         w->probe->watch = NULL;
         w->probe = NULL;

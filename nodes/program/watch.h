@@ -9,6 +9,7 @@
 #include "base/logging.h"
 #include "net/tls.h"
 #include "nodes/common/role.h"
+#include "nodes/program/disk_watch.h"
 #include "store/video_health.h"
 
 struct watched_certificate {
@@ -28,6 +29,7 @@ struct watch {
     unsigned foreign_ticks;
     uint64_t n_refusals; /* of the client, at the last tick */
     struct video_health video;
+    struct disk_watch data_disk, media_disk;
 };
 
 /* Deletes or makes the reserve, and measures the space, before the data folder is opened. It waits

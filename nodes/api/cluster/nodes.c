@@ -1,5 +1,6 @@
 /* The state of all nodes, each asked by the one that answers. */
 
+#include "nodes/api/cluster/problems.h"
 #include "nodes/api/cluster/quorum.h"
 #include "nodes/api/request.h"
 #include "nodes/homes/homes.h"
@@ -9,6 +10,7 @@
 
 struct node_rows {
     json_t *counts;              /* count_homes */
+    json_t *reported;            /* nodes_ask_problems */
     uint32_t called[CALLED_MAX]; /* ids of the first rows */
 };
 
@@ -26,9 +28,28 @@ static void on_state(void *data, uint32_t node_id, int rc, const void *message)
     (void)json_object_set_new(row, "up", json_boolean(is_up));
     if (rc == 0) {
         (void)json_object_update_new(row, json_loads(reply->json, 0, NULL));
-    } else {
+    } else if (json_object_get(row, "problems") == NULL) {
         (void)json_object_set_new(row, "problem", json_string(api_call_reason(rc)));
     }
+}
+
+/* For nodes that are not called, can't be reached from here, or lack the role `api`. */
+static void on_problems(void *data)
+{
+    struct api_request *req = data;
+    const struct node_rows *rows = req->state;
+    const json_t *list = json_object_get(req->prepared, "nodes");
+    for (size_t i = 0; i < json_array_size(list); i++) {
+        json_t *row = json_array_get(list, i);
+        const char *name = json_string_value(json_object_get(row, "name"));
+        json_t *problems = json_object_get(rows->reported, name);
+        if (problems != NULL && json_object_get(row, "problems") == NULL) {
+            (void)json_object_set(row, "problems", problems);
+            (void)json_object_set(row, "problem",
+                                  json_object_get(json_array_get(problems, 0), "text"));
+        }
+    }
+    api_resume(req);
 }
 
 static void on_quorum(void *data, unsigned total, unsigned with_quorum)
@@ -98,6 +119,11 @@ static void get_nodes(struct api_request *req)
         return;
     }
     if (!api_check(req, nodes_quorum(req->node, on_quorum, req), "nodes")) {
+        api_resume(req);
+    }
+    rows->reported = api_own_json(req, json_object());
+    if (api_wait(req) &&
+        !api_check(req, nodes_ask_problems(req->node, rows->reported, on_problems, req), "nodes")) {
         api_resume(req);
     }
     rows->counts = api_own_json(req, count_homes(req->node->homes));

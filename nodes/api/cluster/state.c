@@ -9,6 +9,7 @@
 #include "nodes/common/calls/calls.h"
 #include "nodes/common/condition.h"
 #include "nodes/common/disk_space.h"
+#include "nodes/common/json/problems.h"
 #include "nodes/homes/refusal.h"
 #include "proto/calls/api.pb-c.h"
 
@@ -39,6 +40,8 @@ bool nodes_problem(const struct nodes_signs *s, char *ret_text, size_t size)
     } else if (s->video_full || s->free_bytes < s->limit_bytes) {
         (void)str_shorten(ret_text, size,
                           "the disk is too full for video; delete recordings or add disk space");
+    } else if (s->first_problem != NULL) {
+        (void)str_shorten(ret_text, size, "%s", s->first_problem);
     } else if (!s->views_current) {
         (void)str_shorten(ret_text, size,
                           "its answers are old: it has not caught up with the log yet");
@@ -56,18 +59,20 @@ bool nodes_problem(const struct nodes_signs *s, char *ret_text, size_t size)
     return true;
 }
 
-static json_t *problem_json(const struct node *node, uint64_t free_bytes)
+static json_t *problem_json(const struct node *node, uint64_t free_bytes,
+                            const struct problems *problems)
 {
-    char text[200];
+    char text[sizeof(problems->at[0].text)];
     const char *refusal = homes_refusal(node->homes);
     const struct nodes_signs signs = {
-        .silent_ns = weir_client_silent_ns(node->client),
+        .silent_ns = condition_silent_ns(node),
         .hindrance = refusal != NULL ? refusal : condition_hindrance(node),
         .replicas_failed = condition_of_log(node->config, "weir_broker_replicas_failed"),
         .log_full = condition_of_log(node->config, "weir_broker_disk_full"),
         .settings_differ = condition_settings_differ(node),
         .video_failing = metric_value(condition_gauge(CONDITION_VIDEO_FAILING)) != 0,
         .video_full = metric_value(condition_gauge(CONDITION_VIDEO_FULL)) != 0,
+        .first_problem = problems->n > 0 ? problems->at[0].text : NULL,
         .views_current = views_current(node->views),
         .free_bytes = free_bytes,
         .limit_bytes = config_media_free_bytes(node->config),
@@ -101,15 +106,18 @@ static json_t *state_json(const struct node *node)
         metric_gauge("weir_ingest_sessions", "", "Encoders connected or being finished."));
     int64_t viewers =
         metric_value(metric_gauge("weir_edge_viewers", "", "People who watch over this node."));
+    struct problems problems = {0};
+    condition_problems(node, &problems);
     bool measured = started_ms != 0;
-    return json_pack("{s:s, s:o, s:I, s:I, s:o, s:I, s:I, s:o, s:o}", "version",
+    return json_pack("{s:s, s:o, s:I, s:I, s:o, s:I, s:I, s:o, s:o, s:o}", "version",
                      number != NULL ? number + 1 : "", "started_ms",
                      measured ? json_integer((json_int_t)started_ms) : json_null(), "streams",
                      (json_int_t)streams, "viewers", (json_int_t)viewers, "load",
                      measured ? json_real((double)load / 1000) : json_null(), "disk_bytes",
                      (json_int_t)disk.total_bytes, "disk_free_bytes", (json_int_t)disk.free_bytes,
                      "full_in_days", full_in_days(measured), "problem",
-                     problem_json(node, disk.free_bytes));
+                     problem_json(node, disk.free_bytes, &problems), "problems",
+                     problems_json(&problems));
 }
 
 static void serve(void *node, struct incoming *in, const void *request)

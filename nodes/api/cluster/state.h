@@ -16,6 +16,7 @@ struct nodes_signs {
     const char *hindrance; /* condition_hindrance */
     bool views_current, settings_differ, video_failing, video_full;
     uint64_t free_bytes, limit_bytes; /* of the disk; video is refused below the limit */
+    const char *first_problem;        /* of condition_problems; NULL: none */
 };
 /* False: nothing. Pure. */
 bool nodes_problem(const struct nodes_signs *s, char *ret_text, size_t size);

@@ -9,7 +9,10 @@
 #include "config/records_only.h"
 #include "config/shard.h"
 #include "nodes/broker/broker_priv.h"
+#include "nodes/broker/cluster/problems.h"
 #include "nodes/broker/homes/fronts.h"
+
+#define ATTACHMENT_BYTES_MAX (64U << 10)
 
 static bool is_controller(struct conn *c, uint64_t correlation)
 {
@@ -433,15 +436,34 @@ static void describe(struct conn *c, uint64_t correlation, struct description_me
     broker_conn_reply(c, BROKER_CLUSTER, correlation, &m.base);
 }
 
+static int handle_attachment(struct conn *c, const struct frame *frame, struct error *err)
+{
+    Weir__HomesRequest *m = NULL;
+    if (frame->attachment_len <= ATTACHMENT_BYTES_MAX) {
+        m = weir__homes_request__unpack(NULL, frame->attachment_len, frame->attachment);
+    }
+    if (m == NULL) {
+        return error_set(err, WEIR_EPROTO, "malformed HomesRequest of %u bytes",
+                         frame->attachment_len);
+    }
+    if (m->own_problems != NULL || m->wants_problems) {
+        broker_problems_answer(c, frame->correlation, m);
+    } else if (is_controller(c, frame->correlation)) {
+        fronts_answer(c->broker->controller.fronts, c, frame->correlation, m);
+    }
+    weir__homes_request__free_unpacked(m, NULL);
+    return 0;
+}
+
 int broker_handle_cluster_describe(struct conn *c, const struct frame *frame,
                                    const ProtobufCMessage *head, struct error *err)
 {
     (void)head;
+    if (frame->attachment_len > 0) {
+        return handle_attachment(c, frame, err);
+    }
     if (!is_controller(c, frame->correlation)) {
         return 0;
-    }
-    if (frame->attachment_len > 0) {
-        return fronts_handle_request(c->broker->controller.fronts, c, frame, err);
     }
     struct description_memory *memory = calloc(1, sizeof(*memory));
     if (memory == NULL) {

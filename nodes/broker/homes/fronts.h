@@ -12,6 +12,7 @@
 #define NODES_BROKER_HOMES_FRONTS_H
 
 #include "nodes/homes/table.h"
+#include "proto/homes.pb-c.h"
 #include "proto/messages.h"
 
 struct conn;
@@ -34,9 +35,9 @@ struct fronts *fronts_new(struct controller *controller);
 void fronts_free(struct fronts *f);
 /* Only while the controller can write. True: it has proposed records. */
 bool fronts_tick(struct fronts *f, uint64_t now_ns);
-/* Answers a ClusterDescribe with a HomesRequest attached. WEIR_EPROTO, WEIR_ENOMEM. */
-int fronts_handle_request(struct fronts *f, struct conn *c, const struct frame *frame,
-                          struct error *err);
+/* Answers a ClusterDescribe with a HomesRequest attached. */
+void fronts_answer(struct fronts *f, struct conn *c, uint64_t correlation,
+                   const Weir__HomesRequest *m);
 
 /* The cluster is divided, and this member runs a version that can't read its homes. */
 bool fronts_is_too_old(const struct fronts *f, uint32_t id);

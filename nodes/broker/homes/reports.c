@@ -5,9 +5,8 @@
 #include "nodes/broker/homes/priv.h"
 #include "nodes/homes/wire.h"
 
-#define REQUEST_BYTES_MAX (64U << 10)
-#define JOINING_MS        400  /* between the reports of a node that waits for its record */
-#define CHANGES_TAG       0x0a /* field 1 of HomesReply, with a length */
+#define JOINING_MS  400  /* between the reports of a node that waits for its record */
+#define CHANGES_TAG 0x0a /* field 1 of HomesReply, with a length */
 
 /* --- Who may join --- */
 
@@ -351,7 +350,7 @@ static bool may_refuse(const struct fronts *f, const Weir__HomesFront *sender)
     return fronts_are_divided(f) || (!is_member && (sender->roles & CONFIG_ROLE_LOG) == 0);
 }
 
-static void answer(struct fronts *f, struct conn *c, uint64_t correlation,
+void fronts_answer(struct fronts *f, struct conn *c, uint64_t correlation,
                    const Weir__HomesRequest *m)
 {
     Weir__ClusterDescription head = WEIR__CLUSTER_DESCRIPTION__INIT;
@@ -382,20 +381,4 @@ static void answer(struct fronts *f, struct conn *c, uint64_t correlation,
     message_pack(out, &reply.base);
     message_end(out, start, BROKER_CLUSTER, correlation, 0);
     broker_conn_wrote(c);
-}
-
-int fronts_handle_request(struct fronts *f, struct conn *c, const struct frame *frame,
-                          struct error *err)
-{
-    Weir__HomesRequest *m = NULL;
-    if (frame->attachment_len <= REQUEST_BYTES_MAX) {
-        m = weir__homes_request__unpack(NULL, frame->attachment_len, frame->attachment);
-    }
-    if (m == NULL) {
-        return error_set(err, WEIR_EPROTO, "malformed HomesRequest of %u bytes",
-                         frame->attachment_len);
-    }
-    answer(f, c, frame->correlation, m);
-    weir__homes_request__free_unpacked(m, NULL);
-    return 0;
 }

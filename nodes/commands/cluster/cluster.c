@@ -7,6 +7,7 @@
 #include "clients/cli/replicas.h"
 #include "nodes/commands/cluster/cluster.h"
 #include "nodes/commands/cluster/homes.h"
+#include "nodes/commands/cluster/problems.h"
 #include "nodes/commands/restore/hold.h"
 
 #define CLOCK_SLACK_MS 1000
@@ -233,7 +234,7 @@ static json_t *partition_json(const struct replicas *r, size_t i)
 }
 
 static enum cli_exit print_json(const struct replicas *r, json_t *restore,
-                                const struct cluster_homes *homes)
+                                const struct cluster_homes *homes, json_t *problems)
 {
     json_t *nodes = json_array(), *partitions = json_array();
     for (unsigned k = 0; k < r->ask->n_nodes; k++) {
@@ -248,9 +249,9 @@ static enum cli_exit print_json(const struct replicas *r, json_t *restore,
     for (size_t i = 0; i < r->n_partitions; i++) {
         json_array_append_new(partitions, partition_json(r, i));
     }
-    return cli_print_json(json_pack("{s:o, s:o, s:O*, s:o*}", "nodes", nodes, "partitions",
+    return cli_print_json(json_pack("{s:o, s:o, s:O*, s:o*, s:O}", "nodes", nodes, "partitions",
                                     partitions, "restore", restore, "homes",
-                                    cluster_homes_json(homes)));
+                                    cluster_homes_json(homes), "problems", problems));
 }
 
 static bool all_nodes_work(const struct replicas *r)
@@ -296,12 +297,14 @@ static int run_status(const struct cli_call *call)
 {
     struct cli_cluster *cluster = call->args;
     struct ask a;
+    cluster->skips_silent_minority = cluster->timeout_ms == 0;
     enum cli_exit rv = ask_start(&a, cluster);
     if (rv != CLI_OK) {
         return rv;
     }
     struct replicas r;
     json_t *restore = NULL;
+    json_t *problems = NULL;
     struct cluster_homes homes = {0};
     int status = replicas_check(&r, &a);
     if (status == 0) {
@@ -310,21 +313,25 @@ static int run_status(const struct cli_call *call)
     if (status == 0) {
         (void)restore_state_ask(cluster, &restore); /* the nodes' own lines show what is wrong */
         (void)cluster_homes_ask(&a, &homes);        /* without a controller, `meta` shows that */
+        problems = cluster_problems_ask(&a);
     }
     if (status != 0) {
         rv = status == WEIR_ENOMEM ? cli_fail(CLI_FAILED, "out of memory")
                                    : cli_fail(CLI_UNAVAILABLE, "no node answered");
     } else if (cluster->json) {
-        rv = print_json(&r, restore, &homes);
+        rv = print_json(&r, restore, &homes, problems);
     } else {
         print_text(&r, restore);
         cluster_homes_print(&homes);
+        cluster_problems_print(problems);
     }
-    if (rv == CLI_OK && (!all_is_well(&r) || !cluster_homes_are_well(&homes))) {
+    if (rv == CLI_OK && (!all_is_well(&r) || !cluster_homes_are_well(&homes) ||
+                         cluster_problems_have_failure(problems))) {
         rv = CLI_FAILED;
     }
     cluster_homes_close(&homes);
     json_decref(restore);
+    json_decref(problems);
     replicas_close(&r);
     ask_close(&a);
     return rv;
@@ -336,9 +343,11 @@ static const struct cli_command cluster_status_command = {
     .summary = "nodes, roles, partitions, leaders, lag",
     .doc =
         "Nodes up and down, roles, clocks, partitions, leaders, how far replicas lag, and homes.",
-    .notes = "Fails when a node is down, rejected by the others or cut off from them, a partition "
-             "has no leader or no home, or a replica failed. While all nodes are up, it waits up "
-             "to 5 s for an election.",
+    .notes =
+        "Fails when a node is down, rejected by the others or cut off from them, a partition "
+        "has no leader or no home, a replica failed, a disk is frozen, or a fold has stopped. Slow "
+        "disks and bad links are warnings. While all nodes are up, it waits up to 5 s for an "
+        "election. Without --timeout, it waits only 3 s for a silent minority of the nodes.",
     CLI_OPTIONS(cli_cluster_options),
     .run = run_status,
 };

@@ -54,6 +54,14 @@ tests:
         exp_samples: [{labels: '{alertname="WeirVideoNotStored",job="bad"}', value: 1}]
   - interval: 1m
     input_series:
+      - {series: 'weir_disk_slow_seconds{job="bad"}', values: 0.7+0x130}
+      - {series: 'weir_disk_slow_seconds{job="good"}', values: 0+0x130}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 2h
+        exp_samples: [{labels: '{alertname="WeirDiskSlow",job="bad"}', value: 1}]
+  - interval: 1m
+    input_series:
       - {series: 'weir_disk_free_bytes{job="bad"}', values: 2000000000+0x130}
       - {series: 'weir_disk_free_bytes{job="good"}', values: 2200000000+0x130}
     promql_expr_test:

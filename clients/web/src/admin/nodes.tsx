@@ -23,11 +23,13 @@ export function Bar({ label, part }: { label: string; part: number }) {
 function Card({ node: n }: { node: NodeState }) {
   const used = n.disk_bytes ? 1 - (n.disk_free_bytes ?? 0) / n.disk_bytes : 0;
   const hasFigures = n.up && (n.home_of === undefined || Boolean(n.version));
+  const others = (n.problems ?? []).filter(({ text }) => text !== n.problem);
   const state = !n.up ? ['bad', t.down] : n.problem ? ['warm', t.problem] : ['good', t.works];
   return (
     <article class="box stack">
       <div class="row"><Icon name="server" class={state[0]} /><h2 class="grow">{n.name}</h2><strong class={state[0]}>{state[1]}</strong></div>
       {n.problem && <p class={state[0]}>{n.problem}</p>}
+      {others.map(({ text }) => <p key={text} class={state[0]}>{text}</p>)}
       {n.home_of !== undefined && <p class="muted">{t.homeOf(n.home_of)} {n.zone && t.zone(n.zone)}</p>}
       {hasFigures && <p class="muted">{t.nodeText(n.streams ?? 0, n.viewers ?? 0)}</p>}
       {hasFigures && <Bar label={t.load} part={n.load ?? 0} />}

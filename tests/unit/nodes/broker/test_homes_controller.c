@@ -188,8 +188,10 @@ static struct answer ask(const struct home_front *sender)
     if (sender != NULL && first_permille > 0) {
         put_load(sender->front.node.id, &body);
     }
-    const struct frame frame = {.attachment = body.data, .attachment_len = (uint32_t)body.len};
-    assert_int_equal(fronts_handle_request(broker.controller.fronts, &conn, &frame, NULL), 0);
+    Weir__HomesRequest *request = weir__homes_request__unpack(NULL, body.len, body.data);
+    assert_non_null(request);
+    fronts_answer(broker.controller.fronts, &conn, 0, request);
+    weir__homes_request__free_unpacked(request, NULL);
     bytes_close(&body);
     return take_answer();
 }

@@ -1,0 +1,15 @@
+/* Problems (nodes/homes/problems.h) as JSON: each is {kind, subject, text, failure}. */
+#ifndef NODES_COMMON_JSON_PROBLEMS_H
+#define NODES_COMMON_JSON_PROBLEMS_H
+
+#include <jansson.h>
+
+#include "nodes/homes/problems.h"
+#include "proto/frame.h"
+
+/* An array. NULL: out of memory. */
+json_t *problems_json(const struct problems *list);
+/* Adds a broker's reply to an object that has such an array for each node's name. */
+void problems_json_merge(json_t *by_node, const struct frame *reply);
+
+#endif

@@ -1,0 +1,87 @@
+#include "nodes/homes/problems.h"
+
+#include <assert.h>
+#include <inttypes.h>
+
+#include "base/text/strbuf.h"
+#include "clients/log/link.h"
+#include "proto/homes.pb-c.h"
+
+const char *problem_kind_name(enum problem_kind kind)
+{
+    static const char *const names[PROBLEM_KINDS] = {
+        [PROBLEM_DISK] = "disk", [PROBLEM_FOLD] = "fold", [PROBLEM_LINK] = "link"};
+    return names[kind];
+}
+
+static void add(struct problems *list, const struct problem *problem)
+{
+    unsigned n_of_kind = 0;
+    for (unsigned i = 0; i < list->n; i++) {
+        n_of_kind += list->at[i].kind == problem->kind;
+    }
+    if (n_of_kind < PROBLEMS_OF_KIND_MAX) {
+        assert(list->n < PROBLEMS_MAX);
+        list->at[list->n++] = *problem;
+    }
+}
+
+void problems_add_disk(struct problems *list, const char *disk, int64_t delay_ms, bool is_frozen)
+{
+    struct problem p = {.kind = PROBLEM_DISK, .is_failure = is_frozen};
+    (void)str_shorten(p.subject, sizeof(p.subject), "%s", disk);
+    (void)str_shorten(p.text, sizeof(p.text),
+                      "the %s disk is %s %.1f s; check the disk, and what else uses it", disk,
+                      is_frozen ? "frozen: an fsync has waited for" : "slow: an fsync takes up to",
+                      (double)delay_ms / 1000);
+    add(list, &p);
+}
+
+void problems_add_fold(struct problems *list, const char *topic, uint32_t partition, int64_t offset)
+{
+    struct problem p = {.kind = PROBLEM_FOLD, .is_failure = true};
+    (void)str_shorten(p.subject, sizeof(p.subject), "%s-%u", topic, partition);
+    (void)str_shorten(p.text, sizeof(p.text),
+                      "the fold of partition %s has stopped at offset %" PRId64
+                      "; the node's log has the reason",
+                      p.subject, offset);
+    add(list, &p);
+}
+
+void problems_add_link(struct problems *list, const char *peer, uint16_t port, const char *state)
+{
+    struct problem p = {.kind = PROBLEM_LINK};
+    (void)str_shorten(p.subject, sizeof(p.subject), "%s:%u", peer, port);
+    (void)str_shorten(p.text, sizeof(p.text),
+                      "bad link to %s, port %u: %s; check the network and firewalls between them",
+                      peer, port, state);
+    add(list, &p);
+}
+
+void problems_put_report(const struct problems *list, const char *node, struct bytes *out)
+{
+    Weir__HomesRequest request = WEIR__HOMES_REQUEST__INIT;
+    Weir__NodeProblems report = WEIR__NODE_PROBLEMS__INIT;
+    Weir__NodeProblem items[PROBLEMS_MAX];
+    Weir__NodeProblem *pointers[PROBLEMS_MAX];
+    for (unsigned i = 0; i < list->n; i++) {
+        weir__node_problem__init(&items[i]);
+        items[i].kind = message_text(problem_kind_name(list->at[i].kind));
+        items[i].subject = message_text(list->at[i].subject);
+        items[i].text = message_text(list->at[i].text);
+        items[i].is_failure = list->at[i].is_failure;
+        pointers[i] = &items[i];
+    }
+    report.node = message_text(node);
+    report.problems = pointers;
+    report.n_problems = list->n;
+    request.own_problems = &report;
+    message_pack(out, &request.base);
+}
+
+void problems_put_question(struct bytes *out)
+{
+    Weir__HomesRequest request = WEIR__HOMES_REQUEST__INIT;
+    request.wants_problems = true;
+    message_pack(out, &request.base);
+}

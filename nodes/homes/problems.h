@@ -1,0 +1,48 @@
+/* Faults that a node names for the operator. While it has any, it reports them to every broker, so
+ * a reader needs neither that node nor a controller.
+ *
+ *   nodes/common/condition.h         collects them
+ *   nodes/program/problem_reports.h  sends them
+ *   nodes/broker/cluster/problems.h  keeps them for a few seconds
+ *   nodes/common/json/problems.h     reads them, for the status, the doctor and the admin screen */
+#ifndef NODES_HOMES_PROBLEMS_H
+#define NODES_HOMES_PROBLEMS_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "base/bytes.h"
+
+#define PROBLEMS_OF_KIND_MAX 8 /* further ones are dropped */
+#define PROBLEMS_REPEAT_NS   UINT64_C(3000000000)
+#define PROBLEMS_VALID_NS    UINT64_C(10000000000)
+
+enum problem_kind { PROBLEM_DISK, PROBLEM_FOLD, PROBLEM_LINK, PROBLEM_KINDS };
+#define PROBLEMS_MAX (PROBLEM_KINDS * PROBLEMS_OF_KIND_MAX)
+
+struct problem {
+    enum problem_kind kind;
+    bool is_failure;  /* else the node still does all its work */
+    char subject[80]; /* "media", "chat-3", "n2:7001" */
+    char text[256];   /* "what is wrong; the remedy" */
+};
+
+/* Starts zeroed. */
+struct problems {
+    struct problem at[PROBLEMS_MAX];
+    unsigned n;
+};
+
+const char *problem_kind_name(enum problem_kind kind);
+/* `disk` is "data" or "media". */
+void problems_add_disk(struct problems *list, const char *disk, int64_t delay_ms, bool is_frozen);
+void problems_add_fold(struct problems *list, const char *topic, uint32_t partition,
+                       int64_t offset);
+/* `state` is like "detoured via n3" or "loses packets". */
+void problems_add_link(struct problems *list, const char *peer, uint16_t port, const char *state);
+
+/* Both append the attachment of a ClusterDescribe. An empty list withdraws the last report. */
+void problems_put_report(const struct problems *list, const char *node, struct bytes *out);
+void problems_put_question(struct bytes *out);
+
+#endif
