@@ -1,7 +1,7 @@
 // The command line of a benchmark with several parts.
 import { parseArgs } from 'node:util';
 
-function refuse(message, usage) {
+export function refuse(message, usage) {
   console.error(`${message}\nusage: ${usage}`);
   process.exit(2);
 }

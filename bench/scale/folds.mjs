@@ -1,10 +1,11 @@
 // The share of the records that the busiest node folds, under an unequal load of chat or follows.
 import { sleep, until } from '../../tests/e2e/lib/cluster.mjs';
+import { partitionOf } from '../../tests/e2e/lib/faults/partition.mjs';
 import { allNodes } from '../../tests/e2e/lib/homes.mjs';
 import { samplesOf } from '../../tests/e2e/lib/metrics.mjs';
 import { print, range, sum } from '../lib/run.mjs';
 import { Chatters, randomNumbers, whileServed } from './load.mjs';
-import { LOG_NODES, movesEnded, partitionOf, withSite } from './site.mjs';
+import { LOG_NODES, movesEnded, withSite } from './site.mjs';
 
 const NODES = 24;
 const PARTITIONS = 8;

@@ -1,6 +1,7 @@
 // Clusters of many nodes, their channels, and the CPU time of their processes.
 import { readdirSync, readFileSync } from 'node:fs';
 import { Cluster, sleep, until } from '../../tests/e2e/lib/cluster.mjs';
+import { partitionOf } from '../../tests/e2e/lib/faults/partition.mjs';
 import { allNodes, homes, viewsDropped } from '../../tests/e2e/lib/homes.mjs';
 import { cpuMs, range, stops, sum } from '../lib/run.mjs';
 
@@ -39,21 +40,6 @@ export async function movesEnded(cluster, partitions) {
     await until(`${node.name} with its own views only`, () => dropped() >= partitions - kept);
   }
   await sleep(CLEAN_UP_MS);
-}
-
-/** Kafka's hash of a key, as in base/murmur2.c. */
-export function partitionOf(name, partitions) {
-  const FACTOR = 0x5bd1e995;
-  const bytes = Buffer.from(name);
-  let hash = 0x9747b28c ^ bytes.length;
-  const rest = bytes.length % 4;
-  for (let at = 0; at < bytes.length - rest; at += 4) {
-    const word = Math.imul(bytes.readInt32LE(at), FACTOR);
-    hash = Math.imul(hash, FACTOR) ^ Math.imul(word ^ (word >>> 24), FACTOR);
-  }
-  if (rest > 0) hash = Math.imul(hash ^ bytes.readUIntLE(bytes.length - rest, rest), FACTOR);
-  hash = Math.imul(hash ^ (hash >>> 13), FACTOR);
-  return ((hash ^ (hash >>> 15)) & 0x7fffffff) % partitions;
 }
 
 /** Names of channels in one partition. `prefix` has four letters. */

@@ -17,7 +17,7 @@ build() {
     local flags="-O1 -fprofile-instr-generate=$PWD/$BUILD/profiles/%m%c.profraw"
     flags+=" -fcoverage-mapping -mllvm -runtime-counter-relocation -w"
     CC=clang build_c $BUILD -DWEIR_WERROR=OFF -DCMAKE_BUILD_TYPE=Debug \
-        -DCMAKE_C_FLAGS_DEBUG="$flags" -- weir weir_names fuzz_node
+        -DCMAKE_C_FLAGS_DEBUG="$flags" -- weir weir_names weir_slow_sync fuzz_node
     rm -rf $BUILD/profiles
 }
 

@@ -10,14 +10,14 @@ list_sanitized() {
 
 prepare_sanitized() {
     prepare_e2e_surroundings "$@"
-    build_c build-asan -DWEIR_ASAN=ON -- weir weir_names
+    build_c build-asan -DWEIR_ASAN=ON -- weir weir_names weir_slow_sync
 }
 
 # install_sanitized FOLDER: a copy of the program for one test, which every user can run. All its
 # processes write their reports into the file beside it (tests/sanitized/reports.c).
 install_sanitized() {
     chmod 755 "$1"
-    install -D -t "$1/bin" build-asan/{weir,libweir_names.so}
+    install -D -t "$1/bin" build-asan/{weir,libweir_names.so,libweir_slow_sync.so}
     ln -s "$PWD/clients" "$1/clients" # the program finds the page there
     truncate --size 1M "$1/bin/weir.reports"
     chmod 666 "$1/bin/weir.reports"

@@ -42,6 +42,7 @@ int main(int argc, char **argv)
 
 function build(checkout) {
   checkout.write({ 'planted.c': PROGRAM, 'build-asan/libweir_names.so': '' });
+  checkout.write({ 'build-asan/libweir_slow_sync.so': '' });
   const flags = ['-g1', '-fsanitize=address,undefined', '-fno-sanitize-recover=all'];
   const real = [
     'tests/sanitized/reports.c',

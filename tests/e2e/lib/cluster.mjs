@@ -71,17 +71,19 @@ class Node {
     this.dir = join(cluster.dir, name);
     this.config = join(this.dir, 'weir.conf');
     this.log = join(this.dir, 'log');
-    this.inner = `http://127.0.0.1:${ports.http}`;
-    this.innerHttps = `https://127.0.0.1:${ports.https}`;
+    this.machine = cluster.network?.addMachine(name);
+    this.address = this.machine?.address ?? '127.0.0.1';
+    this.inner = `http://${this.address}:${ports.http}`;
+    this.innerHttps = `https://${this.address}:${ports.https}`;
     if (proxyPort) this.public = `https://${publicName(name)}:${proxyPort}`;
     this.http = this.public ?? this.inner;
     this.https = this.public ?? this.innerHttps;
     this.ws = `${this.http.replace('http', 'ws')}/chat`;
     this.wss = `${this.https.replace('http', 'ws')}/chat`;
-    this.rtmp = `rtmp://127.0.0.1:${ports.rtmp}/live`;
-    this.rtmps = `rtmps://127.0.0.1:${ports.rtmps}/live`;
-    this.kafka = `127.0.0.1:${ports.kafka}`;
-    this.srt = `srt://127.0.0.1:${ports.rtmp}`;
+    this.rtmp = `rtmp://${this.address}:${ports.rtmp}/live`;
+    this.rtmps = `rtmps://${this.address}:${ports.rtmps}/live`;
+    this.kafka = `${this.address}:${ports.kafka}`;
+    this.srt = `srt://${this.address}:${ports.rtmp}`;
     this.whip = `${this.http}/whip`; // its UDP port has the number of `rtmps`
   }
 
@@ -91,17 +93,19 @@ class Node {
     if (this.cluster.tls) names.push('internal');
     if (this.cluster.https) names.push('https', 'rtmps');
     if (this.cluster.kafka && !this.configure) names.push('kafka');
-    const all = names.map((name) => `${name}=127.0.0.1:${this.ports[name]}`);
+    const host = this.machine?.hostName ?? this.address;
+    const all = names.map((name) => `${name}=${host}:${this.ports[name]}`);
     if (this.cluster.srt) all.push(`srt=${this.srt}`);
-    if (this.cluster.whip) all.push(`whip=127.0.0.1:${this.ports.rtmps}`);
+    if (this.cluster.whip) all.push(`whip=${this.address}:${this.ports.rtmps}`);
     return all;
   }
 
   start() {
     const out = openSync(this.log, 'a');
     observeProgram(this.program ?? weir, weir);
-    this.process = spawn(this.program ?? weir, ['node', '--config', this.config],
-      { stdio: ['ignore', out, out], env: { ...process.env, ...this.env } });
+    const [program, ...args] = [...(this.machine?.wrapper ?? []), this.program ?? weir];
+    this.process = spawn(program, [...args, 'node', '--config', this.config],
+      { stdio: ['ignore', out, out], env: { ...process.env, ...this.machine?.env, ...this.env } });
     closeSync(out);
     this.exited = new Promise((done) => this.process.once('exit', (code, signal) => {
       this.ended = { code, signal };
@@ -135,7 +139,7 @@ class Node {
   }
 
   async fetchInternal(path, { body, ...options } = {}) {
-    const at = { host: '127.0.0.1', port: this.ports.internal, path, agent: false };
+    const at = { host: this.address, port: this.ports.internal, path, agent: false };
     const answer = await new Promise((done, fail) => {
       request({ ...at, ...this.cluster.clientCertificate(), ...options }, done).on('error', fail).end(body);
     });
@@ -185,12 +189,14 @@ export class Cluster {
    * - `secret`, `portsOf(name)`: for data folders that exist already.
    * - `pastClock`: the environment of nodes that run in the past. Certificates must be valid then.
    * - `fronts`, `divided`, `configOf(name)`: see homes.mjs.
+   * - `network`: each node runs on a machine of it (faults/network.mjs). It needs `direct`.
    * - `prepare(node)` runs before a node's first start, when its folder exists. */
   static async start(extraConfig = '', folder = process.env.WEIR_E2E_DIR ?? tmpdir(), nodes = 3, options = {}) {
     const { plain, direct, https = false, srt = false, kafka = false, shards = 1, prepare = () => {} } = options;
     const c = Object.assign(new Cluster(), { tls: !plain, https, srt, kafka, shards, nodes: [] });
     c.pastClock = options.pastClock;
     c.whip = options.whip;
+    c.network = options.network;
     c.dir = mkdtempSync(join(folder, 'weir-e2e-'));
     c.secret = options.secret ?? randomBytes(18).toString('hex');
     const away = Boolean(process.env.WEIR_E2E_AWAY) && !options.fronts && !options.divided;
@@ -246,7 +252,7 @@ export class Cluster {
   }
 
   configOf(node, extra) {
-    const lines = [`node.name = ${node.name}`, `node.data = ${node.data ?? join(node.dir, 'data')}`,
+    const lines = [`node.name = ${node.name}`, `node.data = ${node.data ?? join(node.machine?.disk ?? node.dir, 'data')}`,
       `node.web = ${join(top, 'clients/web/dist')}`, `cluster.secret = ${this.secret}`];
     if (!extra.includes('log.segment_mib')) lines.push('log.segment_mib = 4');
     for (const n of this.nodes) {

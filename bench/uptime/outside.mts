@@ -1,0 +1,81 @@
+// Faults that involve something outside the cluster: DNS or further clients.
+// What they start ends with the trial's namespaces.
+import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
+import { createSocket } from 'node:dgram';
+import { appendFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { Chat } from '../../tests/e2e/lib/chat.mjs';
+import { PageViewer } from '../../tests/e2e/lib/faults/clients.mjs';
+import { Encoder } from '../../tests/e2e/lib/faults/encoder.mjs';
+import { ROUTER_ADDRESS } from '../../tests/e2e/lib/faults/network.mjs';
+import { CHANNEL, type Node } from '../../tests/e2e/lib/faults/site.mjs';
+import type { Fault, Role } from './scenario.mjs';
+
+export function withBackupEncoder(role: Role, fault: Fault): Fault {
+  return {
+    ...fault,
+    prepare(site) {
+      const { film, nodes, streams } = site;
+      new Encoder({ film, key: streams[0].key, node: site[role], nodes, app: 'backup' });
+    },
+  };
+}
+
+export function withPage(role: Role, fault: Fault): Fault {
+  return {
+    ...fault,
+    async prepare(site) {
+      // Loading Playwright would cost every other trial a second.
+      const { launch } = await import('../../tests/e2e/lib/browser.mjs');
+      const page = await (await launch()).newPage({ viewport: { width: 720, height: 480 } });
+      await page.goto(`${site[role].http}/${CHANNEL}`);
+      site.audience.push({ server: 'browser', kind: 'page', client: new PageViewer(page) });
+    },
+  };
+}
+
+/** The nodes' names leave the hosts file, so look-ups go to a name server that never responds. */
+export const hangDns: Fault = {
+  domain: 'nodes.test',
+  async configure({ network }) {
+    const files = { hosts: '', 'resolv.conf': `nameserver ${ROUTER_ADDRESS}\n` };
+    for (const [name, text] of Object.entries(files)) {
+      writeFileSync(join(network.dir, name), text);
+      execFileSync('mount', ['--bind', join(network.dir, name), `/etc/${name}`]);
+    }
+    createSocket('udp4').bind(53, ROUTER_ADDRESS);
+    return { prepare: (node) => appendFileSync(join(network.dir, 'hosts'), hostsLine(node)) };
+  },
+  async inject({ network, nodes }, end) {
+    writeFileSync(join(network.dir, 'hosts'), '');
+    await end;
+    writeFileSync(join(network.dir, 'hosts'), nodes.map(hostsLine).join(''));
+  },
+};
+
+function hostsLine({ machine }: Node): string {
+  return `${machine.address} ${machine.hostName}\n`;
+}
+
+/** Three times, so many clients join the room at the second node, read its history, and leave. */
+export function reconnectChats(clients: number): Fault {
+  const room = { room: CHANNEL, history: 50 };
+  return {
+    async inject({ second }, end) {
+      for (let round = 0; round < 3; round++) {
+        const joining: Promise<Chat | undefined>[] = [];
+        while (joining.length < clients) {
+          joining.push(Chat.open(second.ws, room).catch(() => undefined));
+          if (joining.length % 25 === 0) await sleep(1); // the viewers share this process
+        }
+        const joined = (await Promise.all(joining)).filter((chat) => chat !== undefined);
+        assert.ok(joined.length > clients / 2, `only ${joined.length} clients have joined`);
+        await Promise.all(joined.map((chat) => chat.close()));
+        await sleep(3000);
+      }
+      await end;
+    },
+  };
+}

@@ -1,0 +1,294 @@
+// The scenarios. By default a site has three nodes and a relay, and the leader has the encoder.
+import { FROZEN_MS, LARGE_PACKETS, randomPackets } from '../../tests/e2e/lib/faults/network.mjs';
+import type { Options } from '../../tests/e2e/lib/faults/site.mjs';
+import { hangBucket } from './bucket.mjs';
+import {
+  blockPort,
+  closePort,
+  cutAllLinks,
+  cutLink,
+  cutOneWay,
+  failFold,
+  fillDisks,
+  kill,
+  noFault,
+  pauseDisks,
+  restartEach,
+  shiftClock,
+  slowDisks,
+  throttle,
+} from './faults.mjs';
+import { hangDns, reconnectChats, withBackupEncoder, withPage } from './outside.mjs';
+import type { Scenario } from './scenario.mjs';
+
+const APART: Options = { encoderAt: 'second' };
+const SINGLE: Options = { nodes: 1, relay: false };
+const SEVEN: Options = { ...APART, fronts: 4, tls: true, ladder: true };
+
+export const SCENARIOS: Record<string, Scenario> = {
+  control: {
+    about: 'no fault',
+    fault: noFault,
+  },
+
+  // --- Links ---
+  link: {
+    about: "the link between the encoder's node and the leader is cut",
+    fault: cutLink('leader', 'second'),
+    site: APART,
+    figure: 'link_s',
+    isQuick: true,
+  },
+  link_one_way: {
+    about: "the encoder's node receives nothing from the leader",
+    fault: cutOneWay('leader', 'second'),
+    site: APART,
+    figure: 'link_s',
+    isQuick: true,
+  },
+  link_backup: {
+    about: 'as link, with a backup encoder at the third node',
+    fault: withBackupEncoder('third', cutLink('leader', 'second')),
+    site: APART,
+    figure: 'link_s',
+  },
+  link_other: {
+    about: 'the leader has the encoder, and loses its link to another node',
+    fault: cutLink('leader', 'second'),
+    figure: 'link_s',
+    isQuick: true,
+  },
+  link_protected: {
+    about: 'as link_other, in a channel with a password',
+    fault: cutLink('leader', 'second'),
+    site: { password: true, relay: false },
+    figure: 'link_s',
+    isQuick: true,
+  },
+  link_loss: {
+    about: "the link between the encoder's node and the leader loses 20 % of its packets",
+    fault: cutLink('leader', 'second', randomPackets(0.2)),
+    site: APART,
+    figure: 'link_s',
+  },
+  link_large_packets: {
+    about: 'that link loses packets above 1,400 bytes',
+    fault: cutLink('leader', 'second', LARGE_PACKETS),
+    site: APART,
+    figure: 'link_s',
+  },
+  large_packets: {
+    about: "all links of the encoder's node lose packets above 1,400 bytes",
+    fault: cutAllLinks('second', LARGE_PACKETS),
+    site: APART,
+    faulty: ['second'],
+    figure: 'link_s',
+    isQuick: true,
+  },
+  port_peer: {
+    about: "the peer port is blocked between the encoder's node and the leader",
+    fault: blockPort('peer'),
+    site: APART,
+    figure: 'link_s',
+    isQuick: true,
+  },
+  port_broker: {
+    about: "the broker port is blocked between the encoder's node and the leader",
+    fault: blockPort('broker'),
+    site: APART,
+    figure: 'link_s',
+    isQuick: true,
+  },
+  port_http: {
+    about: "the http port is blocked between the encoder's node and the leader",
+    fault: blockPort('http'),
+    site: APART,
+    figure: 'link_s',
+  },
+  port_internal: {
+    about: "the internal port is blocked between the encoder's node and the leader",
+    fault: blockPort('internal'),
+    site: { ...APART, tls: true },
+    figure: 'link_s',
+    isQuick: true,
+  },
+  closed_broker: {
+    about: "no other node reaches the leader's broker port",
+    fault: closePort('leader', 'broker'),
+    site: APART,
+    faulty: ['leader'],
+    figure: 'link_s',
+  },
+  closed_http: {
+    about: "no other node reaches the http port of the encoder's node",
+    fault: closePort('second', 'http'),
+    site: APART,
+    faulty: ['second'],
+    figure: 'link_s',
+  },
+  player: {
+    about: 'the web app plays at a node that loses all links',
+    fault: withPage('third', cutAllLinks('third')),
+    site: { relay: false },
+    faulty: ['third'],
+    figure: 'player_s',
+    isQuick: true,
+    jobs: 3,
+  },
+
+  // --- Disks ---
+  pause: {
+    about: '18 streams, 50 ms for a sync; all disks pause for 5 s',
+    fault: pauseDisks(50, 5),
+    site: { streams: 18 },
+    figure: 'after_pause_s',
+    isQuick: true,
+    jobs: 4,
+  },
+  pause_long: {
+    about: '18 streams, 20 ms for a sync; all disks pause for 15 s',
+    fault: pauseDisks(20, 15),
+    site: { streams: 18 },
+    jobs: 4,
+  },
+  disks_busy: {
+    about: '16 streams; all disks take 200 ms for a sync',
+    fault: slowDisks(200, 'leader', 'second', 'third'),
+    site: { streams: 16 },
+    jobs: 4,
+  },
+  disk_700ms: {
+    about: 'the leader takes 0.7 s for a sync',
+    fault: slowDisks(700, 'leader'),
+    faulty: ['leader'],
+  },
+  disk_slow: {
+    about: 'the leader takes 2 s for a sync',
+    fault: slowDisks(2000, 'leader'),
+    faulty: ['leader'],
+  },
+  disk_frozen: {
+    about: "the leader's disk does not respond",
+    fault: slowDisks(FROZEN_MS, 'leader'),
+    faulty: ['leader'],
+  },
+  disk_full: {
+    about: "the leader's disk is full",
+    fault: fillDisks('leader'),
+    faulty: ['leader'],
+  },
+  two_slow: {
+    about: 'two of three nodes take 2 s for a sync',
+    fault: slowDisks(2000, 'second', 'third'),
+    faulty: ['second', 'third'],
+  },
+  two_full: {
+    about: 'two of three disks are full',
+    fault: fillDisks('second', 'third'),
+    faulty: ['second', 'third'],
+  },
+  single_slow: {
+    about: 'the only node takes 2 s for a sync',
+    fault: slowDisks(2000, 'leader'),
+    site: SINGLE,
+    jobs: 0.5,
+  },
+  single_frozen: {
+    about: 'the only disk does not respond',
+    fault: slowDisks(FROZEN_MS, 'leader'),
+    site: SINGLE,
+    jobs: 0.5,
+  },
+  single_full: {
+    about: 'the only disk is full',
+    fault: fillDisks('leader'),
+    site: SINGLE,
+    jobs: 0.5,
+  },
+
+  // --- Work that the channel does not need ---
+  fold: {
+    about: 'the fold of another partition of the chat fails',
+    fault: failFold,
+    figure: 'bystander_s',
+    isQuick: true,
+  },
+  bucket: {
+    about: 'the bucket hangs while 1,200 viewers want a recording',
+    fault: hangBucket(1200),
+    figure: 'bystander_s',
+    isQuick: true,
+    jobs: 4,
+  },
+  dns: {
+    about: "look-ups of the nodes' names hang",
+    fault: hangDns,
+  },
+  chat_reconnects: {
+    about: '3,000 chat clients reconnect, three times',
+    fault: reconnectChats(3000),
+    jobs: 4,
+  },
+
+  // --- Processes ---
+  cpu: {
+    about: 'the leader runs for 5 ms of every 100',
+    fault: throttle('leader', 5),
+    faulty: ['leader'],
+  },
+  clock_ahead: {
+    about: "the leader's clock is an hour ahead",
+    fault: shiftClock('leader', '+1h'),
+    faulty: ['leader'],
+  },
+  clock_behind: {
+    about: "the leader's clock is an hour behind",
+    fault: shiftClock('leader', '-1h'),
+    faulty: ['leader'],
+  },
+  kill: {
+    about: "the encoder's node is killed",
+    fault: kill('leader'),
+    faulty: ['leader'],
+  },
+  no_quorum: {
+    about: 'two of three nodes are killed',
+    fault: kill('second', 'third'),
+    faulty: ['second', 'third'],
+  },
+  single_restart: {
+    about: 'the only node restarts',
+    fault: restartEach,
+    site: SINGLE,
+    jobs: 0.5,
+  },
+  rolling_restart: {
+    about: 'each node restarts, and the encoder moves three times',
+    fault: restartEach,
+    faulty: ['leader', 'second', 'third'],
+  },
+
+  // --- Seven nodes, TLS and a ladder ---
+  seven_link: {
+    about: "seven nodes; the link between the encoder's node and the leader is cut",
+    fault: cutLink('leader', 'second'),
+    site: SEVEN,
+    figure: 'link_s',
+    isQuick: true,
+    jobs: 3,
+  },
+  seven_homes: {
+    about: "seven nodes; the link between the encoder's node and another home is cut",
+    fault: cutLink('second', 'third'),
+    site: SEVEN,
+    figure: 'link_s',
+    jobs: 3,
+  },
+  seven_pause: {
+    about: 'seven nodes, 50 ms for a sync; all disks pause for 5 s',
+    fault: pauseDisks(50, 5),
+    site: SEVEN,
+    figure: 'after_pause_s',
+    jobs: 3,
+  },
+};
