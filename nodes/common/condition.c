@@ -5,6 +5,7 @@
 
 #include "base/system/time_gauge.h"
 #include "nodes/common/keyring.h"
+#include "nodes/detour/monitor.h"
 
 #define NO_MAJORITY_NS 3000000000u
 #define GRADE_SLOW     2 /* enum disk_grade */
@@ -132,8 +133,14 @@ static void add_disk_problem(struct problems *list, enum condition_disk disk)
 
 /* --- The node --- */
 
+static void add_link_problem(void *list, const struct bad_link *bad)
+{
+    problems_add_link(list, bad->peer, bad->port, bad->state);
+}
+
 void condition_problems(const struct node *node, struct problems *list)
 {
+    detour_monitor_each_bad_link(node->links, add_link_problem, list);
     add_disk_problem(list, CONDITION_DATA_DISK);
     if (node->store != NULL) {
         add_disk_problem(list, CONDITION_MEDIA_DISK);
