@@ -55,7 +55,7 @@ bool feed_lacks_space(const struct feed *f);
 uint32_t feed_working_node(const struct feed *f);
 /* Replaces a running worker, if possible by one on that node; 0: on any other. */
 void feed_move_worker(struct feed *f, uint32_t node_id);
-/* The next worker starts at the newest key frame, behind a discontinuity. Replaces a running one. */
+/* Continues with a new worker at the newest key frame, behind a discontinuity. */
 void feed_skip_ahead(struct feed *f);
 /* No more frames follow: the worker sends the rest of its output. */
 void feed_finish(struct feed *f);

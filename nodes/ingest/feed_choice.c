@@ -7,7 +7,8 @@
 
 #define AVOID_NS     3000000000ULL /* a node that failed is not chosen for this long */
 #define LOAD_UNKNOWN UINT32_MAX
-/* A stream that is only packaged stays here unless this node has so much more load: that saves a hop. */
+/* A stream that is only packaged stays here unless this node has so much more load: that saves a
+ * hop. */
 #define OWN_NODE_BONUS 300
 /* A node that is no home is chosen when it has so much less load: each part makes more hops. */
 #define AWAY_PENALTY 300
