@@ -12,7 +12,6 @@
 #include "nodes/ingest/backlog.h"
 #include "nodes/ingest/homes/tracker.h"
 #include "nodes/ingest/progress/delay.h"
-#include "nodes/ingest/reach.h"
 
 struct feed;
 
@@ -20,7 +19,6 @@ struct feed_options {
     char channel[NAME_LEN_MAX + 1];
     struct tracker *tracker;   /* of the channel; borrowed */
     const struct delay *delay; /* of the session; borrowed */
-    const struct reach *reach; /* borrowed */
     struct pool *pool;         /* borrowed; may be NULL */
     int64_t session_epoch;
     bool on_demand;  /* qualities without viewers pause */
@@ -53,7 +51,7 @@ bool feed_is_watched(const struct feed *f);
 bool feed_lacks_space(const struct feed *f);
 /* The id of the worker's node. While no worker runs, it is this node's. */
 uint32_t feed_working_node(const struct feed *f);
-/* Replaces a running worker, if possible by one on that node; 0: on any other. */
+/* Replaces a running worker, if possible by one on that node. */
 void feed_move_worker(struct feed *f, uint32_t node_id);
 /* Continues with a new worker at the newest key frame, behind a discontinuity. */
 void feed_skip_ahead(struct feed *f);

@@ -31,9 +31,6 @@ static int64_t weighted_load(const struct feed *f, unsigned candidate)
     if (f->candidates.at[candidate]->id != f->node->self->id) {
         return load;
     }
-    if (f->options.reach->is_blocked) {
-        return UINT32_MAX; /* the last choice */
-    }
     return load - (feed_encodes(f) ? 1 : OWN_NODE_BONUS);
 }
 

@@ -18,9 +18,7 @@
 struct reach {
     unsigned silent; /* consecutive checks without a majority */
     bool cut_off;
-    /* The owner sets these. */
-    int64_t cut_off_from_ms, cut_off_until_ms; /* the last time, by the wall clock */
-    bool is_blocked;                           /* progress/inbound.h */
+    int64_t cut_off_from_ms, cut_off_until_ms; /* the last time, by the wall clock; the owner's */
 };
 
 /* Every REACH_CHECK_MS; `silent_ns` as of weir_client_silent_ns. True when cut_off has changed. */

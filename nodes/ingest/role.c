@@ -18,7 +18,6 @@
 #include "nodes/ingest/homes/answers.h"
 #include "nodes/ingest/machine.h"
 #include "nodes/ingest/placeholder.h"
-#include "nodes/ingest/progress/inbound.h"
 #include "nodes/ingest/pull/pulls.h"
 #include "nodes/ingest/reach.h"
 #include "nodes/ingest/rerun/reruns.h"
@@ -52,7 +51,6 @@ struct ingest {
     struct env_timer reach_timer;
     struct reach reach;
     struct reach majority; /* also counts dead processes; only for the metric */
-    struct inbound inbound;
     struct metric *cut_off;
     struct hold_watch holds;
     struct grace *grace;
@@ -309,23 +307,6 @@ static void offer_placeholder(void *data, const struct lifecycle_channel *c, uin
 
 /* --- Cut off from the cluster --- */
 
-static void check_inbound(struct ingest *in)
-{
-    if (in->n_seats > 0) {
-        inbound_tick(&in->inbound);
-    }
-    if (in->reach.is_blocked == inbound_is_blocked(&in->inbound)) {
-        return;
-    }
-    in->reach.is_blocked = !in->reach.is_blocked;
-    log_event(in->reach.is_blocked ? LOG_WARN : LOG_INFO,
-              in->reach.is_blocked ? "ingest_unreachable" : "ingest_reachable", "sessions=%u",
-              in->n_seats);
-    for (unsigned i = 0; i < in->n_seats && in->reach.is_blocked; i++) {
-        session_on_blocked(in->seats[i]->session);
-    }
-}
-
 static void on_reach_check(struct env_timer *timer)
 {
     struct ingest *in = timer->data;
@@ -339,7 +320,6 @@ static void on_reach_check(struct env_timer *timer)
             in->reach.cut_off_from_ms = in->reach.cut_off_until_ms;
         }
     }
-    check_inbound(in);
     /* Two checks early, so that the metric is set when /readyz reports the same. */
     uint64_t early_ns = 2 * (uint64_t)REACH_CHECK_MS * 1000000;
     (void)reach_check(&in->majority, weir_client_no_majority_ns(in->node->client) + early_ns);
@@ -407,7 +387,6 @@ static int ingest_start(struct node *node, void **ret_state, struct error *err)
         .descriptors_max = descriptors_share(DESCRIPTORS_RTMP),
     };
     in->node = node;
-    in->inbound.node = node;
     in->holds = (struct hold_watch){.node = node, .available_since_ms = env_wall_ms(node->env)};
     admission_init(&in->admission, node->env, &rules);
     int rc = open_ports(in, err);
@@ -493,7 +472,6 @@ static void ingest_stop(void *state, void (*cb)(void *data), void *data)
     in->stopped_data = data;
     close_listeners(in);
     env_timer_close(&in->reach_timer);
-    inbound_close(&in->inbound);
     machine_free(in->machine);
     answers_stop(&in->answers);
     views_unlisten(&in->views);

@@ -304,7 +304,6 @@ static int start_delivery(struct session *s, const struct lifecycle_channel *c)
     int64_t kept_ms = recent_span_ms(&s->recent) > 0 ? recent_span_ms(&s->recent) : 0;
     struct feed_options options = {.tracker = &s->tracker,
                                    .delay = &s->delay,
-                                   .reach = s->owner.reach,
                                    .session_epoch = c->session_epoch,
                                    .wall_ms = env_wall_ms(s->node->env) - start_ms - kept_ms};
     stream_settings_get(s->node, s->channel, &settings);

@@ -44,8 +44,6 @@ bool session_is_placeholder(const struct session *s, const char *channel);
 void session_on_key(struct session *s, const char *channel);
 /* Rejects or disconnects the encoder because this node is cut off. Idempotent. */
 void session_on_cut_off(struct session *s);
-/* Moves its worker away, because other nodes can't connect to this one. */
-void session_on_blocked(struct session *s);
 /* True when the session owns the channel and receives frames. */
 bool session_is_live(const struct session *s, const char *channel);
 /* Answers with the figures of a live session (health_report.h). */

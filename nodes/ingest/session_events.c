@@ -94,13 +94,6 @@ void session_on_cut_off(struct session *s)
     }
 }
 
-void session_on_blocked(struct session *s)
-{
-    if (s->state == SESSION_LIVE && feed_working_node(s->feed) == s->node->self->id) {
-        feed_move_worker(s->feed, 0);
-    }
-}
-
 static void on_end(struct session *s, const char *reason)
 {
     bool is_second = s->rank == RANK_PRIMARY && s->epoch == LIFECYCLE_NO_EPOCH;

@@ -18,7 +18,6 @@ struct check {
     struct weir_offsets_req offsets;
     bool awaits_offsets; /* that request can't be cancelled, and may outlast the call */
     bool has_offsets;
-    bool reaches_caller;
     struct call *pings[HOMES_LIST_MAX];
     unsigned n_reached, n_needed; /* homes */
 };
@@ -43,7 +42,6 @@ static void answer(void *data)
     Weir__PathCheckReply reply = WEIR__PATH_CHECK_REPLY__INIT;
     reply.reaches_log = reaches_log(c);
     reply.reaches_homes = c->n_reached >= c->n_needed;
-    reply.reaches_caller = c->reaches_caller;
     reply.high_watermark = c->has_offsets ? c->offsets.high_watermark : 0;
     for (unsigned i = 0; i < HOMES_LIST_MAX; i++) {
         call_cancel(&c->pings[i]);
@@ -98,27 +96,12 @@ static void ping_homes(struct check *c)
     }
 }
 
-static void on_called_back(void *data, int rc, const void *reply)
-{
-    struct check *c = data;
-    (void)reply;
-    c->reaches_caller = rc == 0;
-    call_wake(c->in);
-}
-
-static void call_back(struct check *c, const struct config_node *caller)
-{
-    const Weir__PathCheckRequest ping = WEIR__PATH_CHECK_REQUEST__INIT;
-    (void)call_node(c->node, caller, &ping.base, on_called_back, c, &c->pings[0]);
-}
-
 static void on_request(void *data, struct incoming *in, const void *request)
 {
     struct path_checks *all = data;
     const struct node *node = all->node;
     const Weir__PathCheckRequest *m = request;
-    const struct config_node *caller = m->caller_id != 0 ? node_with_id(node, m->caller_id) : NULL;
-    if (caller == NULL && !name_valid(m->channel)) {
+    if (!name_valid(m->channel)) {
         const Weir__PathCheckReply empty = WEIR__PATH_CHECK_REPLY__INIT;
         call_reply(in, &empty.base);
         return;
@@ -130,15 +113,11 @@ static void on_request(void *data, struct incoming *in, const void *request)
     }
     c->node = node;
     c->in = in;
-    list_push_back(&all->open, &c->link);
-    call_hold(in, answer, c);
-    if (caller != NULL) {
-        call_back(c, caller);
-        return;
-    }
     c->channel = m->channel;
     c->partition = views_partition(node->views, VIEW_LIFECYCLE, m->channel);
     c->offsets.data = c;
+    list_push_back(&all->open, &c->link);
+    call_hold(in, answer, c);
     ping_homes(c);
     c->awaits_offsets = weir_offsets(node->client, view_topic_names[VIEW_LIFECYCLE], c->partition,
                                      true, &c->offsets, on_offsets) == 0;

@@ -1,7 +1,6 @@
 /* Serves the call `path_check`: whether this node reaches all that a channel's parts need. That is
  * the leader of the channel's partition, and enough of its homes. The check writes nothing, so it
- * adds no load to slow disks, and does not fail because of them. Instead of that, a caller may ask
- * to be called back. Loop thread. */
+ * adds no load to slow disks, and does not fail because of them. Loop thread. */
 #ifndef NODES_COMMON_ENCODERS_PATH_CHECK_H
 #define NODES_COMMON_ENCODERS_PATH_CHECK_H
 

@@ -83,7 +83,7 @@ static void on_compared(struct failover *f, int rc, bool has_passed)
         confirm(f, can_assign ? FAILOVER_MOVE_WORKER : FAILOVER_RELEASE_ENCODER, f->n_rounds > 1);
     } else if (rc != 0 && rc != CALL_NOT_SERVED && is_isolated(f)) {
         f->better_id = 0;
-        confirm(f, FAILOVER_RELEASE_ENCODER, rc != WEIR_ETIMEOUT || f->n_rounds > 1);
+        confirm(f, FAILOVER_RELEASE_ENCODER, true);
     } else {
         end_round(f);
     }

@@ -10,7 +10,6 @@
 #include "cluster_world.h"
 #include "nodes/common/encoders/path_check.h"
 #include "nodes/ingest/progress/failover.h"
-#include "nodes/ingest/progress/inbound.h"
 #include "proto/calls/media.pb-c.h"
 
 enum path { GOOD, NO_LOG, NO_HOMES, SILENT, OLD_VERSION };
@@ -180,32 +179,10 @@ static void path_check__fails_before_a_late_answer(void **state)
     w.offsets->cb(w.offsets, 0);
 }
 
-static bool is_blocked_after(struct inbound *in, int rc, bool n2_reaches, bool n3_reaches)
-{
-    for (unsigned second = 0; second < 4; second++) {
-        inbound_tick(in);
-        virtual_env_run(&cluster.env, 1000000);
-        assert_true(cluster_answer(2, rc, &(Weir__PathCheckReply){.reaches_caller = n2_reaches}) ||
-                    cluster_answer(3, rc, &(Weir__PathCheckReply){.reaches_caller = n3_reaches}));
-    }
-    return inbound_is_blocked(in);
-}
-
-static void node__is_blocked_only_while_all_that_answer_fail_to_call_back(void **state)
-{
-    struct inbound in = {.node = &cluster.node};
-    (void)state;
-    assert_false(is_blocked_after(&in, 0, false, true));
-    assert_false(is_blocked_after(&in, WEIR_ETIMEOUT, false, false));
-    assert_true(is_blocked_after(&in, 0, false, false));
-    assert_false(is_blocked_after(&in, 0, true, false));
-}
-
 int main(void)
 {
 #define TEST(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
     const struct CMUnitTest tests[] = {
-        TEST(node__is_blocked_only_while_all_that_answer_fail_to_call_back),
         TEST(slow_disks__move_nothing_and_cost_few_calls),
         TEST(lost_quorum__moves_nothing_even_if_others_reconnect_first),
         TEST(detour__that_comes_during_the_checks_moves_nothing),

@@ -28,7 +28,6 @@ static struct world {
     struct lifecycle_channel channel;
     struct tracker tracker;
     struct delay delay;
-    struct reach reach;
     struct feed *feed;
     int64_t epochs, warned_dts;
     struct view_submit *submit;
@@ -209,7 +208,6 @@ static int setup(void **state)
     struct feed_options options = {.channel = "alice",
                                    .tracker = &w.tracker,
                                    .delay = &w.delay,
-                                   .reach = &w.reach,
                                    .session_epoch = EPOCH,
                                    .on_demand = true};
     struct feed_events events = {.failed = on_failed, .warning = on_warning};
@@ -472,16 +470,6 @@ static void feed__moves_its_worker_to_a_node_with_more_load(void **state)
     assert_true(s->closed && w.dialled == 2);
 }
 
-static void feed__avoids_its_own_node_while_that_is_blocked(void **state)
-{
-    (void)state;
-    w.own_load = 0;
-    w.reach.is_blocked = true;
-    virtual_stream_read(link_opens(), NULL, 0, WEIR_ECLOSED);
-    nodes_answer();
-    assert_int_equal(w.dialled, 1);
-}
-
 static unsigned count_pictures(const struct virtual_stream *s)
 {
     struct wire_frame f;
@@ -527,7 +515,6 @@ int main(void)
 {
 #define TEST(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
     const struct CMUnitTest tests[] = {
-        TEST(feed__avoids_its_own_node_while_that_is_blocked),
         TEST(feed__replaces_failing_workers_less_and_less_often),
         TEST(feed__moves_its_worker_to_a_node_with_more_load),
         TEST(feed__replays_its_backlog_unless_it_skips_ahead),
