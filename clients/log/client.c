@@ -1,6 +1,7 @@
 /* Brokers, metadata, and the start and end of a client. */
 #include "base/system/period.h"
 #include "clients/log/client_priv.h"
+#include "clients/log/controller.h"
 
 #include <assert.h>
 #include <errno.h>
@@ -222,6 +223,11 @@ static uint64_t heard_ns(struct weir_client *c, uint32_t node_id, bool counts_re
         at = b->refused_ns;
     }
     return at > c->created_ns ? at : c->created_ns;
+}
+
+uint64_t client_node_silent_ns(struct weir_client *c, uint32_t node_id)
+{
+    return env_now_ns(c->env) - heard_ns(c, node_id, false);
 }
 
 static uint64_t since_majority_ns(struct weir_client *c, bool counts_refusals)

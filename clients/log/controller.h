@@ -18,6 +18,8 @@ int client_find_controller(struct weir_client *client, struct client_controller 
  * CONFIG_NODES_MAX inactive items, which get `data`. Returns how many were sent. */
 unsigned client_describe_at_all(struct weir_client *client, const struct bytes *attachment,
                                 struct broker_request *requests, broker_reply_cb cb, void *data);
+/* Time since that node's broker last answered, or else since the client's start. */
+uint64_t client_node_silent_ns(struct weir_client *client, uint32_t node_id);
 /* For thousands of clients of the same brokers. A broker that is down is dialled once a second
  * instead of ten times, and its loss causes no requests for metadata: the others push it. */
 void client_be_one_of_many(struct weir_client *client);

@@ -4,6 +4,7 @@
 #include <sys/param.h>
 
 #include "base/system/time_gauge.h"
+#include "nodes/common/homes/isolation.h"
 #include "nodes/common/keyring.h"
 #include "nodes/detour/monitor.h"
 
@@ -193,6 +194,10 @@ const char *condition_hindrance(const struct node *node)
         return "no leader: this node is linked to no majority of the cluster; check the other "
                "nodes and the peer ports. A new node needs cluster.join = yes and "
                "`weir cluster add`. " RECOVER_HELP;
+    }
+    if (isolation_is_evident(node)) {
+        return "isolated: the other nodes run, but this node reaches none of them over HTTP; check "
+               "its firewall";
     }
     return NULL;
 }

@@ -21,7 +21,7 @@ struct reach {
     int64_t cut_off_from_ms, cut_off_until_ms; /* the last time, by the wall clock; the owner's */
 };
 
-/* Every REACH_CHECK_MS; `silent_ns` as of weir_client_silent_ns. True when cut_off has changed. */
+/* Every REACH_CHECK_MS; `silent_ns` as of condition_silent_ns. True when cut_off has changed. */
 bool reach_check(struct reach *r, uint64_t silent_ns);
 
 #endif

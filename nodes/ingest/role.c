@@ -10,6 +10,7 @@
 #include "base/metrics.h"
 #include "net/outbound/dial.h"
 #include "nodes/common/calls/calls.h"
+#include "nodes/common/condition.h"
 #include "nodes/common/encoders/path_check.h"
 #include "nodes/common/stream_settings.h"
 #include "nodes/homes/homes.h"
@@ -311,7 +312,7 @@ static void on_reach_check(struct env_timer *timer)
 {
     struct ingest *in = timer->data;
     env_timer_start_aligned(timer, REACH_CHECK_MS * 1000, on_reach_check);
-    if (reach_check(&in->reach, weir_client_silent_ns(in->node->client))) {
+    if (reach_check(&in->reach, condition_silent_ns(in->node))) {
         log_event(in->reach.cut_off ? LOG_WARN : LOG_INFO,
                   in->reach.cut_off ? "ingest_cut_off" : "ingest_reaches_others", "sessions=%u",
                   in->n_seats);

@@ -4,6 +4,7 @@
 #include <sys/param.h>
 
 #include "nodes/common/calls/calls.h"
+#include "nodes/common/homes/isolation.h"
 #include "nodes/homes/homes.h"
 #include "proto/calls/media.pb-c.h"
 
@@ -20,6 +21,7 @@ struct check {
     bool has_offsets;
     struct call *pings[HOMES_LIST_MAX];
     unsigned n_reached, n_needed; /* homes */
+    bool reaches_other_home;
 };
 
 /* A home gets its verdicts from its own view. One that lags for a moment is good enough. */
@@ -42,6 +44,9 @@ static void answer(void *data)
     Weir__PathCheckReply reply = WEIR__PATH_CHECK_REPLY__INIT;
     reply.reaches_log = reaches_log(c);
     reply.reaches_homes = c->n_reached >= c->n_needed;
+    reply.is_isolated =
+        reply.reaches_log && !reply.reaches_homes && !c->reaches_other_home &&
+        isolation_others_can_store(c->node, homes_partition(c->node->homes, c->channel));
     reply.high_watermark = c->has_offsets ? c->offsets.high_watermark : 0;
     for (unsigned i = 0; i < HOMES_LIST_MAX; i++) {
         call_cancel(&c->pings[i]);
@@ -78,8 +83,11 @@ static void on_pinged(void *data, int rc, const void *reply)
 {
     struct check *c = data;
     (void)reply;
-    c->n_reached += rc == 0 || rc == CALL_NOT_SERVED;
-    wake_if_passed(c);
+    if (rc == 0 || rc == CALL_NOT_SERVED) {
+        c->n_reached++;
+        c->reaches_other_home = true;
+        wake_if_passed(c);
+    }
 }
 
 static void ping_homes(struct check *c)
@@ -92,7 +100,11 @@ static void ping_homes(struct check *c)
     homes_targets(node->homes, homes_partition(node->homes, c->channel), &homes);
     c->n_needed = MIN(homes.n, node->config->media_replicas);
     for (unsigned i = 0; i < homes.n; i++) {
-        (void)call_node(node, homes.at[i], &ping.base, on_pinged, c, &c->pings[i]);
+        if (homes.at[i]->id == node->self->id) {
+            c->n_reached++;
+        } else {
+            (void)call_node(node, homes.at[i], &ping.base, on_pinged, c, &c->pings[i]);
+        }
     }
 }
 

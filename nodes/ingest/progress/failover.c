@@ -3,6 +3,7 @@
 #include <assert.h>
 
 #include "base/backoff.h"
+#include "nodes/homes/division.h"
 #include "nodes/ingest/homes/candidates.h"
 #include "proto/calls/media.pb-c.h"
 
@@ -55,19 +56,6 @@ static void compare(struct failover *f)
     end_round(f);
 }
 
-/* This node can't ask the homes, but the controller reports enough of them as live. */
-static bool is_isolated(const struct failover *f)
-{
-    const struct node *node = f->tracker->node;
-    struct candidates live;
-    unsigned n_others = 0;
-    candidates_find(node, f->tracker->channel, 0, &live);
-    for (unsigned i = 0; i < live.n_homes; i++) {
-        n_others += live.at[i]->id != node->self->id;
-    }
-    return suspects_self(f) && f->lacks_only_homes && n_others >= node->config->media_replicas;
-}
-
 static void confirm(struct failover *f, enum failover_decision decision, bool is_doubtful)
 {
     unsigned usual = decision == FAILOVER_RELEASE_ENCODER ? 2 : 1; /* a release loses video */
@@ -76,27 +64,30 @@ static void confirm(struct failover *f, enum failover_decision decision, bool is
     check(f, FAILOVER_CONFIRMING, f->suspect_id);
 }
 
-static void on_compared(struct failover *f, int rc, bool has_passed)
+static void on_compared(struct failover *f, bool has_passed)
 {
     bool can_assign = !suspects_self(f) || f->lacks_only_homes;
     if (has_passed) {
         confirm(f, can_assign ? FAILOVER_MOVE_WORKER : FAILOVER_RELEASE_ENCODER, f->n_rounds > 1);
-    } else if (rc != 0 && rc != CALL_NOT_SERVED && is_isolated(f)) {
-        f->better_id = 0;
-        confirm(f, FAILOVER_RELEASE_ENCODER, true);
     } else {
         end_round(f);
     }
 }
 
-static void on_suspect_failed(struct failover *f)
+static void on_suspect_failed(struct failover *f, bool is_isolated)
 {
+    if (f->state == FAILOVER_SUSPECTING && is_isolated) {
+        f->better_id = 0;
+        confirm(f, FAILOVER_RELEASE_ENCODER,
+                f->n_rounds > 1 || homes_are_divided(f->tracker->node->homes));
+        return;
+    }
     if (f->state == FAILOVER_SUSPECTING) {
         compare(f);
         return;
     }
     assert(f->state == FAILOVER_CONFIRMING && f->n_confirmations_left > 0);
-    if (f->better_id == 0 && !is_isolated(f)) {
+    if (f->better_id == 0 && !is_isolated) {
         end_round(f);
     } else if (--f->n_confirmations_left > 0) {
         check(f, FAILOVER_CONFIRMING, f->suspect_id);
@@ -114,12 +105,12 @@ static void on_checked(void *data, int rc, const void *reply)
         tracker_require(f->tracker, m->high_watermark - 1); /* only this view may be stalled */
     }
     if (f->state == FAILOVER_COMPARING) {
-        on_compared(f, rc, has_passed);
+        on_compared(f, has_passed);
     } else if (rc != 0 || has_passed) {
         end_round(f);
     } else {
         f->lacks_only_homes = m->reaches_log;
-        on_suspect_failed(f);
+        on_suspect_failed(f, suspects_self(f) && m->is_isolated);
     }
 }
 

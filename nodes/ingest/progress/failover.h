@@ -6,6 +6,7 @@
  *
  *   IDLE        the session is stalled                    -> SUSPECTING
  *   SUSPECTING  the suspect fails                         -> COMPARING
+ *               it is this node, and can ask no other     -> CONFIRMING
  *   COMPARING   another node passes                       -> CONFIRMING
  *   CONFIRMING  the suspect keeps failing                 -> DECIDED
  *   DECIDED     the next tick returns the decision        -> IDLE
@@ -34,7 +35,7 @@ struct failover {
     enum failover_state state;
     enum failover_decision decision;
     uint32_t suspect_id;
-    uint32_t better_id; /* the node for FAILOVER_MOVE_WORKER */
+    uint32_t better_id; /* the node that has passed; 0: this one is isolated */
     bool lacks_only_homes;
     unsigned n_rounds, n_confirmations_left;
     uint64_t next_round_ns;

@@ -7,12 +7,15 @@
 
 #include <cmocka.h>
 
+#include "clients/log/controller.h"
 #include "cluster_world.h"
 #include "nodes/common/encoders/path_check.h"
+#include "nodes/common/homes/isolation.h"
+#include "nodes/homes/members.h"
 #include "nodes/ingest/progress/failover.h"
 #include "proto/calls/media.pb-c.h"
 
-enum path { GOOD, NO_LOG, NO_HOMES, SILENT, OLD_VERSION };
+enum path { GOOD, NO_LOG, NO_HOMES, ISOLATED, SILENT, OLD_VERSION };
 
 static struct world {
     struct tracker tracker;
@@ -20,6 +23,7 @@ static struct world {
     struct weir_offsets_req *offsets;
     Weir__PathCheckReply reply;
     bool is_woken;
+    uint32_t dead_id;
 } w;
 
 __typeof__(weir_offsets) __wrap_weir_offsets;
@@ -33,6 +37,13 @@ int __wrap_weir_offsets(struct weir_client *client, const char *topic, uint32_t 
     req->cb = cb;
     w.offsets = req;
     return 0;
+}
+
+__typeof__(client_node_silent_ns) __wrap_client_node_silent_ns;
+uint64_t __wrap_client_node_silent_ns(struct weir_client *client, uint32_t node_id)
+{
+    (void)client;
+    return node_id == w.dead_id ? UINT64_MAX : 0;
 }
 
 __typeof__(call_hold) __wrap_call_hold;
@@ -77,8 +88,10 @@ static int teardown(void **state)
 static bool answer(uint32_t id, enum path path)
 {
     static const int results[] = {[SILENT] = WEIR_ETIMEOUT, [OLD_VERSION] = CALL_NOT_SERVED};
-    const Weir__PathCheckReply reply = {
-        .reaches_log = path != NO_LOG, .reaches_homes = path != NO_HOMES, .high_watermark = 70};
+    const Weir__PathCheckReply reply = {.reaches_log = path != NO_LOG,
+                                        .reaches_homes = path != NO_HOMES && path != ISOLATED,
+                                        .is_isolated = path == ISOLATED,
+                                        .high_watermark = 70};
     return cluster_answer(id, results[path], &reply);
 }
 
@@ -139,7 +152,8 @@ static void encoder__is_released_by_a_node_that_cannot_move_the_worker(void **st
 {
     (void)state;
     assert_int_equal(stall(5, 1, NO_LOG, GOOD), FAILOVER_RELEASE_ENCODER);
-    assert_int_equal(stall(20, 1, NO_HOMES, SILENT), FAILOVER_RELEASE_ENCODER);
+    assert_int_equal(stall(5, 1, ISOLATED, SILENT), FAILOVER_RELEASE_ENCODER);
+    assert_int_equal(stall(60, 1, NO_HOMES, SILENT), FAILOVER_STAY);
 }
 
 static void old_nodes__prove_nothing(void **state)
@@ -154,7 +168,7 @@ static void begin_check(struct path_checks *checks)
     const Weir__PathCheckRequest request = {.channel = message_text("alice")};
     path_checks_start(checks, &cluster.node);
     cluster.handler(cluster.handler_data, (struct incoming *)&w, &request);
-    assert_true(answer(1, GOOD) && answer(2, SILENT));
+    assert_true(answer(2, SILENT));
 }
 
 static void path_check__passes_with_the_leader_and_enough_homes(void **state)
@@ -179,10 +193,34 @@ static void path_check__fails_before_a_late_answer(void **state)
     w.offsets->cb(w.offsets, 0);
 }
 
+static bool check_finds_isolation(void)
+{
+    struct path_checks checks;
+    begin_check(&checks);
+    w.offsets->cb(w.offsets, 0);
+    path_checks_stop(&checks);
+    return w.reply.is_isolated;
+}
+
+static void node__is_isolated_if_only_the_brokers_of_enough_homes_answer(void **state)
+{
+    (void)state;
+    cluster.node.views = (struct views *)&w; /* any but NULL */
+    for (uint32_t i = 1; i < N_NODES; i++) {
+        assert_false(isolation_is_evident(&cluster.node));
+        homes_take_facts(cluster.node.homes, i,
+                         &(struct member_facts){.id = i + 1, .silent_ms = 5000});
+    }
+    assert_true(check_finds_isolation() && isolation_is_evident(&cluster.node));
+    w.dead_id = 3;
+    assert_false(check_finds_isolation() || isolation_is_evident(&cluster.node));
+}
+
 int main(void)
 {
 #define TEST(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
     const struct CMUnitTest tests[] = {
+        TEST(node__is_isolated_if_only_the_brokers_of_enough_homes_answer),
         TEST(slow_disks__move_nothing_and_cost_few_calls),
         TEST(lost_quorum__moves_nothing_even_if_others_reconnect_first),
         TEST(detour__that_comes_during_the_checks_moves_nothing),
