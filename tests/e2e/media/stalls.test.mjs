@@ -12,7 +12,7 @@ const lateSeconds = () => n1.metric('weir_ingest_late_seconds_total');
 
 async function publishes() {
   const playlist = async () => (await n1.get('/hls/alice/source.m3u8')).text();
-  const earlier = await playlist();
+  const earlier = await until('the playlist', playlist);
   await until('a new part', async () => {
     const text = await playlist();
     return text !== earlier && text.includes('PRELOAD-HINT');
