@@ -209,6 +209,7 @@ static void on_async(uv_async_t *async)
     struct env_uv *e = async->data;
     run_posted(e);
     resolver_reap(&e->resolver);
+    io_pool_reap(&e->live_pool);
     io_pool_reap(&e->pool);
 }
 
@@ -287,7 +288,8 @@ int env_uv_new(struct uv_loop_s *loop, struct env **ret_env, struct error *err)
     list_init(&e->ended_sends);
     list_init(&e->posts);
     pthread_mutex_init(&e->post_lock, NULL);
-    io_pool_init(&e->pool);
+    io_pool_init(&e->pool, e, IO_THREADS, IO_THREADS);
+    io_pool_init(&e->live_pool, e, 1, CALL_KEYS_LIVE);
     resolver_init(&e->resolver, &e->base, &e->async);
     /* A write to a closed connection must return an error, not end the process. */
     (void)signal(SIGPIPE, SIG_IGN);
@@ -307,7 +309,9 @@ void env_uv_free(struct env *env)
         return;
     }
     struct env_uv *e = env_uv_of(env);
+    io_pool_close(&e->live_pool);
     io_pool_close(&e->pool);
+    io_pool_reap(&e->live_pool);
     io_pool_reap(&e->pool);
     resolver_close(&e->resolver);
     uv_close((uv_handle_t *)&e->async, on_closed);

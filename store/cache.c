@@ -18,9 +18,10 @@ struct object {
 
 struct chunk {
     struct list link;   /* in the object */
-    struct list used;   /* in the cache, oldest use first */
+    struct list used;   /* in the cache's `live`, or else in its `used` */
     struct list unread; /* in the cache, from its offer until it is read */
     uint64_t offered_ns;
+    uint64_t live_until_ns; /* 0: not live */
     struct object *object;
     uint64_t position;
     struct http_body *body;
@@ -28,7 +29,8 @@ struct chunk {
 
 struct store_cache {
     struct map objects;
-    struct list used, unread;
+    struct list used;         /* oldest use first */
+    struct list live, unread; /* oldest first */
     uint64_t bytes, bytes_max;
 };
 
@@ -39,6 +41,7 @@ int store_cache_new(uint64_t bytes_max, struct store_cache **ret_cache)
         return WEIR_ENOMEM;
     }
     list_init(&c->used);
+    list_init(&c->live);
     list_init(&c->unread);
     c->bytes_max = bytes_max;
     *ret_cache = c;
@@ -70,6 +73,7 @@ void store_cache_free(struct store_cache *c)
     if (c == NULL) {
         return;
     }
+    list_move_all(&c->used, &c->live);
     while (!list_empty(&c->used)) {
         chunk_free(c, list_entry(c->used.next, struct chunk, used));
     }
@@ -117,14 +121,14 @@ static void insert(struct store_cache *c, struct object *o, struct chunk *k)
         }
     }
     list_push_back(at, &k->link); /* before `at` */
-    list_push_back(&c->used, &k->used);
+    list_push_back(k->live_until_ns != 0 ? &c->live : &c->used, &k->used);
     c->bytes += k->body->len + CHUNK_OVERHEAD;
     drop_overlapped(c, o, k);
 }
 
 /* NULL: not kept. */
 static struct chunk *chunk_add(struct store_cache *c, const char *name, uint64_t position,
-                               struct http_body *body)
+                               struct http_body *body, uint64_t live_until_ns)
 {
     if (body->len == 0 || body->len + CHUNK_OVERHEAD > c->bytes_max) {
         return NULL;
@@ -137,10 +141,16 @@ static struct chunk *chunk_add(struct store_cache *c, const char *name, uint64_t
         return NULL;
     }
     *k = (struct chunk){.object = o, .position = position, .body = http_body_ref(body)};
+    k->live_until_ns = live_until_ns;
     list_init(&k->unread);
     insert(c, o, k);
     while (c->bytes > c->bytes_max) {
-        chunk_free(c, list_entry(c->used.next, struct chunk, used));
+        struct list *first = list_empty(&c->used) ? c->live.next : c->used.next;
+        struct chunk *victim = list_entry(first, struct chunk, used);
+        if (victim == k) {
+            k = NULL;
+        }
+        chunk_free(c, victim);
     }
     return k;
 }
@@ -148,12 +158,34 @@ static struct chunk *chunk_add(struct store_cache *c, const char *name, uint64_t
 void store_cache_put(struct store_cache *c, const char *name, uint64_t position,
                      struct http_body *body)
 {
-    (void)chunk_add(c, name, position, body);
+    (void)chunk_add(c, name, position, body, 0);
 }
 
-void store_cache_offer(struct store_cache *c, const char *name, uint64_t position,
-                       struct http_body *body, uint64_t now_ns)
+void store_cache_age(struct store_cache *c, uint64_t now_ns)
 {
+    LIST_FOREACH_SAFE(it, next, &c->live)
+    {
+        struct chunk *k = list_entry(it, struct chunk, used);
+        if (now_ns < k->live_until_ns) {
+            break;
+        }
+        k->live_until_ns = 0;
+        list_remove(it);
+        list_push_back(&c->used, it);
+    }
+}
+
+void store_cache_put_live(struct store_cache *c, const char *name, uint64_t position,
+                          struct http_body *body, uint64_t now_ns)
+{
+    store_cache_age(c, now_ns);
+    (void)chunk_add(c, name, position, body, now_ns + STORE_CACHE_LIVE_NS);
+}
+
+static void offer(struct store_cache *c, const char *name, uint64_t position,
+                  struct http_body *body, uint64_t now_ns, uint64_t live_until_ns)
+{
+    store_cache_age(c, now_ns);
     LIST_FOREACH_SAFE(it, next, &c->unread)
     {
         struct chunk *old = list_entry(it, struct chunk, unread);
@@ -162,11 +194,23 @@ void store_cache_offer(struct store_cache *c, const char *name, uint64_t positio
         }
         chunk_free(c, old);
     }
-    struct chunk *k = chunk_add(c, name, position, body);
+    struct chunk *k = chunk_add(c, name, position, body, live_until_ns);
     if (k != NULL) {
         k->offered_ns = now_ns;
         list_push_back(&c->unread, &k->unread);
     }
+}
+
+void store_cache_offer(struct store_cache *c, const char *name, uint64_t position,
+                       struct http_body *body, uint64_t now_ns)
+{
+    offer(c, name, position, body, now_ns, 0);
+}
+
+void store_cache_offer_live(struct store_cache *c, const char *name, uint64_t position,
+                            struct http_body *body, uint64_t now_ns)
+{
+    offer(c, name, position, body, now_ns, now_ns + STORE_CACHE_LIVE_NS);
 }
 
 /* Copies the adjacent chunks first..last into one body. */
@@ -216,8 +260,10 @@ struct http_body *store_cache_get(struct store_cache *c, const char *name, uint6
     }
     if (first == last) {
         list_remove(&first->unread);
-        list_remove(&first->used);
-        list_push_back(&c->used, &first->used);
+        if (first->live_until_ns == 0) {
+            list_remove(&first->used);
+            list_push_back(&c->used, &first->used);
+        }
         return http_body_slice(first->body, position - first->position, size);
     }
     struct http_body *joined = join(first, last);
@@ -225,7 +271,7 @@ struct http_body *store_cache_get(struct store_cache *c, const char *name, uint6
         return NULL;
     }
     uint64_t offset = position - first->position;
-    store_cache_put(c, name, first->position, joined); /* first..last are freed now */
+    (void)chunk_add(c, name, first->position, joined, last->live_until_ns); /* frees first..last */
     struct http_body *slice = http_body_slice(joined, offset, size);
     http_body_unref(joined);
     return slice;
@@ -238,16 +284,22 @@ void store_cache_forget(struct store_cache *c, const char *name)
     }
 }
 
-void store_cache_drop(struct store_cache *c, const char *prefix)
+static void drop_from(struct store_cache *c, struct list *chunks, const char *prefix)
 {
     size_t n = strlen(prefix);
-    LIST_FOREACH_SAFE(it, next, &c->used)
+    LIST_FOREACH_SAFE(it, next, chunks)
     {
         struct chunk *k = list_entry(it, struct chunk, used);
         if (strncmp(k->object->name, prefix, n) == 0) {
             chunk_free(c, k);
         }
     }
+}
+
+void store_cache_drop(struct store_cache *c, const char *prefix)
+{
+    drop_from(c, &c->used, prefix);
+    drop_from(c, &c->live, prefix);
 }
 
 uint64_t store_cache_bytes(const struct store_cache *c)

@@ -19,6 +19,14 @@ void store_cache_put(struct store_cache *cache, const char *object, uint64_t pos
 #define STORE_CACHE_UNREAD_NS 8000000000ull /* players start up to three segments before the end */
 void store_cache_offer(struct store_cache *cache, const char *object, uint64_t position,
                        struct http_body *body, uint64_t now_ns);
+/* These two for live video. Only newer live video displaces it, until store_cache_age finds it
+ * STORE_CACHE_LIVE_NS old. */
+#define STORE_CACHE_LIVE_NS 15000000000ull
+void store_cache_put_live(struct store_cache *cache, const char *object, uint64_t position,
+                          struct http_body *body, uint64_t now_ns);
+void store_cache_offer_live(struct store_cache *cache, const char *object, uint64_t position,
+                            struct http_body *body, uint64_t now_ns);
+void store_cache_age(struct store_cache *cache, uint64_t now_ns);
 /* Gives the caller a reference to exactly [position, position + size), size > 0; NULL when any of
  * it is missing. */
 struct http_body *store_cache_get(struct store_cache *cache, const char *object, uint64_t position,

@@ -8,6 +8,8 @@
 #include "store/bucket.h"
 #include "store/cluster_priv.h"
 
+#define TIMEOUT_MS 1000 /* a healthy node answers in a few milliseconds */
+
 struct waiter {
     struct list link;
     store_get_cb cb;
@@ -17,6 +19,7 @@ struct waiter {
 struct fetch {
     struct store_cluster *cluster;
     struct map_link link; /* in the cluster, while more readers may join */
+    enum store_fetch_kind kind;
     struct list waiters;
     struct store_candidates candidates;
     struct env_defer defer;
@@ -41,6 +44,11 @@ static uint32_t fetch_hash(const struct store_range *range)
     return map_hash_text(range->object) ^ map_hash(&range->position, sizeof(range->position));
 }
 
+static enum store_priority priority_of(const struct fetch *f)
+{
+    return f->kind == FETCH_LIVE ? STORE_LIVE : STORE_BACKGROUND;
+}
+
 static void fetch_free(struct fetch *f)
 {
     http_body_unref(f->body);
@@ -52,6 +60,7 @@ static void fetch_finish(struct fetch *f)
     struct store_cluster *c = f->cluster;
     env_defer_cancel(&f->defer);
     map_remove(&c->fetches, &f->link);
+    c->n_fetches[f->kind]--;
     f->finished = true;
     struct list waiters;
     list_init(&waiters);
@@ -61,7 +70,7 @@ static void fetch_finish(struct fetch *f)
         store_get_cb cb = w->cb;
         void *data = w->data;
         free(w);
-        c->n_waiters--;
+        c->n_waiters[f->kind]--;
         cb(data, f->status, f->status == 0 ? f->body : NULL);
     }
     if (!f->local_running) {
@@ -152,6 +161,15 @@ static void fetch_repair(const struct fetch *f, struct http_body *body)
 
 static void fetch_next(struct fetch *f);
 
+static void fetch_keep(const struct fetch *f, struct http_body *body)
+{
+    if (f->kind == FETCH_LIVE) {
+        store_cache_keep_live(f->cluster->local, f->object, f->position, body);
+    } else {
+        store_cache_keep(f->cluster->local, f->object, f->position, body);
+    }
+}
+
 static void fetch_answered(struct fetch *f, int status, struct http_body *body)
 {
     if (f->peer == 0 && f->own_named) {
@@ -165,7 +183,7 @@ static void fetch_answered(struct fetch *f, int status, struct http_body *body)
     }
     if (status == 0) {
         if (!f->quiet && !f->once) {
-            store_cache_keep(f->cluster->local, f->object, f->position, body);
+            fetch_keep(f, body);
             fetch_repair(f, body);
         }
         fetch_finish_later(f, 0, body);
@@ -191,7 +209,7 @@ static void remote_get_done(void *data, int status, struct http_body *body)
     struct fetch *f = data;
     f->call = NULL;
     if (status < 0) {
-        store_peer_failed(f->cluster, f->peer, "get", status);
+        store_peer_failed(f->cluster, f->peer, priority_of(f), "get", status);
     }
     if (f->quiet && (status < 0 || status == 503) && !store_peer_is_down(f->cluster, f->peer)) {
         f->is_unanswered = true;
@@ -204,24 +222,31 @@ static int fetch_from_peer(struct fetch *f)
 {
     struct store_cluster *c = f->cluster;
     if (f->peer == 0) {
-        int rc = store_get(c->local, f->object, f->position, f->size, local_get_done, f, NULL);
+        const struct store_access access = {
+            .object = f->object, .position = f->position, .priority = priority_of(f)};
+        int rc = store_get_start(c->local, &access, f->size, local_get_done, f, NULL, NULL);
         f->local_running = rc == 0;
         return rc;
     }
     char path[STORE_PATH_BYTES];
     (void)snprintf(path, sizeof(path), "/internal/store/%s?position=%" PRIu64 "&size=%" PRIu64 "%s",
-                   f->object, f->position, f->size, f->quiet ? "&disk=1" : "");
+                   f->object, f->position, f->size,
+                   f->quiet ? "&disk=1" : store_priority_query(priority_of(f)));
     metric_add(c->remote_gets, 1);
-    return store_call_peer(c, f->peer, "GET", path, NULL, f->size + STORE_ERROR_BODY_MAX,
-                           remote_get_done, f, &f->call);
+    const struct store_call call = {.peer = f->peer,
+                                    .priority = priority_of(f),
+                                    .path = path,
+                                    .size = f->size,
+                                    .timeout_ms = TIMEOUT_MS};
+    return store_call_peer(c, &call, remote_get_done, f, &f->call);
 }
 
 static bool fetch_from_bucket(struct fetch *f, const struct store_range *range)
 {
     const struct s3_call get = {
         .verb = S3_GET, .name = f->object, .position = f->position, .size = f->size};
-    f->local_running = range->bucket != NULL && range->n_nodes == 0 &&
-                       bucket_ask(range->bucket, &get, local_get_done, f) == 0;
+    f->local_running =
+        f->kind == FETCH_BUCKET && bucket_ask(range->bucket, &get, local_get_done, f) == 0;
     return f->local_running;
 }
 
@@ -251,13 +276,14 @@ static bool should_hold(const struct store_cluster *c, const struct store_range 
     return false;
 }
 
-static struct fetch *fetch_find(struct store_cluster *c, const struct store_range *range)
+static struct fetch *fetch_find(struct store_cluster *c, const struct store_range *range,
+                                enum store_fetch_kind kind)
 {
     MAP_FIND(it, &c->fetches, fetch_hash(range))
     {
         struct fetch *f = container_of(it, struct fetch, link);
-        if (!f->quiet && f->position == range->position && f->size == range->size &&
-            f->has_crc == range->has_crc && f->crc32c == range->crc32c &&
+        if (!f->quiet && f->kind == kind && f->position == range->position &&
+            f->size == range->size && f->has_crc == range->has_crc && f->crc32c == range->crc32c &&
             strcmp(f->object, range->object) == 0) {
             return f;
         }
@@ -265,7 +291,8 @@ static struct fetch *fetch_find(struct store_cluster *c, const struct store_rang
     return NULL;
 }
 
-static struct fetch *fetch_new(struct store_cluster *c, const struct store_range *range)
+static struct fetch *fetch_new(struct store_cluster *c, const struct store_range *range,
+                               enum store_fetch_kind kind)
 {
     struct fetch *f = calloc(1, sizeof(*f));
     if (f == NULL) {
@@ -282,6 +309,9 @@ static struct fetch *fetch_new(struct store_cluster *c, const struct store_range
     f->own_named = should_hold(c, range);
     f->quiet = range->quiet;
     f->once = range->once;
+    f->kind = kind;
+    c->n_fetches[kind]++;
+    f->candidates.priority = priority_of(f);
     store_homes_for_get(c, range, &f->candidates);
     return f;
 }
@@ -299,30 +329,44 @@ static int fetch_check(const struct store_cluster *c, const struct store_range *
         return error_set(err, WEIR_ETOOBIG, "object %s: %" PRIu64 " bytes", range->object,
                          range->size);
     }
-    if (c->n_waiters >= STORE_WAITERS_MAX || c->fetches.n >= STORE_FETCHES_MAX) {
-        return error_set(err, WEIR_EBUSY, "store: too many readers");
-    }
     return 0;
 }
 
-int store_fetch(struct store_cluster *c, const struct store_range *range, store_get_cb cb,
-                void *data, struct error *err)
+static enum store_fetch_kind kind_of(const struct store_range *range, enum store_priority priority)
+{
+    if (range->bucket != NULL && range->n_nodes == 0) {
+        return FETCH_BUCKET;
+    }
+    if (range->quiet) {
+        return FETCH_REPAIR;
+    }
+    return priority == STORE_LIVE ? FETCH_LIVE : FETCH_RECORDING;
+}
+
+static int fetch_start(struct store_cluster *c, const struct store_range *range,
+                       enum store_fetch_kind kind, store_get_cb cb, void *data, struct error *err)
 {
     int rc = fetch_check(c, range, err);
     if (rc != 0) {
         return rc;
     }
-    struct waiter *w = malloc(sizeof(*w));
-    struct fetch *f = w != NULL && !range->quiet ? fetch_find(c, range) : NULL;
+    struct fetch *f = range->quiet ? NULL : fetch_find(c, range, kind);
     bool joined = f != NULL;
-    f = joined || w == NULL ? f : fetch_new(c, range);
-    if (f == NULL) {
+    if (c->n_waiters[kind] >= STORE_WAITERS_MAX ||
+        (!joined && c->n_fetches[kind] >= STORE_FETCHES_MAX)) {
+        return error_set(err, WEIR_EBUSY, "store: too many readers");
+    }
+    struct waiter *w = malloc(sizeof(*w));
+    if (w != NULL && !joined) {
+        f = fetch_new(c, range, kind);
+    }
+    if (w == NULL || f == NULL) {
         free(w);
         return error_set(err, WEIR_ENOMEM, "object %s: out of memory", range->object);
     }
     *w = (struct waiter){.cb = cb, .data = data};
     list_push_back(&f->waiters, &w->link);
-    c->n_waiters++;
+    c->n_waiters[kind]++;
     if (joined) {
         metric_add(c->fetch_joined, 1);
         return 0;
@@ -336,6 +380,18 @@ int store_fetch(struct store_cluster *c, const struct store_range *range, store_
     }
     http_body_unref(cached);
     return 0;
+}
+
+int store_fetch(struct store_cluster *c, const struct store_range *range, store_get_cb cb,
+                void *data, struct error *err)
+{
+    return fetch_start(c, range, kind_of(range, STORE_BACKGROUND), cb, data, err);
+}
+
+int store_fetch_live(struct store_cluster *c, const struct store_range *range, store_get_cb cb,
+                     void *data, struct error *err)
+{
+    return fetch_start(c, range, kind_of(range, STORE_LIVE), cb, data, err);
 }
 
 static void fetch_cancel(struct fetch *f)

@@ -215,15 +215,20 @@ static int write_bytes(struct store_file *f, uint64_t position, const struct htt
     return env_file_pwrite(f->handle, bytes->data + done, bytes->len - done, position + done, NULL);
 }
 
-static int write_own_file(struct store_file *f, struct store_change *change, uint64_t position,
-                          const struct http_body *bytes)
+static int write_own_file(struct store_file *f, struct store_change *change,
+                          const struct store_write *w)
 {
     char folder[STORE_PATH_MAX];
-    int rc = prepare_write(f, change, position);
+    int rc = prepare_write(f, change, w->position);
     if (rc != 0) {
         return rc;
     }
-    rc = write_bytes(f, position, bytes);
+    rc = write_bytes(f, w->position, w->bytes);
+    while (rc == 0 && w->next != NULL) {
+        w = w->next;
+        rc = prepare_write(f, change, w->position);
+        rc = rc == 0 ? write_bytes(f, w->position, w->bytes) : rc;
+    }
     rc = rc == 0 ? env_file_sync(f->handle, NULL) : rc;
     if (rc == 0 && !f->entry_synced) {
         folder_of(f, folder);
@@ -235,7 +240,7 @@ static int write_own_file(struct store_file *f, struct store_change *change, uin
         return rc;
     }
     f->entry_synced = true;
-    env_file_uncache(f->handle, position + bytes->len); /* viewers are served from our own cache */
+    env_file_uncache(f->handle, w->position + w->bytes->len); /* viewers use our own cache */
     return 0;
 }
 
@@ -253,27 +258,34 @@ static int write_packed(struct store_file *f, struct store_change *change, struc
     return rc;
 }
 
-int store_file_write(struct store_file *f, struct store_change *change, uint64_t position,
-                     const struct http_body *bytes)
+int store_file_write(struct store_file *f, struct store_change *change,
+                     const struct store_write *writes)
 {
     struct media_pack pack;
-    int rc = check_space(f, change->free_bytes_min + bytes->len);
+    uint64_t size = writes->bytes->len;
+    for (const struct store_write *w = writes->next; w != NULL; w = w->next) {
+        size += w->bytes->len;
+    }
+    int rc = check_space(f, change->free_bytes_min + size);
     if (rc != 0) {
         return rc;
     }
     rc = open_existing(f);
     if (rc != WEIR_ENOTFOUND) {
-        return rc == 0 ? write_own_file(f, change, position, bytes) : rc;
+        return rc == 0 ? write_own_file(f, change, writes) : rc;
     }
     rc = open_packed(f, &pack);
     /* The objects of a pack with unreadable tables are repaired into files, from their start. */
-    if (rc == WEIR_ENOTFOUND || (rc == WEIR_ECORRUPT && position == 0)) {
-        return write_own_file(f, change, position, bytes);
+    if (rc == WEIR_ENOTFOUND || (rc == WEIR_ECORRUPT && writes->position == 0)) {
+        return write_own_file(f, change, writes);
     }
-    if (rc == 0) {
-        rc = write_packed(f, change, &pack, position, bytes);
-        media_pack_close(&pack);
+    if (rc != 0) {
+        return rc;
     }
+    for (const struct store_write *w = writes; rc == 0 && w != NULL; w = w->next) {
+        rc = write_packed(f, change, &pack, w->position, w->bytes);
+    }
+    media_pack_close(&pack);
     return rc;
 }
 

@@ -27,9 +27,14 @@ struct store_change {
     bool pack_failed;  /* out: a removal may have left bytes in the pack */
 };
 
-/* Durable. A failure, or a gap before `position`, leaves the object suspect. */
-int store_file_write(struct store_file *f, struct store_change *change, uint64_t position,
-                     const struct http_body *bytes);
+struct store_write {
+    uint64_t position;
+    const struct http_body *bytes;
+    const struct store_write *next; /* NULL: the last one */
+};
+/* Durable, with one sync for all. A failure, or a gap before a write, leaves the object suspect. */
+int store_file_write(struct store_file *f, struct store_change *change,
+                     const struct store_write *writes);
 /* WEIR_ENOTFOUND: the object is absent, or shorter. */
 int store_file_read(struct store_file *f, uint64_t position, void *buf, size_t n);
 int store_file_size(struct store_file *f, uint64_t *ret_size);

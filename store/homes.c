@@ -29,7 +29,7 @@ bool store_is_home(const struct store_cluster *c, const char *channel)
     return false;
 }
 
-static bool has(const struct store_candidates *list, unsigned peer)
+bool store_candidates_have(const struct store_candidates *list, unsigned peer)
 {
     for (unsigned i = 0; i < list->n; i++) {
         if (list->peer[i] == peer) {
@@ -41,7 +41,7 @@ static bool has(const struct store_candidates *list, unsigned peer)
 
 static void add_peer(struct store_candidates *list, unsigned peer)
 {
-    if (!has(list, peer) && list->n < CONFIG_NODES_MAX) {
+    if (!store_candidates_have(list, peer) && list->n < CONFIG_NODES_MAX) {
         list->peer[list->n++] = (uint16_t)peer;
     }
 }
@@ -88,9 +88,10 @@ static void list_homes(struct store_cluster *c, const char *channel, bool with_l
     }
 }
 
-static bool is_healthy(const struct store_cluster *c, unsigned peer)
+static bool is_healthy(const struct store_cluster *c, unsigned peer, enum store_priority priority)
 {
-    return env_now_ns(c->env) >= c->peers[peer].failed_until_ns && !store_peer_is_down(c, peer);
+    return env_now_ns(c->env) >= c->peers[peer].health[priority].failed_until_ns &&
+           !store_peer_is_down(c, peer);
 }
 
 static bool has_zone_of(const struct store_cluster *c, const struct store_candidates *list,
@@ -108,7 +109,7 @@ static void add_one_of_each_zone(const struct store_cluster *c, const struct sto
                                  struct store_candidates *ret)
 {
     for (unsigned i = 0; i < all->n; i++) {
-        if (is_healthy(c, all->peer[i]) && !has_zone_of(c, ret, all->peer[i])) {
+        if (is_healthy(c, all->peer[i], ret->priority) && !has_zone_of(c, ret, all->peer[i])) {
             add_peer(ret, all->peer[i]);
         }
     }
@@ -118,7 +119,7 @@ static void healthy_first(const struct store_cluster *c, const struct store_cand
                           struct store_candidates *ret)
 {
     for (unsigned i = 0; i < all->n; i++) {
-        if (is_healthy(c, all->peer[i])) {
+        if (is_healthy(c, all->peer[i], ret->priority)) {
             add_peer(ret, all->peer[i]);
         }
     }
@@ -158,7 +159,7 @@ void store_homes_for_get(struct store_cluster *c, const struct store_range *rang
         list_homes(c, channel, true, range->object, &homes);
     }
     for (unsigned i = 0; i < homes.n; i++) {
-        if (has(&named, homes.peer[i]) && (homes.peer[i] != 0 || !range->quiet)) {
+        if (store_candidates_have(&named, homes.peer[i]) && (homes.peer[i] != 0 || !range->quiet)) {
             add_peer(&all, homes.peer[i]);
         }
     }

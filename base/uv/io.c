@@ -9,21 +9,21 @@
 #include "base/env_call.h"
 #include "base/uv/priv.h"
 
-static struct env_uv *env_of_pool(struct io_pool *pool)
-{
-    return container_of(pool, struct env_uv, pool);
-}
-
 static void queue_init(struct io_pool *pool, struct env_uv_file *queue)
 {
-    queue->base.env = &env_of_pool(pool)->base;
+    queue->base.env = &pool->env->base;
     queue->fd = -1;
     list_init(&queue->queue);
     list_init(&queue->ready);
 }
 
-void io_pool_init(struct io_pool *pool)
+void io_pool_init(struct io_pool *pool, struct env_uv *env, unsigned threads_min,
+                  unsigned threads_max)
 {
+    assert(threads_min <= threads_max && threads_max <= IO_THREADS_MAX);
+    pool->env = env;
+    pool->threads_min = threads_min;
+    pool->threads_max = threads_max;
     pthread_mutex_init(&pool->lock, NULL);
     pthread_cond_init(&pool->idle, NULL);
     list_init(&pool->ready);
@@ -70,7 +70,7 @@ static bool work_once(struct io_pool *pool)
 
 static void wake_loop(struct io_pool *pool)
 {
-    (void)uv_async_send(&env_of_pool(pool)->async);
+    (void)uv_async_send(&pool->env->async);
 }
 
 static void *io_thread(void *arg)
@@ -96,11 +96,10 @@ static void *io_thread(void *arg)
     return NULL;
 }
 
-/* With fewer threads than IO_THREADS requests are only slower. Without any, they run at once on the
- * loop. */
-static void start_threads(struct io_pool *pool)
+/* With fewer threads, requests are only slower. Without any, they run at once on the loop. */
+static void start_threads(struct io_pool *pool, unsigned n)
 {
-    while (pool->n_threads < IO_THREADS) {
+    while (pool->n_threads < n) {
         struct io_thread *thread = &pool->threads[pool->n_threads];
         thread->pool = pool;
         (void)sem_init(&thread->wake, 0, 0);
@@ -113,8 +112,9 @@ static void start_threads(struct io_pool *pool)
 
 static void enqueue(struct io_pool *pool, struct env_uv_file *f, struct env_io *io)
 {
-    if (pool->n_threads == 0) {
-        start_threads(pool);
+    bool is_first = pool->n_threads == 0;
+    if (is_first) {
+        start_threads(pool, pool->threads_min);
     }
     pthread_mutex_lock(&pool->lock);
     struct io_thread *woken = NULL;
@@ -130,6 +130,8 @@ static void enqueue(struct io_pool *pool, struct env_uv_file *f, struct env_io *
     pthread_mutex_unlock(&pool->lock);
     if (woken != NULL) {
         (void)sem_post(&woken->wake);
+    } else if (!waiting && !is_first && pool->n_threads < pool->threads_max) {
+        start_threads(pool, pool->n_threads + 1);
     }
 }
 
@@ -145,8 +147,10 @@ void io_pool_start(struct env *env, struct env_file *file, const char *path, str
 
 void io_pool_call(struct env *env, uint64_t key, struct env_io *io)
 {
-    struct io_pool *pool = &env_uv_of(env)->pool;
+    static_assert(CALL_KEYS_LIVE <= IO_CALL_QUEUES, "live keys share no queue");
     bool is_slow = key >= CALL_KEY_SLOW_FIRST;
+    bool is_live = key >= CALL_KEY_LIVE_FIRST && !is_slow;
+    struct io_pool *pool = is_live ? &env_uv_of(env)->live_pool : &env_uv_of(env)->pool;
     uint64_t queue = is_slow ? IO_CALL_QUEUES + (key - CALL_KEY_SLOW_FIRST) : key % IO_CALL_QUEUES;
     enqueue(pool, &pool->calls[queue], io);
 }

@@ -15,6 +15,7 @@
 
 /* Threads that write and sync; several, so that the partitions of a node sync in parallel. */
 #define IO_THREADS     4
+#define IO_THREADS_MAX CALL_KEYS_LIVE
 #define IO_CALL_QUEUES 61 /* calls are spread over them by their keys */
 
 struct env_uv_file {
@@ -35,6 +36,7 @@ struct io_thread {
 };
 
 struct io_pool {
+    struct env_uv *env;
     pthread_mutex_t lock;
     pthread_cond_t idle;      /* a file has nothing left to do */
     struct list ready;        /* env_uv_file */
@@ -42,10 +44,11 @@ struct io_pool {
     struct env_uv_file dirs;  /* queue of all directory syncs */
     struct env_uv_file names; /* queue of requests by name, which must not delay those */
     struct env_uv_file calls[IO_CALL_QUEUES + CALL_KEYS_SLOW];
-    struct io_thread *sleeping[IO_THREADS]; /* a stack */
+    struct io_thread *sleeping[IO_THREADS_MAX]; /* a stack */
     unsigned n_sleeping;
-    struct io_thread threads[IO_THREADS];
-    unsigned n_threads; /* started with the first request */
+    struct io_thread threads[IO_THREADS_MAX];
+    unsigned n_threads;
+    unsigned threads_min, threads_max; /* from the first request on; when all are busy */
     bool stopping;
 };
 
@@ -65,6 +68,7 @@ struct env_uv {
     pthread_mutex_t post_lock;
     struct list posts;
     struct io_pool pool;
+    struct io_pool live_pool; /* for the keys of call_key_live */
     struct resolver resolver;
     uint8_t read_buffer[READ_BUFFER_SIZE];
 };
@@ -106,7 +110,8 @@ int disk_unlink(struct env *env, const char *path, struct error *err);
 int disk_perform(struct env_uv_file *file, struct env_io *io, bool is_busy);
 
 /* io.c */
-void io_pool_init(struct io_pool *pool);
+void io_pool_init(struct io_pool *pool, struct env_uv *env, unsigned threads_min,
+                  unsigned threads_max);
 /* Stops and joins the threads. No request may be left. */
 void io_pool_close(struct io_pool *pool);
 void io_pool_start(struct env *env, struct env_file *file, const char *path, struct env_io *io,

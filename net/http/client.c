@@ -781,6 +781,11 @@ void http_client_limit(struct http_client *client, const struct http_client_limi
     client->limits = *limits;
 }
 
+int http_client_new_like(const struct http_client *model, struct http_client **ret_client)
+{
+    return http_client_new_over(model->env, model->sockets, ret_client, NULL);
+}
+
 void http_client_drop_idle(struct http_client *client, const char *host, uint16_t port)
 {
     struct peer *peer = peer_get(client, host, port);

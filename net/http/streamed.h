@@ -16,6 +16,8 @@ struct http_client_limits {
     unsigned conns, opening, idle;
 };
 void http_client_limit(struct http_client *client, const struct http_client_limits *limits);
+/* A client over the same sockets, with connections and a queue of its own. WEIR_ENOMEM. */
+int http_client_new_like(const struct http_client *model, struct http_client **ret_client);
 /* Closes the idle connections to a host that has failed. A machine that vanishes closes none. */
 void http_client_drop_idle(struct http_client *client, const char *host, uint16_t port);
 

@@ -114,7 +114,8 @@ static void on_read(void *data, int status, struct http_body *body)
 static int read_segment(void *data, const struct lifecycle_segment *s)
 {
     struct movie *m = data;
-    const struct reader reader = {m->node, true, on_read, m, m->channel};
+    const struct reader reader = {
+        .node = m->node, .once = true, .cb = on_read, .data = m, .channel = m->channel};
     struct lifecycle_object init;
     if (s->init != m->init) {
         m->init = s->init;

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/crc32c.h"
+#include "store/priority.h"
 
 struct reading {
     struct reader reader;
@@ -81,7 +82,9 @@ static void fetch(struct reading *r, const struct lifecycle_object *o)
                                       .once = r->reader.once};
     struct piece *p = &r->pieces[r->n++];
     p->reading = r;
-    r->status = store_fetch(r->reader.node->store_cluster, &range, on_piece, p, NULL);
+    struct store_cluster *cluster = r->reader.node->store_cluster;
+    r->status = r->reader.is_live ? store_fetch_live(cluster, &range, on_piece, p, NULL)
+                                  : store_fetch(cluster, &range, on_piece, p, NULL);
     r->n_missing += r->status == 0;
 }
 

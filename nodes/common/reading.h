@@ -15,6 +15,7 @@ struct reader {
     store_get_cb cb;
     void *data;
     const char *channel; /* used only during the call; NULL: its homes are not asked */
+    bool is_live;        /* a running stream needs the bytes now */
 };
 int reading_object(const struct reader *reader, const struct lifecycle_object *object);
 /* The segment's parts joined; with `object`, only those in it. WEIR_ENOTFOUND: it is removed. */

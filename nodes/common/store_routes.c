@@ -5,6 +5,7 @@
 #include "net/http/in_place.h"
 #include "nodes/common/homes/serving.h"
 #include "nodes/homes/homes.h"
+#include "store/priority.h"
 
 #define PREFIX "/internal/store/"
 
@@ -31,6 +32,21 @@ static void get_done(void *data, int status, struct http_body *body)
     } else {
         fail(ex, status, "get");
     }
+}
+
+static void on_abandoned(void *request, struct http_exchange *ex)
+{
+    (void)ex;
+    store_request_cancel(request);
+}
+
+static struct store_access access_of(struct http_exchange *ex, const char *object,
+                                     uint64_t position)
+{
+    bool is_quiet = http_query(ex, "disk") != NULL;
+    bool is_live = !is_quiet && http_query(ex, "background") == NULL;
+    return (struct store_access){object, position, is_live ? STORE_LIVE : STORE_BACKGROUND,
+                                 is_quiet};
 }
 
 /* An absent one is 0. */
@@ -92,13 +108,18 @@ static void put(void *data, struct http_exchange *ex)
         http_respond_text(ex, HOME_MISDIRECTED, "this node is no home of the channel\n");
         return;
     }
+    const struct store_access access = access_of(ex, object, position);
+    struct store_request *request = NULL;
     struct http_body *body = http_request_take_body(ex);
-    int rc = body == NULL ? WEIR_ENOMEM
-                          : store_put(node->store, object, position, body, put_done, ex, &err);
+    int rc = body == NULL
+                 ? WEIR_ENOMEM
+                 : store_put_start(node->store, &access, body, put_done, ex, &request, &err);
     http_body_unref(body);
     if (rc != 0) {
         fail(ex, rc, err.text[0] != '\0' ? err.text : "put");
+        return;
     }
+    http_on_abort(ex, on_abandoned, request);
 }
 
 static void get(void *data, struct http_exchange *ex)
@@ -113,12 +134,14 @@ static void get(void *data, struct http_exchange *ex)
         http_respond_text(ex, 400, "position and size: not a number\n");
         return;
     }
-    int rc = http_query(ex, "disk") != NULL
-                 ? store_get_quiet(node->store, object, position, size, get_done, ex, NULL)
-                 : store_get(node->store, object, position, size, get_done, ex, NULL);
+    const struct store_access access = access_of(ex, object, position);
+    struct store_request *request = NULL;
+    int rc = store_get_start(node->store, &access, size, get_done, ex, &request, NULL);
     if (rc != 0) {
         fail(ex, rc, "get");
+        return;
     }
+    http_on_abort(ex, on_abandoned, request);
 }
 
 int store_routes_add(struct node *node, struct error *err)

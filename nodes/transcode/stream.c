@@ -25,9 +25,13 @@ METRIC_STATIC(gauge, paused_qualities, "weir_transcode_paused_qualities",
 
 /* Above these the reading side waits. */
 #define TO_WORKER_MAX   (8u << 20)
-#define UNCOMMITTED_MAX (64u << 20)
+#define UNSTORED_MAX    (64u << 20)
 #define FROM_WORKER_MAX (WIRE_PAYLOAD_MAX + WIRE_HEADER_SIZE + (1u << 20))
 #define KEEP_BUFFER_MAX (1u << 20)
+/* A stream sheds its parts at this lag; at the shorter one if they also exceed UNSTORED_MAX. Before
+ * that, the excess is a burst, such as a replay. */
+#define LAG_MAX_NS       UINT64_C(120000000000)
+#define BURST_LAG_MAX_NS UINT64_C(10000000000)
 /* Beats without progress after which a worker with pending input counts as hanging. */
 #define HANG_BEATS 16
 
@@ -55,7 +59,7 @@ struct stream {
     uint64_t next_broadcast; /* of the last division sent to the log */
     struct bytes in;         /* from the worker */
     struct output renditions[WIRE_RENDITIONS];
-    bool link_paused, worker_paused, ended;
+    bool link_paused, worker_paused, ended, is_shedding;
     uint64_t written;    /* to the worker */
     int64_t read_max;    /* the most bytes that it has read so far */
     unsigned idle_beats; /* since it last read something */
@@ -158,6 +162,34 @@ static bool divide_if_ready(struct stream *s)
     return rc == 0;
 }
 
+static bool must_shed(const struct stream *s)
+{
+    bool is_full =
+        s->worker_paused || commits_bytes(s->commits) + s->division.held.len > UNSTORED_MAX;
+    return commits_lag_ns(s->commits) >= (is_full ? BURST_LAG_MAX_NS : LAG_MAX_NS);
+}
+
+/* False: the stream has ended. */
+static bool limit_backlog(struct stream *s)
+{
+    if (!s->is_shedding && must_shed(s)) {
+        log_warn("transcode_shedding", "channel=%s epoch=%" PRId64 " unstored_bytes=%zu",
+                 s->options.channel, s->options.worker_epoch, commits_bytes(s->commits));
+        s->is_shedding = true;
+        commits_shed(s->commits);
+        (void)division_end(&s->division, false, NULL); /* its frames are dropped in any case */
+    }
+    if (s->is_shedding && commits_idle(s->commits)) {
+        stream_close(s, LOG_WARN, "parts were dropped, and a new worker continues behind them");
+        return false;
+    }
+    if (s->worker_paused && (s->is_shedding || commits_bytes(s->commits) <= UNSTORED_MAX / 2)) {
+        s->worker_paused = false;
+        process_read_start(s->process);
+    }
+    return true;
+}
+
 /* Runs on this loop, so that beats stop when the loop does. */
 static void on_beat(struct env_timer *timer)
 {
@@ -175,7 +207,9 @@ static void on_beat(struct env_timer *timer)
         pool_trim(loan_pool(s->input.loan));
     }
     division_beat(&s->division);
-    (void)divide_if_ready(s);
+    if (limit_backlog(s)) {
+        (void)divide_if_ready(s);
+    }
 }
 
 /* The worker has sent everything, and it is committed. Ingest reads this and closes the link. */
@@ -364,7 +398,7 @@ static void on_worker_read(void *data, const uint8_t *bytes, size_t n)
     if (s->in.len == 0 && s->in.cap > KEEP_BUFFER_MAX) {
         bytes_close(&s->in);
     }
-    if (commits_bytes(s->commits) > UNCOMMITTED_MAX && !s->worker_paused) {
+    if (commits_bytes(s->commits) > UNSTORED_MAX && !s->worker_paused && !s->is_shedding) {
         s->worker_paused = true;
         process_read_stop(s->process);
     }
@@ -413,11 +447,7 @@ static void on_lacks_space(void *data)
 static void on_commit_done(void *data)
 {
     struct stream *s = data;
-    if (s->worker_paused && commits_bytes(s->commits) <= UNCOMMITTED_MAX / 2) {
-        s->worker_paused = false;
-        process_read_start(s->process);
-    }
-    if (divide_if_ready(s)) {
+    if (limit_backlog(s) && divide_if_ready(s)) {
         finish_if_done(s);
     }
 }
@@ -426,6 +456,9 @@ static void on_divided(void *data, bool is_accepted)
 {
     struct stream *s = data;
     struct error err = {0};
+    if (!limit_backlog(s)) {
+        return;
+    }
     if (is_accepted) {
         log_info("broadcast_divided", "channel=%s previous=%016" PRIx64 " broadcast=%016" PRIx64,
                  s->options.channel, s->options.broadcast, s->next_broadcast);
@@ -554,7 +587,9 @@ bool stream_is_paused(const struct stream *s, unsigned rendition)
 
 void stream_divide(struct stream *s)
 {
-    division_request(&s->division);
+    if (!s->is_shedding) {
+        division_request(&s->division);
+    }
 }
 
 void stream_relay(struct stream *s, struct env_stream *link, uint8_t rendition)

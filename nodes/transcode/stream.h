@@ -4,8 +4,11 @@
  * Each part is stored on enough nodes first, then its record goes to `lifecycle`. Stores run side
  * by side, records are sent in order. The link carries frames of media/worker_wire.h. Ingest's go
  * to the worker (input.h). Warnings, errors, WATCH, a beat every WIRE_BEAT_MS, and END once all
- * is committed go back. Any failure closes the link: ingest then assigns another worker. Loop
- * thread. */
+ * is committed go back. A failed or fenced worker closes the link: ingest then assigns another.
+ *
+ * While the disks or the log fail, parts wait, and instant mode goes on. When too many wait, the
+ * stream sheds all further parts. The log allows no gap in a worker's parts, so the link then
+ * closes as soon as commits work again. Loop thread. */
 #ifndef NODES_TRANSCODE_STREAM_H
 #define NODES_TRANSCODE_STREAM_H
 

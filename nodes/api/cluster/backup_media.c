@@ -266,7 +266,11 @@ static void on_bytes(void *data, int status, struct http_body *body)
 
 static void get_bytes(struct api_request *req)
 {
-    const struct reader reader = {req->node, true, on_bytes, req, api_query(req, "channel")};
+    const struct reader reader = {.node = req->node,
+                                  .once = true,
+                                  .cb = on_bytes,
+                                  .data = req,
+                                  .channel = api_query(req, "channel")};
     struct lifecycle_object o = {.has_crc = api_query(req, "crc") != NULL};
     o.position = api_query_number(req, "position", 0, STORE_OBJECT_MAX);
     o.size = api_query_number(req, "size", 0, STORE_OBJECT_MAX);

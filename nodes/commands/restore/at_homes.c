@@ -119,8 +119,9 @@ static int put_file(struct fetching *f, const char *object, const struct bytes *
         if (body == NULL) {
             return error_set(&f->err, WEIR_ENOMEM, "out of memory");
         }
-        (void)str_print(path, sizeof(path), "/internal/store/%s?position=%zu&channel=%s", object,
-                        at, f->channel);
+        (void)str_print(path, sizeof(path),
+                        "/internal/store/%s?position=%zu&channel=%s&background=1", object, at,
+                        f->channel);
         int status = call_store(f, path, body);
         http_body_unref(body);
         if (status != 204) {

@@ -91,7 +91,11 @@ static int read_if_within(void *data, const struct lifecycle_segment *s)
 
 static int read_at(struct download *d, struct recording *r, struct recording_span span, int64_t at)
 {
-    struct reader reader = {d->edge->node, d->index == NULL, on_read, d, d->path.channel};
+    struct reader reader = {.node = d->edge->node,
+                            .once = d->index == NULL,
+                            .cb = on_read,
+                            .data = d,
+                            .channel = d->path.channel};
     struct lifecycle_object piece;
     struct recording_span kept;
     struct recording_row row;

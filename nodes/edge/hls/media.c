@@ -14,11 +14,14 @@
 #define MP4  "video/mp4"
 #define VTT  "text/vtt; charset=utf-8"
 #define JPEG "image/jpeg"
+/* Players that are further behind watch a recording. */
+#define LIVE_WITHIN_MS 30000
 
 struct answer {
     struct http_exchange *ex;
     const char *type, *headers;
     uint64_t tag;
+    int64_t append_ms; /* of its segment; 0: it has none */
 };
 
 static void send_body(struct http_exchange *ex, const char *type, const char *headers, uint64_t tag,
@@ -56,6 +59,18 @@ static void on_read(void *data, int status, struct http_body *body)
     free(a);
 }
 
+static bool is_live(const struct edge *e, const struct edge_path *path, const struct answer *answer)
+{
+    const struct lifecycle_channel *c = lifecycle_live(e->node->views, path->channel);
+    if (c == NULL) {
+        return false;
+    }
+    if (path->target == EDGE_INIT) {
+        return path->broadcast == c->broadcast.id;
+    }
+    return answer->append_ms != 0 && lifecycle_active_ms(c) - answer->append_ms < LIVE_WITHIN_MS;
+}
+
 /* `segment`: NULL, or what to read unless `o` is all of it and in memory. */
 static void send_stored(struct edge *e, struct answer answer, const struct lifecycle_object *o,
                         const struct lifecycle_segment *segment)
@@ -72,7 +87,11 @@ static void send_stored(struct edge *e, struct answer answer, const struct lifec
     struct answer *a = malloc(sizeof(*a));
     struct edge_path path;
     const char *channel = edge_path_parse(http_path(answer.ex), &path) ? path.channel : NULL;
-    const struct reader reader = {e->node, false, on_read, a, channel};
+    const struct reader reader = {.node = e->node,
+                                  .cb = on_read,
+                                  .data = a,
+                                  .channel = channel,
+                                  .is_live = channel != NULL && is_live(e, &path, &answer)};
     int rc = a == NULL         ? WEIR_ENOMEM
              : segment != NULL ? reading_segment(&reader, segment, NULL)
                                : reading_object(&reader, o);
@@ -87,7 +106,15 @@ static void send_stored(struct edge *e, struct answer answer, const struct lifec
 static void send_object(struct edge *e, struct http_exchange *ex, const struct lifecycle_object *o,
                         const char *type, const char *headers)
 {
-    send_stored(e, (struct answer){ex, type, headers, 0}, o, NULL);
+    send_stored(e, (struct answer){ex, type, headers, 0, 0}, o, NULL);
+}
+
+static void send_part(struct edge *e, struct http_exchange *ex,
+                      const struct lifecycle_segment *segment, unsigned part, const char *headers)
+{
+    struct lifecycle_object object;
+    lifecycle_part_object(segment, part, &object);
+    send_stored(e, (struct answer){ex, MP4, headers, 0, segment->append_ms}, &object, NULL);
 }
 
 static bool refuse_removed(struct http_exchange *ex, const struct lifecycle_segment *segment)
@@ -112,18 +139,14 @@ void edge_media_send_part(struct edge *e, struct http_exchange *ex,
         send_body(ex, MP4, EDGE_IMMUTABLE EDGE_CORS, tag_of(p->crc32c, p->size), body);
         return;
     }
-    struct lifecycle_object object;
-    lifecycle_part_object(segment, part, &object);
-    send_object(e, ex, &object, MP4, EDGE_IMMUTABLE EDGE_CORS);
+    send_part(e, ex, segment, part, EDGE_IMMUTABLE EDGE_CORS);
 }
 
 void edge_media_send_part_briefly(struct edge *e, struct http_exchange *ex,
                                   const struct lifecycle_segment *segment, unsigned part)
 {
-    struct lifecycle_object object;
     if (!refuse_removed(ex, segment)) {
-        lifecycle_part_object(segment, part, &object);
-        send_object(e, ex, &object, MP4, "Cache-Control: public, max-age=1\r\n" EDGE_CORS);
+        send_part(e, ex, segment, part, "Cache-Control: public, max-age=1\r\n" EDGE_CORS);
     }
 }
 
@@ -208,8 +231,10 @@ static int send_segment(void *data, const struct lifecycle_segment *s)
         lifecycle_part_object(s, 0, &all);
         all.crc32c = checksum_of(w, s);
         all.size = s->size;
-        send_stored(w->e, (struct answer){w->ex, text ? VTT : MP4, EDGE_IMMUTABLE EDGE_CORS, 0},
-                    &all, s);
+        send_stored(
+            w->e,
+            (struct answer){w->ex, text ? VTT : MP4, EDGE_IMMUTABLE EDGE_CORS, 0, s->append_ms},
+            &all, s);
     }
     return 0;
 }

@@ -76,7 +76,12 @@ static void on_read(void *data, int status, struct http_body *body)
 static int read_segment(void *data, const struct lifecycle_segment *s)
 {
     struct reel *r = data;
-    const struct reader reader = {r->node, true, on_read, r, r->channel};
+    const struct reader reader = {.node = r->node,
+                                  .once = true,
+                                  .cb = on_read,
+                                  .data = r,
+                                  .channel = r->channel,
+                                  .is_live = true};
     if (r->init_broadcast != r->cue.broadcast || r->init != s->init) {
         struct lifecycle_object init;
         r->state = REEL_READS_INIT;

@@ -46,8 +46,9 @@ static int put(struct job *j, struct http_body *body)
     const struct node *node = j->round->copies->node;
     struct http_call *call = NULL;
     char path[256];
-    (void)snprintf(path, sizeof(path), "/internal/store/%s?position=%" PRIu64 "&channel=%s",
-                   j->object, piece_at(j)->position, j->channel);
+    (void)snprintf(path, sizeof(path),
+                   "/internal/store/%s?position=%" PRIu64 "&channel=%s&background=1", j->object,
+                   piece_at(j)->position, j->channel);
     uint32_t timeout_ms = PUT_TIMEOUT_MS + (uint32_t)(body->len / PUT_BYTES_PER_MS);
     struct http_call_options options = node_request(node, home_at(j), path, timeout_ms, ANSWER_MAX);
     options.method = "PUT";

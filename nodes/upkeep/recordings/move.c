@@ -140,8 +140,11 @@ static int upload(struct move *m, const struct lifecycle_stored *stored, const c
     if (known != NULL && (*known)->size == size) {
         return 0;
     }
-    const struct reader reader = {m->node, true, on_read,
-                                  object_new(m, name, size, stored->optional), m->task->channel};
+    const struct reader reader = {.node = m->node,
+                                  .once = true,
+                                  .cb = on_read,
+                                  .data = object_new(m, name, size, stored->optional),
+                                  .channel = m->task->channel};
     int rc = reader.data == NULL       ? WEIR_ENOMEM
              : stored->segment != NULL ? reading_segment(&reader, stored->segment, name)
                                        : reading_object(&reader, stored->object);

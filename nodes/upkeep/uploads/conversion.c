@@ -169,7 +169,8 @@ static void on_piece(void *data, int status, struct http_body *body)
 static int on_read_request(struct task *t, const struct wire_frame *f)
 {
     struct conversion *c = t->state;
-    const struct reader reader = {t->node, true, on_piece, t, t->channel};
+    const struct reader reader = {
+        .node = t->node, .once = true, .cb = on_piece, .data = t, .channel = t->channel};
     struct file_range wanted;
     struct upload_piece piece;
     if (file_get_range(f, &wanted) != 0 || wanted.offset >= c->upload.length) {

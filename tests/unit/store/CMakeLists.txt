@@ -2,7 +2,14 @@ weir_test(store SOURCES test_store.c DEPS store media net config base PKGS libuv
 weir_test(store_blocks SOURCES test_store_blocks.c LIBS -Wl,--wrap=fcntl,--wrap=pwritev
   DEPS store media net config base PKGS libuv)
 weir_test(store_cache SOURCES test_store_cache.c DEPS store media net config base)
-weir_test(store_cluster SOURCES test_store_cluster.c LIBS -Wl,--wrap=env_timer_start DEPS store media net config base PKGS libuv)
+weir_test(store_cluster SOURCES test_store_cluster.c LIBS -Wl,--wrap=env_timer_start,--wrap=bucket_ask
+  DEPS store media net config base PKGS libuv)
+weir_test(store_queue SOURCES test_store_queue.c LIBS -Wl,--wrap=env_file_sync,--wrap=env_dir_sync
+  DEPS store media net config base PKGS libuv)
+weir_test(store_replicate SOURCES test_store_replicate.c
+  LIBS virtual_env -Wl,--wrap=store_call_peer,--wrap=http_call_cancel
+    -Wl,--wrap=store_put_start,--wrap=store_request_cancel
+  DEPS store net config base)
 weir_test(store_nomem SOURCES test_store_nomem.c
   LIBS -Wl,--wrap=malloc -Wl,--wrap=calloc -Wl,--wrap=realloc DEPS store media net config base PKGS libuv)
 weir_test(store_place SOURCES test_store_place.c DEPS store media net config base)

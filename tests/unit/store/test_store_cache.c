@@ -150,6 +150,35 @@ static void offer__drops_old_offers_that_nobody_read(void **state)
     assert_get(B, 0, "asked for");
 }
 
+static void fill_with_recordings(void)
+{
+    static uint8_t bytes[100000];
+    struct http_body *body = http_body_copy(bytes, sizeof(bytes));
+    for (unsigned i = 0; i < 20; i++) {
+        store_cache_put(cache, B, i * sizeof(bytes), body);
+    }
+    http_body_unref(body);
+}
+
+static void live_video__is_not_displaced_until_it_is_old(void **state)
+{
+    (void)state;
+    struct http_body *body = http_body_copy("live", 4);
+    store_cache_offer_live(cache, A, 0, body, 0);
+    store_cache_put_live(cache, A, 4, body, 0);
+    for (unsigned i = 0; i < 2; i++) { /* apart, and joined */
+        fill_with_recordings();
+        assert_get(A, 0, "livelive");
+    }
+    store_cache_age(cache, STORE_CACHE_LIVE_NS);
+    fill_with_recordings();
+    assert_absent(A, 0, 4);
+    store_cache_put_live(cache, A, 0, body, STORE_CACHE_LIVE_NS);
+    store_cache_drop(cache, A);
+    assert_absent(A, 0, 4);
+    http_body_unref(body);
+}
+
 #define TEST(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
 int main(void)
 {
@@ -160,6 +189,7 @@ int main(void)
         TEST(put__replaces_what_overlaps),
         TEST(put__evicts_the_least_recently_used),
         TEST(offer__drops_old_offers_that_nobody_read),
+        TEST(live_video__is_not_displaced_until_it_is_old),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -13,7 +13,9 @@
 #include "base/crc32c.h"
 #include "base/env_uv.h"
 #include "config/config.h"
+#include "store/bucket.h"
 #include "store/homes.h"
+#include "store/priority.h"
 
 #define OBJECT "00000000000000ab/source-7.m4s"
 #define N      3
@@ -565,6 +567,58 @@ static void fetch__prefers_its_own_disk(void **state)
     assert_int_equal(peers[1].n_gets + peers[2].n_gets, 0);
 }
 
+/* A bucket that hangs. */
+static struct {
+    store_get_cb cb;
+    void *data[STORE_FETCHES_MAX];
+    unsigned n;
+} bucket;
+__typeof__(bucket_ask) __wrap_bucket_ask;
+int __wrap_bucket_ask(struct bucket *b, const struct s3_call *call, store_get_cb cb, void *data)
+{
+    (void)b;
+    (void)call;
+    bucket.cb = cb;
+    bucket.data[bucket.n++] = data;
+    return 0;
+}
+
+static void use_all_places(struct store_range range, struct result results[STORE_FETCHES_MAX])
+{
+    for (range.position = 0; range.position < STORE_FETCHES_MAX; range.position++) {
+        assert_int_equal(store_fetch(cluster, &range, fetched, &results[range.position], NULL), 0);
+    }
+    assert_int_equal(store_fetch(cluster, &range, fetched, NULL, NULL), WEIR_EBUSY);
+}
+
+static void fetch__of_live_video_has_its_own_places_and_connections(void **state)
+{
+    (void)state;
+    static struct result in_bucket[STORE_FETCHES_MAX], on_disk[STORE_FETCHES_MAX];
+    const char *const nodes[] = {"n2"};
+    struct store_range range = {
+        .channel = "alice", .object = OBJECT, .size = 4, .nodes = nodes, .bucket = (void *)&bucket};
+    struct result live = {0};
+    bytes_put(&peers[1].bytes, "live", 4);
+    peers[1].mode = PEER_SILENT;
+    use_all_places(range, in_bucket);
+    range.n_nodes = 1;
+    use_all_places(range, on_disk);
+    while (peers[1].n_held < 64) { /* all connections */
+        uv_run(&loop, UV_RUN_ONCE);
+    }
+    peers[1].mode = PEER_GOOD;
+    assert_int_equal(store_fetch_live(cluster, &range, fetched, &live, NULL), 0);
+    wait_for(&live);
+    assert_string_equal(live.text, "live");
+    assert_false(on_disk[0].done);
+    store_cluster_free(cluster);
+    cluster = NULL;
+    for (unsigned i = 0; i < bucket.n; i++) {
+        bucket.cb(bucket.data[i], WEIR_EUNAVAILABLE, NULL);
+    }
+}
+
 static void free__completes_open_requests(void **state)
 {
     (void)state;
@@ -603,6 +657,7 @@ int main(void)
         TEST(fetch__restores_lost_bytes_but_never_after_a_gap),
         TEST(fetch__of_an_object_without_replicas_is_not_found),
         TEST(fetch__prefers_its_own_disk),
+        TEST(fetch__of_live_video_has_its_own_places_and_connections),
         TEST(free__completes_open_requests),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,98 +1,51 @@
-/* Commits with a simulated store, and without a log. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <string.h>
-
-#include <cmocka.h>
-
+/* Commits with a simulated store and log. */
+#include "fake_storage.h"
 #include "nodes/transcode/commit.h"
-#include "views/views.h"
 #include "virtual_env.h"
 
 #define SECOND_US UINT64_C(1000000)
 
-int __wrap_store_replicate(struct store_cluster *c, const char *channel, const char *object,
-                           uint64_t position, struct http_body *bytes, store_replicate_cb cb,
-                           void *data, struct error *err);
-int __wrap_views_submit(struct views *views, enum view_topic topic, const char *key,
-                        const void *record, size_t len, struct view_submit *submit,
-                        view_submit_cb cb);
-
 static struct virtual_env env;
 static struct node node;
 static struct commits *commits;
-static struct {
-    store_replicate_cb cb;
-    void *data;
-    unsigned n;
-} put;
-static struct view_submit *submitted;
-static view_submit_cb submitted_cb;
-static unsigned done, failed, lacked_space;
+static unsigned n_divided, n_without_space;
 static int failed_with;
-
-int __wrap_store_replicate(struct store_cluster *c, const char *channel, const char *object,
-                           uint64_t position, struct http_body *bytes, store_replicate_cb cb,
-                           void *data, struct error *err)
-{
-    (void)c;
-    (void)channel;
-    (void)err;
-    assert_string_equal(object, "00000000000000ab/source-1-0.m4s");
-    assert_int_equal(position, 77);
-    assert_int_equal(bytes->len, 5);
-    assert_memory_equal(bytes->data, "bytes", 5);
-    put.cb = cb;
-    put.data = data;
-    put.n++;
-    return 0;
-}
-
-int __wrap_views_submit(struct views *views, enum view_topic topic, const char *key,
-                        const void *record, size_t len, struct view_submit *submit,
-                        view_submit_cb cb)
-{
-    (void)views;
-    (void)topic;
-    (void)key;
-    (void)record;
-    (void)len;
-    submitted = submit;
-    submitted_cb = cb;
-    return 0;
-}
 
 static void on_failed(void *data, int status, const char *text)
 {
     (void)data;
     (void)text;
-    failed++;
     failed_with = status;
+    commits_free(commits);
+    commits = NULL;
 }
 
 static void on_done(void *data)
 {
     (void)data;
-    done++;
+}
+
+static void on_divided(void *data, bool is_accepted)
+{
+    (void)data;
+    n_divided += is_accepted;
 }
 
 static void on_lacks_space(void *data)
 {
     (void)data;
-    lacked_space++;
+    n_without_space++;
 }
 
 static int setup(void **state)
 {
+    const struct commits_events events = {NULL, on_failed, on_done, on_divided, on_lacks_space};
     (void)state;
     virtual_env_init(&env);
     node = (struct node){.env = &env.base};
-    memset(&put, 0, sizeof(put));
-    done = failed = lacked_space = 0;
-    submitted = NULL;
-    const struct commits_events events = {NULL, on_failed, on_done, NULL, on_lacks_space};
+    memset(&fake, 0, sizeof(fake));
+    n_divided = n_without_space = 0;
+    failed_with = 0;
     return commits_new(&node, "alice", 1, &events, &commits);
 }
 
@@ -104,86 +57,164 @@ static int teardown(void **state)
     return 0;
 }
 
-static void add(void)
+/* Each part is one letter. */
+static void add_parts(const char *object, const char *letters)
 {
-    char object[] = "00000000000000ab/source-1-0.m4s";
-    Weir__PartCommitted part = WEIR__PART_COMMITTED__INIT;
-    part.worker_epoch = 1;
-    part.object = object;
-    assert_int_equal(
-        commits_add(commits, 0, object, 77, http_body_copy("bytes", 5), &part.base, NULL), 0);
+    Weir__PartCommitted m = WEIR__PART_COMMITTED__INIT;
+    for (m.part = 0; letters[m.part] != '\0'; m.part++) {
+        struct http_body *body = http_body_copy(letters + m.part, 1);
+        assert_int_equal(commits_add(commits, 0, object, m.part, body, &m.base, NULL), 0);
+    }
 }
 
-static void stored(int status)
+static void store_all(void)
 {
-    static const char *const nodes[] = {"n1", "n2"};
-    put.cb(put.data, status, nodes, status == 0 ? 2 : 0);
+    for (unsigned i = 0; i < fake.n_puts; i++) {
+        stored(i);
+    }
 }
 
-static void commit__that_finds_too_few_nodes_is_stored_again(void **state)
+static void assert_all_committed(const char *records)
+{
+    assert_int_equal(failed_with, 0);
+    assert_true(commits_idle(commits) && commits_bytes(commits) == 0);
+    assert_string_equal(fake.records, records);
+}
+
+static void backlog__needs_one_put_for_each_segment(void **state)
 {
     (void)state;
-    add();
-    stored(WEIR_EUNAVAILABLE);
-    assert_int_equal(failed, 0);
-    assert_int_equal(put.n, 1);
+    add_parts("first", "abcdef");
+    add_parts("second", "ghi");
+    virtual_env_run(&env, 60 * SECOND_US);
+    assert_int_equal(fake.n_puts, COMMIT_PUTS_MAX);
+    store_all();
+    assert_string_equal(fake.put_texts[4], "ef");
+    assert_int_equal(fake.puts[4].position, 4);
+    assert_string_equal(fake.put_texts[5], "ghi");
+    for (unsigned i = fake.n_records; i-- > 0;) {
+        folded(i, 0, VERDICT_OK);
+    }
+    assert_all_committed("012345012");
+}
+
+static void full_queues__are_waited_for(void **state)
+{
+    (void)state;
+    fake.refusal = WEIR_EBUSY;
+    add_parts("first", "a");
+    virtual_env_run(&env, 60 * SECOND_US);
+    fake.refusal = 0;
     virtual_env_run(&env, SECOND_US);
-    assert_int_equal(put.n, 2);
-    assert_null(submitted);
+    fake.refusal = WEIR_EBUSY;
     stored(0);
-    assert_non_null(submitted);
-    submitted_cb(submitted, 0, VERDICT_OK);
-    assert_int_equal(done, 1);
-    assert_true(commits_idle(commits));
+    virtual_env_run(&env, 60 * SECOND_US);
+    fake.refusal = 0;
     virtual_env_run(&env, SECOND_US);
-    assert_int_equal(put.n, 2);
+    folded(0, 0, VERDICT_OK);
+    assert_all_committed("0");
 }
 
-static void commit__fails_after_repeatedly_finding_no_nodes(void **state)
+static void full_disks__are_reported_while_they_last(void **state)
 {
     (void)state;
-    add();
-    for (unsigned i = 0; i < 10 && failed == 0; i++) {
-        stored(WEIR_EUNAVAILABLE);
+    add_parts("first", "a");
+    for (unsigned i = 0; i < 20; i++) {
+        fake.puts[0].lacks_space(fake.puts[0].data);
         virtual_env_run(&env, SECOND_US);
     }
-    assert_int_equal(failed, 1);
-    assert_int_equal(failed_with, WEIR_EUNAVAILABLE);
-    assert_int_equal(put.n, 4);
+    assert_int_equal(n_without_space, 5);
 }
 
-static void commit__without_space_says_so_and_waits_for_homes(void **state)
+static void records__are_sent_again_from_the_failed_one_on(void **state)
 {
     (void)state;
-    add();
-    for (unsigned i = 0; i < 100 && failed == 0; i++) {
-        stored(i == 10 ? WEIR_EUNAVAILABLE : WEIR_ENOSPC); /* as while new homes join */
-        assert_int_equal(lacked_space, 1);
+    add_parts("first", "abc");
+    store_all();
+    folded(2, 0, VERDICT_ORDER);
+    folded(0, WEIR_EUNKNOWN, VERDICT_OK);
+    folded(1, WEIR_ETIMEOUT, VERDICT_OK);
+    virtual_env_run(&env, 5 * SECOND_US);
+    assert_string_equal(fake.records, "0120");
+    folded(3, 0, VERDICT_ORDER); /* its first copy has counted */
+    folded(4, 0, VERDICT_OK);
+    folded(5, 0, VERDICT_OK);
+    assert_all_committed("012012");
+    assert_int_equal(fake.n_puts, 3);
+}
+
+static void record__that_is_stored_but_not_folded_here_is_not_repeated(void **state)
+{
+    (void)state;
+    add_parts("first", "a");
+    store_all();
+    fake.submits[0]->offset = 17;
+    folded(0, WEIR_EUNKNOWN, VERDICT_OK);
+    assert_all_committed("0");
+}
+
+static void start__is_alone_in_the_log(void **state)
+{
+    const Weir__RenditionStart start = WEIR__RENDITION_START__INIT;
+    (void)state;
+    add_parts("first", "a");
+    assert_int_equal(commits_add(commits, 0, "init", 0, http_body_copy("i", 1), &start.base, NULL),
+                     0);
+    add_parts("second", "b");
+    store_all();
+    for (unsigned i = 0; i < 4; i++) {
+        assert_int_equal(fake.n_records, i + 1);
+        folded(i, i == 1 ? WEIR_EUNKNOWN : 0, VERDICT_OK);
         virtual_env_run(&env, SECOND_US);
     }
-    assert_int_equal(put.n, 17);
-    assert_int_equal(failed, 1);
-    assert_int_equal(failed_with, WEIR_ENOSPC);
+    assert_all_committed("0**0");
 }
 
-static void commits_free__drops_commits_that_wait_for_a_retry(void **state)
+static void division__is_repeated_until_it_has_a_verdict(void **state)
 {
     (void)state;
-    add();
-    stored(WEIR_EUNAVAILABLE);
+    assert_int_equal(commits_divide(commits, 7), 0);
+    folded(0, WEIR_EUNKNOWN, VERDICT_OK);
+    virtual_env_run(&env, SECOND_US);
+    folded(1, 0, VERDICT_DUPLICATE);
+    assert_int_equal(n_divided, 1);
+    assert_all_committed("**");
 }
 
+static void fencing__ends_the_stream_and_abandons_its_puts(void **state)
+{
+    (void)state;
+    add_parts("first", "abcd");
+    stored(0);
+    stored(1);
+    folded(0, 0, VERDICT_FENCED);
+    assert_int_equal(failed_with, WEIR_EFENCED);
+    assert_int_equal(fake.n_cancelled, 2);
+    folded(1, 0, VERDICT_FENCED);
+}
+
+static void part__out_of_order_ends_the_stream(void **state)
+{
+    (void)state;
+    add_parts("first", "a");
+    store_all();
+    folded(0, 0, VERDICT_ORDER);
+    assert_int_equal(failed_with, WEIR_EPROTO);
+}
+
+#define TEST(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(commit__that_finds_too_few_nodes_is_stored_again, setup,
-                                        teardown),
-        cmocka_unit_test_setup_teardown(commit__fails_after_repeatedly_finding_no_nodes, setup,
-                                        teardown),
-        cmocka_unit_test_setup_teardown(commit__without_space_says_so_and_waits_for_homes, setup,
-                                        teardown),
-        cmocka_unit_test_setup_teardown(commits_free__drops_commits_that_wait_for_a_retry, setup,
-                                        teardown),
+        TEST(backlog__needs_one_put_for_each_segment),
+        TEST(full_queues__are_waited_for),
+        TEST(full_disks__are_reported_while_they_last),
+        TEST(records__are_sent_again_from_the_failed_one_on),
+        TEST(record__that_is_stored_but_not_folded_here_is_not_repeated),
+        TEST(start__is_alone_in_the_log),
+        TEST(division__is_repeated_until_it_has_a_verdict),
+        TEST(fencing__ends_the_stream_and_abandons_its_puts),
+        TEST(part__out_of_order_ends_the_stream),
     };
-    return cmocka_run_group_tests_name("transcode_commit", tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -8,6 +8,8 @@
 #include <cmocka.h>
 
 #include "base/process.h"
+#include "fake_storage.h"
+#include "nodes/transcode/commit.h"
 #include "nodes/transcode/stream.h"
 #include "virtual_env.h"
 
@@ -24,6 +26,22 @@ void __wrap_process_free(struct process *p);
 
 static size_t to_worker; /* bytes waiting for it */
 static size_t overhead;  /* of the kernel, added to them */
+static struct process_events worker;
+static bool is_worker_paused;
+
+__typeof__(process_read_start) __wrap_process_read_start, __wrap_process_read_stop;
+
+void __wrap_process_read_start(struct process *p)
+{
+    (void)p;
+    is_worker_paused = false;
+}
+
+void __wrap_process_read_stop(struct process *p)
+{
+    (void)p;
+    is_worker_paused = true;
+}
 
 int __wrap_process_spawn_with(struct env *env, const char *verb, int fd,
                               const struct process_events *events, struct process **ret_process,
@@ -32,7 +50,7 @@ int __wrap_process_spawn_with(struct env *env, const char *verb, int fd,
     (void)env;
     (void)verb;
     (void)fd;
-    (void)events;
+    worker = *events;
     (void)ret_process;
     (void)err;
     return 0;
@@ -142,6 +160,7 @@ static void hanging_open(struct hanging *h)
 {
     static const struct stream_options options = {.channel = "alice"};
     memset(h, 0, sizeof(*h));
+    memset(&fake, 0, sizeof(fake));
     to_worker = overhead = 0;
     virtual_env_init(&h->env);
     h->node = (struct node){.config = &h->config, .self = &h->config.nodes[0], .env = &h->env.base};
@@ -197,12 +216,71 @@ static void stream__is_kept_when_its_worker_is_slow_or_idle(void **state)
     virtual_env_close(&h.env);
 }
 
+/* Thumbnails are committed like parts, but need no rendition. */
+static void worker_sends(unsigned n, size_t size)
+{
+    static uint8_t zeros[1u << 20];
+    const struct wire_thumbnail m = {.width = 16, .height = 9, .data = zeros, .len = size};
+    struct bytes b;
+    bytes_init(&b, 2 * sizeof(zeros));
+    wire_put_thumbnail(&b, &m);
+    for (unsigned i = 0; i < n; i++) {
+        worker.read(worker.data, b.data, b.len);
+    }
+    bytes_close(&b);
+}
+
+static void commit_all(void)
+{
+    for (unsigned i = 0; i < fake.n_puts; i++) {
+        stored(i);
+        folded(i, 0, VERDICT_OK);
+    }
+}
+
+static void stream__waits_for_storage_and_loses_nothing(void **state)
+{
+    (void)state;
+    struct hanging h;
+    hanging_open(&h);
+    worker_sends(20, 1000);
+    hanging_pass(&h, 100000 / WIRE_BEAT_MS, 0, 0);
+    commit_all();
+    assert_int_equal(fake.n_records, 20);
+    assert_false(h.closed);
+    stream_kill(h.stream);
+    virtual_env_close(&h.env);
+}
+
+static void assert_sheds(size_t size, unsigned after_ms)
+{
+    struct hanging h;
+    hanging_open(&h);
+    worker_sends(65, size);
+    hanging_pass(&h, after_ms / WIRE_BEAT_MS, 0, 0);
+    worker_sends(65, size);
+    assert_false(h.closed || is_worker_paused);
+    commit_all();
+    assert_int_equal(fake.n_records, COMMIT_PUTS_MAX);
+    assert_true(h.closed);
+    virtual_env_close(&h.env);
+}
+
+static void stream__sheds_at_its_bounds_and_ends_when_storage_is_back(void **state)
+{
+    (void)state;
+    assert_sheds(1u << 20, 11000);
+    assert_sheds(1000, 121000);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(stream__sends_heartbeats_while_its_link_is_open),
         cmocka_unit_test(stream__is_closed_when_its_worker_reads_nothing),
         cmocka_unit_test(stream__is_kept_when_its_worker_is_slow_or_idle),
+        cmocka_unit_test(stream__waits_for_storage_and_loses_nothing),
+        cmocka_unit_test(stream__sheds_at_its_bounds_and_ends_when_storage_is_back),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

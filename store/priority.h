@@ -1,0 +1,57 @@
+/* Puts and reads with a priority, and ways to abandon them. Live video has its own places in each
+ * queue of the store, its own io threads and its own connections (docs/operating/overload.md). The
+ * functions of store.h work in the background. Loop thread. */
+#ifndef STORE_PRIORITY_H
+#define STORE_PRIORITY_H
+
+#include "store/store.h"
+
+enum store_priority { STORE_BACKGROUND, STORE_LIVE };
+#define STORE_PRIORITIES 2
+
+/* --- On this node --- */
+
+struct store_access {
+    const char *object;
+    uint64_t position;
+    enum store_priority priority;
+    bool is_quiet; /* as in store_put_quiet */
+};
+struct store_request;
+/* As store_put and store_get. *ret_request is valid until cb runs; `ret_request` may be NULL. */
+int store_put_start(struct store *store, const struct store_access *access, struct http_body *bytes,
+                    store_put_cb cb, void *data, struct store_request **ret_request,
+                    struct error *err);
+int store_get_start(struct store *store, const struct store_access *access, uint64_t size,
+                    store_get_cb cb, void *data, struct store_request **ret_request,
+                    struct error *err);
+/* cb does not run. A request that has not reached the disk never will. */
+void store_request_cancel(struct store_request *request);
+/* As store_cache_keep. For a while, only other live video can displace the bytes. */
+void store_cache_keep_live(struct store *store, const char *object, uint64_t position,
+                           struct http_body *body);
+
+/* --- In the cluster --- */
+
+struct store_put {
+    const char *channel, *object;
+    uint64_t position;
+    struct http_body *bytes;
+    store_replicate_cb cb;
+    /* Runs whenever full disks keep the put waiting. It must not cancel the put. */
+    void (*lacks_space)(void *data);
+    void *data;
+};
+struct store_replication;
+/* As store_replicate, but it never gives up: cb's status is 0 or WEIR_ECLOSED. Only missing copies
+ * are retried, within a budget. *ret_replication is valid until cb runs. Refused now: WEIR_EBUSY,
+ * WEIR_ENOMEM, WEIR_ECLOSED, WEIR_EINVAL, WEIR_ETOOBIG. */
+int store_replicate_live(struct store_cluster *cluster, const struct store_put *put,
+                         struct store_replication **ret_replication, struct error *err);
+/* cb does not run, and the nodes drop the copies that still wait for their disks. */
+void store_replication_cancel(struct store_replication *replication);
+/* As store_fetch. Ranges in the bucket get no priority. */
+int store_fetch_live(struct store_cluster *cluster, const struct store_range *range,
+                     store_get_cb cb, void *data, struct error *err);
+
+#endif
