@@ -1,12 +1,13 @@
 # Shared by ./dev and tools/dev/*.sh; sourced with the checkout's top as the working directory.
 
 # The released version. The upgrade test starts from it.
-RELEASED=e8f82d1e688220c16d858a77886d967df4566006
-# The release before it. Its files are exempt from the linters.
+RELEASED=94fc1d7361f20cf3aba48df2904c8cc85cae5cf2
+FORMAT_3_RELEASE=e8f82d1e688220c16d858a77886d967df4566006
+# The files of this release are exempt from the linters.
 FORMAT_2_RELEASE=43ed45360269a0885c4f8a2b9ba5ce6fcb3dd6a3
 # The commit of each version in CHANGELOG.md.
 declare -A VERSIONS=([0.1]=6ce517de339d05bb13ed73a47bf9ed7538e6e650 [0.2]=$FORMAT_2_RELEASE
-    [0.3]=$RELEASED)
+    [0.3]=$FORMAT_3_RELEASE [0.4]=$RELEASED)
 
 die() {
     echo "dev: $*" >&2

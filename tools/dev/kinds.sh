@@ -164,6 +164,7 @@ prepare_e2e_surroundings() {
     npm_ready tests/e2e
     build_page
     ! any_has_flag released "${names[@]}" || build_commit "$RELEASED" build/released
+    ! any_has_flag format3 "${names[@]}" || build_commit "$FORMAT_3_RELEASE" build/format3
     ! any_has_flag format2 "${names[@]}" || build_commit "$FORMAT_2_RELEASE" build/format2
     ! any_has_flag package "${names[@]}" || ./dev package
     if any_has_flag image "${names[@]}"; then

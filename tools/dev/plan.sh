@@ -2,7 +2,8 @@
 # Reads tests/plan.txt, which puts each test into the gate or into a share of the long tests.
 
 PLAN=tests/plan.txt
-KNOWN_FLAGS='alone|away|released|format2|package|image|tidy|webkit'
+RELEASE_FLAGS='released|format3|format2' # each builds a release from git
+KNOWN_FLAGS="alone|away|$RELEASE_FLAGS|package|image|tidy|webkit"
 AWAY_PERCENT_MIN=10 # of the end-to-end files
 
 SHARES=() # without the gate

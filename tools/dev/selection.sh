@@ -74,11 +74,29 @@ affected_tests() {
 # Seconds for the builds that the gate has not made.
 build_cost() {
     local flags=${FLAGS_OF[$1]:-}
-    if [[ $1 =~ ^(tsan|fuzz|sanitized)/ || $flags =~ released|format2|package|image ]]; then
+    if [[ $1 =~ ^(tsan|fuzz|sanitized)/ || $flags =~ $RELEASE_FLAGS|package|image ]]; then
         echo 60
     else
         echo 0
     fi
+}
+
+# without_further_releases SHARE TEST...: the tests that need only releases which SHARE builds
+# anyway. If it builds none, they may need the newest one. Each build takes minutes.
+without_further_releases() {
+    local own flag name built=''
+    mapfile -t own < <(tests_of "$1")
+    for flag in ${RELEASE_FLAGS//|/ }; do
+        ! any_has_flag "$flag" "${own[@]}" || built+=" $flag"
+    done
+    for name in "${@:2}"; do
+        for flag in ${RELEASE_FLAGS//|/ }; do
+            if any_has_flag "$flag" "$name" && [[ ${built:-released} != *"$flag"* ]]; then
+                continue 2
+            fi
+        done
+        echo "$name"
+    done
 }
 
 # within_budget TEST...: prints the first one, however long it is, and the next ones that fit.
@@ -92,6 +110,13 @@ within_budget() {
     done
 }
 
+# choose_beside SHARE TEST...
+choose_beside() {
+    local candidates
+    mapfile -t candidates < <(without_further_releases "$@")
+    within_budget "${candidates[@]}"
+}
+
 # Prints the tests, and on standard error why they were chosen.
 select_for_ci() {
     local base share others changed affected chosen left_out
@@ -100,7 +125,7 @@ select_for_ci() {
     mapfile -t others < <(tests_of "${SHARES[@]}" | grep -vxFf <(tests_of "$share"))
     mapfile -t changed < <(affected_tests "$base" own_files "${others[@]}")
     mapfile -t affected < <(affected_tests "$base" sources_of "${others[@]}")
-    chosen=$(within_budget "${changed[@]}" && within_budget "${affected[@]}")
+    chosen=$(choose_beside "$share" "${changed[@]}" && choose_beside "$share" "${affected[@]}")
     left_out=$(printf '%s\n' "${changed[@]}" "${affected[@]}" | grep -vxF "$chosen" | sort -u) ||
         true
     {

@@ -91,3 +91,19 @@ test('ci__drops_no_test_until_the_base_moves', (t) => {
   checkout.write({ '.ci/base': '1'.repeat(40) });
   assertFails(list(), /names no commit of this history/);
 });
+
+test('ci__builds_no_second_release_for_changes', (t) => {
+  const selected = (flagOfShare) => {
+    const checkout = planned(t);
+    const plan = PLAN.replace('one 10', `one 10 ${flagOfShare}`)
+      .replace('log 100 alone', 'log 1 format3')
+      .replace('net 100 -', 'net 1 released');
+    checkout.write({ 'tests/plan.txt': plan });
+    checkout.write({ '.ci/base': checkout.commit(), 'log/a.c': 'a', 'net/a.c': 'a' });
+    const { stdout } = checkout.run('./dev', ['test', '--list', 'ci']);
+    return stdout.match(/(?<=^e2e\/)\S+/gm).sort();
+  };
+  assert.deepEqual(selected('-'), ['a/one', 'b/net']);
+  assert.deepEqual(selected('format3'), ['a/one', 'b/log']);
+  assert.deepEqual(selected('format2'), ['a/one']);
+});

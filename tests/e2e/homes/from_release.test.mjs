@@ -1,4 +1,4 @@
-// A divided cluster of the released program is upgraded node by node.
+// A divided cluster of 0.3 is upgraded node by node.
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { isDeepStrictEqual } from 'node:util';
@@ -6,7 +6,7 @@ import { Chat, nonce } from '../lib/chat.mjs';
 import { Cluster, until, weir } from '../lib/cluster.mjs';
 import { allLogs, allNodes, homesSettled, nonHomeOf } from '../lib/homes.mjs';
 import { makeClip, send } from '../lib/inputs.mjs';
-import { releasedProgram } from '../lib/released.mjs';
+import { format3Program } from '../lib/released.mjs';
 
 const API = '/api/channels/pottery';
 const FANS = ['ann', 'bea', 'cleo', 'dora', 'eli', 'finn'];
@@ -52,7 +52,7 @@ async function setFollow(name, node, method, followers) {
   }
 }
 
-/** The released program has no list of followers. */
+/** 0.3 has no list of followers. */
 async function expectFollowers(names) {
   for (const node of allNodes(cluster)) {
     if (node.program === weir) {
@@ -67,7 +67,7 @@ async function expectFollowers(names) {
 }
 
 before(async () => {
-  const prepare = (node) => Object.assign(node, { program: releasedProgram() });
+  const prepare = (node) => Object.assign(node, { program: format3Program() });
   const options = { fronts: 1, prepare, direct: 'it chooses the nodes' };
   cluster = await Cluster.start('media.ladder = none', undefined, 3, options);
   const [node] = cluster.nodes;
@@ -92,7 +92,7 @@ after(async () => {
   await cluster?.stop();
 });
 
-test('a released node gets no clips and no test alerts, and is named in the log', async (t) => {
+test('a node of 0.3 gets no clips and no test alerts, and is named in the log', async (t) => {
   const others = allNodes(cluster).filter((node) => node !== last);
   for (const node of others) await upgrade(node);
   for (const node of allNodes(cluster)) {
@@ -105,7 +105,7 @@ test('a released node gets no clips and no test alerts, and is named in the log'
   chat.say({ type: 'test_alert', room: 'pottery', nonce: id });
   assert.equal((await chat.wait((message) => message.nonce === id)).code, 'unavailable');
   const waiting = new RegExp(`rules_waiting .*node=${last.name} reason="it runs an older`);
-  await until('the name of the released node', () => waiting.test(allLogs(cluster)), 120_000);
+  await until('the name of the older node', () => waiting.test(allLogs(cluster)), 120_000);
 });
 
 test('follows change at both versions', async () => {

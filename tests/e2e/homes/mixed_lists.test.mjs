@@ -5,7 +5,7 @@ import { Cluster, until, weir } from '../lib/cluster.mjs';
 import { allNodes } from '../lib/homes.mjs';
 import { makeClip, send } from '../lib/inputs.mjs';
 import { Relay } from '../lib/relay.mjs';
-import { format2Program, releasedProgram } from '../lib/released.mjs';
+import { format2Program, format3Program } from '../lib/released.mjs';
 
 /** Starts an older program, and upgrades some nodes. The front node `f1` is no home. */
 async function start(t, program, { fronts, upgraded }) {
@@ -61,7 +61,7 @@ const MIXES = {
 
 for (const [name, mix] of Object.entries(MIXES)) {
   test(`${name} agree on viewers and relays`, async (t) => {
-    const cluster = await start(t, releasedProgram(), mix);
+    const cluster = await start(t, format3Program(), mix);
     await Promise.all([countsViewers(t, cluster), listsRelays(cluster)]);
   });
 }

@@ -1,5 +1,5 @@
 // Pictures are files at their owner's homes, and come back from the log. The cluster begins with
-// the released program.
+// 0.3.
 import assert from 'node:assert/strict';
 import { readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
@@ -7,7 +7,7 @@ import { after, before, test } from 'node:test';
 import { Cluster, until, weir } from '../lib/cluster.mjs';
 import { allNodes, drain, homesOf, homesSettled, kill, nonHomeOf } from '../lib/homes.mjs';
 import { filesIn } from '../lib/recording.mjs';
-import { releasedProgram } from '../lib/released.mjs';
+import { format3Program } from '../lib/released.mjs';
 import { Backup } from '../lib/restore.mjs';
 import { picture } from '../lib/room.mjs';
 
@@ -79,7 +79,7 @@ before(async () => {
   cluster = await Cluster.start('', undefined, 3, {
     fronts: 4,
     configOf: (name) => (name.startsWith('n') ? 'node.home = no' : ''),
-    prepare: (node) => Object.assign(node, { program: releasedProgram() }),
+    prepare: (node) => Object.assign(node, { program: format3Program() }),
     direct: 'it chooses the nodes',
   });
   await cluster.channel('ann');

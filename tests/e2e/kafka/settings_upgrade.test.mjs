@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { until, weir } from '../lib/cluster.mjs';
 import { kcat, rawConnection, startKafka } from '../lib/kafka.mjs';
-import { releasedProgram } from '../lib/released.mjs';
+import { format3Program } from '../lib/released.mjs';
 import { LOG_ONLY, withAdmin } from './created_topics.mjs';
 import { managedBeat } from './group_clients.mjs';
 import { CODECS, codecsOf, writeKeyed } from './keyed.mjs';
@@ -35,7 +35,7 @@ async function joinError(nodes) {
 }
 
 test('the topic keeps working, and new settings and groups wait for the last node', async (t) => {
-  const prepare = (node) => Object.assign(node, { program: releasedProgram() });
+  const prepare = (node) => Object.assign(node, { program: format3Program() });
   const cluster = await startKafka(LOG_ONLY, { prepare });
   t.after(() => cluster.stop());
   const settings = Object.entries(STORED).flatMap((pair) => ['--set', pair.join('=')]);

@@ -14,6 +14,9 @@ function builtProgram(folder) {
 /** The program of the newest release. */
 export const releasedProgram = () => builtProgram('released');
 
+/** The program of the release of data format 3. It has no transactions, calls or audiences. */
+export const format3Program = () => builtProgram('format3');
+
 /** The program of the release of data format 2. It has no homes, Kafka port or trimming. */
 export const format2Program = () => builtProgram('format2');
 

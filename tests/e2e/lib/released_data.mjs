@@ -1,17 +1,25 @@
-// The data folders of formats 2 and 3 (tests/golden/released/README.md), and the checks that a
+// The data folders of formats 2 to 4 (tests/golden/released/README.md), and the checks that a
 // cluster gives the answers of the release. Further records, list items and members are allowed.
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { createHmac } from 'node:crypto';
 import { once } from 'node:events';
-import { appendFileSync, mkdtempSync, readFileSync, rmSync, symlinkSync } from 'node:fs';
+import {
+  appendFileSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { createServer } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { Chat } from './chat.mjs';
 import { fakeClock } from './clock.mjs';
-import { Cluster, until } from './cluster.mjs';
+import { Cluster, until, weir } from './cluster.mjs';
 import { openIrc } from './irc.mjs';
 import { kcat } from './kafka.mjs';
 import { Person } from './people.mjs';
@@ -24,7 +32,14 @@ import { sha256 } from './traffic.mjs';
 const FORMATS = {
   2: { archives: ['data-v2'], factCount: 173, ageS: 86_400 },
   3: { archives: ['data-v3', 'backup-v3-1', 'backup-v3-2'], factCount: 271, ageS: 60 },
+  4: { archives: ['data-v4'], factCount: 606, ageS: 60 },
 };
+
+/** An archive is one file, or several with a number after its name. */
+function readArchive(name) {
+  const parts = readdirSync(goldenPath('.')).filter((file) => file.startsWith(`${name}.tar.xz`));
+  return Buffer.concat(parts.sort().map((file) => readFileSync(goldenPath(file))));
+}
 
 export class ReleasedData {
   /** Unpacks the data of a format into `folder`. `clock` is the environment for its nodes. */
@@ -33,7 +48,7 @@ export class ReleasedData {
     this.folder = mkdtempSync(join(process.env.WEIR_E2E_DIR ?? tmpdir(), `weir-data-v${format}-`));
     const options = ['--no-same-owner', '--strip-components=1', '-C', this.folder];
     for (const name of archives) {
-      execFileSync('tar', [...options, '-xJf', goldenPath(`${name}.tar.xz`)]);
+      execFileSync('tar', [...options, '-xJf', '-'], { input: readArchive(name) });
     }
     this.facts = JSON.parse(this.read('facts.json'));
     assert.equal(this.facts.length, factCount);
@@ -50,6 +65,11 @@ export class ReleasedData {
 
   option(name) {
     return new RegExp(`^${name} = (.*)$`, 'm').exec(this.config)[1];
+  }
+
+  /** `origin` is 'folders' or 'backup'. */
+  factsOf(origin) {
+    return this.facts.filter(({ only = origin }) => only === origin);
   }
 
   nodeTimeMs() {
@@ -83,6 +103,40 @@ export class ReleasedData {
     });
   }
 
+  /** Starts the nodes in a folder of the archive with their own configurations. */
+  start(folder, nodes, prepare = () => {}) {
+    const reason = 'the configurations are those of the release';
+    const secret = /^cluster.secret = (.*)$/m.exec(this.read(join(folder, 'n1/weir.conf')))?.[1];
+    return Cluster.start('', this.folder, nodes, {
+      plain: reason,
+      direct: reason,
+      secret: secret ?? this.option('cluster.secret'),
+      portsOf: (name) => this.portsOf(name),
+      prepare: (node) => {
+        const config = this.read(join(folder, node.name, 'weir.conf'));
+        const dataLine = `node.data = ${join(this.folder, folder, node.name, 'data')}`;
+        writeFileSync(node.config, config.replace(/^node.data = .*$/m, dataLine));
+        node.env = this.clock;
+        prepare(node);
+      },
+    });
+  }
+
+  /** Runs a command of Weir on a backup of the archive. */
+  runOnBackup(backup, ...args) {
+    const target = [join(this.folder, backup), '--key', join(this.folder, 'backup.key')];
+    const env = { ...process.env, ...this.clock };
+    execFileSync(weir, [...args, ...target], { env, stdio: 'pipe' });
+  }
+
+  /** Restores a backup as one node, and starts it. The caller runs `weir restore --finish`. */
+  restore(backup, ...options) {
+    rmSync(join(this.folder, 'restored/n1/data'), { recursive: true, force: true });
+    return this.start('restored', 1, (node) =>
+      this.runOnBackup(backup, 'restore', '--config', node.config, ...options),
+    );
+  }
+
   remove() {
     rmSync(this.folder, { recursive: true, force: true });
   }
@@ -114,9 +168,9 @@ export function testEverything(releasedData, getCluster, from = 'folders') {
 // --- Facts: requests that change nothing ---
 
 /** `who` is 'operator', cookies or a token. */
-function credentials(who) {
+function credentials(who, node) {
   if (who === undefined) return {};
-  if (who === 'operator') return { 'X-Weir-Secret': cluster.secret };
+  if (who === 'operator') return { 'X-Weir-Secret': node.cluster.secret };
   if (who.includes('=')) return { Cookie: who };
   return { Authorization: `Bearer ${who}` };
 }
@@ -143,7 +197,7 @@ function parseOutput(fact, output) {
 /** For each kind of fact, its answer: { status, bytes, value }. */
 const ASK = {
   async http({ http: [method, path], who }, node) {
-    const answer = await node.fetch(path, { method, headers: credentials(who) });
+    const answer = await node.fetch(path, { method, headers: credentials(who, node) });
     const bytes = Buffer.from(await answer.arrayBuffer());
     const isJson = answer.headers.get('content-type')?.includes('json');
     return { status: answer.status, bytes, value: isJson ? JSON.parse(bytes) : undefined };
@@ -169,8 +223,8 @@ const ASK = {
     return { status: 0, bytes: Buffer.from(state) };
   },
 
-  async command(fact) {
-    const output = await cluster.cli(...fact.command);
+  async command(fact, node) {
+    const output = await node.cluster.cli(...fact.command);
     return { status: 0, bytes: Buffer.from(output), value: parseOutput(fact, output) };
   },
 
@@ -207,23 +261,26 @@ export function lack(actual, expected, anyOrder = false, at = '') {
 /** What is wrong with the answer to a fact. */
 function faults(fact, { status, bytes, value }) {
   const { words = [], never = [], size_min: sizeMin = 0 } = fact;
+  // A word can be a field of JSON, with a space after its colon.
+  const spaced = JSON.stringify(value, undefined, 1) ?? '';
+  const contains = (word) => bytes.includes(word) || spaced.includes(word);
   return [
     status !== fact.status && `has the status ${status}: ${bytes.subarray(0, 200)}`,
     'sha256' in fact && sha256(bytes) !== fact.sha256 && 'has other bytes',
     'has' in fact && lack(value, fact.has, fact.any_order),
     fact.exactly && value?.length !== fact.has.length && `has ${value?.length} lines`,
     bytes.length < sizeMin && `has only ${bytes.length} bytes`,
-    ...words.map((word) => !bytes.includes(word) && `lacks ${word}`),
-    ...never.map((word) => bytes.includes(word) && `contains ${word}`),
+    ...words.map((word) => !contains(word) && `lacks ${word}`),
+    ...never.map((word) => contains(word) && `contains ${word}`),
   ].filter(Boolean);
 }
 
-check('every fact holds on every node', async (t) => {
+export async function assertFacts(t, { nodes: all }, facts) {
   const found = [];
   let checks = 0;
-  for (const fact of data.facts.filter(({ only = origin }) => only === origin)) {
+  for (const fact of facts) {
     const kind = Object.keys(ASK).find((name) => name in fact);
-    const nodes = ['command', 'kcat'].includes(kind) ? cluster.nodes.slice(0, 1) : cluster.nodes;
+    const nodes = ['command', 'kcat'].includes(kind) ? all.slice(0, 1) : all;
     const check = async (node) => {
       const wrong = faults(fact, await ASK[kind](fact, node));
       found.push(...wrong.map((fault) => `${fact.about} (${node.name}): ${fault}`));
@@ -232,8 +289,11 @@ check('every fact holds on every node', async (t) => {
     await Promise.all(nodes.map(check));
   }
   assert.deepEqual(found, []);
+  assert.ok(checks > 0);
   t.diagnostic(`${checks} answers`);
-});
+}
+
+check('every fact holds on every node', (t) => assertFacts(t, cluster, data.factsOf(origin)));
 
 // --- What shows only when it is used ---
 
@@ -305,7 +365,7 @@ check('the person of the OpenID provider logs in', async (t) => {
 
 check('the open invitation works, and the used one does not', async () => {
   const signUp = (name, invitation) =>
-    post('/api/signup', { name, password: 'a new long password', invitation });
+    post('/api/signup', { name, password: 'a new long password', invitation, consent: true });
   assert.equal((await signUp('late_one', data.secrets['used invitation'])).status, 403);
   assert.equal((await signUp('late_two', data.secrets['open invitation'])).status, 201);
 });

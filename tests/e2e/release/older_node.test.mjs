@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { after, before, test } from 'node:test';
 import { Cluster, until, weir } from '../lib/cluster.mjs';
-import { format2Program, releasedProgram } from '../lib/released.mjs';
+import { format2Program, format3Program } from '../lib/released.mjs';
 
 const CONFIG = [
   'node.roles = log',
@@ -58,7 +58,7 @@ test('an older node that is added takes no part until it is upgraded', async () 
 test('a node that returns to 0.3 takes no part until it is upgraded again', async () => {
   const node = cluster.nodes[2];
   assert.match(logs(), / log_level_raised level=2/);
-  await restart(node, releasedProgram());
+  await restart(node, format3Program());
   await until('its line', async () => /^n3 +TOO OLD: /m.test(await status()));
   await restart(node, weir);
   await until('its return', () => node.get('/readyz'));

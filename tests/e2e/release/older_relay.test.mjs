@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { Cluster, until } from '../lib/cluster.mjs';
 import { bytesOf, statusOf, studio } from '../lib/recording.mjs';
 import { Relay } from '../lib/relay.mjs';
-import { releasedProgram } from '../lib/released.mjs';
+import { format3Program } from '../lib/released.mjs';
 import { picture } from '../lib/room.mjs';
 
 const EMOTE = '/api/channels/river/emotes/wave';
@@ -13,7 +13,7 @@ test('it purges for a removed emote, but not for uploads', async (t) => {
   const cluster = await Cluster.start('', undefined, 1, { plain: 'it has one node', direct: true });
   t.after(() => cluster.stop());
   const { owner } = await studio(cluster, 'river');
-  const relay = Object.assign(await Relay.create(cluster), { program: releasedProgram() });
+  const relay = Object.assign(await Relay.create(cluster), { program: format3Program() });
   relay.start();
   await relay.ready();
   const change = (...request) => until('a change', async () => (await owner.api(...request)).ok);
@@ -32,7 +32,7 @@ test('it purges for a removed emote, but not for uploads', async (t) => {
 test('it steers nobody to itself when it is drained', async (t) => {
   const cluster = await Cluster.start('', undefined, 1, { plain: 'it has one node', direct: true });
   t.after(() => cluster.stop());
-  const older = Object.assign(await Relay.create(cluster), { program: releasedProgram() });
+  const older = Object.assign(await Relay.create(cluster), { program: format3Program() });
   older.start();
   const newer = await Relay.start(cluster);
   const offered = async () => (await older.json('/api/relay/steer?channel=river')).relays;

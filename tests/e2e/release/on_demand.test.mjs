@@ -7,7 +7,7 @@ import { mediaPlaylist } from '../lib/hls.mjs';
 import { offers, probe, recording } from '../lib/media.mjs';
 import { total } from '../lib/metrics.mjs';
 import { SMALL, stream } from '../lib/recording.mjs';
-import { releasedProgram } from '../lib/released.mjs';
+import { format3Program } from '../lib/released.mjs';
 
 const FILM_S = 200;
 let cluster;
@@ -35,7 +35,7 @@ async function goLive(t, name) {
 before(async () => {
   cluster = await Cluster.start(`${SMALL}media.ladder = 36p`, undefined, 3, {
     configOf: (name) => (name === 'n3' ? 'node.roles = log,ingest,edge,chat,api' : ''),
-    prepare: (node) => Object.assign(node, { program: releasedProgram() }),
+    prepare: (node) => Object.assign(node, { program: format3Program() }),
     direct: 'it chooses the nodes',
   });
   for (const node of cluster.nodes.slice(0, 2)) await upgrade(node);

@@ -15,7 +15,8 @@ const run = promisify(execFile);
 const RELEASED_VERSION = '0.1.0+20261225131255';
 const RELEASES = [
   { format: 2, commit: 'FORMAT_2_RELEASE' },
-  { format: 3, commit: 'RELEASED' },
+  { format: 3, commit: 'FORMAT_3_RELEASE' },
+  { format: 4, commit: 'RELEASED' },
 ];
 let folder, cluster;
 

@@ -23,37 +23,8 @@ const FILES = [
 
 // The intended differences. Each replaces one expectation, so the rest of its test still counts.
 // `now` must reject the behaviour of the release: the test then fails when the difference is gone.
-const DIFFERENCES = [
-  {
-    file: 'accounts/accounts',
-    reason: 'the list of broadcasts has the new optional parameters `personal` and `shared`',
-    released: "['name', 'limit', 'after']",
-    now: "['name', 'limit', 'after', 'personal', 'shared']",
-  },
-  {
-    file: 'cluster/commands',
-    reason: 'the help lists new commands',
-    released: 'const all = commands();',
-    now:
-      "const all = commands(); covered.push('relays trust', 'relays distrust', " +
-      "'relays drain', 'relays undrain', 'cluster partitions', 'channel pull', " +
-      "'schedule list', 'schedule add', 'schedule replace', 'schedule delete', " +
-      "'recording upload', 'captions list', 'captions set', 'captions delete', " +
-      "'log transactions');",
-  },
-  {
-    file: 'cluster/commands',
-    reason: 'by default, the plan gives every stream a ladder on demand',
-    released: "const small = ['--streams',",
-    now: "const small = ['--ladder=10', '--always', '--unwatched=0', '--streams',",
-  },
-  {
-    file: 'cluster/commands',
-    reason: "the release's manual has the former plan; cluster/commands checks the current one",
-    released: 'assert.doesNotMatch(docs.out,',
-    now: 'assert.match(docs.out,',
-  },
-];
+// A row is { file, reason, released, now }; the last two are source text.
+const DIFFERENCES = [];
 
 const PASSED_TEST = /^# Subtest: .*\nok [^#\n]*\n( {2}.*\n)*/gm;
 

@@ -33,6 +33,12 @@ const TOPIC_RULES = 9; // programs with this level have created topics, log user
 const PAYERS = 10;
 const LIMIT = { timeout: 600_000 };
 
+/** The first and the last upgraded node are no homes, so each version forwards to the other. */
+export const DIVIDED = {
+  fronts: 2,
+  configOf: (name) => (['n1', 'n3'].includes(name) ? 'node.home = no' : ''),
+};
+
 let oldProgram, receiver, cluster, stripe, mailPort, mailbox, encoder, fan, broadcast, oldRules;
 const [viewers, talkers, tippers, producers] = [[], [], [], []];
 const mails = []; // of all mail servers that have run
@@ -158,15 +164,24 @@ async function everythingAdvances() {
 }
 
 /** As docs/operating/operate.md says. */
-async function upgrade(node) {
+async function restartWith(program, node) {
   await node.kill('SIGTERM');
   assert.deepEqual(node.ended, { code: 0, signal: null });
-  node.program = weir;
-  appendFileSync(node.config, `webhooks.hosts = ${receiver.host}\n`);
+  node.program = program;
   node.start();
   await until(`${node.name} is ready`, () => node.get('/readyz'));
   await cluster.cli('cluster', 'balance', '--wait');
   await everythingAdvances();
+}
+
+function upgrade(node) {
+  appendFileSync(node.config, `webhooks.hosts = ${receiver.host}\n`);
+  return restartWith(weir, node);
+}
+
+async function rollBackAndUpgrade() {
+  await restartWith(oldProgram, cluster.nodes[1]);
+  await restartWith(weir, cluster.nodes[1]);
 }
 
 async function assertBrowsersLoggedIn() {
@@ -253,12 +268,15 @@ async function stopEverything() {
 const steps = [];
 const step = (name, run) => steps.push({ name, run });
 
-/** Adds the steps as tests. A test file calls it once. */
-export function testUpgradeFrom(program, clusterOptions) {
+/** Adds the steps as tests. A test file calls it once. With `rollsBack`, the old program must
+ * also run on the data of the upgraded cluster. */
+export function testUpgradeFrom(program, { rollsBack = false, ...clusterOptions } = {}) {
   oldProgram = program;
   before(() => startEverything(clusterOptions), LIMIT);
   after(stopEverything);
-  for (const { name, run } of steps) test(name, LIMIT, run);
+  for (const { name, run } of steps) {
+    if (rollsBack || run !== rollBackAndUpgrade) test(name, LIMIT, run);
+  }
 }
 
 step('with one new node, everything goes on under the old rules', async () => {
@@ -304,6 +322,8 @@ step('the newest rules apply after the last node, and mails of the old rules arr
     everythingAdvances(),
   ]);
 });
+
+step('a node returns to the old program, and is upgraded again', rollBackAndUpgrade);
 
 step('browsers stay logged in with the cookies of both versions', assertBrowsersLoggedIn);
 

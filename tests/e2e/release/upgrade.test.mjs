@@ -3,4 +3,5 @@
 import { releasedProgram } from '../lib/released.mjs';
 import { testUpgradeFrom } from './rolling_upgrade.mjs';
 
-testUpgradeFrom(process.env.WEIR_OTHER ?? releasedProgram());
+const other = process.env.WEIR_OTHER;
+testUpgradeFrom(other ?? releasedProgram(), { rollsBack: other === undefined });

@@ -45,11 +45,11 @@ export class Receiver {
   hooks = new Map();
 
   /** With a folder for its certificate, it speaks https. */
-  static async open(folder) {
+  static async open(folder, port) {
     const receiver = new Receiver();
     Object.assign(receiver, folder ? secureServer(folder) : { server: createServer() });
     receiver.scheme = folder ? 'https' : 'http';
-    [receiver.port] = await freePorts(1);
+    receiver.port = port ?? (await freePorts(1))[0];
     receiver.host = `127.0.0.1:${receiver.port}`;
     receiver.server.on('request', (request, response) => receiver.take(request, response));
     await new Promise((ready) => receiver.server.listen(receiver.port, '127.0.0.1', ready));
@@ -68,8 +68,7 @@ export class Receiver {
     });
   }
 
-  newHook() {
-    const route = `/secret-path-${this.hooks.size}`;
+  newHook(route = `/secret-path-${this.hooks.size}`) {
     const hook = Object.assign(new Hook(), { url: `${this.scheme}://${this.host}${route}` });
     this.hooks.set(route, hook);
     return hook;

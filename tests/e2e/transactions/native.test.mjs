@@ -6,7 +6,7 @@ import { before, test } from 'node:test';
 import { Child } from '../lib/child.mjs';
 import { top, until, weir } from '../lib/cluster.mjs';
 import { kcat } from '../lib/kafka.mjs';
-import { releasedProgram } from '../lib/released.mjs';
+import { format3Program } from '../lib/released.mjs';
 import { Client, createTopic, GROUP, startLog, TRANSACTION } from './client.mjs';
 
 const PROGRAM = join(top, 'build/example_copy');
@@ -77,7 +77,7 @@ test('a compressed backlog is copied, and a record that is too large ends it', a
 });
 
 test('a coordinator of 0.3, and one beside such a node, name the version', async (t) => {
-  const prepare = (node) => Object.assign(node, { program: releasedProgram() });
+  const prepare = (node) => Object.assign(node, { program: format3Program() });
   const cluster = await startLog([], { prepare });
   t.after(() => cluster.stop());
   await createTopic(cluster, 'in');

@@ -6,10 +6,10 @@ import { after, before, test } from 'node:test';
 import { Child } from '../lib/child.mjs';
 import { until, weir } from '../lib/cluster.mjs';
 import { kcat } from '../lib/kafka.mjs';
-import { format2Program, releasedProgram } from '../lib/released.mjs';
+import { format2Program, format3Program } from '../lib/released.mjs';
 import { Client, createTopic, KIP_890, Producer, startLog } from './client.mjs';
 
-const PROGRAMS = { v0_2: format2Program(), v0_3: releasedProgram(), current: weir };
+const PROGRAMS = { v0_2: format2Program(), v0_3: format3Program(), current: weir };
 let cluster, client, brokers;
 
 before(async () => {

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { promisify } from 'node:util';
 import { until, weir } from '../lib/cluster.mjs';
-import { releasedProgram } from '../lib/released.mjs';
+import { format3Program } from '../lib/released.mjs';
 import { Client, createTopic, KIP_890, Producer, startLog } from './client.mjs';
 
 const TOPIC = 'orders';
@@ -31,7 +31,7 @@ after(() => cluster?.stop());
 
 test('consume prints the committed records and ends, also that of 0.3', async () => {
   const args = ['log', 'consume', TOPIC, '--config', cluster.nodes[0].config];
-  for (const program of [weir, releasedProgram()]) {
+  for (const program of [weir, format3Program()]) {
     assert.equal(await outputOf(program, ...args), 'committed');
   }
 });

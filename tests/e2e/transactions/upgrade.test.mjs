@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { until, weir } from '../lib/cluster.mjs';
 import { kcat, startKafka } from '../lib/kafka.mjs';
-import { releasedProgram } from '../lib/released.mjs';
+import { format3Program } from '../lib/released.mjs';
 import {
   Client,
   ERROR,
@@ -43,7 +43,7 @@ for (const topics of [['old', 'meta'], ['old']]) {
   const assertRefused = topics.includes('meta') ? assertRefusedByLevel : assertRefusedByLinks;
   test(`transactions are refused beside a node of 0.3, with the topics ${topics}`, async (t) => {
     const lines = topics.map((name) => `log.topic = ${name} partitions=1`);
-    const prepare = (node) => Object.assign(node, { program: releasedProgram() });
+    const prepare = (node) => Object.assign(node, { program: format3Program() });
     const cluster = await startKafka(['node.roles = log', 'log.own_topics = no', ...lines], {
       prepare,
     });
