@@ -6,6 +6,7 @@ import { Checkout } from './checkout.mjs';
 function tidy(t, files) {
   const checkout = new Checkout(t, files);
   checkout.copy('tools/tidy');
+  checkout.write({ 'docs/internals/style.md': '' }); // tidy names this page
   return checkout.run(process.execPath, ['tools/tidy']);
 }
 
@@ -65,4 +66,24 @@ test('tidy__refuses_results_of_snprintf_and_silent_cuts', (t) => {
   const found = output.match(/^\S+(?=:\d+: .*strbuf\.h)/gm);
   assert.deepEqual(found, Object.keys(refused).sort());
   assert.match(output, /broken\.c:2:/);
+});
+
+test('tidy__finds_broken_links_in_pages_and_messages', (t) => {
+  const docs = 'docs'; // tidy also reads this file
+  const { output } = tidy(t, {
+    [`${docs}/a.md`]: "# A node's `log`\n[good](#a-nodes-log)\n[bad](#gone)\n[bad](b.md)\n",
+    'README.md': `[good](${docs}/a.md#a-nodes-log)\n[bad](${docs}/a.md#gone)\n`,
+    'base/a.c': `char *good = "see ${docs}/a.md";\nchar *bad = "see ${docs}/a.md#gone";\n`,
+    'clients/web/src/screens/setup.tsx': '',
+    'nodes/a.c': 'char *good = "%s/-/setup";\nchar *bad = "%s/-/gone";\n',
+    'deploy/a.service': `Documentation=file:/usr/share/doc/weir/${'b'}.md\n`,
+  });
+  assert.deepEqual(output.match(/^\S+(?=: broken link)/gm), [
+    'README.md:2',
+    'base/a.c:2',
+    'deploy/a.service:1',
+    `${docs}/a.md:3`,
+    `${docs}/a.md:4`,
+    'nodes/a.c:2',
+  ]);
 });

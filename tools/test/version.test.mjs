@@ -52,7 +52,7 @@ test('each change gives a higher version, also within one second', (t) => {
     'echo 1 >base/a.c',
     'echo 2 >base/a.c',
     'git checkout -q base',
-    'echo >docs/new.md',
+    'echo >docs/new.txt',
     'rm views/a.c',
   ]) {
     shell(checkout, change);

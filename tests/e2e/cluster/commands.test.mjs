@@ -1,4 +1,4 @@
-// Every command that the program's help lists, in the installation of docs/install.md. The cases
+// Every command that the program's help lists, installed as in docs/operating/install.md. The cases
 // run in the order of this file, and later ones use what earlier ones have made.
 import assert from 'node:assert/strict';
 import { X509Certificate } from 'node:crypto';
