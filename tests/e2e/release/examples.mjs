@@ -32,6 +32,7 @@ function examplesOf(page) {
 export const EXAMPLES = new Map([
   ['README.md', examplesOf('README.md').flat()],
   ...pagesBelow('docs')
+    .filter((page) => !page.startsWith('docs/tutorials/')) // tutorials.test.mjs runs them
     .map((page) => [page, examplesOf(page)[0]])
     .filter(([, commands]) => commands),
 ]);

@@ -1,11 +1,11 @@
 // Runs the manual's examples at the cluster of ./dev up, in namespaces of their own.
 import assert from 'node:assert/strict';
-import { mkdirSync, readFileSync, rmSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
-import { Child } from '../lib/child.mjs';
 import { top, until } from '../lib/cluster.mjs';
 import { EXAMPLES } from './examples.mjs';
+import { Workplace } from './workplace.mjs';
 
 const FOLDER = 'build/examples';
 const SITE = 'http://127.0.0.1:8081';
@@ -92,7 +92,6 @@ const ENDLESS = [
   [/^(kcat .*-C|weir chat alice$)/, 'grep hello output'],
 ];
 
-let namespaces;
 const env = {
   ...process.env,
   PATH: `${join(top, 'build')}:${process.env.PATH}`,
@@ -100,13 +99,8 @@ const env = {
   no_proxy: '*',
 };
 
-async function shell(script) {
-  const of = `/proc/${namespaces.process.pid}`;
-  const enter = [`-m${of}/ns/mnt`, `-n${of}/ns/net`, `-p${of}/ns/pid_for_children`, `-r${of}/root`];
-  const child = new Child('nsenter', [...enter, 'env', '-C', work, 'bash', '-ec', script], { env });
-  assert.equal((await child.ended).code, 0, `${script}\n${child.out}${child.err}`);
-  return child.out;
-}
+const place = new Workplace(work, env);
+const shell = (script) => place.shell(script);
 
 async function post(path, header, body) {
   const options = `-sS --fail-with-body -H '${header}' -d '${JSON.stringify(body)}'`;
@@ -141,24 +135,17 @@ async function run(commands) {
 const runnable = (commands) => commands.filter((command) => !lookUp(ELSEWHERE, command));
 
 before(async () => {
-  rmSync(work, { recursive: true, force: true });
-  mkdirSync(work);
-  const init = 'ip link set lo up; echo ready; while :; do sleep 1000 & wait $!; done';
-  const kinds = ['--net', '--pid', '--fork', '--kill-child', '--mount-proc'];
-  namespaces = new Child('unshare', [...kinds, 'bash', '-ec', init]);
-  await until('the namespaces', () => namespaces.out.includes('ready'));
+  await place.open();
   await shell('ffmpeg -v error -f lavfi -i testsrc2=160x90 -f lavfi -i sine -g 25 -t 3 film.mp4');
 });
 
-after(async () => {
-  namespaces.kill();
-  await namespaces.ended;
-  rmSync(work, { recursive: true, force: true, maxRetries: 5 });
-});
+after(() => place.close());
 
 test('the README starts a site with a stream and subscriptions', LONG, async () => {
   await run(runnable(EXAMPLES.get('README.md')));
-  assert.match(await shell(`curl -fs ${SITE}/api/streams`), /"channel":"demo"/);
+  const streams = () => shell(`curl -fs ${SITE}/api/streams`);
+  await until('the demo stream', async () => (await streams()).includes('"channel":"demo"'));
+  await shell('weir user create alice; weir channel create alice_live --owner alice');
   const buyer = `Authorization: Bearer ${await tokenOf('alice')}`;
   const key = 'k7Qw2nVx9LpR4tZb';
   const order = await post('/api/channels/demo/subscribe', buyer, { tier: 1, key });
