@@ -13,6 +13,11 @@
 #define ANSWER_MAX 4096
 #define STATUS_OK  200
 
+struct args {
+    const char *config;
+    bool viewers;
+};
+
 static const char *reachable_host(const struct config_address *listener)
 {
     if (strcmp(listener->host, "::") == 0) {
@@ -24,12 +29,12 @@ static const char *reachable_host(const struct config_address *listener)
     return listener->host;
 }
 
-static enum cli_exit probe_node(const struct config_address *listener)
+static enum cli_exit probe_node(const struct config_address *listener, const char *path)
 {
     const struct http_call_options request = {.method = "GET",
                                               .host = reachable_host(listener),
                                               .port = listener->port,
-                                              .path = "/readyz",
+                                              .path = path,
                                               .headers = "",
                                               .timeout_ms = TIMEOUT_MS,
                                               .response_max = ANSWER_MAX};
@@ -66,19 +71,25 @@ static enum cli_exit load(const char *given_path, struct config *ret_config)
 
 static int run_command(const struct cli_call *call)
 {
-    const char *const *given_path = call->args;
+    const struct args *args = call->args;
     struct config config;
-    enum cli_exit status = load(*given_path, &config);
+    enum cli_exit status = load(args->config, &config);
     if (status == CLI_OK) {
-        status = probe_node(&config.listen.http);
+        status = probe_node(&config.listen.http, args->viewers ? "/readyz/viewers" : "/readyz");
     }
     return (int)status;
 }
 
-#define CLI_ARGS const char *
+#define CLI_ARGS struct args
+static const struct cli_option options[] = {
+    {"--viewers", NULL, "Ask only whether it is ready for viewers", CLI_FLAG(viewers)},
+    {CLI_INCLUDE(config, cli_config_options)},
+    {0},
+};
+
 const struct cli_command cli_health_command = {
     .doc = "Ask the node on this machine whether it is ready for viewers and encoders.",
     .exits = "Exit status: 0 ready, 1 not ready or no answer, 2 wrong usage or configuration.",
-    CLI_OPTIONS(cli_config_options),
+    CLI_OPTIONS(options),
     .run = run_command,
 };

@@ -65,6 +65,7 @@ struct sub {
     bool catching;           /* reading the source's history; not in the ring yet */
     bool moderating;         /* wants to know when the log or the held messages change */
     bool has_state;          /* has asked for it, and wants to know when its role changes */
+    bool wants_stalls;       /* stalls.h */
     bool promoted;           /* must join again, without sampling */
     struct source_wait wait; /* while it is catching */
     char *ticket;            /* that it has joined with (audience.h), or NULL */
@@ -89,6 +90,7 @@ struct room {
     bool is_protected; /* its readers need a right (audience.h) */
     bool is_mirrored;  /* on a node: its source is not the views */
     bool has_bursts;   /* a new hop or the bridge may send more at once than the ring holds */
+    bool reports_stalls, is_stalled; /* stalls.h */
     /* The pass that pushes frames to everyone, some at a time. */
     uint32_t pass_at; /* next of subs; those below have been served */
     bool passing;
@@ -177,6 +179,7 @@ struct chat {
     struct env_timer tick;
     uint32_t ticks;
     bool draining;
+    bool is_cut_off;          /* at the last rooms_check_stalls */
     uint32_t reader_checks;   /* calls of rooms_check_readers */
     bool has_protected_rooms; /* false: surely none */
     struct rate_slot rates[CHAT_RATE_SLOTS];

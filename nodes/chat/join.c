@@ -3,6 +3,7 @@
 #include "nodes/chat/command.h"
 #include "nodes/chat/irc/irc.h"
 #include "nodes/chat/reading.h"
+#include "nodes/chat/stalls.h"
 #include "nodes/common/pass.h"
 
 #define NO_OFFSET (-2)
@@ -43,6 +44,7 @@ struct joining {
     int64_t after; /* NO_OFFSET: from now on */
     int64_t kept_from;
     bool reads_source; /* the ring lacks events above `after` */
+    bool wants_stalls;
 };
 
 /* The offset may be from a node that is ahead of this one, or from another cluster. */
@@ -89,6 +91,9 @@ static int enter(struct conn *c, const char *name, const struct joining *joining
     json_put_number(&json, "slow", info->slow);
     bytes_printf(&json, ",\"resumed\":%s,\"settings\":%s",
                  sub->after == joining->after ? "true" : "false", info->settings);
+    if (joining->wants_stalls) {
+        sub_watch_stalls(sub, &json);
+    }
     conn_answer(c, &json);
     return 0;
 }
@@ -111,7 +116,8 @@ static bool may_join(struct conn *c, const struct request *r)
 static int join(struct conn *c, const struct request *r, const struct room_info *info,
                 struct source_wait *wait)
 {
-    struct joining joining = {.format = c->format};
+    struct joining joining = {.format = c->format,
+                              .wants_stalls = json_is_true(json_object_get(r->json, "stalls"))};
     struct history history = {.room = r->room, .before = SOURCE_NEWEST};
     int64_t n_earlier;
     if (!member_number(r->json, "after", -1, INT64_MAX - 1, NO_OFFSET, &joining.after) ||

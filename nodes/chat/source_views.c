@@ -12,6 +12,7 @@
 #include "nodes/chat/link/remote.h"
 #include "nodes/chat/policy.h"
 #include "nodes/chat/shown_names.h"
+#include "nodes/chat/stalls.h"
 #include "nodes/common/relays/relays.h"
 #include "views/accounts/audience.h"
 #include "views/chat/combiner.h"
@@ -313,6 +314,7 @@ static void on_tick(struct env_timer *timer)
     chat->draining = draining;
     remote_check_links(chat);
     source_node_settle(chat);
+    rooms_check_stalls(chat);
     if (views_ready(chat->views)) {
         policies_tally(chat);
         rooms_check_readers(chat);

@@ -153,7 +153,7 @@ static bool is_set(enum condition_gauge which)
     return metric_value(condition_gauge(which)) != 0;
 }
 
-const char *condition_hindrance(const struct node *node)
+const char *condition_defect(const struct node *node)
 {
     const struct config *config = node->config;
     char problem[KEYRING_PROBLEM_SIZE];
@@ -180,6 +180,16 @@ const char *condition_hindrance(const struct node *node)
     if (node->self->standing == CONFIG_NODE_GONE) {
         return "not a member: this node was removed, or it needs cluster.join = yes and "
                "`weir cluster add`";
+    }
+    return NULL;
+}
+
+const char *condition_hindrance(const struct node *node)
+{
+    const struct config *config = node->config;
+    const char *defect = condition_defect(node);
+    if (defect != NULL) {
+        return defect;
     }
     if (node->client != NULL && weir_client_no_majority_ns(node->client) > NO_MAJORITY_NS) {
         if (disk_explains_silence(config)) {

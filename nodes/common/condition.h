@@ -41,6 +41,8 @@ uint64_t condition_silent_ns(const struct node *node);
 
 /* Why this node is no working member of its cluster, with the remedy; NULL: it is one. */
 const char *condition_hindrance(const struct node *node);
+/* The same without the lack of a quorum, which may be the fault of other nodes. */
+const char *condition_defect(const struct node *node);
 /* Its configuration and another node's differ in an option that affects the whole site. */
 bool condition_settings_differ(const struct node *node);
 

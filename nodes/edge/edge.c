@@ -23,6 +23,7 @@
 #include "nodes/common/homes/private_guard.h"
 #include "nodes/common/relays/relays.h"
 #include "nodes/common/site/clock.h"
+#include "nodes/common/viewers/unconfirmed.h"
 #include "nodes/edge/playback/playback.h"
 #include "nodes/edge/playback/request.h"
 #include "nodes/edge/playback/sums.h"
@@ -250,13 +251,24 @@ static bool admit_watcher(struct edge *e, struct http_exchange *ex, const struct
     return true;
 }
 
+/* No cache may keep what a cut has perhaps removed. */
+static bool admit_unconfirmed(const struct node *node, struct http_exchange *ex,
+                              const struct edge_path *path)
+{
+    if (!unconfirmed_serves(node, path)) {
+        return false;
+    }
+    http_keep_private(ex);
+    return true;
+}
+
 static void serve_hls(void *data, struct http_exchange *ex)
 {
     struct edge *e = data;
     struct edge_path path;
     if (!edge_path_parse(http_path(ex), &path)) {
         edge_error(ex, 404, "no such resource\n");
-    } else if (!has_caught_up(e->node, path.channel)) {
+    } else if (!has_caught_up(e->node, path.channel) && !admit_unconfirmed(e->node, ex, &path)) {
         edge_error(ex, 503, "this node has not caught up with the log yet\n");
     } else if (visibility_hides(&e->visibility, path.channel) && !pass_admits_staff(e->node, ex)) {
         refuse_hidden(ex, accounts_channel_word(e->node->views, path.channel));

@@ -146,6 +146,9 @@ static const struct endpoint status_endpoints[] = {
     PUBLIC_GET("/readyz", AT_ANY, UNCACHED, NULL, "", "text/plain",
                "200 when the node can serve; else 503 with the reasons",
                .reach = REACH_INTERNAL | REACH_PLAIN),
+    PUBLIC_GET("/readyz/viewers", AT_ANY, UNCACHED, NULL, "", "text/plain",
+               "the same for viewers alone; also 200 while most nodes are down",
+               .reach = REACH_INTERNAL | REACH_PLAIN),
     PUBLIC_GET("/metrics", AT_ANY, UNCACHED, NULL, "", "text/plain",
                "metrics in Prometheus's text format", .reach = REACH_PLAIN | REACH_NO_RELAY),
     {0},
@@ -154,6 +157,15 @@ static const struct role every_node = {.endpoints =
                                            (const struct endpoint *const[]){status_endpoints, NULL},
                                        .served_at = "every node"};
 const struct role *const described_roles[] = {&role_api, &role_edge, &role_chat, &every_node, NULL};
+
+static bool filter_public(void *data, struct http_exchange *ex)
+{
+    const struct process *p = data;
+    if (!p->watch.is_ready_for_viewers && ready_turn_away(&p->node, ex)) {
+        return false;
+    }
+    return https_redirect(&p->node, ex);
+}
 
 static int http_start(struct process *p, struct error *err)
 {
@@ -195,6 +207,7 @@ static int http_start(struct process *p, struct error *err)
         rv = node_routes(&p->node, routes, sizeof(routes) / sizeof(routes[0]), err);
     }
     if (rv == 0) {
+        http_server_set_filter(p->node.http, filter_public, p);
         rv = ready_route(&p->node, err);
     }
     rv = rv == 0 ? invitations_start(&p->node, &p->invitations, err) : rv;

@@ -5,9 +5,13 @@
 
 #include "base/text/strbuf.h"
 #include "nodes/common/condition.h"
+#include "nodes/common/homes/forward.h"
+#include "nodes/common/viewers/unconfirmed.h"
 #include "nodes/homes/refusal.h"
 
 #define TEXT_BYTES 1024
+/* Shorter than the time after which /readyz fails for it, so that a survivor stays ready. */
+#define MAJORITY_DOWN_NS 1500000000u
 
 void ready_reasons(const struct ready_state *s, char *out, size_t size)
 {
@@ -35,10 +39,29 @@ void ready_reasons(const struct ready_state *s, char *out, size_t size)
     }
 }
 
-static void reasons_of(const struct node *node, char text[TEXT_BYTES])
+void ready_viewer_reasons(const struct ready_state *s, char *out, size_t size)
+{
+    const bool is_majority_down =
+        s->no_majority_ns > MAJORITY_DOWN_NS && s->silent_ns <= READY_SILENT_NS;
+    if (!is_majority_down && !s->is_only_node && !s->serves_unconfirmed) {
+        ready_reasons(s, out, size);
+        return;
+    }
+    const struct ready_state for_recordings = {
+        .has_views = s->has_views,
+        .views_current = s->views_ready || s->serves_unconfirmed,
+        .hindrance = s->defect,
+        .disk_full = s->disk_full,
+        .disk_slow = s->disk_slow,
+        .is_drained = s->is_drained,
+    };
+    ready_reasons(&for_recordings, out, size);
+}
+
+static struct ready_state state_of(const struct node *node)
 {
     const char *refusal = homes_refusal(node->homes);
-    const struct ready_state state = {
+    return (struct ready_state){
         .has_views = node->views != NULL,
         .views_current = node->views != NULL && views_current(node->views),
         .silent_ns = condition_silent_ns(node),
@@ -47,7 +70,17 @@ static void reasons_of(const struct node *node, char text[TEXT_BYTES])
         .disk_full = condition_of_log(node->config, "weir_broker_disk_full") > 0,
         .disk_slow = condition_data_disk_is_slow(),
         .is_drained = node->self->no_log && homes_have_left(node->homes),
+        .defect = refusal != NULL ? refusal : condition_defect(node),
+        .no_majority_ns = node->client != NULL ? weir_client_no_majority_ns(node->client) : 0,
+        .views_ready = node->views != NULL && views_ready(node->views),
+        .is_only_node = node->config->n_nodes == 1 && homes_fronts(node->homes) <= 1,
+        .serves_unconfirmed = unconfirmed_is_serving(),
     };
+}
+
+static void reasons_of(const struct node *node, char text[TEXT_BYTES])
+{
+    const struct ready_state state = state_of(node);
     ready_reasons(&state, text, TEXT_BYTES);
 }
 
@@ -67,9 +100,43 @@ static void on_readyz(void *data, struct http_exchange *ex)
                  "Cache-Control: no-store\r\n", http_body_copy(answer, strlen(answer)));
 }
 
+static void viewer_reasons_of(const struct node *node, char text[TEXT_BYTES])
+{
+    const struct ready_state state = state_of(node);
+    ready_viewer_reasons(&state, text, TEXT_BYTES);
+}
+
+bool ready_for_viewers(const struct node *node)
+{
+    char text[TEXT_BYTES];
+    viewer_reasons_of(node, text);
+    return text[0] == '\0';
+}
+
+bool ready_turn_away(const struct node *node, struct http_exchange *ex)
+{
+    if (http_header(ex, "weir-if-ready") == NULL || home_is_forwarded(node, ex)) {
+        return false;
+    }
+    http_respond_text(ex, 502, "this node is not ready for viewers; /readyz/viewers says why\n");
+    return true;
+}
+
+/* Pages of other origins read it. */
+static void on_viewers(void *data, struct http_exchange *ex)
+{
+    char text[TEXT_BYTES];
+    viewer_reasons_of(data, text);
+    const char *answer = text[0] == '\0' ? "ready\n" : text;
+    http_respond(ex, text[0] == '\0' ? 200 : 503, "text/plain; charset=utf-8",
+                 "Cache-Control: no-store\r\n" HTTP_OPEN, http_body_copy(answer, strlen(answer)));
+}
+
 int ready_route(struct node *node, struct error *err)
 {
-    const struct http_route route = {
-        .method = "GET", .path = "/readyz", .handler = on_readyz, .data = node};
-    return node_routes(node, &route, 1, err);
+    const struct http_route routes[] = {
+        {.method = "GET", .path = "/readyz", .handler = on_readyz, .data = node},
+        {.method = "GET", .path = "/readyz/viewers", .handler = on_viewers, .data = node},
+    };
+    return node_routes(node, routes, sizeof(routes) / sizeof(routes[0]), err);
 }

@@ -8,7 +8,11 @@
  *   its views are more than ten seconds behind the log, so its answers are stale
  *
  * A node that is not ready still serves what it can. /healthz says whether to restart its process,
- * which helps against none of these. */
+ * which helps against none of these.
+ *
+ * GET /readyz/viewers is the same, except when no other node can do better: most nodes are down, or
+ * this is the only one. It is then ready while it serves recordings. Silent nodes don't count as
+ * down, because they may be a working majority. */
 #ifndef NODES_PROGRAM_READY_H
 #define NODES_PROGRAM_READY_H
 
@@ -22,11 +26,21 @@ struct ready_state {
     const char *hindrance; /* condition_hindrance */
     int64_t replicas_failed;
     bool disk_full, disk_slow, is_drained;
+    /* Only for viewers. */
+    const char *defect;      /* condition_defect */
+    uint64_t no_majority_ns; /* weir_client_no_majority_ns */
+    bool views_ready, is_only_node;
+    bool serves_unconfirmed; /* nodes/common/viewers/unconfirmed.h */
 };
 /* Writes the lines; "" when it is ready. Pure. */
 void ready_reasons(const struct ready_state *state, char *ret_text, size_t size);
+void ready_viewer_reasons(const struct ready_state *state, char *ret_text, size_t size);
 
 bool ready_now(const struct node *node);
+bool ready_for_viewers(const struct node *node);
+/* For a node that is not ready for viewers. A proxy without health checks sends `Weir-If-Ready`,
+ * and gets 502. True: the request was answered so. */
+bool ready_turn_away(const struct node *node, struct http_exchange *ex);
 int ready_route(struct node *node, struct error *err);
 
 #endif

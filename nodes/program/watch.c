@@ -13,12 +13,13 @@
 #include "nodes/common/condition.h"
 #include "nodes/common/disk_space.h"
 #include "nodes/common/keyring.h"
+#include "nodes/common/viewers/unconfirmed.h"
 #include "nodes/founding/start.h"
 #include "nodes/program/ready.h"
 #include "nodes/program/view_origin.h"
 
 #define TICK_US       1000000u
-#define PATH_SIZE     (CONFIG_PATH_MAX + 16)
+#define PATH_SIZE     (CONFIG_PATH_MAX + 32)
 #define RESERVE_BYTES (16ull << 20)
 #define RELEASE_BYTES (1ull << 20) /* free space below which the reserve is deleted */
 #define DAY_S         86400ll
@@ -36,7 +37,7 @@ struct watch_probe {
     /* Results */
     struct disk_space space; /* of the video's disk */
     int video_errno;         /* why its folder can't be written */
-    bool measured, reserve_used, missing;
+    bool measured, reserve_used, missing, has_signal_file;
 };
 
 static void reserve_make(const char *path, uint64_t bytes)
@@ -88,6 +89,8 @@ static int probe_run(struct env_call *call)
     check_video(p);
     (void)snprintf(path, sizeof(path), "%s/lock", p->dir);
     p->missing = access(path, F_OK) != 0 && errno == ENOENT;
+    (void)snprintf(path, sizeof(path), "%s/" UNCONFIRMED_SIGNAL_FILE, p->dir);
+    p->has_signal_file = access(path, F_OK) == 0;
     return 0;
 }
 
@@ -128,6 +131,7 @@ static void on_probed(struct env_call *call, int status)
     if (p->watch != NULL) {
         struct metric *missing = condition_gauge(CONDITION_DATA_MISSING);
         p->watch->probe = NULL;
+        p->watch->has_signal_file = p->has_signal_file;
         video_health_probed(&p->watch->video, p->video_errno);
         report_space(p);
         if (p->missing && metric_value(missing) == 0) {
@@ -260,6 +264,12 @@ static void on_timer(struct env_timer *timer)
     watch_certificate(node->env, &w->between_nodes, "nodes");
     watch_certificate(node->env, &w->for_viewers, "viewers");
     metric_set(metric_gauge("weir_ready", "", "1 while /readyz answers 200."), ready_now(node));
+    if (node->views != NULL) {
+        unconfirmed_tick(node, w->has_signal_file);
+    }
+    w->is_ready_for_viewers = ready_for_viewers(node);
+    metric_set(metric_gauge("weir_ready_viewers", "", "1 while /readyz/viewers answers 200."),
+               w->is_ready_for_viewers);
     if (w->fatal != NULL) {
         watch_fatal(w);
     }

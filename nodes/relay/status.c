@@ -2,11 +2,15 @@
 
 #include <string.h>
 
+#include "base/text/strbuf.h"
 #include "nodes/program/metrics_page.h"
 #include "nodes/relay/cores/child.h"
 #include "nodes/upstream/control.h"
 #include "nodes/upstream/drain.h"
 #include "nodes/upstream/siblings.h"
+
+#define TEXT_BYTES 1024
+#define CUT_OFF_US 4000000 /* longer than an election */
 
 static void on_healthz(void *data, struct http_exchange *ex)
 {
@@ -14,19 +18,41 @@ static void on_healthz(void *data, struct http_exchange *ex)
     http_respond_text(ex, 200, "ok\n");
 }
 
-/* Pages of other origins ask it before they use this relay. */
+/* NULL: it serves. */
+static const char *hindrance_of(const struct node *node)
+{
+    if (drain_has_begun(node->upstream)) {
+        return "draining: this relay stops, or needs `weir relays undrain`";
+    }
+    if (!upstream_is_confirmed(node->upstream)) {
+        return control_trouble(upstream_control(node->upstream));
+    }
+    return NULL;
+}
+
+/* Pages of other origins ask before they use this relay. */
+static void respond_readiness(struct http_exchange *ex, const char *hindrance)
+{
+    char text[TEXT_BYTES];
+    (void)str_shorten(text, sizeof(text), "%s\n", hindrance != NULL ? hindrance : "ready");
+    http_respond(ex, hindrance != NULL ? 503 : 200, "text/plain; charset=utf-8",
+                 "Cache-Control: no-store\r\n" HTTP_OPEN, http_body_copy(text, strlen(text)));
+}
+
 static void on_readyz(void *data, struct http_exchange *ex)
 {
+    respond_readiness(ex, hindrance_of(data));
+}
+
+/* Live video stops long before the lease ends. */
+static void on_viewers(void *data, struct http_exchange *ex)
+{
     const struct node *node = data;
-    if (drain_has_begun(node->upstream)) {
-        http_respond_text(ex, 503, "draining: this relay stops, or needs `weir relays undrain`\n");
-    } else if (upstream_is_confirmed(node->upstream)) {
-        static const char ready[] = "ready\n";
-        http_respond(ex, 200, "text/plain; charset=utf-8", "Cache-Control: no-store\r\n" HTTP_OPEN,
-                     http_body_copy(ready, sizeof(ready) - 1));
-    } else {
-        http_respond_text(ex, 503, "%s\n", control_trouble(upstream_control(node->upstream)));
+    const char *hindrance = hindrance_of(node);
+    if (hindrance == NULL && control_lease_age_us(upstream_control(node->upstream)) > CUT_OFF_US) {
+        hindrance = "cut off: no node renews this relay's lease; check its network and the cluster";
     }
+    respond_readiness(ex, hindrance);
 }
 
 /* Nodes check the relay's public address with it. */
@@ -57,6 +83,7 @@ static int status_start(struct node *node, void **ret_state, struct error *err)
     const struct http_route routes[] = {
         {.method = "GET", .path = "/healthz", .handler = on_healthz},
         {.method = "GET", .path = "/readyz", .handler = on_readyz, .data = node},
+        {.method = "GET", .path = "/readyz/viewers", .handler = on_viewers, .data = node},
         {.method = "GET", .path = RELAY_NAME_PATH, .handler = on_name, .data = node},
         {.method = "GET", .path = "/metrics", .handler = on_metrics},
     };

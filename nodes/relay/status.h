@@ -1,4 +1,4 @@
-/* /healthz, /readyz and /metrics of a relay. */
+/* /healthz, /readyz, /readyz/viewers and /metrics of a relay. */
 #ifndef NODES_RELAY_STATUS_H
 #define NODES_RELAY_STATUS_H
 

@@ -33,6 +33,8 @@ int control_start(struct control *control, const struct control_options *options
 void control_stop(struct control *control);
 /* Why there is no lease, for people. */
 const char *control_trouble(const struct control *control);
+/* The time since the confirmation from which the lease runs. */
+int64_t control_lease_age_us(const struct control *control);
 
 /* The nodes' wall clock. False: no node has sent it. */
 bool control_site_time(const struct control *control, int64_t *ret_ms);

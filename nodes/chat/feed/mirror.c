@@ -7,6 +7,7 @@
 #include "nodes/chat/feed/server.h"
 #include "nodes/chat/irc/irc.h"
 #include "nodes/chat/link/forward.h"
+#include "nodes/chat/stalls.h"
 #include "nodes/common/json/members.h"
 #include "nodes/upstream/revocation.h"
 #include "views/text.h"
@@ -597,6 +598,7 @@ static void on_tick(struct env_timer *timer)
     }
     if (mirrors->chat->views == NULL && mirrors->ticks % READER_TICKS == 0) {
         rooms_check_readers(mirrors->chat);
+        rooms_check_stalls(mirrors->chat);
     }
     check_troubled(mirrors);
     continue_round(mirrors);

@@ -10,6 +10,7 @@
 #include "nodes/common/homes/in_node.h"
 #include "nodes/common/homes/serving.h"
 #include "nodes/common/relays/relays.h"
+#include "nodes/common/viewers/unconfirmed.h"
 #include "nodes/homes/usage.h"
 #include "nodes/upstream/confirmation.h"
 #include "nodes/upstream/to_homes.h"
@@ -144,7 +145,7 @@ static bool waits_for_views(const struct node *node, struct http_exchange *ex)
     int64_t gained_us = node->forwarding->gained_us;
     int64_t age_us = confirmation_now_us(confirmation) - gained_us;
     if (confirmation->at_us >= gained_us || age_us >= CONFIRMATION_LEASE_US ||
-        homes_is_alone(node->homes)) {
+        homes_is_alone(node->homes) || unconfirmed_is_serving()) {
         return false;
     }
     if (fnmatch("/hls/*.m3u8", http_path(ex), 0) == 0) {

@@ -131,6 +131,12 @@ static void on_rights_wait_ended(void *data, struct http_exchange *ex, bool is_c
     }
 }
 
+bool relays_rights_are_confirmed(struct node_relays *r, const char *channel)
+{
+    (void)channel; /* a round covers all */
+    return relays_node_is_current(r) && relays_now_us(r) - r->confirmation.at_us <= RIGHTS_AGE_US;
+}
+
 bool relays_node_knows_rights(struct node_relays *r, struct http_exchange *ex)
 {
     const int64_t now_us = relays_now_us(r), need_us = now_us - RIGHTS_AGE_US;

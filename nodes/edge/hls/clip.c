@@ -4,6 +4,7 @@
 
 #include "media/package/rendition.h"
 #include "nodes/common/recording_json.h"
+#include "nodes/common/viewers/unconfirmed.h"
 #include "nodes/edge/listings/json.h"
 #include "nodes/edge/listings/reader.h"
 
@@ -155,12 +156,12 @@ void edge_api_clips(const struct endpoint_call *call)
 void edge_api_clip(const struct endpoint_call *call)
 {
     struct http_exchange *ex = call->ex;
-    struct views *views = ((struct edge *)call->role)->node->views;
+    const struct edge *e = call->role;
+    struct views *views = e->node->views;
     const char *channel = call->name;
     struct clip clip = {.id = node_id_parse(call->id)};
-    int rc = views_caught_up(views, VIEW_LIFECYCLE, channel)
-                 ? clip_get(views, channel, clip.id, &clip)
-                 : WEIR_EUNAVAILABLE;
+    int rc = recordings_are_known(e->node, channel) ? clip_get(views, channel, clip.id, &clip)
+                                                    : WEIR_EUNAVAILABLE;
     if (rc != 0) {
         edge_fail(ex, rc, "clip");
     } else {

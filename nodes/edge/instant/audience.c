@@ -10,6 +10,7 @@
 #include "nodes/common/viewers/steering.h"
 #include "nodes/common/viewers/viewers.h"
 #include "nodes/edge/instant/audience_priv.h"
+#include "nodes/edge/instant/door.h"
 #include "nodes/edge/instant/protocol.h"
 
 METRIC_STATIC(gauge, viewers_gauge, "weir_edge_instant_viewers", "Viewers in instant mode.");
@@ -91,7 +92,7 @@ static void check_relay(struct audience_member *m)
 static void check_viewer(struct audience_member *m, int64_t now_ms)
 {
     const struct instant_source *s = m->audience->source;
-    enum watcher_verdict verdict = watcher_check(s->node, s->channel, m->ticket);
+    enum watcher_verdict verdict = door_check_ticket(s->node, s->channel, m->ticket);
     m->is_admitted = verdict == WATCHER_ADMITTED;
     if (verdict != WATCHER_UNDECIDED) {
         m->decided_ms = now_ms;

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "nodes/common/pass.h"
+#include "nodes/common/relays/relays.h"
 #include "nodes/edge/edge.h"
 
 #define POLL_US     20000
@@ -66,12 +67,23 @@ void door_ticket(const struct door *door, struct http_exchange *ex, const char *
     }
 }
 
+enum watcher_verdict door_check_ticket(const struct node *node, const char *channel,
+                                       const char *ticket)
+{
+    enum watcher_verdict verdict = watcher_check(node, channel, ticket);
+    if (verdict == WATCHER_ADMITTED && node->relays != NULL &&
+        !relays_rights_are_confirmed(node->relays, channel)) {
+        return WATCHER_UNDECIDED;
+    }
+    return verdict;
+}
+
 static enum watcher_verdict check(const struct door *door, struct http_exchange *ex,
                                   const char *channel)
 {
     char ticket[WATCH_TICKET_SIZE];
     door_ticket(door, ex, channel, ticket);
-    return watcher_check(door->node, channel, ticket);
+    return door_check_ticket(door->node, channel, ticket);
 }
 
 /* --- Held requests --- */

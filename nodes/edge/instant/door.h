@@ -24,5 +24,9 @@ bool door_admits(struct door *door, struct http_exchange *ex, const char *channe
 /* The ticket by which the request's connection is checked later; "": it has none. */
 void door_ticket(const struct door *door, struct http_exchange *ex, const char *channel,
                  char ret_ticket[WATCH_TICKET_SIZE]);
+/* As watcher_check. A node that no quorum confirms may have missed the end of a right, while its
+ * worker goes on, so it admits nobody. */
+enum watcher_verdict door_check_ticket(const struct node *node, const char *channel,
+                                       const char *ticket);
 
 #endif

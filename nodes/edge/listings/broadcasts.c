@@ -3,6 +3,7 @@
 #include <stdio.h>
 
 #include "nodes/common/audience/right.h"
+#include "nodes/common/viewers/unconfirmed.h"
 #include "nodes/edge/listings/json.h"
 #include "nodes/edge/listings/reader.h"
 
@@ -89,7 +90,7 @@ void edge_api_broadcast(const struct endpoint_call *call)
     const struct edge *e = call->role;
     struct views *views = e->node->views;
     struct lifecycle_broadcast b;
-    int rc = views_caught_up(views, VIEW_LIFECYCLE, call->name)
+    int rc = recordings_are_known(e->node, call->name)
                  ? lifecycle_broadcast(views, call->name, node_id_parse(call->id), &b)
                  : WEIR_EUNAVAILABLE;
     if (rc == 0 && b.ended_ms != 0 && b.duration_us == 0) {

@@ -5,6 +5,7 @@
 
 #include "nodes/common/audience/right.h"
 #include "nodes/common/recording_json.h"
+#include "nodes/common/viewers/unconfirmed.h"
 #include "nodes/edge/listings/json.h"
 #include "nodes/edge/listings/kept.h"
 #include "views/chat/replay.h"
@@ -125,7 +126,7 @@ void edge_api_timeline(const struct endpoint_call *call)
     char name[64], state[EDGE_STATE_MAX];
     struct recording r;
     uint64_t id = node_id_parse(call->id);
-    int rc = views_caught_up(e->node->views, VIEW_LIFECYCLE, channel)
+    int rc = recordings_are_known(e->node, channel)
                  ? recording_open_listed(e->node->views, channel, id, &r)
                  : WEIR_EUNAVAILABLE;
     if (rc != 0) {

@@ -20,6 +20,11 @@ bool control_is_confirmed(const struct control *c)
     return !started || (c->has_lease && confirmation_is_current(&c->confirmation));
 }
 
+int64_t control_lease_age_us(const struct control *c)
+{
+    return confirmation_now_us(&c->confirmation) - c->confirmation.at_us;
+}
+
 void lease_end(struct control *c)
 {
     if (!c->has_lease) {

@@ -33,10 +33,39 @@ static void ready_reasons__lists_every_reason(void **state)
     assert_non_null(strstr(text, "drained"));
 }
 
+static bool takes_viewers(const struct ready_state *s)
+{
+    char text[512];
+    ready_viewer_reasons(s, text, sizeof(text));
+    return text[0] == '\0';
+}
+
+static void ready_viewer_reasons__excuses_only_what_no_node_does_better(void **state)
+{
+    struct ready_state s = {.has_views = true, .views_ready = true, .hindrance = "no leader"};
+    (void)state;
+    assert_false(takes_viewers(&s)); /* the others answer, and may have one */
+    s.is_only_node = true;
+    assert_true(takes_viewers(&s));
+    s.is_only_node = false;
+    s.no_majority_ns = 7000000000;
+    assert_true(takes_viewers(&s)); /* they refuse connections */
+    s.silent_ns = 7000000000;
+    assert_false(takes_viewers(&s));
+    s.silent_ns = 0;
+    s.views_ready = false;
+    assert_false(takes_viewers(&s)); /* it has started without them */
+    s.serves_unconfirmed = true;
+    assert_true(takes_viewers(&s));
+    s.defect = "the data folder is gone";
+    assert_false(takes_viewers(&s));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(ready_reasons__lists_every_reason),
+        cmocka_unit_test(ready_viewer_reasons__excuses_only_what_no_node_does_better),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
