@@ -3,9 +3,10 @@
 vcl 4.1;
 
 import directors;
+import std;
 
 probe ready {
-    .url = "/readyz";
+    .url = "/readyz/viewers";
     .interval = 1s;
     .window = 3;
     .threshold = 2;
@@ -16,6 +17,12 @@ backend n1 { .host = "10.0.0.1:8080"; .probe = ready; }
 backend n2 { .host = "10.0.0.2:8080"; .probe = ready; }
 backend n3 { .host = "10.0.0.3:8080"; .probe = ready; }
 
+# The same nodes, for when none is ready. They still serve recordings.
+probe running { .url = "/api/time"; .interval = 1s; .window = 2; .threshold = 1; }
+backend any1 { .host = "10.0.0.1:8080"; .probe = running; }
+backend any2 { .host = "10.0.0.2:8080"; .probe = running; }
+backend any3 { .host = "10.0.0.3:8080"; .probe = running; }
+
 acl operators { "127.0.0.1"; }
 
 sub vcl_init {
@@ -23,10 +30,17 @@ sub vcl_init {
     nodes.add_backend(n1);
     nodes.add_backend(n2);
     nodes.add_backend(n3);
+    new all = directors.round_robin();
+    all.add_backend(any1);
+    all.add_backend(any2);
+    all.add_backend(any3);
 }
 
 sub vcl_recv {
     set req.backend_hint = nodes.backend();
+    if (!std.healthy(req.backend_hint)) {
+        set req.backend_hint = all.backend();
+    }
     if (req.url ~ "^/(internal/|metrics($|\?))") {
         return (synth(404));
     }

@@ -26,6 +26,18 @@ spec:
   ports:
     - { name: http, port: 80, targetPort: http }
 ---
+# The Ingress's fallback for when no pod is ready. Running ones still serve recordings.
+apiVersion: v1
+kind: Service
+metadata:
+  name: weir-all
+spec:
+  publishNotReadyAddresses: true
+  selector:
+    app.kubernetes.io/name: weir
+  ports:
+    - { name: http, port: 80, targetPort: http }
+---
 apiVersion: v1
 kind: Service
 metadata:

@@ -80,9 +80,10 @@ spec:
             periodSeconds: 20
             timeoutSeconds: 10
             failureThreshold: 6
+          # As /readyz, but a pod stays ready while most others are down: it serves recordings.
           readinessProbe:
-            httpGet: { path: /readyz, port: http }
-            periodSeconds: 3
+            httpGet: { path: /readyz/viewers, port: http }
+            periodSeconds: 1
             timeoutSeconds: 3
           resources:
             requests: { cpu: "1", memory: 1Gi }

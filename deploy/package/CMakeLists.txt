@@ -23,7 +23,7 @@ install(FILES ${CMAKE_CURRENT_SOURCE_DIR}/modules.conf RENAME weir.conf DESTINAT
 install(FILES ${CMAKE_CURRENT_BINARY_DIR}/weir.service ${CMAKE_CURRENT_BINARY_DIR}/weir@.service
   DESTINATION lib/systemd/system COMPONENT weir)
 install(FILES ${PROJECT_SOURCE_DIR}/deploy/weir.conf ${PROJECT_SOURCE_DIR}/deploy/nginx.conf
-  ${PROJECT_SOURCE_DIR}/deploy/haproxy.cfg
+  ${PROJECT_SOURCE_DIR}/deploy/haproxy.cfg ${PROJECT_SOURCE_DIR}/deploy/haproxy-viewers.cfg
   ${PROJECT_SOURCE_DIR}/deploy/Caddyfile ${PROJECT_SOURCE_DIR}/deploy/alerts.yml
   ${PROJECT_SOURCE_DIR}/deploy/prometheus.yml ${PROJECT_SOURCE_DIR}/deploy/grafana.json
   DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/weir/examples COMPONENT weir)

@@ -18,6 +18,9 @@ x-node: &node
   depends_on:
     secrets:
       condition: service_completed_successfully
+  # Proxies such as Traefik send viewers only to healthy containers.
+  healthcheck:
+    test: [CMD, weir, health, --viewers]
   restart: unless-stopped
   stop_grace_period: 20s
 

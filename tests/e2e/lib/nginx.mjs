@@ -13,10 +13,13 @@ const shipped = readFileSync(new URL('../../../deploy/nginx.conf', import.meta.u
 /** The shipped file for one host name. Only addresses and names change. */
 function siteConfig(name, nodes, port) {
   const servers = nodes.map((node) => `server 127.0.0.1:${node.ports.http};\n`).join('');
+  // With a backup, nginx would count the failures of a single node.
+  const backups = nodes.length > 1 ? servers.replaceAll(';', ' backup max_fails=0;') : '';
   const changes = [
     [/(server 10\.0\.0\.\d:8080;\s*)+/, servers],
+    [/(server 10\.0\.0\.\d:8080 backup max_fails=0;\s*)+/, backups],
     [/upstream weir /, `upstream ${name} `],
-    [/proxy_pass http:\/\/weir;/, `proxy_pass http://${name};`],
+    [/proxy_pass http:\/\/weir;/g, `proxy_pass http://${name};`],
     [/listen 80;/, `listen ${PUBLIC_ADDRESS}:${port} ssl; server_name ${name};`],
   ];
   let text = shipped;

@@ -128,13 +128,13 @@ async function startProxy() {
     .replace(/:::(\d+) v4v6/g, (_, port) => `127.0.0.1:${own[port]}`);
   for (const { id, ports } of cluster.nodes) {
     text = text
-      .replace(`10.0.0.${id}:1935`, `127.0.0.1:${ports.rtmp}`)
-      .replace('check port 80\n', `check port ${ports.http}\n`)
-      .replace(`10.0.0.${id}:1936`, `127.0.0.1:${ports.rtmps}`)
+      .replace(new RegExp(`(10.0.0.${id}:1935 .* port) 80`, 'g'), `$1 ${ports.http}`)
+      .replaceAll(`10.0.0.${id}:1935`, `127.0.0.1:${ports.rtmp}`)
+      .replaceAll(`10.0.0.${id}:1936`, `127.0.0.1:${ports.rtmps}`)
       .replace(`10.0.0.${id}:80`, `127.0.0.1:${ports.http}`);
   }
   assert.doesNotMatch(text, /10\.0\.0\./);
-  assert.equal(text.match(/^ +server .* tcp-ut /gm)?.length, 6, 'it works only in these lines');
+  assert.equal(text.match(/^ +server .* tcp-ut /gm)?.length, 12, 'it works only in these lines');
   const file = join(cluster.dir, 'haproxy.cfg');
   writeFileSync(file, text);
   const child = new Child('/usr/sbin/haproxy', ['-db', '-n', '100', '-f', file]);
