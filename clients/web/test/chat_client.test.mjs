@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { EventEmitter, once } from 'node:events';
 import { test } from 'node:test';
 import { load } from './load.mjs';
+import { simulatedTime } from './time.mjs';
 
 const ignore = () => undefined;
 const target = { addEventListener: ignore, removeEventListener: ignore };
@@ -14,7 +15,9 @@ globalThis.WebSocket = class {
     sockets.emit('new', this);
   }
   send(text) {
-    this.sent.push(JSON.parse(text));
+    const command = JSON.parse(text);
+    if (command.type === 'ping') queueMicrotask(() => this.answer({ type: 'pong' }));
+    else this.sent.push(command);
   }
   close() {
     this.isClosed = true;
@@ -76,4 +79,49 @@ test('the alerts overlay joins without a sample, unlike other readers', async (t
   const client = new ChatClient('room', null, {});
   t.after(() => client.close());
   assert.equal(await ofReader, true);
+});
+
+/** A client at n1, behind a load balancer. `next` is the server of each further connection. */
+async function balanced(t) {
+  const world = { pass: simulatedTime(t), next: { node: 'n1' }, all: [] };
+  const serve = async (socket) => {
+    world.all.push(socket);
+    await undefined;
+    socket.onopen();
+    socket.answer({ type: 'welcome', node: world.next.node });
+    socket.answer({ type: 'joined', offset: 4, resumed: true, stalled: world.next.stalled });
+  };
+  sockets.on('new', serve);
+  world.client = new ChatClient('room', null, {});
+  t.after(() => {
+    sockets.off('new', serve);
+    world.client.end();
+  });
+  await world.pass(60_000);
+  assert.equal(world.all.length, 1, 'a quiet room causes no search');
+  return world;
+}
+
+test('a reader leaves a stalled server, but only for one that has the room', async (t) => {
+  const world = await balanced(t);
+  const [first] = world.all;
+  world.next = { node: 'n2', stalled: true };
+  first.answer({ type: 'delivery', stalled: true });
+  await world.pass(60_000);
+  assert.ok(!first.isClosed && world.all.length < 10);
+  world.next = { node: 'n2' };
+  await world.pass(61_000);
+  assert.ok(first.isClosed);
+  assert.equal(world.all.at(-1).sent[0].after, 4);
+});
+
+test('an unanswered message is sent again at another server', async (t) => {
+  const world = await balanced(t);
+  const { nonce } = world.client.do({ type: 'send', text: 'ahoy' });
+  await world.pass(2600);
+  assert.ok(!world.all[0].isClosed, 'the same server is no better');
+  world.next = { node: 'n2' };
+  await world.pass(4200);
+  assert.ok(world.all[0].isClosed);
+  assert.equal(world.all.find((socket) => !socket.isClosed).sent.at(-1).nonce, nonce);
 });

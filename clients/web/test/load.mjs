@@ -16,10 +16,12 @@ function textsIn(language) {
   };
 }
 
-export async function load(name, language = 'en') {
+/** Several names share their state. */
+export async function load(names, language = 'en') {
+  const exports = [names].flat().map((name) => `export * from './${name}';`).join(' ');
   const { outputFiles: [js] } = await build({
     stdin: {
-      contents: `export * from './${name}'; import { loadTexts } from './text'; await loadTexts('${language}');`,
+      contents: `${exports} import { loadTexts } from './text'; await loadTexts('${language}');`,
       resolveDir: fileURLToPath(new URL('../src', import.meta.url)),
     },
     plugins: [textsIn(language)],

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { load } from './load.mjs';
+import { simulatedTime } from './time.mjs';
 
 const { Route } = await load('net/route.ts');
 const { otherOrigins, relayOrigins } = await load('net/origins.ts');
@@ -79,4 +80,19 @@ test('which relays a page may use', () => {
     'https://c.test',
     'https://n1.test',
   ]);
+});
+
+test('a route returns to a stalled relay only after it has recovered', async (t) => {
+  const pass = simulatedTime(t);
+  const { route, probe } = routeWith(new Set());
+  let hasRecovered = false;
+  await route.steer(['r1'], ['node']);
+  route.leave('r1', 'node', async () => hasRecovered);
+  await pass(60_000);
+  assert.equal(await route.mayReturn(probe), false);
+  await route.steer(['r1', 'r2'], ['node']);
+  assert.equal(route.origins.current, 'r2');
+  hasRecovered = true;
+  await route.steer(['r1', 'r2'], ['node']);
+  assert.equal(route.origins.current, 'r1');
 });

@@ -184,7 +184,7 @@ test('behind a proxy the page stays at its address, and uses public addresses wh
   await page.context().close();
 
   // On a busy machine the proxy is slow, and the page would rightly take an address that answers sooner.
-  const probe = `${node.http}/healthz`;
+  const probe = new RegExp(`^${node.http}/(healthz|readyz|hls)`);
   const { page: other, asked: tried } = await watch({ base: front.http, prepare: (p) => p.route(probe, (route) => route.abort()) });
   await enterToken(other, channel.owner.token);
   assert.deepEqual(tried.filter((u) => u.startsWith('ws') && new URL(u).host !== new URL(front.http).host), []);

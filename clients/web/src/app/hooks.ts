@@ -1,6 +1,7 @@
 // What several screens do.
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { siteName } from '../brand/brand';
+import { backoffMs } from '../net/backoff';
 
 /** The title of the window or tab. */
 export function useTitle(title: string | undefined): void {
@@ -8,7 +9,7 @@ export function useTitle(title: string | undefined): void {
   useEffect(() => { document.title = title ? `${title} · ${site}` : site; }, [title, site]);
 }
 
-const RETRY_MS = 5000;
+const RETRIES = { firstMs: 5000, maxMs: 15_000, factor: 1.5 };
 
 export interface Loaded<T> {
   value: T | undefined;
@@ -27,14 +28,16 @@ export function useLoaded<T>(load: (isRefresh: boolean) => Promise<T>, key: stri
   useLayoutEffect(() => { // an effect would wait for the next picture
     let isOver = false;
     let timer: number | undefined;
+    let failures = 0;
     const next = async () => {
       let wait = everyMs;
       try {
         const isRefresh = everyMs > 0 && timer !== undefined;
         const value = document.hidden && isRefresh ? undefined : await load(isRefresh);
         if (!isOver && value !== undefined) set({ key, value, failed: false });
+        failures = 0;
       } catch {
-        wait ||= RETRY_MS;
+        wait = Math.max(everyMs, backoffMs(RETRIES, failures++));
         if (!isOver) set((old) => ({ key, value: keeps || old.key === key ? old.value : undefined, failed: true }));
       }
       if (!isOver && wait > 0) timer = window.setTimeout(() => void next(), wait);

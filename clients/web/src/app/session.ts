@@ -1,6 +1,7 @@
 // Who is logged in.
 import { effect, signal } from '@preact/signals';
 import { ask, askAt, type LoggedIn, type Me, type Pass } from '../net/api';
+import { backoffMs } from '../net/backoff';
 import * as nodes from '../net/nodes';
 import { cookieUser, forgetCookieUser, ownChannels, pass, replacements } from '../net/pass';
 import { explain } from '../parts/problem';
@@ -9,8 +10,11 @@ import { address, go } from './router';
 import { toast } from './toast';
 
 const AGAIN_MS = 5000;
+const RETRIES = { firstMs: AGAIN_MS, maxMs: 30_000 };
 const PASS_RENEWAL_MS = 3_600_000;
 
+let retry: number | undefined; // one for all failed calls of loadMe
+let failures = 0;
 let otherTabs: BroadcastChannel | undefined;
 
 export function userName(): string | undefined {
@@ -33,12 +37,14 @@ export async function loadMe(): Promise<void> {
     return;
   }
   const answer = await ask<Me>('GET', '/api/me');
+  clearTimeout(retry);
   if (answer.ok) {
+    failures = 0;
     ownChannels.value = answer.value.channels;
     me.value = answer.value;
     void storeMailLanguage(answer.value);
   } else if (answer.status === 401) loggedOut();
-  else window.setTimeout(() => void loadMe(), AGAIN_MS);
+  else retry = window.setTimeout(() => void loadMe(), backoffMs(RETRIES, failures++));
 }
 
 export async function loggedIn({ user, pass: given }: LoggedIn): Promise<void> {

@@ -1,24 +1,28 @@
 // One room over WebSocket (docs/reference/chat.md). A connection that breaks is made again, at the next node when this one is gone, and goes on
 // behind the last offset seen: nothing is missed, nothing comes twice. What was not acknowledged is sent again under its nonce,
-// which the room counts once.
+// which the room counts once. The client also leaves a server that answers but delivers nothing, if another one has the room.
+import { backoffMs, jittered } from '../net/backoff';
 import * as delivery from '../net/delivery';
 import { Heartbeat } from '../net/heartbeat';
 import * as nodes from '../net/nodes';
 import { cookieUser, ownChannels, pass, passFor, replacements } from '../net/pass';
+import { Stall, type Round } from '../net/stall';
 import { ticketOf } from '../net/tickets';
 import type { Hint, RoomEvent } from './events';
 import { Outbox, type Command, type Entry, type Refusal } from './outbox';
 import { askAtOwnAddress, PROTOCOL } from './own_address';
+import { serverWithRoom } from './probe';
 import { Questions, type Outcome } from './questions';
 
 type Answer =
   | RoomEvent
   | { type: 'welcome'; node: string }
   | { type: 'authed'; user: string; display_name: string }
-  | { type: 'joined'; room: string; offset: number; resumed: boolean; slow: number;
+  | { type: 'joined'; room: string; offset: number; resumed: boolean; slow: number; stalled?: boolean;
       /** Not from nodes of the first version. */ settings?: Record<string, number> }
   | { type: 'history'; room: string; more: boolean; items: RoomEvent[] }
   | { type: 'lagged'; room: string; offset: number }
+  | { type: 'delivery'; room: string; stalled: boolean }
   | Hint
   | { type: 'ack'; room: string; nonce: string; offset: number }
   | ({ type: 'error'; nonce?: string } & Refusal);
@@ -48,7 +52,10 @@ const SILENT: ChatEvents = { state: silent, event: silent, settings: silent, use
   gap: silent, waiting: silent, hint: silent, begins: silent };
 
 const HISTORY = 50;
-const BACKOFF_MAX_MS = 5000;
+const RECONNECTS = { firstMs: 500, maxMs: 5000 };
+const STABLE_MS = 5000; // a connection that ends sooner after its join counts as a failed attempt
+const SEARCHES = { firstMs: 2500, maxMs: 60_000, factor: 1.6 };
+const DETOUR_MS = 120_000;
 // Closed for what this client did or asked for: the node is well.
 const OWN_DOING = new Set([1000, 1008, 1009]);
 const LEAVING_MS = 30_000;
@@ -73,6 +80,12 @@ export class ChatClient {
   private events: ChatEvents;
   private beat: Heartbeat | undefined;
   private retry: number | undefined;
+  private joinedAt = 0;
+  private isStalled = false; // the server has said that it does not receive the room
+  private readonly stall = new Stall(SEARCHES, (round) => this.search(round));
+  /** Replaces a stalled server, for the chat alone. */
+  private detour: { from: string; to: string } | undefined;
+  private detourTimer: number | undefined;
 
   constructor(
     private readonly room: string,
@@ -84,9 +97,18 @@ export class ChatClient {
     this.begins = start.after;
     this.outbox = new Outbox(room, {
       tell: (command) => this.tell(command),
-      done: (entry, offset) => this.events.done(entry, offset),
-      refused: (entry, why) => this.events.refused(entry, why),
-      changed: () => this.events.waiting(this.outbox.waiting()),
+      done: (entry, offset) => {
+        this.noteProgress();
+        this.events.done(entry, offset);
+      },
+      refused: (entry, why) => {
+        this.noteProgress();
+        this.events.refused(entry, why);
+      },
+      changed: () => {
+        this.watchDelivery();
+        this.events.waiting(this.outbox.waiting());
+      },
     });
     window.addEventListener('online', this.onWake);
     document.addEventListener('visibilitychange', this.onWake);
@@ -117,6 +139,8 @@ export class ChatClient {
     this.unfollow();
     this.beat?.stop();
     clearTimeout(this.retry);
+    clearTimeout(this.detourTimer);
+    this.stall.end();
     this.outbox.pause();
     this.socket?.close();
   }
@@ -153,7 +177,7 @@ export class ChatClient {
 
   private move(): void {
     if (!this.socket || !nodes.hasRelays.peek() || !this.mayUseRelay()) return;
-    if (delivery.origin(this.room) === this.from) this.isRouted = true;
+    if (this.withDetour(delivery.origin(this.room)) === this.from) this.isRouted = true;
     else this.drop(this.socket, false);
   }
 
@@ -193,7 +217,7 @@ export class ChatClient {
     clearTimeout(this.retry);
     this.events.state('connecting', this.node);
     this.isRouted = this.mayUseRelay();
-    this.from = this.isRouted ? delivery.origin(this.room) : nodes.origin();
+    this.from = this.withDetour(this.usualOrigin());
     const socket = new WebSocket(`${this.from.replace(/^http/, 'ws')}/chat`, PROTOCOL);
     this.socket = socket;
     this.joined = false;
@@ -205,6 +229,7 @@ export class ChatClient {
       this.hasCredential = token !== undefined;
       if (token !== undefined) this.tell({ type: 'auth', token });
       this.join();
+      this.watchDelivery();
     };
     socket.onmessage = (e) => {
       if (socket !== this.socket) return;
@@ -219,27 +244,79 @@ export class ChatClient {
     this.beat?.stop();
     this.socket = undefined;
     socket.close();
+    this.stall.reconnected();
+    if (isNodesFault) this.detour = undefined;
+    if (this.joined && (!isNodesFault || Date.now() - this.joinedAt > STABLE_MS)) this.tries = 0;
     this.joined = false;
     this.outbox.pause();
     this.questions.giveUp();
     this.events.state('connecting', this.node);
     // At once the first time, on another node; then more and more patiently, never all viewers at the same moment.
-    const wait = this.tries === 0 ? 0 : Math.min(BACKOFF_MAX_MS, 250 * 2 ** this.tries);
+    const wait = this.tries === 0 ? 0 : backoffMs(RECONNECTS, this.tries - 1);
     this.tries++;
     const reopen = () => {
       if (this.closed || this.socket) return;
       clearTimeout(this.retry);
-      this.retry = window.setTimeout(() => this.open(), wait * (0.5 + Math.random() / 2));
+      this.retry = window.setTimeout(() => this.open(), wait);
     };
     if (!isNodesFault) reopen();
     else if (this.isRouted) void delivery.failed(this.from, this.room).then(reopen);
     else void nodes.failed(this.from).then(reopen);
   }
 
+  private usualOrigin(): string {
+    return this.isRouted ? delivery.origin(this.room) : nodes.origin();
+  }
+
+  /** The servers that may get this client's credentials, without `from`. */
+  private others(from: string): string[] {
+    return this.isRouted ? delivery.others(this.room, from) : nodes.trusted().filter((other) => other !== from);
+  }
+
+  private withDetour(origin: string): string {
+    const { detour } = this;
+    return detour?.from === origin && this.others(origin).includes(detour.to) ? detour.to : origin;
+  }
+
+  private watchDelivery(): void {
+    const awaitsAnswer = !this.joined || this.outbox.waiting().some((entry) => entry.isSent);
+    if (!this.closed && (this.isStalled || awaitsAnswer)) this.stall.begin();
+    else this.stall.end();
+  }
+
+  private noteProgress(): void {
+    this.stall.end();
+    this.watchDelivery();
+  }
+
+  /** Nodes are not sized for the relays' audience, so the first rounds ask only relays. */
+  private candidates(round: Round): string[] {
+    const peers = this.isRouted ? delivery.peers(this.room, this.from) : [];
+    return round.number < peers.length ? peers : this.others(this.from);
+  }
+
+  /** Behind a load balancer, the same address leads to other servers. */
+  private async search(round: Round): Promise<void> {
+    const { socket } = this;
+    if (!socket || socket.readyState !== WebSocket.OPEN) return;
+    const to = round.choose(this.candidates(round)) ?? this.from;
+    const name = await serverWithRoom(to, this.room, this.token);
+    const isSame = to === this.from && name === this.node; // a repeated command would only add to its load
+    if (name === undefined || isSame || round.isOutdated()) return;
+    if (this.from === nodes.origin()) void nodes.leaveIfUnready();
+    this.detour = { from: this.usualOrigin(), to };
+    clearTimeout(this.detourTimer);
+    this.detourTimer = window.setTimeout(() => {
+      this.detour = undefined;
+      this.move();
+    }, jittered(DETOUR_MS));
+    this.drop(socket, false);
+  }
+
   private join(): void {
     const where =
       this.begins === undefined ? { history: this.start.history } : { after: Math.max(this.last, this.begins) };
-    this.tell({ type: 'join', room: this.room, sample: this.start.sample ?? true, ...where });
+    this.tell({ type: 'join', room: this.room, sample: this.start.sample ?? true, stalls: true, ...where });
   }
 
   private answer(a: Answer): void {
@@ -254,7 +331,13 @@ export class ChatClient {
         break;
       case 'joined':
         this.events.settings(a.settings ?? { slow: a.slow });
+        this.isStalled = a.stalled === true;
         this.onJoined(a.offset, a.resumed);
+        this.watchDelivery();
+        break;
+      case 'delivery':
+        this.isStalled = a.stalled;
+        this.watchDelivery();
         break;
       case 'history':
         a.items.forEach((item) => this.see(item));
@@ -281,7 +364,7 @@ export class ChatClient {
 
   private onJoined(offset: number, resumed: boolean): void {
     this.joined = true;
-    this.tries = 0;
+    this.joinedAt = Date.now();
     if (!this.isAuthed && this.token === null) this.events.user(undefined, ''); // the page's log-in has ended
     if (this.begins !== undefined && !resumed) this.events.gap();
     if (!resumed) this.last = Math.min(this.last, offset); // a relay may have sent a false offset
@@ -306,6 +389,7 @@ export class ChatClient {
     }
     if (this.outbox.failed(nonce, why)) return;
     this.events.error(why);
+    if (!this.joined && why.code !== 'unavailable') this.stall.end(); // every server would refuse the join
     // A node that is still starting cannot let anyone in: another can.
     if (why.code === 'unavailable' && !this.joined) this.socket?.close(4000);
   }

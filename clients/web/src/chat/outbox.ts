@@ -1,6 +1,7 @@
 // Commands on their way to a room. Messages keep the order in which they were typed, and moderating actions theirs: of each kind the
 // next one goes out when the room has answered the one before. While there is no connection they wait. Nothing is dropped silently:
 // every command ends as done, refused or taken back.
+import { backoffMs } from '../net/backoff';
 
 export interface Command {
   type: 'send' | 'ban' | 'unban' | 'delete' | 'restore' | 'slow' | 'set';
@@ -49,10 +50,10 @@ interface Lane {
 }
 
 const PASSING = new Set(['unavailable', 'unknown_outcome', 'busy']);
-const AGAIN_MS = 700;
+const RETRIES = { firstMs: 500, maxMs: 5000, factor: 1.4 };
 const RATE_MS = 1050;
 const SILENCE_MS = 15_000;
-const ATTEMPTS_MAX = 40; // of an action; messages are never given up
+const ATTEMPTS_MAX = 16; // of an action; messages are never given up
 // What the command asked for is so already: the answer to the first attempt got lost.
 const SAME: Partial<Record<Command['type'], string>> = { delete: 'exists', restore: 'not_found', unban: 'not_found' };
 
@@ -125,7 +126,7 @@ export class Outbox {
       entry.isSent = false;
       this.later(lane, (why.retry_ms ?? RATE_MS) + 20);
       this.events.changed();
-    } else if (PASSING.has(why.code) && (lane === this.messages || attempts < ATTEMPTS_MAX)) this.later(lane, AGAIN_MS);
+    } else if (PASSING.has(why.code) && (lane === this.messages || attempts < ATTEMPTS_MAX)) this.later(lane, backoffMs(RETRIES, attempts - 1));
     else if (SAME[entry.command.type] === why.code && attempts > 1) this.acked(entry.nonce);
     else {
       this.take(entry.nonce);

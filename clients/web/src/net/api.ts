@@ -1,5 +1,6 @@
 // What the nodes answer under /api (docs/reference/api.md).
 import { getAdmitted } from './access';
+import { backoffMs } from './backoff';
 import type { Broadcast, BroadcastList, Category, CategoryList, Channel, ChannelList, Clip, Follows, Found, Site, Stream, StreamPage } from './generated';
 import * as nodes from './nodes';
 import { cookieUser, pass, passFor } from './pass';
@@ -10,8 +11,8 @@ export type * from './generated';
 
 export type Result<T> = { ok: true; value: T } | { ok: false; status: number; code: string; message: string };
 
-const TRIES = 12; // while the nodes elect a new leader
-const AGAIN_MS = 250;
+const TRIES = 7; // while the nodes elect a new leader
+const PAUSES = { firstMs: 300, maxMs: 1500, factor: 1.6 };
 const NO_ANSWER = { ok: false, status: 0, code: 'no_answer', message: '' } as const;
 const REPEATABLE = new Set(['GET', 'PUT', 'DELETE']);
 const NETWORK_TRIES = 3;
@@ -74,7 +75,7 @@ export async function ask<T = object>(method: string, path: string, body?: objec
       await nodes.failed(origin);
       if (!REPEATABLE.has(method) || tries >= NETWORK_TRIES) return NO_ANSWER;
     }
-    await nodes.sleep(AGAIN_MS);
+    await nodes.sleep(backoffMs(PAUSES, tries - 1));
   }
 }
 

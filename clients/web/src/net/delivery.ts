@@ -159,6 +159,20 @@ export function count(channel: string): number {
   return routeOf(channel)?.origins?.count ?? nodes.count();
 }
 
+/** The servers that may deliver the channel, without `from`. */
+export function others(channel: string, from: string): string[] {
+  const unrouted = hasTicket(channel) ? nodes.trusted() : nodes.all();
+  const all = routeOf(channel)?.origins?.list() ?? unrouted;
+  return all.filter((other) => other !== from);
+}
+
+/** The same, but only relays if there are any: nodes are not sized for the relays' audience. */
+export function peers(channel: string, from: string): string[] {
+  const all = others(channel, from);
+  const relays = all.filter((other) => routeOf(channel)?.isRelay(other));
+  return relays.length > 0 ? relays : all;
+}
+
 export function isAtRelay(url: string): boolean {
   return routeOf(channelOf(url))?.isRelay(new URL(url, location.origin).origin) ?? false;
 }
@@ -175,6 +189,28 @@ export function onCurrent(url: string): string {
     target.searchParams.set('viewer', cookieUser() ?? viewer); // a relay gets no cookie
   }
   return target.href;
+}
+
+/** A playlist without directives, on any server. Without the name, the viewer would count twice. */
+export function onServer(at: string, playlist: string): string {
+  const target = new URL(at + withTicket(new URL(playlist, location.origin).pathname));
+  if (at !== location.origin) target.searchParams.set('viewer', cookieUser() ?? viewerName());
+  return target.href;
+}
+
+/** As Route.leave. */
+export function leave(
+  channel: string,
+  from: string,
+  to: string,
+  hasRecovered: () => Promise<boolean>,
+): void {
+  if (from === to) return;
+  const route = routeOf(channel);
+  if (!route) return nodes.leave(from, to);
+  // A ticket that the page gets later must not reach an untrusted relay.
+  const { isTrusted } = route;
+  route.leave(from, to, async () => (hasTicket(channel) && !isTrusted) || hasRecovered());
 }
 
 /** As nodes.failed. */
@@ -194,9 +230,9 @@ export async function refused(from: string): Promise<boolean> {
 }
 
 /** As nodes.suspect. */
-export function suspect(from: string): Promise<boolean> {
+export function suspect(from: string, channel = channelOf(from)): Promise<boolean> {
   const at = new URL(from, location.origin).origin;
-  return routeOf(channelOf(from))?.replace((origins) => origins.suspect(at)) ?? nodes.suspect(from);
+  return routeOf(channel)?.replace((origins) => origins.suspect(at)) ?? nodes.suspect(from);
 }
 
 /** As nodes.get, for a path below /hls/. */

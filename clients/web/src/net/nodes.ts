@@ -1,17 +1,26 @@
 // The node that this page talks to (origins.ts chooses it), and requests to it.
 import { signal } from '@preact/signals';
 import type { NodeAddresses } from './api';
+import { backoffMs } from './backoff';
 import { Origins, otherOrigins, relayOrigins, type Probe } from './origins';
 import { passFor } from './pass';
+import { readiness } from './readiness';
 import { isSitePrivate, withTicket } from './tickets';
 
 const REFRESH_MS = 60_000;
 const RELAYED_REFRESH_MS = 3_600_000; // sites with relays have far more viewers per node
 const FETCH_TIMEOUT_MS = 5000;
+const UNREADY_DELAY_MS = 1000;
+const TRIES_MAX = 5;
+const PAUSES = { firstMs: 200, maxMs: 1000 };
 
-// The answer itself does not matter, so it need not be readable from another origin.
-export const probe: Probe = (origin, abort) =>
-  fetch(`${origin}/healthz`, { signal: abort, mode: 'no-cors', cache: 'no-store' });
+/** A node that is not ready counts as a slow one, so it is used only if the others are no better. */
+export const probe: Probe = async (origin, abort) => {
+  const state = await readiness(origin, abort);
+  if (state === 'unready') await sleep(UNREADY_DELAY_MS);
+  // For nodes before 0.5. The answer does not matter, so it need not be readable from another origin.
+  if (state === 'unknown') await fetch(`${origin}/healthz`, { signal: abort, mode: 'no-cors', cache: 'no-store' });
+};
 
 const origins = new Origins(location.origin, probe);
 
@@ -53,11 +62,22 @@ export function suspect(from: string): Promise<boolean> {
   return origins.suspect(new URL(from, location.origin).origin);
 }
 
+/** As Origins.leave. */
+export function leave(from: string, to: string): void {
+  origins.leave(from, to);
+}
+
+/** A node that is cut off keeps answering, with outdated lists and states. */
+export async function leaveIfUnready(): Promise<void> {
+  const from = origin();
+  if (origins.count > 1 && (await readiness(from)) === 'unready') await origins.suspect(from);
+}
+
 export function sleep(ms: number): Promise<void> {
   return new Promise((done) => setTimeout(done, ms));
 }
 
-/** GET of a path from whichever node answers; each is tried before giving up. An HTTP error is an answer. */
+/** GET of a path from whichever node answers; several are tried before giving up. An HTTP error is an answer. */
 export function get(path: string): Promise<Response> {
   return getFrom(() => origin() + withTicket(path), failed, origins.count);
 }
@@ -73,7 +93,8 @@ function logInFor(url: string): HeadersInit | undefined {
 /** The same among `servers` others: `current` gives the URL to ask now, and `replace` is told of failures. */
 export async function getFrom(current: () => string, replace: (from: string) => Promise<boolean>, servers: number): Promise<Response> {
   let error: unknown;
-  for (let i = 0; i < Math.max(2, servers); i++) {
+  for (let i = 0; i < Math.min(TRIES_MAX, Math.max(2, servers)); i++) {
+    if (i > 1) await sleep(backoffMs(PAUSES, i - 2));
     const from = current();
     try {
       const answer = await fetch(from, { signal: AbortSignal.timeout(FETCH_TIMEOUT_MS), headers: logInFor(from) });
@@ -125,5 +146,6 @@ export async function learn(): Promise<void> {
 
 /** Learns the other nodes now and again from time to time. */
 export function watch(): void {
-  void learn().catch(() => undefined).then(() => setTimeout(watch, hasRelays.peek() ? RELAYED_REFRESH_MS : REFRESH_MS));
+  const again = () => void leaveIfUnready().then(watch);
+  void learn().catch(() => undefined).then(() => setTimeout(again, hasRelays.peek() ? RELAYED_REFRESH_MS : REFRESH_MS));
 }

@@ -1,5 +1,5 @@
 // Chooses the node that the page talks to. Every node serves everything. The page starts with the address it was loaded from and
-// changes to another node only when a request fails and that node answers.
+// changes to another node only when a request fails and that node answers, or when that node has video which this one lacks.
 import type { NodeAddress, RelayAddress } from './api';
 
 /** Resolves when `origin` answers; rejects when it does not. */
@@ -102,6 +102,13 @@ export class Origins {
     return this.replace(from, [from, ...this.others(from)]);
   }
 
+  /** `from` answers but delivers nothing, and `to` does. */
+  leave(from: string, to: string): void {
+    if (from !== this.current || !this.has(to)) return;
+    this.badUntil.set(from, Date.now() + AVOID_MS);
+    this.current = to;
+  }
+
   /** Uses the first one that answers. False: none does. */
   async confirm(): Promise<boolean> {
     const found = await this.find(this.list());
@@ -114,6 +121,7 @@ export class Origins {
     if (this.all.length === 1) return Promise.resolve(false);
     this.search ??= this.find(candidates).then((found) => {
       this.search = undefined;
+      if (from !== this.current) return true; // it was left meanwhile
       this.current = found ?? this.own;
       return found !== undefined && found !== from;
     });

@@ -5,6 +5,7 @@ import * as delivery from '../net/delivery';
 import { ClusterLoader } from '../net/loader';
 import { showCaptions, timelineController } from './captions';
 import type { Decision, Observation } from './control/types';
+import { HlsFailover } from './hls_failover';
 import { HlsLoads } from './hls_loads';
 import { empty, play, secondsAhead, setSpeed, timeAfter, type Playback } from './playback';
 import { loaderWithText } from './sound_master';
@@ -50,6 +51,7 @@ export class HlsEngine implements Playback {
   private hls: Hls | undefined;
   private timer: number | undefined;
   private loads: HlsLoads | undefined; // of live video
+  private failover: HlsFailover | undefined; // the same
   private recoveries = 0;
   private newestBuffered: number | string | undefined; // a segment's number
   private lastTime = -1;
@@ -241,6 +243,7 @@ export class HlsEngine implements Playback {
       if (!this.isHeld) play(this.video);
     });
     if (this.live) this.loads = new HlsLoads(hls, (name) => this.events.refused?.(name));
+    if (this.live) this.failover = new HlsFailover(hls);
     hls.once(Events.LEVEL_UPDATED, () => this.events.described?.());
     hls.on(Events.LEVEL_SWITCHED, () => this.events.qualities());
     hls.on(Events.ERROR, (_e, data) => this.onError(data));
@@ -285,6 +288,7 @@ export class HlsEngine implements Playback {
 
   /** Standing still before a hole. A jump would abort a slow load, and the next one would be no faster. */
   private watch(): void {
+    this.failover?.tick(WATCH_MS);
     const v = this.video;
     const now = performance.now();
     const edge = this.hls?.liveSyncPosition ?? v.currentTime;

@@ -43,7 +43,7 @@ export function empty(video: HTMLVideoElement): void {
 export const KEEPS_SPEED = globalThis.navigator?.vendor === 'Apple Computer, Inc.';
 
 /** What is loaded and not yet played, in order. */
-export function rangesAhead({ buffered, currentTime }: HTMLVideoElement): { start: number; end: number }[] {
+export function rangesAhead({ buffered, currentTime }: HTMLMediaElement): { start: number; end: number }[] {
   const all = Array.from({ length: buffered.length }, (_, i) => ({ start: Math.max(currentTime, buffered.start(i)), end: buffered.end(i) }));
   return all.filter(({ start, end }) => end > start);
 }
@@ -52,7 +52,7 @@ export function bufferEnd({ buffered }: HTMLMediaElement): number {
   return buffered.length > 0 ? buffered.end(buffered.length - 1) : 0;
 }
 
-export function secondsAhead(video: HTMLVideoElement): number {
+export function secondsAhead(video: HTMLMediaElement): number {
   return rangesAhead(video).reduce((sum, { start, end }) => sum + end - start, 0);
 }
 

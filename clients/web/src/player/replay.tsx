@@ -6,6 +6,7 @@ import type { Message, Notice } from '../chat/events';
 import { messageLine } from '../chat/line';
 import { noticeText } from '../chat/notices';
 import { json, type ChatReplay } from '../net/api';
+import { backoffMs } from '../net/backoff';
 import { t } from '../text';
 import type { Timeline } from './timeline';
 
@@ -18,6 +19,7 @@ const HISTORY = 30;
 const LINES_MAX = 150;
 const TICK_MS = 250;
 const PAUSE_MS = 1000; // between requests that bring the replay no further
+const RETRIES = { firstMs: 2000, maxMs: 15_000 };
 const NEAR_END_PX = 60;
 
 function lineOf(timeline: Timeline, { at_ms, event }: Item): HTMLElement {
@@ -31,6 +33,7 @@ function lineOf(timeline: Timeline, { at_ms, event }: Item): HTMLElement {
 function follow(timeline: Timeline, list: HTMLElement): () => void {
   const begin = (at: number) => ({ at, loaded: at, offset: -1, history: HISTORY, items: [] as Item[], isBusy: false, cut: timeline.cut });
   let run = begin(-Infinity);
+  let failures = 0;
   const load = async (r: typeof run) => {
     const from = r.loaded - (r.loaded % WINDOW_MS); // all viewers ask a relay for the same windows
     const to = from + WINDOW_MS;
@@ -43,8 +46,10 @@ function follow(timeline: Timeline, list: HTMLElement): () => void {
       r.offset = r.items[r.items.length - 1]?.event.offset ?? r.offset;
       r.loaded = Math.min(to, known);
       r.history = 0;
+      failures = 0;
     }
-    setTimeout(() => { r.isBusy = false; }, r.loaded === to ? 0 : PAUSE_MS);
+    const pause = page ? PAUSE_MS : backoffMs(RETRIES, failures++);
+    setTimeout(() => { r.isBusy = false; }, r.loaded === to ? 0 : pause);
   };
   return () => {
     const at = Math.round(timeline.position.peek() * 1000);

@@ -1,14 +1,16 @@
 // The player's place in a screen. When playing fails it says so, and begins again where it was.
 import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
 import type { Stream } from '../net/api';
+import { backoffMs } from '../net/backoff';
 import { SiteImage } from '../parts/site_image';
 import { t } from '../text';
+import { noteAudience } from './failover';
 import { findPoster, picture } from './picture';
 import { Player } from './player';
 import { Reporter } from './quality/reporter';
 import type { Timeline } from './timeline';
 
-const RESTART_MS = 1000;
+const RESTARTS = { firstMs: 1000, maxMs: 8000, factor: 1.5 };
 
 interface Props {
   url: string;
@@ -26,6 +28,7 @@ interface Props {
 export function Stage({ url, live, channel, thumbnail, start = 0, timeline, hasTheatre = false, isMuted = false, viewers = 0 }: Props) {
   const host = useRef<HTMLDivElement>(null);
   const at = useRef(start);
+  const restarts = useRef(0); // since it last played
   const [isLost, lose] = useState(false);
   const [turn, again] = useState(0);
   const reporter = useRef<Reporter | null>(null); // outlives a failed player, so that the wait for the next one counts
@@ -34,6 +37,7 @@ export function Stage({ url, live, channel, thumbnail, start = 0, timeline, hasT
     return () => own.close();
   }, [url]);
   useLayoutEffect(() => { reporter.current!.viewers = viewers; }, [url, viewers]);
+  useLayoutEffect(() => noteAudience(channel, viewers), [channel, viewers]);
   useLayoutEffect(() => {
     if (!live || !timeline) return undefined;
     timeline.isWatched.value = true;
@@ -52,13 +56,16 @@ export function Stage({ url, live, channel, thumbnail, start = 0, timeline, hasT
         at.current = player.video.currentTime || at.current;
         lose(true);
         reporter.current!.countError();
-        timer = window.setTimeout(() => again((n) => n + 1), RESTART_MS);
+        timer = window.setTimeout(() => again((n) => n + 1), backoffMs(RESTARTS, restarts.current++));
       },
     });
     void poster?.then((address) => { player.video.poster = address; });
     host.current!.replaceChildren(player.element);
     reporter.current!.follow(player.video);
-    player.video.addEventListener('playing', () => lose(false));
+    player.video.addEventListener('playing', () => {
+      restarts.current = 0;
+      lose(false);
+    });
     return () => {
       clearTimeout(timer);
       player.close();

@@ -1,6 +1,7 @@
-// The chunks of a stream, from whichever node or relay answers.
+// The chunks of a stream, from whichever node or relay has them.
 import * as delivery from '../../net/delivery';
 import { SOUND, type Decision } from '../control/types';
+import { Failover, type Reception } from '../failover';
 import { nowSeconds } from '../sightings';
 import { renditionOf } from '../variants';
 import { parseChunk, type Chunk } from './chunk';
@@ -13,7 +14,10 @@ const NO_COMMANDS = [1003, 1009];
 const WATCH_MS = 500;
 const OPENING_WATCHES = 7;
 const SILENT_WATCHES = 20;
+const OVERDUE_WATCHES = 2;
 const TRIES = 2;
+const REPEAT_MAX_MS = 20_000; // an earlier date comes from another clock
+const CONGESTED_S = 0.3;
 
 export interface LineEvents extends CommandEvents {
   chunk(chunk: Chunk, rendition: string): void;
@@ -36,6 +40,8 @@ export class Line {
   private silentMax = OPENING_WATCHES;
   private tries = 0;
   private newest = -Infinity;
+  private position: number | undefined; // as in position.ts
+  private readonly failover = new Failover({ reception: () => this.reception(), reconnect: () => this.open() });
   private readonly unfollow: () => void;
 
   constructor(private readonly playlist: string, private readonly events: LineEvents) {
@@ -46,6 +52,7 @@ export class Line {
 
   close(): void {
     clearInterval(this.timer);
+    this.failover.end();
     this.unfollow();
     this.hangUp();
   }
@@ -90,6 +97,7 @@ export class Line {
 
   private open(): void {
     this.hangUp();
+    this.failover.reconnected();
     this.from = this.address();
     const socket = new WebSocket(this.from.replace(/^http/, 'ws'), PROTOCOL);
     const begun = nowSeconds();
@@ -130,15 +138,37 @@ export class Line {
     this.silentMax = SILENT_WATCHES;
     if (chunk.time > this.newest) this.tries = TRIES;
     this.newest = Math.max(this.newest, chunk.time);
+    this.advance(chunk.epoch + 1000 * (chunk.time + chunk.reorder));
     this.commands.count(message.byteLength);
     this.events.chunk(chunk, this.commands.rendition);
+  }
+
+  /** Each new connection repeats pictures, also at a server that gets no new ones. */
+  private advance(date: number): void {
+    const { position = -Infinity } = this;
+    if (date <= position && date > position - REPEAT_MAX_MS) return;
+    this.position = date;
+    this.failover.end();
+  }
+
+  private reception(): Reception {
+    const { rendition } = this.commands;
+    return {
+      playlist: this.playlist.replace(/[^/]*\.m3u8$/, `${rendition === SOUND ? 'source' : rendition}.m3u8`),
+      origin: new URL(this.from).origin,
+      position: this.position ?? -Infinity,
+      mayBeCongested: this.socket?.readyState !== WebSocket.OPEN || (this.queue ?? Infinity) > CONGESTED_S,
+    };
   }
 
   /** Another node would begin at its newest key frame, so a pause that the buffer hides is waited out. */
   private watch(): void {
     const { socket } = this;
     if (++this.silent > this.silentMax) return this.end('failed');
-    if (this.silent % 2 !== 0 || (this.silent + 1) * WATCH_MS < 1000 * this.distance) return;
+    if (this.silent < OVERDUE_WATCHES || (this.silent + 1) * WATCH_MS < 1000 * this.distance) return;
+    if (this.position !== undefined) return this.failover.begin();
+    // Before the first chunk, there is no position to compare.
+    if (this.silent !== OVERDUE_WATCHES) return;
     void delivery.suspect(this.from).then((moved) => { if (moved && this.socket === socket && this.silent > 1) this.open(); });
   }
 }
