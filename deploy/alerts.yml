@@ -169,6 +169,14 @@ groups:
         for: 30m
         labels: {severity: warning}
         annotations: {summary: "Requests to the bucket keep failing."}
+      - alert: WeirFoldStopped
+        expr: weir_views_stopped > 0
+        for: 10s
+        labels: {severity: critical}
+        annotations:
+          summary: >-
+            The fold of topic {{ $labels.topic }}, partition {{ $labels.partition }} has stopped
+            at offset {{ $labels.offset }}.
       - alert: WeirViewsLag
         expr: weir_views_lag_records > 10000
         for: 10m

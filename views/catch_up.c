@@ -15,6 +15,7 @@ struct catch_up {
     enum view_topic topic;
     uint32_t partition;
     int64_t end; /* -1: still unknown */
+    bool accepts_screened;
     uint64_t deadline_ns;
     struct list link; /* in views->catching_up until it is answered */
 };
@@ -33,7 +34,13 @@ static void answer(struct catch_up *c, int status)
 static bool is_folded(const struct catch_up *c)
 {
     const struct view_partition *p = view_partition_get(c->views, c->topic, c->partition);
-    return c->end >= 0 && p != NULL && p->next >= c->end;
+    return c->end >= 0 && p != NULL &&
+           (c->accepts_screened ? view_screened_end(p) : p->next) >= c->end;
+}
+
+static bool is_stopped(const struct catch_up *c)
+{
+    return !c->accepts_screened && views_stop_of(c->views, c->topic, c->partition) != NULL;
 }
 
 static void on_offsets(struct weir_offsets_req *offsets, int status)
@@ -57,7 +64,7 @@ static void answer_done(struct views *views, uint64_t now_ns, int late)
     LIST_FOREACH_SAFE(it, next, &views->catching_up)
     {
         struct catch_up *c = list_entry(it, struct catch_up, link);
-        if (is_folded(c) || c->deadline_ns <= now_ns) {
+        if (is_folded(c) || is_stopped(c) || c->deadline_ns <= now_ns) {
             list_remove(it);
             list_push_back(&done, it);
         }
@@ -83,8 +90,8 @@ int views_catch_up(struct views *views, enum view_topic topic, const char *key,
     return views_catch_up_partition(views, topic, views_partition(views, topic, key), req, cb);
 }
 
-int views_catch_up_partition(struct views *views, enum view_topic topic, uint32_t partition,
-                             struct view_catch_up *req, view_catch_up_cb cb)
+static int start(struct views *views, enum view_topic topic, uint32_t partition,
+                 bool accepts_screened, struct view_catch_up *req, view_catch_up_cb cb)
 {
     if (views->client == NULL || views->closing) {
         return WEIR_ECLOSED;
@@ -103,6 +110,7 @@ int views_catch_up_partition(struct views *views, enum view_topic topic, uint32_
     c->topic = topic;
     c->partition = partition;
     c->end = -1;
+    c->accepts_screened = accepts_screened;
     uint64_t patience_ms = req->patience_ms != 0 ? req->patience_ms : VIEWS_CATCH_UP_MS;
     c->deadline_ns = env_now_ns(views->env) + patience_ms * 1000000;
     int rc = weir_offsets(views->client, view_topic_names[topic], c->partition, true, &c->offsets,
@@ -121,9 +129,24 @@ int views_catch_up_partition(struct views *views, enum view_topic topic, uint32_
     return 0;
 }
 
+int views_catch_up_partition(struct views *views, enum view_topic topic, uint32_t partition,
+                             struct view_catch_up *req, view_catch_up_cb cb)
+{
+    if (views_stop_of(views, topic, partition) != NULL) {
+        return WEIR_EUNAVAILABLE;
+    }
+    return start(views, topic, partition, false, req, cb);
+}
+
+int views_catch_up_screened(struct views *views, uint32_t partition, struct view_catch_up *req,
+                            view_catch_up_cb cb)
+{
+    return start(views, VIEW_ACCOUNTS, partition, true, req, cb);
+}
+
 void catch_up_folded(struct views *views)
 {
-    answer_done(views, 0, 0);
+    answer_done(views, 0, WEIR_EUNAVAILABLE);
 }
 
 void catch_up_fail_all(struct views *views, int status)

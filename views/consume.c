@@ -41,10 +41,12 @@ static void on_records(void *data, struct weir_consumer *c, const struct batch_r
             log_warn("views_wait_for_disk", "dir=%s", p->views->dir);
         }
         partition_stall(p);
-    } else if (views_feed(p->views, p->topic, p->partition, records, n, &err) != 0) {
+    } else if (stop_feed(p, records, n, &err) != 0) {
         log_error("view_stalled", "topic=%s partition=%u offset=%lld error=\"%s\"",
                   view_topic_names[p->topic], p->partition, (long long)p->next, err.text);
         p->views->damaged = true; /* memory and store may differ now: reload everything */
+        partition_stall(p);
+    } else if (!stop_wants_records(p)) {
         partition_stall(p);
     }
 }
@@ -119,7 +121,7 @@ void consume_topic(struct views *views, enum view_topic topic)
             continue;
         }
         ask_end(p);
-        if (p->consumer == NULL && !p->loading && !is_congested(views)) {
+        if (p->consumer == NULL && !p->loading && stop_wants_records(p) && !is_congested(views)) {
             consume_start_partition(p);
         }
     }
@@ -203,6 +205,7 @@ static void partition_restart(struct view_partition *p)
         log_error("view_wipe_failed", "error=\"%s\"", err.text);
     }
     p->notified = 0;
+    stop_clear(p);
     p->views->damaged = true;
 }
 
@@ -251,6 +254,7 @@ static void topic_tick(struct views *views, enum view_topic topic)
     for (uint32_t i = 0; i < v->n_partitions; i++) {
         struct view_partition *p = &v->partitions[i];
         partition_tick(p);
+        stop_tick(p);
         if (p->consumer != NULL && !p->stalled && p->next >= p->mark) {
             p->mark = p->high_watermark;
             p->mark_ticks = views->ticks;

@@ -59,6 +59,9 @@ static void apply(struct view_partition *p, enum view_hold hold)
     if (was_held && !view_is_held(p)) {
         stop_folding(p);
     }
+    if (hold == VIEW_NOT_HELD) {
+        stop_clear(p);
+    }
     if (hold == VIEW_NOT_HELD && p->next > 0 && p->views->store != NULL && !p->views->damaged) {
         delete_state(p);
     }

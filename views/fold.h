@@ -110,7 +110,7 @@ struct view_ops {
     /* A batch has failed, so none of its changes is stored. May be NULL. */
     void (*discard)(void *state);
     /* Folds one decoded record: changes go into txn, the verdict into the event. A negative return
-     * stops the node's view with an alarm: only for store errors, never for bad records. */
+     * stops the partition (views/stop/stop.h): only for errors, never for bad records. */
     int (*fold)(void *state, struct fold_txn *txn, const struct fold_record *record,
                 struct view_event *ret_event, struct error *err);
     /* Changes of the layout (views/migrate.h), ending with NULL. May be NULL. */

@@ -103,7 +103,6 @@ static int wipe_leftovers(struct view_partition *p, const uint8_t *prefix, struc
 
 int view_partition_load(struct view_partition *p, struct error *err)
 {
-    struct view *v = &p->views->view[p->topic];
     int64_t was_next = p->next;
     uint8_t prefix[VIEW_PREFIX_SIZE];
     view_prefix(prefix, p->topic, p->partition);
@@ -117,6 +116,9 @@ int view_partition_load(struct view_partition *p, struct error *err)
         p->next = rc == 0 ? (int64_t)load_le64(b.data) : 0;
         if (p->next != was_next || p->next == 0) {
             view_forget_target(p);
+        }
+        if (p->next < was_next) { /* it must reach the record again */
+            stop_clear(p);
         }
         p->results_from = p->next;
         rc = rc == 0 ? 0 : wipe_leftovers(p, prefix, err);
@@ -133,14 +135,8 @@ int view_partition_load(struct view_partition *p, struct error *err)
         return rc;
     }
     rc = rules_load(txn, &p->rules);
-    txn->rules = p->rules;
-    if (rc != 0) {
-        error_set(err, rc, "views: level of fold rules");
-    } else if (v->ops->load != NULL) {
-        rc = v->ops->load(v->state, p->partition, txn, err);
-    }
     views_read_end(txn);
-    return rc;
+    return rc == 0 ? stop_load(p, err) : error_set(err, rc, "views: level of fold rules");
 }
 
 static int partitions_new(struct views *views, enum view_topic topic, uint32_t n, struct error *err)
@@ -287,6 +283,7 @@ static int topics_load(struct views *views, struct error *err)
 
 static int views_load(struct views *views, struct error *err)
 {
+    views->damaged = false;
     int rc = view_store_open(views->dir, &views->store, NULL, err);
     if (rc == 0) {
         rc = topics_load(views, err);
@@ -337,8 +334,12 @@ static void views_free(struct views *views)
     overlay_close(&views->overlay);
     arena_close(&views->arena);
     for (unsigned t = 0; t < VIEW_TOPICS; t++) {
+        for (uint32_t i = 0; i < views->view[t].n_partitions; i++) {
+            stop_clear(&views->view[t].partitions[i]);
+        }
         free(views->view[t].partitions);
     }
+    crash_marks_close(&views->crashes);
     free(views->events);
     free(views->dir);
     free(views);
@@ -350,6 +351,7 @@ static int views_new(const char *dir, struct views **ret_views, struct error *er
     if (views == NULL) {
         return error_set(err, WEIR_ENOMEM, "views");
     }
+    stop_add_metrics();
     overlay_init(&views->overlay);
     arena_init(&views->arena);
     list_init(&views->hashes);
@@ -435,7 +437,10 @@ int views_open(struct env *env, struct weir_client *client, const char *dir,
     for (unsigned t = 0; t < VIEW_TOPICS; t++) {
         views->view[t].ops = view_ops_all[t];
     }
-    rc = views_load(views, err);
+    rc = crash_marks_open(&views->crashes, env, views->dir, "view", err);
+    if (rc == 0) {
+        rc = views_load(views, err);
+    }
     if (rc == WEIR_ENOSPC) {
         rc = 0; /* consume_tick tries again, and logs it */
     }

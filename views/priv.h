@@ -10,6 +10,9 @@
 #include "views/arena.h"
 #include "views/fold.h"
 #include "views/overlay.h"
+#include "views/stop/crash_marks.h"
+#include "views/stop/priv.h"
+#include "views/stop/withheld.h"
 #include "views/store.h"
 
 #define VIEW_PARTITIONS_MAX 1024
@@ -65,6 +68,7 @@ struct view_partition {
     bool loading;                          /* views/snapshot/load.h */
     uint64_t folded_records, folded_bytes; /* by this process */
     bool stalled;                          /* the next tick closes and reopens the consumer */
+    struct stop_state stop;
 };
 
 struct view {
@@ -88,6 +92,12 @@ struct views {
     const struct view_division *division; /* NULL: all are held */
     char *dir;
     struct view view[VIEW_TOPICS];
+    /* views/stop/ */
+    unsigned n_stopped[VIEW_TOPICS];
+    struct crash_marks crashes;
+    struct crash_site site; /* of the batch */
+    view_withheld_cb on_withheld;
+    void *withheld_data;
     /* The batch being folded */
     struct fold_txn txn;
     struct overlay overlay;
@@ -136,6 +146,8 @@ int view_partition_load(struct view_partition *p, struct error *err);
 void view_forget_target(struct view_partition *p);
 /* As views_read_begin, also for a partition that is not held. */
 int view_read_begin(struct view_partition *p, struct fold_txn **ret_txn);
+/* The offset behind the records that are folded or screened (views/stop/withheld.h). */
+int64_t view_screened_end(const struct view_partition *p);
 /* It is folded here. */
 bool view_is_held(const struct view_partition *p);
 /* Asks the division about each partition of the topic. */
@@ -152,7 +164,7 @@ int record_fold(const struct view_ops *ops, void *state, struct fold_txn *txn,
 
 /* Completes the submits below p->next. */
 void submit_folded(struct view_partition *p);
-/* The partition is no longer held, so its waiting submits need another node. */
+/* The partition is stopped or no longer held, so its waiting submits need another node. */
 void submit_ask_others(struct view_partition *p);
 void submit_tick(struct views *views);
 void submit_fail_all(struct views *views, int status);

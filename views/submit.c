@@ -69,7 +69,8 @@ static void await_fold(struct view_submit *req, struct view_partition *p)
 int views_await(struct views *views, enum view_topic topic, uint32_t partition, int64_t offset,
                 struct view_submit *req, view_submit_cb cb)
 {
-    if (views->closing || !views_hold(views, topic, partition)) {
+    if (views->closing || !views_hold(views, topic, partition) ||
+        views_stop_of(views, topic, partition) != NULL) {
         return WEIR_EUNAVAILABLE;
     }
     *req = (struct view_submit){.data = req->data,
@@ -86,7 +87,8 @@ int views_await(struct views *views, enum view_topic topic, uint32_t partition, 
 /* A partition that is set aside may be far behind. */
 static bool folds_soon(const struct view_partition *p)
 {
-    return p->hold == VIEW_HELD || views_partition_caught_up(p->views, p->topic, p->partition);
+    return (p->hold == VIEW_HELD && !p->stop.is_stopped) ||
+           views_partition_caught_up(p->views, p->topic, p->partition);
 }
 
 static void submit_on_produced(struct weir_produce *produce, int status)
@@ -113,6 +115,11 @@ int views_submit(struct views *views, enum view_topic topic, const char *key, co
 {
     if (views->client == NULL || views->closing) {
         return WEIR_ECLOSED;
+    }
+    /* A worker here can go on with the verdicts of another home. */
+    const struct view_stop *stop = views_stop_of_key(views, topic, key);
+    if (stop != NULL && !(topic == VIEW_LIFECYCLE && stop->is_local)) {
+        return WEIR_EUNAVAILABLE;
     }
     req->cb = cb;
     req->views = views;

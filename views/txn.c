@@ -50,9 +50,10 @@ static void full_key(const struct fold_txn *txn, const void *key, size_t key_len
     ret->len = VIEW_PREFIX_SIZE + key_len;
 }
 
+/* Opening the store again would not make a value fit. */
 static int txn_failed(struct fold_txn *txn, int rc, const struct error *err)
 {
-    txn->views->damaged = true;
+    txn->views->damaged |= rc != WEIR_ETOOBIG;
     log_error("view_store_failed", "error=\"%s\"", err->text);
     return rc;
 }

@@ -69,6 +69,7 @@ static void batch_notify(struct view_partition *p)
         v->resets += e->offset < p->notified || e->rules;
         if (e->offset >= p->notified) {
             p->notified = e->offset + 1;
+            views->site.offset = e->offset;
             if (!e->rules) {
                 event_notify(v, e);
             }
@@ -129,7 +130,6 @@ static int batch_fold(struct view_partition *p, const struct batch_record *recor
         .append_ms = r.append_ms,
         .rules = rules_is_record(record),
     };
-    views->txn.offset = r.offset;
     int rc = event->rules ? rules_fold(v->ops, &views->txn, record, &event->verdict, err)
                           : record_fold(v->ops, v->state, &views->txn, &r, event, err);
     if (rc == 0) {
@@ -171,13 +171,19 @@ int views_feed(struct views *views, enum view_topic topic, uint32_t partition,
     views->folding = true;
     view_prefix(views->txn.prefix, topic, partition);
     views->txn.rules = p->rules;
+    views->site = (struct crash_site){&views->crashes, topic, partition, p->next};
+    const struct crash_site *outer = crash_site_set(&views->site);
+    const int64_t crashes_at = crash_marks_find(&views->crashes, topic, partition,
+                                                n > 0 ? MAX(p->next, records[0].offset.v) : 0);
     int rc = 0;
     for (unsigned i = 0; i < n && rc == 0; i++) {
         struct error why = {0};
         if (records[i].offset.v < p->next) {
             continue;
         }
-        rc = batch_fold(p, &records[i], &why);
+        views->site.offset = views->txn.offset = records[i].offset.v;
+        rc = records[i].offset.v == crashes_at ? crash_marks_refuse(&views->crashes, &why)
+                                               : batch_fold(p, &records[i], &why);
         if (rc != 0) {
             error_set(err, rc, "views: %s/%u at offset %lld: %s", view_topic_names[topic],
                       partition, (long long)records[i].offset.v,
@@ -196,6 +202,7 @@ int views_feed(struct views *views, enum view_topic topic, uint32_t partition,
             views->view[topic].ops->discard(views->view[topic].state);
         }
     }
+    (void)crash_site_set(outer);
     views->folding = false;
     return rc;
 }
@@ -277,7 +284,7 @@ bool view_needs_leader(const struct view_partition *p)
 
 static bool partition_caught_up(const struct views *views, const struct view_partition *p)
 {
-    if (p->loading || !view_is_held(p)) {
+    if (p->loading || !view_is_held(p) || p->stop.is_stopped) {
         return false;
     }
     bool confirmed =
@@ -302,7 +309,7 @@ bool views_caught_up(const struct views *views, enum view_topic topic, const cha
 static bool is_awaited(const struct view_partition *p)
 {
     const struct views *views = p->views;
-    if (p->hold == VIEW_HELD_ASIDE || p->hold == VIEW_NOT_HELD) {
+    if (p->hold == VIEW_HELD_ASIDE || p->hold == VIEW_NOT_HELD || p->stop.is_stopped) {
         return false;
     }
     return p->topic != VIEW_PRIVATE || views->ticks < PRIVATE_WAIT_US / VIEW_TICK_US ||
@@ -310,7 +317,7 @@ static bool is_awaited(const struct view_partition *p)
            views_rules(views, VIEW_ACCOUNTS, 0) > VIEW_RULES_1;
 }
 
-bool views_ready(const struct views *views)
+bool views_running_are_ready(const struct views *views)
 {
     for (unsigned t = 0; t < VIEW_TOPICS; t++) {
         const struct view *v = &views->view[t];
@@ -326,7 +333,7 @@ bool views_ready(const struct views *views)
     return true;
 }
 
-bool views_current(const struct views *views)
+bool views_running_are_current(const struct views *views)
 {
     const uint32_t ticks_max = (uint32_t)(VIEWS_BEHIND_MS * 1000ull / VIEW_TICK_US);
     for (unsigned t = 0; t < VIEW_TOPICS; t++) {
@@ -337,7 +344,23 @@ bool views_current(const struct views *views)
             }
         }
     }
-    return views_ready(views);
+    return views_running_are_ready(views);
+}
+
+/* Work for any channel can depend on these topics. */
+static bool has_site_wide_stop(const struct views *views)
+{
+    return views->n_stopped[VIEW_ACCOUNTS] > 0 || views->n_stopped[VIEW_PRIVATE] > 0;
+}
+
+bool views_ready(const struct views *views)
+{
+    return !has_site_wide_stop(views) && views_running_are_ready(views);
+}
+
+bool views_current(const struct views *views)
+{
+    return !has_site_wide_stop(views) && views_running_are_current(views);
 }
 
 bool views_support(const struct views *views, enum view_topic topic, const char *key,
@@ -351,7 +374,10 @@ int views_read_begin(struct views *views, enum view_topic topic, uint32_t partit
                      struct fold_txn **ret_txn)
 {
     struct view_partition *p = view_partition_get(views, topic, partition);
-    return p != NULL && view_is_held(p) ? view_read_begin(p, ret_txn) : WEIR_EUNAVAILABLE;
+    if (p == NULL || !view_is_held(p) || stop_forbids_reads(p)) {
+        return WEIR_EUNAVAILABLE;
+    }
+    return view_read_begin(p, ret_txn);
 }
 
 int view_read_begin(struct view_partition *p, struct fold_txn **ret_txn)

@@ -6,7 +6,9 @@
 #include "nodes/api/homes.h"
 #include "nodes/api/request.h"
 #include "nodes/common/homes/forward.h"
+#include "views/accounts/relays.h"
 #include "views/record.h"
+#include "views/stop/stop.h"
 
 #define CATCH_UP_MS   850 /* without a quorum, a person gets an answer within a second */
 #define RULES_WAIT_NS 5000000000ull
@@ -120,6 +122,15 @@ static void on_folded(struct view_submit *submit, int status, enum verdict verdi
 static void submit(struct api_request *req, const struct submission *model, enum view_topic topic,
                    const char *name, const ProtobufCMessage *message)
 {
+    const struct view_stop *stop = views_stop_of_key(req->views, topic, name);
+    /* Caches may learn of a removal only through `accounts`. */
+    if (stop == NULL && req->endpoint->caching == PURGES) {
+        stop = views_stop_of_key(req->views, VIEW_ACCOUNTS, ACCOUNT_RELAYS_KEY);
+    }
+    if (stop != NULL && !req->tolerant && !model->is_optional) {
+        api_error(req, 503, "unavailable", "%s", stop->text);
+        return;
+    }
     struct submission *s = api_alloc(req, sizeof(*s));
     if (s == NULL || !api_wait(req)) {
         return;
@@ -193,6 +204,11 @@ static void start_catch_up(struct api_request *req, enum view_topic topic, uint3
 
 void api_catch_up_partition(struct api_request *req, enum view_topic topic, uint32_t partition)
 {
+    const struct view_stop *stop = views_stop_of(req->views, topic, partition);
+    if (stop != NULL) {
+        api_error(req, 503, "unavailable", "%s", stop->text);
+        return;
+    }
     start_catch_up(req, topic, partition, on_caught_up);
 }
 

@@ -10,6 +10,7 @@
 #include "nodes/api/homes.h"
 #include "nodes/api/slices.h"
 #include "nodes/common/json/dump.h"
+#include "views/stop/stop.h"
 
 #define HEADERS_MAX 16384
 #define READABLE    "Access-Control-Allow-Origin: *\r\n"
@@ -190,7 +191,11 @@ bool api_check(struct api_request *req, int rc, const char *what)
         {WEIR_ECLOSED, 503, "stopping"},    {WEIR_EUNKNOWN, 503, "unknown_outcome"},
         {WEIR_ETIMEOUT, 504, "timeout"},    {0, 500, "internal"},
     };
-    if (rc < 0) {
+    const struct view_stop *stop =
+        rc == WEIR_EUNAVAILABLE ? views_next_stop(req->views, NULL) : NULL;
+    if (stop != NULL) {
+        api_error(req, 503, "unavailable", "%s: %s; %s", what, error_name(rc), stop->text);
+    } else if (rc < 0) {
         size_t i = 0;
         while (errors[i].rc != rc && errors[i].rc != 0) {
             i++;

@@ -393,5 +393,7 @@ struct conn *chat_submitter(struct chat *chat, const char *user, const char *non
 /* The connection closes: its submissions get no answer. */
 void conn_forget_submissions(struct conn *conn);
 void chat_forget_submissions(struct chat *chat);
+/* The stopped fold because of which the views lack the room; NULL: none, as on a relay. */
+const struct view_stop *source_views_stop(struct chat *chat, const char *name);
 
 #endif

@@ -12,6 +12,7 @@
 #include "nodes/chat/other_room.h"
 #include "nodes/common/gate/text.h"
 #include "nodes/common/json/load.h"
+#include "views/stop/stop.h"
 
 const struct command *const command_tables[] = {
     commands_send,      commands_room,   commands_moderation, commands_lists,
@@ -156,6 +157,11 @@ static bool admit(struct conn *c, const struct command *command, struct request 
     if ((command->needs & NEEDS_USER) != 0 && chat_is_away(c->chat, r->room) &&
         !views_caught_up(c->chat->views, VIEW_CHAT, r->room)) {
         conn_error(c, "unavailable", r->nonce, "the room has just moved to other nodes");
+        return false;
+    }
+    const struct view_stop *stop = source_views_stop(c->chat, r->room);
+    if (stop != NULL && (command->needs & NEEDS_USER) != 0) {
+        conn_error(c, "unavailable", r->nonce, "%s", stop->text);
         return false;
     }
     if (!is_open(c, r) || request_check_right(c, r, NULL) != 0) {

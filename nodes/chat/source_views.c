@@ -3,19 +3,23 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/text/strbuf.h"
 #include "clients/log/linger.h"
 #include "nodes/chat/audience.h"
 #include "nodes/chat/checks.h"
 #include "nodes/chat/earlier.h"
 #include "nodes/chat/evasion.h"
+#include "nodes/chat/feed/server.h"
 #include "nodes/chat/irc/irc.h"
 #include "nodes/chat/link/remote.h"
 #include "nodes/chat/policy.h"
 #include "nodes/chat/shown_names.h"
 #include "nodes/chat/stalls.h"
+#include "nodes/common/homes/stopped.h"
 #include "nodes/common/relays/relays.h"
 #include "views/accounts/audience.h"
 #include "views/chat/combiner.h"
+#include "views/stop/withheld.h"
 
 /* --- Events --- */
 
@@ -133,6 +137,12 @@ int source_views_check_channel(struct chat *chat, const char *name, struct room_
     return rc < 0 ? refuse_while_starting(ret_info) : 0;
 }
 
+const struct view_stop *source_views_stop(struct chat *chat, const char *name)
+{
+    const struct view_stop *stop = views_stop_of_key(chat->views, VIEW_CHAT, name);
+    return stop != NULL ? stop : views_withhold(chat->views, name);
+}
+
 static int open_room(struct chat *chat, const char *name, struct source_wait *wait,
                      struct room_info *ret_info)
 {
@@ -140,6 +150,11 @@ static int open_room(struct chat *chat, const char *name, struct source_wait *wa
     int rc = source_views_check_channel(chat, name, ret_info);
     if (rc < 0) {
         return rc;
+    }
+    const struct view_stop *stop = source_views_stop(chat, name);
+    if (stop != NULL) {
+        (void)str_shorten(ret_info->refusal, SOURCE_REFUSAL_MAX, "%s", stop->text);
+        return WEIR_EUNAVAILABLE;
     }
     if (read_settings(chat->views, name, ret_info) < 0) {
         return refuse_while_starting(ret_info);
@@ -303,6 +318,32 @@ static int read_state(struct chat *chat, const char *name, struct conn *conn,
 #define SWEEP_TICKS 120
 #define LINGER_MS   50
 
+#define CLOSE_TRY_AGAIN 1013
+
+/* Relays would go on serving history that a record behind the stop deletes. Readers stay, unless
+ * another node has their room's events. */
+static void close_stopped_rooms(struct chat *chat)
+{
+    if (views_next_stop(chat->views, NULL) == NULL) {
+        return;
+    }
+    MAP_FOREACH(it, &chat->rooms)
+    {
+        struct room *room = container_of(it, struct room, link);
+        const struct view_stop *stop = source_views_stop(chat, room->name);
+        if (stop == NULL || room->is_mirrored || room->format == FORMAT_REMOTE) {
+            continue;
+        }
+        for (uint32_t i = 0; (stop->is_local || stop->topic == VIEW_ACCOUNTS) && i < room->n_subs;
+             i++) {
+            conn_disconnect(room->subs[i]->conn, CLOSE_TRY_AGAIN, stop->text);
+        }
+        if (room->format == FORMAT_FEED) {
+            followers_refuse(room, feed_refusal_of(chat, room->name), stop->text);
+        }
+    }
+}
+
 static void on_tick(struct env_timer *timer)
 {
     struct chat *chat = timer->data;
@@ -315,7 +356,8 @@ static void on_tick(struct env_timer *timer)
     remote_check_links(chat);
     source_node_settle(chat);
     rooms_check_stalls(chat);
-    if (views_ready(chat->views)) {
+    close_stopped_rooms(chat);
+    if (views_running_are_ready(chat->views)) {
         policies_tally(chat);
         rooms_check_readers(chat);
         if (++chat->ticks % SWEEP_TICKS == 0) {
@@ -369,10 +411,11 @@ static bool serves_clients(struct chat *chat)
 static enum source_health health(struct chat *chat)
 {
     struct node_relays *relays = chat->node->relays;
-    if (!relays_node_is_current(relays) || !views_current(chat->views)) {
+    if (!relays_node_is_current(relays) || !views_running_are_current(chat->views)) {
         return SOURCE_CUT_OFF;
     }
-    return relays_node_is_fresh(relays) ? SOURCE_CURRENT : SOURCE_BEHIND;
+    bool is_fit = relays_node_is_fresh(relays) && !stopped_chat_runs_elsewhere(chat->views);
+    return is_fit ? SOURCE_CURRENT : SOURCE_BEHIND;
 }
 
 const struct source source_views = {

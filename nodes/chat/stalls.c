@@ -2,6 +2,7 @@
 
 #include "nodes/chat/feed/mirror.h"
 #include "nodes/common/condition.h"
+#include "views/stop/stop.h"
 
 /* Longer than a mirror's change of its hop, and than the pause between two answers of a node. */
 #define STALLED_NS 2000000000u
@@ -9,7 +10,8 @@
 static bool is_cut_off(const struct node *node)
 {
     return node->client != NULL &&
-           (weir_client_no_majority_ns(node->client) > STALLED_NS || !views_current(node->views) ||
+           (weir_client_no_majority_ns(node->client) > STALLED_NS ||
+            !views_running_are_current(node->views) ||
             condition_of_log(node->config, "weir_broker_no_controller") > 0);
 }
 

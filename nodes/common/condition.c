@@ -7,6 +7,7 @@
 #include "nodes/common/homes/isolation.h"
 #include "nodes/common/keyring.h"
 #include "nodes/detour/monitor.h"
+#include "views/stop/stop.h"
 
 #define NO_MAJORITY_NS 3000000000u
 #define GRADE_SLOW     2 /* enum disk_grade */
@@ -142,6 +143,9 @@ static void add_link_problem(void *list, const struct bad_link *bad)
 void condition_problems(const struct node *node, struct problems *list)
 {
     detour_monitor_each_bad_link(node->links, add_link_problem, list);
+    for (const struct view_stop *s = NULL; (s = views_next_stop(node->views, s)) != NULL;) {
+        problems_add_fold(list, view_topic_names[s->topic], s->partition, s->offset);
+    }
     add_disk_problem(list, CONDITION_DATA_DISK);
     if (node->store != NULL) {
         add_disk_problem(list, CONDITION_MEDIA_DISK);

@@ -11,6 +11,7 @@
 #include "nodes/homes/homes.h"
 #include "proto/messages.h"
 #include "views/accounts/restored.h"
+#include "views/stop/stop.h"
 
 #define RANK_MS      50   /* between the claims of two nodes */
 #define RETRY_MS     1000 /* after an error of the log, or while the views lag */
@@ -135,7 +136,9 @@ static bool is_due(struct task *t)
         task_free(t);
         return false;
     }
-    if (!views_current(t->node->views) || read_stored(t) != 0) {
+    if (!views_current(t->node->views) ||
+        views_stop_of_key(t->node->views, VIEW_LIFECYCLE, t->channel) != NULL ||
+        read_stored(t) != 0) {
         wait_for(t, RETRY_MS);
         return false;
     }

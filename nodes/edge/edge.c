@@ -29,6 +29,7 @@
 #include "nodes/edge/playback/sums.h"
 #include "views/accounts/private_complete.h"
 #include "views/accounts/standing.h"
+#include "views/stop/withheld.h"
 
 #define ERROR_BYTES   512
 #define HEADERS_BYTES 256
@@ -127,8 +128,8 @@ static bool stays_here(struct edge *e, struct http_exchange *ex, const struct ed
 /* Before that, it may lack a cut or a suspension. */
 static bool has_caught_up(const struct node *node, const char *channel)
 {
-    return views_caught_up(node->views, VIEW_ACCOUNTS, channel) &&
-           views_caught_up(node->views, VIEW_ACCOUNTS, AUDIENCE_SITE_KEY) &&
+    return views_are_screened(node->views, channel) &&
+           views_are_screened(node->views, AUDIENCE_SITE_KEY) &&
            (views_caught_up(node->views, VIEW_LIFECYCLE, channel) ||
             !node_serves_channel(node, channel));
 }

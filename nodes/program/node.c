@@ -45,6 +45,7 @@
 #include "nodes/upkeep/probes.h"
 #include "nodes/upkeep/settings.h"
 #include "views/accounts/restored.h"
+#include "views/stop/stop.h"
 
 #define NODES_MIN 3 /* so that any one may fail */
 
@@ -103,7 +104,7 @@ static void on_healthz(void *data, struct http_exchange *ex)
     const struct process *p = data;
     if (p->phase != NODE_RUNNING) {
         http_respond_text(ex, 503, "stopping\n");
-    } else if (p->node.views != NULL && !views_ready(p->node.views)) {
+    } else if (p->node.views != NULL && !views_running_are_ready(p->node.views)) {
         http_respond_text(ex, 503, "the views have not caught up with the log yet\n");
     } else {
         http_respond_text(ex, 200, "ok\n");

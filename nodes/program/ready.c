@@ -8,10 +8,21 @@
 #include "nodes/common/homes/forward.h"
 #include "nodes/common/viewers/unconfirmed.h"
 #include "nodes/homes/refusal.h"
+#include "views/stop/stop.h"
 
 #define TEXT_BYTES 1024
 /* Shorter than the time after which /readyz fails for it, so that a survivor stays ready. */
 #define MAJORITY_DOWN_NS 1500000000u
+
+static bool has_stopped_alone(const struct views *views)
+{
+    for (const struct view_stop *s = NULL; (s = views_next_stop(views, s)) != NULL;) {
+        if (s->is_local && !views_topic_is_divided(s->topic)) {
+            return true;
+        }
+    }
+    return false;
+}
 
 void ready_reasons(const struct ready_state *s, char *out, size_t size)
 {
@@ -31,6 +42,9 @@ void ready_reasons(const struct ready_state *s, char *out, size_t size)
         strbuf_printf(&b,
                       "replicas of the log failed: %" PRId64 "; `weir cluster status` names them\n",
                       s->replicas_failed);
+    }
+    if (s->has_stopped_alone) {
+        strbuf_put(&b, "other nodes fold what has stopped here; see the log event view_stopped\n");
     }
     if (s->has_views && !s->views_current) {
         strbuf_printf(&b, "the views have not caught up with the log yet%s%s\n",
@@ -63,16 +77,17 @@ static struct ready_state state_of(const struct node *node)
     const char *refusal = homes_refusal(node->homes);
     return (struct ready_state){
         .has_views = node->views != NULL,
-        .views_current = node->views != NULL && views_current(node->views),
         .silent_ns = condition_silent_ns(node),
+        .views_current = node->views != NULL && views_running_are_current(node->views),
         .hindrance = refusal != NULL ? refusal : condition_hindrance(node),
         .replicas_failed = condition_of_log(node->config, "weir_broker_replicas_failed"),
+        .has_stopped_alone = has_stopped_alone(node->views),
         .disk_full = condition_of_log(node->config, "weir_broker_disk_full") > 0,
         .disk_slow = condition_data_disk_is_slow(),
         .is_drained = node->self->no_log && homes_have_left(node->homes),
         .defect = refusal != NULL ? refusal : condition_defect(node),
         .no_majority_ns = node->client != NULL ? weir_client_no_majority_ns(node->client) : 0,
-        .views_ready = node->views != NULL && views_ready(node->views),
+        .views_ready = node->views != NULL && views_running_are_ready(node->views),
         .is_only_node = node->config->n_nodes == 1 && homes_fronts(node->homes) <= 1,
         .serves_unconfirmed = unconfirmed_is_serving(),
     };
@@ -91,13 +106,25 @@ bool ready_now(const struct node *node)
     return text[0] == '\0';
 }
 
+/* They leave the node ready, because a bad record stops the same partition on all nodes. */
+static void put_stops(const struct node *node, struct strbuf *b)
+{
+    for (const struct view_stop *s = NULL; (s = views_next_stop(node->views, s)) != NULL;) {
+        strbuf_printf(b, "%s\n", s->text);
+    }
+}
+
 static void on_readyz(void *data, struct http_exchange *ex)
 {
     char text[TEXT_BYTES];
     reasons_of(data, text);
-    const char *answer = text[0] == '\0' ? "ready\n" : text;
-    http_respond(ex, text[0] == '\0' ? 200 : 503, "text/plain; charset=utf-8",
-                 "Cache-Control: no-store\r\n", http_body_copy(answer, strlen(answer)));
+    const bool is_ready = text[0] == '\0';
+    char answer[2 * TEXT_BYTES];
+    struct strbuf b = strbuf_over(answer, sizeof(answer));
+    strbuf_put(&b, is_ready ? "ready\n" : text);
+    put_stops(data, &b);
+    http_respond(ex, is_ready ? 200 : 503, "text/plain; charset=utf-8",
+                 "Cache-Control: no-store\r\n", http_body_copy(answer, b.len));
 }
 
 static void viewer_reasons_of(const struct node *node, char text[TEXT_BYTES])

@@ -6,6 +6,7 @@
  *   it is a drained front node, which can be removed at any moment
  *   a replica of its log has failed
  *   its views are more than ten seconds behind the log, so its answers are stale
+ *   its fold of `accounts` or `private` has stopped, and that of another node has not
  *
  * A node that is not ready still serves what it can. /healthz says whether to restart its process,
  * which helps against none of these.
@@ -25,6 +26,7 @@ struct ready_state {
     uint64_t silent_ns;    /* weir_client_silent_ns */
     const char *hindrance; /* condition_hindrance */
     int64_t replicas_failed;
+    bool has_stopped_alone;
     bool disk_full, disk_slow, is_drained;
     /* Only for viewers. */
     const char *defect;      /* condition_defect */

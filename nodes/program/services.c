@@ -18,6 +18,7 @@
 #include "nodes/homes/members.h"
 #include "nodes/program/directory.h"
 #include "nodes/program/problem_reports.h"
+#include "nodes/program/version.h"
 #include "nodes/program/view_origin.h"
 #include "nodes/upkeep/eraser.h"
 #include "nodes/upkeep/events/events.h"
@@ -31,6 +32,7 @@
 #include "nodes/upkeep/uploads/uploads.h"
 #include "store/bucket.h"
 #include "views/accounts/restored.h"
+#include "views/stop/crash_marks.h"
 #include "views/store.h"
 
 #define PATH_SIZE (CONFIG_PATH_MAX + 16)
@@ -235,6 +237,7 @@ static int views_start(struct node *node, void **ret_state, struct error *err)
     view_store_set_cache_bytes((size_t)node->config->views_cache_mib << 20);
     view_origin_bind(node);
     producer_prefer_topic(node->client, view_topic_names[VIEW_LIFECYCLE]); /* live parts */
+    crash_marks_install(program_version);
     int rc = views_open(node->env, node->client, dir, &node->views, err);
     *ret_state = node->views;
     return rc;

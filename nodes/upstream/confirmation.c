@@ -1,5 +1,6 @@
 #include "nodes/upstream/confirmation.h"
 
+#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
@@ -10,7 +11,6 @@
 
 struct held_request {
     struct confirmation_waiter waiter;
-    struct http_exchange *ex;
     void (*ended)(void *data, struct http_exchange *ex, bool confirmed);
     void *data;
 };
@@ -36,7 +36,62 @@ bool confirmation_is_current(const struct confirmation *c)
     return confirmation_now_us(c) - c->at_us < CONFIRMATION_LEASE_US;
 }
 
+/* --- Scopes --- */
+
+void confirmation_lags_set(struct confirmation_lags *lags, unsigned scope, int64_t lag_us)
+{
+    assert(scope < SCOPE_LIFECYCLE + lags->n_partitions && scope < SCOPES);
+    if (lag_us > 0) {
+        lags->us[scope] = (uint32_t)MIN(lag_us, CONFIRMATION_LAG_MAX_US);
+        lags->max_us = MAX(lags->max_us, lags->us[scope]);
+    }
+}
+
+int64_t confirmation_of(const struct confirmation *c, unsigned scope)
+{
+    uint32_t lag_us = scope == SCOPE_ALL ? c->lags.max_us : c->lags.us[scope];
+    if (lag_us == CONFIRMATION_LAG_MAX_US || c->at_us == CONFIRMATION_NEVER) {
+        return CONFIRMATION_NEVER;
+    }
+    return c->at_us - lag_us;
+}
+
+int64_t confirmation_of_channel(const struct confirmation *c, const char *channel)
+{
+    if (c->lags.max_us == 0) {
+        return c->at_us;
+    }
+    return confirmation_of(c, scope_of_channel(channel, c->lags.n_partitions));
+}
+
+int64_t confirmation_of_request(const struct confirmation *c, struct http_exchange *ex)
+{
+    if (c->lags.max_us == 0) {
+        return c->at_us;
+    }
+    return confirmation_of(c, scope_of_request(ex, c->lags.n_partitions));
+}
+
+/* Each scope keeps the later of its two times. */
+static void merge_lags(struct confirmation *c, int64_t at_us, const struct confirmation_lags *lags)
+{
+    struct confirmation_lags merged = {
+        .n_partitions = lags->n_partitions > 0 ? lags->n_partitions : c->lags.n_partitions};
+    const int64_t latest_us = MAX(c->at_us, at_us);
+    for (unsigned i = 0; i < SCOPE_LIFECYCLE + merged.n_partitions; i++) {
+        int64_t scope_us = MAX(c->at_us - c->lags.us[i], at_us - lags->us[i]);
+        confirmation_lags_set(&merged, i, latest_us - scope_us);
+    }
+    c->lags = merged;
+}
+
 /* --- Waiting --- */
+
+static bool satisfies(const struct confirmation *c, const struct confirmation_waiter *w)
+{
+    return w->need_us <= confirmation_of(c, w->scope) &&
+           (w->ex == NULL || w->need_us <= confirmation_of_request(c, w->ex));
+}
 
 /* Callbacks may add and cancel waiters, so the finished ones leave the list first. */
 static void end_waits(struct confirmation *c, int64_t now_us)
@@ -46,7 +101,7 @@ static void end_waits(struct confirmation *c, int64_t now_us)
     LIST_FOREACH_SAFE(it, next, &c->waiters)
     {
         const struct confirmation_waiter *w = list_entry(it, struct confirmation_waiter, link);
-        if (w->need_us <= c->at_us || w->deadline_us <= now_us) {
+        if (satisfies(c, w) || w->deadline_us <= now_us) {
             list_remove(it);
             list_push_back(&done, it);
         }
@@ -54,7 +109,7 @@ static void end_waits(struct confirmation *c, int64_t now_us)
     while (!list_empty(&done)) {
         struct confirmation_waiter *w =
             list_entry(list_pop(&done), struct confirmation_waiter, link);
-        w->cb(w, w->need_us <= c->at_us);
+        w->cb(w, satisfies(c, w));
     }
 }
 
@@ -81,6 +136,14 @@ void confirmation_close(struct confirmation *c)
 
 void confirmation_advance(struct confirmation *c, int64_t at_us)
 {
+    static const struct confirmation_lags none;
+    confirmation_advance_scopes(c, at_us, &none);
+}
+
+void confirmation_advance_scopes(struct confirmation *c, int64_t at_us,
+                                 const struct confirmation_lags *lags)
+{
+    merge_lags(c, at_us, lags);
     c->at_us = MAX(c->at_us, at_us);
     end_waits(c, confirmation_now_us(c));
     if (!list_empty(&c->waiters)) {
@@ -135,8 +198,8 @@ void confirmation_refuse(struct http_exchange *ex)
 static void on_hold_ended(struct confirmation_waiter *waiter, bool confirmed)
 {
     struct held_request *held = container_of(waiter, struct held_request, waiter);
-    http_on_abort(held->ex, NULL, NULL);
-    held->ended(held->data, held->ex, confirmed);
+    http_on_abort(waiter->ex, NULL, NULL);
+    held->ended(held->data, waiter->ex, confirmed);
     free(held);
 }
 
@@ -152,13 +215,22 @@ void confirmation_await(struct confirmation *c, struct http_exchange *ex, int64_
                         void (*ended)(void *data, struct http_exchange *ex, bool confirmed),
                         void *data)
 {
+    confirmation_await_scope(c, ex, SCOPE_ACCOUNTS, need_us, ended, data);
+}
+
+void confirmation_await_scope(struct confirmation *c, struct http_exchange *ex, unsigned scope,
+                              int64_t need_us,
+                              void (*ended)(void *data, struct http_exchange *ex, bool confirmed),
+                              void *data)
+{
     struct held_request *held = malloc(sizeof(*held));
     if (held == NULL) {
         confirmation_refuse(ex);
         return;
     }
-    *held = (struct held_request){.ex = ex, .ended = ended, .data = data};
-    http_on_abort(held->ex, on_client_gone, held);
+    *held =
+        (struct held_request){.waiter = {.scope = scope, .ex = ex}, .ended = ended, .data = data};
+    http_on_abort(ex, on_client_gone, held);
     confirmation_wait(c, &held->waiter, need_us, on_hold_ended);
 }
 
@@ -174,7 +246,7 @@ static void continue_or_refuse(void *data, struct http_exchange *ex, bool confir
 
 bool confirmation_admit(struct confirmation *c, struct http_exchange *ex, int64_t need_us)
 {
-    if (need_us <= c->at_us) {
+    if (need_us <= confirmation_of_request(c, ex)) {
         return true;
     }
     confirmation_await(c, ex, need_us, continue_or_refuse, NULL);

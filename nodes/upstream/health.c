@@ -7,6 +7,7 @@
 #include "base/logging.h"
 #include "base/map.h"
 #include "base/metrics.h"
+#include "nodes/upstream/links/progress.h"
 #include "nodes/upstream/upstream_priv.h"
 
 #define PROBE_FIRST_US   500000U
@@ -16,6 +17,7 @@
 #define SIBLING_US       3000000U
 #define PROBE_TIMEOUT_MS 2000
 #define ANSWER_MAX       4096
+#define RANK_UNREACHED   (UINT64_C(1) << 63)
 
 METRIC_STATIC(counter, failures, "weir_relay_hop_failures_total",
               "Times that a parent relay or a node was replaced after a failure.");
@@ -31,6 +33,7 @@ struct outage {
     uint64_t failed_ns; /* 0: recovered */
     uint64_t held_until_ns;
     unsigned failed_probes, relapses;
+    bool is_unready; /* it has answered its last probe, but not with 200 */
 };
 
 static struct outage *find(const struct upstream *u, uint64_t hop_id)
@@ -77,6 +80,7 @@ static void on_probed(void *data, int status, struct http_body *body)
     struct outage *o = data;
     (void)body;
     o->probe = NULL;
+    o->is_unready = status > 0 && status != 200;
     if (status != 200) {
         if (o->failed_probes++ == 0) {
             log_unready(o, status);
@@ -92,6 +96,32 @@ static void on_probed(void *data, int status, struct http_body *body)
     upstream_reroute(o->upstream);
 }
 
+/* The status does not matter: older nodes lack the route. */
+static void on_link_checked(void *data, int status, struct http_body *body)
+{
+    on_probed(data, status > 0 ? 200 : status, body);
+}
+
+/* A link that loses only large packets passes the small probe. */
+static void on_readiness(void *data, int status, struct http_body *body)
+{
+    struct outage *o = data;
+    if (status != 200 || o->hop.kind != UPSTREAM_NODE) {
+        on_probed(o, status, body);
+        return;
+    }
+    struct upstream_hop hop = o->hop;
+    if (hop.is_home) {
+        to_homes_add_token(o->upstream, &hop, UPSTREAM_TOKEN_HEADER);
+    } else {
+        upstream_hop_add_header(&hop, UPSTREAM_TOKEN_HEADER, o->upstream->config->relay_token);
+    }
+    int rc = progress_request(&hop, "", on_link_checked, o, &o->probe);
+    if (rc != 0) {
+        on_probed(o, rc, NULL);
+    }
+}
+
 static void on_probe_due(struct env_timer *timer)
 {
     struct outage *o = timer->data;
@@ -101,7 +131,7 @@ static void on_probe_due(struct env_timer *timer)
     }
     const struct http_call_options options =
         upstream_request(&o->hop, "/readyz", PROBE_TIMEOUT_MS, ANSWER_MAX);
-    int rc = http_call(o->hop.client, &options, on_probed, o, &o->probe, NULL);
+    int rc = http_call(o->hop.client, &options, on_readiness, o, &o->probe, NULL);
     if (rc != 0) {
         on_probed(o, rc, NULL);
     }
@@ -151,6 +181,22 @@ uint64_t health_failed_ns(const struct upstream *u, uint64_t hop_id)
 {
     const struct outage *o = find(u, hop_id);
     return o != NULL ? o->failed_ns : 0;
+}
+
+uint64_t health_rank(const struct upstream *u, uint64_t hop_id)
+{
+    const struct outage *o = find(u, hop_id);
+    if (o == NULL || o->failed_ns == 0) {
+        return 0;
+    }
+    return o->is_unready ? o->failed_ns : o->failed_ns + RANK_UNREACHED;
+}
+
+bool health_is_worth_trying(const struct upstream *u, uint64_t hop_id,
+                            const struct upstream_hop *first)
+{
+    uint64_t rank = health_rank(u, hop_id);
+    return rank == 0 || (rank < RANK_UNREACHED && health_rank(u, first->id) != 0);
 }
 
 void health_hold_down(struct upstream *u, const struct upstream_hop *hop, unsigned hold_s)

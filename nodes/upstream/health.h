@@ -1,5 +1,6 @@
 /* The one table of the hops that have failed. Requests, links and calls all avoid such a hop until
- * it answers GET /readyz, which is asked in the background. upstream_failed adds one. Loop thread.
+ * it answers GET /readyz, which is asked in the background. A node must then pass the
+ * check of its link too (links/progress.h). upstream_failed adds one. Loop thread.
  *
  *     working -> failed -> recovered -> working
  *                   ^----------'
@@ -11,6 +12,13 @@
 
 /* The env_now_ns of the hop's last failure; 0: it works, or has recovered. */
 uint64_t health_failed_ns(const struct upstream *u, uint64_t hop_id);
+
+/* Lower is better: hops that work, then those that answer but are not ready, then the others. The
+ * last two are ordered by their last failure. So if no hop is ready, all that answer are used. */
+uint64_t health_rank(const struct upstream *u, uint64_t hop_id);
+/* For a request that `first` has refused. An unready hop is worth a try only after another one. */
+bool health_is_worth_trying(const struct upstream *u, uint64_t hop_id,
+                            const struct upstream_hop *first);
 
 /* As upstream_failed. A hop can pass its probe and fail again, so what works elsewhere should not
  * move to it for this time, at most a minute. */

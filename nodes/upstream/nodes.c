@@ -27,7 +27,8 @@ static void make_hop(struct upstream *u, const struct config_url *url, struct up
 }
 
 /* False: the key is no channel, or none of its homes works. */
-static bool choose_home(struct upstream *u, const char *key, struct upstream_hop *ret_hop)
+static bool choose_home(struct upstream *u, const char *key, const struct upstream_hop *tried,
+                        unsigned n_tried, struct upstream_hop *ret_hop)
 {
     const struct config_url *homes[HOME_TABLE_EACH];
     const struct config_url *best = NULL;
@@ -36,7 +37,8 @@ static bool choose_home(struct upstream *u, const char *key, struct upstream_hop
     for (unsigned i = 0; i < n; i++) {
         uint64_t id = upstream_hop_id(&homes[i]->at);
         uint64_t score = order_hash(id, key);
-        if (score >= best_score && health_failed_ns(u, id) == 0) {
+        if (score >= best_score && health_failed_ns(u, id) == 0 &&
+            !upstream_hop_is_among(id, tried, n_tried)) {
             best = homes[i];
             best_score = score;
         }
@@ -56,28 +58,29 @@ static uint64_t score_of(const struct upstream *u, const struct upstream_node *n
     return score >> 1 | (uint64_t)!node->learned << 63;
 }
 
-/* The first node of the key's order that works; else the one whose last failure is the oldest. So
+/* The first node of the key's order that works; else the one with the best health_rank. So
  * a new root uses the same node as the last one. */
 bool upstream_nodes_choose(struct upstream *u, const char *key, const struct upstream_hop *tried,
                            unsigned n_tried, struct upstream_hop *ret_hop)
 {
-    if (n_tried == 0 && choose_home(u, key, ret_hop)) {
+    if (choose_home(u, key, tried, n_tried, ret_hop)) {
         return true;
     }
     const struct upstream_node *best = NULL;
     uint64_t best_score = 0;
-    uint64_t best_failed_ns = UINT64_MAX;
+    uint64_t best_rank = UINT64_MAX;
     for (unsigned i = 0; i < u->n_nodes; i++) {
         uint64_t id = upstream_hop_id(&u->nodes[i].url.at);
         uint64_t score = score_of(u, &u->nodes[i], key);
-        uint64_t failed_ns = health_failed_ns(u, id);
-        if (n_tried > 0 && (failed_ns != 0 || upstream_hop_is_among(id, tried, n_tried))) {
+        uint64_t rank = health_rank(u, id);
+        if (n_tried > 0 &&
+            (!health_is_worth_trying(u, id, tried) || upstream_hop_is_among(id, tried, n_tried))) {
             continue;
         }
-        if (failed_ns < best_failed_ns || (failed_ns == best_failed_ns && score > best_score)) {
+        if (rank < best_rank || (rank == best_rank && score > best_score)) {
             best = &u->nodes[i];
             best_score = score;
-            best_failed_ns = failed_ns;
+            best_rank = rank;
         }
     }
     if (best != NULL) {

@@ -132,7 +132,7 @@ bool to_homes_choose(struct upstream *u, const char *key, const struct upstream_
 {
     const struct to_homes *t = u->to_homes;
     const struct config_address *best = NULL;
-    uint64_t best_failed_ns = n_tried > 0 ? 1 : UINT64_MAX;
+    uint64_t best_rank = UINT64_MAX;
     struct home_list homes = {0};
     if (key != NULL && strcmp(key, UPSTREAM_INGEST_KEY) == 0) {
         find_ingest_nodes(t, &homes);
@@ -142,10 +142,11 @@ bool to_homes_choose(struct upstream *u, const char *key, const struct upstream_
     for (unsigned i = 0; i < homes.n; i++) {
         const struct config_address *at = config_internal(u->config, homes.at[i]);
         uint64_t id = upstream_hop_id(at);
-        uint64_t failed_ns = health_failed_ns(u, id);
-        if (failed_ns < best_failed_ns && !upstream_hop_is_among(id, tried, n_tried)) {
+        uint64_t rank = health_rank(u, id);
+        if (rank < best_rank && !upstream_hop_is_among(id, tried, n_tried) &&
+            (n_tried == 0 || health_is_worth_trying(u, id, tried))) {
             best = at;
-            best_failed_ns = failed_ns;
+            best_rank = rank;
         }
     }
     if (best == NULL) {

@@ -103,6 +103,7 @@ void upstream_close(struct upstream *u)
     env_timer_close(&u->reroute);
     rights_free(u->rights);
     u->rights = NULL;
+    progress_close(u);
     health_close(u);
     relay_audience_free(u->audience);
     u->audience = NULL;
@@ -336,6 +337,17 @@ void upstream_tell_lease(struct upstream *u, bool confirmed)
         const struct upstream_listener *l = list_entry(it, struct upstream_listener, link);
         if (l->lease != NULL) {
             l->lease(l->data, confirmed);
+        }
+    }
+}
+
+void upstream_tell_returning(struct upstream *u, bool has_files)
+{
+    LIST_FOREACH_SAFE(it, next, &u->listeners)
+    {
+        const struct upstream_listener *l = list_entry(it, struct upstream_listener, link);
+        if (l->returning != NULL) {
+            l->returning(l->data, has_files);
         }
     }
 }

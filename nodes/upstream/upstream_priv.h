@@ -30,6 +30,7 @@ struct upstream {
     struct to_homes *to_homes; /* in a node; then it has no control, parents and audience */
     struct control *control;
     struct map outages; /* health.c */
+    struct map checks;  /* progress.c */
     struct parents *parents;
     struct relay_audience *audience;
     struct rights *rights;
@@ -57,12 +58,14 @@ int64_t upstream_stamp_age_us(const struct upstream *u, const char *key);
 void upstream_reroute(void *upstream);
 void upstream_tell_revoked(struct upstream *u, const struct revocation *revocation);
 void upstream_tell_lease(struct upstream *u, bool confirmed);
+void upstream_tell_returning(struct upstream *u, bool has_files);
 void upstream_tell_rerouted(struct upstream *u);
 void upstream_tell_drain(struct upstream *u);
 
-/* --- health.c */
+/* --- health.c and progress.c */
 /* Before the hops' clients are freed. */
 void health_close(struct upstream *u);
+void progress_close(struct upstream *u);
 
 /* --- siblings.c */
 /* False: this process fetches the key itself. `key` may be NULL. */
@@ -82,8 +85,7 @@ void upstream_nodes_learn_homes(struct upstream *u, const json_t *table);
 bool upstream_nodes_have_home(const struct upstream *u, uint64_t hop_id);
 
 /* --- to_homes.c */
-/* The first home that works and is not in `tried`. If none was tried, also the one whose last
- * failure is the oldest. False: there is none. */
+/* The first home that is not in `tried`, among those with the best health_rank. False: there is none. */
 bool to_homes_choose(struct upstream *u, const char *key, const struct upstream_hop *tried,
                      unsigned n_tried, struct upstream_hop *ret_hop);
 bool to_homes_have(const struct upstream *u, uint64_t hop_id);

@@ -64,6 +64,7 @@
 #include "views/accounts/priv.h"
 #include "views/accounts/standing.h"
 #include "views/limits/reservations.h"
+#include "views/stop/stop.h"
 #include "views/text.h"
 
 #define RANDOM_CHARS 43
@@ -399,6 +400,9 @@ int accounts_by_stream_key(struct views *views, const char *key,
     struct account_channel ch;
     if (!account_secret_name(key, stream_key_prefix, name)) {
         return WEIR_EAUTH;
+    }
+    if (views_stop_of_key(views, VIEW_ACCOUNTS, name) != NULL) { /* it may be revoked */
+        return WEIR_EUNAVAILABLE;
     }
     int rc = accounts_channel(views, name, &ch);
     if (rc != 0) {

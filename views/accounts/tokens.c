@@ -5,6 +5,7 @@
 
 #include "views/accounts/priv.h"
 #include "views/priv.h"
+#include "views/stop/stop.h"
 #include "views/text.h"
 
 /* --- Stored values --- */
@@ -334,6 +335,9 @@ int accounts_by_token(struct views *views, const char *token, struct account_ide
     struct fold_txn *txn = NULL;
     if (!account_secret_name(token, ACCOUNT_TOKEN_PREFIX, user)) {
         return WEIR_EAUTH;
+    }
+    if (views_stop_of_key(views, VIEW_ACCOUNTS, user) != NULL) { /* it may be revoked */
+        return WEIR_EUNAVAILABLE;
     }
     int rc = views_read_key(views, VIEW_ACCOUNTS, user, &txn);
     if (rc != 0) {

@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "views/recording/priv.h"
+#include "views/stop/stop.h"
 #include "views/text.h"
 
 const struct lifecycle_channel *lifecycle_live(struct views *views, const char *channel)
@@ -23,7 +24,8 @@ int lifecycle_live_each(struct views *views, lifecycle_live_cb cb, void *data)
     {
         struct lifecycle_channel *c = container_of(it, struct lifecycle_channel, link);
         bool own = c->partition == views_partition(views, VIEW_LIFECYCLE, c->name);
-        int rc = own ? cb(data, c) : 0;
+        bool is_known = views_stop_of(views, VIEW_LIFECYCLE, c->partition) == NULL;
+        int rc = own && is_known ? cb(data, c) : 0;
         if (rc != 0) {
             return rc;
         }

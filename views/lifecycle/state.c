@@ -46,6 +46,8 @@ struct lifecycle_channel *lifecycle_channel_new(struct lifecycle_state *state, c
     }
     text_copy(c->name, sizeof(c->name), name);
     c->partition = partition;
+    /* Playlists are kept by version, so a channel that is loaded again must repeat none. */
+    c->version = views_resets(state->views, VIEW_LIFECYCLE) << 32;
     c->worker_epoch = LIFECYCLE_NO_EPOCH;
     map_add(&state->live, &c->link, map_hash_text(name));
     return c;

@@ -160,8 +160,8 @@ static bool is_due(const struct snapshot_partition *sp, uint64_t now_ns, int64_t
     const struct snapshots_kept *kept = snapshots_kept_of(sp);
     const struct snapshot *last = &kept->newer;
     const struct snapshot *oldest = kept->older.offset != 0 ? &kept->older : last;
-    if (sp->view->rules < VIEW_RULES_9 || sp->view->next < last->offset ||
-        awaits_attempt(sp, now_ns)) {
+    if (sp->view->stop.is_stopped || sp->view->rules < VIEW_RULES_9 ||
+        sp->view->next < last->offset || awaits_attempt(sp, now_ns)) {
         return false;
     }
     return has_aged(sp, last, now_ns) || has_grown(sp, last) || oldest->first_chunk < crowded_below;

@@ -59,6 +59,7 @@ int snapshot_load_begin(struct views *views, const struct snapshot *snapshot,
         loader_free(loader);
         return rc;
     }
+    stop_clear(p);
     p->loading = true;
     p->next = p->results_from = 0;
     *ret_loader = loader;

@@ -140,7 +140,8 @@ void recover_tick(struct snapshot_partition *sp)
         return;
     }
     bool is_trimmed = sp->view->range_retries > 0;
-    if (!is_trimmed && !(is_first_look && saves_time(snapshot, sp->view->next))) {
+    bool passes_stop = stop_is_at_record(sp->view) && snapshot->offset > sp->view->stop.at.offset;
+    if (!is_trimmed && !passes_stop && !(is_first_look && saves_time(snapshot, sp->view->next))) {
         return;
     }
     struct recovery *r = calloc(1, sizeof(*r));

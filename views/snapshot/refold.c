@@ -45,6 +45,13 @@ static void on_records(void *data, struct weir_consumer *c, const struct batch_r
 {
     struct refold *r = data;
     (void)high_watermark;
+    /* It must not run into a record at which the node's own fold has crashed. */
+    const struct view_stop *stop = views_stop_of(r->views, r->options.topic, r->options.partition);
+    if (stop != NULL) {
+        (void)error_set(&r->error, WEIR_EUNAVAILABLE, "%s", stop->text);
+        weir_consumer_pause(c);
+        return;
+    }
     if (views_feed(r->folded, r->options.topic, r->options.partition, records, n, &r->error) != 0 ||
         !r->options.progress(r->options.data, next_of(r)) ||
         view_store_congested(r->folded->store)) {
@@ -149,6 +156,11 @@ int refold_start(struct views *views, const struct refold_options *options,
     }
     r->options = *options;
     r->views = views;
+    rc = crash_marks_open(&r->folded->crashes, views->env, views->dir, "refold", err);
+    if (rc != 0) {
+        refold_free(r);
+        return rc;
+    }
     r->folded->view[options->topic].records = &r->uncounted;
     r->folded->view[options->topic].voids = &r->uncounted;
     r->listener = (struct view_listener){.data = r, .event = on_event};

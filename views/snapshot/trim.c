@@ -34,7 +34,7 @@ void trim_tick(struct snapshots *s)
     for (enum view_topic t = 0; t < VIEW_TOPICS; t++) {
         partitions[t] = views_partitions(s->views, t);
         for (uint32_t i = 0; snapshot_is_for(t) && t != VIEW_LEDGER && i < partitions[t]; i++) {
-            if (has_rank(s, t, i)) {
+            if (has_rank(s, t, i) && views_stop_of(s->views, t, i) == NULL) {
                 allow(s, view_topic_names[t], i, snapshot_catalog_source_limit(&s->catalog, t, i));
             }
         }

@@ -117,6 +117,7 @@ static void connect_mirror(struct mirror *m)
 static void reconnect(struct mirror *m)
 {
     unlink_mirror(m);
+    m->was_told_no_home = false;
     if (m->mirrors->chat->views == NULL) {
         m->has_no_home = false; /* only a hop can tell a relay */
     }
@@ -428,7 +429,7 @@ static int on_ready(struct mirror *m, const struct feed_frame *frame)
     }
     m->state = MIRROR_LIVE;
     m->has_position = true;
-    m->has_no_home = false;
+    m->has_no_home = m->was_told_no_home = false;
     m->failures = 0;
     kept_advance(&m->kept, frame->offset);
     outdate(m);
@@ -487,7 +488,7 @@ static int on_refused(struct mirror *m, const struct feed_frame *frame)
     }
     if (frame->detail == FEED_NO_HOME) { /* the hop itself works, and keeps the other rooms */
         unlink_mirror(m);
-        m->has_no_home = true;
+        m->has_no_home = m->was_told_no_home = true;
         return 0;
     }
     if (frame->detail != FEED_NOT_FOUND) {
@@ -538,7 +539,8 @@ static int on_frame(void *data, struct parent *parent, const struct feed_frame *
 static void check_homes(struct mirror *m)
 {
     bool has_tried = m->failures > 0 || now_ns(m) - m->opened_ns > BROKEN_NS;
-    m->has_no_home = has_tried && chat_homes_are_down(m->mirrors->chat, m->name);
+    m->has_no_home =
+        m->was_told_no_home || (has_tried && chat_homes_are_down(m->mirrors->chat, m->name));
 }
 
 static void check_troubled(struct mirrors *mirrors)

@@ -30,11 +30,12 @@ struct mirror {
     struct list in_parent;
     struct list in_rounds, in_troubled;
     uint64_t subscription;
-    uint64_t routes;   /* the version of the routes for which its hop was chosen */
-    unsigned failures; /* since it was live */
-    bool has_position; /* it has been live */
-    bool is_protected; /* its hop has said so. Its waits then also end at each tick. */
-    bool has_no_home;  /* as FEED_NO_HOME. Nothing waits for it then. */
+    uint64_t routes;       /* the version of the routes for which its hop was chosen */
+    unsigned failures;     /* since it was live */
+    bool has_position;     /* it has been live */
+    bool is_protected;     /* its hop has said so. Its waits then also end at each tick. */
+    bool has_no_home;      /* as FEED_NO_HOME. Nothing waits for it then. */
+    bool was_told_no_home; /* by its present hop */
     uint64_t opened_ns;
     uint64_t used_ns;   /* by a reader */
     uint64_t broken_ns; /* when it was last live */

@@ -13,6 +13,7 @@
 #include "nodes/upstream/link.h"
 #include "nodes/upstream/to_homes.h"
 #include "nodes/upstream/upstream.h"
+#include "views/stop/stop.h"
 #include "views/text.h"
 
 METRIC_STATIC(gauge, feeds_open, "weir_relay_chat_feeds",
@@ -125,6 +126,12 @@ static void send_text(struct follower *f, struct feed_frame *frame, const char *
     feed_send(f->feed->stream, frame);
 }
 
+enum feed_refusal feed_refusal_of(struct chat *chat, const char *name)
+{
+    const struct view_stop *stop = source_views_stop(chat, name);
+    return stop != NULL && !stop->is_local ? FEED_NO_HOME : mirror_refusal(mirror_find(chat, name));
+}
+
 static void follower_refuse(struct follower *f, enum feed_refusal refusal, const char *text)
 {
     struct feed_frame frame = feed_frame(FEED_REFUSED, f->name, f->subscription);
@@ -195,7 +202,7 @@ static int begin_step(struct follower *f, struct source_wait *wait, struct room_
     if (rc == WEIR_ENOTFOUND) {
         follower_refuse(f, FEED_NOT_FOUND, ret_info->refusal);
     } else if (rc < 0) {
-        follower_refuse(f, mirror_refusal(mirror_find(chat, f->name)), ret_info->refusal);
+        follower_refuse(f, feed_refusal_of(chat, f->name), ret_info->refusal);
     }
     return rc;
 }
@@ -329,7 +336,7 @@ static void answer_question(struct source_wait *wait)
         metric_add(answers_sent, 1);
         question_free(q);
     } else if (rc < 0) {
-        follower_refuse(f, FEED_UNAVAILABLE, "");
+        follower_refuse(f, feed_refusal_of(chat_of(f), f->name), "");
     }
     bytes_close(&body);
 }

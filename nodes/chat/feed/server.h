@@ -25,5 +25,7 @@ void followers_update_settings(struct room *room);
 void followers_check_trust(struct room *room);
 /* Frees the room. */
 void followers_refuse(struct room *room, enum feed_refusal refusal, const char *text);
+/* For a room that is unavailable here: whether another hop can do better. */
+enum feed_refusal feed_refusal_of(struct chat *chat, const char *name);
 
 #endif

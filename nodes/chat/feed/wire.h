@@ -53,7 +53,7 @@ enum feed_refusal {
     FEED_NOT_FOUND = 1,
     FEED_UNAVAILABLE = 2, /* use another hop */
     FEED_LOST = 3,        /* the cluster no longer has all missed events */
-    FEED_NO_HOME = 4,     /* all homes of the room are down, so no other hop is better */
+    FEED_NO_HOME = 4,     /* all homes of the room are down or stopped, so no other hop is better */
 };
 
 struct feed_frame {

@@ -10,6 +10,7 @@
 #include "nodes/chat/link/stream.h"
 #include "nodes/chat/person.h"
 #include "nodes/common/homes/forward.h"
+#include "nodes/common/homes/stopped.h"
 #include "nodes/common/json/load.h"
 #include "nodes/common/relays/relays.h"
 
@@ -355,7 +356,7 @@ static void send_ticket(struct remote *r, const struct chat_link_message *questi
 
 static bool can_serve(const struct chat *chat)
 {
-    return views_ready(chat->views) && !chat->draining && !chat->stopping;
+    return views_running_are_ready(chat->views) && !chat->draining && !chat->stopping;
 }
 
 static bool is_misdirected(const struct chat *chat, uint32_t partition)
@@ -376,8 +377,8 @@ static bool is_fresh(struct chat *chat)
 static bool is_fit(struct remote_link *l)
 {
     l->stale_pings = is_fresh(l->chat) ? 0 : l->stale_pings + 1;
-    return can_serve(l->chat) && !is_misdirected(l->chat, l->partition) &&
-           l->stale_pings <= STALE_PINGS_MAX;
+    return can_serve(l->chat) && !stopped_chat_runs_elsewhere(l->chat->views) &&
+           !is_misdirected(l->chat, l->partition) && l->stale_pings <= STALE_PINGS_MAX;
 }
 
 static void on_viewer_message(struct remote *r, const struct chat_link_message *m)

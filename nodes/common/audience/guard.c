@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "net/http/caching.h"
+#include "nodes/common/homes/stopped.h"
 #include "nodes/common/pass.h"
 
 #define REFUSAL_MAX 256
@@ -23,8 +24,8 @@ static void refuse_unknown(struct http_exchange *ex)
 }
 
 /* `more`: further members of the answer, each after a comma. */
-static void refuse(struct http_exchange *ex, const struct account_audience *audience,
-                   const char *more)
+static void refuse(const struct node *node, struct http_exchange *ex, const char *channel,
+                   const struct account_audience *audience, const char *more)
 {
     static const char *const needs[AUDIENCE_LEVELS] = {
         [AUDIENCE_PASSWORD] = "a password",
@@ -35,6 +36,14 @@ static void refuse(struct http_exchange *ex, const struct account_audience *audi
     char json[REFUSAL_MAX];
     if (!audience_is_protected(audience->level)) {
         refuse_unknown(ex);
+        return;
+    }
+    const struct view_stop *stop = views_stop_of_key(node->views, VIEW_ACCOUNTS, channel);
+    if (stop == NULL && audience->level == AUDIENCE_SUBSCRIBERS) {
+        stop = views_stop_of_key(node->views, VIEW_LEDGER, channel);
+    }
+    if (stop != NULL) { /* the visitor may have the right */
+        stopped_refuse(node, ex, stop);
         return;
     }
     (void)snprintf(json, sizeof(json),
@@ -48,10 +57,13 @@ static void refuse(struct http_exchange *ex, const struct account_audience *audi
 void watch_refuse(const struct node *node, struct http_exchange *ex, const char *channel)
 {
     struct account_audience audience;
-    if (watch_audience(node->views, channel, &audience) != 0) {
+    const struct view_stop *stop = watch_stopped_fold(node->views, channel, NULL);
+    if (stop != NULL) {
+        stopped_refuse(node, ex, stop);
+    } else if (watch_audience(node->views, channel, &audience) != 0) {
         refuse_unknown(ex);
     } else {
-        refuse(ex, &audience, "");
+        refuse(node, ex, channel, &audience, "");
     }
 }
 
@@ -66,7 +78,7 @@ void watch_refuse_broadcast(const struct node *node, struct http_exchange *ex, c
     if (watch_broadcast_audience(node->views, channel, broadcast, &audience) != 0) {
         refuse_unknown(ex);
     } else if (audience_is_protected(audience.level)) {
-        refuse(ex, &audience, member);
+        refuse(node, ex, channel, &audience, member);
     } else {
         watch_refuse(node, ex, channel); /* its signed address is for another broadcast */
     }

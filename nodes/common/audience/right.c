@@ -6,6 +6,7 @@
 #include "views/accounts/standing.h"
 #include "views/ledger/ledger.h"
 #include "views/recording/recording.h"
+#include "views/stop/withheld.h"
 
 static_assert(AUDIENCE_TIER_MAX == LEDGER_TIER_MAX, "an audience can name each tier");
 
@@ -20,6 +21,9 @@ int watch_audience(struct views *views, const char *channel, struct account_audi
 {
     struct account_audience site;
     int rc = accounts_audience(views, channel, ret);
+    if (views_withhold(views, channel) != NULL) {
+        return WEIR_EUNAVAILABLE;
+    }
     if (rc != 0 || audience_is_protected(ret->level) || channel[0] == '\0') {
         return rc;
     }
@@ -88,6 +92,18 @@ bool watch_broadcast_is_protected(struct views *views, const char *channel, uint
     return watch_is_protected(views, channel) ||
            watch_broadcast_audience(views, channel, broadcast, &audience) != 0 ||
            audience_is_protected(audience.level);
+}
+
+const struct view_stop *watch_stopped_fold(struct views *views, const char *channel,
+                                           const uint64_t *broadcast)
+{
+    const struct view_stop *stop = views_stop_of_key(views, VIEW_ACCOUNTS, channel);
+    if (stop == NULL) {
+        return views_withhold(views, channel);
+    }
+    bool needs_right = broadcast != NULL ? watch_broadcast_is_protected(views, channel, *broadcast)
+                                         : watch_is_protected(views, channel);
+    return needs_right ? stop : NULL;
 }
 
 /* --- Users --- */
@@ -173,7 +189,8 @@ static int match_login(void *data, const struct account_token *token)
 static bool is_logged_in(const struct node *node, const struct watch_ticket *ticket)
 {
     struct login_search search = {watch_ticket_login(ticket), env_wall_ms(node->env)};
-    return accounts_tokens(node->views, ticket->user, match_login, &search) > 0 &&
+    return views_stop_of_key(node->views, VIEW_ACCOUNTS, ticket->user) == NULL &&
+           accounts_tokens(node->views, ticket->user, match_login, &search) > 0 &&
            accounts_user_state(node->views, ticket->user) == ACCOUNT_ACTIVE;
 }
 
@@ -241,8 +258,13 @@ static bool admits_ticket(const struct node *node, const struct claim *claim,
 static bool admits(const struct node *node, const struct claim *claim,
                    const struct account_audience *audience)
 {
-    return !audience_is_protected(audience->level) ||
-           (claim->user[0] != '\0' && admits_user(node, claim->channel, audience, claim->user)) ||
+    if (!audience_is_protected(audience->level)) {
+        return true;
+    }
+    if (views_stop_of_key(node->views, VIEW_ACCOUNTS, claim->channel) != NULL) {
+        return false;
+    }
+    return (claim->user[0] != '\0' && admits_user(node, claim->channel, audience, claim->user)) ||
            (claim->ticket != NULL && admits_ticket(node, claim, audience));
 }
 

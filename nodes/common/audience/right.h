@@ -7,6 +7,7 @@
 #include "nodes/common/audience/ticket.h"
 #include "nodes/common/role.h"
 #include "views/accounts/audience.h"
+#include "views/stop/stop.h"
 
 /* The channel's audience; on a private site, it is at least AUDIENCE_USERS. `channel` "": that of
  * the site. */
@@ -35,6 +36,11 @@ bool watch_lists_broadcast(const struct node *node, const char *channel, uint64_
 bool watch_broadcast_is_protected(struct views *views, const char *channel, uint64_t broadcast);
 bool watch_admits_broadcast(const struct node *node, const char *channel, uint64_t broadcast,
                             const char *user, const char *ticket);
+
+/* The stopped fold of `accounts` that leaves the right to watch unknown; NULL: there is none.
+ * `broadcast` NULL: only the channel counts. */
+const struct view_stop *watch_stopped_fold(struct views *views, const char *channel,
+                                           const uint64_t *broadcast);
 
 /* True if the user may be told that the channel is live. */
 bool watch_lists_live(const struct node *node, const char *channel, const char *user);

@@ -54,6 +54,9 @@ static enum watcher_verdict check_away(const struct node *node, const char *chan
 
 enum watcher_verdict watcher_check(const struct node *node, const char *channel, const char *ticket)
 {
+    if (watch_stopped_fold(node->views, channel, &(uint64_t){WATCH_LIVE}) != NULL) {
+        return WATCHER_UNDECIDED;
+    }
     if (ticket == NULL || ticket[0] == '\0') {
         return WATCHER_REFUSED;
     }

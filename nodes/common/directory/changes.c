@@ -5,6 +5,7 @@
 #include "proto/calls/lists.pb-c.h"
 #include "proto/checksummed.h"
 #include "proto/messages.h"
+#include "views/stop/stop.h"
 
 #define PAGE_ENTRIES 256
 
@@ -71,7 +72,7 @@ static bool can_list(const struct node_directory *d, const Weir__DirectoryReques
     }
     const struct directory_part *part = &d->parts[request->partition];
     return part->input == INPUT_VIEWS && part->is_filled &&
-           (request->lagging || views_current(d->node->views));
+           (request->lagging || views_running_are_current(d->node->views));
 }
 
 void directory_on_call(void *directory, struct incoming *in, const void *request)

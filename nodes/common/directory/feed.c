@@ -4,6 +4,7 @@
 #include "nodes/common/directory/priv.h"
 #include "proto/messages.h"
 #include "views/accounts/audience.h"
+#include "views/stop/stop.h"
 
 #define POLL_US    100000 /* until the views have caught up */
 #define RETRY_US   5000000
@@ -144,7 +145,8 @@ static bool has_caught_up(const struct directory_part *part, enum view_topic top
 {
     const struct views *views = part->directory->node->views;
     for (uint32_t p = 0; p < views_partitions(views, topic); p++) {
-        if (covers(part, topic, p) && !views_partition_caught_up(views, topic, p)) {
+        if (covers(part, topic, p) && !views_partition_caught_up(views, topic, p) &&
+            views_stop_of(views, topic, p) == NULL) {
             return false;
         }
     }

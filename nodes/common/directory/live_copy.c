@@ -4,6 +4,7 @@
 
 #include "nodes/common/directory/priv.h"
 #include "proto/calls/live_set.pb-c.h"
+#include "views/stop/stop.h"
 
 #define PAGE_ENTRIES 1024
 #define PAUSE_MS     2000
@@ -80,7 +81,7 @@ void directory_live_on_call(void *directory, struct incoming *in, const void *me
     const struct node_directory *d = directory;
     const Weir__LiveSetRequest *request = message;
     Weir__LiveSetReply reply = WEIR__LIVE_SET_REPLY__INIT;
-    if (!d->is_filled || !views_current(d->node->views)) {
+    if (!d->is_filled || !views_running_are_current(d->node->views)) {
         call_fail(in, WEIR_EUNAVAILABLE);
         return;
     }

@@ -13,6 +13,7 @@
 #include "views/chat/room.h"
 #include "views/chat/settings.h"
 #include "views/follows/follows.h"
+#include "views/stop/stop.h"
 
 #define FREE_NS 500000 /* of word filters, before the sender is charged for the time */
 
@@ -71,6 +72,9 @@ static void check_shared_ban(const struct gate_request *r, const char *list,
         gate_is_on_ban_list(r, list)) {
         refuse(answer, VERDICT_BANNED, "you are banned from %s, and %s applies its bans", list,
                r->channel);
+    } else if (views_stop_of_key(r->views, VIEW_CHAT, list) != NULL) {
+        refuse(answer, VERDICT_PAUSED, "%s applies the bans of %s, which can't be read now",
+               r->channel, list);
     }
 }
 
@@ -126,8 +130,14 @@ int gate_role(const struct gate_request *r, enum account_role *ret_role)
 {
     struct chat_ban ban;
     int rc = accounts_role(r->views, r->channel, r->user, ret_role);
-    if (*ret_role > ACCOUNT_NONE && *ret_role < ACCOUNT_OWNER &&
-        chat_ban_of(r->views, r->channel, r->user, env_wall_ms(r->env), &ban) == 0) {
+    if (*ret_role == ACCOUNT_NONE || *ret_role >= ACCOUNT_OWNER) {
+        return rc;
+    }
+    if (views_stop_of_key(r->views, VIEW_CHAT, r->channel) != NULL) { /* the user may be banned */
+        *ret_role = ACCOUNT_NONE;
+        return WEIR_EUNAVAILABLE;
+    }
+    if (chat_ban_of(r->views, r->channel, r->user, env_wall_ms(r->env), &ban) == 0) {
         *ret_role = ACCOUNT_NONE;
     }
     return rc;

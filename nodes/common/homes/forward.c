@@ -144,7 +144,7 @@ static bool waits_for_views(const struct node *node, struct http_exchange *ex)
     struct confirmation *confirmation = relays_confirmation(node->relays);
     int64_t gained_us = node->forwarding->gained_us;
     int64_t age_us = confirmation_now_us(confirmation) - gained_us;
-    if (confirmation->at_us >= gained_us || age_us >= CONFIRMATION_LEASE_US ||
+    if (confirmation_of_request(confirmation, ex) >= gained_us || age_us >= CONFIRMATION_LEASE_US ||
         homes_is_alone(node->homes) || unconfirmed_is_serving()) {
         return false;
     }

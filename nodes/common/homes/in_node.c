@@ -81,7 +81,8 @@ static void on_changed(void *data, struct http_exchange *ex,
         http_respond(ex, answer->status, answer->content_type, answer->headers, body);
         return;
     }
-    *c = (struct change){.ex = ex, .status = answer->status, .body = body};
+    *c = (struct change){
+        .waiter.scope = SCOPE_PRIVATE, .ex = ex, .status = answer->status, .body = body};
     memcpy(c->headers, answer->headers, headers_size);
     c->content_type = memcpy(c->headers + headers_size, answer->content_type, type_size);
     list_push_back(&in->changes, &c->link);

@@ -4,6 +4,7 @@
 
 #include "nodes/common/calls/calls.h"
 #include "proto/calls/verdict.pb-c.h"
+#include "views/stop/stop.h"
 
 struct verdicts {
     struct node *node;
@@ -38,6 +39,7 @@ int verdicts_ask(struct verdicts *v, struct view_submit *req)
     request.topic = req->topic;
     request.partition = req->partition;
     request.offset = req->offset;
+    request.seeks_running = views_submit_seeks_running(req);
     request.topic_partitions = views_partitions(v->node->views, req->topic);
     struct lookup *l = calloc(1, sizeof(*l));
     if (l == NULL || call_home(v->node, &request.base, on_reply, l, &l->call) != 0) {
@@ -68,6 +70,12 @@ static void serve(void *views, struct incoming *in, const void *message)
     const Weir__VerdictRequest *request = message;
     if (request->topic >= VIEW_TOPICS || request->offset < 0) {
         call_fail(in, WEIR_EINVAL);
+        return;
+    }
+    const struct view_stop *stop =
+        views_stop_of(views, (enum view_topic)request->topic, request->partition);
+    if (stop != NULL && !stop->is_local && !request->seeks_running) {
+        call_fail(in, WEIR_EINVAL); /* no home has the verdict, and only this code ends the call */
         return;
     }
     struct view_submit *wait = call_state(in, sizeof(*wait));

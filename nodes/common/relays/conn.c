@@ -139,6 +139,9 @@ static void on_hello(struct relay_conn *conn, const json_t *hello)
     (void)link_text(hello, "version", f->version, sizeof(f->version));
     (void)link_text(hello, "announcement", f->announcement, sizeof(f->announcement));
     conn->purges_files = json_is_true(json_object_get(hello, "files"));
+    /* A relay of 0.4 takes a lease for one of all scopes. */
+    conn->renewal.scope =
+        json_is_true(json_object_get(hello, "scopes")) ? SCOPE_ACCOUNTS : SCOPE_ALL;
     f->uplink_mbit = link_number(hello, "uplink_mbit", CONFIG_UPLINK_MBIT_MAX);
     f->processes = 1;
     if (relay != NULL && !presence_runs(r, relay)) {
@@ -150,15 +153,37 @@ static void on_hello(struct relay_conn *conn, const json_t *hello)
     home_urls_send(conn);
 }
 
+/* False: out of memory. */
+static bool describe_lags(const struct confirmation_lags *lags, json_t *lease)
+{
+    json_t *list = json_array();
+    bool failed = false;
+    for (unsigned i = 0; i < SCOPE_LIFECYCLE + lags->n_partitions; i++) {
+        if (lags->us[i] > 0) {
+            json_t *lag =
+                json_pack("{s:i, s:i}", "scope", (int)i, "ms", (int)(lags->us[i] + 999) / 1000);
+            failed |= json_array_append_new(list, lag) != 0;
+        }
+    }
+    failed |= json_object_set_new(lease, "lags", list) != 0;
+    failed |= json_object_set_new(lease, "partitions", json_integer(lags->n_partitions)) != 0;
+    return !failed;
+}
+
 /* Every purge up to the confirmation is already in the link. */
 static void send_lease(struct relay_conn *conn)
 {
-    int64_t age_us = MAX(conn->renewal_asked_us - conn->relays->confirmation.at_us, 0);
+    const struct confirmation *c = &conn->relays->confirmation;
+    int64_t age_us = MAX(conn->renewal_asked_us - confirmation_of(c, conn->renewal.scope), 0);
     int64_t held_us = relays_now_us(conn->relays) - conn->renewal_asked_us;
-    link_send(conn->link, LINK_LEASE,
-              json_pack("{s:I, s:I, s:I}", "age_ms", (json_int_t)((age_us + 999) / 1000), "now_ms",
-                        (json_int_t)env_wall_ms(conn->relays->node->env), "held_ms",
-                        (json_int_t)(held_us / 1000)));
+    json_t *lease = json_pack("{s:I, s:I, s:I}", "age_ms", (json_int_t)((age_us + 999) / 1000),
+                              "now_ms", (json_int_t)env_wall_ms(conn->relays->node->env), "held_ms",
+                              (json_int_t)(held_us / 1000));
+    if (c->lags.max_us > 0 && !describe_lags(&c->lags, lease)) {
+        json_decref(lease);
+        lease = NULL;
+    }
+    link_send(conn->link, LINK_LEASE, lease);
 }
 
 static void on_confirmed(struct confirmation_waiter *waiter, bool confirmed)
@@ -182,7 +207,7 @@ static void on_renew(struct relay_conn *conn, const json_t *request)
     }
     conn->renewal_asked_us = conn->heard_us;
     int64_t need_us = conn->renewal_asked_us - (fresh ? 0 : CONFIRMED_AGO_US);
-    if (need_us <= confirmation->at_us) {
+    if (need_us <= confirmation_of(confirmation, conn->renewal.scope)) {
         send_lease(conn);
     } else {
         conn->renewing = true;

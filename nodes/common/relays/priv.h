@@ -99,11 +99,7 @@ struct node_relays {
 
     /* rounds.c */
     struct confirmation confirmation;
-    struct env_timer next_round;
-    struct round *round; /* NULL: none runs */
-    int64_t round_began_us;
-    bool round_due;           /* `next_round` runs */
-    int64_t waiting_since_us; /* of protected video; earlier than the confirmation: none waits */
+    struct rounds *rounds;
     bool is_stopping;
 
     /* purges.c */
@@ -159,6 +155,7 @@ void tokens_set_gate(struct node_relays *relays);
 void revocations_apply(struct node_relays *relays, const struct relay *before, size_t n);
 
 /* --- rounds.c */
+int rounds_start(struct node_relays *relays);
 /* Confirms this node soon. */
 void rounds_request(void *relays);
 void rounds_stop(struct node_relays *relays);
@@ -166,6 +163,8 @@ void rounds_stop(struct node_relays *relays);
 /* --- purges.c */
 /* Call purges_stop also after a failure. */
 int purges_start(struct node_relays *relays);
+/* A channel, or a user with their channels; "": all. */
+void purges_name(void *relays, const char *name);
 void purges_all(struct node_relays *relays);
 /* Takes ownership of `regions_below`. NULL (out of memory) purges everything. */
 void purges_revoke(struct node_relays *relays, const struct relay_entry *revoked,
@@ -184,6 +183,9 @@ void conns_tell_all(struct node_relays *relays, enum link_type type, json_t *hea
 
 /* --- questions.c */
 void questions_on_request(void *relays, struct http_exchange *ex);
+
+/* --- progress_answers.c */
+void progress_on_request(void *relays, struct http_exchange *ex);
 
 /* --- reach.c */
 void reach_check_due(struct node_relays *relays);

@@ -156,7 +156,10 @@ static void on_call(void *data, struct incoming *in, const void *request)
     }
     struct pending_reply *p = call_state(in, sizeof(*p));
     if (p != NULL) {
-        *p = (struct pending_reply){.copies = c, .in = in, .partition = partition};
+        *p = (struct pending_reply){.waiter.scope = SCOPE_LIFECYCLE + partition,
+                                    .copies = c,
+                                    .in = in,
+                                    .partition = partition};
         confirmation_wait(c->confirmation, &p->waiter, confirmation_now_us(c->confirmation), reply);
     }
 }

@@ -203,6 +203,15 @@ static int purge_channel(void *data, const char *channel)
     return 0;
 }
 
+void purges_name(void *relays, const char *name)
+{
+    struct node_relays *r = relays;
+    purge(r, name);
+    if (name[0] != '\0' && accounts_channels_of(r->node->views, name, purge_channel, r) != 0) {
+        purge(r, "");
+    }
+}
+
 static void reload_relays(struct node_relays *r)
 {
     r->outdated = true;
@@ -227,10 +236,7 @@ static void on_account(void *data, const struct view_event *event)
     } else if (outcome->standing_changed && outcome->channel != NULL) {
         purge(r, outcome->channel);
     } else if (outcome->standing_changed && outcome->user != NULL) {
-        purge(r, outcome->user);
-        if (accounts_channels_of(r->node->views, outcome->user, purge_channel, r) != 0) {
-            purge(r, "");
-        }
+        purges_name(r, outcome->user);
     } else if (outcome->standing_changed) { /* of the site */
         purge(r, "");
     }

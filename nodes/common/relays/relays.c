@@ -3,7 +3,9 @@
 #include "net/http/relayed.h"
 #include "nodes/common/relays/priv.h"
 #include "nodes/common/relays/purge_copies.h"
+#include "nodes/upstream/links/progress.h"
 #include "nodes/upstream/rights.h"
+#include "views/stop/withheld.h"
 
 #define TICK_US 500000
 
@@ -30,6 +32,7 @@ int relays_start(struct node *node, void **ret_state, struct error *err)
     }
     const struct http_route routes[] = {
         {.method = "GET", .path = LINK_PATH, .handler = conns_on_request, .data = r},
+        {.method = "GET", .path = PROGRESS_PATH, .handler = progress_on_request, .data = r},
         {.method = "POST",
          .path = RIGHTS_PATH,
          .body_max = RIGHTS_BYTES_MAX,
@@ -38,14 +41,13 @@ int relays_start(struct node *node, void **ret_state, struct error *err)
     };
     r->node = node;
     r->outdated = true;
-    r->round_began_us = r->waiting_since_us = CONFIRMATION_NEVER;
     list_init(&r->conns);
     list_init(&r->checks);
     home_urls_start(r);
     int rc = confirmation_init(&r->confirmation, node->env, rounds_request, r);
     int purges_rc = purges_start(r);
     if (rc != 0 || purges_rc != 0 || env_timer_init(node->env, &r->tick) != 0 ||
-        env_timer_init(node->env, &r->next_round) != 0) {
+        rounds_start(r) != 0) {
         rc = error_set(err, WEIR_ENOMEM, "relays: out of memory");
     } else {
         rc = node_routes(node, routes, sizeof(routes) / sizeof(routes[0]), err);
@@ -54,7 +56,8 @@ int relays_start(struct node *node, void **ret_state, struct error *err)
         relays_stop(r);
         return rc;
     }
-    r->tick.data = r->next_round.data = r;
+    r->tick.data = r;
+    views_on_withheld(node->views, purges_name, r);
     presence_reports_start(r);
     tokens_set_gate(r);
     env_timer_start_aligned(&r->tick, TICK_US, on_tick);
@@ -75,6 +78,7 @@ void relays_stop(void *state)
     confirmation_close(&r->confirmation);
     env_defer_cancel(&r->request_check);
     rounds_stop(r);
+    views_on_withheld(r->node->views, NULL, NULL);
     purges_stop(r);
     reach_stop(r);
     presence_stop(r);

@@ -11,10 +11,12 @@
 #include "net/http/streamed.h"
 #include "nodes/common/authorised.h"
 #include "nodes/common/homes/forward.h"
+#include "nodes/common/homes/stopped.h"
 #include "nodes/common/relays/priv.h"
 #include "nodes/upstream/to_homes.h"
 #include "nodes/upstream/upstream.h"
 #include "views/accounts/relays.h"
+#include "views/stop/withheld.h"
 
 static_assert(RELAY_NAME_MAX == ACCOUNT_RELAY_NAME_MAX, "names fit the list");
 static_assert(RELAY_LIST_MAX == ACCOUNT_RELAYS_MAX, "all relays fit the list");
@@ -65,7 +67,7 @@ static int load_relay(void *data, const Weir__RelayAdd *m)
 void tokens_refresh(struct node_relays *r)
 {
     struct loading l = {.relays = r};
-    if (!r->outdated || !views_caught_up(r->node->views, VIEW_ACCOUNTS, ACCOUNT_RELAYS_KEY)) {
+    if (!r->outdated || !views_are_screened(r->node->views, ACCOUNT_RELAYS_KEY)) {
         return;
     }
     if (accounts_relays(r->node->views, load_relay, &l) != 0) {
@@ -283,11 +285,14 @@ static void check_again(void *data, struct http_exchange *ex, bool is_confirmed)
     }
 }
 
+/* After HOME_MISDIRECTED, the node avoids this home for all channels. */
 static void on_node_held(void *data, struct http_exchange *ex, bool is_confirmed)
 {
-    (void)data;
+    const struct confirmation *c = data;
     if (is_confirmed) {
         http_continue(ex);
+    } else if (c->at_us - confirmation_of_request(c, ex) > CONFIRMATION_LEASE_US / 2) {
+        confirmation_refuse(ex);
     } else {
         home_refuse_misdirected(ex);
     }
@@ -297,17 +302,22 @@ static void on_node_held(void *data, struct http_exchange *ex, bool is_confirmed
 static bool admit_node(struct node_relays *r, struct http_exchange *ex)
 {
     int64_t need_us = confirmation_stamp(&r->confirmation, ex);
+    unsigned scope = SCOPE_ACCOUNTS;
     if (strncmp(http_path(ex), "/hls/", strlen("/hls/")) != 0) {
         const char *changed = http_header(ex, UPSTREAM_CHANGE_HEADER);
         need_us = MAX(need_us, confirmation_time_of(&r->confirmation, changed));
+        if (changed != NULL && views_stop_of(r->node->views, VIEW_PRIVATE, 0) == NULL) {
+            scope = SCOPE_PRIVATE;
+        }
     }
     if (need_us != CONFIRMATION_NEVER && !relays_node_is_fresh(r)) {
         rounds_request(r);
     }
-    if (need_us <= r->confirmation.at_us) {
+    if (need_us <= confirmation_of(&r->confirmation, scope) &&
+        need_us <= confirmation_of_request(&r->confirmation, ex)) {
         return true;
     }
-    confirmation_await(&r->confirmation, ex, need_us, on_node_held, NULL);
+    confirmation_await_scope(&r->confirmation, ex, scope, need_us, on_node_held, &r->confirmation);
     return false;
 }
 
@@ -317,7 +327,7 @@ static bool admit(void *data, struct http_exchange *ex)
 {
     struct node_relays *r = data;
     if (http_header(ex, UPSTREAM_TOKEN_HEADER) == NULL) {
-        return true;
+        return stopped_admit(r->node, ex);
     }
     if (!http_is_relayed(ex)) {
         if (!refuse_for_good(r, ex)) { /* it may have been added a moment ago */
@@ -325,14 +335,15 @@ static bool admit(void *data, struct http_exchange *ex)
         }
         return false;
     }
-    if (!check_link(r, ex)) {
+    if (!check_link(r, ex) || !stopped_admit(r->node, ex)) {
         return false;
     }
     if (home_is_forwarded(r->node, ex)) {
         return admit_node(r, ex);
     }
     int64_t need_us = confirmation_stamp(&r->confirmation, ex);
-    if (relays_sender(r, ex) != NULL && !relays_node_is_current(r)) {
+    if (relays_sender(r, ex) != NULL) {
+        (void)relays_node_is_current(r); /* renews it in time */
         need_us = MAX(need_us, relays_now_us(r) - CONFIRMATION_LEASE_US);
     }
     return confirmation_admit(&r->confirmation, ex, need_us);

@@ -7,6 +7,7 @@
 #include "base/fault.h"
 #include "media/package/rendition.h"
 #include "nodes/common/homes/forward.h"
+#include "nodes/common/homes/stopped.h"
 #include "nodes/common/viewers/steering.h"
 #include "nodes/edge/edge.h"
 #include "nodes/edge/hls/text.h"
@@ -748,15 +749,21 @@ void edge_live_skipped(struct edge *e)
 
 static void channel_expire(struct edge_channel *ch, uint64_t now_ns)
 {
+    const struct node *node = ch->edge->node;
+    const struct view_stop *stop = views_stop_of_key(node->views, VIEW_LIFECYCLE, ch->name);
     for (unsigned i = 0; i < LIFECYCLE_RENDITIONS_MAX; i++) {
         while (!list_empty(&ch->waiters[i])) {
             struct edge_waiter *w = list_entry(ch->waiters[i].next, struct edge_waiter, link);
-            if (w->deadline_ns > now_ns) {
+            if (w->deadline_ns > now_ns && stop == NULL) {
                 break; /* all waiters of a rendition have the same timeout */
             }
             struct http_exchange *ex = w->ex;
             waiter_free(w);
             http_on_abort(ex, NULL, NULL);
+            if (stop != NULL) {
+                stopped_refuse(node, ex, stop);
+                continue;
+            }
             metric_add(ch->edge->timeouts, 1);
             edge_error(ex, 503, "no new part within %d target durations\n", EDGE_BLOCK_TARGETS);
         }

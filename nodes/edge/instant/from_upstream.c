@@ -9,6 +9,7 @@
 #include "nodes/edge/instant/protocol.h"
 #include "nodes/edge/instant/source.h"
 #include "nodes/upstream/links/hop_link.h"
+#include "nodes/upstream/links/progress.h"
 #include "nodes/upstream/revocation.h"
 
 METRIC_STATIC(gauge, links_gauge, "weir_relay_instant_links",
@@ -20,6 +21,7 @@ METRIC_STATIC(counter, purges_total, "weir_relay_instant_purges_total",
 
 #define SILENT_POLLS      (600 / INSTANT_POLL_MS)
 #define UNREACHABLE_POLLS (2000 / INSTANT_POLL_MS)
+#define STALLED_POLLS     (PROGRESS_SILENCE_MS / INSTANT_POLL_MS)
 #define DIAL_TIMEOUT_MS   700 /* grows with failures in a row: the hop may be far away */
 #define DIAL_GROWTH_MAX   3
 
@@ -32,6 +34,7 @@ struct from_upstream {
     bool is_link_protected;  /* by its last notice */
     bool is_link_checked;    /* it was dialled for admitted viewers */
     unsigned unproven_polls; /* since a hop has shown that the video is live */
+    unsigned stalled_polls;  /* since the link has opened, or has brought a picture */
 };
 
 static bool is_final(const struct from_upstream *u)
@@ -60,6 +63,7 @@ static void on_opened(struct hop_link *link)
 {
     struct from_upstream *u = link->data;
     u->is_link_protected = false;
+    u->stalled_polls = 0;
 }
 
 static int take_picture(struct from_upstream *u, const uint8_t *bytes, size_t n)
@@ -69,6 +73,7 @@ static int take_picture(struct from_upstream *u, const uint8_t *bytes, size_t n)
         return WEIR_EPROTO;
     }
     u->source.is_protected = u->is_link_protected;
+    u->stalled_polls = 0;
     return instant_source_take(&u->source, &frame, bytes, instant_source_now_ms(&u->source));
 }
 
@@ -168,15 +173,35 @@ static bool has_outdated_demand(const struct from_upstream *u)
            u->link.state != HOP_LINK_PAUSED;
 }
 
+/* A node that is cut off keeps sending notices. A link without pictures needs no successor. */
+static void check_progress(struct from_upstream *u)
+{
+    if (u->link.state != HOP_LINK_OPEN || u->source.demand == INSTANT_FOR_STRANGERS ||
+        ++u->stalled_polls < STALLED_POLLS) {
+        return;
+    }
+    if (u->source.has_moved) {
+        hang_up(u);
+    } else {
+        progress_check(u->link.upstream, &u->link.hop, u->source.channel);
+    }
+}
+
 static void poll_link(struct instant_source *s)
 {
     struct from_upstream *u = container_of(s, struct from_upstream, source);
     if (is_final(u)) {
         return;
     }
+    if (!upstream_covers_channel(u->link.upstream, s->channel)) {
+        instant_source_withdraw(s);
+        enter(u, INSTANT_OFF); /* children must keep this hop for their other channels */
+        return;
+    }
     if (has_moved(u)) {
         leave_hop(u);
     }
+    check_progress(u);
     if (has_outdated_demand(u)) {
         hang_up(u);
     }

@@ -7,6 +7,7 @@
 #include "nodes/common/channel_settings.h"
 #include "nodes/common/site_limits.h"
 #include "nodes/upkeep/recordings/recordings_priv.h"
+#include "views/stop/stop.h"
 
 #define PAGE        16
 #define IN_USE_US   5000000 /* until the next check of a recording that live viewers need */
@@ -128,6 +129,7 @@ static int list_one(void *data, const char *channel, const struct lifecycle_broa
     struct recording r;
     if ((b->ended_ms == 0 && !views_support(node->views, VIEW_LIFECYCLE, channel, VIEW_RULES_10)) ||
         lifecycle_is_unfinished_upload(b) ||
+        views_stop_of_key(node->views, VIEW_LIFECYCLE, channel) != NULL ||
         homes_partition(node->homes, channel) != s->partition) {
         return 0;
     }

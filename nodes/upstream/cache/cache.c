@@ -49,10 +49,21 @@ static void count(const struct client *client, enum result result)
     metric_add(client->is_from_relay ? relay_requests[result] : viewer_requests[result], 1);
 }
 
+static bool is_for_live(const struct cache *cache, const struct client *client)
+{
+    struct cache_key key;
+    return cache_key_of(client->ex, &client->rule, &key) &&
+           cache_live_has(cache, key.text, &key.object);
+}
+
 static void forward_client(struct cache *cache, const struct client *client)
 {
     count(client, RESULT_MISS);
-    forward(cache->options.forwarder, client->ex);
+    if (is_for_live(cache, client)) {
+        forward_live(cache->options.forwarder, client->ex);
+    } else {
+        forward(cache->options.forwarder, client->ex);
+    }
 }
 
 static void refuse(struct cache *cache, const struct client *client, int code)
@@ -107,6 +118,13 @@ static size_t size_of_request(const struct http_exchange *ex)
     return WAITER_BYTES + last + strlen(head->text + last) + strlen(http_path(ex));
 }
 
+static bool has_room(const struct cache *cache, const struct client *client, size_t size)
+{
+    const size_t bytes = cache->waiting_bytes + size;
+    const size_t max = cache->options.waiting_max;
+    return bytes <= max || bytes <= forward_limit(max, is_for_live(cache, client));
+}
+
 static void waiter_begin(struct cache *cache, struct waiter *w, const struct client *client,
                          size_t size, struct list *waiters)
 {
@@ -134,7 +152,7 @@ static int start_filling(struct cache *cache, struct cache_entry *entry,
 static int wait_for(struct cache *cache, struct client client, const struct cache_key *key)
 {
     size_t size = size_of_request(client.ex);
-    if (cache->waiting_bytes + size > cache->options.waiting_max) {
+    if (!has_room(cache, &client, size)) {
         return WEIR_EBUSY;
     }
     struct waiter *w = malloc(sizeof(*w));
@@ -177,8 +195,7 @@ static void await_verdict(struct cache *cache, const struct client *client,
                           const struct rights_question *question)
 {
     size_t size = size_of_request(client->ex);
-    bool has_room = cache->waiting_bytes + size <= cache->options.waiting_max;
-    struct waiter *w = has_room ? malloc(sizeof(*w)) : NULL;
+    struct waiter *w = has_room(cache, client, size) ? malloc(sizeof(*w)) : NULL;
     if (w == NULL) {
         refuse(cache, client, WEIR_EBUSY);
         return;
@@ -316,6 +333,10 @@ static void serve(struct cache *cache, const struct client *client, const struct
 {
     if (!upstream_is_confirmed(cache->options.upstream)) {
         forward(cache->options.forwarder, client->ex); /* it refuses, unless the node is local */
+        return;
+    }
+    if (!upstream_covers_request(cache->options.upstream, client->ex)) {
+        forward_uncovered(cache->options.forwarder, client->ex);
         return;
     }
     uint64_t now_ns = env_now_ns(cache->options.env);
@@ -527,6 +548,23 @@ static void on_lease(void *data, bool is_confirmed)
     }
 }
 
+static void on_returning(void *data, bool has_files)
+{
+    struct cache *cache = data;
+    struct list waiters;
+    list_init(&waiters);
+    MAP_FOREACH(it, &cache->channels)
+    {
+        struct cache_channel *channel = container_of(it, struct cache_channel, link);
+        if (!upstream_covers_channel(cache->options.upstream, channel->name)) {
+            drop_channel(cache, channel, &waiters);
+        } else if (has_files) {
+            drop_files(cache, channel, &waiters);
+        }
+    }
+    serve_all_again(cache, &waiters);
+}
+
 struct cache *cache_new(const struct cache_options *options)
 {
     struct cache *cache = calloc(1, sizeof(*cache));
@@ -538,7 +576,8 @@ struct cache *cache_new(const struct cache_options *options)
                                                  .purge = on_purge,
                                                  .purge_files = on_purge_files,
                                                  .revoked = on_revoked,
-                                                 .lease = on_lease};
+                                                 .lease = on_lease,
+                                                 .returning = on_returning};
     list_init(&cache->recent);
     list_init(&cache->due_joins);
     list_init(&cache->unchecked);

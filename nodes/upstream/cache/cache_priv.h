@@ -65,7 +65,7 @@ void cache_entry_store(struct cache *cache, struct cache_entry *entry,
 void cache_entry_touch(struct cache *cache, struct cache_entry *entry);
 struct cache_channel *cache_channel_find(const struct cache *cache, const char *name);
 /* For an arriving answer; evicts entries. False: too much is arriving. */
-bool cache_reserve(struct cache *cache, size_t n);
+bool cache_reserve(struct cache *cache, size_t n, bool is_live);
 void cache_unreserve(struct cache *cache, size_t n);
 
 /* --- cache.c --- */
@@ -108,6 +108,8 @@ bool cache_live_reload_key(const struct cache *cache, const struct cache_key *pl
                            uint64_t now_ns, struct cache_key *ret_key);
 /* True for a blocking reload that no player at the live edge sends. */
 bool cache_live_is_far(const struct cache_entry *entry);
+/* True for what a player near the live edge needs. `text` is that of its key. */
+bool cache_live_has(const struct cache *cache, const char *text, const struct cache_object *object);
 /* Of a segment; 0: unknown. */
 unsigned cache_live_count_parts(const struct cache_entry *entry);
 void cache_live_forget(struct cache_channel *channel);

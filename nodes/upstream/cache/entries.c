@@ -148,9 +148,10 @@ void cache_entry_touch(struct cache *cache, struct cache_entry *entry)
     list_push_back(&cache->recent, &entry->recent);
 }
 
-bool cache_reserve(struct cache *cache, size_t n)
+bool cache_reserve(struct cache *cache, size_t n, bool is_live)
 {
-    if (cache->arriving_bytes + n > cache->options.bytes_max / ARRIVING_SHARE) {
+    if (cache->arriving_bytes + n >
+        forward_limit(cache->options.bytes_max / ARRIVING_SHARE, is_live)) {
         return false;
     }
     cache->arriving_bytes += n;

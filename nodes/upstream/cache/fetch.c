@@ -27,7 +27,7 @@ struct cache_fetch {
     struct bytes body;
     size_t reserved, earlier_size; /* its shares of arriving_bytes */
     uint64_t started, started_ns;
-    bool is_far, is_unchecked, is_compressing;
+    bool is_live, is_far, is_unchecked, is_compressing;
     struct env_call compression;
     struct http_body *gzip;
 };
@@ -98,7 +98,7 @@ static int reserve(struct cache_fetch *f, uint64_t n)
     if (f->reserved + n > f->body.max) {
         return WEIR_EINVAL;
     }
-    if (!cache_reserve(f->cache, n)) {
+    if (!cache_reserve(f->cache, n, f->is_live)) {
         return WEIR_EBUSY;
     }
     f->reserved += n;
@@ -277,6 +277,7 @@ static struct outbound *send_request(struct cache_fetch *f, const struct http_ex
         .headers = (const char *)headers.data,
         .timeout_ms = may_block(&entry->object) ? BLOCKING_TIMEOUT_MS : TIMEOUT_MS,
         .kind = kind_of(&entry->object),
+        .is_live = f->is_live,
         .is_fetch = true};
     if (bytes_error(&headers) == 0) {
         outbound = outbound_start(f->cache->options.outbounds, &request, &events, f);
@@ -295,7 +296,7 @@ static void take_earlier(struct cache_fetch *f)
     size_t size = cache_response_size(stale);
     (void)cache_response_ref(stale);
     cache_entry_store(f->cache, f->entry, NULL);
-    if (cache_reserve(f->cache, size)) {
+    if (cache_reserve(f->cache, size, f->is_live)) {
         f->earlier = stale;
         f->earlier_size = size;
     } else {
@@ -310,7 +311,8 @@ int cache_fetch_start(struct cache *cache, struct cache_entry *entry,
     if (is_far && entry->channel->n_far_reloads == FAR_RELOADS_MAX) {
         return WEIR_ETOOBIG;
     }
-    if (cache->n_fetches == CACHE_FETCHES_MAX) {
+    bool is_live = cache_live_has(cache, entry->text, &entry->object);
+    if (cache->n_fetches >= forward_limit(CACHE_FETCHES_MAX, is_live)) {
         return WEIR_EBUSY;
     }
     struct cache_fetch *f = malloc(sizeof(*f));
@@ -321,6 +323,7 @@ int cache_fetch_start(struct cache *cache, struct cache_entry *entry,
                               .entry = entry,
                               .started = ++cache->sequence,
                               .started_ns = env_now_ns(cache->options.env),
+                              .is_live = is_live,
                               .is_far = is_far,
                               .is_unchecked = is_unchecked};
     entry->fetch = f;

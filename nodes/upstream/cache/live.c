@@ -442,6 +442,18 @@ bool cache_live_is_far(const struct cache_entry *entry)
     return want->msn != r->newest.msn + 1 || want->part > NEAR_PARTS;
 }
 
+bool cache_live_has(const struct cache *cache, const char *text, const struct cache_object *object)
+{
+    const struct edge_path *path = &object->path;
+    if (!cache_object_is(object, EDGE_SEGMENT) && !cache_object_is(object, EDGE_INIT)) {
+        return object->kind == CACHE_VIDEO && forward_is_live(path);
+    }
+    const struct cache_channel *channel = cache_channel_find(cache, path->channel);
+    const struct rendition *r = channel != NULL ? rendition_find(channel, text, object) : NULL;
+    return r != NULL && r->newest.broadcast == path->broadcast &&
+           (path->target == EDGE_INIT || path->msn + SEGMENTS_KNOWN >= r->newest.msn);
+}
+
 unsigned cache_live_count_parts(const struct cache_entry *entry)
 {
     const struct edge_path *path = &entry->object.path;

@@ -7,6 +7,7 @@
 #include "net/http/relayed.h"
 #include "nodes/upstream/audience.h"
 #include "nodes/upstream/control/priv.h"
+#include "nodes/upstream/forward/forward.h"
 #include "nodes/upstream/parents.h"
 #include "nodes/upstream/settings.h"
 #include "nodes/upstream/siblings.h"
@@ -47,6 +48,12 @@ static bool admit(void *data, struct http_exchange *ex)
     int64_t need_us = confirmation_stamp(&c->confirmation, ex);
     if (need_us > c->confirmation.at_us && c->link.failures >= c->upstream->n_nodes) {
         confirmation_refuse(ex); /* all nodes have failed, so waiting would only delay the child */
+        return false;
+    }
+    int64_t scope_us = confirmation_of_request(&c->confirmation, ex);
+    if (need_us > scope_us && c->confirmation.at_us - scope_us > CONFIRMATION_WAIT_US &&
+        !upstream_process()->is_front) {
+        forward_refuse_unconfirmed(c->upstream, ex);
         return false;
     }
     return confirmation_admit(&c->confirmation, ex, need_us);

@@ -19,8 +19,11 @@
 #define PAUSE_MIN_US   100000
 #define PAUSE_MAX_US   1000000
 #define COMPLAIN_NS    10000000000u
-#define SLOW_FACTOR    4 /* times the duration of the last renewal */
-#define DIAL_TIMEOUTS  2 /* TCP and TLS need more round trips than a renewal */
+#define SLOW_FACTOR    4       /* times the duration of the last renewal */
+#define DIAL_TIMEOUTS  2       /* TCP and TLS need more round trips than a renewal */
+#define LAG_US         3000000 /* of a scope, before another node is tried; longer than an election */
+#define STAY_MIN_US    1000000
+#define STAY_MAX_US    30000000
 
 METRIC_STATIC(counter, link_failures, "weir_relay_link_failures_total",
               "Control links to a node that failed, or could not be opened.");
@@ -152,12 +155,50 @@ void control_renew_now(void *control)
     }
 }
 
+static bool parse_lags(const json_t *lease, struct confirmation_lags *lags)
+{
+    const json_t *list = json_object_get(lease, "lags");
+    lags->n_partitions = (uint32_t)link_number(lease, "partitions", CONFIG_PARTITIONS_MAX);
+    for (size_t i = 0; i < json_array_size(list); i++) {
+        const json_t *lag = json_array_get(list, i);
+        int64_t scope = link_number(lag, "scope", SCOPE_LIFECYCLE + lags->n_partitions - 1);
+        int64_t ms = link_number(lag, "ms", INT32_MAX);
+        if (scope == SCOPE_ACCOUNTS || ms == 0) {
+            return false;
+        }
+        confirmation_lags_set(lags, (unsigned)scope, ms * 1000);
+    }
+    return true;
+}
+
+/* Another node may confirm the scope. If none does, each round of all nodes is slower. */
+static void leave_lagging_node(struct control *c)
+{
+    const int64_t now_us = confirmation_now_us(&c->confirmation);
+    if (c->confirmation.lags.max_us < LAG_US) {
+        c->n_lagging_nodes = 0;
+        c->stays_until_us = now_us;
+        return;
+    }
+    if (c->upstream->n_nodes == 1 || now_us < c->stays_until_us) {
+        return;
+    }
+    unsigned rounds = c->n_lagging_nodes++ / c->upstream->n_nodes;
+    c->stays_until_us = now_us + (int64_t)backoff(STAY_MIN_US, rounds, STAY_MAX_US);
+    hop_link_stop(&c->link);
+    enter_unlinked(c);
+    c->node++;
+    hop_link_start(&c->link);
+}
+
 /* The age counts from the request, so a delayed answer never extends the lease. */
 static int on_lease(struct control *c, const json_t *lease)
 {
     const json_t *age = json_object_get(lease, "age_ms");
     json_int_t age_ms = json_integer_value(age);
-    if (c->state != CONTROL_RENEWING || !json_is_integer(age) || age_ms < 0 || age_ms > INT32_MAX) {
+    struct confirmation_lags lags = {0};
+    if (c->state != CONTROL_RENEWING || !parse_lags(lease, &lags) || !json_is_integer(age) ||
+        age_ms < 0 || age_ms > INT32_MAX) {
         return WEIR_EPROTO;
     }
     c->link.failures = 0;
@@ -165,7 +206,8 @@ static int on_lease(struct control *c, const json_t *lease)
     c->renewal_took_us = confirmation_now_us(&c->confirmation) - c->renewal_sent_us;
     control_measure_clock(c, lease);
     enter(c, CONTROL_LINKED, RENEW_US);
-    lease_extend(c, c->renewal_sent_us - age_ms * 1000);
+    lease_extend(c, c->renewal_sent_us - age_ms * 1000, &lags);
+    leave_lagging_node(c);
     return 0;
 }
 
@@ -205,8 +247,8 @@ static void on_opened(struct hop_link *link)
     struct control *c = link->data;
     enter(c, CONTROL_GREETING, timeout_us(c));
     link_send(link->stream, LINK_HELLO,
-              json_pack("{s:s, s:s, s:b, s:I}", "version", c->options.version, "announcement",
-                        c->announcement, "files", true, "uplink_mbit",
+              json_pack("{s:s, s:s, s:b, s:b, s:I}", "version", c->options.version, "announcement",
+                        c->announcement, "files", true, "scopes", true, "uplink_mbit",
                         (json_int_t)c->options.config->relay_uplink_mbit));
 }
 

@@ -44,7 +44,48 @@ static void on_expired(struct env_timer *timer)
     lease_end(timer->data);
 }
 
-void lease_extend(struct control *c, int64_t confirmed_us)
+static bool is_within_lease(const struct control *c, int64_t confirmed_us)
+{
+    return confirmation_now_us(&c->confirmation) - confirmed_us < CONFIRMATION_LEASE_US;
+}
+
+static bool has_lags(const struct control *c)
+{
+    return c != NULL && c->confirmation.lags.max_us > 0;
+}
+
+bool upstream_covers_channel(const struct upstream *u, const char *channel)
+{
+    const struct control *c = u->control;
+    return !has_lags(c) || is_within_lease(c, confirmation_of_channel(&c->confirmation, channel));
+}
+
+bool upstream_covers_request(const struct upstream *u, struct http_exchange *ex)
+{
+    const struct control *c = u->control;
+    return !has_lags(c) || is_within_lease(c, confirmation_of_request(&c->confirmation, ex));
+}
+
+/* No node may remember the purges that a scope has missed without its lease. */
+static void purge_returning_scopes(struct control *c, int64_t confirmed_us,
+                                   const struct confirmation_lags *lags)
+{
+    bool has_video = false;
+    bool has_files = false;
+    for (unsigned i = SCOPE_PRIVATE; i < SCOPE_LIFECYCLE + c->confirmation.lags.n_partitions; i++) {
+        if (!is_within_lease(c, confirmation_of(&c->confirmation, i)) &&
+            is_within_lease(c, confirmed_us - lags->us[i])) {
+            has_files |= i == SCOPE_PRIVATE;
+            has_video |= i != SCOPE_PRIVATE;
+        }
+    }
+    if (has_video || has_files) {
+        upstream_stamp_all(c->upstream);
+        upstream_tell_returning(c->upstream, has_files);
+    }
+}
+
+void lease_extend(struct control *c, int64_t confirmed_us, const struct confirmation_lags *lags)
 {
     if (!confirmation_is_current(&c->confirmation)) {
         lease_end(c); /* after a pause of the process, the timer may not have run yet */
@@ -60,8 +101,10 @@ void lease_extend(struct control *c, int64_t confirmed_us)
     if (begins) {
         /* A parent may still lack a purge that was committed before this lease. */
         upstream_stamp_all(c->upstream);
+    } else {
+        purge_returning_scopes(c, confirmed_us, lags);
     }
-    confirmation_advance(&c->confirmation, confirmed_us);
+    confirmation_advance_scopes(&c->confirmation, confirmed_us, lags);
     if (begins) {
         (void)snprintf(c->trouble, sizeof(c->trouble), "its lease has ended");
         metric_set(confirmed, 1);
@@ -99,12 +142,25 @@ void lease_apply_purge(struct control *c, const json_t *purge)
     log_info("relay_revocation_applied", "name=%s", revocation.relay.name);
 }
 
+/* Among the scopes that still have their lease. */
+static int64_t oldest_confirmation(const struct control *c)
+{
+    int64_t oldest_us = c->confirmation.at_us;
+    for (unsigned i = 0; i < SCOPE_LIFECYCLE + c->confirmation.lags.n_partitions; i++) {
+        int64_t scope_us = confirmation_of(&c->confirmation, i);
+        if (is_within_lease(c, scope_us)) {
+            oldest_us = MIN(oldest_us, scope_us);
+        }
+    }
+    return oldest_us;
+}
+
 /* Whatever the node folded before this process was confirmed has been applied here. The message's
  * delay makes every fold look later, which errs towards purging. */
 void lease_catch_up(struct control *c, const json_t *welcome)
 {
     const json_t *recent = json_object_get(welcome, "purges");
-    int64_t gap_us = confirmation_now_us(&c->confirmation) - c->confirmation.at_us;
+    int64_t gap_us = confirmation_now_us(&c->confirmation) - oldest_confirmation(c);
     if (!c->has_lease) {
         return; /* nothing is kept */
     }

@@ -40,6 +40,8 @@ struct control {
     struct hop_link link;    /* its failures count since the last lease */
     int64_t renewal_sent_us; /* of the last one */
     int64_t renewal_took_us;
+    unsigned n_lagging_nodes; /* left in a row because a scope lagged */
+    int64_t stays_until_us;   /* at this node, even if one does */
     char trouble[384];
     bool token_refused; /* `trouble` says so */
     struct log_throttle complaints;
@@ -93,7 +95,7 @@ void drain_follow_operator(struct control *c);
 void drain_on_tick(struct env_timer *timer);
 
 /* --- lease.c */
-void lease_extend(struct control *c, int64_t confirmed_us);
+void lease_extend(struct control *c, int64_t confirmed_us, const struct confirmation_lags *lags);
 void lease_end(struct control *c);
 /* NULL or "": all channels. */
 void lease_purge(struct control *c, const char *channel);

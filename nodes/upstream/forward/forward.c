@@ -58,6 +58,7 @@ struct request {
     struct outbound *outbound; /* NULL: the answer is complete */
     enum stage stage;
     unsigned address_slot;
+    bool is_live;
     bool has_token;       /* of a relay, which the node checks */
     struct bytes headers; /* of the answer, NUL, its content type, NUL */
     struct bytes body;    /* not passed on yet */
@@ -73,7 +74,8 @@ static const char *error_code_of(int status)
     return status == 404 ? "not_found" : "unavailable";
 }
 
-static void refuse(struct http_exchange *ex, int status, const char *code, const char *message)
+static void refuse(struct http_exchange *ex, int status, const char *code, const char *message,
+                   const char *headers)
 {
     char text[REFUSAL_MAX];
     bool is_json = strncmp(http_path(ex), "/api/", strlen("/api/")) == 0;
@@ -82,13 +84,21 @@ static void refuse(struct http_exchange *ex, int status, const char *code, const
     } else {
         (void)snprintf(text, sizeof(text), "%s\n", message);
     }
-    http_respond(ex, status, is_json ? "application/json" : "text/plain; charset=utf-8",
-                 REFUSAL_HEAD, http_body_copy(text, strlen(text)));
+    http_respond(ex, status, is_json ? "application/json" : "text/plain; charset=utf-8", headers,
+                 http_body_copy(text, strlen(text)));
 }
 
 void forward_refuse(struct http_exchange *ex, int status, const char *message)
 {
-    refuse(ex, status, error_code_of(status), message);
+    refuse(ex, status, error_code_of(status), message, REFUSAL_HEAD);
+}
+
+void forward_refuse_unconfirmed(struct upstream *u, struct http_exchange *ex)
+{
+    refuse(ex, 503, "unavailable",
+           "the partition of this request has no leader, or its fold has stopped",
+           upstream_is_downstream(u, ex) ? REFUSAL_HEAD OUTBOUND_PASSED_ON_HEADER ": 1\r\n"
+                                         : REFUSAL_HEAD);
 }
 
 void forward_refuse_failed(struct http_exchange *ex, int code)
@@ -96,7 +106,8 @@ void forward_refuse_failed(struct http_exchange *ex, int code)
     bool is_node = http_destination(ex) != NULL;
     if (code == WEIR_EUNKNOWN) {
         refuse(ex, 503, "unknown_outcome",
-               "the node with this change does not answer; check whether it was stored");
+               "the node with this change does not answer; check whether it was stored",
+               REFUSAL_HEAD);
     } else if (code == WEIR_ETIMEOUT) {
         forward_refuse(ex, 504,
                        is_node ? "the home of this request has not answered in time"
@@ -118,10 +129,11 @@ static unsigned address_slot_of(const struct http_exchange *ex)
     return map_hash(&key, sizeof(key)) % ADDRESS_SLOTS;
 }
 
-static bool places_take(struct places *p, unsigned slot)
+static bool places_take(struct places *p, unsigned slot, bool is_live)
 {
-    bool has_its_share = p->n_used >= p->max / 2 && p->n_used_by[slot] >= p->max / ADDRESS_SHARE;
-    if (p->n_used == p->max || has_its_share) {
+    bool has_its_share = p->n_used >= p->max / 2 &&
+                         p->n_used_by[slot] >= forward_limit(p->max / ADDRESS_SHARE, is_live);
+    if (p->n_used >= forward_limit(p->max, is_live) || has_its_share) {
         return false;
     }
     p->n_used++;
@@ -225,7 +237,7 @@ static void on_flow_done(void *data)
 
 static void begin_download(struct request *r, const struct http_head *head)
 {
-    if (!places_take(&r->forwarder->download_places, r->address_slot)) {
+    if (!places_take(&r->forwarder->download_places, r->address_slot, r->is_live)) {
         request_fail(r, WEIR_EBUSY);
         return;
     }
@@ -377,6 +389,7 @@ static int request_send(struct request *r)
     struct bytes headers;
     bytes_init(&headers, HTTP_HEAD_MAX);
     r->has_token = f->scope == FORWARD_ALL && http_header(r->ex, UPSTREAM_TOKEN_HEADER) != NULL;
+    request.is_live = r->is_live;
     request.has_token = r->has_token;
     if (request.has_token) {
         headers_put_unchanged(r->ex, &headers);
@@ -403,7 +416,7 @@ static int request_send(struct request *r)
     return r->outbound != NULL ? 0 : failure;
 }
 
-void forward(struct forwarder *f, struct http_exchange *ex)
+static void start(struct forwarder *f, struct http_exchange *ex, bool is_live)
 {
     if (f->scope == FORWARD_PUBLIC && !upstream_is_confirmed(f->upstream)) {
         forward_refuse_failed(ex, WEIR_EUNAVAILABLE);
@@ -411,13 +424,14 @@ void forward(struct forwarder *f, struct http_exchange *ex)
     }
     unsigned address_slot = address_slot_of(ex);
     struct request *r = calloc(1, sizeof(*r));
-    if (r == NULL || !places_take(&f->request_places, address_slot)) {
+    if (r == NULL || !places_take(&f->request_places, address_slot, is_live)) {
         free(r);
         forward_refuse_failed(ex, WEIR_EBUSY);
         return;
     }
     r->forwarder = f;
     r->ex = ex;
+    r->is_live = is_live;
     r->address_slot = address_slot;
     bytes_init(&r->headers, 2 * HTTP_HEAD_MAX);
     bytes_init(&r->body, WHOLE_MAX);
@@ -433,6 +447,32 @@ void forward(struct forwarder *f, struct http_exchange *ex)
     }
     metric_add(forwarded, 1);
     http_on_abort(ex, on_abort, r);
+}
+
+bool forward_is_live(const struct edge_path *path)
+{
+    return path->target == EDGE_MASTER || path->target == EDGE_PLAYLIST ||
+           path->target == EDGE_PART || path->target == EDGE_INSTANT;
+}
+
+void forward(struct forwarder *f, struct http_exchange *ex)
+{
+    struct edge_path path;
+    start(f, ex, edge_path_parse(http_path(ex), &path) && forward_is_live(&path));
+}
+
+void forward_live(struct forwarder *f, struct http_exchange *ex)
+{
+    start(f, ex, true);
+}
+
+void forward_uncovered(struct forwarder *f, struct http_exchange *ex)
+{
+    if (f->scope == FORWARD_ALL) {
+        forward(f, ex);
+    } else {
+        forward_refuse_unconfirmed(f->upstream, ex);
+    }
 }
 
 struct forwarder *forwarder_new(struct upstream *upstream, struct outbounds *outbounds,

@@ -2,6 +2,7 @@
 #ifndef NODES_UPSTREAM_FORWARD_FORWARD_H
 #define NODES_UPSTREAM_FORWARD_FORWARD_H
 
+#include "media/package/path.h"
 #include "nodes/upstream/forward/outbound.h"
 
 enum forward_scope {
@@ -20,6 +21,16 @@ struct forward_limits {
 };
 
 #define FORWARD_LIMITS {.requests = 4096, .downloads = 512, .held_bytes = 128U << 20}
+
+/* Live video may exceed each limit of the forwarder and the cache by half. So no other requests,
+ * such as those for recordings in a bucket that hangs, can use up its places. */
+static inline size_t forward_limit(size_t limit, bool is_live)
+{
+    return is_live ? limit + limit / 2 : limit;
+}
+
+/* By the path alone. Only a cache knows whether a segment is live. */
+bool forward_is_live(const struct edge_path *path);
 
 struct forwarder;
 
@@ -41,6 +52,12 @@ void forwarder_set_hooks(struct forwarder *f, const struct forward_hooks *hooks)
 
 /* Answers `ex`, now or later. */
 void forward(struct forwarder *f, struct http_exchange *ex);
+/* The same for a request that is known to be for live video. */
+void forward_live(struct forwarder *f, struct http_exchange *ex);
+/* For a request that the lease leaves out. Only a process in front of its node forwards it. */
+void forward_uncovered(struct forwarder *f, struct http_exchange *ex);
+/* Its refusal. A child does not take it for a failure of this relay. */
+void forward_refuse_unconfirmed(struct upstream *u, struct http_exchange *ex);
 /* An error of the relay itself: JSON below /api/, else text. `message` needs no escaping. */
 void forward_refuse(struct http_exchange *ex, int status, const char *message);
 /* The same for a failed outbound request. */

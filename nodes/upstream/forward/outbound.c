@@ -5,7 +5,9 @@
 
 #include "base/map.h"
 #include "base/metrics.h"
+#include "base/retry_budget.h"
 #include "nodes/upstream/health.h"
+#include "nodes/upstream/links/progress.h"
 
 /* Silence is counted in ticks, so a pause of this process is not taken for one of the hop. */
 #define TICK_US     100000
@@ -25,6 +27,9 @@
 /* A later 503 ends a blocking request for which the encoder has sent nothing. */
 #define REFUSAL_NS   2000000000u
 #define SUSPECTS_MAX 3
+#define STALL_TICKS  (PROGRESS_SILENCE_MS * 1000 / TICK_US)
+/* Keys share these budgets by their hash, so one channel that all nodes refuse stops few others. */
+#define BUDGETS 16
 
 /* HTTP/1.1 needs a connection for each waiting request. */
 static const struct http_client_limits client_limits = {.conns = 16384, .opening = 32, .idle = 256};
@@ -59,6 +64,7 @@ struct outbounds {
     bool is_ticking;
     outbound_answer_cb on_answer; /* NULL: none */
     void *answer_data;
+    struct retry_budget live_budgets[BUDGETS], other_budget; /* for requests that a node refuses */
 };
 
 struct outbound {
@@ -74,7 +80,8 @@ struct outbound {
     /* Nodes that have answered it with 503; NULL: none. */
     struct upstream_hop *suspects;
     unsigned n_suspects;
-    unsigned silent_ticks; /* in a row, at all its hops */
+    unsigned silent_ticks;  /* in a row, at all its hops */
+    unsigned stalled_ticks; /* since it was sent, or has received bytes */
     bool is_committed, is_paused;
     char texts[];
 };
@@ -207,6 +214,22 @@ static void leave_former_home(struct outbound *o)
     }
 }
 
+static struct retry_budget *budget_of(const struct outbound *o)
+{
+    if (!o->request.is_live || o->request.key == NULL) {
+        return &o->all->other_budget;
+    }
+    return &o->all->live_budgets[map_hash_text(o->request.key) % BUDGETS];
+}
+
+/* Leaving a failed hop for one that works adds no load. */
+static bool may_repeat_at(struct outbound *o, const struct upstream_hop *hop)
+{
+    const struct upstream *u = o->all->upstream;
+    return (health_failed_ns(u, o->watch->hop.id) != 0 && health_failed_ns(u, hop->id) == 0) ||
+           retry_budget_take(budget_of(o), env_now_ns(o->all->env));
+}
+
 /* A node's 503 may be about the object. The node has failed only if another one serves it. False:
  * there is no other node, and the request is unchanged. */
 static bool ask_other_node(struct outbound *o)
@@ -220,7 +243,8 @@ static bool ask_other_node(struct outbound *o)
     }
     o->suspects[o->n_suspects++] = o->watch->hop;
     if (upstream_choose_other_node(o->all->upstream, o->request.key, o->suspects, o->n_suspects,
-                                   &hop) != 0) {
+                                   &hop) != 0 ||
+        !may_repeat_at(o, &hop)) {
         return false;
     }
     move_to(o, &hop);
@@ -239,6 +263,9 @@ static bool move_after_refusal(struct outbound *o, const struct http_head *head)
 
 static void report_suspects(struct outbound *o)
 {
+    if (o->n_suspects > 0) {
+        retry_budget_reward(budget_of(o));
+    }
     while (o->n_suspects > 0) {
         const struct upstream_hop *suspect = &o->suspects[--o->n_suspects];
         if (suspect->id != o->watch->hop.id) {
@@ -271,6 +298,7 @@ static void on_body(void *data, const uint8_t *bytes, size_t n)
 {
     struct outbound *o = data;
     watch_note_answer(o->watch);
+    o->stalled_ticks = 0;
     o->events->body(o->data, bytes, n);
 }
 
@@ -341,6 +369,7 @@ static void send_to(struct outbound *o, const struct upstream_hop *hop)
         w->quiet_ticks = 0;
     }
     o->watch = w;
+    o->stalled_ticks = 0;
     o->sent_ns = env_now_ns(o->all->env);
     list_push_back(&w->requests, &o->link);
     metric_add(fetches[hop->kind], o->request.is_fetch);
@@ -445,6 +474,26 @@ static struct watch *find_silent(const struct outbounds *all)
     return NULL;
 }
 
+/* --- Hops that answer, but send no live video --- */
+
+/* Those that have a better hop by now are sent there with the delayed ones. */
+static void check_stalled(struct outbounds *all, struct watch *w)
+{
+    const bool has_failed = health_failed_ns(all->upstream, w->hop.id) != 0;
+    LIST_FOREACH_SAFE(it, next, &w->requests)
+    {
+        struct outbound *o = list_entry(it, struct outbound, link);
+        if (!o->request.is_live || ++o->stalled_ticks < STALL_TICKS || !is_repeatable(o, true)) {
+            continue;
+        }
+        if (has_failed && has_working_hop(o)) {
+            delay(o);
+        } else if (o->request.key != NULL) {
+            progress_check(all->upstream, &w->hop, o->request.key);
+        }
+    }
+}
+
 static void on_tick(struct env_timer *timer)
 {
     struct outbounds *all = timer->data;
@@ -453,6 +502,7 @@ static void on_tick(struct env_timer *timer)
     MAP_FOREACH(it, &all->watches)
     {
         struct watch *w = container_of(it, struct watch, link);
+        check_stalled(all, w);
         if (list_empty(&w->requests)) {
             watch_free(all, w);
         } else if (++w->quiet_ticks == ticks_before_probe(w)) {
@@ -538,6 +588,7 @@ struct outbound *outbound_start(struct outbounds *all, const struct outbound_req
     o->request.headers = copy_text(&at, request->headers);
     o->request.body = request->body != NULL ? http_body_ref(request->body) : NULL;
     list_init(&o->link);
+    retry_budget_earn(budget_of(o), 1);
     send_to_next_hop(o);
     return o;
 }

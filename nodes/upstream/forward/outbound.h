@@ -29,6 +29,7 @@ struct outbound_request {
     uint32_t timeout_ms;    /* of each wait for bytes */
     uint32_t kind;          /* see http_call_streamed */
     bool is_fetch;          /* for the cache */
+    bool is_live;           /* live video, whose wait leads to a progress_check */
     bool has_token;         /* of another relay: the hop's own headers are left out */
 };
 /* `cb` runs for each answer, before the request's own events. It must not cancel the request. */

@@ -43,6 +43,7 @@ const UNLISTED = [
   ['anyone', 'GET', '/api/relay/steer', 'channel, viewer'],
   ['anyone', 'GET', '/api/relay/name', ''],
   ['relay', 'POST', '/api/relay/rights', '(bytes) channel'],
+  ['relay', 'GET', '/api/relay/progress', 'channel'],
   ['relay', 'POST', '/api/relay/playback', '(bytes) channel'],
   ...['control', 'commands', 'rooms'].map((link) => ['relay', 'GET', `/api/relay/${link}`, '']),
 ];

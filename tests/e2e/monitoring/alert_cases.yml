@@ -254,6 +254,14 @@ tests:
         exp_samples: [{labels: '{alertname="WeirBucketErrors",job="bad"}', value: 1}]
   - interval: 1m
     input_series:
+      - {series: 'weir_views_stopped{job="bad",topic="chat",partition="5",offset="0"}', values: 1+0x130}
+      - {series: 'weir_views_stopped{job="good"}', values: 0+0x130}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 2h
+        exp_samples: [{labels: '{alertname="WeirFoldStopped",job="bad"}', value: 1}]
+  - interval: 1m
+    input_series:
       - {series: 'weir_views_lag_records{job="bad"}', values: 20000+0x130}
       - {series: 'weir_views_lag_records{job="good"}', values: 500+0x130}
     promql_expr_test:

@@ -5,6 +5,10 @@ weir_test(node_rules SOURCES test_node_rules.c
 weir_test(homes_members SOURCES test_homes_members.c LIBS log_harness DEPS nodes/homes log config base)
 weir_test(routes SOURCES common/test_routes.c DEPS nodes/common store media views net clients/log log config base)
 weir_test(pass SOURCES common/test_pass.c DEPS proto nodes/common store media views net clients/log log config base nodes/upstream)
+weir_test(rounds SOURCES common/test_rounds.c
+  DEPS nodes/common nodes/upstream nodes/homes store media views proto net clients/log log config base
+  LIBS -Wl,--wrap=env_now_ns,--wrap=env_timer_start,--wrap=node_serves,--wrap=views_partitions
+    -Wl,--wrap=views_catch_up_partition,--wrap=views_catch_up_screened)
 weir_test(purges SOURCES common/test_purges.c
   DEPS nodes/common nodes/upstream nodes/homes store media views proto net clients/log log config base
   LIBS -Wl,--wrap=views_listen,--wrap=views_partition_caught_up,--wrap=node_serves

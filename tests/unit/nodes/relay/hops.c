@@ -5,6 +5,7 @@
 #include "net/http/relayed.h"
 #include "nodes/common/endpoint_lookup.h"
 #include "nodes/upstream/health.h"
+#include "nodes/upstream/links/progress.h"
 #include "nodes/upstream/revocation.h"
 
 #define HOPS        2
@@ -126,6 +127,28 @@ bool upstream_is_confirmed(const struct upstream *u)
 {
     (void)u;
     return is_confirmed;
+}
+
+bool upstream_covers_channel(const struct upstream *u, const char *channel)
+{
+    (void)channel;
+    return upstream_is_confirmed(u);
+}
+
+bool upstream_covers_request(const struct upstream *u, struct http_exchange *ex)
+{
+    (void)ex;
+    return upstream_is_confirmed(u);
+}
+
+unsigned n_progress_checks;
+
+void progress_check(struct upstream *u, const struct upstream_hop *hop, const char *channel)
+{
+    (void)u;
+    (void)hop;
+    (void)channel;
+    n_progress_checks++;
 }
 
 bool upstream_is_downstream(struct upstream *u, const struct http_exchange *ex)

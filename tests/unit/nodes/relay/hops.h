@@ -21,7 +21,7 @@ extern uint64_t clock_ms;
 extern bool is_confirmed, ticks_run, is_from_relay;
 /* Requests go to a second cache, which shares only the positions with the first. */
 extern bool is_at_sibling;
-extern unsigned n_hop_failures, n_exemptions;
+extern unsigned n_hop_failures, n_exemptions, n_progress_checks;
 /* Without `ticks_run`: runs so many at once. A request must be waiting. */
 void run_ticks(unsigned n);
 /* The first probe since the last answer to one. */

@@ -1,3 +1,4 @@
+#include "base/retry_budget.h"
 #include "hops.h"
 
 #define MEDIA   "/hls/river/00000000000000a1/source/"
@@ -360,18 +361,28 @@ static void memory__a_slow_upstream_takes_half_of_the_cache_at_most(void **state
         }
     }
     assert_int_equal(gauge("weir_relay_cache_bytes"), CACHE_BYTES / 2);
+    struct viewer *live = get(PART);
+    reply(PART, 200, IMMUTABLE, "live");
+    expect(live, 200, "live");
 }
 
 static void memory__limits_the_waiting_requests(void **state)
 {
     (void)state;
-    struct viewer *first = get(PART), *last = NULL;
+    struct viewer *first = get(segment(0)), *last = NULL;
     for (unsigned i = 0; i < WAITING_BYTES / 1024; i++) {
-        last = get(PART);
+        last = get(segment(0));
     }
     expect(last, 503, NULL);
     assert_in_range(gauge("weir_relay_waiting_requests"), 2, WAITING_BYTES / 1024);
-    reply(PART, 200, IMMUTABLE, "video");
+    struct viewer *live = get(PART); /* it has half as many places again */
+    for (unsigned i = 0; i < WAITING_BYTES / 2048; i++) {
+        last = get(PART);
+    }
+    expect(last, 503, NULL);
+    reply(PART, 200, IMMUTABLE, "live");
+    expect(live, 200, "live");
+    reply(segment(0), 200, IMMUTABLE, "video");
     expect(first, 200, "video");
 }
 
@@ -472,6 +483,45 @@ static void failure__an_object_that_no_node_serves_moves_nothing_else(void **sta
     assert_int_equal(await_asked(OTHER)->hop, 0);
 }
 
+static void failure__refused_recordings_are_repeated_within_their_own_budget(void **state)
+{
+    const unsigned n = 30;
+    (void)state;
+    for (unsigned i = 0; i < n; i++) {
+        struct viewer *v = get(segment(i));
+        const int64_t before = n_fetches();
+        reply(segment(i), 503, "", "busy");
+        RUN_UNTIL(v->status != 0 || n_fetches() > before);
+        if (v->status == 0) {
+            reply(segment(i), 503, "", "busy");
+        }
+        expect(v, 503, "busy");
+    }
+    assert_int_equal(n_fetches(), n + RETRY_BUDGET_RESERVE + n / RETRY_BUDGET_TRIES_PER_TOKEN);
+    (void)get(PART);
+    reply(PART, 503, "", "busy");
+    assert_int_equal(await_asked(PART)->hop, 1);
+}
+
+static void failure__live_video_leaves_a_hop_that_answers_only_other_requests(void **state)
+{
+    (void)state;
+    n_progress_checks = 0;
+    (void)get(PART);
+    (void)await_asked(PART);
+    for (unsigned i = 0; i < 5; i++) {
+        struct viewer *v = get(segment(i));
+        reply(segment(i), 200, IMMUTABLE, "video");
+        expect(v, 200, "video");
+        run_ticks(3);
+    }
+    assert_int_equal(n_progress_checks, 1);
+    upstream_failed(NULL, NULL);
+    run_ticks(1);
+    RUN_UNTIL(asked[n_asked - 1].hop == 1);
+    assert_string_equal(asked[n_asked - 1].target, PART);
+}
+
 static void failure__without_any_hop_viewers_get_503(void **state)
 {
     (void)state;
@@ -514,6 +564,8 @@ int run_cache_tests(void)
         HOPS_TEST(failure__a_silent_home_is_left_later),
         HOPS_TEST(failure__only_a_hops_own_early_503_counts),
         HOPS_TEST(failure__an_object_that_no_node_serves_moves_nothing_else),
+        HOPS_TEST(failure__refused_recordings_are_repeated_within_their_own_budget),
+        HOPS_TEST(failure__live_video_leaves_a_hop_that_answers_only_other_requests),
         HOPS_TEST(failure__without_any_hop_viewers_get_503),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

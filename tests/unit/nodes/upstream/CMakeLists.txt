@@ -11,3 +11,5 @@ weir_test(relay_link SOURCES test_link.c DEPS nodes/upstream net proto config ba
 weir_test(hop_link SOURCES test_hop_link.c DEPS nodes/upstream net proto config base PKGS libuv
   LIBS -Wl,--wrap=env_timer_start)
 weir_test(home_health SOURCES test_home_health.c DEPS nodes/upstream nodes/homes net config base)
+weir_test(hop_progress SOURCES test_progress.c DEPS nodes/upstream nodes/homes net config base
+  LIBS -Wl,--wrap=http_call,--wrap=env_timer_start)

@@ -11,6 +11,7 @@
 
 #define SECOND_US INT64_C(1000000)
 
+static const struct confirmation_lags no_lags;
 static int64_t now_us;
 static struct config config;
 static struct upstream *upstream;
@@ -90,15 +91,16 @@ static void lease__counts_from_the_confirmation(void **state)
 {
     (void)state;
     assert_false(upstream_is_confirmed(upstream));
-    lease_extend(control, now_us - CONFIRMATION_LEASE_US);
+    lease_extend(control, now_us - CONFIRMATION_LEASE_US, &no_lags);
     assert_false(upstream_is_confirmed(upstream));
-    lease_extend(control, now_us - 4 * SECOND_US);
+    lease_extend(control, now_us - 4 * SECOND_US, &no_lags);
     assert_events("begins ");
     now_us += 6 * SECOND_US - 1;
     assert_true(upstream_is_confirmed(upstream));
     now_us++;
     assert_false(upstream_is_confirmed(upstream));
-    lease_extend(control, now_us); /* its timer has not run, as after a pause of the process */
+    lease_extend(control, now_us,
+                 &no_lags); /* its timer has not run, as after a pause of the process */
     assert_events("ends all begins ");
 }
 
@@ -139,13 +141,45 @@ static void welcome(const char *text)
 static void new_link__applies_the_missed_purges_or_purges_all(void **state)
 {
     (void)state;
-    lease_extend(control, now_us);
+    lease_extend(control, now_us, &no_lags);
     now_us += 2 * SECOND_US;
     welcome("{\"known_ms\": 9000, \"purges\": [{\"channel\": \"seen\", \"age_ms\": 2001},"
             "{\"channel\": \"missed\", \"age_ms\": 1999}]}");
     assert_events("begins missed ");
     welcome("{\"known_ms\": 1999, \"purges\": []}");
     assert_events("all ");
+}
+
+static void on_returning(void *data, bool has_files)
+{
+    (void)data;
+    assert_false(has_files || upstream_covers_channel(upstream, "river"));
+    note("returning");
+}
+
+static void extend_without_river(int64_t after_us)
+{
+    struct confirmation_lags lags = {.n_partitions = 8};
+    confirmation_lags_set(&lags, scope_of_channel("river", 8), CONFIRMATION_LAG_MAX_US);
+    now_us += after_us;
+    lease_extend(control, now_us, &lags);
+}
+
+static void lagging_scope__loses_its_lease_alone_and_misses_no_purge(void **state)
+{
+    (void)state;
+    listener.returning = on_returning;
+    lease_extend(control, now_us, &no_lags);
+    extend_without_river(6 * SECOND_US);
+    assert_true(upstream_covers_channel(upstream, "river"));
+    welcome("{\"known_ms\":15000,\"purges\":[{\"channel\":\"river\",\"age_ms\":5000}]}");
+    assert_events("begins river ");
+    extend_without_river(4 * SECOND_US);
+    assert_false(upstream_covers_channel(upstream, "river"));
+    assert_true(upstream_is_confirmed(upstream) && upstream_covers_channel(upstream, "harbour"));
+    lease_extend(control, now_us, &no_lags);
+    assert_events("returning ");
+    assert_true(upstream_covers_channel(upstream, "river"));
 }
 
 static void welcome__sets_only_the_sites_options(void **state)
@@ -202,14 +236,14 @@ static void pass_seconds(int n)
 {
     for (int i = 0; i < n; i++) {
         now_us += SECOND_US;
-        lease_extend(control, now_us);
+        lease_extend(control, now_us, &no_lags);
     }
 }
 
 static void stamps__follow_a_purge_and_a_new_lease(void **state)
 {
     (void)state;
-    lease_extend(control, now_us);
+    lease_extend(control, now_us, &no_lags);
     pass_seconds(1);
     assert_string_equal(stamp_of("river"), "1000\r\n");
     pass_seconds(9);
@@ -234,15 +268,15 @@ static void stamped_request__waits_for_a_confirmation_after_the_purge(void **sta
     struct raw child;
     (void)state;
     hop_link_stop(&control->link); /* so that no node fails */
-    lease_extend(control, now_us - SECOND_US);
+    lease_extend(control, now_us - SECOND_US, &no_lags);
     raw_open(&child);
     raw_expect(&child, STAMPED("1000"), "hello");
 
     raw_send(&child, STAMPED("500"));
     RUN_UNTIL(is_holding());
-    lease_extend(control, now_us - SECOND_US / 2 - 1);
+    lease_extend(control, now_us - SECOND_US / 2 - 1, &no_lags);
     assert_true(is_holding());
-    lease_extend(control, now_us - SECOND_US / 2);
+    lease_extend(control, now_us - SECOND_US / 2, &no_lags);
     RUN_UNTIL(count(&child, "hello") == 2);
 
     raw_send(&child, STAMPED("soon"));
@@ -261,7 +295,7 @@ static void stamped_request__is_refused_at_once_when_all_nodes_fail(void **state
 {
     struct raw child;
     (void)state;
-    lease_extend(control, now_us - SECOND_US);
+    lease_extend(control, now_us - SECOND_US, &no_lags);
     RUN_UNTIL(control->link.failures > 0);
     raw_open(&child);
     raw_expect(&child, STAMPED("0"), " 503 ");
@@ -295,7 +329,7 @@ static void join_region(void)
     config.relay_children = 1;
     control->self = region[1];
     listener.revoked = on_revoked;
-    lease_extend(control, now_us);
+    lease_extend(control, now_us, &no_lags);
     receive(LINK_RELAYS, relay_list_changes(NULL, &(struct relay_list){.entries = region, .n = 2}));
 }
 
@@ -518,7 +552,7 @@ static void stop__drains_only_a_relay_in_use_and_shortens_a_long_drain(void **st
 {
     bool has_stopped = false;
     (void)state;
-    lease_extend(control, now_us);
+    lease_extend(control, now_us, &no_lags);
     welcome_as(false);
     assert_false(drain_before_stop(upstream, on_drained, &has_stopped));
     figures = (struct control_figures){.connections = 100000, .websockets = 1};
@@ -603,6 +637,7 @@ int main(void)
         TEST(lease__counts_from_the_confirmation),
         TEST(site_time__follows_the_fastest_recent_renewal),
         TEST(new_link__applies_the_missed_purges_or_purges_all),
+        TEST(lagging_scope__loses_its_lease_alone_and_misses_no_purge),
         TEST(welcome__sets_only_the_sites_options),
         TEST(learned_nodes__are_used_when_the_given_ones_fail),
         TEST(hold_down__outlasts_the_recovery_of_a_hop),
