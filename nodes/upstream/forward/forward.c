@@ -353,7 +353,8 @@ static void on_upgraded(void *data, int status, struct env_stream *stream, const
     (void)status;
     r->outbound = NULL;
     r->headers = (struct bytes){0};
-    tunnel_open(&f->tunnels, request_free(r), (const char *)headers.data, stream, early, n_early);
+    forward_tunnel_open(&f->tunnels, request_free(r), (const char *)headers.data, stream, early,
+                        n_early);
     bytes_close(&headers);
 }
 
@@ -505,6 +506,6 @@ void forwarder_free(struct forwarder *f)
     while (!list_empty(&f->requests)) {
         request_fail(list_entry(f->requests.next, struct request, link), WEIR_ECLOSED);
     }
-    tunnels_close(&f->tunnels);
+    forward_tunnels_close(&f->tunnels);
     free(f);
 }

@@ -118,8 +118,8 @@ static void on_client(void *data, struct env_stream *client, const uint8_t *earl
     pass_on(&t->sides[NODE], opening->early, opening->n_early);
 }
 
-void tunnel_open(struct list *tunnels, struct http_exchange *ex, const char *headers,
-                 struct env_stream *node, const uint8_t *early, size_t n_early)
+void forward_tunnel_open(struct list *tunnels, struct http_exchange *ex, const char *headers,
+                         struct env_stream *node, const uint8_t *early, size_t n_early)
 {
     struct opening opening = {tunnels, node, early, n_early};
     http_upgrade(ex, headers, on_client, &opening);
@@ -128,7 +128,7 @@ void tunnel_open(struct list *tunnels, struct http_exchange *ex, const char *hea
     }
 }
 
-void tunnels_close(struct list *tunnels)
+void forward_tunnels_close(struct list *tunnels)
 {
     while (!list_empty(tunnels)) {
         tunnel_close(list_entry(tunnels->next, struct tunnel, link));

@@ -10,8 +10,8 @@
 
 /* Answers `ex` with 101 and `headers`, then with the `early` bytes. Takes ownership of `node`. The
  * tunnel is in `tunnels` while it is open. */
-void tunnel_open(struct list *tunnels, struct http_exchange *ex, const char *headers,
-                 struct env_stream *node, const uint8_t *early, size_t n_early);
-void tunnels_close(struct list *tunnels);
+void forward_tunnel_open(struct list *tunnels, struct http_exchange *ex, const char *headers,
+                         struct env_stream *node, const uint8_t *early, size_t n_early);
+void forward_tunnels_close(struct list *tunnels);
 
 #endif
