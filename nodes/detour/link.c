@@ -33,7 +33,6 @@ static const char *const fault_texts[] = {
 /* The probes of the direct path during a detour. */
 struct recovery {
     struct path_probe probe;
-    struct config_address log_address; /* that has caused the detour; port 0: none */
     unsigned age_ticks, n_passes;
 };
 
@@ -133,6 +132,7 @@ static void end_detour(struct detour_link *l)
 {
     path_probe_close(&l->recovery.probe);
     l->recovery = (struct recovery){0};
+    l->target.blocked_address.port = 0;
     l->n_returns++;
     l->direct_ticks = 0;
     set_path(l, (struct detour_path){0});
@@ -159,7 +159,7 @@ static void take_found_path(struct detour_link *l)
             l->probe.of_http != PROBE_PASSED && path_search_small_packets_pass(l->search);
         fault = is_size ? FAULT_LARGE_PACKETS : FAULT_UNREACHABLE;
         l->bad_port = failed_port(l);
-        l->recovery.log_address = l->target.log_address;
+        l->target.blocked_address = l->target.log_address;
     }
     metric_add(detours, 1);
     set_path(l, path);
@@ -307,18 +307,6 @@ enum check_reason detour_link_check_reason(const struct detour_link *l, unsigned
 
 /* --- Returning to the direct path --- */
 
-static void start_recovery_probe(struct detour_link *l)
-{
-    struct recovery *r = &l->recovery;
-    struct probe_target target = l->target;
-    if (detour_table_find(target.table, &r->log_address) != target.node.id) {
-        r->log_address.port = 0;
-    }
-    target.log_address = r->log_address;
-    r->age_ticks = 0;
-    path_probe_start(&r->probe, &target, (struct detour_path){0});
-}
-
 /* Each probe has a new connection: a firewall may keep old ones, and drop new ones. */
 static void tick_recovery(struct detour_link *l)
 {
@@ -327,7 +315,8 @@ static void tick_recovery(struct detour_link *l)
     r->age_ticks++;
     if (result == PROBE_UNUSED) {
         if (r->age_ticks >= TICKS_PER_S) {
-            start_recovery_probe(l);
+            r->age_ticks = 0;
+            path_probe_start(&r->probe, &l->target, (struct detour_path){0});
         }
         return;
     }

@@ -48,7 +48,11 @@ void path_probe_start(struct path_probe *p, const struct probe_target *target,
         detour_fixed_path_init(&p->sockets, target->sockets, path);
     }
     p->of_http = send_request(p, target) == 0 ? PROBE_RUNNING : PROBE_FAILED;
-    const struct config_address *log = &target->log_address;
+    bool tests_blocked =
+        path.via == 0 &&
+        detour_table_find(target->table, &target->blocked_address) == target->node.id;
+    const struct config_address *log =
+        tests_blocked ? &target->blocked_address : &target->log_address;
     if (log->port == 0) {
         p->of_log = PROBE_PASSED;
         return;

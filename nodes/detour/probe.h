@@ -13,6 +13,8 @@ struct probe_target {
     struct detour_table *table;
     struct detour_node node;
     struct config_address log_address; /* port 0: none */
+    /* During a detour: the log's address that has caused it, which the direct path must reach. */
+    struct config_address blocked_address;
 };
 
 enum probe_result { PROBE_UNUSED, PROBE_RUNNING, PROBE_PASSED, PROBE_FAILED };

@@ -400,6 +400,19 @@ static void failed_detour__is_left_at_once(void **state)
     assert_string_equal(report(), "");
 }
 
+static void failed_detour__does_not_return_to_a_blocked_port(void **state)
+{
+    (void)state;
+    cut(1, 2);
+    run(5000);
+    client_close();
+    network_run(2000);
+    set_rule(1, 2, (struct rule){RULE_DROP, .port = BROKER_PORT});
+    cut(1, 3);
+    network_run(15000);
+    assert_string_not_equal(report(), "");
+}
+
 static void flapping_link__keeps_its_detour(void **state)
 {
     (void)state;
@@ -539,6 +552,7 @@ int main(void)
         TEST(node_that_accepts_nothing__is_reached_in_reverse),
         TEST(http_port_blocked_for_all__is_reported),
         TEST(failed_detour__is_left_at_once),
+        TEST(failed_detour__does_not_return_to_a_blocked_port),
         TEST(flapping_link__keeps_its_detour),
         TEST(waiting_connect__follows_the_detour),
         TEST(released_target__is_reached),
