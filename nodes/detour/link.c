@@ -18,6 +18,7 @@
 #define LATE_POLLS_MAX   (4 * POLLS_PER_TICK)
 #define PAUSE_TICKS      TICKS_PER_S /* between checks; twice that after repeated failures */
 #define UNUSED_TICKS     (60 * TICKS_PER_S)
+#define CONNECT_TICKS    (3 * TICKS_PER_S)
 #define BLOCKED_FAILURES 3
 #define PASSES_MIN       10
 #define PASSES_MAX       320
@@ -33,6 +34,7 @@ static const char *const fault_texts[] = {
 /* The probes of the direct path during a detour. */
 struct recovery {
     struct path_probe probe;
+    bool is_probing;
     unsigned age_ticks, n_passes;
 };
 
@@ -307,24 +309,35 @@ enum check_reason detour_link_check_reason(const struct detour_link *l, unsigned
 
 /* --- Returning to the direct path --- */
 
-/* Each probe has a new connection: a firewall may keep old ones, and drop new ones. */
+/* New connections get more time: their TLS handshakes are slow on a busy or distant node. */
+static bool recovery_probe_is_late(const struct detour_link *l)
+{
+    const struct recovery *r = &l->recovery;
+    if (r->n_passes == 0 || r->probe.of_http == PROBE_PASSED) {
+        return r->age_ticks >= CONNECT_TICKS;
+    }
+    return r->age_ticks * POLLS_PER_TICK >= 2 * late_polls(l);
+}
+
 static void tick_recovery(struct detour_link *l)
 {
     struct recovery *r = &l->recovery;
-    enum probe_result result = path_probe_result(&r->probe);
     r->age_ticks++;
-    if (result == PROBE_UNUSED) {
+    if (!r->is_probing) {
         if (r->age_ticks >= TICKS_PER_S) {
+            r->is_probing = true;
             r->age_ticks = 0;
             path_probe_start(&r->probe, &l->target, (struct detour_path){0});
         }
         return;
     }
-    if (result == PROBE_RUNNING && r->age_ticks * POLLS_PER_TICK < 2 * late_polls(l)) {
+    enum probe_result result = path_probe_result(&r->probe);
+    if (result == PROBE_RUNNING && !recovery_probe_is_late(l)) {
         return;
     }
-    path_probe_close(&r->probe);
+    r->is_probing = false;
     if (result != PROBE_PASSED) {
+        path_probe_close(&r->probe);
         if (r->n_passes > 0 && l->fault != FAULT_UNRELIABLE) {
             set_fault(l, FAULT_UNRELIABLE);
         }

@@ -5,6 +5,7 @@
 #include <sys/param.h>
 
 #define THIRD_NODES_MAX   3
+#define LIKELY_POLLS      (300000 / SEARCH_POLL_US)
 #define COMPARE_POLLS     (2500000 / SEARCH_POLL_US)
 #define CONFIRM_POLLS_MIN (500000 / SEARCH_POLL_US)
 
@@ -23,15 +24,54 @@ struct path_search {
     const struct path_probe *current;
     struct path_probe candidates[CANDIDATES];
     struct path_probe confirmation;
+    uint32_t third_nodes[THIRD_NODES_MAX];
+    unsigned n_third_nodes;
     enum { COMPARING, CONFIRMING } state;
     unsigned n_polls, last_poll;
 };
 
 static void try_path(struct path_search *s, unsigned candidate, struct detour_path path)
 {
-    if (!detour_path_equals(path, s->current->sockets.path)) {
+    if (path_probe_result(&s->candidates[candidate]) == PROBE_UNUSED &&
+        !detour_path_equals(path, s->current->sockets.path)) {
         path_probe_start(&s->candidates[candidate], s->target, path);
     }
+}
+
+static void try_third_nodes(struct path_search *s, unsigned max)
+{
+    for (unsigned i = 0; i < MIN(max, s->n_third_nodes); i++) {
+        try_path(s, THROUGH_THIRD_NODE + i, (struct detour_path){.via = s->third_nodes[i]});
+    }
+}
+
+static void try_small_packets(struct path_search *s)
+{
+    const struct detour_path path = {.via = s->target->node.id, .has_small_packets = true};
+    if (s->current->of_http != PROBE_PASSED) {
+        try_path(s, WITH_SMALL_PACKETS, path);
+    }
+}
+
+/* Each path costs TLS handshakes, and the node may only be busy. So the others come later. */
+static void try_likely_paths(struct path_search *s)
+{
+    try_path(s, DIRECT, (struct detour_path){0});
+    if (s->current->of_http == PROBE_PASSED) {
+        try_path(s, THROUGH_ITS_HTTP_PORT, (struct detour_path){.via = s->target->node.id});
+    } else {
+        try_third_nodes(s, 1);
+    }
+}
+
+static void try_other_paths(struct path_search *s)
+{
+    uint32_t rendezvous = detour_table_rendezvous(s->target->table, s->target->node.id);
+    if (rendezvous != 0) {
+        try_path(s, REVERSED, (struct detour_path){.via = rendezvous, .is_reversed = true});
+    }
+    try_third_nodes(s, THIRD_NODES_MAX);
+    try_small_packets(s);
 }
 
 struct path_search *path_search_start(const struct probe_target *target,
@@ -44,22 +84,10 @@ struct path_search *path_search_start(const struct probe_target *target,
     s->target = target;
     s->current = current;
     s->last_poll = COMPARE_POLLS;
-    const uint32_t id = target->node.id;
-    try_path(s, DIRECT, (struct detour_path){0});
-    if (current->of_http == PROBE_PASSED) {
-        try_path(s, THROUGH_ITS_HTTP_PORT, (struct detour_path){.via = id});
-    }
-    uint32_t ids[THIRD_NODES_MAX];
-    unsigned n =
-        detour_table_choose(target->table, id, env_random_u64(target->env), THIRD_NODES_MAX, ids);
-    for (unsigned i = 0; i < n; i++) {
-        try_path(s, THROUGH_THIRD_NODE + i, (struct detour_path){.via = ids[i]});
-    }
-    uint32_t rendezvous = detour_table_rendezvous(target->table, id);
-    if (rendezvous != 0) {
-        try_path(s, REVERSED, (struct detour_path){.via = rendezvous, .is_reversed = true});
-    }
-    try_path(s, WITH_SMALL_PACKETS, (struct detour_path){.via = id, .has_small_packets = true});
+    s->n_third_nodes =
+        detour_table_choose(target->table, target->node.id, env_random_u64(target->env),
+                            THIRD_NODES_MAX, s->third_nodes);
+    try_likely_paths(s);
     return s;
 }
 
@@ -80,11 +108,13 @@ static enum path_search_result compare(struct path_search *s)
         s->state = CONFIRMING;
         s->last_poll = s->n_polls + MAX(CONFIRM_POLLS_MIN, s->n_polls);
         path_probe_start(&s->confirmation, s->target, s->current->sockets.path);
+        try_small_packets(s); /* tells the cause */
         return SEARCH_RUNNING;
     }
-    bool may_pass =
-        path_probe_result(s->current) == PROBE_RUNNING || first_with(s, PROBE_RUNNING) != NULL;
-    return may_pass && s->n_polls < s->last_poll ? SEARCH_RUNNING : SEARCH_FAILED;
+    if (s->n_polls == LIKELY_POLLS) {
+        try_other_paths(s);
+    }
+    return s->n_polls < s->last_poll ? SEARCH_RUNNING : SEARCH_FAILED;
 }
 
 enum path_search_result path_search_poll(struct path_search *s)

@@ -413,6 +413,16 @@ static void failed_detour__does_not_return_to_a_blocked_port(void **state)
     assert_string_not_equal(report(), "");
 }
 
+static void slow_connects__do_not_keep_a_detour(void **state)
+{
+    (void)state;
+    cut(1, 2);
+    run(5000);
+    set_rule(1, 2, (struct rule){.port = BROKER_PORT, .period_ms = 700});
+    run(15000);
+    assert_string_equal(report(), "");
+}
+
 static void flapping_link__keeps_its_detour(void **state)
 {
     (void)state;
@@ -553,6 +563,7 @@ int main(void)
         TEST(http_port_blocked_for_all__is_reported),
         TEST(failed_detour__is_left_at_once),
         TEST(failed_detour__does_not_return_to_a_blocked_port),
+        TEST(slow_connects__do_not_keep_a_detour),
         TEST(flapping_link__keeps_its_detour),
         TEST(waiting_connect__follows_the_detour),
         TEST(released_target__is_reached),
