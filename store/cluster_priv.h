@@ -4,7 +4,7 @@
 
 #include "base/map.h"
 #include "base/metrics.h"
-#include "base/retry_budget.h"
+#include "base/system/retry_budget.h"
 #include "config/config.h"
 #include "store/homes.h"
 #include "store/priority.h"

@@ -5,7 +5,7 @@
 
 #include "base/map.h"
 #include "base/metrics.h"
-#include "base/retry_budget.h"
+#include "base/system/retry_budget.h"
 #include "nodes/upstream/health.h"
 #include "nodes/upstream/links/progress.h"
 

@@ -5,7 +5,7 @@
 
 #include <cmocka.h>
 
-#include "base/retry_budget.h"
+#include "base/system/retry_budget.h"
 
 static unsigned take_all(struct retry_budget *b, uint64_t now_ns)
 {

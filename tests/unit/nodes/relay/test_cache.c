@@ -1,4 +1,4 @@
-#include "base/retry_budget.h"
+#include "base/system/retry_budget.h"
 #include "hops.h"
 
 #define MEDIA   "/hls/river/00000000000000a1/source/"

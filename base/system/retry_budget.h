@@ -3,8 +3,8 @@
  * Each retry costs one token. Ten first tries earn one. Time refills a small reserve, so a caller
  * without other work still finds out that the service is back. A retry that has helped earns two:
  * after an outage, the rate doubles with each round trip. A zeroed budget has its reserve. Pure. */
-#ifndef BASE_RETRY_BUDGET_H
-#define BASE_RETRY_BUDGET_H
+#ifndef BASE_SYSTEM_RETRY_BUDGET_H
+#define BASE_SYSTEM_RETRY_BUDGET_H
 
 #include <stdbool.h>
 #include <stdint.h>
