@@ -7,7 +7,7 @@
 
 /* At least media.replicas other homes run, by signs that don't depend on this node's HTTP. */
 bool isolation_others_can_store(const struct node *node, uint32_t partition);
-/* From the routine polls of the members. A divided cluster has none, so it is false there. */
+/* Needs no check: all other nodes count as down, although the brokers of enough homes answer. */
 bool isolation_is_evident(const struct node *node);
 
 #endif

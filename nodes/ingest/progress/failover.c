@@ -3,7 +3,7 @@
 #include <assert.h>
 
 #include "base/backoff.h"
-#include "nodes/homes/division.h"
+#include "nodes/common/homes/isolation.h"
 #include "nodes/ingest/homes/candidates.h"
 #include "proto/calls/media.pb-c.h"
 
@@ -78,8 +78,7 @@ static void on_suspect_failed(struct failover *f, bool is_isolated)
 {
     if (f->state == FAILOVER_SUSPECTING && is_isolated) {
         f->better_id = 0;
-        confirm(f, FAILOVER_RELEASE_ENCODER,
-                f->n_rounds > 1 || homes_are_divided(f->tracker->node->homes));
+        confirm(f, FAILOVER_RELEASE_ENCODER, true);
         return;
     }
     if (f->state == FAILOVER_SUSPECTING) {
@@ -87,9 +86,11 @@ static void on_suspect_failed(struct failover *f, bool is_isolated)
         return;
     }
     assert(f->state == FAILOVER_CONFIRMING && f->n_confirmations_left > 0);
+    bool is_evident =
+        f->better_id == 0 && f->n_rounds <= 1 && isolation_is_evident(f->tracker->node);
     if (f->better_id == 0 && !is_isolated) {
         end_round(f);
-    } else if (--f->n_confirmations_left > 0) {
+    } else if (--f->n_confirmations_left > 0 && !is_evident) {
         check(f, FAILOVER_CONFIRMING, f->suspect_id);
     } else {
         f->state = FAILOVER_DECIDED;

@@ -152,7 +152,7 @@ static void encoder__is_released_by_a_node_that_cannot_move_the_worker(void **st
 {
     (void)state;
     assert_int_equal(stall(5, 1, NO_LOG, GOOD), FAILOVER_RELEASE_ENCODER);
-    assert_int_equal(stall(5, 1, ISOLATED, SILENT), FAILOVER_RELEASE_ENCODER);
+    assert_int_equal(stall(8, 1, ISOLATED, SILENT), FAILOVER_RELEASE_ENCODER);
     assert_int_equal(stall(60, 1, NO_HOMES, SILENT), FAILOVER_STAY);
 }
 
@@ -212,6 +212,7 @@ static void node__is_isolated_if_only_the_brokers_of_enough_homes_answer(void **
                          &(struct member_facts){.id = i + 1, .silent_ms = 5000});
     }
     assert_true(check_finds_isolation() && isolation_is_evident(&cluster.node));
+    assert_int_equal(stall(3, 1, ISOLATED, SILENT), FAILOVER_RELEASE_ENCODER);
     w.dead_id = 3;
     assert_false(check_finds_isolation() || isolation_is_evident(&cluster.node));
 }
