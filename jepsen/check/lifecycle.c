@@ -6,7 +6,7 @@
  *     sequence), :parts [[msn part crc session size] ..] in order, oldest first (nil where not
  *     known), :offset and :hash of its position; or :malformed "why"
  *   :view {:node "n1", :topic "chat", :partition 2} -> and :offset, :hash
- *   :play: stalls.c; :broadcasts, :vod: archive.c; :probe: probes.c
+ *   :play: stalls.c; :broadcasts, :vod: archive.c; :probe: probes.c; :unpublish: endings.c
  *
  *   inconsistent-part         one part, two contents
  *   nonmonotonic-playlist     the newest part or the media sequence of a reader's next playlist is
@@ -208,6 +208,7 @@ void check_lifecycle(const struct ops *ops, struct report *r)
         table_open(tables[i]);
     }
     judge(&l);
+    endings_check(&l);
     stalls_check(&l);
     removals_check(&l);
     probes_check(&l);

@@ -57,6 +57,8 @@ void removals_check(struct lifecycle *l);
 void removals_segment(struct lifecycle *l, const struct op *op, int64_t place, bool gone);
 void removals_listed(struct lifecycle *l, const struct op *op, int64_t broadcast);
 bool removals_may_lack(struct lifecycle *l, int64_t broadcast);
+/* endings.c */
+void endings_check(struct lifecycle *l);
 /* probes.c */
 void probes_check(struct lifecycle *l);
 /* stalls.c */

@@ -574,6 +574,7 @@ static int raise_cluster(struct run *run, struct error *err)
         .relays = o->relays,
         .disk_mib = DISK_MIB,
         .fake_clock = nemesis_needs_clock(o->nemesis),
+        .slow_syncs = nemesis_delays_syncs(o->nemesis),
         .tls = !o->plain,
         .network = o->network,
         .disks = o->disks,

@@ -26,7 +26,7 @@
 #define MAPS_TRIES      600
 #define MAPS_PAUSE_MS   50
 #define OUTPUT_MAX      256
-#define ENVIRONMENT_MAX 12
+#define ENVIRONMENT_MAX 14
 #define RELAY_NUMBERS   100
 #define ZONES           3
 #define HOME_LOST_MS    5000
@@ -135,7 +135,8 @@ int host_runf(const struct hosts *h, const struct host *host, const char *format
 /* --- Nodes --- */
 
 struct environment {
-    char clock[OUTPUT_MAX], preload[2 * OUTPUT_MAX + 16];
+    char clock[OUTPUT_MAX], preload[3 * OUTPUT_MAX + 16];
+    char sync_library[OUTPUT_MAX], sync_delay[OUTPUT_MAX], sync_delayed[OUTPUT_MAX];
     struct names_environment names;
 };
 
@@ -153,10 +154,21 @@ static void put_environment(const struct hosts *h, const struct host *host, stru
     }
     names_environment(h, host, &e->names);
     (void)snprintf(e->clock, sizeof(e->clock), "FAKETIME_TIMESTAMP_FILE=%s/clock", host->dir);
-    (void)snprintf(e->preload, sizeof(e->preload), "LD_PRELOAD=%s %s",
-                   h->fake_clock ? FAKETIME : "", h->lose_names ? e->names.library : "");
-    if (h->fake_clock || h->lose_names) {
+    (void)snprintf(e->sync_library, sizeof(e->sync_library), "%s/../libweir_slow_sync.so",
+                   h->tools);
+    (void)snprintf(e->sync_delay, sizeof(e->sync_delay), "WEIR_SYNC_DELAY=%s/" HOST_SYNC_DELAY,
+                   host->dir);
+    (void)snprintf(e->sync_delayed, sizeof(e->sync_delayed),
+                   "WEIR_SYNC_DELAYED=%s/" HOST_SYNC_DELAYED, host->dir);
+    (void)snprintf(e->preload, sizeof(e->preload), "LD_PRELOAD=%s %s %s",
+                   h->fake_clock ? FAKETIME : "", h->slow_syncs ? e->sync_library : "",
+                   h->lose_names ? e->names.library : "");
+    if (h->fake_clock || h->slow_syncs || h->lose_names) {
         ret_env[n++] = e->preload;
+    }
+    if (h->slow_syncs) {
+        ret_env[n++] = e->sync_delay;
+        ret_env[n++] = e->sync_delayed;
     }
     if (h->lose_names) {
         ret_env[n++] = e->names.log;
@@ -385,7 +397,8 @@ static int make_network(struct hosts *h, const struct host *host, struct error *
         hosts_runf(h, "ip link add %s type veth peer name eth0 netns %s", ns, ns) != 0 ||
         hosts_runf(h, "ip link set %s master wj%u up", ns, h->run) != 0 ||
         hosts_runf(h, "ip -n %s addr add %s/24 dev eth0", ns, host->address) != 0 ||
-        hosts_runf(h, "ip -n %s link set eth0 up", ns) != 0 ||
+        /* With segmentation offload, firewalls would see larger packets than a wire carries. */
+        hosts_runf(h, "ip -n %s link set eth0 gso_max_segs 1 up", ns) != 0 ||
         hosts_runf(h, "ip -n %s link set lo up", ns) != 0) {
         return error_set(err, WEIR_EIO, "%s: can't create its network (see %s/commands)",
                          host->name, h->work);
@@ -611,6 +624,7 @@ int hosts_open(struct hosts *h, const struct hosts_options *o, struct error *err
     h->roles = o->roles;
     h->kafka = o->kafka;
     h->fake_clock = o->fake_clock;
+    h->slow_syncs = o->slow_syncs;
     h->tls = o->tls;
     h->network = o->network;
     h->disks = o->disks;

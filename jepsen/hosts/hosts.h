@@ -31,15 +31,20 @@
 
 #include "base/error.h"
 
-#define HOSTS_MAX         8
-#define HOSTS_DIVIDED     7 /* nodes of a divided cluster */
-#define HOSTS_DIVIDED_LOG 3 /* of those, with the log */
-#define RELAYS_MAX        5
-#define HOST_PORT_PEER    7401
-#define HOST_PORT_LOG     7402
-#define HOST_PORT_KAFKA   9092
-#define HOST_PORT_HTTP    7480
-#define HOST_PORT_RTMP    1935
+#define HOSTS_MAX          8
+#define HOSTS_DIVIDED      7 /* nodes of a divided cluster */
+#define HOSTS_DIVIDED_LOG  3 /* of those, with the log */
+#define RELAYS_MAX         5
+#define HOST_PORT_PEER     7401
+#define HOST_PORT_LOG      7402
+#define HOST_PORT_INTERNAL (HOST_PORT_LOG + 100) /* the default; only with TLS */
+#define HOST_PORT_KAFKA    9092
+#define HOST_PORT_HTTP     7480
+#define HOST_PORT_RTMP     1935
+
+/* The files of tests/power/slow_sync.c, in a host's dir. */
+#define HOST_SYNC_DELAY   "sync-delay"
+#define HOST_SYNC_DELAYED "sync-delayed"
 
 struct host {
     unsigned number; /* from 1: n1, n2, ...; the node's id */
@@ -65,6 +70,7 @@ struct hosts {
     bool fake_clock, tls;
     bool network, disks; /* each host's own, rather than shared */
     bool lose_names;     /* nodes log the file names they change: names.h */
+    bool slow_syncs;     /* nodes obey HOST_SYNC_DELAY */
     char work[160];
     char secret[40];
     char tools[200];
@@ -90,7 +96,7 @@ struct hosts_options {
     uint32_t disk_mib;
     bool fake_clock, tls;
     bool network, disks; /* hosts_means */
-    bool lose_names;
+    bool lose_names, slow_syncs;
     bool loses_homes;   /* a silent home is replaced within seconds */
     bool upgrades;      /* `program` is an older build, which may not know homes */
     const char *config; /* lines of configuration for all nodes */

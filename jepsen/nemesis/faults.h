@@ -16,6 +16,10 @@ FAULT(net_ring);
 FAULT(net_one_way);
 FAULT(net_loss);
 FAULT(net_delay);
+FAULT(net_link_cut);
+FAULT(net_link_one_way);
+FAULT(net_link_port);
+FAULT(net_large_packets);
 FAULT(net_heal);
 /* `to` receives nothing from `from` (indexes) until net_heal. */
 int net_cut_one_way(struct nemesis_world *w, unsigned from, unsigned to, struct error *err);
@@ -63,6 +67,12 @@ FAULT(disk_replace);
 FAULT(disk_flip);
 FAULT(disk_shorten);
 FAULT(disk_wipe);
+
+/* faults_slow.c */
+FAULT(slow_one);
+FAULT(slow_all);
+FAULT(slow_freeze_all);
+FAULT(slow_end);
 
 /* faults_clock.c */
 FAULT(clock_jump);

@@ -6,26 +6,35 @@
 #include "base/text/strbuf.h"
 #include "jepsen/nemesis/faults.h"
 
-/* `b` receives nothing from `a`. */
+#define ALL_PACKETS   ""
+#define LARGE_PACKETS "-m length --length 1401:65535"
+
+/* `b` does not receive those packets from `a`. `packets` is a match of iptables. */
 static int drop(struct nemesis_world *w, const struct host *a, const struct host *b,
-                struct error *err)
+                const char *packets, struct error *err)
 {
-    if (host_runf(w->hosts, b, "iptables -w -A INPUT -s %s -j DROP", a->address) != 0) {
+    if (host_runf(w->hosts, b, "iptables -w -A INPUT -s %s %s -j DROP", a->address, packets) != 0) {
         return error_set(err, WEIR_EIO, "iptables fails on %s (see commands)", b->name);
     }
     return 0;
 }
 
+static int drop_both_ways(struct nemesis_world *w, const struct host *a, const struct host *b,
+                          const char *packets, struct error *err)
+{
+    int rv = drop(w, a, b, packets, err);
+    return rv == 0 ? drop(w, b, a, packets, err) : rv;
+}
+
 int net_cut_one_way(struct nemesis_world *w, unsigned from, unsigned to, struct error *err)
 {
-    return drop(w, &w->hosts->at[from], &w->hosts->at[to], err);
+    return drop(w, &w->hosts->at[from], &w->hosts->at[to], ALL_PACKETS, err);
 }
 
 int net_cut_hosts(struct nemesis_world *w, const struct host *a, const struct host *b,
                   struct error *err)
 {
-    int rv = drop(w, a, b, err);
-    return rv == 0 ? drop(w, b, a, err) : rv;
+    return drop_both_ways(w, a, b, ALL_PACKETS, err);
 }
 
 static int cut(struct nemesis_world *w, unsigned a, unsigned b, struct error *err)
@@ -122,6 +131,70 @@ int net_one_way(struct nemesis_world *w, char what[NEMESIS_WHAT_MAX], struct err
     }
     (void)snprintf(what, NEMESIS_WHAT_MAX, "[\"%s\" %s]", w->hosts->at[one].name,
                    deaf ? ":hears-nobody" : ":not-heard");
+    return rv;
+}
+
+static const struct host *first_hit(const struct nemesis_world *w)
+{
+    unsigned i = 0;
+    while (!w->hit[i]) {
+        i++;
+    }
+    return &w->hosts->at[i];
+}
+
+struct link {
+    const struct host *from, *to;
+};
+
+/* Two members, in random order. */
+static struct link choose_link(struct nemesis_world *w, char what[NEMESIS_WHAT_MAX])
+{
+    nemesis_choose(w, 2, what);
+    const struct host *first = first_hit(w), *last = first;
+    for (unsigned i = 0; i < w->hosts->n; i++) {
+        last = w->hit[i] ? &w->hosts->at[i] : last;
+    }
+    return nemesis_random(w, 2) == 0 ? (struct link){first, last} : (struct link){last, first};
+}
+
+int net_link_cut(struct nemesis_world *w, char what[NEMESIS_WHAT_MAX], struct error *err)
+{
+    struct link link = choose_link(w, what);
+    return net_cut_hosts(w, link.from, link.to, err);
+}
+
+int net_link_one_way(struct nemesis_world *w, char what[NEMESIS_WHAT_MAX], struct error *err)
+{
+    struct link link = choose_link(w, what);
+    (void)snprintf(what, NEMESIS_WHAT_MAX, "[\"%s\" :to \"%s\"]", link.from->name, link.to->name);
+    return drop(w, link.from, link.to, ALL_PACKETS, err);
+}
+
+int net_link_port(struct nemesis_world *w, char what[NEMESIS_WHAT_MAX], struct error *err)
+{
+    struct link link = choose_link(w, what);
+    /* The broker port is used if one end has the log, and the peer port if both have it. */
+    const int ports[] = {w->hosts->tls ? HOST_PORT_INTERNAL : HOST_PORT_HTTP, HOST_PORT_LOG,
+                         HOST_PORT_PEER};
+    unsigned n_used = 1u + host_has_log(w->hosts, link.from) + host_has_log(w->hosts, link.to);
+    int port = ports[nemesis_random(w, n_used)];
+    char packets[32];
+    (void)snprintf(packets, sizeof(packets), "-p tcp --dport %d", port);
+    (void)snprintf(what, NEMESIS_WHAT_MAX, "[\"%s\" \"%s\" :port %d]", link.from->name,
+                   link.to->name, port);
+    return drop_both_ways(w, link.from, link.to, packets, err);
+}
+
+int net_large_packets(struct nemesis_world *w, char what[NEMESIS_WHAT_MAX], struct error *err)
+{
+    int rv = 0;
+    nemesis_choose(w, 1, what);
+    for (unsigned i = 0; rv == 0 && i < w->hosts->n; i++) {
+        if (!w->hit[i]) {
+            rv = drop_both_ways(w, first_hit(w), &w->hosts->at[i], LARGE_PACKETS, err);
+        }
+    }
     return rv;
 }
 

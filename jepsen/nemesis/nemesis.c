@@ -177,6 +177,11 @@ bool nemesis_needs_clock(const char *names)
     CHOSEN_HAS(names, needs_clock);
 }
 
+bool nemesis_delays_syncs(const char *names)
+{
+    CHOSEN_HAS(names, delays_syncs);
+}
+
 bool nemesis_loses_names(const char *names)
 {
     if (strcmp(names, MIX) == 0) {

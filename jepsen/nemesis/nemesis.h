@@ -56,7 +56,7 @@ struct fault {
     const char *name;  /* partition-halves, kill-one, power-all, ... */
     const char *about; /* one line */
     uint32_t kinds;
-    bool needs_other, needs_spare, needs_clock, needs_media;
+    bool needs_other, needs_spare, needs_clock, needs_media, delays_syncs;
     unsigned relays_min;
     bool loses_names;     /* unsynced ones: hosts/names.h */
     bool needs_disk;      /* the host's own; FAULT_NETWORK needs the host's own network */
@@ -118,6 +118,8 @@ const char *nemesis_lacks(const struct fault *f, unsigned nodes, bool other, boo
  * changed. */
 bool nemesis_needs_spare(const char *names);
 bool nemesis_needs_clock(const char *names);
+/* True when nodes must preload the library that delays syncs. */
+bool nemesis_delays_syncs(const char *names);
 /* True when nodes must log the names they change. Not in a mix: the kept copies of removed files
  * would take disk space from the disk-full fault. */
 bool nemesis_loses_names(const char *names);

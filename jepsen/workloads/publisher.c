@@ -15,9 +15,10 @@
 
 static void at_request(const struct publisher *pub, char *out, size_t size)
 {
-    (void)snprintf(out, size, "{:channel %u, :publisher %u, :node \"%s\", :session %u, :expect :%s",
+    (void)snprintf(out, size,
+                   "{:channel %u, :publisher %u, :node \"%s\", :session %u, :expect :%s%s",
                    pub->channel->number, pub->p->slot, stage_host(pub->stage, pub->node)->name,
-                   pub->session, pub->same ? "same" : "any");
+                   pub->session, pub->same ? "same" : "any", pub->hold ? ", :steady true" : "");
 }
 
 static void enter(struct publisher *pub, enum publisher_state state, uint32_t ms)

@@ -2,7 +2,8 @@
  *
  *   :publish {:channel 0, :publisher 7, :node "n2", :session 12, :expect :same}
  *     -> and :broadcast "63f5.." as reported by that node; :expect :same: the last broadcast was
- *     not ended and was seen a short time ago, so it must be resumed; :any: both are right
+ *     not ended and was seen a short time ago, so it must be resumed; :any: both are right;
+ *     :steady true: the channel's only publisher, which leaves only at the end of the run
  *   :unpublish {:channel 0, :publisher 7, :session 12, :how :ended}
  *     -> :ended: it stopped properly; :dropped: its connection broke; :cut-off: the node closed it,
  *     because another publisher took the channel while it was silent, or died
