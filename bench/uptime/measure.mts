@@ -17,7 +17,7 @@ const OPTIONS = {
 };
 const JOBS_PER_CORE = 4;
 // Both outlast media.grace_ms, after which a broadcast would end.
-const FULL = { faultSeconds: 60, recoverySeconds: 25 };
+const FULL = { faultSeconds: 60, recoverySeconds: 15 };
 const QUICK = { faultSeconds: 40, recoverySeconds: 8 };
 
 interface Arguments {

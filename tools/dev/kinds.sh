@@ -12,12 +12,13 @@ KINDS=(lint page tools unit tsan fuzz e2e sanitized jepsen)
 # --- Linters ---
 
 list_lint() {
-    printf '%s\n' fast plan clang-tidy clang-tidy-changed
+    printf '%s\n' fast plan bench-types clang-tidy clang-tidy-changed
 }
 
 prepare_lint() {
     packages_need build lint
     [[ $* != *clang-tidy* ]] || packages_need tidy
+    [[ $* != *bench-types* ]] || npm_ready tests/e2e
     npm_ready tools/lint
     npm_ready clients/web
 }
@@ -27,6 +28,7 @@ run_lint() {
     case $1 in
     fast) lint_fast ;;
     plan) check_plan ;;
+    bench-types) tests/e2e/node_modules/.bin/tsc --project bench/uptime ;;
     clang-tidy) lint_clang_tidy ;;
     clang-tidy-changed)
         base=$(ci_base)
@@ -221,6 +223,11 @@ declare -A JEPSEN_RUNS=(
     [drain_chat]="--workload chat $DRAINS"
     [relays]="--workload chat --relays 2 --nodes 3 --time 7
         --nemesis kill-relay,partition-relay $BRIEF"
+    [partial]="--workload broadcast --nodes 3 --time 40 --seed 1 --quiet-ms 1500
+        --nemesis link-cut,link-one-way,link-port,link-large-packets,sync-slow-one,sync-slow-all"
+    # One fault, which outlasts media.grace_ms.
+    [frozen]='--workload broadcast --nodes 3 --time 80 --seed 1 --fault-ms 160000
+        --nemesis sync-frozen-all'
     [kafka]="--workload log-kafka --nodes 3 --time 6 --nemesis power-one $BRIEF"
     [txn]="--workload log-txn --nodes 3 --time 15 --nemesis power-one,partition-one $BRIEF"
     [finds_former_home_answers]='--faults --fault former_home_answers'

@@ -1,0 +1,34 @@
+// Broadcasts outlast a pause of all disks, and one slow disk.
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { FROZEN_MS } from '../lib/faults/network.mjs';
+import { assertUninterrupted, gaugeRaised, PROGRESS_S, startSite, statusSays } from './checks.mjs';
+
+const SYNC_MS = 50;
+
+async function diskNamed(site, node) {
+  assert.ok(node.machine.hasDelayedSync(), 'the fault has delayed no sync');
+  await gaugeRaised(node, 'weir_disk_slow');
+  await statusSays(site, new RegExp(`${node.name}\\b.*disk is (slow|frozen)`));
+}
+
+test('instant mode continues while all disks pause, and everything else afterwards', async (t) => {
+  const site = await startSite(t, { tls: true, streams: 6 });
+  const instant = site.audience.filter(({ kind }) => kind === 'instant');
+  for (const { machine } of site.nodes) machine.delaySyncs(FROZEN_MS);
+  await site.progress(PROGRESS_S, instant);
+  for (const node of site.nodes) await diskNamed(site, node);
+
+  for (const { machine } of site.nodes) machine.delaySyncs(SYNC_MS);
+  await site.progress(PROGRESS_S);
+  await assertUninterrupted(site);
+});
+
+test("the other nodes serve a broadcast while its leader's disk is slow", async (t) => {
+  const site = await startSite(t, { tls: true });
+  const elsewhere = site.audience.filter(({ server }) => server !== site.leader.name);
+  site.leader.machine.delaySyncs(2000);
+  await site.progress(PROGRESS_S, elsewhere);
+  await diskNamed(site, site.leader);
+  await assertUninterrupted(site);
+});
