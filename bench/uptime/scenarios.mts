@@ -22,6 +22,7 @@ import { hangDns, reconnectChats, withBackupEncoder, withPage } from './outside.
 import type { Scenario } from './scenario.mjs';
 
 const APART: Options = { encoderAt: 'second' };
+const APART_WITH_TLS: Options = { ...APART, tls: true };
 const SINGLE: Options = { nodes: 1, relay: false };
 const SEVEN: Options = { ...APART, fronts: 4, tls: true, ladder: true };
 
@@ -88,14 +89,14 @@ export const SCENARIOS: Record<string, Scenario> = {
   port_peer: {
     about: "the peer port is blocked between the encoder's node and the leader",
     fault: blockPort('peer'),
-    site: APART,
+    site: APART_WITH_TLS,
     figure: 'link_s',
     isQuick: true,
   },
   port_broker: {
     about: "the broker port is blocked between the encoder's node and the leader",
     fault: blockPort('broker'),
-    site: APART,
+    site: APART_WITH_TLS,
     figure: 'link_s',
     isQuick: true,
   },
@@ -108,7 +109,7 @@ export const SCENARIOS: Record<string, Scenario> = {
   port_internal: {
     about: "the internal port is blocked between the encoder's node and the leader",
     fault: blockPort('internal'),
-    site: { ...APART, tls: true },
+    site: APART_WITH_TLS,
     figure: 'link_s',
     isQuick: true,
   },
