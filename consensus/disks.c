@@ -97,6 +97,17 @@ static bool is_outlier(const struct disks *d, uint32_t delay_ms, uint64_t now_ns
     return n_faster > 0 && 2 * n_faster >= n_peers;
 }
 
+bool disks_is_fast(const struct disks *d, const struct disk_report *report)
+{
+    return report->grade != DISK_SLOW &&
+           report->peak_ms < MAX(OUTLIER_MS_MIN, d->own.peak_ms / FAR_SLOWER);
+}
+
+bool disks_would_block(const struct disks *d)
+{
+    return d->own.peak_ms >= OUTLIER_MS_MIN || d->own.grade != DISK_HEALTHY;
+}
+
 bool disks_is_suspect(const struct disks *d, uint64_t now_ns)
 {
     return d->own.peak_ms >= SUSPECT_MS_MIN && is_outlier(d, d->own.peak_ms, now_ns);

@@ -51,6 +51,10 @@ void disks_take(struct disks *d, uint32_t peer_id, const struct disk_report *rep
 
 /* The peer's last report; NULL: none. */
 const struct disk_report *disks_peer(const struct disks *d, uint32_t peer_id);
+/* The disk of this report is not slow, and not about to be graded like the own one. */
+bool disks_is_fast(const struct disks *d, const struct disk_report *report);
+/* The loop should not wait for the own disk now. */
+bool disks_would_block(const struct disks *d);
 /* The own disk has had a long delay just now, which the peers have not had. */
 bool disks_is_suspect(const struct disks *d, uint64_t now_ns);
 /* The peer's disk has kept working while the own one has stalled for `stalled_ns`. That is presumed

@@ -103,7 +103,7 @@ void log_time_tick(struct group *g)
     if (g->ages_saved_ns == 0 && g->ages.n > 0 && transport_has_many_groups(g->transport)) {
         g->ages_saved_ns = now_ns - env_random_u64(g->env) % every_ns;
     }
-    if (g->ages.n > 0 && now_ns - g->ages_saved_ns >= every_ns) {
+    if (g->ages.n > 0 && now_ns - g->ages_saved_ns >= every_ns && !group_disk_stalls(g)) {
         save(g, now_ns);
     }
 }

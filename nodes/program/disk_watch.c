@@ -8,6 +8,7 @@
 
 #include "base/env_call.h"
 #include "base/logging.h"
+#include "base/system/call_keys.h"
 
 #define PROBE_TICKS 2
 /* The log measures its own syncs. Its probe matters only if the log's thread is blocked. */
@@ -25,6 +26,8 @@ struct sync_probe {
     struct env *env;
     struct disk_watch *watch; /* NULL: it has stopped */
     uint64_t began_ns;
+    atomic_bool has_started;
+    bool is_void; /* its time says nothing about its disk */
     char dir[CONFIG_PATH_MAX + 8];
 };
 
@@ -32,7 +35,8 @@ struct sync_probe {
  * watch.c reports folders that can't be written. */
 static int probe_run(struct env_call *call)
 {
-    const struct sync_probe *p = call->data;
+    struct sync_probe *p = call->data;
+    atomic_store(&p->has_started, true);
     int fd = open(p->dir, O_TMPFILE | O_WRONLY | O_CLOEXEC, 0600);
     if (fd >= 0) {
         (void)!write(fd, "", 1);
@@ -56,7 +60,7 @@ static void on_probed(struct env_call *call, int status)
     struct sync_probe *p = call->data;
     (void)status;
     if (p->watch != NULL) {
-        p->watch->probed_ms = age_ms(p);
+        p->watch->probed_ms = p->is_void ? 0 : age_ms(p);
         p->watch->idle_ticks = 0;
         p->watch->probe = NULL;
     }
@@ -74,7 +78,16 @@ static void start_probe(struct disk_watch *w, const struct node *node, enum cond
     (void)snprintf(p->dir, sizeof(p->dir), "%s%s", node->config->data_dir,
                    disk == CONDITION_MEDIA_DISK ? "/store" : "");
     w->probe = p;
-    env_call_start(node->env, 1 + (uint64_t)disk, &p->call, probe_run, on_probed);
+    env_call_start(node->env, call_key_slow(disk), &p->call, probe_run, on_probed);
+}
+
+/* The io threads may all be waiting for the media disk. That is no delay of the data disk. */
+static void discount_queueing(struct sync_probe *p)
+{
+    p->is_void = !atomic_load(&p->has_started);
+    if (p->is_void) {
+        p->began_ns = env_now_ns(p->env);
+    }
 }
 
 static int64_t probe_delay_ms(const struct disk_watch *w)
@@ -110,6 +123,9 @@ void disk_watch_tick(struct disk_watch *w, const struct node *node, enum conditi
     const struct config *config = node->config;
     bool has_log = disk == CONDITION_DATA_DISK && (config->roles & CONFIG_ROLE_LOG) != 0;
     const struct log_disk log = has_log ? condition_log_disk(config) : (struct log_disk){0};
+    if (disk == CONDITION_DATA_DISK && w->probe != NULL) {
+        discount_queueing(w->probe);
+    }
     int64_t probe_ms = probe_delay_ms(w);
     int64_t delay_ms = MAX(log.delay_ms, probe_ms);
     w->samples_ms[w->n_samples++ % DISK_WATCH_SECONDS] = delay_ms;

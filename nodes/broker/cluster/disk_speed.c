@@ -7,13 +7,22 @@
 
 _Static_assert(DISKS_SAMPLE_NS / 1000 == BROKER_SWEEP_US, "each sweep takes one sample");
 
+#define QUEUED_MS_MAX 10000
+
+/* Longer delays count only while no sync completes. A long queue must not pass for a frozen disk. */
+static uint32_t shown_delay_ms(const struct disk_report *own)
+{
+    uint32_t limit_ms = MAX(own->synced_ago_ms, QUEUED_MS_MAX);
+    return MIN(own->delay_ms, limit_ms);
+}
+
 void disk_speed_tick(struct broker *b, uint64_t now_ns)
 {
     struct disks *disks = vote_log_disks(b->votes);
     enum disk_grade before = disks->own.grade;
     vote_log_probe(b->votes); /* also without replicas */
     disks_sample(disks, vote_log_waits_ns(b->votes), now_ns);
-    metric_set(b->metrics.sync_delay_ms, disks->own.delay_ms);
+    metric_set(b->metrics.sync_delay_ms, shown_delay_ms(&disks->own));
     if (disks->own.grade == before) {
         return;
     }
@@ -51,11 +60,21 @@ void disk_speed_take(struct broker *b, uint32_t peer_id, const Weir__DiskSpeed *
     disks_take(vote_log_disks(b->votes), peer_id, &report, env_now_ns(b->env));
 }
 
-enum disk_grade disk_speed_grade(const struct broker *b, uint32_t node_id)
+static const struct disk_report *report_of(const struct broker *b, uint32_t node_id)
 {
     const struct disks *disks = vote_log_disks(b->votes);
-    const struct disk_report *report =
-        node_id == b->self->id ? &disks->own : disks_peer(disks, node_id);
+    return node_id == b->self->id ? &disks->own : disks_peer(disks, node_id);
+}
+
+static bool is_fast(const struct broker *b, uint32_t node_id)
+{
+    const struct disk_report *report = report_of(b, node_id);
+    return report == NULL || disks_is_fast(vote_log_disks(b->votes), report);
+}
+
+enum disk_grade disk_speed_grade(const struct broker *b, uint32_t node_id)
+{
+    const struct disk_report *report = report_of(b, node_id);
     return report != NULL ? report->grade : DISK_HEALTHY;
 }
 
@@ -67,7 +86,7 @@ bool disk_speed_has_fast_majority(const struct broker *b, const struct group_mem
     for (unsigned i = 0; i < n; i++) {
         if (members[i].role == GROUP_VOTER) {
             n_voters++;
-            n_fast += members[i].connected && disk_speed_grade(b, members[i].id) != DISK_SLOW;
+            n_fast += members[i].connected && is_fast(b, members[i].id);
         }
     }
     return n_fast > n_voters / 2;

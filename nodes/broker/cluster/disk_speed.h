@@ -22,7 +22,7 @@ void disk_speed_describe(const struct broker *b, Weir__DiskSpeed *ret_message);
 void disk_speed_take(struct broker *b, uint32_t peer_id, const Weir__DiskSpeed *m);
 /* Of this node or a peer. One that reports none is healthy. */
 enum disk_grade disk_speed_grade(const struct broker *b, uint32_t node_id);
-/* The connected voters whose disks are not slow are a majority. */
+/* The connected voters with fast disks are a majority. */
 bool disk_speed_has_fast_majority(const struct broker *b, const struct group_member *members,
                                   unsigned n);
 

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/crc32c.h"
+#include "base/env_call.h"
 #include "base/system/files.h"
 #include "nodes/broker/access/table.h"
 
@@ -188,28 +189,84 @@ int cluster_file_load(struct env *env, const char *path, struct cluster *c,
     return rv;
 }
 
-int cluster_file_save(struct env *env, const char *dir, const char *path, const struct cluster *c,
-                      uint64_t cluster_id, struct error *err)
+static int replace_file(struct env *env, const char *dir, const char *path,
+                        const struct bytes *content, struct error *err)
 {
     char next[CONFIG_PATH_MAX + 64];
-    struct bytes out;
     struct env_file *file = NULL;
-    bytes_init(&out, CLUSTER_FILE_BYTES_MAX);
     (void)snprintf(next, sizeof(next), "%s.new", path);
-    cluster_encode(c, cluster_id, &out);
-    int rv = bytes_error(&out);
+    int rv = bytes_error(content);
     if (rv != 0) {
-        bytes_close(&out);
         return error_set(err, rv, "%s: %s", path, error_name(rv));
     }
     rv = env_file_open(env, next, ENV_OPEN_WRITE | ENV_OPEN_CREATE, &file, err);
     if (rv == 0) {
         rv = env_file_truncate(file, 0, err);
-        rv = rv == 0 ? env_file_pwrite(file, out.data, out.len, 0, err) : rv;
+        rv = rv == 0 ? env_file_pwrite(file, content->data, content->len, 0, err) : rv;
         rv = rv == 0 ? env_file_sync(file, err) : rv;
         env_file_close(file);
     }
-    bytes_close(&out);
     rv = rv == 0 ? env_rename(env, next, path, err) : rv;
     return rv == 0 ? env_dir_sync(env, dir, err) : rv;
+}
+
+int cluster_file_save(struct env *env, const char *dir, const char *path, const struct cluster *c,
+                      uint64_t cluster_id, struct error *err)
+{
+    struct bytes content;
+    bytes_init(&content, CLUSTER_FILE_BYTES_MAX);
+    cluster_encode(c, cluster_id, &content);
+    int rv = replace_file(env, dir, path, &content, err);
+    bytes_close(&content);
+    return rv;
+}
+
+struct cluster_saving {
+    struct env_call call;
+    struct env *env;
+    char dir[CONFIG_PATH_MAX], path[CONFIG_PATH_MAX + 32];
+    struct bytes content;
+    struct error err;
+    cluster_saved_cb cb; /* NULL: detached */
+    void *data;
+};
+
+static int saving_run(struct env_call *call)
+{
+    struct cluster_saving *s = call->data;
+    return replace_file(s->env, s->dir, s->path, &s->content, &s->err);
+}
+
+static void saving_done(struct env_call *call, int status)
+{
+    struct cluster_saving *s = call->data;
+    if (s->cb != NULL) {
+        s->cb(s->data, status, &s->err);
+    }
+    bytes_close(&s->content);
+    free(s);
+}
+
+struct cluster_saving *cluster_file_save_start(struct env *env, const char *dir, const char *path,
+                                               const struct cluster *c, uint64_t cluster_id,
+                                               cluster_saved_cb cb, void *data)
+{
+    struct cluster_saving *s = malloc(sizeof(*s));
+    if (s == NULL) {
+        return NULL;
+    }
+    *s = (struct cluster_saving){.call.data = s, .env = env, .cb = cb, .data = data};
+    (void)snprintf(s->dir, sizeof(s->dir), "%s", dir);
+    (void)snprintf(s->path, sizeof(s->path), "%s", path);
+    bytes_init(&s->content, CLUSTER_FILE_BYTES_MAX);
+    cluster_encode(c, cluster_id, &s->content);
+    env_call_start(env, 0, &s->call, saving_run, saving_done);
+    return s;
+}
+
+void cluster_saving_detach(struct cluster_saving *s)
+{
+    if (s != NULL) {
+        s->cb = NULL;
+    }
 }

@@ -38,4 +38,14 @@ int cluster_file_load(struct env *env, const char *path, struct cluster *c,
 int cluster_file_save(struct env *env, const char *dir, const char *path, const struct cluster *c,
                       uint64_t cluster_id, struct error *err);
 
+struct cluster_saving;
+typedef void (*cluster_saved_cb)(void *data, int status, const struct error *err);
+/* The same on an io thread; the arguments are copied. No other save may start before the callback,
+ * after which the result is freed. NULL: out of memory. */
+struct cluster_saving *cluster_file_save_start(struct env *env, const char *dir, const char *path,
+                                               const struct cluster *c, uint64_t cluster_id,
+                                               cluster_saved_cb cb, void *data);
+/* The write continues without its callback. NULL is allowed. */
+void cluster_saving_detach(struct cluster_saving *s);
+
 #endif

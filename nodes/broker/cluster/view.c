@@ -152,6 +152,7 @@ int cluster_view_open(struct cluster_view *m, struct broker *b, struct error *er
 
 void cluster_view_close(struct cluster_view *m)
 {
+    cluster_saving_detach(m->saving);
     env_defer_cancel(&m->fold);
     reread_stop(m);
     cluster_close(&m->cluster);
@@ -339,21 +340,53 @@ static void update_replicas(struct cluster_view *m)
     }
 }
 
+static void end_save(struct cluster_view *m, int status, const struct error *err)
+{
+    if (status != 0 && !m->has_save_failed) {
+        log_error("cluster_file_not_written", "reason=\"%s\"", err->text);
+    }
+    m->has_save_failed = status != 0;
+    m->unsaved = status != 0 || m->saving_changes != m->cluster.changes ||
+                 m->saving_cluster_id != m->cluster_id;
+    m->saved_ns = env_now_ns(m->broker->env);
+    if (!m->unsaved) {
+        (void)publish(m, NULL); /* the next tick retries */
+    }
+}
+
+static void on_saved(void *data, int status, const struct error *err)
+{
+    struct cluster_view *m = data;
+    m->saving = NULL;
+    if (m->broker->stopping) {
+        return;
+    }
+    end_save(m, status, err);
+    if (!m->unsaved && m->known) {
+        update_replicas(m);
+    }
+}
+
+/* A fast disk is waited for, so that the replicas change in the same turn. A slow one would delay
+ * pings and heartbeats. */
 static void save(struct cluster_view *m)
 {
     struct broker *b = m->broker;
+    const char *dir = b->config->data_dir;
     struct error err = {0};
-    int rv =
-        cluster_file_save(b->env, b->config->data_dir, m->path, &m->cluster, m->cluster_id, &err);
-    if (rv != 0 && !m->unsaved) {
-        log_error("cluster_file_not_written", "reason=\"%s\"", err.text);
+    m->unsaved = true;
+    if (m->saving != NULL) {
+        return;
     }
-    m->unsaved = rv != 0;
+    m->saving_changes = m->cluster.changes;
+    m->saving_cluster_id = m->cluster_id;
     m->saved_homes = home_table_version(m->cluster.homes);
-    m->saved_ns = env_now_ns(b->env);
-    if (rv == 0) {
-        (void)publish(m, NULL); /* the next tick retries */
+    if (disks_would_block(vote_log_disks(b->votes))) {
+        m->saving =
+            cluster_file_save_start(b->env, dir, m->path, &m->cluster, m->cluster_id, on_saved, m);
+        return;
     }
+    end_save(m, cluster_file_save(b->env, dir, m->path, &m->cluster, m->cluster_id, &err), &err);
 }
 
 static void notify_removed(struct cluster_view *m)

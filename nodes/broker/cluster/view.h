@@ -30,6 +30,9 @@ struct cluster_view {
     uint64_t done_ns;
     int64_t done_next; /* value of cluster.next at that time */
     bool unsaved;
+    bool has_save_failed;
+    struct cluster_saving *saving;              /* NULL: no write runs */
+    uint64_t saving_changes, saving_cluster_id; /* the state that it writes */
     bool unread; /* folding, or copying the first shard's view, has failed: tried again */
     uint64_t saved_homes, saved_ns; /* version of the homes in the file, and when it was written */
     bool unpublished;               /* the other shards lack the newest view */

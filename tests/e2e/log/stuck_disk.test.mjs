@@ -1,6 +1,6 @@
 // Three nodes under load, each with its own ext4 image. One node's disk is stuck, slow or broken:
 //   Stuck (the disk of the node with the most leaders is frozen): the others take over, and it wins
-//     no election. After the thaw it follows, catches up and leads its share again.
+//     no election. After the thaw it follows and catches up, but leads nothing for a while.
 //   Slow: only the node itself becomes slow.
 //   Broken (EIO): the others take over, and a new disk restores the node.
 // Nothing is lost or stored twice.
@@ -117,11 +117,22 @@ test('a node with a stuck disk loses its leaderships, and recovers', { timeout: 
   assert.equal(figures.led_while_frozen, 0);
   assert.equal(figures.won_while_frozen, 0);
 
+  const named = new RegExp(`${victim.name}: the data disk is (slow|frozen)`);
+  const other = cluster.nodes.find((n) => n !== victim);
+  for (const command of [['cluster', 'status'], ['doctor', 'cluster']]) {
+    await until(`${command[0]} names the disk`, async () => named.test((await cluster.run(other, ...command).catch((e) => e)).stdout));
+  }
+
   const back = {};
   load = producers('thawed');
   await allWrite(load);
   const thawed = Date.now();
   disk.thaw();
+  await until('its disk is recovering', async () => await victim.metric('weir_broker_disk_grade') === 1, 60_000);
+  await cluster.cli('cluster', 'balance', '--wait');
+  assert.equal(await won(victim), wins);
+  await victim.kill('SIGTERM'); // instead of waiting for five minutes
+  victim.start();
   await until('it leads again', async () => await leads(victim) > 0);
   back.leads_again_after_ms = Date.now() - thawed;
   await cluster.cli('cluster', 'balance', '--wait');

@@ -50,6 +50,16 @@ test('a node answers while files are made and removed on a frozen disk', async (
   assert.deepEqual(await bytesOf(node, first.path), video);
   assert.deepEqual([stored, await home.metric('weir_erasure_pending')], [false, 1]);
 
+  const isMediaDisk = (problem) => problem.kind === 'disk' && problem.subject === 'media';
+  await until('the status names the disk', async () => {
+    const { stdout } = await cluster.run(node, 'cluster', 'status', '--json').catch((e) => e);
+    return JSON.parse(stdout).problems.some((p) => p.node === home.name && isMediaDisk(p));
+  });
+  const headers = { 'X-Weir-Secret': cluster.secret };
+  const { nodes } = await (await node.fetch('/api/admin/nodes', { headers })).json();
+  assert.ok(nodes.find((n) => n.name === home.name).problems.some(isMediaDisk));
+  assert.equal((await home.fetch('/readyz')).status, 200);
+
   disk.thaw();
   assert.ok((await put).ok);
   assert.ok(existsSync(join(disk.at, '00/00000000000000ab/new.m4s~')));

@@ -72,6 +72,9 @@ static void slow_disk__recovers_after_five_healthy_minutes(void **state)
     assert_int_equal(grade_after(2, 700, 0), DISK_HEALTHY);
     assert_true(disks_is_suspect(&nodes[0].disks, now_ns));
     assert_int_equal(grade_after(4, 700, 0), DISK_SLOW);
+    const struct disk_report not_graded_yet = {.peak_ms = 700};
+    assert_false(disks_is_fast(&nodes[0].disks, &not_graded_yet));
+    assert_true(disks_is_fast(&nodes[0].disks, &nodes[1].disks.own));
     assert_int_equal(grade_after(299, 0, 0), DISK_RECOVERING);
     assert_int_equal(grade_after(5, 0, 0), DISK_HEALTHY);
 }

@@ -6,6 +6,7 @@
 
 #include <cmocka.h>
 
+#include "nodes/common/condition.h"
 #include "nodes/program/ready.h"
 
 static void ready_reasons__lists_every_reason(void **state)
@@ -61,9 +62,22 @@ static void ready_viewer_reasons__excuses_only_what_no_node_does_better(void **s
     assert_false(takes_viewers(&s));
 }
 
+static void missing_leader__is_blamed_on_a_slow_data_disk(void **state)
+{
+    static const struct config config = {.roles = CONFIG_ROLE_LOG, .log_shards = 1, .n_nodes = 1};
+    const struct node node = {.config = &config, .self = &config.nodes[0]};
+    (void)state;
+    metric_set(metric_gauge("weir_broker_no_controller", "", ""), 1);
+    metric_set(condition_disk_delay_ms(CONDITION_MEDIA_DISK), 2000);
+    assert_non_null(strstr(condition_hindrance(&node), "no leader"));
+    metric_set(condition_disk_delay_ms(CONDITION_DATA_DISK), 2000);
+    assert_non_null(strstr(condition_hindrance(&node), "slow disk"));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(missing_leader__is_blamed_on_a_slow_data_disk),
         cmocka_unit_test(ready_reasons__lists_every_reason),
         cmocka_unit_test(ready_viewer_reasons__excuses_only_what_no_node_does_better),
     };
