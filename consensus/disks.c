@@ -13,6 +13,7 @@
 #define REPORT_VALID_NS (3 * NS_PER_S)
 /* A sample is judged 1.5 s late. By then, peers that paused at the same time have reported it. */
 #define JUDGED_AFTER_SAMPLES 12
+#define SAMPLES_PER_PROBE    4
 #define SLOW_TOTAL_NS        (3 * NS_PER_S)
 #define TOTAL_NS_MAX         (4 * NS_PER_S)
 #define TOTAL_DECAY          60
@@ -126,7 +127,9 @@ static void judge(struct disks *d, uint32_t delay_ms, uint64_t now_ns)
         d->outlier_total_ns -= MIN(d->outlier_total_ns, DISKS_SAMPLE_NS / TOTAL_DECAY);
         return;
     }
-    d->outlier_total_ns = MIN(d->outlier_total_ns + DISKS_SAMPLE_NS, TOTAL_NS_MAX);
+    /* On an idle disk, several samples repeat one sync. Together they add only its duration. */
+    uint64_t added_ns = MIN(DISKS_SAMPLE_NS, delay_ms * NS_PER_MS / SAMPLES_PER_PROBE);
+    d->outlier_total_ns = MIN(d->outlier_total_ns + added_ns, TOTAL_NS_MAX);
     if (d->outlier_total_ns >= SLOW_TOTAL_NS) {
         d->slow_ns = now_ns;
     }

@@ -94,6 +94,16 @@ static void short_pauses__count_only_when_they_recur(void **state)
     }
 }
 
+static void moderate_delay__counts_only_when_it_is_frequent(void **state)
+{
+    (void)state;
+    for (unsigned i = 0; i < 60; i++) {
+        (void)grade_after(1, 250, 0);
+        assert_int_equal(grade_after(39, 0, 0), DISK_HEALTHY);
+    }
+    assert_int_equal(grade_after(10, 250, 0), DISK_SLOW);
+}
+
 static void disks_that_are_slow_together__stay_healthy(void **state)
 {
     (void)state;
@@ -121,6 +131,7 @@ int main(void)
         cmocka_unit_test_setup(short_pauses__count_only_when_they_recur, setup),
         cmocka_unit_test_setup(disks_that_are_slow_together__stay_healthy, setup),
         cmocka_unit_test_setup(peer_that_was_rolled_back__is_presumed_fit, setup),
+        cmocka_unit_test_setup(moderate_delay__counts_only_when_it_is_frequent, setup),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
