@@ -12,7 +12,6 @@ import { Activity } from '../golive/activity';
 import { About } from '../golive/about';
 import { EncoderNote, Health, useHealth } from '../golive/health';
 import { Key } from '../golive/key';
-import { Restream } from '../golive/restream';
 import { tabsOf } from '../golive/tabs';
 import { ask, channel, listFor, site, stream, type BroadcastList, type Viewers } from '../net/api';
 import { siteTime } from '../net/clock';
@@ -30,6 +29,7 @@ import { phase, studioChannel } from '../studio/state';
 import { t } from '../text';
 
 const Source = later(async () => (await import('../golive/source')).Source, () => null);
+const Restream = later(async () => (await import('../golive/restream')).Restream, () => null);
 const Chart = later(async () => (await import('../parts/chart')).Chart, () => <div class="chart-bed" aria-busy="true" />);
 const BrowserStudio = later(async () => (await import('../studio/panel')).Panel, () => null);
 
