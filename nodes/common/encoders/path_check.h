@@ -1,6 +1,7 @@
 /* Serves the call `path_check`: whether this node reaches all that a channel's parts need. That is
  * the leader of the channel's partition, and enough of its homes. The check writes nothing, so it
- * adds no load to slow disks, and does not fail because of them. Loop thread. */
+ * adds no load to slow disks, and does not fail because of them. Requests for one partition share
+ * a check that has just begun. Loop thread. */
 #ifndef NODES_COMMON_ENCODERS_PATH_CHECK_H
 #define NODES_COMMON_ENCODERS_PATH_CHECK_H
 

@@ -187,7 +187,7 @@ static void on_round(struct env_timer *timer)
     struct grace *g = timer->data;
     env_timer_start_aligned(timer, ROUND_US, on_round);
     if (!views_ready(g->node->views)) {
-        return;
+        return; /* also while the accounts are stopped: no encoder could return */
     }
     g->probes.round++;
     silence_round(g->silence, env_now_ns(g->node->env));

@@ -2,13 +2,14 @@
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { Cluster, until } from '../lib/cluster.mjs';
+import { total } from '../lib/metrics.mjs';
 import { SMALL, stream, studio } from '../lib/recording.mjs';
 
 const GRACE_S = 8;
 let cluster, channel, encoder, n1, others;
 
 const listing = () => n1.json('/api/channels/alice/broadcasts');
-const lateSeconds = () => n1.metric('weir_ingest_late_seconds_total');
+const lateSeconds = () => total(cluster, 'weir_ingest_late_seconds_total');
 
 async function publishes() {
   const playlist = async () => (await n1.get('/hls/alice/source.m3u8')).text();

@@ -27,6 +27,7 @@ set(cluster_wraps -Wl,--wrap=call_node,--wrap=call_cancel,--wrap=call_serve,--wr
 weir_test(ingest_failover SOURCES test_failover.c cluster_world.c current_view.c
   LIBS virtual_env ${view_wraps} ${cluster_wraps}
     -Wl,--wrap=weir_offsets,--wrap=call_hold,--wrap=call_wake,--wrap=client_node_silent_ns
+    -Wl,--wrap=call_state,--wrap=offsets_set_deadline
   DEPS nodes/ingest nodes/common nodes/homes views store media net clients/log log proto config base)
 weir_test(ingest_grace SOURCES test_grace.c cluster_world.c
   LIBS virtual_env ${cluster_wraps} -Wl,--wrap=views_ready,--wrap=views_partition

@@ -8,6 +8,7 @@
 #include <cmocka.h>
 
 #include "clients/log/controller.h"
+#include "clients/log/overload.h"
 #include "cluster_world.h"
 #include "nodes/common/encoders/path_check.h"
 #include "nodes/common/homes/isolation.h"
@@ -23,6 +24,8 @@ static struct world {
     struct weir_offsets_req *offsets;
     Weir__PathCheckReply reply;
     bool is_woken;
+    void *call_states[2][8];
+    unsigned n_requests, n_replies;
     uint32_t dead_id;
 } w;
 
@@ -46,6 +49,20 @@ uint64_t __wrap_client_node_silent_ns(struct weir_client *client, uint32_t node_
     return node_id == w.dead_id ? UINT64_MAX : 0;
 }
 
+__typeof__(offsets_set_deadline) __wrap_offsets_set_deadline;
+void __wrap_offsets_set_deadline(struct weir_offsets_req *req, uint64_t deadline_ns)
+{
+    assert_true(req == w.offsets && deadline_ns > env_now_ns(cluster.node.env));
+}
+
+__typeof__(call_state) __wrap_call_state;
+void *__wrap_call_state(struct incoming *in, size_t size)
+{
+    (void)in;
+    assert_true(size <= sizeof(w.call_states[0]));
+    return w.call_states[w.n_requests++ % 2];
+}
+
 __typeof__(call_hold) __wrap_call_hold;
 void __wrap_call_hold(struct incoming *in, void (*cb)(void *data), void *data)
 {
@@ -65,6 +82,7 @@ __typeof__(call_reply) __wrap_call_reply;
 void __wrap_call_reply(struct incoming *in, const ProtobufCMessage *reply)
 {
     (void)in;
+    w.n_replies++;
     w.reply = *(const Weir__PathCheckReply *)reply;
 }
 
@@ -193,6 +211,19 @@ static void path_check__fails_before_a_late_answer(void **state)
     w.offsets->cb(w.offsets, 0);
 }
 
+static void path_check__is_shared_by_the_channels_of_a_partition(void **state)
+{
+    const Weir__PathCheckRequest second = {.channel = message_text("bob")};
+    struct path_checks checks;
+    (void)state;
+    begin_check(&checks);
+    cluster.handler(cluster.handler_data, (struct incoming *)&w, &second);
+    assert_int_equal(cluster.n_calls, N_NODES - 1);
+    w.offsets->cb(w.offsets, 0);
+    path_checks_stop(&checks);
+    assert_int_equal(w.n_replies, 2);
+}
+
 static bool check_finds_isolation(void)
 {
     struct path_checks checks;
@@ -221,6 +252,7 @@ int main(void)
 {
 #define TEST(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
     const struct CMUnitTest tests[] = {
+        TEST(path_check__is_shared_by_the_channels_of_a_partition),
         TEST(node__is_isolated_if_only_the_brokers_of_enough_homes_answer),
         TEST(slow_disks__move_nothing_and_cost_few_calls),
         TEST(lost_quorum__moves_nothing_even_if_others_reconnect_first),
