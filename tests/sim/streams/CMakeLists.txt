@@ -20,4 +20,16 @@ list(REMOVE_ITEM with_faults ${PROJECT_SOURCE_DIR}/nodes/main.c)
 weir_streams_program(sim_streams_faults ${with_faults})
 target_compile_definitions(sim_streams_faults PRIVATE WEIR_FAULTS)
 
-add_test(NAME sim_streams COMMAND sim_streams --seed 1 --nodes 3 --only kill)
+add_test(NAME sim_streams COMMAND sim_streams --seed 5 --nodes 3 --only link)
+add_test(NAME sim_streams_pause COMMAND sim_streams --seed 2 --nodes 3 --only pause)
+add_test(NAME sim_streams_seeds COMMAND sim_streams --seeds 1..6 --nodes 3)
+add_test(NAME sim_streams_same_trace COMMAND sim_streams --seed 3 --only kill --twice)
+
+# The first two again, each without the mechanism that it needs. Only lost video or a lost encoder
+# counts as found; a crash does not.
+add_test(NAME sim_finds_no_detour
+  COMMAND sim_streams_faults --seeds 5..20 --nodes 3 --only link --fault no_detour --jobs 1 --expect-violation)
+add_test(NAME sim_finds_put_repeats
+  COMMAND sim_streams_faults --seeds 2..20 --nodes 3 --only pause --fault put_repeats --jobs 1 --expect-violation)
+set_tests_properties(sim_finds_no_detour sim_finds_put_repeats
+  PROPERTIES PASS_REGULAR_EXPRESSION "violation: (stalled|ended)")

@@ -163,16 +163,26 @@ static void report(const struct fault *f, struct viewer_loss loss, const char *v
                 verdict);
 }
 
+static struct viewer_loss worst_loss(const struct fault *f)
+{
+    return viewers_worst_loss(f->kind->reach == REACH_NODE ? f->node->id : 0);
+}
+
 static void check_loss(const struct fault *f)
 {
-    enum fault_reach reach = f->kind->reach;
-    struct viewer_loss loss = viewers_worst_loss(reach == REACH_NODE ? f->node->id : 0);
-    sim_say("fault: %s has cost %.1f s", f->kind->name, seconds(loss.ns));
-    if (reach != REACH_MAJORITY && loss.ns > LOSS_MAX_S * SIM_S) {
+    struct viewer_loss loss = worst_loss(f);
+    bool had_majority = f->kind->reach != REACH_MAJORITY;
+    if (had_majority && loss.ns > LOSS_MAX_S * SIM_S) {
         report(f, loss, "a majority was working");
-    } else if (reach == REACH_MAJORITY && loss.ns > f->length_ns + AFTERMATH_S * SIM_S) {
+    } else if (!had_majority && loss.ns > f->length_ns + AFTERMATH_S * SIM_S) {
         report(f, loss, "the fault was over");
     }
+}
+
+static void on_check(struct event *event)
+{
+    check_loss(event->data);
+    event_at(event, NULL, sim.now_ns + CHECK_NS, on_check, event->data);
 }
 
 static struct fault choose(const struct fault_kind *kind)
@@ -185,12 +195,14 @@ static struct fault choose(const struct fault_kind *kind)
 
 void fault_run(const struct fault_kind *kind)
 {
-    const struct fault f = choose(kind);
+    struct fault f = choose(kind);
+    struct event check = {0};
     unsigned slowness = f.node->disk.slow, disconnects = encoders_disconnects();
     sim_say("fault: %s for %.1f s, node n%u, peer n%u", kind->name, seconds(f.length_ns),
             f.node->id, f.peer->id);
     viewers_reset_losses();
     kind->inject(&f);
+    event_at(&check, NULL, sim.now_ns, on_check, &f);
     sim_run_until(sim.now_ns + f.length_ns);
 
     sim_say("fault: healed");
@@ -204,7 +216,8 @@ void fault_run(const struct fault_kind *kind)
     if (!run_until_steady(RECOVERY_LIMIT_S)) {
         report(&f, viewers_worst_loss(0), "the streams don't recover");
     }
-    check_loss(&f);
+    event_cancel(&check);
+    sim_say("fault: %s has cost %.1f s", kind->name, seconds(worst_loss(&f).ns));
     if (!kind->may_move_encoders && encoders_disconnects() > disconnects) {
         sim_violate(SIM_ENDED, "%s: an encoder was disconnected", kind->name);
     }

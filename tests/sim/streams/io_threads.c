@@ -12,8 +12,13 @@
 #define DISK_SYNCS_MAX 8
 #define JOB_NS         (50 * SIM_US) /* without its syncs */
 
-/* Calls have the queues below these. A file's address names its queue. */
-enum { QUEUE_DIRS = IO_CALL_QUEUES + CALL_KEYS_SLOW, QUEUE_NAMES };
+/* The first queue of each kind. A file's address names its queue. */
+enum {
+    QUEUE_SLOW = IO_CALL_QUEUES,
+    QUEUE_LIVE = QUEUE_SLOW + CALL_KEYS_SLOW,
+    QUEUE_DIRS = QUEUE_LIVE + CALL_KEYS_LIVE,
+    QUEUE_NAMES,
+};
 
 struct job {
     struct list link; /* waiting or running */
@@ -26,9 +31,14 @@ struct job {
 
 struct io_threads {
     struct list waiting, running;
-    unsigned n_running;
+    unsigned n_busy; /* of the shared threads */
     struct event dispatch;
 };
+
+static bool has_own_thread(const struct job *job)
+{
+    return job->queue >= QUEUE_LIVE && job->queue < QUEUE_DIRS;
+}
 
 static struct job *first_in_queue(struct list *jobs, uintptr_t queue)
 {
@@ -85,7 +95,7 @@ static void finish(struct job *job)
     }
     list_move_all(&threads->waiting, &rest);
     list_remove(&job->link);
-    threads->n_running--;
+    threads->n_busy -= !has_own_thread(job);
     event_at(&job->event, job->loop, sim.now_ns, on_completed, job);
     dispatch_soon(job->loop);
 }
@@ -121,7 +131,7 @@ static void begin(struct job *job)
     struct io_threads *threads = job->loop->io_threads;
     list_remove(&job->link);
     list_push_back(&threads->running, &job->link);
-    threads->n_running++;
+    threads->n_busy += !has_own_thread(job);
     perform(job);
     event_at(&job->event, job->loop, sim.now_ns + JOB_NS, on_step, job);
 }
@@ -132,10 +142,8 @@ static void on_dispatch(struct event *event)
     LIST_FOREACH_SAFE(it, next, &threads->waiting)
     {
         struct job *job = list_entry(it, struct job, link);
-        if (threads->n_running == IO_THREADS) {
-            return;
-        }
-        if (first_in_queue(&threads->running, job->queue) == NULL) {
+        bool finds_thread = has_own_thread(job) || threads->n_busy < IO_THREADS;
+        if (finds_thread && first_in_queue(&threads->running, job->queue) == NULL) {
             begin(job);
         }
     }
@@ -162,8 +170,13 @@ static void op_io_start(struct env *env, struct env_file *file, const char *path
 
 static void op_call_start(struct env *env, uint64_t key, struct env_io *io)
 {
-    bool is_slow = key >= CALL_KEY_SLOW_FIRST;
-    enqueue(env, is_slow ? IO_CALL_QUEUES + (key - CALL_KEY_SLOW_FIRST) : key % IO_CALL_QUEUES, io);
+    if (key >= CALL_KEY_SLOW_FIRST) {
+        enqueue(env, QUEUE_SLOW + (key - CALL_KEY_SLOW_FIRST), io);
+    } else if (key >= CALL_KEY_LIVE_FIRST) {
+        enqueue(env, QUEUE_LIVE + (key - CALL_KEY_LIVE_FIRST), io);
+    } else {
+        enqueue(env, key % IO_CALL_QUEUES, io);
+    }
 }
 
 static void block_loop_for(struct job *job)
