@@ -23,7 +23,8 @@ struct encoder {
     struct env_timer timer;
     struct env_stream *stream; /* NULL: it waits to connect */
     struct rtmp_client client;
-    uint32_t sent_ms; /* on this connection */
+    uint64_t next_period_ns; /* late timers must not slow the video down */
+    uint32_t sent_ms;        /* on this connection */
 };
 
 static struct encoder encoders[STREAMS_MAX];
@@ -82,7 +83,8 @@ static void put_period(struct encoder *e)
 static void on_period(struct env_timer *timer)
 {
     struct encoder *e = timer->data;
-    env_timer_start(timer, PERIOD_MS * UINT64_C(1000), on_period);
+    e->next_period_ns += PERIOD_MS * SIM_MS;
+    env_timer_start(timer, (e->next_period_ns - sim.now_ns) / SIM_US, on_period);
     if (e->client.state == RTMP_CLIENT_PUBLISHING) {
         put_period(e);
     }
@@ -107,6 +109,7 @@ static void on_connected(struct env_stream *stream, int status)
         return;
     }
     env_stream_read_start(stream, on_read);
+    e->next_period_ns = sim.now_ns;
     on_period(&e->timer);
 }
 

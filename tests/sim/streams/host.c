@@ -5,14 +5,18 @@
 #include <ftw.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <unistd.h>
 #include <uv.h>
 
+#include "base/crc32c.h"
 #include "base/env_uv.h"
 #include "base/logging.h"
+#include "base/map.h"
 #include "base/metrics.h"
 #include "base/system/cpu_limit.h"
 #include "base/system/resources.h"
+#include "base/system/time_gauge.h"
 #include "base/text/strbuf.h"
 #include "streams.h"
 #include "views/store.h"
@@ -63,6 +67,42 @@ WRAP(int, view_store_open,
     return __real_view_store_open(own, ret_store, ret_rebuilt, err);
 }
 
+/* A node's probe of its disk must wait for the simulated one. */
+WRAP(int, fdatasync, (int fd))
+{
+    (void)fd;
+    if (sim.running != NULL && sim.running->thread_syncs != NULL) {
+        ++*sim.running->thread_syncs;
+    }
+    return 0;
+}
+
+/* --- Hashes, which choose I/O queues. The real ones differ between processes. --- */
+
+WRAP(uint32_t, map_hash, (const void *key, size_t len))
+{
+    return crc32c(0, key, len);
+}
+
+WRAP(uint32_t, map_hash_text, (const char *text))
+{
+    return crc32c(0, text, strlen(text));
+}
+
+/* The linker does not redirect calls inside base/map.c. */
+WRAP(void *, map_get,
+     (const struct map *map, const char *text, size_t link_offset, size_t text_offset))
+{
+    MAP_FIND(it, map, __wrap_map_hash_text(text))
+    {
+        char *element = (char *)it - link_offset;
+        if (strcmp(element + text_offset, text) == 0) {
+            return element;
+        }
+    }
+    return NULL;
+}
+
 /* --- Processors --- */
 
 WRAP(void, resources_read, (struct resources * ret_resources))
@@ -98,6 +138,12 @@ WRAP(struct metric *, metric_gauge, (const char *name, const char *labels, const
 {
     char own[TEXT_SIZE];
     return __real_metric_gauge(name, labels_of_node(labels, own), help);
+}
+
+WRAP(struct metric *, metric_time_gauge, (const char *name, const char *labels, const char *help))
+{
+    char own[TEXT_SIZE];
+    return __real_metric_time_gauge(name, labels_of_node(labels, own), help);
 }
 
 WRAP(struct metric *, metric_counter, (const char *name, const char *labels, const char *help))

@@ -120,6 +120,8 @@ void nodes_configure(unsigned n_with_log)
         char path[PATH_SIZE];
         (void)snprintf(path, sizeof(path), "n%u", id);
         require(mkdir(path, 0700) == 0, "making a data folder");
+        (void)snprintf(path, sizeof(path), "n%u/store", id);
+        require(mkdir(path, 0700) == 0, "making a folder for the probes of the disk");
         (void)snprintf(path, sizeof(path), "n%u.conf", id);
         int fd = creat(path, 0600);
         require(fd >= 0, "writing a configuration");

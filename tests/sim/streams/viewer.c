@@ -41,6 +41,8 @@ static unsigned n_viewers;
 static void count_loss(struct viewer *v)
 {
     if (v->buffered_until_ns < sim.now_ns) {
+        sim_say("viewer of " CHANNEL_FORMAT " at n%u: stood for %" PRIu64 " ms", v->stream, v->node,
+                (uint64_t)((sim.now_ns - v->buffered_until_ns) / SIM_MS));
         v->lost_ns += sim.now_ns - v->buffered_until_ns;
         v->buffered_until_ns = sim.now_ns;
     }
