@@ -7,6 +7,7 @@
 #include "views/accounts/accounts.h"
 #include "views/chat/replay.h"
 #include "views/recording/recording.h"
+#include "views/stop/stop.h"
 
 #define WINDOW_MS        10000
 #define WINDOW_MS_MAX    30000
@@ -149,8 +150,9 @@ void chat_serve_replay(const struct endpoint_call *call)
         return;
     }
     bytes_init(&r.out, ANSWER_MAX);
-    int rc = views_ready(r.views) ? recording_open_listed(r.views, name, id, &r.recording)
-                                  : WEIR_EUNAVAILABLE;
+    int rc = views_running_are_ready(r.views)
+                 ? recording_open_listed(r.views, name, id, &r.recording)
+                 : WEIR_EUNAVAILABLE;
     rc = rc == 0 ? accounts_channel(r.views, name, &r.channel) : rc;
     rc = rc == 0 ? render(&r, (int64_t)from, (int64_t)to) : rc;
     recording_close(&r.recording);

@@ -33,6 +33,7 @@
 #include "proto/lifecycle.pb-c.h"
 #include "proto/private.pb-c.h"
 #include "views/accounts/accounts.h"
+#include "views/stop/stop.h"
 
 #define SESSIONS_MAX 1024
 #define ENCODERS_MAX 8 /* of one channel */
@@ -308,10 +309,21 @@ static void offer_placeholder(void *data, const struct lifecycle_channel *c, uin
 
 /* --- Cut off from the cluster --- */
 
+/* Other nodes may replace keys while the fold of `accounts` has stopped here. */
+static void check_keys_during_stop(struct ingest *in)
+{
+    for (const struct view_stop *s = NULL; (s = views_next_stop(in->node->views, s)) != NULL;) {
+        if (s->topic == VIEW_ACCOUNTS && s->is_local) {
+            on_accounts_skipped(in, s->topic, s->partition);
+        }
+    }
+}
+
 static void on_reach_check(struct env_timer *timer)
 {
     struct ingest *in = timer->data;
     env_timer_start_aligned(timer, REACH_CHECK_MS * 1000, on_reach_check);
+    check_keys_during_stop(in);
     if (reach_check(&in->reach, condition_silent_ns(in->node))) {
         log_event(in->reach.cut_off ? LOG_WARN : LOG_INFO,
                   in->reach.cut_off ? "ingest_cut_off" : "ingest_reaches_others", "sessions=%u",

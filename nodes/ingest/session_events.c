@@ -4,6 +4,7 @@
 #include "nodes/common/encoders/hold.h"
 #include "nodes/ingest/health_report.h"
 #include "nodes/ingest/session_priv.h"
+#include "views/stop/withheld.h"
 
 #define SUCCESSOR_TICKS (3 * TICKS_PER_S / 2) /* after its last question */
 #define TAKEN_OVER      "Another encoder took over the channel. Stop one of the two."
@@ -80,9 +81,14 @@ void session_on_key(struct session *s, const char *channel)
 {
     struct account_channel ch = {0};
     bool connected = s->state >= SESSION_PROBING && s->state <= SESSION_LIVE;
-    if (connected && (channel == NULL || is_of(s, channel)) && s->rank != RANK_PLACEHOLDER &&
-        session_account(s, &ch) == WEIR_EAUTH) {
+    if (!connected || (channel != NULL && !is_of(s, channel)) || s->rank == RANK_PLACEHOLDER) {
+        return;
+    }
+    const struct view_stop *stop = views_withhold(s->node->views, s->channel);
+    if (session_account(s, &ch) == WEIR_EAUTH) {
         session_dismiss(s, lost_right_text(s, &ch));
+    } else if (stop != NULL && stop->is_local) {
+        session_dismiss(s, "This server can't check the stream key now. Connect to another one.");
     }
 }
 

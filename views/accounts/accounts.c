@@ -64,7 +64,7 @@
 #include "views/accounts/priv.h"
 #include "views/accounts/standing.h"
 #include "views/limits/reservations.h"
-#include "views/stop/stop.h"
+#include "views/stop/withheld.h"
 #include "views/text.h"
 
 #define RANDOM_CHARS 43
@@ -401,7 +401,7 @@ int accounts_by_stream_key(struct views *views, const char *key,
     if (!account_secret_name(key, stream_key_prefix, name)) {
         return WEIR_EAUTH;
     }
-    if (views_stop_of_key(views, VIEW_ACCOUNTS, name) != NULL) { /* it may be revoked */
+    if (views_withhold_secrets(views, name)) {
         return WEIR_EUNAVAILABLE;
     }
     int rc = accounts_channel(views, name, &ch);

@@ -5,7 +5,7 @@
 
 #include "views/accounts/priv.h"
 #include "views/priv.h"
-#include "views/stop/stop.h"
+#include "views/stop/withheld.h"
 #include "views/text.h"
 
 /* --- Stored values --- */
@@ -336,7 +336,7 @@ int accounts_by_token(struct views *views, const char *token, struct account_ide
     if (!account_secret_name(token, ACCOUNT_TOKEN_PREFIX, user)) {
         return WEIR_EAUTH;
     }
-    if (views_stop_of_key(views, VIEW_ACCOUNTS, user) != NULL) { /* it may be revoked */
+    if (views_withhold_secrets(views, user)) {
         return WEIR_EUNAVAILABLE;
     }
     int rc = views_read_key(views, VIEW_ACCOUNTS, user, &txn);

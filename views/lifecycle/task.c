@@ -6,6 +6,7 @@
 #include "base/backoff.h"
 #include "proto/messages.h"
 #include "views/recording/priv.h"
+#include "views/stop/stop.h"
 #include "views/text.h"
 
 #define RETRY_FIRST_MS 1000
@@ -210,7 +211,7 @@ int tasks_each(struct views *views, enum task_kind kind, task_cb cb, void *data)
     int rc = 0;
     kind_key(&k, kind);
     for (uint32_t i = 0; rc == 0 && i < views_partitions(views, VIEW_LIFECYCLE); i++) {
-        if (views_hold(views, VIEW_LIFECYCLE, i)) {
+        if (views_can_read(views, VIEW_LIFECYCLE, i)) {
             rc = views_scan(views, VIEW_LIFECYCLE, i, &k, k.len, false, visit_task, &w);
         }
     }

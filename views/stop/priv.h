@@ -2,6 +2,7 @@
 #ifndef VIEWS_STOP_PRIV_H
 #define VIEWS_STOP_PRIV_H
 
+#include "base/map.h"
 #include "views/stop/stop.h"
 
 struct view_partition;
@@ -20,8 +21,8 @@ struct stop_state {
     struct weir_offsets_req end;
     struct view_submit verdict;
     /* withheld.c */
-    int64_t screened;          /* the offset behind the last record that was looked at */
-    struct withheld *withheld; /* NULL: nothing */
+    int64_t screened;    /* the offset behind the last record that was looked at */
+    struct map withheld; /* names */
     bool withholds_all, withholds_relays;
 };
 

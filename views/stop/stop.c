@@ -60,6 +60,12 @@ bool stop_forbids_reads(const struct view_partition *p)
            (p->topic == VIEW_CHAT || p->topic == VIEW_LEDGER || p->stop.needs_load);
 }
 
+bool views_can_read(const struct views *views, enum view_topic topic, uint32_t partition)
+{
+    return views_hold(views, topic, partition) &&
+           !stop_forbids_reads(view_partition_get(views, topic, partition));
+}
+
 static bool may_fold(const struct view_partition *p)
 {
     return !stop_is_at_record(p) || p->stop.is_retrying;
@@ -253,8 +259,8 @@ static void ask_other_nodes(struct view_partition *p)
 /* The tick then starts a consumer at the record. */
 static void retry(struct view_partition *p)
 {
-    if (p->stop.needs_load) {
-        (void)stop_load(p, NULL);
+    if (p->stop.needs_load && stop_load(p, NULL) == 0 && !p->stop.needs_load) {
+        view_partition_skipped(p);
     }
     if (!p->stop.needs_load) {
         consume_stop_partition(p);

@@ -32,6 +32,10 @@ const struct view_stop *views_stop_of_key(const struct views *views, enum view_t
 const struct view_stop *views_next_stop(const struct views *views,
                                         const struct view_stop *previous);
 
+/* For work on all partitions: it is held, and no stop forbids its reads. When a partition of
+ * `lifecycle` becomes readable again, listeners get `skipped`. */
+bool views_can_read(const struct views *views, enum view_topic topic, uint32_t partition);
+
 /* True for the request by which a stopped partition asks whether its stop is local. */
 bool views_submit_seeks_running(const struct view_submit *req);
 

@@ -10,12 +10,12 @@
 #include "views/priv.h"
 #include "views/rules.h"
 
-#define NAMES_MAX  256 /* beyond them, everything is withheld */
+#define NAMES_MAX  262144 /* beyond them, everything is withheld */
 #define BODY(name) WEIR__ACCOUNTS_RECORD__BODY_##name
 
 struct withheld {
-    unsigned n;
-    char names[NAMES_MAX][NAME_LEN_MAX + 1];
+    struct map_link link;
+    char name[NAME_LEN_MAX + 1];
 };
 
 enum effect { EFFECT_NONE, EFFECT_ON_KEY, EFFECT_ON_RELAYS, EFFECT_ON_CACHES };
@@ -30,7 +30,7 @@ static uint32_t body_of(const struct batch_record *record)
     return (tag[0] < 0x80 ? tag[0] : (tag[0] & 0x7fU) | (uint32_t)tag[1] << 7) >> 3;
 }
 
-/* Log-ins, keys and roles admit nobody during a stop, so their records have no effect here. */
+/* Log-ins and roles admit nobody during a stop, so their records have no effect here. */
 static enum effect effect_of(const struct batch_record *record)
 {
     if (rules_is_record(record)) {
@@ -42,7 +42,6 @@ static enum effect effect_of(const struct batch_record *record)
     case BODY(TOKEN_ISSUE):
     case BODY(TOKEN_REVOKE):
     case BODY(SESSIONS_END):
-    case BODY(STREAM_KEY_SET):
     case BODY(ROLE_SET):
     case BODY(FOLLOW_SET):
     case BODY(FOLLOWS_DROP):
@@ -69,21 +68,18 @@ static enum effect effect_of(const struct batch_record *record)
 
 static bool has_name(const struct stop_state *s, const char *name)
 {
-    for (unsigned i = 0; s->withheld != NULL && i < s->withheld->n; i++) {
-        if (strcmp(s->withheld->names[i], name) == 0) {
-            return true;
-        }
-    }
-    return false;
+    return MAP_GET(&s->withheld, name, struct withheld, name) != NULL;
 }
 
-static bool add_name(struct stop_state *s, const char *name)
+static bool add_name(struct stop_state *s, const char name[NAME_LEN_MAX + 1])
 {
-    if (s->withheld == NULL) {
-        s->withheld = calloc(1, sizeof(*s->withheld));
+    struct withheld *w = s->withheld.n < NAMES_MAX ? malloc(sizeof(*w)) : NULL;
+    if (w == NULL) {
+        return false;
     }
-    return s->withheld != NULL && s->withheld->n < NAMES_MAX &&
-           str_copy(s->withheld->names[s->withheld->n++], NAME_LEN_MAX + 1, name);
+    memcpy(w->name, name, sizeof(w->name));
+    map_add(&s->withheld, &w->link, map_hash_text(name));
+    return true;
 }
 
 static void purge(const struct views *views, const char *name)
@@ -135,8 +131,11 @@ void withheld_screen(struct view_partition *p, const struct batch_record *record
 
 void withheld_clear(struct view_partition *p)
 {
-    free(p->stop.withheld);
-    p->stop.withheld = NULL;
+    MAP_FOREACH(it, &p->stop.withheld)
+    {
+        map_remove(&p->stop.withheld, it);
+        free(container_of(it, struct withheld, link));
+    }
     p->stop.withholds_all = p->stop.withholds_relays = false;
     p->stop.screened = 0;
 }
@@ -189,6 +188,12 @@ const struct view_stop *views_withhold(struct views *views, const char *channel)
         stop = withhold_name(views, account.owner);
     }
     return stop;
+}
+
+bool views_withhold_secrets(const struct views *views, const char *name)
+{
+    return stopped_partition(views, name) != NULL &&
+           !(views->folding && views->site.topic == VIEW_ACCOUNTS);
 }
 
 bool views_withhold_relays(const struct views *views)

@@ -11,6 +11,9 @@
 
 /* The stop because of which nothing of the channel may be served; "": of the site. NULL: none. */
 const struct view_stop *views_withhold(struct views *views, const char *channel);
+/* True if a token or a stream key of this name can't be checked. A listener of `accounts` always
+ * can: it would otherwise miss the revocations among the records that have waited. */
+bool views_withhold_secrets(const struct views *views, const char *name);
 /* A relay may have lost its token or its trust. */
 bool views_withhold_relays(const struct views *views);
 

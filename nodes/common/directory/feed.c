@@ -173,7 +173,7 @@ static void begin_scan(struct work *work)
     part->has_clips = all_nodes_know_clips(d);
     d->refreshed_ns = 0;
     for (uint32_t p = 0; rc > 0 && p < views_partitions(d->node->views, VIEW_LIFECYCLE); p++) {
-        if (covers(part, VIEW_LIFECYCLE, p)) {
+        if (covers(part, VIEW_LIFECYCLE, p) && views_can_read(d->node->views, VIEW_LIFECYCLE, p)) {
             rc = findable_note_partition(&part->findable, p);
         }
     }

@@ -12,6 +12,7 @@
 #include "base/fault.h"
 #include "base/logging.h"
 #include "nodes/upkeep/recordings/recordings_priv.h"
+#include "views/stop/stop.h"
 #include "views/upload/upload.h"
 
 #define WAIT_US      250000u /* for the view, or after an error */
@@ -91,9 +92,9 @@ static int enqueue_deleted(void *data, const char *channel, uint64_t broadcast, 
 static bool load(struct erase *e)
 {
     struct views *views = e->recordings->node->views;
-    int rc = views_ready(views) ? 0 : WEIR_EUNAVAILABLE;
+    int rc = views_running_are_ready(views) ? 0 : WEIR_EUNAVAILABLE;
     for (uint32_t i = 0; rc == 0 && i < views_partitions(views, VIEW_LIFECYCLE); i++) {
-        if (!views_hold(views, VIEW_LIFECYCLE, i)) {
+        if (!views_can_read(views, VIEW_LIFECYCLE, i)) {
             continue;
         }
         rc = recordings_edited(views, i, enqueue, e);

@@ -13,6 +13,7 @@
 #include "nodes/upkeep/recordings/recordings_priv.h"
 #include "proto/calls/media.pb-c.h"
 #include "proto/messages.h"
+#include "views/stop/stop.h"
 
 #define LENGTH_MIN_US INT64_C(20000000)
 #define LENGTH_MAX_US INT64_C(86400000000)
@@ -130,7 +131,7 @@ static void divide_rerun(struct recordings *r, const char *channel, uint64_t rem
         return;
     }
     remember_rerun(r, c);
-    if (views_ready(r->node->views) && lifecycle_can_divide(c)) {
+    if (views_running_are_ready(r->node->views) && lifecycle_can_divide(c)) {
         request_division(r->node, c);
     }
 }
@@ -172,7 +173,7 @@ void running_event(struct recordings *r, const struct view_event *event)
         return;
     }
     const struct lifecycle_channel *c = lifecycle_live(node->views, record->channel);
-    if (c == NULL || !views_ready(node->views) || !node_serves_channel(node, c->name) ||
+    if (c == NULL || !views_running_are_ready(node->views) || !node_serves_channel(node, c->name) ||
         !views_support(node->views, VIEW_LIFECYCLE, c->name, VIEW_RULES_10)) {
         return;
     }

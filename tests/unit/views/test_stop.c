@@ -48,10 +48,21 @@ int __wrap_record_fold(const struct view_ops *ops, void *state, struct fold_txn 
     return strcmp(defect, "fail") == 0 ? error_set(err, WEIR_ECORRUPT, "made to fail") : rc;
 }
 
+static int check_unknown_token(void)
+{
+    struct account_identity identity;
+    const uint8_t random[ACCOUNT_RANDOM_SIZE] = {0};
+    uint8_t hash[ACCOUNT_HASH_SIZE];
+    char token[ACCOUNT_SECRET_MAX];
+    account_token_make("bob", random, token, hash);
+    return accounts_by_token(views, token, &identity);
+}
+
 static void on_event(void *data, const struct view_event *event)
 {
     (void)data;
     assert_int_equal(event->offset, n_events++);
+    assert_int_equal(check_unknown_token(), WEIR_EAUTH); /* listeners see revocations */
     if (defect != NULL && strcmp(defect, "listener") == 0 && event->offset == 1) {
         abort();
     }
@@ -140,6 +151,7 @@ static void failed_fold__stops_at_its_record_and_is_tried_again(void **state)
     assert_int_equal(accounts_user(views, "carol", &user), WEIR_ENOTFOUND);
     assert_int_equal(create_user("dave"), WEIR_EUNAVAILABLE);
     assert_int_equal(views_catch_up(views, VIEW_ACCOUNTS, "bob", &wait, NULL), WEIR_EUNAVAILABLE);
+    assert_int_equal(check_unknown_token(), WEIR_EUNAVAILABLE);
     assert_false(views_ready(views));
     assert_true(views_running_are_current(views));
 
@@ -190,6 +202,12 @@ static void stopped_accounts__withhold_what_unfolded_records_may_hide(void **sta
     (void)state;
     create_three_users();
     screen("river", WEIR__ACCOUNTS_RECORD__BODY_SUSPENSION);
+    for (unsigned i = 0; i < 300; i++) {
+        char name[NAME_LEN_MAX + 1];
+        (void)snprintf(name, sizeof(name), "boat%u", i);
+        screen(name, WEIR__ACCOUNTS_RECORD__BODY_STREAM_KEY_SET);
+        assert_non_null(views_withhold(views, name));
+    }
     screen("lake", WEIR__ACCOUNTS_RECORD__BODY_TOKEN_ISSUE);
     assert_non_null(views_withhold(views, "river"));
     assert_false(views_withhold_relays(views));
