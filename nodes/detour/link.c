@@ -15,7 +15,8 @@
 #define TICKS_PER_S      (1000000 / DETOUR_TICK_US)
 #define POLLS_PER_TICK   (DETOUR_TICK_US / SEARCH_POLL_US)
 #define LATE_POLLS_MIN   POLLS_PER_TICK
-#define LATE_POLLS_MAX   (4 * POLLS_PER_TICK)
+#define LATE_POLLS_MAX   (10 * POLLS_PER_TICK)
+#define CONNECT_POLLS    (6 * POLLS_PER_TICK)
 #define PAUSE_TICKS      TICKS_PER_S /* between checks; twice that after repeated failures */
 #define UNUSED_TICKS     (60 * TICKS_PER_S)
 #define CONNECT_TICKS    (3 * TICKS_PER_S)
@@ -52,7 +53,7 @@ struct detour_link {
     struct path_probe probe;
     struct path_search *search;
     struct env_timer poll;
-    unsigned n_polls, usual_polls;
+    unsigned n_polls, usual_polls, patience_polls;
     unsigned n_failures; /* checks in a row in which no path has passed */
     unsigned n_blocked;  /* of those, while other connections to the node worked */
 
@@ -176,9 +177,23 @@ static unsigned late_polls(const struct detour_link *l)
     return MIN(MAX(2 * l->usual_polls, LATE_POLLS_MIN), LATE_POLLS_MAX);
 }
 
+/* A probe that has to connect gets more time, unless it may be the first sign of a cut link. */
+static unsigned choose_patience(const struct detour_link *l)
+{
+    bool is_connected = path_probe_result(&l->probe) == PROBE_PASSED;
+    bool is_urgent = l->seen.has_stalled && !has_detour(l) && l->n_failures == 0;
+    if (l->n_blocked > 0) {
+        return LATE_POLLS_MAX;
+    }
+    return is_connected || is_urgent ? late_polls(l) : MAX(late_polls(l), CONNECT_POLLS);
+}
+
+/* The usual time is that of the fastest path, or a slow link would pass for a busy node. */
 static void note_pass(struct detour_link *l)
 {
-    l->usual_polls = (3 * l->usual_polls + MIN(l->n_polls, LATE_POLLS_MAX) + 1) / 4;
+    unsigned other_polls = l->search != NULL ? path_search_fastest_polls(l->search) : 0;
+    unsigned polls = other_polls != 0 ? other_polls : l->n_polls;
+    l->usual_polls = MAX(polls, l->usual_polls / 2);
     l->n_failures = l->n_blocked = 0;
     if (!has_detour(l)) {
         l->fault = FAULT_NONE;
@@ -222,7 +237,7 @@ static void poll_probe(struct detour_link *l)
         end_check(l);
         return;
     }
-    if (result == PROBE_RUNNING && l->n_polls < late_polls(l)) {
+    if (result == PROBE_RUNNING && l->n_polls < l->patience_polls) {
         return;
     }
     l->state = SEARCHING;
@@ -278,6 +293,7 @@ static struct config_address doubted_log_address(const struct detour_link *l)
 void detour_link_check(struct detour_link *l)
 {
     assert(l->state == RESTING);
+    l->patience_polls = choose_patience(l);
     l->target.log_address = doubted_log_address(l);
     l->seen = (struct detour_observations){0};
     l->state = PROBING;

@@ -27,7 +27,7 @@ struct path_search {
     uint32_t third_nodes[THIRD_NODES_MAX];
     unsigned n_third_nodes;
     enum { COMPARING, CONFIRMING } state;
-    unsigned n_polls, last_poll;
+    unsigned n_polls, last_poll, fastest_polls;
 };
 
 static void try_path(struct path_search *s, unsigned candidate, struct detour_path path)
@@ -106,6 +106,7 @@ static enum path_search_result compare(struct path_search *s)
     if (first_with(s, PROBE_PASSED) != NULL) {
         /* The current path gets at least the time that the other one has needed. */
         s->state = CONFIRMING;
+        s->fastest_polls = s->n_polls;
         s->last_poll = s->n_polls + MAX(CONFIRM_POLLS_MIN, s->n_polls);
         path_probe_start(&s->confirmation, s->target, s->current->sockets.path);
         try_small_packets(s); /* tells the cause */
@@ -140,6 +141,11 @@ struct detour_path path_search_best(const struct path_search *s)
 bool path_search_small_packets_pass(const struct path_search *s)
 {
     return path_probe_result(&s->candidates[WITH_SMALL_PACKETS]) == PROBE_PASSED;
+}
+
+unsigned path_search_fastest_polls(const struct path_search *s)
+{
+    return s->fastest_polls;
 }
 
 void path_search_free(struct path_search *s)

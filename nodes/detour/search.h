@@ -27,6 +27,8 @@ enum path_search_result path_search_poll(struct path_search *s);
 /* After SEARCH_FOUND: the best path, and whether small packets get through without a third node. */
 struct detour_path path_search_best(const struct path_search *s);
 bool path_search_small_packets_pass(const struct path_search *s);
+/* The polls that the fastest other path has needed; 0: none has passed. */
+unsigned path_search_fastest_polls(const struct path_search *s);
 /* May be NULL. */
 void path_search_free(struct path_search *s);
 

@@ -9,6 +9,7 @@
 #include <assert.h>
 #include <errno.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "base/address.h"
 #include "base/system/socket_options.h"
@@ -139,10 +140,20 @@ static int dial_tunnel(struct stream *s, struct error *err)
                              &s->tunnel_request, err);
 }
 
+/* A plain tunnel through the target's HTTP port is only for its other ports. */
+static bool needs_tunnel(const struct stream *s, struct detour_path path)
+{
+    struct detour_node via;
+    if (path.has_small_packets || !detour_table_get(s->sockets->table, path.via, &via)) {
+        return path.via != 0;
+    }
+    return via.internal.port != s->to.port || strcmp(via.internal.host, s->to.host) != 0;
+}
+
 static int dial(struct stream *s, struct error *err)
 {
     struct env *inner = s->sockets->inner;
-    if (s->path.via != 0) {
+    if (needs_tunnel(s, s->path)) {
         return dial_tunnel(s, err);
     }
     if (s->path.has_small_packets) {
@@ -349,6 +360,8 @@ static void on_tick(struct env_timer *timer)
         const struct detour_path path = detour_table_path(d->table, s->node_id);
         if (detour_path_equals(path, s->path)) {
             observe(s, stall_tick(&s->detector));
+        } else if (!needs_tunnel(s, s->path) && !needs_tunnel(s, path)) {
+            s->path = path;
         } else if (s->state == STREAM_DIALLING) {
             dial_again(s, path);
         } else {

@@ -9,7 +9,7 @@
 #include "nodes/edge/instant/source.h"
 #include "views/lifecycle/lifecycle.h"
 
-#define DIAL_TIMEOUT_MS 1000
+#define DIAL_TIMEOUT_MS 2500 /* a detour has two TLS handshakes */
 #define SILENT_MS       3000
 
 struct from_worker {

@@ -340,7 +340,10 @@ static void equally_slow_links__get_no_detour(void **state)
     (void)state;
     set_rule(1, 2, (struct rule){.period_ms = 400});
     set_rule(3, 2, (struct rule){.period_ms = 400});
-    run(60000);
+    run(10000);
+    network.n_connects = 0;
+    run(45000);
+    assert_int_equal(network.n_connects, 0);
     assert_int_equal(client.n_errors, 0);
 }
 
@@ -380,7 +383,7 @@ static void http_port_blocked_for_all__is_reported(void **state)
 {
     (void)state;
     network.rules[1][2] = network.rules[3][2] = (struct rule){RULE_DROP, .port = HTTP_PORT};
-    run(20000);
+    run(25000);
     assert_string_equal(report(), "n2:8080 unreachable, no detour works");
     heal();
     run(5000);
@@ -392,7 +395,7 @@ static void failed_detour__is_left_at_once(void **state)
 {
     (void)state;
     cut(1, 2);
-    run(5000);
+    run(10000);
     heal();
     cut(1, 3);
     run(DETOUR_MS);
