@@ -1,5 +1,5 @@
-/* Tests one path to one node: it exchanges full-size packets with the node's HTTP port, and can also
- * connect to a port of its log. The owner polls the result. Front loop. */
+/* Tests one path to one node: it exchanges full-size packets with the node's HTTP port, and can
+ * also connect to a port of its log. The owner polls the result. Front loop. */
 #ifndef NODES_DETOUR_PROBE_H
 #define NODES_DETOUR_PROBE_H
 

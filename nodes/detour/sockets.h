@@ -20,7 +20,8 @@ int detour_sockets_new(struct env *env, struct env *inner, struct detour_table *
 void detour_sockets_free(struct detour_sockets *sockets);
 struct env *detour_sockets_env(struct detour_sockets *sockets);
 
-/* An env that only connects, always on one path, and reports nothing. Its streams may outlive it. */
+/* An env that only connects, always on one path, and reports nothing. Its streams may outlive
+ * it. */
 struct detour_fixed_path {
     struct env env;
     struct detour_sockets *sockets;

@@ -4,8 +4,8 @@
  * Times are microseconds of the own monotonic clock. Between processes they travel as ages, so no
  * clocks are compared. A delay in the network only makes a stamp stricter.
  *
- * A scope (control/scope.h) can lag behind that time, when its partition has no leader or is not folded.
- * Only the requests of that scope wait then. Loop thread. */
+ * A scope (control/scope.h) can lag behind that time, when its partition has no leader or is not
+ * folded. Only the requests of that scope wait then. Loop thread. */
 #ifndef NODES_UPSTREAM_CONFIRMATION_H
 #define NODES_UPSTREAM_CONFIRMATION_H
 
@@ -53,7 +53,8 @@ bool confirmation_is_current(const struct confirmation *c);
 void confirmation_advance(struct confirmation *c, int64_t at_us);
 void confirmation_advance_scopes(struct confirmation *c, int64_t at_us,
                                  const struct confirmation_lags *lags);
-/* The time at which it is confirmed for a scope or SCOPE_ALL, for a channel's video, or for a request. */
+/* The time at which it is confirmed for a scope or SCOPE_ALL, for a channel's video, or for a
+ * request. */
 int64_t confirmation_of(const struct confirmation *c, unsigned scope);
 int64_t confirmation_of_channel(const struct confirmation *c, const char *channel);
 int64_t confirmation_of_request(const struct confirmation *c, struct http_exchange *ex);

@@ -39,7 +39,8 @@ struct upstream_hop {
  * channel. A path never goes to another relay, which could change the page's scripts. With NULL it
  * is a node: for everything with a log-in. WEIR_EUNAVAILABLE: there is none. */
 int upstream_choose(struct upstream *u, const char *key, struct upstream_hop *ret_hop);
-/* A node that is none of the `n` hops in `tried`, and is worth a try (health.h). WEIR_EUNAVAILABLE: there is none. */
+/* A node that is none of the `n` hops in `tried`, and is worth a try (health.h). WEIR_EUNAVAILABLE:
+ * there is none. */
 int upstream_choose_other_node(struct upstream *u, const char *key,
                                const struct upstream_hop *tried, unsigned n,
                                struct upstream_hop *ret_hop);
@@ -61,7 +62,8 @@ void upstream_stamp_all(struct upstream *u);
 /* The lease: the cluster has recently confirmed that this relay has missed no purge. Always true in
  * a node. */
 bool upstream_is_confirmed(const struct upstream *u);
-/* False: the lease leaves out the scope of this channel's video, or of this request (control/scope.h). */
+/* False: the lease leaves out the scope of this channel's video, or of this request
+ * (control/scope.h). */
 bool upstream_covers_channel(const struct upstream *u, const char *channel);
 bool upstream_covers_request(const struct upstream *u, struct http_exchange *ex);
 /* The request comes from a child relay or a sibling, not from a viewer. */

@@ -85,7 +85,8 @@ void upstream_nodes_learn_homes(struct upstream *u, const json_t *table);
 bool upstream_nodes_have_home(const struct upstream *u, uint64_t hop_id);
 
 /* --- to_homes.c */
-/* The first home that is not in `tried`, among those with the best health_rank. False: there is none. */
+/* The first home that is not in `tried`, among those with the best health_rank. False: there is
+ * none. */
 bool to_homes_choose(struct upstream *u, const char *key, const struct upstream_hop *tried,
                      unsigned n_tried, struct upstream_hop *ret_hop);
 bool to_homes_have(const struct upstream *u, uint64_t hop_id);

@@ -9,7 +9,8 @@ _Static_assert(DISKS_SAMPLE_NS / 1000 == BROKER_SWEEP_US, "each sweep takes one 
 
 #define QUEUED_MS_MAX 10000
 
-/* Longer delays count only while no sync completes. A long queue must not pass for a frozen disk. */
+/* Longer delays count only while no sync completes. A long queue must not pass for a frozen
+ * disk. */
 static uint32_t shown_delay_ms(const struct disk_report *own)
 {
     uint32_t limit_ms = MAX(own->synced_ago_ms, QUEUED_MS_MAX);

@@ -21,7 +21,8 @@ struct cache_options {
     struct outbounds *outbounds;
     struct forwarder *forwarder; /* gets the requests that can't share an answer */
     struct positions *positions; /* shared with the relay's other processes */
-    /* Stored and arriving answers. The latter may take a half (see forward_limit), and a single one an eighth. */
+    /* Stored and arriving answers. The latter may take a half (see forward_limit), and a single one
+     * an eighth. */
     size_t bytes_max;
     size_t waiting_max; /* bytes of the requests that wait */
     /* Each request for the whole playlist of a running broadcast is checked with the hop. */

@@ -21,7 +21,7 @@
 #define COMPLAIN_NS    10000000000u
 #define SLOW_FACTOR    4       /* times the duration of the last renewal */
 #define DIAL_TIMEOUTS  2       /* TCP and TLS need more round trips than a renewal */
-#define LAG_US         3000000 /* of a scope, before another node is tried; longer than an election */
+#define LAG_US         3000000 /* of a scope, before another node is tried; exceeds an election */
 #define STAY_MIN_US    1000000
 #define STAY_MAX_US    30000000
 

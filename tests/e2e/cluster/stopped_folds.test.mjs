@@ -74,7 +74,7 @@ after(async () => {
   await cluster?.stop();
 });
 
-test('after two crashes a node starts without the partition, until the marks are deleted', async () => {
+test('two crashes stop the partition at that node, until the marks are deleted', async () => {
   const [n1, n2, n3] = cluster.nodes;
   const library = join(cluster.dir, 'crashing_fold.so');
   const source = join(top, 'tests/e2e/cluster/crashing_fold.c');

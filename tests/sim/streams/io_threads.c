@@ -1,5 +1,5 @@
-/* The I/O threads of a loop, with the queues and the order of base/uv/io.c. All threads of a machine
- * share a disk that runs only a few syncs at once, so it can be overloaded.
+/* The I/O threads of a loop, with the queues and the order of base/uv/io.c. All threads of a
+ * machine share a disk that runs only a few syncs at once, so it can be overloaded.
  *
  * A thread carries out a job at once, and then stays busy for each of the job's syncs. */
 #include <stdlib.h>

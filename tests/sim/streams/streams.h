@@ -3,7 +3,8 @@
  *   encoder.c -RTMP-> `weir node`, unchanged, on three to five machines -LL-HLS-> viewer.c
  *
  * faults.c injects one fault after another, and bounds the video that each may cost. The other
- * files replace what a node takes from outside its env: loops, I/O threads, workers and the host. */
+ * files replace what a node takes from outside its env: loops, I/O threads, workers and the
+ * host. */
 #ifndef TESTS_SIM_STREAMS_STREAMS_H
 #define TESTS_SIM_STREAMS_STREAMS_H
 

@@ -1,4 +1,5 @@
-/* LL-HLS viewers. Each stays at one node, where it makes blocking reloads and fetches every new part.
+/* LL-HLS viewers. Each stays at one node, where it makes blocking reloads and fetches every new
+ * part.
  *
  * A viewer plays in real time from a small buffer, and counts the time in which that is empty. So a
  * stream that only crawls loses time, too. */
