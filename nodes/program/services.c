@@ -1,5 +1,6 @@
 #include "nodes/program/services.h"
 
+#include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -347,6 +348,7 @@ static void stop_next(void *services)
             service.stop(s->states[s->n_started], stop_next, s);
             return;
         }
+        assert(service.close != NULL);
         service.close(s->states[s->n_started]);
     }
     void (*cb)(void *data) = s->cb;
