@@ -43,6 +43,9 @@ before(() => {
   for (const built of ['tests/e2e/node_modules', 'clients/web/dist']) {
     symlinkSync(join(top, built), join(sources, built));
   }
+  // A released test expects this generated page to list the running program's options.
+  const commands = 'docs/reference/cli.md';
+  writeFileSync(join(sources, commands), readFileSync(join(top, commands)));
   DIFFERENCES.forEach(applyDifference);
 });
 after(() => rmSync(sources, { recursive: true, force: true }));
