@@ -27,7 +27,8 @@ async function stalled(t, { servers = SERVERS, players = 1, viewers = 1, ...stat
     if (pathname === '/api/nodes') return { ok: true, status: 200, json: () => ({ nodes }) };
     world.asked.push(at);
     const isRefused = pathname === '/readyz/viewers' && unready.includes(at);
-    return { status: isRefused ? 503 : 200, text: () => playlist(ahead.includes(at) ? 4 : 2) };
+    const text = () => playlist(ahead.includes(at) ? 4 : 2);
+    return { status: isRefused ? 503 : 200, text };
   };
   leave(origin(), A);
   await learn();
