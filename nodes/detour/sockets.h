@@ -1,7 +1,7 @@
 /* An env whose outgoing connections take the paths of a table (table.h).
  *
  * It wraps the sockets of another env, and reports connections that stall. When the path to a node
- * changes, the readers of its connections get -ECONNRESET, and connect again as after any error.
+ * changes, connections that must move report -ECONNRESET. Their owners then connect again.
  * Listeners and their streams are those of the wrapped env. One loop thread. */
 #ifndef NODES_DETOUR_SOCKETS_H
 #define NODES_DETOUR_SOCKETS_H
