@@ -6,6 +6,7 @@ import { simulatedTime } from './time.mjs';
 const SERVERS = ['http://a.test', 'http://b.test', 'http://c.test'];
 const START = Date.parse('2030-01-01T00:00:00Z');
 globalThis.location = new URL(SERVERS[0]);
+globalThis.window = {};
 globalThis.document = { cookie: '', documentElement: {} };
 const { Failover, noteAudience, positionOf, learn, leave, origin } = await load([
   'player/failover.ts',
@@ -50,13 +51,15 @@ test('a position counts the parts of a complete segment once', () => {
   assert.equal(positionOf('river is not live'), undefined);
 });
 
-test('a player moves once, to the server that is ahead', async (t) => {
-  const world = await stalled(t, { ahead: [C] });
-  await world.pass(1700);
-  assert.deepEqual(world.reconnects, [C]);
-  await world.pass(60_000);
-  assert.deepEqual(world.reconnects, [C]);
-});
+for (const ahead of [B, C]) {
+  test(`a player moves once, to ${ahead}, which is ahead`, async (t) => {
+    const world = await stalled(t, { ahead: [ahead] });
+    await world.pass(1700);
+    assert.deepEqual(world.reconnects, [ahead]);
+    await world.pass(60_000);
+    assert.deepEqual(world.reconnects, [ahead]);
+  });
+}
 
 test('while the encoder pauses, a player stays, and asks less and less', async (t) => {
   const world = await stalled(t);

@@ -1,10 +1,14 @@
 // Loads a module of src/ that needs no browser: esbuild, which Vite brings along, turns it into JavaScript.
-import { webcrypto } from 'node:crypto';
+import { createHash, webcrypto } from 'node:crypto';
 import { build } from 'esbuild';
 import { fileURLToPath } from 'node:url';
 import { INDEX, moduleCode } from '../tools/texts/plugin.mjs';
 
 globalThis.crypto ??= webcrypto; // Node 18 lacks it
+
+// Pauses and the choice of servers are random. Each run of a test gets the same numbers.
+let draws = 0;
+Math.random = () => createHash('sha256').update(String(draws++)).digest().readUInt32BE() / 2 ** 32;
 
 function textsIn(language) {
   return {
