@@ -98,6 +98,19 @@ static int choose_protocol(SSL *ssl, const unsigned char **out, unsigned char *o
     return rv == OPENSSL_NPN_NEGOTIATED ? SSL_TLSEXT_ERR_OK : SSL_TLSEXT_ERR_NOACK;
 }
 
+/* A certificate without a chain gets its issuers from `tls.ca`. The root is left out, because the
+ * peer has it already and would only spend time parsing it. */
+static void complete_chain(SSL_CTX *ctx)
+{
+    STACK_OF(X509) *chain = NULL;
+    (void)SSL_CTX_get0_chain_certs(ctx, &chain);
+    if (sk_X509_num(chain) <= 0) {
+        const long flags = SSL_BUILD_CHAIN_FLAG_NO_ROOT | SSL_BUILD_CHAIN_FLAG_IGNORE_ERROR;
+        (void)SSL_CTX_build_cert_chain(ctx, flags); /* tls_net_suits reports a broken chain */
+        ERR_clear_error();
+    }
+}
+
 int tls_context_new(const struct tls_files *files, SSL_CTX **ret_ctx, struct error *err)
 {
     SSL_CTX *ctx = SSL_CTX_new(TLS_method());
@@ -115,14 +128,15 @@ int tls_context_new(const struct tls_files *files, SSL_CTX **ret_ctx, struct err
     (void)SSL_CTX_set_mode(ctx, SSL_MODE_RELEASE_BUFFERS);
     (void)SSL_CTX_set_options(ctx, SSL_OP_NO_RENEGOTIATION | SSL_OP_NO_COMPRESSION);
     (void)SSL_CTX_set_session_cache_mode(ctx, SSL_SESS_CACHE_OFF);
+    /* OpenSSL would otherwise build and verify its own chain in each handshake. */
+    (void)SSL_CTX_set_mode(ctx, SSL_MODE_NO_AUTO_CHAIN);
     if (files->ca != NULL) {
+        complete_chain(ctx);
         /* Links live long, and each handshake authenticates both sides: no session resumption. */
         (void)SSL_CTX_set_num_tickets(ctx, 0);
         SSL_CTX_set_verify(ctx, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, NULL);
     } else {
         (void)SSL_CTX_set_num_tickets(ctx, 1);
-        /* The file holds the chain. OpenSSL would else search for one in each handshake. */
-        (void)SSL_CTX_set_mode(ctx, SSL_MODE_NO_AUTO_CHAIN);
         tls_tickets_set_keys(ctx);
         SSL_CTX_set_alpn_select_cb(ctx, choose_protocol, NULL);
     }
