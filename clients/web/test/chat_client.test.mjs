@@ -30,7 +30,7 @@ globalThis.location = new URL('http://site.test/');
 globalThis.document = { ...target, cookie: '', documentElement: {} };
 globalThis.window = { ...target, setInterval, setTimeout };
 globalThis.fetch = () => Promise.resolve(new Response('{"nodes": []}'));
-const { ChatClient } = await load('chat/client.ts');
+const { ChatClient, noteAudience } = await load(['chat/client.ts', 'net/crowd.ts']);
 
 test('a false offset from a relay hides no events after the next join', async (t) => {
   const seen = [];
@@ -124,4 +124,17 @@ test('an unanswered message is sent again at another server', async (t) => {
   await world.pass(4200);
   assert.ok(world.all[0].isClosed);
   assert.equal(world.all.find((socket) => !socket.isClosed).sent.at(-1).nonce, nonce);
+});
+
+test('in a large audience, only those who write look for another server at once', async (t) => {
+  const world = await balanced(t);
+  noteAudience('room', Infinity);
+  t.after(() => noteAudience('room', 0));
+  world.next = { node: 'n2' };
+  world.all[0].answer({ type: 'delivery', stalled: true });
+  await world.pass(3000);
+  assert.equal(world.all.length, 1);
+  world.client.do({ type: 'send', text: 'ahoy' });
+  await world.pass(7000);
+  assert.ok(world.all[0].isClosed);
 });

@@ -12,6 +12,7 @@ const { Failover, noteAudience, positionOf, learn, leave, origin } = await load(
   'player/failover.ts',
   'player/position.ts',
   'net/nodes.ts',
+  'net/crowd.ts',
 ]);
 const [A, B, C] = SERVERS;
 
@@ -102,4 +103,26 @@ test('behind one name, a player connects again when that name has newer video', 
   const world = await stalled(t, { servers: [A], ahead: [A] });
   await world.pass(60_000);
   assert.deepEqual(world.reconnects, [A]);
+});
+
+test('while no relay is ready, a large audience stays away from the nodes', async (t) => {
+  const app = await load(['player/failover.ts', 'net/crowd.ts', 'net/delivery.ts', 'net/nodes.ts']);
+  const pass = simulatedTime(t);
+  const site = { nodes: [{ http: 'a.test' }], relays: [{ public: B }, { public: C }] };
+  globalThis.window.setInterval = () => 0;
+  globalThis.fetch = async () => ({ ok: true, status: 200, json: () => site, text: () => '' });
+  await app.learn();
+  t.after(app.follow('river'));
+  await app.steering('river');
+  app.noteAudience('river', Infinity);
+
+  const asked = new Set();
+  globalThis.fetch = async (url) => {
+    asked.add(new URL(url).origin);
+    return { status: 503, text: () => '' };
+  };
+  const reception = () => ({ playlist: '/hls/river/source.m3u8', origin: B, position: START });
+  new app.Failover({ reception, reconnect: assert.fail }).begin();
+  await pass(30_000);
+  assert.deepEqual([...asked].sort(), [B, C]);
 });

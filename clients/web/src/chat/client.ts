@@ -2,6 +2,7 @@
 // behind the last offset seen: nothing is missed, nothing comes twice. What was not acknowledged is sent again under its nonce,
 // which the room counts once. The client also leaves a server that answers but delivers nothing, if another one has the room.
 import { backoffMs, jittered } from '../net/backoff';
+import { isSampled } from '../net/crowd';
 import * as delivery from '../net/delivery';
 import { Heartbeat } from '../net/heartbeat';
 import * as nodes from '../net/nodes';
@@ -299,6 +300,7 @@ export class ChatClient {
   private async search(round: Round): Promise<void> {
     const { socket } = this;
     if (!socket || socket.readyState !== WebSocket.OPEN) return;
+    if (this.outbox.waiting().length === 0 && !isSampled(this.room, round)) return;
     const to = round.choose(this.candidates(round)) ?? this.from;
     const name = await serverWithRoom(to, this.room, this.token);
     const isSame = to === this.from && name === this.node; // a repeated command would only add to its load

@@ -1,5 +1,6 @@
 // Moves a player that gets no live video to a server that has some (docs/reference/player.md).
 // While the encoder pauses, no server is ahead, and the player stays.
+import { isSampled } from '../net/crowd';
 import * as delivery from '../net/delivery';
 import { sleep } from '../net/nodes';
 import { readiness, type Readiness } from '../net/readiness';
@@ -10,8 +11,6 @@ const PAUSES = { firstMs: 500, maxMs: 20_000, factor: 1.5 };
 const AHEAD_MS = 400;
 const GRACE_MS = 200; // after a pause, video reaches the servers at slightly different times
 const CONGESTED_ROUNDS = 2;
-/** So many viewers of a channel ask another server in round 0, and twice as many in each next. */
-const SAMPLE = 2000;
 
 export interface Reception {
   /** The media playlist of the awaited rendition. */
@@ -28,17 +27,6 @@ export interface Receiver {
   reception(): Reception | undefined;
   /** Repeats the open requests at the server that is in use now. */
   reconnect(): void;
-}
-
-const audiences = new Map<string, number>();
-
-export function noteAudience(channel: string, viewers: number): void {
-  audiences.set(channel, viewers);
-}
-
-/** Asking another server costs it a TLS handshake, so a large audience must not do that at once. */
-function isSampled(channel: string, round: Round): boolean {
-  return Math.random() * (audiences.get(channel) ?? 0) < SAMPLE * 2 ** round.number;
 }
 
 export class Failover {
@@ -75,6 +63,10 @@ export class Failover {
     const asksPeer = isSampled(channel, round);
     if (asksPeer) void this.moveIfAhead(peer, reception, round, own);
     if ((await own) === 'ready' || round.isOutdated()) return;
+    // Without a quorum no relay is ready, and the nodes are not sized for the relays' audience.
+    if (!asksPeer && delivery.usesRelay(channel)) {
+      return this.moveIfAhead(peer, reception, round, own);
+    }
 
     const other = round.choose(delivery.others(channel, origin));
     if (other === undefined) {

@@ -4,7 +4,7 @@ import type { Stream } from '../net/api';
 import { backoffMs } from '../net/backoff';
 import { SiteImage } from '../parts/site_image';
 import { t } from '../text';
-import { noteAudience } from './failover';
+import { noteAudience } from '../net/crowd';
 import { findPoster, picture } from './picture';
 import { Player } from './player';
 import { Reporter } from './quality/reporter';
