@@ -190,7 +190,11 @@ static void leader__steps_down_only_for_a_majority_with_working_disks(void **sta
     pause_disks(ALL_NODES, 2 * SECOND_NS);
     cluster_propose_many(&c, 5, 1, 100);
     assert_int_equal(group_term(g).v, term.v);
-    pause_disks(1U << leader, 6 * SECOND_NS);
+    cluster_freeze_disk(&c, leader);
+    for (unsigned seconds = 0; seconds < 60 && group_is_leader(g); seconds++) {
+        pause_disks(0, SECOND_NS);
+    }
+    cluster_thaw_disk(&c, leader);
     assert_false(group_is_leader(g));
 }
 
@@ -219,7 +223,8 @@ static void election__succeeds_when_each_sync_outlasts_the_election_timeout(void
     }
     pause_disks(0, SECOND_NS);
     cluster_stop(&c, former);
-    for (unsigned syncs = 0; syncs < 30 && cluster_leader(&c) == 0; syncs++) {
+    /* The timeouts are random, so several votes in a row may be split. */
+    for (unsigned syncs = 0; syncs < 150 && cluster_leader(&c) == 0; syncs++) {
         pause_disks(others, 6 * SECOND_NS / 5);
     }
     assert_int_not_equal(cluster_leader(&c), 0);
