@@ -14,6 +14,7 @@
 #include "base/metrics.h"
 #include "net/tls.h"
 #include "net/tls_certs.h"
+#include "net/tls_priv.h"
 
 #define BIG_BYTES (3u << 20)
 #define SENDS     40
@@ -322,6 +323,24 @@ static void tls__certificate_for_another_host_is_refused(void **state)
     assert_int_equal(connect_status, WEIR_EAUTH);
 }
 
+static void tls__sends_no_root_certificate(void **state)
+{
+    (void)state;
+    server_net = net_of_files(dir, dir, "n1");
+    SSL *client = SSL_new(server_net->ctx), *server = SSL_new(server_net->ctx);
+    BIO *of_client = NULL, *of_server = NULL;
+    assert_int_equal(BIO_new_bio_pair(&of_client, 0, &of_server, 0), 1);
+    SSL_set_bio(client, of_client, of_client);
+    SSL_set_bio(server, of_server, of_server);
+    (void)SSL_connect(client);
+    (void)SSL_accept(server);
+    assert_int_equal(SSL_connect(client), 1);
+    assert_int_equal(SSL_accept(server), 1);
+    assert_int_equal(sk_X509_num(SSL_get_peer_cert_chain(client)), 1);
+    SSL_free(client);
+    SSL_free(server);
+}
+
 static void tls__plain_bytes_are_refused(void **state)
 {
     struct env_send send = {0};
@@ -490,6 +509,7 @@ int main(void)
         T(tls__certificate_of_another_authority_is_refused),
         T(tls__server_of_another_authority_is_refused),
         T(tls__certificate_for_another_host_is_refused),
+        T(tls__sends_no_root_certificate),
         T(tls__plain_bytes_are_refused),
         T(tls__reports_wrong_files_by_name),
         T(suits__reports_why_other_nodes_would_refuse_the_certificate),
