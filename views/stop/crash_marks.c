@@ -3,17 +3,23 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
+#include <poll.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
+#include <time.h>
 #include <unistd.h>
 
 #include "base/crc32c.h"
 #include "base/grow.h"
+#include "base/logging.h"
 #include "base/text/strbuf.h"
 
 #define PREFIX      "crash"
 #define STACK_BYTES 65536
+/* Of CPU time at one record, or in one load. Far more than any fold needs, because a false alarm
+ * would stop the partition on all nodes. */
+#define ENDLESS_S 30
 
 struct crash_mark {
     enum view_topic topic;
@@ -26,6 +32,7 @@ static const int fatal_signals[] = {SIGABRT, SIGBUS, SIGFPE, SIGILL, SIGSEGV, SI
 static struct sigaction earlier_actions[NSIG];
 static uint32_t build;
 static _Thread_local const struct crash_site *volatile current_site;
+static _Thread_local volatile sig_atomic_t seconds_at_record;
 
 /* --- Writing. All of it is async-signal-safe. --- */
 
@@ -89,6 +96,54 @@ static void on_fatal_signal(int number, siginfo_t *info, void *context)
     }
 }
 
+/* The logger takes locks, and a full pipe must not delay the abort. */
+static void report_endless_fold(void)
+{
+    static const char text[] = "weir: a fold does not return; aborting\n";
+    struct pollfd output = {.fd = STDERR_FILENO, .events = POLLOUT};
+    if (poll(&output, 1, 0) == 1) {
+        ssize_t written = write(STDERR_FILENO, text, sizeof(text) - 1);
+        (void)written;
+    }
+}
+
+/* Turns an endless fold into a crash. A fold can't be abandoned halfway: it may hold locks. */
+static void on_cpu_second(int number)
+{
+    static _Thread_local int64_t last_offset;
+    const struct crash_site *site = current_site;
+    (void)number;
+    if (site == NULL || site->marks->dir == NULL) {
+        return;
+    }
+    if (site->offset != last_offset) {
+        last_offset = site->offset;
+        seconds_at_record = 0;
+    }
+    if (++seconds_at_record > ENDLESS_S) {
+        report_endless_fold();
+        abort();
+    }
+}
+
+/* --- Installing --- */
+
+/* The thread's CPU clock stands still while it waits for a disk or a processor, or is stopped. A
+ * leap of that clock, as after the pause of a virtual machine, causes only one signal. */
+static void watch_cpu_time(void)
+{
+    const struct sigaction action = {.sa_handler = on_cpu_second, .sa_flags = SA_RESTART};
+    const struct itimerspec each_second = {.it_value.tv_sec = 1, .it_interval.tv_sec = 1};
+    struct sigevent event = {.sigev_notify = SIGEV_THREAD_ID, .sigev_signo = SIGVTALRM};
+    static timer_t timer;
+    event._sigev_un._tid = gettid(); /* glibc 2.36 lacks sigev_notify_thread_id */
+    if (sigaction(SIGVTALRM, &action, NULL) != 0 ||
+        timer_create(CLOCK_THREAD_CPUTIME_ID, &event, &timer) != 0 ||
+        timer_settime(timer, 0, &each_second, NULL) != 0) {
+        log_warn("endless_folds_undetected", "error=" LOG_Q, error_name(-errno));
+    }
+}
+
 void crash_marks_install(const char *version)
 {
     static char stack[STACK_BYTES]; /* for a fold that overflows its own */
@@ -107,11 +162,13 @@ void crash_marks_install(const char *version)
     for (size_t i = 0; i < sizeof(fatal_signals) / sizeof(fatal_signals[0]); i++) {
         (void)sigaction(fatal_signals[i], &action, &earlier_actions[fatal_signals[i]]);
     }
+    watch_cpu_time();
 }
 
 const struct crash_site *crash_site_set(const struct crash_site *site)
 {
     const struct crash_site *previous = current_site;
+    seconds_at_record = 0;
     current_site = site;
     return previous;
 }
@@ -227,7 +284,7 @@ unsigned crash_marks_count(const struct crash_site *site)
 int crash_marks_refuse(const struct crash_marks *marks, struct error *err)
 {
     return error_set(err, WEIR_EUNAVAILABLE,
-                     "the node has crashed here twice; install a corrected version, or delete "
-                     "%s/" PREFIX ".* and restart",
+                     "the node has crashed or hung here twice; install a corrected version, or "
+                     "delete %s/" PREFIX ".* and restart",
                      marks->dir);
 }

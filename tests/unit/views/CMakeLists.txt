@@ -28,7 +28,8 @@ weir_test(views_consume
     -Wl,--wrap=weir_consumer_close,--wrap=weir_consumer_pause,--wrap=view_store_write)
 weir_test(views_stop SOURCES test_stop.c feed.c fake_log.c DEPS ${views_deps} PKGS libuv
   LIBS -Wl,--wrap=weir_topic,--wrap=weir_produce,--wrap=weir_offsets,--wrap=weir_consume
-    -Wl,--wrap=weir_consumer_close,--wrap=weir_consumer_pause,--wrap=record_fold)
+    -Wl,--wrap=weir_consumer_close,--wrap=weir_consumer_pause,--wrap=record_fold
+    -Wl,--wrap=weir_consumer_resume,--wrap=timer_create)
 weir_test(views_division SOURCES test_division.c feed.c fake_log.c DEPS ${views_deps} PKGS libuv
   LIBS -Wl,--wrap=weir_topic,--wrap=weir_produce,--wrap=weir_offsets,--wrap=weir_consume
     -Wl,--wrap=weir_consumer_close,--wrap=weir_consumer_pause)

@@ -1,4 +1,4 @@
-/* Folds that fail or crash, with a log in memory. Crashes happen in child processes. */
+/* Folds that fail, crash or hang, with a log in memory. Crashes happen in child processes. */
 #include "feed.h"
 
 #include <signal.h>
@@ -6,6 +6,7 @@
 #include <string.h>
 #include <sys/resource.h>
 #include <sys/wait.h>
+#include <time.h>
 #include <unistd.h>
 
 #include <uv.h>
@@ -18,6 +19,8 @@
 #include "views/accounts/accounts.h"
 #include "views/lifecycle/lifecycle.h"
 #include "views/priv.h"
+#include "views/snapshot/priv.h"
+#include "views/snapshot/refold.h"
 
 #define EXIT_STOPPED 42
 
@@ -29,6 +32,35 @@ static struct view_submit submits[8];
 static unsigned n_submits, n_answers;
 static int64_t n_events;
 static const char *defect; /* of the fold at offset 1; NULL: none */
+static timer_t cpu_timer;
+
+__typeof__(timer_create) __real_timer_create, __wrap_timer_create;
+int __wrap_timer_create(clockid_t clock, struct sigevent *event, timer_t *ret_timer)
+{
+    assert_int_equal(clock, CLOCK_THREAD_CPUTIME_ID); /* waiting must not count */
+    assert_int_equal(__real_timer_create(clock, event, ret_timer), 0);
+    cpu_timer = *ret_timer;
+    return 0;
+}
+
+/* Each millisecond counts as a second. It gives up long after it should have been aborted. */
+static void spin(void)
+{
+    const struct itimerspec fast = {.it_value.tv_nsec = 1000000, .it_interval.tv_nsec = 1000000};
+    struct itimerspec before;
+    assert_int_equal(timer_settime(cpu_timer, 0, &fast, &before), 0);
+    assert_int_equal(before.it_interval.tv_sec, 1);
+    while (clock() < 60 * CLOCKS_PER_SEC) {
+        for (volatile unsigned i = 0; i < 10000000; i++) {}
+    }
+}
+
+static void pass_cpu_seconds(unsigned n)
+{
+    for (unsigned i = 0; i < n; i++) {
+        (void)raise(SIGVTALRM);
+    }
+}
 
 /* The defect strikes after the record has made its changes. */
 __typeof__(record_fold) __real_record_fold, __wrap_record_fold;
@@ -40,6 +72,12 @@ int __wrap_record_fold(const struct view_ops *ops, void *state, struct fold_txn 
         return rc;
     }
     if (strcmp(defect, "abort") == 0) {
+        abort();
+    }
+    if (strcmp(defect, "spin") == 0) {
+        spin();
+    }
+    if (strcmp(defect, "refold") == 0 && txn->views != views) {
         abort();
     }
     if (strcmp(defect, "kill") == 0) {
@@ -220,12 +258,79 @@ static void stopped_accounts__withhold_what_unfolded_records_may_hide(void **sta
 
 /* --- Crashes --- */
 
+/* Two batches with the same offsets, two loads at one offset, and then other work. */
+static void fold_slowly(void)
+{
+    static const int64_t batch_sizes[] = {3, 3, 1, 1};
+    for (unsigned i = 0; i < 4; i++) {
+        struct crash_site site = {&views->crashes, VIEW_CHAT, i, 0};
+        (void)crash_site_set(&site);
+        for (; site.offset < batch_sizes[i]; site.offset++) {
+            pass_cpu_seconds(20);
+        }
+        (void)crash_site_set(NULL);
+    }
+    pass_cpu_seconds(100);
+}
+
+__typeof__(weir_consumer_resume) __wrap_weir_consumer_resume;
+void __wrap_weir_consumer_resume(struct weir_consumer *c)
+{
+    (void)c;
+}
+
+static void on_refolded(void *data, struct views *folded, const struct view_event *event)
+{
+    (void)data;
+    (void)folded;
+    assert_int_equal(event->offset, 0);
+}
+
+static bool on_progress(void *data, int64_t next)
+{
+    (void)data;
+    (void)next;
+    return true;
+}
+
+static int refold_two_users(void)
+{
+    static struct snapshots no_snapshots;
+    struct view_partition *p = view_partition_get(views, VIEW_ACCOUNTS, 0);
+    struct refold *refold = NULL;
+    struct error err = {0};
+    char path[sizeof(dir) + 8];
+    (void)snprintf(path, sizeof(path), "%s/refold", dir);
+    const struct refold_options options = {
+        .topic = VIEW_ACCOUNTS, .dir = path, .event = on_refolded, .progress = on_progress};
+    assert_int_equal(create_user("alice"), 0);
+    assert_int_equal(create_user("bob"), 0);
+    RUN_UNTIL(n_answers == n_submits);
+    assert_null(views_next_stop(views, NULL));
+
+    consume_stop_partition(p); /* the fake log allows one consumer */
+    p->loading = true;
+    views->snapshots = &no_snapshots;
+    assert_int_equal(refold_start(views, &options, &refold, NULL), 0);
+    views->snapshots = NULL;
+    RUN_UNTIL(refold_resume(refold, &err) != 0);
+    refold_free(refold);
+    return strstr(err.text, "accounts/0 at offset 1: the node has crashed") != NULL ? EXIT_STOPPED
+                                                                                    : 0;
+}
+
 /* It flushes nothing, so each process folds the same three records. */
 static void run_as_child(const char *version)
 {
     (void)setrlimit(RLIMIT_CORE, &(struct rlimit){0});
     crash_marks_install(version);
     open_views();
+    if (strcmp(defect, "refold") == 0) {
+        _exit(refold_two_users());
+    }
+    if (strcmp(defect, "slow") == 0) {
+        fold_slowly();
+    }
     create_three_users();
     const struct view_stop *stop = views_next_stop(views, NULL);
     _exit(stop != NULL && stop->offset == 1 && n_events == 1 ? EXIT_STOPPED : 0);
@@ -257,6 +362,27 @@ static void two_crashes__stop_the_partition_until_another_version_runs(void **st
     remove_folder(dir);
 }
 
+static void endless_fold__counts_as_a_crash_but_slow_ones_do_not(void **state)
+{
+    (void)state;
+    make_folder(dir);
+    assert_int_equal(run_child("1", "slow"), 0);
+    assert_int_equal(run_child("1", "spin"), SIGABRT);
+    assert_int_equal(run_child("1", "spin"), SIGABRT);
+    assert_int_equal(run_child("1", "spin"), EXIT_STOPPED);
+    remove_folder(dir);
+}
+
+static void two_crashes_of_a_refold__stop_only_the_refold(void **state)
+{
+    (void)state;
+    make_folder(dir);
+    assert_int_equal(run_child("1", "refold"), SIGABRT);
+    assert_int_equal(run_child("1", "refold"), SIGABRT);
+    assert_int_equal(run_child("1", "refold"), EXIT_STOPPED);
+    remove_folder(dir);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int main(int argc, char **argv)
@@ -266,6 +392,8 @@ int main(int argc, char **argv)
         TEST(failed_fold__leaves_nothing_in_memory_and_repeats_no_version),
         TEST(stopped_accounts__withhold_what_unfolded_records_may_hide),
         cmocka_unit_test(two_crashes__stop_the_partition_until_another_version_runs),
+        cmocka_unit_test(endless_fold__counts_as_a_crash_but_slow_ones_do_not),
+        cmocka_unit_test(two_crashes_of_a_refold__stop_only_the_refold),
     };
     if (argc == 4) {
         (void)snprintf(dir, sizeof(dir), "%s", argv[1]);
