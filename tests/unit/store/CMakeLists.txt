@@ -4,7 +4,8 @@ weir_test(store_blocks SOURCES test_store_blocks.c LIBS -Wl,--wrap=fcntl,--wrap=
 weir_test(store_cache SOURCES test_store_cache.c DEPS store media net config base)
 weir_test(store_cluster SOURCES test_store_cluster.c LIBS -Wl,--wrap=env_timer_start,--wrap=bucket_ask
   DEPS store media net config base PKGS libuv)
-weir_test(store_queue SOURCES test_store_queue.c LIBS -Wl,--wrap=env_file_sync,--wrap=env_dir_sync
+weir_test(store_queue SOURCES test_store_queue.c
+  LIBS -Wl,--wrap=env_file_sync,--wrap=env_dir_sync,--wrap=env_now_ns
   DEPS store media net config base PKGS libuv)
 weir_test(store_replicate SOURCES test_store_replicate.c
   LIBS virtual_env -Wl,--wrap=store_call_peer,--wrap=http_call_cancel

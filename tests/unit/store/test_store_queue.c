@@ -3,14 +3,22 @@
 
 #include "../run_until.h"
 #include "pack_fixture.h"
-#include "store/priority.h"
+#include "store/queue.h"
 
 #define PART 100u
 
 static atomic_uint n_syncs, n_to_hold;
+static uint64_t now_ms = 1;
 
 __typeof__(env_file_sync) __wrap_env_file_sync;
 __typeof__(env_dir_sync) __wrap_env_dir_sync;
+__typeof__(env_now_ns) __wrap_env_now_ns;
+
+uint64_t __wrap_env_now_ns(struct env *e)
+{
+    (void)e;
+    return now_ms * 1000000;
+}
 
 int __wrap_env_file_sync(struct env_file *file, struct error *err)
 {
@@ -148,6 +156,75 @@ static void live_put__passes_a_full_background_queue(void **state)
     assert_int_equal(live, 0);
 }
 
+/* --- Throttling. A call keeps its slot until the loop runs. --- */
+
+static void on_read(void *data, int status, struct http_body *body)
+{
+    (void)body;
+    set_status(data, status);
+}
+
+static int count_running(enum store_queue_kind kind)
+{
+    return __builtin_popcount(store->queues[kind].busy_slots);
+}
+
+/* Of four puts and four reads in the background. All must end. */
+static void assert_start_at_once(int n_puts, int n_reads)
+{
+    int written[4], missing[4];
+    for (unsigned i = 0; i < 4; i++) {
+        put_part(100 + i, 0, STORE_BACKGROUND, &written[i]);
+        missing[i] = PENDING;
+        assert_int_equal(
+            store_get(store, object_of(200 + i).text, 0, PART, on_read, &missing[i], NULL), 0);
+    }
+    const int n_running_puts = count_running(STORE_CHANGES);
+    const int n_running_reads = count_running(STORE_READS);
+    for (unsigned i = 0; i < 4; i++) {
+        assert_int_equal(finish(0, &written[i]), 0);
+        assert_int_equal(finish(0, &missing[i]), WEIR_ENOTFOUND);
+    }
+    assert_int_equal(n_running_puts, n_puts);
+    assert_int_equal(n_running_reads, n_reads);
+}
+
+static void put_taking(enum store_priority priority, unsigned ms)
+{
+    int status;
+    put_part(0, 0, priority, &status);
+    now_ms += ms;
+    assert_int_equal(finish(0, &status), 0);
+}
+
+static void slow_live_put__throttles_the_background_for_two_seconds(void **state)
+{
+    (void)state;
+    put_taking(STORE_BACKGROUND, 1000);
+    put_taking(STORE_LIVE, 249);
+    assert_start_at_once(3, 4);
+    put_taking(STORE_LIVE, 250);
+    now_ms += 1999;
+    assert_start_at_once(1, 2);
+    now_ms += 1;
+    assert_start_at_once(3, 4);
+}
+
+static void waiting_live_put__throttles_only_the_background(void **state)
+{
+    int statuses[17];
+    (void)state;
+    for (unsigned i = 0; i < 17; i++) {
+        put_part(i, 0, STORE_LIVE, &statuses[i]);
+    }
+    assert_int_equal(count_running(STORE_LIVE_PUTS), 16);
+    assert_start_at_once(1, 2);
+    for (unsigned i = 0; i < 17; i++) {
+        assert_int_equal(finish(0, &statuses[i]), 0);
+    }
+    assert_start_at_once(3, 4);
+}
+
 #define TEST(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
 int main(void)
 {
@@ -158,6 +235,8 @@ int main(void)
         TEST(abandoned_puts__never_reach_the_disk),
         TEST(live_puts__sync_in_parallel_and_leave_threads_for_reads),
         TEST(live_put__passes_a_full_background_queue),
+        TEST(slow_live_put__throttles_the_background_for_two_seconds),
+        TEST(waiting_live_put__throttles_only_the_background),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
