@@ -365,6 +365,7 @@ static void on_saved(void *data, int status, const struct error *err)
     if (!m->unsaved && m->known) {
         update_replicas(m);
     }
+    cluster_view_news(m);
 }
 
 /* A fast disk is waited for, so that the replicas change in the same turn. A slow one would delay
@@ -602,6 +603,13 @@ static int reread_merge(struct cluster_view *m, struct error *err)
     return 0;
 }
 
+/* Replicas change only when the file matches the view. On a slow disk, a series of changes would
+ * outdate every write. The controller can't wait: it would refuse the reports of front nodes. */
+static bool waits_for_save(const struct cluster_view *m)
+{
+    return m->saving != NULL && !group_is_leader(m->meta->group);
+}
+
 static void continue_fold(struct turn *turn);
 
 static void fold(struct cluster_view *m)
@@ -609,7 +617,7 @@ static void fold(struct cluster_view *m)
     uint64_t topic_changes = m->cluster.created.changes;
     uint32_t n_replicas = m->broker->n_replicas;
     struct error err = {0};
-    if (m->meta == NULL || m->meta->group == NULL || m->broker->stopping) {
+    if (m->meta == NULL || m->meta->group == NULL || m->broker->stopping || waits_for_save(m)) {
         return;
     }
     struct partition *p = group_partition(m->meta->group);
