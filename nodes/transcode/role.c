@@ -8,6 +8,7 @@
  * from 1 on, between commas (struct stream_options). Of the second: channel, epoch, rendition. */
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/list.h"
 #include "base/logging.h"
@@ -26,6 +27,7 @@
 #define HARDWARE_GAIN 3  /* decoding and scaling remain */
 #define PAUSED_GAIN   10 /* some paused qualities will get viewers */
 #define STREAM_PREFIX "/internal/transcode/stream/"
+#define BACKLOG_MAX   (UINT64_C(1) << 30) /* bytes, and at most a quarter of a memory limit */
 
 struct transcode {
     struct node *node;
@@ -33,6 +35,7 @@ struct transcode {
     unsigned n_streams;
     long millicores;
     struct hardware hardware;
+    struct stream_backlog backlog;
     struct path_checks path_checks;
     struct metric *gauge;
 };
@@ -90,6 +93,7 @@ static void on_upgraded(void *data, struct env_stream *link, const uint8_t *earl
     struct transcode *t = taking->role;
     struct error err = {0};
     struct stream *s;
+    taking->options.backlog = &t->backlog;
     int rc =
         stream_new(t->node, &taking->options, link, early, n_early, on_stream_closed, t, &s, &err);
     if (rc == 0) {
@@ -259,6 +263,10 @@ static int transcode_start(struct node *node, void **ret_state, struct error *er
     struct resources resources;
     resources_read(&resources);
     t->millicores = resources.millicores;
+    t->backlog.bytes_max = BACKLOG_MAX;
+    if (resources.memory_bytes != 0) {
+        t->backlog.bytes_max = MIN(BACKLOG_MAX, resources.memory_bytes / 4);
+    }
     (void)commit_parts_metric(); /* an alert needs it before the first part */
     t->gauge = metric_gauge("weir_transcode_streams", "", "Streams transcoded on this node.");
     const struct http_route routes[] = {

@@ -28,8 +28,8 @@ METRIC_STATIC(gauge, paused_qualities, "weir_transcode_paused_qualities",
 #define UNSTORED_MAX    (64u << 20)
 #define FROM_WORKER_MAX (WIRE_PAYLOAD_MAX + WIRE_HEADER_SIZE + (1u << 20))
 #define KEEP_BUFFER_MAX (1u << 20)
-/* A stream sheds its parts at this lag; at the shorter one if they also exceed UNSTORED_MAX. Before
- * that, the excess is a burst, such as a replay. */
+/* A stream sheds its parts at this lag; at the shorter one if they also exceed UNSTORED_MAX, or the
+ * node's backlog is full. Before that, the excess is a burst, such as a replay. */
 #define LAG_MAX_NS       UINT64_C(120000000000)
 #define BURST_LAG_MAX_NS UINT64_C(10000000000)
 /* Beats without progress after which a worker with pending input counts as hanging. */
@@ -53,6 +53,7 @@ struct stream {
     struct process *process;
     struct input input;
     struct commits *commits;
+    size_t backlog_bytes; /* its share of the node's */
     struct relay relay;
     struct dates dates;
     struct division division;
@@ -72,6 +73,13 @@ static void count_quality(const struct output *r, int change)
     }
 }
 
+static void count_backlog(struct stream *s, size_t bytes)
+{
+    s->options.backlog->bytes -= s->backlog_bytes;
+    s->options.backlog->bytes += bytes;
+    s->backlog_bytes = bytes;
+}
+
 /* --- The end --- */
 
 void stream_kill(struct stream *s)
@@ -79,6 +87,7 @@ void stream_kill(struct stream *s)
     for (unsigned i = 0; i < WIRE_RENDITIONS; i++) {
         count_quality(&s->renditions[i], -1);
     }
+    count_backlog(s, 0);
     env_timer_close(&s->beat);
     relay_close(&s->relay);
     division_close(&s->division);
@@ -164,20 +173,23 @@ static bool divide_if_ready(struct stream *s)
 
 static bool must_shed(const struct stream *s)
 {
-    bool is_full =
-        s->worker_paused || commits_bytes(s->commits) + s->division.held.len > UNSTORED_MAX;
+    const struct stream_backlog *all = s->options.backlog;
+    bool fills_node = s->backlog_bytes > 0 && all->bytes > all->bytes_max;
+    bool is_full = s->worker_paused || s->backlog_bytes > UNSTORED_MAX || fills_node;
     return commits_lag_ns(s->commits) >= (is_full ? BURST_LAG_MAX_NS : LAG_MAX_NS);
 }
 
 /* False: the stream has ended. */
 static bool limit_backlog(struct stream *s)
 {
+    count_backlog(s, commits_bytes(s->commits) + s->division.held.len);
     if (!s->is_shedding && must_shed(s)) {
         log_warn("transcode_shedding", "channel=%s epoch=%" PRId64 " unstored_bytes=%zu",
                  s->options.channel, s->options.worker_epoch, commits_bytes(s->commits));
         s->is_shedding = true;
         commits_shed(s->commits);
         (void)division_end(&s->division, false, NULL); /* its frames are dropped in any case */
+        count_backlog(s, commits_bytes(s->commits));
     }
     if (s->is_shedding && commits_idle(s->commits)) {
         stream_close(s, LOG_WARN, "parts were dropped, and a new worker continues behind them");

@@ -18,15 +18,21 @@
 
 struct stream;
 
+/* The unstored video of a node's streams. Above the limit, those that lag shed their parts. */
+struct stream_backlog {
+    uint64_t bytes, bytes_max;
+};
+
 struct stream_options {
     char channel[NAME_LEN_MAX + 1];
     uint64_t broadcast;
     int64_t worker_epoch;
     int64_t wall_ms; /* start of the timeline */
     struct plan plan;
-    struct hardware *hardware; /* of the node; NULL: the worker uses x264 */
-    struct loan *loan;         /* of an ingest on this node; may be NULL */
-    bool discontinuity;        /* there is a gap between the log's end and the first segment */
+    struct stream_backlog *backlog; /* of the node */
+    struct hardware *hardware;      /* of the node; NULL: the worker uses x264 */
+    struct loan *loan;              /* of an ingest on this node; may be NULL */
+    bool discontinuity;             /* a gap lies between the log's end and the first segment */
 };
 
 /* `closed` runs once, when the stream has ended for any reason; the memory may live longer. Takes

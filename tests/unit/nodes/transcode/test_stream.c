@@ -28,6 +28,7 @@ static size_t to_worker; /* bytes waiting for it */
 static size_t overhead;  /* of the kernel, added to them */
 static struct process_events worker;
 static bool is_worker_paused;
+static struct stream_backlog backlog = {.bytes_max = 1u << 30};
 
 __typeof__(process_read_start) __wrap_process_read_start, __wrap_process_read_stop;
 
@@ -123,7 +124,7 @@ static void stream__sends_heartbeats_while_its_link_is_open(void **state)
     (void)state;
     struct virtual_env env;
     struct config config;
-    struct stream_options options = {.channel = "alice"};
+    struct stream_options options = {.backlog = &backlog, .channel = "alice"};
     struct stream *stream;
     bool closed = false;
     memset(&config, 0, sizeof(config));
@@ -158,7 +159,7 @@ struct hanging {
 
 static void hanging_open(struct hanging *h)
 {
-    static const struct stream_options options = {.channel = "alice"};
+    static const struct stream_options options = {.backlog = &backlog, .channel = "alice"};
     memset(h, 0, sizeof(*h));
     memset(&fake, 0, sizeof(fake));
     to_worker = overhead = 0;
@@ -273,6 +274,30 @@ static void stream__sheds_at_its_bounds_and_ends_when_storage_is_back(void **sta
     assert_sheds(1000, 121000);
 }
 
+static void full_node__sheds_lagging_streams_until_the_rest_fits(void **state)
+{
+    (void)state;
+    static struct hanging streams[2];
+    const struct stream_backlog before = backlog;
+    backlog.bytes_max = 30000;
+    for (unsigned i = 0; i < 2; i++) {
+        hanging_open(&streams[i]);
+        worker_sends(20, 1000);
+        hanging_pass(&streams[i], 9000 / WIRE_BEAT_MS, 0, 0);
+    }
+    assert_int_equal(backlog.bytes, 40000); /* it may be a burst */
+    for (unsigned i = 0; i < 2; i++) {
+        hanging_pass(&streams[i], 2000 / WIRE_BEAT_MS, 0, 0);
+    }
+    assert_int_equal(backlog.bytes, (COMMIT_PUTS_MAX + 20) * 1000);
+    for (unsigned i = 0; i < 2; i++) {
+        stream_kill(streams[i].stream);
+        virtual_env_close(&streams[i].env);
+    }
+    assert_int_equal(backlog.bytes, 0);
+    backlog = before;
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -281,6 +306,7 @@ int main(void)
         cmocka_unit_test(stream__is_kept_when_its_worker_is_slow_or_idle),
         cmocka_unit_test(stream__waits_for_storage_and_loses_nothing),
         cmocka_unit_test(stream__sheds_at_its_bounds_and_ends_when_storage_is_back),
+        cmocka_unit_test(full_node__sheds_lagging_streams_until_the_rest_fits),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
