@@ -129,6 +129,9 @@ void session_stand_by(struct session *s)
     struct error err = {0};
     log_event(s->rank == RANK_PLACEHOLDER ? LOG_DEBUG : LOG_INFO, "publish_standby",
               "channel=%s rank=%s", s->channel, rank_name(s->rank));
+    if (s->state == SESSION_LIVE) {
+        session_stop_progress(s);
+    }
     stop_delivery(s);
     session_enter(s, SESSION_STANDBY);
     if (accept_once(s, &err) < 0) {

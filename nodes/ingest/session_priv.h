@@ -26,6 +26,7 @@
  *              it is good, and of a lower rank        -> STANDBY
  *   PROBING    the channel's encoder is gone          -> CLAIMING, it sends: STANDBY
  *   STANDBY    it may take the channel (standby.h)    -> CLAIMING
+ *              only another node can publish          -> LINGERING, unless a backup does
  *   CLAIMING   the claim is folded                    -> LIVE, it can't be: LINGERING
  *              another claim was faster               -> PROBING or STANDBY, as before
  *   LIVE       the encoder ends, or its line does     -> FINISHING
@@ -93,6 +94,7 @@ struct session {
     unsigned no_media_ticks;
     uint64_t next_report_ns; /* of its presence */
     bool prefers_backup;     /* this node can't publish, so a waiting backup may take the channel */
+    bool was_displaced;      /* it lost the channel while sending, so this node may be at fault */
     bool shows_full_disk;    /* in the channel's health */
 };
 
@@ -128,6 +130,11 @@ void session_start_progress(struct session *s, const struct lifecycle_channel *c
 /* The ticks of CLAIMING and of LIVE. They may dismiss the encoder. */
 void session_check_claim(struct session *s);
 void session_check_progress(struct session *s);
+/* Before it goes from LIVE to STANDBY. */
+void session_stop_progress(struct session *s);
+/* A tick of STANDBY. True: it must not claim, because it would interrupt a lower rank and stall
+ * again. It may dismiss the encoder. */
+bool session_await_path(struct session *s, const struct lifecycle_channel *c);
 /* Keeps the broadcast open for this encoder (grace/presence.h). Limits its own rate. */
 void session_report_presence(struct session *s);
 

@@ -173,3 +173,39 @@ void session_check_progress(struct session *s)
     update_refusal(s, c);
     check_failover(s, s->delay.stalled_ms >= FAILOVER_STALLED_MS);
 }
+
+/* --- After the loss of the channel --- */
+
+/* A successor may claim before the stall is measured here, so sending is the only condition. */
+void session_stop_progress(struct session *s)
+{
+    s->was_displaced = s->yield_ticks == 0 && s->idle_ticks <= STALL_TICKS;
+    s->prefers_backup = false;
+    s->unstored_ticks = 0;
+}
+
+bool session_await_path(struct session *s, const struct lifecycle_channel *c)
+{
+    if (!s->was_displaced || c == NULL || s->rank <= rank_of_label(c->encoder)) {
+        failover_reset(&s->failover);
+        return false;
+    }
+    follow_timeline(s, c);
+    enum failover_decision decision = failover_tick(&s->failover, s->node->self->id);
+    bool has_backup = rank_of_label(c->encoder) == RANK_BACKUP;
+    bool is_successor_stalled = s->unstored_ticks * DELAY_TICK_MS >= DELAY_FAR_MS;
+    if (s->failover.has_suspect_passed || is_successor_stalled ||
+        (!has_backup && decision == FAILOVER_MOVE_WORKER)) {
+        s->was_displaced = false;
+        failover_reset(&s->failover);
+        return false;
+    }
+    if (has_backup) {
+        return true;
+    }
+    session_report_presence(s); /* or a placeholder would end the broadcast */
+    if (decision == FAILOVER_RELEASE_ENCODER) {
+        session_on_cut_off(s);
+    }
+    return true;
+}

@@ -182,7 +182,7 @@ void session_check_turn(struct session *s)
     int64_t tail_us = INT64_C(2000) * s->node->config->media_part_ms;
     if (s->rank == RANK_PLACEHOLDER && (c == NULL || llabs(c->end_us - s->stored_us) > tail_us)) {
         session_end(s);
-    } else if (s->idle_ticks > STALL_TICKS || !s->recent.usable) {
+    } else if (s->idle_ticks > STALL_TICKS || !s->recent.usable || session_await_path(s, c)) {
         standby_reset(&s->standby);
     } else if (!standby_tick(&s->standby, s->node, c, s->rank)) {
         report_second_encoder(s);

@@ -107,7 +107,10 @@ static void on_checked(void *data, int rc, const void *reply)
     }
     if (f->state == FAILOVER_COMPARING) {
         on_compared(f, has_passed);
-    } else if (rc != 0 || has_passed) {
+        return;
+    }
+    f->has_suspect_passed = has_passed;
+    if (rc != 0 || has_passed) {
         end_round(f);
     } else {
         f->lacks_only_homes = m->reaches_log;
@@ -121,6 +124,7 @@ enum failover_decision failover_tick(struct failover *f, uint32_t suspect_id)
         call_cancel(&f->call);
         f->state = FAILOVER_IDLE;
         f->suspect_id = suspect_id;
+        f->has_suspect_passed = false;
     }
     if (f->state == FAILOVER_DECIDED) {
         end_round(f);

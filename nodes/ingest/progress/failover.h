@@ -37,6 +37,7 @@ struct failover {
     uint32_t suspect_id;
     uint32_t better_id; /* the node that has passed; 0: this one is isolated */
     bool lacks_only_homes;
+    bool has_suspect_passed; /* its last check */
     unsigned n_rounds, n_confirmations_left;
     uint64_t next_round_ns;
     struct call *call;

@@ -231,8 +231,8 @@ __typeof__(failover_tick) __wrap_failover_tick;
 enum failover_decision __wrap_failover_tick(struct failover *f, uint32_t suspect_id)
 {
     enum failover_decision decision = w.decision;
-    (void)f;
     (void)suspect_id;
+    f->has_suspect_passed = w.passes_path_check;
     w.decision = FAILOVER_STAY;
     return decision;
 }

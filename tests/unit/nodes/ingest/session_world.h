@@ -48,7 +48,8 @@ extern struct world {
     struct hold_watch holds;
     struct reach reach;
     enum failover_decision decision; /* of the next tick in a stall */
-    unsigned reports;                /* of the encoder's presence */
+    bool passes_path_check;
+    unsigned reports; /* of the encoder's presence */
     uint32_t timestamp_ms;
     const char *key;
     int key_status; /* result of the lookup of the stream key */

@@ -248,10 +248,20 @@ static void node__is_isolated_if_only_the_brokers_of_enough_homes_answer(void **
     assert_false(check_finds_isolation() || isolation_is_evident(&cluster.node));
 }
 
+static void suspect__passes_only_by_its_own_check(void **state)
+{
+    (void)state;
+    (void)stall(2, 1, NO_LOG, GOOD);
+    assert_false(w.failover.has_suspect_passed);
+    (void)stall(1, 1, GOOD, SILENT);
+    assert_true(w.failover.has_suspect_passed);
+}
+
 int main(void)
 {
 #define TEST(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
     const struct CMUnitTest tests[] = {
+        TEST(suspect__passes_only_by_its_own_check),
         TEST(path_check__is_shared_by_the_channels_of_a_partition),
         TEST(node__is_isolated_if_only_the_brokers_of_enough_homes_answer),
         TEST(slow_disks__move_nothing_and_cost_few_calls),

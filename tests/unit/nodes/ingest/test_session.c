@@ -463,10 +463,74 @@ static void hold__is_ignored_after_a_later_broadcast(void **state)
     goes_live();
 }
 
+static void loses_channel_to(enum rank rank)
+{
+    rank_label(rank, "other", w.channel.encoder, sizeof(w.channel.encoder));
+    w.channel.session_epoch++;
+    session_on_record(w.session, "alice");
+    w.turn = true;
+}
+
+static void is_displaced_by(enum rank rank)
+{
+    goes_live();
+    runs(5, true);
+    runs(1, false);
+    loses_channel_to(rank);
+}
+
+static void displaced_primary__waits_behind_its_backup_until_its_path_passes(void **state)
+{
+    (void)state;
+    is_displaced_by(RANK_BACKUP);
+    w.decision = FAILOVER_RELEASE_ENCODER;
+    runs(60, true);
+    assert_true(w.claims == 1 && w.aborted == 0);
+    w.passes_path_check = true;
+    runs(1, true);
+    assert_int_equal(w.claims, 2);
+}
+
+static void displaced_primary__claims_when_its_backup_stalls_too(void **state)
+{
+    (void)state;
+    is_displaced_by(RANK_BACKUP);
+    runs(9, false);
+    assert_int_equal(w.claims, 1);
+    runs(2, false);
+    assert_int_equal(w.claims, 2);
+}
+
+static void displaced_primary__is_released_behind_a_placeholder(void **state)
+{
+    (void)state;
+    is_displaced_by(RANK_PLACEHOLDER);
+    runs(3, true);
+    assert_true(w.reports > 0);
+    w.decision = FAILOVER_RELEASE_ENCODER;
+    runs(1, true);
+    assert_true(w.claims == 1 && w.aborted == 1);
+}
+
+static void paused_primary__returns_without_a_path_check(void **state)
+{
+    (void)state;
+    goes_live();
+    runs(5, true);
+    virtual_env_run(&w.env, 3 * SECOND_US);
+    loses_channel_to(RANK_BACKUP);
+    runs(1, true);
+    assert_int_equal(w.claims, 2);
+}
+
 int main(void)
 {
 #define TEST(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
     const struct CMUnitTest tests[] = {
+        TEST(displaced_primary__waits_behind_its_backup_until_its_path_passes),
+        TEST(displaced_primary__claims_when_its_backup_stalls_too),
+        TEST(displaced_primary__is_released_behind_a_placeholder),
+        TEST(paused_primary__returns_without_a_path_check),
         TEST(cut_off_node__notifies_its_encoders_and_closes),
         TEST(stalled_encoder__commits_its_frames_before_the_placeholder_starts),
         TEST(cut_off_node__rejects_encoders_waiting_for_their_session),
