@@ -12,6 +12,7 @@
 #include "nodes/ingest/silence.h"
 #include "proto/calls/media.pb-c.h"
 #include "proto/lifecycle.pb-c.h"
+#include "views/stop/withheld.h"
 
 #define ROUND_US      1000000
 #define STAGGER_MS    1000 /* between nodes: mostly the first one's record ends it */
@@ -40,7 +41,8 @@ struct grace {
 
 bool grace_is_paused(const struct grace *g, const char *channel)
 {
-    return write_probes_are_failing(&g->probes, channel);
+    return write_probes_are_failing(&g->probes, channel) ||
+           views_withhold_secrets(g->node->views, channel);
 }
 
 bool grace_has_report(const struct grace *g, const char *channel)
@@ -170,7 +172,7 @@ static int watch_channel(void *data, const struct lifecycle_channel *c)
         silence_pause(g->silence, c->name);
     }
     uint64_t silent_ms = silence_ms(g->silence, c->name, c->session_epoch, c->end_us);
-    if (silent_ms > 0 || is_paused) {
+    if (silent_ms > 0 || write_probes_are_failing(&g->probes, c->name)) {
         write_probes_run(&g->probes, c->name);
     }
     if (silent_ms <= timeout_ms(g->node, c->name)) {
@@ -186,8 +188,8 @@ static void on_round(struct env_timer *timer)
 {
     struct grace *g = timer->data;
     env_timer_start_aligned(timer, ROUND_US, on_round);
-    if (!views_ready(g->node->views)) {
-        return; /* also while the accounts are stopped: no encoder could return */
+    if (!views_running_are_ready(g->node->views)) {
+        return;
     }
     g->probes.round++;
     silence_round(g->silence, env_now_ns(g->node->env));

@@ -2,7 +2,7 @@
  *
  * Every ingest node watches the live channels that it serves. A channel's grace time begins at its
  * last claim, part or report of an encoder (presence.h). It runs only while the log can commit
- * (write_probe.h), because no encoder could return otherwise.
+ * (write_probe.h) and the stream key can be checked. Otherwise no encoder could return.
  *
  * After media.grace_ms, the node asks the session's node and the other homes: a bad link may have
  * lost the reports. Its record names the epoch and the last activity seen. The fold counts it once,
@@ -25,7 +25,7 @@ struct grace_events {
 /* WEIR_ENOMEM. */
 int grace_new(const struct node *node, const struct grace_events *events, struct grace **ret_grace);
 void grace_free(struct grace *g); /* may be NULL */
-/* True while the log can't commit that channel's records. */
+/* True while the log can't commit that channel's records, or its key can't be checked. */
 bool grace_is_paused(const struct grace *g, const char *channel);
 /* True: a node has reported an encoder within media.grace_ms. */
 bool grace_has_report(const struct grace *g, const char *channel);

@@ -31,6 +31,7 @@ weir_test(ingest_failover SOURCES test_failover.c cluster_world.c current_view.c
   DEPS nodes/ingest nodes/common nodes/homes views store media net clients/log log proto config base)
 weir_test(ingest_grace SOURCES test_grace.c cluster_world.c
   LIBS virtual_env ${cluster_wraps} -Wl,--wrap=views_ready,--wrap=views_partition
+    -Wl,--wrap=views_running_are_ready,--wrap=views_withhold_secrets
     -Wl,--wrap=views_offset,--wrap=lifecycle_live_each,--wrap=views_submit_message
   DEPS nodes/ingest nodes/common nodes/homes views store media net clients/log log proto config base)
 set(session_wraps ${view_wraps})

@@ -11,6 +11,7 @@
 #include "nodes/ingest/grace/grace.h"
 #include "proto/calls/media.pb-c.h"
 #include "proto/lifecycle.pb-c.h"
+#include "views/stop/withheld.h"
 
 static struct world {
     struct grace *grace;
@@ -21,13 +22,29 @@ static struct world {
     unsigned n_submits, n_probes, n_ends;
     Weir__StandbyReply replies[N_NODES + 1];
     int call_status;
+    bool has_stopped_fold, is_key_withheld;
 } w;
 
 __typeof__(views_ready) __wrap_views_ready;
 bool __wrap_views_ready(const struct views *views)
 {
     (void)views;
+    return !w.has_stopped_fold;
+}
+
+__typeof__(views_running_are_ready) __wrap_views_running_are_ready;
+bool __wrap_views_running_are_ready(const struct views *views)
+{
+    (void)views;
     return true;
+}
+
+__typeof__(views_withhold_secrets) __wrap_views_withhold_secrets;
+bool __wrap_views_withhold_secrets(const struct views *views, const char *name)
+{
+    (void)views;
+    assert_string_equal(name, "alice");
+    return w.is_key_withheld;
 }
 
 __typeof__(views_partition) __wrap_views_partition;
@@ -202,10 +219,20 @@ static void broadcast__stays_while_another_home_gets_the_reports(void **state)
     expect_end_between(0, 1);
 }
 
+static void stopped_fold__pauses_the_grace_time_only_if_it_withholds_the_key(void **state)
+{
+    (void)state;
+    w.has_stopped_fold = w.is_key_withheld = true;
+    run(100);
+    w.is_key_withheld = false;
+    expect_end_between(29, 34);
+}
+
 int main(void)
 {
 #define TEST(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
     const struct CMUnitTest tests[] = {
+        TEST(stopped_fold__pauses_the_grace_time_only_if_it_withholds_the_key),
         TEST(healthy_stream__costs_no_record_and_no_call),
         TEST(broadcast__ends_although_its_node_is_dead),
         TEST(grace_time__pauses_while_the_log_cannot_commit),
