@@ -65,6 +65,10 @@ static void on_timer(struct env_timer *timer)
 {
     struct placeholder *p = timer->data;
     uint64_t now_ns = env_now_ns(p->node->env);
+    if (session_is_spare(p->base.session) && grace_is_stalled(p->grace, p->channel)) {
+        session_abandon(p->base.session); /* it is offered again if the encoder leaves */
+        return;
+    }
     if (grace_is_paused(p->grace, p->channel)) {
         p->end_ns += now_ns - p->ticked_ns;
     }

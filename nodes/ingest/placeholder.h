@@ -6,9 +6,9 @@
 #include "nodes/ingest/grace/grace.h"
 #include "nodes/ingest/session.h"
 
-/* The session ends unused if the channel continues by itself. Otherwise it ends the broadcast
- * after `length_ms` of grace time, unless an encoder is reported. `grace` is borrowed.
- * WEIR_ENOMEM. */
+/* The session ends unused if the channel continues by itself, or is stalled (grace.h). Otherwise
+ * it ends the broadcast after `length_ms` of grace time, unless an encoder is reported. `grace` is
+ * borrowed. WEIR_ENOMEM. */
 int placeholder_session_new(struct node *node, const struct session_owner *owner,
                             const struct grace *grace, const struct lifecycle_channel *channel,
                             uint64_t length_ms, struct session **ret_session);

@@ -112,17 +112,36 @@ static struct session_owner owner_of(struct ingest *in, struct seat *seat)
                                   &in->reach};
 }
 
-static void on_evicted(struct admission_entry *entry)
+static void seat_evict(struct seat *seat)
 {
-    struct seat *seat = container_of(entry, struct seat, admission_entry);
     session_kill(seat->session);
     seat_free(seat);
+}
+
+static void on_evicted(struct admission_entry *entry)
+{
+    seat_evict(container_of(entry, struct seat, admission_entry));
+}
+
+/* Waiting placeholders go first: one fault can start one for every channel. */
+static bool make_room(struct ingest *in)
+{
+    if (in->n_seats < SESSIONS_MAX) {
+        return true;
+    }
+    for (unsigned i = 0; i < in->n_seats; i++) {
+        if (session_is_spare(in->seats[i]->session)) {
+            seat_evict(in->seats[i]);
+            return true;
+        }
+    }
+    return admission_evict(&in->admission);
 }
 
 static struct seat *seat_new(struct ingest *in, const struct env_stream *stream)
 {
     struct seat *seat = calloc(1, sizeof(*seat));
-    bool room = seat != NULL && (in->n_seats < SESSIONS_MAX || admission_evict(&in->admission)) &&
+    bool room = seat != NULL && make_room(in) &&
                 admission_enter(&in->admission, &seat->admission_entry, env_stream_peer(stream),
                                 env_stream_descriptor(stream), on_evicted);
     if (!room) {
@@ -155,9 +174,7 @@ static void on_accept(struct env_listener *listener, struct env_stream *stream)
 /* A seat outside admission, which counts descriptors. Its session must follow at once. */
 static struct seat *seat_add(struct ingest *in)
 {
-    struct seat *seat = in->n_seats < SESSIONS_MAX || admission_evict(&in->admission)
-                            ? calloc(1, sizeof(*seat))
-                            : NULL;
+    struct seat *seat = make_room(in) ? calloc(1, sizeof(*seat)) : NULL;
     if (seat != NULL) {
         seat->role = in;
         in->seats[in->n_seats++] = seat;
@@ -298,7 +315,7 @@ static void offer_placeholder(void *data, const struct lifecycle_channel *c, uin
         }
     }
     stream_settings_get(in->node, c->name, &settings);
-    struct seat *seat = settings.placeholder ? seat_add(in) : NULL;
+    struct seat *seat = settings.placeholder && in->n_seats < SESSIONS_MAX ? seat_add(in) : NULL;
     const struct session_owner owner = owner_of(in, seat);
     if (seat != NULL &&
         placeholder_session_new(in->node, &owner, in->grace, c, config->media_grace_ms - silent_ms,
@@ -491,9 +508,7 @@ static void ingest_stop(void *state, void (*cb)(void *data), void *data)
     views_unlisten(&in->accounts);
     views_unlisten(&in->settings);
     while (in->n_seats > 0) {
-        struct seat *seat = in->seats[in->n_seats - 1];
-        session_kill(seat->session);
-        seat_free(seat);
+        seat_evict(in->seats[in->n_seats - 1]);
     }
     grace_free(in->grace);
     path_checks_stop(&in->path_checks);

@@ -39,6 +39,8 @@ bool session_on_standby(struct session *s, const char *channel, enum rank rank, 
 /* True for a session of this channel that waits for it, or has it. */
 bool session_is_admitted(const struct session *s, const char *channel);
 bool session_is_placeholder(const struct session *s, const char *channel);
+/* True for a placeholder that has not claimed its channel. */
+bool session_is_spare(const struct session *s);
 /* The channel's stream key was replaced: disconnects an encoder with the old one. */
 /* NULL: that of any channel may have ended. */
 void session_on_key(struct session *s, const char *channel);

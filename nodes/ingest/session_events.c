@@ -39,6 +39,11 @@ bool session_is_placeholder(const struct session *s, const char *channel)
     return s->rank == RANK_PLACEHOLDER && is_of(s, channel);
 }
 
+bool session_is_spare(const struct session *s)
+{
+    return s->rank == RANK_PLACEHOLDER && s->state == SESSION_STANDBY;
+}
+
 /* A silent connection was mostly replaced by its own encoder, which is no problem to report. */
 static void on_replaced(struct session *s)
 {

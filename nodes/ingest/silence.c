@@ -15,6 +15,7 @@ struct sign {
     int64_t epoch, end_us;
     uint64_t since_ns, round;
     uint64_t reported_ns; /* 0: never */
+    bool follows_report;
 };
 
 struct silence {
@@ -90,6 +91,7 @@ uint64_t silence_ms(struct silence *s, const char *channel, int64_t epoch, int64
     if (sign->epoch != epoch || sign->end_us != end_us) {
         sign->epoch = epoch;
         sign->end_us = end_us;
+        sign->follows_report = false;
         sign->since_ns = s->now_ns;
     }
     return (s->now_ns - sign->since_ns) / MS_NS;
@@ -109,7 +111,14 @@ void silence_report(struct silence *s, const char *channel, uint64_t now_ns)
     if (sign != NULL) {
         sign->since_ns = s->now_ns;
         sign->reported_ns = now_ns;
+        sign->follows_report = true;
     }
+}
+
+bool silence_follows_report(const struct silence *s, const char *channel)
+{
+    const struct sign *sign = MAP_GET(&s->signs, channel, struct sign, channel);
+    return sign != NULL && sign->follows_report;
 }
 
 uint64_t silence_report_age_ms(const struct silence *s, const char *channel, uint64_t now_ns)

@@ -8,6 +8,7 @@
 #ifndef NODES_INGEST_SILENCE_H
 #define NODES_INGEST_SILENCE_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
 /* Rounds further apart than this: this node was stalled. */
@@ -27,5 +28,7 @@ void silence_pause(struct silence *s, const char *channel);
 void silence_report(struct silence *s, const char *channel, uint64_t now_ns);
 /* UINT64_MAX: there was none. */
 uint64_t silence_report_age_ms(const struct silence *s, const char *channel, uint64_t now_ns);
+/* True: the last activity was a report, not a claim or a part. */
+bool silence_follows_report(const struct silence *s, const char *channel);
 
 #endif

@@ -7,6 +7,7 @@
 #include "base/logging.h"
 #include "nodes/common/calls/calls.h"
 #include "nodes/homes/homes.h"
+#include "nodes/ingest/grace/presence.h"
 #include "nodes/ingest/grace/write_probe.h"
 #include "nodes/ingest/rank.h"
 #include "nodes/ingest/silence.h"
@@ -49,6 +50,14 @@ bool grace_has_report(const struct grace *g, const char *channel)
 {
     return silence_report_age_ms(g->silence, channel, env_now_ns(g->node->env)) <
            g->node->config->media_grace_ms;
+}
+
+bool grace_is_stalled(const struct grace *g, const char *channel)
+{
+    uint64_t age_ms = silence_report_age_ms(g->silence, channel, env_now_ns(g->node->env));
+    uint32_t overdue_ms = presence_interval_ms(g->node->config) * 3 / 2;
+    return write_probes_are_failing(&g->probes, channel) ||
+           (silence_follows_report(g->silence, channel) && age_ms < overdue_ms);
 }
 
 static void on_report(void *data, struct incoming *in, const void *request)
@@ -176,7 +185,9 @@ static int watch_channel(void *data, const struct lifecycle_channel *c)
         write_probes_run(&g->probes, c->name);
     }
     if (silent_ms <= timeout_ms(g->node, c->name)) {
-        g->events.waiting(g->events.data, c, silent_ms);
+        if (!grace_is_stalled(g, c->name)) {
+            g->events.waiting(g->events.data, c, silent_ms);
+        }
     } else if (!is_paused && MAP_GET(&g->endings, c->name, struct ending, channel) == NULL &&
                !g->events.is_live_here(g->events.data, c->name)) {
         begin_ending(g, c);

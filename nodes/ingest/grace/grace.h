@@ -17,7 +17,7 @@ struct grace;
 
 struct grace_events {
     void *data;
-    /* Each second, for every live channel with grace time left. */
+    /* Each second, for every live channel with grace time left, unless it is stalled. */
     void (*waiting)(void *data, const struct lifecycle_channel *channel, uint64_t silent_ms);
     bool (*is_live_here)(void *data, const char *channel);
 };
@@ -29,5 +29,7 @@ void grace_free(struct grace *g); /* may be NULL */
 bool grace_is_paused(const struct grace *g, const char *channel);
 /* True: a node has reported an encoder within media.grace_ms. */
 bool grace_has_report(const struct grace *g, const char *channel);
+/* True while its encoder is reported but gets no part published, or the log can't commit. */
+bool grace_is_stalled(const struct grace *g, const char *channel);
 
 #endif

@@ -237,6 +237,22 @@ enum failover_decision __wrap_failover_tick(struct failover *f, uint32_t suspect
     return decision;
 }
 
+__typeof__(grace_is_paused) __wrap_grace_is_paused;
+bool __wrap_grace_is_paused(const struct grace *g, const char *channel)
+{
+    (void)g;
+    (void)channel;
+    return w.is_stalled;
+}
+
+__typeof__(grace_is_stalled) __wrap_grace_is_stalled;
+bool __wrap_grace_is_stalled(const struct grace *g, const char *channel)
+{
+    (void)g;
+    (void)channel;
+    return w.is_stalled;
+}
+
 static void on_closed(void *data, struct session *s)
 {
     (void)data;
@@ -305,6 +321,17 @@ int teardown(void **state)
 void encoder_sends(const char *what)
 {
     virtual_stream_read(w.stream, what, 1, 0);
+}
+
+void placeholder_waits(void)
+{
+    const struct session_owner owner = {NULL, on_closed, on_authenticated, &w.holds, &w.reach};
+    session_kill(w.session);
+    assert_int_equal(placeholder_session_new(&w.node, &owner, SOME, &w.channel,
+                                             w.config.media_grace_ms, &w.session),
+                     0);
+    virtual_env_run(&w.env, SECOND_US);
+    assert_true(session_is_spare(w.session));
 }
 
 void goes_live(void)

@@ -19,6 +19,7 @@
 #include "nodes/common/stream_settings.h"
 #include "nodes/ingest/feed.h"
 #include "nodes/ingest/grace/presence.h"
+#include "nodes/ingest/placeholder.h"
 #include "nodes/ingest/progress/failover.h"
 #include "nodes/ingest/rtmp_publisher.h"
 #include "nodes/ingest/standby.h"
@@ -48,7 +49,7 @@ extern struct world {
     struct hold_watch holds;
     struct reach reach;
     enum failover_decision decision; /* of the next tick in a stall */
-    bool passes_path_check;
+    bool passes_path_check, is_stalled;
     unsigned reports; /* of the encoder's presence */
     uint32_t timestamp_ms;
     const char *key;
@@ -70,6 +71,8 @@ void complete_claim(enum verdict verdict);
 void fold_claim(void);
 void encoder_sends(const char *what);
 void goes_live(void);
+/* Replaces the encoder's session. */
+void placeholder_waits(void);
 void runs(unsigned seconds, bool parts);
 void expect_close(void);
 void broadcast_ends(const char *reason);

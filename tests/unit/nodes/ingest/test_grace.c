@@ -19,7 +19,7 @@ static struct world {
     int64_t offset;
     bool is_frozen; /* the log */
     struct view_submit *submits[2];
-    unsigned n_submits, n_probes, n_ends;
+    unsigned n_submits, n_probes, n_ends, n_offers;
     Weir__StandbyReply replies[N_NODES + 1];
     int call_status;
     bool has_stopped_fold, is_key_withheld;
@@ -105,6 +105,7 @@ static void on_waiting(void *data, const struct lifecycle_channel *channel, uint
     (void)data;
     (void)channel;
     (void)silent_ms;
+    w.n_offers++;
 }
 
 static bool is_live_here(void *data, const char *channel)
@@ -228,10 +229,45 @@ static void stopped_fold__pauses_the_grace_time_only_if_it_withholds_the_key(voi
     expect_end_between(29, 34);
 }
 
+static void report_encoder(void)
+{
+    const Weir__EncoderPresentRequest report = {.channel = w.channel.name};
+    cluster.handler(cluster.handler_data, NULL, &report);
+}
+
+static void stalled_channel__gets_no_placeholder_until_its_encoder_leaves(void **state)
+{
+    (void)state;
+    run(2);
+    w.n_offers = 0;
+    for (unsigned i = 0; i < 20; i++) {
+        report_encoder();
+        run(3);
+    }
+    assert_int_equal(w.n_offers, 0);
+    run(2);
+    assert_int_equal(w.n_offers, 1);
+}
+
+static void stall__ends_with_a_part_and_begins_with_a_frozen_log(void **state)
+{
+    (void)state;
+    run(2);
+    report_encoder();
+    w.channel.end_us++;
+    run(1);
+    assert_false(grace_is_stalled(w.grace, "alice"));
+    w.is_frozen = true;
+    run(5);
+    assert_true(grace_is_stalled(w.grace, "alice"));
+}
+
 int main(void)
 {
 #define TEST(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
     const struct CMUnitTest tests[] = {
+        TEST(stalled_channel__gets_no_placeholder_until_its_encoder_leaves),
+        TEST(stall__ends_with_a_part_and_begins_with_a_frozen_log),
         TEST(stopped_fold__pauses_the_grace_time_only_if_it_withholds_the_key),
         TEST(healthy_stream__costs_no_record_and_no_call),
         TEST(broadcast__ends_although_its_node_is_dead),

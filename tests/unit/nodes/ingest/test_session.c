@@ -523,10 +523,33 @@ static void paused_primary__returns_without_a_path_check(void **state)
     assert_int_equal(w.claims, 2);
 }
 
+static void waiting_placeholder__ends_in_a_stall(void **state)
+{
+    (void)state;
+    placeholder_waits();
+    w.is_stalled = true;
+    virtual_env_run(&w.env, SECOND_US);
+    assert_true(w.closed == 1 && w.claims == 0 && w.ends == 0);
+}
+
+static void live_placeholder__outlasts_a_stall(void **state)
+{
+    (void)state;
+    placeholder_waits();
+    w.turn = true;
+    virtual_env_run(&w.env, SECOND_US);
+    fold_claim();
+    w.is_stalled = true;
+    virtual_env_run(&w.env, SECOND_US);
+    assert_int_equal(w.closed, 0);
+}
+
 int main(void)
 {
 #define TEST(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
     const struct CMUnitTest tests[] = {
+        TEST(waiting_placeholder__ends_in_a_stall),
+        TEST(live_placeholder__outlasts_a_stall),
         TEST(displaced_primary__waits_behind_its_backup_until_its_path_passes),
         TEST(displaced_primary__claims_when_its_backup_stalls_too),
         TEST(displaced_primary__is_released_behind_a_placeholder),
