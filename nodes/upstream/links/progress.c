@@ -14,6 +14,8 @@
 /* A hop has one check at a time for each group of channels. */
 #define GROUPS 8
 
+#define STATUS_OLD_NODE 404
+
 METRIC_STATIC(counter, requests, "weir_relay_progress_checks_total",
               "Times that a node was checked because live video did not arrive.");
 
@@ -22,7 +24,8 @@ struct check {
     struct map_link link;
     struct upstream *upstream;
     char channel[EDGE_CHANNEL_MAX + 1];
-    struct upstream_hop asked[NODES_MAX]; /* all but the last have failed it */
+    struct upstream_hop asked[NODES_MAX];
+    int statuses[NODES_MAX];
     unsigned n_asked;
     struct http_call *call;
     struct env_timer pause;
@@ -74,17 +77,30 @@ static bool ask_other_node(struct check *c)
            ask(c, &hop);
 }
 
+/* A node before 0.5 confirms no partition, so its answer outweighs only a missing one. */
+static bool is_better(int status, int other)
+{
+    if (status == STATUS_OLD_NODE) {
+        return other < 0;
+    }
+    return status == 200 && other != 200 && other != STATUS_OLD_NODE;
+}
+
 static void on_answer(void *data, int status, struct http_body *body)
 {
     struct check *c = data;
-    bool has_passed = status == 200 || status == 404;
     (void)body;
     c->call = NULL;
-    if (!has_passed && ask_other_node(c)) {
+    c->statuses[c->n_asked - 1] = status;
+    bool is_decided =
+        status == 200 || c->statuses[0] == STATUS_OLD_NODE || is_better(status, c->statuses[0]);
+    if (!is_decided && ask_other_node(c)) {
         return;
     }
-    for (unsigned i = 0; has_passed && i + 1 < c->n_asked; i++) {
-        upstream_failed(c->upstream, &c->asked[i]);
+    for (unsigned i = 0; i + 1 < c->n_asked; i++) {
+        if (is_better(status, c->statuses[i])) {
+            upstream_failed(c->upstream, &c->asked[i]);
+        }
     }
     env_timer_start(&c->pause, PAUSE_US, on_paused);
 }

@@ -148,11 +148,35 @@ static void unready_homes__are_all_used_before_a_dead_one(void **state)
     assert_int_not_equal(other.id, first.id);
 }
 
+static void old_home__confirms_no_partition_and_does_not_fail(void **state)
+{
+    struct upstream_hop old;
+    (void)state;
+    assert_int_equal(upstream_choose_other_node(upstream, "river", &first, 1, &old), 0);
+    progress_check(upstream, &first, "river");
+    answer(503);
+    answer(404);
+    assert_int_equal(chosen().id, first.id);
+    answer(200);
+    assert_int_equal(chosen().id, old.id);
+}
+
+static void old_home__replaces_one_that_does_not_answer(void **state)
+{
+    (void)state;
+    progress_check(upstream, &first, "river");
+    answer(WEIR_ETIMEOUT);
+    answer(404);
+    assert_int_not_equal(chosen().id, first.id);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        TEST(old_home__confirms_no_partition_and_does_not_fail),
+        TEST(old_home__replaces_one_that_does_not_answer),
         TEST(paused_encoder__costs_one_check_and_moves_nothing),
         TEST(home__is_left_only_for_one_that_passes_the_check),
         TEST(failed_home__returns_only_when_large_packets_pass),
