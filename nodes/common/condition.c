@@ -32,6 +32,8 @@ struct metric *condition_gauge(enum condition_gauge which)
                                      "1 while video can't be stored, although there is space."},
         [CONDITION_VIDEO_FULL] = {"weir_disk_video_full",
                                   "1 while the disk is too full for video."},
+        [CONDITION_READY_FOR_VIEWERS] = {"weir_ready_viewers",
+                                         "1 while /readyz/viewers answers 200."},
     };
     return metric_gauge(gauges[which].name, "", gauges[which].help);
 }

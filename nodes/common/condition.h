@@ -13,6 +13,7 @@ enum condition_gauge {
     CONDITION_SETTINGS_DIFFER,
     CONDITION_VIDEO_FAILING,
     CONDITION_VIDEO_FULL,
+    CONDITION_READY_FOR_VIEWERS,
     CONDITION_GAUGES
 };
 struct metric *condition_gauge(enum condition_gauge which);

@@ -268,8 +268,7 @@ static void on_timer(struct env_timer *timer)
         unconfirmed_tick(node, w->has_signal_file);
     }
     w->is_ready_for_viewers = ready_for_viewers(node);
-    metric_set(metric_gauge("weir_ready_viewers", "", "1 while /readyz/viewers answers 200."),
-               w->is_ready_for_viewers);
+    metric_set(condition_gauge(CONDITION_READY_FOR_VIEWERS), w->is_ready_for_viewers);
     if (w->fatal != NULL) {
         watch_fatal(w);
     }

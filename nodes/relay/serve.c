@@ -98,6 +98,13 @@ static void on_other(void *data, struct http_exchange *ex)
     }
 }
 
+/* The cache would answer a proxy that the node wants to turn away (nodes/program/ready.h). */
+static bool may_be_turned_away(const struct serve *s, const struct http_exchange *ex)
+{
+    return !control_node_is_ready(upstream_control(s->node->upstream)) &&
+           http_header(ex, "weir-if-ready") != NULL;
+}
+
 /* In front of a node, that node answers relays, and decides what can be served without a lease.
  * False: the request was forwarded or redirected. */
 static bool filter_for_node(void *data, struct http_exchange *ex)
@@ -110,7 +117,7 @@ static bool filter_for_node(void *data, struct http_exchange *ex)
     if (!is_from_relay && !https_redirect(s->node, ex)) {
         return false;
     }
-    if (is_from_relay || !upstream_is_confirmed(s->node->upstream)) {
+    if (is_from_relay || !upstream_is_confirmed(s->node->upstream) || may_be_turned_away(s, ex)) {
         forward(s->forwarder, ex);
         return false;
     }

@@ -10,7 +10,6 @@
 #include "nodes/upstream/siblings.h"
 
 #define TEXT_BYTES 1024
-#define CUT_OFF_US 4000000 /* longer than an election */
 
 static void on_healthz(void *data, struct http_exchange *ex)
 {
@@ -49,7 +48,7 @@ static void on_viewers(void *data, struct http_exchange *ex)
 {
     const struct node *node = data;
     const char *hindrance = hindrance_of(node);
-    if (hindrance == NULL && control_lease_age_us(upstream_control(node->upstream)) > CUT_OFF_US) {
+    if (hindrance == NULL && control_is_cut_off(upstream_control(node->upstream))) {
         hindrance = "cut off: no node renews this relay's lease; check its network and the cluster";
     }
     respond_readiness(ex, hindrance);

@@ -33,8 +33,10 @@ int control_start(struct control *control, const struct control_options *options
 void control_stop(struct control *control);
 /* Why there is no lease, for people. */
 const char *control_trouble(const struct control *control);
-/* The time since the confirmation from which the lease runs. */
-int64_t control_lease_age_us(const struct control *control);
+/* No node has renewed the lease for longer than an election takes. */
+bool control_is_cut_off(const struct control *control);
+/* True: the linked node has recently reported that it is ready for viewers. */
+bool control_node_is_ready(const struct control *control);
 
 /* The nodes' wall clock. False: no node has sent it. */
 bool control_site_time(const struct control *control, int64_t *ret_ms);

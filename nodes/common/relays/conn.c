@@ -5,6 +5,7 @@
 #include <sys/param.h>
 
 #include "base/logging.h"
+#include "nodes/common/condition.h"
 #include "nodes/common/relays/priv.h"
 #include "nodes/common/viewers/reports.h"
 #include "nodes/upstream/settings.h"
@@ -176,9 +177,10 @@ static void send_lease(struct relay_conn *conn)
     const struct confirmation *c = &conn->relays->confirmation;
     int64_t age_us = MAX(conn->renewal_asked_us - confirmation_of(c, conn->renewal.scope), 0);
     int64_t held_us = relays_now_us(conn->relays) - conn->renewal_asked_us;
-    json_t *lease = json_pack("{s:I, s:I, s:I}", "age_ms", (json_int_t)((age_us + 999) / 1000),
+    bool is_unready = metric_value(condition_gauge(CONDITION_READY_FOR_VIEWERS)) == 0;
+    json_t *lease = json_pack("{s:I, s:I, s:I, s:b}", "age_ms", (json_int_t)((age_us + 999) / 1000),
                               "now_ms", (json_int_t)env_wall_ms(conn->relays->node->env), "held_ms",
-                              (json_int_t)(held_us / 1000));
+                              (json_int_t)(held_us / 1000), "unready", is_unready);
     if (c->lags.max_us > 0 && !describe_lags(&c->lags, lease)) {
         json_decref(lease);
         lease = NULL;

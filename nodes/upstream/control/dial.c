@@ -203,6 +203,7 @@ static int on_lease(struct control *c, const json_t *lease)
     }
     c->link.failures = 0;
     c->token_refused = false;
+    c->is_node_unready = json_is_true(json_object_get(lease, "unready"));
     c->renewal_took_us = confirmation_now_us(&c->confirmation) - c->renewal_sent_us;
     control_measure_clock(c, lease);
     enter(c, CONTROL_LINKED, RENEW_US);

@@ -7,6 +7,8 @@
 #include "nodes/upstream/parents.h"
 #include "nodes/upstream/revocation.h"
 
+#define CUT_OFF_US 4000000
+
 METRIC_STATIC(gauge, confirmed, "weir_relay_confirmed", "1 while this relay has a lease.");
 METRIC_STATIC_ARRAY(
     counter, purges, "weir_relay_purges_total",
@@ -20,9 +22,14 @@ bool control_is_confirmed(const struct control *c)
     return !started || (c->has_lease && confirmation_is_current(&c->confirmation));
 }
 
-int64_t control_lease_age_us(const struct control *c)
+bool control_is_cut_off(const struct control *c)
 {
-    return confirmation_now_us(&c->confirmation) - c->confirmation.at_us;
+    return confirmation_now_us(&c->confirmation) - c->confirmation.at_us > CUT_OFF_US;
+}
+
+bool control_node_is_ready(const struct control *c)
+{
+    return !c->is_node_unready && !control_is_cut_off(c);
 }
 
 void lease_end(struct control *c)

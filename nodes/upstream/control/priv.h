@@ -43,7 +43,8 @@ struct control {
     unsigned n_lagging_nodes; /* left in a row because a scope lagged */
     int64_t stays_until_us;   /* at this node, even if one does */
     char trouble[384];
-    bool token_refused; /* `trouble` says so */
+    bool token_refused;   /* `trouble` says so */
+    bool is_node_unready; /* for viewers, at the last renewal */
     struct log_throttle complaints;
 
     /* lease.c */

@@ -629,11 +629,34 @@ static void trouble__of_many_viewers_is_overload(void **state)
     assert_false(is_busy_with(1000, 100));
 }
 
+static void receive_lease(const char *text)
+{
+    const struct frame frame = {
+        .type = LINK_LEASE, .head = (const uint8_t *)text, .head_len = (uint32_t)strlen(text)};
+    control->state = CONTROL_RENEWING;
+    control->renewal_sent_us = now_us;
+    assert_int_equal(control_link.frames.frame(&control->link, &frame), 0);
+}
+
+static void node__is_unready_when_it_says_so_or_renews_no_lease(void **state)
+{
+    (void)state;
+    receive_lease("{\"age_ms\": 0, \"unready\": true}");
+    assert_false(control_node_is_ready(control));
+    receive_lease("{\"age_ms\": 0}");
+    now_us += 4 * SECOND_US;
+    assert_true(control_node_is_ready(control));
+    now_us++;
+    assert_false(control_node_is_ready(control));
+    assert_true(upstream_is_confirmed(upstream));
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, start, stop)
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        TEST(node__is_unready_when_it_says_so_or_renews_no_lease),
         TEST(lease__counts_from_the_confirmation),
         TEST(site_time__follows_the_fastest_recent_renewal),
         TEST(new_link__applies_the_missed_purges_or_purges_all),
