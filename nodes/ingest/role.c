@@ -12,6 +12,7 @@
 #include "nodes/common/calls/calls.h"
 #include "nodes/common/condition.h"
 #include "nodes/common/encoders/path_check.h"
+#include "nodes/common/homes/isolation.h"
 #include "nodes/common/stream_settings.h"
 #include "nodes/homes/homes.h"
 #include "nodes/ingest/browser/input.h"
@@ -308,6 +309,9 @@ static void offer_placeholder(void *data, const struct lifecycle_channel *c, uin
     if (silent_ms <= config->media_part_ms || silent_ms >= config->media_grace_ms ||
         c->end_us == 0 || in->reach.cut_off || rank_of_label(c->encoder) == RANK_PLACEHOLDER) {
         return;
+    }
+    if (isolation_is_evident(in->node)) {
+        return; /* it would take any holder for dead, and publish nothing itself */
     }
     for (unsigned i = 0; i < in->n_seats; i++) {
         if (session_is_placeholder(in->seats[i]->session, c->name)) {
