@@ -171,7 +171,7 @@ int views_feed(struct views *views, enum view_topic topic, uint32_t partition,
     views->folding = true;
     view_prefix(views->txn.prefix, topic, partition);
     views->txn.rules = p->rules;
-    views->site = (struct crash_site){&views->crashes, topic, partition, p->next};
+    views->site = (struct crash_site){&views->crashes, topic, partition, .offset = p->next};
     const struct crash_site *outer = crash_site_set(&views->site);
     const int64_t crashes_at = crash_marks_find(&views->crashes, topic, partition,
                                                 n > 0 ? MAX(p->next, records[0].offset.v) : 0);

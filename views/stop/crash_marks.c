@@ -17,8 +17,8 @@
 
 #define PREFIX      "crash"
 #define STACK_BYTES 65536
-/* Of CPU time at one record, or in one load. Far more than any fold needs, because a false alarm
- * would stop the partition on all nodes. */
+/* Of CPU time at one record. Far more than any fold needs, because a false alarm would stop the
+ * partition on all nodes. */
 #define ENDLESS_S 30
 
 struct crash_mark {
@@ -113,7 +113,7 @@ static void on_cpu_second(int number)
     static _Thread_local int64_t last_offset;
     const struct crash_site *site = current_site;
     (void)number;
-    if (site == NULL || site->marks->dir == NULL) {
+    if (site == NULL || site->is_load || site->marks->dir == NULL) {
         return;
     }
     if (site->offset != last_offset) {

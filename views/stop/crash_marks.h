@@ -26,6 +26,7 @@ struct crash_site {
     enum view_topic topic;
     uint32_t partition;
     volatile int64_t offset;
+    bool is_load; /* its duration grows with the partition, so it never counts as endless */
 };
 
 /* For the whole process. Call it on the thread that folds, before the views are opened. */

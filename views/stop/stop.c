@@ -138,7 +138,8 @@ void stop_clear(struct view_partition *p)
 static int load_memory(struct view_partition *p, struct error *err)
 {
     const struct view *v = &p->views->view[p->topic];
-    const struct crash_site site = {&p->views->crashes, p->topic, p->partition, p->next};
+    const struct crash_site site = {&p->views->crashes, p->topic, p->partition, p->next,
+                                    .is_load = true};
     struct fold_txn *txn = NULL;
     if (v->ops->load == NULL) {
         return 0;

@@ -258,18 +258,21 @@ static void stopped_accounts__withhold_what_unfolded_records_may_hide(void **sta
 
 /* --- Crashes --- */
 
-/* Two batches with the same offsets, two loads at one offset, and then other work. */
+/* Two batches with the same offsets, two at one offset, a long load, and then other work. */
 static void fold_slowly(void)
 {
     static const int64_t batch_sizes[] = {3, 3, 1, 1};
     for (unsigned i = 0; i < 4; i++) {
-        struct crash_site site = {&views->crashes, VIEW_CHAT, i, 0};
+        struct crash_site site = {&views->crashes, VIEW_CHAT, i, .offset = 0};
         (void)crash_site_set(&site);
         for (; site.offset < batch_sizes[i]; site.offset++) {
             pass_cpu_seconds(20);
         }
         (void)crash_site_set(NULL);
     }
+    (void)crash_site_set(&(struct crash_site){&views->crashes, .is_load = true});
+    pass_cpu_seconds(100);
+    (void)crash_site_set(NULL);
     pass_cpu_seconds(100);
 }
 
