@@ -153,7 +153,6 @@ bool to_homes_choose(struct upstream *u, const char *key, const struct upstream_
         return false;
     }
     upstream_hop_init(u, UPSTREAM_NODE, &(struct config_url){.at = *best}, ret_hop);
-    ret_hop->is_home = true;
     to_homes_add_token(u, ret_hop, UPSTREAM_TOKEN_HEADER);
     add_stamp(u, key, ret_hop);
     add_own_name(u->config, ret_hop);

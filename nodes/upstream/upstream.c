@@ -158,7 +158,7 @@ void upstream_hop_init(struct upstream *u, enum upstream_kind kind, const struct
                        struct upstream_hop *ret_hop)
 {
     ret_hop->kind = kind;
-    ret_hop->is_home = false;
+    ret_hop->is_home = u->to_homes != NULL;
     ret_hop->id = upstream_hop_id(&url->at);
     ret_hop->client = url->secure ? u->secure : u->plain;
     ret_hop->at = url->at;
