@@ -69,6 +69,16 @@ export function closePort(role: Role, port: Port): Fault {
   });
 }
 
+/** The same, and this node reaches that port of no other node. */
+export function closePortBothWays(role: Role, port: Port): Fault {
+  return firewall((site) => {
+    for (const peer of peersOf(site, role)) {
+      site.network.drop(peer, site[role], packetsToPort(site[role].ports[port]));
+      site.network.drop(site[role], peer, packetsToPort(peer.ports[port]));
+    }
+  });
+}
+
 // --- Disks ---
 
 function delaySyncs(nodes: Node[], ms: number) {

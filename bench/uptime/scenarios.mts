@@ -5,6 +5,7 @@ import { hangBucket } from './bucket.mjs';
 import {
   blockPort,
   closePort,
+  closePortBothWays,
   cutAllLinks,
   cutLink,
   cutOneWay,
@@ -126,6 +127,18 @@ export const SCENARIOS: Record<string, Scenario> = {
     site: APART,
     faulty: ['second'],
     figure: 'link_s',
+  },
+  isolated: {
+    about: "the encoder's node can neither open nor accept HTTP connections of nodes",
+    fault: closePortBothWays('second', 'http'),
+    site: APART,
+    faulty: ['second'],
+  },
+  isolated_backup: {
+    about: 'as isolated, with a backup encoder at the third node',
+    fault: withBackupEncoder('third', closePortBothWays('second', 'http')),
+    site: APART,
+    faulty: ['second'],
   },
   player: {
     about: 'the web app plays at a node that loses all links',
