@@ -59,7 +59,7 @@ test('a new site is announced, and has every metric of the alert rules', async (
   const names = readFileSync(join(top, 'deploy/alerts.yml'), 'utf8').match(/\bweir_\w+/g);
   assert.deepEqual(
     names.filter((name) => !new RegExp(`^${name}[ {]`, 'm').test(metrics)),
-    [],
+    ['weir_link_bad'], // a single node has no links
   );
 });
 

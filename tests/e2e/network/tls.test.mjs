@@ -8,7 +8,7 @@ import { after, before, test } from 'node:test';
 import { connect } from 'node:tls';
 import { launch, plays } from '../lib/browser.mjs';
 import { Cluster, until } from '../lib/cluster.mjs';
-import { liveReady } from '../lib/hls.mjs';
+import { liveReady, mediaPlaylist } from '../lib/hls.mjs';
 import { allNodes } from '../lib/homes.mjs';
 import { publish } from '../lib/stream.mjs';
 
@@ -61,6 +61,12 @@ test('a broadcast plays on each node, and its parts are encrypted between nodes'
   for (const n of cluster.nodes) {
     await until(`live on ${n.name}`, () => liveReady(n, 'river'));
     await plays(browser, n, '/river');
+    // Instant mode fetches no parts.
+    for (const uri of (await mediaPlaylist(n, '/hls/river/source.m3u8')).uris) {
+      const segment = await fetch(new URL(uri, `${n.http}/hls/river/`));
+      assert.equal(segment.status, 200);
+      await segment.arrayBuffer();
+    }
   }
   assert.ok(await metric('weir_store_remote_gets_total') > 0, 'no part was fetched from another node');
   await encoder.stop();
