@@ -291,7 +291,7 @@ test('promtool accepts the metrics, and each alert passes its cases', async () =
   const { status, stdout, stderr } = promtool(['test', 'rules', CASES]);
   assert.equal(status, 0, stdout + stderr);
   const cases = readFileSync(CASES, 'utf8');
-  const manual = readFileSync(join(top, 'docs/operating/monitoring.md'), 'utf8');
+  const manual = readFileSync(join(top, 'docs/reference/runbook.md'), 'utf8');
   for (const { name } of await prometheus.alertRules()) {
     assert.ok(cases.includes(`alertname="${name}"`), `${name} has no case`);
     assert.ok(manual.includes(`\`${name}\``), `${name} has no remedy`);

@@ -199,11 +199,11 @@ test('the smallest configuration of the guide starts a node with its page', { ti
   assert.match(await until('the page', () => output(inside('curl', '-fs', '--noproxy', '*', 'http://127.0.0.1:8080/'))), /<script/);
 });
 
-test('docs/operating/configuration.md lists the same options as the program', () => {
+test('docs/reference/options.md lists the same options as the program', () => {
   const help = execFileSync(weir, ['node', '--help-config'], { encoding: 'utf8' });
   const rows = [...help.matchAll(/^(\S+)( \(repeated\))?\n {4}(.*)\n {4}takes (.*)$/gm)]
     .map(([, name, repeated = '', meaning, takes]) => `| \`${name}\`${repeated} | ${[meaning, takes].map((c) => c.replaceAll('|', '\\|')).join(' | ')} |`);
-  const listed = readFileSync(join(top, 'docs/operating/configuration.md'), 'utf8').split('\n').filter((l) => /^\| `[a-z0-9]+\.[a-z_]+` ?[(|]/.test(l));
+  const listed = readFileSync(join(top, 'docs/reference/options.md'), 'utf8').split('\n').filter((l) => /^\| `[a-z0-9]+\.[a-z_]+` ?[(|]/.test(l));
   assert.ok(rows.length > 0);
   assert.deepEqual(listed, rows);
 });
