@@ -1,4 +1,4 @@
-# Alert rules for Prometheus; prometheus.yml shows how to load them. docs/operating/monitoring.md has
+# Alert rules for Prometheus; prometheus.yml shows how to load them. docs/reference/runbook.md has
 # the remedies. The first rule expects the scrape job to be called weir.
 groups:
   - name: weir

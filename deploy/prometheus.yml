@@ -1,5 +1,5 @@
 # A configuration for Prometheus. Copy it and alerts.yml to /etc/prometheus, or add these parts to
-# yours. docs/operating/monitoring.md describes the metrics.
+# yours. docs/reference/metrics.md describes the metrics.
 global:
   scrape_interval: 10s
   evaluation_interval: 5s

@@ -1,4 +1,4 @@
-# Three nodes on Kubernetes: docs/operating/containers.md.
+# Three nodes on Kubernetes: docs/operating/kubernetes.md.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 

@@ -35,7 +35,7 @@ async function restart(node, program, config) {
   node.start();
 }
 
-/** As docs/operating/operate.md says. */
+/** As docs/operating/upgrade.md says. */
 async function restartInTurn(config) {
   for (const node of cluster.nodes) {
     await restart(node, weir, config);

@@ -163,7 +163,7 @@ async function everythingAdvances() {
   ]);
 }
 
-/** As docs/operating/operate.md says. */
+/** As docs/operating/upgrade.md says. */
 async function restartWith(program, node) {
   await node.kill('SIGTERM');
   assert.deepEqual(node.ended, { code: 0, signal: null });
