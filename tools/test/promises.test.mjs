@@ -3,11 +3,13 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 
+const PAGES = ['reference/security.md', 'operating/stolen.md', 'operating/secrets.md'];
+
 const read = (path) => readFileSync(new URL(`../../${path}`, import.meta.url), 'utf8');
 
 /** The text below each heading, in one line and without markup. */
 function readSections() {
-  const parts = read('docs/operating/security.md').split(/^#+ /m).slice(1);
+  const parts = PAGES.flatMap((page) => read(`docs/${page}`).split(/^#+ /m).slice(1));
   const plain = (text) => text.replace(/\]\(.*?\)|[[`*]/g, '').replace(/\s+/g, ' ');
   return new Map(parts.map((part) => [part.split('\n')[0], plain(part)]));
 }

@@ -1,4 +1,4 @@
-// What a relay's token permits (docs/operating/security.md), and what a wrong one gets.
+// What a relay's token permits (docs/reference/security.md), and what a wrong one gets.
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { once } from 'node:events';

@@ -217,7 +217,7 @@ test('an invitation is logged, and the new machine deletes the key of its reply'
 test('each helper process is confined before it reads its input', async (t) => {
   const filters = (pid) =>
     Number(/Seccomp_filters:\s+(\d+)/.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))[1]);
-  const model = readFileSync(join(top, 'docs/operating/security.md'), 'utf8');
+  const model = readFileSync(join(top, 'docs/reference/security.md'), 'utf8');
   const [table] = /## Sandboxes\n\n(\|.*\n)+/.exec(model);
   const names = [...table.matchAll(/`weir ([\w-]+)`/g)].map(([, name]) => name);
   assert.ok(names.includes('hasher'));
