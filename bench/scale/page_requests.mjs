@@ -11,6 +11,7 @@ export const PAGE_REQUESTS = [
   { what: 'GET /api/relay/steer?channel=NAME', to: 'relay', everyS: 60 },
   { what: 'GET /api/time', to: 'relay', everyS: 900 },
   { what: 'chat ping', to: 'relay', everyS: 15 },
+  { what: 'GET /readyz/viewers', to: 'node', everyS: 3600 },
   { what: 'GET /api/nodes', to: 'node', everyS: 3600 },
   { what: 'GET /api/streams/changes', to: 'relay', everyS: 15, isOfUser: true },
   { what: 'chat watch', to: 'relay', everyS: 300, isOfUser: true }, // it goes on to a home
