@@ -19,6 +19,8 @@ static struct homes *homes;
 static struct upstream *upstream;
 static struct upstream_hop first;
 static unsigned n_calls;
+static char node_token[UPSTREAM_HEADERS_MAX]; /* its header line */
+static bool has_token;                        /* the last request */
 static http_call_cb call_cb;
 static void *call_data;
 static struct env_timer *timer; /* the last one that was started with a delay */
@@ -33,6 +35,7 @@ int __wrap_http_call(struct http_client *client, const struct http_call_options 
     (void)err;
     assert_true(strcmp(options->path, "/readyz") == 0 ||
                 strlen(options->headers) > PROGRESS_PADDING_BYTES);
+    has_token = options->headers != NULL && strstr(options->headers, node_token) != NULL;
     n_calls++;
     call_cb = cb;
     call_data = data;
@@ -132,6 +135,16 @@ static void failed_home__returns_only_when_large_packets_pass(void **state)
     assert_int_equal(chosen().id, first.id);
 }
 
+static void home_that_failed_a_call__is_checked_with_the_nodes_token(void **state)
+{
+    (void)state;
+    memcpy(node_token, first.headers, strcspn(first.headers, "\r"));
+    upstream_home_failed(upstream, first.at.port);
+    timer_cb(timer);
+    answer(200);
+    assert_true(has_token);
+}
+
 static void unready_homes__are_all_used_before_a_dead_one(void **state)
 {
     struct upstream_hop other;
@@ -180,6 +193,7 @@ int main(void)
         TEST(paused_encoder__costs_one_check_and_moves_nothing),
         TEST(home__is_left_only_for_one_that_passes_the_check),
         TEST(failed_home__returns_only_when_large_packets_pass),
+        TEST(home_that_failed_a_call__is_checked_with_the_nodes_token),
         TEST(unready_homes__are_all_used_before_a_dead_one),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
