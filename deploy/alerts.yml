@@ -137,16 +137,18 @@ groups:
         labels: {severity: critical}
         annotations: {summary: "Channels are live, but no video is stored."}
       # The objective is 99.99 %. The short windows end each alert soon after its cause.
+      # With little video, one late second would exceed the rate. So at least five are needed.
       - alert: WeirVideoBudgetBurnsFast
         expr: >-
-          sum by (job) (rate(weir_ingest_late_seconds_total[1h]))
+          (sum by (job) (rate(weir_ingest_late_seconds_total[1h]))
           > 14.4 * 0.0001 * sum by (job) (rate(weir_ingest_sent_seconds_total[1h]))
           and sum by (job) (rate(weir_ingest_late_seconds_total[5m]))
           > 14.4 * 0.0001 * sum by (job) (rate(weir_ingest_sent_seconds_total[5m]))
           or sum by (job) (rate(weir_ingest_late_seconds_total[6h]))
           > 6 * 0.0001 * sum by (job) (rate(weir_ingest_sent_seconds_total[6h]))
           and sum by (job) (rate(weir_ingest_late_seconds_total[30m]))
-          > 6 * 0.0001 * sum by (job) (rate(weir_ingest_sent_seconds_total[30m]))
+          > 6 * 0.0001 * sum by (job) (rate(weir_ingest_sent_seconds_total[30m])))
+          and sum by (job) (increase(weir_ingest_late_seconds_total[6h])) >= 5
         for: 1m
         labels: {severity: critical}
         annotations: {summary: "Late video will use up a month's error budget within five days."}

@@ -32,7 +32,7 @@ void problems_add_disk(struct problems *list, const char *disk, int64_t delay_ms
     (void)str_shorten(p.subject, sizeof(p.subject), "%s", disk);
     (void)str_shorten(p.text, sizeof(p.text),
                       "the %s disk is %s %.1f s; check the disk, and what else uses it", disk,
-                      is_frozen ? "frozen: an fsync has waited for" : "slow: an fsync takes up to",
+                      is_frozen ? "frozen: an fsync has waited for" : "slow: writes wait for up to",
                       (double)delay_ms / 1000);
     add(list, &p);
 }

@@ -406,6 +406,8 @@ tests:
       - {series: 'weir_ingest_late_seconds_total{job="bad"}', values: 0+0x330 300+300x39}
       - {series: 'weir_ingest_sent_seconds_total{job="good"}', values: 0+60000x370}
       - {series: 'weir_ingest_late_seconds_total{job="good"}', values: 0+0x330 50+50x39}
+      - {series: 'weir_ingest_sent_seconds_total{job="brief"}', values: 0+0x350 60+60x19}
+      - {series: 'weir_ingest_late_seconds_total{job="brief"}', values: 0+0x355 1+0x14}
     promql_expr_test:
       - expr: *firing
         eval_time: 6h
