@@ -250,6 +250,17 @@ int replicas_wait(struct replicas *r, const char *topic)
     return rv;
 }
 
+int replicas_refresh(struct replicas *r, const char *topic)
+{
+    bool linked;
+    uint64_t missing_before = missing(r, topic, &linked);
+    int rv = replicas_check_again(r);
+    if (rv != 0 || missing(r, topic, &linked) <= missing_before) {
+        return rv;
+    }
+    return replicas_wait(r, topic);
+}
+
 void replicas_close(struct replicas *r)
 {
     for (unsigned k = 0; k < ASK_NODES_MAX; k++) {

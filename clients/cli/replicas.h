@@ -30,6 +30,8 @@ int replicas_check(struct replicas *r, struct ask *ask);
 int replicas_wait(struct replicas *r, const char *topic);
 /* Polls once more. */
 int replicas_check_again(struct replicas *r);
+/* The same, but it waits again if more entries are missing now, as when a move has begun. */
+int replicas_refresh(struct replicas *r, const char *topic);
 void replicas_close(struct replicas *r);
 
 /* The cluster id that most nodes report; 0: none. */

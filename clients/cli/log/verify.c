@@ -352,7 +352,8 @@ static void verify_partition(struct verify *v, size_t i)
     unsigned retries = 0;
     while (first <= p->target) {
         uint64_t end = compare_range(v, replicas, first, p->target);
-        if (v->range_deleted && ++retries < RETRIES_MAX && replicas_check_again(&v->all) == 0) {
+        if (v->range_deleted && ++retries < RETRIES_MAX &&
+            replicas_refresh(&v->all, v->args->topic) == 0) {
             uint64_t next = begin(v, i, replicas);
             v->range_deleted = false;
             first = next > first ? next : first;
