@@ -2,5 +2,6 @@ weir_test(cli SOURCES test_cli.c DEPS nodes/commands clients/cli config base PKG
 weir_test(commands SOURCES test_commands.c LIBS broker_harness
   DEPS nodes/commands clients/cli nodes/broker clients/log log proto config base PKGS libuv)
 weir_test(cli_plan SOURCES test_plan.c DEPS clients/cli nodes/homes clients/log log config base LIBS m)
-weir_test(cli_replicas SOURCES test_replicas.c DEPS clients/cli clients/log log proto config base
+weir_test(cli_replicas SOURCES test_replicas.c
+  DEPS clients/cli clients/blocking clients/log log proto config base
   LIBS -Wl,--wrap=ask_all,--wrap=blocking_sleep)
