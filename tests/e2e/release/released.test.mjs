@@ -64,17 +64,14 @@ test('the meaning of the records is unchanged', async () => {
   const { subs: [sub] } = JSON.parse(await cli('sub', 'list', '--channel', 'alice_live', '--json'));
   assert.deepEqual([sub.user, sub.tier, sub.months_total], ['bob', 1, 1]);
   const [, token] = /^bob token: (\S+)$/m.exec(secrets);
-  // The chat accepts no token until the upgrade has filled the topic `private`.
-  await until('a log-in to the chat', async () => {
-    const probe = await Chat.open('ws://127.0.0.1:24312/chat', { token });
-    const { type } = await probe.wait((m) => m.type === 'authed' || m.type === 'error');
-    await probe.close();
-    return type === 'authed';
-  });
   const chat = await Chat.open('ws://127.0.0.1:24312/chat', { token, room: 'alice_live', history: 100 });
   const { items } = await chat.wait((m) => m.type === 'history');
   assert.equal(items.length, 31);
-  const answer = await chat.send('I am back');
+  // Tokens can't be checked while the upgrade fills the topic `private`, so clients try again.
+  const answer = await until('a final answer', async () => {
+    const reply = await chat.send('I am back');
+    return reply.code !== 'unavailable' && reply;
+  });
   assert.equal(answer.type, 'ack', JSON.stringify(answer));
   await chat.close();
   const { broadcasts: [past] } = await json(2, '/api/channels/alice_live/broadcasts');
