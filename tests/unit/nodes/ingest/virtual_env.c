@@ -1,13 +1,10 @@
 #include "virtual_env.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
+#include <assert.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 struct virtual_timer {
     struct env_timer *timer;
@@ -33,7 +30,7 @@ static struct virtual_stream *of_stream(const struct env_stream *stream)
 static void *must_alloc(size_t n)
 {
     void *p = calloc(1, n);
-    assert_non_null(p);
+    assert(p != NULL);
     return p;
 }
 
@@ -199,7 +196,7 @@ void virtual_env_close(struct virtual_env *e)
         bytes_close(&s->sent);
         free(s);
     }
-    assert_true(list_empty(&e->timers));
+    assert(list_empty(&e->timers));
 }
 
 void virtual_env_run(struct virtual_env *e, uint64_t us)
@@ -237,6 +234,6 @@ struct virtual_stream *virtual_stream_new(struct virtual_env *e)
 
 void virtual_stream_read(struct virtual_stream *s, const void *data, size_t n, int status)
 {
-    assert_non_null(s->read);
+    assert(s->read != NULL);
     s->read(&s->base, data, n, status);
 }
