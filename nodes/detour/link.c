@@ -16,12 +16,15 @@
 #define POLLS_PER_TICK   (DETOUR_TICK_US / SEARCH_POLL_US)
 #define LATE_POLLS_MIN   POLLS_PER_TICK
 #define LATE_POLLS_MAX   (10 * POLLS_PER_TICK)
+#define RESEND_POLLS     (200000 / SEARCH_POLL_US) /* TCP's shortest retransmission timeout */
 #define CONNECT_POLLS    (6 * POLLS_PER_TICK)
 #define PAUSE_TICKS      TICKS_PER_S /* between checks; twice that after repeated failures */
 #define UNUSED_TICKS     (60 * TICKS_PER_S)
 #define CONNECT_TICKS    (3 * TICKS_PER_S)
 #define BLOCKED_FAILURES 3
+#define RECHECKS         12
 #define PASSES_MIN       10
+#define PASSES_LOSSY     30 /* a link that loses some packets often passes ten probes by chance */
 #define PASSES_MAX       320
 #define RELAPSE_TICKS    (300 * TICKS_PER_S)
 
@@ -56,6 +59,9 @@ struct detour_link {
     unsigned n_polls, usual_polls, patience_polls;
     unsigned n_failures; /* checks in a row in which no path has passed */
     unsigned n_blocked;  /* of those, while other connections to the node worked */
+    unsigned n_rechecks; /* left; they follow without a pause after a sign of a lost packet */
+    bool was_connected;  /* the probe has reused its connection */
+    bool is_overtaken;   /* another path has passed while that connection had no response */
 
     struct recovery recovery;
     unsigned n_returns, direct_ticks;
@@ -126,7 +132,7 @@ static void set_path(struct detour_link *l, struct detour_path path)
 {
     l->path = path;
     l->seen = (struct detour_observations){0};
-    l->n_failures = l->n_blocked = 0;
+    l->n_failures = l->n_blocked = l->n_rechecks = 0;
     path_probe_close(&l->probe);
     detour_table_set_path(l->target.table, l->target.node.id, path);
 }
@@ -149,7 +155,13 @@ static uint16_t failed_port(const struct detour_link *l)
     return l->probe.of_http == PROBE_PASSED ? t->log_address.port : t->node.internal.port;
 }
 
-static void take_found_path(struct detour_link *l)
+static enum link_fault fault_of_failed_probe(const struct detour_link *l)
+{
+    bool is_size = l->probe.of_http != PROBE_PASSED && path_search_small_packets_pass(l->search);
+    return is_size ? FAULT_LARGE_PACKETS : FAULT_UNREACHABLE;
+}
+
+static void take_found_path(struct detour_link *l, enum link_fault of_current_path)
 {
     const struct detour_path path = path_search_best(l->search);
     if (path.via == 0) {
@@ -158,10 +170,8 @@ static void take_found_path(struct detour_link *l)
     }
     enum link_fault fault = l->fault;
     if (!has_detour(l)) {
-        bool is_size =
-            l->probe.of_http != PROBE_PASSED && path_search_small_packets_pass(l->search);
-        fault = is_size ? FAULT_LARGE_PACKETS : FAULT_UNREACHABLE;
-        l->bad_port = failed_port(l);
+        fault = of_current_path;
+        l->bad_port = fault == FAULT_UNRELIABLE ? l->target.node.internal.port : failed_port(l);
         l->target.blocked_address = l->target.log_address;
     }
     metric_add(detours, 1);
@@ -180,12 +190,11 @@ static unsigned late_polls(const struct detour_link *l)
 /* A probe that has to connect gets more time, unless it may be the first sign of a cut link. */
 static unsigned choose_patience(const struct detour_link *l)
 {
-    bool is_connected = path_probe_result(&l->probe) == PROBE_PASSED;
     bool is_urgent = l->seen.has_stalled && !has_detour(l) && l->n_failures == 0;
     if (l->n_blocked > 0) {
         return LATE_POLLS_MAX;
     }
-    return is_connected || is_urgent ? late_polls(l) : MAX(late_polls(l), CONNECT_POLLS);
+    return l->was_connected || is_urgent ? late_polls(l) : MAX(late_polls(l), CONNECT_POLLS);
 }
 
 /* The usual time is that of the fastest path, or a slow link would pass for a busy node. */
@@ -193,10 +202,29 @@ static void note_pass(struct detour_link *l)
 {
     unsigned other_polls = l->search != NULL ? path_search_fastest_polls(l->search) : 0;
     unsigned polls = other_polls != 0 ? other_polls : l->n_polls;
+    bool suggests_loss = l->was_connected && !has_detour(l) && l->n_rechecks == 0 &&
+                         l->usual_polls == 1 && l->target.log_address.port == 0 &&
+                         l->n_polls > RESEND_POLLS;
     l->usual_polls = MAX(polls, l->usual_polls / 2);
     l->n_failures = l->n_blocked = 0;
+    if (l->is_overtaken || suggests_loss) {
+        l->n_rechecks = RECHECKS;
+    } else if (l->n_rechecks > 0) {
+        l->n_rechecks--;
+    }
     if (!has_detour(l)) {
         l->fault = FAULT_NONE;
+    }
+}
+
+/* A busy node responds in order, so only lost or delayed packets let a later request overtake the
+ * probe. One such loss is normal, but a second one soon after it is not. */
+static void note_late_pass(struct detour_link *l)
+{
+    if (l->is_overtaken && l->n_rechecks > 0) {
+        take_found_path(l, FAULT_UNRELIABLE);
+    } else {
+        note_pass(l);
     }
 }
 
@@ -205,6 +233,7 @@ static void note_failure(struct detour_link *l)
 {
     bool responds = l->seen.has_received || l->probe.of_http == PROBE_PASSED;
     l->n_failures++;
+    l->n_rechecks = 0;
     l->n_blocked = responds && !l->probe.is_refused ? l->n_blocked + 1 : 0;
     if (has_detour(l)) {
         return;
@@ -251,12 +280,15 @@ static void poll_search(struct detour_link *l)
 {
     switch (path_search_poll(l->search)) {
     case SEARCH_RUNNING:
+        l->is_overtaken |= l->was_connected && !has_detour(l) &&
+                           l->probe.of_http == PROBE_RUNNING &&
+                           path_search_fastest_polls(l->search) != 0;
         return;
     case SEARCH_NEEDLESS:
-        note_pass(l);
+        note_late_pass(l);
         break;
     case SEARCH_FOUND:
-        take_found_path(l);
+        take_found_path(l, fault_of_failed_probe(l));
         break;
     case SEARCH_FAILED:
         note_failure(l);
@@ -293,6 +325,8 @@ static struct config_address doubted_log_address(const struct detour_link *l)
 void detour_link_check(struct detour_link *l)
 {
     assert(l->state == RESTING);
+    l->was_connected = path_probe_result(&l->probe) == PROBE_PASSED;
+    l->is_overtaken = false;
     l->patience_polls = choose_patience(l);
     l->target.log_address = doubted_log_address(l);
     l->seen = (struct detour_observations){0};
@@ -310,6 +344,9 @@ bool detour_link_is_checking(const struct detour_link *l)
 
 enum check_reason detour_link_check_reason(const struct detour_link *l, unsigned routine_ticks)
 {
+    if (l->state == RESTING && l->n_rechecks > 0) {
+        return CHECK_STALLED;
+    }
     if (l->state != RESTING || l->rested_ticks < PAUSE_TICKS) {
         return CHECK_NOT_NEEDED;
     }
@@ -332,7 +369,13 @@ static bool recovery_probe_is_late(const struct detour_link *l)
     if (r->n_passes == 0 || r->probe.of_http == PROBE_PASSED) {
         return r->age_ticks >= CONNECT_TICKS;
     }
-    return r->age_ticks * POLLS_PER_TICK >= 2 * late_polls(l);
+    return r->age_ticks * POLLS_PER_TICK >= late_polls(l);
+}
+
+static uint64_t passes_needed(const struct detour_link *l)
+{
+    uint64_t passes = backoff(PASSES_MIN, l->n_returns, PASSES_MAX);
+    return l->fault == FAULT_UNRELIABLE ? MAX(passes, PASSES_LOSSY) : passes;
 }
 
 static void tick_recovery(struct detour_link *l)
@@ -358,7 +401,7 @@ static void tick_recovery(struct detour_link *l)
             set_fault(l, FAULT_UNRELIABLE);
         }
         r->n_passes = 0;
-    } else if (++r->n_passes >= backoff(PASSES_MIN, l->n_returns, PASSES_MAX)) {
+    } else if (++r->n_passes >= passes_needed(l)) {
         end_check(l);
         end_detour(l);
     }

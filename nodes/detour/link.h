@@ -6,8 +6,8 @@
  *                  passed              any result
  *
  * Beside that, a link with a detour probes the direct path once a second. It returns to that path
- * after ten passes in a row. A link that fails again soon needs twice as many each time. Front
- * loop. */
+ * after ten passes in a row, or thirty if it has lost only some packets. A link that fails again
+ * soon needs more. Front loop. */
 #ifndef NODES_DETOUR_LINK_H
 #define NODES_DETOUR_LINK_H
 

@@ -24,7 +24,8 @@ struct path_search *path_search_start(const struct probe_target *target,
                                       const struct path_probe *current);
 /* Every SEARCH_POLL_US. */
 enum path_search_result path_search_poll(struct path_search *s);
-/* After SEARCH_FOUND: the best path, and whether small packets get through without a third node. */
+/* Once another path has passed: the best one, and whether small packets get through without a
+ * third node. */
 struct detour_path path_search_best(const struct path_search *s);
 bool path_search_small_packets_pass(const struct path_search *s);
 /* The polls that the fastest other path has needed; 0: none has passed. */

@@ -335,6 +335,21 @@ static void slow_link__is_detoured(void **state)
     assert_true(client_is_served());
 }
 
+/* Each probe still passes before its search has ended. */
+static void lossy_link__is_detoured_and_needs_more_passes(void **state)
+{
+    (void)state;
+    run(6000);
+    set_rule(1, 2, (struct rule){.period_ms = 370});
+    run(8000);
+    assert_string_equal(report(), "n2:8080 loses or delays packets, detoured via n3");
+    heal();
+    run(20000);
+    assert_string_not_equal(report(), "");
+    run(15000);
+    assert_string_equal(report(), "");
+}
+
 static void equally_slow_links__get_no_detour(void **state)
 {
     (void)state;
@@ -559,6 +574,7 @@ int main(void)
         TEST(large_packets_lost_on_all_links__become_small),
         TEST(large_packets_lost__are_noticed_without_traffic),
         TEST(slow_link__is_detoured),
+        TEST(lossy_link__is_detoured_and_needs_more_passes),
         TEST(equally_slow_links__get_no_detour),
         TEST(silent_node__gets_no_detour_whenever_it_returns),
         TEST(silent_node__causes_few_connections),
