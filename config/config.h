@@ -296,7 +296,7 @@ int config_address_parse(const char *text, struct config_address *ret_address, s
 /* yes or no, on or off, true or false, 1 or 0, in any case. False: it is none of these. */
 bool config_flag_parse(const char *text, bool *ret_on);
 /* Prints every option with its type, range, default and description, for `weir node --help-config`
- * and docs/operating/configuration.md. */
+ * and docs/reference/options.md. */
 void config_print_help(FILE *out);
 
 #endif

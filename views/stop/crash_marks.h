@@ -1,4 +1,5 @@
-/* Remembers the records at which a fold or a listener has crashed the process.
+/* Remembers the records at which a fold or a listener has crashed the process. A record that takes
+ * 30 s of CPU time aborts the process, and so counts too.
  *
  * The handler of the fatal signals creates an empty file in the views' folder:
  *
@@ -29,7 +30,8 @@ struct crash_site {
     bool is_load; /* its duration grows with the partition, so it never counts as endless */
 };
 
-/* For the whole process. Call it on the thread that folds, before the views are opened. */
+/* For the whole process. Call it on the thread that folds, before the views are opened. It uses
+ * SIGVTALRM for that thread's CPU time. */
 void crash_marks_install(const char *version);
 
 /* Reads the marks of this build, and deletes those of others. It waits for the disk. */

@@ -1,4 +1,4 @@
-/* What a player reports about some seconds of viewing (docs/operating/monitoring.md). Pure. */
+/* What a player reports about some seconds of viewing (docs/reference/metrics.md). Pure. */
 #ifndef NODES_EDGE_PLAYBACK_REPORT_H
 #define NODES_EDGE_PLAYBACK_REPORT_H
 
