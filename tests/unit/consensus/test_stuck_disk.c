@@ -191,8 +191,9 @@ static void leader__steps_down_only_for_a_majority_with_working_disks(void **sta
     cluster_propose_many(&c, 5, 1, 100);
     assert_int_equal(group_term(g).v, term.v);
     cluster_freeze_disk(&c, leader);
-    for (unsigned seconds = 0; seconds < 60 && group_is_leader(g); seconds++) {
-        pause_disks(0, SECOND_NS);
+    /* Six seconds, counted in samples: a busy machine takes fewer of them in that time. */
+    for (unsigned samples = 0; samples < 6 * SECOND_NS / DISKS_SAMPLE_NS; samples++) {
+        pause_disks(0, 0);
     }
     cluster_thaw_disk(&c, leader);
     assert_false(group_is_leader(g));
