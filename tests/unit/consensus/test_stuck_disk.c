@@ -224,8 +224,7 @@ static void election__succeeds_when_each_sync_outlasts_the_election_timeout(void
     }
     pause_disks(0, SECOND_NS);
     cluster_stop(&c, former);
-    /* The timeouts are random, so several votes in a row may be split. */
-    for (unsigned syncs = 0; syncs < 150 && cluster_leader(&c) == 0; syncs++) {
+    for (unsigned syncs = 0; syncs < 30 && cluster_leader(&c) == 0; syncs++) {
         pause_disks(others, 6 * SECOND_NS / 5);
     }
     assert_int_not_equal(cluster_leader(&c), 0);
