@@ -11,7 +11,8 @@
  *                   understands PEER_SLEEP and level 1 of `meta`. Bit 1: it knows packs.
  *                   Bit 2: all its groups may sleep, also through writes. Bit 3: it knows level 2
  *
- * After the proofs, all versions ignore unknown messages of the link.
+ * Before the hello, a dialler may send a probe of the port (proto/port_probe.h). After the proofs,
+ * all versions ignore unknown messages of the link.
  *
  * `protocol` is version u16, shards u8, shard u8: the number of a node's shards less one, which
  * must be the same on both sides, and the index of this shard. Shard k connects to shard k
@@ -30,6 +31,7 @@
 #include "base/logging.h"
 #include "consensus/transport_impl.h"
 #include "proto/auth.h"
+#include "proto/port_probe.h"
 
 #define LINK_VERSION      2
 #define UNPROVEN_SIZE_MAX 512
@@ -563,6 +565,15 @@ static const char *on_group_frame(struct peer_link *link, const struct frame *f,
     return rv == 0 ? NULL : err->text;
 }
 
+/* Only once, because a client that does not read could fill the memory with responses. */
+static void answer_probe(struct peer_link *link, const struct frame *probe)
+{
+    const struct bytes padding = {.data = (uint8_t *)(uintptr_t)probe->head + MESSAGE_PREFIX_SIZE,
+                                  .len = probe->head_len - MESSAGE_PREFIX_SIZE};
+    link->is_probed = true;
+    link_send(link, PORT_PROBE_TYPE, &padding);
+}
+
 /* Returns NULL, or the reason to close the link. */
 static const char *on_frame(struct peer_link *link, const struct frame *f, struct error *err)
 {
@@ -588,6 +599,10 @@ static const char *on_frame(struct peer_link *link, const struct frame *f, struc
     }
     if (group_id != 0 || f->attachment_len > 0) {
         return "sends group messages before it has authenticated";
+    }
+    if (link->state == LINK_WAIT_HELLO && !link->is_probed && port_probe_matches(f)) {
+        answer_probe(link, f);
+        return NULL;
     }
     if (link->state == LINK_WAIT_HELLO && f->type == PEER_HELLO) {
         return on_hello(link, incarnation, &c);
@@ -654,7 +669,8 @@ static struct peer_link *link_new(struct transport *t, enum link_state state)
     link->transport = t;
     link->state = state;
     link->opened_ns = link->received_ns = link->sent_ns = transport_clock_ns(t);
-    frame_parser_init(&link->parser, UNPROVEN_SIZE_MAX);
+    frame_parser_init(&link->parser,
+                      state == LINK_WAIT_HELLO ? PORT_PROBE_BYTES : UNPROVEN_SIZE_MAX);
     list_push_back(&t->links, &link->link);
     return link;
 }

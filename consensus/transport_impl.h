@@ -93,6 +93,7 @@ struct peer_link {
     struct list link; /* in transport->links */
     enum link_state state;
     bool dialled;             /* by us */
+    bool is_probed;           /* proto/port_probe.h */
     struct peer *peer;        /* NULL: has not sent its id, or is an unknown node */
     uint32_t unknown_peer_id; /* then: the id it claims */
     struct frame_parser parser;

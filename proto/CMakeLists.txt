@@ -18,7 +18,7 @@ add_library(weir_proto_gen OBJECT ${generated})
 target_include_directories(weir_proto_gen PRIVATE ${gen_dir})
 
 weir_layer(proto
-  SOURCES allocator.c frame.c checksummed.c messages.c auth.c print.c event_topics.c scram.c access_rule.c $<TARGET_OBJECTS:weir_proto_gen>
+  SOURCES allocator.c frame.c checksummed.c messages.c auth.c print.c event_topics.c scram.c access_rule.c port_probe.c $<TARGET_OBJECTS:weir_proto_gen>
   DEPS base
   PKGS libprotobuf-c libsodium)
 add_dependencies(weir_proto weir_proto_gen)

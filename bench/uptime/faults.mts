@@ -53,11 +53,11 @@ export function cutAllLinks(role: Role, packets = ''): Fault {
   });
 }
 
-/** The leader and the second node don't reach each other's port. */
-export function blockPort(port: Port): Fault {
+/** The leader and the second node lose those packets, or all, to each other's port. */
+export function blockPort(port: Port, packets = ''): Fault {
   return firewall(({ network, leader, second }) => {
-    network.drop(second, leader, packetsToPort(leader.ports[port]));
-    network.drop(leader, second, packetsToPort(second.ports[port]));
+    network.drop(second, leader, `${packetsToPort(leader.ports[port])} ${packets}`);
+    network.drop(leader, second, `${packetsToPort(second.ports[port])} ${packets}`);
   });
 }
 

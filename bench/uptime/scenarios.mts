@@ -22,6 +22,9 @@ import {
 import { hangDns, reconnectChats, withBackupEncoder, withPage } from './outside.mjs';
 import type { Scenario } from './scenario.mjs';
 
+// A small stream sends the log no packets of the full size.
+const DATA_PACKETS = '-m length --length 301:65535';
+
 const APART: Options = { encoderAt: 'second' };
 const APART_WITH_TLS: Options = { ...APART, tls: true };
 const SINGLE: Options = { nodes: 1, relay: false };
@@ -113,6 +116,18 @@ export const SCENARIOS: Record<string, Scenario> = {
     site: APART_WITH_TLS,
     figure: 'link_s',
     isQuick: true,
+  },
+  peer_data: {
+    about: "that link's peer port accepts connections, but loses packets above 300 bytes",
+    fault: blockPort('peer', DATA_PACKETS),
+    site: APART,
+    figure: 'link_s',
+  },
+  broker_data: {
+    about: "that link's broker port accepts connections, but loses packets above 300 bytes",
+    fault: blockPort('broker', DATA_PACKETS),
+    site: APART,
+    figure: 'link_s',
   },
   closed_broker: {
     about: "no other node reaches the leader's broker port",

@@ -219,6 +219,7 @@ struct conn {
     struct scram *login; /* access/native_login.c */
     bool throttled;      /* its user has produced more than the quota allows */
     bool has_produced;
+    bool is_probed; /* proto/port_probe.h */
     struct turn_share *share;
     struct turn turn; /* continues with its requests */
     bool awaits_turn;

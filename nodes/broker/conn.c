@@ -10,6 +10,7 @@
 #include "net/tls.h"
 #include "nodes/broker/access/login.h"
 #include "nodes/broker/access/native.h"
+#include "proto/port_probe.h"
 
 #define OUT_KEPT_MAX (1u << 20) /* a larger buffer is freed when it is empty */
 
@@ -261,6 +262,12 @@ static int take_login(struct conn *c, const Weir__AccessLogin *m, struct error *
 static int take_opening(struct conn *c, const struct frame *frame, struct error *err)
 {
     ProtobufCMessage *head = NULL;
+    if (!c->is_probed && port_probe_matches(frame)) {
+        c->is_probed = true;
+        port_probe_put(broker_conn_out(c));
+        broker_conn_wrote(c);
+        return 0;
+    }
     if (frame->type != BROKER_HELLO && frame->type != BROKER_LOGIN) {
         return error_set(err, WEIR_EPROTO, "the first message is %s instead of hello",
                          message_name(frame->type));

@@ -1,3 +1,3 @@
 # Connections between nodes avoid bad links (docs/internals/detours.md).
 weir_layer(nodes/detour
-  DEPS base config net)
+  DEPS base config net proto)

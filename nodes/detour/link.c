@@ -228,13 +228,15 @@ static void note_late_pass(struct detour_link *l)
     }
 }
 
-/* A node that is down is reported as such. It is a bad link only if some of it responds. */
+/* A node that is down is reported as such. It is a bad link only if some of it responds. A log that
+ * accepts connections but is silent even through its own HTTP port is only busy. */
 static void note_failure(struct detour_link *l)
 {
     bool responds = l->seen.has_received || l->probe.of_http == PROBE_PASSED;
+    bool is_log_busy = l->probe.of_http == PROBE_PASSED && l->probe.is_log_connected;
     l->n_failures++;
     l->n_rechecks = 0;
-    l->n_blocked = responds && !l->probe.is_refused ? l->n_blocked + 1 : 0;
+    l->n_blocked = responds && !l->probe.is_refused && !is_log_busy ? l->n_blocked + 1 : 0;
     if (has_detour(l)) {
         return;
     }

@@ -2,8 +2,91 @@
 
 #include <errno.h>
 #include <stdio.h>
+#include <stdlib.h>
 
 #include "nodes/detour/protocol.h"
+#include "proto/port_probe.h"
+
+/* --- The port of the log --- */
+
+/* It outlives a probe that is closed. */
+struct log_request {
+    struct env_send send;
+    struct bytes frame;
+};
+
+static void end_log_test(struct path_probe *p, enum probe_result result)
+{
+    p->of_log = result;
+    env_stream_close(p->log_stream, NULL, NULL);
+    p->log_stream = NULL;
+}
+
+static void free_log_request(struct env_send *send, int status)
+{
+    struct log_request *request = container_of(send, struct log_request, send);
+    (void)status; /* the reader gets the error too */
+    bytes_close(&request->frame);
+    free(request);
+}
+
+static int send_log_request(struct env_stream *stream)
+{
+    struct log_request *request = calloc(1, sizeof(*request));
+    if (request == NULL) {
+        return WEIR_ENOMEM;
+    }
+    bytes_init(&request->frame, PORT_PROBE_BYTES);
+    port_probe_put(&request->frame);
+    if (bytes_error(&request->frame) != 0) {
+        free_log_request(&request->send, WEIR_ENOMEM);
+        return WEIR_ENOMEM;
+    }
+    const struct iovec iov = {request->frame.data, request->frame.len};
+    env_stream_send(stream, &request->send, &iov, 1, free_log_request);
+    return 0;
+}
+
+static void on_log_read(struct env_stream *stream, const uint8_t *data, size_t n, int status)
+{
+    struct path_probe *p = env_stream_data(stream);
+    (void)data;
+    p->log_received_bytes += n;
+    if (p->log_received_bytes >= PORT_PROBE_BYTES) {
+        end_log_test(p, PROBE_PASSED);
+    } else if (status != 0) {
+        end_log_test(p, PROBE_FAILED);
+    }
+}
+
+/* Waits for the HTTP response, which tells the node's version. For 0.4, connecting must do. */
+static void continue_log_test(struct path_probe *p)
+{
+    if (!p->is_log_connected || p->of_http == PROBE_RUNNING) {
+        return;
+    }
+    if (!p->knows_port_probes) {
+        end_log_test(p, PROBE_PASSED);
+    } else if (send_log_request(p->log_stream) != 0) {
+        end_log_test(p, PROBE_FAILED);
+    } else {
+        env_stream_read_start(p->log_stream, on_log_read);
+    }
+}
+
+static void on_log_connected(struct env_stream *stream, int status)
+{
+    struct path_probe *p = env_stream_data(stream);
+    if (status != 0) {
+        p->is_refused |= status == -ECONNREFUSED;
+        end_log_test(p, PROBE_FAILED);
+        return;
+    }
+    p->is_log_connected = true;
+    continue_log_test(p);
+}
+
+/* --- The HTTP port --- */
 
 /* Any status passes: a node of 0.4 responds with 404. */
 static void on_response(void *data, int status, struct http_body *body)
@@ -12,6 +95,8 @@ static void on_response(void *data, int status, struct http_body *body)
     (void)body;
     p->of_http = status > 0 ? PROBE_PASSED : PROBE_FAILED;
     p->is_refused |= status == -ECONNREFUSED;
+    p->knows_port_probes = status == 200;
+    continue_log_test(p);
 }
 
 /* The padding is in header fields, because 0.4 would close the connection after an unknown route's
@@ -31,14 +116,7 @@ static int send_request(struct path_probe *p, const struct probe_target *target)
     return http_call(p->http, &request, on_response, p, NULL, NULL);
 }
 
-static void on_log_connected(struct env_stream *stream, int status)
-{
-    struct path_probe *p = env_stream_data(stream);
-    p->of_log = status == 0 ? PROBE_PASSED : PROBE_FAILED;
-    p->is_refused |= status == -ECONNREFUSED;
-    p->log_stream = NULL;
-    env_stream_close(stream, NULL, NULL);
-}
+/* --- The probe --- */
 
 void path_probe_start(struct path_probe *p, const struct probe_target *target,
                       struct detour_path path)
@@ -47,6 +125,8 @@ void path_probe_start(struct path_probe *p, const struct probe_target *target,
         path_probe_close(p);
         detour_fixed_path_init(&p->sockets, target->sockets, path);
     }
+    p->is_log_connected = p->knows_port_probes = false;
+    p->log_received_bytes = 0;
     p->of_http = send_request(p, target) == 0 ? PROBE_RUNNING : PROBE_FAILED;
     bool tests_blocked =
         path.via == 0 &&

@@ -1,5 +1,5 @@
 /* Tests one path to one node: it exchanges full-size packets with the node's HTTP port, and can
- * also connect to a port of its log. The owner polls the result. Front loop. */
+ * then do the same with a port of its log. The owner polls the result. Front loop. */
 #ifndef NODES_DETOUR_PROBE_H
 #define NODES_DETOUR_PROBE_H
 
@@ -25,6 +25,9 @@ struct path_probe {
     struct http_client *http;
     struct env_stream *log_stream;
     enum probe_result of_http, of_log;
+    bool is_log_connected;
+    bool knows_port_probes; /* the node runs 0.5 or later */
+    size_t log_received_bytes;
     bool is_refused; /* the node's machine responds, but nothing listens */
 };
 

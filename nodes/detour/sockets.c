@@ -179,6 +179,7 @@ static void on_read(struct env_stream *inner, const uint8_t *data, size_t n, int
     if (status == 0) {
         stall_note_received(&s->detector);
     } else {
+        observe(s, DETOUR_ENDED);
         stream_end(s);
     }
     s->read_cb(&s->base, data, n, status);

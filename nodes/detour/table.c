@@ -279,8 +279,10 @@ void detour_table_observe(struct detour_table *t, uint32_t id, struct detour_pat
             list_push_back(&t->observed, &e->observed);
         }
         e->observations.has_received |= sign == DETOUR_RECEIVING;
-        e->observations.has_stalled |= sign == DETOUR_STALLED;
-        if (sign == DETOUR_STALLED && !is_shard_of(&e->node.internal, 0, address)) {
+        bool is_of_log = !is_shard_of(&e->node.internal, 0, address);
+        bool has_stalled = sign == DETOUR_STALLED || (sign == DETOUR_ENDED && is_of_log);
+        e->observations.has_stalled |= has_stalled;
+        if (has_stalled && is_of_log) {
             e->observations.log_address = *address;
         }
     }

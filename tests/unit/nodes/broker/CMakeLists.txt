@@ -5,6 +5,8 @@ target_link_libraries(broker_harness PRIVATE weir_flags weir_nodes_broker weir_c
 
 weir_test(broker SOURCES test_broker.c LIBS broker_harness
   DEPS nodes/broker consensus clients/log log proto config base PKGS libuv)
+weir_test(port_probe SOURCES test_port_probe.c LIBS broker_harness
+  DEPS nodes/broker clients/log log proto config base PKGS libuv)
 weir_test(append_room SOURCES test_append_room.c
   LIBS -Wl,--wrap=group_propose_with,--wrap=txn_is_verifying,--wrap=env_now_ns
   DEPS nodes/broker consensus log proto config base)

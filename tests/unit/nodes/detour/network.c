@@ -104,7 +104,9 @@ static void step_read(struct end *e)
     size_t n = MIN(e->in.len, sizeof(copy));
     bool is_large = n > LARGE_BYTES && (e->other == NULL || !e->other->has_small_packets);
     env_read_cb cb = e->read_cb;
-    if (cb == NULL || !passes(e->other_host, e->host, e->port, e->is_accepted, is_large)) {
+    bool arrives = network.rules[e->other_host][e->host].spares_data ||
+                   passes(e->other_host, e->host, e->port, e->is_accepted, is_large);
+    if (cb == NULL || !arrives) {
         return;
     }
     if (n > 0) {

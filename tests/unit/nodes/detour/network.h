@@ -13,6 +13,7 @@ struct rule {
     enum { RULE_PASS, RULE_DROP, RULE_DROP_LARGE, RULE_DROP_INCOMING, RULE_REJECT } action;
     uint16_t port;      /* of the server; 0: all */
     unsigned period_ms; /* not 0: packets pass only once in this time */
+    bool spares_data;   /* the rule affects only the opening of connections */
 };
 
 extern struct network {

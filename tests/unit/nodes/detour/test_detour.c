@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include <cmocka.h>
 
@@ -18,6 +19,7 @@
 #include "nodes/detour/protocol.h"
 #include "nodes/detour/server.h"
 #include "nodes/detour/sockets.h"
+#include "nodes/detour/tunnel.h"
 
 #define HTTP_PORT     8080
 #define BROKER_PORT   7102
@@ -31,7 +33,9 @@ static struct node {
     struct detour_monitor *monitor;
     struct detour_server *server;
     struct http_server *http;
-    bool is_old; /* it runs 0.4 */
+    bool is_old;         /* it runs 0.4 */
+    unsigned n_probes;   /* of its HTTP port */
+    bool holds_response; /* to the next probe, until the network is healed */
 } nodes[NETWORK_HOSTS + 1];
 
 static struct client {
@@ -43,6 +47,8 @@ static struct client {
 
 static struct env_listener *broker;
 static struct env_stream *accepted; /* the broker's latest connection */
+static bool is_broker_busy;         /* it accepts connections, but does not respond */
+static size_t largest_read;         /* of the broker */
 static unsigned countdown;
 
 static bool allocation_fails(void)
@@ -55,7 +61,8 @@ static bool allocation_fails(void)
 static void on_broker_read(struct env_stream *stream, const uint8_t *data, size_t n, int status)
 {
     const struct iovec iov = {(void *)(uintptr_t)data, n};
-    if (status != 0 || env_stream_try_send(stream, &iov, 1) < 0) {
+    largest_read = MAX(largest_read, n);
+    if (status != 0 || (!is_broker_busy && env_stream_try_send(stream, &iov, 1) < 0)) {
         env_stream_close(stream, NULL, NULL);
     }
 }
@@ -123,14 +130,24 @@ static void run(unsigned ms)
 
 /* --- The nodes --- */
 
+static void serve_probe(struct node *node, struct http_exchange *ex)
+{
+    node->n_probes++;
+    if (node->holds_response) {
+        node->holds_response = false;
+        network.rules[node - nodes][1] = (struct rule){RULE_DROP, .port = HTTP_PORT};
+    }
+    detour_serve_probe(node->server, ex);
+}
+
 static void on_request(void *data, struct http_exchange *ex)
 {
-    const struct node *node = data;
+    struct node *node = data;
     assert_string_equal(http_header(ex, "X-Weir-Secret"), "secret");
     if (node->is_old) {
         http_respond_text(ex, 404, "not found");
     } else if (strcmp(http_path(ex), DETOUR_PROBE_PATH) == 0) {
-        detour_serve_probe(node->server, ex);
+        serve_probe(node, ex);
     } else if (strcmp(http_path(ex), DETOUR_OFFER_PATH) == 0) {
         detour_serve_offer(node->server, ex);
     } else {
@@ -179,6 +196,7 @@ static int setup(void **state)
     assert_int_equal(env_listen(&network.hosts[2], "", BROKER_PORT, on_accept, NULL, &broker, NULL),
                      0);
     client = (struct client){.message_bytes = MESSAGE_BYTES};
+    is_broker_busy = false;
     run(500);
     return 0;
 }
@@ -326,6 +344,42 @@ static void large_packets_lost__are_noticed_without_traffic(void **state)
     assert_string_equal(report(), "n2:8080 loses large packets, detoured via n3");
 }
 
+static void large_requests_lost_at_one_port__are_detoured(void **state)
+{
+    (void)state;
+    network.rules[1][2] = (struct rule){RULE_DROP_LARGE, .port = BROKER_PORT};
+    expect_detour("n2:7102 unreachable, detoured via port 8080");
+}
+
+static void large_responses_lost_at_one_port__are_detoured(void **state)
+{
+    (void)state;
+    network.rules[2][1] = (struct rule){RULE_DROP_LARGE, .port = BROKER_PORT};
+    expect_detour("n2:7102 unreachable, detoured via port 8080");
+}
+
+/* A peer that receives nothing goes on sending, and then closes the connection. */
+static void closed_connection__causes_a_probe_of_its_port(void **state)
+{
+    (void)state;
+    client.message_bytes = 1;
+    network.rules[1][2] = (struct rule){RULE_DROP_LARGE, .port = BROKER_PORT};
+    run(10000);
+    assert_string_equal(report(), "");
+    env_stream_close(accepted, NULL, NULL);
+    run(DETOUR_MS);
+    assert_string_equal(report(), "n2:7102 unreachable, detoured via port 8080");
+}
+
+static void busy_log__is_no_bad_link(void **state)
+{
+    (void)state;
+    is_broker_busy = true;
+    run(40000);
+    assert_string_equal(report(), "");
+    assert_int_equal(client.n_errors, 0);
+}
+
 static void slow_link__is_detoured(void **state)
 {
     (void)state;
@@ -348,6 +402,39 @@ static void lossy_link__is_detoured_and_needs_more_passes(void **state)
     assert_string_not_equal(report(), "");
     run(15000);
     assert_string_equal(report(), "");
+}
+
+/* The response is as late as a retransmission makes it, and no search has begun. */
+static void one_slow_probe__causes_rechecks_but_no_detour(void **state)
+{
+    (void)state;
+    run(20000);
+    nodes[2].holds_response = true;
+    while (nodes[2].holds_response) {
+        network_run(10);
+    }
+    network_run(200);
+    heal();
+    nodes[2].n_probes = 0;
+    run(4000);
+    assert_int_equal(nodes[2].n_probes, 12);
+    run(10000);
+    assert_in_range(nodes[2].n_probes, 13, 14);
+    assert_int_equal(client.n_errors, 0);
+}
+
+/* No probe fails, but some take as long as a retransmission. */
+static void direct_path_with_late_probes__is_not_used_again(void **state)
+{
+    (void)state;
+    run(6000);
+    cut(1, 2);
+    run(5000);
+    heal();
+    network.rules[2][1].period_ms = 430;
+    run(60000);
+    assert_string_equal(report(), "n2:8080 loses or delays packets, detoured via n3");
+    assert_int_equal(client.n_errors, 1);
 }
 
 static void equally_slow_links__get_no_detour(void **state)
@@ -436,7 +523,7 @@ static void slow_connects__do_not_keep_a_detour(void **state)
     (void)state;
     cut(1, 2);
     run(5000);
-    set_rule(1, 2, (struct rule){.port = BROKER_PORT, .period_ms = 700});
+    set_rule(1, 2, (struct rule){.port = BROKER_PORT, .period_ms = 700, .spares_data = true});
     run(15000);
     assert_string_equal(report(), "");
 }
@@ -471,6 +558,19 @@ static void released_target__is_reached(void **state)
     expect_detour("n2:8080 unreachable, detoured via n3");
 }
 
+static void released_target__gets_no_probe_of_its_log(void **state)
+{
+    (void)state;
+    nodes[2].is_old = true;
+    client.message_bytes = 1;
+    largest_read = 0;
+    network.rules[1][2] = (struct rule){RULE_DROP, .port = BROKER_PORT};
+    run(DETOUR_MS);
+    heal();
+    run(15000);
+    assert_in_range(largest_read, 1, MESSAGE_BYTES);
+}
+
 static void released_third_node__is_not_used(void **state)
 {
     (void)state;
@@ -493,6 +593,37 @@ static void tunnel__holds_little_for_a_slow_reader(void **state)
     assert_true(env_stream_queued_bytes(client.stream) > 800 * MESSAGE_BYTES);
     env_stream_read_start(accepted, on_broker_read);
     network_run(2000);
+    assert_true(client_is_served());
+}
+
+static void count_connection(struct env_stream *stream, int status)
+{
+    *(unsigned *)env_stream_data(stream) += status == 0;
+}
+
+static void tunnels__are_limited_and_free_their_places(void **state)
+{
+    enum { ATTEMPTS = TUNNELS_MAX + 64, AT_ONCE = 32 };
+    static struct env_stream *streams[ATTEMPTS];
+    unsigned n_connected = 0;
+    (void)state;
+    cut(1, 2);
+    run(DETOUR_MS);
+    for (unsigned i = 0; i < ATTEMPTS; i++) {
+        assert_int_equal(env_connect(detour_sockets_env(nodes[1].sockets), "10.0.0.2", BROKER_PORT,
+                                     count_connection, &n_connected, &streams[i], NULL),
+                         0);
+        if (i % AT_ONCE == AT_ONCE - 1) {
+            run(100);
+        }
+    }
+    assert_in_range(n_connected, TUNNELS_MAX - AT_ONCE, TUNNELS_MAX);
+    assert_true(client_is_served());
+    for (unsigned i = 0; i < ATTEMPTS; i++) {
+        env_stream_close(streams[i], NULL, NULL);
+    }
+    client_close();
+    run(DETOUR_MS);
     assert_true(client_is_served());
 }
 
@@ -573,8 +704,14 @@ int main(void)
         TEST(large_responses_lost__are_detoured),
         TEST(large_packets_lost_on_all_links__become_small),
         TEST(large_packets_lost__are_noticed_without_traffic),
+        TEST(large_requests_lost_at_one_port__are_detoured),
+        TEST(large_responses_lost_at_one_port__are_detoured),
+        TEST(closed_connection__causes_a_probe_of_its_port),
+        TEST(busy_log__is_no_bad_link),
         TEST(slow_link__is_detoured),
         TEST(lossy_link__is_detoured_and_needs_more_passes),
+        TEST(one_slow_probe__causes_rechecks_but_no_detour),
+        TEST(direct_path_with_late_probes__is_not_used_again),
         TEST(equally_slow_links__get_no_detour),
         TEST(silent_node__gets_no_detour_whenever_it_returns),
         TEST(silent_node__causes_few_connections),
@@ -586,8 +723,10 @@ int main(void)
         TEST(flapping_link__keeps_its_detour),
         TEST(waiting_connect__follows_the_detour),
         TEST(released_target__is_reached),
+        TEST(released_target__gets_no_probe_of_its_log),
         TEST(released_third_node__is_not_used),
         TEST(tunnel__holds_little_for_a_slow_reader),
+        TEST(tunnels__are_limited_and_free_their_places),
         TEST(tunnel__leads_only_to_ports_of_nodes),
         TEST(stop__works_at_any_moment),
         TEST(failed_allocation__only_delays_the_detour),
