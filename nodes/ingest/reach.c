@@ -10,3 +10,8 @@ bool reach_check(struct reach *r, uint64_t silent_ns)
     r->cut_off = r->silent > SILENT_CHECKS;
     return r->cut_off != was;
 }
+
+void reach_note_commit(struct reach *r)
+{
+    r->silent = 0;
+}

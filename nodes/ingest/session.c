@@ -354,6 +354,7 @@ static void go_live(struct session *s, int64_t epoch)
     s->epoch = epoch;
     session_mark_state(s);
     session_start_progress(s, c);
+    reach_note_commit(s->owner.reach);
     memset(s->successor_ticks, 0, sizeof(s->successor_ticks));
     health_init(&s->health, now_ms(s));
     s->health.declared_bps = declared_bps;

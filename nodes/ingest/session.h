@@ -23,8 +23,8 @@ struct session_owner {
     void (*closed)(void *data, struct session *s);
     /* The stream key is valid. False: the channel has too many encoders at this node. */
     bool (*authenticated)(void *data, const char *channel);
-    struct hold_watch *holds;  /* borrowed */
-    const struct reach *reach; /* borrowed */
+    struct hold_watch *holds; /* borrowed */
+    struct reach *reach;      /* borrowed */
 };
 
 /* Ends it at once; `closed` does not run. */

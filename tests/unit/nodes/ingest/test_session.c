@@ -19,6 +19,18 @@ static void stalled_encoder__commits_its_frames_before_the_placeholder_starts(vo
     assert_false(w.stream->closed);
 }
 
+/* The other brokers are still silent for a moment after a split. */
+static void committed_claim__ends_the_cut_off(void **state)
+{
+    (void)state;
+    while (!w.reach.cut_off) {
+        (void)reach_check(&w.reach, UINT64_MAX);
+    }
+    goes_live();
+    assert_true(reach_check(&w.reach, UINT64_MAX));
+    assert_false(w.reach.cut_off);
+}
+
 static void cut_off_node__notifies_its_encoders_and_closes(void **state)
 {
     (void)state;
@@ -554,6 +566,7 @@ int main(void)
         TEST(displaced_primary__claims_when_its_backup_stalls_too),
         TEST(displaced_primary__is_released_behind_a_placeholder),
         TEST(paused_primary__returns_without_a_path_check),
+        TEST(committed_claim__ends_the_cut_off),
         TEST(cut_off_node__notifies_its_encoders_and_closes),
         TEST(stalled_encoder__commits_its_frames_before_the_placeholder_starts),
         TEST(cut_off_node__rejects_encoders_waiting_for_their_session),
