@@ -627,6 +627,10 @@ static void on_read(struct env_stream *stream, const uint8_t *data, size_t n, in
     if (link->state == LINK_CLOSING || link->state == LINK_REFUSED) {
         return;
     }
+    if (status < 0 && link->is_probed && link->state == LINK_WAIT_HELLO) {
+        link_close(link, NULL); /* a prober that has given up resets the connection */
+        return;
+    }
     if (status < 0) {
         bool refused = link->state == LINK_WAIT_CHALLENGE && may_complain(link);
         link_close(

@@ -40,6 +40,7 @@ struct recovery {
     struct path_probe probe;
     bool is_probing;
     unsigned age_ticks, n_passes;
+    uint64_t started_ns;
 };
 
 struct detour_link {
@@ -217,11 +218,17 @@ static void note_pass(struct detour_link *l)
     }
 }
 
+/* The other paths use the same link, and overtake a probe only by chance. */
+static bool passes_third_node(const struct detour_link *l, struct detour_path path)
+{
+    return path.via != l->target.node.id && !path.is_reversed;
+}
+
 /* A busy node responds in order, so only lost or delayed packets let a later request overtake the
  * probe. One such loss is normal, but a second one soon after it is not. */
 static void note_late_pass(struct detour_link *l)
 {
-    if (l->is_overtaken && l->n_rechecks > 0) {
+    if (l->is_overtaken && l->n_rechecks > 0 && passes_third_node(l, path_search_best(l->search))) {
         take_found_path(l, FAULT_UNRELIABLE);
     } else {
         note_pass(l);
@@ -229,7 +236,8 @@ static void note_late_pass(struct detour_link *l)
 }
 
 /* A node that is down is reported as such. It is a bad link only if some of it responds. A log that
- * accepts connections but is silent even through its own HTTP port is only busy. */
+ * accepts connections but is silent even through its own HTTP port is only busy. With TLS, a busy
+ * log completes no handshake, so that can't be told from a blocked port. */
 static void note_failure(struct detour_link *l)
 {
     bool responds = l->seen.has_received || l->probe.of_http == PROBE_PASSED;
@@ -274,6 +282,7 @@ static void poll_probe(struct detour_link *l)
     l->state = SEARCHING;
     l->search = fault_on("no_detour") ? NULL : path_search_start(&l->target, &l->probe);
     if (l->search == NULL) {
+        l->n_rechecks = 0;
         end_check(l);
     }
 }
@@ -364,14 +373,16 @@ enum check_reason detour_link_check_reason(const struct detour_link *l, unsigned
 
 /* --- Returning to the direct path --- */
 
-/* New connections get more time: their TLS handshakes are slow on a busy or distant node. */
+/* New connections get more time: their TLS handshakes are slow on a busy or distant node. A late
+ * tick shortens the next one, so a single tick is no measure. */
 static bool recovery_probe_is_late(const struct detour_link *l)
 {
     const struct recovery *r = &l->recovery;
     if (r->n_passes == 0 || r->probe.of_http == PROBE_PASSED) {
         return r->age_ticks >= CONNECT_TICKS;
     }
-    return r->age_ticks * POLLS_PER_TICK >= late_polls(l);
+    uint64_t age_us = (env_now_ns(l->target.env) - r->started_ns) / 1000;
+    return age_us / SEARCH_POLL_US + 1 >= late_polls(l);
 }
 
 static uint64_t passes_needed(const struct detour_link *l)
@@ -388,6 +399,7 @@ static void tick_recovery(struct detour_link *l)
         if (r->age_ticks >= TICKS_PER_S) {
             r->is_probing = true;
             r->age_ticks = 0;
+            r->started_ns = env_now_ns(l->target.env);
             path_probe_start(&r->probe, &l->target, (struct detour_path){0});
         }
         return;

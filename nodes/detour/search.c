@@ -101,6 +101,14 @@ static const struct path_probe *first_with(const struct path_search *s, enum pro
     return NULL;
 }
 
+/* It has accepted a connection from its own node, and is silent there too. No path can help. */
+static bool is_log_busy(const struct path_search *s)
+{
+    const struct path_probe *local = &s->candidates[THROUGH_ITS_HTTP_PORT];
+    return local->is_log_connected && local->of_http == PROBE_PASSED &&
+           local->of_log == PROBE_RUNNING;
+}
+
 static enum path_search_result compare(struct path_search *s)
 {
     if (first_with(s, PROBE_PASSED) != NULL) {
@@ -112,7 +120,7 @@ static enum path_search_result compare(struct path_search *s)
         try_small_packets(s); /* tells the cause */
         return SEARCH_RUNNING;
     }
-    if (s->n_polls == LIKELY_POLLS) {
+    if (s->n_polls == LIKELY_POLLS && !is_log_busy(s)) {
         try_other_paths(s);
     }
     return s->n_polls < s->last_poll ? SEARCH_RUNNING : SEARCH_FAILED;

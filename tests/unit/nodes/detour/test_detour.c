@@ -135,7 +135,7 @@ static void serve_probe(struct node *node, struct http_exchange *ex)
     node->n_probes++;
     if (node->holds_response) {
         node->holds_response = false;
-        network.rules[node - nodes][1] = (struct rule){RULE_DROP, .port = HTTP_PORT};
+        network.rules[node - nodes][1] = (struct rule){RULE_DROP_LARGE, .port = HTTP_PORT};
     }
     detour_serve_probe(node->server, ex);
 }
@@ -263,6 +263,16 @@ static void cut(unsigned a, unsigned b)
     set_rule(a, b, (struct rule){.action = RULE_DROP});
 }
 
+static void delay_next_probe(unsigned ms)
+{
+    nodes[2].holds_response = true;
+    while (nodes[2].holds_response) {
+        network_run(10);
+    }
+    network_run(ms);
+    heal();
+}
+
 /* The detour begins in time, stays while the fault lasts, and ends after it. */
 static void expect_detour(const char *expected)
 {
@@ -375,7 +385,9 @@ static void busy_log__is_no_bad_link(void **state)
 {
     (void)state;
     is_broker_busy = true;
+    network.n_connects = 0;
     run(40000);
+    assert_in_range(network.n_connects, 1, 50);
     assert_string_equal(report(), "");
     assert_int_equal(client.n_errors, 0);
 }
@@ -409,12 +421,7 @@ static void one_slow_probe__causes_rechecks_but_no_detour(void **state)
 {
     (void)state;
     run(20000);
-    nodes[2].holds_response = true;
-    while (nodes[2].holds_response) {
-        network_run(10);
-    }
-    network_run(200);
-    heal();
+    delay_next_probe(200);
     nodes[2].n_probes = 0;
     run(4000);
     assert_int_equal(nodes[2].n_probes, 12);
@@ -435,6 +442,19 @@ static void direct_path_with_late_probes__is_not_used_again(void **state)
     run(60000);
     assert_string_equal(report(), "n2:8080 loses or delays packets, detoured via n3");
     assert_int_equal(client.n_errors, 1);
+}
+
+/* Only the tunnel with small packets overtakes the probes, and it uses the same link. */
+static void lossy_link__is_not_left_for_itself(void **state)
+{
+    (void)state;
+    nodes[3].is_old = true;
+    run(6000);
+    delay_next_probe(200);
+    run(2000);
+    delay_next_probe(800);
+    run(1000);
+    assert_string_equal(report(), "");
 }
 
 static void equally_slow_links__get_no_detour(void **state)
@@ -712,6 +732,7 @@ int main(void)
         TEST(lossy_link__is_detoured_and_needs_more_passes),
         TEST(one_slow_probe__causes_rechecks_but_no_detour),
         TEST(direct_path_with_late_probes__is_not_used_again),
+        TEST(lossy_link__is_not_left_for_itself),
         TEST(equally_slow_links__get_no_detour),
         TEST(silent_node__gets_no_detour_whenever_it_returns),
         TEST(silent_node__causes_few_connections),
