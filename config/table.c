@@ -13,7 +13,7 @@ const struct option_spec option_table[] = {
     {"node.data", OPTION_PATH, AT(data_dir), 1, CONFIG_PATH_MAX - 1, NULL,
      "Folder for this node's data; created if it does not exist."},
     {"node.web", OPTION_PATH, AT(web_dir), 0, CONFIG_PATH_MAX - 1, "",
-     "Folder of the web page. Empty: the page installed with the program."},
+     "Folder of the web app. Empty: the one installed with the program."},
     {"node.cache_mib", OPTION_U32, AT(views_cache_mib), 1, 1048576, "16",
      "Memory for accounts, chat and playlists that were read from the disk, MiB."},
     {"node.roles", OPTION_ROLES, AT(roles), 0, 0, "log ingest transcode edge chat api",
@@ -220,7 +220,8 @@ const struct option_spec option_table[] = {
     {"chat.connections_max", OPTION_U32, AT(chat_connections_max), 1, 1000000, "20000",
      "Chat connections of this node; more are refused."},
     {"limits.request_ms_per_address", OPTION_U32, AT(limits_request_ms_per_address), 0, 1000, "500",
-     "Processing time per address for the page and the public API, ms per second; above it: status "
+     "Processing time per address for the web app and the public API, ms per second; above it: "
+     "status "
      "429. 0: unlimited."},
     {"limits.http_per_address", OPTION_U32, AT(limits_http_per_address), 0, 1000000, "32768",
      "HTTP connections per address; above it the oldest idle one is closed. 0: unlimited."},
@@ -237,7 +238,7 @@ const struct option_spec option_table[] = {
      "Memory for unread chat events, MiB; above it connections that have read nothing for 10 s are "
      "closed."},
     {"accounts.signup", OPTION_SIGNUP, AT(accounts_signup), 0, 0, "closed",
-     "Who may sign up on the page."},
+     "Who may sign up in the web app."},
     {"accounts.key", OPTION_SECRET, AT(accounts_key), 0, 255, "",
      "Encrypts personal data and restream targets in the log; the same on all nodes. Empty: "
      "derived from cluster.secret."},

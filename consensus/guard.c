@@ -1,6 +1,5 @@
 /* The guards. Unmodified use of libraft 0.15.0 loses committed entries. docs/internals/consensus.md
- * explains each guard and what the fuzzer found without it; the numbers here are those of that
- * page. */
+ * explains each guard and what it prevents; the numbers here are those of that page. */
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>

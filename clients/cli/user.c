@@ -209,8 +209,9 @@ const struct cli_command *const cli_user_commands[] = {
     &(const struct cli_command){
         .name = "password",
         .summary = "set a password, which enables log-in",
-        .doc = "Set a user's password, which enables log-in on the page. It is read from standard "
-               "input. All log-ins of the user end.",
+        .doc =
+            "Set a user's password, which enables log-in in the web app. It is read from standard "
+            "input. All log-ins of the user end.",
         .hides_arguments = true,
         .options = password_options,
         ADMIN_REQUEST("POST", USER "/password", .done = "password of {user} set",

@@ -25,7 +25,7 @@ const struct cli_group cli_groups[] = {
     {"ledger", "the books of payments", cli_ledger_commands},
     {"backup", "encrypted copies of a running cluster", cli_backup_commands},
     {"health", "whether the node on this machine is ready", CLI_ONLY(cli_health_command)},
-    {"https", "a certificate for the page", CLI_ONLY(cli_https_command)},
+    {"https", "a certificate for the site", CLI_ONLY(cli_https_command)},
     {"restore", "create a cluster from a backup", CLI_ONLY(cli_restore_command)},
     {"replay", "fold the log again and compare", CLI_ONLY(cli_replay_command)},
     {"manual", "write the manual pages", CLI_ONLY(cli_manual_command)},

@@ -377,7 +377,7 @@ static const struct endpoint endpoints[] = {
     VIDEO_ROW("/hls/NAME/QUALITY.m3u8", CACHED_VIDEO, "_HLS_msn?, _HLS_part?, _HLS_skip?",
               EDGE_M3U8, "one of its qualities"),
     VIDEO_ROW("/hls/NAME/split/QUALITY.m3u8", CACHED_VIDEO, "", EDGE_M3U8,
-              "the same without sound"),
+              "the same without audio"),
     VIDEO_ROW("/hls/NAME/vod/ID/QUALITY.m3u8", CACHED_VIDEO, "", EDGE_M3U8,
               "one quality of a broadcast"),
     VIDEO_ROW("/hls/NAME/ID/QUALITY/init-NUMBER.mp4", CACHED_VIDEO, "", "video/mp4",

@@ -346,7 +346,7 @@ static int run_command(const struct cli_call *call)
 }
 
 const struct cli_command cli_https_command = {
-    .doc = "Get a certificate for the page's host names and give it to all nodes. Run it daily, on "
+    .doc = "Get a certificate for the site's host names and give it to all nodes. Run it daily, on "
            "any number of machines: it orders one only if the site's is due, lacks a name, or is "
            "from another authority.",
     CLI_OPTIONS(options),
