@@ -9,6 +9,7 @@
 #include "nodes/common/json/out.h"
 #include "nodes/common/pass.h"
 #include "views/accounts/private_complete.h"
+#include "views/stop/stop.h"
 
 #define CLOSE_SERVICE_RESTART 1012
 
@@ -102,7 +103,7 @@ bool conn_check_pass(struct conn *c, bool gives_access, const char *nonce)
 /* `rv` is the result of looking the token up. */
 static bool accept_lookup(struct conn *c, int rv, const char *nonce)
 {
-    if (rv == WEIR_EAUTH && !views_ready(c->chat->views)) {
+    if (rv == WEIR_EAUTH && !views_running_are_ready(c->chat->views)) {
         rv = WEIR_EUNAVAILABLE; /* it may be in a record that is not folded yet */
     }
     if (rv == 0 && !private_is_complete(c->chat->views)) {

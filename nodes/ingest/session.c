@@ -11,6 +11,7 @@
 #include "nodes/ingest/session_priv.h"
 #include "proto/lifecycle.pb-c.h"
 #include "views/accounts/accounts.h"
+#include "views/stop/stop.h"
 
 METRIC_STATIC(gauge, sessions_gauge, "weir_ingest_sessions",
               "Encoders connected or being finished.");
@@ -436,6 +437,16 @@ static void on_good_key(struct session *s, const char *channel)
     session_admit(s);
 }
 
+/* True if the view may still lack the key or the channel. A key's look-up fails by itself while its
+ * fold is stopped. Other stops must not count, or guesses would go unnoticed during them. */
+static bool may_lack_account(const struct session *s)
+{
+    if (s->trusted) {
+        return !views_ready(s->node->views);
+    }
+    return !views_running_are_ready(s->node->views);
+}
+
 static void check_key(struct session *s)
 {
     struct account_channel channel;
@@ -455,7 +466,7 @@ static void check_key(struct session *s)
         session_dismiss(s, session_suspension_text(&channel));
     } else if (rc == 0) {
         on_good_key(s, channel.name);
-    } else if (rc == WEIR_EUNAVAILABLE || !views_ready(s->node->views)) {
+    } else if (rc == WEIR_EUNAVAILABLE || may_lack_account(s)) {
         if (s->ticks > VIEW_TICKS) {
             session_dismiss(s, "This server is not ready yet, try again.");
         }

@@ -5,6 +5,7 @@
 
 #include "base/text/url.h"
 #include "nodes/common/encoders/stream_key.h"
+#include "views/stop/stop.h"
 
 METRIC_STATIC(counter, restarts_total, "weir_srt_restarts_total", "Restarts of the SRT process.");
 
@@ -77,7 +78,7 @@ static void on_check(struct udp_input *in, const struct input_message *m)
     struct greeting g = greeting_of(m);
     struct account_channel channel;
     struct views *views = in->node->views;
-    bool wrong = g.key[0] == '\0' || (views_ready(views) &&
+    bool wrong = g.key[0] == '\0' || (views_running_are_ready(views) &&
                                       accounts_by_stream_key(views, g.key, &channel) == WEIR_EAUTH);
     if (wrong) {
         (void)auth_failed(in->node->auth, ops.protocol, g.peer, "wrong stream key");

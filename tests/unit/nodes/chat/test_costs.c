@@ -158,6 +158,19 @@ static void revocation__stops_the_next_message(void **state)
     expect_refusal("bad_token");
 }
 
+static void unknown_token__is_refused_as_such_while_private_is_stopped(void **state)
+{
+    struct stop_state *stop = &view_partition_get(node.views, VIEW_PRIVATE, 0)->stop;
+    (void)state;
+    revoke_token();
+    stop->is_stopped = true;
+    node.views->n_stopped[VIEW_PRIVATE] = 1;
+    say(alice, "{\"type\":\"auth\",\"token\":\"%s\"}", tokens[ALICE]);
+    expect_error(alice, "bad_token");
+    stop->is_stopped = false;
+    node.views->n_stopped[VIEW_PRIVATE] = 0;
+}
+
 static void revocation__counts_in_a_rebuild_without_events(void **state)
 {
     (void)state;
@@ -351,6 +364,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(checks__are_read_again_only_after_a_record_about_the_sender),
         TEST(revocation__stops_the_next_message),
+        TEST(unknown_token__is_refused_as_such_while_private_is_stopped),
         TEST(revocation__counts_in_a_rebuild_without_events),
         TEST(expiry__stops_the_next_message_of_a_second_login),
         TEST(suspension__of_channel_owner_or_sender_stops_the_next_message),

@@ -16,7 +16,8 @@ add_library(virtual_env STATIC virtual_env.c)
 target_include_directories(virtual_env PUBLIC ${CMAKE_CURRENT_SOURCE_DIR})
 target_link_libraries(virtual_env PUBLIC weir_base PRIVATE weir_flags PkgConfig::cmocka)
 set(view_wraps
-  -Wl,--wrap=views_caught_up,--wrap=views_partition,--wrap=views_offset,--wrap=views_ready)
+  -Wl,--wrap=views_caught_up,--wrap=views_partition,--wrap=views_offset,--wrap=views_ready
+  -Wl,--wrap=views_running_are_ready)
 weir_test(ingest_feed SOURCES test_feed.c current_view.c
   LIBS virtual_env ${view_wraps}
     -Wl,--wrap=call_node,--wrap=call_cancel,--wrap=http_call_cancel,--wrap=http_dial_upgrade
@@ -49,6 +50,11 @@ foreach(name session ranks)
     DEPS nodes/ingest nodes/common views store media net clients/log log proto config base
     PKGS libprotobuf-c)
 endforeach()
+weir_test(ingest_wrong_keys
+  SOURCES test_wrong_keys.c session_world.c current_view.c session_ignored.c
+  LIBS virtual_env ${session_wraps} -Wl,--wrap=auth_failed,--wrap=udp_input_new,--wrap=udp_input_send
+  DEPS nodes/ingest nodes/common views store media media/input net clients/log log proto config base
+  PKGS libprotobuf-c)
 weir_test(ingest_hold SOURCES test_hold.c
   LIBS virtual_env -Wl,--wrap=channel_setting_get,--wrap=channel_setting_store
     -Wl,--wrap=views_ready,--wrap=views_caught_up,--wrap=views_support,--wrap=private_at_level

@@ -1,5 +1,8 @@
-/* For the linker: a view of `lifecycle` with one partition, which has every record. */
-#include "views/views.h"
+#include "current_view.h"
+
+#include "views/stop/stop.h"
+
+enum other_folds other_folds;
 
 __typeof__(views_caught_up) __wrap_views_caught_up;
 bool __wrap_views_caught_up(const struct views *views, enum view_topic topic, const char *key)
@@ -32,5 +35,12 @@ __typeof__(views_ready) __wrap_views_ready;
 bool __wrap_views_ready(const struct views *views)
 {
     (void)views;
-    return true;
+    return other_folds == FOLDS_CURRENT;
+}
+
+__typeof__(views_running_are_ready) __wrap_views_running_are_ready;
+bool __wrap_views_running_are_ready(const struct views *views)
+{
+    (void)views;
+    return other_folds != FOLDS_BEHIND;
 }
