@@ -10,7 +10,8 @@
 #include "views/stop/stop.h"
 
 #define NO_MAJORITY_NS 3000000000u
-#define GRADE_SLOW     2 /* enum disk_grade */
+#define GRADE_HEALTHY  0 /* enum disk_grade */
+#define GRADE_SLOW     2
 #define STALLED_MS     1000
 #define FROZEN_MS      15000
 #define DISK_HINDRANCE                                                                             \
@@ -76,6 +77,7 @@ struct log_disk condition_log_disk(const struct config *config)
         int64_t grade = metric_value(metric_gauge("weir_broker_disk_grade", shard.text, ""));
         worst.delay_ms = MAX(worst.delay_ms, ms);
         worst.is_slower_than_peers = worst.is_slower_than_peers || grade == GRADE_SLOW;
+        worst.avoids_leading = worst.avoids_leading || grade != GRADE_HEALTHY;
     }
     return worst;
 }
@@ -135,6 +137,15 @@ static void add_disk_problem(struct problems *list, enum condition_disk disk)
     }
 }
 
+/* While the disk is still reported as slow, that is the explanation. */
+static void add_recovery(struct problems *list, const struct config *config)
+{
+    bool is_slow = metric_value(condition_disk_slow_ms(CONDITION_DATA_DISK)) > 0;
+    if (!is_slow && condition_log_disk(config).avoids_leading) {
+        problems_add_recovery(list, condition_disk_name(CONDITION_DATA_DISK));
+    }
+}
+
 /* --- The node --- */
 
 static void add_link_problem(void *list, const struct bad_link *bad)
@@ -152,6 +163,7 @@ void condition_problems(const struct node *node, struct problems *list)
     if (node->store != NULL) {
         add_disk_problem(list, CONDITION_MEDIA_DISK);
     }
+    add_recovery(list, node->config);
 }
 
 static bool is_set(enum condition_gauge which)

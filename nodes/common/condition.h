@@ -23,6 +23,7 @@ int64_t condition_of_log(const struct config *config, const char *name);
 struct log_disk {
     int64_t delay_ms;
     bool is_slower_than_peers;
+    bool avoids_leading; /* it is that slow, or was so recently */
 };
 /* The worst of all shards. */
 struct log_disk condition_log_disk(const struct config *config);

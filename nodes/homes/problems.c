@@ -9,8 +9,10 @@
 
 const char *problem_kind_name(enum problem_kind kind)
 {
-    static const char *const names[PROBLEM_KINDS] = {
-        [PROBLEM_DISK] = "disk", [PROBLEM_FOLD] = "fold", [PROBLEM_LINK] = "link"};
+    static const char *const names[PROBLEM_KINDS] = {[PROBLEM_DISK] = "disk",
+                                                     [PROBLEM_FOLD] = "fold",
+                                                     [PROBLEM_LINK] = "link",
+                                                     [PROBLEM_RECOVERY] = "recovery"};
     return names[kind];
 }
 
@@ -34,6 +36,17 @@ void problems_add_disk(struct problems *list, const char *disk, int64_t delay_ms
                       "the %s disk is %s %.1f s; check the disk, and what else uses it", disk,
                       is_frozen ? "frozen: an fsync has waited for" : "slow: writes wait for up to",
                       (double)delay_ms / 1000);
+    add(list, &p);
+}
+
+void problems_add_recovery(struct problems *list, const char *disk)
+{
+    struct problem p = {.kind = PROBLEM_RECOVERY};
+    (void)str_shorten(p.subject, sizeof(p.subject), "%s", disk);
+    (void)str_shorten(p.text, sizeof(p.text),
+                      "the %s disk was slow recently, so other nodes lead its partitions if they "
+                      "can; it gets leaders again after five healthy minutes",
+                      disk);
     add(list, &p);
 }
 

@@ -14,17 +14,19 @@
 #include "base/bytes.h"
 
 #define PROBLEMS_OF_KIND_MAX 8 /* further ones are dropped */
+#define PROBLEM_TEXT_SIZE    256
 #define PROBLEMS_REPEAT_NS   UINT64_C(3000000000)
 #define PROBLEMS_VALID_NS    UINT64_C(10000000000)
 
-enum problem_kind { PROBLEM_DISK, PROBLEM_FOLD, PROBLEM_LINK, PROBLEM_KINDS };
+/* PROBLEM_RECOVERY is no fault. It explains why a node that works leads nothing. */
+enum problem_kind { PROBLEM_DISK, PROBLEM_FOLD, PROBLEM_LINK, PROBLEM_RECOVERY, PROBLEM_KINDS };
 #define PROBLEMS_MAX (PROBLEM_KINDS * PROBLEMS_OF_KIND_MAX)
 
 struct problem {
     enum problem_kind kind;
-    bool is_failure;  /* else the node still does all its work */
-    char subject[80]; /* "media", "chat-3", "n2:7001" */
-    char text[256];   /* "what is wrong; the remedy" */
+    bool is_failure;              /* else the node still does all its work */
+    char subject[80];             /* "media", "chat-3", "n2:7001" */
+    char text[PROBLEM_TEXT_SIZE]; /* "what is wrong; the remedy" */
 };
 
 /* Starts zeroed. */
@@ -36,6 +38,7 @@ struct problems {
 const char *problem_kind_name(enum problem_kind kind);
 /* `disk` is "data" or "media". */
 void problems_add_disk(struct problems *list, const char *disk, int64_t delay_ms, bool is_frozen);
+void problems_add_recovery(struct problems *list, const char *disk);
 void problems_add_fold(struct problems *list, const char *topic, uint32_t partition,
                        int64_t offset);
 /* `state` is like "detoured via n3" or "loses packets". */

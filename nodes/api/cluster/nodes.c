@@ -3,6 +3,7 @@
 #include "nodes/api/cluster/problems.h"
 #include "nodes/api/cluster/quorum.h"
 #include "nodes/api/request.h"
+#include "nodes/common/json/problems.h"
 #include "nodes/homes/homes.h"
 #include "proto/calls/api.pb-c.h"
 
@@ -28,7 +29,7 @@ static void on_state(void *data, uint32_t node_id, int rc, const void *message)
     (void)json_object_set_new(row, "up", json_boolean(is_up));
     if (rc == 0) {
         (void)json_object_update_new(row, json_loads(reply->json, 0, NULL));
-    } else if (json_object_get(row, "problems") == NULL) {
+    } else if (json_is_null(json_object_get(row, "problem"))) {
         (void)json_object_set_new(row, "problem", json_string(api_call_reason(rc)));
     }
 }
@@ -43,10 +44,13 @@ static void on_problems(void *data)
         json_t *row = json_array_get(list, i);
         const char *name = json_string_value(json_object_get(row, "name"));
         json_t *problems = json_object_get(rows->reported, name);
-        if (problems != NULL && json_object_get(row, "problems") == NULL) {
-            (void)json_object_set(row, "problems", problems);
-            (void)json_object_set(row, "problem",
-                                  json_object_get(json_array_get(problems, 0), "text"));
+        if (problems == NULL || json_object_get(row, "problems") != NULL) {
+            continue;
+        }
+        const char *fault = problems_json_first_fault(problems);
+        (void)json_object_set(row, "problems", problems);
+        if (fault != NULL) {
+            (void)json_object_set_new(row, "problem", json_string(fault));
         }
     }
     api_resume(req);

@@ -59,10 +59,9 @@ bool nodes_problem(const struct nodes_signs *s, char *ret_text, size_t size)
     return true;
 }
 
-static json_t *problem_json(const struct node *node, uint64_t free_bytes,
-                            const struct problems *problems)
+static json_t *problem_json(const struct node *node, uint64_t free_bytes, const json_t *problems)
 {
-    char text[sizeof(problems->at[0].text)];
+    char text[PROBLEM_TEXT_SIZE];
     const char *refusal = homes_refusal(node->homes);
     const struct nodes_signs signs = {
         .silent_ns = condition_silent_ns(node),
@@ -72,7 +71,7 @@ static json_t *problem_json(const struct node *node, uint64_t free_bytes,
         .settings_differ = condition_settings_differ(node),
         .video_failing = metric_value(condition_gauge(CONDITION_VIDEO_FAILING)) != 0,
         .video_full = metric_value(condition_gauge(CONDITION_VIDEO_FULL)) != 0,
-        .first_problem = problems->n > 0 ? problems->at[0].text : NULL,
+        .first_problem = problems_json_first_fault(problems),
         .views_current = views_current(node->views),
         .free_bytes = free_bytes,
         .limit_bytes = config_media_free_bytes(node->config),
@@ -106,8 +105,9 @@ static json_t *state_json(const struct node *node)
         metric_gauge("weir_ingest_sessions", "", "Encoders connected or being finished."));
     int64_t viewers =
         metric_value(metric_gauge("weir_edge_viewers", "", "People who watch over this node."));
-    struct problems problems = {0};
-    condition_problems(node, &problems);
+    struct problems list = {0};
+    condition_problems(node, &list);
+    json_t *problems = problems_json(&list);
     bool measured = started_ms != 0;
     return json_pack("{s:s, s:o, s:I, s:I, s:o, s:I, s:I, s:o, s:o, s:o}", "version",
                      number != NULL ? number + 1 : "", "started_ms",
@@ -116,8 +116,7 @@ static json_t *state_json(const struct node *node)
                      measured ? json_real((double)load / 1000) : json_null(), "disk_bytes",
                      (json_int_t)disk.total_bytes, "disk_free_bytes", (json_int_t)disk.free_bytes,
                      "full_in_days", full_in_days(measured), "problem",
-                     problem_json(node, disk.free_bytes, &problems), "problems",
-                     problems_json(&problems));
+                     problem_json(node, disk.free_bytes, problems), "problems", problems);
 }
 
 static void serve(void *node, struct incoming *in, const void *request)

@@ -42,18 +42,8 @@ static void ask_brokers(struct ask *a, json_t *by_node)
 json_t *cluster_problems_ask(struct ask *a)
 {
     json_t *by_node = json_object();
-    json_t *all = json_array();
-    const char *node = NULL;
-    json_t *problems = NULL;
     ask_brokers(a, by_node);
-    json_object_foreach(by_node, node, problems)
-    {
-        for (size_t i = 0; i < json_array_size(problems); i++) {
-            json_t *row = json_pack("{s:s}", "node", node);
-            (void)json_object_update(row, json_array_get(problems, i));
-            (void)json_array_append_new(all, row);
-        }
-    }
+    json_t *all = problems_json_rows(by_node);
     json_decref(by_node);
     return all;
 }

@@ -6,8 +6,8 @@
 
 #include "clients/cli/ask.h"
 
-/* Asks all brokers that answer. An array of {node, kind, subject, text, failure}. NULL: out of
- * memory. */
+/* Asks all brokers that answer. An array of {node, kind, subject, text, failure}, sorted by the
+ * first three. NULL: out of memory. */
 json_t *cluster_problems_ask(struct ask *a);
 void cluster_problems_print(const json_t *problems);
 bool cluster_problems_have_failure(const json_t *problems);

@@ -1,5 +1,7 @@
 #include "nodes/common/json/problems.h"
 
+#include <string.h>
+
 #include "proto/homes.pb-c.h"
 
 static void append(json_t *array, const char *kind, const char *subject, const char *text,
@@ -31,4 +33,64 @@ void problems_json_merge(json_t *by_node, const struct frame *reply)
         (void)json_object_set_new(by_node, report->node, array);
     }
     weir__homes_reply__free_unpacked(m, NULL);
+}
+
+static const char *field(const json_t *problem, const char *name)
+{
+    const char *text = json_string_value(json_object_get(problem, name));
+    return text != NULL ? text : "";
+}
+
+static bool sorts_before(const json_t *row, const json_t *other)
+{
+    static const char *const names[] = {"node", "kind", "subject"};
+    for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
+        int order = strcmp(field(row, names[i]), field(other, names[i]));
+        if (order != 0) {
+            return order < 0;
+        }
+    }
+    return false;
+}
+
+static void insert_sorted(json_t *rows, json_t *row)
+{
+    size_t low = 0;
+    size_t high = json_array_size(rows);
+    while (low < high) {
+        size_t middle = low + (high - low) / 2;
+        if (sorts_before(row, json_array_get(rows, middle))) {
+            high = middle;
+        } else {
+            low = middle + 1;
+        }
+    }
+    (void)json_array_insert_new(rows, low, row);
+}
+
+json_t *problems_json_rows(json_t *by_node)
+{
+    json_t *rows = json_array();
+    const char *node = NULL;
+    json_t *problems = NULL;
+    json_object_foreach(by_node, node, problems)
+    {
+        for (size_t i = 0; i < json_array_size(problems); i++) {
+            json_t *row = json_pack("{s:s}", "node", node);
+            (void)json_object_update(row, json_array_get(problems, i));
+            insert_sorted(rows, row);
+        }
+    }
+    return rows;
+}
+
+const char *problems_json_first_fault(const json_t *problems)
+{
+    for (size_t i = 0; i < json_array_size(problems); i++) {
+        const json_t *problem = json_array_get(problems, i);
+        if (strcmp(field(problem, "kind"), problem_kind_name(PROBLEM_RECOVERY)) != 0) {
+            return field(problem, "text");
+        }
+    }
+    return NULL;
 }

@@ -18,6 +18,9 @@ weir_test(relay_changes SOURCES common/test_relay_changes.c
   PKGS jansson LIBS -Wl,--wrap=call_serve,--wrap=call_home,--wrap=call_reply,--wrap=call_fail
   -Wl,--wrap=homes_serves,--wrap=confirmation_now_us,--wrap=env_random_u64
   -Wl,--wrap=malloc,--wrap=calloc,--wrap=realloc)
+weir_test(problems SOURCES common/test_problems.c
+  DEPS nodes/common nodes/detour nodes/homes store media views proto net clients/log log config base
+  PKGS jansson)
 weir_test(watch_ticket SOURCES common/test_watch_ticket.c
   DEPS nodes/common store media views net clients/log log config base)
 weir_fuzz(upload_wire SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/upload/upload_wire.c
