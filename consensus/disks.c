@@ -27,6 +27,11 @@ static uint32_t to_ms(uint64_t ns)
     return (uint32_t)MIN(ns / NS_PER_MS, UINT32_MAX);
 }
 
+static uint64_t left_ns(uint64_t end_ns, uint64_t now_ns)
+{
+    return end_ns > now_ns ? end_ns - now_ns : 0;
+}
+
 /* --- Peers --- */
 
 static const struct disk_peer *find_peer(const struct disks *d, uint32_t id)
@@ -49,17 +54,30 @@ void disks_take(struct disks *d, uint32_t peer_id, const struct disk_report *rep
                 uint64_t now_ns)
 {
     struct disk_peer *oldest = &d->peers[0];
+    uint64_t healthy_ns = 0;
     for (struct disk_peer *peer = d->peers; peer < d->peers + DISKS_PEERS_MAX; peer++) {
         if (peer->id == peer_id) {
+            healthy_ns = peer->healthy_ns;
             *peer = (struct disk_peer){0};
         }
         if (peer->received_ns < oldest->received_ns) {
             oldest = peer;
         }
     }
-    if (report != NULL) {
-        *oldest = (struct disk_peer){.id = peer_id, .received_ns = now_ns, .report = *report};
+    if (report == NULL) {
+        return;
     }
+    if (report->recovery_ms > 0) {
+        healthy_ns = now_ns + MIN(report->recovery_ms * NS_PER_MS, RECOVERY_NS);
+    }
+    *oldest = (struct disk_peer){
+        .id = peer_id, .received_ns = now_ns, .healthy_ns = healthy_ns, .report = *report};
+}
+
+uint32_t disks_peer_recovery_ms(const struct disks *d, uint32_t peer_id, uint64_t now_ns)
+{
+    const struct disk_peer *peer = find_peer(d, peer_id);
+    return peer != NULL ? to_ms(left_ns(peer->healthy_ns, now_ns)) : 0;
 }
 
 const struct disk_report *disks_peer(const struct disks *d, uint32_t peer_id)
@@ -131,16 +149,31 @@ static void judge(struct disks *d, uint32_t delay_ms, uint64_t now_ns)
     uint64_t added_ns = MIN(DISKS_SAMPLE_NS, delay_ms * NS_PER_MS / SAMPLES_PER_PROBE);
     d->outlier_total_ns = MIN(d->outlier_total_ns + added_ns, TOTAL_NS_MAX);
     if (d->outlier_total_ns >= SLOW_TOTAL_NS) {
-        d->slow_ns = now_ns;
+        d->healthy_ns = now_ns + RECOVERY_NS;
     }
 }
 
-static enum disk_grade grade_at(const struct disks *d, uint64_t now_ns)
+static void update_grade(struct disks *d, uint64_t now_ns)
 {
-    if (d->slow_ns == 0 || now_ns - d->slow_ns >= RECOVERY_NS) {
-        return DISK_HEALTHY;
+    uint64_t recovery_ns = left_ns(d->healthy_ns, now_ns);
+    d->own.recovery_ms = to_ms(recovery_ns);
+    if (recovery_ns == 0) {
+        d->own.grade = DISK_HEALTHY;
+    } else if (recovery_ns > RECOVERY_NS - SLOW_NS) {
+        d->own.grade = DISK_SLOW;
+    } else {
+        d->own.grade = DISK_RECOVERING;
     }
-    return now_ns - d->slow_ns < SLOW_NS ? DISK_SLOW : DISK_RECOVERING;
+}
+
+/* Only once. Peers repeat what this node has told them, so each round trip would prolong it. */
+void disks_resume_recovery(struct disks *d, uint32_t recovery_ms, uint64_t now_ns)
+{
+    if (recovery_ms == 0 || d->healthy_ns != 0) {
+        return;
+    }
+    d->healthy_ns = now_ns + MIN(recovery_ms * NS_PER_MS, RECOVERY_NS - SLOW_NS);
+    update_grade(d, now_ns);
 }
 
 void disks_sample(struct disks *d, uint64_t waits_ns, uint64_t now_ns)
@@ -148,9 +181,9 @@ void disks_sample(struct disks *d, uint64_t waits_ns, uint64_t now_ns)
     uint32_t delay_ms = to_ms(MAX(d->latency_ns, waits_ns));
     judge(d, d->samples_ms[(d->n_samples - JUDGED_AFTER_SAMPLES) % DISKS_SAMPLES], now_ns);
     d->samples_ms[d->n_samples++ % DISKS_SAMPLES] = delay_ms;
-    d->own = (struct disk_report){.delay_ms = delay_ms,
-                                  .synced_ago_ms = to_ms(now_ns - d->synced_ns),
-                                  .grade = grade_at(d, now_ns)};
+    d->own =
+        (struct disk_report){.delay_ms = delay_ms, .synced_ago_ms = to_ms(now_ns - d->synced_ns)};
+    update_grade(d, now_ns);
     for (unsigned i = 0; i < DISKS_SAMPLES; i++) {
         d->own.peak_ms = MAX(d->own.peak_ms, d->samples_ms[i]);
     }

@@ -6,7 +6,8 @@
  *      ^                                          | no outlier for 10 s      |
  *      +--- no outlier for five minutes ----- RECOVERING --------------------+
  *
- * The total shrinks by a second a minute, so short pauses add up if they recur. No I/O. */
+ * The total shrinks by a second a minute, so short pauses add up if they recur. Nothing is stored:
+ * after a restart, the peers tell a node how long its recovery still lasts. No I/O. */
 #ifndef CONSENSUS_DISKS_H
 #define CONSENSUS_DISKS_H
 
@@ -25,6 +26,7 @@ struct disk_report {
     uint32_t peak_ms;       /* the highest delay of the last four seconds */
     uint32_t synced_ago_ms; /* since a sync completed */
     enum disk_grade grade;
+    uint32_t recovery_ms; /* until it is healthy, unless it is an outlier again */
 };
 
 /* Starts zeroed. */
@@ -34,10 +36,11 @@ struct disks {
     uint32_t samples_ms[DISKS_SAMPLES];
     uint32_t n_samples;
     uint64_t outlier_total_ns;
-    uint64_t slow_ns; /* when it was last found slow; 0: never */
+    uint64_t healthy_ns; /* the end of its last recovery; 0: it was never slow */
     struct disk_peer {
         uint32_t id;
         uint64_t received_ns;
+        uint64_t healthy_ns; /* as above; it outlasts the reports of a restarted peer */
         struct disk_report report;
     } peers[DISKS_PEERS_MAX];
 };
@@ -48,7 +51,11 @@ void disks_sample(struct disks *d, uint64_t waits_ns, uint64_t now_ns);
 /* `report` NULL: the peer runs 0.4 or older, and measures nothing. */
 void disks_take(struct disks *d, uint32_t peer_id, const struct disk_report *report,
                 uint64_t now_ns);
+/* Takes a peer's disks_peer_recovery_ms for this node. */
+void disks_resume_recovery(struct disks *d, uint32_t recovery_ms, uint64_t now_ns);
 
+/* The rest of the last recovery that the peer has reported; 0: none. */
+uint32_t disks_peer_recovery_ms(const struct disks *d, uint32_t peer_id, uint64_t now_ns);
 /* The peer's last report; NULL: none. */
 const struct disk_report *disks_peer(const struct disks *d, uint32_t peer_id);
 /* The disk of this report is not slow, and not about to be graded like the own one. */

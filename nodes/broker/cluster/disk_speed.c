@@ -17,6 +17,13 @@ static uint32_t shown_delay_ms(const struct disk_report *own)
     return MIN(own->delay_ms, limit_ms);
 }
 
+static void publish_grade(struct broker *b)
+{
+    metric_set(b->metrics.disk_grade, vote_log_disks(b->votes)->own.grade);
+    b->space.reported_ns = 0;
+    b->reported_ns = 0;
+}
+
 void disk_speed_tick(struct broker *b, uint64_t now_ns)
 {
     struct disks *disks = vote_log_disks(b->votes);
@@ -27,9 +34,7 @@ void disk_speed_tick(struct broker *b, uint64_t now_ns)
     if (disks->own.grade == before) {
         return;
     }
-    metric_set(b->metrics.disk_grade, disks->own.grade);
-    b->space.reported_ns = 0;
-    b->reported_ns = 0;
+    publish_grade(b);
     if (before == DISK_HEALTHY) {
         log_warn("disk_slower_than_peers", "shard=%u delay_ms=%u", b->shard, disks->own.peak_ms);
     } else if (disks->own.grade == DISK_HEALTHY) {
@@ -45,11 +50,31 @@ void disk_speed_describe(const struct broker *b, Weir__DiskSpeed *ret_message)
     ret_message->peak_ms = disks->own.peak_ms;
     ret_message->synced_ago_ms = disks->own.synced_ago_ms;
     ret_message->grade = disks->own.grade;
+    ret_message->recovery_ms = disks->own.recovery_ms;
     ret_message->is_suspect = disks_is_suspect(disks, env_now_ns(b->env));
 }
 
-void disk_speed_take(struct broker *b, uint32_t peer_id, const Weir__DiskSpeed *m)
+uint32_t disk_speed_recovery_ms(const struct broker *b, uint32_t peer_id)
 {
+    return disks_peer_recovery_ms(vote_log_disks(b->votes), peer_id, env_now_ns(b->env));
+}
+
+static void resume_recovery(struct broker *b, uint32_t recovery_ms)
+{
+    struct disks *disks = vote_log_disks(b->votes);
+    enum disk_grade before = disks->own.grade;
+    disks_resume_recovery(disks, recovery_ms, env_now_ns(b->env));
+    if (disks->own.grade != before) {
+        log_info("disk_still_recovering", "shard=%u recovery_ms=%u", b->shard,
+                 disks->own.recovery_ms);
+        publish_grade(b);
+    }
+}
+
+void disk_speed_take(struct broker *b, uint32_t peer_id, const Weir__Room *room)
+{
+    const Weir__DiskSpeed *m = room->disk_speed;
+    resume_recovery(b, room->your_recovery_ms);
     if (m == NULL) {
         disks_take(vote_log_disks(b->votes), peer_id, NULL, env_now_ns(b->env));
         return;
@@ -57,7 +82,8 @@ void disk_speed_take(struct broker *b, uint32_t peer_id, const Weir__DiskSpeed *
     const struct disk_report report = {.delay_ms = m->delay_ms,
                                        .peak_ms = m->peak_ms,
                                        .synced_ago_ms = m->synced_ago_ms,
-                                       .grade = (enum disk_grade)MIN(m->grade, DISK_SLOW)};
+                                       .grade = (enum disk_grade)MIN(m->grade, DISK_SLOW),
+                                       .recovery_ms = m->recovery_ms};
     disks_take(vote_log_disks(b->votes), peer_id, &report, env_now_ns(b->env));
 }
 

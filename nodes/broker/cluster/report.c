@@ -216,6 +216,7 @@ static void send_space(struct broker *b, uint32_t id)
     Weir__DiskSpeed speed;
     disk_speed_describe(b, &speed);
     m.disk_speed = &speed;
+    m.your_recovery_ms = disk_speed_recovery_ms(b, id);
     m.n_topic_limits = topic_limits_checksums(b->config, limits);
     m.topic_limits = limits;
     m.full = b->space.full;
@@ -290,7 +291,7 @@ static int on_receive(void *data, uint32_t peer_id, uint16_t type, const void *b
         }
         history_take(b, peer_id, m);
         space_take(b, peer_id, m);
-        disk_speed_take(b, peer_id, m->disk_speed);
+        disk_speed_take(b, peer_id, m);
         topic_limits_take(b, peer_id, m);
         clocks_take(b, peer_id, m->wall_ms);
         weir__room__free_unpacked(m, NULL);

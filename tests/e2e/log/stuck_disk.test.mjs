@@ -131,8 +131,20 @@ test('a node with a stuck disk loses its leaderships, and recovers', { timeout: 
   await until('its disk is recovering', async () => await victim.metric('weir_broker_disk_grade') === 1, 60_000);
   await cluster.cli('cluster', 'balance', '--wait');
   assert.equal(await won(victim), wins);
-  await victim.kill('SIGTERM'); // instead of waiting for five minutes
+  await victim.kill('SIGTERM');
   victim.start();
+  const explained = new RegExp(`${victim.name}: the data disk was slow recently`);
+  await until('the status says why it leads nothing', async () => explained.test(await cluster.cli('cluster', 'status')));
+  await cluster.cli('cluster', 'balance', '--wait');
+  assert.equal(await leads(victim), 0);
+  await stopAll(load, back);
+
+  // Instead of waiting for five minutes: no node remembers the slow disk then.
+  await Promise.all(cluster.nodes.map((node) => node.kill('SIGTERM')));
+  for (const node of cluster.nodes) node.start();
+  await until('the cluster works', () => cluster.cli('cluster', 'status'));
+  load = producers('restarted');
+  await allWrite(load);
   await until('it leads again', async () => await leads(victim) > 0);
   back.leads_again_after_ms = Date.now() - thawed;
   await cluster.cli('cluster', 'balance', '--wait');

@@ -79,6 +79,22 @@ static void slow_disk__recovers_after_five_healthy_minutes(void **state)
     assert_int_equal(grade_after(5, 0, 0), DISK_HEALTHY);
 }
 
+static void restarted_node__resumes_its_recovery_once(void **state)
+{
+    (void)state;
+    assert_int_equal(grade_after(6, 700, 0), DISK_SLOW);
+    assert_int_equal(grade_after(100, 0, 0), DISK_RECOVERING);
+    memset(&nodes[0], 0, sizeof(nodes[0]));
+    assert_int_equal(grade_after(1, 0, 0), DISK_HEALTHY); /* and it has reported that */
+    uint32_t recovery_ms = disks_peer_recovery_ms(&nodes[1].disks, 1, now_ns);
+    disks_resume_recovery(&nodes[0].disks, recovery_ms, now_ns);
+    assert_int_equal(nodes[0].disks.own.grade, DISK_RECOVERING);
+    assert_int_equal(grade_after(195, 0, 0), DISK_RECOVERING);
+    disks_resume_recovery(&nodes[0].disks, recovery_ms, now_ns); /* a late message */
+    assert_int_equal(grade_after(10, 0, 0), DISK_HEALTHY);
+    assert_int_equal(disks_peer_recovery_ms(&nodes[1].disks, 1, now_ns), 0);
+}
+
 static void short_pauses__count_only_when_they_recur(void **state)
 {
     (void)state;
@@ -128,6 +144,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup(slow_disk__recovers_after_five_healthy_minutes, setup),
+        cmocka_unit_test_setup(restarted_node__resumes_its_recovery_once, setup),
         cmocka_unit_test_setup(short_pauses__count_only_when_they_recur, setup),
         cmocka_unit_test_setup(disks_that_are_slow_together__stay_healthy, setup),
         cmocka_unit_test_setup(peer_that_was_rolled_back__is_presumed_fit, setup),

@@ -181,9 +181,9 @@ static void configure(unsigned id)
     bytes_close(&text);
 }
 
-static void start_nodes(void)
+static void start_nodes(uint32_t first_id, uint32_t last_id)
 {
-    for (unsigned id = 1; id <= STAGE_NODES; id++) {
+    for (uint32_t id = first_id; id <= last_id; id++) {
         struct process *p = sim.machines[id].process;
         struct error err = {0};
         assert_int_equal(bus_new(SHARDS, &p->bus, &err), 0);
@@ -194,7 +194,7 @@ static void start_nodes(void)
             }
         }
     }
-    RUN_UNTIL(txn_is_supported(sim.machines[1].process->shards[1]));
+    RUN_UNTIL(txn_is_supported(sim.machines[first_id].process->shards[1]));
 }
 
 static void on_closed(void *data)
@@ -202,24 +202,31 @@ static void on_closed(void *data)
     (*(unsigned *)data)++;
 }
 
-static void stop_nodes(void)
+static void stop_nodes(uint32_t first_id, uint32_t last_id)
 {
     unsigned n_closed = 0;
-    for (unsigned i = 0; i < STAGE_NODES * SHARDS; i++) {
-        broker_close(sim.machines[1 + i / SHARDS].process->shards[i % SHARDS], on_closed,
-                     &n_closed);
+    for (uint32_t id = first_id; id <= last_id; id++) {
+        for (unsigned k = 0; k < SHARDS; k++) {
+            broker_close(sim.machines[id].process->shards[k], on_closed, &n_closed);
+        }
     }
-    RUN_UNTIL(n_closed == STAGE_NODES * SHARDS);
+    RUN_UNTIL(n_closed == (last_id - first_id + 1) * SHARDS);
     stage_run_ms(100);
-    for (unsigned id = 1; id <= STAGE_NODES; id++) {
+    for (uint32_t id = first_id; id <= last_id; id++) {
         bus_free(sim.machines[id].process->bus);
     }
 }
 
 void stage_restart(void)
 {
-    stop_nodes();
-    start_nodes();
+    stop_nodes(1, STAGE_NODES);
+    start_nodes(1, STAGE_NODES);
+}
+
+void stage_restart_node(uint32_t node_id)
+{
+    stop_nodes(node_id, node_id);
+    start_nodes(node_id, node_id);
 }
 
 int stage_open(void **state)
@@ -238,14 +245,14 @@ int stage_open(void **state)
         configure(id);
         (void)process_new(m);
     }
-    start_nodes();
+    start_nodes(1, STAGE_NODES);
     return 0;
 }
 
 int stage_close(void **state)
 {
     (void)state;
-    stop_nodes();
+    stop_nodes(1, STAGE_NODES);
     net_free_all();
     return 0;
 }

@@ -16,6 +16,7 @@ bool stage_step(uint64_t since_ns, bool is_done);
 int stage_open(void **state);
 int stage_close(void **state);
 void stage_restart(void);
+void stage_restart_node(uint32_t node_id);
 /* Schedules the calls that the test has deferred. Returns the time. */
 uint64_t stage_wake(void);
 void stage_run_ms(unsigned ms);
