@@ -55,6 +55,18 @@ weir_test(ingest_wrong_keys
   LIBS virtual_env ${session_wraps} -Wl,--wrap=auth_failed,--wrap=udp_input_new,--wrap=udp_input_send
   DEPS nodes/ingest nodes/common views store media media/input net clients/log log proto config base
   PKGS libprotobuf-c)
+set(role_wraps)
+foreach(f env_listen env_listener_data views_listen views_unlisten call_serve
+        isolation_is_evident machine_new grace_new answers_start answers_stop
+        pulls_new pulls_free reruns_new reruns_free browser_input_new)
+  list(APPEND role_wraps -Wl,--wrap=${f})
+endforeach()
+weir_test(ingest_seats
+  SOURCES test_seats.c role_world.c session_world.c current_view.c session_ignored.c
+  LIBS virtual_env ${session_wraps} ${role_wraps}
+  DEPS nodes/ingest nodes/common nodes/homes views store media media/input net clients/log log proto
+    config base
+  PKGS libprotobuf-c)
 weir_test(ingest_hold SOURCES test_hold.c
   LIBS virtual_env -Wl,--wrap=channel_setting_get,--wrap=channel_setting_store
     -Wl,--wrap=views_ready,--wrap=views_caught_up,--wrap=views_support,--wrap=private_at_level

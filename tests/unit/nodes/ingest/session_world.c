@@ -179,7 +179,7 @@ void __wrap_stream_settings_get(const struct node *node, const char *channel,
 {
     (void)node;
     (void)channel;
-    *ret_settings = (struct stream_settings){.ladder = "480p"};
+    *ret_settings = (struct stream_settings){.ladder = "480p", .placeholder = true};
 }
 
 __typeof__(standby_tick) __wrap_standby_tick;
