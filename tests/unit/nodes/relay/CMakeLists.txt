@@ -11,3 +11,13 @@ weir_test(relay_http
   LIBS -Wl,--wrap=env_now_ns -Wl,--wrap=env_timer_start -Wl,--wrap=env_timer_start_aligned
     -Wl,--wrap=http_exempt_address)
 target_include_directories(test_relay_http PRIVATE ${PROJECT_SOURCE_DIR})
+
+set(wrapped http_server_set_filter http_header forward forwarder_new forwarder_free outbounds_new
+  outbounds_free cache_new cache_free node_routes publish_route_add upstream_is_confirmed
+  upstream_is_from_sibling upstream_control control_node_is_ready)
+list(TRANSFORM wrapped PREPEND -Wl,--wrap=)
+weir_test(relay_serve SOURCES test_serve.c ${PROJECT_SOURCE_DIR}/nodes/relay/serve.c
+  DEPS nodes/edge nodes/common nodes/upstream nodes/homes store media views proto net clients/log
+    log config base
+  PKGS jansson LIBS ${wrapped})
+target_include_directories(test_relay_serve PRIVATE ${CMAKE_BINARY_DIR}/include/nodes_main)

@@ -351,6 +351,18 @@ static void front__forwards_everything_without_a_lease(void **state)
     }
 }
 
+/* The proxy chooses another node, so the refusal is no failure of the hop. */
+static void front__passes_the_question_for_readiness_and_its_refusal(void **state)
+{
+    (void)state;
+    struct viewer *v = request("GET", "/api/me", "Weir-If-Ready: 1\r\n", NULL);
+    assert_string_equal(http_header(await_asked("/api/me")->ex, "weir-if-ready"), "1");
+    reply("/api/me", 502, "", "not ready");
+    expect(v, 502, "not ready");
+    assert_int_equal(n_asked, 1);
+    assert_int_equal(n_hop_failures, 0);
+}
+
 /* A node forwards to its homes with the same fields. */
 static void front__passes_no_internal_field_of_a_viewer_but_the_secret(void **state)
 {
@@ -465,6 +477,8 @@ int run_forward_tests(void)
         cmocka_unit_test_setup_teardown(front__passes_no_internal_field_of_a_viewer_but_the_secret,
                                         hops_setup_front, hops_teardown),
         cmocka_unit_test_setup_teardown(front__shows_internal_fields_only_to_relays,
+                                        hops_setup_front, hops_teardown),
+        cmocka_unit_test_setup_teardown(front__passes_the_question_for_readiness_and_its_refusal,
                                         hops_setup_front, hops_teardown),
         cmocka_unit_test_setup_teardown(front__tunnels_an_upgrade, hops_setup_front, hops_teardown),
     };
