@@ -22,8 +22,8 @@ import {
 import { hangDns, reconnectChats, withBackupEncoder, withPage } from './outside.mjs';
 import type { Scenario } from './scenario.mjs';
 
-// A small stream sends the log no packets of the full size.
-const DATA_PACKETS = '-m length --length 301:65535';
+// A small stream sends the log no large packets. Those that open a connection are smaller still.
+const DATA_PACKETS = '-m length --length 121:65535';
 
 const APART: Options = { encoderAt: 'second' };
 const APART_WITH_TLS: Options = { ...APART, tls: true };
@@ -118,13 +118,13 @@ export const SCENARIOS: Record<string, Scenario> = {
     isQuick: true,
   },
   peer_data: {
-    about: "that link's peer port accepts connections, but loses packets above 300 bytes",
+    about: "that link's peer port accepts connections, but loses packets above 120 bytes",
     fault: blockPort('peer', DATA_PACKETS),
     site: APART,
     figure: 'link_s',
   },
   broker_data: {
-    about: "that link's broker port accepts connections, but loses packets above 300 bytes",
+    about: "that link's broker port accepts connections, but loses packets above 120 bytes",
     fault: blockPort('broker', DATA_PACKETS),
     site: APART,
     figure: 'link_s',
