@@ -74,7 +74,7 @@ void detour_table_set_path(struct detour_table *t, uint32_t id, struct detour_pa
 /* --- Observations --- */
 
 /* An end counts as a stall at a port of the log. A peer closes a connection on which nothing
- * arrives, and this side can't see that otherwise. HTTP closes connections as a matter of course. */
+ * arrives, and this side can't see that otherwise. For HTTP, an end is normal. */
 enum detour_sign { DETOUR_IDLE, DETOUR_RECEIVING, DETOUR_STALLED, DETOUR_ENDED };
 /* Notes the state of a connection to node `id`. Ignored if `path` is no longer in use. */
 void detour_table_observe(struct detour_table *t, uint32_t id, struct detour_path path,

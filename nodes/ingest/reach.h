@@ -24,7 +24,7 @@ struct reach {
 /* Every REACH_CHECK_MS; `silent_ns` as of condition_silent_ns. True when cut_off has changed. */
 bool reach_check(struct reach *r, uint64_t silent_ns);
 /* The log has committed a record of this node, so a majority works. After a split, that can happen
- * before this node has connected to the other brokers again. The next check takes it into account. */
+ * before this node has connected to the other brokers again. The next check counts it. */
 void reach_note_commit(struct reach *r);
 
 #endif
