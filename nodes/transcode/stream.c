@@ -63,7 +63,7 @@ struct stream {
     bool link_paused, worker_paused, ended, is_shedding;
     uint64_t written;    /* to the worker */
     int64_t read_max;    /* the most bytes that it has read so far */
-    unsigned idle_beats; /* since it last read something */
+    unsigned idle_beats; /* since it last read something, or sent video */
 };
 
 static void count_quality(const struct output *r, int change)
@@ -144,7 +144,8 @@ static void blame_hardware(const struct stream *s)
 }
 
 /* True for a worker with pending input that reads nothing: it was stopped, or is in an endless
- * loop. A slow worker reads something now and then. */
+ * loop. A slow worker reads something now and then. The kernel's count of unread bytes can hide
+ * that, so its video counts as a sign too. */
 static bool worker_hangs(struct stream *s)
 {
     size_t unread = process_unread_bytes(s->process);
@@ -367,6 +368,7 @@ static int handle(struct stream *s, const uint8_t *data, const struct wire_frame
     case WIRE_RENDITION:
     case WIRE_PART:
     case WIRE_THUMBNAIL:
+        s->idle_beats = 0;
         return division_take(&s->division, data, f, err);
     case WIRE_WARNING:
     case WIRE_ERROR:

@@ -231,6 +231,22 @@ static void worker_sends(unsigned n, size_t size)
     bytes_close(&b);
 }
 
+/* Its successor would get the same backlog, and be replaced in turn. */
+static void stream__is_kept_while_its_lagging_worker_sends_video(void **state)
+{
+    (void)state;
+    struct hanging h;
+    hanging_open(&h);
+    for (unsigned i = 0; i < 10; i++) {
+        hanging_pass(&h, 8, 400, 1000);
+        assert_false(h.closed);
+        worker_sends(1, 1000);
+    }
+    hanging_pass(&h, 20, 0, 1000);
+    assert_true(h.closed);
+    virtual_env_close(&h.env);
+}
+
 static void commit_all(void)
 {
     for (unsigned i = 0; i < fake.n_puts; i++) {
@@ -304,6 +320,7 @@ int main(void)
         cmocka_unit_test(stream__sends_heartbeats_while_its_link_is_open),
         cmocka_unit_test(stream__is_closed_when_its_worker_reads_nothing),
         cmocka_unit_test(stream__is_kept_when_its_worker_is_slow_or_idle),
+        cmocka_unit_test(stream__is_kept_while_its_lagging_worker_sends_video),
         cmocka_unit_test(stream__waits_for_storage_and_loses_nothing),
         cmocka_unit_test(stream__sheds_at_its_bounds_and_ends_when_storage_is_back),
         cmocka_unit_test(full_node__sheds_lagging_streams_until_the_rest_fits),
