@@ -1,6 +1,7 @@
 // The newest release's own tests of the API, the chat and the commands, run against this program.
 // They find changes of behaviour, which the lists of names in tests/golden/released can't show.
 import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
@@ -38,14 +39,23 @@ function applyDifference({ file, reason, released, now }) {
   writeFileSync(pathOf(file), parts.join(now));
 }
 
+// A released test expects this generated page to list the running program's options, in the
+// release's layout. The other generated pages stay as they were released.
+function regenerateCommands() {
+  const page = join(sources, 'docs/reference/cli.md');
+  const env = { ...process.env, WEIR_BIN: resolve(weir) };
+  execFileSync(process.execPath, [join(sources, 'tools/docs')], { env });
+  const text = readFileSync(page);
+  unpackSources('RELEASED', sources);
+  writeFileSync(page, text);
+}
+
 before(() => {
   unpackSources('RELEASED', sources);
+  regenerateCommands();
   for (const built of ['tests/e2e/node_modules', 'clients/web/dist']) {
     symlinkSync(join(top, built), join(sources, built));
   }
-  // A released test expects this generated page to list the running program's options.
-  const commands = 'docs/reference/cli.md';
-  writeFileSync(join(sources, commands), readFileSync(join(top, commands)));
   DIFFERENCES.forEach(applyDifference);
 });
 after(() => rmSync(sources, { recursive: true, force: true }));
