@@ -2,8 +2,7 @@
  * part.
  *
  * A viewer plays in real time from a small buffer, and counts the time in which that is empty. So a
- * stream that only crawls loses time, too. After a stall it waits a little, as real players do, and
- * that is lost as well. Without this reserve it would stall whenever a part is slightly late. */
+ * stream that only crawls loses time, too. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -15,7 +14,6 @@
 
 #define BUFFER_FIRST_NS SIM_S
 #define BUFFER_MAX_NS   (3 * SIM_S)
-#define REBUFFER_NS     (150 * SIM_MS)
 #define QUEUE_MAX       7 /* parts that fill the buffer; older ones are skipped */
 #define TIMEOUT_MS      3000
 #define RETRY_US        250000
@@ -53,12 +51,7 @@ static void count_loss(struct viewer *v)
 
 static void play(struct viewer *v, const struct part *part)
 {
-    bool has_stalled = v->buffered_until_ns < sim.now_ns;
     count_loss(v);
-    if (has_stalled) {
-        v->lost_ns += REBUFFER_NS;
-        v->buffered_until_ns += REBUFFER_NS;
-    }
     uint64_t added_ns = v->played.broadcast == 0 ? BUFFER_FIRST_NS : part->duration_ns;
     v->buffered_until_ns = MIN(v->buffered_until_ns + added_ns, sim.now_ns + BUFFER_MAX_NS);
     v->played = *part;
