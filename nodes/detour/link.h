@@ -5,8 +5,8 @@
  *        +-------------------+--------------------------+
  *                  passed              any result
  *
- * An unusually slow probe starts a series of rechecks. If another path overtakes one of them, the
- * link counts as lossy and gets a detour, although its probes pass.
+ * An unusually slow probe starts a series of rechecks. If a tunnel through a third node overtakes
+ * one of them, the link counts as lossy and gets a detour, although its probes pass.
  *
  * Beside that, a link with a detour probes the direct path once a second. It returns to that path
  * after ten passes in a row, or thirty if it has lost only some packets. A link that fails again
