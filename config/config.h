@@ -157,6 +157,7 @@ struct config {
     /* homes: nodes/homes/homes.h */
     char node_zone[CONFIG_NAME_MAX]; /* "": the host of this node's `http` address */
     uint32_t node_home;              /* this node may be a home */
+    uint32_t finalize_after_ms;      /* 0: only the command finalizes an upgrade */
     uint32_t homes_divide;           /* the controller may divide the partitions */
     uint32_t homes_lost_ms;          /* silence of a home until it is replaced */
     struct config_topic topics[CONFIG_TOPICS_MAX];

@@ -40,6 +40,9 @@ const struct option_spec option_table[] = {
      "without the log role."},
     {"cluster.join", OPTION_YES, AT(cluster_join), 0, 0, "no",
      "Join a running cluster (`weir cluster add`) instead of creating one."},
+    {"cluster.finalize_after_ms", OPTION_U32, AT(finalize_after_ms), 0, UINT32_MAX, "86400000",
+     "Finalize an upgrade this long after the last node's upgrade, ms. 0: wait for `weir "
+     "cluster finalize`. The longest wait of all nodes with the log applies."},
     {"homes.divide", OPTION_DIVIDE, AT(homes_divide), 0, 0, "auto",
      "Give each channel three homes, once the cluster has a front node or a fourth node. auto: "
      "unless it was founded before 0.3."},

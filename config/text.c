@@ -1,4 +1,5 @@
 #include "config/text.h"
+#include "config/newer_options.h"
 
 #include <iconv.h>
 #include <stdio.h>
@@ -69,6 +70,7 @@ int config_text_decode(const char *file, const char *data, size_t n, char **ret_
             *p = '\n';
         }
     }
+    newer_options_unmark(text);
     *ret_text = text;
     return 0;
 }

@@ -11,7 +11,7 @@
 #define CONFIG_LINE_MAX 8192
 
 /* Converts `n` bytes of a file, followed by a zero byte, to UTF-8 lines that end in \n. Decodes
- * UTF-16, skips a byte-order mark, turns lone carriage returns into line ends. The caller frees the
+ * UTF-16, skips a byte-order mark, turns lone carriage returns into line ends, and removes the marks of newer_options.h. The caller frees the
  * text. WEIR_ECONFIG: not a text. */
 int config_text_decode(const char *file, const char *data, size_t n, char **ret_text,
                        struct error *err);

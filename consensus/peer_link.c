@@ -9,7 +9,8 @@
  *   PEER_REPLACED   proof 32, instead of the challenge: the sender's cluster replaces the dialler's
  *   PEER_FEATURES   bits u32, after the proofs and before any message of a group. Bit 0: the sender
  *                   understands PEER_SLEEP and level 1 of `meta`. Bit 1: it knows packs.
- *                   Bit 2: all its groups may sleep, also through writes. Bit 3: it knows level 2
+ *                   Bit 2: all its groups may sleep, also through writes. Bit 3: it knows level 2.
+ *                   Bit 4: it knows level 3
  *
  * Before the hello, a dialler may send a probe of the port (proto/port_probe.h). After the proofs,
  * all versions ignore unknown messages of the link.
@@ -179,7 +180,7 @@ int link_send_features(struct peer_link *link)
 {
     uint8_t bits[4];
     store_le32(bits, LINK_FEATURES_1 | LINK_FEATURES_PACKS | LINK_FEATURES_WRITES_ASLEEP |
-                         LINK_FEATURES_LEVEL_2);
+                         LINK_FEATURES_LEVEL_2 | LINK_FEATURES_LEVEL_3);
     struct transport_message m = {
         .peer_id = link->peer->id,
         .type = PEER_FEATURES,

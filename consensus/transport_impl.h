@@ -41,8 +41,9 @@
 #define LINK_FEATURES_PACKS 2u
 /* All groups may sleep, and a write does not wake them. */
 #define LINK_FEATURES_WRITES_ASLEEP 4u
-/* The sender knows level 2 of the log (MetaLevel). */
+/* The sender knows this level of the log (MetaLevel). */
 #define LINK_FEATURES_LEVEL_2 8u
+#define LINK_FEATURES_LEVEL_3 16u
 
 /* One message being sent; followed in memory by its iovecs and its header and head. */
 struct out_frame {

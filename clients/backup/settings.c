@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "config/environment.h"
+#include "config/newer_options.h"
 #include "config/table.h"
 
 #define FILE_MAX (2u << 20)
@@ -84,30 +85,46 @@ static void make_process_salt(void)
     randombytes_buf(process_salt, sizeof(process_salt));
 }
 
+static int put_marked(struct bytes *out, const char *path, const char *text)
+{
+    struct bytes marked;
+    bytes_init(&marked, SETTINGS_BYTES_MAX);
+    newer_options_mark(text, &marked);
+    int rc = bytes_error(&marked);
+    if (rc == 0) {
+        settings_put(out, &(struct backup_file){
+                              .option = "", .path = path, .data = marked.data, .len = marked.len});
+        rc = bytes_error(out);
+    }
+    if (marked.len > 0) {
+        sodium_memzero(marked.data, marked.len);
+    }
+    bytes_close(&marked);
+    return rc;
+}
+
 /* A variable has no time of change, so the text itself is stamped. The salt keeps the stamp from
  * confirming a guessed secret. Each new process therefore stores the text once more. */
-static int add_configuration(struct collection *c, const char *path)
+static int add_text(struct collection *c, const char *path, const char *text)
 {
     static pthread_once_t once = PTHREAD_ONCE_INIT;
-    char *text = NULL;
-    if (!config_environment_is_used()) {
-        return add_file(c, "", path);
-    }
-    int rc = config_read_merged(path, &text, NULL);
-    if (rc != 0) {
-        return rc;
-    }
-    size_t len = strlen(text);
     (void)pthread_once(&once, make_process_salt);
     (void)crypto_generichash_update(&c->stamp, process_salt, sizeof(process_salt));
-    (void)crypto_generichash_update(&c->stamp, (const uint8_t *)text, len);
-    if (c->out != NULL) {
-        const struct backup_file file = {
-            .option = "", .path = path, .data = (const uint8_t *)text, .len = len};
-        settings_put(c->out, &file);
-        rc = bytes_error(c->out);
+    (void)crypto_generichash_update(&c->stamp, (const uint8_t *)text, strlen(text));
+    return c->out != NULL ? put_marked(c->out, path, text) : 0;
+}
+
+static int add_configuration(struct collection *c, const char *path)
+{
+    char *text = NULL;
+    bool has_variables = config_environment_is_used();
+    int rc = config_read_merged(path, &text, NULL);
+    if (rc != 0) {
+        return has_variables || rc == WEIR_ENOMEM ? rc : add_file(c, "", path);
     }
-    sodium_memzero(text, len);
+    bool is_file_enough = !has_variables && newer_options_find(text) == NULL;
+    rc = is_file_enough ? add_file(c, "", path) : add_text(c, path, text);
+    sodium_memzero(text, strlen(text));
     free(text);
     return rc;
 }

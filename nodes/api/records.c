@@ -3,6 +3,7 @@
 
 #include "base/logging.h"
 #include "base/metrics.h"
+#include "config/release.h"
 #include "nodes/api/homes.h"
 #include "nodes/api/request.h"
 #include "nodes/common/homes/forward.h"
@@ -38,7 +39,9 @@ bool api_require_rules(struct api_request *req, enum view_topic topic, const cha
 {
     bool supported = topic == VIEW_PRIVATE ? private_at_level(req->views, level)
                                            : views_support(req->views, topic, key, level);
-    if (!supported) {
+    if (!supported && level > PREVIOUS_FOLD_RULES) {
+        api_error(req, 503, "unavailable", "this works " FINALIZE_HINT);
+    } else if (!supported) {
         api_error(req, 503, "unavailable", "this works once all nodes run this version");
     }
     return !req->answered;

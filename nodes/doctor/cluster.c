@@ -2,13 +2,18 @@
 #include <ctype.h>
 #include <string.h>
 
+#include "base/system/files.h"
 #include "config/homes.h"
+#include "config/newer_options.h"
+#include "nodes/commands/cluster/homes.h"
 #include "nodes/commands/cluster/locate.h"
 #include "nodes/commands/cluster/problems.h"
+#include "nodes/commands/cluster/upgrade.h"
 #include "nodes/doctor/request.h"
 #include "nodes/homes/homes.h"
 
-#define SEE_LOG "See its log, and `weir cluster status`."
+#define SEE_LOG          "See its log, and `weir cluster status`."
+#define CONFIG_BYTES_MAX (2U << 20U)
 
 /* Nodes write "what is wrong; the remedy". Only the first line counts. */
 static void report_own_words(const struct doctor *d, enum finding_status status, const char *name,
@@ -137,6 +142,35 @@ void doctor_check_other_members(struct doctor *d)
     check_division(d, json_array_size(members));
 }
 
+/* doctor_read would remove the marks. */
+static void check_newer_options(const struct doctor *d)
+{
+    struct bytes file;
+    bytes_init(&file, CONFIG_BYTES_MAX);
+    (void)file_read_whole(blocking_env(), d->config_path, &file, NULL); /* it may have no file */
+    bytes_put_u8(&file, 0);
+    const char *name = bytes_error(&file) == 0 ? newer_options_find((const char *)file.data) : NULL;
+    if (name != NULL) {
+        doctor_report(d, FINDING_WARNING,
+                      "Put `" NEWER_OPTION_MARK "` before its line. It then still applies.",
+                      "after a rollback, " PREVIOUS_RELEASE " would refuse the option %s", name);
+    }
+    bytes_close(&file);
+}
+
+static void check_upgrade(const struct doctor *d, struct ask *ask)
+{
+    struct cluster_homes homes = {0};
+    struct upgrade_words words;
+    (void)cluster_homes_ask(ask, &homes);
+    const struct upgrade upgrade = cluster_homes_upgrade(&homes);
+    if (cluster_upgrade_words(&upgrade, &words)) {
+        doctor_good(d, "%s. %s", words.state, words.next);
+        check_newer_options(d);
+    }
+    cluster_homes_close(&homes);
+}
+
 /* If no broker answers, other checks say why. */
 void doctor_check_problems(struct doctor *d)
 {
@@ -156,5 +190,6 @@ void doctor_check_problems(struct doctor *d)
             report_own_words(d, is_failure ? FINDING_PROBLEM : FINDING_WARNING, node, text);
         }
     }
+    check_upgrade(d, &ask);
     ask_close(&ask);
 }

@@ -2,13 +2,16 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
+#include "config/release.h"
 #include "nodes/broker/cluster/cluster.h"
 
 struct former {
     struct cluster cluster;
     bool has_later;
-    uint32_t kept_upto; /* topics up to this number outlast later records */
+    uint32_t level_at_time; /* before the first later record */
+    uint32_t kept_upto;     /* topics up to this number outlast later records */
 };
 
 struct former *former_new(const struct config *config)
@@ -49,6 +52,9 @@ static bool key_starts_with(const struct batch_record *r, const char *prefix)
 static int fold(struct former *former, const struct batch_record *record)
 {
     (void)cluster_fold(&former->cluster, record);
+    if (!former->has_later) {
+        former->level_at_time = former->cluster.level;
+    }
     return former->cluster.lacked_memory ? WEIR_ENOMEM : 0;
 }
 
@@ -102,6 +108,19 @@ int former_fold(struct former *former, const struct batch_record *record, bool i
     int rc = m != NULL ? fold_later_topic(former, record, m) : fold(former, record);
     weir__meta_created_topic__free_unpacked(m, NULL);
     return rc;
+}
+
+bool former_is_finalized(const struct former *former)
+{
+    return former != NULL && former->level_at_time > PREVIOUS_LOG_LEVEL;
+}
+
+void former_set_finalized(struct former *former, bool is_finalized)
+{
+    if (former != NULL) {
+        struct cluster *c = &former->cluster;
+        c->level = is_finalized ? CLUSTER_LEVEL : MIN(c->level, PREVIOUS_LOG_LEVEL);
+    }
 }
 
 /* --- Queries --- */

@@ -24,7 +24,14 @@ void former_free(struct former *former); /* NULL is allowed */
  * outlast later deletions, and displace later topics of their names. WEIR_ENOMEM. */
 int former_fold(struct former *former, const struct batch_record *record, bool is_later);
 
-/* `former` may be NULL in the following. False: there is none. A cursor starts at 0. */
+/* `former` may be NULL in the following. */
+
+/* A record before the later ones has finalized the upgrade to this release. */
+bool former_is_finalized(const struct former *former);
+/* After the last record: decides whether the previous release can run the new cluster. */
+void former_set_finalized(struct former *former, bool is_finalized);
+
+/* False: there is none. A cursor starts at 0. */
 bool former_next_topic(const struct former *former, uint32_t *cursor,
                        struct former_topic *ret_topic);
 bool former_topic(const struct former *former, const char *name, struct former_topic *ret_topic);

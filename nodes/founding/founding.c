@@ -354,7 +354,7 @@ static int put_former(struct meta_writer *m, const struct founding *f, struct er
     if (former == NULL || former->level == 0) {
         return 0;
     }
-    cluster_put_level(&m->record, former->level);
+    cluster_put_level(&m->record, former->level, NULL);
     int rc = put_record(m, err);
     for (uint32_t i = 0; rc == 0 && i < former->created.n_slots; i++) {
         const struct created_slot *slot = &former->created.slots[i];

@@ -4,6 +4,7 @@
  *   members.c  the table that is derived from the members
  *   report.c   reports to the controller, and its replies
  *   usage.c    the resources that it reports
+ *   upgrade.c  the state of an upgrade, from those replies
  *   stored.c   the copy in the data folder */
 #ifndef NODES_HOMES_PRIV_H
 #define NODES_HOMES_PRIV_H
@@ -13,6 +14,7 @@
 #include "nodes/homes/members.h"
 #include "nodes/homes/meter.h"
 #include "nodes/homes/table.h"
+#include "nodes/homes/upgrade.h"
 
 struct homes_saving;
 
@@ -25,6 +27,7 @@ struct homes {
     uint64_t cluster_id;        /* of the table; 0: not known */
     bool is_known;
     uint32_t rules_known;
+    struct upgrade upgrade;
     struct list listeners;
     struct env_defer notify;
 

@@ -94,6 +94,7 @@ static void take_reply(struct homes *h, const struct frame *reply)
         return;
     }
     report_after(h, m->report_ms);
+    h->upgrade = upgrade_from_message(m->upgrade);
     h->may_return = h->may_return && m->is_pending;
     if (m->undivided[0] != '\0' && !h->has_logged_outside) {
         h->has_logged_outside = true;
@@ -129,6 +130,7 @@ static void on_reply(struct broker_request *request, int status, const struct fr
         take_reply(h, reply);
     } else if (status == 0) {
         report_after(h, OLDER_REPORT_MS);
+        h->upgrade = upgrade_from_message(NULL);
         take_undivided(h);
     } else if (head != NULL && status != WEIR_ENOTLEADER && status != WEIR_EBUSY) {
         take_refusal(h, (const Weir__BrokerError *)head);
@@ -193,6 +195,7 @@ static void on_tick(struct env_timer *timer)
     homes_save(h, now_ns);
     int rc = client_find_controller(h->client, &controller);
     if (rc == WEIR_ENOTFOUND) {
+        h->upgrade.phase = UPGRADE_FINALIZED;
         take_undivided(h);
     }
     if (rc != 0) {

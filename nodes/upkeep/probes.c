@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "nodes/common/legacy/members.h"
+#include "nodes/homes/upgrade.h"
 
 #define PATH       "/internal/version"
 #define TICK_MS    UINT64_C(500)
@@ -25,6 +26,13 @@ struct probes {
     struct probe of[CONFIG_NODES_MAX];
 };
 
+/* The level that this node expects its partitions to reach. */
+static uint32_t offered_rules(const struct node *node)
+{
+    bool may_roll_back = upgrade_is_open(homes_upgrade(node->homes).phase);
+    return may_roll_back ? PREVIOUS_FOLD_RULES : VIEW_RULES_NEWEST;
+}
+
 /* Nodes before 0.4 read at most 63 bytes, and expect `rules` first. */
 static void on_request(void *data, struct http_exchange *ex)
 {
@@ -32,7 +40,7 @@ static void on_request(void *data, struct http_exchange *ex)
     uint32_t roles = node->config->roles;
     char answer[64];
     if (node_authorised(node, ex)) {
-        (void)snprintf(answer, sizeof(answer), "{\"rules\":%u,\"roles\":%u%s}", VIEW_RULES_NEWEST,
+        (void)snprintf(answer, sizeof(answer), "{\"rules\":%u,\"roles\":%u%s}", offered_rules(node),
                        roles, roles == CONFIG_ROLE_LOG ? ",\"views\":false" : "");
         http_respond_json(ex, 200, answer);
     }
@@ -110,7 +118,8 @@ static void on_tick(struct env_timer *timer)
         }
         probe->facts.silent_ms += TICK_MS;
         homes_take_facts(node->homes, i, &probe->facts);
-        bool is_due = probe->facts.silent_ms >= PAUSE_MS || probe->facts.rules < VIEW_RULES_NEWEST;
+        bool is_due =
+            probe->facts.silent_ms >= PAUSE_MS || probe->facts.rules < offered_rules(node);
         if (is_due && probe->call == NULL) {
             send_request(probe, PATH, on_answer);
         }

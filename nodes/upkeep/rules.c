@@ -1,11 +1,13 @@
 #include "nodes/upkeep/rules.h"
 
+#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
 
 #include "base/logging.h"
 #include "nodes/homes/homes.h"
+#include "nodes/homes/upgrade.h"
 #include "proto/messages.h"
 #include "proto/rules.pb-c.h"
 
@@ -14,6 +16,8 @@
 #define TICKS_A_RANK 4         /* delay for each node in front of this one */
 #define RANK_MAX     8
 #define LOG_TICKS    240 /* the reason for waiting is logged once a minute */
+
+static_assert(VIEW_RULES_NEWEST > PREVIOUS_FOLD_RULES, "front nodes show their release by it");
 
 struct rules {
     struct node *node;
@@ -79,16 +83,22 @@ static void on_timer(struct env_timer *timer)
         env_timer_start(timer, DONE_US, on_timer);
         return;
     }
+    bool is_finalized = homes_upgrade(r->node->homes).phase == UPGRADE_FINALIZED;
+    uint32_t allowed = is_finalized ? VIEW_RULES_NEWEST : PREVIOUS_FOLD_RULES;
+    if (partitions_below(r, allowed, false) == 0) {
+        r->ticks = 0; /* after the finalization, the nodes take turns again */
+        return;
+    }
     uint32_t tick = r->ticks++;
-    uint32_t level = MIN(VIEW_RULES_NEWEST, homes_rules_known(r->node->homes));
-    const char *missing = homes_front_below(r->node->homes, VIEW_RULES_NEWEST);
+    uint32_t level = MIN(allowed, homes_rules_known(r->node->homes));
+    const char *missing = homes_front_below(r->node->homes, allowed);
     if (level > VIEW_RULES_1 && tick % TICKS_A_RANK == 0) {
         unsigned n = partitions_below(r, level, true);
         if (n > 0) {
             log_info("rules_raised", "level=%u partitions=%u", level, n);
         }
     } else if (missing != NULL && tick % LOG_TICKS == LOG_TICKS - 1) {
-        log_info("rules_waiting", "level=%u node=%s reason=\"%s\"", VIEW_RULES_NEWEST, missing,
+        log_info("rules_waiting", "level=%u node=%s reason=\"%s\"", allowed, missing,
                  level == 0 ? "it does not answer" : "it runs an older version");
     }
 }

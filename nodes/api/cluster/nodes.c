@@ -4,6 +4,7 @@
 #include "nodes/api/cluster/quorum.h"
 #include "nodes/api/request.h"
 #include "nodes/common/json/problems.h"
+#include "nodes/common/json/upgrade.h"
 #include "nodes/homes/homes.h"
 #include "proto/calls/api.pb-c.h"
 
@@ -118,7 +119,8 @@ static void get_nodes(struct api_request *req)
 {
     const Weir__NodeStateRequest request = WEIR__NODE_STATE_REQUEST__INIT;
     struct node_rows *rows = api_state(req, sizeof(*rows));
-    api_prepare(req, 200, json_pack("{s:[]}", "nodes"));
+    const struct upgrade upgrade = homes_upgrade(req->node->homes);
+    api_prepare(req, 200, json_pack("{s:[], s:o*}", "nodes", "upgrade", upgrade_json(&upgrade)));
     if (rows == NULL || req->prepared == NULL || !api_wait(req)) {
         return;
     }

@@ -9,6 +9,7 @@
 #include "config/records_only.h"
 #include "config/shard.h"
 #include "nodes/broker/broker_priv.h"
+#include "nodes/broker/cluster/levels.h"
 #include "nodes/broker/cluster/problems.h"
 #include "nodes/broker/homes/fronts.h"
 
@@ -330,6 +331,18 @@ static void add_partitions(struct conn *c, uint64_t correlation, uint32_t n)
     }
 }
 
+static void finalize(struct conn *c, uint64_t correlation)
+{
+    const struct controller_reply reply = {.conn = c, .correlation = correlation};
+    struct error why = {0};
+    int rv = levels_finalize(&c->broker->controller, &reply, &why);
+    if (rv == LEVELS_UNCHANGED) {
+        reply_at_once(c, correlation);
+    } else if (rv != 0) {
+        broker_conn_reply_error(c, correlation, rv, why.text, c->broker->cluster_view.meta);
+    }
+}
+
 int broker_handle_cluster_change(struct conn *c, const struct frame *frame,
                                  const ProtobufCMessage *head, struct error *err)
 {
@@ -348,6 +361,10 @@ int broker_handle_cluster_change(struct conn *c, const struct frame *frame,
     }
     if (m->action == WEIR__CLUSTER_CHANGE__ACTION__PARTITIONS) {
         add_partitions(c, frame->correlation, m->partitions);
+        return 0;
+    }
+    if (m->action == WEIR__CLUSTER_CHANGE__ACTION__FINALIZE) {
+        finalize(c, frame->correlation);
         return 0;
     }
     int rv = plan_record(b, m, &node, &b->controller.record, &why);

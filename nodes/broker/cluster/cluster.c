@@ -304,6 +304,7 @@ int cluster_take_level(struct cluster *c, const struct cluster *from)
     if (rv == 0) {
         take_access(c, from);
         c->level = from->level;
+        c->upgrade_wait = from->upgrade_wait;
         c->created.changes = created_changes + 1;
         c->changes++;
     }
@@ -408,6 +409,7 @@ static bool fold_level(struct cluster *c, const uint8_t *value, size_t len)
     bool good = m != NULL && m->level > 0 && m->level >= c->level;
     if (good) {
         c->level = m->level;
+        c->upgrade_wait = (struct upgrade_wait){m->upgraded_ms, m->upgraded_term};
     }
     weir__meta_level__free_unpacked(m, NULL);
     return good;
@@ -602,10 +604,14 @@ void cluster_put_cluster(struct cluster_record *r, const struct cluster *c, uint
     put_record(r, &m.base, "cluster");
 }
 
-void cluster_put_level(struct cluster_record *r, uint32_t level)
+void cluster_put_level(struct cluster_record *r, uint32_t level, const struct upgrade_wait *wait)
 {
     Weir__MetaLevel m = WEIR__META_LEVEL__INIT;
     m.level = level;
+    if (wait != NULL) {
+        m.upgraded_ms = wait->since_ms;
+        m.upgraded_term = wait->term;
+    }
     put_record(r, &m.base, "level");
 }
 

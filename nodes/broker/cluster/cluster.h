@@ -17,7 +17,7 @@
 #define CLUSTER_REPLICAS_MAX 7
 #define CLUSTER_TOPICS_MAX   48 /* configured ones, over the cluster's lifetime */
 #define CLUSTER_VERSION      1
-#define CLUSTER_LEVEL        2 /* see MetaLevel */
+#define CLUSTER_LEVEL        3 /* see MetaLevel */
 #define CLUSTER_META_TOPIC   CONFIG_TOPIC_META
 #define CLUSTER_META_VOTERS  5 /* of `meta`; all other log nodes are learners */
 #define CLUSTER_KEY_MAX      128
@@ -52,6 +52,12 @@ struct cluster_topic {
     uint32_t partitions;
 };
 
+/* See MetaLevel. Zeroed: there is none. */
+struct upgrade_wait {
+    int64_t since_ms;
+    uint64_t term;
+};
+
 struct cluster {
     const struct config *config; /* its topics; borrowed */
     uint64_t id;                 /* 0: not bootstrapped, or unknown */
@@ -69,6 +75,7 @@ struct cluster {
     uint32_t n_placements, cap_placements;
     uint32_t n_configured; /* of the placements */
     uint32_t level;        /* see MetaLevel; 0: no such record */
+    struct upgrade_wait upgrade_wait;
     struct created created;
     /* nodes/homes/table.h. NULL: no such record. Has its own version instead of `changes`. */
     struct home_table *homes;
@@ -146,7 +153,8 @@ void cluster_record_close(struct cluster_record *r);
  * configuration. */
 void cluster_put_cluster(struct cluster_record *r, const struct cluster *c, uint64_t id,
                          const struct config_topic *more);
-void cluster_put_level(struct cluster_record *r, uint32_t level);
+/* `wait` may be NULL. */
+void cluster_put_level(struct cluster_record *r, uint32_t level, const struct upgrade_wait *wait);
 void cluster_put_node(struct cluster_record *r, const struct cluster_node *n);
 void cluster_put_placement(struct cluster_record *r, const char *topic, uint32_t partition,
                            const struct cluster_placement *p);

@@ -6,6 +6,7 @@
 #include "base/system/period.h"
 #include "config/records_only.h"
 #include "nodes/broker/broker_priv.h"
+#include "nodes/broker/cluster/levels.h"
 #include "nodes/broker/cluster/site.h"
 #include "nodes/broker/homes/fronts.h"
 
@@ -115,6 +116,7 @@ void controller_take(struct controller *k, uint32_t node_id, uint32_t shard, con
     n->disk_free_bytes = m->disk_free_bytes;
     n->n_behind[shard] = m->n_behind;
     n->level = m->level;
+    n->finalize_after_ms = m->finalize_after_ms;
     n->knows_private = m->knows_private != 0;
     n->knows_snapshots = m->knows_snapshots != 0;
     n->knows_homes = m->knows_homes != 0;
@@ -396,22 +398,6 @@ static void put_nodes(struct controller *k)
     }
 }
 
-/* The links tell that before the first reports. raise_level adds what they miss. */
-static uint32_t level_of_founders(const struct controller *k)
-{
-    const struct broker *b = k->broker;
-    uint32_t ids[CLUSTER_NODES_MAX];
-    unsigned n = cluster_log_nodes(&b->cluster_view.cluster, ids);
-    uint32_t level = CLUSTER_LEVEL;
-    for (unsigned i = 0; i < n; i++) {
-        uint32_t announced = transport_peer_level(b->transport, ids[i]);
-        if (ids[i] != b->self->id && announced < level) {
-            level = announced;
-        }
-    }
-    return level;
-}
-
 /* Writes as much as fits into a batch; the last batch has the cluster's id. */
 static void bootstrap_more(struct controller *k)
 {
@@ -431,8 +417,8 @@ static void bootstrap_more(struct controller *k)
             controller_batch_put(k, &k->record);
         }
     }
-    if (at == c->n_placements && level_of_founders(k) > 0) {
-        cluster_put_level(&k->record, level_of_founders(k));
+    if (at == c->n_placements && levels_of_founders(k) > 0) {
+        cluster_put_level(&k->record, levels_of_founders(k), NULL);
         controller_batch_put(k, &k->record);
     }
     if (at == c->n_placements) {
@@ -573,24 +559,6 @@ static bool add_topic(struct controller *k)
     return proposed;
 }
 
-static bool raise_level(struct controller *k)
-{
-    const uint32_t present = k->broker->cluster_view.cluster.level;
-    uint32_t level = CLUSTER_LEVEL;
-    while (level > present && controller_older_node(k, level) != NULL) {
-        level--;
-    }
-    if (level <= present) {
-        return false;
-    }
-    cluster_put_level(&k->record, level);
-    int rv = controller_write(k, &k->record, NULL);
-    if (rv == 0) {
-        log_info("log_level_raised", "level=%u", level);
-    }
-    return rv == 0;
-}
-
 /* --- The loop --- */
 
 static void change_leading(struct controller *k, bool leading, uint64_t now_ns)
@@ -601,6 +569,7 @@ static void change_leading(struct controller *k, bool leading, uint64_t now_ns)
         k->broker->replicas[i]->seen = (struct part_seen){0};
     }
     k->n_nodes = 0;
+    k->upgrade_blocker = (struct upgrade_blocker){0};
     k->bootstrap_id = 0;
     k->bootstrap_next = 0;
     k->topic_waits = false;
@@ -627,7 +596,7 @@ static void decide(struct controller *k, uint64_t now_ns)
     }
     if (!cluster_view->known) {
         bootstrap_more(k);
-    } else if (!raise_level(k) && controller_settled(k) && !controller_end_moves(k) &&
+    } else if (!levels_tick(k) && controller_settled(k) && !controller_end_moves(k) &&
                !add_topic(k) && !controller_begin_moves(k) &&
                placement_moving(&cluster_view->cluster) == 0) {
         controller_balance(k, now_ns);

@@ -7,7 +7,7 @@
  *   bootstrap       nodes, placements, and last the cluster record with its id
  *   new topic       in this node's configuration, but not in the cluster: placements with founders
  *                   on live nodes, and the cluster record with the topic
- *   level           once every member with the log is known to support it (proto/topics.proto)
+ *   level           see levels.h
  *   requests        of any shard: created topics, users (meta_request.h)
  *   first leader    is reported: the placement loses its founders
  *   move            placement with the new replica in and the old one leaving, a few at a time
@@ -18,6 +18,7 @@
 #ifndef NODES_BROKER_CLUSTER_CONTROLLER_H
 #define NODES_BROKER_CLUSTER_CONTROLLER_H
 
+#include "config/release.h"
 #include "config/shard.h"
 #include "consensus/group.h"
 #include "nodes/broker/cluster/cluster.h"
@@ -42,6 +43,7 @@ struct node_seen {
     bool knows_private, knows_snapshots, knows_homes, knows_more_partitions, has_front;
     uint32_t level; /* that it knows */
     uint32_t lines; /* own_line.h */
+    uint32_t finalize_after_ms;
     bool displaced;
 };
 
@@ -83,8 +85,9 @@ struct controller {
     bool is_turn_owed;   /* a tick found it writing for a request */
     struct controller_reply reply;
     uint64_t next_ns, balance_ns;
-    struct fronts *fronts; /* NULL: not leading */
-    bool homes_wrote;      /* in the last tick */
+    struct fronts *fronts;                  /* NULL: not leading */
+    bool homes_wrote;                       /* in the last tick */
+    struct upgrade_blocker upgrade_blocker; /* levels.c, in its last tick */
 };
 
 void controller_open(struct controller *k, struct broker *b);

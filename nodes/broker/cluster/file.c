@@ -57,7 +57,7 @@ static void put_records(const struct cluster *c, struct bytes *out)
         put_record(out, &r);
     }
     if (c->level != 0) {
-        cluster_put_level(&r, c->level);
+        cluster_put_level(&r, c->level, &c->upgrade_wait);
         put_record(out, &r);
     }
     (void)created_each_record(c, &r, put_each, out);
@@ -161,6 +161,7 @@ int cluster_decode(struct cluster *c, const void *data, size_t len, uint64_t *re
     copy.n_placements = copy.cap_placements = c->n_configured;
     copy.created = (struct created){0};
     copy.level = 0;
+    copy.upgrade_wait = (struct upgrade_wait){0};
     rv = fold_records(&copy, &in, err);
     if (rv != 0 || next < 0) {
         cluster_close(&copy);

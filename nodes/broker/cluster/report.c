@@ -149,6 +149,7 @@ static void report(struct broker *b, uint32_t to, struct part_memory *memory,
     m.partitions = list;
     (void)env_dir_free_bytes(b->env, b->config->data_dir, &m.disk_free_bytes, NULL);
     m.level = CLUSTER_LEVEL;
+    m.finalize_after_ms = b->config->finalize_after_ms;
     fill_totals(b, is_last, &m);
     if (to != b->self->id && disks_peer(vote_log_disks(b->votes), to) == NULL) {
         m.disk_bad |= speed.grade != DISK_HEALTHY; /* a controller of 0.4 knows no grades */

@@ -49,6 +49,10 @@ struct fronts {
     const struct config *config;
     struct front_pending *pending; /* before the division: all that have reported */
     unsigned n_pending;
+    struct member_seen {
+        uint32_t id, rules;
+        uint64_t received_ns;
+    } members[CLUSTER_NODES_MAX]; /* in the order of cluster->nodes */
     /* The rest is for a divided cluster. */
     uint64_t since_ns; /* silence counts from here; 0: not divided yet */
     struct front_seen seen[HOMES_NODES_MAX];

@@ -1,7 +1,9 @@
 /* Requests of front nodes, and of commands that show the homes. */
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 
+#include "nodes/broker/cluster/levels.h"
 #include "nodes/broker/homes/priv.h"
 #include "nodes/homes/wire.h"
 
@@ -203,6 +205,26 @@ static bool is_drained(const struct fronts *f, const struct home_front *front, u
            (version == table->version || (before->id == id && before->is_drained));
 }
 
+static void note_member(struct fronts *f, const Weir__HomesFront *sender, uint64_t now_ns)
+{
+    const struct cluster_node *member = fronts_member(f, sender->id);
+    if (member != NULL && strcmp(member->node.name, sender->name) == 0) {
+        f->members[member - f->cluster->nodes] =
+            (struct member_seen){.id = sender->id, .rules = sender->rules, .received_ns = now_ns};
+    }
+}
+
+uint32_t fronts_member_rules(const struct fronts *f, uint32_t id)
+{
+    uint64_t now_ns = env_now_ns(f->controller->broker->env);
+    for (unsigned i = 0; i < f->cluster->n_nodes; i++) {
+        if (f->members[i].id == id && now_ns < f->members[i].received_ns + FRONTS_UP_NS) {
+            return f->members[i].rules;
+        }
+    }
+    return 0;
+}
+
 static int take_report(struct fronts *f, const Weir__HomesRequest *m, Weir__HomesReply *reply,
                        struct error *err)
 {
@@ -214,6 +236,7 @@ static int take_report(struct fronts *f, const Weir__HomesRequest *m, Weir__Home
         return error_set(err, WEIR_EINVAL, "the node's name, zone or addresses are invalid");
     }
     complete(f, &next.front);
+    note_member(f, m->front, next.received_ns);
     if (fronts_is_returning(f, &next.front) && check_against_members(f, node, NULL) == 0) {
         reply->report_ms = JOINING_MS;
         reply->is_pending = true;
@@ -365,6 +388,12 @@ void fronts_answer(struct fronts *f, struct conn *c, uint64_t correlation,
             return;
         }
         reply.report_ms = FRONTS_RARE_MS;
+    }
+    const struct upgrade upgrade = levels_describe_upgrade(f->controller);
+    Weir__UpgradeState upgrade_message = upgrade_to_message(&upgrade);
+    reply.upgrade = &upgrade_message;
+    if (upgrade.phase != UPGRADE_FINALIZED) {
+        reply.report_ms = MIN(reply.report_ms, FRONTS_REPORT_MS);
     }
     uint64_t since = m->cluster_id == f->cluster->id ? m->version : 0;
     if (f->knows_health && !reply.is_pending &&

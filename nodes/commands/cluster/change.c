@@ -589,10 +589,10 @@ static enum cli_exit request(struct change_args *a, struct ask *ask)
             return cli_fail(CLI_FAILED, "the controller runs an older version: use weir cluster "
                                         "add, with the words of the node's cluster.node line");
         }
-        if (status == WEIR_EINVAL && a->change.partitions != 0 &&
-            strcmp(node->text, UNKNOWN_CHANGE) == 0) {
-            return cli_fail(CLI_FAILED, "node %s runs a version before 0.4: upgrade it first",
-                            node->name);
+        if (status == WEIR_EINVAL && strcmp(node->text, UNKNOWN_CHANGE) == 0) {
+            return cli_fail(CLI_FAILED, "node %s runs %s: upgrade it first", node->name,
+                            a->change.partitions != 0 ? "a version before 0.4"
+                                                      : "an older version");
         }
         if (status != 0 && status != WEIR_ENOTLEADER && status != WEIR_EUNKNOWN &&
             strcmp(node->text, error_name(WEIR_EBUSY)) != 0) {
@@ -620,6 +620,13 @@ static enum cli_exit check_identity(const struct ask *ask, const struct config_n
         }
     }
     return CLI_OK;
+}
+
+enum cli_exit cluster_request_finalization(struct ask *ask)
+{
+    struct change_args a = {.cluster = *ask->cluster, .change = WEIR__CLUSTER_CHANGE__INIT};
+    a.change.action = WEIR__CLUSTER_CHANGE__ACTION__FINALIZE;
+    return request(&a, ask);
 }
 
 enum cli_exit cluster_check_new_node(const struct cli_cluster *cluster,

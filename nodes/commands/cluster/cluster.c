@@ -8,7 +8,9 @@
 #include "nodes/commands/cluster/cluster.h"
 #include "nodes/commands/cluster/homes.h"
 #include "nodes/commands/cluster/problems.h"
+#include "nodes/commands/cluster/upgrade.h"
 #include "nodes/commands/restore/hold.h"
+#include "nodes/common/json/upgrade.h"
 
 #define CLOCK_SLACK_MS 1000
 #define STRANGER       "it runs, but is no member; it needs cluster.join = yes and weir cluster add"
@@ -176,6 +178,15 @@ static void print_text(const struct replicas *r, const json_t *restore)
     }
 }
 
+static void print_upgrade(const struct cluster_homes *homes)
+{
+    const struct upgrade upgrade = cluster_homes_upgrade(homes);
+    struct upgrade_words words;
+    if (cluster_upgrade_words(&upgrade, &words)) {
+        printf("\nNote: %s.\n%s\n", words.state, words.next);
+    }
+}
+
 /* --- As JSON --- */
 
 static json_t *node_json(const struct replicas *r, unsigned k)
@@ -249,9 +260,11 @@ static enum cli_exit print_json(const struct replicas *r, json_t *restore,
     for (size_t i = 0; i < r->n_partitions; i++) {
         json_array_append_new(partitions, partition_json(r, i));
     }
-    return cli_print_json(json_pack("{s:o, s:o, s:O*, s:o*, s:O}", "nodes", nodes, "partitions",
-                                    partitions, "restore", restore, "homes",
-                                    cluster_homes_json(homes), "problems", problems));
+    const struct upgrade upgrade = cluster_homes_upgrade(homes);
+    return cli_print_json(json_pack("{s:o, s:o, s:O*, s:o*, s:O, s:o*}", "nodes", nodes,
+                                    "partitions", partitions, "restore", restore, "homes",
+                                    cluster_homes_json(homes), "problems", problems, "upgrade",
+                                    upgrade_json(&upgrade)));
 }
 
 static bool all_nodes_work(const struct replicas *r)
@@ -324,6 +337,7 @@ static int run_status(const struct cli_call *call)
         print_text(&r, restore);
         cluster_homes_print(&homes);
         cluster_problems_print(problems);
+        print_upgrade(&homes);
     }
     if (rv == CLI_OK && (!all_is_well(&r) || !cluster_homes_are_well(&homes) ||
                          cluster_problems_have_failure(problems))) {
@@ -353,8 +367,17 @@ static const struct cli_command cluster_status_command = {
 };
 
 const struct cli_command *const cli_cluster_commands[] = {
-    &cluster_status_command,  &cluster_homes_command,      &cluster_invite_command,
-    &cluster_add_command,     &cluster_drain_command,      &cluster_remove_command,
-    &cluster_balance_command, &cluster_partitions_command, &cluster_keys_command,
-    &cluster_recover_command, &cluster_certs_command,      NULL,
+    &cluster_status_command,
+    &cluster_homes_command,
+    &cluster_invite_command,
+    &cluster_add_command,
+    &cluster_drain_command,
+    &cluster_remove_command,
+    &cluster_balance_command,
+    &cluster_partitions_command,
+    &cluster_finalize_command,
+    &cluster_keys_command,
+    &cluster_recover_command,
+    &cluster_certs_command,
+    NULL,
 };

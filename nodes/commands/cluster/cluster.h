@@ -7,11 +7,14 @@
 extern const struct cli_command cluster_certs_command, cluster_invite_command, cluster_keys_command;
 /* The work of that command. It lists the files on `out`. */
 enum cli_exit cluster_make_certs(const char *dir, const struct config *config, FILE *out);
-extern const struct cli_command cluster_recover_command;
+extern const struct cli_command cluster_recover_command, cluster_finalize_command;
 
 /* change.c: add, drain, remove, balance, partitions. */
 extern const struct cli_command cluster_add_command, cluster_drain_command, cluster_remove_command,
     cluster_balance_command, cluster_partitions_command;
+struct ask;
+/* Returns when the record is committed. Prints its errors. */
+enum cli_exit cluster_request_finalization(struct ask *ask);
 /* Refuses a name or an id that a member at another address has, and sets *ret_is_taken then. */
 enum cli_exit cluster_check_new_node(const struct cli_cluster *cluster,
                                      const struct config_node *node, bool *ret_is_taken);

@@ -120,6 +120,14 @@ void cluster_homes_close(struct cluster_homes *homes)
     *homes = (struct cluster_homes){0};
 }
 
+struct upgrade cluster_homes_upgrade(const struct cluster_homes *homes)
+{
+    if (homes->reply == NULL) {
+        return (struct upgrade){.phase = UPGRADE_UNKNOWN};
+    }
+    return upgrade_from_message(homes->reply->upgrade);
+}
+
 bool cluster_homes_keeps_media(const struct cluster_homes *homes, uint32_t id)
 {
     for (size_t i = 0; homes->reply != NULL && i < homes->reply->n_keeping; i++) {

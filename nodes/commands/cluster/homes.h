@@ -5,6 +5,7 @@
 #include <jansson.h>
 
 #include "clients/cli/ask.h"
+#include "nodes/homes/upgrade.h"
 #include "nodes/homes/wire.h"
 
 #define CLUSTER_TOO_OLD "its version can't store this cluster's data; upgrade it"
@@ -26,6 +27,7 @@ enum cli_exit cluster_homes_await_front(const struct cli_cluster *cluster,
 /* Also for a zeroed one. */
 void cluster_homes_close(struct cluster_homes *homes);
 
+struct upgrade cluster_homes_upgrade(const struct cluster_homes *homes);
 /* For a node that is being drained. */
 bool cluster_homes_keeps_media(const struct cluster_homes *homes, uint32_t id);
 

@@ -16,13 +16,13 @@ static bool is_here(const struct history *h, const char *key)
     return views_partition(h->restore->views, h->topic, key) == h->source->partition;
 }
 
-/* Every node of the new cluster runs this program or a newer one. A view also needs a record behind
- * the gap to reach the log's end. */
+/* The closing records need their level. A view also needs a record behind the gap to reach the
+ * log's end. */
 int closing_raise_rules(struct history *h, struct error *err)
 {
     Weir__ViewRules m = WEIR__VIEW_RULES__INIT;
     struct bytes value;
-    m.level = VIEW_RULES_NEWEST;
+    m.level = restore_rules(h->restore);
     bytes_init(&value, SIZE_MAX);
     message_pack(&value, &m.base);
     int rc = history_append_packed(h, VIEW_RULES_KEY, &value, err);

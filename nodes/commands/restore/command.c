@@ -11,6 +11,7 @@
 #include "clients/cli/config_file.h"
 #include "clients/cli/json.h"
 #include "config/records_only.h"
+#include "config/release.h"
 #include "nodes/commands/backup/backup.h"
 #include "nodes/commands/restore/at_homes.h"
 #include "nodes/commands/restore/hold.h"
@@ -252,6 +253,10 @@ static void print_totals(const struct restore *r)
                "channels stay taken.\n",
                time_text(r->info->newest_ms).text, r->facts.later_users.map.n,
                r->facts.later_channels.map.n);
+    }
+    if (!r->is_finalized) {
+        printf("Weir " PREVIOUS_RELEASE
+               " can also run this data, until the upgrade is finalized.\n");
     }
     if (r->splits) {
         printf("The topics chat and lifecycle have %u partitions now.\n", r->partitions);

@@ -9,6 +9,7 @@
 #include <sys/param.h>
 
 #include "clients/backup/verify.h"
+#include "config/release.h"
 #include "nodes/commands/restore/restore.h"
 #include "proto/allocator.h"
 #include "proto/ledger.pb-c.h"
@@ -124,6 +125,8 @@ static int fold_to_time(struct history *h, const struct snapshot *snapshot, stru
     }
     rc = rc == 0 ? walk_records(&p, MAX(snapshot->offset, h->start), fold_earlier) : rc;
     h->rules = views_rules(r->views, h->topic, h->source->partition);
+    /* The backup's copy of `meta` can be a moment older than this partition's. */
+    r->is_finalized |= h->rules > PREVIOUS_FOLD_RULES;
     return rc;
 }
 
@@ -180,17 +183,37 @@ static void on_event(void *data, const struct view_event *event)
     }
 }
 
-/* The kept records need their level. A repeated level is the mark of a snapshot after T. */
-static bool raises_rules(struct history *h, const struct batch_record *record)
+struct limited_rules {
+    struct batch_record record;
+    uint32_t level;   /* 0: it names none */
+    uint8_t value[8]; /* a tag and a varint */
+};
+
+/* Copies a record of the fold rules from after T. A finalization is undone. */
+static void limit_rules(const struct restore *r, const struct batch_record *record,
+                        struct limited_rules *ret_rules)
 {
     Weir__ViewRules *m =
         weir__view_rules__unpack(NULL, (size_t)MAX(record->value_len, 0), record->value);
-    bool raises = m != NULL && m->level > h->rules;
-    if (raises) {
-        h->rules = m->level;
-    }
+    *ret_rules = (struct limited_rules){.record = *record, .level = m != NULL ? m->level : 0};
     weir__view_rules__free_unpacked(m, NULL);
-    return raises;
+    if (!r->is_finalized && ret_rules->level > PREVIOUS_FOLD_RULES) {
+        Weir__ViewRules lowered = WEIR__VIEW_RULES__INIT;
+        lowered.level = ret_rules->level = PREVIOUS_FOLD_RULES;
+        ret_rules->record.value = ret_rules->value;
+        ret_rules->record.value_len = (int32_t)weir__view_rules__pack(&lowered, ret_rules->value);
+    }
+}
+
+/* The kept records need their level. A repeated level is the mark of a snapshot after T. */
+static void spool_rules(struct history *h, const struct batch_record *record)
+{
+    struct limited_rules rules;
+    limit_rules(h->restore, record, &rules);
+    if (rules.level > h->rules) {
+        h->rules = rules.level;
+        history_spool(&h->kept, &rules.record);
+    }
 }
 
 static void spool_record(struct history *h, const struct batch_record *record,
@@ -198,9 +221,7 @@ static void spool_record(struct history *h, const struct batch_record *record,
 {
     struct restore_totals *totals = &h->restore->totals;
     if (rules_is_record(record)) {
-        if (raises_rules(h, record)) {
-            history_spool(&h->kept, record);
-        }
+        spool_rules(h, record);
     } else if (j->action == RESTORE_UNDO) {
         totals->undone++;
     } else {
@@ -361,6 +382,29 @@ static int copy_private(void *data, const struct batch_record *records, unsigned
     return rc;
 }
 
+static int copy_with_limited_rules(struct history *h, const uint8_t *batch, size_t size,
+                                   struct error *err)
+{
+    struct batch_iter it;
+    struct batch_record record;
+    struct bytes expanded;
+    bytes_init(&expanded, BATCH_PLAIN_MAX);
+    int rc = batch_iter_expand(&it, batch, size, &expanded, err);
+    while (rc == 0) {
+        rc = batch_iter_next(&it, &record, err);
+        if (rc != 1) {
+            break;
+        }
+        struct limited_rules rules = {.record = record};
+        if (rules_is_record(&record)) {
+            limit_rules(h->restore, &record, &rules);
+        }
+        rc = write_record(h, &rules.record, err);
+    }
+    bytes_close(&expanded);
+    return rc;
+}
+
 static int copy_batch(void *data, const uint8_t *batch, const struct entry_info *info)
 {
     struct pass *p = data;
@@ -374,6 +418,10 @@ static int copy_batch(void *data, const uint8_t *batch, const struct entry_info 
     p->next = entry_end(info);
     h->last_ms = MAX(h->last_ms, info->append_ms);
     restore_progress(h->restore, h->source);
+    /* Only the ledger is copied beyond T. */
+    if (!h->restore->is_finalized && info->append_ms > h->restore->facts.time_ms) {
+        return copy_with_limited_rules(h, batch, info->size, p->err);
+    }
     return h->writer != NULL ? log_writer_batch(h->writer, batch, info->size, p->err) : 0;
 }
 

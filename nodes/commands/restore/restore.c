@@ -6,6 +6,7 @@
 #include <sys/param.h>
 
 #include "base/crc32c.h"
+#include "config/release.h"
 #include "nodes/commands/restore/files.h"
 #include "nodes/commands/setup/files.h"
 #include "nodes/founding/folder.h"
@@ -28,6 +29,11 @@ static_assert(sizeof(order) / sizeof(order[0]) == VIEW_TOPICS, "every view is re
 int64_t restore_time_ms(const struct restore *r)
 {
     return MIN(r->facts.time_ms, r->info->newest_ms);
+}
+
+uint32_t restore_rules(const struct restore *r)
+{
+    return r->is_finalized ? VIEW_RULES_NEWEST : PREVIOUS_FOLD_RULES;
 }
 
 void restore_progress(struct restore *r, const struct backup_partition *p)
@@ -260,6 +266,7 @@ static int restore_all(struct restore *r, struct error *err)
     struct inheritance inherited = {.restore = r, .err = err};
     backup_choose_time(r->backup, r->facts.time_ms);
     int rc = inherit(r, &inherited);
+    r->is_finalized = former_is_finalized(r->former);
     for (unsigned i = 0; rc == 0 && i < r->info->n_partitions; i++) {
         const struct backup_partition *p = &r->info->partitions[i];
         uint32_t n =
@@ -271,6 +278,7 @@ static int restore_all(struct restore *r, struct error *err)
     rc = rc == 0 ? snapshots_choose(r, err) : rc;
     rc = rc == 0 ? restore_views(r, err) : rc;
     rc = rc == 0 ? restore_others(r, err) : rc;
+    former_set_finalized(r->former, r->is_finalized);
     return rc == 0 ? founding_commit(r->founding, &inherited.cluster, &r->cluster_id, err) : rc;
 }
 

@@ -35,6 +35,7 @@ struct restore {
     bool defers_media;       /* the homes fetch it later (at_homes.h) */
     struct names lost_media; /* objects that the backup had, but can't give */
     uint64_t cluster_id;     /* the new one */
+    bool is_finalized;       /* at T; else the previous release can run the result */
 
     /* Internals */
     struct founding *founding;
@@ -58,6 +59,8 @@ int restore_check_origin(const struct restore *r, struct error *err);
 int restore_run(struct restore *r, struct error *err);
 /* A line on stderr, at most one a second. */
 void restore_progress(struct restore *r, const struct backup_partition *p);
+/* The highest level of fold rules that the new logs get. */
+uint32_t restore_rules(const struct restore *r);
 /* T, or the backup's end. */
 int64_t restore_time_ms(const struct restore *r);
 

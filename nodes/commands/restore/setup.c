@@ -11,6 +11,7 @@
 #include "base/text/strbuf.h"
 #include "clients/backup/settings.h"
 #include "config/environment.h"
+#include "config/newer_options.h"
 #include "config/table.h"
 #include "config/text.h"
 #include "nodes/commands/backup/backup.h"
@@ -377,6 +378,17 @@ static int write_public_key(const struct visit *v)
     return write_secret(path, s->public_key, strlen(s->public_key), v);
 }
 
+static int write_marked(const char *path, const char *text, const struct visit *v)
+{
+    struct bytes marked;
+    bytes_init(&marked, SIZE_MAX);
+    newer_options_mark(text, &marked);
+    int rc = bytes_error(&marked) == 0 ? write_secret(path, marked.data, marked.len, v)
+                                       : error_set(v->err, WEIR_ENOMEM, "%s: out of memory", path);
+    bytes_close(&marked);
+    return rc;
+}
+
 static int write_configuration(const struct visit *v)
 {
     const struct setup *s = v->setup;
@@ -386,7 +398,7 @@ static int write_configuration(const struct visit *v)
         return 0;
     }
     const char *path = realpath(s->path, real) != NULL ? real : s->path; /* a link stays one */
-    int rc = write_secret(path, m->text.data, m->text.len - 1, v);
+    int rc = write_marked(path, (const char *)m->text.data, v);
     if (rc == 0) {
         (void)fprintf(stderr, "%s %s with %u lines from the backup\n",
                       s->exists ? "completed" : "wrote", s->path, m->n_added);

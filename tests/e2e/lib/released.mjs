@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { top } from './cluster.mjs';
+import { top, until } from './cluster.mjs';
 
 function builtProgram(folder) {
   const path = join(top, 'build', folder, 'weir');
@@ -19,6 +19,20 @@ export const format3Program = () => builtProgram('format3');
 
 /** The program of the release of data format 2. It has no homes, Kafka port or trimming. */
 export const format2Program = () => builtProgram('format2');
+
+/** Waits until all nodes know this state of the upgrade and use its rules. Returns the status's. */
+export async function upgradeReaches(cluster, state) {
+  const hasState = ({ upgrade }) => upgrade?.state === state && !upgrade.waits_for && upgrade;
+  for (const node of cluster.nodes) {
+    await until(`a ${state} upgrade at ${node.name}`, async () =>
+      hasState(await cluster.admin('GET', '/api/admin/nodes', undefined, node)),
+    );
+  }
+  await cluster.settled();
+  return until(`a ${state} upgrade in the status`, async () =>
+    hasState(JSON.parse(await cluster.cli('cluster', 'status', '--json'))),
+  );
+}
 
 /** Unpacks these paths of a release, or all. `commit` names a variable of tools/dev/common.sh. */
 export function unpackSources(commit, folder, paths = []) {

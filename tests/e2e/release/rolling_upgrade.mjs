@@ -10,6 +10,7 @@ import { liveReady } from '../lib/hls.mjs';
 import { offers, recording } from '../lib/media.mjs';
 import { Mailbox } from '../lib/people.mjs';
 import { Producer, audit } from '../lib/producer.mjs';
+import { upgradeReaches } from '../lib/released.mjs';
 import { join as signUp } from '../lib/site.mjs';
 import { publish, publishAnywhere } from '../lib/stream.mjs';
 import { FakeStripe } from '../lib/stripe.mjs';
@@ -180,8 +181,17 @@ function upgrade(node) {
 }
 
 async function rollBackAndUpgrade() {
-  await restartWith(oldProgram, cluster.nodes[1]);
-  await restartWith(weir, cluster.nodes[1]);
+  const all = [...cluster.nodes, ...cluster.fronts];
+  await upgradeReaches(cluster, 'pending');
+  await assertOldRules();
+  for (const node of all) await restartWith(oldProgram, node);
+  await newcomer('returned').then(confirm);
+  for (const node of all.slice(0, -1)) await restartWith(weir, node);
+  await assert.rejects(cluster.cli('cluster', 'finalize', '--timeout', '60000'), {
+    stderr: new RegExp(`node ${all.at(-1).name} runs an older version`),
+  });
+  await restartWith(weir, all.at(-1));
+  await assertOldRules();
 }
 
 async function assertBrowsersLoggedIn() {
@@ -306,7 +316,7 @@ step('features that the old node lacks are refused with a cause', async () => {
   if (oldRules < INPUT_RULES) await assertInputsRefused(cluster.nodes[1], 'river', receiver);
 });
 
-step('the newest rules apply after the last node, and mails of the old rules arrive', async (t) => {
+step('released rules apply after the last node, and mails of the old rules arrive', async (t) => {
   await stopMailServer();
   for (const name of ['late_a', 'late_b', 'late_c']) waiting.push(await newcomer(name));
   await assertOldRules();
@@ -323,7 +333,13 @@ step('the newest rules apply after the last node, and mails of the old rules arr
   ]);
 });
 
-step('a node returns to the old program, and is upgraded again', rollBackAndUpgrade);
+step('all nodes return to the old program, and are upgraded again', rollBackAndUpgrade);
+
+step('the newest rules apply after the finalization', async () => {
+  await until('the finalization', () => cluster.cli('cluster', 'finalize'));
+  await upgradeReaches(cluster, 'finalized');
+  await everythingAdvances();
+});
 
 step('browsers stay logged in with the cookies of both versions', assertBrowsersLoggedIn);
 

@@ -7,6 +7,7 @@ import { PlaybackFigures } from '../parts/playback';
 import { Problem } from '../parts/problem';
 import { t } from '../text';
 import { Backups } from './backups';
+import { UpgradeNote } from './upgrade';
 
 const REFRESH_MS = 5000;
 
@@ -43,7 +44,7 @@ export function Nodes() {
   const { value } = useLoaded(() => ask<NodeList>('GET', '/api/admin/nodes'), 'nodes', REFRESH_MS);
   if (!value) return <p class="muted">{t.loading}</p>;
   if (!value.ok) return <Problem why={value} />;
-  const { nodes } = value.value;
+  const { nodes, upgrade } = value.value;
   const sum = (what: 'streams' | 'viewers') => nodes.reduce((n, x) => n + (x[what] ?? 0), 0);
   const isWell = nodes.every((n) => n.up && !n.problem);
   return (
@@ -52,6 +53,7 @@ export function Nodes() {
         <Icon name={isWell ? 'check' : 'warn'} />
         <span><strong>{isWell ? t.allWell : t.notWell}</strong> {t.clusterText(number(sum('streams')), number(sum('viewers')))}</span>
       </p>
+      <UpgradeNote upgrade={upgrade} />
       <div class="cols">{nodes.map((n) => <Card key={n.name} node={n} />)}</div>
       <PlaybackFigures />
       <Backups />

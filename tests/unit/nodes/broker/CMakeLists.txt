@@ -98,6 +98,12 @@ weir_test(cluster_saving SOURCES test_cluster_saving.c transactions/stage.c
   LIBS -Wl,--wrap=controller_balance,--wrap=disks_would_block,--wrap=env_call_start
   DEPS nodes/broker nodes/homes consensus log proto config base)
 target_include_directories(test_cluster_saving PRIVATE ${sim})
+weir_test(levels SOURCES test_levels.c transactions/stage.c
+  ${sim}/world.c ${sim}/env.c ${sim}/disk.c ${sim}/disk_ops.c ${sim}/net.c
+  LIBS -Wl,--wrap=controller_balance,--wrap=controller_take
+  -Wl,--wrap=levels_of_founders,--wrap=levels_tick
+  DEPS nodes/broker nodes/homes consensus log proto config base)
+target_include_directories(test_levels PRIVATE ${sim})
 weir_test(disk_speed SOURCES test_disk_speed.c transactions/stage.c
   ${sim}/world.c ${sim}/env.c ${sim}/disk.c ${sim}/disk_ops.c ${sim}/net.c
   DEPS nodes/broker nodes/homes consensus log proto config base)

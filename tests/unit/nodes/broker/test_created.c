@@ -87,7 +87,7 @@ static void assert_topic(const char *name, uint32_t number, uint32_t partitions)
 
 static void fill(void)
 {
-    cluster_put_level(&record, 1);
+    cluster_put_level(&record, 1, NULL);
     assert_true(cluster_fold(&c, as_record()));
     assert_true(cluster_fold(&c, topic("x", 1, 2)));
     assert_true(cluster_fold(&c, topic("y", 2, 3)));

@@ -1,0 +1,21 @@
+/* Options that the previous release refuses. Behind a mark, it takes them for comments:
+ *
+ *     #since 0.5: cluster.finalize_after_ms = 72h
+ *
+ * config_text_decode removes the marks. Weir adds them to the texts that it stores, so that a
+ * backup and a restored configuration also work after a rollback. */
+#ifndef CONFIG_NEWER_OPTIONS_H
+#define CONFIG_NEWER_OPTIONS_H
+
+#include "base/bytes.h"
+
+#define NEWER_OPTION_MARK "#since 0.5:"
+
+/* The name of the first such option without a mark; NULL: there is none. */
+const char *newer_options_find(const char *text);
+/* Appends the text with marks, and without its NUL. Errors stick. */
+void newer_options_mark(const char *text, struct bytes *out);
+/* A line stays a comment unless "NAME =" follows its mark. */
+void newer_options_unmark(char *text);
+
+#endif

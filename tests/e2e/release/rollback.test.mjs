@@ -1,0 +1,139 @@
+// One node and its backup go from the release to this build, back, and forward to the finalization.
+import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
+import { appendFileSync, readFileSync, writeFileSync } from 'node:fs';
+import { after, before, test } from 'node:test';
+import { inspect, launch, openAs } from '../lib/browser.mjs';
+import { Cluster, until, weir } from '../lib/cluster.mjs';
+import { Member, OPEN_SITE } from '../lib/members.mjs';
+import { releasedProgram, upgradeReaches } from '../lib/released.mjs';
+import { Backup } from '../lib/restore.mjs';
+
+const DAY_MS = 86_400_000;
+const DELAY = 'cluster.finalize_after_ms';
+const released = releasedProgram();
+let cluster, node, backup, browser, oldRules, boss, beforeFinalization;
+
+const runReleased = (...args) => execFileSync(released, args, { encoding: 'utf8', stdio: 'pipe' });
+const doctor = () => cluster.cli('doctor', 'cluster');
+const grant = (user) => cluster.cli('sub', 'grant', user, 'boss', '--tier', '1', '--key', user);
+
+async function restartWith(program) {
+  await node.kill('SIGTERM');
+  node.program = program;
+  node.start();
+  await cluster.settled();
+}
+
+function setDelayLine(line) {
+  const others = readFileSync(node.config, 'utf8').replace(new RegExp(`^.*${DELAY}.*\n`, 'm'), '');
+  writeFileSync(node.config, others);
+  appendFileSync(node.config, `${line}\n`);
+}
+
+async function restore(t, program, args) {
+  const prepare = (one) => void (one.program = program);
+  const restored = await backup.restore({ nodes: 1, args, prepare });
+  t.after(() => restored.stop());
+  return restored;
+}
+
+before(async () => {
+  const prepare = (one) => (one.program = released);
+  cluster = await Cluster.start(OPEN_SITE, undefined, 1, { prepare });
+  [node] = cluster.nodes;
+  oldRules = await node.newestRules();
+  boss = await Member.streamer(cluster, 'boss');
+  await cluster.admin('PUT', '/api/admin/users/boss/role', { role: 'operator' });
+  backup = await Backup.make(cluster, cluster.dir);
+  runReleased('backup', 'run', backup.target, '--once', '--config', node.config);
+  browser = await launch();
+});
+
+after(async () => {
+  await browser?.close();
+  await cluster?.stop();
+});
+
+test('the status, the doctor and the admin screen show the pending upgrade', async (t) => {
+  const startedMs = Date.now();
+  await restartWith(weir);
+  const upgrade = await upgradeReaches(cluster, 'pending');
+  assert.ok(
+    upgrade.finalize_ms >= startedMs + DAY_MS && upgrade.finalize_ms <= Date.now() + DAY_MS,
+  );
+  const words = /you can roll back to 0\.4[^]*Weir finalizes it /;
+  assert.match(await cluster.cli('cluster', 'status'), words);
+  assert.match(await doctor(), words);
+  const page = await openAs(t, browser, node, boss, '/-/admin/nodes');
+  await page.getByText(words).waitFor();
+  await inspect(page, 'pending-upgrade');
+  assert.deepEqual(await node.rulesInUse(), [oldRules]);
+});
+
+test('a newer option disables the delay, and the release can still restore the backup', async () => {
+  setDelayLine(`${DELAY} = 0`);
+  await restartWith(weir);
+  assert.equal((await upgradeReaches(cluster, 'pending')).finalize_ms, null);
+  assert.match(await doctor(), /0\.4 would refuse the option cluster\.finalize_after_ms/);
+  await Member.join(cluster, 'early');
+  await grant('early');
+  await backup.pass();
+  setDelayLine(`#since 0.5: ${DELAY} = 48h`);
+  assert.doesNotMatch(await doctor(), /would refuse/);
+  await node.kill('SIGTERM');
+  const config = `${cluster.dir}/copy.conf`;
+  writeFileSync(config, `node.data = ${cluster.dir}/copy\n`);
+  assert.equal(JSON.parse(runReleased(...backup.restoreArgs(config, '--json'))).restored, true);
+});
+
+test('the release runs on the data folder, and continues the backup', async () => {
+  await restartWith(released);
+  assert.match(runReleased('sub', 'list', '--config', node.config), /early/);
+  runReleased('backup', 'run', backup.target, '--once', '--config', node.config);
+  runReleased('backup', 'verify', backup.target, '--key', backup.key);
+  await assert.rejects(cluster.cli('cluster', 'finalize'), { stderr: /n1 runs an older version/ });
+});
+
+test('the second upgrade gets the whole delay, which then finalizes it', async () => {
+  const startedMs = Date.now();
+  await restartWith(weir);
+  await until('the new wait', async () => {
+    return (await upgradeReaches(cluster, 'pending')).finalize_ms >= startedMs + 2 * DAY_MS;
+  });
+  await backup.pass();
+  beforeFinalization = new Date();
+  setDelayLine(`${DELAY} = 1s`);
+  await restartWith(weir);
+  await upgradeReaches(cluster, 'finalized');
+  assert.ok((await node.rulesInUse())[0] > oldRules);
+  assert.doesNotMatch(await cluster.cli('cluster', 'status'), /roll back/);
+  await Member.join(cluster, 'late');
+  await grant('late');
+  setDelayLine(`${DELAY} = 48h`);
+  await backup.pass();
+});
+
+test('the release runs a restore to a time before the finalization', async (t) => {
+  const restored = await restore(t, released, ['--time', beforeFinalization.toISOString()]);
+  const [copy] = restored.nodes;
+  assert.deepEqual(await copy.rulesInUse(), [oldRules]);
+  assert.match(runReleased('replay', '--verify', '--config', copy.config), / 0 different/);
+  const { balanced, entries } = await restored.admin('GET', '/api/admin/ledger/check');
+  assert.deepEqual({ balanced, entries }, { balanced: true, entries: 2 });
+  await copy.kill('SIGTERM');
+  copy.program = weir;
+  copy.start();
+  await upgradeReaches(restored, 'pending');
+});
+
+test('a restore of the newest state is finalized', async (t) => {
+  await upgradeReaches(await restore(t, weir, []), 'finalized');
+});
+
+test('a new site starts finalized', async (t) => {
+  const fresh = await Cluster.start();
+  t.after(() => fresh.stop());
+  await upgradeReaches(fresh, 'finalized');
+  assert.match(await fresh.cli('cluster', 'finalize'), /is finalized/);
+});

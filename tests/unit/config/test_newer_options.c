@@ -1,0 +1,75 @@
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#include "config/newer_options.h"
+#include "config/table.h"
+#include "config/text.h"
+
+static void list__has_exactly_the_options_that_the_release_lacks(void **state)
+{
+    (void)state;
+    char *released = NULL;
+    char text[160];
+    assert_int_equal(config_text_read("tests/golden/released/interface-v4.txt", &released, NULL),
+                     0);
+    for (size_t i = 0; i < option_table_len; i++) {
+        (void)snprintf(text, sizeof(text), "\noption\t%s\t", option_table[i].name);
+        bool is_released = strstr(released, text) != NULL;
+        (void)snprintf(text, sizeof(text), "%s = 1", option_table[i].name);
+        if (is_released == (newer_options_find(text) != NULL)) {
+            fail_msg("config/newer_options.c is wrong about %s", option_table[i].name);
+        }
+    }
+    free(released);
+}
+
+static void assert_decoded(const char *stored, const char *expected)
+{
+    char *text = NULL;
+    assert_int_equal(config_text_decode("test", stored, strlen(stored), &text, NULL), 0);
+    assert_string_equal(text, expected);
+    free(text);
+}
+
+static void marks__hide_newer_options_until_the_text_is_decoded(void **state)
+{
+    (void)state;
+    static const char text[] =
+        "node.name = a\r\n# cluster.finalize_after_ms = 1\n\ncluster.finalize_after_ms=2h";
+    struct bytes marked;
+    bytes_init(&marked, 1024);
+    newer_options_mark(text, &marked);
+    bytes_put_u8(&marked, 0);
+    assert_string_equal(marked.data, "node.name = a\r\n# cluster.finalize_after_ms = 1\n\n"
+                                     "#since 0.5: cluster.finalize_after_ms=2h");
+    assert_null(newer_options_find((const char *)marked.data));
+    assert_decoded((const char *)marked.data, text);
+    bytes_close(&marked);
+}
+
+static void marks__work_as_people_type_them(void **state)
+{
+    (void)state;
+    assert_decoded("\xef\xbb\xbf # Since 0.5:\tmisspelt = 1\r", "misspelt = 1\n");
+    assert_decoded("#since 0.5: we use a = b\n#since 0.5:",
+                   "#since 0.5: we use a = b\n#since 0.5:");
+    assert_decoded("#since 0.6: a = 1\n##since 0.5: a = 1",
+                   "#since 0.6: a = 1\n##since 0.5: a = 1");
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(list__has_exactly_the_options_that_the_release_lacks),
+        cmocka_unit_test(marks__hide_newer_options_until_the_text_is_decoded),
+        cmocka_unit_test(marks__work_as_people_type_them),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
