@@ -1,5 +1,5 @@
 // Tells the operator that an upgrade can still be rolled back.
-import { day, timeOfDay } from '../app/format';
+import { day } from '../app/format';
 import type { NodeList } from '../net/api';
 import { Icon } from '../parts/icon';
 import { t } from '../text';
@@ -12,7 +12,7 @@ function nextStep({ state, waits_for: blocker, finalize_ms: ms }: Upgrade): stri
   if (blocker?.reason === 'down') return t.upgrade.nodeDown(blocker.node);
   if (blocker) return t.upgrade.nodeOlder(blocker.node);
   if (state === 'rolling') return t.upgrade.rolling;
-  return ms === null ? t.upgrade.manual : t.upgrade.due(day(ms), timeOfDay(ms));
+  return ms === null ? t.upgrade.manual : t.upgrade.due(day(ms));
 }
 
 export function UpgradeNote({ upgrade }: { upgrade: Upgrade | undefined }) {
