@@ -203,6 +203,12 @@ void group_set_limits(struct group *g, const struct group_options *options);
  * itself, and repeating it postpones no decision for more than GROUP_PAUSE_MS. */
 #define GROUP_PAUSE_MS 30000
 void group_pause_compaction(struct group *g, bool pauses);
+/* A running pause lasts GROUP_PAUSE_MS from now, and may postpone a decision for up to
+ * GROUP_PAUSE_MS_MAX. */
+#define GROUP_PAUSE_MS_MAX 3600000
+void group_extend_pause(struct group *g);
+/* The end of the last round of compaction, also of one that this leader has only proposed. */
+struct log_offset group_compaction_end(const struct group *g);
 /* While set, this server decides no retention and no compaction as a leader. */
 void group_set_keeps_all(struct group *g, bool keeps_all);
 /* On the leader of a group with trims_on_request: proposes to delete the expired records below

@@ -348,7 +348,8 @@ struct group {
     struct catchup catchup; /* 8 */
     struct {
         uint64_t decided_ns;
-        uint64_t paused_until_ns;
+        uint64_t paused_until_ns, extended_until_ns;
+        int64_t proposed_upto; /* of a pending round of compaction; else 0 */
         struct group_propose req;
         bool pending;
         raft_index compact_index; /* commit index at the last compaction decision; 0: long ago */

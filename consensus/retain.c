@@ -103,6 +103,7 @@ static void proposed(struct group_propose *req, int status)
     struct group *g = req->data;
     (void)status; /* lost: decided again */
     g->retain.pending = false;
+    g->retain.proposed_upto = 0;
 }
 
 static void propose(struct group *g, const struct control *control)
@@ -110,6 +111,7 @@ static void propose(struct group *g, const struct control *control)
     g->retain.req = (struct group_propose){.data = g};
     if (group_propose_control(g, &g->retain.req, control, proposed) == 0) {
         g->retain.pending = true;
+        g->retain.proposed_upto = control->kind == CONTROL_COMPACT ? control->offset.v : 0;
     }
 }
 
@@ -339,6 +341,22 @@ static bool is_round_due(struct group *g, struct log_offset compacted, struct lo
     return partition_compactable(g->partition, &rule, ret_upto);
 }
 
+/* Tombstones and markers from before this time may be removed. A backup needs the markers of the
+ * batches that it has copied, but one that makes no progress must not keep them for ever. */
+static int64_t removable_before_ms(struct group *g)
+{
+    if (g->retain.settled == 0) {
+        return 0;
+    }
+    const int64_t settled_ms = partition_time_at(g->partition, LOG_OFFSET(g->retain.settled));
+    const int64_t held = partition_held_from(g->partition).v;
+    if (held > g->retain.settled) {
+        return settled_ms;
+    }
+    const int64_t copied_ms = partition_time_at(g->partition, LOG_OFFSET(held - 1));
+    return MAX(copied_ms, settled_ms - GROUP_PAUSE_MS_MAX);
+}
+
 static void decide_compact(struct group *g)
 {
     struct partition_compaction done;
@@ -351,9 +369,7 @@ static void decide_compact(struct group *g)
     settle(g, &o);
     partition_compaction(g->partition, &done);
     if (!done.running && is_round_due(g, done.upto, &control.offset)) {
-        int64_t ms = g->retain.settled > 0
-                         ? partition_time_at(g->partition, LOG_OFFSET(g->retain.settled))
-                         : 0;
+        int64_t ms = removable_before_ms(g);
         control.time_ms = ms > control.time_ms ? ms : control.time_ms;
         if (fault_on("tombstone_early")) {
             control.time_ms = partition_last_timestamp_ms(g->partition);
@@ -390,6 +406,24 @@ void group_pause_compaction(struct group *g, bool pauses)
 {
     uint64_t until_ns = env_now_ns(g->env) + GROUP_PAUSE_MS * UINT64_C(1000000);
     g->retain.paused_until_ns = pauses && g->options.compact ? until_ns : 0;
+    if (!pauses) {
+        g->retain.extended_until_ns = 0;
+    }
+}
+
+void group_extend_pause(struct group *g)
+{
+    if (env_now_ns(g->env) < g->retain.paused_until_ns) {
+        group_pause_compaction(g, true);
+        g->retain.extended_until_ns = g->retain.paused_until_ns;
+    }
+}
+
+struct log_offset group_compaction_end(const struct group *g)
+{
+    struct partition_compaction decided;
+    partition_compaction(g->partition, &decided);
+    return LOG_OFFSET(MAX(decided.upto.v, g->retain.proposed_upto));
 }
 
 void retain_tick(struct group *g)
@@ -401,7 +435,7 @@ void retain_tick(struct group *g)
         every_ms = every_ms == 0 || every_ms > DECIDE_MS ? DECIDE_MS : every_ms;
     }
     if (now_ns < g->retain.paused_until_ns) {
-        every_ms += GROUP_PAUSE_MS;
+        every_ms += now_ns < g->retain.extended_until_ns ? GROUP_PAUSE_MS_MAX : GROUP_PAUSE_MS;
     }
     if (g->phase != GROUP_UP || now_ns - g->retain.decided_ns < every_ms * 1000000) {
         return;

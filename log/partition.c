@@ -326,6 +326,11 @@ struct log_index partition_commit_index(const struct partition *p)
     return LOG_INDEX(p->commit);
 }
 
+struct log_offset partition_first_offset(const struct partition *p)
+{
+    return p->begin.first_offset;
+}
+
 struct log_offset partition_start_offset(const struct partition *p)
 {
     return p->begin.start_offset;

@@ -116,6 +116,13 @@ int partition_reset(struct partition *p, const struct partition_begin *begin, co
 void partition_set_start(struct partition *p, struct log_offset start);
 /* Entries above `index`, the newest snapshot on disk, must stay. 0 at first. */
 void partition_set_keep(struct partition *p, struct log_index index);
+/* For a backup: segments with records from this offset on stay on disk, even below the start. Each
+ * hold lasts one to two times PARTITION_HOLD_MS, whatever other holds follow. In memory only. */
+#define PARTITION_HOLD_MS 30000
+void partition_hold(struct partition *p, struct log_offset from);
+void partition_drop_holds(struct partition *p);
+/* INT64_MAX: nothing is held. */
+struct log_offset partition_held_from(const struct partition *p);
 /* Changes the options segment_span_ms and segment_span_bytes. */
 void partition_set_span(struct partition *p, uint64_t span_ms, uint64_t span_bytes);
 /* Last entry that could be deleted if partition_set_keep allowed it; 0: none. */
@@ -208,6 +215,8 @@ int partition_save_meta(struct partition *p, const struct partition_meta *meta, 
 void partition_set_commit(struct partition *p, struct log_index index);
 struct log_index partition_commit_index(const struct partition *p);
 struct log_offset partition_start_offset(const struct partition *p);
+/* The first one on disk. The records from there to the start are deleted. */
+struct log_offset partition_first_offset(const struct partition *p);
 struct log_offset
 partition_high_watermark(const struct partition *p);               /* first offset not committed */
 struct log_offset partition_end_offset(const struct partition *p); /* first offset not appended */
@@ -245,6 +254,9 @@ enum fetch_form {
 int partition_fetch_as(struct partition *p, enum fetch_form form, struct log_offset offset,
                        uint32_t bytes_max, struct bytes *out, struct log_offset *ret_next,
                        struct error *err);
+/* The same with FETCH_ENTRIES, but also from partition_first_offset on. */
+int partition_fetch_deleted(struct partition *p, struct log_offset offset, uint32_t bytes_max,
+                            struct bytes *out, struct log_offset *ret_next, struct error *err);
 
 struct partition_record {
     struct log_offset offset;

@@ -192,6 +192,10 @@ struct partition {
     struct {
         int64_t offset, time_ms; /* of the batch at the start offset; time 0: unknown */
     } oldest;
+    struct partition_hold {
+        int64_t from;
+        uint64_t until_ns;
+    } holds[2];                /* the lowest one of each period of PARTITION_HOLD_MS, in turns */
     uint64_t keep;             /* entries above it must stay */
     struct begin_op *begin_op; /* retention.c */
     struct env_timer remove_timer;
@@ -439,6 +443,7 @@ int walk_next(struct walk *w, struct frame *ret_frame, const uint8_t **ret_paylo
 /* The caller sets the first four members. */
 struct fetching {
     enum fetch_form form;
+    bool reads_deleted;
     int64_t next; /* first offset that is wanted; moves behind each batch */
     uint32_t bytes_max;
     struct bytes *out;

@@ -329,7 +329,9 @@ static int fetch_past_empty(struct partition *p, int64_t offset, struct fetching
 int fetch_run(struct partition *p, struct fetching *fetch, struct log_offset end, struct error *err)
 {
     struct bytes *out = fetch->out;
-    int64_t offset = fetch->next, start = partition_start_offset(p).v;
+    int64_t offset = fetch->next;
+    int64_t start =
+        fetch->reads_deleted ? partition_first_offset(p).v : partition_start_offset(p).v;
     fetch->end = end.v;
     fetch->start = out->len;
     fetch->bytes_max = MAX(fetch->bytes_max, 1);
@@ -348,16 +350,33 @@ int fetch_run(struct partition *p, struct fetching *fetch, struct log_offset end
     return rc;
 }
 
+static int fetch_to_watermark(struct partition *p, struct fetching *fetch,
+                              struct log_offset *ret_next, struct error *err)
+{
+    int rc = fetch_run(p, fetch, partition_high_watermark(p), err);
+    if (rc == 0) {
+        *ret_next = LOG_OFFSET(fetch->next);
+    }
+    return rc;
+}
+
 int partition_fetch_as(struct partition *p, enum fetch_form form, struct log_offset offset,
                        uint32_t bytes_max, struct bytes *out, struct log_offset *ret_next,
                        struct error *err)
 {
     struct fetching fetch = {.form = form, .next = offset.v, .bytes_max = bytes_max, .out = out};
-    int rc = fetch_run(p, &fetch, partition_high_watermark(p), err);
-    if (rc == 0) {
-        *ret_next = LOG_OFFSET(fetch.next);
-    }
-    return rc;
+    return fetch_to_watermark(p, &fetch, ret_next, err);
+}
+
+int partition_fetch_deleted(struct partition *p, struct log_offset offset, uint32_t bytes_max,
+                            struct bytes *out, struct log_offset *ret_next, struct error *err)
+{
+    struct fetching fetch = {.form = FETCH_ENTRIES,
+                             .reads_deleted = true,
+                             .next = offset.v,
+                             .bytes_max = bytes_max,
+                             .out = out};
+    return fetch_to_watermark(p, &fetch, ret_next, err);
 }
 
 int partition_fetch(struct partition *p, struct log_offset offset, uint32_t bytes_max,

@@ -4,11 +4,13 @@
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/logging.h"
 #include "log/partition_priv.h"
 
 #define REMOVE_INTERVAL_US 20000
+#define HOLD_NS            (PARTITION_HOLD_MS * UINT64_C(1000000))
 
 /* A running write of `begin`. May outlive the partition. */
 struct begin_op {
@@ -44,6 +46,32 @@ void retention_later(struct partition *p)
     }
 }
 
+void partition_hold(struct partition *p, struct log_offset from)
+{
+    const uint64_t period = env_now_ns(p->env) / HOLD_NS;
+    const uint64_t until_ns = (period + 2) * HOLD_NS;
+    struct partition_hold *hold = &p->holds[period % 2];
+    if (hold->until_ns != until_ns || from.v < hold->from) {
+        *hold = (struct partition_hold){from.v, until_ns};
+    }
+}
+
+void partition_drop_holds(struct partition *p)
+{
+    memset(p->holds, 0, sizeof(p->holds));
+}
+
+struct log_offset partition_held_from(const struct partition *p)
+{
+    int64_t from = INT64_MAX;
+    for (unsigned i = 0; i < 2; i++) {
+        if (p->holds[i].until_ns != 0 && env_now_ns(p->env) < p->holds[i].until_ns) {
+            from = MIN(from, p->holds[i].from);
+        }
+    }
+    return LOG_OFFSET(from);
+}
+
 /* A segment whose file is lost has one pin, but no reader. */
 static bool is_in_use(const struct segment *seg)
 {
@@ -54,12 +82,13 @@ static bool is_in_use(const struct segment *seg)
  * remaining segment holds a committed entry, so that no truncation can reach it. */
 static uint32_t count_old(const struct partition *p, uint64_t keep)
 {
+    const int64_t needed_from = MIN(p->begin.start_offset.v, partition_held_from(p).v);
     uint32_t n = 0;
     while (n + 1 < p->n_segments) {
         const struct segment *next = p->segments[n + 1];
-        if (next->planned || next->first_offset.v > p->begin.start_offset.v ||
-            next->first_index.v - 1 > keep || next->first_index.v > p->commit ||
-            next->first_index.v > p->durable || is_in_use(p->segments[n])) {
+        if (next->planned || next->first_offset.v > needed_from || next->first_index.v - 1 > keep ||
+            next->first_index.v > p->commit || next->first_index.v > p->durable ||
+            is_in_use(p->segments[n])) {
             break;
         }
         n++;

@@ -39,6 +39,10 @@ static int read_range(struct writer *w, struct source_range *range, backup_batch
     int rc = 0;
     bytes_init(&batches, FILE_BYTES_MAX);
     while (rc == 0 && range->start < range->end) {
+        rc = cut_renew(w, err);
+        if (rc != 0) {
+            break;
+        }
         rc = w->o.source->ops->read(w->o.source, range, &batches, err);
         for (size_t at = 0; rc == 0 && at < batches.len;) {
             struct entry_info info;
@@ -61,8 +65,11 @@ static int read_range(struct writer *w, struct source_range *range, backup_batch
 int copy_each_batch(struct writer *w, const struct stream *s, int64_t from, int64_t to,
                     backup_batch_cb cb, void *data, struct error *err)
 {
-    struct source_range range = {
-        .topic = s->p.topic, .partition = s->p.partition, .start = from, .end = to};
+    struct source_range range = {.topic = s->p.topic,
+                                 .partition = s->p.partition,
+                                 .start = from,
+                                 .end = to,
+                                 .reads_deleted = s->cut.has_start};
     return read_range(w, &range, cb, data, err);
 }
 

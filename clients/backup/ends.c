@@ -56,7 +56,7 @@ static bool is_in_turn(const struct stream *s)
 
 static int ask_bounds(struct writer *w, enum turn turn, struct error *err)
 {
-    const struct bounds_round round = {is_in_turn, stream_take_bounds, PAUSE_NONE};
+    const struct bounds_round round = {is_in_turn, stream_take_bounds, PAUSE_NONE, HOLD_NONE};
     for (size_t i = 0; i < w->m.n_streams; i++) {
         w->m.streams[i].is_in_turn = turn_of(&w->m.streams[i]) == turn;
     }
@@ -106,6 +106,7 @@ static int take_turn(struct writer *w, enum turn turn, const struct census *firs
     rc = w->o.source->ops->describe(w->o.source, &cluster, err);
     if (rc == 0 && has_changed(&cluster, first)) {
         rc = streams_add_created(&w->m, &cluster, err);
+        cut_adopt_created(w);
     }
     if (rc != 0 || turn == TURN_GROUPS) {
         return rc;

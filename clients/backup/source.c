@@ -329,6 +329,8 @@ static int some_bounds(struct cluster_source *c, struct source_range *ranges, si
         (void)backup_topic_split(ranges[i].topic, name);
         c->offsets[i].req.data = c;
         c->offsets[i].pause = ranges[i].pause;
+        c->offsets[i].hold = ranges[i].hold;
+        c->offsets[i].hold_from = ranges[i].start;
         c->offsets_status[i] = client_copying_offsets(c->client, name, ranges[i].partition,
                                                       &c->offsets[i], on_offsets);
         c->n_waiting += c->offsets_status[i] == 0;
@@ -395,6 +397,9 @@ static int read_batches(struct source *s, const struct source_range *range, stru
         return rc;
     }
     consumer_pass_batches(consumer, on_batch);
+    if (range->reads_deleted) {
+        consumer_pass_deleted(consumer);
+    }
     rc = blocking_wait(&c->wait, c->options.timeout_ms);
     weir_consumer_close(consumer);
     if (rc == 0 || (rc == WEIR_ETIMEOUT && out->len > 0)) {

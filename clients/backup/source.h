@@ -35,6 +35,8 @@ enum source_pause {
     PAUSE_COMPACTION = 3,
     RESUME_COMPACTION = 4,
 };
+/* As BrokerOffsetsRequest.Hold. */
+enum source_hold { HOLD_NONE = 0, HOLD_BEGIN = 1, HOLD_RENEW = 2 };
 /* It is the same at both ends of a pause that was not interrupted. */
 struct pause_stamp {
     uint64_t term, progress;
@@ -45,6 +47,8 @@ struct source_range {
     const char *topic;
     uint32_t partition;
     int64_t start, end;
+    bool reads_deleted; /* for `read`: also deleted records, while the log holds them */
+    enum source_hold hold; /* for `bounds`: of the records from `start` on */
     enum source_pause pause; /* for `bounds`, which sets the following */
     int status;              /* not 0: the offsets are unknown */
     bool has_transactions;

@@ -168,7 +168,7 @@ int streams_ask(struct writer *w, const struct bounds_round *round, struct error
         const struct stream *s = &m->streams[i];
         if (s->served && round->selects(s)) {
             ranges[n++] = (struct source_range){
-                .topic = s->p.topic, .partition = s->p.partition, .pause = round->pause};
+                .topic = s->p.topic, .partition = s->p.partition, .start = MAX(s->copied, s->cut.start), .hold = round->hold, .pause = round->pause};
         }
     }
     int rc = n > 0 ? w->o.source->ops->bounds(w->o.source, ranges, n, err) : 0;

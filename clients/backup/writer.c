@@ -3,6 +3,7 @@
 #include <sodium.h>
 #include <stdarg.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/param.h>
 
 #include "base/text/strbuf.h"
@@ -107,25 +108,29 @@ static int copy_settings(struct writer *w, int64_t now_ms, struct error *err)
 
 /* --- A pass --- */
 
-static void skip_gap(struct writer *w, struct stream *s)
+static void skip_gap(struct writer *w, struct stream *s, int64_t start)
 {
-    if (s->log_start <= s->copied) {
+    if (start <= s->copied) {
         return;
     }
     if (w->m.newest_ms != 0) {
         writer_warn(
             w, "%s-%u: the log deleted offsets %" PRId64 " to %" PRId64 " before they were copied",
-            s->p.topic, s->p.partition, s->copied, s->log_start - 1);
+            s->p.topic, s->p.partition, s->copied, start - 1);
     }
-    s->copied = s->gap_to = s->log_start;
+    s->copied = s->gap_to = start;
     s->last_ms = 0;
 }
 
 static int copy_stream(struct writer *w, struct stream *s, struct error *err)
 {
     int64_t end = stream_may_have_positions(s) ? s->log_end : INT64_MAX;
-    skip_gap(w, s);
+    skip_gap(w, s, MIN(stream_start(s), s->log_start));
     int rc = copy_new(w, s, err);
+    if (rc == WEIR_ERANGE && s->copied < s->log_start) { /* the log has not held them */
+        skip_gap(w, s, s->log_start);
+        rc = copy_new(w, s, err);
+    }
     while (rc == WEIR_ERANGE) {
         rc = stream_catch_up(w, s, s->copied, err);
         if (rc != 0) {
@@ -133,7 +138,7 @@ static int copy_stream(struct writer *w, struct stream *s, struct error *err)
         }
         /* It moves only once, or a topic that outruns the backup would never end. */
         s->log_end = end = MIN(end, s->log_end);
-        skip_gap(w, s);
+        skip_gap(w, s, s->log_start);
         rc = copy_new(w, s, err);
     }
     return rc;
@@ -188,6 +193,33 @@ static int copy_streams(struct writer *w, bool positions, struct error *err)
     return rc;
 }
 
+static bool is_meta(const struct stream *s)
+{
+    return strcmp(s->p.topic, CONFIG_TOPIC_META) == 0;
+}
+
+/* A topic that is deleted during the copy lacks its last records. The first pass is then repeated,
+ * to get the transactions that have finished with it. But topics may be deleted all the time. So a
+ * repeated pass copies `meta` up to the deletion instead, and a restore leaves the topic out. */
+static int copy_deletions(struct writer *w, struct error *err)
+{
+    const struct bounds_round round = {is_meta, stream_take_bounds, PAUSE_NONE, HOLD_NONE};
+    struct stream *meta = manifest_stream(&w->m, CONFIG_TOPIC_META, 0);
+    bool has_vanished = false;
+    if (!w->is_repeated || meta == NULL) {
+        return 0;
+    }
+    for (size_t i = 0; i < w->m.n_streams; i++) {
+        has_vanished |= w->m.streams[i].cut.has_vanished;
+        w->m.streams[i].cut.has_vanished = false;
+    }
+    if (!has_vanished) {
+        return 0;
+    }
+    int rc = streams_ask(w, &round, err);
+    return rc == 0 ? copy_stream(w, meta, err) : rc;
+}
+
 static int store_pass(struct writer *w, int64_t time_ms, struct error *err)
 {
     w->progress.partitions = (unsigned)w->m.n_streams;
@@ -202,6 +234,9 @@ static int store_pass(struct writer *w, int64_t time_ms, struct error *err)
     }
     if (rc == 0) {
         rc = cut_check_policies(w, err);
+    }
+    if (rc == 0) {
+        rc = copy_deletions(w, err);
     }
     if (rc == 0) {
         rc = cut_check_inputs(w, err);
@@ -298,16 +333,15 @@ static int check_clock(const struct writer *w, const struct source_cluster *clus
 }
 
 /* A pass that only makes up for a missing cut must not need yet another one. */
-static int add_checkpoint(struct writer *w, bool is_repeated, struct error *err)
+static int add_checkpoint(struct writer *w, struct error *err)
 {
     const struct manifest *m = &w->m;
     bool forced = m->gap_ms > m->checkpoint_ms || w->spoiled_ms >= m->checkpoint_ms;
-    int rc = forced || !is_repeated ? retain_checkpoint(w, forced, err) : 0;
+    int rc = forced || !w->is_repeated ? retain_checkpoint(w, forced, err) : 0;
     return rc == 0 ? retain_needed_copies(w, err) : rc;
 }
 
-static int run_pass(struct writer *w, const struct source_cluster *cluster, bool is_repeated,
-                    struct error *err)
+static int run_pass(struct writer *w, const struct source_cluster *cluster, struct error *err)
 {
     int rc = w->o.divides ? writer_check_skew(cluster, err) : check_clock(w, cluster, err);
     if (rc == 0) {
@@ -327,7 +361,7 @@ static int run_pass(struct writer *w, const struct source_cluster *cluster, bool
         rc = copy_all(w, time_ms, err);
     }
     if (rc == 0) {
-        rc = add_checkpoint(w, is_repeated, err);
+        rc = add_checkpoint(w, err);
     }
     if (rc == 0) {
         rc = retain_expire(w, err);
@@ -357,9 +391,9 @@ int writer_pass(struct writer *w, struct error *err)
     struct source_cluster cluster;
     int rc = WEIR_ERANGE;
     for (unsigned i = 0; i < PASS_TRIES && (rc == WEIR_ERANGE || (rc == 0 && lacks_cut(w))); i++) {
-        const bool is_repeated = rc == 0;
+        w->is_repeated = rc == 0;
         rc = writer_describe(w->o.source, &cluster, err);
-        if (rc == 0 && (rc = run_pass(w, &cluster, is_repeated, err)) != 0) {
+        if (rc == 0 && (rc = run_pass(w, &cluster, err)) != 0) {
             writer_unload(w);
         }
         if (rc == WEIR_ERANGE && w->overtaken_ms == 0) {

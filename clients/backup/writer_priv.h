@@ -49,6 +49,7 @@ struct writer {
     uint64_t pack_file;
     struct writer_idle idle;
     struct cut cut;
+    bool is_repeated; /* the running pass, for lack of a cut */
     bool has_lock;
     unsigned failed_passes; /* in a row, with the lock of a divided backup */
     enum pass_result last_pass;
@@ -111,6 +112,7 @@ struct bounds_round {
     int (*take)(struct writer *w, struct stream *s, const struct source_range *range,
                 struct error *err);
     enum source_pause pause;
+    enum source_hold hold; /* of the records that the pass has yet to copy */
 };
 int streams_ask(struct writer *w, const struct bounds_round *round, struct error *err);
 /* After a read at `offset` has failed with WEIR_ERANGE. Trimming waits for a backup, but the

@@ -36,7 +36,7 @@ struct weir_consumer {
     int64_t next;   /* next offset to deliver; negative: WEIR_OFFSET_x, not resolved yet */
     int64_t asked;  /* `next` when the bounds were requested; fetches continue */
     int64_t target; /* the leader's high watermark at the start; -1: unknown */
-    bool caught_up, is_by_batch;
+    bool caught_up, is_by_batch, reads_deleted;
     bool at_end;             /* the last answer was small, and reached the high watermark */
     bool is_idle;            /* the last answer was empty */
     uint32_t wait_ms;        /* of the last fetch */
@@ -124,12 +124,13 @@ static void on_bounds(struct broker_request *req, int status, const struct frame
         client_tick_within(c->client, CLIENT_SWEEP_US);
         return; /* requested again at the next kick */
     }
+    const int64_t deleted = c->reads_deleted ? m->deleted_on_disk : 0;
     c->target = m->high_watermark;
     if (c->next == WEIR_OFFSET_BEGIN) {
         c->next = m->start;
     } else if (c->next == WEIR_OFFSET_END) {
         c->next = m->high_watermark;
-    } else if (c->asked > m->end || c->next < m->start) {
+    } else if (c->asked > m->end || c->next < m->start - deleted) {
         char text[WEIR_TOPIC_NAME_SIZE + 128];
         (void)snprintf(
             text, sizeof(text), "offset %lld of %s-%u is not in the log, which holds %lld to %lld",
@@ -458,6 +459,7 @@ static void consumer_step(struct weir_consumer *c)
     m.form =
         c->batch_cb != NULL ? WEIR__BROKER_FETCH__FORM__ENTRIES : WEIR__BROKER_FETCH__FORM__BATCHES;
     m.uncommitted = c->batch_cb != NULL;
+    m.deleted = c->reads_deleted;
     m.follow_bytes = wants_to_follow(c) ? FOLLOW_BYTES : 0;
     c->fetch.data = c;
     c->fetching_from = broker;
@@ -509,6 +511,11 @@ int consume_by_batch(struct weir_client *client, const char *topic, uint32_t par
 void consumer_pass_batches(struct weir_consumer *c, consumer_batch_cb cb)
 {
     c->batch_cb = cb;
+}
+
+void consumer_pass_deleted(struct weir_consumer *c)
+{
+    c->reads_deleted = true;
 }
 
 struct batch_headers weir_record_headers(const struct weir_client *client,

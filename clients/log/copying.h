@@ -12,12 +12,15 @@
 typedef void (*consumer_batch_cb)(void *data, struct weir_consumer *c, const uint8_t *batch,
                                   const struct entry_info *info);
 void consumer_pass_batches(struct weir_consumer *c, consumer_batch_cb cb);
+/* After that: it also gets deleted records, while the leader has them on disk. */
+void consumer_pass_deleted(struct weir_consumer *c);
 
 /* A linearizable weir_offsets that counts uncommitted records. The other members are those of
  * BrokerOffsetsRequest and BrokerOffsets. */
 struct copying_offsets {
     struct weir_offsets_req req;
-    unsigned pause;
+    unsigned pause, hold;
+    int64_t hold_from;
     /* Out */
     bool has_transactions;
     uint64_t term, progress;

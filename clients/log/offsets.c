@@ -95,6 +95,8 @@ static void ask(struct weir_offsets_req *req)
     if (q->copying != NULL) {
         m.uncommitted = true;
         m.pause = (Weir__BrokerOffsetsRequest__Pause)q->copying->pause;
+        m.hold = (Weir__BrokerOffsetsRequest__Hold)q->copying->hold;
+        m.hold_from = q->copying->hold_from;
     }
     q->request.data = req;
     if (broker == NULL || broker_link_request(broker->link, BROKER_OFFSETS_REQUEST, &m.base, NULL,

@@ -263,7 +263,7 @@ struct fetch {
     uint64_t correlation;
     int64_t offset;
     enum fetch_form form;
-    bool reads_uncommitted;
+    bool reads_uncommitted, reads_deleted;
     uint32_t bytes_max;
     uint32_t follow_bytes; /* left of the request's */
     uint64_t deadline_ns;

@@ -85,6 +85,20 @@ static void wait_again(struct fetch *f, struct log_offset next, size_t sent_byte
     }
 }
 
+static int read_records(const struct fetch *f, struct bytes *out, struct log_offset *ret_next,
+                        struct error *err)
+{
+    struct partition *p = group_partition(f->replica->group);
+    const struct log_offset from = LOG_OFFSET(f->offset);
+    if (f->reads_deleted) {
+        return partition_fetch_deleted(p, from, f->bytes_max, out, ret_next, err);
+    }
+    if (f->reads_uncommitted) {
+        return partition_fetch_as(p, f->form, from, f->bytes_max, out, ret_next, err);
+    }
+    return partition_fetch_committed(p, f->form, from, f->bytes_max, out, ret_next, err);
+}
+
 /* Frees the fetch unless it continues. May close the connection, which drops its other fetches.
  * The records go from the partition's memory straight into the connection's output. */
 static void fetch_answer(struct fetch *f)
@@ -109,13 +123,7 @@ static void fetch_answer(struct fetch *f)
     size_t start = message_begin(out, &m.base);
     size_t head_len = bytes_error(out) == 0 ? out->len - start - FRAME_HEADER_SIZE : 0;
     size_t before = out->len;
-    int rv = 0;
-    if (sends_records) {
-        struct partition *p = group_partition(r->group);
-        rv = f->reads_uncommitted
-                 ? partition_fetch_as(p, f->form, next, f->bytes_max, out, &next, &err)
-                 : partition_fetch_committed(p, f->form, next, f->bytes_max, out, &next, &err);
-    }
+    int rv = sends_records ? read_records(f, out, &next, &err) : 0;
     if (rv != 0 && bytes_error(out) == 0) {
         out->len = start;
         /* Damaged here: the client asks another replica. */
@@ -231,7 +239,8 @@ static int check(const struct replica *r, const Weir__BrokerFetch *m, struct err
                          replica_trouble(r));
     }
     const struct partition *p = group_partition(r->group);
-    int64_t start = partition_start_offset(p).v, end = partition_end_offset(p).v;
+    int64_t start = m->deleted ? partition_first_offset(p).v : partition_start_offset(p).v;
+    int64_t end = partition_end_offset(p).v;
     bool must_wait = m->offset >= partition_readable_end(p, m->uncommitted).v;
     if (r->failed[0] != '\0' && must_wait) {
         /* It receives no more commits: the client asks another replica. */
@@ -282,6 +291,7 @@ int broker_handle_fetch(struct conn *c, const struct frame *frame, const Protobu
         .correlation = frame->correlation,
         .form = form_of(c, m),
         .reads_uncommitted = m->uncommitted,
+        .reads_deleted = m->deleted,
         .offset = m->offset,
         .bytes_max = MIN(m->bytes_max, most),
         .follow_bytes = has_room ? MIN(m->follow_bytes, BROKER_FETCH_BYTES_MAX) : 0,

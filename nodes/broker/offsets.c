@@ -28,6 +28,7 @@ static Weir__BrokerOffsets offsets_of(const struct replica *r, bool reads_uncomm
     Weir__BrokerOffsets reply = WEIR__BROKER_OFFSETS__INIT;
     const struct partition *p = group_partition(r->group);
     reply.start = partition_start_offset(p).v;
+    reply.deleted_on_disk = reply.start - partition_first_offset(p).v;
     reply.high_watermark = partition_readable_end(p, reads_uncommitted).v;
     reply.end = partition_end_offset(p).v;
     reply.leader = group_is_leader(r->group);
@@ -189,6 +190,20 @@ static int begin_read(struct conn *c, struct replica *r, uint64_t correlation,
     return 0;
 }
 
+/* Producers need the disk more than a backup does, which can repeat its pass. */
+static void hold_for_backup(struct replica *r, const Weir__BrokerOffsetsRequest *m)
+{
+    struct partition *p = group_partition(r->group);
+    if (r->broker->space.is_tight) {
+        partition_drop_holds(p);
+    } else if (m->hold == WEIR__BROKER_OFFSETS_REQUEST__HOLD__RENEW_HOLD) {
+        partition_hold(p, LOG_OFFSET(MAX(m->hold_from, 0)));
+        group_extend_pause(r->group);
+    } else {
+        partition_hold(p, LOG_OFFSET(MAX(m->hold_from, partition_start_offset(p).v)));
+    }
+}
+
 int broker_handle_offsets(struct conn *c, const struct frame *frame, const ProtobufCMessage *head,
                           struct error *err)
 {
@@ -200,6 +215,9 @@ int broker_handle_offsets(struct conn *c, const struct frame *frame, const Proto
                                 r == NULL ? WEIR_ENOTFOUND : WEIR_EUNAVAILABLE,
                                 r == NULL ? "no such topic or partition" : replica_trouble(r), r);
         return 0;
+    }
+    if (m->hold != 0) {
+        hold_for_backup(r, m);
     }
     if (!needs_majority(m) && !m->by_time) {
         answer(c, r, frame->correlation, m->uncommitted, 0);

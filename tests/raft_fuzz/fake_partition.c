@@ -357,6 +357,12 @@ static uint64_t first_possible(const struct partition *p)
     return first;
 }
 
+struct log_offset partition_held_from(const struct partition *p)
+{
+    (void)p;
+    return LOG_OFFSET(INT64_MAX);
+}
+
 struct log_index partition_removable(const struct partition *p)
 {
     uint64_t first = first_possible(p);

@@ -1,5 +1,6 @@
 #include "clients/backup/transactions/cut.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 #include "clients/backup/writer_priv.h"
@@ -7,6 +8,8 @@
 #include "proto/groups.pb-c.h"
 
 #define PAUSE_TRIES      3
+#define RENEW_MS         10000 /* a third of the time for which a node holds and pauses */
+#define HOLD_MS_MAX      3600000
 #define PHASE_COMMITTING 2 /* Transaction.phase */
 #define OVERTAKEN        "its records are deleted faster than they are copied"
 #define VANISHED         "its topic was deleted during the copy"
@@ -136,8 +139,9 @@ static int on_input_start(struct writer *w, struct stream *s, const struct sourc
 
 int cut_begin(struct writer *w, struct error *err)
 {
-    const struct bounds_round inputs = {is_plain_input, on_input_start, PAUSE_NONE};
-    const struct bounds_round round = {has_transactions, on_compaction_paused, PAUSE_COMPACTION};
+    const struct bounds_round inputs = {is_plain_input, on_input_start, PAUSE_NONE, HOLD_BEGIN};
+    const struct bounds_round round = {has_transactions, on_compaction_paused, PAUSE_COMPACTION,
+                                       HOLD_BEGIN};
     serials_close(&w->cut.late);
     w->cut =
         (struct cut){.is_wanted = manifest_has_transactions(&w->m), .is_worth_repeating = true};
@@ -147,6 +151,7 @@ int cut_begin(struct writer *w, struct error *err)
     if (!w->cut.is_wanted) {
         return 0;
     }
+    w->cut.begun_ms = w->cut.renewed_ms = writer_now_ms(w);
     int rc = streams_ask(w, &inputs, err);
     return rc == 0 ? streams_ask(w, &round, err) : rc;
 }
@@ -177,7 +182,8 @@ static int on_compaction_resumed(struct writer *w, struct stream *s,
 
 int cut_check_compaction(struct writer *w, struct error *err)
 {
-    const struct bounds_round round = {is_compacted, on_compaction_resumed, RESUME_COMPACTION};
+    const struct bounds_round round = {is_compacted, on_compaction_resumed, RESUME_COMPACTION,
+                                       HOLD_NONE};
     return w->cut.is_wanted ? streams_ask(w, &round, err) : 0;
 }
 
@@ -188,9 +194,52 @@ static bool is_copied_as_plain(const struct stream *s)
 
 int cut_check_policies(struct writer *w, struct error *err)
 {
-    const struct bounds_round round = {is_copied_as_plain, on_compaction_resumed,
-                                       RESUME_COMPACTION};
+    const struct bounds_round round = {is_copied_as_plain, on_compaction_resumed, RESUME_COMPACTION,
+                                       HOLD_NONE};
     return streams_ask(w, &round, err);
+}
+
+/* --- Holds --- */
+
+void cut_adopt_created(struct writer *w)
+{
+    for (size_t i = 0; w->cut.is_wanted && i < w->m.n_streams; i++) {
+        struct stream *s = &w->m.streams[i];
+        if (s->served && stream_is_outside(s) && !s->cut.has_start) {
+            s->cut = (struct stream_cut){.has_start = true, .start = 0};
+        }
+    }
+}
+
+static bool is_held(const struct stream *s)
+{
+    return s->cut.has_start;
+}
+
+/* The copy and its checks notice a hold that has failed. */
+static int on_renewed(struct writer *w, struct stream *s, const struct source_range *range,
+                      struct error *err)
+{
+    (void)w;
+    (void)s;
+    (void)range;
+    (void)err;
+    return 0;
+}
+
+int cut_renew(struct writer *w, struct error *err)
+{
+    const struct bounds_round round = {is_held, on_renewed, PAUSE_NONE, HOLD_RENEW};
+    if (w->cut.begun_ms == 0) {
+        return 0;
+    }
+    const int64_t now_ms = writer_now_ms(w);
+    if (llabs(now_ms - w->cut.renewed_ms) < RENEW_MS || now_ms - w->cut.begun_ms > HOLD_MS_MAX) {
+        return 0;
+    }
+    int rc = streams_ask(w, &round, err);
+    w->cut.renewed_ms = writer_now_ms(w);
+    return rc;
 }
 
 /* --- Commits --- */
@@ -217,9 +266,9 @@ static int on_commits_resumed(struct writer *w, struct stream *s, const struct s
 int cut_take(struct writer *w, struct error *err)
 {
     static const struct bounds_round rounds[] = {
-        {is_of_groups, on_commits_paused, PAUSE_COMMITS},
-        {is_of_groups, stream_take_bounds, PAUSE_NONE},
-        {is_of_groups, on_commits_resumed, RESUME_COMMITS},
+        {is_of_groups, on_commits_paused, PAUSE_COMMITS, HOLD_NONE},
+        {is_of_groups, stream_take_bounds, PAUSE_NONE, HOLD_NONE},
+        {is_of_groups, on_commits_resumed, RESUME_COMMITS, HOLD_NONE},
     };
     if (!w->cut.is_wanted) {
         return streams_ask(w, &rounds[1], err);
@@ -292,7 +341,7 @@ static int on_second_end(struct writer *w, struct stream *s, const struct source
 
 int cut_find_late(struct writer *w, struct error *err)
 {
-    const struct bounds_round round = {is_of_groups, on_second_end, PAUSE_NONE};
+    const struct bounds_round round = {is_of_groups, on_second_end, PAUSE_NONE, HOLD_NONE};
     return w->cut.is_wanted ? streams_ask(w, &round, err) : 0;
 }
 
@@ -356,8 +405,8 @@ static int on_search_ended(struct writer *w, struct stream *s, const struct sour
  * transaction has read that far. */
 int cut_check_inputs(struct writer *w, struct error *err)
 {
-    const struct bounds_round begin = {is_of_groups, on_search_begun, PAUSE_COMPACTION};
-    const struct bounds_round end = {is_of_groups, on_search_ended, RESUME_COMPACTION};
+    const struct bounds_round begin = {is_of_groups, on_search_begun, PAUSE_COMPACTION, HOLD_NONE};
+    const struct bounds_round end = {is_of_groups, on_search_ended, RESUME_COMPACTION, HOLD_NONE};
     for (size_t i = 0; w->cut.is_wanted && !w->cut.is_void && i < w->m.n_streams; i++) {
         if (is_overtaken_input(&w->m.streams[i])) {
             int rc = streams_ask(w, &begin, err);

@@ -115,10 +115,20 @@ static int check_topic_changes(const struct conn *c, const ProtobufCMessage *hea
     return rv;
 }
 
-static int check_offsets(const struct conn *c, const ProtobufCMessage *head, struct error *err)
+static int check_fetch(const struct conn *c, const ProtobufCMessage *head, struct error *err)
 {
     (void)c;
-    if (((const Weir__BrokerOffsetsRequest *)head)->pause != 0) {
+    if (((const Weir__BrokerFetch *)head)->deleted) {
+        return error_set(err, WEIR_EAUTH, "reading deleted records needs the cluster secret");
+    }
+    return 0;
+}
+
+static int check_offsets(const struct conn *c, const ProtobufCMessage *head, struct error *err)
+{
+    const Weir__BrokerOffsetsRequest *m = (const Weir__BrokerOffsetsRequest *)head;
+    (void)c;
+    if (m->pause != 0 || m->hold != 0) {
         return error_set(err, WEIR_EAUTH, "a pause for a backup needs the cluster secret");
     }
     return 0;
@@ -134,7 +144,7 @@ static const struct need {
     [BROKER_PING] = {.is_for_users = true},
     [BROKER_METADATA_REQUEST] = {.is_for_users = true},
     [BROKER_PRODUCE] = {true, ACCESS_WRITE, ACCESS_TOPIC, "topic", check_produce},
-    [BROKER_FETCH] = {true, ACCESS_READ, ACCESS_TOPIC, "topic", NULL},
+    [BROKER_FETCH] = {true, ACCESS_READ, ACCESS_TOPIC, "topic", check_fetch},
     [BROKER_OFFSETS_REQUEST] = {true, ACCESS_DESCRIBE, ACCESS_TOPIC, "topic", check_offsets},
     [BROKER_HASH_REQUEST] = {true, ACCESS_READ, ACCESS_TOPIC, "topic", NULL},
     [BROKER_STATUS_REQUEST] = {true, ACCESS_DESCRIBE, ACCESS_CLUSTER, NULL, NULL},

@@ -42,6 +42,7 @@ void space_check(struct broker *b)
         b->reported_ns = 0;
     }
     b->space.below = below;
+    b->space.is_tight = free_bytes < 2 * free_bytes_min;
     if (full != b->space.full) {
         b->space.full = full;
         metric_set(b->metrics.disk_full, full);

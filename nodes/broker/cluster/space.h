@@ -26,6 +26,7 @@ struct replica;
 
 struct space {
     bool full, below; /* this node's disk */
+    bool is_tight;    /* less than twice the limit is free */
     uint64_t reported_ns;
     uint64_t notified; /* checksum of what the groups were told */
     struct space_peer {

@@ -67,8 +67,11 @@ static void on_compaction_known(struct group_read *read, int status)
     int rv = check_term(pause, status);
     if (rv == 0) {
         partition_compaction(group_partition(pause->replica->group), &decided);
-        pause->progress = (uint64_t)decided.upto.v;
+        pause->progress = (uint64_t)group_compaction_end(pause->replica->group).v;
         pause->tombstones_ms = decided.tombstones_ms;
+    }
+    if (rv == 0 && pause->resumes) { /* only now, or the overdue round would change `progress` */
+        group_pause_compaction(pause->replica->group, false);
     }
     pause->cb(pause, rv);
 }
@@ -83,7 +86,10 @@ int txn_pause(struct replica *r, Weir__BrokerOffsetsRequest__Pause step, struct 
     if (step != STEP(PAUSE_COMPACTION) && step != STEP(RESUME_COMPACTION)) {
         return WEIR_EINVAL;
     }
-    group_pause_compaction(r->group, step == STEP(PAUSE_COMPACTION));
+    pause->resumes = step == STEP(RESUME_COMPACTION);
+    if (!pause->resumes) {
+        group_pause_compaction(r->group, true);
+    }
     pause->read.index.data = pause;
     return group_read_index(r->group, &pause->read.index, on_compaction_known);
 }

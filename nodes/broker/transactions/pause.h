@@ -18,6 +18,7 @@ struct txn_pause {
     /* Private */
     struct replica *replica;
     txn_pause_cb cb;
+    bool resumes; /* compaction */
     struct groups_read read;
 };
 /* Calls back when a majority has confirmed this leader, and the commits that it has begun are

@@ -579,6 +579,32 @@ static void compaction__leaves_equal_logs(void **state)
     check_compacted(1400);
 }
 
+static bool is_settled_and_held(struct cluster *cl)
+{
+    for (uint32_t id = 1; id <= CLUSTER_NODES; id++) {
+        partition_hold(group_partition(cl->nodes[id].group), LOG_OFFSET(1));
+    }
+    return is_settled(cl);
+}
+
+static void tombstones__stay_until_a_backup_has_them(void **state)
+{
+    (void)state;
+    c.compact = true;
+    cluster_start_all(&c);
+    struct partition *p = group_partition(c.nodes[cluster_await_leader(&c)].group);
+    cluster_propose_many(&c, 1, 50, 1000);
+    partition_hold(p, LOG_OFFSET(1));
+    write_and_compact();
+    assert_true(cluster_run_until(&c, is_settled_and_held));
+    write_and_compact();
+    assert_true(status_of_leader().tombstones_ms <= partition_time_at(p, LOG_OFFSET(0)));
+    for (uint32_t id = 1; id <= CLUSTER_NODES; id++) {
+        partition_drop_holds(group_partition(c.nodes[id].group));
+    }
+    compact_tombstones();
+}
+
 static void tombstones__stay_while_a_member_is_down(void **state)
 {
     (void)state;
@@ -744,6 +770,7 @@ int main(void)
         TEST(compaction__waits_until_records_are_old_enough),
         TEST(retention__by_bytes_applies_to_all_replicas),
         TEST(gap__is_repaired_by_replicas_that_have_compacted_its_entries),
+        TEST(tombstones__stay_until_a_backup_has_them),
         TEST(tombstones__stay_while_a_member_is_down),
         TEST(old_disk_of_a_former_member__is_reset),
         TEST(reset__fetches_the_compacted_log),

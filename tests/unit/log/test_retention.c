@@ -52,6 +52,31 @@ static unsigned count_files(void)
     return n;
 }
 
+static void hold__keeps_deleted_records_for_a_while(void **state)
+{
+    (void)state;
+    struct bytes out;
+    struct log_offset next;
+    live();
+    bytes_init(&out, 1 << 20);
+    const struct log_offset end = partition_high_watermark(h.p);
+    const struct log_offset held = LOG_OFFSET(end.v / 2);
+    partition_hold(h.p, held);
+    partition_set_start(h.p, end);
+    for (unsigned i = 0; i < 3; i++) {
+        partition_hold(h.p, end); /* of another backup */
+        partition_set_keep(h.p, partition_last_index(h.p));
+        settle();
+        assert_true(partition_first_offset(h.p).v > 0);
+        assert_int_equal(partition_fetch(h.p, held, 1, &out, &next, &err), WEIR_ERANGE);
+        assert_int_equal(partition_fetch_deleted(h.p, held, 1, &out, &next, &err),
+                         i < 2 ? 0 : WEIR_ERANGE);
+        fault_env_advance(h.env, PARTITION_HOLD_MS * (i == 0 ? 900 : 1100));
+    }
+    bytes_close(&out);
+    harness_close(&h);
+}
+
 static void set_start__hides_records_at_once_and_removes_segments(void **state)
 {
     (void)state;
@@ -316,6 +341,7 @@ static void span__closes_a_segment_early_and_returns_its_space(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(hold__keeps_deleted_records_for_a_while),
         cmocka_unit_test(set_start__hides_records_at_once_and_removes_segments),
         cmocka_unit_test(set_start__to_the_end_keeps_the_last_segment_and_its_times),
         cmocka_unit_test(retained_from__is_exact_to_the_batch_by_age_and_to_the_segment_by_size),

@@ -366,6 +366,15 @@ static void native_requests__need_a_right_or_the_secret(void **state)
     ends.pause = WEIR__BROKER_OFFSETS_REQUEST__PAUSE__PAUSE_COMPACTION;
     assert_int_equal(access_check_request(&conn, BROKER_OFFSETS_REQUEST, &ends.base, &err),
                      WEIR_EAUTH);
+    ends.pause = WEIR__BROKER_OFFSETS_REQUEST__PAUSE__NONE;
+    ends.hold = WEIR__BROKER_OFFSETS_REQUEST__HOLD__BEGIN_HOLD;
+    assert_int_equal(access_check_request(&conn, BROKER_OFFSETS_REQUEST, &ends.base, &err),
+                     WEIR_EAUTH);
+    Weir__BrokerFetch deleted = WEIR__BROKER_FETCH__INIT;
+    deleted.topic = produce.topic;
+    assert_int_equal(access_check_request(&conn, BROKER_FETCH, &deleted.base, &err), 0);
+    deleted.deleted = true;
+    assert_int_equal(access_check_request(&conn, BROKER_FETCH, &deleted.base, &err), WEIR_EAUTH);
     named.name = message_text("weir.events");
     assert_int_equal(access_check_request(&conn, BROKER_INIT_PRODUCER, &named.base, &err),
                      WEIR_EAUTH);

@@ -464,6 +464,26 @@ static void pause__shows_a_change_of_coordinator(void **state)
     heal();
 }
 
+static void pause__of_compaction_lasts_while_it_is_extended(void **state)
+{
+    const struct group_options eager = {.compact = true, .compact_within_ms = 1, .decide_ms = 100};
+    struct replica *r = part_replica(stage_coordinator(me.id));
+    (void)state;
+    group_set_limits(r->group, &eager);
+    stage_run_ms(1000);
+    const uint64_t first = ask_pause(STEP(PAUSE_COMPACTION)).progress;
+    OK(start(60000));
+    for (unsigned i = 0; i < 2; i++) {
+        stage_run_ms(GROUP_PAUSE_MS * 2 / 3);
+        group_extend_pause(r->group);
+    }
+    assert_int_equal(ask_pause(STEP(RESUME_COMPACTION)).progress, first);
+    group_extend_pause(r->group);
+    stage_run_ms(1000);
+    assert_true(ask_pause(STEP(RESUME_COMPACTION)).progress > first);
+    replica_set_limits(r);
+}
+
 static void pause__postpones_compaction_only_for_a_while(void **state)
 {
     const struct group_options eager = {.compact = true, .compact_within_ms = 1, .decide_ms = 100};
@@ -698,6 +718,7 @@ int main(void)
         cmocka_unit_test_setup(transaction__keeps_the_order_of_waiting_batches_and_shares_writes,
                                next_client),
         cmocka_unit_test_setup(pending_offsets__delay_the_next_native_member, next_client),
+        cmocka_unit_test_setup(pause__of_compaction_lasts_while_it_is_extended, next_client),
         cmocka_unit_test_setup(pause__postpones_compaction_only_for_a_while, next_client),
         cmocka_unit_test_setup(write__needs_its_partition_in_an_open_transaction, next_client),
         cmocka_unit_test_setup(verification__is_void_after_a_marker, next_client),

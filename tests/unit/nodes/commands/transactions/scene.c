@@ -1,5 +1,7 @@
 #include "scene.h"
 
+#include "log/partition.h"
+
 struct scene scene;
 
 static void call(void (*hook)(void))
@@ -47,6 +49,11 @@ static void answer(struct source_range *range)
     if (which == INPUT && scene.is_input_deleted) {
         range->status = WEIR_ERANGE;
     }
+    if (scene.holds && (range->hold == HOLD_BEGIN ||
+                        (range->hold == HOLD_RENEW && model.now_ms < scene.held_until_ms[which]))) {
+        scene.held_from[which] = range->start;
+        scene.held_until_ms[which] = model.now_ms + PARTITION_HOLD_MS;
+    }
     range->start = log->start;
     range->end = log->n;
     range->has_transactions =
@@ -80,7 +87,8 @@ static int bounds(struct source *s, struct source_range *ranges, size_t n, struc
 static int read_entries(struct source *s, const struct source_range *range, struct bytes *out,
                         struct error *err)
 {
-    const struct log *log = &world.logs[world_log_of(range->topic, range->partition)];
+    const enum world_log which = world_log_of(range->topic, range->partition);
+    const struct log *log = &world.logs[which];
     (void)s;
     call(scene.at_each_call);
     call(scene.before_read);
@@ -88,7 +96,13 @@ static int read_entries(struct source *s, const struct source_range *range, stru
     if (log == &world.logs[INPUT] && scene.is_input_deleted) {
         return error_set(err, WEIR_ERANGE, "the topic is deleted");
     }
-    assert_true(range->start >= log->start && range->end <= log->n);
+    assert_true((range->reads_deleted || range->start >= log->start) && range->end <= log->n);
+    bool is_held =
+        model.now_ms < scene.held_until_ms[which] && range->start >= scene.held_from[which];
+    if (range->start < log->start && !is_held) {
+        return error_set(err, WEIR_ERANGE, "the records are deleted");
+    }
+    model.now_ms += scene.read_ms;
     bytes_reset(out);
     for (int64_t i = range->start; i < range->end && i < range->start + 32; i++) {
         bytes_put(out, log->entries[i].bytes, log->entries[i].len);

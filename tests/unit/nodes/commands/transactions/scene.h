@@ -14,6 +14,9 @@ struct scene {
     bool is_plain_gone, is_input_deleted;
     bool is_table_plain, is_input_compacted; /* their policies */
     bool lacks_leader;                       /* `input` */
+    bool holds; /* deleted records; else the nodes are of 0.4, or short of space */
+    int64_t held_from[LOGS], held_until_ms[LOGS];
+    int64_t read_ms; /* the duration of a read */
     unsigned n_pauses, n_calls;
     uint64_t term, random;
     int64_t time_ms; /* of the restore */

@@ -431,6 +431,24 @@ static void regular_deletions__leave_a_cut_in_each_interval(void **state)
     }
 }
 
+static void held_records__keep_the_cut_of_a_short_or_long_pass(void **state)
+{
+    for (unsigned is_long = 0; is_long < 2; is_long++) {
+        start_again(state);
+        scene.twin = read_input;
+        scene.holds = true;
+        feed(1);
+        back_up_one_commit();
+        feed(1);
+        commit();
+        scene.read_ms = is_long ? 15000 : 0;
+        scene.after_cut = process_and_purge_all;
+        model_pass(1);
+        EXPECT(2, 0); /* a repeated pass would have the third commit */
+        expect_input(0, 3);
+    }
+}
+
 /* --- Passes without a cut --- */
 
 static void first_pass_without_cut__is_refused(void **state)
@@ -668,6 +686,7 @@ int main(void)
         TEST(input__stays_whole_for_an_earlier_cut),
         TEST(deletions__that_no_transaction_has_read__keep_the_cut),
         TEST(regular_deletions__leave_a_cut_in_each_interval),
+        TEST(held_records__keep_the_cut_of_a_short_or_long_pass),
         TEST(first_pass_without_cut__is_refused),
         TEST(old_cut__keeps_its_time),
         TEST(markers_that_keep_vanishing__cost_one_copy_of_their_partition),
