@@ -4,8 +4,6 @@
 #include <sys/param.h>
 
 #include "clients/backup/writer_priv.h"
-#include "proto/event_topics.h"
-#include "views/views.h"
 
 /* Moves the last stream to `at`. */
 static void move_last(struct manifest *m, size_t at)
@@ -108,10 +106,7 @@ int streams_add_created(struct manifest *m, const struct source_cluster *cluster
 
 bool stream_is_outside(const struct stream *s)
 {
-    const char *topic = s->p.topic;
-    return stream_view(s) == VIEW_TOPICS && event_topic_source(topic) == NULL &&
-           strcmp(topic, CONFIG_TOPIC_META) != 0 && strcmp(topic, CONFIG_TOPIC_GROUPS) != 0 &&
-           strcmp(topic, CONFIG_TOPIC_SNAPSHOTS) != 0;
+    return backup_topic_is_outside(s->p.topic);
 }
 
 int64_t stream_start(const struct stream *s)
@@ -167,8 +162,11 @@ int streams_ask(struct writer *w, const struct bounds_round *round, struct error
     for (size_t i = 0; i < m->n_streams; i++) {
         const struct stream *s = &m->streams[i];
         if (s->served && round->selects(s)) {
-            ranges[n++] = (struct source_range){
-                .topic = s->p.topic, .partition = s->p.partition, .start = MAX(s->copied, s->cut.start), .hold = round->hold, .pause = round->pause};
+            ranges[n++] = (struct source_range){.topic = s->p.topic,
+                                                .partition = s->p.partition,
+                                                .start = MAX(s->copied, s->cut.start),
+                                                .hold = round->hold,
+                                                .pause = round->pause};
         }
     }
     int rc = n > 0 ? w->o.source->ops->bounds(w->o.source, ranges, n, err) : 0;

@@ -3,6 +3,7 @@
 #ifndef CLIENTS_BACKUP_TOPIC_NAME_H
 #define CLIENTS_BACKUP_TOPIC_NAME_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
 #include "clients/log/topic_name.h"
@@ -13,5 +14,7 @@
 const char *backup_topic_join(const char *name, uint32_t number, char ret_topic[BACKUP_TOPIC_SIZE]);
 /* Returns the number. `ret_name` may be NULL. */
 uint32_t backup_topic_split(const char *topic, char *ret_name /* WEIR_TOPIC_NAME_SIZE */);
+/* It belongs to outside programs, and not to Weir. */
+bool backup_topic_is_outside(const char *topic);
 
 #endif

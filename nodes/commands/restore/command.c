@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "base/text/strbuf.h"
+#include "clients/backup/topic_name.h"
 #include "clients/backup/transactions/check.h"
 #include "clients/blocking/wait.h"
 #include "clients/cli/config_file.h"
@@ -102,7 +103,8 @@ static const struct cli_option options[] = {
     {"--key", "FILE", "The backup's private key (default: $WEIR_BACKUP_KEY)", CLI_TEXT(key_path)},
     {"--time", "T",
      "Go back to this time instead of the backup's end: " WHEN_EXAMPLES
-     ". What was erased or revoked later stays so",
+     ". What was erased or revoked later stays so. Your own topics and consumer groups keep their "
+     "later records",
      CLI_TEXT(time)},
     {"--exempt", "NAME",
      "With --time: bring back this user, channel, recording or clip, although it was deleted "
@@ -217,6 +219,34 @@ static int check_time(struct restore *r, struct error *err)
     return rc;
 }
 
+/* --time takes back only the topics of a site. */
+static int64_t state_time_ms(const struct restore *r)
+{
+    return config_is_records_only(r->config) ? r->info->newest_ms : restore_time_ms(r);
+}
+
+static bool has_outside_topics(const struct restore *r)
+{
+    for (unsigned i = 0; i < r->info->n_partitions; i++) {
+        if (backup_topic_is_outside(r->info->partitions[i].topic)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void warn_of_time(const struct restore *r)
+{
+    if (r->facts.time_ms >= r->info->newest_ms || !has_outside_topics(r)) {
+        return;
+    }
+    (void)fprintf(stderr,
+                  "warning: --time does not roll back your topics and consumer groups: they keep "
+                  "all records and offsets up to %s. It only brings back the topics that were "
+                  "deleted after %s\n",
+                  time_text(r->info->newest_ms).text, time_text(r->facts.time_ms).text);
+}
+
 /* --- The summary --- */
 
 static json_t *names_json(const struct names *names)
@@ -233,7 +263,7 @@ static json_t *summary_json(const struct restore *r)
     const struct restore_totals *t = &r->totals;
     return json_pack(
         "{s:b, s:s, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:o, s:o, s:o}", "restored", 1, "data",
-        r->config->data_dir, "time_ms", (json_int_t)restore_time_ms(r), "backup_end_ms",
+        r->config->data_dir, "time_ms", (json_int_t)state_time_ms(r), "backup_end_ms",
         (json_int_t)r->info->newest_ms, "kept_records", (json_int_t)t->kept, "undone_records",
         (json_int_t)t->undone, "ended_broadcasts", (json_int_t)t->ended, "dropped_mails",
         (json_int_t)t->mails_dropped, "media_files", (json_int_t)t->media_files,
@@ -452,7 +482,8 @@ static enum cli_exit write_data(struct command *c)
     struct restore *r = &c->restore;
     const struct machine *m = &c->setup.machine;
     struct error err = {0};
-    (void)fprintf(stderr, "restoring the state of %s into %s\n", time_text(restore_time_ms(r)).text,
+    warn_of_time(r);
+    (void)fprintf(stderr, "restoring the state of %s into %s\n", time_text(state_time_ms(r)).text,
                   r->config->data_dir);
     if (user_act_as_node(m, &err) != 0 || restore_run(r, &err) != 0 ||
         user_act_as_root(m, &err) != 0 || setup_write_site_certificate(&c->setup, &err) != 0) {

@@ -100,11 +100,24 @@ test('a cluster for records only', async (t) => {
 
   await t.test('is restored on another machine, and recovered', async (sub) => {
     const [key, target] = [join(first.dir, 'key'), join(first.dir, 'backup')];
+    const time = new Date().toISOString();
     await succeed(first.cli(['backup', 'keygen', key]));
     await cli(first, `backup run ${target} --once`);
     await succeed(first.cli(['backup', 'verify', target, '--key', key]));
     await Promise.all(machines.map((machine) => machine.stop()));
-    await succeed(spare.setUp('restore', target, '--key', key, '--no-start'));
+    const restoring = spare.setUp(
+      'restore',
+      target,
+      '--key',
+      key,
+      '--no-start',
+      '--time',
+      time,
+      '--json',
+    );
+    const summary = JSON.parse(await succeed(restoring));
+    assert.equal(summary.time_ms, summary.backup_end_ms);
+    assert.match((await restoring).err, /--time does not roll back your topics/);
     async function assertServes(group) {
       const node = new Child(weir, ['node', '--config', spare.config]);
       sub.after(() => node.ended);
