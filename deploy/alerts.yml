@@ -47,7 +47,8 @@ groups:
         labels: {severity: warning}
         annotations: {summary: "The disk will be too full for video within three days."}
       - alert: WeirBackupOld
-        expr: weir_backup_age_seconds > 3600
+        # A node of a records-only cluster misses the reports that are sent while it is down.
+        expr: weir_backup_age_seconds > 3600 unless on (job) (weir_backup_age_seconds >= 0 <= 3600)
         for: 10m
         labels: {severity: warning}
         annotations: {summary: "The backup has stopped. Raise the limit if it runs only daily."}
@@ -70,7 +71,7 @@ groups:
         expr: max by (job) (weir_backup_age_seconds) == -1
         for: 1h
         labels: {severity: warning}
-        annotations: {summary: "The site has no backup."}
+        annotations: {summary: "The cluster has no backup."}
       - alert: WeirRelayDown
         expr: max by (job, relay) (weir_relays_up) == 0
         for: 2m

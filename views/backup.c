@@ -24,7 +24,7 @@ static int pass_own(void *data, const Weir__PrivateRecord *record)
     return is_own ? f->cb(f->data, record) : 0;
 }
 
-int backup_each(struct views *views, uint64_t cluster_id, private_cb cb, void *data)
+static int each_in_views(struct views *views, uint64_t cluster_id, private_cb cb, void *data)
 {
     struct filter f = {.cluster_id = cluster_id, .cb = cb, .data = data};
     Weir__RestoreState state = WEIR__RESTORE_STATE__INIT;
@@ -32,6 +32,18 @@ int backup_each(struct views *views, uint64_t cluster_id, private_cb cb, void *d
         f.restored_ms = state.restored_ms;
     }
     return private_each(views, PRIVATE_BODY(BACKUP), pass_own, &f);
+}
+
+int backup_each(const struct backup_reports *reports, private_cb cb, void *data)
+{
+    if (reports->views != NULL) {
+        return each_in_views(reports->views, reports->cluster_id, cb, data);
+    }
+    int rc = 0;
+    for (size_t i = 0; rc == 0 && i < reports->n; i++) {
+        rc = cb(data, reports->list[i]);
+    }
+    return rc;
 }
 
 struct hold {
@@ -66,7 +78,7 @@ int64_t backup_held_from(struct views *views, uint64_t cluster_id, const char *t
                          uint32_t partition, int64_t now_ms)
 {
     struct hold hold = {topic, partition, now_ms, INT64_MAX};
-    int rc = backup_each(views, cluster_id, add_hold, &hold);
+    int rc = each_in_views(views, cluster_id, add_hold, &hold);
     return rc == 0 ? hold.from : 0;
 }
 
@@ -111,13 +123,13 @@ static int add_if_in_use(void *data, const Weir__PrivateRecord *record)
     return 0;
 }
 
-int backup_summarize(struct views *views, uint64_t cluster_id, int64_t now_ms,
+int backup_summarize(const struct backup_reports *reports, int64_t now_ms,
                      struct backup_summary *ret_summary)
 {
     struct summing s = {.now_ms = now_ms};
-    int rc = backup_each(views, cluster_id, keep_newest, &s.summary);
+    int rc = backup_each(reports, keep_newest, &s.summary);
     if (rc == 0) {
-        rc = backup_each(views, cluster_id, add_if_in_use, &s);
+        rc = backup_each(reports, add_if_in_use, &s);
     }
     if (rc == 0) {
         *ret_summary = s.summary;

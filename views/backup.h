@@ -11,8 +11,14 @@
 /* In a backup's requests: its cluster's id, in hex. A node of another cluster refuses them. */
 #define BACKUP_CLUSTER_HEADER "X-Weir-Cluster"
 
-/* The reports of this cluster's backups. */
-int backup_each(struct views *views, uint64_t cluster_id, private_cb cb, void *data);
+/* The reports of this cluster's backups. A records-only cluster has no views, but a list. */
+struct backup_reports {
+    struct views *views;
+    uint64_t cluster_id;
+    Weir__PrivateRecord **list;
+    size_t n;
+};
+int backup_each(const struct backup_reports *reports, private_cb cb, void *data);
 
 /* The first offset that a backup still needs; INT64_MAX: none does. A backup holds records for
  * BACKUP_HOLD_MS after its last complete pass, or after its start. 0 if the store fails. Ask only
@@ -29,7 +35,7 @@ struct backup_summary {
     uint64_t missing_files;
     unsigned n_failing;
 };
-int backup_summarize(struct views *views, uint64_t cluster_id, int64_t now_ms,
+int backup_summarize(const struct backup_reports *reports, int64_t now_ms,
                      struct backup_summary *ret_summary);
 /* True for the newest backup. Also for a continuous one that has reported within BACKUP_HOLD_MS,
  * unless another one has begun since and so replaced it. */

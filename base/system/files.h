@@ -1,4 +1,4 @@
-/* Reads small files in one call, which blocks. An absent file is WEIR_ENOTFOUND. */
+/* Reads and writes small files in one call, which blocks. An absent file is WEIR_ENOTFOUND. */
 #ifndef BASE_SYSTEM_FILES_H
 #define BASE_SYSTEM_FILES_H
 
@@ -10,5 +10,9 @@ int file_read_start(struct env *env, const char *path, void *buf, size_t size, s
                     struct error *err);
 /* `out` is empty. WEIR_ECORRUPT: the file exceeds its limit. */
 int file_read_whole(struct env *env, const char *path, struct bytes *out, struct error *err);
+/* Writes PATH.new, syncs it, and renames it. So after a crash the file is whole or absent. The
+ * caller syncs the folder. */
+int file_replace(struct env *env, const char *path, const void *data, size_t len,
+                 struct error *err);
 
 #endif

@@ -96,28 +96,41 @@ static char *report_text(struct writer *w)
     return text;
 }
 
+static int send_report(const struct writer *w, const char *path, const char *text,
+                       struct error *err)
+{
+    struct source *source = w->o.source;
+    struct bytes answer;
+    if (source->is_records_only) {
+        return source->ops->tell_all(source, path, text, err);
+    }
+    bytes_init(&answer, ANSWER_MAX);
+    int rc = source->ops->ask(source, "PUT", path, text, &answer, err);
+    bytes_close(&answer);
+    return rc;
+}
+
 void writer_report(struct writer *w)
 {
+    const bool is_records_only = w->o.source->is_records_only;
     char path[64];
-    struct bytes answer;
     struct error why;
-    if (manifest_stream(&w->m, CONFIG_TOPIC_PRIVATE, 0) == NULL) {
-        return; /* a cluster for records only, or a share */
+    if (w->m.n_streams == 0 ||
+        (!is_records_only && manifest_stream(&w->m, CONFIG_TOPIC_PRIVATE, 0) == NULL)) {
+        return; /* a share, or a cluster that can't store reports */
     }
     if (writer_check_complete(w, NULL) != 0) {
         return; /* the backup's age grows, which raises the alert */
     }
     char *text = report_text(w);
     (void)snprintf(path, sizeof(path), "/internal/backups/%016" PRIx64, w->m.id);
-    bytes_init(&answer, ANSWER_MAX);
-    int rc = text != NULL ? w->o.source->ops->ask(w->o.source, "PUT", path, text, &answer, &why)
-                          : writer_no_memory(&why);
+    int rc = text != NULL ? send_report(w, path, text, &why) : writer_no_memory(&why);
     if (rc != 0 && rc != WEIR_ECLOSED && !w->report_failed) {
-        writer_warn(w, "the cluster does not know of this backup, so trimming does not wait: %s",
+        writer_warn(w, "the cluster does not know of this backup, so %s: %s",
+                    is_records_only ? "its alerts don't cover it" : "trimming does not wait",
                     why.text);
     }
     w->report_failed = rc != 0;
-    bytes_close(&answer);
     free(text);
 }
 
@@ -132,7 +145,6 @@ void writer_report_success(struct writer *w)
 /* It names the target, because the manifest with the backup's id may be out of reach. */
 void writer_report_failure(struct writer *w)
 {
-    struct bytes answer;
     struct error why;
     w->last_pass = PASS_FAILED;
     json_t *report = json_pack("{s:o}", "target", target_json(w));
@@ -141,9 +153,6 @@ void writer_report_failure(struct writer *w)
     if (text == NULL) {
         return;
     }
-    bytes_init(&answer, ANSWER_MAX);
-    (void)w->o.source->ops->ask(w->o.source, "PUT", "/internal/backups/failing", text, &answer,
-                                &why);
-    bytes_close(&answer);
+    (void)send_report(w, "/internal/backups/failing", text, &why);
     free(text);
 }

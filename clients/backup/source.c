@@ -14,6 +14,7 @@
 #include "clients/log/binding.h"
 #include "clients/log/copying.h"
 #include "config/origin.h"
+#include "config/records_only.h"
 #include "store/store.h"
 #include "views/backup.h"
 
@@ -544,6 +545,35 @@ static int ask(struct source *s, const char *method, const char *path, const cha
     return rc;
 }
 
+static int tell_all(struct source *s, const char *path, const char *json, struct error *err)
+{
+    struct cluster_source *c = cluster_of(s);
+    struct http_call_options options = call_options(c, "PUT", path);
+    struct blocking_call calls[HTTP_MAX];
+    struct bytes answer;
+    const unsigned n = c->n_nodes;
+    options.timeout_ms = REPORT_MS;
+    options.body = http_body_copy(json, strlen(json));
+    if (options.body == NULL) {
+        return error_set(err, WEIR_ENOMEM, "out of memory");
+    }
+    for (unsigned i = 0; i < n; i++) {
+        options.host = c->nodes[i].host;
+        options.port = c->nodes[i].port;
+        blocking_call_start(&calls[i], c->http, &options);
+    }
+    int rc = error_set(err, WEIR_EUNAVAILABLE, "no HTTP address of a node is known");
+    bytes_init(&answer, STORE_OBJECT_MAX);
+    for (unsigned i = 0; i < n; i++) {
+        int status = take_response(c, &calls[i], &answer, err);
+        rc = rc == 0 ? 0 : status;
+        blocking_call_close(&calls[i]);
+    }
+    bytes_close(&answer);
+    http_body_unref(options.body);
+    return rc;
+}
+
 static bool http_address(const struct cluster_source *c, const struct weir_node *node,
                          struct config_address *ret_address)
 {
@@ -582,6 +612,7 @@ static const struct source_ops cluster_ops = {.now_ms = now_ms,
                                               .bounds = bounds,
                                               .read = read_batches,
                                               .ask = ask,
+                                              .tell_all = tell_all,
                                               .prefetch = prefetch};
 
 static int connect_clients(struct cluster_source *c, struct error *err)
@@ -615,6 +646,7 @@ int source_open(const struct source_options *options, struct source **ret_source
         return error_set(err, WEIR_ENOMEM, "out of memory");
     }
     c->base.ops = &cluster_ops;
+    c->base.is_records_only = config_is_records_only(options->config);
     c->options = *options;
     c->n_nodes = options->n_http;
     memcpy(c->nodes, options->http, options->n_http * sizeof(*options->http));

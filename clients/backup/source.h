@@ -47,8 +47,8 @@ struct source_range {
     const char *topic;
     uint32_t partition;
     int64_t start, end;
-    bool reads_deleted; /* for `read`: also deleted records, while the log holds them */
-    enum source_hold hold; /* for `bounds`: of the records from `start` on */
+    bool reads_deleted;      /* for `read`: also deleted records, while the log holds them */
+    enum source_hold hold;   /* for `bounds`: of the records from `start` on */
     enum source_pause pause; /* for `bounds`, which sets the following */
     int status;              /* not 0: the offsets are unknown */
     bool has_transactions;
@@ -71,12 +71,15 @@ struct source_ops {
     /* A request to the API of any node. `json` may be NULL. `out` gets the answer's body. */
     int (*ask)(struct source *s, const char *method, const char *path, const char *json,
                struct bytes *out, struct error *err);
+    /* A PUT to every node at once. It succeeds if one accepts it. For a records-only cluster. */
+    int (*tell_all)(struct source *s, const char *path, const char *json, struct error *err);
     /* A hint that `ask` will GET this path, whose answer never changes. May be NULL. */
     void (*prefetch)(struct source *s, const char *path);
 };
 struct source {
     const struct source_ops *ops;
     struct config_address preferred; /* port 0: none */
+    bool is_records_only;            /* its cluster */
 };
 /* Requests to the API go to this node first, until it fails one. */
 void source_prefer(struct source *s, const struct config_address *at);

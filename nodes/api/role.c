@@ -9,7 +9,6 @@
 #include "nodes/api/bridge/bridge.h"
 #include "nodes/api/channels/audience.h"
 #include "nodes/api/channels/supporters.h"
-#include "nodes/api/cluster/backups.h"
 #include "nodes/api/cluster/state.h"
 #include "nodes/api/follows/follows.h"
 #include "nodes/api/follows/mover.h"
@@ -27,6 +26,7 @@
 #include "nodes/api/search/search.h"
 #include "nodes/api/uploads/uploads.h"
 #include "nodes/api/webhooks/webhooks.h"
+#include "nodes/common/backups/reports.h"
 #include "nodes/common/task_queue.h"
 
 /* Transfers to one provider, running and also waiting. Each holds one of API_WAITING_MAX places. */
@@ -191,7 +191,7 @@ static int start_parts(struct api *api, struct error *err)
     rc = rc == 0 ? api_jobs_new(api, &api->jobs, err) : rc;
     rc = rc == 0 ? follows_mover_new(api, &api->follows_mover, err) : rc;
     rc = rc == 0 ? api_lists_new(api, &api->lists, err) : rc;
-    rc = rc == 0 ? backup_gauge_new(node, &api->backup_gauge, err) : rc;
+    rc = rc == 0 ? backup_gauge_new(node, NULL, &api->backup_gauge, err) : rc;
     rc = rc == 0 ? hasher_new(node->env, &api->hasher, err) : rc;
     rc = rc == 0 ? mailbox_filler_new(api, &api->mailboxes, err) : rc;
     rc = rc == 0 ? mailer_new(api, &api->mailer, err) : rc;

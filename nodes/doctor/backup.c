@@ -11,6 +11,7 @@
 #define OLD_MS    (60 * MINUTE_MS) /* as for the alert WeirBackupOld */
 #define LATE_MS   (2 * MINUTE_MS)  /* beyond the interval of a continuous backup */
 
+#define LIST_PATH "/api/admin/backups"
 #define SEE_SERVICE                                                                                \
     "On the machine that makes it, see `systemctl status weir-backup`. With --at-homes, `weir "    \
     "backup list` names late shares."
@@ -86,6 +87,8 @@ static void report_state(const struct doctor *d, const json_t *backup, const cha
     } else if (by_age != FINDING_GOOD) {
         doctor_report(d, by_age, SEE_SERVICE " After a day, a backup can get a gap.", "%s",
                       text.text);
+    } else if (config_is_records_only(d->config)) {
+        doctor_good(d, "%s", text.text);
     } else {
         report_media(d, backup, age_ms, text.text);
     }
@@ -126,18 +129,39 @@ static void report_all(const struct doctor *d, json_int_t newest_age_ms, const j
     }
 }
 
+static json_int_t age_of(const json_t *list)
+{
+    const json_t *age = json_object_get(list, "age_ms");
+    return json_is_integer(age) ? json_integer_value(age) : INT64_MAX;
+}
+
+/* A node of a records-only cluster misses the reports that are sent while it is down. */
+static json_t *get_newest_list(const struct doctor *d)
+{
+    json_t *newest = doctor_get_from_any(d, LIST_PATH);
+    for (size_t i = 0; newest != NULL && age_of(newest) > LATE_MS && i < d->config->n_nodes; i++) {
+        json_t *list = NULL;
+        int status = doctor_get_internal(d, &d->config->nodes[i], LIST_PATH, &list);
+        if (status == 200 && age_of(list) < age_of(newest)) {
+            json_decref(newest);
+            newest = json_incref(list);
+        }
+        json_decref(list);
+    }
+    return newest;
+}
+
 void doctor_check_backup(struct doctor *d)
 {
     bool has_key = check_key(d);
-    if (config_is_records_only(d->config)) {
-        doctor_report(d, FINDING_UNUSED, "`weir backup list TARGET` shows the age of a backup.",
-                      "a cluster for records only gets no reports of backups");
-        return;
-    }
-    const json_t *answer = doctor_get_from_any(d, "/api/admin/backups");
+    const json_t *answer =
+        config_is_records_only(d->config) ? get_newest_list(d) : doctor_get_from_any(d, LIST_PATH);
     const json_t *age = json_object_get(answer, "age_ms");
     const json_t *backups = json_object_get(answer, "backups");
-    if (answer == NULL) {
+    if (answer == NULL && config_is_records_only(d->config)) {
+        doctor_report(d, FINDING_UNUSED, "`weir backup list TARGET` shows the age of a backup.",
+                      "no node reports backups: they are down, or run version 0.4");
+    } else if (answer == NULL) {
         doctor_report(d, FINDING_UNKNOWN,
                       "Start the nodes. `weir backup list TARGET` works without them.",
                       "no node says how old the backup is");
@@ -152,6 +176,7 @@ void doctor_check_backup(struct doctor *d)
     } else {
         doctor_report(d, FINDING_UNUSED,
                       "Run `weir backup keygen FILE`, then `systemctl enable --now weir-backup`.",
-                      "the site has no backup");
+                      "the %s has no backup",
+                      config_is_records_only(d->config) ? "cluster" : "site");
     }
 }

@@ -89,7 +89,8 @@ static int remove_old(void *data, const char *name)
     char path[FOLDER_PATH_SIZE];
     bool old = strcmp(name, "log") == 0 || strcmp(name, "views") == 0 ||
                strcmp(name, "cluster") == 0 || strcmp(name, "votes") == 0 ||
-               strcmp(name, FOLDER_REPLACED) == 0 || strncmp(name, "votes-", strlen("votes-")) == 0;
+               strcmp(name, FOLDER_BACKUP_REPORTS) == 0 || strcmp(name, FOLDER_REPLACED) == 0 ||
+               strncmp(name, "votes-", strlen("votes-")) == 0;
     return old ? folder_remove(folder_path(path, m->to, name), m->err) : 0;
 }
 

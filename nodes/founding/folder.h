@@ -6,10 +6,11 @@
 #include "base/env.h"
 #include "config/config.h"
 
-#define FOLDER_STAGED    "founding"
-#define FOLDER_COMMITTED "founded"
-#define FOLDER_REPLACED  "replaced"
-#define FOLDER_PATH_SIZE (CONFIG_PATH_MAX + 320)
+#define FOLDER_STAGED         "founding"
+#define FOLDER_COMMITTED      "founded"
+#define FOLDER_REPLACED       "replaced"
+#define FOLDER_BACKUP_REPORTS "backup-reports" /* nodes/program/local_backups.h */
+#define FOLDER_PATH_SIZE      (CONFIG_PATH_MAX + 320)
 
 /* Writes DIR/NAME, and returns it. */
 const char *folder_path(char path[FOLDER_PATH_SIZE], const char *dir, const char *name);

@@ -18,6 +18,7 @@
 #include "nodes/common/store_routes.h"
 #include "nodes/homes/members.h"
 #include "nodes/program/directory.h"
+#include "nodes/program/local_backups.h"
 #include "nodes/program/problem_reports.h"
 #include "nodes/program/version.h"
 #include "nodes/program/view_origin.h"
@@ -284,6 +285,7 @@ static const struct service shared[] = {
     {"settings", FRONT, settings_start, .close = settings_stop},
     {"recordings", FRONT, recordings_start, .stop = recordings_stop},
     {"uploads", FRONT, uploads_start, .stop = uploads_stop},
+    {"backups", CONFIG_ROLE_LOG, local_backups_start, .stop = local_backups_stop},
     {"problems", CONFIG_ROLE_ALL, problem_reports_start, .stop = problem_reports_stop},
 };
 static const struct role *const roles[] = {&role_edge, &role_api, &role_chat, &role_transcode,

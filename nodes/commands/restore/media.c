@@ -13,7 +13,7 @@
 #include <sys/stat.h>
 
 #include "base/grow.h"
-#include "nodes/commands/restore/files.h"
+#include "base/system/files.h"
 #include "nodes/commands/restore/restore.h"
 #include "proto/messages.h"
 #include "store/pack.h"

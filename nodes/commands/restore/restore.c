@@ -6,8 +6,8 @@
 #include <sys/param.h>
 
 #include "base/crc32c.h"
+#include "base/system/files.h"
 #include "config/release.h"
-#include "nodes/commands/restore/files.h"
 #include "nodes/commands/setup/files.h"
 #include "nodes/founding/folder.h"
 #include "proto/meta.pb-c.h"

@@ -81,6 +81,8 @@ tests:
     input_series:
       - {series: 'weir_backup_age_seconds{job="bad"}', values: 3700+0x130}
       - {series: 'weir_backup_age_seconds{job="good"}', values: 3500+0x130}
+      - {series: 'weir_backup_age_seconds{job="good",instance="was-down"}', values: 9000+0x130}
+      - {series: 'weir_backup_age_seconds{job="bad",instance="new"}', values: -1+0x130}
     promql_expr_test:
       - expr: *firing
         eval_time: 2h

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { readdirSync, rmSync } from 'node:fs';
+import { readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { healthyPartitions } from '../kafka/created_topics.mjs';
@@ -96,6 +96,99 @@ test('a program counts each record once across the restore of a backup under loa
   successor.start();
   t.after(() => successor.stop());
   assert.equal(await successor.assertCountedOnce(), 5600);
+});
+
+/** Repeats each step until the function that it returns is called. */
+function repeatEach(...steps) {
+  let isStopped = false;
+  const running = Promise.all(
+    steps.map(async (step) => {
+      for (let n = 0; !isStopped; n++) await step(n);
+    }),
+  );
+  return () => {
+    isStopped = true;
+    return running;
+  };
+}
+
+test('a backup gets its cut while clients delete records and topics', async (t) => {
+  const cluster = await startLog();
+  let stop;
+  t.after(() => Promise.resolve(stop?.()).finally(() => cluster.stop()));
+  await untilTransactions(cluster);
+  const client = new Client(cluster);
+  const partitions = [0, 1, 2, 3, 4, 5, 6, 7];
+  const eager = ['max.compaction.lag.ms=100', 'delete.retention.ms=100'];
+  await createTopic(cluster, 'table', partitions.length, ['cleanup.policy=compact', ...eager]);
+  await createTopic(cluster, 'expiring', 1, ['retention.ms=100']);
+  await createTopic(cluster, 'queue');
+  await createTopic(cluster, 'results');
+  const worker = await Producer.start(client, 'worker', KIP_890);
+  const visitor = await Producer.start(client, 'visitor', KIP_890);
+  async function workAndPurge(n) {
+    const purged = [{ name: 'queue', partitions: [{ offset: await client.end('queue') }] }];
+    await Promise.all(partitions.map((partition) => worker.write('table', partition, `n${n}`)));
+    for (const topic of ['expiring', 'queue', 'results']) await worker.write(topic, 0, `n${n}`);
+    await worker.commit();
+    const body = { topics: purged, timeout_ms: 30_000 };
+    const pick = (response) => response.topics[0].partitions[0];
+    const result = await client.call(() => client.leader('queue'), 'DeleteRecords', 2, body, pick);
+    assert.equal(result.error_code, 0);
+  }
+  async function replaceTopic(n) {
+    await visitor.write(await createTopic(cluster, `brief-${n}`), 0, 'x');
+    await visitor.commit();
+    if (n > 0) await cluster.cli('topic', 'delete', `brief-${n - 1}`, '--yes');
+  }
+  await workAndPurge(-1);
+  stop = repeatEach(workAndPurge, replaceTopic);
+
+  const restorable = await Restorable.make(cluster, cluster.dir);
+  const backup = new Backup(cluster, restorable.target);
+  for (let i = 0; i < 4; i++) await backup.once();
+  await stop();
+  await backup.verify();
+  const restored = await restorable.restore({
+    nodes: 1,
+    kafka: true,
+    direct: 'Kafka clients use no proxy',
+    prepare: () => 'node.roles = log\n',
+  });
+  t.after(() => restored.stop());
+  await healthyPartitions(restored);
+  const newest = async (topic) =>
+    Math.max(...(await valuesOf(restored, topic)).map((value) => Number(value.slice(1))));
+  assert.equal(await newest('queue'), await newest('results'));
+  assert.equal(await newest('table'), await newest('results'));
+});
+
+test('each node of a records-only cluster reports the state of the backup', async (t) => {
+  const cluster = await startLog();
+  t.after(() => cluster.stop());
+  const backup = new Backup(cluster, join(cluster.dir, 'backup'));
+  async function untilMetric(pattern) {
+    for (const node of cluster.nodes) {
+      await until(`${pattern}`, async () =>
+        pattern.test(await (await node.get('/metrics')).text()),
+      );
+    }
+  }
+  await untilMetric(/^weir_backup_age_seconds -1$/m);
+  await backup.keygen();
+  await backup.once();
+  await untilMetric(/^weir_backup_age_seconds \d+$/m);
+  assert.match(await cluster.cli('doctor', 'backup'), /is \d+ minutes old/);
+  assert.equal((await fetch(`${cluster.nodes[0].inner}/api/admin/backups`)).status, 401);
+  await assert.rejects(cluster.admin('PUT', '/internal/backups/x', { target: 'a' }), /400/);
+
+  writeFileSync(join(backup.target, 'manifest'), 'damaged');
+  assert.notEqual((await backup.attempt('run', '--once')).code, 0);
+  await Promise.all(cluster.nodes.map((node) => node.kill('SIGTERM')));
+  for (const node of cluster.nodes) node.start();
+  await untilMetric(/^weir_backup_failing 1$/m);
+  await untilMetric(/^weir_backup_age_seconds \d+$/m);
+  await assert.rejects(cluster.cli('doctor', 'backup'), { stdout: /its last pass has failed/ });
 });
 
 test('a recovery ends open transactions, and lists one that has lost a partition', async (t) => {
