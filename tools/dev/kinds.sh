@@ -12,13 +12,13 @@ KINDS=(lint page tools unit tsan fuzz e2e sanitized jepsen)
 # --- Linters ---
 
 list_lint() {
-    printf '%s\n' fast plan bench-types clang-tidy clang-tidy-changed
+    printf '%s\n' fast plan bench-types comparison-types clang-tidy clang-tidy-changed
 }
 
 prepare_lint() {
     packages_need build lint
     [[ $* != *clang-tidy* ]] || packages_need tidy
-    [[ $* != *bench-types* ]] || npm_ready tests/e2e
+    [[ $* != *-types* ]] || npm_ready tests/e2e
     npm_ready tools/lint
     npm_ready clients/web
 }
@@ -29,6 +29,7 @@ run_lint() {
     fast) lint_fast ;;
     plan) check_plan ;;
     bench-types) tests/e2e/node_modules/.bin/tsc --project bench/uptime ;;
+    comparison-types) tests/e2e/node_modules/.bin/tsc --project tests/e2e/release/comparison ;;
     clang-tidy) lint_clang_tidy ;;
     clang-tidy-changed)
         base=$(ci_base)

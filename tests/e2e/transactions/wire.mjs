@@ -75,6 +75,7 @@ class Layout {
 
   read(input, { kind, type }) {
     if (kind in NUMBERS) return input[`read${NUMBERS[kind]}`]();
+    if (kind === 'FLOAT64') return input.readDouble();
     if (kind === 'INT64') return input.readBytes(8).readBigInt64BE();
     if (kind === 'UUID') return input.readBytes(16);
     if (kind === 'OPTIONAL' && input.readInt8() < 0) return null;

@@ -1,0 +1,93 @@
+// The data has fixed ports, so the two programs run one after the other.
+import assert from 'node:assert/strict';
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { weir } from '../../lib/cluster.mjs';
+import { releasedProgram } from '../../lib/released.mjs';
+import { COMMANDS } from './commands.mts';
+import { Comparison } from './differences.mts';
+import { INTENDED, type Listed, VARYING, WITHOUT_SUCCESS } from './expected.mts';
+import { ROUTES } from './http.mts';
+import { PHASES } from './phases.mts';
+import { Run, type Value } from './run.mts';
+
+const patternsOf = (list: Listed[]) => list.flatMap(([, ...patterns]) => patterns);
+const isListed = (list: Listed[], text: string) => patternsOf(list).some((one) => one.test(text));
+
+/** The list covers all that was found, and each of its patterns is needed. */
+function assertListed(list: Listed[], found: string[]) {
+  const unlisted = found.filter((text) => !isListed(list, text));
+  const unused = patternsOf(list).filter((pattern) => !found.some((text) => pattern.test(text)));
+  const faults = [
+    ...unlisted.map((text) => `not listed: ${text}`),
+    ...unused.map((pattern) => `no longer occurs: ${pattern}`),
+  ];
+  assert.ok(faults.length === 0, `see comparison/expected.mts\n${faults.join('\n')}`);
+}
+
+async function runPhases(name: string, program: string) {
+  const run = new Run(program);
+  try {
+    for (const [phase, steps] of Object.entries(PHASES)) {
+      run.phase = phase;
+      await steps(run);
+    }
+    return run;
+  } finally {
+    const logs = process.env.WEIR_E2E_LOGS;
+    const results = JSON.stringify(
+      { results: Object.fromEntries(run.results), log: run.log },
+      undefined,
+      1,
+    );
+    if (logs) writeFileSync(join(logs, `${name}.json`), results);
+    await run.close();
+  }
+}
+
+test('only added fields and appended columns are compatible', () => {
+  const [id, otherId] = ['a'.repeat(16), 'b'.repeat(16)];
+  const comparison = new Comparison({ storedIds: id, madeMs: 1e12, varies: () => false });
+  const differ = (old: Value, now: Value) => comparison.of('', old, now).length > 0;
+  assert.ok(!differ([{ a: 1 }], [{ b: 2, a: 1 }]));
+  assert.ok(!differ('A  B\n1  2\n', 'A   B  C\n1   2  3\n'));
+  assert.ok(differ('A  B\n1  2\n', 'A  C  B\n1  3  2\n'));
+  assert.ok(differ('token\n', 'token created\n'));
+  assert.ok(differ('a\n', 'a\nb\n'));
+  assert.ok(differ({ a: null }, {}));
+  assert.ok(differ({ a: 1 }, { a: '1' }));
+  assert.ok(differ([1, 2], [1]));
+  assert.ok(differ([1, 2], [2, 1]));
+  assert.ok(differ(id, otherId));
+  assert.throws(() => assertListed([['fixed', /gone/]], []), /no longer occurs/);
+});
+
+test('this build answers as the release does', async (t) => {
+  const release = await runPhases('release', releasedProgram());
+  const build = await runPhases('build', weir);
+  const tried = [...ROUTES.map(({ name }) => name), ...COMMANDS];
+  t.diagnostic(
+    `${release.results.size} results; ${release.succeeded.size} of ${tried.length} routes and commands succeed`,
+  );
+
+  await t.test('each route and command of the release succeeds, or is listed', () => {
+    assertListed(
+      WITHOUT_SUCCESS,
+      tried.filter((name) => !release.succeeded.has(name)),
+    );
+  });
+
+  await t.test('the differences are exactly the intended ones', () => {
+    const { facts, secrets } = release.data;
+    const comparison = new Comparison({
+      storedIds: JSON.stringify([facts, secrets]),
+      madeMs: secrets.made * 1000,
+      varies: (place) => isListed(VARYING, place),
+    });
+    const found = [...release.results].flatMap(([key, old]) =>
+      comparison.of(`${key} `, old, build.results.get(key)),
+    );
+    assertListed(INTENDED, [...new Set(found)]);
+  });
+});
