@@ -290,7 +290,7 @@ test('a member of KIP-848 outlasts a failed match, and commits with an older epo
       group: 'older',
       topic,
       epoch,
-      pattern: 'slow(.?|.?|.?){30}[XY]|orders',
+      pattern: 'slow(?!x)(.?|.?|.?){30}[XY]|orders', // the lookahead needs backtracking
     });
   const commit = async (socket, epoch, topic) => {
     const { ask, compact } = groups;
@@ -331,7 +331,7 @@ test('a member of KIP-848 shares a group with a classic one', async () => {
   const isAlone = async () => (await owners()).filter((id) => id && id !== 'm').length === 4;
   await eventually('the classic member', isAlone);
   assert.equal(await atCoordinator(beat, 7), ERROR.unknownMember);
-  for (const pattern of ['orders[', '(.?|.?|.?){30}[XY]']) {
+  for (const pattern of ['orders[', '(?!x)(.?|.?|.?){30}[XY]']) {
     assert.equal(await atCoordinator(beat, 0, pattern), ERROR.invalidPattern);
   }
   await eventually('half of the partitions', async () => {

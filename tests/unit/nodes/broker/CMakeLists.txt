@@ -59,6 +59,8 @@ weir_test(managed SOURCES test_managed.c LIBS -Wl,--wrap=malloc,--wrap=calloc,--
   DEPS nodes/broker log proto proto/kafka config base)
 weir_fuzz(managed_group SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/managed_group.c
   DEPS nodes/broker log proto config base)
+weir_test(pattern SOURCES test_pattern.c DEPS nodes/broker base)
+weir_fuzz(regex SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/text/regex.c DEPS nodes/broker base)
 weir_test(messages SOURCES test_messages.c DEPS proto base)
 weir_fuzz(broker_message SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/broker_message.c DEPS proto base)
 weir_test(cluster SOURCES test_cluster.c DEPS nodes/broker log proto config base)
