@@ -28,7 +28,9 @@ bool part_summary(struct groups_part *part, const char *group, struct group_summ
         s.generation = (uint64_t)classic->generation;
         s.n_members = classic->n_members;
     } else if (s.known == NULL) {
-        return false;
+        if (pending_of_group(&part->view, group) == NULL) {
+            return false;
+        }
     } else if (s.known->members != NULL) {
         s.is_managed = s.known->members->is_managed;
         s.protocol_type = s.known->members->protocol_type;
@@ -71,9 +73,17 @@ void part_each_group(struct groups_part *part,
             visit(data, &s);
         }
     }
+    MAP_FOREACH(it, &part->view.pending.groups)
+    {
+        if (part_summary(part, container_of(it, struct pending_set, link)->name, &s) &&
+            s.known == NULL && s.native == NULL && s.managed == NULL && s.classic == NULL) {
+            visit(data, &s);
+        }
+    }
 }
 
 size_t part_groups_max(const struct groups_part *part)
 {
-    return part->view.groups.n + part->states_by_name.n + part->classics.n + part->managed.n;
+    return part->view.groups.n + part->states_by_name.n + part->classics.n + part->managed.n +
+           part->view.pending.groups.n;
 }

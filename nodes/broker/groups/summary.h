@@ -19,7 +19,7 @@ struct group_summary {
     uint32_t n_members;
 };
 
-/* False: no such group. */
+/* False: no such group. Offsets of an open transaction are enough for a group to exist. */
 bool part_summary(struct groups_part *part, const char *group, struct group_summary *ret_summary);
 /* Calls `visit` at most part_groups_max times. */
 void part_each_group(struct groups_part *part,
