@@ -179,6 +179,8 @@ struct config {
     /* kafka: nodes/broker/kafka/server.h */
     uint32_t kafka_tls, kafka_login;
     uint32_t kafka_auto_partitions; /* of a topic that Metadata creates; 0: it creates none */
+    uint32_t kafka_group_session_ms, kafka_group_session_ms_max, kafka_group_heartbeat_ms;
+    uint32_t kafka_group_members_max, kafka_offset_metadata_bytes_max;
     uint32_t kafka_group_delay_ms;
     uint32_t kafka_events; /* without the option: some cluster.node line has `kafka` */
     /* raft */

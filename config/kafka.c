@@ -46,6 +46,21 @@ static void warn_of_risks(struct config *config, const char *file, unsigned n_wi
     }
 }
 
+static int check_group_timeouts(const struct config *config, const char *file, struct error *err)
+{
+    if (config->kafka_group_heartbeat_ms >= config->kafka_group_session_ms) {
+        return error_set(err, WEIR_ECONFIG,
+                         "%s: kafka.group_heartbeat_ms must be less than kafka.group_session_ms",
+                         file);
+    }
+    if (config->kafka_group_session_ms > config->kafka_group_session_ms_max) {
+        return error_set(err, WEIR_ECONFIG,
+                         "%s: kafka.group_session_ms must not exceed kafka.group_session_ms_max",
+                         file);
+    }
+    return 0;
+}
+
 int config_settle_kafka(struct config *config, const char *file, bool has_events_option,
                         struct error *err)
 {
@@ -70,5 +85,5 @@ int config_settle_kafka(struct config *config, const char *file, bool has_events
         config->kafka_events = n_with > 0;
     }
     warn_of_risks(config, file, n_with, n_log);
-    return 0;
+    return check_group_timeouts(config, file, err);
 }

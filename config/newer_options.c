@@ -7,7 +7,8 @@
 
 /* A test compares this list with the options of the release. */
 static const char *const names[] = {
-    "cluster.finalize_after_ms",
+    "cluster.finalize_after_ms", "kafka.group_heartbeat_ms",   "kafka.group_members_max",
+    "kafka.group_session_ms",    "kafka.group_session_ms_max", "kafka.offset_metadata_bytes_max",
 };
 
 /* With its line end. */

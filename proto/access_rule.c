@@ -76,9 +76,10 @@ bool access_resource_has(enum access_resource resource, enum access_operation op
         return resource == ACCESS_TOPIC || resource == ACCESS_PRODUCER;
     case ACCESS_CREATE:
     case ACCESS_ALTER:
+        return resource == ACCESS_TOPIC || resource == ACCESS_CLUSTER;
     case ACCESS_DESCRIBE_CONFIGS:
     case ACCESS_ALTER_CONFIGS:
-        return resource == ACCESS_TOPIC || resource == ACCESS_CLUSTER;
+        return resource == ACCESS_TOPIC || resource == ACCESS_CLUSTER || resource == ACCESS_GROUP;
     case ACCESS_CLUSTER_ACTION:
     case ACCESS_IDEMPOTENT_WRITE:
         return resource == ACCESS_CLUSTER;

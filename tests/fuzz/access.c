@@ -46,6 +46,11 @@ static void check_table(const struct access_table *t)
     cluster_record_init(&record);
     assert(access_table_each_record(t, &record, fold_again, (void *)&copy) == 0);
     assert((copy != NULL ? copy->n_rules : 0) == t->n_rules);
+    assert((copy != NULL ? copy->groups.n : 0) == t->groups.n);
+    for (uint32_t slot = 0; slot < t->groups.n_slots; slot++) {
+        const char *name = t->groups.slots[slot].name;
+        assert((access_groups_find(&t->groups, name) != NULL) == (name[0] != '\0'));
+    }
     for (uint32_t i = 1; i < t->n_rules; i++) {
         assert(access_rule_compare(&t->rules[t->sorted[i - 1]], &t->rules[t->sorted[i]]) <= 0);
     }
@@ -62,11 +67,11 @@ static void check_table(const struct access_table *t)
 
 static void try_records(const uint8_t *data, size_t size)
 {
-    static const char *const keys[] = {"user/", "rule/", "decoy"};
+    static const char *const keys[] = {"user/", "rule/", "decoy", "group/"};
     struct access_table *t = NULL;
     while (size >= RECORD_HEADER && size - RECORD_HEADER >= data[2]) {
         char key[CLUSTER_KEY_MAX];
-        unsigned kind = data[0] % 3;
+        unsigned kind = data[0] % 4;
         int n = snprintf(key, sizeof(key), ACCESS_KEY_PREFIX "%s", keys[kind]);
         if (kind != 2) {
             (void)snprintf(key + n, sizeof(key) - (size_t)n, "%u", data[1]);

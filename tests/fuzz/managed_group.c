@@ -58,7 +58,10 @@ static void store(struct managed_group *g, struct group_view *view)
 static void check(struct group_view *view, struct classic_data input)
 {
     static const uint64_t version = 1;
-    struct managed_host host = {.find_topic = find_topic, .lags = lags, .topics_version = &version};
+    struct managed_host host = {.find_topic = find_topic,
+                                .lags = lags,
+                                .limits = {CLASSIC_MEMBERS_MAX, INT32_MAX},
+                                .topics_version = &version};
     struct classic_host classic_host = {0};
     const struct view_group *known = list_entry(view->in_order.next, struct view_group, order);
     struct managed_group *g = managed_load(&host, known, 0);

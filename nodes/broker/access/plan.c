@@ -1,7 +1,7 @@
 /* Turns a change into records of `meta`, on the controller. Each record is also folded into a draft
  * of the table, so that later parts of the change see the earlier ones.
  *
- * The entries of a change are its users, then its filters, then its new rules. Each takes one or
+ * The entries of a change are its users, filters, new rules and groups, in order. Each takes one or
  * more steps. The controller may write other batches between two steps, so the records are
  * collected here until the last one. */
 #include <stdio.h>
@@ -265,6 +265,53 @@ static int change_user(struct planning *p, const Weir__AccessUserChange *m)
     return store_user(p, old, &user);
 }
 
+/* --- Groups --- */
+
+static int add_group(struct planning *p, const struct access_group *group)
+{
+    const struct access_groups *all = &p->draft->groups;
+    uint32_t slot = 0;
+    while (slot < all->n_slots && all->slots[slot].name[0] != '\0') {
+        slot++;
+    }
+    if (slot == ACCESS_GROUPS_MAX) {
+        return error_set(
+            p->err, WEIR_ETOOBIG,
+            "at most %d groups have settings: delete some, or set kafka.group_session_ms",
+            ACCESS_GROUPS_MAX);
+    }
+    access_put_group(&p->record, slot, group);
+    return write_record(p);
+}
+
+static int change_group(struct planning *p, const Weir__AccessGroupChange *m)
+{
+    struct access_group group;
+    if (!cluster_has_level(&p->plan->broker->cluster_view.cluster, ACCESS_GROUPS_LEVEL)) {
+        return error_set(p->err, WEIR_EVERSION, ACCESS_GROUPS_MUST_WAIT);
+    }
+    if (m->group == NULL || !access_group_from_message(m->group, &group) || group.name[0] == '\0') {
+        return error_set(p->err, WEIR_EINVAL, "a group's name or settings are invalid");
+    }
+    const struct access_group *old = access_groups_find(&p->draft->groups, group.name);
+    if (!m->sets_session) {
+        group.session_ms = old != NULL ? old->session_ms : 0;
+    }
+    if (!m->sets_heartbeat) {
+        group.heartbeat_ms = old != NULL ? old->heartbeat_ms : 0;
+    }
+    bool has_settings = group.session_ms != 0 || group.heartbeat_ms != 0;
+    if (old == NULL) {
+        return has_settings ? add_group(p, &group) : 0;
+    }
+    if (old->session_ms == group.session_ms && old->heartbeat_ms == group.heartbeat_ms) {
+        return 0;
+    }
+    access_put_group(&p->record, (uint32_t)(old - p->draft->groups.slots),
+                     has_settings ? &group : NULL);
+    return write_record(p);
+}
+
 /* --- The whole change --- */
 
 /* The first record of all. From here on the draft is not NULL. */
@@ -291,7 +338,11 @@ static int step(struct planning *p)
     if (i < m->n_removals) {
         return remove_rules(p, m->removals[i]);
     }
-    return add_rule(p, m->additions[i - m->n_removals]);
+    i -= m->n_removals;
+    if (i < m->n_additions) {
+        return add_rule(p, m->additions[i]);
+    }
+    return change_group(p, m->groups[i - m->n_additions]);
 }
 
 static int plan_change(struct planning *p)
@@ -308,7 +359,7 @@ static int plan_change(struct planning *p)
     if (rv != 0) {
         return rv;
     }
-    while (p->entry < m->n_users + m->n_removals + m->n_additions) {
+    while (p->entry < m->n_users + m->n_removals + m->n_additions + m->n_groups) {
         rv = step(p);
         if (rv < 0) {
             return rv;

@@ -10,12 +10,14 @@
 
 #define USER_KEY   ACCESS_KEY_PREFIX "user/"
 #define RULE_KEY   ACCESS_KEY_PREFIX "rule/"
+#define GROUP_KEY  ACCESS_KEY_PREFIX "group/"
 #define DECOY_KEY  ACCESS_KEY_PREFIX "decoy"
 #define SLOTS_STEP 32u
 
 static_assert(ACCESS_USER_SIZE == SCRAM_USER_SIZE, "every user can log in");
 static_assert(ACCESS_RULES_MAX <= UINT16_MAX, "a slot fits into `sorted`");
-static_assert(ACCESS_USERS_MAX % SLOTS_STEP == 0 && ACCESS_RULES_MAX % SLOTS_STEP == 0,
+static_assert(ACCESS_USERS_MAX % SLOTS_STEP == 0 && ACCESS_RULES_MAX % SLOTS_STEP == 0 &&
+                  ACCESS_GROUPS_MAX % SLOTS_STEP == 0,
               "no slot is beyond the limits");
 
 /* --- Owners --- */
@@ -33,6 +35,7 @@ void access_table_release(struct access_table *t)
     if (t != NULL && atomic_fetch_sub(&t->n_owners, 1) == 1) {
         free(t->users);
         free(t->rules);
+        free(t->groups.slots);
         free(t);
     }
 }
@@ -56,9 +59,12 @@ static bool copy_contents(struct access_table *to, const struct access_table *fr
     memcpy(to->sorted, from->sorted, sizeof(to->sorted));
     to->n_rules = from->n_rules;
     memcpy(to->default_bytes_per_s, from->default_bytes_per_s, sizeof(to->default_bytes_per_s));
+    to->groups = from->groups;
+    to->groups.slots =
+        duplicate(from->groups.slots, from->groups.n_slots * sizeof(*from->groups.slots));
     to->has_decoy = from->has_decoy;
     memcpy(to->decoy, from->decoy, sizeof(to->decoy));
-    return to->users != NULL && to->rules != NULL;
+    return to->users != NULL && to->rules != NULL && to->groups.slots != NULL;
 }
 
 /* A table that nobody else reads. NULL: no memory. */
@@ -256,6 +262,23 @@ static bool fold_rule(struct access_table **table, uint32_t slot, const uint8_t 
     return true;
 }
 
+static bool fold_group(struct access_table **table, uint32_t slot, const uint8_t *value, size_t len)
+{
+    struct access_group group;
+    Weir__AccessGroup *m = weir__access_group__unpack(NULL, len, value);
+    bool good = m != NULL && access_group_from_message(m, &group);
+    weir__access_group__free_unpacked(m, NULL);
+    struct access_table *t = good ? own(table) : NULL;
+    struct access_group *slots =
+        t != NULL ? reach_slot(t->groups.slots, &t->groups.n_slots, slot, sizeof(group)) : NULL;
+    if (slots == NULL) {
+        return false;
+    }
+    t->groups.slots = slots;
+    access_groups_set(&t->groups, slot, &group);
+    return true;
+}
+
 static bool fold_decoy(struct access_table **table, const uint8_t *value, size_t len)
 {
     Weir__AccessDecoy *m = weir__access_decoy__unpack(NULL, len, value);
@@ -296,6 +319,8 @@ bool access_table_fold(struct access_table **table, const char *key, const uint8
         good = fold_user(table, slot, value, len);
     } else if (slot_of(key, RULE_KEY, ACCESS_RULES_MAX, &slot)) {
         good = fold_rule(table, slot, value, len);
+    } else if (slot_of(key, GROUP_KEY, ACCESS_GROUPS_MAX, &slot)) {
+        good = fold_group(table, slot, value, len);
     } else if (strcmp(key, DECOY_KEY) == 0) {
         good = fold_decoy(table, value, len);
     }
@@ -338,6 +363,19 @@ void access_put_rule(struct cluster_record *r, uint32_t slot, const struct acces
     put_record(r, key, &m.base);
 }
 
+void access_put_group(struct cluster_record *r, uint32_t slot, const struct access_group *group)
+{
+    char key[CLUSTER_KEY_MAX];
+    Weir__AccessGroup m = WEIR__ACCESS_GROUP__INIT;
+    if (group != NULL) {
+        m.name = message_text(group->name);
+        m.session_ms = group->session_ms;
+        m.heartbeat_ms = group->heartbeat_ms;
+    }
+    (void)snprintf(key, sizeof(key), GROUP_KEY "%u", slot);
+    put_record(r, key, &m.base);
+}
+
 void access_put_decoy(struct cluster_record *r, const uint8_t key[ACCESS_DECOY_SIZE])
 {
     Weir__AccessDecoy m = WEIR__ACCESS_DECOY__INIT;
@@ -366,6 +404,10 @@ int access_table_each_record(const struct access_table *t, struct cluster_record
     }
     for (uint32_t i = 0; rv == 0 && i < t->n_rules; i++) {
         access_put_rule(r, t->sorted[i], &t->rules[t->sorted[i]]);
+        rv = put(data, r);
+    }
+    for (uint32_t i = 0; rv == 0 && i < t->groups.n; i++) {
+        access_put_group(r, t->groups.sorted[i], &t->groups.slots[t->groups.sorted[i]]);
         rv = put(data, r);
     }
     return rv;

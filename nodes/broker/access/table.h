@@ -1,5 +1,5 @@
-/* The users of the log and their rules: the fold of the records "access/..." of `meta`
- * (proto/access.proto).
+/* The users of the log, their rules, and the settings of groups: the fold of the records
+ * "access/..." of `meta` (proto/access.proto).
  *
  * A record fills or frees a numbered slot. So the keys are limited without tombstones, which
  * compaction could delete before a stopped node has seen them.
@@ -8,6 +8,7 @@
 #ifndef NODES_BROKER_ACCESS_TABLE_H
 #define NODES_BROKER_ACCESS_TABLE_H
 
+#include "nodes/broker/access/groups.h"
 #include "nodes/broker/cluster/cluster.h"
 #include "proto/access_rule.h"
 #include "proto/scram.h"
@@ -35,6 +36,7 @@ struct access_table {
     uint16_t sorted[ACCESS_RULES_MAX]; /* slots in use, by access_rule_compare */
     uint32_t n_rules;
     uint64_t default_bytes_per_s[ACCESS_QUOTAS]; /* those of the user ACCESS_EVERY */
+    struct access_groups groups;
     bool has_decoy;
     uint8_t decoy[ACCESS_DECOY_SIZE];
 };
@@ -69,6 +71,7 @@ void access_user_to_public_message(const struct access_user *user, struct access
 /* These replace the contents of `r`. NULL frees the slot. */
 void access_put_user(struct cluster_record *r, uint32_t slot, const struct access_user *user);
 void access_put_rule(struct cluster_record *r, uint32_t slot, const struct access_rule *rule);
+void access_put_group(struct cluster_record *r, uint32_t slot, const struct access_group *group);
 void access_put_decoy(struct cluster_record *r, const uint8_t key[ACCESS_DECOY_SIZE]);
 /* Fills `r` with each record of the table in turn, and calls `put`. Ends at the first failure, and
  * returns it. */

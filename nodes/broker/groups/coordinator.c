@@ -8,6 +8,7 @@
 #include "base/murmur2.h"
 #include "log/damage.h"
 #include "nodes/broker/groups/coordinator_priv.h"
+#include "nodes/broker/groups/settings.h"
 
 #define FOLD_BYTES       (256u << 10) /* at a time */
 #define FOLD_PAUSE_US    1u
@@ -177,6 +178,17 @@ static void follow_topics(struct groups_part *part)
     }
 }
 
+/* They can rise when an upgrade is finalized. */
+static void follow_limits(struct groups_part *part)
+{
+    const struct broker *b = part->coordinator->broker;
+    const struct classic_limits limits = {.members_max = group_members_max(b),
+                                          .session_ms_max =
+                                              (int32_t)b->config->kafka_group_session_ms_max};
+    part->classic_host.limits = limits;
+    part->managed_host.limits = limits;
+}
+
 /* A new leader's high watermark rises only at the end of the turn. Groups and transactions that were
  * loaded before that would lack records of earlier terms. */
 static bool has_committed_own_term(const struct replica *r)
@@ -206,6 +218,7 @@ int part_ready(struct groups_part *part)
         return WEIR_EUNAVAILABLE;
     }
     follow_topics(part);
+    follow_limits(part);
     return 0;
 }
 

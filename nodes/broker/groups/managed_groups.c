@@ -7,6 +7,7 @@
 #include "proto/kafka/errors.h"
 
 #define LOAD_BYTES  (1u << 20) /* of groups in memory, at a time */
+#define LAG_NS_MAX  45000000000u
 #define COMPLAIN_NS 10000000000u
 
 struct store {
@@ -58,12 +59,12 @@ static bool find_topic(struct managed_host *host, const char *name, struct manag
     return true;
 }
 
-/* It waits for at most one session timeout, because a recovery may have lost the topic. */
+/* The wait is limited, because a recovery may have lost the topic. */
 static bool lags(struct managed_host *host, const char *name, uint32_t number)
 {
     const struct groups_part *part = container_of(host, struct groups_part, managed_host);
     struct view_offset offset = {.topic_number = number};
-    return now_of(part) - part->leading_since_ns < MANAGED_SESSION_MS * CLASSIC_NS_PER_MS &&
+    return now_of(part) - part->leading_since_ns < LAG_NS_MAX &&
            offset_standing(part, name, &offset) == OFFSET_AHEAD;
 }
 

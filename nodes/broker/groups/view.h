@@ -20,7 +20,7 @@
 
 #define GROUP_NAME_MAX         255          /* bytes of UTF-8 */
 #define GROUP_PLAIN_NAME_MAX   63           /* bytes of [A-Za-z0-9._-] */
-#define GROUP_METADATA_MAX     4096         /* bytes beside an offset */
+#define GROUP_METADATA_MAX     32767        /* bytes beside an offset; see settings.h */
 #define GROUP_VIEW_BYTES_MAX   (256u << 20) /* of one partition of `groups` */
 #define GROUP_VIEW_GROUPS_MAX  50000        /* of one partition of `groups` */
 #define GROUP_VIEW_OFFSETS_MAX 1048576      /* of one partition of `groups` */

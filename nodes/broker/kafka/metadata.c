@@ -28,19 +28,26 @@ struct live_nodes {
     unsigned n;
 };
 
-static void find_live_nodes(const struct broker *b, struct live_nodes *ret_live)
+static void find_log_nodes(const struct broker *b, struct live_nodes *ret_all)
 {
     const struct cluster *c = &b->cluster_view.cluster;
-    struct live_nodes all = {0};
-    ret_live->n = 0;
+    ret_all->n = 0;
     for (unsigned i = 0; i < c->n_nodes; i++) {
         const struct cluster_node *member = &c->nodes[i];
-        if (member->state == CLUSTER_REMOVED || member->node.no_log) {
-            continue;
+        if (member->state != CLUSTER_REMOVED && !member->node.no_log) {
+            ret_all->ids[ret_all->n++] = member->node.id;
         }
-        all.ids[all.n++] = member->node.id;
-        if (is_linked(b, member->node.id)) {
-            ret_live->ids[ret_live->n++] = member->node.id;
+    }
+}
+
+static void find_live_nodes(const struct broker *b, struct live_nodes *ret_live)
+{
+    struct live_nodes all = {0};
+    find_log_nodes(b, &all);
+    ret_live->n = 0;
+    for (unsigned i = 0; i < all.n; i++) {
+        if (is_linked(b, all.ids[i])) {
+            ret_live->ids[ret_live->n++] = all.ids[i];
         }
     }
     if (ret_live->n <= all.n / 2) {
@@ -110,16 +117,30 @@ static int32_t cluster_operations(const struct kafka_request *r)
     return (int32_t)access_operations(r->broker, &r->session->access, ACCESS_CLUSTER, "");
 }
 
+enum { ENDPOINT_BROKERS = 1, ENDPOINT_CONTROLLERS = 2 };
+
 void kafka_handle_describe_cluster(struct kafka_request *r)
 {
     const struct kafka_describe_cluster_request *request = r->body;
     struct kafka_describe_cluster_response *response = r->response;
-    struct live_nodes live;
+    struct live_nodes live, all;
     size_t n = 0;
+    if (request->endpoint_type != ENDPOINT_BROKERS) {
+        response->error_code = request->endpoint_type == ENDPOINT_CONTROLLERS
+                                   ? KAFKA_MISMATCHED_ENDPOINT_TYPE
+                                   : KAFKA_UNSUPPORTED_ENDPOINT_TYPE;
+        response->error_message = "Weir has only brokers. Use bootstrap.servers.";
+        kafka_reply(r);
+        return;
+    }
     find_live_nodes(r->broker, &live);
-    const struct kafka_broker *brokers = list_brokers(r, &live, &n);
+    find_log_nodes(r->broker, &all);
+    const struct kafka_broker *brokers =
+        list_brokers(r, request->include_fenced_brokers ? &all : &live, &n);
     (void)KAFKA_ALLOC(&r->arena, response, brokers, n);
     for (size_t i = 0; i < response->n_brokers; i++) {
+        uint32_t node_id = kafka_broker_node(r->broker, brokers[i].id);
+        response->brokers[i].is_fenced = listed_id(r->broker, &live, node_id, 0) == KAFKA_NO_BROKER;
         response->brokers[i].broker_id = brokers[i].id;
         response->brokers[i].host = brokers[i].host;
         response->brokers[i].port = brokers[i].port;

@@ -20,7 +20,7 @@ import {
 
 const PATIENCE_MS = 120_000;
 const API = { createTopics: 19, deleteTopics: 20, logDirs: 35, incrementalAlterConfigs: 44 };
-const [TOPIC, BROKER, GROUP] = [2, 4, 32];
+const [TOPIC, BROKER, CLIENT_METRICS] = [2, 4, 16];
 const [GIVEN, DEFAULT] = [1, 5];
 const [SET, RESET, APPEND, SUBTRACT] = [0, 1, 2, 3];
 
@@ -291,12 +291,12 @@ test('IncrementalAlterConfigs changes single settings, or none if one is invalid
 
 // --- The versions of the Java client ---
 
-test('a change of the settings of a group is refused with the reason', async () => {
-  const resources = array([[byte(GROUP), string('readers'), array([])]]);
+test('a change of the settings of client metrics is refused with the reason', async () => {
+  const resources = array([[byte(CLIENT_METRICS), string('readers'), array([])]]);
   const reply = await ask(anyPort(), API.incrementalAlterConfigs, 0, resources, byte(0));
   reply.forward(8);
   assert.equal(reply.readInt16(), 42);
-  assert.match(reply.readString(), /only topics and brokers/);
+  assert.match(reply.readString(), /only topics, brokers and groups/);
 });
 
 test('CreateTopics 7 returns the id and settings, and DeleteTopics 6 takes the id', async () => {

@@ -51,6 +51,8 @@ class Layout {
       out[`write${NUMBERS[kind]}`](Number(value));
     } else if (kind === 'INT64') {
       out.writeInt64(BigInt(value));
+    } else if (kind === 'UUID') {
+      out.writeBuffer(value || Buffer.alloc(16));
     } else if (kind === 'STRUCT') {
       for (const field of this.fields(type).filter(({ tag }) => tag === undefined)) {
         this.write(out, field, value[field.name] ?? field.initial);

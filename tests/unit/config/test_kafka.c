@@ -54,6 +54,13 @@ static void port__needs_tls_and_a_login_by_default(void **state)
     assert_int_equal(config.kafka_auto_partitions, 0);
 }
 
+static void group_timeouts__must_suit_each_other(void **state)
+{
+    (void)state;
+    assert_refused(COMMON N1("") "kafka.group_heartbeat_ms = 45000\n", "must be less");
+    assert_refused(COMMON N1("") "kafka.group_session_ms = 1800001\n", "must not exceed");
+}
+
 static void address__that_clients_cannot_use_is_refused(void **state)
 {
     (void)state;
@@ -87,6 +94,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(port__is_off_without_an_address),
         cmocka_unit_test(port__needs_tls_and_a_login_by_default),
+        cmocka_unit_test(group_timeouts__must_suit_each_other),
         cmocka_unit_test(address__that_clients_cannot_use_is_refused),
         cmocka_unit_test(risks__are_named),
         cmocka_unit_test(instance__has_no_port),

@@ -10,6 +10,8 @@
 #include "nodes/broker/groups/classic/consumer.h"
 #include "nodes/broker/groups/classic/member.h"
 
+#define CANDIDATES_MIN 1000U /* that are kept, however low the limit of members is */
+
 /* --- Answers --- */
 
 static void refuse_join(struct classic_waiter *waiter, enum classic_result result,
@@ -22,8 +24,12 @@ static void refuse_join(struct classic_waiter *waiter, enum classic_result resul
 static void answer_join(const struct classic_group *g, struct classic_member *m, const char *leader,
                         uint64_t now_ns)
 {
-    struct classic_joined answer = {
-        .member_id = m->id, .group = g, .leader = leader, .assigns = strcmp(leader, m->id) == 0};
+    bool leads = strcmp(leader, m->id) == 0;
+    struct classic_joined answer = {.member_id = m->id,
+                                    .group = g,
+                                    .leader = leader,
+                                    .leads = leads,
+                                    .skips_assignment = leads && g->state == CLASSIC_STABLE};
     struct classic_waiter *waiter = m->join_waiter;
     m->join_waiter = NULL;
     m->has_joined = false;
@@ -183,9 +189,10 @@ static enum classic_result check_join(const struct classic_group *g,
                                       const struct classic_member *m)
 {
     bool is_new = m == NULL || m->is_candidate;
-    uint32_t n_others = is_new ? g->n_members : g->n_members - 1;
+    bool has_place = !is_new || g->n_members < g->host->limits.members_max;
     bool has_common = false;
-    if (join->session_ms < CLASSIC_SESSION_MS_MIN || join->session_ms > CLASSIC_SESSION_MS_MAX) {
+    if (join->session_ms < CLASSIC_SESSION_MS_MIN ||
+        join->session_ms > g->host->limits.session_ms_max) {
         return CLASSIC_INVALID_SESSION;
     }
     if (join->protocol_type[0] == '\0' || join->n_protocols > CLASSIC_PROTOCOLS_MAX ||
@@ -201,7 +208,7 @@ static enum classic_result check_join(const struct classic_group *g,
     size_t added = classic_protocols_size(join->protocols, join->n_protocols);
     bool fits = m == NULL ? classic_has_room(g, added + sizeof(*m), 0)
                           : classic_has_room(g, added, m->protocol_bytes);
-    return fits && n_others < CLASSIC_MEMBERS_MAX ? CLASSIC_OK : CLASSIC_GROUP_FULL;
+    return fits && has_place ? CLASSIC_OK : CLASSIC_GROUP_FULL;
 }
 
 /* Takes the request's properties, and its waiter. False: the waiter was refused. */
@@ -242,7 +249,7 @@ static void join_new(struct classic_group *g, const struct classic_join *join,
                      struct classic_waiter *waiter, uint64_t now_ns)
 {
     char id[CLASSIC_MEMBER_ID_MAX + 1];
-    if (g->n_candidates >= CLASSIC_MEMBERS_MAX) {
+    if (g->n_candidates >= MAX(g->host->limits.members_max, CANDIDATES_MIN)) {
         classic_member_free(g, classic_member_at(g->candidates.next));
     }
     classic_make_id(g->host, join, id);
@@ -287,7 +294,8 @@ static void replace(struct classic_group *g, struct classic_member *m,
     if (!take_join(g, m, join, waiter)) {
         return;
     }
-    /* If it leads, it is told its former id. It would otherwise assign, and nobody would listen. */
+    /* A leader must know its role, because it watches for new partitions (KIP-814). But an older
+     * client would assign, and nobody would listen. So that one is told its former id. */
     (void)snprintf(leader, sizeof(leader), "%s", g->leader != NULL ? g->leader->id : "");
     classic_make_id(g->host, join, id);
     classic_member_rename(g, m, id);
@@ -295,7 +303,7 @@ static void replace(struct classic_group *g, struct classic_member *m,
     if (keeps_assignment && strcmp(classic_elect_protocol(g), g->protocol) == 0) {
         g->version++;
         m->owes_sync = false;
-        answer_join(g, m, leader, now_ns);
+        answer_join(g, m, join->may_skip_assignment && m == g->leader ? m->id : leader, now_ns);
     } else {
         classic_rebalance(g, now_ns);
     }

@@ -23,12 +23,11 @@
 #define CLASSIC_NAME_MAX        255 /* bytes of a group, instance id, protocol type or protocol */
 #define CLASSIC_CLIENT_MAX      127 /* bytes of a client id that are kept */
 #define CLASSIC_MEMBER_ID_MAX   (CLASSIC_CLIENT_MAX + 37)
-#define CLASSIC_MEMBERS_MAX     1000u
+#define CLASSIC_MEMBERS_MAX     2000u       /* the highest classic_limits.members_max */
 #define CLASSIC_PROTOCOLS_MAX   16u         /* of a member */
 #define CLASSIC_GROUP_BYTES_MAX (4u << 20)  /* members with their metadata and assignments */
 #define CLASSIC_HOST_BYTES_MAX  (64u << 20) /* of all groups of a host */
 #define CLASSIC_SESSION_MS_MIN  500
-#define CLASSIC_SESSION_MS_MAX  1800000
 
 /* The values are Kafka's error codes. */
 enum classic_result {
@@ -87,7 +86,8 @@ struct classic_joined {
     /* With CLASSIC_OK */
     const struct classic_group *group;
     const char *leader;
-    bool assigns; /* it needs the list of members */
+    bool leads;            /* it needs the list of members */
+    bool skips_assignment; /* it leads, but the generation has its assignments */
 };
 
 /* A request that waits. It gets one callback, from inside the functions below. The callback must
@@ -99,10 +99,17 @@ struct classic_waiter {
                    const struct classic_group *g, const struct classic_member *m);
 };
 
+/* For joins. Stored members stay when a limit is lowered. */
+struct classic_limits {
+    uint32_t members_max;
+    int32_t session_ms_max;
+};
+
 /* What the groups of one coordinator share. */
 struct classic_host {
     /* A member is removed because of a timeout. May be NULL. */
     void (*lost)(const struct classic_group *g, const struct classic_member *m);
+    struct classic_limits limits;
     uint32_t delay_ms; /* the first rebalance waits this long for each further member */
     uint64_t serial;   /* of the newest member id; starts above those of earlier coordinators */
     size_t bytes, bytes_of_user[GROUP_USERS];
@@ -143,8 +150,9 @@ struct classic_join {
     const char *protocol_type;
     const struct classic_protocol *protocols;
     size_t n_protocols;
-    bool requires_id; /* the client understands CLASSIC_MEMBER_ID_REQUIRED */
-    uint64_t random;  /* for a new member id */
+    bool requires_id;         /* the client understands CLASSIC_MEMBER_ID_REQUIRED */
+    bool may_skip_assignment; /* it understands classic_joined.skips_assignment */
+    uint64_t random;          /* for a new member id */
 };
 
 struct classic_assignment {

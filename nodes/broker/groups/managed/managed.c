@@ -239,8 +239,21 @@ static int16_t resume(struct managed_group *g, const struct managed_beat *beat,
     return managed_error(managed_update(g, m, beat));
 }
 
-static int16_t leave(struct managed_group *g, const struct classic_sender *sender, uint64_t now_ns)
+/* A changed timeout begins with a heartbeat, whose response has the interval that suits it. */
+static void renew_session(struct managed_group *g, struct managed_member *m,
+                          const struct managed_beat *beat, uint64_t now_ns)
 {
+    uint64_t session_ns = beat->session_ms * CLASSIC_NS_PER_MS;
+    if (m->base.session_ns != session_ns) {
+        m->base.session_ns = session_ns;
+        managed_touch(g, m);
+    }
+    managed_renew(m, now_ns);
+}
+
+static int16_t leave(struct managed_group *g, const struct managed_beat *beat, uint64_t now_ns)
+{
+    const struct classic_sender *sender = &beat->sender;
     struct managed_member *m = NULL;
     int16_t error = managed_identify(g, sender, &m);
     if (error != KAFKA_NONE) {
@@ -252,7 +265,7 @@ static int16_t leave(struct managed_group *g, const struct classic_sender *sende
     managed_list_all(g, false);
     (void)release_revoked(g, m);
     m->epoch = m->previous_epoch = MANAGED_AWAY;
-    managed_renew(m, now_ns);
+    renew_session(g, m, beat, now_ns);
     managed_touch(g, m);
     return KAFKA_NONE;
 }
@@ -263,7 +276,7 @@ int16_t managed_heartbeat(struct managed_group *g, const struct managed_beat *be
     struct managed_member *m = NULL;
     int32_t epoch = beat->sender.generation;
     if (epoch < 0) {
-        int16_t result = leave(g, &beat->sender, now_ns);
+        int16_t result = leave(g, beat, now_ns);
         *ret_answer = (struct managed_answer){.version = g->version};
         return result;
     }
@@ -279,7 +292,7 @@ int16_t managed_heartbeat(struct managed_group *g, const struct managed_beat *be
     if (error != KAFKA_NONE) {
         return error;
     }
-    managed_renew(m, now_ns);
+    renew_session(g, m, beat, now_ns);
     error = managed_error(managed_assign(g));
     if (error != KAFKA_NONE) {
         return error;

@@ -18,9 +18,7 @@
 #include "nodes/broker/groups/state.h"
 #include "nodes/broker/topics/names.h"
 
-#define MANAGED_HEARTBEAT_MS 5000
-#define MANAGED_SESSION_MS   45000
-#define MANAGED_SLOTS_MAX    65536u
+#define MANAGED_SLOTS_MAX 65536u
 
 enum { MANAGED_JOIN = 0, MANAGED_LEAVE = -1, MANAGED_AWAY = -2 }; /* as a member's epoch */
 
@@ -69,6 +67,7 @@ struct managed_host {
     void (*lost)(const struct membership *m);
     /* A running group does not get further topics or partitions. May be NULL. */
     void (*full)(struct managed_host *host, const char *group);
+    struct classic_limits limits;
     const uint64_t *topics_version;
     enum topic_names names; /* the metadata of classic members has no aliases */
     size_t bytes, bytes_of_user[GROUP_USERS];
@@ -114,6 +113,7 @@ struct managed_beat {
     struct classic_sender sender;
     const char *client_id, *host, *rack;
     int32_t rebalance_ms;
+    uint32_t session_ms; /* that the group has now */
     enum managed_assignor assignor;
     struct managed_subscription subscription;
     uint64_t matched_at; /* with `matches`: the caller's version of topics and rights */

@@ -169,6 +169,9 @@ static int add_member(struct managed_group *g, const struct classic_sender *send
                       struct managed_member **ret_member)
 {
     struct membership *base = NULL;
+    if (!g->is_loading && g->state->n_members >= g->host->limits.members_max) {
+        return WEIR_EBUSY;
+    }
     int rv = group_state_join(g->state, sender->member_id, sizeof(**ret_member), &base);
     if (rv != 0) {
         return rv;
@@ -203,7 +206,6 @@ static void take_identity(struct managed_member *m, const struct managed_beat *b
     utf8_printable(m->base.client, sizeof(m->base.client), beat->client_id,
                    strlen(beat->client_id));
     utf8_printable(m->base.peer, sizeof(m->base.peer), beat->host, strlen(beat->host));
-    m->base.session_ns = MANAGED_SESSION_MS * CLASSIC_NS_PER_MS;
     m->rebalance_ms = (uint32_t)beat->rebalance_ms;
     m->matched_at = beat->matched_at;
 }

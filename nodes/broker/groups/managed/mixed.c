@@ -152,7 +152,8 @@ static int16_t check_join(const struct managed_group *g, const struct classic_jo
     if (g->state->n_members == 0) {
         return KAFKA_COORDINATOR_LOAD_IN_PROGRESS; /* it is free once that is stored */
     }
-    if (join->session_ms < CLASSIC_SESSION_MS_MIN || join->session_ms > CLASSIC_SESSION_MS_MAX) {
+    if (join->session_ms < CLASSIC_SESSION_MS_MIN ||
+        join->session_ms > g->host->limits.session_ms_max) {
         return KAFKA_INVALID_SESSION_TIMEOUT;
     }
     if (!is_consumer(join)) {

@@ -86,7 +86,7 @@ static void submit_next(struct kafka_request *r)
     if (part->outcome.code == KAFKA_NONE) {
         s->plan.build(r, part);
     }
-    if (m->n_users + m->n_removals + m->n_additions == 0 || r->arena.failed) {
+    if (m->n_users + m->n_removals + m->n_additions + m->n_groups == 0 || r->arena.failed) {
         finish_part(s, NULL);
         return;
     }

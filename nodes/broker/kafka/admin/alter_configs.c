@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "nodes/broker/kafka/admin/changes.h"
+#include "nodes/broker/kafka/admin/group_configs.h"
 #include "nodes/broker/kafka/handlers.h"
 
 /* --- Brokers. Their settings can't be changed, so the refusal names what to do instead. --- */
@@ -13,6 +14,13 @@ struct counterpart {
 static const struct counterpart node_options[] = {
     {"auto.create.topics.enable", "kafka.auto_partitions"},
     {"num.partitions", "kafka.auto_partitions"},
+    {"group.consumer.session.timeout.ms", "kafka.group_session_ms"},
+    {"group.consumer.heartbeat.interval.ms", "kafka.group_heartbeat_ms"},
+    {"group.consumer.max.session.timeout.ms", "kafka.group_session_ms_max"},
+    {"group.max.session.timeout.ms", "kafka.group_session_ms_max"},
+    {"group.consumer.max.size", "kafka.group_members_max"},
+    {"group.max.size", "kafka.group_members_max"},
+    {"offset.metadata.max.bytes", "kafka.offset_metadata_bytes_max"},
     {"group.initial.rebalance.delay.ms", "kafka.group_delay_ms"},
     {"offsets.retention.minutes", "log.group_retain_ms"},
     {"message.max.bytes", "log.batch_kib_max"},
@@ -75,6 +83,9 @@ static struct topic_setting_change *settings_for(struct admin_entry entry, int8_
                                                  const char *first_set)
 {
     struct kafka_request *r = entry.request;
+    if (type == ADMIN_RESOURCE_GROUP) {
+        return NULL; /* admin_alter_groups follows */
+    }
     if (type == ADMIN_RESOURCE_TOPIC) {
         if (!admin_may(entry, ACCESS_ALTER_CONFIGS, name)) {
             return NULL;
@@ -127,6 +138,7 @@ void kafka_handle_alter_configs(struct kafka_request *r)
     KAFKA_ALLOC(&r->arena, response, responses, request->n_resources);
     admin_changes_run(r, (struct admin_plan){.n_entries = response->n_responses,
                                              .add = add_replacement,
+                                             .reply = admin_alter_groups,
                                              .validate_only = request->validate_only});
 }
 
@@ -184,5 +196,6 @@ void kafka_handle_incremental_alter_configs(struct kafka_request *r)
     KAFKA_ALLOC(&r->arena, response, responses, request->n_resources);
     admin_changes_run(r, (struct admin_plan){.n_entries = response->n_responses,
                                              .add = add_increment,
+                                             .reply = admin_alter_groups,
                                              .validate_only = request->validate_only});
 }

@@ -15,13 +15,14 @@ enum admin_resource {
     ADMIN_RESOURCE_CLIENT_METRICS = 16,
     ADMIN_RESOURCE_GROUP = 32,
 };
-#define ADMIN_NO_SETTINGS "only topics and brokers have settings"
+#define ADMIN_NO_SETTINGS "only topics, brokers and groups have settings"
 
 /* Kafka's numbers for where a setting's value comes from. */
 enum admin_source {
     ADMIN_SOURCE_TOPIC = 1,
     ADMIN_SOURCE_STATIC_BROKER = 4,
     ADMIN_SOURCE_DEFAULT = 5,
+    ADMIN_SOURCE_GROUP = 8,
 };
 
 /* One entry of a response, and its two error fields. */

@@ -3,7 +3,9 @@
 #include <string.h>
 
 #include "nodes/broker/groups/coordinator_priv.h"
+#include "nodes/broker/groups/settings.h"
 #include "nodes/broker/kafka/admin/changes.h"
+#include "nodes/broker/kafka/admin/group_configs.h"
 #include "nodes/broker/kafka/brokers.h"
 #include "nodes/broker/kafka/catch_up.h"
 #include "nodes/broker/kafka/handlers.h"
@@ -12,7 +14,7 @@
 #include "nodes/broker/transactions/transactions.h"
 
 #define KEYS_MAX            1024 /* named for one resource; each is compared with every setting */
-#define BROKER_SETTINGS_MAX (24 + TOPIC_SETTINGS)
+#define BROKER_SETTINGS_MAX (32 + TOPIC_SETTINGS)
 #define NUMBER_SIZE         24
 #define MS_PER_MINUTE       60000
 /* Tools choose their requests by this release of Kafka, whose versions the port covers. */
@@ -140,6 +142,42 @@ static void describe_topic(struct listing *l)
     }
 }
 
+/* --- Groups --- */
+
+/* `default_ms` is 0 unless the group has its own value. */
+static void add_timeout(struct listing *l, const char *name, uint32_t ms, uint32_t default_ms,
+                        const char *help)
+{
+    char value[NUMBER_SIZE], initial[NUMBER_SIZE];
+    struct setting s = {name, value, help, TOPIC_TYPE_INT, ADMIN_SOURCE_DEFAULT, NULL, false};
+    (void)snprintf(value, sizeof(value), "%u", ms);
+    if (default_ms != 0) {
+        (void)snprintf(initial, sizeof(initial), "%u", default_ms);
+        s.source = ADMIN_SOURCE_GROUP;
+        s.default_value = initial;
+    }
+    add(l, &s);
+}
+
+static void describe_group(struct listing *l)
+{
+    const struct broker *b = l->request->broker;
+    const char *group = admin_group_of(ADMIN_ENTRY(l->request, l->out), ACCESS_DESCRIBE_CONFIGS,
+                                       l->in->resource_name);
+    if (group == NULL) {
+        return;
+    }
+    struct group_timeouts own = group_own_timeouts(b, group);
+    struct group_timeouts shown = group_timeouts_in_effect(b, own);
+    listing_open(l, 2);
+    add_timeout(l, ADMIN_GROUP_SESSION, shown.session_ms,
+                own.session_ms != 0 ? b->config->kafka_group_session_ms : 0,
+                "A member of KIP-848 is removed after this time without a heartbeat.");
+    add_timeout(l, ADMIN_GROUP_HEARTBEAT, shown.heartbeat_ms,
+                own.heartbeat_ms != 0 ? b->config->kafka_group_heartbeat_ms : 0,
+                "The time between the heartbeats of a member of KIP-848.");
+}
+
 /* --- Brokers --- */
 
 static void add_text(struct listing *l, const char *name, enum topic_setting_type type,
@@ -187,6 +225,24 @@ static void add_transaction_settings(struct listing *l)
              "A partition asks the coordinator before a transaction's first batch.");
 }
 
+static void add_group_limits(struct listing *l)
+{
+    const struct broker *b = l->request->broker;
+    add_number(l, "group.consumer.session.timeout.ms", b->config->kafka_group_session_ms,
+               "Follows kafka.group_session_ms.");
+    add_number(l, "group.consumer.heartbeat.interval.ms", b->config->kafka_group_heartbeat_ms,
+               "Follows kafka.group_heartbeat_ms.");
+    add_number(l, "group.consumer.max.session.timeout.ms", b->config->kafka_group_session_ms_max,
+               "Follows kafka.group_session_ms_max.");
+    add_number(l, "group.max.session.timeout.ms", b->config->kafka_group_session_ms_max,
+               "Follows kafka.group_session_ms_max.");
+    add_number(l, "group.consumer.max.size", group_members_max(b),
+               "Follows kafka.group_members_max.");
+    add_number(l, "group.max.size", group_members_max(b), "Follows kafka.group_members_max.");
+    add_number(l, "offset.metadata.max.bytes", group_metadata_bytes_max(b),
+               "Follows kafka.offset_metadata_bytes_max.");
+}
+
 static void add_broker_settings(struct listing *l, int32_t id)
 {
     const struct broker *b = l->request->broker;
@@ -205,6 +261,7 @@ static void add_broker_settings(struct listing *l, int32_t id)
                "Follows kafka.auto_partitions.");
     add_number(l, "default.replication.factor", cluster_replicas_now(&b->cluster_view.cluster),
                "Follows log.replicas, up to the number of nodes.");
+    add_group_limits(l);
     add_number(l, "group.initial.rebalance.delay.ms", config->kafka_group_delay_ms,
                "Follows kafka.group_delay_ms.");
     add_number(l, "offsets.retention.minutes", config->log_group_retain_ms / MS_PER_MINUTE,
@@ -249,6 +306,8 @@ static void describe_resource(struct kafka_request *r, size_t i)
                      "a request names at most %d settings of a resource", KEYS_MAX);
     } else if (type == ADMIN_RESOURCE_TOPIC) {
         describe_topic(&l);
+    } else if (type == ADMIN_RESOURCE_GROUP) {
+        describe_group(&l);
     } else if (type == ADMIN_RESOURCE_BROKER || type == ADMIN_RESOURCE_BROKER_LOGGER) {
         describe_broker(&l);
     } else {

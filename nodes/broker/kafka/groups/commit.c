@@ -3,6 +3,7 @@
 #include <sys/param.h>
 
 #include "base/logging.h"
+#include "nodes/broker/groups/settings.h"
 #include "nodes/broker/kafka/groups/lookup.h"
 #include "nodes/broker/kafka/handlers.h"
 #include "nodes/broker/kafka/slices.h"
@@ -10,6 +11,7 @@
 
 #define COMMIT_BYTES_MAX        (4u << 20) /* of the batch */
 #define HAS_EPOCH_SINCE         9
+#define HAS_TOPIC_IDS_SINCE     10
 #define TXN_KNOWS_LOADING_SINCE 2
 #define TXN_ADDS_GROUP_SINCE    5 /* KIP-890 */
 #define COMPLAIN_NS             10000000000u
@@ -57,6 +59,7 @@ static void mirror_partitions(struct kafka_request *r)
     for (size_t i = 0; i < out->n_topics; i++) {
         struct kafka_offset_commit_response_topic *t = &out->topics[i];
         t->name = in->topics[i].name;
+        t->topic_id = in->topics[i].topic_id;
         (void)KAFKA_ALLOC(&r->arena, t, partitions, in->topics[i].n_partitions);
         for (size_t k = 0; k < t->n_partitions; k++) {
             t->partitions[k].partition_index = in->topics[i].partitions[k].partition_index;
@@ -64,13 +67,26 @@ static void mirror_partitions(struct kafka_request *r)
     }
 }
 
-static bool has_held_all(const struct kafka_offset_commit_request *in,
-                         const struct managed_group *g)
+/* NULL: no topic has its id. So a late commit can't reach a new topic with the same name. */
+static const char *name_of(const struct commit *c,
+                           const struct kafka_offset_commit_request_topic *t)
 {
+    if (c->claim.id != NULL || c->request->header.api_version < HAS_TOPIC_IDS_SINCE) {
+        return t->name;
+    }
+    const struct topic *topic = broker_topic_with_id(c->request->broker, t->topic_id.bytes);
+    return topic != NULL && !topic->hidden ? topic->name : NULL;
+}
+
+static bool has_held_all(const struct commit *c, const struct managed_group *g)
+{
+    const struct kafka_offset_commit_request *in = c->in;
     const struct managed_member *m = managed_find(g, in->member_id);
     for (size_t i = 0; i < in->n_topics; i++) {
         const struct kafka_offset_commit_request_topic *t = &in->topics[i];
-        const struct group_topic *topic = group_state_find_topic(g->state, t->name);
+        const char *name = name_of(c, t);
+        const struct group_topic *topic =
+            name != NULL ? group_state_find_topic(g->state, name) : NULL;
         for (size_t k = 0; k < t->n_partitions; k++) {
             if (!managed_has_held(m, topic, (uint32_t)t->partitions[k].partition_index,
                                   in->generation_id_or_member_epoch)) {
@@ -102,7 +118,7 @@ static int16_t check_sender(const struct kafka_request *r, struct groups_part *p
     if (managed != NULL) {
         int16_t error = managed_may_commit(
             managed, &sender, c->claim.id != NULL || r->header.api_version >= HAS_EPOCH_SINCE);
-        if (error == KAFKA_STALE_MEMBER_EPOCH && has_held_all(in, managed)) {
+        if (error == KAFKA_STALE_MEMBER_EPOCH && has_held_all(c, managed)) {
             return KAFKA_NONE;
         }
         return error;
@@ -127,7 +143,7 @@ static int16_t add_partition(struct commit *c, const struct topic *topic,
     if (topic == NULL || partition >= topic->partitions) {
         return KAFKA_UNKNOWN_TOPIC_OR_PARTITION;
     }
-    if (p->committed_metadata.len > GROUP_METADATA_MAX) {
+    if (p->committed_metadata.len > group_metadata_bytes_max(c->request->broker)) {
         return KAFKA_OFFSET_METADATA_TOO_LARGE;
     }
     if (is_too_large(c)) {
@@ -157,12 +173,19 @@ static bool take_partition(struct kafka_request *r, size_t i, size_t k)
     if (k == t->n_partitions) {
         return true;
     }
+    const char *name = name_of(c, t);
+    if (name == NULL) {
+        for (; k < t->n_partitions; k++) {
+            out->topics[i].partitions[k].error_code = KAFKA_UNKNOWN_TOPIC_ID;
+        }
+        return true;
+    }
     if (k == 0) {
-        c->may_read = kafka_allows(r, ACCESS_READ, ACCESS_TOPIC, t->name);
+        c->may_read = kafka_allows(r, ACCESS_READ, ACCESS_TOPIC, name);
     }
     int16_t error = KAFKA_TOPIC_AUTHORIZATION_FAILED;
     if (c->may_read) {
-        error = add_partition(c, broker_topic(r->broker, t->name), &t->partitions[k]);
+        error = add_partition(c, broker_topic(r->broker, name), &t->partitions[k]);
     }
     out->topics[i].partitions[k].error_code = error;
     return false;

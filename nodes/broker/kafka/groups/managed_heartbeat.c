@@ -1,6 +1,7 @@
 /* ConsumerGroupHeartbeat. It checks the subscribed names and matches the pattern in slices. Then it
  * changes the group in one piece, and answers when the member is stored. */
 #include "nodes/broker/groups/classic/member.h"
+#include "nodes/broker/groups/settings.h"
 #include "nodes/broker/groups/share.h"
 #include "nodes/broker/kafka/groups/lookup.h"
 #include "nodes/broker/kafka/groups/pattern.h"
@@ -120,6 +121,9 @@ static void apply(struct kafka_request *r)
         return;
     }
     struct managed_group *g = part_managed(part, in->group_id);
+    struct group_timeouts timeouts =
+        group_timeouts_in_effect(r->broker, group_own_timeouts(r->broker, in->group_id));
+    h->beat.session_ms = timeouts.session_ms;
     read_claims(r, g, &h->beat);
     if (has_failed(r)) {
         kafka_reply(r);
@@ -140,7 +144,7 @@ static void apply(struct kafka_request *r)
     out->member_epoch = in->member_epoch;
     if (answer.member != NULL) {
         out->member_epoch = answer.member->epoch;
-        out->heartbeat_interval_ms = MANAGED_HEARTBEAT_MS;
+        out->heartbeat_interval_ms = (int32_t)timeouts.heartbeat_ms;
         if (answer.has_assignment) {
             fill_assignment(r, &answer.member->base);
         }

@@ -11,6 +11,7 @@
 #include "nodes/broker/kafka/slices.h"
 
 #define JOIN_REQUIRES_ID_SINCE 4
+#define JOIN_MAY_SKIP_SINCE    9
 #define LEAVE_HAS_LIST_SINCE   3
 
 /* --- Waiting --- */
@@ -112,7 +113,8 @@ static void on_joined(struct classic_waiter *waiter, const struct classic_joined
         out->protocol_type = answer->group->protocol_type;
         out->protocol_name = answer->group->protocol;
         out->leader = answer->leader;
-        if (answer->assigns) {
+        out->skip_assignment = answer->skips_assignment;
+        if (answer->leads) {
             list_members(r, answer->group);
         }
     }
@@ -185,6 +187,7 @@ static struct classic_join read_join(const struct kafka_request *r,
         .protocols = protocols,
         .n_protocols = in->n_protocols,
         .requires_id = r->header.api_version >= JOIN_REQUIRES_ID_SINCE,
+        .may_skip_assignment = r->header.api_version >= JOIN_MAY_SKIP_SINCE,
         .random = env_random_u64(r->broker->env),
     };
 }

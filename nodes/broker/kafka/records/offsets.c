@@ -7,11 +7,17 @@
 #include "nodes/broker/kafka/slices.h"
 #include "nodes/broker/topics/epochs.h"
 
-#define TIME_LATEST     (-1)
-#define TIME_EARLIEST   (-2)
-#define TIME_HIGHEST    (-3)
-#define VERSION_HIGHEST 7
-#define CONFIRMING_MAX  64 /* partitions at a time */
+#define TIME_LATEST             (-1)
+#define TIME_EARLIEST           (-2)
+#define TIME_HIGHEST            (-3)
+#define TIME_EARLIEST_LOCAL     (-4)
+#define TIME_LATEST_TIERED      (-5)
+#define TIME_EARLIEST_UPLOAD    (-6)
+#define VERSION_HIGHEST         7
+#define VERSION_EARLIEST_LOCAL  8
+#define VERSION_LATEST_TIERED   9
+#define VERSION_EARLIEST_UPLOAD 11
+#define CONFIRMING_MAX          64 /* partitions at a time */
 
 struct question;
 typedef enum kafka_error (*answer_fn)(struct question *q, const struct replica *r);
@@ -204,19 +210,28 @@ static bool is_search(const struct kafka_request *request, int64_t time)
     return time >= 0 || (time == TIME_HIGHEST && request->header.api_version >= VERSION_HIGHEST);
 }
 
+/* All records are local, so these queries find no offset. */
+static bool asks_for_tiers(int16_t version, int64_t time)
+{
+    return (time == TIME_LATEST_TIERED && version >= VERSION_LATEST_TIERED) ||
+           (time == TIME_EARLIEST_UPLOAD && version >= VERSION_EARLIEST_UPLOAD);
+}
+
 static enum kafka_error answer_offset(struct question *q, const struct replica *r)
 {
     const struct kafka_list_offsets_request_partition *asked = q->asked;
     struct kafka_list_offsets_response_partition *result = q->result;
     struct partition *p = group_partition(r->group);
     enum kafka_error error = KAFKA_NONE;
+    int16_t version = q->inquiry->request->header.api_version;
     if (asked->timestamp == TIME_LATEST) {
         result->offset = readable_end(q, p);
-    } else if (asked->timestamp == TIME_EARLIEST) {
+    } else if (asked->timestamp == TIME_EARLIEST ||
+               (asked->timestamp == TIME_EARLIEST_LOCAL && version >= VERSION_EARLIEST_LOCAL)) {
         result->offset = partition_start_offset(p).v;
     } else if (q->is_search) {
         error = find_record(q, p);
-    } else { /* the queries of later versions */
+    } else if (!asks_for_tiers(version, asked->timestamp)) {
         error = KAFKA_UNSUPPORTED_VERSION;
     }
     if (error != KAFKA_NONE) {
@@ -225,7 +240,7 @@ static enum kafka_error answer_offset(struct question *q, const struct replica *
     if (result->offset >= 0) {
         result->leader_epoch = records_epoch(r);
     }
-    if (q->inquiry->request->header.api_version == 0) {
+    if (version == 0) {
         set_old_style(q, p);
     }
     return KAFKA_NONE;

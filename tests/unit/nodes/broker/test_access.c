@@ -17,6 +17,7 @@
 #include "nodes/broker/access/password.h"
 #include "nodes/broker/broker_priv.h"
 #include "nodes/broker/cluster/file.h"
+#include "nodes/broker/groups/settings.h"
 
 #define GOLDEN_FILE "tests/golden/broker/cluster_v1_access.bin"
 #define GOLDEN_MAX  4096
@@ -429,33 +430,105 @@ static void group_poll__is_refused_for_a_hidden_topic(void **state)
     assert_string_equal(err.text, "user app lacks the right describe on topic orders");
 }
 
-static void golden_file__has_users_rules_and_quotas(void **state)
+/* Replaces the cluster with that of the file. WEIR_WRITE_GOLDEN first writes a missing one. */
+static void load_golden(const char *path)
 {
     struct bytes file;
     uint64_t id = 0;
-    (void)state;
-    RULE(ACCESS_ALL, "shop.", .prefixed = true);
-    RULE(ACCESS_WRITE, "shop.tax", .deny = true, .host = "10.0.0.7", .user = ACCESS_EVERY);
-    set_quota("app", 1000);
     bytes_init(&file, GOLDEN_MAX);
     cluster_encode(cluster, 1, &file);
-    if (getenv("WEIR_WRITE_GOLDEN") != NULL) {
-        FILE *out = fopen(GOLDEN_FILE, "we");
+    FILE *out = getenv("WEIR_WRITE_GOLDEN") != NULL ? fopen(path, "wxe") : NULL;
+    if (out != NULL) {
         assert_int_equal(fwrite(file.data, 1, file.len, out), file.len);
         assert_int_equal(fclose(out), 0);
     }
-    assert_int_equal(remove_user("app"), 0);
-    FILE *in = fopen(GOLDEN_FILE, "re");
+    access_table_release(cluster->access);
+    cluster->access = NULL;
+    FILE *in = fopen(path, "re");
     assert_non_null(in);
     bytes_reset(&file);
     file.len = fread(bytes_reserve(&file, GOLDEN_MAX), 1, GOLDEN_MAX, in);
     (void)fclose(in);
     assert_int_equal(cluster_decode(cluster, file.data, file.len, &id, NULL), 0);
+    bytes_close(&file);
+}
+
+static void golden_file__has_users_rules_and_quotas(void **state)
+{
+    (void)state;
+    RULE(ACCESS_ALL, "shop.", .prefixed = true);
+    RULE(ACCESS_WRITE, "shop.tax", .deny = true, .host = "10.0.0.7", .user = ACCESS_EVERY);
+    set_quota("app", 1000);
+    load_golden(GOLDEN_FILE);
     memset(&broker.access, 0, sizeof(broker.access));
     assert_true(log_in("app", "word", &app) > 1 && cluster->access->has_decoy);
     assert_true(may(ACCESS_DELETE, "shop.tax") && !may(ACCESS_WRITE, "shop.tax"));
     assert_in_range(access_charge(&broker, &app, ACCESS_PRODUCED, 2000), 999, 1001);
-    bytes_close(&file);
+}
+
+static int set_group(const char *name, uint32_t session_ms, uint32_t heartbeat_ms)
+{
+    Weir__AccessGroup group = WEIR__ACCESS_GROUP__INIT;
+    Weir__AccessGroupChange change = WEIR__ACCESS_GROUP_CHANGE__INIT, *list[] = {&change};
+    Weir__AccessChange m = WEIR__ACCESS_CHANGE__INIT;
+    group.name = message_text(name);
+    group.session_ms = session_ms;
+    group.heartbeat_ms = heartbeat_ms;
+    change.group = &group;
+    change.sets_session = change.sets_heartbeat = true;
+    m.groups = list;
+    m.n_groups = 1;
+    return submit(&m);
+}
+
+static void golden_file__has_settings_of_groups(void **state)
+{
+    (void)state;
+    cluster->level = ACCESS_GROUPS_LEVEL;
+    assert_int_equal(set_group("shop", 0, 50000), 0);
+    assert_int_equal(set_group("billing", 60000, 0), 0);
+    load_golden("tests/golden/broker/cluster_v1_groups.bin");
+    assert_int_equal(group_own_timeouts(&broker, "billing").session_ms, 60000);
+    struct group_timeouts own = group_own_timeouts(&broker, "shop");
+    assert_int_equal(own.heartbeat_ms, 50000);
+    assert_int_equal(group_timeouts_in_effect(&broker, own).heartbeat_ms, 15000);
+}
+
+static void groups__get_settings_and_higher_limits_only_after_the_upgrade(void **state)
+{
+    (void)state;
+    config.kafka_group_members_max = 2000;
+    config.kafka_offset_metadata_bytes_max = 9000;
+    cluster->level = ACCESS_GROUPS_LEVEL - 1;
+    assert_int_equal(set_group("shop", 60000, 0), WEIR_EVERSION);
+    assert_int_equal(group_members_max(&broker), 1000);
+    assert_int_equal(group_metadata_bytes_max(&broker), 4096);
+    cluster->level++;
+    assert_int_equal(group_members_max(&broker), 2000);
+    assert_int_equal(group_metadata_bytes_max(&broker), 9000);
+}
+
+static void groups__are_limited_and_reuse_their_slots(void **state)
+{
+    struct cluster_record record;
+    struct meta_plan plan = {0};
+    (void)state;
+    cluster->level = ACCESS_GROUPS_LEVEL;
+    cluster_record_init(&record);
+    planned = cluster->access;
+    for (uint32_t slot = 0; slot < ACCESS_GROUPS_MAX; slot++) {
+        struct access_group group = {.session_ms = 9000 + slot};
+        (void)snprintf(group.name, sizeof(group.name), "g%u", slot);
+        access_put_group(&record, slot, &group);
+        __wrap_meta_plan_put(&plan, &record);
+    }
+    cluster->access = planned;
+    cluster_record_close(&record);
+    assert_int_equal(set_group("more", 60000, 0), WEIR_ETOOBIG);
+    assert_int_equal(set_group("g7", 0, 0), 0);
+    assert_int_equal(set_group("more", 60000, 0), 0);
+    assert_int_equal(group_own_timeouts(&broker, "g7").session_ms, 0);
+    assert_int_equal(group_own_timeouts(&broker, "g70").session_ms, 9070);
 }
 
 static void prefixes__are_found_between_other_rules(void **state)
@@ -533,6 +606,9 @@ int main(void)
         TEST(native_requests__need_a_right_or_the_secret),
         TEST(native_transactions__need_the_right_to_their_name),
         TEST(group_poll__is_refused_for_a_hidden_topic),
+        TEST(golden_file__has_settings_of_groups),
+        TEST(groups__get_settings_and_higher_limits_only_after_the_upgrade),
+        TEST(groups__are_limited_and_reuse_their_slots),
         TEST(golden_file__has_users_rules_and_quotas),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -27,7 +27,7 @@ struct client {
     char id[CLASSIC_MEMBER_ID_MAX + 1];
     const char *protocols[2];
     struct classic_data metadata;
-    bool is_old; /* does not know MEMBER_ID_REQUIRED */
+    bool is_old; /* does not know MEMBER_ID_REQUIRED and KIP-814 */
     enum phase phase;
     int result; /* of its last join or sync */
     int32_t generation;
@@ -71,7 +71,7 @@ static void on_joined(struct classic_waiter *waiter, const struct classic_joined
     }
     self->phase = SYNC;
     self->generation = answer->group->generation;
-    self->assigns = answer->assigns;
+    self->assigns = answer->leads && !answer->skips_assignment;
     self->n_members = 0;
     LIST_FOREACH(it, &answer->group->members)
     {
@@ -120,6 +120,7 @@ static int join_once(struct client *self)
                                    .protocols = protocols,
                                    .n_protocols = self->protocols[1] != NULL ? 2 : 1,
                                    .requires_id = !self->is_old,
+                                   .may_skip_assignment = !self->is_old,
                                    .random = UINT64_C(0x0123456789abcdef)};
     self->result = WAITING;
     self->phase = JOIN;
@@ -220,7 +221,7 @@ static int set_up(void **state)
 {
     (void)state;
     now = 1000 * MS;
-    host = (struct classic_host){.delay_ms = 1000};
+    host = (struct classic_host){.limits = {CLASSIC_MEMBERS_MAX, SESSION_MS}, .delay_ms = 1000};
     group = classic_new(&host, "g");
     bytes_init(&stored, 8U << 20);
     bytes_init(&proposed, 8U << 20);

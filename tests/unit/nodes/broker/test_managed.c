@@ -1,4 +1,5 @@
 /* Groups of KIP-848, without a broker. */
+#include <assert.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -16,6 +17,9 @@
 #include "proto/kafka/errors.h"
 
 #define MS           UINT64_C(1000000)
+#define SESSION_MS   45000
+#define HEARTBEAT_MS 5000
+#define MEMBERS_MAX  1000
 #define REBALANCE_MS 20000
 #define TOPICS       3u /* "a" to "c"; a set of partitions has a byte for each */
 #define CLIENTS      6u
@@ -40,6 +44,7 @@ static struct {
 static struct client clients[CLIENTS];
 static struct managed_group *group;
 static struct group_view view;
+static uint32_t session_ms; /* of the group */
 static struct classic_host classic_host;
 static uint64_t now, seed, topics_version;
 static bool has_faults, is_lagging;
@@ -134,6 +139,8 @@ static int set_up(void **state)
         topics[i].n_partitions = 4;
     }
     now = MS;
+    session_ms = SESSION_MS;
+    host.limits = classic_host.limits = (struct classic_limits){MEMBERS_MAX, SESSION_MS};
     has_faults = is_lagging = false;
     classic_host.serial = 0;
     group_view_init(&view);
@@ -194,8 +201,11 @@ static uint32_t list_owned(const struct client *c, uint32_t topic, int32_t ret_p
 
 static int16_t beat(struct client *c)
 {
-    struct managed_beat b = {
-        .sender = sender_of(c), .client_id = "c", .host = "h:1", .rebalance_ms = -1};
+    struct managed_beat b = {.session_ms = session_ms,
+                             .sender = sender_of(c),
+                             .client_id = "c",
+                             .host = "h:1",
+                             .rebalance_ms = -1};
     struct managed_answer answer;
     struct managed_claim claims[TOPICS];
     int32_t partitions[TOPICS][8];
@@ -271,7 +281,7 @@ static int16_t classic_beat(struct client *c)
     struct classic_join join = {.sender = sync.sender,
                                 .client_id = "c",
                                 .host = "h:1",
-                                .session_ms = MANAGED_SESSION_MS,
+                                .session_ms = SESSION_MS,
                                 .protocol_type = "consumer",
                                 .protocols = &protocol,
                                 .n_protocols = 1};
@@ -318,7 +328,7 @@ static void settle(void)
                 step(c);
             }
         }
-        now += MANAGED_HEARTBEAT_MS * MS;
+        now += HEARTBEAT_MS * MS;
         managed_tick(group, now);
     }
     assert_true(store());
@@ -422,15 +432,16 @@ static void managed__takes_thousands_of_topics_and_a_thousand_members(void **sta
     for (unsigned i = 0; i < 2500; i++) {
         (void)snprintf(names[i], sizeof(names[i]), "a%04u", i);
     }
-    for (unsigned i = 0; i <= CLASSIC_MEMBERS_MAX; i++) {
-        size_t len = i + 2 < CLASSIC_MEMBERS_MAX ? sizeof(names[0]) : sizeof(names);
-        struct managed_beat b = {.sender = {names[i], "", MANAGED_JOIN},
+    for (unsigned i = 0; i <= MEMBERS_MAX; i++) {
+        size_t len = i + 2 < MEMBERS_MAX ? sizeof(names[0]) : sizeof(names);
+        struct managed_beat b = {.session_ms = session_ms,
+                                 .sender = {names[i], "", MANAGED_JOIN},
                                  .client_id = "",
                                  .host = "",
                                  .subscription.names = {(const char *)names, len},
                                  .owned = &none};
         assert_int_equal(managed_heartbeat(group, &b, now, &answer),
-                         i < CLASSIC_MEMBERS_MAX ? KAFKA_NONE : KAFKA_GROUP_MAX_SIZE_REACHED);
+                         i < MEMBERS_MAX ? KAFKA_NONE : KAFKA_GROUP_MAX_SIZE_REACHED);
     }
     assert_true(store());
     fail_over();
@@ -441,6 +452,27 @@ static void managed__takes_thousands_of_topics_and_a_thousand_members(void **sta
     }
     assert_int_equal(n, 2499 * 4 / 2);
 }
+
+static void managed__stores_a_changed_session_and_keeps_members_beyond_a_lowered_limit(void **state)
+{
+    (void)state;
+    start(0, "one", 1);
+    start(1, "two", 1);
+    settle();
+    session_ms = 10 * SESSION_MS;
+    assert_int_equal(beat(&clients[0]), KAFKA_NONE);
+    assert_true(store());
+    host.limits.members_max = 1;
+    fail_over();
+    assert_int_equal(group->state->n_members, 2);
+    managed_tick(group, now + (session_ms - 1) * MS);
+    assert_int_equal(group->state->n_members, 1);
+    managed_tick(group, now + session_ms * MS);
+    assert_int_equal(group->state->n_members, 0);
+}
+
+static_assert(CLASSIC_MEMBERS_MAX * (sizeof(struct managed_member) + 64) <= CLASSIC_GROUP_BYTES_MAX,
+              "the highest limit of members can be reached");
 
 static void mixed__keeps_partitions_through_both_changes_of_the_protocol(void **state)
 {
@@ -538,7 +570,8 @@ static void managed__keeps_matches_that_it_cannot_replace(void **state)
     struct managed_answer answer;
     (void)state;
     step(start(0, "", 0));
-    struct managed_beat b = {.sender = sender_of(&clients[0]),
+    struct managed_beat b = {.session_ms = session_ms,
+                             .sender = sender_of(&clients[0]),
                              .rebalance_ms = -1,
                              .subscription = {.pattern = {".", 2}, .matches = {"a", 2}}};
     assert_int_equal(managed_heartbeat(group, &b, now, &answer), KAFKA_NONE);
@@ -625,7 +658,8 @@ static void managed__reads_and_writes_the_golden_file(void **state)
     step(a);
     start(1, "", 1)->is_classic = true;
     step(&clients[1]);
-    struct managed_beat b = {.sender = sender_of(a),
+    struct managed_beat b = {.session_ms = session_ms,
+                             .sender = sender_of(a),
                              .rack = "r",
                              .rebalance_ms = -1,
                              .subscription = {.pattern = {"b.*", 4}, .matches = {"b", 2}}};
@@ -712,6 +746,7 @@ int main(void)
         TEST(managed__keeps_the_range_of_a_static_member),
         TEST(managed__follows_topics_but_not_a_coordinator_that_lags),
         TEST(managed__takes_thousands_of_topics_and_a_thousand_members),
+        TEST(managed__stores_a_changed_session_and_keeps_members_beyond_a_lowered_limit),
         TEST(mixed__keeps_partitions_through_both_changes_of_the_protocol),
         TEST(managed__knows_since_when_a_partition_is_held),
         TEST(mixed__ignores_the_claims_of_a_fresh_id),
