@@ -2,7 +2,7 @@
 // appended columns of tables are compatible.
 import type { Value } from './run.mts';
 
-const RANDOM = /\b(?:wt|wr|live|whsec)_[\w+/=-]{20,}|[0-9a-f]{16,}/g;
+const RANDOM = /\b(?:wt|wr|live|whsec)_[\w+/=-]{20,}|[\w-]{32,}|[0-9a-f]{16,}/g;
 const DATE = /\d{4}-?\d\d-?\d\d[ T]\d\d:?\d\d(:?\d\d(\.\d+)?)?/g;
 const COLUMN_GAP = /\S {2,}\S/;
 const RUN_MS_MAX = 30 * 60_000;
@@ -75,7 +75,9 @@ export class Comparison {
     const made = digits(new Date(this.rules.madeMs).toISOString());
     return this.maskIds(text)
       .replace(DATE, (date) => (digits(date) >= made ? date.replace(/\d/g, '0') : date))
-      .replace(/\b\d{13}\b/g, (ms) => (Number(ms) > this.rules.madeMs ? '<time>' : ms));
+      .replace(/\b\d{10}(\d{3})?\b/g, (time) =>
+        Number(time.padEnd(13, '0')) > this.rules.madeMs ? '<time>' : time,
+      );
   }
 
   private ofLists(place: string, old: Value[], now: Value[]) {

@@ -17,7 +17,15 @@ export const VARYING: Listed[] = [
     'Elections and background tasks add entries to the log.',
     /weir (cluster status|log (verify|scrub|describe) records) \.out$/,
     /weir (cluster status|log (verify|scrub|describe)|backup run) .*(index|term|bytes|entries|watermark|connections)$/,
+    /^(?!stored|restored: kafka).*\.offset$/,
+    /kafka .*\.leader_epoch$/,
   ],
+  [
+    'They are random.',
+    /kafka CreateTopics .*topic_id$/,
+    /kafka (InitProducerId|ListTransactions) .*producer_id$/,
+  ],
+  ['Webhooks are retried in the background.', /^(no quorum|restored): .*\.deliveries$/],
 ];
 
 /** Routes and commands of which at most a refusal is compared. */

@@ -26,7 +26,8 @@ export const ROUTES: Route[] = Object.entries(paths).flatMap(([path, operations]
 const nameSet = (names: string[]) => Object.fromEntries(names.map((name) => [name, true]));
 
 function bodyOf(path: string, type: string, bytes: Buffer): Value {
-  if (/^(image|video|audio)/.test(type)) return createHash('sha256').update(bytes).digest('base64');
+  if (/^(image|video|audio)/.test(type))
+    return createHash('sha256').update(bytes).digest().readUInt32BE();
   const text = bytes.toString();
   if (path === '/metrics') return nameSet(text.match(/^# TYPE .*/gm) ?? []);
   if (path === '/api/openapi.json') return nameSet(Object.keys(JSON.parse(text).paths));
