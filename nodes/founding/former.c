@@ -5,6 +5,7 @@
 #include <sys/param.h>
 
 #include "config/release.h"
+#include "nodes/broker/access/table.h"
 #include "nodes/broker/cluster/cluster.h"
 
 struct former {
@@ -120,6 +121,9 @@ void former_set_finalized(struct former *former, bool is_finalized)
     if (former != NULL) {
         struct cluster *c = &former->cluster;
         c->level = is_finalized ? CLUSTER_LEVEL : MIN(c->level, PREVIOUS_LOG_LEVEL);
+        if (c->level < ACCESS_GROUPS_LEVEL && c->access != NULL) {
+            access_groups_clear(&c->access->groups);
+        }
     }
 }
 

@@ -9,7 +9,8 @@
 #include "proto/groups.pb-c.h"
 #include "proto/messages.h"
 
-#define GROUP_RECORD_MAX 8192
+#define GROUP_RECORD_MAX      65536 /* holds an offset with the longest metadata */
+#define PREVIOUS_METADATA_MAX 4096  /* the previous release ignores an offset with more */
 
 struct copy {
     struct restore *restore;
@@ -95,6 +96,16 @@ static bool lacks_topic(const struct copy *c, const Weir__GroupsRecord *m)
            topic_source(c->restore, m->offset->topic, m->offset->partition) == NULL;
 }
 
+/* False: it is unchanged. */
+static bool drop_long_metadata(const struct copy *c, Weir__GroupOffset *offset)
+{
+    if (c->restore->is_finalized || offset->metadata.len <= PREVIOUS_METADATA_MAX) {
+        return false;
+    }
+    offset->metadata.len = 0;
+    return true;
+}
+
 /* In a backup of an older version, a group may have committed an offset that the
  * backup lacks. It would then skip new records, or fail. False: it is unchanged. */
 static bool adjust(const struct copy *c, Weir__GroupsRecord *m)
@@ -110,10 +121,11 @@ static bool adjust(const struct copy *c, Weir__GroupsRecord *m)
     if (m->body_case != WEIR__GROUPS_RECORD__BODY_OFFSET) {
         return false;
     }
+    bool has_changed = drop_long_metadata(c, m->offset);
     const struct backup_partition *read =
         topic_source(c->restore, m->offset->topic, m->offset->partition);
     if (read == NULL || m->offset->offset <= read->end) {
-        return false;
+        return has_changed;
     }
     m->offset->offset = read->end;
     return true;

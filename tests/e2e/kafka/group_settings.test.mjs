@@ -278,6 +278,8 @@ test("a group's settings are restored from a backup", async (t) => {
     'the setting',
     async () => (await settingsOf('saved', restored.nodes[0]))[0][0] === 300_000,
   );
+  // The offset with the long metadata is lowered to the topic's end.
+  assert.deepEqual(await new Client(restored).committed('notes', 'orders'), [0, 0]);
 });
 
 test('DescribeCluster 2 lists the brokers of a stopped node as fenced', async () => {
