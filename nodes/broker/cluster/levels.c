@@ -45,16 +45,17 @@ static int raise_to(struct controller *k, uint32_t level, const struct controlle
 
 /* A new cluster lacks a level if a founder's link was down at the bootstrap. It has no earlier
  * release to return to. */
-static bool is_new(const struct cluster *c)
+static bool is_new(const struct controller *k)
 {
-    return c->level == 0 && c->has_new_defaults && !c->refounded;
+    const struct cluster *c = cluster_of(k);
+    return c->level == 0 && !c->refounded && (c->id == k->bootstrap_id || c->has_new_defaults);
 }
 
 /* The highest level that needs no finalization. */
 static uint32_t immediate_level(const struct controller *k)
 {
     const struct cluster *c = cluster_of(k);
-    uint32_t level = is_new(c) ? CLUSTER_LEVEL : PREVIOUS_LOG_LEVEL;
+    uint32_t level = is_new(k) ? CLUSTER_LEVEL : PREVIOUS_LOG_LEVEL;
     while (level > c->level && controller_older_node(k, level) != NULL) {
         level--;
     }
@@ -238,7 +239,7 @@ struct upgrade levels_describe_upgrade(const struct controller *k)
     if (c->level >= CLUSTER_LEVEL) {
         return (struct upgrade){.phase = UPGRADE_FINALIZED};
     }
-    if (is_new(c) && !has_older_node(k)) {
+    if (is_new(k) && !has_older_node(k)) {
         return (struct upgrade){.phase = UPGRADE_UNKNOWN};
     }
     struct upgrade upgrade = {.phase = UPGRADE_ROLLING, .blocker = k->upgrade_blocker};

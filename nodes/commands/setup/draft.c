@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/address.h"
+#include "config/newer_options.h"
 #include "nodes/commands/setup/files.h"
 
 void draft_put(struct draft *d, const char *option, const char *value)
@@ -138,6 +139,20 @@ int draft_finish(struct draft *d, struct error *err)
     return rc == 0 ? draft_check_ports(&d->config, err) : rc;
 }
 
+/* A node may join while an upgrade can still be rolled back. */
+static int write_text(const struct draft *d, struct error *err)
+{
+    const struct machine *m = d->machine;
+    struct bytes marked;
+    bytes_init(&marked, SIZE_MAX);
+    newer_options_mark((const char *)d->text.data, &marked);
+    int rc = bytes_error(&marked) == 0
+                 ? files_write(m, m->config, marked.data, marked.len, FILE_SHARED, err)
+                 : error_set(err, WEIR_ENOMEM, "%s: out of memory", m->config);
+    bytes_close(&marked);
+    return rc;
+}
+
 int draft_write(const struct draft *d, struct error *err)
 {
     const struct machine *m = d->machine;
@@ -145,7 +160,7 @@ int draft_write(const struct draft *d, struct error *err)
     if (rc == 0 && config_has_tls(&d->config)) {
         rc = files_make_certificate(m, config_self(&d->config), err);
     }
-    return rc == 0 ? files_write(m, m->config, d->text.data, d->text.len, FILE_SHARED, err) : rc;
+    return rc == 0 ? write_text(d, err) : rc;
 }
 
 void draft_tell_kafka(const struct draft *d)

@@ -779,6 +779,11 @@ command('cluster partitions', async (run, t) => {
   assert.match(await divided.cli('cluster', 'homes'), /2 partitions/);
 });
 
+command('cluster finalize', async (run) => {
+  assert.match(await run(), /^The upgrade is finalized/);
+  assert.deepEqual(JSON.parse(await run('--json')), { done: 'finalized' });
+});
+
 command('cluster recover', async (run) => {
   for (const node of cluster.nodes) await node.kill('SIGTERM');
   assert.match(await run({ input: 'yes\n' }), /^notes-0 +3 [^]*^Recovered as cluster/m);
