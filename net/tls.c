@@ -345,10 +345,12 @@ static void refuse(struct stream *s, const char *reason)
         tls_stream_close(&s->base, NULL, NULL);
         return;
     }
+    /* A dying server, or its proxy, closes without a byte. It has not refused this client. */
+    int status = s->ended && s->greeting == GREETING_NONE ? WEIR_ECLOSED : WEIR_EAUTH;
     s->ended = true;
     env_connect_cb cb = s->connect_cb;
     s->connect_cb = NULL;
-    cb(&s->base, WEIR_EAUTH);
+    cb(&s->base, status);
 }
 
 static void established(struct stream *s)

@@ -5,8 +5,9 @@
  * contract of base/env.h. Between nodes, a stream is handed over, or connected, only when both
  * sides have presented a certificate signed by the cluster's CA, and the server's names the dialled
  * host. A handshake that fails, or exceeds TLS_HANDSHAKE_US, is WEIR_EAUTH to the client and a line
- * in the log on both sides. Sockets only: clock, timers and disk are the wrapped env's. A slow peer
- * costs at most 128 KiB of encrypted bytes. Loop thread only. */
+ * in the log on both sides. A server that closes before its first byte is WEIR_ECLOSED.
+ * Sockets only: clock, timers and disk are the wrapped env's. A slow peer costs at most 128 KiB of
+ * encrypted bytes. Loop thread only. */
 #ifndef NET_TLS_H
 #define NET_TLS_H
 

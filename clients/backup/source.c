@@ -13,6 +13,7 @@
 #include "clients/blocking/network.h"
 #include "clients/log/binding.h"
 #include "clients/log/copying.h"
+#include "clients/log/refusal.h"
 #include "config/origin.h"
 #include "config/records_only.h"
 #include "store/store.h"
@@ -635,6 +636,7 @@ static int connect_clients(struct cluster_source *c, struct error *err)
     if (rc != 0) {
         return rc;
     }
+    client_ignore_refusals(c->client); /* wait_for_link reports them */
     return http_client_new_over(blocking_env(), o->sockets != NULL ? o->sockets : blocking_env(),
                                 &c->http, err);
 }

@@ -36,7 +36,7 @@ void client_kick(struct weir_client *c)
 
 /* --- Brokers --- */
 
-static struct client_broker *broker_of(struct weir_client *c, uint32_t node_id, uint32_t shard)
+struct client_broker *client_broker_of(struct weir_client *c, uint32_t node_id, uint32_t shard)
 {
     for (unsigned i = 0; i < c->n_brokers && node_id != 0; i++) {
         struct client_broker *b = c->brokers[i];
@@ -50,7 +50,7 @@ static struct client_broker *broker_of(struct weir_client *c, uint32_t node_id, 
 struct client_broker *client_leader_of(struct weir_client *c, const struct client_partition *p)
 {
     client_use(c, p);
-    struct client_broker *leader = broker_of(c, p->leader_id, p->shard);
+    struct client_broker *leader = client_broker_of(c, p->leader_id, p->shard);
     if (leader == NULL || !leader->ready) {
         (void)client_topic_doubt(p->topic);
     }
@@ -97,6 +97,7 @@ static int broker_add(struct weir_client *c, const char *host, uint16_t port, ui
     }
     b->retired = false;
     b->trouble[0] = '\0';
+    b->trouble_code = 0;
     (void)snprintf(b->host, sizeof(b->host), "%s", host);
     b->port = port;
     b->node_id = node_id;
@@ -135,6 +136,7 @@ static void on_link_closed(void *data, struct broker_link *link, const struct er
         (void)snprintf(b->trouble, sizeof(b->trouble), "%s", why->text);
         log_warn("broker_link_closed", "client=%s reason=\"%s\"", b->client->name, why->text);
     }
+    client_refusal_update(b->client);
     redial_later(b);
     /* Requests that waited for this broker try another one. */
     if (!b->client->is_one_of_many) {
@@ -160,6 +162,7 @@ static void on_link_ready(void *data, struct broker_link *link, const Weir__Brok
     b->failures = 0;
     b->trouble[0] = '\0';
     b->trouble_code = 0;
+    client_refusal_update(c);
     ask_metadata(b);
     client_topics_doubt(c); /* their news may have been missed */
     producer_pump_all(c);
@@ -214,7 +217,7 @@ bool client_is_connected(const struct weir_client *client)
 /* A node that has never answered counts from the client's start. */
 static uint64_t heard_ns(struct weir_client *c, uint32_t node_id, bool counts_refusals)
 {
-    const struct client_broker *b = broker_of(c, node_id, 0);
+    const struct client_broker *b = client_broker_of(c, node_id, 0);
     if (b == NULL) {
         return c->created_ns;
     }
@@ -276,7 +279,7 @@ int weir_client_trouble(const struct weir_client *c, const char **ret_text)
 /* Dials a node that moved at its new address, once the old connection is closed. */
 static void dial_node(struct weir_client *c, const struct client_node *n, uint32_t shard)
 {
-    struct client_broker *b = broker_of(c, n->id, shard);
+    struct client_broker *b = client_broker_of(c, n->id, shard);
     uint16_t port = shard_port(n->port, shard);
     if (port == 0 ||
         (b != NULL && (b->link != NULL || (strcmp(b->host, n->host) == 0 && b->port == port)))) {
@@ -440,6 +443,10 @@ static void on_tick(struct env_timer *timer)
         client_refresh(c);
     }
     named_ask(c);
+    const struct error *refusal = client_refusal(c);
+    if (refusal != NULL) {
+        producer_end_all(c, refusal->code);
+    }
     producer_sweep(c, now);
     bool waiting = client_topics_sweep(c, now);
     client_kick(c);

@@ -7,6 +7,7 @@
 #include "clients/log/binding.h"
 #include "clients/log/linger.h"
 #include "clients/log/link.h"
+#include "clients/log/refusal.h"
 #include "clients/log/topic_name.h"
 #include "clients/log/transaction.h"
 #include "clients/log/weir_log.h"
@@ -159,6 +160,7 @@ struct weir_client {
     struct named named;
     struct transaction transaction;
     struct cluster_binding binding;
+    struct client_refusal refusal;
     /* During a `records` callback: its array, and the headers of each record. */
     struct delivery {
         const struct batch_record *records;
@@ -208,6 +210,8 @@ struct weir_client {
 };
 
 /* client.c */
+/* NULL: unknown. */
+struct client_broker *client_broker_of(struct weir_client *c, uint32_t node_id, uint32_t shard);
 /* The broker that leads the partition; NULL: unknown now. */
 struct client_broker *client_leader_of(struct weir_client *c, const struct client_partition *p);
 /* Marks the partition as used, and dials the brokers that may serve it. */

@@ -426,6 +426,11 @@ static void consumer_step(struct weir_consumer *c)
     if (c->paused || c->closed || c->in_callback || client->closing) {
         return;
     }
+    const struct error *refusal = client_refusal(client);
+    if (refusal != NULL) {
+        consumer_fail(c, refusal->code, refusal->text);
+        return;
+    }
     if (c->number == 0 && c->fetch.active && c->target >= 0) {
         return;
     }

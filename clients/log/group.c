@@ -270,8 +270,7 @@ static void on_bounds(struct weir_offsets_req *req, int status)
         return;
     }
     if (status != 0) {
-        ask_bounds(h);
-        return;
+        return; /* retry_bounds asks again */
     }
     if (begins_at_end(h, req->start, req->high_watermark)) {
         /* A member that takes over before our first commit must start here too, not at a later
@@ -610,6 +609,15 @@ static void step(struct env_defer *defer)
     struct weir_group *g = defer->data;
     uint64_t now = env_now_ns(g->client->env);
     if (g->client->closing) {
+        return;
+    }
+    const struct error *refusal = client_refusal(g->client);
+    if (refusal != NULL) {
+        group_commits_end(g, refusal->code);
+        fail(g, refusal->code, refusal->text);
+        if (g->closing) {
+            release(g);
+        }
         return;
     }
     struct client_broker *broker = group_coordinator(g);

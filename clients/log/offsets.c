@@ -123,8 +123,11 @@ static void query_step(struct weir_offsets_req *req)
     struct query *q = query_of(req);
     uint64_t now_ns = env_now_ns(q->client->env);
     struct client_topic *t = q->topic;
+    const struct error *refusal = client_refusal(q->client);
     follow_leader(q);
-    if (client_partition_is_missing(t, q->partition, q->since)) {
+    if (refusal != NULL) {
+        complete(req, refusal->code);
+    } else if (client_partition_is_missing(t, q->partition, q->since)) {
         complete(req, WEIR_ENOTFOUND);
     } else if (now_ns >= q->deadline_ns) {
         complete(req, WEIR_ETIMEOUT);

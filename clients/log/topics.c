@@ -499,6 +499,11 @@ void client_topics_settle(struct weir_client *c)
 
 static void sweep_reqs(struct client_topic *t, uint64_t now_ns)
 {
+    const struct error *refusal = client_refusal(t->client);
+    if (refusal != NULL) {
+        complete_reqs(&t->reqs, refusal->code, 0);
+        return;
+    }
     LIST_FOREACH_SAFE(it, nx, &t->reqs)
     {
         struct weir_topic_req *req = list_entry(it, struct weir_topic_req, link);

@@ -131,7 +131,7 @@ static void step_beginning(struct weir_client *c, uint64_t now_ns)
     struct transaction *t = &c->transaction;
     if (c->named.fenced) {
         transaction_fail(c, named_refusal(c), error_name(named_refusal(c)));
-    } else if (t->granted_ms == t->timeout_ms) {
+    } else if (t->granted_ms == t->timeout_ms && client_refusal(c) == NULL) {
         t->is_required = true;
         answer(c, TRANSACTION_OPEN, 0, "");
         return;
@@ -232,6 +232,11 @@ static void step_ending(struct weir_client *c, uint64_t now_ns)
         finish(c, 0, "");
         return;
     }
+    const struct error *refusal = client_refusal(c);
+    if (refusal != NULL) {
+        give_up(c, refusal->code, refusal->text);
+        return;
+    }
     send_end(c, now_ns); /* also at the deadline: consumers wait for it */
     if (now_ns >= t->deadline_ns) {
         give_up(c, WEIR_ETIMEOUT, "the producer's coordinator did not answer");
@@ -245,6 +250,10 @@ static void step(struct env_defer *defer)
     uint64_t now_ns = env_now_ns(c->env);
     if (c->closing || t->state == TRANSACTION_NONE) {
         return;
+    }
+    const struct error *refusal = client_refusal(c);
+    if (refusal != NULL) {
+        transaction_fail(c, refusal->code, refusal->text);
     }
     if (t->state == TRANSACTION_OPEN) {
         if (t->failure.code != 0 && has_records(c)) {

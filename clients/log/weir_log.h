@@ -9,7 +9,11 @@
  * once. Until timeout_ms, the client resends batches that were refused or have an unknown outcome
  * (a broken link, a failover). A produce completes with WEIR_EUNKNOWN only if no answer came in
  * time. Its record may still be stored, but not behind a record of the same partition that was
- * acknowledged later. */
+ * acknowledged later.
+ *
+ * After the brokers have refused the client for 10 s, its consumers, groups, records and other
+ * requests fail: with WEIR_ECONFIG (a restored or recovered cluster), WEIR_EAUTH (the secret or the
+ * password), WEIR_EVERSION or WEIR_EPROTO (TLS). Brokers that are down are no refusal. */
 #ifndef CLIENTS_LOG_WEIR_LOG_H
 #define CLIENTS_LOG_WEIR_LOG_H
 
@@ -156,8 +160,8 @@ struct weir_consumer_events {
     void (*records)(void *data, struct weir_consumer *c, const struct batch_record *records,
                     unsigned n, int64_t high_watermark);
     /* WEIR_ERANGE: the offset is not (or no longer) in the log; WEIR_ENOTFOUND: no such topic or
-     * partition. The consumer has stopped. Temporary failures (a dead broker) are not reported: it
-     * continues with another broker. */
+     * partition; or a refusal of the client. The consumer has stopped. Temporary failures (a dead
+     * broker) are not reported: it continues with another broker. */
     void (*failed)(void *data, struct weir_consumer *c, int status, const char *text);
     /* Optional: reached the high watermark for the first time. */
     void (*caught_up)(void *data, struct weir_consumer *c, int64_t high_watermark);
@@ -213,7 +217,7 @@ struct weir_group_events {
      * weir_group_done marks these records as processed. */
     void (*records)(void *data, struct weir_group *g, const char *topic, uint32_t partition,
                     const struct batch_record *records, unsigned n, int64_t high_watermark);
-    /* The group has failed (no such topic, a wrong name) and must be closed. */
+    /* The group has failed (no such topic, a wrong name, a refusal) and must be closed. */
     void (*failed)(void *data, struct weir_group *g, int status, const char *text);
 };
 int weir_group_join(struct weir_client *client, const struct weir_group_options *options,

@@ -9,6 +9,7 @@
 #include "base/fault.h"
 #include "base/logging.h"
 #include "clients/log/overload.h"
+#include "clients/log/refusal.h"
 #include "nodes/common/condition.h"
 #include "nodes/common/directory/directory.h"
 #include "nodes/common/homes/in_node.h"
@@ -108,7 +109,12 @@ static int client_open(struct membership *s, struct error *err)
                                           .n_seeds = n,
                                           .secret = config->secret,
                                           .name = name};
-    return weir_client_new(node->env, &options, &node->client, err);
+    int rc = weir_client_new(node->env, &options, &node->client, err);
+    if (rc != 0) {
+        return rc;
+    }
+    client_ignore_refusals(node->client); /* watch.c decides whether the node stops */
+    return 0;
 }
 
 static int membership_start(struct node *node, void **ret_state, struct error *err)

@@ -10,6 +10,7 @@
 #include "clients/blocking/log.h"
 #include "clients/cli/log/histogram.h"
 #include "clients/cli/log/log.h"
+#include "clients/log/refusal.h"
 
 #define WINDOW_MAX     1000000
 #define READ_SIZE      (256u << 10)
@@ -218,6 +219,7 @@ static void count_failure(struct producer *p, int status)
     if (status == WEIR_EFENCED) {
         p->fenced = p->finished = true;
     }
+    p->finished |= client_refusal(p->client) != NULL;
 }
 
 static void on_produced(struct weir_produce *req, int status)
@@ -513,6 +515,10 @@ static enum cli_exit print_summary(const struct producer *p)
     if (p->first_error == WEIR_ERANGE) {
         cli_fail(CLI_FAILED, "--time is outside the topic's message.timestamp.before.max.ms and "
                              "message.timestamp.after.max.ms");
+    }
+    const struct error *refusal = client_refusal(p->client);
+    if (refusal != NULL && p->first_error != 0) {
+        cli_fail(CLI_FAILED, "%s", refusal->text);
     }
     if (p->fenced) {
         return cli_fail(CLI_FAILED, "another producer took the name '%s'; this one can't continue",

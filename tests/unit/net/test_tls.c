@@ -323,6 +323,24 @@ static void tls__certificate_for_another_host_is_refused(void **state)
     assert_int_equal(connect_status, WEIR_EAUTH);
 }
 
+static void close_at_once(struct env_listener *l, struct env_stream *stream)
+{
+    (void)l;
+    env_stream_close(stream, NULL, NULL);
+}
+
+static void tls__server_that_closes_silently_has_not_refused(void **state)
+{
+    (void)state;
+    client_net = net_of_files(dir, dir, "n1");
+    assert_int_equal(env_listen(env, "127.0.0.1", 0, close_at_once, NULL, &listener, NULL), 0);
+    assert_int_equal(env_connect(tls_net_env(client_net), "127.0.0.1", env_listener_port(listener),
+                                 on_connect, NULL, &dialled, NULL),
+                     0);
+    run();
+    assert_int_equal(connect_status, WEIR_ECLOSED);
+}
+
 static void tls__sends_no_root_certificate(void **state)
 {
     (void)state;
@@ -509,6 +527,7 @@ int main(void)
         T(tls__certificate_of_another_authority_is_refused),
         T(tls__server_of_another_authority_is_refused),
         T(tls__certificate_for_another_host_is_refused),
+        T(tls__server_that_closes_silently_has_not_refused),
         T(tls__sends_no_root_certificate),
         T(tls__plain_bytes_are_refused),
         T(tls__reports_wrong_files_by_name),

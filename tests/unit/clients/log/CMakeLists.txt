@@ -8,6 +8,8 @@ weir_test(client_linger SOURCES test_linger.c LIBS broker_harness -Wl,--wrap=env
 weir_test(client_overload SOURCES test_overload.c
   LIBS broker_harness -Wl,--wrap=env_now_ns,--wrap=broker_link_request
   DEPS nodes/broker clients/log log proto config base PKGS libuv)
+weir_test(client_refusal SOURCES test_refusal.c LIBS broker_harness
+  DEPS nodes/broker clients/log log proto config base PKGS libuv)
 weir_test(client_once SOURCES test_once.c proxy.c LIBS broker_harness
   DEPS nodes/broker clients/log log proto config base PKGS libuv)
 weir_test(client_group SOURCES test_group.c LIBS broker_harness
