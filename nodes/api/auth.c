@@ -178,6 +178,12 @@ static void check_right(struct api_request *req)
     }
 }
 
+static void refuse_login(struct api_request *req, const char *text)
+{
+    const char *problem = req->ex != NULL ? pass_cookie_problem(req->ex) : NULL;
+    api_error(req, 401, "unauthorized", "%s", problem != NULL ? problem : text);
+}
+
 static void identify(struct api_request *req)
 {
     const struct pass *credential = req->state;
@@ -185,7 +191,7 @@ static void identify(struct api_request *req)
     struct account_identity id;
     int rc = pass_find_user(req->views, credential, &id);
     if (rc == WEIR_EAUTH) {
-        api_error(req, 401, "unauthorized", "this log-in or token has ended; log in again");
+        refuse_login(req, "this log-in or token has ended; log in again");
     }
     if (!api_check(req, rc, "log-in")) {
         return;
@@ -213,7 +219,7 @@ static void authenticate(struct api_request *req)
         return;
     }
     if (!api_credential(req, credential)) {
-        api_error(req, 401, "unauthorized", "log in first, or send a token");
+        refuse_login(req, "log in first, or send a token");
     } else if (changes && api_header(req, "authorization") == NULL &&
                !node_same_origin(api_header(req, "origin"), api_header(req, "host"))) {
         api_error(req, 403, "wrong_origin", "requests with a cookie must come from this site");
@@ -235,7 +241,8 @@ static bool needs_secret(const struct node *node, const struct endpoint *e,
 {
     struct pass credential;
     return http_header(ex, "x-weir-secret") != NULL ||
-           (e->right == API_OPERATOR && !credential_of(node, ex, &credential));
+           (e->right == API_OPERATOR && !credential_of(node, ex, &credential) &&
+            pass_cookie_problem(ex) == NULL);
 }
 
 static bool admit(void *role, const struct endpoint *e, struct http_exchange *ex)

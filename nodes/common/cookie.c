@@ -1,5 +1,6 @@
 #include "nodes/common/cookie.h"
 
+#include <sodium.h>
 #include <string.h>
 #include <strings.h>
 
@@ -8,6 +9,8 @@
 
 /* The last character of other tokens encodes only four bits, and is never this one. */
 #define TOKEN_MARK 'h'
+
+#define HOST_COOKIE COOKIE_HOST_PREFIX NODE_COOKIE
 
 /* The next value of that name, which ends at ';' or NUL. NULL: there is none. */
 static const char *find_value(const char *cookies, const char *name)
@@ -24,7 +27,22 @@ static const char *find_value(const char *cookies, const char *name)
     return NULL;
 }
 
-/* Of two cookies with one name, another server has set one. Their order does not tell which. */
+/* Another server has then set one of them. Their order does not tell which. */
+static bool has_different_values(const char *cookies, const char *name)
+{
+    const char *first = find_value(cookies, name);
+    if (first == NULL) {
+        return false;
+    }
+    const size_t n = strcspn(first, ";");
+    for (const char *at = find_value(first + n, name); at != NULL; at = find_value(at + n, name)) {
+        if (strcspn(at, ";") != n || sodium_memcmp(at, first, n) != 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 bool node_cookie(const char *cookies, const char *name, char *ret_value, size_t size)
 {
     const char *value = find_value(cookies, name);
@@ -32,7 +50,7 @@ bool node_cookie(const char *cookies, const char *name, char *ret_value, size_t 
         return false;
     }
     size_t n = strcspn(value, ";");
-    if (n >= size || find_value(value + n, name) != NULL) {
+    if (n >= size || has_different_values(cookies, name)) {
         return false;
     }
     memcpy(ret_value, value, n);
@@ -50,10 +68,9 @@ bool cookie_sender_is_browser(const char *agent, const char *fetch_site)
 enum cookie_login cookie_login(const char *cookies, bool is_https_browser,
                                char ret_token[ACCOUNT_SECRET_MAX])
 {
-    static const char host_name[] = COOKIE_HOST_PREFIX NODE_COOKIE;
     char token[ACCOUNT_SECRET_MAX];
-    const bool has_host_cookie = find_value(cookies, host_name) != NULL;
-    if (!node_cookie(cookies, has_host_cookie ? host_name : NODE_COOKIE, token, sizeof(token))) {
+    const bool has_host_cookie = find_value(cookies, HOST_COOKIE) != NULL;
+    if (!node_cookie(cookies, has_host_cookie ? HOST_COOKIE : NODE_COOKIE, token, sizeof(token))) {
         return COOKIE_NONE;
     }
     const size_t n = strlen(token);
@@ -63,6 +80,24 @@ enum cookie_login cookie_login(const char *cookies, bool is_https_browser,
     }
     memcpy(ret_token, token, n + 1);
     return is_trusted ? COOKIE_TRUSTED : COOKIE_UNTRUSTED;
+}
+
+const char *cookie_login_problem(const char *cookies, bool is_https_browser)
+{
+    if (has_different_values(cookies, HOST_COOKIE)) {
+        return "the cookie " HOST_COOKIE " was sent with different values; send only one";
+    }
+    if (find_value(cookies, HOST_COOKIE) != NULL || find_value(cookies, NODE_COOKIE) == NULL) {
+        return NULL;
+    }
+    if (is_https_browser) {
+        return "the cookie " HOST_COOKIE
+               " is missing, which a browser needs over HTTPS; send it too, or log in again";
+    }
+    if (has_different_values(cookies, NODE_COOKIE)) {
+        return "the cookie " NODE_COOKIE " was sent with different values; send only one";
+    }
+    return NULL;
 }
 
 void cookie_mark_token(char token[ACCOUNT_SECRET_MAX])

@@ -21,6 +21,8 @@ enum cookie_login { COOKIE_NONE, COOKIE_TRUSTED, COOKIE_UNTRUSTED };
 /* Finds the token in a Cookie field, which may be NULL. */
 enum cookie_login cookie_login(const char *cookies, bool is_https_browser,
                                char ret_token[ACCOUNT_SECRET_MAX]);
+/* Explains a refused log-in. NULL: the cookies are not the reason. */
+const char *cookie_login_problem(const char *cookies, bool is_https_browser);
 
 /* Changes the new token of a log-in, so that it never counts in an untrusted cookie. */
 void cookie_mark_token(char token[ACCOUNT_SECRET_MAX]);

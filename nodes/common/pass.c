@@ -165,12 +165,24 @@ int pass_find_user(struct views *views, const struct pass *pass,
     return 0;
 }
 
+static bool is_https_browser(const struct http_exchange *ex)
+{
+    return http_is_secure(ex) && cookie_sender_is_browser(http_header(ex, "user-agent"),
+                                                          http_header(ex, "sec-fetch-site"));
+}
+
+const char *pass_cookie_problem(const struct http_exchange *ex)
+{
+    if (http_header(ex, "authorization") != NULL) {
+        return NULL;
+    }
+    return cookie_login_problem(http_header(ex, "cookie"), is_https_browser(ex));
+}
+
 static bool read_cookie(const struct http_exchange *ex, struct pass *pass)
 {
-    bool is_browser =
-        cookie_sender_is_browser(http_header(ex, "user-agent"), http_header(ex, "sec-fetch-site"));
     enum cookie_login found =
-        cookie_login(http_header(ex, "cookie"), is_browser && http_is_secure(ex), pass->token);
+        cookie_login(http_header(ex, "cookie"), is_https_browser(ex), pass->token);
     pass->is_untrusted_cookie = found == COOKIE_UNTRUSTED;
     return found != COOKIE_NONE;
 }

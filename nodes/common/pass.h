@@ -50,6 +50,8 @@ void pass_parse(const struct node *node, const char *text, struct pass *ret_pass
 /* The same for a request's token, pass or cookie. False: it has none of them. */
 bool pass_of_request(const struct node *node, const struct http_exchange *ex,
                      struct pass *ret_pass);
+/* cookie_login_problem for a request. */
+const char *pass_cookie_problem(const struct http_exchange *ex);
 
 struct pass_holder {
     struct account_identity identity;

@@ -78,6 +78,22 @@ test('the cookies have their attributes, and a log-out deletes all', async () =>
   assert.equal(await chatUserAt(proxy, { ...BROWSER, cookie }), 'eve');
 });
 
+test('a refusal names the cookie that is missing or ambiguous', async () => {
+  const plain = `weir_session=${eve.token}`;
+  const cases = [
+    [{ ...BROWSER, cookie: plain }, /__Host-weir_session is missing/],
+    [{ cookie: `${plain}; weir_session=x` }, / weir_session was sent with different/],
+    [{ cookie: `__Host-${plain}; __Host-weir_session=x` }, /__Host-weir_session was sent/],
+  ];
+  for (const path of ['/api/me', '/api/admin/subs']) {
+    for (const [headers, expected] of cases) {
+      const answer = await fetch(node.http + path, { headers });
+      assert.equal(answer.status, 401);
+      assert.match((await answer.json()).message, expected);
+    }
+  }
+});
+
 test('from a browser, the cookie without the prefix counts only for an older log-in', async () => {
   const ann = await Member.join(cluster, 'ann');
   // This is the record that an older version writes for a log-in.
@@ -92,6 +108,8 @@ test('from a browser, the cookie without the prefix counts only for an older log
     [BROWSER, `${plain(eve)}; ${ann.cookie}`, 'ann'],
     [BROWSER, `${plain(older)}; ${eve.cookie}`, 'eve'],
     [{}, plain(eve), 'eve'],
+    [{}, `${plain(eve)}; ${plain(eve)}`, 'eve'],
+    [BROWSER, `${eve.cookie}; ${eve.cookie}`, 'eve'],
   ];
   for (const at of [node, relay]) {
     for (const [i, [client, cookie, user]] of cases.entries()) {
