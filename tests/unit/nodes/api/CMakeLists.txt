@@ -18,6 +18,9 @@ weir_two_nodes_test(api_follow_lists test_follow_lists.c
 weir_two_nodes_test(api_limits test_limits.c -Wl,--wrap=views_submit,--wrap=reservation_wait_ms)
 weir_test(api_memo SOURCES test_memo.c ${CMAKE_SOURCE_DIR}/nodes/api/memo.c DEPS base)
 target_include_directories(test_api_memo PRIVATE ${CMAKE_BINARY_DIR}/include/nodes_api)
+weir_test(reserved_names SOURCES accounts/test_reserved.c
+  ${PROJECT_SOURCE_DIR}/nodes/api/accounts/reserved.c DEPS base)
+target_include_directories(test_reserved_names PRIVATE ${PROJECT_SOURCE_DIR})
 weir_test(owned SOURCES accounts/test_owned.c
   DEPS nodes/api nodes/common views net store media clients/log proto log config base
   PKGS jansson libprotobuf-c)
