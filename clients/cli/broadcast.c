@@ -1,4 +1,4 @@
-/* weir broadcast list|end|trash|delete|cut|quota */
+/* weir broadcast list|end|allow|trash|delete|cut|quota */
 #include <stdlib.h>
 #include <string.h>
 
@@ -75,6 +75,24 @@ static enum cli_exit cut(struct admin_call *a, struct admin_request *request)
     return admin_send(a, request);
 }
 
+static void take_no_hold(struct cli_parser *p, char *text)
+{
+    (void)text;
+    (void)admin_set(p->args, "hold", json_false());
+}
+
+/* Older nodes ignore the field `hold`. */
+static enum cli_exit end(struct admin_call *a, struct admin_request *request)
+{
+    enum cli_exit rv = admin_send(a, request);
+    if (rv == CLI_OK && json_is_false(json_object_get(a->body, "hold")) &&
+        !json_is_false(json_object_get(a->answer, "hold"))) {
+        return cli_fail(CLI_FAILED, "its encoder is refused, because --no-hold needs 0.5 on the "
+                                    "node; allow streaming on the page Go live");
+    }
+    return rv;
+}
+
 static void take_id_or_live(struct cli_parser *p, char *text)
 {
     if (strcmp(text, "live") != 0) {
@@ -105,6 +123,14 @@ static void print_quota(const struct admin_call *a)
            quota);
 }
 
+static const struct cli_option end_options[] = {
+    ADMIN_WORD(0, "CHANNEL"),
+    ADMIN_LENIENT_REASON,
+    {"--no-hold", NULL, "Let the encoder begin a new broadcast at once", .take = take_no_hold},
+    {.table = admin_options},
+    {0},
+};
+
 static const struct cli_option removal_options[] = {
     ADMIN_WORD(0, "CHANNEL"),
     ADMIN_BROADCAST("BROADCAST"),
@@ -134,11 +160,20 @@ const struct cli_command *const cli_broadcast_commands[] = {
         .name = "end",
         .summary = "end a running broadcast",
         .doc = "End the channel's running broadcast and disconnect its encoder. The encoder is "
-               "refused for a minute, and then while it keeps trying. The owner can admit it on "
-               "the page Go live, or replace the stream key.",
-        .options = ADMIN_ROWS(ADMIN_WORD(0, "CHANNEL"), ADMIN_LENIENT_REASON),
+               "refused for a minute, and then while it keeps trying. `weir broadcast allow` "
+               "admits it. So can the owner, on the page Go live.",
+        .options = end_options,
         ADMIN_REQUEST("POST", ADMIN_CHANNEL_PATH "/end",
-                      .done = "broadcast {broadcast} of $0 ended"),
+                      .done = "broadcast {broadcast} of $0 ended", .run = end),
+    },
+    &(const struct cli_command){
+        .name = "allow",
+        .summary = "lift the hold after the end of a broadcast",
+        .doc = "Lift the hold after the end of a broadcast. Encoders are admitted again, and "
+               "cameras and reruns continue.",
+        .options = ADMIN_ROWS(ADMIN_WORD(0, "CHANNEL")),
+        ADMIN_REQUEST("DELETE", ADMIN_CHANNEL_PATH "/hold", .is_repeatable = true,
+                      .done = "$0 has no hold"),
     },
     &(const struct cli_command){
         .name = "trash",

@@ -28,19 +28,20 @@ static void print_relay(const json_t *relay)
     if (json_is_number(hit_ratio)) {
         (void)str_shorten(hits, sizeof(hits), "%.1f%%", 100 * json_number_value(hit_ratio));
     }
-    printf("%-16s %-10s %-10s %3lld%% %11lld %8lld %6s  %-7s %-32s %s\n", admin_text(relay, "name"),
+    printf("%-16s %-10s %-10s %3lld%% %11lld %8lld %6s  %-32s %-8s %s\n", admin_text(relay, "name"),
            admin_text(relay, "state"), or_dash(admin_text(relay, "region")),
            admin_number(relay, "load_percent"), admin_number(relay, "connections"),
-           admin_number(relay, "viewers"), hits,
-           json_is_true(json_object_get(relay, "trusted")) ? "yes" : "no",
-           admin_text(relay, "public"), or_dash(admin_text(relay, "version")));
+           admin_number(relay, "viewers"), hits, admin_text(relay, "public"),
+           or_dash(admin_text(relay, "version")),
+           json_is_true(json_object_get(relay, "trusted")) ? "yes" : "no");
 }
 
+/* Scripts count the columns, so a new one comes last. */
 static void print_heading(const struct admin_call *a)
 {
     (void)a;
-    printf("%-16s %-10s %-10s %4s %11s %8s %6s  %-7s %-32s %s\n", "RELAY", "STATE", "REGION",
-           "LOAD", "CONNECTIONS", "VIEWERS", "HITS", "TRUSTED", "ADDRESS", "VERSION");
+    printf("%-16s %-10s %-10s %4s %11s %8s %6s  %-32s %-8s %s\n", "RELAY", "STATE", "REGION",
+           "LOAD", "CONNECTIONS", "VIEWERS", "HITS", "ADDRESS", "VERSION", "TRUSTED");
 }
 
 static const struct cli_option add_options[] = {

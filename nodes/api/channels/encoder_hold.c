@@ -17,7 +17,7 @@ static void store(struct api_request *req, const struct hold *hold)
     api_submit(req, "hold", VIEW_PRIVATE, record.name, &record.body.base, 0);
 }
 
-static void set(struct api_request *req, uint64_t broadcast)
+static void set(struct api_request *req, uint64_t broadcast, bool is_lifted)
 {
     struct account_channel channel;
     if (!channel_setting_ready(req->node, &hold_setting) || !api_find_channel(req, &channel)) {
@@ -26,13 +26,20 @@ static void set(struct api_request *req, uint64_t broadcast)
     const struct hold hold = {.broadcast = broadcast,
                               .key_id = hold_key_id(&channel),
                               .ended_ms = api_now_ms(req),
-                              .by_staff = staff_is_acting(req)};
+                              .by_staff = staff_is_acting(req),
+                              .is_lifted = is_lifted};
     store(req, &hold);
 }
 
+bool encoder_hold_is_wanted(struct api_request *req)
+{
+    return api_flag(req, "hold", true);
+}
+
+/* An end without any stored hold refuses encoders for a minute, so "no hold" is a lifted one. */
 void encoder_hold_set(struct api_request *req)
 {
-    set(req, node_id_parse(req->id));
+    set(req, node_id_parse(req->id), !encoder_hold_is_wanted(req));
 }
 
 /* 0: the newest broadcast needs no hold, or has one. */
@@ -49,7 +56,7 @@ static void set_if_missing(struct api_request *req)
 {
     uint64_t broadcast = broadcast_without_hold(req);
     if (broadcast != 0) {
-        set(req, broadcast);
+        set(req, broadcast, !encoder_hold_is_wanted(req));
     }
 }
 
@@ -64,6 +71,12 @@ void encoder_hold_repair(struct api_request *req)
 static void lift(struct api_request *req)
 {
     struct hold hold;
+    uint64_t without_hold = broadcast_without_hold(req);
+    if (without_hold != 0 && staff_is_acting(req)) { /* as after a suspension */
+        set(req, without_hold, true);
+        channel_erase_refusal(req);
+        return;
+    }
     if (!hold_get(req->node, req->name, &hold) || hold.is_lifted) {
         return;
     }

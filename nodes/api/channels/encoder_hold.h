@@ -4,11 +4,13 @@
 
 #include "nodes/api/request.h"
 
+/* The field `hold` of a request that ends a broadcast. A wrong one is answered with 400. */
+bool encoder_hold_is_wanted(struct api_request *req);
 /* A step after the end of the broadcast req->id. */
 void encoder_hold_set(struct api_request *req);
 /* A step for a channel that is not live: sets the hold that a failed request has left out. */
 void encoder_hold_repair(struct api_request *req);
-/* DELETE /api/channels/NAME/hold */
+/* DELETE /api/channels/NAME/hold, also below /api/admin */
 void encoder_hold_lift(struct api_request *req);
 /* NULL: no hold applies. */
 json_t *encoder_hold_json(const struct api_request *req);

@@ -23,12 +23,12 @@ struct description {
 static const struct {
     const char *names, *type; /* names: separated by spaces */
 } types[] = {
-    {" days seconds minutes limit tier months partition count minor offset ", "integer"},
+    {" days seconds minutes limit tier months partition count minor offset partial ", "integer"},
     {" history from_ms to_ms since_ms retain_days retain_mib quota_mib ", "integer"},
     {" viewing_ms stalled_ms start_ms end_ms duration_ms stalls errors weight ", "integer"},
     {" everywhere gift force channels clips reuse weekly unlisted consent end_tokens ", "boolean"},
     {" anonymous live_email live_push now paused placeholder private renews ", "boolean"},
-    {" running trusted ", "boolean"},
+    {" hold running trusted ", "boolean"},
     {" events exceptions guests scopes tags ", "array"},
     {" loop record ", "boolean"},
     {" recordings ", "array"},

@@ -8,6 +8,7 @@
 #include "nodes/api/limits.h"
 #include "nodes/api/moderation/staff.h"
 #include "nodes/api/request.h"
+#include "nodes/common/encoders/hold.h"
 #include "nodes/common/recording_json.h"
 #include "proto/lifecycle.pb-c.h"
 #include "views/lifecycle/lifecycle.h"
@@ -38,14 +39,20 @@ static void check_ended(struct api_request *req)
 
 static void post_end(struct api_request *req)
 {
+    bool holds = encoder_hold_is_wanted(req);
+    if (req->answered ||
+        (!holds && !api_require_rules(req, VIEW_PRIVATE, req->name, hold_setting.rules))) {
+        return;
+    }
     const struct lifecycle_channel *live = lifecycle_live(req->views, req->name);
     if (live == NULL) {
         API_STEPS(req, encoder_hold_repair, answer_not_live);
         return;
     }
     api_prepare(req, 200,
-                json_pack("{s:s, s:o}", "channel", req->name, "broadcast",
-                          json_sprintf("%016" PRIx64, live->broadcast.id)));
+                json_pack("{s:s, s:o, s:o*}", "channel", req->name, "broadcast",
+                          json_sprintf("%016" PRIx64, live->broadcast.id), "hold",
+                          holds ? NULL : json_false()));
     API_STEPS(req, check_ended, encoder_hold_set);
     (void)snprintf(req->id, sizeof(req->id), "%016" PRIx64, live->broadcast.id);
     staff_record(req, "end_broadcast", "", req->name, req->id);
@@ -131,10 +138,14 @@ const struct endpoint api_broadcasts[] = {
     API_ROW("DELETE", "/api/channels/NAME/broadcasts/ID", API_EDITOR, AT_HOME, PURGES,
             delete_broadcast, "", "Purge & {channel, deleted}",
             "deletes a recording on every node, without the trash", .pass = true),
-    API_ROW("POST", "/api/admin/channels/NAME/end", API_STAFF, AT_HOME, PURGES, post_end, "reason?",
-            "{channel, broadcast}",
-            "ends the running broadcast; encoders stay refused while they keep trying",
+    API_ROW("POST", "/api/admin/channels/NAME/end", API_STAFF, AT_HOME, PURGES, post_end,
+            "reason?, hold?", "{channel, broadcast, hold?: bool}",
+            "ends the running broadcast; unless `hold` is false, encoders stay refused while they "
+            "keep trying",
             .pass = true),
+    API_ROW("DELETE", "/api/admin/channels/NAME/hold", API_OPERATOR, AT_HOME, NO_PURGE,
+            encoder_hold_lift, "", "ChannelName",
+            "admits encoders again after the end of a broadcast"),
     API_ROW("DELETE", "/api/admin/channels/NAME/broadcasts/ID", API_STAFF, AT_HOME, PURGES,
             delete_broadcast, "reason?", "Purge & {channel, deleted}",
             "deletes a recording on every node, without the trash"),

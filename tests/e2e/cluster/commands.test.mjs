@@ -271,7 +271,7 @@ command('relays add', async (run) => {
 });
 
 command('relays list', async (run) => {
-  assert.match(lines(await run())[1], /^fra-1 +down +eu +0% .* https:..relay.example.org +-$/);
+  assert.match(lines(await run())[1], /^fra-1 +down +eu +0%( +\S+){3} +https:\S+org +- +no$/);
 });
 
 for (const [name, answer, isTrusted] of [
@@ -563,6 +563,10 @@ command('broadcast end', async (run) => {
   assert.equal(await run('river'), `broadcast ${broadcast} of river ended\n`);
   await encoder.done;
   assert.equal((await recording(n1, 'river')).broadcast, broadcast);
+});
+
+command('broadcast allow', async (run) => {
+  assert.equal(await run('river'), 'river has no hold\n');
 });
 
 command('channel remove-clip', async (run) => {

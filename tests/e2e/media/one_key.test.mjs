@@ -96,10 +96,32 @@ test('a hold outlasts its recording and a restart, until the owner lifts it', as
   await channel.live(1);
   await cluster.cli('broadcast', 'end', 'ended');
   assert.equal((await channel.ask('DELETE', '/hold')).status, 403);
-  await cluster.admin('DELETE', '/api/channels/ended/hold');
+  await cluster.cli('broadcast', 'allow', 'ended');
   const last = rtmp(n1, channel.key);
   await until('the third broadcast', () => sessions('ended') === 3);
   last.kill('SIGTERM');
+});
+
+test('an operator admits the encoder with the end, or after a suspension', async () => {
+  const channel = await studio(cluster, 'free');
+  const path = '/api/admin/channels/free';
+  const first = rtmp(n1, channel.key);
+  await channel.live(1);
+  await assert.rejects(cluster.admin('POST', `${path}/end`, { hold: 'no' }), /400/);
+  await cluster.cli('broadcast', 'end', 'free', '--no-hold');
+  await first.ended;
+  assert.equal((await health(channel)).hold, undefined);
+  const second = rtmp(n1, channel.key);
+  await until('the second broadcast', () => sessions('free') === 2);
+  await channel.live(1);
+
+  await cluster.admin('PUT', `${path}/suspension`, {});
+  await second.ended;
+  await cluster.admin('DELETE', `${path}/suspension`);
+  await cluster.cli('broadcast', 'allow', 'free');
+  const third = rtmp(n1, channel.key);
+  await until('the third broadcast', () => sessions('free') === 3);
+  third.kill('SIGTERM');
 });
 
 test('a repeated end stores a missing hold, but not a lifted one', async () => {

@@ -25,7 +25,20 @@ const FILES = [
 // The intended differences. Each replaces one expectation, so the rest of its test still counts.
 // `now` must reject the behaviour of the release: the test then fails when the difference is gone.
 // A row is { file, reason, released, now }; the last two are source text.
-const DIFFERENCES = [];
+const DIFFERENCES = [
+  {
+    file: 'cluster/commands',
+    reason: 'TRUSTED is the last column, so that the others are where scripts for 0.3 read them',
+    released: 'https:..relay.example.org +-$/',
+    now: 'https:..relay.example.org +- +no$/',
+  },
+  {
+    file: 'cluster/commands',
+    reason: 'the help has new commands, and must still have the released ones',
+    released: 'const all = await commands();',
+    now: 'const all = (await commands()).filter((name) => covered.includes(name));',
+  },
+];
 
 const PASSED_TEST = /^# Subtest: .*\nok [^#\n]*\n( {2}.*\n)*/gm;
 
