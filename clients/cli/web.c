@@ -89,6 +89,18 @@ static enum cli_exit report(const struct web_call *c, const struct config_addres
     return cli_fail(rv, "%s", message);
 }
 
+/* Nodes before 0.5 send a part of a list with status 200. */
+static void refuse_if_incomplete(struct web_call *c)
+{
+    if (!json_is_true(json_object_get(c->answer, "incomplete"))) {
+        return;
+    }
+    json_decref(c->answer);
+    c->status = 503;
+    c->answer = json_pack("{s:s}", "message",
+                          "a part of the list is unavailable; `weir cluster` shows the nodes");
+}
+
 enum cli_exit web_ask(const struct cli_cluster *cluster, const struct web_ask *ask,
                       json_t **ret_answer)
 {
@@ -104,6 +116,7 @@ enum cli_exit web_ask(const struct cli_cluster *cluster, const struct web_ask *a
         if (rv != CLI_OK) {
             return rv;
         }
+        refuse_if_incomplete(&c);
         if (c.status >= 200 && c.status < 300 && c.answer != NULL) {
             *ret_answer = c.answer;
             return CLI_OK;

@@ -10,6 +10,8 @@
 #include "nodes/homes/homes.h"
 #include "proto/calls/api.pb-c.h"
 
+#define NO_QUORUM_NS UINT64_C(2000000000) /* twice the usual silence between pings */
+
 static const struct api_home_step *const steps[] = {
     &home_recordings,     &home_reach,         &home_export_user,
     &home_export_channel, &home_erase_channel, &home_suspend_channel,
@@ -66,6 +68,17 @@ static void require_home(struct api_request *req)
     } else if (!serves || req->n_partitions != api_step_partitions(req, req->home_step)) {
         api_reply(req, API_MISDIRECTED, NULL);
     }
+}
+
+/* With a quorum, another home may have newer data. */
+bool api_step_may_be_stale(const struct api_request *req)
+{
+    const struct node *node = req->node;
+    if (!req->is_local_step || !req->home_step->works_without_quorum) {
+        return false;
+    }
+    return !api_needs_other_homes(req) && node->client != NULL &&
+           weir_client_no_majority_ns(node->client) > NO_QUORUM_NS;
 }
 
 static void catch_up(struct api_request *req)

@@ -269,10 +269,26 @@ bool api_ask_reachable(struct api_request *req, const struct api_home_step *step
     return call_each(req, step, USE_REACHABLE);
 }
 
+/* Other clients would take a part for the whole. Open pages of released versions don't send
+ * `partial`, but show `incomplete` in a user's own lists. */
+static bool accepts_partial_list(struct api_request *req)
+{
+    bool is_own_page = req->who.session && req->endpoint->right == API_USER;
+    return api_query_number(req, "partial", is_own_page && api_needs_other_homes(req), 1) == 1;
+}
+
+bool api_gather(struct api_request *req, const struct api_home_step *step)
+{
+    if (req->home_step != NULL) {
+        return false;
+    }
+    return call_each(req, step, accepts_partial_list(req) ? USE_REACHABLE : USE_ALL);
+}
+
 void api_ask_homes_of(struct api_request *req, const struct api_home_step *step,
                       const json_t *channels)
 {
-    if (!api_ask_reachable(req, step) || req->answered) {
+    if (!api_gather(req, step) || req->answered) {
         return;
     }
     struct step_calls *s = req->step_calls;

@@ -20,9 +20,10 @@ struct api_home_step {
     const char *name;
     api_step run;
     enum api_freshness freshness;
-    bool is_of_ledger;   /* it needs only that topic, which may have fewer partitions */
-    bool is_slow;        /* it may take a minute */
-    bool calls_provider; /* after a failure, no other home is asked */
+    bool is_of_ledger;         /* it needs only that topic, which may have fewer partitions */
+    bool is_slow;              /* it may take a minute */
+    bool calls_provider;       /* after a failure, no other home is asked */
+    bool works_without_quorum; /* it only reads; see api_step_may_be_stale */
 };
 extern const struct api_home_step home_reach, home_export_user, home_export_channel;
 extern const struct api_home_step home_erase_channel, home_suspend_channel, home_erase_messages;
@@ -45,6 +46,8 @@ void api_serve_steps(struct api *api);
 void api_end_call(struct api_request *req, int status, struct http_body *body);
 /* 0: not known yet. */
 uint32_t api_step_partitions(const struct api_request *req, const struct api_home_step *step);
+/* True: the step goes on with this node's views, though they could not catch up. */
+bool api_step_may_be_stale(const struct api_request *req);
 /* False outside the partition of a home's request. Other requests cover all channels, and the
  * partitions that this node serves. */
 bool api_covers(const struct api_request *req, const char *channel);
@@ -75,6 +78,8 @@ bool api_hand_to_directory(struct api_request *req);
 bool api_ask_partitions(struct api_request *req, const struct api_home_step *step);
 /* A partition without a home that answers is null, and sets req->is_incomplete. */
 bool api_ask_reachable(struct api_request *req, const struct api_home_step *step);
+/* For a list: api_ask_reachable if the client expects `incomplete`, else api_ask_partitions. */
+bool api_gather(struct api_request *req, const struct api_home_step *step);
 /* The same for only the partitions of these channels. */
 void api_ask_homes_of(struct api_request *req, const struct api_home_step *step,
                       const json_t *channels);

@@ -28,15 +28,15 @@ struct shared_answer {
 
 struct api_lists {
     unsigned n_running;
+    unsigned n_long; /* of those, the rationed ones that are longer than a page */
     struct view_listener listener;
     uint64_t version; /* grows when a channel changes */
-    struct shared_answer whole, capped;
+    struct shared_answer shared;
 };
 
 static struct shared_answer *shared_answer_of(const struct api_list *l)
 {
-    struct api_lists *lists = l->req->api->lists;
-    return l->is_capped ? &lists->capped : &lists->whole;
+    return &l->req->api->lists->shared;
 }
 
 bool api_list_spend(struct api_list *l, unsigned n)
@@ -144,10 +144,10 @@ static void close_text(struct api_list *l)
         l->end(l);
     } else if (l->limit != 0 && l->more) {
         put_next(l);
-    } else if (l->limit != 0 && !l->is_capped) {
+    } else if (l->limit != 0) {
         bytes_printf(&l->out, ",\"next\":null");
     }
-    if (l->req->is_incomplete || (l->is_capped && l->more)) {
+    if (l->req->is_incomplete) {
         bytes_printf(&l->out, ",\"incomplete\":true");
     }
     bytes_put_u8(&l->out, '}');
@@ -179,12 +179,30 @@ static void finish(struct api_list *l)
     http_body_unref(body);
 }
 
+/* An address pays for a list only afterwards, so it could begin enough to take all LISTS_MAX. */
+static int ration(struct api_list *l)
+{
+    struct api_lists *lists = l->req->api->lists;
+    if (!l->is_rationed || l->is_long || l->n + l->n_skipped <= API_PAGE_MAX) {
+        return 0;
+    }
+    if (lists->n_long == API_LONG_LISTS_MAX) {
+        return WEIR_EBUSY;
+    }
+    lists->n_long++;
+    l->is_long = true;
+    return 0;
+}
+
 static void make_slice(struct api_request *req)
 {
     struct api_list *l = req->state;
     uint64_t begin_ns = env_now_ns(req->node->env);
     bool awaited = l->shared && !list_empty(&shared_answer_of(l)->waiting);
     if (!api_is_awaited(req) && !awaited) {
+        return;
+    }
+    if (!api_check(req, ration(l), "long lists without `limit` or a token")) {
         return;
     }
     l->left = SLICE_ITEMS;
@@ -207,6 +225,9 @@ static void release_list(void *list)
     struct api_list *l = list;
     struct shared_answer *shared = shared_answer_of(l);
     struct list waiting;
+    if (l->is_long) {
+        l->req->api->lists->n_long--;
+    }
     bytes_close(&l->out);
     for (unsigned i = 0; i < l->n_pieces; i++) {
         free(l->pieces[i].data);
@@ -320,14 +341,6 @@ struct api_list *api_list_paged(struct api_request *req, const char *what, api_l
     return l;
 }
 
-void api_list_cap(struct api_list *l)
-{
-    if (l->limit == 0) {
-        l->limit = API_PAGE_MAX;
-        l->is_capped = true;
-    }
-}
-
 /* --- The role's --- */
 
 static void on_skipped(void *data, enum view_topic topic, uint32_t partition)
@@ -354,8 +367,7 @@ int api_lists_new(struct api *api, struct api_lists **ret_lists, struct error *e
     if (lists == NULL) {
         return error_set(err, WEIR_ENOMEM, "api: out of memory");
     }
-    list_init(&lists->whole.waiting);
-    list_init(&lists->capped.waiting);
+    list_init(&lists->shared.waiting);
     lists->listener =
         (struct view_listener){.data = lists, .event = on_accounts, .skipped = on_skipped};
     views_listen(api->node->views, VIEW_ACCOUNTS, &lists->listener);
@@ -367,8 +379,7 @@ void api_lists_free(struct api_lists *lists)
 {
     if (lists != NULL) {
         views_unlisten(&lists->listener);
-        http_body_unref(lists->whole.body);
-        http_body_unref(lists->capped.body);
+        http_body_unref(lists->shared.body);
         free(lists);
     }
 }

@@ -12,6 +12,8 @@
 #define API_PAGE_MAX   1000
 #define API_SKIPS_MAX  1000 /* of a page */
 #define API_CURSOR_MAX 64
+/* Rationed lists that are being made beyond API_PAGE_MAX entries. A further one gets 503. */
+#define API_LONG_LISTS_MAX 8
 
 struct api_list;
 /* 1: call again; 0: complete; negative: failed. A step may also answer the request with an
@@ -36,6 +38,7 @@ struct api_list {
     /* A page: at most `limit` items after `cursor` (0: all). `cursor` is that of the last item. */
     uint64_t limit;
     char cursor[API_CURSOR_MAX];
+    bool is_rationed; /* see API_LONG_LISTS_MAX */
 
     uint64_t n; /* items so far */
     uint64_t n_skipped;
@@ -44,7 +47,7 @@ struct api_list {
     /* Internals */
     uint64_t version;
     unsigned left; /* items in this slice */
-    bool more, shared, is_capped;
+    bool more, shared, is_long;
     bool is_cut;                    /* `cursor` is that of a skipped item */
     char listed[API_CURSOR_MAX];    /* the cursor of the last item that was added */
     struct http_gzip_piece *pieces; /* of `out`, if it is shared */
@@ -60,9 +63,6 @@ struct api_list *api_list(struct api_request *req, const char *what, char bracke
 /* The same for an array with the query's `limit` (1 to 1000) and `after`. With either, the answer
  * is a page whose member `next` leads to the following page. */
 struct api_list *api_list_paged(struct api_request *req, const char *what, api_list_step step);
-/* Gives a paged list the greatest limit, if the query has none. An answer that this shortens has
- * `next` and `incomplete`. */
-void api_list_cap(struct api_list *list);
 
 /* Takes ownership of the item; NULL: out of memory. 0: continue; 1: the slice or the page is full
  * (with `more`: the item belongs to the next page); negative: failed. Return any value but 0. */
@@ -73,8 +73,7 @@ int api_list_skip(struct api_list *list, const char *cursor);
 /* Counts work that added no item. True: the slice is over. */
 bool api_list_spend(struct api_list *list, unsigned n);
 
-/* One list may be `shared`: it is public, and is made once for each state of the channels, whole
- * and capped. */
+/* One list may be `shared`: it is public, and is made once for each state of the channels. */
 struct api_lists;
 int api_lists_new(struct api *api, struct api_lists **ret_lists, struct error *err);
 void api_lists_free(struct api_lists *lists); /* may be NULL */

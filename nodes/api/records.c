@@ -178,7 +178,7 @@ void api_submit_optional(struct api_request *req, const char *what, enum view_to
 static void on_caught_up(struct view_catch_up *catch_up, int status)
 {
     struct api_request *req = catch_up->data;
-    if (status != 0) {
+    if (status != 0 && !api_step_may_be_stale(req)) {
         api_error(req, 503, "unavailable",
                   "this node does not reach the others, so its data may be outdated");
     }

@@ -168,9 +168,7 @@ void channels_list(struct api_request *req)
     list->state = listing;
     if (list->limit == 0 && is_public(list)) {
         list->shared = listing->language == NULL;
-        if (is_from_stranger(req)) {
-            api_list_cap(list);
-        }
+        list->is_rationed = !list->shared && is_from_stranger(req);
     }
 }
 

@@ -101,8 +101,11 @@ static void list_here(struct api_request *req)
     purchase_list_reply(req, s.found.items);
 }
 
-const struct api_home_step home_purchases = {
-    .name = "purchases", .run = list_here, .freshness = FRESH_PARTITION, .is_of_ledger = true};
+const struct api_home_step home_purchases = {.name = "purchases",
+                                             .run = list_here,
+                                             .freshness = FRESH_PARTITION,
+                                             .is_of_ledger = true,
+                                             .works_without_quorum = true};
 
 static void join_partitions(struct api_request *req)
 {
@@ -114,7 +117,7 @@ static void get_payments(struct api_request *req)
     const char *channel = query_text(req, "channel");
     if (channel[0] != '\0' && !name_valid(channel)) {
         purchase_list_reply(req, json_array());
-    } else if (channel[0] == '\0' && api_ask_reachable(req, &home_purchases)) {
+    } else if (channel[0] == '\0' && api_gather(req, &home_purchases)) {
         API_STEPS(req, join_partitions);
     } else if (!api_hand_to_home(req, &home_purchases, channel)) {
         API_STEPS(req, list_here);
@@ -171,7 +174,7 @@ static void post_refund(struct api_request *req)
 
 const struct endpoint api_payments_admin[] = {
     API_ROW("GET", "/api/admin/payments", API_OPERATOR, AT_CHOSEN, UNCACHED, get_payments,
-            "user?, channel?", "PurchaseList",
+            "user?, channel?, partial?", "PurchaseList",
             "the newest 100 payments and grants, with what was refunded; `user` is the payer"),
     API_ROW("POST", "/api/admin/channels/NAME/refunds", API_OPERATOR, AT_HOME, NO_PURGE,
             post_refund, "of, reason?", "Purchase",

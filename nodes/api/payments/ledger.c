@@ -242,7 +242,7 @@ static void get_subs(struct api_request *req)
     if (channel != NULL && api_hand_to_home(req, &home_subs, channel)) {
         return;
     }
-    if (channel == NULL && api_ask_reachable(req, &home_subs)) {
+    if (channel == NULL && api_gather(req, &home_subs)) {
         API_STEPS(req, list_answers);
         return;
     }
@@ -270,7 +270,8 @@ const struct api_home_step home_subs = {.name = "subs",
                                         .run = get_subs,
                                         .freshness = FRESH_ACCOUNTS,
                                         .is_of_ledger = true,
-                                        .is_slow = true};
+                                        .is_slow = true,
+                                        .works_without_quorum = true};
 
 /* An account may have balances in several partitions: they are summed first, then listed. */
 struct balances {
@@ -559,8 +560,8 @@ const struct api_home_step home_entries = {
 
 const struct endpoint api_ledger[] = {
     API_ROW("GET", "/api/admin/subs", API_OPERATOR, AT_CHOSEN, UNCACHED, get_subs,
-            "channel?, user?, limit?, after?", "Paged & Gathered & {subs: AdminSubscription[]}",
-            "subscriptions, also ended ones"),
+            "channel?, user?, limit?, after?, partial?",
+            "Paged & Gathered & {subs: AdminSubscription[]}", "subscriptions, also ended ones"),
     API_ROW("POST", "/api/admin/subs", API_OPERATOR, AT_CHOSEN, NO_PURGE, post_subs,
             "user, channel, key, tier?, months?, by?, gift?", "201 Grant; Grant",
             "grants a subscription, once per key"),

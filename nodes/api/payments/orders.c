@@ -305,7 +305,7 @@ static void get_subs(struct api_request *req)
     if (channel != NULL && api_hand_to_home(req, &home_own_subs, channel)) {
         return;
     }
-    if (channel == NULL && api_ask_reachable(req, &home_own_subs)) {
+    if (channel == NULL && api_gather(req, &home_own_subs)) {
         API_STEPS(req, join_subs);
         return;
     }
@@ -485,8 +485,9 @@ const struct endpoint api_payments[] = {
     API_ROW("POST", "/api/channels/NAME/tip", API_USER, AT_HOME, NO_PURGE, post_tip,
             "minor, key, currency?, text?, anonymous?, page?", "Redirect", "the same for a tip",
             .pass = true, .limit = LIMIT_PURCHASES, .catch_up = WITH_LIFECYCLE),
-    API_ROW("GET", "/api/me/subscriptions", API_USER, AT_CHOSEN, UNCACHED, get_subs, "channel?",
-            "SubscriptionList", "the user's subscriptions, and whether they renew themselves"),
+    API_ROW("GET", "/api/me/subscriptions", API_USER, AT_CHOSEN, UNCACHED, get_subs,
+            "channel?, partial?", "SubscriptionList",
+            "the user's subscriptions, and whether they renew themselves"),
     API_ROW("PUT", "/api/me/subscriptions/NAME", API_USER, AT_HOME, NO_PURGE, put_sub,
             "renews?, tier?, minor?", "{channel, renews: bool, tier: int}",
             "lets one end with the paid time or go on, or changes its tier at the price `minor`",

@@ -45,7 +45,7 @@ static void join_partitions(struct api_request *req)
 
 static void list_paid(struct api_request *req)
 {
-    if (api_ask_reachable(req, &home_paid)) {
+    if (api_gather(req, &home_paid)) {
         API_STEPS(req, join_partitions);
         return;
     }
@@ -72,7 +72,7 @@ static void get_paid(struct api_request *req)
 }
 
 const struct endpoint api_paid[] = {
-    API_ROW("GET", "/api/me/payments", API_USER, AT_ANY, UNCACHED, get_paid, "", "OwnPaymentList",
-            "the user's newest 200 tips and gifts"),
+    API_ROW("GET", "/api/me/payments", API_USER, AT_ANY, UNCACHED, get_paid, "partial?",
+            "OwnPaymentList", "the user's newest 200 tips and gifts"),
     {0},
 };

@@ -191,7 +191,7 @@ static void get_trash(struct api_request *req)
     if (req->name[0] != '\0' && !api_find_channel(req, NULL)) {
         return;
     }
-    if (req->name[0] == '\0' && api_ask_reachable(req, &home_trash)) {
+    if (req->name[0] == '\0' && api_gather(req, &home_trash)) {
         API_STEPS(req, list_answers);
         return;
     }
@@ -202,8 +202,11 @@ static void get_trash(struct api_request *req)
     }
 }
 
-const struct api_home_step home_trash = {
-    .name = "trash", .run = get_trash, .freshness = FRESH_PARTITION, .is_slow = true};
+const struct api_home_step home_trash = {.name = "trash",
+                                         .run = get_trash,
+                                         .freshness = FRESH_PARTITION,
+                                         .is_slow = true,
+                                         .works_without_quorum = true};
 
 static int export_one(void *data, const char *channel, const struct lifecycle_broadcast *b)
 {
@@ -231,7 +234,7 @@ const struct endpoint api_recording_trash[] = {
             "", "{channel, deleted}", "erases it now, on every node", .pass = true,
             .catch_up = WITH_LIFECYCLE),
     API_ROW("GET", "/api/admin/trash/broadcasts", API_STAFF, AT_ANY, UNCACHED, get_trash,
-            "limit?, after?", "BroadcastTrash", "all recordings in the trash"),
+            "limit?, after?, partial?", "BroadcastTrash", "all recordings in the trash"),
     API_ROW("GET", "/api/admin/channels/NAME/trash", API_STAFF, AT_HOME, UNCACHED, get_trash,
             "limit?, after?", "BroadcastTrash", "those of one channel"),
     API_ROW("PUT", "/api/admin/channels/NAME/trash/ID", API_STAFF, AT_HOME, PURGES, put_trash,

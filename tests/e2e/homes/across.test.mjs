@@ -236,6 +236,16 @@ test('without the homes of a partition, the rest works, and nothing is lost', as
   await until('the mail', () => mailbox.mails.some(({ to }) => to.includes('ann@example.org')));
   const unreached = /no home of partition \d+ answers/;
   await assert.rejects(cluster.adminOnce('GET', '/api/admin/ledger/balances'), unreached);
+  for (const name of ['subs', 'payments', 'trash/broadcasts']) {
+    await assert.rejects(cluster.adminOnce('GET', `/api/admin/${name}`), unreached);
+    assert.equal((await cluster.admin('GET', `/api/admin/${name}?partial=1`)).incomplete, true);
+  }
+  await assert.rejects(cluster.cli('sub', 'list'), unreached);
+  const { token } = await vera.must('POST', '/api/me/tokens', { scopes: ['account'] });
+  for (const path of ['/api/me/subscriptions', '/api/me/payments']) {
+    const headers = { authorization: `Bearer ${token}` };
+    assert.match(await (await cluster.nodes[0].fetch(path, { headers })).text(), unreached);
+  }
   await assert.rejects(ann.must('GET', '/api/me/export'), unreached);
   await assert.rejects(cluster.adminOnce('DELETE', '/api/admin/users/vera'), unreached);
   const room = await kept.chat(t, kept.name, survivor);

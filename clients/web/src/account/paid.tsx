@@ -26,7 +26,7 @@ function Item({ payment: p }: { payment: OwnPayment }) {
 }
 
 export function Paid() {
-  const load = () => ask<OwnPaymentList>('GET', '/api/me/payments');
+  const load = () => ask<OwnPaymentList>('GET', '/api/me/payments?partial=1');
   const { value } = useLoaded(load, 'paid');
   if (!value) return <CardsLoading n={1} />;
   if (!value.ok) return <Problem why={value} />;

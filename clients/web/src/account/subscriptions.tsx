@@ -10,7 +10,7 @@ import { explain } from '../parts/problem';
 import { t } from '../text';
 
 export async function subscriptions(channel?: string): Promise<SubscriptionList> {
-  const answer = await ask<SubscriptionList>('GET', `/api/me/subscriptions${channel === undefined ? '' : `?channel=${channel}`}`);
+  const answer = await ask<SubscriptionList>('GET', `/api/me/subscriptions${channel === undefined ? '?partial=1' : `?channel=${channel}`}`);
   if (!answer.ok) throw new Error(answer.message);
   return { ...answer.value, subscriptions: answer.value.subscriptions.filter((s) => s.renews || s.paused === true || s.expires_ms > siteTime()) };
 }

@@ -72,7 +72,7 @@ export function AllPayments() {
   const [user, findUser] = useState('');
   const [channel, findChannel] = useState('');
   const [chosen, choose] = useState<ListedPurchase>();
-  const path = `/api/admin/payments?${new URLSearchParams({ user, channel })}`;
+  const path = `/api/admin/payments?${new URLSearchParams({ user, channel, partial: '1' })}`;
   const load = () => ask<PurchaseList>('GET', path);
   const { value, again } = useLoaded(load, path, 0, undefined, true);
   const found = value?.ok ? value.value : undefined;

@@ -29,7 +29,7 @@ export function AllSubscriptions() {
   return (
     <PagedList<AdminSubscription>
       title={t.subscriptions}
-      path={`/api/admin/subs?${filter}`}
+      path={`/api/admin/subs?partial=1&${filter}`}
       member="subs"
       item={(s) => <Item key={`${s.channel}/${s.user}`} sub={s} />}
       tools={<FindChannel find={find} />}

@@ -26,17 +26,20 @@ export const keptUntil = (ms: number) => t.keptUntil(`${day(ms)}, ${timeOfDay(ms
 async function load(path: string, pages: number) {
   const items: TrashedBroadcast[] = [];
   let after: string | null = '';
+  let isIncomplete = false;
   for (let i = 0; i < pages && after !== null; i++) {
     const query: URLSearchParams = new URLSearchParams({
       limit: String(PAGE),
+      partial: '1',
       ...(after && { after }),
     });
     const answer = await ask<BroadcastTrash>('GET', `${path}?${query}`);
     if (!answer.ok) return undefined;
     items.push(...answer.value.broadcasts);
+    isIncomplete ||= answer.value.incomplete === true;
     after = answer.value.next ?? null;
   }
-  return { path, items, hasMore: after !== null };
+  return { path, items, isIncomplete, hasMore: after !== null };
 }
 
 export function Trash({ channel, turn = 0, changed }: Props) {
@@ -63,10 +66,11 @@ export function Trash({ channel, turn = 0, changed }: Props) {
     const answer = await ask('POST', `${pathOf(x)}/restore`, {});
     finish(answer.ok ? t.restored : explain(answer));
   };
-  if (value?.path !== path || value.items.length === 0) return null;
+  if (value?.path !== path || (value.items.length === 0 && !value.isIncomplete)) return null;
   return (
     <section class="box" aria-label={t.trash}>
       <h2>{t.trash}</h2>
+      {value.isIncomplete && <p class="muted">{t.trashIncomplete}</p>}
       <ul class="list">
         {value.items.map((x) => (
           <li key={x.broadcast} class="wrap">

@@ -36,7 +36,7 @@ export function PagedList<T>({ title, path, member, item, tools }: Props<T>) {
       {!value && <p class="muted">{t.loading}</p>}
       {value && !value.ok && <Problem why={value} />}
       {page?.incomplete && <p class="muted">{t.supportIncomplete}</p>}
-      {items?.length === 0 && <p class="muted">{t.nobodyYet}</p>}
+      {!page?.incomplete && items?.length === 0 && <p class="muted">{t.nobodyYet}</p>}
       <ul class="list">{items?.map(item)}</ul>
       <Pages pages={pages} next={page?.next} />
     </section>

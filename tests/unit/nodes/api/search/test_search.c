@@ -35,7 +35,6 @@ static struct config config;
 static struct lifecycle_feed f;
 static int64_t accounts_next;
 static void *role;
-static const char *headers;
 static unsigned threads_max = UINT_MAX; /* that start; more fail */
 
 int __real_pthread_create(pthread_t *thread, const pthread_attr_t *attr, void *(*run)(void *data),
@@ -76,7 +75,6 @@ static void get_start(const char *path)
                                               .host = "127.0.0.1",
                                               .port = http_server_port(node.http),
                                               .path = path,
-                                              .headers = headers,
                                               .timeout_ms = 60000,
                                               .response_max = 1u << 20};
     json_decref(answer.json);
@@ -149,7 +147,6 @@ static int setup(void **state)
     assert_int_equal(views_open_detached(node.env, f.dir, partitions, &f.views, NULL), 0);
     views_listen(f.views, VIEW_LIFECYCLE, &f.listener);
     accounts_next = 0;
-    headers = "";
     node.views = f.views;
     start_node();
     return 0;
@@ -649,31 +646,17 @@ static void hidden_channels__end_a_page_and_are_never_its_next(void **state)
     assert_int_equal(get("/api/channels?after=.ch0001"), 400);
 }
 
-static void list_without_limit__is_capped_only_for_strangers(void **state)
+static void list_without_limit__is_whole_for_strangers(void **state)
 {
     (void)state;
     make_crowd();
     start_node();
-    for (unsigned round = 0; round < 2; round++) { /* the second one gets shared answers */
-        headers = round == 0 ? "" : "Authorization: Bearer wt_alice_wrong\r\n";
-        assert_int_equal(n_listed("/api/channels"), API_PAGE_MAX);
-        assert_true(json_is_true(json_object_get(answer.json, "incomplete")));
-        assert_int_equal(n_on_next_page(""), CROWD - API_PAGE_MAX);
-        headers = "X-Weir-Secret: s3cret\r\n";
+    /* Later rounds get the shared answer, and the places of earlier long lists. */
+    for (unsigned round = 0; round <= API_LONG_LISTS_MAX; round++) {
         assert_int_equal(n_listed("/api/channels"), CROWD);
-        assert_null(json_object_get(answer.json, "next"));
+        assert_int_equal(json_object_size(answer.json), 1);
+        assert_int_equal(n_listed("/api/channels?language="), CROWD);
     }
-    char token[ACCOUNT_SECRET_MAX], line[128];
-    uint8_t random[ACCOUNT_RANDOM_SIZE] = {1}, hash[ACCOUNT_HASH_SIZE];
-    Weir__TokenIssue m = WEIR__TOKEN_ISSUE__INIT;
-    account_token_make("alice", random, token, hash);
-    m.user = message_text("alice");
-    m.token_hash = (ProtobufCBinaryData){sizeof(hash), hash};
-    feed_body(&m.base);
-    (void)snprintf(line, sizeof(line), "Authorization: Bearer %s\r\n", token);
-    headers = line;
-    assert_int_equal(n_listed("/api/channels"), CROWD);
-    headers = "";
 }
 
 int main(void)
@@ -703,7 +686,7 @@ int main(void)
                                         teardown),
         cmocka_unit_test_setup_teardown(hidden_channels__end_a_page_and_are_never_its_next, setup,
                                         teardown),
-        cmocka_unit_test_setup_teardown(list_without_limit__is_capped_only_for_strangers, setup,
+        cmocka_unit_test_setup_teardown(list_without_limit__is_whole_for_strangers, setup,
                                         teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
