@@ -12,6 +12,7 @@
 #include "nodes/broker/access/table.h"
 #include "nodes/broker/cluster/file.h"
 #include "nodes/broker/cluster/placement.h"
+#include "nodes/broker/topics/names.h"
 #include "nodes/founding/folder.h"
 
 /* More elections than the former cluster can have held without the founder knowing. No old log can
@@ -331,6 +332,13 @@ static int put_created_topic(struct meta_writer *m, const struct founding *f,
     if (placements == NULL) {
         return error_set(err, WEIR_ENOMEM, "no memory for the partitions of a topic");
     }
+    /* A restore to an earlier level has no record for defaults, but must keep the retention. */
+    if (!cluster_has_level(&m->cluster, TOPIC_DEFAULTS_LEVEL) &&
+        !topic_name_is_own(topic_names_of(&f->config), from->name)) {
+        t.settings =
+            topic_settings_inherit(&t.settings, &former_cluster(f->former)->created.defaults);
+        t.settings.inherited = 0;
+    }
     memcpy(t.name, from->name, sizeof(t.name));
     memcpy(t.id, from->id, sizeof(t.id));
     for (uint32_t k = 0; k < t.partitions; k++) {
@@ -356,6 +364,12 @@ static int put_former(struct meta_writer *m, const struct founding *f, struct er
     }
     cluster_put_level(&m->record, former->level, NULL);
     int rc = put_record(m, err);
+    if (rc == 0 && cluster_has_level(&m->cluster, TOPIC_DEFAULTS_LEVEL)) {
+        rc = created_each_rule(&former->created, &m->record, put_own_record, m);
+        if (rc != 0) {
+            return error_set(err, rc, "the topics' defaults can't be written: %s", error_name(rc));
+        }
+    }
     for (uint32_t i = 0; rc == 0 && i < former->created.n_slots; i++) {
         const struct created_slot *slot = &former->created.slots[i];
         if (slot->topic != NULL) {

@@ -71,6 +71,7 @@ static enum access_operation operation_of(uint32_t action)
 {
     switch (action) {
     case TOPIC_CREATE:
+    case TOPIC_NOTE_REFUSAL:
         return ACCESS_CREATE;
     case TOPIC_ENLARGE:
         return ACCESS_ALTER;
@@ -86,6 +87,10 @@ static int check_topic_change(const struct conn *c, const Weir__TopicChange *m, 
     enum access_operation operation = operation_of(m->action);
     if (m->action == TOPIC_MOVE) {
         return need(c, ACCESS_ALTER, ACCESS_CLUSTER, "", err);
+    }
+    if (topic_action_is_for_defaults(m->action)) {
+        bool only_reads = m->action == TOPIC_CONFIGURE_DEFAULTS && m->n_settings == 0;
+        return need(c, only_reads ? ACCESS_DESCRIBE_CONFIGS : operation, ACCESS_CLUSTER, "", err);
     }
     if (m->id.len > 0) {
         const struct topic *t =

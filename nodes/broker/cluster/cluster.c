@@ -494,6 +494,12 @@ static bool fold_keyed(struct cluster *c, const char *key, const uint8_t *value,
     if (strncmp(key, CREATED_KEY, strlen(CREATED_KEY)) == 0) {
         return created_fold(c, key + strlen(CREATED_KEY), value, len);
     }
+    if (strcmp(key, TOPIC_DEFAULTS_KEY) == 0) {
+        return topic_defaults_fold(c, value, len);
+    }
+    if (strncmp(key, REFUSALS_KEY, strlen(REFUSALS_KEY)) == 0) {
+        return refusals_fold(c, key, value, len);
+    }
     if (strncmp(key, "placement/", 10) == 0) {
         return fold_placement(c, key + 10, value, len);
     }

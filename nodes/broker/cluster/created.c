@@ -39,13 +39,16 @@ void created_close(struct created *created)
         created_topic_release(created->slots[i].topic);
     }
     free(created->slots);
+    refusals_close(&created->refusals);
     *created = (struct created){0};
 }
 
 int created_copy(struct created *to, const struct created *from)
 {
     struct created_slot *slots = calloc(from->n_slots + 1, sizeof(*slots));
-    if (slots == NULL) {
+    struct refusals refusals;
+    if (slots == NULL || refusals_copy(&from->refusals, &refusals) != 0) {
+        free(slots);
         return WEIR_ENOMEM;
     }
     for (uint32_t i = 0; i < from->n_slots; i++) {
@@ -55,6 +58,7 @@ int created_copy(struct created *to, const struct created *from)
     created_close(to);
     *to = *from;
     to->slots = slots;
+    to->refusals = refusals;
     return 0;
 }
 
@@ -186,6 +190,7 @@ size_t settings_to_message(const struct topic_settings *s, bool given, struct se
             weir__topic_setting__init(&m->items[n]);
             m->items[n].name = message_text(topic_setting_table[id].name);
             m->items[n].value = message_text(topic_setting_text(s, id, m->texts[n]));
+            m->items[n].inherited = topic_setting_is_inherited(s, id);
             m->list[n] = &m->items[n];
             n++;
         }
@@ -200,6 +205,10 @@ void settings_from_message(struct topic_settings *s, Weir__TopicSetting *const *
         struct topic_setting_change change = {.name = list[i]->name, .value = list[i]->value};
         (void)topic_settings_change(s, &change, NULL);
         s->converts |= strcmp(change.name, CONVERTS_MARK) == 0;
+        int id = list[i]->inherited ? topic_setting_find(change.name) : -1;
+        if (id >= 0) {
+            s->inherited |= s->given & (UINT64_C(1) << (unsigned)id);
+        }
     }
 }
 
@@ -387,10 +396,27 @@ void created_put_deleted(struct cluster_record *r, uint32_t number, uint64_t tok
     put_message(r, &m);
 }
 
+int created_each_rule(const struct created *created, struct cluster_record *r,
+                      int (*put)(void *data, const struct cluster_record *r), void *data)
+{
+    int rv = 0;
+    if (created->defaults.given != 0) {
+        topic_defaults_put(r, &created->defaults);
+        rv = put(data, r);
+    }
+    for (uint32_t i = 0; i < created->refusals.n_slots && rv == 0; i++) {
+        if (created->refusals.slots[i].time_ms != 0) {
+            refusals_put(r, &created->refusals, i);
+            rv = put(data, r);
+        }
+    }
+    return rv;
+}
+
 int created_each_record(const struct cluster *c, struct cluster_record *r,
                         int (*put)(void *data, const struct cluster_record *r), void *data)
 {
-    int rv = 0;
+    int rv = created_each_rule(&c->created, r, put, data);
     for (uint32_t i = 0; i < c->created.n_slots && rv == 0; i++) {
         const struct created_slot *s = &c->created.slots[i];
         if (s->topic != NULL) {

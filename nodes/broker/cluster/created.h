@@ -11,7 +11,8 @@
 
 #include <stdatomic.h>
 
-#include "nodes/broker/topics/settings.h"
+#include "nodes/broker/topics/defaults.h"
+#include "nodes/broker/topics/refusals.h"
 #include "proto/topics.pb-c.h"
 
 #define CREATED_SLOTS          8192U
@@ -50,7 +51,9 @@ struct created {
     uint32_t n_slots; /* up to the highest one that was used */
     uint32_t n_topics, n_partitions;
     uint32_t last_number;
-    uint64_t changes; /* those of cluster.changes that concern these topics */
+    uint64_t changes;               /* those of cluster.changes that concern these topics */
+    struct topic_settings defaults; /* only the given ones have values */
+    struct refusals refusals;
 };
 
 /* Returns it. */
@@ -88,10 +91,13 @@ bool created_folder_parse(const char *folder, uint32_t *ret_number, uint32_t *re
 void created_put(struct cluster_record *r, const struct created_topic *t, uint64_t token,
                  const struct cluster_placement *placements);
 void created_put_deleted(struct cluster_record *r, uint32_t number, uint64_t token);
-/* Fills `r` with the record of each slot in turn, and calls `put`. Ends at the first failure, and
+/* Fills `r` with each record in turn, and calls `put`. Ends at the first failure, and
  * returns it. */
 int created_each_record(const struct cluster *c, struct cluster_record *r,
                         int (*put)(void *data, const struct cluster_record *r), void *data);
+/* The same for only the defaults and the refusals. */
+int created_each_rule(const struct created *created, struct cluster_record *r,
+                      int (*put)(void *data, const struct cluster_record *r), void *data);
 
 /* Settings as they are in messages. */
 struct settings_message {

@@ -276,6 +276,10 @@ static enum kafka_error creation_refusal(const struct kafka_request *r, const ch
         !kafka_allows(r, ACCESS_CREATE, ACCESS_TOPIC, name)) {
         return KAFKA_TOPIC_AUTHORIZATION_FAILED;
     }
+    const struct refusals *refusals = &r->broker->cluster_view.cluster.created.refusals;
+    if (refusals_forbid_first_use(refusals, name, clocks_now_ms(r->broker))) {
+        return KAFKA_UNKNOWN_TOPIC_OR_PARTITION;
+    }
     return KAFKA_NONE;
 }
 
@@ -468,7 +472,8 @@ static void cancel_creations(struct kafka_request *r)
 
 static void create(struct kafka_request *r)
 {
-    const struct topic_request_options options = {.timeout_ms = CREATION_TIMEOUT_MS};
+    const struct topic_request_options options = {.first_use = true,
+                                                  .timeout_ms = CREATION_TIMEOUT_MS};
     const struct listing *l = r->data;
     struct creations *c = r->arena.failed ? NULL : l->creations;
     if (c != NULL && topic_request_start(r->broker, c->changes, c->n, &options, &c->running,

@@ -3,13 +3,15 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/logging.h"
 #include "log/transactions/stable.h"
 #include "nodes/broker/broker_priv.h"
 
-#define TIMEOUT_MS   30000U
-#define POLL_US      5000U
-#define PATIENCE_NS  3000000000ULL /* for the next leader */
-#define SETTINGS_MAX 256U          /* of one change */
+#define TIMEOUT_MS         30000U
+#define POLL_US            5000U
+#define PATIENCE_NS        3000000000ULL /* for the next leader */
+#define SETTINGS_MAX       256U          /* of one change */
+#define REFUSAL_TIMEOUT_MS 3600000U
 
 struct topic_request {
     struct broker *broker;
@@ -23,15 +25,76 @@ struct topic_request {
     unsigned n, n_led;  /* changes; those whose topics have all leaders */
     uint32_t partition; /* of the next topic: the first without a leader */
     struct error error;
+    struct bytes refusals; /* a request that notes its creations, in case it gets no answer */
     Weir__BrokerTopicChanged *reply;
     struct topic_result results[];
 };
+
+/* --- Creations that the controller may not have seen --- */
+
+static void pack_change(struct bytes *out, const struct topic_change *change);
+
+static void on_refusals_noted(struct meta_request *req, const struct error *err,
+                              const uint8_t *reply, size_t len)
+{
+    (void)reply;
+    (void)len;
+    if (err->code != 0) {
+        log_warn("topic_refusals_not_recorded", "reason=\"%s\"", err->text);
+    }
+    free(req);
+}
+
+static void send_refusals(struct broker *b, const struct bytes *packed)
+{
+    if (packed->len == 0 || !cluster_has_level(&b->cluster_view.cluster, REFUSALS_LEVEL)) {
+        return;
+    }
+    struct meta_request *req = calloc(1, sizeof(*req));
+    int rv = req != NULL ? bytes_error(packed) : WEIR_ENOMEM;
+    if (rv == 0) {
+        rv = meta_request_start(b, req, META_TOPICS, packed->data, packed->len, REFUSAL_TIMEOUT_MS,
+                                on_refusals_noted);
+    }
+    if (rv != 0) {
+        log_warn("topic_refusals_not_recorded", "reason=\"%s\"", error_name(rv));
+        free(req);
+    }
+}
+
+void topic_refusals_send(struct broker *b, const struct topic_change *changes, unsigned n)
+{
+    struct bytes packed;
+    bytes_init(&packed, META_REQUEST_BYTES_MAX);
+    for (unsigned i = 0; i < n; i++) {
+        pack_change(&packed, &changes[i]);
+    }
+    send_refusals(b, &packed);
+    bytes_close(&packed);
+}
+
+static void prepare_refusals(struct topic_request *request, const Weir__BrokerTopicChange *m)
+{
+    bytes_init(&request->refusals, META_REQUEST_BYTES_MAX);
+    if (m->validate_only || m->first_use || m->as_weir) {
+        return;
+    }
+    for (size_t i = 0; i < m->n_changes; i++) {
+        const struct topic_change note = {.action = TOPIC_NOTE_REFUSAL,
+                                          .name = m->changes[i]->name};
+        if (m->changes[i]->action == TOPIC_CREATE &&
+            broker_topic(request->broker, note.name) == NULL) {
+            pack_change(&request->refusals, &note);
+        }
+    }
+}
 
 /* --- Completing --- */
 
 static void request_free(struct topic_request *request)
 {
     list_remove(&request->link);
+    bytes_close(&request->refusals);
     env_timer_close(&request->timer);
     weir__broker_topic_changed__free_unpacked(request->reply, NULL);
     free(request);
@@ -47,6 +110,7 @@ void topic_request_cancel(struct topic_request *request)
 {
     if (list_empty(&request->link)) {
         meta_request_cancel(&request->meta);
+        send_refusals(request->broker, &request->refusals);
     }
     request_free(request);
 }
@@ -105,6 +169,7 @@ static void take_result(struct topic_result *result, const Weir__TopicResult *m)
 static void fail_all(struct topic_request *request, const struct error *err)
 {
     bool is_refused = err->code == WEIR_EVERSION || err->code == WEIR_ETOOBIG;
+    send_refusals(request->broker, &request->refusals);
     request->error = *err;
     request->needs_leaders = false;
     for (unsigned i = 0; i < request->n; i++) {
@@ -154,6 +219,7 @@ static struct topic_request *request_new(struct broker *b, const Weir__BrokerTop
     /* The reply should arrive before the caller's own timeout. */
     request->deadline_ns = env_now_ns(b->env) + timeout_ms * 1000000U / 4 * 3;
     list_init(&request->link);
+    prepare_refusals(request, m);
     for (size_t i = 0; i < m->n_changes && !m->validate_only; i++) {
         uint32_t action = m->changes[i]->action;
         request->needs_leaders |= action == TOPIC_CREATE || action == TOPIC_ENLARGE;
@@ -246,6 +312,7 @@ int topic_request_start(struct broker *b, const struct topic_change *changes, un
     bytes_close(&packed);
     if (m != NULL) {
         m->validate_only = options->validate_only;
+        m->first_use = options->first_use;
         m->as_weir = options->as_weir;
         m->timeout_ms = options->timeout_ms;
         rv = topic_request_send(b, m, ret_request, cb, data);

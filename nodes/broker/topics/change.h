@@ -25,7 +25,15 @@ enum topic_action {
     TOPIC_ENLARGE = 4,
     TOPIC_DELETE = 5,
     TOPIC_MOVE = 6,
+    TOPIC_CONFIGURE_DEFAULTS = 7, /* with the name ""; without settings, it only reads them */
+    TOPIC_REPLACE_DEFAULTS = 8,
+    TOPIC_NOTE_REFUSAL = 9, /* a creation has failed before it reached the controller */
 };
+
+static inline bool topic_action_is_for_defaults(uint32_t action)
+{
+    return action == TOPIC_CONFIGURE_DEFAULTS || action == TOPIC_REPLACE_DEFAULTS;
+}
 
 struct topic_change {
     enum topic_action action;
@@ -75,6 +83,7 @@ struct topic_result {
 
 struct topic_request_options {
     bool validate_only;
+    bool first_use;      /* the creations are implicit (refusals.h) */
     bool as_weir;        /* may change the topics whose names start with TOPIC_OWN_PREFIX */
     uint32_t timeout_ms; /* 0: 30 s */
 };
@@ -94,6 +103,8 @@ int topic_request_send(struct broker *b, const Weir__BrokerTopicChange *m,
                        struct topic_request **ret_request, topic_request_cb cb, void *data);
 /* Before its callback, which is then not called. The changes may still happen. */
 void topic_request_cancel(struct topic_request *request);
+/* Sends changes with TOPIC_NOTE_REFUSAL. They outlast their client, and wait for a controller. */
+void topic_refusals_send(struct broker *b, const struct topic_change *changes, unsigned n);
 /* While stopping, after meta_requests_close. */
 void topic_requests_close(struct broker *b);
 

@@ -13,6 +13,7 @@
 
 #define RECORD_EXTRA 128 /* bytes of a record beside its value, and the record of skip_numbers */
 
+#define TOO_MANY_TOPICS       "Too many topics in one request: repeat it"
 #define NEEDS_DIFFERENT_NODES "The replicas of a partition must be on different, active nodes"
 
 /* The state of one request. A struct error has an enum topic_outcome as its code here. */
@@ -25,6 +26,9 @@ struct planning {
     /* The cluster with the changes so far. */
     uint32_t last_number, n_topics, n_partitions;
     uint32_t skip_upto; /* the last number whose epochs a deleted topic may have used */
+    struct topic_settings defaults;
+    bool has_planned_defaults;
+    struct refusals refusals;
     /* Active nodes with the log; the first n_usable can found groups now. */
     uint32_t ids[CLUSTER_NODES_MAX];
     unsigned n_ids, n_usable;
@@ -232,42 +236,140 @@ static int move_partitions(struct planning *p, const Weir__TopicChange *m, struc
     return 0;
 }
 
-/* --- One change --- */
+/* --- Settings --- */
 
-static int change_settings(struct planning *p, const Weir__TopicChange *m, struct error *why)
+static int refuse_setting(struct error *why)
 {
-    struct topic_settings *s = &p->topic.settings;
-    const struct topic_settings before = *s;
-    if (m->action == TOPIC_REPLACE_SETTINGS) {
-        topic_settings_init(s);
-    }
-    for (size_t i = 0; i < m->n_settings; i++) {
-        const Weir__TopicSetting *item = m->settings[i];
-        struct topic_setting_change change = {.name = item->name,
-                                              .value = item->value,
-                                              .operation =
-                                                  (enum topic_setting_operation)item->operation};
-        for (size_t k = 0; k < i; k++) {
-            if (strcmp(m->settings[k]->name, item->name) == 0) {
-                return error_set(why, TOPIC_BAD_REQUEST, "%.80s is given twice", item->name);
-            }
-        }
-        if (topic_settings_change(s, &change, why) != 0) {
-            why->code = TOPIC_BAD_SETTING;
-            return why->code;
-        }
-        if (topic_setting_find(item->name) == TOPIC_COMPRESSION_TYPE) {
-            s->converts =
-                s->values[TOPIC_COMPRESSION_TYPE] != 0 && cluster_has_level(p->cluster, 2);
+    why->code = why->code == WEIR_EVERSION ? TOPIC_FORBIDDEN : TOPIC_BAD_SETTING;
+    return why->code;
+}
+
+static int change_setting(const struct planning *p, struct topic_settings *s,
+                          const Weir__TopicChange *m, size_t i, struct error *why)
+{
+    const Weir__TopicSetting *item = m->settings[i];
+    const struct topic_setting_change change = {item->name, item->value,
+                                                (enum topic_setting_operation)item->operation};
+    for (size_t k = 0; k < i; k++) {
+        if (strcmp(m->settings[k]->name, item->name) == 0) {
+            return error_set(why, TOPIC_BAD_REQUEST, "%.80s is given twice", item->name);
         }
     }
-    int rv = topic_settings_check(p->cluster, &before, s, why);
+    int rv = topic_action_is_for_defaults(m->action) ? topic_defaults_change(s, &change, why)
+                                                     : topic_settings_change(s, &change, why);
     if (rv != 0) {
-        why->code = rv == WEIR_EVERSION ? TOPIC_FORBIDDEN : TOPIC_BAD_SETTING;
-        return why->code;
+        return refuse_setting(why);
+    }
+    if (topic_setting_find(item->name) == TOPIC_COMPRESSION_TYPE) {
+        s->converts = s->values[TOPIC_COMPRESSION_TYPE] != 0 && cluster_has_level(p->cluster, 2);
     }
     return 0;
 }
+
+/* Obsolete settings come first, because their successors override them. */
+static int change_each_setting(const struct planning *p, struct topic_settings *s,
+                               const Weir__TopicChange *m, struct error *why)
+{
+    int rv = 0;
+    if (m->action == TOPIC_REPLACE_SETTINGS || m->action == TOPIC_REPLACE_DEFAULTS) {
+        topic_settings_init(s);
+    }
+    for (size_t i = 0; i < m->n_settings && rv == 0; i++) {
+        if (topic_setting_is_obsolete(m->settings[i]->name)) {
+            rv = change_setting(p, s, m, i, why);
+        }
+    }
+    for (size_t i = 0; i < m->n_settings && rv == 0; i++) {
+        if (!topic_setting_is_obsolete(m->settings[i]->name)) {
+            rv = change_setting(p, s, m, i, why);
+        }
+    }
+    return rv;
+}
+
+static struct topic_settings settings_with(const struct planning *p, const struct created_topic *t,
+                                           const struct topic_settings *defaults)
+{
+    if (topic_name_is_own(p->broker->topics.names, t->name)) {
+        return t->settings;
+    }
+    return topic_settings_inherit(&t->settings, defaults);
+}
+
+static int change_settings(struct planning *p, const Weir__TopicChange *m, struct error *why)
+{
+    const struct topic_settings before = settings_with(p, &p->topic, &p->defaults);
+    struct topic_settings after = before;
+    int rv = change_each_setting(p, &after, m, why);
+    if (rv != 0) {
+        return rv;
+    }
+    p->topic.settings = topic_settings_own(&after);
+    after = settings_with(p, &p->topic, &p->defaults);
+    return topic_settings_check(p->cluster, &before, &after, why) != 0 ? refuse_setting(why) : 0;
+}
+
+/* A default may contradict a topic's own setting. */
+static int check_heirs(const struct planning *p, const struct topic_settings *defaults,
+                       struct error *why)
+{
+    const struct created *created = &p->cluster->created;
+    for (uint32_t i = 0; i < created->n_slots; i++) {
+        const struct created_topic *t = created->slots[i].topic;
+        if (t == NULL) {
+            continue;
+        }
+        const struct topic_settings before = settings_with(p, t, &p->defaults);
+        const struct topic_settings after = settings_with(p, t, defaults);
+        struct error err;
+        if (topic_settings_check(p->cluster, &before, &after, &err) != 0) {
+            return error_set(why, TOPIC_BAD_SETTING, "Topic '%.100s': %s", t->name, err.text);
+        }
+    }
+    return 0;
+}
+
+/* Its result is a topic without a name and without settings of its own. */
+static int plan_defaults(struct planning *p, const Weir__TopicChange *m, struct error *why)
+{
+    if (m->name[0] != '\0' || p->has_planned_defaults) {
+        return error_set(why, TOPIC_BAD_REQUEST,
+                         "A request changes the defaults once, without a topic's name");
+    }
+    p->has_planned_defaults = true;
+    p->topic = (struct created_topic){0};
+    topic_settings_init(&p->topic.settings);
+    const struct topic_settings before = topic_settings_inherit(NULL, &p->defaults);
+    struct topic_settings after = before;
+    after.inherited = 0;
+    int rv = change_each_setting(p, &after, m, why);
+    if (rv != 0 || topic_defaults_equal(&before, &after)) {
+        return rv;
+    }
+    if (!cluster_has_level(p->cluster, TOPIC_DEFAULTS_LEVEL)) {
+        return error_set(why, TOPIC_FORBIDDEN, TOPIC_DEFAULTS_MUST_WAIT);
+    }
+    if (topic_settings_check(p->cluster, &before, &after, why) != 0) {
+        return refuse_setting(why);
+    }
+    rv = check_heirs(p, &after, why);
+    if (rv != 0) {
+        return rv;
+    }
+    topic_defaults_put(&p->record, &after);
+    if (p->record.value.len + RECORD_EXTRA > meta_plan_room(p->plan)) {
+        return error_set(why, TOPIC_FORBIDDEN, TOO_MANY_TOPICS);
+    }
+    p->defaults = after;
+    if (!p->request->validate_only) {
+        meta_plan_put(p->plan, &p->record);
+        log_info("topic_defaults_changed", "retention_ms=%lld",
+                 (long long)after.values[TOPIC_RETENTION_MS]);
+    }
+    return 0;
+}
+
+/* --- One change --- */
 
 /* Kafka's tools can't take an id whose base64 form starts with a dash, or one of the lowest. */
 static void make_id(struct env *env, uint8_t ret_id[TOPIC_ID_SIZE])
@@ -306,6 +408,10 @@ static int plan_create(struct planning *p, const Weir__TopicChange *m, struct er
     int rv = check_free_name(p, m->name, why);
     if (rv != 0) {
         return rv;
+    }
+    if (p->request->first_use &&
+        refusals_forbid_first_use(&p->refusals, m->name, clocks_now_ms(p->broker))) {
+        return error_set(why, TOPIC_UNKNOWN, "A creation of this topic was refused");
     }
     if (m->replicas < -1 || m->replicas > (int32_t)replicas_of(p)) {
         return error_set(why, TOPIC_BAD_REPLICAS,
@@ -424,7 +530,7 @@ static int write_change(struct planning *p, const Weir__TopicChange *m, struct e
         created_put(&p->record, t, p->plan->token, p->placements);
     }
     if (p->record.value.len + RECORD_EXTRA > meta_plan_room(p->plan)) {
-        return error_set(why, TOPIC_FORBIDDEN, "Too many topics in one request: repeat it");
+        return error_set(why, TOPIC_FORBIDDEN, TOO_MANY_TOPICS);
     }
     if (!p->request->validate_only && !p->was_committed) {
         meta_plan_put(p->plan, &p->record);
@@ -465,6 +571,12 @@ static bool recall(struct planning *p, const Weir__TopicChange *m)
 static int plan_change(struct planning *p, const Weir__TopicChange *m, struct error *why)
 {
     const char *name = topic_change_name(p->broker, m);
+    if (topic_action_is_for_defaults(m->action)) {
+        return plan_defaults(p, m, why);
+    }
+    if (m->action == TOPIC_NOTE_REFUSAL) {
+        return error_set(why, TOPIC_UNKNOWN, "The creation failed at the broker that received it");
+    }
     if (is_named_twice(p, name)) {
         return error_set(why, TOPIC_BAD_REQUEST, TOPIC_NAMED_TWICE);
     }
@@ -488,6 +600,28 @@ static int plan_change(struct planning *p, const Weir__TopicChange *m, struct er
     return rv != 0 ? rv : write_change(p, m, why);
 }
 
+/* `why` is the outcome of the change. */
+static void update_refusals(struct planning *p, const Weir__TopicChange *m, const struct error *why)
+{
+    bool is_explicit = (m->action == TOPIC_CREATE || m->action == TOPIC_NOTE_REFUSAL) &&
+                       !p->request->validate_only && !p->request->first_use;
+    if (!is_explicit || !cluster_has_level(p->cluster, REFUSALS_LEVEL) ||
+        meta_plan_room(p->plan) < 2 * RECORD_EXTRA) {
+        return;
+    }
+    if (why->code == TOPIC_DONE) {
+        if (refusals_remove(&p->refusals, m->name, &p->record)) {
+            meta_plan_put(p->plan, &p->record);
+        }
+        return;
+    }
+    if (topic_name_is_free(p->broker, m->name) &&
+        refusals_add(&p->refusals, m->name, clocks_now_ms(p->broker), &p->record)) {
+        meta_plan_put(p->plan, &p->record);
+        log_warn("topic_refused", "topic=%s error=%d", m->name, why->code);
+    }
+}
+
 /* --- The request --- */
 
 /* Packed messages that follow each other read as one, with all their results. */
@@ -503,8 +637,9 @@ static void put_result(struct planning *p, const struct error *why)
         m.id = (ProtobufCBinaryData){.len = TOPIC_ID_SIZE, .data = p->topic.id};
         m.partitions = p->topic.partitions;
         m.replicas = replicas_of(p);
-        const struct topic_settings shown =
-            topic_settings_in_effect(p->cluster, &p->topic.settings);
+        const struct topic_settings all = settings_with(p, &p->topic, &p->defaults);
+        struct topic_settings shown = topic_settings_in_effect(p->cluster, &all);
+        shown.values[TOPIC_MAX_MESSAGE_BYTES] = topic_batch_bytes_max(p->broker, &all);
         m.n_settings = settings_to_message(&shown, true, &settings);
         m.settings = settings.list;
     }
@@ -554,6 +689,7 @@ static void plan_all(struct planning *p)
     p->last_number = created->last_number;
     p->n_topics = created->n_topics;
     p->n_partitions = created->n_partitions;
+    p->defaults = created->defaults;
     find_nodes(p);
     for (size_t i = 0; i < m->n_changes; i++) {
         p->names[i] = topic_change_name(p->broker, m->changes[i]);
@@ -563,6 +699,7 @@ static void plan_all(struct planning *p)
     for (size_t i = 0; i < m->n_changes; i++) {
         struct error why = {0};
         (void)plan_change(p, m->changes[i], &why);
+        update_refusals(p, m->changes[i], &why);
         put_result(p, &why);
     }
     skip_numbers(p);
@@ -574,14 +711,17 @@ int topics_plan(struct meta_plan *plan, struct error *err)
     Weir__BrokerTopicChange *m = weir__broker_topic_change__unpack(NULL, plan->len, plan->request);
     struct planning *p = m != NULL ? calloc(1, sizeof(*p)) : NULL;
     const char **names = p != NULL ? (const char **)calloc(m->n_changes + 1, sizeof(char *)) : NULL;
-    int rv = names != NULL ? 0 : error_set(err, WEIR_ENOMEM, "The controller is out of memory");
+    const struct cluster *cluster = &plan->broker->cluster_view.cluster;
+    bool has_memory = names != NULL && refusals_copy(&cluster->created.refusals, &p->refusals) == 0;
+    int rv = has_memory ? 0 : error_set(err, WEIR_ENOMEM, "The controller is out of memory");
     if (rv == 0) {
         p->plan = plan;
         p->broker = plan->broker;
-        p->cluster = &plan->broker->cluster_view.cluster;
+        p->cluster = cluster;
         p->request = m;
         p->names = names;
         plan_all(p);
+        refusals_close(&p->refusals);
     }
     free((void *)names);
     free(p);

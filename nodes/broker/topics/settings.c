@@ -13,6 +13,10 @@
 #include "nodes/broker/topics/names.h"
 
 #define DIGITS "0123456789"
+#define SPACES " \t\r\n\f\v"
+
+#define FORMAT_VERSION       "message.format.version"
+#define TIMESTAMP_DIFFERENCE "message.timestamp.difference.max.ms"
 
 static_assert(TOPIC_SETTINGS <= 64, "a bit for each");
 
@@ -39,10 +43,27 @@ bool topic_setting_is_given(const struct topic_settings *s, unsigned id)
     return (s->given >> id & 1U) != 0;
 }
 
+bool topic_setting_is_inherited(const struct topic_settings *s, unsigned id)
+{
+    return (s->inherited >> id & 1U) != 0;
+}
+
 void topic_setting_give(struct topic_settings *s, unsigned id, int64_t value)
 {
     s->values[id] = value;
     s->given |= UINT64_C(1) << id;
+    s->inherited &= ~(UINT64_C(1) << id);
+}
+
+void topic_setting_reset(struct topic_settings *s, unsigned id)
+{
+    topic_setting_give(s, id, topic_setting_table[id].initial);
+    s->given &= ~(UINT64_C(1) << id);
+}
+
+bool topic_setting_is_obsolete(const char *name)
+{
+    return strcmp(name, FORMAT_VERSION) == 0 || strcmp(name, TIMESTAMP_DIFFERENCE) == 0;
 }
 
 /* --- Reading values --- */
@@ -97,20 +118,28 @@ static int parse_policy(const struct topic_setting *row, char *text, int64_t *re
     return 0;
 }
 
-static int check_replicas(const struct topic_setting *row, char *text, struct error *err)
+static const char *skip(const char *text, const char *characters)
 {
-    char *rest = NULL;
-    if (strcmp(text, "*") == 0) {
+    return text + strspn(text, characters);
+}
+
+/* The list may have any length. */
+static int check_replicas(const struct topic_setting *row, const char *text, struct error *err)
+{
+    text = skip(text, SPACES);
+    if (*text == '*' && *skip(text + 1, SPACES) == '\0') {
         return 0;
     }
-    for (char *word = strtok_r(text, ",", &rest); word != NULL; word = strtok_r(NULL, ",", &rest)) {
-        const char *pair = trimmed(word), *colon = pair + strspn(pair, DIGITS);
-        if (colon == pair || *colon != ':' || colon[1] == '\0' ||
-            colon[1 + strspn(colon + 1, DIGITS)] != '\0') {
+    for (const char *pair = skip(text, SPACES ","); *pair != '\0';) {
+        const char *colon = skip(pair, DIGITS);
+        bool is_pair = colon != pair && *colon == ':' && isdigit((unsigned char)colon[1]);
+        const char *end = is_pair ? skip(skip(colon + 1, DIGITS), SPACES) : pair;
+        if (!is_pair || (*end != ',' && *end != '\0')) {
             return error_set(err, WEIR_EINVAL,
                              "Invalid value %.40s for %s: write PARTITION:BROKER,... or only *",
                              pair, row->name);
         }
+        pair = skip(end, SPACES ",");
     }
     return 0;
 }
@@ -160,6 +189,9 @@ static int parse(const struct topic_setting *row, const char *value, int64_t *re
     if (value == NULL) {
         return error_set(err, WEIR_EINVAL, "The value for %s is missing", row->name);
     }
+    if (row->type == TOPIC_TYPE_LIST && row->choices == NULL) {
+        return check_replicas(row, value, err);
+    }
     if (strlen(value) >= sizeof(copy)) {
         return refuse_length(row, err);
     }
@@ -170,8 +202,7 @@ static int parse(const struct topic_setting *row, const char *value, int64_t *re
     case TOPIC_TYPE_STRING:
         return parse_choice(row, text, ret_value, err);
     case TOPIC_TYPE_LIST:
-        return row->choices != NULL ? parse_policy(row, text, ret_value, err)
-                                    : check_replicas(row, text, err);
+        return parse_policy(row, text, ret_value, err);
     case TOPIC_TYPE_DOUBLE:
         return parse_ratio(row, text, ret_value, err);
     default:
@@ -231,8 +262,10 @@ static int change_list(struct topic_settings *s, unsigned id,
     if (change->operation != TOPIC_SETTING_SET) {
         (void)topic_setting_text(s, id, before);
     }
-    if (!add_words(list, before, removed) || !add_words(list, change->value, removed)) {
-        return refuse_length(row, err);
+    if (strlen(change->value) >= sizeof(list) || !add_words(list, before, removed) ||
+        !add_words(list, change->value, removed)) {
+        assert(lists_replicas(id));
+        list[0] = '\0'; /* the value in effect: Weir throttles no single replica */
     }
     int rv = parse(row, list, &value, err);
     if (rv != 0) {
@@ -246,18 +279,13 @@ static int change_list(struct topic_settings *s, unsigned id,
     return 0;
 }
 
-int topic_settings_change(struct topic_settings *s, const struct topic_setting_change *change,
-                          struct error *err)
+static int change_row(struct topic_settings *s, unsigned id,
+                      const struct topic_setting_change *change, struct error *err)
 {
-    int id = topic_setting_find(change->name);
     int64_t value = 0;
-    if (id < 0) {
-        return error_set(err, WEIR_EINVAL, "Unknown topic setting %.80s", change->name);
-    }
     const struct topic_setting *row = &topic_setting_table[id];
     if (change->operation == TOPIC_SETTING_RESET) {
-        s->values[id] = row->initial;
-        s->given &= ~(UINT64_C(1) << (unsigned)id);
+        topic_setting_reset(s, id);
         return 0;
     }
     if (change->operation != TOPIC_SETTING_SET &&
@@ -269,14 +297,31 @@ int topic_settings_change(struct topic_settings *s, const struct topic_setting_c
         return rv;
     }
     if (row->type == TOPIC_TYPE_LIST) {
-        return change_list(s, (unsigned)id, change, err);
+        return change_list(s, id, change, err);
     }
     if (id == TOPIC_GZIP_LEVEL && value == 0) {
         return error_set(err, WEIR_EINVAL, "Invalid value 0 for %s: write 1 to 9, or -1",
                          row->name);
     }
-    topic_setting_give(s, (unsigned)id, value);
+    topic_setting_give(s, id, value);
     return 0;
+}
+
+int topic_settings_change(struct topic_settings *s, const struct topic_setting_change *change,
+                          struct error *err)
+{
+    if (strcmp(change->name, FORMAT_VERSION) == 0) {
+        return 0; /* Kafka 3 ignores it too */
+    }
+    if (strcmp(change->name, TIMESTAMP_DIFFERENCE) == 0) {
+        int rv = change_row(s, TOPIC_TIMESTAMP_BEFORE_MAX_MS, change, err);
+        return rv != 0 ? rv : change_row(s, TOPIC_TIMESTAMP_AFTER_MAX_MS, change, err);
+    }
+    int id = topic_setting_find(change->name);
+    if (id < 0) {
+        return error_set(err, WEIR_EINVAL, "Unknown topic setting %.80s", change->name);
+    }
+    return change_row(s, (unsigned)id, change, err);
 }
 
 /* --- Writing values --- */

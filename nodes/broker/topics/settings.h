@@ -79,7 +79,8 @@ extern const struct topic_setting topic_setting_table[TOPIC_SETTINGS];
 struct topic_settings {
     int64_t values[TOPIC_SETTINGS];
     char throttled[2][TOPIC_SETTING_TEXT_MAX]; /* from TOPIC_LEADER_THROTTLED on */
-    uint64_t given;                            /* a bit for each one that is not a default */
+    uint64_t given;                            /* a bit for each one that is not built in */
+    uint64_t inherited;                        /* those of `given` that are from defaults.h */
     bool converts; /* compression.type was set at level 2; otherwise it has no effect */
 };
 
@@ -100,7 +101,11 @@ void topic_settings_init(struct topic_settings *s);
 /* -1: unknown. */
 int topic_setting_find(const char *name);
 bool topic_setting_is_given(const struct topic_settings *s, unsigned id);
+bool topic_setting_is_inherited(const struct topic_settings *s, unsigned id);
 void topic_setting_give(struct topic_settings *s, unsigned id, int64_t value);
+void topic_setting_reset(struct topic_settings *s, unsigned id);
+/* Kafka 4 has removed it, but topics from older clusters have it. It has no row. */
+bool topic_setting_is_obsolete(const char *name);
 /* WEIR_EINVAL: the text names the setting and its valid values. */
 int topic_settings_change(struct topic_settings *s, const struct topic_setting_change *change,
                           struct error *err);

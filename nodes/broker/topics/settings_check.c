@@ -41,20 +41,12 @@ static int check_lags(const struct topic_settings *s, struct error *err)
 static int check_value(const struct cluster *c, const struct topic_settings *s, unsigned id,
                        struct error *err)
 {
-    const struct topic_setting *row = &topic_setting_table[id];
     int64_t value = s->values[id];
     if (id == TOPIC_MIN_COMPACTION_LAG_MS || id == TOPIC_MAX_COMPACTION_LAG_MS) {
         return check_lags(s, err);
     }
     if (id == TOPIC_MIN_INSYNC_REPLICAS) {
         return check_min_insync(c, value, err);
-    }
-    if (id == TOPIC_MAX_MESSAGE_BYTES && value > TOPIC_BATCH_BYTES_MAX) {
-        return error_set(err, WEIR_EINVAL, "%s can't be above %u: Weir stores no larger batch",
-                         row->name, TOPIC_BATCH_BYTES_MAX);
-    }
-    if ((id == TOPIC_UNCLEAN_ELECTION || id == TOPIC_REMOTE_STORAGE) && value != 0) {
-        return error_set(err, WEIR_EINVAL, "%s can't be true. %s", row->name, row->help);
     }
     return 0;
 }
@@ -105,5 +97,6 @@ struct topic_settings topic_settings_in_effect(const struct cluster *c,
     }
     s.values[TOPIC_SEGMENT_BYTES] = MAX(s.values[TOPIC_SEGMENT_BYTES], TOPIC_SEGMENT_BYTES_MIN);
     s.values[TOPIC_UNCLEAN_ELECTION] = 0;
+    s.values[TOPIC_REMOTE_STORAGE] = 0;
     return s;
 }

@@ -1,4 +1,5 @@
-/* Valid settings that a cluster can't honour. Pure; any thread. */
+/* Valid settings that a cluster can't honour. Only a false promise of safety is refused. A value
+ * that merely permits something is accepted, and the value in effect is shown. Pure; any thread. */
 #ifndef NODES_BROKER_TOPICS_SETTINGS_CHECK_H
 #define NODES_BROKER_TOPICS_SETTINGS_CHECK_H
 

@@ -55,6 +55,12 @@ const struct topic *broker_topic_numbered(const struct broker *b, uint32_t numbe
     return t != NULL && t->number == number ? t : NULL;
 }
 
+bool topic_name_is_free(const struct broker *b, const char *name)
+{
+    return topic_name_check(name, NULL) == 0 && !topic_name_is_own(b->topics.names, name) &&
+           find(&b->topics, name) == NULL;
+}
+
 const struct topic *broker_next_topic(const struct broker *b, uint32_t *cursor)
 {
     while (*cursor < b->n_replicas) {
@@ -105,7 +111,7 @@ uint32_t topic_batch_bytes_max(const struct broker *b, const struct topic_settin
     if (s == NULL || !topic_setting_is_given(s, TOPIC_MAX_MESSAGE_BYTES)) {
         return initial;
     }
-    uint32_t most = MAX(initial, TOPIC_BATCH_BYTES_MAX); /* 0.3 has stored any value */
+    uint32_t most = MAX(initial, TOPIC_BATCH_BYTES_MAX); /* any value is accepted */
     return MIN((uint32_t)s->values[TOPIC_MAX_MESSAGE_BYTES], most);
 }
 
@@ -344,7 +350,8 @@ static void close_deleted(struct broker *b, struct topic *t)
 /* --- Following the view --- */
 
 /* False: no memory. */
-static bool follow_slot(struct broker *b, uint32_t slot, struct created_topic *created)
+static bool follow_slot(struct broker *b, uint32_t slot, struct created_topic *created,
+                        bool has_new_defaults)
 {
     struct topic *t = b->topics.created[slot];
     if (t == NULL) {
@@ -354,10 +361,14 @@ static bool follow_slot(struct broker *b, uint32_t slot, struct created_topic *c
         }
         t->number = created->number;
     }
-    if (t->created != created) {
+    if (t->created != created || (has_new_defaults && !t->own)) {
+        struct topic_settings settings = created->settings;
+        if (!t->own) {
+            settings = topic_settings_inherit(&settings, &b->topics.defaults);
+        }
         created_topic_release(t->created);
         t->created = created_topic_share(created);
-        take_settings(b, t, &created->settings);
+        take_settings(b, t, &settings);
         for (uint32_t i = 0; i < t->partitions; i++) {
             replica_set_limits(t->replicas[i]);
             replica_stir(t->replicas[i]); /* its placement may be new */
@@ -452,6 +463,9 @@ void topics_follow(struct broker *b)
     }
     topics->followed = c->changes;
     topics->placements = c->placements;
+    bool has_new_defaults =
+        topics->incomplete || !topic_defaults_equal(&topics->defaults, &c->created.defaults);
+    topics->defaults = c->created.defaults;
     topics->incomplete = !reserve(b);
     list_init(&deleted);
     for (uint32_t i = 0; i < c->created.n_slots && topics->created != NULL; i++) {
@@ -461,7 +475,7 @@ void topics_follow(struct broker *b)
             unlink_deleted(topics, i, &deleted);
         }
         if (created != NULL && !topics->incomplete) {
-            topics->incomplete = !follow_slot(b, i, created);
+            topics->incomplete = !follow_slot(b, i, created, has_new_defaults);
         }
     }
     index_replicas(b);

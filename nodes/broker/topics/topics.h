@@ -58,6 +58,7 @@ struct topics {
     uint64_t followed;                          /* value of cluster.changes */
     bool incomplete;                            /* memory ran out; tried again */
     uint64_t version;                           /* grows when a topic comes, goes or is enlarged */
+    struct topic_settings defaults;             /* as last followed */
     struct topics_events events;
 };
 
@@ -65,12 +66,14 @@ struct topics {
 const struct topic *broker_topic(const struct broker *b, const char *name);
 const struct topic *broker_topic_with_id(const struct broker *b, const uint8_t id[TOPIC_ID_SIZE]);
 const struct topic *broker_topic_numbered(const struct broker *b, uint32_t number);
+/* A client could create a topic of this name. */
+bool topic_name_is_free(const struct broker *b, const char *name);
 /* Iterates over the served topics, from *cursor = 0. NULL: the end. */
 const struct topic *broker_next_topic(const struct broker *b, uint32_t *cursor);
 /* NULL: the topic is NULL, or has no such partition. */
 struct replica *topic_replica(const struct topic *t, uint32_t partition);
 
-/* The max.message.bytes in force. With NULL for `s`: the default. */
+/* The max.message.bytes in force. With NULL for `s`: that of log.batch_kib_max. */
 uint32_t topic_batch_bytes_max(const struct broker *b, const struct topic_settings *s);
 
 /* Replaces the retention of a created topic on this shard, until its record changes. 0: none. */

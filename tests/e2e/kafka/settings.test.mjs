@@ -284,13 +284,16 @@ test('the list is complete', () => {
   assert.equal(Object.keys({ ...SETTINGS, ...EFFECTS }).length, 33);
 });
 
-for (const [name, { initial, valid, invalid, refused = {} }] of Object.entries(SETTINGS)) {
+for (const [name, { initial, valid, invalid, refused = {}, capped = {} }] of Object.entries(
+  SETTINGS,
+)) {
   test(`${name}: values`, async () => {
     const topic = await create({});
-    for (const value of valid) {
-      assert.equal(await shown(await create({ [name]: value }), name), value);
+    for (const value of [...Object.keys(capped), ...valid]) {
+      const inEffect = capped[value] ?? value;
+      assert.equal(await shown(await create({ [name]: value }), name), inEffect);
       assert.equal((await alter(topic, name, ` ${value} `)).code, 0);
-      assert.equal(await shown(topic, name), value);
+      assert.equal(await shown(topic, name), inEffect);
     }
     for (const value of [...invalid, ...Object.keys(refused)]) {
       for (const { code, text } of [
@@ -328,7 +331,32 @@ test('a list keeps its order when items are added and removed', async () => {
   assert.equal(await shown(topic, name), '2:16,1:16');
 });
 
+test('settings of older Kafka clusters are accepted', async () => {
+  const topic = await create({
+    'message.format.version': '2.8-IV1',
+    'message.timestamp.after.max.ms': 5,
+    'message.timestamp.difference.max.ms': 9,
+  });
+  assert.equal(await shown(topic, 'message.timestamp.before.max.ms'), '9');
+  assert.equal(await shown(topic, 'message.timestamp.after.max.ms'), '5');
+  assert.equal((await alter(topic, 'vendor.setting', '', { operation: RESET })).code, 0);
+  assert.equal((await alter(topic, 'vendor.setting', 1)).code, INVALID_CONFIG);
+});
+
 // --- The broker ---
+
+test('a reset returns to the default for all brokers', async () => {
+  const topic = await create({ 'retention.ms': 1000 });
+  assert.equal((await alter('', 'log.retention.hours', 8760, { type: BROKER })).code, 0);
+  assert.equal(await shown(topic, 'retention.ms'), '1000');
+  await alter(topic, 'retention.ms', '', { operation: RESET });
+  const year = `${8760 * HOUR_MS}`;
+  assert.equal(await shown(topic, 'retention.ms'), year);
+  assert.equal(await shown('16', 'log.retention.ms', BROKER), year);
+  assert.equal((await alter('', 'num.io.threads', 1, { type: BROKER })).code, INVALID_REQUEST);
+  await alter('', 'log.retention.ms', '', { type: BROKER, operation: RESET });
+  assert.equal(await shown(topic, 'retention.ms'), SETTINGS['retention.ms'].initial);
+});
 
 test('a topic can be created with the replication factor that the broker shows', async () => {
   await create({}, Number(await shown('16', 'default.replication.factor', BROKER)));
@@ -336,13 +364,13 @@ test('a topic can be created with the replication factor that the broker shows',
 
 test('the refusal of a setting of the broker says what to do instead', async () => {
   const hints = {
-    'log.retention.ms': /set retention\.ms on each topic/,
-    'log.retention.hours': /set retention\.ms on each topic/,
+    'log.retention.ms': /--entity-default/,
+    'log.retention.hours': /--entity-default/,
     'message.max.bytes': /log\.batch_kib_max in each node's/,
     'num.io.threads': /no setting 'num\.io\.threads'/,
   };
   for (const [name, hint] of Object.entries(hints)) {
-    const { code, text } = await alter('', name, 1, { type: BROKER });
+    const { code, text } = await alter('16', name, 1, { type: BROKER });
     assert.equal(code, INVALID_REQUEST);
     assert.match(text, hint);
     assert.equal((await alter('', name, '', { type: BROKER, operation: RESET })).code, 0);

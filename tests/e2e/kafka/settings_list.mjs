@@ -1,5 +1,6 @@
 // The settings of topics in Kafka 4, with its defaults and ranges. `valid` values read back as
-// written. Kafka refuses the `invalid` ones. Weir can't honour the `refused` ones.
+// written. Kafka refuses the `invalid` ones. Weir can't honour the `refused` ones. `capped` maps
+// values that only permit something to those in effect.
 const INT_MAX = 2n ** 31n - 1n;
 const LONG_MAX = 2n ** 63n - 1n;
 
@@ -12,12 +13,12 @@ const int = (initial, min) => range(initial, min, INT_MAX);
 const long = (initial, min) => range(initial, min, LONG_MAX);
 const choice = (...valid) => ({ initial: valid[0], valid, invalid: ['', 'other', valid.join()] });
 const flag = choice('false', 'true');
-const onlyFalse = (reason) => ({ ...flag, valid: ['false'], refused: { true: reason } });
+const onlyFalse = { ...flag, valid: ['false'], capped: { true: 'false' } };
 const replicas = {
   initial: '',
   valid: ['', '*', '0:16', '1:32,0:16'],
   invalid: ['0', '0:x', '*,0:16'],
-  refused: { [Array.from({ length: 99 }, (_, i) => `${i}:16`).join()]: /255 characters/ },
+  capped: { [Array.from({ length: 99 }, (_, i) => `${i}:16`).join()]: '' },
 };
 
 export const SETTINGS = {
@@ -44,7 +45,7 @@ export const SETTINGS = {
     ...int(1048588, 0),
     initial: /^1048[67]\d\d$/, // Weir allows for a record of 1 MiB with its batch
     valid: ['0', '16777216'],
-    refused: { 16777217: /no larger batch/, [INT_MAX]: /no larger batch/ },
+    capped: { 16777217: '16777216', [INT_MAX]: '16777216' },
   },
   'message.timestamp.after.max.ms': long(3600000, 0),
   'message.timestamp.before.max.ms': long(LONG_MAX, 0),
@@ -59,12 +60,12 @@ export const SETTINGS = {
   preallocate: flag,
   'remote.log.copy.disable': flag,
   'remote.log.delete.on.disable': flag,
-  'remote.storage.enable': onlyFalse(/no remote storage/),
+  'remote.storage.enable': onlyFalse,
   'retention.bytes': long(-1, -LONG_MAX - 1n),
   'retention.ms': long(604800000, -1),
   'segment.bytes': { ...int(1073741824, 14), valid: ['1048576', `${INT_MAX}`] }, // 14 as in Kafka 3
   'segment.index.bytes': int(10485760, 4),
   'segment.jitter.ms': long(0, 0),
   'segment.ms': long(604800000, 1),
-  'unclean.leader.election.enable': onlyFalse(/all acknowledged records/),
+  'unclean.leader.election.enable': onlyFalse,
 };

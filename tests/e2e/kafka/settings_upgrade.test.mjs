@@ -1,4 +1,4 @@
-// A topic of 0.3 has settings that are now refused. The nodes are upgraded one by one.
+// A topic of 0.3 has settings that Weir can't honour. The nodes are upgraded one by one.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { until, weir } from '../lib/cluster.mjs';

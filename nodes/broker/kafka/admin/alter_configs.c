@@ -1,11 +1,12 @@
 /* AlterConfigs replaces all settings of a topic. IncrementalAlterConfigs changes single ones. */
 #include <string.h>
 
+#include "nodes/broker/broker_priv.h"
 #include "nodes/broker/kafka/admin/changes.h"
 #include "nodes/broker/kafka/admin/group_configs.h"
 #include "nodes/broker/kafka/handlers.h"
 
-/* --- Brokers. Their settings can't be changed, so the refusal names what to do instead. --- */
+/* --- Brokers. Only the defaults of topics can be changed. A refusal names the alternative. --- */
 
 struct counterpart {
     const char *name, *instead;
@@ -30,14 +31,6 @@ static const struct counterpart node_options[] = {
     {NULL, NULL},
 };
 
-static const struct counterpart other_units[] = {
-    {"log.retention.hours", "retention.ms"},
-    {"log.retention.minutes", "retention.ms"},
-    {"log.roll.hours", "segment.ms"},
-    {"log.roll.jitter.hours", "segment.jitter.ms"},
-    {NULL, NULL},
-};
-
 /* NULL: none. */
 static const char *counterpart_of(const struct counterpart *row, const char *name)
 {
@@ -47,36 +40,58 @@ static const char *counterpart_of(const struct counterpart *row, const char *nam
     return row->instead;
 }
 
-static const char *topic_setting_for(const char *name)
-{
-    for (unsigned id = 0; id < TOPIC_SETTINGS; id++) {
-        const struct topic_setting *row = &topic_setting_table[id];
-        if (row->broker_name != NULL && strcmp(row->broker_name, name) == 0) {
-            return row->name;
-        }
-    }
-    return counterpart_of(other_units, name);
-}
-
 static void refuse_broker_setting(struct admin_entry entry, const char *name)
 {
-    const char *option = counterpart_of(node_options, name), *setting = topic_setting_for(name);
+    const struct cluster *cluster = &entry.request->broker->cluster_view.cluster;
+    const char *option = counterpart_of(node_options, name);
     if (option != NULL) {
         admin_refuse(entry, KAFKA_INVALID_REQUEST,
                      "%s can't be changed here: set %s in each node's configuration file", name,
                      option);
-    } else if (setting != NULL) {
-        admin_refuse(entry, KAFKA_INVALID_REQUEST,
-                     "the default %s can't be changed: set %s on each topic", name, setting);
-    } else {
+    } else if (topic_default_find(name) < 0) {
         admin_refuse(entry, KAFKA_INVALID_REQUEST, "Weir's brokers have no setting '%s' to change",
+                     name);
+    } else if (!cluster_has_level(cluster, TOPIC_DEFAULTS_LEVEL)) {
+        admin_refuse(entry, KAFKA_INVALID_REQUEST, TOPIC_DEFAULTS_MUST_WAIT);
+    } else {
+        admin_refuse(entry, KAFKA_INVALID_REQUEST,
+                     "%s can only be changed for all brokers: use --entity-default, or `weir topic "
+                     "defaults`",
                      name);
     }
 }
 
+/* Adds a change of a topic, or of all brokers. It leaves out resets of unknown settings, as Kafka
+ * does: with each change, MirrorMaker resets all others that the old cluster knows. */
+static void add_change(struct admin_entry entry, int8_t type, struct topic_change change,
+                       struct topic_setting_change *settings)
+{
+    bool is_topic = type == ADMIN_RESOURCE_TOPIC;
+    unsigned n_kept = 0;
+    for (unsigned i = 0; i < change.n_settings; i++) {
+        const char *name = settings[i].name;
+        bool is_known = is_topic ? topic_setting_find(name) >= 0 || topic_setting_is_obsolete(name)
+                                 : topic_default_find(name) >= 0;
+        if (!is_known && settings[i].operation == TOPIC_SETTING_RESET) {
+            continue;
+        }
+        if (!is_known && !is_topic) {
+            refuse_broker_setting(entry, name);
+            return;
+        }
+        settings[n_kept++] = settings[i];
+    }
+    change.n_settings = n_kept;
+    if (!is_topic) {
+        change.action =
+            change.action == TOPIC_CONFIGURE ? TOPIC_CONFIGURE_DEFAULTS : TOPIC_REPLACE_DEFAULTS;
+    }
+    admin_changes_add(entry, change.name, &change);
+}
+
 /* --- Requests --- */
 
-/* Room for the resource's `count` settings. NULL: it is no topic, the entry is refused, or the
+/* Room for the resource's `count` settings. NULL: it has none, the entry is refused, or the
  * arena is full. `first_set` is the first that gets a value; without one, a broker is done. */
 static struct topic_setting_change *settings_for(struct admin_entry entry, int8_t type,
                                                  const char *name, size_t count,
@@ -97,6 +112,9 @@ static struct topic_setting_change *settings_for(struct admin_entry entry, int8_
     } else if (!kafka_allows(r, ACCESS_ALTER_CONFIGS, ACCESS_CLUSTER, "")) {
         admin_refuse(entry, KAFKA_CLUSTER_AUTHORIZATION_FAILED,
                      "the right AlterConfigs is missing for the cluster");
+    } else if (type == ADMIN_RESOURCE_BROKER && name[0] == '\0' &&
+               cluster_has_level(&r->broker->cluster_view.cluster, TOPIC_DEFAULTS_LEVEL)) {
+        return kafka_arena_alloc(&r->arena, count, sizeof(struct topic_setting_change));
     } else if (first_set != NULL) {
         refuse_broker_setting(entry, first_set);
     }
@@ -128,7 +146,7 @@ static void add_replacement(struct kafka_request *r, size_t at)
         settings[change.n_settings++] = (struct topic_setting_change){
             in->configs[i].name, in->configs[i].value, TOPIC_SETTING_SET};
     }
-    admin_changes_add(entry, change.name, &change);
+    add_change(entry, in->resource_type, change, settings);
 }
 
 void kafka_handle_alter_configs(struct kafka_request *r)
@@ -186,7 +204,7 @@ static void add_increment(struct kafka_request *r, size_t at)
             .operation = (enum topic_setting_operation)config->config_operation,
         };
     }
-    admin_changes_add(entry, change.name, &change);
+    add_change(entry, in->resource_type, change, settings);
 }
 
 void kafka_handle_incremental_alter_configs(struct kafka_request *r)

@@ -13,6 +13,14 @@
 #define MESSAGE_MAX    512 /* a topic's name, and a sentence */
 #define TIMEOUT_MS_MAX 300000
 
+enum admin_source admin_source_of(const struct topic_settings *s, unsigned id)
+{
+    if (topic_setting_is_inherited(s, id)) {
+        return ADMIN_SOURCE_ALL_BROKERS;
+    }
+    return topic_setting_is_given(s, id) ? ADMIN_SOURCE_TOPIC : ADMIN_SOURCE_DEFAULT;
+}
+
 void admin_refuse(struct admin_entry entry, enum kafka_error code, const char *fmt, ...)
 {
     char text[MESSAGE_MAX];

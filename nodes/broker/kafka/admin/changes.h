@@ -20,10 +20,13 @@ enum admin_resource {
 /* Kafka's numbers for where a setting's value comes from. */
 enum admin_source {
     ADMIN_SOURCE_TOPIC = 1,
+    ADMIN_SOURCE_ALL_BROKERS = 3,
     ADMIN_SOURCE_STATIC_BROKER = 4,
     ADMIN_SOURCE_DEFAULT = 5,
     ADMIN_SOURCE_GROUP = 8,
 };
+
+enum admin_source admin_source_of(const struct topic_settings *s, unsigned id);
 
 /* One entry of a response, and its two error fields. */
 struct admin_entry {

@@ -83,14 +83,13 @@ static void add(struct listing *l, const struct setting *s)
 
 /* --- Topics --- */
 
-static const char *default_text(const struct broker *b, unsigned id,
-                                char ret_text[TOPIC_SETTING_TEXT_MAX])
+/* Those of a topic without settings of its own. */
+static struct topic_settings defaults_in_effect(const struct broker *b)
 {
-    if (id != TOPIC_MAX_MESSAGE_BYTES) {
-        return topic_setting_text(NULL, id, ret_text);
-    }
-    (void)snprintf(ret_text, TOPIC_SETTING_TEXT_MAX, "%u", topic_batch_bytes_max(b, NULL));
-    return ret_text;
+    const struct cluster *c = &b->cluster_view.cluster;
+    struct topic_settings all = topic_settings_inherit(NULL, &c->created.defaults);
+    all.values[TOPIC_MAX_MESSAGE_BYTES] = topic_batch_bytes_max(b, &all);
+    return topic_settings_in_effect(c, &all);
 }
 
 static void add_topic_setting(struct listing *l, const struct topic *topic,
@@ -103,12 +102,12 @@ static void add_topic_setting(struct listing *l, const struct topic *topic,
         .value = topic_setting_text(shown, id, value),
         .help = row->help,
         .type = row->type,
-        .source = ADMIN_SOURCE_DEFAULT,
+        .source = admin_source_of(shown, id),
         .is_read_only = topic->own || topic->line != NULL,
     };
-    if (topic_setting_is_given(&topic->settings, id)) {
-        s.source = ADMIN_SOURCE_TOPIC;
-        s.default_value = default_text(l->request->broker, id, initial);
+    if (s.source == ADMIN_SOURCE_TOPIC) {
+        const struct topic_settings defaults = defaults_in_effect(l->request->broker);
+        s.default_value = topic_setting_text(&defaults, id, initial);
     }
     add(l, &s);
 }
@@ -194,15 +193,20 @@ static void add_number(struct listing *l, const char *name, int64_t value, const
 }
 
 /* The broker's names for the defaults of topics. */
-static void add_topic_defaults(struct listing *l)
+static void add_topic_defaults(struct listing *l, bool only_changed)
 {
+    const struct topic_settings defaults = defaults_in_effect(l->request->broker);
     for (unsigned id = 0; id < TOPIC_SETTINGS; id++) {
         const struct topic_setting *row = &topic_setting_table[id];
         char text[TOPIC_SETTING_TEXT_MAX];
-        if (row->broker_name != NULL && id != TOPIC_MAX_MESSAGE_BYTES) {
-            add(l, &(struct setting){row->broker_name, topic_setting_text(NULL, id, text),
-                                     row->help, row->type, ADMIN_SOURCE_DEFAULT, NULL, true});
+        bool is_changed = topic_setting_is_given(&defaults, id);
+        if (row->broker_name == NULL ||
+            (!is_changed && (only_changed || id == TOPIC_MAX_MESSAGE_BYTES))) {
+            continue;
         }
+        add(l,
+            &(struct setting){row->broker_name, topic_setting_text(&defaults, id, text), row->help,
+                              row->type, admin_source_of(&defaults, id), NULL, !is_changed});
     }
 }
 
@@ -266,11 +270,14 @@ static void add_broker_settings(struct listing *l, int32_t id)
                "Follows kafka.group_delay_ms.");
     add_number(l, "offsets.retention.minutes", config->log_group_retain_ms / MS_PER_MINUTE,
                "Follows log.group_retain_ms.");
-    add_number(l, "message.max.bytes", topic_batch_bytes_max(b, NULL),
-               "Follows log.batch_kib_max.");
+    if (!topic_setting_is_given(&b->cluster_view.cluster.created.defaults,
+                                TOPIC_MAX_MESSAGE_BYTES)) {
+        add_number(l, "message.max.bytes", topic_batch_bytes_max(b, NULL),
+                   "Follows log.batch_kib_max.");
+    }
     add_number(l, "socket.request.max.bytes", KAFKA_FRAME_MAX, "The largest request.");
     add_transaction_settings(l);
-    add_topic_defaults(l);
+    add_topic_defaults(l, false);
 }
 
 static void describe_broker(struct listing *l)
@@ -282,7 +289,7 @@ static void describe_broker(struct listing *l)
     char id_text[NUMBER_SIZE];
     (void)snprintf(id_text, sizeof(id_text), "%d", id);
     /* The empty name stands for settings that were changed at run time for all brokers. There are
-     * none, and no loggers. */
+     * no loggers. */
     if (!kafka_allows(l->request, ACCESS_DESCRIBE_CONFIGS, ACCESS_CLUSTER, "")) {
         admin_refuse(entry, KAFKA_CLUSTER_AUTHORIZATION_FAILED,
                      "the right DescribeConfigs is missing for the cluster");
@@ -290,6 +297,9 @@ static void describe_broker(struct listing *l)
         admin_refuse(entry, KAFKA_INVALID_REQUEST, "this is broker %d, not '%s'", id, name);
     } else if (name[0] != '\0' && l->in->resource_type == ADMIN_RESOURCE_BROKER) {
         add_broker_settings(l, id);
+    } else if (l->in->resource_type == ADMIN_RESOURCE_BROKER) {
+        listing_open(l, TOPIC_SETTINGS);
+        add_topic_defaults(l, true);
     }
 }
 

@@ -62,8 +62,7 @@ static void on_created(struct admin_entry entry, const struct topic_result *resu
         struct kafka_create_topics_response_config *config = &out->configs[i];
         config->name = topic_setting_table[i].name;
         config->value = kafka_arena_strdup(&r->arena, topic_setting_text(&settings, i, text));
-        config->config_source = topic_setting_is_given(&result->settings, i) ? ADMIN_SOURCE_TOPIC
-                                                                             : ADMIN_SOURCE_DEFAULT;
+        config->config_source = (int8_t)admin_source_of(&settings, i);
     }
 }
 
@@ -130,6 +129,70 @@ static void add_creation(struct kafka_request *r, size_t at)
     admin_changes_add(entry, change.name, &change);
 }
 
+/* The controller records its own refusals (refusals.h). These are the ones of this broker. */
+struct own_refusals {
+    struct topic_change unsent[TOPIC_USER_CHANGES_MAX];
+    unsigned n_unsent, n_all;
+};
+
+static bool needs_record(const struct kafka_request *r,
+                         const struct kafka_create_topics_response_topic *out)
+{
+    const struct refusals *refusals = &r->broker->cluster_view.cluster.created.refusals;
+    /* After a timeout, change.c has sent it. */
+    if (out->error_code == KAFKA_NONE || out->error_code == KAFKA_REQUEST_TIMED_OUT) {
+        return false;
+    }
+    /* A user must not block the names of others. */
+    if (out->error_code == KAFKA_TOPIC_AUTHORIZATION_FAILED &&
+        !kafka_allows(r, ACCESS_WRITE, ACCESS_TOPIC, out->name)) {
+        return false;
+    }
+    return topic_name_is_free(r->broker, out->name) &&
+           !refusals_forbid_first_use(refusals, out->name, clocks_now_ms(r->broker));
+}
+
+static void collect_refusal(struct kafka_request *r, size_t at)
+{
+    const struct kafka_create_topics_response *response = r->response;
+    struct own_refusals *own = r->data;
+    if (own->n_all == REFUSALS_MAX || !needs_record(r, &response->topics[at])) {
+        return;
+    }
+    own->n_all++;
+    own->unsent[own->n_unsent++] =
+        (struct topic_change){.action = TOPIC_NOTE_REFUSAL, .name = response->topics[at].name};
+    if (own->n_unsent == TOPIC_USER_CHANGES_MAX) {
+        topic_refusals_send(r->broker, own->unsent, own->n_unsent);
+        own->n_unsent = 0;
+    }
+}
+
+static void reply_behind_refusals(struct kafka_request *r)
+{
+    const struct own_refusals *own = r->data;
+    topic_refusals_send(r->broker, own->unsent, own->n_unsent);
+    if (own->n_all == 0 || r->arena.failed) {
+        kafka_reply(r);
+    } else {
+        kafka_catch_up(r, kafka_reply);
+    }
+}
+
+static void record_refusals(struct kafka_request *r)
+{
+    const struct kafka_create_topics_request *request = r->body;
+    const struct kafka_create_topics_response *response = r->response;
+    r->cancel = NULL;
+    r->data = kafka_arena_alloc(&r->arena, 1, sizeof(struct own_refusals));
+    if (r->arena.failed || request->validate_only ||
+        !cluster_has_level(&r->broker->cluster_view.cluster, REFUSALS_LEVEL)) {
+        kafka_reply(r);
+        return;
+    }
+    kafka_each(r, response->n_topics, collect_refusal, reply_behind_refusals);
+}
+
 void kafka_handle_create_topics(struct kafka_request *r)
 {
     const struct kafka_create_topics_request *request = r->body;
@@ -138,6 +201,7 @@ void kafka_handle_create_topics(struct kafka_request *r)
     admin_changes_run(r, (struct admin_plan){.n_entries = response->n_topics,
                                              .add = add_creation,
                                              .done = on_created,
+                                             .reply = record_refusals,
                                              .validate_only = request->validate_only,
                                              .timeout_ms = request->timeout_ms});
 }

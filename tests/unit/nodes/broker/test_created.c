@@ -13,6 +13,7 @@
 #include "nodes/founding/former.h"
 
 #define GOLDEN         "tests/golden/broker/cluster_v2.bin"
+#define GOLDEN_RULES   "tests/golden/broker/cluster_v2_defaults.bin"
 #define PARTITIONS_MAX 8
 #define FILE_MAX       4096
 
@@ -154,27 +155,80 @@ static void next_number__skips_used_slots_and_configured_groups(void **state)
     assert_int_equal(created_next_number(&c, configured - 1), configured + 1);
 }
 
-static void golden_file__opens(void **state)
+static void open_golden(const char *path, void (*make)(void))
 {
     uint8_t golden[FILE_MAX];
     uint64_t id = 0;
-    (void)state;
     if (getenv("WEIR_WRITE_GOLDEN") != NULL) {
         struct bytes out;
         bytes_init(&out, FILE_MAX);
-        fill();
+        make();
         cluster_encode(&c, 7, &out);
-        FILE *w = fopen(GOLDEN, "we");
+        FILE *w = fopen(path, "we");
         assert_int_equal(fwrite(out.data, 1, out.len, w), out.len);
         assert_int_equal(fclose(w), 0);
         bytes_close(&out);
     }
-    FILE *f = fopen(GOLDEN, "re");
+    FILE *f = fopen(path, "re");
     assert_non_null(f);
     size_t n = fread(golden, 1, sizeof(golden), f);
     (void)fclose(f);
     assert_int_equal(cluster_decode(&c, golden, n, &id, NULL), 0);
     assert_filled();
+}
+
+static void golden_file__opens(void **state)
+{
+    (void)state;
+    open_golden(GOLDEN, fill);
+}
+
+static void fill_with_rules(void)
+{
+    struct topic_settings defaults;
+    struct refusals planned = {0};
+    fill();
+    cluster_put_level(&record, TOPIC_DEFAULTS_LEVEL, NULL);
+    assert_true(cluster_fold(&c, as_record()));
+    topic_settings_init(&defaults);
+    topic_setting_give(&defaults, TOPIC_RETENTION_MS, -1);
+    topic_defaults_put(&record, &defaults);
+    assert_true(cluster_fold(&c, as_record()));
+    assert_true(refusals_add(&planned, "refused", 1, &record));
+    assert_true(cluster_fold(&c, as_record()));
+    refusals_close(&planned);
+}
+
+static void golden_file__has_defaults_and_refusals(void **state)
+{
+    struct cluster copy = {0};
+    (void)state;
+    open_golden(GOLDEN_RULES, fill_with_rules);
+    assert_int_equal(cluster_copy(&copy, &c), 0);
+    const struct topic_settings all = topic_settings_inherit(NULL, &copy.created.defaults);
+    assert_int_equal(all.values[TOPIC_RETENTION_MS], -1);
+    assert_true(refusals_forbid_first_use(&copy.created.refusals, "refused", INT64_MAX));
+    assert_false(refusals_forbid_first_use(&copy.created.refusals, "other", 1));
+    cluster_close(&copy);
+}
+
+static void full_refusals__forbid_all_names_until_one_is_old(void **state)
+{
+    const int64_t later_ms = 1 + REFUSAL_KEPT_MS;
+    struct refusals all = {calloc(REFUSALS_MAX, sizeof(struct refusal)), REFUSALS_MAX};
+    (void)state;
+    for (uint32_t i = 1; i < REFUSALS_MAX; i++) {
+        all.slots[i] = (struct refusal){.name_hash = i, .time_ms = 2};
+    }
+    assert_true(refusals_add(&all, "oldest", 1, &record));
+    assert_false(refusals_add(&all, "oldest", 2, &record));
+    assert_false(refusals_add(&all, "more", 2, &record));
+    assert_true(refusals_forbid_first_use(&all, "more", 2));
+    assert_false(refusals_forbid_first_use(&all, "more", later_ms));
+    assert_true(refusals_add(&all, "more", later_ms, &record));
+    assert_true(refusals_forbid_first_use(&all, "more", later_ms + 1));
+    assert_false(refusals_forbid_first_use(&all, "oldest", later_ms + 1));
+    refusals_close(&all);
 }
 
 static uint32_t file_version(void)
@@ -228,6 +282,8 @@ int main(void)
         TEST(missed_deletions__follow_from_later_records),
         TEST(next_number__skips_used_slots_and_configured_groups),
         TEST(golden_file__opens),
+        TEST(golden_file__has_defaults_and_refusals),
+        TEST(full_refusals__forbid_all_names_until_one_is_old),
         TEST(file__keeps_older_programs_out_while_a_topic_exists),
         TEST(earlier_time__brings_back_deleted_topics_and_keeps_later_ones),
     };
