@@ -1,4 +1,4 @@
-/* weir topic create, configure and delete. The controller validates names and settings. */
+/* weir topic create, configure, defaults and delete. The controller validates names and settings. */
 #include <string.h>
 
 #include "base/text/strbuf.h"
@@ -11,9 +11,15 @@
 #define QUESTION_SIZE 512
 
 /* Numbers of proto/topics.proto. */
-enum { ACTION_CREATE = 1, ACTION_CONFIGURE = 2, ACTION_ENLARGE = 4, ACTION_DELETE = 5 };
+enum {
+    ACTION_CREATE = 1,
+    ACTION_CONFIGURE = 2,
+    ACTION_ENLARGE = 4,
+    ACTION_DELETE = 5,
+    ACTION_DEFAULTS = 7
+};
 enum { OPERATION_SET = 0, OPERATION_RESET = 1 };
-enum { OUTCOME_DONE = 0, OUTCOME_TIMED_OUT = 7, OUTCOME_BAD_PARTITIONS = 37 };
+enum { OUTCOME_DONE = 0, OUTCOME_UNKNOWN = 3, OUTCOME_TIMED_OUT = 7, OUTCOME_BAD_PARTITIONS = 37 };
 
 struct arguments {
     struct cli_cluster cluster;
@@ -74,6 +80,14 @@ static const struct cli_option configure_options[] = {
     {"--check", NULL, "Validate the changes, but don't make them", CLI_FLAG(only_check)},
     {"--reset", "NAME", "Give a setting its default; may be repeated", .take = take_setting},
     {.check = check_arguments},
+    {CLI_INCLUDE(cluster, cli_login_options)},
+    {0},
+};
+
+static const struct cli_option defaults_options[] = {
+    {"--set", "NAME=VALUE", "Change a default; may be repeated", .take = take_setting},
+    {"--reset", "NAME", "Return to the built-in value; may be repeated", .take = take_setting},
+    {"--check", NULL, "Validate the changes, but don't make them", CLI_FLAG(only_check)},
     {CLI_INCLUDE(cluster, cli_login_options)},
     {0},
 };
@@ -213,6 +227,51 @@ static enum cli_exit configure(struct ask *ask, void *args)
     return rv == CLI_OK ? print_result(a, "configured", result) : rv;
 }
 
+enum cli_exit topic_ask_defaults(struct ask *ask, json_t **ret_defaults)
+{
+    Weir__TopicChange change = WEIR__TOPIC_CHANGE__INIT;
+    const Weir__TopicResult *result = NULL;
+    change.action = ACTION_DEFAULTS;
+    enum cli_exit rv = try_change(ask, &change, true, &result);
+    if (rv == CLI_OK && result->outcome != OUTCOME_UNKNOWN) { /* 0.4 has no defaults */
+        rv = check_outcome(result);
+    }
+    if (rv == CLI_OK) {
+        *ret_defaults = topic_settings_json(result->settings, result->n_settings);
+    }
+    return rv;
+}
+
+static enum cli_exit change_defaults(struct ask *ask, void *args)
+{
+    struct arguments *a = args;
+    Weir__TopicChange change = change_of(a, ACTION_DEFAULTS);
+    const Weir__TopicResult *result = NULL;
+    change.name = message_text("");
+    enum cli_exit rv = try_change(ask, &change, a->only_check, &result);
+    if (rv != CLI_OK) {
+        return rv;
+    }
+    if (result->outcome == OUTCOME_UNKNOWN) {
+        return cli_fail(CLI_FAILED, "the controller runs an older version: upgrade all nodes, and "
+                                    "run `weir cluster finalize`");
+    }
+    rv = check_outcome(result);
+    if (rv != CLI_OK) {
+        return rv;
+    }
+    if (a->cluster.json) {
+        return cli_print_json(json_pack("{s:o, s:b}", "defaults",
+                                        topic_settings_json(result->settings, result->n_settings),
+                                        "changed", a->n_settings > 0 && !a->only_check));
+    }
+    printf("the defaults %s:%s", a->only_check ? "can be" : "are",
+           result->n_settings == 0 ? " built in" : "");
+    topic_settings_print(result->settings, result->n_settings);
+    printf("\n");
+    return CLI_OK;
+}
+
 /* Deletes by id: while the question is open, somebody may create another topic of this name. */
 static enum cli_exit erase(struct ask *ask, void *args)
 {
@@ -269,6 +328,17 @@ const struct cli_command topic_configure_command = {
              "another partition than its old ones. " SETTINGS_HELP,
     CLI_OPTIONS(configure_options),
     ASK_RUN(configure),
+};
+
+const struct cli_command topic_defaults_command = {
+    .name = "defaults",
+    .summary = "show or change the defaults for all topics",
+    .doc = "Shows or changes the defaults for all created topics, except Weir's own.",
+    .notes = "A change also applies to existing topics, so a shorter retention deletes records. "
+             "Settings have the names of Kafka's topics or brokers, such as retention.ms or "
+             "log.retention.hours.",
+    CLI_OPTIONS(defaults_options),
+    ASK_RUN(change_defaults),
 };
 
 const struct cli_command topic_delete_command = {

@@ -47,8 +47,7 @@ static json_t *topic_json(const Weir__TopicDescription *t)
 
 /* --- list --- */
 
-/* `out` is NULL for text. */
-static enum cli_exit list_all(struct ask *ask, json_t *out)
+enum cli_exit topic_list_all(struct ask *ask, json_t *out)
 {
     char after[NAME_SIZE] = "";
     Weir__BrokerTopicDescribe question = WEIR__BROKER_TOPIC_DESCRIBE__INIT;
@@ -82,10 +81,11 @@ static enum cli_exit run_list(struct ask *ask, void *args)
     const struct arguments *a = args;
     if (!a->cluster.json) {
         printf("%-32s %10s  %-14s %s\n", "topic", "partitions", "origin", "settings");
-        return list_all(ask, NULL);
+        return topic_list_all(ask, NULL);
     }
     json_t *out = json_array();
-    enum cli_exit rv = out == NULL ? cli_fail(CLI_FAILED, "out of memory") : list_all(ask, out);
+    enum cli_exit rv =
+        out == NULL ? cli_fail(CLI_FAILED, "out of memory") : topic_list_all(ask, out);
     if (rv == CLI_OK) {
         rv = cli_print_json(json_incref(out));
     }
@@ -96,7 +96,7 @@ static enum cli_exit run_list(struct ask *ask, void *args)
 const struct cli_command topic_list_command = {
     .name = "list",
     .summary = "all topics, with their partitions and settings",
-    .doc = "All topics, with the settings that are not defaults.",
+    .doc = "All topics, with the settings that are not built-in defaults.",
     .notes = "The origin is 'weir' for Weir's own topics, 'configuration' for those of log.topic "
              "lines, and 'created' for all others.",
     CLI_OPTIONS(list_options),
@@ -154,19 +154,20 @@ static void print_description(struct ask *ask, const Weir__TopicDescription *t)
     }
     printf("\n%-40s value\n", "setting");
     for (size_t i = 0; i < t->n_settings; i++) {
-        printf("%-40s %s\n", t->settings[i]->name, t->settings[i]->value);
+        printf("%-40s %s%s\n", t->settings[i]->name, t->settings[i]->value,
+               t->settings[i]->inherited ? " (default of the cluster)" : "");
     }
     for (size_t i = 0; i < t->n_defaults; i++) {
         printf("%-40s %s (default)\n", t->defaults[i]->name, t->defaults[i]->value);
     }
 }
 
-static enum cli_exit describe(struct ask *ask, void *args)
+enum cli_exit topic_ask_description(struct ask *ask, const char *name,
+                                    const Weir__TopicDescription **ret_topic)
 {
-    const struct arguments *a = args;
     Weir__BrokerTopicDescribe question = WEIR__BROKER_TOPIC_DESCRIBE__INIT;
     const Weir__BrokerTopics *answer = NULL;
-    question.name = a->name;
+    question.name = message_text(name);
     enum cli_exit rv = ask_topics(ask, &question, &answer);
     if (rv != CLI_OK) {
         return rv;
@@ -174,10 +175,22 @@ static enum cli_exit describe(struct ask *ask, void *args)
     if (answer->n_topics == 0) {
         return cli_fail(CLI_FAILED, "the broker's answer lacks the topic");
     }
-    if (a->cluster.json) {
-        return cli_print_json(description_json(ask, answer->topics[0]));
+    *ret_topic = answer->topics[0];
+    return CLI_OK;
+}
+
+static enum cli_exit describe(struct ask *ask, void *args)
+{
+    const struct arguments *a = args;
+    const Weir__TopicDescription *topic = NULL;
+    enum cli_exit rv = topic_ask_description(ask, a->name, &topic);
+    if (rv != CLI_OK) {
+        return rv;
     }
-    print_description(ask, answer->topics[0]);
+    if (a->cluster.json) {
+        return cli_print_json(description_json(ask, topic));
+    }
+    print_description(ask, topic);
     return CLI_OK;
 }
 

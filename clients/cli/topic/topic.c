@@ -5,8 +5,10 @@
 #define ID_SIZE 16
 
 const struct cli_command *const cli_topic_commands[] = {
-    &topic_list_command,      &topic_describe_command, &topic_create_command,
-    &topic_configure_command, &topic_delete_command,   NULL,
+    &topic_list_command,    &topic_describe_command,
+    &topic_create_command,  &topic_configure_command,
+    &topic_delete_command,  &topic_defaults_command,
+    &topic_compare_command, NULL,
 };
 
 json_t *topic_id_json(ProtobufCBinaryData id)

@@ -85,6 +85,8 @@ test('a cluster for records only', async (t) => {
     assert.equal(await succeed(first.cli(['log', 'consume', 'meta+', ...login])), 'meta');
     const { code, out } = await first.cli(['log', 'consume', 'meta', ...login]);
     assert.deepEqual([code, out], [1, '']);
+    const change = await first.cli(['topic', 'defaults', '--set', 'retention.ms=1', ...login]);
+    assert.match(change.err, /lacks the right/);
   });
 
   await t.test('serves the commands of operators', async () => {
@@ -101,6 +103,8 @@ test('a cluster for records only', async (t) => {
   await t.test('is restored on another machine, and recovered', async (sub) => {
     const [key, target] = [join(first.dir, 'key'), join(first.dir, 'backup')];
     const time = new Date().toISOString();
+    await cli(first, 'topic defaults --set retention.ms=-1');
+    await first.cli(['topic', 'create', 'refused', '--set', 'min.insync.replicas=3']);
     await succeed(first.cli(['backup', 'keygen', key]));
     await cli(first, `backup run ${target} --once`);
     await succeed(first.cli(['backup', 'verify', target, '--key', key]));
@@ -124,6 +128,8 @@ test('a cluster for records only', async (t) => {
       try {
         await until('the node', async () => (await spare.cli(['health'])).code === 0);
         await assertRecords(spare, password, group);
+        assert.match(await cli(spare, 'topic describe chat'), /^retention\.ms +-1 \(default of/m);
+        assert.match(await kcatAt(spare, password, '-L -t refused'), /Unknown topic/);
         const { partitions } = JSON.parse(await cli(spare, 'log groups billing --json'));
         assert.deepEqual(
           partitions.map((p) => [p.committed, p.lag]),

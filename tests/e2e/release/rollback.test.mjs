@@ -17,6 +17,7 @@ let cluster, node, backup, browser, oldRules, boss, beforeFinalization;
 const runReleased = (...args) => execFileSync(released, args, { encoding: 'utf8', stdio: 'pipe' });
 const doctor = () => cluster.cli('doctor', 'cluster');
 const grant = (user) => cluster.cli('sub', 'grant', user, 'boss', '--tier', '1', '--key', user);
+const keepRecords = () => cluster.cli('topic', 'defaults', '--set', 'retention.ms=-1');
 
 async function restartWith(program) {
   await node.kill('SIGTERM');
@@ -78,6 +79,8 @@ test('a newer option disables the delay, and the release can still restore the b
   assert.match(await doctor(), /0\.4 would refuse the option cluster\.finalize_after_ms/);
   await Member.join(cluster, 'early');
   await grant('early');
+  await cluster.cli('topic', 'create', 'audit');
+  await assert.rejects(keepRecords(), { stderr: /weir cluster finalize/ });
   await backup.pass();
   setDelayLine(`#since 0.5: ${DELAY} = 48h`);
   assert.doesNotMatch(await doctor(), /would refuse/);
@@ -110,6 +113,7 @@ test('the second upgrade gets the whole delay, which then finalizes it', async (
   assert.doesNotMatch(await cluster.cli('cluster', 'status'), /roll back/);
   await Member.join(cluster, 'late');
   await grant('late');
+  await keepRecords();
   setDelayLine(`${DELAY} = 48h`);
   await backup.pass();
 });
@@ -119,6 +123,7 @@ test('the release runs a restore to a time before the finalization', async (t) =
   const [copy] = restored.nodes;
   assert.deepEqual(await copy.rulesInUse(), [oldRules]);
   assert.match(runReleased('replay', '--verify', '--config', copy.config), / 0 different/);
+  assert.match(runReleased('topic', 'list', '--config', copy.config), /^audit .*retention.ms=-1/m);
   const { balanced, entries } = await restored.admin('GET', '/api/admin/ledger/check');
   assert.deepEqual({ balanced, entries }, { balanced: true, entries: 2 });
   await copy.kill('SIGTERM');

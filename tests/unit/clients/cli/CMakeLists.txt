@@ -5,3 +5,5 @@ weir_test(cli_plan SOURCES test_plan.c DEPS clients/cli nodes/homes clients/log 
 weir_test(cli_replicas SOURCES test_replicas.c
   DEPS clients/cli clients/blocking clients/log log proto config base
   LIBS -Wl,--wrap=ask_all,--wrap=blocking_sleep)
+weir_fuzz(kafka_properties SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/text/kafka_properties.c
+  DEPS clients/cli proto base)
