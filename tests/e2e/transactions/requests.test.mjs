@@ -229,6 +229,21 @@ each(
   [KIP_890],
 );
 
+each(
+  'a transaction can not continue in a topic that was created again',
+  async (producer, topic) => {
+    await producer.write(topic, 0, 'deleted');
+    await cluster.cli('topic', 'delete', topic, '--yes');
+    await createTopic(cluster, topic);
+    assert.equal(await tryWrite(producer, topic, 0, ['second half']), ERROR.sequence);
+    await producer.abort();
+    await producer.write(topic, 0, 'a');
+    await producer.commit();
+    assert.deepEqual(await client.settled(topic), ['a']);
+  },
+  [KIP_890],
+);
+
 test("tools see a transaction, also in topics with the names of Weir's own", async () => {
   const producer = await Producer.start(client, 'shown', ONE_EPOCH);
   const { producer_id } = producer.identity;

@@ -304,6 +304,14 @@ static bool check_start(struct batch *b, const struct resume_batch *numbered, st
         append_is_waiting(r, producer->id)) {
         return true;
     }
+    if (b->append->adds_partition &&
+        (b->append->summary.info.attributes & BATCH_ATTRIBUTE_TRANSACTIONAL) != 0) {
+        /* With KIP-890, each transaction starts at sequence 0. Unless it is open here, its first
+         * records are missing, and the error for the gap must abort it. */
+        const struct open_table *open = partition_transactions(group_partition(r->group));
+        b->append->options.may_resume = open_table_find(open, producer->id) != NULL;
+        return true;
+    }
     b->append->options.may_resume = producers_may_resume(known, producer) ||
                                     resumptions_admit(&b->produce->conn->resumptions, numbered);
     return b->append->options.may_resume;
