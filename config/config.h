@@ -176,6 +176,7 @@ struct config {
     uint32_t log_scrub_mib_s;   /* 0: scrubs only on command */
     uint32_t log_group_retain_ms;
     uint32_t log_snapshot_ms, log_snapshot_mib;
+    uint32_t log_transaction_ms_max, log_transaction_id_retain_ms, log_transaction_ids_max;
     /* kafka: nodes/broker/kafka/server.h */
     uint32_t kafka_tls, kafka_login;
     uint32_t kafka_auto_partitions; /* of a topic that Metadata creates; 0: it creates none */

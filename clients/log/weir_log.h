@@ -257,8 +257,8 @@ void weir_group_progress(const struct weir_group *g, unsigned *ret_held, unsigne
  * Each function takes at most the client's timeout_ms. If it returns an error, cb does not run:
  * WEIR_EINVAL (not in this state), WEIR_ECLOSED. `text` explains a status, and is borrowed. */
 typedef void (*weir_transaction_cb)(void *data, int status, const char *text);
-/* The cluster aborts the transaction timeout_ms after its first record; 0: 60,000; at most 900,000.
- * Returns WEIR_EBUSY while earlier records are not completed.
+/* The cluster aborts the transaction timeout_ms after its first record; 0: 60,000; at most the
+ * nodes' log.transaction_ms_max. Returns WEIR_EBUSY while earlier records are not completed.
  *
  * cb: 0: it is open. WEIR_EFENCED (another client has the name) and WEIR_EAUTH are permanent.
  * WEIR_EVERSION: a node is older than 0.4. */

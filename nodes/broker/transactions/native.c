@@ -28,6 +28,7 @@ static int code_of(int status)
     case TXN_CONCURRENT:
         return WEIR_EBUSY;
     case TXN_BAD_TIMEOUT:
+    case TXN_NOT_FINALIZED:
         return WEIR_EINVAL;
     case TXN_NO_ROOM:
     case TXN_TOO_LARGE: /* after WEIR_ETOOBIG, a client would split its batch */

@@ -2,7 +2,8 @@
  *
  *   rounds.c      the coordinator: runs the commands of an id, and stores their results
  *   markers.c     the coordinator: sends the markers of a decided transaction
- *   upkeep.c      the coordinator: expiry and metrics
+ *   limits.c      the coordinator: admits ids, and deletes idle ones
+ *   metrics.c     the coordinator: metrics
  *   verify.c      a partition's leader: asks the coordinator before it writes
  *   calls.c       both: serves those two calls
  *   offsets.c     a group's coordinator: writes pending offsets, and ends them */
@@ -27,6 +28,7 @@ struct txn_shard {
     size_t held_bytes; /* of the batches that wait for a verification */
     uint64_t producer_stamp;
     struct metric *open, *oldest, *committed, *aborted, *timed_out;
+    struct metric *ids, *ids_fill, *names_fill, *evicted;
 };
 
 /* Of one partition of `groups`, while it is led. An id is active while it has requests or an
@@ -39,7 +41,7 @@ struct txn_part {
     uint64_t n_commits;       /* decisions that were proposed */
     uint64_t paused_until_ns; /* commits wait (pause.h) */
     uint64_t loaded_ns;
-    bool is_loaded, is_expiring;
+    bool is_loaded, is_deleting;
 };
 
 /* --- rounds.c --- */
@@ -64,12 +66,19 @@ struct txn_markers *txn_markers_send(struct groups_part *part, const struct txn 
 /* At any time, also within `done`. NULL is allowed. */
 void txn_markers_free(struct txn_markers *markers);
 
-/* --- upkeep.c --- */
+/* --- limits.c --- */
+
+/* The user's share of memory has room for so many bytes. */
+bool part_txns_have_room(const struct groups_part *part, uint16_t user, size_t bytes);
+/* The refusal of a TXN_INIT, or 0. WEIR_EBUSY, WEIR_EUNAVAILABLE: repeat it soon. */
+int part_txns_admit(struct groups_part *part, const struct txn_command *init, bool is_new);
+/* At each sweep of a ready partition. */
+void part_txns_expire(struct groups_part *part);
+
+/* --- metrics.c --- */
 
 void txn_metrics_init(struct txn_shard *shard, const char *labels);
 void txn_metrics_update(struct broker *b);
-/* At each sweep of a ready partition. */
-void part_txns_expire(struct groups_part *part);
 
 /* --- verify.c --- */
 

@@ -15,8 +15,7 @@ static bool is_in_range(const Weir__Transaction *m)
     return group_name_valid(m->id) && m->producer_id >= 0 && m->marker_id >= 0 &&
            m->epoch <= INT16_MAX && m->former_epoch <= INT16_MAX && m->marker_epoch <= INT16_MAX &&
            m->cause <= TXN_BY_TIMEOUT && m->phase <= TXN_ABORTED && m->timeout_ms > 0 &&
-           m->timeout_ms <= TXN_TIMEOUT_MS_MAX && m->started_ms >= 0 &&
-           m->n_topics <= TXN_TOPICS_MAX;
+           m->timeout_ms <= INT32_MAX && m->started_ms >= 0 && m->n_topics <= TXN_TOPICS_MAX;
 }
 
 static bool decode_topic(struct txn *t, const Weir__TransactionTopic *m)
@@ -179,6 +178,9 @@ int view_txn_put(struct group_view *v, const Weir__Transaction *m, int64_t time_
     list_push_back(txn_is_unfinished(&known->txn) ? &v->txns.unfinished : &v->txns.finished,
                    &known->order);
     v->txns.n_of_user[known->txn.user]++;
+    if (!txn_is_unfinished(&known->txn)) {
+        v->txns.n_finished[known->txn.user][txn_use_of(&known->txn)]++;
+    }
     v->users[known->txn.user].bytes += size_of(known);
     v->bytes += size_of(known);
     return 0;
@@ -191,6 +193,9 @@ void view_txn_remove(struct group_view *v, const char *id)
         return;
     }
     v->txns.n_of_user[known->txn.user]--;
+    if (!txn_is_unfinished(&known->txn)) {
+        v->txns.n_finished[known->txn.user][txn_use_of(&known->txn)]--;
+    }
     v->users[known->txn.user].bytes -= size_of(known);
     v->bytes -= size_of(known);
     map_remove(&v->txns.by_id, &known->link);

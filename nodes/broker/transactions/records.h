@@ -7,8 +7,7 @@
 #include "nodes/broker/groups/usage.h"
 #include "nodes/broker/transactions/state.h"
 
-#define TXN_KEY     "txn/"
-#define TXN_IDS_MAX 50000 /* of one partition of `groups` */
+#define TXN_KEY "txn/"
 
 struct group_view;
 struct Weir__Transaction;
@@ -20,10 +19,19 @@ struct view_txn {
     struct txn txn;
 };
 
+/* How many transactions an id has had. */
+enum txn_use { TXN_USED_AT_MOST_ONCE, TXN_REUSED, TXN_USES };
+
+static inline enum txn_use txn_use_of(const struct txn *t)
+{
+    return t->serial > 1 ? TXN_REUSED : TXN_USED_AT_MOST_ONCE;
+}
+
 struct view_txns {
     struct map by_id;
     struct list unfinished, finished; /* struct view_txn.order, in the order of the log */
     uint32_t n_of_user[GROUP_USERS];
+    uint32_t n_finished[GROUP_USERS][TXN_USES];
 };
 
 /* WEIR_ECORRUPT: a field is out of range. WEIR_ENOMEM. Close the result. */

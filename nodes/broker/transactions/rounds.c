@@ -286,11 +286,6 @@ static bool is_overdue(const struct active *a)
     return a->txn.phase == TXN_OPEN && env_now_ns(a->env) >= a->deadline_ns;
 }
 
-static bool has_room(const struct group_view *v, uint16_t user, size_t bytes)
-{
-    return group_share_allows(v->users[user].bytes, v->bytes, bytes, GROUP_VIEW_BYTES_MAX);
-}
-
 /* A full disk takes the end of a stored transaction. It also takes the abort that follows a refused
  * first batch, but only once: a client could repeat that without limit. */
 static int store_next(struct active *a)
@@ -313,7 +308,7 @@ static int begin_round(struct active *a)
     struct txn_context context = {
         .now_ms = clocks_now_ms(b),
         .fresh_id = broker_issue_producer_id(b),
-        .is_out_of_room = !has_room(&a->part->view, a->txn.user, sizeof(struct txn_topic)),
+        .is_out_of_room = !part_txns_have_room(a->part, a->txn.user, sizeof(struct txn_topic)),
     };
     int rv = txn_copy(&a->next, &a->txn);
     if (rv != 0) {
@@ -420,17 +415,6 @@ static void on_run(struct env_defer *defer)
 
 /* --- Requests --- */
 
-/* Active ids may be missing from the view yet. */
-static int check_room_for_id(const struct groups_part *part, uint16_t user)
-{
-    const struct view_txns *all = &part->view.txns;
-    if (part->txns.active.n >= TXN_IDS_MAX ||
-        !group_share_allows(all->n_of_user[user], all->by_id.n, 1, TXN_IDS_MAX)) {
-        return TXN_TOO_LARGE;
-    }
-    return has_room(&part->view, user, sizeof(struct view_txn)) ? 0 : TXN_NO_ROOM;
-}
-
 static void on_verification_confirmed(struct group_read *read, int status)
 {
     struct txn_request *request = container_of(read, struct txn_request, confirm);
@@ -468,7 +452,9 @@ int txn_submit(struct broker *b, const char *id, struct txn_request *request, tx
     if (is_new && !txn_is_supported(b)) {
         return WEIR_EVERSION;
     }
-    request->command.refusal = is_new ? check_room_for_id(part, request->command.user) : 0;
+    if (request->command.verb == TXN_INIT) {
+        request->command.refusal = part_txns_admit(part, &request->command, is_new);
+    }
     struct active *a = activate(part, id);
     if (a == NULL) {
         return WEIR_ENOMEM;

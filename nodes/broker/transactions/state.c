@@ -46,11 +46,13 @@ const char *txn_status_text(int status)
         [TXN_WRONG_PHASE] = "the transaction is not open, or lacks this partition",
         [TXN_CONCURRENT] = "the previous transaction is not finished yet",
         [TXN_OLD_CONNECTION] = "an old connection can't end the transaction",
-        [TXN_BAD_TIMEOUT] = "the timeout of a transaction must be between 1 ms and 15 minutes",
-        [TXN_TOO_LARGE] = "too many transactional ids, or partitions in transactions",
-        [TXN_NO_ROOM] = "the user's share of the memory for groups and transactions is full",
+        [TXN_BAD_TIMEOUT] =
+            "the timeout must be 1 ms to log.transaction_ms_max (default 15 minutes)",
+        [TXN_TOO_LARGE] = "the transaction has too many topics or partitions",
+        [TXN_NO_ROOM] = "the user's share of transactional ids or of the memory for groups is full",
+        [TXN_NOT_FINALIZED] = "for a timeout above 15 minutes, first run `weir cluster finalize`",
     };
-    return status > 0 && status <= TXN_NO_ROOM ? texts[status] : error_name(status);
+    return status > 0 && status <= TXN_NOT_FINALIZED ? texts[status] : error_name(status);
 }
 
 /* --- Partitions --- */
@@ -195,7 +197,7 @@ static int take_id(struct txn *t, const struct txn_command *c, struct txn_contex
     bool continues = c->verb == TXN_INIT && c->producer.id >= 0 && t->producer.id >= 0;
     bool has_missed_epoch = continues && is_former(t, c->producer);
     enum txn_cause cause = continues ? TXN_BY_INIT : TXN_NO_FORMER;
-    if (c->verb == TXN_INIT && (c->timeout_ms <= 0 || c->timeout_ms > TXN_TIMEOUT_MS_MAX)) {
+    if (c->verb == TXN_INIT && c->timeout_ms <= 0) {
         return TXN_BAD_TIMEOUT;
     }
     if (c->refusal != 0) {

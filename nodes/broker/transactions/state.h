@@ -9,8 +9,7 @@
 
 #include "nodes/broker/topics/settings.h"
 
-#define TXN_ID_MAX         255 /* bytes of UTF-8 */
-#define TXN_TIMEOUT_MS_MAX 900000
+#define TXN_ID_MAX         255             /* bytes of UTF-8 */
 #define TXN_TOPICS_MAX     1024u           /* of one transaction */
 #define TXN_PARTITIONS_MAX 16384u          /* the same */
 #define TXN_EPOCH_MAX      (INT16_MAX - 1) /* of a producer; its markers may need one more */
@@ -34,8 +33,9 @@ enum txn_refusal {
     TXN_CONCURRENT = 5,       /* the previous transaction still lacks markers: try again */
     TXN_OLD_CONNECTION = 6,   /* close the connection: a live client repeats it on a new one */
     TXN_BAD_TIMEOUT = 7,
-    TXN_TOO_LARGE = 8, /* too many partitions or ids */
-    TXN_NO_ROOM = 9,   /* the user's share of memory is full, perhaps briefly */
+    TXN_TOO_LARGE = 8,      /* too many partitions */
+    TXN_NO_ROOM = 9,        /* the user's share of memory or of ids is full, perhaps briefly */
+    TXN_NOT_FINALIZED = 10, /* this timeout needs level 3 */
 };
 
 /* Why the epoch was raised. Stored: never renumber. */
@@ -102,7 +102,7 @@ struct txn_command {
     uint16_t user;
     uint64_t owner; /* as in BrokerInitProducer; 0 for Kafka's clients */
     bool again;
-    int refusal; /* set by txn_submit if there is no room for this id */
+    int refusal; /* set by txn_submit if the id or its timeout exceeds a limit */
     /* TXN_ADD, TXN_VERIFY. The caller has checked rights, existence, and topic.own. */
     const struct txn_partition *partitions;
     size_t n_partitions;

@@ -15,14 +15,14 @@
 #include "consensus/group.h"
 #include "nodes/broker/transactions/state.h"
 
-#define TXN_EXPIRY_MS (7LL * 24 * 3600 * 1000) /* of an unused id */
-
 struct broker;
 struct groups_batch;
 struct groups_part;
 
 /* Every node with the log is known to run a version with transactions. */
 bool txn_is_supported(const struct broker *b);
+/* The longest timeout that a producer may choose now. */
+int32_t txn_timeout_ms_max(const struct broker *b);
 /* An id that no other producer of the cluster has, with or without transactions. */
 int64_t broker_issue_producer_id(struct broker *b);
 

@@ -26,6 +26,8 @@ static const struct counterpart node_options[] = {
     {"offsets.retention.minutes", "log.group_retain_ms"},
     {"message.max.bytes", "log.batch_kib_max"},
     {"log.segment.bytes", "log.segment_mib"},
+    {"transaction.max.timeout.ms", "log.transaction_ms_max"},
+    {"transactional.id.expiration.ms", "log.transaction_id_retain_ms"},
     {"leader.replication.throttled.rate", "log.catchup_mib_s"},
     {"follower.replication.throttled.rate", "log.catchup_mib_s"},
     {NULL, NULL},

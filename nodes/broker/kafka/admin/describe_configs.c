@@ -214,10 +214,10 @@ static void add_transaction_settings(struct listing *l)
 {
     const struct broker *b = l->request->broker;
     int64_t replicas = cluster_replicas_now(&b->cluster_view.cluster);
-    add_number(l, "transaction.max.timeout.ms", TXN_TIMEOUT_MS_MAX,
-               "The highest transaction.timeout.ms of a producer.");
-    add_number(l, "transactional.id.expiration.ms", TXN_EXPIRY_MS,
-               "An unused transactional id is forgotten after this time.");
+    add_number(l, "transaction.max.timeout.ms", txn_timeout_ms_max(b),
+               "Follows log.transaction_ms_max.");
+    add_number(l, "transactional.id.expiration.ms", b->config->log_transaction_id_retain_ms,
+               "Follows log.transaction_id_retain_ms.");
     add_number(l, "producer.id.expiration.ms", PRODUCER_EXPIRY_MS,
                "A partition forgets an idle producer after this time.");
     add_number(l, "transaction.state.log.num.partitions", b->coordinator->n_parts,

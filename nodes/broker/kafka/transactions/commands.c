@@ -31,7 +31,7 @@ static void on_done(struct txn_request *txn, int status)
     if (status == WEIR_EVERSION) {
         kafka_txn_complain(r, s->id, KAFKA_TXN_NOT_UPGRADED);
     } else if (status == TXN_TOO_LARGE || status == TXN_NO_ROOM || status == TXN_TIMED_OUT ||
-               status == WEIR_ENOSPC) {
+               status == TXN_BAD_TIMEOUT || status == TXN_NOT_FINALIZED || status == WEIR_ENOSPC) {
         kafka_txn_complain(r, s->id, txn_status_text(status));
     }
     s->answer(r, kafka_txn_error(&r->header, status), status == 0 ? txn->producer : no_producer);

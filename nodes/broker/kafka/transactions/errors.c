@@ -49,6 +49,7 @@ int16_t kafka_txn_error(const struct kafka_header *header, int status)
     case TXN_WRONG_PHASE:
         return knows_abortable(header) ? KAFKA_TRANSACTION_ABORTABLE : KAFKA_INVALID_TXN_STATE;
     case TXN_BAD_TIMEOUT:
+    case TXN_NOT_FINALIZED:
         return KAFKA_INVALID_TRANSACTION_TIMEOUT;
     case TXN_TOO_LARGE:
         return KAFKA_POLICY_VIOLATION;

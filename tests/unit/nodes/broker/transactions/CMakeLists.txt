@@ -20,6 +20,14 @@ weir_test(txn_coordinator SOURCES test_coordinator.c producer.c stage.c ${coordi
   DEPS nodes/broker nodes/homes consensus log proto config base)
 target_include_directories(test_txn_coordinator PRIVATE ${sim})
 
+foreach(subject limits)
+  weir_test(txn_${subject} SOURCES test_${subject}.c producer.c stage.c
+    ${sim}/world.c ${sim}/env.c ${sim}/disk.c ${sim}/disk_ops.c ${sim}/net.c
+    LIBS -Wl,--wrap=controller_balance
+    DEPS nodes/broker nodes/homes consensus log proto config base)
+  target_include_directories(test_txn_${subject} PRIVATE ${sim})
+endforeach()
+
 set(native clients/log/group_commit.c clients/log/producer.c nodes/broker/groups/requests.c
   nodes/broker/groups/named_producer.c)
 list(TRANSFORM native PREPEND ${PROJECT_SOURCE_DIR}/)

@@ -287,10 +287,10 @@ static void new_id__needs_upgraded_nodes_and_room_in_its_users_share(void **stat
     assert_int_equal(start(1000), WEIR_EVERSION);
     cluster->level = CLUSTER_LEVEL;
     uint32_t *n_own = &stage_coordinator(me.id)->view.txns.n_of_user[0];
-    *n_own += 3 * TXN_IDS_MAX;
-    assert_int_equal(start(1000), TXN_TOO_LARGE);
+    *n_own += 3 * sim.config[1].log_transaction_ids_max;
+    assert_int_equal(start(1000), TXN_NO_ROOM);
     OK(run((struct txn_command){.verb = TXN_INIT, .timeout_ms = 1000, .user = 1}));
-    *n_own -= 3 * TXN_IDS_MAX;
+    *n_own -= 3 * sim.config[1].log_transaction_ids_max;
 }
 
 static void deleted_topic__gets_no_marker_and_blocks_nothing(void **state)

@@ -166,7 +166,7 @@ static void limits__refuse_the_whole_command(void **state)
     assert_int_equal(txn_apply(&t, &c, &context), TXN_NO_ROOM);
     c.verb = TXN_INIT;
     assert_int_equal(txn_apply(&t, &c, &context), TXN_BAD_TIMEOUT);
-    c.timeout_ms = TXN_TIMEOUT_MS_MAX + 1;
+    c.timeout_ms = -1;
     assert_int_equal(txn_apply(&t, &c, &context), TXN_BAD_TIMEOUT);
     assert_true(t.phase == TXN_OPEN && t.n_partitions == 3);
 }
