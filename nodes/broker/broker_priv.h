@@ -100,6 +100,7 @@ struct replica {
     uint64_t moving_ns;          /* space.c: writers wait for another leader since then; 0: no */
     struct group_change change;
     struct group_transfer transfer;
+    uint64_t transferred_term;   /* of its last transfer, unless that has failed */
     bool deleted;                /* it has no folder */
     uint64_t discard_ns;         /* next try, if its folder could not be renamed */
     char failed[ERROR_TEXT_MAX]; /* "": healthy */

@@ -12,6 +12,7 @@
 #include "net/tls.h"
 #include "nodes/broker/broker.h"
 #include "nodes/broker/bus.h"
+#include "nodes/broker/transactions/moves.h"
 #include "nodes/detour/sockets.h"
 
 struct broker_thread {
@@ -26,6 +27,7 @@ struct broker_thread {
     struct detour_table *detours;          /* NULL: peers are always dialled directly */
     struct detour_sockets *sockets;
     struct broker *broker;
+    struct txn_drain drain;
     bool closed;
     pthread_mutex_t lock;
     /* Reports the result to the thread that started this one. */
@@ -63,9 +65,17 @@ static void stop(struct broker_thread *t)
     }
 }
 
+static void on_drained(struct txn_drain *drain)
+{
+    stop(container_of(drain, struct broker_thread, drain));
+}
+
 static void on_stop(struct env_post *post)
 {
-    stop(post->data);
+    struct broker_thread *t = post->data;
+    if (!txn_drain_start(t->broker, &t->drain, on_drained)) {
+        stop(t);
+    }
 }
 
 static int open_broker(struct broker_thread *t, const struct broker_options *options,

@@ -172,6 +172,9 @@ static void on_changed(struct group_change *req, int status)
 static void on_transferred(struct group_transfer *req, int status)
 {
     struct replica *r = req->data;
+    if (status != 0) {
+        r->transferred_term = 0;
+    }
     r->transferring = false;
     r->step_ns = status == 0 ? 0 : env_now_ns(r->broker->env) + RETRY_NS;
 }
@@ -182,6 +185,7 @@ static void transfer(struct replica *r, uint32_t target)
     r->transfer.data = r;
     r->transferring = true;
     int rv = group_transfer(r->group, &r->transfer, target, on_transferred);
+    r->transferred_term = rv == 0 ? replica_term(r) : 0;
     if (rv != 0) {
         r->transferring = false;
         r->step_ns = env_now_ns(r->broker->env) + RETRY_NS;

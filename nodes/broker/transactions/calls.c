@@ -58,6 +58,7 @@ static void answer(struct served *s, int status, uint64_t serial)
     } else {
         m.refusal = (uint32_t)status;
         m.serial = serial;
+        m.ends = s->call->ends;
     }
     meta_request_answer(s->broker, &s->caller, &err, 0, body,
                         weir__transaction_call__pack(&m, body));
@@ -71,11 +72,20 @@ static void on_verified(struct txn_request *request, int status)
     answer(request->data, status, request->serial);
 }
 
+static enum txn_verb verb_of(const Weir__TransactionCall *m)
+{
+    if (m->ends) {
+        return m->commits ? TXN_COMMIT : TXN_ABORT;
+    }
+    return m->adds ? TXN_ADD : TXN_VERIFY;
+}
+
 static int serve_verification(struct served *s)
 {
     s->request = (struct txn_request){
         .data = s,
-        .command = {.verb = s->call->adds ? TXN_ADD : TXN_VERIFY,
+        .command = {.verb = verb_of(s->call),
+                    .serial = s->call->serial,
                     .producer = {s->call->producer_id, (int16_t)s->call->epoch},
                     .partitions = &s->partition,
                     .n_partitions = 1},

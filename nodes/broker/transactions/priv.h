@@ -4,6 +4,7 @@
  *   markers.c     the coordinator: sends the markers of a decided transaction
  *   limits.c      the coordinator: admits ids, and deletes idle ones
  *   metrics.c     the coordinator: metrics
+ *   moves.c       the coordinator: completes commands while its leadership moves
  *   verify.c      a partition's leader: asks the coordinator before it writes
  *   calls.c       both: serves those two calls
  *   offsets.c     a group's coordinator: writes pending offsets, and ends them */
@@ -27,6 +28,8 @@ struct txn_shard {
     unsigned n_calls;  /* being served */
     size_t held_bytes; /* of the batches that wait for a verification */
     uint64_t producer_stamp;
+    unsigned n_submissions; /* of moves.h, not answered yet */
+    uint64_t requested_ns;  /* Kafka's last request with a transactional id; 0: none */
     struct metric *open, *oldest, *committed, *aborted, *timed_out;
     struct metric *ids, *ids_fill, *names_fill, *evicted;
 };

@@ -114,8 +114,8 @@ static struct active *activate(struct groups_part *part, const char *id)
         free(a);
         return NULL;
     }
-    /* The connection that opened the transaction is unknown. */
-    a->txn.connected_ns = part->txns.loaded_ns;
+    end_guard_resume(&a->txn.notes.guard, a->txn.phase == TXN_OPEN ? a->txn.serial : 0,
+                     part->txns.loaded_ns);
     a->has_all_markers = txn_is_decided(&a->txn) && fault_on("txn_markers_once");
     list_init(&a->age_link);
     list_init(&a->waiting);
@@ -307,6 +307,7 @@ static int begin_round(struct active *a)
     struct broker *b = a->part->coordinator->broker;
     struct txn_context context = {
         .now_ms = clocks_now_ms(b),
+        .now_ns = env_now_ns(a->env),
         .fresh_id = broker_issue_producer_id(b),
         .is_out_of_room = !part_txns_have_room(a->part, a->txn.user, sizeof(struct txn_topic)),
     };
@@ -525,9 +526,13 @@ int part_txns_load(struct groups_part *part)
 
 void part_txns_drop(struct groups_part *part)
 {
+    const struct replica *r = part_replica(part);
+    bool is_planned = r != NULL && r->transferred_term == part->term;
     LIST_FOREACH_SAFE(it, nx, &part->txns.in_order)
     {
-        drop(list_entry(it, struct active, order));
+        struct active *a = list_entry(it, struct active, order);
+        end_guard_leave(&a->txn.notes.guard, a->txn.serial, is_planned, env_now_ns(a->env));
+        drop(a);
     }
     part->txns.is_loaded = false;
 }

@@ -169,7 +169,7 @@ static int64_t id_after(int64_t id, int64_t fresh_id)
 
 static void raise_epoch(struct txn *t, enum txn_cause cause, struct txn_context *context)
 {
-    t->notes.ender_ns = 0;
+    t->notes.guard = (struct end_guard){0};
     t->former = t->producer;
     t->cause = cause;
     if (t->producer.id < 0 || t->producer.epoch >= TXN_EPOCH_MAX) {
@@ -240,7 +240,6 @@ static void begin(struct txn *t, const struct txn_context *context)
     t->serial++;
     t->started_ms = context->now_ms;
     t->cause = TXN_NO_FORMER;
-    t->connected_ns = t->adder_ns = 0;
 }
 
 static int include_all(struct txn *t, const struct txn_command *c, struct txn_context *context)
@@ -269,12 +268,10 @@ static int add(struct txn *t, const struct txn_command *c, struct txn_context *c
     if (rv != 0) {
         return rv;
     }
+    end_guard_add(&t->notes.guard, c->connected_ns, t->phase != TXN_OPEN, context->now_ns);
     if (t->phase != TXN_OPEN) {
         begin(t, context);
-        t->connected_ns = c->connected_ns != 0 ? c->connected_ns : t->notes.ender_ns;
     }
-    t->adder_ns = MAX(t->adder_ns, c->connected_ns);
-    t->connected_ns = MAX(t->connected_ns, c->connected_ns);
     return 0;
 }
 
@@ -290,8 +287,7 @@ static int end_in_same_epoch(struct txn *t, const struct txn_command *c,
     if (t->phase != TXN_OPEN) {
         return repeat_end(t, c);
     }
-    bool is_adder = t->adder_ns != 0 && c->connected_ns == t->adder_ns;
-    if (c->connected_ns < t->connected_ns && !is_adder) {
+    if (c->serial == 0 && !end_guard_admits(&t->notes.guard, c->connected_ns)) {
         return TXN_OLD_CONNECTION;
     }
     t->phase = c->verb == TXN_COMMIT ? TXN_COMMITTING : TXN_ABORTING;
@@ -329,6 +325,12 @@ static bool repeats_end_of_epoch(const struct txn *t, const struct txn_command *
            (c->verb == TXN_ABORT && t->cause != TXN_BY_INIT);
 }
 
+static bool is_forwarded_too_late(const struct txn *t, const struct txn_command *c)
+{
+    return c->serial != 0 &&
+           (c->serial != t->serial || (c->verb == TXN_ADD && t->phase != TXN_OPEN));
+}
+
 int txn_apply(struct txn *t, const struct txn_command *command, struct txn_context *context)
 {
     if (command->verb == TXN_INIT || command->verb == TXN_NAME) {
@@ -341,6 +343,9 @@ int txn_apply(struct txn *t, const struct txn_command *command, struct txn_conte
     if (rv != 0) {
         return rv;
     }
+    if (is_forwarded_too_late(t, command)) {
+        return TXN_WRONG_PHASE;
+    }
     if (command->verb == TXN_ADD) {
         return add(t, command, context);
     }
@@ -352,7 +357,7 @@ int txn_apply(struct txn *t, const struct txn_command *command, struct txn_conte
     }
     rv = end_in_same_epoch(t, command, context);
     if (rv == 0) {
-        t->notes.ender_ns = MAX(t->notes.ender_ns, command->connected_ns);
+        end_guard_end(&t->notes.guard, command->connected_ns);
     }
     return rv;
 }

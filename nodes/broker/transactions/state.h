@@ -8,6 +8,7 @@
 #include <stdint.h>
 
 #include "nodes/broker/topics/settings.h"
+#include "nodes/broker/transactions/guard.h"
 
 #define TXN_ID_MAX         255             /* bytes of UTF-8 */
 #define TXN_TOPICS_MAX     1024u           /* of one transaction */
@@ -61,7 +62,7 @@ struct txn_topic {
 
 /* What a shard remembers of an id between its transactions. */
 struct txn_notes {
-    uint64_t ender_ns;     /* the newest connection that has ended a transaction of this epoch */
+    struct end_guard guard;
     bool has_used_reserve; /* for its last record, an abort without an open transaction */
 };
 
@@ -79,10 +80,7 @@ struct txn {
     uint16_t user;      /* group_user_of */
     uint32_t n_topics, n_partitions;
     struct txn_topic *topics;
-    /* Not stored. A connection is known by txn_command.connected_ns. */
-    uint64_t connected_ns; /* older connections can't end the transaction, except the adder */
-    uint64_t adder_ns;     /* the newest one that has added to it on this coordinator; 0: none */
-    struct txn_notes notes;
+    struct txn_notes notes; /* not stored */
 };
 
 enum txn_verb {
@@ -110,10 +108,12 @@ struct txn_command {
     bool raises_epoch; /* KIP-890 */
     /* Those, and TXN_ADD: env_now_ns when the client's connection was accepted; 0: unknown. */
     uint64_t connected_ns;
+    uint64_t serial; /* a former coordinator forwards it for this transaction only; else 0 */
 };
 
 struct txn_context {
     int64_t now_ms;
+    uint64_t now_ns;
     int64_t fresh_id;    /* an unused producer id */
     bool is_out_of_room; /* no topic may be added */
     bool has_changed;    /* out; only ever set */

@@ -1,4 +1,6 @@
 /* The requests that a producer sends to its coordinator. Each becomes one struct txn_command. */
+#include <assert.h>
+
 #include "nodes/broker/groups/coordinator_priv.h"
 #include "nodes/broker/kafka/catch_up.h"
 #include "nodes/broker/kafka/handlers.h"
@@ -6,8 +8,10 @@
 #include "nodes/broker/kafka/records/partitions.h"
 #include "nodes/broker/kafka/slices.h"
 #include "nodes/broker/kafka/transactions/errors.h"
+#include "nodes/broker/transactions/moves.h"
 
 #define END_RAISES_EPOCH_SINCE 5
+static_assert(END_GUARD_DELAY_MAX_NS > KAFKA_IDLE_NS, "a delayed EndTxn would outlast the guard");
 
 static const struct txn_producer no_producer = {.id = -1, .epoch = -1};
 
@@ -15,14 +19,14 @@ static const struct txn_producer no_producer = {.id = -1, .epoch = -1};
 typedef void (*answer_fn)(struct kafka_request *r, int16_t error, struct txn_producer next);
 
 struct submission {
-    struct txn_request txn;
+    struct txn_submission txn;
     const char *id;
     answer_fn answer;
 };
 
 static void on_done(struct txn_request *txn, int status)
 {
-    const struct submission *s = container_of(txn, struct submission, txn);
+    const struct submission *s = container_of(txn, struct submission, txn.request);
     struct kafka_request *r = txn->data;
     if (status == TXN_OLD_CONNECTION) {
         kafka_fail(r, txn_status_text(status));
@@ -46,13 +50,14 @@ static void submit(struct kafka_request *r, const char *id, const struct txn_com
         answer(r, error, no_producer);
         return;
     }
-    *s = (struct submission){.txn = {.data = r, .command = *command}, .id = id, .answer = answer};
-    s->txn.command.user = group_user_of(&r->session->access);
-    s->txn.command.connected_ns = r->conn->opened_ns;
+    *s = (struct submission){
+        .txn.request = {.data = r, .command = *command}, .id = id, .answer = answer};
+    s->txn.request.command.user = group_user_of(&r->session->access);
+    s->txn.request.command.connected_ns = r->conn->opened_ns;
     kafka_count_raft(r);
-    int rv = txn_submit(r->broker, id, &s->txn, on_done);
+    int rv = txn_submit_across_moves(r->broker, id, &s->txn, on_done);
     if (rv != 0) {
-        on_done(&s->txn, rv);
+        on_done(&s->txn.request, rv);
     }
 }
 

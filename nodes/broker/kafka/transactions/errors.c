@@ -3,6 +3,7 @@
 #include "base/logging.h"
 #include "nodes/broker/kafka/groups/lookup.h"
 #include "nodes/broker/kafka/priv.h"
+#include "nodes/broker/transactions/moves.h"
 
 #define COMPLAIN_NS 10000000000u
 
@@ -88,5 +89,6 @@ int16_t kafka_txn_check(const struct kafka_request *r, const char *id,
         kafka_txn_complain(r, id, KAFKA_TXN_NOT_UPGRADED);
         return retried_error(&r->header, WEIR_EVERSION);
     }
+    txn_note_request(r->broker);
     return KAFKA_NONE;
 }

@@ -17,7 +17,8 @@
 
 /* For a status of transactions.h. */
 int16_t kafka_txn_error(const struct kafka_header *header, int status);
-/* Checks the right, the id, and the level. Without `meta`, the coordinator refuses new ids. */
+/* Checks the right, the id, and the level. Without `meta`, the coordinator refuses new ids.
+ * A request that passes counts for txn_note_request. */
 int16_t kafka_txn_check(const struct kafka_request *r, const char *id,
                         enum access_operation operation);
 /* Logs a reason that the response has no room for; at most one in ten seconds. */

@@ -20,7 +20,7 @@ weir_test(txn_coordinator SOURCES test_coordinator.c producer.c stage.c ${coordi
   DEPS nodes/broker nodes/homes consensus log proto config base)
 target_include_directories(test_txn_coordinator PRIVATE ${sim})
 
-foreach(subject limits)
+foreach(subject limits moves)
   weir_test(txn_${subject} SOURCES test_${subject}.c producer.c stage.c
     ${sim}/world.c ${sim}/env.c ${sim}/disk.c ${sim}/disk_ops.c ${sim}/net.c
     LIBS -Wl,--wrap=controller_balance

@@ -125,11 +125,8 @@ static void delayed_end__never_ends_a_later_transaction(void **state)
         OK(add(0));
         OK(produce(0, "x"));
         assert_int_equal(end_as(earlier, TXN_COMMIT), refusal);
-        stage_isolate(coordinator()->self->id);
-        assert_int_equal(end_as(earlier, TXN_COMMIT), refusal);
-        reconnect();
         OK(finish(TXN_ABORT));
-        heal();
+        await_markers();
     }
     assert_string_equal(committed(0), "aa");
 }
@@ -622,8 +619,10 @@ static void delayed_end__is_refused_after_a_reload_within_the_term(void **state)
 {
     (void)state;
     me.is_modern = false;
+    OK(add(0));
     const struct client earlier = me;
     reconnect();
+    OK(finish(TXN_COMMIT));
     OK(add(0));
     part_txns_drop(stage_coordinator(me.id)); /* as after a failed round */
     assert_int_equal(end_as(earlier, TXN_COMMIT), TXN_OLD_CONNECTION);
@@ -637,6 +636,7 @@ static void old_connection__may_end_what_it_has_added_to(void **state)
     me.is_modern = false;
     OK(add(0));
     const struct client oldest = me;
+    OK(finish(TXN_COMMIT));
     part_txns_drop(stage_coordinator(me.id));
     OK(add(0));
     me.connected_ns++;
