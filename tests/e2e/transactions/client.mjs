@@ -30,6 +30,7 @@ export const ERROR = {
   fenced: 90,
   idNotFound: 105,
   abortable: 120,
+  invalidPattern: 128,
 };
 const RETRIED = [5, 6, 7, 14, 15, 16, 19, 20, 51];
 export const [GROUP, TRANSACTION] = [0, 1];

@@ -304,6 +304,25 @@ test("tools see a transaction, also in topics with the names of Weir's own", asy
 });
 
 each(
+  'ListTransactions matches a pattern with the whole id',
+  async (producer, topic) => {
+    const list = async (pattern) => {
+      const answer = await producer.call('ListTransactions', 2, {
+        producer_id_filters: [producer.identity.producer_id],
+        transactional_id_pattern: pattern,
+      });
+      return [answer.error_code, ...answer.transaction_states.map((t) => t.transactional_id)];
+    };
+    for (const pattern of [null, '', `${topic} .*`, 'x|t\\d+ \\w+/.', '.*ä']) {
+      assert.deepEqual(await list(pattern), [0, producer.id], pattern);
+    }
+    assert.deepEqual(await list(topic), [0]);
+    assert.deepEqual(await list('('), [ERROR.invalidPattern]);
+  },
+  [KIP_890],
+);
+
+each(
   'DeleteRecords waits for the markers',
   async (producer, name) => {
     for (let offset = 1; offset < 20; offset += 2) {

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "nodes/broker/kafka/groups/lookup.h"
+#include "nodes/broker/kafka/groups/pattern.h"
 #include "nodes/broker/kafka/handlers.h"
 #include "nodes/broker/kafka/slices.h"
 #include "nodes/broker/kafka/transactions/errors.h"
@@ -84,7 +85,8 @@ void kafka_handle_describe_transactions(struct kafka_request *r)
 struct listing {
     bool wants_state[N_STATES];
     int64_t now_ms;
-    size_t room; /* in the response's list */
+    struct topic_pattern *pattern; /* for the whole id; or NULL */
+    size_t room;                   /* in the response's list */
 };
 
 static int compare_ids(const void *a, const void *b)
@@ -160,26 +162,58 @@ static void list_part(struct kafka_request *r, size_t i)
     }
 }
 
-static void keep_if_visible(struct kafka_request *r, size_t i)
+static int16_t pattern_error(int code)
+{
+    return code == WEIR_EINVAL ? KAFKA_INVALID_REGULAR_EXPRESSION : KAFKA_COORDINATOR_NOT_AVAILABLE;
+}
+
+static void filter_id(struct kafka_request *r, size_t i)
 {
     struct kafka_list_transactions_response *out = r->response;
-    if (kafka_allows(r, ACCESS_DESCRIBE, ACCESS_PRODUCER,
-                     out->transaction_states[i].transactional_id)) {
+    const struct listing *l = r->data;
+    const char *id = out->transaction_states[i].transactional_id;
+    struct error why = {0};
+    if (out->error_code != KAFKA_NONE || !kafka_allows(r, ACCESS_DESCRIBE, ACCESS_PRODUCER, id)) {
+        return;
+    }
+    int rv = l->pattern != NULL ? topic_pattern_match(l->pattern, id, &why) : 1;
+    if (rv < 0) {
+        out->error_code = pattern_error(rv);
+        out->n_transaction_states = 0;
+    } else if (rv == 1) {
         out->transaction_states[out->n_transaction_states++] = out->transaction_states[i];
     }
 }
 
-static void filter_by_rights(struct kafka_request *r)
+static void end_listing(struct kafka_request *r)
+{
+    const struct listing *l = r->data;
+    topic_pattern_free(l->pattern);
+    kafka_reply(r);
+}
+
+static void filter_ids(struct kafka_request *r)
 {
     struct kafka_list_transactions_response *out = r->response;
     size_t n = out->error_code == KAFKA_NONE ? out->n_transaction_states : 0;
     out->n_transaction_states = 0;
-    kafka_each(r, n, keep_if_visible, kafka_reply);
+    kafka_each(r, n, filter_id, end_listing);
 }
 
 static void list_parts(struct kafka_request *r)
 {
-    kafka_each(r, r->broker->coordinator->n_parts, list_part, filter_by_rights);
+    const struct kafka_list_transactions_request *in = r->body;
+    struct kafka_list_transactions_response *out = r->response;
+    struct listing *l = r->data;
+    const char *pattern = in->transactional_id_pattern;
+    struct error why = {0};
+    if (pattern != NULL && pattern[0] != '\0' &&
+        topic_pattern_new(pattern, &l->pattern, &why) != 0) {
+        out->error_code = pattern_error(why.code);
+        kafka_reply(r);
+        return;
+    }
+    kafka_each(r, r->broker->coordinator->n_parts, list_part, filter_ids);
 }
 
 /* Clients ask every broker for the ids that it coordinates. */
