@@ -53,7 +53,7 @@ void reconcile_tick(struct broker *b, uint64_t now_ns);
 bool reconcile_settled(const struct replica *r);
 /* The voter that should lead instead, when this node's disk is full; 0: none can. */
 uint32_t reconcile_heir_with_space(const struct replica *r);
-/* Hands the group over, if it is led here and the target is one of its members. */
+/* Hands the group over, if it is led here and the target is one of its members. 0: any voter. */
 void reconcile_hand_over(struct replica *r, uint32_t target);
 
 #endif

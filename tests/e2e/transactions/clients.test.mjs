@@ -124,3 +124,20 @@ test("Weir's own topics take no part", async () => {
   );
   assert.equal((await producer.describe()).transaction_state, 'Empty');
 });
+
+test('KafkaJS commits on its old connections after its coordinator has stopped', async (t) => {
+  const topic = await createTopic(cluster, 'restart', 6);
+  const options = { transactionalId: topic, idempotent: true, maxInFlightRequests: 1 };
+  const producer = patientKafkajs(cluster, 20).producer(options);
+  t.after(() => producer.disconnect());
+  await producer.connect();
+  const transaction = await producer.transaction();
+  const values = [...'abcdef'];
+  const messages = values.map((value, partition) => ({ value, partition }));
+  await transaction.send({ topic, messages });
+  const observer = new Producer(client, topic);
+  await client.nodeOf(await observer.coordinator()).kill('SIGTERM');
+  assert.equal((await observer.describe()).transaction_state, 'Ongoing');
+  await transaction.commit();
+  assert.deepEqual(await client.settled(topic, 6), values);
+});
