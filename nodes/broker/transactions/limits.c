@@ -9,8 +9,7 @@
 
 #include "nodes/broker/groups/coordinator_priv.h"
 
-#define LEVEL_2_TIMEOUT_MS_MAX 900000U /* 0.4 can't read the record of a longer one */
-#define DELETION_RECORDS       1024U   /* in one batch */
+#define DELETION_RECORDS 1024U /* in one batch */
 /* Eviction starts this fraction of the limit early, so that new ids seldom wait for it. */
 #define HEADROOM_FRACTION 100U
 /* The newest ids of a set are never evicted: their producers may repeat a commit. */
@@ -150,11 +149,11 @@ void part_txns_expire(struct groups_part *part)
 
 int32_t txn_timeout_ms_max(const struct broker *b)
 {
-    uint32_t ms = b->config->log_transaction_ms_max;
+    int32_t ms = (int32_t)b->config->log_transaction_ms_max;
     if (!cluster_has_level(&b->cluster_view.cluster, 3)) {
-        ms = MIN(ms, LEVEL_2_TIMEOUT_MS_MAX);
+        ms = MIN(ms, TXN_LEVEL_2_TIMEOUT_MS_MAX);
     }
-    return (int32_t)ms;
+    return ms;
 }
 
 bool part_txns_have_room(const struct groups_part *part, uint16_t user, size_t bytes)

@@ -8,6 +8,8 @@
 #include "nodes/broker/transactions/state.h"
 
 #define TXN_KEY "txn/"
+/* 0.4 ignores a record with a longer timeout. */
+#define TXN_LEVEL_2_TIMEOUT_MS_MAX 900000
 
 struct group_view;
 struct Weir__Transaction;

@@ -7,6 +7,7 @@
 
 #include "base/error.h"
 #include "base/fault.h"
+#include "config/release.h"
 
 void txn_blank(struct txn *t, const char *id)
 {
@@ -50,7 +51,7 @@ const char *txn_status_text(int status)
             "the timeout must be 1 ms to log.transaction_ms_max (default 15 minutes)",
         [TXN_TOO_LARGE] = "the transaction has too many topics or partitions",
         [TXN_NO_ROOM] = "the user's share of transactional ids or of the memory for groups is full",
-        [TXN_NOT_FINALIZED] = "for a timeout above 15 minutes, first run `weir cluster finalize`",
+        [TXN_NOT_FINALIZED] = ("a timeout may exceed 15 minutes " FINALIZE_HINT),
     };
     return status > 0 && status <= TXN_NOT_FINALIZED ? texts[status] : error_name(status);
 }

@@ -142,7 +142,8 @@ static int fence(struct closing *c, const struct txn *former, struct error *err)
     t.producer = (struct txn_producer){former->producer.id, TXN_EPOCH_MAX + 1};
     t.serial = former->serial + SERIAL_GAP;
     t.owner = former->owner;
-    t.timeout_ms = former->timeout_ms;
+    /* 0.4 may run the restored data. The next producer sets its own timeout. */
+    t.timeout_ms = MIN(former->timeout_ms, TXN_LEVEL_2_TIMEOUT_MS_MAX);
     t.user = former->user;
     batch_begin(&c->builder, &c->batch, c->time_ms);
     return txn_put(&c->builder, c->time_ms, &t) == 0 ? pass_batch(c, err) : no_memory(err);
