@@ -112,6 +112,7 @@ static void assert_fenced(struct txn *t, const struct txn *earlier)
     struct txn_command command = {.verb = TXN_INIT, .producer = earlier->producer, .timeout_ms = 1};
     struct txn_context context = {.fresh_id = world.last_id + 1};
     assert_true(t->phase == TXN_EMPTY && t->serial > earlier->serial);
+    assert_in_range(t->timeout_ms, 1, TXN_LEVEL_2_TIMEOUT_MS_MAX);
     assert_int_equal(txn_apply(t, &command, &context), TXN_FENCED);
     command.producer.id = -1;
     OK(txn_apply(t, &command, &context));

@@ -182,7 +182,7 @@ static void apply(unsigned i, enum txn_verb verb)
     const struct txn_partition all[] = {{"plain", 0, 0}, {"table", 0, 0}, {"groups", 0, 1 - i}};
     const struct txn_command command = {.verb = verb,
                                         .producer = t->producer,
-                                        .timeout_ms = 1000,
+                                        .timeout_ms = 3600000,
                                         .partitions = all,
                                         .n_partitions = 3,
                                         .raises_epoch = true};
