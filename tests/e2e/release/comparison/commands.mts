@@ -36,7 +36,8 @@ const WRITES = lines(`
   topic create large --set max.message.bytes=20971520 --check
   topic create unclean --set unclean.leader.election.enable=true --check
   topic create unsafe --set min.insync.replicas=3 --check; topic create odd --set odd=1 --check
-  topic configure made --partitions 3; log produce made --partition 0; log consume made --partition 0
+  topic configure made --partitions 3; log produce made --partition 0
+  log consume made --partition 0
   log groups fresh --set made/0=1; log groups fresh --delete; topic delete made --yes
   access add app; access password app; access allow app read --topic orders
   access deny app write --topic orders; access quota app --produce 1000000; access list app
@@ -83,7 +84,10 @@ export async function command(run: Run, line: string, ...more: string[]) {
 }
 
 export async function inBothFormats(run: Run, list: string[]) {
-  for (const line of list) await Promise.all([command(run, line), command(run, `${line} --json`)]);
+  for (const line of list) {
+    await command(run, line);
+    await command(run, `${line} --json`);
+  }
 }
 
 export async function writeCommands(run: Run) {

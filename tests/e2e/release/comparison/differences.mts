@@ -2,7 +2,8 @@
 // appended columns of tables are compatible.
 import type { Value } from './run.mts';
 
-const RANDOM = /\b(?:wt|wr|live|whsec)_[\w+/=-]{20,}|[\w-]{32,}|[0-9a-f]{16,}/g;
+const RANDOM =
+  /\b(?:wt|wr|live|whsec)_[\w+/=-]{20,}|[\w-]{32,}|[0-9a-f]{16,}|(?<=^|\?v=|target )[0-9a-f]{8}\b/g;
 const DATE = /\d{4}-?\d\d-?\d\d[ T]\d\d:?\d\d(:?\d\d(\.\d+)?)?/g;
 const COLUMN_GAP = /\S {2,}\S/;
 const RUN_MS_MAX = 30 * 60_000;

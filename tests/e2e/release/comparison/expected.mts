@@ -3,20 +3,65 @@
 export type Listed = [reason: string, ...patterns: RegExp[]];
 
 /** Each pattern must match a difference. Empty this list at a release. */
-export const INTENDED: Listed[] = [];
+export const INTENDED: Listed[] = [
+  [
+    'Operators must see that an upgrade can still be rolled back.',
+    /weir doctor .*: adds .*the upgrade is not finalized/,
+    /weir cluster status \.out: adds "(Note: the upgrade is not finalized|Weir finalizes|")/,
+    /weir restore .*: adds "Weir 0.4 can also run this data/,
+  ],
+  [
+    '0.4 put TRUSTED before the columns that scripts for 0.3 read. It is now the last one.',
+    /weir relays list \.out: lacks ".* (TRUSTED ADDRESS VERSION|(yes|no) http\S+ -)"$/,
+    /weir relays list \.out: adds ".* (ADDRESS VERSION TRUSTED|http\S+ - (yes|no))"$/,
+  ],
+  [
+    '0.4 refused these, although 0.3 accepted them and they are harmless.',
+    /as a repeated cookie \.(status: was 401, is 200|body\.(error|message)|headers\.access)/,
+    /weir topic create large .*(status: was 1, is 0|out: was "")/,
+    /weir topic create unclean .*(status: was 1, is 0|out: was "")/,
+    /weir channel create whip .*(status: was 1, is 0|out: was "")/,
+  ],
+  [
+    "Without a quorum, 0.4 returned empty lists. They now come from the node's own views.",
+    /^no quorum: GET \/api\/admin\/subs .*(subs: adds|incomplete: was true)/,
+    /^no quorum: GET \/api\/admin\/payments .*(payments: adds|incomplete: was true)/,
+    /^no quorum: GET \/api\/admin\/trash\/broadcasts .*(broadcasts: adds|incomplete: was true)/,
+    /^no quorum: weir sub list .*out: was ""/,
+    /^no quorum: weir trash list \.out: adds/,
+  ],
+  [
+    '0.4 gave visitors only the first 1,000 channels.',
+    /^large lists: GET \/api\/channels as visitor \.body\.(channels: adds|next|incomplete)/,
+  ],
+  [
+    'Brokers serve newer versions of some requests. The test sends all earlier ones.',
+    /kafka ApiVersions \d \.api_keys\[\]\.max_version/,
+  ],
+  [
+    'A records-only cluster now knows its backups.',
+    /^records only: weir doctor .*: lacks .*(gets no reports|weir backup list TARGET)/,
+    /^records only: weir doctor .*: adds .*(of-records|Set TARGET)/,
+  ],
+  [
+    "0.4 reported the time of --time, although the records are those of the backup's end.",
+    /^records only: weir restore .*\.time_ms/,
+  ],
+];
 
 /** Places that also differ between two runs of one program. */
 export const VARYING: Listed[] = [
   [
     'The machine, the build and the speed of the run decide them.',
-    /\.(version|load|disk_free_bytes|full_in_days|uptime_ms|age_ms|retry_ms|usable_bytes)$/,
-    /weir (log transactions|doctor cluster backup) \.out$/,
+    /\.(version|load|disk_free_bytes|full_in_days|uptime_ms|\w*age_ms|retry_ms|usable_bytes)$/,
+    /weir (log transactions|log produce .*|doctor cluster backup) \.out$/,
     /weir doctor .*\.text$/,
   ],
   [
     'Elections and background tasks add entries to the log.',
     /weir (cluster status|log (verify|scrub|describe) records) \.out$/,
-    /weir (cluster status|log (verify|scrub|describe)|backup run) .*(index|term|bytes|entries|watermark|connections)$/,
+    /weir (log (verify|scrub|describe)|backup run) .*(index|term|bytes|entries)$/,
+    /weir cluster status .*(index|term|bytes|entries|watermark|connections|start_offset)$/,
     /^(?!stored|restored: kafka).*\.offset$/,
     /kafka .*\.leader_epoch$/,
   ],
@@ -25,6 +70,7 @@ export const VARYING: Listed[] = [
     /kafka CreateTopics .*topic_id$/,
     /kafka (InitProducerId|ListTransactions) .*producer_id$/,
   ],
+  ['Any node may take a camera.', /\/pull .*\.source\.node$/],
   ['Webhooks are retried in the background.', /^(no quorum|restored): .*\.deliveries$/],
 ];
 
@@ -57,7 +103,8 @@ export const WITHOUT_SUCCESS: Listed[] = [
   [
     'The data has no such object left.',
     /^DELETE .*(me\/clips.*|trash\/\{id\})$/,
-    /^weir channel unrestream$/,
+    /^weir channel (unrestream|remove-clip)$/,
+    /admin\/webhooks\/\{id\}\/repeat$/,
   ],
   [
     'They convert video or fold the whole log, which release/data_v4 checks.',

@@ -67,9 +67,8 @@ test('this build answers as the release does', async (t) => {
   const release = await runPhases('release', releasedProgram());
   const build = await runPhases('build', weir);
   const tried = [...ROUTES.map(({ name }) => name), ...COMMANDS];
-  t.diagnostic(
-    `${release.results.size} results; ${release.succeeded.size} of ${tried.length} routes and commands succeed`,
-  );
+  t.diagnostic(`${release.results.size} results`);
+  t.diagnostic(`${release.succeeded.size} of ${tried.length} routes and commands succeed`);
 
   await t.test('each route and command of the release succeeds, or is listed', () => {
     assertListed(
