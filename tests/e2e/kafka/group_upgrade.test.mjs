@@ -1,6 +1,5 @@
 // What the release can't read of groups waits for the finalization, and a restore takes it back.
 import assert from 'node:assert/strict';
-import { appendFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { weir } from '../lib/cluster.mjs';
 import { releasedProgram } from '../lib/released.mjs';
@@ -30,7 +29,6 @@ const askConfigs = (client, api) =>
 async function upgrade(cluster) {
   const [node] = cluster.nodes;
   await node.kill('SIGTERM');
-  appendFileSync(node.config, '\n#since 0.5: kafka.offset_metadata_bytes_max = 9000\n');
   node.program = weir;
   node.start();
   await untilTransactions(cluster);
@@ -45,7 +43,10 @@ async function commitLongMetadata(client) {
 }
 
 test('settings and long metadata exist only in a finalized cluster', async (t) => {
-  const cluster = await startLog([], { nodes: 1, prepare: useRelease });
+  const cluster = await startLog(['#since 0.5: kafka.offset_metadata_bytes_max = 9000'], {
+    nodes: 1,
+    prepare: useRelease,
+  });
   t.after(() => cluster.stop());
   const client = new Client(cluster);
   await untilTransactions(cluster);
