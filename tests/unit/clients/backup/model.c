@@ -271,7 +271,8 @@ static int ask(struct source *s, const char *method, const char *path, const cha
 
 /* --- The writer --- */
 
-static const struct source_ops ops = {now_ms, describe, bounds, read_batches, ask, NULL};
+static const struct source_ops ops = {
+    .now_ms = now_ms, .describe = describe, .bounds = bounds, .read = read_batches, .ask = ask};
 
 int model_setup(void **state)
 {
