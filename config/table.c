@@ -124,7 +124,8 @@ const struct option_spec option_table[] = {
     {"log.transaction_id_retain_ms", OPTION_U32, AT(log_transaction_id_retain_ms), 1000, INT32_MAX,
      "604800000", "How long to keep an unused transactional id, ms."},
     {"log.transaction_ids_max", OPTION_U32, AT(log_transaction_ids_max), 1000, 250000, "50000",
-     "Transactional ids in each partition of `groups`. Old idle ids make room for new ones."},
+     "Transactional ids in each partition of `groups`. Old idle ids make room for new ones. More "
+     "than the default needs a finalized upgrade."},
     {"log.snapshot_ms", OPTION_U32, AT(log_snapshot_ms), 500, UINT32_MAX, "259200000",
      "Time between snapshots of a view, ms. A short retain_ms shortens it."},
     {"log.snapshot_mib", OPTION_U32, AT(log_snapshot_mib), 1, 1048576, "64",

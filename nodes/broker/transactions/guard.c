@@ -57,9 +57,9 @@ void end_guard_resume(struct end_guard *g, uint64_t open_serial, uint64_t since_
     }
     if (g->left_serial != 0 && g->left_serial != open_serial) {
         g->has_missed_end = true;
-        /* The fault that deposed this shard may also have delayed the client's request. */
-        if (!g->was_planned && since_ns < g->left_ns + END_GUARD_DELAY_MAX_NS) {
-            refuse_older(g, since_ns);
+        /* The client may first have sent that end to this shard. */
+        if (since_ns < g->left_ns + END_GUARD_DELAY_MAX_NS) {
+            refuse_older(g, g->was_planned ? g->left_ns : since_ns);
         }
     }
     g->left_serial = 0;

@@ -2,14 +2,15 @@
  * make room: Flink takes a new id for each checkpoint.
  *
  * Each user has two sets of finished ids (enum txn_use). Eviction takes the oldest ids of the
- * largest set. So such a job displaces its own ids, and not those of a quiet program. */
+ * largest set. So such a job displaces no id that a quiet program has reused. */
 #include <assert.h>
 #include <stdlib.h>
 #include <sys/param.h>
 
 #include "nodes/broker/groups/coordinator_priv.h"
 
-#define DELETION_RECORDS 1024U /* in one batch */
+#define LEVEL_2_IDS_MAX  50000U /* with more, 0.4 would refuse all new ids */
+#define DELETION_RECORDS 1024U  /* in one batch */
 /* Eviction starts this fraction of the limit early, so that new ids seldom wait for it. */
 #define HEADROOM_FRACTION 100U
 /* The newest ids of a set are never evicted: their producers may repeat a commit. */
@@ -86,7 +87,9 @@ static void delete_ids(struct groups_part *part, const struct selection *s)
 
 static uint32_t ids_max(const struct groups_part *part)
 {
-    return part->coordinator->broker->config->log_transaction_ids_max;
+    const struct broker *b = part->coordinator->broker;
+    uint32_t n = b->config->log_transaction_ids_max;
+    return cluster_has_level(&b->cluster_view.cluster, 3) ? n : MIN(n, LEVEL_2_IDS_MAX);
 }
 
 static bool has_room_for_ids(const struct groups_part *part, size_t n_own, uint32_t more)

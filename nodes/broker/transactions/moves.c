@@ -26,6 +26,16 @@ static bool is_end(const struct txn_command *c)
     return c->verb == TXN_COMMIT || c->verb == TXN_ABORT;
 }
 
+/* The end has arrived here, so the guard need not expect it any more. */
+static void note_forwarded_end(const struct txn_submission *s)
+{
+    struct view_txn *known = view_txn_find(&part_of(s->broker->coordinator, s->id)->view, s->id);
+    if (known != NULL && known->txn.notes.guard.left_serial == s->request.serial) {
+        end_guard_end(&known->txn.notes.guard, s->request.command.connected_ns);
+        known->txn.notes.guard.left_serial = 0;
+    }
+}
+
 /* After any failure, the client asks the new coordinator itself. */
 static void on_forwarded(struct meta_request *call, const struct error *err, const uint8_t *reply,
                          size_t len)
@@ -41,6 +51,9 @@ static void on_forwarded(struct meta_request *call, const struct error *err, con
     s->request.producer = s->request.command.producer;
     s->request.serial = m->serial;
     weir__transaction_call__free_unpacked(m, NULL);
+    if (is_done && is_end(&s->request.command)) {
+        note_forwarded_end(s);
+    }
     complete(s, is_done ? 0 : WEIR_ENOTLEADER);
 }
 

@@ -531,7 +531,9 @@ void part_txns_drop(struct groups_part *part)
     LIST_FOREACH_SAFE(it, nx, &part->txns.in_order)
     {
         struct active *a = list_entry(it, struct active, order);
-        end_guard_leave(&a->txn.notes.guard, a->txn.serial, is_planned, env_now_ns(a->env));
+        if (!is_planned || a->txn.phase == TXN_OPEN) {
+            end_guard_leave(&a->txn.notes.guard, a->txn.serial, is_planned, env_now_ns(a->env));
+        }
         drop(a);
     }
     part->txns.is_loaded = false;

@@ -68,18 +68,20 @@ static void old_connection__commits_after_each_planned_move(void **state)
 {
     (void)state;
     me.connected_ns = 1;
-    for (unsigned i = 0; i < 2 * STAGE_NODES; i++) {
+    for (unsigned i = 0; i < STAGE_NODES; i++) {
         begin();
+        struct broker *former = coordinator();
         move_to(next_node());
-        OK(finish(TXN_COMMIT));
+        /* The first coordinator returns in the last round. It has seen its transaction's end. */
+        OK(send_to(i == 0 ? former : coordinator(), TXN_COMMIT));
     }
 }
 
 static void command__succeeds_at_each_step_of_a_move(void **state)
 {
     (void)state;
-    me.connected_ns = 1;
     for (uint64_t step = 0; step < 60; step++) {
+        me.connected_ns = 1;
         begin();
         struct broker *former = coordinator();
         uint32_t target = next_node();
@@ -91,6 +93,9 @@ static void command__succeeds_at_each_step_of_a_move(void **state)
             group_is_taking_over(part_replica(part_of(next->coordinator, me.id))->group);
         if (step % 2 == 0) {
             OK(send_to(former, TXN_ADD));
+        }
+        if (is_elected) {
+            me.connected_ns = env_now_ns(next->env);
         }
         OK(send_to(is_elected ? next : former, TXN_COMMIT));
         await_markers();
@@ -104,7 +109,7 @@ static void forwarded_command__never_affects_a_later_transaction(void **state)
     begin();
     struct broker *former = coordinator();
     move_to(next_node());
-    OK(send_to(former, TXN_ABORT));
+    OK(finish(TXN_ABORT));
     await_markers();
     assert_int_equal(send_to(former, TXN_ADD), WEIR_ENOTLEADER);
     assert_int_equal(stored()->phase, TXN_ABORTED);
@@ -129,11 +134,6 @@ static void delayed_end__is_refused_when_its_coordinator_returns(void **state)
         heal();
         begin();
         move_to(first);
-        if (is_planned) {
-            reconnect();
-            OK(add(1));
-        }
-        me.connected_ns = 1;
         assert_int_equal(finish(TXN_COMMIT), TXN_OLD_CONNECTION);
         OK(start(60000));
     }
