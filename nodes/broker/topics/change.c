@@ -6,6 +6,7 @@
 #include "base/logging.h"
 #include "log/transactions/stable.h"
 #include "nodes/broker/broker_priv.h"
+#include "nodes/broker/topics/plan.h"
 
 #define TIMEOUT_MS         30000U
 #define POLL_US            5000U
@@ -83,7 +84,9 @@ static void prepare_refusals(struct topic_request *request, const Weir__BrokerTo
         const struct topic_change note = {.action = TOPIC_NOTE_REFUSAL,
                                           .name = m->changes[i]->name};
         if (m->changes[i]->action == TOPIC_CREATE &&
-            broker_topic(request->broker, note.name) == NULL) {
+            broker_topic(request->broker, note.name) == NULL &&
+            !topics_first_use_suffices(request->broker, m->changes[i]->partitions,
+                                       m->changes[i]->n_settings)) {
             pack_change(&request->refusals, &note);
         }
     }

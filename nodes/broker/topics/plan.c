@@ -304,6 +304,7 @@ static int change_settings(struct planning *p, const Weir__TopicChange *m, struc
     if (rv != 0) {
         return rv;
     }
+    after.values[TOPIC_REMOTE_STORAGE] = 0; /* 0.4 would show a stored value as in effect */
     p->topic.settings = topic_settings_own(&after);
     after = settings_with(p, &p->topic, &p->defaults);
     return topic_settings_check(p->cluster, &before, &after, why) != 0 ? refuse_setting(why) : 0;
@@ -600,6 +601,31 @@ static int plan_change(struct planning *p, const Weir__TopicChange *m, struct er
     return rv != 0 ? rv : write_change(p, m, why);
 }
 
+bool topics_first_use_suffices(const struct broker *b, int64_t partitions, size_t n_settings)
+{
+    return n_settings == 0 && (partitions == -1 || partitions == b->config->kafka_auto_partitions);
+}
+
+/* A full table stops all creations by first use. Users without the right Create also cause notes,
+ * so those get only half of it. */
+static bool has_room_for_note(const struct planning *p)
+{
+    int64_t since_ms = clocks_now_ms(p->broker) - REFUSAL_KEPT_MS;
+    uint32_t n_recent = 0;
+    for (uint32_t i = 0; i < p->refusals.n_slots; i++) {
+        n_recent += p->refusals.slots[i].time_ms > since_ms;
+    }
+    return n_recent < REFUSALS_MAX / 2;
+}
+
+static bool is_worth_recording(const struct planning *p, const Weir__TopicChange *m)
+{
+    if (m->action == TOPIC_NOTE_REFUSAL) {
+        return has_room_for_note(p);
+    }
+    return !topics_first_use_suffices(p->broker, m->partitions, m->n_settings);
+}
+
 /* `why` is the outcome of the change. */
 static void update_refusals(struct planning *p, const Weir__TopicChange *m, const struct error *why)
 {
@@ -615,7 +641,7 @@ static void update_refusals(struct planning *p, const Weir__TopicChange *m, cons
         }
         return;
     }
-    if (topic_name_is_free(p->broker, m->name) &&
+    if (topic_name_is_free(p->broker, m->name) && is_worth_recording(p, m) &&
         refusals_add(&p->refusals, m->name, clocks_now_ms(p->broker), &p->record)) {
         meta_plan_put(p->plan, &p->record);
         log_warn("topic_refused", "topic=%s error=%d", m->name, why->code);

@@ -6,5 +6,7 @@
 #include "nodes/broker/cluster/meta_request.h"
 
 int topics_plan(struct meta_plan *plan, struct error *err);
+/* A creation by first use would give the same topic, so a failure needs no record (refusals.h). */
+bool topics_first_use_suffices(const struct broker *b, int64_t partitions, size_t n_settings);
 
 #endif

@@ -97,6 +97,5 @@ struct topic_settings topic_settings_in_effect(const struct cluster *c,
     }
     s.values[TOPIC_SEGMENT_BYTES] = MAX(s.values[TOPIC_SEGMENT_BYTES], TOPIC_SEGMENT_BYTES_MIN);
     s.values[TOPIC_UNCLEAN_ELECTION] = 0;
-    s.values[TOPIC_REMOTE_STORAGE] = 0;
     return s;
 }

@@ -9,6 +9,8 @@ import { certificateAt, startAuthority } from '../lib/acme.mjs';
 import { Chat } from '../lib/chat.mjs';
 import { Child } from '../lib/child.mjs';
 import { Cluster, freePorts, top, until, weir } from '../lib/cluster.mjs';
+import { bootstrap, startKafka } from '../lib/kafka.mjs';
+import { LOG_ONLY } from '../kafka/created_topics.mjs';
 import { commands } from '../lib/help.mjs';
 import { liveReady } from '../lib/hls.mjs';
 import { recording } from '../lib/media.mjs';
@@ -493,6 +495,19 @@ command('topic describe', async (run) => {
   const output = await run('orders');
   assert.match(output, /^1 +\S+ +\S+ \S+ \S+$/m);
   assert.match(output, /^segment.ms +9000\n[^]*^retention.ms +604800000 \(default\)$/m);
+});
+
+command('topic defaults', async (run) => {
+  const output = await run('--set', 'log.retention.hours=1', ...PATIENT);
+  assert.equal(output, 'the defaults are: retention.ms=3600000\n');
+  assert.equal(await run('--reset', 'retention.ms', ...PATIENT), 'the defaults are: built in\n');
+});
+
+command('topic compare', async (run, t) => {
+  const old = await startKafka(LOG_ONLY, { nodes: 1 });
+  t.after(() => old.stop());
+  await old.cli('topic', 'create', 'orders', '--partitions', '2', ...PATIENT);
+  assert.match(await run(bootstrap(old), ...PATIENT), /^topics=1 differences=0 unknown=0$/m);
 });
 
 command('topic delete', async (run) => {

@@ -28,7 +28,7 @@ const topic = (words) => cluster.cli('topic', ...words.split(' '), '--timeout', 
 
 /** Returns the error code. */
 async function create(node, name, options) {
-  const { partitions = 1, replicas = -1, settings = {}, times = 1 } = options;
+  const { partitions = 1, replicas = -1, settings = { 'retention.ms': '-1' }, times = 1 } = options;
   const { timeoutMs = 120_000, validateOnly = 0 } = options;
   const text = (value) => (value === null ? int16(-1) : string(value));
   const configs = Object.entries(settings).map((pair) => pair.map(text));
@@ -53,7 +53,7 @@ const REFUSED = {
   promise: { settings: { 'min.insync.replicas': '3' } },
   unknown: { settings: { 'vendor.setting': '1' } },
   valueless: { settings: { 'retention.ms': null } },
-  partitions: { partitions: 2000 },
+  partitions: { partitions: 2000, settings: {} },
   replicas: { replicas: 5 },
   zero: { replicas: 0 },
   twice: { times: 2 },
@@ -63,6 +63,14 @@ test('a refused topic is not created by its first use at any node', async () => 
   for (const [i, [name, options]] of Object.entries(REFUSED).entries()) {
     assert.notEqual(await create(cluster.nodes[i % 3], name, options), 0);
     for (const node of cluster.nodes) assert.equal(await existsAfterUse(node, name), false, name);
+  }
+});
+
+test('first use still creates a topic that had asked for nothing else', async () => {
+  const [node] = cluster.nodes;
+  for (const replicas of [0, 5]) {
+    assert.notEqual(await create(node, `plain${replicas}`, { replicas, settings: {} }), 0);
+    assert.ok(await existsAfterUse(node, `plain${replicas}`));
   }
 });
 

@@ -7,6 +7,7 @@
 #include "nodes/broker/kafka/catch_up.h"
 #include "nodes/broker/kafka/handlers.h"
 #include "nodes/broker/kafka/slices.h"
+#include "nodes/broker/topics/plan.h"
 
 #define UNSPECIFIED (-1)
 
@@ -156,7 +157,12 @@ static void collect_refusal(struct kafka_request *r, size_t at)
 {
     const struct kafka_create_topics_response *response = r->response;
     struct own_refusals *own = r->data;
-    if (own->n_all == REFUSALS_MAX || !needs_record(r, &response->topics[at])) {
+    const struct kafka_create_topics_request *request = r->body;
+    const struct kafka_create_topics_request_topic *in = &request->topics[at];
+    int64_t partitions = in->n_assignments > 0 ? (int64_t)in->n_assignments : in->num_partitions;
+    if (own->n_all == REFUSALS_MAX ||
+        topics_first_use_suffices(r->broker, partitions, in->n_configs) ||
+        !needs_record(r, &response->topics[at])) {
         return;
     }
     own->n_all++;
