@@ -114,8 +114,8 @@ function repeatEach(...steps) {
 
 test('a backup gets its cut while clients delete records and topics', async (t) => {
   const cluster = await startLog();
-  let stop;
-  t.after(() => Promise.resolve(stop?.()).finally(() => cluster.stop()));
+  let stop = async () => {};
+  t.after(() => stop().finally(() => cluster.stop()));
   await untilTransactions(cluster);
   const client = new Client(cluster);
   const partitions = [0, 1, 2, 3, 4, 5, 6, 7];

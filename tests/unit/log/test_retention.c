@@ -63,6 +63,7 @@ static void hold__keeps_deleted_records_for_a_while(void **state)
     const struct log_offset held = LOG_OFFSET(end.v / 2);
     partition_hold(h.p, held);
     partition_set_start(h.p, end);
+    settle();
     for (unsigned i = 0; i < 3; i++) {
         partition_hold(h.p, end); /* of another backup */
         partition_set_keep(h.p, partition_last_index(h.p));
