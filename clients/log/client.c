@@ -95,7 +95,7 @@ static int broker_add(struct weir_client *c, const char *host, uint16_t port, ui
     if (b == NULL) {
         return c->n_brokers == CLIENT_BROKERS_MAX ? WEIR_ETOOBIG : WEIR_ENOMEM;
     }
-    b->retired = false;
+    b->retired = b->is_stray = false;
     b->trouble[0] = '\0';
     b->trouble_code = 0;
     (void)snprintf(b->host, sizeof(b->host), "%s", host);
@@ -154,6 +154,7 @@ static void on_link_ready(void *data, struct broker_link *link, const Weir__Brok
     (void)link;
     struct weir_client *c = b->client;
     b->ready = true;
+    b->is_stray = false;
     b->node_id = welcome->node_id;
     if (c->broker_bytes_max == 0 || welcome->batch_bytes_max < c->broker_bytes_max) {
         c->broker_bytes_max = welcome->batch_bytes_max;

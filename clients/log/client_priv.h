@@ -33,6 +33,7 @@ struct client_broker {
     bool retired;             /* not a member now: not dialled, its slot may be reused */
     struct broker_link *link; /* NULL between attempts */
     bool ready;
+    bool is_stray; /* it has refused while a majority was connected, and was not ready since */
     uint64_t received_ns; /* last answer over earlier links; 0: never */
     uint64_t refused_ns;  /* last refused connection; 0: never */
     struct env_timer redial;

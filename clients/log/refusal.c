@@ -26,6 +26,22 @@ static const struct client_broker *refusing_majority(struct weir_client *c)
     return n > c->n_nodes / 2 ? found : NULL;
 }
 
+/* An outdated seed, or one bad certificate, must not make a later outage of the others fatal. */
+static void mark_strays(struct weir_client *c)
+{
+    unsigned n_ready = 0;
+    for (unsigned i = 0; i < c->n_nodes; i++) {
+        const struct client_broker *b = client_broker_of(c, c->nodes[i].id, 0);
+        n_ready += b != NULL && b->ready;
+    }
+    if (n_ready <= c->n_nodes / 2) {
+        return;
+    }
+    for (unsigned i = 0; i < c->n_brokers; i++) {
+        c->brokers[i]->is_stray |= is_refusing(c->brokers[i]);
+    }
+}
+
 /* A restored cluster begins with one node, so one refusal counts while no broker is connected. But
  * a node without a quorum may not know a password that has worked. */
 static const struct client_broker *decisive_broker(struct weir_client *c)
@@ -37,7 +53,7 @@ static const struct client_broker *decisive_broker(struct weir_client *c)
     for (unsigned i = 0; i < c->n_brokers; i++) {
         const struct client_broker *b = c->brokers[i];
         bool may_be_behind = b->trouble_code == WEIR_EAUTH && c->user != NULL && c->informed;
-        if (is_refusing(b) && !may_be_behind) {
+        if (is_refusing(b) && !b->is_stray && !may_be_behind) {
             return b;
         }
     }
@@ -47,6 +63,7 @@ static const struct client_broker *decisive_broker(struct weir_client *c)
 void client_refusal_update(struct weir_client *client)
 {
     struct client_refusal *r = &client->refusal;
+    mark_strays(client);
     const struct client_broker *b = r->is_ignored ? NULL : decisive_broker(client);
     if (b == NULL) {
         r->due_ns = 0;

@@ -161,6 +161,9 @@ static void outage_or_one_odd_broker__is_no_refusal(void **state)
     assert_int_equal(verdict_on(WEIR_ECLOSED, -ECONNREFUSED, WEIR_ETIMEOUT), 0);
     assert_int_equal(verdict_on(WEIR_EPROTO, WEIR_EPROTO, 0), WEIR_EPROTO);
     assert_int_equal(verdict_on(WEIR_ECONFIG, -ECONNREFUSED, 0), 0);
+    assert_int_equal(verdict_on(WEIR_ECONFIG, 0, 0), 0);
+    assert_int_equal(verdict_on(WEIR_ECONFIG, -ECONNREFUSED, WEIR_ETIMEOUT), 0);
+    assert_int_equal(verdict_on(WEIR_ECONFIG, WEIR_ECONFIG, WEIR_ETIMEOUT), WEIR_ECONFIG);
     client_ignore_refusals(client);
     assert_int_equal(verdict_on(WEIR_EAUTH, WEIR_EAUTH, WEIR_EAUTH), 0);
     end();
