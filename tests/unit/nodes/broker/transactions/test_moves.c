@@ -130,10 +130,12 @@ static void delayed_end__is_refused_when_its_coordinator_returns(void **state)
         } else {
             stage_isolate(first);
         }
+        reconnect();
         OK(finish(TXN_COMMIT));
         heal();
         begin();
         move_to(first);
+        me.connected_ns = 1;
         assert_int_equal(finish(TXN_COMMIT), TXN_OLD_CONNECTION);
         OK(start(60000));
     }
