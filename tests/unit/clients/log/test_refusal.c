@@ -107,7 +107,7 @@ static void begin(const char *secret)
 {
     const struct weir_client_options options = {
         .secret = secret, .producer_name = "writer", .timeout_ms = PATIENT_MS};
-    harness_open(&h, "");
+    harness_open(&h, "log.topic = meta partitions=1\n");
     harness_until_bootstrapped(&h);
     client = harness_client(&h, &options);
 }
@@ -124,6 +124,10 @@ static void another_cluster__fails_all_work(void **state)
     begin(NULL);
     assert_int_equal(harness_produce(&h, client, "one", 0), 0);
     client->binding.id++;
+    while (client_is_connected(client)) {
+        client_refresh(client); /* a broker may have learned its cluster's id late */
+        (void)uv_run(&h.loop, UV_RUN_ONCE);
+    }
     expect_all_work_to_fail(WEIR_ECONFIG);
     end();
 }
