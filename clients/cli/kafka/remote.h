@@ -1,6 +1,7 @@
 /* A blocking connection to one broker of another cluster, for Kafka 1.1 and later.
  *
- * It does not use librdkafka, because the version of Debian 12 can't log in to Kafka 4 with SCRAM. */
+ * It does not use librdkafka, because the version of Debian 12 can't log in to Kafka 4 with
+ * SCRAM. */
 #ifndef CLIENTS_CLI_KAFKA_REMOTE_H
 #define CLIENTS_CLI_KAFKA_REMOTE_H
 

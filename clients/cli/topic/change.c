@@ -1,4 +1,5 @@
-/* weir topic create, configure, defaults and delete. The controller validates names and settings. */
+/* weir topic create, configure, defaults and delete. The controller validates names and
+ * settings. */
 #include <string.h>
 
 #include "base/text/strbuf.h"

@@ -9,8 +9,8 @@ struct comparison {
     json_t *defaults; /* Weir's */
     const struct topic_filter *filter;
     const struct word_list *ignored; /* settings */
-    /* The result. A finding has a kind ("differs", "unknown" or "note"), a topic and a text. One about
-     * a value also has the setting, and its texts for kafka and weir. */
+    /* The result. A finding has a kind ("differs", "unknown" or "note"), a topic and a text. One
+     * about a value also has the setting, and its texts for kafka and weir. */
     json_t *findings;
     unsigned n_topics, n_different, n_unknown;
 };

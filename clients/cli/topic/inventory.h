@@ -2,7 +2,8 @@
  *
  *   partitions  their number; absent if the cluster does not list the topic
  *   settings    all values in effect, as texts
- *   explicit    those that are set. In Weir: on the topic. In Kafka: anywhere, as MirrorMaker sees it
+ *   explicit    those that are set. In Weir: on the topic. In Kafka: anywhere, as MirrorMaker sees
+ *               it
  *   error       Kafka's code, if the topic can't be described
  */
 #ifndef CLIENTS_CLI_TOPIC_INVENTORY_H

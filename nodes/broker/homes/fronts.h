@@ -42,8 +42,8 @@ void fronts_answer(struct fronts *f, struct conn *c, uint64_t correlation,
 /* The cluster is divided, and this member runs a version that can't read its homes. */
 bool fronts_is_too_old(const struct fronts *f, uint32_t id);
 
-/* The newest fold rules of a member, by its last report. 0: it has not reported in the last seconds.
- * Members report that often only until the upgrade is finalized. */
+/* The newest fold rules of a member, by its last report. 0: it has not reported in the last
+ * seconds. Members report that often only until the upgrade is finalized. */
 uint32_t fronts_member_rules(const struct fronts *f, uint32_t id);
 
 /* Raises the number of partitions to `n`. 0: `reply` is answered later. */

@@ -72,7 +72,7 @@ test('the status, the doctor and the admin screen show the pending upgrade', asy
   assert.deepEqual(await node.rulesInUse(), [oldRules]);
 });
 
-test('a newer option disables the delay, and the release can still restore the backup', async () => {
+test('a newer option disables the delay, and the release restores the backup', async () => {
   setDelayLine(`${DELAY} = 0`);
   await restartWith(weir);
   assert.equal((await upgradeReaches(cluster, 'pending')).finalize_ms, null);

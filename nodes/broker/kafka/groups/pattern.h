@@ -1,7 +1,7 @@
 /* A subscription's regular expression. It must match a topic's whole name.
  *
- * The syntax is RE2's, and a match takes linear time. PCRE2 gets all other expressions, with a limit
- * on its steps, because programs for 0.4 may use its syntax. */
+ * The syntax is RE2's, and a match takes linear time. PCRE2 gets all other expressions, with a
+ * limit on its steps, because programs for 0.4 may use its syntax. */
 #ifndef NODES_BROKER_KAFKA_GROUPS_PATTERN_H
 #define NODES_BROKER_KAFKA_GROUPS_PATTERN_H
 

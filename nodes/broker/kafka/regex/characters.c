@@ -17,7 +17,8 @@
 #define UTF8_BYTES_MAX 4
 #define SOURCE_MAX     (1U << 20U)
 #define HEX_DIGITS     "0123456789abcdefABCDEF"
-/* PCRE2 looks up the cases of each character in a range. The rest of a longer range keeps its case. */
+/* PCRE2 looks up the cases of each character in a range. The rest of a longer range keeps its
+ * case. */
 #define CASELESS_RANGE_MAX 0x600
 
 enum verdict { VERDICT_UNKNOWN, VERDICT_OUTSIDE, VERDICT_INSIDE };

@@ -155,8 +155,8 @@ static int32_t read_count(struct compiler *c)
     return (int32_t)count;
 }
 
-/* RE2 takes {,2} and {1, 2} literally, but newer versions of PCRE2 repeat. They are refused, so that
- * they keep PCRE2's meaning (groups/pattern.h). */
+/* RE2 takes {,2} and {1, 2} literally, but newer versions of PCRE2 repeat. They are refused, so
+ * that they keep PCRE2's meaning (groups/pattern.h). */
 static bool begins_operator(const char *at)
 {
     if (*at != '{') {

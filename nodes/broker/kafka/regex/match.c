@@ -1,4 +1,5 @@
-/* Runs the automaton. The active states are those that some path reaches at the current position. */
+/* Runs the automaton. The active states are those that some path reaches at the current
+ * position. */
 #include <assert.h>
 #include <string.h>
 
