@@ -7,7 +7,6 @@ import { loadMe, me } from '../app/session';
 import { toast } from '../app/toast';
 import { LiveAudienceNote } from '../audience/note';
 import { useUser } from '../app/use_user';
-import { FirstStepsNote } from '../admin/steps';
 import { Activity } from '../golive/activity';
 import { About } from '../golive/about';
 import { EncoderNote, Health, useHealth } from '../golive/health';
@@ -30,6 +29,7 @@ import { t } from '../text';
 
 const Source = later(async () => (await import('../golive/source')).Source, () => null);
 const Restream = later(async () => (await import('../golive/restream')).Restream, () => null);
+const FirstStepsNote = later(async () => (await import('../admin/steps')).FirstStepsNote, () => null);
 const Chart = later(async () => (await import('../parts/chart')).Chart, () => <div class="chart-bed" aria-busy="true" />);
 const BrowserStudio = later(async () => (await import('../studio/panel')).Panel, () => null);
 
