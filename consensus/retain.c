@@ -342,7 +342,7 @@ static bool is_round_due(struct group *g, struct log_offset compacted, struct lo
 }
 
 /* Tombstones and markers from before this time may be removed. A backup needs the markers of the
- * batches that it has copied, but one that makes no progress must not keep them for ever. */
+ * batches that it has copied, but one that makes no progress must release them. */
 static int64_t removable_before_ms(struct group *g)
 {
     if (g->retain.settled == 0) {
