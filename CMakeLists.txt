@@ -93,21 +93,28 @@ endfunction()
 # weir_layer(NAME [SOURCES ...] DEPS ... PKGS ...): one folder, one static library, by default of
 # all its C files. It can include "NAME/x.h" of its own folder, the headers of the layers in DEPS
 # (not of their dependencies) and the pkg-config packages in PKGS. Anything else does not compile,
-# because each layer has an include root of its own.
+# because each layer has an include root of its own. FOLDERS makes one layer of several folders.
 function(weir_layer name)
-  cmake_parse_arguments(L "" "DIR" "SOURCES;DEPS;PKGS;LIBS" ${ARGN})
-  if(NOT L_DIR)
-    set(L_DIR ${name})
+  cmake_parse_arguments(L "" "" "FOLDERS;SOURCES;DEPS;PKGS;LIBS" ${ARGN})
+  foreach(folder ${L_FOLDERS})
+    file(GLOB_RECURSE sources CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR}
+      ${PROJECT_SOURCE_DIR}/${folder}/*.c)
+    list(APPEND L_SOURCES ${sources})
+  endforeach()
+  if(NOT L_FOLDERS)
+    set(L_FOLDERS ${name})
   endif()
   if(NOT L_SOURCES)
     weir_folder_sources(L_SOURCES)
   endif()
   string(REPLACE "/" "_" target ${name})
-  # The include root holds one link, to this folder: that is what makes includes explicit.
+  # The include root holds only links to these folders: that is what makes includes explicit.
   set(root ${PROJECT_BINARY_DIR}/include/${target})
-  get_filename_component(parent ${root}/${L_DIR} DIRECTORY)
-  file(MAKE_DIRECTORY ${parent})
-  file(CREATE_LINK ${PROJECT_SOURCE_DIR}/${L_DIR} ${root}/${L_DIR} SYMBOLIC)
+  foreach(folder ${L_FOLDERS})
+    get_filename_component(parent ${root}/${folder} DIRECTORY)
+    file(MAKE_DIRECTORY ${parent})
+    file(CREATE_LINK ${PROJECT_SOURCE_DIR}/${folder} ${root}/${folder} SYMBOLIC)
+  endforeach()
   add_library(weir_${target} STATIC ${L_SOURCES})
   set_property(GLOBAL APPEND PROPERTY WEIR_LAYERS weir_${target})
   target_include_directories(weir_${target} PUBLIC ${root})

@@ -230,7 +230,7 @@ struct config {
     uint32_t limits_http_mib, limits_chat_mib;
     /* accounts */
     char accounts_key[256];                            /* "": the cluster secret */
-    char accounts_old_key[256], accounts_lost_key[16]; /* nodes/common/keyring.h */
+    char accounts_old_key[256], accounts_lost_key[16]; /* nodes/site/secrets/keyring.h */
     char oidc_issuer[CONFIG_URL_MAX], oidc_client[CONFIG_URL_MAX], oidc_secret[CONFIG_URL_MAX];
     char oidc_name[64];
     uint32_t accounts_signup; /* enum config_signup */

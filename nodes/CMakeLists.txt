@@ -1,10 +1,14 @@
-# A role is a folder and a layer; it never includes another one. Roles share nodes/common.
+# A role is a folder and a layer; it never includes another one.
 add_subdirectory(detour)
 add_subdirectory(homes)
 add_subdirectory(upstream)
-add_subdirectory(common)
+# What roles share. These folders call each other, so they are one layer.
+weir_layer(nodes/shared FOLDERS nodes/runtime nodes/services nodes/site
+  DEPS base config net log clients/log store media views proto
+    nodes/detour nodes/homes nodes/upstream
+  PKGS libsodium jansson libprotobuf-c libutf8proc libpcre2-8 fribidi)
 add_subdirectory(broker)
-add_subdirectory(founding)
+add_subdirectory(bootstrap)
 add_subdirectory(commands)
 
 # The program. Its own files see all roles' starts, and the broker.
@@ -20,13 +24,13 @@ add_custom_target(weir_version VERBATIM
 target_sources(weir PRIVATE ${PROJECT_BINARY_DIR}/version.c)
 set_target_properties(weir PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
 target_include_directories(weir PRIVATE ${main_root})
-target_link_libraries(weir PRIVATE weir_flags weir_nodes_detour weir_nodes_homes weir_nodes_common weir_nodes_broker weir_nodes_founding weir_nodes_commands weir_clients_cli weir_media_input
+target_link_libraries(weir PRIVATE weir_flags weir_nodes_detour weir_nodes_homes weir_nodes_shared weir_nodes_broker weir_nodes_bootstrap weir_nodes_commands weir_clients_cli weir_media_input
   weir_base weir_config weir_proto weir_net weir_log weir_clients_log weir_store weir_media weir_views PkgConfig::libuv PkgConfig::jansson
   Threads::Threads)
 add_subdirectory(program)
 add_subdirectory(doctor)
 add_subdirectory(relay)
-add_subdirectory(upkeep)
+add_subdirectory(maintenance)
 foreach(role ingest transcode edge chat api)
   add_subdirectory(${role})
   target_link_libraries(weir PRIVATE weir_nodes_${role})

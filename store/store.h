@@ -9,7 +9,7 @@
  * Object names: "<16 hex broadcast>/<name>", name [a-z0-9_-][a-z0-9._-]{0,63} without ".pack" at
  * its end. An object behaves the same in a file of its own and in a pack. The newest bytes are
  * kept in memory (bounded) for readers. Readers see the bytes of a put only once they are durable.
- * Other nodes access the store at /internal/store/<object> (nodes/common/store_routes.h). Loop
+ * Other nodes access the store at /internal/store/<object> (nodes/services/store_routes.h). Loop
  * thread only. Only store_open waits for the disk; all other work on it happens on env's io
  * threads. */
 #ifndef STORE_H
@@ -57,7 +57,7 @@ struct http_body *store_cached(struct store *store, const char *object, uint64_t
 void store_cache_keep(struct store *store, const char *object, uint64_t position,
                       struct http_body *body);
 
-/* --- For media replicas that are repaired in the background (nodes/upkeep/copies)
+/* --- For media replicas that are repaired in the background (nodes/maintenance/copies)
  *
  * A scan can't detect a file of full length with missing bytes. One cause is a put behind the end
  * of the file: a node that lost its disk gets the next part of a segment. The other is a put that

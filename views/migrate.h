@@ -2,7 +2,7 @@
  *
  * A migration belongs to a level of fold rules. The record that raises a partition to that level
  * begins it and runs the first step. Each Migrate record runs another step: a rules record with
- * `migrate`, which nodes/upkeep/migrator.c writes. A step reads at most MIGRATE_KEYS_MAX
+ * `migrate`, which nodes/maintenance/migrator.c writes. A step reads at most MIGRATE_KEYS_MAX
  * keys in order, and changes at most as many. It is part of the fold, so all nodes do the same.
  *
  * From its level on, the fold writes only the new layout. Readers accept both until the migration

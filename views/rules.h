@@ -6,8 +6,8 @@
  * also when the view is folded again from the start.
  *
  * A node proposes the record once every node of the cluster has reported that it knows the level
- * (nodes/upkeep/rules.h). Levels above those of the previous release also wait until the upgrade is
- * finalized. Levels never fall.
+ * (nodes/maintenance/rules.h). Levels above those of the previous release also wait until the
+ * upgrade is finalized. Levels never fall.
  *
  * The record: key VIEW_RULES_KEY, value Weir__ViewRules (proto/rules.proto). The engine keeps the
  * level in the partition's state under the key FF "rules", be32; without it the level is 1. */

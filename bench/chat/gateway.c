@@ -10,7 +10,7 @@
 #include <uv.h>
 
 #include "base/env_uv.h"
-#include "nodes/common/role.h"
+#include "nodes/runtime/role.h"
 #include "proto/accounts.pb-c.h"
 #include "proto/chat.pb-c.h"
 #include "proto/messages.h"

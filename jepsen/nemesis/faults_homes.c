@@ -11,7 +11,7 @@
 #define PATIENCE_S 90
 #define POLL_MS    300
 #define LINE_SIZE  256
-#define FORMER_MS  12000 /* a former home keeps its views for 10 s (nodes/upkeep/holding.c) */
+#define FORMER_MS  12000 /* a former home keeps its views for 10 s (nodes/maintenance/holding.c) */
 
 #define PARTITIONS_MAX 32U /* a drain of more would take too long */
 

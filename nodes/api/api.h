@@ -7,8 +7,8 @@
 #define NODES_API_API_H
 
 #include "nodes/api/memo.h"
-#include "nodes/common/endpoint.h"
-#include "nodes/common/seal.h"
+#include "nodes/runtime/endpoint.h"
+#include "nodes/site/secrets/seal.h"
 #include "proto/messages.h"
 
 #define API_RESETS 1024

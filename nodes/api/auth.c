@@ -1,8 +1,8 @@
 /* Who makes a request, and whether that is enough for its endpoint.
  *
  * A user proves it with a token, in `Authorization: Bearer` or in the cookie of a log-in. A pass
- * (nodes/common/pass.h) stands for its token. The node first catches up with the log, so that a
- * token is valid on every node once it was issued, and invalid once it was revoked. */
+ * (nodes/site/secrets/pass.h) stands for its token. The node first catches up with the log, so that
+ * a token is valid on every node once it was issued, and invalid once it was revoked. */
 #include <string.h>
 
 #include "nodes/api/channels/audience.h"
@@ -10,9 +10,9 @@
 #include "nodes/api/moderation/shared_bans.h"
 #include "nodes/api/moderation/staff.h"
 #include "nodes/api/request.h"
-#include "nodes/common/homes/private_guard.h"
-#include "nodes/common/pass.h"
-#include "nodes/common/relays/relays.h"
+#include "nodes/services/forwarding/private_guard.h"
+#include "nodes/services/relays/relays.h"
+#include "nodes/site/secrets/pass.h"
 
 /* False: the request has none. The cookie does not count beside another kind of Authorization. */
 static bool credential_of(const struct node *node, const struct http_exchange *ex, struct pass *ret)

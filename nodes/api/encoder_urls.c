@@ -7,8 +7,8 @@
 #include "base/text/strbuf.h"
 #include "base/text/url.h"
 #include "net/tls_trust.h"
-#include "nodes/common/encoders/whip.h"
 #include "nodes/homes/homes.h"
+#include "nodes/services/encoders/whip.h"
 
 /* The addresses of one protocol. */
 struct input {

@@ -6,8 +6,8 @@
 #include "nodes/api/homes.h"
 #include "nodes/api/payments/purchase.h"
 #include "nodes/api/slices.h"
-#include "nodes/common/calls/table.h"
 #include "nodes/homes/homes.h"
+#include "nodes/runtime/calls/table.h"
 #include "proto/calls/api.pb-c.h"
 
 #define NO_QUORUM_NS UINT64_C(2000000000) /* twice the usual silence between pings */

@@ -7,10 +7,10 @@
 #include <string.h>
 
 #include "nodes/api/list.h"
-#include "nodes/common/directory/directory.h"
-#include "nodes/common/homes/forward.h"
-#include "nodes/common/json/reader.h"
 #include "nodes/homes/homes.h"
+#include "nodes/runtime/json/reader.h"
+#include "nodes/services/directory/directory.h"
+#include "nodes/services/forwarding/forward.h"
 #include "proto/calls/api.pb-c.h"
 
 #define TARGET_MAX 8192 /* the longest request line */

@@ -1,11 +1,11 @@
-/* Jobs: tasks (nodes/common/task_queue.h) whose work is the steps of a request. The request has no
+/* Jobs: tasks (nodes/runtime/task_queue.h) whose work is the steps of a request. The request has no
  * client, and an operator's rights. req->name is the task's channel. An answer before the last step
  * is a failure, and the job runs again. Loop thread. */
 #ifndef NODES_API_JOBS_H
 #define NODES_API_JOBS_H
 
 #include "nodes/api/request.h"
-#include "nodes/common/task_queue.h"
+#include "nodes/runtime/task_queue.h"
 
 struct api_job {
     enum task_kind kind;

@@ -6,8 +6,8 @@
 #include <string.h>
 
 #include "base/admission.h"
-#include "nodes/common/homes/forward.h"
 #include "nodes/homes/homes.h"
+#include "nodes/services/forwarding/forward.h"
 #include "views/limits/reservations.h"
 
 #define HOUR_S    3600

@@ -7,7 +7,7 @@
 #include "base/text/strbuf.h"
 #include "nodes/api/homes.h"
 #include "nodes/api/slices.h"
-#include "nodes/common/json/dump.h"
+#include "nodes/runtime/json/dump.h"
 
 #define SLICE_ITEMS 64  /* half a millisecond */
 #define ITEM_BYTES  512 /* a larger one counts as several */

@@ -6,7 +6,7 @@
 #include "config/release.h"
 #include "nodes/api/homes.h"
 #include "nodes/api/request.h"
-#include "nodes/common/homes/forward.h"
+#include "nodes/services/forwarding/forward.h"
 #include "views/accounts/relays.h"
 #include "views/record.h"
 #include "views/stop/stop.h"

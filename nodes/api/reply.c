@@ -9,7 +9,7 @@
 #include "config/redact.h"
 #include "nodes/api/homes.h"
 #include "nodes/api/slices.h"
-#include "nodes/common/json/dump.h"
+#include "nodes/runtime/json/dump.h"
 #include "views/stop/stop.h"
 
 #define HEADERS_MAX 16384

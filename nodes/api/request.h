@@ -22,8 +22,8 @@
 
 #include "base/scheduler.h"
 #include "nodes/api/api.h"
-#include "nodes/common/calls/calls.h"
-#include "nodes/common/gate/gate.h"
+#include "nodes/runtime/calls/calls.h"
+#include "nodes/site/gate/gate.h"
 #include "proto/accounts.pb-c.h"
 #include "views/accounts/accounts.h"
 #include "views/accounts/private.h"

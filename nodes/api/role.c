@@ -26,8 +26,8 @@
 #include "nodes/api/search/search.h"
 #include "nodes/api/uploads/uploads.h"
 #include "nodes/api/webhooks/webhooks.h"
-#include "nodes/common/backups/reports.h"
-#include "nodes/common/task_queue.h"
+#include "nodes/runtime/task_queue.h"
+#include "nodes/services/backups/reports.h"
 
 /* Transfers to one provider, running and also waiting. Each holds one of API_WAITING_MAX places. */
 #define PROVIDER_MAX 16

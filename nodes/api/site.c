@@ -7,10 +7,10 @@
 #include "nodes/api/accounts/setup.h"
 #include "nodes/api/encoder_urls.h"
 #include "nodes/api/payments/payments.h"
-#include "nodes/common/homes/forward.h"
-#include "nodes/common/pass.h"
-#include "nodes/common/relays/relays.h"
-#include "nodes/common/site/branding.h"
+#include "nodes/services/forwarding/forward.h"
+#include "nodes/services/relays/relays.h"
+#include "nodes/site/branding.h"
+#include "nodes/site/secrets/pass.h"
 #include "nodes/upstream/to_homes.h"
 
 /* NULL: the operator has named none. */

@@ -3,8 +3,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "nodes/common/json/dump.h"
-#include "nodes/common/json/out.h"
+#include "nodes/runtime/json/dump.h"
+#include "nodes/runtime/json/out.h"
 
 #define DEPTH_MAX 4 /* deeper values are written at once */
 #define BYTES_MAX (256U << 20)

@@ -4,7 +4,7 @@
 #include "nodes/chat/feed/mirror.h"
 #include "nodes/chat/feed/server.h"
 #include "nodes/chat/link/forward.h"
-#include "nodes/common/audience/watcher.h"
+#include "nodes/site/audience/watcher.h"
 
 /* A reader is checked in one of that many calls of rooms_check_readers. */
 #define HOME_TURNS      6

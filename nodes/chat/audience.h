@@ -1,10 +1,10 @@
-/* Keeps the rooms of protected channels to those who may watch (nodes/common/audience/watcher.h). A
+/* Keeps the rooms of protected channels to those who may watch (nodes/site/audience/watcher.h). A
  * node knows from its views what is protected, and a relay from its feed. */
 #ifndef NODES_CHAT_AUDIENCE_H
 #define NODES_CHAT_AUDIENCE_H
 
 #include "nodes/chat/command.h"
-#include "nodes/common/audience/ticket.h"
+#include "nodes/site/audience/ticket.h"
 
 /* True when the readers of the room need a right. */
 bool chat_is_protected(struct chat *chat, const char *name);

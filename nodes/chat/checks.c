@@ -2,7 +2,7 @@
 
 #include <stdlib.h>
 
-#include "nodes/common/audience/watcher.h"
+#include "nodes/site/audience/watcher.h"
 #include "proto/accounts.pb-c.h"
 #include "proto/lifecycle.pb-c.h"
 #include "views/accounts/private.h"

@@ -10,8 +10,8 @@
 #include "nodes/chat/link/forward.h"
 #include "nodes/chat/link/remote.h"
 #include "nodes/chat/other_room.h"
-#include "nodes/common/gate/text.h"
-#include "nodes/common/json/load.h"
+#include "nodes/runtime/json/load.h"
+#include "nodes/site/gate/text.h"
 #include "views/stop/stop.h"
 
 const struct command *const command_tables[] = {

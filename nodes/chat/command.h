@@ -6,8 +6,8 @@
 #include <string.h>
 
 #include "nodes/chat/chat_priv.h"
-#include "nodes/common/json/members.h"
-#include "nodes/common/json/out.h"
+#include "nodes/runtime/json/members.h"
+#include "nodes/runtime/json/out.h"
 
 enum {
     NEEDS_ROOM = 1,

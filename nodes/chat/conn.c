@@ -7,8 +7,8 @@
 #include "nodes/chat/link/forward.h"
 #include "nodes/chat/link/remote.h"
 #include "nodes/chat/other_room.h"
-#include "nodes/common/cookie.h"
-#include "nodes/common/json/out.h"
+#include "nodes/runtime/cookie.h"
+#include "nodes/runtime/json/out.h"
 #include "nodes/upstream/drain.h"
 
 #define REST_US       1000000

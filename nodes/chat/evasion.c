@@ -4,8 +4,8 @@
 #include <string.h>
 
 #include "base/admission.h"
-#include "nodes/common/gate/words.h"
-#include "nodes/common/keyring.h"
+#include "nodes/site/gate/words.h"
+#include "nodes/site/secrets/keyring.h"
 #include "proto/messages.h"
 #include "views/accounts/private.h"
 #include "views/look_alike.h"

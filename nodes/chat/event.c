@@ -5,8 +5,8 @@
 #include "nodes/chat/chat_priv.h"
 #include "nodes/chat/earlier.h"
 #include "nodes/chat/shown_names.h"
-#include "nodes/common/json/members.h"
-#include "nodes/common/json/out.h"
+#include "nodes/runtime/json/members.h"
+#include "nodes/runtime/json/out.h"
 #include "proto/messages.h"
 #include "views/ledger/ledger.h"
 

@@ -3,7 +3,7 @@
 
 #include "nodes/chat/feed/server.h"
 #include "nodes/chat/link/remote.h"
-#include "nodes/common/json/out.h"
+#include "nodes/runtime/json/out.h"
 
 #define CLOSE_RESTART 1012
 

@@ -4,7 +4,7 @@
 #include "nodes/chat/evasion.h"
 #include "nodes/chat/irc/irc.h"
 #include "nodes/chat/policy.h"
-#include "nodes/common/json/members.h"
+#include "nodes/runtime/json/members.h"
 
 /* These frames are no events of the room: they have no offset and are not resumed. */
 static void tell_moderation(struct room *room, const Weir__ChatRecord *r, const char *reviewed)

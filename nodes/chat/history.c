@@ -1,6 +1,6 @@
 /* The answer `history`. */
 #include "nodes/chat/chat_priv.h"
-#include "nodes/common/json/out.h"
+#include "nodes/runtime/json/out.h"
 
 #define ITEMS_BYTES_MAX (CHAT_OUT_MAX / 2)
 

@@ -4,7 +4,7 @@
 #include "nodes/chat/irc/irc.h"
 #include "nodes/chat/reading.h"
 #include "nodes/chat/stalls.h"
-#include "nodes/common/pass.h"
+#include "nodes/site/secrets/pass.h"
 
 #define NO_OFFSET (-2)
 /* Charged to the address of a client that makes the source ask the cluster for older events. */

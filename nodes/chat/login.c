@@ -6,8 +6,8 @@
 #include "nodes/chat/checks.h"
 #include "nodes/chat/evasion.h"
 #include "nodes/chat/link/forward.h"
-#include "nodes/common/json/out.h"
-#include "nodes/common/pass.h"
+#include "nodes/runtime/json/out.h"
+#include "nodes/site/secrets/pass.h"
 #include "views/accounts/private_complete.h"
 #include "views/stop/stop.h"
 

@@ -4,8 +4,8 @@
 #include "nodes/chat/command.h"
 #include "nodes/chat/earlier.h"
 #include "nodes/chat/other_room.h"
-#include "nodes/common/gate/filter.h"
-#include "nodes/common/gate/text.h"
+#include "nodes/site/gate/filter.h"
+#include "nodes/site/gate/text.h"
 
 #define NO_MESSAGE "there is no such message in this room, or it is too old"
 

@@ -3,7 +3,7 @@
 #include <stdlib.h>
 
 #include "nodes/chat/link/remote.h"
-#include "nodes/common/calls/calls.h"
+#include "nodes/runtime/calls/calls.h"
 #include "proto/calls/chat.pb-c.h"
 #include "proto/messages.h"
 #include "views/text.h"

@@ -4,7 +4,7 @@
 #define NODES_CHAT_POLICY_H
 
 #include "nodes/chat/chat_priv.h"
-#include "nodes/common/gate/gate.h"
+#include "nodes/site/gate/gate.h"
 
 struct policy {
     struct map_link link;

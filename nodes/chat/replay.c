@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "nodes/chat/chat_priv.h"
-#include "nodes/common/json/out.h"
+#include "nodes/runtime/json/out.h"
 #include "views/accounts/accounts.h"
 #include "views/chat/replay.h"
 #include "views/recording/recording.h"

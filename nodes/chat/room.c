@@ -7,7 +7,7 @@
 #include "nodes/chat/irc/irc.h"
 #include "nodes/chat/link/forward.h"
 #include "nodes/chat/link/remote.h"
-#include "nodes/common/json/out.h"
+#include "nodes/runtime/json/out.h"
 #include "views/text.h"
 
 #define PUSH_CAP     (256u << 10) /* bytes for one connection in one pass */

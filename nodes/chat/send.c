@@ -10,8 +10,8 @@
 #include "nodes/chat/person.h"
 #include "nodes/chat/policy.h"
 #include "nodes/chat/shown_names.h"
-#include "nodes/common/gate/text.h"
-#include "nodes/common/gate/words.h"
+#include "nodes/site/gate/text.h"
+#include "nodes/site/gate/words.h"
 #include "views/accounts/audience.h"
 
 /* A message in preparation, with the memory of its fields. */

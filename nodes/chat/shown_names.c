@@ -2,9 +2,9 @@
 
 #include <stdlib.h>
 
-#include "nodes/common/gate/words.h"
-#include "nodes/common/json/out.h"
-#include "nodes/common/shown_name.h"
+#include "nodes/runtime/json/out.h"
+#include "nodes/site/gate/words.h"
+#include "nodes/site/shown_name.h"
 #include "views/accounts/private.h"
 
 static void on_private(void *data, const struct view_event *event)

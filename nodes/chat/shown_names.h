@@ -1,10 +1,10 @@
-/* Shown names in chat (nodes/common/shown_name.h). A message has only the version of its author's
+/* Shown names in chat (nodes/site/shown_name.h). A message has only the version of its author's
  * name, so the name can be erased, and a later one can't avoid a room's filters. On a node. */
 #ifndef NODES_CHAT_SHOWN_NAMES_H
 #define NODES_CHAT_SHOWN_NAMES_H
 
 #include "nodes/chat/command.h"
-#include "nodes/common/gate/gate.h"
+#include "nodes/site/gate/gate.h"
 
 /* Starts chat->shown_names. */
 void shown_names_listen(struct chat *chat);

@@ -9,8 +9,8 @@
 #include "base/system/cpu_limit.h"
 #include "nodes/chat/command.h"
 #include "nodes/chat/link/remote.h"
-#include "nodes/common/gate/filter.h"
-#include "nodes/common/gate/words.h"
+#include "nodes/site/gate/filter.h"
+#include "nodes/site/gate/words.h"
 #include "views/accounts/standing.h"
 
 #define WEEK_MS        (7 * 86400000ll)

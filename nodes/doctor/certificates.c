@@ -3,8 +3,8 @@
 #include <string.h>
 
 #include "config/records_only.h"
+#include "nodes/bootstrap/members.h"
 #include "nodes/doctor/request.h"
-#include "nodes/founding/members.h"
 #include "nodes/program/check.h"
 #include "nodes/program/https.h"
 #include "nodes/program/watch.h"

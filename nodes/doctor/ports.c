@@ -9,8 +9,8 @@
 #include "config/shard.h"
 #include "net/public_socket.h"
 #include "nodes/commands/setup/site_address.h"
-#include "nodes/common/encoders/whip.h"
 #include "nodes/doctor/doctor.h"
+#include "nodes/services/encoders/whip.h"
 
 #define PORTS_MAX (NODE_ADDRESSES + 3 * SHARDS_MAX + 2)
 

@@ -41,10 +41,10 @@
 #include "config/languages.h"
 #include "media/package/path.h"
 #include "media/package/playlist.h"
-#include "nodes/common/endpoint.h"
-#include "nodes/common/role.h"
 #include "nodes/edge/hls/demand.h"
 #include "nodes/edge/visibility.h"
+#include "nodes/runtime/endpoint.h"
+#include "nodes/runtime/role.h"
 #include "views/recording/recording.h"
 
 _Static_assert(EDGE_CHANNEL_MAX == NAME_LEN_MAX, "a path holds the name of any channel");

@@ -3,7 +3,7 @@
 #ifndef NODES_EDGE_VISIBILITY_H
 #define NODES_EDGE_VISIBILITY_H
 
-#include "nodes/common/audience/right.h"
+#include "nodes/site/audience/right.h"
 #include "views/name.h"
 #include "views/views.h"
 

@@ -1,4 +1,4 @@
-/* Only for this folder and nodes/common/legacy, as tools/tidy checks. Roles ask who serves a
+/* Only for this folder and nodes/runtime/legacy, as tools/tidy checks. Roles ask who serves a
  * partition instead. */
 #ifndef NODES_HOMES_DIVISION_H
 #define NODES_HOMES_DIVISION_H

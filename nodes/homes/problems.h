@@ -1,10 +1,10 @@
 /* Faults that a node names for the operator. While it has any, it reports them to every broker, so
  * a reader needs neither that node nor a controller.
  *
- *   nodes/common/condition.h         collects them
+ *   nodes/runtime/condition.h         collects them
  *   nodes/program/problem_reports.h  sends them
  *   nodes/broker/cluster/problems.h  keeps them for a few seconds
- *   nodes/common/json/problems.h     reads them, for the status, the doctor and the admin screen */
+ *   nodes/runtime/json/problems.h     reads them, for the status, the doctor and the admin screen */
 #ifndef NODES_HOMES_PROBLEMS_H
 #define NODES_HOMES_PROBLEMS_H
 

@@ -12,8 +12,8 @@
 #include "base/text/strbuf.h"
 #include "media/intake/dates.h"
 #include "media/package/rendition.h"
-#include "nodes/common/stream_settings.h"
 #include "nodes/ingest/feed_priv.h"
+#include "nodes/site/stream_settings.h"
 #include "proto/lifecycle.pb-c.h"
 
 METRIC_STATIC(counter, assignments_total, "weir_ingest_assignments_total",

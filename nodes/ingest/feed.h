@@ -8,10 +8,10 @@
 #ifndef NODES_INGEST_FEED_H
 #define NODES_INGEST_FEED_H
 
-#include "nodes/common/role.h"
 #include "nodes/ingest/backlog.h"
-#include "nodes/ingest/homes/tracker.h"
 #include "nodes/ingest/progress/delay.h"
+#include "nodes/ingest/tracking/tracker.h"
+#include "nodes/runtime/role.h"
 
 struct feed;
 

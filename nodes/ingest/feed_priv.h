@@ -4,9 +4,9 @@
 
 #include "media/intake/dates.h"
 #include "nodes/ingest/feed.h"
-#include "nodes/ingest/homes/candidates.h"
 #include "nodes/ingest/position.h"
 #include "nodes/ingest/sender.h"
+#include "nodes/ingest/tracking/candidates.h"
 
 /* States:
  *   EMPTY      the first key frame has come          -> CHOOSING

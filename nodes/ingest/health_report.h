@@ -4,8 +4,8 @@
 
 #include <jansson.h>
 
-#include "nodes/common/calls/calls.h"
 #include "nodes/ingest/health.h"
+#include "nodes/runtime/calls/calls.h"
 
 /* Adds the members of `more`, and releases it. */
 void health_respond(struct incoming *call, const struct health *h, int64_t now_ms, json_t *more);

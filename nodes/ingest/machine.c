@@ -8,8 +8,8 @@
 
 #include "base/metrics.h"
 #include "base/system/resources.h"
-#include "nodes/common/disk_space.h"
 #include "nodes/ingest/disk_trend.h"
+#include "nodes/runtime/disk_space.h"
 
 #define SAMPLE_US      5000000u
 #define STAT_LINE_SIZE 256

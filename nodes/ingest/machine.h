@@ -6,7 +6,7 @@
 #include <sched.h>
 #include <stdio.h>
 
-#include "nodes/common/role.h"
+#include "nodes/runtime/role.h"
 
 struct machine;
 int machine_new(struct node *node, struct machine **ret_machine);

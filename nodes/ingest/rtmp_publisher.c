@@ -6,9 +6,9 @@
 #include "base/list.h"
 #include "base/logging.h"
 #include "media/rtmp/rtmp.h"
-#include "nodes/common/encoders/stream_key.h"
 #include "nodes/ingest/pace.h"
 #include "nodes/ingest/publisher.h"
+#include "nodes/services/encoders/stream_key.h"
 
 #define UNREAD_MAX       (128u << 10) /* bytes of answers that an encoder may leave unread */
 #define BITRATE_MAX_KBPS 1e6          /* more is no bit rate */

@@ -5,10 +5,10 @@
 
 #include "base/logging.h"
 #include "base/metrics.h"
-#include "nodes/common/encoders/hold.h"
-#include "nodes/common/encoders/refusal.h"
-#include "nodes/common/stream_settings.h"
 #include "nodes/ingest/session_priv.h"
+#include "nodes/services/encoders/hold.h"
+#include "nodes/services/encoders/refusal.h"
+#include "nodes/site/stream_settings.h"
 #include "proto/lifecycle.pb-c.h"
 #include "views/accounts/accounts.h"
 #include "views/stop/stop.h"

@@ -9,10 +9,10 @@
 #ifndef NODES_INGEST_SESSION_H
 #define NODES_INGEST_SESSION_H
 
-#include "nodes/common/encoders/hold_watch.h"
-#include "nodes/common/role.h"
 #include "nodes/ingest/rank.h"
 #include "nodes/ingest/reach.h"
+#include "nodes/runtime/role.h"
+#include "nodes/services/encoders/hold_watch.h"
 #include "views/lifecycle/lifecycle.h"
 
 struct session;

@@ -1,9 +1,9 @@
 /* What a session does on records of the log and on questions of other nodes. */
 #include <string.h>
 
-#include "nodes/common/encoders/hold.h"
 #include "nodes/ingest/health_report.h"
 #include "nodes/ingest/session_priv.h"
+#include "nodes/services/encoders/hold.h"
 #include "views/stop/withheld.h"
 
 #define SUCCESSOR_TICKS (3 * TICKS_PER_S / 2) /* after its last question */

@@ -3,10 +3,10 @@
 
 #include "base/logging.h"
 #include "base/metrics.h"
-#include "nodes/common/disk_space.h"
-#include "nodes/common/encoders/refusal.h"
 #include "nodes/ingest/grace/presence.h"
 #include "nodes/ingest/session_priv.h"
+#include "nodes/runtime/disk_space.h"
+#include "nodes/services/encoders/refusal.h"
 
 METRIC_STATIC(time_counter, sent_total, "weir_ingest_sent_seconds_total",
               "Time for which encoders sent video to this node.");

@@ -2,8 +2,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "nodes/common/encoders/hold.h"
 #include "nodes/ingest/session_priv.h"
+#include "nodes/services/encoders/hold.h"
 
 #define PROBE_TICKS (2 * TICKS_PER_S) /* more than DEAD_TICKS, and than a failed request takes */
 #define HELD                                                                                       \

@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "base/text/url.h"
-#include "nodes/common/encoders/stream_key.h"
+#include "nodes/services/encoders/stream_key.h"
 #include "views/stop/stop.h"
 
 METRIC_STATIC(counter, restarts_total, "weir_srt_restarts_total", "Restarts of the SRT process.");

@@ -9,8 +9,8 @@
 #ifndef NODES_INGEST_STANDBY_H
 #define NODES_INGEST_STANDBY_H
 
-#include "nodes/common/calls/calls.h"
 #include "nodes/ingest/rank.h"
+#include "nodes/runtime/calls/calls.h"
 #include "views/lifecycle/lifecycle.h"
 
 #define STANDBY_TICK_MS 250

@@ -3,8 +3,8 @@
 #ifndef NODES_PROGRAM_DETOURS_H
 #define NODES_PROGRAM_DETOURS_H
 
-#include "nodes/common/role.h"
 #include "nodes/detour/table.h"
+#include "nodes/runtime/role.h"
 
 struct detours;
 

@@ -1,9 +1,9 @@
 /* Measures how long an fsync takes in the data folder or the media folder, and publishes that as
- * the gauges of nodes/common/condition.h. Front loop. */
+ * the gauges of nodes/runtime/condition.h. Front loop. */
 #ifndef NODES_PROGRAM_DISK_WATCH_H
 #define NODES_PROGRAM_DISK_WATCH_H
 
-#include "nodes/common/condition.h"
+#include "nodes/runtime/condition.h"
 
 #define DISK_WATCH_SECONDS 25
 

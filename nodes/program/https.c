@@ -14,7 +14,7 @@
 #include "net/tls.h"
 #include "net/tls_certs.h"
 #include "net/tls_trust.h"
-#include "nodes/common/endpoint_lookup.h"
+#include "nodes/runtime/endpoint_lookup.h"
 
 #define PATH_SIZE        (CONFIG_PATH_MAX + 32)
 #define SELF_DAYS        3650

@@ -7,7 +7,7 @@
 #define NODES_PROGRAM_HTTPS_H
 
 #include "net/tls.h"
-#include "nodes/common/role.h"
+#include "nodes/runtime/role.h"
 
 #define HTTPS_CHECK_US 5000000u
 

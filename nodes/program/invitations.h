@@ -11,7 +11,7 @@
 #ifndef NODES_PROGRAM_INVITATIONS_H
 #define NODES_PROGRAM_INVITATIONS_H
 
-#include "nodes/common/role.h"
+#include "nodes/runtime/role.h"
 
 struct invitations;
 /* Adds the routes. */

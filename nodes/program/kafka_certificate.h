@@ -9,7 +9,7 @@
 #define NODES_PROGRAM_KAFKA_CERTIFICATE_H
 
 #include "nodes/broker/broker_thread.h"
-#include "nodes/common/role.h"
+#include "nodes/runtime/role.h"
 
 /* Logs its choice; with a warning if clients will refuse it. */
 int kafka_certificate_choose(struct node *node, struct broker_certificate *ret_certificate,

@@ -10,8 +10,8 @@
 #include "base/system/files.h"
 #include "config/records_only.h"
 #include "log/batch.h"
-#include "nodes/common/backups/reports.h"
-#include "nodes/founding/folder.h"
+#include "nodes/bootstrap/folder.h"
+#include "nodes/services/backups/reports.h"
 #include "proto/messages.h"
 
 #define REPORTS_PATH     "/internal/backups/"

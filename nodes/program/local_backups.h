@@ -6,7 +6,7 @@
 #ifndef NODES_PROGRAM_LOCAL_BACKUPS_H
 #define NODES_PROGRAM_LOCAL_BACKUPS_H
 
-#include "nodes/common/role.h"
+#include "nodes/runtime/role.h"
 
 int local_backups_start(struct node *node, void **ret_state, struct error *err);
 void local_backups_stop(void *state, void (*cb)(void *data), void *data);

@@ -3,8 +3,8 @@
 #include <stdio.h>
 
 #include "base/metrics.h"
-#include "nodes/common/relays/relays.h"
 #include "nodes/program/version.h"
+#include "nodes/services/relays/relays.h"
 
 void metrics_page_render(struct bytes *out)
 {

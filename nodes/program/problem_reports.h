@@ -3,7 +3,7 @@
 #ifndef NODES_PROGRAM_PROBLEM_REPORTS_H
 #define NODES_PROGRAM_PROBLEM_REPORTS_H
 
-#include "nodes/common/role.h"
+#include "nodes/runtime/role.h"
 
 int problem_reports_start(struct node *node, void **ret_state, struct error *err);
 void problem_reports_stop(void *state, void (*cb)(void *data), void *data);

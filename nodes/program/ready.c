@@ -4,10 +4,10 @@
 #include <string.h>
 
 #include "base/text/strbuf.h"
-#include "nodes/common/condition.h"
-#include "nodes/common/homes/forward.h"
-#include "nodes/common/viewers/unconfirmed.h"
 #include "nodes/homes/refusal.h"
+#include "nodes/runtime/condition.h"
+#include "nodes/services/forwarding/forward.h"
+#include "nodes/services/viewers/unconfirmed.h"
 #include "views/stop/stop.h"
 
 #define TEXT_BYTES 1024

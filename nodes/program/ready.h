@@ -2,7 +2,7 @@
  * with a line for each reason:
  *
  *   no majority of the log's nodes is reachable, so nothing can be stored
- *   it is no working member of the cluster (nodes/common/condition.h)
+ *   it is no working member of the cluster (nodes/runtime/condition.h)
  *   it is a drained front node, which can be removed at any moment
  *   a replica of its log has failed
  *   its views are more than ten seconds behind the log, so its answers are stale
@@ -17,7 +17,7 @@
 #ifndef NODES_PROGRAM_READY_H
 #define NODES_PROGRAM_READY_H
 
-#include "nodes/common/role.h"
+#include "nodes/runtime/role.h"
 
 #define READY_SILENT_NS 3000000000u
 
@@ -32,7 +32,7 @@ struct ready_state {
     const char *defect;      /* condition_defect */
     uint64_t no_majority_ns; /* weir_client_no_majority_ns */
     bool views_ready, is_only_node;
-    bool serves_unconfirmed; /* nodes/common/viewers/unconfirmed.h */
+    bool serves_unconfirmed; /* nodes/services/viewers/unconfirmed.h */
 };
 /* Writes the lines; "" when it is ready. Pure. */
 void ready_reasons(const struct ready_state *state, char *ret_text, size_t size);

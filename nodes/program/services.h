@@ -1,9 +1,9 @@
 /* Services on the front loop, in order of start: the log's client, store, views, then the roles of
- * nodes/common/role.h that the configuration switches on. Stopped in reverse. */
+ * nodes/runtime/role.h that the configuration switches on. Stopped in reverse. */
 #ifndef NODES_PROGRAM_SERVICES_H
 #define NODES_PROGRAM_SERVICES_H
 
-#include "nodes/common/role.h"
+#include "nodes/runtime/role.h"
 
 struct services;
 

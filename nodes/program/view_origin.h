@@ -7,7 +7,7 @@
 #ifndef NODES_PROGRAM_VIEW_ORIGIN_H
 #define NODES_PROGRAM_VIEW_ORIGIN_H
 
-#include "nodes/common/role.h"
+#include "nodes/runtime/role.h"
 
 #define VIEW_ORIGIN_FOREIGN_TEXT                                                                   \
     "this node's views are of another cluster than the log's nodes; after a restore or a "         \

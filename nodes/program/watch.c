@@ -10,13 +10,13 @@
 
 #include "base/env_call.h"
 #include "clients/log/binding.h"
-#include "nodes/common/condition.h"
-#include "nodes/common/disk_space.h"
-#include "nodes/common/keyring.h"
-#include "nodes/common/viewers/unconfirmed.h"
-#include "nodes/founding/start.h"
+#include "nodes/bootstrap/start.h"
 #include "nodes/program/ready.h"
 #include "nodes/program/view_origin.h"
+#include "nodes/runtime/condition.h"
+#include "nodes/runtime/disk_space.h"
+#include "nodes/services/viewers/unconfirmed.h"
+#include "nodes/site/secrets/keyring.h"
 
 #define TICK_US       1000000u
 #define PATH_SIZE     (CONFIG_PATH_MAX + 32)

@@ -8,8 +8,8 @@
 
 #include "base/logging.h"
 #include "net/tls.h"
-#include "nodes/common/role.h"
 #include "nodes/program/disk_watch.h"
+#include "nodes/runtime/role.h"
 #include "store/video_health.h"
 
 struct watched_certificate {
@@ -27,7 +27,7 @@ struct watch {
     struct log_throttle key_warnings;
     unsigned misfit_ticks; /* in a row */
     unsigned foreign_ticks;
-    bool has_signal_file; /* nodes/common/viewers/unconfirmed.h */
+    bool has_signal_file; /* nodes/services/viewers/unconfirmed.h */
     bool is_ready_for_viewers;
     uint64_t n_refusals; /* of the client, at the last tick */
     struct video_health video;

@@ -2,7 +2,7 @@
 #ifndef NODES_RELAY_CONTROL_H
 #define NODES_RELAY_CONTROL_H
 
-#include "nodes/common/role.h"
+#include "nodes/runtime/role.h"
 
 extern const struct role relay_control;
 

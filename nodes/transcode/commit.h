@@ -9,7 +9,7 @@
 #define NODES_TRANSCODE_COMMIT_H
 
 #include "media/worker_wire.h"
-#include "nodes/common/role.h"
+#include "nodes/runtime/role.h"
 #include "proto/lifecycle.pb-c.h"
 
 #define COMMIT_LANES      (WIRE_RENDITIONS + 1)

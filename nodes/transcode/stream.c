@@ -11,7 +11,7 @@
 #include "media/intake/dates.h"
 #include "media/intake/timeline.h"
 #include "media/package/rendition.h"
-#include "nodes/common/worker_output.h"
+#include "nodes/services/video/worker_output.h"
 #include "nodes/transcode/commit.h"
 #include "nodes/transcode/division.h"
 #include "nodes/transcode/input.h"

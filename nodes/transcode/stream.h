@@ -13,7 +13,7 @@
 #define NODES_TRANSCODE_STREAM_H
 
 #include "media/intake/plan.h"
-#include "nodes/common/role.h"
+#include "nodes/runtime/role.h"
 #include "nodes/transcode/hardware.h"
 
 struct stream;

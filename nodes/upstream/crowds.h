@@ -17,7 +17,7 @@
 #define CROWD_IDLE_TURNS 8      /* longer than a person is counted after the last request */
 #define CROWDS_MAX       131072 /* further addresses get seats only, and may share them */
 
-/* From nodes/common/viewers/person.h. */
+/* From nodes/services/viewers/person.h. */
 struct person {
     uint64_t number, address;
 };

@@ -4,9 +4,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "nodes/common/calls/table.h"
-#include "nodes/common/json/reader.h"
-#include "nodes/common/legacy/routes.h"
+#include "nodes/runtime/calls/table.h"
+#include "nodes/runtime/json/reader.h"
+#include "nodes/runtime/legacy/routes.h"
 #include "proto/messages.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);

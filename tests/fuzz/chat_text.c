@@ -4,8 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "nodes/common/gate/text.h"
-#include "nodes/common/json/load.h"
+#include "nodes/runtime/json/load.h"
+#include "nodes/site/gate/text.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -7,7 +7,7 @@
 #include <jansson.h>
 #include <string.h>
 
-#include "nodes/upkeep/events/json.h"
+#include "nodes/maintenance/events/json.h"
 
 struct event_check {
     const struct event_source *source;

@@ -3,7 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "nodes/common/schedule/event.h"
+#include "nodes/site/schedule/event.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

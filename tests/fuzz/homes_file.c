@@ -4,9 +4,9 @@
 #include <stdlib.h>
 
 #include "base/crc32c.h"
-#include "nodes/common/directory/priv.h"
 #include "nodes/homes/wire.h"
-#include "nodes/ingest/homes/channel_copy.h"
+#include "nodes/ingest/tracking/channel_copy.h"
+#include "nodes/services/directory/priv.h"
 #include "proto/checksummed.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);

@@ -5,8 +5,8 @@
 
 #include "nodes/chat/irc/events.h"
 #include "nodes/chat/irc/slash.h"
-#include "nodes/common/gate/words.h"
-#include "nodes/common/json/out.h"
+#include "nodes/runtime/json/out.h"
+#include "nodes/site/gate/words.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -2,7 +2,7 @@
 #include <assert.h>
 #include <stdlib.h>
 
-#include "nodes/common/schedule/zone.h"
+#include "nodes/site/schedule/zone.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -10,7 +10,7 @@
 
 #include "light_front.h"
 #include "nodes/broker/broker_priv.h"
-#include "nodes/broker/homes/assign.h"
+#include "nodes/broker/placement/assign.h"
 #include "sim.h"
 
 #define NODES       3

@@ -26,7 +26,7 @@ function fieldsOf(file) {
 }
 
 test('the page lists each call with its target and timeout', () => {
-  const rows = [...read('nodes/common/calls/table.c').matchAll(/\{CALL\((\w+)\), (\w+),([^}]*)/g)];
+  const rows = [...read('nodes/runtime/calls/table.c').matchAll(/\{CALL\((\w+)\), (\w+),([^}]*)/g)];
   const expected = rows.map(([, name, target, rest]) => {
     const seconds = rest.match(/try_ms = (\d+)/)[1] / 1000;
     return `| \`${name}\` | ${TARGETS[target]} | ${seconds} s |`;

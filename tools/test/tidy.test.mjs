@@ -20,7 +20,7 @@ test('tidy__refuses_includes_against_the_layers', (t) => {
     'store/a.c': 'views/txn.h',
     'base/a.c': 'config/config.h',
     'media/codec/a.c': 'media/input/server.h',
-    'nodes/common/a.c': 'nodes/program/node.h',
+    'nodes/runtime/a.c': 'nodes/program/node.h',
     'nodes/api/accounts/a.c': 'nodes/edge/hls/live.h',
     'nodes/edge/a.c': 'consensus/group.h',
     'nodes/builder/a.c': 'nodes/api/role.h',

@@ -1,5 +1,5 @@
 /* Limits that delete recordings of the whole site. They are in the log, so that no single node's
- * configuration decides (nodes/upkeep/settings.h). The newest record is valid. */
+ * configuration decides (nodes/maintenance/settings.h). The newest record is valid. */
 #ifndef VIEWS_ACCOUNTS_SITE_H
 #define VIEWS_ACCOUNTS_SITE_H
 

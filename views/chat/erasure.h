@@ -9,8 +9,8 @@
  *   a moderator                by ChatExpire, after the age in that record
  *   the end of the account     by ChatEraseUser
  *
- * Each such record changes at most 1,000 keys. nodes/upkeep/eraser.c writes them. Errors are as in
- * chat.h. */
+ * Each such record changes at most 1,000 keys. nodes/maintenance/eraser.c writes them. Errors are
+ * as in chat.h. */
 #ifndef VIEWS_CHAT_ERASURE_H
 #define VIEWS_CHAT_ERASURE_H
 

@@ -5,7 +5,7 @@
  *
  * The fold accepts one claim, and its offset is the epoch; steps of earlier epochs are rejected.
  * Each failure doubles the pause before the task's next claim. Tasks are in `lifecycle`, because
- * the fold of a compacted topic may not see every claim. nodes/common/task_queue.h runs them.
+ * the fold of a compacted topic may not see every claim. nodes/runtime/task_queue.h runs them.
  *
  *   'w' NUL kind8 channel id8   Task */
 #ifndef VIEWS_LIFECYCLE_TASK_H

@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "nodes/common/site/branding.h"
+#include "nodes/site/branding.h"
 
 #define DIGEST_SIZE (2 * crypto_hash_sha256_BYTES + 1)
 

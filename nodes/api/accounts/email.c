@@ -9,7 +9,7 @@
 #include "nodes/api/accounts/password.h"
 #include "nodes/api/accounts/session.h"
 #include "nodes/api/notify/mailer.h"
-#include "nodes/common/shown_name.h"
+#include "nodes/site/shown_name.h"
 
 #define SEALED_MAX     1024
 #define VERIFY_MINUTES (3 * 24 * 60)

@@ -1,5 +1,5 @@
 #include "nodes/api/accounts/factor.h"
-#include "nodes/common/site/branding.h"
+#include "nodes/site/branding.h"
 
 #include <ctype.h>
 #include <sodium.h>

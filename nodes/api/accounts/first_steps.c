@@ -1,7 +1,7 @@
 /* What the operator of a new site has still to do. Nothing is stored: each state follows from the
  * settings. */
 #include "nodes/api/request.h"
-#include "nodes/common/policy/policy.h"
+#include "nodes/site/policy/policy.h"
 
 static bool is_set(const struct node *node, const char *name)
 {

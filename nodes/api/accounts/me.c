@@ -7,7 +7,7 @@
 #include "nodes/api/accounts/password.h"
 #include "nodes/api/channels/channels.h"
 #include "nodes/api/slices.h"
-#include "nodes/common/shown_name.h"
+#include "nodes/site/shown_name.h"
 
 /* The staff's reasons, by channel. */
 static json_t *suspensions_json(struct api_request *req, const json_t *channels)

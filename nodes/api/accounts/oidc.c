@@ -12,8 +12,8 @@
 #include "nodes/api/accounts/password.h"
 #include "nodes/api/accounts/session.h"
 #include "nodes/api/site.h"
-#include "nodes/common/cookie.h"
-#include "nodes/common/pass.h"
+#include "nodes/runtime/cookie.h"
+#include "nodes/site/secrets/pass.h"
 
 METRIC_STATIC_ARRAY(counter, logins, "weir_logins_total", SESSION_LOGINS_HELP,
                     API_OUTCOME_LABELS("method=\"oidc\","));

@@ -187,7 +187,8 @@ static void erase_next_room(struct api_request *req)
     }
 }
 
-/* nodes/upkeep/eraser.c finds what this misses: late messages, and those of a pending migration. */
+/* nodes/maintenance/eraser.c finds what this misses: late messages, and those of a pending
+ * migration. */
 void owned_erase_messages(struct api_request *req)
 {
     (void)api_ask_partitions(req, &home_erase_messages);

@@ -14,8 +14,8 @@
 #include "nodes/api/limits.h"
 #include "nodes/api/moderation/staff.h"
 #include "nodes/api/notify/mailer.h"
-#include "nodes/common/gate/words.h"
-#include "nodes/common/shown_name.h"
+#include "nodes/site/gate/words.h"
+#include "nodes/site/shown_name.h"
 
 #define RESET_MINUTES   60
 #define RESET_ANSWER_US 300000 /* longer than the work for an account */

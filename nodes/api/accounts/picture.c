@@ -5,7 +5,7 @@
 #include "nodes/api/channels/picture_reply.h"
 #include "nodes/api/limits.h"
 #include "nodes/api/moderation/staff.h"
-#include "nodes/common/homes/forward.h"
+#include "nodes/services/forwarding/forward.h"
 
 static void store_picture(struct api_request *req)
 {

@@ -10,8 +10,8 @@
 #include "nodes/api/accounts/mailboxes.h"
 #include "nodes/api/accounts/password.h"
 #include "nodes/api/accounts/tokens.h"
-#include "nodes/common/cookie.h"
-#include "nodes/common/pass.h"
+#include "nodes/runtime/cookie.h"
+#include "nodes/site/secrets/pass.h"
 
 METRIC_STATIC_ARRAY(counter, logins, "weir_logins_total", SESSION_LOGINS_HELP,
                     API_OUTCOME_LABELS("method=\"password\","));

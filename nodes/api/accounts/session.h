@@ -14,7 +14,7 @@ void session_start(struct api_request *req, int status);
 void session_reply_ended(struct api_request *req, int status, json_t *answer);
 /* Ends all log-ins of the user. */
 void sessions_end(struct api_request *req, const char *user, bool tokens_too);
-/* True when this request gets cookies with COOKIE_HOST_PREFIX (nodes/common/cookie.h). */
+/* True when this request gets cookies with COOKIE_HOST_PREFIX (nodes/runtime/cookie.h). */
 bool session_uses_host_cookies(const struct api_request *req);
 /* Answers 401 after a delay that grows with the failures of the address and of the account. */
 void session_refuse(struct api_request *req, const char *account, const char *code,

@@ -1,5 +1,5 @@
-/* Users set their name in any script (nodes/common/shown_name.h), and the staff removes it. */
-#include "nodes/common/shown_name.h"
+/* Users set their name in any script (nodes/site/shown_name.h), and the staff removes it. */
+#include "nodes/site/shown_name.h"
 
 #include <string.h>
 

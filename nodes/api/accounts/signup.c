@@ -17,7 +17,7 @@
 #include "nodes/api/accounts/session.h"
 #include "nodes/api/accounts/setup.h"
 #include "nodes/api/limits.h"
-#include "nodes/common/policy/policy.h"
+#include "nodes/site/policy/policy.h"
 #include "views/accounts/addresses.h"
 
 #define DAY_MS 86400000ll

@@ -6,7 +6,7 @@
 #include "nodes/api/list.h"
 #include "nodes/api/moderation/staff.h"
 #include "nodes/api/payments/payments.h"
-#include "nodes/common/shown_name.h"
+#include "nodes/site/shown_name.h"
 #include "views/text.h"
 
 static json_t *user_json(const struct account_user *u)

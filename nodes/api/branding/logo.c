@@ -5,7 +5,7 @@
 #include "nodes/api/branding/branding.h"
 #include "nodes/api/channels/conversion.h"
 #include "nodes/api/channels/picture_reply.h"
-#include "nodes/common/site/branding.h"
+#include "nodes/site/branding.h"
 
 static void reply_path(struct api_request *req)
 {

@@ -5,7 +5,7 @@
 
 #include "base/logging.h"
 #include "nodes/api/branding/branding.h"
-#include "nodes/common/site/branding.h"
+#include "nodes/site/branding.h"
 #include "views/text.h"
 
 static void get_page(struct api_request *req)

@@ -1,9 +1,9 @@
-/* The site's settings (nodes/common/site_settings.h), for operators. */
+/* The site's settings (nodes/site/site_settings.h), for operators. */
 #include <stdio.h>
 
 #include "base/logging.h"
 #include "nodes/api/branding/branding.h"
-#include "nodes/common/site_settings.h"
+#include "nodes/site/site_settings.h"
 
 /* --- Reading --- */
 

@@ -20,9 +20,9 @@
 #include "nodes/api/bridge/raids.h"
 #include "nodes/api/bridge/screening.h"
 #include "nodes/api/bridge/source.h"
-#include "nodes/common/homes/serving.h"
-#include "nodes/common/task_queue.h"
 #include "nodes/homes/homes.h"
+#include "nodes/runtime/task_queue.h"
+#include "nodes/services/forwarding/serving.h"
 #include "views/text.h"
 
 #define TOPICS       VIEW_PRIVATE /* all before it */

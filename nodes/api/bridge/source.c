@@ -6,8 +6,8 @@
 
 #include "base/text/strbuf.h"
 #include "nodes/api/payments/payments.h"
-#include "nodes/common/gate/gate.h"
 #include "nodes/homes/homes.h"
+#include "nodes/site/gate/gate.h"
 #include "proto/lifecycle.pb-c.h"
 #include "views/accounts/subscriptions.h"
 #include "views/chat/room.h"

@@ -4,7 +4,7 @@
 #define NODES_API_BRIDGE_SOURCE_H
 
 #include "base/bytes.h"
-#include "nodes/common/role.h"
+#include "nodes/runtime/role.h"
 #include "proto/chat.pb-c.h"
 #include "views/views.h"
 

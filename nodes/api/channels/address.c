@@ -6,7 +6,7 @@
 #include "nodes/api/channels/look.h"
 #include "nodes/api/limits.h"
 #include "nodes/api/moderation/staff.h"
-#include "nodes/common/channel_look.h"
+#include "nodes/site/channel_look.h"
 #include "views/accounts/addresses.h"
 #include "views/accounts/standing.h"
 #include "views/text.h"

@@ -9,7 +9,7 @@
 #include "nodes/api/channels/picture_reply.h"
 #include "nodes/api/limits.h"
 #include "nodes/api/moderation/staff.h"
-#include "nodes/common/channel_look.h"
+#include "nodes/site/channel_look.h"
 
 #define TOO_BIG    "this picture is too large or too narrow: up to 50 megapixels, and 12 to 1"
 #define UNREADABLE "this is no JPEG, PNG, WebP or GIF picture, or it is damaged"

@@ -7,7 +7,7 @@
 
 #include "nodes/api/channels/channels.h"
 #include "nodes/api/limits.h"
-#include "nodes/common/audience/guard.h"
+#include "nodes/site/audience/guard.h"
 #include "views/accounts/standing.h"
 #include "views/recording/recording.h"
 

@@ -4,8 +4,8 @@
 
 #include "nodes/api/channels/channels.h"
 #include "nodes/api/moderation/staff.h"
-#include "nodes/common/encoders/hold.h"
-#include "nodes/common/encoders/refusal.h"
+#include "nodes/services/encoders/hold.h"
+#include "nodes/services/encoders/refusal.h"
 #include "views/lifecycle/lifecycle.h"
 
 static void store(struct api_request *req, const struct hold *hold)

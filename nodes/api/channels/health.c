@@ -6,7 +6,7 @@
 #include "nodes/api/channels/channels.h"
 #include "nodes/api/channels/encoder_hold.h"
 #include "nodes/api/request.h"
-#include "nodes/common/encoders/refusal.h"
+#include "nodes/services/encoders/refusal.h"
 #include "proto/calls/api.pb-c.h"
 #include "views/lifecycle/lifecycle.h"
 

@@ -11,8 +11,8 @@
 #include "nodes/api/channels/channels.h"
 #include "nodes/api/list.h"
 #include "nodes/api/search/search.h"
-#include "nodes/common/pass.h"
-#include "nodes/common/shown_name.h"
+#include "nodes/site/secrets/pass.h"
+#include "nodes/site/shown_name.h"
 #include "views/accounts/audience.h"
 #include "views/accounts/standing.h"
 

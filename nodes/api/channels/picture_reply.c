@@ -3,8 +3,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "nodes/common/homes/forward.h"
-#include "nodes/common/pictures/pictures.h"
+#include "nodes/services/forwarding/forward.h"
+#include "nodes/services/pictures/pictures.h"
 
 /* It waits outside its API request, so that pictures can't use up API_WAITING_MAX. */
 struct pending_reply {

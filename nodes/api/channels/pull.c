@@ -6,8 +6,8 @@
 #include <sys/param.h>
 
 #include "nodes/api/limits.h"
-#include "nodes/common/encoders/source.h"
 #include "nodes/homes/homes.h"
+#include "nodes/services/encoders/source.h"
 #include "proto/calls/api.pb-c.h"
 
 /* False: there is none, or the request was answered. */

@@ -5,8 +5,8 @@
 #include "base/text/strbuf.h"
 #include "nodes/api/channels/channels.h"
 #include "nodes/api/limits.h"
-#include "nodes/common/private_test.h"
-#include "nodes/common/stream_settings.h"
+#include "nodes/site/private_test.h"
+#include "nodes/site/stream_settings.h"
 #include "views/accounts/private.h"
 #include "views/lifecycle/lifecycle.h"
 

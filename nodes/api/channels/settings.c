@@ -1,13 +1,13 @@
-/* A channel's settings (nodes/common/channel_settings.h), and the addresses for its encoders. */
+/* A channel's settings (nodes/site/channel_settings.h), and the addresses for its encoders. */
 #include <string.h>
 
 #include "nodes/api/channels/channels.h"
 #include "nodes/api/encoder_urls.h"
 #include "nodes/api/limits.h"
-#include "nodes/common/channel_settings.h"
-#include "nodes/common/encoders/hold.h"
-#include "nodes/common/encoders/refusal.h"
-#include "nodes/common/stream_settings.h"
+#include "nodes/services/encoders/hold.h"
+#include "nodes/services/encoders/refusal.h"
+#include "nodes/site/channel_settings.h"
+#include "nodes/site/stream_settings.h"
 
 /* --- Reading --- */
 

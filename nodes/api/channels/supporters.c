@@ -5,7 +5,7 @@
 
 #include "base/text/strbuf.h"
 #include "nodes/api/list.h"
-#include "nodes/common/shown_name.h"
+#include "nodes/site/shown_name.h"
 #include "views/accounts/standing.h"
 #include "views/follows/follows.h"
 #include "views/ledger/ledger.h"

@@ -2,7 +2,7 @@
 #ifndef NODES_API_CHANNELS_SUPPORTERS_H
 #define NODES_API_CHANNELS_SUPPORTERS_H
 
-#include "nodes/common/endpoint.h"
+#include "nodes/runtime/endpoint.h"
 
 extern const struct endpoint api_supporters[];
 

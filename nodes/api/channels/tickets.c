@@ -7,8 +7,8 @@
 #include "nodes/api/channels/audience.h"
 #include "nodes/api/limits.h"
 #include "nodes/api/site.h"
-#include "nodes/common/audience/guard.h"
-#include "nodes/common/pass.h"
+#include "nodes/site/audience/guard.h"
+#include "nodes/site/secrets/pass.h"
 #include "views/recording/recording.h"
 
 #define DAY_MS             (24 * 3600000ll)

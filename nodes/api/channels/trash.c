@@ -6,7 +6,7 @@
 #include "nodes/api/jobs.h"
 #include "nodes/api/list.h"
 #include "nodes/api/moderation/staff.h"
-#include "nodes/common/site_limits.h"
+#include "nodes/site/site_limits.h"
 
 #define FINISH_AFTER_MS 30000 /* by then, most requests without a failure have ended */
 

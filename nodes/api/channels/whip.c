@@ -1,6 +1,6 @@
 /* The HTTP of WHIP (RFC 9725). This checks who may stream, and passes the offer unread to a node
  * that takes the media. A session's address has that node's id, and a secret. */
-#include "nodes/common/encoders/whip.h"
+#include "nodes/services/encoders/whip.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -9,8 +9,8 @@
 
 #include "base/text/strbuf.h"
 #include "nodes/api/encoder_urls.h"
-#include "nodes/common/encoders/stream_key.h"
-#include "nodes/common/pass.h"
+#include "nodes/services/encoders/stream_key.h"
+#include "nodes/site/secrets/pass.h"
 #include "proto/calls/whip.pb-c.h"
 
 #define SDP           "application/sdp"

@@ -9,7 +9,7 @@
 #include "nodes/api/cluster/backups.h"
 #include "nodes/api/cluster/media_homes.h"
 #include "nodes/api/homes.h"
-#include "nodes/common/reading.h"
+#include "nodes/services/video/reading.h"
 #include "views/recording/stored.h"
 
 #define RECORDINGS_PAGE 64

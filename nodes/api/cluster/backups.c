@@ -6,7 +6,7 @@
 #include <sys/param.h>
 
 #include "nodes/api/request.h"
-#include "nodes/common/backups/reports.h"
+#include "nodes/services/backups/reports.h"
 
 #define FORGET_MS (30 * BACKUP_HOLD_MS) /* a backup that another one has replaced */
 

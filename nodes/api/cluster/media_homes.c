@@ -5,8 +5,8 @@
 #include "base/address.h"
 #include "config/instance.h"
 #include "nodes/api/cluster/backups.h"
-#include "nodes/common/homes/media.h"
 #include "nodes/homes/homes.h"
+#include "nodes/services/forwarding/media.h"
 #include "store/place.h"
 
 static bool is_up(const struct node *node, uint32_t id)

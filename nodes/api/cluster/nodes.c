@@ -3,9 +3,9 @@
 #include "nodes/api/cluster/problems.h"
 #include "nodes/api/cluster/quorum.h"
 #include "nodes/api/request.h"
-#include "nodes/common/json/problems.h"
-#include "nodes/common/json/upgrade.h"
 #include "nodes/homes/homes.h"
+#include "nodes/runtime/json/problems.h"
+#include "nodes/runtime/json/upgrade.h"
 #include "proto/calls/api.pb-c.h"
 
 #define CALLED_MAX 64 /* for further nodes, the controller's word is enough */

@@ -4,7 +4,7 @@
 #include <stdlib.h>
 
 #include "clients/log/controller.h"
-#include "nodes/common/json/problems.h"
+#include "nodes/runtime/json/problems.h"
 
 #define TIMEOUT_US         1000000
 #define QUESTION_BYTES_MAX 64

@@ -4,7 +4,7 @@
 
 #include <jansson.h>
 
-#include "nodes/common/role.h"
+#include "nodes/runtime/role.h"
 
 /* Fills `by_node` as problems_json_merge does, and calls `cb` within a second. WEIR_ENOMEM. */
 int nodes_ask_problems(const struct node *node, json_t *by_node, void (*cb)(void *data),

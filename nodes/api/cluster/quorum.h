@@ -3,7 +3,7 @@
 #ifndef NODES_API_CLUSTER_QUORUM_H
 #define NODES_API_CLUSTER_QUORUM_H
 
-#include "nodes/common/role.h"
+#include "nodes/runtime/role.h"
 
 /* Runs once, later, at most NODES_QUORUM_MS after the call. */
 #define NODES_QUORUM_MS 1000

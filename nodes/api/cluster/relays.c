@@ -8,8 +8,8 @@
 #include "config/relay.h"
 #include "nodes/api/moderation/staff.h"
 #include "nodes/api/request.h"
-#include "nodes/common/relays/operator_figures.h"
-#include "nodes/common/relays/relays.h"
+#include "nodes/services/relays/operator_figures.h"
+#include "nodes/services/relays/relays.h"
 #include "views/accounts/relays.h"
 
 #define COMMAND_MAX (CONFIG_NODES_MAX * (CONFIG_URL_MAX + 1) + 256)

@@ -6,11 +6,11 @@
 
 #include "base/metrics.h"
 #include "base/text/strbuf.h"
-#include "nodes/common/calls/calls.h"
-#include "nodes/common/condition.h"
-#include "nodes/common/disk_space.h"
-#include "nodes/common/json/problems.h"
 #include "nodes/homes/refusal.h"
+#include "nodes/runtime/calls/calls.h"
+#include "nodes/runtime/condition.h"
+#include "nodes/runtime/disk_space.h"
+#include "nodes/runtime/json/problems.h"
 #include "proto/calls/api.pb-c.h"
 
 /* Three missed answers: /readyz uses the same limit. */

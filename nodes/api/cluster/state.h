@@ -5,7 +5,7 @@
 
 #include <jansson.h>
 
-#include "nodes/common/role.h"
+#include "nodes/runtime/role.h"
 
 void nodes_state_serve(struct node *node);
 

@@ -9,9 +9,9 @@
 #include "base/address.h"
 #include "net/tls.h"
 #include "nodes/api/request.h"
-#include "nodes/common/legacy/members.h"
-#include "nodes/common/viewers/steering.h"
 #include "nodes/homes/homes.h"
+#include "nodes/runtime/legacy/members.h"
+#include "nodes/services/viewers/steering.h"
 
 static void on_hash(struct view_hash *hash, int status)
 {

@@ -3,7 +3,7 @@
 
 #include "nodes/api/follows/follows.h"
 #include "nodes/api/limits.h"
-#include "nodes/common/audience/right.h"
+#include "nodes/site/audience/right.h"
 #include "proto/lifecycle.pb-c.h"
 #include "views/follows/follows.h"
 

@@ -6,7 +6,7 @@
 
 #include "base/logging.h"
 #include "base/scheduler.h"
-#include "nodes/common/task_queue.h"
+#include "nodes/runtime/task_queue.h"
 #include "views/accounts/restored.h"
 #include "views/follows/follows.h"
 

@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "base/logging.h"
-#include "nodes/common/keyring.h"
+#include "nodes/site/secrets/keyring.h"
 
 #define SLICE_RECORDS    32
 #define RECORD_BYTES_MAX (128U << 10)

@@ -9,9 +9,9 @@
 #include "nodes/api/keys/reseal.h"
 #include "nodes/api/notify/notifier.h"
 #include "nodes/api/payments/payments.h"
-#include "nodes/common/calls/calls.h"
-#include "nodes/common/keyring.h"
 #include "nodes/homes/homes.h"
+#include "nodes/runtime/calls/calls.h"
+#include "nodes/site/secrets/keyring.h"
 #include "proto/calls/api.pb-c.h"
 
 #define POLL_US     1000000

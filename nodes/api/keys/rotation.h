@@ -1,5 +1,5 @@
 /* Keeps api->seal in step with the log, and carries out a change of accounts.key
- * (nodes/common/keyring.h).
+ * (nodes/site/secrets/keyring.h).
  *
  *   unrecorded   any node writes the record, with the key that fits
  *   waiting      all nodes have the new key: the record is sealed with it

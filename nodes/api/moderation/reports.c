@@ -10,7 +10,7 @@
 #include "nodes/api/moderation/report_store.h"
 #include "nodes/api/moderation/staff.h"
 #include "nodes/api/webhooks/webhooks.h"
-#include "nodes/common/audience/right.h"
+#include "nodes/site/audience/right.h"
 #include "proto/chat.pb-c.h"
 #include "views/recording/recording.h"
 

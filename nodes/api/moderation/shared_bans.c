@@ -3,8 +3,8 @@
 #include <string.h>
 
 #include "nodes/api/homes.h"
-#include "nodes/common/gate/gate.h"
-#include "nodes/common/homes/forward.h"
+#include "nodes/services/forwarding/forward.h"
+#include "nodes/site/gate/gate.h"
 #include "views/chat/record.h"
 #include "views/chat/room.h"
 

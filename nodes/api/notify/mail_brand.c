@@ -6,7 +6,7 @@
 #include "nodes/api/notify/mail_html.h"
 #include "nodes/api/notify/mail_words.h"
 #include "nodes/api/site.h"
-#include "nodes/common/site/branding.h"
+#include "nodes/site/branding.h"
 
 #define PART_MAX 65536 /* bytes of the text, and of the HTML */
 #define URL_SIZE (CONFIG_URL_MAX + SITE_LOGO_PATH_SIZE)

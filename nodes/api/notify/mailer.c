@@ -9,9 +9,9 @@
 #include "base/metrics.h"
 #include "nodes/api/notify/mail_brand.h"
 #include "nodes/api/notify/mail_server.h"
-#include "nodes/common/homes/forward.h"
-#include "nodes/common/homes/serving.h"
-#include "nodes/common/task_queue.h"
+#include "nodes/runtime/task_queue.h"
+#include "nodes/services/forwarding/forward.h"
+#include "nodes/services/forwarding/serving.h"
 #include "views/text.h"
 
 enum mail_result { MAIL_SENT, MAIL_REFUSED, MAIL_DEFERRED, MAIL_DROPPED };

@@ -9,8 +9,8 @@
 #include "nodes/api/limits.h"
 #include "nodes/api/notify/notifier.h"
 #include "nodes/api/notify/user.h"
-#include "nodes/common/directory/directory.h"
-#include "nodes/common/directory/live_set.h"
+#include "nodes/services/directory/directory.h"
+#include "nodes/services/directory/live_set.h"
 #include "views/accounts/audience.h"
 #include "views/chat/chat.h"
 

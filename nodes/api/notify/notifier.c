@@ -5,7 +5,7 @@
 #include <string.h>
 #include <strings.h>
 
-#include "nodes/common/site/branding.h"
+#include "nodes/site/branding.h"
 #include "views/accounts/private.h"
 
 #define PUSHES_AT_ONCE 64

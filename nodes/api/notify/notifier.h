@@ -7,8 +7,8 @@
 #define NODES_API_NOTIFY_NOTIFIER_H
 
 #include "nodes/api/notify/delivery.h"
-#include "nodes/common/shown_name.h"
-#include "nodes/common/task_queue.h"
+#include "nodes/runtime/task_queue.h"
+#include "nodes/site/shown_name.h"
 #include "views/accounts/accounts.h"
 #include "views/lifecycle/lifecycle.h"
 

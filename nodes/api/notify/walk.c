@@ -11,7 +11,7 @@
 #include "base/logging.h"
 #include "nodes/api/notify/notifier.h"
 #include "nodes/api/notify/user.h"
-#include "nodes/common/audience/right.h"
+#include "nodes/site/audience/right.h"
 #include "views/follows/follows.h"
 
 #define WALKS_MAX     256

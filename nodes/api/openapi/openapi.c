@@ -5,8 +5,8 @@
 
 #include "nodes/api/openapi/shape.h"
 #include "nodes/api/slices.h"
-#include "nodes/common/channel_settings.h"
-#include "nodes/common/site_settings.h"
+#include "nodes/site/channel_settings.h"
+#include "nodes/site/site_settings.h"
 
 #define JSON_TYPE "application/json"
 #define RESPONSES "#/components/responses/"

@@ -7,7 +7,7 @@
 #include "base/text/strbuf.h"
 #include "nodes/api/list.h"
 #include "nodes/api/payments/payments.h"
-#include "nodes/common/channel_settings.h"
+#include "nodes/site/channel_settings.h"
 
 #define ENTRY_WORK 7 /* work of an entry, beyond other items */
 

@@ -4,7 +4,7 @@
 
 #include "nodes/api/accounts/password.h"
 #include "nodes/api/limits.h"
-#include "nodes/common/channel_settings.h"
+#include "nodes/site/channel_settings.h"
 
 #define DETAILS_CHARACTERS_MAX 500
 

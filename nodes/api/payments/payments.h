@@ -6,7 +6,7 @@
 #define NODES_API_PAYMENTS_PAYMENTS_H
 
 #include "nodes/api/request.h"
-#include "nodes/common/policy/policy.h"
+#include "nodes/site/policy/policy.h"
 #include "proto/ledger.pb-c.h"
 #include "views/ledger/ledger.h"
 

@@ -9,7 +9,7 @@
 #include "nodes/api/homes.h"
 #include "nodes/api/jobs.h"
 #include "nodes/api/payments/payments.h"
-#include "nodes/common/task_queue.h"
+#include "nodes/runtime/task_queue.h"
 #include "views/record.h"
 
 #define AT_ONCE    4

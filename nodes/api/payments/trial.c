@@ -8,8 +8,8 @@
 #include "base/logging.h"
 #include "nodes/api/jobs.h"
 #include "nodes/api/payments/payments.h"
-#include "nodes/common/homes/serving.h"
 #include "nodes/homes/homes.h"
+#include "nodes/services/forwarding/serving.h"
 
 #define TASK_CHANNEL "trial"
 #define TEST_ACCOUNT "provider:test"

@@ -1,5 +1,6 @@
 /* Ends and deletes broadcasts. nodes/ingest disconnects the encoder of an ended one, and
- * nodes/upkeep/recordings removes the media of a deleted one on every node. Both follow the log. */
+ * nodes/maintenance/recordings removes the media of a deleted one on every node. Both follow the
+ * log. */
 #include <inttypes.h>
 #include <stdio.h>
 
@@ -8,8 +9,8 @@
 #include "nodes/api/limits.h"
 #include "nodes/api/moderation/staff.h"
 #include "nodes/api/request.h"
-#include "nodes/common/encoders/hold.h"
-#include "nodes/common/recording_json.h"
+#include "nodes/services/encoders/hold.h"
+#include "nodes/services/video/recording_json.h"
 #include "proto/lifecycle.pb-c.h"
 #include "views/lifecycle/lifecycle.h"
 

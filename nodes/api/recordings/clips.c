@@ -7,7 +7,7 @@
 #include "nodes/api/homes.h"
 #include "nodes/api/moderation/staff.h"
 #include "nodes/api/recordings/editing.h"
-#include "nodes/common/site_limits.h"
+#include "nodes/site/site_limits.h"
 
 #define DEFAULT_S 30
 

@@ -3,7 +3,7 @@
 #define NODES_API_RECORDINGS_EDITING_H
 
 #include "nodes/api/request.h"
-#include "nodes/common/recording_json.h"
+#include "nodes/services/video/recording_json.h"
 
 /* `broadcast`, and `seconds` or `from_ms` with `to_ms`, of a request. */
 struct api_range {

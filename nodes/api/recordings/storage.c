@@ -3,7 +3,7 @@
 
 #include "nodes/api/homes.h"
 #include "nodes/api/recordings/editing.h"
-#include "nodes/common/site_limits.h"
+#include "nodes/site/site_limits.h"
 
 #define DAYS_MAX   36500
 #define PURGES_MAX 200 /* of a partition in one answer */

@@ -1,4 +1,5 @@
-/* Recordings in the trash. nodes/upkeep/recordings/retention.c erases them when their time ends. */
+/* Recordings in the trash. nodes/maintenance/recordings/retention.c erases them when their time
+ * ends. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -10,7 +11,7 @@
 #include "nodes/api/list.h"
 #include "nodes/api/moderation/staff.h"
 #include "nodes/api/recordings/editing.h"
-#include "nodes/common/site_limits.h"
+#include "nodes/site/site_limits.h"
 
 #define ITEM_WORK 7 /* of an item, beyond other items */
 

@@ -11,8 +11,8 @@
 #include "nodes/api/schedule/schedule.h"
 #include "nodes/api/site.h"
 #include "nodes/api/slices.h"
-#include "nodes/common/audience/right.h"
-#include "nodes/common/pass.h"
+#include "nodes/site/audience/right.h"
+#include "nodes/site/secrets/pass.h"
 
 #define CALENDAR_MAX (4u << 20)
 #define ZONE_AHEAD_S ((int64_t)10 * 366 * ZONE_DAY_S)

@@ -7,7 +7,7 @@
 
 #include "nodes/api/accounts/link.h"
 #include "nodes/api/accounts/password.h"
-#include "nodes/common/audience/right.h"
+#include "nodes/site/audience/right.h"
 #include "views/accounts/standing.h"
 
 #define PURPOSE     "calendar"

@@ -3,7 +3,7 @@
 #define NODES_API_SCHEDULE_ICAL_H
 
 #include "base/bytes.h"
-#include "nodes/common/schedule/zone.h"
+#include "nodes/site/schedule/zone.h"
 
 #define ICAL_TIME_SIZE sizeof("20270301T190000")
 

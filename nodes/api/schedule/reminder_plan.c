@@ -2,7 +2,7 @@
 #include <sys/param.h>
 
 #include "nodes/api/schedule/reminders.h"
-#include "nodes/common/audience/right.h"
+#include "nodes/site/audience/right.h"
 #include "views/accounts/standing.h"
 
 #define BEFORE_MS 600000

@@ -1,8 +1,8 @@
 /* Only the homes of a channel know its subscribers, and a reminder's task runs at the homes of the
  * user's name. So the task asks them whether the user may watch. */
 #include "nodes/api/schedule/reminders.h"
-#include "nodes/common/audience/right.h"
-#include "nodes/common/calls/calls.h"
+#include "nodes/runtime/calls/calls.h"
+#include "nodes/site/audience/right.h"
 #include "proto/calls/api.pb-c.h"
 
 bool reminder_needs_home(const struct node *node, const char *channel)

@@ -8,7 +8,7 @@
 #include "nodes/api/notify/notifier.h"
 #include "nodes/api/notify/user.h"
 #include "nodes/api/schedule/reminders.h"
-#include "nodes/common/calls/calls.h"
+#include "nodes/runtime/calls/calls.h"
 #include "proto/calls/api.pb-c.h"
 
 #define AT_ONCE        64

@@ -8,8 +8,8 @@
 
 #include "net/transfer.h"
 #include "nodes/api/accounts/email.h"
-#include "nodes/common/schedule/event.h"
-#include "nodes/common/task_queue.h"
+#include "nodes/runtime/task_queue.h"
+#include "nodes/site/schedule/event.h"
 
 struct reminders {
     struct api *api;

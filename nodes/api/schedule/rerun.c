@@ -4,7 +4,7 @@
 #include <sys/param.h>
 
 #include "nodes/api/schedule/schedule.h"
-#include "nodes/common/schedule/programme.h"
+#include "nodes/site/schedule/programme.h"
 
 #define MINUTE_US 60000000
 

@@ -4,7 +4,7 @@
 #define NODES_API_SCHEDULE_SCHEDULE_H
 
 #include "nodes/api/request.h"
-#include "nodes/common/schedule/event.h"
+#include "nodes/site/schedule/event.h"
 
 extern const struct endpoint api_schedule[], api_calendar[], api_reminders[];
 

@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "nodes/common/directory/findable.h"
+#include "nodes/services/directory/findable.h"
 #include "views/accounts/audience.h"
 
 static struct search_change *change_new(enum search_change_kind kind)

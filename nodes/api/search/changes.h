@@ -4,7 +4,7 @@
 #define NODES_API_SEARCH_CHANGES_H
 
 #include "nodes/api/search/worker.h"
-#include "nodes/common/directory/directory.h"
+#include "nodes/services/directory/directory.h"
 
 struct search_sender {
     struct views *views;

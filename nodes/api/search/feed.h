@@ -5,7 +5,7 @@
 #define NODES_API_SEARCH_FEED_H
 
 #include "nodes/api/search/worker.h"
-#include "nodes/common/role.h"
+#include "nodes/runtime/role.h"
 
 struct search_feed;
 int search_feed_new(const struct node *node, struct search_feed **ret_feed, struct error *err);

@@ -8,7 +8,7 @@
 #include <sodium.h>
 
 #include "base/text/strbuf.h"
-#include "nodes/common/gate/words.h"
+#include "nodes/site/gate/words.h"
 
 #define ID_TRIES        65536
 #define PROGRESS_OPS    16 /* steps of SQLite between two checks; FTS5 reads a page in a few */

@@ -18,7 +18,7 @@
 #include "nodes/api/search/file.h"
 #include "nodes/api/search/position.h"
 #include "nodes/api/search/text.h"
-#include "nodes/common/shown_name.h"
+#include "nodes/site/shown_name.h"
 #include "views/accounts/accounts.h"
 #include "views/lifecycle/lifecycle.h"
 #include "views/recording/recording.h"

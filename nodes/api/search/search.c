@@ -8,9 +8,9 @@
 #include "nodes/api/homes.h"
 #include "nodes/api/limits.h"
 #include "nodes/api/search/feed.h"
-#include "nodes/common/directory/directory.h"
-#include "nodes/common/homes/forward.h"
-#include "nodes/common/shown_name.h"
+#include "nodes/services/directory/directory.h"
+#include "nodes/services/forwarding/forward.h"
+#include "nodes/site/shown_name.h"
 #include "views/accounts/audience.h"
 #include "views/accounts/standing.h"
 

@@ -12,8 +12,8 @@
 #include "net/http/preflight.h"
 #include "nodes/api/limits.h"
 #include "nodes/api/uploads/metadata.h"
-#include "nodes/common/site_limits.h"
-#include "nodes/common/stream_settings.h"
+#include "nodes/site/site_limits.h"
+#include "nodes/site/stream_settings.h"
 #include "views/accounts/audience.h"
 
 #define TUS_VERSION "1.0.0"

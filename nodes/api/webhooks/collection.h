@@ -7,7 +7,7 @@
 #include "nodes/api/api.h"
 #include "nodes/api/webhooks/places.h"
 #include "nodes/api/webhooks/store.h"
-#include "nodes/common/task_queue.h"
+#include "nodes/runtime/task_queue.h"
 
 /* The state of the task. */
 struct webhook_collection {

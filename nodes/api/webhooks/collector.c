@@ -6,8 +6,8 @@
 #include <sys/param.h>
 
 #include "nodes/api/webhooks/collection.h"
-#include "nodes/common/homes/serving.h"
 #include "nodes/homes/homes.h"
+#include "nodes/services/forwarding/serving.h"
 #include "views/lifecycle/lifecycle.h"
 
 #define AT_ONCE   64

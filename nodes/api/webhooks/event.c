@@ -7,8 +7,8 @@
 #include <time.h>
 
 #include "nodes/api/site.h"
-#include "nodes/common/audience/right.h"
-#include "nodes/common/gate/gate.h"
+#include "nodes/site/audience/right.h"
+#include "nodes/site/gate/gate.h"
 #include "views/accounts/audience.h"
 #include "views/ledger/ledger.h"
 #include "views/outbox.h"

@@ -4,7 +4,7 @@
 
 #include <jansson.h>
 
-#include "nodes/common/role.h"
+#include "nodes/runtime/role.h"
 #include "views/views.h"
 
 /* Stored: never renumber. */

@@ -3,7 +3,7 @@
 #ifndef NODES_API_WEBHOOKS_PLACES_H
 #define NODES_API_WEBHOOKS_PLACES_H
 
-#include "nodes/common/role.h"
+#include "nodes/runtime/role.h"
 #include "views/accounts/private.h"
 
 struct webhook_places {

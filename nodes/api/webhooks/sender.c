@@ -9,7 +9,7 @@
 
 #include "nodes/api/webhooks/attempt.h"
 #include "nodes/api/webhooks/owner.h"
-#include "nodes/common/task_queue.h"
+#include "nodes/runtime/task_queue.h"
 
 #define AT_ONCE     256
 #define PENDING_MAX 5000

@@ -5,7 +5,7 @@
 
 #include "nodes/api/webhooks/event.h"
 #include "nodes/api/webhooks/format.h"
-#include "nodes/common/seal.h"
+#include "nodes/site/secrets/seal.h"
 #include "views/accounts/private.h"
 
 #define WEBHOOK_SITE    "_" /* the scope of the site's webhooks; no channel has this name */

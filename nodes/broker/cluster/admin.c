@@ -11,7 +11,7 @@
 #include "nodes/broker/broker_priv.h"
 #include "nodes/broker/cluster/levels.h"
 #include "nodes/broker/cluster/problems.h"
-#include "nodes/broker/homes/fronts.h"
+#include "nodes/broker/placement/fronts.h"
 
 #define ATTACHMENT_BYTES_MAX (64U << 10)
 

@@ -61,7 +61,7 @@ struct upgrade_wait {
 struct cluster {
     const struct config *config; /* its topics; borrowed */
     uint64_t id;                 /* 0: not bootstrapped, or unknown */
-    bool refounded;              /* from the data of one node (nodes/founding/founding.h) */
+    bool refounded;              /* from the data of one node (nodes/bootstrap/founding.h) */
     uint64_t former_id;          /* of the cluster that it replaces; 0: none */
     uint32_t replicas;
     bool has_new_defaults;                        /* see MetaCluster */

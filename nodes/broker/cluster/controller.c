@@ -8,7 +8,7 @@
 #include "nodes/broker/broker_priv.h"
 #include "nodes/broker/cluster/levels.h"
 #include "nodes/broker/cluster/site.h"
-#include "nodes/broker/homes/fronts.h"
+#include "nodes/broker/placement/fronts.h"
 
 #define TICK_NS         200000000u
 #define LIVE_NS         3000000000u  /* a node without a report for this long is dead */

@@ -14,7 +14,7 @@
  *   end of a move   the leader reports exactly the wanted members: no replica is leaving
  *   balance         nodes differ by one replica and one leader at most; one step at a time, and
  *                   more with many created topics
- *   homes           see nodes/broker/homes/fronts.h */
+ *   homes           see nodes/broker/placement/fronts.h */
 #ifndef NODES_BROKER_CLUSTER_CONTROLLER_H
 #define NODES_BROKER_CLUSTER_CONTROLLER_H
 

@@ -7,7 +7,7 @@
 #include "base/logging.h"
 #include "config/release.h"
 #include "nodes/broker/broker_priv.h"
-#include "nodes/broker/homes/fronts.h"
+#include "nodes/broker/placement/fronts.h"
 
 #define STEADY_CLOCK_MS 60000 /* after a start or a jump, until a single clock is trusted */
 

@@ -8,7 +8,7 @@
 #include "nodes/chat/irc/irc.h"
 #include "nodes/chat/link/forward.h"
 #include "nodes/chat/stalls.h"
-#include "nodes/common/json/members.h"
+#include "nodes/runtime/json/members.h"
 #include "nodes/upstream/revocation.h"
 #include "views/text.h"
 

@@ -4,7 +4,7 @@
 
 #include "base/text/strbuf.h"
 #include "nodes/chat/irc/irc.h"
-#include "nodes/common/json/members.h"
+#include "nodes/runtime/json/members.h"
 
 #define CAPABILITIES "twitch.tv/tags twitch.tv/commands twitch.tv/membership"
 #define ANONYMOUS    "justinfan"

@@ -4,8 +4,8 @@
 #include <string.h>
 #include <strings.h>
 
-#include "nodes/common/gate/words.h"
-#include "nodes/common/json/members.h"
+#include "nodes/runtime/json/members.h"
+#include "nodes/site/gate/words.h"
 
 struct writer {
     struct bytes *out;

@@ -5,7 +5,7 @@
 #include <string.h>
 #include <strings.h>
 
-#include "nodes/common/gate/words.h"
+#include "nodes/site/gate/words.h"
 
 #define ID_SIZE      37
 #define ID_OFFSET_AT 24

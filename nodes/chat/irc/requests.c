@@ -12,7 +12,7 @@
 #include <sys/param.h>
 
 #include "nodes/chat/irc/irc.h"
-#include "nodes/common/json/members.h"
+#include "nodes/runtime/json/members.h"
 #include "views/text.h"
 
 #define ATTEMPTS_MAX  10

@@ -5,7 +5,7 @@
 #include <strings.h>
 
 #include "nodes/chat/irc/line.h"
-#include "nodes/common/gate/words.h"
+#include "nodes/site/gate/words.h"
 
 #define ACTION           "\001ACTION "
 #define SET(name, value) "{\"type\":\"set\",\"setting\":\"" name "\",\"value\":" #value "}"

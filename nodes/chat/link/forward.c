@@ -5,7 +5,7 @@
 #include "nodes/chat/link/forward_priv.h"
 #include "nodes/chat/link/remote.h"
 #include "nodes/chat/reading.h"
-#include "nodes/common/pass.h"
+#include "nodes/site/secrets/pass.h"
 
 #define RESTORING_MAX         2048 /* log-ins on their way to a new node */
 #define RETRY_TICKS           10

@@ -9,10 +9,10 @@
 #include "nodes/chat/link/forward.h"
 #include "nodes/chat/link/stream.h"
 #include "nodes/chat/person.h"
-#include "nodes/common/homes/forward.h"
-#include "nodes/common/homes/stopped.h"
-#include "nodes/common/json/load.h"
-#include "nodes/common/relays/relays.h"
+#include "nodes/runtime/json/load.h"
+#include "nodes/services/forwarding/forward.h"
+#include "nodes/services/forwarding/stopped.h"
+#include "nodes/services/relays/relays.h"
 
 #define SILENT_CHECKS_MAX 30 /* 15 s */
 #define NO_PARTITION      UINT32_MAX

@@ -4,7 +4,7 @@
 
 #include "nodes/chat/irc/irc.h"
 #include "nodes/chat/link/forward_priv.h"
-#include "nodes/common/audience/ticket.h"
+#include "nodes/site/audience/ticket.h"
 
 #define RETRY_NS 1000000000u
 #define RENEW_NS 600000000000u /* tickets expire, and end with a rotation of the secret */

@@ -11,9 +11,9 @@
 #include "clients/blocking/wait.h"
 #include "clients/cli/config_file.h"
 #include "clients/cli/json.h"
+#include "nodes/bootstrap/folder.h"
 #include "nodes/commands/backup/backup.h"
-#include "nodes/common/keyring.h"
-#include "nodes/founding/folder.h"
+#include "nodes/site/secrets/keyring.h"
 
 #define SHARE_LATE_MS (10 * 60000LL) /* an idle share in a bucket is up to 7.5 minutes old */
 

@@ -10,7 +10,7 @@
 #include "nodes/commands/cluster/problems.h"
 #include "nodes/commands/cluster/upgrade.h"
 #include "nodes/commands/restore/hold.h"
-#include "nodes/common/json/upgrade.h"
+#include "nodes/runtime/json/upgrade.h"
 
 #define CLOCK_SLACK_MS 1000
 #define STRANGER       "it runs, but is no member; it needs cluster.join = yes and weir cluster add"

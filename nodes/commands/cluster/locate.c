@@ -2,7 +2,7 @@
 
 #include <string.h>
 
-#include "nodes/founding/members.h"
+#include "nodes/bootstrap/members.h"
 
 static void put_node(struct cli_cluster *c, const struct config *config,
                      const struct config_node *node, bool is_removed)

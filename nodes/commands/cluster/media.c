@@ -1,6 +1,6 @@
 /* Checks that the other nodes have replicas of a drained node's media. Each node reports for itself
- * (/internal/copies, nodes/upkeep/copies). A report counts only if it no longer lists the drained node as
- * a media holder. */
+ * (/internal/copies, nodes/maintenance/copies). A report counts only if it no longer lists the
+ * drained node as a media holder. */
 #include <jansson.h>
 #include <string.h>
 

@@ -4,7 +4,7 @@
 #include <sys/param.h>
 
 #include "clients/blocking/log.h"
-#include "nodes/common/json/problems.h"
+#include "nodes/runtime/json/problems.h"
 
 #define QUESTION_BYTES_MAX 64
 #define LINKS_SHOWN_MAX    20

@@ -11,9 +11,9 @@
 #include "clients/blocking/wait.h"
 #include "clients/cli/config_file.h"
 #include "clients/cli/confirm.h"
+#include "nodes/bootstrap/folder.h"
+#include "nodes/bootstrap/start.h"
 #include "nodes/commands/cluster/cluster.h"
-#include "nodes/founding/folder.h"
-#include "nodes/founding/start.h"
 #include "nodes/homes/table.h"
 
 struct arguments {

@@ -3,8 +3,8 @@
 #define NODES_COMMANDS_RECOVER_RECOVER_H
 
 #include "clients/cli/cli.h"
-#include "nodes/founding/survivors.h"
-#include "nodes/founding/transactions/remains.h"
+#include "nodes/bootstrap/survivors.h"
+#include "nodes/bootstrap/transactions/remains.h"
 
 /* probe.c: CLI_OK when no node accepts connections; else the reason is on stderr. */
 enum cli_exit recover_require_stopped(const struct survivors *s);

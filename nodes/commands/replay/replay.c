@@ -7,7 +7,7 @@
 #include "clients/cli/json.h"
 #include "nodes/commands/replay/replay.h"
 
-#include "nodes/founding/folder.h"
+#include "nodes/bootstrap/folder.h"
 #include "views/snapshot/format.h"
 
 static void take_topic(struct cli_parser *p, char *text)

@@ -7,7 +7,7 @@
 #include "views/accounts/restored.h"
 #include "views/recording/recording.h"
 
-#define KEYS_NAME "site" /* nodes/common/keyring.h */
+#define KEYS_NAME "site" /* nodes/site/secrets/keyring.h */
 #define BY        "operator"
 #define REASON    "restored"
 

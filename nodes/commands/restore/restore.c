@@ -8,8 +8,8 @@
 #include "base/crc32c.h"
 #include "base/system/files.h"
 #include "config/release.h"
+#include "nodes/bootstrap/folder.h"
 #include "nodes/commands/setup/files.h"
-#include "nodes/founding/folder.h"
 #include "proto/meta.pb-c.h"
 
 /* One line of text that says which restore has made the folder, or is making it. */

@@ -9,9 +9,9 @@
 #define NODES_COMMANDS_RESTORE_RESTORE_H
 
 #include "clients/backup/reader.h"
+#include "nodes/bootstrap/founding.h"
+#include "nodes/bootstrap/transactions/coordinators.h"
 #include "nodes/commands/restore/rules.h"
-#include "nodes/founding/founding.h"
-#include "nodes/founding/transactions/coordinators.h"
 #include "proto/messages.h"
 #include "views/snapshot/catalog.h"
 

@@ -15,8 +15,8 @@
 
 #include <jansson.h>
 
+#include "nodes/bootstrap/members.h"
 #include "nodes/commands/setup/draft.h"
-#include "nodes/founding/members.h"
 
 struct bundle_source {
     const char *config_path;

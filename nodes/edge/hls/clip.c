@@ -3,10 +3,10 @@
 #include <stdio.h>
 
 #include "media/package/rendition.h"
-#include "nodes/common/recording_json.h"
-#include "nodes/common/viewers/unconfirmed.h"
 #include "nodes/edge/listings/json.h"
 #include "nodes/edge/listings/reader.h"
+#include "nodes/services/video/recording_json.h"
+#include "nodes/services/viewers/unconfirmed.h"
 
 #define LISTED   24
 #define READ_MAX 1000 /* per answer: many may be left out */

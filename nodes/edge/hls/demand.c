@@ -1,7 +1,7 @@
 #include "nodes/edge/hls/demand.h"
 
-#include "nodes/common/calls/calls.h"
 #include "nodes/edge/edge.h"
+#include "nodes/runtime/calls/calls.h"
 #include "proto/calls/media.pb-c.h"
 
 #define REPEAT_NS        4000000000U /* several fit into the time for which a request counts */

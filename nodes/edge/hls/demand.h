@@ -6,7 +6,7 @@
 #define NODES_EDGE_HLS_DEMAND_H
 
 #include "media/worker_wire.h"
-#include "nodes/common/role.h"
+#include "nodes/runtime/role.h"
 #include "views/lifecycle/lifecycle.h"
 
 /* Zeroed: nothing was reported. */

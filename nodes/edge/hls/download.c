@@ -7,9 +7,9 @@
 #include <sys/param.h>
 
 #include "media/package/mp4.h"
-#include "nodes/common/movie.h"
-#include "nodes/common/reading.h"
 #include "nodes/edge/edge.h"
+#include "nodes/services/video/movie.h"
+#include "nodes/services/video/reading.h"
 
 struct download {
     struct list link;

@@ -6,13 +6,13 @@
 
 #include "base/fault.h"
 #include "media/package/rendition.h"
-#include "nodes/common/homes/forward.h"
-#include "nodes/common/homes/stopped.h"
-#include "nodes/common/viewers/steering.h"
 #include "nodes/edge/edge.h"
 #include "nodes/edge/hls/text.h"
 #include "nodes/edge/hls/window.h"
 #include "nodes/edge/listings/kept.h"
+#include "nodes/services/forwarding/forward.h"
+#include "nodes/services/forwarding/stopped.h"
+#include "nodes/services/viewers/steering.h"
 
 #define URI_BYTES    64
 #define MASTER_BYTES 8192

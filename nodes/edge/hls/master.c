@@ -2,10 +2,10 @@
  * of the view. */
 #include "media/codec/codec.h"
 #include "media/package/rendition.h"
-#include "nodes/common/source_copy.h"
-#include "nodes/common/stream_settings.h"
 #include "nodes/edge/edge.h"
 #include "nodes/edge/hls/text.h"
+#include "nodes/services/video/source_copy.h"
+#include "nodes/site/stream_settings.h"
 
 /* A rendition further behind the source than this counts as ended. */
 #define STALE_US 10000000

@@ -7,9 +7,9 @@
 #include "base/crc32c.h"
 #include "media/package/cmaf.h"
 #include "media/package/rendition.h"
-#include "nodes/common/reading.h"
 #include "nodes/edge/edge.h"
 #include "nodes/edge/hls/text.h"
+#include "nodes/services/video/reading.h"
 
 #define MP4  "video/mp4"
 #define VTT  "text/vtt; charset=utf-8"

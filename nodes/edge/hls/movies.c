@@ -5,9 +5,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "nodes/common/movie.h"
 #include "nodes/edge/edge.h"
 #include "nodes/edge/listings/kept.h"
+#include "nodes/services/video/movie.h"
 
 #define WORKERS             2
 #define WAITERS_MAX         1024

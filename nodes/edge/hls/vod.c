@@ -9,12 +9,12 @@
 #include "base/grow.h"
 #include "media/codec/codec.h"
 #include "media/package/rendition.h"
-#include "nodes/common/audience/right.h"
-#include "nodes/common/source_copy.h"
-#include "nodes/common/stream_settings.h"
 #include "nodes/edge/edge.h"
 #include "nodes/edge/hls/text.h"
 #include "nodes/edge/listings/kept.h"
+#include "nodes/services/video/source_copy.h"
+#include "nodes/site/audience/right.h"
+#include "nodes/site/stream_settings.h"
 
 #define URI_BYTES           96
 #define MASTER_BYTES        8192

@@ -6,12 +6,12 @@
 
 #include "base/metrics.h"
 #include "net/http/traffic.h"
-#include "nodes/common/audience/watcher.h"
-#include "nodes/common/viewers/steering.h"
-#include "nodes/common/viewers/viewers.h"
 #include "nodes/edge/instant/audience_priv.h"
 #include "nodes/edge/instant/door.h"
 #include "nodes/edge/instant/protocol.h"
+#include "nodes/services/viewers/steering.h"
+#include "nodes/services/viewers/viewers.h"
+#include "nodes/site/audience/watcher.h"
 
 METRIC_STATIC(gauge, viewers_gauge, "weir_edge_instant_viewers", "Viewers in instant mode.");
 

@@ -4,9 +4,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "nodes/common/pass.h"
-#include "nodes/common/relays/relays.h"
 #include "nodes/edge/edge.h"
+#include "nodes/services/relays/relays.h"
+#include "nodes/site/secrets/pass.h"
 
 #define POLL_US     20000
 #define PATIENCE_NS 2000000000u

@@ -4,13 +4,13 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "nodes/common/viewers/person.h"
-#include "nodes/common/viewers/steering.h"
-#include "nodes/common/viewers/viewers.h"
 #include "nodes/edge/edge.h"
 #include "nodes/edge/instant/audience.h"
 #include "nodes/edge/instant/door.h"
 #include "nodes/edge/instant/protocol.h"
+#include "nodes/services/viewers/person.h"
+#include "nodes/services/viewers/steering.h"
+#include "nodes/services/viewers/viewers.h"
 #include "nodes/upstream/drain.h"
 #include "nodes/upstream/ticket.h"
 

@@ -4,7 +4,7 @@
 #define NODES_EDGE_INSTANT_INSTANT_H
 
 #include "media/package/path.h"
-#include "nodes/common/role.h"
+#include "nodes/runtime/role.h"
 
 #define INSTANT_PORT "instant" /* in the log and in metrics */
 

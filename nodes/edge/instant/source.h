@@ -7,8 +7,8 @@
 #include "media/package/path.h"
 #include "media/worker_wire.h"
 #include "net/ring.h"
-#include "nodes/common/role.h"
 #include "nodes/edge/instant/cues.h"
+#include "nodes/runtime/role.h"
 
 #define INSTANT_NO_KEY      UINT64_MAX
 #define INSTANT_RING_BYTES  (32u << 20)

@@ -2,10 +2,10 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-#include "nodes/common/audience/right.h"
-#include "nodes/common/viewers/unconfirmed.h"
 #include "nodes/edge/listings/json.h"
 #include "nodes/edge/listings/reader.h"
+#include "nodes/services/viewers/unconfirmed.h"
+#include "nodes/site/audience/right.h"
 
 #define BROADCASTS_MAX 100
 #define READ_MAX       1000 /* per answer: many may have nothing to show */

@@ -4,10 +4,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "nodes/common/directory/directory.h"
 #include "nodes/edge/listings/json.h"
 #include "nodes/edge/listings/kept.h"
 #include "nodes/edge/listings/streams.h"
+#include "nodes/services/directory/directory.h"
 
 /* Most viewers first, and equal ones by name. */
 static int by_popularity(const void *a, const void *b)

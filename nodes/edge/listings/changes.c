@@ -3,10 +3,10 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-#include "nodes/common/directory/directory.h"
-#include "nodes/common/directory/live_set.h"
 #include "nodes/edge/edge.h"
 #include "nodes/edge/listings/kept.h"
+#include "nodes/services/directory/directory.h"
+#include "nodes/services/directory/live_set.h"
 
 #define NAME    "stream changes"
 #define HEADERS "Cache-Control: public, max-age=5, " EDGE_FRESH "\r\n" EDGE_CORS

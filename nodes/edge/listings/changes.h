@@ -3,7 +3,7 @@
 #ifndef NODES_EDGE_LISTINGS_CHANGES_H
 #define NODES_EDGE_LISTINGS_CHANGES_H
 
-#include "nodes/common/endpoint.h"
+#include "nodes/runtime/endpoint.h"
 
 void edge_api_stream_changes(const struct endpoint_call *call);
 

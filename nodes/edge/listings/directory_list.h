@@ -3,8 +3,8 @@
 #ifndef NODES_EDGE_LISTINGS_DIRECTORY_LIST_H
 #define NODES_EDGE_LISTINGS_DIRECTORY_LIST_H
 
-#include "nodes/common/directory/directory.h"
 #include "nodes/edge/listings/streams.h"
+#include "nodes/services/directory/directory.h"
 
 struct directory_list {
     /* The result */

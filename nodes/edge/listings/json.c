@@ -5,11 +5,11 @@
 #include <string.h>
 
 #include "media/package/rendition.h"
-#include "nodes/common/channel_look.h"
-#include "nodes/common/channel_settings.h"
-#include "nodes/common/json/dump.h"
-#include "nodes/common/viewers/viewers.h"
 #include "nodes/edge/listings/profiles.h"
+#include "nodes/runtime/json/dump.h"
+#include "nodes/services/viewers/viewers.h"
+#include "nodes/site/channel_look.h"
+#include "nodes/site/channel_settings.h"
 #include "views/accounts/audience.h"
 #include "views/accounts/standing.h"
 #include "views/follows/follows.h"

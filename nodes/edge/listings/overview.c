@@ -3,11 +3,11 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "nodes/common/audience/right.h"
-#include "nodes/common/recording_json.h"
-#include "nodes/common/viewers/unconfirmed.h"
 #include "nodes/edge/listings/json.h"
 #include "nodes/edge/listings/kept.h"
+#include "nodes/services/video/recording_json.h"
+#include "nodes/services/viewers/unconfirmed.h"
+#include "nodes/site/audience/right.h"
 #include "views/chat/replay.h"
 
 #define BINS          120

@@ -4,10 +4,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "nodes/common/gate/words.h"
-#include "nodes/common/json/dump.h"
-#include "nodes/common/shown_name.h"
 #include "nodes/edge/listings/json.h"
+#include "nodes/runtime/json/dump.h"
+#include "nodes/site/gate/words.h"
+#include "nodes/site/shown_name.h"
 #include "proto/accounts.pb-c.h"
 
 #define SPARE 1000

@@ -1,6 +1,6 @@
 #include "nodes/edge/listings/reader.h"
 
-#include "nodes/common/audience/guard.h"
+#include "nodes/site/audience/guard.h"
 
 bool list_reader_open(const struct endpoint_call *call, struct list_reader *ret_reader)
 {

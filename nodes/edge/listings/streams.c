@@ -9,13 +9,13 @@
 #include "base/crc32c.h"
 #include "base/scheduler.h"
 #include "base/text/strbuf.h"
-#include "nodes/common/directory/directory.h"
-#include "nodes/common/homes/forward.h"
-#include "nodes/common/viewers/viewers.h"
 #include "nodes/edge/listings/directory_list.h"
 #include "nodes/edge/listings/json.h"
 #include "nodes/edge/listings/kept.h"
 #include "nodes/edge/listings/profiles.h"
+#include "nodes/services/directory/directory.h"
+#include "nodes/services/forwarding/forward.h"
+#include "nodes/services/viewers/viewers.h"
 #include "proto/messages.h"
 
 #define TEXT_MAX      (64u << 20)

@@ -5,8 +5,8 @@
 
 #include "base/list.h"
 #include "base/map.h"
-#include "nodes/common/role.h"
 #include "nodes/edge/playback/report.h"
+#include "nodes/runtime/role.h"
 #include "views/lifecycle/lifecycle.h"
 
 #define PLAYBACK_BATCH_US 30000000U

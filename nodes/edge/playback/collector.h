@@ -4,7 +4,7 @@
 #ifndef NODES_EDGE_PLAYBACK_COLLECTOR_H
 #define NODES_EDGE_PLAYBACK_COLLECTOR_H
 
-#include "nodes/common/role.h"
+#include "nodes/runtime/role.h"
 #include "nodes/upstream/forward/outbound.h"
 
 #define COLLECTOR_PERIOD_US 5000000u

@@ -4,7 +4,7 @@
 #ifndef NODES_EDGE_PLAYBACK_PLAYBACK_H
 #define NODES_EDGE_PLAYBACK_PLAYBACK_H
 
-#include "nodes/common/endpoint.h"
+#include "nodes/runtime/endpoint.h"
 
 struct playback;
 /* Free *ret_playback also after a failure. */

@@ -7,7 +7,7 @@
 #include "base/admission.h"
 #include "base/map.h"
 #include "base/metrics.h"
-#include "nodes/common/role.h"
+#include "nodes/runtime/role.h"
 
 #define HEADERS "Cache-Control: no-store\r\n" HTTP_OPEN
 

@@ -10,9 +10,9 @@
 #include "base/text/strbuf.h"
 #include "base/text/url.h"
 #include "media/package/path.h"
-#include "nodes/common/homes/forward.h"
-#include "nodes/common/schedule/event.h"
 #include "nodes/homes/homes.h"
+#include "nodes/services/forwarding/forward.h"
+#include "nodes/site/schedule/event.h"
 #include "nodes/upstream/to_homes.h"
 #include "views/name.h"
 

@@ -15,7 +15,7 @@
 #ifndef NODES_EDGE_SITE_ADDRESS_H
 #define NODES_EDGE_SITE_ADDRESS_H
 
-#include "nodes/common/role.h"
+#include "nodes/runtime/role.h"
 
 enum edge_place { EDGE_HOME, EDGE_CHANNEL, EDGE_CATEGORY, EDGE_SITE, EDGE_NOWHERE };
 struct edge_address {

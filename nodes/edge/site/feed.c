@@ -5,10 +5,10 @@
 #include <string.h>
 
 #include "base/text/strbuf.h"
-#include "nodes/common/audience/right.h"
 #include "nodes/edge/listings/kept.h"
 #include "nodes/edge/site/page.h"
 #include "nodes/edge/site/text.h"
+#include "nodes/site/audience/right.h"
 
 #define ENTRIES_MAX 50
 #define READ_MAX    500

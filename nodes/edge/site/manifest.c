@@ -3,9 +3,9 @@
 #include <stdlib.h>
 
 #include "media/image/logo.h"
-#include "nodes/common/site/branding.h"
 #include "nodes/edge/listings/json.h"
 #include "nodes/edge/site/page.h"
+#include "nodes/site/branding.h"
 
 /* A request that waits for the file. */
 struct waiter {

@@ -4,8 +4,8 @@
 #include <string.h>
 
 #include "net/http/parse.h"
-#include "nodes/common/audience/right.h"
-#include "nodes/common/channel_look.h"
+#include "nodes/site/audience/right.h"
+#include "nodes/site/channel_look.h"
 #include "views/accounts/addresses.h"
 #include "views/accounts/standing.h"
 

@@ -2,11 +2,11 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "nodes/common/homes/forward.h"
 #include "nodes/edge/listings/json.h"
 #include "nodes/edge/site/moved.h"
 #include "nodes/edge/site/page.h"
 #include "nodes/edge/site/text.h"
+#include "nodes/services/forwarding/forward.h"
 
 #define WIDTH       1280
 #define HEIGHT      720

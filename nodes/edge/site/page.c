@@ -5,10 +5,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "nodes/common/audience/embedding.h"
-#include "nodes/common/homes/private_guard.h"
 #include "nodes/edge/listings/kept.h"
 #include "nodes/edge/listings/streams.h"
+#include "nodes/services/forwarding/private_guard.h"
+#include "nodes/site/audience/embedding.h"
 #include "proto/lifecycle.pb-c.h"
 #include "views/accounts/private_complete.h"
 

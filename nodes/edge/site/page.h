@@ -9,11 +9,11 @@
 #ifndef NODES_EDGE_SITE_PAGE_H
 #define NODES_EDGE_SITE_PAGE_H
 
-#include "nodes/common/schedule/event.h"
-#include "nodes/common/site/branding.h"
 #include "nodes/edge/edge.h"
 #include "nodes/edge/listings/kept.h"
 #include "nodes/edge/site/address.h"
+#include "nodes/site/branding.h"
+#include "nodes/site/schedule/event.h"
 #include "views/accounts/accounts.h"
 
 #define EDGE_PAGE_MAX (4u << 20)

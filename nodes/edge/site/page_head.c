@@ -4,12 +4,12 @@
 #include <string.h>
 
 #include "base/text/url.h"
-#include "nodes/common/audience/right.h"
 #include "nodes/edge/listings/json.h"
 #include "nodes/edge/listings/streams.h"
 #include "nodes/edge/site/moved.h"
 #include "nodes/edge/site/page.h"
 #include "nodes/edge/site/text.h"
+#include "nodes/site/audience/right.h"
 
 #define DESCRIPTION_MAX 200 /* code points */
 #define HOME_STREAMS    60  /* with their data */

@@ -6,13 +6,13 @@
 #include <string.h>
 
 #include "base/env_call.h"
-#include "nodes/common/directory/directory.h"
-#include "nodes/common/encoders/whip.h"
-#include "nodes/common/homes/forward.h"
-#include "nodes/common/homes/private_guard.h"
 #include "nodes/edge/site/manifest.h"
 #include "nodes/edge/site/moved.h"
 #include "nodes/edge/site/page.h"
+#include "nodes/services/directory/directory.h"
+#include "nodes/services/encoders/whip.h"
+#include "nodes/services/forwarding/forward.h"
+#include "nodes/services/forwarding/private_guard.h"
 #include "views/accounts/private_complete.h"
 
 #define PATH_BYTES (CONFIG_PATH_MAX + 256)

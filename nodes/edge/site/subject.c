@@ -2,10 +2,10 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-#include "nodes/common/audience/right.h"
 #include "nodes/edge/listings/json.h"
 #include "nodes/edge/site/page.h"
 #include "nodes/edge/site/text.h"
+#include "nodes/site/audience/right.h"
 #include "views/accounts/private.h"
 #include "views/accounts/standing.h"
 

@@ -4,8 +4,8 @@
 #define NODES_INGEST_BROWSER_CONNECTION_H
 
 #include "net/ws.h"
-#include "nodes/common/pass.h"
 #include "nodes/ingest/publisher.h"
+#include "nodes/site/secrets/pass.h"
 
 struct browser_owner {
     struct node *node;

@@ -4,9 +4,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "nodes/common/encoders/publish_route.h"
 #include "nodes/ingest/browser/connection.h"
 #include "nodes/ingest/browser/messages.h"
+#include "nodes/services/encoders/publish_route.h"
 
 #define CONNECTIONS_MAX  2048
 #define PING_INTERVAL_MS 15000

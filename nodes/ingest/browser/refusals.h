@@ -2,8 +2,8 @@
 #ifndef NODES_INGEST_BROWSER_REFUSALS_H
 #define NODES_INGEST_BROWSER_REFUSALS_H
 
-#include "nodes/common/pass.h"
-#include "nodes/common/role.h"
+#include "nodes/runtime/role.h"
+#include "nodes/site/secrets/pass.h"
 
 #define BROWSER_UNAVAILABLE "unavailable"
 

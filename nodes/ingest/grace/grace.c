@@ -5,12 +5,12 @@
 #include <string.h>
 
 #include "base/logging.h"
-#include "nodes/common/calls/calls.h"
 #include "nodes/homes/homes.h"
 #include "nodes/ingest/grace/presence.h"
 #include "nodes/ingest/grace/write_probe.h"
 #include "nodes/ingest/rank.h"
 #include "nodes/ingest/silence.h"
+#include "nodes/runtime/calls/calls.h"
 #include "proto/calls/media.pb-c.h"
 #include "proto/lifecycle.pb-c.h"
 #include "views/stop/withheld.h"

@@ -10,7 +10,7 @@
 #ifndef NODES_INGEST_GRACE_GRACE_H
 #define NODES_INGEST_GRACE_GRACE_H
 
-#include "nodes/common/role.h"
+#include "nodes/runtime/role.h"
 #include "views/lifecycle/lifecycle.h"
 
 struct grace;

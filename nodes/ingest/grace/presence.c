@@ -2,8 +2,8 @@
 
 #include <sys/param.h>
 
-#include "nodes/common/calls/calls.h"
 #include "nodes/homes/homes.h"
+#include "nodes/runtime/calls/calls.h"
 #include "proto/calls/media.pb-c.h"
 
 #define INTERVAL_MAX_MS   3000U

@@ -3,7 +3,7 @@
 #ifndef NODES_INGEST_GRACE_PRESENCE_H
 #define NODES_INGEST_GRACE_PRESENCE_H
 
-#include "nodes/common/role.h"
+#include "nodes/runtime/role.h"
 
 /* Between two reports of one encoder. */
 uint32_t presence_interval_ms(const struct config *config);

@@ -6,7 +6,7 @@
 #define NODES_INGEST_GRACE_WRITE_PROBE_H
 
 #include "base/map.h"
-#include "nodes/common/role.h"
+#include "nodes/runtime/role.h"
 
 /* The owner sets the first member, zeroes the others, and adds 1 to `round` each second. */
 struct write_probes {

@@ -3,8 +3,8 @@
 #include <assert.h>
 
 #include "base/backoff.h"
-#include "nodes/common/homes/isolation.h"
-#include "nodes/ingest/homes/candidates.h"
+#include "nodes/ingest/tracking/candidates.h"
+#include "nodes/services/forwarding/isolation.h"
 #include "proto/calls/media.pb-c.h"
 
 #define CHECK_MS       1000

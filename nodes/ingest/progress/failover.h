@@ -1,7 +1,7 @@
 /* Finds out whether another node would do better for a session that makes no progress.
  *
  * The suspect is the node of the worker, or this node while no worker runs. It must fail a path
- * check (nodes/common/encoders/path_check.h) before and after another node has passed one. So
+ * check (nodes/services/encoders/path_check.h) before and after another node has passed one. So
  * elections, a lost quorum and slow disks move nothing. Loop thread.
  *
  *   IDLE        the session is stalled                    -> SUSPECTING
@@ -14,7 +14,7 @@
 #ifndef NODES_INGEST_PROGRESS_FAILOVER_H
 #define NODES_INGEST_PROGRESS_FAILOVER_H
 
-#include "nodes/ingest/homes/tracker.h"
+#include "nodes/ingest/tracking/tracker.h"
 
 /* The checks take two more seconds. By then, a detour has replaced a single bad link. */
 #define FAILOVER_STALLED_MS 1500

@@ -8,8 +8,8 @@
 #ifndef NODES_INGEST_PULL_ATTEMPT_H
 #define NODES_INGEST_PULL_ATTEMPT_H
 
-#include "nodes/common/encoders/source.h"
 #include "nodes/ingest/publisher.h"
+#include "nodes/services/encoders/source.h"
 
 /* Outlives all attempts. */
 struct attempt_context {

@@ -6,7 +6,7 @@
 #include "base/process.h"
 #include "media/input/pull/wire.h"
 #include "media/source/address.h"
-#include "nodes/common/role.h"
+#include "nodes/runtime/role.h"
 
 /* The owner sets the borrowed members up to `number`, and zeroes the others. */
 struct fetch {

@@ -9,10 +9,10 @@
 #include "base/text/strbuf.h"
 #include "media/input/pull/wire.h"
 #include "net/transfer.h"
-#include "nodes/common/calls/calls.h"
-#include "nodes/common/encoders/hold.h"
-#include "nodes/common/task_queue.h"
 #include "nodes/ingest/pull/attempt.h"
+#include "nodes/runtime/calls/calls.h"
+#include "nodes/runtime/task_queue.h"
+#include "nodes/services/encoders/hold.h"
 #include "proto/calls/api.pb-c.h"
 
 METRIC_STATIC(gauge, sources_gauge, "weir_pull_sources", "Sources that this node holds.");

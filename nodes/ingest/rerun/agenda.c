@@ -5,9 +5,9 @@
 #include <string.h>
 #include <sys/param.h>
 
-#include "nodes/common/encoders/hold.h"
-#include "nodes/common/encoders/refusal.h"
 #include "nodes/ingest/rerun/reruns_priv.h"
+#include "nodes/services/encoders/hold.h"
+#include "nodes/services/encoders/refusal.h"
 
 #define SLICE_RECORDS 16
 #define RETRY_US      1000000

@@ -6,7 +6,7 @@
 
 #include "base/process.h"
 #include "media/input/rerun/splice.h"
-#include "nodes/common/reading.h"
+#include "nodes/services/video/reading.h"
 
 #define INBOX_FULL_BYTES (2u << 20)
 #define SOURCE           0

@@ -4,7 +4,7 @@
 #define NODES_INGEST_RERUN_REEL_H
 
 #include "media/input/wire.h"
-#include "nodes/common/schedule/programme.h"
+#include "nodes/site/schedule/programme.h"
 
 struct reel;
 

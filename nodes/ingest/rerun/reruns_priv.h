@@ -3,9 +3,9 @@
 #define NODES_INGEST_RERUN_RERUNS_PRIV_H
 
 #include "base/scheduler.h"
-#include "nodes/common/task_queue.h"
 #include "nodes/ingest/rerun/playout.h"
 #include "nodes/ingest/rerun/reruns.h"
+#include "nodes/runtime/task_queue.h"
 
 #define RERUN_TASK_ID 1 /* a channel has one task for all its events */
 

@@ -4,8 +4,8 @@
 #include <string.h>
 
 #include "base/logging.h"
-#include "nodes/common/encoders/refusal.h"
 #include "nodes/ingest/rerun/reruns_priv.h"
+#include "nodes/services/encoders/refusal.h"
 #include "views/accounts/accounts.h"
 
 #define RUNNING_MAX     256

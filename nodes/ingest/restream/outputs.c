@@ -9,11 +9,11 @@
 #include "media/codec/opus.h"
 #include "media/rtmp/amf0.h"
 #include "media/rtmp/client.h"
-#include "nodes/common/private_test.h"
-#include "nodes/common/stream_settings.h"
 #include "nodes/ingest/restream/converter.h"
 #include "nodes/ingest/restream/filler.h"
 #include "nodes/ingest/restream/sender.h"
+#include "nodes/site/private_test.h"
+#include "nodes/site/stream_settings.h"
 #include "views/accounts/restored.h"
 
 METRIC_STATIC(counter, failures_total, "weir_restream_failures_total",

@@ -9,9 +9,9 @@
 
 #include <jansson.h>
 
-#include "nodes/common/role.h"
 #include "nodes/ingest/health.h"
 #include "nodes/ingest/recent.h"
+#include "nodes/runtime/role.h"
 
 struct outputs;
 

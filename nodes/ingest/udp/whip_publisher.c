@@ -14,11 +14,11 @@
 #include "base/text/strbuf.h"
 #include "base/uv/name_query.h"
 #include "media/input/whip/ufrags.h"
-#include "nodes/common/calls/calls.h"
-#include "nodes/common/encoders/refusal.h"
-#include "nodes/common/encoders/stream_key.h"
-#include "nodes/common/encoders/whip.h"
 #include "nodes/ingest/browser/refusals.h"
+#include "nodes/runtime/calls/calls.h"
+#include "nodes/services/encoders/refusal.h"
+#include "nodes/services/encoders/stream_key.h"
+#include "nodes/services/encoders/whip.h"
 #include "proto/calls/whip.pb-c.h"
 
 METRIC_STATIC(counter, restarts_total, "weir_whip_restarts_total", "Restarts of the WHIP process.");

@@ -3,7 +3,7 @@
 #ifndef NODES_RELAY_CORES_CERTIFICATE_H
 #define NODES_RELAY_CORES_CERTIFICATE_H
 
-#include "nodes/common/role.h"
+#include "nodes/runtime/role.h"
 
 /* Takes --acme and --acme-url, which may be NULL. With a certificate from there or from files,
  * HTTPS has port 443 by default. WEIR_ECONFIG. */

@@ -5,7 +5,7 @@
 #ifndef NODES_RELAY_CORES_CHILD_H
 #define NODES_RELAY_CORES_CHILD_H
 
-#include "nodes/common/role.h"
+#include "nodes/runtime/role.h"
 #include "nodes/upstream/cache/positions.h"
 
 /* Connects to the parent. `row` is the value of SHARED_OPTION. */

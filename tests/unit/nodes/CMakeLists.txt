@@ -1,58 +1,58 @@
 weir_test(data_dir SOURCES test_data_dir.c ${CMAKE_SOURCE_DIR}/nodes/program/data_dir.c DEPS config base PKGS libuv)
 weir_test(node_rules SOURCES test_node_rules.c
-  DEPS nodes/upkeep nodes/common nodes/homes store media views proto net clients/log log config base
+  DEPS nodes/maintenance nodes/shared nodes/homes store media views proto net clients/log log config base
   PKGS libuv LIBS -Wl,--wrap=weir_produce)
 weir_test(homes_members SOURCES test_homes_members.c LIBS log_harness DEPS nodes/homes log config base)
-weir_test(routes SOURCES common/test_routes.c DEPS nodes/common store media views net clients/log log config base)
-weir_test(pass SOURCES common/test_pass.c DEPS proto nodes/common store media views net clients/log log config base nodes/upstream)
-weir_test(rounds SOURCES common/test_rounds.c
-  DEPS nodes/common nodes/upstream nodes/homes store media views proto net clients/log log config base
+weir_test(routes SOURCES runtime/test_routes.c DEPS nodes/shared store media views net clients/log log config base)
+weir_test(pass SOURCES site/test_pass.c DEPS proto nodes/shared store media views net clients/log log config base nodes/upstream)
+weir_test(rounds SOURCES services/test_rounds.c
+  DEPS nodes/shared nodes/upstream nodes/homes store media views proto net clients/log log config base
   LIBS -Wl,--wrap=env_now_ns,--wrap=env_timer_start,--wrap=node_serves,--wrap=views_partitions
     -Wl,--wrap=views_catch_up_partition,--wrap=views_catch_up_screened)
-weir_test(purges SOURCES common/test_purges.c
-  DEPS nodes/common nodes/upstream nodes/homes store media views proto net clients/log log config base
+weir_test(purges SOURCES services/test_purges.c
+  DEPS nodes/shared nodes/upstream nodes/homes store media views proto net clients/log log config base
   LIBS -Wl,--wrap=views_listen,--wrap=views_partition_caught_up,--wrap=node_serves
   -Wl,--wrap=purge_copies_are_needed,--wrap=confirmation_now_us,--wrap=env_wall_ms)
-weir_test(relay_changes SOURCES common/test_relay_changes.c
-  DEPS nodes/common nodes/upstream nodes/homes store media views proto net clients/log log config base
+weir_test(relay_changes SOURCES services/test_relay_changes.c
+  DEPS nodes/shared nodes/upstream nodes/homes store media views proto net clients/log log config base
   PKGS jansson LIBS -Wl,--wrap=call_serve,--wrap=call_home,--wrap=call_reply,--wrap=call_fail
   -Wl,--wrap=homes_serves,--wrap=confirmation_now_us,--wrap=env_random_u64
   -Wl,--wrap=malloc,--wrap=calloc,--wrap=realloc)
-weir_test(problems SOURCES common/test_problems.c
-  DEPS nodes/common nodes/detour nodes/homes store media views proto net clients/log log config base
+weir_test(problems SOURCES runtime/test_problems.c
+  DEPS nodes/shared nodes/detour nodes/homes store media views proto net clients/log log config base
   PKGS jansson)
-weir_test(watch_ticket SOURCES common/test_watch_ticket.c
-  DEPS nodes/common store media views net clients/log log config base)
+weir_test(watch_ticket SOURCES site/test_watch_ticket.c
+  DEPS nodes/shared store media views net clients/log log config base)
 weir_fuzz(upload_wire SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/upload/upload_wire.c
   DEPS nodes/api media/input media views clients/log log proto config base)
 weir_fuzz(watch_ticket SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/watch_ticket.c
-  DEPS nodes/common store media views net clients/log log config base)
+  DEPS nodes/shared store media views net clients/log log config base)
 target_include_directories(test_data_dir PRIVATE ${CMAKE_BINARY_DIR}/include/nodes_main)
 weir_test(directory SOURCES test_directory.c ${CMAKE_SOURCE_DIR}/nodes/program/directory.c DEPS clients/log log config base)
 target_include_directories(test_directory PRIVATE ${CMAKE_BINARY_DIR}/include/nodes_main)
 weir_test(ready SOURCES test_ready.c ${CMAKE_SOURCE_DIR}/nodes/program/ready.c
-  DEPS nodes/common nodes/homes store media views net clients/log log config base)
+  DEPS nodes/shared nodes/homes store media views net clients/log log config base)
 target_include_directories(test_ready PRIVATE ${CMAKE_BINARY_DIR}/include/nodes_main)
 weir_test(own_topics SOURCES test_topics.c ${CMAKE_SOURCE_DIR}/nodes/program/topics.c DEPS nodes/broker log proto config base PKGS libuv)
 target_include_directories(test_own_topics PRIVATE ${CMAKE_BINARY_DIR}/include/nodes_main)
-weir_two_nodes_test(task_queue common/test_task_queue.c)
-weir_two_nodes_test(pictures common/test_pictures.c
+weir_two_nodes_test(task_queue runtime/test_task_queue.c)
+weir_two_nodes_test(pictures services/test_pictures.c
   -Wl,--wrap=consume_by_batch,--wrap=homes_serves,--wrap=homes_serves_channel
   -Wl,--wrap=env_file_pwrite,--wrap=env_file_pread,--wrap=env_unlink
   -Wl,--wrap=malloc,--wrap=calloc,--wrap=realloc)
-weir_test(crowds SOURCES common/test_crowds.c
-  DEPS nodes/common nodes/upstream nodes/homes store media views proto net clients/log log config base
+weir_test(crowds SOURCES services/test_crowds.c
+  DEPS nodes/shared nodes/upstream nodes/homes store media views proto net clients/log log config base
   PKGS jansson)
-weir_test(schedule SOURCES common/test_schedule.c
-  DEPS nodes/common nodes/homes store media views proto net clients/log log config base PKGS libuv)
+weir_test(schedule SOURCES site/test_schedule.c
+  DEPS nodes/shared nodes/homes store media views proto net clients/log log config base PKGS libuv)
 weir_fuzz(zone SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/zone.c
-  DEPS nodes/common views net store media clients/log proto log config base)
+  DEPS nodes/shared views net store media clients/log proto log config base)
 weir_fuzz(event_times SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/event_times.c
-  DEPS nodes/common views net store media clients/log proto log config base)
+  DEPS nodes/shared views net store media clients/log proto log config base)
 weir_test(data_access SOURCES test_data_access.c ${CMAKE_SOURCE_DIR}/nodes/program/data_access.c DEPS base)
 target_include_directories(test_data_access PRIVATE ${CMAKE_BINARY_DIR}/include/nodes_main)
 foreach(name eraser migrator)
-  weir_two_nodes_test(${name} test_${name}.c weir_nodes_upkeep)
+  weir_two_nodes_test(${name} test_${name}.c weir_nodes_maintenance)
 endforeach()
 weir_test(relay_cores SOURCES test_relay_cores.c ${CMAKE_SOURCE_DIR}/nodes/relay/cores/balance.c
   ${CMAKE_SOURCE_DIR}/nodes/relay/cores/rescue.c

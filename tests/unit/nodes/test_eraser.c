@@ -1,7 +1,7 @@
 /* The round of the eraser, on real views. Records are from years ago, a second apart. */
 #include <string.h>
 
-#include "nodes/upkeep/eraser.h"
+#include "nodes/maintenance/eraser.h"
 #include "proto/accounts.pb-c.h"
 #include "proto/lifecycle.pb-c.h"
 #include "proto/messages.h"

@@ -1,5 +1,5 @@
 /* A node completes the migrations of a view, also when the first node of the cluster is gone. */
-#include "nodes/upkeep/migrator.h"
+#include "nodes/maintenance/migrator.h"
 #include "proto/accounts.pb-c.h"
 #include "two_nodes.h"
 #include "views/migrate.h"

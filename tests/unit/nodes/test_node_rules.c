@@ -12,8 +12,8 @@
 
 #include "base/env_loop.h"
 #include "nodes/homes/homes.h"
-#include "nodes/upkeep/probes.h"
-#include "nodes/upkeep/rules.h"
+#include "nodes/maintenance/probes.h"
+#include "nodes/maintenance/rules.h"
 
 #define OTHERS 2
 #define SECRET "sesame-sesame-sesame"

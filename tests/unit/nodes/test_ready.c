@@ -6,8 +6,8 @@
 
 #include <cmocka.h>
 
-#include "nodes/common/condition.h"
 #include "nodes/program/ready.h"
+#include "nodes/runtime/condition.h"
 
 static void ready_reasons__lists_every_reason(void **state)
 {

@@ -4,7 +4,7 @@
 
 #include "../run_until.h"
 #include "../views/fake_log.h"
-#include "nodes/common/role.h"
+#include "nodes/runtime/role.h"
 
 extern uv_loop_t loop;
 extern struct node nodes[2];

@@ -3,10 +3,10 @@
 #include <string.h>
 
 #include "dice.h"
-#include "nodes/common/calls/table.h"
-#include "nodes/common/channel_settings.h"
-#include "nodes/common/endpoint.h"
-#include "nodes/common/site_settings.h"
+#include "nodes/runtime/calls/table.h"
+#include "nodes/runtime/endpoint.h"
+#include "nodes/site/channel_settings.h"
+#include "nodes/site/site_settings.h"
 #include "speak/protocol.h"
 #include "words.h"
 #include "wrap.h"

@@ -1,14 +1,14 @@
 weir_test(api SOURCES test_api.c api_node.c ../../views/fake_log.c ../../views/feed.c
-  DEPS nodes/api nodes/common nodes/homes views net store media clients/log proto log config base
+  DEPS nodes/api nodes/shared nodes/homes views net store media clients/log proto log config base
   PKGS jansson libuv
   LIBS -Wl,--wrap=weir_topic,--wrap=weir_produce,--wrap=weir_offsets,--wrap=weir_consume
     -Wl,--wrap=weir_consumer_close,--wrap=weir_consumer_pause,--wrap=views_support
     -Wl,--wrap=client_binding)
 weir_test(oidc_token SOURCES accounts/test_oidc_token.c
-  DEPS nodes/api nodes/common views net store media clients/log proto log config base
+  DEPS nodes/api nodes/shared views net store media clients/log proto log config base
   PKGS jansson libsodium)
 weir_test(payments SOURCES payments/test_payments.c
-  DEPS nodes/api nodes/common views net store media clients/log proto log config base
+  DEPS nodes/api nodes/shared views net store media clients/log proto log config base
   PKGS jansson libsodium)
 weir_two_nodes_test(api_request test_request.c)
 weir_two_nodes_test(bridge test_bridge.c -Wl,--wrap=outbox_from,--wrap=ledger_entry_from)
@@ -22,11 +22,11 @@ weir_test(reserved_names SOURCES accounts/test_reserved.c
   ${PROJECT_SOURCE_DIR}/nodes/api/accounts/reserved.c DEPS base)
 target_include_directories(test_reserved_names PRIVATE ${PROJECT_SOURCE_DIR})
 weir_test(owned SOURCES accounts/test_owned.c
-  DEPS nodes/api nodes/common views net store media clients/log proto log config base
+  DEPS nodes/api nodes/shared views net store media clients/log proto log config base
   PKGS jansson libprotobuf-c)
 weir_two_nodes_test(api_keys test_keys.c)
 weir_test(endpoints SOURCES test_endpoints.c
-  DEPS nodes/api nodes/common views net store media clients/log proto log config base
+  DEPS nodes/api nodes/shared views net store media clients/log proto log config base
   PKGS jansson)
 weir_test(webhook_places SOURCES test_webhook_places.c
   ${PROJECT_SOURCE_DIR}/nodes/api/webhooks/places.c DEPS proto base PKGS libuv libprotobuf-c)

@@ -7,9 +7,9 @@
 #include "../../views/feed.h"
 #include "base/env_uv.h"
 #include "nodes/api/api.h"
-#include "nodes/common/calls/calls.h"
-#include "nodes/common/directory/directory.h"
 #include "nodes/homes/homes.h"
+#include "nodes/runtime/calls/calls.h"
+#include "nodes/services/directory/directory.h"
 
 static const struct role *const described[] = {&role_api, NULL};
 uv_loop_t loop;

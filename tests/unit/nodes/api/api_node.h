@@ -5,7 +5,7 @@
 #include <jansson.h>
 #include <uv.h>
 
-#include "nodes/common/role.h"
+#include "nodes/runtime/role.h"
 
 #define SECRET "X-Weir-Secret: s3cret\r\n"
 

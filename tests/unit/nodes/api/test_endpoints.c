@@ -9,7 +9,7 @@
 #include <cmocka.h>
 
 #include "nodes/api/openapi/shape.h"
-#include "nodes/common/endpoint_lookup.h"
+#include "nodes/runtime/endpoint_lookup.h"
 
 static const struct node node = {.described = (const struct role *const[]){&role_api, NULL}};
 

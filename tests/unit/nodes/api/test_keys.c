@@ -9,7 +9,7 @@
 
 #include "../two_nodes.h"
 #include "nodes/api/keys/reseal.h"
-#include "nodes/common/keyring.h"
+#include "nodes/site/secrets/keyring.h"
 
 #define USERS 70 /* more than two slices */
 

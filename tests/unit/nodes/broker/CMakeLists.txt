@@ -18,7 +18,7 @@ weir_test(user_requests SOURCES test_user_requests.c LIBS broker_harness
   DEPS nodes/broker consensus clients/log log proto config base PKGS libuv libsodium)
 weir_test(topics SOURCES test_topics.c LIBS broker_harness
   DEPS nodes/broker clients/log log proto config base PKGS libuv)
-weir_test(created SOURCES test_created.c DEPS nodes/founding nodes/broker log proto config base)
+weir_test(created SOURCES test_created.c DEPS nodes/bootstrap nodes/broker log proto config base)
 weir_test(created_topics SOURCES test_created_topics.c LIBS broker_harness
   DEPS nodes/broker clients/log log proto config base PKGS libuv)
 add_library(kafka_client STATIC kafka_client.c kafka_records.c)
@@ -75,8 +75,8 @@ weir_fuzz(cluster_file SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/cluster_file.c DEP
 weir_test(homes_assign SOURCES test_homes_assign.c DEPS nodes/broker nodes/homes proto config base)
 weir_test(homes_table SOURCES test_homes_table.c DEPS nodes/broker nodes/homes proto log config base)
 weir_fuzz(homes_file SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/homes_file.c
-  ${CMAKE_SOURCE_DIR}/nodes/ingest/homes/channel_copy.c
-  DEPS nodes/common nodes/homes views store net clients/log log proto config base)
+  ${CMAKE_SOURCE_DIR}/nodes/ingest/tracking/channel_copy.c
+  DEPS nodes/shared nodes/homes views store net clients/log log proto config base)
 if(TARGET fuzz_homes_file) # one file of that layer is enough
   target_include_directories(fuzz_homes_file PRIVATE ${CMAKE_BINARY_DIR}/include/nodes_ingest)
 endif()

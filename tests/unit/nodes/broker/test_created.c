@@ -9,8 +9,8 @@
 
 #include <cmocka.h>
 
+#include "nodes/bootstrap/former.h"
 #include "nodes/broker/cluster/file.h"
-#include "nodes/founding/former.h"
 
 #define GOLDEN         "tests/golden/broker/cluster_v2.bin"
 #define GOLDEN_RULES   "tests/golden/broker/cluster_v2_defaults.bin"

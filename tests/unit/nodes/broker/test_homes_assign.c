@@ -8,7 +8,7 @@
 
 #include <cmocka.h>
 
-#include "nodes/broker/homes/assign.h"
+#include "nodes/broker/placement/assign.h"
 #include "nodes/homes/meter.h"
 
 #define VIEWS (1U << HOME_VIEWS)

@@ -12,7 +12,7 @@
 #include "config/homes.h"
 #include "fault_env.h"
 #include "nodes/broker/broker_priv.h"
-#include "nodes/broker/homes/priv.h"
+#include "nodes/broker/placement/priv.h"
 #include "nodes/homes/wire.h"
 
 #define MEMBERS  3

@@ -1,11 +1,11 @@
-weir_test(chat_ring SOURCES test_ring.c DEPS nodes/common config net base)
+weir_test(chat_ring SOURCES test_ring.c DEPS nodes/shared config net base)
 foreach(name chat chat_rules)
   weir_test(${name} SOURCES test_${name}.c gateway.c records.c
-    DEPS nodes/chat nodes/common nodes/homes nodes/upstream views net store media clients/log proto log config base
+    DEPS nodes/chat nodes/shared nodes/homes nodes/upstream views net store media clients/log proto log config base
     PKGS libuv jansson libprotobuf-c
     LIBS -Wl,--wrap=views_submit,--wrap=views_catch_up,--wrap=map_find,--wrap=map_next)
 endforeach()
-set(chat_deps nodes/chat nodes/common nodes/homes nodes/upstream views net store clients/log proto log config base)
+set(chat_deps nodes/chat nodes/shared nodes/homes nodes/upstream views net store clients/log proto log config base)
 set(wrapped views_submit views_catch_up map_find map_next views_read_begin views_caught_up
   private_is_complete env_wall_ms env_now_ns)
 list(TRANSFORM wrapped PREPEND -Wl,--wrap=)

@@ -14,7 +14,7 @@
 
 #include "../../run_until.h"
 #include "net/ws_client.h"
-#include "nodes/common/role.h"
+#include "nodes/runtime/role.h"
 #include "views/accounts/accounts.h"
 #include "views/chat/chat.h"
 

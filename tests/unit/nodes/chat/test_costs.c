@@ -2,8 +2,8 @@
 #include "gateway.h"
 
 #include "nodes/chat/chat_priv.h"
-#include "nodes/common/json/load.h"
-#include "nodes/common/json/out.h"
+#include "nodes/runtime/json/load.h"
+#include "nodes/runtime/json/out.h"
 #include "proto/accounts.pb-c.h"
 #include "proto/lifecycle.pb-c.h"
 #include "records.h"

@@ -8,7 +8,7 @@
 #include "nodes/chat/feed/mirror.h"
 #include "nodes/chat/feed/server.h"
 #include "nodes/chat/irc/events.h"
-#include "nodes/common/relays/relays.h"
+#include "nodes/services/relays/relays.h"
 #include "nodes/upstream/revocation.h"
 #include "proto/accounts.pb-c.h"
 #include "records.h"
@@ -24,7 +24,7 @@ static struct relay upper, lower;
 static uint16_t node_port;
 static bool is_revoked, is_fresh;
 
-/* --- In place of nodes/common/relays --- */
+/* --- In place of nodes/services/relays --- */
 
 __typeof__(relays_identify_link) __wrap_relays_identify_link;
 __typeof__(relays_still_valid) __wrap_relays_still_valid;

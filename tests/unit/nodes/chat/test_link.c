@@ -5,7 +5,7 @@
 
 #include "gateway.h"
 #include "nodes/chat/link/stream.h"
-#include "nodes/common/relays/relays.h"
+#include "nodes/services/relays/relays.h"
 #include "records.h"
 
 #define SLICE_NS  2000000

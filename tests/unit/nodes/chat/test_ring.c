@@ -10,7 +10,7 @@
 #include "base/bytes.h"
 #include "base/error.h"
 #include "net/ring.h"
-#include "nodes/common/json/out.h"
+#include "nodes/runtime/json/out.h"
 
 /* Frame i: header "i", payload of a size that depends on i, made of letters. */
 static size_t payload_of(uint64_t i, char *out)

@@ -12,6 +12,6 @@ foreach(subject backup changes recover)
     SOURCES transactions/test_${subject}.c transactions/world.c transactions/founded.c
       transactions/scene.c transactions/steps.c ../../clients/backup/model.c
     LIBS log_harness ${wrapped}
-    DEPS nodes/commands nodes/founding nodes/broker clients/cli clients/backup views store
+    DEPS nodes/commands nodes/bootstrap nodes/broker clients/cli clients/backup views store
       clients/log consensus log net proto config base)
 endforeach()

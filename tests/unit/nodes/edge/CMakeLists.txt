@@ -2,12 +2,12 @@ weir_test(playback SOURCES playback/test_playback.c DEPS nodes/edge views config
 weir_fuzz(playback SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/playback.c
   DEPS nodes/edge config base views proto)
 weir_test(edge_path SOURCES hls/test_path.c
-  DEPS nodes/edge nodes/common store media views net clients/log log proto config base)
+  DEPS nodes/edge nodes/shared store media views net clients/log log proto config base)
 weir_test(edge_text SOURCES site/test_text.c
-  DEPS nodes/edge nodes/common store media views net clients/log log proto config base PKGS jansson)
+  DEPS nodes/edge nodes/shared store media views net clients/log log proto config base PKGS jansson)
 function(edge_test name source)
   weir_test(${name} SOURCES ${source} edge_node.c ../../views/lifecycle/lifecycle_feed.c
-    DEPS nodes/edge nodes/common nodes/homes store media views net clients/log log proto config base
+    DEPS nodes/edge nodes/shared nodes/homes store media views net clients/log log proto config base
     PKGS libuv jansson)
 endfunction()
 edge_test(edge test_edge.c)
@@ -21,9 +21,9 @@ edge_test(edge_captions hls/test_captions.c)
 target_link_options(test_edge_captions PRIVATE -Wl,--wrap=captions_between)
 edge_test(edge_streams listings/test_streams.c)
 edge_test(edge_directory listings/test_directory.c)
-weir_test(live_set SOURCES listings/test_live_set.c DEPS nodes/common views base)
+weir_test(live_set SOURCES listings/test_live_set.c DEPS nodes/shared views base)
 weir_fuzz(edge_path SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/edge_path.c DEPS media base)
 weir_test(edge_instant SOURCES instant/test_instant.c
-  DEPS nodes/edge nodes/common store media views net clients/log log proto config base)
+  DEPS nodes/edge nodes/shared store media views net clients/log log proto config base)
 weir_test(edge_switch SOURCES instant/test_switch.c
-  DEPS nodes/edge nodes/common store media views net clients/log log proto config base)
+  DEPS nodes/edge nodes/shared store media views net clients/log log proto config base)

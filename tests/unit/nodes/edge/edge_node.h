@@ -3,8 +3,8 @@
 #define TESTS_UNIT_NODES_EDGE_EDGE_NODE_H
 
 #include "../../views/lifecycle/lifecycle_feed.h"
-#include "nodes/common/role.h"
-#include "nodes/common/store_routes.h"
+#include "nodes/runtime/role.h"
+#include "nodes/services/store_routes.h"
 #include "proto/accounts.pb-c.h"
 
 #define BROADCAST "0000000000000abc"

@@ -2,7 +2,7 @@
 #ifndef TESTS_UNIT_NODES_INGEST_CLUSTER_WORLD_H
 #define TESTS_UNIT_NODES_INGEST_CLUSTER_WORLD_H
 
-#include "nodes/common/calls/calls.h"
+#include "nodes/runtime/calls/calls.h"
 #include "virtual_env.h"
 
 #define N_NODES 3

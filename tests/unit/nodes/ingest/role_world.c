@@ -1,13 +1,13 @@
 #include "role_world.h"
 
-#include "nodes/common/calls/calls.h"
-#include "nodes/common/homes/isolation.h"
 #include "nodes/ingest/browser/input.h"
 #include "nodes/ingest/grace/grace.h"
-#include "nodes/ingest/homes/answers.h"
 #include "nodes/ingest/machine.h"
 #include "nodes/ingest/pull/pulls.h"
 #include "nodes/ingest/rerun/reruns.h"
+#include "nodes/ingest/tracking/answers.h"
+#include "nodes/runtime/calls/calls.h"
+#include "nodes/services/forwarding/isolation.h"
 
 static void *role;
 static env_accept_cb on_accept;

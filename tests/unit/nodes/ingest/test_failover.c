@@ -10,10 +10,10 @@
 #include "clients/log/controller.h"
 #include "clients/log/overload.h"
 #include "cluster_world.h"
-#include "nodes/common/encoders/path_check.h"
-#include "nodes/common/homes/isolation.h"
 #include "nodes/homes/members.h"
 #include "nodes/ingest/progress/failover.h"
+#include "nodes/services/encoders/path_check.h"
+#include "nodes/services/forwarding/isolation.h"
 #include "proto/calls/media.pb-c.h"
 
 enum path { GOOD, NO_LOG, NO_HOMES, ISOLATED, SILENT, OLD_VERSION };

@@ -7,8 +7,8 @@
 
 #include <cmocka.h>
 
-#include "nodes/common/calls/table.h"
-#include "nodes/common/legacy/routes.h"
+#include "nodes/runtime/calls/table.h"
+#include "nodes/runtime/legacy/routes.h"
 #include "proto/calls/media.pb-c.h"
 #include "proto/messages.h"
 

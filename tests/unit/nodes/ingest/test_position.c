@@ -7,8 +7,8 @@
 
 #include <cmocka.h>
 
-#include "nodes/ingest/homes/channel_copy.h"
 #include "nodes/ingest/position.h"
+#include "nodes/ingest/tracking/channel_copy.h"
 
 #define SECOND 90000ll
 #define LOWER  (1u << 1)

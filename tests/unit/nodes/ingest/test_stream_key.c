@@ -7,7 +7,7 @@
 
 #include <cmocka.h>
 
-#include "nodes/common/encoders/stream_key.h"
+#include "nodes/services/encoders/stream_key.h"
 
 #define RANDOM "abcdefghijklmnopqrstuvwxyz-ABCDEFGHIJKLMN_0"
 #define KEY    "live_river_" RANDOM

@@ -10,7 +10,7 @@
 #include <cmocka.h>
 
 #include "nodes/homes/homes.h"
-#include "nodes/ingest/homes/tracker.h"
+#include "nodes/ingest/tracking/tracker.h"
 #include "proto/calls/media.pb-c.h"
 #include "proto/checksummed.h"
 

@@ -6,7 +6,7 @@ weir_test(relay_http
     ${relay_sources}
     ${PROJECT_SOURCE_DIR}/media/package/path.c ${PROJECT_SOURCE_DIR}/media/package/rendition.c
     ${PROJECT_SOURCE_DIR}/nodes/upstream/order.c
-    ${PROJECT_SOURCE_DIR}/nodes/common/endpoint_lookup.c
+    ${PROJECT_SOURCE_DIR}/nodes/runtime/endpoint_lookup.c
   DEPS net base PKGS libuv jansson
   LIBS -Wl,--wrap=env_now_ns -Wl,--wrap=env_timer_start -Wl,--wrap=env_timer_start_aligned
     -Wl,--wrap=http_exempt_address)
@@ -17,7 +17,7 @@ set(wrapped http_server_set_filter http_header forward forwarder_new forwarder_f
   upstream_is_from_sibling upstream_control control_node_is_ready)
 list(TRANSFORM wrapped PREPEND -Wl,--wrap=)
 weir_test(relay_serve SOURCES test_serve.c ${PROJECT_SOURCE_DIR}/nodes/relay/serve.c
-  DEPS nodes/edge nodes/common nodes/upstream nodes/homes store media views proto net clients/log
+  DEPS nodes/edge nodes/shared nodes/upstream nodes/homes store media views proto net clients/log
     log config base
   PKGS jansson LIBS ${wrapped})
 target_include_directories(test_relay_serve PRIVATE ${CMAKE_BINARY_DIR}/include/nodes_main)

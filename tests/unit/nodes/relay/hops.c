@@ -3,7 +3,7 @@
 #include "base/env_uv.h"
 #include "base/metrics.h"
 #include "net/http/relayed.h"
-#include "nodes/common/endpoint_lookup.h"
+#include "nodes/runtime/endpoint_lookup.h"
 #include "nodes/upstream/health.h"
 #include "nodes/upstream/links/progress.h"
 #include "nodes/upstream/revocation.h"

@@ -7,10 +7,10 @@
 
 #include <cmocka.h>
 
-#include "nodes/common/encoders/publish_route.h"
 #include "nodes/program/https.h"
 #include "nodes/relay/cores/child.h"
 #include "nodes/relay/serve.h"
+#include "nodes/services/encoders/publish_route.h"
 #include "nodes/upstream/cache/cache.h"
 #include "nodes/upstream/control.h"
 #include "nodes/upstream/siblings.h"

@@ -5,10 +5,10 @@ weir_test(transcode_stream SOURCES test_stream.c
   LIBS virtual_env -Wl,--wrap=process_spawn_with,--wrap=process_write,--wrap=process_queued_bytes
     -Wl,--wrap=process_pid,--wrap=process_unread_bytes,--wrap=process_free
     -Wl,--wrap=process_read_start,--wrap=process_read_stop ${fake_storage}
-  DEPS nodes/transcode nodes/common views store media net clients/log proto log config base)
+  DEPS nodes/transcode nodes/shared views store media net clients/log proto log config base)
 weir_test(transcode_commit SOURCES test_commit.c
   LIBS virtual_env ${fake_storage}
-  DEPS nodes/transcode nodes/common views store media net clients/log proto log config base)
+  DEPS nodes/transcode nodes/shared views store media net clients/log proto log config base)
 weir_test(transcode_input SOURCES test_input.c ../../media/media_golden.c
   DEPS nodes/transcode media base)
 weir_test(transcode_division SOURCES test_division.c DEPS nodes/transcode media base)

@@ -15,7 +15,7 @@ weir_test(lifecycle_viewers SOURCES test_viewers.c lifecycle_feed.c
   DEPS views clients/log log proto config base)
 weir_test(recording SOURCES ../recording/test_recording.c lifecycle_feed.c DEPS views clients/log log proto config base)
 weir_fuzz(lifecycle SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/lifecycle.c
-  DEPS nodes/upkeep/events nodes/common views clients/log log proto config base)
+  DEPS nodes/maintenance/events nodes/shared views clients/log log proto config base)
 weir_test(lifecycle_nomem SOURCES test_nomem.c lifecycle_feed.c
   LIBS -Wl,--wrap=malloc -Wl,--wrap=calloc -Wl,--wrap=realloc -Wl,--wrap=views_feed
   DEPS views clients/log log proto config base)

@@ -1,16 +1,16 @@
 foreach(name search_index search_file search_golden)
   weir_test(${name} SOURCES test_${name}.c indexed.c
-    DEPS nodes/api nodes/common views net store media clients/log proto log config base
+    DEPS nodes/api nodes/shared views net store media clients/log proto log config base
     PKGS jansson libuv sqlite3)
 endforeach()
 weir_fuzz(search_file SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/search/search_file.c
-  DEPS nodes/api nodes/common views net store media clients/log proto log config base)
+  DEPS nodes/api nodes/shared views net store media clients/log proto log config base)
 weir_test(search_away SOURCES test_search_away.c
-  DEPS nodes/api nodes/common nodes/homes views net store media clients/log proto log config base
+  DEPS nodes/api nodes/shared nodes/homes views net store media clients/log proto log config base
   PKGS jansson
   LIBS -Wl,--wrap=homes_route,--wrap=homes_front,--wrap=homes_rules_known,--wrap=home_is_forwarded
     -Wl,--wrap=api_take_exchange,--wrap=home_forward_to_other)
 weir_test(search SOURCES test_search.c ../../../views/lifecycle/lifecycle_feed.c
-  DEPS nodes/api nodes/common views net store media clients/log proto log config base
+  DEPS nodes/api nodes/shared views net store media clients/log proto log config base
   PKGS jansson libuv sqlite3
   LIBS -Wl,--wrap=pthread_create)

@@ -7,8 +7,8 @@
 #include <cmocka.h>
 
 #include "nodes/api/search/search.h"
-#include "nodes/common/homes/forward.h"
 #include "nodes/homes/homes.h"
+#include "nodes/services/forwarding/forward.h"
 
 static struct front_node directory_home = {.node.id = 2, .roles = CONFIG_ROLE_API};
 static unsigned n_forwarded;

@@ -1,7 +1,7 @@
 /* Takes the logs of the new cluster in place of its files, and reads them as a consumer would. */
 #include "../../../nomem_countdown.h"
+#include "nodes/bootstrap/survivors.h"
 #include "nodes/broker/groups/view.h"
-#include "nodes/founding/survivors.h"
 #include "world.h"
 
 unsigned world_fail_allocation(unsigned n)

@@ -9,9 +9,9 @@
 #include <string.h>
 
 #include "../edge_node.h"
-#include "nodes/common/directory/priv.h"
 #include "nodes/edge/listings/directory_list.h"
 #include "nodes/edge/listings/streams.h"
+#include "nodes/services/directory/priv.h"
 #include "proto/checksummed.h"
 #include "proto/messages.h"
 

@@ -6,7 +6,7 @@
 #include <cmocka.h>
 
 #include "base/text/strbuf.h"
-#include "nodes/common/directory/live_set.h"
+#include "nodes/services/directory/live_set.h"
 
 #define WALL_MS 1700000000000
 #define OLD_MS  (WALL_MS - LIVE_SET_RECENT_MS)

@@ -6,7 +6,7 @@ endforeach()
 weir_test(rerun_playout
   SOURCES test_playout.c studio.c ${CMAKE_SOURCE_DIR}/tests/unit/views/lifecycle/lifecycle_feed.c
   LIBS virtual_env ${wraps}
-  DEPS nodes/ingest nodes/common nodes/homes views store media/input media net clients/log log proto
+  DEPS nodes/ingest nodes/shared nodes/homes views store media/input media net clients/log log proto
     config base
   PKGS jansson libprotobuf-c)
 weir_fuzz(splice SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/inputs/splice.c

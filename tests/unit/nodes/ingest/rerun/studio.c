@@ -15,8 +15,8 @@
 #include "media/intake/intake.h"
 #include "media/intake/still.h"
 #include "media/package/cmaf.h"
-#include "nodes/common/audience/right.h"
-#include "nodes/common/reading.h"
+#include "nodes/services/video/reading.h"
+#include "nodes/site/audience/right.h"
 
 #define SOUND_HZ      44100 /* its frames never end with a segment */
 #define SOUND_SAMPLES 1024

@@ -4,8 +4,8 @@
 #define TESTS_UNIT_NODES_INGEST_RERUN_STUDIO_H
 
 #include "../../../views/lifecycle/lifecycle_feed.h"
-#include "nodes/common/encoders/hold.h"
 #include "nodes/ingest/rerun/playout.h"
+#include "nodes/services/encoders/hold.h"
 #include "views/accounts/audience.h"
 #include "virtual_env.h"
 

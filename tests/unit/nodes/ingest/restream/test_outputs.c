@@ -8,10 +8,10 @@
 
 #include <cmocka.h>
 
-#include "nodes/common/private_test.h"
-#include "nodes/common/stream_settings.h"
 #include "nodes/ingest/restream/outputs.h"
 #include "nodes/ingest/restream/sender.h"
+#include "nodes/site/private_test.h"
+#include "nodes/site/stream_settings.h"
 #include "views/accounts/restored.h"
 #include "virtual_env.h"
 

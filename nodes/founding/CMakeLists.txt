@@ -1,3 +1,0 @@
-# Replaces the log of a stopped node. Used by commands, and by a node that starts.
-weir_layer(nodes/founding
-  DEPS base config proto log consensus nodes/broker nodes/homes)

@@ -1,0 +1,101 @@
+#include "nodes/ingest/tracking/tracker.h"
+
+#include <sys/param.h>
+
+#include "nodes/ingest/tracking/answers.h"
+#include "proto/calls/media.pb-c.h"
+#include "proto/messages.h"
+
+#define BEHIND_MS 250 /* a home may take so long to fold a required record */
+
+/* -1: this node's view does not have the channel. */
+static int64_t view_offset(const struct tracker *t)
+{
+    const struct views *views = t->node->views;
+    if (!views_caught_up(views, VIEW_LIFECYCLE, t->channel)) {
+        return -1;
+    }
+    return views_offset(views, VIEW_LIFECYCLE, views_partition(views, VIEW_LIFECYCLE, t->channel));
+}
+
+static int64_t copy_offset(const struct tracker *t)
+{
+    return t->has_copy ? t->copy.offset : -1;
+}
+
+static bool uses_view(const struct tracker *t)
+{
+    return view_offset(t) >= MAX(copy_offset(t), 0);
+}
+
+bool tracker_is_current(const struct tracker *t)
+{
+    return MAX(view_offset(t), copy_offset(t)) >= t->needed;
+}
+
+const struct lifecycle_channel *tracker_live(const struct tracker *t)
+{
+    return uses_view(t) ? lifecycle_live(t->node->views, t->channel) : t->copy.live;
+}
+
+void tracker_end(const struct tracker *t, struct channel_end *ret_end)
+{
+    if (uses_view(t)) {
+        channel_end_read(t->node->views, t->channel, ret_end);
+    } else {
+        *ret_end = t->copy.end;
+    }
+}
+
+void tracker_require(struct tracker *t, int64_t offset)
+{
+    t->needed = MAX(t->needed, offset + 1);
+}
+
+static void on_answer(void *data, int rc, const void *reply)
+{
+    struct tracker *t = data;
+    struct channel_copy copy;
+    const Weir__ChannelStateReply *m = reply;
+    if (rc != 0 || channel_copy_parse(m->copy.data, m->copy.len, &copy) != 0) {
+        return; /* the next tick asks again */
+    }
+    channel_copy_close(&t->copy);
+    t->copy = copy;
+    t->has_copy = true;
+    tracker_tick(t, t->age_ms);
+    t->answered(t->data);
+}
+
+static void ask(struct tracker *t)
+{
+    Weir__ChannelStateRequest m = WEIR__CHANNEL_STATE_REQUEST__INIT;
+    m.name = message_text(t->channel);
+    m.from = t->needed;
+    m.wait_ms = BEHIND_MS;
+    if (tracker_is_current(t) && t->has_copy) {
+        /* A home whose view lags waits for itself first, and then for the next home. */
+        m.wait_ms = node_serves_channel(t->node, t->channel) ? t->age_ms / 2 : t->age_ms;
+        m.known_case = WEIR__CHANNEL_STATE_REQUEST__KNOWN_EPOCH;
+        m.epoch = answers_epoch(t->copy.live);
+    }
+    (void)call_home(t->node, &m.base, on_answer, t, &t->call);
+}
+
+/* A former home asks while it still folds, so that it has a copy when its view is deleted. */
+void tracker_tick(struct tracker *t, uint32_t age_ms)
+{
+    t->age_ms = age_ms;
+    t->needed = MAX(t->needed, MAX(view_offset(t), copy_offset(t)));
+    bool is_at_home = node_serves_channel(t->node, t->channel) && view_offset(t) >= t->needed;
+    if (t->call == NULL && !is_at_home) {
+        ask(t);
+    }
+}
+
+void tracker_close(struct tracker *t)
+{
+    call_cancel(&t->call);
+    channel_copy_close(&t->copy);
+    t->has_copy = false;
+}

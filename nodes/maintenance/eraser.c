@@ -1,0 +1,312 @@
+#include "nodes/maintenance/eraser.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/param.h>
+
+#include "base/scheduler.h"
+#include "base/system/period.h"
+#include "nodes/site/site_limits.h"
+#include "proto/chat.pb-c.h"
+#include "proto/messages.h"
+#include "views/accounts/standing.h"
+#include "views/chat/erasure.h"
+#include "views/chat/replay.h"
+#include "views/migrate.h"
+
+#define POLL_US       1000000u
+#define PAUSE_US      20000u /* between records: the loops of all nodes have other work */
+#define RANK_MS       2000
+#define FIRST_MS      60000 /* from the start to the first round */
+#define ROUND_MS      3600000
+#define RESTS         20      /* times as long as the last round's slices */
+#define REPLAY_AGE_MS 3600000 /* newer chat stays, even without a broadcast */
+
+enum phase { PHASE_REST, PHASE_USERS, PHASE_REPLAYS };
+enum progress { PROGRESS_WAITS, PROGRESS_MORE, PROGRESS_IDLE };
+
+/* It may outlive the eraser. */
+struct request {
+    struct eraser *eraser;
+    struct view_submit submit;
+    struct view_catch_up catch_up;
+};
+
+struct eraser {
+    struct node *node;
+    struct work work;
+    struct request *request; /* NULL: none in flight */
+    int64_t age_ms;
+    /* The round */
+    enum phase phase;
+    uint64_t rest_began_ns, busy_ns;
+    bool had_round;
+    struct user_place place; /* the present user, or room */
+    bool has_subject;
+    bool is_confirmed;     /* this node has caught up since it came to that subject */
+    struct chat_span span; /* of the room, confirmed as unused; empty: none */
+};
+
+static void on_work(struct work *work);
+
+/* --- Requests --- */
+
+static struct request *request_new(struct eraser *e)
+{
+    e->request = calloc(1, sizeof(*e->request));
+    if (e->request != NULL) {
+        e->request->eraser = e;
+        e->request->submit.data = e->request->catch_up.data = e->request;
+    }
+    return e->request;
+}
+
+/* After a failure, the subject is left to the next round. */
+static void request_end(struct eraser *e, struct request *r, bool succeeded)
+{
+    free(r);
+    if (e != NULL) {
+        e->request = NULL;
+        e->has_subject = e->has_subject && succeeded;
+        work_start(&e->work, succeeded ? PAUSE_US : POLL_US, on_work);
+    }
+}
+
+static void on_submitted(struct view_submit *submit, int status, enum verdict verdict)
+{
+    struct request *r = submit->data;
+    request_end(r->eraser, r, status == 0 && verdict == VERDICT_OK);
+}
+
+static enum progress submit(struct eraser *e, const char *room, const ProtobufCMessage *body)
+{
+    struct request *r = request_new(e);
+    if (r == NULL || views_submit_message(e->node->views, VIEW_CHAT, room, body, &r->submit,
+                                          on_submitted) != 0) {
+        request_end(e, r, false);
+    }
+    return PROGRESS_WAITS;
+}
+
+static void on_caught_up(struct view_catch_up *catch_up, int status)
+{
+    struct request *r = catch_up->data;
+    if (r->eraser != NULL) {
+        r->eraser->is_confirmed = status == 0;
+    }
+    request_end(r->eraser, r, status == 0);
+}
+
+/* A view that lags may lack a recording, or the new user of a name. */
+static enum progress confirm(struct eraser *e, enum view_topic topic)
+{
+    struct request *r = request_new(e);
+    if (r == NULL ||
+        views_catch_up(e->node->views, topic, e->place.user, &r->catch_up, on_caught_up) != 0) {
+        request_end(e, r, false);
+    }
+    return PROGRESS_WAITS;
+}
+
+/* --- Expiry --- */
+
+static enum progress expire(struct eraser *e)
+{
+    struct views *views = e->node->views;
+    for (uint32_t i = 0; i < views_partitions(views, VIEW_CHAT); i++) {
+        uint32_t rank = node_rank_in(e->node, VIEW_CHAT, i, 0);
+        if (rank == NODE_RANK_NEVER) {
+            continue;
+        }
+        int64_t now_ms = env_wall_ms(e->node->env) - (int64_t)rank * RANK_MS;
+        Weir__ChatExpire m = WEIR__CHAT_EXPIRE__INIT;
+        char room[NAME_LEN_MAX + 1];
+        int64_t due_ms = 0;
+        unsigned n = 0;
+        /* One record then has the deletions of a whole second. */
+        if (chat_expiry_due(views, i, e->age_ms, &due_ms) != 0 || due_ms + 1000 > now_ms) {
+            continue;
+        }
+        do {
+            (void)snprintf(room, sizeof(room), "expiry_%u", n++);
+        } while (chat_partition(views, room) != i);
+        m.age_ms = e->age_ms;
+        return submit(e, room, &m.base);
+    }
+    return PROGRESS_IDLE;
+}
+
+/* --- The round --- */
+
+/* A room in a served partition in which the user has written. */
+static bool find_room(const struct eraser *e, const char *user, char ret_room[NAME_LEN_MAX + 1])
+{
+    struct views *views = e->node->views;
+    for (uint32_t i = 0; i < views_partitions(views, VIEW_CHAT); i++) {
+        if (node_serves(e->node, VIEW_CHAT, i) &&
+            chat_room_of_writer_in(views, i, user, ret_room) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Accounts that were deleted under older rules keep their messages. */
+static enum progress visit_user(struct eraser *e)
+{
+    struct views *views = e->node->views;
+    Weir__ChatEraseUser m = WEIR__CHAT_ERASE_USER__INIT;
+    char room[NAME_LEN_MAX + 1];
+    m.user = e->place.user;
+    if (accounts_user_state(views, m.user) != ACCOUNT_CLOSED ||
+        !accounts_hides_author(views, m.user, 0) || !find_room(e, m.user, room)) {
+        e->has_subject = false;
+        return PROGRESS_MORE;
+    }
+    return e->is_confirmed ? submit(e, room, &m.base) : confirm(e, VIEW_ACCOUNTS);
+}
+
+static enum progress visit_room(struct eraser *e)
+{
+    struct views *views = e->node->views;
+    Weir__ChatDropReplay m = WEIR__CHAT_DROP_REPLAY__INIT;
+    const char *room = e->place.user;
+    struct chat_span span = e->span;
+    if (!node_serves_channel(e->node, room)) { /* its recordings are unknown here */
+        e->has_subject = false;
+        return PROGRESS_MORE;
+    }
+    if (span.to_ms == 0 || chat_replay_within(views, room, &span) != 0) {
+        if (chat_replay_unused(views, room, env_wall_ms(e->node->env) - REPLAY_AGE_MS, &span) !=
+            0) {
+            e->has_subject = false;
+            return PROGRESS_MORE;
+        }
+        if (!e->is_confirmed) {
+            return confirm(e, VIEW_LIFECYCLE);
+        }
+        e->is_confirmed = false; /* the next span needs it again */
+    }
+    e->span = span;
+    m.from_ms = span.from_ms;
+    m.to_ms = span.to_ms;
+    return submit(e, room, &m.base);
+}
+
+static void enter(struct eraser *e, enum phase phase)
+{
+    e->phase = phase;
+    e->place = (struct user_place){0};
+    e->rest_began_ns = env_now_ns(e->node->env);
+}
+
+static void next_subject(struct eraser *e)
+{
+    struct views *views = e->node->views;
+    e->is_confirmed = false;
+    e->span = (struct chat_span){0};
+    if (e->phase == PHASE_USERS) {
+        e->has_subject = accounts_next_deleted(views, &e->place) == 0;
+        if (!e->has_subject) {
+            enter(e, PHASE_REPLAYS);
+        }
+    } else if (e->place.partition < views_partitions(views, VIEW_CHAT)) {
+        e->has_subject = node_serves(e->node, VIEW_CHAT, e->place.partition) &&
+                         chat_replay_next_room(views, e->place.partition, e->place.user) == 0;
+        if (!e->has_subject) {
+            e->place = (struct user_place){.partition = e->place.partition + 1};
+        }
+    } else {
+        enter(e, PHASE_REST);
+    }
+}
+
+/* In the first partition that this node serves. */
+static uint32_t rank_for_rounds(const struct eraser *e)
+{
+    uint32_t rank = NODE_RANK_NEVER;
+    uint32_t n = views_partitions(e->node->views, VIEW_CHAT);
+    for (uint32_t i = 0; i < n && rank == NODE_RANK_NEVER; i++) {
+        rank = node_rank_in(e->node, VIEW_CHAT, i, 0);
+    }
+    return rank;
+}
+
+static bool round_is_due(const struct eraser *e)
+{
+    uint32_t rank = rank_for_rounds(e);
+    if (rank == NODE_RANK_NEVER) {
+        return false;
+    }
+    int64_t rest_ms = MIN(e->had_round ? ROUND_MS : FIRST_MS, e->age_ms);
+    uint64_t rest_ns = (uint64_t)(rest_ms + (int64_t)rank * RANK_MS) * 1000000;
+    return env_now_ns(e->node->env) - e->rest_began_ns >= MAX(rest_ns, RESTS * e->busy_ns) &&
+           views_migrated(e->node->views, VIEW_CHAT, CHAT_ERASURE_RULES);
+}
+
+static enum progress continue_round(struct eraser *e)
+{
+    if (e->phase == PHASE_REST) {
+        if (!round_is_due(e)) {
+            return PROGRESS_IDLE;
+        }
+        enter(e, PHASE_USERS);
+        e->had_round = true;
+        e->busy_ns = 0;
+    }
+    uint64_t began_ns = env_now_ns(e->node->env);
+    enum progress progress = PROGRESS_MORE;
+    do {
+        if (!e->has_subject) {
+            next_subject(e);
+        } else {
+            progress = e->phase == PHASE_USERS ? visit_user(e) : visit_room(e);
+        }
+    } while (progress == PROGRESS_MORE && e->phase != PHASE_REST && work_has_time(&e->work));
+    e->busy_ns += env_now_ns(e->node->env) - began_ns;
+    return progress;
+}
+
+/* --- The service --- */
+
+static void on_work(struct work *work)
+{
+    struct eraser *e = work->data;
+    enum progress progress = PROGRESS_IDLE;
+    if (views_ready(e->node->views)) {
+        uint32_t short_ms = site_limits(e->node).chat_retain_ms;
+        e->age_ms = short_ms != 0 ? short_ms : CHAT_DELETED_MS;
+        views_set_retention(e->node->views, e->age_ms);
+        progress = expire(e);
+        progress = progress == PROGRESS_IDLE ? continue_round(e) : progress;
+    }
+    if (progress != PROGRESS_WAITS) {
+        uint64_t poll_us = period_left_us(env_now_ns(e->node->env), POLL_US);
+        work_start(work, progress == PROGRESS_MORE ? 0 : poll_us, on_work);
+    }
+}
+
+int eraser_start(struct node *node, void **ret_state, struct error *err)
+{
+    struct eraser *e = calloc(1, sizeof(*e));
+    if (e == NULL || work_init(node->env, &e->work) != 0) {
+        free(e);
+        return error_set(err, WEIR_ENOMEM, "erasure of chat: out of memory");
+    }
+    e->node = node;
+    e->work.data = e;
+    enter(e, PHASE_REST);
+    work_start(&e->work, POLL_US, on_work);
+    *ret_state = e;
+    return 0;
+}
+
+void eraser_stop(void *state)
+{
+    struct eraser *e = state;
+    if (e->request != NULL) {
+        e->request->eraser = NULL;
+    }
+    work_close(&e->work);
+    free(e);
+}

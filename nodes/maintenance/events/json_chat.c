@@ -1,0 +1,311 @@
+/* Events of `weir.chat`. They have the names and members that the gateway sends to viewers
+ * (nodes/chat/event.c), without the reasons of bans and without quotes. A quote would keep a text
+ * beyond its message's retention, and after its deletion. */
+#include <string.h>
+
+#include "nodes/maintenance/events/json.h"
+#include "nodes/runtime/json/members.h"
+#include "nodes/runtime/json/out.h"
+#include "views/accounts/standing.h"
+#include "views/chat/room.h"
+#include "views/chat/settings.h"
+#include "views/ledger/ledger.h"
+
+/* --- Text that has been removed since its record --- */
+
+static bool is_late(const struct event_input *in)
+{
+    return in->folded != in->current;
+}
+
+static bool is_hidden(const struct event_input *in, const char *user)
+{
+    return accounts_hides_author(in->current, user, in->event->append_ms);
+}
+
+static int is_deleted(void *unused, const struct chat_item *item)
+{
+    (void)unused;
+    return item->deleted_by != NULL;
+}
+
+static void take_erasure(void *ret_offset, const struct chat_state *state)
+{
+    *(int64_t *)ret_offset = state->erased;
+}
+
+/* A late event must not bring back what the node's view has deleted meanwhile. */
+static bool is_removed(const struct event_input *in, const char *room)
+{
+    int64_t erased = 0;
+    if (!is_late(in)) {
+        return false;
+    }
+    (void)chat_state(in->current, room, "", take_erasure, &erased);
+    return erased > in->event->offset ||
+           chat_at(in->current, room, in->event->offset, is_deleted, NULL) == 1;
+}
+
+/* The notice of an anonymous tip names the channel. Only the ledger knows who wrote it. */
+static bool payer_is_hidden(const struct event_input *in, const Weir__ChatNotice *n)
+{
+    Weir__LedgerRecord *booked = NULL;
+    if (!is_late(in) || strcmp(n->kind, CHAT_NOTICE_TIP) != 0 ||
+        ledger_entry_record(in->current, n->source_partition, n->source_offset, &booked) != 0) {
+        return false;
+    }
+    bool hides = is_hidden(in, ledger_payer(booked));
+    weir__ledger_record__free_unpacked(booked, NULL);
+    return hides;
+}
+
+/* --- Messages --- */
+
+static void put_badges(struct bytes *out, const struct chat_outcome *outcome, const char *role)
+{
+    static const char begin[] = ",\"badges\":[";
+    bytes_put(out, begin, sizeof(begin) - 1);
+    if (role[0] != '\0') {
+        bytes_printf(out, "{\"kind\":");
+        json_put_string(out, role);
+        bytes_put_u8(out, '}');
+    }
+    if (outcome->badge.tier > 0) {
+        json_put_comma(out);
+        bytes_printf(out, "{\"kind\":\"sub\",\"tier\":%u,\"months\":%u}", outcome->badge.tier,
+                     outcome->badge.months);
+    }
+    if ((outcome->flags & CHAT_GIFTER) != 0) {
+        json_put_comma(out);
+        bytes_printf(out, "{\"kind\":\"gifter\"}");
+    }
+    bytes_put_u8(out, ']');
+}
+
+static void put_message(struct bytes *out, const struct event_input *in, const void *record)
+{
+    const Weir__ChatRecord *r = record;
+    const Weir__ChatMessage *m = r->message;
+    const struct chat_outcome *outcome = in->event->outcome;
+    bool has_text = !is_hidden(in, m->user) && !is_removed(in, r->room);
+    json_put_member(out, "user", m->user);
+    json_put_member(out, "display_name", m->display_name[0] != '\0' ? m->display_name : m->user);
+    json_put_member(out, "text", has_text ? m->text : "");
+    json_put_member(out, "nonce", m->nonce);
+    put_badges(out, outcome, m->role);
+    event_put_unless_empty(out, "color", m->color);
+    event_put_unless_empty(out, "style", m->style);
+    if ((outcome->flags & CHAT_FIRST) != 0) {
+        event_put_flag(out, "first", true);
+    }
+    if (m->n_emotes > 0 && has_text) {
+        members_put(out, "emotes", &m->base);
+    }
+    if (m->reply_user[0] != '\0') {
+        bytes_printf(out, ",\"reply\":{\"target\":%lld", (long long)m->reply_to);
+        json_put_member(out, "user", m->reply_user);
+        bytes_put_u8(out, '}');
+    }
+}
+
+/* The text of a subscription's notice has the names of its giver and its recipient. */
+static void put_notice(struct bytes *out, const struct event_input *in, const void *record)
+{
+    const Weir__ChatRecord *r = record;
+    const Weir__ChatNotice *n = r->notice;
+    bool hides_user = is_hidden(in, n->user);
+    bool hides_giver = is_hidden(in, n->by);
+    bool has_text =
+        !hides_user && !hides_giver && !payer_is_hidden(in, n) && !is_removed(in, r->room);
+    json_put_member(out, "user", hides_user ? "" : n->user);
+    json_put_member(out, "text", has_text ? n->text : "");
+    if (n->gift > 0) {
+        json_put_number(out, "gift", n->gift);
+        json_put_member(out, "by", hides_giver ? "" : n->by);
+    }
+    if (n->count > 0) {
+        members_put(out, "count index", &n->base);
+    }
+}
+
+/* --- Moderation --- */
+
+static int put_author(void *out, const struct chat_item *item)
+{
+    json_put_member(out, "user", chat_field(item->record, "user"));
+    return 1;
+}
+
+static void put_deleted(struct bytes *out, const struct event_input *in, const void *record)
+{
+    const Weir__ChatRecord *r = record;
+    json_put_number(out, "target", r->delete_->offset);
+    if (chat_at(in->folded, r->room, r->delete_->offset, put_author, out) != 1) {
+        json_put_member(out, "user", "");
+    }
+}
+
+struct restoring {
+    struct bytes *out;
+    struct views *views;
+};
+
+static int put_restored_text(void *data, const struct chat_item *item)
+{
+    const struct restoring *s = data;
+    if (item->deleted_by != NULL ||
+        accounts_hides_author(s->views, chat_field(item->record, "user"), item->append_ms)) {
+        return 0;
+    }
+    json_put_member(s->out, "text", chat_field(item->record, "text"));
+    return 1;
+}
+
+static void put_restored(struct bytes *out, const struct event_input *in, const void *record)
+{
+    const Weir__ChatRecord *r = record;
+    struct restoring s = {out, in->current};
+    json_put_number(out, "target", r->restore->offset);
+    if (chat_at(in->current, r->room, r->restore->offset, put_restored_text, &s) != 1) {
+        json_put_member(out, "text", "");
+    }
+}
+
+static void put_ban(struct bytes *out, const struct event_input *in, const void *record)
+{
+    int64_t ms = (int64_t)((const Weir__ChatRecord *)record)->ban->seconds * 1000;
+    json_put_number(out, "until", ms == 0 ? 0 : in->event->append_ms + ms);
+}
+
+static void put_setting(struct bytes *out, const struct event_input *in, const void *record)
+{
+    const Weir__ChatRecord *r = record;
+    (void)in;
+    json_put_member(out, "setting", chat_setting_infos[r->set->setting].name);
+}
+
+static void put_change(struct bytes *out, const struct event_input *in,
+                       const Weir__ChatRecord *change)
+{
+    const struct event_type *type = event_type_of(&chat_events, change->body_case);
+    if (type != NULL && type->name != NULL) {
+        json_put_comma(out);
+        bytes_printf(out, "{\"type\":\"%s\"", type->name);
+        event_put_members(out, type, in, change);
+        bytes_put_u8(out, '}');
+    }
+}
+
+static void put_changes(struct bytes *out, const struct event_input *in, const void *record)
+{
+    const Weir__ChatUndo *undo = ((const Weir__ChatRecord *)record)->undo;
+    bytes_printf(out, ",\"changes\":[");
+    for (size_t i = 0; i < undo->n_changes; i++) {
+        Weir__ChatRecord *change =
+            weir__chat_record__unpack(NULL, undo->changes[i].len, undo->changes[i].data);
+        if (change == NULL) {
+            out->error = WEIR_ENOMEM;
+            return;
+        }
+        put_change(out, in, change);
+        weir__chat_record__free_unpacked(change, NULL);
+    }
+    bytes_put_u8(out, ']');
+}
+
+/* --- Community --- */
+
+static const char *name_of_contest(const struct event_input *in, const void *record)
+{
+    const Weir__ChatRecord *r = record;
+    (void)in;
+    return strcmp(r->contest->kind, "poll") == 0 ? "poll" : "prediction";
+}
+
+static const struct copy_kind {
+    const char *name, *members;
+} copy_kinds[] = {
+    {"follow", "again"},         {"title", "title category"},   {"stream_start", "broadcast"},
+    {"stream_end", "broadcast"}, {"raided", "channel viewers"},
+};
+
+/* NULL: unknown. */
+static const struct copy_kind *copy_kind_of(const Weir__ChatRecord *r)
+{
+    for (size_t i = 0; i < sizeof(copy_kinds) / sizeof(copy_kinds[0]); i++) {
+        if (strcmp(copy_kinds[i].name, r->copy->kind) == 0) {
+            return &copy_kinds[i];
+        }
+    }
+    return NULL;
+}
+
+static const char *name_of_copy(const struct event_input *in, const void *record)
+{
+    const struct copy_kind *kind = copy_kind_of(record);
+    (void)in;
+    return kind != NULL ? kind->name : NULL;
+}
+
+static void put_copy(struct bytes *out, const struct event_input *in, const void *record)
+{
+    const Weir__ChatRecord *r = record;
+    if (strcmp(r->copy->kind, "follow") == 0) {
+        json_put_member(out, "user", is_hidden(in, r->copy->user) ? "" : r->copy->user);
+    }
+    members_put(out, copy_kind_of(r)->members, &r->copy->base);
+}
+
+/* --- The decisions --- */
+
+#define CONTEST_MEMBERS "id title options by ends status votes points winner"
+
+static const struct event_type types[] = {
+    {CHAT_BODY(MESSAGE), EVENT_SHOWN, "message", .more = put_message},
+    {CHAT_BODY(NOTICE), EVENT_SHOWN, "notice", "kind tier months", .more = put_notice},
+    {CHAT_BODY(DELETE), EVENT_SHOWN, "deleted", "by", .more = put_deleted},
+    {CHAT_BODY(RESTORE), EVENT_SHOWN, "restored", "by", .more = put_restored},
+    {CHAT_BODY(PURGE), EVENT_SHOWN, "purged", .members = "user by"},
+    {CHAT_BODY(BAN), EVENT_SHOWN, "ban", "user by seconds", .more = put_ban},
+    {CHAT_BODY(UNBAN), EVENT_SHOWN, "unban", .members = "user by"},
+    {CHAT_BODY(SLOW), EVENT_SHOWN, "slow", .members = "seconds by"},
+    {CHAT_BODY(SET), EVENT_SHOWN, "setting", "value by", .more = put_setting},
+    {CHAT_BODY(PIN), EVENT_SHOWN, "pin", .members = "target by user"},
+    {CHAT_BODY(UNDO), EVENT_SHOWN, "undone", "moderator target by", .more = put_changes},
+    {CHAT_BODY(EMOTE), EVENT_SHOWN, "emote", .members = "name tier removed"},
+    {CHAT_BODY(RAID), EVENT_SHOWN, "raid", .members = "channel viewers by"},
+    {CHAT_BODY(CONTEST), EVENT_SHOWN, .members = CONTEST_MEMBERS, .name_of = name_of_contest},
+    {CHAT_BODY(COPY), EVENT_SHOWN, .more = put_copy, .name_of = name_of_copy},
+    /* These show a message or a contest. */
+    {CHAT_BODY(REVIEW), .gives = EVENT_SHOWN},
+    {CHAT_BODY(DECIDE), .gives = EVENT_SHOWN},
+    {CHAT_BODY(TALLY), .gives = EVENT_SHOWN},
+    /* Viewers are not told, but readers must delete their copies. */
+    {CHAT_BODY(ERASE), EVENT_OWN, .name = "room_erased"},
+    {CHAT_BODY(ERASE_USER), EVENT_OWN, "user_erased", .members = "user"},
+    /* For moderators only. */
+    {CHAT_BODY(FILTER), .gives = EVENT_NONE},
+    {CHAT_BODY(BAN_LIST), .gives = EVENT_NONE},
+    /* Nobody learns how a user has voted, or who watches. */
+    {CHAT_BODY(VOTE), .gives = EVENT_NONE},
+    {CHAT_BODY(WATCH), .gives = EVENT_NONE},
+    {CHAT_BODY(COMBINED), .gives = EVENT_NONE},
+    /* They remove old copies from the view. */
+    {CHAT_BODY(EXPIRE), .gives = EVENT_NONE},
+    {CHAT_BODY(DROP_REPLAY), .gives = EVENT_NONE},
+};
+
+static const void *shown(const struct view_event *event)
+{
+    return ((const struct chat_outcome *)event->outcome)->shown;
+}
+
+const struct event_source chat_events = {
+    .view = VIEW_CHAT,
+    .topic = EVENT_TOPIC_CHAT,
+    .message = &weir__chat_record__descriptor,
+    .key = "room",
+    .types = types,
+    .n_types = sizeof(types) / sizeof(types[0]),
+    .shown = shown,
+};

@@ -1,0 +1,3 @@
+weir_layer(nodes/maintenance/recordings
+  DEPS base config proto log net store media clients/log views nodes/homes nodes/shared
+  PKGS jansson libprotobuf-c)

@@ -1,0 +1,125 @@
+#include "nodes/maintenance/recordings/recordings.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+
+#include "base/logging.h"
+#include "nodes/maintenance/recordings/recordings_priv.h"
+#include "proto/messages.h"
+#include "store/bucket.h"
+
+void recordings_log_task(const struct task *t, const char *event)
+{
+    if (t->status != WEIR_ECLOSED) {
+        log_event(t->status == 0 ? LOG_INFO : LOG_WARN, event,
+                  "channel=%s broadcast=%016" PRIx64 " error=\"%s\"", t->channel, t->id,
+                  t->status == 0 ? "" : error_name(t->status));
+    }
+}
+
+static void on_event(void *data, const struct view_event *event)
+{
+    struct recordings *r = data;
+    const struct lifecycle_outcome *o = event->outcome;
+    const Weir__LifecycleRecord *record = event->record;
+    if (event->verdict == VERDICT_ORDER &&
+        record->body_case ==
+            WEIR__LIFECYCLE_RECORD__BODY_UPLOAD_PIECE) { /* another one was first */
+        erase_broadcast(r, record->channel, record->upload_piece->id);
+    }
+    if (event->verdict != VERDICT_OK || o == NULL) {
+        return;
+    }
+    if (o->discards) {
+        erase_broadcast(r, o->channel, o->divided != 0 ? o->divided : o->broadcast);
+    }
+    retention_event(r, event);
+    running_event(r, event);
+    if (o->removed) { /* the fold has requested tasks, or changed them */
+        (void)task_offer(r->exports, o->channel, o->broadcast);
+        (void)task_offer(r->moves, o->channel, o->broadcast);
+        (void)task_offer(r->erasures, o->channel, o->broadcast);
+    }
+}
+
+static void on_skipped(void *data, enum view_topic topic, uint32_t partition)
+{
+    (void)topic;
+    (void)partition;
+    erase_reload(data);
+}
+
+static void on_new_file(void *data, const char *object)
+{
+    erase_note_file(data, object);
+    packer_note_file(data, object);
+}
+
+int recordings_start(struct node *node, void **ret_state, struct error *err)
+{
+    struct recordings *r = calloc(1, sizeof(*r));
+    if (r == NULL) {
+        return error_set(err, WEIR_ENOMEM, "recordings: out of memory");
+    }
+    r->node = node;
+    r->listener = (struct view_listener){.data = r, .event = on_event, .skipped = on_skipped};
+    views_listen(node->views, VIEW_LIFECYCLE, &r->listener);
+    int rc = erase_open(r, err);
+    rc = rc == 0 ? retention_open(r, err) : rc;
+    rc = rc == 0 ? packer_open(r, err) : rc;
+    rc = rc == 0 ? space_open(r, err) : rc;
+    rc = rc == 0 ? task_queue_new(node, &export_work, r, &r->exports, err) : rc;
+    rc = rc == 0 ? task_queue_new(node, &move_work, r, &r->moves, err) : rc;
+    rc = rc == 0 ? task_queue_new(node, &bucket_erase_work, r, &r->erasures, err) : rc;
+    if (rc != 0) {
+        recordings_stop(r, NULL, NULL);
+        return rc;
+    }
+    store_watch(node->store, on_new_file, r);
+    *ret_state = r;
+    return 0;
+}
+
+void recordings_maybe_stopped(struct recordings *r)
+{
+    void (*cb)(void *data) = r->stop_cb;
+    void *data = r->stop_data;
+    if (r->erase.running || r->packer.running || r->n_closing > 0) {
+        return;
+    }
+    erase_free(r);
+    packer_free(r);
+    free(r);
+    if (cb != NULL) {
+        cb(data);
+    }
+}
+
+static void on_queue_freed(void *data)
+{
+    struct recordings *r = data;
+    r->n_closing--;
+    recordings_maybe_stopped(r);
+}
+
+void recordings_stop(void *state, void (*cb)(void *data), void *data)
+{
+    struct recordings *r = state;
+    struct task_queue *const queues[] = {r->exports, r->moves, r->erasures, r->retention.queue};
+    const unsigned n = sizeof(queues) / sizeof(queues[0]);
+    r->stopping = true;
+    r->stop_cb = cb;
+    r->stop_data = data;
+    views_unlisten(&r->listener);
+    store_watch(r->node->store, NULL, NULL);
+    bucket_abort(r->node->bucket);
+    erase_close(r);
+    packer_close(r);
+    retention_close(r);
+    running_close(r);
+    space_close(r);
+    r->n_closing = n;
+    for (unsigned i = 0; i < n; i++) {
+        task_queue_free(queues[i], on_queue_freed, r);
+    }
+}

@@ -1,0 +1,548 @@
+/* Serves the reads of a `weir convert`, and stores its output. It handles one frame at a time, and
+ * the process waits meanwhile. So live parts never queue behind more than one object. */
+#include "nodes/maintenance/uploads/conversion.h"
+
+#include <inttypes.h>
+#include <string.h>
+#include <sys/param.h>
+
+#include "base/logging.h"
+#include "base/process.h"
+#include "base/text/utf8.h"
+#include "media/input/file/wire.h"
+#include "nodes/services/video/reading.h"
+#include "nodes/services/video/worker_output.h"
+#include "nodes/site/site_limits.h"
+#include "proto/messages.h"
+#include "views/text.h"
+
+#define IN_MAX (WIRE_PAYLOAD_MAX + (1U << 20))
+/* A process of the lowest priority can be slow on a busy machine. */
+#define SILENCE_US     (UINT64_C(30) * 60 * 1000000)
+#define CRASHES_MAX    4
+#define FAILURES_MAX   180 /* about a day */
+#define ROOM_CHECK_NS  (UINT64_C(10) * 1000000000)
+#define TURN_NS        (UINT64_C(5) * 60 * 1000000000)
+#define PART_TICKS_MAX (60 * FILE_HZ)
+
+struct conversion {
+    struct upload upload;
+    struct process *process;
+    struct env_timer silence;
+    struct bytes in;
+    size_t frame_size; /* of the one at the start of `in` that is being handled; 0: none */
+    bool has_exited;
+    struct file_plan plan; /* ticks 0: it has not come */
+    int64_t done_ticks;
+    uint64_t thumbnail_msn; /* the least of the next one */
+    uint64_t bytes, room_bytes, room_checked_ns;
+    uint64_t piece_offset;
+    uint64_t started_ns, turn_ends_ns; /* 0: this run has stored no segment yet */
+    /* What is being stored. */
+    struct worker_output output;
+    struct wire_rendition rendition;
+    Weir__RenditionStart start;
+    Weir__PartCommitted part;
+    Weir__Thumbnail thumbnail;
+    Weir__UploadMedia record;
+};
+
+/* Results of a frame, beside errors. */
+enum { WAITS, HANDLED, YIELDS };
+
+static void handle_frames(struct task *t);
+
+/* --- Ends --- */
+
+static void on_ended(struct task *t)
+{
+    task_end(t, t->write_verdict == VERDICT_OK ? 0 : WEIR_EFENCED);
+}
+
+void upload_task_end(struct task *t, enum upload_ending how, const char *reason,
+                     const char *message)
+{
+    static const char *const results[] = {[UPLOAD_EXPIRED] = "expired",
+                                          [UPLOAD_CONVERTED] = "converted",
+                                          [UPLOAD_UNUSABLE] = "refused"};
+    Weir__UploadEnd m = WEIR__UPLOAD_END__INIT;
+    m.id = t->id;
+    m.how = how;
+    m.epoch = t->epoch;
+    m.reason = message_text(reason);
+    m.message = message_text(message);
+    log_info("upload_ended", "channel=%s upload=%016" PRIx64 " result=%s reason=" LOG_Q, t->channel,
+             t->id, results[how], message);
+    task_write(t, VIEW_LIFECYCLE, t->channel, &m.base, on_ended);
+}
+
+static void stop_process(struct conversion *c)
+{
+    process_free(c->process);
+    c->process = NULL;
+    env_timer_stop(&c->silence);
+}
+
+static void refuse(struct task *t, const char *reason, const char *message)
+{
+    stop_process(t->state);
+    upload_task_end(t, UPLOAD_UNUSABLE, reason, message);
+}
+
+static void on_crash_counted(struct task *t)
+{
+    task_end(t, WEIR_EPROTO);
+}
+
+static void count_crash(struct task *t)
+{
+    Weir__UploadEnd m = WEIR__UPLOAD_END__INIT;
+    m.id = t->id;
+    m.how = UPLOAD_CRASHED;
+    m.epoch = t->epoch;
+    stop_process(t->state);
+    task_write(t, VIEW_LIFECYCLE, t->channel, &m.base, on_crash_counted);
+}
+
+/* WEIR_EPROTO: the process has failed, which the file may cause each time. */
+static void fail(struct task *t, int status)
+{
+    const struct conversion *c = t->state;
+    if (t->aborted || status == WEIR_EFENCED) {
+        task_end(t, WEIR_ECLOSED);
+        return;
+    }
+    log_warn("upload_interrupted", "channel=%s upload=%016" PRIx64 " error=" LOG_Q, t->channel,
+             t->id, status == WEIR_EPROTO ? "the converter has failed" : error_name(status));
+    if (status == WEIR_EPROTO && c->upload.n_crashes >= CRASHES_MAX) {
+        refuse(t, "damaged", "the conversion of this file fails again and again");
+    } else if (status == WEIR_EPROTO) {
+        count_crash(t);
+    } else if (t->stored.failures >= FAILURES_MAX) {
+        refuse(t, "storage", "the site can't read the file or store the recording");
+    } else {
+        task_end(t, status);
+    }
+}
+
+static void next_frame(struct task *t, int status)
+{
+    struct conversion *c = t->state;
+    if (status != 0 || t->aborted) {
+        fail(t, status);
+        return;
+    }
+    bytes_consume(&c->in, c->frame_size);
+    c->frame_size = 0;
+    if (!c->has_exited) {
+        process_read_start(c->process);
+    }
+    handle_frames(t);
+}
+
+/* --- Reads --- */
+
+static int send_frame(struct conversion *c, struct bytes *frame)
+{
+    int rc = bytes_error(frame);
+    if (rc == 0) {
+        rc = process_write(c->process, frame->data, frame->len);
+    }
+    bytes_close(frame);
+    return rc;
+}
+
+static void on_piece(void *data, int status, struct http_body *body)
+{
+    struct task *t = data;
+    struct conversion *c = t->state;
+    if (status == 0) {
+        struct bytes frame;
+        bytes_init(&frame, IN_MAX);
+        file_put_range(&frame, FILE_PIECE,
+                       &(struct file_range){c->piece_offset, body->data, body->len});
+        status = send_frame(c, &frame);
+    }
+    next_frame(t, status);
+}
+
+static int on_read_request(struct task *t, const struct wire_frame *f)
+{
+    struct conversion *c = t->state;
+    const struct reader reader = {
+        .node = t->node, .once = true, .cb = on_piece, .data = t, .channel = t->channel};
+    struct file_range wanted;
+    struct upload_piece piece;
+    if (file_get_range(f, &wanted) != 0 || wanted.offset >= c->upload.length) {
+        return WEIR_EPROTO;
+    }
+    int rc = upload_piece_at(t->node->views, t->channel, t->id, wanted.offset, &piece);
+    if (rc != 0) {
+        return rc;
+    }
+    c->piece_offset = piece.offset;
+    return reading_object(&reader, &piece.object);
+}
+
+/* --- Output --- */
+
+static void on_committed(struct task *t)
+{
+    if (t->write_verdict == VERDICT_OK) {
+        next_frame(t, 0);
+    } else {
+        fail(t, t->write_verdict == VERDICT_FENCED ? WEIR_EFENCED : WEIR_EPROTO);
+    }
+}
+
+static void on_stored(void *data, int status, const char *const *nodes, unsigned n)
+{
+    struct task *t = data;
+    struct conversion *c = t->state;
+    char *names[STORE_NODES_MAX];
+    if (status != 0) {
+        fail(t, status);
+        return;
+    }
+    for (unsigned i = 0; i < n; i++) {
+        names[i] = message_text(nodes[i]);
+    }
+    c->start.init_nodes = c->part.nodes = c->thumbnail.nodes = names;
+    c->start.n_init_nodes = c->part.n_nodes = c->thumbnail.n_nodes = n;
+    c->record.id = t->id;
+    task_write(t, VIEW_LIFECYCLE, t->channel, &c->record.base, on_committed);
+    c->start.init_nodes = c->part.nodes = c->thumbnail.nodes = NULL;
+    weir__upload_media__init(&c->record);
+}
+
+static int store(struct task *t, const uint8_t *data, size_t len)
+{
+    const struct conversion *c = t->state;
+    struct http_body *body = http_body_copy(data, len);
+    if (body == NULL) {
+        return WEIR_ENOMEM;
+    }
+    int rc = store_replicate(t->node->store_cluster, t->channel, c->output.object, 0, body,
+                             on_stored, t, NULL);
+    http_body_unref(body);
+    return rc;
+}
+
+/* Above the channel's limit, retention would delete older recordings for this one. */
+static bool has_room(struct task *t, bool must_check)
+{
+    struct conversion *c = t->state;
+    struct upload_room room;
+    uint64_t now_ns = env_now_ns(t->node->env);
+    bool is_due =
+        must_check || c->bytes > c->room_bytes || now_ns - c->room_checked_ns > ROOM_CHECK_NS;
+    if (!is_due ||
+        upload_room(t->node->views, t->channel, site_limits(t->node).quota_mib, &room) != 0) {
+        return true;
+    }
+    c->room_bytes = room.bytes;
+    c->room_checked_ns = now_ns;
+    return c->bytes <= room.bytes;
+}
+
+static int refuse_for_quota(struct task *t)
+{
+    refuse(t, "quota", "with its qualities, the recording exceeds the storage of the channel");
+    return WAITS;
+}
+
+static int on_plan(struct conversion *c, const struct wire_frame *f)
+{
+    if (c->plan.ticks != 0 || file_get_plan(f, &c->plan) != 0) {
+        return WEIR_EPROTO;
+    }
+    text_copy(c->plan.renditions.names[0], WIRE_NAME_SIZE, "source");
+    return HANDLED;
+}
+
+static int on_rendition(struct task *t, const struct wire_frame *f)
+{
+    struct conversion *c = t->state;
+    struct wire_rendition *m = &c->rendition;
+    if (wire_get_rendition(f, m) != 0 || m->paused) {
+        return WEIR_EPROTO;
+    }
+    c->start = worker_output_start(&c->output, m, c->plan.renditions.names[m->rendition]);
+    c->start.part_target_ms = m->target_duration_ms;
+    c->record.start = &c->start;
+    return store(t, m->init, m->init_len);
+}
+
+/* Each run first reads the whole file. So a turn begins with its first segment, and is at least as
+ * long as that preparation. */
+static bool must_yield(struct task *t)
+{
+    struct conversion *c = t->state;
+    uint64_t now_ns = env_now_ns(t->node->env);
+    if (c->turn_ends_ns == 0) {
+        c->turn_ends_ns = now_ns + MAX(TURN_NS, now_ns - c->started_ns);
+    }
+    return now_ns > c->turn_ends_ns && task_delays_others(t);
+}
+
+static int on_part(struct task *t, const struct wire_frame *f)
+{
+    struct conversion *c = t->state;
+    struct wire_part m;
+    if (wire_get_part(f, &m) != 0 || m.n_ranges != 0 || m.part != 0 || !m.last || m.start < 0 ||
+        m.start > c->plan.ticks || m.duration > PART_TICKS_MAX) {
+        return WEIR_EPROTO;
+    }
+    if (must_yield(t)) {
+        return YIELDS;
+    }
+    c->bytes += m.len;
+    if (!has_room(t, false)) {
+        return refuse_for_quota(t);
+    }
+    c->done_ticks = MAX(c->done_ticks, m.start + m.duration);
+    c->part = worker_output_part(&c->output, &m, c->plan.renditions.names[m.rendition], m.data);
+    c->part.wall_ms = c->upload.created_ms + c->part.start_us / 1000;
+    c->record.part = &c->part;
+    return store(t, m.data, m.len);
+}
+
+static int on_thumbnail(struct task *t, const struct wire_frame *f)
+{
+    struct conversion *c = t->state;
+    struct wire_thumbnail m;
+    if (wire_get_thumbnail(f, &m) != 0) {
+        return WEIR_EPROTO;
+    }
+    if (m.msn < c->thumbnail_msn) {
+        return HANDLED;
+    }
+    c->thumbnail_msn = m.msn + 1;
+    c->thumbnail = worker_output_thumbnail(&c->output, &m);
+    c->record.thumbnail = &c->thumbnail;
+    return store(t, m.data, m.len);
+}
+
+static int on_refusal(struct task *t, const struct wire_frame *f)
+{
+    char text[UPLOAD_MESSAGE_MAX + 1];
+    size_t n = strcspn(utf8_printable(text, sizeof(text), (const char *)f->payload, f->len), " ");
+    if (text[n] != ' ' || n > UPLOAD_REASON_MAX) {
+        return WEIR_EPROTO;
+    }
+    text[n] = '\0';
+    refuse(t, text, text + n + 1);
+    return WAITS;
+}
+
+static int on_end(struct task *t)
+{
+    struct conversion *c = t->state;
+    if (c->done_ticks == 0) {
+        return WEIR_EPROTO;
+    }
+    if (!has_room(t, true)) {
+        return refuse_for_quota(t);
+    }
+    stop_process(c);
+    upload_task_end(t, UPLOAD_CONVERTED, "", "");
+    return WAITS;
+}
+
+/* --- The process --- */
+
+static int handle(struct task *t, const struct wire_frame *f)
+{
+    switch (f->type) {
+    case FILE_READ:
+        return on_read_request(t, f);
+    case FILE_PLAN:
+        return on_plan(t->state, f);
+    case FILE_REFUSAL:
+        return on_refusal(t, f);
+    case WIRE_RENDITION:
+        return on_rendition(t, f);
+    case WIRE_PART:
+        return on_part(t, f);
+    case WIRE_THUMBNAIL:
+        return on_thumbnail(t, f);
+    case WIRE_END:
+        return on_end(t);
+    case WIRE_DUE:
+    case WIRE_WARNING:
+        return HANDLED;
+    default:
+        return WEIR_EPROTO;
+    }
+}
+
+static void on_silence(struct env_timer *timer)
+{
+    fail(timer->data, WEIR_EPROTO);
+}
+
+static void handle_frames(struct task *t)
+{
+    struct conversion *c = t->state;
+    struct wire_frame f = {0};
+    int rc = bytes_error(&c->in) != 0 ? WEIR_ENOMEM : HANDLED;
+    while (rc == HANDLED) {
+        bytes_consume(&c->in, f.size);
+        int found = wire_next(c->in.data, c->in.len, &f, NULL);
+        if (found == 0 && !c->has_exited) {
+            env_timer_start(&c->silence, SILENCE_US, on_silence);
+            return;
+        }
+        rc = found == 1 ? handle(t, &f) : WEIR_EPROTO;
+    }
+    if (rc < 0) {
+        fail(t, rc);
+        return;
+    }
+    if (rc == YIELDS) {
+        log_info("upload_paused", "channel=%s upload=%016" PRIx64, t->channel, t->id);
+        task_yield(t);
+        return;
+    }
+    c->frame_size = f.size;
+    env_timer_stop(&c->silence);
+    if (c->process != NULL && !c->has_exited) {
+        process_read_stop(c->process);
+    }
+}
+
+static void on_output(void *data, const uint8_t *bytes, size_t n)
+{
+    struct task *t = data;
+    struct conversion *c = t->state;
+    bytes_put(&c->in, bytes, n);
+    if (c->frame_size == 0) {
+        handle_frames(t);
+    }
+}
+
+static void on_exited(void *data, int status, int signal)
+{
+    struct task *t = data;
+    struct conversion *c = t->state;
+    (void)signal;
+    c->has_exited = true;
+    if (c->frame_size == 0 && status == FILE_EXIT_UNFIT) {
+        fail(t, WEIR_EUNAVAILABLE);
+    } else if (c->frame_size == 0) {
+        handle_frames(t);
+    }
+}
+
+/* --- The task --- */
+
+/* Times in records are rounded down from ticks. */
+static int take_newest(void *data, const struct lifecycle_segment *s)
+{
+    struct file_position *next = data;
+    int64_t end_us = s->start_us + (int64_t)s->duration_us;
+    *next = (struct file_position){s->msn + 1, (end_us * 9 + 99) / 100};
+    return 1;
+}
+
+/* The claim is folded here, so the view has all that earlier holders have stored. */
+static int read_progress(struct task *t, struct file_job *job)
+{
+    struct conversion *c = t->state;
+    struct recording r;
+    int64_t bytes = 0;
+    int rc = recording_open(t->node->views, t->channel, t->id, &r);
+    if (rc == 0) {
+        rc = recording_bytes(&r, &bytes);
+    }
+    recording_close(&r);
+    for (uint32_t i = 0; rc >= 0 && i < WIRE_RENDITIONS; i++) {
+        rc = lifecycle_segments(t->node->views, t->channel, t->id, i, true, take_newest,
+                                &job->next[i]);
+    }
+    c->bytes = (uint64_t)bytes;
+    c->done_ticks = job->next[0].ticks;
+    c->thumbnail_msn = r.broadcast.thumbnail.msn + (r.broadcast.thumbnail.object.size > 0);
+    return MIN(rc, 0);
+}
+
+static int start_process(struct task *t)
+{
+    struct conversion *c = t->state;
+    const struct process_events events = {.data = t, .read = on_output, .exited = on_exited};
+    struct file_job job = {.length = c->upload.length,
+                           .segment_ms = MIN(c->upload.segment_ms, FILE_SEGMENT_MS_MAX)};
+    struct bytes frame;
+    text_copy(job.ladder, sizeof(job.ladder), c->upload.ladder);
+    int rc = read_progress(t, &job);
+    if (rc == 0) {
+        rc = process_spawn(t->node->env, "convert", &events, &c->process, NULL);
+    }
+    if (rc != 0) {
+        return rc;
+    }
+    log_info("upload_converting", "channel=%s upload=%016" PRIx64 " segment=%" PRIu64 " pid=%ld",
+             t->channel, t->id, job.next[0].msn, process_pid(c->process));
+    env_timer_start(&c->silence, SILENCE_US, on_silence);
+    bytes_init(&frame, IN_MAX);
+    file_put_job(&frame, &job);
+    return send_frame(c, &frame);
+}
+
+static void conversion_start(struct task *t)
+{
+    struct conversion *c = t->state;
+    int rc = upload_get(t->node->views, t->channel, t->id, &c->upload);
+    if (rc != 0 || env_timer_init(t->node->env, &c->silence) != 0) {
+        task_end(t, rc != 0 ? rc : WEIR_ENOMEM);
+        return;
+    }
+    c->silence.data = t;
+    c->started_ns = env_now_ns(t->node->env);
+    c->output = (struct worker_output){.broadcast = t->id, .epoch = t->epoch};
+    bytes_init(&c->in, IN_MAX);
+    weir__upload_media__init(&c->record);
+    rc = start_process(t);
+    if (rc != 0) {
+        fail(t, rc);
+    }
+}
+
+/* A read or a put that is under way ends the task itself. */
+static void conversion_abort(struct task *t)
+{
+    const struct conversion *c = t->state;
+    if (c->frame_size == 0) {
+        task_end(t, WEIR_ECLOSED);
+    }
+}
+
+static void conversion_cleanup(struct task *t)
+{
+    struct conversion *c = t->state;
+    process_free(c->process);
+    env_timer_close(&c->silence);
+    bytes_close(&c->in);
+}
+
+static bool is_wanted(const struct task *t)
+{
+    struct upload u;
+    return upload_get(t->node->views, t->channel, t->id, &u) == 0 && u.state == UPLOAD_CONVERTING;
+}
+
+static unsigned conversion_percent(const struct task *t)
+{
+    const struct conversion *c = t->state;
+    return c->plan.ticks > 0 ? (unsigned)MIN(c->done_ticks * 100 / c->plan.ticks, 99) : 0;
+}
+
+const struct task_work upload_conversion_work = {.kind = TASK_UPLOAD,
+                                                 .running_max = 1,
+                                                 .takes_turns = true,
+                                                 .state_size = sizeof(struct conversion),
+                                                 .wanted = is_wanted,
+                                                 .start = conversion_start,
+                                                 .abort = conversion_abort,
+                                                 .cleanup = conversion_cleanup,
+                                                 .percent = conversion_percent};

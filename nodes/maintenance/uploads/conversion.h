@@ -1,0 +1,14 @@
+/* The task that converts an upload. A node runs one at a time. Loop thread. */
+#ifndef NODES_MAINTENANCE_UPLOADS_CONVERSION_H
+#define NODES_MAINTENANCE_UPLOADS_CONVERSION_H
+
+#include "nodes/runtime/task_queue.h"
+#include "views/upload/upload.h"
+
+extern const struct task_work upload_conversion_work;
+
+/* Writes an UploadEnd, and then ends the task. */
+void upload_task_end(struct task *t, enum upload_ending how, const char *reason,
+                     const char *message);
+
+#endif

@@ -1,0 +1,353 @@
+#include "nodes/runtime/endpoint.h"
+
+#include <ctype.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "net/http/caching.h"
+#include "nodes/runtime/endpoint_lookup.h"
+#include "nodes/services/encoders/whip.h"
+#include "nodes/services/forwarding/forward.h"
+#include "nodes/services/forwarding/private_guard.h"
+#include "nodes/site/audience/guard.h"
+#include "nodes/site/audience/ticket.h"
+#include "nodes/site/secrets/pass.h"
+#include "views/accounts/standing.h"
+#include "views/recording/recording.h"
+
+#define CAPITALS    "ABCDEFGHIJKLMNOPQRSTUVWXYZ"
+#define PATTERN_MAX 96
+
+struct route {
+    const struct node *node;
+    void *role;
+    const struct endpoint *endpoint;
+    const struct endpoint_runner *runner;
+};
+
+const char *api_right_name(enum api_right right)
+{
+    static const char *const names[] = {
+        [API_ANYONE] = "anyone",       [API_USER] = "user",         [API_VIP] = "vip",
+        [API_MODERATOR] = "moderator", [API_EDITOR] = "editor",     [API_OWNER] = "owner",
+        [API_STAFF] = "staff",         [API_OPERATOR] = "operator",
+    };
+    return names[right];
+}
+
+/* --- Requests --- */
+
+/* People also type names with capitals. False: the word is empty or too long. */
+static bool copy_lower(const char *word, size_t len, char *out, size_t size)
+{
+    if (len == 0 || len >= size) {
+        return false;
+    }
+    for (size_t i = 0; i < len; i++) {
+        out[i] = (char)tolower((unsigned char)word[i]);
+    }
+    return true;
+}
+
+/* The router has matched the path with the row. */
+static bool parse_arguments(const char *path, struct endpoint_call *call)
+{
+    bool valid = true;
+    for (const char *word = call->endpoint->path; valid && *word == '/';
+         word += strcspn(word, "/")) {
+        size_t len = strcspn(++path, "/");
+        word++;
+        if (strncmp(word, "NAME", strlen("NAME")) == 0) {
+            valid = copy_lower(path, len, call->name, sizeof(call->name));
+        } else if (strncmp(word, "ID", strlen("ID")) == 0) {
+            valid = copy_lower(path, len, call->id, sizeof(call->id));
+        }
+        path += len;
+    }
+    return valid;
+}
+
+/* Only such a row may let caches share an answer, by stating how (net/http/caching.h). All answers
+ * of other rows are private, whatever their handlers say. */
+static bool is_public(const struct endpoint *e)
+{
+    return e->right == API_ANYONE && strcmp(e->method, "GET") == 0;
+}
+
+static bool admit(void *data, struct http_exchange *ex)
+{
+    const struct route *route = data;
+    http_keep_private(ex);
+    return route->runner->admit(route->role, route->endpoint, ex);
+}
+
+bool endpoint_is_of_channel(const struct endpoint *e)
+{
+    static const char *const prefixes[] = {"/api/channels/NAME", "/NAME/"};
+    return strncmp(e->path, prefixes[0], strlen(prefixes[0])) == 0 ||
+           strncmp(e->path, prefixes[1], strlen(prefixes[1])) == 0;
+}
+
+bool endpoint_takes_pass(const struct endpoint *e)
+{
+    return e->pass || e->right == API_ANYONE || strcmp(e->method, "GET") == 0;
+}
+
+/* "": the request is about the whole site. */
+static const char *channel_of(const struct endpoint_call *call)
+{
+    if (endpoint_is_of_channel(call->endpoint)) {
+        return call->name;
+    }
+    bool is_in_query = call->endpoint->guard == GUARD_QUERY;
+    const char *channel = is_in_query ? http_query(call->ex, "channel") : NULL;
+    return channel != NULL ? channel : "";
+}
+
+/* False: the request is about no single broadcast. */
+static bool find_broadcast(const struct node *node, const struct endpoint_call *call,
+                           uint64_t *ret_broadcast)
+{
+    struct clip clip;
+    const char *path = call->endpoint->path;
+    if (strstr(path, "/broadcasts/ID") != NULL) {
+        *ret_broadcast = node_id_parse(call->id);
+        return true;
+    }
+    if (strstr(path, "/clips/ID") != NULL &&
+        clip_get(node->views, call->name, node_id_parse(call->id), &clip) == 0) {
+        *ret_broadcast = clip.broadcast;
+        return true;
+    }
+    return false;
+}
+
+/* False: it was answered, or forwarded. Only a home knows a channel's subscribers. */
+static bool admit_watcher(const struct node *node, const struct endpoint_call *call)
+{
+    const char *channel = channel_of(call);
+    bool is_in_query = channel[0] != '\0' && channel != call->name;
+    if (is_in_query && home_forward_channel(node, call->ex, channel)) {
+        return false;
+    }
+    uint64_t broadcast = WATCH_LIVE;
+    if (is_in_query || find_broadcast(node, call, &broadcast)) {
+        return watch_guard_broadcast(node, call->ex, channel, broadcast, NULL);
+    }
+    return watch_guard(node, call->ex, channel, NULL);
+}
+
+static void respond_not_found(struct http_exchange *ex, const char *json)
+{
+    http_respond(ex, 404, "application/json", "Cache-Control: no-store\r\n" HTTP_OPEN,
+                 http_body_copy(json, strlen(json)));
+}
+
+static void respond_hidden(struct http_exchange *ex, const char *word)
+{
+    char json[96];
+    (void)snprintf(json, sizeof(json), "{\"error\":\"%s\",\"message\":\"this channel is %s\"}",
+                   word, word);
+    respond_not_found(ex, json);
+}
+
+static bool is_below_api(const struct endpoint *e)
+{
+    return strncmp(e->path, "/api/", strlen("/api/")) == 0;
+}
+
+/* `admit` leaves a log-in unchecked. The server counts an admitted body against its memory only
+ * for an open route, so other routes admit after the body. */
+static bool admits_before_body(const struct endpoint *e)
+{
+    return e->right != API_ANYONE && is_below_api(e);
+}
+
+/* A ticket or the secret may reveal more than everybody gets. The server checks for a log-in. */
+static bool is_for_everybody(const struct endpoint_call *call)
+{
+    return endpoint_is_shared(call->endpoint, call->ex) &&
+           http_query(call->ex, WATCH_TICKET_PARAMETER) == NULL &&
+           http_header(call->ex, "X-Weir-Secret") == NULL;
+}
+
+static void handle(void *data, struct http_exchange *ex)
+{
+    static const char unknown[] = "{\"error\":\"not_found\",\"message\":\"no such resource\"}";
+    const struct route *route = data;
+    struct endpoint_call call = {.role = route->role, .endpoint = route->endpoint, .ex = ex};
+    size_t body_len = 0;
+    if (!is_public(route->endpoint)) {
+        http_keep_private(ex);
+    }
+    (void)http_request_body(ex, &body_len);
+    bool is_admitted = body_len > 0 && admits_before_body(route->endpoint);
+    if (route->endpoint->right != API_ANYONE && !is_admitted && !admit(data, ex)) {
+        return;
+    }
+    if (!parse_arguments(http_path(ex), &call)) {
+        respond_not_found(ex, unknown);
+        return;
+    }
+    if (route->endpoint->place == AT_HOME && home_forward_channel(route->node, ex, call.name)) {
+        return;
+    }
+    if (route->endpoint->right == API_ANYONE && endpoint_is_of_channel(route->endpoint) &&
+        accounts_channel_state_of(route->node->views, call.name) == ACCOUNT_SUSPENDED &&
+        !pass_admits_staff(route->node, ex)) {
+        respond_hidden(ex, accounts_channel_word(route->node->views, call.name));
+        return;
+    }
+    if (is_public(route->endpoint) && route->endpoint->guard != GUARD_NONE &&
+        !admit_watcher(route->node, &call)) {
+        return;
+    }
+    /* A row with steps checks this later, because a change waits for a new cluster. */
+    if (route->endpoint->serve != NULL && private_guard_blocks(route->node, route->endpoint)) {
+        private_guard_refuse(route->node, ex);
+        return;
+    }
+    if (is_for_everybody(&call)) {
+        http_share_briefly(ex);
+    }
+    if (route->endpoint->serve != NULL) {
+        route->endpoint->serve(&call);
+    } else {
+        route->runner->run(&call);
+    }
+}
+
+bool endpoint_page_parse(struct http_exchange *ex, uint64_t max, struct endpoint_page *page)
+{
+    int rc = http_query_number(ex, "limit", 10, max, &page->limit);
+    page->after = http_query(ex, "after");
+    page->given = rc != WEIR_ENOTFOUND || page->after != NULL;
+    return rc == WEIR_ENOTFOUND || (rc == 0 && page->limit > 0);
+}
+
+/* --- Routes --- */
+
+static void make_pattern(const char *path, char ret_pattern[PATTERN_MAX])
+{
+    size_t n = 0;
+    while (*path != '\0' && n + 1 < PATTERN_MAX) {
+        size_t parameter = strspn(path, CAPITALS);
+        ret_pattern[n++] = parameter > 0 ? '*' : *path;
+        path += parameter > 0 ? parameter : 1;
+    }
+    ret_pattern[n] = '\0';
+}
+
+static size_t body_max(const struct endpoint *e)
+{
+    if (e->takes[0] != '(') {
+        return ENDPOINT_BODY_MAX;
+    }
+    /* Another process reads pictures and captions. All other files are parsed on the loop. */
+    bool is_converted =
+        strstr(e->takes, "(picture)") != NULL || strstr(e->takes, "(captions)") != NULL;
+    return is_converted && e->right != API_ANYONE ? ENDPOINT_FILE_MAX : ENDPOINT_WEBHOOK_MAX;
+}
+
+/* NULL: its columns are complete, and agree. */
+static const char *fault_of(const struct endpoint *e)
+{
+    if (e->place == 0 || e->caching == 0 || e->returns == NULL || e->returns[0] == '\0') {
+        return "it must say who answers, what caches do, and what it returns";
+    }
+    if (e->place != AT_HOME &&
+        (strstr(e->path, "/channels/NAME") != NULL || e->caching == PURGES)) {
+        return "only a home can answer it";
+    }
+    if (e->place == AT_HOME && strstr(e->path, "NAME") == NULL) {
+        return "its path names no channel";
+    }
+    if ((strcmp(e->method, "GET") == 0) == (e->caching == NO_PURGE || e->caching == PURGES)) {
+        return "a GET says who may cache it, and a change says what it purges";
+    }
+    if ((endpoint_is_cached(e->caching) || endpoint_takes_shared(e)) && !is_public(e)) {
+        return "an answer that needs a right can't be cached";
+    }
+    return NULL;
+}
+
+static int add_route(const struct node *node, struct route *route, struct error *err)
+{
+    const struct endpoint *e = route->endpoint;
+    const char *fault = fault_of(e);
+    if (fault != NULL) {
+        return error_set(err, WEIR_EINVAL, "route %s %s: %s", e->method, e->path, fault);
+    }
+    char pattern[PATTERN_MAX];
+    make_pattern(e->path, pattern);
+    struct http_route http = {
+        .method = e->method,
+        .path = pattern,
+        .body_max = body_max(e),
+        .handler = handle,
+        .data = route,
+        .admit = admits_before_body(e) ? admit : NULL,
+        .open = endpoint_is_open(e),
+        .metered = is_public(e),
+        .in_pieces = strcmp(e->method, "PATCH") == 0 && e->takes[0] == '(',
+    };
+    int rc = node_routes(node, &http, 1, err);
+    if (rc == 0 && strcmp(e->path, WHIP_PATH) == 0) {
+        http.path = WHIP_PATH "/"; /* people type this address into their encoders */
+        rc = node_routes(node, &http, 1, err);
+    }
+    return rc;
+}
+
+int endpoints_add(const struct node *node, const struct endpoint *const *tables, void *role,
+                  const struct endpoint_runner *runner, void **ret_routes, struct error *err)
+{
+    size_t n = 1;
+    int rc = 0;
+    ENDPOINT_FOREACH(e, tables)
+    {
+        n++;
+    }
+    struct route *route = calloc(n, sizeof(*route));
+    *ret_routes = route;
+    if (route == NULL) {
+        return error_set(err, WEIR_ENOMEM, "routes: out of memory");
+    }
+    ENDPOINT_FOREACH(e, tables)
+    {
+        if (rc == 0 && (e->run != NULL || e->serve != NULL)) {
+            *route = (struct route){.node = node, .role = role, .endpoint = e, .runner = runner};
+            rc = add_route(node, route++, err);
+        }
+    }
+    return rc;
+}
+
+/* --- Markdown --- */
+
+static void print_right(const struct role *role, enum api_right right)
+{
+    bool any = false;
+    ENDPOINT_FOREACH(e, role->endpoints)
+    {
+        const char *quote = e->takes[0] != '\0' ? "`" : "";
+        if (e->right != right) {
+            continue;
+        }
+        if (!any && role->bit == CONFIG_ROLE_API) {
+            printf("\n| %s | takes | |\n|---|---|---|\n", api_right_name(right));
+        } else if (!any) {
+            printf("\n| anyone, at %s | takes | |\n|---|---|---|\n", role->served_at);
+        }
+        any = true;
+        printf("| `%s %s` | %s%s%s | %s |\n", e->method, e->path, quote, e->takes, quote, e->about);
+    }
+}
+
+void endpoints_print(const struct role *role)
+{
+    for (unsigned right = 0; right < API_RIGHTS; right++) {
+        print_right(role, (enum api_right)right);
+    }
+}

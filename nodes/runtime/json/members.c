@@ -1,0 +1,129 @@
+#include "nodes/runtime/json/members.h"
+
+#include <assert.h>
+#include <string.h>
+
+#include "nodes/runtime/json/out.h"
+
+const char *member_text(const json_t *json, const char *name)
+{
+    const json_t *value = json_object_get(json, name);
+    if (value == NULL || json_is_null(value)) {
+        return "";
+    }
+    const char *text = json_string_value(value);
+    return text != NULL && strlen(text) == json_string_length(value) ? text : NULL;
+}
+
+bool member_number(const json_t *json, const char *name, int64_t min, int64_t max, int64_t absent,
+                   int64_t *ret_value)
+{
+    const json_t *value = json_object_get(json, name);
+    if (value == NULL || json_is_null(value)) {
+        *ret_value = absent;
+        return true;
+    }
+    if (!json_is_integer(value)) {
+        return false;
+    }
+    *ret_value = json_integer_value(value);
+    return *ret_value >= min && *ret_value <= max;
+}
+
+/* Leaves *names directly behind the name. NULL: there is no more. */
+static const ProtobufCFieldDescriptor *next_field(const char **names, const ProtobufCMessage *m)
+{
+    char name[32] = "";
+    *names += strspn(*names, "? ");
+    size_t n = strcspn(*names, "? ");
+    if (n == 0) {
+        return NULL;
+    }
+    assert(n < sizeof(name));
+    memcpy(name, *names, n);
+    *names += n;
+    const ProtobufCFieldDescriptor *field =
+        protobuf_c_message_descriptor_get_field_by_name(m->descriptor, name);
+    assert(field != NULL);
+    return field;
+}
+
+static bool take_value(const json_t *value, ProtobufCType type, void *at)
+{
+    int64_t number = json_integer_value(value);
+    switch (type) {
+    case PROTOBUF_C_TYPE_STRING:
+        *(char **)at = message_text(json_string_value(value));
+        return json_is_string(value);
+    case PROTOBUF_C_TYPE_BOOL:
+        *(protobuf_c_boolean *)at = json_is_true(value);
+        return json_is_boolean(value);
+    case PROTOBUF_C_TYPE_UINT32:
+        *(uint32_t *)at = (uint32_t)number;
+        return json_is_integer(value) && number >= 0 && number <= UINT32_MAX;
+    default:
+        *(int64_t *)at = number;
+        return json_is_integer(value) && number >= -1 && number < INT64_MAX;
+    }
+}
+
+bool members_take(const json_t *json, const char *names, ProtobufCMessage *m,
+                  char *list[MEMBERS_LIST_MAX])
+{
+    bool good = true;
+    for (const ProtobufCFieldDescriptor *f; good && (f = next_field(&names, m)) != NULL;) {
+        const json_t *value = json_object_get(json, f->name);
+        size_t n = json_array_size(value);
+        if (value == NULL || json_is_null(value)) {
+            good = *names == '?';
+        } else if (f->label != PROTOBUF_C_LABEL_REPEATED) {
+            good = take_value(value, f->type, (char *)m + f->offset);
+        } else {
+            good = json_is_array(value) && n <= MEMBERS_LIST_MAX;
+            for (size_t i = 0; good && i < n; i++) {
+                good = take_value(json_array_get(value, i), PROTOBUF_C_TYPE_STRING, &list[i]);
+            }
+            memcpy((char *)m + f->offset, &list, sizeof(char **));
+            memcpy((char *)m + f->quantifier_offset, &n, sizeof(n));
+        }
+    }
+    return good;
+}
+
+static void put_value(struct bytes *out, ProtobufCType type, const void *values, size_t i)
+{
+    switch (type) {
+    case PROTOBUF_C_TYPE_STRING:
+        json_put_string(out, ((char *const *)values)[i]);
+        break;
+    case PROTOBUF_C_TYPE_BOOL:
+        bytes_printf(out, "%s", ((const protobuf_c_boolean *)values)[i] ? "true" : "false");
+        break;
+    case PROTOBUF_C_TYPE_UINT32:
+        bytes_printf(out, "%u", ((const uint32_t *)values)[i]);
+        break;
+    default:
+        bytes_printf(out, "%lld", (long long)((const int64_t *)values)[i]);
+        break;
+    }
+}
+
+void members_put(struct bytes *out, const char *names, const ProtobufCMessage *m)
+{
+    for (const ProtobufCFieldDescriptor *f; (f = next_field(&names, m)) != NULL;) {
+        const void *at = (const char *)m + f->offset;
+        size_t n = 0;
+        bytes_printf(out, ",\"%s\":", f->name);
+        if (f->label != PROTOBUF_C_LABEL_REPEATED) {
+            put_value(out, f->type, at, 0);
+            continue;
+        }
+        memcpy(&n, (const char *)m + f->quantifier_offset, sizeof(n));
+        bytes_put_u8(out, '[');
+        for (size_t i = 0; i < n; i++) {
+            json_put_comma(out);
+            put_value(out, f->type, *(void *const *)at, i);
+        }
+        bytes_put_u8(out, ']');
+    }
+}

@@ -1,0 +1,24 @@
+/* Copies fields of a protobuf message to and from JSON members of the same names. `names` has spaces
+ * between them. Pure. */
+#ifndef NODES_RUNTIME_JSON_MEMBERS_H
+#define NODES_RUNTIME_JSON_MEMBERS_H
+
+#include <jansson.h>
+
+#include "proto/messages.h"
+
+#define MEMBERS_LIST_MAX 10
+
+/* "" when absent; NULL when it is not a string, or contains NUL. */
+const char *member_text(const json_t *json, const char *name);
+/* False when it is not a whole number in [min, max]. Absent: `absent`. */
+bool member_number(const json_t *json, const char *name, int64_t min, int64_t max, int64_t absent,
+                   int64_t *ret_value);
+/* False: a member has the wrong type, or is absent although no "?" follows its name. Texts are borrowed.
+ * `list` is the memory for one repeated text field. */
+bool members_take(const json_t *json, const char *names, ProtobufCMessage *message,
+                  char *list[MEMBERS_LIST_MAX]);
+/* ,"name":value for each. */
+void members_put(struct bytes *out, const char *names, const ProtobufCMessage *message);
+
+#endif

@@ -1,0 +1,747 @@
+#include "nodes/runtime/task_queue.h"
+
+#include <assert.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/param.h>
+
+#include "base/backoff.h"
+#include "clients/log/together.h"
+#include "nodes/homes/homes.h"
+#include "proto/messages.h"
+#include "views/accounts/restored.h"
+#include "views/stop/stop.h"
+
+#define RANK_MS      50   /* between the claims of two nodes */
+#define RETRY_MS     1000 /* after an error of the log, or while the views lag */
+#define RETRY_MAX_MS 512000
+#define WAIT_MAX_MS  60000 /* the wall clock may jump */
+#define PERCENT_MS   900
+#define RENEWALS     4 /* in one lease */
+
+struct task_queue {
+    const struct node *node;
+    const struct task_work *work;
+    void *owner;
+    struct map tasks;
+    struct list ready;
+    unsigned n_running; /* from the claim to the report of the end */
+    struct view_listener listener;
+    struct homes_listener homes_listener;
+    bool served[CONFIG_PARTITIONS_MAX]; /* partitions of the homes, at their last change */
+    uint32_t n_partitions;
+    struct env_timer timer;
+    bool loaded;
+    void (*freed)(void *data); /* not NULL: it closes */
+    void *freed_data;
+};
+
+static void on_task_timer(struct env_timer *timer);
+static void on_queue_timer(struct env_timer *timer);
+
+static uint64_t now_ns(const struct task *t)
+{
+    return env_now_ns(t->node->env);
+}
+
+static uint64_t since_ms(const struct task *t, uint64_t then_ns)
+{
+    return (now_ns(t) - then_ns) / 1000000;
+}
+
+/* While the homes are unknown, a task stays and waits for the views. */
+static bool may_serve(const struct node *node, const char *channel)
+{
+    return !homes_are_known(node->homes) || node_serves_channel(node, channel);
+}
+
+static bool is_served(const struct task *t)
+{
+    return may_serve(t->node, t->channel);
+}
+
+static uint64_t rank_of(const struct task *t)
+{
+    const struct homes *homes = t->node->homes;
+    return is_served(t) ? homes_rank(homes, homes_partition(homes, t->channel), t->id) : 0;
+}
+
+static bool needs_claim(const struct task *t)
+{
+    return views_support(t->node->views, VIEW_LIFECYCLE, t->channel,
+                         task_level(t->queue->work->kind));
+}
+
+static int copy_stored(void *data, const Weir__Task *stored)
+{
+    struct task *t = data;
+    t->stored.erases = stored->erases;
+    t->stored.again = stored->again;
+    t->stored.failures = stored->failures;
+    t->stored.epoch = stored->epoch;
+    t->stored.due_ms = stored->due_ms;
+    (void)snprintf(t->stored.subject, sizeof(t->stored.subject), "%s", stored->subject);
+    return 0;
+}
+
+static int read_stored(struct task *t)
+{
+    int rc = task_find(t->node->views, t->queue->work->kind, t->channel, t->id, copy_stored, t);
+    t->stored.exists = rc == 0;
+    if (rc == WEIR_ENOTFOUND) {
+        t->stored.epoch = t->stored.due_ms = 0;
+        return 0;
+    }
+    return rc;
+}
+
+/* --- Waiting --- */
+
+static void task_free(struct task *t)
+{
+    map_remove(&t->queue->tasks, &t->in_map);
+    list_remove(&t->link);
+    env_timer_close(&t->timer);
+    env_timer_close(&t->retry);
+    free(t);
+}
+
+static void wait_for(struct task *t, uint64_t ms)
+{
+    t->phase = TASK_WAITING;
+    env_timer_start(&t->timer, (MIN(ms, WAIT_MAX_MS) + rank_of(t) * RANK_MS) * 1000, on_task_timer);
+}
+
+static int64_t ms_until_due(const struct task *t)
+{
+    if (needs_claim(t)) {
+        return t->stored.due_ms - env_wall_ms(t->node->env);
+    }
+    uint64_t due_ms = MAX(t->queue->work->unclaimed_ms * (rank_of(t) + 1), t->wait_ms);
+    return (int64_t)due_ms - (int64_t)since_ms(t, t->offered_ns);
+}
+
+static bool is_wanted(const struct task *t)
+{
+    const struct task_work *work = t->queue->work;
+    return work->wanted != NULL ? work->wanted(t) : t->stored.exists;
+}
+
+/* False: it waits again, or is freed. */
+static bool is_due(struct task *t)
+{
+    const struct task_work *work = t->queue->work;
+    if (!is_served(t)) {
+        task_free(t);
+        return false;
+    }
+    if (!views_current(t->node->views) ||
+        views_stop_of_key(t->node->views, VIEW_LIFECYCLE, t->channel) != NULL ||
+        read_stored(t) != 0) {
+        wait_for(t, RETRY_MS);
+        return false;
+    }
+    if (!is_wanted(t) || t->stored.due_ms == TASK_NEVER) {
+        task_free(t);
+        return false;
+    }
+    if ((work->writes_outside && accounts_restore_holds(t->node->views)) ||
+        (work->must_wait != NULL && work->must_wait(t))) {
+        wait_for(t, RETRY_MS);
+        return false;
+    }
+    int64_t left_ms = ms_until_due(t);
+    if (left_ms > 0) {
+        wait_for(t, needs_claim(t) ? (uint64_t)left_ms : MIN((uint64_t)left_ms, RETRY_MS));
+    }
+    return left_ms <= 0;
+}
+
+static void free_when_idle(struct task_queue *q)
+{
+    void (*cb)(void *data) = q->freed;
+    void *data = q->freed_data;
+    if (q->tasks.n == 0) {
+        free(q);
+        cb(data);
+    }
+}
+
+/* Gives up its place among the running ones. */
+static void leave(struct task *t, uint64_t wait_ms)
+{
+    struct task_queue *q = t->queue;
+    assert(q->n_running > 0 && !t->reporting);
+    q->n_running--;
+    if (q->freed != NULL) {
+        task_free(t);
+        free_when_idle(q);
+        return;
+    }
+    wait_for(t, wait_ms);
+    env_timer_start(&q->timer, 0, on_queue_timer);
+}
+
+/* --- Running --- */
+
+static uint64_t renewal_ms(const struct task *t)
+{
+    const struct task_work *work = t->queue->work;
+    return work->percent != NULL ? PERCENT_MS : task_lease_ms(work->kind) / RENEWALS;
+}
+
+static void run(struct task *t, int64_t epoch)
+{
+    t->phase = TASK_RUNNING;
+    t->epoch = epoch;
+    t->aborted = t->late = t->yields = false;
+    t->wait_ms = 0;
+    t->refusal = NULL;
+    t->error[0] = '\0';
+    env_timer_start(&t->timer, renewal_ms(t) * 1000, on_task_timer);
+    t->state = calloc(1, t->queue->work->state_size + 1);
+    if (t->state == NULL) {
+        task_end(t, WEIR_ENOMEM);
+    } else {
+        t->queue->work->start(t);
+    }
+}
+
+static void abort_run(struct task *t)
+{
+    if (t->aborted) {
+        return;
+    }
+    t->aborted = true;
+    if (t->next != NULL) {
+        return; /* `resume` ends it */
+    }
+    if (t->queue->work->abort != NULL) {
+        t->queue->work->abort(t);
+    } else {
+        task_end(t, WEIR_ECLOSED);
+    }
+}
+
+bool task_holds_lease(const struct task *t)
+{
+    return t->epoch == 0 || since_ms(t, t->confirmed_ns) < task_lease_ms(t->queue->work->kind) / 2;
+}
+
+bool task_delays_others(const struct task *t)
+{
+    LIST_FOREACH(it, &t->queue->ready)
+    {
+        struct task *other = list_entry(it, struct task, link);
+        if (strcmp(other->channel, t->channel) != 0 && read_stored(other) == 0 &&
+            is_wanted(other) && ms_until_due(other) <= 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void move_channel_back(struct task_queue *q, const char *channel)
+{
+    struct list own;
+    list_init(&own);
+    LIST_FOREACH_SAFE(it, next, &q->ready)
+    {
+        if (strcmp(list_entry(it, struct task, link)->channel, channel) == 0) {
+            list_remove(it);
+            list_push_back(&own, it);
+        }
+    }
+    while (!list_empty(&own)) {
+        list_push_back(&q->ready, list_pop(&own));
+    }
+}
+
+void task_yield(struct task *t)
+{
+    t->yields = true;
+    task_end(t, 0);
+}
+
+void task_end(struct task *t, int status)
+{
+    assert(t->phase == TASK_RUNNING && t->next == NULL);
+    t->status = status;
+    if (t->queue->work->takes_turns) {
+        move_channel_back(t->queue, t->channel);
+    }
+    if (t->state != NULL && t->queue->work->cleanup != NULL) {
+        t->queue->work->cleanup(t);
+    }
+    free(t->state);
+    t->state = NULL;
+    t->phase = TASK_REPORTING;
+    env_timer_start(&t->timer, 0, on_task_timer);
+}
+
+/* --- Steps in the log --- */
+
+void task_fill_step(const struct task *t, enum task_step what, Weir__TaskStep *step)
+{
+    const struct task_work *work = t->queue->work;
+    step->broadcast_id = t->id;
+    step->kind = work->kind;
+    step->step = what;
+    step->epoch = what == TASK_CLAIM ? 0 : t->epoch;
+    if (t->phase == TASK_RUNNING && work->percent != NULL) {
+        step->percent = work->percent(t);
+    }
+}
+
+static void on_claimed(struct task *t, bool accepted)
+{
+    if (accepted && t->queue->freed == NULL && is_served(t)) {
+        (void)read_stored(t); /* another node may have ended it before this claim */
+        run(t, t->report.offset);
+    } else {
+        leave(t, accepted ? 0 : RETRY_MS);
+    }
+}
+
+static void on_end_reported(struct task *t, int status, enum verdict verdict)
+{
+    /* Uploads after the end of a lease may have overtaken an erasure: ask for another one. */
+    bool late =
+        status == 0 && verdict != VERDICT_OK && !t->late && t->queue->work->kind == TASK_BUCKET;
+    if (t->queue->freed != NULL || (status == 0 && !late) || (status != 0 && !is_served(t))) {
+        leave(t, 0);
+        return;
+    }
+    t->late = t->late || late;
+    env_timer_start(&t->timer, late ? 0 : RETRY_MS * 1000, on_task_timer);
+}
+
+static void on_reported(struct view_submit *submit, int status, enum verdict verdict)
+{
+    struct task *t = submit->data;
+    bool accepted = status == 0 && verdict == VERDICT_OK;
+    t->reporting = false;
+    if (accepted) {
+        t->confirmed_ns = t->reported_ns;
+    }
+    if (t->reported == TASK_CLAIM) {
+        on_claimed(t, accepted);
+    } else if (t->reported != TASK_PROGRESS) {
+        on_end_reported(t, status, verdict);
+    } else if (t->phase == TASK_REPORTING) { /* the end has waited for this renewal */
+        env_timer_start(&t->timer, 0, on_task_timer);
+    }
+}
+
+static void report(struct task *t, enum task_step what, const char *error)
+{
+    Weir__TaskStep step = WEIR__TASK_STEP__INIT;
+    task_fill_step(t, what, &step);
+    step.error = message_text(error);
+    step.wait_ms = what == TASK_FAILED ? t->wait_ms : 0;
+    t->reported = what;
+    t->reported_ns = now_ns(t);
+    t->reporting = true;
+    int rc = views_submit_message(t->node->views, VIEW_LIFECYCLE, t->channel, &step.base,
+                                  &t->report, on_reported);
+    if (rc != 0) {
+        on_reported(&t->report, rc, VERDICT_OK);
+    }
+}
+
+static void end_unclaimed(struct task *t)
+{
+    t->offered_ns = now_ns(t);
+    if (t->status != 0) {
+        uint64_t pause_ms = backoff(RETRY_MS, t->stored.failures++, RETRY_MAX_MS);
+        t->wait_ms = (uint32_t)MAX(t->wait_ms, pause_ms);
+    }
+    leave(t, 0);
+}
+
+static void report_end(struct task *t)
+{
+    if (t->epoch == 0 || t->queue->freed != NULL) {
+        end_unclaimed(t);
+    } else if (t->late) {
+        report(t, TASK_REQUEST, "");
+    } else if (t->status == 0) {
+        report(t, t->yields ? TASK_YIELDED : TASK_DONE, "");
+    } else if (t->refusal != NULL) {
+        report(t, TASK_REFUSED, t->refusal);
+    } else {
+        report(t, TASK_FAILED, t->error[0] != '\0' ? t->error : error_name(t->status));
+    }
+}
+
+static void renew(struct task *t)
+{
+    if (t->epoch == 0) {
+        return;
+    }
+    uint64_t age_ms = since_ms(t, t->reported_ns), interval_ms = renewal_ms(t);
+    uint64_t next_ms = age_ms < interval_ms ? interval_ms - age_ms : interval_ms;
+    env_timer_start(&t->timer, next_ms * 1000, on_task_timer);
+    if (!is_served(t) ||
+        (read_stored(t) == 0 && (t->stored.epoch != t->epoch || t->stored.again))) {
+        abort_run(t);
+    }
+    if (t->phase == TASK_RUNNING && !t->reporting && age_ms >= interval_ms &&
+        t->queue->freed == NULL) {
+        report(t, TASK_PROGRESS, "");
+    }
+}
+
+static void begin(struct task *t)
+{
+    t->queue->n_running++;
+    t->takes_over = t->stored.epoch != 0;
+    if (needs_claim(t)) {
+        t->phase = TASK_CLAIMING;
+        report(t, TASK_CLAIM, "");
+    } else {
+        run(t, 0);
+    }
+}
+
+static void on_task_timer(struct env_timer *timer)
+{
+    struct task *t = timer->data;
+    struct task_queue *q = t->queue;
+    if (t->phase == TASK_RUNNING) {
+        renew(t);
+    } else if (t->phase == TASK_REPORTING && !t->reporting) {
+        report_end(t);
+    } else if (t->phase == TASK_WAITING && is_due(t)) {
+        if (q->n_running < q->work->running_max && list_empty(&q->ready)) {
+            begin(t);
+        } else {
+            t->phase = TASK_READY;
+            list_push_back(&q->ready, &t->link);
+        }
+    }
+}
+
+/* --- Records of the work --- */
+
+static void resume(struct task *t, int status)
+{
+    task_step_cb next = t->next;
+    t->next = NULL;
+    for (; t->n_records > 0; t->n_records--) {
+        bytes_close(&t->records++->value);
+    }
+    if (status != 0 || t->aborted) {
+        task_end(t, status != 0 ? status : WEIR_ECLOSED);
+    } else {
+        next(t);
+    }
+}
+
+static void send_records(struct env_timer *retry);
+
+/* The next attempt begins with the first record that has failed. */
+static void end_attempt(struct task *t, int status)
+{
+    for (size_t i = 0; i < t->n_sent; i++) {
+        if (t->records->status != 0) {
+            status = t->records->status;
+            break;
+        }
+        t->write_verdict = t->records->verdict;
+        bytes_close(&t->records++->value);
+        t->n_records--;
+    }
+    if (t->n_records == 0 || t->aborted) {
+        resume(t, status);
+    } else {
+        env_timer_start(&t->retry, status != 0 ? RETRY_MS * 1000 : 0, send_records);
+    }
+}
+
+static void on_written(struct view_submit *submit, int status, enum verdict verdict)
+{
+    struct task *t = submit->data;
+    struct task_record *record = container_of(submit, struct task_record, submit);
+    record->status = status;
+    record->verdict = verdict;
+    if (++t->n_answered == t->n_sent) {
+        end_attempt(t, 0);
+    }
+}
+
+/* True when the record could be stored although an earlier one of its partition is not. */
+static bool could_overtake(const struct task *t, const struct task_record *record)
+{
+    for (size_t i = 0; i < t->n_sent; i++) {
+        if (t->records[i].partition == record->partition) {
+            return !together_with_last(t->node->client, view_topic_names[t->topic],
+                                       record->partition, strlen(record->key) + record->value.len);
+        }
+    }
+    return false;
+}
+
+static void send_records(struct env_timer *retry)
+{
+    struct task *t = retry->data;
+    int rc = t->aborted ? WEIR_ECLOSED : 0;
+    for (size_t i = 0; rc == 0 && i < t->n_records; i++) {
+        rc = bytes_error(&t->records[i].value);
+    }
+    if (rc != 0) {
+        resume(t, rc);
+        return;
+    }
+    t->n_sent = t->n_answered = 0;
+    while (rc == 0 && t->n_sent < t->n_records) {
+        struct task_record *r = &t->records[t->n_sent];
+        r->submit.data = t;
+        r->partition = t->n_records > 1 ? views_partition(t->node->views, t->topic, r->key) : 0;
+        if (could_overtake(t, r)) {
+            break;
+        }
+        rc = views_submit(t->node->views, t->topic, r->key, r->value.data, r->value.len, &r->submit,
+                          on_written);
+        t->n_sent += rc == 0;
+    }
+    if (t->n_sent == 0) {
+        end_attempt(t, rc);
+    }
+}
+
+void task_write_all(struct task *t, enum view_topic topic, struct task_record *records, size_t n,
+                    task_step_cb next)
+{
+    assert(t->phase == TASK_RUNNING && t->next == NULL && n > 0);
+    t->next = next;
+    t->topic = topic;
+    t->records = records;
+    t->n_records = n;
+    env_timer_start(&t->retry, 0, send_records);
+}
+
+void task_write(struct task *t, enum view_topic topic, const char *name,
+                const ProtobufCMessage *message, task_step_cb next)
+{
+    bytes_init(&t->own.value, RECORD_BYTES_MAX);
+    record_pack(topic, name, message, &t->own.value, t->own.key);
+    task_write_all(t, topic, &t->own, 1, next);
+}
+
+static void on_caught_up(struct view_catch_up *catch_up, int status)
+{
+    resume(catch_up->data, status);
+}
+
+void task_catch_up_partition(struct task *t, enum view_topic topic, uint32_t partition,
+                             task_step_cb next)
+{
+    assert(t->phase == TASK_RUNNING && t->next == NULL);
+    t->next = next;
+    int rc = views_catch_up_partition(t->node->views, topic, partition, &t->catch_up, on_caught_up);
+    if (rc != 0) {
+        resume(t, rc);
+    }
+}
+
+void task_catch_up(struct task *t, enum view_topic topic, const char *key, task_step_cb next)
+{
+    task_catch_up_partition(t, topic, views_partition(t->node->views, topic, key), next);
+}
+
+/* --- The queue --- */
+
+static struct task *task_new(struct task_queue *q, const char *channel, uint64_t id, uint32_t hash)
+{
+    struct task *t = malloc(sizeof(*t));
+    if (t == NULL) {
+        return NULL;
+    }
+    *t = (struct task){.owner = q->owner, .node = q->node, .id = id, .queue = q};
+    t->timer.data = t->retry.data = t->report.data = t->catch_up.data = t;
+    (void)snprintf(t->channel, sizeof(t->channel), "%s", channel);
+    list_init(&t->link);
+    map_add(&q->tasks, &t->in_map, hash);
+    if (env_timer_init(q->node->env, &t->timer) != 0 ||
+        env_timer_init(q->node->env, &t->retry) != 0) {
+        task_free(t);
+        return NULL;
+    }
+    return t;
+}
+
+static struct task *find(const struct task_queue *q, const char *channel, uint64_t id,
+                         uint32_t hash)
+{
+    MAP_FIND(it, &q->tasks, hash)
+    {
+        struct task *t = container_of(it, struct task, in_map);
+        if (t->id == id && strcmp(t->channel, channel) == 0) {
+            return t;
+        }
+    }
+    return NULL;
+}
+
+static int offer(struct task_queue *q, const char *channel, uint64_t id, bool postpone)
+{
+    if (!may_serve(q->node, channel)) {
+        return 0;
+    }
+    /* Of both: all reminders of an event have its id. */
+    uint32_t hash = map_hash(&id, sizeof(id)) ^ map_hash_text(channel);
+    struct task *t = find(q, channel, id, hash);
+    if (t == NULL) {
+        t = task_new(q, channel, id, hash);
+    }
+    if (t == NULL) { /* everything is offered again */
+        q->loaded = false;
+        env_timer_start(&q->timer, RETRY_MS * 1000, on_queue_timer);
+        return WEIR_ENOMEM;
+    }
+    if (postpone || t->offered_ns == 0) {
+        t->offered_ns = now_ns(t);
+    }
+    if (t->phase == TASK_WAITING) {
+        wait_for(t, 0);
+    } else if (t->phase == TASK_RUNNING) {
+        env_timer_start(&t->timer, 0, on_task_timer);
+    }
+    return 0;
+}
+
+int task_offer(struct task_queue *q, const char *channel, uint64_t id)
+{
+    return offer(q, channel, id, false);
+}
+
+int task_offer_later(struct task_queue *q, const char *channel, uint64_t id)
+{
+    return offer(q, channel, id, true);
+}
+
+static int offer_stored(void *data, const Weir__Task *stored)
+{
+    return task_offer(data, stored->channel, stored->broadcast_id);
+}
+
+static bool load(struct task_queue *q)
+{
+    if (!views_ready(q->node->views) ||
+        tasks_each(q->node->views, q->work->kind, offer_stored, q) != 0) {
+        return false;
+    }
+    return q->work->load == NULL || q->work->load(q->owner) == 0;
+}
+
+static void on_queue_timer(struct env_timer *timer)
+{
+    struct task_queue *q = timer->data;
+    q->loaded = q->loaded || load(q);
+    if (!q->loaded) {
+        env_timer_start(timer, RETRY_MS * 1000 / 4, on_queue_timer);
+    }
+    while (q->n_running < q->work->running_max && !list_empty(&q->ready)) {
+        struct task *t = list_entry(list_pop(&q->ready), struct task, link);
+        if (is_due(t)) {
+            begin(t);
+        }
+    }
+}
+
+void task_queue_reload(struct task_queue *q)
+{
+    q->loaded = false;
+    env_timer_start(&q->timer, 0, on_queue_timer);
+}
+
+static void on_skipped(void *queue, enum view_topic topic, uint32_t partition)
+{
+    (void)topic;
+    (void)partition;
+    task_queue_reload(queue);
+}
+
+/* The tasks of a partition that this node has gained are loaded. Those of a lost one end. */
+static void on_homes_changed(void *data)
+{
+    struct task_queue *q = data;
+    const struct homes *homes = q->node->homes;
+    bool has_changed = q->n_partitions != homes_partitions(homes);
+    q->n_partitions = homes_partitions(homes);
+    for (uint32_t p = 0; p < homes_partitions(homes); p++) {
+        has_changed = has_changed || q->served[p] != homes_serves(homes, p);
+        q->served[p] = homes_serves(homes, p);
+    }
+    if (!has_changed) {
+        return;
+    }
+    MAP_FOREACH(it, &q->tasks)
+    {
+        struct task *t = container_of(it, struct task, in_map);
+        if (t->phase == TASK_RUNNING && !is_served(t)) {
+            abort_run(t);
+        }
+    }
+    task_queue_reload(q);
+}
+
+static void on_record(void *data, const struct view_event *event)
+{
+    struct task_queue *q = data;
+    const Weir__LifecycleRecord *record = event->record;
+    if (!q->loaded || event->verdict != VERDICT_OK ||
+        record->body_case != WEIR__LIFECYCLE_RECORD__BODY_TASK_STEP ||
+        record->task_step->kind != q->work->kind) {
+        return;
+    }
+    (void)task_offer(q, record->channel, record->task_step->broadcast_id);
+}
+
+int task_queue_new(const struct node *node, const struct task_work *work, void *owner,
+                   struct task_queue **ret_queue, struct error *err)
+{
+    struct task_queue *q = calloc(1, sizeof(*q));
+    if (q == NULL || env_timer_init(node->env, &q->timer) != 0) {
+        free(q);
+        return error_set(err, WEIR_ENOMEM, "tasks: out of memory");
+    }
+    q->node = node;
+    q->work = work;
+    q->owner = owner;
+    q->timer.data = q;
+    list_init(&q->ready);
+    q->listener = (struct view_listener){.data = q, .event = on_record, .skipped = on_skipped};
+    views_listen(node->views, VIEW_LIFECYCLE, &q->listener);
+    q->homes_listener = (struct homes_listener){.data = q, .changed = on_homes_changed};
+    homes_listen(node->homes, &q->homes_listener);
+    on_homes_changed(q);
+    env_timer_start(&q->timer, 0, on_queue_timer);
+    *ret_queue = q;
+    return 0;
+}
+
+void task_queue_free(struct task_queue *q, void (*cb)(void *data), void *data)
+{
+    if (q == NULL) {
+        cb(data);
+        return;
+    }
+    q->freed = cb;
+    q->freed_data = data;
+    views_unlisten(&q->listener);
+    homes_unlisten(&q->homes_listener);
+    env_timer_close(&q->timer);
+    MAP_FOREACH(it, &q->tasks)
+    {
+        struct task *t = container_of(it, struct task, in_map);
+        if (t->phase == TASK_WAITING || t->phase == TASK_READY) {
+            task_free(t);
+        } else if (t->phase == TASK_RUNNING) {
+            abort_run(t);
+        }
+    }
+    free_when_idle(q);
+}

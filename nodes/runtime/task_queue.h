@@ -1,0 +1,147 @@
+/* Runs the tasks of one kind (views/lifecycle/task.h) on this node: claims them, renews their
+ * leases and reports their ends. Each task has its own pause after a failure, so it delays no other
+ * one.
+ *
+ * A queue finds the tasks that the view has. Its owner offers those that follow from other state,
+ * such as a stored mail. Every node does that; the first claim in the log wins. Only the homes of
+ * the task's channel run it. Other nodes ignore offers, and `load` runs again when this node serves
+ * other partitions.
+ *
+ * While older nodes run, the log accepts no claims for newer kinds. A task then runs without one,
+ * `unclaimed_ms` after its first offer: that leaves it to an older node which works on it. Loop
+ * thread. */
+#ifndef NODES_RUNTIME_TASK_QUEUE_H
+#define NODES_RUNTIME_TASK_QUEUE_H
+
+#include "base/map.h"
+#include "nodes/runtime/role.h"
+#include "views/lifecycle/task.h"
+#include "views/record.h"
+
+struct task;
+typedef void (*task_step_cb)(struct task *task);
+
+struct task_work {
+    enum task_kind kind;
+    unsigned running_max;  /* on this node */
+    uint32_t unclaimed_ms; /* for the first node; the second one waits twice as long, and so on */
+    bool writes_outside;   /* it waits while a restored cluster is on hold */
+    bool takes_turns;      /* after a run, the waiting tasks of other channels come first */
+    size_t state_size;
+    /* Offers the tasks that exist at the start, once the views are ready. May be NULL. */
+    int (*load)(void *owner);
+    /* False: there is nothing to do, or not for this queue. NULL: true while the view has the
+     * task. */
+    bool (*wanted)(const struct task *task);
+    /* True: it is not claimed yet, and this is asked again in a second. May be NULL. */
+    bool (*must_wait)(const struct task *task);
+    /* task_end follows, now or later. */
+    task_step_cb start;
+    /* The claim is lost, or the node stops: makes task_end follow. Not called during task_write or
+     * task_catch_up, which end the task themselves. NULL: it ends at once; `cleanup` cancels the
+     * work. */
+    task_step_cb abort;
+    task_step_cb cleanup;                         /* at its end; may be NULL */
+    unsigned (*percent)(const struct task *task); /* may be NULL */
+};
+
+enum task_phase {
+    TASK_WAITING, /* for its time */
+    TASK_READY,   /* for a place among the running ones */
+    TASK_CLAIMING,
+    TASK_RUNNING,
+    TASK_REPORTING, /* its end */
+};
+
+struct task_record {
+    char key[RECORD_KEY_MAX];
+    struct bytes value;
+    enum verdict verdict; /* once it is written */
+
+    /* Internals */
+    struct view_submit submit;
+    uint32_t partition;
+    int status;
+};
+
+struct task {
+    void *owner;
+    const struct node *node;
+    char channel[NAME_LEN_MAX + 1];
+    uint64_t id;
+    int64_t epoch; /* 0: it runs without a claim */
+    void *state;   /* zeroed, of state_size; from `start` to `cleanup` */
+    bool aborted;
+    bool takes_over; /* from a holder whose lease has ended */
+    enum verdict write_verdict;
+    struct {
+        bool exists, erases, again;
+        uint32_t failures;
+        int64_t epoch, due_ms;
+        char subject[TASK_SUBJECT_MAX + 1];
+    } stored; /* as the view had it last */
+
+    /* For task_end */
+    uint32_t wait_ms;               /* the least pause after this failure */
+    const char *refusal;            /* static; another try would fail, too */
+    char error[TASK_ERROR_MAX + 1]; /* is stored with the failure; "": the name of its status */
+
+    /* Internals */
+    struct task_queue *queue;
+    enum task_phase phase;
+    struct map_link in_map;
+    struct list link;
+    struct env_timer timer, retry;
+    int status;
+    uint64_t offered_ns, reported_ns, confirmed_ns;
+    struct view_submit report;
+    enum task_step reported;
+    bool reporting, late, yields;
+    struct view_catch_up catch_up;
+    task_step_cb next; /* not NULL: task_write or task_catch_up is under way */
+    enum view_topic topic;
+    struct task_record *records; /* those that are not written yet */
+    size_t n_records;
+    size_t n_sent, n_answered; /* of them, in this attempt */
+    struct task_record own;    /* of task_write */
+};
+
+struct task_queue;
+int task_queue_new(const struct node *node, const struct task_work *work, void *owner,
+                   struct task_queue **ret_queue, struct error *err);
+/* Aborts its tasks; their leases end by themselves. cb runs now or later. May be NULL. */
+void task_queue_free(struct task_queue *queue, void (*cb)(void *data), void *data);
+/* `load` runs again soon. */
+void task_queue_reload(struct task_queue *queue);
+/* The task may be wanted, or has changed. After WEIR_ENOMEM, the queue loads its tasks again. */
+int task_offer(struct task_queue *queue, const char *channel, uint64_t id);
+/* The same for a sign that an older node works on it: `unclaimed_ms` begin again. */
+int task_offer_later(struct task_queue *queue, const char *channel, uint64_t id);
+
+/* --- For a running task --- */
+
+/* 0: it is done; else it is tried again. */
+void task_end(struct task *task, int status);
+/* True: a task of another channel waits for a place on this node, and no node has claimed it. */
+bool task_delays_others(const struct task *task);
+/* Ends this run without a failure; the task waits for a place again. Needs rules level 14. */
+void task_yield(struct task *task);
+/* False: another node may have taken over. Begin nothing that must not be done twice. */
+bool task_holds_lease(const struct task *task);
+/* Produces a record (views_submit_message) until the log has it, then calls `next`. The verdict is
+ * in task->write_verdict. */
+void task_write(struct task *task, enum view_topic topic, const char *name,
+                const ProtobufCMessage *message, task_step_cb next);
+/* The same for packed records, which share syncs. Each is stored only after those before it in its
+ * partition, but may be stored again. Borrows the array, and closes its values. */
+void task_write_all(struct task *task, enum view_topic topic, struct task_record *records, size_t n,
+                    task_step_cb next);
+/* Calls `next` once this node has everything that the task's previous holder wrote under this
+ * key. */
+void task_catch_up(struct task *task, enum view_topic topic, const char *key, task_step_cb next);
+void task_catch_up_partition(struct task *task, enum view_topic topic, uint32_t partition,
+                             task_step_cb next);
+/* Fills in the task and its epoch. */
+void task_fill_step(const struct task *task, enum task_step what, Weir__TaskStep *step);
+
+#endif

@@ -1,0 +1,254 @@
+/* Reads the entries of the served partitions from the views. Live channels follow each event at
+ * once. Past broadcasts and clips are read in slices (findable.h). */
+#include "base/logging.h"
+#include "nodes/services/directory/priv.h"
+#include "proto/messages.h"
+#include "views/accounts/audience.h"
+#include "views/stop/stop.h"
+
+#define POLL_US    100000 /* until the views have caught up */
+#define RETRY_US   5000000
+#define REFRESH_NS 500000000u
+#define DETAILS_MS 30000 /* between changes that leave the gist */
+
+/* --- Live channels --- */
+
+static int put_live(struct directory_part *part, const struct lifecycle_channel *c)
+{
+    const struct node_directory *d = part->directory;
+    Weir__DirectoryEntry entry = WEIR__DIRECTORY_ENTRY__INIT;
+    uint64_t gist = 0;
+    entry.channel = message_text(c->name);
+    entry.broadcast = c->broadcast.id;
+    entry.started_ms = c->since_ms;
+    entry.has_thumbnail = c->broadcast.thumbnail.object.size > 0;
+    entry.is_rerun = lifecycle_is_rerun(&c->broadcast);
+    entry.has_video = c->part_ms != 0;
+    int rc = d->describe != NULL ? d->describe(d->describe_data, c, &entry, &gist) : 0;
+    if (rc != 0) {
+        return rc;
+    }
+    uint64_t period = (uint64_t)(env_wall_ms(d->node->env) - c->since_ms) / DETAILS_MS;
+    return directory_put(part, &entry, gist + period);
+}
+
+static int update_live(struct directory_part *part, const char *channel)
+{
+    struct views *views = part->directory->node->views;
+    const struct lifecycle_channel *c = lifecycle_live(views, channel);
+    if (c != NULL && accounts_live_is_listed(views, channel)) {
+        return put_live(part, c);
+    }
+    directory_remove(directory_live_item(part->directory, channel));
+    return 0;
+}
+
+/* An event removes a channel that is no longer listed, so only new ones need that slow check. */
+static int refresh_channel(void *directory, const struct lifecycle_channel *c)
+{
+    struct directory_part *part = directory_part_of(directory, c->name);
+    if (part->input != INPUT_VIEWS) {
+        return 0;
+    }
+    const struct directory_item *item = directory_live_item(directory, c->name);
+    bool is_listed = item != NULL && item->position > part->stale_until;
+    return is_listed ? put_live(part, c) : update_live(part, c->name);
+}
+
+int directory_refresh(struct node_directory *d)
+{
+    int rc = lifecycle_live_each(d->node->views, refresh_channel, d);
+    d->refreshed_ns = rc == 0 ? env_now_ns(d->node->env) : 0;
+    return rc;
+}
+
+int directory_refresh_if_due(struct node_directory *d)
+{
+    bool is_due = d->refreshed_ns == 0 || env_now_ns(d->node->env) - d->refreshed_ns >= REFRESH_NS;
+    return is_due ? directory_refresh(d) : 0;
+}
+
+void directory_set_describer(struct node_directory *d, directory_describe_cb cb, void *data)
+{
+    d->describe = cb;
+    d->describe_data = data;
+}
+
+static void remove_ended(struct directory_part *part)
+{
+    LIST_FOREACH_SAFE(it, next, &part->live)
+    {
+        struct directory_item *item = list_entry(it, struct directory_item, in_kind);
+        if (lifecycle_live(part->directory->node->views, item->key) == NULL) {
+            directory_remove(item);
+        }
+    }
+}
+
+/* --- Scanning --- */
+
+static void begin_scan(struct work *work);
+static void on_slice(struct work *work);
+
+static void restart(struct directory_part *part, uint64_t delay_us)
+{
+    findable_clear(&part->findable);
+    directory_mark_stale(part);
+    part->is_following = false;
+    part->is_filled = false;
+    work_start(&part->work, delay_us, begin_scan);
+}
+
+/* `rc` is negative after a failure, and positive if there is something to read. */
+static void proceed(struct directory_part *part, int rc)
+{
+    if (rc < 0) {
+        log_warn("directory_scan_failed", "partition=%u reason=\"%s\"", part->partition,
+                 error_name(rc));
+        restart(part, RETRY_US);
+    } else if (rc > 0) {
+        work_start(&part->work, 0, on_slice);
+    }
+}
+
+static int finish_scan(struct directory_part *part)
+{
+    int rc = directory_refresh_if_due(part->directory);
+    if (rc != 0) {
+        return rc;
+    }
+    directory_drop_stale(part);
+    part->is_filled = true;
+    directory_check_filled(part->directory, false);
+    return 0;
+}
+
+static void on_slice(struct work *work)
+{
+    struct directory_part *part = work->data;
+    int rc = findable_read(&part->findable);
+    if (rc == 0 && !part->is_filled) {
+        rc = finish_scan(part);
+    }
+    proceed(part, rc);
+}
+
+/* The accounts have one partition, which all of them cover. */
+static bool covers(const struct directory_part *part, enum view_topic topic, uint32_t partition)
+{
+    const struct node *node = part->directory->node;
+    return homes_covers(node->homes, part->partition, views_partitions(node->views, topic),
+                        partition);
+}
+
+static bool has_caught_up(const struct directory_part *part, enum view_topic topic)
+{
+    const struct views *views = part->directory->node->views;
+    for (uint32_t p = 0; p < views_partitions(views, topic); p++) {
+        if (covers(part, topic, p) && !views_partition_caught_up(views, topic, p) &&
+            views_stop_of(views, topic, p) == NULL) {
+            return false;
+        }
+    }
+    return views_partitions(views, topic) > 0;
+}
+
+/* A node before 0.4 would list a clip as a broadcast. */
+static bool all_nodes_know_clips(const struct node_directory *d)
+{
+    return views_support_all(d->node->views, VIEW_ACCOUNTS, VIEW_RULES_10);
+}
+
+static void begin_scan(struct work *work)
+{
+    struct directory_part *part = work->data;
+    struct node_directory *d = part->directory;
+    int rc = 1;
+    remove_ended(part);
+    if (!has_caught_up(part, VIEW_ACCOUNTS) || !has_caught_up(part, VIEW_LIFECYCLE)) {
+        work_start(work, POLL_US, begin_scan);
+        return;
+    }
+    part->is_following = true;
+    part->has_clips = all_nodes_know_clips(d);
+    d->refreshed_ns = 0;
+    for (uint32_t p = 0; rc > 0 && p < views_partitions(d->node->views, VIEW_LIFECYCLE); p++) {
+        if (covers(part, VIEW_LIFECYCLE, p) && views_can_read(d->node->views, VIEW_LIFECYCLE, p)) {
+            rc = findable_note_partition(&part->findable, p);
+        }
+    }
+    proceed(part, rc);
+}
+
+void directory_feed_start(struct directory_part *part)
+{
+    findable_init(&part->findable, part->directory->node->views, part);
+    restart(part, 0);
+}
+
+void directory_feed_follow_rules(struct directory_part *part)
+{
+    if (part->is_following && !part->has_clips && all_nodes_know_clips(part->directory)) {
+        restart(part, 0);
+    }
+}
+
+/* --- Events --- */
+
+/* Most records are parts of video. Only the first one matters here. */
+static bool is_relevant(const struct node_directory *d, const struct lifecycle_outcome *outcome)
+{
+    if (!outcome->has_rendition) {
+        return !outcome->is_of_people;
+    }
+    const Weir__DirectoryEntry *entry = directory_live(d, outcome->channel);
+    return entry != NULL && !entry->has_video;
+}
+
+static void on_lifecycle(void *directory, const struct view_event *event)
+{
+    const struct lifecycle_outcome *outcome = event->outcome;
+    if (event->verdict != VERDICT_OK || outcome == NULL || !is_relevant(directory, outcome)) {
+        return;
+    }
+    struct directory_part *part = directory_part_of(directory, outcome->channel);
+    if (part->input == INPUT_VIEWS) {
+        proceed(part, update_live(part, outcome->channel));
+    }
+    if (part->is_following) {
+        proceed(part, findable_note_event(&part->findable, event));
+    }
+}
+
+static void on_accounts(void *directory, const struct view_event *event)
+{
+    const struct account_outcome *outcome = event->outcome;
+    if (event->verdict != VERDICT_OK || outcome == NULL || outcome->channel == NULL) {
+        return;
+    }
+    struct directory_part *part = directory_part_of(directory, outcome->channel);
+    if (part->input == INPUT_VIEWS) {
+        proceed(part, update_live(part, outcome->channel));
+    }
+    if (part->is_following && outcome->standing_changed) {
+        proceed(part, findable_note_channel(&part->findable, outcome->channel));
+    }
+}
+
+static void on_skipped(void *directory, enum view_topic topic, uint32_t partition)
+{
+    struct node_directory *d = directory;
+    for (struct directory_part *part = d->parts; part < d->parts + d->n_parts; part++) {
+        if (part->input == INPUT_VIEWS && covers(part, topic, partition)) {
+            restart(part, 0);
+        }
+    }
+}
+
+void directory_feed_listen(struct node_directory *d)
+{
+    d->lifecycle = (struct view_listener){.data = d, .event = on_lifecycle, .skipped = on_skipped};
+    d->accounts = (struct view_listener){.data = d, .event = on_accounts, .skipped = on_skipped};
+    views_listen(d->node->views, VIEW_LIFECYCLE, &d->lifecycle);
+    views_listen(d->node->views, VIEW_ACCOUNTS, &d->accounts);
+}

@@ -1,0 +1,103 @@
+/* Polls a home of a partition that this node does not serve for its changes. */
+#include "base/logging.h"
+#include "nodes/services/directory/priv.h"
+#include "proto/calls/lists.pb-c.h"
+#include "proto/checksummed.h"
+
+#define PAUSE_US   2000000u
+#define AGAIN_US   250000u /* after a failure, while this node fills its directory */
+#define PAGE_US    5000u   /* between the pages of one partition */
+#define STAGGER_US (PAUSE_US / CONFIG_PARTITIONS_MAX)
+#define SILENT_NS  15000000000ull /* then the partition leaves the lists */
+
+static int apply(struct directory_part *part, const Weir__DirectoryChanges *changes)
+{
+    if (changes == NULL || changes->version != DIRECTORY_VERSION || changes->source == 0) {
+        return WEIR_EPROTO;
+    }
+    if (changes->source != part->source) {
+        directory_mark_stale(part);
+        part->source = changes->source;
+        part->position = 0;
+    }
+    for (size_t i = 0; i < changes->n_entries; i++) {
+        const Weir__DirectoryEntry *entry = changes->entries[i];
+        int rc = name_valid(entry->channel) ? directory_put(part, entry, 0) : WEIR_EPROTO;
+        if (rc != 0) {
+            return rc;
+        }
+    }
+    part->position = changes->position;
+    if (changes->has_more) {
+        return 1;
+    }
+    directory_drop_stale(part);
+    part->is_filled = true;
+    return 0;
+}
+
+int directory_part_update(struct directory_part *part, const uint8_t *changes, size_t len)
+{
+    if (!checksummed_is_intact(changes, len)) {
+        return WEIR_EPROTO;
+    }
+    Weir__DirectoryChanges *unpacked =
+        weir__directory_changes__unpack(NULL, len - CHECKSUMMED_HEAD, changes + CHECKSUMMED_HEAD);
+    int rc = apply(part, unpacked);
+    weir__directory_changes__free_unpacked(unpacked, NULL);
+    return rc;
+}
+
+static void poll_home(struct work *work);
+
+static void on_failure(struct directory_part *part, int rc)
+{
+    struct node_directory *d = part->directory;
+    bool is_silent = env_now_ns(d->node->env) - part->answered_ns >= SILENT_NS;
+    if (is_silent && (part->is_filled || part->n_items > 0)) {
+        log_warn("directory_partition_missing", "partition=%u reason=\"%s\"", part->partition,
+                 error_name(rc));
+        directory_part_clear(part);
+    }
+    part->has_failed = true;
+    work_start(&part->work, d->is_filled ? PAUSE_US : AGAIN_US, poll_home);
+    directory_check_filled(d, is_silent);
+}
+
+static void on_reply(void *data, int rc, const void *message)
+{
+    struct directory_part *part = data;
+    const Weir__DirectoryReply *reply = message;
+    if (rc == 0) {
+        rc = directory_part_update(part, reply->changes.data, reply->changes.len);
+    }
+    if (rc < 0) {
+        on_failure(part, rc);
+        return;
+    }
+    part->has_failed = false;
+    part->answered_ns = env_now_ns(part->directory->node->env);
+    work_start(&part->work, rc > 0 ? PAGE_US : PAUSE_US, poll_home);
+    directory_check_filled(part->directory, false);
+}
+
+static void poll_home(struct work *work)
+{
+    struct directory_part *part = work->data;
+    Weir__DirectoryRequest request = WEIR__DIRECTORY_REQUEST__INIT;
+    request.partition = part->partition;
+    request.source = part->source;
+    request.position = part->position;
+    request.lagging = part->has_failed; /* a home that lags is better than none */
+    int rc = call_home(part->directory->node, &request.base, on_reply, part, &part->call);
+    if (rc != 0) {
+        on_failure(part, rc);
+    }
+}
+
+void directory_fetch_start(struct directory_part *part)
+{
+    directory_mark_stale(part);
+    part->answered_ns = env_now_ns(part->directory->node->env);
+    work_start(&part->work, (uint64_t)part->partition * STAGGER_US, poll_home);
+}

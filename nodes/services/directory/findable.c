@@ -1,0 +1,348 @@
+#include "nodes/services/directory/findable.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "nodes/services/directory/priv.h"
+#include "nodes/services/video/recording_json.h"
+#include "nodes/site/audience/right.h"
+#include "proto/messages.h"
+#include "views/accounts/audience.h"
+#include "views/recording/stored.h"
+#include "views/text.h"
+
+#define SLICE_ITEMS    32
+#define WALKS_COMPARED 64 /* the newest ones, to find a repetition */
+
+enum job_kind { JOB_BROADCAST, JOB_CLIP, JOB_CHANNEL, JOB_PARTITION };
+
+/* A job reads the newest state, so their order does not matter. */
+struct job {
+    struct list link;
+    struct findable *findable;
+    enum job_kind kind;
+    char channel[NAME_LEN_MAX + 1];
+    uint64_t id; /* of the broadcast, the clip or the partition */
+    /* A walk reads broadcasts, then clips. */
+    bool is_at_clips, must_forget_clips;
+    unsigned left;                /* of this slice */
+    int64_t before;               /* in a channel */
+    struct lifecycle_place place; /* in a partition */
+};
+
+/* --- Entries --- */
+
+static Weir__DirectoryEntry past_entry(const char *channel, uint64_t id)
+{
+    Weir__DirectoryEntry entry = WEIR__DIRECTORY_ENTRY__INIT;
+    entry.channel = message_text(channel);
+    entry.broadcast = id;
+    entry.is_past = true;
+    return entry;
+}
+
+static Weir__DirectoryEntry gone_clip(const char *channel, uint64_t id)
+{
+    static uint8_t empty[] = {'{', '}'};
+    Weir__DirectoryEntry entry = past_entry(channel, id);
+    entry.is_gone = true;
+    entry.json = (ProtobufCBinaryData){sizeof(empty), empty};
+    return entry;
+}
+
+/* `b` NULL, or not a listed past broadcast with pictures: it is gone. */
+static int put_broadcast(const struct findable *f, const char *channel, uint64_t id,
+                         const struct lifecycle_broadcast *b)
+{
+    Weir__DirectoryEntry entry = past_entry(channel, id);
+    struct lifecycle_info info;
+    if (b == NULL || !lifecycle_is_recording(b) || b->trash.offset != 0 ||
+        !accounts_broadcast_is_listed(f->views, channel, id, b->started_ms)) {
+        entry.is_gone = true;
+        return directory_put(f->part, &entry, 0);
+    }
+    int rc = lifecycle_info(f->views, channel, id, &info);
+    if (rc != 0 && rc != WEIR_ENOTFOUND) {
+        return rc;
+    }
+    entry.started_ms = b->started_ms;
+    entry.duration_ms = b->duration_us / 1000;
+    entry.has_thumbnail = b->thumbnail.object.size > 0;
+    entry.title = info.title;
+    entry.category = info.category;
+    return directory_put(f->part, &entry, 0);
+}
+
+/* For free(); NULL: it failed. It names the broadcast even after its deletion, so that a deletion
+ * changes no entry of a clip. */
+static char *clip_text(struct views *views, const char *channel, const struct clip *clip,
+                       int64_t started_ms)
+{
+    json_t *json = clip_json(views, channel, clip);
+    json_t *origin =
+        json_pack("{s:o, s:I}", "broadcast", json_sprintf("%016" PRIx64, clip->broadcast),
+                  "started_ms", (json_int_t)started_ms);
+    char *text = json_object_update(json, origin) == 0 ? json_dumps(json, JSON_COMPACT) : NULL;
+    json_decref(origin);
+    json_decref(json);
+    return text;
+}
+
+/* Its broadcast may be deleted. */
+static bool is_clip_listed(struct views *views, const char *channel, const struct clip *clip)
+{
+    return accounts_channel_is_listed(views, channel) &&
+           watch_broadcast_is_open(views, channel, clip->broadcast);
+}
+
+/* `clip` NULL, or of a broadcast that is not listed: it is gone. */
+static int put_clip(const struct findable *f, const char *channel, uint64_t id,
+                    const struct clip *clip)
+{
+    Weir__DirectoryEntry entry = gone_clip(channel, id);
+    struct lifecycle_broadcast b = {0};
+    int rc = clip != NULL ? lifecycle_broadcast(f->views, channel, clip->broadcast, &b) : 0;
+    if (rc != 0 && rc != WEIR_ENOTFOUND) {
+        return rc;
+    }
+    if (clip == NULL || !f->part->has_clips || !is_clip_listed(f->views, channel, clip)) {
+        return directory_put(f->part, &entry, 0);
+    }
+    char *text = clip_text(f->views, channel, clip, b.started_ms);
+    if (text == NULL) {
+        return WEIR_ENOMEM;
+    }
+    entry.is_gone = false;
+    entry.started_ms = clip->created_ms;
+    entry.title = message_text(clip->title);
+    entry.json = (ProtobufCBinaryData){strlen(text), (uint8_t *)text};
+    rc = directory_put(f->part, &entry, 0);
+    free(text);
+    return rc;
+}
+
+static int read_broadcast(const struct findable *f, const char *channel, uint64_t id)
+{
+    struct lifecycle_broadcast b;
+    int rc = lifecycle_broadcast(f->views, channel, id, &b);
+    if (rc != 0 && rc != WEIR_ENOTFOUND) {
+        return rc;
+    }
+    return put_broadcast(f, channel, id, rc == 0 ? &b : NULL);
+}
+
+static int read_clip(void *findable, const char *channel, uint64_t id)
+{
+    const struct findable *f = findable;
+    struct clip clip;
+    int rc = clip_get(f->views, channel, id, &clip);
+    if (rc != 0 && rc != WEIR_ENOTFOUND) {
+        return rc;
+    }
+    return put_clip(f, channel, id, rc == 0 ? &clip : NULL);
+}
+
+/* --- Walks. 1: the slice has ended; 0: the broadcasts or the clips have --- */
+
+static int on_channel_broadcast(void *data, const struct lifecycle_broadcast *b)
+{
+    struct job *job = data;
+    if (job->left == 0) {
+        return 1;
+    }
+    job->left--;
+    job->before = b->start_offset;
+    return put_broadcast(job->findable, job->channel, b->id, b);
+}
+
+static int on_channel_clip(void *data, const struct clip *clip)
+{
+    struct job *job = data;
+    if (job->left == 0) {
+        return 1;
+    }
+    job->left--;
+    job->before = clip->offset;
+    return put_clip(job->findable, job->channel, clip->id, clip);
+}
+
+static int walk_channel(struct job *job)
+{
+    const struct findable *f = job->findable;
+    job->left = SLICE_ITEMS;
+    if (!job->is_at_clips) {
+        return lifecycle_broadcasts_before(f->views, job->channel, job->before,
+                                           on_channel_broadcast, job);
+    }
+    if (job->must_forget_clips) { /* a cut removes clips without naming them */
+        directory_remove_clips(f->part, job->channel);
+        job->must_forget_clips = false;
+    }
+    return clips_before(f->views, job->channel, job->before, on_channel_clip, job);
+}
+
+static int on_partition_broadcast(void *data, const char *channel,
+                                  const struct lifecycle_broadcast *b)
+{
+    const struct job *job = data;
+    return job->place.partition != job->id ? 1 : put_broadcast(job->findable, channel, b->id, b);
+}
+
+static int walk_partition(struct job *job)
+{
+    struct findable *f = job->findable;
+    if (job->is_at_clips) {
+        return clips_stored_in(f->views, &job->place, SLICE_ITEMS, read_clip, f);
+    }
+    int rc = lifecycle_listed(f->views, &job->place, SLICE_ITEMS, on_partition_broadcast, job);
+    return job->place.partition != job->id ? 0 : rc;
+}
+
+static void walk_begin(struct job *job, bool is_at_clips)
+{
+    job->is_at_clips = is_at_clips;
+    job->before = INT64_MAX;
+    job->place = (struct lifecycle_place){.partition = (uint32_t)job->id};
+}
+
+/* --- Jobs --- */
+
+void findable_init(struct findable *f, struct views *views, struct directory_part *part)
+{
+    *f = (struct findable){.views = views, .part = part};
+    list_init(&f->singles);
+    list_init(&f->walks);
+}
+
+static void job_free(struct job *job)
+{
+    job->findable->n_jobs--;
+    free(job);
+}
+
+void findable_clear(struct findable *f)
+{
+    list_move_all(&f->singles, &f->walks);
+    for (struct list *it = list_pop(&f->singles); it != NULL; it = list_pop(&f->singles)) {
+        job_free(list_entry(it, struct job, link));
+    }
+}
+
+static int job_add(struct findable *f, struct job wanted, const char *channel)
+{
+    if (f->n_jobs == FINDABLE_JOBS_MAX) {
+        return WEIR_EBUSY;
+    }
+    struct job *job = malloc(sizeof(*job));
+    if (job == NULL) {
+        return WEIR_ENOMEM;
+    }
+    *job = wanted;
+    job->findable = f;
+    text_copy(job->channel, sizeof(job->channel), channel);
+    walk_begin(job, false);
+    bool is_walk = job->kind == JOB_CHANNEL || job->kind == JOB_PARTITION;
+    list_push_back(is_walk ? &f->walks : &f->singles, &job->link);
+    f->n_jobs++;
+    return 1;
+}
+
+int findable_note_partition(struct findable *f, uint32_t lifecycle_partition)
+{
+    return job_add(f, (struct job){.kind = JOB_PARTITION, .id = lifecycle_partition}, "");
+}
+
+/* A channel that changes again and again has one walk, which begins anew. */
+static int note_channel(struct findable *f, const char *channel, bool must_forget_clips)
+{
+    struct list *it = f->walks.prev;
+    for (unsigned i = 0; i < WALKS_COMPARED && it != &f->walks; i++, it = it->prev) {
+        struct job *job = list_entry(it, struct job, link);
+        if (strcmp(job->channel, channel) == 0) {
+            job->must_forget_clips = job->must_forget_clips || must_forget_clips;
+            walk_begin(job, false);
+            return 1;
+        }
+    }
+    return job_add(f, (struct job){.kind = JOB_CHANNEL, .must_forget_clips = must_forget_clips},
+                   channel);
+}
+
+int findable_note_channel(struct findable *f, const char *channel)
+{
+    return note_channel(f, channel, false);
+}
+
+int findable_note_event(struct findable *f, const struct view_event *event)
+{
+    const Weir__LifecycleRecord *r = event->record;
+    const struct lifecycle_outcome *outcome = event->outcome;
+    struct job job = {.kind = JOB_BROADCAST};
+    switch (r->body_case) {
+    case WEIR__LIFECYCLE_RECORD__BODY_BROADCAST_CUT:
+        return note_channel(f, r->channel, true);
+    case WEIR__LIFECYCLE_RECORD__BODY_CLIP_CREATE:
+        job = (struct job){.kind = JOB_CLIP, .id = r->clip_create->id};
+        break;
+    case WEIR__LIFECYCLE_RECORD__BODY_CLIP_DELETE:
+        job = (struct job){.kind = JOB_CLIP, .id = r->clip_delete->id};
+        break;
+    case WEIR__LIFECYCLE_RECORD__BODY_BROADCAST_INFO:
+        job.id = r->broadcast_info->broadcast_id;
+        break;
+    case WEIR__LIFECYCLE_RECORD__BODY_UPLOAD_END:
+        job.id = r->upload_end->id;
+        break;
+    case WEIR__LIFECYCLE_RECORD__BODY_BROADCAST_DIVIDE:
+    case WEIR__LIFECYCLE_RECORD__BODY_SESSION_CLAIM:
+        if (outcome->divided == 0) {
+            return 0;
+        }
+        job.id = outcome->divided;
+        break;
+    default:
+        if (!outcome->ended && !outcome->deleted && !outcome->removed) {
+            return 0;
+        }
+        job.id = outcome->broadcast;
+    }
+    return job_add(f, job, r->channel);
+}
+
+static int read_singles(struct findable *f)
+{
+    int rc = 0;
+    for (unsigned i = 0; i < SLICE_ITEMS && rc == 0 && !list_empty(&f->singles); i++) {
+        struct job *job = list_entry(list_pop(&f->singles), struct job, link);
+        rc = job->kind == JOB_CLIP ? read_clip(f, job->channel, job->id)
+                                   : read_broadcast(f, job->channel, job->id);
+        job_free(job);
+    }
+    return rc;
+}
+
+/* Walks take turns, so a large channel delays no other. */
+static int read_walk(struct findable *f)
+{
+    struct job *job = list_entry(list_pop(&f->walks), struct job, link);
+    int rc = job->kind == JOB_CHANNEL ? walk_channel(job) : walk_partition(job);
+    if (rc < 0 || (rc == 0 && job->is_at_clips)) {
+        job_free(job);
+        return rc;
+    }
+    if (rc == 0) {
+        walk_begin(job, true);
+    }
+    list_push_back(&f->walks, &job->link);
+    return 0;
+}
+
+int findable_read(struct findable *f)
+{
+    int rc = read_singles(f);
+    if (rc == 0 && !list_empty(&f->walks)) {
+        rc = read_walk(f);
+    }
+    return rc != 0 ? rc : f->n_jobs > 0;
+}

@@ -1,0 +1,157 @@
+/* Internals of the directory.
+ *
+ *     the views --- feed.c ---> entries.c <--- fetch.c <--- changes.c of another node
+ *
+ * directory.c gives each partition one of the two inputs. When an input begins or starts again, the
+ * partition's entries become stale. They stay listed until the input has delivered everything. */
+#ifndef NODES_SERVICES_DIRECTORY_PRIV_H
+#define NODES_SERVICES_DIRECTORY_PRIV_H
+
+#include "base/map.h"
+#include "base/scheduler.h"
+#include "nodes/homes/homes.h"
+#include "nodes/runtime/calls/calls.h"
+#include "nodes/services/directory/directory.h"
+#include "nodes/services/directory/findable.h"
+#include "nodes/services/directory/live_set.h"
+
+#define DIRECTORY_VERSION        1 /* of Weir__DirectoryChanges; fields may be added within it */
+#define DIRECTORY_KEY_SIZE       (NAME_LEN_MAX + 19)
+#define DIRECTORY_ANSWER_MAX     (4u << 20)
+#define DIRECTORY_PAGE_ENDS      16
+#define DIRECTORY_TOMBSTONES_MIN 1000 /* that a partition keeps at least */
+
+/* One that is gone stays while it is unread, or is a tombstone of a served partition. */
+struct directory_item {
+    struct map_link link;
+    struct directory_part *part; /* NULL: it is gone, and no tombstone */
+    struct list in_part, in_kind, in_reader, in_walk;
+    char key[DIRECTORY_KEY_SIZE];
+    uint64_t position, gist;
+    Weir__DirectoryEntry *entry;
+};
+
+enum directory_input { INPUT_NONE, INPUT_VIEWS, INPUT_HOME };
+
+struct directory_part {
+    struct node_directory *directory;
+    uint32_t partition;
+    enum directory_input input;
+    struct work work; /* of the input */
+    bool is_filled;
+    /* A random number of the serving node; positions count only with it. 0: no node reads from this
+     * one yet, or this one has read nothing. */
+    uint64_t source;
+
+    /* entries.c */
+    struct list items;       /* by position */
+    struct list live, clips; /* those that are not gone */
+    size_t n_items, n_tombstones;
+    uint64_t newest, stale_until; /* positions */
+
+    /* feed.c */
+    struct findable findable;
+    bool is_following; /* false: it waits for the views, or after a failure */
+    bool has_clips;
+
+    /* changes.c */
+    struct list *page_ends[DIRECTORY_PAGE_ENDS]; /* of recent replies that had more; NULL: none */
+    unsigned n_pages;
+
+    /* fetch.c */
+    struct call *call;
+    uint64_t position, answered_ns;
+    bool has_failed; /* the last time */
+};
+
+/* How far a node that is no home of the directory has read the set of live channels. */
+struct directory_copy {
+    struct call *call;
+    uint64_t source, position;
+    bool is_filling;      /* from this source */
+    bool is_complete;     /* it was, at `current_ms` */
+    uint64_t position_ms; /* the source knows all later ends for a while */
+    uint64_t current_ms, due_ms;
+};
+
+struct node_directory {
+    struct node *node;
+    struct homes_listener homes_listener;
+    struct view_listener lifecycle, accounts;
+    struct env_timer tick;
+    bool is_kept, is_filled, is_fetching;
+
+    directory_describe_cb describe;
+    void *describe_data;
+    uint64_t refreshed_ns; /* 0: a refresh is due */
+
+    struct map items;
+    struct list read, unread;
+    struct list walked, unwalked; /* live items */
+    size_t n_live;
+    uint64_t live_version;
+    const struct directory_reader *reader;
+
+    /* live_copy.c */
+    struct live_set live_set;
+    uint64_t live_source; /* random; the positions of the set count only with it */
+    struct directory_copy copy;
+
+    uint32_t n_parts;
+    struct directory_part parts[CONFIG_PARTITIONS_MAX];
+};
+
+/* --- directory.c --- */
+
+/* Call it after a partition has been filled. With `has_timed_out`, the others are not awaited. */
+void directory_check_filled(struct node_directory *d, bool has_timed_out);
+
+/* --- entries.c --- */
+
+/* For a zeroed directory. It has one partition. */
+void directory_entries_init(struct node_directory *d);
+/* Spreads the entries over `n_parts` partitions. None may have an input. */
+void directory_repartition(struct node_directory *d, uint32_t n_parts);
+struct directory_part *directory_part_of(struct node_directory *d, const char *channel);
+/* NULL: the channel is not live. */
+struct directory_item *directory_live_item(const struct node_directory *d, const char *channel);
+/* Copies the entry, or removes it if it is gone. Ignores one of another partition. WEIR_ENOMEM. */
+int directory_put(struct directory_part *part, const Weir__DirectoryEntry *entry, uint64_t gist);
+void directory_remove(struct directory_item *item); /* may be NULL */
+void directory_remove_clips(struct directory_part *part, const char *channel);
+void directory_mark_stale(struct directory_part *part);
+/* Drops the entries that have not been put since they became stale. */
+void directory_drop_stale(struct directory_part *part);
+/* Drops them if they are too many. Other nodes then read the whole partition again. */
+void directory_limit_tombstones(struct directory_part *part);
+void directory_part_clear(struct directory_part *part);
+
+/* --- feed.c --- */
+
+void directory_feed_listen(struct node_directory *d);
+void directory_feed_start(struct directory_part *part);
+/* Adds the clips, once all nodes can tell them from broadcasts. */
+void directory_feed_follow_rules(struct directory_part *part);
+/* Like directory_refresh, but does nothing shortly after one. */
+int directory_refresh_if_due(struct node_directory *d);
+
+/* --- changes.c --- */
+
+void directory_on_call(void *directory, struct incoming *in, const void *request);
+
+/* --- live_copy.c --- */
+
+/* After an entry was put or removed. WEIR_ENOMEM: only if it was put. */
+int directory_live_note(struct node_directory *d, const Weir__DirectoryEntry *entry);
+/* After `is_kept` has changed. */
+void directory_live_restart(struct node_directory *d);
+void directory_live_tick(struct node_directory *d);
+void directory_live_on_call(void *directory, struct incoming *in, const void *message);
+
+/* --- fetch.c --- */
+
+void directory_fetch_start(struct directory_part *part);
+/* Takes a reply. 1: more changes wait. WEIR_EPROTO, WEIR_ENOMEM: the same request follows. */
+int directory_part_update(struct directory_part *part, const uint8_t *changes, size_t len);
+
+#endif

@@ -1,0 +1,281 @@
+/* Confirms this node (nodes/upstream/confirmation.h). A round asks the leader of each partition
+ * that can have a purge for its end, and waits until this node has folded up to there. Leaders
+ * answer only with a quorum. Rounds run only while relays ask, while requests are forwarded, or
+ * while protected video is watched.
+ *
+ * A round needs `accounts`. It waits LATE_US for the other scopes, and not at all for one that was
+ * late the last time. Such a scope keeps its older confirmation. */
+#include <assert.h>
+#include <stdlib.h>
+#include <sys/param.h>
+
+#include "net/http/relayed.h"
+#include "nodes/services/relays/priv.h"
+#include "views/stop/withheld.h"
+
+#define ROUND_GAP_US     50000 /* from one start to the next */
+#define ROUND_TIMEOUT_MS 2000
+#define LATE_US          400000 /* well below a relay's patience with a renewal */
+#define REFRESH_US       1000000
+#define RIGHTS_AGE_US    4000000
+/* Outlasts an election, because some players give up at their first 503. */
+#define RIGHTS_WAIT_US 6000000
+
+struct scope_state {
+    int64_t asked_us, confirmed_us;
+    int64_t waiting_since_us; /* of protected video; earlier than the confirmation: none waits */
+    unsigned n_open;
+    bool has_failed, is_late;
+};
+
+enum round_state { ROUND_NONE, ROUND_DUE, ROUND_RUNNING };
+
+/* Its requests can't be cancelled, so it can outlive its owner. */
+struct rounds {
+    struct node_relays *relays; /* NULL: they have stopped */
+    enum round_state state;
+    struct env_timer timer; /* of the state */
+    int64_t began_us;
+    unsigned n_open, n_awaited; /* requests; those of scopes that are not late */
+    uint32_t n_partitions;      /* of `lifecycle` */
+    struct scope_state scopes[SCOPES];
+};
+
+struct barrier {
+    struct view_catch_up request;
+    struct rounds *rounds;
+    struct scope_state *scope;
+};
+
+/* --- Rounds --- */
+
+/* Also after a failure, because that starts the next round for those that wait. */
+static void publish_if_complete(struct rounds *all)
+{
+    if (all->n_awaited > 0) {
+        return;
+    }
+    if (all->state == ROUND_RUNNING) {
+        all->state = ROUND_NONE;
+        env_timer_stop(&all->timer);
+    }
+    const int64_t at_us = all->scopes[SCOPE_ACCOUNTS].confirmed_us;
+    struct confirmation_lags lags = {.n_partitions = all->n_partitions};
+    for (unsigned i = 0; i < SCOPE_LIFECYCLE + all->n_partitions; i++) {
+        confirmation_lags_set(&lags, i, at_us - all->scopes[i].confirmed_us);
+    }
+    confirmation_advance_scopes(&all->relays->confirmation, at_us, &lags);
+}
+
+static void conclude(struct rounds *all, struct scope_state *scope)
+{
+    if (scope == &all->scopes[SCOPE_ACCOUNTS]) {
+        scope->has_failed |= views_withhold_relays(all->relays->node->views);
+    } else {
+        scope->is_late = relays_now_us(all->relays) - scope->asked_us >= LATE_US;
+    }
+    if (!scope->has_failed) {
+        scope->confirmed_us = scope->asked_us;
+    }
+}
+
+static void on_caught_up(struct view_catch_up *request, int status)
+{
+    struct barrier *barrier = request->data;
+    struct rounds *all = barrier->rounds;
+    struct scope_state *scope = barrier->scope;
+    free(barrier);
+    all->n_open--;
+    if (all->relays == NULL) {
+        if (all->n_open == 0) {
+            free(all);
+        }
+        return;
+    }
+    all->n_awaited -= !scope->is_late;
+    scope->has_failed |= status != 0;
+    if (--scope->n_open == 0) {
+        conclude(all, scope);
+        publish_if_complete(all);
+    }
+}
+
+static int ask_leader(struct rounds *all, struct scope_state *scope, enum view_topic topic,
+                      uint32_t partition)
+{
+    struct views *views = all->relays->node->views;
+    struct barrier *b = malloc(sizeof(*b));
+    if (b == NULL) {
+        return WEIR_ENOMEM;
+    }
+    *b = (struct barrier){{.data = b, .patience_ms = ROUND_TIMEOUT_MS}, all, scope};
+    int rc = topic == VIEW_ACCOUNTS
+                 ? views_catch_up_screened(views, partition, &b->request, on_caught_up)
+                 : views_catch_up_partition(views, topic, partition, &b->request, on_caught_up);
+    if (rc != 0) {
+        free(b);
+        return rc;
+    }
+    scope->n_open++;
+    all->n_open++;
+    all->n_awaited += !scope->is_late;
+    return 0;
+}
+
+static void ask_scope(struct rounds *all, struct scope_state *scope, enum view_topic topic,
+                      uint32_t first, uint32_t end)
+{
+    if (scope->n_open > 0) {
+        return; /* a leader that is late gets no further requests */
+    }
+    scope->asked_us = all->began_us;
+    scope->has_failed = false;
+    for (uint32_t p = first; p < end; p++) {
+        if (node_serves(all->relays->node, topic, p)) {
+            scope->has_failed |= ask_leader(all, scope, topic, p) != 0;
+        }
+    }
+    if (scope->n_open == 0) {
+        conclude(all, scope);
+    }
+}
+
+static void on_late(struct env_timer *timer)
+{
+    struct rounds *all = timer->data;
+    for (unsigned i = SCOPE_PRIVATE; i < SCOPE_LIFECYCLE + all->n_partitions; i++) {
+        all->scopes[i].is_late |= all->scopes[i].n_open > 0;
+    }
+    all->n_awaited = all->scopes[SCOPE_ACCOUNTS].n_open;
+    publish_if_complete(all);
+}
+
+static void round_begin(struct env_timer *timer)
+{
+    struct rounds *all = timer->data;
+    const struct views *views = all->relays->node->views;
+    const uint32_t n_accounts = views_partitions(views, VIEW_ACCOUNTS);
+    assert(all->state == ROUND_DUE && all->n_awaited == 0);
+    all->state = ROUND_RUNNING;
+    all->began_us = relays_now_us(all->relays);
+    all->n_partitions = views_partitions(views, VIEW_LIFECYCLE);
+    env_timer_start(timer, LATE_US, on_late);
+    /* `private` may be absent: it is added after an upgrade. */
+    if (n_accounts > 0 && all->n_partitions > 0) {
+        ask_scope(all, &all->scopes[SCOPE_ACCOUNTS], VIEW_ACCOUNTS, 0, n_accounts);
+        ask_scope(all, &all->scopes[SCOPE_PRIVATE], VIEW_PRIVATE, 0,
+                  views_partitions(views, VIEW_PRIVATE));
+        for (uint32_t p = 0; p < all->n_partitions; p++) {
+            ask_scope(all, &all->scopes[SCOPE_LIFECYCLE + p], VIEW_LIFECYCLE, p, p + 1);
+        }
+    }
+    publish_if_complete(all);
+}
+
+void rounds_request(void *relays)
+{
+    const struct node_relays *r = relays;
+    struct rounds *all = r->rounds;
+    if (all != NULL && all->state == ROUND_NONE) {
+        int64_t wait_us = all->began_us + ROUND_GAP_US - relays_now_us(r);
+        all->state = ROUND_DUE;
+        env_timer_start(&all->timer, (uint64_t)MAX(wait_us, 0), round_begin);
+    }
+}
+
+int rounds_start(struct node_relays *r)
+{
+    struct rounds *all = calloc(1, sizeof(*all));
+    if (all == NULL || env_timer_init(r->node->env, &all->timer) != 0) {
+        free(all);
+        return WEIR_ENOMEM;
+    }
+    all->relays = r;
+    all->timer.data = all;
+    all->began_us = CONFIRMATION_NEVER;
+    for (unsigned i = 0; i < SCOPES; i++) {
+        all->scopes[i].confirmed_us = all->scopes[i].waiting_since_us = CONFIRMATION_NEVER;
+    }
+    r->rounds = all;
+    return 0;
+}
+
+void rounds_stop(struct node_relays *r)
+{
+    struct rounds *all = r->rounds;
+    if (all == NULL) {
+        return;
+    }
+    r->rounds = NULL;
+    all->relays = NULL;
+    env_timer_close(&all->timer);
+    if (all->n_open == 0) {
+        free(all);
+    }
+}
+
+/* --- How current this node is --- */
+
+struct confirmation *relays_confirmation(struct node_relays *r)
+{
+    return &r->confirmation;
+}
+
+bool relays_node_is_fresh(struct node_relays *r)
+{
+    return relays_now_us(r) - r->confirmation.at_us <= REFRESH_US;
+}
+
+bool relays_node_is_current(struct node_relays *r)
+{
+    if (!relays_node_is_fresh(r)) {
+        rounds_request(r);
+    }
+    return confirmation_is_current(&r->confirmation);
+}
+
+static bool knows_rights_at(struct node_relays *r, int64_t confirmed_us)
+{
+    const int64_t age_us = relays_now_us(r) - confirmed_us;
+    if (age_us > REFRESH_US) {
+        rounds_request(r);
+    }
+    return age_us <= RIGHTS_AGE_US;
+}
+
+bool relays_rights_are_confirmed(struct node_relays *r, const char *channel)
+{
+    return knows_rights_at(r, confirmation_of_channel(&r->confirmation, channel));
+}
+
+static struct scope_state *state_of(const struct node_relays *r, struct http_exchange *ex)
+{
+    return &r->rounds
+                ->scopes[scope_of_request(ex, views_partitions(r->node->views, VIEW_LIFECYCLE))];
+}
+
+static void on_rights_wait_ended(void *data, struct http_exchange *ex, bool is_confirmed)
+{
+    struct node_relays *r = data;
+    bool may_wait = relays_now_us(r) - state_of(r, ex)->waiting_since_us < RIGHTS_WAIT_US;
+    if (!r->is_stopping && (is_confirmed || may_wait)) {
+        http_continue(ex);
+    } else {
+        confirmation_refuse(ex);
+    }
+}
+
+bool relays_node_knows_rights(struct node_relays *r, struct http_exchange *ex)
+{
+    const int64_t confirmed_us = confirmation_of_request(&r->confirmation, ex);
+    if (knows_rights_at(r, confirmed_us)) {
+        return true;
+    }
+    const int64_t now_us = relays_now_us(r);
+    struct scope_state *scope = state_of(r, ex);
+    if (scope->waiting_since_us <= confirmed_us) {
+        scope->waiting_since_us = now_us;
+    }
+    confirmation_await(&r->confirmation, ex, now_us - RIGHTS_AGE_US, on_rights_wait_ended, r);
+    return false;
+}

@@ -1,0 +1,15 @@
+/* Clips, cuts and exports as the roles `api` and `edge` show them. NULL: out of memory, or unreadable. */
+#ifndef NODES_SERVICES_VIDEO_RECORDING_JSON_H
+#define NODES_SERVICES_VIDEO_RECORDING_JSON_H
+
+#include <jansson.h>
+
+#include "views/recording/recording.h"
+
+json_t *clip_json(struct views *views, const char *channel, const struct clip *clip);
+json_t *recording_cuts_json(const struct recording *r);
+json_t *recording_export_json(struct recording *r);
+/* The paths that caches must drop after a cut or a deletion; `*` stands for any ending. */
+json_t *recording_purge_json(const char *channel, uint64_t broadcast);
+
+#endif

@@ -1,0 +1,132 @@
+#include "nodes/site/audience/guard.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "net/http/caching.h"
+#include "nodes/services/forwarding/stopped.h"
+#include "nodes/site/secrets/pass.h"
+
+#define REFUSAL_MAX 256
+#define MEMBER_MAX  48
+/* Caches must not give a refusal to a request with a log-in. */
+#define HEADERS "Cache-Control: no-store\r\nVary: Authorization, Cookie\r\n" HTTP_OPEN
+
+static void respond(struct http_exchange *ex, int status, const char *json)
+{
+    http_respond(ex, status, "application/json", HEADERS, http_body_copy(json, strlen(json)));
+}
+
+static void refuse_unknown(struct http_exchange *ex)
+{
+    respond(ex, 503, "{\"error\":\"unavailable\",\"message\":\"this node is still starting\"}");
+}
+
+/* `more`: further members of the answer, each after a comma. */
+static void refuse(const struct node *node, struct http_exchange *ex, const char *channel,
+                   const struct account_audience *audience, const char *more)
+{
+    static const char *const needs[AUDIENCE_LEVELS] = {
+        [AUDIENCE_PASSWORD] = "a password",
+        [AUDIENCE_USERS] = "a log-in",
+        [AUDIENCE_INVITED] = "an invitation",
+        [AUDIENCE_SUBSCRIBERS] = "a subscription to the channel",
+    };
+    char json[REFUSAL_MAX];
+    if (!audience_is_protected(audience->level)) {
+        refuse_unknown(ex);
+        return;
+    }
+    const struct view_stop *stop = views_stop_of_key(node->views, VIEW_ACCOUNTS, channel);
+    if (stop == NULL && audience->level == AUDIENCE_SUBSCRIBERS) {
+        stop = views_stop_of_key(node->views, VIEW_LEDGER, channel);
+    }
+    if (stop != NULL) { /* the visitor may have the right */
+        stopped_refuse(node, ex, stop);
+        return;
+    }
+    (void)snprintf(json, sizeof(json),
+                   "{\"error\":\"protected\",\"message\":\"this needs %s\",\"audience\":\"%s\","
+                   "\"tier\":%" PRIu32 "%s}",
+                   needs[audience->level], audience_level_names[audience->level], audience->tier,
+                   more);
+    respond(ex, 403, json);
+}
+
+void watch_refuse(const struct node *node, struct http_exchange *ex, const char *channel)
+{
+    struct account_audience audience;
+    const struct view_stop *stop = watch_stopped_fold(node->views, channel, NULL);
+    if (stop != NULL) {
+        stopped_refuse(node, ex, stop);
+    } else if (watch_audience(node->views, channel, &audience) != 0) {
+        refuse_unknown(ex);
+    } else {
+        refuse(node, ex, channel, &audience, "");
+    }
+}
+
+void watch_refuse_broadcast(const struct node *node, struct http_exchange *ex, const char *channel,
+                            uint64_t broadcast)
+{
+    struct account_audience audience;
+    char member[MEMBER_MAX] = ",\"broadcast\":\"live\"";
+    if (broadcast != WATCH_LIVE) {
+        (void)snprintf(member, sizeof(member), ",\"broadcast\":\"%016" PRIx64 "\"", broadcast);
+    }
+    if (watch_broadcast_audience(node->views, channel, broadcast, &audience) != 0) {
+        refuse_unknown(ex);
+    } else if (audience_is_protected(audience.level)) {
+        refuse(node, ex, channel, &audience, member);
+    } else {
+        watch_refuse(node, ex, channel); /* its signed address is for another broadcast */
+    }
+}
+
+void watch_user_of(const struct node *node, const struct http_exchange *ex,
+                   char ret_user[NAME_LEN_MAX + 1])
+{
+    struct pass_holder holder;
+    ret_user[0] = '\0';
+    if (pass_identify(node, ex, &holder)) {
+        memcpy(ret_user, holder.identity.user.name, NAME_LEN_MAX + 1);
+    }
+}
+
+/* For what is protected. `broadcast` NULL: only the channel counts. */
+static bool admit(const struct node *node, struct http_exchange *ex, const char *channel,
+                  const uint64_t *broadcast, const char *ticket)
+{
+    http_mark_protected(ex);
+    if (http_header(ex, "x-weir-secret") != NULL) {
+        return node_authorised(node, ex);
+    }
+    if (ticket == NULL) {
+        ticket = http_query(ex, WATCH_TICKET_PARAMETER);
+    }
+    char user[NAME_LEN_MAX + 1];
+    watch_user_of(node, ex, user);
+    if (!watch_admits(node, channel, user, ticket)) {
+        watch_refuse(node, ex, channel);
+        return false;
+    }
+    if (broadcast != NULL && !watch_admits_broadcast(node, channel, *broadcast, user, ticket)) {
+        watch_refuse_broadcast(node, ex, channel, *broadcast);
+        return false;
+    }
+    return true;
+}
+
+bool watch_guard(const struct node *node, struct http_exchange *ex, const char *channel,
+                 const char *ticket)
+{
+    return !watch_is_protected(node->views, channel) || admit(node, ex, channel, NULL, ticket);
+}
+
+bool watch_guard_broadcast(const struct node *node, struct http_exchange *ex, const char *channel,
+                           uint64_t broadcast, const char *ticket)
+{
+    return !watch_broadcast_is_protected(node->views, channel, broadcast) ||
+           admit(node, ex, channel, &broadcast, ticket);
+}

@@ -1,0 +1,26 @@
+/* Applies the check of right.h to HTTP requests. Loop thread. */
+#ifndef NODES_SITE_AUDIENCE_GUARD_H
+#define NODES_SITE_AUDIENCE_GUARD_H
+
+#include "nodes/site/audience/right.h"
+
+/* For a request about a channel, or with "" about the site. Its log-in, its ticket or the cluster
+ * secret may admit it. `ticket` NULL: that of the query. No cache keeps the answer about anything
+ * that is protected. False: the request was answered. */
+bool watch_guard(const struct node *node, struct http_exchange *ex, const char *channel,
+                 const char *ticket);
+/* The same for the channel and one of its broadcasts, or WATCH_LIVE. */
+bool watch_guard_broadcast(const struct node *node, struct http_exchange *ex, const char *channel,
+                           uint64_t broadcast, const char *ticket);
+
+/* Answers 403 with the error `protected`, and says which right is needed. */
+void watch_refuse(const struct node *node, struct http_exchange *ex, const char *channel);
+/* The same for a visitor who has the channel's right. */
+void watch_refuse_broadcast(const struct node *node, struct http_exchange *ex, const char *channel,
+                            uint64_t broadcast);
+
+/* "": the request has no valid log-in. */
+void watch_user_of(const struct node *node, const struct http_exchange *ex,
+                   char ret_user[NAME_LEN_MAX + 1]);
+
+#endif

@@ -1,0 +1,52 @@
+/* The one check of who may watch a channel. It covers video, pictures, the API and the chat. It
+ * reads the present state, so a right ends with the record that takes it. After an error of the
+ * views, nobody is admitted. Loop thread. */
+#ifndef NODES_SITE_AUDIENCE_RIGHT_H
+#define NODES_SITE_AUDIENCE_RIGHT_H
+
+#include "nodes/runtime/role.h"
+#include "nodes/site/audience/ticket.h"
+#include "views/accounts/audience.h"
+#include "views/stop/stop.h"
+
+/* The channel's audience; on a private site, it is at least AUDIENCE_USERS. `channel` "": that of
+ * the site. */
+int watch_audience(struct views *views, const char *channel, struct account_audience *ret);
+/* True if the channel needs a right. */
+bool watch_is_protected(struct views *views, const char *channel);
+
+/* `user` is logged in, or "". `ticket` may be NULL. One of the two must suffice. */
+bool watch_admits(const struct node *node, const char *channel, const char *user,
+                  const char *ticket);
+
+/* As `broadcast`: the running broadcast and the next ones, with the chat. */
+#define WATCH_LIVE 0
+
+/* What a broadcast needs in addition to the channel's right. */
+int watch_broadcast_audience(struct views *views, const char *channel, uint64_t broadcast,
+                             struct account_audience *ret);
+/* False if the lists of its channel must leave it out. */
+bool watch_broadcast_is_open(struct views *views, const char *channel, uint64_t broadcast);
+/* True if the user may see it in those lists anyway. The channel's right is not checked. */
+bool watch_lists_broadcast(const struct node *node, const char *channel, uint64_t broadcast,
+                           const char *user);
+
+/* As watch_is_protected and watch_admits, for one broadcast of the channel. It may need a right of
+ * its own in addition. Only a home can admit to another broadcast than WATCH_LIVE. */
+bool watch_broadcast_is_protected(struct views *views, const char *channel, uint64_t broadcast);
+bool watch_admits_broadcast(const struct node *node, const char *channel, uint64_t broadcast,
+                            const char *user, const char *ticket);
+
+/* The stopped fold of `accounts` that leaves the right to watch unknown; NULL: there is none.
+ * `broadcast` NULL: only the channel counts. */
+const struct view_stop *watch_stopped_fold(struct views *views, const char *channel,
+                                           const uint64_t *broadcast);
+
+/* True if the user may be told that the channel is live. */
+bool watch_lists_live(const struct node *node, const char *channel, const char *user);
+
+/* Notes in the ticket which subscription its user has for the channel and its live audience. */
+void watch_note_subscription(const struct node *node, const char *channel,
+                             struct watch_ticket *ticket);
+
+#endif

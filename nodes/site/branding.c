@@ -1,0 +1,128 @@
+#include "nodes/site/branding.h"
+
+#include <sodium.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "views/accounts/accounts.h"
+#include "views/accounts/audience.h"
+#include "views/accounts/standing.h"
+
+#define VERSION_BYTES 8
+
+/* In the order of their links. */
+static const char *const pages[SITE_PAGES + 1] = {"rules", "terms", "privacy", "contact", NULL};
+
+bool site_name(const struct node *node, char ret_name[SITE_NAME_SIZE])
+{
+    struct site_value value;
+    bool is_set = site_setting_get(node, "name", &value);
+    (void)snprintf(ret_name, SITE_NAME_SIZE, "%.*s", SITE_NAME_SIZE - 1,
+                   is_set ? value.text : SITE_DEFAULT_NAME);
+    return is_set;
+}
+
+bool site_logo_path(const struct node *node, char ret_path[SITE_LOGO_PATH_SIZE])
+{
+    Weir__PrivateRecord *r = NULL;
+    uint8_t hash[crypto_generichash_BYTES_MIN];
+    char version[2 * VERSION_BYTES + 1];
+    if (!site_settings_ready(node) ||
+        private_get(node->views, PRIVATE_BODY(SITE_LOGO), SITE_LOGO_RECORD, &r) != 0) {
+        return false;
+    }
+    const ProtobufCBinaryData *webp = &r->site_logo->webp;
+    (void)crypto_generichash(hash, sizeof(hash), webp->data, webp->len, NULL, 0);
+    weir__private_record__free_unpacked(r, NULL);
+    sodium_bin2hex(version, sizeof(version), hash, VERSION_BYTES);
+    (void)snprintf(ret_path, SITE_LOGO_PATH_SIZE, "/api/site/logo?v=%s", version);
+    return true;
+}
+
+/* --- Pages --- */
+
+bool site_page_record(const char *page, char ret_name[PRIVATE_NAME_MAX + 1])
+{
+    for (size_t i = 0; pages[i] != NULL; i++) {
+        if (strcmp(pages[i], page) == 0) {
+            (void)snprintf(ret_name, PRIVATE_NAME_MAX + 1, "page.%s", pages[i]);
+            return true;
+        }
+    }
+    return false;
+}
+
+int site_page_get(const struct node *node, const char *page, char **ret_text)
+{
+    char name[PRIVATE_NAME_MAX + 1];
+    Weir__PrivateRecord *r = NULL;
+    if (!site_settings_ready(node) || !site_page_record(page, name)) {
+        return WEIR_ENOTFOUND;
+    }
+    int rc = private_get(node->views, PRIVATE_BODY(SITE_SETTING), name, &r);
+    if (rc != 0) {
+        return rc;
+    }
+    char *text = strdup(r->site_setting->value);
+    weir__private_record__free_unpacked(r, NULL);
+    if (text == NULL) {
+        return WEIR_ENOMEM;
+    }
+    *ret_text = text;
+    return 0;
+}
+
+size_t site_pages_present(const struct node *node, const char *ret_names[SITE_PAGES])
+{
+    size_t n = 0;
+    for (size_t i = 0; i < SITE_PAGES; i++) {
+        char *text = NULL;
+        if (site_page_get(node, pages[i], &text) == 0) {
+            ret_names[n++] = pages[i];
+        }
+        free(text);
+    }
+    return n;
+}
+
+/* --- For the page --- */
+
+static void add_pages(const struct node *node, json_t *site)
+{
+    json_t *names = json_array();
+    const char *present[SITE_PAGES];
+    size_t n = site_pages_present(node, present);
+    for (size_t i = 0; i < n; i++) {
+        (void)json_array_append_new(names, json_string(present[i]));
+    }
+    if (json_array_size(names) > 0) {
+        (void)json_object_set(site, "pages", names);
+    }
+    json_decref(names);
+}
+
+/* While that channel is closed, suspended or not listed, the home page lists the live channels. */
+static void add_home_channel(const struct node *node, json_t *site)
+{
+    struct site_value name;
+    struct account_channel channel;
+    if (site_setting_get(node, "home_channel", &name) &&
+        accounts_channel(node->views, name.text, &channel) == 0 &&
+        accounts_channel_state(node->views, &channel) == ACCOUNT_ACTIVE &&
+        accounts_channel_is_listed(node->views, name.text)) {
+        (void)json_object_set_new(site, "home_channel", json_string(name.text));
+    }
+}
+
+json_t *site_public_json(const struct node *node)
+{
+    char logo[SITE_LOGO_PATH_SIZE];
+    json_t *site = site_settings_json(node, true);
+    if (site_logo_path(node, logo)) {
+        (void)json_object_set_new(site, "logo", json_string(logo));
+    }
+    add_pages(node, site);
+    add_home_channel(node, site);
+    return site;
+}

@@ -1,0 +1,81 @@
+#include "nodes/site/schedule/event.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "nodes/runtime/role.h"
+
+void event_record_name(const char *owner, uint64_t id, char ret_name[PRIVATE_NAME_MAX + 1])
+{
+    (void)snprintf(ret_name, PRIVATE_NAME_MAX + 1, "%.*s.%016" PRIx64, NAME_LEN_MAX, owner, id);
+}
+
+uint64_t event_record_split(const char *name, char ret_owner[NAME_LEN_MAX + 1])
+{
+    size_t len = strcspn(name, ".");
+    (void)snprintf(ret_owner, NAME_LEN_MAX + 1, "%.*s", (int)len, name);
+    return name[len] == '.' && len <= NAME_LEN_MAX ? node_id_parse(name + len + 1) : 0;
+}
+
+/* The fold accepts any record of its topic. False: the API has not written this one. */
+static bool read_record(const Weir__PrivateRecord *record, struct schedule_event *ret_event)
+{
+    const Weir__PrivateEvent *m = record->event;
+    struct schedule_event e = {.minutes = m->minutes,
+                               .weekly = m->weekly != 0,
+                               .loops = m->loop != 0,
+                               .is_recorded = m->record != 0,
+                               .changed_ms = m->changed_ms,
+                               .changes = m->changes};
+    e.id = event_record_split(record->name, e.channel);
+    if (e.id == 0 || !event_times_parse(&e, m->start) || m->n_recordings > EVENT_RECORDINGS_MAX) {
+        return false;
+    }
+    for (; e.n_recordings < m->n_recordings; e.n_recordings++) {
+        e.recordings[e.n_recordings] = m->recordings[e.n_recordings];
+    }
+    (void)snprintf(e.title, sizeof(e.title), "%s", m->title);
+    (void)snprintf(e.description, sizeof(e.description), "%s", m->description);
+    (void)snprintf(e.zone, sizeof(e.zone), "%s", m->zone);
+    *ret_event = e;
+    return true;
+}
+
+int event_get(struct views *views, const char *channel, uint64_t id,
+              struct schedule_event *ret_event)
+{
+    char name[PRIVATE_NAME_MAX + 1];
+    Weir__PrivateRecord *record = NULL;
+    event_record_name(channel, id, name);
+    int rc = private_get(views, PRIVATE_BODY(EVENT), name, &record);
+    if (rc != 0) {
+        return rc;
+    }
+    bool good = read_record(record, ret_event);
+    weir__private_record__free_unpacked(record, NULL);
+    return good ? 0 : WEIR_ENOTFOUND;
+}
+
+struct event_walk {
+    event_cb cb;
+    void *data;
+};
+
+static int visit(void *data, const Weir__PrivateRecord *record)
+{
+    const struct event_walk *w = data;
+    struct schedule_event event;
+    return read_record(record, &event) ? w->cb(w->data, &event) : 0;
+}
+
+int events_each(struct views *views, const char *channel, event_cb cb, void *data)
+{
+    struct event_walk w = {cb, data};
+    return private_each_of(views, PRIVATE_BODY(EVENT), channel, visit, &w);
+}
+
+void event_path(const char *channel, uint64_t id, char ret_path[EVENT_PATH_SIZE])
+{
+    (void)snprintf(ret_path, EVENT_PATH_SIZE, "/%.*s/event/%016" PRIx64, NAME_LEN_MAX, channel, id);
+}

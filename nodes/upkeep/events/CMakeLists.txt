@@ -1,3 +1,0 @@
-weir_layer(nodes/upkeep/events
-  DEPS base config proto log net store media clients/log views nodes/homes nodes/common
-  PKGS jansson libprotobuf-c)

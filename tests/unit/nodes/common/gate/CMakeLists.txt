@@ -1,6 +1,0 @@
-set(gate_deps nodes/common views net store media clients/log proto log config base)
-weir_test(chat_text SOURCES test_text.c DEPS ${gate_deps})
-weir_test(chat_words SOURCES test_words.c DEPS nodes/chat ${gate_deps})
-weir_fuzz(chat_text SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/chat_text.c DEPS ${gate_deps})
-weir_test(unmask SOURCES test_unmask.c DEPS ${gate_deps})
-weir_test(text_cost SOURCES test_cost.c DEPS ${gate_deps} PKGS libuv libutf8proc)

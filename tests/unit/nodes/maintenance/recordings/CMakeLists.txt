@@ -1,0 +1,10 @@
+weir_test(media_retention SOURCES test_media_retention.c
+  DEPS nodes/maintenance/recordings nodes/shared nodes/homes views store media net
+    clients/log log proto config base)
+weir_test(recordings SOURCES test_recordings.c
+  ${CMAKE_SOURCE_DIR}/tests/unit/views/lifecycle/lifecycle_feed.c
+  LIBS -Wl,--wrap=views_submit,--wrap=store_list_start,--wrap=store_pack
+    -Wl,--wrap=recordings_stored_in,--wrap=calloc,--wrap=call_node
+  DEPS nodes/maintenance/recordings nodes/shared nodes/homes views store media net
+    clients/log log proto config base
+  PKGS libuv libprotobuf-c)

@@ -1,0 +1,135 @@
+/* A node's confirmation while one leader is silent. The test answers for the leaders, moves the
+ * clock, and runs the rounds' timer. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <cmocka.h>
+
+#include "base/env_loop.h"
+#include "nodes/services/relays/priv.h"
+#include "views/stop/withheld.h"
+
+#define PARTITIONS 8
+
+static uint64_t now_us = 100000000;
+static struct view_catch_up *asked[SCOPE_LIFECYCLE + PARTITIONS];
+static struct env_timer *timer;
+static void (*timer_cb)(struct env_timer *timer);
+
+__typeof__(env_now_ns) __wrap_env_now_ns;
+uint64_t __wrap_env_now_ns(struct env *env)
+{
+    (void)env;
+    return now_us * 1000;
+}
+
+__typeof__(env_timer_start) __wrap_env_timer_start;
+void __wrap_env_timer_start(struct env_timer *t, uint64_t us, void (*cb)(struct env_timer *timer))
+{
+    (void)us;
+    timer = t;
+    timer_cb = cb;
+}
+
+__typeof__(node_serves) __wrap_node_serves;
+bool __wrap_node_serves(const struct node *node, enum view_topic topic, uint32_t partition)
+{
+    (void)node;
+    (void)topic;
+    (void)partition;
+    return true;
+}
+
+__typeof__(views_partitions) __wrap_views_partitions;
+uint32_t __wrap_views_partitions(const struct views *views, enum view_topic topic)
+{
+    (void)views;
+    return topic == VIEW_LIFECYCLE ? PARTITIONS : 1;
+}
+
+static int ask(unsigned scope, struct view_catch_up *req, view_catch_up_cb cb)
+{
+    assert_null(asked[scope]);
+    asked[scope] = req;
+    req->cb = cb;
+    return 0;
+}
+
+__typeof__(views_catch_up_partition) __wrap_views_catch_up_partition;
+int __wrap_views_catch_up_partition(struct views *views, enum view_topic topic, uint32_t partition,
+                                    struct view_catch_up *req, view_catch_up_cb cb)
+{
+    (void)views;
+    return ask(topic == VIEW_PRIVATE ? SCOPE_PRIVATE : SCOPE_LIFECYCLE + partition, req, cb);
+}
+
+__typeof__(views_catch_up_screened) __wrap_views_catch_up_screened;
+int __wrap_views_catch_up_screened(struct views *views, uint32_t partition,
+                                   struct view_catch_up *req, view_catch_up_cb cb)
+{
+    (void)views;
+    (void)partition;
+    return ask(SCOPE_ACCOUNTS, req, cb);
+}
+
+static void answer_all_but(unsigned silent)
+{
+    for (unsigned i = 0; i < SCOPE_LIFECYCLE + PARTITIONS; i++) {
+        struct view_catch_up *req = asked[i];
+        if (req != NULL && i != silent) {
+            asked[i] = NULL;
+            req->cb(req, 0);
+        }
+    }
+}
+
+/* By then, all earlier confirmations are too old for protected video. */
+static void run_later_round(struct node_relays *r, unsigned silent)
+{
+    now_us += 5000000;
+    rounds_request(r);
+    timer_cb(timer);
+    answer_all_but(silent);
+}
+
+static void protected_video__needs_only_accounts_and_its_own_partition(void **state)
+{
+    static struct node node;
+    static struct node_relays r = {.node = &node};
+    const unsigned river = scope_of_channel("river", PARTITIONS);
+    struct env_loop *loop = NULL;
+    (void)state;
+    assert_int_equal(env_loop_new(&loop, NULL), 0);
+    node.env = env_loop_env(loop);
+    assert_int_equal(confirmation_init(&r.confirmation, node.env, rounds_request, &r), 0);
+    assert_int_equal(rounds_start(&r), 0);
+
+    run_later_round(&r, river);
+    timer_cb(timer); /* only the first round waits for it */
+    assert_true(relays_rights_are_confirmed(&r, "harbour"));
+    run_later_round(&r, river);
+    assert_true(relays_rights_are_confirmed(&r, "harbour"));
+    assert_int_equal(confirmation_of(&r.confirmation, SCOPE_ALL), CONFIRMATION_NEVER);
+    answer_all_but(SCOPE_ALL); /* it counts from its question */
+    assert_false(relays_rights_are_confirmed(&r, "river"));
+    run_later_round(&r, SCOPE_ALL);
+    assert_true(relays_rights_are_confirmed(&r, "river"));
+
+    run_later_round(&r, SCOPE_ACCOUNTS);
+    timer_cb(timer);
+    assert_false(relays_rights_are_confirmed(&r, "harbour"));
+    confirmation_close(&r.confirmation);
+    rounds_stop(&r);
+    answer_all_but(SCOPE_ALL);
+    env_loop_free(loop);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(protected_video__needs_only_accounts_and_its_own_partition),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

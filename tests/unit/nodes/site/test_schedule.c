@@ -1,0 +1,252 @@
+/* Time zones, and the starts of events. The C library is the reference for the system's zones. */
+#include <inttypes.h>
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#include <cmocka.h>
+#include <uv.h>
+
+#include "base/bytes.h"
+#include "base/env_uv.h"
+#include "nodes/site/schedule/event.h"
+#include "nodes/site/schedule/zone_rule.h"
+
+static uv_loop_t loop;
+static struct env *env;
+static struct zones *zones;
+
+static int set_up(void **state)
+{
+    struct error err = {0};
+    (void)state;
+    return uv_loop_init(&loop) != 0 || env_uv_new(&loop, &env, &err) != 0 ||
+           zones_new(env, &zones, &err) != 0;
+}
+
+static int tear_down(void **state)
+{
+    (void)state;
+    zones_free(zones);
+    env_uv_free(env);
+    return uv_loop_close(&loop);
+}
+
+static int64_t time_s(const char *text)
+{
+    int64_t seconds = 0;
+    assert_true(event_start_parse(text, &seconds));
+    return seconds;
+}
+
+/* Asks `date` for every 20th day, and for both sides of each change. `tz` names the same zone. */
+static void compare(const struct zone *zone, const char *tz, const char *from)
+{
+    struct bytes command;
+    char line[64];
+    unsigned n_lines = 0;
+    bytes_init(&command, 100000);
+    bytes_printf(&command, "printf '@%%s\\n' $(seq %" PRId64 " %d %" PRId64 ")", time_s(from),
+                 20 * ZONE_DAY_S, time_s("2099-12-01T00:00"));
+    for (uint32_t i = 0; i < zone->n_changes; i++) {
+        int64_t at_s = zone->changes[i].at_s;
+        if (at_s > time_s(from)) {
+            bytes_printf(&command, " %" PRId64 " %" PRId64, at_s - 1, at_s);
+        }
+    }
+    bytes_printf(&command, " | TZ='%s' date -f - '+%%s %%z'", tz);
+    bytes_put_u8(&command, 0);
+    FILE *answers = popen((const char *)command.data, "r");
+    assert_non_null(answers);
+    for (; fgets(line, sizeof(line), answers) != NULL; n_lines++) {
+        char *rest = NULL;
+        int64_t at_s = strtoll(line, &rest, 10);
+        long hhmm = strtol(rest, NULL, 10);
+        assert_int_equal(zone_offset_s(zone, at_s), hhmm / 100 * 3600 + hhmm % 100 * 60);
+    }
+    assert_int_equal(pclose(answers), 0);
+    assert_true(n_lines > 1000);
+    bytes_close(&command);
+}
+
+static void zones__agree_with_the_c_library(void **state)
+{
+    static const char *const names[] = {"Europe/Berlin",
+                                        "Europe/Dublin",
+                                        "America/New_York",
+                                        "America/Mexico_City",
+                                        "America/Santiago",
+                                        "America/Nuuk",
+                                        "Africa/Cairo",
+                                        "Africa/Casablanca",
+                                        "Asia/Gaza",
+                                        "Asia/Jerusalem",
+                                        "Asia/Kathmandu",
+                                        "Pacific/Apia",
+                                        "Pacific/Chatham",
+                                        "Australia/Lord_Howe",
+                                        "Antarctica/Troll",
+                                        "Etc/GMT+12",
+                                        "America/Argentina/Cordoba"};
+    (void)state;
+    for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
+        const struct zone *zone = zones_find(zones, names[i]);
+        assert_non_null(zone);
+        compare(zone, names[i], "2000-01-01T00:00");
+    }
+}
+
+/* These files leave all years after their first change to the rule. */
+static void zones__follow_their_rule_and_refuse_a_cut_file(void **state)
+{
+    static const struct {
+        const char *path, *tz;
+    } files[] = {
+        {"tests/fuzz/corpus/zone/north", "CET-1CEST,M3.5.0,M10.5.0/3"},
+        {"tests/fuzz/corpus/zone/south", "<+1030>-10:30<+11>-11,M10.1.0,M4.1.0"},
+        {"tests/fuzz/corpus/zone/dates", "<+0330>-3:30<+0430>,J80/24,J264/24"},
+    };
+    (void)state;
+    for (size_t i = 0; i < sizeof(files) / sizeof(files[0]); i++) {
+        uint8_t data[256];
+        struct zone zone;
+        FILE *file = fopen(files[i].path, "rb");
+        assert_non_null(file);
+        size_t len = fread(data, 1, sizeof(data), file);
+        (void)fclose(file);
+        assert_int_equal(zone_parse(data, len, &zone), 0);
+        compare(&zone, files[i].tz, "2021-01-01T00:00");
+        for (size_t cut = 0; cut < len; cut++) {
+            assert_int_equal(zone_parse(data, cut, &zone), WEIR_EINVAL);
+        }
+    }
+}
+
+static void rules__are_refused_unless_whole(void **state)
+{
+    static const char *const wrong[] = {"",
+                                        "CET",
+                                        "CET-1CEST",
+                                        "CET-1CEST,M13.1.0,M1.1.0",
+                                        "<+03-3",
+                                        "CET-1CEST,J0,J5",
+                                        "CET-99999999999",
+                                        "CET-1CEST,M3.5.0,M10.5.0x"};
+    struct zone_rule rule;
+    (void)state;
+    for (size_t i = 0; i < sizeof(wrong) / sizeof(wrong[0]); i++) {
+        assert_false(zone_rule_parse(wrong[i], &rule));
+    }
+}
+
+static void names__are_those_of_zones_only(void **state)
+{
+    static const char *const wrong[] = {"",
+                                        "Europe",
+                                        "Europe/",
+                                        "Europe//Berlin",
+                                        "localtime",
+                                        "Europe/Berlin/",
+                                        "right/UTC",
+                                        "Mars/Olympus",
+                                        "Europe/../Europe/Berlin"};
+    (void)state;
+    for (size_t i = 0; i < sizeof(wrong) / sizeof(wrong[0]); i++) {
+        assert_null(zones_find(zones, wrong[i]));
+    }
+    const struct zone *former = zones_find(zones, "Asia/Calcutta");
+    assert_non_null(former);
+    assert_int_equal(zone_offset_s(former, time_s("2024-01-01T00:00")), 19800);
+    assert_ptr_equal(zones_find(zones, "Asia/Calcutta"), former);
+}
+
+static void starts__are_real_times(void **state)
+{
+    static const char *const wrong[] = {"",
+                                        "2027-02-29T10:00",
+                                        "2027-3-1T10:00",
+                                        "2027-03-01T24:00",
+                                        "2027-03-01T10:00Z",
+                                        "1999-12-31T23:59",
+                                        "2100-01-01T00:00"};
+    int64_t local_s = 0;
+    (void)state;
+    for (size_t i = 0; i < sizeof(wrong) / sizeof(wrong[0]); i++) {
+        assert_false(event_start_parse(wrong[i], &local_s));
+    }
+    assert_int_equal(time_s("2000-03-01T00:01"), 951868860);
+}
+
+static void weekly_events__keep_their_local_time(void **state)
+{
+    static const struct {
+        const char *after, *next; /* in UTC */
+    } cases[] = {
+        {"2020-01-01T00:00", "2024-03-17T01:30"},
+        {"2024-03-17T01:29", "2024-03-17T01:30"},
+        {"2024-03-17T01:30", "2024-03-24T01:30"},
+        {"2024-03-25T00:00", "2024-03-31T01:30"}, /* skipped: the clocks show 03:30 */
+        {"2024-04-01T00:00", "2024-04-07T00:30"},
+        {"2024-10-21T00:00", "2024-10-27T00:30"}, /* repeated: the first one */
+        {"2024-10-27T00:30", "2024-11-03T01:30"},
+    };
+    struct schedule_event e = {.local_s = time_s("2024-03-17T02:30"), .weekly = true};
+    const struct zone *zone = zones_find(zones, "Europe/Berlin");
+    (void)state;
+    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+        assert_int_equal(event_start_after_ms(&e, zone, time_s(cases[i].after) * 1000),
+                         time_s(cases[i].next) * 1000);
+    }
+    e.weekly = false;
+    assert_int_equal(event_start_after_ms(&e, zone, time_s("2024-03-17T01:30") * 1000),
+                     EVENT_NEVER);
+}
+
+static void exceptions__leave_out_and_move_weeks(void **state)
+{
+    static const char text[] = "2024-03-18T19:00 2024-04-01=2024-03-30T10:00 2024-03-18 2024-04-08";
+    static const char *const starts[] = {"2024-03-25T18:00", "2024-03-30T09:00",
+                                         "2024-04-15T17:00"};
+    static const char *const wrong[] = {"",
+                                        "2024-03-11",
+                                        "2024-03-26",
+                                        "2024-04-08",
+                                        "2024-03-25T19:00",
+                                        "2024-03-25=",
+                                        "2024-03-25=2024-03-31T19:01",
+                                        "2024-03-25=2024-03-29T10:01"};
+    struct schedule_event e = {.weekly = true};
+    const struct zone *zone = zones_find(zones, "Europe/Berlin");
+    char again[EVENT_TIMES_SIZE];
+    int64_t start_ms = 0;
+    (void)state;
+    assert_true(event_times_parse(&e, text));
+    for (size_t i = 0; i < sizeof(wrong) / sizeof(wrong[0]); i++) {
+        assert_false(event_exception_add(&e, wrong[i]));
+    }
+    event_times_format(&e, again);
+    assert_string_equal(again, text);
+    for (size_t i = 0; i < sizeof(starts) / sizeof(starts[0]); i++) {
+        start_ms = event_start_after_ms(&e, zone, start_ms);
+        assert_int_equal(start_ms, time_s(starts[i]) * 1000);
+    }
+    e.weekly = false;
+    assert_false(event_times_parse(&e, text));
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(zones__agree_with_the_c_library),
+        cmocka_unit_test(zones__follow_their_rule_and_refuse_a_cut_file),
+        cmocka_unit_test(rules__are_refused_unless_whole),
+        cmocka_unit_test(names__are_those_of_zones_only),
+        cmocka_unit_test(starts__are_real_times),
+        cmocka_unit_test(weekly_events__keep_their_local_time),
+        cmocka_unit_test(exceptions__leave_out_and_move_weeks),
+    };
+    return cmocka_run_group_tests(tests, set_up, tear_down);
+}
