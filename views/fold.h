@@ -7,6 +7,7 @@
 #define VIEWS_FOLD_H
 
 #include "base/bytes.h"
+#include "views/schema/key.h"
 #include "views/views.h"
 
 struct fold_txn; /* one partition's state with the batch's changes so far */
@@ -33,6 +34,7 @@ void *fold_state(const struct fold_txn *txn);
 /* A key that a scan has found. It is valid during the callback. */
 struct stored_key {
     struct fold_txn *txn;
+    const struct table_key *parts; /* the key, decoded */
     const uint8_t *key, *value;
     size_t key_len, value_len;
     size_t prefix_len; /* of the scan */
@@ -42,7 +44,6 @@ struct stored_key {
  * `reverse` walks from the end. The callback may put and delete; keys added meanwhile may or may
  * not appear. A view key has 1..FOLD_KEY_MAX bytes, a value at most FOLD_VALUE_MAX. Keys that start
  * with FF are the engine's. */
-#define FOLD_KEY_MAX   500
 #define FOLD_VALUE_MAX (4u << 20)
 typedef int (*fold_iter_cb)(void *data, const struct stored_key *kv);
 int fold_scan(struct fold_txn *txn, const void *prefix, size_t prefix_len, bool reverse,
@@ -113,6 +114,8 @@ struct view_ops {
      * stops the partition (views/stop/stop.h): only for errors, never for bad records. */
     int (*fold)(void *state, struct fold_txn *txn, const struct fold_record *record,
                 struct view_event *ret_event, struct error *err);
+    /* Its own tables, ending with NULL. Erasure visits them in this order, which is a fold rule. */
+    const struct view_table *const *tables;
     /* Changes of the layout (views/migrate.h), ending with NULL. May be NULL. */
     const struct view_migration *const *migrations;
 };

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "views/priv.h"
+#include "views/schema/entry.h"
 #include "views/values.h"
 
 struct step {
@@ -57,18 +58,19 @@ static int visit(void *data, const struct stored_key *kv)
 static int advance(struct step *s)
 {
     const struct view_key k = progress_key(s->migration);
-    const char *prefix = s->migration->prefix;
+    const struct view_table *table = s->migration->table;
     const uint8_t *from = NULL;
     size_t len = 0;
     int rc = fold_read(s->txn, k.data, k.len, &from, &len);
     if (rc != 0) {
         return rc;
     }
-    if (len == 0) {
-        rc = fold_scan(s->txn, prefix, strlen(prefix), false, visit, s);
-    } else {
-        rc = fold_scan_from(s->txn, prefix, strlen(prefix), from, len, false, visit, s);
+    struct decoded_key next;
+    if (len > 0 && !key_decode(table, from, len, &next)) {
+        return WEIR_ECORRUPT;
     }
+    const struct view_range rest = {.prefix = KEY(*table), .from = len > 0 ? &next.key : NULL};
+    rc = view_scan_range(s->txn, rest, visit, s);
     if (rc <= 0) {
         return rc == 0 ? fold_delete(s->txn, k.data, k.len) : rc;
     }

@@ -37,8 +37,8 @@ enum migration_id {
 struct view_migration {
     enum migration_id id;
     uint32_t level;
-    const char *prefix; /* of the keys that it reads */
-    /* Changes at most MIGRATE_WRITES_PER_KEY keys, and no other one with the prefix. The key may
+    const struct view_table *table; /* that it reads */
+    /* Changes at most MIGRATE_WRITES_PER_KEY keys, and no other one of the table. The key may
      * have the new layout already. */
     int (*rewrite)(const struct view_migration *migration, const struct stored_key *stored);
 };

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "views/name.h"
+#include "views/schema/entry.h"
 #include "views/text.h"
 #include "views/user_slices.h"
 #include "views/values.h"
@@ -84,10 +85,10 @@ static int visit_source(void *data, const struct stored_key *kv)
 
 static int walk_partition(struct walk *w)
 {
-    const char *source = w->index->migration.prefix;
+    const struct table_key *source = KEY(*w->index->migration.table);
     int rc = migration_pending(w->txn, &w->index->migration);
     if (rc != WEIR_ENOTFOUND) {
-        return rc == 0 ? fold_scan(w->txn, source, strlen(source), false, visit_source, w) : rc;
+        return rc == 0 ? view_scan(w->txn, source, visit_source, w) : rc;
     }
     struct view_key from;
     user_key(&from, w->index->kind, w->user);

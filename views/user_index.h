@@ -24,15 +24,15 @@ struct user_index_entry {
     int64_t number;
 };
 
-/* An index of the keys with a prefix. Its migration adds those that are older than the index. */
+/* An index of a table. Its migration adds the entries that are older than the index. */
 struct user_index {
     struct view_migration migration;
     enum user_index_kind kind;
     /* Leaves the user "" for a key without an entry. */
     int (*describe)(const struct stored_key *stored, struct user_index_entry *ret_entry);
 };
-#define USER_INDEX(name, prefix, describe)                                                         \
-    {{MIGRATION_##name, USER_INDEX_RULES, prefix, user_index_add}, INDEX_##name, describe}
+#define USER_INDEX(name, table, describe)                                                          \
+    {{MIGRATION_##name, USER_INDEX_RULES, table, user_index_add}, INDEX_##name, describe}
 int user_index_add(const struct view_migration *migration, const struct stored_key *stored);
 
 /* Does nothing below its level, or for the user "". */

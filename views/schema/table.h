@@ -1,0 +1,108 @@
+/* The declaration of a table of a view. Each subject has its rows in its tables.c. Keys, erasure,
+ * exports, partition splits, `weir views dump` and the data model's page follow from them.
+ *
+ * A stored key is the table's tag, followed by its parts. Numbers are big endian. Tags, parts and
+ * values are stored formats: only a migration (views/migrate.h) changes them. */
+#ifndef VIEWS_SCHEMA_TABLE_H
+#define VIEWS_SCHEMA_TABLE_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "views/name.h"
+
+#define KEY_PARTS_MAX 6
+#define KEY_HASH_SIZE 32
+
+struct ProtobufCMessageDescriptor;
+struct stored_key;
+
+enum key_type {
+    KEY_END,
+    KEY_TEXT, /* ends with NUL */
+    KEY_TAIL, /* a text without NUL; only as the last part */
+    KEY_U8,
+    KEY_U32,
+    KEY_U64,
+    KEY_HASH,  /* of a secret, so it is never printed */
+    KEY_FIXED, /* a byte that tells tables with one tag apart; callers omit it */
+};
+
+/* A part named "user" or "channel" has the name of one. */
+struct key_part {
+    const char *name;
+    enum key_type type;
+    uint8_t fixed;
+};
+
+enum value_type { VALUE_EMPTY, VALUE_NUMBER, VALUE_MESSAGE, VALUE_CUSTOM };
+
+struct table_value {
+    enum value_type type;
+    const struct ProtobufCMessageDescriptor *message;
+    const char *layout;
+};
+
+/* What happens to an entry when a user or a channel that it names is deleted. */
+enum erasure_action {
+    ERASURE_UNRELATED, /* neither keys nor values have such a name */
+    ERASURE_BY_ENGINE,
+    ERASURE_BY_RECORD, /* a fold erases the entry or the name, and updates what depends on it */
+    ERASURE_BY_TIME,
+    ERASURE_NEVER,
+};
+
+struct erasure_rule {
+    enum erasure_action action;
+    uint32_t level;   /* of fold rules, from which the engine erases */
+    const char *text; /* the record's name, the time, or the reason */
+};
+
+/* Where an entry goes when its partition is split. */
+enum table_split {
+    SPLIT_WITH_NAME, /* its channel, or else the key's first text */
+    SPLIT_WITH_USER,
+    SPLIT_TO_PARENT, /* the new partition that has the old one's number */
+    SPLIT_TO_ALL,
+};
+
+struct view_table {
+    const char *name;
+    const char *about; /* one sentence */
+    const char *tag;
+    size_t tag_len;
+    struct key_part key[KEY_PARTS_MAX + 1];
+    struct table_value value;
+    bool is_secret; /* its values are never printed or exported */
+    struct erasure_rule with_user, with_channel;
+    const char *exported_as; /* the field of the account export that has its data */
+    enum table_split split;
+    /* For entries whose channel is not a whole part of the key. "": this entry has none. */
+    int (*channel_of)(const struct stored_key *kv, char ret_channel[NAME_LEN_MAX + 1]);
+};
+
+/* --- The words of a row --- */
+
+#define TABLE(table, first_bytes, sentence, ...)                                                   \
+    const struct view_table table = {.name = #table,                                               \
+                                     .about = (sentence),                                          \
+                                     .tag = (first_bytes),                                         \
+                                     .tag_len = sizeof(first_bytes) - 1,                           \
+                                     __VA_ARGS__}
+
+#define PART(part_name, part_type) {.name = (part_name), .type = KEY_##part_type}
+#define FIXED_PART(byte)           {.name = "", .type = KEY_FIXED, .fixed = (byte)}
+#define CHANNEL_PART               PART("channel", TEXT)
+#define USER_PART                  PART("user", TEXT)
+
+#define AS_NUMBER(meaning) {.type = VALUE_NUMBER, .layout = (meaning)}
+#define AS_MESSAGE(name)   {.type = VALUE_MESSAGE, .message = &weir__##name##__descriptor}
+#define AS_CUSTOM(fields)  {.type = VALUE_CUSTOM, .layout = (fields)}
+
+#define ERASED_FROM(rules) {.action = ERASURE_BY_ENGINE, .level = (rules)}
+#define ERASED_BY(record)  {.action = ERASURE_BY_RECORD, .text = (record)}
+#define EXPIRES(when)      {.action = ERASURE_BY_TIME, .text = (when)}
+#define KEPT(reason)       {.action = ERASURE_NEVER, .text = (reason)}
+
+#endif
