@@ -5,7 +5,7 @@
 
 #include "views/priv.h"
 #include "views/schema/entry.h"
-#include "views/values.h"
+#include "views/schema/tables.h"
 
 struct step {
     struct fold_txn *txn;
@@ -13,16 +13,8 @@ struct step {
     const struct view_migration *migration;
     unsigned n_read;
     uint64_t writes_before;
-    struct view_key next;
+    struct key_bytes next;
 };
-
-static struct view_key progress_key(const struct view_migration *migration)
-{
-    struct view_key k;
-    view_key_begin(&k, '\xff', "migrate");
-    view_key_u8(&k, migration->id);
-    return k;
-}
 
 static size_t count_migrations(const struct view_ops *ops)
 {
@@ -42,9 +34,7 @@ static int visit(void *data, const struct stored_key *kv)
     /* One write is left for the progress. */
     if (s->n_read == MIGRATE_KEYS_MAX ||
         writes - s->writes_before + MIGRATE_WRITES_PER_KEY >= MIGRATE_KEYS_MAX) {
-        s->next.len = 0;
-        view_key_bytes(&s->next, kv->key, kv->key_len);
-        return 1;
+        return key_encode(kv->parts, &s->next) ? 1 : WEIR_ECORRUPT;
     }
     struct stored_key stored = *kv;
     stored.now_ms = s->now_ms;
@@ -57,24 +47,23 @@ static int visit(void *data, const struct stored_key *kv)
 /* 0: it is done now; 1: the step is full; WEIR_ENOTFOUND: it is not pending. */
 static int advance(struct step *s)
 {
-    const struct view_key k = progress_key(s->migration);
+    const struct table_key *progress = KEY(engine_migrations, s->migration->id);
     const struct view_table *table = s->migration->table;
-    const uint8_t *from = NULL;
-    size_t len = 0;
-    int rc = fold_read(s->txn, k.data, k.len, &from, &len);
+    struct cursor from;
+    int rc = view_read(s->txn, progress, &from);
     if (rc != 0) {
         return rc;
     }
     struct decoded_key next;
-    if (len > 0 && !key_decode(table, from, len, &next)) {
+    if (from.len > 0 && !key_decode(table, from.data, from.len, &next)) {
         return WEIR_ECORRUPT;
     }
-    const struct view_range rest = {.prefix = KEY(*table), .from = len > 0 ? &next.key : NULL};
+    const struct view_range rest = {.prefix = KEY(*table), .from = from.len > 0 ? &next.key : NULL};
     rc = view_scan_range(s->txn, rest, visit, s);
     if (rc <= 0) {
-        return rc == 0 ? fold_delete(s->txn, k.data, k.len) : rc;
+        return rc == 0 ? view_delete(s->txn, progress) : rc;
     }
-    rc = fold_put(s->txn, k.data, k.len, s->next.data, s->next.len);
+    rc = view_write(s->txn, progress, s->next.data, s->next.len);
     return rc == 0 ? 1 : rc;
 }
 
@@ -109,9 +98,8 @@ int migrations_begin(const struct view_ops *ops, struct fold_txn *txn, uint32_t 
     int rc = 0;
     for (size_t i = 0; rc == 0 && i < count_migrations(ops); i++) {
         const struct view_migration *m = ops->migrations[i];
-        const struct view_key k = progress_key(m);
         if (m->level > old_level && m->level <= fold_rules(txn)) {
-            rc = fold_put(txn, k.data, k.len, "", 0);
+            rc = view_write(txn, KEY(engine_migrations, m->id), "", 0);
         }
     }
     rc = rc == 0 ? run_step(ops, &s) : rc;
@@ -122,8 +110,7 @@ int migrations_begin(const struct view_ops *ops, struct fold_txn *txn, uint32_t 
 
 int migration_pending(struct fold_txn *txn, const struct view_migration *migration)
 {
-    const struct view_key k = progress_key(migration);
-    return value_find(txn, &k);
+    return view_find(txn, KEY(engine_migrations, migration->id));
 }
 
 /* Results as migration_pending. */

@@ -6,9 +6,7 @@
  * keys in order, and changes at most as many. It is part of the fold, so all nodes do the same.
  *
  * From its level on, the fold writes only the new layout. Readers accept both until the migration
- * is done. The migrations of a view run one after the other, in the order of its list.
- *
- *   FF "migrate" u8 id   the next key to read; empty: the first. Absent when it is done. */
+ * is done. The migrations of a view run one after the other, in the order of its list. */
 #ifndef VIEWS_MIGRATE_H
 #define VIEWS_MIGRATE_H
 

@@ -4,10 +4,7 @@
  *
  * A restored or recovered cluster skips 2^32 offsets. From rules level 9 on, numbers skip with
  * them: a room may have an event whose source was lost, and would take a new one of that number for
- * a repeat.
- *
- *   FF "posted"             u64 number of the newest event
- *   FF "outbox" u64 number  a ChatRecord; the newest OUTBOX_KEPT */
+ * a repeat. */
 #ifndef VIEWS_OUTBOX_H
 #define VIEWS_OUTBOX_H
 

@@ -4,8 +4,8 @@
 
 #include "proto/rules.pb-c.h"
 #include "views/migrate.h"
-
-static const uint8_t level_key[] = {0xff, 'r', 'u', 'l', 'e', 's'};
+#include "views/schema/entry.h"
+#include "views/schema/tables.h"
 
 bool rules_is_record(const struct batch_record *record)
 {
@@ -39,7 +39,7 @@ int rules_fold(const struct view_ops *ops, struct fold_txn *txn, const struct ba
     }
     uint8_t value[4];
     store_be32(value, m->level);
-    int rc = fold_put(txn, level_key, sizeof(level_key), value, sizeof(value));
+    int rc = view_write(txn, KEY(engine_rules), value, sizeof(value));
     if (rc != 0) {
         return rc;
     }
@@ -61,17 +61,16 @@ uint32_t rules_snapshot_writer(struct fold_txn *txn, const struct batch_record *
 
 int rules_load(struct fold_txn *txn, uint32_t *ret_level)
 {
-    const uint8_t *value = NULL;
-    size_t len = 0;
-    int rc = fold_read(txn, level_key, sizeof(level_key), &value, &len);
+    struct cursor value;
+    int rc = view_read(txn, KEY(engine_rules), &value);
     if (rc == WEIR_ENOTFOUND) {
         *ret_level = VIEW_RULES_1;
         return 0;
     }
-    if (rc == 0 && len != 4) {
+    if (rc == 0 && value.len != 4) {
         return WEIR_ECORRUPT;
     }
-    *ret_level = rc == 0 ? load_be32(value) : *ret_level;
+    *ret_level = rc == 0 ? load_be32(value.data) : *ret_level;
     return rc;
 }
 

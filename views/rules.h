@@ -9,8 +9,7 @@
  * (nodes/maintenance/rules.h). Levels above those of the previous release also wait until the
  * upgrade is finalized. Levels never fall.
  *
- * The record: key VIEW_RULES_KEY, value Weir__ViewRules (proto/rules.proto). The engine keeps the
- * level in the partition's state under the key FF "rules", be32; without it the level is 1. */
+ * The record: key VIEW_RULES_KEY, value Weir__ViewRules (proto/rules.proto). */
 #ifndef VIEWS_RULES_H
 #define VIEWS_RULES_H
 

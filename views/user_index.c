@@ -4,9 +4,9 @@
 
 #include "views/name.h"
 #include "views/schema/entry.h"
+#include "views/schema/tables.h"
 #include "views/text.h"
 #include "views/user_slices.h"
-#include "views/values.h"
 
 struct walk {
     struct fold_txn *txn;
@@ -18,24 +18,13 @@ struct walk {
     unsigned left;
 };
 
-static void user_key(struct view_key *k, enum user_index_kind kind, const char *user)
-{
-    view_key_begin(k, '\xff', "user");
-    view_key_u8(k, kind);
-    view_key_text(k, user);
-}
-
 int user_index_set(struct fold_txn *txn, enum user_index_kind kind, const char *user,
                    const char *channel, int64_t number, bool present)
 {
-    struct view_key k;
     if (fold_rules(txn) < USER_INDEX_RULES || user[0] == '\0') {
         return 0;
     }
-    user_key(&k, kind, user);
-    view_key_text(&k, channel);
-    view_key_number(&k, number);
-    return present ? fold_put(txn, k.data, k.len, "", 0) : fold_delete(txn, k.data, k.len);
+    return view_set(txn, KEY(engine_user_index, kind, user, channel, number), present);
 }
 
 int user_index_add(const struct view_migration *migration, const struct stored_key *stored)
@@ -50,13 +39,8 @@ int user_index_add(const struct view_migration *migration, const struct stored_k
 static int visit(void *data, const struct stored_key *kv)
 {
     struct walk *w = data;
-    char channel[NAME_LEN_MAX + 1];
-    struct cursor c = stored_key_rest(kv);
-    text_take(&c, channel, sizeof(channel));
-    int64_t number = (int64_t)cursor_be64(&c);
-    if (!cursor_ok(&c)) {
-        return WEIR_ECORRUPT;
-    }
+    const char *channel = stored_text(kv, "channel");
+    int64_t number = stored_number(kv, "number");
     int rc = w->cb(w->data, channel, number);
     if (rc != 0 || w->place == NULL) {
         return rc;
@@ -69,10 +53,8 @@ static int visit(void *data, const struct stored_key *kv)
 int user_index_scan(struct fold_txn *txn, enum user_index_kind kind, const char *user,
                     user_index_cb cb, void *data)
 {
-    struct view_key k;
-    user_key(&k, kind, user);
     struct walk w = {.cb = cb, .data = data};
-    return fold_scan(txn, k.data, k.len, false, visit, &w);
+    return view_scan(txn, KEY(engine_user_index, kind, user), visit, &w);
 }
 
 static int visit_source(void *data, const struct stored_key *kv)
@@ -90,15 +72,14 @@ static int walk_partition(struct walk *w)
     if (rc != WEIR_ENOTFOUND) {
         return rc == 0 ? view_scan(w->txn, source, visit_source, w) : rc;
     }
-    struct view_key from;
-    user_key(&from, w->index->kind, w->user);
-    size_t prefix_len = from.len;
-    if (w->place != NULL && w->place->channel[0] != '\0') {
-        view_key_text(&from, w->place->channel);
-        view_key_number(&from, w->place->number);
-        view_key_u8(&from, 0); /* the lowest key above it */
+    const struct table_key *all = KEY(engine_user_index, w->index->kind, w->user);
+    if (w->place == NULL || w->place->channel[0] == '\0') {
+        return view_scan(w->txn, all, visit, w);
     }
-    return fold_scan_from(w->txn, from.data, prefix_len, from.data, from.len, false, visit, w);
+    const struct table_key *last =
+        KEY(engine_user_index, w->index->kind, w->user, w->place->channel, w->place->number);
+    const struct view_range rest = {.prefix = all, .from = last, .skip_from = true};
+    return view_scan_range(w->txn, rest, visit, w);
 }
 
 static int walk_if_held(struct views *views, enum view_topic topic, uint32_t partition,

@@ -1,7 +1,5 @@
 /* Indexes from a user to what they have in channels, so that the cost of finding it follows the
- * user's own data. Each partition indexes its own channels. Only for views/.
- *
- *   FF "user" u8 kind, user, channel, u64 number   (empty) */
+ * user's own data. Each partition indexes its own channels. Only for views/. */
 #ifndef VIEWS_USER_INDEX_H
 #define VIEWS_USER_INDEX_H
 
