@@ -1,6 +1,19 @@
 #include "views/effects.h"
 
+#include "proto/chat.pb-c.h"
 #include "views/text.h"
+
+#define UNDOABLE KEPT("the acts of moderators belong to the room, which can undo them")
+
+TABLE(effect_actors, "\377actor\0", "The valid effects of a moderator or of a broadcast, in order.",
+      .key = {CHANNEL_PART, PART("actor", TEXT), PART("ms", U64), PART("offset", U64),
+              PART("target", TEXT)},
+      .with_user = UNDOABLE, .with_channel = ERASED_BY("ChatErase, BroadcastDelete, ClipDelete"));
+TABLE(effect_values, "\377effect\0",
+      "A target's value after a record; offset 0 has its initial value.",
+      .key = {CHANNEL_PART, PART("target", TEXT), PART("offset", U64)},
+      .value = AS_MESSAGE(chat_action), .with_user = UNDOABLE,
+      .with_channel = ERASED_BY("ChatErase"));
 
 static void target_key(struct view_key *k, const struct effect *e)
 {

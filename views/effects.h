@@ -3,16 +3,17 @@
  * A fold notes each effect of a record: the value that it gives to a target, such as one user's
  * ban. A target's state follows from its valid effects. Invalidation removes the effects of one
  * actor in a range and names their targets, which the fold then computes again. It reads only that
- * range. Verdicts of earlier records never change.
- *
- *   FF "effect" scope target u64 offset           the value; at offset 0 the initial one
- *   FF "actor" scope actor u64 ms u64 offset target   (empty) */
+ * range. Verdicts of earlier records never change. */
 #ifndef VIEWS_EFFECTS_H
 #define VIEWS_EFFECTS_H
 
+#include "views/schema/entry.h"
 #include "views/values.h"
 
 #define EFFECT_TARGET_SIZE 256
+
+/* A scope is a channel. Entries of effect_actors refer to those of effect_values. */
+extern const struct view_table effect_actors, effect_values;
 
 struct effect {
     const char *scope, *actor, *target;

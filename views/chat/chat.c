@@ -1,46 +1,4 @@
-/* Keys of a partition (rooms, users and topics are words; strings end with NUL; integers big
- * endian):
- *
- *   'k' room                        room (chat_room_put): what is kept, settings
- *   'm' room u64 offset             item (chat_item_encode): a kept record
- *   'u' room user                   member (chat_member_put): rate, last message, badge and ban
- *                                   of one user
- *   'b' room user                   (empty) index of banned users
- *   'd' room user nonce             u64 offset; as long as its message is kept
- *   'n' room topic u32 partition u64 offset   (empty) notice made; as long as it is kept
- *   'f' room topic u32 partition    u64 highest source offset dropped; at or below it: seen
- *
- * From rules level 6 on, beside those of views/effects.h and views/outbox.h:
- *
- *   'x' room                        ChatExtras
- *   'w' room                        ChatPolicy
- *   'q' room u64 offset             ChatAction: a held message
- *   'l' room u64 offset             ChatAction: an entry of the moderation log
- *   'c' room user u64 offset        (empty) index of the entries about a user
- *   's' room skeleton user          (empty) index of banned users (views/look_alike.h)
- *   'e' room u64 digest             u64 ms; as long as its message is kept
- *   'g' room u64 id                 ChatContest
- *   'p' room user                   ChatStanding
- *   'o' room u64 topic u64 partition   u64 number of the newest copy from that outbox
- *
- * From rules level 7 on (replay.c):
- *
- *   'a' room u64 offset             an item for replays that is no longer among the newest
- *   't' room u64 ms u64 offset      (empty) index of the items for replays
- *   'y' room user u64 offset        u64 offset: the same by user
- *   'v' room u64 step               u64: numbers of messages
- *
- * From rules level 9 on (erasure.c), 'a' and 'y' also have items that were pinned, 'y' also
- * messages without a nonce, and:
- *
- *   'r' room user u64 offset        u64 offset: a log entry with the text of a rejected message
- *   'E' u8 queue u64 ms room u64 offset   (empty) text that was deleted at that time
- *   'N' u8 queue                    u64 ms of the queue's first entry
- *
- * From rules level 11 on, 'm' also has blocks of items (items.h), and 't' runs (replay.c).
- * Messages in blocks need no 'd':
- *
- *   'i' room u64 number             a page of tags (tag_page.h) */
+/* The chat view: its records and its memory. */
 #include <stdlib.h>
 
 #include "base/system/resources.h"
@@ -132,5 +90,6 @@ const struct view_ops chat_view = {
     .close = memory_close,
     .discard = memory_discard,
     .fold = chat_fold,
+    .tables = chat_tables,
     .migrations = chat_migrations,
 };

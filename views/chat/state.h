@@ -6,6 +6,8 @@
 #include "views/chat/block.h"
 #include "views/chat/room.h"
 #include "views/chat/settings.h"
+#include "views/chat/tables.h"
+#include "views/schema/entry.h"
 #include "views/user_index.h"
 #include "views/values.h"
 
