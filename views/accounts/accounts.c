@@ -301,6 +301,7 @@ const struct view_ops accounts_view = {
     .types = types,
     .n_types = sizeof(types) / sizeof(types[0]),
     .fold = accounts_fold,
+    .tables = accounts_tables,
     .migrations = migrations,
 };
 

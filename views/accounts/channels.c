@@ -293,7 +293,8 @@ static int describe_channel(const struct stored_key *s, struct user_index_entry 
     return rc;
 }
 
-const struct user_index account_channels_index = USER_INDEX(CHANNELS, "c", describe_channel);
+const struct user_index account_channels_index =
+    USER_INDEX(CHANNELS, &account_channels, describe_channel);
 
 struct owned {
     struct views *views;

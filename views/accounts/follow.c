@@ -60,8 +60,8 @@ static int index_old_follow(const struct view_migration *migration, const struct
     return index_follower(s->txn, names.owner, names.other, true);
 }
 
-const struct view_migration account_followers_migration = {MIGRATION_FOLLOWERS, VIEW_RULES_9, "f",
-                                                           index_old_follow};
+const struct view_migration account_followers_migration = {MIGRATION_FOLLOWERS, VIEW_RULES_9,
+                                                           &account_follows, index_old_follow};
 
 static int count_read(struct fold_txn *txn, char kind, const char *name, uint64_t *ret_n)
 {

@@ -4,6 +4,8 @@
 
 #include "proto/accounts.pb-c.h"
 #include "views/accounts/accounts.h"
+#include "views/accounts/tables.h"
+#include "views/schema/entry.h"
 #include "views/user_index.h"
 #include "views/values.h"
 

@@ -9,7 +9,8 @@
 #include "base/text/strbuf.h"
 #include "views/accounts/pictures.h"
 #include "views/accounts/private_complete.h"
-#include "views/fold.h"
+#include "views/accounts/tables.h"
+#include "views/schema/entry.h"
 #include "views/text.h"
 #include "views/values.h"
 
@@ -233,6 +234,7 @@ const struct view_ops private_view = {
     .types = types,
     .n_types = sizeof(types) / sizeof(types[0]),
     .fold = private_fold,
+    .tables = private_tables,
 };
 
 /* --- Queries --- */

@@ -135,7 +135,7 @@ static int describe_role(const struct stored_key *s, struct user_index_entry *e)
     return 0;
 }
 
-const struct user_index account_roles_index = USER_INDEX(ROLES, "r", describe_role);
+const struct user_index account_roles_index = USER_INDEX(ROLES, &account_roles, describe_role);
 
 static int remove_one(void *txn, const struct stored_key *kv)
 {

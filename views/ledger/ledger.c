@@ -382,5 +382,6 @@ const struct view_ops ledger_view = {
     .types = types,
     .n_types = sizeof(types) / sizeof(types[0]),
     .fold = ledger_fold,
+    .tables = ledger_tables,
     .migrations = migrations,
 };

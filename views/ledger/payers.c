@@ -64,7 +64,8 @@ static int describe_entry(const struct stored_key *s, struct user_index_entry *r
     return 0;
 }
 
-const struct user_index ledger_payments_index = USER_INDEX(PAYMENTS, "e", describe_entry);
+const struct user_index ledger_payments_index =
+    USER_INDEX(PAYMENTS, &ledger_entries, describe_entry);
 
 struct payer_walk {
     struct views *views;

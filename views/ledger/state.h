@@ -32,6 +32,8 @@
 
 #include "proto/ledger.pb-c.h"
 #include "views/ledger/ledger.h"
+#include "views/ledger/tables.h"
+#include "views/schema/entry.h"
 #include "views/user_index.h"
 #include "views/values.h"
 

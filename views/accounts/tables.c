@@ -1,0 +1,176 @@
+#include "views/accounts/tables.h"
+
+#include <string.h>
+
+#include "base/text/strbuf.h"
+#include "proto/accounts.pb-c.h"
+#include "views/limits/tables.h"
+#include "views/schema/entry.h"
+
+#define NAME_IS_RESERVED KEPT("the name stays reserved")
+#define STAFF_RECORD     KEPT("it is a record of the staff")
+
+/* --- Users --- */
+
+TABLE(account_users, "u", "A user's account.", .key = {PART("user", TAIL)},
+      .value = AS_CUSTOM("display name, u64 created ms, u32 tokens[, credential[, u8 flags]]"),
+      .with_user = ERASED_BY("user_delete"), .exported_as = "account");
+
+TABLE(account_deleted_users, "d", "The name of a user who was deleted.",
+      .key = {PART("user", TAIL)}, .value = AS_CUSTOM("[u8 1: the user's messages are hidden]"),
+      .with_user = NAME_IS_RESERVED);
+
+TABLE(account_tokens, "t", "A log-in or an API token, in the partition of its user.",
+      .key = {PART("token", HASH)},
+      .value = AS_CUSTOM("user, u8 scopes, scope ..., u64 issued ms, u64 expires ms or 0[, name]"),
+      .is_secret = true, .with_user = ERASED_BY("user_delete"),
+      .exported_as = "log_ins_and_tokens");
+
+TABLE(account_tokens_by_user, "i", "An index of account_tokens by user.",
+      .key = {USER_PART, PART("token", HASH)}, .with_user = ERASED_BY("user_delete"));
+
+TABLE(account_invites, "v", "An invitation to sign up, and who has used it.",
+      .key = {PART("code", HASH)}, .value = AS_CUSTOM("u64 expires ms, by, user"),
+      .with_user = STAFF_RECORD);
+
+TABLE(account_subscriptions, "b", "A channel in which the user may have a subscription.",
+      .key = {USER_PART, CHANNEL_PART}, .with_user = KEPT("it indexes the permanent ledger"),
+      .with_channel = KEPT("it indexes the permanent ledger"));
+
+TABLE(account_indexed_partitions, "B",
+      "The partitions of the homes whose older subscriptions are in account_subscriptions.",
+      .value = AS_CUSTOM("128 bytes with a bit for each partition, lowest first"));
+
+/* --- Channels --- */
+
+TABLE(account_channels, "c", "A channel's owner, texts and stream key.",
+      .key = {PART("channel", TAIL)},
+      .value = AS_CUSTOM("owner, u64 created ms, u8 has key, key hash[32], title, category, "
+                         "language, u8 tags, tag ...[, description[, u8 flags]]"),
+      .is_secret = true, .with_user = KEPT("a closed channel names its last owner"),
+      .with_channel = KEPT("the name stays reserved; the texts and the key are erased"),
+      .exported_as = "channel");
+
+TABLE(account_addresses, "Y", "A further address of a channel.", .key = {PART("address", TAIL)},
+      .value = AS_CUSTOM("channel, without NUL"), .with_channel = NAME_IS_RESERVED,
+      .exported_as = "address");
+
+TABLE(account_trash, "T", "A channel that is in the trash.", .key = {PART("channel", TAIL)},
+      .value = AS_CUSTOM("u64 since ms, u64 until ms"), .with_channel = ERASED_BY("channel_close"));
+
+TABLE(account_roles, "r", "A user's role in a channel, or with an empty channel in the cluster.",
+      .key = {CHANNEL_PART, PART("user", TAIL)}, .value = AS_CUSTOM("u8 role, u64 since ms, by"),
+      .with_user = KEPT("the user's own roles are erased, but a role names who gave it"),
+      .with_channel = ERASED_BY("channel_close"), .exported_as = "roles");
+
+/* A scope is "" (the site), CHANNEL, CHANNEL/tSINCE_MS or CHANNEL/bBROADCAST. Its numbers have 16
+ * hex digits. */
+static int channel_of_scope(const struct stored_key *kv, char ret_channel[NAME_LEN_MAX + 1])
+{
+    const char *scope = stored_text(kv, "scope");
+    bool fits = str_copy_n(ret_channel, NAME_LEN_MAX + 1, scope, strcspn(scope, "/"));
+    return fits ? 0 : WEIR_ECORRUPT;
+}
+
+TABLE(account_audiences, "A", "Who may watch the site, a channel or its broadcasts.",
+      .key = {PART("scope", TAIL)},
+      .value = AS_CUSTOM("u8 level, u8 tier, u64 password epoch, u64 address epoch, "
+                         "u8 has broadcast audiences, u64 live since ms, u64 chat from ms, "
+                         "salt[16], hash[32]"),
+      .is_secret = true,
+      .with_channel = KEPT("only an epoch stays, so that signed URLs remain invalid"),
+      .exported_as = "audience", .channel_of = channel_of_scope);
+
+TABLE(account_guests, "G", "A user who is invited to watch.",
+      .key = {PART("scope", TEXT), PART("user", TAIL)}, .value = AS_NUMBER("invited ms"),
+      .with_user = ERASED_FROM(VIEW_RULES_15), .with_channel = ERASED_BY("channel_close"),
+      .exported_as = "audience", .channel_of = channel_of_scope);
+
+/* --- Follows: from rules level 13 on, these only shrink (views/follows/follows.h) --- */
+
+#define UNTIL_MOVED EXPIRES("when the follows have moved to `lifecycle`")
+
+TABLE(account_follows, "f", "A follow from before rules level 13.",
+      .key = {USER_PART, PART("channel", TAIL)}, .value = AS_NUMBER("since ms"),
+      .with_user = ERASED_BY("user_delete"), .with_channel = UNTIL_MOVED, .exported_as = "follows");
+
+TABLE(account_followers, "w", "An index of account_follows by channel.",
+      .key = {CHANNEL_PART, USER_PART}, .with_user = ERASED_BY("user_delete"),
+      .with_channel = UNTIL_MOVED);
+
+TABLE(account_follow_counts, "n", "The number of a user's account_follows.",
+      .key = {PART("user", TAIL)}, .value = AS_NUMBER("channels"),
+      .with_user = ERASED_BY("user_delete"));
+
+TABLE(account_follower_counts, "F", "The number of a channel's account_follows in this partition.",
+      .key = {PART("channel", TAIL)}, .value = AS_NUMBER("followers"), .with_channel = UNTIL_MOVED);
+
+/* --- The staff and the site --- */
+
+TABLE(account_user_suspensions, "s", "Why a user is suspended.", .key = {PART("user", TAIL)},
+      .value = AS_CUSTOM("reason, without NUL"), .with_user = ERASED_BY("user_delete"));
+
+TABLE(account_channel_suspensions, "z", "Why a channel is suspended.",
+      .key = {PART("channel", TAIL)}, .value = AS_CUSTOM("reason, without NUL"),
+      .with_channel = KEPT("a closed channel stays suspended"));
+
+TABLE(account_staff_actions, "a", "The audit log of the staff.", .key = {PART("offset", U64)},
+      .value = AS_MESSAGE(staff_action), .with_user = STAFF_RECORD, .with_channel = STAFF_RECORD);
+
+TABLE(account_setup_done, "S", "The site has had an operator, so the setup code has no effect.",
+      .value = {VALUE_EMPTY});
+
+TABLE(account_site_limits, "L", "The site's limits of retention.",
+      .value = AS_MESSAGE(site_limits));
+
+TABLE(account_restore_state, "H", "The stage of a cluster that was restored from a backup.",
+      .value = AS_MESSAGE(restore_state));
+
+/* --- Relays --- */
+
+TABLE(account_relays, "R", "A relay and the hash of its token.", .key = {PART("relay", TEXT)},
+      .value = AS_MESSAGE(relay_add), .is_secret = true);
+
+TABLE(account_relay_count, "N", "The number of account_relays.", .value = AS_NUMBER("relays"));
+
+TABLE(account_revoked_relays, "X", "The token of a revoked relay.", .key = {PART("token", HASH)});
+
+TABLE(account_trusted_relays, "Q", "A relay that may carry protected channels.",
+      .key = {PART("relay", TEXT)}, .value = AS_NUMBER("always 1"));
+
+TABLE(account_drained_relays, "D", "A relay that viewers should leave.",
+      .key = {PART("relay", TEXT)}, .value = AS_NUMBER("always 1"));
+
+const struct view_table *const accounts_tables[] = {
+    &account_users,
+    &account_deleted_users,
+    &account_tokens,
+    &account_tokens_by_user,
+    &account_invites,
+    &account_subscriptions,
+    &account_indexed_partitions,
+    &account_channels,
+    &account_addresses,
+    &account_trash,
+    &account_roles,
+    &account_audiences,
+    &account_guests,
+    &account_follows,
+    &account_followers,
+    &account_follow_counts,
+    &account_follower_counts,
+    &account_user_suspensions,
+    &account_channel_suspensions,
+    &account_staff_actions,
+    &account_setup_done,
+    &account_site_limits,
+    &account_restore_state,
+    &account_relays,
+    &account_relay_count,
+    &account_revoked_relays,
+    &account_trusted_relays,
+    &account_drained_relays,
+    &account_reservations,
+    &account_reservation_ends,
+    NULL,
+};
