@@ -3,6 +3,7 @@
 #include <assert.h>
 #include <string.h>
 
+#include "base/text/strbuf.h"
 #include "views/values.h"
 
 static bool encode_whole(const struct table_key *key, struct key_bytes *ret_bytes)
@@ -50,19 +51,25 @@ int view_get(struct fold_txn *txn, const struct table_key *key, void *ret_messag
                         ret_message);
 }
 
-int view_get_number(struct fold_txn *txn, const struct table_key *key, int64_t *ret_number)
+int view_read_number(struct fold_txn *txn, const struct table_key *key, int64_t *ret_number)
 {
     struct cursor value;
-    *ret_number = -1;
     int rc = view_read(txn, key, &value);
     if (rc != 0) {
-        return rc == WEIR_ENOTFOUND ? 0 : rc;
+        return rc;
     }
     if (value.len != sizeof(*ret_number)) {
         return WEIR_ECORRUPT;
     }
     *ret_number = (int64_t)load_be64(value.data);
     return 0;
+}
+
+int view_get_number(struct fold_txn *txn, const struct table_key *key, int64_t *ret_number)
+{
+    *ret_number = -1;
+    int rc = view_read_number(txn, key, ret_number);
+    return rc == WEIR_ENOTFOUND ? 0 : rc;
 }
 
 /* --- Writing --- */
@@ -231,6 +238,11 @@ int64_t stored_number(const struct stored_key *kv, const char *part)
     const struct key_value *value = key_find(kv->parts, part);
     assert(value != NULL && value->data == NULL);
     return (int64_t)value->number;
+}
+
+bool stored_name(const struct stored_key *kv, const char *part, char ret_name[NAME_LEN_MAX + 1])
+{
+    return str_copy(ret_name, NAME_LEN_MAX + 1, stored_text(kv, part));
 }
 
 int stored_message(const struct stored_key *kv, void *ret_message)

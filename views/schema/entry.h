@@ -9,9 +9,10 @@
 #include "views/fold.h"
 #include "views/schema/key.h"
 
-/* These three fail with WEIR_ENOTFOUND. */
+/* These four fail with WEIR_ENOTFOUND. */
 int view_find(struct fold_txn *txn, const struct table_key *key);
 int view_read(struct fold_txn *txn, const struct table_key *key, struct cursor *ret_value);
+int view_read_number(struct fold_txn *txn, const struct table_key *key, int64_t *ret_number);
 /* For large values: resets and fills `out`. */
 int view_read_into(struct fold_txn *txn, const struct table_key *key, struct bytes *out);
 /* An absent key gives a message with default values. */
@@ -58,6 +59,8 @@ int view_delete_some(struct fold_txn *txn, const struct table_key *prefix, unsig
 const char *stored_text(const struct stored_key *kv, const char *part);
 const uint8_t *stored_hash(const struct stored_key *kv, const char *part);
 int64_t stored_number(const struct stored_key *kv, const char *part);
+/* Copies a text. False: it is too long for a name. */
+bool stored_name(const struct stored_key *kv, const char *part, char ret_name[NAME_LEN_MAX + 1]);
 int stored_message(const struct stored_key *kv, void *ret_message);
 
 #endif
