@@ -36,10 +36,25 @@ bool record_known(const char *topic)
     return descriptor_of(topic) != NULL;
 }
 
-static void put_message(struct bytes *out, const ProtobufCMessage *message);
+size_t field_size(ProtobufCType type)
+{
+    switch (type) {
+    case PROTOBUF_C_TYPE_UINT32:
+    case PROTOBUF_C_TYPE_INT32:
+    case PROTOBUF_C_TYPE_SINT32:
+    case PROTOBUF_C_TYPE_FIXED32:
+    case PROTOBUF_C_TYPE_ENUM:
+    case PROTOBUF_C_TYPE_BOOL:
+        return sizeof(uint32_t);
+    case PROTOBUF_C_TYPE_BYTES:
+        return sizeof(ProtobufCBinaryData);
+    default:
+        return sizeof(uint64_t); /* pointers too */
+    }
+}
 
 /* Bytes that are not UTF-8 are shown one by one, so the output is always valid JSON. */
-static void put_string(struct bytes *out, const char *text)
+void print_string(struct bytes *out, const char *text)
 {
     const uint8_t *s = (const uint8_t *)text;
     size_t left = strlen(text);
@@ -61,11 +76,11 @@ static void put_string(struct bytes *out, const char *text)
     bytes_put_u8(out, '"');
 }
 
-static void put_hex(struct bytes *out, const ProtobufCBinaryData *data)
+void print_hex(struct bytes *out, const uint8_t *data, size_t len)
 {
     bytes_put_u8(out, '"');
-    for (size_t i = 0; i < data->len; i++) {
-        bytes_printf(out, "%02x", data->data[i]);
+    for (size_t i = 0; i < len; i++) {
+        bytes_printf(out, "%02x", data[i]);
     }
     bytes_put_u8(out, '"');
 }
@@ -73,6 +88,7 @@ static void put_hex(struct bytes *out, const ProtobufCBinaryData *data)
 /* `at` is the field's memory; for repeated fields one element's. */
 static void put_value(struct bytes *out, ProtobufCType type, const void *at)
 {
+    const ProtobufCBinaryData *bytes = at;
     switch (type) {
     case PROTOBUF_C_TYPE_UINT32:
     case PROTOBUF_C_TYPE_FIXED32:
@@ -92,13 +108,13 @@ static void put_value(struct bytes *out, ProtobufCType type, const void *at)
         bytes_printf(out, "%s", *(const protobuf_c_boolean *)at != 0 ? "true" : "false");
         return;
     case PROTOBUF_C_TYPE_STRING:
-        put_string(out, *(const char *const *)at);
+        print_string(out, *(const char *const *)at);
         return;
     case PROTOBUF_C_TYPE_BYTES:
-        put_hex(out, at);
+        print_hex(out, bytes->data, bytes->len);
         return;
     case PROTOBUF_C_TYPE_MESSAGE:
-        put_message(out, *(const ProtobufCMessage *const *)at);
+        print_protobuf(out, *(const ProtobufCMessage *const *)at);
         return;
     default: /* unused in our records */
         bytes_printf(out, "null");
@@ -111,9 +127,8 @@ static void put_repeated(struct bytes *out, const ProtobufCFieldDescriptor *fiel
 {
     bytes_put_u8(out, '[');
     for (size_t i = 0; i < n; i++) {
-        /* The records' repeated fields are strings and messages: arrays of pointers. */
         bytes_printf(out, "%s", i == 0 ? "" : ",");
-        put_value(out, field->type, elements + i * sizeof(void *));
+        put_value(out, field->type, elements + i * field_size(field->type));
     }
     bytes_put_u8(out, ']');
 }
@@ -128,7 +143,7 @@ static bool is_set(const ProtobufCMessage *message, const ProtobufCFieldDescript
            *(const void *const *)(const void *)(base + field->offset) != NULL;
 }
 
-static void put_message(struct bytes *out, const ProtobufCMessage *message)
+void print_protobuf(struct bytes *out, const ProtobufCMessage *message)
 {
     const uint8_t *base = (const uint8_t *)message;
     const char *separator = "";
@@ -162,7 +177,7 @@ int record_print(const char *topic, const void *value, size_t len, struct bytes 
         return WEIR_ECORRUPT;
     }
     size_t before = out->len;
-    put_message(out, message);
+    print_protobuf(out, message);
     protobuf_c_message_free_unpacked(message, NULL);
     if (bytes_error(out) != 0) {
         out->len = before;

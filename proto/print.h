@@ -3,6 +3,7 @@
 #ifndef PROTO_PRINT_H
 #define PROTO_PRINT_H
 
+#include <protobuf-c/protobuf-c.h>
 #include <stdbool.h>
 
 #include "base/bytes.h"
@@ -15,5 +16,13 @@ bool record_known(const char *topic);
  * unknown topic; WEIR_ECORRUPT: not a record of it; errors of `out`. On failure `out` is
  * unchanged. */
 int record_print(const char *topic, const void *value, size_t len, struct bytes *out);
+
+/* Each appends one JSON value in the same way. Errors stick in `out`. */
+void print_protobuf(struct bytes *out, const ProtobufCMessage *message);
+void print_string(struct bytes *out, const char *text);
+void print_hex(struct bytes *out, const uint8_t *data, size_t len);
+
+/* The size of an element of a repeated field in memory. */
+size_t field_size(ProtobufCType type);
 
 #endif

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "nodes/runtime/legacy/routes.h"
+#include "proto/print.h"
 
 static bool is_map(const ProtobufCFieldDescriptor *field)
 {
@@ -13,21 +14,6 @@ static bool is_map(const ProtobufCFieldDescriptor *field)
 }
 
 /* --- Writing --- */
-
-static size_t size_of(ProtobufCType type)
-{
-    switch (type) {
-    case PROTOBUF_C_TYPE_UINT32:
-    case PROTOBUF_C_TYPE_INT32:
-    case PROTOBUF_C_TYPE_ENUM:
-    case PROTOBUF_C_TYPE_BOOL:
-        return sizeof(uint32_t);
-    case PROTOBUF_C_TYPE_BYTES:
-        return sizeof(ProtobufCBinaryData);
-    default:
-        return sizeof(uint64_t); /* pointers too */
-    }
-}
 
 static json_t *json_of_value(ProtobufCType type, const void *at)
 {
@@ -84,7 +70,7 @@ static json_t *json_of_field(const ProtobufCMessage *message, const ProtobufCFie
     size_t n = *(const size_t *)member_at(message, field->quantifier_offset);
     json_t *list = is_map(field) ? json_object() : json_array();
     for (size_t i = 0; i < n; i++) {
-        json_t *item = json_of_value(field->type, items + i * size_of(field->type));
+        json_t *item = json_of_value(field->type, items + i * field_size(field->type));
         if (add_item(list, item) != 0) {
             json_decref(list);
             return NULL;

@@ -76,6 +76,20 @@ static void record_print__shows_repeated_messages_and_signed_numbers(void **stat
            "{\"account\":\"user:bob\",\"amount_minor\":250}]}");
 }
 
+static void record_print__shows_repeated_fields_of_any_size(void **state)
+{
+    (void)state;
+    struct bytes out;
+    Weir__ChatUndo undo = WEIR__CHAT_UNDO__INIT;
+    undo.n_changes = 2;
+    undo.changes = (ProtobufCBinaryData[]){{1, (uint8_t[]){1}}, {2, (uint8_t[]){2, 3}}};
+    bytes_init(&out, 4096);
+    print_protobuf(&out, &undo.base);
+    bytes_put_u8(&out, 0);
+    assert_non_null(strstr((const char *)out.data, "[\"01\",\"0203\"]"));
+    bytes_close(&out);
+}
+
 static void record_print__shows_ids_in_hex(void **state)
 {
     (void)state;
@@ -110,6 +124,7 @@ int main(void)
         cmocka_unit_test(record_print__shows_only_the_set_field_of_a_oneof),
         cmocka_unit_test(record_print__is_valid_json_for_any_string),
         cmocka_unit_test(record_print__shows_repeated_messages_and_signed_numbers),
+        cmocka_unit_test(record_print__shows_repeated_fields_of_any_size),
         cmocka_unit_test(record_print__shows_ids_in_hex),
         cmocka_unit_test(record_print__refuses_other_topics_and_malformed_records),
     };
