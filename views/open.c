@@ -8,6 +8,7 @@
 #include "views/accounts/private_complete.h"
 #include "views/priv.h"
 #include "views/rules.h"
+#include "views/schema/walk.h"
 #include "views/store/folder.h"
 #include "views/store/notes.h"
 
@@ -28,14 +29,14 @@ static void meta_key(uint8_t key[META_KEY_SIZE], enum view_topic topic)
     key[6] = (uint8_t)topic;
 }
 
-static int meta_read(struct views *views, enum view_topic topic, uint32_t *ret_version,
+static int meta_read(struct view_store *store, enum view_topic topic, uint32_t *ret_version,
                      uint32_t *ret_partitions, struct error *err)
 {
     uint8_t key[META_KEY_SIZE];
     meta_key(key, topic);
     struct bytes b;
     bytes_init(&b, 64);
-    int rc = view_store_get(views->store, key, sizeof(key), &b, err);
+    int rc = view_store_get(store, key, sizeof(key), &b, err);
     if (rc == 0 && b.len == 8) {
         *ret_version = load_le32(b.data);
         *ret_partitions = load_le32(b.data + 4);
@@ -46,6 +47,13 @@ static int meta_read(struct views *views, enum view_topic topic, uint32_t *ret_v
     }
     bytes_close(&b);
     return rc;
+}
+
+int stored_partitions(struct view_store *store, enum view_topic topic, uint32_t *ret_n,
+                      struct error *err)
+{
+    uint32_t version = 0;
+    return meta_read(store, topic, &version, ret_n, err);
 }
 
 /* Resets the topic's state, with n partitions. */
@@ -88,8 +96,10 @@ void view_forget_target(struct view_partition *p)
 }
 
 /* Keys without an offset are those of an unfinished load (views/snapshot/load.h). */
-static int wipe_leftovers(struct view_partition *p, const uint8_t *prefix, struct error *err)
+static int wipe_leftovers(struct view_partition *p, struct error *err)
 {
+    uint8_t prefix[VIEW_PREFIX_SIZE];
+    view_prefix(prefix, p->topic, p->partition);
     struct view_cursor *c = view_cursor_new(p->views->store, prefix, VIEW_PREFIX_SIZE);
     if (c == NULL) {
         return error_set(err, WEIR_ENOMEM, "views: cursor");
@@ -101,19 +111,30 @@ static int wipe_leftovers(struct view_partition *p, const uint8_t *prefix, struc
     return rc == 0 && has_keys ? view_wipe(p, err) : rc;
 }
 
-int view_partition_load(struct view_partition *p, struct error *err)
+int stored_offset(struct view_store *store, enum view_topic topic, uint32_t partition,
+                  int64_t *ret_offset, struct error *err)
 {
-    int64_t was_next = p->next;
     uint8_t prefix[VIEW_PREFIX_SIZE];
-    view_prefix(prefix, p->topic, p->partition);
+    view_prefix(prefix, topic, partition);
     struct bytes b;
     bytes_init(&b, 64);
-    int rc = view_store_get(p->views->store, prefix, sizeof(prefix), &b, err);
+    int rc = view_store_get(store, prefix, sizeof(prefix), &b, err);
     if (rc == 0 && b.len != 8) {
         rc = error_set(err, WEIR_ECORRUPT, "views: offset of %zu bytes", b.len);
     }
+    if (rc == 0) {
+        *ret_offset = (int64_t)load_le64(b.data);
+    }
+    bytes_close(&b);
+    return rc;
+}
+
+int view_partition_load(struct view_partition *p, struct error *err)
+{
+    int64_t was_next = p->next, next = 0;
+    int rc = stored_offset(p->views->store, p->topic, p->partition, &next, err);
     if (rc == 0 || rc == WEIR_ENOTFOUND) {
-        p->next = rc == 0 ? (int64_t)load_le64(b.data) : 0;
+        p->next = next;
         if (p->next != was_next || p->next == 0) {
             view_forget_target(p);
         }
@@ -121,9 +142,8 @@ int view_partition_load(struct view_partition *p, struct error *err)
             stop_clear(p);
         }
         p->results_from = p->next;
-        rc = rc == 0 ? 0 : wipe_leftovers(p, prefix, err);
+        rc = rc == 0 ? 0 : wipe_leftovers(p, err);
     }
-    bytes_close(&b);
     if (p->topic == VIEW_PRIVATE) {
         private_complete_load(p->views);
     }
@@ -231,7 +251,7 @@ static int topic_load(struct views *views, enum view_topic topic, struct error *
             return rc;
         }
     }
-    int rc = meta_read(views, topic, &version, &n, err);
+    int rc = meta_read(views->store, topic, &version, &n, err);
     if (rc != 0) {
         return rc;
     }

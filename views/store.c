@@ -253,6 +253,9 @@ static int store_check_format(struct view_store *s, struct error *err)
     if (!empty) {
         return error_set(err, WEIR_ECORRUPT, "views: store has keys but no format");
     }
+    if (s->is_read_only) {
+        return 0;
+    }
     uint8_t v[4];
     store_le32(v, VIEW_STORE_FORMAT);
     view_store_put(s, format_key, sizeof(format_key), v, sizeof(v));
@@ -321,6 +324,25 @@ int view_store_open(const char *dir, struct view_store **ret_store, bool *ret_re
     return 0;
 }
 
+int view_store_open_read_only(const char *dir, struct view_store **ret_store, struct error *err)
+{
+    char *text = NULL;
+    struct view_store *s = store_new();
+    if (s == NULL) {
+        return error_set(err, WEIR_ENOMEM, "views: store");
+    }
+    s->is_read_only = true;
+    rocksdb_options_set_create_if_missing(s->options, 0);
+    s->db = rocksdb_open_for_read_only(s->options, dir, 0, &text);
+    int rc = text != NULL ? store_error(err, dir, text) : store_check_format(s, err);
+    if (rc != 0) {
+        store_free(s);
+        return rc;
+    }
+    *ret_store = s;
+    return 0;
+}
+
 static void drop_written_buffer(struct view_store *s)
 {
     if (s->writer.buffer == NULL) {
@@ -365,7 +387,9 @@ void view_store_close(struct view_store *s)
     if (buffers_write(s) != 0) {
         log_warn("view_store_flush_failed", "error=\"%s\"", s->writer.error.text);
     }
-    rocksdb_flush(s->db, s->flush_now, &text);
+    if (!s->is_read_only) {
+        rocksdb_flush(s->db, s->flush_now, &text);
+    }
     if (text != NULL) {
         log_warn("view_store_flush_failed", "error=\"%s\"", text);
         rocksdb_free(text);

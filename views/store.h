@@ -33,6 +33,8 @@ void view_store_set_cache_bytes(size_t bytes);
  * again (*ret_rebuilt, may be NULL). WEIR_EBUSY: another process has it open. */
 int view_store_open(const char *dir, struct view_store **ret_store, bool *ret_rebuilt,
                     struct error *err);
+/* Sees what has been flushed so far, and changes no file. Another process may have it open. */
+int view_store_open_read_only(const char *dir, struct view_store **ret_store, struct error *err);
 /* Flushes first, so that nothing must be folded again. May be NULL. */
 void view_store_close(struct view_store *s);
 

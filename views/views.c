@@ -405,5 +405,7 @@ void views_read_end(struct fold_txn *txn)
 
 void views_flush(struct views *views)
 {
-    view_store_flush(views->store);
+    if (views->store != NULL) {
+        view_store_flush(views->store);
+    }
 }

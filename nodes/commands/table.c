@@ -3,6 +3,7 @@
 
 #include "clients/cli/recording/upload.h"
 #include "nodes/commands/cluster/locate.h"
+#include "nodes/commands/views/views.h"
 
 const struct cli_group cli_groups[] = {
     {"init", "create a site on this machine, and start it", CLI_ONLY(cli_init_command)},
@@ -28,6 +29,7 @@ const struct cli_group cli_groups[] = {
     {"https", "a certificate for the site", CLI_ONLY(cli_https_command)},
     {"restore", "create a cluster from a backup", CLI_ONLY(cli_restore_command)},
     {"replay", "fold the log again and compare", CLI_ONLY(cli_replay_command)},
+    {"views", "the tables that a node stores", cli_views_commands},
     {"manual", "write the manual pages", CLI_ONLY(cli_manual_command)},
     {"completion", "print the completion script for bash", CLI_ONLY(cli_completion_command)},
     {0},

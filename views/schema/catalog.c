@@ -17,6 +17,20 @@ const struct view_table *schema_table(enum view_topic topic, size_t index)
     return NULL;
 }
 
+size_t schema_index(enum view_topic topic, const struct view_table *table)
+{
+    const struct view_table *const *lists[] = {view_ops_all[topic]->tables, engine_tables};
+    size_t index = 0;
+    for (size_t i = 0; i < sizeof(lists) / sizeof(lists[0]); i++) {
+        for (const struct view_table *const *other = lists[i]; *other != NULL; other++, index++) {
+            if (*other == table) {
+                return index;
+            }
+        }
+    }
+    return SCHEMA_TABLES_MAX;
+}
+
 static bool decode_in(const struct view_table *const *tables, const uint8_t *data, size_t len,
                       struct decoded_key *ret_key)
 {

@@ -4,8 +4,12 @@
 
 #include "views/fold.h"
 
+#define SCHEMA_TABLES_MAX 128 /* of a topic */
+
 /* The view's own tables in their order, and then the engine's. NULL: `index` is behind the last. */
 const struct view_table *schema_table(enum view_topic topic, size_t index);
+/* The table's index. SCHEMA_TABLES_MAX: it is not in the topic. */
+size_t schema_index(enum view_topic topic, const struct view_table *table);
 
 /* Finds the table of a stored key, as key_decode. False: the topic has no such table. */
 bool schema_decode(enum view_topic topic, const uint8_t *data, size_t len,

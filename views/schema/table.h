@@ -34,6 +34,8 @@ struct key_part {
     const char *name;
     enum key_type type;
     uint8_t fixed;
+    bool is_id;     /* a random number, which is printed in hex */
+    bool is_secret; /* it is never printed */
 };
 
 enum value_type { VALUE_EMPTY, VALUE_NUMBER, VALUE_MESSAGE, VALUE_CUSTOM };
@@ -92,9 +94,12 @@ struct view_table {
                                      __VA_ARGS__}
 
 #define PART(part_name, part_type) {.name = (part_name), .type = KEY_##part_type}
-#define FIXED_PART(byte)           {.name = "", .type = KEY_FIXED, .fixed = (byte)}
-#define CHANNEL_PART               PART("channel", TEXT)
-#define USER_PART                  PART("user", TEXT)
+#define SECRET_PART(part_name, part_type)                                                          \
+    {.name = (part_name), .type = KEY_##part_type, .is_secret = true}
+#define ID_PART(part_name) {.name = (part_name), .type = KEY_U64, .is_id = true}
+#define FIXED_PART(byte)   {.name = "", .type = KEY_FIXED, .fixed = (byte)}
+#define CHANNEL_PART       PART("channel", TEXT)
+#define USER_PART          PART("user", TEXT)
 
 #define AS_NUMBER(meaning) {.type = VALUE_NUMBER, .layout = (meaning)}
 #define AS_MESSAGE(name)   {.type = VALUE_MESSAGE, .message = &weir__##name##__descriptor}

@@ -9,6 +9,7 @@
 
 struct view_store {
     rocksdb_t *db;
+    bool is_read_only;
     rocksdb_options_t *options;
     rocksdb_readoptions_t *read;
     rocksdb_writeoptions_t *write;

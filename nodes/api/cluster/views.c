@@ -80,6 +80,12 @@ static void get_views(struct api_request *req)
     api_error(req, 404, "not_found", "no such topic and partition");
 }
 
+static void flush_views(struct api_request *req)
+{
+    views_flush(req->views);
+    reply_offsets(req);
+}
+
 /* Browsers refuse a host that the certificate does not name. Only the one of `weir https` is known
  * to be the same on all nodes. */
 static bool serves_https(const struct node *node, const struct config_node *n)
@@ -138,5 +144,7 @@ const struct endpoint api_views[] = {
     API_ROW("GET", "/internal/views", API_OPERATOR, AT_ANY, UNCACHED, get_views,
             "topic?, partition?", "object",
             "offsets of this node's views; with a partition also its hash"),
+    API_ROW("POST", "/internal/views/flush", API_OPERATOR, AT_ANY, NO_PURGE, flush_views, "",
+            "object", "starts to write this node's views to disk; their offsets"),
     {0},
 };
