@@ -51,10 +51,10 @@ int view_get(struct fold_txn *txn, const struct table_key *key, void *ret_messag
                         ret_message);
 }
 
-int view_read_number(struct fold_txn *txn, const struct table_key *key, int64_t *ret_number)
+static int read_number(struct fold_txn *txn, const struct key_bytes *k, int64_t *ret_number)
 {
     struct cursor value;
-    int rc = view_read(txn, key, &value);
+    int rc = fold_read(txn, k->data, k->len, &value.data, &value.len);
     if (rc != 0) {
         return rc;
     }
@@ -63,6 +63,12 @@ int view_read_number(struct fold_txn *txn, const struct table_key *key, int64_t 
     }
     *ret_number = (int64_t)load_be64(value.data);
     return 0;
+}
+
+int view_read_number(struct fold_txn *txn, const struct table_key *key, int64_t *ret_number)
+{
+    struct key_bytes k;
+    return encode_whole(key, &k) ? read_number(txn, &k, ret_number) : WEIR_ENOTFOUND;
 }
 
 int view_get_number(struct fold_txn *txn, const struct table_key *key, int64_t *ret_number)
@@ -128,6 +134,20 @@ int view_append(struct fold_txn *txn, const struct table_key *key, const void *d
 {
     struct key_bytes k;
     return encode_whole(key, &k) ? fold_append(txn, k.data, k.len, data, len) : WEIR_ETOOBIG;
+}
+
+int view_update_number(struct fold_txn *txn, const struct table_key *key,
+                       int64_t (*next)(void *data, int64_t number), void *data)
+{
+    struct key_bytes k;
+    uint8_t value[8];
+    int64_t number = -1;
+    int rc = encode_whole(key, &k) ? read_number(txn, &k, &number) : WEIR_ETOOBIG;
+    if (rc != 0 && rc != WEIR_ENOTFOUND) {
+        return rc;
+    }
+    store_be64(value, (uint64_t)next(data, number));
+    return fold_replace(txn, k.data, k.len, value, sizeof(value));
 }
 
 /* --- Scans --- */

@@ -28,11 +28,14 @@ int view_put_number(struct fold_txn *txn, const struct table_key *key, int64_t n
 /* Adds or deletes an entry of a table without values. */
 int view_set(struct fold_txn *txn, const struct table_key *key, bool present);
 int view_delete(struct fold_txn *txn, const struct table_key *key);
-/* These two are faster for entries that change with most records. Only in a buffered view.
+/* These three are faster for entries that change with most records. Only in a buffered view.
  * A NULL value deletes the entry. */
 int view_replace(struct fold_txn *txn, const struct table_key *key, const void *value, size_t len);
 /* An absent entry counts as empty. Returns the value's new length, or an error. */
 int view_append(struct fold_txn *txn, const struct table_key *key, const void *data, size_t len);
+/* Replaces a number by the result of `next`. An absent entry counts as -1. */
+int view_update_number(struct fold_txn *txn, const struct table_key *key,
+                       int64_t (*next)(void *data, int64_t number), void *data);
 
 /* --- Scans ---
  *
