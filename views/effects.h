@@ -25,7 +25,7 @@ int effects_note(struct fold_txn *txn, const struct effect *e, const ProtobufCMe
                  const ProtobufCMessage *value);
 /* For a target that exists only by this record, and so needs no values. */
 int effects_create(struct fold_txn *txn, const struct effect *e);
-/* The valid values of a target, newest first, as fold_scan. */
+/* The valid values of a target, newest first, as view_scan. */
 int effects_of(struct fold_txn *txn, const struct effect *e, fold_iter_cb cb, void *data);
 
 struct effect_range {
@@ -38,8 +38,6 @@ typedef int (*effect_cb)(void *data, const struct effect *e);
 /* Newest first. 0: the range is empty now; 1: effects are left; or an error. */
 int effects_invalidate(struct fold_txn *txn, const struct effect_range *range, effect_cb cb,
                        void *data);
-/* All keys of a scope, as fold_scan, in an order in which they can be deleted. */
-int effects_scan_scope(struct fold_txn *txn, const char *scope, fold_iter_cb cb, void *data);
 /* Only reads. A non-zero result of cb ends the walk and is returned. */
 int effects_each(struct fold_txn *txn, const struct effect_range *range, effect_cb cb, void *data);
 

@@ -6,7 +6,7 @@
  *     u64 offset
  *     u32 tag    of its nonce (nonces.h); 0: it has none, or the nonce has a key
  *     u32 length
- *     the item (state.c)
+ *     the item (tables.c)
  *
  * Integers are big endian. The checksums are those of the store and of snapshots. */
 #ifndef VIEWS_CHAT_BLOCK_H

@@ -43,26 +43,17 @@ int chat_standing_get(struct fold_txn *txn, const char *room, const char *user,
                       Weir__ChatStanding **ret_standing)
 {
     Weir__ChatContest *c = NULL;
-    struct view_key k;
-    chat_key_named(&k, 'p', room, user);
-    int rc = value_get(txn, &k, &weir__chat_standing__descriptor, ret_standing);
+    int rc = view_get(txn, KEY(chat_points, room, user), ret_standing);
     Weir__ChatStanding *s = *ret_standing;
     if (rc != 0 || s->stake == NULL || s->settled) {
         return rc;
     }
-    rc = chat_contest_get(txn, room, s->stake->id, &c);
+    rc = view_get(txn, KEY(chat_contests, room, s->stake->id), &c);
     if (rc == 0 && !chat_contest_is_undecided(c)) {
         s->points += payout(c, s->stake);
         s->settled = true;
     }
     return rc;
-}
-
-static int standing_put(struct chat_fold *f, const char *user, const Weir__ChatStanding *s)
-{
-    struct view_key k;
-    chat_key_named(&k, 'p', f->room, user);
-    return value_put(f->txn, &k, &s->base);
 }
 
 /* The standing of a user who may take part. */
@@ -88,14 +79,7 @@ int chat_fold_watch(struct chat_fold *f, const Weir__ChatWatch *m)
     }
     s->earned_ms = f->now_ms;
     s->points += CHAT_WATCH_POINTS;
-    return standing_put(f, m->user, s);
-}
-
-static int contest_put(struct chat_fold *f, const Weir__ChatContest *c)
-{
-    struct view_key k;
-    chat_key_numbered(&k, 'g', f->room, c->id);
-    return value_put(f->txn, &k, &c->base);
+    return view_put(f->txn, KEY(chat_points, f->room, m->user), &s->base);
 }
 
 static int contest_show(struct chat_fold *f, const Weir__ChatContest *c)
@@ -104,7 +88,7 @@ static int contest_show(struct chat_fold *f, const Weir__ChatContest *c)
     chat_draft(&d, f->room, CHAT_BODY(CONTEST));
     d.contest = *c;
     d.contest.changed = false;
-    int rc = contest_put(f, &d.contest);
+    int rc = view_put(f->txn, KEY(chat_contests, f->room, c->id), &d.contest.base);
     return rc == 0 ? chat_show(f, &d.record) : rc;
 }
 
@@ -124,12 +108,12 @@ int chat_fold_contest(struct chat_fold *f, const Weir__ChatContest *m)
     Weir__ChatContest c = *m, *previous = NULL;
     Weir__ChatExtras *x = NULL;
     int64_t zeros[CHAT_OPTIONS_MAX] = {0};
-    int rc = contest_valid(m) ? chat_extras_get(f->txn, f->room, &x) : VERDICT_MALFORMED;
+    int rc = contest_valid(m) ? view_get(f->txn, KEY(chat_extras, f->room), &x) : VERDICT_MALFORMED;
     if (rc != 0) {
         return rc;
     }
     int64_t *newest = is(m->kind, "poll") ? &x->poll : &x->prediction;
-    rc = chat_contest_get(f->txn, f->room, *newest, &previous);
+    rc = view_get(f->txn, KEY(chat_contests, f->room, *newest), &previous);
     if (rc != 0 || chat_contest_is_undecided(previous)) {
         return rc != 0 ? rc : VERDICT_EXISTS;
     }
@@ -139,7 +123,7 @@ int chat_fold_contest(struct chat_fold *f, const Weir__ChatContest *m)
     c.votes = c.points = zeros;
     c.n_votes = c.n_points = m->n_options;
     c.winner = 0;
-    rc = chat_extras_put(f->txn, f->room, x);
+    rc = view_put(f->txn, KEY(chat_extras, f->room), &x->base);
     return rc == 0 ? contest_show(f, &c) : rc;
 }
 
@@ -149,7 +133,7 @@ int chat_fold_vote(struct chat_fold *f, const Weir__ChatVote *m)
     Weir__ChatContest *c = NULL;
     Weir__ChatVote vote = *m;
     int rc = participant(f, m->user, &s);
-    rc = rc == 0 ? chat_contest_get(f->txn, f->room, m->id, &c) : rc;
+    rc = rc == 0 ? view_get(f->txn, KEY(chat_contests, f->room, m->id), &c) : rc;
     if (rc != 0) {
         return rc;
     }
@@ -174,8 +158,8 @@ int chat_fold_vote(struct chat_fold *f, const Weir__ChatVote *m)
     c->votes[m->option]++;
     c->points[m->option] += m->points;
     c->changed = true;
-    rc = standing_put(f, m->user, s);
-    return rc == 0 ? contest_put(f, c) : rc;
+    rc = view_put(f->txn, KEY(chat_points, f->room, m->user), &s->base);
+    return rc == 0 ? view_put(f->txn, KEY(chat_contests, f->room, c->id), &c->base) : rc;
 }
 
 int chat_fold_decide(struct chat_fold *f, const Weir__ChatDecide *m)
@@ -187,7 +171,7 @@ int chat_fold_decide(struct chat_fold *f, const Weir__ChatDecide *m)
         !(resolves || is(m->status, "closed") || is(m->status, "cancelled"))) {
         return VERDICT_MALFORMED;
     }
-    int rc = chat_contest_get(f->txn, f->room, m->id, &c);
+    int rc = view_get(f->txn, KEY(chat_contests, f->room, m->id), &c);
     rc = rc == 0 ? chat_standing_get(f->txn, f->room, m->by, &s) : rc;
     if (rc != 0 || c->id == 0) {
         return rc != 0 ? rc : VERDICT_NOT_FOUND;
@@ -214,7 +198,7 @@ int chat_fold_decide(struct chat_fold *f, const Weir__ChatDecide *m)
 int chat_fold_tally(struct chat_fold *f, const Weir__ChatTally *m)
 {
     Weir__ChatContest *c = NULL;
-    int rc = chat_contest_get(f->txn, f->room, m->id, &c);
+    int rc = view_get(f->txn, KEY(chat_contests, f->room, m->id), &c);
     if (rc != 0 || !is(c->status, "open") || (takes_votes(c, f->now_ms) && !c->changed)) {
         return rc != 0 ? rc : chat_refuse(f, VERDICT_DUPLICATE, -1);
     }

@@ -1,5 +1,4 @@
 /* Finds and removes the parts of a replay that no recording has. */
-#include <string.h>
 #include <sys/param.h>
 
 #include "views/chat/fold.h"
@@ -32,9 +31,11 @@ static int drop_item(void *data, int64_t ms, int64_t offset)
     if (rc != 0) {
         return rc == WEIR_ENOTFOUND ? 0 : rc;
     }
-    bool is_pinned = (item.flags & CHAT_PINNED) != 0, stays = is_pinned || place.key.data[0] != 'a';
+    bool is_pinned = (item.flags & CHAT_PINNED) != 0;
+    bool stays = is_pinned || place.table == &chat_items;
     item.flags &= (uint8_t)~CHAT_REPLAYED;
-    rc = stays ? chat_item_rewrite(f, &item) : fold_delete(f->txn, place.key.data, place.key.len);
+    rc = stays ? chat_item_rewrite(f, &item)
+               : view_delete(f->txn, KEY(chat_old_items, f->room, offset));
     if (rc != 0 || is_pinned || (stays && chat_needs_author_index(f, &item))) {
         return rc;
     }
@@ -44,37 +45,35 @@ static int drop_item(void *data, int64_t ms, int64_t offset)
 static int drop_entry(void *data, const struct stored_key *kv)
 {
     const struct dropping *d = data;
-    if ((int64_t)load_be64(kv->key + kv->key_len - 16) / CHAT_STEP_MS != d->step) {
+    if (stored_number(kv, "ms") / CHAT_STEP_MS != d->step) {
         return 1;
     }
     int rc = chat_run_each(kv, false, drop_item, d->f);
-    return rc == 0 ? fold_delete(d->f->txn, kv->key, kv->key_len) : rc;
+    return rc == 0 ? view_delete(d->f->txn, kv->parts) : rc;
 }
 
 static int drop_step(void *data, const struct stored_key *kv)
 {
     struct dropping *d = data;
     struct fold_txn *txn = d->f->txn;
-    struct view_key k;
-    d->step = stored_key_number(kv);
+    d->step = stored_number(kv, "step");
     if (d->step < 0 || d->step >= d->end_step ||
         fold_writes(txn) - d->writes_before + WRITES_PER_STEP > CHAT_WRITES_MAX) {
         return 1;
     }
-    chat_key_numbered(&k, 't', d->f->room, d->step * CHAT_STEP_MS);
-    int rc = fold_scan_from(txn, k.data, k.len - 8, k.data, k.len, false, drop_entry, d);
-    return rc >= 0 ? fold_delete(txn, kv->key, kv->key_len) : rc;
+    int64_t from_ms = d->step * CHAT_STEP_MS;
+    int rc = chat_scan_from(txn, KEY(chat_replay_times, d->f->room, from_ms), drop_entry, d);
+    return rc >= 0 ? view_delete(txn, kv->parts) : rc;
 }
 
 int chat_fold_drop_replay(struct chat_fold *f, const Weir__ChatDropReplay *m)
 {
     struct dropping d = {f, fold_writes(f->txn), m->to_ms / CHAT_STEP_MS, 0};
-    struct view_key k;
     if (m->from_ms < 0 || m->to_ms < m->from_ms) {
         return VERDICT_MALFORMED;
     }
-    chat_key_numbered(&k, 'v', f->room, first_whole_step(m->from_ms));
-    int rc = fold_scan_from(f->txn, k.data, k.len - 8, k.data, k.len, false, drop_step, &d);
+    int64_t first = first_whole_step(m->from_ms);
+    int rc = chat_scan_from(f->txn, KEY(chat_replay_steps, f->room, first), drop_step, &d);
     if (rc < 0) {
         return rc;
     }
@@ -85,16 +84,15 @@ int chat_fold_drop_replay(struct chat_fold *f, const Weir__ChatDropReplay *m)
 
 static int take_room(void *room, const struct stored_key *kv)
 {
-    struct cursor c = stored_key_rest(kv);
-    text_take(&c, room, NAME_LEN_MAX + 1);
-    return cursor_ok(&c) ? 1 : WEIR_ECORRUPT;
+    return stored_name(kv, "channel", room) ? 1 : WEIR_ECORRUPT;
 }
 
 int chat_replay_next_room(struct views *views, uint32_t partition, char room[NAME_LEN_MAX + 1])
 {
-    struct view_key from = view_key_of('v', room, strlen(room));
-    view_key_u8(&from, 1); /* above the NUL that ends this name */
-    int rc = views_scan(views, VIEW_CHAT, partition, &from, 1, false, take_room, room);
+    const struct view_range later = {.prefix = KEY(chat_replay_steps),
+                                     .from = KEY(chat_replay_steps, room, UINT64_MAX),
+                                     .skip_from = true};
+    int rc = views_scan_range(views, VIEW_CHAT, partition, later, take_room, room);
     return rc == 0 ? WEIR_ENOTFOUND : MIN(rc, 0);
 }
 

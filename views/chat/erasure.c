@@ -25,13 +25,6 @@ static bool is_full(const struct erasing *e)
 
 /* --- Indexes by author --- */
 
-static void key_of_author(struct view_key *k, char kind, const char *room, const char *user,
-                          int64_t offset)
-{
-    chat_key_named(k, kind, room, user);
-    view_key_number(k, offset);
-}
-
 int chat_note_writer(struct chat_fold *f, const char *user)
 {
     return chat_erases(f) ? user_index_set(f->txn, INDEX_WRITERS, user, f->room, 0, true) : 0;
@@ -45,10 +38,9 @@ bool chat_needs_author_index(const struct chat_fold *f, const struct chat_item *
 
 int chat_author_index(struct chat_fold *f, const struct chat_item *item, bool present)
 {
-    struct view_key k;
-    key_of_author(&k, 'y', f->room, chat_field(item->record, "user"), item->offset);
-    return present ? value_put_number(f->txn, &k, item->offset)
-                   : fold_delete(f->txn, k.data, k.len);
+    const char *user = chat_field(item->record, "user");
+    const struct table_key *key = KEY(chat_items_by_user, f->room, user, item->offset);
+    return present ? view_put_number(f->txn, key, item->offset) : view_delete(f->txn, key);
 }
 
 /* --- Items --- */
@@ -82,19 +74,6 @@ bool chat_is_blank(const struct chat_fold *f, const struct chat_item *item)
            chat_field(item->record, "text")[0] == '\0';
 }
 
-/* A short text can be guessed from its digest. */
-static int forget_digest(struct chat_fold *f, const struct chat_item *item, uint64_t digest)
-{
-    struct view_key k;
-    int64_t said_ms = -1;
-    if ((item->flags & CHAT_DIGESTED) == 0) {
-        return 0;
-    }
-    chat_key_numbered(&k, 'e', f->room, (int64_t)digest);
-    int rc = value_get_number(f->txn, &k, &said_ms);
-    return rc == 0 && said_ms == item->append_ms ? fold_delete(f->txn, k.data, k.len) : rc;
-}
-
 int chat_blank(struct chat_fold *f, const struct chat_item *item)
 {
     struct chat_item blank = *item;
@@ -104,7 +83,7 @@ int chat_blank(struct chat_fold *f, const struct chat_item *item)
     int rc = 0;
     if (r.body_case == CHAT_BODY(MESSAGE)) {
         message = *r.message;
-        rc = forget_digest(f, item, message.digest);
+        rc = chat_forget_digest(f, item); /* a short text can be guessed from it */
         message.text = message.hold_detail = message_text("");
         message.n_emotes = 0;
         message.digest = 0;
@@ -122,26 +101,17 @@ int chat_blank(struct chat_fold *f, const struct chat_item *item)
 static int blank_rejection(struct chat_fold *f, int64_t offset)
 {
     Weir__ChatAction *logged = NULL;
-    struct view_key k;
-    int rc = chat_action_get(f->txn, f->room, CHAT_LOG, offset, &logged);
+    int rc = view_get(f->txn, KEY(chat_actions, f->room, offset), &logged);
     if (rc != 0 || logged->record == NULL || logged->record->body_case != CHAT_BODY(REVIEW)) {
         return rc;
     }
-    logged->record->review->text = message_text("");
-    key_of_author(&k, 'r', f->room, logged->record->review->user, offset);
-    rc = chat_action_put(f->txn, CHAT_LOG, offset, logged);
-    return rc == 0 ? fold_delete(f->txn, k.data, k.len) : rc;
+    Weir__ChatReview *review = logged->record->review;
+    review->text = message_text("");
+    rc = view_put(f->txn, KEY(chat_actions, f->room, offset), &logged->base);
+    return rc == 0 ? view_delete(f->txn, KEY(chat_rejections, f->room, review->user, offset)) : rc;
 }
 
 /* --- Expiry --- */
-
-static struct view_key queue_key(char kind, enum queue queue)
-{
-    struct view_key k;
-    view_key_init(&k, kind);
-    view_key_u8(&k, queue);
-    return k;
-}
 
 static int64_t queue_age_ms(enum queue queue, int64_t age_ms)
 {
@@ -151,23 +121,18 @@ static int64_t queue_age_ms(enum queue queue, int64_t age_ms)
 /* -1: it is empty. Scans begin there: before it are only deleted keys, which are slow to skip. */
 static int queue_start(struct fold_txn *txn, enum queue queue, int64_t *ret_ms)
 {
-    const struct view_key k = queue_key('N', queue);
-    return value_get_number(txn, &k, ret_ms);
+    return view_get_number(txn, KEY(chat_expiry_starts, queue), ret_ms);
 }
 
 static int enqueue(struct chat_fold *f, enum queue queue, int64_t offset)
 {
-    const struct view_key start = queue_key('N', queue);
-    struct view_key k = queue_key('E', queue);
     int64_t start_ms = -1, now_ms = MAX(f->now_ms, 0);
-    view_key_number(&k, now_ms);
-    view_key_text(&k, f->room);
-    view_key_number(&k, offset);
     int rc = queue_start(f->txn, queue, &start_ms);
     if (rc == 0 && (start_ms < 0 || now_ms < start_ms)) {
-        rc = value_put_number(f->txn, &start, now_ms);
+        rc = view_put_number(f->txn, KEY(chat_expiry_starts, queue), now_ms);
     }
-    return rc == 0 ? fold_put(f->txn, k.data, k.len, "", 0) : rc;
+    return rc == 0 ? view_set(f->txn, KEY(chat_expiries, queue, now_ms, f->room, offset), true)
+                   : rc;
 }
 
 int chat_settle(struct chat_fold *f, int64_t offset)
@@ -187,12 +152,10 @@ int chat_settle(struct chat_fold *f, int64_t offset)
 
 int chat_note_rejection(struct chat_fold *f, const char *user, int64_t offset)
 {
-    struct view_key k;
     if (!chat_erases(f)) {
         return 0;
     }
-    key_of_author(&k, 'r', f->room, user, offset);
-    int rc = value_put_number(f->txn, &k, offset);
+    int rc = view_put_number(f->txn, KEY(chat_rejections, f->room, user, offset), offset);
     rc = rc == 0 ? chat_note_writer(f, user) : rc;
     return rc == 0 ? enqueue(f, QUEUE_MODERATORS, offset) : rc;
 }
@@ -213,43 +176,32 @@ static int expire_one(void *data, const struct stored_key *kv)
 {
     struct erasing *e = data;
     struct chat_fold in_room = *e->f;
-    char room[NAME_LEN_MAX + 1];
-    struct cursor c;
-    cursor_init(&c, kv->key + 1, kv->key_len - 1);
-    enum queue queue = (enum queue)cursor_u8(&c);
-    int64_t ms = (int64_t)cursor_be64(&c);
-    text_take(&c, room, sizeof(room));
-    int64_t offset = (int64_t)cursor_be64(&c);
-    if (!cursor_ok(&c)) {
-        return WEIR_ECORRUPT;
-    }
+    enum queue queue = (enum queue)stored_number(kv, "queue");
+    int64_t ms = stored_number(kv, "ms");
     if (ms > e->until_ms || is_full(e)) {
         e->next_ms = ms;
         return 1;
     }
-    in_room.room = room;
-    int rc = expire_text(&in_room, queue, offset);
-    return rc == 0 ? fold_delete(e->f->txn, kv->key, kv->key_len) : rc;
+    in_room.room = stored_text(kv, "channel");
+    int rc = expire_text(&in_room, queue, stored_number(kv, "offset"));
+    return rc == 0 ? view_delete(e->f->txn, kv->parts) : rc;
 }
 
 static int expire_queue(struct erasing *e, enum queue queue, int64_t age_ms)
 {
     struct fold_txn *txn = e->f->txn;
-    const struct view_key start = queue_key('N', queue);
-    struct view_key from = queue_key('E', queue);
-    size_t prefix_len = from.len;
+    const struct table_key *start = KEY(chat_expiry_starts, queue);
     int64_t start_ms = -1;
     e->until_ms = MAX(e->f->now_ms, 0) - queue_age_ms(queue, age_ms);
     int rc = queue_start(txn, queue, &start_ms);
     if (rc != 0 || start_ms < 0 || start_ms > e->until_ms) {
         return rc;
     }
-    view_key_number(&from, start_ms);
-    rc = fold_scan_from(txn, from.data, prefix_len, from.data, from.len, false, expire_one, e);
+    rc = chat_scan_from(txn, KEY(chat_expiries, queue, start_ms), expire_one, e);
     if (rc <= 0) {
-        return rc == 0 ? fold_delete(txn, start.data, start.len) : rc;
+        return rc == 0 ? view_delete(txn, start) : rc;
     }
-    return value_put_number(txn, &start, e->next_ms);
+    return view_put_number(txn, start, e->next_ms);
 }
 
 int chat_fold_expire(struct chat_fold *f, const Weir__ChatExpire *m)
@@ -292,12 +244,11 @@ static int release_held(void *data, const struct stored_key *kv)
     struct erasing *e = data;
     Weir__ChatAction *held = NULL;
     Weir__ChatMessage *released = NULL;
-    int rc =
-        value_unpack(e->f->txn, kv->value, kv->value_len, &weir__chat_action__descriptor, &held);
+    int rc = stored_message(kv, &held);
     if (rc != 0 || strcmp(held->record->message->user, e->user) != 0) {
         return rc;
     }
-    rc = chat_release(e->f, stored_key_number(kv), &released);
+    rc = chat_release(e->f, stored_number(kv, "offset"), &released);
     return MIN(rc, 0);
 }
 
@@ -326,9 +277,9 @@ static int erase_indexed(void *data, const struct stored_key *kv)
         return kv->value_len != 8 ? WEIR_ECORRUPT : 1;
     }
     int64_t offset = (int64_t)load_be64(kv->value);
-    int rc =
-        kv->key[0] == 'r' ? blank_rejection(e->f, offset) : erase_message(e->f, e->user, offset);
-    return rc == 0 ? fold_delete(e->f->txn, kv->key, kv->key_len) : rc;
+    int rc = kv->parts->table == &chat_rejections ? blank_rejection(e->f, offset)
+                                                  : erase_message(e->f, e->user, offset);
+    return rc == 0 ? view_delete(e->f->txn, kv->parts) : rc;
 }
 
 static int erase_tagged(void *data, int64_t offset)
@@ -360,21 +311,23 @@ int chat_fold_erase_user(struct chat_fold *f, const Weir__ChatEraseUser *m)
 {
     struct erasing e = {.f = f, .writes_before = fold_writes(f->txn), .user = m->user};
     struct chat_member member;
-    struct view_key k;
     if (!name_valid(m->user)) {
         return VERDICT_MALFORMED;
     }
     int rc = chat_member_get(f->txn, f->room, m->user, &member);
     if (rc == 0 && member.held > 0) {
-        view_key_begin(&k, CHAT_HELD, f->room);
-        rc = fold_scan(f->txn, k.data, k.len, false, release_held, &e);
+        rc = view_scan(f->txn, KEY(chat_held, f->room), release_held, &e);
     }
     if (rc == 0) {
         rc = erase_in_blocks(&e);
     }
-    for (const char *kind = "dyr"; rc == 0 && *kind != '\0'; kind++) {
-        chat_key_named(&k, *kind, f->room, m->user);
-        rc = fold_scan(f->txn, k.data, k.len, false, erase_indexed, &e);
+    for (const struct view_table *const *table = chat_tables; rc == 0 && *table != NULL; table++) {
+        if ((*table)->with_user.level == CHAT_ERASURE_RULES) { /* the indexes of messages */
+            rc = view_scan(f->txn, KEY(**table, f->room, m->user), erase_indexed, &e);
+        }
+    }
+    if (rc == 0) {
+        rc = view_scan(f->txn, KEY(chat_rejections, f->room, m->user), erase_indexed, &e);
     }
     f->detail = rc > 0;
     return rc == 0 ? forget_writer(f, m->user) : MIN(rc, 0);

@@ -64,6 +64,8 @@ int chat_show_in(struct chat_fold *f, const Weir__ChatRecord *r, struct chat_roo
                  uint32_t free_tag);
 /* Closes the room's open block, if it has one. */
 int chat_close_block(struct chat_fold *f);
+/* Deletes a message's digest, unless a later message has it too. */
+int chat_forget_digest(struct chat_fold *f, const struct chat_item *item);
 
 /* --- erasure.c. Below its level, these do nothing. */
 #define CHAT_WRITES_MAX 1000 /* by one of its records */
@@ -74,7 +76,7 @@ static inline bool chat_erases(const struct chat_fold *f)
 }
 /* Adds the user to the index of writers. */
 int chat_note_writer(struct chat_fold *f, const char *user);
-/* True when only the index 'y' finds this item by its author. */
+/* True when only chat_items_by_user finds this item by its author. */
 bool chat_needs_author_index(const struct chat_fold *f, const struct chat_item *item);
 int chat_author_index(struct chat_fold *f, const struct chat_item *item, bool present);
 /* Keeps the item for a pin. */
@@ -99,7 +101,7 @@ int chat_replay_add(struct chat_fold *f, const Weir__ChatRecord *r, uint8_t *fla
 /* Adds such an item to the indexes. The caller stores the room. */
 int chat_replay_index(struct chat_fold *f, struct chat_room *room, const struct chat_item *item,
                       bool is_in_block);
-/* The items of a key 't', which are all of one second. A non-zero result of cb is returned. */
+/* The items of an entry of chat_replay_times. A non-zero result of cb is returned. */
 typedef int (*chat_run_cb)(void *data, int64_t ms, int64_t offset);
 int chat_run_each(const struct stored_key *kv, bool reverse, chat_run_cb cb, void *data);
 /* The number of messages and notices in the step that has this time. */

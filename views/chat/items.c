@@ -4,23 +4,18 @@
 
 #include "views/chat/memory.h"
 
-static int64_t offset_in(const struct view_key *k)
-{
-    return (int64_t)load_be64(k->data + k->len - 8);
-}
-
-int chat_block_get(struct fold_txn *txn, const struct view_key *k, struct bytes *value,
+int chat_block_get(struct fold_txn *txn, const char *room, int64_t key_offset, struct bytes *value,
                    struct chat_block *ret_block)
 {
-    int rc = fold_get(txn, k->data, k->len, value);
+    int rc = view_read_into(txn, KEY(chat_items, room, key_offset), value);
     if (rc != 0) {
         return rc == WEIR_ENOTFOUND ? WEIR_ECORRUPT : rc;
     }
-    return chat_block_decode(value->data, value->len, offset_in(k), ret_block);
+    return chat_block_decode(value->data, value->len, key_offset, ret_block);
 }
 
-int chat_block_put(struct fold_txn *txn, const struct view_key *k, const struct chat_entry *entries,
-                   unsigned n)
+int chat_block_put(struct fold_txn *txn, const char *room, int64_t key_offset,
+                   const struct chat_entry *entries, unsigned n)
 {
     struct bytes value;
     bytes_init(&value, FOLD_VALUE_MAX);
@@ -28,38 +23,38 @@ int chat_block_put(struct fold_txn *txn, const struct view_key *k, const struct 
     for (unsigned i = 0; i < n; i++) {
         chat_block_add(&value, &entries[i]);
     }
-    return value_put_bytes(txn, k, &value);
+    return view_put_bytes(txn, KEY(chat_items, room, key_offset), &value);
 }
 
 /* --- One item --- */
 
 static int take_offset(void *offset, const struct stored_key *kv)
 {
-    *(int64_t *)offset = stored_key_number(kv);
+    *(int64_t *)offset = stored_number(kv, "offset");
     return 1;
 }
 
 /* The offset in the only key that may have this item, which is below the end of the blocks. */
 static int find_block(struct fold_txn *txn, const char *room, int64_t offset, int64_t *ret_offset)
 {
-    struct view_key k;
-    chat_key_item(&k, room, offset);
-    int rc = fold_scan_from(txn, k.data, k.len - 8, k.data, k.len, false, take_offset, ret_offset);
+    int rc = chat_scan_from(txn, KEY(chat_items, room, offset), take_offset, ret_offset);
     if (rc == 0) {
         return WEIR_ECORRUPT;
     }
     return rc < 0 ? rc : 0;
 }
 
-/* Looks only at the place's key. WEIR_ENOTFOUND. */
-static int read_at(struct fold_txn *txn, int64_t offset, struct chat_place *place)
+/* Looks only at one key, which becomes the place's. WEIR_ENOTFOUND. */
+static int read_at(struct fold_txn *txn, int64_t key_offset, int64_t offset,
+                   struct chat_place *place)
 {
     struct chat_memory *memory = fold_state(txn);
     struct bytes *value = &memory->value;
     struct chat_block block;
-    int rc = fold_get(txn, place->key.data, place->key.len, value);
+    place->key_offset = key_offset;
+    int rc = view_read_into(txn, KEY(*place->table, place->room, key_offset), value);
     if (rc == 0) {
-        rc = chat_block_decode(value->data, value->len, offset_in(&place->key), &block);
+        rc = chat_block_decode(value->data, value->len, key_offset, &block);
     }
     if (rc != 0) {
         return rc;
@@ -78,7 +73,7 @@ static int read_at(struct fold_txn *txn, int64_t offset, struct chat_place *plac
     if (place->is_in_block) {
         memory->hint = (struct chat_block_hint){.first = block.entries[0].offset,
                                                 .last = block.entries[block.n - 1].offset,
-                                                .key_offset = offset_in(&place->key)};
+                                                .key_offset = key_offset};
     }
     return 0;
 }
@@ -97,33 +92,27 @@ static int read_newest(struct fold_txn *txn, const char *room, int64_t offset,
     if (may_be_in_block && offset >= memory->hint.first && offset <= memory->hint.last) {
         key_offset = memory->hint.key_offset;
     }
-    chat_key_item(&place->key, room, key_offset);
-    rc = read_at(txn, offset, place);
+    rc = read_at(txn, key_offset, offset, place);
     if (rc == WEIR_ENOTFOUND && may_be_in_block && state.blocks.n_open > 0) {
-        chat_key_item(&place->key, room, CHAT_OPEN_BLOCK); /* most reads are of new items */
-        rc = read_at(txn, offset, place);
+        rc = read_at(txn, CHAT_OPEN_BLOCK, offset, place); /* most reads are of new items */
     }
     if (rc != WEIR_ENOTFOUND || !may_be_in_block) {
         return rc;
     }
     rc = find_block(txn, room, offset, &key_offset);
-    if (rc != 0) {
-        return rc;
-    }
-    chat_key_item(&place->key, room, key_offset);
-    return read_at(txn, offset, place);
+    return rc == 0 ? read_at(txn, key_offset, offset, place) : rc;
 }
 
 int chat_item_read(struct fold_txn *txn, const char *room, int64_t offset,
                    struct chat_place *ret_place)
 {
-    ret_place->is_in_block = false;
+    *ret_place = (struct chat_place){.table = &chat_items, .room = room};
     int rc = read_newest(txn, room, offset, ret_place);
     if (rc != WEIR_ENOTFOUND) {
         return rc;
     }
-    chat_key_numbered(&ret_place->key, 'a', room, offset);
-    return read_at(txn, offset, ret_place);
+    ret_place->table = &chat_old_items;
+    return read_at(txn, offset, offset, ret_place);
 }
 
 int chat_item_get(struct fold_txn *txn, const char *room, int64_t offset,
@@ -149,9 +138,10 @@ int chat_item_put(struct fold_txn *txn, const struct chat_place *place,
         return rc;
     }
     if (!place->is_in_block) {
-        return fold_put(txn, place->key.data, place->key.len, entry.item, entry.len);
+        return view_write(txn, KEY(*place->table, place->room, place->key_offset), entry.item,
+                          entry.len);
     }
-    rc = chat_block_get(txn, &place->key, &memory->value, &block);
+    rc = chat_block_get(txn, place->room, place->key_offset, &memory->value, &block);
     if (rc != 0) {
         return rc;
     }
@@ -161,7 +151,7 @@ int chat_item_put(struct fold_txn *txn, const struct chat_place *place,
     }
     entry.tag = old->tag;
     *old = entry;
-    return chat_block_put(txn, &place->key, block.entries, block.n);
+    return chat_block_put(txn, place->room, place->key_offset, block.entries, block.n);
 }
 
 /* --- Scans --- */
@@ -177,7 +167,7 @@ static int scan_value(void *data, const struct stored_key *kv)
 {
     const struct item_scan *s = data;
     struct chat_block block;
-    int rc = chat_block_decode(kv->value, kv->value_len, stored_key_number(kv), &block);
+    int rc = chat_block_decode(kv->value, kv->value_len, stored_number(kv, "offset"), &block);
     for (unsigned i = 0; rc == 0 && i < block.n; i++) {
         const struct chat_entry *e = &block.entries[s->reverse ? block.n - 1 - i : i];
         if (s->reverse ? e->offset <= s->from : e->offset >= s->from) {
@@ -192,7 +182,6 @@ int chat_items_scan(struct fold_txn *txn, const char *room, int64_t from, bool r
 {
     struct item_scan s = {.from = from, .reverse = reverse, .cb = cb, .data = data};
     struct chat_room state = {0};
-    struct view_key k;
     int rc = reverse ? chat_room_get(txn, room, &state) : 0;
     if (rc != 0) {
         return rc;
@@ -206,6 +195,7 @@ int chat_items_scan(struct fold_txn *txn, const char *room, int64_t from, bool r
     if (rc != 0) {
         return rc;
     }
-    chat_key_item(&k, room, from);
-    return fold_scan_from(txn, k.data, k.len - 8, k.data, k.len, reverse, scan_value, &s);
+    const struct view_range range = {
+        .prefix = KEY(chat_items, room), .from = KEY(chat_items, room, from), .reverse = reverse};
+    return view_scan_range(txn, range, scan_value, &s);
 }

@@ -13,7 +13,9 @@
 
 /* Where an item is stored. */
 struct chat_place {
-    struct view_key key;
+    const struct view_table *table;
+    const char *room; /* borrowed */
+    int64_t key_offset;
     bool is_in_block;
     struct chat_entry entry; /* in the txn's memory */
 };
@@ -28,16 +30,16 @@ int chat_item_get(struct fold_txn *txn, const char *room, int64_t offset,
 int chat_item_put(struct fold_txn *txn, const struct chat_place *place,
                   const struct chat_item *item, const uint8_t *raw, size_t raw_len);
 
-/* The newest items from an offset on, as fold_scan_from. A callback that changes items may use only
+/* The newest items from an offset on, as view_scan. A callback that changes items may use only
  * the offsets. */
 typedef int (*chat_entry_cb)(void *data, const struct chat_entry *entry);
 int chat_items_scan(struct fold_txn *txn, const char *room, int64_t from, bool reverse,
                     chat_entry_cb cb, void *data);
 
 /* Reads a key that must exist. The block borrows `value`. */
-int chat_block_get(struct fold_txn *txn, const struct view_key *k, struct bytes *value,
+int chat_block_get(struct fold_txn *txn, const char *room, int64_t key_offset, struct bytes *value,
                    struct chat_block *ret_block);
-int chat_block_put(struct fold_txn *txn, const struct view_key *k, const struct chat_entry *entries,
-                   unsigned n);
+int chat_block_put(struct fold_txn *txn, const char *room, int64_t key_offset,
+                   const struct chat_entry *entries, unsigned n);
 
 #endif

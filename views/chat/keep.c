@@ -19,7 +19,6 @@ struct trim {
 /* From rules level 6 on members stay, so that first messages can be recognised. */
 static int trim_member(struct chat_fold *f, const struct chat_room *room, const char *user)
 {
-    struct view_key k;
     struct chat_member member;
     int64_t slow_ms = (int64_t)room->settings[CHAT_SLOW] * 1000;
     int rc = chat_member_get(f->txn, f->room, user, &member);
@@ -28,43 +27,50 @@ static int trim_member(struct chat_fold *f, const struct chat_room *room, const 
         (slow_ms > 0 && member.message_ms + slow_ms > f->now_ms)) {
         return rc;
     }
-    chat_key_member(&k, f->room, user);
-    rc = fold_delete(f->txn, k.data, k.len);
+    rc = view_delete(f->txn, KEY(chat_members, f->room, user));
     return rc == 0 && member.banned ? chat_ban_index(f, user, false) : rc;
+}
+
+int chat_forget_digest(struct chat_fold *f, const struct chat_item *item)
+{
+    const Weir__ChatRecord *r = item->record;
+    const struct table_key *key = KEY(chat_digests, f->room, r->message->digest);
+    int64_t said_ms = -1;
+    if ((item->flags & CHAT_DIGESTED) == 0) {
+        return 0;
+    }
+    int rc = view_get_number(f->txn, key, &said_ms);
+    return rc == 0 && said_ms == item->append_ms ? view_delete(f->txn, key) : rc;
 }
 
 static int trim_message(struct chat_fold *f, const struct chat_room *room,
                         const struct chat_item *item, bool has_tag)
 {
     const Weir__ChatMessage *m = ((const Weir__ChatRecord *)item->record)->message;
-    struct view_key k;
-    int64_t said_ms = -1;
     int rc = 0;
     if (m->nonce[0] != '\0' && !has_tag) {
-        chat_key_nonce(&k, f->room, m->user, m->nonce);
-        rc = fold_delete(f->txn, k.data, k.len);
+        rc = view_delete(f->txn, KEY(chat_nonces, f->room, m->user, m->nonce));
     }
-    if (rc == 0 && (item->flags & CHAT_DIGESTED) != 0) {
-        chat_key_numbered(&k, 'e', f->room, (int64_t)m->digest);
-        rc = value_get_number(f->txn, &k, &said_ms);
-        rc = rc == 0 && said_ms == item->append_ms ? fold_delete(f->txn, k.data, k.len) : rc;
+    if (rc == 0) {
+        rc = chat_forget_digest(f, item);
     }
     return rc == 0 && fold_rules(f->txn) < VIEW_RULES_6 ? trim_member(f, room, m->user) : rc;
 }
 
 static int trim_notice(struct chat_fold *f, const Weir__ChatNotice *n)
 {
-    struct view_key k;
+    const struct table_key *source =
+        KEY(chat_notice_floors, f->room, n->source_topic, n->source_partition);
     int64_t floor = -1;
-    chat_key_notice(&k, f->room, n->source_topic, n->source_partition, n->source_offset);
-    int rc = fold_delete(f->txn, k.data, k.len);
+    int rc = view_delete(
+        f->txn, KEY(chat_notices, f->room, n->source_topic, n->source_partition, n->source_offset));
     if (rc == 0) {
-        rc = chat_floor_get(f->txn, f->room, n->source_topic, n->source_partition, &floor);
+        rc = view_get_number(f->txn, source, &floor);
     }
     if (rc != 0 || floor >= n->source_offset) {
         return rc;
     }
-    return chat_floor_put(f->txn, f->room, n->source_topic, n->source_partition, n->source_offset);
+    return view_put_number(f->txn, source, n->source_offset);
 }
 
 static int trim_keys(const struct trim *t, const struct chat_entry *entry, bool stays)
@@ -88,7 +94,6 @@ static int trim_keys(const struct trim *t, const struct chat_entry *entry, bool 
 
 static int trim_item(struct trim *t, const struct chat_entry *entry)
 {
-    struct view_key k;
     uint8_t flags = chat_item_flags(entry);
     bool stays = (flags & (CHAT_REPLAYED | CHAT_PINNED)) != 0;
     bool has_keys = entry->tag == 0 || (flags & CHAT_DIGESTED) != 0;
@@ -98,20 +103,20 @@ static int trim_item(struct trim *t, const struct chat_entry *entry)
     if (rc != 0 || !stays) {
         return rc;
     }
-    chat_key_numbered(&k, 'a', t->f->room, entry->offset);
-    return fold_put(t->f->txn, k.data, k.len, entry->item, entry->len);
+    return view_write(t->f->txn, KEY(chat_old_items, t->f->room, entry->offset), entry->item,
+                      entry->len);
 }
 
 static int trim_one(void *data, const struct stored_key *kv)
 {
     struct trim *t = data;
     struct chat_block block;
-    struct view_key k;
+    int64_t key_offset = stored_number(kv, "offset");
     unsigned n = 0;
     if (t->left == 0) {
         return 1;
     }
-    int rc = chat_block_decode(kv->value, kv->value_len, stored_key_number(kv), &block);
+    int rc = chat_block_decode(kv->value, kv->value_len, key_offset, &block);
     while (rc == 0 && n < block.n && t->left > 0) {
         rc = trim_item(t, &block.entries[n++]);
     }
@@ -119,23 +124,19 @@ static int trim_one(void *data, const struct stored_key *kv)
         return rc;
     }
     if (n == block.n) {
-        return fold_delete(kv->txn, kv->key, kv->key_len);
+        return view_delete(kv->txn, kv->parts);
     }
-    chat_key_item(&k, t->f->room, stored_key_number(kv));
-    return chat_block_put(kv->txn, &k, block.entries + n, block.n - n);
+    return chat_block_put(kv->txn, t->f->room, key_offset, block.entries + n, block.n - n);
 }
 
 /* Drops many at once, starting at the oldest kept one: a scan from the room's start would step over
  * every key ever deleted there. */
 static int room_trim(struct chat_fold *f, struct chat_room *room)
 {
-    struct view_key k, from;
     struct trim t = {
         .f = f, .room = room, .left = room->kept - CHAT_KEPT_MIN, .last = room->kept_from - 1};
     uint32_t n = t.left;
-    chat_key_items(&k, f->room);
-    chat_key_item(&from, f->room, room->kept_from);
-    int rc = fold_scan_from(f->txn, k.data, k.len, from.data, from.len, false, trim_one, &t);
+    int rc = chat_scan_from(f->txn, KEY(chat_items, f->room, room->kept_from), trim_one, &t);
     room->kept -= n - t.left;
     room->kept_from = t.last + 1;
     return rc < 0 ? rc : chat_tags_trim(f->txn, f->room, room);
@@ -147,16 +148,14 @@ static int close_block(struct chat_fold *f, struct chat_room *room)
 {
     struct bytes *value = &((struct chat_memory *)fold_state(f->txn))->value;
     struct chat_block block;
-    struct view_key open, closed;
-    chat_key_item(&open, f->room, CHAT_OPEN_BLOCK);
-    chat_key_item(&closed, f->room, room->blocks.end - 1);
+    const struct table_key *closed = KEY(chat_items, f->room, room->blocks.end - 1);
     room->blocks.n_open = 0;
-    int rc = chat_block_get(f->txn, &open, value, &block);
+    int rc = chat_block_get(f->txn, f->room, CHAT_OPEN_BLOCK, value, &block);
     if (rc == 0) {
-        rc = fold_put(f->txn, closed.data, closed.len, value->data, value->len);
+        rc = view_write(f->txn, closed, value->data, value->len);
     }
     if (rc == 0) {
-        rc = fold_replace(f->txn, open.data, open.len, NULL, 0);
+        rc = view_replace(f->txn, KEY(chat_items, f->room, CHAT_OPEN_BLOCK), NULL, 0);
     }
     return rc == 0 ? chat_tags_store(f->txn, f->room, room, &block) : rc;
 }
@@ -175,7 +174,6 @@ int chat_close_block(struct chat_fold *f)
 static int add_to_block(struct chat_fold *f, struct chat_room *room, const struct chat_entry *entry)
 {
     struct bytes *value = &((struct chat_memory *)fold_state(f->txn))->value;
-    struct view_key k;
     bytes_reset(value);
     if (room->blocks.n_open == 0) {
         chat_block_begin(value);
@@ -184,8 +182,8 @@ static int add_to_block(struct chat_fold *f, struct chat_room *room, const struc
     if (bytes_error(value) != 0) {
         return bytes_error(value);
     }
-    chat_key_item(&k, f->room, CHAT_OPEN_BLOCK);
-    int len = fold_append(f->txn, k.data, k.len, value->data, value->len);
+    int len =
+        view_append(f->txn, KEY(chat_items, f->room, CHAT_OPEN_BLOCK), value->data, value->len);
     if (len < 0) {
         return len;
     }
@@ -219,7 +217,6 @@ static int add_item(struct chat_fold *f, struct chat_room *room, const struct ch
 {
     const Weir__ChatRecord *r = item->record;
     struct chat_entry entry;
-    struct view_key k;
     bool is_in_block = false;
     int rc = needs_block(f, room, &is_in_block);
     if (rc == 0 && (item->flags & CHAT_REPLAYED) != 0) {
@@ -235,8 +232,7 @@ static int add_item(struct chat_fold *f, struct chat_room *room, const struct ch
         entry.tag = free_tag;
         rc = add_to_block(f, room, &entry);
     } else {
-        chat_key_item(&k, f->room, item->offset);
-        rc = fold_put(f->txn, k.data, k.len, entry.item, entry.len);
+        rc = view_write(f->txn, KEY(chat_items, f->room, item->offset), entry.item, entry.len);
     }
     if (rc != 0 || entry.tag != 0 || r->body_case != CHAT_BODY(MESSAGE)) {
         return rc;

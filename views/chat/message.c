@@ -60,7 +60,7 @@ static int nonce_judge(struct chat_fold *f, const Weir__ChatMessage *m, struct s
     if (rc != 0 || nonce.first < 0) {
         return rc;
     }
-    rc = chat_action_get(f->txn, f->room, CHAT_HELD, nonce.first, &held);
+    rc = view_get(f->txn, KEY(chat_held, f->room, nonce.first), &held);
     if (rc != 0) {
         return rc;
     }
@@ -72,15 +72,13 @@ static int judge(struct chat_fold *f, const Weir__ChatMessage *m, const struct s
 {
     struct chat_attempt attempt = {
         .message = m, .member = &s->member, .now_ms = f->now_ms, .said_ms = -1};
-    struct view_key k;
     int rc = 0;
     if (chat_member_banned(&s->member, f->now_ms) &&
         !(f->record != NULL && fault_on("ban_at_gateway"))) {
         return chat_refuse(f, VERDICT_BANNED, s->member.until_ms);
     }
     if (s->settings[CHAT_UNIQUE] != 0) {
-        chat_key_numbered(&k, 'e', f->room, (int64_t)m->digest);
-        rc = value_get_number(f->txn, &k, &attempt.said_ms);
+        rc = view_get_number(f->txn, KEY(chat_digests, f->room, m->digest), &attempt.said_ms);
     }
     if (rc != 0 || (f->record != NULL && fault_on("slow_at_gateway"))) {
         return rc;
@@ -191,7 +189,7 @@ static int hold(struct chat_fold *f, const Weir__ChatMessage *m, struct chat_mem
 {
     Weir__ChatExtras *x = NULL;
     struct chat_draft d;
-    int rc = chat_extras_get(f->txn, f->room, &x);
+    int rc = view_get(f->txn, KEY(chat_extras, f->room), &x);
     if (rc != 0 || x->held >= CHAT_HELD_MAX || member->held >= CHAT_HELD_PER_USER_MAX) {
         return rc != 0 ? rc : VERDICT_LIMIT;
     }
@@ -203,8 +201,8 @@ static int hold(struct chat_fold *f, const Weir__ChatMessage *m, struct chat_mem
     member->held++;
     f->detail = 1;
     f->outcome->for_moderators = true;
-    rc = chat_action_put(f->txn, CHAT_HELD, f->record->offset, &held);
-    rc = rc == 0 ? chat_extras_put(f->txn, f->room, x) : rc;
+    rc = view_put(f->txn, KEY(chat_held, f->room, f->record->offset), &held.base);
+    rc = rc == 0 ? view_put(f->txn, KEY(chat_extras, f->room), &x->base) : rc;
     rc = rc == 0 ? chat_nonce_put(f->txn, f->room, m, f->record->offset) : rc;
     return rc == 0 ? remember(f, m, member) : rc;
 }
@@ -214,13 +212,12 @@ int chat_release(struct chat_fold *f, int64_t offset, Weir__ChatMessage **ret_me
     Weir__ChatAction *held = NULL;
     Weir__ChatExtras *x = NULL;
     struct chat_member member;
-    struct view_key k;
-    int rc = chat_action_get(f->txn, f->room, CHAT_HELD, offset, &held);
+    int rc = view_get(f->txn, KEY(chat_held, f->room, offset), &held);
     if (rc != 0 || held->record == NULL) {
         return rc != 0 ? rc : VERDICT_NOT_FOUND;
     }
     const Weir__ChatMessage *m = *ret_message = held->record->message;
-    rc = chat_extras_get(f->txn, f->room, &x);
+    rc = view_get(f->txn, KEY(chat_extras, f->room), &x);
     rc = rc == 0 ? chat_member_get(f->txn, f->room, m->user, &member) : rc;
     if (rc != 0) {
         return rc;
@@ -228,11 +225,9 @@ int chat_release(struct chat_fold *f, int64_t offset, Weir__ChatMessage **ret_me
     x->held--;
     member.held--;
     f->outcome->for_moderators = true;
-    chat_key_numbered(&k, CHAT_HELD, f->room, offset);
-    rc = fold_delete(f->txn, k.data, k.len);
-    chat_key_nonce(&k, f->room, m->user, m->nonce);
-    rc = rc == 0 ? fold_delete(f->txn, k.data, k.len) : rc;
-    rc = rc == 0 ? chat_extras_put(f->txn, f->room, x) : rc;
+    rc = view_delete(f->txn, KEY(chat_held, f->room, offset));
+    rc = rc == 0 ? view_delete(f->txn, KEY(chat_nonces, f->room, m->user, m->nonce)) : rc;
+    rc = rc == 0 ? view_put(f->txn, KEY(chat_extras, f->room), &x->base) : rc;
     return rc == 0 ? chat_member_put(f->txn, f->room, m->user, &member) : rc;
 }
 
@@ -259,7 +254,7 @@ static int may_allow(struct chat_fold *f, int64_t offset)
 {
     Weir__ChatAction *held = NULL;
     struct chat_member member = {0};
-    int rc = chat_action_get(f->txn, f->room, CHAT_HELD, offset, &held);
+    int rc = view_get(f->txn, KEY(chat_held, f->room, offset), &held);
     if (rc == 0 && held->record != NULL) {
         rc = chat_member_get(f->txn, f->room, held->record->message->user, &member);
     }
@@ -289,7 +284,6 @@ int chat_fold_review(struct chat_fold *f, const Weir__ChatReview *m)
 int chat_fold_message(struct chat_fold *f, const Weir__ChatMessage *m)
 {
     struct sender s;
-    struct view_key k;
     int rc = message_valid(m) ? sender_get(f, m, &s) : VERDICT_MALFORMED;
     rc = rc == 0 ? nonce_judge(f, m, &s) : rc;
     rc = rc == 0 ? judge(f, m, &s) : rc;
@@ -303,8 +297,7 @@ int chat_fold_message(struct chat_fold *f, const Weir__ChatMessage *m)
     }
     if (s.settings[CHAT_UNIQUE] != 0) {
         f->outcome->flags = CHAT_DIGESTED;
-        chat_key_numbered(&k, 'e', f->room, (int64_t)m->digest);
-        rc = value_put_number(f->txn, &k, f->now_ms);
+        rc = view_put_number(f->txn, KEY(chat_digests, f->room, m->digest), f->now_ms);
     }
     return rc == 0 ? publish(f, f->record->message, &s) : rc;
 }

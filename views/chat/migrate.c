@@ -3,10 +3,10 @@
  * from now on. */
 
 #include "views/chat/fold.h"
+#include "views/effects.h"
 
 struct chat_migration {
     struct view_migration migration;
-    size_t room_at; /* position of the room in its keys */
     int (*rewrite)(struct chat_fold *f, const struct stored_key *s);
 };
 
@@ -46,7 +46,7 @@ static int strip(struct fold_txn *txn, Weir__ChatRecord *r, bool *ret_changed)
     return rc;
 }
 
-/* --- Kinds of keys --- */
+/* --- Tables --- */
 
 /* A pin could outlast its message. The message then becomes an item again. */
 static int rewrite_pin(struct chat_fold *f, const struct stored_key *s)
@@ -54,7 +54,7 @@ static int rewrite_pin(struct chat_fold *f, const struct stored_key *s)
     Weir__ChatExtras *x = NULL;
     struct chat_item item;
     struct chat_draft d;
-    int rc = value_unpack(f->txn, s->value, s->value_len, &weir__chat_extras__descriptor, &x);
+    int rc = stored_message(s, &x);
     if (rc != 0 || x->pin == NULL || x->pin->text[0] == '\0') {
         return rc;
     }
@@ -67,7 +67,7 @@ static int rewrite_pin(struct chat_fold *f, const struct stored_key *s)
     }
     rc = rc == 0 ? chat_keep_pinned(f, &item) : rc;
     x->pin->text = message_text("");
-    return rc == 0 ? chat_extras_put(f->txn, f->room, x) : rc;
+    return rc == 0 ? view_put(f->txn, KEY(chat_extras, f->room), &x->base) : rc;
 }
 
 static int rewrite_item(struct chat_fold *f, const struct stored_key *s)
@@ -77,7 +77,7 @@ static int rewrite_item(struct chat_fold *f, const struct stored_key *s)
     if (chat_is_block(s->value, s->value_len)) { /* of a later level */
         return 0;
     }
-    int rc = chat_item_get(f->txn, f->room, stored_key_number(s), &item);
+    int rc = chat_item_get(f->txn, f->room, stored_number(s, "offset"), &item);
     if (rc != 0 || item.record == NULL) {
         return rc;
     }
@@ -115,16 +115,14 @@ static int index_action(struct chat_fold *f, const Weir__ChatRecord *r, int64_t 
 static int rewrite_action(struct chat_fold *f, const struct stored_key *s)
 {
     Weir__ChatAction *a = NULL;
-    struct view_key k = {0};
     bool changed = false;
-    int rc = value_unpack(f->txn, s->value, s->value_len, &weir__chat_action__descriptor, &a);
+    int rc = stored_message(s, &a);
     if (rc != 0 || a->record == NULL) {
         return rc;
     }
-    view_key_bytes(&k, s->key, s->key_len);
-    rc = index_action(f, a->record, stored_key_number(s));
+    rc = index_action(f, a->record, stored_number(s, "offset"));
     rc = rc == 0 ? strip(f->txn, a->record, &changed) : rc;
-    return rc == 0 && changed ? value_put(f->txn, &k, &a->base) : rc;
+    return rc == 0 && changed ? view_put(f->txn, s->parts, &a->base) : rc;
 }
 
 /* --- The list --- */
@@ -132,27 +130,20 @@ static int rewrite_action(struct chat_fold *f, const struct stored_key *s)
 static int in_room(const struct view_migration *migration, const struct stored_key *s)
 {
     const struct chat_migration *m = (const void *)migration; /* its first member */
-    char room[NAME_LEN_MAX + 1];
-    struct chat_fold f = {.txn = s->txn, .room = room, .now_ms = s->now_ms};
-    struct cursor c;
-    cursor_init(&c, s->key, s->key_len);
-    (void)cursor_take(&c, m->room_at);
-    text_take(&c, room, sizeof(room));
-    return cursor_ok(&c) ? m->rewrite(&f, s) : WEIR_ECORRUPT;
+    struct chat_fold f = {.txn = s->txn, .room = stored_text(s, "channel"), .now_ms = s->now_ms};
+    return m->rewrite(&f, s);
 }
 
-#define MIGRATION(id, prefix) {id, CHAT_ERASURE_RULES, prefix, in_room}
-#define EFFECTS               "\377effect"
+#define MIGRATION(id, table) {MIGRATION_##id, CHAT_ERASURE_RULES, &(table), in_room}
 
-static const struct chat_migration pin = {MIGRATION(MIGRATION_PIN, "x"), 1, rewrite_pin};
-static const struct chat_migration items = {MIGRATION(MIGRATION_ITEMS, "m"), 1, rewrite_item};
-static const struct chat_migration replays = {MIGRATION(MIGRATION_REPLAYS, "a"), 1, rewrite_item};
-static const struct chat_migration held = {MIGRATION(MIGRATION_HELD, "q"), 1, rewrite_action};
-static const struct chat_migration logged = {MIGRATION(MIGRATION_LOG, "l"), 1, rewrite_action};
-static const struct chat_migration effects = {MIGRATION(MIGRATION_EFFECTS, EFFECTS),
-                                              sizeof(EFFECTS), rewrite_action};
+static const struct chat_migration pin = {MIGRATION(PIN, chat_extras), rewrite_pin};
+static const struct chat_migration items = {MIGRATION(ITEMS, chat_items), rewrite_item};
+static const struct chat_migration replays = {MIGRATION(REPLAYS, chat_old_items), rewrite_item};
+static const struct chat_migration held = {MIGRATION(HELD, chat_held), rewrite_action};
+static const struct chat_migration logged = {MIGRATION(LOG, chat_actions), rewrite_action};
+static const struct chat_migration effects = {MIGRATION(EFFECTS, effect_values), rewrite_action};
 
-/* Items move from 'm' to 'a', so 'a' comes later. */
+/* Items move to chat_old_items, so that table comes later. */
 const struct view_migration *const chat_migrations[] = {
     &chat_bans_index.migration,
     &pin.migration,

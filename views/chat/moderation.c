@@ -116,25 +116,17 @@ static int purge_entry(void *data, const struct chat_entry *entry)
     return purge_one(data, entry->offset);
 }
 
-/* For the keys of a user's nonces or replayed items. */
-static int purge_indexed(void *data, const struct stored_key *kv)
-{
-    return kv->value_len < 8 ? WEIR_ECORRUPT : purge_one(data, (int64_t)load_be64(kv->value));
-}
-
 static int purge_user(struct purging *p)
 {
     struct chat_fold *f = p->f;
     const struct chat_tagged tagged = {
         .room = f->room, .user = p->m->user, .cb = purge_one, .data = p};
-    struct view_key k;
-    chat_key_named(&k, 'd', f->room, p->m->user);
-    int rc = fold_scan(f->txn, k.data, k.len, false, purge_indexed, p);
+    int rc = chat_offsets_scan(f->txn, KEY(chat_nonces, f->room, p->m->user), false, purge_one, p);
     if (rc == 0) {
         rc = chat_tagged_each(f->txn, &tagged);
     }
-    chat_key_named(&k, 'y', f->room, p->m->user);
-    return rc == 0 ? fold_scan(f->txn, k.data, k.len, true, purge_indexed, p) : rc;
+    const struct table_key *others = KEY(chat_items_by_user, f->room, p->m->user);
+    return rc == 0 ? chat_offsets_scan(f->txn, others, true, purge_one, p) : rc;
 }
 
 int chat_fold_purge(struct chat_fold *f, const Weir__ChatPurge *m)
@@ -184,14 +176,10 @@ static bool ban_outlasts(const struct chat_member *member, int64_t now_ms, int64
            (member->until_ms == 0 || member->until_ms > until_ms);
 }
 
-/* For the keys of a user's nonces. */
-static int drop_held(void *data, const struct stored_key *kv)
+static int drop_held(void *data, int64_t offset)
 {
     Weir__ChatMessage *held = NULL;
-    if (kv->value_len < 8) {
-        return WEIR_ECORRUPT;
-    }
-    int rc = chat_release(data, (int64_t)load_be64(kv->value), &held);
+    int rc = chat_release(data, offset, &held);
     return rc < 0 ? rc : 0;
 }
 
@@ -212,9 +200,7 @@ int chat_fold_ban(struct chat_fold *f, const Weir__ChatBan *m)
         return chat_refuse(f, VERDICT_EXISTS, member.until_ms);
     }
     if (fold_rules(f->txn) >= VIEW_RULES_8 && until_ms == 0 && member.held > 0) {
-        struct view_key k;
-        chat_key_named(&k, 'd', f->room, m->user);
-        rc = fold_scan(f->txn, k.data, k.len, false, drop_held, f);
+        rc = chat_offsets_scan(f->txn, KEY(chat_nonces, f->room, m->user), false, drop_held, f);
     }
     return rc < 0 ? rc : act(f, f->record->message, m->user);
 }

@@ -18,9 +18,9 @@ uint32_t chat_tag_of(const char *user, const char *nonce)
 
 /* --- Pages --- */
 
-static int page_get(struct fold_txn *txn, const struct view_key *k, struct bytes *page)
+static int page_get(struct fold_txn *txn, const char *name, int64_t number, struct bytes *page)
 {
-    int rc = fold_get(txn, k->data, k->len, page);
+    int rc = view_read_into(txn, KEY(chat_tag_pages, name, number), page);
     if (rc != 0) {
         return rc == WEIR_ENOTFOUND ? WEIR_ECORRUPT : rc;
     }
@@ -41,15 +41,13 @@ int chat_tags_store(struct fold_txn *txn, const char *name, struct chat_room *ro
                     const struct chat_block *block)
 {
     struct bytes *page = &((struct chat_memory *)fold_state(txn))->page;
-    struct view_key k;
     uint32_t n_pages = room->blocks.n_pages;
-    chat_key_numbered(&k, 'i', name, room->blocks.first_page + n_pages - 1);
-    int rc = n_pages > 0 ? page_get(txn, &k, page) : 0;
+    int rc = n_pages > 0 ? page_get(txn, name, room->blocks.first_page + n_pages - 1, page) : 0;
     if (rc != 0) {
         return rc;
     }
     if (n_pages == 0 || tag_page_rows(page) >= TAG_PAGE_ROWS) {
-        chat_key_numbered(&k, 'i', name, room->blocks.first_page + n_pages++);
+        n_pages++;
         bytes_reset(page);
     }
     size_t old_len = page->len;
@@ -58,10 +56,11 @@ int chat_tags_store(struct fold_txn *txn, const char *name, struct chat_room *ro
         return rc;
     }
     room->blocks.n_pages = n_pages;
+    const struct table_key *key = KEY(chat_tag_pages, name, room->blocks.first_page + n_pages - 1);
     if (old_len == 0) {
-        return fold_put(txn, k.data, k.len, page->data, page->len);
+        return view_write(txn, key, page->data, page->len);
     }
-    rc = fold_append(txn, k.data, k.len, page->data + old_len, page->len - old_len);
+    rc = view_append(txn, key, page->data + old_len, page->len - old_len);
     return rc < 0 ? rc : 0;
 }
 
@@ -70,13 +69,11 @@ int chat_tags_trim(struct fold_txn *txn, const char *name, struct chat_room *roo
     struct bytes *page = &((struct chat_memory *)fold_state(txn))->page;
     int rc = 0;
     while (rc == 0 && room->blocks.n_pages > 0) {
-        struct view_key k;
-        chat_key_numbered(&k, 'i', name, room->blocks.first_page);
-        rc = page_get(txn, &k, page);
+        rc = page_get(txn, name, room->blocks.first_page, page);
         if (rc != 0 || tag_page_row(page, tag_page_rows(page) - 1).offset >= room->kept_from) {
             return rc;
         }
-        rc = fold_delete(txn, k.data, k.len);
+        rc = view_delete(txn, KEY(chat_tag_pages, name, room->blocks.first_page));
         room->blocks.first_page++;
         room->blocks.n_pages--;
     }
@@ -117,9 +114,7 @@ static int walk_open_block(struct tag_walk *w, struct bytes *page)
 {
     struct chat_memory *memory = fold_state(w->txn);
     struct chat_block block;
-    struct view_key k;
-    chat_key_item(&k, w->name, CHAT_OPEN_BLOCK);
-    int rc = chat_block_get(w->txn, &k, &memory->value, &block);
+    int rc = chat_block_get(w->txn, w->name, CHAT_OPEN_BLOCK, &memory->value, &block);
     if (rc == 0) {
         rc = page_add(page, &block);
     }
@@ -128,16 +123,14 @@ static int walk_open_block(struct tag_walk *w, struct bytes *page)
 
 static int walk_page(struct tag_walk *w, int64_t number, struct bytes *page)
 {
-    struct view_key k;
-    chat_key_numbered(&k, 'i', w->name, number);
-    int rc = page_get(w->txn, &k, page);
+    int rc = page_get(w->txn, w->name, number, page);
     if (rc != 0) {
         return rc;
     }
     w->has_changed = false;
     int result = walk_rows(w, page);
     if (result >= 0 && w->has_changed) {
-        rc = fold_put(w->txn, k.data, k.len, page->data, page->len);
+        rc = view_write(w->txn, KEY(chat_tag_pages, w->name, number), page->data, page->len);
     }
     return rc != 0 ? rc : result;
 }
@@ -251,13 +244,11 @@ int chat_nonce_find(struct fold_txn *txn, const char *name, const struct chat_ro
                     const Weir__ChatMessage *m, struct chat_nonce *ret_nonce)
 {
     struct bytes *value = &((struct chat_memory *)fold_state(txn))->value;
-    struct view_key k;
     *ret_nonce = (struct chat_nonce){.first = -1};
     if (m->nonce[0] == '\0') {
         return 0;
     }
-    chat_key_nonce(&k, name, m->user, m->nonce);
-    int rc = fold_get(txn, k.data, k.len, value);
+    int rc = view_read_into(txn, KEY(chat_nonces, name, m->user, m->nonce), value);
     if (rc == 0 && value->len == 8) {
         ret_nonce->first = (int64_t)load_be64(value->data);
     }
@@ -274,9 +265,8 @@ int chat_nonce_find(struct fold_txn *txn, const char *name, const struct chat_ro
 int chat_nonce_put(struct fold_txn *txn, const char *name, const Weir__ChatMessage *m,
                    int64_t offset)
 {
-    struct view_key k;
-    chat_key_nonce(&k, name, m->user, m->nonce);
-    return m->nonce[0] != '\0' ? value_put_number(txn, &k, offset) : 0;
+    const struct table_key *key = KEY(chat_nonces, name, m->user, m->nonce);
+    return m->nonce[0] != '\0' ? view_put_number(txn, key, offset) : 0;
 }
 
 /* --- By author --- */

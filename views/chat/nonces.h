@@ -1,8 +1,9 @@
 /* Finds the kept messages of a room by their nonce, and by their author.
  *
- * A message in a block has a tag instead of a key 'd': 12 bits of a hash of its author, and 20 bits
- * of a hash of author and nonce. The item confirms each match. No two kept messages of a room have
- * the same tag: the later one gets a key. So chosen nonces can't make a search read many items.
+ * A message in a block has a tag instead of a key in chat_nonces: 12 bits of a hash of its author,
+ * and 20 bits of a hash of author and nonce. The item confirms each match. No two kept messages of
+ * a room have the same tag: the later one gets a key. So chosen nonces can't make a search read
+ * many items.
  *
  * The open block has its own tags. Those of closed blocks are in pages (tag_page.h). */
 #ifndef VIEWS_CHAT_NONCES_H
@@ -35,7 +36,7 @@ int chat_tags_trim(struct fold_txn *txn, const char *name, struct chat_room *roo
 struct chat_tagged {
     const char *room, *user;
     bool erases; /* each tag for which cb returns 0; the room must have no open block */
-    int (*cb)(void *data, int64_t offset);
+    chat_offset_cb cb;
     void *data;
 };
 int chat_tagged_each(struct fold_txn *txn, const struct chat_tagged *tagged);

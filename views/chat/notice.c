@@ -35,7 +35,6 @@ static void set_badge(const struct chat_fold *f, const Weir__ChatNotice *n,
 
 int chat_fold_notice(struct chat_fold *f, const Weir__ChatNotice *n)
 {
-    struct view_key k;
     struct chat_member member;
     bool seen = false;
     if (!notice_valid(n)) {
@@ -49,8 +48,9 @@ int chat_fold_notice(struct chat_fold *f, const Weir__ChatNotice *n)
     if (seen) {
         return chat_refuse(f, VERDICT_DUPLICATE, -1);
     }
-    chat_key_notice(&k, f->room, n->source_topic, n->source_partition, n->source_offset);
-    rc = fold_put(f->txn, k.data, k.len, "", 0);
+    const struct table_key *source =
+        KEY(chat_notices, f->room, n->source_topic, n->source_partition, n->source_offset);
+    rc = view_set(f->txn, source, true);
     if (rc == 0) {
         rc = chat_member_get(f->txn, f->room, n->user, &member);
     }
@@ -79,15 +79,14 @@ static bool copy_valid(const Weir__ChatCopy *m)
 int chat_fold_copy(struct chat_fold *f, const Weir__ChatCopy *m)
 {
     struct chat_draft d;
-    struct view_key k;
     int64_t newest = -1;
     bool again = false;
-    chat_key_copied(&k, f->room, m);
-    int rc = copy_valid(m) ? value_get_number(f->txn, &k, &newest) : VERDICT_MALFORMED;
+    const struct table_key *key = KEY(chat_copies, f->room, m->source_topic, m->source_partition);
+    int rc = copy_valid(m) ? view_get_number(f->txn, key, &newest) : VERDICT_MALFORMED;
     if (rc != 0 || m->number <= newest) {
         return rc != 0 ? rc : chat_refuse(f, VERDICT_DUPLICATE, -1);
     }
-    rc = value_put_number(f->txn, &k, m->number);
+    rc = view_put_number(f->txn, key, m->number);
     if (rc == 0 && strcmp(m->kind, "follow") == 0) {
         rc = give_flag(f, m->user, CHAT_FOLLOWED, &again);
     }
@@ -105,14 +104,14 @@ int chat_fold_raid(struct chat_fold *f, const Weir__ChatRaid *m)
     Weir__ChatCopy event = WEIR__CHAT_COPY__INIT;
     Weir__ChatExtras *x = NULL;
     bool valid = name_valid(m->by) && name_valid(m->channel) && strcmp(m->channel, f->room) != 0;
-    int rc = valid ? chat_extras_get(f->txn, f->room, &x) : VERDICT_MALFORMED;
+    int rc = valid ? view_get(f->txn, KEY(chat_extras, f->room), &x) : VERDICT_MALFORMED;
     if (rc != 0 || (x->raid_ms != 0 && f->now_ms - x->raid_ms < RAID_PAUSE_MS)) {
         return rc != 0 ? rc : VERDICT_EXISTS;
     }
     x->raid_ms = f->now_ms;
     event.channel = message_text(f->room);
     event.viewers = m->viewers;
-    rc = chat_extras_put(f->txn, f->room, x);
+    rc = view_put(f->txn, KEY(chat_extras, f->room), &x->base);
     rc = rc == 0 ? outbox_post(f->txn, m->channel, "raided", &event) : rc;
     return rc == 0 ? chat_show(f, f->record->message) : rc;
 }

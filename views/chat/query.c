@@ -155,7 +155,6 @@ int chat_settings(struct views *views, const char *room, uint32_t ret_settings[C
 struct ban_walk {
     const char *room;
     int64_t now_ms;
-    const char *after;
     unsigned left, reads;
     chat_ban_cb cb;
     void *data;
@@ -171,13 +170,8 @@ static int walk_ban(void *data, const struct stored_key *kv)
     if (w->left == 0 || w->reads == 0) {
         return 1;
     }
-    struct cursor c = stored_key_rest(kv);
-    text_take(&c, w->user, sizeof(w->user));
-    if (!cursor_ok(&c)) {
+    if (!stored_name(kv, "user", w->user)) {
         return w->rc = WEIR_ECORRUPT;
-    }
-    if (strcmp(w->user, w->after) == 0) {
-        return 0;
     }
     w->reads--;
     w->rc = chat_member_get(kv->txn, w->room, w->user, &m);
@@ -192,14 +186,8 @@ static int walk_ban(void *data, const struct stored_key *kv)
 int chat_bans_after(struct views *views, const char *room, int64_t now_ms, const char *after,
                     unsigned n, chat_ban_cb cb, void *data, char ret_next[NAME_LEN_MAX + 1])
 {
-    struct view_key from;
-    struct ban_walk w = {.room = room,
-                         .now_ms = now_ms,
-                         .after = after,
-                         .left = n,
-                         .reads = BAN_READS_MAX,
-                         .cb = cb,
-                         .data = data};
+    struct ban_walk w = {
+        .room = room, .now_ms = now_ms, .left = n, .reads = BAN_READS_MAX, .cb = cb, .data = data};
     if (after[0] != '\0' && !name_valid(after)) {
         return WEIR_EINVAL;
     }
@@ -207,11 +195,9 @@ int chat_bans_after(struct views *views, const char *room, int64_t now_ms, const
         ret_next[0] = '\0';
         return 0;
     }
-    view_key_begin(&from, 'b', room);
-    size_t prefix_len = from.len;
-    view_key_text(&from, after);
-    int rc = views_scan(views, VIEW_CHAT, chat_partition(views, room), &from, prefix_len, false,
-                        walk_ban, &w);
+    const struct view_range range = {
+        .prefix = KEY(chat_bans, room), .from = KEY(chat_bans, room, after), .skip_from = true};
+    int rc = views_scan_range(views, VIEW_CHAT, chat_partition(views, room), range, walk_ban, &w);
     if (rc < 0 || w.rc != 0) {
         return rc < 0 ? rc : w.rc;
     }

@@ -4,35 +4,40 @@
 
 #define KEPT_BITS 8 /* a step's value: messages << KEPT_BITS | those that are kept */
 
-/* An empty key 't' names one item. Items in blocks share the key of the first one in their second.
- * Its value is a run: u8 version, then for each item u16 ms after the key's time, and u64 offset. */
+/* In chat_replay_times, items in blocks share the key of the first one in their second: a run. */
 #define RUN_VERSION 1
 #define RUN_HEAD    1
 #define RUN_ROW     10
 #define RUN_MS      1000
 
+struct counting {
+    int64_t kept_max;
+    bool is_kept;
+};
+
+static int64_t count_message(void *data, int64_t counts)
+{
+    struct counting *c = data;
+    counts = counts < 0 ? 0 : counts;
+    c->is_kept = counts % (1 << KEPT_BITS) < c->kept_max;
+    return counts + (1 << KEPT_BITS) + c->is_kept;
+}
+
 int chat_replay_add(struct chat_fold *f, const Weir__ChatRecord *r, uint8_t *flags)
 {
-    struct view_key k;
-    uint8_t value[8];
-    int64_t counts = 0;
+    struct counting c = {.kept_max = (f->now_ms % CHAT_STEP_MS / 1000 + 1) * CHAT_REPLAY_PER_S};
     bool message = r->body_case == CHAT_BODY(MESSAGE);
     if (fold_rules(f->txn) < VIEW_RULES_7 || (!message && r->body_case != CHAT_BODY(NOTICE))) {
         return 0;
     }
-    chat_key_numbered(&k, 'v', f->room, f->now_ms / CHAT_STEP_MS);
-    int rc = value_get_number(f->txn, &k, &counts);
-    counts = counts < 0 ? 0 : counts;
-    bool kept =
-        counts % (1 << KEPT_BITS) < (f->now_ms % CHAT_STEP_MS / 1000 + 1) * CHAT_REPLAY_PER_S;
-    *flags |= kept ? CHAT_REPLAYED : 0;
-    store_be64(value, (uint64_t)(counts + (1 << KEPT_BITS) + kept));
-    return rc == 0 ? fold_replace(f->txn, k.data, k.len, value, sizeof(value)) : rc;
+    int rc = view_update_number(f->txn, KEY(chat_replay_steps, f->room, f->now_ms / CHAT_STEP_MS),
+                                count_message, &c);
+    *flags |= c.is_kept ? CHAT_REPLAYED : 0;
+    return rc;
 }
 
 static int index_by_time(struct chat_fold *f, struct chat_room *room, bool is_in_block)
 {
-    struct view_key k;
     uint8_t run[RUN_HEAD + RUN_ROW] = {RUN_VERSION};
     int64_t ms = room->blocks.run_ms, offset = room->blocks.run_offset;
     bool continues =
@@ -42,16 +47,15 @@ static int index_by_time(struct chat_fold *f, struct chat_room *room, bool is_in
         offset = f->record->offset;
         room->blocks.run_offset = is_in_block ? offset : 0;
     }
-    chat_key_numbered(&k, 't', f->room, ms);
-    view_key_number(&k, offset);
+    const struct table_key *key = KEY(chat_replay_times, f->room, ms, offset);
     store_be16(run + RUN_HEAD, (uint16_t)(f->now_ms - ms));
     store_be64(run + RUN_HEAD + 2, (uint64_t)f->record->offset);
     if (!continues) {
-        return fold_put(f->txn, k.data, k.len, run, is_in_block ? sizeof(run) : 0);
+        return view_write(f->txn, key, run, is_in_block ? sizeof(run) : 0);
     }
-    int len = fold_append(f->txn, k.data, k.len, run + RUN_HEAD, RUN_ROW);
+    int len = view_append(f->txn, key, run + RUN_HEAD, RUN_ROW);
     if (len == RUN_ROW) { /* the run has just been dropped */
-        return fold_put(f->txn, k.data, k.len, run, sizeof(run));
+        return view_write(f->txn, key, run, sizeof(run));
     }
     return len < 0 ? len : 0;
 }
@@ -65,10 +69,10 @@ int chat_replay_index(struct chat_fold *f, struct chat_room *room, const struct 
 
 int chat_run_each(const struct stored_key *kv, bool reverse, chat_run_cb cb, void *data)
 {
-    int64_t ms = (int64_t)load_be64(kv->key + kv->key_len - 16);
+    int64_t ms = stored_number(kv, "ms");
     size_t n = kv->value_len / RUN_ROW;
     if (kv->value_len == 0) {
-        return cb(data, ms, stored_key_number(kv));
+        return cb(data, ms, stored_number(kv, "offset"));
     }
     int rc = kv->value_len % RUN_ROW == RUN_HEAD && kv->value[0] == RUN_VERSION ? 0 : WEIR_ECORRUPT;
     for (size_t i = 0; rc == 0 && i < n; i++) {
@@ -80,10 +84,8 @@ int chat_run_each(const struct stored_key *kv, bool reverse, chat_run_cb cb, voi
 
 int chat_step_count(struct chat_fold *f, int64_t ms, int64_t *ret_count)
 {
-    struct view_key k;
     int64_t counts = 0;
-    chat_key_numbered(&k, 'v', f->room, ms / CHAT_STEP_MS);
-    int rc = value_get_number(f->txn, &k, &counts);
+    int rc = view_get_number(f->txn, KEY(chat_replay_steps, f->room, ms / CHAT_STEP_MS), &counts);
     *ret_count = counts < 0 ? 0 : counts >> KEPT_BITS;
     return rc;
 }
@@ -120,21 +122,21 @@ static int visit_run(void *data, const struct stored_key *kv)
 static int visit_step(void *data, const struct stored_key *kv)
 {
     struct walk *w = data;
-    int64_t ms = stored_key_number(kv) * CHAT_STEP_MS;
+    int64_t ms = stored_number(kv, "step") * CHAT_STEP_MS;
     return w->rc = kv->value_len != 8
                        ? WEIR_ECORRUPT
                        : w->step(w->data, ms, (uint32_t)(load_be64(kv->value) >> KEPT_BITS));
 }
 
-static int walk(struct views *views, struct walk w, char kind, int64_t from)
+static int walk(struct views *views, struct walk w, const struct table_key *from)
 {
-    struct view_key k;
     if (!name_valid(w.room)) {
         return WEIR_ENOTFOUND;
     }
-    chat_key_numbered(&k, kind, w.room, from);
-    int rc = views_scan(views, VIEW_CHAT, chat_partition(views, w.room), &k, k.len - 8, w.reverse,
-                        w.item != NULL ? visit_run : visit_step, &w);
+    const struct view_range range = {
+        .prefix = KEY_PREFIX(from, 1), .from = from, .reverse = w.reverse};
+    int rc = views_scan_range(views, VIEW_CHAT, chat_partition(views, w.room), range,
+                              w.item != NULL ? visit_run : visit_step, &w);
     return rc < 0 ? rc : w.rc;
 }
 
@@ -147,11 +149,12 @@ int chat_replay(struct views *views, const char *room, int64_t from_ms, int64_t 
                            .reverse = reverse,
                            .item = cb,
                            .data = data};
-    return walk(views, w, 't', reverse ? to_ms : from_ms - from_ms % RUN_MS);
+    int64_t start_ms = reverse ? to_ms : from_ms - from_ms % RUN_MS;
+    return walk(views, w, KEY(chat_replay_times, room, start_ms));
 }
 
 int chat_steps(struct views *views, const char *room, int64_t from_ms, chat_step_cb cb, void *data)
 {
-    return walk(views, (struct walk){.room = room, .step = cb, .data = data}, 'v',
-                from_ms / CHAT_STEP_MS);
+    return walk(views, (struct walk){.room = room, .step = cb, .data = data},
+                KEY(chat_replay_steps, room, from_ms / CHAT_STEP_MS));
 }

@@ -4,7 +4,6 @@
 
 #include "views/chat/nonces.h"
 #include "views/look_alike.h"
-#include "views/text.h"
 
 int chat_state(struct views *views, const char *room, const char *user,
                void (*cb)(void *data, const struct chat_state *state), void *data)
@@ -17,9 +16,9 @@ int chat_state(struct views *views, const char *room, const char *user,
     if (rc != 0) {
         return rc;
     }
-    rc = chat_extras_get(txn, room, &x);
-    rc = rc == 0 ? chat_contest_get(txn, room, x->poll, &poll) : rc;
-    rc = rc == 0 ? chat_contest_get(txn, room, x->prediction, &prediction) : rc;
+    rc = view_get(txn, KEY(chat_extras, room), &x);
+    rc = rc == 0 ? view_get(txn, KEY(chat_contests, room, x->poll), &poll) : rc;
+    rc = rc == 0 ? view_get(txn, KEY(chat_contests, room, x->prediction), &prediction) : rc;
     rc = rc == 0 ? chat_standing_get(txn, room, user, &standing) : rc;
     if (rc == 0) {
         cb(data, &(struct chat_state){x->pin, {poll, prediction}, standing, x->erased});
@@ -31,17 +30,14 @@ int chat_state(struct views *views, const char *room, const char *user,
 int chat_policy(struct views *views, const char *room, Weir__ChatPolicy **ret_policy)
 {
     struct fold_txn *txn = NULL;
-    struct view_key k;
-    const uint8_t *value = NULL;
-    size_t len = 0;
+    struct cursor value;
     int rc = chat_read_begin(views, room, &txn);
     if (rc != 0) {
         return rc;
     }
-    view_key_begin(&k, 'w', room);
-    rc = fold_read(txn, k.data, k.len, &value, &len);
+    rc = view_read(txn, KEY(chat_policies, room), &value);
     if (rc == 0 || rc == WEIR_ENOTFOUND) {
-        *ret_policy = weir__chat_policy__unpack(NULL, rc == 0 ? len : 0, value);
+        *ret_policy = weir__chat_policy__unpack(NULL, rc == 0 ? value.len : 0, value.data);
         rc = *ret_policy != NULL ? 0 : WEIR_ENOMEM;
     }
     views_read_end(txn);
@@ -51,12 +47,12 @@ int chat_policy(struct views *views, const char *room, Weir__ChatPolicy **ret_po
 int chat_copy_seen(struct views *views, const Weir__ChatRecord *copy, bool *ret_seen)
 {
     struct fold_txn *txn = NULL;
-    struct view_key k;
     int64_t newest = -1;
     int rc = chat_read_begin(views, copy->room, &txn);
     if (rc == 0) {
-        chat_key_copied(&k, copy->room, copy->copy);
-        rc = value_get_number(txn, &k, &newest);
+        const Weir__ChatCopy *m = copy->copy;
+        rc = view_get_number(
+            txn, KEY(chat_copies, copy->room, m->source_topic, m->source_partition), &newest);
         views_read_end(txn);
     }
     *ret_seen = copy->copy->number <= newest;
@@ -69,10 +65,9 @@ static int list_one(void *data, const struct stored_key *kv)
 {
     const struct chat_listing *l = data;
     Weir__ChatAction *action = NULL;
-    int64_t offset = stored_key_number(kv);
-    int rc = kv->value_len > 0 ? value_unpack(kv->txn, kv->value, kv->value_len,
-                                              &weir__chat_action__descriptor, &action)
-                               : chat_action_get(kv->txn, l->room, CHAT_LOG, offset, &action);
+    int64_t offset = stored_number(kv, "offset");
+    int rc = kv->value_len > 0 ? stored_message(kv, &action)
+                               : view_get(kv->txn, KEY(chat_actions, l->room, offset), &action);
     if (rc != 0) {
         return rc;
     }
@@ -82,19 +77,18 @@ static int list_one(void *data, const struct stored_key *kv)
 int chat_list(struct views *views, const struct chat_listing *l)
 {
     struct chat_listing listing = *l;
-    struct view_key k;
     if (!name_valid(l->room)) {
         return WEIR_ENOTFOUND;
     }
-    if (l->user[0] != '\0') {
-        chat_key_named(&k, 'c', l->room, l->user);
-    } else {
-        view_key_begin(&k, (char)l->list, l->room);
-    }
-    size_t prefix_len = k.len;
-    view_key_number(&k, l->before > 0 ? l->before - 1 : 0);
-    return views_scan(views, VIEW_CHAT, chat_partition(views, l->room), &k, prefix_len, true,
-                      list_one, &listing);
+    const struct view_table *table = l->list == CHAT_HELD ? &chat_held : &chat_actions;
+    int64_t last = l->before > 0 ? l->before - 1 : 0;
+    const struct table_key *from = l->user[0] != '\0'
+                                       ? KEY(chat_actions_by_user, l->room, l->user, last)
+                                       : KEY(*table, l->room, last);
+    const struct view_range range = {
+        .prefix = KEY_PREFIX(from, from->n_values - 1), .from = from, .reverse = true};
+    return views_scan_range(views, VIEW_CHAT, chat_partition(views, l->room), range, list_one,
+                            &listing);
 }
 
 struct newest {
@@ -115,12 +109,9 @@ static int keep_newest(void *data, int64_t offset)
     return i == CHAT_CARD_MESSAGES;
 }
 
-static int keep_keyed(void *data, const struct stored_key *kv)
+static int keep_keyed(void *data, int64_t offset)
 {
-    if (kv->value_len != 8) {
-        return WEIR_ECORRUPT;
-    }
-    (void)keep_newest(data, (int64_t)load_be64(kv->value));
+    (void)keep_newest(data, offset);
     return 0;
 }
 
@@ -129,13 +120,11 @@ int chat_messages_of(struct views *views, const char *room, const char *user, ch
 {
     struct fold_txn *txn = NULL;
     struct newest w = {0};
-    struct view_key k;
     int rc = chat_read_begin(views, room, &txn);
     if (rc != 0) {
         return rc;
     }
-    chat_key_named(&k, 'd', room, user);
-    rc = fold_scan(txn, k.data, k.len, false, keep_keyed, &w);
+    rc = chat_offsets_scan(txn, KEY(chat_nonces, room, user), false, keep_keyed, &w);
     if (rc == 0) {
         const struct chat_tagged tagged = {
             .room = room, .user = user, .cb = keep_newest, .data = &w};
@@ -165,11 +154,10 @@ static int check_likeness(void *data, const struct stored_key *kv)
 {
     struct likeness *w = data;
     struct chat_member member;
-    const char *other = (const char *)kv->key + kv->prefix_len;
+    const char *other = stored_text(kv, "user");
     int rc = chat_member_get(w->txn, w->room, other, &member);
     if (rc == 0 && strcmp(other, w->user) != 0 && chat_member_banned(&member, w->now_ms)) {
-        text_copy(w->other, NAME_LEN_MAX + 1, other);
-        return 1;
+        return stored_name(kv, "user", w->other) ? 1 : WEIR_ECORRUPT;
     }
     return rc != 0 ? rc : ++w->reads >= LOOK_ALIKE_READS_MAX;
 }
@@ -185,9 +173,7 @@ int chat_banned_look_alike(struct views *views, const char *room, const char *us
         return rc;
     }
     for (unsigned i = 0; i < SKELETONS && rc == 0; i++) {
-        struct view_key k;
-        chat_key_named(&k, 's', room, s.of[i]);
-        rc = fold_scan(w.txn, k.data, k.len, false, check_likeness, &w);
+        rc = view_scan(w.txn, KEY(chat_look_alikes, room, s.of[i]), check_likeness, &w);
     }
     views_read_end(w.txn);
     return rc < 0 ? rc : 0;

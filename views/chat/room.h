@@ -32,7 +32,7 @@ int chat_state(struct views *views, const char *room, const char *user,
 /* The caller frees it. */
 int chat_policy(struct views *views, const char *room, Weir__ChatPolicy **ret_policy);
 
-enum chat_list { CHAT_LOG = 'l', CHAT_HELD = 'q' };
+enum chat_list { CHAT_LOG, CHAT_HELD };
 struct chat_listing {
     enum chat_list list;
     const char *room;

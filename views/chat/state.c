@@ -9,70 +9,7 @@
 #define MEMBER_BYTES_MAX 1024
 #define ITEM_DELETED     1
 
-/* --- Keys --- */
-
-void chat_key_items(struct view_key *k, const char *room)
-{
-    view_key_begin(k, 'm', room);
-}
-
-void chat_key_item(struct view_key *k, const char *room, int64_t offset)
-{
-    chat_key_numbered(k, 'm', room, offset);
-}
-
-void chat_key_member(struct view_key *k, const char *room, const char *user)
-{
-    chat_key_named(k, 'u', room, user);
-}
-
-void chat_key_ban(struct view_key *k, const char *room, const char *user)
-{
-    chat_key_named(k, 'b', room, user);
-}
-
-void chat_key_nonce(struct view_key *k, const char *room, const char *user, const char *nonce)
-{
-    view_key_begin(k, 'd', room);
-    view_key_text(k, user);
-    view_key_text(k, nonce);
-}
-
-void chat_key_numbered(struct view_key *k, char kind, const char *room, int64_t number)
-{
-    view_key_begin(k, kind, room);
-    view_key_number(k, number);
-}
-
-void chat_key_named(struct view_key *k, char kind, const char *room, const char *name)
-{
-    view_key_begin(k, kind, room);
-    view_key_text(k, name);
-}
-
-void chat_key_copied(struct view_key *k, const char *room, const Weir__ChatCopy *copy)
-{
-    chat_key_numbered(k, 'o', room, copy->source_topic);
-    view_key_number(k, copy->source_partition);
-}
-
-static void key_source(struct view_key *k, char kind, const char *room, const char *topic,
-                       uint32_t partition)
-{
-    chat_key_named(k, kind, room, topic);
-    view_key_u32(k, partition);
-}
-
-void chat_key_notice(struct view_key *k, const char *room, const char *topic, uint32_t partition,
-                     int64_t offset)
-{
-    key_source(k, 'n', room, topic, partition);
-    view_key_number(k, offset);
-}
-
-/* --- Rooms: u32 kept, u64 kept from, u32 each setting; trailing settings that are off are omitted,
- * so that a program with more of them stores the same bytes. With HAS_BLOCKS in `kept`, these come
- * before the settings: u64 end, u64 first page, u32 pages, u8 items in the open block, u64 ms and u64 offset of the open run --- */
+/* --- Rooms --- */
 
 #define ROOM_HEAD   12
 #define ROOM_BLOCKS 37
@@ -80,11 +17,9 @@ void chat_key_notice(struct view_key *k, const char *room, const char *topic, ui
 
 int chat_room_get(struct fold_txn *txn, const char *room, struct chat_room *ret_room)
 {
-    struct view_key k;
     struct cursor c;
-    view_key_begin(&k, 'k', room);
     memset(ret_room, 0, sizeof(*ret_room));
-    int rc = value_read(txn, &k, &c);
+    int rc = view_read(txn, KEY(chat_rooms, room), &c);
     if (rc != 0) {
         return rc == WEIR_ENOTFOUND ? 0 : rc;
     }
@@ -107,11 +42,9 @@ int chat_room_get(struct fold_txn *txn, const char *room, struct chat_room *ret_
 
 int chat_room_put(struct fold_txn *txn, const char *room, const struct chat_room *value)
 {
-    struct view_key k;
     uint8_t b[ROOM_HEAD + ROOM_BLOCKS + 4 * CHAT_SETTINGS];
     size_t head = ROOM_HEAD;
     unsigned n = CHAT_SETTINGS;
-    view_key_begin(&k, 'k', room);
     store_be32(b, value->kept);
     store_be64(b + 4, (uint64_t)value->kept_from);
     if (chat_room_has_blocks(value)) {
@@ -124,26 +57,24 @@ int chat_room_put(struct fold_txn *txn, const char *room, const struct chat_room
         store_be64(b + head + 29, (uint64_t)value->blocks.run_offset);
         head += ROOM_BLOCKS;
     }
+    /* Without trailing zeros, a program with more settings stores the same bytes. */
     while (n > 1 && value->settings[n - 1] == 0) {
         n--;
     }
     for (unsigned i = 0; i < n; i++) {
         store_be32(b + head + 4 * i, value->settings[i]);
     }
-    return fold_replace(txn, k.data, k.len, b, head + 4 * n);
+    return view_replace(txn, KEY(chat_rooms, room), b, head + 4 * n);
 }
 
-/* --- Members: u64 tat ms, u64 message ms, u32 tier, u32 months, u64 expires ms, u8 banned, when
- * banned: u64 at ms, u64 until ms, by, reason; unless both are 0: u8 flags, u8 held --- */
+/* --- Members --- */
 
 int chat_member_get(struct fold_txn *txn, const char *room, const char *user,
                     struct chat_member *ret_member)
 {
-    struct view_key k;
     struct cursor c;
-    chat_key_member(&k, room, user);
     memset(ret_member, 0, sizeof(*ret_member));
-    int rc = value_read(txn, &k, &c);
+    int rc = view_read(txn, KEY(chat_members, room, user), &c);
     if (rc != 0) {
         return rc == WEIR_ENOTFOUND ? 0 : rc;
     }
@@ -172,9 +103,7 @@ int chat_member_get(struct fold_txn *txn, const char *room, const char *user,
 int chat_member_put(struct fold_txn *txn, const char *room, const char *user,
                     const struct chat_member *member)
 {
-    struct view_key k;
     struct bytes b;
-    chat_key_member(&k, room, user);
     bytes_init(&b, MEMBER_BYTES_MAX);
     bytes_put_be64(&b, (uint64_t)member->tat_ms);
     bytes_put_be64(&b, (uint64_t)member->message_ms);
@@ -201,7 +130,7 @@ int chat_member_put(struct fold_txn *txn, const char *room, const char *user,
     }
     int rc = bytes_error(&b);
     if (rc == 0) {
-        rc = fold_replace(txn, k.data, k.len, b.data, b.len);
+        rc = view_replace(txn, KEY(chat_members, room, user), b.data, b.len);
     }
     bytes_close(&b);
     return rc;
@@ -223,8 +152,7 @@ bool chat_member_banned(const struct chat_member *member, int64_t now_ms)
     return member->banned && (member->until_ms == 0 || member->until_ms > now_ms);
 }
 
-/* --- Items: u8 flags, u64 append ms, u32 tier, u32 months, u64 expires ms, deleted by, the
- * packed record --- */
+/* --- Items --- */
 
 static void item_cursor(struct cursor *c, const uint8_t *value, size_t len, struct chat_item *item)
 {
@@ -296,76 +224,44 @@ int chat_item_encode(struct fold_txn *txn, const struct chat_item *item, const u
     return 0;
 }
 
-/* --- Protobuf values --- */
+/* --- Scans --- */
 
-int chat_extras_get(struct fold_txn *txn, const char *room, Weir__ChatExtras **ret_extras)
+int chat_scan_from(struct fold_txn *txn, const struct table_key *from, fold_iter_cb cb, void *data)
 {
-    struct view_key k;
-    view_key_begin(&k, 'x', room);
-    return value_get(txn, &k, &weir__chat_extras__descriptor, ret_extras);
+    const struct view_range range = {.prefix = KEY_PREFIX(from, 1), .from = from};
+    return view_scan_range(txn, range, cb, data);
 }
 
-int chat_extras_put(struct fold_txn *txn, const char *room, const Weir__ChatExtras *extras)
+struct offset_scan {
+    chat_offset_cb cb;
+    void *data;
+};
+
+static int visit_offset(void *data, const struct stored_key *kv)
 {
-    struct view_key k;
-    view_key_begin(&k, 'x', room);
-    return value_put(txn, &k, &extras->base);
+    const struct offset_scan *s = data;
+    return kv->value_len == 8 ? s->cb(s->data, (int64_t)load_be64(kv->value)) : WEIR_ECORRUPT;
 }
 
-int chat_action_get(struct fold_txn *txn, const char *room, enum chat_list list, int64_t offset,
-                    Weir__ChatAction **ret_action)
+int chat_offsets_scan(struct fold_txn *txn, const struct table_key *prefix, bool reverse,
+                      chat_offset_cb cb, void *data)
 {
-    struct view_key k;
-    chat_key_numbered(&k, (char)list, room, offset);
-    return value_get(txn, &k, &weir__chat_action__descriptor, ret_action);
-}
-
-int chat_action_put(struct fold_txn *txn, enum chat_list list, int64_t offset,
-                    const Weir__ChatAction *action)
-{
-    struct view_key k;
-    chat_key_numbered(&k, (char)list, action->record->room, offset);
-    return value_put(txn, &k, &action->base);
-}
-
-int chat_contest_get(struct fold_txn *txn, const char *room, int64_t id,
-                     Weir__ChatContest **ret_contest)
-{
-    struct view_key k;
-    chat_key_numbered(&k, 'g', room, id);
-    return value_get(txn, &k, &weir__chat_contest__descriptor, ret_contest);
+    const struct view_range range = {.prefix = prefix, .reverse = reverse};
+    return view_scan_range(txn, range, visit_offset, &(struct offset_scan){cb, data});
 }
 
 /* --- Notices --- */
 
-int chat_floor_get(struct fold_txn *txn, const char *room, const char *topic, uint32_t partition,
-                   int64_t *ret_offset)
-{
-    struct view_key k;
-    key_source(&k, 'f', room, topic, partition);
-    return value_get_number(txn, &k, ret_offset);
-}
-
-int chat_floor_put(struct fold_txn *txn, const char *room, const char *topic, uint32_t partition,
-                   int64_t offset)
-{
-    struct view_key k;
-    key_source(&k, 'f', room, topic, partition);
-    return value_put_number(txn, &k, offset);
-}
-
 int chat_notice_find(struct fold_txn *txn, const char *room, const char *topic, uint32_t partition,
                      int64_t offset, bool *ret_seen)
 {
-    struct view_key k;
     int64_t floor = -1;
-    int rc = chat_floor_get(txn, room, topic, partition, &floor);
+    int rc = view_get_number(txn, KEY(chat_notice_floors, room, topic, partition), &floor);
     if (rc != 0 || offset <= floor) {
         *ret_seen = true;
         return rc;
     }
-    chat_key_notice(&k, room, topic, partition, offset);
-    rc = value_find(txn, &k);
+    rc = view_find(txn, KEY(chat_notices, room, topic, partition, offset));
     *ret_seen = rc == 0;
     return rc == WEIR_ENOTFOUND ? 0 : rc;
 }

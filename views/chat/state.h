@@ -1,5 +1,4 @@
-/* Stored state of the chat view: keys and values of the table in views/chat/chat.c, for the fold
- * and the queries. */
+/* Reads and writes the values of the chat view's tables, for the fold and the queries. */
 #ifndef VIEWS_CHAT_STATE_H
 #define VIEWS_CHAT_STATE_H
 
@@ -14,17 +13,6 @@
 #define CHAT_TOPIC_MAX 32
 #define CHAT_KIND_MAX  16
 #define CHAT_TIER_MAX  3
-
-void chat_key_numbered(struct view_key *k, char kind, const char *room, int64_t number);
-void chat_key_named(struct view_key *k, char kind, const char *room, const char *name);
-void chat_key_copied(struct view_key *k, const char *room, const Weir__ChatCopy *copy);
-void chat_key_items(struct view_key *k, const char *room); /* prefix of all items */
-void chat_key_item(struct view_key *k, const char *room, int64_t offset);
-void chat_key_member(struct view_key *k, const char *room, const char *user);
-void chat_key_ban(struct view_key *k, const char *room, const char *user);
-void chat_key_nonce(struct view_key *k, const char *room, const char *user, const char *nonce);
-void chat_key_notice(struct view_key *k, const char *room, const char *topic, uint32_t partition,
-                     int64_t offset);
 
 struct chat_room {
     uint32_t kept;
@@ -76,15 +64,6 @@ uint8_t chat_item_flags(const struct chat_entry *entry);
 /* The packed record in an item's value. */
 const uint8_t *chat_item_raw(const uint8_t *value, size_t len, size_t *ret_len);
 
-/* In these, what is absent has default values: no record, id 0. */
-int chat_extras_get(struct fold_txn *txn, const char *room, Weir__ChatExtras **ret_extras);
-int chat_extras_put(struct fold_txn *txn, const char *room, const Weir__ChatExtras *extras);
-int chat_action_get(struct fold_txn *txn, const char *room, enum chat_list list, int64_t offset,
-                    Weir__ChatAction **ret_action);
-int chat_action_put(struct fold_txn *txn, enum chat_list list, int64_t offset,
-                    const Weir__ChatAction *action);
-int chat_contest_get(struct fold_txn *txn, const char *room, int64_t id,
-                     Weir__ChatContest **ret_contest);
 /* Includes the payout of a prediction that has been decided (contest.c). */
 int chat_standing_get(struct fold_txn *txn, const char *room, const char *user,
                       Weir__ChatStanding **ret_standing);
@@ -94,11 +73,13 @@ extern const struct user_index chat_bans_index;
 /* For queries. WEIR_ENOTFOUND: an invalid name, which has no data. */
 int chat_read_begin(struct views *views, const char *room, struct fold_txn **ret_txn);
 
-/* -1: nothing was dropped yet. */
-int chat_floor_get(struct fold_txn *txn, const char *room, const char *topic, uint32_t partition,
-                   int64_t *ret_offset);
-int chat_floor_put(struct fold_txn *txn, const char *room, const char *topic, uint32_t partition,
-                   int64_t offset);
+/* Scans the entries that share the first part of `from`, beginning at `from`. */
+int chat_scan_from(struct fold_txn *txn, const struct table_key *from, fold_iter_cb cb, void *data);
+/* Scans an index whose values are offsets. */
+typedef int (*chat_offset_cb)(void *data, int64_t offset);
+int chat_offsets_scan(struct fold_txn *txn, const struct table_key *prefix, bool reverse,
+                      chat_offset_cb cb, void *data);
+
 int chat_notice_find(struct fold_txn *txn, const char *room, const char *topic, uint32_t partition,
                      int64_t offset, bool *ret_seen);
 

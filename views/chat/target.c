@@ -20,28 +20,19 @@ int chat_ban_index(struct chat_fold *f, const char *user, bool banned)
     const struct skeletons s = skeletons_of(user);
     unsigned n = fold_rules(f->txn) >= VIEW_RULES_6 ? SKELETONS : 0;
     int rc = user_index_set(f->txn, INDEX_BANS, user, f->room, 0, banned);
-    for (unsigned i = 0; i <= n && rc == 0; i++) {
-        struct view_key k;
-        if (i == n) {
-            chat_key_ban(&k, f->room, user);
-        } else {
-            chat_key_named(&k, 's', f->room, s.of[i]);
-            view_key_text(&k, user);
-        }
-        rc = banned ? fold_put(f->txn, k.data, k.len, "", 0) : fold_delete(f->txn, k.data, k.len);
+    for (unsigned i = 0; i < n && rc == 0; i++) {
+        rc = view_set(f->txn, KEY(chat_look_alikes, f->room, s.of[i], user), banned);
     }
-    return rc;
+    return rc == 0 ? view_set(f->txn, KEY(chat_bans, f->room, user), banned) : rc;
 }
 
 static int describe_ban(const struct stored_key *s, struct user_index_entry *e)
 {
-    struct cursor c = stored_key_rest(s);
-    text_take(&c, e->channel, sizeof(e->channel));
-    text_take(&c, e->user, sizeof(e->user));
-    return cursor_ok(&c) ? 0 : WEIR_ECORRUPT;
+    bool fits = stored_name(s, "channel", e->channel) && stored_name(s, "user", e->user);
+    return fits ? 0 : WEIR_ECORRUPT;
 }
 
-const struct user_index chat_bans_index = USER_INDEX(BANS, "b", describe_ban);
+const struct user_index chat_bans_index = USER_INDEX(BANS, &chat_bans, describe_ban);
 
 static int ban_get(struct chat_fold *f, const Weir__ChatRecord *r, struct state *s)
 {
@@ -85,7 +76,7 @@ static int ban_set(struct chat_fold *f, const Weir__ChatRecord *r, int64_t ms)
 static int pin_get(struct chat_fold *f, const Weir__ChatRecord *r, struct state *s)
 {
     Weir__ChatExtras *x = NULL;
-    int rc = chat_extras_get(f->txn, f->room, &x);
+    int rc = view_get(f->txn, KEY(chat_extras, f->room), &x);
     chat_draft(s->d, f->room, r->body_case);
     s->d->pin.target = -1;
     s->d->pin.by = s->by;
@@ -104,7 +95,7 @@ static int pin_set(struct chat_fold *f, const Weir__ChatRecord *r, int64_t ms)
     struct chat_item item;
     (void)ms;
     int rc = chat_item_get(f->txn, f->room, r->pin->target, &item);
-    rc = rc == 0 ? chat_extras_get(f->txn, f->room, &x) : rc;
+    rc = rc == 0 ? view_get(f->txn, KEY(chat_extras, f->room), &x) : rc;
     if (rc != 0) {
         return rc;
     }
@@ -116,7 +107,7 @@ static int pin_set(struct chat_fold *f, const Weir__ChatRecord *r, int64_t ms)
         pin.text = message_text("");
         rc = chat_keep_pinned(f, &item);
     }
-    return rc == 0 ? chat_extras_put(f->txn, f->room, x) : rc;
+    return rc == 0 ? view_put(f->txn, KEY(chat_extras, f->room), &x->base) : rc;
 }
 
 /* --- Deletions --- */
@@ -157,10 +148,10 @@ static int deletion_set(struct chat_fold *f, const Weir__ChatRecord *r, int64_t 
     item.deleted_by = r->body_case == CHAT_BODY(DELETE) ? r->delete_->by : NULL;
     const uint8_t *raw = chat_item_raw(place.entry.item, place.entry.len, &packed);
     rc = chat_item_put(f->txn, &place, &item, raw, packed);
-    rc = rc == 0 ? chat_extras_get(f->txn, f->room, &x) : rc;
+    rc = rc == 0 ? view_get(f->txn, KEY(chat_extras, f->room), &x) : rc;
     if (rc == 0 && item.deleted_by != NULL && x->pin != NULL && x->pin->target == item.offset) {
         x->pin = NULL;
-        rc = chat_extras_put(f->txn, f->room, x);
+        rc = view_put(f->txn, KEY(chat_extras, f->room), &x->base);
     }
     return rc;
 }
@@ -226,7 +217,6 @@ static bool same_entry(const Weir__ChatRecord *a, const Weir__ChatRecord *b)
 static int entry_get(struct chat_fold *f, const Weir__ChatRecord *r, struct state *s)
 {
     Weir__ChatPolicy *policy = NULL;
-    struct view_key k;
     chat_draft(s->d, f->room, r->body_case);
     if (r->body_case == CHAT_BODY(FILTER)) {
         s->d->filter.pattern = r->filter->pattern;
@@ -234,8 +224,7 @@ static int entry_get(struct chat_fold *f, const Weir__ChatRecord *r, struct stat
     } else {
         s->d->ban_list.channel = r->ban_list->channel;
     }
-    view_key_begin(&k, 'w', f->room);
-    int rc = value_get(f->txn, &k, &weir__chat_policy__descriptor, &policy);
+    int rc = view_get(f->txn, KEY(chat_policies, f->room), &policy);
     for (size_t i = 0; rc == 0 && i < policy->n_entries; i++) {
         if (same_entry(policy->entries[i], r)) {
             s->d->record = *policy->entries[i];
@@ -249,11 +238,10 @@ static int entry_set(struct chat_fold *f, const Weir__ChatRecord *r, int64_t ms)
     const struct entry entry = entry_of(r);
     Weir__ChatPolicy *old = NULL, policy = WEIR__CHAT_POLICY__INIT;
     Weir__ChatRecord added = *r;
-    struct view_key k;
     unsigned others = 0;
     (void)ms;
-    view_key_begin(&k, 'w', f->room);
-    int rc = value_get(f->txn, &k, &weir__chat_policy__descriptor, &old);
+    const struct table_key *key = KEY(chat_policies, f->room);
+    int rc = view_get(f->txn, key, &old);
     policy.entries = rc == 0 ? fold_alloc(f->txn, (old->n_entries + 1) * sizeof(void *)) : NULL;
     if (policy.entries == NULL) {
         return rc != 0 ? rc : WEIR_ENOMEM;
@@ -267,7 +255,7 @@ static int entry_set(struct chat_fold *f, const Weir__ChatRecord *r, int64_t ms)
     if (entry.on) {
         policy.entries[policy.n_entries++] = &added;
     }
-    return entry.on && others >= entry.max ? VERDICT_LIMIT : value_put(f->txn, &k, &policy.base);
+    return entry.on && others >= entry.max ? VERDICT_LIMIT : view_put(f->txn, key, &policy.base);
 }
 
 /* --- All kinds --- */

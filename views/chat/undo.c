@@ -20,15 +20,15 @@ Weir__ChatAction chat_action(const Weir__ChatRecord *r, int64_t ms)
 int chat_log(struct chat_fold *f, const Weir__ChatRecord *r, const char *user)
 {
     const Weir__ChatAction action = chat_action(r, f->now_ms);
-    struct view_key k;
     if (fold_rules(f->txn) < VIEW_RULES_6) {
         return 0;
     }
     f->outcome->for_moderators = true;
-    chat_key_named(&k, 'c', f->room, user);
-    view_key_number(&k, f->record->offset);
-    int rc = chat_action_put(f->txn, CHAT_LOG, f->record->offset, &action);
-    return rc == 0 && user[0] != '\0' ? fold_put(f->txn, k.data, k.len, "", 0) : rc;
+    int rc = view_put(f->txn, KEY(chat_actions, f->room, f->record->offset), &action.base);
+    if (rc != 0 || user[0] == '\0') {
+        return rc;
+    }
+    return view_set(f->txn, KEY(chat_actions_by_user, f->room, user, f->record->offset), true);
 }
 
 int chat_effect(struct chat_fold *f, const Weir__ChatRecord *r)
@@ -67,7 +67,7 @@ static int choose(void *data, const struct stored_key *kv)
 {
     struct undoing *u = data;
     Weir__ChatAction *a = NULL;
-    int rc = value_unpack(u->f->txn, kv->value, kv->value_len, &weir__chat_action__descriptor, &a);
+    int rc = stored_message(kv, &a);
     if (rc != 0) {
         return rc;
     }
@@ -124,12 +124,12 @@ static int on_invalid(void *data, const struct effect *e)
     Weir__ChatAction *logged = NULL;
     u->valid = NULL;
     int rc = effects_of(u->f->txn, e, choose, u);
-    rc = rc >= 0 ? chat_action_get(u->f->txn, e->scope, CHAT_LOG, e->offset, &logged) : rc;
+    rc = rc >= 0 ? view_get(u->f->txn, KEY(chat_actions, e->scope, e->offset), &logged) : rc;
     if (rc != 0 || u->valid == NULL || logged->record == NULL) {
         return rc != 0 ? rc : WEIR_ECORRUPT;
     }
     logged->undone_by = u->m->by;
-    rc = chat_action_put(u->f->txn, CHAT_LOG, e->offset, logged);
+    rc = view_put(u->f->txn, KEY(chat_actions, e->scope, e->offset), &logged->base);
     rc = rc == 0 ? apply_valid(u, e->actor) : rc;
     return rc != 0 ? rc : ++u->n_effects == EFFECTS_MAX || u->bytes >= CHANGE_BYTES_MAX;
 }
@@ -146,7 +146,7 @@ int chat_fold_undo(struct chat_fold *f, const Weir__ChatUndo *m)
     }
     if (m->target != 0) {
         Weir__ChatAction *logged = NULL;
-        int rc = chat_action_get(f->txn, f->room, CHAT_LOG, m->target, &logged);
+        int rc = view_get(f->txn, KEY(chat_actions, f->room, m->target), &logged);
         if (rc != 0 || logged->record == NULL) {
             return rc != 0 ? rc : VERDICT_NOT_FOUND;
         }

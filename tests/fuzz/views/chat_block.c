@@ -66,9 +66,8 @@ static void check_page(const uint8_t *data, size_t size)
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-    static const uint8_t key[16];
     const struct stored_key run = {
-        .key = key, .key_len = sizeof(key), .value = data, .value_len = size};
+        .parts = KEY(chat_replay_times, "demo", 0, 0), .value = data, .value_len = size};
     size_t forward = 0, backward = 0;
     check_block(data, size);
     check_page(data, size);
