@@ -12,6 +12,8 @@
 #include "proto/messages.h"
 
 #define API_RESETS 1024
+/* Transfers to one provider, running and also waiting. Each holds one of API_WAITING_MAX places. */
+#define API_PROVIDER_MAX 16
 
 struct api {
     struct node *node;
@@ -57,20 +59,5 @@ void api_release(void *api);
 /* Frees the queue under a hold. Its owner must stay until the role has stopped. */
 struct task_queue;
 void api_stop_queue(struct api *api, struct task_queue *queue);
-
-/* One table per file. */
-extern const struct endpoint api_payee[], api_first_steps[], api_paid[];
-extern const struct endpoint api_statistics[], api_whip[];
-extern const struct endpoint api_backups[], api_backup_media[], api_setup[], api_relays[];
-extern const struct endpoint api_users[], api_tokens[], api_session[], api_signup[], api_password[],
-    api_factor[], api_email[], api_roles[], api_me[], api_oidc[], api_picture[], api_removal[],
-    api_channels[], api_audience[], api_follow[], api_bans[], api_broadcasts[], api_ledger[],
-    api_views[], api_openapi[], api_search[], api_notifications[], api_unsubscribe[], api_reports[],
-    api_health[], api_playback[], api_nodes[], api_payments[], api_payments_stripe[],
-    api_earnings[], api_goal[], api_settings[], api_restream[], api_pull[], api_emotes[],
-    api_clips[], api_editing[], api_storage[], api_payments_test[], api_site[], api_staff[],
-    api_channel_trash[], api_recording_trash[], api_restore[];
-extern const struct endpoint api_shown_name[], api_artwork[], api_address[], api_recording_title[];
-extern const struct endpoint api_live_captions[], api_caption_files[];
 
 #endif

@@ -4,27 +4,13 @@
 
 #include "base/text/url.h"
 #include "nodes/api/homes.h"
-#include "nodes/api/payments/purchase.h"
 #include "nodes/api/slices.h"
+#include "nodes/api/subject.h"
 #include "nodes/homes/homes.h"
 #include "nodes/runtime/calls/table.h"
 #include "proto/calls/api.pb-c.h"
 
 #define NO_QUORUM_NS UINT64_C(2000000000) /* twice the usual silence between pings */
-
-static const struct api_home_step *const steps[] = {
-    &home_recordings,     &home_reach,         &home_export_user,
-    &home_export_channel, &home_erase_channel, &home_suspend_channel,
-    &home_erase_messages, &home_erase_clips,   &home_trash,
-    &home_purges,         &home_report,        &home_grant,
-    &home_refund,         &home_subs,          &home_balances,
-    &home_check,          &home_entries,       &home_own_subs,
-    &home_paid,           &home_reset_user,    &home_end_plans,
-    &home_stop_plans,     &home_stripe_event,  &home_restored_event,
-    &home_test_payment,   &home_copy_event,    &home_shared_ban,
-    &home_message_index,  &home_purchases,     &home_follows,
-    &home_erase_follows,
-};
 
 static const struct endpoint at_home = {
     .method = "POST", .path = "", .right = API_OPERATOR, .takes = ""};
@@ -114,9 +100,10 @@ static void reply_if_large(struct api_request *req)
 
 static const struct api_home_step *step_named(const char *name)
 {
-    for (size_t i = 0; i < sizeof(steps) / sizeof(steps[0]); i++) {
-        if (strcmp(steps[i]->name, name) == 0) {
-            return steps[i];
+    API_SUBJECTS_FOREACH(step, home_steps)
+    {
+        if (strcmp((*step)->name, name) == 0) {
+            return *step;
         }
     }
     return NULL;

@@ -15,7 +15,7 @@ enum api_freshness {
     FRESH_ACCOUNTS,  /* and with `accounts` and `private` */
 };
 
-/* Each is a row of the table in home_steps.c. */
+/* Its subject lists it (subject.h). */
 struct api_home_step {
     const char *name;
     api_step run;

@@ -1,15 +1,12 @@
 #include "nodes/api/jobs.h"
 
+#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
-#define AT_ONCE 2 /* of each kind */
+#include "nodes/api/subject.h"
 
-static const struct api_job *const all[] = {
-    &job_delete_user,        &job_refund_trial,   &job_erase_channel,
-    &job_stop_plans_of_user, &job_fetch_payments, &job_deliver_follows,
-    &job_check_follower,     &job_sweep_follows,  &job_forget_follows};
-#define N_JOBS (sizeof(all) / sizeof(all[0]))
+#define AT_ONCE 2 /* of each kind */
 
 const struct endpoint api_no_route = {.method = "", .path = "", .right = API_OPERATOR, .takes = ""};
 
@@ -22,7 +19,8 @@ struct job_queue {
 
 struct api_jobs {
     struct api *api;
-    struct job_queue queues[N_JOBS];
+    struct job_queue queues[TASK_KINDS];
+    size_t n_queues;
     struct view_listener listener;
 };
 
@@ -108,8 +106,9 @@ static void on_record(void *data, const struct view_event *event)
     if (event->verdict != VERDICT_OK || !views_ready(jobs->api->node->views)) {
         return; /* the queues load their tasks when the views are ready */
     }
-    for (size_t i = 0; i < N_JOBS; i++) {
-        uint64_t id = all[i]->task_of_event != NULL ? all[i]->task_of_event(event) : 0;
+    for (size_t i = 0; i < jobs->n_queues; i++) {
+        const struct api_job *job = jobs->queues[i].job;
+        uint64_t id = job->task_of_event != NULL ? job->task_of_event(event) : 0;
         if (id != 0) {
             (void)task_offer(jobs->queues[i].queue, record->channel, id);
         }
@@ -126,22 +125,26 @@ int api_jobs_new(struct api *api, struct api_jobs **ret_jobs, struct error *err)
     jobs->listener = (struct view_listener){.data = jobs, .event = on_record};
     views_listen(api->node->views, VIEW_LIFECYCLE, &jobs->listener);
     *ret_jobs = jobs;
-    int rc = 0;
-    for (size_t i = 0; rc == 0 && i < N_JOBS; i++) {
-        struct job_queue *q = &jobs->queues[i];
+    API_SUBJECTS_FOREACH(job, jobs)
+    {
+        assert(jobs->n_queues < TASK_KINDS);
+        struct job_queue *q = &jobs->queues[jobs->n_queues++];
         q->jobs = jobs;
-        q->job = all[i];
-        q->work = (struct task_work){.kind = all[i]->kind,
+        q->job = *job;
+        q->work = (struct task_work){.kind = q->job->kind,
                                      .running_max = AT_ONCE,
-                                     .writes_outside = all[i]->writes_outside,
+                                     .writes_outside = q->job->writes_outside,
                                      .state_size = sizeof(struct run),
                                      .load = load,
                                      .wanted = is_wanted,
                                      .start = start,
                                      .abort = abort_run};
-        rc = task_queue_new(api->node, &q->work, q, &q->queue, err);
+        int rc = task_queue_new(api->node, &q->work, q, &q->queue, err);
+        if (rc != 0) {
+            return rc;
+        }
     }
-    return rc;
+    return 0;
 }
 
 void api_jobs_stop(struct api_jobs *jobs)
@@ -150,7 +153,7 @@ void api_jobs_stop(struct api_jobs *jobs)
         return;
     }
     views_unlisten(&jobs->listener);
-    for (size_t i = 0; i < N_JOBS; i++) {
+    for (size_t i = 0; i < jobs->n_queues; i++) {
         api_stop_queue(jobs->api, jobs->queues[i].queue);
     }
 }

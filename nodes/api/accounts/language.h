@@ -12,6 +12,4 @@ struct language language_of_user(struct views *views, const struct account_user 
 /* That of req->user, or else the first one of the request's Accept-Language. */
 struct language language_of_request(const struct api_request *req);
 
-extern const struct endpoint api_language[];
-
 #endif

@@ -64,11 +64,6 @@ int oidc_new(const struct config *config, struct oidc **ret_oidc, struct error *
     return *ret_oidc != NULL ? 0 : error_set(err, WEIR_ENOMEM, "oidc: out of memory");
 }
 
-void oidc_free(struct oidc *o)
-{
-    free(o);
-}
-
 static const char *text_of(const json_t *object, const char *name)
 {
     const char *text = json_string_value(json_object_get(object, name));

@@ -10,7 +10,6 @@
 struct oidc;
 /* *ret_oidc is NULL without oidc.issuer. WEIR_ECONFIG. */
 int oidc_new(const struct config *config, struct oidc **ret_oidc, struct error *err);
-void oidc_free(struct oidc *oidc); /* may be NULL */
 
 /* A person with an account at the provider, but none here. */
 struct oidc_person {

@@ -2,9 +2,9 @@
 #include <string.h>
 
 #include "media/image/logo.h"
-#include "nodes/api/branding/branding.h"
 #include "nodes/api/channels/conversion.h"
 #include "nodes/api/channels/picture_reply.h"
+#include "nodes/api/request.h"
 #include "nodes/site/branding.h"
 
 static void reply_path(struct api_request *req)

@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "base/logging.h"
-#include "nodes/api/branding/branding.h"
+#include "nodes/api/request.h"
 #include "nodes/site/branding.h"
 #include "views/text.h"
 

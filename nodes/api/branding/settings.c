@@ -2,7 +2,7 @@
 #include <stdio.h>
 
 #include "base/logging.h"
-#include "nodes/api/branding/branding.h"
+#include "nodes/api/request.h"
 #include "nodes/site/site_settings.h"
 
 /* --- Reading --- */

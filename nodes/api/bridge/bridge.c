@@ -1,4 +1,6 @@
-/* Every node walks the events of each partition in order, and looks for one that the chat view
+/* The bridge copies events of other partitions into chat rooms (source.h). Loop thread.
+ *
+ * Every node walks the events of each partition in order, and looks for one that the chat view
  * lacks. That partition is then a task, which copies its events until none is missing. The chat
  * fold counts each event once. The events of an outbox are written in batches.
  *
@@ -7,8 +9,6 @@
  * A node copies only into the rooms that it serves: it has a lane for each source and each of its
  * partitions of the homes. Their sources are all here, except raids (raids.h). A second lane of the
  * ledger fills the index of subscriptions in `accounts`. */
-#include "nodes/api/bridge/bridge.h"
-
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/param.h>
@@ -20,6 +20,8 @@
 #include "nodes/api/bridge/raids.h"
 #include "nodes/api/bridge/screening.h"
 #include "nodes/api/bridge/source.h"
+#include "nodes/api/homes.h"
+#include "nodes/api/subject.h"
 #include "nodes/homes/homes.h"
 #include "nodes/runtime/task_queue.h"
 #include "nodes/services/forwarding/serving.h"
@@ -430,7 +432,7 @@ static const struct task_work copy_work = {.kind = TASK_BRIDGE,
                                            .start = copy_next,
                                            .cleanup = cleanup};
 
-int bridge_new(struct api *api, struct bridge **ret_bridge, struct error *err)
+static int bridge_start(struct api *api, struct error *err)
 {
     struct bridge *b = calloc(1, sizeof(*b));
     struct raids *raids = raids_new(api);
@@ -448,7 +450,7 @@ int bridge_new(struct api *api, struct bridge **ret_bridge, struct error *err)
             (struct view_listener){.data = b, .event = on_record, .skipped = check_soon};
         views_listen(b->views, t, &b->listeners[t]);
     }
-    *ret_bridge = b;
+    api->bridge = b;
     return task_queue_new(api->node, &copy_work, b, &b->queue, err);
 }
 
@@ -460,8 +462,9 @@ static void on_queue_freed(void *data)
     free(b);
 }
 
-void bridge_free(struct bridge *b)
+static void bridge_stop(struct api *api)
 {
+    struct bridge *b = api->bridge;
     if (b == NULL) {
         return;
     }
@@ -473,3 +476,9 @@ void bridge_free(struct bridge *b)
     api_hold(b->api);
     task_queue_free(b->queue, on_queue_freed, b);
 }
+
+const struct api_subject api_subject_bridge = {
+    .home_steps = API_HOME_STEPS(&home_copy_event),
+    .start = bridge_start,
+    .stop = bridge_stop,
+};

@@ -8,7 +8,6 @@
 #define AUDIENCE_PASSWORD_MAX 200
 
 /* Tickets for viewers, and signed addresses (tickets.c). */
-extern const struct endpoint api_tickets[];
 /* The epoch of the channel's password if the request's ticket has it; else 0. */
 uint64_t channel_password_at_hand(struct api_request *req);
 

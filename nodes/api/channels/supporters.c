@@ -1,5 +1,4 @@
-#include "nodes/api/channels/supporters.h"
-
+/* The lists of a channel's followers and subscribers. */
 #include <stdio.h>
 #include <string.h>
 

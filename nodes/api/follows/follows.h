@@ -10,7 +10,6 @@
 void follows_fetch(struct api_request *req);
 /* The same for a poll: a list that another node has sent in the last minute will do. */
 void follows_fetch_recent(struct api_request *req);
-extern const struct endpoint api_follows_list[];
 
 /* --- delivery.c --- */
 

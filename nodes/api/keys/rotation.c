@@ -1,5 +1,12 @@
-#include "nodes/api/keys/rotation.h"
-
+/* Keeps api->seal in step with the log, and carries out a change of accounts.key
+ * (nodes/site/secrets/keyring.h).
+ *
+ *   unrecorded   any node writes the record, with the key that fits
+ *   waiting      all nodes have the new key: the record is sealed with it
+ *   resealing    all nodes use it: the other records follow, then the record says `complete`
+ *
+ * The last two steps need an answer from every node. Of the directory's homes with the role `api`,
+ * the one with the lowest id takes them. Each can be repeated. Front loop. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -9,6 +16,7 @@
 #include "nodes/api/keys/reseal.h"
 #include "nodes/api/notify/notifier.h"
 #include "nodes/api/payments/payments.h"
+#include "nodes/api/subject.h"
 #include "nodes/homes/homes.h"
 #include "nodes/runtime/calls/calls.h"
 #include "nodes/site/secrets/keyring.h"
@@ -178,7 +186,7 @@ static void poll_state(struct work *work)
     work_start(work, period_left_us(env_now_ns(node->env), POLL_US), poll_state);
 }
 
-int rotation_new(struct api *api, struct rotation **ret_rotation, struct error *err)
+static int rotation_start(struct api *api, struct error *err)
 {
     struct rotation *r = calloc(1, sizeof(*r));
     struct resealer *resealer = resealer_new(api);
@@ -194,12 +202,13 @@ int rotation_new(struct api *api, struct rotation **ret_rotation, struct error *
     views_listen(api->node->views, VIEW_PRIVATE, &r->listener);
     follow(r);
     work_start(&r->work, POLL_US, poll_state);
-    *ret_rotation = r;
+    api->rotation = r;
     return 0;
 }
 
-void rotation_free(struct rotation *r)
+static void rotation_stop(struct api *api)
 {
+    struct rotation *r = api->rotation;
     if (r == NULL) {
         return;
     }
@@ -209,3 +218,8 @@ void rotation_free(struct rotation *r)
     resealer_free(r->resealer);
     free(r);
 }
+
+const struct api_subject api_subject_keys = {
+    .start = rotation_start,
+    .stop = rotation_stop,
+};

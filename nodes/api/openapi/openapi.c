@@ -5,6 +5,7 @@
 
 #include "nodes/api/openapi/shape.h"
 #include "nodes/api/slices.h"
+#include "nodes/api/subject.h"
 #include "nodes/site/channel_settings.h"
 #include "nodes/site/site_settings.h"
 
@@ -331,3 +332,5 @@ const struct endpoint api_openapi[] = {
             "this table as OpenAPI 3.1", .guard = GUARD_NONE),
     {0},
 };
+
+const struct api_subject api_subject_openapi = {.endpoints = API_ENDPOINTS(api_openapi)};

@@ -39,7 +39,6 @@ void purchase_list_reply(struct api_request *req, json_t *items);
 void purchase_list_join(struct api_request *req, size_t max);
 
 /* admin.c */
-extern const struct endpoint api_payments_admin[];
 extern const struct api_home_step home_purchases;
 
 #endif

@@ -6,8 +6,6 @@
 #include "nodes/api/request.h"
 #include "nodes/site/schedule/event.h"
 
-extern const struct endpoint api_schedule[], api_calendar[], api_reminders[];
-
 /* The event ID of the channel NAME. False: the request was answered. */
 bool schedule_find_event(struct api_request *req, struct schedule_event *ret_event);
 /* NULL: this node lacks it, and the request was answered. */

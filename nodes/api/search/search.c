@@ -8,6 +8,7 @@
 #include "nodes/api/homes.h"
 #include "nodes/api/limits.h"
 #include "nodes/api/search/feed.h"
+#include "nodes/api/subject.h"
 #include "nodes/services/directory/directory.h"
 #include "nodes/services/forwarding/forward.h"
 #include "nodes/site/shown_name.h"
@@ -24,12 +25,12 @@ struct search {
 
 /* --- The service --- */
 
-int search_new(struct api *api, struct search **ret_search, struct error *err)
+/* Without memory or threads the node starts all the same, and api->search stays NULL. */
+static int search_start(struct api *api, struct error *err)
 {
     struct error why = {0};
     struct search *s = calloc(1, sizeof(*s));
     (void)err;
-    *ret_search = NULL;
     if (s == NULL || search_feed_new(api->node, &s->feed, &why) != 0) {
         log_warn("search_unavailable", "reason=\"%s\"", s != NULL ? why.text : "out of memory");
         free(s);
@@ -37,7 +38,7 @@ int search_new(struct api *api, struct search **ret_search, struct error *err)
     }
     s->api = api;
     s->worker = search_feed_worker(s->feed);
-    *ret_search = s;
+    api->search = s;
     return 0;
 }
 
@@ -48,8 +49,9 @@ static void on_feed_closed(void *data)
     free(s);
 }
 
-void search_free(struct search *s)
+static void search_stop(struct api *api)
 {
+    struct search *s = api->search;
     if (s != NULL) {
         api_hold(s->api);
         search_feed_free(s->feed, on_feed_closed, s);
@@ -266,4 +268,10 @@ const struct endpoint api_search[] = {
     API_ROW("GET", "/api/search", API_ANYONE, AT_CHOSEN, UNCACHED, get_search, "q, limit?", "Found",
             "channels, categories, broadcasts and clips that match"),
     {0},
+};
+
+const struct api_subject api_subject_search = {
+    .endpoints = API_ENDPOINTS(api_search),
+    .start = search_start,
+    .stop = search_stop,
 };

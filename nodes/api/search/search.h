@@ -8,12 +8,6 @@
 
 #define SEARCH_NAMES_MAX 128
 
-struct search;
-/* Without memory or threads the node starts all the same; *ret_search is then NULL. */
-int search_new(struct api *api, struct search **ret_search, struct error *err);
-/* While the API stops, it waits for the end of this. */
-void search_free(struct search *search); /* may be NULL */
-
 struct search_names {
     json_t *names;   /* the caller's; with fewer than SEARCH_NAMES_MAX, these are the last ones */
     bool has_failed; /* the index can't be asked */

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "nodes/api/statistics/page.h"
+#include "nodes/api/subject.h"
 
 #define PAGE_DEFAULT      100
 #define CURSOR_DIGITS_MAX 18
@@ -110,3 +111,5 @@ const struct endpoint api_statistics[] = {
             "watch time, viewers, follows and income of each month", .catch_up = WITH_LIFECYCLE),
     {0},
 };
+
+const struct api_subject api_subject_statistics = {.endpoints = API_ENDPOINTS(api_statistics)};

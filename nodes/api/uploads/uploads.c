@@ -11,6 +11,7 @@
 #include "base/text/strbuf.h"
 #include "net/http/preflight.h"
 #include "nodes/api/limits.h"
+#include "nodes/api/subject.h"
 #include "nodes/api/uploads/metadata.h"
 #include "nodes/site/site_limits.h"
 #include "nodes/site/stream_settings.h"
@@ -405,3 +406,5 @@ const struct endpoint api_uploads[] = {
             .catch_up = WITH_LIFECYCLE),
     {0},
 };
+
+const struct api_subject api_subject_uploads = {.endpoints = API_ENDPOINTS(api_uploads)};

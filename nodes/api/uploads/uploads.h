@@ -4,8 +4,6 @@
 
 #include "nodes/api/request.h"
 
-extern const struct endpoint api_uploads[];
-
 /* For the channel req->name, as in nodes/api/accounts/owned.h. */
 json_t *uploads_export(struct api_request *req);
 void uploads_erase(struct api_request *req);

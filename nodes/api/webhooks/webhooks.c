@@ -4,13 +4,14 @@
 
 #include "net/transfer.h"
 #include "nodes/api/moderation/report_store.h"
+#include "nodes/api/subject.h"
 #include "nodes/api/webhooks/collector.h"
 #include "nodes/api/webhooks/sender.h"
 #include "nodes/api/webhooks/store.h"
 
 #define ON_REQUEST_MAX 64 /* running, and also waiting; each holds one of API_WAITING_MAX places */
 
-int webhooks_start(struct api *api, struct error *err)
+static int webhooks_start(struct api *api, struct error *err)
 {
     struct webhooks *w = calloc(1, sizeof(*w));
     api->webhooks = w;
@@ -24,7 +25,7 @@ int webhooks_start(struct api *api, struct error *err)
     return rc == 0 ? webhook_sender_new(api, &w->sender, err) : rc;
 }
 
-void webhooks_stop(struct api *api)
+static void webhooks_stop(struct api *api)
 {
     struct webhooks *w = api->webhooks;
     if (w == NULL) {
@@ -58,3 +59,9 @@ void webhooks_announce_report(struct api_request *req, const struct report *repo
         webhook_delivery_close(&delivery);
     }
 }
+
+const struct api_subject api_subject_webhooks = {
+    .endpoints = API_ENDPOINTS(api_webhooks),
+    .start = webhooks_start,
+    .stop = webhooks_stop,
+};

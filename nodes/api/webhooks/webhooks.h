@@ -14,9 +14,6 @@ struct webhooks {
     struct transfer_lane *on_request; /* tests and repeats */
 };
 /* Sets api->webhooks. webhooks_stop follows, also after a failure. */
-int webhooks_start(struct api *api, struct error *err);
-void webhooks_stop(struct api *api);
-
 extern const struct endpoint api_webhooks[];
 
 /* Stores the deliveries of a report. Call it before the report is stored, so none is lost. */

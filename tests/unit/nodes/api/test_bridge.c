@@ -3,9 +3,9 @@
 #include <sys/param.h>
 
 #include "../two_nodes.h"
-#include "nodes/api/bridge/bridge.h"
 #include "nodes/api/bridge/position.h"
 #include "nodes/api/homes.h"
+#include "nodes/api/subject.h"
 #include "proto/ledger.pb-c.h"
 #include "views/ledger/ledger.h"
 #include "views/outbox.h"
@@ -21,7 +21,6 @@ static const enum view_topic sources[] = {VIEW_ACCOUNTS, VIEW_LEDGER, VIEW_CHAT}
 
 static struct node *const node = &nodes[0];
 static struct api api;
-static struct bridge *bridge;
 static struct view_listener listener;
 static int64_t lowest_read[VIEW_TOPICS]; /* since the bridge's start */
 static unsigned n_copied, n_posted;
@@ -58,12 +57,12 @@ static void start_bridge(void)
     }
     listener = (struct view_listener){.event = count_copy};
     views_listen(node->views, VIEW_CHAT, &listener);
-    assert_int_equal(bridge_new(&api, &bridge, NULL), 0);
+    assert_int_equal(api_subject_bridge.start(&api, NULL), 0);
 }
 
 static void stop_bridge(void)
 {
-    bridge_free(bridge);
+    api_subject_bridge.stop(&api);
     RUN_UNTIL(api.n_holds == 0 && api.n_waiting == 0 && api.n_local_steps == 0);
     views_unlisten(&listener);
 }
