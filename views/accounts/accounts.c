@@ -1,55 +1,4 @@
-/* Keys of a partition, and their values (strings end with NUL):
- *
- *   'u' user      display name, be64 created ms, be32 tokens[, credential[, u8 flags]]
- *   'c' channel   owner, be64 created ms, u8 has key, key hash[32], title, category, language,
- *                 u8 tags, tag ...[, description[, u8 flags]]
- *   't' hash[32]  user, u8 scopes, scope ..., be64 issued ms, be64 expires ms (0: never)[, name]
- *   'i' user 00 hash[32]          the user's tokens
- *   'd' user      the user was deleted; nobody else gets the name. From rules level 8 on, u8 1:
- *                 the user's messages are hidden
- *   'r' channel 00 user           u8 role, be64 since ms, by; channel "": in the cluster
- *   'f' user 00 channel           be64 since ms: the user follows the channel
- *   'F' channel, 'n' user         be64: followers in this partition; channels followed
- *   'S'           (empty) there was an operator: the setup code has no effect any more
- *   'v' hash[32]  be64 expires ms, by, user: an invitation and who has used it
- *
- * From rules level 8 on, beside those of views/user_index.h:
- *
- *   's' user      the reason of the user's suspension; 'z' channel: the same
- *   'L'           SiteLimits
- *   'H'           RestoreState; from rules level 9 on
- *   'T' channel   be64 since ms, be64 until ms: it is in the trash (from rules level 9 on)
- *   'a' u64 offset                StaffAction
- *   'l' subject 00 kind 00        Reservations
- *   'e' u64 ms subject 00 kind 00 (empty) when its last reservation ends
- *
- * From rules level 9 on:
- *
- *   'w' channel 00 user 00        (empty) index of 'f' by channel
- *   'R' relay 00                  RelayAdd
- *   'N'                           be64: number of relays
- *   'X' hash[32]                  (empty) the token of a relay that was revoked
- *   'b' user 00 channel 00        (empty) the user may have a subscription there
- *   'B'                           one bit for each partition of the homes, lowest first: 'b' has
- *                                 its older subscriptions
- *
- * From rules level 10 on:
- *
- *   'A' scope                     u8 level, u8 tier, be64 epochs of the password and of signed
- *                                 addresses, u8 has broadcast audiences, be64 live since ms,
- *                                 be64 chat from ms, salt[16], hash[32]. A scope is "" (the site),
- *                                 CHANNEL, CHANNEL/tSINCE_MS or CHANNEL/bBROADCAST, in 16 hex digits
- *   'G' scope 00 user             be64 ms: the user is invited to watch
- *   'Q' relay 00                  be64 1: the relay is trusted
- *   'Y' address                   the channel that has claimed it, without NUL
- *
- * From rules level 12 on:
- *
- *   'D' relay 00                  be64 1: the relay is drained
- *
- * From rules level 13 on, 'f', 'F', 'n' and 'w' only shrink (views/follows/follows.h).
- *
- * Users and channels are in the partition of their name, a token in its user's. The producer of a
+/* Users and channels are in the partition of their name, a token in its user's. The producer of a
  * channel's record checks that the owner exists: the owner may be in another partition, in another
  * order. */
 #include "views/accounts/accounts.h"
@@ -74,11 +23,6 @@ enum { USER_SUSPENDED = 1, USER_REUSED = 2 }; /* stored */
 static const char stream_key_prefix[] = "live_";
 
 /* --- Stored values --- */
-
-struct view_key account_key(char kind, const char *name)
-{
-    return view_key_of(kind, name, strlen(name));
-}
 
 static void user_encode(struct bytes *b, const struct account_user *u)
 {
@@ -114,28 +58,24 @@ static int user_decode(const char *name, const uint8_t *value, size_t len, struc
 
 int account_user_get(struct fold_txn *txn, const char *name, struct account_user *ret)
 {
-    const uint8_t *value = NULL;
-    size_t len = 0;
-    struct view_key k = account_key('u', name);
-    int rc = fold_read(txn, k.data, k.len, &value, &len);
-    return rc == 0 ? user_decode(name, value, len, ret) : rc;
+    struct cursor value;
+    int rc = view_read(txn, KEY(account_users, name), &value);
+    return rc == 0 ? user_decode(name, value.data, value.len, ret) : rc;
 }
 
 int account_user_put(struct fold_txn *txn, const struct account_user *u)
 {
     struct bytes b;
-    struct view_key k = account_key('u', u->name);
     bytes_init(&b, 256);
     user_encode(&b, u);
-    return value_put_bytes(txn, &k, &b);
+    return view_put_bytes(txn, KEY(account_users, u->name), &b);
 }
 
 /* --- The fold: each returns 0 and a verdict, or an error of the store --- */
 
 int account_was_deleted(struct fold_txn *txn, const char *name)
 {
-    struct view_key k = account_key('d', name);
-    return value_find(txn, &k);
+    return view_find(txn, KEY(account_deleted_users, name));
 }
 
 static int fold_user_create(struct account_fold *f, const Weir__UserCreate *m)
@@ -185,16 +125,14 @@ static int fold_user_delete(struct account_fold *f, const Weir__UserDelete *m)
     if (rc != 0 || f->verdict != VERDICT_OK) {
         return rc;
     }
-    struct view_key k = account_key('u', u.name), gone = account_key('d', u.name);
-    struct view_key reason = account_key('s', u.name);
     f->outcome->standing_changed = true;
     rc = account_revoke_all(f, &u);
-    rc = rc == 0 && u.suspended ? fold_delete(f->txn, reason.data, reason.len) : rc;
+    rc = rc == 0 && u.suspended ? view_delete(f->txn, KEY(account_user_suspensions, u.name)) : rc;
     rc = rc == 0 ? account_unfollow_all(f, u.name) : rc;
-    rc = rc == 0 ? fold_delete(f->txn, k.data, k.len) : rc;
+    rc = rc == 0 ? view_delete(f->txn, KEY(account_users, u.name)) : rc;
     const uint8_t hidden = 1;
     size_t len = fold_rules(f->txn) >= VIEW_RULES_8 ? sizeof(hidden) : 0;
-    return rc == 0 ? fold_put(f->txn, gone.data, gone.len, &hidden, len) : rc;
+    return rc == 0 ? view_write(f->txn, KEY(account_deleted_users, u.name), &hidden, len) : rc;
 }
 
 static int fold_reservation(struct account_fold *f, const Weir__Reservation *m)
@@ -307,22 +245,34 @@ const struct view_ops accounts_view = {
 
 /* --- Queries --- */
 
-int accounts_find(struct views *views, const char *key, const struct view_key *k)
+int accounts_find(struct views *views, const char *record_key, const struct table_key *key)
 {
     struct fold_txn *txn = NULL;
-    int rc = views_read_key(views, VIEW_ACCOUNTS, key, &txn);
+    int rc = views_read_key(views, VIEW_ACCOUNTS, record_key, &txn);
     if (rc == 0) {
-        rc = value_find(txn, k);
+        rc = view_find(txn, key);
         views_read_end(txn);
     }
     return rc;
 }
 
-int accounts_scan(struct views *views, const char *key, const struct view_key *prefix,
+int accounts_read_number(struct views *views, const char *record_key, const struct table_key *key,
+                         int64_t *ret_number)
+{
+    struct fold_txn *txn = NULL;
+    int rc = views_read_key(views, VIEW_ACCOUNTS, record_key, &txn);
+    if (rc == 0) {
+        rc = view_read_number(txn, key, ret_number);
+        views_read_end(txn);
+    }
+    return rc;
+}
+
+int accounts_scan(struct views *views, const char *record_key, const struct table_key *prefix,
                   fold_iter_cb cb, void *data)
 {
-    uint32_t partition = views_partition(views, VIEW_ACCOUNTS, key);
-    return views_scan(views, VIEW_ACCOUNTS, partition, prefix, prefix->len, false, cb, data);
+    return views_scan_range(views, VIEW_ACCOUNTS, views_partition(views, VIEW_ACCOUNTS, record_key),
+                            (struct view_range){.prefix = prefix}, cb, data);
 }
 
 int accounts_user(struct views *views, const char *name, struct account_user *ret_user)
@@ -427,7 +377,7 @@ static int walk_one(void *data, const struct stored_key *kv)
 {
     const struct account_walk *w = data;
     char name[NAME_LEN_MAX + 1];
-    if (!stored_key_name(kv, name)) {
+    if (!stored_name(kv, w->user_cb != NULL ? "user" : "channel", name)) {
         return WEIR_ECORRUPT;
     }
     if (w->user_cb != NULL) {
@@ -440,22 +390,21 @@ static int walk_one(void *data, const struct stored_key *kv)
     return rc == 0 ? w->channel_cb(w->data, &ch) : rc;
 }
 
-int accounts_scan_after(struct views *views, char kind, const char *after, fold_iter_cb cb,
-                        void *data)
+int accounts_scan_after(struct views *views, const struct view_table *table, const char *after,
+                        fold_iter_cb cb, void *data)
 {
     uint32_t n = views_partitions(views, VIEW_ACCOUNTS), i = 0;
-    struct view_key from = view_key_of(kind, "", 0);
+    struct view_range range = {KEY(*table), KEY(*table, after), .skip_from = true};
     int rc = n == 0 ? WEIR_EUNAVAILABLE : 0;
     if (after[0] != '\0' && !name_valid(after)) {
         return WEIR_EINVAL;
     }
     if (n > 0 && after[0] != '\0') {
         i = views_partition(views, VIEW_ACCOUNTS, after);
-        from = view_key_of(kind, after, strlen(after) + 1); /* with its NUL: behind that key */
     }
     for (; i < n && rc == 0; i++) {
-        rc = views_scan(views, VIEW_ACCOUNTS, i, &from, 1, false, cb, data);
-        from.len = 1;
+        rc = views_scan_range(views, VIEW_ACCOUNTS, i, range, cb, data);
+        range.from = NULL;
     }
     return rc;
 }
@@ -463,14 +412,14 @@ int accounts_scan_after(struct views *views, char kind, const char *after, fold_
 int accounts_users_after(struct views *views, const char *after, accounts_user_cb cb, void *data)
 {
     struct account_walk w = {.user_cb = cb, .data = data};
-    return accounts_scan_after(views, 'u', after, walk_one, &w);
+    return accounts_scan_after(views, &account_users, after, walk_one, &w);
 }
 
 int accounts_channels_after(struct views *views, const char *after, accounts_channel_cb cb,
                             void *data)
 {
     struct account_walk w = {.channel_cb = cb, .data = data};
-    return accounts_scan_after(views, 'c', after, walk_one, &w);
+    return accounts_scan_after(views, &account_channels, after, walk_one, &w);
 }
 
 int accounts_channels(struct views *views, accounts_channel_cb cb, void *data)

@@ -2,24 +2,19 @@
 
 #include <string.h>
 
+#include "base/text/strbuf.h"
 #include "views/accounts/priv.h"
 
 int account_address_get(struct fold_txn *txn, const char *address,
                         char ret_channel[NAME_LEN_MAX + 1])
 {
-    const uint8_t *value = NULL;
-    size_t len = 0;
-    struct view_key k = account_key('Y', address);
-    int rc = fold_read(txn, k.data, k.len, &value, &len);
+    struct cursor value;
+    int rc = view_read(txn, KEY(account_addresses, address), &value);
     if (rc != 0) {
         return rc;
     }
-    if (len > NAME_LEN_MAX) {
-        return WEIR_ECORRUPT;
-    }
-    memcpy(ret_channel, value, len);
-    ret_channel[len] = '\0';
-    return 0;
+    bool fits = str_copy_n(ret_channel, NAME_LEN_MAX + 1, (const char *)value.data, value.len);
+    return fits ? 0 : WEIR_ECORRUPT;
 }
 
 /* The producer checks that the channel exists: it may be in another partition. */
@@ -42,8 +37,7 @@ int account_fold_address_claim(struct account_fold *f, const Weir__AddressClaim 
     if (rc != WEIR_ENOTFOUND) {
         return rc;
     }
-    struct view_key k = account_key('Y', m->address);
-    return fold_put(f->txn, k.data, k.len, m->channel, strlen(m->channel));
+    return view_write(f->txn, KEY(account_addresses, m->address), m->channel, strlen(m->channel));
 }
 
 int accounts_address(struct views *views, const char *address, char ret_channel[NAME_LEN_MAX + 1])

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/text/strbuf.h"
 #include "proto/messages.h"
 #include "views/accounts/priv.h"
 
@@ -31,14 +32,6 @@ bool audience_is_own(const struct account_audience *audience)
 {
     const char *slash = strchr(audience->scope, '/');
     return slash != NULL && slash[1] == OF_BROADCAST;
-}
-
-/* Without a user: the prefix of a scope's guests. */
-static struct view_key guest_key(const char *scope, const char *user)
-{
-    struct view_key k = view_key_of('G', scope, strlen(scope) + 1);
-    view_key_bytes(&k, user, strlen(user));
-    return k;
 }
 
 static void audience_init(struct account_audience *a, const char *scope)
@@ -70,12 +63,10 @@ static int audience_decode(const uint8_t *value, size_t len, struct account_audi
 /* After WEIR_ENOTFOUND, *ret is public. */
 static int audience_find(struct fold_txn *txn, const char *scope, struct account_audience *ret)
 {
-    const struct view_key k = account_key('A', scope);
-    const uint8_t *value = NULL;
-    size_t len = 0;
+    struct cursor value;
     audience_init(ret, scope);
-    int rc = fold_read(txn, k.data, k.len, &value, &len);
-    return rc == 0 ? audience_decode(value, len, ret) : rc;
+    int rc = view_read(txn, KEY(account_audiences, scope), &value);
+    return rc == 0 ? audience_decode(value.data, value.len, ret) : rc;
 }
 
 static int audience_get(struct fold_txn *txn, const char *scope, struct account_audience *ret)
@@ -95,7 +86,6 @@ static int live_audience_get(struct fold_txn *txn, const struct account_audience
 
 static int audience_put(struct fold_txn *txn, const struct account_audience *a)
 {
-    const struct view_key k = account_key('A', a->scope);
     struct bytes b;
     bytes_init(&b, AUDIENCE_BYTES_MAX);
     bytes_put_u8(&b, (uint8_t)a->level);
@@ -106,7 +96,7 @@ static int audience_put(struct fold_txn *txn, const struct account_audience *a)
     bytes_put_be64(&b, (uint64_t)a->live_since_ms);
     bytes_put_be64(&b, (uint64_t)a->chat_from_ms);
     bytes_put(&b, a->password, sizeof(a->password));
-    return value_put_bytes(txn, &k, &b);
+    return view_put_bytes(txn, KEY(account_audiences, a->scope), &b);
 }
 
 Weir__AudienceSet audience_of_draft(const char *channel, uint64_t broadcast,
@@ -124,28 +114,30 @@ Weir__AudienceSet audience_of_draft(const char *channel, uint64_t broadcast,
 
 /* --- The fold --- */
 
-static int remove_guests(struct fold_txn *txn, const char *scope)
-{
-    const struct view_key all = guest_key(scope, "");
-    return value_delete_all(txn, &all);
-}
-
 static int replace_guests(struct account_fold *f, const Weir__AudienceSet *m, const char *scope)
 {
-    int rc = remove_guests(f->txn, scope);
+    int rc = view_delete_all(f->txn, KEY(account_guests, scope));
     for (size_t i = 0; rc == 0 && i < m->n_guests; i++) {
-        const struct view_key k = guest_key(scope, m->guests[i]);
-        rc = value_put_number(f->txn, &k, f->record->append_ms);
+        rc =
+            view_put_number(f->txn, KEY(account_guests, scope, m->guests[i]), f->record->append_ms);
     }
     return rc;
 }
 
-/* Removes the keys of this kind of all periods and broadcasts. */
-static int remove_below(struct fold_txn *txn, char kind, const char *channel)
+static int remove_if_below(void *prefix, const struct stored_key *kv)
 {
-    struct view_key all = account_key(kind, channel);
-    view_key_u8(&all, '/');
-    return value_delete_all(txn, &all);
+    bool is_below = strncmp(stored_text(kv, "scope"), prefix, strlen(prefix)) == 0;
+    return is_below ? view_delete(kv->txn, kv->parts) : 1;
+}
+
+/* Removes the entries of all periods and broadcasts. */
+static int remove_below(struct fold_txn *txn, const struct view_table *table, const char *channel)
+{
+    char prefix[AUDIENCE_SCOPE_SIZE];
+    (void)snprintf(prefix, sizeof(prefix), "%.*s/", NAME_LEN_MAX, channel);
+    const struct view_range range = {KEY(*table), .from = KEY(*table, prefix)};
+    int rc = view_scan_range(txn, range, remove_if_below, prefix);
+    return rc < 0 ? rc : 0;
 }
 
 int account_audience_remove(struct fold_txn *txn, const char *channel)
@@ -158,9 +150,9 @@ int account_audience_remove(struct fold_txn *txn, const char *channel)
     /* Addresses that were signed for the former owner stay invalid for a later one. */
     audience_init(&none, channel);
     none.address_epoch = old.address_epoch + 1;
-    rc = remove_guests(txn, channel);
-    rc = rc == 0 ? remove_below(txn, 'G', channel) : rc;
-    rc = rc == 0 ? remove_below(txn, 'A', channel) : rc;
+    rc = view_delete_all(txn, KEY(account_guests, channel));
+    rc = rc == 0 ? remove_below(txn, &account_guests, channel) : rc;
+    rc = rc == 0 ? remove_below(txn, &account_audiences, channel) : rc;
     return rc == 0 ? audience_put(txn, &none) : rc;
 }
 
@@ -278,9 +270,8 @@ static int drop_draft(struct account_fold *f, const Weir__AudienceSet *m)
 {
     char scope[AUDIENCE_SCOPE_SIZE];
     make_scope(m->channel, OF_BROADCAST, m->broadcast, scope);
-    const struct view_key k = account_key('A', scope);
-    int rc = remove_guests(f->txn, scope);
-    return rc == 0 ? fold_delete(f->txn, k.data, k.len) : rc;
+    int rc = view_delete_all(f->txn, KEY(account_guests, scope));
+    return rc == 0 ? view_delete(f->txn, KEY(account_audiences, scope)) : rc;
 }
 
 int account_fold_audience_set(struct account_fold *f, const Weir__AudienceSet *m)
@@ -362,8 +353,9 @@ int accounts_live_audience(struct views *views, const char *channel, struct acco
 static int take_period(void *data, const struct stored_key *kv)
 {
     struct account_audience *period = data;
-    (void)snprintf(period->scope, sizeof(period->scope), "%.*s", (int)kv->key_len - 1,
-                   (const char *)kv->key + 1);
+    if (!str_copy(period->scope, sizeof(period->scope), stored_text(kv, "scope"))) {
+        return WEIR_ECORRUPT;
+    }
     int rc = audience_decode(kv->value, kv->value_len, period);
     return rc == 0 ? 1 : rc;
 }
@@ -371,13 +363,12 @@ static int take_period(void *data, const struct stored_key *kv)
 static int period_get(struct fold_txn *txn, const char *channel, int64_t ms,
                       struct account_audience *ret)
 {
-    char scope[AUDIENCE_SCOPE_SIZE];
-    make_scope(channel, OF_PERIOD, (uint64_t)ms, scope);
-    const struct view_key last = account_key('A', scope);
-    struct view_key all = account_key('A', channel);
-    view_key_u8(&all, '/');
-    view_key_u8(&all, OF_PERIOD);
-    int rc = fold_scan_from(txn, all.data, all.len, last.data, last.len, true, take_period, ret);
+    char all[AUDIENCE_SCOPE_SIZE], last[AUDIENCE_SCOPE_SIZE];
+    (void)snprintf(all, sizeof(all), "%.*s/%c", NAME_LEN_MAX, channel, OF_PERIOD);
+    make_scope(channel, OF_PERIOD, (uint64_t)ms, last);
+    const struct view_range range = {KEY(account_audiences, all), KEY(account_audiences, last),
+                                     .reverse = true};
+    int rc = view_scan_range(txn, range, take_period, ret);
     return rc < 0 ? rc : 0;
 }
 
@@ -433,8 +424,6 @@ int accounts_guest(struct views *views, const struct account_audience *audience,
                    int64_t *ret_invited_ms)
 {
     struct fold_txn *txn = NULL;
-    const uint8_t *value = NULL;
-    size_t len = 0;
     if (!name_valid(user)) {
         return WEIR_ENOTFOUND;
     }
@@ -442,14 +431,7 @@ int accounts_guest(struct views *views, const struct account_audience *audience,
     if (rc != 0) {
         return rc;
     }
-    const struct view_key k = guest_key(audience->scope, user);
-    rc = fold_read(txn, k.data, k.len, &value, &len);
-    if (rc == 0 && len != sizeof(uint64_t)) {
-        rc = WEIR_ECORRUPT;
-    }
-    if (rc == 0) {
-        *ret_invited_ms = (int64_t)load_be64(value);
-    }
+    rc = view_read_number(txn, KEY(account_guests, audience->scope, user), ret_invited_ms);
     views_read_end(txn);
     return rc == 0 && is_later_namesake(views, user, *ret_invited_ms) ? WEIR_ENOTFOUND : rc;
 }
@@ -464,7 +446,7 @@ static int visit_guest(void *data, const struct stored_key *kv)
 {
     const struct guest_walk *w = data;
     char user[NAME_LEN_MAX + 1];
-    if (kv->value_len != sizeof(uint64_t) || !stored_key_name(kv, user)) {
+    if (kv->value_len != sizeof(uint64_t) || !stored_name(kv, "user", user)) {
         return WEIR_ECORRUPT;
     }
     return is_later_namesake(w->views, user, (int64_t)load_be64(kv->value)) ? 0
@@ -475,11 +457,10 @@ int accounts_guests(struct views *views, const struct account_audience *audience
                     accounts_name_cb cb, void *data)
 {
     struct fold_txn *txn = NULL;
-    const struct view_key all = guest_key(audience->scope, "");
     struct guest_walk w = {views, cb, data};
     int rc = read_begin(views, audience->scope, &txn);
     if (rc == 0) {
-        rc = fold_scan(txn, all.data, all.len, false, visit_guest, &w);
+        rc = view_scan(txn, KEY(account_guests, audience->scope), visit_guest, &w);
         views_read_end(txn);
     }
     return rc;

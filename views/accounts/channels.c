@@ -88,20 +88,17 @@ int account_channel_decode(const char *name, const uint8_t *value, size_t len,
 
 int account_channel_get(struct fold_txn *txn, const char *name, struct account_channel *ret)
 {
-    const uint8_t *value = NULL;
-    size_t len = 0;
-    struct view_key k = account_key('c', name);
-    int rc = fold_read(txn, k.data, k.len, &value, &len);
-    return rc == 0 ? account_channel_decode(name, value, len, ret) : rc;
+    struct cursor value;
+    int rc = view_read(txn, KEY(account_channels, name), &value);
+    return rc == 0 ? account_channel_decode(name, value.data, value.len, ret) : rc;
 }
 
 int account_channel_put(struct fold_txn *txn, const struct account_channel *ch)
 {
     struct bytes b;
-    struct view_key k = account_key('c', ch->name);
     bytes_init(&b, CHANNEL_BYTES_MAX);
     channel_encode(&b, ch);
-    return value_put_bytes(txn, &k, &b);
+    return view_put_bytes(txn, KEY(account_channels, ch->name), &b);
 }
 
 /* --- The fold --- */
@@ -250,9 +247,9 @@ int account_fold_channel_close(struct account_fold *f, const Weir__ChannelClose 
     text_copy(ch.name, sizeof(ch.name), old.name);
     text_copy(ch.owner, sizeof(ch.owner), old.owner);
     f->outcome->standing_changed = true;
-    rc = account_roles_remove(f->txn, ch.name, "");
+    rc = account_roles_remove(f->txn, ch.name);
     rc = rc == 0 ? account_audience_remove(f->txn, ch.name) : rc;
-    rc = rc == 0 && old.trashed ? account_trash_remove(f->txn, ch.name) : rc;
+    rc = rc == 0 && old.trashed ? view_delete(f->txn, KEY(account_trash, ch.name)) : rc;
     return rc == 0 ? account_channel_put(f->txn, &ch) : rc;
 }
 
@@ -275,7 +272,7 @@ int account_fold_channel_transfer(struct account_fold *f, const Weir__ChannelTra
     ch.has_key = ch.closed = false;
     f->outcome->standing_changed = true;
     rc = rc == 0 ? user_index_set(f->txn, INDEX_CHANNELS, ch.owner, ch.name, 0, true) : rc;
-    rc = rc == 0 ? account_roles_remove(f->txn, ch.name, ch.owner) : rc;
+    rc = rc == 0 ? account_role_remove(f->txn, ch.name, ch.owner) : rc;
     rc = rc == 0 ? account_audience_hand_over(f->txn, ch.name) : rc;
     return rc == 0 ? account_channel_put(f->txn, &ch) : rc;
 }
@@ -285,7 +282,7 @@ int account_fold_channel_transfer(struct account_fold *f, const Weir__ChannelTra
 static int describe_channel(const struct stored_key *s, struct user_index_entry *e)
 {
     struct account_channel ch;
-    if (!stored_key_name(s, e->channel)) {
+    if (!stored_name(s, "channel", e->channel)) {
         return WEIR_ECORRUPT;
     }
     int rc = account_channel_decode(e->channel, s->value, s->value_len, &ch);

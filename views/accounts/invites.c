@@ -15,8 +15,7 @@ static int invite_read(struct fold_txn *txn, const uint8_t hash[ACCOUNT_HASH_SIZ
                        struct invite *ret)
 {
     struct cursor c;
-    struct view_key k = view_key_of('v', hash, ACCOUNT_HASH_SIZE);
-    int rc = value_read(txn, &k, &c);
+    int rc = view_read(txn, KEY(account_invites, hash), &c);
     if (rc != 0) {
         return rc;
     }
@@ -30,12 +29,11 @@ static int invite_put(struct fold_txn *txn, const uint8_t hash[ACCOUNT_HASH_SIZE
                       const struct invite *invite)
 {
     struct bytes b;
-    struct view_key k = view_key_of('v', hash, ACCOUNT_HASH_SIZE);
     bytes_init(&b, 128);
     bytes_put_be64(&b, (uint64_t)invite->expires_ms);
     text_put(&b, invite->by);
     text_put(&b, invite->user);
-    return value_put_bytes(txn, &k, &b);
+    return view_put_bytes(txn, KEY(account_invites, hash), &b);
 }
 
 int account_fold_invite_create(struct account_fold *f, const Weir__InviteCreate *m)

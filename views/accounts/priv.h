@@ -1,4 +1,4 @@
-/* Internals of the accounts view, shared by its files. The table of keys is in accounts.c. */
+/* Internals of the accounts view, shared by its files. */
 #ifndef VIEWS_ACCOUNTS_PRIV_H
 #define VIEWS_ACCOUNTS_PRIV_H
 
@@ -11,16 +11,15 @@
 
 #define ACCOUNT_TOKEN_PREFIX "wt_"
 
-/* The name has no NUL. */
-struct view_key account_key(char kind, const char *name);
-
-/* For queries. value_find and fold_scan in the partition of a record's key. */
-int accounts_find(struct views *views, const char *key, const struct view_key *k);
-int accounts_scan(struct views *views, const char *key, const struct view_key *prefix,
+/* For queries: as the view_ functions, in the partition of a record's key. */
+int accounts_find(struct views *views, const char *record_key, const struct table_key *key);
+int accounts_read_number(struct views *views, const char *record_key, const struct table_key *key,
+                         int64_t *ret_number);
+int accounts_scan(struct views *views, const char *record_key, const struct table_key *prefix,
                   fold_iter_cb cb, void *data);
-/* The account_keys of a kind in all partitions, after that name. */
-int accounts_scan_after(struct views *views, char kind, const char *after, fold_iter_cb cb,
-                        void *data);
+/* A table whose key is a name, in all partitions, after that name. */
+int accounts_scan_after(struct views *views, const struct view_table *table, const char *after,
+                        fold_iter_cb cb, void *data);
 
 int account_user_get(struct fold_txn *txn, const char *name, struct account_user *ret);
 int account_user_put(struct fold_txn *txn, const struct account_user *u);
@@ -77,7 +76,6 @@ int account_fold_address_claim(struct account_fold *f, const Weir__AddressClaim 
 
 /* --- trash.c --- */
 int account_fold_channel_trash(struct account_fold *f, const Weir__ChannelTrash *m);
-int account_trash_remove(struct fold_txn *txn, const char *channel);
 
 /* --- site.c --- */
 int account_fold_site_limits(struct account_fold *f, const Weir__SiteLimits *m);
@@ -105,8 +103,8 @@ int account_revoke_all(struct account_fold *f, struct account_user *user);
 
 /* --- roles.c, follow.c, invites.c --- */
 int account_fold_role_set(struct account_fold *f, const Weir__RoleSet *m);
-/* Of one user, or with "" all roles of the channel. */
-int account_roles_remove(struct fold_txn *txn, const char *channel, const char *user);
+int account_role_remove(struct fold_txn *txn, const char *channel, const char *user);
+int account_roles_remove(struct fold_txn *txn, const char *channel);
 extern const struct user_index account_roles_index;
 extern const struct view_migration account_followers_migration;
 int account_fold_follow_set(struct account_fold *f, const Weir__FollowSet *m);

@@ -1,6 +1,5 @@
-/* Keys of a partition: 'k' u8 kind, name -> the record, with a reference for a picture's bytes
- * (pictures.h). The fold depends on nothing but the newest record of a key: compaction may have
- * removed the others. */
+/* The fold depends on nothing but the newest record of a key: compaction may have removed the
+ * others. */
 #include "views/accounts/private.h"
 
 #include <stdio.h>
@@ -36,13 +35,14 @@ static bool name_good(const char *name)
     return text_is_word(left, 1, PRIVATE_NAME_MAX);
 }
 
-static struct view_key state_key(Weir__PrivateRecord__BodyCase kind, const char *name)
+/* NULL: there is no such kind. */
+static const struct view_table *table_of(Weir__PrivateRecord__BodyCase kind)
 {
-    struct view_key k;
-    view_key_init(&k, 'k');
-    view_key_u8(&k, kind);
-    view_key_bytes(&k, name, strlen(name));
-    return k;
+    const struct view_table *const *table = private_tables;
+    while (*table != NULL && (*table)->key[0].fixed != kind) {
+        table++;
+    }
+    return *table;
 }
 
 /* True also for an unknown type. */
@@ -154,14 +154,14 @@ static int fold_any(struct private_fold *f, const void *body)
         f->verdict = VERDICT_MALFORMED;
         return 0;
     }
-    struct view_key k = state_key(r->body_case, r->name);
+    const struct table_key *key = KEY(*table_of(r->body_case), r->name);
     if (private_is_erased(r)) {
-        return fold_delete(f->txn, k.data, k.len);
+        return view_delete(f->txn, key);
     }
     const uint8_t *value = NULL;
     size_t len = 0;
     int rc = picture_ref_substitute(f->txn, f->record, &value, &len);
-    return rc == 0 ? fold_put(f->txn, k.data, k.len, value, len) : rc;
+    return rc == 0 ? view_write(f->txn, key, value, len) : rc;
 }
 
 RECORD_ROW(fold_any)
@@ -257,10 +257,10 @@ int private_get_so_far(struct views *views, Weir__PrivateRecord__BodyCase kind, 
                        Weir__PrivateRecord **ret_record)
 {
     char key[PRIVATE_KEY_MAX];
-    const uint8_t *value = NULL;
-    size_t len = 0;
+    struct cursor value;
     struct fold_txn *txn = NULL;
-    if (!name_good(name) || strlen(name) > PRIVATE_NAME_MAX) {
+    const struct view_table *table = table_of(kind);
+    if (table == NULL || !name_good(name) || strlen(name) > PRIVATE_NAME_MAX) {
         return WEIR_ENOTFOUND;
     }
     if (views_partitions(views, VIEW_PRIVATE) == 0) {
@@ -271,10 +271,9 @@ int private_get_so_far(struct views *views, Weir__PrivateRecord__BodyCase kind, 
     if (rc != 0) {
         return rc;
     }
-    struct view_key k = state_key(kind, name);
-    rc = fold_read(txn, k.data, k.len, &value, &len);
+    rc = view_read(txn, KEY(*table, name), &value);
     if (rc == 0) {
-        *ret_record = weir__private_record__unpack(NULL, len, value);
+        *ret_record = weir__private_record__unpack(NULL, value.len, value.data);
         rc = *ret_record != NULL ? 0 : WEIR_ENOMEM;
     }
     views_read_end(txn);
@@ -289,7 +288,7 @@ struct private_walk {
 static int walk_one(void *data, const struct stored_key *kv)
 {
     const struct private_walk *w = data;
-    if (kv->key_len - 2 > PRIVATE_NAME_MAX) {
+    if (strlen(stored_text(kv, "name")) > PRIVATE_NAME_MAX) {
         return 0;
     }
     Weir__PrivateRecord *r = weir__private_record__unpack(NULL, kv->value_len, kv->value);
@@ -303,6 +302,7 @@ int private_each_of(struct views *views, Weir__PrivateRecord__BodyCase kind, con
 {
     struct private_walk w = {cb, data};
     char prefix[PRIVATE_NAME_MAX + 1] = "";
+    const struct view_table *table = table_of(kind);
     int rc = 0;
     if (user[0] != '\0' && !str_format(prefix, sizeof(prefix), "%s.", user)) {
         return WEIR_EINVAL;
@@ -310,9 +310,9 @@ int private_each_of(struct views *views, Weir__PrivateRecord__BodyCase kind, con
     if (!private_is_complete(views)) {
         return WEIR_EUNAVAILABLE;
     }
-    struct view_key k = state_key(kind, prefix);
+    const struct view_range range = {.prefix = KEY(*table, prefix)};
     for (uint32_t i = 0; i < views_partitions(views, VIEW_PRIVATE) && rc == 0; i++) {
-        rc = views_scan(views, VIEW_PRIVATE, i, &k, k.len, false, walk_one, &w);
+        rc = views_scan_range(views, VIEW_PRIVATE, i, range, walk_one, &w);
     }
     return rc;
 }
@@ -334,15 +334,14 @@ static int slice_one(void *data, const struct stored_key *kv)
     if (s->left == 0) {
         return 1;
     }
-    if (kv->key_len - 2 > PRIVATE_NAME_MAX) {
+    const char *name = stored_text(kv, "name");
+    if (strlen(name) > PRIVATE_NAME_MAX) {
         return 0;
     }
     int rc = walk_one(&s->walk, kv);
     if (rc == 0) {
         s->left--;
-        memcpy(s->place->name, kv->key + 2,
-               kv->key_len - 2); /* a name that the fold has accepted */
-        s->place->name[kv->key_len - 2] = '\0';
+        text_copy(s->place->name, sizeof(s->place->name), name);
     }
     return rc;
 }
@@ -351,17 +350,13 @@ int private_slice(struct views *views, Weir__PrivateRecord__BodyCase kind,
                   struct private_place *place, unsigned max, private_cb cb, void *data)
 {
     struct private_slice s = {.walk = {cb, data}, .place = place, .left = max};
-    struct view_key all = state_key(kind, "");
+    const struct view_table *table = table_of(kind);
     if (!private_is_complete(views)) {
         return WEIR_EUNAVAILABLE;
     }
-    while (place->partition < views_partitions(views, VIEW_PRIVATE)) {
-        struct view_key from = state_key(kind, place->name);
-        if (place->name[0] != '\0') {
-            view_key_u8(&from, 0); /* the lowest key above the name */
-        }
-        int rc =
-            views_scan(views, VIEW_PRIVATE, place->partition, &from, all.len, false, slice_one, &s);
+    while (table != NULL && place->partition < views_partitions(views, VIEW_PRIVATE)) {
+        const struct view_range range = {KEY(*table), KEY(*table, place->name), .skip_from = true};
+        int rc = views_scan_range(views, VIEW_PRIVATE, place->partition, range, slice_one, &s);
         if (rc != 0) {
             return rc;
         }

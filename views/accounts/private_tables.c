@@ -1,5 +1,5 @@
-/* Each kind of record has a table with the newest record of each name. proto/private.proto says what
- * the names are. An empty record of the same kind erases an entry. */
+/* Each kind of record has a table with the newest record of each name. proto/private.proto says
+ * what the names are. An empty record of the same kind erases an entry. */
 #include "views/accounts/private.h"
 #include "views/accounts/tables.h"
 

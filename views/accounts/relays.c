@@ -13,9 +13,6 @@
 #define TOKEN_PREFIX "wr_"
 #define RANDOM_CHARS 43
 
-/* What operators set for a relay; the values are the kinds of keys. */
-enum mark { MARK_TRUSTED = 'Q', MARK_DRAINED = 'D' };
-
 /* --- Names and tokens --- */
 
 bool account_relay_name_valid(const char *name)
@@ -52,21 +49,11 @@ bool account_relay_token_name(const char *token, char ret_name[ACCOUNT_RELAY_NAM
 
 /* --- The fold --- */
 
-/* An absent relay has no token. */
-static int relay_get(struct fold_txn *txn, const char *name, struct view_key *ret_key,
-                     Weir__RelayAdd **ret_relay)
-{
-    view_key_begin(ret_key, 'R', name);
-    return value_get(txn, ret_key, &weir__relay_add__descriptor, ret_relay);
-}
-
 /* Sets the verdict if there would be too many. */
 static int change_count(struct account_fold *f, int change)
 {
-    struct view_key k;
     int64_t n = 0;
-    view_key_init(&k, 'N');
-    int rc = value_get_number(f->txn, &k, &n);
+    int rc = view_get_number(f->txn, KEY(account_relay_count), &n);
     if (rc != 0) {
         return rc;
     }
@@ -74,7 +61,7 @@ static int change_count(struct account_fold *f, int change)
     if (n > ACCOUNT_RELAYS_MAX) {
         return account_refuse(f, VERDICT_LIMIT);
     }
-    return value_put_number(f->txn, &k, n);
+    return view_put_number(f->txn, KEY(account_relay_count), n);
 }
 
 static bool is_region(const char *name)
@@ -92,11 +79,10 @@ static bool is_valid(const Weir__RelayAdd *m)
 int account_fold_relay_add(struct account_fold *f, const Weir__RelayAdd *m)
 {
     Weir__RelayAdd *known = NULL;
-    struct view_key k;
     if (!is_valid(m)) {
         return account_refuse(f, VERDICT_MALFORMED);
     }
-    int rc = relay_get(f->txn, m->name, &k, &known);
+    int rc = view_get(f->txn, KEY(account_relays, m->name), &known);
     if (rc != 0) {
         return rc;
     }
@@ -109,67 +95,59 @@ int account_fold_relay_add(struct account_fold *f, const Weir__RelayAdd *m)
     }
     Weir__RelayAdd stored = *m;
     stored.time = f->record->append_ms;
-    return value_put(f->txn, &k, &stored.base);
+    return view_put(f->txn, KEY(account_relays, m->name), &stored.base);
 }
 
-static int put_mark(struct fold_txn *txn, enum mark mark, const char *name, bool is_set)
+static int relay_require(struct account_fold *f, const char *name, Weir__RelayAdd **ret_relay)
 {
-    struct view_key k;
-    view_key_begin(&k, (char)mark, name);
-    return is_set ? value_put_number(txn, &k, 1) : fold_delete(txn, k.data, k.len);
-}
-
-static int fold_mark(struct account_fold *f, enum mark mark, const char *name, bool is_set)
-{
-    Weir__RelayAdd *known = NULL;
-    struct view_key k;
     if (!account_relay_name_valid(name)) {
         return account_refuse(f, VERDICT_MALFORMED);
     }
-    int rc = relay_get(f->txn, name, &k, &known);
-    if (rc != 0) {
-        return rc;
-    }
-    if (known->token_hash.len != ACCOUNT_HASH_SIZE) {
+    int rc = view_get(f->txn, KEY(account_relays, name), ret_relay);
+    if (rc == 0 && (*ret_relay)->token_hash.len != ACCOUNT_HASH_SIZE) {
         return account_refuse(f, VERDICT_NOT_FOUND);
     }
-    return put_mark(f->txn, mark, name, is_set);
+    return rc;
+}
+
+static int fold_mark(struct account_fold *f, const struct view_table *marks, const char *name,
+                     bool is_set)
+{
+    Weir__RelayAdd *known = NULL;
+    int rc = relay_require(f, name, &known);
+    if (rc != 0 || f->verdict != VERDICT_OK) {
+        return rc;
+    }
+    const struct table_key *key = KEY(*marks, name);
+    return is_set ? view_put_number(f->txn, key, 1) : view_delete(f->txn, key);
 }
 
 int account_fold_relay_trust(struct account_fold *f, const Weir__RelayTrust *m)
 {
-    return fold_mark(f, MARK_TRUSTED, m->name, m->trusted);
+    return fold_mark(f, &account_trusted_relays, m->name, m->trusted);
 }
 
 int account_fold_relay_drain(struct account_fold *f, const Weir__RelayDrain *m)
 {
-    return fold_mark(f, MARK_DRAINED, m->name, m->drained);
+    return fold_mark(f, &account_drained_relays, m->name, m->drained);
 }
 
 int account_fold_relay_revoke(struct account_fold *f, const Weir__RelayRevoke *m)
 {
     Weir__RelayAdd *known = NULL;
-    struct view_key k;
-    if (!account_relay_name_valid(m->name)) {
-        return account_refuse(f, VERDICT_MALFORMED);
-    }
-    int rc = relay_get(f->txn, m->name, &k, &known);
-    if (rc != 0) {
+    int rc = relay_require(f, m->name, &known);
+    if (rc != 0 || f->verdict != VERDICT_OK) {
         return rc;
     }
-    if (known->token_hash.len != ACCOUNT_HASH_SIZE) {
-        return account_refuse(f, VERDICT_NOT_FOUND);
-    }
-    const struct view_key revoked = view_key_of('X', known->token_hash.data, ACCOUNT_HASH_SIZE);
-    rc = fold_put(f->txn, revoked.data, revoked.len, "", 0);
+    rc = view_set(f->txn, KEY(account_revoked_relays, known->token_hash.data), true);
     if (rc == 0) {
-        rc = fold_delete(f->txn, k.data, k.len);
+        rc = view_delete(f->txn, KEY(account_relays, m->name));
     }
     if (rc == 0) {
-        rc = put_mark(f->txn, MARK_TRUSTED, m->name, false);
+        rc = view_delete(f->txn, KEY(account_trusted_relays, m->name));
     }
     if (rc == 0 && fold_rules(f->txn) >= VIEW_RULES_12) {
-        rc = put_mark(f->txn, MARK_DRAINED, m->name, false);
+        rc = view_delete(f->txn, KEY(account_drained_relays, m->name));
     }
     return rc == 0 ? change_count(f, -1) : rc;
 }
@@ -191,7 +169,7 @@ static int walk_one(void *data, const struct stored_key *kv)
 {
     const struct relay_walk *w = data;
     Weir__RelayAdd *relay = NULL;
-    int rc = value_unpack(kv->txn, kv->value, kv->value_len, &weir__relay_add__descriptor, &relay);
+    int rc = stored_message(kv, &relay);
     if (rc != 0) {
         return rc;
     }
@@ -200,39 +178,23 @@ static int walk_one(void *data, const struct stored_key *kv)
 
 int accounts_relays(struct views *views, accounts_relay_cb cb, void *data)
 {
-    const struct view_key all = account_key('R', "");
     struct relay_walk w = {cb, data};
-    return accounts_scan(views, ACCOUNT_RELAYS_KEY, &all, walk_one, &w);
-}
-
-static bool has_mark(struct views *views, enum mark mark, const char *name)
-{
-    struct fold_txn *txn = NULL;
-    struct view_key k;
-    int64_t value = 0;
-    if (views_read_key(views, VIEW_ACCOUNTS, ACCOUNT_RELAYS_KEY, &txn) != 0) {
-        return false;
-    }
-    view_key_begin(&k, (char)mark, name);
-    int rc = value_get_number(txn, &k, &value);
-    views_read_end(txn);
-    return rc == 0 && value == 1;
+    return accounts_scan(views, ACCOUNT_RELAYS_KEY, KEY(account_relays), walk_one, &w);
 }
 
 bool accounts_relay_is_trusted(struct views *views, const char *name)
 {
-    return has_mark(views, MARK_TRUSTED, name);
+    return accounts_find(views, ACCOUNT_RELAYS_KEY, KEY(account_trusted_relays, name)) == 0;
 }
 
 bool accounts_relay_is_drained(struct views *views, const char *name)
 {
-    return has_mark(views, MARK_DRAINED, name);
+    return accounts_find(views, ACCOUNT_RELAYS_KEY, KEY(account_drained_relays, name)) == 0;
 }
 
 bool accounts_relay_was_revoked(struct views *views, const char *token)
 {
     uint8_t hash[ACCOUNT_HASH_SIZE];
     account_secret_hash(token, hash);
-    const struct view_key k = view_key_of('X', hash, sizeof(hash));
-    return accounts_find(views, ACCOUNT_RELAYS_KEY, &k) == 0;
+    return accounts_find(views, ACCOUNT_RELAYS_KEY, KEY(account_revoked_relays, hash)) == 0;
 }

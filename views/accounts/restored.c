@@ -8,28 +8,21 @@ const char *restore_stage_name(enum restore_stage stage)
     return names[stage];
 }
 
-static int state_get(struct fold_txn *txn, struct view_key *ret_key, Weir__RestoreState **ret_state)
-{
-    view_key_init(ret_key, 'H');
-    return value_get(txn, ret_key, &weir__restore_state__descriptor, ret_state);
-}
-
 /* Only a new restore starts a hold. The later stages follow in order, and keep its facts. */
 int account_fold_restore_state(struct account_fold *f, const Weir__RestoreState *m)
 {
     Weir__RestoreState *stored = NULL;
-    struct view_key k;
     if (m->stage == RESTORE_NONE || m->stage >= RESTORE_STAGES) {
         return account_refuse(f, VERDICT_MALFORMED);
     }
-    int rc = state_get(f->txn, &k, &stored);
+    int rc = view_get(f->txn, KEY(account_restore_state), &stored);
     if (rc != 0) {
         return rc;
     }
     if (m->stage == RESTORE_HELD) {
         /* The restored cluster books subscriptions without the index until it is divided anew. */
         rc = account_forget_indexed_partitions(f->txn);
-        return rc == 0 ? value_put(f->txn, &k, &m->base) : rc;
+        return rc == 0 ? view_put(f->txn, KEY(account_restore_state), &m->base) : rc;
     }
     if (m->stage <= stored->stage) {
         return account_refuse(f, VERDICT_DUPLICATE);
@@ -38,14 +31,13 @@ int account_fold_restore_state(struct account_fold *f, const Weir__RestoreState 
         return account_refuse(f, VERDICT_ORDER);
     }
     stored->stage = m->stage;
-    return value_put(f->txn, &k, &stored->base);
+    return view_put(f->txn, KEY(account_restore_state), &stored->base);
 }
 
 int accounts_restore_state(struct views *views, Weir__RestoreState *ret_state)
 {
     struct fold_txn *txn = NULL;
     Weir__RestoreState *stored = NULL;
-    struct view_key k;
     weir__restore_state__init(ret_state);
     if (!views_caught_up(views, VIEW_ACCOUNTS, RESTORE_STATE_KEY)) {
         return WEIR_EUNAVAILABLE;
@@ -54,7 +46,7 @@ int accounts_restore_state(struct views *views, Weir__RestoreState *ret_state)
     if (rc != 0) {
         return rc;
     }
-    rc = state_get(txn, &k, &stored);
+    rc = view_get(txn, KEY(account_restore_state), &stored);
     if (rc == 0) {
         ret_state->stage = stored->stage;
         ret_state->restored_ms = stored->restored_ms;

@@ -8,8 +8,6 @@
 /* The key under which roles in the cluster are produced. No channel has this name. */
 #define CLUSTER_KEY "*"
 
-static const struct view_key founded_key = {1, {'S'}};
-
 static const char *const names[] = {
     [ACCOUNT_NONE] = "",
     [ACCOUNT_VIP] = "vip",
@@ -43,14 +41,6 @@ const char *account_role_key(const char *channel)
     return channel[0] != '\0' ? channel : CLUSTER_KEY;
 }
 
-/* Without a user: the prefix of a channel's roles. */
-static struct view_key role_key(const char *channel, const char *user)
-{
-    struct view_key k = view_key_of('r', channel, strlen(channel) + 1);
-    view_key_bytes(&k, user, strlen(user));
-    return k;
-}
-
 static int role_decode(const uint8_t *value, size_t len, struct account_role_entry *ret)
 {
     struct cursor c;
@@ -72,11 +62,10 @@ static int count_role(void *n, const struct stored_key *kv)
 /* Sets the verdict if the channel has no room for this user's role. */
 static int check_room(struct account_fold *f, const Weir__RoleSet *m)
 {
-    struct view_key all = role_key(m->channel, ""), own = role_key(m->channel, m->user);
     unsigned n = 0;
-    int rc = value_find(f->txn, &own);
+    int rc = view_find(f->txn, KEY(account_roles, m->channel, m->user));
     if (rc == WEIR_ENOTFOUND) {
-        rc = fold_scan(f->txn, all.data, all.len, false, count_role, &n);
+        rc = view_scan(f->txn, KEY(account_roles, m->channel), count_role, &n);
     }
     return rc == 0 && n >= ACCOUNT_ROLES_MAX ? account_refuse(f, VERDICT_LIMIT) : rc;
 }
@@ -90,11 +79,9 @@ int account_fold_role_set(struct account_fold *f, const Weir__RoleSet *m)
         !account_role_parse(m->role, cluster, &role) || strlen(m->by) > NAME_LEN_MAX) {
         return account_refuse(f, VERDICT_MALFORMED);
     }
-    struct view_key k = role_key(m->channel, m->user);
-    int rc = setup ? value_find(f->txn, &founded_key) : WEIR_ENOTFOUND;
+    int rc = setup ? view_find(f->txn, KEY(account_setup_done)) : WEIR_ENOTFOUND;
     if (rc == WEIR_ENOTFOUND) {
-        rc = role == ACCOUNT_OPERATOR ? fold_put(f->txn, founded_key.data, founded_key.len, NULL, 0)
-                                      : 0;
+        rc = role == ACCOUNT_OPERATOR ? view_set(f->txn, KEY(account_setup_done), true) : 0;
     } else if (rc == 0) {
         return account_refuse(f, VERDICT_EXISTS);
     }
@@ -110,48 +97,41 @@ int account_fold_role_set(struct account_fold *f, const Weir__RoleSet *m)
     f->outcome->user = m->user;
     f->outcome->channel = cluster ? NULL : m->channel;
     if (role == ACCOUNT_NONE) {
-        return fold_delete(f->txn, k.data, k.len);
+        return view_delete(f->txn, KEY(account_roles, m->channel, m->user));
     }
     bytes_init(&b, 128);
     bytes_put_u8(&b, (uint8_t)role);
     bytes_put_be64(&b, (uint64_t)f->record->append_ms);
     text_put(&b, m->by);
-    return value_put_bytes(f->txn, &k, &b);
+    return view_put_bytes(f->txn, KEY(account_roles, m->channel, m->user), &b);
 }
 
 /* Roles in the cluster have no entry. */
 static int describe_role(const struct stored_key *s, struct user_index_entry *e)
 {
-    struct cursor c;
-    cursor_init(&c, s->key + 1, s->key_len - 1);
-    text_take(&c, e->channel, sizeof(e->channel));
-    size_t n = cursor_left(&c);
-    if (!cursor_ok(&c) || n > NAME_LEN_MAX) {
-        return WEIR_ECORRUPT;
+    if (stored_text(s, "channel")[0] == '\0') {
+        return 0;
     }
-    if (e->channel[0] != '\0') {
-        memcpy(e->user, s->key + s->key_len - n, n);
-    }
-    return 0;
+    bool fits = stored_name(s, "channel", e->channel) && stored_name(s, "user", e->user);
+    return fits ? 0 : WEIR_ECORRUPT;
 }
 
 const struct user_index account_roles_index = USER_INDEX(ROLES, &account_roles, describe_role);
 
-static int remove_one(void *txn, const struct stored_key *kv)
+int account_role_remove(struct fold_txn *txn, const char *channel, const char *user)
 {
-    struct user_index_entry e = {0};
-    int rc = describe_role(kv, &e);
-    rc = rc == 0 ? user_index_set(txn, INDEX_ROLES, e.user, e.channel, 0, false) : rc;
-    return rc == 0 ? fold_delete(txn, kv->key, kv->key_len) : rc;
+    int rc = user_index_set(txn, INDEX_ROLES, user, channel, 0, false);
+    return rc == 0 ? view_delete(txn, KEY(account_roles, channel, user)) : rc;
 }
 
-int account_roles_remove(struct fold_txn *txn, const char *channel, const char *user)
+static int remove_one(void *txn, const struct stored_key *kv)
 {
-    struct view_key k = role_key(channel, user);
-    if (user[0] != '\0') {
-        return remove_one(txn, &(struct stored_key){.key = k.data, .key_len = k.len});
-    }
-    return fold_scan(txn, k.data, k.len, false, remove_one, txn);
+    return account_role_remove(txn, stored_text(kv, "channel"), stored_text(kv, "user"));
+}
+
+int account_roles_remove(struct fold_txn *txn, const char *channel)
+{
+    return view_scan(txn, KEY(account_roles, channel), remove_one, txn);
 }
 
 /* --- Queries --- */
@@ -160,19 +140,19 @@ static int read_role(struct views *views, const char *channel, const char *user,
                      enum account_role *ret_role)
 {
     struct fold_txn *txn = NULL;
-    const uint8_t *value = NULL;
-    size_t len = 0;
+    struct cursor value;
     struct account_role_entry entry = {.role = ACCOUNT_NONE};
     int rc = views_read_key(views, VIEW_ACCOUNTS, account_role_key(channel), &txn);
     if (rc != 0) {
         return rc;
     }
-    struct view_key k = role_key(channel, user);
-    rc = fold_read(txn, k.data, k.len, &value, &len);
-    rc = rc == 0 ? role_decode(value, len, &entry) : rc == WEIR_ENOTFOUND ? 0 : rc;
+    rc = view_read(txn, KEY(account_roles, channel, user), &value);
+    if (rc == 0) {
+        rc = role_decode(value.data, value.len, &entry);
+    }
     views_read_end(txn);
     *ret_role = entry.role;
-    return rc;
+    return rc == WEIR_ENOTFOUND ? 0 : rc;
 }
 
 int accounts_channel_role(struct views *views, const char *channel, const char *user,
@@ -235,7 +215,7 @@ int accounts_roles_of(struct views *views, const char *user, accounts_name_cb cb
 
 int accounts_founded(struct views *views)
 {
-    return accounts_find(views, CLUSTER_KEY, &founded_key);
+    return accounts_find(views, CLUSTER_KEY, KEY(account_setup_done));
 }
 
 struct operators {
@@ -267,7 +247,7 @@ static int walk_one(void *data, const struct stored_key *kv)
 {
     const struct role_walk *w = data;
     struct account_role_entry entry = {.role = ACCOUNT_NONE};
-    if (!stored_key_name(kv, entry.user)) {
+    if (!stored_name(kv, "user", entry.user)) {
         return WEIR_ECORRUPT;
     }
     int rc = role_decode(kv->value, kv->value_len, &entry);
@@ -276,7 +256,7 @@ static int walk_one(void *data, const struct stored_key *kv)
 
 int accounts_roles(struct views *views, const char *channel, accounts_role_cb cb, void *data)
 {
-    struct view_key prefix = role_key(channel, "");
     struct role_walk w = {cb, data};
-    return accounts_scan(views, account_role_key(channel), &prefix, walk_one, &w);
+    return accounts_scan(views, account_role_key(channel), KEY(account_roles, channel), walk_one,
+                         &w);
 }

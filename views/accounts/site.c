@@ -4,23 +4,19 @@
 
 int account_fold_site_limits(struct account_fold *f, const Weir__SiteLimits *m)
 {
-    struct view_key k;
-    view_key_init(&k, 'L');
-    return value_put(f->txn, &k, &m->base);
+    return view_put(f->txn, KEY(account_site_limits), &m->base);
 }
 
 int accounts_site_limits(struct views *views, Weir__SiteLimits *ret_limits)
 {
     struct fold_txn *txn = NULL;
     Weir__SiteLimits *stored = NULL;
-    struct view_key k;
     weir__site_limits__init(ret_limits);
     int rc = views_read_key(views, VIEW_ACCOUNTS, SITE_LIMITS_KEY, &txn);
     if (rc != 0) {
         return rc;
     }
-    view_key_init(&k, 'L');
-    rc = value_get(txn, &k, &weir__site_limits__descriptor, &stored);
+    rc = view_get(txn, KEY(account_site_limits), &stored);
     if (rc == 0) {
         ret_limits->retain_days = stored->retain_days;
         ret_limits->retain_gib = stored->retain_gib;

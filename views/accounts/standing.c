@@ -9,9 +9,9 @@
 #define ACTION_MAX 32
 #define TARGET_MAX 40
 
-static struct view_key reason_key(const char *name, bool of_channel)
+static const struct view_table *suspensions(bool of_channel)
 {
-    return account_key(of_channel ? 'z' : 's', name);
+    return of_channel ? &account_channel_suspensions : &account_user_suspensions;
 }
 
 /* --- The fold --- */
@@ -41,18 +41,17 @@ int account_fold_suspension(struct account_fold *f, const Weir__Suspension *m)
     if (rc != 0 || f->verdict != VERDICT_OK) {
         return rc;
     }
-    struct view_key k = reason_key(m->name, m->of_channel);
+    const struct table_key *key = KEY(*suspensions(m->of_channel), m->name);
     f->outcome->standing_changed = true;
     if (!m->on) {
-        return fold_delete(f->txn, k.data, k.len);
+        return view_delete(f->txn, key);
     }
-    return fold_put(f->txn, k.data, k.len, m->reason, strlen(m->reason));
+    return view_write(f->txn, key, m->reason, strlen(m->reason));
 }
 
 int account_fold_staff_action(struct account_fold *f, const Weir__StaffAction *m)
 {
     Weir__StaffAction stored = *m;
-    struct view_key k;
     if (!text_is_word(m->action, 1, ACTION_MAX) || !name_valid(m->by) ||
         !text_valid_within(m->reason, ACCOUNT_REASON_MAX) ||
         !text_is_word(m->user, 0, NAME_LEN_MAX) || !text_is_word(m->channel, 0, NAME_LEN_MAX) ||
@@ -60,9 +59,7 @@ int account_fold_staff_action(struct account_fold *f, const Weir__StaffAction *m
         return account_refuse(f, VERDICT_MALFORMED);
     }
     stored.time = f->record->append_ms;
-    view_key_init(&k, 'a');
-    view_key_number(&k, f->record->offset);
-    return value_put(f->txn, &k, &stored.base);
+    return view_put(f->txn, KEY(account_staff_actions, f->record->offset), &stored.base);
 }
 
 /* --- States --- */
@@ -125,13 +122,11 @@ const char *accounts_channel_word(struct views *views, const char *name)
 static bool deletion_hides(struct views *views, const char *user)
 {
     struct fold_txn *txn = NULL;
-    const uint8_t *value = NULL;
-    size_t len = 0;
+    struct cursor value;
     if (views_read_key(views, VIEW_ACCOUNTS, user, &txn) != 0) {
         return true;
     }
-    struct view_key k = account_key('d', user);
-    bool hides = fold_read(txn, k.data, k.len, &value, &len) != 0 || len > 0;
+    bool hides = view_read(txn, KEY(account_deleted_users, user), &value) != 0 || value.len > 0;
     views_read_end(txn);
     return hides;
 }
@@ -148,17 +143,16 @@ bool accounts_hides_author(struct views *views, const char *user, int64_t writte
 
 static int take_name(void *user, const struct stored_key *kv)
 {
-    (void)snprintf(user, NAME_LEN_MAX + 1, "%.*s", (int)kv->key_len - 1, (const char *)kv->key + 1);
-    return 1;
+    return stored_name(kv, "user", user) ? 1 : WEIR_ECORRUPT;
 }
 
 int accounts_next_deleted(struct views *views, struct user_place *place)
 {
     while (place->partition < views_partitions(views, VIEW_ACCOUNTS)) {
-        struct view_key from = account_key('d', place->user);
-        view_key_u8(&from, 0); /* the lowest key above it */
-        int rc = views_scan(views, VIEW_ACCOUNTS, place->partition, &from, 1, false, take_name,
-                            place->user);
+        const struct view_range range = {
+            KEY(account_deleted_users), KEY(account_deleted_users, place->user), .skip_from = true};
+        int rc =
+            views_scan_range(views, VIEW_ACCOUNTS, place->partition, range, take_name, place->user);
         if (rc != 0) {
             return rc < 0 ? rc : 0;
         }
@@ -171,15 +165,14 @@ void accounts_suspension_reason(struct views *views, const char *name, bool of_c
                                 char ret_reason[ACCOUNT_REASON_MAX + 1])
 {
     struct fold_txn *txn = NULL;
-    const uint8_t *value = NULL;
-    size_t len = 0;
+    struct cursor value;
     ret_reason[0] = '\0';
     if (views_read_name(views, VIEW_ACCOUNTS, name, &txn) != 0) {
         return;
     }
-    struct view_key k = reason_key(name, of_channel);
-    if (fold_read(txn, k.data, k.len, &value, &len) == 0 && len > 0) {
-        (void)snprintf(ret_reason, ACCOUNT_REASON_MAX + 1, "%.*s", (int)len, (const char *)value);
+    if (view_read(txn, KEY(*suspensions(of_channel), name), &value) == 0 && value.len > 0) {
+        (void)snprintf(ret_reason, ACCOUNT_REASON_MAX + 1, "%.*s", (int)value.len,
+                       (const char *)value.data);
     }
     views_read_end(txn);
 }
@@ -195,17 +188,16 @@ static int visit_action(void *data, const struct stored_key *kv)
 {
     const struct action_walk *w = data;
     Weir__StaffAction *action = NULL;
-    int rc =
-        value_unpack(kv->txn, kv->value, kv->value_len, &weir__staff_action__descriptor, &action);
-    return rc == 0 ? w->cb(w->data, stored_key_number(kv), action) : rc;
+    int rc = stored_message(kv, &action);
+    return rc == 0 ? w->cb(w->data, stored_number(kv, "offset"), action) : rc;
 }
 
 int accounts_staff_actions(struct views *views, int64_t before, staff_action_cb cb, void *data)
 {
     struct action_walk w = {.cb = cb, .data = data};
-    struct view_key from;
-    view_key_init(&from, 'a');
-    view_key_number(&from, before > 0 ? before - 1 : 0);
+    int64_t last = before > 0 ? before - 1 : 0;
+    const struct view_range range = {KEY(account_staff_actions), KEY(account_staff_actions, last),
+                                     .reverse = true};
     uint32_t partition = views_partition(views, VIEW_ACCOUNTS, STAFF_ACTION_KEY);
-    return views_scan(views, VIEW_ACCOUNTS, partition, &from, 1, true, visit_action, &w);
+    return views_scan_range(views, VIEW_ACCOUNTS, partition, range, visit_action, &w);
 }

@@ -3,34 +3,22 @@
 #include <string.h>
 
 #include "views/accounts/priv.h"
-#include "views/text.h"
 
 #define PARTITION_BYTES 128 /* stored */
 #define PARTITIONS_MAX  (PARTITION_BYTES * 8)
 
-static const char partitions_key = 'B';
-
-static struct view_key subscription_key(const char *user, const char *channel)
-{
-    struct view_key k;
-    view_key_begin(&k, 'b', user);
-    view_key_text(&k, channel);
-    return k;
-}
-
 static int partitions_get(struct fold_txn *txn, uint8_t ret_bits[PARTITION_BYTES])
 {
-    const uint8_t *value = NULL;
-    size_t len = 0;
-    int rc = fold_read(txn, &partitions_key, 1, &value, &len);
+    struct cursor value;
+    int rc = view_read(txn, KEY(account_indexed_partitions), &value);
     if (rc == WEIR_ENOTFOUND) {
         memset(ret_bits, 0, PARTITION_BYTES);
         return 0;
     }
-    if (rc != 0 || len != PARTITION_BYTES) {
+    if (rc != 0 || value.len != PARTITION_BYTES) {
         return rc != 0 ? rc : WEIR_ECORRUPT;
     }
-    memcpy(ret_bits, value, PARTITION_BYTES);
+    memcpy(ret_bits, value.data, PARTITION_BYTES);
     return 0;
 }
 
@@ -41,8 +29,7 @@ int account_fold_subscription_indexed(struct account_fold *f, const Weir__Subscr
     if (!name_valid(m->user) || !name_valid(m->channel)) {
         return account_refuse(f, VERDICT_MALFORMED);
     }
-    const struct view_key k = subscription_key(m->user, m->channel);
-    return fold_put(f->txn, k.data, k.len, "", 0);
+    return view_set(f->txn, KEY(account_subscriptions, m->user, m->channel), true);
 }
 
 int account_fold_partition_indexed(struct account_fold *f, const Weir__PartitionIndexed *m)
@@ -56,18 +43,16 @@ int account_fold_partition_indexed(struct account_fold *f, const Weir__Partition
         return rc;
     }
     bits[m->partition / 8] |= (uint8_t)(1U << m->partition % 8);
-    return fold_put(f->txn, &partitions_key, 1, bits, sizeof(bits));
+    return view_write(f->txn, KEY(account_indexed_partitions), bits, sizeof(bits));
 }
 
 int account_forget_indexed_partitions(struct fold_txn *txn)
 {
-    const uint8_t *value = NULL;
-    size_t len = 0;
-    int rc = fold_read(txn, &partitions_key, 1, &value, &len);
+    int rc = view_find(txn, KEY(account_indexed_partitions));
     if (rc != 0) {
         return rc == WEIR_ENOTFOUND ? 0 : rc;
     }
-    return fold_delete(txn, &partitions_key, 1);
+    return view_delete(txn, KEY(account_indexed_partitions));
 }
 
 /* --- Queries --- */
@@ -81,21 +66,17 @@ static int walk_one(void *data, const struct stored_key *kv)
 {
     const struct channel_walk *w = data;
     char channel[NAME_LEN_MAX + 1];
-    struct cursor c = stored_key_rest(kv);
-    text_take(&c, channel, sizeof(channel));
-    return cursor_ok(&c) ? w->cb(w->data, channel) : WEIR_ECORRUPT;
+    return stored_name(kv, "channel", channel) ? w->cb(w->data, channel) : WEIR_ECORRUPT;
 }
 
 int accounts_subscribed_channels(struct views *views, const char *user, accounts_name_cb cb,
                                  void *data)
 {
     struct channel_walk w = {cb, data};
-    struct view_key prefix;
     if (!name_valid(user)) {
         return 0;
     }
-    view_key_begin(&prefix, 'b', user);
-    return accounts_scan(views, user, &prefix, walk_one, &w);
+    return accounts_scan(views, user, KEY(account_subscriptions, user), walk_one, &w);
 }
 
 int accounts_subscription_indexed(struct views *views, const char *user, const char *channel)
@@ -103,8 +84,7 @@ int accounts_subscription_indexed(struct views *views, const char *user, const c
     if (!name_valid(user) || !name_valid(channel)) {
         return WEIR_EINVAL;
     }
-    const struct view_key k = subscription_key(user, channel);
-    return accounts_find(views, user, &k);
+    return accounts_find(views, user, KEY(account_subscriptions, user, channel));
 }
 
 int accounts_partitions_indexed(struct views *views, uint32_t first, uint32_t end)

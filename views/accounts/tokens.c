@@ -10,27 +10,16 @@
 
 /* --- Stored values --- */
 
-static struct view_key token_key(const uint8_t hash[ACCOUNT_HASH_SIZE])
-{
-    return view_key_of('t', hash, ACCOUNT_HASH_SIZE);
-}
-
-/* Key of a user's entry for a token; without a hash, the prefix of all of them. */
-static struct view_key index_key(const char *user, const uint8_t *hash)
-{
-    struct view_key k = view_key_of('i', user, strlen(user) + 1);
-    if (hash != NULL) {
-        view_key_bytes(&k, hash, ACCOUNT_HASH_SIZE);
-    }
-    return k;
-}
-
-static int token_decode(const uint8_t *value, size_t len, char ret_user[NAME_LEN_MAX + 1],
-                        struct account_token *ret)
+static int token_get(struct fold_txn *txn, const uint8_t hash[ACCOUNT_HASH_SIZE],
+                     char ret_user[NAME_LEN_MAX + 1], struct account_token *ret)
 {
     struct cursor c;
+    int rc = view_read(txn, KEY(account_tokens, hash), &c);
+    if (rc != 0) {
+        return rc;
+    }
     memset(ret, 0, sizeof(*ret));
-    cursor_init(&c, value, len);
+    memcpy(ret->hash, hash, ACCOUNT_HASH_SIZE);
     text_take(&c, ret_user, NAME_LEN_MAX + 1);
     uint32_t n = cursor_u8(&c);
     if (!cursor_ok(&c) || n > ACCOUNT_SCOPES_MAX) {
@@ -48,25 +37,9 @@ static int token_decode(const uint8_t *value, size_t len, char ret_user[NAME_LEN
     return cursor_ok(&c) ? 0 : WEIR_ECORRUPT;
 }
 
-static int token_get(struct fold_txn *txn, const uint8_t hash[ACCOUNT_HASH_SIZE],
-                     char ret_user[NAME_LEN_MAX + 1], struct account_token *ret)
-{
-    const uint8_t *value = NULL;
-    size_t len = 0;
-    struct view_key k = token_key(hash);
-    int rc = fold_read(txn, k.data, k.len, &value, &len);
-    if (rc == 0) {
-        rc = token_decode(value, len, ret_user, ret);
-        memcpy(ret->hash, hash, ACCOUNT_HASH_SIZE);
-    }
-    return rc;
-}
-
 static int token_put(struct account_fold *f, const Weir__TokenIssue *m)
 {
     struct bytes b;
-    struct view_key k = token_key(m->token_hash.data),
-                    index = index_key(m->user, m->token_hash.data);
     bytes_init(&b, 1024);
     text_put(&b, m->user);
     bytes_put_u8(&b, (uint8_t)m->n_scopes);
@@ -78,16 +51,16 @@ static int token_put(struct account_fold *f, const Weir__TokenIssue *m)
     if (m->name[0] != '\0' && fold_rules(f->txn) >= VIEW_RULES_3) {
         text_put(&b, m->name);
     }
-    int rc = value_put_bytes(f->txn, &k, &b);
-    return rc == 0 ? fold_put(f->txn, index.data, index.len, NULL, 0) : rc;
+    const uint8_t *hash = m->token_hash.data;
+    int rc = view_put_bytes(f->txn, KEY(account_tokens, hash), &b);
+    return rc == 0 ? view_set(f->txn, KEY(account_tokens_by_user, m->user, hash), true) : rc;
 }
 
 static int token_delete(struct fold_txn *txn, const char *user,
                         const uint8_t hash[ACCOUNT_HASH_SIZE])
 {
-    struct view_key k = token_key(hash), index = index_key(user, hash);
-    int rc = fold_delete(txn, k.data, k.len);
-    return rc == 0 ? fold_delete(txn, index.data, index.len) : rc;
+    int rc = view_delete(txn, KEY(account_tokens, hash));
+    return rc == 0 ? view_delete(txn, KEY(account_tokens_by_user, user, hash)) : rc;
 }
 
 struct token_walk {
@@ -100,17 +73,14 @@ static int walk_one(void *data, const struct stored_key *kv)
     const struct token_walk *w = data;
     char user[NAME_LEN_MAX + 1];
     struct account_token token;
-    int rc = kv->key_len <= ACCOUNT_HASH_SIZE
-                 ? WEIR_ECORRUPT
-                 : token_get(kv->txn, kv->key + kv->key_len - ACCOUNT_HASH_SIZE, user, &token);
+    int rc = token_get(kv->txn, stored_hash(kv, "token"), user, &token);
     return rc == 0 ? w->cb(w->data, &token) : rc;
 }
 
 static int tokens_each(struct fold_txn *txn, const char *user, accounts_token_cb cb, void *data)
 {
     struct token_walk w = {cb, data};
-    struct view_key prefix = index_key(user, NULL);
-    return fold_scan(txn, prefix.data, prefix.len, false, walk_one, &w);
+    return view_scan(txn, KEY(account_tokens_by_user, user), walk_one, &w);
 }
 
 bool account_token_expired(const struct account_token *token, int64_t now_ms)

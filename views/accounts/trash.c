@@ -6,32 +6,23 @@
 
 static int trashed_get(struct fold_txn *txn, const char *name, struct trashed_channel *ret)
 {
-    const struct view_key k = account_key('T', name);
-    const uint8_t *value = NULL;
-    size_t len = 0;
-    int rc = fold_read(txn, k.data, k.len, &value, &len);
+    struct cursor value;
+    int rc = view_read(txn, KEY(account_trash, name), &value);
     if (rc != 0) {
         return rc;
     }
-    if (len != VALUE_BYTES) {
+    if (value.len != VALUE_BYTES) {
         return WEIR_ECORRUPT;
     }
-    ret->since_ms = (int64_t)load_be64(value);
-    ret->until_ms = (int64_t)load_be64(value + 8);
+    ret->since_ms = (int64_t)cursor_be64(&value);
+    ret->until_ms = (int64_t)cursor_be64(&value);
     return account_channel_get(txn, name, &ret->channel);
-}
-
-int account_trash_remove(struct fold_txn *txn, const char *channel)
-{
-    const struct view_key k = account_key('T', channel);
-    return fold_delete(txn, k.data, k.len);
 }
 
 /* --- The fold --- */
 
 static int put(struct account_fold *f, struct account_channel *ch, int64_t until_ms)
 {
-    const struct view_key k = account_key('T', ch->name);
     uint8_t value[VALUE_BYTES];
     if (ch->trashed) {
         return account_refuse(f, VERDICT_EXISTS);
@@ -39,7 +30,7 @@ static int put(struct account_fold *f, struct account_channel *ch, int64_t until
     ch->trashed = true;
     store_be64(value, (uint64_t)f->record->append_ms);
     store_be64(value + 8, (uint64_t)until_ms);
-    return fold_put(f->txn, k.data, k.len, value, sizeof(value));
+    return view_write(f->txn, KEY(account_trash, ch->name), value, sizeof(value));
 }
 
 static int restore(struct account_fold *f, struct account_channel *ch)
@@ -51,7 +42,7 @@ static int restore(struct account_fold *f, struct account_channel *ch)
         return account_refuse(f, VERDICT_CLOSED);
     }
     ch->trashed = false;
-    return account_trash_remove(f->txn, ch->name);
+    return view_delete(f->txn, KEY(account_trash, ch->name));
 }
 
 static int erase(struct account_fold *f, struct account_channel *ch)
@@ -127,7 +118,7 @@ static int visit(void *data, const struct stored_key *kv)
     const struct walk *w = data;
     char name[NAME_LEN_MAX + 1] = "";
     struct trashed_channel t;
-    if (!stored_key_name(kv, name)) {
+    if (!stored_name(kv, "channel", name)) {
         return WEIR_ECORRUPT;
     }
     int rc = trashed_get(kv->txn, name, &t);
@@ -140,5 +131,5 @@ int accounts_trash_after(struct views *views, const char *after, trashed_channel
     if (views_partitions(views, VIEW_ACCOUNTS) == 0) {
         return WEIR_EUNAVAILABLE;
     }
-    return accounts_scan_after(views, 'T', after, visit, &w);
+    return accounts_scan_after(views, &account_trash, after, visit, &w);
 }

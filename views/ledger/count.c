@@ -1,7 +1,7 @@
 /* Counts a channel's subscriptions that run at a given time, without reading them: a tree of counts
  * by expiry time.
  *
- *   level   span of one count        key 'n' channel u8 level u64 expiry >> shift
+ *   level   span of one count
  *   0       1 ms
  *   1       1.02 s
  *   2       17.5 min
@@ -16,28 +16,21 @@
 #define LEVELS     4
 #define LEVEL_BITS 10
 
-static void count_key(struct view_key *k, const char *channel, unsigned level)
-{
-    view_key_begin(k, 'n', channel);
-    view_key_u8(k, level);
-}
-
 /* Adds or subtracts 1; a count of 0 is not stored. */
 static int count_add(struct fold_txn *txn, const char *channel, unsigned level, int64_t expires_ms,
                      int by)
 {
-    struct view_key k;
+    uint64_t span = (uint64_t)expires_ms >> (level * LEVEL_BITS);
+    const struct table_key *key = KEY(ledger_expiry_counts, channel, level, span);
     int64_t count = -1;
-    count_key(&k, channel, level);
-    view_key_number(&k, (int64_t)((uint64_t)expires_ms >> (level * LEVEL_BITS)));
-    int rc = value_get_number(txn, &k, &count);
+    int rc = view_get_number(txn, key, &count);
     if (rc != 0) {
         return rc;
     }
     if (by < 0 && count <= 1) {
-        return count == 1 ? fold_delete(txn, k.data, k.len) : WEIR_ECORRUPT;
+        return count == 1 ? view_delete(txn, key) : WEIR_ECORRUPT;
     }
-    return value_put_number(txn, &k, count < 0 ? 1 : count + by);
+    return view_put_number(txn, key, count < 0 ? 1 : count + by);
 }
 
 int ledger_count_move(struct fold_txn *txn, const char *channel, int64_t old_ms, int64_t new_ms)
@@ -60,10 +53,10 @@ struct count_walk {
 static int walk_count(void *data, const struct stored_key *kv)
 {
     struct count_walk *w = data;
-    if (kv->key_len < 8 || kv->value_len != 8) {
+    if (kv->value_len != 8) {
         return WEIR_ECORRUPT;
     }
-    if (load_be64(kv->key + kv->key_len - 8) > w->last) {
+    if ((uint64_t)stored_number(kv, "span") > w->last) {
         return 1;
     }
     w->n += load_be64(kv->value);
@@ -75,14 +68,12 @@ int ledger_count_after(struct fold_txn *txn, const char *channel, int64_t after_
     struct count_walk w = {0};
     uint64_t after = after_ms < 0 ? 0 : (uint64_t)after_ms;
     for (unsigned level = 0; level < LEVELS; level++) {
-        struct view_key prefix, from;
         uint64_t span = after >> (level * LEVEL_BITS);
         w.last = level + 1 == LEVELS ? UINT64_MAX : span | ((1u << LEVEL_BITS) - 1);
-        count_key(&prefix, channel, level);
-        from = prefix;
-        view_key_number(&from, (int64_t)(span + 1));
-        int rc = fold_scan_from(txn, prefix.data, prefix.len, from.data, from.len, false,
-                                walk_count, &w);
+        const struct view_range later = {KEY(ledger_expiry_counts, channel, level),
+                                         .from =
+                                             KEY(ledger_expiry_counts, channel, level, span + 1)};
+        int rc = view_scan_range(txn, later, walk_count, &w);
         if (rc < 0) {
             return rc;
         }

@@ -8,10 +8,8 @@
 
 static int goal_get(struct fold_txn *txn, const char *channel, struct ledger_goal *g)
 {
-    struct view_key k;
     struct cursor c;
-    view_key_begin(&k, 'g', channel);
-    int rc = value_read(txn, &k, &c);
+    int rc = view_read(txn, KEY(ledger_goals, channel), &c);
     if (rc != 0) {
         return rc;
     }
@@ -24,24 +22,20 @@ static int goal_get(struct fold_txn *txn, const char *channel, struct ledger_goa
 
 static int goal_put(struct fold_txn *txn, const char *channel, const struct ledger_goal *g)
 {
-    struct view_key k;
     struct bytes b;
-    view_key_begin(&k, 'g', channel);
     bytes_init(&b, GOAL_BYTES_MAX);
     text_put(&b, g->title);
     text_put(&b, g->currency);
     bytes_put_be64(&b, (uint64_t)g->minor);
     bytes_put_be64(&b, (uint64_t)g->paid_minor);
-    return value_put_bytes(txn, &k, &b);
+    return view_put_bytes(txn, KEY(ledger_goals, channel), &b);
 }
 
 int ledger_goal_set(struct fold_txn *txn, const Weir__LedgerRecord *m)
 {
     struct ledger_goal g = {.minor = m->goal->amount_minor};
-    struct view_key k;
     if (m->goal->title[0] == '\0') {
-        view_key_begin(&k, 'g', m->channel);
-        return fold_delete(txn, k.data, k.len);
+        return view_delete(txn, KEY(ledger_goals, m->channel));
     }
     text_copy(g.title, sizeof(g.title), m->goal->title);
     text_copy(g.currency, sizeof(g.currency), m->currency);

@@ -4,8 +4,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/text/strbuf.h"
 #include "views/ledger/state.h"
-#include "views/text.h"
 
 #define FORMER "former:"
 
@@ -45,26 +45,21 @@ static int find_owed(void *account, const struct stored_key *kv)
 {
     char currency[4], name[LEDGER_BALANCE_MAX + 1];
     int64_t minor = 0;
-    struct cursor c = stored_key_rest(kv);
-    (void)cursor_be32(&c);
-    text_take(&c, currency, sizeof(currency));
-    if (!cursor_ok(&c)) {
+    if (!str_copy(currency, sizeof(currency), stored_text(kv, "currency"))) {
         return WEIR_ECORRUPT;
     }
     ledger_balance_name(currency, account, name);
-    int rc = ledger_balance_get(kv->txn, name, &minor);
+    int rc = ledger_number_or_zero(kv->txn, KEY(ledger_account_balances, name), &minor);
     return rc != 0 ? rc : minor != 0;
 }
 
 int ledger_handover_judge(struct fold_txn *txn, const Weir__LedgerRecord *m,
                           enum verdict *ret_verdict)
 {
-    struct view_key lines;
-    view_key_begin(&lines, 'm', m->channel);
+    const struct table_key *lines = KEY(ledger_statements, m->channel);
     char account[LEDGER_ACCOUNT_MAX + 1];
     ledger_channel_account(m->channel, account);
-    int rc =
-        m->n_postings == 0 ? fold_scan(txn, lines.data, lines.len, false, find_owed, account) : 0;
+    int rc = m->n_postings == 0 ? view_scan(txn, lines, find_owed, account) : 0;
     *ret_verdict = rc > 0 ? VERDICT_FENCED : VERDICT_OK;
     return rc < 0 ? rc : 0;
 }
@@ -72,17 +67,15 @@ int ledger_handover_judge(struct fold_txn *txn, const Weir__LedgerRecord *m,
 int ledger_handover_book(struct fold_txn *txn, const struct fold_record *record)
 {
     const Weir__LedgerRecord *m = record->message;
-    struct view_key lines, mark;
     if (m->n_postings > 0) {
         return 0;
     }
-    view_key_begin(&lines, 'm', m->channel);
-    view_key_begin(&mark, 'h', m->channel);
-    view_key_number(&mark, record->offset);
-    int rc = value_delete_all(txn, &lines);
-    return rc == 0
-               ? fold_put(txn, mark.data, mark.len, m->handover->owner, strlen(m->handover->owner))
-               : rc;
+    int rc = view_delete_all(txn, KEY(ledger_statements, m->channel));
+    if (rc != 0) {
+        return rc;
+    }
+    return view_write(txn, KEY(ledger_handovers, m->channel, record->offset), m->handover->owner,
+                      strlen(m->handover->owner));
 }
 
 /* --- Queries --- */
@@ -95,20 +88,19 @@ struct mark {
 static int take_mark(void *data, const struct stored_key *kv)
 {
     struct mark *mark = data;
-    if (kv->key_len < 8 || kv->value_len > NAME_LEN_MAX) {
+    if (kv->value_len > NAME_LEN_MAX) {
         return WEIR_ECORRUPT;
     }
-    mark->offset = stored_key_number(kv);
+    mark->offset = stored_number(kv, "offset");
     memcpy(mark->owner, kv->value, kv->value_len);
     return 1;
 }
 
 int ledger_statement_start(struct fold_txn *txn, const char *channel, int64_t *ret_offset)
 {
-    struct view_key marks;
     struct mark newest = {0};
-    view_key_begin(&marks, 'h', channel);
-    int rc = fold_scan(txn, marks.data, marks.len, true, take_mark, &newest);
+    const struct view_range range = {KEY(ledger_handovers, channel), .reverse = true};
+    int rc = view_scan_range(txn, range, take_mark, &newest);
     *ret_offset = newest.offset;
     return rc < 0 ? rc : 0;
 }
@@ -116,13 +108,10 @@ int ledger_statement_start(struct fold_txn *txn, const char *channel, int64_t *r
 int ledger_earner_get(struct fold_txn *txn, const char *channel, int64_t offset,
                       char ret_account[LEDGER_ACCOUNT_MAX + 1])
 {
-    struct view_key marks, from;
     struct mark next = {0};
-    view_key_begin(&marks, 'h', channel);
-    from = marks;
-    view_key_number(&from, offset);
-    int rc =
-        fold_scan_from(txn, marks.data, marks.len, from.data, from.len, false, take_mark, &next);
+    const struct view_range range = {KEY(ledger_handovers, channel),
+                                     .from = KEY(ledger_handovers, channel, offset)};
+    int rc = view_scan_range(txn, range, take_mark, &next);
     if (next.owner[0] != '\0') {
         ledger_former_account(channel, next.owner, ret_account);
     } else {

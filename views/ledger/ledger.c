@@ -1,4 +1,4 @@
-/* The fold of the ledger; its stored state is in views/ledger/state.h. */
+/* The fold of the ledger. */
 #include "views/ledger/ledger.h"
 
 #include <string.h>
@@ -168,12 +168,12 @@ static enum verdict postings_judge(const Weir__LedgerRecord *m)
 static int key_judge(struct ledger_fold *f, const char *key, enum verdict *ret)
 {
     int64_t offset = 0;
-    int rc = ledger_number_get(f->txn, 'k', key, &offset);
+    int rc = view_read_number(f->txn, KEY(ledger_idempotency_keys, key), &offset);
     *ret = rc == 0 ? VERDICT_DUPLICATE : VERDICT_OK;
     if (rc != 0) {
         return rc == WEIR_ENOTFOUND ? 0 : rc;
     }
-    return ledger_entry_get(f->txn, f->record->partition, offset, &f->outcome->entry);
+    return ledger_entry_get(f->txn, offset, &f->outcome->entry, NULL);
 }
 
 bool ledger_is_anonymous(const struct ledger_entry *e)
@@ -188,7 +188,7 @@ static int postings_fit(struct ledger_fold *f, const Weir__LedgerRecord *m, enum
         int64_t balance = 0, sum = 0;
         char name[LEDGER_BALANCE_MAX + 1];
         ledger_balance_name(m->currency, m->postings[i]->account, name);
-        int rc = ledger_balance_get(f->txn, name, &balance);
+        int rc = ledger_number_or_zero(f->txn, KEY(ledger_account_balances, name), &balance);
         if (rc != 0) {
             return rc;
         }
@@ -210,9 +210,10 @@ static int postings_book(struct ledger_fold *f, const Weir__LedgerRecord *m)
         int64_t balance = 0;
         char name[LEDGER_BALANCE_MAX + 1];
         ledger_balance_name(m->currency, m->postings[i]->account, name);
-        rc = ledger_balance_get(f->txn, name, &balance);
+        rc = ledger_number_or_zero(f->txn, KEY(ledger_account_balances, name), &balance);
         if (rc == 0) {
-            rc = ledger_balance_put(f->txn, name, balance + m->postings[i]->amount_minor);
+            rc = view_put_number(f->txn, KEY(ledger_account_balances, name),
+                                 balance + m->postings[i]->amount_minor);
         }
     }
     return rc;
@@ -287,7 +288,7 @@ static int entry_book(struct ledger_fold *f, const Weir__LedgerRecord *m)
     if (rc == 0) {
         rc = ledger_entry_put(f->txn, e, f->record->value, f->record->len);
     }
-    return rc == 0 ? ledger_number_put(f->txn, 'k', e->key, e->offset) : rc;
+    return rc == 0 ? view_put_number(f->txn, KEY(ledger_idempotency_keys, e->key), e->offset) : rc;
 }
 
 /* Validates the record itself first: only a valid one can be a duplicate. */

@@ -47,13 +47,12 @@ int ledger_payer_index(struct fold_txn *txn, const Weir__LedgerRecord *m, int64_
 static int describe_entry(const struct stored_key *s, struct user_index_entry *ret)
 {
     struct ledger_entry e;
-    const uint8_t *raw = NULL;
-    size_t n = 0;
-    int rc = ledger_entry_decode(0, s->key, s->key_len, s->value, s->value_len, &e, &raw, &n);
+    struct cursor packed;
+    int rc = ledger_entry_decode(s, &e, &packed);
     if (rc != 0 || !ledger_is_refundable(e.kind)) {
         return rc;
     }
-    Weir__LedgerRecord *m = weir__ledger_record__unpack(NULL, n, raw);
+    Weir__LedgerRecord *m = weir__ledger_record__unpack(NULL, packed.len, packed.data);
     if (m == NULL) {
         return WEIR_ENOMEM;
     }

@@ -176,16 +176,8 @@ void periods_change_plan(struct periods *p, const struct ledger_plan *before,
 
 /* --- Stored state --- */
 
-static void periods_key(struct view_key *k, const struct ledger_sub *sub)
+static int decode(struct cursor c, struct periods *p)
 {
-    view_key_begin(k, 't', sub->channel);
-    view_key_text(k, sub->user);
-}
-
-static int decode(const uint8_t *value, size_t len, struct periods *p)
-{
-    struct cursor c;
-    cursor_init(&c, value, len);
     while (cursor_ok(&c) && cursor_left(&c) > 0 && p->n < PERIODS_MAX) {
         struct period *period = &p->all[p->n++];
         period->ms = (int64_t)cursor_be64(&c);
@@ -220,19 +212,16 @@ static int from_earlier_level(struct fold_txn *txn, const struct ledger_sub *sub
 int periods_get(struct fold_txn *txn, const struct ledger_sub *sub, int64_t now_ms,
                 struct periods *ret_periods)
 {
-    struct view_key k;
-    const uint8_t *value = NULL;
-    size_t len = 0;
+    struct cursor value;
     ret_periods->n = 0;
     if (sub->expires_ms <= now_ms) {
         return 0;
     }
-    periods_key(&k, sub);
-    int rc = fold_read(txn, k.data, k.len, &value, &len);
+    int rc = view_read(txn, KEY(ledger_periods, sub->channel, sub->user), &value);
     if (rc == WEIR_ENOTFOUND) {
         return from_earlier_level(txn, sub, now_ms, ret_periods);
     }
-    rc = rc == 0 ? decode(value, len, ret_periods) : rc;
+    rc = rc == 0 ? decode(value, ret_periods) : rc;
     int64_t used_ms = total_ms(ret_periods) - (sub->expires_ms - now_ms);
     for (unsigned i = 0; i < ret_periods->n && used_ms > 0; i++) {
         used_ms = shorten(&ret_periods->all[i], used_ms);
@@ -253,7 +242,7 @@ static void show_first(const struct periods *p, struct ledger_sub *sub)
 int periods_put(struct fold_txn *txn, const struct periods *p, int64_t now_ms,
                 struct ledger_sub *sub)
 {
-    struct view_key k;
+    const struct table_key *key = KEY(ledger_periods, sub->channel, sub->user);
     struct bytes b;
     if (sub->started_ms == 0 || (p->n > 0 && sub->expires_ms <= now_ms)) {
         sub->started_ms = now_ms;
@@ -261,9 +250,8 @@ int periods_put(struct fold_txn *txn, const struct periods *p, int64_t now_ms,
     sub->expires_ms = p->n > 0 ? now_ms + total_ms(p) : MIN(sub->expires_ms, now_ms);
     show_first(p, sub);
     int rc = ledger_sub_put(txn, sub);
-    periods_key(&k, sub);
     if (rc != 0 || p->n == 0) {
-        return rc != 0 ? rc : fold_delete(txn, k.data, k.len);
+        return rc != 0 ? rc : view_delete(txn, key);
     }
     bytes_init(&b, PERIODS_BYTES_MAX);
     for (unsigned i = 0; i < p->n; i++) {
@@ -284,7 +272,7 @@ int periods_put(struct fold_txn *txn, const struct periods *p, int64_t now_ms,
             bytes_put_be64(&b, (uint64_t)p->all[i].month);
         }
     }
-    return value_put_bytes(txn, &k, &b);
+    return view_put_bytes(txn, key, &b);
 }
 
 /* --- Queries --- */

@@ -5,10 +5,7 @@
  * A plan's time at the provider passes while a higher tier is used. What is left of it then becomes
  * a period of its own, so a later change of the plan's tier does not apply to it.
  *
- * From rules level 8 on. Only for views/ledger.
- *
- *   't' channel user   for each period: u64 ms, u64 plan, u8 tier, u8 flags (1 gift, 2 with
- *                      month), by[, u64 month] */
+ * From rules level 8 on. Only for views/ledger. */
 #ifndef VIEWS_LEDGER_PERIODS_H
 #define VIEWS_LEDGER_PERIODS_H
 

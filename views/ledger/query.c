@@ -61,15 +61,15 @@ int ledger_returned(struct views *views, const char *channel, const char *key, i
     int rc = strlen(key) > LEDGER_KEY_MAX ? WEIR_ENOTFOUND : read_channel(views, channel, &txn);
     *ret_minor = 0;
     if (rc == 0) {
-        rc = ledger_number_get(txn, 'b', key, ret_minor);
+        rc = view_read_number(txn, KEY(ledger_partial_refunds, key), ret_minor);
         views_read_end(txn);
     }
     return rc == WEIR_ENOTFOUND ? 0 : rc;
 }
 
-/* The entry whose offset is stored under this kind of key. */
-static int find_entry(struct views *views, const char *channel, char kind, const char *key,
-                      struct ledger_entry *ret_entry)
+/* The entry whose offset is stored in this table. */
+static int find_entry(struct views *views, const char *channel, const struct view_table *table,
+                      const char *key, struct ledger_entry *ret_entry)
 {
     struct fold_txn *txn = NULL;
     int64_t offset = 0;
@@ -77,9 +77,9 @@ static int find_entry(struct views *views, const char *channel, char kind, const
     if (rc != 0) {
         return rc;
     }
-    rc = ledger_number_get(txn, kind, key, &offset);
+    rc = view_read_number(txn, KEY(*table, key), &offset);
     if (rc == 0) {
-        rc = ledger_entry_get(txn, views_partition(views, VIEW_LEDGER, channel), offset, ret_entry);
+        rc = ledger_entry_get(txn, offset, ret_entry, NULL);
     }
     views_read_end(txn);
     return rc;
@@ -98,9 +98,7 @@ static int walk_sub(void *data, const struct stored_key *kv)
     const struct sub_walk *w = data;
     struct ledger_sub sub;
     char second[NAME_LEN_MAX + 1];
-    struct cursor c = stored_key_rest(kv);
-    text_take(&c, second, sizeof(second));
-    if (!cursor_ok(&c)) {
+    if (!stored_name(kv, w->by_user ? "channel" : "user", second)) {
         return WEIR_ECORRUPT;
     }
     int rc = w->by_user ? ledger_sub_get(kv->txn, second, w->first, &sub)
@@ -110,14 +108,11 @@ static int walk_sub(void *data, const struct stored_key *kv)
 
 static int walk_subs(struct views *views, uint32_t partition, struct sub_walk *w)
 {
-    struct view_key prefix, from;
-    view_key_begin(&prefix, w->by_user ? 'x' : 's', w->first);
-    from = prefix;
-    if (w->after[0] != '\0') {
-        view_key_text(&from, w->after);
-        view_key_text(&from, ""); /* after that key, before any other */
-    }
-    return views_scan(views, VIEW_LEDGER, partition, &from, prefix.len, false, walk_sub, w);
+    const struct view_table *table =
+        w->by_user ? &ledger_subscriptions_by_user : &ledger_subscriptions;
+    const struct view_range range = {KEY(*table, w->first), KEY(*table, w->first, w->after),
+                                     .skip_from = true};
+    return views_scan_range(views, VIEW_LEDGER, partition, range, walk_sub, w);
 }
 
 int ledger_subs_by_channel_after(struct views *views, const char *channel, const char *after,
@@ -179,37 +174,31 @@ int ledger_subs_running(struct views *views, const char *channel, int64_t now_ms
 int ledger_entry_by_key(struct views *views, const char *channel, const char *key,
                         struct ledger_entry *ret_entry)
 {
-    return find_entry(views, channel, 'k', key, ret_entry);
+    return find_entry(views, channel, &ledger_idempotency_keys, key, ret_entry);
 }
 
 int ledger_refund_entry(struct views *views, const char *channel, const char *key,
                         struct ledger_entry *ret_entry)
 {
-    return find_entry(views, channel, 'r', key, ret_entry);
+    return find_entry(views, channel, &ledger_refunds, key, ret_entry);
 }
 
-struct entry_walk {
-    uint32_t partition;
-    struct ledger_entry *entry;
-    int rc;
-};
-
-static int walk_first_entry(void *data, const struct stored_key *kv)
+static int take_entry(void *entry, const struct stored_key *kv)
 {
-    struct entry_walk *w = data;
-    w->rc = ledger_entry_decode(w->partition, kv->key, kv->key_len, kv->value, kv->value_len,
-                                w->entry, NULL, NULL);
-    return 1;
+    int rc = ledger_entry_decode(kv, entry, NULL);
+    return rc == 0 ? 1 : rc;
 }
 
 static int nearest_entry(struct views *views, uint32_t partition, int64_t offset, bool reverse,
                          struct ledger_entry *ret_entry)
 {
-    struct view_key k;
-    struct entry_walk w = {.partition = partition, .entry = ret_entry, .rc = WEIR_ENOTFOUND};
-    ledger_key_entry(&k, offset);
-    int rc = views_scan(views, VIEW_LEDGER, partition, &k, 1, reverse, walk_first_entry, &w);
-    return rc < 0 ? rc : w.rc;
+    const struct view_range range = {KEY(ledger_entries), KEY(ledger_entries, offset),
+                                     .reverse = reverse};
+    int rc = views_scan_range(views, VIEW_LEDGER, partition, range, take_entry, ret_entry);
+    if (rc == 0) {
+        return WEIR_ENOTFOUND;
+    }
+    return rc < 0 ? rc : 0;
 }
 
 int ledger_entry_from(struct views *views, uint32_t partition, int64_t from,
@@ -230,14 +219,13 @@ int ledger_entry_record(struct views *views, uint32_t partition, int64_t offset,
 {
     struct fold_txn *txn = NULL;
     struct ledger_entry e;
-    const uint8_t *raw = NULL;
-    size_t n = 0;
+    struct cursor packed;
     int rc = views_read_begin(views, VIEW_LEDGER, partition, &txn);
     if (rc != 0) {
         return rc;
     }
-    rc = ledger_entry_raw(txn, partition, offset, &e, &raw, &n);
-    *ret_record = rc == 0 ? weir__ledger_record__unpack(NULL, n, raw) : NULL;
+    rc = ledger_entry_get(txn, offset, &e, &packed);
+    *ret_record = rc == 0 ? weir__ledger_record__unpack(NULL, packed.len, packed.data) : NULL;
     views_read_end(txn);
     return rc == 0 && *ret_record == NULL ? WEIR_ECORRUPT : rc;
 }
@@ -269,7 +257,7 @@ int ledger_balance_of(struct views *views, uint32_t partition, const char *curre
     ledger_balance_name(strcmp(currency, LEDGER_CURRENCY) == 0 ? "" : currency, account, name);
     int rc = views_read_begin(views, VIEW_LEDGER, partition, &txn);
     if (rc == 0) {
-        rc = ledger_balance_get(txn, name, ret_minor);
+        rc = ledger_number_or_zero(txn, KEY(ledger_account_balances, name), ret_minor);
         views_read_end(txn);
     }
     return rc;
@@ -284,10 +272,8 @@ struct balance_walk {
 static int walk_balance(void *data, const struct stored_key *kv)
 {
     struct balance_walk *w = data;
-    char account[LEDGER_BALANCE_MAX + 1];
-    struct cursor c = stored_key_rest(kv);
-    text_take(&c, account, sizeof(account));
-    if (!cursor_ok(&c) || kv->value_len != 8) {
+    const char *account = stored_text(kv, "account");
+    if (strlen(account) > LEDGER_BALANCE_MAX || kv->value_len != 8) {
         return WEIR_ECORRUPT;
     }
     return w->cb(w->data, w->partition, account, (int64_t)load_be64(kv->value));
@@ -297,16 +283,12 @@ int ledger_balances_after(struct views *views, uint32_t partition, const char *a
                           ledger_balance_cb cb, void *data)
 {
     struct balance_walk w = {.partition = partition, .cb = cb, .data = data};
-    struct view_key from;
     if (strlen(after) > LEDGER_BALANCE_MAX) {
         return WEIR_EINVAL;
     }
-    view_key_init(&from, 'a');
-    if (after[0] != '\0') {
-        view_key_text(&from, after);
-        view_key_text(&from, ""); /* after that key, before any other */
-    }
-    return views_scan(views, VIEW_LEDGER, partition, &from, 1, false, walk_balance, &w);
+    const struct view_range range = {KEY(ledger_account_balances),
+                                     KEY(ledger_account_balances, after), .skip_from = true};
+    return views_scan_range(views, VIEW_LEDGER, partition, range, walk_balance, &w);
 }
 
 int ledger_balances(struct views *views, ledger_balance_cb cb, void *data)
@@ -379,14 +361,13 @@ static int recompute_entry(void *data, const struct stored_key *kv)
 {
     struct ledger_audit *r = data;
     struct ledger_entry e;
-    const uint8_t *raw = NULL;
-    size_t n = 0;
+    struct cursor packed;
     if (r->left == 0) {
         return 1;
     }
-    r->rc = ledger_entry_decode(r->partition, kv->key, kv->key_len, kv->value, kv->value_len, &e,
-                                &raw, &n);
-    Weir__LedgerRecord *m = r->rc == 0 ? weir__ledger_record__unpack(NULL, n, raw) : NULL;
+    r->rc = ledger_entry_decode(kv, &e, &packed);
+    Weir__LedgerRecord *m =
+        r->rc == 0 ? weir__ledger_record__unpack(NULL, packed.len, packed.data) : NULL;
     if (m == NULL) {
         r->rc = error_set(r->err, WEIR_ECORRUPT, "ledger: entry can't be read");
         return 1;
@@ -471,15 +452,14 @@ int ledger_audit_step(struct views *views, struct ledger_audit *r, unsigned max,
                       uint64_t *ret_entries, struct error *err)
 {
     struct fold_txn *txn = NULL;
-    struct view_key from;
     int rc = views_read_begin(views, VIEW_LEDGER, r->partition, &txn);
     if (rc != 0) {
         return error_set(err, rc, "ledger: partition %u", r->partition);
     }
     r->err = err;
     r->left = max;
-    ledger_key_entry(&from, r->next);
-    rc = fold_scan_from(txn, "e", 1, from.data, from.len, false, recompute_entry, r);
+    const struct view_range range = {KEY(ledger_entries), .from = KEY(ledger_entries, r->next)};
+    rc = view_scan_range(txn, range, recompute_entry, r);
     views_read_end(txn);
     rc = rc < 0 ? rc : r->rc;
     if (rc != 0 || r->left == 0) {

@@ -86,28 +86,27 @@ int ledger_refund_judge(struct fold_txn *txn, const struct fold_record *record,
     const char *of = ledger_refund_of(m);
     bool reverses = m->body_case == WEIR__LEDGER_RECORD__BODY_REVERSAL;
     int64_t offset = 0, returned = 0;
-    const uint8_t *raw = NULL;
-    size_t n = 0;
-    int rc = ledger_number_get(txn, 'k', of, &offset);
+    struct cursor packed;
+    int rc = view_read_number(txn, KEY(ledger_idempotency_keys, of), &offset);
     if (rc == 0) {
-        rc = ledger_entry_raw(txn, record->partition, offset, &t->entry, &raw, &n);
+        rc = ledger_entry_get(txn, offset, &t->entry, &packed);
     }
     if (rc != 0 || strcmp(t->entry.after.channel, m->channel) != 0 ||
         !(reverses ? t->entry.kind == LEDGER_REFUND : ledger_is_refundable(t->entry.kind))) {
         *ret = VERDICT_NOT_FOUND;
         return rc == WEIR_ENOTFOUND ? 0 : rc;
     }
-    t->booked = weir__ledger_record__unpack(fold_allocator(txn), n, raw);
+    t->booked = weir__ledger_record__unpack(fold_allocator(txn), packed.len, packed.data);
     if (t->booked == NULL) {
         return fold_unpack_failed(txn) != 0 ? WEIR_ENOMEM : WEIR_ECORRUPT;
     }
-    rc = ledger_number_get(txn, 'r', of, &offset);
+    rc = view_read_number(txn, KEY(ledger_refunds, of), &offset);
     if (rc != WEIR_ENOTFOUND) {
         *ret = VERDICT_EXISTS;
         return rc;
     }
-    rc = ledger_number_get(txn, 'b', of, &returned);
-    if (rc != 0 && rc != WEIR_ENOTFOUND) {
+    rc = ledger_number_or_zero(txn, KEY(ledger_partial_refunds, of), &returned);
+    if (rc != 0) {
         return rc;
     }
     char earner[LEDGER_ACCOUNT_MAX + 1];
@@ -126,17 +125,16 @@ int ledger_refund_book(struct fold_txn *txn, const struct fold_record *record,
     text_copy(e->of, sizeof(e->of), ledger_refund_of(m));
     if (m->body_case == WEIR__LEDGER_RECORD__BODY_PARTIAL_REFUND) {
         e->kind = LEDGER_PARTIAL_REFUND;
-        return ledger_number_put(txn, 'b', e->of, m->partial_refund->total_minor);
+        return view_put_number(txn, KEY(ledger_partial_refunds, e->of),
+                               m->partial_refund->total_minor);
     }
     if (m->body_case == WEIR__LEDGER_RECORD__BODY_REVERSAL) {
-        struct view_key k; /* the payment can be refunded again */
         e->kind = LEDGER_REVERSAL;
-        view_key_begin(&k, 'r', t->entry.of);
-        rc = fold_delete(txn, k.data, k.len);
+        rc = view_delete(txn, KEY(ledger_refunds, t->entry.of)); /* it can be refunded again */
     } else {
         e->kind = LEDGER_REFUND;
         e->months = t->entry.months;
         rc = ledger_sub_refund(txn, record, &t->entry, t->booked, &e->after);
     }
-    return rc == 0 ? ledger_number_put(txn, 'r', e->of, record->offset) : rc;
+    return rc == 0 ? view_put_number(txn, KEY(ledger_refunds, e->of), record->offset) : rc;
 }

@@ -7,14 +7,14 @@
 #define ENTRY_BYTES_MAX 16384
 #define SUB_BYTES_MAX   256
 
-void ledger_key_entry(struct view_key *k, int64_t offset)
+int ledger_number_or_zero(struct fold_txn *txn, const struct table_key *key, int64_t *ret_number)
 {
-    view_key_init(k, 'e');
-    view_key_number(k, offset);
+    *ret_number = 0;
+    int rc = view_read_number(txn, key, ret_number);
+    return rc == WEIR_ENOTFOUND ? 0 : rc;
 }
 
-/* --- Subscriptions: u32 tier, u8 gift, by, u32 months, u64 started ms, u64 expires ms, u64
- * newest offset --- */
+/* --- Subscriptions --- */
 
 static void sub_encode(struct bytes *b, const struct ledger_sub *s)
 {
@@ -50,26 +50,16 @@ int ledger_sub_decode(const char *channel, const char *user, const uint8_t *valu
     return cursor_ok(&c) ? 0 : WEIR_ECORRUPT;
 }
 
-static void sub_key(struct view_key *k, const char *channel, const char *user)
-{
-    view_key_begin(k, 's', channel);
-    view_key_text(k, user);
-}
-
 int ledger_sub_get(struct fold_txn *txn, const char *channel, const char *user,
                    struct ledger_sub *ret_sub)
 {
-    struct view_key k;
-    const uint8_t *value = NULL;
-    size_t len = 0;
-    sub_key(&k, channel, user);
-    int rc = fold_read(txn, k.data, k.len, &value, &len);
-    return rc == 0 ? ledger_sub_decode(channel, user, value, len, ret_sub) : rc;
+    struct cursor value;
+    int rc = view_read(txn, KEY(ledger_subscriptions, channel, user), &value);
+    return rc == 0 ? ledger_sub_decode(channel, user, value.data, value.len, ret_sub) : rc;
 }
 
 int ledger_sub_put(struct fold_txn *txn, const struct ledger_sub *sub)
 {
-    struct view_key k;
     struct bytes b;
     struct ledger_sub before;
     int rc = ledger_sub_get(txn, sub->channel, sub->user, &before);
@@ -80,51 +70,21 @@ int ledger_sub_put(struct fold_txn *txn, const struct ledger_sub *sub)
     if (rc != 0) {
         return rc;
     }
-    view_key_begin(&k, 'x', sub->user);
-    view_key_text(&k, sub->channel);
-    rc = fold_put(txn, k.data, k.len, "", 0);
+    rc = view_set(txn, KEY(ledger_subscriptions_by_user, sub->user, sub->channel), true);
     if (rc != 0) {
         return rc;
     }
-    sub_key(&k, sub->channel, sub->user);
     bytes_init(&b, SUB_BYTES_MAX);
     sub_encode(&b, sub);
-    return value_put_bytes(txn, &k, &b);
-}
-
-/* --- Numbers by idempotency key --- */
-
-int ledger_number_get(struct fold_txn *txn, char kind, const char *key, int64_t *ret_number)
-{
-    struct view_key k;
-    const uint8_t *value = NULL;
-    size_t len = 0;
-    view_key_begin(&k, kind, key);
-    int rc = fold_read(txn, k.data, k.len, &value, &len);
-    if (rc == 0 && len != 8) {
-        rc = WEIR_ECORRUPT;
-    }
-    if (rc == 0) {
-        *ret_number = (int64_t)load_be64(value);
-    }
-    return rc;
-}
-
-int ledger_number_put(struct fold_txn *txn, char kind, const char *key, int64_t number)
-{
-    struct view_key k;
-    view_key_begin(&k, kind, key);
-    return value_put_number(txn, &k, number);
+    return view_put_bytes(txn, KEY(ledger_subscriptions, sub->channel, sub->user), &b);
 }
 
 /* --- Plans --- */
 
 int ledger_plan_get(struct fold_txn *txn, const char *id, struct ledger_plan *ret_plan)
 {
-    struct view_key k;
     struct cursor c;
-    view_key_begin(&k, 'p', id);
-    int rc = value_read(txn, &k, &c);
+    int rc = view_read(txn, KEY(ledger_plans, id), &c);
     if (rc != 0) {
         return rc;
     }
@@ -146,20 +106,12 @@ int ledger_plan_get(struct fold_txn *txn, const char *id, struct ledger_plan *re
     return cursor_ok(&c) ? 0 : WEIR_ECORRUPT;
 }
 
-static void plan_key_of(struct view_key *k, const char *channel, const char *user)
-{
-    view_key_begin(k, 'q', channel);
-    view_key_text(k, user);
-}
-
 int ledger_plan_get_of(struct fold_txn *txn, const char *channel, const char *user,
                        struct ledger_plan *ret_plan)
 {
-    struct view_key k;
     struct cursor c;
     char id[LEDGER_PLAN_MAX + 1];
-    plan_key_of(&k, channel, user);
-    int rc = value_read(txn, &k, &c);
+    int rc = view_read(txn, KEY(ledger_managed_plans, channel, user), &c);
     if (rc != 0) {
         return rc;
     }
@@ -189,21 +141,15 @@ static bool plan_replaces(const struct ledger_plan *plan, const struct ledger_pl
 
 int ledger_sub_unlink(struct fold_txn *txn, const struct ledger_sub *sub)
 {
-    struct view_key index, managed;
-    view_key_begin(&index, 'x', sub->user);
-    view_key_text(&index, sub->channel);
-    plan_key_of(&managed, sub->channel, sub->user);
-    int rc = fold_delete(txn, index.data, index.len);
-    return rc == 0 ? fold_delete(txn, managed.data, managed.len) : rc;
+    int rc = view_delete(txn, KEY(ledger_subscriptions_by_user, sub->user, sub->channel));
+    return rc == 0 ? view_delete(txn, KEY(ledger_managed_plans, sub->channel, sub->user)) : rc;
 }
 
 int ledger_plan_put(struct fold_txn *txn, const char *channel, const char *user,
                     const struct ledger_plan *plan, int64_t now_ms)
 {
-    struct view_key k;
     struct ledger_plan newest = {0};
     struct bytes b;
-    view_key_begin(&k, 'p', plan->id);
     bytes_init(&b, SUB_BYTES_MAX);
     bytes_put_be64(&b, plan->version);
     bytes_put_be32(&b, plan->tier);
@@ -218,7 +164,7 @@ int ledger_plan_put(struct fold_txn *txn, const char *channel, const char *user,
         bytes_put_be64(&b, (uint64_t)plan->paused_ms);
         bytes_put_be64(&b, (uint64_t)plan->resume_until_ms);
     }
-    int rc = value_put_bytes(txn, &k, &b);
+    int rc = view_put_bytes(txn, KEY(ledger_plans, plan->id), &b);
     if (rc == 0) {
         rc = ledger_plan_get_of(txn, channel, user, &newest);
     }
@@ -229,21 +175,16 @@ int ledger_plan_put(struct fold_txn *txn, const char *channel, const char *user,
     if (rc != 0 && rc != WEIR_ENOTFOUND) {
         return rc;
     }
-    plan_key_of(&k, channel, user);
-    bytes_init(&b, SUB_BYTES_MAX);
-    text_put(&b, plan->id);
-    return value_put_bytes(txn, &k, &b);
+    return view_write(txn, KEY(ledger_managed_plans, channel, user), plan->id,
+                      strlen(plan->id) + 1);
 }
 
-/* --- Entries: u64 append ms, key, u32 tier, u32 months, u8 kind, key refunded, channel, user,
- * the subscription after it, the packed record --- */
+/* --- Entries --- */
 
 int ledger_entry_put(struct fold_txn *txn, const struct ledger_entry *entry, const uint8_t *raw,
                      size_t raw_len)
 {
-    struct view_key k;
     struct bytes b;
-    ledger_key_entry(&k, entry->offset);
     bytes_init(&b, ENTRY_BYTES_MAX);
     bytes_put_be64(&b, (uint64_t)entry->append_ms);
     text_put(&b, entry->key);
@@ -255,21 +196,17 @@ int ledger_entry_put(struct fold_txn *txn, const struct ledger_entry *entry, con
     text_put(&b, entry->after.user);
     sub_encode(&b, &entry->after);
     bytes_put(&b, raw, raw_len);
-    return value_put_bytes(txn, &k, &b);
+    return view_put_bytes(txn, KEY(ledger_entries, entry->offset), &b);
 }
 
-int ledger_entry_decode(uint32_t partition, const uint8_t *key, size_t key_len,
-                        const uint8_t *value, size_t len, struct ledger_entry *ret_entry,
-                        const uint8_t **ret_raw, size_t *ret_raw_len)
+int ledger_entry_decode(const struct stored_key *kv, struct ledger_entry *ret_entry,
+                        struct cursor *ret_packed)
 {
     struct cursor c;
-    if (key_len != 9) {
-        return WEIR_ECORRUPT;
-    }
     memset(ret_entry, 0, sizeof(*ret_entry));
-    ret_entry->partition = partition;
-    ret_entry->offset = (int64_t)load_be64(key + 1);
-    cursor_init(&c, value, len);
+    ret_entry->partition = fold_partition(kv->txn);
+    ret_entry->offset = stored_number(kv, "offset");
+    cursor_init(&c, kv->value, kv->value_len);
     ret_entry->append_ms = (int64_t)cursor_be64(&c);
     text_take(&c, ret_entry->key, sizeof(ret_entry->key));
     ret_entry->tier = cursor_be32(&c);
@@ -281,30 +218,24 @@ int ledger_entry_decode(uint32_t partition, const uint8_t *key, size_t key_len,
     sub_take(&c, &ret_entry->after);
     size_t n = cursor_left(&c);
     const uint8_t *raw = cursor_take(&c, n);
-    if (ret_raw != NULL) {
-        *ret_raw = raw;
-        *ret_raw_len = n;
+    if (ret_packed != NULL) {
+        cursor_init(ret_packed, raw, n);
     }
     return cursor_ok(&c) && ret_entry->kind < LEDGER_KINDS ? 0 : WEIR_ECORRUPT;
 }
 
-int ledger_entry_raw(struct fold_txn *txn, uint32_t partition, int64_t offset,
-                     struct ledger_entry *ret_entry, const uint8_t **ret_raw, size_t *ret_raw_len)
+int ledger_entry_get(struct fold_txn *txn, int64_t offset, struct ledger_entry *ret_entry,
+                     struct cursor *ret_packed)
 {
-    struct view_key k;
-    const uint8_t *value = NULL;
-    size_t len = 0;
-    ledger_key_entry(&k, offset);
-    int rc = fold_read(txn, k.data, k.len, &value, &len);
-    return rc == 0 ? ledger_entry_decode(partition, k.data, k.len, value, len, ret_entry, ret_raw,
-                                         ret_raw_len)
-                   : rc;
-}
-
-int ledger_entry_get(struct fold_txn *txn, uint32_t partition, int64_t offset,
-                     struct ledger_entry *ret_entry)
-{
-    return ledger_entry_raw(txn, partition, offset, ret_entry, NULL, NULL);
+    const struct table_key *key = KEY(ledger_entries, offset);
+    struct cursor value;
+    int rc = view_read(txn, key, &value);
+    if (rc != 0) {
+        return rc;
+    }
+    const struct stored_key kv = {
+        .txn = txn, .parts = key, .value = value.data, .value_len = value.len};
+    return ledger_entry_decode(&kv, ret_entry, ret_packed);
 }
 
 /* --- Balances --- */
@@ -318,16 +249,4 @@ void ledger_balance_name(const char *currency, const char *account,
         ret_name[n++] = ' ';
     }
     text_copy(ret_name + n, LEDGER_BALANCE_MAX + 1 - n, account);
-}
-
-int ledger_balance_get(struct fold_txn *txn, const char *account, int64_t *ret_minor)
-{
-    *ret_minor = 0;
-    int rc = ledger_number_get(txn, 'a', account, ret_minor);
-    return rc == WEIR_ENOTFOUND ? 0 : rc;
-}
-
-int ledger_balance_put(struct fold_txn *txn, const char *account, int64_t minor)
-{
-    return ledger_number_put(txn, 'a', account, minor);
 }

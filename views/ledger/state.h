@@ -1,32 +1,4 @@
-/* Stored state of the ledger view, for the fold (ledger.c) and the queries (query.c). Keys
- * of a partition (strings end with NUL; integers big endian):
- *
- *   'k' idempotency key     u64 offset of the entry that counted
- *   'r' idempotency key     u64 offset of the entry that refunded it
- *   'b' idempotency key     u64 amount that partial refunds have returned
- *   'u' idempotency key     u64 offset of the first refund, which has removed its time
- *   'e' u64 offset          entry: see ledger_entry_put; the packed record is its end
- *   's' channel user        subscription: see sub_encode
- *   't' channel user        its periods: see periods.h
- *   'x' user channel        (empty) index of a user's subscriptions
- *   'p' plan                u64 version, u32 tier, u8 renews, u64 until ms, u64 ended ms,
- *                           u32 paid tier, u64 paid amount, currency; from rules level 10 on:
- *                           [u64 status version, u64 paused ms, u64 resume until ms]
- *   'q' channel user        the plan that the user manages: see ledger_plan_of
- *   'n' channel u8 u64      u64 subscriptions that expire in a span of time: see count.c
- *   'm' channel u32 month currency u8 line u8 tier
- *                           u64 count, u64 amount: what the channel earned in a month
- *   'c' channel u64 ms u64 offset   (empty) index of a channel's entries with money
- *   'g' channel             goal: title, currency, u64 amount, u64 paid since
- *   'a' balance             u64 amount, two's complement; see LEDGER_BALANCE_MAX
- *
- * From rules level 9 on:
- *
- *   'w' plan                u64 ms: until when it waits for a payment that is under way
- *   'd' plan                u64 ms: until when its payments have failed or were refunded
- *   'z' channel user        u64 offset of the newest SubscriptionReset
- *   'h' channel u64 offset  the owner whose statement ended there: see handover.c
- */
+/* Internals of the ledger view, shared by the fold (ledger.c) and the queries (query.c). */
 #ifndef VIEWS_LEDGER_STATE_H
 #define VIEWS_LEDGER_STATE_H
 
@@ -37,7 +9,7 @@
 #include "views/user_index.h"
 #include "views/values.h"
 
-void ledger_key_entry(struct view_key *k, int64_t offset);
+int ledger_number_or_zero(struct fold_txn *txn, const struct table_key *key, int64_t *ret_number);
 
 /* WEIR_ENOTFOUND when there is none. */
 int ledger_sub_get(struct fold_txn *txn, const char *channel, const char *user,
@@ -50,10 +22,6 @@ int ledger_plan_put(struct fold_txn *txn, const char *channel, const char *user,
                     const struct ledger_plan *plan, int64_t now_ms);
 /* Removes it from the user's list, and the plan that the user manages. */
 int ledger_sub_unlink(struct fold_txn *txn, const struct ledger_sub *sub);
-/* The number under 'k', 'r', 'b' or 'u' and an idempotency key, or under 'w' or 'd' and a plan.
- * WEIR_ENOTFOUND. */
-int ledger_number_get(struct fold_txn *txn, char kind, const char *key, int64_t *ret_number);
-int ledger_number_put(struct fold_txn *txn, char kind, const char *key, int64_t number);
 
 /* Refunds, partial refunds and reversals (refund.c). */
 struct ledger_target {
@@ -107,21 +75,15 @@ int ledger_count_after(struct fold_txn *txn, const char *channel, int64_t after_
                        uint64_t *ret_n);
 int ledger_sub_decode(const char *channel, const char *user, const uint8_t *value, size_t len,
                       struct ledger_sub *ret_sub);
-int ledger_entry_get(struct fold_txn *txn, uint32_t partition, int64_t offset,
-                     struct ledger_entry *ret_entry);
-/* With its booked record: borrowed from `txn`. */
-int ledger_entry_raw(struct fold_txn *txn, uint32_t partition, int64_t offset,
-                     struct ledger_entry *ret_entry, const uint8_t **ret_raw, size_t *ret_raw_len);
-int ledger_entry_decode(uint32_t partition, const uint8_t *key, size_t key_len,
-                        const uint8_t *value, size_t len, struct ledger_entry *ret_entry,
-                        const uint8_t **ret_raw, size_t *ret_raw_len);
+/* `ret_packed` is its booked record, borrowed from the txn or from `kv`. It may be NULL. */
+int ledger_entry_get(struct fold_txn *txn, int64_t offset, struct ledger_entry *ret_entry,
+                     struct cursor *ret_packed);
+int ledger_entry_decode(const struct stored_key *kv, struct ledger_entry *ret_entry,
+                        struct cursor *ret_packed);
 int ledger_entry_put(struct fold_txn *txn, const struct ledger_entry *entry, const uint8_t *raw,
                      size_t raw_len);
 /* The account's name among the balances. */
 void ledger_balance_name(const char *currency, const char *account,
                          char ret_name[LEDGER_BALANCE_MAX + 1]);
-/* An account without postings has 0. */
-int ledger_balance_get(struct fold_txn *txn, const char *account, int64_t *ret_minor);
-int ledger_balance_put(struct fold_txn *txn, const char *account, int64_t minor);
 
 #endif

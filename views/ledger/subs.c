@@ -262,40 +262,34 @@ int ledger_sub_pay(struct fold_txn *txn, const struct fold_record *record,
     return rc == 0 ? sub_put_with_plan(txn, plan.id, now, ret_sub) : rc;
 }
 
-/* 0 if the plan has none. */
-static int plan_number(struct fold_txn *txn, char kind, const char *id, int64_t *ret_number)
-{
-    *ret_number = 0;
-    int rc = ledger_number_get(txn, kind, id, ret_number);
-    return rc == WEIR_ENOTFOUND ? 0 : rc;
-}
-
 /* Up to this time, no payment of the plan is under way: it has failed, or was refunded. */
 static int note_settled(struct fold_txn *txn, const char *id, int64_t until_ms)
 {
     int64_t settled_ms = 0;
-    int rc = plan_number(txn, 'd', id, &settled_ms);
-    return rc == 0 && until_ms > settled_ms ? ledger_number_put(txn, 'd', id, until_ms) : rc;
+    int rc = ledger_number_or_zero(txn, KEY(ledger_settled_plans, id), &settled_ms);
+    return rc == 0 && until_ms > settled_ms
+               ? view_put_number(txn, KEY(ledger_settled_plans, id), until_ms)
+               : rc;
 }
 
 /* A paid plan goes on while the payment of its next month is under way. */
 static int begin_waiting(struct fold_txn *txn, int64_t month_from_ms, struct ledger_plan *plan)
 {
     int64_t settled_ms = 0, until_ms = month_from_ms + PENDING_MS;
-    int rc = plan_number(txn, 'd', plan->id, &settled_ms);
+    int rc = ledger_number_or_zero(txn, KEY(ledger_settled_plans, plan->id), &settled_ms);
     if (rc != 0 || plan->paid_tier == 0 || until_ms <= plan->until_ms ||
         settled_ms > month_from_ms + OVERLAP_MS) {
         return rc;
     }
     plan->until_ms = until_ms;
-    return ledger_number_put(txn, 'w', plan->id, until_ms);
+    return view_put_number(txn, KEY(ledger_waiting_plans, plan->id), until_ms);
 }
 
 /* The time to pay after a failure replaces the waiting time of the same month. */
 static int end_waiting(struct fold_txn *txn, int64_t time_to_pay_ms, struct ledger_plan *plan)
 {
     int64_t waits_until_ms = 0;
-    int rc = plan_number(txn, 'w', plan->id, &waits_until_ms);
+    int rc = ledger_number_or_zero(txn, KEY(ledger_waiting_plans, plan->id), &waits_until_ms);
     if (plan->until_ms == waits_until_ms &&
         time_to_pay_ms > waits_until_ms - PENDING_MS + OVERLAP_MS) {
         plan->until_ms = time_to_pay_ms;
@@ -374,27 +368,12 @@ int ledger_sub_plan(struct fold_txn *txn, const struct fold_record *record,
 
 /* --- Another person with the same name --- */
 
-static void reset_key(struct view_key *k, const struct ledger_sub *sub)
-{
-    view_key_begin(k, 'z', sub->channel);
-    view_key_text(k, sub->user);
-}
-
-/* -1 without a reset. */
-static int reset_offset_of(struct fold_txn *txn, const struct ledger_sub *sub, int64_t *ret_offset)
-{
-    struct view_key k;
-    reset_key(&k, sub);
-    return value_get_number(txn, &k, ret_offset);
-}
-
 /* The subscription stays as an empty one, because earlier entries refer to it. */
 int ledger_sub_reset(struct fold_txn *txn, const struct fold_record *record,
                      struct ledger_sub *ret_sub)
 {
     const Weir__LedgerRecord *m = record->message;
     const struct periods none = {0};
-    struct view_key k;
     int rc = sub_open(txn, m->channel, m->subscription_reset->user, ret_sub);
     if (rc != 0 || ret_sub->tier == 0) {
         return rc == 0 ? ledger_sub_unlink(txn, ret_sub) : rc;
@@ -403,10 +382,10 @@ int ledger_sub_reset(struct fold_txn *txn, const struct fold_record *record,
     ret_sub->gift = false;
     ret_sub->by[0] = '\0';
     ret_sub->last_offset = record->offset;
-    reset_key(&k, ret_sub);
+    const struct table_key *reset = KEY(ledger_resets, ret_sub->channel, ret_sub->user);
     rc = periods_put(txn, &none, record->append_ms, ret_sub);
     rc = rc == 0 ? ledger_sub_unlink(txn, ret_sub) : rc;
-    return rc == 0 ? value_put_number(txn, &k, record->offset) : rc;
+    return rc == 0 ? view_put_number(txn, reset, record->offset) : rc;
 }
 
 /* --- Refunds --- */
@@ -496,9 +475,9 @@ static int remove_period(struct fold_txn *txn, const Weir__LedgerRecord *booked,
 /* A reversal allows another refund of the same entry, but does not bring its time back. */
 static int note_refund(struct fold_txn *txn, const char *key, int64_t offset, bool *ret_again)
 {
-    int rc = ledger_number_get(txn, 'u', key, &offset);
+    int rc = view_read_number(txn, KEY(ledger_first_refunds, key), &offset);
     *ret_again = rc == 0;
-    return rc == WEIR_ENOTFOUND ? ledger_number_put(txn, 'u', key, offset) : rc;
+    return rc == WEIR_ENOTFOUND ? view_put_number(txn, KEY(ledger_first_refunds, key), offset) : rc;
 }
 
 /* Removes the refunded months from the remaining time; past months stay. */
@@ -518,7 +497,8 @@ int ledger_sub_refund(struct fold_txn *txn, const struct fold_record *record,
     bool again = false;
     rc = has_periods(txn) ? note_refund(txn, entry->key, record->offset, &again) : 0;
     int64_t reset_offset = -1;
-    rc = rc == 0 ? reset_offset_of(txn, ret_sub, &reset_offset) : rc;
+    const struct table_key *reset = KEY(ledger_resets, ret_sub->channel, ret_sub->user);
+    rc = rc == 0 ? view_get_number(txn, reset, &reset_offset) : rc;
     if (rc != 0 || again || entry->offset < reset_offset) {
         return rc;
     }

@@ -4,32 +4,27 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "views/limits/tables.h"
+#include "views/schema/entry.h"
 #include "views/text.h"
 #include "views/values.h"
 
 #define EXPIRED_PER_RECORD 2 /* more than one, so that they become fewer */
-#define END_KEY_PREFIX     (1 + 8)
 
 /* The reservations of one partition, at one time. */
 struct book {
     struct fold_txn *txn;
-    char places_kind, ends_kind; /* of its keys */
+    const struct view_table *places, *ends;
     int64_t now_ms;
 };
 
 static struct book book_of(struct fold_txn *txn, enum view_topic topic, int64_t now_ms)
 {
     if (topic == VIEW_ACCOUNTS) {
-        return (struct book){txn, 'l', 'e', now_ms};
+        return (struct book){txn, &account_reservations, &account_reservation_ends, now_ms};
     }
     assert(topic == VIEW_LIFECYCLE);
-    return (struct book){txn, 'L', 'E', now_ms};
-}
-
-static void places_key(struct view_key *k, const struct book *b, const Weir__Reservation *m)
-{
-    view_key_begin(k, b->places_kind, m->subject);
-    view_key_text(k, m->kind);
+    return (struct book){txn, &lifecycle_reservations, &lifecycle_reservation_ends, now_ms};
 }
 
 static int64_t last_end_ms(const Weir__Reservations *places)
@@ -39,15 +34,6 @@ static int64_t last_end_ms(const Weir__Reservations *places)
         last_ms = MAX(last_ms, places->ends_ms[i]);
     }
     return last_ms;
-}
-
-static void end_key(struct view_key *k, const struct book *b, const Weir__Reservation *m,
-                    const Weir__Reservations *places)
-{
-    view_key_init(k, b->ends_kind);
-    view_key_number(k, last_end_ms(places));
-    view_key_text(k, m->subject);
-    view_key_text(k, m->kind);
 }
 
 static bool is_present(const Weir__Reservation *m, const char *item)
@@ -92,9 +78,7 @@ static bool is_valid(const Weir__Reservation *m)
 static int places_get(const struct book *b, const Weir__Reservation *m,
                       Weir__Reservations **ret_places)
 {
-    struct view_key k;
-    places_key(&k, b, m);
-    int rc = value_get(b->txn, &k, &weir__reservations__descriptor, ret_places);
+    int rc = view_get(b->txn, KEY(*b->places, m->subject, m->kind), ret_places);
     return rc == 0 && (*ret_places)->n_items != (*ret_places)->n_ends_ms ? WEIR_ECORRUPT : rc;
 }
 
@@ -108,20 +92,18 @@ struct expiry {
 static int drop_expired(void *data, const struct stored_key *kv)
 {
     struct expiry *e = data;
-    if (e->left-- == 0 || (int64_t)load_be64(kv->key + 1) > e->book->now_ms) {
+    if (e->left-- == 0 || stored_number(kv, "end_ms") > e->book->now_ms) {
         return 1;
     }
-    struct view_key places =
-        view_key_of(e->book->places_kind, kv->key + END_KEY_PREFIX, kv->key_len - END_KEY_PREFIX);
-    int rc = fold_delete(kv->txn, places.data, places.len);
-    return rc == 0 ? fold_delete(kv->txn, kv->key, kv->key_len) : rc;
+    const char *subject = stored_text(kv, "subject");
+    int rc = view_delete(kv->txn, KEY(*e->book->places, subject, stored_text(kv, "kind")));
+    return rc == 0 ? view_delete(kv->txn, kv->parts) : rc;
 }
 
 /* Keeps the places that are still taken, and sets the record's own one. */
 static int store(const struct book *b, const Weir__Reservation *m, const Weir__Reservations *old)
 {
     Weir__Reservations now = WEIR__RESERVATIONS__INIT;
-    struct view_key k;
     now.items = fold_alloc(b->txn, (old->n_items + 1) * sizeof(char *));
     now.ends_ms = fold_alloc(b->txn, (old->n_items + 1) * sizeof(int64_t));
     if (now.items == NULL || now.ends_ms == NULL) {
@@ -137,12 +119,11 @@ static int store(const struct book *b, const Weir__Reservation *m, const Weir__R
         now.items[now.n_items++] = m->item;
         now.ends_ms[now.n_ends_ms++] = b->now_ms + m->seconds * 1000ll;
     }
-    end_key(&k, b, m, old);
-    int rc = fold_delete(b->txn, k.data, k.len);
-    end_key(&k, b, m, &now);
-    rc = rc == 0 ? fold_put(b->txn, k.data, k.len, "", 0) : rc;
-    places_key(&k, b, m);
-    return rc == 0 ? value_put(b->txn, &k, &now.base) : rc;
+    int rc = view_delete(b->txn, KEY(*b->ends, last_end_ms(old), m->subject, m->kind));
+    if (rc == 0) {
+        rc = view_set(b->txn, KEY(*b->ends, last_end_ms(&now), m->subject, m->kind), true);
+    }
+    return rc == 0 ? view_put(b->txn, KEY(*b->places, m->subject, m->kind), &now.base) : rc;
 }
 
 int reservation_fold(struct fold_txn *txn, enum view_topic topic, const Weir__Reservation *m,
@@ -166,7 +147,7 @@ int reservation_fold(struct fold_txn *txn, enum view_topic topic, const Weir__Re
         return rc;
     }
     struct expiry expiry = {&b, EXPIRED_PER_RECORD};
-    rc = fold_scan(txn, &b.ends_kind, 1, false, drop_expired, &expiry);
+    rc = view_scan(txn, KEY(*b.ends), drop_expired, &expiry);
     return MIN(rc, 0);
 }
 
