@@ -18,6 +18,7 @@ if(NOT WEIR_TESTS)
 endif()
 add_library(weir_replay OBJECT fuzz/replay.c)
 target_link_libraries(weir_replay PRIVATE weir_flags)
+include(helpers.cmake)
 include(unit/nodes/two_nodes.cmake)
 # One folder of tests per layer.
 file(GLOB_RECURSE folders CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/unit/CMakeLists.txt)

@@ -56,6 +56,7 @@ declare -A PACKAGES=(
 # Other systems have a libraft that Weir can't use; consensus/libraft.cmake downloads this one there.
 [ "$(system_release)" != debian-12 ] || PACKAGES[compiler]+=" libraft-dev"
 PACKAGES[build]="${PACKAGES[compiler]} ca-certificates procps nodejs npm"
+PACKAGES[test]="${PACKAGES[build]} mold"
 # The end-to-end tests of the gate need only `site`.
 PACKAGES[e2e]+=" ${PACKAGES[site]}"
 
@@ -171,6 +172,9 @@ forget_build() {
     rm -rf "$1/CMakeCache.txt" "$1/CMakeFiles" "$1/include" "$1"/.ninja_*
 }
 
+# Without it, ccache ignores all files that use a precompiled header.
+export CCACHE_SLOPPINESS=${CCACHE_SLOPPINESS:-pch_defines,time_macros}
+
 # configure_c DIR CMAKE_ARG...: makes a build folder.
 configure_c() {
     local dir=$1 cache=() made_for
@@ -277,6 +281,11 @@ build_fuzzers() {
 # the level of optimisation, and are judged in the other builds.
 CHEAP_BUILD=(-DCMAKE_BUILD_TYPE=Debug -DCMAKE_C_FLAGS_DEBUG=-Og -DWEIR_WERROR=OFF -DWEIR_ASAN=OFF -DWEIR_TESTS=OFF)
 
+# The program, and the libraries with which tests inject faults into it.
+build_program() {
+    build_c build -DWEIR_ASAN=OFF -DWEIR_TESTS=OFF -- weir weir_names weir_slow_sync
+}
+
 # build_faults [DIR]: DIR/weir-faults.
 build_faults() {
     build_c "${1:-build}" -DWEIR_ASAN=OFF -DWEIR_TESTS=OFF -- weir_faults
@@ -360,5 +369,6 @@ c_files() {
 configure_lint() {
     local protos=(proto/*.proto proto/calls/*.proto)
     protos=("${protos[@]/#/gen/}")
-    build_c build-lint -DWEIR_ASAN=ON -- "${protos[@]/%.proto/.pb-c.h}"
+    build_c build-lint -DWEIR_ASAN=ON -DCMAKE_DISABLE_PRECOMPILE_HEADERS=ON \
+        -- "${protos[@]/%.proto/.pb-c.h}"
 }

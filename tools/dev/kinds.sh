@@ -178,7 +178,7 @@ prepare_e2e_surroundings() {
 
 prepare_e2e() {
     prepare_e2e_surroundings "$@"
-    build_c build -DWEIR_ASAN=OFF -DWEIR_TESTS=OFF -- weir weir_names weir_slow_sync
+    build_program
 }
 
 # isolated COMMAND...: with a loopback and mounts of its own, and the caller's user and rights.

@@ -109,13 +109,13 @@ cmd_test() {
         return
         ;;
     ' build ')
-        cmd_build
+        build_everything
         return
         ;;
     esac
     # All at once, so that sudo asks for its password only at the start.
-    [ $# -gt 0 ] || packages_need build lint site
-    packages_need build
+    [ $# -gt 0 ] || packages_need test lint site
+    packages_need test
     read_plan
     find_tests "${KINDS[@]}"
     if [ "${1:-}" = --list ]; then

@@ -33,7 +33,7 @@ if ! [[ $nodes =~ ^[1-9][0-9]?$ ]] || [ "$nodes" -lt 3 ] || [ "$nodes" -gt "$NOD
 fi
 
 packages_need build run
-build_c build -DWEIR_ASAN=OFF -DWEIR_TESTS=OFF
+build_program
 build_page
 
 mkdir -p "$UP"
