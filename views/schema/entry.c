@@ -209,6 +209,19 @@ int view_scan(struct fold_txn *txn, const struct table_key *prefix, fold_iter_cb
     return view_scan_range(txn, (struct view_range){.prefix = prefix}, cb, data);
 }
 
+int view_scan_behind(struct fold_txn *txn, const struct table_key *prefix, const uint8_t *position,
+                     size_t len, fold_iter_cb cb, void *data)
+{
+    struct key_bytes all, from = {.len = len};
+    struct table_scan scan = {.table = prefix->table, .skipped = &from, .cb = cb, .data = data};
+    assert(len <= sizeof(from.data));
+    if (len == 0 || !key_encode(prefix, &all)) {
+        return view_scan(txn, prefix, cb, data);
+    }
+    memcpy(from.data, position, len);
+    return fold_scan_from(txn, all.data, all.len, from.data, from.len, false, visit, &scan);
+}
+
 int views_scan_range(struct views *views, enum view_topic topic, uint32_t partition,
                      struct view_range range, fold_iter_cb cb, void *data)
 {

@@ -50,7 +50,10 @@ struct view_range {
 };
 int view_scan_range(struct fold_txn *txn, struct view_range range, fold_iter_cb cb, void *data);
 int view_scan(struct fold_txn *txn, const struct table_key *prefix, fold_iter_cb cb, void *data);
-/* In a read of its own. */
+/* Continues at a result of key_position; other bytes do no harm. `len` 0: at the start. */
+int view_scan_behind(struct fold_txn *txn, const struct table_key *prefix, const uint8_t *position,
+                     size_t len, fold_iter_cb cb, void *data);
+/* view_scan_range in a read of its own. */
 int views_scan_range(struct views *views, enum view_topic topic, uint32_t partition,
                      struct view_range range, fold_iter_cb cb, void *data);
 

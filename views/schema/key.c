@@ -76,6 +76,17 @@ bool key_encode(const struct table_key *key, struct key_bytes *ret_bytes)
     return fits;
 }
 
+size_t key_position(const struct table_key *key, uint8_t *ret_position, size_t size)
+{
+    struct key_bytes k;
+    if (!key_encode(key, &k) || k.len > size) {
+        return 0;
+    }
+    memset(ret_position, 0xff, size);
+    memcpy(ret_position, k.data, k.len);
+    return k.is_whole ? k.len : size;
+}
+
 /* --- Decoding --- */
 
 static struct key_value take_value(struct cursor *c, enum key_type type, char tail[FOLD_KEY_MAX])

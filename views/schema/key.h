@@ -68,6 +68,10 @@ static inline struct key_value key_value_of_unsigned(uint64_t number)
 /* The value of the part with this name. NULL: the key has none. */
 const struct key_value *key_find(const struct table_key *key, const char *part);
 
+/* The position behind an entry, or behind all entries of a prefix, for view_scan_behind. Clients
+ * keep these bytes. Returns their length; 0: they don't fit. */
+size_t key_position(const struct table_key *key, uint8_t *ret_position, size_t size);
+
 /* --- Only for the engine --- */
 
 struct key_bytes {

@@ -69,6 +69,29 @@ enum table_split {
     SPLIT_TO_ALL,
 };
 
+/* When an entry is deleted, after the broadcast that it names. views/lifecycle/delete.c does the
+ * first two, for keys that begin with the channel and the broadcast. */
+enum deletion_time {
+    DELETION_UNRELATED,
+    DELETION_AT_ONCE,
+    DELETION_AFTER_CLIPS,
+    DELETION_BY_SUBJECT, /* whose fold also updates what depends on the entry */
+    DELETION_NEVER,
+};
+
+struct deletion_rule {
+    enum deletion_time time;
+    bool is_limited; /* its entries count against the limit of one record, in the view's order */
+};
+
+/* The media files that a value names, for repairs, the bucket and backups (lifecycle/walk.c). */
+struct table_media {
+    enum { FILES_NONE, FILES_OBJECT, FILES_THUMBNAIL, FILES_PICTURE, FILES_SEGMENT } format;
+    /* Only movable files go to the bucket. Temporary ones are in no backup. */
+    enum { FILES_MOVABLE, FILES_ON_DISKS, FILES_TEMPORARY } storage;
+    unsigned walk_order; /* from 0, without gaps. Backups have it in their positions. */
+};
+
 struct view_table {
     const char *name;
     const char *about; /* one sentence */
@@ -79,6 +102,8 @@ struct view_table {
     bool is_secret; /* its values are never printed or exported */
     struct erasure_rule with_user, with_channel;
     const char *exported_as; /* the field of the account export that has its data */
+    struct deletion_rule with_broadcast;
+    struct table_media media;
     enum table_split split;
     /* For entries whose channel is not a whole part of the key. "": this entry has none. */
     int (*channel_of)(const struct stored_key *kv, char ret_channel[NAME_LEN_MAX + 1]);
@@ -100,6 +125,7 @@ struct view_table {
 #define FIXED_PART(byte)   {.name = "", .type = KEY_FIXED, .fixed = (byte)}
 #define CHANNEL_PART       PART("channel", TEXT)
 #define USER_PART          PART("user", TEXT)
+#define BROADCAST_PART     ID_PART("broadcast")
 
 #define AS_NUMBER(meaning) {.type = VALUE_NUMBER, .layout = (meaning)}
 #define AS_MESSAGE(name)   {.type = VALUE_MESSAGE, .message = &weir__##name##__descriptor}
@@ -109,5 +135,8 @@ struct view_table {
 #define ERASED_BY(record)  {.action = ERASURE_BY_RECORD, .text = (record)}
 #define EXPIRES(when)      {.action = ERASURE_BY_TIME, .text = (when)}
 #define KEPT(reason)       {.action = ERASURE_NEVER, .text = (reason)}
+
+#define DELETED(when)          {.time = DELETION_##when}
+#define DELETED_IN_STEPS(when) {.time = DELETION_##when, .is_limited = true}
 
 #endif
