@@ -45,7 +45,7 @@ static bool stays(struct erasure *e, const struct cue *cue)
 static int filter_minute(void *data, const struct stored_key *kv)
 {
     struct erasure *e = data;
-    int64_t ms = stored_key_number(kv) * CUE_MINUTE_MS;
+    int64_t ms = stored_number(kv, "minute") * CUE_MINUTE_MS;
     struct cursor old = {.data = kv->value, .len = kv->value_len};
     struct bytes list;
     if (ms >= e->to_ms) {
@@ -64,26 +64,23 @@ static int filter_minute(void *data, const struct stored_key *kv)
 
 static int filter_track(struct erasure *e, const char *language)
 {
-    struct view_key k = captions_key(e->r, CAPTION_KEY_CUES, language);
-    view_key_number(&k, MAX(e->from_ms, 0) / CUE_MINUTE_MS);
     e->next_clip = 0;
     int rc = captions_track(e->r, language, &e->track);
     if (rc != 0) {
         return rc;
     }
-    rc = fold_scan_from(e->r->txn, k.data, k.len - 8, k.data, k.len, false, filter_minute, e);
+    rc = captions_minutes_from(&e->track, e->from_ms, filter_minute, e);
     return rc < 0 ? rc : captions_track_save(&e->track);
 }
 
 static int filter_tracks(struct erasure *e)
 {
-    const struct view_key pieces = captions_key(e->r, CAPTION_KEY_PIECE, NULL);
     struct caption_languages languages;
     int rc = captions_languages(e->r, &languages);
     for (unsigned i = 0; rc == 0 && i < languages.n; i++) {
         rc = filter_track(e, languages.tags[i]);
     }
-    return rc == 0 ? value_delete_all(e->r->txn, &pieces) : rc;
+    return rc == 0 ? view_delete_all(e->r->txn, KEY(caption_pieces, e->r->channel, e->r->id)) : rc;
 }
 
 /* --- Cuts --- */
@@ -172,6 +169,6 @@ static int keep_only_clips(struct recording *r)
 
 int captions_on_delete(struct recording *r)
 {
-    int rc = r->n_clips > 0 ? keep_only_clips(r) : recording_drop_keys(r, 'C');
+    int rc = r->n_clips > 0 ? keep_only_clips(r) : 0;
     return rc == 0 ? captions_forget_recent(r, NULL) : rc;
 }

@@ -1,26 +1,23 @@
-/* Shared by the files of captions. Folds return a verdict, or a negative error of the store.
- *
- *   'C' channel broadcast8 't' language          a track: be64 cues, be64 bytes
- *   'C' channel broadcast8 'c' language minute8  its cues that start then (base/text/cues.h)
- *   'C' channel broadcast8 'p' language piece8   be64 upload, a piece of an unfinished list
- *   'V' channel                                  the stream (recent.c)
- *   'W' channel slot1                            a live cue (recent.c) */
+/* Shared by the files of captions. Folds return a verdict, or a negative error of the store. */
 #ifndef VIEWS_CAPTIONS_PRIV_H
 #define VIEWS_CAPTIONS_PRIV_H
 
 #include "views/captions/captions.h"
+#include "views/captions/tables.h"
 #include "views/recording/priv.h"
 
 /* --- track.c --- */
-enum caption_key { CAPTION_KEY_TRACK = 't', CAPTION_KEY_CUES = 'c', CAPTION_KEY_PIECE = 'p' };
-/* `language` NULL: the prefix of all. */
-struct view_key captions_key(const struct recording *r, enum caption_key kind,
-                             const char *language);
+#define TRACK_KEY(table, track, ...)                                                               \
+    KEY(table, (track)->recording->channel, (track)->recording->id, (track)->language,             \
+        ##__VA_ARGS__)
 /* Finds the track, or begins an empty one. VERDICT_LIMIT. */
 int captions_track_begin(struct recording *r, const char *language, struct caption_track *ret);
 int captions_track_save(const struct caption_track *track);
 /* The list of the minute with that position; it may be empty. */
 int captions_minute_read(const struct caption_track *track, int64_t ms, struct cursor *ret_list);
+/* Scans the lists from that minute on. */
+int captions_minutes_from(const struct caption_track *track, int64_t ms, fold_iter_cb cb,
+                          void *data);
 /* Closes `list`. */
 int captions_minute_write(const struct caption_track *track, int64_t ms, struct bytes *list);
 void captions_count(struct caption_track *track, const struct cue *cue, int64_t sign);
@@ -53,7 +50,7 @@ int captions_fold_track(struct lifecycle_fold *f, const Weir__CaptionTrack *m);
 bool captions_touch_cut(const struct recording *r, const struct cue *cue);
 /* Erases the cues that touch a new or grown cut. */
 int captions_on_cut(struct recording *r, const struct recording_span *cut);
-/* Of a deleted recording: erases the cues that no clip shows. */
+/* Of a deleted recording: erases its live cues, and the cues between its clips. */
 int captions_on_delete(struct recording *r);
 /* Erases the recording's live cues in a language; NULL: in all. */
 int captions_forget_recent(struct recording *r, const char *language);

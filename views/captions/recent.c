@@ -1,15 +1,8 @@
-/* A channel's newest live cues. Their slots are overwritten, so a scan meets no deleted keys.
- *
- *   the stream   be64 since, cues, version, second, cues in it; the languages
- *   a cue        be64 number, version, since, broadcast, position, start, duration, shown from,
- *                shown until; u8 flags; language, id, text */
+/* A channel's newest live cues. Their slots are overwritten, so a scan meets no deleted keys. */
 #include <stdlib.h>
 #include <string.h>
 
 #include "views/captions/priv.h"
-
-#define STREAM 'V'
-#define RECENT 'W'
 
 enum { FLAG_OPEN = 1, FLAG_ERASED = 2 };
 
@@ -29,11 +22,9 @@ static void put_numbers(struct bytes *b, const int64_t *numbers, size_t n)
 
 int captions_stream_read(struct fold_txn *txn, const char *channel, struct caption_stream *ret)
 {
-    struct view_key k;
     struct cursor c;
     *ret = (struct caption_stream){0};
-    view_key_begin(&k, STREAM, channel);
-    int rc = value_read(txn, &k, &c);
+    int rc = view_read(txn, KEY(caption_streams, channel), &c);
     if (rc != 0) {
         return rc == WEIR_ENOTFOUND ? 0 : rc;
     }
@@ -53,15 +44,13 @@ int captions_stream_write(struct fold_txn *txn, const char *channel,
 {
     const int64_t numbers[] = {stream->since_ms, stream->n_cues, stream->version, stream->second,
                                stream->in_second};
-    struct view_key k;
     struct bytes b;
     bytes_init(&b, LIFECYCLE_VALUE_MAX);
     put_numbers(&b, numbers, sizeof(numbers) / sizeof(numbers[0]));
     for (unsigned i = 0; i < stream->languages.n; i++) {
         text_put(&b, stream->languages.tags[i]);
     }
-    view_key_begin(&k, STREAM, channel);
-    return value_put_bytes(txn, &k, &b);
+    return view_put_bytes(txn, KEY(caption_streams, channel), &b);
 }
 
 int captions_on_stream(struct lifecycle_fold *f)
@@ -98,14 +87,6 @@ struct cue captions_as_spoken(const struct live_cue *cue)
     return (struct cue){cue->position_ms, cue->position_ms + cue->duration_ms, cue->shown.text};
 }
 
-static struct view_key slot_key(const char *channel, const struct live_cue *cue)
-{
-    struct view_key k;
-    view_key_begin(&k, RECENT, channel);
-    view_key_u8(&k, (uint32_t)(cue->number % CAPTION_RECENT_MAX));
-    return k;
-}
-
 int captions_recent_write(struct fold_txn *txn, const char *channel, struct caption_stream *stream,
                           const struct live_cue *cue)
 {
@@ -114,7 +95,6 @@ int captions_recent_write(struct fold_txn *txn, const char *channel, struct capt
         cue->number,      stream->version, cue->since_ms,    (int64_t)cue->broadcast,
         cue->position_ms, cue->start_ms,   cue->duration_ms, cue->shown.start_ms,
         cue->shown.end_ms};
-    const struct view_key k = slot_key(channel, cue);
     struct bytes b;
     bytes_init(&b, LIFECYCLE_VALUE_MAX);
     put_numbers(&b, numbers, sizeof(numbers) / sizeof(numbers[0]));
@@ -122,13 +102,13 @@ int captions_recent_write(struct fold_txn *txn, const char *channel, struct capt
     text_put(&b, cue->language);
     text_put(&b, cue->id);
     text_put(&b, cue->shown.text);
-    return value_put_bytes(txn, &k, &b);
+    return view_put_bytes(txn, KEY(caption_live_cues, channel, cue->number % CAPTION_RECENT_MAX),
+                          &b);
 }
 
 int captions_recent_delete(struct fold_txn *txn, const char *channel, const struct live_cue *cue)
 {
-    const struct view_key k = slot_key(channel, cue);
-    return fold_delete(txn, k.data, k.len);
+    return view_delete(txn, KEY(caption_live_cues, channel, cue->number % CAPTION_RECENT_MAX));
 }
 
 struct slot_walk {
@@ -162,9 +142,8 @@ static int visit_slot(void *data, const struct stored_key *kv)
 
 int captions_recent_each(struct fold_txn *txn, const char *channel, live_cue_cb cb, void *data)
 {
-    struct view_key k;
-    view_key_begin(&k, RECENT, channel);
-    return fold_scan(txn, k.data, k.len, false, visit_slot, &(struct slot_walk){cb, data});
+    return view_scan(txn, KEY(caption_live_cues, channel), visit_slot,
+                     &(struct slot_walk){cb, data});
 }
 
 static const char *copy_text(struct fold_txn *txn, const char *text)

@@ -2,18 +2,8 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "base/text/strbuf.h"
 #include "views/captions/priv.h"
-
-struct view_key captions_key(const struct recording *r, enum caption_key kind, const char *language)
-{
-    struct view_key k;
-    recording_key(&k, 'C', r);
-    view_key_u8(&k, kind);
-    if (language != NULL) {
-        view_key_text(&k, language);
-    }
-    return k;
-}
 
 /* --- Languages --- */
 
@@ -30,27 +20,24 @@ bool caption_languages_have(const struct caption_languages *languages, const cha
 static int add_language(void *data, const struct stored_key *kv)
 {
     struct caption_languages *languages = data;
-    struct cursor c = stored_key_rest(kv);
     if (languages->n == CAPTION_LANGUAGES_MAX) {
         return WEIR_ECORRUPT;
     }
-    text_take(&c, languages->tags[languages->n++], CUE_LANGUAGE_MAX + 1);
-    return cursor_ok(&c) ? 0 : WEIR_ECORRUPT;
+    char *tag = languages->tags[languages->n++];
+    return str_copy(tag, CUE_LANGUAGE_MAX + 1, stored_text(kv, "language")) ? 0 : WEIR_ECORRUPT;
 }
 
 int captions_languages(const struct recording *r, struct caption_languages *ret_languages)
 {
-    const struct view_key k = captions_key(r, CAPTION_KEY_TRACK, NULL);
     ret_languages->n = 0;
-    return fold_scan(r->txn, k.data, k.len, false, add_language, ret_languages);
+    return view_scan(r->txn, KEY(caption_tracks, r->channel, r->id), add_language, ret_languages);
 }
 
 int captions_track(struct recording *r, const char *language, struct caption_track *ret_track)
 {
-    const struct view_key k = captions_key(r, CAPTION_KEY_TRACK, language);
     struct cursor c;
     *ret_track = (struct caption_track){.recording = r, .language = language};
-    int rc = value_read(r->txn, &k, &c);
+    int rc = view_read(r->txn, TRACK_KEY(caption_tracks, ret_track), &c);
     if (rc != 0) {
         return rc;
     }
@@ -72,26 +59,28 @@ int captions_track_begin(struct recording *r, const char *language, struct capti
 
 int captions_track_save(const struct caption_track *track)
 {
-    const struct view_key k = captions_key(track->recording, CAPTION_KEY_TRACK, track->language);
     uint8_t value[16];
     store_be64(value, (uint64_t)track->n_cues);
     store_be64(value + 8, (uint64_t)track->bytes);
-    return fold_put(track->recording->txn, k.data, k.len, value, sizeof(value));
+    return view_write(track->recording->txn, TRACK_KEY(caption_tracks, track), value,
+                      sizeof(value));
 }
 
 /* --- Cues --- */
 
-static struct view_key minute_key(const struct caption_track *track, int64_t ms)
+#define MINUTE_KEY(track, ms) TRACK_KEY(caption_cues, track, MAX(ms, 0) / CUE_MINUTE_MS)
+
+int captions_minutes_from(const struct caption_track *track, int64_t ms, fold_iter_cb cb,
+                          void *data)
 {
-    struct view_key k = captions_key(track->recording, CAPTION_KEY_CUES, track->language);
-    view_key_number(&k, MAX(ms, 0) / CUE_MINUTE_MS);
-    return k;
+    const struct view_range range = {.prefix = TRACK_KEY(caption_cues, track),
+                                     .from = MINUTE_KEY(track, ms)};
+    return view_scan_range(track->recording->txn, range, cb, data);
 }
 
 int captions_minute_read(const struct caption_track *track, int64_t ms, struct cursor *ret_list)
 {
-    const struct view_key k = minute_key(track, ms);
-    int rc = value_read(track->recording->txn, &k, ret_list);
+    int rc = view_read(track->recording->txn, MINUTE_KEY(track, ms), ret_list);
     if (rc != 0) {
         cursor_init(ret_list, "", 0);
     }
@@ -100,12 +89,11 @@ int captions_minute_read(const struct caption_track *track, int64_t ms, struct c
 
 int captions_minute_write(const struct caption_track *track, int64_t ms, struct bytes *list)
 {
-    const struct view_key k = minute_key(track, ms);
     if (list->len > 0 || bytes_error(list) != 0) {
-        return value_put_bytes(track->recording->txn, &k, list);
+        return view_put_bytes(track->recording->txn, MINUTE_KEY(track, ms), list);
     }
     bytes_close(list);
-    return fold_delete(track->recording->txn, k.data, k.len);
+    return view_delete(track->recording->txn, MINUTE_KEY(track, ms));
 }
 
 void captions_count(struct caption_track *track, const struct cue *cue, int64_t sign)
@@ -180,9 +168,7 @@ static int visit_minute(void *data, const struct stored_key *kv)
 int captions_between(const struct caption_track *track, int64_t from_ms, int64_t to_ms,
                      caption_cb cb, void *data)
 {
-    const struct view_key k = minute_key(track, from_ms - CUE_DURATION_MS_MAX);
     struct range_walk w = {from_ms, to_ms, cb, data, 0};
-    int rc = fold_scan_from(track->recording->txn, k.data, k.len - 8, k.data, k.len, false,
-                            visit_minute, &w);
+    int rc = captions_minutes_from(track, from_ms - CUE_DURATION_MS_MAX, visit_minute, &w);
     return rc < 0 ? rc : w.rc;
 }

@@ -4,10 +4,9 @@
 #define PIECES_MAX  ((CUE_FILE_BYTES_MAX / CAPTION_PIECE_BYTES) + 1)
 #define UPLOAD_SIZE 8
 
-static int drop_keys(const struct caption_track *track, enum caption_key kind)
+static int drop_keys(const struct caption_track *track, const struct view_table *table)
 {
-    const struct view_key k = captions_key(track->recording, kind, track->language);
-    return value_delete_all(track->recording->txn, &k);
+    return view_delete_all(track->recording->txn, TRACK_KEY(*table, track));
 }
 
 /* --- Pieces --- */
@@ -33,8 +32,7 @@ static int add_piece(void *data, const struct stored_key *kv)
 /* VERDICT_FENCED: another upload or a cut has dropped the earlier pieces. */
 static int assemble(const struct caption_track *track, struct assembly *a)
 {
-    const struct view_key k = captions_key(track->recording, CAPTION_KEY_PIECE, track->language);
-    int rc = fold_scan(track->recording->txn, k.data, k.len, false, add_piece, a);
+    int rc = view_scan(track->recording->txn, TRACK_KEY(caption_pieces, track), add_piece, a);
     if (rc < 0) {
         return rc;
     }
@@ -44,29 +42,25 @@ static int assemble(const struct caption_track *track, struct assembly *a)
 
 static int keep_piece(const struct caption_track *track, const Weir__CaptionTrack *m)
 {
-    struct view_key k = captions_key(track->recording, CAPTION_KEY_PIECE, track->language);
     struct bytes b;
-    int rc = m->piece == 0 ? drop_keys(track, CAPTION_KEY_PIECE) : 0;
+    int rc = m->piece == 0 ? drop_keys(track, &caption_pieces) : 0;
     if (rc != 0) {
         return rc;
     }
-    view_key_number(&k, m->piece);
     bytes_init(&b, LIFECYCLE_VALUE_MAX);
     bytes_put_be64(&b, m->upload);
     bytes_put(&b, m->cues.data, m->cues.len);
-    return value_put_bytes(track->recording->txn, &k, &b);
+    return view_put_bytes(track->recording->txn, TRACK_KEY(caption_pieces, track, m->piece), &b);
 }
 
 /* --- The track --- */
 
 static int delete_track(struct caption_track *track)
 {
-    static const enum caption_key kinds[] = {CAPTION_KEY_TRACK, CAPTION_KEY_CUES,
-                                             CAPTION_KEY_PIECE};
     int rc = captions_forget_recent(track->recording, track->language);
-    for (size_t i = 0; rc == 0 && i < sizeof(kinds) / sizeof(kinds[0]); i++) {
-        rc = drop_keys(track, kinds[i]);
-    }
+    rc = rc == 0 ? drop_keys(track, &caption_tracks) : rc;
+    rc = rc == 0 ? drop_keys(track, &caption_cues) : rc;
+    rc = rc == 0 ? drop_keys(track, &caption_pieces) : rc;
     track->n_cues = track->bytes = 0;
     return rc;
 }

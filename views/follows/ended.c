@@ -19,24 +19,23 @@ static int request_forgetting(const struct follow *follow)
 
 int follow_keep_ended(const struct follow *follow, int64_t version)
 {
+    const struct view_table *ended = follow_tables[follow->side].ended;
     Weir__FollowState state = WEIR__FOLLOW_STATE__INIT;
-    const struct view_key k =
-        follow_key_of(follow->side, FOLLOW_ENDED, follow->owner, follow->other);
     state.version = version;
     state.ended_ms = MAX(follow->now_ms, 1);
-    int rc = value_put(follow->txn, &k, &state.base);
+    int rc = view_put(follow->txn, KEY(*ended, follow->owner, follow->other), &state.base);
     return rc != 0 ? rc : request_forgetting(follow);
 }
 
 static int forget_if_old(struct lifecycle_fold *f, enum follow_side side, const char *other)
 {
     Weir__FollowState *state = NULL;
-    const struct view_key k = follow_key_of(side, FOLLOW_ENDED, f->name, other);
-    int rc = value_get(f->txn, &k, &weir__follow_state__descriptor, &state);
+    const struct table_key *key = KEY(*follow_tables[side].ended, f->name, other);
+    int rc = view_get(f->txn, key, &state);
     if (rc != 0 || state->ended_ms > f->record->append_ms - FOLLOWS_DAY_MS) {
         return rc;
     }
-    return fold_delete(f->txn, k.data, k.len);
+    return view_delete(f->txn, key);
 }
 
 int follows_fold_forget(struct lifecycle_fold *f, const Weir__FollowsForget *m)
@@ -57,9 +56,9 @@ struct ended_walk {
 static int visit_ended(void *data, const struct stored_key *kv)
 {
     const struct ended_walk *w = data;
-    char other[NAME_LEN_MAX + 1];
+    const char *other = NULL;
     Weir__FollowState *state = NULL;
-    int rc = follow_stored_take(kv, other, &state);
+    int rc = follow_stored_take(kv, &other, &state);
     return rc != 0 ? rc : w->cb(w->data, other, state->ended_ms);
 }
 
@@ -67,9 +66,7 @@ int follows_ended(struct views *views, enum follow_side side, const char *owner,
                   follows_cb cb, void *data)
 {
     struct ended_walk w = {cb, data};
-    const struct view_key all = follow_key_of(side, FOLLOW_ENDED, owner, NULL);
-    struct view_key from = follow_key_of(side, FOLLOW_ENDED, owner, after);
-    view_key_u8(&from, 0); /* the lowest key above it */
-    return views_scan(views, VIEW_LIFECYCLE, views_partition(views, VIEW_LIFECYCLE, owner), &from,
-                      all.len, false, visit_ended, &w);
+    const struct table_key *from = KEY(*follow_tables[side].ended, owner, after);
+    const struct view_range range = {KEY_PREFIX(from, 1), from, .skip_from = true};
+    return lifecycle_scan(views, range, visit_ended, &w);
 }

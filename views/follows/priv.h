@@ -1,13 +1,4 @@
-/* Shared by the files of follows. Keys in `lifecycle`; names end with NUL:
- *
- *   of a user          of a channel
- *   'f' user channel   'v' channel user       FollowState of a present follow
- *   'a' user channel   'y' channel user       FollowState of an ended one; counts without the above
- *   'U' user           'F' channel            FollowTotals
- *   'q' user channel                          FollowState that is undelivered
- *                      'z' channel ms8 user   (empty) index of 'v' by time
- *
- *   'G' name                                  FollowsSweep of the partition
+/* Shared by the files of follows.
  *
  * An ended follow leaves a key, so that a late record can't bring it back. On the user's side, only
  * an import can be late, so only imported follows leave one. TASK_FORGET_FOLLOWS deletes them. */
@@ -16,19 +7,17 @@
 
 #include "proto/lifecycle.pb-c.h"
 #include "views/follows/follows.h"
+#include "views/follows/tables.h"
 #include "views/lifecycle/priv.h"
 
 /* --- state.c: 0, or an error of the store --- */
 
-enum follow_key { FOLLOW_PRESENT, FOLLOW_ENDED, FOLLOW_TOTALS };
-/* With `other` NULL: the key of the totals, or the prefix of the owner's keys. */
-struct view_key follow_key_of(enum follow_side side, enum follow_key what, const char *owner,
-                              const char *other);
-/* The same for the user's undelivered changes. */
-struct view_key follow_undelivered_key(const char *user, const char *channel);
-struct view_key follow_times_prefix(const char *channel);
-/* Decodes a FollowState that a scan of such a prefix has found. */
-int follow_stored_take(const struct stored_key *kv, char ret_other[NAME_LEN_MAX + 1],
+/* By side. A key is the owner, and then the other name. */
+extern const struct follow_tables {
+    const struct view_table *present, *ended, *totals; /* a present follow hides an ended one */
+} follow_tables[];
+/* Decodes an entry with such a key and a FollowState. */
+int follow_stored_take(const struct stored_key *kv, const char **ret_other,
                        Weir__FollowState **ret_state);
 
 /* True for the names of one record. */
@@ -51,8 +40,6 @@ int follow_import(struct follow *follow, int64_t earlier_ms);
 
 int follow_totals_get(struct fold_txn *txn, enum follow_side side, const char *owner,
                       Weir__FollowTotals **ret_totals);
-int follow_totals_put(struct fold_txn *txn, enum follow_side side, const char *owner,
-                      const Weir__FollowTotals *totals);
 /* The present follows, with those of `accounts` that are not imported yet. */
 uint64_t follow_totals_count(const Weir__FollowTotals *totals, uint64_t n_earlier);
 

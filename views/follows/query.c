@@ -13,7 +13,7 @@ bool follows_are_divided(const struct views *views, const char *user)
 /* Below the level, every node has all follows. *ret_txn is then NULL without the partition. */
 static int read_begin(struct views *views, const char *owner, struct fold_txn **ret_txn)
 {
-    int rc = views_read_name(views, VIEW_LIFECYCLE, owner, ret_txn);
+    int rc = lifecycle_read_begin(views, owner, ret_txn);
     if (rc == WEIR_EUNAVAILABLE && !follows_are_divided(views, owner)) {
         *ret_txn = NULL;
         return 0;
@@ -112,9 +112,9 @@ static int slice_add(struct slice *s, const char *other, int64_t since_ms)
 
 static int add_present(void *slice, const struct stored_key *kv)
 {
-    char other[NAME_LEN_MAX + 1];
+    const char *other = NULL;
     Weir__FollowState *state = NULL;
-    int rc = follow_stored_take(kv, other, &state);
+    int rc = follow_stored_take(kv, &other, &state);
     return rc != 0 ? rc : slice_add(slice, other, state->since_ms);
 }
 
@@ -135,10 +135,9 @@ static int add_earlier(void *slice, const struct follow_names *names, int64_t si
 
 static int fill_with_present(struct slice *s, const char *after)
 {
-    const struct view_key all = follow_key_of(s->side, FOLLOW_PRESENT, s->owner, NULL);
-    struct view_key from = follow_key_of(s->side, FOLLOW_PRESENT, s->owner, after);
-    view_key_u8(&from, 0); /* the lowest key above it */
-    int rc = fold_scan_from(s->txn, all.data, all.len, from.data, from.len, false, add_present, s);
+    const struct table_key *from = KEY(*follow_tables[s->side].present, s->owner, after);
+    const struct view_range range = {KEY_PREFIX(from, 1), from, .skip_from = true};
+    int rc = view_scan_range(s->txn, range, add_present, s);
     return rc < 0 ? rc : 0;
 }
 
@@ -229,24 +228,14 @@ struct newest_walk {
 static int visit_time(void *data, const struct stored_key *kv)
 {
     const struct newest_walk *w = data;
-    char user[NAME_LEN_MAX + 1];
-    struct cursor c = stored_key_rest(kv);
-    int64_t since_ms = (int64_t)cursor_be64(&c);
-    text_take(&c, user, sizeof(user));
-    return cursor_ok(&c) ? w->cb(w->data, user, since_ms) : WEIR_ECORRUPT;
+    const char *user = stored_text(kv, "user");
+    return name_valid(user) ? w->cb(w->data, user, stored_number(kv, "since_ms")) : WEIR_ECORRUPT;
 }
 
 int follows_newest(struct views *views, const char *channel, follows_cb cb, void *data)
 {
-    struct newest_walk w = {cb, data};
-    struct fold_txn *txn = NULL;
-    int rc = views_read_name(views, VIEW_LIFECYCLE, channel, &txn);
-    if (rc == 0) {
-        const struct view_key all = follow_times_prefix(channel);
-        rc = fold_scan(txn, all.data, all.len, true, visit_time, &w);
-        views_read_end(txn);
-    }
-    return rc;
+    const struct view_range all = {KEY(follows_by_time, channel), .reverse = true};
+    return lifecycle_scan(views, all, visit_time, &(struct newest_walk){cb, data});
 }
 
 struct change_walk {
@@ -257,21 +246,14 @@ struct change_walk {
 static int visit_change(void *data, const struct stored_key *kv)
 {
     const struct change_walk *w = data;
-    char channel[NAME_LEN_MAX + 1];
+    const char *channel = NULL;
     Weir__FollowState *state = NULL;
-    int rc = follow_stored_take(kv, channel, &state);
+    int rc = follow_stored_take(kv, &channel, &state);
     return rc != 0 ? rc : w->cb(w->data, channel, state->since_ms, state->version);
 }
 
 int follows_undelivered(struct views *views, const char *user, follows_change_cb cb, void *data)
 {
-    struct change_walk w = {cb, data};
-    struct fold_txn *txn = NULL;
-    int rc = views_read_name(views, VIEW_LIFECYCLE, user, &txn);
-    if (rc == 0) {
-        const struct view_key all = follow_undelivered_key(user, NULL);
-        rc = fold_scan(txn, all.data, all.len, false, visit_change, &w);
-        views_read_end(txn);
-    }
-    return rc;
+    const struct view_range all = {.prefix = KEY(follows_deliveries, user)};
+    return lifecycle_scan(views, all, visit_change, &(struct change_walk){cb, data});
 }

@@ -1,48 +1,17 @@
 /* The stored state of follows, which has the same form on both sides. */
 #include "views/follows/priv.h"
-#include "views/text.h"
 
-static const char kinds[][FOLLOW_TOTALS + 1] = {
-    [FOLLOWS_OF_USER] = {'f', 'a', 'U'},
-    [FOLLOWS_OF_CHANNEL] = {'v', 'y', 'F'},
+const struct follow_tables follow_tables[] = {
+    [FOLLOWS_OF_USER] = {&follows_by_user, &follows_ended_by_user, &follows_user_totals},
+    [FOLLOWS_OF_CHANNEL] = {&follows_by_channel, &follows_ended_by_channel,
+                            &follows_channel_totals},
 };
 
-static struct view_key key_of(char kind, const char *owner, const char *other)
-{
-    struct view_key k;
-    view_key_begin(&k, kind, owner);
-    if (other != NULL) {
-        view_key_text(&k, other);
-    }
-    return k;
-}
-
-struct view_key follow_key_of(enum follow_side side, enum follow_key what, const char *owner,
-                              const char *other)
-{
-    return key_of(kinds[side][what], owner, other);
-}
-
-struct view_key follow_undelivered_key(const char *user, const char *channel)
-{
-    return key_of('q', user, channel);
-}
-
-struct view_key follow_times_prefix(const char *channel)
-{
-    return key_of('z', channel, NULL);
-}
-
-int follow_stored_take(const struct stored_key *kv, char ret_other[NAME_LEN_MAX + 1],
+int follow_stored_take(const struct stored_key *kv, const char **ret_other,
                        Weir__FollowState **ret_state)
 {
-    struct cursor c = stored_key_rest(kv);
-    text_take(&c, ret_other, NAME_LEN_MAX + 1);
-    if (!cursor_ok(&c)) {
-        return WEIR_ECORRUPT;
-    }
-    return value_unpack(kv->txn, kv->value, kv->value_len, &weir__follow_state__descriptor,
-                        ret_state);
+    *ret_other = kv->parts->values[1].data;
+    return name_valid(*ret_other) ? stored_message(kv, ret_state) : WEIR_ECORRUPT;
 }
 
 bool follows_names_valid(char *const *names, size_t n)
@@ -60,15 +29,7 @@ bool follows_names_valid(char *const *names, size_t n)
 int follow_totals_get(struct fold_txn *txn, enum follow_side side, const char *owner,
                       Weir__FollowTotals **ret_totals)
 {
-    const struct view_key k = follow_key_of(side, FOLLOW_TOTALS, owner, NULL);
-    return value_get(txn, &k, &weir__follow_totals__descriptor, ret_totals);
-}
-
-int follow_totals_put(struct fold_txn *txn, enum follow_side side, const char *owner,
-                      const Weir__FollowTotals *totals)
-{
-    const struct view_key k = follow_key_of(side, FOLLOW_TOTALS, owner, NULL);
-    return value_put(txn, &k, &totals->base);
+    return view_get(txn, KEY(*follow_tables[side].totals, owner), ret_totals);
 }
 
 /* Earlier follows are dropped only when all are imported. `n_earlier` then falls below
@@ -80,19 +41,13 @@ uint64_t follow_totals_count(const Weir__FollowTotals *totals, uint64_t n_earlie
 
 /* --- One follow --- */
 
-static struct view_key key_for(const struct follow *follow, enum follow_key what)
-{
-    return follow_key_of(follow->side, what, follow->owner, follow->other);
-}
-
 int follow_load(struct follow *follow)
 {
+    const struct follow_tables *tables = &follow_tables[follow->side];
     Weir__FollowState *state = NULL;
-    struct view_key k = key_for(follow, FOLLOW_PRESENT);
-    int rc = value_get(follow->txn, &k, &weir__follow_state__descriptor, &state);
+    int rc = view_get(follow->txn, KEY(*tables->present, follow->owner, follow->other), &state);
     if (rc == 0 && state->since_ms == 0) {
-        k = key_for(follow, FOLLOW_ENDED);
-        rc = value_get(follow->txn, &k, &weir__follow_state__descriptor, &state);
+        rc = view_get(follow->txn, KEY(*tables->ended, follow->owner, follow->other), &state);
     }
     if (rc != 0) {
         return rc;
@@ -103,38 +58,32 @@ int follow_load(struct follow *follow)
     return 0;
 }
 
-static struct view_key time_key(const struct follow *follow, int64_t since_ms)
-{
-    struct view_key k = follow_times_prefix(follow->owner);
-    view_key_number(&k, since_ms);
-    view_key_text(&k, follow->other);
-    return k;
-}
-
 static int index_by_time(const struct follow *follow, int64_t since_ms)
 {
     if (follow->side != FOLLOWS_OF_CHANNEL) {
         return 0;
     }
-    struct view_key k = time_key(follow, follow->since_ms);
-    int rc = follow->since_ms != 0 ? fold_delete(follow->txn, k.data, k.len) : 0;
+    const struct table_key *old =
+        KEY(follows_by_time, follow->owner, follow->since_ms, follow->other);
+    int rc = follow->since_ms != 0 ? view_delete(follow->txn, old) : 0;
     if (rc != 0 || since_ms == 0) {
         return rc;
     }
-    k = time_key(follow, since_ms);
-    return fold_put(follow->txn, k.data, k.len, "", 0);
+    return view_set(follow->txn, KEY(follows_by_time, follow->owner, since_ms, follow->other),
+                    true);
 }
 
 static int put_state(const struct follow *follow, int64_t since_ms, int64_t version)
 {
-    const struct view_key k = key_for(follow, FOLLOW_PRESENT);
+    const struct table_key *key =
+        KEY(*follow_tables[follow->side].present, follow->owner, follow->other);
     if (since_ms != 0) {
         Weir__FollowState state = WEIR__FOLLOW_STATE__INIT;
         state.since_ms = since_ms;
         state.version = version;
-        return value_put(follow->txn, &k, &state.base);
+        return view_put(follow->txn, key, &state.base);
     }
-    int rc = fold_delete(follow->txn, k.data, k.len);
+    int rc = view_delete(follow->txn, key);
     if (rc != 0 || (follow->side == FOLLOWS_OF_USER && follow->version != 0)) {
         return rc;
     }
@@ -152,7 +101,8 @@ static int count(const struct follow *follow, int64_t since_ms, int64_t version)
     totals->present += since_ms != 0;
     totals->present -= follow->since_ms != 0;
     totals->imported += version == 0;
-    return follow_totals_put(follow->txn, follow->side, follow->owner, totals);
+    return view_put(follow->txn, KEY(*follow_tables[follow->side].totals, follow->owner),
+                    &totals->base);
 }
 
 int follow_store(struct follow *follow, int64_t since_ms, int64_t version)

@@ -1,13 +1,7 @@
 /* The walk over all follows of a partition, and how far it has come. */
+#include "base/text/strbuf.h"
 #include "views/follows/priv.h"
 #include "views/text.h"
-
-static struct view_key sweep_key(const char *name)
-{
-    struct view_key k;
-    view_key_begin(&k, 'G', name);
-    return k;
-}
 
 static bool is_name_or_empty(const char *text)
 {
@@ -16,11 +10,10 @@ static bool is_name_or_empty(const char *text)
 
 int follows_fold_sweep(struct lifecycle_fold *f, const Weir__FollowsSweep *m)
 {
-    const struct view_key k = sweep_key(f->name);
     if (m->era <= 0 || !is_name_or_empty(m->owner) || !is_name_or_empty(m->other)) {
         return VERDICT_MALFORMED;
     }
-    return value_put(f->txn, &k, &m->base);
+    return view_put(f->txn, KEY(follows_sweeps, f->name), &m->base);
 }
 
 int64_t follows_era(const struct views *views, uint32_t partition)
@@ -30,14 +23,13 @@ int64_t follows_era(const struct views *views, uint32_t partition)
 
 int follows_sweep_get(struct views *views, const char *name, struct follows_sweep *ret_sweep)
 {
-    const struct view_key k = sweep_key(name);
     struct fold_txn *txn = NULL;
     Weir__FollowsSweep *m = NULL;
-    int rc = views_read_name(views, VIEW_LIFECYCLE, name, &txn);
+    int rc = lifecycle_read_begin(views, name, &txn);
     if (rc != 0) {
         return rc;
     }
-    rc = value_get(txn, &k, &weir__follows_sweep__descriptor, &m);
+    rc = view_get(txn, KEY(follows_sweeps, name), &m);
     if (rc == 0) {
         *ret_sweep = (struct follows_sweep){.era = m->era, .is_done = m->done};
         ret_sweep->side = m->of_channel ? FOLLOWS_OF_CHANNEL : FOLLOWS_OF_USER;
@@ -59,10 +51,8 @@ static int visit_present(void *data, const struct stored_key *kv)
     const struct sweep_walk *w = data;
     struct follow_names names = {0};
     Weir__FollowTotals *totals = NULL;
-    struct cursor c = stored_key_rest(kv);
-    text_take(&c, names.owner, sizeof(names.owner));
-    text_take(&c, names.other, sizeof(names.other));
-    if (!cursor_ok(&c)) {
+    if (!str_copy(names.owner, sizeof(names.owner), kv->parts->values[0].data) ||
+        !str_copy(names.other, sizeof(names.other), kv->parts->values[1].data)) {
         return WEIR_ECORRUPT;
     }
     int rc = follow_totals_get(kv->txn, w->side, names.owner, &totals);
@@ -73,8 +63,8 @@ int follows_sweep_next(struct views *views, uint32_t partition, const struct fol
                        follows_sweep_cb cb, void *data)
 {
     struct sweep_walk w = {sweep->side, cb, data};
-    struct view_key from =
-        follow_key_of(sweep->side, FOLLOW_PRESENT, sweep->after.owner, sweep->after.other);
-    view_key_u8(&from, 0); /* the lowest key above it */
-    return views_scan(views, VIEW_LIFECYCLE, partition, &from, 1, false, visit_present, &w);
+    const struct view_table *present = follow_tables[sweep->side].present;
+    const struct view_range range = {
+        KEY(*present), KEY(*present, sweep->after.owner, sweep->after.other), .skip_from = true};
+    return views_scan_range(views, VIEW_LIFECYCLE, partition, range, visit_present, &w);
 }

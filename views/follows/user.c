@@ -23,10 +23,9 @@ static int request_delivery(struct lifecycle_fold *f)
 static int keep_undelivered(struct lifecycle_fold *f, const char *channel, int64_t since_ms)
 {
     Weir__FollowState state = WEIR__FOLLOW_STATE__INIT;
-    const struct view_key k = follow_undelivered_key(f->name, channel);
     state.since_ms = since_ms;
     state.version = follows_version(f->record->offset);
-    return value_put(f->txn, &k, &state.base);
+    return view_put(f->txn, KEY(follows_deliveries, f->name, channel), &state.base);
 }
 
 static int stop_at_first(void *data, const struct stored_key *kv)
@@ -40,8 +39,7 @@ static int stop_at_first(void *data, const struct stored_key *kv)
 static int cancel_needless_delivery(struct lifecycle_fold *f)
 {
     Weir__Task *task = NULL;
-    const struct view_key all = follow_undelivered_key(f->name, NULL);
-    int rc = fold_scan(f->txn, all.data, all.len, false, stop_at_first, NULL);
+    int rc = view_scan(f->txn, KEY(follows_deliveries, f->name), stop_at_first, NULL);
     if (rc != 0) {
         return MIN(rc, 0);
     }
@@ -55,12 +53,11 @@ static int cancel_needless_delivery(struct lifecycle_fold *f)
 static int confirm_one(struct lifecycle_fold *f, const char *channel, int64_t version)
 {
     Weir__FollowState *state = NULL;
-    const struct view_key k = follow_undelivered_key(f->name, channel);
-    int rc = value_get(f->txn, &k, &weir__follow_state__descriptor, &state);
+    int rc = view_get(f->txn, KEY(follows_deliveries, f->name, channel), &state);
     if (rc != 0 || state->version > version) {
         return rc;
     }
-    return fold_delete(f->txn, k.data, k.len);
+    return view_delete(f->txn, KEY(follows_deliveries, f->name, channel));
 }
 
 int follows_fold_confirm(struct lifecycle_fold *f, const Weir__FollowsConfirm *m)
@@ -81,14 +78,8 @@ int follows_fold_confirm(struct lifecycle_fold *f, const Weir__FollowsConfirm *m
 
 static int end_one(void *fold, const struct stored_key *kv)
 {
-    char channel[NAME_LEN_MAX + 1];
-    Weir__FollowState *state = NULL;
-    int rc = follow_stored_take(kv, channel, &state);
-    if (rc != 0) {
-        return rc;
-    }
-    rc = keep_undelivered(fold, channel, 0);
-    return rc != 0 ? rc : fold_delete(kv->txn, kv->key, kv->key_len);
+    int rc = keep_undelivered(fold, stored_text(kv, "channel"), 0);
+    return rc != 0 ? rc : view_delete(kv->txn, kv->parts);
 }
 
 /* Ends all follows of the name, which then belongs to this account. */
@@ -98,17 +89,15 @@ static int begin_anew(struct lifecycle_fold *f, const Weir__FollowTotals *old, i
     Weir__FollowTotals totals = WEIR__FOLLOW_TOTALS__INIT;
     totals.account_ms = account_ms;
     totals.erased = is_erased;
-    int rc = follow_totals_put(f->txn, FOLLOWS_OF_USER, f->name, &totals);
+    int rc = view_put(f->txn, KEY(follows_user_totals, f->name), &totals.base);
     if (rc != 0 || old->account_ms == 0) {
         return rc;
     }
-    struct view_key all = follow_key_of(FOLLOWS_OF_USER, FOLLOW_ENDED, f->name, NULL);
-    rc = value_delete_all(f->txn, &all);
+    rc = view_delete_all(f->txn, KEY(follows_ended_by_user, f->name));
     if (rc != 0 || old->present == 0) {
         return rc;
     }
-    all = follow_key_of(FOLLOWS_OF_USER, FOLLOW_PRESENT, f->name, NULL);
-    rc = fold_scan(f->txn, all.data, all.len, false, end_one, f);
+    rc = view_scan(f->txn, KEY(follows_by_user, f->name), end_one, f);
     return rc != 0 ? rc : request_delivery(f);
 }
 

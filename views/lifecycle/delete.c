@@ -1,9 +1,7 @@
 /* Deletes a broadcast. The keys that list it are deleted first, so that it disappears at once. Its
  * segments follow, up to KEYS_MAX per record, because a record is folded in one loop iteration. The
  * sender repeats the record while the outcome reports more keys. Segments stay in the view until
- * the broadcast's last clip is deleted.
- *
- *   'x' broadcast8    a deleted broadcast: u8 1, u8 more, channel */
+ * the broadcast's last clip is deleted. Each table's row says when its entries go. */
 #include <string.h>
 
 #include "base/fault.h"
@@ -17,36 +15,44 @@
 #define KEYS_MAX      8192
 #define VALUE_VERSION 1
 
-/* Deletes up to KEYS_MAX keys. 1: there are more. */
-static int sweep(struct fold_txn *txn, const char *channel, uint64_t id)
+/* Without clips, the sweep follows in the same record. It takes the limited tables. */
+static int delete_at_once(const struct recording *r)
 {
-    static const char kinds[] = {'i', 'r', 'd', 's'};
-    unsigned left = KEYS_MAX;
     int rc = 0;
-    for (unsigned i = 0; i < sizeof(kinds) && rc == 0; i++) {
-        struct view_key k = lifecycle_key_broadcast(kinds[i], channel, id);
-        rc = value_delete_some(txn, &k, &left);
+    for (const struct view_table *const *t = lifecycle_tables; rc == 0 && *t != NULL; t++) {
+        const struct deletion_rule *rule = &(*t)->with_broadcast;
+        if (rule->time == DELETION_AT_ONCE && (!rule->is_limited || r->n_clips > 0)) {
+            rc = view_delete_all(r->txn, KEY(**t, r->channel, r->id));
+        }
     }
     return rc;
 }
 
-static struct view_key deleted_key(uint64_t id)
+/* Deletes the rest, but at most KEYS_MAX entries of limited tables. 1: there are more. */
+static int sweep(struct fold_txn *txn, const char *channel, uint64_t id)
 {
-    struct view_key k;
-    view_key_init(&k, 'x');
-    view_key_number(&k, (int64_t)id);
-    return k;
+    unsigned left = KEYS_MAX;
+    bool has_more = false;
+    int rc = 0;
+    for (const struct view_table *const *t = lifecycle_tables; rc >= 0 && *t != NULL; t++) {
+        if ((*t)->with_broadcast.is_limited) {
+            rc = view_delete_some(txn, KEY(**t, channel, id), &left);
+            has_more |= rc == 1;
+        } else if ((*t)->with_broadcast.time == DELETION_AFTER_CLIPS) {
+            rc = view_delete_all(txn, KEY(**t, channel, id));
+        }
+    }
+    return rc < 0 ? rc : has_more;
 }
 
 static int put_deleted(struct fold_txn *txn, const char *channel, uint64_t id, bool more)
 {
-    struct view_key k = deleted_key(id);
     struct bytes b;
     bytes_init(&b, 64);
     bytes_put_u8(&b, VALUE_VERSION);
     bytes_put_u8(&b, more);
     text_put(&b, channel);
-    return value_put_bytes(txn, &k, &b);
+    return view_put_bytes(txn, KEY(broadcast_deletions, id), &b);
 }
 
 static int deleted_decode(const uint8_t *value, size_t len, char ret_channel[NAME_LEN_MAX + 1],
@@ -60,16 +66,20 @@ static int deleted_decode(const uint8_t *value, size_t len, char ret_channel[NAM
     return cursor_ok(&c) && version == VALUE_VERSION ? 0 : WEIR_ECORRUPT;
 }
 
+int lifecycle_channel_of_deletion(const struct stored_key *kv, char ret_channel[NAME_LEN_MAX + 1])
+{
+    bool more = false;
+    return deleted_decode(kv->value, kv->value_len, ret_channel, &more);
+}
+
 /* True when an earlier record deleted it and left some keys. */
 static int is_partly_deleted(struct fold_txn *txn, const char *channel, uint64_t id)
 {
-    struct view_key k = deleted_key(id);
-    const uint8_t *value = NULL;
-    size_t len = 0;
+    struct cursor value;
     char name[NAME_LEN_MAX + 1];
     bool more = false;
-    int rc = fold_read(txn, k.data, k.len, &value, &len);
-    rc = rc == 0 ? deleted_decode(value, len, name, &more) : rc;
+    int rc = view_read(txn, KEY(broadcast_deletions, id), &value);
+    rc = rc == 0 ? deleted_decode(value.data, value.len, name, &more) : rc;
     if (rc != 0) {
         return rc == WEIR_ENOTFOUND ? VERDICT_NOT_FOUND : rc;
     }
@@ -108,12 +118,9 @@ static int may_delete(struct lifecycle_fold *f, const struct lifecycle_broadcast
 /* Removes everything but the segments. */
 static int unlist(struct lifecycle_fold *f, struct recording *r)
 {
-    struct view_key k = lifecycle_key_broadcast('n', f->name, (uint64_t)r->broadcast.start_offset);
     r->deleted = f->outcome->deleted = true;
-    int rc = fold_delete(f->txn, k.data, k.len);
-    for (const char *kind = r->n_clips > 0 ? "bjmi" : "bjm"; rc == 0 && *kind != '\0'; kind++) {
-        rc = recording_drop_keys(r, *kind);
-    }
+    int rc = view_delete(f->txn, KEY(broadcast_order, f->name, r->broadcast.start_offset));
+    rc = rc == 0 ? delete_at_once(r) : rc;
     rc = rc == 0 ? recording_drop_pictures(r, 0, INT64_MAX) : rc;
     if (rc == 0 && lifecycle_is_upload(&r->broadcast)) {
         rc = upload_forget(f, r->id);
@@ -161,73 +168,35 @@ static int walk_deleted(void *data, const struct stored_key *kv)
     const struct deleted_walk *w = data;
     char channel[NAME_LEN_MAX + 1];
     bool more = false;
-    int rc =
-        kv->key_len == 9 ? deleted_decode(kv->value, kv->value_len, channel, &more) : WEIR_ECORRUPT;
-    return rc == 0 ? w->cb(w->data, channel, load_be64(kv->key + 1), more) : rc;
+    int rc = deleted_decode(kv->value, kv->value_len, channel, &more);
+    return rc == 0 ? w->cb(w->data, channel, (uint64_t)stored_number(kv, "broadcast"), more) : rc;
 }
 
 int lifecycle_deleted(struct views *views, uint32_t partition, uint64_t after,
                       lifecycle_deleted_cb cb, void *data)
 {
     struct deleted_walk w = {cb, data};
-    if (after == UINT64_MAX) {
-        return 0;
-    }
-    struct view_key from = deleted_key(after + 1);
-    return views_scan(views, VIEW_LIFECYCLE, partition, &from, 1, false, walk_deleted, &w);
+    const struct view_range range = {KEY(broadcast_deletions), KEY(broadcast_deletions, after),
+                                     .skip_from = true};
+    return views_scan_range(views, VIEW_LIFECYCLE, partition, range, walk_deleted, &w);
 }
 
 struct listed_page {
-    struct lifecycle_place *place;
-    unsigned left;
     lifecycle_listed_cb cb;
     void *data;
 };
 
 static int page_one(void *data, const struct stored_key *kv)
 {
-    struct listed_page *p = data;
-    struct lifecycle_place *place = p->place;
+    const struct listed_page *p = data;
     struct lifecycle_broadcast b;
-    char channel[NAME_LEN_MAX + 1] = "";
-    if (kv->key_len == place->key_len && memcmp(kv->key, place->key, kv->key_len) == 0) {
-        return 0; /* the last page ended here */
-    }
-    if (p->left == 0) {
-        return 1;
-    }
-    if (kv->key_len < 1 + 1 + 8 || kv->key_len - 10 > NAME_LEN_MAX) {
-        return WEIR_ECORRUPT;
-    }
-    memcpy(channel, kv->key + 1, kv->key_len - 10);
     int rc = lifecycle_decode_broadcast(kv->value, kv->value_len, &b);
-    rc = rc == 0 ? p->cb(p->data, channel, &b) : rc;
-    if (rc == 0) {
-        p->left--;
-        place->key_len = (unsigned)kv->key_len;
-        memcpy(place->key, kv->key, kv->key_len);
-    }
-    return rc;
+    return rc == 0 ? p->cb(p->data, stored_text(kv, "channel"), &b) : rc;
 }
 
 int lifecycle_listed(struct views *views, struct lifecycle_place *place, unsigned max,
                      lifecycle_listed_cb cb, void *data)
 {
-    struct listed_page p = {place, max, cb, data};
-    for (; place->partition < views_partitions(views, VIEW_LIFECYCLE); place->partition++) {
-        struct fold_txn *txn = NULL;
-        int rc = views_read_begin(views, VIEW_LIFECYCLE, place->partition, &txn);
-        if (rc == 0) {
-            size_t from_len = place->key_len > 0 ? place->key_len : 1;
-            uint8_t from[sizeof(place->key)] = {'b'};
-            memcpy(from, place->key_len > 0 ? place->key : from, from_len);
-            rc = fold_scan_from(txn, "b", 1, from, from_len, false, page_one, &p);
-            views_read_end(txn);
-        }
-        if (rc != 0) {
-            return rc;
-        }
-        place->key_len = 0;
-    }
-    return 0;
+    struct lifecycle_page page = {place, max, page_one, &(struct listed_page){cb, data}};
+    return lifecycle_page_scan_all(views, KEY(broadcast_summaries), &page);
 }

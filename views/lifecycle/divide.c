@@ -1,14 +1,11 @@
 /* What a live channel takes along when its stream continues as a new broadcast.
  *
  * Live playlists and the next worker need the newest segments of each rendition, also after their
- * broadcast is deleted. So a division copies the rings:
- *
- *   't' channel rendition1 msn8    be64 broadcast, a segment */
+ * broadcast is deleted. So a division copies the rings into broadcast_tails. */
 #include <string.h>
 
 #include "views/recording/priv.h"
 
-#define TAIL 't'
 /* After a cut, other renditions may still commit video of its range for so long. */
 #define AFTER_CUT_US 10000000
 
@@ -24,31 +21,6 @@ bool lifecycle_can_divide(const struct lifecycle_channel *c)
 
 /* --- The copies --- */
 
-static struct view_key tail_key(const struct lifecycle_channel *c, uint32_t rendition)
-{
-    struct view_key k;
-    view_key_begin(&k, TAIL, c->name);
-    view_key_u8(&k, rendition);
-    return k;
-}
-
-int lifecycle_tail_drop(struct fold_txn *txn, const struct lifecycle_channel *c)
-{
-    struct view_key k;
-    view_key_begin(&k, TAIL, c->name);
-    return value_delete_all(txn, &k);
-}
-
-static int put_segment(struct fold_txn *txn, struct view_key k, const struct lifecycle_segment *s)
-{
-    struct bytes b;
-    view_key_number(&k, (int64_t)s->msn);
-    bytes_init(&b, LIFECYCLE_VALUE_MAX);
-    bytes_put_be64(&b, s->earlier_broadcast);
-    lifecycle_encode_segment(&b, s);
-    return value_put_bytes(txn, &k, &b);
-}
-
 int lifecycle_carry_rendition(struct fold_txn *txn, const struct lifecycle_channel *c,
                               struct lifecycle_rendition *r, uint64_t from_broadcast)
 {
@@ -57,7 +29,11 @@ int lifecycle_carry_rendition(struct fold_txn *txn, const struct lifecycle_chann
         if (s->earlier_broadcast == 0) {
             s->earlier_broadcast = from_broadcast;
         }
-        int rc = put_segment(txn, tail_key(c, r->id), s);
+        struct bytes b;
+        bytes_init(&b, LIFECYCLE_VALUE_MAX);
+        bytes_put_be64(&b, s->earlier_broadcast);
+        lifecycle_encode_segment(&b, s);
+        int rc = view_put_bytes(txn, KEY(broadcast_tails, c->name, r->id, s->msn), &b);
         if (rc != 0) {
             return rc;
         }
@@ -75,10 +51,10 @@ static int load_segment(void *data, const struct stored_key *kv)
     if (r->n_segments == LIFECYCLE_RING_SEGMENTS) {
         return 1;
     }
-    if (kv->key_len < 8 || kv->value_len < 8) {
+    if (kv->value_len < 8) {
         return WEIR_ECORRUPT;
     }
-    int rc = lifecycle_decode_segment(load_be64(kv->key + kv->key_len - 8), kv->value + 8,
+    int rc = lifecycle_decode_segment((uint64_t)stored_number(kv, "msn"), kv->value + 8,
                                       kv->value_len - 8, &s);
     if (rc != 0) {
         return rc;
@@ -91,8 +67,8 @@ static int load_segment(void *data, const struct stored_key *kv)
 int lifecycle_tail_load(struct fold_txn *txn, const struct lifecycle_channel *c,
                         struct lifecycle_rendition *r)
 {
-    const struct view_key k = tail_key(c, r->id);
-    int rc = fold_scan(txn, k.data, k.len, true, load_segment, r);
+    const struct view_range range = {KEY(broadcast_tails, c->name, r->id), .reverse = true};
+    int rc = view_scan_range(txn, range, load_segment, r);
     return rc < 0 ? rc : 0;
 }
 
@@ -129,15 +105,10 @@ int lifecycle_tail_mark_removed(struct fold_txn *txn, struct lifecycle_channel *
 
 /* --- Queries --- */
 
-static int take_id(void *ret_id, const struct stored_key *kv)
+static int take_streamed(void *ret_broadcast, const struct stored_key *kv)
 {
-    if (kv->value_len != 8) {
-        return WEIR_ECORRUPT;
-    }
-    struct lifecycle_broadcast b;
-    *(uint64_t *)ret_id = load_be64(kv->value);
-    int rc = lifecycle_read_broadcast(kv->txn, (const char *)kv->key + 1, load_be64(kv->value), &b);
-    return rc != 0 ? rc : !lifecycle_is_upload(&b);
+    int rc = lifecycle_read_ordered(kv, ret_broadcast);
+    return rc != 0 ? rc : !lifecycle_is_upload(ret_broadcast);
 }
 
 static bool is_continued_by(const struct lifecycle_broadcast *a,
@@ -151,18 +122,17 @@ static uint64_t find_neighbour(struct fold_txn *txn, const char *channel, uint64
 {
     const bool before = side == LIFECYCLE_BEFORE;
     struct lifecycle_broadcast own, other;
-    uint64_t other_id = 0;
     if (lifecycle_read_broadcast(txn, channel, id, &own) != 0) {
         return 0;
     }
-    const struct view_key k =
-        lifecycle_key_broadcast('n', channel, (uint64_t)(own.start_offset + (before ? -1 : 1)));
-    if (fold_scan_from(txn, k.data, k.len - 8, k.data, k.len, before, take_id, &other_id) != 1 ||
-        lifecycle_read_broadcast(txn, channel, other_id, &other) != 0 || other.trash.offset != 0) {
+    const struct view_range range = {
+        KEY(broadcast_order, channel),
+        KEY(broadcast_order, channel, own.start_offset + (before ? -1 : 1)), .reverse = before};
+    if (view_scan_range(txn, range, take_streamed, &other) != 1 || other.trash.offset != 0) {
         return 0;
     }
     bool touches = before ? is_continued_by(&other, &own) : is_continued_by(&own, &other);
-    return touches ? other_id : 0;
+    return touches ? other.id : 0;
 }
 
 uint64_t lifecycle_neighbour(struct views *views, const char *channel, uint64_t broadcast,

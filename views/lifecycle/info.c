@@ -1,9 +1,4 @@
-/* What is known of a broadcast besides its pictures. It also comes after the end.
- *
- *   'i' channel broadcast8    u8 2, be32 most viewers at once, be64 different viewers, title,
- *                             category, be32 ms in a step, be32 viewers now, be32 n,
- *                             n x varint most viewers in that step
- */
+/* What is known of a broadcast besides its pictures. It also comes after the end. */
 #include <string.h>
 
 #include "proto/lifecycle.pb-c.h"
@@ -15,15 +10,11 @@
 int lifecycle_read_info(struct fold_txn *txn, const char *channel, uint64_t id,
                         struct lifecycle_info *ret, struct lifecycle_viewers *ret_viewers)
 {
-    const uint8_t *value = NULL;
-    size_t len = 0;
     struct cursor c;
-    struct view_key k = lifecycle_key_broadcast('i', channel, id);
-    int rc = fold_read(txn, k.data, k.len, &value, &len);
+    int rc = view_read(txn, KEY(broadcast_infos, channel, id), &c);
     if (rc != 0) {
         return rc;
     }
-    cursor_init(&c, value, len);
     uint8_t version = cursor_u8(&c);
     ret->peak_viewers = cursor_be32(&c);
     ret->views = cursor_be64(&c);
@@ -41,7 +32,6 @@ static int info_put(struct fold_txn *txn, const char *channel, const Weir__Broad
     struct bytes b;
     /* Several nodes may have counted. */
     uint32_t peak = m->peak_viewers > info->peak_viewers ? m->peak_viewers : info->peak_viewers;
-    struct view_key k = lifecycle_key_broadcast('i', channel, m->broadcast_id);
     bytes_init(&b, 16384);
     bytes_put_u8(&b, VALUE_VERSION);
     bytes_put_be32(&b, peak);
@@ -49,7 +39,7 @@ static int info_put(struct fold_txn *txn, const char *channel, const Weir__Broad
     text_put(&b, m->title);
     text_put(&b, m->category);
     lifecycle_viewers_put(&b, viewers);
-    return value_put_bytes(txn, &k, &b);
+    return view_put_bytes(txn, KEY(broadcast_infos, channel, m->broadcast_id), &b);
 }
 
 int lifecycle_fold_info(struct fold_txn *txn, const char *channel, const Weir__BroadcastInfo *m,
@@ -88,8 +78,7 @@ int lifecycle_info(struct views *views, const char *channel, uint64_t broadcast,
 {
     struct fold_txn *txn = NULL;
     *ret_info = (struct lifecycle_info){.views = 0};
-    int rc = views_read_begin(views, VIEW_LIFECYCLE,
-                              views_partition(views, VIEW_LIFECYCLE, channel), &txn);
+    int rc = lifecycle_read_begin(views, channel, &txn);
     if (rc == 0) {
         rc = lifecycle_read_info(txn, channel, broadcast, ret_info, NULL);
         views_read_end(txn);
@@ -105,11 +94,7 @@ int lifecycle_viewers(struct views *views, const char *channel, uint64_t broadca
     struct lifecycle_info info;
     const struct lifecycle_channel *live = lifecycle_live(views, channel);
     lifecycle_viewers_init(ret_viewers);
-    if (!name_valid(channel)) {
-        return WEIR_ENOTFOUND;
-    }
-    int rc = views_read_begin(views, VIEW_LIFECYCLE,
-                              views_partition(views, VIEW_LIFECYCLE, channel), &txn);
+    int rc = lifecycle_read_begin(views, channel, &txn);
     if (rc != 0) {
         return rc;
     }

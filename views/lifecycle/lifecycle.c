@@ -181,10 +181,8 @@ static int begin_broadcast(struct lifecycle_fold *f, uint64_t id, enum lifecycle
                                       .start_offset = f->record->offset};
     rc = rc == 0 ? lifecycle_put_broadcast(f->txn, f->name, b) : rc;
     rc = rc == 0 ? statistics_on_begin(f) : rc;
-    uint8_t number[8];
-    store_be64(number, id);
-    struct view_key k = lifecycle_key_broadcast('n', f->name, (uint64_t)f->record->offset);
-    return rc == 0 ? fold_put(f->txn, k.data, k.len, number, sizeof(number)) : rc;
+    const struct table_key *order = KEY(broadcast_order, f->name, b->start_offset);
+    return rc == 0 ? view_put_number(f->txn, order, (int64_t)id) : rc;
 }
 
 static int begin_stream(struct lifecycle_fold *f, uint64_t id, enum lifecycle_origin origin)
@@ -300,7 +298,8 @@ static int start_init(struct lifecycle_fold *f, struct lifecycle_rendition *r,
     text_copy(r->init_object, sizeof(r->init_object), m->init_object);
     lifecycle_object_set(&init, m->init_object, m->init_size, m->init_crc32c, m->n_init_nodes,
                          m->init_nodes);
-    return lifecycle_put_init(f->txn, f->channel, r->id, r->init, &init);
+    const uint64_t id = f->channel->broadcast.id;
+    return lifecycle_put_object(f->txn, KEY(broadcast_inits, f->name, id, r->id, r->init), &init);
 }
 
 /* Sets the start of the next segment, and whether it follows a discontinuity: a declared one, one
@@ -463,7 +462,7 @@ static int take_first_start(void *data, const struct stored_key *kv)
 {
     int64_t *start_us = data;
     struct lifecycle_segment *s = NULL;
-    int rc = lifecycle_decode_segment(0, kv->value, kv->value_len, &s);
+    int rc = lifecycle_stored_segment(kv, &s);
     if (rc != 0) {
         return rc;
     }
@@ -478,9 +477,9 @@ static int broadcast_duration(struct lifecycle_fold *f, int64_t *ret_us)
     const struct lifecycle_channel *c = f->channel;
     int64_t start_us = c->end_us;
     for (unsigned i = 0; i < c->n_renditions; i++) {
-        struct view_key k = lifecycle_key_broadcast('s', c->name, c->broadcast.id);
-        view_key_u8(&k, c->renditions[i]->id);
-        int rc = fold_scan(f->txn, k.data, k.len, false, take_first_start, &start_us);
+        int rc = view_scan(f->txn,
+                           KEY(broadcast_segments, c->name, c->broadcast.id, c->renditions[i]->id),
+                           take_first_start, &start_us);
         if (rc < 0) {
             return rc;
         }
@@ -498,7 +497,7 @@ static int end_broadcast(struct lifecycle_fold *f, const char *reason)
     rc = rc == 0 ? broadcast_duration(f, &b->duration_us) : rc;
     rc = rc == 0 ? lifecycle_put_broadcast(f->txn, f->name, b) : rc;
     rc = rc == 0 ? statistics_on_end(f) : rc;
-    return rc == 0 ? lifecycle_tail_drop(f->txn, f->channel) : rc;
+    return rc == 0 ? view_delete_all(f->txn, KEY(broadcast_tails, f->name)) : rc;
 }
 
 static int fold_end(struct lifecycle_fold *f, const Weir__BroadcastEnd *m)
@@ -516,10 +515,9 @@ static int fold_end(struct lifecycle_fold *f, const Weir__BroadcastEnd *m)
     if (rc != 0) {
         return rc;
     }
-    struct view_key k = lifecycle_key_channel(c->name);
     f->outcome->ended = true;
     f->outcome->first = c->first_broadcast;
-    return fold_delete(f->txn, k.data, k.len);
+    return view_delete(f->txn, KEY(broadcast_sessions, c->name));
 }
 
 static int fold_thumbnail(struct lifecycle_fold *f, const Weir__Thumbnail *m)
@@ -791,6 +789,7 @@ const struct view_ops lifecycle_view = {
     .bytes_max = SIZE_MAX,
     .outcome_size = sizeof(struct lifecycle_outcome),
     .types = types,
+    .tables = lifecycle_tables,
     .migrations = migrations,
     .n_types = sizeof(types) / sizeof(types[0]),
     .open = lifecycle_open,

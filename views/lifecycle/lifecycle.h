@@ -325,7 +325,7 @@ int lifecycle_listed(struct views *views, struct lifecycle_place *place, unsigne
  * the start. */
 struct lifecycle_place {
     uint32_t partition;
-    unsigned kind; /* of keys */
+    unsigned kind; /* walk_order of the table */
     unsigned key_len;
     uint8_t key[64]; /* last visited key; key_len 0: none of this kind yet */
 };

@@ -1,33 +1,12 @@
-/* Internals of the lifecycle view: lifecycle.c (the fold), state.c (memory and stored
- * values), query.c.
- *
- * Keys of a partition (channel ends with NUL where something follows; numbers are big endian):
- *
- *   'c' channel                               a live channel: session and worker
- *   'b' channel broadcast8                    a broadcast
- *   'n' channel start-offset8                 be64 broadcast: the order of a channel's broadcasts
- *   'r' channel broadcast8 rendition1         a rendition, as it was last started
- *   'd' channel broadcast8 rendition1 init4   one of its init segments
- *   's' channel broadcast8 rendition1 msn8    a segment with its parts
- *   'i' channel broadcast8                    title and viewers of a broadcast (info.c)
- *   't' channel rendition1 msn8               a segment from before the last division (divide.c)
- *
- * From rules level 13 on (views/limits/reservations.h):
- *
- *   'L' subject kind                          Reservations
- *   'E' ms8 subject kind                      (empty) when its last reservation ends
- *
- * More keys are in the priv.h of views/recording, statistics, follows and upload.
- *
- * Values start with a version byte, strings end with NUL; each layout is beside its encoder in
- * state.c. */
+/* Internals of the lifecycle view: lifecycle.c (the fold), state.c (memory and stored values),
+ * query.c. In values, texts end with NUL. */
 #ifndef VIEWS_LIFECYCLE_PRIV_H
 #define VIEWS_LIFECYCLE_PRIV_H
 
 #include "views/lifecycle/lifecycle.h"
-#include "views/values.h"
+#include "views/lifecycle/tables.h"
+#include "views/schema/entry.h"
 
-#define LIFECYCLE_KEY_MAX   (1 + NAME_LEN_MAX + 1 + 8 + 1 + 8) /* of a segment */
 #define LIFECYCLE_VALUE_MAX (1u << 20)
 #define LIFECYCLE_MSN_MAX   (1ull << 53)
 #define LIFECYCLE_ID_MAX    255
@@ -64,10 +43,25 @@ void lifecycle_object_set(struct lifecycle_object *o, const char *name, uint32_t
                           uint32_t crc32c, size_t n_nodes, char *const *nodes);
 /* WEIR_ENOTFOUND: an invalid name. */
 int lifecycle_read_begin(struct views *views, const char *channel, struct fold_txn **ret_txn);
+/* A scan in such a read. The prefix begins with the name. */
+int lifecycle_scan(struct views *views, struct view_range range, fold_iter_cb cb, void *data);
 
-struct view_key lifecycle_key_channel(const char *channel);
-/* 'b', 'n', or the prefix of 'r', 'd', 's'; `channel` is valid. */
-struct view_key lifecycle_key_broadcast(char kind, const char *channel, uint64_t number);
+/* --- page.c: scans of tables whose keys begin with a channel --- */
+enum { PAGE_FULL = 1, PAGE_NEXT_BROADCAST };
+struct lifecycle_page {
+    struct lifecycle_place *place;
+    unsigned left; /* entries */
+    /* PAGE_NEXT_BROADCAST skips the rest of the entry's broadcast. Another non-zero result ends the
+     * scan before the entry, and is returned. */
+    fold_iter_cb visit;
+    void *data;
+};
+/* Visits the rest of the place's partition, and advances the place. 0, PAGE_FULL, or an error. */
+int lifecycle_page_scan(struct views *views, const struct table_key *prefix,
+                        struct lifecycle_page *page);
+/* The same, and then all later partitions. */
+int lifecycle_page_scan_all(struct views *views, const struct table_key *prefix,
+                            struct lifecycle_page *page);
 
 /* --- lifecycle.c: for an upload, whose state is in f->channel. A verdict, or an error --- */
 struct Weir__UploadMedia;
@@ -76,6 +70,7 @@ int lifecycle_fold_media(struct lifecycle_fold *f, const struct Weir__UploadMedi
 /* --- delete.c: a verdict, or (negative) an error --- */
 struct Weir__BroadcastDelete;
 int lifecycle_fold_delete(struct lifecycle_fold *f, const struct Weir__BroadcastDelete *m);
+int lifecycle_channel_of_deletion(const struct stored_key *kv, char ret_channel[NAME_LEN_MAX + 1]);
 /* Of a deleted broadcast without clips. */
 int lifecycle_drop_segments(struct lifecycle_fold *f, uint64_t id);
 
@@ -97,7 +92,6 @@ int lifecycle_read_info(struct fold_txn *txn, const char *channel, uint64_t id,
 /* Takes the rendition into the channel's new broadcast. Its segments so far become the tail. */
 int lifecycle_carry_rendition(struct fold_txn *txn, const struct lifecycle_channel *c,
                               struct lifecycle_rendition *r, uint64_t from_broadcast);
-int lifecycle_tail_drop(struct fold_txn *txn, const struct lifecycle_channel *c);
 /* Fills the rest of the ring, newest first. */
 int lifecycle_tail_load(struct fold_txn *txn, const struct lifecycle_channel *c,
                         struct lifecycle_rendition *r);
@@ -138,24 +132,28 @@ void lifecycle_timeline_update(struct lifecycle_channel *c);
 /* --- Stored values --- */
 int lifecycle_read_broadcast(struct fold_txn *txn, const char *channel, uint64_t id,
                              struct lifecycle_broadcast *ret_broadcast);
+/* For an entry of broadcast_order. */
+int lifecycle_read_ordered(const struct stored_key *kv, struct lifecycle_broadcast *ret_broadcast);
 int lifecycle_put_channel(struct fold_txn *txn, const struct lifecycle_channel *c);
 int lifecycle_put_broadcast(struct fold_txn *txn, const char *channel,
                             const struct lifecycle_broadcast *b);
 int lifecycle_put_rendition(struct fold_txn *txn, const struct lifecycle_channel *c,
                             const struct lifecycle_rendition *r);
-int lifecycle_put_init(struct fold_txn *txn, const struct lifecycle_channel *c, uint32_t rendition,
-                       uint32_t init, const struct lifecycle_object *object);
+int lifecycle_put_object(struct fold_txn *txn, const struct table_key *key,
+                         const struct lifecycle_object *object);
+int lifecycle_read_object(struct fold_txn *txn, const struct table_key *key,
+                          struct lifecycle_object *ret_object);
 int lifecycle_put_segment(struct fold_txn *txn, const struct lifecycle_channel *c,
                           uint32_t rendition, const struct lifecycle_segment *s);
 void lifecycle_encode_segment(struct bytes *b, const struct lifecycle_segment *s);
 void lifecycle_encode_object(struct bytes *b, const struct lifecycle_object *object);
 /* WEIR_ECORRUPT when the encoders can't have written the bytes. */
-int lifecycle_decode_channel(const uint8_t *value, size_t len, struct lifecycle_channel *ret);
 int lifecycle_decode_broadcast(const uint8_t *value, size_t len, struct lifecycle_broadcast *ret);
 int lifecycle_decode_rendition(const uint8_t *value, size_t len, struct lifecycle_rendition *ret);
 int lifecycle_decode_object(const uint8_t *value, size_t len, struct lifecycle_object *ret);
 int lifecycle_decode_segment(uint64_t msn, const uint8_t *value, size_t len,
                              struct lifecycle_segment **ret);
+int lifecycle_stored_segment(const struct stored_key *kv, struct lifecycle_segment **ret);
 
 /* The state of a broadcast that is not live, with the newest segment of each rendition. Close it,
  * also after an error. */

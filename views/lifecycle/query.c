@@ -165,14 +165,32 @@ int lifecycle_read_begin(struct views *views, const char *channel, struct fold_t
     return views_read_name(views, VIEW_LIFECYCLE, channel, ret_txn);
 }
 
+int lifecycle_scan(struct views *views, struct view_range range, fold_iter_cb cb, void *data)
+{
+    assert(range.prefix->n_values > 0);
+    const char *name = range.prefix->values[0].data;
+    if (!name_valid(name)) {
+        return WEIR_ENOTFOUND;
+    }
+    const uint32_t partition = views_partition(views, VIEW_LIFECYCLE, name);
+    return views_scan_range(views, VIEW_LIFECYCLE, partition, range, cb, data);
+}
+
 int lifecycle_read_broadcast(struct fold_txn *txn, const char *channel, uint64_t id,
                              struct lifecycle_broadcast *ret_broadcast)
 {
-    struct view_key k = lifecycle_key_broadcast('b', channel, id);
-    const uint8_t *value = NULL;
-    size_t len = 0;
-    int rc = fold_read(txn, k.data, k.len, &value, &len);
-    return rc == 0 ? lifecycle_decode_broadcast(value, len, ret_broadcast) : rc;
+    struct cursor value;
+    int rc = view_read(txn, KEY(broadcast_summaries, channel, id), &value);
+    return rc == 0 ? lifecycle_decode_broadcast(value.data, value.len, ret_broadcast) : rc;
+}
+
+int lifecycle_read_ordered(const struct stored_key *kv, struct lifecycle_broadcast *ret_broadcast)
+{
+    if (kv->value_len != 8) {
+        return WEIR_ECORRUPT;
+    }
+    return lifecycle_read_broadcast(kv->txn, stored_text(kv, "channel"), load_be64(kv->value),
+                                    ret_broadcast);
 }
 
 int lifecycle_broadcast(struct views *views, const char *channel, uint64_t broadcast,
@@ -196,7 +214,6 @@ int lifecycle_broadcast(struct views *views, const char *channel, uint64_t broad
 }
 
 struct walk {
-    struct fold_txn *txn;
     const char *channel;
     void *cb_data;
     lifecycle_broadcast_cb broadcast;
@@ -210,25 +227,16 @@ static int walk_broadcast(void *data, const struct stored_key *kv)
 {
     const struct walk *w = data;
     struct lifecycle_broadcast b;
-    if (kv->value_len != 8) {
-        return WEIR_ECORRUPT;
-    }
-    int rc = lifecycle_read_broadcast(w->txn, w->channel, load_be64(kv->value), &b);
+    int rc = lifecycle_read_ordered(kv, &b);
     return rc == 0 && (!is_omitted(&b) || w->with_trash) ? w->broadcast(w->cb_data, &b) : rc;
 }
 
 static int walk_broadcasts(struct views *views, struct walk w, int64_t start_offset)
 {
-    const char *channel = w.channel;
-    int rc = start_offset <= 0 ? 0 : lifecycle_read_begin(views, channel, &w.txn);
-    if (rc != 0 || start_offset <= 0) {
-        return rc;
-    }
-    struct view_key all = view_key_of('n', channel, strlen(channel) + 1);
-    struct view_key from = lifecycle_key_broadcast('n', channel, (uint64_t)start_offset - 1);
-    rc = fold_scan_from(w.txn, all.data, all.len, from.data, from.len, true, walk_broadcast, &w);
-    views_read_end(w.txn);
-    return rc;
+    const struct view_range range = {KEY(broadcast_order, w.channel),
+                                     KEY(broadcast_order, w.channel, (uint64_t)start_offset - 1),
+                                     .reverse = true};
+    return start_offset > 0 ? lifecycle_scan(views, range, walk_broadcast, &w) : 0;
 }
 
 int lifecycle_broadcasts_before(struct views *views, const char *channel, int64_t start_offset,
@@ -264,26 +272,19 @@ int lifecycle_renditions(struct views *views, const char *channel, uint64_t broa
                          lifecycle_rendition_cb cb, void *data)
 {
     struct walk w = {.cb_data = data, .rendition = cb};
-    int rc = lifecycle_read_begin(views, channel, &w.txn);
-    if (rc != 0) {
-        return rc;
-    }
-    struct view_key k = lifecycle_key_broadcast('r', channel, broadcast);
-    rc = fold_scan(w.txn, k.data, k.len, false, walk_rendition, &w);
-    views_read_end(w.txn);
-    return rc;
+    const struct view_range all = {.prefix = KEY(broadcast_renditions, channel, broadcast)};
+    return lifecycle_scan(views, all, walk_rendition, &w);
 }
 
 static int walk_segment(void *data, const struct stored_key *kv)
 {
     const struct walk *w = data;
     struct lifecycle_segment *s = NULL;
-    int rc = lifecycle_decode_segment(load_be64(kv->key + kv->key_len - 8), kv->value,
-                                      kv->value_len, &s);
+    int rc = lifecycle_stored_segment(kv, &s);
     if (rc != 0) {
         return rc;
     }
-    rc = recording_apply_served(w->recording, kv->key[kv->key_len - 9], s);
+    rc = recording_apply_served(w->recording, (uint32_t)stored_number(kv, "rendition"), s);
     rc = rc == 0 ? w->segment(w->cb_data, s) : rc;
     lifecycle_segment_free(s);
     return rc;
@@ -300,11 +301,10 @@ static int walk_segments(struct views *views, struct walk w, uint64_t broadcast,
     if (rc != 0) {
         return rc == WEIR_ENOTFOUND ? 0 : rc;
     }
-    struct view_key k = lifecycle_key_broadcast('s', w.channel, broadcast);
-    view_key_u8(&k, rendition);
-    view_key_number(&k, (int64_t)msn);
+    const struct table_key *from = KEY(broadcast_segments, w.channel, broadcast, rendition, msn);
+    const struct view_range range = {KEY_PREFIX(from, 3), from, .reverse = reverse};
     w.recording = &r;
-    rc = fold_scan_from(r.txn, k.data, k.len - 8, k.data, k.len, reverse, walk_segment, &w);
+    rc = view_scan_range(r.txn, range, walk_segment, &w);
     recording_close(&r);
     return rc;
 }
@@ -406,15 +406,10 @@ int lifecycle_init(struct views *views, const char *channel, uint64_t broadcast,
     if (rc != 0) {
         return rc;
     }
-    struct view_key k = lifecycle_key_broadcast('d', channel, broadcast);
-    view_key_u8(&k, rendition);
-    view_key_u32(&k, init);
-    const uint8_t *value = NULL;
-    size_t len = 0;
+    const struct table_key *key = KEY(broadcast_inits, channel, broadcast, rendition, init);
     struct lifecycle_object object;
     bool is_hidden = recording_in_trash(&r) && r.n_clips == 0;
-    rc = is_hidden ? WEIR_ENOTFOUND : fold_read(r.txn, k.data, k.len, &value, &len);
-    rc = rc == 0 ? lifecycle_decode_object(value, len, &object) : rc;
+    rc = is_hidden ? WEIR_ENOTFOUND : lifecycle_read_object(r.txn, key, &object);
     recording_close(&r);
     if (rc == 0) {
         *ret_object = object;

@@ -7,21 +7,6 @@
 
 #define VERSION 1
 
-/* --- Keys --- */
-
-struct view_key lifecycle_key_channel(const char *channel)
-{
-    return view_key_of('c', channel, strlen(channel));
-}
-
-struct view_key lifecycle_key_broadcast(char kind, const char *channel, uint64_t number)
-{
-    struct view_key k;
-    view_key_begin(&k, kind, channel);
-    view_key_number(&k, (int64_t)number);
-    return k;
-}
-
 /* --- Memory --- */
 
 struct lifecycle_channel *lifecycle_find(struct lifecycle_state *state, uint32_t partition,
@@ -214,7 +199,6 @@ static int value_close(const struct cursor *c)
  * After a change between live video and a rerun: be64 show. */
 int lifecycle_put_channel(struct fold_txn *txn, const struct lifecycle_channel *c)
 {
-    struct view_key k = lifecycle_key_channel(c->name);
     struct bytes b;
     value_begin(&b);
     bytes_put_be64(&b, c->broadcast.id);
@@ -232,10 +216,10 @@ int lifecycle_put_channel(struct fold_txn *txn, const struct lifecycle_channel *
     if (c->show != c->first_broadcast) {
         bytes_put_be64(&b, c->show);
     }
-    return value_put_bytes(txn, &k, &b);
+    return view_put_bytes(txn, KEY(broadcast_sessions, c->name), &b);
 }
 
-int lifecycle_decode_channel(const uint8_t *value, size_t len, struct lifecycle_channel *ret)
+static int decode_channel(const uint8_t *value, size_t len, struct lifecycle_channel *ret)
 {
     struct cursor c;
     value_open(&c, value, len);
@@ -303,7 +287,6 @@ static void take_object(struct cursor *c, struct lifecycle_object *o)
 int lifecycle_put_broadcast(struct fold_txn *txn, const char *channel,
                             const struct lifecycle_broadcast *v)
 {
-    struct view_key k = lifecycle_key_broadcast('b', channel, v->id);
     struct bytes b;
     value_begin(&b);
     bytes_put_be64(&b, v->id);
@@ -330,7 +313,7 @@ int lifecycle_put_broadcast(struct fold_txn *txn, const char *channel,
     if (v->origin != ORIGIN_LIVE) {
         bytes_put_u8(&b, (uint8_t)v->origin);
     }
-    return value_put_bytes(txn, &k, &b);
+    return view_put_bytes(txn, KEY(broadcast_summaries, channel, v->id), &b);
 }
 
 int lifecycle_decode_broadcast(const uint8_t *value, size_t len, struct lifecycle_broadcast *ret)
@@ -369,9 +352,7 @@ int lifecycle_decode_broadcast(const uint8_t *value, size_t len, struct lifecycl
 int lifecycle_put_rendition(struct fold_txn *txn, const struct lifecycle_channel *c,
                             const struct lifecycle_rendition *r)
 {
-    struct view_key k = lifecycle_key_broadcast('r', c->name, c->broadcast.id);
     struct bytes b;
-    view_key_u8(&k, r->id);
     value_begin(&b);
     bytes_put_u8(&b, (uint8_t)r->id);
     text_put(&b, r->name);
@@ -397,7 +378,7 @@ int lifecycle_put_rendition(struct fold_txn *txn, const struct lifecycle_channel
     if (r->has_paused) {
         bytes_put_u8(&b, r->is_paused);
     }
-    return value_put_bytes(txn, &k, &b);
+    return view_put_bytes(txn, KEY(broadcast_renditions, c->name, c->broadcast.id, r->id), &b);
 }
 
 int lifecycle_decode_rendition(const uint8_t *value, size_t len, struct lifecycle_rendition *ret)
@@ -428,16 +409,13 @@ int lifecycle_decode_rendition(const uint8_t *value, size_t len, struct lifecycl
     return value_close(&c);
 }
 
-int lifecycle_put_init(struct fold_txn *txn, const struct lifecycle_channel *c, uint32_t rendition,
-                       uint32_t init, const struct lifecycle_object *object)
+int lifecycle_put_object(struct fold_txn *txn, const struct table_key *key,
+                         const struct lifecycle_object *object)
 {
-    struct view_key k = lifecycle_key_broadcast('d', c->name, c->broadcast.id);
     struct bytes b;
-    view_key_u8(&k, rendition);
-    view_key_u32(&k, init);
     value_begin(&b);
     put_object(&b, object);
-    return value_put_bytes(txn, &k, &b);
+    return view_put_bytes(txn, key, &b);
 }
 
 void lifecycle_encode_object(struct bytes *b, const struct lifecycle_object *object)
@@ -453,6 +431,14 @@ int lifecycle_decode_object(const uint8_t *value, size_t len, struct lifecycle_o
     value_open(&c, value, len);
     take_object(&c, ret);
     return value_close(&c);
+}
+
+int lifecycle_read_object(struct fold_txn *txn, const struct table_key *key,
+                          struct lifecycle_object *ret_object)
+{
+    struct cursor value;
+    int rc = view_read(txn, key, &value);
+    return rc == 0 ? lifecycle_decode_object(value.data, value.len, ret_object) : rc;
 }
 
 /* Segment: be64 start us, be64 wall ms, be64 append ms, be64 us before, be64 bytes before,
@@ -494,13 +480,11 @@ void lifecycle_encode_segment(struct bytes *b, const struct lifecycle_segment *s
 int lifecycle_put_segment(struct fold_txn *txn, const struct lifecycle_channel *c,
                           uint32_t rendition, const struct lifecycle_segment *s)
 {
-    struct view_key k = lifecycle_key_broadcast('s', c->name, c->broadcast.id);
     struct bytes b;
-    view_key_u8(&k, rendition);
-    view_key_number(&k, (int64_t)s->msn);
     bytes_init(&b, LIFECYCLE_VALUE_MAX);
     lifecycle_encode_segment(&b, s);
-    return value_put_bytes(txn, &k, &b);
+    return view_put_bytes(txn, KEY(broadcast_segments, c->name, c->broadcast.id, rendition, s->msn),
+                          &b);
 }
 
 struct extents {
@@ -589,6 +573,12 @@ int lifecycle_decode_segment(uint64_t msn, const uint8_t *value, size_t len,
     return 0;
 }
 
+int lifecycle_stored_segment(const struct stored_key *kv, struct lifecycle_segment **ret)
+{
+    return lifecycle_decode_segment((uint64_t)stored_number(kv, "msn"), kv->value, kv->value_len,
+                                    ret);
+}
+
 /* --- Loading --- */
 
 struct load {
@@ -627,10 +617,7 @@ static int load_segment(void *data, const struct stored_key *kv)
 {
     struct load *l = data;
     struct lifecycle_rendition *r = l->rendition;
-    int rc = kv->key_len < 8
-                 ? WEIR_ECORRUPT
-                 : lifecycle_decode_segment(load_be64(kv->key + kv->key_len - 8), kv->value,
-                                            kv->value_len, &r->segments[r->n_segments]);
+    int rc = lifecycle_stored_segment(kv, &r->segments[r->n_segments]);
     if (rc != 0) {
         return rc;
     }
@@ -661,7 +648,7 @@ static int load_rendition(void *data, const struct stored_key *kv)
     if (c->n_renditions == LIFECYCLE_RENDITIONS_MAX) {
         return WEIR_ECORRUPT;
     }
-    l->rendition = lifecycle_rendition_new(c, kv->key[kv->key_len - 1]);
+    l->rendition = lifecycle_rendition_new(c, (uint32_t)stored_number(kv, "rendition"));
     if (l->rendition == NULL) {
         return WEIR_ENOMEM;
     }
@@ -669,9 +656,9 @@ static int load_rendition(void *data, const struct stored_key *kv)
     if (rc != 0) {
         return rc;
     }
-    struct view_key k = lifecycle_key_broadcast('s', c->name, c->broadcast.id);
-    view_key_u8(&k, l->rendition->id);
-    rc = fold_scan(l->txn, k.data, k.len, true, load_segment, l);
+    const struct view_range range = {
+        KEY(broadcast_segments, c->name, c->broadcast.id, l->rendition->id), .reverse = true};
+    rc = view_scan_range(l->txn, range, load_segment, l);
     if (rc == 0 && !l->only_newest) {
         rc = lifecycle_tail_load(l->txn, c, l->rendition);
     }
@@ -682,22 +669,14 @@ static int load_rendition(void *data, const struct stored_key *kv)
 static int load_broadcast(struct load *l)
 {
     struct lifecycle_channel *c = l->channel;
-    struct view_key k = lifecycle_key_broadcast('b', c->name, c->broadcast.id);
-    const uint8_t *value = NULL;
-    size_t len = 0;
-    int rc = fold_read(l->txn, k.data, k.len, &value, &len);
+    int rc = lifecycle_read_broadcast(l->txn, c->name, c->broadcast.id, &c->broadcast);
     if (rc != 0) {
         return rc == WEIR_ENOTFOUND ? WEIR_ECORRUPT : rc;
-    }
-    rc = lifecycle_decode_broadcast(value, len, &c->broadcast);
-    if (rc != 0) {
-        return rc;
     }
     if (c->first_broadcast == c->broadcast.id) {
         c->since_ms = c->broadcast.started_ms;
     }
-    k = lifecycle_key_broadcast('r', c->name, c->broadcast.id);
-    rc = fold_scan(l->txn, k.data, k.len, false, load_rendition, l);
+    rc = view_scan(l->txn, KEY(broadcast_renditions, c->name, c->broadcast.id), load_rendition, l);
     lifecycle_timeline_update(c);
     if (rc != 0 || l->only_newest) {
         return rc;
@@ -718,16 +697,15 @@ int lifecycle_channel_read(struct fold_txn *txn, const char *channel, uint64_t b
 static int load_channel(void *data, const struct stored_key *kv)
 {
     struct load *l = data;
-    char name[NAME_LEN_MAX + 1] = "";
-    if (kv->key_len - 1 > NAME_LEN_MAX) {
+    const char *name = stored_text(kv, "channel");
+    if (!name_valid(name)) {
         return WEIR_ECORRUPT;
     }
-    memcpy(name, kv->key + 1, kv->key_len - 1);
     l->channel = lifecycle_channel_new(l->state, name, l->partition);
     if (l->channel == NULL) {
         return WEIR_ENOMEM;
     }
-    int rc = lifecycle_decode_channel(kv->value, kv->value_len, l->channel);
+    int rc = decode_channel(kv->value, kv->value_len, l->channel);
     return rc == 0 ? load_broadcast(l) : rc;
 }
 
@@ -735,7 +713,7 @@ int lifecycle_load(void *state, uint32_t partition, struct fold_txn *txn, struct
 {
     struct load l = {.state = state, .txn = txn, .partition = partition};
     drop_partition(state, partition);
-    int rc = fold_scan(txn, "c", 1, false, load_channel, &l);
+    int rc = view_scan(txn, KEY(broadcast_sessions), load_channel, &l);
     if (rc != 0) {
         return error_set(err, rc, "lifecycle view: %s: %s",
                          l.channel != NULL ? l.channel->name : "", error_name(rc));

@@ -54,25 +54,10 @@ uint32_t task_level(enum task_kind kind)
 
 /* --- State --- */
 
-static void kind_key(struct view_key *k, enum task_kind kind)
-{
-    view_key_begin(k, 'w', "");
-    view_key_number(k, kind);
-}
-
-static void task_key(struct view_key *k, enum task_kind kind, const char *channel, uint64_t id)
-{
-    kind_key(k, kind);
-    view_key_text(k, channel);
-    view_key_number(k, (int64_t)id);
-}
-
 int task_get(struct fold_txn *txn, enum task_kind kind, const char *channel, uint64_t id,
              Weir__Task **ret_task)
 {
-    struct view_key k;
-    task_key(&k, kind, channel, id);
-    int rc = value_get(txn, &k, &weir__task__descriptor, ret_task);
+    int rc = view_get(txn, KEY(lifecycle_tasks, kind, channel, id), ret_task);
     if (rc != 0 || (*ret_task)->broadcast_id != 0) {
         return rc;
     }
@@ -83,16 +68,13 @@ int task_get(struct fold_txn *txn, enum task_kind kind, const char *channel, uin
 
 int task_put(struct fold_txn *txn, enum task_kind kind, const Weir__Task *task)
 {
-    struct view_key k;
-    task_key(&k, kind, task->channel, task->broadcast_id);
-    return value_put(txn, &k, &task->base);
+    return view_put(txn, KEY(lifecycle_tasks, kind, task->channel, task->broadcast_id),
+                    &task->base);
 }
 
 int task_delete(struct fold_txn *txn, enum task_kind kind, const Weir__Task *task)
 {
-    struct view_key k;
-    task_key(&k, kind, task->channel, task->broadcast_id);
-    return fold_delete(txn, k.data, k.len);
+    return view_delete(txn, KEY(lifecycle_tasks, kind, task->channel, task->broadcast_id));
 }
 
 /* --- The fold --- */
@@ -200,19 +182,18 @@ static int visit_task(void *data, const struct stored_key *kv)
 {
     const struct tasks *w = data;
     Weir__Task *t = NULL;
-    int rc = value_unpack(kv->txn, kv->value, kv->value_len, &weir__task__descriptor, &t);
+    int rc = stored_message(kv, &t);
     return rc == 0 ? w->cb(w->data, t) : rc;
 }
 
 int tasks_each(struct views *views, enum task_kind kind, task_cb cb, void *data)
 {
     struct tasks w = {.cb = cb, .data = data};
-    struct view_key k;
+    const struct view_range all = {.prefix = KEY(lifecycle_tasks, kind)};
     int rc = 0;
-    kind_key(&k, kind);
     for (uint32_t i = 0; rc == 0 && i < views_partitions(views, VIEW_LIFECYCLE); i++) {
         if (views_can_read(views, VIEW_LIFECYCLE, i)) {
-            rc = views_scan(views, VIEW_LIFECYCLE, i, &k, k.len, false, visit_task, &w);
+            rc = views_scan_range(views, VIEW_LIFECYCLE, i, all, visit_task, &w);
         }
     }
     return rc;

@@ -5,9 +5,7 @@
  *
  * The fold accepts one claim, and its offset is the epoch; steps of earlier epochs are rejected.
  * Each failure doubles the pause before the task's next claim. Tasks are in `lifecycle`, because
- * the fold of a compacted topic may not see every claim. nodes/runtime/task_queue.h runs them.
- *
- *   'w' NUL kind8 channel id8   Task */
+ * the fold of a compacted topic may not see every claim. nodes/runtime/task_queue.h runs them. */
 #ifndef VIEWS_LIFECYCLE_TASK_H
 #define VIEWS_LIFECYCLE_TASK_H
 

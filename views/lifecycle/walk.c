@@ -1,154 +1,138 @@
 /* Lists all objects that the view names in the segment store, in pages. */
 #include "views/lifecycle/walk.h"
 
-#include <assert.h>
 #include <string.h>
 
 #include "views/recording/priv.h"
 
-static const char kinds[] = {'b', 'd', 'h', 'p', 's', 'P'};
-enum { KIND_OF_SEGMENTS = 4 };
-
-struct page {
-    struct fold_txn *txn;
+struct walk {
     struct lifecycle_selection selection;
     const char *only_channel; /* with only_broadcast: for the bucket; NULL: for the disks */
     uint64_t only_broadcast;
     bool anywhere; /* with only_channel: its objects on the disks and in the bucket */
     char channel[NAME_LEN_MAX + 1]; /* of `recording`, the last one read; "": none */
     struct recording recording;
-    struct lifecycle_place *place;
-    unsigned left;
     lifecycle_stored_cb cb;
     void *data;
 };
 
-static int visit_segment(const struct page *p, const uint8_t *key, size_t key_len,
-                         const uint8_t *value, size_t len)
+static int visit_segment(const struct walk *w, const struct stored_key *kv)
 {
     struct lifecycle_segment *s = NULL;
-    int rc = lifecycle_decode_segment(load_be64(key + key_len - 8), value, len, &s);
-    rc = rc == 0 ? recording_apply(&p->recording, key[key_len - 9], s) : rc;
+    int rc = lifecycle_stored_segment(kv, &s);
+    if (rc != 0) {
+        return rc;
+    }
+    rc = recording_apply(&w->recording, (uint32_t)stored_number(kv, "rendition"), s);
     if (rc == 0 && !s->removed) {
-        rc = p->cb(p->data, &(struct lifecycle_stored){.segment = s});
+        rc = w->cb(w->data, &(struct lifecycle_stored){.segment = s});
     }
     lifecycle_segment_free(s);
     return rc;
 }
 
-static int visit_object(const struct page *p, char kind, const uint8_t *value, size_t len)
+static int visit_object(const struct walk *w, const struct stored_key *kv)
 {
-    const struct lifecycle_thumbnail *newest = &p->recording.broadcast.thumbnail;
+    const struct table_media *media = &kv->parts->table->media;
+    const struct lifecycle_thumbnail *newest = &w->recording.broadcast.thumbnail;
     struct lifecycle_thumbnail t = *newest;
     struct lifecycle_stored stored = {.object = &t.object};
-    int rc = kind == 'b'   ? 0
-             : kind == 'p' ? recording_decode_picture(value, len, &t, &stored.optional)
-                           : lifecycle_decode_object(value, len, &t.object);
-    if (p->recording.moved && kind != 'h') {
+    int rc = 0;
+    if (media->format == FILES_PICTURE) {
+        rc = recording_decode_picture(kv->value, kv->value_len, &t, &stored.optional);
+    } else if (media->format == FILES_OBJECT) {
+        rc = lifecycle_decode_object(kv->value, kv->value_len, &t.object);
+    }
+    if (w->recording.moved && media->storage == FILES_MOVABLE) {
         t.object.n_nodes = 0;
     }
-    bool skipped = t.object.size == 0 || (kind == 'p' && t.msn == newest->msn) ||
-                   (stored.optional && p->only_channel == NULL && !p->selection.with_optional);
-    return rc != 0 || skipped ? rc : p->cb(p->data, &stored);
+    bool skipped = t.object.size == 0 || (media->format == FILES_PICTURE && t.msn == newest->msn) ||
+                   (stored.optional && w->only_channel == NULL && !w->selection.with_optional);
+    return rc != 0 || skipped ? rc : w->cb(w->data, &stored);
 }
 
-/* 1: this key's objects count. While a long broadcast is deleted, some of its keys remain. */
-static int counts(struct page *p, const uint8_t *key, size_t key_len)
+/* While a long broadcast is deleted, some of its entries remain. */
+static bool is_wanted(const struct walk *w, const struct table_media *media)
 {
-    struct recording *r = &p->recording;
-    size_t n = strnlen((const char *)key + 1, key_len - 1);
-    if (n > NAME_LEN_MAX || n + 10 > key_len) {
-        return WEIR_ECORRUPT;
+    const struct recording *r = &w->recording;
+    if (w->selection.wants != NULL && !w->selection.wants(w->data, w->channel)) {
+        return false;
     }
-    uint64_t id = load_be64(key + n + 2);
-    if (memcmp(p->channel, key + 1, n + 1) != 0 || r->id != id) {
-        memcpy(p->channel, key + 1, n + 1);
-        int rc = recording_load(p->txn, p->channel, id, r);
+    if (media->storage == FILES_TEMPORARY) {
+        return w->only_channel == NULL;
+    }
+    if (media->storage == FILES_ON_DISKS) {
+        return w->only_channel == NULL || w->anywhere;
+    }
+    return (!r->moved || w->anywhere) && (!r->deleted || r->n_clips > 0);
+}
+
+static int visit(void *data, const struct stored_key *kv)
+{
+    struct walk *w = data;
+    const struct table_media *media = &kv->parts->table->media;
+    const char *channel = stored_text(kv, "channel");
+    const uint64_t id = (uint64_t)stored_number(kv, "broadcast");
+    if (strcmp(w->channel, channel) != 0 || w->recording.id != id) {
+        text_copy(w->channel, sizeof(w->channel), channel);
+        int rc = recording_load(kv->txn, w->channel, id, &w->recording);
         if (rc != 0 && rc != WEIR_ENOTFOUND) {
             return rc;
         }
     }
-    if (p->selection.wants != NULL && !p->selection.wants(p->data, p->channel)) {
-        return 0;
+    if (!is_wanted(w, media)) {
+        return PAGE_NEXT_BROADCAST;
     }
-    if (key[0] == 'P') { /* no backup has the pieces of an upload */
-        return p->only_channel == NULL;
-    }
-    if (key[0] == 'h') {
-        return p->only_channel == NULL || p->anywhere;
-    }
-    return (!r->moved || p->anywhere) && (!r->deleted || r->n_clips > 0);
+    return media->format == FILES_SEGMENT ? visit_segment(w, kv) : visit_object(w, kv);
 }
 
-/* 1: the page is full; 2: go on behind this broadcast. */
-static int visit(void *data, const struct stored_key *kv)
+/* NULL: the place is behind the last one. */
+static const struct view_table *table_at(const struct lifecycle_place *place)
 {
-    struct page *p = data;
-    struct lifecycle_place *place = p->place;
-    if (kv->key_len == place->key_len && memcmp(kv->key, place->key, kv->key_len) == 0) {
-        return 0; /* the last page ended here */
+    for (const struct view_table *const *table = lifecycle_tables; *table != NULL; table++) {
+        if ((*table)->media.format != FILES_NONE && (*table)->media.walk_order == place->kind) {
+            return *table;
+        }
     }
-    if (p->left == 0) {
-        return 1;
-    }
-    assert(kv->key_len <= sizeof(place->key));
-    int counted = counts(p, kv->key, kv->key_len);
-    int rc = counted != 1        ? counted
-             : kv->key[0] == 's' ? visit_segment(p, kv->key, kv->key_len, kv->value, kv->value_len)
-                                 : visit_object(p, (char)kv->key[0], kv->value, kv->value_len);
-    if (rc != 0) {
-        return rc;
-    }
-    p->left--;
-    memset(place->key, 0xff, sizeof(place->key));
-    memcpy(place->key, kv->key, counted ? kv->key_len : strlen(p->channel) + 10);
-    place->key_len = (unsigned)(counted ? kv->key_len : sizeof(place->key));
-    return counted ? 0 : 2;
+    return NULL;
 }
 
-/* The rest of the place's partition. */
-static int walk_partition(struct views *views, struct page *p)
+/* The rest of the place's partition. Counts `left` down. */
+static int walk_partition(struct views *views, struct walk *w, struct lifecycle_place *place,
+                          unsigned *left)
 {
-    struct lifecycle_place *place = p->place;
-    int rc = views_read_begin(views, VIEW_LIFECYCLE, place->partition, &p->txn);
-    if (rc != 0) {
-        return rc;
-    }
-    p->channel[0] = '\0';
-    while ((rc == 0 || rc == 2) && place->kind < sizeof(kinds)) {
-        const struct lifecycle_place from = *place;
-        struct view_key k;
-        view_key_init(&k, kinds[from.kind]);
-        if (p->only_channel != NULL) {
-            k = lifecycle_key_broadcast(kinds[from.kind], p->only_channel, p->only_broadcast);
+    struct lifecycle_page page = {place, *left, visit, w};
+    for (const struct view_table *table = table_at(place); table != NULL; table = table_at(place)) {
+        const struct table_key *prefix =
+            w->only_channel != NULL ? KEY(*table, w->only_channel, w->only_broadcast) : KEY(*table);
+        w->channel[0] = '\0'; /* the recording was in the memory of the last scan */
+        int rc = lifecycle_page_scan(views, prefix, &page);
+        if (rc != 0) {
+            return rc;
         }
-        rc = from.key_len == 0
-                 ? fold_scan(p->txn, k.data, k.len, false, visit, p)
-                 : fold_scan_from(p->txn, k.data, k.len, from.key, from.key_len, false, visit, p);
-        if (rc == 0) {
-            place->key_len = 0;
-            place->kind++;
-        }
+        place->key_len = 0;
+        place->kind++;
     }
-    views_read_end(p->txn);
-    return rc;
+    *left = page.left;
+    return 0;
 }
 
 struct lifecycle_place lifecycle_place_from(uint32_t partition, char letter)
 {
-    return (struct lifecycle_place){.partition = partition,
-                                    .kind = KIND_OF_SEGMENTS,
-                                    .key_len = 2,
-                                    .key = {(uint8_t)kinds[KIND_OF_SEGMENTS], (uint8_t)letter}};
+    struct lifecycle_place place = {.partition = partition,
+                                    .kind = broadcast_segments.media.walk_order};
+    const char name[] = {letter, '\0'}; /* shorter than any channel's */
+    place.key_len =
+        (unsigned)key_position(KEY(broadcast_segments, name), place.key, sizeof(place.key));
+    return place;
 }
 
 int lifecycle_walk(struct views *views, struct lifecycle_place *place, unsigned max,
                    lifecycle_stored_cb cb, void *data)
 {
-    struct page p = {.place = place, .left = max, .cb = cb, .data = data};
-    static_assert(sizeof(place->key) >= LIFECYCLE_KEY_MAX, "a whole key");
+    struct walk w = {.cb = cb, .data = data};
     while (place->partition < views_partitions(views, VIEW_LIFECYCLE)) {
-        int rc = walk_partition(views, &p);
+        int rc = walk_partition(views, &w, place, &max);
         if (rc != 0) {
             return rc;
         }
@@ -162,35 +146,28 @@ int lifecycle_walk_selected(struct views *views, const struct lifecycle_selectio
                             struct lifecycle_place *place, unsigned max, lifecycle_stored_cb cb,
                             void *data)
 {
-    struct page p = {.selection = *selection, .place = place, .left = max, .cb = cb, .data = data};
-    return walk_partition(views, &p);
+    struct walk w = {.selection = *selection, .cb = cb, .data = data};
+    return walk_partition(views, &w, place, &max);
 }
 
 int lifecycle_walk_one(struct views *views, const char *channel, uint64_t broadcast,
                        struct lifecycle_place *place, unsigned max, lifecycle_stored_cb cb,
                        void *data)
 {
-    struct page p = {.only_channel = channel,
-                     .only_broadcast = broadcast,
-                     .place = place,
-                     .left = max,
-                     .cb = cb,
-                     .data = data};
+    struct walk w = {.only_channel = channel, .only_broadcast = broadcast, .cb = cb, .data = data};
     place->partition = views_partition(views, VIEW_LIFECYCLE, channel);
-    return walk_partition(views, &p);
+    return walk_partition(views, &w, place, &max);
 }
 
 int lifecycle_walk_whole(struct views *views, const char *channel, uint64_t broadcast,
                          struct lifecycle_place *place, unsigned max, lifecycle_stored_cb cb,
                          void *data)
 {
-    struct page p = {.only_channel = channel,
+    struct walk w = {.only_channel = channel,
                      .only_broadcast = broadcast,
                      .anywhere = true,
-                     .place = place,
-                     .left = max,
                      .cb = cb,
                      .data = data};
     place->partition = views_partition(views, VIEW_LIFECYCLE, channel);
-    return walk_partition(views, &p);
+    return walk_partition(views, &w, place, &max);
 }

@@ -1,5 +1,4 @@
-/* Clips. A clip is be64 broadcast, offset, created ms, bytes, a span, its maker and its title. Its
- * effect is at its start on the timeline; the target is its id and its end. */
+/* Clips. A clip's effect is at its start on the timeline; the target is its id and its end. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -11,7 +10,6 @@
 #include "views/user_index.h"
 #include "views/user_slices.h"
 
-#define CLIP            'k'
 #define DAY_MS          86400000
 #define SLACK_US        100000 /* 30 segments at 29.97 fps last a little more than a minute */
 #define TIMELINE_MS_MAX 180000 /* of a clip, with the holes that lost input leaves */
@@ -23,18 +21,10 @@ bool clip_title_valid(const char *title)
            points <= CLIP_TITLE_POINTS;
 }
 
-static void key_of(struct view_key *k, char kind, const char *channel, int64_t number)
-{
-    view_key_begin(k, kind, channel);
-    view_key_number(k, number);
-}
-
 static int clip_read(struct fold_txn *txn, const char *channel, uint64_t id, struct clip *ret)
 {
-    struct view_key k;
     struct cursor c;
-    key_of(&k, CLIP, channel, (int64_t)id);
-    int rc = value_read(txn, &k, &c);
+    int rc = view_read(txn, KEY(clip_details, channel, id), &c);
     if (rc != 0) {
         return rc;
     }
@@ -58,25 +48,24 @@ static int index_clip(struct fold_txn *txn, const char *channel, const struct cl
 static int describe_clip(const struct stored_key *s, struct user_index_entry *e)
 {
     struct clip clip = {0};
-    struct cursor c = stored_key_rest(s);
-    text_take(&c, e->channel, sizeof(e->channel));
-    e->number = (int64_t)cursor_be64(&c);
-    int rc =
-        cursor_ok(&c) ? clip_read(s->txn, e->channel, (uint64_t)e->number, &clip) : WEIR_ECORRUPT;
+    e->number = stored_number(s, "clip");
+    if (!stored_name(s, "channel", e->channel)) {
+        return WEIR_ECORRUPT;
+    }
+    int rc = clip_read(s->txn, e->channel, (uint64_t)e->number, &clip);
     memcpy(e->user, clip.by, sizeof(e->user));
     return rc;
 }
 
-static const char clip_prefix[] = {CLIP, '\0'};
-const struct user_index recording_clips_index = USER_INDEX(CLIPS, clip_prefix, describe_clip);
+const struct user_index recording_clips_index = USER_INDEX(CLIPS, &clip_details, describe_clip);
 
 static int clip_write(const struct recording *r, const struct clip *clip)
 {
     char target[48];
-    const struct recording_actor actor = recording_actor(r->id, CLIP);
+    const struct recording_actor actor = recording_actor(r->id, &clip_details);
     const struct effect e = {r->channel, actor.name, target, clip->span.from.us / 1000,
                              clip->offset};
-    struct view_key k;
+    const struct table_key *order = KEY(clip_order, r->channel, clip->offset);
     struct bytes b;
     (void)snprintf(target, sizeof(target), "%016" PRIx64 " %" PRId64, clip->id, clip->span.to.us);
     bytes_init(&b, LIFECYCLE_VALUE_MAX);
@@ -87,10 +76,8 @@ static int clip_write(const struct recording *r, const struct clip *clip)
     recording_span_put(&b, &clip->span);
     text_put(&b, clip->by);
     text_put(&b, clip->title);
-    key_of(&k, CLIP, r->channel, (int64_t)clip->id);
-    int rc = value_put_bytes(r->txn, &k, &b);
-    key_of(&k, 'o', r->channel, clip->offset);
-    rc = rc == 0 ? value_put_number(r->txn, &k, (int64_t)clip->id) : rc;
+    int rc = view_put_bytes(r->txn, KEY(clip_details, r->channel, clip->id), &b);
+    rc = rc == 0 ? view_put_number(r->txn, order, (int64_t)clip->id) : rc;
     rc = rc == 0 ? index_clip(r->txn, r->channel, clip, true) : rc;
     return rc == 0 ? effects_create(r->txn, &e) : rc;
 }
@@ -137,16 +124,13 @@ static int round_out(struct recording *r, const Weir__ClipCreate *m, struct reco
 
 static int count_for_user(struct lifecycle_fold *f, const char *user)
 {
-    struct view_key k;
     int64_t today = f->record->append_ms / DAY_MS * (CLIPS_PER_DAY + 1), count = 0;
-    view_key_begin(&k, 'u', f->name);
-    view_key_text(&k, user);
-    int rc = value_get_number(f->txn, &k, &count);
+    int rc = view_get_number(f->txn, KEY(clip_counts, f->name, user), &count);
     count = count > today ? count : today;
     if (rc != 0 || count - today == CLIPS_PER_DAY) {
         return rc != 0 ? rc : VERDICT_RATE;
     }
-    return value_put_number(f->txn, &k, count + 1);
+    return view_put_number(f->txn, KEY(clip_counts, f->name, user), count + 1);
 }
 
 static int post_clip(struct lifecycle_fold *f, uint64_t id)
@@ -198,7 +182,7 @@ int recording_fold_clip(struct lifecycle_fold *f, const Weir__ClipCreate *m)
         return VERDICT_LIMIT;
     }
     rc = m->by[0] != '\0' ? count_for_user(f, m->by) : 0;
-    rc = rc == 0 ? recording_limits_put(f->txn, f->name, &limits) : rc;
+    rc = rc == 0 ? view_put(f->txn, KEY(recording_quotas, f->name), &limits.base) : rc;
     rc = rc == 0 ? clip_write(&r, &clip) : rc;
     rc = rc == 0 ? post_clip(f, m->id) : rc;
     return rc == 0 ? recording_save(&r) : rc;
@@ -216,7 +200,6 @@ static int on_invalid(void *data, const struct effect *e)
     const struct invalidation *v = data;
     struct recording *r = v->r;
     struct clip clip;
-    struct view_key k;
     Weir__ChannelLimits limits;
     int rc = clip_read(r->txn, r->channel, strtoull(e->target, NULL, 16), &clip);
     rc = rc == 0 ? recording_limits_get(r->txn, r->channel, &limits) : rc;
@@ -229,17 +212,15 @@ static int on_invalid(void *data, const struct effect *e)
     }
     r->n_clips--;
     limits.clip_bytes -= clip.bytes;
-    key_of(&k, CLIP, r->channel, (int64_t)clip.id);
-    rc = fold_delete(r->txn, k.data, k.len);
-    key_of(&k, 'o', r->channel, clip.offset);
-    rc = rc == 0 ? fold_delete(r->txn, k.data, k.len) : rc;
+    rc = view_delete(r->txn, KEY(clip_details, r->channel, clip.id));
+    rc = rc == 0 ? view_delete(r->txn, KEY(clip_order, r->channel, clip.offset)) : rc;
     rc = rc == 0 ? index_clip(r->txn, r->channel, &clip, false) : rc;
-    return rc == 0 ? recording_limits_put(r->txn, r->channel, &limits) : rc;
+    return rc == 0 ? view_put(r->txn, KEY(recording_quotas, r->channel), &limits.base) : rc;
 }
 
 int recording_cut_clips(struct recording *r, const struct recording_span *cut)
 {
-    const struct recording_actor actor = recording_actor(r->id, CLIP);
+    const struct recording_actor actor = recording_actor(r->id, &clip_details);
     const struct effect_range range = {r->channel, actor.name, cut->from.us / 1000,
                                        cut->to.us / 1000 - 1, 0};
     return range.to_ms < 0
@@ -256,7 +237,7 @@ int recording_fold_clip_delete(struct lifecycle_fold *f, const Weir__ClipDelete 
     if (rc != 0) {
         return rc;
     }
-    const struct recording_actor actor = recording_actor(r.id, CLIP);
+    const struct recording_actor actor = recording_actor(r.id, &clip_details);
     const int64_t ms = clip.span.from.us / 1000;
     const struct effect_range range = {f->name, actor.name, ms, ms, clip.offset};
     rc = effects_invalidate(f->txn, &range, on_invalid, &(struct invalidation){&r, NULL});
@@ -280,7 +261,7 @@ static int ends_after(void *data, const struct effect *e)
 int recording_in_clip(const struct recording *r, int64_t us)
 {
     us += RECORDING_SAME_US;
-    const struct recording_actor actor = recording_actor(r->id, CLIP);
+    const struct recording_actor actor = recording_actor(r->id, &clip_details);
     const struct effect_range range = {r->channel, actor.name, us / 1000 - TIMELINE_MS_MAX,
                                        us / 1000, 0};
     return r->n_clips == 0 ? 0 : effects_each(r->txn, &range, ends_after, &us);
@@ -308,7 +289,7 @@ static int list_one(void *data, const struct stored_key *kv)
 {
     const struct listing *l = data;
     struct clip clip;
-    int rc = kv->value_len == 8 ? clip_read(l->txn, l->channel, load_be64(kv->value), &clip)
+    int rc = kv->value_len == 8 ? clip_read(kv->txn, l->channel, load_be64(kv->value), &clip)
                                 : WEIR_ECORRUPT;
     return rc == 0 ? l->cb(l->data, &clip) : rc;
 }
@@ -323,7 +304,7 @@ static int list_effect(void *data, const struct effect *e)
 
 int recording_clips(const struct recording *r, clip_cb cb, void *data)
 {
-    const struct recording_actor actor = recording_actor(r->id, CLIP);
+    const struct recording_actor actor = recording_actor(r->id, &clip_details);
     const struct effect_range all = {r->channel, actor.name, 0, INT64_MAX, 0};
     return effects_each(r->txn, &all, list_effect, &(struct listing){r->txn, r->channel, cb, data});
 }
@@ -342,12 +323,8 @@ int clips_of_user(struct views *views, const char *user,
 int clips_before(struct views *views, const char *channel, int64_t offset, clip_cb cb, void *data)
 {
     struct listing l = {.channel = channel, .cb = cb, .data = data};
-    struct view_key k;
-    int rc = lifecycle_read_begin(views, channel, &l.txn);
-    if (rc == 0) {
-        key_of(&k, 'o', channel, offset > 0 ? offset - 1 : 0);
-        rc = fold_scan_from(l.txn, k.data, k.len - 8, k.data, k.len, true, list_one, &l);
-        views_read_end(l.txn);
-    }
-    return rc;
+    const struct view_range range = {KEY(clip_order, channel),
+                                     KEY(clip_order, channel, offset > 0 ? offset - 1 : 0),
+                                     .reverse = true};
+    return lifecycle_scan(views, range, list_one, &l);
 }

@@ -42,7 +42,7 @@ static int find_rendition(void *data, const struct stored_key *kv)
     struct file *f = data;
     struct lifecycle_rendition r;
     int rc = lifecycle_decode_rendition(kv->value, kv->value_len, &r);
-    f->rendition = kv->key[kv->key_len - 1];
+    f->rendition = (uint32_t)stored_number(kv, "rendition");
     return rc != 0 ? rc
                    : strlen(r.name) == f->word_len && memcmp(r.name, f->name, f->word_len) == 0;
 }
@@ -50,9 +50,7 @@ static int find_rendition(void *data, const struct stored_key *kv)
 static int segment_standing(const struct recording *r, struct file *f)
 {
     struct lifecycle_segment *s = NULL;
-    struct view_key k;
-    recording_key(&k, 'r', r);
-    int rc = fold_scan(r->txn, k.data, k.len, false, find_rendition, f);
+    int rc = view_scan(r->txn, KEY(broadcast_renditions, r->channel, r->id), find_rendition, f);
     if (rc != 1) {
         return rc < 0 ? rc : UNNAMED;
     }
@@ -117,8 +115,8 @@ static int visit_edited(void *data, const struct stored_key *kv)
 {
     const struct edited *w = data;
     struct recording r;
-    int rc = recording_open(w->views, (const char *)kv->key + 1,
-                            load_be64(kv->key + kv->key_len - 8), &r);
+    int rc = recording_open(w->views, stored_text(kv, "channel"),
+                            (uint64_t)stored_number(kv, "broadcast"), &r);
     recording_close(&r);
     if (rc != 0) {
         return rc == WEIR_ENOTFOUND ? 0 : rc;
@@ -129,7 +127,7 @@ static int visit_edited(void *data, const struct stored_key *kv)
 
 int recordings_edited(struct views *views, uint32_t partition, recording_name_cb cb, void *data)
 {
-    const struct view_key all = view_key_of('e', "", 0);
+    const struct view_range all = {.prefix = KEY(recording_edits)};
     struct edited w = {views, cb, data};
-    return views_scan(views, VIEW_LIFECYCLE, partition, &all, all.len, false, visit_edited, &w);
+    return views_scan_range(views, VIEW_LIFECYCLE, partition, all, visit_edited, &w);
 }

@@ -4,19 +4,9 @@
 int recording_limits_get(struct fold_txn *txn, const char *channel, Weir__ChannelLimits *ret_limits)
 {
     Weir__ChannelLimits *stored = NULL;
-    struct view_key k;
-    view_key_begin(&k, 'l', channel);
-    int rc = value_get(txn, &k, &weir__channel_limits__descriptor, &stored);
+    int rc = view_get(txn, KEY(recording_quotas, channel), &stored);
     *ret_limits = rc == 0 ? *stored : (Weir__ChannelLimits)WEIR__CHANNEL_LIMITS__INIT;
     return rc;
-}
-
-int recording_limits_put(struct fold_txn *txn, const char *channel,
-                         const Weir__ChannelLimits *limits)
-{
-    struct view_key k;
-    view_key_begin(&k, 'l', channel);
-    return value_put(txn, &k, &limits->base);
 }
 
 int recording_fold_limits(struct lifecycle_fold *f, const Weir__ChannelLimits *m)
@@ -28,7 +18,7 @@ int recording_fold_limits(struct lifecycle_fold *f, const Weir__ChannelLimits *m
     l.quota_mib = (m->which & LIMIT_QUOTA) != 0 ? m->quota_mib : l.quota_mib;
     l.no_clips = (m->which & LIMIT_CLIPS) != 0 ? m->no_clips : l.no_clips;
     l.version++;
-    return rc == 0 ? recording_limits_put(f->txn, f->name, &l) : rc;
+    return rc == 0 ? view_put(f->txn, KEY(recording_quotas, f->name), &l.base) : rc;
 }
 
 uint64_t recording_limit_bytes(const Weir__ChannelLimits *l, uint32_t site_quota_mib)
@@ -51,12 +41,8 @@ int recording_limits(struct views *views, const char *channel, Weir__ChannelLimi
 
 int recording_note_removal(struct lifecycle_fold *f, uint64_t broadcast)
 {
-    struct view_key k;
-    view_key_begin(&k, 'g', "");
-    view_key_number(&k, f->record->append_ms);
-    view_key_number(&k, (int64_t)broadcast);
-    view_key_text(&k, f->name);
-    return fold_put(f->txn, k.data, k.len, "", 0);
+    return view_set(f->txn, KEY(recording_removal_log, f->record->append_ms, broadcast, f->name),
+                    true);
 }
 
 struct removals {
@@ -67,18 +53,15 @@ struct removals {
 static int visit_removal(void *data, const struct stored_key *kv)
 {
     const struct removals *w = data;
-    struct cursor c = stored_key_rest(kv);
-    uint64_t ms = cursor_be64(&c), broadcast = cursor_be64(&c);
-    const char *channel = text_borrow(&c);
-    return cursor_ok(&c) ? w->cb(w->data, (int64_t)ms, channel, broadcast) : WEIR_ECORRUPT;
+    return w->cb(w->data, stored_number(kv, "ms"), stored_text(kv, "channel"),
+                 (uint64_t)stored_number(kv, "broadcast"));
 }
 
 int recording_removals(struct views *views, uint32_t partition, int64_t from_ms,
                        recording_removal_cb cb, void *data)
 {
     struct removals w = {cb, data};
-    struct view_key k;
-    view_key_begin(&k, 'g', "");
-    view_key_number(&k, from_ms);
-    return views_scan(views, VIEW_LIFECYCLE, partition, &k, 2, false, visit_removal, &w);
+    const struct view_range range = {.prefix = KEY(recording_removal_log),
+                                     .from = KEY(recording_removal_log, from_ms)};
+    return views_scan_range(views, VIEW_LIFECYCLE, partition, range, visit_removal, &w);
 }

@@ -1,26 +1,21 @@
-/* Pictures and chapters of a recording. A picture is be64 msn, be32 width, be32 height, u8 optional,
- * and an object. */
+/* Pictures and chapters of a recording. */
 #include "views/recording/priv.h"
 
-#define PICTURE          'p'
 #define FIRST_CHAPTER_MS 5000 /* a title that is set this early counts from the start */
 
 int recording_add_picture(struct lifecycle_fold *f, const struct lifecycle_thumbnail *t)
 {
-    const struct recording_actor actor = recording_actor(f->channel->broadcast.id, PICTURE);
+    const uint64_t id = f->channel->broadcast.id;
+    const struct recording_actor actor = recording_actor(id, &recording_pictures);
     const struct effect e = {f->name, actor.name, "", (int64_t)t->msn, f->record->offset};
-    struct view_key k;
     struct bytes b;
-    view_key_begin(&k, PICTURE, f->name);
-    view_key_number(&k, (int64_t)f->channel->broadcast.id);
-    view_key_number(&k, e.ms);
     bytes_init(&b, LIFECYCLE_VALUE_MAX);
     bytes_put_be64(&b, t->msn);
     bytes_put_be32(&b, t->width);
     bytes_put_be32(&b, t->height);
     bytes_put_u8(&b, fold_rules(f->txn) < VIEW_RULES_7);
     lifecycle_encode_object(&b, &t->object);
-    int rc = value_put_bytes(f->txn, &k, &b);
+    int rc = view_put_bytes(f->txn, KEY(recording_pictures, f->name, id, t->msn), &b);
     return rc == 0 ? effects_create(f->txn, &e) : rc;
 }
 
@@ -45,24 +40,21 @@ static int take_picture(void *data, const struct stored_key *kv)
     return rc == 0 ? 1 : rc;
 }
 
-int recording_last_picture(const struct recording *r, int64_t msn, struct lifecycle_thumbnail *ret)
+/* The last one up to `last`; NULL: the first one. */
+static int find_picture(const struct recording *r, const struct table_key *last,
+                        struct lifecycle_thumbnail *ret)
 {
-    struct view_key k;
-    recording_key(&k, PICTURE, r);
-    view_key_number(&k, msn);
+    const struct view_range range = {KEY(recording_pictures, r->channel, r->id), last,
+                                     .reverse = last != NULL};
     *ret = (struct lifecycle_thumbnail){0};
-    int rc = fold_scan_from(r->txn, k.data, k.len - 8, k.data, k.len, true, take_picture, ret);
+    int rc = view_scan_range(r->txn, range, take_picture, ret);
     ret->object.n_nodes = r->moved ? 0 : ret->object.n_nodes;
     return rc < 0 ? rc : 0;
 }
 
-static int first_picture(const struct recording *r, struct lifecycle_thumbnail *ret)
+int recording_last_picture(const struct recording *r, int64_t msn, struct lifecycle_thumbnail *ret)
 {
-    struct view_key k;
-    recording_key(&k, PICTURE, r);
-    int rc = fold_scan(r->txn, k.data, k.len, false, take_picture, ret);
-    ret->object.n_nodes = r->moved ? 0 : ret->object.n_nodes;
-    return rc < 0 ? rc : 0;
+    return find_picture(r, KEY(recording_pictures, r->channel, r->id, msn), ret);
 }
 
 int recording_picture(struct recording *r, int64_t position_ms, struct lifecycle_object *ret_object)
@@ -73,7 +65,7 @@ int recording_picture(struct recording *r, int64_t position_ms, struct lifecycle
     if (rc == 0 && !recording_is_cut(r, position_ms)) {
         rc = recording_last_picture(r, row.span.from.msn, &t);
         if (rc == 0 && t.object.size == 0) {
-            rc = first_picture(r, &t); /* after a division or a cut, it starts between two */
+            rc = find_picture(r, NULL, &t); /* after a division or a cut, it starts between two */
         }
     }
     *ret_object = t.object;
@@ -83,15 +75,12 @@ int recording_picture(struct recording *r, int64_t position_ms, struct lifecycle
 static int drop_picture(void *data, const struct effect *e)
 {
     const struct recording *r = data;
-    struct view_key k;
-    recording_key(&k, PICTURE, r);
-    view_key_number(&k, e->ms);
-    return fold_delete(r->txn, k.data, k.len);
+    return view_delete(r->txn, KEY(recording_pictures, r->channel, r->id, e->ms));
 }
 
 int recording_drop_pictures(struct recording *r, int64_t from_msn, int64_t to_msn)
 {
-    const struct recording_actor actor = recording_actor(r->id, PICTURE);
+    const struct recording_actor actor = recording_actor(r->id, &recording_pictures);
     const struct effect_range range = {r->channel, actor.name, from_msn, to_msn, 0};
     return effects_invalidate(r->txn, &range, drop_picture, r);
 }
@@ -102,19 +91,17 @@ int recording_add_chapter(struct fold_txn *txn, const char *channel, const Weir_
 {
     struct recording r = {.txn = txn, .channel = channel, .id = m->broadcast_id};
     struct recording_span whole;
-    struct view_key k;
     struct bytes b;
     int rc = recording_whole(&r, &whole);
     if (rc != 0 && rc != WEIR_ENOTFOUND) {
         return rc;
     }
     int64_t at_ms = whole.to.position_us / 1000;
-    recording_key(&k, 'm', &r);
-    view_key_number(&k, at_ms < FIRST_CHAPTER_MS ? 0 : at_ms);
+    at_ms = at_ms < FIRST_CHAPTER_MS ? 0 : at_ms;
     bytes_init(&b, LIFECYCLE_VALUE_MAX);
     text_put(&b, m->title);
     text_put(&b, m->category);
-    return value_put_bytes(txn, &k, &b);
+    return view_put_bytes(txn, KEY(recording_chapter_marks, channel, r.id, at_ms), &b);
 }
 
 struct chapters {
@@ -128,12 +115,13 @@ static int visit_chapter(void *data, const struct stored_key *kv)
     struct cursor c;
     cursor_init(&c, kv->value, kv->value_len);
     const char *title = text_borrow(&c), *category = text_borrow(&c);
-    return cursor_ok(&c) ? w->cb(w->data, stored_key_number(kv), title, category) : WEIR_ECORRUPT;
+    return cursor_ok(&c) ? w->cb(w->data, stored_number(kv, "position_ms"), title, category)
+                         : WEIR_ECORRUPT;
 }
 
 int recording_chapters(struct recording *r, recording_chapter_cb cb, void *data)
 {
-    struct view_key k;
-    recording_key(&k, 'm', r);
-    return fold_scan(r->txn, k.data, k.len, true, visit_chapter, &(struct chapters){cb, data});
+    const struct view_range all = {KEY(recording_chapter_marks, r->channel, r->id),
+                                   .reverse = true};
+    return view_scan_range(r->txn, all, visit_chapter, &(struct chapters){cb, data});
 }

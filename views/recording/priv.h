@@ -1,17 +1,5 @@
 /* Shared by the files of recordings. Folds return a verdict, or a negative error of the store.
  *
- *   'e' channel broadcast8            a recording with cuts, clips or tasks (recording.c)
- *   'p' channel broadcast8 msn8       a picture (marks.c)
- *   'm' channel broadcast8 position8  a chapter: title, category
- *   'h' channel broadcast8 piece8     an object: a piece of the export's index
- *   'j' channel broadcast8            (empty) it is in the trash
- *   'k' channel clip8                 a clip (clip.c)
- *   'o' channel offset8               be64 clip: the order of a channel's clips
- *   'u' channel user                  be64 day * (CLIPS_PER_DAY + 1) + clips on that day
- *   'l' channel                       ChannelLimits
- *   'g' NUL ms8 broadcast8 channel    (empty) a cut or a deletion
- *   'w' NUL kind8 channel broadcast8  Task
- *
  * Pictures and clips are also effects of their broadcast (views/effects.h), which cuts
  * invalidate. */
 #ifndef VIEWS_RECORDING_PRIV_H
@@ -20,6 +8,7 @@
 #include "views/effects.h"
 #include "views/lifecycle/priv.h"
 #include "views/recording/recording.h"
+#include "views/recording/tables.h"
 #include "views/text.h"
 #include "views/user_index.h"
 
@@ -32,14 +21,13 @@ int recording_of_record(struct lifecycle_fold *f, uint64_t id, struct recording 
 int recording_save(const struct recording *r);
 /* Saves it after a cut or a deletion, and asks for the erasure of its bytes. */
 int recording_removed(struct lifecycle_fold *f, struct recording *r);
-void recording_key(struct view_key *k, char kind, const struct recording *r);
-int recording_drop_keys(const struct recording *r, char kind);
 void recording_span_put(struct bytes *b, const struct recording_span *span);
 void recording_span_take(struct cursor *c, struct recording_span *ret_span);
 struct recording_actor {
     char name[18];
 };
-struct recording_actor recording_actor(uint64_t broadcast, char kind);
+/* Of a broadcast's pictures or clips. Stored. */
+struct recording_actor recording_actor(uint64_t broadcast, const struct view_table *table);
 static inline int recording_verdict(int rc)
 {
     return rc == WEIR_ENOTFOUND ? VERDICT_NOT_FOUND : rc;
@@ -97,8 +85,6 @@ int recording_apply_served(const struct recording *r, uint32_t rendition,
 int recording_fold_limits(struct lifecycle_fold *f, const Weir__ChannelLimits *m);
 int recording_limits_get(struct fold_txn *txn, const char *channel,
                          Weir__ChannelLimits *ret_limits);
-int recording_limits_put(struct fold_txn *txn, const char *channel,
-                         const Weir__ChannelLimits *limits);
 int recording_note_removal(struct lifecycle_fold *f, uint64_t broadcast);
 
 /* --- task.c --- */

@@ -9,24 +9,11 @@
 #define SPAN_BYTES 64
 enum { IN_BUCKET = 1, MOVED = 2, CONVERTED = 4 };
 
-void recording_key(struct view_key *k, char kind, const struct recording *r)
-{
-    view_key_begin(k, kind, r->channel);
-    view_key_number(k, (int64_t)r->id);
-}
-
-struct recording_actor recording_actor(uint64_t broadcast, char kind)
+struct recording_actor recording_actor(uint64_t broadcast, const struct view_table *table)
 {
     struct recording_actor a;
-    (void)snprintf(a.name, sizeof(a.name), "%016" PRIx64 "%c", broadcast, kind);
+    (void)snprintf(a.name, sizeof(a.name), "%016" PRIx64 "%c", broadcast, table->tag[0]);
     return a;
-}
-
-int recording_drop_keys(const struct recording *r, char kind)
-{
-    struct view_key k;
-    recording_key(&k, kind, r);
-    return value_delete_all(r->txn, &k);
 }
 
 void recording_span_put(struct bytes *b, const struct recording_span *span)
@@ -53,7 +40,6 @@ void recording_span_take(struct cursor *c, struct recording_span *ret_span)
 
 int recording_save(const struct recording *r)
 {
-    struct view_key k;
     struct bytes b;
     bytes_init(&b, LIFECYCLE_VALUE_MAX);
     uint8_t flags = 0;
@@ -78,14 +64,11 @@ int recording_save(const struct recording *r)
     for (unsigned i = 0; i < r->n_cuts; i++) {
         recording_span_put(&b, &r->cuts[i]);
     }
-    recording_key(&k, 'e', r);
-    return value_put_bytes(r->txn, &k, &b);
+    return view_put_bytes(r->txn, KEY(recording_edits, r->channel, r->id), &b);
 }
 
-static int decode(struct recording *r, const uint8_t *value, size_t len)
+static int decode(struct recording *r, struct cursor c)
 {
-    struct cursor c;
-    cursor_init(&c, value, len);
     uint8_t flags = cursor_u8(&c);
     r->in_bucket = (flags & IN_BUCKET) != 0;
     r->moved = (flags & MOVED) != 0;
@@ -108,18 +91,15 @@ static int decode(struct recording *r, const uint8_t *value, size_t len)
 
 int recording_load(struct fold_txn *txn, const char *channel, uint64_t id, struct recording *r)
 {
-    struct view_key k;
-    const uint8_t *value = NULL;
-    size_t len = 0;
+    struct cursor value;
     *r = (struct recording){.txn = txn, .channel = channel, .id = id};
     int rc = lifecycle_read_broadcast(txn, channel, id, &r->broadcast);
     r->deleted = rc == WEIR_ENOTFOUND;
-    recording_key(&k, 'e', r);
-    rc = rc == 0 || r->deleted ? fold_read(txn, k.data, k.len, &value, &len) : rc;
+    rc = rc == 0 || r->deleted ? view_read(txn, KEY(recording_edits, channel, id), &value) : rc;
     if (rc == WEIR_ENOTFOUND && !r->deleted) {
         return 0;
     }
-    return rc == 0 ? decode(r, value, len) : rc;
+    return rc == 0 ? decode(r, value) : rc;
 }
 
 int recording_of_record(struct lifecycle_fold *f, uint64_t id, struct recording *ret)

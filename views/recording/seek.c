@@ -15,12 +15,10 @@ struct recording_row recording_row_of(const struct lifecycle_segment *s)
 int recording_read_segment(const struct recording *r, uint32_t rendition, int64_t msn,
                            struct lifecycle_segment **ret_segment)
 {
-    struct view_key k = lifecycle_key_broadcast('s', r->channel, r->id);
     struct bytes value;
-    view_key_u8(&k, rendition);
-    view_key_number(&k, msn);
     bytes_init(&value, LIFECYCLE_VALUE_MAX);
-    int rc = fold_get(r->txn, k.data, k.len, &value);
+    int rc =
+        view_read_into(r->txn, KEY(broadcast_segments, r->channel, r->id, rendition, msn), &value);
     rc = rc == 0 ? lifecycle_decode_segment((uint64_t)msn, value.data, value.len, ret_segment) : rc;
     bytes_close(&value);
     return rc;
@@ -40,18 +38,18 @@ int recording_row(const struct recording *r, uint32_t rendition, int64_t msn,
 
 static int take_msn(void *data, const struct stored_key *kv)
 {
-    *(int64_t *)data = stored_key_number(kv);
+    *(int64_t *)data = stored_number(kv, "msn");
     return 1;
 }
 
 static int read_bounds(const struct recording *r, uint32_t rendition, struct recording_row ret[2])
 {
-    struct view_key k = lifecycle_key_broadcast('s', r->channel, r->id);
+    struct view_range all = {.prefix = KEY(broadcast_segments, r->channel, r->id, rendition)};
     int rc = 0;
-    view_key_u8(&k, rendition);
     for (unsigned i = 0; i < 2 && rc == 0; i++) {
         int64_t msn = -1;
-        rc = fold_scan(r->txn, k.data, k.len, i == 1, take_msn, &msn);
+        all.reverse = i == 1;
+        rc = view_scan_range(r->txn, all, take_msn, &msn);
         rc = rc < 0 ? rc : recording_row(r, rendition, msn, &ret[i]);
     }
     return rc;
@@ -74,10 +72,9 @@ static int row_from(const struct recording *r, uint32_t rendition, int64_t msn,
     if (rc != WEIR_ENOTFOUND || rendition == 0) {
         return rc;
     }
-    struct view_key k = lifecycle_key_broadcast('s', r->channel, r->id);
-    view_key_u8(&k, rendition);
-    view_key_number(&k, msn);
-    rc = fold_scan_from(r->txn, k.data, k.len - 8, k.data, k.len, false, take_msn, &msn);
+    const struct table_key *from = KEY(broadcast_segments, r->channel, r->id, rendition, msn);
+    const struct view_range range = {.prefix = KEY_PREFIX(from, 3), .from = from};
+    rc = view_scan_range(r->txn, range, take_msn, &msn);
     return rc < 0 ? rc : recording_row(r, rendition, msn, ret_row);
 }
 
@@ -168,10 +165,11 @@ struct sum {
 static int add_rendition(void *data, const struct stored_key *kv)
 {
     struct sum *s = data;
+    const uint32_t rendition = (uint32_t)stored_number(kv, "rendition");
     struct recording_row bounds[2], row = {0};
-    int rc = read_bounds(s->r, kv->key[kv->key_len - 1], bounds);
+    int rc = read_bounds(s->r, rendition, bounds);
     for (unsigned i = 0; i < 2 && rc == 0; i++) {
-        rc = search(s->r, kv->key[kv->key_len - 1], bounds, RECORDING_US, s->us[i], &row);
+        rc = search(s->r, rendition, bounds, RECORDING_US, s->us[i], &row);
         int64_t byte = row.span.to.us > s->us[i] ? row.span.from.byte : row.span.to.byte;
         s->bytes += i == 0 ? -byte : byte;
     }
@@ -181,9 +179,7 @@ static int add_rendition(void *data, const struct stored_key *kv)
 int recording_span_bytes(struct recording *r, const struct recording_span *span, int64_t *ret_bytes)
 {
     struct sum s = {r, {span->from.us + RECORDING_SAME_US, span->to.us + RECORDING_SAME_US}, 0};
-    struct view_key k;
-    recording_key(&k, 'r', r);
-    int rc = fold_scan(r->txn, k.data, k.len, false, add_rendition, &s);
+    int rc = view_scan(r->txn, KEY(broadcast_renditions, r->channel, r->id), add_rendition, &s);
     *ret_bytes = s.bytes;
     return rc;
 }

@@ -31,7 +31,7 @@ int recording_drop_export(struct recording *r, int64_t offset)
     Weir__Task *t = NULL;
     r->export_epoch = offset;
     r->index_bytes = r->video_bytes = 0;
-    int rc = recording_drop_keys(r, 'h');
+    int rc = view_delete_all(r->txn, KEY(recording_export_pieces, r->channel, r->id));
     rc = rc == 0 ? recording_task(r, TASK_EXPORT, &t) : rc;
     rc = rc == 0 ? task_delete(r->txn, TASK_EXPORT, t) : rc;
     rc = rc == 0 && !r->deleted && !recording_in_trash(r) ? recording_request(r, TASK_EXPORT, false)
@@ -89,7 +89,7 @@ static int restart_export(struct recording *r, Weir__Task *t)
 {
     t->index_bytes = t->video_bytes = 0;
     r->export_epoch = t->epoch;
-    int rc = recording_drop_keys(r, 'h');
+    int rc = view_delete_all(r->txn, KEY(recording_export_pieces, r->channel, r->id));
     return rc == 0 ? recording_save(r) : rc;
 }
 
@@ -104,8 +104,6 @@ static int add_piece(const struct recording *r, Weir__Task *t, const Weir__TaskS
 {
     char name[LIFECYCLE_OBJECT_MAX + 1];
     struct lifecycle_object o;
-    struct view_key k;
-    struct bytes b;
     if (m->kind != TASK_EXPORT || m->size > EXPORT_PIECE_BYTES ||
         !lifecycle_nodes_valid(m->n_nodes, m->nodes)) {
         return VERDICT_MALFORMED;
@@ -122,11 +120,8 @@ static int add_piece(const struct recording *r, Weir__Task *t, const Weir__TaskS
     }
     recording_index_name(r->id, t->epoch, m->piece, name);
     lifecycle_object_set(&o, name, m->size, m->crc32c, m->n_nodes, m->nodes);
-    recording_key(&k, 'h', r);
-    view_key_number(&k, m->piece);
-    bytes_init(&b, LIFECYCLE_VALUE_MAX);
-    lifecycle_encode_object(&b, &o);
-    return value_put_bytes(r->txn, &k, &b);
+    return lifecycle_put_object(r->txn, KEY(recording_export_pieces, r->channel, r->id, m->piece),
+                                &o);
 }
 
 static int finish(struct lifecycle_fold *f, struct recording *r, enum task_kind kind,
@@ -181,11 +176,6 @@ int recording_fold_task(struct lifecycle_fold *f, const Weir__TaskStep *m)
 
 int recording_index_piece(struct recording *r, uint32_t piece, struct lifecycle_object *ret_object)
 {
-    struct view_key k;
-    const uint8_t *value = NULL;
-    size_t len = 0;
-    recording_key(&k, 'h', r);
-    view_key_number(&k, piece);
-    int rc = fold_read(r->txn, k.data, k.len, &value, &len);
-    return rc == 0 ? lifecycle_decode_object(value, len, ret_object) : rc;
+    return lifecycle_read_object(r->txn, KEY(recording_export_pieces, r->channel, r->id, piece),
+                                 ret_object);
 }

@@ -1,7 +1,5 @@
 /* The trash. A recording in it stays stored like any other, so its replicas are repaired and backed
  * up. Only the queries for viewers omit it. */
-#include <string.h>
-
 #include "views/recording/priv.h"
 
 bool recording_in_trash(const struct recording *r)
@@ -39,7 +37,6 @@ static int stop_export(struct lifecycle_fold *f, struct recording *r)
 static int put(struct lifecycle_fold *f, struct recording *r, const Weir__BroadcastTrash *m)
 {
     struct lifecycle_trash *trash = &r->broadcast.trash;
-    struct view_key k;
     if (r->broadcast.ended_ms == 0) {
         return VERDICT_ORDER;
     }
@@ -51,8 +48,7 @@ static int put(struct lifecycle_fold *f, struct recording *r, const Weir__Broadc
                                       .until_ms = f->record->append_ms + m->keep_ms,
                                       .by_staff = m->by_staff};
     text_copy(trash->by, sizeof(trash->by), m->by);
-    recording_key(&k, 'j', r);
-    int rc = fold_put(r->txn, k.data, k.len, "", 0);
+    int rc = view_set(r->txn, KEY(recording_trash, r->channel, r->id), true);
     rc = rc == 0 ? stop_export(f, r) : rc;
     return rc == 0 ? recording_note_removal(f, r->id) : rc;
 }
@@ -66,7 +62,7 @@ static int restore(struct recording *r, const Weir__BroadcastTrash *m)
         return VERDICT_FENCED;
     }
     r->broadcast.trash = (struct lifecycle_trash){0};
-    return recording_drop_keys(r, 'j');
+    return view_delete(r->txn, KEY(recording_trash, r->channel, r->id));
 }
 
 int recording_fold_trash(struct lifecycle_fold *f, const Weir__BroadcastTrash *m)
@@ -98,11 +94,9 @@ static int visit(void *data, const struct stored_key *kv)
 {
     const struct walk *w = data;
     struct lifecycle_broadcast b;
-    struct cursor c;
-    cursor_init(&c, kv->key + 1, kv->key_len - 1);
-    const char *channel = text_borrow(&c);
-    uint64_t id = cursor_be64(&c);
-    int rc = cursor_ok(&c) ? lifecycle_read_broadcast(kv->txn, channel, id, &b) : WEIR_ECORRUPT;
+    const char *channel = stored_text(kv, "channel");
+    const uint64_t id = (uint64_t)stored_number(kv, "broadcast");
+    int rc = lifecycle_read_broadcast(kv->txn, channel, id, &b);
     return rc == 0 ? w->cb(w->data, channel, &b) : rc;
 }
 
@@ -110,31 +104,27 @@ int recordings_in_trash(struct views *views, const char *after_channel, uint64_t
                         bool only, lifecycle_listed_cb cb, void *data)
 {
     struct walk w = {.cb = cb, .data = data};
-    struct view_key from;
+    const struct table_key *after = KEY(recording_trash, after_channel, after_id);
+    struct view_range range = {KEY_PREFIX(after, only ? 1 : 0), after, .skip_from = true};
     uint32_t first = 0, end = views_partitions(views, VIEW_LIFECYCLE);
-    size_t prefix_len = 1;
     if (end == 0) {
         return WEIR_EUNAVAILABLE;
     }
-    view_key_init(&from, 'j');
     if (after_channel[0] != '\0' || only) {
         if (!name_valid(after_channel)) {
             return WEIR_EINVAL;
         }
         first = views_partition(views, VIEW_LIFECYCLE, after_channel);
-        from = lifecycle_key_broadcast('j', after_channel, after_id);
-        view_key_u8(&from, 0); /* behind that key */
     }
     if (only) {
-        end = first + 1;
-        prefix_len += strlen(after_channel) + 1;
+        return lifecycle_scan(views, range, visit, &w);
     }
     int rc = 0;
     for (uint32_t i = first; rc == 0 && i < end; i++) {
-        if (only || views_hold(views, VIEW_LIFECYCLE, i)) {
-            rc = views_scan(views, VIEW_LIFECYCLE, i, &from, prefix_len, false, visit, &w);
+        if (views_hold(views, VIEW_LIFECYCLE, i)) {
+            rc = views_scan_range(views, VIEW_LIFECYCLE, i, range, visit, &w);
         }
-        from.len = prefix_len;
+        range.from = NULL;
     }
     return rc;
 }

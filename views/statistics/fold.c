@@ -1,6 +1,5 @@
 /* Keeps the sums of a broadcast and of its months up to date. */
 #include "views/statistics/priv.h"
-#include "views/text.h"
 
 #define ERASED_MAX 4096 /* keys of one record */
 /* That one record adds time to. The last one takes the rest, which bounds a jump of the clock. */
@@ -75,21 +74,14 @@ static int adopt(struct fold_txn *txn, const char *channel, const struct lifecyc
 
 static int adopt_stored(const struct view_migration *migration, const struct stored_key *stored)
 {
-    char channel[NAME_LEN_MAX + 1];
     struct lifecycle_broadcast b;
-    struct cursor c;
     (void)migration;
-    cursor_init(&c, stored->key + 1, stored->key_len - 1);
-    text_take(&c, channel, sizeof(channel));
-    if (!cursor_ok(&c)) {
-        return WEIR_ECORRUPT;
-    }
     int rc = lifecycle_decode_broadcast(stored->value, stored->value_len, &b);
-    return rc == 0 ? adopt(stored->txn, channel, &b) : rc;
+    return rc == 0 ? adopt(stored->txn, stored_text(stored, "channel"), &b) : rc;
 }
 
-const struct view_migration statistics_migration = {MIGRATION_STATISTICS, VIEW_RULES_10, "b",
-                                                    adopt_stored};
+const struct view_migration statistics_migration = {MIGRATION_STATISTICS, VIEW_RULES_10,
+                                                    &broadcast_summaries, adopt_stored};
 
 /* The migration may not have reached this broadcast. */
 static int adopt_early(struct lifecycle_fold *f, const struct lifecycle_broadcast *b)
@@ -239,14 +231,11 @@ int statistics_fold_playback(struct lifecycle_fold *f, const Weir__BroadcastPlay
 /* The months go first: the sender repeats the record while a broadcast is left. */
 int statistics_fold_erase(struct lifecycle_fold *f, const Weir__StatisticsErase *m)
 {
-    static const char kinds[] = {STATISTICS_MONTH, STATISTICS_BROADCAST};
     unsigned left = ERASED_MAX;
-    int rc = 0;
     (void)m;
-    for (unsigned i = 0; rc == 0 && i < sizeof(kinds); i++) {
-        struct view_key k;
-        view_key_begin(&k, kinds[i], f->name);
-        rc = value_delete_some(f->txn, &k, &left);
+    int rc = view_delete_some(f->txn, KEY(statistics_by_month, f->name), &left);
+    if (rc == 0) {
+        rc = view_delete_some(f->txn, KEY(statistics_by_broadcast, f->name), &left);
     }
     return rc < 0 ? rc : VERDICT_OK;
 }

@@ -1,9 +1,5 @@
 /* Shared by the files of statistics, and the lifecycle fold that calls them.
  *
- *   'S' channel start-offset8   a broadcast: u8 version, be64 id, be64 started ms, be64 ended ms,
- *                               be64 counted ms, be32 viewers, be64 views, sums
- *   'M' channel month4          a month: u8 version, be32 broadcasts, sums
- *
  * Sums are be64 live ms, be64 watch ms, be32 most viewers. That is version 1. Sums with reports of
  * players have version 2, and continue: be64 viewing ms, be64 stalled ms, be64 starts for each
  * class, u8 qualities, and for each of these be32 lines, be64 ms. */
@@ -14,9 +10,7 @@
 #include "views/lifecycle/priv.h"
 #include "views/migrate.h"
 #include "views/statistics/statistics.h"
-
-#define STATISTICS_BROADCAST 'S'
-#define STATISTICS_MONTH     'M'
+#include "views/statistics/tables.h"
 
 /* --- fold.c: 0, or an error of the store. The hooks do nothing below rules level 10 --- */
 /* Each runs after its record is accepted and stored; the last one before the keys are deleted. */

@@ -11,10 +11,7 @@ static int walk_one(void *data, const struct stored_key *kv)
 {
     const struct walk *w = data;
     struct statistics_broadcast s;
-    if (kv->key_len < 8) {
-        return WEIR_ECORRUPT;
-    }
-    int rc = statistics_broadcast_decode(stored_key_number(kv), kv->value, kv->value_len, &s);
+    int rc = statistics_broadcast_decode(stored_number(kv, "offset"), kv->value, kv->value_len, &s);
     if (rc != 0) {
         return rc;
     }
@@ -28,19 +25,10 @@ int statistics_broadcasts(struct views *views, const char *channel, int64_t star
                           statistics_broadcast_cb cb, void *data)
 {
     struct walk w = {lifecycle_live(views, channel), cb, data};
-    struct fold_txn *txn = NULL;
-    if (start_offset <= 0) {
-        return 0;
-    }
-    int rc = lifecycle_read_begin(views, channel, &txn);
-    if (rc != 0) {
-        return rc;
-    }
-    const struct view_key from =
-        lifecycle_key_broadcast(STATISTICS_BROADCAST, channel, (uint64_t)start_offset - 1);
-    rc = fold_scan_from(txn, from.data, from.len - 8, from.data, from.len, true, walk_one, &w);
-    views_read_end(txn);
-    return rc;
+    const struct view_range range = {
+        KEY(statistics_by_broadcast, channel),
+        KEY(statistics_by_broadcast, channel, (uint64_t)start_offset - 1), .reverse = true};
+    return start_offset > 0 ? lifecycle_scan(views, range, walk_one, &w) : 0;
 }
 
 static int add_running(struct fold_txn *txn, const struct lifecycle_channel *live, uint32_t month,

@@ -125,19 +125,14 @@ int statistics_broadcast_decode(int64_t start_offset, const uint8_t *value, size
 int statistics_broadcast_get(struct fold_txn *txn, const char *channel, int64_t start_offset,
                              struct statistics_broadcast *ret)
 {
-    const struct view_key k =
-        lifecycle_key_broadcast(STATISTICS_BROADCAST, channel, (uint64_t)start_offset);
-    const uint8_t *value = NULL;
-    size_t len = 0;
-    int rc = fold_read(txn, k.data, k.len, &value, &len);
-    return rc == 0 ? statistics_broadcast_decode(start_offset, value, len, ret) : rc;
+    struct cursor value;
+    int rc = view_read(txn, KEY(statistics_by_broadcast, channel, start_offset), &value);
+    return rc == 0 ? statistics_broadcast_decode(start_offset, value.data, value.len, ret) : rc;
 }
 
 int statistics_broadcast_put(struct fold_txn *txn, const char *channel,
                              const struct statistics_broadcast *s)
 {
-    const struct view_key k =
-        lifecycle_key_broadcast(STATISTICS_BROADCAST, channel, (uint64_t)s->start_offset);
     struct bytes b;
     bytes_init(&b, VALUE_MAX);
     bytes_put_u8(&b, version_of(&s->sums));
@@ -148,32 +143,20 @@ int statistics_broadcast_put(struct fold_txn *txn, const char *channel,
     bytes_put_be32(&b, s->viewers);
     bytes_put_be64(&b, s->views);
     put_sums(&b, &s->sums);
-    return value_put_bytes(txn, &k, &b);
+    return view_put_bytes(txn, KEY(statistics_by_broadcast, channel, s->start_offset), &b);
 }
 
 /* --- Months --- */
 
-static struct view_key month_key(const char *channel, uint32_t month)
-{
-    struct view_key k;
-    view_key_begin(&k, STATISTICS_MONTH, channel);
-    view_key_u32(&k, month);
-    return k;
-}
-
 int statistics_month_get(struct fold_txn *txn, const char *channel, uint32_t month,
                          struct statistics_month *ret)
 {
-    const struct view_key k = month_key(channel, month);
-    const uint8_t *value = NULL;
-    size_t len = 0;
     struct cursor c;
     *ret = (struct statistics_month){0};
-    int rc = fold_read(txn, k.data, k.len, &value, &len);
+    int rc = view_read(txn, KEY(statistics_by_month, channel, month), &c);
     if (rc != 0) {
         return rc == WEIR_ENOTFOUND ? 0 : rc;
     }
-    cursor_init(&c, value, len);
     const uint8_t version = cursor_u8(&c);
     ret->broadcasts = cursor_be32(&c);
     return take_sums(&c, version, &ret->sums);
@@ -182,7 +165,6 @@ int statistics_month_get(struct fold_txn *txn, const char *channel, uint32_t mon
 int statistics_month_add(struct fold_txn *txn, const char *channel, uint32_t month,
                          const struct statistics_month *more)
 {
-    const struct view_key k = month_key(channel, month);
     struct statistics_month m;
     struct bytes b;
     int rc = statistics_month_get(txn, channel, month, &m);
@@ -199,5 +181,5 @@ int statistics_month_add(struct fold_txn *txn, const char *channel, uint32_t mon
     bytes_put_u8(&b, version_of(&m.sums));
     bytes_put_be32(&b, m.broadcasts + more->broadcasts);
     put_sums(&b, &m.sums);
-    return value_put_bytes(txn, &k, &b);
+    return view_put_bytes(txn, KEY(statistics_by_month, channel, month), &b);
 }

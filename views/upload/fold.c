@@ -7,32 +7,20 @@
 /* Also ends any claim of its task: a piece overtakes an expiry that is under way. */
 static int save(struct lifecycle_fold *f, Weir__Upload *u)
 {
-    const struct view_key k = lifecycle_key_broadcast('O', f->name, u->created->id);
     Weir__Task task = WEIR__TASK__INIT;
     u->expires_ms = u->state == UPLOAD_CONVERTING ? 0 : f->record->append_ms + u->created->keep_ms;
     task.channel = message_text(f->name);
     task.broadcast_id = u->created->id;
     task.due_ms = u->expires_ms;
-    int rc = value_put(f->txn, &k, &u->base);
+    int rc = view_put(f->txn, KEY(upload_states, f->name, u->created->id), &u->base);
     return rc == 0 ? task_put(f->txn, TASK_UPLOAD, &task) : rc;
-}
-
-static int drop_pieces(struct lifecycle_fold *f, uint64_t id)
-{
-    const struct view_key k = lifecycle_key_broadcast('P', f->name, id);
-    return value_delete_all(f->txn, &k);
 }
 
 int upload_forget(struct lifecycle_fold *f, uint64_t id)
 {
-    const struct view_key k = lifecycle_key_broadcast('O', f->name, id);
     const Weir__Task task = {.channel = message_text(f->name), .broadcast_id = id};
-    int rc = drop_pieces(f, id);
-    if (rc != 0) {
-        return rc;
-    }
-    rc = task_delete(f->txn, TASK_UPLOAD, &task);
-    return rc == 0 ? fold_delete(f->txn, k.data, k.len) : rc;
+    int rc = task_delete(f->txn, TASK_UPLOAD, &task);
+    return rc == 0 ? view_delete(f->txn, KEY(upload_states, f->name, id)) : rc;
 }
 
 static int load(struct lifecycle_fold *f, uint64_t id, Weir__Upload **ret_upload)
@@ -80,9 +68,9 @@ static int add_broadcast(struct lifecycle_fold *f, uint64_t id)
                                           .since_ms = f->record->append_ms,
                                           .start_offset = f->record->offset,
                                           .reason = LIFECYCLE_REASON_UPLOAD};
-    const struct view_key k = lifecycle_key_broadcast('n', f->name, (uint64_t)b.start_offset);
+    const struct table_key *order = KEY(broadcast_order, f->name, b.start_offset);
     int rc = lifecycle_put_broadcast(f->txn, f->name, &b);
-    return rc == 0 ? value_put_number(f->txn, &k, (int64_t)id) : rc;
+    return rc == 0 ? view_put_number(f->txn, order, (int64_t)id) : rc;
 }
 
 int upload_fold_create(struct lifecycle_fold *f, const Weir__UploadCreate *m)
@@ -103,16 +91,11 @@ int upload_fold_create(struct lifecycle_fold *f, const Weir__UploadCreate *m)
 
 static int add_piece(struct lifecycle_fold *f, const Weir__UploadPiece *m)
 {
-    struct view_key k = lifecycle_key_broadcast('P', f->name, m->id);
     char name[LIFECYCLE_OBJECT_MAX + 1];
     struct lifecycle_object object;
-    struct bytes b;
     upload_piece_name(m, name);
     lifecycle_object_set(&object, name, m->size, m->crc32c, m->n_nodes, m->nodes);
-    view_key_number(&k, (int64_t)m->offset);
-    bytes_init(&b, LIFECYCLE_VALUE_MAX);
-    lifecycle_encode_object(&b, &object);
-    return value_put_bytes(f->txn, &k, &b);
+    return lifecycle_put_object(f->txn, KEY(upload_pieces, f->name, m->id, m->offset), &object);
 }
 
 int upload_fold_piece(struct lifecycle_fold *f, const Weir__UploadPiece *m)
@@ -205,7 +188,7 @@ static int finish(struct lifecycle_fold *f, Weir__Upload *u)
         return rc;
     }
     u->state = UPLOAD_DONE;
-    rc = drop_pieces(f, u->created->id);
+    rc = view_delete_all(f->txn, KEY(upload_pieces, f->name, u->created->id));
     return rc == 0 ? save(f, u) : rc;
 }
 
@@ -235,10 +218,9 @@ static int discard(struct lifecycle_fold *f, const Weir__Upload *u)
 
 static int count_crash(struct lifecycle_fold *f, Weir__Upload *u)
 {
-    const struct view_key k = lifecycle_key_broadcast('O', f->name, u->created->id);
     f->outcome->is_of_people = true;
     u->crashes++;
-    return value_put(f->txn, &k, &u->base);
+    return view_put(f->txn, KEY(upload_states, f->name, u->created->id), &u->base);
 }
 
 static int refuse(struct lifecycle_fold *f, Weir__Upload *u, const Weir__UploadEnd *m)

@@ -1,18 +1,16 @@
-/* The fold of uploads. Functions return a verdict, or a negative error of the store.
- *
- *   'O' channel id8           Upload
- *   'P' channel id8 offset8   an object: a piece of its file */
+/* The fold of uploads. Functions return a verdict, or a negative error of the store. */
 #ifndef VIEWS_UPLOAD_PRIV_H
 #define VIEWS_UPLOAD_PRIV_H
 
 #include "views/recording/priv.h"
+#include "views/upload/tables.h"
 #include "views/upload/upload.h"
 
 int upload_fold_create(struct lifecycle_fold *f, const Weir__UploadCreate *m);
 int upload_fold_piece(struct lifecycle_fold *f, const Weir__UploadPiece *m);
 int upload_fold_media(struct lifecycle_fold *f, const Weir__UploadMedia *m);
 int upload_fold_end(struct lifecycle_fold *f, const Weir__UploadEnd *m);
-/* Deletes its keys and its task, but not its broadcast. */
+/* Deletes its state and its task, but not its broadcast and its pieces. */
 int upload_forget(struct lifecycle_fold *f, uint64_t id);
 
 /* --- query.c --- */

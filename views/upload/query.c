@@ -7,14 +7,13 @@
 
 int upload_load(struct fold_txn *txn, const char *channel, uint64_t id, Weir__Upload **ret_upload)
 {
-    const struct view_key k = lifecycle_key_broadcast('O', channel, id);
-    int rc = value_get(txn, &k, &weir__upload__descriptor, ret_upload);
+    int rc = view_get(txn, KEY(upload_states, channel, id), ret_upload);
     return rc == 0 && (*ret_upload)->created == NULL ? WEIR_ENOTFOUND : rc;
 }
 
 static int unpack(const struct stored_key *kv, Weir__Upload **ret_upload)
 {
-    int rc = value_unpack(kv->txn, kv->value, kv->value_len, &weir__upload__descriptor, ret_upload);
+    int rc = stored_message(kv, ret_upload);
     return rc == 0 && (*ret_upload)->created == NULL ? WEIR_ECORRUPT : rc;
 }
 
@@ -71,7 +70,7 @@ struct walk {
 static int visit(void *data, const struct stored_key *kv)
 {
     const struct walk *w = data;
-    const char *channel = (const char *)kv->key + 1;
+    const char *channel = stored_text(kv, "channel");
     Weir__Upload *u = NULL;
     struct upload upload;
     int rc = unpack(kv, &u);
@@ -87,24 +86,15 @@ static int visit(void *data, const struct stored_key *kv)
 
 int uploads_each(struct views *views, const char *channel, upload_cb cb, void *data)
 {
-    struct walk w = {.each = cb, .data = data};
-    struct fold_txn *txn = NULL;
-    struct view_key k;
-    int rc = lifecycle_read_begin(views, channel, &txn);
-    if (rc != 0) {
-        return rc;
-    }
-    view_key_begin(&k, 'O', channel);
-    rc = fold_scan(txn, k.data, k.len, false, visit, &w);
-    views_read_end(txn);
-    return rc;
+    const struct view_range all = {.prefix = KEY(upload_states, channel)};
+    return lifecycle_scan(views, all, visit, &(struct walk){.each = cb, .data = data});
 }
 
 int uploads_unfinished(struct views *views, uint32_t partition, recording_name_cb cb, void *data)
 {
-    const struct view_key all = view_key_of('O', "", 0);
+    const struct view_range all = {.prefix = KEY(upload_states)};
     struct walk w = {.unfinished = cb, .data = data};
-    return views_scan(views, VIEW_LIFECYCLE, partition, &all, all.len, false, visit, &w);
+    return views_scan_range(views, VIEW_LIFECYCLE, partition, all, visit, &w);
 }
 
 /* --- Pieces --- */
@@ -119,7 +109,7 @@ void upload_piece_name(const Weir__UploadPiece *piece, char ret_name[LIFECYCLE_O
 static int take_piece(void *data, const struct stored_key *kv)
 {
     struct upload_piece *piece = data;
-    piece->offset = (uint64_t)stored_key_number(kv);
+    piece->offset = (uint64_t)stored_number(kv, "offset");
     int rc = lifecycle_decode_object(kv->value, kv->value_len, &piece->object);
     return rc == 0 ? 1 : rc;
 }
@@ -127,12 +117,10 @@ static int take_piece(void *data, const struct stored_key *kv)
 int upload_piece_at(struct views *views, const char *channel, uint64_t id, uint64_t offset,
                     struct upload_piece *ret_piece)
 {
-    struct view_key k = lifecycle_key_broadcast('P', channel, id);
+    const struct table_key *from = KEY(upload_pieces, channel, id, offset);
+    const struct view_range range = {KEY_PREFIX(from, 2), from, .reverse = true};
     struct upload_piece piece = {0};
-    size_t prefix_len = k.len;
-    view_key_number(&k, (int64_t)offset);
-    int rc = views_scan(views, VIEW_LIFECYCLE, views_partition(views, VIEW_LIFECYCLE, channel), &k,
-                        prefix_len, true, take_piece, &piece);
+    int rc = lifecycle_scan(views, range, take_piece, &piece);
     if (rc < 0) {
         return rc;
     }
@@ -145,11 +133,10 @@ int upload_piece_at(struct views *views, const char *channel, uint64_t id, uint6
 
 int upload_piece_has_lost(const struct recording *r, const char *file, int64_t offset)
 {
-    struct view_key k = lifecycle_key_broadcast('P', r->channel, r->id);
+    const struct table_key *from = KEY(upload_pieces, r->channel, r->id, offset);
+    const struct view_range range = {KEY_PREFIX(from, 2), from, .reverse = true};
     struct upload_piece winner = {0};
-    size_t prefix_len = k.len;
-    view_key_number(&k, offset);
-    int rc = fold_scan_from(r->txn, k.data, prefix_len, k.data, k.len, true, take_piece, &winner);
+    int rc = view_scan_range(r->txn, range, take_piece, &winner);
     if (rc < 0) {
         return rc;
     }
@@ -174,9 +161,7 @@ static int count_open(void *data, const struct stored_key *kv)
 
 int upload_count_open(struct fold_txn *txn, const char *channel, struct upload_room *room)
 {
-    struct view_key k;
-    view_key_begin(&k, 'O', channel);
-    return fold_scan(txn, k.data, k.len, false, count_open, room);
+    return view_scan(txn, KEY(upload_states, channel), count_open, room);
 }
 
 static int subtract_recording(void *data, const struct stored_key *kv)
@@ -184,8 +169,8 @@ static int subtract_recording(void *data, const struct stored_key *kv)
     struct upload_room *room = data;
     struct recording r;
     int64_t bytes = 0;
-    int rc =
-        recording_load(kv->txn, (const char *)kv->key + 1, (uint64_t)stored_key_number(kv), &r);
+    int rc = recording_load(kv->txn, stored_text(kv, "channel"),
+                            (uint64_t)stored_number(kv, "broadcast"), &r);
     if (rc == 0 && !recording_in_trash(&r) && !lifecycle_is_unfinished_upload(&r.broadcast) &&
         r.broadcast.origin != ORIGIN_RERUN) {
         rc = recording_bytes(&r, &bytes);
@@ -198,7 +183,6 @@ static int measure(struct fold_txn *txn, const char *channel, uint32_t site_quot
                    struct upload_room *room)
 {
     Weir__ChannelLimits limits;
-    struct view_key k;
     int rc = recording_limits_get(txn, channel, &limits);
     if (rc != 0) {
         return rc;
@@ -208,8 +192,7 @@ static int measure(struct fold_txn *txn, const char *channel, uint32_t site_quot
         room->bytes = UINT64_MAX;
         return 0;
     }
-    view_key_begin(&k, 'b', channel);
-    return fold_scan(txn, k.data, k.len, false, subtract_recording, room);
+    return view_scan(txn, KEY(broadcast_summaries, channel), subtract_recording, room);
 }
 
 int upload_room(struct views *views, const char *channel, uint32_t site_quota_mib,

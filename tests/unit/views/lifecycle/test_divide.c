@@ -300,15 +300,14 @@ static int compare_value(void *golden, const struct stored_key *kv)
     return 1;
 }
 
-static void expect_golden(const char *path, const struct view_key *keys, unsigned n)
+static void expect_golden(const char *path, const struct table_key *const *keys, unsigned n)
 {
     struct fold_txn *txn = NULL;
     FILE *golden = fopen(path, "re");
     assert_non_null(golden);
     assert_int_equal(lifecycle_read_begin(feed.views, FEED_CHANNEL, &txn), 0);
     for (unsigned i = 0; i < n; i++) {
-        assert_int_equal(fold_scan(txn, keys[i].data, keys[i].len, false, compare_value, golden),
-                         1);
+        assert_int_equal(view_scan(txn, keys[i], compare_value, golden), 1);
     }
     views_read_end(txn);
     assert_int_equal(fclose(golden), 0);
@@ -316,10 +315,10 @@ static void expect_golden(const char *path, const struct view_key *keys, unsigne
 
 static void stored_values__equal_the_golden_file(void **state)
 {
-    struct view_key keys[3] = {lifecycle_key_channel(FEED_CHANNEL),
-                               lifecycle_key_broadcast('b', FEED_CHANNEL, SECOND)};
+    const struct table_key *keys[] = {KEY(broadcast_sessions, FEED_CHANNEL),
+                                      KEY(broadcast_summaries, FEED_CHANNEL, (uint64_t)SECOND),
+                                      KEY(broadcast_tails, FEED_CHANNEL)};
     (void)state;
-    view_key_begin(&keys[2], 't', FEED_CHANNEL);
     continue_as(SECOND, 3, 1);
     expect_golden(GOLDEN, keys, 3);
 }
@@ -383,8 +382,8 @@ static void rerun__is_live_video_until_all_nodes_know_it(void **state)
 
 static void rerun__is_stored_as_in_the_golden_file(void **state)
 {
-    const struct view_key keys[2] = {lifecycle_key_channel(FEED_CHANNEL),
-                                     lifecycle_key_broadcast('b', FEED_CHANNEL, SECOND)};
+    const struct table_key *keys[] = {KEY(broadcast_sessions, FEED_CHANNEL),
+                                      KEY(broadcast_summaries, FEED_CHANNEL, (uint64_t)SECOND)};
     (void)state;
     feed_rules(&feed, VIEW_RULES_14);
     assert_int_equal(claim_as(ORIGIN_RERUN, SECOND), VERDICT_OK);

@@ -9,6 +9,8 @@
 #include <cmocka.h>
 
 #include "lifecycle_feed.h"
+#include "views/lifecycle/tables.h"
+#include "views/recording/stored.h"
 
 #define MET_MAX 64
 
@@ -155,6 +157,61 @@ static void walk__returns_the_crc_of_the_record(void **state)
     assert_false(again.object.has_crc);
 }
 
+static int ignore_recording(void *data, const struct recording *r)
+{
+    (void)data;
+    (void)r;
+    return 0;
+}
+
+/* A backup may continue at a node of another version. */
+static void place__has_the_released_bytes(void **state)
+{
+    static const char second_segment[] = "sdemo\0\0\0\0\0\0\0\x0a\xbc\0\0\0\0\0\0\0\0\1";
+    static const char recording[] = "ddemo\0\0\0\0\0\0\0\x0a\xbc\xff\xff";
+    struct met m = {0};
+    struct lifecycle_place place = {0};
+    (void)state;
+    feed_all();
+    assert_int_equal(
+        lifecycle_walk_whole(feed.views, FEED_CHANNEL, FEED_BROADCAST, &place, 6, visit, &m), 1);
+    assert_int_equal(place.kind, 4);
+    assert_int_equal(place.key_len, sizeof(second_segment) - 1);
+    assert_memory_equal(place.key, second_segment, place.key_len);
+    place = (struct lifecycle_place){0};
+    assert_int_equal(recordings_stored_in(feed.views, &place, 1, ignore_recording, NULL), 0);
+    assert_int_equal(place.key_len, 64);
+    assert_memory_equal(place.key, recording, sizeof(recording) - 1);
+}
+
+static void place__with_any_bytes_ends_the_walk(void **state)
+{
+    (void)state;
+    feed_all();
+    for (unsigned byte = 0; byte <= UINT8_MAX; byte++) {
+        struct met m = {0};
+        struct lifecycle_place place = {.kind = byte % 8, .key_len = byte % 65};
+        memset(place.key, (int)byte, sizeof(place.key));
+        assert_int_equal(lifecycle_walk(feed.views, &place, 20, visit, &m), 0);
+    }
+}
+
+static void tables__with_media_keep_their_order_without_gaps(void **state)
+{
+    char tags[16] = "";
+    size_t n = 0;
+    (void)state;
+    for (const struct view_table *const *table = lifecycle_tables; *table != NULL; table++) {
+        if ((*table)->media.format != FILES_NONE) {
+            assert_true((*table)->media.walk_order < sizeof(tags) - 1);
+            tags[(*table)->media.walk_order] = (*table)->tag[0];
+            n++;
+        }
+    }
+    assert_int_equal(strlen(tags), n);
+    assert_memory_equal(tags, "bdhpsP", 6);
+}
+
 #define TEST(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
 int main(void)
 {
@@ -165,6 +222,9 @@ int main(void)
         TEST(walk__stops_before_a_refused_object),
         TEST(walk__from_a_letter_visits_later_channels),
         TEST(walk__returns_the_crc_of_the_record),
+        TEST(place__has_the_released_bytes),
+        TEST(place__with_any_bytes_ends_the_walk),
+        cmocka_unit_test(tables__with_media_keep_their_order_without_gaps),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,0 +1,108 @@
+#include "views/lifecycle/tables.h"
+
+#include "proto/lifecycle.pb-c.h"
+#include "views/captions/tables.h"
+#include "views/effects.h"
+#include "views/follows/tables.h"
+#include "views/lifecycle/priv.h"
+#include "views/limits/tables.h"
+#include "views/recording/tables.h"
+#include "views/statistics/tables.h"
+#include "views/upload/tables.h"
+
+TABLE(broadcast_sessions, "c", "A live channel's session and worker.",
+      .key = {PART("channel", TAIL)}, .value = AS_CUSTOM("see lifecycle_put_channel"),
+      .with_channel = ERASED_BY("broadcast_end"));
+
+TABLE(broadcast_summaries, "b", "A broadcast's times, thumbnail, origin and state in the trash.",
+      .key = {CHANNEL_PART, BROADCAST_PART}, .value = AS_CUSTOM("see lifecycle_put_broadcast"),
+      .with_user = EXPIRES("when the broadcast leaves the trash"),
+      .with_channel = ERASED_BY("broadcast_delete"), .exported_as = "broadcasts",
+      .with_broadcast = DELETED(AT_ONCE), .media = {FILES_THUMBNAIL, FILES_MOVABLE, 0});
+
+TABLE(broadcast_order, "n", "An index of a channel's broadcasts by their start.",
+      .key = {CHANNEL_PART, PART("offset", U64)}, .value = AS_NUMBER("the broadcast"),
+      .with_channel = ERASED_BY("broadcast_delete"), .with_broadcast = DELETED(BY_SUBJECT));
+
+TABLE(broadcast_infos, "i", "A broadcast's title, category and viewers over time.",
+      .key = {CHANNEL_PART, BROADCAST_PART},
+      .value = AS_CUSTOM("u8 2, be32 peak viewers, be64 views, title, category, be32 ms per step, "
+                         "be32 viewers now, be32 steps, a varint with the peak of each step"),
+      .with_channel = ERASED_BY("broadcast_delete"), .with_broadcast = DELETED_IN_STEPS(AT_ONCE));
+
+TABLE(broadcast_renditions, "r", "A rendition, as it was last started.",
+      .key = {CHANNEL_PART, BROADCAST_PART, PART("rendition", U8)},
+      .value = AS_CUSTOM("see lifecycle_put_rendition"),
+      .with_channel = ERASED_BY("broadcast_delete"),
+      .with_broadcast = DELETED_IN_STEPS(AFTER_CLIPS));
+
+TABLE(broadcast_inits, "d", "An init segment of a rendition.",
+      .key = {CHANNEL_PART, BROADCAST_PART, PART("rendition", U8), PART("init", U32)},
+      .value = AS_CUSTOM("see lifecycle_encode_object"),
+      .with_channel = ERASED_BY("broadcast_delete"),
+      .with_broadcast = DELETED_IN_STEPS(AFTER_CLIPS), .media = {FILES_OBJECT, FILES_MOVABLE, 1});
+
+TABLE(broadcast_segments, "s", "A segment with its parts.",
+      .key = {CHANNEL_PART, BROADCAST_PART, PART("rendition", U8), PART("msn", U64)},
+      .value = AS_CUSTOM("see lifecycle_encode_segment"),
+      .with_channel = ERASED_BY("broadcast_delete"),
+      .with_broadcast = DELETED_IN_STEPS(AFTER_CLIPS), .media = {FILES_SEGMENT, FILES_MOVABLE, 4});
+
+TABLE(broadcast_tails, "t", "A copy of a live stream's segment from before its last division.",
+      .key = {CHANNEL_PART, PART("rendition", U8), PART("msn", U64)},
+      .value = AS_CUSTOM("be64 broadcast, a segment"), .with_channel = ERASED_BY("broadcast_end"));
+
+TABLE(broadcast_deletions, "x", "A deleted broadcast.", .key = {BROADCAST_PART},
+      .value = AS_CUSTOM("u8 1, u8 entries are left, channel"),
+      .with_channel = KEPT("nodes that were down must still erase its files"),
+      .with_broadcast = DELETED(NEVER), .channel_of = lifecycle_channel_of_deletion);
+
+TABLE(lifecycle_tasks, "w\0", "A task; for some kinds, its channel is a user or a fixed word.",
+      .key = {PART("kind", U64), CHANNEL_PART, PART("id", U64)}, .value = AS_MESSAGE(task),
+      .is_secret = true, .with_user = EXPIRES("when the task is done"),
+      .with_channel = EXPIRES("when the task is done"));
+
+const struct view_table *const lifecycle_tables[] = {
+    &broadcast_sessions,
+    &broadcast_summaries,
+    &broadcast_order,
+    &broadcast_infos,
+    &broadcast_renditions,
+    &broadcast_inits,
+    &broadcast_segments,
+    &broadcast_tails,
+    &broadcast_deletions,
+    &lifecycle_tasks,
+    &recording_edits,
+    &recording_pictures,
+    &recording_chapter_marks,
+    &recording_export_pieces,
+    &recording_trash,
+    &recording_quotas,
+    &recording_removal_log,
+    &clip_details,
+    &clip_order,
+    &clip_counts,
+    &caption_tracks,
+    &caption_cues,
+    &caption_pieces,
+    &caption_streams,
+    &caption_live_cues,
+    &statistics_by_broadcast,
+    &statistics_by_month,
+    &follows_by_user,
+    &follows_ended_by_user,
+    &follows_user_totals,
+    &follows_deliveries,
+    &follows_by_channel,
+    &follows_ended_by_channel,
+    &follows_channel_totals,
+    &follows_by_time,
+    &follows_sweeps,
+    &upload_states,
+    &upload_pieces,
+    &lifecycle_reservations,
+    &lifecycle_reservation_ends,
+    &effect_actors,
+    NULL,
+};

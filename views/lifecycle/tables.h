@@ -1,0 +1,13 @@
+/* The tables of broadcasts and tasks. */
+#ifndef VIEWS_LIFECYCLE_TABLES_H
+#define VIEWS_LIFECYCLE_TABLES_H
+
+#include "views/schema/table.h"
+
+extern const struct view_table broadcast_sessions, broadcast_summaries, broadcast_order,
+    broadcast_infos, broadcast_renditions, broadcast_inits, broadcast_segments, broadcast_tails,
+    broadcast_deletions, lifecycle_tasks;
+/* All tables of the view, as view_ops.tables. */
+extern const struct view_table *const lifecycle_tables[];
+
+#endif

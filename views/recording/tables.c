@@ -1,0 +1,52 @@
+#include "views/recording/tables.h"
+
+#include "proto/lifecycle.pb-c.h"
+#include "views/views.h"
+
+TABLE(recording_edits, "e", "A recording's cuts, number of clips, export and storage.",
+      .key = {CHANNEL_PART, BROADCAST_PART}, .value = AS_CUSTOM("see recording_save"),
+      .with_channel = KEPT("it tells the nodes and the bucket which files to erase"),
+      .with_broadcast = DELETED(NEVER));
+
+TABLE(recording_pictures, "p", "A preview picture.",
+      .key = {CHANNEL_PART, BROADCAST_PART, PART("msn", U64)},
+      .value = AS_CUSTOM("be64 msn, be32 width, be32 height, u8 optional, an object"),
+      .with_channel = ERASED_BY("broadcast_delete"), .with_broadcast = DELETED(BY_SUBJECT),
+      .media = {FILES_PICTURE, FILES_MOVABLE, 3});
+
+TABLE(recording_chapter_marks, "m", "The start of a chapter.",
+      .key = {CHANNEL_PART, BROADCAST_PART, PART("position_ms", U64)},
+      .value = AS_CUSTOM("title, category"), .with_channel = ERASED_BY("broadcast_delete"),
+      .with_broadcast = DELETED(AT_ONCE));
+
+TABLE(recording_export_pieces, "h", "A piece of an export's index.",
+      .key = {CHANNEL_PART, BROADCAST_PART, PART("piece", U64)},
+      .value = AS_CUSTOM("see lifecycle_encode_object"),
+      .with_channel = ERASED_BY("broadcast_delete"), .with_broadcast = DELETED(AT_ONCE),
+      .media = {FILES_OBJECT, FILES_ON_DISKS, 2});
+
+TABLE(recording_trash, "j", "An index of the recordings in the trash.",
+      .key = {CHANNEL_PART, BROADCAST_PART}, .with_channel = ERASED_BY("broadcast_delete"),
+      .exported_as = "trash", .with_broadcast = DELETED(AT_ONCE));
+
+TABLE(recording_quotas, "l", "A channel's retention limits, and the size of its clips.",
+      .key = {CHANNEL_PART}, .value = AS_MESSAGE(channel_limits),
+      .with_channel = ERASED_FROM(VIEW_RULES_15));
+
+TABLE(recording_removal_log, "g\0", "A cut or a deletion, by its time.",
+      .key = {PART("ms", U64), BROADCAST_PART, CHANNEL_PART},
+      .with_channel = KEPT("caches must learn which video to drop"),
+      .with_broadcast = DELETED(NEVER));
+
+TABLE(clip_details, "k", "A clip.", .key = {CHANNEL_PART, ID_PART("clip")},
+      .value = AS_CUSTOM("be64 broadcast, offset, created ms and bytes; a span, user, title"),
+      .with_user = ERASED_BY("clip_delete"), .with_channel = ERASED_BY("clip_delete"),
+      .exported_as = "clips", .with_broadcast = DELETED(NEVER));
+
+TABLE(clip_order, "o", "An index of a channel's clips by their creation.",
+      .key = {CHANNEL_PART, PART("offset", U64)}, .value = AS_NUMBER("the clip"),
+      .with_channel = ERASED_BY("clip_delete"));
+
+TABLE(clip_counts, "u", "How many clips a user has made in a channel on one day.",
+      .key = {CHANNEL_PART, USER_PART}, .value = AS_NUMBER("day * (CLIPS_PER_DAY + 1) + clips"),
+      .with_user = ERASED_FROM(VIEW_RULES_15), .with_channel = ERASED_FROM(VIEW_RULES_15));

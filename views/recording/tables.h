@@ -1,0 +1,11 @@
+/* The tables of recordings and clips. */
+#ifndef VIEWS_RECORDING_TABLES_H
+#define VIEWS_RECORDING_TABLES_H
+
+#include "views/schema/table.h"
+
+extern const struct view_table recording_edits, recording_pictures, recording_chapter_marks,
+    recording_export_pieces, recording_trash, recording_quotas, recording_removal_log, clip_details,
+    clip_order, clip_counts;
+
+#endif

@@ -1,0 +1,12 @@
+#include "views/upload/tables.h"
+
+#include "proto/lifecycle.pb-c.h"
+
+TABLE(upload_states, "O", "An upload and its progress.", .key = {CHANNEL_PART, BROADCAST_PART},
+      .value = AS_MESSAGE(upload), .with_channel = ERASED_BY("upload_end"),
+      .exported_as = "uploads", .with_broadcast = DELETED(BY_SUBJECT));
+
+TABLE(upload_pieces, "P", "A piece of an uploaded file.",
+      .key = {CHANNEL_PART, BROADCAST_PART, PART("offset", U64)},
+      .value = AS_CUSTOM("see lifecycle_encode_object"), .with_channel = ERASED_BY("upload_end"),
+      .with_broadcast = DELETED(AT_ONCE), .media = {FILES_OBJECT, FILES_TEMPORARY, 5});
