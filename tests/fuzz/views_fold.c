@@ -12,6 +12,8 @@
 #include "views/accounts/pictures.h"
 #include "views/chat/settings.h"
 #include "views/ledger/ledger.h"
+#include "views/schema/catalog.h"
+#include "views/schema/print.h"
 
 #define RECORDS_MAX 256
 
@@ -157,6 +159,24 @@ static void read_back(void)
     }
 }
 
+/* Bytes that are a key of some table can be printed, and encode to themselves. */
+static void check_as_key(const uint8_t *data, size_t size)
+{
+    for (enum view_topic topic = 0; topic < VIEW_TOPICS; topic++) {
+        struct decoded_key decoded;
+        struct key_bytes again;
+        struct bytes text;
+        if (!schema_decode(topic, data, size, &decoded)) {
+            continue;
+        }
+        must(!key_encode(&decoded.key, &again) || again.len != size);
+        must(memcmp(again.data, data, size));
+        bytes_init(&text, UINT16_MAX);
+        stored_print_key(&text, &decoded.key);
+        bytes_close(&text);
+    }
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     static struct batch_record records[RECORDS_MAX];
@@ -167,6 +187,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     }
     unsigned n = cut(data, size, records);
     for (unsigned i = 0; i < n; i++) {
+        check_as_key(records[i].value, (size_t)records[i].value_len);
         must(views_feed(one, FUZZ_TOPIC, 0, &records[i], 1, &err));
     }
     must(views_feed(all, FUZZ_TOPIC, 0, records, n, &err));

@@ -428,6 +428,14 @@ command('replay', async (run) => {
   assert.match(await run('--verify'), /^[1-9]\d* records folded, .* 3 nodes compared, 0 diff/m);
 });
 
+command('views dump', async (run) => {
+  assert.match(await run('account_channels'), /\{"channel":"river"\} "\(hidden\)"$/m);
+});
+
+command('views schema', async (run) => {
+  assert.match(await run({ config: [] }), /"chat_points"/);
+});
+
 // --- The log ---
 
 command('log topics', async (run) => {

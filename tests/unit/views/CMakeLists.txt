@@ -3,6 +3,7 @@ weir_test(views_engine SOURCES test_engine.c feed.c DEPS ${views_deps})
 weir_test(views_golden SOURCES test_golden.c feed.c DEPS ${views_deps})
 weir_test(views_records SOURCES test_records.c feed.c DEPS ${views_deps})
 weir_test(views_rules SOURCES test_rules.c feed.c DEPS ${views_deps})
+weir_test(views_schema SOURCES test_schema.c feed.c DEPS ${views_deps})
 weir_test(views_store SOURCES test_store.c feed.c DEPS ${views_deps})
 weir_test(views_verify SOURCES test_verify.c feed.c DEPS ${views_deps} PKGS rocksdb
   LIBS -Wl,--wrap=view_cursor_step,--wrap=rocksdb_block_based_options_set_checksum

@@ -7,6 +7,8 @@
 #include <string.h>
 
 #include "base/bytes.h"
+#include "views/priv.h"
+#include "views/schema/walk.h"
 
 #define FILE_BYTES_MAX 65536
 
@@ -36,6 +38,13 @@ static void feed_file(struct feed *f, enum view_topic topic, const char *path)
     }
 }
 
+static int refuse_unknown(void *data, const struct walked_entry *entry, struct error *err)
+{
+    (void)data;
+    (void)err;
+    return entry->kv.parts == NULL;
+}
+
 static void check(enum view_topic topic, uint32_t level, const char *path, const char *verdicts,
                   const char *want)
 {
@@ -56,6 +65,9 @@ static void check(enum view_topic topic, uint32_t level, const char *path, const
         (void)snprintf(hex + 2 * i, 3, "%02x", hash[i]);
     }
     assert_string_equal(hex, want);
+    const struct schema_walk walk = {
+        .store = f.views->store, .topic = topic, .visit = refuse_unknown};
+    assert_int_equal(schema_walk(&walk, 0, &err), 0);
     feed_close(&f);
 }
 
