@@ -73,6 +73,7 @@ static int check_join(const struct open_transaction *open, const struct batch_pr
 int open_table_admit(const struct open_table *t, const struct batch_producer *b, uint64_t serial,
                      struct log_offset base, struct entry_transaction *ret_trailer)
 {
+    assert(open_table_is_complete(t));
     const struct open_transaction *open = open_table_find(t, b->id);
     if (open != NULL) {
         int rc = check_join(open, b, serial);
@@ -94,6 +95,7 @@ int open_table_admit(const struct open_table *t, const struct batch_producer *b,
 bool open_table_end(const struct open_table *t, const struct marker *marker, struct log_offset base,
                     struct entry_transaction *ret_trailer)
 {
+    assert(open_table_is_complete(t));
     const struct open_transaction *open = open_table_find(t, marker->producer_id);
     if (open == NULL || open->serial != marker->serial) {
         return false;
@@ -176,6 +178,7 @@ int open_table_reserve(struct open_table *t, uint32_t n)
 static void remove_open(struct open_table *t, const struct open_transaction *open)
 {
     size_t i = (size_t)(open - t->all);
+    assert(i < t->n);
     t->n--;
     memmove(&t->all[i], &t->all[i + 1], (t->n - i) * sizeof(*open));
 }
@@ -267,11 +270,13 @@ void open_table_skip(struct open_table *t, struct log_offset from, struct log_of
 
 void open_table_encode(const struct open_table *t, struct bytes *out)
 {
+    assert(open_table_is_complete(t));
     bytes_put_le64(out, (uint64_t)t->markers_end);
     bytes_put_le32(out, t->n);
     bytes_put_le32(out, 0);
     for (uint32_t i = 0; i < t->n; i++) {
         const struct open_transaction *open = &t->all[i];
+        assert(i == 0 || t->all[i - 1].first <= open->first);
         bytes_put_le64(out, (uint64_t)open->producer_id);
         bytes_put_le64(out, open->serial);
         bytes_put_le64(out, (uint64_t)open->first);

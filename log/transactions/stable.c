@@ -1,5 +1,6 @@
 #include "log/transactions/stable.h"
 
+#include <assert.h>
 #include <string.h>
 #include <sys/param.h>
 
@@ -97,6 +98,7 @@ static size_t hide_transactions(uint8_t *data, size_t n, const struct aborted_ra
             len = entry_settle(data + at, len, !is_hidden);
         }
         len = entry_drop_transaction(data + at, len);
+        assert(len <= info.size);
         memmove(data + kept, data + at, len);
         kept += len;
     }

@@ -1,4 +1,5 @@
 /* Calls between coordinators and the leaders of partitions. Both may be repeated at any time. */
+#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -41,6 +42,7 @@ int txn_call(const struct replica *to, struct meta_request *req, enum meta_kind 
              const Weir__TransactionCall *m, meta_request_cb cb)
 {
     uint8_t body[TXN_CALL_BYTES_MAX];
+    assert(weir__transaction_call__get_packed_size(m) <= sizeof(body));
     size_t len = weir__transaction_call__pack(m, body);
     return meta_request_call(to, req, kind, body, len, TXN_WAIT_MS, cb);
 }
@@ -62,6 +64,7 @@ static void answer(struct served *s, int status, uint64_t serial)
     }
     meta_request_answer(s->broker, &s->caller, &err, 0, body,
                         weir__transaction_call__pack(&m, body));
+    assert(s->broker->coordinator->txns.n_calls > 0);
     s->broker->coordinator->txns.n_calls--;
     weir__transaction_call__free_unpacked(s->call, NULL);
     free(s);

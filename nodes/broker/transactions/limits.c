@@ -38,6 +38,7 @@ static void on_deleted(struct groups_write *write, int status)
     if (status == 0) { /* otherwise the next sweep retries */
         metric_add(write->part->coordinator->txns.evicted, deletion->n_evicted);
     }
+    assert(write->part->txns.is_deleting);
     write->part->txns.is_deleting = false;
     free(deletion);
 }

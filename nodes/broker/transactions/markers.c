@@ -1,5 +1,6 @@
 /* Sends the markers of one transaction in parallel, and repeats each until it is confirmed. A
  * marker that has failed waits for the next pass, so that it keeps no call from the others. */
+#include <assert.h>
 #include <stdlib.h>
 #include <sys/param.h>
 
@@ -125,6 +126,7 @@ static void on_answer(struct meta_request *request, const struct error *err, con
     struct txn_markers *all = request->data;
     (void)reply;
     (void)len;
+    assert(call->is_sent && all->n_missing > all->txn.n_partitions);
     if (err->code == WEIR_ETIMEOUT) {
         complain(all, call, err->code);
     }
@@ -143,6 +145,7 @@ static void on_answer(struct meta_request *request, const struct error *err, con
 struct txn_markers *txn_markers_send(struct groups_part *part, const struct txn *t,
                                      void (*done)(void *data), void *data)
 {
+    assert(txn_is_decided(t));
     uint32_t n_calls = MIN(t->n_partitions, CALLS_MAX);
     struct txn_markers *all = calloc(1, sizeof(*all) + n_calls * sizeof(struct call));
     if (all == NULL || txn_copy(&all->txn, t) != 0 ||

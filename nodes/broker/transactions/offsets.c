@@ -1,4 +1,5 @@
 /* Offsets in transactions, on the coordinator of their group. */
+#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -140,6 +141,7 @@ static bool would_overwrite(const struct ending *e, const struct bytes *batch)
     struct batch_record r;
     int rv = batch_iter_init(&it, batch->data, batch->len, NULL);
     while (rv == 0 && batch_iter_next(&it, &r, NULL) == 1) {
+        assert((size_t)r.key_len < sizeof(key)); /* this coordinator has built the batch */
         memcpy(key, r.key, (size_t)r.key_len);
         key[r.key_len] = '\0';
         const struct pending_offset *p = pending_find(&e->part->view, key, e->marker.producer_id);

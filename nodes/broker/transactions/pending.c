@@ -1,5 +1,6 @@
 #include "nodes/broker/transactions/pending.h"
 
+#include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -99,6 +100,7 @@ void view_pending_close(struct group_view *v)
     {
         pending_free(v, container_of(it, struct pending_offset, link));
     }
+    assert(v->pending.groups.n == 0 && v->pending.producers.n == 0);
 }
 
 int view_pending_put(struct group_view *v, Weir__GroupsRecord *m, const struct batch_record *r)

@@ -1,5 +1,6 @@
 #include "nodes/broker/transactions/records.h"
 
+#include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -23,6 +24,11 @@ static bool decode_topic(struct txn *t, const Weir__TransactionTopic *m)
     struct txn_topic *topic = &t->topics[t->n_topics++];
     if (m->name[0] == '\0' || strlen(m->name) >= sizeof(topic->name)) {
         return false;
+    }
+    for (const struct txn_topic *other = t->topics; other < topic; other++) {
+        if (other->number == m->number && strcmp(other->name, m->name) == 0) {
+            return false; /* its markers would be counted wrongly */
+        }
     }
     (void)snprintf(topic->name, sizeof(topic->name), "%s", m->name);
     topic->number = m->number;
@@ -192,8 +198,10 @@ void view_txn_remove(struct group_view *v, const char *id)
     if (known == NULL) {
         return;
     }
+    assert(v->txns.n_of_user[known->txn.user] > 0);
     v->txns.n_of_user[known->txn.user]--;
     if (!txn_is_unfinished(&known->txn)) {
+        assert(v->txns.n_finished[known->txn.user][txn_use_of(&known->txn)] > 0);
         v->txns.n_finished[known->txn.user][txn_use_of(&known->txn)]--;
     }
     v->users[known->txn.user].bytes -= size_of(known);

@@ -1,6 +1,7 @@
 /* Each id has one round at a time. A round applies the waiting commands to a copy of the state. It
  * stores that copy, or has a majority confirm this leader if nothing changed. Then it answers.
  * Only start_verification answers outside a round. */
+#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
@@ -69,6 +70,7 @@ static void update_age(struct active *a)
         list_remove(&a->age_link);
         all->n_unfinished--;
     }
+    assert((all->n_unfinished == 0) == list_empty(&all->unfinished));
 }
 
 static int load(struct active *a, const char *id)
@@ -135,6 +137,7 @@ static void drop(struct active *a)
     if (known != NULL) {
         known->txn.notes = a->txn.notes;
     }
+    assert(!a->is_dropped);
     a->is_dropped = true;
     map_remove(&a->part->txns.active, &a->link);
     list_remove(&a->order);
@@ -181,6 +184,7 @@ static void on_finish_stored(struct groups_write *write, int status)
 {
     struct active *a = container_of(write, struct active, finish);
     (void)status; /* without the record, the next leader repeats the markers */
+    assert(a->is_finishing);
     a->is_finishing = false;
     run_soon(a);
 }
@@ -218,6 +222,7 @@ static void count_decision(const struct active *a)
 static void adopt_next(struct active *a)
 {
     bool has_begun = a->next.serial != a->txn.serial;
+    assert(!has_begun || !txn_is_unfinished(&a->txn));
     if (txn_is_decided(&a->next) && !txn_is_decided(&a->txn)) {
         count_decision(a);
     }
@@ -231,6 +236,7 @@ static void adopt_next(struct active *a)
 
 static void end_round(struct active *a, int status)
 {
+    assert(a->is_in_round);
     a->is_in_round = false;
     if (status == 0) {
         adopt_next(a);
@@ -311,6 +317,7 @@ static int begin_round(struct active *a)
         .fresh_id = broker_issue_producer_id(b),
         .is_out_of_room = !part_txns_have_room(a->part, a->txn.user, sizeof(struct txn_topic)),
     };
+    assert(!a->is_in_round && list_empty(&a->applied));
     int rv = txn_copy(&a->next, &a->txn);
     if (rv != 0) {
         list_move_all(&a->applied, &a->waiting);
@@ -408,6 +415,7 @@ static void on_run(struct env_defer *defer)
     if (!a->is_dropped) {
         advance(a);
     } else if (!a->is_finishing) {
+        assert(list_empty(&a->waiting) && list_empty(&a->applied) && list_empty(&a->age_link));
         env_defer_cancel(&a->run);
         txn_close(&a->txn);
         free(a);
@@ -536,6 +544,7 @@ void part_txns_drop(struct groups_part *part)
         }
         drop(a);
     }
+    assert(part->txns.active.n == 0 && part->txns.n_unfinished == 0);
     part->txns.is_loaded = false;
 }
 

@@ -1,5 +1,6 @@
 #include "nodes/broker/transactions/state.h"
 
+#include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -117,10 +118,9 @@ bool txn_topic_add(struct txn *t, struct txn_topic *topic, uint32_t index)
 void txn_set_partition(struct txn *t, const struct txn_partition *p, bool is_included)
 {
     struct txn_topic *topic = find_topic(t, p);
-    if (topic != NULL && txn_topic_has(topic, p->index) != is_included) {
-        topic->partitions[p->index / 64] ^= UINT64_C(1) << (p->index % 64);
-        t->n_partitions = is_included ? t->n_partitions + 1 : t->n_partitions - 1;
-    }
+    assert(topic != NULL && txn_topic_has(topic, p->index) != is_included);
+    topic->partitions[p->index / 64] ^= UINT64_C(1) << (p->index % 64);
+    t->n_partitions = is_included ? t->n_partitions + 1 : t->n_partitions - 1;
 }
 
 bool txn_next_partition(const struct txn *t, uint32_t *cursor, struct txn_partition *ret_partition)
@@ -185,6 +185,7 @@ static void raise_epoch(struct txn *t, enum txn_cause cause, struct txn_context 
 static void decide_and_fence(struct txn *t, enum txn_phase phase, enum txn_cause cause,
                              struct txn_context *context)
 {
+    assert(t->phase == TXN_OPEN);
     t->phase = phase;
     t->marker.id = t->producer.id;
     t->marker.epoch = (int16_t)MIN(t->producer.epoch + 1, INT16_MAX);
@@ -237,6 +238,7 @@ static int take_id(struct txn *t, const struct txn_command *c, struct txn_contex
 
 static void begin(struct txn *t, const struct txn_context *context)
 {
+    assert(!txn_is_unfinished(t));
     t->phase = TXN_OPEN;
     t->serial++;
     t->started_ms = context->now_ms;
@@ -332,7 +334,7 @@ static bool is_forwarded_too_late(const struct txn *t, const struct txn_command 
            (c->serial != t->serial || (c->verb == TXN_ADD && t->phase != TXN_OPEN));
 }
 
-int txn_apply(struct txn *t, const struct txn_command *command, struct txn_context *context)
+static int apply(struct txn *t, const struct txn_command *command, struct txn_context *context)
 {
     if (command->verb == TXN_INIT || command->verb == TXN_NAME) {
         return take_id(t, command, context);
@@ -363,6 +365,24 @@ int txn_apply(struct txn *t, const struct txn_command *command, struct txn_conte
     return rv;
 }
 
+int txn_apply(struct txn *t, const struct txn_command *command, struct txn_context *context)
+{
+    const struct txn before = *t;
+    int rv = apply(t, command, context);
+    if (t->phase == before.phase && t->serial == before.serial &&
+        t->n_partitions == before.n_partitions && is_same(t->producer, before.producer)) {
+        return rv;
+    }
+    assert(context->has_changed); /* or it would not be stored */
+    assert(rv == 0 || rv == TXN_CONCURRENT);
+    assert(!txn_is_decided(&before));
+    if (before.phase == TXN_OPEN) { /* each of its partitions still needs a marker */
+        assert(txn_is_unfinished(t) && t->serial == before.serial);
+        assert(t->n_partitions >= before.n_partitions);
+    }
+    return rv;
+}
+
 void txn_time_out(struct txn *t, struct txn_context *context)
 {
     decide_and_fence(t, TXN_ABORTING, TXN_BY_TIMEOUT, context);
@@ -370,6 +390,7 @@ void txn_time_out(struct txn *t, struct txn_context *context)
 
 void txn_finish(struct txn *t)
 {
+    assert(txn_is_decided(t));
     t->phase = t->phase == TXN_COMMITTING ? TXN_COMMITTED : TXN_ABORTED;
     txn_close(t);
 }

@@ -1,5 +1,6 @@
 /* A write that follows its transaction's marker would never end. So a leader asks the coordinator
  * first. The answer counts only if neither a marker nor another term has come meanwhile. */
+#include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -115,6 +116,7 @@ static void on_answer(struct meta_request *request, const struct error *err, con
                       size_t len)
 {
     struct verification *v = container_of(request, struct verification, request);
+    assert(!list_empty(&v->waiters));
     const struct txn_waiter asked = *list_entry(v->waiters.next, struct txn_waiter, link);
     uint64_t serial = 0;
     if (!still_leads(v) || err->code == WEIR_ECLOSED) {

@@ -265,6 +265,27 @@ static void records__match_the_golden_file(void **state)
     bytes_close(&out);
 }
 
+static void record__with_a_repeated_topic_is_refused(void **state)
+{
+    Weir__TransactionTopic topic = WEIR__TRANSACTION_TOPIC__INIT;
+    Weir__Transaction m = WEIR__TRANSACTION__INIT;
+    struct txn read;
+    (void)state;
+    topic.name = message_text("orders");
+    topic.partitions = (uint32_t[]){0};
+    topic.n_partitions = 1;
+    Weir__TransactionTopic second = topic;
+    m.id = message_text("pay/1");
+    m.phase = TXN_COMMITTING;
+    m.timeout_ms = 60000;
+    m.topics = (Weir__TransactionTopic *[]){&topic, &second};
+    m.n_topics = 2;
+    assert_int_equal(txn_decode(&m, &read), WEIR_ECORRUPT);
+    second.number = 7; /* it was deleted and created again */
+    assert_int_equal(txn_decode(&m, &read), 0);
+    txn_close(&read);
+}
+
 static void put_call(struct bytes *out, const Weir__TransactionCall *m)
 {
     bytes_put_le32(out, (uint32_t)weir__transaction_call__get_packed_size(m));
@@ -324,6 +345,7 @@ int main(void)
         cmocka_unit_test_setup(timeout__lets_the_producer_start_again, open_one),
         cmocka_unit_test_setup(limits__refuse_the_whole_command, open_one),
         cmocka_unit_test_setup(records__match_the_golden_file, open_one),
+        cmocka_unit_test(record__with_a_repeated_topic_is_refused),
         cmocka_unit_test(calls__match_the_golden_file),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
