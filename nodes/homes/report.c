@@ -1,3 +1,4 @@
+#include <assert.h>
 #include <string.h>
 #include <sys/param.h>
 
@@ -175,6 +176,7 @@ static void send_report(struct homes *h, const struct client_controller *to, uin
     message_pack(&body, &m.base);
     put_readiness(h, &body);
     homes_put_usage(h, &body);
+    assert(!h->request.active);
     h->request.data = h;
     if (bytes_error(&body) == 0 &&
         broker_link_request(to->link, BROKER_CLUSTER_DESCRIBE, &head.base, body.data, body.len,

@@ -1,3 +1,4 @@
+#include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -82,6 +83,7 @@ static void on_written(struct env_call *call, int status)
         log_warn("homes_file_not_written", "reason=\"%s\"", s->err.text);
     }
     if (s->homes != NULL) {
+        assert(s->homes->saving == s);
         s->homes->saving = NULL;
         s->homes->is_unsaved |= status != 0;
         s->homes->saved_ns += status != 0 ? RETRY_NS : 0;

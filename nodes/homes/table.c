@@ -63,13 +63,16 @@ int home_table_set_front(struct home_table *table, const struct home_front *fron
     map_add(&table->by_name, &at->by_name, map_hash_text(at->front.node.name));
     table->fronts[front->slot] = at;
     table->n_slots = MAX(table->n_slots, front->slot + 1);
+    assert(table->by_id.n == table->by_name.n && table->by_id.n <= table->n_slots);
     table->version = MAX(table->version, front->version);
     return 0;
 }
 
 void home_table_set_partition(struct home_table *table, const struct home_partition *partition)
 {
-    assert(partition->index <= partition->n_partitions && partition->index < HOME_INDEXES_MAX);
+    assert(partition->index <= partition->n_partitions && partition->n_places <= HOMES_LIST_MAX);
+    assert(partition->n_partitions > 0 && partition->n_partitions < HOME_INDEXES_MAX);
+    assert(table->n_partitions == 0 || partition->n_partitions % table->n_partitions == 0);
     table->partitions[partition->index] = *partition;
     table->n_partitions = partition->n_partitions;
     table->version = MAX(table->version, partition->version);

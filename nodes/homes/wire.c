@@ -1,5 +1,6 @@
 #include "nodes/homes/wire.h"
 
+#include <assert.h>
 #include <sys/param.h>
 
 #include "base/crc32c.h"
@@ -39,6 +40,7 @@ void home_front_to_message(const struct home_front *front, struct home_front_mes
 void home_partition_to_message(const struct home_partition *partition,
                                struct home_partition_message *ret)
 {
+    assert(partition->n_places <= HOME_PLACES_MAX); /* a derived table is never sent */
     weir__homes_partition__init(&ret->partition);
     ret->partition.index = partition->index;
     ret->partition.version = partition->version;

@@ -1,5 +1,6 @@
 #include "nodes/broker/placement/assign.h"
 
+#include <assert.h>
 #include <limits.h>
 #include <stdlib.h>
 #include <string.h>
@@ -80,10 +81,12 @@ static void count_place(struct plan *plan, const struct home_partition *p,
 {
     struct planned_node *node = node_of(plan, place->id);
     if (is_target(place) && p->index < plan->n_partitions) {
+        assert(sign > 0 || node->load > 0);
         node->load += (unsigned)sign;
         node->media_mib += (uint64_t)((int64_t)plan->media_mib[p->index] * sign);
     }
     if (place->state == HOME_JOINING) {
+        assert(sign > 0 || node->joins > 0);
         node->joins += (unsigned)sign;
         node->arriving_mib += (uint64_t)((int64_t)plan->media_mib[p->index] * sign);
         node->cpu_permille += (int64_t)plan->cpu_permille[p->index] * sign;
@@ -105,9 +108,12 @@ static void set_place(struct plan *plan, struct home_partition *p, uint32_t id,
         at++;
     }
     if (at == p->n_places) {
+        assert(id != 0 && p->n_places < HOME_PLACES_MAX); /* or the fold refuses the record */
         p->places[p->n_places++] = (struct home_place){.id = id};
     }
     struct home_place *place = &p->places[at];
+    assert(state != HOME_JOINING || place->state == HOME_NONE);
+    assert(state != HOME_LEAVING || place->state == HOME_SERVING);
     bool was_target = is_target(place);
     count_place(plan, p, place, -1);
     place->state = state;
@@ -213,6 +219,7 @@ static struct planned_node *choose(struct plan *plan, const struct home_partitio
 /* A leaving home just stays. False: too many moves are running. */
 static bool add_home(struct plan *plan, struct home_partition *p, const struct planned_node *node)
 {
+    assert(node->is_allowed && node->health == FRONT_UP);
     if (home_partition_place(p, node->id) != NULL) {
         set_place(plan, p, node->id, HOME_SERVING);
         return true;
@@ -285,6 +292,7 @@ static void advance(struct plan *plan, struct home_partition *p)
     for (unsigned i = p->n_places; n_ready > 0 && n_awaited == 0 && i-- > 0;) {
         if (p->places[i].state == HOME_LEAVING) {
             set_place(plan, p, p->places[i].id, HOME_NONE);
+            assert(find_sources(plan, p).has_server);
         }
     }
 }
@@ -556,7 +564,7 @@ static struct relief find_relief(struct plan *plan, const struct planned_node *f
     struct relief best = {.partition = NULL};
     for (uint32_t i = 0; i < plan->n_partitions; i++) {
         struct home_partition *p = &plan->partitions[i];
-        if (home_partition_place(p, from->id) != NULL &&
+        if (home_partition_place(p, from->id) != NULL && p->n_places < HOME_PLACES_MAX &&
             plan->input->usage->partitions[i].has_dwelt &&
             plan->cpu_permille[i] >= ASSIGN_PART_PERMILLE && is_at_rest(plan, p)) {
             consider_relief(plan, p, from, &best);
@@ -650,6 +658,7 @@ static struct home_partition_usage most_usage(const struct partition_usage *usag
 
 static struct plan *plan_new(const struct assign_input *input, uint32_t n_partitions)
 {
+    assert(n_partitions < HOME_INDEXES_MAX);
     struct plan *plan = calloc(1, sizeof(*plan));
     if (plan == NULL) {
         return NULL;
@@ -677,6 +686,8 @@ static void plan_finish(struct plan *plan, struct assignment *ret)
 {
     ret->n_changed = 0;
     for (uint32_t i = 0; i <= plan->n_partitions; i++) {
+        unsigned n_before = count_targets(&plan->input->table->partitions[i]);
+        assert(count_targets(&plan->partitions[i]) <= MAX(n_before, HOMES_EACH));
         if (plan->partitions[i].version > plan->input->table->version) {
             ret->changed[ret->n_changed++] = plan->partitions[i];
         }
@@ -697,6 +708,7 @@ int assign_first(const struct assign_input *input, uint32_t n_partitions, struct
                 set_place(plan, &plan->partitions[i], node->id, HOME_SERVING);
             }
         }
+        assert(plan->partitions[i].n_places == MIN(plan->n_candidates, HOMES_EACH));
     }
     plan_finish(plan, ret);
     return 0;

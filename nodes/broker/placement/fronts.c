@@ -1,5 +1,6 @@
 #include "nodes/broker/placement/fronts.h"
 
+#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
@@ -331,6 +332,7 @@ static void add_pending(struct fronts *f, struct homes_batch *batch)
 {
     const struct home_table *table = f->cluster->homes;
     uint32_t next_slot = 0;
+    assert(batch->n_fronts == 0 && f->n_pending <= FRONTS_PENDING_MAX);
     for (unsigned i = 0; i < f->n_pending; i++) {
         struct home_front front = f->pending[i].front;
         const struct home_front *known = home_table_front(table, front.front.node.id);

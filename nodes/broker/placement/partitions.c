@@ -2,6 +2,7 @@
  *
  * A new partition has channels of one old partition, and starts at its homes. So no view and no
  * media has to move. Ordinary moves spread the partitions afterwards. */
+#include <assert.h>
 #include <stdlib.h>
 
 #include "base/logging.h"
@@ -62,6 +63,7 @@ static int check_request(const struct fronts *f, uint32_t n, struct error *err)
 /* All epochs are new, because the partitions have other channels. */
 static void cut_partitions(const struct home_table *table, uint32_t n, struct assignment *ret)
 {
+    assert(n < HOME_INDEXES_MAX && n % table->n_partitions == 0);
     for (uint32_t i = 0; i <= n; i++) {
         struct home_partition *p = &ret->changed[i];
         *p = table->partitions[i < n ? i % table->n_partitions : table->n_partitions];

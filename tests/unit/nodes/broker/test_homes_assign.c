@@ -636,6 +636,26 @@ static void nodes_without_a_load__neither_give_nor_get_for_load(void **state)
     assert_int_equal(cpu_of_node(1), 400);
 }
 
+/* The planner writes no such record, but the fold accepts it. */
+static void load_move__needs_a_free_place(void **state)
+{
+    struct home_partition *p = &table->partitions[0];
+    (void)state;
+    add_nodes(HOME_PLACES_MAX + 1, 1);
+    divide(1);
+    for (p->n_places = 0; p->n_places < HOME_PLACES_MAX; p->n_places++) {
+        p->places[p->n_places] = (struct home_place){.id = p->n_places + 1, .state = HOME_SERVING};
+    }
+    usage.nodes[0] = (struct node_usage){
+        .reported = {.has_cpu = true, .cpu_permille = 900}, .is_steady = true, .is_busy = true};
+    usage.nodes[p->n_places] = (struct node_usage){.reported.has_cpu = true, .is_steady = true};
+    usage.partitions[0] =
+        (struct partition_usage){.of = {{1, {.cpu_permille = 100}}}, .has_dwelt = true};
+    assert_false(step(BOTH));
+    p->n_places--;
+    assert_true(step(BOTH));
+}
+
 static void meter__averages_and_divides_the_load(void **state)
 {
     static struct meter meter;
@@ -683,6 +703,7 @@ int main(void)
         TEST(hot_partition__stays_while_the_others_leave_its_homes),
         TEST(load_moves__wait_for_the_dwell_time_and_for_each_other),
         TEST(nodes_without_a_load__neither_give_nor_get_for_load),
+        TEST(load_move__needs_a_free_place),
         TEST(meter__averages_and_divides_the_load),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
