@@ -6,6 +6,11 @@
 #define PRIVATE_TABLE(table, kind, sentence, ...)                                                  \
     TABLE(table, "k", sentence, .key = {FIXED_PART(PRIVATE_BODY(kind)), PART("name", TAIL)},       \
           .value = AS_MESSAGE(private_record), __VA_ARGS__)
+/* Its names contain hashes of personal data. */
+#define HASHED_TABLE(table, kind, sentence, ...)                                                   \
+    TABLE(table, "k", sentence,                                                                    \
+          .key = {FIXED_PART(PRIVATE_BODY(kind)), SECRET_PART("name", TAIL)},                      \
+          .value = AS_MESSAGE(private_record), __VA_ARGS__)
 
 #define WHEN_SENT EXPIRES("when it is sent, or after three days")
 #define AT_EXPIRY EXPIRES("at the time in its value")
@@ -18,10 +23,10 @@ PRIVATE_TABLE(private_factors, FACTOR, "A user's second factor and recovery code
               .is_secret = true, .with_user = ERASED_BY("factor"));
 PRIVATE_TABLE(private_emails, EMAIL, "A user's email address.", .is_secret = true,
               .with_user = ERASED_BY("email"), .exported_as = "email");
-PRIVATE_TABLE(private_mailboxes, MAILBOX, "An index of users by a hash of their address.",
-              .is_secret = true, .with_user = ERASED_BY("mailbox"));
-PRIVATE_TABLE(private_sso_links, LINK, "A link between a user and an SSO identity.",
-              .is_secret = true, .with_user = ERASED_BY("link"), .exported_as = "provider");
+HASHED_TABLE(private_mailboxes, MAILBOX, "An index of users by a hash of their address.",
+             .is_secret = true, .with_user = ERASED_BY("mailbox"));
+HASHED_TABLE(private_sso_links, LINK, "A link between a user and an SSO identity.",
+             .is_secret = true, .with_user = ERASED_BY("link"), .exported_as = "provider");
 PRIVATE_TABLE(private_consents, CONSENT, "The terms that a user has accepted.", .is_secret = true,
               .with_user = ERASED_BY("consent"), .exported_as = "consent");
 PRIVATE_TABLE(private_pictures, PICTURE, "A reference to a user's picture.", .is_secret = true,
@@ -45,11 +50,11 @@ PRIVATE_TABLE(private_sent_reminders, REMINDED, "What was sent for a reminder.",
               .with_user = ERASED_BY("reminded"));
 PRIVATE_TABLE(private_mails, MAIL, "A mail that waits to be sent.", .is_secret = true,
               .with_user = WHEN_SENT, .with_channel = WHEN_SENT);
-PRIVATE_TABLE(private_reports, REPORT, "A user's report to the staff.", .is_secret = true,
-              .with_user = ERASED_BY("report"),
-              .with_channel = EXPIRES("when the staff has handled it"), .exported_as = "reports");
-PRIVATE_TABLE(private_banned_addresses, ADDRESS, "A hash of a banned user's IP address.",
-              .is_secret = true, .with_user = AT_EXPIRY, .with_channel = AT_EXPIRY);
+HASHED_TABLE(private_reports, REPORT, "A user's report to the staff.", .is_secret = true,
+             .with_user = ERASED_BY("report"),
+             .with_channel = EXPIRES("when the staff has handled it"), .exported_as = "reports");
+HASHED_TABLE(private_banned_addresses, ADDRESS, "A hash of a banned user's IP address.",
+             .is_secret = true, .with_user = AT_EXPIRY, .with_channel = AT_EXPIRY);
 
 /* --- Channels --- */
 

@@ -6,17 +6,17 @@
 #define AFTER_LAST_END EXPIRES("after its last reservation ends")
 
 TABLE(account_reservations, "l", "The places that a subject has taken within a limit.",
-      .key = {PART("subject", TEXT), PART("kind", TEXT)}, .value = AS_MESSAGE(reservations),
+      .key = {SECRET_PART("subject", TEXT), PART("kind", TEXT)}, .value = AS_MESSAGE(reservations),
       .with_user = AFTER_LAST_END, .with_channel = AFTER_LAST_END);
 
 TABLE(account_reservation_ends, "e", "An index of account_reservations by their last end.",
-      .key = {PART("end_ms", U64), PART("subject", TEXT), PART("kind", TEXT)},
+      .key = {PART("end_ms", U64), SECRET_PART("subject", TEXT), PART("kind", TEXT)},
       .with_user = AFTER_LAST_END, .with_channel = AFTER_LAST_END);
 
 TABLE(lifecycle_reservations, "L", "The places that a subject has taken within a limit.",
-      .key = {PART("subject", TEXT), PART("kind", TEXT)}, .value = AS_MESSAGE(reservations),
+      .key = {SECRET_PART("subject", TEXT), PART("kind", TEXT)}, .value = AS_MESSAGE(reservations),
       .with_user = AFTER_LAST_END, .with_channel = AFTER_LAST_END);
 
 TABLE(lifecycle_reservation_ends, "E", "An index of lifecycle_reservations by their last end.",
-      .key = {PART("end_ms", U64), PART("subject", TEXT), PART("kind", TEXT)},
+      .key = {PART("end_ms", U64), SECRET_PART("subject", TEXT), PART("kind", TEXT)},
       .with_user = AFTER_LAST_END, .with_channel = AFTER_LAST_END);
