@@ -8,6 +8,7 @@
 
 #include "base/bytes.h"
 #include "views/schema/key.h"
+#include "views/schema/record_type.h"
 #include "views/views.h"
 
 struct fold_txn; /* one partition's state with the batch's changes so far */
@@ -63,21 +64,6 @@ struct ProtobufCAllocator *fold_allocator(struct fold_txn *txn);
 /* Call it when weir__x__unpack returns NULL. 0: the bytes are malformed, and the record is
  * rejected; WEIR_ENOMEM: out of memory. */
 int fold_unpack_failed(const struct fold_txn *txn);
-
-/* A record type is a row of its view's table. A record without a row, or of a later level, is
- * malformed. tests/golden/views/records.txt has a sample of each type. */
-struct record_type {
-    uint32_t body;  /* body_case of the record's message */
-    uint32_t level; /* first level of fold rules that accepts it (views/rules.h) */
-    /* `fold` is the view's own context of the record; `body` the decoded message of this case. */
-    int (*fold)(void *fold, const void *body);
-};
-/* Makes FUNCTION_row of a function with typed arguments. */
-#define RECORD_ROW(function)                                                                       \
-    static int function##_row(void *fold, const void *body)                                        \
-    {                                                                                              \
-        return function(fold, body);                                                               \
-    }
 
 struct fold_record {
     uint32_t partition;

@@ -1,4 +1,4 @@
-/* Decodes records and finds the row of their type (views/fold.h). */
+/* Decodes records and finds the row of their type (views/schema/record_type.h). */
 #include <string.h>
 
 #include "views/priv.h"
@@ -24,12 +24,12 @@ uint32_t record_case(const ProtobufCMessage *m, const void **ret_body)
     return 0;
 }
 
-static const struct record_type *find_type(const struct view_ops *ops, uint32_t body,
-                                           uint32_t level)
+const struct record_type *record_type_of(enum view_topic topic, uint32_t body)
 {
+    const struct view_ops *ops = view_ops_all[topic];
     for (unsigned i = 0; i < ops->n_types; i++) {
         if (ops->types[i].body == body) {
-            return ops->types[i].level <= level ? &ops->types[i] : NULL;
+            return &ops->types[i];
         }
     }
     return NULL;
@@ -54,7 +54,8 @@ int record_fold(const struct view_ops *ops, void *state, struct fold_txn *txn,
         return 0;
     }
     record->message = m;
-    record->type = find_type(ops, record_case(m, &record->body), fold_rules(txn));
+    const struct record_type *type = record_type_of(ops->topic, record_case(m, &record->body));
+    record->type = type != NULL && type->level <= fold_rules(txn) ? type : NULL;
     event->record = m;
     event->outcome = record->outcome;
     return ops->fold(state, txn, record, event, err);

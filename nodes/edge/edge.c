@@ -314,7 +314,7 @@ static void on_event(void *data, const struct view_event *event)
     if (event->verdict == VERDICT_OK && o->changed_track) {
         e->n_removals++;
     }
-    if (event->verdict == VERDICT_OK && !o->is_of_people) {
+    if (event->verdict == VERDICT_OK && !o->changes_no_video) {
         edge_live_event(data, event->outcome);
     }
 }

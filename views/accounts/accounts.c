@@ -141,71 +141,46 @@ static int fold_reservation(struct account_fold *f, const Weir__Reservation *m)
     return rc > 0 ? account_refuse(f, (enum verdict)rc) : rc;
 }
 
-RECORD_ROW(fold_user_create)
-RECORD_ROW(fold_user_delete)
-RECORD_ROW(account_fold_sessions_end)
-RECORD_ROW(account_fold_role_set)
-RECORD_ROW(account_fold_follow_set)
-RECORD_ROW(account_fold_follows_drop)
-RECORD_ROW(account_fold_invite_create)
-RECORD_ROW(account_fold_invite_use)
-RECORD_ROW(account_fold_channel_create)
-RECORD_ROW(account_fold_channel_update)
-RECORD_ROW(account_fold_stream_key)
-RECORD_ROW(account_fold_token_issue)
-RECORD_ROW(account_fold_token_revoke)
-RECORD_ROW(account_fold_suspension)
-RECORD_ROW(account_fold_channel_close)
-RECORD_ROW(account_fold_channel_transfer)
-RECORD_ROW(account_fold_channel_trash)
-RECORD_ROW(account_fold_audience_set)
-RECORD_ROW(account_fold_address_claim)
-RECORD_ROW(account_fold_staff_action)
-RECORD_ROW(fold_reservation)
-RECORD_ROW(account_fold_site_limits)
-RECORD_ROW(account_fold_restore_state)
-RECORD_ROW(account_fold_relay_add)
-RECORD_ROW(account_fold_relay_revoke)
-RECORD_ROW(account_fold_relay_trust)
-RECORD_ROW(account_fold_relay_drain)
-RECORD_ROW(account_fold_cache_purge)
-RECORD_ROW(account_fold_subscription_indexed)
-RECORD_ROW(account_fold_partition_indexed)
+#define RECORD_BODY(name) WEIR__ACCOUNTS_RECORD__BODY_##name
+#define RECORDS(X)                                                                                 \
+    X(USER_CREATE, 1, fold_user_create, RESTORE_SPECIAL, EVENT_NONE)                               \
+    X(CHANNEL_CREATE, 1, account_fold_channel_create, RESTORE_SPECIAL, EVENT_NONE)                 \
+    X(CHANNEL_UPDATE, 1, account_fold_channel_update, RESTORE_UNDO, EVENT_NONE)                    \
+    X(STREAM_KEY_SET, 1, account_fold_stream_key, RESTORE_SPECIAL, EVENT_NONE)                     \
+    X(TOKEN_ISSUE, 1, account_fold_token_issue, RESTORE_UNDO, EVENT_NONE)                          \
+    X(TOKEN_REVOKE, 1, account_fold_token_revoke, RESTORE_KEEP, EVENT_NONE)                        \
+    X(SESSIONS_END, 3, account_fold_sessions_end, RESTORE_KEEP, EVENT_NONE)                        \
+    X(ROLE_SET, 3, account_fold_role_set, RESTORE_SPECIAL, EVENT_NONE)                             \
+    X(FOLLOW_SET, 3, account_fold_follow_set, RESTORE_SPECIAL, EVENT_NONE)                         \
+    /* After a restore, the nodes move the follows again. */                                       \
+    X(FOLLOWS_DROP, 13, account_fold_follows_drop, RESTORE_UNDO, EVENT_NONE)                       \
+    X(USER_DELETE, 3, fold_user_delete, RESTORE_SPECIAL, EVENT_NONE)                               \
+    X(INVITE_CREATE, 3, account_fold_invite_create, RESTORE_UNDO, EVENT_NONE)                      \
+    X(INVITE_USE, 3, account_fold_invite_use, RESTORE_KEEP, EVENT_NONE)                            \
+    X(SUSPENSION, 8, account_fold_suspension, RESTORE_SPECIAL, EVENT_NONE)                         \
+    X(CHANNEL_CLOSE, 8, account_fold_channel_close, RESTORE_SPECIAL, EVENT_NONE)                   \
+    X(CHANNEL_TRANSFER, 8, account_fold_channel_transfer, RESTORE_KEEP, EVENT_NONE)                \
+    X(CHANNEL_TRASH, 9, account_fold_channel_trash, RESTORE_SPECIAL, EVENT_NONE)                   \
+    X(AUDIENCE_SET, 10, account_fold_audience_set, RESTORE_SPECIAL, EVENT_NONE)                    \
+    /* The name stays taken. */                                                                    \
+    X(ADDRESS_CLAIM, 10, account_fold_address_claim, RESTORE_KEEP, EVENT_NONE)                     \
+    X(STAFF_ACTION, 8, account_fold_staff_action, RESTORE_KEEP, EVENT_NONE)                        \
+    X(RESERVATION, 8, fold_reservation, RESTORE_SPECIAL, EVENT_NONE)                               \
+    /* Restored nodes write their own limits. */                                                   \
+    X(SITE_LIMITS, 8, account_fold_site_limits, RESTORE_UNDO, EVENT_NONE)                          \
+    X(RESTORE_STATE, 9, account_fold_restore_state, RESTORE_UNDO, EVENT_NONE)                      \
+    X(RELAY_ADD, 9, account_fold_relay_add, RESTORE_UNDO, EVENT_NONE)                              \
+    X(RELAY_REVOKE, 9, account_fold_relay_revoke, RESTORE_KEEP, EVENT_NONE)                        \
+    X(RELAY_TRUST, 10, account_fold_relay_trust, RESTORE_SPECIAL, EVENT_NONE)                      \
+    /* It is about the machine as it is now. */                                                    \
+    X(RELAY_DRAIN, 12, account_fold_relay_drain, RESTORE_KEEP, EVENT_NONE)                         \
+    X(CACHE_PURGE, 9, account_fold_cache_purge, RESTORE_UNDO, EVENT_NONE)                          \
+    /* It is restored to its end, like the ledger. */                                              \
+    X(SUBSCRIPTION_INDEXED, 9, account_fold_subscription_indexed, RESTORE_KEEP, EVENT_NONE)        \
+    X(PARTITION_INDEXED, 9, account_fold_partition_indexed, RESTORE_UNDO, EVENT_NONE)
 
-static const struct record_type types[] = {
-    {WEIR__ACCOUNTS_RECORD__BODY_USER_CREATE, VIEW_RULES_1, fold_user_create_row},
-    {WEIR__ACCOUNTS_RECORD__BODY_CHANNEL_CREATE, VIEW_RULES_1, account_fold_channel_create_row},
-    {WEIR__ACCOUNTS_RECORD__BODY_CHANNEL_UPDATE, VIEW_RULES_1, account_fold_channel_update_row},
-    {WEIR__ACCOUNTS_RECORD__BODY_STREAM_KEY_SET, VIEW_RULES_1, account_fold_stream_key_row},
-    {WEIR__ACCOUNTS_RECORD__BODY_TOKEN_ISSUE, VIEW_RULES_1, account_fold_token_issue_row},
-    {WEIR__ACCOUNTS_RECORD__BODY_TOKEN_REVOKE, VIEW_RULES_1, account_fold_token_revoke_row},
-    {WEIR__ACCOUNTS_RECORD__BODY_SESSIONS_END, VIEW_RULES_3, account_fold_sessions_end_row},
-    {WEIR__ACCOUNTS_RECORD__BODY_ROLE_SET, VIEW_RULES_3, account_fold_role_set_row},
-    {WEIR__ACCOUNTS_RECORD__BODY_FOLLOW_SET, VIEW_RULES_3, account_fold_follow_set_row},
-    {WEIR__ACCOUNTS_RECORD__BODY_FOLLOWS_DROP, VIEW_RULES_13, account_fold_follows_drop_row},
-    {WEIR__ACCOUNTS_RECORD__BODY_USER_DELETE, VIEW_RULES_3, fold_user_delete_row},
-    {WEIR__ACCOUNTS_RECORD__BODY_INVITE_CREATE, VIEW_RULES_3, account_fold_invite_create_row},
-    {WEIR__ACCOUNTS_RECORD__BODY_INVITE_USE, VIEW_RULES_3, account_fold_invite_use_row},
-    {WEIR__ACCOUNTS_RECORD__BODY_SUSPENSION, VIEW_RULES_8, account_fold_suspension_row},
-    {WEIR__ACCOUNTS_RECORD__BODY_CHANNEL_CLOSE, VIEW_RULES_8, account_fold_channel_close_row},
-    {WEIR__ACCOUNTS_RECORD__BODY_CHANNEL_TRANSFER, VIEW_RULES_8, account_fold_channel_transfer_row},
-    {WEIR__ACCOUNTS_RECORD__BODY_CHANNEL_TRASH, VIEW_RULES_9, account_fold_channel_trash_row},
-    {WEIR__ACCOUNTS_RECORD__BODY_AUDIENCE_SET, VIEW_RULES_10, account_fold_audience_set_row},
-    {WEIR__ACCOUNTS_RECORD__BODY_ADDRESS_CLAIM, VIEW_RULES_10, account_fold_address_claim_row},
-    {WEIR__ACCOUNTS_RECORD__BODY_STAFF_ACTION, VIEW_RULES_8, account_fold_staff_action_row},
-    {WEIR__ACCOUNTS_RECORD__BODY_RESERVATION, VIEW_RULES_8, fold_reservation_row},
-    {WEIR__ACCOUNTS_RECORD__BODY_SITE_LIMITS, VIEW_RULES_8, account_fold_site_limits_row},
-    {WEIR__ACCOUNTS_RECORD__BODY_RESTORE_STATE, VIEW_RULES_9, account_fold_restore_state_row},
-    {WEIR__ACCOUNTS_RECORD__BODY_RELAY_ADD, VIEW_RULES_9, account_fold_relay_add_row},
-    {WEIR__ACCOUNTS_RECORD__BODY_RELAY_REVOKE, VIEW_RULES_9, account_fold_relay_revoke_row},
-    {WEIR__ACCOUNTS_RECORD__BODY_RELAY_TRUST, VIEW_RULES_10, account_fold_relay_trust_row},
-    {WEIR__ACCOUNTS_RECORD__BODY_RELAY_DRAIN, VIEW_RULES_12, account_fold_relay_drain_row},
-    {WEIR__ACCOUNTS_RECORD__BODY_CACHE_PURGE, VIEW_RULES_9, account_fold_cache_purge_row},
-    {WEIR__ACCOUNTS_RECORD__BODY_SUBSCRIPTION_INDEXED, VIEW_RULES_9,
-     account_fold_subscription_indexed_row},
-    {WEIR__ACCOUNTS_RECORD__BODY_PARTITION_INDEXED, VIEW_RULES_9,
-     account_fold_partition_indexed_row},
-};
+RECORDS(RECORD_FOLD)
+static const struct record_type types[] = {RECORDS(RECORD_TYPE)};
 
 static const struct view_migration *const migrations[] = {
     &account_channels_index.migration,

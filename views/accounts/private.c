@@ -164,52 +164,51 @@ static int fold_any(struct private_fold *f, const void *body)
     return rc == 0 ? view_write(f->txn, key, value, len) : rc;
 }
 
-RECORD_ROW(fold_any)
+/* All rows have level 1, because compaction removes the record of a level when the next one is
+ * reached. Writers and readers check the levels that proto/private.proto names. */
+#define RECORD_BODY(name) WEIR__PRIVATE_RECORD__BODY_##name
+#define RECORDS(X)                                                                                 \
+    X(PASSWORD, 1, fold_any, RESTORE_SPECIAL, EVENT_NONE)                                          \
+    X(EMAIL, 1, fold_any, RESTORE_SPECIAL, EVENT_NONE)                                             \
+    X(FACTOR, 1, fold_any, RESTORE_SPECIAL, EVENT_NONE)                                            \
+    X(MAIL, 1, fold_any, RESTORE_SPECIAL, EVENT_NONE)                                              \
+    X(LINK, 1, fold_any, RESTORE_SPECIAL, EVENT_NONE)                                              \
+    X(PICTURE, 1, fold_any, RESTORE_SPECIAL, EVENT_NONE)                                           \
+    X(NOTIFY, 1, fold_any, RESTORE_SPECIAL, EVENT_NONE)                                            \
+    X(DEVICE, 1, fold_any, RESTORE_SPECIAL, EVENT_NONE)                                            \
+    X(LIVE, 1, fold_any, RESTORE_SPECIAL, EVENT_NONE)                                              \
+    X(REPORT, 1, fold_any, RESTORE_SPECIAL, EVENT_NONE)                                            \
+    X(LADDER, 1, fold_any, RESTORE_SPECIAL, EVENT_NONE)                                            \
+    X(PLACEHOLDER, 1, fold_any, RESTORE_SPECIAL, EVENT_NONE)                                       \
+    X(TARGET, 1, fold_any, RESTORE_SPECIAL, EVENT_NONE)                                            \
+    X(LANGUAGES, 1, fold_any, RESTORE_SPECIAL, EVENT_NONE)                                         \
+    X(CHATTER, 1, fold_any, RESTORE_SPECIAL, EVENT_NONE)                                           \
+    X(EMOTE, 1, fold_any, RESTORE_SPECIAL, EVENT_NONE)                                             \
+    /* A restore keeps it, like the ban. */                                                        \
+    X(ADDRESS, 1, fold_any, RESTORE_KEEP, EVENT_NONE)                                              \
+    X(SETTING, 1, fold_any, RESTORE_SPECIAL, EVENT_NONE)                                           \
+    X(MAILBOX, 1, fold_any, RESTORE_SPECIAL, EVENT_NONE)                                           \
+    X(BACKUP, 1, fold_any, RESTORE_UNDO, EVENT_NONE)                                               \
+    /* A restore keeps it, like the values that were sealed again. */                              \
+    X(KEYS, 1, fold_any, RESTORE_KEEP, EVENT_NONE)                                                 \
+    X(SITE_SETTING, 1, fold_any, RESTORE_UNDO, EVENT_NONE)                                         \
+    X(SITE_LOGO, 1, fold_any, RESTORE_UNDO, EVENT_NONE)                                            \
+    X(CONSENT, 1, fold_any, RESTORE_SPECIAL, EVENT_NONE)                                           \
+    X(LOCALE, 1, fold_any, RESTORE_SPECIAL, EVENT_NONE)                                            \
+    X(SHOWN_NAME, 1, fold_any, RESTORE_SPECIAL, EVENT_NONE)                                        \
+    X(ARTWORK, 1, fold_any, RESTORE_SPECIAL, EVENT_NONE)                                           \
+    X(WEBHOOK, 1, fold_any, RESTORE_SPECIAL, EVENT_NONE)                                           \
+    X(DELIVERY, 1, fold_any, RESTORE_SPECIAL, EVENT_NONE)                                          \
+    X(COLLECTED, 1, fold_any, RESTORE_UNDO, EVENT_NONE)                                            \
+    X(EVENT, 1, fold_any, RESTORE_SPECIAL, EVENT_NONE)                                             \
+    X(REMINDER, 1, fold_any, RESTORE_SPECIAL, EVENT_NONE)                                          \
+    /* A restore keeps it, so that nothing is sent again. */                                       \
+    X(REMINDED, 1, fold_any, RESTORE_KEEP, EVENT_NONE)                                             \
+    X(PAYEE, 1, fold_any, RESTORE_SPECIAL, EVENT_NONE)                                             \
+    X(PULL, 1, fold_any, RESTORE_SPECIAL, EVENT_NONE)
 
-static const struct record_type types[] = {
-    {WEIR__PRIVATE_RECORD__BODY_PASSWORD, VIEW_RULES_1, fold_any_row},
-    {WEIR__PRIVATE_RECORD__BODY_EMAIL, VIEW_RULES_1, fold_any_row},
-    {WEIR__PRIVATE_RECORD__BODY_FACTOR, VIEW_RULES_1, fold_any_row},
-    {WEIR__PRIVATE_RECORD__BODY_MAIL, VIEW_RULES_1, fold_any_row},
-    {WEIR__PRIVATE_RECORD__BODY_LINK, VIEW_RULES_1, fold_any_row},
-    {WEIR__PRIVATE_RECORD__BODY_PICTURE, VIEW_RULES_1, fold_any_row},
-    {WEIR__PRIVATE_RECORD__BODY_NOTIFY, VIEW_RULES_1, fold_any_row},
-    {WEIR__PRIVATE_RECORD__BODY_DEVICE, VIEW_RULES_1, fold_any_row},
-    {WEIR__PRIVATE_RECORD__BODY_LIVE, VIEW_RULES_1, fold_any_row},
-    {WEIR__PRIVATE_RECORD__BODY_REPORT, VIEW_RULES_1, fold_any_row},
-    /* Written and read from level 5 on. The fold can't check that: compaction removes the record
-     * of a level when the next level is reached. */
-    {WEIR__PRIVATE_RECORD__BODY_LADDER, VIEW_RULES_1, fold_any_row},
-    {WEIR__PRIVATE_RECORD__BODY_PLACEHOLDER, VIEW_RULES_1, fold_any_row},
-    {WEIR__PRIVATE_RECORD__BODY_TARGET, VIEW_RULES_1, fold_any_row},
-    {WEIR__PRIVATE_RECORD__BODY_LANGUAGES, VIEW_RULES_1, fold_any_row},
-    /* The same from level 6 on. */
-    {WEIR__PRIVATE_RECORD__BODY_CHATTER, VIEW_RULES_1, fold_any_row},
-    {WEIR__PRIVATE_RECORD__BODY_EMOTE, VIEW_RULES_1, fold_any_row},
-    {WEIR__PRIVATE_RECORD__BODY_ADDRESS, VIEW_RULES_1, fold_any_row},
-    /* From level 8 on. */
-    {WEIR__PRIVATE_RECORD__BODY_SETTING, VIEW_RULES_1, fold_any_row},
-    {WEIR__PRIVATE_RECORD__BODY_MAILBOX, VIEW_RULES_1, fold_any_row},
-    /* From level 9 on. */
-    {WEIR__PRIVATE_RECORD__BODY_BACKUP, VIEW_RULES_1, fold_any_row},
-    {WEIR__PRIVATE_RECORD__BODY_KEYS, VIEW_RULES_1, fold_any_row},
-    /* From level 10 on. */
-    {WEIR__PRIVATE_RECORD__BODY_SITE_SETTING, VIEW_RULES_1, fold_any_row},
-    {WEIR__PRIVATE_RECORD__BODY_SITE_LOGO, VIEW_RULES_1, fold_any_row},
-    {WEIR__PRIVATE_RECORD__BODY_CONSENT, VIEW_RULES_1, fold_any_row},
-    {WEIR__PRIVATE_RECORD__BODY_LOCALE, VIEW_RULES_1, fold_any_row},
-    {WEIR__PRIVATE_RECORD__BODY_SHOWN_NAME, VIEW_RULES_1, fold_any_row},
-    {WEIR__PRIVATE_RECORD__BODY_ARTWORK, VIEW_RULES_1, fold_any_row},
-    {WEIR__PRIVATE_RECORD__BODY_WEBHOOK, VIEW_RULES_1, fold_any_row},
-    {WEIR__PRIVATE_RECORD__BODY_DELIVERY, VIEW_RULES_1, fold_any_row},
-    {WEIR__PRIVATE_RECORD__BODY_COLLECTED, VIEW_RULES_1, fold_any_row},
-    {WEIR__PRIVATE_RECORD__BODY_EVENT, VIEW_RULES_1, fold_any_row},
-    {WEIR__PRIVATE_RECORD__BODY_REMINDER, VIEW_RULES_1, fold_any_row},
-    {WEIR__PRIVATE_RECORD__BODY_REMINDED, VIEW_RULES_1, fold_any_row},
-    {WEIR__PRIVATE_RECORD__BODY_PAYEE, VIEW_RULES_1, fold_any_row},
-    /* From level 14 on. */
-    {WEIR__PRIVATE_RECORD__BODY_PULL, VIEW_RULES_1, fold_any_row},
-};
+RECORDS(RECORD_FOLD)
+static const struct record_type types[] = {RECORDS(RECORD_TYPE)};
 
 static int private_fold(void *state, struct fold_txn *txn, const struct fold_record *record,
                         struct view_event *ret_event, struct error *err)

@@ -239,7 +239,6 @@ static int store_cue(struct cue_fold *c)
     }
     c->f->channel->version++;
     c->f->outcome->broadcast = c->cue.broadcast;
-    c->f->outcome->is_of_people = true;
     rc = replace(c, &c->replaced, &c->cue);
     return rc == 0 ? captions_stream_write(c->f->txn, c->f->name, &c->stream) : rc;
 }

@@ -8,13 +8,44 @@
 #define FILTER_BYTES        (32U << 20)
 #define FILTER_MEMORY_SHARE 64 /* at most this part of a memory limit */
 
-#define X(body, name, message, level) RECORD_ROW(chat_fold_##name)
-CHAT_RECORD_MAP(X)
-#undef X
+#define RECORD_BODY(name) WEIR__CHAT_RECORD__BODY_##name
+#define RECORDS(X)                                                                                 \
+    X(MESSAGE, 1, chat_fold_message, RESTORE_UNDO, EVENT_SHOWN)                                    \
+    X(BAN, 1, chat_fold_ban, RESTORE_KEEP, EVENT_SHOWN)                                            \
+    X(UNBAN, 1, chat_fold_unban, RESTORE_SPECIAL, EVENT_SHOWN)                                     \
+    X(DELETE, 1, chat_fold_delete, RESTORE_KEEP, EVENT_SHOWN)                                      \
+    /* A restore keeps it, or a deleted tip would be announced again. */                           \
+    X(NOTICE, 1, chat_fold_notice, RESTORE_KEEP, EVENT_SHOWN)                                      \
+    X(SLOW, 1, chat_fold_slow, RESTORE_UNDO, EVENT_SHOWN)                                          \
+    X(RESTORE, 2, chat_fold_restore, RESTORE_SPECIAL, EVENT_SHOWN)                                 \
+    X(SET, 2, chat_fold_set, RESTORE_UNDO, EVENT_SHOWN)                                            \
+    X(PIN, 6, chat_fold_pin, RESTORE_UNDO, EVENT_SHOWN)                                            \
+    X(PURGE, 6, chat_fold_purge, RESTORE_KEEP, EVENT_SHOWN)                                        \
+    X(REVIEW, 6, chat_fold_review, RESTORE_SPECIAL, EVENT_INDIRECT)                                \
+    /* These two are only for moderators. */                                                       \
+    X(FILTER, 6, chat_fold_filter, RESTORE_UNDO, EVENT_NONE)                                       \
+    X(BAN_LIST, 6, chat_fold_ban_list, RESTORE_SPECIAL, EVENT_NONE)                                \
+    X(EMOTE, 6, chat_fold_emote, RESTORE_SPECIAL, EVENT_SHOWN)                                     \
+    /* A restore keeps it, or the bans that it took back would return. */                          \
+    X(UNDO, 6, chat_fold_undo, RESTORE_KEEP, EVENT_SHOWN)                                          \
+    X(CONTEST, 6, chat_fold_contest, RESTORE_UNDO, EVENT_SHOWN)                                    \
+    /* No event tells how a user has voted, or who watches. */                                     \
+    X(VOTE, 6, chat_fold_vote, RESTORE_UNDO, EVENT_NONE)                                           \
+    X(DECIDE, 6, chat_fold_decide, RESTORE_UNDO, EVENT_INDIRECT)                                   \
+    X(TALLY, 6, chat_fold_tally, RESTORE_UNDO, EVENT_INDIRECT)                                     \
+    X(WATCH, 6, chat_fold_watch, RESTORE_UNDO, EVENT_NONE)                                         \
+    X(RAID, 6, chat_fold_raid, RESTORE_UNDO, EVENT_SHOWN)                                          \
+    /* After a restore, the bridge copies the events that remain. */                               \
+    X(COPY, 6, chat_fold_copy, RESTORE_UNDO, EVENT_SHOWN)                                          \
+    X(ERASE, 8, chat_fold_erase, RESTORE_SPECIAL, EVENT_OWN)                                       \
+    X(ERASE_USER, 9, chat_fold_erase_user, RESTORE_SPECIAL, EVENT_OWN)                             \
+    X(EXPIRE, 9, chat_fold_expire, RESTORE_KEEP, EVENT_NONE)                                       \
+    /* Restored nodes drop the replays again. */                                                   \
+    X(DROP_REPLAY, 9, chat_fold_drop_replay, RESTORE_UNDO, EVENT_NONE)                             \
+    X(COMBINED, 9, chat_fold_combined, RESTORE_UNDO, EVENT_NONE)
 
-#define X(body, name, message, level) {CHAT_BODY(body), level, chat_fold_##name##_row},
-static const struct record_type types[] = {CHAT_RECORD_MAP(X)};
-#undef X
+RECORDS(RECORD_FOLD)
+static const struct record_type types[] = {RECORDS(RECORD_TYPE)};
 
 static int chat_fold(void *state, struct fold_txn *txn, const struct fold_record *record,
                      struct view_event *ret_event, struct error *err)

@@ -22,39 +22,33 @@ static inline int chat_refuse(struct chat_fold *f, enum verdict verdict, int64_t
     return (int)verdict;
 }
 
-/* X(body, name, message, first level of fold rules) */
-#define CHAT_RECORD_MAP(X)                                                                         \
-    X(MESSAGE, message, Weir__ChatMessage, VIEW_RULES_1)                                           \
-    X(BAN, ban, Weir__ChatBan, VIEW_RULES_1)                                                       \
-    X(UNBAN, unban, Weir__ChatUnban, VIEW_RULES_1)                                                 \
-    X(DELETE, delete, Weir__ChatDelete, VIEW_RULES_1)                                              \
-    X(NOTICE, notice, Weir__ChatNotice, VIEW_RULES_1)                                              \
-    X(SLOW, slow, Weir__ChatSlow, VIEW_RULES_1)                                                    \
-    X(RESTORE, restore, Weir__ChatRestore, VIEW_RULES_2)                                           \
-    X(SET, set, Weir__ChatSet, VIEW_RULES_2)                                                       \
-    X(PIN, pin, Weir__ChatPin, VIEW_RULES_6)                                                       \
-    X(PURGE, purge, Weir__ChatPurge, VIEW_RULES_6)                                                 \
-    X(REVIEW, review, Weir__ChatReview, VIEW_RULES_6)                                              \
-    X(FILTER, filter, Weir__ChatFilter, VIEW_RULES_6)                                              \
-    X(BAN_LIST, ban_list, Weir__ChatBanList, VIEW_RULES_6)                                         \
-    X(EMOTE, emote, Weir__ChatEmote, VIEW_RULES_6)                                                 \
-    X(UNDO, undo, Weir__ChatUndo, VIEW_RULES_6)                                                    \
-    X(CONTEST, contest, Weir__ChatContest, VIEW_RULES_6)                                           \
-    X(VOTE, vote, Weir__ChatVote, VIEW_RULES_6)                                                    \
-    X(DECIDE, decide, Weir__ChatDecide, VIEW_RULES_6)                                              \
-    X(TALLY, tally, Weir__ChatTally, VIEW_RULES_6)                                                 \
-    X(WATCH, watch, Weir__ChatWatch, VIEW_RULES_6)                                                 \
-    X(RAID, raid, Weir__ChatRaid, VIEW_RULES_6)                                                    \
-    X(COPY, copy, Weir__ChatCopy, VIEW_RULES_6)                                                    \
-    X(ERASE, erase, Weir__ChatErase, VIEW_RULES_8)                                                 \
-    X(ERASE_USER, erase_user, Weir__ChatEraseUser, VIEW_RULES_9)                                   \
-    X(EXPIRE, expire, Weir__ChatExpire, VIEW_RULES_9)                                              \
-    X(DROP_REPLAY, drop_replay, Weir__ChatDropReplay, VIEW_RULES_9)                                \
-    X(COMBINED, combined, Weir__ChatCombined, VIEW_RULES_9)
-
-#define X(body, name, message, level) int chat_fold_##name(struct chat_fold *f, const message *m);
-CHAT_RECORD_MAP(X)
-#undef X
+int chat_fold_message(struct chat_fold *f, const Weir__ChatMessage *m);
+int chat_fold_ban(struct chat_fold *f, const Weir__ChatBan *m);
+int chat_fold_unban(struct chat_fold *f, const Weir__ChatUnban *m);
+int chat_fold_delete(struct chat_fold *f, const Weir__ChatDelete *m);
+int chat_fold_notice(struct chat_fold *f, const Weir__ChatNotice *m);
+int chat_fold_slow(struct chat_fold *f, const Weir__ChatSlow *m);
+int chat_fold_restore(struct chat_fold *f, const Weir__ChatRestore *m);
+int chat_fold_set(struct chat_fold *f, const Weir__ChatSet *m);
+int chat_fold_pin(struct chat_fold *f, const Weir__ChatPin *m);
+int chat_fold_purge(struct chat_fold *f, const Weir__ChatPurge *m);
+int chat_fold_review(struct chat_fold *f, const Weir__ChatReview *m);
+int chat_fold_filter(struct chat_fold *f, const Weir__ChatFilter *m);
+int chat_fold_ban_list(struct chat_fold *f, const Weir__ChatBanList *m);
+int chat_fold_emote(struct chat_fold *f, const Weir__ChatEmote *m);
+int chat_fold_undo(struct chat_fold *f, const Weir__ChatUndo *m);
+int chat_fold_contest(struct chat_fold *f, const Weir__ChatContest *m);
+int chat_fold_vote(struct chat_fold *f, const Weir__ChatVote *m);
+int chat_fold_decide(struct chat_fold *f, const Weir__ChatDecide *m);
+int chat_fold_tally(struct chat_fold *f, const Weir__ChatTally *m);
+int chat_fold_watch(struct chat_fold *f, const Weir__ChatWatch *m);
+int chat_fold_raid(struct chat_fold *f, const Weir__ChatRaid *m);
+int chat_fold_copy(struct chat_fold *f, const Weir__ChatCopy *m);
+int chat_fold_erase(struct chat_fold *f, const Weir__ChatErase *m);
+int chat_fold_erase_user(struct chat_fold *f, const Weir__ChatEraseUser *m);
+int chat_fold_expire(struct chat_fold *f, const Weir__ChatExpire *m);
+int chat_fold_drop_replay(struct chat_fold *f, const Weir__ChatDropReplay *m);
+int chat_fold_combined(struct chat_fold *f, const Weir__ChatCombined *m);
 
 /* --- keep.c */
 /* Makes `r` the room's event at this offset, with the outcome's badge and flags. */

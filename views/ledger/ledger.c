@@ -318,9 +318,8 @@ static int fold_entry(struct ledger_fold *f, const Weir__LedgerRecord *m, enum v
 }
 
 /* All types share most fields. Currencies came with the fourth level. */
-static int fold_row(void *fold, const void *body)
+static int fold_any(struct ledger_fold *f, const void *body)
 {
-    struct ledger_fold *f = fold;
     Weir__LedgerRecord *m = (Weir__LedgerRecord *)(uintptr_t)f->record->message;
     (void)body;
     if (fold_rules(f->txn) < VIEW_RULES_8 &&
@@ -343,19 +342,22 @@ static int fold_row(void *fold, const void *body)
     return fold_entry(f, f->record->message, &f->verdict);
 }
 
-static const struct record_type types[] = {
-    {WEIR__LEDGER_RECORD__BODY_GRANT, VIEW_RULES_1, fold_row},
-    {WEIR__LEDGER_RECORD__BODY_REFUND, VIEW_RULES_1, fold_row},
-    {WEIR__LEDGER_RECORD__BODY_PAYMENT, VIEW_RULES_4, fold_row},
-    {WEIR__LEDGER_RECORD__BODY_PLAN, VIEW_RULES_4, fold_row},
-    {WEIR__LEDGER_RECORD__BODY_PAYOUT, VIEW_RULES_4, fold_row},
-    {WEIR__LEDGER_RECORD__BODY_TIP, VIEW_RULES_4, fold_row},
-    {WEIR__LEDGER_RECORD__BODY_GOAL, VIEW_RULES_4, fold_row},
-    {WEIR__LEDGER_RECORD__BODY_PARTIAL_REFUND, VIEW_RULES_5, fold_row},
-    {WEIR__LEDGER_RECORD__BODY_REVERSAL, VIEW_RULES_5, fold_row},
-    {WEIR__LEDGER_RECORD__BODY_HANDOVER, VIEW_RULES_9, fold_row},
-    {WEIR__LEDGER_RECORD__BODY_SUBSCRIPTION_RESET, VIEW_RULES_9, fold_row},
-};
+#define RECORD_BODY(name) WEIR__LEDGER_RECORD__BODY_##name
+#define RECORDS(X)                                                                                 \
+    X(GRANT, 1, fold_any, RESTORE_KEEP, EVENT_OWN)                                                 \
+    X(REFUND, 1, fold_any, RESTORE_KEEP, EVENT_OWN)                                                \
+    X(PAYMENT, 4, fold_any, RESTORE_KEEP, EVENT_OWN)                                               \
+    X(PLAN, 4, fold_any, RESTORE_KEEP, EVENT_OWN)                                                  \
+    X(PAYOUT, 4, fold_any, RESTORE_KEEP, EVENT_OWN)                                                \
+    X(TIP, 4, fold_any, RESTORE_KEEP, EVENT_OWN)                                                   \
+    X(GOAL, 4, fold_any, RESTORE_KEEP, EVENT_OWN)                                                  \
+    X(PARTIAL_REFUND, 5, fold_any, RESTORE_KEEP, EVENT_OWN)                                        \
+    X(REVERSAL, 5, fold_any, RESTORE_KEEP, EVENT_OWN)                                              \
+    X(HANDOVER, 9, fold_any, RESTORE_KEEP, EVENT_OWN)                                              \
+    X(SUBSCRIPTION_RESET, 9, fold_any, RESTORE_KEEP, EVENT_OWN)
+
+RECORDS(RECORD_FOLD)
+static const struct record_type types[] = {RECORDS(RECORD_TYPE)};
 
 static int ledger_fold(void *state, struct fold_txn *txn, const struct fold_record *record,
                        struct view_event *ret_event, struct error *err)

@@ -624,75 +624,46 @@ static int fold_reservation(struct lifecycle_fold *f, const Weir__Reservation *m
     return reservation_fold(f->txn, VIEW_LIFECYCLE, m, f->record->append_ms, &f->detail);
 }
 
-RECORD_ROW(fold_claim)
-RECORD_ROW(fold_assign)
-RECORD_ROW(fold_start)
-RECORD_ROW(fold_part)
-RECORD_ROW(fold_end)
-RECORD_ROW(fold_thumbnail)
-RECORD_ROW(fold_divide)
-RECORD_ROW(lifecycle_fold_delete)
-RECORD_ROW(fold_info)
-RECORD_ROW(statistics_fold_erase)
-RECORD_ROW(statistics_fold_playback)
-RECORD_ROW(recording_fold_cut)
-RECORD_ROW(recording_fold_clip)
-RECORD_ROW(recording_fold_clip_delete)
-RECORD_ROW(recording_fold_limits)
-RECORD_ROW(task_fold)
-RECORD_ROW(recording_fold_restore)
-RECORD_ROW(recording_fold_trash)
-RECORD_ROW(upload_fold_create)
-RECORD_ROW(upload_fold_piece)
-RECORD_ROW(upload_fold_media)
-RECORD_ROW(upload_fold_end)
-RECORD_ROW(captions_fold_cue)
-RECORD_ROW(captions_fold_track)
-RECORD_ROW(follows_fold_change)
-RECORD_ROW(follows_fold_follower)
-RECORD_ROW(follows_fold_confirm)
-RECORD_ROW(follows_fold_erase)
-RECORD_ROW(follows_fold_import)
-RECORD_ROW(fold_reservation)
-RECORD_ROW(follows_fold_check)
-RECORD_ROW(follows_fold_forget)
-RECORD_ROW(follows_fold_sweep)
+#define RECORD_BODY(name) WEIR__LIFECYCLE_RECORD__BODY_##name
+#define RECORDS(X)                                                                                 \
+    X(SESSION_CLAIM, 1, fold_claim, RESTORE_SPECIAL, EVENT_OWN, VIDEO_LIVE)                        \
+    X(TRANSCODE_ASSIGN, 1, fold_assign, RESTORE_UNDO, EVENT_NONE, VIDEO_LIVE)                      \
+    X(RENDITION_START, 1, fold_start, RESTORE_UNDO, EVENT_OWN, VIDEO_LIVE)                         \
+    X(PART_COMMITTED, 1, fold_part, RESTORE_UNDO, EVENT_NONE, VIDEO_LIVE)                          \
+    X(BROADCAST_END, 1, fold_end, RESTORE_SPECIAL, EVENT_OWN, VIDEO_LIVE)                          \
+    X(THUMBNAIL, 1, fold_thumbnail, RESTORE_UNDO, EVENT_NONE, VIDEO_LIVE)                          \
+    X(BROADCAST_DIVIDE, 10, fold_divide, RESTORE_UNDO, EVENT_OWN, VIDEO_LIVE)                      \
+    X(BROADCAST_DELETE, 2, lifecycle_fold_delete, RESTORE_SPECIAL, EVENT_OWN, VIDEO_ANY)           \
+    X(BROADCAST_INFO, 3, fold_info, RESTORE_UNDO, EVENT_OWN, VIDEO_ANY)                            \
+    X(STATISTICS_ERASE, 10, statistics_fold_erase, RESTORE_SPECIAL, EVENT_NONE, VIDEO_ANY)         \
+    X(BROADCAST_PLAYBACK, 10, statistics_fold_playback, RESTORE_UNDO, EVENT_NONE, VIDEO_ANY)       \
+    X(BROADCAST_CUT, 7, recording_fold_cut, RESTORE_KEEP, EVENT_OWN, VIDEO_ANY)                    \
+    X(CLIP_CREATE, 7, recording_fold_clip, RESTORE_UNDO, EVENT_OWN, VIDEO_ANY)                     \
+    X(CLIP_DELETE, 7, recording_fold_clip_delete, RESTORE_SPECIAL, EVENT_OWN, VIDEO_ANY)           \
+    X(CHANNEL_LIMITS, 7, recording_fold_limits, RESTORE_UNDO, EVENT_NONE, VIDEO_ANY)               \
+    X(TASK_STEP, 7, task_fold, RESTORE_SPECIAL, EVENT_NONE, VIDEO_ANY)                             \
+    X(RECORDING_RESTORE, 9, recording_fold_restore, RESTORE_KEEP, EVENT_NONE, VIDEO_ANY)           \
+    X(BROADCAST_TRASH, 9, recording_fold_trash, RESTORE_SPECIAL, EVENT_OWN, VIDEO_ANY)             \
+    /* The records of uploads and captions concern only the channel's owner. */                    \
+    X(UPLOAD_CREATE, 14, upload_fold_create, RESTORE_UNDO, EVENT_NONE, VIDEO_NONE)                 \
+    X(UPLOAD_PIECE, 14, upload_fold_piece, RESTORE_UNDO, EVENT_NONE, VIDEO_NONE)                   \
+    X(UPLOAD_MEDIA, 14, upload_fold_media, RESTORE_UNDO, EVENT_NONE, VIDEO_NONE)                   \
+    X(UPLOAD_END, 14, upload_fold_end, RESTORE_UNDO, EVENT_NONE, VIDEO_ANY)                        \
+    X(CAPTION_CUE, 14, captions_fold_cue, RESTORE_UNDO, EVENT_NONE, VIDEO_NONE)                    \
+    X(CAPTION_TRACK, 14, captions_fold_track, RESTORE_SPECIAL, EVENT_NONE, VIDEO_ANY)              \
+    /* The room has the event of a follow. After a restore, tasks repeat what was undone. */       \
+    X(FOLLOW_CHANGE, 13, follows_fold_change, RESTORE_SPECIAL, EVENT_NONE, VIDEO_NONE)             \
+    X(FOLLOWER_CHANGE, 13, follows_fold_follower, RESTORE_UNDO, EVENT_NONE, VIDEO_NONE)            \
+    X(FOLLOWS_CONFIRM, 13, follows_fold_confirm, RESTORE_UNDO, EVENT_NONE, VIDEO_NONE)             \
+    X(FOLLOWS_ERASE, 13, follows_fold_erase, RESTORE_SPECIAL, EVENT_NONE, VIDEO_NONE)              \
+    X(FOLLOWS_IMPORT, 13, follows_fold_import, RESTORE_UNDO, EVENT_NONE, VIDEO_NONE)               \
+    X(RESERVATION, 13, fold_reservation, RESTORE_SPECIAL, EVENT_NONE, VIDEO_NONE)                  \
+    X(FOLLOW_CHECK, 13, follows_fold_check, RESTORE_UNDO, EVENT_NONE, VIDEO_NONE)                  \
+    X(FOLLOWS_FORGET, 13, follows_fold_forget, RESTORE_UNDO, EVENT_NONE, VIDEO_NONE)               \
+    X(FOLLOWS_SWEEP, 13, follows_fold_sweep, RESTORE_UNDO, EVENT_NONE, VIDEO_NONE)
 
-static const struct record_type types[] = {
-    {WEIR__LIFECYCLE_RECORD__BODY_SESSION_CLAIM, VIEW_RULES_1, fold_claim_row},
-    {WEIR__LIFECYCLE_RECORD__BODY_TRANSCODE_ASSIGN, VIEW_RULES_1, fold_assign_row},
-    {WEIR__LIFECYCLE_RECORD__BODY_RENDITION_START, VIEW_RULES_1, fold_start_row},
-    {WEIR__LIFECYCLE_RECORD__BODY_PART_COMMITTED, VIEW_RULES_1, fold_part_row},
-    {WEIR__LIFECYCLE_RECORD__BODY_BROADCAST_END, VIEW_RULES_1, fold_end_row},
-    {WEIR__LIFECYCLE_RECORD__BODY_THUMBNAIL, VIEW_RULES_1, fold_thumbnail_row},
-    {WEIR__LIFECYCLE_RECORD__BODY_BROADCAST_DIVIDE, VIEW_RULES_10, fold_divide_row},
-    {WEIR__LIFECYCLE_RECORD__BODY_BROADCAST_DELETE, VIEW_RULES_2, lifecycle_fold_delete_row},
-    {WEIR__LIFECYCLE_RECORD__BODY_BROADCAST_INFO, VIEW_RULES_3, fold_info_row},
-    {WEIR__LIFECYCLE_RECORD__BODY_STATISTICS_ERASE, VIEW_RULES_10, statistics_fold_erase_row},
-    {WEIR__LIFECYCLE_RECORD__BODY_BROADCAST_PLAYBACK, VIEW_RULES_10, statistics_fold_playback_row},
-    {WEIR__LIFECYCLE_RECORD__BODY_BROADCAST_CUT, VIEW_RULES_7, recording_fold_cut_row},
-    {WEIR__LIFECYCLE_RECORD__BODY_CLIP_CREATE, VIEW_RULES_7, recording_fold_clip_row},
-    {WEIR__LIFECYCLE_RECORD__BODY_CLIP_DELETE, VIEW_RULES_7, recording_fold_clip_delete_row},
-    {WEIR__LIFECYCLE_RECORD__BODY_CHANNEL_LIMITS, VIEW_RULES_7, recording_fold_limits_row},
-    {WEIR__LIFECYCLE_RECORD__BODY_TASK_STEP, VIEW_RULES_7, task_fold_row},
-    {WEIR__LIFECYCLE_RECORD__BODY_RECORDING_RESTORE, VIEW_RULES_9, recording_fold_restore_row},
-    {WEIR__LIFECYCLE_RECORD__BODY_BROADCAST_TRASH, VIEW_RULES_9, recording_fold_trash_row},
-    {WEIR__LIFECYCLE_RECORD__BODY_UPLOAD_CREATE, VIEW_RULES_14, upload_fold_create_row},
-    {WEIR__LIFECYCLE_RECORD__BODY_UPLOAD_PIECE, VIEW_RULES_14, upload_fold_piece_row},
-    {WEIR__LIFECYCLE_RECORD__BODY_UPLOAD_MEDIA, VIEW_RULES_14, upload_fold_media_row},
-    {WEIR__LIFECYCLE_RECORD__BODY_UPLOAD_END, VIEW_RULES_14, upload_fold_end_row},
-    {WEIR__LIFECYCLE_RECORD__BODY_CAPTION_CUE, VIEW_RULES_14, captions_fold_cue_row},
-    {WEIR__LIFECYCLE_RECORD__BODY_CAPTION_TRACK, VIEW_RULES_14, captions_fold_track_row},
-    {WEIR__LIFECYCLE_RECORD__BODY_FOLLOW_CHANGE, VIEW_RULES_13, follows_fold_change_row},
-    {WEIR__LIFECYCLE_RECORD__BODY_FOLLOWER_CHANGE, VIEW_RULES_13, follows_fold_follower_row},
-    {WEIR__LIFECYCLE_RECORD__BODY_FOLLOWS_CONFIRM, VIEW_RULES_13, follows_fold_confirm_row},
-    {WEIR__LIFECYCLE_RECORD__BODY_FOLLOWS_ERASE, VIEW_RULES_13, follows_fold_erase_row},
-    {WEIR__LIFECYCLE_RECORD__BODY_FOLLOWS_IMPORT, VIEW_RULES_13, follows_fold_import_row},
-    {WEIR__LIFECYCLE_RECORD__BODY_RESERVATION, VIEW_RULES_13, fold_reservation_row},
-    {WEIR__LIFECYCLE_RECORD__BODY_FOLLOW_CHECK, VIEW_RULES_13, follows_fold_check_row},
-    {WEIR__LIFECYCLE_RECORD__BODY_FOLLOWS_FORGET, VIEW_RULES_13, follows_fold_forget_row},
-    {WEIR__LIFECYCLE_RECORD__BODY_FOLLOWS_SWEEP, VIEW_RULES_13, follows_fold_sweep_row},
-};
+RECORDS(RECORD_FOLD)
+static const struct record_type types[] = {RECORDS(RECORD_TYPE_WITH_VIDEO)};
 
 /* The record may be about a past broadcast, whose end the live playlists may still list. */
 static int fold_for_any_broadcast(struct lifecycle_fold *f)
@@ -713,9 +684,8 @@ static int fold_message(struct lifecycle_fold *f, const Weir__LifecycleRecord *m
     }
     f->name = f->outcome->channel = m->channel;
     f->channel = lifecycle_find(f->state, f->record->partition, m->channel);
-    f->outcome->is_of_people = type->body >= WEIR__LIFECYCLE_RECORD__BODY_FOLLOW_CHANGE &&
-                               type->body <= WEIR__LIFECYCLE_RECORD__BODY_FOLLOWS_SWEEP;
-    if (type->body >= WEIR__LIFECYCLE_RECORD__BODY_BROADCAST_DELETE) {
+    f->outcome->changes_no_video = type->changes_video == VIDEO_NONE;
+    if (type->changes_video != VIDEO_LIVE) {
         return fold_for_any_broadcast(f);
     }
     if (f->channel == NULL && type->body != WEIR__LIFECYCLE_RECORD__BODY_SESSION_CLAIM) {

@@ -204,7 +204,7 @@ struct lifecycle_outcome {
     bool discards;      /* files of the broadcast may no longer be needed */
     bool has_rendition; /* RenditionStart and PartCommitted */
     uint32_t rendition;
-    bool is_of_people; /* a follow, a rate, a cue or an upload's progress: no video has changed */
+    bool changes_no_video; /* a follow, a rate, a cue or an upload's progress */
 };
 
 struct lifecycle_info {

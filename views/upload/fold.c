@@ -82,7 +82,6 @@ int upload_fold_create(struct lifecycle_fold *f, const Weir__UploadCreate *m)
         return rc;
     }
     f->outcome->broadcast = m->id;
-    f->outcome->is_of_people = true;
     u.created = &created;
     u.created_ms = f->record->append_ms;
     rc = add_broadcast(f, m->id);
@@ -115,7 +114,6 @@ int upload_fold_piece(struct lifecycle_fold *f, const Weir__UploadPiece *m)
     if (m->size > u->created->length - u->offset || u->pieces == UPLOAD_PIECES_MAX) {
         return VERDICT_LIMIT;
     }
-    f->outcome->is_of_people = true;
     u->offset += m->size;
     u->pieces++;
     if (u->offset == u->created->length) {
@@ -149,7 +147,6 @@ int upload_fold_media(struct lifecycle_fold *f, const Weir__UploadMedia *m)
         rc = lifecycle_fold_media(&inner, m);
     }
     lifecycle_channel_close(&state);
-    f->outcome->is_of_people = true;
     f->outcome->has_rendition = false;
     return rc;
 }
@@ -218,7 +215,7 @@ static int discard(struct lifecycle_fold *f, const Weir__Upload *u)
 
 static int count_crash(struct lifecycle_fold *f, Weir__Upload *u)
 {
-    f->outcome->is_of_people = true;
+    f->outcome->changes_no_video = true;
     u->crashes++;
     return view_put(f->txn, KEY(upload_states, f->name, u->created->id), &u->base);
 }

@@ -1,5 +1,6 @@
 #include "nodes/commands/restore/rules.h"
 
+#include <assert.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -40,18 +41,6 @@ static int keep_if_found(int rc, bool condition)
         return rc;
     }
     return keep_if(rc == 0 && condition);
-}
-
-static int keep(const struct later_record *l)
-{
-    (void)l;
-    return RESTORE_KEEP;
-}
-
-static int undo(const struct later_record *l)
-{
-    (void)l;
-    return RESTORE_UNDO;
 }
 
 /* Also notes that the name of --exempt has matched. */
@@ -505,147 +494,85 @@ static int provider_link(const struct later_record *l)
     return rc;
 }
 
-/* --- The table --- */
+/* --- The records whose rows say RESTORE_SPECIAL --- */
+
+#define ACCOUNTS(name)  VIEW_ACCOUNTS, WEIR__ACCOUNTS_RECORD__BODY_##name
+#define LIFECYCLE(name) VIEW_LIFECYCLE, WEIR__LIFECYCLE_RECORD__BODY_##name
+#define CHAT(name)      VIEW_CHAT, WEIR__CHAT_RECORD__BODY_##name
+#define PRIVATE(name)   VIEW_PRIVATE, WEIR__PRIVATE_RECORD__BODY_##name
 
 static const struct {
     enum view_topic topic;
-    const char *type;
+    uint32_t body;
     restore_rule rule;
 } rows[] = {
-    {VIEW_ACCOUNTS, "user_create", user_create},
-    {VIEW_ACCOUNTS, "channel_create", channel_create},
-    {VIEW_ACCOUNTS, "token_issue", undo},
-    {VIEW_ACCOUNTS, "stream_key_set", stream_key},
-    {VIEW_ACCOUNTS, "channel_update", undo},
-    {VIEW_ACCOUNTS, "token_revoke", keep},
-    {VIEW_ACCOUNTS, "sessions_end", keep},
-    {VIEW_ACCOUNTS, "role_set", role_set},
-    {VIEW_ACCOUNTS, "follow_set", follow_set},
-    {VIEW_ACCOUNTS, "follows_drop", undo}, /* as the imports; the nodes move them again */
-    {VIEW_ACCOUNTS, "user_delete", user_delete},
-    {VIEW_ACCOUNTS, "invite_create", undo},
-    {VIEW_ACCOUNTS, "invite_use", keep},
-    {VIEW_ACCOUNTS, "suspension", suspension},
-    {VIEW_ACCOUNTS, "channel_close", channel_close},
-    {VIEW_ACCOUNTS, "channel_transfer", keep},
-    {VIEW_ACCOUNTS, "channel_trash", channel_trash},
-    {VIEW_ACCOUNTS, "audience_set", audience_set},
-    {VIEW_ACCOUNTS, "address_claim", keep}, /* the name stays taken */
-    {VIEW_ACCOUNTS, "staff_action", keep},
-    {VIEW_ACCOUNTS, "reservation", reservation},
-    {VIEW_ACCOUNTS, "site_limits", undo}, /* the nodes write their own */
-    {VIEW_ACCOUNTS, "restore_state", undo},
-    {VIEW_ACCOUNTS, "relay_add", undo},
-    {VIEW_ACCOUNTS, "relay_revoke", keep},
-    {VIEW_ACCOUNTS, "relay_trust", relay_trust},
-    {VIEW_ACCOUNTS, "relay_drain", keep}, /* it is about the machine as it is now */
-    {VIEW_ACCOUNTS, "cache_purge", undo},
-    {VIEW_ACCOUNTS, "subscription_indexed", keep}, /* as the ledger */
-    {VIEW_ACCOUNTS, "partition_indexed", undo},
+    {ACCOUNTS(USER_CREATE), user_create},
+    {ACCOUNTS(CHANNEL_CREATE), channel_create},
+    {ACCOUNTS(STREAM_KEY_SET), stream_key},
+    {ACCOUNTS(ROLE_SET), role_set},
+    {ACCOUNTS(FOLLOW_SET), follow_set},
+    {ACCOUNTS(USER_DELETE), user_delete},
+    {ACCOUNTS(SUSPENSION), suspension},
+    {ACCOUNTS(CHANNEL_CLOSE), channel_close},
+    {ACCOUNTS(CHANNEL_TRASH), channel_trash},
+    {ACCOUNTS(AUDIENCE_SET), audience_set},
+    {ACCOUNTS(RESERVATION), reservation},
+    {ACCOUNTS(RELAY_TRUST), relay_trust},
 
-    {VIEW_LIFECYCLE, "session_claim", session},
-    {VIEW_LIFECYCLE, "transcode_assign", undo},
-    {VIEW_LIFECYCLE, "rendition_start", undo},
-    {VIEW_LIFECYCLE, "part_committed", undo},
-    {VIEW_LIFECYCLE, "broadcast_end", session},
-    {VIEW_LIFECYCLE, "thumbnail", undo},
-    {VIEW_LIFECYCLE, "broadcast_divide", undo},
-    {VIEW_LIFECYCLE, "broadcast_delete", broadcast_delete},
-    {VIEW_LIFECYCLE, "broadcast_trash", broadcast_trash},
-    {VIEW_LIFECYCLE, "broadcast_info", undo},
-    {VIEW_LIFECYCLE, "broadcast_playback", undo},
-    {VIEW_LIFECYCLE, "statistics_erase", statistics_erase},
-    {VIEW_LIFECYCLE, "broadcast_cut", keep},
-    {VIEW_LIFECYCLE, "caption_cue", undo},
-    {VIEW_LIFECYCLE, "caption_track", caption_track},
-    {VIEW_LIFECYCLE, "clip_create", undo},
-    {VIEW_LIFECYCLE, "clip_delete", clip_delete},
-    {VIEW_LIFECYCLE, "channel_limits", undo},
-    {VIEW_LIFECYCLE, "task_step", task_step},
-    {VIEW_LIFECYCLE, "recording_restore", keep},
-    {VIEW_LIFECYCLE, "upload_create", undo},
-    {VIEW_LIFECYCLE, "upload_piece", undo},
-    {VIEW_LIFECYCLE, "upload_media", undo},
-    {VIEW_LIFECYCLE, "upload_end", undo},
-    {VIEW_LIFECYCLE, "follow_change", follow_change},
-    {VIEW_LIFECYCLE, "follower_change", undo}, /* the changes that remain are delivered again */
-    {VIEW_LIFECYCLE, "follows_confirm", undo},
-    {VIEW_LIFECYCLE, "follows_erase", follows_erase},
-    {VIEW_LIFECYCLE, "follows_import", undo},
-    {VIEW_LIFECYCLE, "follow_check", undo},
-    {VIEW_LIFECYCLE, "follows_forget", undo}, /* its task runs again */
-    {VIEW_LIFECYCLE, "follows_sweep", undo},
-    {VIEW_LIFECYCLE, "reservation", reservation},
+    {LIFECYCLE(SESSION_CLAIM), session},
+    {LIFECYCLE(BROADCAST_END), session},
+    {LIFECYCLE(BROADCAST_DELETE), broadcast_delete},
+    {LIFECYCLE(BROADCAST_TRASH), broadcast_trash},
+    {LIFECYCLE(STATISTICS_ERASE), statistics_erase},
+    {LIFECYCLE(CAPTION_TRACK), caption_track},
+    {LIFECYCLE(CLIP_DELETE), clip_delete},
+    {LIFECYCLE(TASK_STEP), task_step},
+    {LIFECYCLE(FOLLOW_CHANGE), follow_change},
+    {LIFECYCLE(FOLLOWS_ERASE), follows_erase},
+    {LIFECYCLE(RESERVATION), reservation},
 
-    {VIEW_CHAT, "message", undo},
-    {VIEW_CHAT, "ban", keep},
-    {VIEW_CHAT, "unban", unban},
-    {VIEW_CHAT, "delete", keep},
-    {VIEW_CHAT, "notice", keep}, /* of the ledger; a deleted tip would be announced again */
-    {VIEW_CHAT, "slow", undo},
-    {VIEW_CHAT, "restore", message_restore},
-    {VIEW_CHAT, "set", undo},
-    {VIEW_CHAT, "pin", undo},
-    {VIEW_CHAT, "purge", keep},
-    {VIEW_CHAT, "review", review},
-    {VIEW_CHAT, "filter", undo},
-    {VIEW_CHAT, "ban_list", ban_list},
-    {VIEW_CHAT, "emote", emote},
-    {VIEW_CHAT, "undo", keep}, /* else the bans that it took back would return */
-    {VIEW_CHAT, "contest", undo},
-    {VIEW_CHAT, "vote", undo},
-    {VIEW_CHAT, "decide", undo},
-    {VIEW_CHAT, "tally", undo},
-    {VIEW_CHAT, "watch", undo},
-    {VIEW_CHAT, "combined", undo},
-    {VIEW_CHAT, "raid", undo},
-    {VIEW_CHAT, "copy", undo}, /* the bridge copies the events that remain */
-    {VIEW_CHAT, "erase", room_erase},
-    {VIEW_CHAT, "erase_user", user_erase},
-    {VIEW_CHAT, "expire", keep},
-    {VIEW_CHAT, "drop_replay", undo}, /* the nodes drop them again */
+    {CHAT(UNBAN), unban},
+    {CHAT(RESTORE), message_restore},
+    {CHAT(REVIEW), review},
+    {CHAT(BAN_LIST), ban_list},
+    {CHAT(EMOTE), emote},
+    {CHAT(ERASE), room_erase},
+    {CHAT(ERASE_USER), user_erase},
 
-    {VIEW_PRIVATE, "password", newest_of_user},
-    {VIEW_PRIVATE, "email", newest_of_user},
-    {VIEW_PRIVATE, "factor", newest_of_user},
-    {VIEW_PRIVATE, "payee", newest_of_user}, /* an earlier account may be closed */
-    {VIEW_PRIVATE, "mail", sealed_of_user},  /* a mail that is sent is erased */
-    {VIEW_PRIVATE, "link", provider_link},
-    {VIEW_PRIVATE, "picture", user_data},
-    {VIEW_PRIVATE, "shown_name", user_data},
-    {VIEW_PRIVATE, "artwork", channel_data},
-    {VIEW_PRIVATE, "notify", newest_of_user},
-    {VIEW_PRIVATE, "locale", user_data},
-    {VIEW_PRIVATE, "device", sealed_of_user},
-    {VIEW_PRIVATE, "live", channel_data},
-    {VIEW_PRIVATE, "event", channel_data},
-    {VIEW_PRIVATE, "reminder", user_data},
-    {VIEW_PRIVATE, "reminded", keep}, /* so that nothing is sent again */
-    {VIEW_PRIVATE, "report", sealed_of_user},
-    {VIEW_PRIVATE, "ladder", channel_data},
-    {VIEW_PRIVATE, "placeholder", channel_data},
-    {VIEW_PRIVATE, "target", sealed_of_channel},
-    {VIEW_PRIVATE, "pull", sealed_of_channel},
-    {VIEW_PRIVATE, "webhook", sealed_of_channel},
-    {VIEW_PRIVATE, "delivery", sealed_of_channel}, /* one that was sent later stays sent */
-    {VIEW_PRIVATE, "collected", undo},
-    {VIEW_PRIVATE, "languages", channel_data},
-    {VIEW_PRIVATE, "chatter", user_data},
-    {VIEW_PRIVATE, "emote", channel_data},
-    {VIEW_PRIVATE, "address", keep}, /* of a banned user */
-    {VIEW_PRIVATE, "setting", channel_data},
-    {VIEW_PRIVATE, "site_setting", undo},
-    {VIEW_PRIVATE, "site_logo", undo},
-    {VIEW_PRIVATE, "consent", newest_of_user},
-    {VIEW_PRIVATE, "mailbox", mailbox},
-    {VIEW_PRIVATE, "keys", keep}, /* like the values that were sealed again */
-    {VIEW_PRIVATE, "backup", undo},
+    {PRIVATE(PASSWORD), newest_of_user},
+    {PRIVATE(EMAIL), newest_of_user},
+    {PRIVATE(FACTOR), newest_of_user},
+    {PRIVATE(PAYEE), newest_of_user}, /* an earlier account may be closed */
+    {PRIVATE(MAIL), sealed_of_user},  /* a mail that is sent is erased */
+    {PRIVATE(LINK), provider_link},
+    {PRIVATE(PICTURE), user_data},
+    {PRIVATE(SHOWN_NAME), user_data},
+    {PRIVATE(ARTWORK), channel_data},
+    {PRIVATE(NOTIFY), newest_of_user},
+    {PRIVATE(LOCALE), user_data},
+    {PRIVATE(DEVICE), sealed_of_user},
+    {PRIVATE(LIVE), channel_data},
+    {PRIVATE(EVENT), channel_data},
+    {PRIVATE(REMINDER), user_data},
+    {PRIVATE(REPORT), sealed_of_user},
+    {PRIVATE(LADDER), channel_data},
+    {PRIVATE(PLACEHOLDER), channel_data},
+    {PRIVATE(TARGET), sealed_of_channel},
+    {PRIVATE(PULL), sealed_of_channel},
+    {PRIVATE(WEBHOOK), sealed_of_channel},
+    {PRIVATE(DELIVERY), sealed_of_channel}, /* one that was sent later stays sent */
+    {PRIVATE(LANGUAGES), channel_data},
+    {PRIVATE(CHATTER), user_data},
+    {PRIVATE(EMOTE), channel_data},
+    {PRIVATE(SETTING), channel_data},
+    {PRIVATE(CONSENT), newest_of_user},
+    {PRIVATE(MAILBOX), mailbox},
 };
 
-restore_rule restore_rule_of(enum view_topic topic, const char *type)
+restore_rule restore_rule_of(enum view_topic topic, uint32_t body)
 {
     for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
-        if (rows[i].topic == topic && strcmp(rows[i].type, type) == 0) {
+        if (rows[i].topic == topic && rows[i].body == body) {
             return rows[i].rule;
         }
     }
@@ -654,12 +581,15 @@ restore_rule restore_rule_of(enum view_topic topic, const char *type)
 
 int restore_judge(struct later_record *l)
 {
-    const ProtobufCMessage *record = l->event->record;
-    uint32_t type = record_case(record, &l->body);
-    if (type == 0) {
+    uint32_t body = record_case(l->event->record, &l->body);
+    const struct record_type *type = record_type_of(l->event->topic, body);
+    if (type == NULL) {
         return RESTORE_UNDO;
     }
-    const char *name = protobuf_c_message_descriptor_get_field(record->descriptor, type)->name;
-    restore_rule rule = restore_rule_of(l->event->topic, name);
-    return rule != NULL ? rule(l) : WEIR_EVERSION;
+    if (type->restore != RESTORE_SPECIAL) {
+        return (int)type->restore;
+    }
+    restore_rule rule = restore_rule_of(l->event->topic, body);
+    assert(rule != NULL);
+    return rule(l);
 }

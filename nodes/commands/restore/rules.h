@@ -1,23 +1,17 @@
 /* What `weir restore --time T` does with a record after T that the original has accepted.
  *
  * A record that removes data or rights is kept. One that lifts such a removal is kept only if that
- * gives no more than there was at T. All others are undone. The ledger has no rows, because it is
- * restored to its end. */
+ * gives no more than there was at T. All others are undone. The ledger is restored to its end.
+ * Each record's row has its action, or says that a function here decides. */
 #ifndef NODES_COMMANDS_RESTORE_RULES_H
 #define NODES_COMMANDS_RESTORE_RULES_H
 
 #include "base/bytes.h"
 #include "nodes/commands/restore/names.h"
-#include "views/views.h"
+#include "views/schema/record_type.h"
 
 /* Of a recording: only a clip comes back, so the recording itself may stay in the trash. */
 enum undeleted { UNDELETED_CLIP, UNDELETED_WHOLE };
-
-enum restore_action {
-    RESTORE_UNDO,
-    RESTORE_KEEP,      /* at its offset */
-    RESTORE_KEEP_LAST, /* behind the gap, when all broadcasts have ended */
-};
 
 /* What the records after T have shown so far. Accounts come before the other topics. */
 struct restore_facts {
@@ -43,8 +37,8 @@ struct later_record {
 
 /* Returns an action, or an error. */
 typedef int (*restore_rule)(const struct later_record *later);
-/* For a field of the record's oneof. NULL: the type has no row. */
-restore_rule restore_rule_of(enum view_topic topic, const char *type);
+/* NULL: the row of this body_case has a plain action. */
+restore_rule restore_rule_of(enum view_topic topic, uint32_t body);
 /* Applies the record's rule. */
 int restore_judge(struct later_record *later);
 

@@ -20,14 +20,17 @@ const struct event_type *event_type_of(const struct event_source *source, uint32
     return NULL;
 }
 
-/* NULL: it gives no event. */
-static const struct event_type *type_of_record(const struct event_source *source,
-                                               const void *record)
+/* 0 for no record. */
+static uint32_t case_of(const void *record)
 {
     const void *body = NULL;
-    const struct event_type *type =
-        record != NULL ? event_type_of(source, record_case(record, &body)) : NULL;
-    return type != NULL && type->gives != EVENT_NONE ? type : NULL;
+    return record != NULL ? record_case(record, &body) : 0;
+}
+
+static enum record_event event_of(const struct event_source *source, const void *record)
+{
+    const struct record_type *type = record_type_of(source->view, case_of(record));
+    return type != NULL ? type->event : EVENT_NONE;
 }
 
 bool event_is_possible(const struct event_source *source, const struct batch_record *record)
@@ -42,7 +45,7 @@ bool event_is_possible(const struct event_source *source, const struct batch_rec
     if (m == NULL) {
         return true; /* perhaps for lack of memory */
     }
-    bool is_possible = type_of_record(source, m) != NULL;
+    bool is_possible = event_of(source, m) != EVENT_NONE;
     protobuf_c_message_free_unpacked(m, NULL);
     return is_possible;
 }
@@ -95,11 +98,11 @@ const char *event_json(struct bytes *out, const struct event_source *source,
 {
     const struct view_event *e = in->event;
     const void *record = e->verdict == VERDICT_OK ? e->record : NULL;
-    const struct event_type *type = type_of_record(source, record);
-    if (type != NULL && type->gives == EVENT_SHOWN) {
+    enum record_event event = event_of(source, record);
+    if (event == EVENT_SHOWN || event == EVENT_INDIRECT) {
         record = source->shown(e);
-        type = type_of_record(source, record);
     }
+    const struct event_type *type = event_type_of(source, case_of(record));
     if (type == NULL) {
         return NULL;
     }

@@ -1,12 +1,12 @@
 /* The event of a folded record, as JSON (docs/reference/events.md). A record gives at most one.
- * Each source has a table that decides on every record type, and names the members that its event
- * has. Nothing else of a record is published. Loop thread of the views. */
+ * Each source has a table for the records whose rows say EVENT_OWN or EVENT_SHOWN. It names the
+ * members of the event. Nothing else of a record is published. Loop thread of the views. */
 #ifndef NODES_MAINTENANCE_EVENTS_JSON_H
 #define NODES_MAINTENANCE_EVENTS_JSON_H
 
 #include "proto/event_topics.h"
 #include "proto/messages.h"
-#include "views/views.h"
+#include "views/schema/record_type.h"
 
 struct event_input {
     const struct view_event *event;
@@ -15,12 +15,7 @@ struct event_input {
 };
 
 struct event_type {
-    uint32_t body; /* body_case of the record */
-    enum {
-        EVENT_NONE = 1,
-        EVENT_OWN,   /* this row describes it */
-        EVENT_SHOWN, /* the fold shows a record to the room, or none; that one's row describes it */
-    } gives;
+    uint32_t body;       /* body_case of the record */
     const char *name;    /* of the event; NULL: `name_of` decides */
     const char *members; /* fields of the body that it has, under their names; NULL: none */
     /* Appends the other members. May be NULL. */
@@ -36,14 +31,14 @@ struct event_source {
     const char *key; /* the field of the record that is the key, and a member of each event */
     const struct event_type *types;
     unsigned n_types;
-    /* For EVENT_SHOWN. NULL: none. */
+    /* For EVENT_SHOWN and EVENT_INDIRECT. NULL: none. */
     const void *(*shown)(const struct view_event *event);
 };
 enum { EVENT_SOURCES = 3 };
 extern const struct event_source chat_events, lifecycle_events, ledger_events;
 extern const struct event_source *const event_sources[EVENT_SOURCES];
 
-/* NULL: no decision. */
+/* NULL: no event describes a record of this type. */
 const struct event_type *event_type_of(const struct event_source *source, uint32_t body);
 /* False: the record gives no event, whatever its verdict is. */
 bool event_is_possible(const struct event_source *source, const struct batch_record *record);

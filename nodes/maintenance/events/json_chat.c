@@ -256,43 +256,29 @@ static void put_copy(struct bytes *out, const struct event_input *in, const void
     members_put(out, copy_kind_of(r)->members, &r->copy->base);
 }
 
-/* --- The decisions --- */
+/* --- The table --- */
 
 #define CONTEST_MEMBERS "id title options by ends status votes points winner"
 
 static const struct event_type types[] = {
-    {CHAT_BODY(MESSAGE), EVENT_SHOWN, "message", .more = put_message},
-    {CHAT_BODY(NOTICE), EVENT_SHOWN, "notice", "kind tier months", .more = put_notice},
-    {CHAT_BODY(DELETE), EVENT_SHOWN, "deleted", "by", .more = put_deleted},
-    {CHAT_BODY(RESTORE), EVENT_SHOWN, "restored", "by", .more = put_restored},
-    {CHAT_BODY(PURGE), EVENT_SHOWN, "purged", .members = "user by"},
-    {CHAT_BODY(BAN), EVENT_SHOWN, "ban", "user by seconds", .more = put_ban},
-    {CHAT_BODY(UNBAN), EVENT_SHOWN, "unban", .members = "user by"},
-    {CHAT_BODY(SLOW), EVENT_SHOWN, "slow", .members = "seconds by"},
-    {CHAT_BODY(SET), EVENT_SHOWN, "setting", "value by", .more = put_setting},
-    {CHAT_BODY(PIN), EVENT_SHOWN, "pin", .members = "target by user"},
-    {CHAT_BODY(UNDO), EVENT_SHOWN, "undone", "moderator target by", .more = put_changes},
-    {CHAT_BODY(EMOTE), EVENT_SHOWN, "emote", .members = "name tier removed"},
-    {CHAT_BODY(RAID), EVENT_SHOWN, "raid", .members = "channel viewers by"},
-    {CHAT_BODY(CONTEST), EVENT_SHOWN, .members = CONTEST_MEMBERS, .name_of = name_of_contest},
-    {CHAT_BODY(COPY), EVENT_SHOWN, .more = put_copy, .name_of = name_of_copy},
-    /* These show a message or a contest. */
-    {CHAT_BODY(REVIEW), .gives = EVENT_SHOWN},
-    {CHAT_BODY(DECIDE), .gives = EVENT_SHOWN},
-    {CHAT_BODY(TALLY), .gives = EVENT_SHOWN},
+    {CHAT_BODY(MESSAGE), "message", .more = put_message},
+    {CHAT_BODY(NOTICE), "notice", "kind tier months", .more = put_notice},
+    {CHAT_BODY(DELETE), "deleted", "by", .more = put_deleted},
+    {CHAT_BODY(RESTORE), "restored", "by", .more = put_restored},
+    {CHAT_BODY(PURGE), "purged", .members = "user by"},
+    {CHAT_BODY(BAN), "ban", "user by seconds", .more = put_ban},
+    {CHAT_BODY(UNBAN), "unban", .members = "user by"},
+    {CHAT_BODY(SLOW), "slow", .members = "seconds by"},
+    {CHAT_BODY(SET), "setting", "value by", .more = put_setting},
+    {CHAT_BODY(PIN), "pin", .members = "target by user"},
+    {CHAT_BODY(UNDO), "undone", "moderator target by", .more = put_changes},
+    {CHAT_BODY(EMOTE), "emote", .members = "name tier removed"},
+    {CHAT_BODY(RAID), "raid", .members = "channel viewers by"},
+    {CHAT_BODY(CONTEST), .members = CONTEST_MEMBERS, .name_of = name_of_contest},
+    {CHAT_BODY(COPY), .more = put_copy, .name_of = name_of_copy},
     /* Viewers are not told, but readers must delete their copies. */
-    {CHAT_BODY(ERASE), EVENT_OWN, .name = "room_erased"},
-    {CHAT_BODY(ERASE_USER), EVENT_OWN, "user_erased", .members = "user"},
-    /* For moderators only. */
-    {CHAT_BODY(FILTER), .gives = EVENT_NONE},
-    {CHAT_BODY(BAN_LIST), .gives = EVENT_NONE},
-    /* Nobody learns how a user has voted, or who watches. */
-    {CHAT_BODY(VOTE), .gives = EVENT_NONE},
-    {CHAT_BODY(WATCH), .gives = EVENT_NONE},
-    {CHAT_BODY(COMBINED), .gives = EVENT_NONE},
-    /* They remove old copies from the view. */
-    {CHAT_BODY(EXPIRE), .gives = EVENT_NONE},
-    {CHAT_BODY(DROP_REPLAY), .gives = EVENT_NONE},
+    {CHAT_BODY(ERASE), .name = "room_erased"},
+    {CHAT_BODY(ERASE_USER), "user_erased", .members = "user"},
 };
 
 static const void *shown(const struct view_event *event)

@@ -82,17 +82,17 @@ static void put_goal(struct bytes *out, const struct event_input *in, const void
 }
 
 static const struct event_type types[] = {
-    {BODY(GRANT), EVENT_OWN, "sub", "user tier months", .more = put_subscription},
-    {BODY(PAYMENT), EVENT_OWN, "payment", "user tier months", .more = put_subscription},
-    {BODY(PLAN), EVENT_OWN, "plan", .members = "user tier renews until_ms ended_ms"},
-    {BODY(TIP), EVENT_OWN, "tip", .more = put_tip},
-    {BODY(REFUND), EVENT_OWN, "refund", .more = put_refund},
-    {BODY(PARTIAL_REFUND), EVENT_OWN, "partial_refund", .more = put_refund},
-    {BODY(REVERSAL), EVENT_OWN, "reversal", .more = put_refund},
-    {BODY(PAYOUT), EVENT_OWN, "payout", .more = put_money},
-    {BODY(HANDOVER), EVENT_OWN, "handover", .more = put_money},
-    {BODY(GOAL), EVENT_OWN, "goal", "title", .more = put_goal},
-    {BODY(SUBSCRIPTION_RESET), EVENT_OWN, "reset", .members = "user"},
+    {BODY(GRANT), "sub", "user tier months", .more = put_subscription},
+    {BODY(PAYMENT), "payment", "user tier months", .more = put_subscription},
+    {BODY(PLAN), "plan", .members = "user tier renews until_ms ended_ms"},
+    {BODY(TIP), "tip", .more = put_tip},
+    {BODY(REFUND), "refund", .more = put_refund},
+    {BODY(PARTIAL_REFUND), "partial_refund", .more = put_refund},
+    {BODY(REVERSAL), "reversal", .more = put_refund},
+    {BODY(PAYOUT), "payout", .more = put_money},
+    {BODY(HANDOVER), "handover", .more = put_money},
+    {BODY(GOAL), "goal", "title", .more = put_goal},
+    {BODY(SUBSCRIPTION_RESET), "reset", .members = "user"},
 };
 
 const struct event_source ledger_events = {

@@ -148,7 +148,7 @@ static void on_record(void *data, const struct view_event *event)
 {
     struct pack_backlog *b = data;
     const struct lifecycle_outcome *o = event->outcome;
-    if (event->verdict != VERDICT_OK || o == NULL || o->is_of_people || o->broadcast == 0) {
+    if (event->verdict != VERDICT_OK || o == NULL || o->changes_no_video || o->broadcast == 0) {
         return;
     }
     add(b, &b->next_round, o->channel, o->broadcast);

@@ -199,7 +199,7 @@ void directory_feed_follow_rules(struct directory_part *part)
 static bool is_relevant(const struct node_directory *d, const struct lifecycle_outcome *outcome)
 {
     if (!outcome->has_rendition) {
-        return !outcome->is_of_people;
+        return !outcome->changes_no_video;
     }
     const Weir__DirectoryEntry *entry = directory_live(d, outcome->channel);
     return entry != NULL && !entry->has_video;

@@ -130,6 +130,18 @@ static void every_record__has_a_row_and_unchanged_bytes(void **state)
     assert_int_equal(missing, 0);
 }
 
+static void every_private_record__has_one_table(void **state)
+{
+    (void)state;
+    for (unsigned i = 0; i < private_view.n_types; i++) {
+        unsigned n = 0;
+        for (const struct view_table *const *table = private_view.tables; *table != NULL; table++) {
+            n += (*table)->key[0].fixed == private_view.types[i].body;
+        }
+        assert_int_equal(n, 1);
+    }
+}
+
 static void keep_verdict(struct feed *f, const struct view_event *event)
 {
     *(enum verdict *)f->data = event->verdict;
@@ -162,6 +174,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(every_record__has_a_row_and_unchanged_bytes),
+        cmocka_unit_test(every_private_record__has_one_table),
         cmocka_unit_test(record_of_a_later_level__is_malformed),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

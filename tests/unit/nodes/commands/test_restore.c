@@ -19,20 +19,21 @@
 
 /* --- Rules --- */
 
-static void every_record_type__has_a_rule(void **state)
+static void special_rules__match_the_rows_of_records(void **state)
 {
     (void)state;
     for (enum view_topic t = 0; t < VIEW_TOPICS; t++) {
-        const ProtobufCMessageDescriptor *d = view_ops_all[t]->message;
-        for (unsigned i = 0; t != VIEW_LEDGER && i < d->n_fields; i++) {
-            bool is_type = (d->fields[i].flags & PROTOBUF_C_FIELD_FLAG_ONEOF) != 0;
-            if (is_type && restore_rule_of(t, d->fields[i].name) == NULL) {
-                fail_msg("%s/%s has no row in nodes/commands/restore/rules.c", view_topic_names[t],
-                         d->fields[i].name);
+        const struct view_ops *ops = view_ops_all[t];
+        for (const struct record_type *row = ops->types; row < ops->types + ops->n_types; row++) {
+            if ((row->restore == RESTORE_SPECIAL) != (restore_rule_of(t, row->body) != NULL)) {
+                fail_msg("%s/%s: its row disagrees with nodes/commands/restore/rules.c",
+                         view_topic_names[t],
+                         protobuf_c_message_descriptor_get_field(ops->message, row->body)->name);
             }
+            assert_true(t != VIEW_LEDGER || row->restore == RESTORE_KEEP);
         }
     }
-    assert_null(restore_rule_of(VIEW_CHAT, "unknown"));
+    assert_null(restore_rule_of(VIEW_CHAT, 0));
 }
 
 /* The state at T. */
@@ -531,7 +532,7 @@ static void site_address__leads_to_the_new_machine(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(every_record_type__has_a_rule),
+        cmocka_unit_test(special_rules__match_the_rows_of_records),
         WITH_VIEWS(role__can_fall_and_return_but_not_rise),
         WITH_VIEWS(follow__can_end_and_return_but_not_begin),
         WITH_VIEWS(unfollow_after_the_move__outlasts_the_next_import),

@@ -9,6 +9,7 @@
 
 #include "nodes/maintenance/events/json.h"
 #include "proto/rules.pb-c.h"
+#include "views/priv.h"
 #include "views/record.h"
 
 #define GOLDEN    "tests/golden/events/%s.jsonl"
@@ -235,9 +236,10 @@ static void check_story(const struct event_source *source, const char *const *re
     for (; *records != NULL; records++) {
         fold(&site, source, *records);
     }
-    for (unsigned i = 0; i < source->n_types; i++) {
-        const struct event_type *type = &source->types[i];
-        if (site.gave_event[type->body] != (type->gives != EVENT_NONE)) {
+    const struct view_ops *ops = view_ops_all[source->view];
+    for (unsigned i = 0; i < ops->n_types; i++) {
+        const struct record_type *type = &ops->types[i];
+        if (site.gave_event[type->body] != (type->event != EVENT_NONE)) {
             fail_msg("%s: no event of record type %u", source->topic, type->body);
         }
     }
@@ -253,17 +255,24 @@ static void check_story(const struct event_source *source, const char *const *re
 
 /* --- Tests --- */
 
-static void every_record_type__has_a_decision(void **state)
+static void event_types__match_the_rows_of_records(void **state)
 {
     (void)state;
+    const struct event_source *sources[VIEW_TOPICS] = {0};
     for (unsigned i = 0; i < EVENT_SOURCES; i++) {
-        const ProtobufCMessageDescriptor *d = event_sources[i]->message;
-        for (const ProtobufCFieldDescriptor *f = d->fields; f < d->fields + d->n_fields; f++) {
-            const struct event_type *type = event_type_of(event_sources[i], f->id);
-            if ((f->flags & PROTOBUF_C_FIELD_FLAG_ONEOF) != 0 &&
-                (type == NULL || type->gives == 0)) {
-                fail_msg("%s: add a row for %s in nodes/maintenance/events",
-                         event_sources[i]->topic, f->name);
+        sources[event_sources[i]->view] = event_sources[i];
+    }
+    for (enum view_topic t = 0; t < VIEW_TOPICS; t++) {
+        const struct view_ops *ops = view_ops_all[t];
+        for (const struct record_type *row = ops->types; row < ops->types + ops->n_types; row++) {
+            bool is_described = sources[t] != NULL && event_type_of(sources[t], row->body) != NULL;
+            if (is_described != (row->event == EVENT_OWN || row->event == EVENT_SHOWN)) {
+                fail_msg("%s/%s: its row disagrees with nodes/maintenance/events",
+                         view_topic_names[t],
+                         protobuf_c_message_descriptor_get_field(ops->message, row->body)->name);
+            }
+            if (row->event == EVENT_SHOWN || row->event == EVENT_INDIRECT) {
+                assert_true(sources[t] != NULL && sources[t]->shown != NULL);
             }
         }
     }
@@ -322,7 +331,7 @@ static void chat__has_what_the_room_saw(void **state)
     check_story(&chat_events, records);
 }
 
-#define PART                                                                                       \
+#define PART_RECORD                                                                                \
     "part_committed|worker_epoch=2|duration_us=10000000|size=9|independent=1|last=1|nodes=secret"  \
     "|object=00000000000000ab/secret|"
 
@@ -334,9 +343,9 @@ static void lifecycle__has_broadcasts_and_their_removal(void **state)
         "rendition_start|worker_epoch=2|name=source|codecs=avc1.64001f|width=1280|height=720"
         "|frame_rate_milli=30000|bandwidth=3000000|init_object=00000000000000ab/secret|init_size=9"
         "|init_nodes=secret|part_target_ms=500|target_duration_ms=10000",
-        PART "msn=0",
-        PART "msn=1|start_us=10000000",
-        PART "msn=2|start_us=20000000",
+        PART_RECORD "msn=0",
+        PART_RECORD "msn=1|start_us=10000000",
+        PART_RECORD "msn=2|start_us=20000000",
         "broadcast_info|broadcast_id=0xab|title=Chess|category=Games|viewers=2|peak_viewers=3"
         "|views=4",
         "session_claim|node=secret|broadcast_id=0xab",
@@ -352,7 +361,7 @@ static void lifecycle__has_broadcasts_and_their_removal(void **state)
         "transcode_assign|session_epoch=17|node=secret",
         "rendition_start|worker_epoch=18|name=source|init_object=00000000000000ac/secret"
         "|init_size=9|init_nodes=secret|part_target_ms=500|target_duration_ms=10000",
-        PART "worker_epoch=18",
+        PART_RECORD "worker_epoch=18",
         "broadcast_divide|worker_epoch=18|broadcast_id=0xad",
         "broadcast_end|session_epoch=17|reason=unpublished",
         NULL,
@@ -438,14 +447,14 @@ static void record__shows_by_its_type_that_it_has_no_event(void **state)
     assert_true(is_possible(&chat_events, "review|target=1"));
     assert_false(is_possible(&chat_events, "watch|user=bob"));
     assert_true(is_possible(&lifecycle_events, "broadcast_end|session_epoch=1"));
-    assert_false(is_possible(&lifecycle_events, PART "msn=0"));
+    assert_false(is_possible(&lifecycle_events, PART_RECORD "msn=0"));
 }
 
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(every_record_type__has_a_decision),
+        cmocka_unit_test(event_types__match_the_rows_of_records),
         TEST(chat__has_what_the_room_saw),
         TEST(lifecycle__has_broadcasts_and_their_removal),
         TEST(ledger__names_no_provider_and_no_anonymous_giver),
