@@ -35,7 +35,8 @@ PRIVATE_TABLE(private_shown_names, SHOWN_NAME, "A user's name in any script.", .
               .with_user = ERASED_BY("shown_name"), .exported_as = "shown_name");
 PRIVATE_TABLE(private_locales, LOCALE, "The language of a user's mails.", .is_secret = true,
               .with_user = ERASED_BY("locale"), .exported_as = "language");
-PRIVATE_TABLE(private_chatters, CHATTER, "A user's chat color and muted users.", .is_secret = true,
+PRIVATE_TABLE(private_chatters, CHATTER,
+              "A user's chat color and muted names, also of deleted users.", .is_secret = true,
               .with_user = ERASED_BY("chatter"), .exported_as = "chat");
 PRIVATE_TABLE(private_payees, PAYEE, "Where a user's earnings are paid.", .is_secret = true,
               .with_user = ERASED_BY("payee"), .exported_as = "payout");
@@ -45,13 +46,13 @@ PRIVATE_TABLE(private_devices, DEVICE, "A browser that gets web push.", .is_secr
               .with_user = ERASED_BY("device"), .exported_as = "notified_devices");
 PRIVATE_TABLE(private_reminders, REMINDER, "A user's reminder of a scheduled event.",
               .is_secret = true, .with_user = ERASED_BY("reminder"),
-              .with_channel = KEPT("it belongs to the user"), .exported_as = "reminders");
+              .with_channel = EXPIRES("after its event is deleted"), .exported_as = "reminders");
 PRIVATE_TABLE(private_sent_reminders, REMINDED, "What was sent for a reminder.", .is_secret = true,
               .with_user = ERASED_BY("reminded"));
 PRIVATE_TABLE(private_mails, MAIL, "A mail that waits to be sent.", .is_secret = true,
               .with_user = WHEN_SENT, .with_channel = WHEN_SENT);
 HASHED_TABLE(private_reports, REPORT, "A user's report to the staff.", .is_secret = true,
-             .with_user = ERASED_BY("report"),
+             .with_user = EXPIRES("when the staff has handled it; its reporter is erased at once"),
              .with_channel = EXPIRES("when the staff has handled it"), .exported_as = "reports");
 HASHED_TABLE(private_banned_addresses, ADDRESS, "A hash of a banned user's IP address.",
              .is_secret = true, .with_user = AT_EXPIRY, .with_channel = AT_EXPIRY);
@@ -83,7 +84,7 @@ PRIVATE_TABLE(private_live_notices, LIVE, "How far a channel's followers are not
 PRIVATE_TABLE(private_webhooks, WEBHOOK, "A webhook of a channel or of the site.",
               .is_secret = true, .with_channel = ERASED_BY("webhook"), .exported_as = "webhooks");
 PRIVATE_TABLE(private_deliveries, DELIVERY, "One event for one webhook.", .is_secret = true,
-              .with_user = EXPIRES("with the webhook's history"),
+              .with_user = EXPIRES("when newer deliveries replace it"),
               .with_channel = ERASED_BY("delivery"));
 
 /* --- The site --- */
