@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/ioctl.h>
+#include <sys/wait.h>
 #include <unistd.h>
 #include <uv.h>
 
@@ -85,12 +86,6 @@ static void on_read(uv_stream_t *pipe, ssize_t n, const uv_buf_t *buf)
     }
 }
 
-int process_spawn(struct env *env, const char *verb, const struct process_events *events,
-                  struct process **ret_process, struct error *err)
-{
-    return process_spawn_with(env, verb, -1, events, ret_process, err);
-}
-
 int process_udp_socket(const char *host, uint16_t port, int *ret_fd, struct error *err)
 {
     const struct addrinfo hints = {.ai_socktype = SOCK_DGRAM, .ai_flags = AI_PASSIVE};
@@ -164,15 +159,14 @@ static int spawn(struct env *env, const struct process_program *program, char **
     return 0;
 }
 
-int process_spawn_with(struct env *env, const char *verb, int socket_fd,
-                       const struct process_events *events, struct process **ret_process,
-                       struct error *err)
+int process_spawn(struct env *env, const char *verb, int shared_fd,
+                  const struct process_events *events, struct process **ret_process)
 {
     const char *args[] = {"weir", verb, NULL};
     char *environment[] = {NULL};
     const struct process_program program = {
-        .file = "/proc/self/exe", .argv = args, .fds = &socket_fd, .n_fds = socket_fd >= 0};
-    return spawn(env, &program, environment, events, ret_process, err);
+        .file = "/proc/self/exe", .argv = args, .fds = &shared_fd, .n_fds = shared_fd > 0};
+    return spawn(env, &program, environment, events, ret_process, NULL);
 }
 
 int process_spawn_program(struct env *env, const struct process_program *program,
@@ -232,26 +226,43 @@ size_t process_queued_bytes(const struct process *p)
     return uv_stream_get_write_queue_size((const uv_stream_t *)&p->pipe);
 }
 
-size_t process_unread_bytes(const struct process *p)
+struct process_activity process_activity(const struct process *p)
 {
+    struct process_activity a = {.unread_bytes = process_queued_bytes(p)};
     uv_os_fd_t fd;
     int unread = 0;
-    bool known = !p->ended && uv_fileno((const uv_handle_t *)&p->pipe, &fd) == 0 &&
-                 ioctl(fd, SIOCOUTQ, &unread) == 0;
-    return process_queued_bytes(p) + (known ? (size_t)unread : 0);
-}
-
-void process_read_stop(struct process *p)
-{
-    if (!p->ended) {
-        uv_read_stop((uv_stream_t *)&p->pipe);
+    if (uv_fileno((const uv_handle_t *)&p->pipe, &fd) == 0 && ioctl(fd, SIOCOUTQ, &unread) == 0) {
+        a.unread_bytes += (size_t)unread;
     }
+    clockid_t clock;
+    struct timespec used;
+    if (clock_getcpuclockid(p->handle.pid, &clock) == 0 && clock_gettime(clock, &used) == 0) {
+        a.cpu_us = (uint64_t)used.tv_sec * 1000000 + (uint64_t)used.tv_nsec / 1000;
+    }
+    siginfo_t info = {0};
+    (void)waitid(P_PID, (id_t)p->handle.pid, &info, WSTOPPED | WNOHANG | WNOWAIT);
+    a.is_stopped = info.si_pid != 0;
+    return a;
 }
 
-void process_read_start(struct process *p)
+bool process_is_runnable(const struct process *p)
 {
+    char text[64];
+    (void)snprintf(text, sizeof(text), "/proc/%d/stat", p->handle.pid);
+    FILE *file = fopen(text, "re");
+    if (file == NULL) {
+        return false;
+    }
+    bool is_runnable = fgets(text, sizeof(text), file) != NULL && strstr(text, ") R ") != NULL;
+    (void)fclose(file);
+    return is_runnable;
+}
+
+void process_set_reading(struct process *p, bool is_reading)
+{
+    uv_stream_t *pipe = (uv_stream_t *)&p->pipe;
     if (!p->ended) {
-        (void)uv_read_start((uv_stream_t *)&p->pipe, on_alloc, on_read);
+        (void)(is_reading ? uv_read_start(pipe, on_alloc, on_read) : uv_read_stop(pipe));
     }
 }
 

@@ -26,13 +26,10 @@ struct process_events {
     void (*exited)(void *data, int status, int signal);
 };
 
-/* Runs /proc/self/exe with `verb` as its only argument. Returns the errors of fork and exec. */
-int process_spawn(struct env *env, const char *verb, const struct process_events *events,
-                  struct process **ret_process, struct error *err);
-/* The same; the process also inherits `socket_fd` as PROCESS_SOCKET_FD. */
-int process_spawn_with(struct env *env, const char *verb, int socket_fd,
-                       const struct process_events *events, struct process **ret_process,
-                       struct error *err);
+/* For nodes/runtime/children. Runs /proc/self/exe with `verb` as its only argument. It inherits a
+ * `shared_fd` above 0 as PROCESS_SOCKET_FD. Returns the errors of fork and exec. */
+int process_spawn(struct env *env, const char *verb, int shared_fd,
+                  const struct process_events *events, struct process **ret_process);
 /* Another program, or this one with any arguments. It gets this process's environment and standard
  * output, and `fds` as its descriptors from PROCESS_SOCKET_FD on. */
 struct process_program {
@@ -51,11 +48,15 @@ int process_udp_socket(const char *host, uint16_t port, int *ret_fd, struct erro
 /* Copies. WEIR_ENOMEM. Has no effect after the worker's exit. */
 int process_write(struct process *p, const uint8_t *data, size_t n);
 size_t process_queued_bytes(const struct process *p);
-/* Bytes that were written and that the worker has not read yet. The kernel's count includes its own
- * overhead, so it is never too low. */
-size_t process_unread_bytes(const struct process *p);
-void process_read_stop(struct process *p);
-void process_read_start(struct process *p);
+struct process_activity {
+    size_t unread_bytes; /* of its input; with the kernel's overhead, so never too low */
+    uint64_t cpu_us;     /* of all threads so far */
+    bool is_stopped;     /* by a signal */
+};
+struct process_activity process_activity(const struct process *p);
+/* True if its main thread runs, or waits for a CPU. False if /proc hides it. */
+bool process_is_runnable(const struct process *p);
+void process_set_reading(struct process *p, bool is_reading);
 long process_pid(const struct process *p);
 /* Kills the worker if it runs, and frees `p`. No callback runs after this. NULL is allowed. */
 void process_free(struct process *p);

@@ -11,7 +11,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "base/error.h"
+#include "base/process.h"
 
 /* Closes every descriptor above `keep_fd`. Limits address space to `memory_bytes`. Works without
  * Landlock in the kernel, but fails without seccomp. */

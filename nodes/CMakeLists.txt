@@ -4,7 +4,7 @@ add_subdirectory(homes)
 add_subdirectory(upstream)
 # What roles share. These folders call each other, so they are one layer.
 weir_layer(nodes/shared FOLDERS nodes/runtime nodes/services nodes/site
-  DEPS base config net log clients/log store media views proto
+  DEPS base config net log clients/log store media media/input views proto
     nodes/detour nodes/homes nodes/upstream
   PKGS libsodium jansson libprotobuf-c libutf8proc libpcre2-8 fribidi)
 add_subdirectory(broker)

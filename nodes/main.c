@@ -1,5 +1,4 @@
-/* The program `weir`. `weir node` runs a node. A node starts `weir worker` for each stream it
- * transcodes. Everything else is the command line. */
+/* The program `weir`: a sandboxed child of a node, or else the command line. */
 #include <errno.h>
 #include <fcntl.h>
 #include <stdlib.h>
@@ -28,8 +27,7 @@
 #include "nodes/doctor/command.h"
 #include "nodes/program/node.h"
 #include "nodes/relay/command.h"
-
-#define WORKER_FD 3
+#include "nodes/runtime/children/table.h"
 
 static const struct cli_group program_groups[] = {
     {"node", "run a node of the cluster", CLI_ONLY(node_command)},
@@ -50,6 +48,29 @@ static void occupy_standard_streams(void)
     }
 }
 
+/* Without an argument, `weir captions` is a group of commands. */
+static bool names_child(const char *word, enum child_kind kind)
+{
+    size_t len = strlen(child_table[kind].verb);
+    return strncmp(word, child_table[kind].verb, len) == 0 &&
+           (word[len] == ':' || (word[len] == '\0' && kind != CHILD_CAPTIONS));
+}
+
+#define RUN(kind, verb, memory_mib, deadline_s, call)                                              \
+    case CHILD_##kind:                                                                             \
+        return (call);
+
+static int run_child(enum child_kind kind, const char *colon)
+{
+    const char *argument = colon != NULL ? colon + 1 : NULL;
+    unsigned long memory = (unsigned long)child_table[kind].memory_mib << 20;
+    switch (kind) {
+        CHILD_TABLE(RUN)
+    default:
+        abort();
+    }
+}
+
 int main(int argc, char **argv)
 {
     occupy_standard_streams();
@@ -60,53 +81,10 @@ int main(int argc, char **argv)
     }
 #endif
     cli_accept_h(argc, argv);
-    if (argc == 2 && strcmp(argv[1], "worker") == 0) {
-        return media_worker_main(WORKER_FD, NULL);
-    }
-    if (argc == 2 && strncmp(argv[1], "worker:", strlen("worker:")) == 0) {
-        return media_worker_main(WORKER_FD, argv[1] + strlen("worker:"));
-    }
-    if (argc == 2 && strncmp(argv[1], CAPTION_FILE_VERB, strlen(CAPTION_FILE_VERB)) == 0) {
-        return caption_file_main(PICTURE_FD, argv[1] + strlen(CAPTION_FILE_VERB));
-    }
-    if (argc == 2 && strcmp(argv[1], "hasher") == 0) {
-        return hasher_main(HASHER_FD);
-    }
-    if (argc == 2 && strcmp(argv[1], "logo") == 0) {
-        return media_picture_main(PICTURE_FD, logo_convert);
-    }
-    if (argc == 2 && strcmp(argv[1], "picture") == 0) {
-        return media_picture_main(PICTURE_FD, picture_convert);
-    }
-    if (argc == 2 && strcmp(argv[1], "emote") == 0) {
-        return media_picture_main(PICTURE_FD, emote_convert);
-    }
-    if (argc == 2 && strcmp(argv[1], "banner") == 0) {
-        return media_picture_main(PICTURE_FD, artwork_convert_banner);
-    }
-    if (argc == 2 && strcmp(argv[1], "offline-picture") == 0) {
-        return media_picture_main(PICTURE_FD, artwork_convert_offline);
-    }
-    if (argc == 2 && strcmp(argv[1], "splice") == 0) {
-        return splice_process_main(WORKER_FD);
-    }
-    if (argc == 2 && strcmp(argv[1], "sound") == 0) {
-        return sound_process_main(WORKER_FD);
-    }
-    if (argc == 2 && strcmp(argv[1], "convert") == 0) {
-        return file_convert_main(WORKER_FD);
-    }
-    if (argc == 2 && strcmp(argv[1], "mp4") == 0) {
-        return mp4_worker_main(WORKER_FD);
-    }
-    if (argc == 2 && strcmp(argv[1], "whip") == 0) {
-        return whip_receiver_main();
-    }
-    if (argc == 2 && strcmp(argv[1], "pull") == 0) {
-        return puller_main();
-    }
-    if (argc == 2 && strcmp(argv[1], "srt") == 0) {
-        return srt_receiver_main();
+    for (enum child_kind kind = 0; argc == 2 && kind < CHILD_KINDS; kind++) {
+        if (names_child(argv[1], kind)) {
+            return run_child(kind, strchr(argv[1], ':'));
+        }
     }
     terminal_secrets_find(argc, argv);
     terminal_filter_install();

@@ -128,20 +128,49 @@ int frame_parser_keep(struct frame_parser *p)
 }
 
 /* Checks the header fields that don't need the rest of the frame. */
-static int check_header(const struct frame_parser *p, const uint8_t *h, struct error *err)
+static int check_header(const uint8_t *h, uint32_t size_max, struct error *err)
 {
     uint32_t length = load_le32(h + AT_LENGTH), head_len = load_le32(h + AT_HEAD_LEN);
     if (h[AT_VERSION] != FRAME_VERSION || h[AT_FLAGS] != 0) {
         return error_set(err, WEIR_EVERSION, "not a frame of version %d: version %u, flags %u",
                          FRAME_VERSION, h[AT_VERSION], h[AT_FLAGS]);
     }
-    if (length > p->size_max) {
-        return error_set(err, WEIR_ETOOBIG, "frame of %u bytes, limit %u", length, p->size_max);
+    if (length > size_max) {
+        return error_set(err, WEIR_ETOOBIG, "frame of %u bytes, limit %u", length, size_max);
     }
     if (length < FRAME_HEADER_SIZE || head_len > length - FRAME_HEADER_SIZE) {
         return error_set(err, WEIR_EPROTO, "frame of %u bytes with a head of %u", length, head_len);
     }
     return 0;
+}
+
+int frame_decode(const uint8_t *data, size_t len, uint32_t size_max, struct frame *ret_frame,
+                 struct error *err)
+{
+    if (len < FRAME_HEADER_SIZE) {
+        return 0;
+    }
+    int rc = check_header(data, size_max, err);
+    if (rc != 0 || len < load_le32(data + AT_LENGTH)) {
+        return rc;
+    }
+    uint32_t length = load_le32(data + AT_LENGTH), head_len = load_le32(data + AT_HEAD_LEN);
+    const uint8_t *head = data + FRAME_HEADER_SIZE;
+    uint32_t crc = frame_crc(data, head, head_len);
+    if (crc != load_le32(data + AT_CRC)) {
+        return error_set(err, WEIR_ECORRUPT,
+                         "frame type %u of %u bytes: checksum %08x, expected %08x",
+                         load_le16(data + AT_TYPE), length, load_le32(data + AT_CRC), crc);
+    }
+    *ret_frame = (struct frame){
+        .type = load_le16(data + AT_TYPE),
+        .correlation = load_le64(data + AT_CORRELATION),
+        .head = head,
+        .head_len = head_len,
+        .attachment = head + head_len,
+        .attachment_len = length - FRAME_HEADER_SIZE - head_len,
+    };
+    return 1;
 }
 
 int frame_parser_next(struct frame_parser *p, struct frame *ret_frame, struct error *err)
@@ -150,34 +179,13 @@ int frame_parser_next(struct frame_parser *p, struct frame *ret_frame, struct er
         return error_set(err, p->failed, "stream already failed: %s", error_name(p->failed));
     }
     size_t left = p->len - p->pos;
-    const uint8_t *h = left > 0 ? p->data + p->pos : NULL;
-    if (left >= FRAME_HEADER_SIZE) {
-        p->failed = check_header(p, h, err);
-        if (p->failed != 0) {
-            return p->failed;
-        }
+    int rc = left > 0 ? frame_decode(p->data + p->pos, left, p->size_max, ret_frame, err) : 0;
+    if (rc < 0) {
+        p->failed = rc;
+    } else if (rc == 1) {
+        p->pos += (size_t)FRAME_HEADER_SIZE + ret_frame->head_len + ret_frame->attachment_len;
+    } else if (frame_parser_keep(p) != 0) {
+        return error_set(err, p->failed, "no memory for a frame");
     }
-    if (left < FRAME_HEADER_SIZE || left < load_le32(h + AT_LENGTH)) {
-        int rv = frame_parser_keep(p);
-        return rv == 0 ? 0 : error_set(err, rv, "no memory for a frame");
-    }
-    uint32_t length = load_le32(h + AT_LENGTH), head_len = load_le32(h + AT_HEAD_LEN);
-    const uint8_t *head = h + FRAME_HEADER_SIZE;
-    uint32_t crc = frame_crc(h, head, head_len);
-    if (crc != load_le32(h + AT_CRC)) {
-        p->failed = WEIR_ECORRUPT;
-        return error_set(err, WEIR_ECORRUPT,
-                         "frame type %u of %u bytes: checksum %08x, expected %08x",
-                         load_le16(h + AT_TYPE), length, load_le32(h + AT_CRC), crc);
-    }
-    *ret_frame = (struct frame){
-        .type = load_le16(h + AT_TYPE),
-        .correlation = load_le64(h + AT_CORRELATION),
-        .head = head,
-        .head_len = head_len,
-        .attachment = head + head_len,
-        .attachment_len = length - FRAME_HEADER_SIZE - head_len,
-    };
-    p->pos += length;
-    return 1;
+    return rc;
 }

@@ -45,6 +45,10 @@ int frame_encode_header(const struct frame *frame, uint8_t ret_header[FRAME_HEAD
 /* Appends the whole frame to `out`; errors stick in `out`. */
 void frame_put(struct bytes *out, const struct frame *frame);
 
+/* The frame at the start of a buffer. Results as frame_parser_next. */
+int frame_decode(const uint8_t *data, size_t len, uint32_t size_max, struct frame *ret_frame,
+                 struct error *err);
+
 /* Extracts frames from a stream. Whole frames inside one feed are not copied. */
 struct frame_parser {
     struct bytes kept;   /* the start of an incomplete frame */

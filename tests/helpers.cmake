@@ -31,3 +31,7 @@ function(weir_share_helpers ret_sources)
   endforeach()
   set(${ret_sources} ${sources} PARENT_SCOPE)
 endfunction()
+
+# For unit/nodes/fake_process.h.
+set(fake_process spawn write queued_bytes activity is_runnable set_reading pid free)
+list(TRANSFORM fake_process PREPEND -Wl,--wrap=process_)

@@ -61,25 +61,28 @@ int picture_convert(const uint8_t *data, size_t n, struct bytes *out)
 
 /* --- The process --- */
 
-int media_picture_main(int fd, int (*convert)(const uint8_t *data, size_t n, struct bytes *out))
+int media_picture_main(unsigned long memory_bytes,
+                       int (*convert)(const uint8_t *data, size_t n, struct bytes *out))
 {
     uint8_t size[4];
     struct bytes out;
     struct error err = {0};
     av_log_set_level(AV_LOG_QUIET);
-    if (sandbox_enter(fd, PICTURE_MEMORY_BYTES, &err) != 0 || !sandbox_move(fd, size, 4, false)) {
+    if (sandbox_enter(PROCESS_FD, memory_bytes, &err) != 0 ||
+        !sandbox_move(PROCESS_FD, size, 4, false)) {
         _exit(3);
     }
     size_t n = load_le32(size);
     uint8_t *data = n <= PICTURE_BYTES_MAX ? malloc(n + AV_INPUT_BUFFER_PADDING_SIZE) : NULL;
-    if (data == NULL || !sandbox_move(fd, data, n, false)) {
+    if (data == NULL || !sandbox_move(PROCESS_FD, data, n, false)) {
         _exit(3);
     }
     bytes_init(&out, 1u << 20);
     int rc = convert(data, n, &out);
     if (rc == 0) {
         store_le32(size, (uint32_t)out.len);
-        rc = sandbox_move(fd, size, 4, true) && sandbox_move(fd, out.data, out.len, true)
+        rc = sandbox_move(PROCESS_FD, size, 4, true) &&
+                     sandbox_move(PROCESS_FD, out.data, out.len, true)
                  ? 0
                  : WEIR_ECLOSED;
     }

@@ -5,11 +5,9 @@
 
 #include "base/bytes.h"
 
-#define PICTURE_FD           3
-#define PICTURE_SIDE         192        /* of the result, pixels */
-#define PICTURE_BYTES_MAX    (8u << 20) /* of the input */
-#define PICTURE_RESULT_MAX   (32u << 10)
-#define PICTURE_MEMORY_BYTES (1ul << 30)
+#define PICTURE_SIDE       192        /* of the result, pixels */
+#define PICTURE_BYTES_MAX  (8u << 20) /* of the input */
+#define PICTURE_RESULT_MAX (32u << 10)
 
 /* A JPEG, PNG, WebP or GIF becomes a JPEG. WEIR_EINVAL: it is none, or damaged; WEIR_ETOOBIG: more
  * than 50 megapixels, or more than four times as long as wide. */
@@ -17,6 +15,7 @@ int picture_convert(const uint8_t *data, size_t n, struct bytes *out);
 
 /* Input and output: le32 length, then the bytes. Does not return; the exit status is 0, 1 for
  * WEIR_EINVAL, or 2 for WEIR_ETOOBIG. */
-int media_picture_main(int fd, int (*convert)(const uint8_t *data, size_t n, struct bytes *out));
+int media_picture_main(unsigned long memory_bytes,
+                       int (*convert)(const uint8_t *data, size_t n, struct bytes *out));
 
 #endif

@@ -25,19 +25,28 @@ void input_wire_begin_offer(struct bytes *out, uint32_t caller, const char *pass
     bytes_put_u8(out, 0);
 }
 
+static int unpack(const struct frame *f, struct input_message *ret_message)
+{
+    if (f->head_len < 4 || f->attachment_len != 0 || f->correlation > UINT32_MAX) {
+        return WEIR_EPROTO;
+    }
+    *ret_message = (struct input_message){(enum input_wire_type)f->type, (uint32_t)f->correlation,
+                                          load_le32(f->head), f->head + 4, f->head_len - 4};
+    return 1;
+}
+
 int input_wire_next(struct frame_parser *p, struct input_message *ret_message)
 {
     struct frame f;
     int rc = frame_parser_next(p, &f, NULL);
-    if (rc != 1) {
-        return rc;
-    }
-    if (f.head_len < 4 || f.attachment_len != 0 || f.correlation > UINT32_MAX) {
-        return WEIR_EPROTO;
-    }
-    *ret_message = (struct input_message){(enum input_wire_type)f.type, (uint32_t)f.correlation,
-                                          load_le32(f.head), f.head + 4, f.head_len - 4};
-    return 1;
+    return rc == 1 ? unpack(&f, ret_message) : rc;
+}
+
+int input_wire_decode(const uint8_t *data, size_t len, struct input_message *ret_message)
+{
+    struct frame f;
+    int rc = frame_decode(data, len, INPUT_WIRE_MAX, &f, NULL);
+    return rc == 1 ? unpack(&f, ret_message) : rc;
 }
 
 void input_wire_text(const struct input_message *m, char ret_text[INPUT_TEXT_MAX])

@@ -28,6 +28,7 @@
 
 #include "proto/frame.h"
 
+#define INPUT_HEADER_SIZE (FRAME_HEADER_SIZE + 4)
 #define INPUT_CALLERS_MAX 128
 #define INPUT_WIRE_MAX    (8u << 20)
 #define INPUT_TEXT_MAX    768
@@ -62,6 +63,7 @@ void input_wire_begin_offer(struct bytes *out, uint32_t caller, const char *pass
                             const char *host);
 /* Results as frame_parser_next. */
 int input_wire_next(struct frame_parser *p, struct input_message *ret_message);
+int input_wire_decode(const uint8_t *data, size_t len, struct input_message *ret_message);
 /* The data as text that is safe in a line of the log: other bytes become spaces. */
 void input_wire_text(const struct input_message *m, char ret_text[INPUT_TEXT_MAX]);
 

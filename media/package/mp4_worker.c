@@ -8,7 +8,6 @@
 #include "media/worker/convert.h"
 #include "media/worker/thumbnail.h"
 
-#define MEMORY_BYTES (3ul << 30)
 #define POSTER_LINES 360
 
 struct worker {
@@ -121,17 +120,17 @@ static enum mp4_exit exit_of(int rc)
     }
 }
 
-int mp4_worker_main(int fd)
+int mp4_worker_main(unsigned long memory_bytes)
 {
     struct error err = {0};
-    struct worker w = {.fd = fd, .mp4 = mp4_new()};
+    struct worker w = {.fd = PROCESS_FD, .mp4 = mp4_new()};
     av_log_set_level(AV_LOG_QUIET);
     bytes_init(&w.result, MP4_INDEX_MAX);
-    int rc = w.mp4 != NULL ? sandbox_enter(fd, MEMORY_BYTES, &err) : WEIR_ENOMEM;
+    int rc = w.mp4 != NULL ? sandbox_enter(PROCESS_FD, memory_bytes, &err) : WEIR_ENOMEM;
     while (rc == 0 && w.result.len == 0) {
         rc = take_message(&w);
     }
-    if (rc == 0 && !sandbox_move(fd, w.result.data, w.result.len, true)) {
+    if (rc == 0 && !sandbox_move(PROCESS_FD, w.result.data, w.result.len, true)) {
         rc = WEIR_ECLOSED;
     }
     _exit(exit_of(rc));

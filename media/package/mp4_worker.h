@@ -24,6 +24,6 @@ enum mp4_message {
 };
 enum mp4_exit { MP4_EXIT_OK, MP4_EXIT_FAILED, MP4_EXIT_CODEC, MP4_EXIT_LONG };
 
-int mp4_worker_main(int fd);
+int mp4_worker_main(unsigned long memory_bytes);
 
 #endif

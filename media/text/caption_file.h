@@ -5,8 +5,6 @@
 
 #include "media/text/encoding.h"
 
-#define CAPTION_FILE_VERB "captions:"
-
 /* Appends a valid list (base/text/cues.h) with at least one cue. Changes `text`, which is a result
  * of encoding_decode. WEIR_EINVAL names the line; WEIR_ENOMEM. */
 int caption_file_parse(char *text, struct bytes *list, struct error *err);
@@ -15,6 +13,6 @@ int caption_file_parse(char *text, struct bytes *list, struct error *err);
  * a NUL. WEIR_ENOMEM. */
 int caption_file_convert(const struct code_page *page, struct cursor file, struct bytes *out);
 /* The same as a process, like media_picture_main. */
-int caption_file_main(int fd, const char *code_page);
+int caption_file_main(unsigned long memory_bytes, const char *code_page);
 
 #endif

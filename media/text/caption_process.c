@@ -18,7 +18,8 @@ static int refuse_encoding(const uint8_t *data, size_t n, struct bytes *out)
     return bytes_error(out);
 }
 
-int caption_file_main(int fd, const char *code_page)
+int caption_file_main(unsigned long memory_bytes, const char *code_page)
 {
-    return media_picture_main(fd, code_page_open(code_page, &page) ? convert : refuse_encoding);
+    return media_picture_main(memory_bytes,
+                              code_page_open(code_page, &page) ? convert : refuse_encoding);
 }

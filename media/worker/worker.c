@@ -440,13 +440,13 @@ static void limit_threads(void)
     av_cpu_force_count((int)resources_threads(&resources));
 }
 
-int media_worker_main(int fd, const char *hardware)
+int media_worker_main(unsigned long memory_bytes, const char *hardware)
 {
     struct worker w = {.first_audio = -1};
-    struct sandbox_options sandbox = {.keep_fd = fd, .memory_bytes = WORKER_MEMORY_BYTES};
+    struct sandbox_options sandbox = {.keep_fd = PROCESS_FD, .memory_bytes = memory_bytes};
     struct error err = {0};
-    outlet_init(&w.outlet, fd);
-    w.outlet.pool = pool_view_map(WORKER_POOL_FD);
+    outlet_init(&w.outlet, PROCESS_FD);
+    w.outlet.pool = pool_view_map(PROCESS_SOCKET_FD);
     blank_init(&w.blank, &w.outlet);
     bytes_init(&w.in, IN_MAX);
     sound_init(&w.converted);

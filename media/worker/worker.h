@@ -6,12 +6,8 @@
 #ifndef MEDIA_WORKER_WORKER_H
 #define MEDIA_WORKER_WORKER_H
 
-#define WORKER_FD           3
-#define WORKER_POOL_FD      4 /* media/pool/pool.h; may be closed */
-#define WORKER_MEMORY_BYTES (2ul << 30)
-
-/* Does not return. `fd` is a connected stream socket or pipe, both ways. `hardware` is FFmpeg's
- * name of an encoder, as in `weir worker:h264_vaapi`; NULL: x264. */
-int media_worker_main(int fd, const char *hardware);
+/* Does not return. PROCESS_SOCKET_FD is the pool (media/pool/pool.h), or closed. `hardware` is
+ * FFmpeg's name of an encoder, as in `weir worker:h264_vaapi`; NULL: x264. */
+int media_worker_main(unsigned long memory_bytes, const char *hardware);
 
 #endif

@@ -12,6 +12,7 @@ const char *problem_kind_name(enum problem_kind kind)
     static const char *const names[PROBLEM_KINDS] = {[PROBLEM_DISK] = "disk",
                                                      [PROBLEM_FOLD] = "fold",
                                                      [PROBLEM_LINK] = "link",
+                                                     [PROBLEM_PROCESS] = "process",
                                                      [PROBLEM_RECOVERY] = "recovery"};
     return names[kind];
 }
@@ -48,6 +49,13 @@ void problems_add_recovery(struct problems *list, const char *disk)
                       "can; it gets leaders again after five healthy minutes",
                       disk);
     add(list, &p);
+}
+
+void problems_add_hasher(struct problems *list)
+{
+    add(list, &(struct problem){PROBLEM_PROCESS, .is_failure = true, .subject = "hasher",
+                                .text = "password log-ins fail, because the hasher keeps failing; "
+                                        "check free memory, and the log event hasher_exited"});
 }
 
 void problems_add_fold(struct problems *list, const char *topic, uint32_t partition, int64_t offset)

@@ -19,7 +19,14 @@
 #define PROBLEMS_VALID_NS    UINT64_C(10000000000)
 
 /* PROBLEM_RECOVERY is no fault. It explains why a node that works leads nothing. */
-enum problem_kind { PROBLEM_DISK, PROBLEM_FOLD, PROBLEM_LINK, PROBLEM_RECOVERY, PROBLEM_KINDS };
+enum problem_kind {
+    PROBLEM_DISK,
+    PROBLEM_FOLD,
+    PROBLEM_LINK,
+    PROBLEM_PROCESS,
+    PROBLEM_RECOVERY,
+    PROBLEM_KINDS
+};
 #define PROBLEMS_MAX (PROBLEM_KINDS * PROBLEMS_OF_KIND_MAX)
 
 struct problem {
@@ -39,6 +46,7 @@ const char *problem_kind_name(enum problem_kind kind);
 /* `disk` is "data" or "media". */
 void problems_add_disk(struct problems *list, const char *disk, int64_t delay_ms, bool is_frozen);
 void problems_add_recovery(struct problems *list, const char *disk);
+void problems_add_hasher(struct problems *list);
 void problems_add_fold(struct problems *list, const char *topic, uint32_t partition,
                        int64_t offset);
 /* `state` is like "detoured via n3" or "loses packets". */

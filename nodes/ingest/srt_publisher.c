@@ -83,8 +83,9 @@ static void on_check(struct udp_input *in, const struct input_message *m)
     if (wrong) {
         (void)auth_failed(in->node->auth, ops.protocol, g.peer, "wrong stream key");
     }
-    udp_input_send(in, &(struct input_message){
-                           .type = INPUT_WIRE_VERDICT, .caller = m->caller, .number = !wrong});
+    child_send_message(
+        &in->child,
+        &(struct input_message){.type = INPUT_WIRE_VERDICT, .caller = m->caller, .number = !wrong});
 }
 
 static void on_open(struct udp_input *in, const struct input_message *m)
@@ -92,7 +93,8 @@ static void on_open(struct udp_input *in, const struct input_message *m)
     struct greeting g = greeting_of(m);
     struct udp_caller *c = malloc(sizeof(*c));
     if (c == NULL) {
-        udp_input_send(in, &(struct input_message){.type = INPUT_WIRE_CLOSE, .caller = m->caller});
+        child_send_message(&in->child,
+                           &(struct input_message){.type = INPUT_WIRE_CLOSE, .caller = m->caller});
         return;
     }
     *c = (struct udp_caller){.base.ops = &ops, .id = m->caller};
@@ -116,14 +118,15 @@ static void on_message(struct udp_input *in, struct udp_caller *caller,
 static void on_started(struct udp_input *in)
 {
     const struct config *c = in->node->config;
-    udp_input_send(in, &(struct input_message){INPUT_WIRE_START, 0, c->srt_latency_ms,
+    child_send_message(&in->child,
+                       &(struct input_message){INPUT_WIRE_START, 0, c->srt_latency_ms,
                                                c->srt_passphrase, strlen(c->srt_passphrase)});
 }
 
 int srt_input_new(struct node *node, publisher_seat_cb cb, void *data, struct udp_input **ret_input,
                   struct error *err)
 {
-    static const struct udp_protocol protocol = {.name = "srt",
+    static const struct udp_protocol protocol = {.kind = CHILD_SRT,
                                                  .listening_event = "srt_listening",
                                                  .failed_event = "srt_process_failed",
                                                  .restarts = &restarts_total,

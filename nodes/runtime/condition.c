@@ -5,6 +5,7 @@
 
 #include "base/system/time_gauge.h"
 #include "nodes/detour/monitor.h"
+#include "nodes/runtime/children/child.h"
 #include "nodes/services/forwarding/isolation.h"
 #include "nodes/site/secrets/keyring.h"
 #include "views/stop/stop.h"
@@ -162,6 +163,9 @@ void condition_problems(const struct node *node, struct problems *list)
     add_disk_problem(list, CONDITION_DATA_DISK);
     if (node->store != NULL) {
         add_disk_problem(list, CONDITION_MEDIA_DISK);
+    }
+    if (child_keeps_failing(CHILD_HASHER)) {
+        problems_add_hasher(list);
     }
     add_recovery(list, node->config);
 }

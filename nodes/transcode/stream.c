@@ -7,10 +7,10 @@
 
 #include "base/logging.h"
 #include "base/metrics.h"
-#include "base/process.h"
 #include "media/intake/dates.h"
 #include "media/intake/timeline.h"
 #include "media/package/rendition.h"
+#include "nodes/runtime/children/child.h"
 #include "nodes/services/video/worker_output.h"
 #include "nodes/transcode/commit.h"
 #include "nodes/transcode/division.h"
@@ -24,16 +24,12 @@ METRIC_STATIC(gauge, paused_qualities, "weir_transcode_paused_qualities",
               "Qualities of video that this node does not encode, because nobody watches them.");
 
 /* Above these the reading side waits. */
-#define TO_WORKER_MAX   (8u << 20)
-#define UNSTORED_MAX    (64u << 20)
-#define FROM_WORKER_MAX (WIRE_PAYLOAD_MAX + WIRE_HEADER_SIZE + (1u << 20))
-#define KEEP_BUFFER_MAX (1u << 20)
+#define TO_WORKER_MAX (8u << 20)
+#define UNSTORED_MAX  (64u << 20)
 /* A stream sheds its parts at this lag; at the shorter one if they also exceed UNSTORED_MAX, or the
  * node's backlog is full. Before that, the excess is a burst, such as a replay. */
 #define LAG_MAX_NS       UINT64_C(120000000000)
 #define BURST_LAG_MAX_NS UINT64_C(10000000000)
-/* Beats without progress after which a worker with pending input counts as hanging. */
-#define HANG_BEATS 16
 
 struct output {
     bool started, is_paused;
@@ -50,7 +46,7 @@ struct stream {
     void *data;
     struct env_stream *link;
     struct env_timer beat;
-    struct process *process;
+    struct child worker;
     struct input input;
     struct commits *commits;
     size_t backlog_bytes; /* its share of the node's */
@@ -58,12 +54,8 @@ struct stream {
     struct dates dates;
     struct division division;
     uint64_t next_broadcast; /* of the last division sent to the log */
-    struct bytes in;         /* from the worker */
     struct output renditions[WIRE_RENDITIONS];
-    bool link_paused, worker_paused, ended, is_shedding;
-    uint64_t written;    /* to the worker */
-    int64_t read_max;    /* the most bytes that it has read so far */
-    unsigned idle_beats; /* since it last read something, or sent video */
+    bool link_paused, ended, is_shedding;
 };
 
 static void count_quality(const struct output *r, int change)
@@ -91,12 +83,10 @@ void stream_kill(struct stream *s)
     env_timer_close(&s->beat);
     relay_close(&s->relay);
     division_close(&s->division);
-    process_free(s->process);
-    s->process = NULL;
+    child_close(&s->worker);
     input_close(&s->input);
     commits_free(s->commits);
     s->commits = NULL;
-    bytes_close(&s->in);
     env_stream_close(s->link, free, s);
 }
 
@@ -143,21 +133,6 @@ static void blame_hardware(const struct stream *s)
     }
 }
 
-/* True for a worker with pending input that reads nothing: it was stopped, or is in an endless
- * loop. A slow worker reads something now and then. The kernel's count of unread bytes can hide
- * that, so its video counts as a sign too. */
-static bool worker_hangs(struct stream *s)
-{
-    size_t unread = process_unread_bytes(s->process);
-    int64_t read = (int64_t)s->written - (int64_t)unread;
-    if (unread == 0 || read > s->read_max || s->worker_paused || s->ended) {
-        s->read_max = read;
-        s->idle_beats = 0;
-        return false;
-    }
-    return ++s->idle_beats >= HANG_BEATS;
-}
-
 /* The record must follow all parts of the old broadcast. False: the stream has ended. */
 static bool divide_if_ready(struct stream *s)
 {
@@ -176,7 +151,7 @@ static bool must_shed(const struct stream *s)
 {
     const struct stream_backlog *all = s->options.backlog;
     bool fills_node = s->backlog_bytes > 0 && all->bytes > all->bytes_max;
-    bool is_full = s->worker_paused || s->backlog_bytes > UNSTORED_MAX || fills_node;
+    bool is_full = s->worker.is_held || s->backlog_bytes > UNSTORED_MAX || fills_node;
     return commits_lag_ns(s->commits) >= (is_full ? BURST_LAG_MAX_NS : LAG_MAX_NS);
 }
 
@@ -196,9 +171,8 @@ static bool limit_backlog(struct stream *s)
         stream_close(s, LOG_WARN, "parts were dropped, and a new worker continues behind them");
         return false;
     }
-    if (s->worker_paused && (s->is_shedding || commits_bytes(s->commits) <= UNSTORED_MAX / 2)) {
-        s->worker_paused = false;
-        process_read_start(s->process);
+    if (s->worker.is_held && (s->is_shedding || commits_bytes(s->commits) <= UNSTORED_MAX / 2)) {
+        child_hold(&s->worker, false);
     }
     return true;
 }
@@ -207,11 +181,6 @@ static bool limit_backlog(struct stream *s)
 static void on_beat(struct env_timer *timer)
 {
     struct stream *s = timer->data;
-    if (worker_hangs(s)) {
-        blame_hardware(s);
-        stream_close(s, LOG_WARN, "the worker hangs");
-        return;
-    }
     if (env_stream_queued_bytes(s->link) == 0) { /* else the queued frames serve as a beat */
         reply_empty(s, WIRE_BEAT);
     }
@@ -361,14 +330,13 @@ static void on_text(const struct stream *s, const struct wire_frame *f)
     }
 }
 
-static int handle(struct stream *s, const uint8_t *data, const struct wire_frame *f,
-                  struct error *err)
+static int handle(struct stream *s, const struct wire_frame *f, struct error *err)
 {
+    const uint8_t *data = f->payload - WIRE_HEADER_SIZE;
     switch (f->type) {
     case WIRE_RENDITION:
     case WIRE_PART:
     case WIRE_THUMBNAIL:
-        s->idle_beats = 0;
         return division_take(&s->division, data, f, err);
     case WIRE_WARNING:
     case WIRE_ERROR:
@@ -388,33 +356,20 @@ static int handle(struct stream *s, const uint8_t *data, const struct wire_frame
     }
 }
 
-static void on_worker_read(void *data, const uint8_t *bytes, size_t n)
+static void on_worker_output(void *data)
 {
     struct stream *s = data;
     struct error err = {0};
-    bytes_put(&s->in, bytes, n);
-    size_t at = 0;
-    int rc = bytes_error(&s->in);
-    while (rc == 0) {
-        struct wire_frame f;
-        rc = wire_next(s->in.data + at, s->in.len - at, &f, &err);
-        if (rc <= 0) {
-            break;
+    struct wire_frame f;
+    while (child_next_frame(&s->worker, &f)) {
+        int rc = handle(s, &f, &err);
+        if (rc < 0) {
+            stream_close(s, LOG_WARN, err.code != 0 ? err.text : error_name(rc));
+            return;
         }
-        rc = handle(s, s->in.data + at, &f, &err);
-        at += f.size;
     }
-    if (rc < 0) {
-        stream_close(s, LOG_WARN, err.code != 0 ? err.text : error_name(rc));
-        return;
-    }
-    bytes_consume(&s->in, at);
-    if (s->in.len == 0 && s->in.cap > KEEP_BUFFER_MAX) {
-        bytes_close(&s->in);
-    }
-    if (commits_bytes(s->commits) > UNSTORED_MAX && !s->worker_paused && !s->is_shedding) {
-        s->worker_paused = true;
-        process_read_stop(s->process);
+    if (commits_bytes(s->commits) > UNSTORED_MAX && !s->is_shedding) {
+        child_hold(&s->worker, true);
     }
     (void)divide_if_ready(s);
 }
@@ -430,16 +385,22 @@ static void on_worker_drained(void *data)
     }
 }
 
-static void on_worker_exited(void *data, int status, int signal)
+static void on_worker_ended(void *data)
 {
     struct stream *s = data;
+    const struct child_end *end = &s->worker.end;
     if (s->ended) {
         return; /* its last commits are in flight */
     }
+    if (end->error != WEIR_ECLOSED && end->error != WEIR_ETIMEOUT) {
+        stream_close(s, LOG_WARN, error_name(end->error));
+        return;
+    }
     char why[64];
-    (void)snprintf(why, sizeof(why), "worker ended with status %d, signal %d", status, signal);
+    (void)snprintf(why, sizeof(why), "worker ended with status %d, signal %d", end->status,
+                   end->signal);
     blame_hardware(s);
-    stream_close(s, LOG_WARN, why);
+    stream_close(s, LOG_WARN, end->error == WEIR_ETIMEOUT ? "the worker hangs" : why);
 }
 
 /* --- Commits --- */
@@ -508,14 +469,13 @@ static int forward(struct stream *s, const uint8_t *bytes, size_t n)
     if (rc < 0 || out->len == 0 || (input_can_wait(&s->input) && !needs_each_picture(s))) {
         return rc;
     }
-    rc = process_write(s->process, out->data, out->len);
-    s->written += out->len;
+    child_send(&s->worker, out->data, out->len);
     input_sent(&s->input);
-    if (rc == 0 && process_queued_bytes(s->process) > TO_WORKER_MAX) {
+    if (s->worker.process != NULL && process_queued_bytes(s->worker.process) > TO_WORKER_MAX) {
         s->link_paused = true;
         env_stream_read_stop(s->link);
     }
-    return rc;
+    return s->worker.end.error == WEIR_ENOMEM ? WEIR_ENOMEM : 0;
 }
 
 static void on_link_read(struct env_stream *link, const uint8_t *bytes, size_t n, int status)
@@ -550,28 +510,29 @@ int stream_new(struct node *node, const struct stream_options *options, struct e
     input_init(&s->input, options->loan);
     relay_init(&s->relay, on_watch, s);
     division_init(&s->division, commit_frame, s);
-    bytes_init(&s->in, FROM_WORKER_MAX);
     struct commits_events commits = {s, on_commit_failed, on_commit_done, on_divided,
                                      on_lacks_space};
-    struct process_events process = {s, on_worker_read, on_worker_drained, on_worker_exited};
+    const struct child_options worker = {
+        CHILD_WORKER,
+        .argument = options->hardware != NULL ? options->hardware->name : NULL,
+        .shared_fd = s->input.loan != NULL ? pool_fd(loan_pool(s->input.loan)) : -1,
+        .data = s,
+        .output = on_worker_output,
+        .drained = on_worker_drained,
+        .ended = on_worker_ended};
     int rc = commits_new(node, options->channel, options->worker_epoch, &commits, &s->commits);
     if (rc == 0) {
         rc = env_timer_init(node->env, &s->beat);
     }
     if (rc == 0) {
-        char verb[32] = "worker";
-        if (options->hardware != NULL) {
-            (void)snprintf(verb, sizeof(verb), "worker:%s", options->hardware->name);
-        }
-        int fd = s->input.loan != NULL ? pool_fd(loan_pool(s->input.loan)) : -1;
-        rc = process_spawn_with(node->env, verb, fd, &process, &s->process, err);
+        rc = child_start(&s->worker, node->env, &worker);
     }
     if (rc == 0) {
         rc = forward(s, early, n_early);
     }
     if (rc < 0) {
         stream_kill(s);
-        return rc;
+        return error_set(err, rc, "stream of %s: %s", options->channel, error_name(rc));
     }
     env_stream_set_data(link, s);
     if (!s->link_paused) {
@@ -579,7 +540,7 @@ int stream_new(struct node *node, const struct stream_options *options, struct e
     }
     on_beat(&s->beat);
     log_info("transcode_started", "channel=%s epoch=%" PRId64 " worker_pid=%ld", options->channel,
-             options->worker_epoch, process_pid(s->process));
+             options->worker_epoch, process_pid(s->worker.process));
     *ret_stream = s;
     return 0;
 }

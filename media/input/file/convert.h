@@ -17,6 +17,6 @@ struct file_source {
 int file_convert(const struct file_source *source, const struct file_job *job, int fd);
 
 /* The process `weir convert`: enters the sandbox, and converts one file. Does not return. */
-int file_convert_main(int fd);
+int file_convert_main(unsigned long memory_bytes);
 
 #endif

@@ -11,7 +11,6 @@
 #include "media/input/file/convert.h"
 #include "media/input/libraries.h"
 #include "media/sandbox.h"
-#include "media/worker/worker.h"
 
 #define LOWEST_NICE 19
 #define THREADS_MAX 4U
@@ -85,7 +84,7 @@ static struct file_range read_piece(void *data, uint64_t offset)
     return best->range;
 }
 
-static int confine(int fd, struct error *err)
+static int confine(unsigned long memory_bytes, struct error *err)
 {
     struct resources resources;
     int rc = input_libraries_load(err);
@@ -97,23 +96,23 @@ static int confine(int fd, struct error *err)
     (void)signal(SIGPIPE, SIG_IGN);
     (void)mallopt(M_ARENA_MAX, ARENAS_MAX);
     (void)setpriority(PRIO_PROCESS, 0, LOWEST_NICE);
-    return sandbox_enter(fd, WORKER_MEMORY_BYTES, err);
+    return sandbox_enter(PROCESS_FD, memory_bytes, err);
 }
 
-int file_convert_main(int fd)
+int file_convert_main(unsigned long memory_bytes)
 {
-    struct reader reader = {.fd = fd};
+    struct reader reader = {.fd = PROCESS_FD};
     struct error err = {0};
     struct file_job job;
-    if (confine(fd, &err) != 0) {
+    if (confine(memory_bytes, &err) != 0) {
         (void)fprintf(stderr, "weir convert: %s\n", err.text);
         _exit(FILE_EXIT_UNFIT);
     }
     for (unsigned i = 0; i < KEPT_PIECES; i++) {
         bytes_init(&reader.kept[i].frame, WIRE_PAYLOAD_MAX);
     }
-    const struct wire_frame f = receive(fd, FILE_JOB, &reader.kept[0].frame);
+    const struct wire_frame f = receive(PROCESS_FD, FILE_JOB, &reader.kept[0].frame);
     require(file_get_job(&f, &job) == 0);
     const struct file_source source = {job.length, &reader, read_piece};
-    _exit(file_convert(&source, &job, fd) != 0); /* exit handlers may violate the sandbox */
+    _exit(file_convert(&source, &job, PROCESS_FD) != 0); /* exit handlers may violate the sandbox */
 }

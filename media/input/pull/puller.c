@@ -10,7 +10,6 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
-#include "base/process.h"
 #include "base/text/strbuf.h"
 #include "media/input/libraries.h"
 #include "media/input/pull/hls.h"
@@ -18,7 +17,6 @@
 #include "media/input/pull/srt_caller.h"
 #include "media/sandbox.h"
 
-#define MEMORY_BYTES (3ul << 29)
 #define READ_BYTES   (512u << 10)
 #define REQUESTS_MAX (64u << 10)
 #define IDLE_MS      250
@@ -144,13 +142,13 @@ static void run_hls(struct puller *p)
     }
 }
 
-static int confine(enum source_protocol protocol, struct error *err)
+static int confine(enum source_protocol protocol, unsigned long memory_bytes, struct error *err)
 {
     static const int for_srt[] = {SYS_recvmsg,     SYS_sendmsg,    SYS_pselect6,  SYS_getsockname,
                                   SYS_getpeername, SYS_getsockopt, SYS_setsockopt};
     const struct sandbox_options options = {
         .keep_fd = protocol == SOURCE_HLS ? PROCESS_FD : PROCESS_SOCKET_FD,
-        .memory_bytes = MEMORY_BYTES,
+        .memory_bytes = memory_bytes,
         .allowed = for_srt,
         .n_allowed = protocol == SOURCE_SRT ? sizeof(for_srt) / sizeof(for_srt[0]) : 0};
     (void)signal(SIGPIPE, SIG_IGN);
@@ -163,7 +161,7 @@ static int confine(enum source_protocol protocol, struct error *err)
     return rc < 0 ? rc : sandbox_enter_with(&options, err);
 }
 
-int puller_main(void)
+int puller_main(unsigned long memory_bytes)
 {
     static struct puller p;
     struct error err = {0};
@@ -178,7 +176,7 @@ int puller_main(void)
     while (p.address.port == 0) {
         read_node(&p);
     }
-    if (confine(p.address.protocol, &err) < 0) {
+    if (confine(p.address.protocol, memory_bytes, &err) < 0) {
         pull_fail(&p.output, PULL_INTERNAL, err.text);
     } else if (p.address.protocol == SOURCE_RTSP) {
         run_rtsp(&p, random);

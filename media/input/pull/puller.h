@@ -6,6 +6,6 @@
 #define MEDIA_INPUT_PULL_PULLER_H
 
 /* Returns an exit status if it can't start. */
-int puller_main(void);
+int puller_main(unsigned long memory_bytes);
 
 #endif

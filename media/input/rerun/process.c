@@ -7,8 +7,7 @@
 #include "media/input/wire.h"
 #include "media/sandbox.h"
 
-#define MEMORY_BYTES (3ul << 30)
-#define READ_BYTES   (256u << 10)
+#define READ_BYTES (256u << 10)
 
 struct output {
     int fd;
@@ -52,19 +51,19 @@ static int take_frames(struct frame_parser *parser, struct splice *splice, struc
     return rc;
 }
 
-int splice_process_main(int fd)
+int splice_process_main(unsigned long memory_bytes)
 {
     static uint8_t input[READ_BYTES];
     struct error err = {0};
-    struct output out = {.fd = fd};
+    struct output out = {.fd = PROCESS_FD};
     struct frame_parser parser;
     struct splice splice;
     bytes_init(&out.pending, SPLICE_FRAME_MAX);
     frame_parser_init(&parser, SPLICE_FRAME_MAX);
     splice_init(&splice, on_tag, &out);
-    int rc = sandbox_enter(fd, MEMORY_BYTES, &err);
+    int rc = sandbox_enter(PROCESS_FD, memory_bytes, &err);
     while (rc == 0) {
-        ssize_t n = read(fd, input, sizeof(input));
+        ssize_t n = read(PROCESS_FD, input, sizeof(input));
         rc = n > 0 ? frame_parser_feed(&parser, input, (size_t)n) : WEIR_ECLOSED;
         if (rc == 0) {
             rc = take_frames(&parser, &splice, &out);

@@ -3,6 +3,6 @@
 #ifndef MEDIA_INPUT_RERUN_PROCESS_H
 #define MEDIA_INPUT_RERUN_PROCESS_H
 
-int splice_process_main(int fd);
+int splice_process_main(unsigned long memory_bytes);
 
 #endif

@@ -10,7 +10,6 @@
 #include "media/sandbox.h"
 #include "media/worker/downmix.h"
 
-#define MEMORY_BYTES   (1ul << 30)
 #define READ_BYTES     16384
 #define SAMPLES_PER_MS 48
 
@@ -78,7 +77,7 @@ static int serve(struct conversion *c, int fd)
     return rc == 0 && !sandbox_move(fd, c->out.data, c->out.len, true) ? WEIR_ECLOSED : rc;
 }
 
-int sound_process_main(int fd)
+int sound_process_main(unsigned long memory_bytes)
 {
     struct error err = {0};
     struct conversion c = {0};
@@ -87,9 +86,9 @@ int sound_process_main(int fd)
     bytes_init(&c.config, INPUT_WIRE_MAX);
     bytes_init(&c.tag, INPUT_WIRE_MAX);
     bytes_init(&c.out, INPUT_WIRE_MAX);
-    int rc = sandbox_enter(fd, MEMORY_BYTES, &err);
+    int rc = sandbox_enter(PROCESS_FD, memory_bytes, &err);
     while (rc == 0) {
-        rc = serve(&c, fd);
+        rc = serve(&c, PROCESS_FD);
     }
     _exit(rc == WEIR_ECLOSED ? EXIT_SUCCESS : EXIT_FAILURE);
 }

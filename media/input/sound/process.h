@@ -4,6 +4,6 @@
 #ifndef MEDIA_INPUT_SOUND_PROCESS_H
 #define MEDIA_INPUT_SOUND_PROCESS_H
 
-int sound_process_main(int fd);
+int sound_process_main(unsigned long memory_bytes);
 
 #endif

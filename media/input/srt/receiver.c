@@ -13,13 +13,11 @@
 #include <srt/access_control.h>
 
 #include "base/address.h"
-#include "base/process.h"
 #include "media/input/libraries.h"
 #include "media/input/srt/demux.h"
 #include "media/input/wire.h"
 #include "media/sandbox.h"
 
-#define MEMORY_BYTES  (3ul << 30)
 #define STACK_BYTES   (1u << 20)
 #define STREAM_ID_MAX 512
 #define PACKET_MAX    1500
@@ -202,12 +200,12 @@ static void obey(const struct input_message *m)
     }
 }
 
-static int confine(struct error *err)
+static int confine(unsigned long memory_bytes, struct error *err)
 {
     static const int allowed[] = {SYS_recvmsg,     SYS_sendmsg,    SYS_pselect6,
                                   SYS_getsockname, SYS_getsockopt, SYS_setsockopt};
     const struct sandbox_options options = {.keep_fd = PROCESS_SOCKET_FD,
-                                            .memory_bytes = MEMORY_BYTES,
+                                            .memory_bytes = memory_bytes,
                                             .allowed = allowed,
                                             .n_allowed = sizeof(allowed) / sizeof(allowed[0])};
     (void)prctl(PR_SET_PDEATHSIG, SIGKILL); /* a restarted node needs the port */
@@ -216,13 +214,13 @@ static int confine(struct error *err)
     return rc < 0 ? rc : sandbox_enter_with(&options, err);
 }
 
-int srt_receiver_main(void)
+int srt_receiver_main(unsigned long memory_bytes)
 {
     struct error err = {0};
     struct frame_parser parser;
     struct input_message m;
     uint8_t input[4096];
-    int rc = confine(&err);
+    int rc = confine(memory_bytes, &err);
     if (rc < 0) {
         (void)fprintf(stderr, "weir srt: %s\n", err.text);
         return 1;

@@ -7,6 +7,6 @@
 #define MEDIA_INPUT_SRT_RECEIVER_H
 
 /* Exits when the node closes its socket. Returns an exit status if it can't start. */
-int srt_receiver_main(void);
+int srt_receiver_main(unsigned long memory_bytes);
 
 #endif

@@ -11,12 +11,10 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
-#include "base/process.h"
 #include "media/input/whip/peer.h"
 #include "media/input/wire.h"
 #include "media/sandbox.h"
 
-#define MEMORY_BYTES (3UL << 30)
 #define OUTPUT_BYTES (1U << 20) /* more stays with its connection until the node has read this */
 #define PEERS_MAX    (2 * INPUT_CALLERS_MAX) /* with ended ones */
 #define ROUND_MAX    1024                    /* datagrams between two looks at everything else */
@@ -207,11 +205,11 @@ static int run(struct receiver *r)
     }
 }
 
-static int start(struct receiver *r, struct error *err)
+static int start(struct receiver *r, unsigned long memory_bytes, struct error *err)
 {
     static const int allowed[] = {SYS_recvmmsg, SYS_sendmsg};
     const struct sandbox_options options = {.keep_fd = PROCESS_SOCKET_FD,
-                                            .memory_bytes = MEMORY_BYTES,
+                                            .memory_bytes = memory_bytes,
                                             .allowed = allowed,
                                             .n_allowed = sizeof(allowed) / sizeof(allowed[0])};
     (void)prctl(PR_SET_PDEATHSIG, SIGKILL); /* a restarted node needs the port */
@@ -219,7 +217,7 @@ static int start(struct receiver *r, struct error *err)
         return error_errno(err, "only a node can start this process");
     }
     frame_parser_init(&r->parser, INPUT_WIRE_MAX);
-    bytes_init(&r->output, MEMORY_BYTES);
+    bytes_init(&r->output, memory_bytes);
     r->capacity = MAX(datagrams_prepare(PROCESS_SOCKET_FD), 4);
     r->identity = dtls_identity_new();
     if (r->identity == NULL) {
@@ -229,11 +227,11 @@ static int start(struct receiver *r, struct error *err)
     return rc < 0 ? rc : sandbox_enter_with(&options, err);
 }
 
-int whip_receiver_main(void)
+int whip_receiver_main(unsigned long memory_bytes)
 {
     static struct receiver receiver;
     struct error err = {0};
-    if (start(&receiver, &err) < 0) {
+    if (start(&receiver, memory_bytes, &err) < 0) {
         (void)fprintf(stderr, "weir whip: %s\n", err.text);
         return 1;
     }

@@ -5,6 +5,6 @@
 #define MEDIA_INPUT_WHIP_RECEIVER_H
 
 /* Exits when the node closes its socket. Returns an exit status if it can't start. */
-int whip_receiver_main(void);
+int whip_receiver_main(unsigned long memory_bytes);
 
 #endif

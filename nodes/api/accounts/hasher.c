@@ -5,43 +5,55 @@
 
 #include <sodium.h>
 
-#include "base/bytes.h"
 #include "base/logging.h"
-#include "base/process.h"
+#include "nodes/runtime/children/child.h"
 
 struct hasher {
     struct env *env;
-    struct process *process; /* NULL: starts with the next job */
-    struct list sent;        /* jobs, in the order of their replies */
+    struct child child; /* starts with the first job */
+    struct list sent;   /* jobs, in the order of their replies */
     unsigned n_sent;
-    struct bytes in;
 };
 
 static void complete(struct hasher *h, int status, const char *hash)
 {
     struct hasher_job *job = list_entry(list_pop(&h->sent), struct hasher_job, link);
-    h->n_sent--;
+    h->child.is_awaited = --h->n_sent > 0;
+    sodium_memzero(job->password, sizeof(job->password));
     if (hash != NULL) {
         memcpy(job->hash, hash, sizeof(job->hash));
     }
     job->cb(job, status);
 }
 
-static void on_read(void *data, const uint8_t *bytes, size_t n)
+static void on_output(void *data)
 {
     struct hasher *h = data;
     struct hasher_reply reply;
-    bytes_put(&h->in, bytes, n);
-    while (h->in.len >= sizeof(reply) && !list_empty(&h->sent)) {
-        memcpy(&reply, h->in.data, sizeof(reply));
-        bytes_consume(&h->in, sizeof(reply));
+    while (h->child.output.len >= sizeof(reply) && !list_empty(&h->sent)) {
+        memcpy(&reply, h->child.output.data, sizeof(reply));
+        bytes_consume(&h->child.output, sizeof(reply));
         complete(h, reply.status, reply.hash);
     }
 }
 
-static void on_drained(void *data)
+static void send_job(struct hasher *h, const struct hasher_job *job)
 {
-    (void)data;
+    struct hasher_request request = {.verify = job->verifies};
+    memcpy(request.password, job->password, sizeof(request.password));
+    memcpy(request.hash, job->hash, sizeof(request.hash));
+    child_send(&h->child, &request, sizeof(request));
+    sodium_memzero(&request, sizeof(request));
+    h->child.is_awaited = true;
+}
+
+static void repeat_jobs(void *data)
+{
+    struct hasher *h = data;
+    LIST_FOREACH(it, &h->sent)
+    {
+        send_job(h, list_entry(it, struct hasher_job, link));
+    }
 }
 
 static void fail_all(struct hasher *h, int status)
@@ -51,14 +63,13 @@ static void fail_all(struct hasher *h, int status)
     }
 }
 
-static void on_exited(void *data, int status, int signal)
+static void on_ended(void *data)
 {
     struct hasher *h = data;
-    log_warn("hasher_exited", "status=%d signal=%d", status, signal);
-    process_free(h->process);
-    h->process = NULL;
-    bytes_reset(&h->in);
-    fail_all(h, WEIR_EUNAVAILABLE);
+    log_warn("hasher_exited", "%s", h->child.end.log_fields);
+    if (child_keeps_failing(CHILD_HASHER)) {
+        fail_all(h, WEIR_EUNAVAILABLE);
+    }
 }
 
 int hasher_new(struct env *env, struct hasher **ret_hasher, struct error *err)
@@ -69,7 +80,6 @@ int hasher_new(struct env *env, struct hasher **ret_hasher, struct error *err)
     }
     h->env = env;
     list_init(&h->sent);
-    bytes_init(&h->in, HASHER_WAITING_MAX * sizeof(struct hasher_reply));
     *ret_hasher = h;
     return 0;
 }
@@ -77,36 +87,34 @@ int hasher_new(struct env *env, struct hasher **ret_hasher, struct error *err)
 void hasher_free(struct hasher *h)
 {
     if (h != NULL) {
-        process_free(h->process);
+        child_close(&h->child);
         fail_all(h, WEIR_ECLOSED);
-        bytes_close(&h->in);
         free(h);
     }
 }
 
 static int start(struct hasher *h, struct hasher_job *job, bool verify, hasher_cb cb)
 {
-    const struct process_events events = {
-        .data = h, .read = on_read, .drained = on_drained, .exited = on_exited};
-    struct hasher_request request = {.verify = verify};
-    struct error err = {0};
+    const struct child_options options = {CHILD_HASHER,
+                                          .restarts = true,
+                                          .output_max =
+                                              HASHER_WAITING_MAX * sizeof(struct hasher_reply),
+                                          .data = h,
+                                          .started = repeat_jobs,
+                                          .output = on_output,
+                                          .ended = on_ended};
     if (h->n_sent >= HASHER_WAITING_MAX) {
         return WEIR_EBUSY;
     }
-    int rc = h->process == NULL ? process_spawn(h->env, "hasher", &events, &h->process, &err) : 0;
-    if (rc == 0) {
-        memcpy(request.password, job->password, sizeof(request.password));
-        memcpy(request.hash, job->hash, sizeof(request.hash));
-        rc = process_write(h->process, (const uint8_t *)&request, sizeof(request));
-        sodium_memzero(&request, sizeof(request));
+    if (!h->child.is_started && child_start(&h->child, h->env, &options) != 0) {
+        return WEIR_ENOMEM;
     }
-    if (rc == 0) {
-        sodium_memzero(job->password, sizeof(job->password));
-        job->cb = cb;
-        list_push_back(&h->sent, &job->link);
-        h->n_sent++;
-    }
-    return rc;
+    job->cb = cb;
+    job->verifies = verify;
+    list_push_back(&h->sent, &job->link);
+    h->n_sent++;
+    send_job(h, job);
+    return 0;
 }
 
 int hasher_make(struct hasher *h, struct hasher_job *job, hasher_cb cb)

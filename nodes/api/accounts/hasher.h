@@ -11,16 +11,16 @@
 #define PASSWORD_MAX       256
 #define PASSWORD_HASH_SIZE 128 /* crypto_pwhash_STRBYTES */
 #define HASHER_WAITING_MAX 64
-#define HASHER_FD          3
 
 struct hasher;
 struct hasher_job;
-/* 0; WEIR_EAUTH: the password is wrong; WEIR_ENOMEM; WEIR_EUNAVAILABLE; WEIR_ECLOSED. */
+/* 0; WEIR_EAUTH: the password is wrong; WEIR_EUNAVAILABLE: hashing keeps failing; WEIR_ECLOSED. */
 typedef void (*hasher_cb)(struct hasher_job *job, int status);
 struct hasher_job {
     void *data;
-    char password[PASSWORD_BYTES_MAX + 1]; /* cleared when it is sent */
+    char password[PASSWORD_BYTES_MAX + 1]; /* cleared before the callback */
     char hash[PASSWORD_HASH_SIZE];         /* in to verify, out to make */
+    bool verifies;
     hasher_cb cb;
     struct list link;
 };
@@ -34,7 +34,7 @@ int hasher_make(struct hasher *hasher, struct hasher_job *job, hasher_cb cb);
 int hasher_verify(struct hasher *hasher, struct hasher_job *job, hasher_cb cb);
 
 /* `weir hasher`: the process. Does not return. */
-int hasher_main(int fd);
+int hasher_main(unsigned long memory_bytes);
 
 /* Between the two; both are the same program. */
 struct hasher_request {

@@ -18,7 +18,7 @@ static void store_picture(struct api_request *req)
 static void put_picture(struct api_request *req)
 {
     static const struct conversion_kind kind = {
-        "picture", PICTURE_RESULT_MAX,
+        CHILD_PICTURE, PICTURE_RESULT_MAX,
         "this picture is too large or too narrow: up to 50 megapixels, and at most four times as "
         "long as wide",
         "this is no JPEG, PNG, WebP or GIF picture, or it is damaged"};

@@ -24,7 +24,7 @@ static void store_logo(struct api_request *req)
 static void put_logo(struct api_request *req)
 {
     static const struct conversion_kind kind = {
-        "logo", LOGO_RESULT_MAX,
+        CHILD_LOGO, LOGO_RESULT_MAX,
         "this picture is too large or too narrow: up to 50 megapixels, and at most four times as "
         "long as wide",
         "this is no JPEG, PNG, WebP or GIF picture, or it is damaged"};

@@ -159,30 +159,22 @@ static void store_track(struct api_request *req)
     submit_piece(req);
 }
 
-struct file_reader {
-    struct conversion_kind kind;
-    char verb[sizeof(CAPTION_FILE_VERB) + ENCODING_NAME_MAX];
-};
-
 static void put_track(struct api_request *req)
 {
+    static const struct conversion_kind kind = {CHILD_CAPTIONS, CUE_FILE_BYTES_MAX + NOTE_MAX,
+                                                "this file has too much text",
+                                                "this file can't be read"};
     char language[CUE_LANGUAGE_MAX + 1];
     const char *encoding = api_query(req, "encoding");
-    struct file_reader *reader = api_alloc(req, sizeof(*reader));
     if (encoding != NULL && !encoding_name_valid(encoding)) {
         api_error(req, 400, "malformed", "encoding: expected a name such as windows-1250");
     }
-    if (reader == NULL || !read_language(req, language) || !require_ended(req)) {
+    if (req->answered || !read_language(req, language) || !require_ended(req)) {
         return;
     }
-    (void)snprintf(reader->verb, sizeof(reader->verb), CAPTION_FILE_VERB "%s",
-                   encoding != NULL ? encoding : encoding_of_language(language));
-    reader->kind = (struct conversion_kind){.verb = reader->verb,
-                                            .result_max = CUE_FILE_BYTES_MAX + NOTE_MAX,
-                                            .too_big = "this file has too much text",
-                                            .unreadable = "this file can't be read"};
     API_STEPS(req, store_track);
-    conversion_start_of(req, &reader->kind, "captions", "file with captions");
+    conversion_start_of(req, &kind, encoding != NULL ? encoding : encoding_of_language(language),
+                        "captions", "file with captions");
 }
 
 static void delete_track(struct api_request *req)

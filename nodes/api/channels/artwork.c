@@ -17,9 +17,9 @@
 /* NULL: the request was answered. */
 static const struct conversion_kind *find_kind(struct api_request *req)
 {
-    static const struct conversion_kind banner = {"banner", ARTWORK_RESULT_MAX, TOO_BIG,
+    static const struct conversion_kind banner = {CHILD_BANNER, ARTWORK_RESULT_MAX, TOO_BIG,
                                                   UNREADABLE};
-    static const struct conversion_kind offline = {"offline-picture", ARTWORK_RESULT_MAX, TOO_BIG,
+    static const struct conversion_kind offline = {CHILD_OFFLINE, ARTWORK_RESULT_MAX, TOO_BIG,
                                                    UNREADABLE};
     if (!api_find_channel(req, NULL)) {
         return NULL;

@@ -1,16 +1,11 @@
 #include "nodes/api/channels/conversion.h"
 
-#define AT_ONCE_MAX 2
-#define TIMEOUT_US                                                                                 \
-    5000000 /* the process ends itself within its limits; this is for one that hangs */
+#include <signal.h>
+
+#define AT_ONCE_MAX  2
+#define TIMEOUT_US   90000000 /* even for a child that makes progress */
 #define EXIT_TOO_BIG 2
 #define PIECE_BYTES  (256u << 10)
-
-static void on_read(void *data, const uint8_t *bytes, size_t n)
-{
-    struct conversion *c = data;
-    bytes_put(&c->out, bytes, n);
-}
 
 /* What the pipe does not accept is copied. For a whole picture, that would hold the loop. */
 static void send_more(void *data)
@@ -18,21 +13,16 @@ static void send_more(void *data)
     struct conversion *c = data;
     size_t len = 0;
     const uint8_t *body = c->req->ex != NULL ? http_request_body(c->req->ex, &len) : NULL;
-    while (c->n_sent < len && process_queued_bytes(c->process) == 0) {
+    while (c->n_sent < len && child_is_drained(&c->child)) {
         size_t n = len - c->n_sent < PIECE_BYTES ? len - c->n_sent : PIECE_BYTES;
-        if (!api_check(c->req, process_write(c->process, body + c->n_sent, n), c->code)) {
-            api_wake(c->req);
-            return;
-        }
+        child_send(&c->child, body + c->n_sent, n);
         c->n_sent += n;
     }
 }
 
-static void on_exited(void *data, int status, int signal)
+static void on_ended(void *data)
 {
-    struct conversion *c = data;
-    c->exited = true;
-    c->status = signal == 0 ? status : -1;
+    const struct conversion *c = data;
     api_wake(c->req);
 }
 
@@ -40,28 +30,30 @@ static void release(void *data)
 {
     struct conversion *c = data;
     c->req->api->n_pictures--;
-    process_free(c->process);
-    bytes_close(&c->out);
+    child_close(&c->child);
 }
 
 static void read_result(struct api_request *req)
 {
     struct conversion *c = req->state;
-    size_t len = c->out.len;
-    if (!c->exited) {
+    const struct child_end *end = &c->child.end;
+    const struct bytes *out = &c->child.output;
+    if (end->error == 0 || end->error == WEIR_ETIMEOUT) {
         api_error(req, 400, c->code, "this %s takes too long to read", c->noun);
-    } else if (c->status == EXIT_TOO_BIG) {
+    } else if (end->signal == SIGKILL || end->error == WEIR_ENOMEM) {
+        api_error(req, 503, "unavailable", "reading this %s was interrupted; try again", c->noun);
+    } else if (end->status == EXIT_TOO_BIG) {
         api_error(req, 400, c->code, "%s", c->kind->too_big);
-    } else if (c->status != 0 || len <= 4 || load_le32(c->out.data) != len - 4 ||
-               len > c->kind->result_max + 4) {
+    } else if (end->error != WEIR_ECLOSED || end->status != 0 || end->signal != 0 ||
+               out->len <= 4 || load_le32(out->data) != out->len - 4) {
         api_error(req, 400, c->code, "%s", c->kind->unreadable);
     } else {
-        c->result = (ProtobufCBinaryData){len - 4, c->out.data + 4};
+        c->result = (ProtobufCBinaryData){out->len - 4, out->data + 4};
     }
 }
 
 void conversion_start_of(struct api_request *req, const struct conversion_kind *kind,
-                         const char *code, const char *noun)
+                         const char *argument, const char *code, const char *noun)
 {
     size_t n = 0;
     uint8_t size[4];
@@ -74,17 +66,17 @@ void conversion_start_of(struct api_request *req, const struct conversion_kind *
         return;
     }
     *c = (struct conversion){.req = req, .kind = kind, .code = code, .noun = noun};
-    bytes_init(&c->out, 2 * kind->result_max);
     req->api->n_pictures++;
     if (api_own(req, c, release) == NULL) {
         return;
     }
-    const struct process_events events = {
-        .data = c, .read = on_read, .drained = send_more, .exited = on_exited};
+    const struct child_options options = {
+        kind->child,          argument,         .output_max = kind->result_max + 4, .data = c,
+        .drained = send_more, .ended = on_ended};
     store_le32(size, (uint32_t)n);
-    int rc = process_spawn(req->node->env, kind->verb, &events, &c->process, NULL);
-    rc = rc == 0 ? process_write(c->process, size, sizeof(size)) : rc;
-    if (api_check(req, rc, code)) {
+    if (api_check(req, child_start(&c->child, req->node->env, &options), code)) {
+        c->child.is_awaited = true;
+        child_send(&c->child, size, sizeof(size));
         send_more(c);
     }
     API_STEPS(req, read_result);
@@ -93,5 +85,5 @@ void conversion_start_of(struct api_request *req, const struct conversion_kind *
 
 void conversion_start(struct api_request *req, const struct conversion_kind *kind)
 {
-    conversion_start_of(req, kind, "picture", "picture");
+    conversion_start_of(req, kind, NULL, "picture", "picture");
 }

@@ -2,11 +2,11 @@
 #ifndef NODES_API_CHANNELS_CONVERSION_H
 #define NODES_API_CHANNELS_CONVERSION_H
 
-#include "base/process.h"
 #include "nodes/api/request.h"
+#include "nodes/runtime/children/child.h"
 
 struct conversion_kind {
-    const char *verb; /* of `weir` */
+    enum child_kind child;
     size_t result_max;
     const char *too_big, *unreadable; /* error texts */
 };
@@ -18,16 +18,13 @@ struct conversion {
     struct api_request *req;
     const struct conversion_kind *kind;
     const char *code, *noun;
-    struct process *process;
-    struct bytes out;
+    struct child child;
     size_t n_sent; /* of the body */
-    bool exited;
-    int status; /* of the process; -1: it was killed */
 };
 /* Converts the request's body. For the next steps, req->state is the conversion. */
 void conversion_start(struct api_request *req, const struct conversion_kind *kind);
 /* The same for a file that is no picture. Errors have this code, and call it by this noun. */
 void conversion_start_of(struct api_request *req, const struct conversion_kind *kind,
-                         const char *code, const char *noun);
+                         const char *argument, const char *code, const char *noun);
 
 #endif

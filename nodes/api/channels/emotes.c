@@ -69,7 +69,7 @@ static void check_change(struct api_request *req)
 static void put_emote(struct api_request *req)
 {
     static const struct conversion_kind kind = {
-        "emote", EMOTE_RESULT_MAX,
+        CHILD_EMOTE, EMOTE_RESULT_MAX,
         "an emote has up to 200 frames and is at most four times as long as wide",
         "expected a JPEG, PNG, GIF or still WebP picture of up to 4096 by 4096 pixels"};
     uint64_t tier = 0;

@@ -29,8 +29,7 @@ struct attempt {
     unsigned phase_ms, redirects;
     struct env_timer timer;
     struct outbound *outbound;
-    struct process *process;
-    struct frame_parser parser;
+    struct child child;
     struct fetch fetches[PULL_FETCHES];
     struct source_rate fetched, played;
     bool is_patient; /* as the process knows it */
@@ -63,9 +62,8 @@ static void disconnect(struct attempt *a)
     for (unsigned i = 0; i < PULL_FETCHES; i++) {
         fetch_close(&a->fetches[i]);
     }
-    process_free(a->process);
+    child_stop(&a->child);
     outbound_free(a->outbound);
-    a->process = NULL;
     a->outbound = NULL;
 }
 
@@ -157,7 +155,7 @@ static bool on_message(struct attempt *a, const struct input_message *m)
     }
     if (type == INPUT_WIRE_AUDIO || type == INPUT_WIRE_VIDEO) {
         on_media(a, m);
-        return a->process != NULL;
+        return a->child.is_started;
     }
     if (type == PULL_WIRE_FETCH && a->address.protocol == SOURCE_HLS && m->caller < PULL_FETCHES &&
         fetch_start(&a->fetches[m->caller], m)) {
@@ -173,25 +171,19 @@ static bool on_message(struct attempt *a, const struct input_message *m)
     return false;
 }
 
-static void on_read(void *data, const uint8_t *bytes, size_t n)
+static void on_output(void *data)
 {
     struct attempt *a = data;
     struct input_message m;
-    int rc = frame_parser_feed(&a->parser, bytes, n);
-    while (rc >= 0 && (rc = input_wire_next(&a->parser, &m)) == 1) {
+    while (child_next_message(&a->child, &m)) {
         if (!on_message(a, &m)) {
             return;
         }
     }
-    if (rc < 0) {
-        fail(a, "internal", error_name(rc));
-        return;
-    }
-    bool is_patient = session_is_patient(a->base.session);
-    if (is_patient != a->is_patient && process_queued_bytes(a->process) == 0 &&
-        pull_send(a->process,
-                  &(struct input_message){.type = INPUT_WIRE_PACE, .number = is_patient})) {
-        a->is_patient = is_patient;
+    if (session_is_patient(a->base.session) != a->is_patient && child_is_drained(&a->child)) {
+        a->is_patient = !a->is_patient;
+        m = (struct input_message){.type = INPUT_WIRE_PACE, .number = a->is_patient};
+        child_send_message(&a->child, &m);
     }
 }
 
@@ -203,16 +195,17 @@ static void on_drained(void *data)
     }
 }
 
-static void on_exited(void *data, int status, int signal)
+static void on_ended(void *data)
 {
-    log_error("pull_process_failed", "status=%d signal=%d", status, signal);
-    fail(data, "internal", "");
+    struct attempt *a = data;
+    log_error("pull_process_failed", "%s", a->child.end.log_fields);
+    fail(a, "internal", "");
 }
 
 /* --- Connecting. The functions return a problem, or NULL. --- */
 
 /* The address is a message, because other users of the machine can read arguments. */
-static const char *send_address(struct attempt *a)
+static void send_address(struct attempt *a)
 {
     const struct source_address *to = &a->address;
     bool logs_in = to->protocol != SOURCE_HLS;
@@ -222,32 +215,32 @@ static const char *send_address(struct attempt *a)
     len += str_print(texts + len, sizeof(texts) - len, "%s", logs_in ? to->password : "") + 1;
     uint32_t latency_ms =
         to->latency_ms != 0 ? to->latency_ms : a->context->node->config->srt_latency_ms;
-    bool sent =
-        pull_send(a->process, PULL_MESSAGE(OPEN, .number = latency_ms, .data = texts, .len = len));
-    return sent ? NULL : "internal";
+    child_send_message(&a->child,
+                       PULL_MESSAGE(OPEN, .number = latency_ms, .data = texts, .len = len));
 }
 
 static const char *spawn(struct attempt *a, int socket_fd)
 {
     const struct node *node = a->context->node;
-    const struct process_events events = {a, on_read, on_drained, on_exited};
-    struct error err = {0};
-    if (process_spawn_with(node->env, "pull", socket_fd, &events, &a->process, &err) < 0) {
-        log_error("pull_process_failed", "error=\"%s\"", err.text);
+    const struct child_options options = {
+        CHILD_PULL,          .shared_fd = socket_fd, .data = a,
+        .output = on_output, .drained = on_drained,  .ended = on_ended};
+    int rc = child_start(&a->child, node->env, &options);
+    if (rc != 0) {
+        log_error("pull_process_failed", "error=\"%s\"", error_name(rc));
         return "internal";
     }
-    frame_parser_close(&a->parser);
-    frame_parser_init(&a->parser, INPUT_WIRE_MAX);
     for (unsigned i = 0; i < PULL_FETCHES; i++) {
         a->fetches[i] = (struct fetch){.config = node->config,
                                        .source = &a->address,
                                        .lane = a->context->lane,
-                                       .process = a->process,
+                                       .child = &a->child,
                                        .number = i};
     }
     a->is_patient = false;
     enter(a, PHASE_STARTING);
-    return send_address(a);
+    send_address(a);
+    return NULL;
 }
 
 static const char *start_dialling(struct attempt *a)
@@ -341,7 +334,7 @@ static void publisher_free(struct publisher *p)
     struct attempt *a = of(p);
     hang_up(p);
     env_timer_close(&a->timer);
-    frame_parser_close(&a->parser);
+    child_close(&a->child);
     free(a);
 }
 

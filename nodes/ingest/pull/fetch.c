@@ -1,7 +1,6 @@
 #include "nodes/ingest/pull/fetch.h"
 
 #include <inttypes.h>
-#include <signal.h>
 #include <string.h>
 #include <sys/param.h>
 
@@ -21,16 +20,6 @@ static const size_t bytes_max[PULL_FILES] = {
 /* Of all sources. Cancelled transfers use it after their owner's end. */
 static struct transfer_budget budget = {.max = 512U << 20};
 
-bool pull_send(struct process *process, const struct input_message *m)
-{
-    struct bytes out;
-    bytes_init(&out, INPUT_WIRE_MAX);
-    input_wire_put(&out, m);
-    bool sent = bytes_error(&out) == 0 && process_write(process, out.data, out.len) == 0;
-    bytes_close(&out);
-    return sent;
-}
-
 void fetch_close(struct fetch *f)
 {
     transfer_cancel(f->transfer);
@@ -45,21 +34,17 @@ void fetch_close(struct fetch *f)
 /* In pieces, so that a large segment does not hold up the loop. */
 void fetch_continue(struct fetch *f)
 {
-    bool sent = true;
-    while (sent && f->is_answering && process_queued_bytes(f->process) == 0) {
+    while (f->is_answering && child_is_drained(f->child)) {
         size_t n = MIN(f->answer.len - f->sent, PIECE_BYTES);
         if (n > 0) {
-            sent = pull_send(f->process, PULL_MESSAGE(BODY, .caller = f->number,
+            child_send_message(f->child, PULL_MESSAGE(BODY, .caller = f->number,
                                                       .data = f->answer.data + f->sent, .len = n));
             f->sent += n;
         } else {
-            sent = pull_send(f->process,
-                             PULL_MESSAGE(FETCHED, .caller = f->number, .number = f->status));
+            child_send_message(f->child,
+                               PULL_MESSAGE(FETCHED, .caller = f->number, .number = f->status));
             fetch_close(f);
         }
-    }
-    if (!sent) {
-        process_signal(f->process, SIGKILL);
     }
 }
 

@@ -3,9 +3,9 @@
 #ifndef NODES_INGEST_PULL_FETCH_H
 #define NODES_INGEST_PULL_FETCH_H
 
-#include "base/process.h"
 #include "media/input/pull/wire.h"
 #include "media/source/address.h"
+#include "nodes/runtime/children/child.h"
 #include "nodes/runtime/role.h"
 
 /* The owner sets the borrowed members up to `number`, and zeroes the others. */
@@ -13,7 +13,7 @@ struct fetch {
     const struct config *config;
     const struct source_address *source;
     struct transfer_lane *lane;
-    struct process *process;
+    struct child *child;
     uint32_t number;
 
     const char *problem; /* why the last one got no answer; may be NULL */
@@ -31,8 +31,5 @@ bool fetch_start(struct fetch *f, const struct input_message *request);
 void fetch_continue(struct fetch *f);
 /* Safe on zeroed memory. */
 void fetch_close(struct fetch *f);
-
-/* Sends any message to the process. False: out of memory. */
-bool pull_send(struct process *process, const struct input_message *m);
 
 #endif

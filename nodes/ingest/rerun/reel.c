@@ -4,11 +4,11 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
-#include "base/process.h"
 #include "media/input/rerun/splice.h"
+#include "nodes/runtime/children/child.h"
 #include "nodes/services/video/reading.h"
 
-#define INBOX_FULL_BYTES (2u << 20)
+#define READ_AHEAD_BYTES (2u << 20)
 #define SOURCE           0
 #define SOUND_APART_US   5000000 /* from the pictures of its segment */
 
@@ -18,8 +18,7 @@ struct reel {
     const struct node *node;
     const char *channel;
     int64_t zero_us;
-    struct process *process; /* NULL: the reel is freed, and waits for its read */
-    int failure;             /* of the process */
+    struct child child; /* stopped: the reel is freed, and waits for its read */
 
     enum reel_state state;
     int status;
@@ -27,11 +26,6 @@ struct reel {
     struct splice_place place;
     uint64_t init_broadcast; /* of the init segment that the process has; 0: none */
     uint32_t init;
-
-    struct bytes inbox, parsed; /* the parser borrows the second one */
-    struct frame_parser parser;
-    struct input_message next;
-    bool has_next;
 };
 
 /* --- To the process --- */
@@ -43,11 +37,9 @@ static int send_frame(struct reel *r, enum splice_message type, const struct htt
     if (head_len == 0) {
         return WEIR_ETOOBIG;
     }
-    if (process_write(r->process, head, head_len) != 0 ||
-        process_write(r->process, body->data, body->len) != 0) {
-        r->failure = WEIR_ENOMEM;
-    }
-    return r->failure;
+    child_send(&r->child, head, head_len);
+    child_send(&r->child, body->data, body->len);
+    return r->child.end.error;
 }
 
 static void read_next(struct reel *r);
@@ -56,7 +48,7 @@ static void on_read(void *data, int status, struct http_body *body)
 {
     struct reel *r = data;
     enum splice_message type = r->state == REEL_READS_INIT ? SPLICE_INIT : SPLICE_SEGMENT;
-    if (r->process == NULL) {
+    if (!r->child.is_started) {
         free(r);
         return;
     }
@@ -109,7 +101,7 @@ static void read_next(struct reel *r)
 
 bool reel_is_ready(const struct reel *reel)
 {
-    return reel->state == REEL_IDLE && process_queued_bytes(reel->process) == 0;
+    return reel->state == REEL_IDLE && child_is_drained(&reel->child);
 }
 
 void reel_add(struct reel *reel, const struct programme_cue *cue, int64_t from_us, int64_t until_us)
@@ -130,82 +122,42 @@ int reel_status(const struct reel *reel)
 
 /* --- From the process --- */
 
-static void on_output(void *data, const uint8_t *bytes, size_t n)
+/* A message that exceeds the limit must still arrive completely. */
+static void limit_output(void *data)
 {
-    struct reel *r = data;
-    bytes_put(&r->inbox, bytes, n);
-    if (bytes_error(&r->inbox) != 0) {
-        r->failure = bytes_error(&r->inbox);
+    struct child *c = data;
+    struct input_message m;
+    bool is_full = c->output.len - c->taken >= READ_AHEAD_BYTES && child_next_message(c, &m);
+    if (is_full) {
+        child_put_back(c);
     }
-    if (r->inbox.len >= INBOX_FULL_BYTES) {
-        process_read_stop(r->process);
-    }
-}
-
-static void on_drained(void *data)
-{
-    (void)data; /* the owner polls */
-}
-
-static void on_exited(void *data, int status, int signal)
-{
-    struct reel *r = data;
-    (void)status;
-    (void)signal;
-    r->failure = WEIR_ECLOSED;
-}
-
-static int parse_next(struct reel *r)
-{
-    int rc = input_wire_next(&r->parser, &r->next);
-    if (rc != 0 || r->inbox.len == 0) {
-        return rc;
-    }
-    const struct bytes received = r->inbox;
-    r->inbox = r->parsed;
-    r->parsed = received;
-    bytes_reset(&r->inbox);
-    if (received.len >= INBOX_FULL_BYTES) {
-        process_read_start(r->process);
-    }
-    rc = frame_parser_feed(&r->parser, received.data, received.len);
-    return rc == 0 ? input_wire_next(&r->parser, &r->next) : rc;
+    child_hold(c, is_full);
 }
 
 int reel_next(struct reel *reel, int64_t now_us, struct input_message *ret_message)
 {
-    if (reel->failure != 0) {
-        return reel->failure;
-    }
-    int rc = reel->has_next ? 1 : parse_next(reel);
-    if (rc != 1) {
-        return rc;
-    }
     uint32_t now_ms = (uint32_t)((now_us - reel->zero_us) / 1000); /* it wraps like time stamps */
-    reel->has_next =
-        reel->next.type != INPUT_WIRE_CLOSE && (int32_t)(reel->next.number - now_ms) > 0;
-    if (reel->has_next) {
-        return 0;
+    if (child_next_message(&reel->child, ret_message)) {
+        if (ret_message->type == INPUT_WIRE_CLOSE || (int32_t)(ret_message->number - now_ms) <= 0) {
+            return 1;
+        }
+        child_put_back(&reel->child);
     }
-    *ret_message = reel->next;
-    return 1;
+    limit_output(&reel->child);
+    return reel->child.end.error;
 }
 
 /* --- Start and stop --- */
 
 int reel_new(const struct node *node, const char *channel, int64_t zero_us, struct reel **ret_reel)
 {
-    struct error err = {0};
     struct reel *r = malloc(sizeof(*r));
     if (r == NULL) {
         return WEIR_ENOMEM;
     }
     *r = (struct reel){.node = node, .channel = channel, .zero_us = zero_us};
-    bytes_init(&r->inbox, FRAME_FEED_MAX);
-    bytes_init(&r->parsed, FRAME_FEED_MAX);
-    frame_parser_init(&r->parser, INPUT_WIRE_MAX);
-    const struct process_events events = {r, on_output, on_drained, on_exited};
-    int rc = process_spawn(node->env, "splice", &events, &r->process, &err);
+    const struct child_options options = {CHILD_SPLICE, .data = &r->child, .output = limit_output};
+    int rc = child_start(&r->child, node->env, &options);
     if (rc != 0) {
         reel_free(r);
         return rc;
@@ -219,11 +171,7 @@ void reel_free(struct reel *reel)
     if (reel == NULL) {
         return;
     }
-    process_free(reel->process);
-    reel->process = NULL;
-    frame_parser_close(&reel->parser);
-    bytes_close(&reel->inbox);
-    bytes_close(&reel->parsed);
+    child_close(&reel->child);
     if (reel->state == REEL_IDLE) {
         free(reel);
     }

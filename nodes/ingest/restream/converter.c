@@ -5,7 +5,6 @@
 #include "media/rtmp/flv.h"
 #include "nodes/ingest/restream/filler.h"
 
-#define PAUSE_NS         1000000000u
 #define QUEUED_BYTES_MAX (512u << 10) /* a browser may send 30 s at once */
 
 /* FLV_IGNORED: it is no Opus. */
@@ -29,77 +28,39 @@ bool converter_replace(struct rtmp_message *m)
 
 void converter_stop(struct converter *c)
 {
-    if (c->process != NULL) {
-        process_free(c->process);
-        c->process = NULL;
-        frame_parser_close(&c->parser);
-    }
+    child_close(&c->child);
 }
 
-static void fail(struct converter *c, int status)
+static void on_ended(void *data)
 {
-    log_warn("restream_sound_failed", "channel=%s error=\"%s\"", c->channel, error_name(status));
-    converter_stop(c);
+    const struct converter *c = data;
+    log_warn("restream_sound_failed", "channel=%s error=\"%s\"", c->channel,
+             error_name(c->child.end.error));
 }
 
-static void on_output(void *data, const uint8_t *bytes, size_t n)
+static void on_output(void *data)
 {
     struct converter *c = data;
     struct input_message m;
-    int rc = frame_parser_feed(&c->parser, bytes, n);
-    while (rc >= 0 && (rc = input_wire_next(&c->parser, &m)) == 1) {
+    while (child_next_message(&c->child, &m)) {
         const struct rtmp_message sound = {
             .type = RTMP_AUDIO, .timestamp_ms = m.number, .body = m.data, .len = m.len};
         c->cb(c->data, &sound);
     }
-    if (rc < 0) {
-        fail(c, rc);
-    }
-}
-
-static void on_drained(void *data)
-{
-    (void)data; /* the encoder sets the pace */
-}
-
-static void on_exited(void *data, int status, int signal)
-{
-    (void)status;
-    (void)signal;
-    fail(data, WEIR_ECLOSED);
 }
 
 static void send_opus(void *data, const struct rtmp_message *m)
 {
     struct converter *c = data;
-    struct bytes b;
-    if (c->process == NULL || opus_kind(m) == FLV_IGNORED) {
-        return;
+    const struct input_message opus = {INPUT_WIRE_AUDIO, 0, m->timestamp_ms, m->body, m->len};
+    if (opus_kind(m) != FLV_IGNORED) {
+        child_send_message(&c->child, &opus);
     }
-    bytes_init(&b, QUEUED_BYTES_MAX);
-    input_wire_put(&b,
-                   &(struct input_message){INPUT_WIRE_AUDIO, 0, m->timestamp_ms, m->body, m->len});
-    int rc = process_queued_bytes(c->process) > QUEUED_BYTES_MAX ? WEIR_ETIMEOUT : bytes_error(&b);
-    if (rc == 0) {
-        rc = process_write(c->process, b.data, b.len);
-    }
-    if (rc != 0) {
-        fail(c, rc);
-    }
-    bytes_close(&b);
 }
 
-static void start(struct converter *c)
+static void on_started(void *data)
 {
-    const struct process_events events = {c, on_output, on_drained, on_exited};
-    struct error err = {0};
-    c->next_start_ns = env_now_ns(c->env) + PAUSE_NS;
-    int rc = process_spawn(c->env, "sound", &events, &c->process, &err);
-    if (rc != 0) {
-        fail(c, rc);
-        return;
-    }
-    frame_parser_init(&c->parser, INPUT_WIRE_MAX);
+    struct converter *c = data;
     recent_configs(c->recent, 0, send_opus, c);
 }
 
@@ -108,8 +69,12 @@ void converter_put(struct converter *c, const struct rtmp_message *m)
     enum flv_kind kind = opus_kind(m);
     if (m->type == RTMP_AUDIO && kind == FLV_IGNORED) {
         converter_stop(c);
-    } else if (kind == FLV_FRAME && c->process == NULL && env_now_ns(c->env) >= c->next_start_ns) {
-        start(c);
+    } else if (kind == FLV_FRAME && !c->child.is_started) {
+        const struct child_options options = {
+            CHILD_SOUND,      .restarts = true,      .queued_max = QUEUED_BYTES_MAX,
+            .data = c,        .started = on_started, .output = on_output,
+            .ended = on_ended};
+        (void)child_start(&c->child, c->env, &options); /* the next frame tries again */
     }
     send_opus(c, m);
 }

@@ -1,12 +1,10 @@
 /* Has `weir sound` convert a session's Opus to AAC, once for all restream targets. The process
- * starts with the first frame. One that fails or is stuck is replaced, at most once a second, and
- * the sound in between is lost. Loop thread. */
+ * starts with the first frame. While it is replaced, audio is lost. Loop thread. */
 #ifndef NODES_INGEST_RESTREAM_CONVERTER_H
 #define NODES_INGEST_RESTREAM_CONVERTER_H
 
-#include "base/process.h"
 #include "nodes/ingest/recent.h"
-#include "proto/frame.h"
+#include "nodes/runtime/children/child.h"
 
 /* The caller sets the first five members, which are borrowed, and zeroes the rest. */
 struct converter {
@@ -15,9 +13,7 @@ struct converter {
     const struct recent *recent;
     recent_cb cb; /* gets frames of AAC; it must not stop the converter */
     void *data;
-    struct process *process; /* NULL: stopped */
-    struct frame_parser parser;
-    uint64_t next_start_ns;
+    struct child child;
 };
 
 /* Makes a packet what targets get at once: a configuration of Opus becomes that of the AAC. False

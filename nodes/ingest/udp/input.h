@@ -8,6 +8,7 @@
 #include "base/metrics.h"
 #include "media/input/wire.h"
 #include "nodes/ingest/publisher.h"
+#include "nodes/runtime/children/child.h"
 
 struct udp_input;
 
@@ -22,7 +23,7 @@ struct udp_caller {
 };
 
 struct udp_protocol {
-    const char *name; /* also the verb of its process */
+    enum child_kind kind;
     const char *listening_event, *failed_event;
     struct metric *const *restarts;
     void (*started)(struct udp_input *in); /* may be NULL */
@@ -38,10 +39,7 @@ struct udp_input {
     void *seat_data;
 
     int socket_fd;
-    struct process *process; /* NULL: waits for the timer */
-    struct frame_parser parser;
-    struct env_timer timer;
-    uint64_t started_ns, pause_us;
+    struct child child;
     struct list callers;
     unsigned n_callers;
 };
@@ -50,7 +48,6 @@ struct udp_input {
 int udp_input_new(const struct udp_input *options, struct udp_input **ret_input, struct error *err);
 /* After its sessions. May be NULL. */
 void udp_input_free(struct udp_input *in);
-void udp_input_send(struct udp_input *in, const struct input_message *m);
 /* NULL: there is none. */
 struct udp_caller *udp_input_find(struct udp_input *in, uint32_t id);
 /* Gives a session to a caller with its ops, id and peer. False: it was closed and freed. */

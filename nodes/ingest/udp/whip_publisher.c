@@ -191,7 +191,8 @@ static void on_resolved(void *data, const char *host)
         session_line_down(p->caller.base.session, "out of memory");
     } else {
         p->state = OFFERED;
-        udp_input_send(in, &(struct input_message){INPUT_WIRE_OFFER, p->caller.id, p->address.port,
+        child_send_message(&in->child,
+                           &(struct input_message){INPUT_WIRE_OFFER, p->caller.id, p->address.port,
                                                    offer.data, offer.len});
     }
     bytes_close(&offer);
@@ -214,7 +215,7 @@ static void serve_offer(void *data, struct incoming *call, const void *message)
     const Weir__WhipOfferRequest *request = message;
     struct env *env = in->node->env;
     char name[INPUT_TEXT_MAX];
-    bool has_room = in->process != NULL && count_offers(in, request->channel) < OFFERS_MAX;
+    bool has_room = in->child.process != NULL && count_offers(in, request->channel) < OFFERS_MAX;
     struct whip_publisher *p = has_room ? calloc(1, sizeof(*p)) : NULL;
     if (p == NULL || !str_copy(p->channel, sizeof(p->channel), request->channel) ||
         !str_copy(p->pass.token, sizeof(p->pass.token), request->login) ||
@@ -271,11 +272,12 @@ static void serve_session(void *data, struct incoming *call, const void *message
 {
     const Weir__WhipSessionRequest *request = message;
     Weir__WhipSessionReply m = WEIR__WHIP_SESSION_REPLY__INIT;
-    struct udp_caller *caller = find_by_secret(data, request->session);
+    struct udp_input *in = data;
+    struct udp_caller *caller = find_by_secret(in, request->session);
     if (caller != NULL && request->end) {
         session_unpublish(caller->base.session);
-        udp_input_send(data,
-                       &(struct input_message){.type = INPUT_WIRE_CLOSE, .caller = caller->id});
+        child_send_message(&in->child,
+                           &(struct input_message){.type = INPUT_WIRE_CLOSE, .caller = caller->id});
     }
     m.found = caller != NULL;
     m.is_restart =
@@ -287,7 +289,7 @@ static void serve_session(void *data, struct incoming *call, const void *message
 int whip_input_new(struct node *node, publisher_seat_cb cb, void *data,
                    struct udp_input **ret_input, struct error *err)
 {
-    static const struct udp_protocol protocol = {.name = "whip",
+    static const struct udp_protocol protocol = {.kind = CHILD_WHIP,
                                                  .listening_event = "whip_listening",
                                                  .failed_event = "whip_process_failed",
                                                  .restarts = &restarts_total,

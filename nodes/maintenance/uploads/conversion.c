@@ -7,18 +7,15 @@
 #include <sys/param.h>
 
 #include "base/logging.h"
-#include "base/process.h"
 #include "base/text/utf8.h"
 #include "media/input/file/wire.h"
+#include "nodes/runtime/children/child.h"
 #include "nodes/services/video/reading.h"
 #include "nodes/services/video/worker_output.h"
 #include "nodes/site/site_limits.h"
 #include "proto/messages.h"
 #include "views/text.h"
 
-#define IN_MAX (WIRE_PAYLOAD_MAX + (1U << 20))
-/* A process of the lowest priority can be slow on a busy machine. */
-#define SILENCE_US     (UINT64_C(30) * 60 * 1000000)
 #define CRASHES_MAX    4
 #define FAILURES_MAX   180 /* about a day */
 #define ROOM_CHECK_NS  (UINT64_C(10) * 1000000000)
@@ -27,11 +24,7 @@
 
 struct conversion {
     struct upload upload;
-    struct process *process;
-    struct env_timer silence;
-    struct bytes in;
-    size_t frame_size; /* of the one at the start of `in` that is being handled; 0: none */
-    bool has_exited;
+    struct child child;    /* held while a frame is being handled */
     struct file_plan plan; /* ticks 0: it has not come */
     int64_t done_ticks;
     uint64_t thumbnail_msn; /* the least of the next one */
@@ -50,7 +43,7 @@ struct conversion {
 /* Results of a frame, beside errors. */
 enum { WAITS, HANDLED, YIELDS };
 
-static void handle_frames(struct task *t);
+static void handle_frames(void *data);
 
 /* --- Ends --- */
 
@@ -78,9 +71,7 @@ void upload_task_end(struct task *t, enum upload_ending how, const char *reason,
 
 static void stop_process(struct conversion *c)
 {
-    process_free(c->process);
-    c->process = NULL;
-    env_timer_stop(&c->silence);
+    child_stop(&c->child);
 }
 
 static void refuse(struct task *t, const char *reason, const char *message)
@@ -132,11 +123,7 @@ static void next_frame(struct task *t, int status)
         fail(t, status);
         return;
     }
-    bytes_consume(&c->in, c->frame_size);
-    c->frame_size = 0;
-    if (!c->has_exited) {
-        process_read_start(c->process);
-    }
+    child_hold(&c->child, false);
     handle_frames(t);
 }
 
@@ -146,7 +133,7 @@ static int send_frame(struct conversion *c, struct bytes *frame)
 {
     int rc = bytes_error(frame);
     if (rc == 0) {
-        rc = process_write(c->process, frame->data, frame->len);
+        child_send(&c->child, frame->data, frame->len);
     }
     bytes_close(frame);
     return rc;
@@ -158,7 +145,7 @@ static void on_piece(void *data, int status, struct http_body *body)
     struct conversion *c = t->state;
     if (status == 0) {
         struct bytes frame;
-        bytes_init(&frame, IN_MAX);
+        bytes_init(&frame, WIRE_HEADER_SIZE + WIRE_PAYLOAD_MAX);
         file_put_range(&frame, FILE_PIECE,
                        &(struct file_range){c->piece_offset, body->data, body->len});
         status = send_frame(c, &frame);
@@ -376,62 +363,32 @@ static int handle(struct task *t, const struct wire_frame *f)
     }
 }
 
-static void on_silence(struct env_timer *timer)
+static void handle_frames(void *data)
 {
-    fail(timer->data, WEIR_EPROTO);
-}
-
-static void handle_frames(struct task *t)
-{
+    struct task *t = data;
     struct conversion *c = t->state;
-    struct wire_frame f = {0};
-    int rc = bytes_error(&c->in) != 0 ? WEIR_ENOMEM : HANDLED;
-    while (rc == HANDLED) {
-        bytes_consume(&c->in, f.size);
-        int found = wire_next(c->in.data, c->in.len, &f, NULL);
-        if (found == 0 && !c->has_exited) {
-            env_timer_start(&c->silence, SILENCE_US, on_silence);
-            return;
-        }
-        rc = found == 1 ? handle(t, &f) : WEIR_EPROTO;
+    struct wire_frame f;
+    int rc = HANDLED;
+    while (rc == HANDLED && child_next_frame(&c->child, &f)) {
+        rc = handle(t, &f);
     }
     if (rc < 0) {
         fail(t, rc);
-        return;
-    }
-    if (rc == YIELDS) {
+    } else if (rc == YIELDS) {
         log_info("upload_paused", "channel=%s upload=%016" PRIx64, t->channel, t->id);
         task_yield(t);
-        return;
-    }
-    c->frame_size = f.size;
-    env_timer_stop(&c->silence);
-    if (c->process != NULL && !c->has_exited) {
-        process_read_stop(c->process);
+    } else if (rc == WAITS) {
+        child_hold(&c->child, true);
     }
 }
 
-static void on_output(void *data, const uint8_t *bytes, size_t n)
+static void on_child_ended(void *data)
 {
     struct task *t = data;
-    struct conversion *c = t->state;
-    bytes_put(&c->in, bytes, n);
-    if (c->frame_size == 0) {
-        handle_frames(t);
-    }
-}
-
-static void on_exited(void *data, int status, int signal)
-{
-    struct task *t = data;
-    struct conversion *c = t->state;
-    (void)signal;
-    c->has_exited = true;
-    if (c->frame_size == 0 && status == FILE_EXIT_UNFIT) {
-        fail(t, WEIR_EUNAVAILABLE);
-    } else if (c->frame_size == 0) {
-        handle_frames(t);
-    }
+    const struct conversion *c = t->state;
+    bool is_node_unfit =
+        c->child.end.status == FILE_EXIT_UNFIT || c->child.end.error == WEIR_ENOMEM;
+    fail(t, is_node_unfit ? WEIR_EUNAVAILABLE : WEIR_EPROTO);
 }
 
 /* --- The task --- */
@@ -469,22 +426,23 @@ static int read_progress(struct task *t, struct file_job *job)
 static int start_process(struct task *t)
 {
     struct conversion *c = t->state;
-    const struct process_events events = {.data = t, .read = on_output, .exited = on_exited};
+    const struct child_options options = {CHILD_CONVERT, .data = t, .output = handle_frames,
+                                          .ended = on_child_ended};
     struct file_job job = {.length = c->upload.length,
                            .segment_ms = MIN(c->upload.segment_ms, FILE_SEGMENT_MS_MAX)};
     struct bytes frame;
     text_copy(job.ladder, sizeof(job.ladder), c->upload.ladder);
     int rc = read_progress(t, &job);
     if (rc == 0) {
-        rc = process_spawn(t->node->env, "convert", &events, &c->process, NULL);
+        rc = child_start(&c->child, t->node->env, &options);
     }
     if (rc != 0) {
         return rc;
     }
     log_info("upload_converting", "channel=%s upload=%016" PRIx64 " segment=%" PRIu64 " pid=%ld",
-             t->channel, t->id, job.next[0].msn, process_pid(c->process));
-    env_timer_start(&c->silence, SILENCE_US, on_silence);
-    bytes_init(&frame, IN_MAX);
+             t->channel, t->id, job.next[0].msn, process_pid(c->child.process));
+    c->child.is_awaited = true;
+    bytes_init(&frame, WIRE_HEADER_SIZE + WIRE_PAYLOAD_MAX);
     file_put_job(&frame, &job);
     return send_frame(c, &frame);
 }
@@ -493,14 +451,12 @@ static void conversion_start(struct task *t)
 {
     struct conversion *c = t->state;
     int rc = upload_get(t->node->views, t->channel, t->id, &c->upload);
-    if (rc != 0 || env_timer_init(t->node->env, &c->silence) != 0) {
-        task_end(t, rc != 0 ? rc : WEIR_ENOMEM);
+    if (rc != 0) {
+        task_end(t, rc);
         return;
     }
-    c->silence.data = t;
     c->started_ns = env_now_ns(t->node->env);
     c->output = (struct worker_output){.broadcast = t->id, .epoch = t->epoch};
-    bytes_init(&c->in, IN_MAX);
     weir__upload_media__init(&c->record);
     rc = start_process(t);
     if (rc != 0) {
@@ -512,7 +468,7 @@ static void conversion_start(struct task *t)
 static void conversion_abort(struct task *t)
 {
     const struct conversion *c = t->state;
-    if (c->frame_size == 0) {
+    if (!c->child.is_held) {
         task_end(t, WEIR_ECLOSED);
     }
 }
@@ -520,9 +476,7 @@ static void conversion_abort(struct task *t)
 static void conversion_cleanup(struct task *t)
 {
     struct conversion *c = t->state;
-    process_free(c->process);
-    env_timer_close(&c->silence);
-    bytes_close(&c->in);
+    child_close(&c->child);
 }
 
 static bool is_wanted(const struct task *t)

@@ -3,21 +3,21 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "base/process.h"
 #include "media/package/mp4_worker.h"
 #include "media/package/rendition.h"
+#include "nodes/runtime/children/child.h"
 #include "nodes/services/video/reading.h"
 #include "nodes/services/video/source_copy.h"
 
-#define PATIENCE_US         60000000 /* for one step */
-#define CONVERT_PATIENCE_US 600000000
-#define ROUNDING_US         1000
+#define READ_TIMEOUT_US    60000000
+#define CONVERT_DEADLINE_S 600
+#define ROUNDING_US        1000
 
 struct movie {
     const struct node *node;
     struct movie_options options;
     char channel[NAME_LEN_MAX + 1];
-    struct process *process; /* NULL: the movie has ended */
+    struct child child; /* stopped: the movie has ended */
     struct env_timer timer;
     struct recording_span rest;
     int64_t init;             /* the last one sent; -1: none */
@@ -27,7 +27,6 @@ struct movie {
     bool exited; /* the worker has, with this result: */
     int status;
     uint64_t video_bytes;
-    struct bytes result;
 };
 
 void movie_cancel(struct movie *m)
@@ -35,10 +34,8 @@ void movie_cancel(struct movie *m)
     if (m == NULL) {
         return;
     }
-    process_free(m->process);
-    m->process = NULL;
+    child_close(&m->child);
     env_timer_close(&m->timer);
-    bytes_close(&m->result);
     if (!m->reading) {
         free(m);
     }
@@ -47,15 +44,15 @@ void movie_cancel(struct movie *m)
 static void finish(struct movie *m, int status)
 {
     const struct movie_options o = m->options;
-    struct http_body *body = NULL;
+    struct bytes *output = &m->child.output;
+    struct movie_result result = {.video_bytes = m->video_bytes};
     if (status == 0) {
-        body = http_body_new(m->result.data, m->result.len);
-        bytes_init(&m->result, 0);
+        result.body = http_body_new(output->data, output->len);
+        bytes_init(output, 0);
     }
-    const struct movie_result result = {.body = body, .video_bytes = m->video_bytes};
     movie_cancel(m);
-    o.cb(o.data, status == 0 && body == NULL ? WEIR_ENOMEM : status, &result);
-    http_body_unref(body);
+    o.cb(o.data, status == 0 && result.body == NULL ? WEIR_ENOMEM : status, &result);
+    http_body_unref(result.body);
 }
 
 static void on_late(struct env_timer *timer)
@@ -63,12 +60,13 @@ static void on_late(struct env_timer *timer)
     finish(timer->data, WEIR_ETIMEOUT);
 }
 
-static int send_message(struct movie *m, const uint8_t *data, size_t len)
+static void send_message(struct movie *m, const uint8_t *data, size_t len)
 {
     uint8_t head[MP4_MESSAGE_HEAD] = {(uint8_t)m->message};
     store_le32(head + 1, (uint32_t)len);
-    int rc = process_write(m->process, head, sizeof(head));
-    return rc == 0 && len > 0 ? process_write(m->process, data, len) : rc;
+    child_send(&m->child, head, sizeof(head));
+    child_send(&m->child, data, len);
+    m->child.is_awaited = m->message == MP4_INDEX || m->message == MP4_POSTER;
 }
 
 static void on_next(struct env_timer *timer);
@@ -77,24 +75,17 @@ static void on_next(struct env_timer *timer);
 static void proceed(void *data)
 {
     struct movie *m = data;
-    bool all_sent = m->message == MP4_INDEX || m->message == MP4_POSTER;
     if (m->reading || m->paused) {
         return;
     }
-    if (m->exited || (!all_sent && process_queued_bytes(m->process) == 0)) {
+    if (m->exited || (!m->child.is_awaited && child_is_drained(&m->child))) {
         env_timer_start(&m->timer, 0, on_next);
     }
-}
-
-static void be_patient(struct movie *m)
-{
-    env_timer_start(&m->timer, m->converting ? CONVERT_PATIENCE_US : PATIENCE_US, on_late);
 }
 
 void movie_resume(struct movie *m)
 {
     m->paused = false;
-    be_patient(m);
     proceed(m);
 }
 
@@ -102,11 +93,13 @@ static void on_read(void *data, int status, struct http_body *body)
 {
     struct movie *m = data;
     m->reading = false;
-    if (m->process == NULL) {
+    if (!m->child.is_started) {
         free(m);
-    } else if (status != 0 || (status = send_message(m, body->data, body->len)) != 0) {
+    } else if (status != 0) {
         finish(m, status);
     } else {
+        env_timer_stop(&m->timer);
+        send_message(m, body->data, body->len);
         proceed(m);
     }
 }
@@ -139,37 +132,37 @@ static int send_next(struct movie *m)
         rc = lifecycle_segment(m->node->views, m->channel, r.id, m->options.rendition,
                                (uint64_t)kept.from.msn, read_segment, m);
         m->reading = rc == 0;
+        env_timer_start(&m->timer, READ_TIMEOUT_US, on_late);
     } else if (rc == 0) {
         m->message = MP4_INDEX;
-        rc = m->init >= 0 ? send_message(m, NULL, 0) : WEIR_ENOTFOUND;
+        send_message(m, NULL, 0);
+        rc = m->init >= 0 ? 0 : WEIR_ENOTFOUND;
     }
     recording_close(&r);
     return rc;
 }
 
-static void on_output(void *data, const uint8_t *bytes, size_t n)
+static int status_of(const struct child *c)
 {
-    bytes_put(&((struct movie *)data)->result, bytes, n);
-}
-
-static int status_of(const struct movie *m, int status, int signal)
-{
-    if (status == MP4_EXIT_OK && signal == 0 && m->result.len > sizeof(uint64_t)) {
-        return bytes_error(&m->result);
+    if (c->end.error != WEIR_ECLOSED) {
+        return c->end.error;
     }
-    if (status == MP4_EXIT_CODEC) {
+    if (c->end.status == MP4_EXIT_OK && c->end.signal == 0 && c->output.len > sizeof(uint64_t)) {
+        return 0;
+    }
+    if (c->end.status == MP4_EXIT_CODEC) {
         return WEIR_EVERSION;
     }
-    return status == MP4_EXIT_LONG ? WEIR_ETOOBIG : WEIR_EPROTO;
+    return c->end.status == MP4_EXIT_LONG ? WEIR_ETOOBIG : WEIR_EPROTO;
 }
 
-static void on_exited(void *data, int status, int signal)
+static void on_ended(void *data)
 {
     struct movie *m = data;
     m->exited = true;
-    m->status = status_of(m, status, signal);
+    m->status = status_of(&m->child);
     if (m->status == 0 && m->converting) {
-        m->video_bytes = mp4_video_bytes(m->result.data + m->result.len);
+        m->video_bytes = mp4_video_bytes(m->child.output.data + m->child.output.len);
     }
     proceed(m);
 }
@@ -177,10 +170,8 @@ static void on_exited(void *data, int status, int signal)
 /* Starts a worker, or replaces it. `mode` is its first message; 0: none. */
 static int begin(struct movie *m, enum mp4_message mode)
 {
-    const struct process_events events = {m, on_output, proceed, on_exited};
-    struct error err = {0};
-    process_free(m->process);
-    m->process = NULL;
+    const struct child_options options = {CHILD_MP4, .output_max = MP4_INDEX_MAX, .data = m,
+                                          .drained = proceed, .ended = on_ended};
     m->rest = m->options.span;
     m->init = -1;
     m->message = mode;
@@ -188,20 +179,25 @@ static int begin(struct movie *m, enum mp4_message mode)
     m->exited = false;
     m->status = 0;
     env_timer_start(&m->timer, 0, on_next);
-    int rc = process_spawn(m->node->env, "mp4", &events, &m->process, &err);
-    return rc == 0 && mode != 0 ? send_message(m, NULL, 0) : rc;
+    int rc = child_start(&m->child, m->node->env, &options);
+    if (m->converting) {
+        m->child.deadline_s = CONVERT_DEADLINE_S;
+    }
+    if (mode != 0) {
+        send_message(m, NULL, 0);
+    }
+    return rc;
 }
 
 static int hand_over_piece(struct movie *m)
 {
     const struct movie_result piece = {
-        .body = http_body_copy(m->result.data, m->options.piece_bytes), .more = true};
+        .body = http_body_copy(m->child.output.data, m->options.piece_bytes), .more = true};
     if (piece.body == NULL) {
         return WEIR_ENOMEM;
     }
-    bytes_consume(&m->result, m->options.piece_bytes);
+    bytes_consume(&m->child.output, m->options.piece_bytes);
     m->paused = true;
-    env_timer_stop(&m->timer);
     m->options.cb(m->options.data, 0, &piece);
     http_body_unref(piece.body);
     return 0;
@@ -212,10 +208,9 @@ static void on_next(struct env_timer *timer)
     struct movie *m = timer->data;
     size_t piece_bytes = m->options.piece_bytes;
     int rc = m->status;
-    be_patient(m);
     if (rc == WEIR_EVERSION && m->options.converts && !m->converting) {
         rc = begin(m, MP4_CONVERT);
-    } else if (rc == 0 && piece_bytes > 0 && m->result.len > piece_bytes) {
+    } else if (rc == 0 && piece_bytes > 0 && m->child.output.len > piece_bytes) {
         rc = hand_over_piece(m);
     } else if (m->exited) {
         finish(m, rc);
@@ -256,7 +251,6 @@ int movie_start(const struct node *node, const struct movie_options *options,
     }
     *m = (struct movie){.node = node, .options = *options};
     (void)snprintf(m->channel, sizeof(m->channel), "%s", options->channel);
-    bytes_init(&m->result, MP4_INDEX_MAX);
     int rc = env_timer_init(node->env, &m->timer);
     m->timer.data = m;
     rc = rc == 0 ? begin(m, first_mode(node, options)) : rc;

@@ -114,11 +114,11 @@ WRAP(struct pool *, pool_new, (void))
     return NULL;
 }
 
-WRAP(int, process_spawn_with,
+WRAP(int, process_spawn,
      (struct env * env, const char *verb, int socket_fd, const struct process_events *events,
-      struct process **ret_process, struct error *err))
+      struct process **ret_process))
 {
-    (void)socket_fd, (void)err;
+    (void)socket_fd;
     int fd = memfd_create("worker", MFD_CLOEXEC);
     require(fd >= 0 && strcmp(verb, "worker") == 0, "starting a child process");
     struct worker *w = sim_alloc(sizeof(*w));
@@ -148,10 +148,10 @@ WRAP(size_t, process_queued_bytes, (const struct process *child))
     return 0;
 }
 
-WRAP(size_t, process_unread_bytes, (const struct process *child))
+WRAP(struct process_activity, process_activity, (const struct process *child))
 {
     (void)child;
-    return 0;
+    return (struct process_activity){0};
 }
 
 WRAP(long, process_pid, (const struct process *child))
@@ -160,15 +160,10 @@ WRAP(long, process_pid, (const struct process *child))
     return 0;
 }
 
-WRAP(void, process_read_stop, (struct process * child))
+WRAP(void, process_set_reading, (struct process * child, bool is_reading))
 {
-    worker_of(child)->is_read = false;
+    worker_of(child)->is_read = is_reading;
     event_cancel(&worker_of(child)->delivery);
-}
-
-WRAP(void, process_read_start, (struct process * child))
-{
-    worker_of(child)->is_read = true;
     deliver_soon(worker_of(child));
 }
 

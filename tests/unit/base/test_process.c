@@ -14,11 +14,14 @@
 #include "base/env_uv.h"
 #include "base/process.h"
 
-/* Echoes its input; "q" ends it with status 7. */
+/* Echoes its input; "q" ends it with status 7, and "l" begins an endless loop. */
 static int play_worker(void)
 {
     char c;
     while (read(PROCESS_FD, &c, 1) == 1) {
+        if (c == 'l') {
+            for (;;) {}
+        }
         if (c == 'q') {
             return 7;
         }
@@ -66,7 +69,7 @@ static void open_seen(struct seen *s)
     assert_int_equal(uv_loop_init(&s->loop), 0);
     assert_int_equal(env_uv_new(&s->loop, &s->env, NULL), 0);
     struct process_events events = {s, on_read, on_drained, on_exited};
-    assert_int_equal(process_spawn(s->env, "worker", &events, &s->process, NULL), 0);
+    assert_int_equal(process_spawn(s->env, "worker", -1, &events, &s->process), 0);
 }
 
 static void close_seen(struct seen *s)
@@ -125,22 +128,37 @@ static void process__that_is_stopped_leaves_its_input_unread(void **state)
     (void)state;
     open_seen(&s);
     pid_t pid = (pid_t)process_pid(s.process);
-    assert_int_equal(process_unread_bytes(s.process), 0);
+    assert_int_equal(process_activity(s.process).unread_bytes, 0);
     assert_int_equal(kill(pid, SIGSTOP), 0);
     siginfo_t stopped;
     assert_int_equal(waitid(P_PID, (id_t)pid, &stopped, WSTOPPED | WNOWAIT), 0);
     assert_int_equal(process_write(s.process, (const uint8_t *)"hello", 5), 0);
     (void)uv_run(&s.loop, UV_RUN_NOWAIT);
-    size_t unread = process_unread_bytes(s.process);
+    size_t unread = process_activity(s.process).unread_bytes;
     assert_true(unread >= 5);
     assert_int_equal(process_write(s.process, (const uint8_t *)"again", 5), 0);
     (void)uv_run(&s.loop, UV_RUN_NOWAIT);
-    assert_true(process_unread_bytes(s.process) >= unread + 5);
+    assert_true(process_activity(s.process).unread_bytes >= unread + 5);
+    assert_true(process_activity(s.process).is_stopped);
+    assert_false(process_is_runnable(s.process));
     assert_int_equal(kill(pid, SIGCONT), 0);
+    assert_false(process_activity(s.process).is_stopped);
     while (s.n < 10) {
         (void)uv_run(&s.loop, UV_RUN_ONCE);
     }
-    assert_int_equal(process_unread_bytes(s.process), 0);
+    assert_int_equal(process_activity(s.process).unread_bytes, 0);
+    close_seen(&s);
+}
+
+static void process__in_an_endless_loop_uses_cpu_time(void **state)
+{
+    struct seen s;
+    (void)state;
+    open_seen(&s);
+    assert_int_equal(process_write(s.process, (const uint8_t *)"l", 1), 0);
+    while (process_activity(s.process).cpu_us < 50000 || !process_is_runnable(s.process)) {
+        uv_sleep(1);
+    }
     close_seen(&s);
 }
 
@@ -154,6 +172,7 @@ int main(int argc, char **argv)
         cmocka_unit_test(process__reports_the_signal_that_killed_it),
         cmocka_unit_test(process_free__kills_without_a_callback),
         cmocka_unit_test(process__that_is_stopped_leaves_its_input_unread),
+        cmocka_unit_test(process__in_an_endless_loop_uses_cpu_time),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

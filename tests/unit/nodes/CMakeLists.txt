@@ -18,6 +18,8 @@ weir_test(relay_changes SOURCES services/test_relay_changes.c
   PKGS jansson LIBS -Wl,--wrap=call_serve,--wrap=call_home,--wrap=call_reply,--wrap=call_fail
   -Wl,--wrap=homes_serves,--wrap=confirmation_now_us,--wrap=env_random_u64
   -Wl,--wrap=malloc,--wrap=calloc,--wrap=realloc)
+weir_test(children SOURCES runtime/test_children.c LIBS virtual_env ${fake_process}
+  DEPS nodes/shared media/input media proto base)
 weir_test(problems SOURCES runtime/test_problems.c
   DEPS nodes/shared nodes/detour nodes/homes store media views proto net clients/log log config base
   PKGS jansson)

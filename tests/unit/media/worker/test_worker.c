@@ -12,6 +12,7 @@
 #include <cmocka.h>
 
 #include "../media_golden.h"
+#include "base/process.h"
 #include "media/package/cmaf.h"
 #include "media/package/unpack.h"
 #include "media/worker/decoder.h"
@@ -70,8 +71,8 @@ static pid_t start_worker(int *ret_fd)
     assert_true(pid >= 0);
     if (pid == 0) {
         close(fds[0]);
-        dup2(fds[1], WORKER_FD);
-        _exit(media_worker_main(WORKER_FD, NULL));
+        dup2(fds[1], PROCESS_FD);
+        _exit(media_worker_main(2UL << 30, NULL));
     }
     close(fds[1]);
     *ret_fd = fds[0];

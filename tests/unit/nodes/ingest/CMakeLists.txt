@@ -52,7 +52,8 @@ foreach(name session ranks)
 endforeach()
 weir_test(ingest_wrong_keys
   SOURCES test_wrong_keys.c session_world.c current_view.c session_ignored.c
-  LIBS virtual_env ${session_wraps} -Wl,--wrap=auth_failed,--wrap=udp_input_new,--wrap=udp_input_send
+  LIBS virtual_env ${session_wraps} -Wl,--wrap=auth_failed,--wrap=udp_input_new
+    -Wl,--wrap=child_send_message
   DEPS nodes/ingest nodes/shared views store media media/input net clients/log log proto config base
   PKGS libprotobuf-c)
 set(role_wraps)

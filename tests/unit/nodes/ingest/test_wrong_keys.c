@@ -31,10 +31,10 @@ int __wrap_udp_input_new(const struct udp_input *options, struct udp_input **ret
     return 0;
 }
 
-__typeof__(udp_input_send) __wrap_udp_input_send;
-void __wrap_udp_input_send(struct udp_input *in, const struct input_message *m)
+__typeof__(child_send_message) __wrap_child_send_message;
+void __wrap_child_send_message(struct child *c, const struct input_message *m)
 {
-    (void)in;
+    (void)c;
     assert_int_equal(m->type, INPUT_WIRE_VERDICT);
     is_srt_caller_accepted = m->number != 0;
 }

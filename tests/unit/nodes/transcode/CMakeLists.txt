@@ -2,9 +2,7 @@ set(fake_storage
   -Wl,--wrap=store_replicate_live,--wrap=store_replication_cancel,--wrap=views_submit_message)
 # The virtual env is that of tests/unit/ingest: the other end of the link.
 weir_test(transcode_stream SOURCES test_stream.c
-  LIBS virtual_env -Wl,--wrap=process_spawn_with,--wrap=process_write,--wrap=process_queued_bytes
-    -Wl,--wrap=process_pid,--wrap=process_unread_bytes,--wrap=process_free
-    -Wl,--wrap=process_read_start,--wrap=process_read_stop ${fake_storage}
+  LIBS virtual_env ${fake_process} ${fake_storage}
   DEPS nodes/transcode nodes/shared views store media net clients/log proto log config base)
 weir_test(transcode_commit SOURCES test_commit.c
   LIBS virtual_env ${fake_storage}

@@ -12,6 +12,7 @@
 #include <cmocka.h>
 
 #include "../../media/media_golden.h"
+#include "base/process.h"
 #include "media/sandbox.h"
 #include "media/worker/worker.h"
 #include "nodes/transcode/input.h"
@@ -81,9 +82,9 @@ static void play(struct run *r, const struct wire_start *start)
     input_init(&r->input, NULL);
     pid_t pid = fork();
     if (pid == 0) {
-        dup2(fds[1], WORKER_FD);
-        dup2(pool_fd(loan_pool(r->input.loan)), WORKER_POOL_FD);
-        _exit(media_worker_main(WORKER_FD, NULL));
+        dup2(fds[1], PROCESS_FD);
+        dup2(pool_fd(loan_pool(r->input.loan)), PROCESS_SOCKET_FD);
+        _exit(media_worker_main(2UL << 30, NULL));
     }
     close(fds[1]);
     r->fd = fds[0];

@@ -7,7 +7,7 @@
 
 #include <cmocka.h>
 
-#include "base/process.h"
+#include "../fake_process.h"
 #include "fake_storage.h"
 #include "nodes/transcode/commit.h"
 #include "nodes/transcode/stream.h"
@@ -15,78 +15,7 @@
 
 #define BEAT_US (WIRE_BEAT_MS * 1000ull)
 
-int __wrap_process_spawn_with(struct env *env, const char *verb, int fd,
-                              const struct process_events *events, struct process **ret_process,
-                              struct error *err);
-int __wrap_process_write(struct process *p, const uint8_t *data, size_t n);
-size_t __wrap_process_queued_bytes(const struct process *p);
-size_t __wrap_process_unread_bytes(const struct process *p);
-long __wrap_process_pid(const struct process *p);
-void __wrap_process_free(struct process *p);
-
-static size_t to_worker; /* bytes waiting for it */
-static size_t overhead;  /* of the kernel, added to them */
-static struct process_events worker;
-static bool is_worker_paused;
 static struct stream_backlog backlog = {.bytes_max = 1u << 30};
-
-__typeof__(process_read_start) __wrap_process_read_start, __wrap_process_read_stop;
-
-void __wrap_process_read_start(struct process *p)
-{
-    (void)p;
-    is_worker_paused = false;
-}
-
-void __wrap_process_read_stop(struct process *p)
-{
-    (void)p;
-    is_worker_paused = true;
-}
-
-int __wrap_process_spawn_with(struct env *env, const char *verb, int fd,
-                              const struct process_events *events, struct process **ret_process,
-                              struct error *err)
-{
-    (void)env;
-    (void)verb;
-    (void)fd;
-    worker = *events;
-    (void)ret_process;
-    (void)err;
-    return 0;
-}
-
-int __wrap_process_write(struct process *p, const uint8_t *data, size_t n)
-{
-    (void)p;
-    (void)data;
-    to_worker += n;
-    return 0;
-}
-
-size_t __wrap_process_queued_bytes(const struct process *p)
-{
-    (void)p;
-    return to_worker;
-}
-
-size_t __wrap_process_unread_bytes(const struct process *p)
-{
-    (void)p;
-    return to_worker > 0 ? to_worker + overhead : 0;
-}
-
-long __wrap_process_pid(const struct process *p)
-{
-    (void)p;
-    return 0;
-}
-
-void __wrap_process_free(struct process *p)
-{
-    (void)p;
-}
 
 /* Checks that only heartbeats were sent, and returns their number. */
 static unsigned beats(const struct virtual_stream *s)
@@ -162,7 +91,7 @@ static void hanging_open(struct hanging *h)
     static const struct stream_options options = {.backlog = &backlog, .channel = "alice"};
     memset(h, 0, sizeof(*h));
     memset(&fake, 0, sizeof(fake));
-    to_worker = overhead = 0;
+    process.unread = process.overhead = 0;
     virtual_env_init(&h->env);
     h->node = (struct node){.config = &h->config, .self = &h->config.nodes[0], .env = &h->env.base};
     h->link = virtual_stream_new(&h->env);
@@ -175,11 +104,11 @@ static void hanging_open(struct hanging *h)
 static void hanging_pass(struct hanging *h, unsigned n, size_t reads, size_t comes)
 {
     for (unsigned i = 0; i < n && !h->closed; i++) {
-        to_worker -= reads < to_worker ? reads : to_worker;
+        process.unread -= reads < process.unread ? reads : process.unread;
         if (comes > 0) {
             receive_frame(h->link, comes);
         }
-        overhead += comes / 2;
+        process.overhead += comes / 2;
         virtual_env_run(&h->env, BEAT_US);
     }
 }
@@ -206,10 +135,10 @@ static void stream__is_kept_when_its_worker_is_slow_or_idle(void **state)
     hanging_pass(&h, 100, 0, 0);
     assert_false(h.closed);
     hanging_pass(&h, 12, 0, 100);
-    overhead = 0;
+    process.overhead = 0;
     hanging_pass(&h, 1, 500, 0); /* a little, from time to time */
     hanging_pass(&h, 12, 0, 100);
-    overhead = 0;
+    process.overhead = 0;
     hanging_pass(&h, 1, 2000, 0);
     hanging_pass(&h, 12, 0, 100);
     assert_false(h.closed);
@@ -226,7 +155,7 @@ static void worker_sends(unsigned n, size_t size)
     bytes_init(&b, 2 * sizeof(zeros));
     wire_put_thumbnail(&b, &m);
     for (unsigned i = 0; i < n; i++) {
-        worker.read(worker.data, b.data, b.len);
+        process.events.read(process.events.data, b.data, b.len);
     }
     bytes_close(&b);
 }
@@ -276,7 +205,7 @@ static void assert_sheds(size_t size, unsigned after_ms)
     worker_sends(65, size);
     hanging_pass(&h, after_ms / WIRE_BEAT_MS, 0, 0);
     worker_sends(65, size);
-    assert_false(h.closed || is_worker_paused);
+    assert_false(h.closed || process.is_held);
     commit_all();
     assert_int_equal(fake.n_records, COMMIT_PUTS_MAX);
     assert_true(h.closed);

@@ -171,12 +171,12 @@ static void on_tag(void *data, enum rtmp_media type, uint32_t at_ms, const uint8
 }
 
 __typeof__(process_spawn) __wrap_process_spawn;
-int __wrap_process_spawn(struct env *env, const char *verb, const struct process_events *events,
-                         struct process **ret_process, struct error *err)
+int __wrap_process_spawn(struct env *env, const char *verb, int fd,
+                         const struct process_events *events, struct process **ret_process)
 {
     (void)env;
     (void)verb;
-    (void)err;
+    (void)fd;
     child.events = *events;
     frame_parser_init(&child.parser, BYTES_MAX);
     splice_init(&child.splice, on_tag, NULL);
@@ -208,7 +208,9 @@ size_t __wrap_process_queued_bytes(const struct process *p)
 __typeof__(process_free) __wrap_process_free;
 void __wrap_process_free(struct process *p)
 {
-    (void)p;
+    if (p == NULL) {
+        return;
+    }
     frame_parser_close(&child.parser);
     splice_close(&child.splice);
 }
