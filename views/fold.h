@@ -29,7 +29,10 @@ int fold_append(struct fold_txn *txn, const void *key, size_t key_len, const voi
 uint64_t fold_writes(const struct fold_txn *txn);
 /* The level of rules for this record (views/rules.h); in a read, the newest. */
 uint32_t fold_rules(const struct fold_txn *txn);
+enum view_topic fold_topic(const struct fold_txn *txn);
 uint32_t fold_partition(const struct fold_txn *txn);
+/* Of the record that is being folded. */
+int64_t fold_offset(const struct fold_txn *txn);
 /* The view's state in memory (struct view_ops). */
 void *fold_state(const struct fold_txn *txn);
 /* A key that a scan has found. It is valid during the callback. */

@@ -30,12 +30,13 @@ enum migration_id {
     MIGRATION_LOG,
     MIGRATION_EFFECTS,
     MIGRATION_STATISTICS,
+    MIGRATION_ERASURE_INDEX,
 };
 
 struct view_migration {
     enum migration_id id;
     uint32_t level;
-    const struct view_table *table; /* that it reads */
+    const struct view_table *table; /* that it reads; NULL: those of views/erasure/index.h */
     /* Changes at most MIGRATE_WRITES_PER_KEY keys, and no other one of the table. The key may
      * have the new layout already. */
     int (*rewrite)(const struct view_migration *migration, const struct stored_key *stored);
@@ -52,7 +53,8 @@ int migration_pending(struct fold_txn *txn, const struct view_migration *migrati
 
 /* True while the partition needs a Migrate record. */
 bool views_migrating(struct views *views, enum view_topic topic, uint32_t partition);
-/* True when all partitions have this level, and none that this node holds is being migrated. */
+/* True when all partitions have this level, and those that this node holds have finished the
+ * migrations up to it. */
 bool views_migrated(struct views *views, enum view_topic topic, uint32_t level);
 /* Grows with each step that this process folds. */
 uint64_t views_migration_steps(const struct views *views);

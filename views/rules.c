@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "proto/rules.pb-c.h"
+#include "views/erasure/erasure.h"
 #include "views/migrate.h"
 #include "views/schema/entry.h"
 #include "views/schema/tables.h"
@@ -27,6 +28,11 @@ int rules_fold(const struct view_ops *ops, struct fold_txn *txn, const struct ba
                          "the cluster uses fold rules of level %u, this program knows %u: install "
                          "the version that the other nodes run",
                          m->level, VIEW_RULES_NEWEST);
+    }
+    if (m->erasure != NULL && txn->rules >= ERASURE_RULES) {
+        int rc = erasure_fold(txn, m->erasure);
+        *ret_verdict = rc > 0 ? (enum verdict)rc : VERDICT_OK;
+        return rc < 0 ? rc : 0;
     }
     if (m->migrate) {
         int rc = migrations_step(ops, txn, record->timestamp_ms);

@@ -23,6 +23,9 @@ int rules_fold(const struct view_ops *ops, struct fold_txn *txn, const struct ba
                enum verdict *ret_verdict, struct error *err);
 /* The node that writes a snapshot behind this record; 0: it is no mark. */
 uint32_t rules_snapshot_writer(struct fold_txn *txn, const struct batch_record *record);
+/* As views_submit, for a packed ViewRules. */
+int views_submit_rules(struct views *views, enum view_topic topic, uint32_t partition,
+                       const void *value, size_t len, struct view_submit *req, view_submit_cb cb);
 /* The stored level. */
 int rules_load(struct fold_txn *txn, uint32_t *ret_level);
 

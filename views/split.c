@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "views/chat/tables.h"
+#include "views/erasure/index.h"
 #include "views/lifecycle/tables.h"
 #include "views/lifecycle/task.h"
 #include "views/priv.h"
@@ -107,7 +108,14 @@ static int move(void *data, const struct walked_entry *entry, struct error *err)
                          "%s-%u can't be split: a key of kind 0x%02x belongs to no table",
                          view_topic_names[s->topic], s->parent, entry->first_byte);
     }
-    const struct view_table *table = kv->parts->table;
+    /* An entry of this index goes with the entry that it refers to. */
+    struct stored_key leader = *kv;
+    struct decoded_key target;
+    if (kv->parts->table == &engine_erasure_index &&
+        erasure_index_target(s->topic, kv->parts, &target)) {
+        leader.parts = &target.key;
+    }
+    const struct view_table *table = leader.parts->table;
     if (table->split == SPLIT_TO_ALL) {
         return put_in_all(s, kv);
     }
@@ -116,7 +124,7 @@ static int move(void *data, const struct walked_entry *entry, struct error *err)
         return put(s, s->parent, kv);
     }
     char owner[NAME_LEN_MAX + 1];
-    int rc = find_owner(kv, owner);
+    int rc = find_owner(&leader, owner);
     if (rc != 0 || owner[0] == '\0') {
         return error_set(err, rc != 0 ? rc : WEIR_ECORRUPT,
                          "%s-%u can't be split: an entry of %s names no channel",

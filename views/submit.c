@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "views/priv.h"
+#include "views/rules.h"
 
 static struct view_submit *submit_of(struct list *link)
 {
@@ -110,28 +111,51 @@ static void submit_on_produced(struct weir_produce *produce, int status)
     views_client_done(views);
 }
 
-int views_submit(struct views *views, enum view_topic topic, const char *key, const void *value,
-                 size_t len, struct view_submit *req, view_submit_cb cb)
+static int produce(struct view_submit *req, uint32_t partition, const char *key, const void *value,
+                   size_t len)
+{
+    struct views *views = req->views;
+    req->produce.data = req;
+    list_init(&req->link);
+    int rc = weir_produce(views->client, view_topic_names[req->topic], partition, key, strlen(key),
+                          value, len, &req->produce, submit_on_produced);
+    if (rc == 0) {
+        views->in_client++;
+    }
+    return rc;
+}
+
+static int prepare(struct views *views, enum view_topic topic, const struct view_stop *stop,
+                   struct view_submit *req, view_submit_cb cb)
 {
     if (views->client == NULL || views->closing) {
         return WEIR_ECLOSED;
     }
     /* A worker here can go on with the verdicts of another home. */
-    const struct view_stop *stop = views_stop_of_key(views, topic, key);
     if (stop != NULL && !(topic == VIEW_LIFECYCLE && stop->is_local)) {
         return WEIR_EUNAVAILABLE;
     }
     req->cb = cb;
     req->views = views;
     req->topic = topic;
-    req->produce.data = req;
-    list_init(&req->link);
-    int rc = weir_produce(views->client, view_topic_names[topic], WEIR_PARTITION_BY_KEY, key,
-                          strlen(key), value, len, &req->produce, submit_on_produced);
-    if (rc == 0) {
-        views->in_client++;
+    return 0;
+}
+
+int views_submit(struct views *views, enum view_topic topic, const char *key, const void *value,
+                 size_t len, struct view_submit *req, view_submit_cb cb)
+{
+    int rc = prepare(views, topic, views_stop_of_key(views, topic, key), req, cb);
+    return rc == 0 ? produce(req, WEIR_PARTITION_BY_KEY, key, value, len) : rc;
+}
+
+int views_submit_rules(struct views *views, enum view_topic topic, uint32_t partition,
+                       const void *value, size_t len, struct view_submit *req, view_submit_cb cb)
+{
+    if (views_stop_of(views, topic, partition) != NULL) {
+        return WEIR_EUNAVAILABLE;
     }
-    return rc;
+    int rc = prepare(views, topic, NULL, req, cb);
+    return rc == 0 ? produce(req, partition, VIEW_RULES_KEY, value, len) : rc;
 }
 
 static void submit_collect(struct views *views, uint64_t deadline_ns, struct list *out)

@@ -160,6 +160,16 @@ uint32_t fold_rules(const struct fold_txn *txn)
     return txn->rules;
 }
 
+enum view_topic fold_topic(const struct fold_txn *txn)
+{
+    return (enum view_topic)txn->prefix[0];
+}
+
+int64_t fold_offset(const struct fold_txn *txn)
+{
+    return txn->offset;
+}
+
 uint32_t fold_partition(const struct fold_txn *txn)
 {
     return load_be32(txn->prefix + 1);

@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "views/erasure/index.h"
 #include "views/name.h"
 #include "views/schema/entry.h"
 #include "views/schema/tables.h"
@@ -24,7 +25,20 @@ int user_index_set(struct fold_txn *txn, enum user_index_kind kind, const char *
     if (fold_rules(txn) < USER_INDEX_RULES || user[0] == '\0') {
         return 0;
     }
-    return view_set(txn, KEY(engine_user_index, kind, user, channel, number), present);
+    const struct table_key *key = KEY(engine_user_index, kind, user, channel, number);
+    if (present && kind == INDEX_WRITERS && fold_rules(txn) >= ERASURE_RULES) {
+        return view_put_number(txn, key, fold_offset(txn));
+    }
+    return view_set(txn, key, present);
+}
+
+int user_index_writer_since(struct fold_txn *txn, const char *user, const char *room,
+                            int64_t *ret_offset)
+{
+    struct cursor value;
+    int rc = view_read(txn, KEY(engine_user_index, INDEX_WRITERS, user, room, 0), &value);
+    *ret_offset = rc == 0 && value.len == sizeof(int64_t) ? (int64_t)load_be64(value.data) : -1;
+    return rc == WEIR_ENOTFOUND ? 0 : rc;
 }
 
 int user_index_add(const struct view_migration *migration, const struct stored_key *stored)
@@ -67,10 +81,10 @@ static int visit_source(void *data, const struct stored_key *kv)
 
 static int walk_partition(struct walk *w)
 {
-    const struct table_key *source = KEY(*w->index->migration.table);
-    int rc = migration_pending(w->txn, &w->index->migration);
+    const struct view_table *source = w->index->migration.table;
+    int rc = source != NULL ? migration_pending(w->txn, &w->index->migration) : WEIR_ENOTFOUND;
     if (rc != WEIR_ENOTFOUND) {
-        return rc == 0 ? view_scan(w->txn, source, visit_source, w) : rc;
+        return rc == 0 ? view_scan(w->txn, KEY(*source), visit_source, w) : rc;
     }
     const struct table_key *all = KEY(engine_user_index, w->index->kind, w->user);
     if (w->place == NULL || w->place->channel[0] == '\0') {

@@ -36,6 +36,9 @@ int user_index_add(const struct view_migration *migration, const struct stored_k
 /* Does nothing below its level, or for the user "". */
 int user_index_set(struct fold_txn *txn, enum user_index_kind kind, const char *user,
                    const char *channel, int64_t number, bool present);
+/* The offset at which INDEX_WRITERS last noted the user. -1: never, or below rules level 15. */
+int user_index_writer_since(struct fold_txn *txn, const char *user, const char *room,
+                            int64_t *ret_offset);
 
 /* A non-zero result ends the walk and is returned. */
 typedef int (*user_index_cb)(void *data, const char *channel, int64_t number);

@@ -26,6 +26,9 @@ int user_slice_clips(struct views *views, struct user_slice slice,
                      int (*cb)(void *data, const char *channel, int64_t id), void *data);
 int user_slice_bans(struct views *views, struct user_slice slice,
                     int (*cb)(void *data, const char *room, int64_t unused), void *data);
+/* The rooms in which the user has written, unless views/erasure/index.h has the member. */
+int user_slice_rooms(struct views *views, struct user_slice slice,
+                     int (*cb)(void *data, const char *room, int64_t unused), void *data);
 
 /* Only for views/: the same for any index. */
 struct user_index;

@@ -34,7 +34,7 @@ extern const struct api_home_step home_reset_user, home_end_plans, home_stop_pla
 extern const struct api_home_step home_stripe_event, home_restored_event, home_test_payment;
 extern const struct api_home_step home_recordings, home_paid;
 extern const struct api_home_step home_copy_event, home_shared_ban, home_message_index;
-extern const struct api_home_step home_follows, home_erase_follows;
+extern const struct api_home_step home_follows, home_erase_follows, home_clear_channel;
 
 /* --- At the home (home_steps.c) --- */
 

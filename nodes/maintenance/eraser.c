@@ -12,7 +12,9 @@
 #include "views/accounts/standing.h"
 #include "views/chat/erasure.h"
 #include "views/chat/replay.h"
+#include "views/erasure/erasure.h"
 #include "views/migrate.h"
+#include "views/text.h"
 
 #define POLL_US       1000000u
 #define PAUSE_US      20000u /* between records: the loops of all nodes have other work */
@@ -22,7 +24,7 @@
 #define RESTS         20      /* times as long as the last round's slices */
 #define REPLAY_AGE_MS 3600000 /* newer chat stays, even without a broadcast */
 
-enum phase { PHASE_REST, PHASE_USERS, PHASE_REPLAYS };
+enum phase { PHASE_REST, PHASE_USERS, PHASE_CHANNELS, PHASE_REPLAYS };
 enum progress { PROGRESS_WAITS, PROGRESS_MORE, PROGRESS_IDLE };
 
 /* It may outlive the eraser. */
@@ -30,6 +32,7 @@ struct request {
     struct eraser *eraser;
     struct view_submit submit;
     struct view_catch_up catch_up;
+    struct erasure_step step;
 };
 
 struct eraser {
@@ -41,6 +44,7 @@ struct eraser {
     enum phase phase;
     uint64_t rest_began_ns, busy_ns;
     bool had_round;
+    bool was_indexed;        /* at the start of the last round */
     struct user_place place; /* the present user, or room */
     bool has_subject;
     bool is_confirmed;     /* this node has caught up since it came to that subject */
@@ -97,12 +101,12 @@ static void on_caught_up(struct view_catch_up *catch_up, int status)
     request_end(r->eraser, r, status == 0);
 }
 
-/* A view that lags may lack a recording, or the new user of a name. */
-static enum progress confirm(struct eraser *e, enum view_topic topic)
+/* A view that lags may lack a recording. */
+static enum progress confirm(struct eraser *e)
 {
     struct request *r = request_new(e);
-    if (r == NULL ||
-        views_catch_up(e->node->views, topic, e->place.user, &r->catch_up, on_caught_up) != 0) {
+    if (r == NULL || views_catch_up(e->node->views, VIEW_LIFECYCLE, e->place.user, &r->catch_up,
+                                    on_caught_up) != 0) {
         request_end(e, r, false);
     }
     return PROGRESS_WAITS;
@@ -138,32 +142,41 @@ static enum progress expire(struct eraser *e)
 
 /* --- The round --- */
 
-/* A room in a served partition in which the user has written. */
-static bool find_room(const struct eraser *e, const char *user, char ret_room[NAME_LEN_MAX + 1])
+static bool is_served(void *data, enum view_topic topic, uint32_t partition)
 {
-    struct views *views = e->node->views;
-    for (uint32_t i = 0; i < views_partitions(views, VIEW_CHAT); i++) {
-        if (node_serves(e->node, VIEW_CHAT, i) &&
-            chat_room_of_writer_in(views, i, user, ret_room) == 0) {
-            return true;
-        }
-    }
-    return false;
+    const struct request *r = data;
+    return node_serves(r->eraser->node, topic, partition);
 }
 
-/* Accounts that were deleted under older rules keep their messages. */
-static enum progress visit_user(struct eraser *e)
+static void on_erased(void *data, int status)
+{
+    struct request *r = data;
+    request_end(r->eraser, r, status == 0);
+}
+
+/* Accounts that were deleted before 0.3 keep their messages. */
+static enum progress visit_owner(struct eraser *e)
 {
     struct views *views = e->node->views;
-    Weir__ChatEraseUser m = WEIR__CHAT_ERASE_USER__INIT;
-    char room[NAME_LEN_MAX + 1];
-    m.user = e->place.user;
-    if (accounts_user_state(views, m.user) != ACCOUNT_CLOSED ||
-        !accounts_hides_author(views, m.user, 0) || !find_room(e, m.user, room)) {
-        e->has_subject = false;
-        return PROGRESS_MORE;
+    bool is_user = e->phase == PHASE_USERS;
+    struct request *r = request_new(e);
+    if (r != NULL) {
+        r->step = (struct erasure_step){
+            .views = views,
+            .kind = is_user ? OWNER_USER : OWNER_CHANNEL,
+            .with_messages = is_user && accounts_hides_author(views, e->place.user, 0),
+            .data = r,
+            .covers = is_served,
+            .done = on_erased};
+        text_copy(r->step.name, sizeof(r->step.name), e->place.user);
+        if (erasure_step_start(&r->step) == 0) {
+            return PROGRESS_WAITS;
+        }
     }
-    return e->is_confirmed ? submit(e, room, &m.base) : confirm(e, VIEW_ACCOUNTS);
+    free(r);
+    e->request = NULL;
+    e->has_subject = false;
+    return PROGRESS_MORE;
 }
 
 static enum progress visit_room(struct eraser *e)
@@ -183,7 +196,7 @@ static enum progress visit_room(struct eraser *e)
             return PROGRESS_MORE;
         }
         if (!e->is_confirmed) {
-            return confirm(e, VIEW_LIFECYCLE);
+            return confirm(e);
         }
         e->is_confirmed = false; /* the next span needs it again */
     }
@@ -200,14 +213,28 @@ static void enter(struct eraser *e, enum phase phase)
     e->rest_began_ns = env_now_ns(e->node->env);
 }
 
+static int take_channel(void *data, const struct account_channel *channel)
+{
+    struct eraser *e = data;
+    text_copy(e->place.user, sizeof(e->place.user), channel->name);
+    e->has_subject = channel->closed;
+    return 1;
+}
+
 static void next_subject(struct eraser *e)
 {
     struct views *views = e->node->views;
     e->is_confirmed = false;
     e->span = (struct chat_span){0};
     if (e->phase == PHASE_USERS) {
-        e->has_subject = accounts_next_deleted(views, &e->place) == 0;
-        if (!e->has_subject) {
+        if (accounts_next_deleted(views, &e->place) == 0) {
+            e->has_subject = accounts_user_state(views, e->place.user) == ACCOUNT_CLOSED;
+        } else {
+            enter(e, e->was_indexed ? PHASE_CHANNELS : PHASE_REPLAYS);
+        }
+    } else if (e->phase == PHASE_CHANNELS) {
+        const struct user_place last = e->place;
+        if (accounts_channels_after(views, last.user, take_channel, e) <= 0) {
             enter(e, PHASE_REPLAYS);
         }
     } else if (e->place.partition < views_partitions(views, VIEW_CHAT)) {
@@ -238,7 +265,8 @@ static bool round_is_due(const struct eraser *e)
     if (rank == NODE_RANK_NEVER) {
         return false;
     }
-    int64_t rest_ms = MIN(e->had_round ? ROUND_MS : FIRST_MS, e->age_ms);
+    bool is_first = !e->had_round || (!e->was_indexed && erasure_is_indexed(e->node->views));
+    int64_t rest_ms = MIN(is_first ? FIRST_MS : ROUND_MS, e->age_ms);
     uint64_t rest_ns = (uint64_t)(rest_ms + (int64_t)rank * RANK_MS) * 1000000;
     return env_now_ns(e->node->env) - e->rest_began_ns >= MAX(rest_ns, RESTS * e->busy_ns) &&
            views_migrated(e->node->views, VIEW_CHAT, CHAT_ERASURE_RULES);
@@ -252,6 +280,7 @@ static enum progress continue_round(struct eraser *e)
         }
         enter(e, PHASE_USERS);
         e->had_round = true;
+        e->was_indexed = erasure_is_indexed(e->node->views);
         e->busy_ns = 0;
     }
     uint64_t began_ns = env_now_ns(e->node->env);
@@ -260,7 +289,7 @@ static enum progress continue_round(struct eraser *e)
         if (!e->has_subject) {
             next_subject(e);
         } else {
-            progress = e->phase == PHASE_USERS ? visit_user(e) : visit_room(e);
+            progress = e->phase == PHASE_REPLAYS ? visit_room(e) : visit_owner(e);
         }
     } while (progress == PROGRESS_MORE && e->phase != PHASE_REST && work_has_time(&e->work));
     e->busy_ns += env_now_ns(e->node->env) - began_ns;

@@ -1,13 +1,13 @@
-/* Writes the records that remove text from the chat view (views/chat/erasure.h), one at a time:
+/* Writes the records that remove deleted data from the views, one at a time:
  *
  * - ChatExpire, when deleted text has reached its age. Later nodes in the cluster's list wait some
  *   seconds for the earlier ones.
- * - ChatEraseUser, for what the deletion of an account has missed.
+ * - ChatEraseUser and Erasure (views/erasure/erasure.h), for what a deletion has missed.
  * - ChatDropReplay, for the times that no recording has.
  *
- * The last two are found by a round, hourly or once per retention of `chat`. It visits deleted
- * users and rooms with a replay, in slices. It keeps no state, so any node continues for another
- * one. */
+ * The last two are found by a round: hourly or once per retention of `chat`, and soon after the
+ * index of erasure is complete. It visits deleted users, closed channels and rooms with a replay,
+ * in slices. It keeps no state, so any node continues for another one. */
 #ifndef NODES_MAINTENANCE_ERASER_H
 #define NODES_MAINTENANCE_ERASER_H
 

@@ -84,7 +84,7 @@ TABLE(account_audiences, "A", "Who may watch the site, a channel or its broadcas
 TABLE(account_guests, "G", "A user who is invited to watch.",
       .key = {PART("scope", TEXT), PART("user", TAIL)}, .value = AS_NUMBER("invited ms"),
       .with_user = ERASED_FROM(VIEW_RULES_15), .with_channel = ERASED_BY("channel_close"),
-      .exported_as = "audience", .channel_of = channel_of_scope);
+      .exported_as = "invitations", .channel_of = channel_of_scope);
 
 /* --- Follows: from rules level 13 on, these only shrink (views/follows/follows.h) --- */
 

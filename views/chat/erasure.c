@@ -4,6 +4,8 @@
 #include <sys/param.h>
 
 #include "views/chat/fold.h"
+#include "views/erasure/index.h"
+#include "views/user_slices.h"
 
 #define WRITES_PER_TEXT 10
 
@@ -314,7 +316,15 @@ int chat_fold_erase_user(struct chat_fold *f, const Weir__ChatEraseUser *m)
     if (!name_valid(m->user)) {
         return VERDICT_MALFORMED;
     }
-    int rc = chat_member_get(f->txn, f->room, m->user, &member);
+    int64_t since = -1;
+    int rc = user_index_writer_since(f->txn, m->user, f->room, &since);
+    if (rc != 0) {
+        return rc;
+    }
+    if (m->before > 0 && since >= m->before) { /* the name may have a new owner */
+        return VERDICT_FENCED;
+    }
+    rc = chat_member_get(f->txn, f->room, m->user, &member);
     if (rc == 0 && member.held > 0) {
         rc = view_scan(f->txn, KEY(chat_held, f->room), release_held, &e);
     }
@@ -365,4 +375,58 @@ int chat_room_of_writer_in(struct views *views, uint32_t partition, const char *
     }
     memcpy(ret_room, room, sizeof(room));
     return 0;
+}
+
+/* --- What the engine's index lacks --- */
+
+struct writer_walk {
+    struct views *views;
+    const char *user;
+    user_index_cb cb;
+    void *data;
+};
+
+static int visit_unindexed(void *data, const char *room, int64_t unused)
+{
+    const struct writer_walk *w = data;
+    struct fold_txn *txn = NULL;
+    int rc = chat_read_begin(w->views, room, &txn);
+    if (rc != 0) {
+        return rc == WEIR_EUNAVAILABLE ? 0 : rc; /* written to another partition */
+    }
+    rc = erasure_index_find(txn, KEY(chat_members, room, w->user), OWNER_USER);
+    views_read_end(txn);
+    return rc == WEIR_ENOTFOUND ? w->cb(w->data, room, unused) : rc;
+}
+
+int user_slice_rooms(struct views *views, struct user_slice slice, user_index_cb cb, void *data)
+{
+    static const struct user_index writers = {.kind = INDEX_WRITERS};
+    struct writer_walk w = {.views = views, .user = slice.user, .cb = cb, .data = data};
+    return user_index_slice(views, VIEW_CHAT, &writers, slice, visit_unindexed, &w);
+}
+
+struct points_search {
+    const char *user;
+    char *room;
+};
+
+static int look_in_room(void *data, const struct stored_key *kv)
+{
+    const struct points_search *s = data;
+    text_copy(s->room, NAME_LEN_MAX + 1, stored_text(kv, "channel"));
+    int rc = view_find(kv->txn, KEY(chat_points, s->room, s->user));
+    if (rc == 0) {
+        return WEIR_EEXISTS;
+    }
+    return rc == WEIR_ENOTFOUND ? 1 : rc;
+}
+
+int chat_search_points(struct views *views, uint32_t partition, const char *user,
+                       char room[NAME_LEN_MAX + 1])
+{
+    const struct view_range later_rooms = {.prefix = KEY(chat_points),
+                                           .from = KEY(chat_points, room, "\xff")};
+    return views_scan_range(views, VIEW_CHAT, partition, later_rooms, look_in_room,
+                            &(struct points_search){user, room});
 }

@@ -129,11 +129,36 @@ int chat_member_put(struct fold_txn *txn, const char *room, const char *user,
         bytes_put_be64(&b, (uint64_t)member->tier_until_ms[i]);
     }
     int rc = bytes_error(&b);
-    if (rc == 0) {
+    /* INDEX_WRITERS has these members, so a message needs no second index. */
+    if (rc == 0 && (member->flags & CHAT_WRITER) != 0) {
+        rc = view_replace_unindexed(txn, KEY(chat_members, room, user), b.data, b.len);
+    } else if (rc == 0) {
         rc = view_replace(txn, KEY(chat_members, room, user), b.data, b.len);
     }
     bytes_close(&b);
     return rc;
+}
+
+int chat_member_erase(const struct stored_key *kv)
+{
+    const char *room = stored_text(kv, "channel");
+    const char *user = stored_text(kv, "user");
+    struct chat_member old;
+    int rc = chat_member_get(kv->txn, room, user, &old);
+    if (rc != 0) {
+        return rc;
+    }
+    const struct chat_member rest = {.banned = old.banned,
+                                     .at_ms = old.at_ms,
+                                     .until_ms = old.until_ms,
+                                     .by = old.by,
+                                     .reason = old.reason,
+                                     .flags = old.flags & CHAT_WRITER,
+                                     .held = old.held};
+    if (!rest.banned && rest.flags == 0 && rest.held == 0) {
+        return view_delete(kv->txn, kv->parts);
+    }
+    return chat_member_put(kv->txn, room, user, &rest);
 }
 
 struct chat_badge chat_member_badge(const struct chat_member *member, int64_t now_ms)

@@ -45,6 +45,8 @@ struct chat_member {
     uint8_t flags;           /* CHAT_GIFTER, CHAT_FOLLOWED */
     uint8_t held;            /* messages that wait for a moderator */
 };
+/* Erases all but a ban, and what a later ChatEraseUser needs. */
+int chat_member_erase(const struct stored_key *kv);
 /* A user unknown to the room is all zeros. */
 int chat_member_get(struct fold_txn *txn, const char *room, const char *user,
                     struct chat_member *ret_member);

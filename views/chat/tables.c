@@ -1,6 +1,7 @@
 #include "views/chat/tables.h"
 
 #include "proto/chat.pb-c.h"
+#include "views/chat/state.h"
 #include "views/effects.h"
 
 #define OFFSET_PART PART("offset", U64)
@@ -29,7 +30,8 @@ TABLE(chat_members, "u", "A user's message rate, badge and ban in a room.",
       .value = AS_CUSTOM("u64 due ms, u64 message ms, u32 tier, u32 months, u64 expiry ms, u8 "
                          "banned; if banned: u64 start ms, u64 end ms, moderator, reason; "
                          "optional: u8 flags, u8 held, u64 end ms of each tier"),
-      .with_user = ERASED_FROM(VIEW_RULES_15), .with_channel = WITH_ROOM);
+      .with_user = ERASED_EXCEPT("bans", VIEW_RULES_15, chat_member_erase),
+      .with_channel = WITH_ROOM, .exported_as = "chat_rooms");
 TABLE(chat_contests, "g", "A poll or a prediction.", .key = {CHANNEL_PART, PART("id", U64)},
       .value = AS_MESSAGE(chat_contest), .with_user = MODERATION, .with_channel = WITH_ROOM);
 TABLE(chat_points, "p", "A viewer's channel points, vote and stake.",

@@ -49,4 +49,5 @@ TABLE(clip_order, "o", "An index of a channel's clips by their creation.",
 
 TABLE(clip_counts, "u", "How many clips a user has made in a channel on one day.",
       .key = {CHANNEL_PART, USER_PART}, .value = AS_NUMBER("day * (CLIPS_PER_DAY + 1) + clips"),
-      .with_user = ERASED_FROM(VIEW_RULES_15), .with_channel = ERASED_FROM(VIEW_RULES_15));
+      .with_user = ERASED_FROM(VIEW_RULES_15), .with_channel = ERASED_FROM(VIEW_RULES_15),
+      .exported_as = "clip_counts");

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/text/strbuf.h"
+#include "views/erasure/index.h"
 #include "views/values.h"
 
 static bool encode_whole(const struct table_key *key, struct key_bytes *ret_bytes)
@@ -80,12 +81,27 @@ int view_get_number(struct fold_txn *txn, const struct table_key *key, int64_t *
 
 /* --- Writing --- */
 
+/* Every change begins here. Most tables have no index, and need no call. */
+static int begin_change(struct fold_txn *txn, const struct table_key *key, bool present,
+                        struct key_bytes *ret_bytes)
+{
+    const struct view_table *table = key->table;
+    if (!encode_whole(key, ret_bytes)) {
+        return WEIR_ETOOBIG;
+    }
+    if (table->with_user.level < ERASURE_RULES && table->with_channel.level < ERASURE_RULES) {
+        return 0;
+    }
+    return erasure_index_set(txn, key, present);
+}
+
 int view_write(struct fold_txn *txn, const struct table_key *key, const void *value, size_t len)
 {
     struct key_bytes k;
     assert(key->table->value.type != VALUE_EMPTY || len == 0);
     assert(key->table->value.type != VALUE_NUMBER || len == sizeof(int64_t));
-    return encode_whole(key, &k) ? fold_put(txn, k.data, k.len, value, len) : WEIR_ETOOBIG;
+    int rc = begin_change(txn, key, true, &k);
+    return rc == 0 ? fold_put(txn, k.data, k.len, value, len) : rc;
 }
 
 int view_put_bytes(struct fold_txn *txn, const struct table_key *key, struct bytes *value)
@@ -121,10 +137,22 @@ int view_set(struct fold_txn *txn, const struct table_key *key, bool present)
 int view_delete(struct fold_txn *txn, const struct table_key *key)
 {
     struct key_bytes k;
-    return encode_whole(key, &k) ? fold_delete(txn, k.data, k.len) : 0;
+    int rc = begin_change(txn, key, false, &k);
+    if (rc != 0) {
+        return rc == WEIR_ETOOBIG ? 0 : rc;
+    }
+    return fold_delete(txn, k.data, k.len);
 }
 
 int view_replace(struct fold_txn *txn, const struct table_key *key, const void *value, size_t len)
+{
+    struct key_bytes k;
+    int rc = begin_change(txn, key, value != NULL, &k);
+    return rc == 0 ? fold_replace(txn, k.data, k.len, value, len) : rc;
+}
+
+int view_replace_unindexed(struct fold_txn *txn, const struct table_key *key, const void *value,
+                           size_t len)
 {
     struct key_bytes k;
     return encode_whole(key, &k) ? fold_replace(txn, k.data, k.len, value, len) : WEIR_ETOOBIG;
@@ -133,7 +161,8 @@ int view_replace(struct fold_txn *txn, const struct table_key *key, const void *
 int view_append(struct fold_txn *txn, const struct table_key *key, const void *data, size_t len)
 {
     struct key_bytes k;
-    return encode_whole(key, &k) ? fold_append(txn, k.data, k.len, data, len) : WEIR_ETOOBIG;
+    int rc = begin_change(txn, key, true, &k);
+    return rc == 0 ? fold_append(txn, k.data, k.len, data, len) : rc;
 }
 
 int view_update_number(struct fold_txn *txn, const struct table_key *key,
@@ -142,7 +171,8 @@ int view_update_number(struct fold_txn *txn, const struct table_key *key,
     struct key_bytes k;
     uint8_t value[8];
     int64_t number = -1;
-    int rc = encode_whole(key, &k) ? read_number(txn, &k, &number) : WEIR_ETOOBIG;
+    int rc = begin_change(txn, key, true, &k);
+    rc = rc == 0 ? read_number(txn, &k, &number) : rc;
     if (rc != 0 && rc != WEIR_ENOTFOUND) {
         return rc;
     }

@@ -36,6 +36,10 @@ int view_append(struct fold_txn *txn, const struct table_key *key, const void *d
 /* Replaces a number by the result of `next`. An absent entry counts as -1. */
 int view_update_number(struct fold_txn *txn, const struct table_key *key,
                        int64_t (*next)(void *data, int64_t number), void *data);
+/* As view_replace with a value, but the engine's erasure may miss the entry. The caller has its own
+ * index, and writes the entry again when its owner is deleted. */
+int view_replace_unindexed(struct fold_txn *txn, const struct table_key *key, const void *value,
+                           size_t len);
 
 /* --- Scans ---
  *

@@ -52,6 +52,9 @@ static bool append_value(struct key_bytes *out, enum key_type type, const struct
     if (value->data == NULL) {
         return append_number(out, type, value->number);
     }
+    if (type == KEY_BYTES) {
+        return append(out, value->data, value->number);
+    }
     if (type == KEY_HASH) {
         return append(out, value->data, KEY_HASH_SIZE);
     }
@@ -103,6 +106,8 @@ static struct key_value take_value(struct cursor *c, enum key_type type, char ta
         return key_value_of_data(tail);
     case KEY_HASH:
         return key_value_of_data(cursor_take(c, KEY_HASH_SIZE));
+    case KEY_BYTES:
+        return (struct key_value){.data = cursor_take(c, left), .number = left};
     case KEY_U32:
         return key_value_of_unsigned(cursor_be32(c));
     case KEY_U64:

@@ -15,7 +15,7 @@
 
 struct key_value {
     const void *data; /* a text or a hash; NULL: it is a number */
-    uint64_t number;
+    uint64_t number;  /* of KEY_BYTES: their length */
 };
 
 struct table_key {

@@ -26,6 +26,7 @@ enum key_type {
     KEY_U32,
     KEY_U64,
     KEY_HASH,  /* of a secret, so it is never printed */
+    KEY_BYTES, /* another stored key; only as the last part */
     KEY_FIXED, /* a byte that tells tables with one tag apart; callers omit it */
 };
 
@@ -59,6 +60,8 @@ struct erasure_rule {
     enum erasure_action action;
     uint32_t level;   /* of fold rules, from which the engine erases */
     const char *text; /* the record's name, the time, or the reason */
+    /* Erases an entry of which something must stay. May be NULL. */
+    int (*erase)(const struct stored_key *kv);
 };
 
 /* Where an entry goes when its partition is split. */
@@ -131,10 +134,13 @@ struct view_table {
 #define AS_MESSAGE(name)   {.type = VALUE_MESSAGE, .message = &weir__##name##__descriptor}
 #define AS_CUSTOM(fields)  {.type = VALUE_CUSTOM, .layout = (fields)}
 
+/* From level 15 on, the engine erases and exports such a table (views/erasure/index.h). */
 #define ERASED_FROM(rules) {.action = ERASURE_BY_ENGINE, .level = (rules)}
 #define ERASED_BY(record)  {.action = ERASURE_BY_RECORD, .text = (record)}
 #define EXPIRES(when)      {.action = ERASURE_BY_TIME, .text = (when)}
 #define KEPT(reason)       {.action = ERASURE_NEVER, .text = (reason)}
+#define ERASED_EXCEPT(what, rules, function)                                                       \
+    {.action = ERASURE_BY_ENGINE, .level = (rules), .text = (what), .erase = (function)}
 
 #define DELETED(when)          {.time = DELETION_##when}
 #define DELETED_IN_STEPS(when) {.time = DELETION_##when, .is_limited = true}

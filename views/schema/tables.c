@@ -33,10 +33,17 @@ TABLE(engine_outbox_newest, "\377posted\0", "The end of the outbox.",
 
 TABLE(engine_user_index, "\377user\0", "An index from users to what they have in channels.",
       .key = {PART("kind", U8), USER_PART, CHANNEL_PART, PART("number", U64)},
+      .value = AS_CUSTOM("empty; for a chat's writer from level 15 on: u64 offset of its record"),
+      .with_user = EXPIRES("with the indexed entry"),
+      .with_channel = EXPIRES("with the indexed entry"));
+
+TABLE(engine_erasure_index, "\377owned\0", "An entry that is erased with a user or a channel.",
+      .key = {PART("of_channel", U8), PART("name", TEXT), SECRET_PART("key", BYTES)},
+      .value = AS_NUMBER("the offset of the entry's last write"),
       .with_user = EXPIRES("with the indexed entry"),
       .with_channel = EXPIRES("with the indexed entry"));
 
 const struct view_table *const engine_tables[] = {
-    &engine_rules,         &engine_migrations, &engine_outbox,
-    &engine_outbox_newest, &engine_user_index, NULL,
+    &engine_rules,      &engine_migrations,    &engine_outbox, &engine_outbox_newest,
+    &engine_user_index, &engine_erasure_index, NULL,
 };

@@ -6,7 +6,7 @@
 #include "views/schema/table.h"
 
 extern const struct view_table engine_rules, engine_migrations, engine_outbox, engine_outbox_newest,
-    engine_user_index;
+    engine_user_index, engine_erasure_index;
 /* Ends with NULL. */
 extern const struct view_table *const engine_tables[];
 

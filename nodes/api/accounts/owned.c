@@ -6,18 +6,8 @@
 #include "nodes/api/jobs.h"
 #include "nodes/api/limits.h"
 #include "nodes/api/slices.h"
-#include "views/chat/erasure.h"
-#include "views/migrate.h"
 
 #define FINISH_AFTER_MS 5000 /* by then, a request without a failure has ended */
-
-const char owned_by_nobody[] =
-    "accounts/invite_create accounts/reservation accounts/site_limits lifecycle/task_step "
-    "lifecycle/reservation accounts/restore_state lifecycle/recording_restore private/backup "
-    "private/keys "
-    "private/site_setting private/site_logo "
-    "chat/expire chat/drop_replay accounts/relay_add accounts/relay_revoke accounts/cache_purge "
-    "accounts/relay_trust accounts/relay_drain accounts/partition_indexed private/collected";
 
 struct owned_walk {
     const struct owned_kind *row; /* the next one; NULL: no table has begun */
@@ -112,11 +102,13 @@ static void export_table(struct api_request *req, const struct owned_kind *table
 
 static void export_user_at_home(struct api_request *req)
 {
+    API_STEPS(req, owned_export_user_entries);
     export_table(req, owned_by_user, req->prepared);
 }
 
 static void export_channel_at_home(struct api_request *req)
 {
+    API_STEPS(req, owned_export_channel_entries);
     export_table(req, owned_by_channel, req->prepared);
 }
 
@@ -135,6 +127,7 @@ static void join_partitions(struct api_request *req)
             (void)api_check(req, WEIR_ENOMEM, row->name);
         }
     }
+    owned_join_entries(req, req->owned->answer);
 }
 
 static void add_channel(struct api_request *req)
@@ -300,18 +293,6 @@ void owned_erase_channel(struct api_request *req)
 {
     walk(req, true, false);
 }
-
-void owned_require_message_index(struct api_request *req)
-{
-    if (!api_ask_partitions(req, &home_message_index) &&
-        !views_migrated(req->views, VIEW_CHAT, CHAT_ERASURE_RULES)) {
-        api_error(req, 503, "unavailable",
-                  "the upgrade of the chat is not complete; try again when all nodes are upgraded");
-    }
-}
-
-const struct api_home_step home_message_index = {.name = "message_index",
-                                                 .run = owned_require_message_index};
 
 void owned_suspend_user(struct api_request *req)
 {

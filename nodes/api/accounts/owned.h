@@ -1,6 +1,5 @@
-/* Everything that the log has about a user or a channel, as rows of one table. The export, the
- * deletion and the suspension of both walk over it. A test fails for a type of record that no row
- * names. */
+/* The export, deletion and suspension of users and channels. The rows here are the steps that need
+ * code of their own. Tables that the engine erases need none (owned_entries.c). */
 #ifndef NODES_API_ACCOUNTS_OWNED_H
 #define NODES_API_ACCOUNTS_OWNED_H
 
@@ -26,13 +25,10 @@ struct user_slice owned_list_slice(struct owned_list *list);
 
 struct owned_kind {
     const char *name; /* its member in the export */
-    /* Types of records, as "TOPIC/BODY" between blanks. */
-    const char *records;
     /* For req->user, and in a channel's table for the channel req->name. All may be NULL. */
     json_t *(*export)(struct api_request *req);
     api_step erase, suspend;
-    const char *exception; /* why it is not exported or not erased */
-    bool is_in_channels;   /* of a user: its export is an array with a part from each partition */
+    bool is_in_channels; /* of a user: its export is an array with a part from each partition */
     /* In place of `export`: adds the next items. 1: call again; 0: complete; negative: failed. */
     int (*export_slice)(struct owned_list *list);
     size_t exported_max;                    /* items, if the API has all of them in pages; 0: all */
@@ -42,8 +38,6 @@ struct owned_kind {
 };
 /* In the order of their erasure; each ends with an empty row. */
 extern const struct owned_kind owned_by_user[], owned_by_channel[];
-/* Types of records that are about nobody, in the same form. */
-extern const char owned_by_nobody[];
 
 /* The channels in which req->user was given a role. */
 json_t *owned_roles_json(struct api_request *req);
@@ -58,11 +52,24 @@ void owned_erase_channel(struct api_request *req);
 void owned_ensure_end(struct api_request *req);
 /* True once that task is stored. */
 bool owned_end_is_ensured(const struct api_request *req);
-/* Only the chat messages of req->user. */
-void owned_erase_messages(struct api_request *req);
-/* A step. Answers 503 until the chat view has indexed all messages by user. */
-void owned_require_message_index(struct api_request *req);
 void owned_suspend_user(struct api_request *req);
 void owned_suspend_channel(struct api_request *req);
+
+/* --- Entries that the engine erases (owned_entries.c); all but the first are steps --- */
+
+/* Joins the homes' arrays of these tables. */
+void owned_join_entries(struct api_request *req, json_t *answer);
+/* At a home, into req->prepared. */
+void owned_export_user_entries(struct api_request *req);
+void owned_export_channel_entries(struct api_request *req);
+/* The chat messages and entries of req->user, who is deleted. */
+void owned_erase_user_entries(struct api_request *req);
+/* At the home of the closed channel req->name. */
+void owned_erase_channel_entries(struct api_request *req);
+/* Erases them in all partitions, before that channel gets a new owner. */
+void owned_clear_channel(struct api_request *req);
+/* Answers 503 until all messages are indexed by user. For a request with `reuse`, also while the
+ * new owner of req->user would inherit entries. */
+void owned_require_index(struct api_request *req);
 
 #endif

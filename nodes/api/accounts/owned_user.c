@@ -15,7 +15,7 @@
 #include "nodes/api/payments/payments.h"
 #include "nodes/api/payments/stopper.h"
 #include "nodes/api/schedule/schedule.h"
-#include "views/chat/erasure.h"
+#include "views/chat/chat.h"
 #include "views/ledger/ledger.h"
 #include "views/recording/recording.h"
 
@@ -81,6 +81,21 @@ static int add_ban(void *data, const char *room, int64_t unused)
 static int export_bans(struct owned_list *list)
 {
     return user_slice_bans(list->req->views, owned_list_slice(list), add_ban, list);
+}
+
+static int add_room(void *data, const char *room, int64_t unused)
+{
+    const struct owned_list *l = data;
+    (void)unused;
+    if (!api_covers(l->req, room)) {
+        return 0;
+    }
+    return json_array_append_new(l->items, json_pack("{s:s}", "channel", room));
+}
+
+static int export_rooms(struct owned_list *list)
+{
+    return user_slice_rooms(list->req->views, owned_list_slice(list), add_room, list);
 }
 
 static int add_clip(void *data, const char *channel, int64_t id)
@@ -170,87 +185,34 @@ static void delete_user(struct api_request *req)
     api_submit(req, "account", VIEW_ACCOUNTS, m.user, &m.base, ACCEPT(NOT_FOUND));
 }
 
-static void erase_next_room(struct api_request *req)
-{
-    Weir__ChatEraseUser m = WEIR__CHAT_ERASE_USER__INIT;
-    char room[NAME_LEN_MAX + 1];
-    m.user = req->user.name;
-    int rc = WEIR_ENOTFOUND;
-    for (uint32_t i = 0; rc == WEIR_ENOTFOUND && i < views_partitions(req->views, VIEW_CHAT); i++) {
-        if (api_covers_partition(req, VIEW_CHAT, i)) {
-            rc = chat_room_of_writer_in(req->views, i, m.user, room);
-        }
-    }
-    if (rc != WEIR_ENOTFOUND && api_check(req, rc, "messages")) {
-        API_STEPS(req, erase_next_room);
-        api_submit(req, "messages", VIEW_CHAT, room, &m.base, 0);
-    }
-}
-
-/* nodes/maintenance/eraser.c finds what this misses: late messages, and those of a pending
- * migration. */
-void owned_erase_messages(struct api_request *req)
-{
-    (void)api_ask_partitions(req, &home_erase_messages);
-}
-
-const struct api_home_step home_erase_messages = {.name = "erase_messages",
-                                                  .run = erase_next_room,
-                                                  .freshness = FRESH_PARTITION,
-                                                  .is_slow = true};
-
-#define WITH_ACCOUNT "it ends with the account"
-#define IN_PROFILE   "the export begins with the profile"
-
 const struct owned_kind owned_by_user[] = {
-    {"subscriptions",
-     "ledger/grant ledger/payment ledger/plan ledger/subscription_reset "
-     "accounts/subscription_indexed",
-     NULL, plans_end_of_user, plans_stop_of_user, "they end, but the ledger is permanent", true,
-     .export_slice = export_subscriptions},
-    {"payments", "ledger/tip ledger/refund ledger/partial_refund ledger/reversal",
-     .export_slice = payments_export, .exception = "the ledger is permanent",
-     .is_in_channels = true},
-    {"payout", "private/payee", payee_json, .personal = PRIVATE_BODY(PAYEE)},
-    {"clips", "lifecycle/clip_create lifecycle/clip_delete", .export_slice = export_clips,
-     .erase = user_erase_clips, .is_in_channels = true},
-    {"reports", "private/report", .export_slice = reports_export, .erase = reports_forget},
-    {"bans", "chat/ban chat/unban private/address", .export_slice = export_bans,
-     .exception = "they belong to the room; addresses expire", .is_in_channels = true},
-    {"chat", "private/chatter", chatter_json, .personal = PRIVATE_BODY(CHATTER)},
-    {"picture", "private/picture", picture_json, .personal = PRIVATE_BODY(PICTURE)},
-    {"consent", "private/consent", consent_json, .personal = PRIVATE_BODY(CONSENT)},
-    {"reminders", "private/reminder private/reminded", reminders_export, .erase = reminders_erase},
-    {"shown_name", "private/shown_name", .personal = PRIVATE_BODY(SHOWN_NAME),
-     .exception = IN_PROFILE},
-    {"notified_devices", "private/device", devices_json, .erase = notify_erase},
-    {"notifications", "private/notify", notifications_json, .erase = notify_erase},
-    {"language", "private/locale", .personal = PRIVATE_BODY(LOCALE), .exception = IN_PROFILE},
-    {"mails", "private/mail",
-     .exception = "they are erased when they are sent, or after three days"},
+    {"subscriptions", .erase = plans_end_of_user, .suspend = plans_stop_of_user,
+     .is_in_channels = true, .export_slice = export_subscriptions},
+    {"payments", .export_slice = payments_export, .is_in_channels = true},
+    {"payout", .export = payee_json, .personal = PRIVATE_BODY(PAYEE)},
+    {"clips", .export_slice = export_clips, .erase = user_erase_clips, .is_in_channels = true},
+    {"reports", .export_slice = reports_export, .erase = reports_forget},
+    {"bans", .export_slice = export_bans, .is_in_channels = true},
+    {"chat_rooms", .export_slice = export_rooms, .is_in_channels = true},
+    {"chat", .export = chatter_json, .personal = PRIVATE_BODY(CHATTER)},
+    {"picture", .export = picture_json, .personal = PRIVATE_BODY(PICTURE)},
+    {"consent", .export = consent_json, .personal = PRIVATE_BODY(CONSENT)},
+    {"reminders", .export = reminders_export, .erase = reminders_erase},
+    {"shown_name", .personal = PRIVATE_BODY(SHOWN_NAME)},
+    {"notified_devices", .export = devices_json, .erase = notify_erase},
+    {"notifications", .export = notifications_json, .erase = notify_erase},
+    {"language", .personal = PRIVATE_BODY(LOCALE)},
     /* The next rows erase what the user needs to log in, so nobody could repeat a deletion. */
-    {"deletion", "", .erase = owned_ensure_end, .exception = "it is a task"},
-    {"provider", "private/link", .erase = identity_erase, .exception = IN_PROFILE},
-    {"email", "private/email private/mailbox", .erase = email_erase, .exception = IN_PROFILE},
-    {"roles", "accounts/role_set", owned_roles_json, .erase = end_roles},
-    {"secrets", "private/password private/factor", .erase = erase_secrets,
-     .exception = "they are secret"},
-    {"log_ins_and_tokens", "accounts/token_issue accounts/token_revoke accounts/sessions_end",
-     tokens_json, .exception = WITH_ACCOUNT},
-    {"staff_actions", "accounts/suspension accounts/staff_action accounts/invite_use",
-     .exception = "they are the staff's records"},
-    {"account", "accounts/user_create accounts/user_delete", .erase = delete_user,
-     .exception = IN_PROFILE},
-    {"messages",
-     "chat/message chat/notice chat/copy chat/vote chat/watch chat/combined "
-     "chat/erase_user",
-     .erase = owned_erase_messages, .exception = "they are not exported"},
-    {"late_subscriptions", "", .erase = plans_end_of_user,
-     .exception = "they were paid during the deletion"},
-    {"follows",
-     "accounts/follow_set accounts/follows_drop lifecycle/follow_change lifecycle/follower_change "
-     "lifecycle/follows_confirm lifecycle/follows_erase lifecycle/follows_import "
-     "lifecycle/follow_check lifecycle/follows_forget lifecycle/follows_sweep",
-     .fetch = follows_fetch, .erase = follows_erase},
+    {"deletion", .erase = owned_ensure_end},
+    {"provider", .erase = identity_erase},
+    {"email", .erase = email_erase},
+    {"roles", .export = owned_roles_json, .erase = end_roles},
+    {"secrets", .erase = erase_secrets},
+    {"log_ins_and_tokens", .export = tokens_json},
+    {"account", .erase = delete_user},
+    {"entries", .erase = owned_erase_user_entries},
+    /* Those that were paid during the deletion */
+    {"late_subscriptions", .erase = plans_end_of_user},
+    {"follows", .fetch = follows_fetch, .erase = follows_erase},
     {0},
 };

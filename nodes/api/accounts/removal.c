@@ -122,7 +122,7 @@ static void delete_messages(struct api_request *req)
     }
     text_copy(req->user.name, sizeof(req->user.name), req->name);
     api_prepare(req, 200, json_pack("{s:s}", "erased", req->name));
-    API_STEPS(req, owned_require_message_index, record_erasure, owned_erase_messages);
+    API_STEPS(req, owned_require_index, record_erasure, owned_erase_user_entries);
 }
 
 const struct endpoint api_removal[] = {

@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "nodes/api/accounts/owned.h"
 #include "nodes/api/accounts/reserved.h"
 #include "nodes/api/channels/audience.h"
 #include "nodes/api/channels/listing.h"
@@ -238,6 +239,9 @@ static void post_any_channel(struct api_request *req)
         if (strcmp(owner, ch.owner) != 0 || req->user.reused) {
             API_STEPS(req, payments_hand_over);
             api_catch_up(req, VIEW_LEDGER, req->name);
+        }
+        if (ch.closed) {
+            API_STEPS(req, owned_clear_channel);
         }
     }
 }

@@ -205,6 +205,21 @@ static void limit_rules(const struct restore *r, const struct batch_record *reco
     }
 }
 
+/* The nodes would repeat it, but not for a channel that has got a new owner since. */
+static bool is_kept_erasure(const struct restore *r, const struct batch_record *record)
+{
+    Weir__ViewRules *m =
+        weir__view_rules__unpack(NULL, (size_t)MAX(record->value_len, 0), record->value);
+    bool is_kept = false;
+    if (m != NULL && m->erasure != NULL && r->is_finalized) {
+        const struct names *undeleted =
+            m->erasure->of_channel ? &r->facts.undeleted_channels : &r->facts.undeleted_users;
+        is_kept = !names_have(undeleted, m->erasure->name);
+    }
+    weir__view_rules__free_unpacked(m, NULL);
+    return is_kept;
+}
+
 /* The kept records need their level. A repeated level is the mark of a snapshot after T. */
 static void spool_rules(struct history *h, const struct batch_record *record)
 {
@@ -213,6 +228,8 @@ static void spool_rules(struct history *h, const struct batch_record *record)
     if (rules.level > h->rules) {
         h->rules = rules.level;
         history_spool(&h->kept, &rules.record);
+    } else if (is_kept_erasure(h->restore, record)) {
+        history_spool(&h->kept, record);
     }
 }
 

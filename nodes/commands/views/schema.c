@@ -8,7 +8,8 @@ static json_t *rule_json(const struct erasure_rule *rule)
 {
     switch (rule->action) {
     case ERASURE_BY_ENGINE:
-        return json_string("erased");
+        return rule->text != NULL ? json_sprintf("erased, except %s", rule->text)
+                                  : json_string("erased");
     case ERASURE_BY_RECORD:
         return json_sprintf("erased by %s", rule->text);
     case ERASURE_BY_TIME:
