@@ -122,8 +122,7 @@ async function sendWhip(t, { key }) {
 
 const record = async (channel) => channel.published(await channel.send(readFileSync(clip)));
 
-async function failsClearly(fault, path, body, token) {
-  const headers = { authorization: `Bearer ${token}` };
+async function failsClearly(fault, path, body, headers) {
   const put = () => new Person(cluster).askOf(node, 'PUT', path, body, headers);
   const { status, message } = await fault.during(put);
   const expected = fault.signal === 'SIGSTOP' ? /^400 .*takes too long/ : /^503 .*try again/;
@@ -134,8 +133,8 @@ async function failsClearly(fault, path, body, token) {
 
 const imageAt =
   (path) =>
-  (fault, { name, owner }) =>
-    failsClearly(fault, path.replace('NAME', name), image, owner.token);
+  (fault, { name, login }) =>
+    failsClearly(fault, path.replace('NAME', name), image, login);
 
 const scenarios = {
   worker(fault, channel, t) {
@@ -161,9 +160,9 @@ const scenarios = {
   },
   async splice(fault, channel) {
     const loop = loopOf([await record(channel)], { record: true });
-    const { event } = await channel.must('POST', '/schedule', loop);
+    const { id } = await channel.must('POST', '/schedule', loop);
     await survives(fault, channel);
-    await channel.must('DELETE', `/schedule/${event}`);
+    await channel.must('DELETE', `/schedule/${id}`);
   },
   async sound(fault, channel, t) {
     const target = await newChannel();
@@ -185,9 +184,10 @@ const scenarios = {
     const { broadcast } = await record(channel);
     const path = `/api/channels/${channel.name}/broadcasts/${broadcast}/captions/en`;
     const file = Buffer.from('WEBVTT\n\n00:00.000 --> 00:01.000\nHello\n');
-    await failsClearly(fault, path, file, channel.owner.token);
+    await failsClearly(fault, path, file, channel.login);
   },
-  logo: (fault) => failsClearly(fault, '/api/admin/site/logo', image, cluster.secret),
+  logo: (fault) =>
+    failsClearly(fault, '/api/admin/site/logo', image, { 'x-weir-secret': cluster.secret }),
   picture: imageAt('/api/me/picture'),
   emote: imageAt('/api/channels/NAME/emotes/wave'),
   banner: imageAt('/api/channels/NAME/artwork/banner'),
