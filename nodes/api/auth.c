@@ -149,7 +149,7 @@ static void run_endpoint(struct api_request *req)
     if (req->ex == NULL) {
         return; /* nothing has begun */
     }
-    if (strcmp(e->method, "GET") != 0 && e->takes[0] != '\0' && e->takes[0] != '(') {
+    if (endpoint_takes_json(e)) {
         api_parse_body(req);
     }
     req->state = NULL;

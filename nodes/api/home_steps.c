@@ -12,8 +12,7 @@
 
 #define NO_QUORUM_NS UINT64_C(2000000000) /* twice the usual silence between pings */
 
-static const struct endpoint at_home = {
-    .method = "POST", .path = "", .right = API_OPERATOR, .takes = ""};
+static const struct endpoint at_home = {.method = "POST", .path = "", .right = API_OPERATOR};
 
 uint32_t api_step_partitions(const struct api_request *req, const struct api_home_step *step)
 {

@@ -274,7 +274,10 @@ bool api_ask_reachable(struct api_request *req, const struct api_home_step *step
 static bool accepts_partial_list(struct api_request *req)
 {
     bool is_own_page = req->who.session && req->endpoint->right == API_USER;
-    return api_query_number(req, "partial", is_own_page && api_needs_other_homes(req), 1) == 1;
+    static const struct field partial = PARTIAL_FIELD;
+    const json_t *value = api_query_field(req, &partial);
+    return value != NULL ? json_integer_value(value) == 1
+                         : is_own_page && api_needs_other_homes(req);
 }
 
 bool api_gather(struct api_request *req, const struct api_home_step *step)

@@ -19,6 +19,7 @@ enum api_freshness {
 struct api_home_step {
     const char *name;
     api_step run;
+    const struct field *takes; /* as in the row of the caller's endpoint */
     enum api_freshness freshness;
     bool is_of_ledger;         /* it needs only that topic, which may have fewer partitions */
     bool is_slow;              /* it may take a minute */
@@ -78,6 +79,7 @@ bool api_hand_to_directory(struct api_request *req);
 bool api_ask_partitions(struct api_request *req, const struct api_home_step *step);
 /* A partition without a home that answers is null, and sets req->is_incomplete. */
 bool api_ask_reachable(struct api_request *req, const struct api_home_step *step);
+#define PARTIAL_FIELD OPTIONAL("partial", INTEGER, .max = 1)
 /* For a list: api_ask_reachable if the client expects `incomplete`, else api_ask_partitions. */
 bool api_gather(struct api_request *req, const struct api_home_step *step);
 /* The same for only the partitions of these channels. */

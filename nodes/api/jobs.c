@@ -8,7 +8,7 @@
 
 #define AT_ONCE 2 /* of each kind */
 
-const struct endpoint api_no_route = {.method = "", .path = "", .right = API_OPERATOR, .takes = ""};
+const struct endpoint api_no_route = {.method = "", .path = "", .right = API_OPERATOR};
 
 struct job_queue {
     struct api_jobs *jobs;

@@ -320,22 +320,19 @@ static bool cursor_parse(const struct api_request *req, const char *after,
 
 struct api_list *api_list_paged(struct api_request *req, const char *what, api_list_step step)
 {
-    const char *limit_text = api_query(req, "limit");
-    const char *after = api_query(req, "after");
-    uint64_t limit = API_PAGE_MAX;
+    static const struct field limit_field = LIMIT_FIELD(API_PAGE_MAX);
     char cursor[API_CURSOR_MAX] = "";
     if (!api_is_awaited(req)) {
         return NULL;
     }
-    if (limit_text != NULL && (!api_number_parse(limit_text, API_PAGE_MAX, &limit) || limit == 0)) {
-        api_error(req, 400, "malformed", "limit: a whole number from 1 to %d was expected",
-                  API_PAGE_MAX);
-    } else if (after != NULL && !cursor_parse(req, after, cursor)) {
-        api_error(req, 400, "malformed", "after: `next` of the page before was expected");
+    const json_t *limit = api_query_field(req, &limit_field);
+    const char *after = api_query(req, "after");
+    if (after != NULL && !cursor_parse(req, after, cursor)) {
+        API_MALFORMED(req, "after", "`next` of the page before was expected");
     }
     struct api_list *l = api_list(req, what, '[', step);
-    if (l != NULL && (limit_text != NULL || after != NULL)) {
-        l->limit = limit;
+    if (l != NULL && (limit != NULL || after != NULL)) {
+        l->limit = limit != NULL ? (uint64_t)json_integer_value(limit) : API_PAGE_MAX;
         memcpy(l->cursor, cursor, sizeof(l->cursor));
     }
     return l;

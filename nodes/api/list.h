@@ -10,6 +10,7 @@
 #include "nodes/api/request.h"
 
 #define API_PAGE_MAX   1000
+#define PAGE_FIELDS    LIMIT_FIELD(API_PAGE_MAX), AFTER_FIELD
 #define API_SKIPS_MAX  1000 /* of a page */
 #define API_CURSOR_MAX 64
 /* Rationed lists that are being made beyond API_PAGE_MAX entries. A further one gets 503. */

@@ -1,12 +1,10 @@
 /* Reads the members of a request's body, and the parameters of its query. */
 #include <ctype.h>
 #include <errno.h>
-#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/text/strbuf.h"
-#include "nodes/api/request.h"
+#include "nodes/api/homes.h"
 
 #define BLANKS " \t\r\n"
 
@@ -25,80 +23,192 @@ void api_parse_body(struct api_request *req)
     }
 }
 
-bool api_has(const struct api_request *req, const char *name)
+static const json_t *member_of(const struct api_request *req, const char *name)
 {
     const json_t *value = json_object_get(req->body, name);
-    return value != NULL && !json_is_null(value);
+    return json_is_null(value) ? NULL : value;
 }
 
-bool api_has_only(const struct api_request *req, const char *names)
+bool api_has(const struct api_request *req, const char *name)
 {
+    return member_of(req, name) != NULL;
+}
+
+static bool find_field(const struct api_request *req, const char *name, struct field *ret_field)
+{
+    const struct api_home_step *step = req->home_step;
+    return field_find(step != NULL ? step->takes : req->endpoint->takes, name, ret_field);
+}
+
+/* A handler of several rows may read a field that only some of them have, while it is absent. */
+static struct field declared(struct api_request *req, const char *name, bool is_given)
+{
+    struct field field = {.name = name};
+    if (!find_field(req, name, &field) && is_given) {
+        api_error(req, 500, "internal", "%s: the endpoint does not declare it", name);
+    }
+    return field;
+}
+
+static struct field body_field(struct api_request *req, const char *name)
+{
+    return declared(req, name, api_has(req, name));
+}
+
+/* --- Checks --- */
+
+bool api_check_value(struct api_request *req, const struct field *field, const json_t *value)
+{
+    enum field_rule rule = field_check(field, value);
+    if (rule != RULE_NONE) {
+        api_reply(req, 400, field_failure(field, rule, field->code));
+    }
+    return !req->answered;
+}
+
+bool api_check_limits(struct api_request *req, const char *name)
+{
+    const struct field field = body_field(req, name);
+    return api_check_value(req, &field, member_of(req, name));
+}
+
+bool api_check_text(struct api_request *req, const char *name, const char *normalised)
+{
+    const struct field field = declared(req, name, true);
+    json_t *value = api_own_json(req, json_string_nocheck(normalised));
+    return api_check(req, value != NULL ? 0 : WEIR_ENOMEM, name) &&
+           api_check_value(req, &field, value);
+}
+
+bool api_is_within_limits(const struct api_request *req, const char *name)
+{
+    struct field field;
+    return find_field(req, name, &field) && field_check(&field, member_of(req, name)) == RULE_NONE;
+}
+
+void api_refuse(struct api_request *req, const char *name, const char *code, const char *fmt, ...)
+{
+    struct field field = {.name = name};
+    enum field_rule rule = RULE_NONE;
+    if (json_object_get(req->body, name) != NULL) {
+        rule = find_field(req, name, &field) ? field_check(&field, member_of(req, name))
+                                             : RULE_UNKNOWN;
+    }
+    json_t *failure = field_failure(&field, rule != RULE_NONE ? rule : RULE_FORMAT, code);
+    va_list args;
+    va_start(args, fmt);
+    (void)json_object_set_new(failure, "message", api_message(fmt, args));
+    va_end(args);
+    api_reply(req, 400, failure);
+}
+
+void api_refuse_unknown(struct api_request *req)
+{
+    struct field field;
     const char *name = NULL;
     json_t *value = NULL;
     json_object_foreach(req->body, name, value)
     {
-        char word[64];
-        if (!str_format(word, sizeof(word), " %s ", name) || strchr(name, ' ') != NULL ||
-            strstr(names, word) == NULL) {
-            return false;
+        if (!find_field(req, name, &field)) {
+            api_refuse(req, name, "malformed", "%.48s: unknown member", name);
+            return;
         }
     }
-    return true;
 }
 
-const char *api_text(struct api_request *req, const char *name, const char *otherwise)
+/* --- Values --- */
+
+const json_t *api_body_field(struct api_request *req, const struct field *field)
 {
-    bool given = api_has(req, name);
-    const char *text = given ? json_string_value(json_object_get(req->body, name)) : otherwise;
-    if (text == NULL) {
-        api_error(req, 400, "malformed", "%s: %s", name,
-                  given ? "a string was expected" : "missing");
+    const json_t *value = member_of(req, field->name);
+    enum field_rule rule = field_check_type(field, value);
+    if (rule != RULE_NONE) {
+        bool has_own_code =
+            value == NULL && (field->type == FIELD_INTEGER || field->type == FIELD_FLAG);
+        api_reply(req, 400, field_failure(field, rule, has_own_code ? field->code : NULL));
+        return NULL;
+    }
+    return field->is_deferred || api_check_value(req, field, value) ? value : NULL;
+}
+
+static const json_t *read_member(struct api_request *req, const char *name)
+{
+    const struct field field = body_field(req, name);
+    return api_body_field(req, &field);
+}
+
+const char *api_text(struct api_request *req, const char *name)
+{
+    const char *text = json_string_value(read_member(req, name));
+    return text != NULL ? text : "";
+}
+
+const char *api_text_or(struct api_request *req, const char *name, const char *otherwise)
+{
+    if (api_has(req, name)) {
+        return api_text(req, name);
+    }
+    if (otherwise == NULL) {
+        api_reply(req, 400, field_failure(&(struct field){.name = name}, RULE_REQUIRED, NULL));
         return "";
     }
-    return text;
+    return otherwise;
+}
+
+int64_t api_number64(struct api_request *req, const char *name, int64_t otherwise)
+{
+    const json_t *value = read_member(req, name);
+    return value != NULL ? json_integer_value(value) : otherwise;
 }
 
 uint32_t api_number(struct api_request *req, const char *name, uint32_t otherwise)
 {
-    const json_t *value = json_object_get(req->body, name);
-    json_int_t number = json_integer_value(value);
-    if (!api_has(req, name)) {
-        return otherwise;
-    }
-    if (!json_is_integer(value) || number < 0 || number > UINT32_MAX) {
-        api_error(req, 400, "malformed", "%s: a whole number was expected", name);
-        return 0;
-    }
-    return (uint32_t)number;
+    return (uint32_t)api_number64(req, name, otherwise);
 }
 
 bool api_flag(struct api_request *req, const char *name, bool otherwise)
 {
-    const json_t *value = json_object_get(req->body, name);
-    if (!api_has(req, name)) {
-        return otherwise;
-    }
-    if (!json_is_boolean(value)) {
-        api_error(req, 400, "malformed", "%s: true or false was expected", name);
-    }
-    return json_is_true(value);
+    const json_t *value = read_member(req, name);
+    return value != NULL ? json_is_true(value) : otherwise;
 }
 
-size_t api_texts(struct api_request *req, const char *name, char **ret_texts, size_t max)
+unsigned api_choice(struct api_request *req, const char *name)
 {
-    const json_t *list = json_object_get(req->body, name);
-    size_t n = json_array_size(list);
-    bool valid = json_is_array(list) && n <= max;
-    for (size_t i = 0; valid && i < n; i++) {
+    const struct field field = body_field(req, name);
+    const char *text = json_string_value(api_body_field(req, &field));
+    return text != NULL ? (unsigned)field_choice(&field, text) : 0;
+}
+
+size_t api_texts(struct api_request *req, const char *name, char **ret_texts)
+{
+    const json_t *list = read_member(req, name);
+    for (size_t i = 0; i < json_array_size(list); i++) {
         ret_texts[i] = message_text(json_string_value(json_array_get(list, i)));
-        valid = ret_texts[i] != NULL;
     }
-    if (!valid) {
-        api_error(req, 400, "malformed", "%s: a list of at most %zu strings was expected", name,
-                  max);
-        return 0;
-    }
-    return n;
+    return json_array_size(list);
+}
+
+const json_t *api_query_field(struct api_request *req, const struct field *field)
+{
+    const json_t *value = api_own_json(req, field_of_query(field, api_query(req, field->name)));
+    return api_check_value(req, field, value) ? value : NULL;
+}
+
+static const json_t *read_parameter(struct api_request *req, const char *name)
+{
+    const struct field field = declared(req, name, api_query(req, name) != NULL);
+    return api_query_field(req, &field);
+}
+
+const char *api_query_text(struct api_request *req, const char *name)
+{
+    return json_string_value(read_parameter(req, name));
+}
+
+uint64_t api_query_number(struct api_request *req, const char *name, uint64_t otherwise)
+{
+    const json_t *value = read_parameter(req, name);
+    return value != NULL ? (uint64_t)json_integer_value(value) : otherwise;
 }
 
 bool api_number_parse(const char *text, uint64_t max, uint64_t *ret_number)
@@ -111,18 +221,6 @@ bool api_number_parse(const char *text, uint64_t max, uint64_t *ret_number)
     }
     *ret_number = number;
     return true;
-}
-
-uint64_t api_query_number(struct api_request *req, const char *name, uint64_t otherwise,
-                          uint64_t max)
-{
-    uint64_t number = otherwise;
-    const char *text = api_query(req, name);
-    if (text != NULL && !api_number_parse(text, max, &number)) {
-        api_error(req, 400, "malformed", "%s: a whole number up to %" PRIu64 " was expected", name,
-                  max);
-    }
-    return number;
 }
 
 const char *api_query(struct api_request *req, const char *name)
@@ -176,9 +274,8 @@ void api_one_line(const char *given, char *out)
     *out = '\0';
 }
 
-char *api_line(struct api_request *req, const char *name, const char *otherwise)
+char *api_line(struct api_request *req, const char *given)
 {
-    const char *given = api_text(req, name, otherwise);
     char *line = api_alloc(req, strlen(given) + 1);
     if (line == NULL) {
         return message_text("");

@@ -148,9 +148,18 @@ bool api_within_budget(struct api_request *req)
     return !req->answered;
 }
 
+json_t *api_message(const char *fmt, va_list args)
+{
+    char text[512], shown[sizeof(text)];
+    (void)str_vshorten(text, sizeof(text), fmt, args);
+    /* The text may repeat the client's input. */
+    config_redact(text);
+    utf8_printable(shown, sizeof(shown), text, strlen(text));
+    return json_string(shown);
+}
+
 void api_error(struct api_request *req, int status, const char *code, const char *fmt, ...)
 {
-    char text[512];
     va_list args;
     if (status >= 500 && req->error_page != NULL) {
         api_count(req, API_FAILED);
@@ -158,13 +167,9 @@ void api_error(struct api_request *req, int status, const char *code, const char
         return;
     }
     va_start(args, fmt);
-    (void)str_vshorten(text, sizeof(text), fmt, args);
+    json_t *message = api_message(fmt, args);
     va_end(args);
-    /* The text may repeat the client's input. */
-    char shown[sizeof(text)];
-    config_redact(text);
-    utf8_printable(shown, sizeof(shown), text, strlen(text));
-    api_reply(req, status, json_pack("{s:s, s:s}", "error", code, "message", shown));
+    api_reply(req, status, json_pack("{s:s, s:o}", "error", code, "message", message));
 }
 
 void api_error_later(struct api_request *req, uint64_t us, int status, const char *code,

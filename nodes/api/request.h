@@ -160,7 +160,9 @@ bool api_within_budget(struct api_request *req);
 /* {"error": code, "message": text} */
 void api_error(struct api_request *req, int status, const char *code, const char *fmt, ...)
     __attribute__((format(printf, 4, 5)));
-/* The same after a delay, instead of the remaining steps. */
+/* Such a message, made safe to show. */
+json_t *api_message(const char *fmt, va_list args) __attribute__((format(printf, 1, 0)));
+/* An error after a delay, instead of the remaining steps. */
 void api_error_later(struct api_request *req, uint64_t us, int status, const char *code,
                      const char *text);
 /* Answers an error code with its HTTP error. True: the request is not answered. */
@@ -174,29 +176,52 @@ void api_rejected(struct api_request *req, const char *what);
 void api_parse_body(struct api_request *req);
 /* True for a member that is neither absent nor null. */
 bool api_has(const struct api_request *req, const char *name);
-/* True if the body has no members but these; each stands between blanks. */
-bool api_has_only(const struct api_request *req, const char *names);
-/* A member, or `otherwise`; a text without `otherwise` is required. A wrong one is answered with
- * 400, and gives "", 0 or false. Texts belong to the request. */
-const char *api_text(struct api_request *req, const char *name, const char *otherwise);
+/* Refuses a body with members that the row does not declare. Other requests ignore them. */
+void api_refuse_unknown(struct api_request *req);
+
+/* These read a member, and check it against its field in the row. So a handler decides the order of
+ * its errors, and a member that it does not read can't fail. An invalid member is answered with
+ * 400, and then counts as absent. Texts belong to the request; an absent one is "". */
+const char *api_text(struct api_request *req, const char *name);
+/* For a default that depends on the request. NULL: there is none, so the member is required. */
+const char *api_text_or(struct api_request *req, const char *name, const char *otherwise);
 uint32_t api_number(struct api_request *req, const char *name, uint32_t otherwise);
+int64_t api_number64(struct api_request *req, const char *name, int64_t otherwise);
 bool api_flag(struct api_request *req, const char *name, bool otherwise);
-/* A list of up to `max` texts; returns their number. */
-size_t api_texts(struct api_request *req, const char *name, char **ret_texts, size_t max);
+/* The index among the field's choices; 0 if it is absent. */
+unsigned api_choice(struct api_request *req, const char *name);
+/* Returns their number. `ret_texts` has room for the field's items_max. */
+size_t api_texts(struct api_request *req, const char *name, char **ret_texts);
+/* The same for the query. An absent text is NULL. */
+const char *api_query_text(struct api_request *req, const char *name);
+uint64_t api_query_number(struct api_request *req, const char *name, uint64_t otherwise);
+/* The same for a field that many rows share. NULL: absent. */
+const json_t *api_body_field(struct api_request *req, const struct field *field);
+const json_t *api_query_field(struct api_request *req, const struct field *field);
+
+/* These check the limits of a DEFERRED field. False: the request is answered. */
+bool api_check_limits(struct api_request *req, const char *name);
+bool api_check_text(struct api_request *req, const char *name, const char *normalised);
+bool api_check_value(struct api_request *req, const struct field *field, const json_t *value);
+/* The same without an answer, for a handler that has a better message. */
+bool api_is_within_limits(const struct api_request *req, const char *name);
+/* Answers 400 about a field. It names the declared rule that the member breaks, or "format". */
+void api_refuse(struct api_request *req, const char *name, const char *code, const char *fmt, ...)
+    __attribute__((format(printf, 4, 5)));
+/* The same with the usual code, and the name before the message. */
+#define API_MALFORMED(req, name, ...) api_refuse(req, name, "malformed", name ": " __VA_ARGS__)
+
 /* False: it is no decimal number up to `max`. */
 bool api_number_parse(const char *text, uint64_t max, uint64_t *ret_number);
-/* A parameter of the query, from 0 to `max`. */
-uint64_t api_query_number(struct api_request *req, const char *name, uint64_t otherwise,
-                          uint64_t max);
-/* NULL: absent, or the client has gone. */
+/* A parameter without any check. NULL: absent, or the client has gone. */
 const char *api_query(struct api_request *req, const char *name);
 const char *api_header(const struct api_request *req, const char *name);
 /* Answers 415 for another Content-Type. Its parameters are ignored. */
 bool api_require_type(struct api_request *req, const char *type);
 /* Copies a text with single blanks for line breaks and tabs, and none around it. */
 void api_one_line(const char *given, char *out);
-/* api_text in that form. */
-char *api_line(struct api_request *req, const char *name, const char *otherwise);
+/* The same in the request's memory. */
+char *api_line(struct api_request *req, const char *given);
 /* A name as people type it: without blanks around it, and in lower case. "" if it can be none. */
 void api_name_parse(const char *given, char ret_name[NAME_LEN_MAX + 1]);
 

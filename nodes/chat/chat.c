@@ -12,6 +12,7 @@
 #include "nodes/chat/other_room.h"
 #include "nodes/chat/policy.h"
 #include "nodes/upstream/drain.h"
+#include "views/recording/recording.h"
 
 #define PING_INTERVAL_MS 30000
 #define PATIENCE_S       10                  /* a client that reads nothing for this long is slow */
@@ -147,16 +148,18 @@ static void chat_metrics(struct chat *chat)
 }
 
 static const struct endpoint endpoints[] = {
-    PUBLIC_GET(CHAT_PATH, AT_ANY, UNCACHED, NULL, "", "101", "the chat, as a WebSocket",
+    PUBLIC_GET(CHAT_PATH, AT_ANY, UNCACHED, NULL, NULL, "101", "the chat, as a WebSocket",
                .reach = REACH_INTERNAL),
     PUBLIC_GET("/api/channels/NAME/broadcasts/ID/chat", AT_HOME, CACHED_PAGE, chat_serve_replay,
-               "from_ms?, to_ms?, history?, shared?", "ChatReplay",
-               "the chat of up to 30 seconds of a recording",
+               TAKES(OPTIONAL("from_ms", INTEGER, .max = RECORDING_MS_MAX),
+                     OPTIONAL("to_ms", INTEGER, .max = INT64_MAX),
+                     OPTIONAL("history", INTEGER, .max = CHAT_HISTORY_MAX), SHARED_FIELD),
+               "ChatReplay", "the chat of up to 30 seconds of a recording",
                .cache_by = "from_ms history shared to_ms"),
-    PUBLIC_GET("/oauth2/validate", AT_ANY, UNCACHED, irc_validate, "",
+    PUBLIC_GET("/oauth2/validate", AT_ANY, UNCACHED, irc_validate, NULL,
                "TokenUser; 401 {status: int, message}",
                "the user of the token in `Authorization`, for IRC clients", .guard = GUARD_NONE),
-    PUBLIC_GET("/auth/validate", AT_ANY, UNCACHED, irc_validate, "",
+    PUBLIC_GET("/auth/validate", AT_ANY, UNCACHED, irc_validate, NULL,
                "TokenUser; 401 {status: int, message}", "the same", .guard = GUARD_NONE),
     {0},
 };

@@ -126,12 +126,18 @@ static int render(struct replay *r, int64_t from, int64_t to)
     return rc < 0 ? rc : bytes_error(&r->out);
 }
 
-/* The texts need no escaping. */
+/* Takes `failure`. */
+static void respond_failure(struct http_exchange *ex, int status, json_t *failure)
+{
+    char *text = json_dumps(failure, JSON_COMPACT);
+    json_decref(failure);
+    http_respond(ex, status, "application/json", HTTP_OPEN,
+                 text != NULL ? http_body_new((uint8_t *)text, strlen(text)) : NULL);
+}
+
 static void refuse(struct http_exchange *ex, int status, const char *code, const char *text)
 {
-    char json[160];
-    (void)snprintf(json, sizeof(json), "{\"error\":\"%s\",\"message\":\"%s\"}", code, text);
-    http_respond(ex, status, "application/json", HTTP_OPEN, http_body_copy(json, strlen(json)));
+    respond_failure(ex, status, json_pack("{s:s, s:s}", "error", code, "message", text));
 }
 
 void chat_serve_replay(const struct endpoint_call *call)
@@ -139,14 +145,16 @@ void chat_serve_replay(const struct endpoint_call *call)
     struct http_exchange *ex = call->ex;
     struct replay r = {.views = ((struct chat *)call->role)->views};
     const char *name = call->name;
-    uint64_t id = node_id_parse(call->id), from = 0;
-    bool good = http_query_number(ex, "from_ms", 10, RECORDING_MS_MAX, &from) != WEIR_EINVAL;
-    uint64_t to = from + WINDOW_MS;
-    if (!good || http_query_number(ex, "to_ms", 10, from + WINDOW_MS_MAX, &to) == WEIR_EINVAL ||
-        to < from ||
-        http_query_number(ex, "history", 10, CHAT_HISTORY_MAX, &r.history) == WEIR_EINVAL) {
-        refuse(ex, 400, "malformed",
-               "expected from_ms, to_ms up to 30000 after it, and history up to 100");
+    json_t *failure = NULL;
+    if (endpoint_query_fails(call, &failure)) {
+        respond_failure(ex, 400, failure);
+        return;
+    }
+    uint64_t id = node_id_parse(call->id), from = endpoint_number(call, "from_ms", 0);
+    uint64_t to = endpoint_number(call, "to_ms", from + WINDOW_MS);
+    r.history = endpoint_number(call, "history", 0);
+    if (to < from || to > from + WINDOW_MS_MAX) {
+        refuse(ex, 400, "malformed", "to_ms: expected up to 30000 after from_ms");
         return;
     }
     bytes_init(&r.out, ANSWER_MAX);

@@ -20,8 +20,10 @@
 
 #include "base/admission.h"
 #include "nodes/edge/playback/playback.h"
+#include "nodes/edge/playback/report.h"
 #include "nodes/edge/playback/request.h"
 #include "nodes/edge/playback/sums.h"
+#include "nodes/runtime/json/members.h"
 #include "nodes/services/forwarding/private_guard.h"
 #include "nodes/services/relays/relays.h"
 #include "nodes/services/viewers/unconfirmed.h"
@@ -48,6 +50,17 @@ void edge_error(struct http_exchange *ex, int status, const char *fmt, ...)
     const char *headers = status == 404 || status == 400 ? ERROR_CACHING EDGE_CORS
                                                          : "Cache-Control: no-store\r\n" EDGE_CORS;
     http_respond(ex, status, PLAIN, headers, http_body_copy(text, strlen(text)));
+}
+
+bool edge_check_query(const struct endpoint_call *call)
+{
+    json_t *failure = NULL;
+    if (!endpoint_query_fails(call, &failure)) {
+        return true;
+    }
+    edge_error(call->ex, 400, "%s\n", member_text(failure, "message"));
+    json_decref(failure);
+    return false;
 }
 
 void edge_fail(struct http_exchange *ex, int code, const char *what)
@@ -338,66 +351,75 @@ static void serve_time(const struct endpoint_call *call)
 #define VIDEO_ROW(path, caching, ...) PUBLIC_GET(path, AT_HOME, caching, NULL, __VA_ARGS__)
 
 static const struct endpoint endpoints[] = {
-    PUBLIC_GET("/api/streams", AT_CHOSEN, CACHED_PAGE, edge_api_streams,
-               "order?, channel?, category?, language?, limit?, after?, shared?", "StreamPage",
-               "live channels, newest first; pages with any of these",
-               .cache_by = "after category channel language limit order shared",
-               .guard = GUARD_QUERY),
-    PUBLIC_GET("/api/streams/changes", AT_ANY, CACHED_FILE, edge_api_stream_changes, "",
+    PUBLIC_GET(
+        "/api/streams", AT_CHOSEN, CACHED_PAGE, edge_api_streams,
+        TAKES(OPTIONAL("order", STRING, ONE_IN(edge_order_names)), OPTIONAL("channel", STRING),
+              OPTIONAL("category", STRING), OPTIONAL("language", STRING),
+              LIMIT_FIELD(EDGE_STREAMS_MAX), AFTER_FIELD, SHARED_FIELD),
+        "StreamPage", "live channels, newest first; pages with any of these",
+        .cache_by = "after category channel language limit order shared", .guard = GUARD_QUERY),
+    PUBLIC_GET("/api/streams/changes", AT_ANY, CACHED_FILE, edge_api_stream_changes, NULL,
                "StreamChanges", "channels that have gone live or ended in the last `window_ms`"),
-    PUBLIC_GET("/api/categories", AT_CHOSEN, CACHED_PAGE, edge_api_categories, "shared?",
+    PUBLIC_GET("/api/categories", AT_CHOSEN, CACHED_PAGE, edge_api_categories, TAKES(SHARED_FIELD),
                "CategoryList", "categories of the live channels, most viewers first"),
-    PUBLIC_GET("/api/channels/NAME/broadcasts", AT_HOME, CACHED_PAGE, edge_api_channels,
-               "limit?, after?, personal?, shared?", "BroadcastList",
-               "broadcasts of a channel, newest first: 100, or pages with `limit`",
-               .cache_by = "after limit shared", .reach = REACH_INTERNAL),
+    PUBLIC_GET(
+        "/api/channels/NAME/broadcasts", AT_HOME, CACHED_PAGE, edge_api_channels,
+        TAKES(LIMIT_FIELD(EDGE_LIST_MAX), AFTER_FIELD, OPTIONAL("personal", STRING), SHARED_FIELD),
+        "BroadcastList", "broadcasts of a channel, newest first: 100, or pages with `limit`",
+        .cache_by = "after limit shared", .reach = REACH_INTERNAL),
     PUBLIC_GET("/api/channels/NAME/broadcasts/ID", AT_HOME, CACHED_PAGE, edge_api_broadcast,
-               "shared?", "Broadcast", "one broadcast"),
+               TAKES(SHARED_FIELD), "Broadcast", "one broadcast"),
     PUBLIC_GET("/api/channels/NAME/broadcasts/ID/timeline", AT_HOME, CACHED_PAGE, edge_api_timeline,
-               "shared?", "Overview", "length, chapters, cuts and chat activity of a broadcast"),
+               TAKES(SHARED_FIELD), "Overview",
+               "length, chapters, cuts and chat activity of a broadcast"),
     PUBLIC_GET("/api/channels/NAME/clips", AT_HOME, CACHED_PAGE, edge_api_clips,
-               "limit?, after?, personal?", "ClipPage", "clips of a channel, newest first",
-               .cache_by = "after limit"),
-    PUBLIC_GET("/api/channels/NAME/clips/ID", AT_HOME, CACHED_PAGE, edge_api_clip, "shared?",
-               "Clip", "one clip"),
+               TAKES(LIMIT_FIELD(EDGE_LIST_MAX), AFTER_FIELD, OPTIONAL("personal", STRING)),
+               "ClipPage", "clips of a channel, newest first", .cache_by = "after limit"),
+    PUBLIC_GET("/api/channels/NAME/clips/ID", AT_HOME, CACHED_PAGE, edge_api_clip,
+               TAKES(SHARED_FIELD), "Clip", "one clip"),
     PUBLIC_GET(
         "/api/oembed", AT_CHOSEN, CACHED_PAGE, edge_api_oembed,
-        "url, maxwidth?, maxheight?, format?", "OEmbed; text/xml",
+        TAKES(REQUIRED("url", STRING),
+              OPTIONAL("maxwidth", INTEGER, .min = 1, .max = EDGE_OEMBED_MAX_PX),
+              OPTIONAL("maxheight", INTEGER, .min = 1, .max = EDGE_OEMBED_MAX_PX),
+              OPTIONAL("format", STRING, ONE_OF("json", "xml"))),
+        "OEmbed; text/xml",
         "how to embed the channel, broadcast or clip at that address; format `json` or `xml`",
         .cache_by = "format maxheight maxwidth url"),
-    PUBLIC_GET("/NAME/feed.atom", AT_HOME, CACHED_PAGE, edge_feed, "", "application/atom+xml",
+    PUBLIC_GET("/NAME/feed.atom", AT_HOME, CACHED_PAGE, edge_feed, NULL, "application/atom+xml",
                "broadcasts of a channel as an Atom feed"),
-    PUBLIC_GET(SITE_CLOCK_PATH, AT_ANY, UNCACHED, serve_time, "", "Clock",
+    PUBLIC_GET(SITE_CLOCK_PATH, AT_ANY, UNCACHED, serve_time, NULL, "Clock",
                "the nodes' clock, as `now_ms`", .guard = GUARD_NONE),
-    API_ROW(
-        "POST", PLAYBACK_PATH, API_ANYONE, AT_CHOSEN, NO_PURGE, NULL,
-        "channel, mode, viewing_ms?, stalled_ms?, stalls?, errors?, start_ms?, qualities?, weight?",
-        "{}", "an anonymous report of a player", .serve = playback_receive),
-    VIDEO_ROW("/hls/NAME/master.m3u8", CACHED_VIDEO, "", EDGE_M3U8 "; 302", "the live broadcast"),
-    VIDEO_ROW("/hls/NAME/QUALITY.m3u8", CACHED_VIDEO, "_HLS_msn?, _HLS_part?, _HLS_skip?",
+    API_ROW("POST", PLAYBACK_PATH, API_ANYONE, AT_CHOSEN, NO_PURGE, NULL, playback_fields, "{}",
+            "an anonymous report of a player", .serve = playback_receive),
+    VIDEO_ROW("/hls/NAME/master.m3u8", CACHED_VIDEO, NULL, EDGE_M3U8 "; 302", "the live broadcast"),
+    VIDEO_ROW("/hls/NAME/QUALITY.m3u8", CACHED_VIDEO,
+              TAKES(OPTIONAL("_HLS_msn", STRING), OPTIONAL("_HLS_part", STRING),
+                    OPTIONAL("_HLS_skip", STRING)),
               EDGE_M3U8, "one of its qualities"),
-    VIDEO_ROW("/hls/NAME/split/QUALITY.m3u8", CACHED_VIDEO, "", EDGE_M3U8,
+    VIDEO_ROW("/hls/NAME/split/QUALITY.m3u8", CACHED_VIDEO, NULL, EDGE_M3U8,
               "the same without audio"),
-    VIDEO_ROW("/hls/NAME/vod/ID/QUALITY.m3u8", CACHED_VIDEO, "", EDGE_M3U8,
+    VIDEO_ROW("/hls/NAME/vod/ID/QUALITY.m3u8", CACHED_VIDEO, NULL, EDGE_M3U8,
               "one quality of a broadcast"),
-    VIDEO_ROW("/hls/NAME/ID/QUALITY/init-NUMBER.mp4", CACHED_VIDEO, "", "video/mp4",
+    VIDEO_ROW("/hls/NAME/ID/QUALITY/init-NUMBER.mp4", CACHED_VIDEO, NULL, "video/mp4",
               "an init segment"),
-    VIDEO_ROW("/hls/NAME/ID/QUALITY/seg-NUMBER.m4s", CACHED_VIDEO, "", "video/mp4", "a segment"),
-    VIDEO_ROW("/hls/NAME/ID/QUALITY/part-NUMBER.PART.m4s", CACHED_VIDEO, "", "video/mp4",
+    VIDEO_ROW("/hls/NAME/ID/QUALITY/seg-NUMBER.m4s", CACHED_VIDEO, NULL, "video/mp4", "a segment"),
+    VIDEO_ROW("/hls/NAME/ID/QUALITY/part-NUMBER.PART.m4s", CACHED_VIDEO, NULL, "video/mp4",
               "a part of a segment"),
-    VIDEO_ROW("/hls/NAME/QUALITY.ws", UNCACHED, "", "101",
+    VIDEO_ROW("/hls/NAME/QUALITY.ws", UNCACHED, NULL, "101",
               "one quality in instant mode, as a WebSocket"),
-    VIDEO_ROW("/hls/NAME/thumb.jpg", CACHED_VIDEO, "", "image/jpeg",
+    VIDEO_ROW("/hls/NAME/thumb.jpg", CACHED_VIDEO, NULL, "image/jpeg",
               "a picture of the live broadcast"),
-    VIDEO_ROW("/hls/NAME/vod/ID.m3u8", CACHED_VIDEO, "", EDGE_M3U8, "a broadcast from its start"),
-    VIDEO_ROW("/hls/NAME/ID/thumb.jpg", CACHED_VIDEO, "", "image/jpeg", "a picture of a broadcast"),
-    VIDEO_ROW("/hls/NAME/ID/preview-SECONDS.jpg", CACHED_VIDEO, "", "image/jpeg",
+    VIDEO_ROW("/hls/NAME/vod/ID.m3u8", CACHED_VIDEO, NULL, EDGE_M3U8, "a broadcast from its start"),
+    VIDEO_ROW("/hls/NAME/ID/thumb.jpg", CACHED_VIDEO, NULL, "image/jpeg",
+              "a picture of a broadcast"),
+    VIDEO_ROW("/hls/NAME/ID/preview-SECONDS.jpg", CACHED_VIDEO, NULL, "image/jpeg",
               "its picture at that position"),
-    VIDEO_ROW("/hls/NAME/ID/video.mp4", UNCACHED, "", "video/mp4", "its export"),
-    VIDEO_ROW("/hls/NAME/ID/clip-CLIP/master.m3u8", CACHED_VIDEO, "", EDGE_M3U8, "a clip"),
-    VIDEO_ROW("/hls/NAME/ID/clip-CLIP/thumb.jpg", CACHED_VIDEO, "", "image/jpeg",
+    VIDEO_ROW("/hls/NAME/ID/video.mp4", UNCACHED, NULL, "video/mp4", "its export"),
+    VIDEO_ROW("/hls/NAME/ID/clip-CLIP/master.m3u8", CACHED_VIDEO, NULL, EDGE_M3U8, "a clip"),
+    VIDEO_ROW("/hls/NAME/ID/clip-CLIP/thumb.jpg", CACHED_VIDEO, NULL, "image/jpeg",
               "a picture of a clip"),
-    VIDEO_ROW("/hls/NAME/ID/clip-CLIP/video.mp4", UNCACHED, "", "video/mp4", "a clip as a file"),
+    VIDEO_ROW("/hls/NAME/ID/clip-CLIP/video.mp4", UNCACHED, NULL, "video/mp4", "a clip as a file"),
     {0},
 };
 static const struct endpoint *const tables[] = {endpoints, NULL};

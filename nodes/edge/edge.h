@@ -277,8 +277,14 @@ void edge_download(struct edge *e, struct http_exchange *ex, const struct edge_p
 void edge_export(struct edge *e, struct http_exchange *ex, const struct edge_path *path);
 void edge_downloads_close(struct edge *e);
 
+#define EDGE_LIST_MAX      100 /* broadcasts or clips */
+#define EDGE_OEMBED_MAX_PX 16384
+
+/* False: a parameter breaks its field in the row, and the request was answered. */
+bool edge_check_query(const struct endpoint_call *call);
+
 /* `limit` and `after` of a list, newest first. False: it was answered. */
-bool edge_api_page(struct http_exchange *ex, uint64_t *max, int64_t *ret_before);
+bool edge_api_page(const struct endpoint_call *call, uint64_t *max, int64_t *ret_before);
 void edge_api_clips(const struct endpoint_call *call);
 void edge_api_clip(const struct endpoint_call *call);
 void edge_api_timeline(const struct endpoint_call *call);

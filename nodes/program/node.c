@@ -142,15 +142,15 @@ static int serve(struct process *p, const char *option, struct env *sockets,
 }
 
 static const struct endpoint status_endpoints[] = {
-    PUBLIC_GET("/healthz", AT_ANY, UNCACHED, NULL, "", "text/plain", "200 while the node runs",
+    PUBLIC_GET("/healthz", AT_ANY, UNCACHED, NULL, NULL, "text/plain", "200 while the node runs",
                .reach = REACH_INTERNAL | REACH_PLAIN),
-    PUBLIC_GET("/readyz", AT_ANY, UNCACHED, NULL, "", "text/plain",
+    PUBLIC_GET("/readyz", AT_ANY, UNCACHED, NULL, NULL, "text/plain",
                "200 when the node can serve; else 503 with the reasons",
                .reach = REACH_INTERNAL | REACH_PLAIN),
-    PUBLIC_GET("/readyz/viewers", AT_ANY, UNCACHED, NULL, "", "text/plain",
+    PUBLIC_GET("/readyz/viewers", AT_ANY, UNCACHED, NULL, NULL, "text/plain",
                "the same for viewers alone; also 200 while most nodes are down",
                .reach = REACH_INTERNAL | REACH_PLAIN),
-    PUBLIC_GET("/metrics", AT_ANY, UNCACHED, NULL, "", "text/plain",
+    PUBLIC_GET("/metrics", AT_ANY, UNCACHED, NULL, NULL, "text/plain",
                "metrics in Prometheus's text format", .reach = REACH_PLAIN | REACH_NO_RELAY),
     {0},
 };

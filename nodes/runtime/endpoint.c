@@ -218,12 +218,36 @@ static void handle(void *data, struct http_exchange *ex)
     }
 }
 
-bool endpoint_page_parse(struct http_exchange *ex, uint64_t max, struct endpoint_page *page)
+bool endpoint_takes_file(const struct endpoint *e)
 {
-    int rc = http_query_number(ex, "limit", 10, max, &page->limit);
-    page->after = http_query(ex, "after");
-    page->given = rc != WEIR_ENOTFOUND || page->after != NULL;
-    return rc == WEIR_ENOTFOUND || (rc == 0 && page->limit > 0);
+    return e->takes != NULL && e->takes->type == FIELD_FILE;
+}
+
+bool endpoint_takes_json(const struct endpoint *e)
+{
+    return e->takes != NULL && !endpoint_takes_file(e) && strcmp(e->method, "GET") != 0;
+}
+
+bool endpoint_query_fails(const struct endpoint_call *call, json_t **ret_failure)
+{
+    FIELD_FOREACH(f, call->endpoint->takes)
+    {
+        const char *text = http_query(call->ex, f->name);
+        json_t *value = field_of_query(f, text);
+        enum field_rule rule = text != NULL && value == NULL ? RULE_FORMAT : field_check(f, value);
+        json_decref(value);
+        if (rule != RULE_NONE) {
+            *ret_failure = field_failure(f, rule, f->code);
+            return true;
+        }
+    }
+    return false;
+}
+
+uint64_t endpoint_number(const struct endpoint_call *call, const char *name, uint64_t otherwise)
+{
+    (void)http_query_number(call->ex, name, 10, INT64_MAX, &otherwise);
+    return otherwise;
 }
 
 /* --- Routes --- */
@@ -237,17 +261,6 @@ static void make_pattern(const char *path, char ret_pattern[PATTERN_MAX])
         path += parameter > 0 ? parameter : 1;
     }
     ret_pattern[n] = '\0';
-}
-
-static size_t body_max(const struct endpoint *e)
-{
-    if (e->takes[0] != '(') {
-        return ENDPOINT_BODY_MAX;
-    }
-    /* Another process reads pictures and captions. All other files are parsed on the loop. */
-    bool is_converted =
-        strstr(e->takes, "(picture)") != NULL || strstr(e->takes, "(captions)") != NULL;
-    return is_converted && e->right != API_ANYONE ? ENDPOINT_FILE_MAX : ENDPOINT_WEBHOOK_MAX;
 }
 
 /* NULL: its columns are complete, and agree. */
@@ -284,13 +297,13 @@ static int add_route(const struct node *node, struct route *route, struct error 
     struct http_route http = {
         .method = e->method,
         .path = pattern,
-        .body_max = body_max(e),
+        .body_max = endpoint_takes_file(e) ? (size_t)e->takes->max : ENDPOINT_BODY_MAX,
         .handler = handle,
         .data = route,
         .admit = admits_before_body(e) ? admit : NULL,
         .open = endpoint_is_open(e),
         .metered = is_public(e),
-        .in_pieces = strcmp(e->method, "PATCH") == 0 && e->takes[0] == '(',
+        .in_pieces = strcmp(e->method, "PATCH") == 0 && endpoint_takes_file(e),
     };
     int rc = node_routes(node, &http, 1, err);
     if (rc == 0 && strcmp(e->path, WHIP_PATH) == 0) {
@@ -326,12 +339,22 @@ int endpoints_add(const struct node *node, const struct endpoint *const *tables,
 
 /* --- Markdown --- */
 
+static void print_fields(const struct field *fields)
+{
+    FIELD_FOREACH(f, fields)
+    {
+        if (!f->is_hidden) {
+            printf("%s%s%s", f == fields ? "`" : ", ", f->name, f->is_required ? "" : "?");
+        }
+    }
+    printf("%s", fields != NULL ? "`" : "");
+}
+
 static void print_right(const struct role *role, enum api_right right)
 {
     bool any = false;
     ENDPOINT_FOREACH(e, role->endpoints)
     {
-        const char *quote = e->takes[0] != '\0' ? "`" : "";
         if (e->right != right) {
             continue;
         }
@@ -341,7 +364,9 @@ static void print_right(const struct role *role, enum api_right right)
             printf("\n| anyone, at %s | takes | |\n|---|---|---|\n", role->served_at);
         }
         any = true;
-        printf("| `%s %s` | %s%s%s | %s |\n", e->method, e->path, quote, e->takes, quote, e->about);
+        printf("| `%s %s` | ", e->method, e->path);
+        print_fields(e->takes);
+        printf(" | %s |\n", e->about);
     }
 }
 

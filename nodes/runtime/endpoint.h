@@ -3,6 +3,7 @@
 #ifndef NODES_RUNTIME_ENDPOINT_H
 #define NODES_RUNTIME_ENDPOINT_H
 
+#include "nodes/runtime/field.h"
 #include "nodes/runtime/role.h"
 
 /* What a request needs. The roles in a channel are those of NAME in the path. The cluster secret in
@@ -62,6 +63,15 @@ enum endpoint_reach {
 #define ENDPOINT_FILE_MAX    (8u << 20)
 #define ENDPOINT_WEBHOOK_MAX (256u << 10) /* a file from anyone */
 
+/* Another process reads pictures and captions. Other files are parsed on the loop. */
+#define BODY_FILE(name, type, bytes)                                                               \
+    REQUIRED("(" name ")", FILE, .media_type = (type), .max = (bytes))
+#define SMALL_FILE(name, type) BODY_FILE(name, type, ENDPOINT_WEBHOOK_MAX)
+#define PICTURE_FILE           BODY_FILE("picture", "image/*", ENDPOINT_FILE_MAX)
+#define SHARED_FIELD           OPTIONAL("shared", STRING)
+#define LIMIT_FIELD(most)      OPTIONAL("limit", INTEGER, .min = 1, .max = (most))
+#define AFTER_FIELD            OPTIONAL("after", STRING)
+
 struct endpoint_call {
     void *role; /* its state */
     const struct endpoint *endpoint;
@@ -83,9 +93,7 @@ struct endpoint {
     /* The first step of a request to the role `api`, which checks the right
      * (nodes/api/request.h). */
     void (*run)(struct api_request *req);
-    /* Members of the body or the query; "?": optional. "": none. In parentheses: the body is a
-     * file, and the others are in the query. */
-    const char *takes;
+    const struct field *takes;
     /* Its answers, between semicolons. Each has a status unless that is 200, and a media type or a
      * shape (nodes/api/openapi/shape.h) unless it is empty: "201 User; image/jpeg; 204". */
     const char *returns;
@@ -139,13 +147,12 @@ void endpoints_print(const struct role *role);
 /* In the role `api`: prints what /api/openapi.json answers. False: it has failed. */
 bool openapi_print(const struct role *const *roles);
 
-/* The parameters of a paged list. */
-struct endpoint_page {
-    uint64_t limit;    /* 1 to the maximum; unchanged without the parameter */
-    const char *after; /* NULL: from the start */
-    bool given;        /* the request has one of them */
-};
-/* False: `limit` is no whole number from 1 to `max`. */
-bool endpoint_page_parse(struct http_exchange *ex, uint64_t max, struct endpoint_page *page);
+bool endpoint_takes_file(const struct endpoint *endpoint);
+bool endpoint_takes_json(const struct endpoint *endpoint);
+/* For rows without steps: the failure of the first invalid parameter, which the caller frees.
+ * False: there is none. */
+bool endpoint_query_fails(const struct endpoint_call *call, json_t **ret_failure);
+/* An integer of a query that has passed that check. */
+uint64_t endpoint_number(const struct endpoint_call *call, const char *name, uint64_t otherwise);
 
 #endif

@@ -123,7 +123,8 @@ static const char *parameters_of(const struct endpoint *e, struct http_exchange 
 
 bool endpoint_takes_shared(const struct endpoint *e)
 {
-    return strstr(e->takes, "shared?") != NULL;
+    struct field field;
+    return field_find(e->takes, "shared", &field);
 }
 
 bool endpoint_is_shared(const struct endpoint *e, struct http_exchange *ex)

@@ -30,7 +30,7 @@ bool email_is_address(const char *address)
 void email_check(struct api_request *req, const char *address)
 {
     if (address[0] != '\0' && !email_is_address(address)) {
-        api_error(req, 400, "email", "an e-mail address looks like alice@example.org");
+        api_refuse(req, "email", "email", "an e-mail address looks like alice@example.org");
     }
 }
 
@@ -172,7 +172,7 @@ static void reply_addresses(struct api_request *req)
 
 static void change_address(struct api_request *req)
 {
-    const char *address = api_text(req, "email", NULL);
+    const char *address = api_text(req, "email");
     struct addresses a = addresses_of(req->api, &req->user);
     if (address[0] == '\0') {
         tell_old_address(req, &a, "");
@@ -189,7 +189,7 @@ static void change_address(struct api_request *req)
 
 static void limit_mails(struct api_request *req)
 {
-    const char *address = api_text(req, "email", NULL);
+    const char *address = api_text(req, "email");
     if (address[0] != '\0' && req->api->mailer != NULL) {
         api_limit_rate(req, LIMIT_CONFIRMATIONS, req->user.name, NULL);
         email_limit(req, LIMIT_CONFIRMATIONS_TO, address);
@@ -198,7 +198,7 @@ static void limit_mails(struct api_request *req)
 
 static void post_email(struct api_request *req)
 {
-    email_check(req, api_text(req, "email", NULL));
+    email_check(req, api_text(req, "email"));
     API_STEPS(req, limit_mails, change_address, ask_for_confirmation, reply_addresses);
     proof_require(req, PROOF_PASSWORD);
 }
@@ -210,8 +210,7 @@ static void confirm_address(struct api_request *req)
         old = addresses_of(req->api, &req->user);
     }
     memcpy(now.main, newest_of(&old), sizeof(now.main));
-    if (now.main[0] == '\0' ||
-        !link_good(req->api, "verify", now.main, api_text(req, "code", NULL))) {
+    if (now.main[0] == '\0' || !link_good(req->api, "verify", now.main, api_text(req, "code"))) {
         api_error(req, 400, "link", "this link has expired or belongs to another address");
         return;
     }
@@ -222,15 +221,17 @@ static void confirm_address(struct api_request *req)
 
 static void post_verify(struct api_request *req)
 {
-    (void)link_name(api_text(req, "code", NULL), req->name);
+    (void)link_name(api_text(req, "code"), req->name);
     API_STEPS(req, confirm_address);
     session_catch_up(req, req->name);
 }
 
 const struct endpoint api_email[] = {
-    API_ROW("POST", "/api/me/email", API_USER, AT_ANY, NO_PURGE, post_email, "email, password?",
-            "Email", "asks a new address for a confirmation; \"\" removes the address"),
-    API_ROW("POST", "/api/verify", API_ANYONE, AT_ANY, NO_PURGE, post_verify, "code",
-            "{user, verified: bool}", "confirms an address"),
+    API_ROW(
+        "POST", "/api/me/email", API_USER, AT_ANY, NO_PURGE, post_email,
+        TAKES(REQUIRED("email", STRING, .max = EMAIL_MAX, DEFERRED), OPTIONAL("password", STRING)),
+        "Email", "asks a new address for a confirmation; \"\" removes the address"),
+    API_ROW("POST", "/api/verify", API_ANYONE, AT_ANY, NO_PURGE, post_verify,
+            TAKES(REQUIRED("code", STRING)), "{user, verified: bool}", "confirms an address"),
     {0},
 };

@@ -69,7 +69,7 @@ bool factor_is_on(struct api_request *req)
 static void parse_code(struct api_request *req, char ret_code[CODE_SIZE])
 {
     size_t n = 0;
-    for (const uint8_t *at = (const uint8_t *)api_text(req, "code", "");
+    for (const uint8_t *at = (const uint8_t *)api_text(req, "code");
          *at != '\0' && n + 1 < CODE_SIZE; at++) {
         bool is_arabic = at[0] == 0xd9 && at[1] >= 0xa0 && at[1] <= 0xa9;
         bool is_persian = at[0] == 0xdb && at[1] >= 0xb0 && at[1] <= 0xb9;
@@ -146,8 +146,8 @@ void factor_require(struct api_request *req)
     if (!factor_is_on(req)) {
         return;
     }
-    if (api_text(req, "code", "")[0] == '\0') { /* the password is right, so this may be said */
-        req->counters = NULL; /* the log-in is counted when it comes with the code */
+    if (api_text(req, "code")[0] == '\0') { /* the password is right, so this may be said */
+        req->counters = NULL;               /* the log-in is counted when it comes with the code */
         api_error(req, req->endpoint->right == API_ANYONE ? 401 : 400, "code_required",
                   "enter the code of your authenticator app, or a recovery code");
         return;
@@ -232,7 +232,7 @@ static void confirm_factor(struct api_request *req)
 /* Who knows the secret has given a proof for it. */
 static void post_confirm(struct api_request *req)
 {
-    (void)api_text(req, "code", NULL);
+    (void)api_text(req, "code");
     const Weir__PrivateFactor *f = api_find_self(req) ? factor_of(req) : NULL;
     if (!api_require_session(req)) {
         return;
@@ -289,15 +289,18 @@ static void delete_any_factor(struct api_request *req)
 }
 
 const struct endpoint api_factor[] = {
-    API_ROW("POST", "/api/me/factor", API_USER, AT_ANY, NO_PURGE, post_factor, "password?",
-            "201 FactorSecret", "a secret for an authenticator app; it counts once confirmed"),
-    API_ROW("POST", "/api/me/factor/confirm", API_USER, AT_ANY, NO_PURGE, post_confirm, "code",
-            "201 Factor", "log-ins need a code from now on; shows the recovery codes, only now"),
+    API_ROW("POST", "/api/me/factor", API_USER, AT_ANY, NO_PURGE, post_factor,
+            TAKES(OPTIONAL("password", STRING)), "201 FactorSecret",
+            "a secret for an authenticator app; it counts once confirmed"),
+    API_ROW("POST", "/api/me/factor/confirm", API_USER, AT_ANY, NO_PURGE, post_confirm,
+            TAKES(REQUIRED("code", STRING)), "201 Factor",
+            "log-ins need a code from now on; shows the recovery codes, only now"),
     API_ROW("POST", "/api/me/factor/recovery", API_USER, AT_ANY, NO_PURGE, post_recovery,
-            "password?", "201 Factor", "replaces the recovery codes"),
-    API_ROW("DELETE", "/api/me/factor", API_USER, AT_ANY, NO_PURGE, delete_factor, "code?",
-            "201 Factor", "removes the second factor; needs its present code or a recovery code"),
+            TAKES(OPTIONAL("password", STRING)), "201 Factor", "replaces the recovery codes"),
+    API_ROW("DELETE", "/api/me/factor", API_USER, AT_ANY, NO_PURGE, delete_factor,
+            TAKES(OPTIONAL("code", STRING)), "201 Factor",
+            "removes the second factor; needs its present code or a recovery code"),
     API_ROW("DELETE", "/api/admin/users/NAME/factor", API_OPERATOR, AT_ANY, NO_PURGE,
-            delete_any_factor, "reason?", "Factor", "removes a user's second factor"),
+            delete_any_factor, TAKES(REASON_FIELD), "Factor", "removes a user's second factor"),
     {0},
 };

@@ -35,7 +35,7 @@ static void get_first_steps(struct api_request *req)
 }
 
 const struct endpoint api_first_steps[] = {
-    API_ROW("GET", "/api/admin/first-steps", API_OPERATOR, AT_ANY, UNCACHED, get_first_steps, "",
+    API_ROW("GET", "/api/admin/first-steps", API_OPERATOR, AT_ANY, UNCACHED, get_first_steps, NULL,
             "FirstSteps", "what a new site needs, and whether it is done"),
     {0},
 };

@@ -38,11 +38,10 @@ struct language language_of_request(const struct api_request *req)
 static void put_language(struct api_request *req)
 {
     Weir__PrivateLocale m = WEIR__PRIVATE_LOCALE__INIT;
-    const char *given = api_text(req, "language", NULL);
+    const char *given = api_text(req, "language");
     struct language language = language_parse(given);
     if (strcmp(language.code, given) != 0) {
-        api_error(req, 400, "malformed",
-                  "language: 2 or 3 small letters were expected, such as de");
+        API_MALFORMED(req, "language", "2 or 3 small letters were expected, such as de");
     }
     if (req->answered || !api_find_self(req) ||
         !api_require_rules(req, VIEW_PRIVATE, req->user.name, VIEW_RULES_10)) {
@@ -54,8 +53,8 @@ static void put_language(struct api_request *req)
 }
 
 const struct endpoint api_language[] = {
-    API_ROW("PUT", "/api/me/language", API_USER, AT_ANY, NO_PURGE, put_language, "language",
-            "{language}", "sets the language of the user's mails, such as `de`; \"\" forgets it",
-            .pass = true),
+    API_ROW("PUT", "/api/me/language", API_USER, AT_ANY, NO_PURGE, put_language,
+            TAKES(REQUIRED("language", STRING, .max = 3, DEFERRED)), "{language}",
+            "sets the language of the user's mails, such as `de`; \"\" forgets it", .pass = true),
     {0},
 };

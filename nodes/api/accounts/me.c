@@ -76,11 +76,11 @@ static void get_roles(struct api_request *req)
 }
 
 const struct endpoint api_me[] = {
-    API_ROW("GET", "/api/me", API_USER, AT_ANY, UNCACHED, get_me, "", "Me",
+    API_ROW("GET", "/api/me", API_USER, AT_ANY, UNCACHED, get_me, NULL, "Me",
             "the account, its role and its channels"),
-    API_ROW("GET", "/api/me/roles", API_USER, AT_ANY, UNCACHED, get_roles, "", "OwnRoles",
+    API_ROW("GET", "/api/me/roles", API_USER, AT_ANY, UNCACHED, get_roles, NULL, "OwnRoles",
             "its roles in the channels of others"),
-    API_ROW("GET", "/api/me/export", API_USER, AT_ANY, UNCACHED, get_export, "", "ExportedAccount",
-            "what is stored about it, except chat messages"),
+    API_ROW("GET", "/api/me/export", API_USER, AT_ANY, UNCACHED, get_export, NULL,
+            "ExportedAccount", "what is stored about it, except chat messages"),
     {0},
 };

@@ -491,13 +491,16 @@ static void delete_connection(struct api_request *req)
 }
 
 const struct endpoint api_oidc[] = {
-    API_ROW("GET", "/api/oidc/login", API_ANYONE, AT_ANY, UNCACHED, get_login, "moved?", "303",
-            "sends the browser to the provider", .guard = GUARD_NONE),
-    API_ROW("GET", "/api/oidc/return", API_ANYONE, AT_ANY, UNCACHED, get_return, "code, state",
-            "303 LoggedIn", "where the provider sends it back", .guard = GUARD_NONE),
-    API_ROW("POST", "/api/me/oidc", API_USER, AT_ANY, NO_PURGE, post_connection, "password?",
-            "Redirect", "connects the account: `location` is the provider's page"),
-    API_ROW("DELETE", "/api/me/oidc", API_USER, AT_ANY, NO_PURGE, delete_connection, "", "{user}",
+    API_ROW("GET", "/api/oidc/login", API_ANYONE, AT_ANY, UNCACHED, get_login,
+            TAKES(OPTIONAL("moved", STRING)), "303", "sends the browser to the provider",
+            .guard = GUARD_NONE),
+    API_ROW("GET", "/api/oidc/return", API_ANYONE, AT_ANY, UNCACHED, get_return,
+            TAKES(REQUIRED("code", STRING), REQUIRED("state", STRING)), "303 LoggedIn",
+            "where the provider sends it back", .guard = GUARD_NONE),
+    API_ROW("POST", "/api/me/oidc", API_USER, AT_ANY, NO_PURGE, post_connection,
+            TAKES(OPTIONAL("password", STRING)), "Redirect",
+            "connects the account: `location` is the provider's page"),
+    API_ROW("DELETE", "/api/me/oidc", API_USER, AT_ANY, NO_PURGE, delete_connection, NULL, "{user}",
             "ends the connection"),
     {0},
 };

@@ -36,16 +36,9 @@ static const char *in_form(struct api_request *req, const char *password, bool c
     return text != NULL ? text : password;
 }
 
-void password_check(struct api_request *req, const char *password)
+void password_check(struct api_request *req)
 {
-    size_t points = 0;
-    for (const char *at = in_form(req, password, true); *at != '\0'; at++) {
-        points += ((unsigned char)*at & 0xc0) != 0x80;
-    }
-    if (points < PASSWORD_MIN || points > PASSWORD_MAX) {
-        api_error(req, 400, "password", "a password has %d to %d characters", PASSWORD_MIN,
-                  PASSWORD_MAX);
-    }
+    (void)api_check_text(req, "password", in_form(req, api_text_or(req, "password", NULL), true));
 }
 
 const char *password_hash_of(struct api_request *req)
@@ -166,7 +159,7 @@ static void prove(struct api_request *req, enum proof proof, const char *passwor
 
 void proof_require(struct api_request *req, enum proof proof)
 {
-    prove(req, proof, api_text(req, "password", ""));
+    prove(req, proof, api_text(req, "password"));
 }
 
 bool proof_find_other(struct api_request *req)
@@ -212,15 +205,15 @@ static void replace_password(struct api_request *req)
     uint32_t level = api_flag(req, "end_tokens", false) ? VIEW_RULES_8 : VIEW_RULES_3;
     if (api_require_rules(req, VIEW_ACCOUNTS, req->user.name, level)) {
         API_STEPS(req, end_sessions);
-        password_store(req, api_text(req, "password", NULL));
+        password_store(req, api_text(req, "password"));
     }
 }
 
 static void post_own(struct api_request *req)
 {
-    password_check(req, api_text(req, "password", NULL));
+    password_check(req);
     API_STEPS(req, replace_password);
-    prove(req, PROOF_PASSWORD, api_text(req, "old", ""));
+    prove(req, PROOF_PASSWORD, api_text(req, "old"));
 }
 
 static void find_named_user(struct api_request *req)
@@ -232,7 +225,7 @@ static void find_named_user(struct api_request *req)
 
 static void post_any(struct api_request *req)
 {
-    password_check(req, api_text(req, "password", NULL));
+    password_check(req);
     (void)api_flag(req, "end_tokens", false);
     API_STEPS(req, find_named_user, replace_password);
     session_catch_up(req, req->name);
@@ -263,15 +256,15 @@ static void check_link(struct api_request *req)
     }
     char state[LINK_STATE_MAX];
     link_state(req, state);
-    if (rc != 0 || !link_good(req->api, "reset", state, api_text(req, "code", NULL))) {
+    if (rc != 0 || !link_good(req->api, "reset", state, api_text(req, "code"))) {
         api_error(req, 400, "link", "this link has expired or was used; ask for a new one");
     }
 }
 
 static void post_confirm(struct api_request *req)
 {
-    const char *code = api_text(req, "code", NULL);
-    password_check(req, api_text(req, "password", NULL));
+    const char *code = api_text(req, "code");
+    password_check(req);
     if (!link_name(code, req->name)) {
         api_error(req, 400, "link", "this is no link of this site");
     }
@@ -344,17 +337,20 @@ static void post_link(struct api_request *req)
 
 const struct endpoint api_password[] = {
     API_ROW("POST", "/api/me/password", API_USER, AT_ANY, NO_PURGE, post_own,
-            "old?, password, end_tokens?", "LoggedIn",
-            "changes the password, ends all log-ins, and sets the cookie of a new one"),
-    API_ROW("POST", "/api/reset", API_ANYONE, AT_ANY, NO_PURGE, post_reset, "name", "202 {message}",
+            TAKES(OPTIONAL("old", STRING), REQUIRED("password", TEXT, PASSWORD_LIMITS),
+                  OPTIONAL("end_tokens", FLAG)),
+            "LoggedIn", "changes the password, ends all log-ins, and sets the cookie of a new one"),
+    API_ROW("POST", "/api/reset", API_ANYONE, AT_ANY, NO_PURGE, post_reset,
+            TAKES(REQUIRED("name", STRING)), "202 {message}",
             "sends a link for a new password; `name` may be the e-mail address"),
     API_ROW("POST", "/api/reset/confirm", API_ANYONE, AT_ANY, NO_PURGE, post_confirm,
-            "code, password, end_tokens?", "{user}",
-            "sets the new password, and ends all log-ins; by default also all tokens"),
+            TAKES(REQUIRED("code", STRING), REQUIRED("password", TEXT, PASSWORD_LIMITS),
+                  OPTIONAL("end_tokens", FLAG)),
+            "{user}", "sets the new password, and ends all log-ins; by default also all tokens"),
     API_ROW("POST", "/api/admin/users/NAME/password", API_OPERATOR, AT_ANY, NO_PURGE, post_any,
-            "password, end_tokens?", "{user}",
-            "sets a password, which enables log-in, and ends all log-ins"),
-    API_ROW("POST", "/api/admin/users/NAME/reset", API_OPERATOR, AT_ANY, NO_PURGE, post_link, "",
+            TAKES(REQUIRED("password", TEXT, PASSWORD_LIMITS), OPTIONAL("end_tokens", FLAG)),
+            "{user}", "sets a password, which enables log-in, and ends all log-ins"),
+    API_ROW("POST", "/api/admin/users/NAME/reset", API_OPERATOR, AT_ANY, NO_PURGE, post_link, NULL,
             "201 ResetLink", "a link with which the user chooses a new password"),
     {0},
 };

@@ -2,10 +2,13 @@
 #ifndef NODES_API_ACCOUNTS_PASSWORD_H
 #define NODES_API_ACCOUNTS_PASSWORD_H
 
+#include "nodes/api/accounts/hasher.h"
 #include "nodes/api/request.h"
 
+#define PASSWORD_LIMITS .min = PASSWORD_MIN, .max = PASSWORD_MAX, .code = "password", DEFERRED
+
 /* Answers 400 if it can't be a new password. */
-void password_check(struct api_request *req, const char *password);
+void password_check(struct api_request *req);
 /* The stored hash; "": none. It belongs to the request. */
 const char *password_hash_of(struct api_request *req);
 /* A wrong password is refused with this text (session_refuse). No password fits the hash "". */

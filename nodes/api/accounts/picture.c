@@ -94,15 +94,15 @@ static void get_picture(struct api_request *req)
 
 const struct endpoint api_picture[] = {
     API_ROW("GET", "/api/users/NAME/picture", API_ANYONE, AT_CHOSEN, CACHED_FILE, get_picture,
-            "optional?", "image/jpeg; 204",
+            TAKES(OPTIONAL("optional", STRING)), "image/jpeg; 204",
             "a square JPEG; with `optional`, 204 instead of 404 if there is none",
             .cache_by = "optional v"),
-    API_ROW("PUT", "/api/me/picture", API_USER, AT_ANY, NO_PURGE, put_picture, "(picture)",
+    API_ROW("PUT", "/api/me/picture", API_USER, AT_ANY, NO_PURGE, put_picture, TAKES(PICTURE_FILE),
             "{user}", "JPEG, PNG, WebP or GIF, up to 8 MiB", .pass = true, .limit = LIMIT_PICTURES),
-    API_ROW("DELETE", "/api/me/picture", API_USER, AT_ANY, NO_PURGE, delete_picture, "", "{user}",
+    API_ROW("DELETE", "/api/me/picture", API_USER, AT_ANY, NO_PURGE, delete_picture, NULL, "{user}",
             "removes it", .pass = true, .limit = LIMIT_PICTURE_REMOVALS),
     API_ROW("DELETE", "/api/admin/users/NAME/picture", API_STAFF, AT_ANY, NO_PURGE,
-            delete_any_picture, "reason?", "{user}", "removes a user's picture", .pass = true,
-            .catch_up = WITH_PRIVATE),
+            delete_any_picture, TAKES(REASON_FIELD), "{user}", "removes a user's picture",
+            .pass = true, .catch_up = WITH_PRIVATE),
     {0},
 };

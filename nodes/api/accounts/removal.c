@@ -126,14 +126,15 @@ static void delete_messages(struct api_request *req)
 }
 
 const struct endpoint api_removal[] = {
-    API_ROW("DELETE", "/api/me", API_USER, AT_ANY, NO_PURGE, delete_me, "channels?, password?",
+    API_ROW("DELETE", "/api/me", API_USER, AT_ANY, NO_PURGE, delete_me,
+            TAKES(OPTIONAL("channels", FLAG), OPTIONAL("password", STRING)),
             "{deleted}; 202 {deleting}",
             "deletes the account; its name stays reserved, and its channels are closed"),
     API_ROW("DELETE", "/api/admin/users/NAME", API_OPERATOR, AT_ANY, NO_PURGE, delete_user,
-            "channels?, reason?", "{deleted}; 202 {deleting}",
+            TAKES(OPTIONAL("channels", FLAG), REASON_FIELD), "{deleted}; 202 {deleting}",
             "deletes an account in the same way"),
     API_ROW("DELETE", "/api/admin/users/NAME/messages", API_OPERATOR, AT_ANY, NO_PURGE,
-            delete_messages, "reason?", "{erased}",
+            delete_messages, TAKES(REASON_FIELD), "{erased}",
             "erases the chat messages of an account deleted before 0.3", .catch_up = WITH_ACCOUNTS),
     {0},
 };

@@ -24,11 +24,8 @@ static void set_role(struct api_request *req, const char *channel, const char *u
     bool of_cluster = channel[0] == '\0';
     enum account_role role = ACCOUNT_NONE;
     Weir__RoleSet m = WEIR__ROLE_SET__INIT;
-    m.role = message_text(api_text(req, "role", NULL));
-    if (!account_role_parse(m.role, of_cluster, &role)) {
-        api_error(req, 400, "role", "the role must be %s; none: \"\"",
-                  of_cluster ? "staff or operator" : "vip, moderator or editor");
-    }
+    m.role = message_text(api_text(req, "role"));
+    (void)account_role_parse(m.role, of_cluster, &role);
     if (!api_find_user(req, user)) {
         return;
     }
@@ -56,14 +53,17 @@ static void put_cluster_role(struct api_request *req)
 }
 
 const struct endpoint api_roles[] = {
-    API_ROW("GET", "/api/channels/NAME/roles", API_MODERATOR, AT_HOME, UNCACHED, get_roles, "",
+    API_ROW("GET", "/api/channels/NAME/roles", API_MODERATOR, AT_HOME, UNCACHED, get_roles, NULL,
             "RoleList", "who has which role"),
-    API_ROW("PUT", "/api/channels/NAME/roles/ID", API_OWNER, AT_HOME, NO_PURGE, put_role, "role",
-            "{user, role}", "makes the user ID vip, moderator or editor; \"\" ends that",
-            .limit = LIMIT_RIGHTS),
-    API_ROW("GET", "/api/admin/roles", API_OPERATOR, AT_ANY, UNCACHED, get_roles, "", "RoleList",
+    API_ROW(
+        "PUT", "/api/channels/NAME/roles/ID", API_OWNER, AT_HOME, NO_PURGE, put_role,
+        TAKES(REQUIRED("role", STRING, ONE_OF("", "vip", "moderator", "editor"), .code = "role")),
+        "{user, role}", "makes the user ID vip, moderator or editor; \"\" ends that",
+        .limit = LIMIT_RIGHTS),
+    API_ROW("GET", "/api/admin/roles", API_OPERATOR, AT_ANY, UNCACHED, get_roles, NULL, "RoleList",
             "staff and operators"),
     API_ROW("PUT", "/api/admin/users/NAME/role", API_OPERATOR, AT_ANY, NO_PURGE, put_cluster_role,
-            "role", "{user, role}", "makes a user staff or operator; \"\" ends that"),
+            TAKES(REQUIRED("role", STRING, ONE_OF("", "staff", "operator"), .code = "role")),
+            "{user, role}", "makes a user staff or operator; \"\" ends that"),
     {0},
 };

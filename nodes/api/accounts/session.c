@@ -27,13 +27,13 @@ void session_catch_up(struct api_request *req, const char *user)
 
 static void find_by_address(struct api_request *req)
 {
-    mailbox_user(req->api, api_text(req, "name", NULL), req->name);
+    mailbox_user(req->api, api_text(req, "name"), req->name);
     api_catch_up(req, VIEW_ACCOUNTS, req->name);
 }
 
 void session_find_account(struct api_request *req)
 {
-    const char *given = api_text(req, "name", NULL);
+    const char *given = api_text(req, "name");
     api_name_parse(given, req->name);
     if (req->name[0] == '\0' && strchr(given, '@') != NULL) {
         API_STEPS(req, find_by_address);
@@ -240,11 +240,10 @@ static void check_password(struct api_request *req)
     if (rc == WEIR_ENOTFOUND) { /* it takes as long as a wrong password, and fails */
         req->user = (struct account_user){0};
         memcpy(req->user.name, req->name, sizeof(req->name));
-        password_verify(req, "", api_text(req, "password", NULL), "wrong name or password");
+        password_verify(req, "", api_text(req, "password"), "wrong name or password");
     } else if (api_check(req, rc, "log-in")) {
         s->password_hash = password_hash_of(req);
-        password_verify(req, s->password_hash, api_text(req, "password", NULL),
-                        "wrong name or password");
+        password_verify(req, s->password_hash, api_text(req, "password"), "wrong name or password");
     }
 }
 
@@ -275,9 +274,9 @@ static void post_login(struct api_request *req)
 {
     req->counters = logins;
     (void)api_require_own_origin(req);
-    (void)api_text(req, "name", NULL);
-    (void)api_text(req, "password", NULL);
-    (void)api_text(req, "code", "");
+    (void)api_text(req, "name");
+    (void)api_text(req, "password");
+    (void)api_text(req, "code");
     API_STEPS(req, check_password, check_standing, factor_require, issue_token, confirm_password,
               reply_started);
     session_find_account(req);
@@ -325,13 +324,15 @@ static void post_logout(struct api_request *req)
 }
 
 const struct endpoint api_session[] = {
-    API_ROW("POST", "/api/login", API_ANYONE, AT_ANY, NO_PURGE, post_login, "name, password, code?",
+    API_ROW("POST", "/api/login", API_ANYONE, AT_ANY, NO_PURGE, post_login,
+            TAKES(REQUIRED("name", STRING), REQUIRED("password", STRING), OPTIONAL("code", STRING)),
             "LoggedIn",
             "logs in: sets the cookie `" NODE_COOKIE "`; `name` may be the e-mail address"),
-    API_ROW("POST", "/api/me/pass", API_USER, AT_ANY, NO_PURGE, post_pass, "", "Pass",
+    API_ROW("POST", "/api/me/pass", API_USER, AT_ANY, NO_PURGE, post_pass, NULL, "Pass",
             "a `pass`, with which the web app uses its log-in at other nodes for a day",
             .ignores_private = true),
-    API_ROW("POST", "/api/logout", API_USER, AT_ANY, NO_PURGE, post_logout, "everywhere?", "{user}",
-            "ends this log-in, or all of the user's", .pass = true),
+    API_ROW("POST", "/api/logout", API_USER, AT_ANY, NO_PURGE, post_logout,
+            TAKES(OPTIONAL("everywhere", FLAG)), "{user}", "ends this log-in, or all of the user's",
+            .pass = true),
     {0},
 };

@@ -77,7 +77,7 @@ static void catch_up_for_setup(struct api_request *req)
 }
 
 const struct endpoint api_setup[] = {
-    API_ROW("GET", "/api/admin/setup", API_OPERATOR, AT_ANY, UNCACHED, catch_up_for_setup, "",
+    API_ROW("GET", "/api/admin/setup", API_OPERATOR, AT_ANY, UNCACHED, catch_up_for_setup, NULL,
             "{setup_code, link, used: bool}",
             "the setup code of a new cluster, its link, and whether it was used"),
     {0},

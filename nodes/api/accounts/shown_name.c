@@ -34,9 +34,9 @@ static void put_name(struct api_request *req)
 {
     char text[SHOWN_NAME_BYTES_MAX + 1] = "";
     struct error err = {0};
-    int rc = shown_name_parse(api_text(req, "shown_name", NULL), text, &err);
+    int rc = shown_name_parse(api_text(req, "shown_name"), text, &err);
     if (rc == WEIR_EINVAL) {
-        api_error(req, 400, "shown_name", "shown_name: %s", err.text);
+        api_refuse(req, "shown_name", "shown_name", "shown_name: %s", err.text);
     }
     if (!api_check(req, rc, "name") || !api_find_self(req) ||
         !api_require_rules(req, VIEW_PRIVATE, "", SHOWN_NAME_RULES)) {
@@ -60,10 +60,12 @@ static void delete_any_name(struct api_request *req)
 }
 
 const struct endpoint api_shown_name[] = {
-    API_ROW("PUT", "/api/me/shown-name", API_USER, AT_ANY, NO_PURGE, put_name, "shown_name",
+    API_ROW("PUT", "/api/me/shown-name", API_USER, AT_ANY, NO_PURGE, put_name,
+            TAKES(REQUIRED("shown_name", TEXT, .max = SHOWN_NAME_CHARACTERS_MAX, DEFERRED)),
             "{user, shown_name}", "sets a name of up to 32 characters in any script; empty: none",
             .pass = true, .limit = LIMIT_SHOWN_NAMES),
     API_ROW("DELETE", "/api/admin/users/NAME/shown-name", API_STAFF, AT_ANY, NO_PURGE,
-            delete_any_name, "reason?", "{user}", "removes a user's shown name", .pass = true),
+            delete_any_name, TAKES(REASON_FIELD), "{user}", "removes a user's shown name",
+            .pass = true),
     {0},
 };

@@ -39,7 +39,7 @@ static void store_credential(struct api_request *req)
     if (s->from_provider) {
         identity_link(req, s->person.identity);
     } else {
-        password_store(req, api_text(req, "password", NULL));
+        password_store(req, api_text(req, "password"));
     }
 }
 
@@ -134,7 +134,7 @@ static void appoint_founder(struct api_request *req)
 static void store_email(struct api_request *req)
 {
     const struct signup *s = req->state;
-    const char *address = api_text(req, "email", s->person.email);
+    const char *address = api_text_or(req, "email", s->person.email);
     if (address[0] != '\0') {
         email_set(req, address, strcmp(address, s->person.email) == 0);
     }
@@ -163,16 +163,16 @@ static bool is_from_provider(struct api_request *req, struct oidc_person *ret_pe
 
 static void parse_names(struct api_request *req)
 {
-    const char *name = api_text(req, "name", NULL), *display = api_text(req, "display_name", name);
+    const char *name = api_text(req, "name"), *display = api_text_or(req, "display_name", name);
     struct account_user *u = &req->user;
     api_name_parse(name, u->name);
     display += strspn(display, " \t\r\n@");
     bool fits =
         str_copy_n(u->display_name, sizeof(u->display_name), display, strcspn(display, " \t\r\n"));
     if (!fits || u->name[0] == '\0' || strcasecmp(u->name, u->display_name) != 0) {
-        api_error(req, 400, "name",
-                  "a name has 2 to 25 of the letters a to z, digits and _; the display name may "
-                  "only differ in capitals");
+        api_refuse(req, u->name[0] == '\0' ? "name" : "display_name", "name",
+                   "a name has 2 to 25 of the letters a to z, digits and _; the display name may "
+                   "only differ in capitals");
     }
 }
 
@@ -183,7 +183,7 @@ static void check_admission(struct api_request *req)
         [CONFIG_SIGNUP_INVITATION] = "signing up here needs an invitation",
         [CONFIG_SIGNUP_PROVIDER] = "log in with this site's OpenID provider first"};
     struct signup *s = req->state;
-    const char *setup = api_text(req, "setup_code", "");
+    const char *setup = api_text(req, "setup_code");
     uint32_t mode = policy_signup(req->node);
     setup += strspn(setup, " \t\r\n"); /* it is pasted */
     s->founder = setup_code_is_right(req->api, setup);
@@ -234,12 +234,12 @@ static void post_signup(struct api_request *req)
         return;
     }
     s->from_provider = is_from_provider(req, &s->person);
-    s->invitation = api_text(req, "invitation", "");
+    s->invitation = api_text(req, "invitation");
     parse_names(req);
     if (!s->from_provider) {
-        password_check(req, api_text(req, "password", NULL));
+        password_check(req);
     }
-    email_check(req, api_text(req, "email", ""));
+    email_check(req, api_text(req, "email"));
     API_STEPS(req, check_admission, check_consent, check_name_is_free, store_credential,
               use_invitation, consent_store, create_user, appoint_founder, store_email, log_in);
     if (api_has(req, "setup_code")) {
@@ -258,9 +258,6 @@ static void post_invitation(struct api_request *req)
     char code[2 * sizeof(random) + 1], key[ACCOUNT_INVITE_KEY];
     Weir__InviteCreate m = WEIR__INVITE_CREATE__INIT;
     uint32_t days = api_number(req, "days", 7);
-    if (days == 0 || days > 365) {
-        api_error(req, 400, "malformed", "days: 1 to 365 were expected");
-    }
     env_random(req->node->env, random, sizeof(random));
     sodium_bin2hex(code, sizeof(code), random, sizeof(random));
     account_secret_hash(code, hash);
@@ -277,10 +274,14 @@ static void post_invitation(struct api_request *req)
 const struct endpoint api_signup[] = {
     API_ROW(
         "POST", "/api/signup", API_ANYONE, AT_ANY, NO_PURGE, post_signup,
-        "name, password?, display_name?, email?, invitation?, setup_code?, consent?",
+        TAKES(REQUIRED("name", STRING, .min = 2, .max = NAME_LEN_MAX, DEFERRED),
+              OPTIONAL("password", TEXT, PASSWORD_LIMITS), OPTIONAL("display_name", STRING),
+              OPTIONAL("email", STRING, .max = EMAIL_MAX, DEFERRED), OPTIONAL("invitation", STRING),
+              OPTIONAL("setup_code", STRING), OPTIONAL("consent", FLAG)),
         "201 LoggedIn",
         "creates an account and logs in; with the setup code, the first one becomes the operator"),
     API_ROW("POST", "/api/admin/invitations", API_OPERATOR, AT_ANY, NO_PURGE, post_invitation,
-            "days?", "201 Invitation", "a code that lets one person sign up"),
+            TAKES(OPTIONAL("days", INTEGER, .min = 1, .max = 365)), "201 Invitation",
+            "a code that lets one person sign up"),
     {0},
 };

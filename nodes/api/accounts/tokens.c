@@ -48,18 +48,6 @@ void token_withdraw(struct api_request *req, const char *token)
     token_revoke(req, req->user.name, hash);
 }
 
-static bool scopes_known(char *const *scopes, size_t n)
-{
-    static const char *const known[] = {"chat", "channel", "captions", "account", "admin"};
-    size_t n_known = 0;
-    for (size_t i = 0; i < n; i++) {
-        for (size_t k = 0; k < sizeof(known) / sizeof(known[0]); k++) {
-            n_known += strcmp(scopes[i], known[k]) == 0;
-        }
-    }
-    return n > 0 && n_known == n;
-}
-
 static void issue_for_user(struct api_request *req)
 {
     char *scopes[ACCOUNT_SCOPES_MAX] = {message_text("chat")};
@@ -68,16 +56,18 @@ static void issue_for_user(struct api_request *req)
     Weir__TokenIssue m = WEIR__TOKEN_ISSUE__INIT;
     m.user = req->user.name;
     m.scopes = scopes;
-    m.n_scopes = api_has(req, "scopes") ? api_texts(req, "scopes", scopes, ACCOUNT_SCOPES_MAX) : 1;
-    m.name = message_text(api_text(req, "name", ""));
+    m.n_scopes = api_has(req, "scopes") ? api_texts(req, "scopes", scopes) : 1;
+    m.name = message_text(api_text(req, "name"));
     uint32_t days = api_number(req, "days", 0);
     /* Programs with the cluster secret may invent scopes of their own. */
-    if (req->who.user[0] != '\0' && !scopes_known(scopes, m.n_scopes)) {
-        api_error(req, 400, "scopes",
-                  "scopes: some of chat, channel, captions, account and admin were expected");
+    if (req->who.user[0] != '\0' && api_check_limits(req, "scopes") && m.n_scopes == 0) {
+        api_refuse(req, "scopes", "scopes", "scopes: at least one was expected");
     }
     if (days > 0 && api_require_rules(req, VIEW_ACCOUNTS, m.user, VIEW_RULES_2)) {
         m.expires_ms = api_now_ms(req) + (int64_t)days * DAY_MS;
+    }
+    if (views_support(req->views, VIEW_ACCOUNTS, m.user, VIEW_RULES_3)) {
+        (void)api_check_limits(req, "name");
     }
     token_make(req, m.user, token);
     token_issue(req, &m, token);
@@ -218,20 +208,27 @@ static void delete_own(struct api_request *req)
     revoke_by_id(req, req->who.user);
 }
 
+static const struct field token_fields[] = {
+    OPTIONAL("name", STRING, .max = ACCOUNT_TOKEN_NAME_MAX, PRINTABLE, DEFERRED),
+    OPTIONAL("scopes", STRINGS, .items_max = ACCOUNT_SCOPES_MAX, .code = "scopes", DEFERRED,
+             ONE_OF("chat", "channel", "captions", "account", "admin")),
+    OPTIONAL("days", INTEGER),
+    {0}};
+
 const struct endpoint api_tokens[] = {
-    API_ROW("POST", "/api/me/tokens", API_USER, AT_ANY, NO_PURGE, post_own_token,
-            "name?, scopes?, days?", "201 NewToken",
+    API_ROW("POST", "/api/me/tokens", API_USER, AT_ANY, NO_PURGE, post_own_token, token_fields,
+            "201 NewToken",
             "a token for a program, with the scopes chat, channel, captions, account or admin",
             .limit = LIMIT_RIGHTS),
     API_ROW("POST", "/api/admin/users/NAME/tokens", API_OPERATOR, AT_ANY, NO_PURGE, post_token,
-            "name?, scopes?, days?", "201 NewToken", "issues a token; it is shown only now"),
-    API_ROW("GET", "/api/me/tokens", API_USER, AT_ANY, UNCACHED, get_own, "", "TokenList",
+            token_fields, "201 NewToken", "issues a token; it is shown only now"),
+    API_ROW("GET", "/api/me/tokens", API_USER, AT_ANY, UNCACHED, get_own, NULL, "TokenList",
             "the user's log-ins and tokens"),
-    API_ROW("DELETE", "/api/me/tokens/ID", API_USER, AT_ANY, NO_PURGE, delete_own, "",
+    API_ROW("DELETE", "/api/me/tokens/ID", API_USER, AT_ANY, NO_PURGE, delete_own, NULL,
             "{user, revoked}", "ends one of them on every node", .pass = true),
-    API_ROW("GET", "/api/admin/users/NAME/tokens", API_OPERATOR, AT_ANY, UNCACHED, get_tokens, "",
+    API_ROW("GET", "/api/admin/users/NAME/tokens", API_OPERATOR, AT_ANY, UNCACHED, get_tokens, NULL,
             "TokenList", "the user's tokens"),
     API_ROW("DELETE", "/api/admin/users/NAME/tokens/ID", API_OPERATOR, AT_ANY, NO_PURGE,
-            delete_token, "", "{user, revoked}", "revokes a token on every node"),
+            delete_token, NULL, "{user, revoked}", "revokes a token on every node"),
     {0},
 };

@@ -18,11 +18,11 @@ static json_t *user_json(const struct account_user *u)
 
 static void reply_created(struct api_request *req)
 {
-    int rc = accounts_user(req->views, api_text(req, "name", NULL), &req->user);
+    int rc = accounts_user(req->views, api_text(req, "name"), &req->user);
     /* EXISTS although the name was free: the log client sent the record twice, or a concurrent
      * request came first. With the same display name the request has succeeded. */
-    bool same = rc == 0 &&
-                strcmp(api_text(req, "display_name", req->user.name), req->user.display_name) == 0;
+    bool same = rc == 0 && strcmp(api_text_or(req, "display_name", req->user.name),
+                                  req->user.display_name) == 0;
     if (req->verdict == VERDICT_EXISTS && !same) {
         api_rejected(req, "user");
     } else if (api_check(req, rc, "user")) {
@@ -33,8 +33,8 @@ static void reply_created(struct api_request *req)
 static Weir__UserCreate creation_of(struct api_request *req)
 {
     Weir__UserCreate m = WEIR__USER_CREATE__INIT;
-    m.name = message_text(api_text(req, "name", NULL));
-    m.display_name = message_text(api_text(req, "display_name", m.name));
+    m.name = message_text(api_text(req, "name"));
+    m.display_name = message_text(api_text_or(req, "display_name", m.name));
     m.reuse =
         accounts_user_state(req->views, m.name) == ACCOUNT_CLOSED && api_flag(req, "reuse", false);
     return m;
@@ -57,7 +57,7 @@ static void post_users(struct api_request *req)
     const Weir__UserCreate m = creation_of(req);
     int rc = accounts_user(req->views, m.name, &req->user);
     if (!name_valid(m.name)) {
-        api_error(req, 400, "malformed", "name: 2 to 25 of a-z, 0-9 and _ were expected");
+        API_MALFORMED(req, "name", "2 to 25 of a-z, 0-9 and _ were expected");
     } else if (rc == 0) {
         api_error(req, 409, "exists", "there is a user %s already", m.name);
     } else if (rc != WEIR_ENOTFOUND) {
@@ -68,7 +68,7 @@ static void post_users(struct api_request *req)
                   "%s`, or send \"reuse\": true",
                   m.name, m.name);
     } else if (strcasecmp(m.name, m.display_name) != 0) {
-        api_error(req, 400, "malformed", "display_name: it may only differ in capitals");
+        API_MALFORMED(req, "display_name", "it may only differ in capitals");
     }
     API_STEPS(req, create_user);
     if (m.reuse && api_require_rules(req, VIEW_ACCOUNTS, m.name, VIEW_RULES_8)) {
@@ -97,10 +97,11 @@ static void get_users(struct api_request *req)
 }
 
 const struct endpoint api_users[] = {
-    API_ROW("GET", "/api/admin/users", API_OPERATOR, AT_ANY, UNCACHED, get_users, "limit?, after?",
-            "UserList", "all users"),
+    API_ROW("GET", "/api/admin/users", API_OPERATOR, AT_ANY, UNCACHED, get_users,
+            TAKES(PAGE_FIELDS), "UserList", "all users"),
     API_ROW("POST", "/api/admin/users", API_OPERATOR, AT_ANY, NO_PURGE, post_users,
-            "name, display_name?, reuse?, reason?", "201 User",
-            "creates a user; with `reuse`, under the name of a deleted one"),
+            TAKES(REQUIRED("name", STRING), OPTIONAL("display_name", STRING),
+                  OPTIONAL("reuse", FLAG), REASON_FIELD),
+            "201 User", "creates a user; with `reuse`, under the name of a deleted one"),
     {0},
 };

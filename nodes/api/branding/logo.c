@@ -64,11 +64,12 @@ static void get_logo(struct api_request *req)
 }
 
 const struct endpoint api_site_logo[] = {
-    API_ROW("GET", "/api/site/logo", API_ANYONE, AT_ANY, CACHED_FILE, get_logo, "v?", "image/webp",
-            "the site's logo, a square WebP", .cache_by = "v", .guard = GUARD_NONE),
-    API_ROW("PUT", "/api/admin/site/logo", API_OPERATOR, AT_ANY, NO_PURGE, put_logo, "(picture)",
-            "Logo", "JPEG, PNG, WebP or GIF, up to 8 MiB"),
-    API_ROW("DELETE", "/api/admin/site/logo", API_OPERATOR, AT_ANY, NO_PURGE, delete_logo, "",
+    API_ROW("GET", "/api/site/logo", API_ANYONE, AT_ANY, CACHED_FILE, get_logo,
+            TAKES(OPTIONAL("v", STRING)), "image/webp", "the site's logo, a square WebP",
+            .cache_by = "v", .guard = GUARD_NONE),
+    API_ROW("PUT", "/api/admin/site/logo", API_OPERATOR, AT_ANY, NO_PURGE, put_logo,
+            TAKES(PICTURE_FILE), "Logo", "JPEG, PNG, WebP or GIF, up to 8 MiB"),
+    API_ROW("DELETE", "/api/admin/site/logo", API_OPERATOR, AT_ANY, NO_PURGE, delete_logo, NULL,
             "Logo", "removes it", .catch_up = WITH_PRIVATE),
     {0},
 };

@@ -39,8 +39,8 @@ static char *read_text(struct api_request *req)
     size_t len = 0;
     const char *body = req->ex != NULL ? (const char *)http_request_body(req->ex, &len) : NULL;
     if (len > SITE_PAGE_BYTES_MAX || (len > 0 && !is_text(body, len))) {
-        api_error(req, 400, "malformed", "page: up to %d bytes of text in UTF-8 were expected",
-                  SITE_PAGE_BYTES_MAX);
+        API_MALFORMED(req, "page", "up to %d bytes of text in UTF-8 were expected",
+                      SITE_PAGE_BYTES_MAX);
         return NULL;
     }
     char *text = api_alloc(req, len + 1);
@@ -70,9 +70,10 @@ static void put_page(struct api_request *req)
 }
 
 const struct endpoint api_site_pages[] = {
-    API_ROW("GET", "/api/site/pages/ID", API_ANYONE, AT_ANY, UNCACHED, get_page, "", "SitePage",
+    API_ROW("GET", "/api/site/pages/ID", API_ANYONE, AT_ANY, UNCACHED, get_page, NULL, "SitePage",
             "the Markdown of `rules`, `terms`, `privacy` or `contact`", .guard = GUARD_NONE),
     API_ROW("PUT", "/api/admin/site/pages/ID", API_OPERATOR, AT_ANY, NO_PURGE, put_page,
-            "(markdown)", "SitePage", "up to 48,000 bytes; an empty body removes the page"),
+            TAKES(SMALL_FILE("markdown", "text/markdown")), "SitePage",
+            "up to 48,000 bytes; an empty body removes the page"),
     {0},
 };

@@ -49,6 +49,30 @@ static void get_settings(struct api_request *req)
 
 /* --- Changing --- */
 
+/* Numbers and choices are strings without limits here, because "" stands for their default. */
+static bool setting_field(size_t i, struct field *ret_field)
+{
+    const struct site_setting *s = &site_settings[i];
+    *ret_field =
+        (struct field)OPTIONAL(s->name, TEXT, .max = s->type == SITE_NUMBER ? 0 : s->max, DEFERRED);
+    return s->name != NULL;
+}
+
+static void refuse(struct api_request *req, const struct site_setting *s, const char *text,
+                   const char *reason)
+{
+    struct field field = OPTIONAL(s->name, STRING, .choices = s->choices, .ignores_case = true);
+    while (s->choices != NULL && s->choices[field.n_choices] != NULL) {
+        field.n_choices++;
+    }
+    if (s->type == SITE_NUMBER) {
+        field = (struct field)OPTIONAL(s->name, INTEGER, .min = s->min, .max = s->max);
+    }
+    if (api_check_value(req, &field, api_own_json(req, field_of_query(&field, text)))) {
+        api_refuse(req, s->name, "malformed", "%s: %s", s->name, reason);
+    }
+}
+
 /* A text, a whole number, or null for the default. False: the request is answered. */
 static bool parse_member(struct api_request *req, const char *name, struct site_value *ret_value)
 {
@@ -57,14 +81,14 @@ static bool parse_member(struct api_request *req, const char *name, struct site_
     struct error err = {0};
     char digits[24];
     if (s == NULL) {
-        api_error(req, 400, "malformed", "%.48s: there is no such setting", name);
+        api_refuse(req, name, "malformed", "%.48s: there is no such setting", name);
         return false;
     }
     (void)snprintf(digits, sizeof(digits), "%" JSON_INTEGER_FORMAT, json_integer_value(member));
     bool is_number = s->type == SITE_NUMBER && json_is_integer(member);
-    const char *text = is_number ? digits : api_text(req, name, "");
+    const char *text = is_number ? digits : api_text(req, name);
     if (site_setting_parse(req->node, s, text, ret_value, &err) != 0) {
-        api_error(req, 400, "malformed", "%s: %s", name, err.text);
+        refuse(req, s, text, err.text);
     }
     return !req->answered;
 }
@@ -104,10 +128,10 @@ static void put_settings(struct api_request *req)
 }
 
 const struct endpoint api_site_settings[] = {
-    API_ROW("GET", "/api/admin/site/settings", API_OPERATOR, AT_ANY, UNCACHED, get_settings, "",
+    API_ROW("GET", "/api/admin/site/settings", API_OPERATOR, AT_ANY, UNCACHED, get_settings, NULL,
             "SiteSettings", "the settings of the site, and the fields for a form"),
     API_ROW("PUT", "/api/admin/site/settings", API_OPERATOR, AT_ANY, NO_PURGE, put_settings,
-            "SITE_SETTING?", "SiteSettings",
+            TAKES(OPTIONAL("SITE_SETTING", GROUP, .member = setting_field)), "SiteSettings",
             "changes the settings that are members of the body; empty: the default"),
     {0},
 };

@@ -49,7 +49,7 @@ static void release_record(void *record)
 /* NULL: it was answered. */
 static Weir__ChatRecord *parse_event(struct api_request *req)
 {
-    const char *text = api_text(req, "record", NULL);
+    const char *text = api_text(req, "record");
     size_t max = strlen(text), n = 0;
     uint8_t *packed = api_alloc(req, max);
     Weir__ChatRecord *r = NULL;
@@ -79,7 +79,8 @@ static void copy_event(struct api_request *req)
     }
 }
 
-const struct api_home_step home_copy_event = {.name = "copy_event", .run = copy_event};
+const struct api_home_step home_copy_event = {
+    .name = "copy_event", .run = copy_event, .takes = TAKES(REQUIRED("record", STRING))};
 
 /* --- At the homes of the outbox --- */
 

@@ -96,11 +96,8 @@ static void send_file(struct api_request *req)
 
 void captions_download(struct api_request *req, const char *language)
 {
-    const char *times = api_query(req, "times");
+    const char *times = api_query_text(req, "times");
     struct download *d = api_state(req, sizeof(*d));
-    if (times != NULL && strcmp(times, "export") != 0) {
-        api_error(req, 400, "malformed", "times: expected export, or leave it out");
-    }
     if (d == NULL || !api_begin_slices(req) || api_own(req, &d->out, release) == NULL) {
         return;
     }

@@ -167,7 +167,7 @@ static void put_track(struct api_request *req)
     char language[CUE_LANGUAGE_MAX + 1];
     const char *encoding = api_query(req, "encoding");
     if (encoding != NULL && !encoding_name_valid(encoding)) {
-        api_error(req, 400, "malformed", "encoding: expected a name such as windows-1250");
+        API_MALFORMED(req, "encoding", "expected a name such as windows-1250");
     }
     if (req->answered || !read_language(req, language) || !require_ended(req)) {
         return;
@@ -191,24 +191,27 @@ static void delete_track(struct api_request *req)
 
 #define TRACKS "/channels/NAME/broadcasts/ID/captions"
 #define TRACK  TRACKS "/LANGUAGE"
+static const struct field track_fields[] = {
+    BODY_FILE("captions", "text/*", ENDPOINT_FILE_MAX), OPTIONAL("encoding", STRING), {0}};
+
 const struct endpoint api_caption_files[] = {
-    API_ROW("GET", "/api" TRACKS, API_EDITOR, AT_HOME, UNCACHED, get_tracks, "", "CaptionList",
+    API_ROW("GET", "/api" TRACKS, API_EDITOR, AT_HOME, UNCACHED, get_tracks, NULL, "CaptionList",
             "the languages of a recording's captions", .catch_up = WITH_LIFECYCLE,
             .scope = CAPTIONS_SCOPE),
-    API_ROW("GET", "/api" TRACK, API_EDITOR, AT_HOME, UNCACHED, get_track, "times?", "text/vtt",
-            "one of them as a file", .catch_up = WITH_LIFECYCLE, .scope = CAPTIONS_SCOPE),
-    API_ROW("PUT", "/api" TRACK, API_EDITOR, AT_HOME, NO_PURGE, put_track, "(captions), encoding?",
+    API_ROW("GET", "/api" TRACK, API_EDITOR, AT_HOME, UNCACHED, get_track,
+            TAKES(OPTIONAL("times", STRING, ONE_OF("export"))), "text/vtt", "one of them as a file",
+            .catch_up = WITH_LIFECYCLE, .scope = CAPTIONS_SCOPE),
+    API_ROW("PUT", "/api" TRACK, API_EDITOR, AT_HOME, NO_PURGE, put_track, track_fields,
             "NewCaptions", "replaces it with a `.vtt` or `.srt` file", .pass = true,
             .limit = LIMIT_CHANNEL_CHANGES, .catch_up = WITH_LIFECYCLE, .scope = CAPTIONS_SCOPE),
-    API_ROW("DELETE", "/api" TRACK, API_EDITOR, AT_HOME, NO_PURGE, delete_track, "", "Deleted",
+    API_ROW("DELETE", "/api" TRACK, API_EDITOR, AT_HOME, NO_PURGE, delete_track, NULL, "Deleted",
             "deletes it", .pass = true, .limit = LIMIT_CHANNEL_CHANGES, .catch_up = WITH_LIFECYCLE,
             .scope = CAPTIONS_SCOPE),
-    API_ROW("GET", "/api/admin" TRACKS, API_OPERATOR, AT_HOME, UNCACHED, get_tracks, "",
+    API_ROW("GET", "/api/admin" TRACKS, API_OPERATOR, AT_HOME, UNCACHED, get_tracks, NULL,
             "CaptionList", "the captions of any recording", .catch_up = WITH_LIFECYCLE),
-    API_ROW("PUT", "/api/admin" TRACK, API_OPERATOR, AT_HOME, NO_PURGE, put_track,
-            "(captions), encoding?", "NewCaptions", "replaces those in one language",
-            .catch_up = WITH_LIFECYCLE),
-    API_ROW("DELETE", "/api/admin" TRACK, API_OPERATOR, AT_HOME, NO_PURGE, delete_track, "",
+    API_ROW("PUT", "/api/admin" TRACK, API_OPERATOR, AT_HOME, NO_PURGE, put_track, track_fields,
+            "NewCaptions", "replaces those in one language", .catch_up = WITH_LIFECYCLE),
+    API_ROW("DELETE", "/api/admin" TRACK, API_OPERATOR, AT_HOME, NO_PURGE, delete_track, NULL,
             "Deleted", "deletes them", .catch_up = WITH_LIFECYCLE),
     {0},
 };

@@ -2,36 +2,31 @@
 #include "nodes/api/captions/captions.h"
 #include "views/text.h"
 
-#define DATE_MS_MAX 253402300799999.0
+#define DATE_MS_MAX 253402300799999
 
 bool captions_read_language(struct api_request *req, const char *given,
                             char ret_tag[CUE_LANGUAGE_MAX + 1])
 {
     if (!cue_language_parse(given, ret_tag)) {
-        api_error(req, 400, "malformed",
-                  "language: expected a tag such as en or pt-BR, of up to %d characters",
-                  CUE_LANGUAGE_MAX);
+        API_MALFORMED(req, "language", "expected a tag such as en or pt-BR, of up to %d characters",
+                      CUE_LANGUAGE_MAX);
     }
     return !req->answered;
 }
 
 static void refuse_date(struct api_request *req)
 {
-    api_error(req, 400, "malformed",
-              "start_ms and end_ms: expected Unix times in ms, as in EXT-X-PROGRAM-DATE-TIME, and "
-              "a start within %d s of the newest picture",
-              CAPTION_DISTANCE_MS_MAX / 1000);
+    api_refuse(req, "start_ms", "malformed",
+               "start_ms and end_ms: expected Unix times in ms, as in EXT-X-PROGRAM-DATE-TIME, and "
+               "a start within %d s of the newest picture",
+               CAPTION_DISTANCE_MS_MAX / 1000);
 }
 
 /* Programs compute dates from seconds, so they may have a fraction. 0: absent. */
 static int64_t read_date(struct api_request *req, const char *name)
 {
-    double ms = json_number_value(json_object_get(req->body, name));
-    if (api_has(req, name) && (ms < 1 || ms > DATE_MS_MAX)) {
-        refuse_date(req);
-        return 0;
-    }
-    return (int64_t)ms;
+    double ms = json_real_value(json_object_get(req->body, name));
+    return ms >= 1 && ms <= (double)DATE_MS_MAX ? (int64_t)ms : api_number64(req, name, 0);
 }
 
 static void read_times(struct api_request *req, Weir__CaptionCue *m)
@@ -41,10 +36,10 @@ static void read_times(struct api_request *req, Weir__CaptionCue *m)
     int64_t ms = end_ms != 0 ? end_ms - m->start_ms : api_number(req, "duration_ms", 0);
     bool has_duration = api_has(req, "duration_ms");
     if (end_ms != 0 && (m->start_ms == 0 || has_duration)) {
-        api_error(req, 400, "malformed", "end_ms: it needs start_ms, and excludes duration_ms");
+        API_MALFORMED(req, "end_ms", "it needs start_ms, and excludes duration_ms");
     } else if ((end_ms != 0 || has_duration) && (ms <= 0 || ms > CUE_DURATION_MS_MAX)) {
-        api_error(req, 400, "malformed", "a cue must end after its start, and within %d s",
-                  CUE_DURATION_MS_MAX / 1000);
+        api_refuse(req, has_duration ? "duration_ms" : "end_ms", "malformed",
+                   "a cue must end after its start, and within %d s", CUE_DURATION_MS_MAX / 1000);
     }
     m->duration_ms = (uint32_t)ms;
 }
@@ -57,12 +52,7 @@ static const char *read_id(struct api_request *req)
         json_t *text = json_sprintf("%" JSON_INTEGER_FORMAT, json_integer_value(given));
         (void)json_object_set_new(req->body, "id", text);
     }
-    const char *id = api_text(req, "id", "");
-    if (!text_valid_within(id, CAPTION_ID_MAX)) {
-        api_error(req, 400, "malformed", "id: up to %d bytes, without control characters",
-                  CAPTION_ID_MAX);
-    }
-    return id;
+    return api_text(req, "id");
 }
 
 static void check_verdict(struct api_request *req)
@@ -99,18 +89,15 @@ static void post_cue(struct api_request *req)
 {
     char language[CUE_LANGUAGE_MAX + 1], text[CUE_TEXT_MAX + 1];
     Weir__CaptionCue m = WEIR__CAPTION_CUE__INIT;
-    if (!api_has_only(req, " id language text start_ms end_ms duration_ms ")) {
-        api_error(req, 400, "malformed",
-                  "unknown member; a cue has id, language, text, start_ms, end_ms and duration_ms");
-    }
-    if (!cue_text_clean(api_text(req, "text", NULL), text)) {
-        api_error(req, 400, "malformed", "text: up to %d bytes", CUE_TEXT_MAX);
+    api_refuse_unknown(req);
+    if (!cue_text_clean(api_text(req, "text"), text)) {
+        API_MALFORMED(req, "text", "up to %d bytes", CUE_TEXT_MAX);
     }
     m.id = message_text(read_id(req));
     m.language = language;
     m.text = text;
     read_times(req, &m);
-    if (!captions_read_language(req, api_text(req, "language", NULL), language) ||
+    if (!captions_read_language(req, api_text(req, "language"), language) ||
         !api_require_rules(req, VIEW_LIFECYCLE, req->name, VIEW_RULES_14)) {
         return;
     }
@@ -126,7 +113,13 @@ static void post_cue(struct api_request *req)
 
 const struct endpoint api_live_captions[] = {
     API_ROW("POST", "/api/channels/NAME/captions", API_EDITOR, AT_HOME, NO_PURGE, post_cue,
-            "language, text, id?, start_ms?, end_ms?, duration_ms?", "{id, language, text}",
+            TAKES(REQUIRED("language", STRING, .max = CUE_LANGUAGE_MAX, DEFERRED),
+                  REQUIRED("text", STRING, .max = CUE_TEXT_MAX, DEFERRED),
+                  OPTIONAL("id", STRING, .max = CAPTION_ID_MAX, PRINTABLE),
+                  OPTIONAL("start_ms", INTEGER, .min = 1, .max = DATE_MS_MAX),
+                  OPTIONAL("end_ms", INTEGER, .min = 1, .max = DATE_MS_MAX),
+                  OPTIONAL("duration_ms", INTEGER, .min = 1, .max = CUE_DURATION_MS_MAX, DEFERRED)),
+            "{id, language, text}",
             "adds a cue to the live stream, or replaces the one with this id", .pass = true,
             .catch_up = WITH_LIFECYCLE, .scope = CAPTIONS_SCOPE),
     {0},

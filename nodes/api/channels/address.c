@@ -90,9 +90,9 @@ static void put_address(struct api_request *req)
     if (address == NULL || !api_find_channel(req, NULL)) {
         return;
     }
-    api_name_parse(api_text(req, "address", NULL), address);
+    api_name_parse(api_text(req, "address"), address);
     if (!name_valid(address)) {
-        api_error(req, 400, "name", "address: 2 to 25 of a-z, 0-9 and _ were expected");
+        api_refuse(req, "address", "name", "address: 2 to 25 of a-z, 0-9 and _ were expected");
     }
     if (!api_require_rules(req, VIEW_PRIVATE, "", ADDRESS_RULES)) {
         return;
@@ -134,13 +134,16 @@ void channel_erase_address(struct api_request *req)
 }
 
 const struct endpoint api_address[] = {
-    API_ROW("GET", "/api/addresses/NAME", API_ANYONE, AT_ANY, UNCACHED, get_address, "",
+    API_ROW("GET", "/api/addresses/NAME", API_ANYONE, AT_ANY, UNCACHED, get_address, NULL,
             "ChannelName", "the channel that has taken this address in addition to its name"),
     API_ROW("PUT", "/api/channels/NAME/address", API_OWNER, AT_HOME, NO_PURGE, put_address,
-            "address", "{channel, address}",
+            TAKES(REQUIRED("address", STRING, .min = 2, .max = NAME_LEN_MAX, DEFERRED)),
+            "{channel, address}",
             "moves the channel's page to /ADDRESS; earlier addresses redirect",
             .limit = LIMIT_CHANNEL_CHANGES),
-    API_ROW("PUT", "/api/admin/channels/NAME/address", API_STAFF, AT_HOME, NO_PURGE, put_address,
-            "address, reason?", "{channel, address}", "moves the page of any channel"),
+    API_ROW(
+        "PUT", "/api/admin/channels/NAME/address", API_STAFF, AT_HOME, NO_PURGE, put_address,
+        TAKES(REQUIRED("address", STRING, .min = 2, .max = NAME_LEN_MAX, DEFERRED), REASON_FIELD),
+        "{channel, address}", "moves the page of any channel"),
     {0},
 };

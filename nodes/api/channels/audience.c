@@ -171,19 +171,6 @@ static void get_audience(struct api_request *req)
     }
 }
 
-static uint32_t read_level(struct api_request *req)
-{
-    const char *name = api_text(req, "audience", NULL);
-    for (uint32_t level = 0; level < AUDIENCE_LEVELS; level++) {
-        if (strcasecmp(name, audience_level_names[level]) == 0) {
-            return level;
-        }
-    }
-    api_error(req, 400, "bad_request",
-              "audience: public, unlisted, password, users, invited or subscribers");
-    return AUDIENCE_PUBLIC;
-}
-
 struct change {
     Weir__AudienceSet record;
     char *guests[AUDIENCE_GUESTS_MAX];
@@ -211,7 +198,7 @@ static void read_guests(struct api_request *req, struct change *c,
         (void)api_check(req, accounts_guests(req->views, old, keep_guest, c), "guests");
         return;
     }
-    size_t n = api_texts(req, "guests", given, AUDIENCE_GUESTS_MAX);
+    size_t n = api_texts(req, "guests", given);
     for (size_t i = 0; i < n && !req->answered; i++) {
         struct account_user user;
         char name[NAME_LEN_MAX + 1];
@@ -219,9 +206,9 @@ static void read_guests(struct api_request *req, struct change *c,
         if (accounts_user(req->views, name, &user) == 0) {
             (void)keep_guest(c, name);
         } else if (name[0] == '\0') {
-            api_error(req, 400, "unknown_guest", "guests: entry %zu is no user name", i + 1);
+            api_refuse(req, "guests", "unknown_guest", "guests: entry %zu is no user name", i + 1);
         } else if (accounts_user_state(req->views, name) != ACCOUNT_CLOSED) {
-            api_error(req, 400, "unknown_guest", "guests: there is no user %s", name);
+            api_refuse(req, "guests", "unknown_guest", "guests: there is no user %s", name);
         }
     }
 }
@@ -229,8 +216,7 @@ static void read_guests(struct api_request *req, struct change *c,
 static void read_password(struct api_request *req, struct change *c,
                           const struct account_audience *old)
 {
-    const char *password = api_text(req, "password", "");
-    char trimmed[AUDIENCE_PASSWORD_MAX + 1] = "";
+    const char *password = api_text(req, "password");
     bool has_one = old->password_epoch != 0;
     if (password[0] == '\0' && has_one && c->record.broadcast != 0 && !audience_is_own(old)) {
         memcpy(c->password, old->password, sizeof(c->password)); /* that of its period */
@@ -239,12 +225,8 @@ static void read_password(struct api_request *req, struct change *c,
     if (password[0] == '\0' && (has_one || c->record.level != AUDIENCE_PASSWORD)) {
         return;
     }
-    if (strlen(password) <= AUDIENCE_PASSWORD_MAX) {
-        api_one_line(password, trimmed);
-    }
-    if (strlen(trimmed) < PASSWORD_MIN) {
-        api_error(req, 400, "bad_request", "password: %d to %d bytes", PASSWORD_MIN,
-                  AUDIENCE_PASSWORD_MAX);
+    if (!api_check_limits(req, "password") ||
+        !api_check_text(req, "password", api_line(req, password))) {
         return;
     }
     randombytes_buf(c->password, AUDIENCE_SALT_SIZE);
@@ -312,11 +294,8 @@ static void change_audience(struct api_request *req)
     weir__audience_set__init(&c->record);
     c->record.channel = req->name;
     c->record.guests = c->guests;
-    c->record.level = read_level(req);
+    c->record.level = api_choice(req, "audience");
     c->record.tier = api_number(req, "tier", old.tier);
-    if (c->record.tier < 1 || c->record.tier > AUDIENCE_TIER_MAX) {
-        api_error(req, 400, "bad_request", "tier: 1 to %d", AUDIENCE_TIER_MAX);
-    }
     read_scope(req, &c->record, &old);
     read_guests(req, c, &old);
     read_password(req, c, &old);
@@ -348,9 +327,6 @@ static void get_site_audience(struct api_request *req)
 static void put_site_audience(struct api_request *req)
 {
     Weir__AudienceSet m = WEIR__AUDIENCE_SET__INIT;
-    if (!api_has(req, "private")) {
-        api_error(req, 400, "bad_request", "private: true or false");
-    }
     m.level = api_flag(req, "private", true) ? AUDIENCE_USERS : AUDIENCE_PUBLIC;
     m.tier = 1;
     if (api_require_rules(req, VIEW_ACCOUNTS, AUDIENCE_SITE_KEY, AUDIENCE_RULES)) {
@@ -359,22 +335,31 @@ static void put_site_audience(struct api_request *req)
     }
 }
 
+#define AUDIENCE_FIELDS                                                                            \
+    REQUIRED("audience", STRING, ONE_IN(audience_level_names), .ignores_case = true,               \
+             .code = "bad_request"),                                                               \
+        OPTIONAL("tier", INTEGER, .min = 1, .max = AUDIENCE_TIER_MAX, .code = "bad_request"),      \
+        OPTIONAL("password", STRING, .min = PASSWORD_MIN, .max = AUDIENCE_PASSWORD_MAX,            \
+                 .code = "bad_request", DEFERRED),                                                 \
+        OPTIONAL("guests", STRINGS, .items_max = AUDIENCE_GUESTS_MAX)
+
 const struct endpoint api_audience[] = {
-    API_ROW("GET", "/api/channels/NAME/audience", API_OWNER, AT_HOME, UNCACHED, get_audience, "",
+    API_ROW("GET", "/api/channels/NAME/audience", API_OWNER, AT_HOME, UNCACHED, get_audience, NULL,
             "AudienceSettings", "who may watch", .catch_up = WITH_ACCOUNTS),
     API_ROW("PUT", "/api/channels/NAME/audience", API_OWNER, AT_HOME, NO_PURGE, put_audience,
-            "audience, tier?, password?, guests?", "AudienceSettings", "changes that",
+            TAKES(AUDIENCE_FIELDS), "AudienceSettings", "changes that",
             .limit = LIMIT_CHANNEL_CHANGES),
-    API_ROW("GET", "/api/channels/NAME/audience/ID", API_OWNER, AT_HOME, UNCACHED, get_audience, "",
-            "AudienceSettings",
+    API_ROW("GET", "/api/channels/NAME/audience/ID", API_OWNER, AT_HOME, UNCACHED, get_audience,
+            NULL, "AudienceSettings",
             "who may watch that broadcast; with `live`, the running one and the next ones",
             .catch_up = WITH_ACCOUNTS),
     API_ROW("PUT", "/api/channels/NAME/audience/ID", API_OWNER, AT_HOME, NO_PURGE, put_audience,
-            "audience, tier?, password?, guests?, running?", "AudienceSettings", "changes that",
+            TAKES(AUDIENCE_FIELDS, OPTIONAL("running", FLAG)), "AudienceSettings", "changes that",
             .limit = LIMIT_CHANNEL_CHANGES),
-    API_ROW("GET", "/api/admin/audience", API_OPERATOR, AT_ANY, UNCACHED, get_site_audience, "",
+    API_ROW("GET", "/api/admin/audience", API_OPERATOR, AT_ANY, UNCACHED, get_site_audience, NULL,
             "SiteAudience", "whether the site is `private`"),
     API_ROW("PUT", "/api/admin/audience", API_OPERATOR, AT_ANY, NO_PURGE, put_site_audience,
-            "private", "SiteAudience", "makes every channel and list need a log-in, or ends that"),
+            TAKES(REQUIRED("private", FLAG, .code = "bad_request")), "SiteAudience",
+            "makes every channel and list need a log-in, or ends that"),
     {0},
 };

@@ -10,6 +10,7 @@
 #include "nodes/api/channels/pull.h"
 #include "nodes/api/encoder_urls.h"
 #include "nodes/api/limits.h"
+#include "nodes/api/list.h"
 #include "nodes/api/moderation/staff.h"
 #include "nodes/api/payments/payments.h"
 #include "nodes/api/webhooks/webhooks.h"
@@ -83,7 +84,8 @@ static void create_channel(struct api_request *req)
     Weir__ChannelCreate m = WEIR__CHANNEL_CREATE__INIT;
     m.name = req->name;
     m.owner = req->user.name;
-    m.title = message_text(api_text(req, "title", ""));
+    m.title = message_text(api_text(req, "title"));
+    (void)api_check_limits(req, "title");
     API_STEPS(req, reply_created);
     api_submit(req, "channel", VIEW_ACCOUNTS, m.name, &m.base, ACCEPT(EXISTS) | ACCEPT(MALFORMED));
 }
@@ -101,12 +103,12 @@ static void post_channels(struct api_request *req)
     const char *self = req->who.user[0] != '\0' ? req->who.user : NULL;
     struct account_channel ch;
     Weir__ChannelCreate m = WEIR__CHANNEL_CREATE__INIT;
-    m.name = message_text(api_text(req, "name", self));
-    m.owner = message_text(api_text(req, "owner", self));
-    (void)api_text(req, "title", "");
+    m.name = message_text(api_text_or(req, "name", self));
+    m.owner = message_text(api_text_or(req, "owner", self));
+    (void)api_text(req, "title");
     int rc = accounts_channel(req->views, m.name, &ch);
     if (!name_valid(m.name)) {
-        api_error(req, 400, "malformed", "name: 2 to 25 of a-z, 0-9 and _ were expected");
+        API_MALFORMED(req, "name", "2 to 25 of a-z, 0-9 and _ were expected");
     } else if (rc == 0) {
         api_error(req, 409, "exists", "there is a channel %s already", m.name);
     } else if (rc != WEIR_ENOTFOUND) {
@@ -129,36 +131,18 @@ static void post_channels(struct api_request *req)
 
 /* --- Changing --- */
 
-/* The fold checks the same, and the characters of a title. */
-static void check_lengths(struct api_request *req, const Weir__ChannelUpdate *m)
-{
-    if (strlen(m->category) > ACCOUNT_CATEGORY_MAX) {
-        api_error(req, 400, "malformed", "category: at most %d bytes", ACCOUNT_CATEGORY_MAX);
-    }
-    if (strlen(m->description) > ACCOUNT_DESCRIPTION_MAX) {
-        api_error(req, 400, "malformed", "description: at most %d bytes", ACCOUNT_DESCRIPTION_MAX);
-    }
-    if (strlen(m->language) > ACCOUNT_LANGUAGE_MAX) {
-        api_error(req, 400, "malformed", "language: at most %d characters", ACCOUNT_LANGUAGE_MAX);
-    }
-    for (size_t i = 0; i < m->n_tags; i++) {
-        if (strlen(m->tags[i]) > ACCOUNT_TAG_MAX) {
-            api_error(req, 400, "malformed", "tags: at most %d bytes each", ACCOUNT_TAG_MAX);
-        }
-    }
-}
-
 /* A channel keeps a category that has left the site's list. */
 static char *category_of(struct api_request *req, const struct account_channel *ch,
                          char listed[ACCOUNT_CATEGORY_MAX + 1])
 {
-    const char *given = api_text(req, "category", ch->category);
+    const char *given = api_text_or(req, "category", ch->category);
     if (policy_category_find(req->node, given, listed)) {
         return listed;
     }
     if (given[0] != '\0' && strcmp(given, ch->category) != 0 &&
         policy_categories_are_fixed(req->node)) {
-        api_error(req, 400, "category", "category: choose one of `categories` in /api/site");
+        api_refuse(req, "category", "category",
+                   "category: choose one of `categories` in /api/site");
     }
     return message_text(given);
 }
@@ -183,18 +167,19 @@ static void post_channel(struct api_request *req)
         return;
     }
     m.name = ch.name;
-    m.title = message_text(api_text(req, "title", ch.title));
+    m.title = message_text(api_text_or(req, "title", ch.title));
     m.category = category_of(req, &ch, category);
-    m.language = message_text(api_text(req, "language", ch.language));
-    m.description = message_text(api_text(req, "description", ch.description));
+    m.language = message_text(api_text_or(req, "language", ch.language));
+    m.description = message_text(api_text_or(req, "description", ch.description));
     m.tags = tags;
     for (m.n_tags = 0; m.n_tags < ch.n_tags; m.n_tags++) {
         tags[m.n_tags] = ch.tags[m.n_tags];
     }
     if (api_has(req, "tags")) {
-        m.n_tags = api_texts(req, "tags", tags, ACCOUNT_TAGS_MAX);
+        m.n_tags = api_texts(req, "tags", tags);
     }
-    check_lengths(req, &m);
+    (void)api_check_text(req, "category", m.category);
+    (void)api_check_limits(req, "title");
     API_STEPS(req, reply_changed);
     api_submit(req, "channel", VIEW_ACCOUNTS, ch.name, &m.base, ACCEPT(MALFORMED));
 }
@@ -226,7 +211,7 @@ static void post_any_channel(struct api_request *req)
     if (!api_find_channel(req, &ch) || !api_has(req, "owner")) {
         return;
     }
-    api_name_parse(api_text(req, "owner", NULL), owner);
+    api_name_parse(api_text(req, "owner"), owner);
     if (ch.trashed) {
         api_error(req, 409, "deleted", "%s is in the trash; restore or erase it first", ch.name);
     }
@@ -313,31 +298,44 @@ static void get_channel(struct api_request *req)
     api_reply_query(req, rc, "channel", json);
 }
 
+#define TITLE_FIELD OPTIONAL("title", TEXT, .max = ACCOUNT_TITLE_MAX / 4, PRINTABLE, DEFERRED)
+#define CHANNEL_FIELDS                                                                             \
+    TITLE_FIELD, OPTIONAL("category", STRING, .max = ACCOUNT_CATEGORY_MAX, DEFERRED),              \
+        OPTIONAL("language", STRING, .max = ACCOUNT_LANGUAGE_MAX),                                 \
+        OPTIONAL("tags", STRINGS, .items_max = ACCOUNT_TAGS_MAX, .max = ACCOUNT_TAG_MAX),          \
+        OPTIONAL("description", STRING, .max = ACCOUNT_DESCRIPTION_MAX)
+
 const struct endpoint api_channels[] = {
     API_ROW("GET", "/api/channels", API_ANYONE, AT_CHOSEN, UNCACHED, channels_list,
-            "limit?, after?, language?", "ChannelList",
+            TAKES(PAGE_FIELDS, OPTIONAL("language", STRING)), "ChannelList",
             "the public channels; with `language`, the open ones of that language, or of any if it "
             "is empty",
             .reach = REACH_INTERNAL),
-    API_ROW("GET", "/api/channels/NAME", API_ANYONE, AT_HOME, UNCACHED, get_channel, "shared?",
-            "Channel", "a channel, with the numbers of its followers and subscribers"),
-    API_ROW("POST", "/api/channels", API_USER, AT_ANY, NO_PURGE, post_channels, "name?, title?",
+    API_ROW("GET", "/api/channels/NAME", API_ANYONE, AT_HOME, UNCACHED, get_channel,
+            TAKES(SHARED_FIELD), "Channel",
+            "a channel, with the numbers of its followers and subscribers"),
+    API_ROW("POST", "/api/channels", API_USER, AT_ANY, NO_PURGE, post_channels,
+            TAKES(OPTIONAL("name", STRING, .min = 2, .max = NAME_LEN_MAX, DEFERRED), TITLE_FIELD,
+                  HIDDEN("owner", STRING)),
             "201 ChannelTexts", "creates a channel of the user", .pass = true),
     API_ROW("POST", "/api/channels/NAME", API_EDITOR, AT_HOME, NO_PURGE, post_channel,
-            "title?, category?, language?, tags?, description?", "ChannelTexts",
-            "changes a channel", .pass = true, .limit = LIMIT_CHANNEL_CHANGES),
-    API_ROW("POST", "/api/channels/NAME/key", API_OWNER, AT_HOME, NO_PURGE, post_key, "",
+            TAKES(CHANNEL_FIELDS), "ChannelTexts", "changes a channel", .pass = true,
+            .limit = LIMIT_CHANNEL_CHANGES),
+    API_ROW("POST", "/api/channels/NAME/key", API_OWNER, AT_HOME, NO_PURGE, post_key, NULL,
             "201 NewKey",
             "replaces the stream key, which ends a stream with the old one; it is shown only now",
             .limit = LIMIT_CHANNEL_CHANGES),
     API_ROW("POST", "/api/admin/channels", API_OPERATOR, AT_ANY, NO_PURGE, post_channels,
-            "name, owner, title?", "201 ChannelTexts", "creates a channel"),
+            TAKES(REQUIRED("name", STRING, .min = 2, .max = NAME_LEN_MAX, DEFERRED),
+                  REQUIRED("owner", STRING), TITLE_FIELD),
+            "201 ChannelTexts", "creates a channel"),
     API_ROW("GET", "/api/admin/channels", API_STAFF, AT_ANY, UNCACHED, channels_list_for_staff,
-            "limit?, after?, name?", "AdminChannelList", "all channels, with their `state`"),
+            TAKES(PAGE_FIELDS, OPTIONAL("name", STRING)), "AdminChannelList",
+            "all channels, with their `state`"),
     API_ROW("POST", "/api/admin/channels/NAME", API_OPERATOR, AT_HOME, NO_PURGE, post_any_channel,
-            "title?, category?, language?, tags?, description?, owner?, reason?", "ChannelTexts",
+            TAKES(CHANNEL_FIELDS, OPTIONAL("owner", STRING), REASON_FIELD), "ChannelTexts",
             "changes a channel; `owner` gives it away, also a closed one"),
-    API_ROW("POST", "/api/admin/channels/NAME/key", API_OPERATOR, AT_HOME, NO_PURGE, post_key, "",
+    API_ROW("POST", "/api/admin/channels/NAME/key", API_OPERATOR, AT_HOME, NO_PURGE, post_key, NULL,
             "201 NewKey", "replaces the stream key; it is shown only now"),
     {0},
 };

@@ -72,10 +72,7 @@ static void put_emote(struct api_request *req)
         CHILD_EMOTE, EMOTE_RESULT_MAX,
         "an emote has up to 200 frames and is at most four times as long as wide",
         "expected a JPEG, PNG, GIF or still WebP picture of up to 4096 by 4096 pixels"};
-    uint64_t tier = 0;
-    if (http_query_number(req->ex, "tier", 10, TIER_MAX, &tier) == WEIR_EINVAL) {
-        api_error(req, 400, "tier", "tier must be 0 (everyone) to %d", TIER_MAX);
-    }
+    uint64_t tier = api_query_number(req, "tier", 0);
     check_change(req);
     API_STEPS(req, list_emote, store_picture, list_emote);
     conversion_start(req, &kind);
@@ -162,15 +159,15 @@ static void get_emote(struct api_request *req)
 }
 
 const struct endpoint api_emotes[] = {
-    API_ROW("GET", "/api/channels/NAME/emotes/ID", API_ANYONE, AT_HOME, CACHED_FILE, get_emote, "",
-            "image/webp", "the emote ID as WebP", .cache_by = "v"),
+    API_ROW("GET", "/api/channels/NAME/emotes/ID", API_ANYONE, AT_HOME, CACHED_FILE, get_emote,
+            NULL, "image/webp", "the emote ID as WebP", .cache_by = "v"),
     API_ROW("PUT", "/api/channels/NAME/emotes/ID", API_OWNER, AT_HOME, PURGES, put_emote,
-            "(picture), tier?", "{name}",
-            "adds or replaces an emote; with ?tier=1 to 3 it is for subscribers", .pass = true,
-            .limit = LIMIT_PICTURES),
-    API_ROW("DELETE", "/api/channels/NAME/emotes/ID", API_OWNER, AT_HOME, PURGES, delete_emote, "",
-            "{name}", "removes it", .pass = true, .limit = LIMIT_PICTURE_REMOVALS),
+            TAKES(PICTURE_FILE, OPTIONAL("tier", INTEGER, .max = TIER_MAX, .code = "tier")),
+            "{name}", "adds or replaces an emote; with ?tier=1 to 3 it is for subscribers",
+            .pass = true, .limit = LIMIT_PICTURES),
+    API_ROW("DELETE", "/api/channels/NAME/emotes/ID", API_OWNER, AT_HOME, PURGES, delete_emote,
+            NULL, "{name}", "removes it", .pass = true, .limit = LIMIT_PICTURE_REMOVALS),
     API_ROW("DELETE", "/api/admin/channels/NAME/emotes/ID", API_STAFF, AT_HOME, PURGES,
-            delete_emote, "reason?", "{name}", "removes an emote", .pass = true),
+            delete_emote, TAKES(REASON_FIELD), "{name}", "removes an emote", .pass = true),
     {0},
 };

@@ -107,7 +107,7 @@ static uint64_t choose_broadcast(struct api_request *req)
     uint64_t id = 0;
     int rc = http_query_number(req->ex, "broadcast", 16, UINT64_MAX, &id);
     if (rc == WEIR_EINVAL) {
-        api_error(req, 400, "malformed", "broadcast: an id of 16 hex digits was expected");
+        API_MALFORMED(req, "broadcast", "an id of 16 hex digits was expected");
     } else if (rc == WEIR_ENOTFOUND) {
         (void)api_check(req, lifecycle_broadcasts(req->views, req->name, newest_broadcast, &id),
                         "broadcast");
@@ -138,12 +138,13 @@ static void get_viewers(struct api_request *req)
 }
 
 const struct endpoint api_health[] = {
-    API_ROW("GET", "/api/channels/NAME/health", API_EDITOR, AT_HOME, UNCACHED, get_health, "",
+    API_ROW("GET", "/api/channels/NAME/health", API_EDITOR, AT_HOME, UNCACHED, get_health, NULL,
             "StreamHealth", "what the encoder sends, and what to improve"),
     API_ROW("GET", "/api/channels/NAME/viewers", API_EDITOR, AT_HOME, UNCACHED, get_viewers,
-            "broadcast?", "Viewers", "people watching over the time of a broadcast"),
+            TAKES(OPTIONAL("broadcast", STRING)), "Viewers",
+            "people watching over the time of a broadcast"),
     API_ROW("GET", "/api/channels/NAME/activity", API_MODERATOR, AT_HOME, UNCACHED, activity_get,
-            "", "ActivityList",
+            NULL, "ActivityList",
             "the newest events of the last day; a purchase is one `sub`, `gifts` or `tip`",
             .catch_up = WITH_LIFECYCLE),
     {0},

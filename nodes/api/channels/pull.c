@@ -76,15 +76,15 @@ static void get_source(struct api_request *req)
 static ProtobufCBinaryData seal_address(struct api_request *req)
 {
     const struct config *config = req->node->config;
-    const char *text = api_text(req, "address", NULL);
+    const char *text = api_text(req, "address");
     struct source_address address;
     struct error err = {0};
     if (config->pull_sources_max == 0) {
         api_error(req, 403, "disabled", "This site fetches no sources: pull.sources_max is 0.");
-    } else if (strlen(text) >= SOURCE_URL_MAX) {
-        api_error(req, 400, "address", "The address is too long.");
+    } else if (!api_is_within_limits(req, "address")) {
+        api_refuse(req, "address", "address", "The address is too long.");
     } else if (source_address_parse(text, &address, &err) != 0) {
-        api_error(req, 400, "address", "%s", err.text);
+        api_refuse(req, "address", "address", "%s", err.text);
     } else if (source_address_is_refused(&address, config->pull_hosts)) {
         api_error(req, 400, "private_address",
                   "This address is not on the public Internet. The operator can allow it with "
@@ -107,7 +107,7 @@ static void put_source(struct api_request *req)
     if (api_has(req, "address")) {
         m.address = seal_address(req);
     } else if (before == NULL) {
-        api_error(req, 400, "address", "The channel has no source. Enter an address.");
+        api_refuse(req, "address", "address", "The channel has no source. Enter an address.");
     }
     m.paused = api_flag(req, "paused", false);
     m.changed_ms = MAX(api_now_ms(req), m.changed_ms + 1);
@@ -143,20 +143,25 @@ static void begin_delete(struct api_request *req)
     after_barrier(req, channel_erase_source);
 }
 
+static const struct field source_fields[] = {
+    OPTIONAL("address", STRING, .max = SOURCE_URL_MAX - 1, DEFERRED),
+    OPTIONAL("paused", FLAG),
+    {0}};
+
 const struct endpoint api_pull[] = {
-    API_ROW("GET", "/api/channels/NAME/pull", API_OWNER, AT_HOME, UNCACHED, get_source, "", "Pull",
-            "the camera or other source that the channel fetches, and its status"),
+    API_ROW("GET", "/api/channels/NAME/pull", API_OWNER, AT_HOME, UNCACHED, get_source, NULL,
+            "Pull", "the camera or other source that the channel fetches, and its status"),
     API_ROW("PUT", "/api/channels/NAME/pull", API_OWNER, AT_HOME, NO_PURGE, begin_put,
-            "address?, paused?", "Pull",
+            source_fields, "Pull",
             "sets, pauses or resumes the source; only its server is shown again",
             .limit = LIMIT_CHANNEL_CHANGES),
-    API_ROW("DELETE", "/api/channels/NAME/pull", API_OWNER, AT_HOME, NO_PURGE, begin_delete, "",
+    API_ROW("DELETE", "/api/channels/NAME/pull", API_OWNER, AT_HOME, NO_PURGE, begin_delete, NULL,
             "Pull", "removes the source and erases its address", .pass = true),
-    API_ROW("GET", "/api/admin/channels/NAME/pull", API_OPERATOR, AT_HOME, UNCACHED, get_source, "",
-            "Pull", "the source of any channel"),
+    API_ROW("GET", "/api/admin/channels/NAME/pull", API_OPERATOR, AT_HOME, UNCACHED, get_source,
+            NULL, "Pull", "the source of any channel"),
     API_ROW("PUT", "/api/admin/channels/NAME/pull", API_OPERATOR, AT_HOME, NO_PURGE, begin_put,
-            "address?, paused?", "Pull", "sets, pauses or resumes the source of any channel"),
+            source_fields, "Pull", "sets, pauses or resumes the source of any channel"),
     API_ROW("DELETE", "/api/admin/channels/NAME/pull", API_OPERATOR, AT_HOME, NO_PURGE,
-            begin_delete, "", "Pull", "removes the source of any channel"),
+            begin_delete, NULL, "Pull", "removes the source of any channel"),
     {0},
 };

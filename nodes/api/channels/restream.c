@@ -106,8 +106,7 @@ static void post_target(struct api_request *req)
     const struct config *config = req->node->config;
     struct stream_target t = {0}, all[CONFIG_TARGETS_MAX];
     struct error err = {0};
-    if (restream_target_parse(api_text(req, "server", NULL), api_text(req, "key", ""), &t.to,
-                              &err) < 0) {
+    if (restream_target_parse(api_text(req, "server"), api_text(req, "key"), &t.to, &err) < 0) {
         api_error(req, 400, "target", "%s", err.text);
     }
     int n = stream_targets_get(req->node, req->name, all);
@@ -183,20 +182,23 @@ void channel_erase_targets(struct api_request *req)
     }
 }
 
+static const struct field target_fields[] = {
+    REQUIRED("server", STRING), OPTIONAL("key", STRING), {0}};
+
 const struct endpoint api_restream[] = {
-    API_ROW("GET", "/api/channels/NAME/restream", API_OWNER, AT_HOME, UNCACHED, get_targets, "",
+    API_ROW("GET", "/api/channels/NAME/restream", API_OWNER, AT_HOME, UNCACHED, get_targets, NULL,
             "TargetList", "other platforms that get the stream, and their status"),
     API_ROW("POST", "/api/channels/NAME/restream", API_OWNER, AT_HOME, NO_PURGE, post_target,
-            "server, key?", "Target", "adds a target; its key is never shown again"),
+            target_fields, "Target", "adds a target; its key is never shown again"),
     API_ROW("PUT", "/api/channels/NAME/restream/ID", API_OWNER, AT_HOME, NO_PURGE, put_target,
-            "paused?", "{id, paused: bool}", "pauses or resumes a target"),
+            TAKES(OPTIONAL("paused", FLAG)), "{id, paused: bool}", "pauses or resumes a target"),
     API_ROW("DELETE", "/api/channels/NAME/restream/ID", API_OWNER, AT_HOME, NO_PURGE, delete_target,
-            "", "Deleted", "removes a target and erases its key", .pass = true),
+            NULL, "Deleted", "removes a target and erases its key", .pass = true),
     API_ROW("GET", "/api/admin/channels/NAME/restream", API_OPERATOR, AT_HOME, UNCACHED,
-            get_targets, "", "TargetList", "the restream targets of any channel"),
+            get_targets, NULL, "TargetList", "the restream targets of any channel"),
     API_ROW("POST", "/api/admin/channels/NAME/restream", API_OPERATOR, AT_HOME, NO_PURGE,
-            post_target, "server, key?", "Target", "adds a target to any channel"),
+            post_target, target_fields, "Target", "adds a target to any channel"),
     API_ROW("DELETE", "/api/admin/channels/NAME/restream/ID", API_OPERATOR, AT_HOME, NO_PURGE,
-            delete_target, "", "Deleted", "removes a target of any channel"),
+            delete_target, NULL, "Deleted", "removes a target of any channel"),
     {0},
 };

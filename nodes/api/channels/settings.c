@@ -84,18 +84,29 @@ static void get_stream_settings(struct api_request *req)
 
 /* --- Changing --- */
 
+static bool setting_field(size_t i, struct field *ret_field)
+{
+    const struct channel_setting *s = &channel_settings[i];
+    const struct field flag = OPTIONAL(s->name, FLAG);
+    const struct field text = OPTIONAL(s->name, TEXT, .max = s->characters_max, DEFERRED);
+    *ret_field = s->type == SETTING_FLAG ? flag : text;
+    return s->name != NULL;
+}
+
 /* Only in /settings, a flag may also be a text, and null is the default. False: the member may be
  * sent, but not stored. */
 static bool parse_member(struct api_request *req, const struct channel_setting *s,
                          struct setting_value *value)
 {
-    bool is_generic = strcmp(req->endpoint->takes, "SETTING?") == 0;
+    bool is_generic = req->endpoint->takes->type == FIELD_GROUP;
     struct setting_value stored;
     const char *text = "";
     struct error err = {0};
-    if (s->type != SETTING_FLAG ||
-        (is_generic && json_is_string(json_object_get(req->body, s->name)))) {
-        text = api_text(req, s->name, is_generic ? "" : NULL);
+    const json_t *member = json_object_get(req->body, s->name);
+    if (s->type != SETTING_FLAG) {
+        text = api_text(req, s->name);
+    } else if (is_generic && json_is_string(member)) {
+        text = json_string_value(member);
     } else if (api_flag(req, s->name, false)) {
         text = "on";
     }
@@ -115,7 +126,7 @@ static bool parse_member(struct api_request *req, const struct channel_setting *
     } else if (rc == WEIR_EAUTH) {
         api_error(req, 403, "forbidden", "%s: %s", s->name, err.text);
     } else if (rc != 0) {
-        api_error(req, 400, "malformed", "%s: %s", s->name, err.text);
+        api_refuse(req, s->name, "malformed", "%s: %s", s->name, err.text);
     } else if (!channel_setting_ready(req->node, s)) {
         api_error(req, 503, "unavailable", "%s: this works once all nodes run this version",
                   s->name);
@@ -142,7 +153,7 @@ static void put_settings(struct api_request *req)
     {
         const struct channel_setting *s = channel_setting_find(name);
         if (s == NULL) {
-            api_error(req, 400, "malformed", "%.40s: there is no such setting", name);
+            api_refuse(req, name, "malformed", "%.40s: there is no such setting", name);
             return;
         }
         (void)parse_member(req, s, &value);
@@ -191,35 +202,42 @@ void channel_erase_refusal(struct api_request *req)
 }
 
 const struct endpoint api_settings[] = {
-    API_ROW("GET", "/api/channels/NAME/settings", API_EDITOR, AT_HOME, UNCACHED, get_settings, "",
+    API_ROW("GET", "/api/channels/NAME/settings", API_EDITOR, AT_HOME, UNCACHED, get_settings, NULL,
             "ChannelForm", "all settings of the channel, and the fields for a form"),
     API_ROW("PUT", "/api/channels/NAME/settings", API_EDITOR, AT_HOME, NO_PURGE, put_settings,
-            "SETTING?", "ChannelForm", "changes the settings that are members of the body",
-            .pass = true, .limit = LIMIT_CHANNEL_CHANGES),
+            TAKES(OPTIONAL("SETTING", GROUP, .member = setting_field)), "ChannelForm",
+            "changes the settings that are members of the body", .pass = true,
+            .limit = LIMIT_CHANNEL_CHANGES),
     API_ROW("GET", "/api/channels/NAME/stream-settings", API_OWNER, AT_HOME, UNCACHED,
-            get_stream_settings, "", "StreamSettings",
+            get_stream_settings, NULL, "StreamSettings",
             "qualities, placeholder, and the addresses for SRT, WHIP and a backup encoder"),
-    API_ROW("PUT", "/api/channels/NAME/ladder", API_OWNER, AT_HOME, NO_PURGE, put_one, "ladder",
-            "{ladder}", "chooses among the cluster's qualities; empty: all of them", .pass = true,
+    API_ROW("PUT", "/api/channels/NAME/ladder", API_OWNER, AT_HOME, NO_PURGE, put_one,
+            TAKES(REQUIRED("ladder", STRING)), "{ladder}",
+            "chooses among the cluster's qualities; empty: all of them", .pass = true,
             .limit = LIMIT_CHANNEL_CHANGES),
     API_ROW("PUT", "/api/channels/NAME/languages", API_OWNER, AT_HOME, NO_PURGE, put_one,
-            "languages", "{languages}", "names the languages of the audio tracks", .pass = true,
+            TAKES(REQUIRED("languages", STRING)), "{languages}",
+            "names the languages of the audio tracks", .pass = true,
             .limit = LIMIT_CHANNEL_CHANGES),
     API_ROW("PUT", "/api/channels/NAME/placeholder", API_OWNER, AT_HOME, NO_PURGE, put_one,
-            "placeholder?", "{placeholder: bool}",
+            TAKES(OPTIONAL("placeholder", FLAG)), "{placeholder: bool}",
             "shows a picture while the encoder is disconnected", .pass = true,
             .limit = LIMIT_CHANNEL_CHANGES),
     API_ROW("GET", "/api/admin/channels/NAME/stream-settings", API_OPERATOR, AT_HOME, UNCACHED,
-            get_stream_settings, "", "StreamSettings", "the stream settings of any channel"),
+            get_stream_settings, NULL, "StreamSettings", "the stream settings of any channel"),
     API_ROW("PUT", "/api/admin/channels/NAME/ladder", API_OPERATOR, AT_HOME, NO_PURGE, put_one,
-            "ladder", "{ladder}", "sets any qualities; empty: the cluster's"),
+            TAKES(REQUIRED("ladder", STRING)), "{ladder}",
+            "sets any qualities; empty: the cluster's"),
     API_ROW("PUT", "/api/admin/channels/NAME/languages", API_OPERATOR, AT_HOME, NO_PURGE, put_one,
-            "languages", "{languages}", "names the languages of any channel"),
+            TAKES(REQUIRED("languages", STRING)), "{languages}",
+            "names the languages of any channel"),
     API_ROW("PUT", "/api/admin/channels/NAME/placeholder", API_OPERATOR, AT_HOME, NO_PURGE, put_one,
-            "placeholder?", "{placeholder: bool}", "switches the placeholder of any channel"),
+            TAKES(OPTIONAL("placeholder", FLAG)), "{placeholder: bool}",
+            "switches the placeholder of any channel"),
     API_ROW("GET", "/api/admin/channels/NAME/settings", API_OPERATOR, AT_HOME, UNCACHED,
-            get_settings, "", "ChannelForm", "the settings of any channel"),
+            get_settings, NULL, "ChannelForm", "the settings of any channel"),
     API_ROW("PUT", "/api/admin/channels/NAME/settings", API_OPERATOR, AT_HOME, NO_PURGE,
-            put_settings, "SETTING?", "ChannelForm", "changes them"),
+            put_settings, TAKES(OPTIONAL("SETTING", GROUP, .member = setting_field)), "ChannelForm",
+            "changes them"),
     {0},
 };

@@ -19,7 +19,7 @@ static struct api_list *begin_list(struct api_request *req, const char *what, ap
         return NULL;
     }
     if (list->cursor[0] != '\0' && !name_valid(list->cursor)) {
-        api_error(req, 400, "malformed", "after: `next` of the page before was expected");
+        API_MALFORMED(req, "after", "`next` of the page before was expected");
     }
     list->limit = list->limit == 0 ? API_PAGE_MAX : list->limit;
     memcpy(list->channel, req->name, sizeof(list->channel));
@@ -89,9 +89,9 @@ static void get_subscribers(struct api_request *req)
 
 const struct endpoint api_supporters[] = {
     API_ROW("GET", "/api/channels/NAME/followers", API_OWNER, AT_HOME, UNCACHED, get_followers,
-            "limit?, after?", "Paged & {followers: Follower[]}", "who follows the channel",
+            TAKES(PAGE_FIELDS), "Paged & {followers: Follower[]}", "who follows the channel",
             .catch_up = WITH_LIFECYCLE),
     API_ROW("GET", "/api/channels/NAME/subscribers", API_OWNER, AT_HOME, UNCACHED, get_subscribers,
-            "limit?, after?", "Paged & {subscribers: Subscriber[]}", "who subscribes to it now"),
+            TAKES(PAGE_FIELDS), "Paged & {subscribers: Subscriber[]}", "who subscribes to it now"),
     {0},
 };

@@ -31,7 +31,8 @@ static struct subject subject_of(struct api_request *req, const char *broadcast,
     if (broadcast != NULL && broadcast[0] != '\0') {
         uint64_t id = node_id_parse(broadcast);
         if (id == 0 && strcmp(broadcast, "live") != 0) {
-            api_error(req, 400, "bad_request", "broadcast: its 16 hexadecimal digits, or live");
+            api_refuse(req, "broadcast", "bad_request",
+                       "broadcast: its 16 hexadecimal digits, or live");
         }
         return (struct subject){true, id};
     }
@@ -43,7 +44,7 @@ static struct subject subject_of(struct api_request *req, const char *broadcast,
 
 static struct subject read_subject(struct api_request *req)
 {
-    return subject_of(req, api_text(req, "broadcast", ""), api_text(req, "clip", ""));
+    return subject_of(req, api_text(req, "broadcast"), api_text(req, "clip"));
 }
 
 static bool is_protected(const struct api_request *req, struct subject subject)
@@ -158,7 +159,7 @@ static void check_password(struct api_request *req)
                  ? watch_broadcast_audience(req->views, req->name, subject.broadcast, &a)
                  : accounts_audience(req->views, req->name, &a);
     if (!api_check(req, rc, "channel") ||
-        !audience_hash_password(req, api_text(req, "password", NULL), a.password, hash)) {
+        !audience_hash_password(req, api_text(req, "password"), a.password, hash)) {
         return;
     }
     if (a.level != AUDIENCE_PASSWORD ||
@@ -252,9 +253,6 @@ static void post_address(struct api_request *req)
     struct account_audience a;
     char text[WATCH_TICKET_SIZE], site[CONFIG_URL_MAX];
     uint32_t seconds = api_number(req, "seconds", ADDRESS_DEFAULT_S);
-    if (seconds < 1 || seconds > ADDRESS_MAX_S) {
-        api_error(req, 400, "bad_request", "seconds: 1 to %d", ADDRESS_MAX_S);
-    }
     if (!api_find_channel(req, NULL) ||
         !api_check(req, accounts_audience(req->views, req->name, &a), "channel")) {
         return;
@@ -288,16 +286,20 @@ static void delete_addresses(struct api_request *req)
 
 const struct endpoint api_tickets[] = {
     API_ROW("POST", "/api/channels/NAME/ticket", API_ANYONE, AT_HOME, NO_PURGE, post_ticket,
-            "password?, broadcast?, clip?", "Issued",
-            "a `ticket` to what is protected, for the log-in or the password"),
-    API_ROW("GET", "/api/channels/NAME/access", API_ANYONE, AT_HOME, UNCACHED, get_access,
-            "ticket?, broadcast?, clip?", "Access",
-            "the `audience`, or 403 without the right to watch"),
-    API_ROW("POST", "/api/channels/NAME/addresses", API_OWNER, AT_HOME, NO_PURGE, post_address,
-            "seconds?, broadcast?", "201 SignedAddresses",
-            "signed addresses that admit anybody until they expire"),
+            TAKES(OPTIONAL("password", STRING), OPTIONAL("broadcast", STRING),
+                  OPTIONAL("clip", STRING)),
+            "Issued", "a `ticket` to what is protected, for the log-in or the password"),
+    API_ROW(
+        "GET", "/api/channels/NAME/access", API_ANYONE, AT_HOME, UNCACHED, get_access,
+        TAKES(OPTIONAL("ticket", STRING), OPTIONAL("broadcast", STRING), OPTIONAL("clip", STRING)),
+        "Access", "the `audience`, or 403 without the right to watch"),
+    API_ROW(
+        "POST", "/api/channels/NAME/addresses", API_OWNER, AT_HOME, NO_PURGE, post_address,
+        TAKES(OPTIONAL("seconds", INTEGER, .min = 1, .max = ADDRESS_MAX_S, .code = "bad_request"),
+              OPTIONAL("broadcast", STRING), HIDDEN("clip", STRING)),
+        "201 SignedAddresses", "signed addresses that admit anybody until they expire"),
     API_ROW("DELETE", "/api/channels/NAME/addresses", API_OWNER, AT_HOME, NO_PURGE,
-            delete_addresses, "", "{}", "ends all signed addresses", .pass = true,
+            delete_addresses, NULL, "{}", "ends all signed addresses", .pass = true,
             .limit = LIMIT_CHANNEL_CHANGES),
     {0},
 };

@@ -170,15 +170,15 @@ static void get_trash(struct api_request *req)
 
 const struct endpoint api_channel_trash[] = {
     API_ROW("DELETE", "/api/admin/channels/NAME", API_OPERATOR, AT_HOME, NO_PURGE, delete_channel,
-            "now?, reason?", "{deleted, until_ms?}",
+            TAKES(OPTIONAL("now", FLAG), REASON_FIELD), "{deleted, until_ms?}",
             "moves a channel to the trash until `until_ms`; with `now`, empties and closes it"),
     API_ROW("GET", "/api/admin/trash/channels", API_STAFF, AT_ANY, UNCACHED, get_trash,
-            "limit?, after?", "ChannelTrash", "the channels in the trash"),
+            TAKES(PAGE_FIELDS), "ChannelTrash", "the channels in the trash"),
     API_ROW("POST", "/api/admin/trash/channels/NAME/restore", API_OPERATOR, AT_HOME, PURGES,
-            post_restore, "reason?", "{restored}", "brings one back, with all its data",
+            post_restore, TAKES(REASON_FIELD), "{restored}", "brings one back, with all its data",
             .catch_up = WITH_ACCOUNTS),
     API_ROW("DELETE", "/api/admin/trash/channels/NAME", API_OPERATOR, AT_HOME, PURGES,
-            delete_trashed, "reason?", "{deleted}",
+            delete_trashed, TAKES(REASON_FIELD), "{deleted}",
             "empties and closes it now; its name stays reserved", .catch_up = WITH_ACCOUNTS),
     {0},
 };

@@ -82,7 +82,7 @@ static bool asks_for_backup(struct api_request *req)
     const char *value = api_query(req, "backup");
     bool is_backup = value != NULL;
     if (is_backup && value[0] != '\0' && !config_flag_parse(value, &is_backup)) {
-        api_error(req, 400, "malformed", "backup: expected no value, yes or no");
+        API_MALFORMED(req, "backup", "expected no value, yes or no");
     }
     return is_backup;
 }
@@ -176,12 +176,13 @@ static void check_key(struct api_request *req)
  * the session ends with it. */
 static void check_login(struct api_request *req, const char *channel)
 {
+    static const struct field sdp[] = {SMALL_FILE("sdp", "application/sdp"), {0}};
     static const struct endpoint row = API_ROW("POST", WHIP_PATH, API_OWNER, AT_ANY, NO_PURGE,
-                                               start_offer, "(sdp)", "201 " SDP, "", .pass = true);
+                                               start_offer, sdp, "201 " SDP, "", .pass = true);
     struct endpoint_call call = {.role = req->api, .endpoint = &row};
     api_name_parse(channel, call.name);
     if (call.name[0] == '\0') {
-        api_error(req, 400, "malformed", "channel: expected the name of a channel");
+        API_MALFORMED(req, "channel", "expected the name of a channel");
         return;
     }
     call.ex = api_take_exchange(req);
@@ -276,17 +277,20 @@ static void patch_session(struct api_request *req)
 
 const struct endpoint api_whip[] = {
     API_ROW(
-        "POST", WHIP_PATH, API_ANYONE, AT_ANY, NO_PURGE, post_offer, "(sdp), backup?, channel?",
+        "POST", WHIP_PATH, API_ANYONE, AT_ANY, NO_PURGE, post_offer,
+        TAKES(SMALL_FILE("sdp", "application/sdp"), OPTIONAL("backup", STRING),
+              OPTIONAL("channel", STRING)),
         "201 " SDP,
         "starts a WHIP session, with the stream key as bearer token, or as the owner of `channel`",
         .guard = GUARD_NONE),
-    API_ROW("OPTIONS", WHIP_PATH, API_ANYONE, AT_ANY, NO_PURGE, describe, "", "200",
+    API_ROW("OPTIONS", WHIP_PATH, API_ANYONE, AT_ANY, NO_PURGE, describe, NULL, "200",
             "allows offers from pages of any origin", .guard = GUARD_NONE),
-    API_ROW("GET", SESSIONS_PATH "ID", API_ANYONE, AT_ANY, UNCACHED, call_session, "", "204",
+    API_ROW("GET", SESSIONS_PATH "ID", API_ANYONE, AT_ANY, UNCACHED, call_session, NULL, "204",
             "whether the WHIP session exists", .guard = GUARD_NONE),
-    API_ROW("PATCH", SESSIONS_PATH "ID", API_ANYONE, AT_ANY, NO_PURGE, patch_session, "(sdpfrag)",
-            "204", "accepts ICE candidates, and ignores them", .guard = GUARD_NONE),
-    API_ROW("DELETE", SESSIONS_PATH "ID", API_ANYONE, AT_ANY, NO_PURGE, call_session, "",
+    API_ROW("PATCH", SESSIONS_PATH "ID", API_ANYONE, AT_ANY, NO_PURGE, patch_session,
+            TAKES(SMALL_FILE("sdpfrag", "application/trickle-ice-sdpfrag")), "204",
+            "accepts ICE candidates, and ignores them", .guard = GUARD_NONE),
+    API_ROW("DELETE", SESSIONS_PATH "ID", API_ANYONE, AT_ANY, NO_PURGE, call_session, NULL,
             "{ended: bool}", "ends the WHIP session and its broadcast", .guard = GUARD_NONE),
     {0},
 };

@@ -39,7 +39,7 @@ static bool place_parse(struct api_request *req, struct lifecycle_place *ret_pla
     if (hex != NULL &&
         (sodium_hex2bin(bytes, sizeof(bytes), hex, strlen(hex), NULL, &len, NULL) != 0 ||
          len < PLACE_HEADER)) {
-        api_error(req, 400, "malformed", "after: expected `next` of the last page");
+        API_MALFORMED(req, "after", "expected `next` of the last page");
         return false;
     }
     *ret_place = (struct lifecycle_place){
@@ -235,7 +235,7 @@ static void list_files(struct api_request *req)
     }
     struct lifecycle_place place = from;
     struct file_rows files = {.rows = json_array(), .channel = req->name, .node = req->node};
-    files.holder = (uint32_t)api_query_number(req, "holder", 0, UINT32_MAX);
+    files.holder = (uint32_t)api_query_number(req, "holder", 0);
     int rc = lifecycle_walk_whole(req->views, req->name, node_id_parse(req->id), &place, FILES_PAGE,
                                   add_stored, &files);
     json_t *page = page_json(rc, files.rows, &place);
@@ -272,9 +272,9 @@ static void get_bytes(struct api_request *req)
                                   .data = req,
                                   .channel = api_query(req, "channel")};
     struct lifecycle_object o = {.has_crc = api_query(req, "crc") != NULL};
-    o.position = api_query_number(req, "position", 0, STORE_OBJECT_MAX);
-    o.size = api_query_number(req, "size", 0, STORE_OBJECT_MAX);
-    o.crc32c = (uint32_t)api_query_number(req, "crc", 0, UINT32_MAX);
+    o.position = api_query_number(req, "position", 0);
+    o.size = api_query_number(req, "size", 0);
+    o.crc32c = (uint32_t)api_query_number(req, "crc", 0);
     for (; o.n_nodes < LIFECYCLE_NODES_MAX; o.n_nodes++) {
         char name[16];
         (void)snprintf(name, sizeof(name), "node%u", o.n_nodes);
@@ -287,9 +287,9 @@ static void get_bytes(struct api_request *req)
             return;
         }
     }
-    const char *object = api_query(req, "object");
-    if (object == NULL || !store_object_valid(object) || o.size == 0) {
-        api_error(req, 400, "malformed", "expected `query` of a row of the files");
+    const char *object = api_query_text(req, "object");
+    if (object == NULL || !store_object_valid(object)) {
+        API_MALFORMED(req, "object", "expected `query` of a row of the files");
         return;
     }
     (void)snprintf(o.name, sizeof(o.name), "%s", object);
@@ -303,15 +303,19 @@ static void get_bytes(struct api_request *req)
 
 const struct endpoint api_backup_media[] = {
     API_ROW("GET", "/internal/recordings", API_OPERATOR, AT_CHOSEN, UNCACHED, get_recordings,
-            "after?", "object", "the recordings that have media, for a backup"),
+            TAKES(AFTER_FIELD), "object", "the recordings that have media, for a backup"),
     API_ROW("GET", "/internal/recordings/NAME", API_OPERATOR, AT_HOME, UNCACHED, get_recordings,
-            "after?", "object", "those of a channel"),
+            TAKES(AFTER_FIELD), "object", "those of a channel"),
     API_ROW("GET", "/internal/recordings/NAME/ID", API_OPERATOR, AT_HOME, UNCACHED, get_files,
-            "after?, holder?", "object", "the finished files of one"),
+            TAKES(AFTER_FIELD, OPTIONAL("holder", INTEGER)), "object", "the finished files of one"),
     API_ROW("GET", "/internal/media-homes", API_OPERATOR, AT_ANY, UNCACHED, media_homes_get,
-            "node?", "object", "the partitions whose media a node and its instances store"),
+            TAKES(OPTIONAL("node", INTEGER)), "object",
+            "the partitions whose media a node and its instances store"),
     API_ROW("GET", "/internal/recorded", API_OPERATOR, AT_ANY, UNCACHED, get_bytes,
-            "object, size, position?, crc?, channel?, node0?", "application/octet-stream",
-            "bytes of such a file, checked"),
+            TAKES(REQUIRED("object", STRING),
+                  REQUIRED("size", INTEGER, .min = 1, .max = STORE_OBJECT_MAX),
+                  OPTIONAL("position", INTEGER, .max = STORE_OBJECT_MAX), OPTIONAL("crc", INTEGER),
+                  OPTIONAL("channel", STRING), OPTIONAL("node0", STRING)),
+            "application/octet-stream", "bytes of such a file, checked"),
     {0},
 };

@@ -75,7 +75,7 @@ static void store_report(struct api_request *req)
     Weir__BackupOffsets *copied[CONFIG_TOPICS_MAX];
     json_t *topics = json_object_get(req->body, "copied"), *list = NULL;
     const char *topic = NULL;
-    m.target = message_text(api_text(req, "target", NULL));
+    m.target = message_text(api_text_or(req, "target", NULL));
     m.media = api_flag(req, "media", false);
     backup_report_read_times(req->body, api_now_ms(req), &m);
     m.copied = copied;
@@ -104,7 +104,7 @@ static void store_failure(struct api_request *req)
 {
     const struct backup_reports reports = backup_reports_of(req->node);
     char name[PRIVATE_NAME_MAX + 1];
-    bool is_known = backup_find_by_target(&reports, api_text(req, "target", NULL), name);
+    bool is_known = backup_find_by_target(&reports, api_text_or(req, "target", NULL), name);
     Weir__PrivateRecord *record = is_known ? api_private(req, PRIVATE_BODY(BACKUP), name) : NULL;
     api_prepare(req, 200, json_object());
     if (record != NULL && api_require_rules(req, VIEW_PRIVATE, record->name, VIEW_RULES_10)) {
@@ -136,9 +136,10 @@ static void get_backups(struct api_request *req)
 }
 
 const struct endpoint api_backups[] = {
-    API_ROW("GET", "/api/admin/backups", API_OPERATOR, AT_ANY, UNCACHED, get_backups, "",
+    API_ROW("GET", "/api/admin/backups", API_OPERATOR, AT_ANY, UNCACHED, get_backups, NULL,
             "BackupList", "the age of the newest backup, and the progress of each one"),
     API_ROW("PUT", "/internal/backups/ID", API_OPERATOR, AT_ANY, NO_PURGE, put_report,
-            "(the report)", "{}", "stores the progress of `weir backup run`"),
+            TAKES(SMALL_FILE("the report", "*/*"), HIDDEN("target", STRING), HIDDEN("media", FLAG)),
+            "{}", "stores the progress of `weir backup run`"),
     {0},
 };

@@ -55,7 +55,7 @@ static int add_rows(const struct node *node, uint32_t machine, uint32_t index, u
 void media_homes_get(struct api_request *req)
 {
     const struct node *node = req->node;
-    const uint32_t machine = (uint32_t)api_query_number(req, "node", node->self->id, UINT32_MAX);
+    const uint32_t machine = (uint32_t)api_query_number(req, "node", node->self->id);
     const uint32_t n_views = views_partitions(req->views, VIEW_LIFECYCLE);
     if (!backup_require_own(req)) {
         return;

@@ -137,7 +137,7 @@ static void get_nodes(struct api_request *req)
 }
 
 const struct endpoint api_nodes[] = {
-    API_ROW("GET", "/api/admin/nodes", API_OPERATOR, AT_ANY, UNCACHED, get_nodes, "", "NodeList",
+    API_ROW("GET", "/api/admin/nodes", API_OPERATOR, AT_ANY, UNCACHED, get_nodes, NULL, "NodeList",
             "the state of each node"),
     {0},
 };

@@ -119,19 +119,20 @@ static void set_drain(struct api_request *req)
 
 /* --- Adding --- */
 
-static void parse_name(struct api_request *req, const char *member, const char *otherwise,
+static void parse_name(struct api_request *req, const char *member,
                        char ret_name[ACCOUNT_RELAY_NAME_MAX + 1])
 {
-    char *name = api_line(req, member, otherwise);
+    char *name = api_line(req, api_text(req, member));
     for (char *c = name; *c != '\0'; c++) {
         *c = (char)tolower((unsigned char)*c);
     }
-    if (account_relay_name_valid(name)) {
+    if (api_check_text(req, member, name) && account_relay_name_valid(name)) {
         memcpy(ret_name, name, strlen(name) + 1);
-    } else if (name[0] != '\0' || otherwise == NULL) {
-        api_error(req, 400, "malformed",
-                  "%s: expected a letter or a digit, then also '-', '_' and '.'; at most %d in all",
-                  member, ACCOUNT_RELAY_NAME_MAX);
+    } else if (name[0] != '\0') {
+        api_refuse(
+            req, member, "malformed",
+            "%s: expected a letter or a digit, then also '-', '_' and '.'; at most %d in all",
+            member, ACCOUNT_RELAY_NAME_MAX);
     }
 }
 
@@ -146,20 +147,20 @@ static bool is_ascii(const char *text)
 /* Stores the address as browsers write an origin. */
 static void parse_url(struct api_request *req, struct addition *a)
 {
-    const char *given = api_line(req, "public", NULL);
+    const char *given = api_line(req, api_text(req, "public"));
     struct error why = {0};
     if (!is_ascii(given)) {
-        api_error(req, 400, "malformed", "public: write an international name as xn--...");
+        API_MALFORMED(req, "public", "write an international name as xn--...");
         return;
     }
     if (config_url_parse(given, &a->url, &why) != 0) {
-        api_error(req, 400, "malformed", "public: %s", why.text);
+        API_MALFORMED(req, "public", "%s", why.text);
         return;
     }
     if (strcmp(a->url.at.host, "0.0.0.0") == 0 || strcmp(a->url.at.host, "::") == 0) {
-        api_error(req, 400, "malformed",
-                  "public: viewers can't reach %s; expected the machine's name or address",
-                  a->url.at.host);
+        API_MALFORMED(req, "public",
+                      "viewers can't reach %s; expected the machine's name or address",
+                      a->url.at.host);
         return;
     }
     (void)snprintf(a->public_url, sizeof(a->public_url), "%s://%.160s",
@@ -307,13 +308,13 @@ static void post_relay(struct api_request *req)
     if (a == NULL) {
         return;
     }
-    parse_name(req, "name", NULL, a->name);
-    parse_name(req, "region", "", a->region);
-    parse_name(req, "upstream_region", "", a->upstream_region);
+    parse_name(req, "name", a->name);
+    parse_name(req, "region", a->region);
+    parse_name(req, "upstream_region", a->upstream_region);
     parse_url(req, a);
     a->is_trusted = api_flag(req, "trusted", false);
     if (a->region[0] != '\0' && strcmp(a->region, a->upstream_region) == 0) {
-        api_error(req, 400, "malformed", "upstream_region: a region can't fetch from itself");
+        API_MALFORMED(req, "upstream_region", "a region can't fetch from itself");
     }
     API_STEPS(req, submit_addition);
     api_catch_up(req, VIEW_ACCOUNTS, ACCOUNT_RELAYS_KEY);
@@ -344,20 +345,28 @@ static void delete_relay(struct api_request *req)
 }
 
 const struct endpoint api_relays[] = {
-    API_ROW("GET", "/api/admin/relays", API_OPERATOR, AT_ANY, UNCACHED, get_relays, "", "RelayList",
-            "the relays with their state, load and hit ratio"),
+    API_ROW("GET", "/api/admin/relays", API_OPERATOR, AT_ANY, UNCACHED, get_relays, NULL,
+            "RelayList", "the relays with their state, load and hit ratio"),
     API_ROW("POST", "/api/admin/relays", API_OPERATOR, AT_ANY, NO_PURGE, post_relay,
-            "name, public, region?, upstream_region?, trusted?", "201 NewRelay",
+            TAKES(REQUIRED("name", STRING, .min = 1, .max = ACCOUNT_RELAY_NAME_MAX, DEFERRED),
+                  REQUIRED("public", STRING),
+                  OPTIONAL("region", STRING, .max = ACCOUNT_RELAY_NAME_MAX, DEFERRED),
+                  OPTIONAL("upstream_region", STRING, .max = ACCOUNT_RELAY_NAME_MAX, DEFERRED),
+                  OPTIONAL("trusted", FLAG)),
+            "201 NewRelay",
             "adds a relay; the answer has its token, and the command that starts it"),
     API_ROW("DELETE", "/api/admin/relays/ID", API_OPERATOR, AT_ANY, NO_PURGE, delete_relay,
-            "reason?", "{name, revoked: bool}", "revokes the token of the relay named ID"),
+            TAKES(REASON_FIELD), "{name, revoked: bool}",
+            "revokes the token of the relay named ID"),
     API_ROW("PUT", "/api/admin/relays/ID/trust", API_OPERATOR, AT_ANY, NO_PURGE, set_trust,
-            "reason?", "{name, trusted: bool}", "lets that relay carry protected channels"),
+            TAKES(REASON_FIELD), "{name, trusted: bool}",
+            "lets that relay carry protected channels"),
     API_ROW("DELETE", "/api/admin/relays/ID/trust", API_OPERATOR, AT_ANY, NO_PURGE, set_trust,
-            "reason?", "{name, trusted: bool}", "ends that"),
+            TAKES(REASON_FIELD), "{name, trusted: bool}", "ends that"),
     API_ROW("PUT", "/api/admin/relays/ID/drain", API_OPERATOR, AT_ANY, NO_PURGE, set_drain,
-            "reason?", "{name, drained: bool}", "moves the viewers of that relay to others"),
+            TAKES(REASON_FIELD), "{name, drained: bool}",
+            "moves the viewers of that relay to others"),
     API_ROW("DELETE", "/api/admin/relays/ID/drain", API_OPERATOR, AT_ANY, NO_PURGE, set_drain,
-            "reason?", "{name, drained: bool}", "lets it have viewers again"),
+            TAKES(REASON_FIELD), "{name, drained: bool}", "lets it have viewers again"),
     {0},
 };

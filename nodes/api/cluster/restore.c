@@ -52,14 +52,8 @@ static bool require_secret(struct api_request *req)
 static void post_stage(struct api_request *req)
 {
     Weir__RestoreState m = WEIR__RESTORE_STATE__INIT;
-    const char *name = api_text(req, "stage", NULL);
-    if (strcmp(name, restore_stage_name(RESTORE_CONFIRMED)) == 0) {
-        m.stage = RESTORE_CONFIRMED;
-    } else if (strcmp(name, restore_stage_name(RESTORE_FINISHED)) == 0) {
-        m.stage = RESTORE_FINISHED;
-    } else {
-        api_error(req, 400, "invalid", "stage: confirmed or finished was expected");
-    }
+    bool is_last = strcmp(api_text(req, "stage"), restore_stage_name(RESTORE_FINISHED)) == 0;
+    m.stage = is_last ? RESTORE_FINISHED : RESTORE_CONFIRMED;
     if (require_secret(req) &&
         api_require_rules(req, VIEW_ACCOUNTS, RESTORE_STATE_KEY, RESTORE_RULES)) {
         API_STEPS(req, get_state);
@@ -93,9 +87,9 @@ static void reply_events(struct api_request *req)
 static void get_events(struct api_request *req)
 {
     Weir__RestoreState s;
-    const char *given = api_query(req, "after"), *after = given != NULL ? given : "";
-    if (strlen(after) > ID_MAX || after[strspn(after, STRIPE_ID_LETTERS)] != '\0') {
-        api_error(req, 400, "invalid", "after: the id of an event was expected");
+    const char *given = api_query_text(req, "after"), *after = given != NULL ? given : "";
+    if (after[strspn(after, STRIPE_ID_LETTERS)] != '\0') {
+        api_refuse(req, "after", "invalid", "after: the id of an event was expected");
     }
     if (!require_fetching(req, &s)) {
         return;
@@ -182,15 +176,17 @@ const struct api_home_step home_restored_event = {.name = "restored_event",
                                                   .calls_provider = true};
 
 const struct endpoint api_restore[] = {
-    API_ROW("GET", "/api/admin/restore", API_OPERATOR, AT_ANY, UNCACHED, get_state, "",
+    API_ROW("GET", "/api/admin/restore", API_OPERATOR, AT_ANY, UNCACHED, get_state, NULL,
             "RestoreState", "whether the cluster was restored from a backup, and is on hold"),
-    API_ROW("POST", "/api/admin/restore", API_OPERATOR, AT_ANY, NO_PURGE, post_stage, "stage",
+    API_ROW("POST", "/api/admin/restore", API_OPERATOR, AT_ANY, NO_PURGE, post_stage,
+            TAKES(REQUIRED("stage", STRING, ONE_OF("confirmed", "finished"), .code = "invalid")),
             "RestoreState", "ends the hold, or the restore; only with the cluster secret"),
     API_ROW("GET", "/api/admin/restore/payments", API_OPERATOR, AT_ANY, UNCACHED, get_events,
-            "after?", "{events: object[], more: bool}",
+            TAKES(OPTIONAL("after", STRING, .max = ID_MAX, .code = "invalid")),
+            "{events: object[], more: bool}",
             "a page of Stripe's events since the backup; only with the cluster secret"),
     API_ROW("POST", "/api/admin/restore/payments", API_OPERATOR, AT_CHOSEN, NO_PURGE, post_event,
-            "(an event of Stripe)", "{received: bool}",
+            TAKES(SMALL_FILE("an event of Stripe", "*/*")), "{received: bool}",
             "books one of them; only with the cluster secret"),
     {0},
 };

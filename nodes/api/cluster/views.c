@@ -138,13 +138,14 @@ static void get_nodes(struct api_request *req)
 }
 
 const struct endpoint api_views[] = {
-    API_ROW("GET", "/api/nodes", API_ANYONE, AT_ANY, UNCACHED, get_nodes,
-            "channel?, trusted?, viewer?", "NodeAddresses",
-            "addresses of all nodes, and of the viewer's relays", .guard = GUARD_NONE),
+    API_ROW(
+        "GET", "/api/nodes", API_ANYONE, AT_ANY, UNCACHED, get_nodes,
+        TAKES(OPTIONAL("channel", STRING), OPTIONAL("trusted", FLAG), OPTIONAL("viewer", STRING)),
+        "NodeAddresses", "addresses of all nodes, and of the viewer's relays", .guard = GUARD_NONE),
     API_ROW("GET", "/internal/views", API_OPERATOR, AT_ANY, UNCACHED, get_views,
-            "topic?, partition?", "object",
+            TAKES(OPTIONAL("topic", STRING), OPTIONAL("partition", INTEGER)), "object",
             "offsets of this node's views; with a partition also its hash"),
-    API_ROW("POST", "/internal/views/flush", API_OPERATOR, AT_ANY, NO_PURGE, flush_views, "",
+    API_ROW("POST", "/internal/views/flush", API_OPERATOR, AT_ANY, NO_PURGE, flush_views, NULL,
             "object", "starts to write this node's views to disk; their offsets"),
     {0},
 };

@@ -194,10 +194,10 @@ static void set_follow(struct api_request *req)
 }
 
 const struct endpoint api_follow[] = {
-    API_ROW("PUT", "/api/channels/NAME/follow", API_USER, AT_HOME, NO_PURGE, set_follow, "",
+    API_ROW("PUT", "/api/channels/NAME/follow", API_USER, AT_HOME, NO_PURGE, set_follow, NULL,
             "Following", "follows the channel", .pass = true, .limit = LIMIT_FOLLOWS,
             .catch_up = WITH_LIFECYCLE),
-    API_ROW("DELETE", "/api/channels/NAME/follow", API_USER, AT_HOME, NO_PURGE, set_follow, "",
+    API_ROW("DELETE", "/api/channels/NAME/follow", API_USER, AT_HOME, NO_PURGE, set_follow, NULL,
             "Following", "ends that", .pass = true, .limit = LIMIT_UNFOLLOWS,
             .catch_up = WITH_LIFECYCLE),
     {0},

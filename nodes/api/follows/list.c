@@ -105,7 +105,7 @@ static void get_follows(struct api_request *req)
 }
 
 const struct endpoint api_follows_list[] = {
-    API_ROW("GET", "/api/me/follows", API_USER, AT_ANY, UNCACHED, get_follows, "", "Follows",
+    API_ROW("GET", "/api/me/follows", API_USER, AT_ANY, UNCACHED, get_follows, NULL, "Follows",
             "the channels that the user follows"),
     {0},
 };

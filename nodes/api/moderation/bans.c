@@ -65,13 +65,10 @@ static void put_ban(struct api_request *req)
     api_name_parse(req->id, user);
     m.user = user;
     m.by = api_author(req);
-    m.reason = message_text(api_text(req, "reason", ""));
+    m.reason = message_text(api_text(req, "reason"));
     m.seconds = api_number(req, "seconds", 0);
-    if (user[0] == '\0' || m.seconds > SECONDS_MAX || strlen(m.reason) > CHAT_REASON_MAX) {
-        api_error(
-            req, 400, "malformed",
-            "expected a user, seconds up to %d (0: permanent) and a reason of at most %d bytes",
-            SECONDS_MAX, CHAT_REASON_MAX);
+    if (user[0] == '\0') {
+        api_error(req, 400, "malformed", "the path must end with the name of a user");
     }
     check_rank(req, user);
     api_prepare(req, 200, json_pack("{s:s, s:i}", "user", user, "seconds", (int)m.seconds));
@@ -90,12 +87,13 @@ static void delete_ban(struct api_request *req)
 }
 
 const struct endpoint api_bans[] = {
-    API_ROW("GET", "/api/channels/NAME/bans", API_MODERATOR, AT_HOME, UNCACHED, get_bans, "after?",
-            "BanList", "banned users, by name"),
+    API_ROW("GET", "/api/channels/NAME/bans", API_MODERATOR, AT_HOME, UNCACHED, get_bans,
+            TAKES(AFTER_FIELD), "BanList", "banned users, by name"),
     API_ROW("PUT", "/api/channels/NAME/bans/ID", API_MODERATOR, AT_HOME, NO_PURGE, put_ban,
-            "seconds?, reason?", "{user, seconds: int}", "bans the user ID from the chat",
-            .pass = true),
+            TAKES(OPTIONAL("seconds", INTEGER, .max = SECONDS_MAX),
+                  OPTIONAL("reason", STRING, .max = CHAT_REASON_MAX)),
+            "{user, seconds: int}", "bans the user ID from the chat", .pass = true),
     API_ROW("DELETE", "/api/channels/NAME/bans/ID", API_MODERATOR, AT_HOME, NO_PURGE, delete_ban,
-            "", "{user}", "ends the ban", .pass = true),
+            NULL, "{user}", "ends the ban", .pass = true),
     {0},
 };

@@ -52,28 +52,19 @@ static void read_message(struct api_request *req, struct report *r)
 
 static void parse_report(struct api_request *req, struct report *r)
 {
-    const char *channel = api_text(req, "channel", NULL), *user = api_text(req, "user", "");
-    const char *text = api_text(req, "text", ""), *reason = api_text(req, "reason", NULL);
-    const json_t *offset = json_object_get(req->body, "offset");
-    r->offset = api_has(req, "offset") ? json_integer_value(offset) : REPORT_NONE;
-    r->broadcast = node_id_parse(api_text(req, "broadcast", ""));
-    r->clip = node_id_parse(api_text(req, "clip", ""));
+    const char *channel = api_text(req, "channel"), *user = api_text(req, "user");
+    const char *text = api_text(req, "text"), *reason = api_text(req, "reason");
+    r->offset = api_number64(req, "offset", REPORT_NONE);
+    r->broadcast = node_id_parse(api_text(req, "broadcast"));
+    r->clip = node_id_parse(api_text(req, "clip"));
     api_name_parse(channel, r->channel);
     api_name_parse(user, r->user);
-    if (api_has(req, "offset") && (!json_is_integer(offset) || r->offset < 0)) {
-        api_error(req, 400, "malformed", "offset: a whole number was expected");
-    } else if (r->channel[0] == '\0' || (user[0] != '\0' && r->user[0] == '\0')) {
-        api_error(req, 400, "malformed", "%s: a name was expected",
-                  r->channel[0] == '\0' ? "channel" : "user");
-    } else if (text[0] != '\0' && !chat_text_valid(text)) {
-        api_error(req, 400, "malformed", "text: up to %d characters were expected",
-                  CHAT_TEXT_CODEPOINTS_MAX);
-    } else if (!chat_text_valid(reason) || strlen(reason) > CHAT_REASON_MAX) {
-        api_error(req, 400, "malformed", "reason: 1 to %d bytes of text were expected",
-                  CHAT_REASON_MAX);
-    } else {
-        (void)snprintf(r->text, sizeof(r->text), "%s", text);
-        (void)snprintf(r->reason, sizeof(r->reason), "%s", reason);
+    (void)snprintf(r->text, sizeof(r->text), "%s", text);
+    (void)snprintf(r->reason, sizeof(r->reason), "%s", reason);
+    if (r->channel[0] == '\0') {
+        API_MALFORMED(req, "channel", "a name was expected");
+    } else if (user[0] != '\0' && r->user[0] == '\0') {
+        API_MALFORMED(req, "user", "a name was expected");
     }
 }
 
@@ -115,7 +106,7 @@ static bool is_of_visitor(const struct api_request *req)
  * answered. */
 static bool require_reader(struct api_request *req)
 {
-    const char *ticket = api_text(req, WATCH_TICKET_PARAMETER, "");
+    const char *ticket = api_text(req, WATCH_TICKET_PARAMETER);
     if (req->who.role < ACCOUNT_STAFF &&
         !watch_admits_broadcast(req->node, req->name, WATCH_LIVE, req->who.user, ticket)) {
         api_error(req, 403, "forbidden", "only those who may read this chat can report from it");
@@ -155,8 +146,22 @@ static void post_reports(struct api_request *req)
     }
 }
 
-const struct api_home_step home_report = {
-    .name = "report", .run = post_reports, .freshness = FRESH_ACCOUNTS, .is_slow = true};
+static const struct field report_fields[] = {
+    REQUIRED("channel", STRING),
+    OPTIONAL("user", STRING),
+    OPTIONAL("offset", INTEGER, .max = INT64_MAX),
+    OPTIONAL("text", TEXT, .max = CHAT_TEXT_CODEPOINTS_MAX, PRINTABLE),
+    REQUIRED("reason", STRING, .min = 1, .max = CHAT_REASON_MAX, PRINTABLE),
+    OPTIONAL("broadcast", STRING),
+    OPTIONAL("clip", STRING),
+    OPTIONAL("ticket", STRING),
+    {0}};
+
+const struct api_home_step home_report = {.name = "report",
+                                          .run = post_reports,
+                                          .takes = report_fields,
+                                          .freshness = FRESH_ACCOUNTS,
+                                          .is_slow = true};
 
 static void limit_visitors(struct api_request *req)
 {
@@ -167,11 +172,8 @@ static void limit_visitors(struct api_request *req)
 static void post_anonymous(struct api_request *req)
 {
     struct report r = {0};
+    api_refuse_unknown(req);
     parse_report(req, &r);
-    if (!api_has_only(req, " channel reason broadcast clip ")) {
-        api_error(req, 400, "malformed",
-                  "without an account, only a channel, a broadcast or a clip can be reported");
-    }
     memcpy(req->name, r.channel, sizeof(req->name));
     if (api_require_own_origin(req) && api_find_channel(req, NULL) &&
         api_require_rules(req, VIEW_ACCOUNTS, r.channel, VIEW_RULES_8)) {
@@ -308,15 +310,17 @@ static void delete_report(struct api_request *req)
 }
 
 const struct endpoint api_reports[] = {
-    API_ROW("POST", "/api/reports", API_USER, AT_CHOSEN, NO_PURGE, post_reports,
-            "channel, user?, offset?, text?, reason, broadcast?, clip?, ticket?", "201 {id}",
-            "reports a channel, a user or a chat message to the staff, once", .pass = true),
+    API_ROW("POST", "/api/reports", API_USER, AT_CHOSEN, NO_PURGE, post_reports, report_fields,
+            "201 {id}", "reports a channel, a user or a chat message to the staff, once",
+            .pass = true),
     API_ROW("POST", "/api/reports/anonymous", API_ANYONE, AT_CHOSEN, NO_PURGE, post_anonymous,
-            "channel, reason, broadcast?, clip?", "201 {id}",
-            "reports a channel, a broadcast or a clip without an account"),
-    API_ROW("GET", "/api/admin/reports", API_STAFF, AT_ANY, UNCACHED, get_reports, "", "ReportList",
-            "what was reported, newest first", .catch_up = WITH_PRIVATE),
+            TAKES(REQUIRED("channel", STRING),
+                  REQUIRED("reason", STRING, .min = 1, .max = CHAT_REASON_MAX, PRINTABLE),
+                  OPTIONAL("broadcast", STRING), OPTIONAL("clip", STRING)),
+            "201 {id}", "reports a channel, a broadcast or a clip without an account"),
+    API_ROW("GET", "/api/admin/reports", API_STAFF, AT_ANY, UNCACHED, get_reports, NULL,
+            "ReportList", "what was reported, newest first", .catch_up = WITH_PRIVATE),
     API_ROW("DELETE", "/api/admin/reports/ID", API_STAFF, AT_ANY, NO_PURGE, delete_report,
-            "reason?", "{handled}", "removes a report that was handled", .pass = true),
+            TAKES(REASON_FIELD), "{handled}", "removes a report that was handled", .pass = true),
     {0},
 };

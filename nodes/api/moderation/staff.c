@@ -16,11 +16,10 @@
 /* On one line. It belongs to the request. */
 static char *reason_of(struct api_request *req)
 {
-    char *reason = api_line(req, "reason", "");
-    if (!text_valid_within(reason, ACCOUNT_REASON_MAX)) {
-        api_error(req, 400, "malformed", "reason: up to %d bytes of text were expected",
-                  ACCOUNT_REASON_MAX);
-    }
+    static const struct field field = REASON_FIELD;
+    const char *given = json_string_value(api_body_field(req, &field));
+    char *reason = api_line(req, given != NULL ? given : "");
+    (void)api_check_value(req, &field, api_own_json(req, json_string(reason)));
     return reason;
 }
 
@@ -161,16 +160,17 @@ static void get_actions(struct api_request *req)
 
 const struct endpoint api_staff[] = {
     API_ROW("PUT", "/api/admin/users/NAME/suspension", API_STAFF, AT_ANY, NO_PURGE, set_user,
-            "reason?", "{user, suspended: bool}",
+            TAKES(REASON_FIELD), "{user, suspended: bool}",
             "suspends a user and the user's channels; the user is shown the reason", .pass = true),
     API_ROW("DELETE", "/api/admin/users/NAME/suspension", API_STAFF, AT_ANY, NO_PURGE, set_user,
-            "reason?", "{user, suspended: bool}", "restores the user"),
+            TAKES(REASON_FIELD), "{user, suspended: bool}", "restores the user"),
     API_ROW("PUT", "/api/admin/channels/NAME/suspension", API_STAFF, AT_HOME, NO_PURGE, set_channel,
-            "reason?", "{channel, suspended: bool}",
+            TAKES(REASON_FIELD), "{channel, suspended: bool}",
             "suspends a channel; its owner is shown the reason", .pass = true),
     API_ROW("DELETE", "/api/admin/channels/NAME/suspension", API_STAFF, AT_HOME, NO_PURGE,
-            set_channel, "reason?", "{channel, suspended: bool}", "restores the channel"),
-    API_ROW("GET", "/api/admin/actions", API_STAFF, AT_ANY, UNCACHED, get_actions, "limit?, after?",
-            "StaffActionList", "what the staff and operators did, newest first"),
+            set_channel, TAKES(REASON_FIELD), "{channel, suspended: bool}", "restores the channel"),
+    API_ROW("GET", "/api/admin/actions", API_STAFF, AT_ANY, UNCACHED, get_actions,
+            TAKES(PAGE_FIELDS), "StaffActionList",
+            "what the staff and operators did, newest first"),
     {0},
 };

@@ -3,6 +3,9 @@
 #define NODES_API_MODERATION_STAFF_H
 
 #include "nodes/api/request.h"
+#include "views/accounts/standing.h"
+
+#define REASON_FIELD OPTIONAL("reason", STRING, .max = ACCOUNT_REASON_MAX, PRINTABLE, DEFERRED)
 
 /* False if the user acts with a role in the channel. */
 bool staff_is_acting(const struct api_request *req);

@@ -43,30 +43,27 @@ static void put_notifications(struct api_request *req)
 /* Browsers give their keys in base64url; some libraries add padding. */
 static void parse_key(struct api_request *req, const char *name, uint8_t *out, size_t n)
 {
-    const char *text = api_text(req, name, NULL);
+    const char *text = api_text(req, name);
     size_t len = 0;
     if (sodium_base642bin(out, n, text, strcspn(text, "="), NULL, &len, NULL,
                           sodium_base64_VARIANT_URLSAFE_NO_PADDING) != 0 ||
         len != n) {
-        api_error(req, 400, "malformed", "%s: %zu bytes in base64url were expected", name, n);
+        api_refuse(req, name, "malformed", "%s: %zu bytes in base64url were expected", name, n);
     }
 }
 
 static void parse_device(struct api_request *req, struct notify_device *d)
 {
-    const char *endpoint = api_text(req, "endpoint", NULL), *name = api_text(req, "name", "");
+    const char *endpoint = api_text(req, "endpoint"), *name = api_text(req, "name");
     struct push_url url;
     parse_key(req, "p256dh", d->keys.point, sizeof(d->keys.point));
     parse_key(req, "auth", d->keys.auth, sizeof(d->keys.auth));
     const char *problem = push_url_problem(req->node->config->push_hosts, endpoint, &url);
     if (problem != NULL) {
-        api_error(req, 400, "endpoint", "endpoint: %s", problem);
+        api_refuse(req, "endpoint", "endpoint", "endpoint: %s", problem);
     } else if (!push_point_good(d->keys.point)) {
-        api_error(req, 400, "malformed", "p256dh: it is no key of P-256");
-    } else if (strlen(name) > NOTIFY_DEVICE_NAME || (name[0] != '\0' && !chat_text_valid(name))) {
-        api_error(req, 400, "malformed", "name: up to %d bytes of text were expected",
-                  NOTIFY_DEVICE_NAME);
-    } else {
+        API_MALFORMED(req, "p256dh", "it is no key of P-256");
+    } else if (api_check_limits(req, "name")) {
         (void)snprintf(d->endpoint, sizeof(d->endpoint), "%s", endpoint);
         (void)snprintf(d->name, sizeof(d->name), "%s", name);
     }
@@ -203,16 +200,20 @@ static void get_news(struct api_request *req)
 }
 
 const struct endpoint api_notifications[] = {
-    API_ROW("GET", "/api/me/notifications", API_USER, AT_ANY, UNCACHED, get_notifications, "",
+    API_ROW("GET", "/api/me/notifications", API_USER, AT_ANY, UNCACHED, get_notifications, NULL,
             "NotifySettings", "how the user is notified, and the key for web push"),
     API_ROW("PUT", "/api/me/notifications", API_USER, AT_ANY, NO_PURGE, put_notifications,
-            "live_push?, live_email?", "NotifyBy", "changes that", .pass = true),
+            TAKES(OPTIONAL("live_push", FLAG), OPTIONAL("live_email", FLAG)), "NotifyBy",
+            "changes that", .pass = true),
     API_ROW("POST", "/api/me/push", API_USER, AT_ANY, NO_PURGE, post_push,
-            "endpoint, p256dh, auth, name?", "Device",
-            "adds a browser that gets notifications, once"),
-    API_ROW("DELETE", "/api/me/push/ID", API_USER, AT_ANY, NO_PURGE, delete_push, "", "{deleted}",
+            TAKES(REQUIRED("endpoint", STRING, .max = PUSH_URL_MAX - 1, DEFERRED),
+                  REQUIRED("p256dh", STRING), REQUIRED("auth", STRING),
+                  OPTIONAL("name", STRING, .max = NOTIFY_DEVICE_NAME, PRINTABLE, DEFERRED)),
+            "Device", "adds a browser that gets notifications, once"),
+    API_ROW("DELETE", "/api/me/push/ID", API_USER, AT_ANY, NO_PURGE, delete_push, NULL, "{deleted}",
             "removes a browser", .pass = true),
-    API_ROW("GET", "/api/me/news", API_USER, AT_CHOSEN, UNCACHED, get_news, "follows?", "NewsList",
+    API_ROW("GET", "/api/me/news", API_USER, AT_CHOSEN, UNCACHED, get_news,
+            TAKES(OPTIONAL("follows", STRING)), "NewsList",
             "the followed channels that are live; with `follows=1` also the names of all",
             .ignores_private = true),
     {0},

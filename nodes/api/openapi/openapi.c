@@ -6,8 +6,6 @@
 #include "nodes/api/openapi/shape.h"
 #include "nodes/api/slices.h"
 #include "nodes/api/subject.h"
-#include "nodes/site/channel_settings.h"
-#include "nodes/site/site_settings.h"
 
 #define JSON_TYPE "application/json"
 #define RESPONSES "#/components/responses/"
@@ -20,35 +18,11 @@ struct description {
     bool failed;
 };
 
-/* Members of requests that are no strings. */
-static const struct {
-    const char *names, *type; /* names: separated by spaces */
-} types[] = {
-    {" days seconds minutes limit tier months partition count minor offset partial ", "integer"},
-    {" history from_ms to_ms since_ms retain_days retain_mib quota_mib ", "integer"},
-    {" viewing_ms stalled_ms start_ms end_ms duration_ms stalls errors weight ", "integer"},
-    {" everywhere gift force channels clips reuse weekly unlisted consent end_tokens ", "boolean"},
-    {" anonymous live_email live_push now paused placeholder private renews ", "boolean"},
-    {" hold running trusted ", "boolean"},
-    {" events exceptions guests scopes tags ", "array"},
-    {" loop record ", "boolean"},
-    {" recordings ", "array"},
-    {" qualities ", "object"},
-};
-
-static json_t *schema_of(const char *name)
+static void put_parameter(json_t *parameters, const struct field *f, const char *place)
 {
-    char word[40];
-    (void)snprintf(word, sizeof(word), " %s ", name);
-    for (size_t i = 0; i < sizeof(types) / sizeof(types[0]); i++) {
-        if (strstr(types[i].names, word) == NULL) {
-            continue;
-        }
-        return strcmp(types[i].type, "array") == 0
-                   ? json_pack("{s:s, s:{s:s}}", "type", "array", "items", "type", "string")
-                   : json_pack("{s:s}", "type", types[i].type);
-    }
-    return json_pack("{s:s}", "type", "string");
+    (void)json_array_append_new(parameters,
+                                json_pack("{s:s, s:s, s:b, s:o}", "name", f->name, "in", place,
+                                          "required", f->is_required, "schema", field_schema(f)));
 }
 
 /* "/api/channels/NAME" as "/api/channels/{name}", with its parameters. */
@@ -64,95 +38,47 @@ static void put_path(const char *path, struct bytes *out, json_t *parameters)
             continue;
         }
         bytes_printf(out, "{%s}", word);
-        (void)json_array_append_new(parameters,
-                                    json_pack("{s:s, s:s, s:b, s:o}", "name", word, "in", "path",
-                                              "required", 1, "schema", schema_of(word)));
-    }
-}
-
-static void put_settings(json_t *properties)
-{
-    for (const struct channel_setting *s = channel_settings; s->name != NULL; s++) {
-        (void)json_object_set_new(
-            properties, s->name,
-            json_pack("{s:s}", "type", s->type == SETTING_FLAG ? "boolean" : "string"));
-    }
-}
-
-static void put_site_settings(json_t *properties)
-{
-    for (const struct site_setting *s = site_settings; s->name != NULL; s++) {
-        (void)json_object_set_new(properties, s->name, json_pack("{s:s}", "type", "string"));
-    }
-}
-
-static const char *body_type(const char *takes)
-{
-    static const char *const bodies[][2] = {
-        {"(markdown)", "text/markdown"},
-        {"(the file)", "application/offset+octet-stream"},
-        {"(captions)", "text/*"},
-        {"(sdp)", "application/sdp"},
-        {"(sdpfrag)", "application/trickle-ice-sdpfrag"},
-    };
-    for (size_t i = 0; i < sizeof(bodies) / sizeof(bodies[0]); i++) {
-        if (strncmp(takes, bodies[i][0], strlen(bodies[i][0])) == 0) {
-            return bodies[i][1];
+        struct field part = REQUIRED(word, STRING);
+        if (strcmp(word, "seconds") == 0) { /* the one numeric placeholder of paths */
+            part.type = FIELD_INTEGER;
         }
+        put_parameter(parameters, &part, "path");
     }
-    return "image/*";
 }
 
-/* "name, title?": members of the body, or of the query of a GET. */
-static void put_members(const struct endpoint *e, json_t *operation, json_t *parameters)
+static json_t *body_schema(const struct field *fields)
 {
-    const char *takes = e->takes;
-    bool query = strcmp(e->method, "GET") == 0;
-    if (e->takes[0] == '(') {
-        const char *type = body_type(takes);
-        (void)json_object_set_new(operation, "requestBody",
-                                  json_pack("{s:{s:{}}}", "content", type));
-        takes += strcspn(takes, ",");
-        takes += strspn(takes, ", ");
-        query = true;
-    }
     json_t *properties = json_object(), *required = json_array();
-    if (strcmp(takes, "SETTING?") == 0) {
-        put_settings(properties);
-        takes = "";
-    } else if (strcmp(takes, "SITE_SETTING?") == 0) {
-        put_site_settings(properties);
-        takes = "";
-    }
-    for (const char *at = takes; *at != '\0'; at += strspn(at, ", ")) {
-        char name[32];
-        size_t n = strcspn(at, ", ?");
-        (void)snprintf(name, sizeof(name), "%.*s", (int)n, at);
-        at += n;
-        bool optional = *at == '?';
-        at += optional;
-        if (query) {
-            (void)json_array_append_new(parameters, json_pack("{s:s, s:s, s:b, s:o}", "name", name,
-                                                              "in", "query", "required", !optional,
-                                                              "schema", schema_of(name)));
-            continue;
+    struct field f;
+    for (size_t i = 0; field_at(fields, i, &f); i++) {
+        if (!f.is_hidden) {
+            (void)json_object_set_new(properties, f.name, field_schema(&f));
         }
-        (void)json_object_set_new(properties, name, schema_of(name));
-        if (!optional) {
-            (void)json_array_append_new(required, json_string(name));
+        if (f.is_required) {
+            (void)json_array_append_new(required, json_string(f.name));
         }
     }
-    if (json_object_size(properties) > 0) {
-        json_t *schema = json_pack("{s:s, s:O}", "type", "object", "properties", properties);
-        if (json_array_size(required) > 0) {
-            (void)json_object_set(schema, "required", required);
-        }
+    return json_pack("{s:s, s:o, s:o}", "type", "object", "properties", properties, "required",
+                     required);
+}
+
+static void put_request(const struct endpoint *e, json_t *operation, json_t *parameters)
+{
+    if (endpoint_takes_json(e)) {
         (void)json_object_set_new(
             operation, "requestBody",
-            json_pack("{s:{s:{s:o}}}", "content", JSON_TYPE, "schema", schema));
+            json_pack("{s:{s:{s:o}}}", "content", JSON_TYPE, "schema", body_schema(e->takes)));
+        return;
     }
-    json_decref(properties);
-    json_decref(required);
+    FIELD_FOREACH(f, e->takes)
+    {
+        if (f->type == FIELD_FILE) {
+            (void)json_object_set_new(operation, "requestBody",
+                                      json_pack("{s:{s:{}}}", "content", f->media_type));
+        } else if (!f->is_hidden) {
+            put_parameter(parameters, f, "query");
+        }
+    }
 }
 
 /* One of the answers of `returns`. */
@@ -211,7 +137,7 @@ static void put_endpoint(const struct endpoint *e, struct description *d)
     if (e->right != API_ANYONE) {
         (void)json_object_set_new(operation, "x-pass", json_boolean(endpoint_takes_pass(e)));
     }
-    put_members(e, operation, parameters);
+    put_request(e, operation, parameters);
     (void)json_object_set_new(operation, "parameters", parameters);
     (void)json_object_set_new(operation, "security",
                               e->right == API_ANYONE ? json_array()
@@ -328,7 +254,7 @@ static void get_openapi(struct api_request *req)
 }
 
 const struct endpoint api_openapi[] = {
-    API_ROW("GET", "/api/openapi.json", API_ANYONE, AT_ANY, UNCACHED, get_openapi, "", "object",
+    API_ROW("GET", "/api/openapi.json", API_ANYONE, AT_ANY, UNCACHED, get_openapi, NULL, "object",
             "this table as OpenAPI 3.1", .guard = GUARD_NONE),
     {0},
 };

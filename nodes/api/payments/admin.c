@@ -129,7 +129,7 @@ static void get_payments(struct api_request *req)
 
 static bool read_purchase(struct api_request *req, struct purchase *ret_purchase)
 {
-    int rc = purchase_read(req->views, req->name, api_text(req, "of", NULL), ret_purchase);
+    int rc = purchase_read(req->views, req->name, api_text(req, "of"), ret_purchase);
     return api_check(req, rc, "payment to refund");
 }
 
@@ -174,10 +174,11 @@ static void post_refund(struct api_request *req)
 
 const struct endpoint api_payments_admin[] = {
     API_ROW("GET", "/api/admin/payments", API_OPERATOR, AT_CHOSEN, UNCACHED, get_payments,
-            "user?, channel?, partial?", "PurchaseList",
+            TAKES(OPTIONAL("user", STRING), OPTIONAL("channel", STRING), PARTIAL_FIELD),
+            "PurchaseList",
             "the newest 100 payments and grants, with what was refunded; `user` is the payer"),
     API_ROW("POST", "/api/admin/channels/NAME/refunds", API_OPERATOR, AT_HOME, NO_PURGE,
-            post_refund, "of, reason?", "Purchase",
+            post_refund, TAKES(REQUIRED("of", STRING), REASON_FIELD), "Purchase",
             "returns what is left of the payment with the key `of`, also at the provider",
             .catch_up = WITH_LEDGER),
     {0},

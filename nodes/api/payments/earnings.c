@@ -118,7 +118,7 @@ static bool parse_month(struct api_request *req, int64_t *ret_from_ms, int64_t *
     }
     if (sscanf(text, "%4d-%2d%n", &year, &month, &n) != 2 || text[n] != '\0' || year < 1970 ||
         month < 1 || month > 12) {
-        api_error(req, 400, "malformed", "month: expected a month such as 2030-01");
+        API_MALFORMED(req, "month", "expected a month such as 2030-01");
         return false;
     }
     tm.tm_year = year - 1900;
@@ -136,13 +136,10 @@ static void get_entries(struct api_request *req)
     if (list == NULL || !parse_month(req, &list->from, &w->until_ms)) {
         return;
     }
-    const char *line = api_query(req, "line"), *currency = api_query(req, "currency"),
-               *tier = api_query(req, "tier");
-    if (!str_copy(w->line, sizeof(w->line), line != NULL ? line : "") ||
-        !str_copy(w->currency, sizeof(w->currency), currency != NULL ? currency : "")) {
-        api_error(req, 400, "malformed", "line or currency: it is too long");
-        return;
-    }
+    const char *line = api_query_text(req, "line"), *currency = api_query_text(req, "currency");
+    const char *tier = api_query(req, "tier"); /* any other text counts as 0 */
+    (void)snprintf(w->line, sizeof(w->line), "%s", line != NULL ? line : "");
+    (void)snprintf(w->currency, sizeof(w->currency), "%s", currency != NULL ? currency : "");
     w->tier = tier != NULL ? (uint32_t)strtoul(tier, NULL, 10) : UINT32_MAX;
     list->state = w;
     list->limit = list->limit == 0 ? API_PAGE_MAX : list->limit;
@@ -185,7 +182,7 @@ static void check_new(struct api_request *req)
 static void payee_of(struct api_request *req, char ret_account[LEDGER_ACCOUNT_MAX + 1])
 {
     char former[NAME_LEN_MAX + 1];
-    api_name_parse(api_text(req, "former", ""), former);
+    api_name_parse(api_text(req, "former"), former);
     if (api_has(req, "former")) {
         ledger_former_account(req->name, former, ret_account);
     } else {
@@ -197,11 +194,12 @@ static void payee_of(struct api_request *req, char ret_account[LEDGER_ACCOUNT_MA
 static void post_payout(struct api_request *req)
 {
     char key[LEDGER_KEY_MAX + 1], payee[LEDGER_ACCOUNT_MAX + 1];
-    struct postings postings = {.currency = api_text(req, "currency", NULL)};
+    struct postings postings = {.currency = api_text(req, "currency")};
     Weir__Payout m = WEIR__PAYOUT__INIT;
-    m.reference = message_text(api_text(req, "reference", NULL));
+    m.reference = message_text(api_text(req, "reference"));
     m.by = req->who.user;
-    int64_t minor = api_number(req, "minor", 0), balance = 0;
+    /* Without an amount, the error says what is owed. */
+    int64_t minor = api_has(req, "minor") ? api_number(req, "minor", 0) : 0, balance = 0;
     uint32_t partition = views_partition(req->views, VIEW_LEDGER, req->name);
     payee_of(req, payee);
     if (strlen(postings.currency) == strlen(LEDGER_CURRENCY)) {
@@ -210,9 +208,7 @@ static void post_payout(struct api_request *req)
             "channel");
     }
     const int64_t owed = -balance; /* more would be a mistake */
-    if (m.reference[0] == '\0' || strlen(m.reference) > LEDGER_KEY_MAX - 8) {
-        api_error(req, 400, "malformed", "reference: 1 to %d bytes were expected",
-                  LEDGER_KEY_MAX - 8);
+    if (!api_check_limits(req, "reference")) {
         return;
     }
     if (minor == 0 || minor > owed) {
@@ -260,17 +256,24 @@ void payments_hand_over(struct api_request *req)
     payments_submit(req, req->name, key, &m.base, &postings, ACCEPT(DUPLICATE) | ACCEPT(FENCED));
 }
 
+#define WANTED_MAX(member) (sizeof((struct wanted){0}.member) - 1)
+
 const struct endpoint api_earnings[] = {
-    API_ROW("GET", "/api/channels/NAME/earnings", API_OWNER, AT_HOME, UNCACHED, get_earnings, "",
+    API_ROW("GET", "/api/channels/NAME/earnings", API_OWNER, AT_HOME, UNCACHED, get_earnings, NULL,
             "Earnings", "what the channel earned by month, and what it is owed"),
     API_ROW("GET", "/api/channels/NAME/earnings/entries", API_OWNER, AT_HOME, UNCACHED, get_entries,
-            "month?, line?, tier?, currency?, limit?, after?", "EarningsEntries",
-            "the entries behind it; `minor` is the channel's part"),
-    API_ROW("GET", "/api/channels/NAME/prices", API_USER, AT_HOME, UNCACHED, get_prices, "",
+            TAKES(OPTIONAL("month", STRING), OPTIONAL("line", STRING, .max = WANTED_MAX(line)),
+                  OPTIONAL("tier", INTEGER),
+                  OPTIONAL("currency", STRING, .max = WANTED_MAX(currency)), PAGE_FIELDS),
+            "EarningsEntries", "the entries behind it; `minor` is the channel's part"),
+    API_ROW("GET", "/api/channels/NAME/prices", API_USER, AT_HOME, UNCACHED, get_prices, NULL,
             "Offer", "what the channel charges, the site's prices, and the limits for own ones",
             .guard = GUARD_BUYERS),
     API_ROW("POST", "/api/admin/channels/NAME/payouts", API_OPERATOR, AT_HOME, NO_PURGE,
-            post_payout, "currency, minor, reference, former?",
+            post_payout,
+            TAKES(REQUIRED("currency", STRING), REQUIRED("minor", INTEGER),
+                  REQUIRED("reference", STRING, .min = 1, .max = LEDGER_KEY_MAX - 8, DEFERRED),
+                  OPTIONAL("former", STRING)),
             "201 {channel, currency, minor: int, reference}",
             "notes that the owner was paid, or the earlier owner `former`"),
     {0},

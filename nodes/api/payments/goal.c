@@ -26,13 +26,13 @@ static void get_goal(struct api_request *req)
 static void put_goal(struct api_request *req)
 {
     char key[LEDGER_KEY_MAX + 1];
-    struct postings none = {.currency = api_text(req, "currency", LEDGER_CURRENCY)};
+    struct postings none = {.currency = api_text_or(req, "currency", LEDGER_CURRENCY)};
     Weir__Goal m = WEIR__GOAL__INIT;
-    m.title = message_text(api_text(req, "title", ""));
+    m.title = message_text(api_text(req, "title"));
     m.amount_minor = api_number(req, "minor", 0);
     m.by = req->who.user;
-    if (strlen(m.title) > LEDGER_GOAL_MAX || (m.title[0] != '\0') != (m.amount_minor > 0)) {
-        api_error(req, 400, "goal", "Write a short title and an amount.");
+    if (!api_is_within_limits(req, "title") || (m.title[0] != '\0') != (m.amount_minor > 0)) {
+        api_refuse(req, "title", "goal", "Write a short title and an amount.");
     }
     payments_key(req->api, "goal", key);
     api_prepare(req, 200,
@@ -55,11 +55,13 @@ void channel_erase_goal(struct api_request *req)
 }
 
 const struct endpoint api_goal[] = {
-    API_ROW("GET", "/api/channels/NAME/goal", API_ANYONE, AT_HOME, UNCACHED, get_goal, "shared?",
-            "ChannelGoal", "what the channel collects for, and what was paid since; or null"),
+    API_ROW("GET", "/api/channels/NAME/goal", API_ANYONE, AT_HOME, UNCACHED, get_goal,
+            TAKES(SHARED_FIELD), "ChannelGoal",
+            "what the channel collects for, and what was paid since; or null"),
     API_ROW("PUT", "/api/channels/NAME/goal", API_OWNER, AT_HOME, NO_PURGE, put_goal,
-            "title?, minor?, currency?", "{title, currency, minor: int}",
-            "sets a new goal; without members there is none", .pass = true,
-            .limit = LIMIT_CHANNEL_CHANGES),
+            TAKES(OPTIONAL("title", STRING, .max = LEDGER_GOAL_MAX, DEFERRED),
+                  OPTIONAL("minor", INTEGER), OPTIONAL("currency", STRING)),
+            "{title, currency, minor: int}", "sets a new goal; without members there is none",
+            .pass = true, .limit = LIMIT_CHANNEL_CHANGES),
     {0},
 };

@@ -64,9 +64,9 @@ static json_t *entry_json(const struct ledger_entry *e, bool duplicate)
 /* The same key with another grant is an error of the caller, not a repetition. */
 static void reply_entry(struct api_request *req)
 {
-    const char *key = api_text(req, "key", NULL), *of = req->state;
+    const char *key = api_text(req, "key"), *of = req->state;
     struct ledger_entry e;
-    if (!api_check(req, ledger_entry_by_key(req->views, api_text(req, "channel", NULL), key, &e),
+    if (!api_check(req, ledger_entry_by_key(req->views, api_text(req, "channel"), key, &e),
                    "grant")) {
         return;
     }
@@ -76,7 +76,7 @@ static void reply_entry(struct api_request *req)
                   is_refund ? "another refund" : "a subscription");
     } else if (!is_refund &&
                (strcmp(e.after.user, req->user.name) != 0 ||
-                strcmp(e.after.channel, api_text(req, "channel", NULL)) != 0 ||
+                strcmp(e.after.channel, api_text(req, "channel")) != 0 ||
                 e.tier != api_number(req, "tier", 1) || e.months != api_number(req, "months", 1))) {
         api_error(req, 409, "key_reused",
                   "key %s has booked tier %u, %u months of %s for %s before", key, e.tier, e.months,
@@ -87,35 +87,21 @@ static void reply_entry(struct api_request *req)
     }
 }
 
-static const char *parse_key(struct api_request *req, const char *member)
-{
-    const char *key = api_text(req, member, NULL);
-    if (key[0] == '\0' || strlen(key) > LEDGER_KEY_MAX) {
-        api_error(req, 400, "malformed", "%s: 1 to %d bytes were expected", member, LEDGER_KEY_MAX);
-    }
-    return key;
-}
-
 static void post_subs(struct api_request *req)
 {
     Weir__SubscriptionGrant m = WEIR__SUBSCRIPTION_GRANT__INIT;
     struct postings postings = {.currency = LEDGER_CURRENCY};
     struct account_user giver;
     struct account_channel ch;
-    const char *channel = api_text(req, "channel", NULL), *key = parse_key(req, "key");
+    const char *channel = api_text(req, "channel"), *key = api_text(req, "key");
     if (api_hand_to_home(req, &home_grant, channel)) {
         return;
     }
-    m.user = message_text(api_text(req, "user", NULL));
-    m.by = message_text(api_text(req, "by", ""));
+    m.user = message_text(api_text(req, "user"));
+    m.by = message_text(api_text(req, "by"));
     m.tier = api_number(req, "tier", 1);
     m.months = api_number(req, "months", 1);
     m.gift = api_flag(req, "gift", false);
-    if (m.tier < 1 || m.tier > LEDGER_TIER_MAX) {
-        api_error(req, 400, "malformed", "tier: 1 to %d was expected", LEDGER_TIER_MAX);
-    } else if (m.months < 1 || m.months > LEDGER_MONTHS_MAX) {
-        api_error(req, 400, "malformed", "months: 1 to %d was expected", LEDGER_MONTHS_MAX);
-    }
     /* The fold can't check that they exist: they are in other partitions. */
     if (!api_find_user(req, m.user) ||
         (m.by[0] != '\0' && !api_check(req, accounts_user(req->views, m.by, &giver), "by")) ||
@@ -132,16 +118,24 @@ static void post_subs(struct api_request *req)
     payments_submit(req, channel, key, &m.base, &postings, ACCEPT(DUPLICATE));
 }
 
+/* The fold checks the reason, once the payment is found. */
+static void explain_verdict(struct api_request *req)
+{
+    if (req->verdict == VERDICT_MALFORMED) {
+        (void)api_check_limits(req, "reason");
+    }
+}
+
 static void post_refund(struct api_request *req)
 {
-    const char *channel = api_text(req, "channel", NULL), *key = parse_key(req, "key"),
-               *of = parse_key(req, "of");
-    const struct refund refund = {.by = api_text(req, "by", ""),
-                                  .reason = api_text(req, "reason", "")};
+    const char *channel = api_text(req, "channel"), *key = api_text(req, "key"),
+               *of = api_text(req, "of");
+    const struct refund refund = {.by = api_text(req, "by"), .reason = api_text(req, "reason")};
     if (api_hand_to_home(req, &home_refund, channel)) {
         return;
     }
     req->state = message_text(of);
+    req->before_error = explain_verdict;
     API_STEPS(req, reply_entry);
     if (!req->answered) {
         (void)api_check(req, payments_refund(req, channel, of, key, &refund, ACCEPT(DUPLICATE)),
@@ -149,13 +143,38 @@ static void post_refund(struct api_request *req)
     }
 }
 
+static const struct field grant_fields[] = {
+    REQUIRED("user", STRING),
+    REQUIRED("channel", STRING),
+    REQUIRED("key", STRING, .min = 1, .max = LEDGER_KEY_MAX),
+    OPTIONAL("tier", INTEGER, .min = 1, .max = LEDGER_TIER_MAX),
+    OPTIONAL("months", INTEGER, .min = 1, .max = LEDGER_MONTHS_MAX),
+    OPTIONAL("by", STRING),
+    OPTIONAL("gift", FLAG),
+    {0}};
+
+static const struct field refund_fields[] = {
+    REQUIRED("channel", STRING),
+    REQUIRED("of", STRING, .min = 1, .max = LEDGER_KEY_MAX),
+    REQUIRED("key", STRING, .min = 1, .max = LEDGER_KEY_MAX),
+    OPTIONAL("by", STRING),
+    OPTIONAL("reason", STRING, .max = LEDGER_REASON_MAX, PRINTABLE, DEFERRED),
+    {0}};
+
+static const struct field entries_fields[] = {OPTIONAL("partition", INTEGER),
+                                              OPTIONAL("from", INTEGER, .max = INT64_MAX),
+                                              OPTIONAL("limit", INTEGER, .max = ENTRIES_MAX),
+                                              {0}};
+
 const struct api_home_step home_grant = {.name = "grant",
                                          .run = post_subs,
+                                         .takes = grant_fields,
                                          .freshness = FRESH_ACCOUNTS,
                                          .is_of_ledger = true,
                                          .is_slow = true};
 const struct api_home_step home_refund = {.name = "refund",
                                           .run = post_refund,
+                                          .takes = refund_fields,
                                           .freshness = FRESH_PARTITION,
                                           .is_of_ledger = true,
                                           .is_slow = true};
@@ -537,7 +556,7 @@ static void entries_end(struct api_list *l)
 
 static void get_entries(struct api_request *req)
 {
-    uint32_t partition = (uint32_t)api_query_number(req, "partition", 0, UINT32_MAX);
+    uint32_t partition = (uint32_t)api_query_number(req, "partition", 0);
     uint32_t n_partitions = views_partitions(req->views, VIEW_LEDGER); /* 0: not known yet */
     if (n_partitions > 0 && partition >= n_partitions) {
         api_error(req, 404, "not_found", "partition: the ledger has %u", n_partitions);
@@ -550,31 +569,34 @@ static void get_entries(struct api_request *req)
     if (list != NULL) {
         list->end = entries_end;
         list->partition = partition;
-        list->from = (int64_t)api_query_number(req, "from", 0, INT64_MAX);
-        list->limit = api_query_number(req, "limit", ENTRIES_MAX, ENTRIES_MAX);
+        list->from = (int64_t)api_query_number(req, "from", 0);
+        list->limit = api_query_number(req, "limit", ENTRIES_MAX);
     }
 }
 
-const struct api_home_step home_entries = {
-    .name = "entries", .run = get_entries, .freshness = FRESH_PARTITION, .is_of_ledger = true};
+const struct api_home_step home_entries = {.name = "entries",
+                                           .run = get_entries,
+                                           .takes = entries_fields,
+                                           .freshness = FRESH_PARTITION,
+                                           .is_of_ledger = true};
 
 const struct endpoint api_ledger[] = {
-    API_ROW("GET", "/api/admin/subs", API_OPERATOR, AT_CHOSEN, UNCACHED, get_subs,
-            "channel?, user?, limit?, after?, partial?",
-            "Paged & Gathered & {subs: AdminSubscription[]}", "subscriptions, also ended ones"),
-    API_ROW("POST", "/api/admin/subs", API_OPERATOR, AT_CHOSEN, NO_PURGE, post_subs,
-            "user, channel, key, tier?, months?, by?, gift?", "201 Grant; Grant",
-            "grants a subscription, once per key"),
+    API_ROW(
+        "GET", "/api/admin/subs", API_OPERATOR, AT_CHOSEN, UNCACHED, get_subs,
+        TAKES(OPTIONAL("channel", STRING), OPTIONAL("user", STRING), PAGE_FIELDS, PARTIAL_FIELD),
+        "Paged & Gathered & {subs: AdminSubscription[]}", "subscriptions, also ended ones"),
+    API_ROW("POST", "/api/admin/subs", API_OPERATOR, AT_CHOSEN, NO_PURGE, post_subs, grant_fields,
+            "201 Grant; Grant", "grants a subscription, once per key"),
     API_ROW("POST", "/api/admin/subs/refund", API_OPERATOR, AT_CHOSEN, NO_PURGE, post_refund,
-            "channel, of, key, by?, reason?", "201 Grant; Grant", "takes a grant back"),
+            refund_fields, "201 Grant; Grant", "takes a grant back"),
     API_ROW("GET", "/api/admin/ledger/entries", API_OPERATOR, AT_CHOSEN, UNCACHED, get_entries,
-            "partition?, from?, limit?", "LedgerEntries",
+            entries_fields, "LedgerEntries",
             "entries with their postings, in the order of the log"),
-    API_ROW("GET", "/api/admin/ledger/balances", API_OPERATOR, AT_ANY, UNCACHED, get_balances, "",
+    API_ROW("GET", "/api/admin/ledger/balances", API_OPERATOR, AT_ANY, UNCACHED, get_balances, NULL,
             "Balances",
             "balance of each account in US cents, and in the smallest unit of `other_currencies`; "
             "positive is debit"),
-    API_ROW("GET", "/api/admin/ledger/check", API_OPERATOR, AT_ANY, UNCACHED, get_check, "",
+    API_ROW("GET", "/api/admin/ledger/check", API_OPERATOR, AT_ANY, UNCACHED, get_check, NULL,
             "{balanced: bool, entries: int}",
             "recomputes all balances; 500 `unbalanced` if one differs"),
     {0},

@@ -37,7 +37,7 @@ static bool is_left_from_trial(const struct payments *p, const struct ledger_pla
 static void parse_page(struct api_request *req, struct payment_order *o)
 {
     static const char *const kinds[] = {"vod/", "clip/"};
-    const char *page = api_text(req, "page", "");
+    const char *page = api_text(req, "page");
     for (size_t i = 0; i < sizeof(kinds) / sizeof(kinds[0]); i++) {
         size_t n = strlen(kinds[i]);
         if (strncmp(page, kinds[i], n) == 0 && strlen(page + n) == ID_DIGITS &&
@@ -47,7 +47,7 @@ static void parse_page(struct api_request *req, struct payment_order *o)
         }
     }
     if (page[0] != '\0') {
-        api_error(req, 400, "malformed", "page: vod/ID or clip/ID was expected");
+        API_MALFORMED(req, "page", "vod/ID or clip/ID was expected");
     }
 }
 
@@ -60,15 +60,14 @@ static bool parse_order(struct api_request *req, struct payment_order *o)
     }
     struct prices prices;
     policy_prices(req->node, &prices);
-    const char *currency = api_text(req, "currency", prices.items[0].currency),
-               *key = api_text(req, "key", NULL);
+    const char *currency = api_text_or(req, "currency", prices.items[0].currency),
+               *key = api_text(req, "key");
     size_t n = strlen(key);
     o->anonymous = api_flag(req, "anonymous", false);
-    if (n < 16 || n > 64 ||
-        strspn(key, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-") != n) {
-        api_error(req, 400, "malformed", "key: 16 to 64 random letters and digits were expected");
+    if (strspn(key, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-") != n) {
+        API_MALFORMED(req, "key", "random letters and digits were expected");
     } else if (prices_find(&prices, currency) == NULL) {
-        api_error(req, 400, "malformed", "currency: nothing is sold in it");
+        API_MALFORMED(req, "currency", "nothing is sold in it");
     }
     parse_page(req, o);
     if (!api_find_channel(req, NULL)) {
@@ -110,7 +109,7 @@ static void subscribe(struct api_request *req, void *unused)
     if (!parse_order(req, &o)) {
         return;
     }
-    const char *to = api_text(req, "to", "");
+    const char *to = api_text(req, "to");
     uint32_t room = api_number(req, "count", 0);
     uint32_t people = room > 0 ? payments_room(req, o.channel, o.user) : 0;
     api_name_parse(to, o.to);
@@ -118,10 +117,11 @@ static void subscribe(struct api_request *req, void *unused)
     o.minor = payments_price(req->node, o.channel, o.tier, o.currency);
     o.kind = to[0] != '\0' || room > 0 ? PAYMENT_GIFT : PAYMENT_SUB;
     o.count = MAX(room, 1);
-    if (o.minor == 0 || o.count > PAYMENTS_GIFTS_MAX || (to[0] != '\0' && room > 0)) {
-        api_error(req, 400, "malformed",
-                  "expected a tier of 1 to %d, and `to` or a `count` of at most %d",
-                  LEDGER_TIER_MAX, PAYMENTS_GIFTS_MAX);
+    (void)api_check_limits(req, "count");
+    if (o.minor == 0) {
+        API_MALFORMED(req, "tier", "it is not sold");
+    } else if (to[0] != '\0' && room > 0) {
+        API_MALFORMED(req, "count", "it excludes `to`");
     } else if (to[0] != '\0' && accounts_user(req->views, o.to, &req->user) != 0) {
         api_error(req, 404, "to", "There is no user with this name.");
     } else if (room > people) {
@@ -142,7 +142,7 @@ static void post_subscribe(struct api_request *req)
         subscribe(req, NULL);
         return;
     }
-    api_name_parse(api_text(req, "to", ""), to);
+    api_name_parse(api_text(req, "to"), to);
     json_t *recipients = api_number(req, "count", 0) > 0
                              ? payments_room_writers(req, req->name, req->who.user)
                              : json_pack("[s]", to);
@@ -155,15 +155,15 @@ static void post_tip(struct api_request *req)
     if (!parse_order(req, &o)) {
         return;
     }
-    const char *text = api_text(req, "text", "");
+    const char *text = api_text(req, "text");
     o.minor = api_number(req, "minor", 0);
-    if (o.minor < TIP_MIN || o.minor > PAYMENTS_MINOR_MAX) {
-        api_error(req, 400, "amount", "Choose an amount from %s.",
-                  payments_digits(o.currency) == 0 ? "100 to 100,000,000" : "1 to 1,000,000");
+    if (!api_is_within_limits(req, "minor")) {
+        api_refuse(req, "minor", "amount", "Choose an amount from %s.",
+                   payments_digits(o.currency) == 0 ? "100 to 100,000,000" : "1 to 1,000,000");
     } else if (o.minor % payments_step(o.currency) != 0) {
-        api_error(req, 400, "amount", "Choose a whole amount.");
-    } else if (strlen(text) > LEDGER_TIP_TEXT_MAX) {
-        api_error(req, 400, "too_big", "The text is too long.");
+        api_refuse(req, "minor", "amount", "Choose a whole amount.");
+    } else if (!api_is_within_limits(req, "text")) {
+        api_refuse(req, "text", "too_big", "The text is too long.");
     }
     if (!req->answered) {
         api_one_line(text, o.text);
@@ -357,9 +357,8 @@ static void put_sub(struct api_request *req)
 {
     bool renews = api_flag(req, "renews", false);
     uint32_t tier = api_number(req, "tier", 0);
-    if ((tier == 0 && !api_has(req, "renews")) || tier > LEDGER_TIER_MAX) {
-        api_error(req, 400, "malformed", "expected `renews`, or a tier of 1 to %d",
-                  LEDGER_TIER_MAX);
+    if (tier == 0 && !api_has(req, "renews")) {
+        api_error(req, 400, "malformed", "expected `renews` or a tier");
     }
     bool stops = tier == 0 && !renews;
     struct ledger_plan *plan = find_plan(req, stops);
@@ -478,22 +477,34 @@ int payments_export(struct owned_list *list)
 
 const struct endpoint api_payments[] = {
     API_ROW("POST", "/api/channels/NAME/subscribe", API_USER, AT_HOME, NO_PURGE, post_subscribe,
-            "tier, key, currency?, to?, count?, anonymous?, page?", "Redirect",
+            TAKES(OPTIONAL("tier", INTEGER, .min = 1, .max = LEDGER_TIER_MAX),
+                  REQUIRED("key", STRING, .min = 16, .max = 64), OPTIONAL("currency", STRING),
+                  OPTIONAL("to", STRING),
+                  OPTIONAL("count", INTEGER, .max = PAYMENTS_GIFTS_MAX, DEFERRED),
+                  OPTIONAL("anonymous", FLAG), OPTIONAL("page", STRING)),
+            "Redirect",
             "begins a purchase, or a gift for `to` or for `count` people of the room: `location` "
             "is the provider's page",
             .guard = GUARD_BUYERS, .pass = true, .limit = LIMIT_PURCHASES),
     API_ROW("POST", "/api/channels/NAME/tip", API_USER, AT_HOME, NO_PURGE, post_tip,
-            "minor, key, currency?, text?, anonymous?, page?", "Redirect", "the same for a tip",
-            .pass = true, .limit = LIMIT_PURCHASES, .catch_up = WITH_LIFECYCLE),
+            TAKES(REQUIRED("minor", INTEGER, .min = TIP_MIN, .max = PAYMENTS_MINOR_MAX,
+                           .code = "amount", DEFERRED),
+                  REQUIRED("key", STRING, .min = 16, .max = 64), OPTIONAL("currency", STRING),
+                  OPTIONAL("text", STRING, .max = LEDGER_TIP_TEXT_MAX, DEFERRED),
+                  OPTIONAL("anonymous", FLAG), OPTIONAL("page", STRING)),
+            "Redirect", "the same for a tip", .pass = true, .limit = LIMIT_PURCHASES,
+            .catch_up = WITH_LIFECYCLE),
     API_ROW("GET", "/api/me/subscriptions", API_USER, AT_CHOSEN, UNCACHED, get_subs,
-            "channel?, partial?", "SubscriptionList",
+            TAKES(OPTIONAL("channel", STRING), PARTIAL_FIELD), "SubscriptionList",
             "the user's subscriptions, and whether they renew themselves"),
     API_ROW("PUT", "/api/me/subscriptions/NAME", API_USER, AT_HOME, NO_PURGE, put_sub,
-            "renews?, tier?, minor?", "{channel, renews: bool, tier: int}",
+            TAKES(OPTIONAL("renews", FLAG), OPTIONAL("tier", INTEGER, .max = LEDGER_TIER_MAX),
+                  OPTIONAL("minor", INTEGER)),
+            "{channel, renews: bool, tier: int}",
             "lets one end with the paid time or go on, or changes its tier at the price `minor`",
             .limit = LIMIT_PURCHASES),
     API_ROW("POST", "/api/me/subscriptions/NAME/payment", API_USER, AT_HOME, NO_PURGE, post_manage,
-            "", "Redirect", "`location` is the provider's page for cards and invoices",
+            NULL, "Redirect", "`location` is the provider's page for cards and invoices",
             .limit = LIMIT_PURCHASES),
     {0},
 };

@@ -72,7 +72,7 @@ static void get_paid(struct api_request *req)
 }
 
 const struct endpoint api_paid[] = {
-    API_ROW("GET", "/api/me/payments", API_USER, AT_ANY, UNCACHED, get_paid, "partial?",
+    API_ROW("GET", "/api/me/payments", API_USER, AT_ANY, UNCACHED, get_paid, TAKES(PARTIAL_FIELD),
             "OwnPaymentList", "the user's newest 200 tips and gifts"),
     {0},
 };

@@ -83,9 +83,9 @@ static void put_own(struct api_request *req)
     if (value == NULL) {
         return;
     }
-    if (channel_setting_parse(req->node, &details_format, api_text(req, "details", NULL), value,
-                              &err) != 0) {
-        api_error(req, 400, "malformed", "details: %s", err.text);
+    if (channel_setting_parse(req->node, &details_format, api_text(req, "details"), value, &err) !=
+        0) {
+        API_MALFORMED(req, "details", "%s", err.text);
     }
     (void)api_require_rules(req, VIEW_PRIVATE, "", VIEW_RULES_10);
     API_STEPS(req, store, reply_payee);
@@ -93,11 +93,13 @@ static void put_own(struct api_request *req)
 }
 
 const struct endpoint api_payee[] = {
-    API_ROW("GET", "/api/me/payout", API_USER, AT_ANY, UNCACHED, get_own, "", "Payee",
+    API_ROW("GET", "/api/me/payout", API_USER, AT_ANY, UNCACHED, get_own, NULL, "Payee",
             "where the user wants earnings to be paid"),
-    API_ROW("PUT", "/api/me/payout", API_USER, AT_ANY, NO_PURGE, put_own, "details, password?",
+    API_ROW("PUT", "/api/me/payout", API_USER, AT_ANY, NO_PURGE, put_own,
+            TAKES(REQUIRED("details", TEXT, .max = DETAILS_CHARACTERS_MAX, DEFERRED),
+                  OPTIONAL("password", STRING)),
             "Payee", "changes that; empty: erases it", .limit = LIMIT_CHANNEL_CHANGES),
-    API_ROW("GET", "/api/admin/users/NAME/payout", API_OPERATOR, AT_ANY, UNCACHED, get_any, "",
+    API_ROW("GET", "/api/admin/users/NAME/payout", API_OPERATOR, AT_ANY, UNCACHED, get_any, NULL,
             "AdminPayee", "where a user wants earnings to be paid"),
     {0},
 };

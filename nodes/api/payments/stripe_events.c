@@ -574,7 +574,7 @@ static void post_event(struct api_request *req)
 
 const struct endpoint api_payments_stripe[] = {
     API_ROW("POST", "/api/payments/stripe", API_ANYONE, AT_CHOSEN, NO_PURGE, post_event,
-            "(a report of Stripe)", "{received: bool}",
+            TAKES(SMALL_FILE("a report of Stripe", "*/*")), "{received: bool}",
             "the address for Stripe's webhooks; each report is signed"),
     {0},
 };

@@ -76,7 +76,7 @@ static void on_child_freed(void *data)
 static void run_child(struct fetch *f, api_step step, json_t *body)
 {
     static const struct endpoint route = {
-        .method = "", .path = "missed events", .right = API_OPERATOR, .takes = ""};
+        .method = "", .path = "missed events", .right = API_OPERATOR};
     if (!api_wait(f->req)) {
         return;
     }

@@ -131,24 +131,24 @@ void channel_erase_broadcasts(struct api_request *req)
 }
 
 const struct endpoint api_broadcasts[] = {
-    API_ROW("POST", "/api/channels/NAME/end", API_EDITOR, AT_HOME, PURGES, post_end, "",
+    API_ROW("POST", "/api/channels/NAME/end", API_EDITOR, AT_HOME, PURGES, post_end, NULL,
             "{channel, broadcast}", "ends the running broadcast", .pass = true),
     API_ROW("DELETE", "/api/channels/NAME/hold", API_EDITOR, AT_HOME, NO_PURGE, encoder_hold_lift,
-            "", "ChannelName", "admits encoders again after that", .pass = true,
+            NULL, "ChannelName", "admits encoders again after that", .pass = true,
             .limit = LIMIT_CHANNEL_CHANGES),
     API_ROW("DELETE", "/api/channels/NAME/broadcasts/ID", API_EDITOR, AT_HOME, PURGES,
-            delete_broadcast, "", "Purge & {channel, deleted}",
+            delete_broadcast, NULL, "Purge & {channel, deleted}",
             "deletes a recording on every node, without the trash", .pass = true),
     API_ROW("POST", "/api/admin/channels/NAME/end", API_STAFF, AT_HOME, PURGES, post_end,
-            "reason?, hold?", "{channel, broadcast, hold?: bool}",
+            TAKES(REASON_FIELD, OPTIONAL("hold", FLAG)), "{channel, broadcast, hold?: bool}",
             "ends the running broadcast; unless `hold` is false, encoders stay refused while they "
             "keep trying",
             .pass = true),
     API_ROW("DELETE", "/api/admin/channels/NAME/hold", API_OPERATOR, AT_HOME, NO_PURGE,
-            encoder_hold_lift, "", "ChannelName",
+            encoder_hold_lift, NULL, "ChannelName",
             "admits encoders again after the end of a broadcast"),
     API_ROW("DELETE", "/api/admin/channels/NAME/broadcasts/ID", API_STAFF, AT_HOME, PURGES,
-            delete_broadcast, "reason?", "Purge & {channel, deleted}",
+            delete_broadcast, TAKES(REASON_FIELD), "Purge & {channel, deleted}",
             "deletes a recording on every node, without the trash"),
     {0},
 };

@@ -39,18 +39,17 @@ static void post_clip(struct api_request *req)
     Weir__ChannelLimits limits;
     struct api_range range;
     uint64_t *id = api_state(req, sizeof(*id));
-    m.title = message_text(api_text(req, "title", NULL));
+    m.title = message_text(api_text(req, "title"));
     (void)api_gate(req, GATE_TITLE, clip_title_valid(m.title) ? m.title : "");
-    if (!channel_require_broadcast(req, node_id_parse(api_text(req, "broadcast", ""))) ||
+    if (!channel_require_broadcast(req, node_id_parse(api_text(req, "broadcast"))) ||
         !editing_range(req, DEFAULT_S, &range)) {
         return;
     }
     if (!clip_title_valid(m.title)) {
-        api_error(req, 400, "malformed", "title: expected 1 to %d characters on one line",
-                  CLIP_TITLE_POINTS);
+        API_MALFORMED(req, "title", "expected 1 to %d characters on one line", CLIP_TITLE_POINTS);
     } else if (range.asked_ms < CLIP_MS_MIN || range.asked_ms > CLIP_MS_MAX) {
-        api_error(req, 400, "malformed", "a clip lasts %d to %d seconds", CLIP_MS_MIN / 1000,
-                  CLIP_MS_MAX / 1000);
+        api_refuse(req, range.last ? "seconds" : "to_ms", "malformed",
+                   "a clip lasts %d to %d seconds", CLIP_MS_MIN / 1000, CLIP_MS_MAX / 1000);
     }
     (void)recording_limits(req->views, req->name, &limits);
     m.id = *id = env_random_u64(req->node->env) | 1;
@@ -129,14 +128,15 @@ const struct api_home_step home_erase_clips = {
 
 const struct endpoint api_clips[] = {
     API_ROW("POST", "/api/channels/NAME/clips", API_USER, AT_HOME, NO_PURGE, post_clip,
-            "title, broadcast?, seconds?, from_ms?, to_ms?", "201 Clip",
-            "makes a clip; by default of the last 30 seconds", .pass = true,
+            TAKES(REQUIRED("title", TEXT, .min = 1, .max = CLIP_TITLE_POINTS, PRINTABLE, DEFERRED),
+                  RANGE_FIELDS(.min = CLIP_MS_MIN / 1000, .max = CLIP_MS_MAX / 1000, DEFERRED)),
+            "201 Clip", "makes a clip; by default of the last 30 seconds", .pass = true,
             .catch_up = WITH_LIFECYCLE),
-    API_ROW("DELETE", "/api/me/clips/NAME/ID", API_USER, AT_HOME, PURGES, delete_clip, "", "Purge",
-            "deletes a clip that the user made of this channel", .pass = true),
-    API_ROW("DELETE", "/api/channels/NAME/clips/ID", API_EDITOR, AT_HOME, PURGES, delete_clip, "",
+    API_ROW("DELETE", "/api/me/clips/NAME/ID", API_USER, AT_HOME, PURGES, delete_clip, NULL,
+            "Purge", "deletes a clip that the user made of this channel", .pass = true),
+    API_ROW("DELETE", "/api/channels/NAME/clips/ID", API_EDITOR, AT_HOME, PURGES, delete_clip, NULL,
             "Purge", "deletes a clip", .pass = true),
     API_ROW("DELETE", "/api/admin/channels/NAME/clips/ID", API_STAFF, AT_HOME, PURGES, delete_clip,
-            "reason?", "Purge", "removes a clip", .pass = true),
+            TAKES(REASON_FIELD), "Purge", "removes a clip", .pass = true),
     {0},
 };

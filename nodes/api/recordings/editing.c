@@ -18,7 +18,7 @@ void editing_submit(struct api_request *req, const char *what, const ProtobufCMe
 /* Sets the range's broadcast, and returns its length. */
 static int64_t find_broadcast(struct api_request *req, struct api_range *range)
 {
-    const char *id = api_text(req, "broadcast", "");
+    const char *id = api_text(req, "broadcast");
     const struct lifecycle_channel *live = lifecycle_live(req->views, req->name);
     struct recording r = {0};
     struct recording_span whole = {0};
@@ -41,12 +41,9 @@ static int64_t find_broadcast(struct api_request *req, struct api_range *range)
 static void check_members(struct api_request *req)
 {
     const json_t *id = json_object_get(req->body, "broadcast");
-    if (!api_has_only(req, " broadcast seconds from_ms to_ms title ")) {
-        api_error(req, 400, "malformed",
-                  "unknown member; a range has broadcast, seconds, from_ms and to_ms");
-    } else if (id != NULL && json_string_length(id) == 0) {
-        api_error(req, 400, "malformed",
-                  "broadcast: expected an id; leave it out for the live one");
+    api_refuse_unknown(req);
+    if (id != NULL && json_string_length(id) == 0) {
+        API_MALFORMED(req, "broadcast", "expected an id; leave it out for the live one");
     }
 }
 
@@ -55,12 +52,12 @@ static int64_t read_range(struct api_request *req, uint32_t seconds, struct api_
 {
     const json_t *from = json_object_get(req->body, "from_ms"),
                  *to = json_object_get(req->body, "to_ms");
-    *ret = (struct api_range){.from_ms = json_integer_value(from),
-                              .to_ms = json_integer_value(to),
+    *ret = (struct api_range){.from_ms = api_number64(req, "from_ms", -1),
+                              .to_ms = api_number64(req, "to_ms", 0),
                               .last = from == NULL && to == NULL};
     check_members(req);
     seconds = api_number(req, "seconds", ret->last ? seconds : 0);
-    bool has_bounds = json_is_integer(from) && ret->from_ms >= 0 && ret->to_ms > ret->from_ms;
+    bool has_bounds = ret->from_ms >= 0 && ret->to_ms > ret->from_ms;
     if (ret->last ? seconds == 0 : seconds != 0 || !has_bounds) {
         api_error(req, 400, "malformed",
                   "expected a start and a later end (from_ms and to_ms), or else seconds");
@@ -245,15 +242,16 @@ static void post_export(struct api_request *req)
     editing_submit(req, "export", &m.base, ACCEPT_ANY);
 }
 
-#define RANGE "broadcast?, seconds?, from_ms?, to_ms?"
+static const struct field cut_fields[] = {RANGE_FIELDS(), HIDDEN("title", STRING), {0}};
+
 const struct endpoint api_editing[] = {
-    API_ROW("POST", "/api/channels/NAME/cut", API_EDITOR, AT_HOME, PURGES, post_cut, RANGE,
+    API_ROW("POST", "/api/channels/NAME/cut", API_EDITOR, AT_HOME, PURGES, post_cut, cut_fields,
             "NewCut", "erases the last seconds, or a range, everywhere", .pass = true),
     API_ROW("POST", "/api/channels/NAME/broadcasts/ID/export", API_EDITOR, AT_HOME, PURGES,
-            post_export, "", "ExportJob", "makes an MP4 file of a recording", .pass = true),
+            post_export, NULL, "ExportJob", "makes an MP4 file of a recording", .pass = true),
     API_ROW("GET", "/api/channels/NAME/broadcasts/ID/export", API_EDITOR, AT_HOME, UNCACHED,
-            get_export, "", "ExportJob", "its progress and address"),
-    API_ROW("POST", "/api/admin/channels/NAME/cut", API_OPERATOR, AT_HOME, PURGES, post_cut, RANGE,
-            "NewCut", "cuts a broadcast of any channel"),
+            get_export, NULL, "ExportJob", "its progress and address"),
+    API_ROW("POST", "/api/admin/channels/NAME/cut", API_OPERATOR, AT_HOME, PURGES, post_cut,
+            cut_fields, "NewCut", "cuts a broadcast of any channel"),
     {0},
 };

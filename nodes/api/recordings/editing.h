@@ -5,6 +5,11 @@
 #include "nodes/api/request.h"
 #include "nodes/services/video/recording_json.h"
 
+#define RANGE_FIELDS(...)                                                                          \
+    OPTIONAL("broadcast", STRING), OPTIONAL("seconds", INTEGER, __VA_ARGS__),                      \
+        OPTIONAL("from_ms", INTEGER, .max = INT64_MAX),                                            \
+        OPTIONAL("to_ms", INTEGER, .min = 1, .max = INT64_MAX)
+
 /* `broadcast`, and `seconds` or `from_ms` with `to_ms`, of a request. */
 struct api_range {
     uint64_t broadcast;

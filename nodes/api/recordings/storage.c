@@ -71,15 +71,13 @@ static void put_limits(struct api_request *req)
     for (unsigned i = 0; i < sizeof(in_bit_order) / sizeof(in_bit_order[0]); i++) {
         m.which |= api_has(req, in_bit_order[i]) ? (uint32_t)LIMIT_DAYS << i : 0;
     }
-    if (!api_has_only(req, " retain_days retain_mib quota_mib clips ")) {
-        api_error(req, 400, "malformed",
-                  "unknown member; expected retain_days, retain_mib, quota_mib or clips");
-    } else if (api_has(req, "quota_mib") && req->endpoint->right != API_OPERATOR) {
+    api_refuse_unknown(req);
+    if (api_has(req, "quota_mib") && req->endpoint->right != API_OPERATOR) {
         api_error(req, 403, "forbidden", "quota_mib: an operator sets it, below /api/admin/");
-    } else if (m.which == 0 || m.retain_days > DAYS_MAX) {
-        api_error(req, 400, "malformed",
-                  "expected retain_days up to %d, retain_mib, quota_mib or clips", DAYS_MAX);
+    } else if (m.which == 0) {
+        api_error(req, 400, "malformed", "expected retain_days, retain_mib, quota_mib or clips");
     }
+    (void)api_check_limits(req, "retain_days");
     API_STEPS(req, get_storage);
     editing_submit(req, "limits", &m.base, 0);
 }
@@ -131,7 +129,7 @@ static void get_purges(struct api_request *req)
         return;
     }
     struct purges p = {.list = json_array(),
-                       .from_ms = (int64_t)api_query_number(req, "since_ms", 0, INT64_MAX),
+                       .from_ms = (int64_t)api_query_number(req, "since_ms", 0),
                        .next_ms = INT64_MAX};
     int rc = views_current(req->views) ? 0 : WEIR_EUNAVAILABLE;
     for (uint32_t i = 0; rc >= 0 && i < views_partitions(req->views, VIEW_LIFECYCLE); i++) {
@@ -143,21 +141,27 @@ static void get_purges(struct api_request *req)
     reply_purges(req, rc, p.list, p.next_ms);
 }
 
+static const struct field purge_fields[] = {OPTIONAL("since_ms", INTEGER, .max = INT64_MAX), {0}};
+
 const struct api_home_step home_purges = {
-    .name = "purges", .run = get_purges, .freshness = FRESH_PARTITION};
+    .name = "purges", .run = get_purges, .takes = purge_fields, .freshness = FRESH_PARTITION};
 
 const struct endpoint api_storage[] = {
-    API_ROW("GET", "/api/channels/NAME/storage", API_EDITOR, AT_HOME, UNCACHED, get_storage, "",
+    API_ROW("GET", "/api/channels/NAME/storage", API_EDITOR, AT_HOME, UNCACHED, get_storage, NULL,
             "StorageUse", "sizes and limits of recordings and clips"),
     API_ROW("PUT", "/api/channels/NAME/storage", API_OWNER, AT_HOME, NO_PURGE, put_limits,
-            "retain_days?, retain_mib?, clips?", "StorageUse",
-            "sets what the channel keeps; 0: no limit"),
+            TAKES(OPTIONAL("retain_days", INTEGER, .max = DAYS_MAX, DEFERRED),
+                  OPTIONAL("retain_mib", INTEGER), OPTIONAL("clips", FLAG),
+                  HIDDEN("quota_mib", INTEGER)),
+            "StorageUse", "sets what the channel keeps; 0: no limit"),
     API_ROW("GET", "/api/admin/channels/NAME/storage", API_OPERATOR, AT_HOME, UNCACHED, get_storage,
-            "", "StorageUse", "sizes and limits of any channel"),
+            NULL, "StorageUse", "sizes and limits of any channel"),
     API_ROW("PUT", "/api/admin/channels/NAME/storage", API_OPERATOR, AT_HOME, NO_PURGE, put_limits,
-            "quota_mib?, retain_days?, retain_mib?, clips?", "StorageUse",
-            "sets its limits; quota 0: the cluster's"),
-    API_ROW("GET", "/api/admin/purges", API_OPERATOR, AT_ANY, UNCACHED, get_purges, "since_ms?",
+            TAKES(OPTIONAL("quota_mib", INTEGER),
+                  OPTIONAL("retain_days", INTEGER, .max = DAYS_MAX, DEFERRED),
+                  OPTIONAL("retain_mib", INTEGER), OPTIONAL("clips", FLAG)),
+            "StorageUse", "sets its limits; quota 0: the cluster's"),
+    API_ROW("GET", "/api/admin/purges", API_OPERATOR, AT_ANY, UNCACHED, get_purges, purge_fields,
             "Removals", "paths that caches must drop after cuts and deletions"),
     {0},
 };

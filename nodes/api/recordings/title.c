@@ -47,13 +47,8 @@ static void store_title(struct api_request *req, uint64_t id, const char *title)
 
 static void put_title(struct api_request *req)
 {
-    const char *title = api_text(req, "title", NULL);
+    const char *title = api_text(req, "title");
     uint64_t id = node_id_parse(req->id);
-    size_t characters = 0;
-    if (!text_valid(title, strlen(title), &characters) || characters > CHARACTERS_MAX) {
-        api_error(req, 400, "malformed", "title: up to %d characters, without control characters",
-                  CHARACTERS_MAX);
-    }
     if (require_ended(req, id) && api_require_rules(req, VIEW_LIFECYCLE, req->name, VIEW_RULES_3)) {
         api_prepare(req, 200, json_pack("{s:s, s:s}", "broadcast", req->id, "title", title));
         store_title(req, id, title);
@@ -62,7 +57,7 @@ static void put_title(struct api_request *req)
 
 const struct endpoint api_recording_title[] = {
     API_ROW("PUT", "/api/channels/NAME/broadcasts/ID/title", API_EDITOR, AT_HOME, PURGES, put_title,
-            "title", "{broadcast, title}", "renames a recording", .pass = true,
-            .limit = LIMIT_CHANNEL_CHANGES),
+            TAKES(REQUIRED("title", TEXT, .max = CHARACTERS_MAX, PRINTABLE)), "{broadcast, title}",
+            "renames a recording", .pass = true, .limit = LIMIT_CHANNEL_CHANGES),
     {0},
 };

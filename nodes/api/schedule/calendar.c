@@ -283,14 +283,14 @@ static void get_personal(struct api_request *req)
 
 const struct endpoint api_calendar[] = {
     API_ROW("GET", "/api/channels/NAME/schedule.ics", API_ANYONE, AT_HOME, UNCACHED, get_calendar,
-            "", "text/calendar", "the channel's events as an iCalendar feed"),
+            NULL, "text/calendar", "the channel's events as an iCalendar feed"),
     API_ROW("GET", "/api/channels/NAME/calendar", API_ANYONE, AT_HOME, UNCACHED, get_address,
-            "ticket?", "CalendarAddress",
+            TAKES(OPTIONAL("ticket", STRING)), "CalendarAddress",
             "the `url` of the user's own feed of a protected channel; else null"),
     API_ROW("GET", "/api/channels/NAME/personal.ics", API_ANYONE, AT_HOME, UNCACHED, get_personal,
-            "code", "text/calendar", "that feed, while its user may watch the channel",
-            .guard = GUARD_NONE),
+            TAKES(REQUIRED("code", STRING)), "text/calendar",
+            "that feed, while its user may watch the channel", .guard = GUARD_NONE),
     API_ROW("GET", "/api/channels/NAME/schedule/ID/event.ics", API_ANYONE, AT_HOME, UNCACHED,
-            get_event, "", "text/calendar", "one event as an iCalendar file"),
+            get_event, NULL, "text/calendar", "one event as an iCalendar file"),
     {0},
 };

@@ -9,9 +9,6 @@
 
 #define DEFAULT_MINUTES 60
 #define KEPT_MS         ((int64_t)30 * ZONE_DAY_S * 1000) /* after its end; a new event erases it */
-#define MEMBERS                                                                                    \
-    "title, description?, start, zone, minutes?, weekly?, exceptions?, recordings?, loop?, "       \
-    "record?"
 
 bool schedule_find_event(struct api_request *req, struct schedule_event *ret_event)
 {
@@ -133,36 +130,29 @@ json_t *schedule_export(struct api_request *req)
 /* --- The members of a request --- */
 
 /* The gate and the limit see the text as one line. False: the request was answered. */
-static bool check_text(struct api_request *req, const char *member, const char *text, size_t max)
+static bool check_text(struct api_request *req, const char *member, const char *text)
 {
     char *line = api_alloc(req, strlen(text) + 1);
-    size_t characters = 0;
     if (line == NULL) {
         return false;
     }
     for (size_t i = 0; text[i] != '\0'; i++) {
         line[i] = text[i] == '\n' ? ' ' : text[i];
     }
-    if (!text_valid(line, strlen(line), &characters) || characters > max) {
-        api_error(req, 400, "malformed", "%s: up to %zu characters without control characters",
-                  member, max);
-    }
-    return api_gate(req, GATE_TITLE, line);
+    return api_check_text(req, member, line) && api_gate(req, GATE_TITLE, line);
 }
 
 static void read_title(struct api_request *req, struct schedule_event *e)
 {
-    const char *title = api_line(req, "title", NULL);
-    if (title[0] == '\0') {
-        api_error(req, 400, "malformed", "title: an event needs one");
-    } else if (check_text(req, "title", title, EVENT_TITLE_MAX)) {
+    const char *title = api_line(req, api_text(req, "title"));
+    if (check_text(req, "title", title)) {
         text_copy(e->title, sizeof(e->title), title);
     }
 }
 
 static void read_description(struct api_request *req, struct schedule_event *e)
 {
-    const char *given = api_text(req, "description", "");
+    const char *given = api_text(req, "description");
     char *text = api_alloc(req, strlen(given) + 1);
     size_t len = 0;
     if (text == NULL) {
@@ -176,26 +166,28 @@ static void read_description(struct api_request *req, struct schedule_event *e)
     while (len > 0 && strchr(" \n", text[len - 1]) != NULL) {
         text[--len] = '\0';
     }
-    if (check_text(req, "description", text, EVENT_DESCRIPTION_MAX)) {
+    if (check_text(req, "description", text)) {
         text_copy(e->description, sizeof(e->description), text);
     }
 }
 
+#define MINUTES_FIELD(most) OPTIONAL("minutes", INTEGER, .min = 1, .max = (most), DEFERRED)
+
 static void read_time(struct api_request *req, struct schedule_event *e, uint32_t default_minutes)
 {
-    const uint32_t minutes_max = e->loops ? EVENT_LOOP_MINUTES_MAX : EVENT_MINUTES_MAX;
-    const char *start = api_text(req, "start", NULL);
-    const char *zone = api_text(req, "zone", NULL);
+    const struct field minutes =
+        MINUTES_FIELD(e->loops ? EVENT_LOOP_MINUTES_MAX : EVENT_MINUTES_MAX);
+    const char *start = api_text(req, "start");
+    const char *zone = api_text(req, "zone");
     e->minutes = api_number(req, "minutes", default_minutes);
     e->weekly = api_flag(req, "weekly", false);
     if (!event_start_parse(start, &e->local_s)) {
-        api_error(req, 400, "malformed", "start: a local time like 2030-03-01T19:00, from %d to %d",
-                  ZONE_FIRST_YEAR, ZONE_LAST_YEAR);
+        API_MALFORMED(req, "start", "a local time like 2030-03-01T19:00, from %d to %d",
+                      ZONE_FIRST_YEAR, ZONE_LAST_YEAR);
     } else if (zones_find(req->api->zones, zone) == NULL) {
-        api_error(req, 400, "unknown_zone", "zone: a name of this node's tzdata, like Asia/Tokyo");
-    } else if (e->minutes == 0 || e->minutes > minutes_max) {
-        api_error(req, 400, "malformed", "minutes: 1 to %u", minutes_max);
-    } else {
+        api_refuse(req, "zone", "unknown_zone",
+                   "zone: a name of this node's tzdata, like Asia/Tokyo");
+    } else if (api_check_value(req, &minutes, api_own_json(req, json_integer(e->minutes)))) {
         text_copy(e->start, sizeof(e->start), start);
         text_copy(e->zone, sizeof(e->zone), zone);
     }
@@ -204,14 +196,13 @@ static void read_time(struct api_request *req, struct schedule_event *e, uint32_
 static void read_exceptions(struct api_request *req, struct schedule_event *e)
 {
     char *texts[EVENT_EXCEPTIONS_MAX];
-    size_t n =
-        api_has(req, "exceptions") ? api_texts(req, "exceptions", texts, EVENT_EXCEPTIONS_MAX) : 0;
+    size_t n = api_texts(req, "exceptions", texts);
     e->n_exceptions = 0;
     for (size_t i = 0; i < n && !req->answered; i++) {
         if (!event_exception_add(e, texts[i])) {
-            api_error(req, 400, "event_exception",
-                      "exceptions: different dates of a weekly event, each as DATE or DATE=START; "
-                      "START is at most six days away, and a day from other starts");
+            api_refuse(req, "exceptions", "event_exception",
+                       "exceptions: different dates of a weekly event, each as DATE or DATE=START; "
+                       "START is at most six days away, and a day from other starts");
         }
     }
 }
@@ -347,32 +338,46 @@ void schedule_erase(struct api_request *req)
     (void)api_check(req, events_each(req->views, req->name, erase_event, req), "schedule");
 }
 
+static const struct field event_fields[] = {
+    REQUIRED("title", TEXT, .min = 1, .max = EVENT_TITLE_MAX, PRINTABLE, DEFERRED),
+    OPTIONAL("description", TEXT, .max = EVENT_DESCRIPTION_MAX, PRINTABLE, DEFERRED),
+    REQUIRED("start", STRING),
+    REQUIRED("zone", STRING),
+    MINUTES_FIELD(EVENT_LOOP_MINUTES_MAX),
+    OPTIONAL("weekly", FLAG),
+    OPTIONAL("exceptions", STRINGS, .items_max = EVENT_EXCEPTIONS_MAX),
+    OPTIONAL("recordings", STRINGS, .items_max = EVENT_RECORDINGS_MAX),
+    OPTIONAL("loop", FLAG),
+    OPTIONAL("record", FLAG),
+    {0}};
+
 /* Changes catch up: an outdated view would bring back an event that another node has deleted. */
 const struct endpoint api_schedule[] = {
     API_ROW("GET", "/api/channels/NAME/schedule", API_ANYONE, AT_HOME, UNCACHED, get_schedule,
-            "shared?", "EventList", "the channel's events, by their present or next start"),
+            TAKES(SHARED_FIELD), "EventList",
+            "the channel's events, by their present or next start"),
     API_ROW("POST", "/api/channels/NAME/schedule", API_EDITOR, AT_HOME, NO_PURGE, post_event,
-            MEMBERS, "ScheduledEvent",
+            event_fields, "ScheduledEvent",
             "adds an event; `start` is a local time in the IANA zone `zone`", .pass = true,
             .limit = LIMIT_CHANNEL_CHANGES, .catch_up = WITH_PRIVATE),
     API_ROW("PUT", "/api/channels/NAME/schedule/ID", API_EDITOR, AT_HOME, NO_PURGE, put_event,
-            MEMBERS, "ScheduledEvent", "replaces an event; its address and its reminders stay",
+            event_fields, "ScheduledEvent", "replaces an event; its address and its reminders stay",
             .pass = true, .limit = LIMIT_CHANNEL_CHANGES, .catch_up = WITH_PRIVATE),
     API_ROW("DELETE", "/api/channels/NAME/schedule/ID", API_EDITOR, AT_HOME, NO_PURGE, delete_event,
-            "", "Deleted", "deletes an event, and ends its reminders", .pass = true,
+            NULL, "Deleted", "deletes an event, and ends its reminders", .pass = true,
             .catch_up = WITH_PRIVATE),
-    API_ROW("GET", "/api/channels/NAME/schedule/ID", API_EDITOR, AT_HOME, UNCACHED, get_event, "",
+    API_ROW("GET", "/api/channels/NAME/schedule/ID", API_EDITOR, AT_HOME, UNCACHED, get_event, NULL,
             "ScheduledEvent", "an event, with the recordings that it plays",
             .catch_up = WITH_PRIVATE),
     API_ROW("GET", "/api/admin/channels/NAME/schedule", API_OPERATOR, AT_HOME, UNCACHED,
-            get_schedule, "", "EventList", "the events of any channel, with their recordings",
+            get_schedule, NULL, "EventList", "the events of any channel, with their recordings",
             .catch_up = WITH_PRIVATE),
     API_ROW("POST", "/api/admin/channels/NAME/schedule", API_OPERATOR, AT_HOME, NO_PURGE,
-            post_event, MEMBERS, "ScheduledEvent", "adds an event to any channel",
+            post_event, event_fields, "ScheduledEvent", "adds an event to any channel",
             .catch_up = WITH_PRIVATE),
     API_ROW("PUT", "/api/admin/channels/NAME/schedule/ID", API_OPERATOR, AT_HOME, NO_PURGE,
-            put_event, MEMBERS, "ScheduledEvent", "replaces it", .catch_up = WITH_PRIVATE),
+            put_event, event_fields, "ScheduledEvent", "replaces it", .catch_up = WITH_PRIVATE),
     API_ROW("DELETE", "/api/admin/channels/NAME/schedule/ID", API_OPERATOR, AT_HOME, NO_PURGE,
-            delete_event, "", "Deleted", "deletes it", .catch_up = WITH_PRIVATE),
+            delete_event, NULL, "Deleted", "deletes it", .catch_up = WITH_PRIVATE),
     {0},
 };

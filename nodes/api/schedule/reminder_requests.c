@@ -120,14 +120,14 @@ void reminders_erase(struct api_request *req)
 }
 
 const struct endpoint api_reminders[] = {
-    API_ROW("GET", "/api/me/reminders", API_USER, AT_ANY, UNCACHED, get_reminders, "",
+    API_ROW("GET", "/api/me/reminders", API_USER, AT_ANY, UNCACHED, get_reminders, NULL,
             "ReminderList",
             "the events of which the user is reminded, and whether by push and by mail"),
     API_ROW("PUT", "/api/channels/NAME/schedule/ID/reminder", API_USER, AT_HOME, NO_PURGE,
-            put_reminder, "", "ReminderChange",
+            put_reminder, NULL, "ReminderChange",
             "asks for a reminder before each start of the event", .pass = true,
             .limit = LIMIT_NEW_REMINDERS),
-    API_ROW("DELETE", "/api/me/reminders/ID", API_USER, AT_ANY, NO_PURGE, delete_reminder, "",
+    API_ROW("DELETE", "/api/me/reminders/ID", API_USER, AT_ANY, NO_PURGE, delete_reminder, NULL,
             "ReminderChange", "cancels the reminder of that event", .pass = true),
     {0},
 };

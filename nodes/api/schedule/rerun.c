@@ -40,7 +40,7 @@ static int64_t check_recording(struct api_request *req, const struct schedule_ev
 {
     int64_t length_us = 0;
     if (id == 0) {
-        api_error(req, 400, "malformed", "recordings: ids of broadcasts, with 16 hex digits each");
+        API_MALFORMED(req, "recordings", "ids of broadcasts, with 16 hex digits each");
         return 0;
     }
     int rc = programme_item_length(req->views, req->name, id, &length_us);
@@ -49,14 +49,14 @@ static int64_t check_recording(struct api_request *req, const struct schedule_ev
     } else if (has_recording(e, id)) {
         return 0;
     } else if (rc == WEIR_EAUTH) {
-        api_error(req, 400, "rerun_protected",
-                  "recordings: %016" PRIx64 " is closed to the live audience; publish it first",
-                  id);
+        api_refuse(req, "recordings", "rerun_protected",
+                   "recordings: %016" PRIx64 " is closed to the live audience; publish it first",
+                   id);
     } else {
-        api_error(req, 400, "rerun_missing",
-                  "recordings: %016" PRIx64
-                  " is no finished recording of this channel, or is shorter than a second",
-                  id);
+        api_refuse(req, "recordings", "rerun_missing",
+                   "recordings: %016" PRIx64
+                   " is no finished recording of this channel, or is shorter than a second",
+                   id);
     }
     return length_us;
 }
@@ -66,12 +66,11 @@ uint32_t rerun_read_members(struct api_request *req, struct schedule_event *even
     char *texts[EVENT_RECORDINGS_MAX];
     uint64_t ids[EVENT_RECORDINGS_MAX] = {0};
     int64_t length_us = 0;
-    size_t n =
-        api_has(req, "recordings") ? api_texts(req, "recordings", texts, EVENT_RECORDINGS_MAX) : 0;
+    size_t n = api_texts(req, "recordings", texts);
     event->loops = api_flag(req, "loop", false);
     event->is_recorded = api_flag(req, "record", false);
     if (n == 0 && (event->loops || event->is_recorded)) {
-        api_error(req, 400, "malformed", "recordings: `loop` and `record` need at least one");
+        API_MALFORMED(req, "recordings", "`loop` and `record` need at least one");
     }
     if (n > 0 && (!api_require_rules(req, VIEW_PRIVATE, "", VIEW_RULES_14) ||
                   !api_require_rules(req, VIEW_LIFECYCLE, req->name, VIEW_RULES_14))) {

@@ -175,22 +175,13 @@ static bool hand_over(struct api_request *req)
 
 static void get_search(struct api_request *req)
 {
-    const char *query = api_query(req, "q");
-    struct endpoint_page page = {.limit = LIMIT_DEFAULT};
-    if (query == NULL || strlen(query) > SEARCH_QUERY_MAX) {
-        api_error(req, 400, "malformed", "q: text of at most %d bytes was expected",
-                  SEARCH_QUERY_MAX);
-        return;
-    }
-    if (!endpoint_page_parse(req->ex, SEARCH_RESULTS_MAX, &page)) {
-        api_error(req, 400, "malformed", "limit: a whole number from 1 to %d was expected",
-                  SEARCH_RESULTS_MAX);
-    }
+    const char *query = api_query_text(req, "q");
+    unsigned limit = (unsigned)api_query_number(req, "limit", LIMIT_DEFAULT);
     struct search_job *job = req->answered || hand_over(req) ? NULL : api_alloc(req, sizeof(*job));
     if (job == NULL || !api_wait(req)) {
         return;
     }
-    *job = (struct search_job){.data = req, .cb = on_answer, .limit = (unsigned)page.limit};
+    *job = (struct search_job){.data = req, .cb = on_answer, .limit = limit};
     memcpy(job->query, query, strlen(query) + 1);
     int rc = req->api->search != NULL ? search_worker_ask(req->api->search->worker, job)
                                       : WEIR_EUNAVAILABLE;
@@ -265,8 +256,9 @@ bool search_names_in_language(struct api_request *req, const char *language, con
 }
 
 const struct endpoint api_search[] = {
-    API_ROW("GET", "/api/search", API_ANYONE, AT_CHOSEN, UNCACHED, get_search, "q, limit?", "Found",
-            "channels, categories, broadcasts and clips that match"),
+    API_ROW("GET", "/api/search", API_ANYONE, AT_CHOSEN, UNCACHED, get_search,
+            TAKES(REQUIRED("q", STRING, .max = SEARCH_QUERY_MAX), LIMIT_FIELD(SEARCH_RESULTS_MAX)),
+            "Found", "channels, categories, broadcasts and clips that match"),
     {0},
 };
 

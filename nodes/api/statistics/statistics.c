@@ -2,6 +2,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "nodes/api/list.h"
 #include "nodes/api/statistics/page.h"
 #include "nodes/api/subject.h"
 
@@ -58,7 +59,7 @@ static struct statistics_page *page_new(struct api_request *req, const char *wha
     }
     const size_t digits = strspn(list->cursor, "0123456789");
     if (list->cursor[digits] != '\0' || digits > CURSOR_DIGITS_MAX) {
-        api_error(req, 400, "malformed", "after: `next` of the page before was expected");
+        API_MALFORMED(req, "after", "`next` of the page before was expected");
         return NULL;
     }
     list->limit = list->limit == 0 ? PAGE_DEFAULT : list->limit;
@@ -103,11 +104,11 @@ static void get_months(struct api_request *req)
 
 const struct endpoint api_statistics[] = {
     API_ROW("GET", "/api/channels/NAME/statistics/broadcasts", API_OWNER, AT_HOME, UNCACHED,
-            get_broadcasts, "limit?, after?", "Paged & {broadcasts: BroadcastFigures[]}",
+            get_broadcasts, TAKES(PAGE_FIELDS), "Paged & {broadcasts: BroadcastFigures[]}",
             "watch time, viewers, follows and income of each broadcast",
             .catch_up = WITH_LIFECYCLE),
     API_ROW("GET", "/api/channels/NAME/statistics/months", API_OWNER, AT_HOME, UNCACHED, get_months,
-            "limit?, after?", "Paged & {months: MonthFigures[]}",
+            TAKES(PAGE_FIELDS), "Paged & {months: MonthFigures[]}",
             "watch time, viewers, follows and income of each month", .catch_up = WITH_LIFECYCLE),
     {0},
 };

@@ -389,20 +389,21 @@ void uploads_erase(struct api_request *req)
 }
 
 const struct endpoint api_uploads[] = {
-    API_ROW("OPTIONS", "/api/channels/NAME/uploads", API_ANYONE, AT_HOME, NO_PURGE, NULL, "", "204",
-            "the version, extensions and size limit of tus", .serve = serve_options),
-    API_ROW("POST", "/api/channels/NAME/uploads", API_EDITOR, AT_HOME, NO_PURGE, post_upload, "",
+    API_ROW("OPTIONS", "/api/channels/NAME/uploads", API_ANYONE, AT_HOME, NO_PURGE, NULL, NULL,
+            "204", "the version, extensions and size limit of tus", .serve = serve_options),
+    API_ROW("POST", "/api/channels/NAME/uploads", API_EDITOR, AT_HOME, NO_PURGE, post_upload, NULL,
             "201 Upload", "begins the upload of a recording, with the headers of tus", .pass = true,
             .limit = LIMIT_CHANNEL_CHANGES, .catch_up = WITH_LIFECYCLE),
-    API_ROW("GET", "/api/channels/NAME/uploads", API_EDITOR, AT_HOME, UNCACHED, get_uploads, "",
+    API_ROW("GET", "/api/channels/NAME/uploads", API_EDITOR, AT_HOME, UNCACHED, get_uploads, NULL,
             "UploadList", "the unfinished and the refused uploads", .catch_up = WITH_LIFECYCLE,
             .reach = REACH_INTERNAL),
-    API_ROW("GET", "/api/channels/NAME/uploads/ID", API_EDITOR, AT_HOME, UNCACHED, get_upload, "",
+    API_ROW("GET", "/api/channels/NAME/uploads/ID", API_EDITOR, AT_HOME, UNCACHED, get_upload, NULL,
             "Upload", "its offset and state", .catch_up = WITH_LIFECYCLE, .reach = REACH_INTERNAL),
     API_ROW("PATCH", "/api/channels/NAME/uploads/ID", API_EDITOR, AT_HOME, NO_PURGE, patch_upload,
-            "(the file)", "204", "appends to it", .pass = true, .catch_up = WITH_LIFECYCLE),
+            TAKES(SMALL_FILE("the file", "application/offset+octet-stream")), "204",
+            "appends to it", .pass = true, .catch_up = WITH_LIFECYCLE),
     API_ROW("DELETE", "/api/channels/NAME/uploads/ID", API_EDITOR, AT_HOME, NO_PURGE, delete_upload,
-            "", "204", "cancels it; a finished recording stays", .pass = true,
+            NULL, "204", "cancels it; a finished recording stays", .pass = true,
             .catch_up = WITH_LIFECYCLE),
     {0},
 };

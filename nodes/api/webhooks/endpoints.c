@@ -15,7 +15,6 @@
 #include "views/accounts/restored.h"
 
 #define QUEUE_MS 5000
-#define MEMBERS  "url, format?, events?, unlisted?"
 
 static const char *const state_names[WEBHOOK_STATES] = {"pending", "delivered", "failed"};
 
@@ -146,31 +145,19 @@ struct addition {
 static void parse_address(struct api_request *req, char ret_url[WEBHOOK_URL_MAX])
 {
     char host[WEBHOOK_HOST_MAX];
-    const char *url = api_text(req, "url", NULL);
+    const char *url = api_text(req, "url");
     enum webhook_address address =
         webhook_address_check(req->node->config->webhooks_hosts, url, host);
     if (!str_copy(ret_url, WEBHOOK_URL_MAX, url) || address == WEBHOOK_ADDRESS_MALFORMED) {
-        api_error(req, 400, "webhook_url",
-                  "url: an https address of less than %d characters was expected, without a user "
-                  "or a fragment",
-                  WEBHOOK_URL_MAX);
+        api_refuse(req, "url", "webhook_url",
+                   "url: an https address of less than %d characters was expected, without a user "
+                   "or a fragment",
+                   WEBHOOK_URL_MAX);
     } else if (address == WEBHOOK_ADDRESS_PRIVATE) {
         api_error(req, 400, "webhook_private",
                   "This server is not on the public Internet. The operator can allow it with "
                   "webhooks.hosts.");
     }
-}
-
-static enum webhook_format parse_format(struct api_request *req)
-{
-    const char *name = api_text(req, "format", webhook_format_names[WEBHOOK_JSON]);
-    for (enum webhook_format format = 0; format < WEBHOOK_FORMATS; format++) {
-        if (strcmp(name, webhook_format_names[format]) == 0) {
-            return format;
-        }
-    }
-    api_error(req, 400, "malformed", "format: json, discord or slack was expected");
-    return WEBHOOK_JSON;
 }
 
 static uint32_t parse_types(struct api_request *req)
@@ -180,13 +167,13 @@ static uint32_t parse_types(struct api_request *req)
     if (!api_has(req, "events")) {
         return allowed_types(req);
     }
-    size_t n = api_texts(req, "events", names, WEBHOOK_TYPES);
+    size_t n = api_texts(req, "events", names);
     for (size_t i = 0; i < n; i++) {
         types |= 1U << webhook_type_of(names[i]);
     }
     if (types == 0 || (types & ~allowed_types(req)) != 0) {
-        api_error(req, 400, "malformed",
-                  "events: one or more of the types that a GET of this path lists were expected");
+        API_MALFORMED(req, "events",
+                      "one or more of the types that a GET of this path lists were expected");
     }
     return types;
 }
@@ -238,7 +225,7 @@ static void post_hook(struct api_request *req)
         return;
     }
     parse_address(req, a->secrets.url);
-    a->hook.format = parse_format(req);
+    a->hook.format = (enum webhook_format)api_choice(req, "format");
     a->hook.types = parse_types(req);
     a->hook.gets_unlisted = api_flag(req, "unlisted", false) || a->hook.format == WEBHOOK_JSON;
     a->hook.created_ms = api_now_ms(req);
@@ -372,7 +359,7 @@ static void post_test(struct api_request *req)
 
 static void post_repeat(struct api_request *req)
 {
-    const char *id = api_text(req, "delivery", NULL);
+    const char *id = api_text(req, "delivery");
     struct manual *m = begin_manual(req);
     int rc = WEIR_ENOTFOUND;
     if (m == NULL) {
@@ -392,36 +379,43 @@ static void post_repeat(struct api_request *req)
     }
 }
 
+static const struct field hook_fields[] = {
+    REQUIRED("url", STRING, .max = WEBHOOK_URL_MAX - 1, DEFERRED),
+    OPTIONAL("format", STRING, ONE_IN(webhook_format_names)),
+    OPTIONAL("events", STRINGS, .items_max = WEBHOOK_TYPES),
+    OPTIONAL("unlisted", FLAG),
+    {0}};
+
 const struct endpoint api_webhooks[] = {
-    API_ROW("GET", "/api/channels/NAME/webhooks", API_OWNER, AT_HOME, UNCACHED, get_hooks, "",
+    API_ROW("GET", "/api/channels/NAME/webhooks", API_OWNER, AT_HOME, UNCACHED, get_hooks, NULL,
             "WebhookList", "the channel's webhooks, and the types of events",
             .catch_up = WITH_PRIVATE),
-    API_ROW("POST", "/api/channels/NAME/webhooks", API_OWNER, AT_HOME, NO_PURGE, post_hook, MEMBERS,
-            "201 NewWebhook", "adds a webhook; its secret is never shown again"),
+    API_ROW("POST", "/api/channels/NAME/webhooks", API_OWNER, AT_HOME, NO_PURGE, post_hook,
+            hook_fields, "201 NewWebhook", "adds a webhook; its secret is never shown again"),
     API_ROW("DELETE", "/api/channels/NAME/webhooks/ID", API_OWNER, AT_HOME, NO_PURGE, delete_hook,
-            "", "Deleted", "removes a webhook and its deliveries", .pass = true,
+            NULL, "Deleted", "removes a webhook and its deliveries", .pass = true,
             .catch_up = WITH_PRIVATE),
     API_ROW("GET", "/api/channels/NAME/webhooks/ID/deliveries", API_OWNER, AT_HOME, UNCACHED,
-            get_deliveries, "", "DeliveryList", "the next and the last deliveries of a webhook"),
+            get_deliveries, NULL, "DeliveryList", "the next and the last deliveries of a webhook"),
     API_ROW("POST", "/api/channels/NAME/webhooks/ID/test", API_OWNER, AT_HOME, NO_PURGE, post_test,
-            "", "Delivery", "sends a test event", .catch_up = WITH_PRIVATE),
+            NULL, "Delivery", "sends a test event", .catch_up = WITH_PRIVATE),
     API_ROW("POST", "/api/channels/NAME/webhooks/ID/repeat", API_OWNER, AT_HOME, NO_PURGE,
-            post_repeat, "delivery", "Delivery", "sends a finished delivery again",
-            .catch_up = WITH_PRIVATE),
-    API_ROW("GET", "/api/admin/webhooks", API_OPERATOR, AT_ANY, UNCACHED, get_hooks, "",
+            post_repeat, TAKES(REQUIRED("delivery", STRING)), "Delivery",
+            "sends a finished delivery again", .catch_up = WITH_PRIVATE),
+    API_ROW("GET", "/api/admin/webhooks", API_OPERATOR, AT_ANY, UNCACHED, get_hooks, NULL,
             "WebhookList", "the site's webhooks, and the types of events",
             .catch_up = WITH_PRIVATE),
-    API_ROW("POST", "/api/admin/webhooks", API_OPERATOR, AT_ANY, NO_PURGE, post_hook, MEMBERS,
+    API_ROW("POST", "/api/admin/webhooks", API_OPERATOR, AT_ANY, NO_PURGE, post_hook, hook_fields,
             "201 NewWebhook", "adds a webhook for all channels; its secret is never shown again"),
-    API_ROW("DELETE", "/api/admin/webhooks/ID", API_OPERATOR, AT_ANY, NO_PURGE, delete_hook, "",
+    API_ROW("DELETE", "/api/admin/webhooks/ID", API_OPERATOR, AT_ANY, NO_PURGE, delete_hook, NULL,
             "Deleted", "removes a webhook of the site", .catch_up = WITH_PRIVATE),
     API_ROW("GET", "/api/admin/webhooks/ID/deliveries", API_OPERATOR, AT_ANY, UNCACHED,
-            get_deliveries, "", "DeliveryList",
+            get_deliveries, NULL, "DeliveryList",
             "the next and the last deliveries of a webhook of the site"),
-    API_ROW("POST", "/api/admin/webhooks/ID/test", API_OPERATOR, AT_ANY, NO_PURGE, post_test, "",
+    API_ROW("POST", "/api/admin/webhooks/ID/test", API_OPERATOR, AT_ANY, NO_PURGE, post_test, NULL,
             "Delivery", "sends a test event to a webhook of the site", .catch_up = WITH_PRIVATE),
     API_ROW("POST", "/api/admin/webhooks/ID/repeat", API_OPERATOR, AT_ANY, NO_PURGE, post_repeat,
-            "delivery", "Delivery", "sends a finished delivery of the site again",
-            .catch_up = WITH_PRIVATE),
+            TAKES(REQUIRED("delivery", STRING)), "Delivery",
+            "sends a finished delivery of the site again", .catch_up = WITH_PRIVATE),
     {0},
 };

@@ -138,7 +138,7 @@ void edge_api_clips(const struct endpoint_call *call)
     struct http_exchange *ex = call->ex;
     struct listing l = {
         .views = ((struct edge *)call->role)->node->views, .channel = call->name, .max = LISTED};
-    if (!edge_api_page(ex, &l.max, &l.before) || !list_reader_open(call, &l.reader)) {
+    if (!edge_api_page(call, &l.max, &l.before) || !list_reader_open(call, &l.reader)) {
         return;
     }
     l.list = json_array();

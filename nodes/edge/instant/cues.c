@@ -94,10 +94,10 @@ bool instant_cues_read(struct instant_cues *cues, struct views *views,
     return true;
 }
 
-enum field { FIELD_VERSION = 1, FIELD_NUMBER = 2, FIELD_UNTIL = 5 };
+enum cue_field { FIELD_VERSION = 1, FIELD_NUMBER = 2, FIELD_UNTIL = 5 };
 
 /* 0: the first line has no such number. */
-static int64_t number_at(const char *message, enum field field)
+static int64_t number_at(const char *message, enum cue_field field)
 {
     for (unsigned i = 0; i < field; i++) {
         message += strcspn(message, " \n");

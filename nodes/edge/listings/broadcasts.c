@@ -7,8 +7,7 @@
 #include "nodes/services/viewers/unconfirmed.h"
 #include "nodes/site/audience/right.h"
 
-#define BROADCASTS_MAX 100
-#define READ_MAX       1000 /* per answer: many may have nothing to show */
+#define READ_MAX 1000 /* per answer: many may have nothing to show */
 
 struct broadcasts {
     struct views *views;
@@ -39,17 +38,18 @@ static int add_broadcast(void *data, const struct lifecycle_broadcast *b)
     return o == NULL || json_array_append_new(l->list, o) != 0 ? WEIR_ENOMEM : 0;
 }
 
-bool edge_api_page(struct http_exchange *ex, uint64_t *max, int64_t *ret_before)
+bool edge_api_page(const struct endpoint_call *call, uint64_t *max, int64_t *ret_before)
 {
-    struct endpoint_page page = {.limit = *max};
+    const char *after = http_query(call->ex, "after");
     uint64_t before = INT64_MAX;
-    if (!endpoint_page_parse(ex, BROADCASTS_MAX, &page) ||
-        (page.after != NULL && !edge_number_parse(page.after, INT64_MAX, &before))) {
-        edge_error(ex, 400, "limit: 1 to %d, after: `next` of the page before were expected\n",
-                   BROADCASTS_MAX);
+    if (!edge_check_query(call)) {
         return false;
     }
-    *max = page.limit;
+    if (after != NULL && !edge_number_parse(after, INT64_MAX, &before)) {
+        edge_error(call->ex, 400, "after: `next` of the page before was expected\n");
+        return false;
+    }
+    *max = endpoint_number(call, "limit", *max);
     *ret_before = (int64_t)before;
     return true;
 }
@@ -59,9 +59,9 @@ void edge_api_channels(const struct endpoint_call *call)
     struct http_exchange *ex = call->ex;
     struct edge *e = call->role;
     const char *channel = call->name;
-    struct broadcasts l = {.views = e->node->views, .channel = channel, .max = BROADCASTS_MAX};
+    struct broadcasts l = {.views = e->node->views, .channel = channel, .max = EDGE_LIST_MAX};
     bool page = http_query(ex, "limit") != NULL || http_query(ex, "after") != NULL;
-    if (!edge_api_page(ex, &l.max, &l.before) || !list_reader_open(call, &l.reader)) {
+    if (!edge_api_page(call, &l.max, &l.before) || !list_reader_open(call, &l.reader)) {
         return;
     }
     l.list = json_array();

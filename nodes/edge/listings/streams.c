@@ -371,30 +371,30 @@ static int whole_list(struct edge_streams *s, struct http_body **ret_body)
 
 /* --- /api/streams --- */
 
+const char *const edge_order_names[EDGE_ORDERS] = {"newest", "viewers", "small"};
+
 /* False: it was answered. */
-static bool query_read(struct http_exchange *ex, struct edge_streams_query *ret, bool *ret_given)
+static bool query_read(const struct endpoint_call *call, struct edge_streams_query *ret,
+                       bool *ret_given)
 {
-    static const char *const orders[] = {"newest", "viewers", "small"};
-    const char *order = http_query(ex, "order");
-    struct endpoint_page page = {.limit = LIMIT_DEFAULT};
-    bool valid = endpoint_page_parse(ex, EDGE_STREAMS_MAX, &page);
-    *ret = (struct edge_streams_query){.category = http_query(ex, "category"),
-                                       .language = http_query(ex, "language")};
-    while (order != NULL && ret->order < EDGE_ORDERS && strcmp(orders[ret->order], order) != 0) {
-        ret->order++;
-    }
-    if (ret->order == EDGE_ORDERS || !valid) {
-        edge_error(ex, 400, "limit: 1 to %d, order: newest, viewers or small were expected\n",
-                   EDGE_STREAMS_MAX);
+    struct http_exchange *ex = call->ex;
+    const char *order = http_query(ex, "order"), *after = http_query(ex, "after");
+    if (!edge_check_query(call)) {
         return false;
     }
-    if (page.after != NULL && !after_parse(page.after, &ret->after_value, &ret->after)) {
+    *ret = (struct edge_streams_query){.category = http_query(ex, "category"),
+                                       .language = http_query(ex, "language")};
+    while (order != NULL && strcmp(edge_order_names[ret->order], order) != 0) {
+        ret->order++;
+    }
+    if (after != NULL && !after_parse(after, &ret->after_value, &ret->after)) {
         edge_error(ex, 400, "after: `next` of the page before was expected\n");
         return false;
     }
-    ret->limit = (unsigned)page.limit;
+    ret->limit = (unsigned)endpoint_number(call, "limit", LIMIT_DEFAULT);
     ret->category_key = ret->category != NULL ? edge_category_key(ret->category) : 0;
-    *ret_given = page.given || order != NULL || ret->category != NULL || ret->language != NULL;
+    *ret_given = http_query(ex, "limit") != NULL || after != NULL || order != NULL ||
+                 ret->category != NULL || ret->language != NULL;
     return true;
 }
 
@@ -465,7 +465,7 @@ void edge_api_streams(const struct endpoint_call *call)
     struct edge_streams_query query;
     struct http_body *body = NULL;
     bool is_paged = false;
-    if (!query_read(ex, &query, &is_paged)) {
+    if (!query_read(call, &query, &is_paged)) {
         return;
     }
     if (channel != NULL ? home_forward_channel(e->node, ex, channel)

@@ -54,4 +54,6 @@ json_t *edge_streams_categories(const struct edge_streams *streams);
 /* Counts a stream in such an object. Streams must come with the most watched first. */
 void edge_categories_add(json_t *categories, const struct edge_stream *stream);
 
+extern const char *const edge_order_names[EDGE_ORDERS];
+
 #endif

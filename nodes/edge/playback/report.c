@@ -1,6 +1,5 @@
 #include "nodes/edge/playback/report.h"
 
-#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/param.h>
@@ -10,47 +9,50 @@
 static const char *const mode_names[] = {
     [PLAYBACK_INSTANT] = "instant", [PLAYBACK_HLS] = "hls", [PLAYBACK_RECORDING] = "recording"};
 
+#define MODE_FIELD REQUIRED("mode", STRING, ONE_IN(mode_names))
+const struct field playback_fields[] = {
+    REQUIRED("channel", STRING),
+    MODE_FIELD,
+    OPTIONAL("viewing_ms", INTEGER, .max = PLAYBACK_TIME_MAX_MS),
+    OPTIONAL("stalled_ms", INTEGER, .max = PLAYBACK_TIME_MAX_MS),
+    OPTIONAL("stalls", INTEGER, .max = PLAYBACK_EVENTS_MAX),
+    OPTIONAL("errors", INTEGER, .max = PLAYBACK_EVENTS_MAX),
+    OPTIONAL("start_ms", INTEGER, .max = PLAYBACK_TIME_MAX_MS),
+    OPTIONAL("qualities", OBJECT),
+    OPTIONAL("weight", INTEGER, .min = 1, .max = INT64_MAX),
+    {0},
+};
+
 static const char *text_of(const json_t *object, const char *name)
 {
     const char *text = json_string_value(json_object_get(object, name));
     return text != NULL ? text : "";
 }
 
-static int parse_mode(const json_t *object, enum playback_mode *ret_mode, struct error *err)
+bool playback_report_fails(const json_t *object, int64_t n_reports, json_t **ret_failure)
 {
-    for (size_t i = 0; i < sizeof(mode_names) / sizeof(mode_names[0]); i++) {
-        if (strcmp(text_of(object, "mode"), mode_names[i]) == 0) {
-            *ret_mode = (enum playback_mode)i;
-            return 0;
+    struct field field;
+    for (size_t i = 0; field_at(playback_fields, i, &field); i++) {
+        if (strcmp(field.name, "viewing_ms") == 0) {
+            field.max *= n_reports;
+        }
+        enum field_rule rule = field_check(&field, json_object_get(object, field.name));
+        if (rule != RULE_NONE) {
+            *ret_failure = field_failure(&field, rule, NULL);
+            return true;
         }
     }
-    return error_set(err, WEIR_EINVAL, "mode: instant, hls or recording was expected");
+    return false;
 }
 
 static int parse_figures(const json_t *object, struct playback_report *report, struct error *err)
 {
     struct playback_figures *f = &report->figures;
-    const struct {
-        const char *name;
-        int64_t *value;
-        int64_t max;
-    } members[] = {
-        {"viewing_ms", &f->viewing_ms, PLAYBACK_TIME_MAX_MS * report->n_reports},
-        {"stalled_ms", &f->stalled_ms, PLAYBACK_TIME_MAX_MS},
-        {"start_ms", &f->start_ms, PLAYBACK_TIME_MAX_MS},
-        {"stalls", &f->stalls, PLAYBACK_EVENTS_MAX},
-        {"errors", &f->errors, PLAYBACK_EVENTS_MAX},
-    };
-    for (size_t i = 0; i < sizeof(members) / sizeof(members[0]); i++) {
-        const json_t *member = json_object_get(object, members[i].name);
-        json_int_t value = json_integer_value(member);
-        if (member != NULL && (!json_is_integer(member) || value < 0 || value > members[i].max)) {
-            return error_set(err, WEIR_EINVAL,
-                             "%s: a whole number from 0 to %" PRId64 " was expected",
-                             members[i].name, members[i].max);
-        }
-        *members[i].value = value;
-    }
+    f->viewing_ms = json_integer_value(json_object_get(object, "viewing_ms"));
+    f->stalled_ms = json_integer_value(json_object_get(object, "stalled_ms"));
+    f->start_ms = json_integer_value(json_object_get(object, "start_ms"));
+    f->stalls = json_integer_value(json_object_get(object, "stalls"));
+    f->errors = json_integer_value(json_object_get(object, "errors"));
     if (f->stalled_ms > f->viewing_ms) {
         return error_set(err, WEIR_EINVAL, "stalled_ms is a part of viewing_ms, and can't be more");
     }
@@ -63,10 +65,7 @@ static int parse_qualities(json_t *qualities, struct playback_report *report, st
     int64_t left_ms = report->figures.viewing_ms;
     const char *name = NULL;
     json_t *value = NULL;
-    if (qualities == NULL) {
-        return 0;
-    }
-    if (!json_is_object(qualities) || json_object_size(qualities) > PLAYBACK_QUALITIES_MAX) {
+    if (json_object_size(qualities) > PLAYBACK_QUALITIES_MAX) {
         return error_set(err, WEIR_EINVAL, "qualities: an object of up to %d times was expected",
                          PLAYBACK_QUALITIES_MAX);
     }
@@ -97,14 +96,15 @@ static int parse_object(const json_t *object, struct playback_report *report, st
     (void)snprintf(report->channel, sizeof(report->channel), "%s", channel);
     const json_t *weight = json_object_get(object, "weight");
     report->weight = weight != NULL ? json_integer_value(weight) : 1;
-    if (report->weight < 1) {
-        return error_set(err, WEIR_EINVAL, "weight: a whole number above 0 was expected");
+    json_t *failure = NULL;
+    if (playback_report_fails(object, report->n_reports, &failure)) {
+        (void)error_set(err, WEIR_EINVAL, "%s", text_of(failure, "message"));
+        json_decref(failure);
+        return WEIR_EINVAL;
     }
-    int rc = parse_mode(object, &report->mode, err);
-    if (rc != 0) {
-        return rc;
-    }
-    rc = parse_figures(object, report, err);
+    report->mode =
+        (enum playback_mode)field_choice(&(struct field)MODE_FIELD, text_of(object, "mode"));
+    int rc = parse_figures(object, report, err);
     return rc != 0 ? rc : parse_qualities(json_object_get(object, "qualities"), report, err);
 }
 

@@ -7,6 +7,7 @@
 #include <stdint.h>
 
 #include "base/error.h"
+#include "nodes/runtime/field.h"
 #include "views/name.h"
 
 /* clients/web/src/player/quality/ keeps to the same limits. */
@@ -40,6 +41,10 @@ struct playback_report {
     unsigned n_qualities;
     struct playback_quality qualities[PLAYBACK_QUALITIES_MAX];
 };
+
+extern const struct field playback_fields[];
+/* The failure of the first invalid field, which the caller frees. False: there is none. */
+bool playback_report_fails(const json_t *object, int64_t n_reports, json_t **ret_failure);
 
 /* Reads JSON, and ignores unknown members. WEIR_ETOOBIG, WEIR_EINVAL. */
 int playback_report_parse(const void *json, size_t len, struct playback_report *ret_report,

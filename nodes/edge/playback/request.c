@@ -51,7 +51,13 @@ bool playback_request_read(struct http_exchange *ex, struct playback_report *ret
     int rc = playback_report_parse(body, len, ret_report, &err);
     if (rc != 0) {
         const char *code = rc == WEIR_ETOOBIG ? "too_big" : "malformed";
-        respond(ex, node_http_status(rc), HEADERS, error_json(code, err.text));
+        json_t *object = rc == WEIR_EINVAL ? json_loadb((const char *)body, len, 0, NULL) : NULL;
+        json_t *failure = NULL;
+        if (!json_is_object(object) || !playback_report_fails(object, 1, &failure)) {
+            failure = error_json(code, err.text);
+        }
+        json_decref(object);
+        respond(ex, node_http_status(rc), HEADERS, failure);
         playback_count_result(PLAYBACK_MALFORMED, 1);
     }
     return rc == 0;

@@ -8,10 +8,9 @@
 #include "nodes/edge/site/text.h"
 #include "nodes/services/forwarding/forward.h"
 
-#define WIDTH       1280
-#define HEIGHT      720
-#define SIZE_MAX_PX 16384
-#define HTML_MAX    8192
+#define WIDTH    1280
+#define HEIGHT   720
+#define HTML_MAX 8192
 
 struct size {
     uint32_t width, height;
@@ -131,15 +130,6 @@ static bool address_of(const struct edge *e, const char *site, const char *url,
     return ret->place == EDGE_CHANNEL && !ret->dock;
 }
 
-/* A limit of the consumer; false: it is malformed. */
-static bool box_read(struct http_exchange *ex, const char *name, uint32_t *size)
-{
-    uint64_t number = *size;
-    int rc = http_query_number(ex, name, 10, SIZE_MAX_PX, &number);
-    *size = (uint32_t)number;
-    return rc == WEIR_ENOTFOUND || (rc == 0 && number > 0);
-}
-
 void edge_api_oembed(const struct endpoint_call *call)
 {
     struct http_exchange *ex = call->ex;
@@ -147,21 +137,17 @@ void edge_api_oembed(const struct endpoint_call *call)
     const char *url = http_query(ex, "url"), *format = http_query(ex, "format");
     bool xml = format != NULL && strcmp(format, "xml") == 0;
     char site[CONFIG_URL_MAX];
-    struct size box = {WIDTH, HEIGHT};
     struct edge_address address;
     struct edge_subject subject;
     if (format != NULL && !xml && strcmp(format, "json") != 0) {
         edge_error(ex, 501, "format: json and xml are supported\n");
         return;
     }
-    if (url == NULL || !box_read(ex, "maxwidth", &box.width) ||
-        !box_read(ex, "maxheight", &box.height)) {
-        edge_error(ex, 400,
-                   "url: the address of a channel, maxwidth, maxheight: 1 to %d pixels "
-                   "were expected\n",
-                   SIZE_MAX_PX);
+    if (!edge_check_query(call)) {
         return;
     }
+    const struct size box = {(uint32_t)endpoint_number(call, "maxwidth", WIDTH),
+                             (uint32_t)endpoint_number(call, "maxheight", HEIGHT)};
     edge_site_url(e->node, ex, site);
     if (!address_of(e, site, url, &address)) {
         edge_error(ex, 404, "this is no address of a channel or broadcast here\n");

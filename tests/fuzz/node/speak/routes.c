@@ -5,8 +5,6 @@
 #include "dice.h"
 #include "nodes/runtime/calls/table.h"
 #include "nodes/runtime/endpoint.h"
-#include "nodes/site/channel_settings.h"
-#include "nodes/site/site_settings.h"
 #include "speak/protocol.h"
 #include "words.h"
 #include "wrap.h"
@@ -99,32 +97,34 @@ static json_t *request_line(const char *method, size_t method_len, const char *p
     return text;
 }
 
-static const char *any_setting(const char *placeholder)
-{
-    const char *chosen = placeholder;
-    for (size_t i = 0; strcmp(placeholder, "SETTING") == 0 && channel_settings[i].name != NULL;
-         i++) {
-        chosen = one_in(i + 1) ? channel_settings[i].name : chosen;
-    }
-    for (size_t i = 0; strcmp(placeholder, "SITE_SETTING") == 0 && site_settings[i].name != NULL;
-         i++) {
-        chosen = one_in(i + 1) ? site_settings[i].name : chosen;
-    }
-    return chosen;
-}
-
 json_t *invent_members(const char *names)
 {
     json_t *members = json_object();
     for (const char *at = names + strspn(names, ", "); *at != '\0'; at += strspn(at, "?, ")) {
         json_t *word = json_stringn(at, strcspn(at, "?, "));
-        const char *name = any_setting(json_string_value(word));
-        bool is_setting = isupper((unsigned char)*at);
+        const char *name = json_string_value(word);
         at += json_string_length(word);
-        if (*at != '?' || is_setting || one_in(2)) {
+        if (*at != '?' || one_in(2)) {
             (void)json_object_set_new(members, name, words_for(name));
         }
         json_decref(word);
+    }
+    return members;
+}
+
+static json_t *invent_fields(const struct field *fields)
+{
+    json_t *members = json_object();
+    struct field f;
+    for (size_t i = 0; fields != NULL && field_at(fields, i, &f); i++) {
+        bool is_group = fields->type == FIELD_GROUP;
+        if (f.type == FIELD_FILE || !(f.is_required || one_in(is_group ? i + 1 : 2))) {
+            continue;
+        }
+        if (is_group) {
+            (void)json_object_clear(members); /* one setting at a time */
+        }
+        (void)json_object_set_new(members, f.name, words_for(f.name));
     }
     return members;
 }
@@ -133,16 +133,14 @@ static json_t *step_of_row(const char *protocol, const struct endpoint *e)
 {
     json_t *step =
         json_pack("{s:o}", protocol, request_line(e->method, strlen(e->method), e->path));
-    const char *file_end = strchr(e->takes, ')');
-    bool is_query = file_end != NULL || strcmp(e->method, "GET") == 0;
+    bool is_query = endpoint_takes_file(e) || strcmp(e->method, "GET") == 0;
     if (e->right != API_ANYONE) {
         (void)json_object_set_new(step, "as", json_string(api_right_name(e->right)));
     }
-    if (file_end != NULL) {
+    if (endpoint_takes_file(e)) {
         (void)json_object_set_new(step, "body", words_for("FILE"));
     }
-    (void)json_object_set_new(step, is_query ? "query" : "body",
-                              invent_members(file_end != NULL ? file_end + 1 : e->takes));
+    (void)json_object_set_new(step, is_query ? "query" : "body", invent_fields(e->takes));
     return step;
 }
 

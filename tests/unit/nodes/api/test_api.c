@@ -285,7 +285,7 @@ static void grant_as_home(struct api_request *req)
 /* The fold refuses the entry, because `accounts` is below its level of rules. */
 static void grant__succeeds_without_its_entry_in_the_index(void **state)
 {
-    static const struct endpoint no_route = {.method = "", .path = "", .takes = ""};
+    static const struct endpoint no_route = {.method = "", .path = ""};
     (void)state;
     make_demo();
     unsigned n_produced = fake_log.n_produced;

@@ -20,17 +20,17 @@ static void run(struct api_request *req)
 
 static void row__with_a_missing_or_unsafe_decision_is_refused(void **state)
 {
-    static const struct endpoint wrong[] = {
-        API_ROW("GET", "/api/a", API_USER, 0, UNCACHED, run, "", "{}", ""),
-        API_ROW("GET", "/api/a", API_USER, AT_ANY, 0, run, "", "{}", ""),
-        API_ROW("GET", "/api/a", API_USER, AT_ANY, UNCACHED, run, "", "", ""),
-        API_ROW("GET", "/api/a", API_USER, AT_ANY, CACHED_PAGE, run, "", "{}", ""),
-        API_ROW("GET", "/api/a", API_USER, AT_ANY, UNCACHED, run, "shared?", "{}", ""),
-        API_ROW("GET", "/api/a", API_USER, AT_ANY, NO_PURGE, run, "", "{}", ""),
-        API_ROW("GET", "/api/a", API_USER, AT_HOME, UNCACHED, run, "", "{}", ""),
-        API_ROW("PUT", "/api/a", API_USER, AT_ANY, UNCACHED, run, "", "{}", ""),
-        API_ROW("PUT", "/api/a", API_USER, AT_ANY, PURGES, run, "", "{}", ""),
-        API_ROW("GET", "/api/channels/NAME/a", API_USER, AT_ANY, UNCACHED, run, "", "{}", ""),
+    const struct endpoint wrong[] = {
+        API_ROW("GET", "/api/a", API_USER, 0, UNCACHED, run, NULL, "{}", ""),
+        API_ROW("GET", "/api/a", API_USER, AT_ANY, 0, run, NULL, "{}", ""),
+        API_ROW("GET", "/api/a", API_USER, AT_ANY, UNCACHED, run, NULL, "", ""),
+        API_ROW("GET", "/api/a", API_USER, AT_ANY, CACHED_PAGE, run, NULL, "{}", ""),
+        API_ROW("GET", "/api/a", API_USER, AT_ANY, UNCACHED, run, TAKES(SHARED_FIELD), "{}", ""),
+        API_ROW("GET", "/api/a", API_USER, AT_ANY, NO_PURGE, run, NULL, "{}", ""),
+        API_ROW("GET", "/api/a", API_USER, AT_HOME, UNCACHED, run, NULL, "{}", ""),
+        API_ROW("PUT", "/api/a", API_USER, AT_ANY, UNCACHED, run, NULL, "{}", ""),
+        API_ROW("PUT", "/api/a", API_USER, AT_ANY, PURGES, run, NULL, "{}", ""),
+        API_ROW("GET", "/api/channels/NAME/a", API_USER, AT_ANY, UNCACHED, run, NULL, "{}", ""),
     };
     (void)state;
     for (size_t i = 0; i < sizeof(wrong) / sizeof(wrong[0]); i++) {

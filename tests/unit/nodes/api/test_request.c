@@ -76,7 +76,7 @@ static void begin(struct api_request *req)
 }
 
 static const struct endpoint rows[] = {
-    API_ROW("GET", "/api/NAME", API_ANYONE, AT_ANY, UNCACHED, begin, "", "object", ""), {0}};
+    API_ROW("GET", "/api/NAME", API_ANYONE, AT_ANY, UNCACHED, begin, NULL, "object", ""), {0}};
 static const struct endpoint *const tables[] = {rows, NULL};
 
 static int setup(void **state)

@@ -457,11 +457,12 @@ static bool has_login(const struct http_exchange *ex)
 }
 
 static const struct endpoint rows[] = {
-    PUBLIC_GET("/api/streams", AT_ANY, CACHED_PAGE, NULL, "shared?", "object", "",
+    PUBLIC_GET("/api/streams", AT_ANY, CACHED_PAGE, NULL, TAKES(SHARED_FIELD), "object", "",
                .cache_by = "channel limit shared"),
-    PUBLIC_GET("/api/channels/NAME/goal", AT_HOME, UNCACHED, NULL, "shared?", "object", ""),
-    PUBLIC_GET("/api/users/NAME/picture", AT_ANY, CACHED_FILE, NULL, "", "image/jpeg", ""),
-    PUBLIC_GET("/NAME/feed.atom", AT_HOME, CACHED_PAGE, NULL, "", "application/atom+xml", ""),
+    PUBLIC_GET("/api/channels/NAME/goal", AT_HOME, UNCACHED, NULL, TAKES(SHARED_FIELD), "object",
+               ""),
+    PUBLIC_GET("/api/users/NAME/picture", AT_ANY, CACHED_FILE, NULL, NULL, "image/jpeg", ""),
+    PUBLIC_GET("/NAME/feed.atom", AT_HOME, CACHED_PAGE, NULL, NULL, "application/atom+xml", ""),
     {0},
 };
 static const struct role role = {.endpoints = (const struct endpoint *const[]){rows, NULL}};
