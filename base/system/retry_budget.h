@@ -10,14 +10,16 @@
 #include <stdint.h>
 #include <sys/param.h>
 
+#include "base/limits/token_bucket.h"
+
 #define RETRY_BUDGET_TRIES_PER_TOKEN 10
 #define RETRY_BUDGET_EARNED_MAX      256 /* tokens */
 #define RETRY_BUDGET_RESERVE         10  /* tokens */
 #define RETRY_BUDGET_REFILL_NS       UINT64_C(250000000)
 
 struct retry_budget {
-    uint32_t earned;          /* in first tries */
-    uint64_t reserve_full_ns; /* when the reserve will be complete again */
+    uint32_t earned; /* in first tries */
+    struct token_bucket reserve;
 };
 
 static inline void retry_budget_earn(struct retry_budget *b, uint32_t first_tries)
@@ -39,12 +41,8 @@ static inline bool retry_budget_take(struct retry_budget *b, uint64_t now_ns)
         b->earned -= RETRY_BUDGET_TRIES_PER_TOKEN;
         return true;
     }
-    uint64_t full_ns = MAX(b->reserve_full_ns, now_ns) + RETRY_BUDGET_REFILL_NS;
-    if (full_ns - now_ns > RETRY_BUDGET_RESERVE * RETRY_BUDGET_REFILL_NS) {
-        return false;
-    }
-    b->reserve_full_ns = full_ns;
-    return true;
+    return token_bucket_take(&b->reserve, RETRY_BUDGET_REFILL_NS,
+                             RETRY_BUDGET_RESERVE * RETRY_BUDGET_REFILL_NS, now_ns);
 }
 
 #endif

@@ -35,18 +35,12 @@ static struct http_debt *set_of(const struct http_budget *b, uint64_t address)
     return (struct http_debt *)(uintptr_t)b->debts[(h >> 32) % HTTP_BUDGET_SETS];
 }
 
-static uint64_t owed(const struct http_budget *b, const struct http_debt *d, uint64_t now_ns)
-{
-    uint64_t paid_ns = (now_ns - d->at_ns) / 1000 * b->ms_per_s;
-    return d->owed_ns > paid_ns ? d->owed_ns - paid_ns : 0;
-}
-
 bool http_budget_left(const struct http_budget *b, uint64_t address, uint64_t now_ns)
 {
     const struct http_debt *set = set_of(b, address);
     for (unsigned i = 0; i < HTTP_BUDGET_WAYS && b->ms_per_s > 0; i++) {
         if (set[i].address == address) {
-            return owed(b, &set[i], now_ns) <= HTTP_BUDGET_BURST_S * 1000000ull * b->ms_per_s;
+            return token_bucket_used(&set[i].bucket, now_ns) <= HTTP_BUDGET_BURST_S * 1000000000ULL;
         }
     }
     return true;
@@ -59,10 +53,12 @@ void http_budget_charge(struct http_budget *b, uint64_t address, uint64_t took_n
         return;
     }
     for (unsigned i = 0; i < HTTP_BUDGET_WAYS && d->address != address; i++) {
-        if (set[i].address == address || owed(b, &set[i], now_ns) < owed(b, d, now_ns)) {
+        if (set[i].address == address || set[i].bucket.full_at < d->bucket.full_at) {
             d = &set[i];
         }
     }
-    uint64_t before_ns = d->address == address ? owed(b, d, now_ns) : 0;
-    *d = (struct http_debt){.address = address, .owed_ns = before_ns + took_ns, .at_ns = now_ns};
+    if (d->address != address) {
+        *d = (struct http_debt){.address = address};
+    }
+    token_bucket_charge(&d->bucket, took_ns * 1000 / b->ms_per_s, now_ns);
 }

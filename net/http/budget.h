@@ -10,6 +10,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "base/limits/token_bucket.h"
+
 #define HTTP_BUDGET_SETS    1024
 #define HTTP_BUDGET_WAYS    4
 #define HTTP_BUDGET_BURST_S 2 /* seconds' worth of time usable at once */
@@ -17,7 +19,8 @@
 struct http_budget {
     uint32_t ms_per_s; /* 0: no limit */
     struct http_debt {
-        uint64_t address, owed_ns, at_ns; /* owed at that time */
+        uint64_t address;
+        struct token_bucket bucket;
     } debts[HTTP_BUDGET_SETS][HTTP_BUDGET_WAYS];
 };
 

@@ -11,6 +11,7 @@
 
 #include <jansson.h>
 
+#include "base/limits/token_bucket.h"
 #include "base/map.h"
 #include "base/metrics.h"
 #include "net/http/budget.h"
@@ -94,11 +95,11 @@ struct room {
     /* The pass that pushes frames to everyone, some at a time. */
     uint32_t pass_at; /* next of subs; those below have been served */
     bool passing;
-    uint64_t pass_goal;    /* ring.head when the pass started */
-    uint64_t done;         /* ring.head up to which all were served */
-    uint64_t next_pass_ns; /* earliest next pass */
-    uint64_t paced_ns;     /* when it would be, had all recent passes been a full tick apart */
-    size_t waiting_bytes;  /* of the frames since the last pass began */
+    uint64_t pass_goal;         /* ring.head when the pass started */
+    uint64_t done;              /* ring.head up to which all were served */
+    uint64_t next_pass_ns;      /* earliest next pass */
+    struct token_bucket passes; /* each costs a full tick */
+    size_t waiting_bytes;       /* of the frames since the last pass began */
     struct env_timer timer;
     struct env_defer defer;
     struct map_link link;

@@ -197,8 +197,8 @@ static void pass_begin(struct room *room)
     room->waiting_bytes = 0;
     env_timer_stop(&room->timer);
     uint64_t now_ns = env_now_ns(room->chat->env), tick_ns = TICK_US_MAX * 1000ull;
-    uint64_t paced_ns = MAX(room->paced_ns, now_ns) + tick_ns;
-    room->paced_ns = MIN(paced_ns, now_ns + (QUICK_PASSES + 1) * tick_ns);
+    uint64_t left_ns = (QUICK_PASSES + 1) * tick_ns - token_bucket_used(&room->passes, now_ns);
+    token_bucket_charge(&room->passes, MIN(tick_ns, left_ns), now_ns);
     room->next_pass_ns = now_ns + MIN((uint64_t)room->n_subs * TICK_US_EACH * 1000, tick_ns);
     env_defer(room->chat->env, &room->defer, on_pass);
 }
@@ -215,10 +215,10 @@ static uint64_t pass_due_ns(const struct room *room)
     const uint64_t lead_ns = 1000ull * QUICK_PASSES * TICK_US_MAX;
     bool is_filling = room->ring.head - room->done > config->chat_ring_messages / RING_SHARE ||
                       room->waiting_bytes > ((size_t)config->chat_ring_kib << 10) / RING_SHARE;
-    if (is_filling || room->paced_ns <= room->next_pass_ns + lead_ns) {
+    if (is_filling) {
         return room->next_pass_ns;
     }
-    return room->paced_ns - lead_ns;
+    return room->next_pass_ns + token_bucket_debt(&room->passes, lead_ns, room->next_pass_ns);
 }
 
 /* After a quiet time a message is sent at once. In a busy room messages gather for a tick. */

@@ -4,12 +4,12 @@
 
 bool sample_admit(struct sample *s, uint32_t per_s, int64_t now_ms)
 {
-    int64_t now_us = now_ms * 1000;
-    if (s->due_us - BURST_US >= now_us) {
+    uint64_t now_us = (uint64_t)now_ms * 1000;
+    if (token_bucket_used(&s->bucket, now_us) >= BURST_US) {
         s->skipped++;
         return false;
     }
-    s->due_us = (s->due_us > now_us ? s->due_us : now_us) + 1000000 / per_s;
+    token_bucket_charge(&s->bucket, 1000000 / per_s, now_us);
     return true;
 }
 

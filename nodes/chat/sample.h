@@ -5,9 +5,11 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "base/limits/token_bucket.h"
+
 /* Zeroed at first. */
 struct sample {
-    int64_t due_us; /* of the next message */
+    struct token_bucket bucket;
     int64_t told_ms;
     uint32_t skipped;
 };

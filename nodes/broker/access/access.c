@@ -4,6 +4,8 @@
 
 #include "nodes/broker/broker_priv.h"
 
+#define QUOTA_BURST_NS 1000000000U
+
 const struct access_table *access_table_of(const struct broker *b)
 {
     return b->cluster_view.cluster.access;
@@ -56,16 +58,11 @@ uint32_t access_charge(struct broker *b, const struct access_session *s, enum ac
         return 0;
     }
     uint64_t own = user->bytes_per_s[quota];
-    double per_s = (double)(own != 0 ? own : access_table_of(b)->default_bytes_per_s[quota]);
-    struct access_meter *meter = &b->access.meters[s->slot][quota];
-    if (per_s == 0) {
-        meter->bytes = 0;
-        return 0;
-    }
+    uint64_t per_s = own != 0 ? own : access_table_of(b)->default_bytes_per_s[quota];
     uint64_t now_ns = env_now_ns(b->env);
-    double covered = per_s * (double)(now_ns - meter->at_ns) / 1e9;
-    meter->bytes = MAX(meter->bytes - covered, 0) + (double)bytes;
-    meter->at_ns = now_ns;
-    double wait_ms = (meter->bytes - per_s) / per_s * 1000;
-    return wait_ms > 0 ? (uint32_t)MIN(wait_ms + 1, INT32_MAX) : 0;
+    struct bandwidth *meter = &b->access.meters[s->slot][quota];
+    bandwidth_set_rate(meter, per_s, now_ns);
+    bandwidth_charge(meter, bytes, now_ns);
+    uint64_t wait_ns = token_bucket_debt(&meter->bucket, QUOTA_BURST_NS, now_ns);
+    return wait_ns > 0 ? (uint32_t)MIN(wait_ns / 1000000 + 1, INT32_MAX) : 0;
 }

@@ -9,6 +9,7 @@
 #ifndef NODES_BROKER_ACCESS_ACCESS_H
 #define NODES_BROKER_ACCESS_ACCESS_H
 
+#include "base/bandwidth.h"
 #include "nodes/broker/access/session.h"
 
 #define ACCESS_FINGERPRINT_SIZE 32
@@ -18,10 +19,7 @@ struct broker;
 
 /* Part of each broker; it starts zeroed. */
 struct access {
-    struct access_meter {
-        double bytes; /* counted, and not yet covered by the quota */
-        uint64_t at_ns;
-    } meters[ACCESS_USERS_MAX][ACCESS_QUOTAS];
+    struct bandwidth meters[ACCESS_USERS_MAX][ACCESS_QUOTAS];
     uint8_t fingerprints[ACCESS_USERS_MAX][ACCESS_FINGERPRINT_SIZE]; /* password.h */
 };
 

@@ -60,16 +60,16 @@ struct instant_command instant_command_parse(const uint8_t *text, size_t n)
 
 int64_t instant_budget_charge(struct instant_budget *b, enum instant_verb verb, int64_t now_ms)
 {
-    int64_t cost_ms = verb == INSTANT_SWITCH ? SWITCH_COST_MS : COMMAND_COST_MS;
-    b->commands_full_ms = MAX(b->commands_full_ms, now_ms) + cost_ms;
-    return MAX(b->commands_full_ms - now_ms - COMMAND_BURST_MS, 0);
+    uint64_t cost_ms = verb == INSTANT_SWITCH ? SWITCH_COST_MS : COMMAND_COST_MS;
+    token_bucket_charge(&b->commands, cost_ms, (uint64_t)now_ms);
+    return (int64_t)token_bucket_debt(&b->commands, COMMAND_BURST_MS, (uint64_t)now_ms);
 }
 
 uint32_t instant_budget_take_fills(struct instant_budget *b, uint32_t bytes, int64_t now_ms)
 {
-    int64_t used_ms = MAX(b->fills_full_ms - now_ms, 0);
+    int64_t used_ms = (int64_t)token_bucket_used(&b->fills, (uint64_t)now_ms);
     int64_t wanted = (bytes + INSTANT_FILL_BYTES - 1) / INSTANT_FILL_BYTES;
     int64_t granted = MIN(wanted, (FILL_BURST_MS - used_ms) / FILL_COST_MS);
-    b->fills_full_ms = now_ms + used_ms + granted * FILL_COST_MS;
+    token_bucket_charge(&b->fills, (uint64_t)granted * FILL_COST_MS, (uint64_t)now_ms);
     return (uint32_t)granted;
 }

@@ -6,6 +6,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "base/limits/token_bucket.h"
 #include "media/package/path.h"
 
 #define INSTANT_COMMAND_MAX     128 /* bytes */
@@ -29,9 +30,9 @@ struct instant_command {
     bool is_urgent;                         /* SWITCH: with "now" */
 };
 
-/* Two token buckets of one viewer, as the times at which they are full again. Starts as zero. */
+/* Of one viewer. Starts as zero. */
 struct instant_budget {
-    int64_t commands_full_ms, fills_full_ms;
+    struct token_bucket commands, fills;
 };
 
 /* A malformed command is INSTANT_UNKNOWN. */

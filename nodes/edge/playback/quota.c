@@ -14,21 +14,18 @@ static uint64_t cost_ms(const struct playback_figures *f)
 static uint32_t pause_of_address_s(const struct playback_quota *quota, uint32_t address_hash,
                                    uint64_t now_ms)
 {
-    uint64_t paid_ms = quota->paid_ms[address_hash % QUOTA_SLOTS];
-    if (paid_ms <= now_ms + QUOTA_DEBT_MAX_MS) {
-        return 0;
-    }
-    return ADDRESS_PAUSE_MIN_S + (uint32_t)((paid_ms - now_ms - QUOTA_DEBT_MAX_MS) / 1000);
+    const struct token_bucket *bucket = &quota->reports[address_hash % QUOTA_SLOTS];
+    uint64_t debt_ms = token_bucket_debt(bucket, QUOTA_DEBT_MAX_MS, now_ms);
+    return debt_ms > 0 ? ADDRESS_PAUSE_MIN_S + (uint32_t)(debt_ms / 1000) : 0;
 }
 
 bool playback_quota_charge_address(struct playback_quota *quota, uint32_t address_hash,
                                    const struct playback_figures *figures, uint64_t now_ms)
 {
-    uint64_t *paid_ms = &quota->paid_ms[address_hash % QUOTA_SLOTS];
     if (pause_of_address_s(quota, address_hash, now_ms) > 0) {
         return false;
     }
-    *paid_ms = MAX(*paid_ms, now_ms) + cost_ms(figures);
+    token_bucket_charge(&quota->reports[address_hash % QUOTA_SLOTS], cost_ms(figures), now_ms);
     return true;
 }
 
@@ -62,10 +59,6 @@ uint32_t playback_quota_charge(struct playback_quota *quota, uint32_t address_ha
 bool playback_quota_charge_start(struct playback_quota *quota, uint32_t address_hash,
                                  uint64_t broadcast, uint64_t now_ms)
 {
-    uint64_t *paid_ms = &quota->starts_paid_ms[(address_hash ^ broadcast) % QUOTA_SLOTS];
-    if (*paid_ms > now_ms + (QUOTA_VIEWERS - 1) * QUOTA_START_COST_MS) {
-        return false;
-    }
-    *paid_ms = MAX(*paid_ms, now_ms) + QUOTA_START_COST_MS;
-    return true;
+    return token_bucket_take(&quota->starts[(address_hash ^ broadcast) % QUOTA_SLOTS],
+                             QUOTA_START_COST_MS, QUOTA_VIEWERS * QUOTA_START_COST_MS, now_ms);
 }

@@ -10,6 +10,7 @@
 
 #include <stdbool.h>
 
+#include "base/limits/token_bucket.h"
 #include "nodes/edge/playback/report.h"
 
 #define QUOTA_SLOTS         65536
@@ -24,8 +25,7 @@
 
 /* Zeroed: nothing is used. */
 struct playback_quota {
-    uint64_t paid_ms[QUOTA_SLOTS]; /* when the debt ends */
-    uint64_t starts_paid_ms[QUOTA_SLOTS];
+    struct token_bucket reports[QUOTA_SLOTS], starts[QUOTA_SLOTS];
     uint64_t second;
     uint32_t n_reports; /* accepted in that second */
 };

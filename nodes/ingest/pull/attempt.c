@@ -31,7 +31,7 @@ struct attempt {
     struct outbound *outbound;
     struct child child;
     struct fetch fetches[PULL_FETCHES];
-    struct source_rate fetched, played;
+    struct token_bucket fetched, played;
     bool is_patient; /* as the process knows it */
 };
 

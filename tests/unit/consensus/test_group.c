@@ -127,7 +127,7 @@ static void group__catches_up_no_faster_than_its_pace(void **state)
     assert_int_equal(cluster_start(&c, away, &err), 0);
     cluster_await_equal(&c);
     /* At least 6 MB of the 12 had to come from segments. */
-    assert_true(c.pace.next_ns >= began_ns + 6000000ull * 1000000000u / c.pace.bytes_per_s);
+    assert_true(c.pace.bucket.full_at >= began_ns + 6000000ull * 1000000000u / c.pace.bytes_per_s);
 }
 
 static void group__continues_when_its_leader_stops(void **state)

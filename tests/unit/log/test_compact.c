@@ -246,7 +246,8 @@ static void compact__shares_its_pace_with_other_partitions_of_the_loop(void **st
     assert_int_equal(harness_open(&h, &err), 0);
     append_many(&h, 120, 5);
     partition_set_commit(h.p, partition_last_index(h.p));
-    pace.next_ns = env_now_ns(h.env) + 3000000000u; /* another partition has used up the budget */
+    pace.bucket.full_at =
+        env_now_ns(h.env) + 3000000000u; /* another partition has used up the budget */
     partition_compact(h.p, LOG_OFFSET(closed_end(&h)), 0);
     uint64_t began_ns = env_now_ns(h.env), bytes = partition_size_bytes(h.p);
     while (is_running(&h)) {

@@ -147,7 +147,7 @@ static void rate__allows_a_burst_and_then_100_mbit(void **state)
 {
     (void)state;
     const uint64_t second_ns = 1000000000;
-    struct source_rate rate = {0};
+    struct token_bucket rate = {0};
     assert_true(source_rate_admits(&rate, 100 * second_ns, SOURCE_BURST_BYTES));
     assert_true(source_rate_admits(&rate, 101 * second_ns, 100000000 / 8));
     assert_false(source_rate_admits(&rate, 101 * second_ns, 1));
