@@ -3,7 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/map.h"
+#include "base/limits/lru.h"
 #include "net/http/in_place.h"
 #include "store/store.h"
 
@@ -12,13 +12,14 @@
 
 struct object {
     struct map_link link;
+    struct store_cache *cache;
     struct list chunks; /* by position, without overlap */
     char name[STORE_OBJECT_NAME_MAX + 1];
 };
 
 struct chunk {
+    struct lru_entry cached;
     struct list link;   /* in the object */
-    struct list used;   /* in the cache's `live`, or else in its `used` */
     struct list unread; /* in the cache, from its offer until it is read */
     uint64_t offered_ns;
     uint64_t live_until_ns; /* 0: not live */
@@ -29,10 +30,43 @@ struct chunk {
 
 struct store_cache {
     struct map objects;
-    struct list used;         /* oldest use first */
-    struct list live, unread; /* oldest first */
-    uint64_t bytes, bytes_max;
+    struct lru live;    /* never touched, so the oldest is first */
+    struct lru used;    /* gets the bytes that `live` leaves */
+    struct list unread; /* oldest first */
 };
+
+static uint64_t chunk_end(const struct chunk *k)
+{
+    return k->position + k->body->len;
+}
+
+static void chunk_release(struct lru *lru, void *element)
+{
+    struct chunk *k = element;
+    struct object *o = k->object;
+    (void)lru;
+    list_remove(&k->link);
+    list_remove(&k->unread);
+    http_body_unref(k->body);
+    free(k);
+    if (list_empty(&o->chunks)) {
+        map_remove(&o->cache->objects, &o->link);
+        free(o);
+    }
+}
+
+LRU_KIND(live_media, "live_media", .release = chunk_release);
+LRU_KIND(other_media, "media", .release = chunk_release);
+
+static struct lru *lru_of(struct store_cache *c, const struct chunk *k)
+{
+    return k->live_until_ns != 0 ? &c->live : &c->used;
+}
+
+static void chunk_free(struct store_cache *c, struct chunk *k)
+{
+    lru_drop(lru_of(c, k), &k->cached);
+}
 
 int store_cache_new(uint64_t bytes_max, struct store_cache **ret_cache)
 {
@@ -40,32 +74,11 @@ int store_cache_new(uint64_t bytes_max, struct store_cache **ret_cache)
     if (c == NULL) {
         return WEIR_ENOMEM;
     }
-    list_init(&c->used);
-    list_init(&c->live);
+    lru_init(&c->live, &live_media, LRU_UNLIMITED, bytes_max);
+    lru_init(&c->used, &other_media, LRU_UNLIMITED, bytes_max);
     list_init(&c->unread);
-    c->bytes_max = bytes_max;
     *ret_cache = c;
     return 0;
-}
-
-static uint64_t chunk_end(const struct chunk *k)
-{
-    return k->position + k->body->len;
-}
-
-static void chunk_free(struct store_cache *c, struct chunk *k)
-{
-    struct object *o = k->object;
-    c->bytes -= k->body->len + CHUNK_OVERHEAD;
-    list_remove(&k->link);
-    list_remove(&k->used);
-    list_remove(&k->unread);
-    http_body_unref(k->body);
-    free(k);
-    if (list_empty(&o->chunks)) {
-        map_remove(&c->objects, &o->link);
-        free(o);
-    }
 }
 
 void store_cache_free(struct store_cache *c)
@@ -73,10 +86,8 @@ void store_cache_free(struct store_cache *c)
     if (c == NULL) {
         return;
     }
-    list_move_all(&c->used, &c->live);
-    while (!list_empty(&c->used)) {
-        chunk_free(c, list_entry(c->used.next, struct chunk, used));
-    }
+    lru_clear(&c->used);
+    lru_clear(&c->live);
     free(c);
 }
 
@@ -93,6 +104,7 @@ static struct object *object_make(struct store_cache *c, const char *name)
         return NULL;
     }
     memcpy(o->name, name, n + 1);
+    o->cache = c;
     list_init(&o->chunks);
     map_add(&c->objects, &o->link, map_hash_text(name));
     return o;
@@ -121,8 +133,7 @@ static void insert(struct store_cache *c, struct object *o, struct chunk *k)
         }
     }
     list_push_back(at, &k->link); /* before `at` */
-    list_push_back(k->live_until_ns != 0 ? &c->live : &c->used, &k->used);
-    c->bytes += k->body->len + CHUNK_OVERHEAD;
+    lru_insert(lru_of(c, k), &k->cached, NULL, k->body->len + CHUNK_OVERHEAD);
     drop_overlapped(c, o, k);
 }
 
@@ -130,7 +141,7 @@ static void insert(struct store_cache *c, struct object *o, struct chunk *k)
 static struct chunk *chunk_add(struct store_cache *c, const char *name, uint64_t position,
                                struct http_body *body, uint64_t live_until_ns)
 {
-    if (body->len == 0 || body->len + CHUNK_OVERHEAD > c->bytes_max) {
+    if (body->len == 0 || body->len + CHUNK_OVERHEAD > c->live.bytes_max) {
         return NULL;
     }
     struct chunk *k = malloc(sizeof(*k));
@@ -144,14 +155,13 @@ static struct chunk *chunk_add(struct store_cache *c, const char *name, uint64_t
     k->live_until_ns = live_until_ns;
     list_init(&k->unread);
     insert(c, o, k);
-    while (c->bytes > c->bytes_max) {
-        struct list *first = list_empty(&c->used) ? c->live.next : c->used.next;
-        struct chunk *victim = list_entry(first, struct chunk, used);
-        if (victim == k) {
-            k = NULL;
-        }
-        chunk_free(c, victim);
+    lru_trim(&c->live, &k->cached);
+    c->used.bytes_max = c->live.bytes_max - c->live.bytes;
+    if (k->cached.bytes > lru_of(c, k)->bytes_max) {
+        chunk_free(c, k);
+        return NULL;
     }
+    lru_trim(&c->used, &k->cached);
     return k;
 }
 
@@ -163,15 +173,15 @@ void store_cache_put(struct store_cache *c, const char *name, uint64_t position,
 
 void store_cache_age(struct store_cache *c, uint64_t now_ns)
 {
-    LIST_FOREACH_SAFE(it, next, &c->live)
+    LIST_FOREACH_SAFE(it, next, &c->live.by_use)
     {
-        struct chunk *k = list_entry(it, struct chunk, used);
+        struct chunk *k = list_entry(it, struct chunk, cached.use);
         if (now_ns < k->live_until_ns) {
             break;
         }
         k->live_until_ns = 0;
-        list_remove(it);
-        list_push_back(&c->used, it);
+        lru_remove(&c->live, &k->cached);
+        lru_insert(&c->used, &k->cached, NULL, k->cached.bytes);
     }
 }
 
@@ -261,8 +271,7 @@ struct http_body *store_cache_get(struct store_cache *c, const char *name, uint6
     if (first == last) {
         list_remove(&first->unread);
         if (first->live_until_ns == 0) {
-            list_remove(&first->used);
-            list_push_back(&c->used, &first->used);
+            lru_touch(&c->used, &first->cached);
         }
         return http_body_slice(first->body, position - first->position, size);
     }
@@ -284,12 +293,12 @@ void store_cache_forget(struct store_cache *c, const char *name)
     }
 }
 
-static void drop_from(struct store_cache *c, struct list *chunks, const char *prefix)
+static void drop_from(struct store_cache *c, struct lru *chunks, const char *prefix)
 {
     size_t n = strlen(prefix);
-    LIST_FOREACH_SAFE(it, next, chunks)
+    LIST_FOREACH_SAFE(it, next, &chunks->by_use)
     {
-        struct chunk *k = list_entry(it, struct chunk, used);
+        struct chunk *k = list_entry(it, struct chunk, cached.use);
         if (strncmp(k->object->name, prefix, n) == 0) {
             chunk_free(c, k);
         }
@@ -304,5 +313,5 @@ void store_cache_drop(struct store_cache *c, const char *prefix)
 
 uint64_t store_cache_bytes(const struct store_cache *c)
 {
-    return c->bytes;
+    return c->live.bytes + c->used.bytes;
 }

@@ -19,7 +19,7 @@ struct lookup {
 };
 
 struct resolver_name {
-    struct list link; /* the most recently used is last */
+    struct lru_entry cached;
     struct list requests;
     struct lookup *lookup; /* NULL: none runs */
     uint64_t fresh_until_ns;
@@ -115,42 +115,38 @@ static void lookup_abandon(struct lookup *l)
 
 /* --- Names --- */
 
-static void forget_oldest(struct resolver *r)
+static void name_free(struct lru *lru, void *element)
 {
-    LIST_FOREACH(it, &r->names)
-    {
-        struct resolver_name *name = list_entry(it, struct resolver_name, link);
-        if (name->lookup == NULL && list_empty(&name->requests)) {
-            list_remove(&name->link);
-            free(name);
-            r->n_names--;
-            return;
-        }
+    struct resolver_name *name = element;
+    (void)lru;
+    assert(list_empty(&name->requests));
+    if (name->lookup != NULL) {
+        lookup_abandon(name->lookup);
     }
+    free(name);
 }
+
+static bool is_in_use(const void *element)
+{
+    const struct resolver_name *name = element;
+    return name->lookup != NULL || !list_empty(&name->requests);
+}
+
+LRU_KIND(host_names, "dns", .release = name_free, .is_pinned = is_in_use);
 
 /* NULL: out of memory. */
 static struct resolver_name *name_get(struct resolver *r, const char *host)
 {
-    LIST_FOREACH(it, &r->names)
-    {
-        struct resolver_name *name = list_entry(it, struct resolver_name, link);
-        if (strcmp(name->host, host) == 0) {
-            list_remove(&name->link);
-            list_push_back(&r->names, &name->link);
-            return name;
-        }
-    }
-    if (r->n_names >= NAMES_KEPT) {
-        forget_oldest(r);
+    struct resolver_name *name = lru_get(&r->names, host);
+    if (name != NULL) {
+        return name;
     }
     size_t size = strlen(host) + 1;
-    struct resolver_name *name = calloc(1, sizeof(*name) + size);
+    name = calloc(1, sizeof(*name) + size);
     if (name != NULL) {
         memcpy(name->host, host, size);
         list_init(&name->requests);
-        list_push_back(&r->names, &name->link);
-        r->n_names++;
+        lru_add(&r->names, &name->cached, name->host, sizeof(*name) + size);
     }
     return name;
 }
@@ -218,8 +214,9 @@ static void store_answer(struct resolver *r, struct resolver_name *name)
 
 void resolver_reap(struct resolver *r)
 {
-    for (struct list *it = r->names.next; r->n_lookups > 0 && it != &r->names; it = it->next) {
-        struct resolver_name *name = list_entry(it, struct resolver_name, link);
+    struct list *all = &r->names.by_use;
+    for (struct list *it = all->next; r->n_lookups > 0 && it != all; it = it->next) {
+        struct resolver_name *name = list_entry(it, struct resolver_name, cached.use);
         if (name->lookup == NULL || !lookup_has_ended(name->lookup)) {
             continue;
         }
@@ -235,17 +232,10 @@ void resolver_reap(struct resolver *r)
 void resolver_init(struct resolver *r, struct env *env, uv_async_t *wake)
 {
     *r = (struct resolver){.env = env, .wake = wake};
-    list_init(&r->names);
+    lru_init(&r->names, &host_names, NAMES_KEPT, LRU_UNLIMITED);
 }
 
 void resolver_close(struct resolver *r)
 {
-    for (struct list *it; (it = list_pop(&r->names)) != NULL;) {
-        struct resolver_name *name = list_entry(it, struct resolver_name, link);
-        assert(list_empty(&name->requests));
-        if (name->lookup != NULL) {
-            lookup_abandon(name->lookup);
-        }
-        free(name);
-    }
+    lru_clear(&r->names);
 }

@@ -12,12 +12,13 @@
 #include <uv.h>
 
 #include "base/env.h"
+#include "base/limits/lru.h"
 
 struct resolver {
     struct env *env;
     uv_async_t *wake; /* its callback calls resolver_reap */
-    struct list names;
-    unsigned n_names, n_lookups;
+    struct lru names;
+    unsigned n_lookups;
 };
 
 struct resolver_request;

@@ -9,35 +9,34 @@
 #define SENDS_MIN       3 /* making the file costs as much as sending it once */
 
 struct http_file {
-    struct http_files *files;
+    struct lru_entry cached;
+    struct lru *files;
     struct http_body *body;
-    struct list link;
     int fd;
 };
 
-void http_files_init(struct http_files *files)
+static void release(struct lru *lru, void *element)
 {
-    list_init(&files->recent);
-    files->bytes = 0;
+    struct http_file *file = element;
+    (void)lru;
+    (void)close(file->fd);
+    file->body->file = NULL;
+    free(file);
+}
+
+LRU_KIND(body_files, "sendfile", .release = release);
+
+void http_files_init(struct lru *files)
+{
+    lru_init(files, &body_files, LRU_UNLIMITED, FILES_BYTES_MAX);
 }
 
 void http_file_free(struct http_file *file)
 {
-    (void)close(file->fd);
-    file->files->bytes -= file->body->len;
-    file->body->file = NULL;
-    list_remove(&file->link);
-    free(file);
+    lru_drop(file->files, &file->cached);
 }
 
-void http_files_close(struct http_files *files)
-{
-    while (!list_empty(&files->recent)) {
-        http_file_free(list_entry(files->recent.next, struct http_file, link));
-    }
-}
-
-static struct http_file *make(struct http_files *files, struct http_body *body)
+static struct http_file *make(struct lru *files, struct http_body *body)
 {
     struct http_file *file = malloc(sizeof(*file));
     int fd = file != NULL ? memfd_create("weir-body", MFD_CLOEXEC) : -1;
@@ -56,16 +55,12 @@ static struct http_file *make(struct http_files *files, struct http_body *body)
         return NULL;
     }
     *file = (struct http_file){.files = files, .body = body, .fd = fd};
-    list_push_back(&files->recent, &file->link);
-    files->bytes += body->len;
     body->file = file;
-    while (files->bytes > FILES_BYTES_MAX) {
-        http_file_free(list_entry(files->recent.next, struct http_file, link));
-    }
+    lru_add(files, &file->cached, NULL, body->len);
     return file;
 }
 
-int http_file_take(struct http_files *files, struct http_body *body, size_t *ret_from)
+int http_file_take(struct lru *files, struct http_body *body, size_t *ret_from)
 {
     struct http_body *root = body;
     while (root->whole != NULL) {
@@ -79,8 +74,7 @@ int http_file_take(struct http_files *files, struct http_body *body, size_t *ret
         root->n_sent = 0;
         return -1;
     }
-    list_remove(&file->link);
-    list_push_back(&files->recent, &file->link);
+    lru_touch(file->files, &file->cached); /* another server may have made it */
     *ret_from = (size_t)(body->data - root->data);
     return file->fd;
 }

@@ -3,20 +3,16 @@
 #ifndef NET_HTTP_FILE_H
 #define NET_HTTP_FILE_H
 
+#include "base/limits/lru.h"
 #include "net/http.h"
 
 #define HTTP_FILE_MIN 65536 /* bytes; below it, copying is cheaper */
 
 struct http_file;
-struct http_files {
-    struct list recent; /* the oldest first */
-    size_t bytes;
-};
-void http_files_init(struct http_files *files);
-void http_files_close(struct http_files *files);
+void http_files_init(struct lru *files);
 /* The descriptor of a body, and where its bytes begin. -1: it has none, for example because it is
  * sent for the first time. */
-int http_file_take(struct http_files *files, struct http_body *body, size_t *ret_from);
+int http_file_take(struct lru *files, struct http_body *body, size_t *ret_from);
 void http_file_free(struct http_file *file);
 
 #endif

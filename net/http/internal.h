@@ -91,7 +91,7 @@ struct http_server {
     unsigned n_ports;
     struct http_networks proxies;
     const char *https_site; /* http_server_set_site; NULL: none */
-    struct http_files files;
+    struct lru files;
     bool (*filter)(void *data, struct http_exchange *ex);
     void *filter_data;
     struct http_gate gate;

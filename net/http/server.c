@@ -220,7 +220,7 @@ static void on_finish(struct env_defer *defer)
     free(server->routes);
     free(server->route_initials);
     bytes_close(&server->out);
-    http_files_close(&server->files);
+    lru_clear(&server->files);
     free(server);
     if (cb != NULL) {
         cb(data);

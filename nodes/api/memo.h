@@ -3,14 +3,12 @@
 #ifndef NODES_API_MEMO_H
 #define NODES_API_MEMO_H
 
-#include "base/map.h"
+#include "base/limits/lru.h"
 
 #define MEMO_BYTES_MAX (16u << 20)
 
 struct memo {
-    struct map by_key;
-    struct list by_age;
-    size_t bytes;
+    struct lru texts;
 };
 
 /* Replaces the key's text. Without memory, the key has none afterwards. */

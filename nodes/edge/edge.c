@@ -475,18 +475,18 @@ static void close_parts(struct edge *e)
     edge_pages_free(e->pages);
     edge_streams_free(e->streams);
     edge_profiles_free(e->profiles);
-    edge_kept_free(e->kept);
+    lru_clear(&e->kept);
 }
 
 static int edge_open(struct edge *e, struct error *err)
 {
+    edge_kept_init(&e->kept);
     visibility_init(&e->visibility, e->node->views);
     int rc = env_timer_init(e->node->env, &e->timer);
     rc = rc == 0 ? viewers_new(e->node, &e->viewers, err) : rc;
     rc = rc == 0 ? playback_new(e->node, &e->playback, err) : rc;
     rc = rc == 0 ? edge_timelines_new(e, &e->timelines) : rc;
     rc = rc == 0 ? edge_movies_new(e, &e->movies) : rc;
-    rc = rc == 0 ? edge_kept_new(&e->kept) : rc;
     rc = rc == 0 ? edge_profiles_new(e->node->views, &e->profiles) : rc;
     rc = rc == 0 ? edge_streams_new(e, &e->streams) : rc;
     rc = rc == 0 ? edge_pages_new(e, &e->pages) : rc;

@@ -36,6 +36,7 @@
 #ifndef NODES_EDGE_H
 #define NODES_EDGE_H
 
+#include "base/limits/lru.h"
 #include "base/map.h"
 #include "base/metrics.h"
 #include "config/languages.h"
@@ -106,7 +107,6 @@ struct edge_files;
 struct viewers;
 struct instant;
 struct edge_streams;
-struct edge_kept;
 struct edge_pages;
 struct edge_movies;
 struct edge_profiles;
@@ -126,7 +126,7 @@ struct edge {
     struct instant *instant; /* NULL: nobody has asked for it */
     struct edge_streams *streams;
     struct edge_profiles *profiles;
-    struct edge_kept *kept; /* rendered pages and answers */
+    struct lru kept; /* rendered pages and answers */
     struct edge_pages *pages;
     struct edge_movies *movies;
     struct list downloads;

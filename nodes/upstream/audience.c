@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/map.h"
+#include "base/limits/lru.h"
 #include "base/metrics.h"
 #include "nodes/upstream/control.h"
 #include "nodes/upstream/places.h"
@@ -17,8 +17,7 @@
 METRIC_STATIC(gauge, watching, "weir_relay_viewers", "People who watch over this relay process.");
 
 struct channel {
-    struct map_link link;
-    struct list use;
+    struct lru_entry cached;
     char name[CONFIG_NAME_MAX];
     struct sketch seen, seen_before; /* since the last report, and in the period before */
     uint64_t viewers, in_region;     /* from the nodes */
@@ -29,10 +28,9 @@ struct relay_audience {
     struct control *control;
     struct env_timer timer;
     uint64_t seed; /* of sketch_hash; 0: no node has answered yet */
-    struct map channels;
+    struct lru channels;
     struct crowds crowds;
     struct places places;
-    struct list by_use; /* the least recently used first */
 };
 
 struct places *relay_audience_places(struct relay_audience *a)
@@ -40,14 +38,16 @@ struct places *relay_audience_places(struct relay_audience *a)
     return &a->places;
 }
 
-static void channel_free(struct relay_audience *a, struct channel *ch)
+static void channel_release(struct lru *lru, void *element)
 {
+    struct channel *ch = element;
+    (void)lru;
     sketch_close(&ch->seen);
     sketch_close(&ch->seen_before);
-    map_remove(&a->channels, &ch->link);
-    list_remove(&ch->use);
     free(ch);
 }
+
+LRU_KIND(audiences, "relay_audiences", .release = channel_release);
 
 /* Anybody can invent names. They push each other out, but no channel whose players keep asking. */
 static struct channel *channel_new(struct relay_audience *a, const char *name)
@@ -56,26 +56,20 @@ static struct channel *channel_new(struct relay_audience *a, const char *name)
     if (ch == NULL) {
         return NULL;
     }
-    if (a->channels.n == CHANNELS_MAX) {
-        channel_free(a, list_entry(list_next(&a->by_use), struct channel, use));
-    }
     (void)snprintf(ch->name, sizeof(ch->name), "%s", name);
-    map_add(&a->channels, &ch->link, map_hash_text(ch->name));
+    lru_add(&a->channels, &ch->cached, ch->name, sizeof(*ch));
     return ch;
 }
 
 /* NULL: out of memory, or the name is too long. */
 static struct channel *channel_use(struct relay_audience *a, const char *name)
 {
-    struct channel *ch = MAP_GET(&a->channels, name, struct channel, name);
-    if (ch != NULL) {
-        list_remove(&ch->use);
-    } else {
+    struct channel *ch = lru_get(&a->channels, name);
+    if (ch == NULL) {
         ch = channel_new(a, name);
     }
     if (ch != NULL) {
         ch->idle_reports = 0;
-        list_push_back(&a->by_use, &ch->use);
     }
     return ch;
 }
@@ -119,11 +113,11 @@ static void on_report_due(struct env_timer *timer)
     json_t *channels = json_object();
     size_t values = 0;
     uint64_t persons = 0;
-    MAP_FOREACH(it, &a->channels)
+    LIST_FOREACH_SAFE(it, next, &a->channels.by_use)
     {
-        struct channel *ch = container_of(it, struct channel, link);
+        struct channel *ch = list_entry(it, struct channel, cached.use);
         if (++ch->idle_reports > IDLE_REPORTS) {
-            channel_free(a, ch);
+            lru_drop(&a->channels, &ch->cached);
             continue;
         }
         json_t *hashes = sketch_to_json(&ch->seen, sketch_limit(ch->viewers));
@@ -165,7 +159,7 @@ void relay_audience_on_answer(struct relay_audience *a, const json_t *answer)
     a->seed = (uint64_t)link_number(answer, "seed", INT64_MAX);
     json_object_foreach(json_object_get(answer, "channels"), name, figures)
     {
-        struct channel *ch = MAP_GET(&a->channels, name, struct channel, name);
+        struct channel *ch = lru_peek(&a->channels, name);
         if (ch != NULL) {
             ch->viewers = count_at(figures, 0);
             ch->in_region = count_at(figures, 1);
@@ -180,7 +174,7 @@ struct relay_audience *relay_audience_new(struct env *env, struct control *contr
         free(a);
         return NULL;
     }
-    list_init(&a->by_use);
+    lru_init(&a->channels, &audiences, CHANNELS_MAX, LRU_UNLIMITED);
     a->control = control;
     a->timer.data = a;
     env_timer_start(&a->timer, AUDIENCE_REPORT_US, on_report_due);
@@ -195,9 +189,6 @@ void relay_audience_free(struct relay_audience *a)
     env_timer_close(&a->timer);
     crowds_close(&a->crowds);
     places_close(&a->places);
-    MAP_FOREACH(it, &a->channels)
-    {
-        channel_free(a, container_of(it, struct channel, link));
-    }
+    lru_clear(&a->channels);
     free(a);
 }

@@ -41,7 +41,7 @@ static void take(struct kept *kept, const struct feed_frame *frame)
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-    struct kept_pool pool;
+    struct lru pool;
     struct kept kept;
     struct cursor in;
     kept_pool_init(&pool, 2048);
@@ -56,6 +56,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         }
     }
     kept_clear(&kept);
-    assert(pool.size == 0);
+    assert(pool.bytes == 0);
     return 0;
 }

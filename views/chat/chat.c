@@ -87,7 +87,7 @@ static int memory_open(struct views *views, void **ret_state, struct error *err)
 static void memory_discard(void *state)
 {
     struct chat_memory *memory = state;
-    tag_filters_clear(&memory->filters);
+    lru_clear(&memory->filters);
 }
 
 static int memory_load(void *state, uint32_t partition, struct fold_txn *txn, struct error *err)
@@ -102,7 +102,7 @@ static int memory_load(void *state, uint32_t partition, struct fold_txn *txn, st
 static void memory_close(void *state)
 {
     struct chat_memory *memory = state;
-    tag_filters_clear(&memory->filters);
+    lru_clear(&memory->filters);
     bytes_close(&memory->value);
     bytes_close(&memory->page);
     free(memory);

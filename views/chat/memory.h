@@ -11,7 +11,7 @@ struct chat_block_hint {
 };
 
 struct chat_memory {
-    struct tag_filters filters;
+    struct lru filters;
     struct chat_block_hint hint;
     struct bytes value, page; /* reused by each access to an item, and to a page of tags */
 };

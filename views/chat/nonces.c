@@ -175,7 +175,7 @@ static int add_to_filter(struct tag_walk *w, struct tag_row row)
 static int filter_of(struct fold_txn *txn, const char *name, const struct chat_room *room,
                      struct tag_filter **ret_filter)
 {
-    struct tag_filters *all = &((struct chat_memory *)fold_state(txn))->filters;
+    struct lru *all = &((struct chat_memory *)fold_state(txn))->filters;
     *ret_filter = tag_filter_find(all, fold_partition(txn), name);
     if (*ret_filter != NULL) {
         return 0;
@@ -193,7 +193,7 @@ static int filter_of(struct fold_txn *txn, const char *name, const struct chat_r
 
 void chat_tag_added(struct fold_txn *txn, const char *name, uint32_t tag)
 {
-    struct tag_filters *all = &((struct chat_memory *)fold_state(txn))->filters;
+    struct lru *all = &((struct chat_memory *)fold_state(txn))->filters;
     struct tag_filter *filter = tag_filter_find(all, fold_partition(txn), name);
     if (filter != NULL && tag_filter_is_full(filter)) {
         tag_filter_free(all, filter);

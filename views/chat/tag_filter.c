@@ -19,53 +19,37 @@
 #define FIBONACCI         0x9e3779b97f4a7c15U
 
 struct tag_filter {
-    struct map_link link;
-    struct list use;
+    struct lru_entry cached;
     uint32_t partition, n_lines, n_tags, n_tags_max, n_uses;
     char room[NAME_LEN_MAX + 1];
     alignas(LINE_BYTES) uint64_t words[];
 };
+
+LRU_KIND(filters, "chat_nonce_filters");
 
 static size_t size_of(size_t n_lines)
 {
     return sizeof(struct tag_filter) + n_lines * LINE_BYTES;
 }
 
-void tag_filters_init(struct tag_filters *all, size_t bytes_max)
+void tag_filters_init(struct lru *all, size_t bytes_max)
 {
-    *all = (struct tag_filters){.bytes_max = bytes_max};
-    list_init(&all->by_use);
+    lru_init(all, &filters, LRU_UNLIMITED, bytes_max);
 }
 
-void tag_filter_free(struct tag_filters *all, struct tag_filter *f)
+void tag_filter_free(struct lru *all, struct tag_filter *f)
 {
-    all->bytes -= size_of(f->n_lines);
-    map_remove(&all->rooms, &f->link);
-    list_remove(&f->use);
-    free(f);
+    lru_drop(all, &f->cached);
 }
 
-static void shrink_to(struct tag_filters *all, size_t bytes)
+struct tag_filter *tag_filter_find(struct lru *all, uint32_t partition, const char *room)
 {
-    while (all->bytes > bytes) {
-        tag_filter_free(all, list_entry(list_pop(&all->by_use), struct tag_filter, use));
-    }
-}
-
-void tag_filters_clear(struct tag_filters *all)
-{
-    shrink_to(all, 0);
-}
-
-struct tag_filter *tag_filter_find(struct tag_filters *all, uint32_t partition, const char *room)
-{
-    MAP_FIND(it, &all->rooms, map_hash_text(room))
+    MAP_FIND(it, &all->by_key, map_hash_text(room))
     {
-        struct tag_filter *f = container_of(it, struct tag_filter, link);
+        struct tag_filter *f = container_of(it, struct tag_filter, cached.link);
         if (f->partition == partition && strcmp(f->room, room) == 0) {
             if (++f->n_uses % USES_PER_MOVE == 0) {
-                list_remove(&f->use);
-                list_push_back(&all->by_use, &f->use);
+                lru_touch(all, &f->cached);
             }
             return f;
         }
@@ -73,13 +57,13 @@ struct tag_filter *tag_filter_find(struct tag_filters *all, uint32_t partition, 
     return NULL;
 }
 
-struct tag_filter *tag_filter_new(struct tag_filters *all, uint32_t partition, const char *room,
+struct tag_filter *tag_filter_new(struct lru *all, uint32_t partition, const char *room,
                                   uint32_t n_tags)
 {
     uint32_t hash = map_hash_text(room);
     /* The hash lets equally busy rooms fill up at different times. */
     uint32_t n_tags_max = n_tags + n_tags / 4 + SPARE_TAGS + hash % SPARE_TAGS;
-    size_t share = all->bytes_max / 4 * 3 / (all->rooms.n + 1) / LINE_BYTES;
+    size_t share = all->bytes_max / 4 * 3 / (all->n + 1) / LINE_BYTES;
     size_t n_lines = MIN(n_tags_max / TAGS_PER_LINE, share);
     n_lines = MAX(n_lines, n_tags_max / TAGS_PER_LINE_MAX);
     size_t size = size_of(n_lines);
@@ -87,15 +71,12 @@ struct tag_filter *tag_filter_new(struct tag_filters *all, uint32_t partition, c
     if (f == NULL) {
         return NULL;
     }
-    shrink_to(all, all->bytes_max - size);
     memset(f, 0, size);
     f->partition = partition;
     f->n_lines = (uint32_t)n_lines;
     f->n_tags_max = n_tags_max;
     text_copy(f->room, sizeof(f->room), room);
-    map_add(&all->rooms, &f->link, hash);
-    list_push_back(&all->by_use, &f->use);
-    all->bytes += size;
+    lru_add(all, &f->cached, f->room, size);
     return f;
 }
 

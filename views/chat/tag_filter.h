@@ -3,25 +3,18 @@
 #ifndef VIEWS_CHAT_TAG_FILTER_H
 #define VIEWS_CHAT_TAG_FILTER_H
 
-#include "base/map.h"
+#include "base/limits/lru.h"
 
 struct tag_filter;
 
-struct tag_filters {
-    struct map rooms;
-    struct list by_use; /* the most recent one last */
-    size_t bytes, bytes_max;
-};
-
-void tag_filters_init(struct tag_filters *all, size_t bytes_max);
-void tag_filters_clear(struct tag_filters *all);
+void tag_filters_init(struct lru *all, size_t bytes_max);
 
 /* NULL: none. */
-struct tag_filter *tag_filter_find(struct tag_filters *all, uint32_t partition, const char *room);
+struct tag_filter *tag_filter_find(struct lru *all, uint32_t partition, const char *room);
 /* An empty one, for a room with at most so many tags. It may end others. NULL: out of memory. */
-struct tag_filter *tag_filter_new(struct tag_filters *all, uint32_t partition, const char *room,
+struct tag_filter *tag_filter_new(struct lru *all, uint32_t partition, const char *room,
                                   uint32_t n_tags);
-void tag_filter_free(struct tag_filters *all, struct tag_filter *f);
+void tag_filter_free(struct lru *all, struct tag_filter *f);
 
 void tag_filter_add(struct tag_filter *f, uint32_t tag);
 bool tag_filter_may_have(const struct tag_filter *f, uint32_t tag);

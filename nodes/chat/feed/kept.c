@@ -10,20 +10,21 @@
 static void span_init(struct span *span, struct kept *kept, int64_t low, int64_t high)
 {
     *span = (struct span){.kept = kept, .low = low, .high = high};
-    list_init(&span->in_pool);
     list_init(&span->in_room);
 }
 
 static void span_touch(struct span *span)
 {
-    list_remove(&span->in_pool);
-    list_push_back(&span->kept->pool->spans, &span->in_pool);
+    if (lru_is_cached(&span->cached)) {
+        lru_touch(span->kept->pool, &span->cached);
+    } else {
+        lru_insert(span->kept->pool, &span->cached, NULL, span->cached.bytes);
+    }
 }
 
 static void span_resize(struct span *span, size_t added, size_t removed)
 {
-    span->size += added - removed;
-    span->kept->pool->size += added - removed;
+    lru_resize(span->kept->pool, &span->cached, span->cached.bytes + added - removed);
 }
 
 static void span_drop_oldest(struct span *span, unsigned n)
@@ -89,11 +90,12 @@ static void drop_state(struct kept *kept)
     bytes_init(&kept->state, FEED_FRAME_MAX);
 }
 
-static void span_drop(struct span *span)
+static void span_release(struct lru *pool, void *element)
 {
+    struct span *span = element;
     struct kept *kept = span->kept;
+    (void)pool;
     span_empty(span);
-    list_remove(&span->in_pool);
     if (span == &kept->newest) {
         drop_state(kept);
         return;
@@ -103,25 +105,28 @@ static void span_drop(struct span *span)
     free(span);
 }
 
+LRU_KIND(spans, "chat_history", .release = span_release);
+
+static void span_drop(struct span *span)
+{
+    lru_drop(span->kept->pool, &span->cached);
+}
+
 /* Spares this span: its readers are waiting. */
 static void pool_trim(struct span *spared)
 {
-    struct kept_pool *pool = spared->kept->pool;
     span_touch(spared);
-    while (pool->size > pool->size_max && list_next(&pool->spans) != &spared->in_pool) {
-        span_drop(list_entry(list_next(&pool->spans), struct span, in_pool));
-    }
+    lru_trim(spared->kept->pool, &spared->cached);
 }
 
 /* --- Changes --- */
 
-void kept_pool_init(struct kept_pool *pool, size_t size_max)
+void kept_pool_init(struct lru *pool, size_t size_max)
 {
-    *pool = (struct kept_pool){.size_max = size_max};
-    list_init(&pool->spans);
+    lru_init(pool, &spans, LRU_UNLIMITED, size_max);
 }
 
-void kept_init(struct kept *kept, struct kept_pool *pool)
+void kept_init(struct kept *kept, struct lru *pool)
 {
     *kept = (struct kept){.pool = pool};
     span_init(&kept->newest, kept, -1, -1);

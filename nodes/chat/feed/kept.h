@@ -3,28 +3,24 @@
 #ifndef NODES_CHAT_FEED_KEPT_H
 #define NODES_CHAT_FEED_KEPT_H
 
+#include "base/limits/lru.h"
 #include "nodes/chat/feed/wire.h"
 
 #define KEPT_NEWEST_MAX 256 /* events */
 #define KEPT_OLDER_MAX  16  /* pages */
 
-struct kept_pool {
-    struct list spans; /* least recently used first */
-    size_t size, size_max;
-};
-
 /* All events of a room in (low, high] that the cluster keeps. */
 struct span {
+    struct lru_entry cached;
     struct kept *kept;
-    struct list in_pool, in_room;
+    struct list in_room;
     int64_t low, high;
     struct room_event *events; /* oldest first; they own their JSON */
     unsigned n, cap;
-    size_t size;
 };
 
 struct kept {
-    struct kept_pool *pool;
+    struct lru *pool;
     struct span newest; /* its `high` is the room's position; its size includes `state` */
     struct list older;
     unsigned n_older;
@@ -32,8 +28,8 @@ struct kept {
     struct bytes state; /* empty: unknown */
 };
 
-void kept_pool_init(struct kept_pool *pool, size_t size_max);
-void kept_init(struct kept *kept, struct kept_pool *pool);
+void kept_pool_init(struct lru *pool, size_t size_max);
+void kept_init(struct kept *kept, struct lru *pool);
 /* Forgets everything but the position, and releases all memory. */
 void kept_clear(struct kept *kept);
 

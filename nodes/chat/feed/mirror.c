@@ -42,7 +42,7 @@ struct mirrors {
     struct list rounds;   /* all, the next one to check first */
     struct list troubled; /* not live, or with waits */
     struct parents parents;
-    struct kept_pool pool;
+    struct lru pool;
     struct upstream_listener listener;
     struct env_timer tick;
     bool is_ticking;
@@ -604,7 +604,7 @@ static void on_tick(struct env_timer *timer)
     }
     check_troubled(mirrors);
     continue_round(mirrors);
-    metric_set(kept_bytes, (int64_t)mirrors->pool.size);
+    metric_set(kept_bytes, (int64_t)mirrors->pool.bytes);
     mirrors->is_ticking = mirrors->all.n > 0 || !list_empty(&mirrors->parents.all);
     if (mirrors->is_ticking) {
         env_timer_start_aligned(timer, PARENT_TICK_MS * 1000ULL, on_tick);

@@ -137,7 +137,7 @@ static struct forward *forward_new(struct conn *c, struct forwarder *fw)
     list_init(&f->turn);
     list_init(&f->pendings);
     list_init(&f->echoes);
-    list_init(&f->tickets);
+    tickets_init(f);
     map_add(&fw->viewers, &f->link, hash_of(f->id));
     map_add(&c->chat->forwards, &f->of_conn, conn_hash(c));
     metric_add(viewers_open, 1);
@@ -163,7 +163,7 @@ static void set_state(struct forward *f, enum forward_state state)
 
 static void forget_token(struct forward *f)
 {
-    tickets_forget(f);
+    lru_clear(&f->tickets);
     if (f->token != NULL) {
         sodium_memzero(f->token, strlen(f->token));
         free(f->token);

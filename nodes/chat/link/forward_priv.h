@@ -2,6 +2,7 @@
 #ifndef NODES_CHAT_LINK_FORWARD_PRIV_H
 #define NODES_CHAT_LINK_FORWARD_PRIV_H
 
+#include "base/limits/lru.h"
 #include "nodes/chat/command.h"
 #include "nodes/chat/link/forward.h"
 #include "nodes/chat/link/uplink.h"
@@ -32,8 +33,7 @@ struct forward {
     size_t pending_bytes;
     struct list echoes;
     unsigned n_echoes;
-    struct list tickets; /* of its log-in, for protected rooms; the last used one last */
-    unsigned n_tickets;
+    struct lru tickets;           /* of its log-in, for protected rooms */
     struct chat_link_text person; /* IRC: of the message that is being delivered */
 };
 
@@ -115,9 +115,9 @@ void echo_cancel(struct forward *f, const char *room, const char *nonce);
 void echoes_forget(struct forward *f);
 
 /* --- tickets.c */
+void tickets_init(struct forward *f);
 /* As forward_login_ticket. */
 const char *tickets_get(struct forward *f, const char *room);
 void tickets_take(struct forward *f, const struct chat_link_message *answer);
-void tickets_forget(struct forward *f);
 
 #endif

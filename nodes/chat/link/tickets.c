@@ -10,41 +10,26 @@
 #define RENEW_NS 600000000000u /* tickets expire, and end with a rotation of the secret */
 
 struct login_ticket {
-    struct list link;
+    struct lru_entry cached;
     uint32_t request; /* of the last question */
     uint64_t ask_ns;  /* when the next one is due */
     bool is_known;
     char room[NAME_LEN_MAX + 1], text[WATCH_TICKET_SIZE];
 };
 
-static struct login_ticket *find(const struct forward *f, const char *room)
-{
-    LIST_FOREACH(it, &f->tickets)
-    {
-        struct login_ticket *t = list_entry(it, struct login_ticket, link);
-        if (strcmp(t->room, room) == 0) {
-            return t;
-        }
-    }
-    return NULL;
-}
+LRU_KIND(tickets, "chat_tickets");
 
-static void forget_oldest(struct forward *f)
+void tickets_init(struct forward *f)
 {
-    free(list_entry(list_pop(&f->tickets), struct login_ticket, link));
-    f->n_tickets--;
+    lru_init(&f->tickets, &tickets, IRC_ROOMS_MAX + 1, LRU_UNLIMITED);
 }
 
 static struct login_ticket *add(struct forward *f, const char *room)
 {
-    if (f->n_tickets > IRC_ROOMS_MAX) {
-        forget_oldest(f);
-    }
     struct login_ticket *t = calloc(1, sizeof(*t));
     if (t != NULL) {
         (void)snprintf(t->room, sizeof(t->room), "%s", room);
-        list_push_back(&f->tickets, &t->link);
-        f->n_tickets++;
+        lru_add(&f->tickets, &t->cached, t->room, sizeof(*t));
     }
     return t;
 }
@@ -61,15 +46,13 @@ static void ask(struct forward *f, struct login_ticket *t)
 
 const char *tickets_get(struct forward *f, const char *room)
 {
-    struct login_ticket *t = find(f, room);
+    struct login_ticket *t = lru_get(&f->tickets, room);
     if (t == NULL) {
         t = add(f, room);
     }
     if (t == NULL) {
         return NULL;
     }
-    list_remove(&t->link);
-    list_push_back(&f->tickets, &t->link);
     if (f->state == FORWARD_READY && !f->conn->chat->stopping &&
         env_now_ns(f->conn->chat->env) >= t->ask_ns) {
         ask(f, t);
@@ -79,7 +62,7 @@ const char *tickets_get(struct forward *f, const char *room)
 
 void tickets_take(struct forward *f, const struct chat_link_message *answer)
 {
-    struct login_ticket *t = find(f, answer->name);
+    struct login_ticket *t = lru_peek(&f->tickets, answer->name);
     if (t == NULL || t->request != answer->request || answer->json.len >= sizeof(t->text)) {
         return; /* it may be about an earlier log-in */
     }
@@ -87,11 +70,4 @@ void tickets_take(struct forward *f, const struct chat_link_message *answer)
                    answer->json.len > 0 ? (const char *)answer->json.data : "");
     t->is_known = true;
     t->ask_ns = env_now_ns(f->conn->chat->env) + RENEW_NS;
-}
-
-void tickets_forget(struct forward *f)
-{
-    while (f->n_tickets > 0) {
-        forget_oldest(f);
-    }
 }

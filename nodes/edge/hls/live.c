@@ -249,7 +249,7 @@ static struct http_body *text_body(struct edge_channel *ch, struct http_exchange
     (void)edge_path_parse(http_path(ex), &path);
     (void)snprintf(name, sizeof(name), "text %s %s", c->name, path.rendition);
     (void)snprintf(state, sizeof(state), "%" PRIx64 " %" PRIx64, c->broadcast.id, c->version);
-    struct http_body *body = edge_kept_find(ch->edge->kept, name, state);
+    struct http_body *body = edge_kept_find(&ch->edge->kept, name, state);
     if (body != NULL) {
         return body;
     }
@@ -258,7 +258,7 @@ static struct http_body *text_body(struct edge_channel *ch, struct http_exchange
     bytes_init(&out, EDGE_PLAYLIST_MAX);
     body = edge_rendered(ex, render_playlist(ch, c, &text, false, &out), "playlist", &out);
     if (body != NULL) {
-        edge_kept_add(ch->edge->kept, name, state, body);
+        edge_kept_add(&ch->edge->kept, name, state, body);
     }
     return body;
 }

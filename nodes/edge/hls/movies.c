@@ -9,10 +9,9 @@
 #include "nodes/edge/listings/kept.h"
 #include "nodes/services/video/movie.h"
 
-#define WORKERS             2
-#define WAITERS_MAX         1024
-#define NAME_BYTES          96
-#define CONVERTED_BYTES_MAX (128u << 20) /* the newest file is kept even if it is larger */
+#define WORKERS     2
+#define WAITERS_MAX 1024
+#define NAME_BYTES  96
 
 struct waiter {
     struct list link;
@@ -23,17 +22,9 @@ struct waiter {
     char name[NAME_BYTES]; /* of what it waits for */
 };
 
-struct converted {
-    struct list link;
-    struct http_body *file;
-    char name[NAME_BYTES];
-};
-
 struct edge_movies {
     struct edge *edge;
-    struct edge_kept *kept;
-    struct list converted; /* least recently used first */
-    size_t converted_bytes;
+    struct lru kept, converted;
     struct list waiters;
     unsigned n_waiters;
     struct env_defer defer;
@@ -44,43 +35,11 @@ struct edge_movies {
     } jobs[WORKERS];
 };
 
-static void forget_oldest(struct edge_movies *all)
-{
-    struct converted *c = list_entry(list_pop(&all->converted), struct converted, link);
-    all->converted_bytes -= c->file->len;
-    http_body_unref(c->file);
-    free(c);
-}
-
-/* Best effort. */
-static void keep_converted(struct edge_movies *all, const char *name, struct http_body *file)
-{
-    struct converted *c = malloc(sizeof(*c));
-    if (c == NULL) {
-        return;
-    }
-    while (!list_empty(&all->converted) && all->converted_bytes + file->len > CONVERTED_BYTES_MAX) {
-        forget_oldest(all);
-    }
-    c->file = http_body_ref(file);
-    memcpy(c->name, name, NAME_BYTES);
-    list_push_back(&all->converted, &c->link);
-    all->converted_bytes += file->len;
-}
-
 /* The caller gets a reference; NULL: it is not in memory. */
 static struct http_body *find_kept(struct edge_movies *all, const char *name)
 {
-    LIST_FOREACH(it, &all->converted)
-    {
-        struct converted *c = list_entry(it, struct converted, link);
-        if (strcmp(c->name, name) == 0) {
-            list_remove(it);
-            list_push_back(&all->converted, it);
-            return http_body_ref(c->file);
-        }
-    }
-    return edge_kept_find(all->kept, name, "");
+    struct http_body *file = edge_kept_find(&all->converted, name, "");
+    return file != NULL ? file : edge_kept_find(&all->kept, name, "");
 }
 
 /* Moves the index in front of the converted video. NULL: that has failed. */
@@ -194,9 +153,9 @@ static void on_made(void *data, int status, const struct movie_result *made)
     struct http_body *body = NULL;
     if (status == 0 && made->video_bytes == 0) {
         body = http_body_ref(made->body);
-        edge_kept_add(all->kept, j->name, "", body);
+        edge_kept_add(&all->kept, j->name, "", body);
     } else if (status == 0 && (body = file_of(made)) != NULL) {
-        keep_converted(all, j->name, body);
+        edge_kept_add(&all->converted, j->name, "", body);
     } else if (status == 0) {
         status = WEIR_ENOMEM;
     }
@@ -246,8 +205,9 @@ int edge_movies_new(struct edge *e, struct edge_movies **ret_movies)
     all->edge = e;
     all->defer.data = all;
     list_init(&all->waiters);
-    list_init(&all->converted);
-    return edge_kept_new(&all->kept);
+    edge_kept_init(&all->kept);
+    edge_kept_init_videos(&all->converted);
+    return 0;
 }
 
 void edge_movies_free(struct edge_movies *all)
@@ -261,10 +221,8 @@ void edge_movies_free(struct edge_movies *all)
     for (unsigned i = 0; i < WORKERS; i++) {
         movie_cancel(all->jobs[i].movie);
     }
-    while (!list_empty(&all->converted)) {
-        forget_oldest(all);
-    }
+    lru_clear(&all->converted);
     env_defer_cancel(&all->defer);
-    edge_kept_free(all->kept);
+    lru_clear(&all->kept);
     free(all);
 }

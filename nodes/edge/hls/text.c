@@ -220,7 +220,7 @@ void edge_text_segment(struct edge *e, struct http_exchange *ex, const struct ed
                    path->broadcast, path->rendition, path->msn);
     (void)snprintf(state, sizeof(state), "%" PRIx64 " %" PRIx64, e->n_removals,
                    c != NULL ? c->version + 1 : 0);
-    struct http_body *body = edge_kept_find(e->kept, name, state);
+    struct http_body *body = edge_kept_find(&e->kept, name, state);
     if (body == NULL) {
         bytes_init(&g.out, EDGE_PLAYLIST_MAX);
         bytes_printf(&g.out, WEBVTT_SEGMENT_HEADER);
@@ -229,7 +229,7 @@ void edge_text_segment(struct edge *e, struct http_exchange *ex, const struct ed
         if (body == NULL) {
             return;
         }
-        edge_kept_add(e->kept, name, state, body);
+        edge_kept_add(&e->kept, name, state, body);
     }
     const struct http_entity entity = {
         .body = body, .content_type = WEBVTT_TYPE, .headers = c != NULL ? CHANGING : SETTLED};

@@ -28,7 +28,7 @@ struct piece {
 };
 
 struct timeline {
-    struct list link; /* least recently used first */
+    struct lru_entry cached;
     struct list work; /* in struct edge_timelines, while segments are missing */
     char channel[NAME_LEN_MAX + 1];
     char name[LIFECYCLE_NAME_MAX + 1];
@@ -43,7 +43,6 @@ struct timeline {
     unsigned n_pieces;
     uint64_t state; /* state that the bodies were rendered from */
     struct http_body *full, *delta;
-    size_t bytes;
     uint64_t took_ns; /* duration of the last step */
     unsigned busy;    /* in use: an answer may bring the next request of its connection */
     struct list waiters;
@@ -58,9 +57,9 @@ struct waiter {
 
 struct edge_timelines {
     struct edge *edge;
-    struct list kept, work;
-    unsigned n, n_waiters;
-    size_t bytes;
+    struct lru kept;
+    struct list work;
+    unsigned n_waiters;
     struct env_timer timer;
 };
 
@@ -87,16 +86,23 @@ static void pieces_drop(struct timeline *t)
     t->n_pieces = t->cap = 0;
 }
 
-static void timeline_free(struct edge_timelines *all, struct timeline *t)
+static void timeline_free(struct lru *lru, void *element)
 {
-    all->n--;
-    all->bytes -= t->bytes;
-    list_remove(&t->link);
+    struct timeline *t = element;
+    (void)lru;
     list_remove(&t->work);
     bodies_drop(t);
     pieces_drop(t);
     free(t);
 }
+
+static bool is_in_use(const void *element)
+{
+    const struct timeline *t = element;
+    return t->busy > 0 || !list_empty(&t->waiters);
+}
+
+LRU_KIND(timelines, "dvr_playlists", .release = timeline_free, .is_pinned = is_in_use);
 
 static size_t body_bytes(const struct http_body *b)
 {
@@ -110,19 +116,9 @@ static void timeline_release(struct edge_timelines *all, struct timeline *t)
     for (unsigned i = 0; i < t->n_pieces; i++) {
         bytes += t->pieces[i].gzip.n + t->pieces[i].gzip.len;
     }
-    all->bytes += bytes - t->bytes;
-    t->bytes = bytes;
     t->busy--;
-    LIST_FOREACH_SAFE(it, next, &all->kept)
-    {
-        struct timeline *old = list_entry(it, struct timeline, link);
-        if (all->n <= KEPT_MAX && all->bytes <= KEPT_BYTES_MAX) {
-            break;
-        }
-        if (old->busy == 0 && list_empty(&old->waiters)) {
-            timeline_free(all, old);
-        }
-    }
+    lru_resize(&all->kept, &t->cached, bytes);
+    lru_trim(&all->kept, NULL);
 }
 
 /* --- Stored segments as playlist entries --- */
@@ -471,13 +467,12 @@ static void timeline_wait(struct edge *e, struct timeline *t, struct http_exchan
 static struct timeline *timeline_get(struct edge_timelines *all, const struct edge_path *path,
                                      const struct lifecycle_rendition *r)
 {
-    LIST_FOREACH(it, &all->kept)
+    LIST_FOREACH(it, &all->kept.by_use)
     {
-        struct timeline *t = list_entry(it, struct timeline, link);
+        struct timeline *t = list_entry(it, struct timeline, cached.use);
         if (t->broadcast == path->broadcast && strcmp(t->name, r->name) == 0 &&
             strcmp(t->channel, path->channel) == 0) {
-            list_remove(&t->link);
-            list_push_back(&all->kept, &t->link);
+            lru_touch(&all->kept, &t->cached);
             if (t->segments != NULL && t->media.target_duration_ms != r->target_duration_ms) {
                 t->media.target_duration_ms = r->target_duration_ms;
                 bodies_drop(t);
@@ -510,8 +505,7 @@ static struct timeline *timeline_get(struct edge_timelines *all, const struct ed
                                        .part_target_ms = r->part_target_ms};
     list_init(&t->waiters);
     list_init(&t->work);
-    list_push_back(&all->kept, &t->link);
-    all->n++;
+    lru_insert(&all->kept, &t->cached, NULL, 0);
     return t;
 }
 
@@ -541,9 +535,9 @@ void edge_timeline_playlist(struct edge *e, struct http_exchange *ex, const stru
 
 void edge_timelines_forget(struct edge_timelines *all, uint64_t broadcast)
 {
-    LIST_FOREACH(it, &all->kept)
+    LIST_FOREACH(it, &all->kept.by_use)
     {
-        struct timeline *t = list_entry(it, struct timeline, link);
+        struct timeline *t = list_entry(it, struct timeline, cached.use);
         if (broadcast == 0 || t->broadcast == broadcast) {
             bodies_drop(t);
             pieces_drop(t);
@@ -565,7 +559,7 @@ int edge_timelines_new(struct edge *e, struct edge_timelines **ret)
     }
     all->edge = e;
     all->timer.data = all;
-    list_init(&all->kept);
+    lru_init(&all->kept, &timelines, KEPT_MAX, KEPT_BYTES_MAX);
     list_init(&all->work);
     *ret = all;
     return 0;
@@ -573,10 +567,10 @@ int edge_timelines_new(struct edge *e, struct edge_timelines **ret)
 
 void edge_timelines_free(struct edge_timelines *all)
 {
-    while (all != NULL && !list_empty(&all->kept)) {
-        struct timeline *t = list_entry(all->kept.next, struct timeline, link);
+    while (all != NULL && all->kept.n > 0) {
+        struct timeline *t = list_entry(all->kept.by_use.next, struct timeline, cached.use);
         answer_waiters(all->edge, t, WEIR_ECLOSED);
-        timeline_free(all, t);
+        lru_drop(&all->kept, &t->cached);
     }
     if (all != NULL) {
         env_timer_close(&all->timer);

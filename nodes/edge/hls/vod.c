@@ -134,7 +134,7 @@ static void finish(struct edge *e, struct http_exchange *ex, const struct kept_k
 {
     struct http_body *body = edge_rendered(ex, rc, "playlist", out);
     if (body != NULL) {
-        edge_kept_add(e->kept, key->name, key->state, body);
+        edge_kept_add(&e->kept, key->name, key->state, body);
         send_body(e, ex, body);
     }
 }
@@ -264,7 +264,7 @@ void edge_vod_master(struct edge *e, struct http_exchange *ex, const struct edge
     uint64_t named = crc32c(0, languages.text, strlen(languages.text));
     struct kept_key key =
         key_of(e, "master", path, path->broadcast, live_version(e, path) ^ (named << 32));
-    struct http_body *kept = edge_kept_find(e->kept, key.name, key.state);
+    struct http_body *kept = edge_kept_find(&e->kept, key.name, key.state);
     if (kept != NULL) {
         send_body(e, ex, kept);
         return;
@@ -348,7 +348,7 @@ bool edge_vod_last_window(struct edge *e, struct http_exchange *ex, const struct
         return false;
     }
     struct kept_key key = key_of(e, "window", path, id, UINT64_MAX);
-    struct http_body *kept = edge_kept_find(e->kept, key.name, key.state);
+    struct http_body *kept = edge_kept_find(&e->kept, key.name, key.state);
     if (kept != NULL) {
         send_body(e, ex, kept);
         return true;

@@ -80,11 +80,11 @@ void edge_api_categories(const struct endpoint_call *call)
     }
     int rc = edge_streams_refresh(e->streams, &version);
     (void)snprintf(state, sizeof(state), "%" PRIu64, version);
-    struct http_body *body = rc == 0 ? edge_kept_find(e->kept, "categories", state) : NULL;
+    struct http_body *body = rc == 0 ? edge_kept_find(&e->kept, "categories", state) : NULL;
     if (rc == 0 && body == NULL) {
         body = edge_json_body(categories_json(edge_streams_categories(e->streams)));
         if (body != NULL) {
-            edge_kept_add(e->kept, "categories", state, body);
+            edge_kept_add(&e->kept, "categories", state, body);
         }
     }
     if (body == NULL) {

@@ -43,7 +43,7 @@ static void render(const struct live_set *set, struct bytes *out)
 
 void edge_api_stream_changes(const struct endpoint_call *call)
 {
-    const struct edge *e = call->role;
+    struct edge *e = call->role;
     const struct node_directory *d = e->node->live_channels;
     const struct live_set *set = NULL;
     char state[EDGE_STATE_MAX] = "unknown";
@@ -51,7 +51,7 @@ void edge_api_stream_changes(const struct endpoint_call *call)
         set = directory_live_set(d);
         (void)snprintf(state, sizeof(state), "%" PRIu64, set->version);
     }
-    struct http_body *body = edge_kept_find(e->kept, NAME, state);
+    struct http_body *body = edge_kept_find(&e->kept, NAME, state);
     if (body == NULL) {
         struct bytes out;
         bytes_init(&out, TEXT_MAX);
@@ -60,7 +60,7 @@ void edge_api_stream_changes(const struct endpoint_call *call)
         if (body == NULL) {
             return;
         }
-        edge_kept_add(e->kept, NAME, state, body);
+        edge_kept_add(&e->kept, NAME, state, body);
     }
     const struct http_entity entity = {
         .body = body, .content_type = "application/json", .headers = HEADERS, .compress = true};

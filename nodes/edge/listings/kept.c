@@ -4,66 +4,60 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/murmur2.h"
+#define RESPONSES_MAX      512
+#define RESPONSE_BYTES_MAX 262144
+#define VIDEOS_BYTES_MAX   (128U << 20)
 
-#define SLOTS     512
-#define BYTES_MAX 262144 /* of one answer */
-
-struct edge_kept {
-    struct slot {
-        char *name; /* NULL: empty */
-        char state[EDGE_STATE_MAX];
-        struct http_body *body;
-    } slots[SLOTS];
+struct entry {
+    struct lru_entry cached;
+    struct http_body *body;
+    char state[EDGE_STATE_MAX];
+    char name[];
 };
 
-int edge_kept_new(struct edge_kept **ret_kept)
+static void release(struct lru *lru, void *element)
 {
-    *ret_kept = calloc(1, sizeof(**ret_kept));
-    return *ret_kept != NULL ? 0 : WEIR_ENOMEM;
+    struct entry *e = element;
+    (void)lru;
+    http_body_unref(e->body);
+    free(e);
 }
 
-static void slot_clear(struct slot *s)
+LRU_KIND(responses, "rendered_responses", .release = release);
+LRU_KIND(videos, "converted_clips", .release = release);
+
+void edge_kept_init(struct lru *kept)
 {
-    free(s->name);
-    http_body_unref(s->body);
-    s->name = NULL;
-    s->body = NULL;
+    lru_init(kept, &responses, RESPONSES_MAX, LRU_UNLIMITED);
 }
 
-void edge_kept_free(struct edge_kept *kept)
+void edge_kept_init_videos(struct lru *kept)
 {
-    for (unsigned i = 0; kept != NULL && i < SLOTS; i++) {
-        slot_clear(&kept->slots[i]);
-    }
-    free(kept);
+    lru_init(kept, &videos, LRU_UNLIMITED, VIDEOS_BYTES_MAX);
 }
 
-static unsigned slot_of(const char *name)
+struct http_body *edge_kept_find(struct lru *kept, const char *name, const char *state)
 {
-    return murmur2(name, strlen(name)) % SLOTS;
+    const struct entry *e = lru_get(kept, name);
+    return e != NULL && strcmp(e->state, state) == 0 ? http_body_ref(e->body) : NULL;
 }
 
-struct http_body *edge_kept_find(const struct edge_kept *kept, const char *name, const char *state)
+void edge_kept_add(struct lru *kept, const char *name, const char *state, struct http_body *body)
 {
-    const struct slot *s = &kept->slots[slot_of(name)];
-    return s->name != NULL && strcmp(s->state, state) == 0 && strcmp(s->name, name) == 0
-               ? http_body_ref(s->body)
-               : NULL;
-}
-
-void edge_kept_add(struct edge_kept *kept, const char *name, const char *state,
-                   struct http_body *body)
-{
-    struct slot *s = &kept->slots[slot_of(name)];
-    if (body->len > BYTES_MAX) {
+    if (kept->kind == &responses && body->len > RESPONSE_BYTES_MAX) {
         return;
     }
-    char *own = strdup(name);
-    slot_clear(s);
-    if (own != NULL) {
-        s->name = own;
-        s->body = http_body_ref(body);
-        (void)snprintf(s->state, sizeof(s->state), "%s", state);
+    struct entry *old = lru_peek(kept, name);
+    if (old != NULL) {
+        lru_drop(kept, &old->cached);
     }
+    size_t name_size = strlen(name) + 1;
+    struct entry *e = calloc(1, sizeof(*e) + name_size);
+    if (e == NULL) {
+        return;
+    }
+    e->body = http_body_ref(body);
+    (void)snprintf(e->state, sizeof(e->state), "%s", state);
+    memcpy(e->name, name, name_size);
+    lru_add(kept, &e->cached, e->name, body->len);
 }

@@ -4,17 +4,17 @@
 #ifndef NODES_EDGE_LISTINGS_KEPT_H
 #define NODES_EDGE_LISTINGS_KEPT_H
 
+#include "base/limits/lru.h"
 #include "net/http.h"
 
 #define EDGE_STATE_MAX 128
 
-struct edge_kept;
-int edge_kept_new(struct edge_kept **ret_kept);
-void edge_kept_free(struct edge_kept *kept); /* may be NULL */
+void edge_kept_init(struct lru *kept);
+/* For whole video files. The newest one is kept even if it exceeds the limit. */
+void edge_kept_init_videos(struct lru *kept);
 /* A new reference; NULL: there is none for this state. */
-struct http_body *edge_kept_find(const struct edge_kept *kept, const char *name, const char *state);
+struct http_body *edge_kept_find(struct lru *kept, const char *name, const char *state);
 /* Takes a reference. Best effort. */
-void edge_kept_add(struct edge_kept *kept, const char *name, const char *state,
-                   struct http_body *body);
+void edge_kept_add(struct lru *kept, const char *name, const char *state, struct http_body *body);
 
 #endif

@@ -136,9 +136,9 @@ void edge_api_timeline(const struct endpoint_call *call)
     (void)snprintf(name, sizeof(name), "timeline %s %" PRIx64, channel, id);
     (void)snprintf(state, sizeof(state), "%" PRId64 " %" PRId64 " %" PRIu64, r.version,
                    r.broadcast.ended_ms, env_now_ns(e->node->env) / KEPT_NS);
-    struct http_body *body = edge_kept_find(e->kept, name, state);
+    struct http_body *body = edge_kept_find(&e->kept, name, state);
     if (body == NULL && (body = edge_json_body(timeline_json(e->node->views, &r))) != NULL) {
-        edge_kept_add(e->kept, name, state, body);
+        edge_kept_add(&e->kept, name, state, body);
     }
     recording_close(&r);
     if (body == NULL) {

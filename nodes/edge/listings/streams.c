@@ -334,7 +334,7 @@ int edge_streams_page(struct edge_streams *s, const struct edge_streams_query *q
                    q->limit, q->after_value, size_or_zero(q->category), size_or_zero(q->language),
                    text_or_empty(q->category), text_or_empty(q->language), text_or_empty(q->after));
     (void)snprintf(state, sizeof(state), "%" PRIu64, s->version);
-    struct http_body *body = kept ? edge_kept_find(s->edge->kept, name, state) : NULL;
+    struct http_body *body = kept ? edge_kept_find(&s->edge->kept, name, state) : NULL;
     if (body == NULL) {
         bytes_init(&out, TEXT_MAX);
         render(s, q, &out);
@@ -343,7 +343,7 @@ int edge_streams_page(struct edge_streams *s, const struct edge_streams_query *q
             return rc;
         }
         if (kept) {
-            edge_kept_add(s->edge->kept, name, state, body);
+            edge_kept_add(&s->edge->kept, name, state, body);
         }
     }
     *ret_body = body;
@@ -423,7 +423,7 @@ static int render_channel(const struct edge *e, const char *channel,
 
 /* Also for a channel that the list leaves out: the router has checked the right. Equal answers
  * share one body, which is compressed once. */
-static int answer_of_channel(const struct edge *e, const char *channel,
+static int answer_of_channel(struct edge *e, const char *channel,
                              const struct edge_streams_query *q, struct http_body **ret_body)
 {
     char name[sizeof("stream ") + NAME_LEN_MAX];
@@ -433,9 +433,9 @@ static int answer_of_channel(const struct edge *e, const char *channel,
         return rc;
     }
     (void)snprintf(state, sizeof(state), "%" PRIx64, http_body_tag(*ret_body));
-    struct http_body *kept = edge_kept_find(e->kept, name, state);
+    struct http_body *kept = edge_kept_find(&e->kept, name, state);
     if (kept == NULL) {
-        edge_kept_add(e->kept, name, state, *ret_body);
+        edge_kept_add(&e->kept, name, state, *ret_body);
         return 0;
     }
     http_body_unref(*ret_body);
@@ -460,7 +460,7 @@ static int answer_of_site(struct edge_streams *s, struct edge_streams_query *q, 
 void edge_api_streams(const struct endpoint_call *call)
 {
     struct http_exchange *ex = call->ex;
-    const struct edge *e = call->role;
+    struct edge *e = call->role;
     const char *channel = http_query(ex, "channel");
     struct edge_streams_query query;
     struct http_body *body = NULL;

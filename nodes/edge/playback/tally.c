@@ -4,11 +4,12 @@
 #include <string.h>
 
 struct channel {
-    struct map_link link;
-    struct list by_age;
+    struct lru_entry cached;
     char name[NAME_LEN_MAX + 1];
     struct playback_window window;
 };
+
+LRU_KIND(tallies, "playback_reports");
 
 static void window_add(struct playback_window *w, const struct playback_figures *figures,
                        uint64_t step)
@@ -29,34 +30,15 @@ static struct playback_figures window_sum(const struct playback_window *w, uint6
     return sum;
 }
 
-static void remove_oldest(struct playback_tally *tally)
-{
-    struct channel *ch = list_entry(list_pop(&tally->by_age), struct channel, by_age);
-    map_remove(&tally->channels, &ch->link);
-    free(ch);
-}
-
-static bool oldest_has_expired(struct playback_tally *tally, uint64_t step)
-{
-    if (list_empty(&tally->by_age)) {
-        return false;
-    }
-    const struct channel *ch = list_entry(list_next(&tally->by_age), struct channel, by_age);
-    return step - ch->window.newest >= TALLY_STEPS;
-}
-
 /* NULL: out of memory. */
 static struct channel *channel_new(struct playback_tally *tally,
                                    const struct playback_report *report, uint64_t step)
 {
-    if (tally->channels.n == TALLY_CHANNELS_MAX || oldest_has_expired(tally, step)) {
-        remove_oldest(tally);
-    }
+    lru_expire(&tally->channels, step);
     struct channel *ch = calloc(1, sizeof(*ch));
     if (ch != NULL) {
         memcpy(ch->name, report->channel, sizeof(ch->name));
-        list_init(&ch->by_age);
-        map_add(&tally->channels, &ch->link, map_hash_text(ch->name));
+        lru_add(&tally->channels, &ch->cached, ch->name, sizeof(*ch));
     }
     return ch;
 }
@@ -64,28 +46,25 @@ static struct channel *channel_new(struct playback_tally *tally,
 void playback_tally_init(struct playback_tally *tally)
 {
     *tally = (struct playback_tally){0};
-    list_init(&tally->by_age);
+    lru_init(&tally->channels, &tallies, TALLY_CHANNELS_MAX, LRU_UNLIMITED);
 }
 
 void playback_tally_close(struct playback_tally *tally)
 {
-    while (!list_empty(&tally->by_age)) {
-        remove_oldest(tally);
-    }
+    lru_clear(&tally->channels);
 }
 
 void playback_tally_add(struct playback_tally *tally, const struct playback_report *report,
                         uint64_t now_ms)
 {
     uint64_t step = now_ms / TALLY_STEP_MS;
-    struct channel *ch = MAP_GET(&tally->channels, report->channel, struct channel, name);
+    struct channel *ch = lru_get(&tally->channels, report->channel);
     if (ch == NULL) {
         ch = channel_new(tally, report, step);
     }
     if (ch != NULL) {
         window_add(&ch->window, &report->figures, step);
-        list_remove(&ch->by_age);
-        list_push_back(&tally->by_age, &ch->by_age);
+        ch->cached.expires_at = step + TALLY_STEPS;
     }
     window_add(&tally->all, &report->figures, step);
 }
@@ -96,7 +75,7 @@ struct playback_figures playback_tally_sum(const struct playback_tally *tally, c
     if (channel == NULL) {
         return window_sum(&tally->all, now_ms / TALLY_STEP_MS);
     }
-    const struct channel *ch = MAP_GET(&tally->channels, channel, struct channel, name);
+    const struct channel *ch = lru_peek(&tally->channels, channel);
     return ch != NULL ? window_sum(&ch->window, now_ms / TALLY_STEP_MS)
                       : (struct playback_figures){0};
 }

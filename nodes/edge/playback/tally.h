@@ -3,8 +3,7 @@
 #ifndef NODES_EDGE_PLAYBACK_TALLY_H
 #define NODES_EDGE_PLAYBACK_TALLY_H
 
-#include "base/list.h"
-#include "base/map.h"
+#include "base/limits/lru.h"
 #include "nodes/edge/playback/report.h"
 
 #define TALLY_STEP_MS 300000u
@@ -19,8 +18,7 @@ struct playback_window {
 
 struct playback_tally {
     struct playback_window all;
-    struct map channels;
-    struct list by_age; /* of their last reports, the oldest first */
+    struct lru channels;
 };
 
 void playback_tally_init(struct playback_tally *tally);

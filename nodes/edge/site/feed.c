@@ -178,7 +178,7 @@ void edge_feed(const struct endpoint_call *call)
     edge_site_url(e->node, ex, site);
     edge_subject_state(e, &address, state);
     (void)snprintf(name, sizeof(name), "feed %s %s", address.channel, site);
-    struct http_body *body = edge_kept_find(e->kept, name, state);
+    struct http_body *body = edge_kept_find(&e->kept, name, state);
     if (body == NULL) {
         edge_subject_read(e, &address, site, &subject);
         if (subject.is_protected) {
@@ -195,7 +195,7 @@ void edge_feed(const struct endpoint_call *call)
         if (body == NULL) {
             return;
         }
-        edge_kept_add(e->kept, name, state, body);
+        edge_kept_add(&e->kept, name, state, body);
     }
     const struct http_entity entity = {.body = body,
                                        .content_type = "application/atom+xml; charset=utf-8",

@@ -194,7 +194,7 @@ static struct http_body *page_get(struct edge *e, struct http_exchange *ex,
                    a->channel, site);
     state_of(e->pages, a, state);
     struct http_body *body =
-        a->place != EDGE_CATEGORY ? edge_kept_find(e->kept, name, state) : NULL;
+        a->place != EDGE_CATEGORY ? edge_kept_find(&e->kept, name, state) : NULL;
     if (body != NULL) {
         return body;
     }
@@ -207,7 +207,7 @@ static struct http_body *page_get(struct edge *e, struct http_exchange *ex,
         return NULL;
     }
     if (body != NULL && a->place != EDGE_CATEGORY) {
-        edge_kept_add(e->kept, name, state, body);
+        edge_kept_add(&e->kept, name, state, body);
     }
     return body;
 }

@@ -324,7 +324,7 @@ static struct cache_response *find_fresh(struct cache *cache, const struct cache
         !cache_response_is_fresh(entry->response, now_ns)) {
         return NULL;
     }
-    cache_entry_touch(cache, entry);
+    lru_touch(&cache->stored, &entry->cached);
     cache_live_note_use(entry, now_ns);
     return entry->response;
 }
@@ -578,7 +578,7 @@ struct cache *cache_new(const struct cache_options *options)
                                                  .revoked = on_revoked,
                                                  .lease = on_lease,
                                                  .returning = on_returning};
-    list_init(&cache->recent);
+    cache_entries_init(cache);
     list_init(&cache->due_joins);
     list_init(&cache->unchecked);
     upstream_listen(options->upstream, &cache->listener);

@@ -5,7 +5,7 @@
 #ifndef NODES_UPSTREAM_CACHE_CACHE_PRIV_H
 #define NODES_UPSTREAM_CACHE_CACHE_PRIV_H
 
-#include "base/map.h"
+#include "base/limits/lru.h"
 #include "nodes/upstream/cache/cache.h"
 #include "nodes/upstream/cache/response.h"
 
@@ -16,8 +16,8 @@ struct cache {
     struct cache_options options;
     struct upstream_listener listener;
     struct map entries, channels;
-    struct list recent; /* entries with a response; the least recently used first */
-    size_t stored_bytes, arriving_bytes, waiting_bytes;
+    struct lru stored; /* entries with a response; it gets the bytes that are not arriving */
+    size_t arriving_bytes, waiting_bytes;
     unsigned n_fetches;
     uint64_t sequence;     /* orders the arrivals of requests and the starts of fetches */
     struct list due_joins; /* entries of which a part has arrived */
@@ -37,12 +37,12 @@ struct cache_channel {
 
 /* Exists while it has a response, a fetch or a join. Only the last two have waiters. */
 struct cache_entry {
+    struct lru_entry cached;
     struct map_link link;
-    struct list in_channel, recent, join, waiters;
+    struct list in_channel, join, waiters;
     struct list in_rendition; /* a stored live part or reload, with `drops_old_parts` */
     struct cache_channel *channel;
     struct cache_response *response; /* NULL: none; may be stale */
-    size_t size;                     /* its share of stored_bytes */
     struct cache_fetch *fetch;       /* NULL: none */
     struct cache_object object;
     char text[];
@@ -50,6 +50,7 @@ struct cache_entry {
 
 /* --- entries.c --- */
 
+void cache_entries_init(struct cache *cache);
 struct cache_entry *cache_entry_find(const struct cache *cache, const char *text);
 /* Finds or adds it. NULL: out of memory. */
 struct cache_entry *cache_entry_get(struct cache *cache, const struct cache_key *key);
@@ -62,7 +63,6 @@ void cache_entry_release(struct cache *cache, struct cache_entry *entry);
 /* Takes a reference; NULL removes the response. May evict other entries. */
 void cache_entry_store(struct cache *cache, struct cache_entry *entry,
                        struct cache_response *response);
-void cache_entry_touch(struct cache *cache, struct cache_entry *entry);
 struct cache_channel *cache_channel_find(const struct cache *cache, const char *name);
 /* For an arriving answer; evicts entries. False: too much is arriving. */
 bool cache_reserve(struct cache *cache, size_t n, bool is_live);

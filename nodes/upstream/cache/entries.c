@@ -58,7 +58,6 @@ struct cache_entry *cache_entry_get(struct cache *cache, const struct cache_key 
     }
     *entry = (struct cache_entry){.channel = channel, .object = key->object};
     memcpy(entry->text, key->text, len + 1);
-    list_init(&entry->recent);
     list_init(&entry->join);
     list_init(&entry->in_rendition);
     list_init(&entry->waiters);
@@ -99,29 +98,30 @@ void cache_entry_release(struct cache *cache, struct cache_entry *entry)
 
 static void report_size(const struct cache *cache)
 {
-    metric_set(cache_bytes, (int64_t)(cache->stored_bytes + cache->arriving_bytes));
+    metric_set(cache_bytes, (int64_t)(cache->stored.bytes + cache->arriving_bytes));
 }
 
 static void drop_response(struct cache *cache, struct cache_entry *entry)
 {
-    cache->stored_bytes -= entry->size;
-    entry->size = 0;
-    list_remove(&entry->recent);
+    lru_remove(&cache->stored, &entry->cached);
     list_remove(&entry->in_rendition);
     cache_response_unref(entry->response);
     entry->response = NULL;
 }
 
-static void make_room(struct cache *cache)
+static void evict(struct lru *stored, void *entry)
 {
-    while (cache->stored_bytes + cache->arriving_bytes > cache->options.bytes_max &&
-           !list_empty(&cache->recent)) {
-        struct cache_entry *oldest = list_entry(cache->recent.next, struct cache_entry, recent);
-        drop_response(cache, oldest);
-        cache_entry_release(cache, oldest);
-        metric_add(evictions, 1);
-    }
-    report_size(cache);
+    struct cache *cache = container_of(stored, struct cache, stored);
+    drop_response(cache, entry);
+    cache_entry_release(cache, entry);
+    metric_add(evictions, 1);
+}
+
+LRU_KIND(responses, "relay_responses", .release = evict);
+
+void cache_entries_init(struct cache *cache)
+{
+    lru_init(&cache->stored, &responses, LRU_UNLIMITED, cache->options.bytes_max);
 }
 
 void cache_entry_store(struct cache *cache, struct cache_entry *entry,
@@ -135,17 +135,10 @@ void cache_entry_store(struct cache *cache, struct cache_entry *entry,
     (void)cache_response_ref(response); /* it may be the present one */
     drop_response(cache, entry);
     entry->response = response;
-    entry->size = sizeof(*entry) + strlen(entry->text) + cache_response_size(response);
-    cache->stored_bytes += entry->size;
-    make_room(cache); /* the entry is not in the list, so it stays */
-    list_push_back(&cache->recent, &entry->recent);
+    size_t bytes = sizeof(*entry) + strlen(entry->text) + cache_response_size(response);
+    lru_add(&cache->stored, &entry->cached, NULL, bytes);
+    report_size(cache);
     cache_live_note_stored(cache, entry);
-}
-
-void cache_entry_touch(struct cache *cache, struct cache_entry *entry)
-{
-    list_remove(&entry->recent);
-    list_push_back(&cache->recent, &entry->recent);
 }
 
 bool cache_reserve(struct cache *cache, size_t n, bool is_live)
@@ -155,12 +148,15 @@ bool cache_reserve(struct cache *cache, size_t n, bool is_live)
         return false;
     }
     cache->arriving_bytes += n;
-    make_room(cache);
+    cache->stored.bytes_max -= n;
+    lru_trim(&cache->stored, NULL);
+    report_size(cache);
     return true;
 }
 
 void cache_unreserve(struct cache *cache, size_t n)
 {
     cache->arriving_bytes -= n;
+    cache->stored.bytes_max += n;
     report_size(cache);
 }

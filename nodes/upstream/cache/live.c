@@ -380,7 +380,7 @@ struct cache_response *cache_live_find(struct cache *cache, const struct cache_k
     struct rendition *r = channel != NULL ? rendition_find(channel, key->text, &key->object) : NULL;
     struct cache_response *stored = entry != NULL ? entry->response : NULL;
     if (stored != NULL) {
-        cache_entry_touch(cache, entry);
+        lru_touch(&cache->stored, &entry->cached);
     }
     if (r == NULL) {
         return stored != NULL && cache_response_is_fresh(stored, now_ns) ? stored : NULL;

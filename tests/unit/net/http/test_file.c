@@ -97,7 +97,7 @@ static void file__may_go_while_it_is_sent(void **state)
     raw_send(&slow, "GET /slice HTTP/1.1\r\nHost: a\r\n\r\n");
     RUN_UNTIL(slow.got.len > 0);
     assert_true(slow.got.len < LENGTH);
-    http_files_close(&server->files);
+    lru_clear(&server->files);
     RUN_UNTIL(slow.got.len > LENGTH);
     (void)assert_answer(&slow, 0);
     raw_close(&slow);

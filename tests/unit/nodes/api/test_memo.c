@@ -20,7 +20,7 @@ static void text__lasts_until_its_end_or_its_replacement(void **state)
     assert_int_equal(left_ms, 1);
     assert_null(memo_get(&memo, "ann", 110, NULL));
     memo_put(&memo, "bea", "third", 110, 100);
-    assert_int_equal(memo.by_key.n, 1);
+    assert_int_equal(memo.texts.n, 1);
     memo_close(&memo);
 }
 

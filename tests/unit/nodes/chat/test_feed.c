@@ -697,7 +697,7 @@ static void kept__drops_the_least_recently_used_room_at_the_limit(void **state)
 {
     (void)state;
     static const uint8_t text[1000];
-    struct kept_pool pool;
+    struct lru pool;
     struct kept rooms[3];
     unsigned n = 0;
     struct source_page page = {.limit = 100, .cb = count_event, .data = &n};
@@ -707,7 +707,7 @@ static void kept__drops_the_least_recently_used_room_at_the_limit(void **state)
         kept_init(&rooms[i], &pool);
         for (event.offset = 0; event.offset < 1000; event.offset++) {
             kept_append(&rooms[i], &event);
-            assert_true(pool.size <= pool.size_max);
+            assert_true(pool.bytes <= pool.bytes_max);
         }
         assert_true(kept_read_before(&rooms[0], SOURCE_NEWEST, &page));
     }
@@ -718,7 +718,7 @@ static void kept__drops_the_least_recently_used_room_at_the_limit(void **state)
     for (unsigned i = 0; i < 3; i++) {
         kept_clear(&rooms[i]);
     }
-    assert_int_equal(pool.size, 0);
+    assert_int_equal(pool.bytes, 0);
 }
 
 static void wire__reads_and_writes_the_golden_file(void **state)

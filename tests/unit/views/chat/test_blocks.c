@@ -564,7 +564,7 @@ static void failed_batch__leaves_no_filter(void **state)
         struct chat_forecast forecast;
         assert_int_equal(chat_forecast(v, "demo", &d.message, now_ms, true, &forecast), 0);
         assert_int_equal(forecast.verdict, VERDICT_DUPLICATE);
-        tag_filters_clear(&memory->filters);
+        lru_clear(&memory->filters);
     }
     assert_int_not_equal(steps_left, 0);
     steps_left = 0;

@@ -173,7 +173,7 @@ static void tally__sums_the_last_hour(void **state)
     assert_int_equal(playback_tally_sum(&tally, NULL, 2 * HOUR_MS).stalls, 0);
     add(&tally, "sea", 16, 100 * HOUR_MS);
     assert_int_equal(playback_tally_sum(&tally, NULL, 100 * HOUR_MS).stalls, 16);
-    assert_int_equal(tally.channels.n, 2);
+    assert_int_equal(tally.channels.n, 1);
     playback_tally_close(&tally);
 }
 
