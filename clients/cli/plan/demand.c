@@ -11,6 +11,7 @@
 #define WATCH_EVERY_S    300  /* a logged-in viewer reports its watch time */
 #define WATCH_COMBINED_S 1    /* a home combines a partition's reports of this time */
 #define COMBINED_MAX     64
+#define WEBHOOK_RECORDS  4    /* a delivery, the collector's position, the result, the erasure */
 #define RANK_STEP        1.03 /* channels whose ranks differ less count as equal */
 
 /* The loads of ./dev bench costs. */
@@ -407,12 +408,13 @@ static void add_pictures(const struct model *m, struct plan_demand *d)
     }
 }
 
-/* Every front node reads `accounts` from one of its replicas. Changes that come during one round of
- * answers share the next one. */
+/* Every front node reads `accounts` and `private` from one of their replicas. Changes that come
+ * during one round of answers share the next one. */
 static void add_accounts(const struct model *m, struct plan_demand *d)
 {
     double fronts = m->layout->fronts;
     double changes = m->site->viewers * m->cost[COST_ACCOUNT_CHANGES] / 3600 + picture_uploads(m);
+    changes += WEBHOOK_RECORDS * m->site->streams * m->cost[COST_WEBHOOK_DELIVERIES] / 3600;
     double sending = fronts * m->cost[COST_ACCOUNT_SEND] * US;
     struct work w = {0};
     add_records(m, changes, &w);

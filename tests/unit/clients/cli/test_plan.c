@@ -199,6 +199,21 @@ static void follows__cost_only_their_homes(void **state)
     }
 }
 
+static void webhook_deliveries__cost_every_front_node(void **state)
+{
+    struct plan_site site = site_of(3600, 0);
+    struct plan_costs costs = only(COST_WEBHOOK_DELIVERIES, 10);
+    struct site_plan plan;
+    (void)state;
+    costs.of[COST_ACCOUNT_FOLD] = 100;
+    for (unsigned nodes = 24; nodes <= 240; nodes *= 10) {
+        site.nodes = nodes;
+        site_plan_make(&site, &costs, &plan);
+        assert_near(plan.demand.account_fold_cores, 10 * 4 * 100e-6);
+        assert_near(plan.demand.front_cores, nodes * 10 * 4 * 100e-6);
+    }
+}
+
 static void pictures__are_in_the_log_and_at_homes_and_reach_every_front_node(void **state)
 {
     struct plan_site site = site_of(10, 3600);
@@ -567,6 +582,7 @@ int main(void)
         cmocka_unit_test(costs__of_a_file_replace_only_those_that_it_names),
         cmocka_unit_test(costs__of_a_wrong_file_are_refused_with_the_line),
         cmocka_unit_test(costs__of_cpu_time_follow_the_speed_unless_a_file_has_them),
+        cmocka_unit_test(webhook_deliveries__cost_every_front_node),
         cmocka_unit_test(follows__cost_only_their_homes),
         cmocka_unit_test(pictures__are_in_the_log_and_at_homes_and_reach_every_front_node),
         cmocka_unit_test(plan__gives_the_given_relays_the_viewers_and_enough_processes),
