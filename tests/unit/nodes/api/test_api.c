@@ -700,6 +700,21 @@ static void signup__after_a_restart_waits_for_the_policy(void **state)
     expect_no_signup();
 }
 
+/* The sanitizers and the teardown find what a subject leaves behind. */
+static void failed_start__stops_the_subjects_that_have_started(void **state)
+{
+    char *const options[] = {config.oidc_issuer, config.payments_provider, config.mail_server};
+    void *failed = NULL;
+    (void)state;
+    for (size_t i = 0; i < sizeof(options) / sizeof(options[0]); i++) {
+        options[i][0] = '?';
+        assert_int_equal(role_api.start(&node, &failed, NULL), WEIR_ECONFIG);
+        options[i][0] = '\0';
+    }
+    assert_null(failed);
+    assert_int_equal(ask("GET", "/api/channels", NULL), 200);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -741,6 +756,8 @@ int main(void)
                                         teardown),
         cmocka_unit_test_setup_teardown(incomplete_view__already_gives_the_keys, setup, teardown),
         cmocka_unit_test_setup_teardown(signup__after_a_restart_waits_for_the_policy, setup,
+                                        teardown),
+        cmocka_unit_test_setup_teardown(failed_start__stops_the_subjects_that_have_started, setup,
                                         teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
