@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "base/bytes.h"
+#include "base/text/affix.h"
 #include "base/text/strbuf.h"
 #include "config/table.h"
 #include "config/text.h"
@@ -68,18 +69,13 @@ struct variable {
     void *data;
 };
 
-static bool begins_with(const char *text, const char *prefix)
-{
-    return strncmp(text, prefix, strlen(prefix)) == 0;
-}
-
 /* Messages show paths, so a key in place of its path must be refused first. */
 static bool is_key(const char *value)
 {
     static const char *const starts[] = {"-----BEGIN", "sk_live_", "sk_test_",
                                          "rk_live_",   "rk_test_", "whsec_"};
     for (size_t i = 0; i < sizeof(starts) / sizeof(starts[0]); i++) {
-        if (begins_with(value, starts[i])) {
+        if (str_starts_with(value, starts[i])) {
             return access(value, F_OK) != 0;
         }
     }
@@ -236,7 +232,7 @@ static bool is_foreign(const char *name, const char *value)
         return true;
     }
     /* The last one is an argument of `weir restore`. */
-    return begins_with(value, "tcp://") || begins_with(value, "udp://") ||
+    return str_starts_with(value, "tcp://") || str_starts_with(value, "udp://") ||
            strcmp(name, "WEIR_BACKUP_KEY") == 0;
 }
 

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/grow.h"
 #include "base/logging.h"
 #include "base/metrics.h"
 #include "consensus/vote_block.h"
@@ -35,7 +36,8 @@ struct vote_log {
     uint64_t generation, sequence;
     size_t at;              /* offset of the next block */
     struct entry **entries; /* by group */
-    uint32_t n_entries, cap_entries;
+    uint32_t n_entries;
+    size_t cap_entries;
     struct list dirty;
     bool damaged; /* when it was opened: unknown votes may be missing */
     int failed;   /* 0, or the error that ended it */
@@ -98,15 +100,12 @@ static struct entry *entry_get(struct vote_log *log, uint32_t group)
     if (log->n_entries == VOTE_GROUPS_MAX) {
         return NULL;
     }
-    if (log->n_entries == log->cap_entries) {
-        uint32_t cap = log->cap_entries == 0 ? 64 : log->cap_entries * 2;
-        struct entry **more = realloc(log->entries, cap * sizeof(struct entry *));
-        if (more == NULL) {
-            return NULL;
-        }
-        log->entries = more;
-        log->cap_entries = cap;
+    struct entry **entries =
+        grow(log->entries, log->n_entries, &log->cap_entries, sizeof(struct entry *));
+    if (entries == NULL) {
+        return NULL;
     }
+    log->entries = entries;
     struct entry *e = calloc(1, sizeof(*e));
     if (e == NULL) {
         return NULL;

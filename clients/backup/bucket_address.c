@@ -6,6 +6,7 @@
 #include <strings.h>
 #include <unistd.h>
 
+#include "base/text/affix.h"
 #include "base/text/strbuf.h"
 #include "base/text/url.h"
 
@@ -27,11 +28,6 @@ static const char *variable(const char *name, const char *other_name, const char
 static bool copy_text(char *out, size_t size, const char *text, size_t len)
 {
     return len > 0 && str_copy_n(out, size, text, len);
-}
-
-static bool starts_with(const char *text, const char *prefix)
-{
-    return strncasecmp(text, prefix, strlen(prefix)) == 0;
 }
 
 /* Returns the URL's path; NULL: it has no server of HTTP. */
@@ -74,7 +70,7 @@ static int take_location(const struct target_options *options, struct s3_address
                          struct error *err)
 {
     const char *location = options->location, *path = NULL;
-    if (starts_with(location, "s3://")) {
+    if (str_starts_with_nocase(location, "s3://")) {
         const char *server = variable("AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL",
                                       options->config != NULL ? options->config->s3_url : "");
         if (take_origin(server, a) == NULL) {
@@ -104,7 +100,8 @@ static const char *configured_authorities(const struct config *config, const str
     if (config == NULL) {
         return "";
     }
-    bool is_for_other = config->s3_url[0] != '\0' && !starts_with(config->s3_url, a->origin);
+    bool is_for_other =
+        config->s3_url[0] != '\0' && !str_starts_with_nocase(config->s3_url, a->origin);
     bool has_variable = s3_authorities("")[0] != '\0';
     if (access(config->s3_ca, R_OK) != 0 || (is_for_other && has_variable)) {
         return "";

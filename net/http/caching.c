@@ -3,6 +3,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "base/text/affix.h"
 #include "net/http/internal.h"
 #include "net/http/relayed.h"
 
@@ -26,11 +27,6 @@ void http_share_briefly(struct http_exchange *ex)
     ex->is_shared = true;
 }
 
-static bool begins_with(const char *text, const char *prefix)
-{
-    return strncasecmp(text, prefix, strlen(prefix)) == 0;
-}
-
 static const char *next_line(const char *line)
 {
     const char *end = strchrnul(line, '\n');
@@ -41,7 +37,7 @@ static const char *next_line(const char *line)
 static const char *stated_value(const char *headers)
 {
     for (const char *line = headers; *line != '\0'; line = next_line(line)) {
-        if (begins_with(line, FIELD)) {
+        if (str_starts_with_nocase(line, FIELD)) {
             const char *value = line + strlen(FIELD);
             return value + strspn(value, " ");
         }
@@ -51,7 +47,7 @@ static const char *stated_value(const char *headers)
 
 static bool has_directive(const char *value, const char *name)
 {
-    while (!begins_with(value, name)) {
+    while (!str_starts_with_nocase(value, name)) {
         value += strcspn(value, ",\n");
         if (*value != ',') {
             return false;
@@ -94,11 +90,11 @@ const char *caching_complete(const struct http_exchange *ex, int status, const c
         return headers;
     }
     /* An answer from a relay's cache has the field already. */
-    if (ex->is_for_relay && !begins_with(headers, HTTP_RELAY_CACHING)) {
+    if (ex->is_for_relay && !str_starts_with_nocase(headers, HTTP_RELAY_CACHING)) {
         bytes_printf(room, HTTP_RELAY_CACHING ": %.*s\r\n", (int)strcspn(stated, "\r\n"), stated);
     }
     for (const char *line = headers; *line != '\0'; line = next_line(line)) {
-        if (!begins_with(line, FIELD)) {
+        if (!str_starts_with_nocase(line, FIELD)) {
             bytes_put(room, line, (size_t)(next_line(line) - line));
         }
     }

@@ -1,13 +1,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/text/affix.h"
 #include "net/http/relayed.h"
 #include "nodes/runtime/role.h"
-
-static bool below(const char *path, const char *folder)
-{
-    return strncmp(path, folder, strlen(folder)) == 0;
-}
 
 static int add(struct http_server *server, const struct http_route *route, struct error *err)
 {
@@ -23,7 +19,7 @@ int node_routes(const struct node *node, const struct http_route *routes, unsign
     int rv = 0;
     for (unsigned i = 0; i < n && rv == 0; i++) {
         const struct http_route *route = &routes[i];
-        bool is_public = node->internal == NULL || !below(route->path, "/internal/");
+        bool is_public = node->internal == NULL || !str_starts_with(route->path, "/internal/");
         rv = is_public ? add(node->http, route, err) : 0;
         if (rv == 0 && node->internal != NULL) {
             rv = add(node->internal, route, err);

@@ -9,6 +9,7 @@
 
 #include <sodium.h>
 
+#include "base/text/affix.h"
 #include "config/redact.h"
 #include "views/accounts/restored.h"
 
@@ -128,24 +129,19 @@ void payments_free(struct payments *p)
 
 /* --- Plans --- */
 
-static bool begins_with(const char *text, const char *prefix)
-{
-    return strncmp(text, prefix, strlen(prefix)) == 0;
-}
-
 bool payments_is_trial(const char *plan)
 {
-    return begins_with(plan, PAYMENTS_TRIAL_PLAN) || begins_with(plan, "test:");
+    return str_starts_with(plan, PAYMENTS_TRIAL_PLAN) || str_starts_with(plan, "test:");
 }
 
 const char *payments_plan_name(const struct payments *p, const char *plan)
 {
     size_t n = strlen(p->provider->name);
-    if (begins_with(plan, PAYMENTS_TRIAL_PLAN)) {
+    if (str_starts_with(plan, PAYMENTS_TRIAL_PLAN)) {
         bool is_reached = p->provider == &payments_stripe && p->mode != PAYMENTS_LIVE;
         return is_reached ? plan + strlen(PAYMENTS_TRIAL_PLAN) : NULL;
     }
-    return begins_with(plan, p->provider->name) && plan[n] == ':' ? plan + n + 1 : NULL;
+    return str_starts_with(plan, p->provider->name) && plan[n] == ':' ? plan + n + 1 : NULL;
 }
 
 bool payments_require_no_hold(struct api_request *req)

@@ -6,6 +6,7 @@
 
 #include "base/address.h"
 #include "base/logging.h"
+#include "config/origin.h"
 #include "config/records_only.h"
 #include "config/shard.h"
 #include "nodes/broker/broker_priv.h"
@@ -86,11 +87,6 @@ static int take_address(const char *what, const char *text, struct config_addres
     return rv == 0 ? 0 : error_set(err, WEIR_EINVAL, "%s: %s", what, why.text);
 }
 
-static bool same_address(const struct config_address *a, const struct config_address *b)
-{
-    return a->port == b->port && strcmp(a->host, b->host) == 0;
-}
-
 /* Each address takes a port for every shard. */
 static bool shards_meet(const struct cluster *c, const struct config_address *a,
                         const struct config_address *b)
@@ -130,15 +126,15 @@ static int check_addresses(const struct cluster *c, const struct cluster_node *n
         if (o->id == n->node.id || c->nodes[i].state == CLUSTER_REMOVED) {
             continue;
         }
-        if (same_address(&o->peer, &n->node.peer)) {
+        if (config_address_equals(&o->peer, &n->node.peer)) {
             return error_set(err, WEIR_EEXISTS, "%s is already the peer address of node %s",
                              ADDRESS_TEXT(o->peer.host, o->peer.port), o->name);
         }
-        if (same_address(&o->broker, &n->node.broker)) {
+        if (config_address_equals(&o->broker, &n->node.broker)) {
             return error_set(err, WEIR_EEXISTS, "%s is already the broker address of node %s",
                              ADDRESS_TEXT(o->broker.host, o->broker.port), o->name);
         }
-        if (config_has_tls(c->config) && same_address(&o->internal, &n->node.internal)) {
+        if (config_has_tls(c->config) && config_address_equals(&o->internal, &n->node.internal)) {
             return error_set(err, WEIR_EEXISTS, "%s is already the internal address of node %s",
                              ADDRESS_TEXT(o->internal.host, o->internal.port), o->name);
         }

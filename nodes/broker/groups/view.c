@@ -6,6 +6,7 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "base/text/affix.h"
 #include "base/text/strbuf.h"
 #include "base/text/utf8.h"
 #include "proto/allocator.h"
@@ -520,11 +521,6 @@ static void remove_producer(struct group_view *v, const char *name)
     }
 }
 
-static bool has_prefix(const char *key, const char *prefix)
-{
-    return strncmp(key, prefix, strlen(prefix)) == 0;
-}
-
 static void apply_tombstone(struct group_view *v, const struct batch_record *r)
 {
     char key[GROUP_KEY_MAX];
@@ -534,17 +530,17 @@ static void apply_tombstone(struct group_view *v, const struct batch_record *r)
     }
     memcpy(key, r->key, (size_t)r->key_len);
     key[r->key_len] = '\0';
-    if (has_prefix(key, OFFSET_KEY) || has_prefix(key, COMMIT_KEY)) {
+    if (str_starts_with(key, OFFSET_KEY) || str_starts_with(key, COMMIT_KEY)) {
         remove_offset(v, strchr(key, '/') + 1);
-    } else if (has_prefix(key, MEMBERS_KEY)) {
+    } else if (str_starts_with(key, MEMBERS_KEY)) {
         remove_members(v, key + strlen(MEMBERS_KEY));
-    } else if (has_prefix(key, MEMBER_KEY)) {
+    } else if (str_starts_with(key, MEMBER_KEY)) {
         remove_member(v, key + strlen(MEMBER_KEY));
-    } else if (has_prefix(key, PRODUCER_KEY)) {
+    } else if (str_starts_with(key, PRODUCER_KEY)) {
         remove_producer(v, key + strlen(PRODUCER_KEY));
-    } else if (has_prefix(key, TXN_KEY)) {
+    } else if (str_starts_with(key, TXN_KEY)) {
         view_txn_remove(v, key + strlen(TXN_KEY));
-    } else if (has_prefix(key, PENDING_KEY)) {
+    } else if (str_starts_with(key, PENDING_KEY)) {
         view_pending_remove(v, key + strlen(PENDING_KEY));
     } else {
         v->n_ignored++;

@@ -2,28 +2,23 @@
 
 #include <string.h>
 
+#include "base/text/affix.h"
 #include "nodes/broker/topics/names.h"
 
 /* Returns its argument if the name stays. */
 typedef const char *(*rename_cb)(const char *name);
 
-static bool ends_with(const char *text, const char *end)
-{
-    size_t len = strlen(text);
-    return len >= strlen(end) && strcmp(text + len - strlen(end), end) == 0;
-}
-
 static bool names_topic(const struct kafka_type *type, const struct kafka_field *field)
 {
     if (strcmp(field->name, "name") == 0) {
-        return ends_with(type->name, "_topic") ||
+        return str_ends_with(type->name, "_topic") ||
                type == KAFKA_TYPE(create_partitions_response_result);
     }
     if (strcmp(field->name, "resource_name") == 0) {
         return strstr(type->name, "_config") != NULL;
     }
     return strcmp(field->name, "topic") == 0 || strcmp(field->name, "topic_name") == 0 ||
-           ends_with(field->name, "topic_names");
+           str_ends_with(field->name, "topic_names");
 }
 
 static void rename_all(const char **names, size_t n, rename_cb other_name)

@@ -4,6 +4,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/text/affix.h"
 #include "base/text/strbuf.h"
 #include "config/records_only.h"
 #include "config/text.h"
@@ -54,11 +55,6 @@ static bool next_line(const char **at, struct line *l)
 static bool is_named(const struct line *l, const char *name)
 {
     return strcmp(l->name, name) == 0;
-}
-
-static bool begins_with(const char *text, const char *prefix)
-{
-    return strncmp(text, prefix, strlen(prefix)) == 0;
 }
 
 /* The package's file has a public secret, which no node accepts. */
@@ -147,7 +143,7 @@ static bool fits(const struct merge *m, const struct own *own, const struct line
     if (is_named(l, "node.roles") && config_is_records_only(m->was)) {
         return true;
     }
-    if (begins_with(l->name, "listen.") || is_named(l, "node.roles")) {
+    if (str_starts_with(l->name, "listen.") || is_named(l, "node.roles")) {
         return is_same_node;
     }
     if (is_named(l, "log.shards")) {
@@ -164,7 +160,7 @@ static bool is_replaced(const struct merge *m, const struct line *l)
 {
     return is_named(l, "node.name") || is_named(l, "cluster.join") ||
            names_have(m->files, l->name) ||
-           (begins_with(l->name, "tls.") && !is_named(l, "tls.plain"));
+           (str_starts_with(l->name, "tls.") && !is_named(l, "tls.plain"));
 }
 
 /* With the new number of partitions, if it is the line of such a topic. */
@@ -241,7 +237,7 @@ static void add_all(struct merge *m, const struct own *own)
     add_missing_topic(m, own, "chat");
     add_missing_topic(m, own, "lifecycle");
     for (const struct named *n = NULL; (n = names_next(m->files, n)) != NULL;) {
-        if (!names_have(&own->options, n->text) && !begins_with(n->text, "tls.")) {
+        if (!names_have(&own->options, n->text) && !str_starts_with(n->text, "tls.")) {
             add_path(m, n->text, n->text, "");
         }
     }

@@ -8,6 +8,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/text/affix.h"
 #include "base/text/strbuf.h"
 #include "clients/backup/settings.h"
 #include "config/environment.h"
@@ -126,11 +127,6 @@ int setup_open(struct setup *s, const char *path, struct error *err)
 
 /* --- Planning --- */
 
-static bool begins_with(const char *text, const char *prefix)
-{
-    return strncmp(text, prefix, strlen(prefix)) == 0;
-}
-
 /* After an interruption, the file begins with the lines that the same options give. */
 static int draft_own(struct setup *s, struct error *err)
 {
@@ -149,7 +145,7 @@ static int draft_own(struct setup *s, struct error *err)
         s->own = text;
         return 0;
     }
-    if (!begins_with(s->own, text)) {
+    if (!str_starts_with(s->own, text)) {
         rc = error_set(err, WEIR_ECONFIG,
                        "%.120s describes another node than these options; remove the file, or "
                        "leave the options out",
@@ -163,9 +159,9 @@ static int draft_own(struct setup *s, struct error *err)
 static bool has_secrets_of_init(const struct setup *s)
 {
     struct config own;
-    return begins_with(s->own, DRAFT_HEADING) && config_parse(s->path, s->own, &own, NULL) == 0 &&
-           own.accounts_key[0] != '\0' && own.accounts_old_key[0] == '\0' &&
-           strcmp(own.secret, s->was.secret) != 0 &&
+    return str_starts_with(s->own, DRAFT_HEADING) &&
+           config_parse(s->path, s->own, &own, NULL) == 0 && own.accounts_key[0] != '\0' &&
+           own.accounts_old_key[0] == '\0' && strcmp(own.secret, s->was.secret) != 0 &&
            strcmp(own.accounts_key, s->was.accounts_key) != 0 &&
            strcmp(own.accounts_key, s->was.secret) != 0;
 }
@@ -178,7 +174,7 @@ static int disable_own_secrets(struct setup *s, struct error *err)
     for (const char *line = s->own; *line != '\0';) {
         int len = (int)strcspn(line, "\n");
         bool is_secret =
-            begins_with(line, "cluster.secret =") || begins_with(line, "accounts.key =");
+            str_starts_with(line, "cluster.secret =") || str_starts_with(line, "accounts.key =");
         bytes_printf(&text, "%s%.*s\n", is_secret ? "# Before the restore: " : "", len, line);
         line += len + (line[len] == '\n');
     }
@@ -195,7 +191,7 @@ static int prepare_own(struct setup *s, struct error *err)
         return rc;
     }
     s->manages_node =
-        s->machine.is_packaged || (s->is_machine_open && begins_with(s->own, DRAFT_HEADING));
+        s->machine.is_packaged || (s->is_machine_open && str_starts_with(s->own, DRAFT_HEADING));
     if (has_secrets_of_init(s)) {
         rc = disable_own_secrets(s, err);
     }
@@ -419,7 +415,7 @@ static void share_with_node(const struct visit *v)
     hand_over(s->path, 0640, &v->like);
     for (size_t i = 0; i < option_table_len; i++) {
         const char *path = (const char *)&s->config + option_table[i].at;
-        if (option_table[i].type == OPTION_PATH && begins_with(path, folder.text) &&
+        if (option_table[i].type == OPTION_PATH && str_starts_with(path, folder.text) &&
             lstat(path, &st) == 0 && S_ISREG(st.st_mode) && st.st_uid == 0) {
             hand_over(path, 0640, &v->like);
         }

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/env_call.h"
+#include "base/text/affix.h"
 #include "nodes/edge/site/manifest.h"
 #include "nodes/edge/site/moved.h"
 #include "nodes/edge/site/page.h"
@@ -84,22 +85,17 @@ static bool is_file_char(char c)
            c == '_' || c == '.' || c == '/';
 }
 
-static bool starts_with(const char *s, const char *prefix)
-{
-    return strncmp(s, prefix, strlen(prefix)) == 0;
-}
-
 /* A path without a dot in its last name is an address of the page (address.h), and any text is
  * one below /category/. */
 bool edge_static_file(const char *path, char *ret_name, unsigned size)
 {
     size_t n = edge_address_len(path);
-    if (starts_with(path, "/category/")) {
+    if (str_starts_with(path, "/category/")) {
         (void)snprintf(ret_name, size, "%s", PAGE);
         return true;
     }
-    if (path[0] != '/' || n >= size || starts_with(path, "/api/") || starts_with(path, "/hls/") ||
-        starts_with(path, "/internal/")) {
+    if (path[0] != '/' || n >= size || str_starts_with(path, "/api/") ||
+        str_starts_with(path, "/hls/") || str_starts_with(path, "/internal/")) {
         return false;
     }
     for (size_t i = 0; i < n; i++) {
@@ -212,7 +208,7 @@ static struct http_body *body_of(struct file_read *r)
     if (body == NULL) {
         body = http_body_new(r->bytes, r->len);
         r->bytes = NULL;
-        if (body != NULL && starts_with(r->name, ASSETS)) {
+        if (body != NULL && str_starts_with(r->name, ASSETS)) {
             keep(r->files, r->name, body);
         }
     }
@@ -274,11 +270,11 @@ static void send_file(void *data, int status, struct http_body *body)
                                  .headers = "Cache-Control: no-cache\r\n" EDGE_PAGE_HEADERS};
     entity.content_type = edge_static_type(name, &compress);
     entity.compress = compress;
-    if (starts_with(name, ASSETS)) {
+    if (str_starts_with(name, ASSETS)) {
         entity.headers = EDGE_IMMUTABLE EDGE_PAGE_HEADERS;
     } else if (strcmp(entity.content_type, EDGE_HTML) == 0) {
         entity.headers = edge_page_headers(false);
-    } else if (starts_with(entity.content_type, "image/")) {
+    } else if (str_starts_with(entity.content_type, "image/")) {
         /* All open pages need the same ones when a broadcast begins or ends. */
         entity.headers = "Cache-Control: public, max-age=3600\r\n" EDGE_CORS EDGE_PAGE_HEADERS;
     }
@@ -289,11 +285,11 @@ static void not_found(struct edge *e, struct http_exchange *ex)
 {
     static const struct edge_address nowhere = {.place = EDGE_NOWHERE};
     const char *path = http_path(ex);
-    if (starts_with(path, "/api/")) {
+    if (str_starts_with(path, "/api/")) {
         http_respond_json(
             ex, 404, "{\"error\":\"not_found\",\"message\":\"nothing is served at this path\"}");
-    } else if (e->files->dir[0] == '\0' || starts_with(path, "/hls/") ||
-               starts_with(path, "/internal/") || strchr(path, '.') != NULL) {
+    } else if (e->files->dir[0] == '\0' || str_starts_with(path, "/hls/") ||
+               str_starts_with(path, "/internal/") || strchr(path, '.') != NULL) {
         edge_error(ex, 404, "not found\n");
     } else {
         edge_page_send(e, ex, &nowhere); /* a person typed it */

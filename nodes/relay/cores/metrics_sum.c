@@ -6,6 +6,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/text/affix.h"
+
 #define LINE_SIZE 1024
 #define HELP      "# HELP "
 #define TYPE      "# TYPE "
@@ -21,22 +23,11 @@ struct reader {
     bool takes_highest;
 };
 
-static bool begins_with(const char *text, const char *prefix)
-{
-    return strncmp(text, prefix, strlen(prefix)) == 0;
-}
-
-static bool ends_with(const char *text, const char *suffix)
-{
-    size_t len = strlen(text);
-    return len >= strlen(suffix) && strcmp(text + len - strlen(suffix), suffix) == 0;
-}
-
 static void begin_family(struct reader *r, const char *type_line)
 {
     char name[LINE_SIZE];
     const char *start = type_line + strlen(TYPE);
-    bool is_gauge = ends_with(type_line, " gauge");
+    bool is_gauge = str_ends_with(type_line, " gauge");
     (void)snprintf(name, sizeof(name), "%.*s", (int)strcspn(start, " "), start);
     r->values = NULL;
     r->takes_highest = false;
@@ -44,7 +35,7 @@ static void begin_family(struct reader *r, const char *type_line)
         return;
     }
     for (size_t i = 0; is_gauge && i < sizeof(highest) / sizeof(highest[0]); i++) {
-        r->takes_highest = r->takes_highest || ends_with(name, highest[i]);
+        r->takes_highest = r->takes_highest || str_ends_with(name, highest[i]);
     }
     if (json_object_get(r->sum, name) == NULL) {
         json_t *family = json_pack("{s:s++, s:{}}", "head", r->help, "\n", type_line, "values");
@@ -81,9 +72,9 @@ void metrics_sum_add(json_t *sum, const uint8_t *text, size_t len, enum metrics_
         size_t n = end != NULL ? (size_t)(end - text) - at : len - at;
         (void)snprintf(line, sizeof(line), "%.*s", (int)n, (const char *)text + at);
         at += n + 1;
-        if (begins_with(line, HELP)) {
+        if (str_starts_with(line, HELP)) {
             memcpy(r.help, line, strlen(line) + 1);
-        } else if (begins_with(line, TYPE)) {
+        } else if (str_starts_with(line, TYPE)) {
             begin_family(&r, line);
         } else {
             add_series(&r, line);

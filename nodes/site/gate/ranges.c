@@ -8,6 +8,7 @@
 #include <utf8proc.h>
 
 #include "base/bytes.h"
+#include "base/text/affix.h"
 
 #define CODE_MAX     0x10ffff
 #define CAPITALS_MAX 4096 /* Unicode has about 1,500 */
@@ -72,11 +73,6 @@ struct members {
     size_t n;
 };
 
-static bool begins_with(const char *text, const char *start)
-{
-    return strncmp(text, start, strlen(start)) == 0;
-}
-
 /* `*at` is a backslash. False: the escape is a rare one. */
 static bool take_escape(const char **at, uint32_t *ret_code)
 {
@@ -85,13 +81,14 @@ static bool take_escape(const char **at, uint32_t *ret_code)
     if (p[1] == '\0') {
         return false;
     }
-    if (begins_with(p, "\\x{") || begins_with(p, "\\o{") || begins_with(p, "\\N{U+")) {
+    if (str_starts_with(p, "\\x{") || str_starts_with(p, "\\o{") || str_starts_with(p, "\\N{U+")) {
         *ret_code = take_code(at);
     } else if (p[1] == 'x' && isxdigit((uint8_t)p[2]) && isxdigit((uint8_t)p[3])) {
         const char digits[] = {p[2], p[3], '\0'};
         *ret_code = (uint32_t)strtoul(digits, NULL, 16);
         *at += 4;
-    } else if ((begins_with(p, "\\p{") || begins_with(p, "\\P{")) && strchr(p, '}') != NULL) {
+    } else if ((str_starts_with(p, "\\p{") || str_starts_with(p, "\\P{")) &&
+               strchr(p, '}') != NULL) {
         *ret_code = NO_CODE;
         *at = strchr(p, '}') + 1;
     } else if (strchr("dDhHsSvVwW", p[1]) != NULL) {
@@ -129,7 +126,7 @@ static const char *take_members(const char *at, struct members *m)
     bool is_quoted = false;
     while (is_quoted || *at != ']' || m->n == 0) {
         uint32_t code = 0;
-        if (begins_with(at, "\\E") || (!is_quoted && begins_with(at, "\\Q"))) {
+        if (str_starts_with(at, "\\E") || (!is_quoted && str_starts_with(at, "\\Q"))) {
             is_quoted = at[1] == 'Q';
             at += 2;
         } else if (!is_quoted && *at == '-' && state == AFTER_CHARACTER) {
@@ -206,7 +203,7 @@ static void put_folded_letters(struct bytes *out, const struct capitals *all,
 
 static bool begins_with_nothing(const char *text)
 {
-    return begins_with(text, "\\Q\\E") || begins_with(text, "\\E");
+    return str_starts_with(text, "\\Q\\E") || str_starts_with(text, "\\E");
 }
 
 /* Returns the text behind the class; NULL: rare syntax. */
@@ -255,7 +252,7 @@ static bool has_rare_syntax(const char *pattern)
 /* The bytes of a quotation or an escape, else 1. */
 static size_t length_outside_class(const char *at)
 {
-    if (begins_with(at, "\\Q")) {
+    if (str_starts_with(at, "\\Q")) {
         const char *end = strstr(at, "\\E");
         return end != NULL ? (size_t)(end - at) : strlen(at);
     }

@@ -3,6 +3,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "base/text/affix.h"
 #include "net/http/relayed.h"
 #include "nodes/upstream/upstream.h"
 
@@ -15,11 +16,6 @@ static bool is_listed(const char *name, const char *const *list)
         list++;
     }
     return *list != NULL;
-}
-
-static bool has_prefix(const char *name, const char *prefix)
-{
-    return strncasecmp(name, prefix, strlen(prefix)) == 0;
 }
 
 const char *headers_next_item(const char **at, size_t *ret_len)
@@ -88,10 +84,10 @@ void headers_put_request(const struct http_exchange *ex, bool with_secret, struc
     const struct http_head *head = http_request_head(ex);
     for (unsigned i = 0; i < head->n_fields; i++) {
         const char *name = head->text + head->fields[i].name;
-        bool is_allowed = !has_prefix(name, CLUSTER_PREFIX) ||
+        bool is_allowed = !str_starts_with_nocase(name, CLUSTER_PREFIX) ||
                           (with_secret && strcasecmp(name, SECRET_HEADER) == 0);
         if (is_allowed && !is_hop_by_hop(head, name) && !is_listed(name, replaced) &&
-            !has_prefix(name, "X-Forwarded-")) {
+            !str_starts_with_nocase(name, "X-Forwarded-")) {
             put_field(head, i, out);
         }
     }
