@@ -66,6 +66,13 @@ static void start(void)
     (void)atexit(finish);
 }
 
+/* A ViewRules with only that field. At odd times, these bytes are a record of the topic. */
+static bool is_erasure(const struct batch_record *r)
+{
+    return r->timestamp_ms % 2 == 0 && r->value_len >= 2 && r->value_len < 128 &&
+           r->value[0] == 0x22 && r->value[1] == r->value_len - 2;
+}
+
 static unsigned cut(const uint8_t *data, size_t size, struct batch_record *records)
 {
     struct cursor c;
@@ -81,6 +88,10 @@ static unsigned cut(const uint8_t *data, size_t size, struct batch_record *recor
                                            .key_len = -1,
                                            .value = cursor_take(&c, len),
                                            .value_len = (int32_t)len};
+        if (is_erasure(&records[n])) {
+            records[n].key = (const uint8_t *)VIEW_RULES_KEY;
+            records[n].key_len = sizeof(VIEW_RULES_KEY) - 1;
+        }
         n++;
     }
     return n;

@@ -14,7 +14,7 @@
 
 TABLE(account_users, "u", "A user's account.", .key = {PART("user", TAIL)},
       .value = AS_CUSTOM("display name, u64 created ms, u32 tokens[, credential[, u8 flags]]"),
-      .with_user = ERASED_BY("user_delete"), .exported_as = "account");
+      .with_user = ERASED_BY("user_delete"), .exported_as = "user");
 
 TABLE(account_deleted_users, "d", "The name of a user who was deleted.",
       .key = {PART("user", TAIL)}, .value = AS_CUSTOM("[u8 1: the user's messages are hidden]"),

@@ -17,14 +17,13 @@ TABLE(chat_rooms, "k", "A room's settings, and the range of its newest items.",
       .value = AS_CUSTOM("u32 items, u64 first offset; if the highest bit of items is set: u64 end "
                          "of blocks, u64 first page, u32 pages, u8 open items, u64 ms and u64 "
                          "offset of the open run; u32 for each setting"),
-      .with_channel = KEPT("it is reset, and marks the end of the erased history"),
-      .exported_as = "channel_data");
+      .with_channel = KEPT("it is reset, and marks the end of the erased history"));
 TABLE(chat_extras, "x", "A room's pin and newest contests, and the offset of its last erasure.",
       .key = {CHANNEL_PART}, .value = AS_MESSAGE(chat_extras), .with_user = MODERATION,
       .with_channel = WITH_ROOM);
 TABLE(chat_policies, "w", "A room's filters, shared ban lists and emotes.", .key = {CHANNEL_PART},
       .value = AS_MESSAGE(chat_policy), .with_user = MODERATION, .with_channel = WITH_ROOM,
-      .exported_as = "channel_data");
+      .exported_as = "chat");
 TABLE(chat_members, "u", "A user's message rate, badge and ban in a room.",
       .key = {CHANNEL_PART, USER_PART},
       .value = AS_CUSTOM("u64 due ms, u64 message ms, u32 tier, u32 months, u64 expiry ms, u8 "
@@ -58,7 +57,7 @@ TABLE(chat_nonces, "d", "The nonce of a held message, or of a recent one without
 TABLE(chat_tag_pages, "i", "Hashes of the authors and nonces of messages in closed blocks.",
       .key = {CHANNEL_PART, PART("page", U64)},
       .value = AS_CUSTOM("a page of tags (views/chat/tag_page.h)"),
-      .with_channel = ERASED_BY("ChatErase"));
+      .with_channel = ERASED_BY("erase"));
 TABLE(chat_digests, "e", "The digest of a recent message that had to be unique.",
       .key = {CHANNEL_PART, PART("digest", U64)}, .value = AS_NUMBER("append time, ms"),
       .with_channel = WITH_ROOM);
@@ -80,7 +79,7 @@ TABLE(chat_look_alikes, "s", "An index of banned members by the skeletons of the
       .key = {CHANNEL_PART, PART("skeleton", TEXT), USER_PART}, .with_user = MODERATION,
       .with_channel = WITH_ROOM);
 TABLE(chat_held, "q", "A message that waits for a moderator.", .key = {CHANNEL_PART, OFFSET_PART},
-      .value = AS_MESSAGE(chat_action), .is_secret = true, .with_user = ERASED_BY("ChatEraseUser"),
+      .value = AS_MESSAGE(chat_action), .is_secret = true, .with_user = ERASED_BY("erase_user"),
       .with_channel = WITH_ROOM);
 TABLE(chat_actions, "l", "The moderation log.", .key = {CHANNEL_PART, OFFSET_PART},
       .value = AS_MESSAGE(chat_action), .is_secret = true, .with_user = MODERATION,
@@ -90,7 +89,7 @@ TABLE(chat_actions_by_user, "c", "An index of the moderation log by the affected
       .with_channel = WITH_ROOM);
 TABLE(chat_rejections, "r", "An index of the log's entries that have a rejected message's text.",
       .key = {CHANNEL_PART, USER_PART, OFFSET_PART}, .value = AS_NUMBER("the same offset"),
-      .with_user = ERASED_BY("ChatEraseUser"), .with_channel = WITH_ROOM);
+      .with_user = ERASED_BY("erase_user"), .with_channel = WITH_ROOM);
 TABLE(chat_expiries, "E", "Deleted text that can still be restored, by the time of its deletion.",
       .key = {PART("queue", U8), PART("ms", U64), CHANNEL_PART, OFFSET_PART},
       .with_channel = EXPIRES("after at most 7 days"));

@@ -8,6 +8,9 @@
 #include "two_nodes.h"
 #include "views/chat/record.h"
 #include "views/chat/replay.h"
+#include "views/chat/tables.h"
+#include "views/recording/tables.h"
+#include "views/schema/entry.h"
 
 static void put(enum view_topic topic, const char *name, const ProtobufCMessage *body)
 {
@@ -55,10 +58,22 @@ static bool has_replay(const char *room)
     return chat_replay_within(nodes[0].views, room, &all) == 0;
 }
 
-static void round__erases_deleted_users_and_unused_replays(void **state)
+static void *start_eraser(void)
 {
     static struct config config;
+    static struct node alone;
     void *eraser = NULL;
+    alone = nodes[0];
+    config = *alone.config;
+    config.n_nodes = config.n_topics = 1;
+    config.topics[0] = (struct config_topic){.name = "chat", .retain_ms = 100};
+    alone.config = &config;
+    assert_int_equal(eraser_start(&alone, &eraser, NULL), 0);
+    return eraser;
+}
+
+static void round__erases_deleted_users_and_unused_replays(void **state)
+{
     Weir__SessionClaim claim = WEIR__SESSION_CLAIM__INIT;
     (void)state;
     two_nodes_open(VIEW_RULES_7);
@@ -77,12 +92,7 @@ static void round__erases_deleted_users_and_unused_replays(void **state)
     int64_t reused = say("offline", "reused");
     assert_true(has_replay("offline"));
 
-    struct node alone = nodes[0];
-    config = *alone.config;
-    config.n_nodes = config.n_topics = 1;
-    config.topics[0] = (struct config_topic){.name = "chat", .retain_ms = 100};
-    alone.config = &config;
-    assert_int_equal(eraser_start(&alone, &eraser, NULL), 0);
+    void *eraser = start_eraser();
     RUN_UNTIL(!has_replay("offline"));
     assert_false(has_text("live", first) || has_text("offline", second));
     assert_true(has_text("live", early) && has_text("offline", reused));
@@ -91,9 +101,54 @@ static void round__erases_deleted_users_and_unused_replays(void **state)
     two_nodes_close();
 }
 
+static bool has_entry(enum view_topic topic, const struct table_key *key)
+{
+    struct fold_txn *txn = NULL;
+    assert_int_equal(views_read_begin(nodes[0].views, topic, 0, &txn), 0);
+    int rc = view_find(txn, key);
+    views_read_end(txn);
+    return rc == 0;
+}
+
+static void leave_entries(const char *name)
+{
+    Weir__ChannelCreate channel = WEIR__CHANNEL_CREATE__INIT;
+    Weir__ChannelLimits limits = WEIR__CHANNEL_LIMITS__INIT;
+    Weir__ChatWatch watch = WEIR__CHAT_WATCH__INIT;
+    channel.name = channel.owner = watch.user = message_text(name);
+    limits.which = limits.retain_days = 1;
+    put(VIEW_ACCOUNTS, name, &channel.base);
+    put(VIEW_LIFECYCLE, name, &limits.base);
+    put(VIEW_CHAT, "live", &watch.base);
+    come_and_go(name);
+}
+
+static void round__erases_what_earlier_deletions_have_left(void **state)
+{
+    Weir__ChannelClose close = WEIR__CHANNEL_CLOSE__INIT;
+    (void)state;
+    two_nodes_open(VIEW_RULES_14);
+    leave_entries("again");
+    create_user("again", true);
+    leave_entries("gone");
+    close.name = message_text("gone");
+    put(VIEW_ACCOUNTS, "gone", &close.base);
+    void *eraser = start_eraser();
+    for (enum view_topic topic = 0; topic < VIEW_TOPICS; topic++) {
+        fake_log_rules(view_topic_names[topic], VIEW_RULES_15);
+    }
+    RUN_UNTIL(!has_entry(VIEW_LIFECYCLE, KEY(recording_quotas, "gone")));
+    assert_false(has_entry(VIEW_CHAT, KEY(chat_points, "live", "gone")));
+    assert_true(has_entry(VIEW_CHAT, KEY(chat_points, "live", "again")));
+    assert_true(has_entry(VIEW_LIFECYCLE, KEY(recording_quotas, "again")));
+    eraser_stop(eraser);
+    two_nodes_close();
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(round__erases_deleted_users_and_unused_replays)};
+        cmocka_unit_test(round__erases_deleted_users_and_unused_replays),
+        cmocka_unit_test(round__erases_what_earlier_deletions_have_left)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -17,7 +17,7 @@
 #include "views/views.h"
 
 #define TOPICS_MAX  5
-#define RECORDS_MAX 2048
+#define RECORDS_MAX 12288
 #define WAITING_MAX 64
 #define READERS_MAX 32
 

@@ -21,9 +21,12 @@ target_include_directories(test_api_memo PRIVATE ${CMAKE_BINARY_DIR}/include/nod
 weir_test(reserved_names SOURCES accounts/test_reserved.c
   ${PROJECT_SOURCE_DIR}/nodes/api/accounts/reserved.c DEPS base)
 target_include_directories(test_reserved_names PRIVATE ${PROJECT_SOURCE_DIR})
-weir_test(owned SOURCES accounts/test_owned.c
-  DEPS nodes/api nodes/shared views net store media clients/log proto log config base
-  PKGS jansson libprotobuf-c)
+weir_test(owned SOURCES accounts/test_owned.c accounts/erasure_cases.c accounts/script.c
+  api_node.c ../../views/fake_log.c ../../views/feed.c
+  DEPS nodes/api nodes/shared nodes/homes views net store media clients/log proto log config base
+  PKGS jansson libuv libprotobuf-c
+  LIBS -Wl,--wrap=weir_topic,--wrap=weir_produce,--wrap=weir_offsets,--wrap=weir_consume
+    -Wl,--wrap=weir_consumer_close,--wrap=weir_consumer_pause,--wrap=client_binding)
 weir_two_nodes_test(api_keys test_keys.c)
 weir_test(endpoints SOURCES test_endpoints.c
   DEPS nodes/api nodes/shared views net store media clients/log proto log config base

@@ -1,0 +1,259 @@
+#include "erasure_cases.h"
+
+#include <string.h>
+
+#include "../../../run_until.h"
+#include "../../../views/fake_log.h"
+#include "../../../views/feed.h"
+#include "../api_node.h"
+#include "script.h"
+#include "views/chat/state.h"
+#include "views/chat/tables.h"
+#include "views/erasure/erasure.h"
+#include "views/recording/tables.h"
+#include "views/schema/entry.h"
+#include "views/schema/tables.h"
+#include "views/split.h"
+
+#define CREATE "accounts ursula user_create name: 'ursula', display_name: 'ursula', reuse: true"
+#define DELETE "accounts ursula user_delete user: 'ursula'"
+#define WATCH  "chat cinema watch user: 'ursula'"
+#define SAY    "chat cinema message user: 'ursula', text: 'secret'"
+
+void export_ursula(void)
+{
+    char header[256];
+    assert_int_equal(ask("POST", "/api/admin/users/ursula/tokens", "{\"scopes\": [\"account\"]}"),
+                     201);
+    (void)snprintf(header, sizeof(header), "Authorization: Bearer %s\r\n", text("token"));
+    ask_start("GET", "/api/me/export", NULL, header);
+    RUN_UNTIL(answer.done);
+    assert_int_equal(answer.status, 200);
+}
+
+static int reuse(void)
+{
+    return ask("POST", "/api/admin/users", "{\"name\": \"ursula\", \"reuse\": true}");
+}
+
+static unsigned in_chat(const struct view_table *table)
+{
+    return count_entries(VIEW_CHAT, table, "ursula");
+}
+
+static void watch_rooms(unsigned n)
+{
+    for (unsigned i = 0; i < n; i++) {
+        char line[64];
+        (void)snprintf(line, sizeof(line), "chat room%u watch user: 'ursula'", i);
+        play(line);
+    }
+}
+
+/* An Erasure as it is stored, with an offset of two bytes. */
+static enum verdict erase_before(int64_t offset)
+{
+    uint8_t record[] = "\x22\x0b\x0a\x06ursula\x18..";
+    record[sizeof(record) - 3] = (uint8_t)(128 + (offset % 128));
+    record[sizeof(record) - 2] = (uint8_t)(offset / 128);
+    return submit_rules(VIEW_CHAT, record, sizeof(record) - 1);
+}
+
+static int64_t chat_end(void)
+{
+    return views_offset(node.views, VIEW_CHAT, 0);
+}
+
+static void erasure__needs_its_level_and_is_bounded(void **state)
+{
+    (void)state;
+    play("rules 14");
+    play(CREATE);
+    watch_rooms((2 * ERASURE_ENTRIES_MAX) + 1);
+    assert_int_equal(erase_before(chat_end()), VERDICT_DUPLICATE);
+    assert_int_equal(in_chat(&engine_erasure_index), 0);
+    play("rules 15");
+    assert_int_equal(erase_before(chat_end()), VERDICT_OK);
+    assert_int_equal(in_chat(&chat_points), ERASURE_ENTRIES_MAX + 1);
+    assert_int_equal(ask("DELETE", "/api/admin/users/ursula", NULL), 200);
+    assert_int_equal(in_chat(&chat_points) + in_chat(&engine_erasure_index), 0);
+}
+
+static void delayed_records__spare_the_new_owner(void **state)
+{
+    (void)state;
+    play("rules 15");
+    play(CREATE);
+    play(WATCH);
+    play(SAY);
+    play("mark");
+    play(DELETE);
+    int64_t before = chat_end();
+    assert_int_equal(reuse(), 201);
+    assert_int_equal(in_chat(&chat_points) + in_chat(&chat_members), 0);
+    play(WATCH);
+    play(SAY);
+    assert_int_equal(erase_before(before), VERDICT_OK);
+    assert_int_equal(try_record("chat cinema erase_user user: 'ursula', before: @"),
+                     VERDICT_FENCED);
+    assert_int_equal(in_chat(&chat_points), 1);
+    assert_int_equal(count_entries(VIEW_CHAT, &chat_items, "secret"), 1);
+}
+
+static bool covers_all(void *data, enum view_topic topic, uint32_t partition)
+{
+    (void)data;
+    return views_hold(node.views, topic, partition);
+}
+
+static void keep_status(void *data, int status)
+{
+    *(int *)data = status;
+}
+
+static void step__checks_the_name_after_catching_up(void **state)
+{
+    int status = 1;
+    struct erasure_step step = {.views = node.views,
+                                .name = "ursula",
+                                .data = &status,
+                                .covers = covers_all,
+                                .done = keep_status};
+    (void)state;
+    play("rules 15");
+    play(CREATE);
+    play(DELETE);
+    play(WATCH);
+    fake_log.hold_offsets = true;
+    assert_int_equal(erasure_step_start(&step), 0);
+    play(CREATE);
+    fake_log_release();
+    RUN_UNTIL(status != 1);
+    assert_int_equal(status, WEIR_EEXISTS);
+    assert_int_equal(in_chat(&chat_points), 1);
+}
+
+static void reuse__waits_for_the_index_unless_it_is_harmless(void **state)
+{
+    (void)state;
+    play("rules 14");
+    play("chat*1100 attic watch user: 'fan%'");
+    play(CREATE);
+    play(SAY);
+    play(DELETE);
+    assert_int_equal(reuse(), 201);
+    play(WATCH);
+    play(DELETE);
+    assert_int_equal(reuse(), 409);
+    assert_non_null(strstr(text("message"), "weir cluster finalize"));
+    play("rules 15");
+    assert_true(views_migrated(node.views, VIEW_CHAT, VIEW_RULES_14));
+    assert_int_equal(reuse(), 503);
+    play("migrate");
+    assert_int_equal(reuse(), 201);
+    assert_int_equal(in_chat(&chat_points) + in_chat(&chat_members), 0);
+    assert_int_equal(count_entries(VIEW_CHAT, &chat_points, ""), 1100);
+}
+
+static void closed_channel__is_cleared_before_its_transfer(void **state)
+{
+    (void)state;
+    play("rules 15");
+    play(CREATE);
+    play("accounts cinema channel_create name: 'cinema', owner: 'ursula'");
+    play("lifecycle cinema channel_limits retain_days: 1, which: 1");
+    play("accounts cinema channel_close name: 'cinema'");
+    assert_int_equal(count_entries(VIEW_LIFECYCLE, &recording_quotas, ""), 1);
+    assert_int_equal(ask("POST", "/api/admin/channels/cinema", "{\"owner\": \"ursula\"}"), 200);
+    assert_int_equal(count_entries(VIEW_LIFECYCLE, &recording_quotas, ""), 0);
+}
+
+static void deletion__leaves_a_ban_and_the_stake_of_a_prediction(void **state)
+{
+    struct fold_txn *txn = NULL;
+    struct chat_member member;
+    Weir__ChatStanding *winner = NULL;
+    (void)state;
+    play("rules 15");
+    play(CREATE);
+    play(SAY);
+    play(WATCH);
+    play("chat cinema watch user: 'vera'");
+    play("chat cinema contest kind: 'prediction', title: 'Who?', options: ['a', 'b'], "
+         "seconds: 600, by: 'olga'");
+    play("mark");
+    play("chat cinema vote id: @, user: 'ursula', option: 1, points: 7");
+    play("chat cinema vote id: @, user: 'vera', points: 3");
+    play("chat cinema ban user: 'ursula', by: 'olga'");
+    assert_int_equal(ask("DELETE", "/api/admin/users/ursula", NULL), 200);
+    play("chat cinema decide id: @, status: 'resolved', by: 'olga'");
+
+    assert_int_equal(views_read_begin(node.views, VIEW_CHAT, 0, &txn), 0);
+    assert_int_equal(chat_standing_get(txn, "cinema", "vera", &winner), 0);
+    assert_int_equal(winner->points, 17);
+    assert_int_equal(chat_member_get(txn, "cinema", "ursula", &member), 0);
+    assert_true(member.banned && member.message_ms == 0);
+    views_read_end(txn);
+}
+
+static void export__has_each_entry_once(void **state)
+{
+    (void)state;
+    play("rules 15");
+    play(CREATE);
+    play(SAY);
+    assert_int_equal(in_chat(&engine_erasure_index), 0); /* a message does not pay for it */
+    play("chat other copy kind: 'follow', user: 'ursula'");
+    play("chat other message user: 'ursula', text: 'hi'");
+    play("chat silent copy kind: 'follow', user: 'ursula'");
+    watch_rooms(70);
+    export_ursula();
+    const json_t *points = json_object_get(answer.json, "points");
+    assert_int_equal(json_array_size(points), 70);
+    assert_int_equal(json_integer_value(json_object_get(json_array_get(points, 0), "points")), 10);
+    assert_int_equal(json_array_size(json_object_get(answer.json, "chat_rooms")), 3);
+}
+
+static int count_one(void *n, const struct indexed_entry *entry)
+{
+    (void)entry;
+    (*(unsigned *)n)++;
+    return 0;
+}
+
+/* A scan fails for an entry that is in another partition. */
+static void split__keeps_the_index_with_its_entries(void **state)
+{
+    static const uint32_t partitions[VIEW_TOPICS] = {[VIEW_CHAT] = 4, [VIEW_LIFECYCLE] = 4};
+    const struct entry_owner owner = {OWNER_USER, "ursula"};
+    struct feed to;
+    unsigned n = 0;
+    (void)state;
+    play("rules 15");
+    watch_rooms(20);
+    feed_open_topics(&to, partitions);
+    assert_int_equal(views_split(node.views, to.views, VIEW_CHAT, chat_end(), NULL), 0);
+    for (uint32_t i = 0; i < partitions[VIEW_CHAT]; i++) {
+        struct fold_txn *txn = NULL;
+        assert_int_equal(views_read_begin(to.views, VIEW_CHAT, i, &txn), 0);
+        assert_int_equal(erasure_index_scan(txn, owner, NULL, count_one, &n), 0);
+        views_read_end(txn);
+    }
+    assert_int_equal(n, 20);
+    feed_close(&to);
+}
+
+int run_erasure_cases(void)
+{
+    const struct CMUnitTest tests[] = {
+        WITH_NODE(erasure__needs_its_level_and_is_bounded),
+        WITH_NODE(delayed_records__spare_the_new_owner),
+        WITH_NODE(step__checks_the_name_after_catching_up),
+        WITH_NODE(reuse__waits_for_the_index_unless_it_is_harmless),
+        WITH_NODE(closed_channel__is_cleared_before_its_transfer),
+        WITH_NODE(deletion__leaves_a_ban_and_the_stake_of_a_prediction),
+        WITH_NODE(export__has_each_entry_once),
+        WITH_NODE(split__keeps_the_index_with_its_entries),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
