@@ -19,7 +19,7 @@ foreach(layer base config net log consensus store media media_input)
   weir_precompile(weir_${layer} base/bytes.h base/env.h)
 endforeach()
 foreach(layer clients_backup clients_cli nodes_commands nodes_upstream)
-  weir_precompile(weir_${layer} jansson.h base/env.h config/config.h proto/messages.h)
+  weir_precompile(weir_${layer} jansson.h base/env.h config/config.h)
 endforeach()
 foreach(target weir weir_nodes_shared weir_nodes_edge weir_nodes_ingest
     weir_nodes_maintenance_recordings)
