@@ -81,6 +81,7 @@ static int erase_entries(struct erasure_step *s)
     m.name = s->name;
     m.of_channel = s->kind == OWNER_CHANNEL;
     m.before = s->before;
+    record.level = ERASURE_RULES; /* without it, the bytes would also be a record of the topic */
     record.erasure = &m;
     assert(weir__view_rules__get_packed_size(&record) <= sizeof(value));
     size_t len = weir__view_rules__pack(&record, value);

@@ -42,12 +42,13 @@ async function usersIn(cluster, table) {
 }
 
 test('a node that is no home exports, deletes and reuses an account', async (t) => {
-  const configOf = (node) => (node.name === 'n1' ? 'node.home = no' : '');
+  const configOf = (name) => (name === 'n1' ? 'node.home = no' : '');
   const cluster = await Cluster.start('', undefined, 1, { fronts: 3, configOf });
   t.after(() => cluster.stop());
   const room = await takePart(t, cluster, ['ann']);
   await cluster.channel('club');
-  await cluster.admin('PUT', '/api/channels/club/audience', { level: 'invited', guests: ['ann'] });
+  const audience = { audience: 'invited', guests: ['ann'] };
+  await cluster.admin('PUT', '/api/channels/club/audience', audience);
   const data = await until('the export', async () => {
     const exported = await (await room.guests[0].api('GET', '/api/me/export')).json();
     return exported.invitations.length === 1 && exported;
