@@ -1,5 +1,7 @@
 #include "nodes/api/check.h"
 
+#include <stdlib.h>
+
 #include "nodes/api/accounts/oidc.h"
 #include "nodes/api/notify/mailer.h"
 #include <string.h>
@@ -39,7 +41,7 @@ int api_check_options(struct config *config, struct error *err)
     if (payments != NULL) {
         payments_warn(payments, config);
     }
-    oidc_free(oidc);
+    free(oidc);
     payments_free(payments);
     return rc == 0 ? mailer_check(config, err) : rc;
 }

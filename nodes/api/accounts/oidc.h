@@ -8,7 +8,7 @@
 #include "nodes/api/accounts/identity.h"
 
 struct oidc;
-/* *ret_oidc is NULL without oidc.issuer. WEIR_ECONFIG. */
+/* *ret_oidc is NULL without oidc.issuer. Release it with free(). WEIR_ECONFIG. */
 int oidc_new(const struct config *config, struct oidc **ret_oidc, struct error *err);
 
 /* A person with an account at the provider, but none here. */
