@@ -20,6 +20,7 @@
 #define NODES_MAX         16
 #define REDIAL_US         500000
 #define RESEND_US         1000000
+#define ECHO_WAIT_US      2000000
 #define DIAL_TIMEOUT_MS   10000
 #define STATUS_REDIRECT   308
 #define HISTORY           20
@@ -44,8 +45,9 @@ struct chat_cli {
     struct ws_client *ws;
     struct env_timer redial, resend;
     bool open, authed, joined, no_more_lines;
-    int64_t last; /* offset of the last event seen; -2: none yet */
-    char *line;   /* being sent; NULL: none */
+    int64_t last;         /* offset of the last event seen; -2: none yet */
+    int64_t acknowledged; /* offset of the last line sent; -2: none */
+    char *line;           /* being sent; NULL: none */
     char nonce[33];
     pthread_t reader;
     sem_t line_done;
@@ -76,6 +78,20 @@ static void finish(struct chat_cli *cli, enum cli_exit status)
     blocking_done(&cli->wait);
 }
 
+static void on_echo_missing(struct env_timer *timer)
+{
+    struct chat_cli *cli = timer->data;
+    finish(cli, cli->status);
+}
+
+/* The acknowledgement of a line can overtake the room's event, which prints it. */
+static void finish_after_echo(struct chat_cli *cli)
+{
+    if (cli->no_more_lines && cli->authed && cli->last >= cli->acknowledged) {
+        finish(cli, cli->status);
+    }
+}
+
 static void on_line(struct env_post *post)
 {
     struct line *line = post->data;
@@ -84,9 +100,10 @@ static void on_line(struct env_post *post)
     free(line);
     if (text == NULL) {
         cli->no_more_lines = true; /* the refusal of a bad token is still to be reported */
-        if (cli->authed) {
-            finish(cli, cli->status);
+        if (cli->last < cli->acknowledged) {
+            env_timer_start(&cli->resend, ECHO_WAIT_US, on_echo_missing);
         }
+        finish_after_echo(cli);
         return;
     }
     cli->line = text;
@@ -324,13 +341,13 @@ static void on_received(struct chat_cli *cli, const json_t *json)
     } else if (strcmp(type, "authed") == 0) {
         cli->authed = true;
         line_send(cli);
-        if (cli->no_more_lines) {
-            finish(cli, cli->status);
-        }
+        finish_after_echo(cli);
     } else if (strcmp(type, "history") == 0) {
         on_history(cli, json);
+        finish_after_echo(cli);
     } else if (strcmp(type, "ack") == 0) {
         if (cli->line != NULL && strcmp(admin_text(json, "nonce"), cli->nonce) == 0) {
+            cli->acknowledged = admin_number(json, "offset");
             line_done(cli);
         }
     } else if (strcmp(type, "lagged") == 0) {
@@ -339,6 +356,7 @@ static void on_received(struct chat_cli *cli, const json_t *json)
         on_error(cli, json);
     } else if (strcmp(type, "welcome") != 0) {
         on_event(cli, json);
+        finish_after_echo(cli);
     }
 }
 
@@ -578,6 +596,7 @@ static void init_arguments(const struct cli_call *call)
     const char *token = getenv("WEIR_TOKEN");
     cli->token = token != NULL && token[0] != '\0' ? token : NULL;
     cli->last = -2;
+    cli->acknowledged = -2;
 }
 
 #define CLI_ARGS struct chat_cli
