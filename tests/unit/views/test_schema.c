@@ -84,8 +84,8 @@ static unsigned n_missing;
 static void check_golden(enum view_topic topic, const struct view_table *table)
 {
     static const char *const types[] = {
-        [KEY_TEXT] = "text", [KEY_TAIL] = "tail", [KEY_U8] = "u8",
-        [KEY_U32] = "u32",   [KEY_U64] = "u64",   [KEY_HASH] = "hash",
+        [KEY_TEXT] = "text", [KEY_TAIL] = "tail", [KEY_U8] = "u8",       [KEY_U32] = "u32",
+        [KEY_U64] = "u64",   [KEY_HASH] = "hash", [KEY_BYTES] = "bytes",
     };
     struct bytes line;
     bytes_init(&line, TEXT_BYTES);
@@ -151,6 +151,8 @@ static struct key_value random_value(enum key_type type, uint8_t data[KEY_HASH_S
         return KEY_VALUE(load_be32(data));
     case KEY_U64:
         return KEY_VALUE(load_be64(data));
+    case KEY_BYTES:
+        return (struct key_value){.data = data, .number = KEY_HASH_SIZE};
     default:
         return KEY_VALUE(data);
     }
@@ -174,7 +176,7 @@ static void assert_same_key(const struct table_key *a, const struct table_key *b
     for (const struct key_part *part = a->table->key; part->type != KEY_END; part++) {
         const struct key_value *x = key_find(a, part->name);
         const struct key_value *y = key_find(b, part->name);
-        if (part->type == KEY_HASH) {
+        if (part->type == KEY_HASH || part->type == KEY_BYTES) {
             assert_memory_equal(x->data, y->data, KEY_HASH_SIZE);
         } else if (part->type == KEY_TEXT || part->type == KEY_TAIL) {
             assert_string_equal(x->data, y->data);
