@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "../feed.h"
+#include "base/crc32c.h"
 #include "proto/messages.h"
 #include "views/chat/erasure.h"
 #include "views/chat/replay.h"
@@ -26,6 +27,21 @@ static bool with_failures;
 static struct lifecycle_broadcast broadcasts[2]; /* newest first */
 static unsigned n_broadcasts;
 
+static struct deletions {
+    uint32_t crc;  /* of each deleted key and the offset of its record, in order */
+    char tags[32]; /* of their tables, without the engine's */
+} deletions;
+
+static void note_deletion(const char *key, size_t len)
+{
+    uint8_t offset[8];
+    store_be64(offset, (uint64_t)f.next[VIEW_CHAT]);
+    deletions.crc = crc32c(crc32c(deletions.crc, offset, sizeof(offset)), key, len);
+    if (key[0] != '\xff' && strchr(deletions.tags, key[0]) == NULL) {
+        deletions.tags[strlen(deletions.tags)] = key[0];
+    }
+}
+
 __typeof__(fold_read) __real_fold_read, __wrap_fold_read;
 __typeof__(fold_put) __real_fold_put, __wrap_fold_put;
 __typeof__(fold_delete) __real_fold_delete, __wrap_fold_delete;
@@ -46,6 +62,7 @@ int __wrap_fold_put(struct fold_txn *txn, const void *key, size_t n, const void 
 
 int __wrap_fold_delete(struct fold_txn *txn, const void *key, size_t n)
 {
+    note_deletion(key, n);
     writes++;
     return ++steps == failing_step ? WEIR_ENOMEM : __real_fold_delete(txn, key, n);
 }
@@ -434,6 +451,76 @@ static void much_text__takes_several_records(void **state)
     assert_int_equal(copies("secret") + copies("rude"), 0);
 }
 
+static void fill_room(void)
+{
+    char *options[] = {T("yes"), T("no")};
+    for (unsigned i = 0; i < 1000; i++) {
+        (void)say("bob", "old");
+    }
+    flood();
+    f.now_ms += WEEK_MS;
+    say_in_every_way("ann", "secret");
+    say_in_every_way("bob", "public");
+    for (unsigned i = 0; i < 600; i++) {
+        (void)say("ann", "secret");
+    }
+    chat_draft(&d, "demo", CHAT_BODY(BAN));
+    d.ban.user = T("eve");
+    d.ban.by = T("mod");
+    (void)send_draft();
+    chat_draft(&d, "demo", CHAT_BODY(SET));
+    d.set.setting = CHAT_UNIQUE;
+    d.set.value = 1;
+    d.set.by = T("mod");
+    (void)send_draft();
+    (void)say("bob", "unique");
+    chat_draft(&d, "demo", CHAT_BODY(CONTEST));
+    d.contest.kind = d.contest.title = T("poll");
+    d.contest.options = options;
+    d.contest.n_options = 2;
+    d.contest.seconds = 60;
+    d.contest.by = T("mod");
+    (void)send_draft();
+    chat_draft(&d, "demo", CHAT_BODY(WATCH));
+    d.watch.user = T("ann");
+    (void)send_draft();
+    chat_draft(&d, "demo", CHAT_BODY(EMOTE));
+    d.emote.name = T("wave");
+    (void)send_draft();
+}
+
+static void assert_state(uint64_t start_of_hash)
+{
+    uint8_t hash[32];
+    assert_int_equal(views_hash(f.views, VIEW_CHAT, 0, hash, NULL), 0);
+    assert_int_equal(load_be64(hash), start_of_hash);
+}
+
+/* The expected values are those of 0.4, whose nodes must have the same state after each record. */
+static void erasure__deletes_the_keys_in_the_released_order(void **state)
+{
+    (void)state;
+    with_failures = false;
+    feed_rules(&f, VIEW_CHAT, VIEW_RULES_14);
+    fill_room();
+
+    deletions = (struct deletions){0};
+    assert_int_equal(erase_user("ann"), 3);
+    assert_string_equal(deletions.tags, "qdyr");
+    assert_int_equal(deletions.crc, 0x9e9f1b27);
+    assert_state(0x80043a5b1c87ccec);
+
+    deletions = (struct deletions){0};
+    Weir__ChatErase erase = WEIR__CHAT_ERASE__INIT;
+    erase.by = T("owner");
+    for (unsigned i = 0; i < 4; i++) {
+        OK(fold(&erase.base));
+    }
+    assert_string_equal(deletions.tags, "mirclqdytvabsuegpxw"); /* blocks come first */
+    assert_int_equal(deletions.crc, 0xc7f332b8);
+    assert_state(0xe4984cc2b77def5d);
+}
+
 static void migration__removes_what_was_deleted_before_it(void **state)
 {
     (void)state;
@@ -539,6 +626,7 @@ int main(void)
         TEST(moderator__can_restore_until_the_text_expires, setup),
         TEST(deleted_user__loses_all_words_and_nobody_else_does, setup),
         TEST(much_text__takes_several_records, setup),
+        TEST(erasure__deletes_the_keys_in_the_released_order, setup),
         TEST(migration__removes_what_was_deleted_before_it, setup_released),
         TEST(migration__keeps_a_pin_whose_message_is_gone, setup_released),
         TEST(replay__stays_only_for_existing_recordings, setup),
