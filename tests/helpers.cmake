@@ -16,6 +16,7 @@ foreach(helper ${SHARED_HELPERS})
     target_compile_options(${target} PRIVATE -O0)
   endif()
 endforeach()
+target_include_directories(helper_unit_clients_backup_model_c PRIVATE unit/log)
 
 # Replaces the shared helpers among the sources with their objects.
 function(weir_share_helpers ret_sources)
