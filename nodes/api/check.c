@@ -1,12 +1,11 @@
 #include "nodes/api/check.h"
 
 #include <stdlib.h>
-
-#include "nodes/api/accounts/oidc.h"
-#include "nodes/api/notify/mailer.h"
 #include <string.h>
 
+#include "nodes/api/accounts/oidc.h"
 #include "nodes/api/notify/mail_server.h"
+#include "nodes/api/notify/mailer.h"
 #include "nodes/api/payments/payments.h"
 
 /* Earlier versions started with these, and a part of the site works. */

@@ -1,6 +1,6 @@
-weir_test(playback SOURCES playback/test_playback.c DEPS nodes/edge views config base PKGS jansson)
+weir_test(playback SOURCES playback/test_playback.c DEPS nodes/edge nodes/shared views config base PKGS jansson)
 weir_fuzz(playback SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/playback.c
-  DEPS nodes/edge config base views proto)
+  DEPS nodes/edge nodes/shared config base views proto)
 weir_test(edge_path SOURCES hls/test_path.c
   DEPS nodes/edge nodes/shared store media views net clients/log log proto config base)
 weir_test(edge_text SOURCES site/test_text.c
