@@ -133,6 +133,8 @@ static const struct cli_option options[] = {
      .initial = "50"},
     {"--pages", "PERCENT", "Viewers who use Weir's page, not another player",
      AMOUNT(pages_percent, "%", 0, 100), .initial = "100"},
+    {"--webhooks", "N", "Webhook deliveries an hour for each stream (default: none)",
+     AMOUNT(webhooks_per_hour, "/h", 0, 1e6)},
     {"--backup-media", NULL, "The backup also copies the video, at the homes",
      CLI_FLAG(site.backs_up_media)},
     {"--days", "N", "Days of recordings on the nodes", AMOUNT(days, "d", 0, 36500), .initial = "7"},

@@ -123,7 +123,5 @@ const struct plan_cost_row plan_cost_table[COST_COUNT] = {
                               "pictures that a viewer uploads"},
     [COST_PICTURE_FETCHES] = {"picture_fetches", 2, "1/h", DERIVED,
                               "pictures that a page requests and no cache has"},
-    [COST_WEBHOOK_DELIVERIES] = {"webhook_deliveries", 0.5, "1/h", DERIVED,
-                                 "webhook deliveries of a live stream"},
     [COST_PROBE] = {"probe", 37.6, "us", "costs", "a step of the work that --measure times"},
 };

@@ -414,7 +414,7 @@ static void add_accounts(const struct model *m, struct plan_demand *d)
 {
     double fronts = m->layout->fronts;
     double changes = m->site->viewers * m->cost[COST_ACCOUNT_CHANGES] / 3600 + picture_uploads(m);
-    changes += WEBHOOK_RECORDS * m->site->streams * m->cost[COST_WEBHOOK_DELIVERIES] / 3600;
+    changes += WEBHOOK_RECORDS * m->site->streams * m->site->webhooks_per_hour / 3600;
     double sending = fronts * m->cost[COST_ACCOUNT_SEND] * US;
     struct work w = {0};
     add_records(m, changes, &w);

@@ -23,7 +23,8 @@ struct plan_site {
     double pages_percent;           /* of the viewers: they use Weir's page, not another player */
     double top_percent;             /* of the viewers: those of the top stream; 0: by its rank */
     double chat_per_minute;
-    double days;   /* of recordings */
+    double webhooks_per_hour; /* deliveries of each stream */
+    double days;              /* of recordings */
     bool is_even;  /* all streams have the same audience; else that of rank r has 1/r of the top */
     bool is_plain; /* viewers use HTTP */
     bool is_redundant;   /* it survives the failure of a machine */

@@ -202,10 +202,10 @@ static void follows__cost_only_their_homes(void **state)
 static void webhook_deliveries__cost_every_front_node(void **state)
 {
     struct plan_site site = site_of(3600, 0);
-    struct plan_costs costs = only(COST_WEBHOOK_DELIVERIES, 10);
+    struct plan_costs costs = only(COST_ACCOUNT_FOLD, 100);
     struct site_plan plan;
     (void)state;
-    costs.of[COST_ACCOUNT_FOLD] = 100;
+    site.webhooks_per_hour = 10;
     for (unsigned nodes = 24; nodes <= 240; nodes *= 10) {
         site.nodes = nodes;
         site_plan_make(&site, &costs, &plan);
