@@ -7,7 +7,7 @@ weir_test(relay_http
     ${PROJECT_SOURCE_DIR}/media/package/path.c ${PROJECT_SOURCE_DIR}/media/package/rendition.c
     ${PROJECT_SOURCE_DIR}/nodes/upstream/order.c
     ${PROJECT_SOURCE_DIR}/nodes/runtime/endpoint_lookup.c
-    ${PROJECT_SOURCE_DIR}/nodes/runtime/field.c
+    ${PROJECT_SOURCE_DIR}/nodes/runtime/field.c ${PROJECT_SOURCE_DIR}/views/text.c
   DEPS net base PKGS libuv jansson
   LIBS -Wl,--wrap=env_now_ns -Wl,--wrap=env_timer_start -Wl,--wrap=env_timer_start_aligned
     -Wl,--wrap=http_exempt_address)
