@@ -14,12 +14,12 @@
 #include "base/env_uv.h"
 #include "base/process.h"
 
-/* Echoes its input; "q" ends it with status 7, and "l" begins an endless loop. */
+/* Echoes its input; "q" ends it with status 7, and "*" begins an endless loop. */
 static int play_worker(void)
 {
     char c;
     while (read(PROCESS_FD, &c, 1) == 1) {
-        if (c == 'l') {
+        if (c == '*') {
             for (;;) {}
         }
         if (c == 'q') {
@@ -155,7 +155,7 @@ static void process__in_an_endless_loop_uses_cpu_time(void **state)
     struct seen s;
     (void)state;
     open_seen(&s);
-    assert_int_equal(process_write(s.process, (const uint8_t *)"l", 1), 0);
+    assert_int_equal(process_write(s.process, (const uint8_t *)"*", 1), 0);
     while (process_activity(s.process).cpu_us < 50000 || !process_is_runnable(s.process)) {
         uv_sleep(1);
     }
