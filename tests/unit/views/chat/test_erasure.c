@@ -19,6 +19,7 @@
 
 static struct feed f;
 static struct chat_draft d;
+static unsigned n_nonces;
 
 /* --- Counts the fold's steps, and lets one of them fail --- */
 
@@ -119,8 +120,7 @@ static enum verdict fold(const ProtobufCMessage *body)
 static void draft(const char *user, const char *text)
 {
     static char nonce[24];
-    static unsigned n;
-    (void)snprintf(nonce, sizeof(nonce), "%u", n++);
+    (void)snprintf(nonce, sizeof(nonce), "%u", n_nonces++);
     chat_draft(&d, "demo", CHAT_BODY(MESSAGE));
     d.message.user = T(user);
     d.message.text = T(text);
@@ -315,7 +315,7 @@ static int setup_released(void **state)
     (void)state;
     feed_open(&f);
     with_failures = true;
-    n_broadcasts = 0;
+    n_broadcasts = n_nonces = 0;
     feed_rules(&f, VIEW_CHAT, VIEW_RULES_7);
     return 0;
 }
