@@ -68,6 +68,9 @@ static void *start_eraser(void)
     config.n_nodes = config.n_topics = 1;
     config.topics[0] = (struct config_topic){.name = "chat", .retain_ms = 100};
     alone.config = &config;
+    Weir__SiteLimits limits = WEIR__SITE_LIMITS__INIT; /* else a round waits for a minute */
+    limits.chat_retain_ms = 100;
+    put(VIEW_ACCOUNTS, "*", &limits.base);
     assert_int_equal(eraser_start(&alone, &eraser, NULL), 0);
     return eraser;
 }

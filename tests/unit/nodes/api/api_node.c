@@ -84,6 +84,17 @@ void stop_role(void)
     calls_stop(&node);
 }
 
+void start_role_again(void)
+{
+    http_client_free(node.http_client);
+    done = false;
+    http_server_close(node.http, on_done, &done);
+    RUN_UNTIL(done);
+    assert_int_equal(http_server_new(env, "127.0.0.1", 0, &node.http, NULL), 0);
+    assert_int_equal(http_client_new(env, &node.http_client, NULL), 0);
+    start_role();
+}
+
 int setup(void **state)
 {
     (void)state;

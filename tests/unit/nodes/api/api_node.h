@@ -28,6 +28,8 @@ const char *text(const char *name);
 void on_done(void *data);
 void start_role(void);
 void stop_role(void);
+/* With a new HTTP server: the old one keeps its routes. */
+void start_role_again(void);
 int setup(void **state);
 int teardown(void **state);
 

@@ -507,13 +507,7 @@ static void bridge__grants_the_badge_once(void **state)
     assert_int_equal(views_offset(node.views, VIEW_CHAT, 0), 1);
     /* A restart of the node: it reads the ledger again and finds nothing missing. */
     stop_role();
-    http_client_free(node.http_client);
-    done = false;
-    http_server_close(node.http, on_done, &done);
-    RUN_UNTIL(done);
-    assert_int_equal(http_server_new(env, "127.0.0.1", 0, &node.http, NULL), 0);
-    assert_int_equal(http_client_new(env, &node.http_client, NULL), 0);
-    start_role();
+    start_role_again();
     assert_int_equal(ask("POST", "/api/admin/subs",
                          "{\"user\":\"alice\",\"channel\":\"demo\",\"tier\":2,\"key\":\"k2\"}"),
                      201);

@@ -199,7 +199,7 @@ static void fill_and_delete(const char *path)
     memset(was_filled, 0, sizeof(was_filled));
     stop_role();
     play_script();
-    start_role();
+    start_role_again();
     done = false;
     api_request_start(api_request_new(role, &api_no_route), put_address);
     RUN_UNTIL(done);
