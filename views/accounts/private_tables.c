@@ -37,7 +37,8 @@ PRIVATE_TABLE(private_locales, LOCALE, "The language of a user's mails.", .is_se
               .with_user = ERASED_BY("locale"), .exported_as = "language");
 PRIVATE_TABLE(private_chatters, CHATTER,
               "A user's chat color and muted names, also of deleted users.", .is_secret = true,
-              .with_user = ERASED_BY("chatter"), .exported_as = "chat");
+              .with_user = ERASED_BY("chatter", .except = "in the lists of others"),
+              .exported_as = "chat");
 PRIVATE_TABLE(private_payees, PAYEE, "Where a user's earnings are paid.", .is_secret = true,
               .with_user = ERASED_BY("payee"), .exported_as = "payout");
 PRIVATE_TABLE(private_notifications, NOTIFY, "How a user is notified.", .is_secret = true,
@@ -85,7 +86,7 @@ PRIVATE_TABLE(private_webhooks, WEBHOOK, "A webhook of a channel or of the site.
               .is_secret = true, .with_channel = ERASED_BY("webhook"), .exported_as = "webhooks");
 PRIVATE_TABLE(private_deliveries, DELIVERY, "One event for one webhook.", .is_secret = true,
               .with_user = EXPIRES("when newer deliveries replace it"),
-              .with_channel = ERASED_BY("delivery"));
+              .with_channel = EXPIRES("when a task finds that its webhook is gone"));
 
 /* --- The site --- */
 

@@ -20,7 +20,7 @@ TABLE(chat_rooms, "k", "A room's settings, and the range of its newest items.",
       .with_channel = KEPT("it is reset, and marks the end of the erased history"));
 TABLE(chat_extras, "x", "A room's pin and newest contests, and the offset of its last erasure.",
       .key = {CHANNEL_PART}, .value = AS_MESSAGE(chat_extras), .with_user = MODERATION,
-      .with_channel = WITH_ROOM);
+      .with_channel = ERASED_FROM(VIEW_RULES_8, .except = "that offset"));
 TABLE(chat_policies, "w", "A room's filters, shared ban lists and emotes.", .key = {CHANNEL_PART},
       .value = AS_MESSAGE(chat_policy), .with_user = MODERATION, .with_channel = WITH_ROOM,
       .exported_as = "chat");
@@ -29,7 +29,7 @@ TABLE(chat_members, "u", "A user's message rate, badge and ban in a room.",
       .value = AS_CUSTOM("u64 due ms, u64 message ms, u32 tier, u32 months, u64 expiry ms, u8 "
                          "banned; if banned: u64 start ms, u64 end ms, moderator, reason; "
                          "optional: u8 flags, u8 held, u64 end ms of each tier"),
-      .with_user = ERASED_EXCEPT("bans", VIEW_RULES_15, chat_member_erase),
+      .with_user = ERASED_FROM(VIEW_RULES_15, .except = "bans", .erase = chat_member_erase),
       .with_channel = WITH_ROOM, .exported_as = "chat_rooms");
 TABLE(chat_contests, "g", "A poll or a prediction.", .key = {CHANNEL_PART, PART("id", U64)},
       .value = AS_MESSAGE(chat_contest), .with_user = MODERATION, .with_channel = WITH_ROOM);

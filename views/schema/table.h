@@ -58,8 +58,9 @@ enum erasure_action {
 
 struct erasure_rule {
     enum erasure_action action;
-    uint32_t level;   /* of fold rules, from which the engine erases */
-    const char *text; /* the record's name, the time, or the reason */
+    uint32_t level;     /* of fold rules, from which the engine erases */
+    const char *text;   /* the record's name, the time, or the reason */
+    const char *except; /* what an erasure leaves; may be NULL */
     /* Erases an entry of which something must stay. May be NULL. */
     int (*erase)(const struct stored_key *kv);
 };
@@ -135,12 +136,10 @@ struct view_table {
 #define AS_CUSTOM(fields)  {.type = VALUE_CUSTOM, .layout = (fields)}
 
 /* From level 15 on, the engine erases and exports such a table (views/erasure/index.h). */
-#define ERASED_FROM(rules) {.action = ERASURE_BY_ENGINE, .level = (rules)}
-#define ERASED_BY(record)  {.action = ERASURE_BY_RECORD, .text = (record)}
-#define EXPIRES(when)      {.action = ERASURE_BY_TIME, .text = (when)}
-#define KEPT(reason)       {.action = ERASURE_NEVER, .text = (reason)}
-#define ERASED_EXCEPT(what, rules, function)                                                       \
-    {.action = ERASURE_BY_ENGINE, .level = (rules), .text = (what), .erase = (function)}
+#define ERASED_FROM(rules, ...) {.action = ERASURE_BY_ENGINE, .level = (rules), __VA_ARGS__}
+#define ERASED_BY(record, ...)  {.action = ERASURE_BY_RECORD, .text = (record), __VA_ARGS__}
+#define EXPIRES(when)           {.action = ERASURE_BY_TIME, .text = (when)}
+#define KEPT(reason)            {.action = ERASURE_NEVER, .text = (reason)}
 
 #define DELETED(when)          {.time = DELETION_##when}
 #define DELETED_IN_STEPS(when) {.time = DELETION_##when, .is_limited = true}

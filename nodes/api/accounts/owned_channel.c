@@ -204,6 +204,29 @@ static void end_late_plans(struct api_request *req)
     api_catch_up(req, VIEW_LEDGER, req->name);
 }
 
+static int note_item(void *has_items, const struct chat_item *item)
+{
+    (void)item;
+    *(bool *)has_items = true;
+    return 0;
+}
+
+static void erase_room_unless_empty(struct api_request *req)
+{
+    bool has_items = false;
+    int rc = chat_before(req->views, req->name, INT64_MAX, 1, note_item, &has_items);
+    if (api_check(req, rc, "room") && has_items) {
+        erase_room(req);
+    }
+}
+
+/* The room has accepted messages and events until the channel was closed. */
+static void erase_late_chat(struct api_request *req)
+{
+    API_STEPS(req, erase_room_unless_empty);
+    api_catch_up(req, VIEW_CHAT, req->name);
+}
+
 const struct owned_kind owned_by_channel[] = {
     {"subscribers", .erase = plans_end_of_channel, .suspend = plans_stop_of_channel},
     {"key", .erase = lock_channel},
@@ -232,6 +255,7 @@ const struct owned_kind owned_by_channel[] = {
     {"channel", .export = texts_json, .erase = close_channel},
     /* Those that were paid during the deletion */
     {"late_subscribers", .erase = end_late_plans},
+    {"late_chat", .erase = erase_late_chat},
     {"entries", .erase = owned_erase_channel_entries},
     {0},
 };

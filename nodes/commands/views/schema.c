@@ -6,12 +6,13 @@
 
 static json_t *rule_json(const struct erasure_rule *rule)
 {
+    const char *but = rule->except != NULL ? ", except " : "";
+    const char *rest = rule->except != NULL ? rule->except : "";
     switch (rule->action) {
     case ERASURE_BY_ENGINE:
-        return rule->text != NULL ? json_sprintf("erased, except %s", rule->text)
-                                  : json_string("erased");
+        return json_sprintf("erased%s%s", but, rest);
     case ERASURE_BY_RECORD:
-        return json_sprintf("erased by %s", rule->text);
+        return json_sprintf("erased by %s%s%s", rule->text, but, rest);
     case ERASURE_BY_TIME:
         return json_sprintf("expires %s", rule->text);
     case ERASURE_NEVER:

@@ -233,6 +233,9 @@ static int64_t append(struct topic *t, const void *value, size_t len)
     t->records[t->n].len = len;
     t->records[t->n].time_ms =
         fake_log.wall_clock ? env_wall_ms(fake_log.env) : 1700000000000 + t->n * 1000LL;
+    if (fake_log.same_time && t->n > 0) {
+        t->records[t->n].time_ms = t->records[t->n - 1].time_ms;
+    }
     return t->n++;
 }
 

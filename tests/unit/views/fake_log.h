@@ -15,6 +15,7 @@ struct fake_log {
     bool no_topics;               /* topics are unknown */
     bool hold_offsets;            /* weir_offsets does not answer until fake_log_release */
     bool wall_clock;              /* records get the real time; else they are one second apart */
+    bool same_time;               /* a record gets the time of the previous one */
     bool full_batches;            /* no record joins the batch of the last one */
     int offsets_status;           /* its answer */
     int produce_status;           /* of acknowledgements */

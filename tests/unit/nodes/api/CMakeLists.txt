@@ -26,7 +26,8 @@ weir_test(owned SOURCES accounts/test_owned.c accounts/erasure_cases.c accounts/
   DEPS nodes/api nodes/shared nodes/homes views net store media clients/log proto log config base
   PKGS jansson libuv libprotobuf-c
   LIBS -Wl,--wrap=weir_topic,--wrap=weir_produce,--wrap=weir_offsets,--wrap=weir_consume
-    -Wl,--wrap=weir_consumer_close,--wrap=weir_consumer_pause,--wrap=client_binding)
+    -Wl,--wrap=weir_consumer_close,--wrap=weir_consumer_pause,--wrap=client_binding
+    -Wl,--wrap=outbox_from,--wrap=ledger_entry_from)
 weir_two_nodes_test(api_keys test_keys.c)
 weir_test(endpoints SOURCES test_endpoints.c
   DEPS nodes/api nodes/shared views net store media clients/log proto log config base

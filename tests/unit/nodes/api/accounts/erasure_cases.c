@@ -168,6 +168,40 @@ static void closed_channel__is_cleared_before_its_transfer(void **state)
     assert_int_equal(count_entries(VIEW_LIFECYCLE, &recording_quotas, ""), 0);
 }
 
+static void ignore_verdict(struct view_submit *submit, int status, enum verdict verdict)
+{
+    (void)submit, (void)status, (void)verdict;
+}
+
+/* The room's first record is its erasure. */
+static void write_late(void *data, const struct view_event *event)
+{
+    struct view_submit *submit = data;
+    Weir__ChatMessage m = WEIR__CHAT_MESSAGE__INIT;
+    m.user = m.text = message_text("ursula");
+    assert_int_equal(event->verdict, VERDICT_OK);
+    if (submit->cb == NULL) {
+        int rc =
+            views_submit_message(node.views, VIEW_CHAT, "cinema", &m.base, submit, ignore_verdict);
+        assert_int_equal(rc, 0);
+    }
+}
+
+static void message_during_the_deletion_of_a_channel__is_erased(void **state)
+{
+    struct view_submit submit = {0};
+    struct view_listener listener = {.data = &submit, .event = write_late};
+    (void)state;
+    play("rules 15");
+    play(CREATE);
+    play("accounts cinema channel_create name: 'cinema', owner: 'ursula'");
+    views_listen(node.views, VIEW_CHAT, &listener);
+    assert_int_equal(ask("DELETE", "/api/admin/channels/cinema", "{\"now\": true}"), 200);
+    views_unlisten(&listener);
+    assert_true(submit.offset > 0);
+    assert_int_equal(in_chat(&chat_items), 0);
+}
+
 static void deletion__leaves_a_ban_and_the_stake_of_a_prediction(void **state)
 {
     struct fold_txn *txn = NULL;
@@ -251,6 +285,7 @@ int run_erasure_cases(void)
         WITH_NODE(step__checks_the_name_after_catching_up),
         WITH_NODE(reuse__waits_for_the_index_unless_it_is_harmless),
         WITH_NODE(closed_channel__is_cleared_before_its_transfer),
+        WITH_NODE(message_during_the_deletion_of_a_channel__is_erased),
         WITH_NODE(deletion__leaves_a_ban_and_the_stake_of_a_prediction),
         WITH_NODE(export__has_each_entry_once),
         WITH_NODE(split__keeps_the_index_with_its_entries),

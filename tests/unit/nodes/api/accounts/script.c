@@ -110,9 +110,11 @@ enum verdict try_record(const char *line)
         assert_true(parsed.topic < VIEW_TOPICS);
     }
     enum verdict verdict = VERDICT_OK;
+    fake_log.same_time = count > 1; /* only a busy room has blocks */
     for (; verdict == VERDICT_OK && parsed.repetition < count; parsed.repetition++) {
         verdict = submit_line(&parsed);
     }
+    fake_log.same_time = false;
     return verdict;
 }
 

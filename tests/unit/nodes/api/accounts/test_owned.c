@@ -7,8 +7,11 @@
 #include "nodes/api/accounts/mailboxes.h"
 #include "nodes/api/accounts/owned.h"
 #include "script.h"
+#include "views/chat/tables.h"
 #include "views/erasure/index.h"
 #include "views/follows/tables.h"
+#include "views/ledger/ledger.h"
+#include "views/outbox.h"
 #include "views/priv.h"
 #include "views/schema/catalog.h"
 
@@ -21,6 +24,23 @@ static const struct owned_kind *const steps[OWNER_KINDS] = {owned_by_user, owned
 
 static enum owner_kind kind; /* under test */
 static bool was_filled[VIEW_TOPICS][SCHEMA_TABLES_MAX];
+
+/* The bridge gets no events. It would write them to the rooms at any time. */
+__typeof__(outbox_from) __wrap_outbox_from;
+int __wrap_outbox_from(struct views *views, enum view_topic topic, uint32_t partition,
+                       int64_t number, Weir__ChatRecord **ret_record)
+{
+    (void)views, (void)topic, (void)partition, (void)number, (void)ret_record;
+    return WEIR_ENOTFOUND;
+}
+
+__typeof__(ledger_entry_from) __wrap_ledger_entry_from;
+int __wrap_ledger_entry_from(struct views *views, uint32_t partition, int64_t from,
+                             struct ledger_entry *ret_entry)
+{
+    (void)views, (void)partition, (void)from, (void)ret_entry;
+    return WEIR_ENOTFOUND;
+}
 
 /* A check returns what is wrong, or NULL. Returns the number of such tables. */
 static unsigned each_table(const char *(*check)(enum view_topic topic,
@@ -158,8 +178,8 @@ static void put_address(struct api_request *req)
 static bool must_go(const struct view_table *table)
 {
     const struct erasure_rule *rule = erasure_rule_of(table, kind);
-    return rule->action == ERASURE_BY_RECORD ||
-           (rule->action == ERASURE_BY_ENGINE && rule->text == NULL);
+    return (rule->action == ERASURE_BY_RECORD || rule->action == ERASURE_BY_ENGINE) &&
+           rule->except == NULL;
 }
 
 /* Some tables are in several topics. */
@@ -217,6 +237,11 @@ static void deleted_user__is_left_only_where_a_row_allows_it(void **state)
     (void)state;
     kind = OWNER_USER;
     fill_and_delete("/api/admin/users/ursula");
+    /* The rows with exceptions: a ban of the user, one by the user, and another user's mute list */
+    assert_int_equal(count_entries(VIEW_CHAT, &chat_members, "ursula"), 2);
+    Weir__PrivateRecord *own = NULL;
+    assert_int_equal(private_get(node.views, PRIVATE_BODY(CHATTER), "ursula", &own),
+                     WEIR_ENOTFOUND);
 }
 
 static void deleted_channel__is_left_only_where_a_row_allows_it(void **state)
@@ -224,6 +249,7 @@ static void deleted_channel__is_left_only_where_a_row_allows_it(void **state)
     (void)state;
     kind = OWNER_CHANNEL;
     fill_and_delete("/api/admin/trash/channels/cinema");
+    assert_int_equal(count_entries(VIEW_CHAT, &chat_extras, "ursula"), 0); /* the pin */
 }
 
 int main(void)
