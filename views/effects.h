@@ -8,7 +8,6 @@
 #define VIEWS_EFFECTS_H
 
 #include "views/schema/entry.h"
-#include "views/values.h"
 
 #define EFFECT_TARGET_SIZE 256
 

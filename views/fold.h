@@ -13,18 +13,8 @@
 
 struct fold_txn; /* one partition's state with the batch's changes so far */
 
-/* 0, or WEIR_ENOTFOUND, or an error that stops the view. `out` is reset and filled. */
-int fold_get(struct fold_txn *txn, const void *key, size_t key_len, struct bytes *out);
-int fold_put(struct fold_txn *txn, const void *key, size_t key_len, const void *value,
-             size_t value_len);
-int fold_delete(struct fold_txn *txn, const void *key, size_t key_len);
-/* These two are faster for keys that change with most records. Only in a buffered view.
- * A NULL value deletes the key. */
-int fold_replace(struct fold_txn *txn, const void *key, size_t key_len, const void *value,
-                 size_t value_len);
-/* An absent key counts as empty. Returns the value's new length, or an error. */
-int fold_append(struct fold_txn *txn, const void *key, size_t key_len, const void *data,
-                size_t len);
+#define FOLD_VALUE_MAX (4u << 20)
+
 /* Changes of keys so far. Only the difference within one record is the same on all nodes. */
 uint64_t fold_writes(const struct fold_txn *txn);
 /* The level of rules for this record (views/rules.h); in a read, the newest. */
@@ -35,30 +25,16 @@ uint32_t fold_partition(const struct fold_txn *txn);
 int64_t fold_offset(const struct fold_txn *txn);
 /* The view's state in memory (struct view_ops). */
 void *fold_state(const struct fold_txn *txn);
-/* A key that a scan has found. It is valid during the callback. */
+/* An entry that a scan has found (views/schema/entry.h). It is valid during the callback. */
 struct stored_key {
     struct fold_txn *txn;
-    const struct table_key *parts; /* the key, decoded */
-    const uint8_t *key, *value;
-    size_t key_len, value_len;
-    size_t prefix_len; /* of the scan */
-    int64_t now_ms;    /* only in a migration: append time of the step's record */
+    const struct table_key *parts;
+    const uint8_t *value;
+    size_t value_len;
+    int64_t now_ms; /* only in a migration: append time of the step's record */
 };
-/* Keys that start with prefix, in order; a non-zero result of cb ends the walk and is returned.
- * `reverse` walks from the end. The callback may put and delete; keys added meanwhile may or may
- * not appear. A view key has 1..FOLD_KEY_MAX bytes, a value at most FOLD_VALUE_MAX. Keys that start
- * with FF are the engine's. */
-#define FOLD_VALUE_MAX (4u << 20)
 typedef int (*fold_iter_cb)(void *data, const struct stored_key *kv);
-int fold_scan(struct fold_txn *txn, const void *prefix, size_t prefix_len, bool reverse,
-              fold_iter_cb cb, void *data);
 
-/* The same, starting at the first key >= `from` (reverse: at the last key <= `from`). */
-int fold_scan_from(struct fold_txn *txn, const void *prefix, size_t prefix_len, const void *from,
-                   size_t from_len, bool reverse, fold_iter_cb cb, void *data);
-/* As fold_get, into memory of fold_alloc. It uses the cache (views/cache.h). */
-int fold_read(struct fold_txn *txn, const void *key, size_t key_len, const uint8_t **ret_value,
-              size_t *ret_len);
 /* Memory for decoded records and outcomes: zeroed, freed by the engine after the record's listeners
  * have run (in a read: by views_read_end). NULL: out of memory. */
 void *fold_alloc(struct fold_txn *txn, size_t size);
@@ -114,6 +90,12 @@ extern const struct view_ops accounts_view, lifecycle_view, chat_view, ledger_vi
  * partitions still unknown; WEIR_ENOMEM. */
 int views_read_begin(struct views *views, enum view_topic topic, uint32_t partition,
                      struct fold_txn **ret_txn);
+/* The same for the partition of a record's key. */
+int views_read_key(struct views *views, enum view_topic topic, const char *key,
+                   struct fold_txn **ret_txn);
+/* The same for a user or a channel. WEIR_ENOTFOUND: it is no name. */
+int views_read_name(struct views *views, enum view_topic topic, const char *name,
+                    struct fold_txn **ret_txn);
 void views_read_end(struct fold_txn *txn);
 void *views_state(struct views *views, enum view_topic topic);
 

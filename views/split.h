@@ -11,7 +11,8 @@
 bool views_can_split(enum view_topic topic);
 
 /* Fills the topic's empty partitions in `to`, and sets their offset. Both views have both topics,
- * because the rooms name the partitions of `lifecycle`. WEIR_EVERSION: a key belongs to no table. */
+ * because the rooms name the partitions of `lifecycle`. WEIR_EVERSION: a key belongs to no
+ * table. */
 int views_split(struct views *from, struct views *to, enum view_topic topic, int64_t offset,
                 struct error *err);
 

@@ -4,6 +4,7 @@
 
 #include "base/logging.h"
 #include "views/priv.h"
+#include "views/schema/raw.h"
 #include "views/store/edit.h"
 
 void view_prefix(uint8_t prefix[VIEW_PREFIX_SIZE], enum view_topic topic, uint32_t partition)
@@ -259,18 +260,17 @@ static int scan_order(const struct scan *s)
     return s->reverse ? -c : c;
 }
 
-static struct stored_key found_key(const struct scan *s, const uint8_t *key, size_t key_len,
-                                   const uint8_t *value, size_t value_len)
+static struct raw_entry found_key(const struct scan *s, const uint8_t *key, size_t key_len,
+                                  const uint8_t *value, size_t value_len)
 {
-    return (struct stored_key){.txn = s->txn,
-                               .key = key + VIEW_PREFIX_SIZE,
-                               .key_len = key_len - VIEW_PREFIX_SIZE,
-                               .value = value,
-                               .value_len = value_len,
-                               .prefix_len = s->prefix.len - VIEW_PREFIX_SIZE};
+    return (struct raw_entry){.txn = s->txn,
+                              .key = key + VIEW_PREFIX_SIZE,
+                              .key_len = key_len - VIEW_PREFIX_SIZE,
+                              .value = value,
+                              .value_len = value_len};
 }
 
-static int scan_run(struct scan *s, fold_iter_cb cb, void *data)
+static int scan_run(struct scan *s, raw_entry_cb cb, void *data)
 {
     int rc = 0;
     while (rc == 0) {
@@ -284,12 +284,12 @@ static int scan_run(struct scan *s, fold_iter_cb cb, void *data)
             const uint8_t *key = view_cursor_key(s->stored, &key_len);
             const uint8_t *value = view_cursor_value(s->stored, &value_len);
             if (key_len > VIEW_PREFIX_SIZE) { /* not the offset */
-                const struct stored_key kv = found_key(s, key, key_len, value, value_len);
+                const struct raw_entry kv = found_key(s, key, key_len, value, value_len);
                 rc = cb(data, &kv);
             }
         } else if (!s->changed->deleted) {
-            const struct stored_key kv = found_key(s, overlay_key(s->changed), s->changed->key_len,
-                                                   s->changed->value, s->changed->value_len);
+            const struct raw_entry kv = found_key(s, overlay_key(s->changed), s->changed->key_len,
+                                                  s->changed->value, s->changed->value_len);
             rc = cb(data, &kv);
         }
         if (order <= 0) {
@@ -305,7 +305,7 @@ static int scan_run(struct scan *s, fold_iter_cb cb, void *data)
 }
 
 static int scan(struct fold_txn *txn, const void *prefix, size_t prefix_len,
-                const struct full_key *from, bool reverse, fold_iter_cb cb, void *data)
+                const struct full_key *from, bool reverse, raw_entry_cb cb, void *data)
 {
     struct scan s = {.txn = txn, .reverse = reverse};
     full_key(txn, prefix, prefix_len, &s.prefix);
@@ -320,13 +320,13 @@ static int scan(struct fold_txn *txn, const void *prefix, size_t prefix_len,
 }
 
 int fold_scan(struct fold_txn *txn, const void *prefix, size_t prefix_len, bool reverse,
-              fold_iter_cb cb, void *data)
+              raw_entry_cb cb, void *data)
 {
     return scan(txn, prefix, prefix_len, NULL, reverse, cb, data);
 }
 
 int fold_scan_from(struct fold_txn *txn, const void *prefix, size_t prefix_len, const void *from,
-                   size_t from_len, bool reverse, fold_iter_cb cb, void *data)
+                   size_t from_len, bool reverse, raw_entry_cb cb, void *data)
 {
     struct full_key k;
     full_key(txn, from, from_len, &k);

@@ -49,6 +49,12 @@ test('tidy__refuses_skipped_unit_tests', (t) => {
   assert.match(output, /tests\/a.c:3: .*skipped test/);
 });
 
+test('tidy__lets_only_the_engine_build_keys', (t) => {
+  const put = 'fold_put(txn, "p", 1, "", 0);';
+  const { output } = tidy(t, { 'views/chat/a.c': put, 'views/schema/a.c': put });
+  assert.deepEqual(output.match(/^\S+(?=:1: only the engine)/gm), ['views/chat/a.c']);
+});
+
 test('tidy__refuses_results_of_snprintf_and_silent_cuts', (t) => {
   const refused = {
     'base/sum.c': 'at += (size_t)snprintf(out + at, size - at, "%s", host);',

@@ -7,7 +7,6 @@
 #include "views/accounts/tables.h"
 #include "views/schema/entry.h"
 #include "views/user_index.h"
-#include "views/values.h"
 
 #define ACCOUNT_TOKEN_PREFIX "wt_"
 

@@ -11,7 +11,6 @@
 #include "views/accounts/tables.h"
 #include "views/schema/entry.h"
 #include "views/text.h"
-#include "views/values.h"
 
 static const char *kind_name(Weir__PrivateRecord__BodyCase kind)
 {

@@ -8,7 +8,6 @@
 #include "views/chat/tables.h"
 #include "views/schema/entry.h"
 #include "views/user_index.h"
-#include "views/values.h"
 
 #define CHAT_TOPIC_MAX 32
 #define CHAT_KIND_MAX  16

@@ -7,7 +7,6 @@
 #include "views/ledger/tables.h"
 #include "views/schema/entry.h"
 #include "views/user_index.h"
-#include "views/values.h"
 
 int ledger_number_or_zero(struct fold_txn *txn, const struct table_key *key, int64_t *ret_number);
 

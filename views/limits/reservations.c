@@ -7,7 +7,6 @@
 #include "views/limits/tables.h"
 #include "views/schema/entry.h"
 #include "views/text.h"
-#include "views/values.h"
 
 #define EXPIRED_PER_RECORD 2 /* more than one, so that they become fewer */
 

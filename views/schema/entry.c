@@ -5,7 +5,9 @@
 
 #include "base/text/strbuf.h"
 #include "views/erasure/index.h"
-#include "views/values.h"
+#include "views/priv.h"
+#include "views/schema/catalog.h"
+#include "views/schema/raw.h"
 
 static bool encode_whole(const struct table_key *key, struct key_bytes *ret_bytes)
 {
@@ -17,6 +19,17 @@ static bool encode_whole(const struct table_key *key, struct key_bytes *ret_byte
 }
 
 /* --- Reading --- */
+
+int value_unpack(struct fold_txn *txn, const uint8_t *data, size_t len,
+                 const ProtobufCMessageDescriptor *type, void *ret_message)
+{
+    void *m = protobuf_c_message_unpack(type, fold_allocator(txn), len, data);
+    memcpy(ret_message, (const void *)&m, sizeof(m));
+    if (m != NULL) {
+        return 0;
+    }
+    return fold_unpack_failed(txn) != 0 ? WEIR_ENOMEM : WEIR_ECORRUPT;
+}
 
 int view_read(struct fold_txn *txn, const struct table_key *key, struct cursor *ret_value)
 {
@@ -86,6 +99,10 @@ static int begin_change(struct fold_txn *txn, const struct table_key *key, bool 
                         struct key_bytes *ret_bytes)
 {
     const struct view_table *table = key->table;
+#ifdef __SANITIZE_ADDRESS__
+    /* Erasure and splits would miss a table that its view does not list. */
+    assert(!present || schema_index(txn->prefix[0], table) < SCHEMA_TABLES_MAX);
+#endif
     if (!encode_whole(key, ret_bytes)) {
         return WEIR_ETOOBIG;
     }
@@ -93,6 +110,17 @@ static int begin_change(struct fold_txn *txn, const struct table_key *key, bool 
         return 0;
     }
     return erasure_index_set(txn, key, present);
+}
+
+int value_pack(struct fold_txn *txn, const ProtobufCMessage *message,
+               ProtobufCBinaryData *ret_bytes)
+{
+    uint8_t *data = fold_alloc(txn, protobuf_c_message_get_packed_size(message) + 1);
+    if (data == NULL) {
+        return WEIR_ENOMEM;
+    }
+    *ret_bytes = (ProtobufCBinaryData){protobuf_c_message_pack(message, data), data};
+    return 0;
 }
 
 int view_write(struct fold_txn *txn, const struct table_key *key, const void *value, size_t len)
@@ -199,7 +227,7 @@ static bool shares_its_tag(const struct view_table *table)
     return false;
 }
 
-static int visit(void *data, const struct stored_key *raw)
+static int visit(void *data, const struct raw_entry *raw)
 {
     const struct table_scan *scan = data;
     struct decoded_key decoded;
@@ -210,8 +238,8 @@ static int visit(void *data, const struct stored_key *raw)
     if (!key_decode(scan->table, raw->key, raw->key_len, &decoded)) {
         return shares_its_tag(scan->table) ? 0 : WEIR_ECORRUPT;
     }
-    struct stored_key kv = *raw;
-    kv.parts = &decoded.key;
+    const struct stored_key kv = {
+        .txn = raw->txn, .parts = &decoded.key, .value = raw->value, .value_len = raw->value_len};
     return scan->cb(scan->data, &kv);
 }
 

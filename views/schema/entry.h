@@ -41,6 +41,12 @@ int view_update_number(struct fold_txn *txn, const struct table_key *key,
 int view_replace_unindexed(struct fold_txn *txn, const struct table_key *key, const void *value,
                            size_t len);
 
+/* For messages inside custom values. */
+int value_pack(struct fold_txn *txn, const ProtobufCMessage *message,
+               ProtobufCBinaryData *ret_bytes);
+int value_unpack(struct fold_txn *txn, const uint8_t *data, size_t len,
+                 const ProtobufCMessageDescriptor *type, void *ret_message);
+
 /* --- Scans ---
  *
  * Entries come in the order of their stored keys. A non-zero result of cb ends the scan and is

@@ -11,7 +11,8 @@
 #include "base/text/strbuf.h"
 #include "views/captions/captions.h"
 #include "views/record.h"
-#include "views/values.h"
+#include "views/schema/catalog.h"
+#include "views/schema/entry.h"
 
 #define NOW   (-FEED_START_MS)
 #define OK(x) assert_int_equal(x, VERDICT_OK)
@@ -131,10 +132,9 @@ static int has_text(void *text, const struct stored_key *kv)
 static bool is_stored(const char *text)
 {
     int found = 0;
-    for (const char *kind = "CVW"; found == 0 && *kind != '\0'; kind++) {
-        const struct view_key k = view_key_of(*kind, "", 0);
-        found =
-            views_scan(feed.views, VIEW_LIFECYCLE, 0, &k, 1, false, has_text, message_text(text));
+    for (size_t i = 0; found == 0 && schema_table(VIEW_LIFECYCLE, i) != NULL; i++) {
+        const struct view_range all = {.prefix = KEY(*schema_table(VIEW_LIFECYCLE, i))};
+        found = views_scan_range(feed.views, VIEW_LIFECYCLE, 0, all, has_text, message_text(text));
     }
     return found != 0;
 }

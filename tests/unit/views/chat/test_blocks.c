@@ -11,6 +11,7 @@
 #include "views/chat/nonces.h"
 #include "views/chat/replay.h"
 #include "views/record.h"
+#include "views/schema/raw.h"
 #include "views/snapshot/load.h"
 #include "views/snapshot/pack.h"
 #include "views/store/buffer.h"
@@ -365,7 +366,7 @@ struct census {
     unsigned keys[256], texts;
 };
 
-static int count_key(void *data, const struct stored_key *kv)
+static int count_key(void *data, const struct raw_entry *kv)
 {
     struct census *c = data;
     bool is_level = kv->key[0] == 0xff && kv->key[1] == 'r';
@@ -379,7 +380,7 @@ static int count_key(void *data, const struct stored_key *kv)
     return 0;
 }
 
-static void scan_keys(unsigned view, const char *prefix, fold_iter_cb cb, void *data)
+static void scan_keys(unsigned view, const char *prefix, raw_entry_cb cb, void *data)
 {
     struct fold_txn *txn = NULL;
     assert_int_equal(views_read_begin(feeds[view].views, VIEW_CHAT, 0, &txn), 0);
@@ -615,14 +616,14 @@ static void filters__stay_within_their_limit_and_are_optional(void **state)
     compare_all();
 }
 
-static int put_value(void *out, const struct stored_key *kv)
+static int put_value(void *out, const struct raw_entry *kv)
 {
     bytes_put(out, kv->key, kv->key_len);
     bytes_put(out, kv->value, kv->value_len);
     return 0;
 }
 
-static int put_block(void *out, const struct stored_key *kv)
+static int put_block(void *out, const struct raw_entry *kv)
 {
     return chat_is_block(kv->value, kv->value_len) ? put_value(out, kv) : 0;
 }

@@ -12,6 +12,7 @@
 #include "views/lifecycle/lifecycle.h"
 #include "views/migrate.h"
 #include "views/record.h"
+#include "views/schema/raw.h"
 
 #define T(text)     message_text(text)
 #define OK(verdict) assert_int_equal(verdict, VERDICT_OK)
@@ -266,7 +267,7 @@ struct search {
     unsigned n;
 };
 
-static int count_one(void *data, const struct stored_key *kv)
+static int count_one(void *data, const struct raw_entry *kv)
 {
     struct search *s = data;
     s->n +=

@@ -10,6 +10,7 @@
 #include "views/fold.h"
 #include "views/look_alike.h"
 #include "views/outbox.h"
+#include "views/schema/raw.h"
 
 #define T(text)     ((char *)(uintptr_t)(text))
 #define OK(verdict) assert_int_equal(verdict, VERDICT_OK)

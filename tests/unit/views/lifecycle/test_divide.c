@@ -288,7 +288,7 @@ static int compare_value(void *golden, const struct stored_key *kv)
     char expected[1024] = "";
     struct bytes line;
     bytes_init(&line, sizeof(expected));
-    bytes_printf(&line, "%c ", kv->key[0]);
+    bytes_printf(&line, "%c ", kv->parts->table->tag[0]);
     for (size_t i = 0; i < kv->value_len; i++) {
         bytes_printf(&line, "%02x", kv->value[i]);
     }
