@@ -10,7 +10,7 @@
 static void print_part(struct bytes *out, const struct key_part *part,
                        const struct key_value *value)
 {
-    if (part->type == KEY_HASH || part->is_secret) {
+    if (part->type == KEY_HASH || part->type == KEY_BYTES || part->is_secret) {
         bytes_printf(out, HIDDEN);
     } else if (value->data != NULL) {
         print_string(out, value->data);
