@@ -7,7 +7,7 @@ import { kafkajs, kcat, startKafka } from '../lib/kafka.mjs';
 import { closeWhipLibrary, loadFilm, WhipSender } from '../lib/whip/senders.mjs';
 import { Camera, footage } from '../pull/camera.mjs';
 import { Source } from '../pull/sources.mjs';
-import { H264, makeFile, PICTURE, uploader } from '../uploads/upload.mjs';
+import { H264, makeFile, PICTURE, SOUND, uploader } from '../uploads/upload.mjs';
 
 const OPTIONS = [
   'limits.request_ms_per_address = 0',
@@ -76,7 +76,7 @@ describe('one node', { concurrency: 5 }, () => {
 
   it('converts an uploaded file', async () => {
     const owner = await uploader(cluster, 'mara');
-    const file = await makeFile(cluster.dir, 'small.mp4', `${PICTURE} -t 2 ${H264}`);
+    const file = await makeFile(cluster.dir, 'small.mp4', `${PICTURE} ${SOUND} -t 2 ${H264}`);
     const { of } = await owner.published(await owner.send(file));
     assert.equal((await pictures(of('source'))).length, 20);
   });

@@ -701,7 +701,7 @@ static void failed_start__stops_the_subjects_that_have_started(void **state)
     void *failed = NULL;
     (void)state;
     for (size_t i = 0; i < sizeof(options) / sizeof(options[0]); i++) {
-        options[i][0] = '?';
+        options[i][0] = ':';
         assert_int_equal(role_api.start(&node, &failed, NULL), WEIR_ECONFIG);
         options[i][0] = '\0';
     }
