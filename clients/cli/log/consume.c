@@ -1,13 +1,27 @@
-/* weir log consume */
+/* weir log consume: reads partitions itself, or as a member of a consumer group. */
 #include <stdlib.h>
 #include <string.h>
 
 #include "clients/blocking/log.h"
 #include "clients/cli/ask.h"
-#include "clients/cli/log/consume.h"
 #include "clients/cli/log/log.h"
+#include "clients/cli/log/print.h"
 #include "clients/log/created.h"
 #include "proto/print.h"
+
+#define IDLE_CHECK_US 50000u
+#define BUFFER_SIZE   (1u << 16)
+
+struct consume_arguments {
+    struct cli_cluster cluster;
+    const char *topic;
+    uint64_t partition, count;
+    bool has_partition, follow, by_time;
+    int64_t from, from_ms;
+    enum log_format format;
+    const char *group; /* NULL: none */
+    uint64_t commit_ms, session_ms;
+};
 
 struct stream {
     struct reader *reader;
@@ -20,13 +34,20 @@ struct reader {
     const struct consume_arguments *args;
     struct blocking_wait wait;
     struct weir_client *client;
+    uint64_t n_printed, n_bytes;
+    bool stopping;
+    enum cli_exit status;
+    /* Without --group */
     uint32_t n_partitions;
     struct stream *streams;
     uint32_t n_streams, n_running;
     int64_t *starts; /* per partition, with --from-time */
-    uint64_t n_printed, n_bytes, started_ns;
-    bool stopping;
-    enum cli_exit status;
+    /* With --group */
+    struct weir_group *group;
+    struct env_timer check;
+    uint64_t quiet_since_ns;
+    bool assigned; /* at least once */
+    bool progressed;
 };
 
 /* --- Arguments --- */
@@ -45,14 +66,6 @@ static void check_arguments(struct cli_parser *p)
     } else if (a->format == LOG_FORMAT_RECORD && !record_known(a->topic)) {
         cli_refuse(p, "--format record: '%s' is not one of Weir's own topics", a->topic);
     }
-}
-
-enum log_format log_consume_format(const struct consume_arguments *a, struct weir_client *client)
-{
-    if (a->format == LOG_FORMAT_RECORD && client_topic_is_created(client, a->topic)) {
-        return LOG_FORMAT_VALUE;
-    }
-    return a->format;
 }
 
 static void take_from(struct cli_parser *p, char *arg)
@@ -123,16 +136,38 @@ static const struct cli_option options[] = {
     {0},
 };
 
-/* --- Consumers --- */
+/* --- Printing and stopping --- */
 
+/* True: it was the last one that --count allows. */
+static inline bool print_record(struct reader *r, const char *topic, uint32_t partition,
+                                const struct batch_record *record)
+{
+    enum log_format format = r->args->format;
+    /* A created topic has no records of Weir, whatever its name. */
+    if (format == LOG_FORMAT_RECORD && client_topic_is_created(r->client, r->args->topic)) {
+        format = LOG_FORMAT_VALUE;
+    }
+    log_print_record(format, topic, partition, record, weir_record_headers(r->client, record));
+    r->n_bytes += log_record_bytes(record);
+    return ++r->n_printed == r->args->count;
+}
+
+/* A member commits a last time and leaves its group. */
 static void stop(struct reader *r, enum cli_exit status)
 {
-    if (!r->stopping) {
-        r->stopping = true;
-        r->status = status;
+    if (r->stopping) {
+        return;
+    }
+    r->stopping = true;
+    r->status = status;
+    if (r->args->group != NULL) {
+        weir_group_close(r->group, blocking_done, &r->wait);
+    } else {
         blocking_done(&r->wait);
     }
 }
+
+/* --- Partitions --- */
 
 static void stream_done(struct stream *s)
 {
@@ -155,10 +190,7 @@ static void on_records(void *data, struct weir_consumer *c, const struct batch_r
     (void)high_watermark;
     r->wait.has_progressed = true;
     for (unsigned i = 0; i < n && !r->stopping; i++) {
-        log_print_record(log_consume_format(a, r->client), a->topic, s->partition, &records[i],
-                         weir_record_headers(r->client, &records[i]));
-        r->n_bytes += log_record_bytes(&records[i]);
-        if (++r->n_printed == a->count) {
+        if (print_record(r, a->topic, s->partition, &records[i])) {
             stop(r, CLI_OK);
         }
     }
@@ -213,8 +245,6 @@ static enum cli_exit open_streams(struct reader *r)
     return CLI_OK;
 }
 
-/* --- Start offsets by time --- */
-
 static enum cli_exit find_starts(struct reader *r)
 {
     const struct consume_arguments *a = r->args;
@@ -239,6 +269,127 @@ static enum cli_exit find_starts(struct reader *r)
     return rv;
 }
 
+static enum cli_exit open_partitions(struct reader *r)
+{
+    const struct consume_arguments *a = r->args;
+    enum cli_exit rv = log_find_topic(&a->cluster, r->client, a->topic,
+                                      a->has_partition ? &a->partition : NULL, &r->n_partitions);
+    if (rv == CLI_OK && a->by_time) {
+        rv = find_starts(r);
+    }
+    return rv == CLI_OK ? open_streams(r) : rv;
+}
+
+/* --- A consumer group --- */
+
+static void on_assigned(void *data, struct weir_group *g, const char *topic, uint32_t partition,
+                        int64_t offset)
+{
+    struct reader *r = data;
+    (void)g;
+    r->assigned = r->progressed = true;
+    if (r->args->format == LOG_FORMAT_COUNT) {
+        (void)fprintf(stderr, "assigned %s-%u from %lld\n", topic, partition, (long long)offset);
+    }
+}
+
+static void on_revoked(void *data, struct weir_group *g, const char *topic, uint32_t partition)
+{
+    struct reader *r = data;
+    (void)g;
+    if (r->args->format == LOG_FORMAT_COUNT) {
+        (void)fprintf(stderr, "revoked %s-%u\n", topic, partition);
+    }
+    (void)cli_output_flush(); /* records must be printed before they are committed */
+}
+
+static void on_group_records(void *data, struct weir_group *g, const char *topic,
+                             uint32_t partition, const struct batch_record *records, unsigned n,
+                             int64_t high_watermark)
+{
+    struct reader *r = data;
+    const struct consume_arguments *a = r->args;
+    (void)high_watermark;
+    const struct batch_record *last = NULL; /* the last one that --count allows */
+    r->progressed = true;
+    for (unsigned i = 0; i < n && !r->stopping; i++) {
+        if (print_record(r, topic, partition, &records[i])) {
+            last = &records[i];
+            break;
+        }
+    }
+    /* Commit only records that have left this process. */
+    if (a->format != LOG_FORMAT_COUNT && !cli_output_flush()) {
+        stop(r, CLI_FAILED);
+    } else if (last != NULL) {
+        weir_group_done(g, topic, partition, last->offset.v + 1);
+        stop(r, CLI_OK);
+    }
+}
+
+static void on_group_failed(void *data, struct weir_group *g, int status, const char *text)
+{
+    struct reader *r = data;
+    (void)g;
+    cli_fail(CLI_FAILED, "group %s: %s", r->args->group, text);
+    stop(r, cli_exit_of(status));
+}
+
+/* Without --follow it ends when all its partitions are read to the end. A member without partitions
+ * ends after a timeout. */
+static void on_check(struct env_timer *timer)
+{
+    struct reader *r = timer->data;
+    uint64_t now = blocking_now_ns();
+    unsigned held = 0, caught_up = 0;
+    if (r->stopping) {
+        return;
+    }
+    weir_group_progress(r->group, &held, &caught_up);
+    if (r->progressed) {
+        r->progressed = false;
+        r->quiet_since_ns = now;
+    }
+    if (!r->args->follow && r->assigned && held == caught_up) {
+        stop(r, CLI_OK);
+    } else if (!r->args->follow &&
+               now - r->quiet_since_ns > (uint64_t)r->args->cluster.timeout_ms * 1000000u) {
+        cli_fail(CLI_UNAVAILABLE, "no answer within %u ms", r->args->cluster.timeout_ms);
+        stop(r, CLI_UNAVAILABLE);
+    } else {
+        env_timer_start(&r->check, IDLE_CHECK_US, on_check);
+    }
+}
+
+static enum cli_exit join_group(struct reader *r)
+{
+    const struct consume_arguments *a = r->args;
+    struct weir_group_options o = {.group = a->group,
+                                   .topics = &a->topic,
+                                   .n_topics = 1,
+                                   .from = a->from,
+                                   .session_ms = (uint32_t)a->session_ms,
+                                   .commit_ms = (uint32_t)a->commit_ms};
+    struct weir_group_events events = {.data = r,
+                                       .assigned = on_assigned,
+                                       .revoked = on_revoked,
+                                       .records = on_group_records,
+                                       .failed = on_group_failed};
+    struct error err = {0};
+    (void)setvbuf(stdout, NULL, _IOFBF, BUFFER_SIZE);
+    r->check.data = r;
+    if (env_timer_init(blocking_env(), &r->check) != 0) {
+        return cli_fail(CLI_FAILED, "out of memory");
+    }
+    int rv = weir_group_join(r->client, &o, &events, &r->group, &err);
+    if (rv != 0) {
+        return cli_fail(cli_exit_of(rv), "%s", err.text);
+    }
+    r->quiet_since_ns = blocking_now_ns();
+    env_timer_start(&r->check, IDLE_CHECK_US, on_check);
+    return CLI_OK;
+}
+
 /* --- The command --- */
 
 static void on_interrupt(void *data)
@@ -249,26 +400,19 @@ static void on_interrupt(void *data)
 static enum cli_exit consume(struct reader *r)
 {
     const struct consume_arguments *a = r->args;
-    enum cli_exit rv = log_find_topic(&a->cluster, r->client, a->topic,
-                                      a->has_partition ? &a->partition : NULL, &r->n_partitions);
-    if (rv == CLI_OK && a->by_time) {
-        rv = find_starts(r);
-    }
-    if (rv == CLI_OK) {
-        rv = open_streams(r);
-    }
+    enum cli_exit rv = a->group != NULL ? join_group(r) : open_partitions(r);
     if (rv != CLI_OK) {
         return rv;
     }
-    r->started_ns = blocking_now_ns();
+    bool has_timeout = !a->follow && a->group == NULL; /* a member has that of on_check */
+    uint64_t started_ns = blocking_now_ns();
     blocking_on_signals(on_interrupt, r);
-    if (blocking_wait(&r->wait, a->follow ? BLOCKING_FOREVER : a->cluster.timeout_ms) != 0) {
+    if (blocking_wait(&r->wait, has_timeout ? a->cluster.timeout_ms : BLOCKING_FOREVER) != 0) {
         stop(r, cli_fail(CLI_UNAVAILABLE, "no answer within %u ms", a->cluster.timeout_ms));
     }
     blocking_on_signals(NULL, NULL);
     if (a->format == LOG_FORMAT_COUNT) {
-        log_print_count(a->cluster.json, r->n_printed, r->n_bytes,
-                        blocking_now_ns() - r->started_ns);
+        log_print_count(a->cluster.json, r->n_printed, r->n_bytes, blocking_now_ns() - started_ns);
     }
     (void)cli_output_flush();
     return r->status;
@@ -280,9 +424,6 @@ static int run_consume(const struct cli_call *call)
     struct reader r = {.args = a};
     struct weir_client_options o = {.name = "weir log consume"};
     enum cli_exit rv = cli_cluster_resolve(&a->cluster);
-    if (rv == CLI_OK && a->group != NULL) {
-        return (int)log_consume_group(a);
-    }
     if (rv == CLI_OK) {
         rv = log_client_open(&a->cluster, &o, &r.client);
     }
@@ -292,6 +433,7 @@ static int run_consume(const struct cli_call *call)
     rv = consume(&r);
     r.stopping = true;
     blocking_log_close(r.client);
+    env_timer_close(&r.check);
     free(r.streams);
     free(r.starts);
     return (int)rv;
