@@ -184,6 +184,11 @@ json_int_t admin_number(const json_t *object, const char *name)
     return json_integer_value(json_object_get(object, name));
 }
 
+bool admin_flag(const json_t *object, const char *name)
+{
+    return json_is_true(json_object_get(object, name));
+}
+
 struct cli_text admin_day(const json_t *object, const char *name)
 {
     return cli_utc_text(admin_number(object, name), "%Y-%m-%d");

@@ -69,6 +69,7 @@ enum cli_exit admin_get_list(struct admin_call *a, const char *path, const char 
 /* A string member, "" when absent. */
 const char *admin_text(const json_t *object, const char *name);
 json_int_t admin_number(const json_t *object, const char *name);
+bool admin_flag(const json_t *object, const char *name);
 /* A member with Unix time in ms as a UTC day, "2026-01-31". */
 struct cli_text admin_day(const json_t *object, const char *name);
 

@@ -14,8 +14,8 @@ static void print_broadcast(const json_t *b)
     json_int_t seconds = admin_number(b, "duration_ms") / 1000;
     printf("%s  %s  %3d:%02d:%02d%s", admin_text(b, "broadcast"), admin_day(b, "started_ms").text,
            (int)(seconds / 3600), (int)(seconds / 60 % 60), (int)(seconds % 60),
-           json_is_true(json_object_get(b, "live")) ? "  live" : "");
-    if (json_is_true(json_object_get(b, "uploaded"))) {
+           admin_flag(b, "live") ? "  live" : "");
+    if (admin_flag(b, "uploaded")) {
         bool is_draft = strcmp(admin_text(b, "audience"), "invited") == 0;
         printf("  %s  %s", is_draft ? "draft" : "upload", admin_text(b, "title"));
     }

@@ -47,8 +47,7 @@ static void print_languages(const struct admin_call *a)
 
 static void print_placeholder(const struct admin_call *a)
 {
-    printf("placeholder     %s\n",
-           json_is_true(json_object_get(a->answer, "placeholder")) ? "on" : "off");
+    printf("placeholder     %s\n", admin_flag(a->answer, "placeholder") ? "on" : "off");
 }
 
 static void print_encode(const json_t *encode)

@@ -5,6 +5,7 @@
 #include <strings.h>
 
 #include "base/text/strbuf.h"
+#include "clients/cli/admin.h"
 #include "clients/cli/cli.h"
 #include "views/chat/settings.h"
 
@@ -118,14 +119,14 @@ static void print_time(const json_t *ms)
 
 static void print_row(const struct chat_owner *o, const json_t *ban)
 {
-    const char *reason = json_string_value(json_object_get(ban, "reason"));
+    const char *reason = admin_text(ban, "reason");
     const json_t *until = json_object_get(ban, "until");
     if (o->json) {
         (void)json_dumpf(ban, stdout, JSON_COMPACT);
         printf("\n");
         return;
     }
-    printf("%-25s since ", json_string_value(json_object_get(ban, "user")));
+    printf("%-25s since ", admin_text(ban, "user"));
     print_time(json_object_get(ban, "time"));
     if (json_integer_value(until) == 0) {
         printf(" permanently     ");
@@ -133,13 +134,12 @@ static void print_row(const struct chat_owner *o, const json_t *ban)
         printf(" until ");
         print_time(until);
     }
-    printf(" by %s%s%s\n", json_string_value(json_object_get(ban, "by")),
-           reason != NULL && reason[0] != '\0' ? ": " : "", reason != NULL ? reason : "");
+    printf(" by %s%s%s\n", admin_text(ban, "by"), reason[0] != '\0' ? ": " : "", reason);
 }
 
 static bool print_page(struct chat_owner *o, const char *room, const json_t *answer)
 {
-    const char *next = json_string_value(json_object_get(answer, "next"));
+    const char *next = admin_text(answer, "next");
     size_t i;
     const json_t *ban;
     json_array_foreach(json_object_get(answer, "items"), i, ban)
@@ -147,7 +147,7 @@ static bool print_page(struct chat_owner *o, const char *room, const json_t *ans
         print_row(o, ban);
         o->listed++;
     }
-    if (next != NULL && next[0] != '\0') {
+    if (next[0] != '\0') {
         (void)snprintf(o->after, sizeof(o->after), "%s", next);
         return false;
     }

@@ -32,8 +32,7 @@ static void print_relay(const json_t *relay)
            admin_text(relay, "state"), or_dash(admin_text(relay, "region")),
            admin_number(relay, "load_percent"), admin_number(relay, "connections"),
            admin_number(relay, "viewers"), hits, admin_text(relay, "public"),
-           or_dash(admin_text(relay, "version")),
-           json_is_true(json_object_get(relay, "trusted")) ? "yes" : "no");
+           or_dash(admin_text(relay, "version")), admin_flag(relay, "trusted") ? "yes" : "no");
 }
 
 /* Scripts count the columns, so a new one comes last. */

@@ -10,22 +10,17 @@
 #define WEEK_MINUTES 10080
 #define DATE_LEN     10
 
-static bool has_flag(const json_t *object, const char *name)
-{
-    return json_is_true(json_object_get(object, name));
-}
-
 static void print_event(const json_t *e)
 {
     const json_t *recordings = json_object_get(e, "recordings");
     printf("%s  %s %s  %d min%s  %s\n", admin_text(e, "id"), admin_text(e, "start"),
            admin_text(e, "zone"), (int)admin_number(e, "minutes"),
-           has_flag(e, "weekly") ? " weekly" : "", admin_text(e, "title"));
+           admin_flag(e, "weekly") ? " weekly" : "", admin_text(e, "title"));
     if (json_array_size(recordings) == 0) {
         return;
     }
-    printf("  rerun, %s%s:", has_flag(e, "loop") ? "loop" : "once",
-           has_flag(e, "record") ? ", recorded" : "");
+    printf("  rerun, %s%s:", admin_flag(e, "loop") ? "loop" : "once",
+           admin_flag(e, "record") ? ", recorded" : "");
     for (size_t i = 0; i < json_array_size(recordings); i++) {
         const char *id = json_string_value(json_array_get(recordings, i));
         printf(" %s", id != NULL ? id : "");

@@ -10,7 +10,7 @@ static void print_grant(const struct admin_call *a)
 {
     const json_t *s = a->answer;
     printf("%s: %s to %s, tier %d, until %s (ledger-%d offset %lld)\n",
-           json_is_true(json_object_get(s, "duplicate")) ? "booked before with this key" : "booked",
+           admin_flag(s, "duplicate") ? "booked before with this key" : "booked",
            admin_text(s, "user"), admin_text(s, "channel"), (int)admin_number(s, "tier"),
            admin_day(s, "expires_ms").text, (int)admin_number(s, "partition"),
            (long long)admin_number(s, "offset"));

@@ -95,7 +95,7 @@ static enum cli_exit show_setup_link(struct admin_call *a, struct admin_request 
     if (rv != CLI_OK || a->cluster.json) {
         return rv;
     }
-    if (json_is_true(json_object_get(a->answer, "used"))) {
+    if (admin_flag(a->answer, "used")) {
         return cli_fail(CLI_FAILED, "the link has ended, because this site has had an operator; "
                                     "appoint another one with: weir user role NAME operator");
     }

@@ -92,7 +92,7 @@ static enum cli_exit report(const struct web_call *c, const struct config_addres
 /* Nodes before 0.5 send a part of a list with status 200. */
 static void refuse_if_incomplete(struct web_call *c)
 {
-    if (!json_is_true(json_object_get(c->answer, "incomplete"))) {
+    if (!admin_flag(c->answer, "incomplete")) {
         return;
     }
     json_decref(c->answer);

@@ -36,11 +36,6 @@ static bool check_key(const struct doctor *d)
     return true;
 }
 
-static bool has_flag(const json_t *backup, const char *name)
-{
-    return json_is_true(json_object_get(backup, name));
-}
-
 static enum finding_status status_of_age(json_int_t age_ms, json_int_t late_ms)
 {
     if (age_ms > BACKUP_HOLD_MS) {
@@ -53,7 +48,7 @@ static void report_media(const struct doctor *d, const json_t *backup, json_int_
                          const char *text)
 {
     json_int_t lag_ms = admin_number(backup, "complete_ms") - admin_number(backup, "media_ms");
-    if (!has_flag(backup, "media")) {
+    if (!admin_flag(backup, "media")) {
         doctor_good(d, "%s, and has no recordings (--media)", text);
     } else if (admin_number(backup, "media_ms") == 0) {
         doctor_report(d, FINDING_WARNING, SEE_SERVICE, "%s, but does not have all recordings yet",
@@ -81,7 +76,7 @@ static void report_state(const struct doctor *d, const json_t *backup, const cha
                       "Find what deletes them, such as a lifecycle rule. If the backup can't copy "
                       "them again, start one to an empty target.",
                       "%s, and has lost %lld of its files", text.text, missing);
-    } else if (has_flag(backup, "failing")) {
+    } else if (admin_flag(backup, "failing")) {
         doctor_report(d, FINDING_PROBLEM, SEE_SERVICE, "%s, and its last pass has failed",
                       text.text);
     } else if (by_age != FINDING_GOOD) {
@@ -107,7 +102,7 @@ static void report_backup(const struct doctor *d, const json_t *backup, json_int
         doctor_report(d, FINDING_WARNING, SEE_SERVICE,
                       "the backup in %.400s has no complete pass yet", target);
     }
-    if (has_flag(backup, "on_node_disk")) {
+    if (admin_flag(backup, "on_node_disk")) {
         doctor_report(d, FINDING_WARNING,
                       "Set TARGET in backup.env to a bucket, or to another machine's disk.",
                       "%.400s is on the node's own disk, and would be lost with it", target);
@@ -123,7 +118,7 @@ static void report_all(const struct doctor *d, json_int_t newest_age_ms, const j
     }
     for (size_t i = 0; i < json_array_size(backups); i++) {
         const json_t *backup = json_array_get(backups, i);
-        if (has_flag(backup, "in_use") || admin_number(backup, "complete_ms") == newest_ms) {
+        if (admin_flag(backup, "in_use") || admin_number(backup, "complete_ms") == newest_ms) {
             report_backup(d, backup, newest_ms + newest_age_ms);
         }
     }

@@ -4,6 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "clients/cli/admin.h"
+
 #define POLICY               "cleanup.policy"
 #define PARTITIONS           "partitions"
 #define TIMESTAMP_DIFFERENCE "message.timestamp.difference.max.ms"
@@ -142,18 +144,13 @@ static void compare_setting(struct comparison *c, const char *topic, const struc
     }
 }
 
-static json_int_t number_of(const json_t *topic, const char *field)
-{
-    return json_integer_value(json_object_get(topic, field));
-}
-
 static void compare_partitions(struct comparison *c, const char *topic)
 {
     char kafka[24], weir[24];
     (void)snprintf(kafka, sizeof(kafka), "%lld",
-                   number_of(json_object_get(c->kafka, topic), PARTITIONS));
+                   admin_number(json_object_get(c->kafka, topic), PARTITIONS));
     (void)snprintf(weir, sizeof(weir), "%lld",
-                   number_of(json_object_get(c->weir, topic), PARTITIONS));
+                   admin_number(json_object_get(c->weir, topic), PARTITIONS));
     if (strcmp(kafka, weir) != 0) {
         report_values(c, topic, PARTITIONS, kafka, weir, false);
     }
@@ -166,7 +163,7 @@ static bool is_listed(const json_t *topic)
 
 static void compare_topic(struct comparison *c, const char *topic, const json_t *old)
 {
-    json_int_t error = number_of(old, "error");
+    json_int_t error = admin_number(old, "error");
     if (!is_listed(old) && error == KAFKA_UNKNOWN_TOPIC_OR_PARTITION) {
         report(c, NOTE, topic, json_string("only Weir has this topic"));
         return;

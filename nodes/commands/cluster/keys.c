@@ -74,7 +74,7 @@ static const char *pending(const json_t *nodes)
     }
     for (size_t i = 0; i < json_array_size(nodes); i++) {
         const json_t *node = json_array_get(nodes, i);
-        if (has_state(node, "misfit") && json_is_true(json_object_get(node, "api"))) {
+        if (has_state(node, "misfit") && admin_flag(node, "api")) {
             return "the keys of a node don't fit; its log names the remedy";
         }
         if (strcmp(admin_text(node, "secret"), admin_text(json_array_get(nodes, 0), "secret")) !=
@@ -92,8 +92,8 @@ static void print_text(const json_t *nodes, const char *reason)
         const json_t *n = json_array_get(nodes, i);
         printf("%-8s %-9s %-9s %-9s %s%s%s\n", admin_text(n, "name"), admin_text(n, "secret"),
                admin_text(n, "key"), admin_text(n, "key_in_use"), admin_text(n, "state"),
-               json_is_true(json_object_get(n, "has_other_secret")) ? "  cluster.other_secret" : "",
-               json_is_true(json_object_get(n, "has_old_key")) ? "  accounts.old_key" : "");
+               admin_flag(n, "has_other_secret") ? "  cluster.other_secret" : "",
+               admin_flag(n, "has_old_key") ? "  accounts.old_key" : "");
     }
     if (reason != NULL) {
         printf("\nKeep cluster.other_secret and accounts.old_key: %s.\n", reason);

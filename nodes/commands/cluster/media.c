@@ -3,8 +3,9 @@
  * drained node as a media holder. */
 #include <jansson.h>
 #include <string.h>
+#include <sys/param.h>
 
-#include "clients/cli/web.h"
+#include "clients/cli/admin.h"
 #include "nodes/commands/cluster/cluster.h"
 
 #define COPIES_PATH "/internal/copies"
@@ -40,11 +41,6 @@ static json_t *ask_members(const struct cli_cluster *cluster, bool *ret_none)
     return NULL;
 }
 
-static int64_t number(const struct report *s, const char *name)
-{
-    return json_integer_value(json_object_get(s->answer, name));
-}
-
 static bool counts(const struct report *s, const char *name)
 {
     size_t i = 0;
@@ -61,13 +57,13 @@ static bool counts(const struct report *s, const char *name)
 static bool has_its_copies(const struct cluster_media *m, const struct report *s, const char *name,
                            char *text, size_t size)
 {
-    if (counts(s, name) || number(s, "offset") < m->log_end) {
+    if (counts(s, name) || admin_number(s->answer, "offset") < m->log_end) {
         (void)snprintf(text, size, "%s has not scanned its media yet", s->name);
         return false;
     }
-    if (!json_is_true(json_object_get(s->answer, "whole"))) {
+    if (!admin_flag(s->answer, "whole")) {
         (void)snprintf(text, size, "%s lacks media replicas (%lld at its last scan)", s->name,
-                       (long long)number(s, "missing"));
+                       (long long)admin_number(s->answer, "missing"));
         return false;
     }
     return true;
@@ -104,7 +100,7 @@ static bool ask_others(const struct cluster_media *m, const struct cli_cluster *
         const char *other = json_string_value(json_object_get(node, "name"));
         const char *at = json_string_value(json_object_get(node, "at"));
         if (other == NULL || at == NULL || strcmp(other, name) == 0 ||
-            json_is_true(json_object_get(node, "draining"))) {
+            admin_flag(node, "draining")) {
             continue;
         }
         int rc = ask_one(m, cluster, at, &reports[*ret_n].answer);
@@ -131,9 +127,7 @@ bool cluster_media_moved(struct cluster_media *m, const struct cli_cluster *clus
     }
     bool moved = ask_others(m, cluster, nodes, name, reports, &n, text, size);
     for (unsigned i = 0; i < n && moved && !m->log_end_known; i++) {
-        m->log_end = number(&reports[i], "offset_now") > m->log_end
-                         ? number(&reports[i], "offset_now")
-                         : m->log_end;
+        m->log_end = MAX(m->log_end, admin_number(reports[i].answer, "offset_now"));
     }
     m->log_end_known = m->log_end_known || moved;
     for (unsigned i = 0; i < n; i++) {

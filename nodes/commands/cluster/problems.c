@@ -4,6 +4,7 @@
 #include <sys/param.h>
 
 #include "clients/blocking/log.h"
+#include "clients/cli/admin.h"
 #include "nodes/runtime/json/problems.h"
 
 #define QUESTION_BYTES_MAX 64
@@ -48,17 +49,6 @@ json_t *cluster_problems_ask(struct ask *a)
     return all;
 }
 
-static const char *field(const json_t *problem, const char *name)
-{
-    const char *text = json_string_value(json_object_get(problem, name));
-    return text != NULL ? text : "";
-}
-
-static bool is_failure(const json_t *problem)
-{
-    return json_is_true(json_object_get(problem, "failure"));
-}
-
 void cluster_problems_print(const json_t *problems)
 {
     unsigned n_links = 0;
@@ -67,11 +57,11 @@ void cluster_problems_print(const json_t *problems)
     }
     for (size_t i = 0; i < json_array_size(problems); i++) {
         const json_t *p = json_array_get(problems, i);
-        bool is_link = strcmp(field(p, "kind"), problem_kind_name(PROBLEM_LINK)) == 0;
+        bool is_link = strcmp(admin_text(p, "kind"), problem_kind_name(PROBLEM_LINK)) == 0;
         n_links += is_link;
         if (!is_link || n_links <= LINKS_SHOWN_MAX) {
-            printf("%-8s %s: %s\n", is_failure(p) ? "problem" : "warning", field(p, "node"),
-                   field(p, "text"));
+            printf("%-8s %s: %s\n", admin_flag(p, "failure") ? "problem" : "warning",
+                   admin_text(p, "node"), admin_text(p, "text"));
         }
     }
     if (n_links > LINKS_SHOWN_MAX) {
@@ -82,7 +72,7 @@ void cluster_problems_print(const json_t *problems)
 bool cluster_problems_have_failure(const json_t *problems)
 {
     for (size_t i = 0; i < json_array_size(problems); i++) {
-        if (is_failure(json_array_get(problems, i))) {
+        if (admin_flag(json_array_get(problems, i), "failure")) {
             return true;
         }
     }

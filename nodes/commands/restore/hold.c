@@ -140,7 +140,7 @@ static enum cli_exit list_events(const struct cli_cluster *cluster, json_t *text
         struct strbuf next = strbuf_over(path, sizeof(path));
         strbuf_put(&next, PAYMENTS_PATH "?after=");
         url_encode(&next, admin_text(json_array_get(events, n - 1), "id"), "");
-        more = n > 0 && json_is_true(json_object_get(page, "more")) && strbuf_fits(&next);
+        more = n > 0 && admin_flag(page, "more") && strbuf_fits(&next);
         json_decref(page);
         if (more && json_array_size(texts) % REPORT_EVENTS == 0) {
             (void)fprintf(stderr, "payments: %zu events listed\n", json_array_size(texts));
@@ -208,7 +208,7 @@ enum cli_exit restore_finish(const struct cli_cluster *cluster, bool skips_payme
             cli_fail(CLI_FAILED, "this cluster was not restored from a backup, so there is nothing "
                                  "to finish; does --config name the restored one?");
     }
-    bool fetches = !skips_payments && json_is_true(json_object_get(state, "fetches_payments"));
+    bool fetches = !skips_payments && admin_flag(state, "fetches_payments");
     rv = rv == CLI_OK ? enter_stage(cluster, RESTORE_CONFIRMED) : rv;
     if (rv == CLI_OK && fetches) {
         rv = fetch_payments(cluster, state, &n_events);
