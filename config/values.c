@@ -1,4 +1,5 @@
 /* Parses the values of the options in config/table.c. */
+#include <assert.h>
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -168,31 +169,19 @@ static int set_yes(const char *value, uint32_t *ret_yes, struct error *err)
     return 0;
 }
 
-static int set_divide(const char *value, uint32_t *ret_divide, struct error *err)
+/* no is 0, yes is 1, and `word` is `third`. */
+static int set_yes_or(const char *word, uint32_t third, const char *value, uint32_t *out,
+                      struct error *err)
 {
-    bool on = false;
-    if (strcasecmp(value, "auto") == 0) {
-        *ret_divide = CONFIG_DIVIDE_AUTO;
+    static_assert(CONFIG_DIVIDE_NO == 0 && CONFIG_DIVIDE_YES == 1, "as set_yes");
+    static_assert(CONFIG_HOME_NO == 0 && CONFIG_HOME_YES == 1, "as set_yes");
+    if (strcasecmp(value, word) == 0) {
+        *out = third;
         return 0;
     }
-    if (!config_flag_parse(value, &on)) {
+    if (set_yes(value, out, NULL) != 0) {
         return error_set(err, WEIR_ECONFIG, "'%.40s' is none of them", value);
     }
-    *ret_divide = on ? CONFIG_DIVIDE_YES : CONFIG_DIVIDE_NO;
-    return 0;
-}
-
-static int set_home(const char *value, uint32_t *ret_home, struct error *err)
-{
-    bool on = false;
-    if (strcasecmp(value, "ignore_load") == 0) {
-        *ret_home = CONFIG_HOME_IGNORE_LOAD;
-        return 0;
-    }
-    if (!config_flag_parse(value, &on)) {
-        return error_set(err, WEIR_ECONFIG, "'%.40s' is none of them", value);
-    }
-    *ret_home = on ? CONFIG_HOME_YES : CONFIG_HOME_NO;
     return 0;
 }
 
@@ -482,9 +471,9 @@ int option_set(const struct option_spec *spec, char *value, struct config *confi
     case OPTION_SIGNUP:
         return set_signup(value, at, err);
     case OPTION_DIVIDE:
-        return set_divide(value, at, err);
+        return set_yes_or("auto", CONFIG_DIVIDE_AUTO, value, at, err);
     case OPTION_HOME:
-        return set_home(value, at, err);
+        return set_yes_or("ignore_load", CONFIG_HOME_IGNORE_LOAD, value, at, err);
     case OPTION_PROCESSES:
         return config_processes_parse(value, at, err);
     case OPTION_URL:
