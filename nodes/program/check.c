@@ -16,6 +16,7 @@
 #include "nodes/commands/setup/unit.h"
 #include "nodes/program/data_dir.h"
 #include "nodes/program/https.h"
+#include "nodes/program/own_names.h"
 #include "nodes/program/topics.h"
 #include "nodes/program/watch.h"
 #include "nodes/upstream/regions.h"
@@ -67,67 +68,42 @@ static int check_https(struct env *env, struct config *config, struct error *err
 
 /* --- What a start checks too --- */
 
-struct port {
-    const char *option;
-    const struct config_address *at;
-    uint32_t roles; /* that listen there; 0: not in use */
-};
-
-static bool collide(const struct config *config, const struct port *a, const struct port *b)
+static bool collide(const struct own_listener *a, const struct own_listener *b)
 {
-    return (a->roles & config->roles) != 0 && (b->roles & config->roles) != 0 && a->at->port != 0 &&
-           a->at->port == b->at->port &&
-           (config_host_is_any(a->at->host) || config_host_is_any(b->at->host) ||
-            strcmp(a->at->host, b->at->host) == 0);
+    return a->is_used && b->is_used && !a->is_udp && !b->is_udp && a->address->port != 0 &&
+           a->address->port == b->address->port &&
+           (config_host_is_any(a->address->host) || config_host_is_any(b->address->host) ||
+            strcmp(a->address->host, b->address->host) == 0);
 }
 
-static int check_ports(const struct config *config, struct error *err)
+static int check_ports(struct config *config, struct error *err)
 {
-    const struct config_node *own = &config->listen;
-    const struct port ports[] = {
-        {"peer", &own->peer, CONFIG_ROLE_LOG},
-        {"broker", &own->broker, CONFIG_ROLE_LOG},
-        {"kafka", &own->kafka, CONFIG_ROLE_LOG},
-        {"http", &own->http, CONFIG_ROLE_ALL},
-        {"https", &own->https, CONFIG_ROLE_ALL},
-        {"internal", &own->internal, config_has_tls(config) ? CONFIG_ROLE_ALL : 0},
-        {"rtmp", &own->rtmp, CONFIG_ROLE_INGEST},
-        {"rtmps", &own->rtmps, CONFIG_ROLE_INGEST},
-        {"irc", &config->listen_irc, CONFIG_ROLE_CHAT},
-        {"ircs", &config->listen_ircs, CONFIG_ROLE_CHAT},
-    };
-    for (size_t i = 0; i < sizeof(ports) / sizeof(ports[0]); i++) {
+    const struct own_listeners all = own_listeners_of(config);
+    for (size_t i = 0; i < OWN_LISTENERS; i++) {
         for (size_t k = 0; k < i; k++) {
-            if (collide(config, &ports[i], &ports[k])) {
-                return error_set(
-                    err, WEIR_ECONFIG,
-                    "listen.%s and listen.%s: both use port %u; expected a port for each",
-                    ports[k].option, ports[i].option, ports[i].at->port);
+            if (collide(&all.at[i], &all.at[k])) {
+                return error_set(err, WEIR_ECONFIG,
+                                 "%s and %s: both use port %u; expected a port for each",
+                                 all.at[k].option, all.at[i].option, all.at[i].address->port);
             }
         }
     }
     return 0;
 }
 
-static int check_proxies(const struct config *config, struct error *err)
+static int check_networks(const struct config *config, struct error *err)
 {
     struct http_networks networks;
     struct error why = {0};
     int rv = http_networks_parse(config->http_proxies, &networks, &why);
-    return rv == 0 ? 0 : error_set(err, rv, "http.trusted_proxies: %.200s", why.text);
-}
-
-static int check_pull_hosts(const struct config *config, struct error *err)
-{
-    struct error why = {0};
-    int rv = allowed_hosts_check(config->pull_hosts, &why);
-    return rv == 0 ? 0 : error_set(err, rv, "pull.hosts: %.200s", why.text);
-}
-
-static int check_regions(const struct config *config, struct error *err)
-{
-    struct error why = {0};
-    int rv = regions_check(config->relay_networks, &why);
+    if (rv != 0) {
+        return error_set(err, rv, "http.trusted_proxies: %.200s", why.text);
+    }
+    rv = allowed_hosts_check(config->pull_hosts, &why);
+    if (rv != 0) {
+        return error_set(err, rv, "pull.hosts: %.200s", why.text);
+    }
+    rv = regions_check(config->relay_networks, &why);
     return rv == 0 ? 0 : error_set(err, rv, "relay.networks: %.200s", why.text);
 }
 
@@ -151,9 +127,7 @@ int check_start(struct env *env, struct config *config, enum data_access_depth d
                 struct error *err)
 {
     int rv = check_ports(config, err);
-    rv = rv == 0 ? check_proxies(config, err) : rv;
-    rv = rv == 0 ? check_pull_hosts(config, err) : rv;
-    rv = rv == 0 ? check_regions(config, err) : rv;
+    rv = rv == 0 ? check_networks(config, err) : rv;
     if (rv == 0 && (config->roles & CONFIG_ROLE_API) != 0) {
         rv = api_check_options(config, err);
     }

@@ -9,33 +9,32 @@
 #define TRIES_MAX     600
 #define TRIES_PER_LOG 20
 
-struct listener {
-    const char *option;
-    struct config_address *address;
-    bool is_used;
-};
-
-static int resolve_all(struct config *c, struct error *err)
+struct own_listeners own_listeners_of(struct config *c)
 {
     struct config_node *at = &c->listen;
     bool has_log = (c->roles & CONFIG_ROLE_LOG) != 0;
     bool has_ingest = (c->roles & CONFIG_ROLE_INGEST) != 0;
     bool has_chat = (c->roles & CONFIG_ROLE_CHAT) != 0;
-    const struct listener all[] = {
-        {"listen.peer", &at->peer, has_log},
-        {"listen.broker", &at->broker, has_log},
-        {"listen.kafka", &at->kafka, has_log},
-        {"listen.http", &at->http, true},
-        {"listen.https", &at->https, true},
-        {"listen.internal", &at->internal, config_has_tls(c)},
-        {"listen.rtmp", &at->rtmp, has_ingest},
-        {"listen.rtmps", &at->rtmps, has_ingest},
-        {"listen.srt", &at->srt, has_ingest},
-        {"listen.whip", &at->whip, has_ingest},
-        {"listen.irc", &c->listen_irc, has_chat},
-        {"listen.ircs", &c->listen_ircs, has_chat},
-    };
-    for (const struct listener *l = all; l < all + sizeof(all) / sizeof(all[0]); l++) {
+    return (struct own_listeners){{
+        {"listen.peer", &at->peer, .is_used = has_log},
+        {"listen.broker", &at->broker, .is_used = has_log},
+        {"listen.kafka", &at->kafka, .is_used = has_log},
+        {"listen.http", &at->http, .is_used = true},
+        {"listen.https", &at->https, .is_used = true},
+        {"listen.internal", &at->internal, .is_used = config_has_tls(c)},
+        {"listen.rtmp", &at->rtmp, .is_used = has_ingest},
+        {"listen.rtmps", &at->rtmps, .is_used = has_ingest},
+        {"listen.srt", &at->srt, .is_used = has_ingest, .is_udp = true},
+        {"listen.whip", &at->whip, .is_used = has_ingest, .is_udp = true},
+        {"listen.irc", &c->listen_irc, .is_used = has_chat},
+        {"listen.ircs", &c->listen_ircs, .is_used = has_chat},
+    }};
+}
+
+static int resolve_all(struct config *config, struct error *err)
+{
+    const struct own_listeners all = own_listeners_of(config);
+    for (const struct own_listener *l = all.at; l < all.at + OWN_LISTENERS; l++) {
         struct config_address *a = l->address;
         struct error why = {0};
         if (l->is_used && own_address_is_name(a->host) &&

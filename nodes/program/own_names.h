@@ -10,4 +10,15 @@
  * process has one thread. */
 int own_names_resolve(struct config *config, struct error *err);
 
+#define OWN_LISTENERS 12
+struct own_listeners {
+    struct own_listener {
+        const char *option;
+        struct config_address *address;
+        bool is_used; /* by the node's roles; the port may still be 0 */
+        bool is_udp;
+    } at[OWN_LISTENERS];
+};
+struct own_listeners own_listeners_of(struct config *config);
+
 #endif
