@@ -17,11 +17,10 @@ static void take_tls(struct cli_parser *p, char *list)
     unsigned n_files = strchr(text, ',') != NULL ? 3 : 1;
     for (unsigned i = 0; i < n_files; i++) {
         size_t n = strcspn(text, ",");
-        if (n == 0 || n >= CONFIG_PATH_MAX || (text[n] == ',') != (i + 1 < n_files)) {
+        if (n == 0 || !str_copy_n(files[i], CONFIG_PATH_MAX, text, n) ||
+            (text[n] == ',') != (i + 1 < n_files)) {
             cli_refuse(p, TLS_REFUSAL, list);
         }
-        memcpy(files[i], text, n);
-        files[i][n] = '\0';
         text += n + 1;
     }
 }

@@ -6,6 +6,7 @@
 #include <termios.h>
 #include <unistd.h>
 
+#include "base/text/strbuf.h"
 #include "proto/access_rule.h"
 
 #define BYTE_ORDER_MARK "\xef\xbb\xbf"
@@ -72,11 +73,10 @@ enum cli_exit cli_password_of_file(const char *path, char ret_password[CLI_PASSW
     }
     size_t mark = strlen(BYTE_ORDER_MARK);
     const char *password = strncmp(line, BYTE_ORDER_MARK, mark) == 0 ? line + mark : line;
-    if (password[0] == '\0' || strlen(password) >= CLI_PASSWORD_SIZE) {
+    if (password[0] == '\0' || !str_copy(ret_password, CLI_PASSWORD_SIZE, password)) {
         return cli_fail(CLI_USAGE, "%s: expected a password of 1 to %d bytes in the first line",
                         path, CLI_PASSWORD_SIZE - 1);
     }
-    memcpy(ret_password, password, strlen(password) + 1);
     return CLI_OK;
 }
 
@@ -87,8 +87,7 @@ enum cli_exit cli_login_resolve(struct cli_cluster *c)
     if (c->password_path != NULL) {
         return cli_password_of_file(c->password_path, c->password);
     }
-    if (given != NULL && given[0] != '\0' && strlen(given) < sizeof(c->password)) {
-        memcpy(c->password, given, strlen(given) + 1);
+    if (given != NULL && given[0] != '\0' && str_copy(c->password, sizeof(c->password), given)) {
         return CLI_OK;
     }
     if (given == NULL && isatty(STDIN_FILENO)) {

@@ -52,16 +52,14 @@ static void take_list(struct cli_parser *p, char *texts)
 static void take_start(struct cli_parser *p, char *text)
 {
     struct admin_call *a = p->args;
-    char next_minute[sizeof("2030-03-01T19:00")];
+    struct cli_text next_minute;
     bool has_zone = json_object_get(a->body, "zone") != NULL;
     if (strcmp(text, "next") == 0) {
-        const time_t then = (env_wall_ms(blocking_env()) / 1000) + 60;
-        struct tm utc = {0};
         if (has_zone) {
             cli_refuse(p, "--zone needs a START such as 2030-03-01T19:00");
         }
-        (void)strftime(next_minute, sizeof(next_minute), "%Y-%m-%dT%H:%M", gmtime_r(&then, &utc));
-        text = next_minute;
+        next_minute = cli_utc_text(env_wall_ms(blocking_env()) + 60000, "%Y-%m-%dT%H:%M");
+        text = next_minute.text;
     } else if (strlen(text) > DATE_LEN && text[DATE_LEN] == ' ') {
         text[DATE_LEN] = 'T';
     }
