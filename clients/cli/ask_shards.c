@@ -47,12 +47,6 @@ bool ask_is_for_all(enum message_type type, const ProtobufCMessage *question, ui
         *ret_shard = shard_of_group(m->group, 0, n_shards, groups_partitions);
         return false;
     }
-    case BROKER_GROUP_OFFSETS_REQUEST: {
-        const Weir__BrokerGroupOffsetsRequest *m =
-            (const Weir__BrokerGroupOffsetsRequest *)question;
-        *ret_shard = shard_of_group(m->group, 0, n_shards, groups_partitions);
-        return false;
-    }
     default: /* about the cluster: the first shard's answer counts */
         return false;
     }
