@@ -15,20 +15,15 @@
 
 /* --- Nodes --- */
 
-static const Weir__BrokerStatus *status_of(ProtobufCMessage *const *statuses, unsigned k)
-{
-    return (const Weir__BrokerStatus *)statuses[k];
-}
-
-uint64_t replicas_cluster(const struct ask *ask, ProtobufCMessage *const *statuses)
+static uint64_t replicas_cluster(const struct replicas *r)
 {
     uint64_t found = 0;
     unsigned most = 0;
-    for (unsigned k = 0; k < ask->n_nodes; k++) {
-        uint64_t id = statuses[k] != NULL ? status_of(statuses, k)->cluster_id : 0;
+    for (unsigned k = 0; k < r->ask->n_nodes; k++) {
+        uint64_t id = r->statuses[k] != NULL ? replicas_node(r, k)->cluster_id : 0;
         unsigned same = 0;
-        for (unsigned i = 0; i < ask->n_nodes; i++) {
-            same += statuses[i] != NULL && status_of(statuses, i)->cluster_id == id;
+        for (unsigned i = 0; i < r->ask->n_nodes; i++) {
+            same += r->statuses[i] != NULL && replicas_node(r, i)->cluster_id == id;
         }
         if (id != 0 && same > most) {
             found = id;
@@ -40,7 +35,7 @@ uint64_t replicas_cluster(const struct ask *ask, ProtobufCMessage *const *status
 
 const Weir__BrokerStatus *replicas_node(const struct replicas *r, unsigned k)
 {
-    return status_of(r->statuses, k);
+    return (const Weir__BrokerStatus *)r->statuses[k];
 }
 
 bool replicas_foreign(const struct replicas *r, unsigned k)
@@ -59,15 +54,15 @@ static bool has_link(const Weir__BrokerStatus *s, uint32_t id)
     return false;
 }
 
-bool replicas_cut_off(const struct ask *ask, ProtobufCMessage *const *statuses, unsigned k)
+bool replicas_cut_off(const struct replicas *r, unsigned k)
 {
     unsigned others = 0;
-    for (unsigned i = 0; i < ask->n_nodes && statuses[k] != NULL; i++) {
-        if (i == k || statuses[i] == NULL) {
+    for (unsigned i = 0; i < r->ask->n_nodes && r->statuses[k] != NULL; i++) {
+        if (i == k || r->statuses[i] == NULL) {
             continue;
         }
         others++;
-        if (has_link(status_of(statuses, i), status_of(statuses, k)->node_id)) {
+        if (has_link(replicas_node(r, i), replicas_node(r, k)->node_id)) {
             return false;
         }
     }
@@ -193,7 +188,7 @@ int replicas_check_again(struct replicas *r)
         node->answer = NULL;
         n++;
     }
-    r->cluster_id = replicas_cluster(r->ask, r->statuses);
+    r->cluster_id = replicas_cluster(r);
     return n > 0 ? 0 : WEIR_EUNAVAILABLE;
 }
 
@@ -224,7 +219,7 @@ static uint64_t missing(const struct replicas *r, const char *topic, bool *ret_l
                              : s->commit_index < target ? target - s->commit_index
                                                         : 0;
             n += lacks;
-            *ret_linked = *ret_linked || (lacks > 0 && !replicas_cut_off(r->ask, r->statuses, k));
+            *ret_linked = *ret_linked || (lacks > 0 && !replicas_cut_off(r, k));
         }
     }
     return n;

@@ -19,7 +19,7 @@ struct replicas {
     struct ask *ask;
     ProtobufCMessage *statuses[ASK_NODES_MAX]; /* NULL: no answer */
     char down[ASK_NODES_MAX][ERROR_TEXT_MAX];  /* the error of an unreachable node */
-    uint64_t cluster_id;                       /* replicas_cluster */
+    uint64_t cluster_id;                       /* the one that most nodes report; 0: none */
     struct replicas_partition *partitions;
     size_t n_partitions, cap_partitions;
 };
@@ -34,13 +34,11 @@ int replicas_check_again(struct replicas *r);
 int replicas_refresh(struct replicas *r, const char *topic);
 void replicas_close(struct replicas *r);
 
-/* The cluster id that most nodes report; 0: none. */
-uint64_t replicas_cluster(const struct ask *ask, ProtobufCMessage *const *statuses);
 const Weir__BrokerStatus *replicas_node(const struct replicas *r, unsigned k);
 /* Node k has data of another cluster. */
 bool replicas_foreign(const struct replicas *r, unsigned k);
 /* No other answering node has a link to it. */
-bool replicas_cut_off(const struct ask *ask, ProtobufCMessage *const *statuses, unsigned k);
+bool replicas_cut_off(const struct replicas *r, unsigned k);
 /* Status of partitions[i] on node k; NULL: the node does not know the partition. */
 const Weir__BrokerReplicaStatus *replicas_status(const struct replicas *r, unsigned k, size_t i);
 /* Node k should hold partitions[i], according to the partition's leader, or to the node itself if

@@ -282,9 +282,7 @@ static void judge_status(const struct verify *v, unsigned k, size_t i, struct re
     } else if (r->status->commit_index < target) {
         (void)snprintf(text, sizeof(text), "committed %llu of %llu entries%s",
                        (unsigned long long)r->status->commit_index, (unsigned long long)target,
-                       replicas_cut_off(v->ask, v->all.statuses, k)
-                           ? "; it has no link to the other nodes"
-                           : "");
+                       replicas_cut_off(&v->all, k) ? "; it has no link to the other nodes" : "");
         judge(r, VERDICT_BEHIND, text);
     }
 }

@@ -21,6 +21,7 @@
 #define POLLS_DONE_V1 8
 
 #define UNKNOWN_CHANGE   "unknown cluster change" /* from an older controller */
+#define LINE_SIZE        256
 #define JOIN_PROGRESS_NS UINT64_C(5000000000)
 
 struct change_args {
@@ -29,10 +30,10 @@ struct change_args {
     bool wait, by_name, is_dead, shrinks;
     bool cancels_drain; /* with an ADD that has only the name */
     struct cluster_media media;
-    uint64_t progress_ns; /* least time between two lines of progress */
-    char homes_line[256]; /* the last one of progress */
-    bool awaits_front;    /* one that is down */
-    unsigned n_members;   /* when the wait has ended */
+    uint64_t progress_ns;                             /* least time between two lines of progress */
+    char last_line[LINE_SIZE], homes_line[LINE_SIZE]; /* the last ones of progress */
+    bool awaits_front;                                /* one that is down */
+    unsigned n_members;                               /* when the wait has ended */
 };
 
 /* --- Arguments --- */
@@ -329,10 +330,17 @@ static bool is_done(const struct change_args *a, const Weir__ClusterDescription 
     }
 }
 
-static void print_progress(const struct change_args *a, const Weir__ClusterDescription *d,
-                           char *last, size_t size)
+static void print_if_changed(const char *line, char last[LINE_SIZE])
 {
-    char line[256];
+    if (strcmp(line, last) != 0) {
+        fprintf(stderr, "%s\n", line);
+        (void)snprintf(last, LINE_SIZE, "%s", line);
+    }
+}
+
+static void print_progress(struct change_args *a, const Weir__ClusterDescription *d)
+{
+    char line[LINE_SIZE];
     const Weir__ClusterNode *n = a->by_name ? node_named(d, a->change.name) : NULL;
     const Weir__ClusterNode *down = first_failing(d, is_up), *behind = first_failing(d, in_step);
     if ((a->by_name && n == NULL) || a->change.partitions != 0) {
@@ -355,25 +363,19 @@ static void print_progress(const struct change_args *a, const Weir__ClusterDescr
     } else if (n == NULL && behind != NULL) {
         strbuf_printf(&b, ", %u replicas on %s are behind", behind->n_behind, behind->name);
     }
-    if (strcmp(line, last) != 0) {
-        fprintf(stderr, "%s\n", line);
-        (void)snprintf(last, size, "%s", line);
-    }
+    print_if_changed(line, a->last_line);
 }
 
 /* Checked after the partitions, because media takes longest. */
-static bool media_is_done(struct change_args *a, char *last, size_t size)
+static bool media_is_done(struct change_args *a)
 {
-    char text[200] = "", line[256];
+    char text[200] = "", line[LINE_SIZE];
     if (a->change.action != WEIR__CLUSTER_CHANGE__ACTION__DRAIN ||
         cluster_media_moved(&a->media, &a->cluster, a->change.name, text, sizeof(text))) {
         return true;
     }
     (void)str_shorten(line, sizeof(line), "media: %s", text);
-    if (strcmp(line, last) != 0) {
-        fprintf(stderr, "%s\n", line);
-        (void)snprintf(last, size, "%s", line);
-    }
+    print_if_changed(line, a->last_line);
     return false;
 }
 
@@ -416,10 +418,9 @@ static void describe_homes_left(struct change_args *a, const struct cluster_home
 }
 
 /* The log, the homes and the media have followed the change. */
-static bool all_is_done(struct change_args *a, struct ask *ask, const Weir__ClusterDescription *d,
-                        char *last, size_t size)
+static bool all_is_done(struct change_args *a, struct ask *ask, const Weir__ClusterDescription *d)
 {
-    char line[256];
+    char line[LINE_SIZE];
     struct cluster_homes homes = {0};
     bool is_member = !a->by_name || node_named(d, a->change.name) != NULL;
     a->awaits_front = false;
@@ -428,13 +429,12 @@ static bool all_is_done(struct change_args *a, struct ask *ask, const Weir__Clus
     }
     if (!home_table_tracks_media(homes.table)) {
         cluster_homes_close(&homes);
-        return is_member && media_is_done(a, last, size);
+        return is_member && media_is_done(a);
     }
     describe_homes_left(a, &homes, line, sizeof(line));
     cluster_homes_close(&homes);
-    if (line[0] != '\0' && strcmp(line, a->homes_line) != 0) {
-        fprintf(stderr, "%s\n", line);
-        (void)snprintf(a->homes_line, sizeof(a->homes_line), "%s", line);
+    if (line[0] != '\0') {
+        print_if_changed(line, a->homes_line);
     }
     return line[0] == '\0';
 }
@@ -486,7 +486,6 @@ static enum cli_exit check_held_back(const struct change_args *a, struct ask *as
 
 static enum cli_exit wait_until_done(struct change_args *a, struct ask *ask)
 {
-    char last[256] = "";
     unsigned done = 0;
     uint64_t down_ns = 0;
     uint64_t print_ns = blocking_now_ns() + a->progress_ns;
@@ -494,12 +493,12 @@ static enum cli_exit wait_until_done(struct change_args *a, struct ask *ask)
         struct ask_node *node = NULL;
         const Weir__ClusterDescription *d = describe(ask, &node);
         if (d != NULL && blocking_now_ns() >= print_ns) {
-            print_progress(a, d, last, sizeof(last));
+            print_progress(a, d);
             print_ns = blocking_now_ns() + a->progress_ns;
         }
         if (d != NULL) {
             a->n_members = count_members(d);
-            done = all_is_done(a, ask, d, last, sizeof(last)) ? done + 1 : 0;
+            done = all_is_done(a, ask, d) ? done + 1 : 0;
         }
         if (d != NULL && done >= (d->complete ? POLLS_DONE : POLLS_DONE_V1)) {
             return CLI_OK;

@@ -5,6 +5,7 @@
 #include "clients/cli/ask.h"
 #include "clients/cli/json.h"
 #include "clients/cli/replicas.h"
+#include "config/table.h"
 #include "nodes/commands/cluster/cluster.h"
 #include "nodes/commands/cluster/homes.h"
 #include "nodes/commands/cluster/problems.h"
@@ -15,24 +16,14 @@
 #define CLOCK_SLACK_MS 1000
 #define STRANGER       "it runs, but is no member; it needs cluster.join = yes and weir cluster add"
 
-static const struct {
-    uint32_t bit;
-    const char *name;
-} roles[] = {{CONFIG_ROLE_LOG, "log"},
-             {CONFIG_ROLE_INGEST, "ingest"},
-             {CONFIG_ROLE_TRANSCODE, "transcode"},
-             {CONFIG_ROLE_EDGE, "edge"},
-             {CONFIG_ROLE_CHAT, "chat"},
-             {CONFIG_ROLE_API, "api"}};
-
 /* Why node k is not a working member although it may answer; NULL: it is one. The other nodes
  * reject a node with another cluster's data. */
 static const char *failure_of(const struct replicas *r, unsigned k)
 {
-    return replicas_node(r, k) == NULL                ? r->down[k]
-           : replicas_foreign(r, k)                   ? "its data folder belongs to another cluster"
-           : replicas_cut_off(r->ask, r->statuses, k) ? "it has no link to the other nodes"
-                                                      : NULL;
+    return replicas_node(r, k) == NULL ? r->down[k]
+           : replicas_foreign(r, k)    ? "its data folder belongs to another cluster"
+           : replicas_cut_off(r, k)    ? "it has no link to the other nodes"
+                                       : NULL;
 }
 
 /* Entries that the leader has and the slowest other replica lacks. */
@@ -59,9 +50,9 @@ static const Weir__BrokerReplicaStatus *replica_of(const struct replicas *r, uns
 static void print_roles(uint32_t bits)
 {
     bool first = true;
-    for (size_t i = 0; i < sizeof(roles) / sizeof(roles[0]); i++) {
-        if ((bits & roles[i].bit) != 0) {
-            printf("%s%s", first ? "" : ",", roles[i].name);
+    for (size_t i = 0; i < role_names_len; i++) {
+        if ((bits & role_names[i].bit) != 0) {
+            printf("%s%s", first ? "" : ",", role_names[i].name);
             first = false;
         }
     }
@@ -199,9 +190,9 @@ static json_t *node_json(const struct replicas *r, unsigned k)
                          "error", trouble);
     }
     json_t *names = json_array();
-    for (size_t i = 0; i < sizeof(roles) / sizeof(roles[0]); i++) {
-        if ((s->roles & roles[i].bit) != 0) {
-            json_array_append_new(names, json_string(roles[i].name));
+    for (size_t i = 0; i < role_names_len; i++) {
+        if ((s->roles & role_names[i].bit) != 0) {
+            json_array_append_new(names, json_string(role_names[i].name));
         }
     }
     json_t *node = json_pack(

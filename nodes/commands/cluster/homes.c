@@ -127,13 +127,3 @@ struct upgrade cluster_homes_upgrade(const struct cluster_homes *homes)
     }
     return upgrade_from_message(homes->reply->upgrade);
 }
-
-bool cluster_homes_keeps_media(const struct cluster_homes *homes, uint32_t id)
-{
-    for (size_t i = 0; homes->reply != NULL && i < homes->reply->n_keeping; i++) {
-        if (homes->reply->keeping[i] == id) {
-            return true;
-        }
-    }
-    return false;
-}

@@ -53,6 +53,11 @@ static bool is_full(const struct cluster_homes *homes, const struct home_front *
     return is_listed(homes->reply->full, homes->reply->n_full, front->front.node.id);
 }
 
+bool cluster_homes_keeps_media(const struct cluster_homes *homes, uint32_t id)
+{
+    return homes->reply != NULL && is_listed(homes->reply->keeping, homes->reply->n_keeping, id);
+}
+
 bool cluster_homes_are_well(const struct cluster_homes *homes)
 {
     for (uint32_t i = 0; i < home_table_size(homes->table); i++) {
