@@ -4,7 +4,6 @@
 
 #include <sodium.h>
 #include <stdlib.h>
-#include <string.h>
 #include <sys/param.h>
 
 #include "clients/backup/block.h"

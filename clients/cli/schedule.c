@@ -1,6 +1,5 @@
 /* weir schedule list|add|replace|delete */
 #include <string.h>
-#include <time.h>
 
 #include "clients/blocking/wait.h"
 #include "clients/cli/admin.h"

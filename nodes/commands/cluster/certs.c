@@ -1,6 +1,5 @@
 /* weir cluster certs: creates a CA and a certificate for every node of a configuration. */
 #include <errno.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 
