@@ -152,9 +152,14 @@ static json_t *choices_json(const struct field *field)
     return choices;
 }
 
-static json_t *explain_limits(int64_t min, int64_t max, const char *unit, struct strbuf *out)
+static json_t *explain_limits(int64_t min, int64_t max, const char *words, struct strbuf *out)
 {
-    strbuf_printf(out, "%" PRId64 " to %" PRId64 "%s were expected", min, max, unit);
+    if (min == 0 && out->len == 0) {
+        strbuf_put(out, "at most");
+    } else {
+        strbuf_printf(out, "%" PRId64 " to", min);
+    }
+    strbuf_printf(out, " %" PRId64 " %s expected", max, words);
     return json_pack("{s:I, s:I}", "min", (json_int_t)min, "max", (json_int_t)max);
 }
 
@@ -166,14 +171,14 @@ static json_t *explain(const struct field *field, enum field_rule rule, struct s
         strbuf_printf(out, "%s was expected", types[field->type].phrase);
         return json_pack("{s:s}", "type", types[field->type].name);
     case RULE_ITEMS:
-        return explain_limits(0, (int64_t)field->items_max, " items", out);
+        return explain_limits(0, (int64_t)field->items_max, "items were", out);
     case RULE_RANGE:
-        strbuf_put(out, "whole numbers from ");
-        return explain_limits(field->min, max_of(field), "", out);
+        strbuf_put(out, "a whole number from ");
+        return explain_limits(field->min, max_of(field), "was", out);
     case RULE_BYTES:
-        return explain_limits(field->min, max_of(field), " bytes", out);
+        return explain_limits(field->min, max_of(field), "bytes were", out);
     case RULE_CHARACTERS:
-        return explain_limits(field->min, max_of(field), " characters", out);
+        return explain_limits(field->min, max_of(field), "characters were", out);
     case RULE_CHOICE:
         for (size_t i = 0; i < field->n_choices; i++) {
             strbuf_printf(out, "%s'%s'", i == 0 ? "expected one of " : ", ", field->choices[i]);
