@@ -24,7 +24,6 @@ const inHtml = assetsIn(read('index.html'), ANY_ASSET);
 const isTexts = (file) => file.startsWith('assets/texts-');
 const isEmoji = (file) => file.startsWith('assets/data-by-emoji-');
 const isPlayer = (file) => file.startsWith('assets/stage-');
-const [largestTexts] = inHtml.filter(isTexts).sort((a, b) => sizeOf(b) - sizeOf(a));
 const main = inHtml.find((file) => file.endsWith('.js') && !isTexts(file));
 const styles = readdirSync(join(DIST, 'assets'))
   .filter((name) => name.endsWith('.css'))
@@ -34,6 +33,16 @@ const styles = readdirSync(join(DIST, 'assets'))
 function chunkOf(screen) {
   const entry = read(main).split(`"../screens/${screen}.tsx":`)[1].split('"../screens/')[0];
   return entry.includes('Promise.resolve()') ? main : assetsIn(entry, LATER_IMPORT)[0];
+}
+
+/** The common texts and the screen's own, in the language in which they are largest. */
+function textsOf(screen) {
+  const isOwn = (file) => new RegExp(`^assets/texts-[a-z]+-${screen}-`).test(file);
+  const withOwn = (file) => [file, ...assetsIn(read(file), LATER_IMPORT).filter(isOwn)];
+  return inHtml
+    .filter(isTexts)
+    .map(withOwn)
+    .sort((a, b) => sum(b) - sum(a))[0];
 }
 
 function withImports(first) {
@@ -47,14 +56,14 @@ function withImports(first) {
 /** Vite joins small chunks, so other screens hold the code that loads Markdown without using it. */
 function laterPartsOf(screen, files) {
   const parts = files
-    .filter((file) => file !== main)
+    .filter((file) => file !== main && !isTexts(file))
     .flatMap((file) => assetsIn(read(file), LATER_IMPORT));
   return parts.filter((part) => screen === 'page' || !part.startsWith('assets/markdown-'));
 }
 
 /** The files of the screen alone, and with each tab or dialog. A chat's emoji come on top. */
 function statesOf(screen) {
-  const first = ['index.html', 'early.js', largestTexts, main, ...styles, chunkOf(screen)];
+  const first = ['index.html', 'early.js', ...textsOf(screen), main, ...styles, chunkOf(screen)];
   const parts = laterPartsOf(screen, withImports(first));
   const always = [...first, ...parts.filter(isEmoji)];
   return [withImports(always), ...parts.map((part) => withImports([...always, part]))];

@@ -4,6 +4,7 @@ import { signal } from '@preact/signals';
 import type { FunctionComponent } from 'preact';
 import { channelAt } from './addresses';
 import { brand } from '../brand/brand';
+import { loadTextsOf } from '../text';
 import { prepareFormats } from './format';
 
 /** What an address names. */
@@ -39,7 +40,8 @@ export function categoryPath(name: string): string {
 export const address = signal(location.href);
 
 function fileOf(screen: string): (() => Promise<{ default: Screen }>) | undefined {
-  return files[`../screens/${screen}.tsx`];
+  const load = files[`../screens/${screen}.tsx`];
+  return load && (async () => (await Promise.all([load(), loadTextsOf(screen)]))[0]);
 }
 
 function decode(text: string | undefined): string {
@@ -96,7 +98,8 @@ export function prepareWithScreens(load: () => Promise<unknown>): void {
 
 /** Loads all screens ahead: scripts come only from the page's own node, which may fail. */
 export async function prepareAll(): Promise<void> {
-  await Promise.allSettled(Object.values(files).map((load) => load()));
+  const screens = Object.keys(files).map((path) => path.replace(/.*\/|\.tsx$/g, ''));
+  await Promise.allSettled(screens.map((screen) => fileOf(screen)?.()));
   await Promise.allSettled(laterParts.map((load) => load()));
   document.documentElement.dataset.prepared = '';
 }

@@ -1,13 +1,31 @@
-// Gives Vite the module "virtual:texts", and one chunk for each language.
+// Gives Vite the module "virtual:texts", and chunks for each language.
 import { TEXTS, languageNames } from './catalog.mjs';
 import { compileLanguage } from './compile.mjs';
+import { screensOfTexts } from './screens.mjs';
 
 export const INDEX = 'virtual:texts';
 const CHUNK = `${INDEX}/texts-`;
 
+/** Empty outside a build: a language then has all its texts in one module. */
+let screenOf = new Map();
+
+/** `name` is LANGUAGE for the common texts, or LANGUAGE-SCREEN. */
+function chunkCode(name) {
+  const [, language, screen] = /^(\w+)(?:-(.+))?$/.exec(name);
+  const code = compileLanguage(
+    language,
+    TEXTS,
+    (key) => screenOf.get(key.split('.')[0]) === screen,
+  );
+  if (screen) return code;
+  const screens = [...new Set(screenOf.values())];
+  const loaders = screens.map((s) => `"${s}": () => import("${CHUNK}${language}-${s}")`);
+  return `${code} export const screens = { ${loaders} };`;
+}
+
 /** The code of INDEX or of a chunk. INDEX can load the given languages. */
 export function moduleCode(id, languages = Object.keys(languageNames())) {
-  if (id !== INDEX) return compileLanguage(id.slice(CHUNK.length));
+  if (id !== INDEX) return chunkCode(id.slice(CHUNK.length));
   const loaders = languages.map((code) => `"${code}": () => import("${CHUNK}${code}")`);
   return `export const names = ${JSON.stringify(languageNames())};
     export const loaders = { ${loaders} };`;
@@ -36,6 +54,9 @@ function reloadOnChange({ watcher, moduleGraph, ws }) {
 
 export const texts = {
   name: 'texts',
+  configResolved({ command }) {
+    if (command === 'build') screenOf = screensOfTexts();
+  },
   resolveId: (id) => (id.startsWith(INDEX) ? `\0${id}` : undefined),
   load: (id) => (id.startsWith(`\0${INDEX}`) ? moduleCode(id.slice(1)) : undefined),
   transformIndexHtml: { order: 'post', handler: nameChunks },
