@@ -113,6 +113,22 @@ test('the errors and the mail of a sign-up have the language of the menu', async
   await storedLanguage(sora, 'en');
 });
 
+test('an invalid field is explained with its label and limit', async (t) => {
+  const ida = await join(cluster, 'ida');
+  await ida.must('POST', '/api/channels', {});
+  const expected = { de: /: Verwende höchstens 140 Zeichen/, ja: /：140文字以内/ };
+  for (const [locale, text] of Object.entries(expected)) {
+    const page = await openAs(t, browser, node, ida, '/-/go-live', { locale });
+    const title = page.locator('[name=title]').first();
+    await title.evaluate((input) => input.removeAttribute('maxlength'));
+    await title.fill('a'.repeat(141));
+    await title.press('Enter');
+    const shown = await page.getByRole('alert').getByText(text).textContent();
+    assert.ok(shown.startsWith(await title.evaluate((input) => input.labels[0].textContent)));
+    await inspect(page, `invalid-${locale}`);
+  }
+});
+
 test('mails have the stored language, or English if the site lacks it', async (t) => {
   const address = 'lea@example.org';
   const [lea, mara] = [await join(cluster, 'lea', address), await join(cluster, 'mara')];

@@ -4,7 +4,7 @@ import { useLoaded } from '../app/hooks';
 import { day } from '../app/format';
 import { loadMe, logInReplaced, logOut } from '../app/session';
 import { toast } from '../app/toast';
-import { ask, site, type Me, type Token, type Redirect } from '../net/api';
+import { ask, site, type Me, type Token } from '../net/api';
 import { Dialog } from '../parts/dialog';
 import { Field, PasswordField } from '../parts/field';
 import { Form } from '../parts/form';
@@ -21,10 +21,10 @@ function Connection({ user }: { user: Me }) {
   const [needsProof, demand] = useState(false);
   if (!provider) return null;
   const change = async () => {
-    const answer = await ask<Partial<Redirect>>(user.provider ? 'DELETE' : 'POST', '/api/me/oidc');
+    const answer = await ask(user.provider ? 'DELETE' : 'POST', '/api/me/oidc');
     if (!answer.ok && answer.code === 'password_required') demand(true);
     else if (!answer.ok) toast(explain(answer));
-    else if (answer.value.location) location.assign(answer.value.location);
+    else if ('location' in answer.value) location.assign(answer.value.location);
     else await loadMe();
   };
   return (

@@ -2,7 +2,7 @@
 import { day, money } from '../app/format';
 import { useLoaded } from '../app/hooks';
 import { toast } from '../app/toast';
-import { ask, type Redirect, type Subscription, type SubscriptionList } from '../net/api';
+import { ask, type Subscription, type SubscriptionList } from '../net/api';
 import { siteTime } from '../net/clock';
 import { CardsLoading } from '../parts/cards';
 import { Pebble } from '../parts/pebble';
@@ -40,7 +40,7 @@ export function Subscriptions({ user }: { user: string }) {
     again();
   };
   const manage = async (s: Subscription) => {
-    const answer = await ask<Redirect>('POST', `/api/me/subscriptions/${s.channel}/payment`);
+    const answer = await ask('POST', `/api/me/subscriptions/${s.channel}/payment`);
     if (answer.ok) location.assign(answer.value.location);
     else toast(explain(answer));
   };

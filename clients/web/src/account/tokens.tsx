@@ -6,7 +6,7 @@ import { toast } from '../app/toast';
 import { ask, type NewToken, type Token, type TokenList } from '../net/api';
 import { Dialog } from '../parts/dialog';
 import { CopyField, Field } from '../parts/field';
-import { Form } from '../parts/form';
+import { Form, type Values } from '../parts/form';
 import { Icon } from '../parts/icon';
 import { explain } from '../parts/problem';
 import { t } from '../text';
@@ -22,11 +22,11 @@ export async function tokens(): Promise<Token[]> {
 
 function NewToken({ close }: { close(): void }) {
   const [made, show] = useState<string>();
-  const prepare = ({ name, days, ...ticked }: Record<string, unknown>) => ({ name, days: Number(days), scopes: SCOPES.filter((s) => s in ticked) });
+  const prepare = ({ name, days, ...ticked }: Values) => ({ name, days: Number(days), scopes: SCOPES.filter((s) => s in ticked) });
   return (
     <Dialog title={t.newToken} close={close}>
       {made ? <><p class="note warn"><Icon name="info" /><span>{t.shownOnce}</span></p><CopyField label={t.token} value={made} /></> : (
-        <Form<NewToken> path="/api/me/tokens" button={t.makeToken} prepare={prepare} done={(a) => show(a.token)}>
+        <Form path="/api/me/tokens" button={t.makeToken} prepare={prepare} done={(a) => show(a.token)}>
           <Field label={t.tokenFor} name="name" required maxLength={60} autocomplete="off" />
           <fieldset>
             <legend class="label">{t.mayDo}</legend>

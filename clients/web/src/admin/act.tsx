@@ -58,7 +58,7 @@ function ActionDialog({ chosen, close, done }: { chosen: Chosen; close(): void; 
       {/^(?:delete_user|erase_|remove_|revoke_)/.test(action) && <p>{t.staffFinal}</p>}
       <Form
         method={method}
-        path={`/api/admin/${pattern.replace('NAME', name).replace('ID', id)}`}
+        path={`/api/admin/${pattern.replace('NAME', name).replace('ID', id) as typeof pattern}`}
         fixed={action === 'delete_user' ? { channels: true } : {}}
         button={title}
         done={finish}

@@ -1,7 +1,7 @@
 // Who may sign up and stream, and invitations.
 import { useState } from 'preact/hooks';
 import { toast } from '../app/toast';
-import { ask, type Invitation } from '../net/api';
+import { ask } from '../net/api';
 import { CopyField } from '../parts/field';
 import { Icon } from '../parts/icon';
 import { explain } from '../parts/problem';
@@ -11,7 +11,7 @@ import { PolicyForm } from './policy_form';
 export function Invitations() {
   const [code, show] = useState<string>();
   const invite = async () => {
-    const answer = await ask<Invitation>('POST', '/api/admin/invitations', {});
+    const answer = await ask('POST', '/api/admin/invitations', {});
     if (answer.ok) show(answer.value.invitation);
     else toast(explain(answer));
   };

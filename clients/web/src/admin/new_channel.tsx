@@ -3,11 +3,11 @@ import { useState } from 'preact/hooks';
 import { toast } from '../app/toast';
 import { Dialog } from '../parts/dialog';
 import { Field } from '../parts/field';
-import { Form } from '../parts/form';
+import { Form, type Values } from '../parts/form';
 import { Icon } from '../parts/icon';
 import { t } from '../text';
 
-function prepare({ owner, name = owner }: Record<string, unknown>) {
+function prepare({ owner, name = owner }: Values) {
   return { owner: String(owner).trim().toLowerCase(), name: String(name).trim().toLowerCase() };
 }
 

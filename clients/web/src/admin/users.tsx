@@ -3,7 +3,7 @@ import { useState } from 'preact/hooks';
 import { useLoaded } from '../app/hooks';
 import { day } from '../app/format';
 import { toast } from '../app/toast';
-import { ask, type ResetLink, type RoleList, type UserList } from '../net/api';
+import { ask, type Me, type RoleList, type UserList } from '../net/api';
 import { Dialog } from '../parts/dialog';
 import { CopyField } from '../parts/field';
 import { Menu } from '../parts/menu';
@@ -33,13 +33,13 @@ export function Users() {
   const roles = useLoaded(() => ask<RoleList>('GET', '/api/admin/roles'), 'roles');
   const { button, dialog } = useActions(users.again);
   const role = (name: string) => (roles.value?.ok ? roles.value.value.roles.find((r) => r.user === name)?.role ?? '' : '');
-  const set = async (name: string, to: string) => {
+  const set = async (name: string, to: Me['role']) => {
     const answer = await ask('PUT', `/api/admin/users/${name}/role`, { role: to });
     toast(answer.ok ? t.saved : explain(answer));
     roles.again();
   };
   const reset = async (name: string) => {
-    const answer = await ask<ResetLink>('POST', `/api/admin/users/${name}/reset`, {});
+    const answer = await ask('POST', `/api/admin/users/${name}/reset`, {});
     if (answer.ok) show(answer.value.link);
     else toast(explain(answer));
   };
@@ -61,7 +61,7 @@ export function Users() {
               <tr key={u.name}>
                 <th scope="row"><span class="row"><Pebble user={u.name} text={u.display_name} size="s" /><Name account={u.display_name} shown={u.shown_name} />{u.suspended && <span class="muted small">{t.userSuspended}</span>}</span></th>
                 <td>
-                  <select aria-label={t.roleOf(u.name)} value={role(u.name)} onChange={(e) => void set(u.name, e.currentTarget.value)}>
+                  <select aria-label={t.roleOf(u.name)} value={role(u.name)} onChange={(e) => void set(u.name, e.currentTarget.value as Me['role'])}>
                     {['', 'staff', 'operator'].map((r) => <option key={r} value={r} selected={r === role(u.name)}>{t.clusterRoles[r || 'user']}</option>)}
                   </select>
                 </td>

@@ -13,7 +13,7 @@ const DAY_S = 86_400;
 export function Addresses({ channel, broadcast }: { channel: string; broadcast?: string }) {
   const id = useId();
   const [signed, show] = useState<SignedAddresses>();
-  const path = `/api/channels/${channel}/addresses`;
+  const path = `/api/channels/${channel}/addresses` as const;
   const endAll = async () => {
     if (!confirm(t.endAddressesSure)) return;
     const answer = await ask('DELETE', path);
@@ -24,7 +24,7 @@ export function Addresses({ channel, broadcast }: { channel: string; broadcast?:
     <div class="box stack">
       <h2>{t.signedAddresses}</h2>
       <p class="muted">{t.signedAddressesText}</p>
-      <Form<SignedAddresses>
+      <Form
         path={path}
         prepare={({ days }) => ({ seconds: Number(days) * DAY_S, broadcast })}
         button={t.makeAddresses}

@@ -5,7 +5,7 @@ import { toast } from '../app/toast';
 import { ask, type Audience, type AudienceSettings } from '../net/api';
 import { CardsLoading } from '../parts/cards';
 import { PasswordField } from '../parts/field';
-import { Form } from '../parts/form';
+import { Form, type Values } from '../parts/form';
 import { Problem } from '../parts/problem';
 import { t } from '../text';
 
@@ -36,17 +36,18 @@ function namesOf(text: string): string[] {
   return text.split(/[\s,;@،、]+/).filter(Boolean);
 }
 
-function prepare({ tier, guests, ...others }: Record<string, unknown>): Record<string, unknown> {
+function prepare({ tier, guests, ...others }: Values) {
   return {
     ...others,
     ...(typeof tier === 'string' && { tier: Number(tier) }),
     ...(typeof guests === 'string' && { guests: namesOf(guests) }),
-    ...(others.audience === 'team' && { audience: 'invited', guests: [] }),
+    ...(others.audience === 'team' && { audience: 'invited' as const, guests: [] }),
   };
 }
 
-function pathOf({ channel, broadcast }: Props): string {
-  return `/api/channels/${channel}/audience${broadcast === undefined ? '' : `/${broadcast}`}`;
+function pathOf({ channel, broadcast }: Props) {
+  const path = `/api/channels/${channel}/audience` as const;
+  return broadcast === undefined ? path : (`${path}/${broadcast}` as const);
 }
 
 function optionOf({ audience, guests }: AudienceSettings): Option {
@@ -77,10 +78,10 @@ function Choice({ stored, ...props }: Props & { stored: AudienceSettings }) {
     props.saved?.();
   };
   return (
-    <Form<AudienceSettings>
+    <Form
       method="PUT"
       path={pathOf(props)}
-      fixed={{ ...(hasGuests && { guests: '' }), ...(isRunning && { running: true }) }}
+      fixed={{ ...(hasGuests && { guests: [] }), ...(isRunning && { running: true }) }}
       prepare={prepare}
       button={t.save}
       done={done}

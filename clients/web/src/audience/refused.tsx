@@ -18,7 +18,7 @@ function Password({ why: { channel, broadcast } }: { why: Refusal }) {
     forgetRefusals();
   };
   return (
-    <Form<Issued>
+    <Form
       path={`/api/channels/${channel}/ticket`}
       fixed={{ broadcast }}
       button={t.watchProtected}

@@ -1,4 +1,5 @@
 // The box that accepts the site's terms and privacy page at sign-up.
+import type { Values } from '../parts/form';
 import { t } from '../text';
 import { pagePath } from './parts';
 
@@ -26,6 +27,6 @@ export function Consent({ pages = [] }: { pages?: string[] }) {
 }
 
 /** A form sends a ticked box as text. */
-export function withConsent(values: Record<string, unknown>): Record<string, unknown> {
-  return 'consent' in values ? { ...values, consent: true } : values;
+export function withConsent({ consent, ...values }: Values) {
+  return consent ? { ...values, consent: true } : values;
 }

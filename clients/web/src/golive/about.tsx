@@ -5,7 +5,7 @@ import { languageName } from '../app/format';
 import { toast } from '../app/toast';
 import { categories, site, type Channel } from '../net/api';
 import { Field } from '../parts/field';
-import { Form } from '../parts/form';
+import { Form, type Values } from '../parts/form';
 import { t } from '../text';
 
 const LANGUAGES = ['ar', 'cs', 'da', 'de', 'el', 'en', 'es', 'fa', 'fi', 'fr', 'he', 'hi', 'hu', 'id', 'is', 'it', 'ja', 'ko', 'nl', 'no', 'pl', 'pt', 'ro', 'ru', 'sv',
@@ -36,7 +36,7 @@ export function About({ channel }: { channel: Channel }) {
   const listed = policy?.categories ?? [];
   const known = [...new Set([...listed, ...live.map((c) => c.name)])];
   const languages = LANGUAGES.includes(channel.language) || channel.language === '' ? LANGUAGES : [channel.language, ...LANGUAGES];
-  const prepare = (v: Record<string, unknown>) => ({ title: '', category: '', language: '', description: '', ...v, tags: tagsOf(String(v.tags ?? '')) });
+  const prepare = (v: Values) => ({ title: '', category: '', language: '', description: '', ...v, tags: tagsOf(String(v.tags ?? '')) });
   return (
     <div class="box stack">
       <h2>{t.whatItIs}</h2>

@@ -39,7 +39,8 @@ export function DeleteBroadcast({ channel, broadcast, keepMs, close }: Props) {
   // Clips go first: without the recording, nothing says which ones were made of it.
   const remove = async (toTrash: boolean): Promise<Why | undefined> => {
     const doomed = withClips ? await clipsOf(channel, broadcast) : [];
-    const requests: [string, string][] = doomed.map((clip) => ['DELETE', `clips/${clip}`]);
+    const requests: ['PUT' | 'DELETE', `${'clips' | 'trash' | 'broadcasts'}/${string}`][] =
+      doomed.map((clip) => ['DELETE', `clips/${clip}`]);
     requests.push(toTrash ? ['PUT', `trash/${broadcast}`] : ['DELETE', `broadcasts/${broadcast}`]);
     for (const [method, path] of requests) {
       const answer = await ask(method, `/api/channels/${channel}/${path}`);

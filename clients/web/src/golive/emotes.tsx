@@ -13,7 +13,7 @@ const tierText = (tier: number) => (tier === 0 ? t.everyone : t.fromTier(tier));
 export function Emotes({ channel }: { channel: string }) {
   const room = useRoom(channel);
   const [answer, answered] = useState<Result<object>>();
-  const path = `/api/channels/${channel}/emotes`;
+  const path = `/api/channels/${channel}/emotes` as const;
   const upload = submitted(async ({ name = '', tier }, form) => {
     const result = await ask('PUT', `${path}/${name.replace(/:/g, '').toLowerCase()}?tier=${tier}`, new FormData(form).get('file') as File);
     answered(result);

@@ -54,7 +54,7 @@ function complete(fields: SettingField[], values: Record<string, unknown>) {
 }
 
 export function SettingFields({ channel }: { channel: string }) {
-  const path = `/api/channels/${channel}/settings`;
+  const path = `/api/channels/${channel}/settings` as const;
   const answer = useLoaded(() => ask<ChannelForm>('GET', path), path).value;
   if (!answer?.ok || answer.value.fields.length === 0) return null;
   const { settings, fields } = answer.value;

@@ -4,7 +4,7 @@ import { money } from '../app/format';
 import { toast } from '../app/toast';
 import { ask, site } from '../net/api';
 import { Field } from '../parts/field';
-import { Form } from '../parts/form';
+import { Form, type Values } from '../parts/form';
 import { goalOf } from '../parts/goal';
 import { explain } from '../parts/problem';
 import { t } from '../text';
@@ -22,7 +22,7 @@ export function GoalForm({ channel }: { channel: string }) {
     toast(answer.ok ? t.saved : explain(answer));
     again();
   };
-  const prepare = ({ title, amount, currency }: Record<string, unknown>) => {
+  const prepare = ({ title, amount, currency }: Values) => {
     const { digits } = prices.find((p) => p.currency === currency)!;
     return { title, currency, minor: Math.min(amountOf(String(amount), digits) || 0, AMOUNT_MAX) };
   };

@@ -2,7 +2,7 @@
 import { signal } from '@preact/signals';
 import { useLoaded } from '../app/hooks';
 import { toast } from '../app/toast';
-import { ask, site, type NewKey } from '../net/api';
+import { ask, site } from '../net/api';
 import { CopyField } from '../parts/field';
 import { Icon } from '../parts/icon';
 import { explain } from '../parts/problem';
@@ -13,7 +13,7 @@ import { useSettings } from './use_settings';
 const keys = signal<Record<string, string>>({});
 
 export async function createKey(channel: string): Promise<void> {
-  const answer = await ask<NewKey>('POST', `/api/channels/${channel}/key`);
+  const answer = await ask('POST', `/api/channels/${channel}/key`);
   if (answer.ok) keys.value = { ...keys.value, [channel]: answer.value.stream_key };
   else toast(explain(answer));
 }

@@ -24,7 +24,7 @@ function PictureBox({ channel, kind, title, hint }: PictureProps) {
   const id = useId();
   const [url, show] = useState(channel.artwork?.[kind]);
   const [answer, answered] = useState<Answer>();
-  const change = async (method: string, file?: File) => {
+  const change = async (method: 'PUT' | 'DELETE', file?: File) => {
     const result: Answer = await ask(method, `/api/channels/${channel.name}/artwork/${kind}`, file);
     answered(result);
     if (!result.ok) return;

@@ -3,6 +3,7 @@ import { useLoaded } from '../app/hooks';
 import { day } from '../app/format';
 import { toast } from '../app/toast';
 import { ask, type RoleList } from '../net/api';
+import type { BodyOf } from '../net/requests';
 import { Field } from '../parts/field';
 import { Icon } from '../parts/icon';
 import { Pebble } from '../parts/pebble';
@@ -11,10 +12,12 @@ import { t } from '../text';
 
 const ROLES = ['vip', 'moderator', 'editor'];
 
+type Role = BodyOf<'PUT', '/api/channels/*/roles/*'>['role'];
+
 export function Moderators({ channel }: { channel: string }) {
   const { value, again } = useLoaded(() => ask<RoleList>('GET', `/api/channels/${channel}/roles`), channel);
   const roles = value?.ok ? value.value.roles : [];
-  const set = async (user: string, role: string) => {
+  const set = async (user: string, role: Role) => {
     const answer = await ask('PUT', `/api/channels/${channel}/roles/${encodeURIComponent(user)}`, { role });
     toast(answer.ok ? t.saved : explain(answer));
     again();
@@ -24,7 +27,7 @@ export function Moderators({ channel }: { channel: string }) {
     e.preventDefault();
     const data = new FormData(e.currentTarget as HTMLFormElement);
     const field = (e.currentTarget as HTMLFormElement).elements.namedItem('user') as HTMLInputElement;
-    void set(String(data.get('user')).trim().replace(/^@/, '').toLowerCase(), String(data.get('role'))).then((isDone) => { if (isDone) field.value = ''; });
+    void set(String(data.get('user')).trim().replace(/^@/, '').toLowerCase(), data.get('role') as Role).then((isDone) => { if (isDone) field.value = ''; });
   };
   return (
     <div class="box stack">

@@ -25,7 +25,9 @@ function FixedPrices({ prices }: { prices: Price[] }) {
   );
 }
 
-function PriceForm({ path, offer, saved }: { path: string; offer: Offer; saved(): void }) {
+type SettingsPath = `/api/channels/${string}/settings`;
+
+function PriceForm({ path, offer, saved }: { path: SettingsPath; offer: Offer; saved(): void }) {
   const currencies = offer.prices.map((p) => p.currency);
   const bound = (list: Price[], at: number, tier: number) =>
     money(list[at]!.tiers[tier]!, list[at]!);
@@ -55,7 +57,7 @@ function Prices({ channel }: { channel: string }) {
   if (!value) return null;
   if (!value.ok) return value.status === 404 ? null : <Problem why={value} />;
   const offer = value.value;
-  const path = `/api/channels/${channel}/settings`;
+  const path = `/api/channels/${channel}/settings` as const;
   const saved = () => {
     toast(t.saved);
     again();

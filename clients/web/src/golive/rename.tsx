@@ -14,7 +14,7 @@ interface Props {
 
 export function RenameButton({ channel, broadcast, renamed }: Props) {
   const [isOpen, open] = useState(false);
-  const path = `/api/channels/${channel}/broadcasts/${broadcast.broadcast}/title`;
+  const path = `/api/channels/${channel}/broadcasts/${broadcast.broadcast}/title` as const;
   const done = () => {
     open(false);
     renamed();

@@ -16,13 +16,13 @@ function Sign({ target }: { target: ListedTarget }) {
 }
 
 export function Restream({ channel, canEdit = false }: { channel: string; canEdit?: boolean }) {
-  const path = `/api/channels/${channel}/restream`;
+  const path = `/api/channels/${channel}/restream` as const;
   const { value, again } = useLoaded(async () => {
     const answer = await ask<TargetList>('GET', path);
     return answer.ok ? answer.value : undefined; // a failed refresh keeps what is being typed
   }, channel, REFRESH_MS);
   if (!value || (!canEdit && value.targets.length === 0)) return null;
-  const change = async (method: string, target: ListedTarget, body?: object) => {
+  const change = async (method: 'PUT' | 'DELETE', target: ListedTarget, body?: { paused: boolean }) => {
     const answer = await ask(method, `${path}/${target.id}`, body);
     toast(answer.ok ? t.saved : explain(answer));
     again();

@@ -29,10 +29,10 @@ function Status({
   changed,
 }: {
   source: PulledSource;
-  path: string;
+  path: `/api/channels/${string}/pull`;
   changed: () => void;
 }) {
-  const change = async (method: string, body?: object) => {
+  const change = async (method: 'PUT' | 'DELETE', body?: { paused: boolean }) => {
     const answer = await ask(method, path, body);
     toast(answer.ok ? t.saved : explain(answer));
     changed();
@@ -73,7 +73,7 @@ function Status({
 
 /** Without `hasForm`, it shows only a source that is set. */
 export function Source({ channel, hasForm = false }: { channel: string; hasForm?: boolean }) {
-  const path = `/api/channels/${channel}/pull`;
+  const path = `/api/channels/${channel}/pull` as const;
   const [isSet, noteSet] = useState(false);
   const load = async () => {
     const answer = await ask<Pull>('GET', path);

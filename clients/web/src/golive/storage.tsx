@@ -25,9 +25,9 @@ export function useLimits(channel: string, turn: number): StorageUse | undefined
 }
 
 export function Storage({ channel, limits: l }: { channel: string; limits: StorageUse }) {
-  const path = `/api/channels/${channel}/storage`;
+  const path = `/api/channels/${channel}/storage` as const;
   // Text that is no number is sent as it is, so that the node refuses it.
-  const whole = (text: unknown, times: number) => (/^0*$/.test(String(text ?? '')) ? 0 : Math.ceil(amountOf(String(text), 2) * times / 100) || text);
+  const whole = (text: unknown, times: number) => (/^0*$/.test(String(text ?? '')) ? 0 : Math.ceil(amountOf(String(text), 2) * times / 100) || -1); // the node refuses -1
   return (
     <div class="box stack">
       <h2>{t.storage}</h2>
@@ -46,8 +46,9 @@ export function Storage({ channel, limits: l }: { channel: string; limits: Stora
 export function ExportButton({ channel, broadcast, exported }: { channel: string; broadcast: string; exported: boolean }) {
   const [job, set] = useState<ExportJob>();
   const isBusy = job?.state === 'waiting' || job?.state === 'running';
-  const update = async (method: string, tells = true) => {
-    const answer = await ask<ExportJob>(method, `/api/channels/${channel}/broadcasts/${broadcast}/export`);
+  const update = async (method: 'GET' | 'POST', tells = true) => {
+    const path = `/api/channels/${channel}/broadcasts/${broadcast}/export` as const;
+    const answer = await (method === 'GET' ? ask<ExportJob>(method, path) : ask(method, path));
     if (answer.ok) set(answer.value);
     const problem = answer.ok ? answer.value.error : explain(answer);
     if (tells && problem) toast(problem);

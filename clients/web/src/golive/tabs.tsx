@@ -25,7 +25,7 @@ function maySee(user: Me, channel: string, tab: string): boolean {
 }
 
 export function tabsOf(user: Me, channel: string): Tab[] {
-  const webhooks = `/api/channels/${channel}/webhooks`;
+  const webhooks = `/api/channels/${channel}/webhooks` as const;
   const all = [
     { id: 'settings', title: t.streamSettings, content: <Settings channel={channel} /> },
     { id: 'schedule', title: t.schedule, content: <Schedule channel={channel} /> },

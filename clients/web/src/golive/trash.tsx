@@ -55,7 +55,7 @@ export function Trash({ channel, turn = 0, changed }: Props) {
     true,
   );
   const pathOf = (x: TrashedBroadcast) =>
-    `/api/${isStaff ? 'admin/' : ''}channels/${x.channel}/trash/${x.broadcast}`;
+    `/api/${isStaff ? 'admin/' : ''}channels/${x.channel}/trash/${x.broadcast}` as const;
   const finish = (text: string) => {
     toast(text);
     doom(undefined);

@@ -26,7 +26,7 @@ export interface Sending {
 export const sendings = signal<Sending[]>([]);
 let queue = Promise.resolve();
 
-export const uploadsPath = (channel: string) => `/api/channels/${channel}/uploads`;
+export const uploadsPath = (channel: string) => `/api/channels/${channel}/uploads` as const;
 
 function update(s: Sending, change: Partial<Sending>): void {
   Object.assign(s, change);

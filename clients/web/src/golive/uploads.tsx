@@ -140,7 +140,7 @@ export function Uploads({ channel, changed }: { channel: string; changed: () => 
 
 export function PublishButton(props: { channel: string; broadcast: string; changed: () => void }) {
   const publish = async () => {
-    const path = `/api/channels/${props.channel}/audience/${props.broadcast}`;
+    const path = `/api/channels/${props.channel}/audience/${props.broadcast}` as const;
     const answer = await ask('PUT', path, { audience: 'public' });
     toast(answer.ok ? t.uploadPublished : explain(answer));
     props.changed();

@@ -1,13 +1,12 @@
 // Gets a ticket when a node says that a channel is protected, or notes what is missing.
 import { recall, remember } from '../app/store';
-import type { Issued, Result } from './api';
 import { getShared } from './delivery';
 import * as nodes from './nodes';
 import { cookieUser } from './pass';
 import { channelOfRequest, holdTicket, isSitePrivate, refusal, ticketOf } from './tickets';
 import { liveRefusal, siteRefusal, subjectOfRequest, type Refusal, type Subject } from './tickets';
 
-type Ask = (method: string, path: string, body: object) => Promise<Result<Issued>>;
+type Ask = typeof import('./api').ask;
 
 const TICKET = /^[\w-]{1,111}$/;
 const LIST_OF_SITE = /^\/api\/(streams|categories)\b/;

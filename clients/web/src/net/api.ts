@@ -1,15 +1,16 @@
 // What the nodes answer under /api (docs/reference/api.md).
 import { getAdmitted } from './access';
 import { backoffMs } from './backoff';
-import type { Broadcast, BroadcastList, Category, CategoryList, Channel, ChannelList, Clip, Follows, Found, Site, Stream, StreamPage } from './generated';
+import type { Broadcast, BroadcastList, Category, CategoryList, Channel, ChannelList, Clip, Failure, Follows, Found, Site, Stream, StreamPage } from './generated';
 import * as nodes from './nodes';
 import { cookieUser, pass, passFor } from './pass';
 import { PersonalAnswer } from './personal';
+import type { AnswerOf, BodyArgument, BodyOf, Change } from './requests';
 import { ticketOf, withTicket } from './tickets';
 
 export type * from './generated';
 
-export type Result<T> = { ok: true; value: T } | { ok: false; status: number; code: string; message: string };
+export type Result<T> = { ok: true; value: T } | { ok: false; status: number; code: string; message: string; failure?: Partial<Failure> };
 
 const TRIES = 7; // while the nodes elect a new leader
 const PAUSES = { firstMs: 300, maxMs: 1500, factor: 1.6 };
@@ -28,9 +29,9 @@ export async function askAt<T>(origin: string, method: string, path: string, bod
   const bearer = passFor(origin);
   const headers = { 'Accept-Language': document.documentElement.lang, ...(bearer !== undefined && { Authorization: `Bearer ${bearer}` }) };
   const response = await fetch(origin + withTicket(path), { method, body, headers, cache: 'no-store', signal });
-  const answer = (response.status === 204 ? {} : await response.json()) as T & { error?: string; message?: string };
+  const answer = (response.status === 204 ? {} : await response.json()) as T & Partial<Failure>;
   if (response.ok) return { ok: true, value: answer };
-  return { ok: false, status: response.status, code: answer.error ?? '', message: answer.message ?? '' };
+  return { ok: false, status: response.status, code: answer.error ?? '', message: answer.message ?? '', failure: answer };
 }
 
 /** What a pass may not do is repeated at the page's own address, if that answers. */
@@ -61,7 +62,7 @@ async function originFor(method: string, path: string): Promise<string> {
  * A request as the user who is logged in. It goes to a node that answers, and waits while the nodes elect a leader. Without an answer a
  * POST is not repeated, because the node may have done it.
  */
-export async function ask<T = object>(method: string, path: string, body?: object): Promise<Result<T>> {
+export async function askUnchecked<T>(method: string, path: string, body?: object): Promise<Result<T>> {
   const data = body === undefined || body instanceof Blob ? body : JSON.stringify(body);
   for (let tries = 1; ; tries++) {
     const origin = await originFor(method, path);
@@ -78,6 +79,12 @@ export async function ask<T = object>(method: string, path: string, body?: objec
     await nodes.sleep(backoffMs(PAUSES, tries - 1));
   }
 }
+
+/** The same with the types of the endpoint's row. */
+export const ask = askUnchecked as {
+  <T = object>(method: 'GET', path: string): Promise<Result<T>>;
+  <M extends Change, P extends string>(method: M, path: P, ...body: BodyArgument<BodyOf<M, P>>): Promise<Result<AnswerOf<M, P>>>;
+};
 
 /**
  * undefined: there is no such thing, or the visitor may not see it. Other failures throw. A refresh of public state may be a

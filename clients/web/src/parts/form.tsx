@@ -1,24 +1,28 @@
 // A form whose fields are sent as JSON.
 import type { ComponentChildren } from 'preact';
 import { useRef, useState } from 'preact/hooks';
-import { ask, type Result } from '../net/api';
+import { askUnchecked } from '../net/api';
+import type { AnswerOf, BodyOf, Change } from '../net/requests';
 import { t } from '../text';
-import { Problem } from './problem';
+import { Problem, type Why } from './problem';
 
-interface Props<T> {
-  method?: string;
-  path: string;
+/** The fields that are not empty, by name. */
+export type Values = Partial<Record<string, string>>;
+
+interface Props<M extends Change, P extends string> {
+  method?: M;
+  path: [BodyOf<M, P>] extends [never] ? never : P;
   button: string;
   /** Members besides the fields. */
-  fixed?: Record<string, unknown>;
-  /** Changes what is sent. */
-  prepare?: (values: Record<string, unknown>) => Record<string, unknown>;
+  fixed?: Partial<BodyOf<M, P>>;
+  /** Makes members of the fields. */
+  prepare?: (values: Values) => Partial<BodyOf<M, P>>;
   /** Sends only the fields that were edited: somebody else may have changed the others. */
   isPatch?: boolean;
   /** Replaces the node's text for values that it can't read. */
   malformed?: string;
-  done(value: T, form: HTMLFormElement): void;
-  failed?: (why: Extract<Result<T>, { ok: false }>) => void;
+  done(value: AnswerOf<M, P>, form: HTMLFormElement): void;
+  failed?: (why: Why) => void;
   children: ComponentChildren;
 }
 
@@ -29,30 +33,78 @@ function codeOf(code: string, path: string, values: Record<string, unknown>): st
   return /.@/.test(String(values.name)) ? 'wrong_address' : 'wrong_password';
 }
 
-export function Form<T>({ method = 'POST', path, button, fixed, prepare = (v) => v, isPatch = false, malformed, done, failed, children }: Props<T>) {
+function labelOf(form: HTMLFormElement, name = ''): string | undefined {
+  return (
+    (form.elements.namedItem(name) as HTMLInputElement | null)?.labels?.[0]?.firstChild
+      ?.textContent ?? undefined
+  );
+}
+
+export function Form<P extends string, M extends Change = 'POST'>({
+  method,
+  path,
+  button,
+  fixed,
+  prepare,
+  isPatch = false,
+  malformed,
+  done,
+  failed,
+  children,
+}: Props<M, P>) {
   const [isBusy, busy] = useState(false);
-  const [problem, explain] = useState<Extract<Result<T>, { ok: false }>>();
+  const [problem, explain] = useState<Why>();
   const edited = useRef(new Set<string>());
   const submit = async (e: SubmitEvent) => {
     e.preventDefault();
     const form = e.currentTarget as HTMLFormElement;
     busy(true);
-    const values = Object.fromEntries([...new FormData(form)].filter(([, v]) => v !== ''));
+    const values = Object.fromEntries(
+      [...new FormData(form)].filter(([, v]) => v !== ''),
+    ) as Values;
     const sent = edited.current;
     edited.current = new Set();
-    const members = Object.entries(prepare({ ...fixed, ...values })).filter(([name]) => !isPatch || sent.has(name));
-    const answer = await ask<T>(method, path, Object.fromEntries(members));
+    const members = Object.entries({ ...fixed, ...(prepare?.(values) ?? values) }).filter(
+      ([name]) => !isPatch || sent.has(name),
+    );
+    const answer = await askUnchecked<AnswerOf<M, P>>(
+      method ?? 'POST',
+      path,
+      Object.fromEntries(members),
+    );
     if (!answer.ok) sent.forEach((name) => edited.current.add(name));
     busy(false);
-    explain(answer.ok ? undefined : { ...answer, code: codeOf(answer.code, path, values) });
+    explain(
+      answer.ok
+        ? undefined
+        : {
+            ...answer,
+            code: codeOf(answer.code, path, values),
+            label: labelOf(form, answer.failure?.field),
+          },
+    );
     if (answer.ok) done(answer.value, form);
     else failed?.(answer);
   };
   return (
-    <form class="stack" onSubmit={(e) => void submit(e)} onInput={(e) => edited.current.add((e.target as HTMLInputElement).name)}>
+    <form
+      class="stack"
+      onSubmit={(e) => void submit(e)}
+      onInput={(e) => edited.current.add((e.target as HTMLInputElement).name)}
+    >
       {children}
-      {problem && <Problem why={malformed && problem.code === 'malformed' ? { ...problem, code: '', message: malformed } : problem} />}
-      <button class="btn main full" disabled={isBusy} aria-busy={isBusy}>{isBusy ? t.wait : button}</button>
+      {problem && (
+        <Problem
+          why={
+            malformed && problem.code === 'malformed'
+              ? { ...problem, code: '', message: malformed }
+              : problem
+          }
+        />
+      )}
+      <button class="btn main full" disabled={isBusy} aria-busy={isBusy}>
+        {isBusy ? t.wait : button}
+      </button>
     </form>
   );
 }

@@ -1,15 +1,46 @@
 // Why something did not work: in the page's language where it is known, else as the node says.
+import type { Failure } from '../net/api';
 import { readsEnglish, t } from '../text';
 import { Icon } from './icon';
 
-export interface Why { status: number; code: string; message: string }
+/** `label` is the form's name for the invalid field. */
+export interface Why {
+  status: number;
+  code: string;
+  message: string;
+  failure?: Partial<Failure>;
+  label?: string;
+}
+
+/** Other codes have texts of their own. */
+const GENERAL_CODES = ['malformed', 'bad_request', 'invalid'];
+
+function brokenRule({ code, failure = {}, label = failure.field }: Why): string | undefined {
+  const { rule = '', min = 0, max = 0, choices = [] } = failure;
+  if (!label || !GENERAL_CODES.includes(code)) return undefined;
+  if (rule === 'choice') return t.fieldChoice(label, choices.filter(Boolean).join(', '));
+  const text = t.fieldLimits[rule]?.(label, min, max) ?? t.fieldRules[rule]?.(label);
+  return text ?? (readsEnglish() ? undefined : t.fieldInvalid(label));
+}
 
 export function explain(why: Why): string {
   const [subject] = why.message.split(':');
-  const general = readsEnglish() ? undefined : t.apiErrors[why.code] ?? t.chatErrors[why.code];
-  return t.problemsAbout[`${why.code} ${subject}`] ?? t.problems[why.code] ?? t.refusals[why.code] ?? general ?? (why.message.charAt(0).toUpperCase() + why.message.slice(1) || t.problems.no_answer!);
+  const general = readsEnglish() ? undefined : (t.apiErrors[why.code] ?? t.chatErrors[why.code]);
+  return (
+    t.problemsAbout[`${why.code} ${subject}`] ??
+    brokenRule(why) ??
+    t.problems[why.code] ??
+    t.refusals[why.code] ??
+    general ??
+    (why.message.charAt(0).toUpperCase() + why.message.slice(1) || t.problems.no_answer!)
+  );
 }
 
 export function Problem({ why }: { why: Why }) {
-  return <p class="note err" role="alert"><Icon name="warn" /><span>{explain(why)}</span></p>;
+  return (
+    <p class="note err" role="alert">
+      <Icon name="warn" />
+      <span>{explain(why)}</span>
+    </p>
+  );
 }

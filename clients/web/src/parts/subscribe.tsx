@@ -7,13 +7,13 @@ import { go, placeOf } from '../app/router';
 import { logInPath, me } from '../app/session';
 import { toast } from '../app/toast';
 import { useRoom } from '../chat/hooks';
-import { ask, type Payments, type Redirect, type Subscription } from '../net/api';
+import { ask, type Payments, type Subscription } from '../net/api';
 import { siteTime } from '../net/clock';
 import { t } from '../text';
 import { amountOf } from '../text/forms';
 import { Dialog } from './dialog';
 import { Field } from './field';
-import { Form } from './form';
+import { Form, type Values } from './form';
 import { Icon } from './icon';
 import { explain } from './problem';
 
@@ -93,14 +93,14 @@ function Order({ what, channel, title, payments }: FormProps) {
   const isGift = what === 'gift';
   const button = { me: t.payMonthly(cost(tier)), gift: t.payOnce(cost(tier, count || 1)), tip: t.payOnce(money(minor, price)) }[what];
   const more = { me: { tier }, gift: count > 0 ? { tier, count } : { tier }, tip: { minor } }[what];
-  const prepare = ({ to, text, anonymous }: Record<string, unknown>) => {
+  const prepare = ({ to, text, anonymous }: Values) => {
     const values = { ...(to ? { to } : {}), ...(text ? { text } : {}), anonymous: anonymous === 'on', currency, page: pageToReturnTo(channel), ...more };
     const content = JSON.stringify(values);
     if (last.current.content !== content) last.current = { content, key: randomKey() };
     return { ...values, key: last.current.key };
   };
   return (
-    <Form<Redirect> path={`/api/channels/${channel}/${what === 'tip' ? 'tip' : 'subscribe'}`} button={button} prepare={prepare}
+    <Form path={`/api/channels/${channel}/${what === 'tip' ? 'tip' : 'subscribe'}`} button={button} prepare={prepare}
       done={(a) => location.assign(a.location)}>
       {what !== 'tip' && <Tiers channel={channel} tier={tier} choose={choose} cost={cost} />}
       {what === 'tip' && (

@@ -20,7 +20,9 @@ function worded(why: Why): Why {
   return line && !readsEnglish() ? said(t.captionsBadLine(line)) : why;
 }
 
-function Upload({ path, done }: { path: string; done(): void }) {
+type CaptionsPath = `/api/channels/${string}/broadcasts/${string}/captions`;
+
+function Upload({ path, done }: { path: CaptionsPath; done(): void }) {
   const list = useId();
   const [state, set] = useState<{ isBusy?: boolean; why?: Why; stored?: NewCaptions }>({});
   const submit = async (e: SubmitEvent) => {
@@ -30,7 +32,7 @@ function Upload({ path, done }: { path: string; done(): void }) {
     const language = encodeURIComponent(String(values.get('language')).trim());
     if (file.size > FILE_BYTES_MAX) return set({ why: said(t.captionsTooLarge) });
     set({ isBusy: true });
-    const answer = await ask<NewCaptions>('PUT', `${path}/${language}`, file);
+    const answer = await ask('PUT', `${path}/${language}`, file);
     set(answer.ok ? { stored: answer.value } : { why: worded(answer) });
     if (answer.ok) done();
   };
@@ -77,7 +79,7 @@ function Track({ track, removed }: { track: CaptionTrack; removed(): void }) {
   const [why, explain] = useState<Why>();
   const name = languageName(track.language);
   const remove = async () => {
-    const answer = await ask('DELETE', track.download);
+    const answer = await ask('DELETE', track.download as `${CaptionsPath}/${string}`);
     if (answer.ok) removed();
     else explain(answer);
   };
@@ -117,7 +119,7 @@ interface Props {
 }
 
 export function Captions({ channel, broadcast, changed }: Props) {
-  const path = `/api/channels/${channel}/broadcasts/${broadcast}/captions`;
+  const path = `/api/channels/${channel}/broadcasts/${broadcast}/captions` as const;
   const { value, failed, again } = useLoaded(async () => {
     const answer = await ask<CaptionList>('GET', path);
     if (!answer.ok) throw new Error(answer.message);

@@ -32,7 +32,7 @@ function Maker({ timeline }: { timeline: Timeline }) {
   );
   if (clip) return <><CopyField label={t.link} value={location.origin + clip.page} /><a class="btn main" href={clip.page}>{t.watchClip}</a></>;
   return (
-    <Form<Clip> path={`/api/channels/${timeline.channel}/clips`} button={t.save} done={made}
+    <Form path={`/api/channels/${timeline.channel}/clips`} button={t.save} done={made}
       fixed={{ broadcast: timeline.broadcast, from_ms: from * 1000, to_ms: (from + length) * 1000 }}>
       {preview ? <preview.ClipPreview timeline={timeline} from={from} to={from + length} /> : <Picture url={timeline.picture(from)} />}
       {slider(t.from, from, Math.max(0, at - REACH_S), Math.max(0, Math.min(at, Math.floor(timeline.duration - SHORTEST_S))), start)}

@@ -4,7 +4,7 @@ import { clock, span } from '../app/format';
 import { toast } from '../app/toast';
 import { Dialog } from '../parts/dialog';
 import { Field } from '../parts/field';
-import { Form } from '../parts/form';
+import { Form, type Values } from '../parts/form';
 import { Icon } from '../parts/icon';
 import type { Timeline } from '../player/timeline';
 import { t } from '../text';
@@ -18,7 +18,7 @@ export function CutButton({ channel, broadcast, timeline }: { channel: string; b
   const [opened, open] = useState<{ ms: number; at: number }>();
   const [seconds, choose] = useState(USUAL_S);
   // The last seconds count from the first click, so time spent in the dialog leaves nothing behind.
-  const prepare = ({ from, to }: Record<string, unknown>) => (timeline
+  const prepare = ({ from, to }: Values) => (timeline
     ? { broadcast, from_ms: secondsOf(String(from)) * 1000, to_ms: secondsOf(String(to)) * 1000 }
     : { broadcast, seconds: seconds + Math.ceil((Date.now() - opened!.ms) / 1000) });
   const label = timeline ? t.cutRange : t.cutLast(span(seconds));

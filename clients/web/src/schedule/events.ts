@@ -11,8 +11,9 @@ export interface Schedule {
   now(): number;
 }
 
-export const schedulePath = (channel: string) => `/api/channels/${channel}/schedule`;
-export const apiPath = (event: ScheduledEvent) => `${schedulePath(event.channel)}/${event.id}`;
+export const schedulePath = (channel: string) => `/api/channels/${channel}/schedule` as const;
+export const apiPath = (event: ScheduledEvent) =>
+  `${schedulePath(event.channel)}/${event.id}` as const;
 export const pagePath = (event: ScheduledEvent) => `/${event.channel}/event/${event.id}`;
 
 async function load(channel: string, isRefresh: boolean): Promise<Schedule> {

@@ -3,7 +3,7 @@ import { useLoaded, useTitle } from '../app/hooks';
 import { go, type Place } from '../app/router';
 import { loggedIn } from '../app/session';
 import { keepWish } from '../app/wish';
-import { site, type LoggedIn } from '../net/api';
+import { site } from '../net/api';
 import { Field, PasswordField } from '../parts/field';
 import { Form } from '../parts/form';
 import { Icon } from '../parts/icon';
@@ -24,7 +24,7 @@ export default function Login({ query }: Place) {
   return (
     <Quay title={t.welcomeBack}>
       {problem && <p class="note err" role="alert"><Icon name="warn" /><span>{problem}</span></p>}
-      <Form<LoggedIn> path="/api/login" button={t.logIn} failed={(why) => { if (why.code === 'code_required') askCode(true); }}
+      <Form path="/api/login" button={t.logIn} failed={(why) => { if (why.code === 'code_required') askCode(true); }}
         done={(answer) => void loggedIn(answer).then(() => go(nextPage(query, '/-/account')))}>
         <Field label={t.nameOrEmail} name="name" autocomplete="username" autocapitalize="none" spellcheck={false} required autofocus />
         <PasswordField label={t.password} name="password" autocomplete="current-password" required />

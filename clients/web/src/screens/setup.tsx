@@ -41,7 +41,7 @@ export default function Setup() {
   return (
     <Quay title={t.setupTitle}>
       <p>{t.setupText}</p>
-      <Form<LoggedIn>
+      <Form
         path="/api/signup"
         button={t.signUp}
         fixed={{ setup_code: code }}

@@ -3,7 +3,7 @@ import { go, type Place } from '../app/router';
 import { loggedIn } from '../app/session';
 import { brand } from '../brand/brand';
 import { Consent, withConsent } from '../brand/consent';
-import { site, type LoggedIn } from '../net/api';
+import { site } from '../net/api';
 import { Field, PasswordField } from '../parts/field';
 import { Form } from '../parts/form';
 import { Icon } from '../parts/icon';
@@ -21,7 +21,7 @@ export default function Signup({ query }: Place) {
   return (
     <Quay title={isProvider ? t.chooseName : t.signUpTitle}>
       {isRefused && <p class="note warn"><Icon name="info" /><span>{t.signupModes[known.signup]}</span></p>}
-      <Form<LoggedIn> path="/api/signup" button={t.signUp} fixed={invitation ? { invitation } : {}} prepare={withConsent} done={(answer) => void loggedIn(answer).then(() => go(nextPage(query, '/-/account')))}>
+      <Form path="/api/signup" button={t.signUp} fixed={invitation ? { invitation } : {}} prepare={withConsent} done={(answer) => void loggedIn(answer).then(() => go(nextPage(query, '/-/account')))}>
         <Field label={t.name} hint={t.nameHint} name="name" autocomplete="username" autocapitalize="none" spellcheck={false} required autofocus
           defaultValue={query.get('name') ?? ''} />
         {!isProvider && <PasswordField label={t.password} hint={t.passwordHint} name="password" autocomplete="new-password" required />}

@@ -7,6 +7,7 @@ import { ask, type Delivery, type DeliveryList } from '../net/api';
 import { Icon } from '../parts/icon';
 import { explain } from '../parts/problem';
 import { t } from '../text';
+import type { HookPath } from './tab';
 
 const REFRESH_MS = 5000;
 const SIGNS = {
@@ -46,17 +47,17 @@ function Row({ delivery, repeat }: { delivery: Delivery; repeat: (() => void) | 
   );
 }
 
-export function Deliveries({ path, remove }: { path: string; remove(): void }) {
+export function Deliveries({ path, remove }: { path: HookPath; remove(): void }) {
   const load = async () => {
     const answer = await ask<DeliveryList>('GET', `${path}/deliveries`);
     return answer.ok ? answer.value : undefined;
   };
   const { value, again } = useLoaded(load, path, REFRESH_MS);
   const [isBusy, busy] = useState(false);
-  const send = async (what: string, body?: object) => {
+  const send = async (what: 'test' | 'repeat', body?: { delivery: string }) => {
     if (isBusy) return;
     busy(true);
-    const answer = await ask<Delivery>('POST', `${path}/${what}`, body);
+    const answer = await ask('POST', `${path}/${what}`, body);
     busy(false);
     toast(answer.ok ? result(answer.value) : explain(answer));
     again();

@@ -5,19 +5,20 @@ import { toast } from '../app/toast';
 import { ask, type NewWebhook, type Webhook, type WebhookList } from '../net/api';
 import { Dialog } from '../parts/dialog';
 import { CopyField, Field } from '../parts/field';
-import { Form } from '../parts/form';
+import { Form, type Values } from '../parts/form';
 import { Icon } from '../parts/icon';
 import { explain, Problem } from '../parts/problem';
 import { t } from '../text';
 import { Deliveries, eventName } from './deliveries';
+import type { HookPath, HooksPath } from './tab';
 
 const FORMATS = { json: 'JSON (Standard Webhooks)', discord: 'Discord', slack: 'Slack' };
 
-function AddForm(props: { path: string; events: string[]; done(added: NewWebhook): void }) {
+function AddForm(props: { path: HooksPath; events: string[]; done(added: NewWebhook): void }) {
   const [format, setFormat] = useState('json');
-  const prepare = (values: Record<string, unknown>) => ({
+  const prepare = (values: Values) => ({
     url: String(values.url).trim(),
-    format,
+    format: format as keyof typeof FORMATS,
     unlisted: 'unlisted' in values,
     events: props.events.filter((type) => type in values),
   });
@@ -65,7 +66,7 @@ function AddForm(props: { path: string; events: string[]; done(added: NewWebhook
   );
 }
 
-function AddDialog(props: { path: string; events: string[]; close(): void; done(): void }) {
+function AddDialog(props: { path: HooksPath; events: string[]; close(): void; done(): void }) {
   const [secret, show] = useState('');
   const finish = (added: NewWebhook) => {
     props.done();
@@ -86,7 +87,7 @@ function AddDialog(props: { path: string; events: string[]; close(): void; done(
   );
 }
 
-function Card({ path, hook, changed }: { path: string; hook: Webhook; changed(): void }) {
+function Card({ path, hook, changed }: { path: HookPath; hook: Webhook; changed(): void }) {
   const remove = async () => {
     if (!confirm(t.hookRemoveSure)) return;
     const answer = await ask('DELETE', path);
@@ -107,7 +108,7 @@ function Card({ path, hook, changed }: { path: string; hook: Webhook; changed():
   );
 }
 
-export function Webhooks({ path }: { path: string }) {
+export function Webhooks({ path }: { path: HooksPath }) {
   const { value, again } = useLoaded(() => ask<WebhookList>('GET', path), path);
   const listing = value?.ok ? value.value : undefined;
   // The dialog stays when a refresh fails: it may show a secret.
