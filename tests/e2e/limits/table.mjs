@@ -50,7 +50,7 @@ const UNLISTED = [
 
 function routeOf(right, method, path, takes, settings) {
   const file = /^\((.*?)\)/.exec(takes)?.[1];
-  const listed = takes.replace(/^\(`(\w+)` in the query\)|^\(.*?\)/, '$1').match(/\w+\??/g) ?? [];
+  const listed = takes.replace(/^\(.*?\)/, '').match(/\w+\??/g) ?? [];
   const words = settings[takes]?.map(({ name }) => `${name}?`) ?? listed;
   return {
     name: `${method} ${path}`,

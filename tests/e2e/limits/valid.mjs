@@ -137,6 +137,7 @@ const ALSO_SENT = [
   [/^POST .*(clips|cut)$/, ['broadcast', 'seconds']],
   [/^POST .*restream$/, ['key']],
   [/^PUT .*pull$/, ['address', 'paused']],
+  [/\/subscribe$/, ['tier']],
   [/^PUT .*goal$/, ['title', 'minor']],
   [/^PUT .*storage$/, ['clips']],
   [/^PUT .*subscriptions/, ['renews']],
