@@ -9,7 +9,8 @@
  * (nodes/maintenance/rules.h). Levels above those of the previous release also wait until the
  * upgrade is finalized. Levels never fall.
  *
- * The record: key VIEW_RULES_KEY, value Weir__ViewRules (proto/rules.proto). */
+ * The record: key VIEW_RULES_KEY, value Weir__ViewRules (proto/rules.proto). Migrations,
+ * snapshots and views/erasure/ use further fields of it. */
 #ifndef VIEWS_RULES_H
 #define VIEWS_RULES_H
 

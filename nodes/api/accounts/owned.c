@@ -14,7 +14,7 @@ struct owned_walk {
     json_t *channels;             /* that are left */
     json_t *answer;               /* of an export */
     struct owned_list list;       /* of `row`; without items before its first slice */
-    bool erases, with_user;
+    bool erases, erases_user, with_user;
     bool has_task; /* that finishes the deletion */
 };
 
@@ -214,9 +214,21 @@ static void see_changes_of_home(struct api_request *req)
     api_catch_up(req, VIEW_PRIVATE, NULL);
 }
 
+/* Another request may have reused the name, while this node lagged or during the walk. */
+static bool has_new_owner(const struct api_request *req)
+{
+    struct account_user now;
+    return accounts_user(req->views, req->user.name, &now) == 0 && now.reused &&
+           now.created_ms != req->user.created_ms;
+}
+
 static void run_row(struct api_request *req)
 {
     struct owned_walk *w = req->owned;
+    if (w->erases_user && has_new_owner(req)) {
+        api_error(req, 409, "exists", "the name %s has a new user", req->user.name);
+        return;
+    }
     if ((w->row == NULL || w->row->name == NULL) && !begin_table(req, w)) {
         return;
     }
@@ -254,8 +266,10 @@ static void walk(struct api_request *req, bool erases, bool with_user)
     if (req->owned == NULL) {
         return;
     }
-    *req->owned = (struct owned_walk){
-        .channels = api_own_json(req, json_array()), .erases = erases, .with_user = with_user};
+    *req->owned = (struct owned_walk){.channels = api_own_json(req, json_array()),
+                                      .erases = erases,
+                                      .erases_user = erases && with_user,
+                                      .with_user = with_user};
     API_STEPS(req, list_channels, run_row);
     for (enum view_topic topic = 0; topic < VIEW_TOPICS; topic++) {
         api_catch_up(req, topic, NULL);

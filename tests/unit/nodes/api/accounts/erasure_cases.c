@@ -170,7 +170,9 @@ static void closed_channel__is_cleared_before_its_transfer(void **state)
 
 static void ignore_verdict(struct view_submit *submit, int status, enum verdict verdict)
 {
-    (void)submit, (void)status, (void)verdict;
+    (void)submit;
+    (void)status;
+    (void)verdict;
 }
 
 /* The room's first record is its erasure. */
@@ -200,6 +202,34 @@ static void message_during_the_deletion_of_a_channel__is_erased(void **state)
     views_unlisten(&listener);
     assert_true(submit.offset > 0);
     assert_int_equal(in_chat(&chat_items), 0);
+}
+
+/* A reuse begins with a record for the staff's audit log. */
+static void take_name(void *data, const struct view_event *event)
+{
+    struct view_submit *submit = data;
+    Weir__UserCreate m = WEIR__USER_CREATE__INIT;
+    m.name = m.display_name = message_text("ursula");
+    m.reuse = true;
+    if (submit->cb == NULL) {
+        int rc =
+            views_submit_message(node.views, event->topic, m.name, &m.base, submit, ignore_verdict);
+        assert_int_equal(rc, 0);
+    }
+}
+
+static void overtaken_reuse__spares_the_new_owner(void **state)
+{
+    struct view_submit submit = {0};
+    struct view_listener listener = {.data = &submit, .event = take_name};
+    (void)state;
+    play("rules 15");
+    play(CREATE);
+    play(DELETE);
+    views_listen(node.views, VIEW_ACCOUNTS, &listener);
+    assert_int_equal(reuse(), 409);
+    views_unlisten(&listener);
+    export_ursula();
 }
 
 static void deletion__leaves_a_ban_and_the_stake_of_a_prediction(void **state)
@@ -286,6 +316,7 @@ int run_erasure_cases(void)
         WITH_NODE(reuse__waits_for_the_index_unless_it_is_harmless),
         WITH_NODE(closed_channel__is_cleared_before_its_transfer),
         WITH_NODE(message_during_the_deletion_of_a_channel__is_erased),
+        WITH_NODE(overtaken_reuse__spares_the_new_owner),
         WITH_NODE(deletion__leaves_a_ban_and_the_stake_of_a_prediction),
         WITH_NODE(export__has_each_entry_once),
         WITH_NODE(split__keeps_the_index_with_its_entries),

@@ -30,7 +30,11 @@ __typeof__(outbox_from) __wrap_outbox_from;
 int __wrap_outbox_from(struct views *views, enum view_topic topic, uint32_t partition,
                        int64_t number, Weir__ChatRecord **ret_record)
 {
-    (void)views, (void)topic, (void)partition, (void)number, (void)ret_record;
+    (void)views;
+    (void)topic;
+    (void)partition;
+    (void)number;
+    (void)ret_record;
     return WEIR_ENOTFOUND;
 }
 
@@ -38,7 +42,10 @@ __typeof__(ledger_entry_from) __wrap_ledger_entry_from;
 int __wrap_ledger_entry_from(struct views *views, uint32_t partition, int64_t from,
                              struct ledger_entry *ret_entry)
 {
-    (void)views, (void)partition, (void)from, (void)ret_entry;
+    (void)views;
+    (void)partition;
+    (void)from;
+    (void)ret_entry;
     return WEIR_ENOTFOUND;
 }
 
