@@ -200,7 +200,10 @@ static void run(struct task *t, int64_t epoch)
     t->refusal = NULL;
     t->error[0] = '\0';
     env_timer_start(&t->timer, renewal_ms(t) * 1000, on_task_timer);
-    t->state = calloc(1, t->queue->work->state_size + 1);
+    t->slice = (struct work){.data = t};
+    if (work_init(t->node->env, &t->slice) == 0) {
+        t->state = calloc(1, t->queue->work->state_size + 1);
+    }
     if (t->state == NULL) {
         task_end(t, WEIR_ENOMEM);
     } else {
@@ -229,6 +232,19 @@ bool task_holds_lease(const struct task *t)
     return t->epoch == 0 || since_ms(t, t->confirmed_ns) < task_lease_ms(t->queue->work->kind) / 2;
 }
 
+static void run_slice(struct work *slice)
+{
+    struct task *t = slice->data;
+    t->slice_step(t);
+}
+
+void task_slice_start(struct task *t, uint64_t delay_us, task_step_cb step)
+{
+    assert(t->phase == TASK_RUNNING);
+    t->slice_step = step;
+    work_start(&t->slice, delay_us, run_slice);
+}
+
 bool task_delays_others(const struct task *t)
 {
     LIST_FOREACH(it, &t->queue->ready)
@@ -253,9 +269,7 @@ static void move_channel_back(struct task_queue *q, const char *channel)
             list_push_back(&own, it);
         }
     }
-    while (!list_empty(&own)) {
-        list_push_back(&q->ready, list_pop(&own));
-    }
+    list_move_all(&q->ready, &own);
 }
 
 void task_yield(struct task *t)
@@ -274,6 +288,7 @@ void task_end(struct task *t, int status)
     if (t->state != NULL && t->queue->work->cleanup != NULL) {
         t->queue->work->cleanup(t);
     }
+    work_close(&t->slice);
     free(t->state);
     t->state = NULL;
     t->phase = TASK_REPORTING;

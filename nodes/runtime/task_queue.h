@@ -14,6 +14,7 @@
 #define NODES_RUNTIME_TASK_QUEUE_H
 
 #include "base/map.h"
+#include "base/scheduler.h"
 #include "nodes/runtime/role.h"
 #include "views/lifecycle/task.h"
 #include "views/record.h"
@@ -74,6 +75,7 @@ struct task {
     bool aborted;
     bool takes_over; /* from a holder whose lease has ended */
     enum verdict write_verdict;
+    struct work slice; /* of task_slice_start, for work_has_time and work_stop */
     struct {
         bool exists, erases, again;
         uint32_t failures;
@@ -92,6 +94,7 @@ struct task {
     struct map_link in_map;
     struct list link;
     struct env_timer timer, retry;
+    task_step_cb slice_step;
     int status;
     uint64_t offered_ns, reported_ns, confirmed_ns;
     struct view_submit report;
@@ -128,6 +131,8 @@ bool task_delays_others(const struct task *task);
 void task_yield(struct task *task);
 /* False: another node may have taken over. Begin nothing that must not be done twice. */
 bool task_holds_lease(const struct task *task);
+/* Runs `step` as a slice of long work, like work_start. The end of the task cancels it. */
+void task_slice_start(struct task *task, uint64_t delay_us, task_step_cb step);
 /* Produces a record (views_submit_message) until the log has it, then calls `next`. The verdict is
  * in task->write_verdict. */
 void task_write(struct task *task, enum view_topic topic, const char *name,

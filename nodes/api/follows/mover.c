@@ -5,7 +5,6 @@
 #include <string.h>
 
 #include "base/logging.h"
-#include "base/scheduler.h"
 #include "nodes/runtime/task_queue.h"
 #include "views/accounts/restored.h"
 #include "views/follows/follows.h"
@@ -23,7 +22,6 @@ struct follows_mover {
 
 /* The state of a task. */
 struct move {
-    struct work work;
     enum follow_side side;
     uint32_t partition;        /* of `accounts` */
     struct follow_names after; /* the last follow that was read there */
@@ -71,12 +69,11 @@ static int find_follow(struct views *views, uint32_t *partition, struct follow_n
 
 /* --- Importing --- */
 
-static void import_batch(struct work *work);
+static void import_batch(struct task *t);
 
 static void continue_import(struct task *t)
 {
-    struct move *m = t->state;
-    work_start(&m->work, 0, import_batch);
+    task_slice_start(t, 0, import_batch);
 }
 
 static void end_import(struct task *t)
@@ -171,9 +168,8 @@ static void on_imported(struct task *t)
     continue_import(t);
 }
 
-static void import_batch(struct work *work)
+static void import_batch(struct task *t)
 {
-    struct task *t = work->data;
     struct move *m = t->state;
     const struct follow_names after = m->after;
     m->n_follows = m->n_owners = m->n_records = 0;
@@ -193,21 +189,19 @@ static void import_batch(struct work *work)
 
 /* --- Dropping --- */
 
-static void drop_next(struct work *work);
+static void drop_next(struct task *t);
 
 static void on_dropped(struct task *t)
 {
-    struct move *m = t->state;
     if (t->write_verdict == VERDICT_OK) {
-        work_start(&m->work, DROP_PAUSE_US, drop_next);
+        task_slice_start(t, DROP_PAUSE_US, drop_next);
     } else {
         task_end(t, WEIR_EUNAVAILABLE);
     }
 }
 
-static void drop_next(struct work *work)
+static void drop_next(struct task *t)
 {
-    struct task *t = work->data;
     struct move *m = t->state;
     Weir__FollowsDrop drop = WEIR__FOLLOWS_DROP__INIT;
     int rc = find_follow(t->node->views, &m->partition, &m->after);
@@ -226,16 +220,13 @@ static void drop_next(struct work *work)
 
 static void start(struct task *t)
 {
-    struct move *m = t->state;
     uint64_t id_of_drop = drop_id(t->node->views);
-    m->work.data = t;
-    int rc = id_of_drop != 0 ? work_init(t->node->env, &m->work) : WEIR_EUNAVAILABLE;
-    if (rc != 0) {
-        task_end(t, rc);
+    if (id_of_drop == 0) {
+        task_end(t, WEIR_EUNAVAILABLE);
     } else if (t->id == IMPORT_ID) {
         begin_partition(t);
     } else if (t->id == id_of_drop) {
-        work_start(&m->work, 0, drop_next);
+        task_slice_start(t, 0, drop_next);
     } else {
         task_end(t, 0);
     }
@@ -244,7 +235,6 @@ static void start(struct task *t)
 static void cleanup(struct task *t)
 {
     struct move *m = t->state;
-    work_close(&m->work);
     for (size_t i = 0; i < m->n_records; i++) {
         bytes_close(&m->records[i].value);
     }

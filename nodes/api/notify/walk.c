@@ -44,7 +44,6 @@ struct recipient {
 };
 
 struct walk {
-    struct work work;
     enum walk_pass pass;
     struct private_place place;
     struct recipient open[OPEN_MAX];
@@ -54,7 +53,7 @@ struct walk {
     bool begun, changed, writing, complete;
 };
 
-static void run_slice(struct work *work);
+static void run_slice(struct task *t);
 
 /* --- Recipients --- */
 
@@ -104,7 +103,7 @@ static void on_sent(struct transfer *transfer)
     } else {
         close_recipient(w, r);
     }
-    work_start(&w->work, 0, run_slice);
+    task_slice_start(r->task, 0, run_slice);
 }
 
 static void send_to(struct task *t, const struct lifecycle_channel *live, struct recipient *r)
@@ -238,7 +237,7 @@ static void on_written(struct task *t)
         w->postponing = NULL;
         w->n_postponed++;
     }
-    work_start(&w->work, 0, run_slice);
+    task_slice_start(t, 0, run_slice);
 }
 
 static void save(struct task *t)
@@ -281,9 +280,8 @@ static void write_next(struct task *t)
     }
 }
 
-static void run_slice(struct work *work)
+static void run_slice(struct task *t)
 {
-    struct task *t = work->data;
     struct walk *w = t->state;
     const struct lifecycle_channel *live = notifier_broadcast(t->node->views, t->channel, t->id);
     if ((live == NULL || w->complete) && !w->writing) {
@@ -295,7 +293,7 @@ static void run_slice(struct work *work)
     if (may_act && !w->writing) {
         write_next(t);
     }
-    work_start(work, more ? 0 : SAVE_US, run_slice);
+    task_slice_start(t, more ? 0 : SAVE_US, run_slice);
 }
 
 /* --- The task --- */
@@ -347,26 +345,19 @@ static void resume(struct task *t)
     if (w->begun) {
         log_info("notifying", "channel=%s broadcast=%016" PRIx64, t->channel, t->id);
     }
-    work_start(&w->work, 0, run_slice);
+    task_slice_start(t, 0, run_slice);
 }
 
 static void start(struct task *t)
 {
-    struct walk *w = t->state;
     char key[PRIVATE_KEY_MAX];
-    w->work.data = t;
     private_key(PRIVATE_BODY(LIVE), t->channel, key);
-    if (work_init(t->node->env, &w->work) != 0) {
-        task_end(t, WEIR_ENOMEM);
-    } else {
-        task_catch_up(t, VIEW_PRIVATE, key, resume);
-    }
+    task_catch_up(t, VIEW_PRIVATE, key, resume);
 }
 
 static void cleanup(struct task *t)
 {
     struct walk *w = t->state;
-    work_close(&w->work);
     for (struct recipient *r = w->open; r < w->open + OPEN_MAX; r++) {
         transfer_cancel(r->transfer);
     }

@@ -25,7 +25,6 @@ struct plan_stopper {
 
 struct walk {
     struct task *task;
-    struct work work;
     struct ledger_sub sub; /* the last one visited */
     struct ledger_plan plan;
     bool has_plan; /* `plan` needs a stop */
@@ -174,12 +173,11 @@ const struct api_job job_stop_plans_of_user = {
 
 /* --- One plan --- */
 
-static void find_plan(struct work *work);
+static void find_plan(struct task *t);
 
 static void go_on(struct task *t)
 {
-    struct walk *w = t->state;
-    work_start(&w->work, 0, find_plan);
+    task_slice_start(t, 0, find_plan);
 }
 
 static void book_stop(struct task *t)
@@ -286,7 +284,7 @@ static int visit_sub(void *data, const struct ledger_sub *sub)
     }
     w->sub = *sub;
     w->has_plan = rc == 0 && needs_stop(w);
-    return w->has_plan || !work_has_time(&w->work);
+    return w->has_plan || !work_has_time(&w->task->slice);
 }
 
 static int visit_one(struct walk *w)
@@ -314,10 +312,9 @@ static int visit_next(struct walk *w)
     return ledger_subs_by_channel_after(t->node->views, t->channel, last.user, visit_sub, w);
 }
 
-static void find_plan(struct work *work)
+static void find_plan(struct task *t)
 {
-    struct walk *w = work->data;
-    struct task *t = w->task;
+    struct walk *w = t->state;
     int rc = visit_next(w);
     if (rc <= 0) {
         task_end(t, rc < 0 ? rc : w->status);
@@ -331,21 +328,14 @@ static void find_plan(struct work *work)
 static void start(struct task *t)
 {
     struct walk *w = t->state;
-    int rc = work_init(t->node->env, &w->work);
     w->task = t;
-    w->work.data = w;
-    if (rc != 0) {
-        task_end(t, rc);
-    } else {
-        task_catch_up(t, VIEW_LEDGER, t->channel, go_on);
-    }
+    task_catch_up(t, VIEW_LEDGER, t->channel, go_on);
 }
 
 static void cleanup(struct task *t)
 {
     struct walk *w = t->state;
     transfer_cancel(w->transfer);
-    work_close(&w->work);
 }
 
 static bool is_wanted(const struct task *t)

@@ -33,7 +33,6 @@ struct sending {
     unsigned n_recipients, n_open;
     uint32_t wait_s; /* that a service has asked for */
     bool is_done;
-    struct work check;
 };
 
 static struct api *api_of(const struct task *t)
@@ -65,7 +64,7 @@ static void save(struct task *t)
     m.done = s->is_done;
     m.served = served;
     m.n_served = s->is_done ? 0 : m.n_served;
-    work_stop(&s->check);
+    work_stop(&t->slice);
     task_write(t, VIEW_PRIVATE, s->name, &m.base, on_saved);
 }
 
@@ -100,14 +99,13 @@ static void send_to(struct task *t, struct recipient *r)
 }
 
 /* A transfer may wait in its lane. It must not begin after the event's deletion. */
-static void check_plan(struct work *work)
+static void check_plan(struct task *t)
 {
-    struct task *t = work->data;
     const struct sending *s = t->state;
     struct reminder_plan now;
     reminder_plan(api_of(t), t->channel, t->id, &now);
     if (now.action == REMINDER_SEND && now.start_ms == s->plan.start_ms) {
-        work_start(work, CHECK_US, check_plan);
+        task_slice_start(t, CHECK_US, check_plan);
     } else {
         task_end(t, 0);
     }
@@ -163,7 +161,7 @@ static void send_all(struct task *t)
     if (s->n_open == 0) {
         save(t);
     } else {
-        work_start(&s->check, CHECK_US, check_plan);
+        task_slice_start(t, CHECK_US, check_plan);
     }
 }
 
@@ -267,18 +265,12 @@ static void start(struct task *t)
 {
     struct sending *s = t->state;
     event_record_name(t->channel, t->id, s->name);
-    s->check.data = t;
-    if (work_init(t->node->env, &s->check) != 0) {
-        task_end(t, WEIR_ENOMEM);
-    } else {
-        catch_up_with(t, PRIVATE_BODY(REMINDED), s->name, see_reminder);
-    }
+    catch_up_with(t, PRIVATE_BODY(REMINDED), s->name, see_reminder);
 }
 
 static void cleanup(struct task *t)
 {
     struct sending *s = t->state;
-    work_close(&s->check);
     call_cancel(&s->call);
     for (unsigned i = 0; i < s->n_recipients; i++) {
         transfer_cancel(s->recipients[i].transfer);

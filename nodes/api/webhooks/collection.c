@@ -17,12 +17,11 @@ struct source_head {
     struct webhook_event event;
 };
 
-static void search(struct work *work);
+static void search(struct task *t);
 
 static void continue_search(struct task *t)
 {
-    struct webhook_collection *c = t->state;
-    work_start(&c->work, 0, search);
+    task_slice_start(t, 0, search);
 }
 
 static void save_places(struct task *t, task_step_cb next)
@@ -163,9 +162,8 @@ static void store_oldest(struct task *t)
     }
 }
 
-static void search(struct work *work)
+static void search(struct task *t)
 {
-    struct task *t = work->data;
     struct webhook_collection *c = t->state;
     for (size_t i = 0; i < c->places.m.n_sources; i++) {
         while (c->heads[i].state == HEAD_UNKNOWN) {
@@ -174,7 +172,7 @@ static void search(struct work *work)
                 task_end(t, rc);
                 return;
             }
-            if (!work_has_time(work)) {
+            if (!work_has_time(&t->slice)) {
                 continue_search(t);
                 return;
             }
@@ -227,18 +225,12 @@ void webhook_collection_start(struct task *t, const struct api *api, uint32_t ho
     c->api = api;
     c->home = home;
     c->horizon_ms = horizon_ms;
-    if (work_init(t->node->env, &c->work) != 0) {
-        task_end(t, WEIR_ENOMEM);
-        return;
-    }
-    c->work.data = t;
     catch_up_private(t);
 }
 
 void webhook_collection_cleanup(struct task *t)
 {
     struct webhook_collection *c = t->state;
-    work_close(&c->work);
     webhook_places_close(&c->places);
     json_decref(c->json);
     free(c->heads);

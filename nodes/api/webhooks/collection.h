@@ -3,7 +3,6 @@
 #ifndef NODES_API_WEBHOOKS_COLLECTION_H
 #define NODES_API_WEBHOOKS_COLLECTION_H
 
-#include "base/scheduler.h"
 #include "nodes/api/api.h"
 #include "nodes/api/webhooks/places.h"
 #include "nodes/api/webhooks/store.h"
@@ -17,7 +16,6 @@ struct webhook_collection {
     size_t n_caught_up;
     struct webhook_places places;
     struct source_head *heads; /* one for each source */
-    struct work work;
     unsigned n_events;
 
     /* The event that is being stored */

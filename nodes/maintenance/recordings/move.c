@@ -16,7 +16,6 @@
 struct move {
     struct task *task;
     const struct node *node;
-    struct work work;
     int status; /* the first failure */
     unsigned n_running;
     bool listing, listed, walked;
@@ -36,7 +35,7 @@ struct object {
     bool optional; /* it need not exist */
 };
 
-static void on_slice(struct work *work);
+static void on_slice(struct task *t);
 
 static int by_name(const void *a, const void *b)
 {
@@ -57,7 +56,7 @@ static void request_done(struct move *m, int status)
 {
     m->n_running--;
     m->status = m->status != 0 ? m->status : status;
-    work_start(&m->work, 0, on_slice);
+    task_slice_start(m->task, 0, on_slice);
 }
 
 static void on_object(void *data, int status, struct http_body *body)
@@ -197,17 +196,17 @@ static bool step(struct move *m)
     return true;
 }
 
-static void on_slice(struct work *work)
+static void on_slice(struct task *t)
 {
-    struct move *m = work->data;
+    struct move *m = t->state;
     while (step(m)) {
-        if (!work_has_time(work)) {
-            work_start(work, 0, on_slice);
+        if (!work_has_time(&t->slice)) {
+            task_slice_start(t, 0, on_slice);
             return;
         }
     }
     if (m->n_running == 0) {
-        task_end(m->task, m->status);
+        task_end(t, m->status);
     }
 }
 
@@ -216,14 +215,9 @@ static void move_start(struct task *t)
     struct move *m = t->state;
     m->task = t;
     m->node = t->node;
-    m->work.data = m;
     list_init(&m->doomed);
     (void)snprintf(m->folder, sizeof(m->folder), "%016" PRIx64 "/", t->id);
-    if (work_init(t->node->env, &m->work) != 0) {
-        task_end(t, WEIR_ENOMEM);
-    } else {
-        work_start(&m->work, 0, on_slice);
-    }
+    task_slice_start(t, 0, on_slice);
 }
 
 static void move_abort(struct task *t)
@@ -234,7 +228,6 @@ static void move_abort(struct task *t)
 static void move_cleanup(struct task *t)
 {
     struct move *m = t->state;
-    work_close(&m->work);
     tdestroy(m->present, free);
     recordings_log_task(t, "recording_bucket");
 }

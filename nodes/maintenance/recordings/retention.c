@@ -28,7 +28,6 @@
 #define RESTS    20 /* times as long as the last round */
 
 struct round {
-    struct work work;
     struct survey survey;
     size_t at;
     uint64_t began_ns;
@@ -197,9 +196,8 @@ static void on_applied(struct task *t)
     apply_choice(t);
 }
 
-static void list_page(struct work *work)
+static void list_page(struct task *t)
 {
-    struct task *t = work->data;
     struct round *round = t->state;
     struct retention *r = t->owner;
     int rc = survey_page(&round->survey);
@@ -207,7 +205,7 @@ static void list_page(struct work *work)
         log_warn("retention_failed", "error=\"%s\"", error_name(rc));
         task_end(t, rc);
     } else if (rc > 0) {
-        work_start(work, 0, list_page);
+        task_slice_start(t, 0, list_page);
     } else {
         r->allowed_ns = round->began_ns + RESTS * (env_now_ns(t->node->env) - round->began_ns);
         survey_choose(&round->survey);
@@ -259,13 +257,6 @@ static int take_left(void *data, const char *channel, uint64_t broadcast, bool m
     return more;
 }
 
-static void continue_deletions(struct task *t);
-
-static void check_next_view(struct work *work)
-{
-    continue_deletions(work->data);
-}
-
 static void continue_deletions(struct task *t)
 {
     struct retention *r = t->owner;
@@ -277,13 +268,13 @@ static void continue_deletions(struct task *t)
     }
     round->view += homes_partitions(t->node->homes);
     if (round->view < views_partitions(t->node->views, VIEW_LIFECYCLE)) {
-        work_start(&round->work, 0, check_next_view);
+        task_slice_start(t, 0, continue_deletions);
         return;
     }
     r->left = false;
     round->began_ns = env_now_ns(t->node->env);
     round->survey.site = site_limits(t->node);
-    work_start(&round->work, 0, list_page);
+    task_slice_start(t, 0, list_page);
 }
 
 static void round_start(struct task *t)
@@ -292,11 +283,8 @@ static void round_start(struct task *t)
     struct round *round = t->state;
     *wanted_of(r, t->channel) = false;
     retention_plan(r, ROUND_US);
-    round->work.data = t;
     survey_init(&round->survey, r, partition_of(t->node, t->channel));
-    if (work_init(t->node->env, &round->work) != 0) {
-        task_end(t, WEIR_ENOMEM);
-    } else if (round->survey.partition == SURVEY_ALL) {
+    if (round->survey.partition == SURVEY_ALL) {
         request_sizes(t);
     } else {
         round->view = round->survey.place.partition;
@@ -307,7 +295,6 @@ static void round_start(struct task *t)
 static void round_cleanup(struct task *t)
 {
     struct round *round = t->state;
-    work_close(&round->work);
     fanout_cancel(&round->sizes);
     free(round->survey.list);
 }
