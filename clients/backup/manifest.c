@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/grow.h"
+#include "base/system/map_key.h"
 
 int extents_add(struct extents *list, const struct extent *extent)
 {
@@ -90,14 +91,7 @@ struct stream *manifest_stream(const struct manifest *m, const char *topic, uint
 
 struct manifest_recording *manifest_recording(const struct manifest *m, uint64_t id)
 {
-    MAP_FIND(it, &m->recordings_by_id, map_hash(&id, sizeof(id)))
-    {
-        struct manifest_recording *r = container_of(it, struct manifest_recording, link);
-        if (r->id == id) {
-            return r;
-        }
-    }
-    return NULL;
+    return MAP_GET_KEY(&m->recordings_by_id, id, struct manifest_recording, id);
 }
 
 bool manifest_has_transactions(const struct manifest *m)

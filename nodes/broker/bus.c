@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/system/map_key.h"
 #include "config/shard.h"
 #include "nodes/broker/groups/view.h"
 
@@ -236,14 +237,7 @@ uint32_t bus_leader(const struct bus *bus)
 /* Call it under the lock. */
 static struct known_leader *find_leader(struct bus *bus, uint32_t group_id)
 {
-    MAP_FIND(it, &bus->leaders, map_hash(&group_id, sizeof(group_id)))
-    {
-        struct known_leader *known = container_of(it, struct known_leader, link);
-        if (known->group_id == group_id) {
-            return known;
-        }
-    }
-    return NULL;
+    return MAP_GET_KEY(&bus->leaders, group_id, struct known_leader, group_id);
 }
 
 int bus_set_partition_leader(struct bus *bus, uint32_t group_id, struct partition_leader leader)

@@ -2,6 +2,7 @@
 
 #include <stdlib.h>
 
+#include "base/system/map_key.h"
 #include "nodes/site/audience/watcher.h"
 #include "proto/accounts.pb-c.h"
 #include "proto/lifecycle.pb-c.h"
@@ -69,14 +70,7 @@ static void forget_after_reset(struct chat *chat)
 
 static struct sender *sender_of(const struct conn *c)
 {
-    MAP_FIND(it, &c->chat->checks.senders, conn_hash(c))
-    {
-        struct sender *s = container_of(it, struct sender, link);
-        if (s->conn == c) {
-            return s;
-        }
-    }
-    return NULL;
+    return MAP_GET_KEY(&c->chat->checks.senders, c, struct sender, conn);
 }
 
 void checks_forget(struct conn *c)

@@ -99,6 +99,7 @@ const char *conn_peer(const struct conn *c)
     return conn_is_remote(c) ? remote_peer(c) : ws_peer(c->ws);
 }
 
+/* As MAP_GET_KEY hashes the pointer. */
 uint32_t conn_hash(const struct conn *c)
 {
     uintptr_t key = (uintptr_t)c;

@@ -3,6 +3,7 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "base/system/map_key.h"
 #include "nodes/chat/checks.h"
 #include "nodes/chat/evasion.h"
 #include "nodes/chat/link/forward.h"
@@ -25,14 +26,7 @@ struct pass_login {
 
 static struct pass_login *pass_login_of(const struct conn *c)
 {
-    MAP_FIND(it, &c->chat->passes, conn_hash(c))
-    {
-        struct pass_login *login = container_of(it, struct pass_login, link);
-        if (login->conn == c) {
-            return login;
-        }
-    }
-    return NULL;
+    return MAP_GET_KEY(&c->chat->passes, c, struct pass_login, conn);
 }
 
 static void forget_pass(struct conn *c)

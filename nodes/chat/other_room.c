@@ -2,6 +2,7 @@
 
 #include <stdlib.h>
 
+#include "base/system/map_key.h"
 #include "nodes/chat/link/remote.h"
 #include "nodes/runtime/calls/calls.h"
 #include "proto/calls/chat.pb-c.h"
@@ -104,17 +105,7 @@ struct lookup {
 
 static struct lookup *lookup_of(const struct conn *c)
 {
-    if (c->chat->lookups.n == 0) {
-        return NULL;
-    }
-    MAP_FIND(it, &c->chat->lookups, conn_hash(c))
-    {
-        struct lookup *l = container_of(it, struct lookup, link);
-        if (l->conn == c) {
-            return l;
-        }
-    }
-    return NULL;
+    return MAP_GET_KEY(&c->chat->lookups, c, struct lookup, conn);
 }
 
 void other_room_forget(struct conn *c)

@@ -2,6 +2,7 @@
 
 #include <stdlib.h>
 
+#include "base/system/map_key.h"
 #include "nodes/chat/audience.h"
 #include "nodes/chat/link/remote.h"
 
@@ -34,17 +35,7 @@ struct reading {
 
 static struct backlog *backlog_of(const struct conn *c)
 {
-    if (c->chat->readings.n == 0) {
-        return NULL;
-    }
-    MAP_FIND(it, &c->chat->readings, conn_hash(c))
-    {
-        struct backlog *b = container_of(it, struct backlog, link);
-        if (b->conn == c) {
-            return b;
-        }
-    }
-    return NULL;
+    return MAP_GET_KEY(&c->chat->readings, c, struct backlog, conn);
 }
 
 /* NULL: out of memory. */

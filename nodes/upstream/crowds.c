@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/system/map_key.h"
 #include "base/text/strbuf.h"
 #include "nodes/upstream/order.h"
 #include "nodes/upstream/sketch.h"
@@ -34,18 +35,14 @@ static uint64_t key_of(const char *channel, uint64_t address)
 /* NULL: there is no room. */
 static struct crowd *crowd_get(struct crowds *crowds, uint64_t key)
 {
-    const uint32_t hash = map_hash(&key, sizeof(key));
-    MAP_FIND(it, &crowds->all, hash)
-    {
-        struct crowd *crowd = container_of(it, struct crowd, link);
-        if (crowd->key == key) {
-            return crowd;
-        }
+    struct crowd *crowd = MAP_GET_KEY(&crowds->all, key, struct crowd, key);
+    if (crowd != NULL) {
+        return crowd;
     }
-    struct crowd *crowd = crowds->all.n < CROWDS_MAX ? calloc(1, sizeof(*crowd)) : NULL;
+    crowd = crowds->all.n < CROWDS_MAX ? calloc(1, sizeof(*crowd)) : NULL;
     if (crowd != NULL) {
         crowd->key = key;
-        map_add(&crowds->all, &crowd->link, hash);
+        map_add(&crowds->all, &crowd->link, map_hash(&key, sizeof(key)));
     }
     return crowd;
 }

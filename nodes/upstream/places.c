@@ -2,6 +2,8 @@
 
 #include <stdlib.h>
 
+#include "base/system/map_key.h"
+
 struct place {
     struct map_link link;
     uint64_t person;
@@ -10,21 +12,17 @@ struct place {
 
 bool places_take(struct places *places, uint64_t person, uint32_t max)
 {
-    const uint32_t hash = map_hash(&person, sizeof(person));
-    MAP_FIND(it, &places->all, hash)
-    {
-        struct place *place = container_of(it, struct place, link);
-        if (place->person == person) {
-            place->turn = places->turn;
-            return true;
-        }
+    struct place *place = MAP_GET_KEY(&places->all, person, struct place, person);
+    if (place != NULL) {
+        place->turn = places->turn;
+        return true;
     }
-    struct place *place = places->all.n < max ? malloc(sizeof(*place)) : NULL;
+    place = places->all.n < max ? malloc(sizeof(*place)) : NULL;
     if (place == NULL) {
         return false;
     }
     *place = (struct place){.person = person, .turn = places->turn};
-    map_add(&places->all, &place->link, hash);
+    map_add(&places->all, &place->link, map_hash(&person, sizeof(person)));
     return true;
 }
 

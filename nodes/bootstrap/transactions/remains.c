@@ -6,6 +6,7 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "base/system/map_key.h"
 #include "base/text/strbuf.h"
 #include "log/producers.h"
 #include "log/transactions/serials.h"
@@ -87,14 +88,7 @@ static int note(struct remains *r, struct finding news)
 
 static struct known_producer *find_producer(const struct remains *r, int64_t producer_id)
 {
-    MAP_FIND(it, &r->producers, map_hash(&producer_id, sizeof(producer_id)))
-    {
-        struct known_producer *p = container_of(it, struct known_producer, link);
-        if (p->producer_id == producer_id) {
-            return p;
-        }
-    }
-    return NULL;
+    return MAP_GET_KEY(&r->producers, producer_id, struct known_producer, producer_id);
 }
 
 static int note_producer(struct remains *r, int64_t producer_id, const Weir__Transaction *t)

@@ -2,6 +2,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "base/system/map_key.h"
 #include "nodes/chat/link/forward_priv.h"
 #include "nodes/chat/link/remote.h"
 #include "nodes/chat/reading.h"
@@ -29,21 +30,9 @@ void forward_put(struct forward *f, struct chat_link_message *m)
 
 /* --- Viewers --- */
 
-static uint32_t hash_of(uint32_t id)
-{
-    return map_hash(&id, sizeof(id));
-}
-
 static struct forward *find(const struct forwarder *fw, uint32_t id)
 {
-    MAP_FIND(it, &fw->viewers, hash_of(id))
-    {
-        struct forward *f = container_of(it, struct forward, link);
-        if (f->id == id) {
-            return f;
-        }
-    }
-    return NULL;
+    return MAP_GET_KEY(&fw->viewers, id, struct forward, id);
 }
 
 /* The connection's next one after `previous`, which is NULL at first. */
@@ -138,7 +127,7 @@ static struct forward *forward_new(struct conn *c, struct forwarder *fw)
     list_init(&f->pendings);
     list_init(&f->echoes);
     tickets_init(f);
-    map_add(&fw->viewers, &f->link, hash_of(f->id));
+    map_add(&fw->viewers, &f->link, map_hash(&f->id, sizeof(f->id)));
     map_add(&c->chat->forwards, &f->of_conn, conn_hash(c));
     metric_add(viewers_open, 1);
     if (!fw->is_ticking) {

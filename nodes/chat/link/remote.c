@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/logging.h"
+#include "base/system/map_key.h"
 #include "nodes/chat/audience.h"
 #include "nodes/chat/irc/irc.h"
 #include "nodes/chat/link/forward.h"
@@ -198,21 +199,9 @@ void remote_check_sampling(struct conn *c)
 
 /* --- Viewers --- */
 
-static uint32_t hash_of(uint32_t id)
-{
-    return map_hash(&id, sizeof(id));
-}
-
 static struct remote *find(const struct remote_link *l, uint32_t id)
 {
-    MAP_FIND(it, &l->viewers, hash_of(id))
-    {
-        struct remote *r = container_of(it, struct remote, link);
-        if (r->id == id) {
-            return r;
-        }
-    }
-    return NULL;
+    return MAP_GET_KEY(&l->viewers, id, struct remote, id);
 }
 
 static void remote_free(struct remote *r)
@@ -240,7 +229,7 @@ static void on_open(struct remote_link *l, const struct chat_link_message *m)
     r->id = m->viewer;
     r->is_irc = (m->number & CHAT_LINK_IS_IRC) != 0;
     memcpy(r->peer, m->name, sizeof(r->peer));
-    map_add(&l->viewers, &r->link, hash_of(r->id));
+    map_add(&l->viewers, &r->link, map_hash(&r->id, sizeof(r->id)));
     l->chat->n_remote++;
     metric_add(viewers_open, 1);
 }

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/system/map_key.h"
 #include "views/recording/stored.h"
 
 struct backlog_entry {
@@ -16,14 +17,7 @@ struct backlog_entry {
 
 static struct backlog_entry *find(const struct pack_backlog *b, uint64_t broadcast)
 {
-    MAP_FIND(it, &b->known, map_hash(&broadcast, sizeof(broadcast)))
-    {
-        struct backlog_entry *e = container_of(it, struct backlog_entry, link);
-        if (e->broadcast == broadcast) {
-            return e;
-        }
-    }
-    return NULL;
+    return MAP_GET_KEY(&b->known, broadcast, struct backlog_entry, broadcast);
 }
 
 static void add(struct pack_backlog *b, struct list *round, const char *channel, uint64_t broadcast)

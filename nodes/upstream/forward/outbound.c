@@ -5,6 +5,7 @@
 
 #include "base/map.h"
 #include "base/metrics.h"
+#include "base/system/map_key.h"
 #include "base/system/retry_budget.h"
 #include "nodes/upstream/health.h"
 #include "nodes/upstream/links/progress.h"
@@ -100,19 +101,15 @@ static void keep_ticking(struct outbounds *all)
 /* NULL: out of memory. */
 static struct watch *watch_get(struct outbounds *all, const struct upstream_hop *hop)
 {
-    uint32_t hash = map_hash(&hop->id, sizeof(hop->id));
-    MAP_FIND(it, &all->watches, hash)
-    {
-        struct watch *w = container_of(it, struct watch, link);
-        if (w->hop.id == hop->id) {
-            return w;
-        }
+    struct watch *w = MAP_GET_KEY(&all->watches, hop->id, struct watch, hop.id);
+    if (w != NULL) {
+        return w;
     }
-    struct watch *w = calloc(1, sizeof(*w));
+    w = calloc(1, sizeof(*w));
     if (w != NULL) {
         w->hop = *hop;
         list_init(&w->requests);
-        map_add(&all->watches, &w->link, hash);
+        map_add(&all->watches, &w->link, map_hash(&hop->id, sizeof(hop->id)));
         http_client_limit(hop->client, &client_limits);
     }
     return w;
