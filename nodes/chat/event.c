@@ -5,6 +5,7 @@
 #include "nodes/chat/chat_priv.h"
 #include "nodes/chat/earlier.h"
 #include "nodes/chat/shown_names.h"
+#include "nodes/runtime/json/chat.h"
 #include "nodes/runtime/json/members.h"
 #include "nodes/runtime/json/out.h"
 #include "proto/messages.h"
@@ -54,44 +55,12 @@ static int put_author(void *out, const struct chat_item *item)
 
 /* --- Members that are not fields of the record --- */
 
-static void put_badge(struct bytes *out, const char *kind)
-{
-    json_put_comma(out);
-    bytes_printf(out, "{\"kind\":");
-    json_put_string(out, kind);
-    bytes_put_u8(out, '}');
-}
-
-static void put_badges(const struct event *e, const Weir__ChatMessage *m)
-{
-    const struct chat_badge *sub = &e->item->badge;
-    const char *role = strcmp(e->owner, m->user) == 0 ? "owner" : m->role;
-    json_put_raw(e->out, ",\"badges\":[");
-    if (role[0] != '\0') {
-        put_badge(e->out, role);
-    }
-    if (sub->tier > 0) {
-        json_put_comma(e->out);
-        bytes_printf(e->out, "{\"kind\":\"sub\",\"tier\":%u,\"months\":%u}", sub->tier,
-                     sub->months);
-    }
-    if ((e->item->flags & CHAT_GIFTER) != 0) {
-        put_badge(e->out, "gifter");
-    }
-    bytes_put_u8(e->out, ']');
-}
-
-static void put_unless_empty(struct bytes *out, const char *name, const char *text)
-{
-    if (text != NULL && text[0] != '\0') {
-        json_put_member(out, name, text);
-    }
-}
-
 static void put_text(const struct event *e, const char *text)
 {
     json_put_member(e->out, "text", e->item->deleted_by == NULL ? text : "");
-    put_unless_empty(e->out, "deleted_by", e->item->deleted_by);
+    if (e->item->deleted_by != NULL && e->item->deleted_by[0] != '\0') {
+        json_put_member(e->out, "deleted_by", e->item->deleted_by);
+    }
 }
 
 static void put_message(const struct event *e, const Weir__ChatRecord *r)
@@ -104,12 +73,8 @@ static void put_message(const struct event *e, const Weir__ChatRecord *r)
     }
     put_text(e, m->text);
     json_put_member(e->out, "nonce", m->nonce);
-    put_badges(e, m);
-    put_unless_empty(e->out, "color", m->color);
-    put_unless_empty(e->out, "style", m->style);
-    if ((e->item->flags & CHAT_FIRST) != 0) {
-        bytes_printf(e->out, ",\"first\":true");
-    }
+    const char *role = strcmp(e->owner, m->user) == 0 ? "owner" : m->role;
+    chat_json_put_appearance(e->out, m, role, &e->item->badge, e->item->flags);
     if (m->n_emotes > 0) {
         members_put(e->out, "emotes", &m->base);
     }
@@ -253,26 +218,13 @@ void chat_event_put(struct bytes *out, struct views *views, const struct chat_it
     bytes_put_u8(out, '}');
 }
 
-/* The notice of an anonymous tip names the channel. Only the ledger knows who wrote it. */
-static bool payer_is_hidden(struct views *views, const Weir__ChatNotice *n, int64_t ms)
-{
-    Weir__LedgerRecord *booked = NULL;
-    int rc = ledger_entry_record(views, n->source_partition, n->source_offset, &booked);
-    if (rc != 0) {
-        return false;
-    }
-    bool is_hidden = accounts_hides_author(views, ledger_payer(booked), ms);
-    weir__ledger_record__free_unpacked(booked, NULL);
-    return is_hidden;
-}
-
 bool chat_author_is_hidden(struct views *views, const struct chat_item *item)
 {
     const Weir__ChatRecord *r = item->record;
     bool is_notice = r->body_case == CHAT_BODY(NOTICE);
     if (is_notice && strcmp(r->notice->kind, CHAT_NOTICE_TIP) == 0 &&
         strcmp(r->notice->user, r->room) == 0) {
-        return payer_is_hidden(views, r->notice, item->append_ms);
+        return chat_json_hides_payer(views, r->notice, item->append_ms);
     }
     return (is_notice || r->body_case == CHAT_BODY(MESSAGE)) &&
            accounts_hides_author(views, chat_field(r, "user"), item->append_ms);

@@ -57,13 +57,6 @@ void event_put_flag(struct bytes *out, const char *name, bool value)
     bytes_printf(out, ",\"%s\":%s", name, value ? "true" : "false");
 }
 
-void event_put_unless_empty(struct bytes *out, const char *name, const char *text)
-{
-    if (text != NULL && text[0] != '\0') {
-        json_put_member(out, name, text);
-    }
-}
-
 void event_put_members(struct bytes *out, const struct event_type *type,
                        const struct event_input *in, const void *record)
 {

@@ -52,6 +52,5 @@ const char *event_json(struct bytes *out, const struct event_source *source,
 void event_put_members(struct bytes *out, const struct event_type *type,
                        const struct event_input *in, const void *record);
 void event_put_flag(struct bytes *out, const char *name, bool value);
-void event_put_unless_empty(struct bytes *out, const char *name, const char *text);
 
 #endif

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "nodes/maintenance/events/json.h"
+#include "nodes/runtime/json/chat.h"
 #include "nodes/runtime/json/members.h"
 #include "nodes/runtime/json/out.h"
 #include "views/accounts/standing.h"
@@ -46,41 +47,13 @@ static bool is_removed(const struct event_input *in, const char *room)
            chat_at(in->current, room, in->event->offset, is_deleted, NULL) == 1;
 }
 
-/* The notice of an anonymous tip names the channel. Only the ledger knows who wrote it. */
 static bool payer_is_hidden(const struct event_input *in, const Weir__ChatNotice *n)
 {
-    Weir__LedgerRecord *booked = NULL;
-    if (!is_late(in) || strcmp(n->kind, CHAT_NOTICE_TIP) != 0 ||
-        ledger_entry_record(in->current, n->source_partition, n->source_offset, &booked) != 0) {
-        return false;
-    }
-    bool hides = is_hidden(in, ledger_payer(booked));
-    weir__ledger_record__free_unpacked(booked, NULL);
-    return hides;
+    return is_late(in) && strcmp(n->kind, CHAT_NOTICE_TIP) == 0 &&
+           chat_json_hides_payer(in->current, n, in->event->append_ms);
 }
 
 /* --- Messages --- */
-
-static void put_badges(struct bytes *out, const struct chat_outcome *outcome, const char *role)
-{
-    static const char begin[] = ",\"badges\":[";
-    bytes_put(out, begin, sizeof(begin) - 1);
-    if (role[0] != '\0') {
-        bytes_printf(out, "{\"kind\":");
-        json_put_string(out, role);
-        bytes_put_u8(out, '}');
-    }
-    if (outcome->badge.tier > 0) {
-        json_put_comma(out);
-        bytes_printf(out, "{\"kind\":\"sub\",\"tier\":%u,\"months\":%u}", outcome->badge.tier,
-                     outcome->badge.months);
-    }
-    if ((outcome->flags & CHAT_GIFTER) != 0) {
-        json_put_comma(out);
-        bytes_printf(out, "{\"kind\":\"gifter\"}");
-    }
-    bytes_put_u8(out, ']');
-}
 
 static void put_message(struct bytes *out, const struct event_input *in, const void *record)
 {
@@ -92,12 +65,7 @@ static void put_message(struct bytes *out, const struct event_input *in, const v
     json_put_member(out, "display_name", m->display_name[0] != '\0' ? m->display_name : m->user);
     json_put_member(out, "text", has_text ? m->text : "");
     json_put_member(out, "nonce", m->nonce);
-    put_badges(out, outcome, m->role);
-    event_put_unless_empty(out, "color", m->color);
-    event_put_unless_empty(out, "style", m->style);
-    if ((outcome->flags & CHAT_FIRST) != 0) {
-        event_put_flag(out, "first", true);
-    }
+    chat_json_put_appearance(out, m, m->role, &outcome->badge, outcome->flags);
     if (m->n_emotes > 0 && has_text) {
         members_put(out, "emotes", &m->base);
     }
