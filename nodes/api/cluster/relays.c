@@ -59,6 +59,17 @@ static void refuse_unknown(struct api_request *req)
     api_error(req, 404, "not_found", "there is no such relay; `weir relays list` names them");
 }
 
+static void finish_change(struct api_request *req, const char *flag, bool value, const char *action)
+{
+    if (req->verdict != VERDICT_OK) {
+        refuse_unknown(req);
+        return;
+    }
+    api_prepare(req, 200, json_pack("{s:s, s:b}", "name", req->id, flag, value));
+    req->tolerant = true;
+    staff_record(req, action, "", "", req->id);
+}
+
 static void submit_trust(struct api_request *req, char *name, bool is_trusted)
 {
     Weir__RelayTrust m = WEIR__RELAY_TRUST__INIT;
@@ -75,13 +86,7 @@ static bool is_put(const struct api_request *req)
 
 static void finish_trust(struct api_request *req)
 {
-    if (req->verdict != VERDICT_OK) {
-        refuse_unknown(req);
-        return;
-    }
-    api_prepare(req, 200, json_pack("{s:s, s:b}", "name", req->id, "trusted", is_put(req)));
-    req->tolerant = true;
-    staff_record(req, is_put(req) ? "trust_relay" : "distrust_relay", "", "", req->id);
+    finish_change(req, "trusted", is_put(req), is_put(req) ? "trust_relay" : "distrust_relay");
 }
 
 static void set_trust(struct api_request *req)
@@ -96,13 +101,7 @@ static void set_trust(struct api_request *req)
 
 static void finish_drain(struct api_request *req)
 {
-    if (req->verdict != VERDICT_OK) {
-        refuse_unknown(req);
-        return;
-    }
-    api_prepare(req, 200, json_pack("{s:s, s:b}", "name", req->id, "drained", is_put(req)));
-    req->tolerant = true;
-    staff_record(req, is_put(req) ? "drain_relay" : "undrain_relay", "", "", req->id);
+    finish_change(req, "drained", is_put(req), is_put(req) ? "drain_relay" : "undrain_relay");
 }
 
 static void set_drain(struct api_request *req)
@@ -324,13 +323,7 @@ static void post_relay(struct api_request *req)
 
 static void finish_revocation(struct api_request *req)
 {
-    if (req->verdict != VERDICT_OK) {
-        refuse_unknown(req);
-        return;
-    }
-    api_prepare(req, 200, json_pack("{s:s, s:b}", "name", req->id, "revoked", true));
-    req->tolerant = true;
-    staff_record(req, "revoke_relay", "", "", req->id);
+    finish_change(req, "revoked", true, "revoke_relay");
 }
 
 static void delete_relay(struct api_request *req)
