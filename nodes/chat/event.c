@@ -9,7 +9,6 @@
 #include "nodes/runtime/json/members.h"
 #include "nodes/runtime/json/out.h"
 #include "proto/messages.h"
-#include "views/ledger/ledger.h"
 
 #define ANONYMOUS "Somebody"
 

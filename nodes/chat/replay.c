@@ -1,5 +1,4 @@
 /* The chat of a recording by position (docs/streaming/recordings.md). */
-#include <stdio.h>
 #include <string.h>
 
 #include "nodes/chat/chat_priv.h"

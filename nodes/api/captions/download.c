@@ -1,7 +1,6 @@
 /* Writes a track as a WebVTT file, in slices. */
 #include <inttypes.h>
 #include <stdio.h>
-#include <string.h>
 
 #include "media/text/webvtt.h"
 #include "nodes/api/captions/captions.h"

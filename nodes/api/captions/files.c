@@ -1,6 +1,5 @@
 /* Lists, replaces and deletes the tracks of a recording. */
 #include <inttypes.h>
-#include <stdio.h>
 #include <string.h>
 #include <sys/param.h>
 

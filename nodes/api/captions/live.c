@@ -1,6 +1,5 @@
 /* Takes the cues of a live stream. */
 #include "nodes/api/captions/captions.h"
-#include "views/text.h"
 
 #define DATE_MS_MAX 253402300799999
 

@@ -1,5 +1,4 @@
 /* The lists of a channel's followers and subscribers. */
-#include <stdio.h>
 #include <string.h>
 
 #include "base/text/strbuf.h"

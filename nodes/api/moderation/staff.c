@@ -9,7 +9,6 @@
 #include "base/logging.h"
 #include "nodes/api/accounts/owned.h"
 #include "nodes/api/list.h"
-#include "views/text.h"
 
 #define ACTIONS_PAGE 100
 

@@ -12,7 +12,6 @@
 #include "nodes/services/directory/directory.h"
 #include "nodes/services/directory/live_set.h"
 #include "views/accounts/audience.h"
-#include "views/chat/chat.h"
 
 /* --- Settings --- */
 

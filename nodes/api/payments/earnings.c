@@ -4,7 +4,6 @@
 #include <string.h>
 #include <time.h>
 
-#include "base/text/strbuf.h"
 #include "nodes/api/list.h"
 #include "nodes/api/payments/payments.h"
 #include "nodes/site/channel_settings.h"

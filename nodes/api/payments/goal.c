@@ -1,5 +1,4 @@
 /* What a channel collects for. */
-#include <string.h>
 
 #include "nodes/api/channels/channels.h"
 #include "nodes/api/limits.h"

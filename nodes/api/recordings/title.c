@@ -1,11 +1,9 @@
 /* Renames a recording. The newest BroadcastInfo has its title, and the highest figures stay. */
-#include <string.h>
 
 #include "nodes/api/limits.h"
 #include "nodes/api/request.h"
 #include "proto/lifecycle.pb-c.h"
 #include "views/lifecycle/lifecycle.h"
-#include "views/text.h"
 
 #define CHARACTERS_MAX 140
 /* The last figures of a broadcast are written just after its end, with the channel's title. */

@@ -1,7 +1,6 @@
 #include <stdlib.h>
 
 #include "nodes/api/schedule/reminders.h"
-#include "nodes/api/schedule/schedule.h"
 #include "nodes/api/subject.h"
 
 extern const struct endpoint api_schedule[], api_calendar[], api_reminders[];

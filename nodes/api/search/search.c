@@ -6,7 +6,6 @@
 #include "base/logging.h"
 #include "base/text/strbuf.h"
 #include "nodes/api/homes.h"
-#include "nodes/api/limits.h"
 #include "nodes/api/search/feed.h"
 #include "nodes/api/subject.h"
 #include "nodes/services/directory/directory.h"

@@ -4,7 +4,6 @@
 
 #include "base/text/strbuf.h"
 #include "nodes/chat/irc/irc.h"
-#include "nodes/runtime/json/members.h"
 
 #define CAPABILITIES "twitch.tv/tags twitch.tv/commands twitch.tv/membership"
 #define ANONYMOUS    "justinfan"

@@ -1,5 +1,4 @@
 /* /api/oembed: how other sites embed a channel or broadcast (https://oembed.com, version 1.0). */
-#include <stdio.h>
 #include <string.h>
 
 #include "nodes/edge/listings/json.h"

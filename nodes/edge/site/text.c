@@ -1,6 +1,5 @@
 #include "nodes/edge/site/text.h"
 
-#include <ctype.h>
 #include <limits.h>
 #include <string.h>
 #include <time.h>

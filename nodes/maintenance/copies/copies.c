@@ -2,7 +2,6 @@
 
 #include <jansson.h>
 #include <stdlib.h>
-#include <string.h>
 
 #include "base/address.h"
 #include "nodes/maintenance/copies/copies_priv.h"

@@ -10,7 +10,6 @@
 #include "views/accounts/standing.h"
 #include "views/chat/room.h"
 #include "views/chat/settings.h"
-#include "views/ledger/ledger.h"
 
 /* --- Text that has been removed since its record --- */
 

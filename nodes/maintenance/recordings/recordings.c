@@ -5,7 +5,6 @@
 
 #include "base/logging.h"
 #include "nodes/maintenance/recordings/recordings_priv.h"
-#include "proto/messages.h"
 #include "store/bucket.h"
 
 void recordings_log_task(const struct task *t, const char *event)

@@ -5,7 +5,6 @@
 #include "net/transfer.h"
 #include "nodes/runtime/calls/table.h"
 #include "nodes/runtime/legacy/routes.h"
-#include "proto/messages.h"
 
 static void put_body(struct bytes *out, json_t *value)
 {

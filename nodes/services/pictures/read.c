@@ -4,7 +4,6 @@
  *
  * The timeout ends any state. A request to the store can't be cancelled, so it outlasts that. */
 #include <stdlib.h>
-#include <string.h>
 
 #include "base/metrics.h"
 #include "clients/log/by_batch.h"

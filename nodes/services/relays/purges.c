@@ -6,7 +6,6 @@
 
 #include "nodes/services/relays/priv.h"
 #include "nodes/services/relays/purge_copies.h"
-#include "nodes/upstream/to_homes.h"
 #include "proto/lifecycle.pb-c.h"
 #include "views/accounts/private.h"
 #include "views/accounts/relays.h"
