@@ -116,6 +116,7 @@ test('the errors and the mail of a sign-up have the language of the menu', async
 test('an invalid field is explained with its label and limit', async (t) => {
   const ida = await join(cluster, 'ida');
   await ida.must('POST', '/api/channels', {});
+  [, ida.token] = ida.cookie.split('=');
   const expected = { de: /: Verwende höchstens 140 Zeichen/, ja: /：140文字以内/ };
   for (const [locale, text] of Object.entries(expected)) {
     const page = await openAs(t, browser, node, ida, '/-/go-live', { locale });
