@@ -7,6 +7,7 @@
 #include "views/rules.h"
 #include "views/schema/entry.h"
 #include "views/schema/tables.h"
+#include "views/stop/stop.h"
 
 #define RECORD_SIZE 64
 
@@ -37,8 +38,10 @@ static int find_in_partition(struct erasure_step *s)
     return rc > 0 ? 0 : WEIR_ENOTFOUND;
 }
 
+/* A stopped or loading partition must not delay the others, so its error comes last. */
 static int find_work(struct erasure_step *s)
 {
+    int result = WEIR_ENOTFOUND;
     for (s->topic = 0; s->topic < VIEW_TOPICS; s->topic++) {
         if (!erasure_index_grows(s->topic, 0, VIEW_RULES_NEWEST)) {
             continue;
@@ -47,12 +50,15 @@ static int find_work(struct erasure_step *s)
         for (s->partition = 0; s->partition < n; s->partition++) {
             bool is_covered = s->covers(s->data, s->topic, s->partition);
             int rc = is_covered ? find_in_partition(s) : WEIR_ENOTFOUND;
+            if (rc == 0 && views_stop_of(s->views, s->topic, s->partition) == NULL) {
+                return 0;
+            }
             if (rc != WEIR_ENOTFOUND) {
-                return rc;
+                result = rc < 0 ? rc : WEIR_EUNAVAILABLE;
             }
         }
     }
-    return WEIR_ENOTFOUND;
+    return result;
 }
 
 /* --- Writing --- */

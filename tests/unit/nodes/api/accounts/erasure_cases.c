@@ -10,6 +10,7 @@
 #include "views/chat/state.h"
 #include "views/chat/tables.h"
 #include "views/erasure/erasure.h"
+#include "views/priv.h"
 #include "views/recording/tables.h"
 #include "views/schema/entry.h"
 #include "views/schema/tables.h"
@@ -131,6 +132,32 @@ static void step__checks_the_name_after_catching_up(void **state)
     RUN_UNTIL(status != 1);
     assert_int_equal(status, WEIR_EEXISTS);
     assert_int_equal(in_chat(&chat_points), 1);
+}
+
+static void step__passes_an_unreadable_partition_and_reports_it_last(void **state)
+{
+    int status = 1;
+    struct erasure_step step = {.views = node.views,
+                                .name = "ursula",
+                                .data = &status,
+                                .covers = covers_all,
+                                .done = keep_status};
+    struct view_partition *earlier = view_partition_get(node.views, VIEW_LIFECYCLE, 0);
+    (void)state;
+    play("rules 15");
+    play(CREATE);
+    play(WATCH);
+    play(DELETE);
+    earlier->loading = true;
+    assert_int_equal(erasure_step_start(&step), 0);
+    earlier->loading = false;
+    RUN_UNTIL(status != 1);
+    assert_int_equal(in_chat(&chat_points), 0);
+
+    earlier->loading = true;
+    assert_int_equal(erasure_step_start(&step), WEIR_EUNAVAILABLE);
+    earlier->loading = false;
+    assert_int_equal(erasure_step_start(&step), WEIR_ENOTFOUND);
 }
 
 static void reuse__waits_for_the_index_unless_it_is_harmless(void **state)
@@ -313,6 +340,7 @@ int run_erasure_cases(void)
         WITH_NODE(erasure__needs_its_level_and_is_bounded),
         WITH_NODE(delayed_records__spare_the_new_owner),
         WITH_NODE(step__checks_the_name_after_catching_up),
+        WITH_NODE(step__passes_an_unreadable_partition_and_reports_it_last),
         WITH_NODE(reuse__waits_for_the_index_unless_it_is_harmless),
         WITH_NODE(closed_channel__is_cleared_before_its_transfer),
         WITH_NODE(message_during_the_deletion_of_a_channel__is_erased),
