@@ -60,7 +60,8 @@ HASHED_TABLE(private_banned_addresses, ADDRESS, "A hash of a banned user's IP ad
 
 /* --- Channels --- */
 
-PRIVATE_TABLE(private_settings, SETTING, "A setting of a channel.",
+/* The setting `hold` has a part of the hash of a stream key. */
+PRIVATE_TABLE(private_settings, SETTING, "A setting of a channel.", .is_secret = true,
               .with_channel = ERASED_BY("setting"), .exported_as = "settings");
 PRIVATE_TABLE(private_ladders, LADDER, "A channel's ABR ladder.",
               .with_channel = ERASED_BY("ladder"), .exported_as = "settings");

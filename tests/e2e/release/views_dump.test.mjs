@@ -60,6 +60,7 @@ test('no hash or sealed value is printed', () => {
     assertHidden(`private_${name}`, ({ key }) => key.name);
   }
   assertHidden('account_tokens', ({ key }) => key.token);
+  assertHidden('private_settings', ({ value }) => value);
 });
 
 test('a node that lacks partitions says so', () => {
