@@ -5,6 +5,7 @@
 #include "media/rtmp/flv.h"
 #include "nodes/ingest/restream/filler.h"
 
+#define START_PAUSE_NS   1000000000U  /* an encoder may change its codec with every packet */
 #define QUEUED_BYTES_MAX (512u << 10) /* a browser may send 30 s at once */
 
 /* FLV_IGNORED: it is no Opus. */
@@ -69,12 +70,14 @@ void converter_put(struct converter *c, const struct rtmp_message *m)
     enum flv_kind kind = opus_kind(m);
     if (m->type == RTMP_AUDIO && kind == FLV_IGNORED) {
         converter_stop(c);
-    } else if (kind == FLV_FRAME && !c->child.is_started) {
+    } else if (kind == FLV_FRAME && !c->child.is_started &&
+               env_now_ns(c->env) >= c->next_start_ns) {
+        c->next_start_ns = env_now_ns(c->env) + START_PAUSE_NS;
         const struct child_options options = {
             CHILD_SOUND,      .restarts = true,      .queued_max = QUEUED_BYTES_MAX,
             .data = c,        .started = on_started, .output = on_output,
             .ended = on_ended};
-        (void)child_start(&c->child, c->env, &options); /* the next frame tries again */
+        (void)child_start(&c->child, c->env, &options); /* a later frame tries again */
     }
     send_opus(c, m);
 }

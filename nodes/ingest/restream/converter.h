@@ -14,6 +14,7 @@ struct converter {
     recent_cb cb; /* gets frames of AAC; it must not stop the converter */
     void *data;
     struct child child;
+    uint64_t next_start_ns;
 };
 
 /* Makes a packet what targets get at once: a configuration of Opus becomes that of the AAC. False
