@@ -380,18 +380,6 @@ int views_read_begin(struct views *views, enum view_topic topic, uint32_t partit
     return view_read_begin(p, ret_txn);
 }
 
-int views_read_key(struct views *views, enum view_topic topic, const char *key,
-                   struct fold_txn **ret_txn)
-{
-    return views_read_begin(views, topic, views_partition(views, topic, key), ret_txn);
-}
-
-int views_read_name(struct views *views, enum view_topic topic, const char *name,
-                    struct fold_txn **ret_txn)
-{
-    return name_valid(name) ? views_read_key(views, topic, name, ret_txn) : WEIR_ENOTFOUND;
-}
-
 int view_read_begin(struct view_partition *p, struct fold_txn **ret_txn)
 {
     if (p->loading || p->views->store == NULL) {

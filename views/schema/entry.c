@@ -8,6 +8,7 @@
 #include "views/priv.h"
 #include "views/schema/catalog.h"
 #include "views/schema/raw.h"
+#include "views/text.h"
 
 static bool encode_whole(const struct table_key *key, struct key_bytes *ret_bytes)
 {
@@ -341,4 +342,16 @@ int stored_message(const struct stored_key *kv, void *ret_message)
     const struct table_value *value = &kv->parts->table->value;
     assert(value->type == VALUE_MESSAGE);
     return value_unpack(kv->txn, kv->value, kv->value_len, value->message, ret_message);
+}
+
+int views_read_key(struct views *views, enum view_topic topic, const char *key,
+                   struct fold_txn **ret_txn)
+{
+    return views_read_begin(views, topic, views_partition(views, topic, key), ret_txn);
+}
+
+int views_read_name(struct views *views, enum view_topic topic, const char *name,
+                    struct fold_txn **ret_txn)
+{
+    return name_valid(name) ? views_read_key(views, topic, name, ret_txn) : WEIR_ENOTFOUND;
 }
