@@ -15,12 +15,12 @@ bool rules_is_record(const struct batch_record *record)
 }
 
 int rules_fold(const struct view_ops *ops, struct fold_txn *txn, const struct batch_record *record,
-               enum verdict *ret_verdict, struct error *err)
+               struct view_event *event, struct error *err)
 {
     size_t len = record->value == NULL || record->value_len < 0 ? 0 : (size_t)record->value_len;
     Weir__ViewRules *m = weir__view_rules__unpack(fold_allocator(txn), len, record->value);
     if (m == NULL) {
-        *ret_verdict = VERDICT_MALFORMED;
+        event->verdict = VERDICT_MALFORMED;
         return fold_unpack_failed(txn);
     }
     if (m->level > VIEW_RULES_NEWEST) {
@@ -31,16 +31,17 @@ int rules_fold(const struct view_ops *ops, struct fold_txn *txn, const struct ba
     }
     if (m->erasure != NULL && txn->rules >= ERASURE_RULES) {
         int rc = erasure_fold(txn, m->erasure);
-        *ret_verdict = rc > 0 ? (enum verdict)rc : VERDICT_OK;
+        event->outcome = m->erasure;
+        event->verdict = rc > 0 ? (enum verdict)rc : VERDICT_OK;
         return rc < 0 ? rc : 0;
     }
     if (m->migrate) {
         int rc = migrations_step(ops, txn, record->timestamp_ms);
-        *ret_verdict = rc == WEIR_ENOTFOUND ? VERDICT_DUPLICATE : VERDICT_OK;
+        event->verdict = rc == WEIR_ENOTFOUND ? VERDICT_DUPLICATE : VERDICT_OK;
         return rc == WEIR_ENOTFOUND ? 0 : rc;
     }
     if (m->level <= txn->rules) { /* two nodes proposed the level at the same time */
-        *ret_verdict = VERDICT_DUPLICATE;
+        event->verdict = VERDICT_DUPLICATE;
         return 0;
     }
     uint8_t value[4];
@@ -51,7 +52,7 @@ int rules_fold(const struct view_ops *ops, struct fold_txn *txn, const struct ba
     }
     uint32_t old_level = txn->rules;
     txn->rules = m->level;
-    *ret_verdict = VERDICT_OK;
+    event->verdict = VERDICT_OK;
     return migrations_begin(ops, txn, old_level, record->timestamp_ms);
 }
 

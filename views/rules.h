@@ -19,9 +19,9 @@
 
 bool rules_is_record(const struct batch_record *record);
 /* Folds such a record into txn. WEIR_EVERSION: this program does not know the level; folding on
- * would make this node's state differ from the others'. */
+ * would make this node's state differ from the others'. Sets the event's verdict, and for an Erasure its outcome. */
 int rules_fold(const struct view_ops *ops, struct fold_txn *txn, const struct batch_record *record,
-               enum verdict *ret_verdict, struct error *err);
+               struct view_event *event, struct error *err);
 /* The node that writes a snapshot behind this record; 0: it is no mark. */
 uint32_t rules_snapshot_writer(struct fold_txn *txn, const struct batch_record *record);
 /* As views_submit, for a packed ViewRules. */

@@ -50,6 +50,12 @@ static void event_notify(struct view *v, const struct view_event *event)
     }
 }
 
+/* An Erasure does not: its user or channel has ended earlier, with an event. */
+static bool outdates_reads(const struct view_event *event)
+{
+    return event->rules && event->outcome == NULL;
+}
+
 /* The batch is stored: records results for late acknowledgements, then runs listeners, then
  * completes waiting requests. */
 static void batch_notify(struct view_partition *p)
@@ -66,7 +72,7 @@ static void batch_notify(struct view_partition *p)
     metric_add(v->voids, voids);
     for (unsigned i = 0; i < views->n_events; i++) {
         const struct view_event *e = &views->events[i];
-        v->resets += e->offset < p->notified || e->rules;
+        v->resets += e->offset < p->notified || outdates_reads(e);
         if (e->offset >= p->notified) {
             p->notified = e->offset + 1;
             views->site.offset = e->offset;
@@ -130,7 +136,7 @@ static int batch_fold(struct view_partition *p, const struct batch_record *recor
         .append_ms = r.append_ms,
         .rules = rules_is_record(record),
     };
-    int rc = event->rules ? rules_fold(v->ops, &views->txn, record, &event->verdict, err)
+    int rc = event->rules ? rules_fold(v->ops, &views->txn, record, event, err)
                           : record_fold(v->ops, v->state, &views->txn, &r, event, err);
     if (rc == 0) {
         views->n_events++;

@@ -334,6 +334,19 @@ static void split__keeps_the_index_with_its_entries(void **state)
     feed_close(&to);
 }
 
+static void erasure__is_no_reset_of_the_view(void **state)
+{
+    (void)state;
+    play("rules 14");
+    play(WATCH);
+    uint64_t resets = views_resets(node.views, VIEW_CHAT);
+    play("rules 15");
+    assert_int_equal(views_resets(node.views, VIEW_CHAT), resets + 1);
+    assert_int_equal(erase_before(chat_end()), VERDICT_OK);
+    assert_int_equal(in_chat(&chat_points), 0);
+    assert_int_equal(views_resets(node.views, VIEW_CHAT), resets + 1);
+}
+
 int run_erasure_cases(void)
 {
     const struct CMUnitTest tests[] = {
@@ -348,6 +361,7 @@ int run_erasure_cases(void)
         WITH_NODE(deletion__leaves_a_ban_and_the_stake_of_a_prediction),
         WITH_NODE(export__has_each_entry_once),
         WITH_NODE(split__keeps_the_index_with_its_entries),
+        WITH_NODE(erasure__is_no_reset_of_the_view),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
