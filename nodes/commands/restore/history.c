@@ -205,13 +205,16 @@ static void limit_rules(const struct restore *r, const struct batch_record *reco
     }
 }
 
-/* The nodes would repeat it, but not for a channel that has got a new owner since. */
-static bool is_kept_erasure(const struct restore *r, const struct batch_record *record)
+/* The nodes would repeat an erasure, but not for a channel that has got a new owner since. */
+bool history_keeps_step(const struct restore *r, const struct batch_record *record)
 {
+    if (!r->is_finalized) {
+        return false;
+    }
     Weir__ViewRules *m =
         weir__view_rules__unpack(NULL, (size_t)MAX(record->value_len, 0), record->value);
-    bool is_kept = false;
-    if (m != NULL && m->erasure != NULL && r->is_finalized) {
+    bool is_kept = m != NULL && m->migrate; /* an erasure finds only indexed entries */
+    if (m != NULL && m->erasure != NULL) {
         const struct names *undeleted =
             m->erasure->of_channel ? &r->facts.undeleted_channels : &r->facts.undeleted_users;
         is_kept = !names_have(undeleted, m->erasure->name);
@@ -228,7 +231,7 @@ static void spool_rules(struct history *h, const struct batch_record *record)
     if (rules.level > h->rules) {
         h->rules = rules.level;
         history_spool(&h->kept, &rules.record);
-    } else if (is_kept_erasure(h->restore, record)) {
+    } else if (history_keeps_step(h->restore, record)) {
         history_spool(&h->kept, record);
     }
 }

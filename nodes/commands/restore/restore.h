@@ -83,6 +83,8 @@ int history_restore(struct restore *r, enum view_topic topic, const struct backu
 /* Where the new log of such a partition starts: behind the last gap before T. */
 int history_start(struct restore *r, const struct backup_partition *source, int64_t *ret_start,
                   struct error *err);
+/* For a rules record after T: true if it is a step of an erasure or a migration that stays. */
+bool history_keeps_step(const struct restore *r, const struct batch_record *record);
 /* Adds a closing record (views/record.h). */
 int history_append(struct history *h, const char *name, const ProtobufCMessage *message,
                    struct error *err);

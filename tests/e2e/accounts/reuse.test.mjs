@@ -105,3 +105,33 @@ test('a restore with more partitions keeps later erasures, unless a user is exem
   await restored.cli('user', 'delete', 'bob');
   assert.equal(await usersIn(restored, 'chat_points'), '');
 });
+
+test('0.4 runs a restore to before the finalization, despite later erasures', async (t) => {
+  const prepare = (one) => {
+    one.program = releasedProgram();
+  };
+  const cluster = await Cluster.start('', undefined, 1, { prepare });
+  t.after(() => cluster.stop());
+  await takePart(t, cluster, ['ann', 'bob']);
+  const [node] = cluster.nodes;
+  await node.kill('SIGTERM');
+  Object.assign(node, { program: weir }).start();
+  await upgradeReaches(cluster, 'pending');
+  const backup = await Backup.make(cluster, cluster.dir);
+  await backup.pass();
+  const timeMs = Math.ceil(Date.now() / 1000) * 1000;
+  await until('the next second', () => Date.now() > timeMs);
+  await cluster.cli('cluster', 'finalize');
+  await until('the index', () => cluster.cli('views', 'dump', 'engine_erasure_index', '--json'));
+  await cluster.cli('user', 'delete', 'ann');
+  assert.equal(await usersIn(cluster, 'chat_points'), 'bob');
+  await backup.pass();
+
+  const args = ['--time', new Date(timeMs).toISOString()];
+  const restored = await backup.restore({ nodes: 1, args, prepare });
+  t.after(() => restored.stop());
+  // 0.4 can't erase points.
+  await until('the fold', async () => (await usersIn(restored, 'chat_points')) === 'ann bob');
+  await restored.cli('user', 'delete', 'bob');
+  await restored.cli('user', 'reuse', 'ann');
+});

@@ -7,7 +7,7 @@
 
 #include "nodes/commands/restore/merge.h"
 #include "nodes/commands/restore/place.h"
-#include "nodes/commands/restore/rules.h"
+#include "nodes/commands/restore/restore.h"
 #include "nodes/commands/restore/when.h"
 #include "proto/lifecycle.pb-c.h"
 #include "views/accounts/private.h"
@@ -34,6 +34,27 @@ static void special_rules__match_the_rows_of_records(void **state)
         }
     }
     assert_null(restore_rule_of(VIEW_CHAT, 0));
+}
+
+static bool keeps_step(bool is_finalized, const char *packed)
+{
+    const struct restore r = {.is_finalized = is_finalized};
+    const struct batch_record record = {.value = (const uint8_t *)packed,
+                                        .value_len = (int32_t)strlen(packed)};
+    return history_keeps_step(&r, &record);
+}
+
+static void later_erasures__stay_with_their_migration_if_finalized(void **state)
+{
+    const char *erasure = "\x08\x0f\x22\x08\x0a\x06ursula";
+    const char *migrate = "\x18\x01";
+    const char *snapshot_mark = "\x08\x0f\x10\x01";
+    (void)state;
+    assert_true(keeps_step(true, erasure));
+    assert_true(keeps_step(true, migrate));
+    assert_false(keeps_step(true, snapshot_mark));
+    assert_false(keeps_step(false, erasure));
+    assert_false(keeps_step(false, migrate));
 }
 
 /* The state at T. */
@@ -533,6 +554,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(special_rules__match_the_rows_of_records),
+        cmocka_unit_test(later_erasures__stay_with_their_migration_if_finalized),
         WITH_VIEWS(role__can_fall_and_return_but_not_rise),
         WITH_VIEWS(follow__can_end_and_return_but_not_begin),
         WITH_VIEWS(unfollow_after_the_move__outlasts_the_next_import),
