@@ -1,4 +1,5 @@
 /* Empties the room of a closed channel. What keeps the bridge from repeating events stays. */
+#include "views/chat/erasure.h"
 #include "views/chat/fold.h"
 #include "views/user_index.h"
 
@@ -57,6 +58,11 @@ static int erase_blocks(struct chat_fold *f)
     return rc == 0 ? view_delete_all(f->txn, KEY(chat_tag_pages, f->room)) : rc;
 }
 
+static bool goes_with_room(const struct view_table *table, uint32_t rules)
+{
+    return table->with_channel.action == ERASURE_BY_ENGINE && table->with_channel.level <= rules;
+}
+
 int chat_fold_erase(struct chat_fold *f, const Weir__ChatErase *m)
 {
     struct erasure e = {.f = f, .left = KEYS_PER_RECORD};
@@ -66,12 +72,36 @@ int chat_fold_erase(struct chat_fold *f, const Weir__ChatErase *m)
     }
     int rc = erase_blocks(f);
     for (const struct view_table *const *table = chat_tables; rc == 0 && *table != NULL; table++) {
-        const struct erasure_rule *rule = &(*table)->with_channel;
-        if (rule->action == ERASURE_BY_ENGINE && rule->level <= fold_rules(f->txn)) {
+        if (goes_with_room(*table, fold_rules(f->txn))) {
             rc = view_scan(f->txn, KEY(**table, f->room), erase_key, &e);
         }
     }
     f->detail = rc > 0;
     rc = rc < 0 ? rc : note_erasure(f);
     return rc < 0 ? rc : chat_room_put(f->txn, f->room, &empty);
+}
+
+static int stop_at_first(void *data, const struct stored_key *kv)
+{
+    (void)data;
+    (void)kv;
+    return 1;
+}
+
+int chat_room_needs_erasure(struct views *views, const char *room)
+{
+    struct fold_txn *txn = NULL;
+    uint32_t partition = chat_partition(views, room);
+    int rc = views_read_begin(views, VIEW_CHAT, partition, &txn);
+    if (rc != 0) {
+        return rc;
+    }
+    uint32_t rules = views_rules(views, VIEW_CHAT, partition);
+    for (const struct view_table *const *table = chat_tables; rc == 0 && *table != NULL; table++) {
+        if (goes_with_room(*table, rules) && (*table)->with_channel.except == NULL) {
+            rc = view_scan(txn, KEY(**table, room), stop_at_first, NULL);
+        }
+    }
+    views_read_end(txn);
+    return rc;
 }

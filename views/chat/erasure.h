@@ -30,6 +30,8 @@ int chat_expiry_due(struct views *views, uint32_t partition, int64_t age_ms, int
  * yet. Only in the partitions that this node holds. */
 int chat_room_of_writer_in(struct views *views, uint32_t partition, const char *user,
                            char ret_room[NAME_LEN_MAX + 1]);
+/* 1: the room has entries that a ChatErase would delete; else 0 or an error. */
+int chat_room_needs_erasure(struct views *views, const char *room);
 /* Below rules level 15, points have no index. This looks in the next room with points, and advances
  * `room`, which starts empty. 1: call again; 0: that was the end; WEIR_EEXISTS: the user has points
  * or a vote there. */

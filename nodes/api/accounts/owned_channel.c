@@ -17,6 +17,7 @@
 #include "nodes/services/encoders/refusal.h"
 #include "nodes/site/channel_settings.h"
 #include "nodes/site/stream_settings.h"
+#include "views/chat/erasure.h"
 #include "views/chat/record.h"
 #include "views/chat/room.h"
 #include "views/ledger/ledger.h"
@@ -204,23 +205,15 @@ static void end_late_plans(struct api_request *req)
     api_catch_up(req, VIEW_LEDGER, req->name);
 }
 
-static int note_item(void *has_items, const struct chat_item *item)
-{
-    (void)item;
-    *(bool *)has_items = true;
-    return 0;
-}
-
 static void erase_room_unless_empty(struct api_request *req)
 {
-    bool has_items = false;
-    int rc = chat_before(req->views, req->name, INT64_MAX, 1, note_item, &has_items);
-    if (api_check(req, rc, "room") && has_items) {
+    int rc = chat_room_needs_erasure(req->views, req->name);
+    if (api_check(req, rc, "room") && rc > 0) {
         erase_room(req);
     }
 }
 
-/* The room has accepted messages and events until the channel was closed. */
+/* The room has accepted records until the channel was closed. */
 static void erase_late_chat(struct api_request *req)
 {
     API_STEPS(req, erase_room_unless_empty);

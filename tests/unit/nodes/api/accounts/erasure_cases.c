@@ -7,6 +7,7 @@
 #include "../../../views/feed.h"
 #include "../api_node.h"
 #include "script.h"
+#include "views/chat/erasure.h"
 #include "views/chat/state.h"
 #include "views/chat/tables.h"
 #include "views/erasure/erasure.h"
@@ -206,21 +207,18 @@ static void ignore_verdict(struct view_submit *submit, int status, enum verdict 
 static void write_late(void *data, const struct view_event *event)
 {
     struct view_submit *submit = data;
-    Weir__ChatMessage m = WEIR__CHAT_MESSAGE__INIT;
-    m.user = m.text = message_text("ursula");
     assert_int_equal(event->verdict, VERDICT_OK);
     if (submit->cb == NULL) {
-        int rc =
-            views_submit_message(node.views, VIEW_CHAT, "cinema", &m.base, submit, ignore_verdict);
+        int rc = views_submit_message(node.views, VIEW_CHAT, "cinema", submit->data, submit,
+                                      ignore_verdict);
         assert_int_equal(rc, 0);
     }
 }
 
-static void message_during_the_deletion_of_a_channel__is_erased(void **state)
+static void delete_channel_with_late(ProtobufCMessage *body)
 {
-    struct view_submit submit = {0};
+    struct view_submit submit = {.data = body};
     struct view_listener listener = {.data = &submit, .event = write_late};
-    (void)state;
     play("rules 15");
     play(CREATE);
     play("accounts cinema channel_create name: 'cinema', owner: 'ursula'");
@@ -228,6 +226,15 @@ static void message_during_the_deletion_of_a_channel__is_erased(void **state)
     assert_int_equal(ask("DELETE", "/api/admin/channels/cinema", "{\"now\": true}"), 200);
     views_unlisten(&listener);
     assert_true(submit.offset > 0);
+    assert_int_equal(chat_room_needs_erasure(node.views, "cinema"), 0);
+}
+
+static void message_during_the_deletion_of_a_channel__is_erased(void **state)
+{
+    Weir__ChatMessage m = WEIR__CHAT_MESSAGE__INIT;
+    (void)state;
+    m.user = m.text = message_text("ursula");
+    delete_channel_with_late(&m.base);
     assert_int_equal(in_chat(&chat_items), 0);
 }
 
@@ -347,6 +354,15 @@ static void erasure__is_no_reset_of_the_view(void **state)
     assert_int_equal(views_resets(node.views, VIEW_CHAT), resets + 1);
 }
 
+static void points_during_the_deletion_of_a_channel__are_erased(void **state)
+{
+    Weir__ChatWatch m = WEIR__CHAT_WATCH__INIT;
+    (void)state;
+    m.user = message_text("ursula");
+    delete_channel_with_late(&m.base);
+    assert_int_equal(in_chat(&chat_points), 0);
+}
+
 int run_erasure_cases(void)
 {
     const struct CMUnitTest tests[] = {
@@ -362,6 +378,7 @@ int run_erasure_cases(void)
         WITH_NODE(export__has_each_entry_once),
         WITH_NODE(split__keeps_the_index_with_its_entries),
         WITH_NODE(erasure__is_no_reset_of_the_view),
+        WITH_NODE(points_during_the_deletion_of_a_channel__are_erased),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
