@@ -11,7 +11,7 @@ TABLE(effect_actors, "\377actor\0", "The valid effects of a moderator or of a br
 TABLE(effect_values, "\377effect\0",
       "A target's value after a record; offset 0 has its initial value.",
       .key = {CHANNEL_PART, PART("target", TEXT), PART("offset", U64)},
-      .value = AS_MESSAGE(chat_action), .with_user = UNDOABLE,
+      .value = AS_MESSAGE(chat_action), .is_secret = true, .with_user = UNDOABLE,
       .with_channel = ERASED_FROM(VIEW_RULES_8));
 
 int effects_note(struct fold_txn *txn, const struct effect *e, const ProtobufCMessage *before,

@@ -10,19 +10,19 @@ TABLE(ledger_entries, "e", "A booked record, and the subscription after it.",
       .key = {PART("offset", U64)},
       .value = AS_CUSTOM("u64 append ms, key, u32 tier, u32 months, u8 kind, refunded key, "
                          "channel, user, a value of ledger_subscriptions, LedgerRecord"),
-      PERMANENT, .exported_as = "payments");
+      .is_secret = true, PERMANENT, .exported_as = "payments");
 
 TABLE(ledger_idempotency_keys, "k", "The entry that was booked with an idempotency key.",
-      .key = {PART("key", TEXT)}, .value = AS_NUMBER("offset"), PERMANENT);
+      .key = {SECRET_PART("key", TEXT)}, .value = AS_NUMBER("offset"), PERMANENT);
 
 TABLE(ledger_refunds, "r", "The refund of an entry, unless it was reversed.",
-      .key = {PART("key", TEXT)}, .value = AS_NUMBER("offset"), PERMANENT);
+      .key = {SECRET_PART("key", TEXT)}, .value = AS_NUMBER("offset"), PERMANENT);
 
 TABLE(ledger_first_refunds, "u", "The first refund of an entry, which has removed its time.",
-      .key = {PART("key", TEXT)}, .value = AS_NUMBER("offset"), PERMANENT);
+      .key = {SECRET_PART("key", TEXT)}, .value = AS_NUMBER("offset"), PERMANENT);
 
 TABLE(ledger_partial_refunds, "b", "What partial refunds have returned of an entry.",
-      .key = {PART("key", TEXT)}, .value = AS_NUMBER("amount"), PERMANENT);
+      .key = {SECRET_PART("key", TEXT)}, .value = AS_NUMBER("amount"), PERMANENT);
 
 TABLE(ledger_account_balances, "a", "The balance of an account in one currency.",
       .key = {PART("account", TEXT)}, .value = AS_NUMBER("signed amount"), PERMANENT);
@@ -53,20 +53,20 @@ TABLE(ledger_resets, "z", "The newest reset of a subscription, for another user 
 
 /* --- Plans --- */
 
-TABLE(ledger_plans, "p", "A recurring payment at the provider.", .key = {PART("plan", TEXT)},
+TABLE(ledger_plans, "p", "A recurring payment at the provider.", .key = {SECRET_PART("plan", TEXT)},
       .value = AS_CUSTOM("u64 version, u32 tier, u8 renews, u64 until ms, u64 ended ms, "
                          "u32 paid tier, u64 paid amount, currency"
                          "[, u64 status version, u64 paused ms, u64 resume until ms]"),
       PERMANENT);
 
 TABLE(ledger_managed_plans, "q", "The plan that a subscriber manages.",
-      .key = {CHANNEL_PART, USER_PART}, .value = AS_CUSTOM("plan"), PERMANENT);
+      .key = {CHANNEL_PART, USER_PART}, .value = AS_CUSTOM("plan"), .is_secret = true, PERMANENT);
 
 TABLE(ledger_waiting_plans, "w", "Until when a plan waits for a payment that is under way.",
-      .key = {PART("plan", TEXT)}, .value = AS_NUMBER("ms"), PERMANENT);
+      .key = {SECRET_PART("plan", TEXT)}, .value = AS_NUMBER("ms"), PERMANENT);
 
 TABLE(ledger_settled_plans, "d", "Until when a plan's payments have failed or were refunded.",
-      .key = {PART("plan", TEXT)}, .value = AS_NUMBER("ms"), PERMANENT);
+      .key = {SECRET_PART("plan", TEXT)}, .value = AS_NUMBER("ms"), PERMANENT);
 
 /* --- Channels --- */
 

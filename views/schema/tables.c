@@ -31,8 +31,9 @@ TABLE(engine_outbox, "\377outbox\0", "An event for a chat room and for webhooks.
 TABLE(engine_outbox_newest, "\377posted\0", "The end of the outbox.",
       .value = AS_NUMBER("the newest event's number"), .split = SPLIT_TO_ALL);
 
+/* It also names anonymous payers. */
 TABLE(engine_user_index, "\377user\0", "An index from users to what they have in channels.",
-      .key = {PART("kind", U8), USER_PART, CHANNEL_PART, PART("number", U64)},
+      .key = {PART("kind", U8), SECRET_PART("user", TEXT), CHANNEL_PART, PART("number", U64)},
       .value = AS_CUSTOM("empty; for a chat's writer from level 15 on: u64 offset of its record"),
       .with_user = EXPIRES("with the indexed entry"),
       .with_channel = EXPIRES("with the indexed entry"));

@@ -3,7 +3,7 @@
 #include "proto/lifecycle.pb-c.h"
 
 TABLE(upload_states, "O", "An upload and its progress.", .key = {CHANNEL_PART, BROADCAST_PART},
-      .value = AS_MESSAGE(upload), .with_channel = ERASED_BY("upload_end"),
+      .value = AS_MESSAGE(upload), .is_secret = true, .with_channel = ERASED_BY("upload_end"),
       .exported_as = "uploads", .with_broadcast = DELETED(BY_SUBJECT));
 
 TABLE(upload_pieces, "P", "A piece of an uploaded file.",

@@ -14,6 +14,8 @@
 #include "views/outbox.h"
 #include "views/priv.h"
 #include "views/schema/catalog.h"
+#include "views/schema/entry.h"
+#include "views/schema/print.h"
 
 #define SCRIPT     "tests/unit/nodes/api/accounts/every_table.txt"
 #define SCRIPT_MAX 65536
@@ -259,6 +261,36 @@ static void deleted_channel__is_left_only_where_a_row_allows_it(void **state)
     assert_int_equal(count_entries(VIEW_CHAT, &chat_extras, "ursula"), 0); /* the pin */
 }
 
+/* --- Printing --- */
+
+static int prints_text(void *text, const struct stored_key *kv)
+{
+    struct bytes out;
+    bytes_init(&out, SIZE_MAX);
+    stored_print_key(&out, kv->parts);
+    stored_print_value(&out, kv);
+    bool is_found = memmem(out.data, out.len, text, strlen(text)) != NULL;
+    bytes_close(&out);
+    return is_found;
+}
+
+static const char *check_printed(enum view_topic topic, const struct view_table *table)
+{
+    char secret[] = "ursula";
+    const struct view_range all = {.prefix = KEY(*table)};
+    int rc = views_scan_range(node.views, topic, 0, all, prints_text, secret);
+    return rc == 0 ? NULL : "it prints a secret";
+}
+
+static void anonymous_tip__is_printed_without_payer_text_and_reference(void **state)
+{
+    (void)state;
+    kind = OWNER_USER;
+    play("rules 15");
+    play("ledger cinema tip user: 'ursula', text: 'from ursula', anonymous: true");
+    assert_int_equal(each_table(check_printed), 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -266,6 +298,7 @@ int main(void)
         WITH_NODE(rows__name_fields_of_the_export),
         WITH_NODE(deleted_user__is_left_only_where_a_row_allows_it),
         WITH_NODE(deleted_channel__is_left_only_where_a_row_allows_it),
+        WITH_NODE(anonymous_tip__is_printed_without_payer_text_and_reference),
     };
     return cmocka_run_group_tests(tests, NULL, NULL) + run_erasure_cases();
 }
