@@ -194,9 +194,6 @@ static int value_close(const struct cursor *c)
     return cursor_ok(c) && cursor_left(c) == 0 ? 0 : WEIR_ECORRUPT;
 }
 
-/* Live channel: be64 broadcast, be64 session epoch, be64 session ms, session node, encoder, be64
- * worker epoch, be64 worker ms, worker node. After a division: be64 first broadcast, be64 its start.
- * After a change between live video and a rerun: be64 show. */
 int lifecycle_put_channel(struct fold_txn *txn, const struct lifecycle_channel *c)
 {
     struct bytes b;
@@ -248,7 +245,6 @@ static void put_nodes(struct bytes *b, unsigned n, const char *const *nodes)
     }
 }
 
-/* Object: name, be64 position, be64 size, u8 has crc, be32 crc32c, u8 nodes, node ... */
 static void put_object(struct bytes *b, const struct lifecycle_object *o)
 {
     const char *nodes[LIFECYCLE_NODES_MAX];
@@ -280,10 +276,6 @@ static void take_object(struct cursor *c, struct lifecycle_object *o)
     }
 }
 
-/* Broadcast: be64 id, be64 started ms, be64 ended ms, be64 start offset, be64 duration us, reason,
- * then its thumbnail: be32 width, be32 height, be64 msn, object. One that continues a stream
- * always has the fields of the trash, and then be64 start of the show. A rerun has all of these,
- * and then u8 origin. */
 int lifecycle_put_broadcast(struct fold_txn *txn, const char *channel,
                             const struct lifecycle_broadcast *v)
 {
@@ -300,7 +292,7 @@ int lifecycle_put_broadcast(struct fold_txn *txn, const char *channel,
     bytes_put_be64(&b, v->thumbnail.msn);
     put_object(&b, &v->thumbnail.object);
     bool continues = v->since_ms != v->started_ms || v->origin != ORIGIN_LIVE;
-    if (v->trash.offset != 0 || continues) { /* be64 offset, since ms, until ms, u8 by staff, by */
+    if (v->trash.offset != 0 || continues) {
         bytes_put_be64(&b, (uint64_t)v->trash.offset);
         bytes_put_be64(&b, (uint64_t)v->trash.since_ms);
         bytes_put_be64(&b, (uint64_t)v->trash.until_ms);
@@ -344,11 +336,8 @@ int lifecycle_decode_broadcast(const uint8_t *value, size_t len, struct lifecycl
     return value_close(&c);
 }
 
-/* Rendition, written when it starts or a segment changes its summary; other changes by parts are in
- * its newest segment. u8 id, name, codecs, be32 width, height, frame rate, bandwidth, part target,
- * target duration, init, init object, be64 worker epoch, session epoch, start msn, u8 start
- * discontinuity, be64 next msn, be32 peak bandwidth, u8 dependent, u8 traits if there are any.
- * One that has paused always has the traits, and then u8 is paused. */
+/* A rendition is written when it starts or a segment changes its summary; other changes by parts are in
+ * its newest segment. */
 int lifecycle_put_rendition(struct fold_txn *txn, const struct lifecycle_channel *c,
                             const struct lifecycle_rendition *r)
 {
@@ -441,11 +430,6 @@ int lifecycle_read_object(struct fold_txn *txn, const struct table_key *key,
     return rc == 0 ? lifecycle_decode_object(value.data, value.len, ret_object) : rc;
 }
 
-/* Segment: be64 start us, be64 wall ms, be64 append ms, be64 us before, be64 bytes before,
- * be32 init, be32 discontinuities, u8 flags
- * (1 discontinuity, 2 complete), be16 extents (object, u8 nodes, node ...), be16 parts (be32
- * duration us, be32 size, be32 crc32c, be64 position, be16 extent, u8 independent). The msn is in
- * the key. */
 enum { SEGMENT_DISCONTINUITY = 1, SEGMENT_COMPLETE = 2 };
 
 void lifecycle_encode_segment(struct bytes *b, const struct lifecycle_segment *s)

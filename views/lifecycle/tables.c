@@ -11,11 +11,19 @@
 #include "views/upload/tables.h"
 
 TABLE(broadcast_sessions, "c", "A live channel's session and worker.",
-      .key = {PART("channel", TAIL)}, .value = AS_CUSTOM("see lifecycle_put_channel"),
+      .key = {PART("channel", TAIL)},
+      .value = AS_CUSTOM("u8 1, be64 broadcast, be64 session epoch, be64 session ms, "
+                         "session node, encoder, be64 worker epoch, be64 worker ms, worker node[, "
+                         "be64 first broadcast, be64 its start ms[, be64 show]]"),
       .with_channel = ERASED_BY("broadcast_end"));
 
 TABLE(broadcast_summaries, "b", "A broadcast's times, thumbnail, origin and state in the trash.",
-      .key = {CHANNEL_PART, BROADCAST_PART}, .value = AS_CUSTOM("see lifecycle_put_broadcast"),
+      .key = {CHANNEL_PART, BROADCAST_PART},
+      .value = AS_CUSTOM("u8 1, be64 id, be64 started ms, be64 ended ms, be64 start offset, "
+                         "be64 duration us, reason; the thumbnail: be32 width, be32 height, "
+                         "be64 msn, " OBJECT_LAYOUT
+                         "[; the trash: be64 offset, be64 since ms, be64 until ms, u8 by staff, "
+                         "by[; be64 start ms of the show[, u8 origin]]]"),
       .with_user = EXPIRES("when the broadcast leaves the trash"),
       .with_channel = ERASED_BY("broadcast_delete"), .exported_as = "broadcasts",
       .with_broadcast = DELETED(AT_ONCE), .media = {FILES_THUMBNAIL, FILES_MOVABLE, 0});
@@ -32,19 +40,26 @@ TABLE(broadcast_infos, "i", "A broadcast's title, category and viewers over time
 
 TABLE(broadcast_renditions, "r", "A rendition, as it was last started.",
       .key = {CHANNEL_PART, BROADCAST_PART, PART("rendition", U8)},
-      .value = AS_CUSTOM("see lifecycle_put_rendition"),
+      .value = AS_CUSTOM("u8 1, u8 id, name, codecs; be32 width, height, frames per 1000 s, "
+                         "bandwidth, part target ms, target duration ms and init; init object; "
+                         "be64 worker epoch, session epoch and start msn; u8 start discontinuity, "
+                         "be64 next msn, be32 peak bandwidth, u8 dependent[, u8 traits[, "
+                         "u8 is paused]]"),
       .with_channel = ERASED_BY("broadcast_delete"),
       .with_broadcast = DELETED_IN_STEPS(AFTER_CLIPS));
 
 TABLE(broadcast_inits, "d", "An init segment of a rendition.",
       .key = {CHANNEL_PART, BROADCAST_PART, PART("rendition", U8), PART("init", U32)},
-      .value = AS_CUSTOM("see lifecycle_encode_object"),
-      .with_channel = ERASED_BY("broadcast_delete"),
+      .value = AS_CUSTOM("u8 1, " OBJECT_LAYOUT), .with_channel = ERASED_BY("broadcast_delete"),
       .with_broadcast = DELETED_IN_STEPS(AFTER_CLIPS), .media = {FILES_OBJECT, FILES_MOVABLE, 1});
 
 TABLE(broadcast_segments, "s", "A segment with its parts.",
       .key = {CHANNEL_PART, BROADCAST_PART, PART("rendition", U8), PART("msn", U64)},
-      .value = AS_CUSTOM("see lifecycle_encode_segment"),
+      .value = AS_CUSTOM("u8 1; be64 start us, wall ms, append ms, us before and bytes before; "
+                         "be32 init, be32 discontinuities, u8 flags (1 discontinuity, "
+                         "2 complete), be16 extents (object name, u8 nodes, node ...), "
+                         "be16 parts (be32 duration us, be32 size, be32 crc32c, be64 position, "
+                         "be16 extent, u8 independent)"),
       .with_channel = ERASED_BY("broadcast_delete"),
       .with_broadcast = DELETED_IN_STEPS(AFTER_CLIPS), .media = {FILES_SEGMENT, FILES_MOVABLE, 4});
 

@@ -4,6 +4,10 @@
 
 #include "views/schema/table.h"
 
+/* Where a media file's bytes are, as a part of a value. */
+#define OBJECT_LAYOUT                                                                              \
+    "object name, be64 position, be64 size, u8 has crc, be32 crc32c, u8 nodes, node ..."
+
 extern const struct view_table broadcast_sessions, broadcast_summaries, broadcast_order,
     broadcast_infos, broadcast_renditions, broadcast_inits, broadcast_segments, broadcast_tails,
     broadcast_deletions, lifecycle_tasks;

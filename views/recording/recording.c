@@ -1,6 +1,4 @@
-/* The stored state of a recording: u8 flags (1 in the bucket, 2 moved, 4 converted export), be64
- * version, clips, cut bytes, export epoch, index bytes, with flag 4 video bytes, then the cuts. A
- * span is msn, us, position and byte of both ends, be64 each. */
+/* The stored state of a recording. */
 #include <inttypes.h>
 #include <stdio.h>
 

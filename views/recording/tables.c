@@ -1,10 +1,15 @@
 #include "views/recording/tables.h"
 
 #include "proto/lifecycle.pb-c.h"
+#include "views/lifecycle/tables.h"
 #include "views/views.h"
 
 TABLE(recording_edits, "e", "A recording's cuts, number of clips, export and storage.",
-      .key = {CHANNEL_PART, BROADCAST_PART}, .value = AS_CUSTOM("see recording_save"),
+      .key = {CHANNEL_PART, BROADCAST_PART},
+      .value = AS_CUSTOM("u8 flags (1 in the bucket, 2 moved, 4 converted export); be64 version, "
+                         "clips, cut bytes, export epoch and index bytes; "
+                         "with flag 4: be64 video bytes; for each cut a span: be64 msn, us, "
+                         "position and byte of its start, then of its end"),
       .with_channel = KEPT("it tells the nodes and the bucket which files to erase"),
       .with_broadcast = DELETED(NEVER));
 
@@ -21,9 +26,8 @@ TABLE(recording_chapter_marks, "m", "The start of a chapter.",
 
 TABLE(recording_export_pieces, "h", "A piece of an export's index.",
       .key = {CHANNEL_PART, BROADCAST_PART, PART("piece", U64)},
-      .value = AS_CUSTOM("see lifecycle_encode_object"),
-      .with_channel = ERASED_BY("broadcast_delete"), .with_broadcast = DELETED(AT_ONCE),
-      .media = {FILES_OBJECT, FILES_ON_DISKS, 2});
+      .value = AS_CUSTOM("u8 1, " OBJECT_LAYOUT), .with_channel = ERASED_BY("broadcast_delete"),
+      .with_broadcast = DELETED(AT_ONCE), .media = {FILES_OBJECT, FILES_ON_DISKS, 2});
 
 TABLE(recording_trash, "j", "An index of the recordings in the trash.",
       .key = {CHANNEL_PART, BROADCAST_PART}, .with_channel = ERASED_BY("broadcast_delete"),

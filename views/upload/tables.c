@@ -1,6 +1,7 @@
 #include "views/upload/tables.h"
 
 #include "proto/lifecycle.pb-c.h"
+#include "views/lifecycle/tables.h"
 
 TABLE(upload_states, "O", "An upload and its progress.", .key = {CHANNEL_PART, BROADCAST_PART},
       .value = AS_MESSAGE(upload), .is_secret = true, .with_channel = ERASED_BY("upload_end"),
@@ -8,5 +9,5 @@ TABLE(upload_states, "O", "An upload and its progress.", .key = {CHANNEL_PART, B
 
 TABLE(upload_pieces, "P", "A piece of an uploaded file.",
       .key = {CHANNEL_PART, BROADCAST_PART, PART("offset", U64)},
-      .value = AS_CUSTOM("see lifecycle_encode_object"), .with_channel = ERASED_BY("upload_end"),
+      .value = AS_CUSTOM("u8 1, " OBJECT_LAYOUT), .with_channel = ERASED_BY("upload_end"),
       .with_broadcast = DELETED(AT_ONCE), .media = {FILES_OBJECT, FILES_TEMPORARY, 5});
