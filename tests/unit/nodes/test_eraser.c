@@ -9,6 +9,7 @@
 #include "views/chat/record.h"
 #include "views/chat/replay.h"
 #include "views/chat/tables.h"
+#include "views/erasure/erasure.h"
 #include "views/recording/tables.h"
 #include "views/schema/entry.h"
 
@@ -148,10 +149,54 @@ static void round__erases_what_earlier_deletions_have_left(void **state)
     two_nodes_close();
 }
 
+static bool covers_all(void *data, enum view_topic topic, uint32_t partition)
+{
+    (void)data;
+    return views_hold(nodes[1].views, topic, partition);
+}
+
+static void keep_status(void *data, int status)
+{
+    *(int *)data = status;
+}
+
+/* The second node writes one record of the deletion, and then nothing more. */
+static void round__finishes_the_erasure_of_a_node_that_died(void **state)
+{
+    Weir__ChatWatch watch = WEIR__CHAT_WATCH__INIT;
+    char room[NAME_LEN_MAX + 1];
+    int status = 1;
+    (void)state;
+    two_nodes_open(VIEW_RULES_15);
+    watch.user = message_text("gone");
+    for (unsigned i = 0; i <= 2 * ERASURE_ENTRIES_MAX; i++) {
+        (void)snprintf(room, sizeof(room), "room%03u", i);
+        put(VIEW_CHAT, room, &watch.base);
+    }
+    come_and_go("gone");
+    struct erasure_step step = {.views = nodes[1].views,
+                                .name = "gone",
+                                .data = &status,
+                                .covers = covers_all,
+                                .done = keep_status};
+    RUN_UNTIL(views_offset(step.views, VIEW_CHAT, 0) == views_offset(nodes[0].views, VIEW_CHAT, 0));
+    assert_int_equal(erasure_step_start(&step), 0);
+    RUN_UNTIL(status == 0 && !has_entry(VIEW_CHAT, KEY(chat_points, "room000", "gone")));
+    assert_true(has_entry(VIEW_CHAT, KEY(chat_points, room, "gone")));
+
+    void *eraser = start_eraser();
+    RUN_UNTIL(!has_entry(VIEW_CHAT, KEY(chat_points, room, "gone")));
+    step.views = nodes[0].views;
+    assert_int_equal(erasure_step_start(&step), WEIR_ENOTFOUND);
+    eraser_stop(eraser);
+    two_nodes_close();
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(round__erases_deleted_users_and_unused_replays),
+        cmocka_unit_test(round__finishes_the_erasure_of_a_node_that_died),
         cmocka_unit_test(round__erases_what_earlier_deletions_have_left)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -7,6 +7,8 @@
 #include "../../../views/feed.h"
 #include "../api_node.h"
 #include "script.h"
+#include "views/accounts/audience.h"
+#include "views/accounts/tables.h"
 #include "views/chat/erasure.h"
 #include "views/chat/state.h"
 #include "views/chat/tables.h"
@@ -363,6 +365,24 @@ static void points_during_the_deletion_of_a_channel__are_erased(void **state)
     assert_int_equal(in_chat(&chat_points), 0);
 }
 
+static void invitation_that_older_rules_leave__admits_no_new_owner(void **state)
+{
+    struct account_audience audience;
+    int64_t invited_ms = 0;
+    (void)state;
+    play("rules 14");
+    play(CREATE);
+    play("accounts cinema channel_create name: 'cinema', owner: 'olga'");
+    play("accounts cinema audience_set channel: 'cinema', level: 4, tier: 1, guests: ['ursula']");
+    assert_int_equal(accounts_audience(node.views, "cinema", &audience), 0);
+    assert_int_equal(accounts_guest(node.views, &audience, "ursula", &invited_ms), 0);
+    RUN_UNTIL(!fake_log.wall_clock || env_wall_ms(node.env) > invited_ms);
+    play(DELETE);
+    assert_int_equal(reuse(), 201);
+    assert_int_equal(count_entries(VIEW_ACCOUNTS, &account_guests, "ursula"), 1);
+    assert_int_equal(accounts_guest(node.views, &audience, "ursula", &invited_ms), WEIR_ENOTFOUND);
+}
+
 int run_erasure_cases(void)
 {
     const struct CMUnitTest tests[] = {
@@ -379,6 +399,7 @@ int run_erasure_cases(void)
         WITH_NODE(split__keeps_the_index_with_its_entries),
         WITH_NODE(erasure__is_no_reset_of_the_view),
         WITH_NODE(points_during_the_deletion_of_a_channel__are_erased),
+        WITH_NODE(invitation_that_older_rules_leave__admits_no_new_owner),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
