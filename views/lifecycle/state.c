@@ -336,8 +336,8 @@ int lifecycle_decode_broadcast(const uint8_t *value, size_t len, struct lifecycl
     return value_close(&c);
 }
 
-/* A rendition is written when it starts or a segment changes its summary; other changes by parts are in
- * its newest segment. */
+/* A rendition is written when it starts or a segment changes its summary; other changes by parts
+ * are in its newest segment. */
 int lifecycle_put_rendition(struct fold_txn *txn, const struct lifecycle_channel *c,
                             const struct lifecycle_rendition *r)
 {

@@ -287,7 +287,9 @@ static void anonymous_tip__is_printed_without_payer_text_and_reference(void **st
     (void)state;
     kind = OWNER_USER;
     play("rules 15");
-    play("ledger cinema tip user: 'ursula', text: 'from ursula', anonymous: true");
+    play("ledger cinema tip user: 'ursula', text: 'from ursula', anonymous: true, "
+         "key: 'of-ursula', postings: [{account: 'provider:test', amount_minor: 4}, "
+         "{account: 'channel:cinema', amount_minor: -4}]");
     assert_int_equal(each_table(check_printed), 0);
 }
 
