@@ -1,6 +1,6 @@
 weir_test(restore SOURCES test_restore.c ../../views/feed.c
   DEPS nodes/commands nodes/bootstrap clients/backup clients/cli
-    views store clients/log log proto config base)
+    nodes/broker views store clients/log consensus log net proto config base)
 weir_test(site_address SOURCES test_site_address.c DEPS nodes/commands clients/cli config base)
 weir_test(service_unit SOURCES test_service_unit.c DEPS nodes/commands clients/cli config base)
 
