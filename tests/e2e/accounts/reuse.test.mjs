@@ -130,8 +130,8 @@ test('0.4 runs a restore to before the finalization, despite later erasures', as
   const args = ['--time', new Date(timeMs).toISOString()];
   const restored = await backup.restore({ nodes: 1, args, prepare });
   t.after(() => restored.stop());
-  // 0.4 can't erase points.
-  await until('the fold', async () => (await usersIn(restored, 'chat_points')) === 'ann bob');
-  await restored.cli('user', 'delete', 'bob');
+  await until('a deletion', () => restored.cli('user', 'delete', 'bob'));
   await restored.cli('user', 'reuse', 'ann');
+  await restored.nodes[0].kill('SIGTERM'); // 0.4 does not flush its views for a dump
+  assert.equal(await usersIn(restored, 'chat_points'), 'ann bob'); // and it can't erase points
 });
