@@ -4,7 +4,7 @@
  *   nodes/runtime/condition.h         collects them
  *   nodes/program/problem_reports.h  sends them
  *   nodes/broker/cluster/problems.h  keeps them for a few seconds
- *   nodes/runtime/json/problems.h     reads them, for the status, the doctor and the admin screen */
+ *   nodes/runtime/json/problems.h    reads them, for the status, the doctor and the admin screen */
 #ifndef NODES_HOMES_PROBLEMS_H
 #define NODES_HOMES_PROBLEMS_H
 

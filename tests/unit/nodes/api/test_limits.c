@@ -123,6 +123,8 @@ static void refusal__is_remembered_without_the_places(void **state)
     assert_int_equal(outcome, ALLOWED);
 }
 
+extern const struct endpoint api_follow[];
+
 static void every_change_of_a_follow__has_a_rate(void **state)
 {
     (void)state;

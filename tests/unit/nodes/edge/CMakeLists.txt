@@ -1,4 +1,5 @@
-weir_test(playback SOURCES playback/test_playback.c DEPS nodes/edge nodes/shared views config base PKGS jansson)
+weir_test(playback SOURCES playback/test_playback.c
+  DEPS nodes/edge nodes/shared views config base PKGS jansson)
 weir_fuzz(playback SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/playback.c
   DEPS nodes/edge nodes/shared config base views proto)
 weir_test(edge_path SOURCES hls/test_path.c
