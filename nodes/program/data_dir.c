@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/file.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 #include "base/logging.h"
@@ -16,6 +17,8 @@
 #define PATH_SIZE   (CONFIG_PATH_MAX + 16)
 #define NODE_FORMAT "weir-node 1\nid %u\nname %s\n"
 #define SHARDS_KEY  "\nshards "
+#define NEEDS_KEY   "needs Weir "
+#define NEEDS_LINE  NEEDS_KEY "0.5 or later\n"
 #define NODE_SIZE   256
 
 static int take_lock(const char *path, const char *dir, int *ret_fd, struct error *err)
@@ -91,6 +94,11 @@ static int differs(const struct config *config, char *have, bool same_node, stru
     const struct config_node *self = config_self(config);
     const char *shards = strstr(have, SHARDS_KEY);
     unsigned long n = shards != NULL ? strtoul(shards + strlen(SHARDS_KEY), NULL, 10) : 1;
+    const char *needs = strstr(have, NEEDS_KEY);
+    if (needs != NULL && same_node) {
+        return error_set(err, WEIR_ECONFIG, "data folder %s %.*s: its upgrade is finalized",
+                         config->data_dir, (int)strcspn(needs, "\n"), needs);
+    }
     if (n != shards_of(config) && same_node) {
         return error_set(err, WEIR_ECONFIG,
                          "log.shards: %u, but data folder %s was made with %lu, which is permanent",
@@ -117,6 +125,18 @@ static int read_node(struct env *env, const char *path, char have[NODE_SIZE], si
     return rv == WEIR_ENOTFOUND ? 0 : rv;
 }
 
+/* Removes NEEDS_LINE from the end, or the part of it that a crash has left. Returns the length. */
+static size_t remove_needs_line(char *have, size_t n)
+{
+    for (size_t len = MIN(n, strlen(NEEDS_LINE)); len > 0; len--) {
+        if (memcmp(have + n - len, NEEDS_LINE, len) == 0) {
+            have[n - len] = '\0';
+            return n - len;
+        }
+    }
+    return n;
+}
+
 enum node_file { NODE_FILE_GOOD, NODE_FILE_ABSENT, NODE_FILE_DAMAGED };
 
 /* Whether the file must be written, with `want`: a node_file, or a negative code. */
@@ -135,6 +155,7 @@ static int check_node(struct env *env, const struct config *config, const char *
     if (rv != 0 || n == 0) {
         return rv != 0 ? rv : NODE_FILE_ABSENT;
     }
+    n = remove_needs_line(have, n);
     if (is_own_damaged(have, n, want, own_len)) {
         return NODE_FILE_DAMAGED;
     }
@@ -239,4 +260,17 @@ int data_dir_take(struct env *env, const struct config *config, int *ret_lock_fd
     }
     *ret_lock_fd = fd;
     return 0;
+}
+
+int data_dir_mark_finalized(struct env *env, const char *dir, struct error *err)
+{
+    char path[PATH_SIZE], text[NODE_SIZE + sizeof(NEEDS_LINE)];
+    size_t n = 0;
+    (void)snprintf(path, sizeof(path), "%s/node", dir);
+    int rv = read_node(env, path, text, &n, err);
+    if (rv != 0 || n == 0 || strstr(text, NEEDS_LINE) != NULL) {
+        return rv;
+    }
+    memcpy(text + remove_needs_line(text, n), NEEDS_LINE, sizeof(NEEDS_LINE));
+    return write_node(env, dir, path, text, err);
 }

@@ -2,7 +2,7 @@
  *
  *   <data>/node   text: "weir-node 1\nid N\nname NAME\n", and "shards N\n" where log.shards is more
  *                 than one; written once, and again when one byte of it is wrong or its end is
- *                 missing
+ *                 missing. "needs Weir VERSION or later\n" follows after a finalization.
  *
  *   <data>/lock   flock(2)ed by the running process, which writes its pid into it */
 #ifndef NODES_PROGRAM_DATA_DIR_H
@@ -21,6 +21,9 @@ int data_dir_check(struct env *env, struct config *config, struct error *err);
  * folder. */
 int data_dir_take(struct env *env, const struct config *config, int *ret_lock_fd,
                   struct error *err);
+/* Makes earlier releases refuse the folder. They don't check the level of stored views, and would
+ * fold on with their own rules. It blocks; any thread. */
+int data_dir_mark_finalized(struct env *env, const char *dir, struct error *err);
 /* The data folder, or the nearest folder above it that exists. */
 void data_dir_nearest(const struct config *config, char ret_path[CONFIG_PATH_MAX]);
 /* No node has run in it, or it does not exist. */

@@ -10,7 +10,9 @@
 
 #include "base/env_call.h"
 #include "clients/log/binding.h"
+#include "config/release.h"
 #include "nodes/bootstrap/start.h"
+#include "nodes/program/data_dir.h"
 #include "nodes/program/ready.h"
 #include "nodes/program/view_origin.h"
 #include "nodes/runtime/condition.h"
@@ -34,7 +36,9 @@ struct watch_probe {
     struct env *env;
     uint64_t limit_bytes;
     char dir[CONFIG_PATH_MAX];
+    bool must_mark;
     /* Results */
+    bool has_marked;
     struct disk_space space; /* of the video's disk */
     int video_errno;         /* why its folder can't be written */
     bool measured, reserve_used, missing, has_signal_file;
@@ -87,6 +91,7 @@ static int probe_run(struct env_call *call)
     char path[PATH_SIZE];
     check_reserve(p);
     check_video(p);
+    p->has_marked = p->must_mark && data_dir_mark_finalized(p->env, p->dir, NULL) == 0;
     (void)snprintf(path, sizeof(path), "%s/lock", p->dir);
     p->missing = access(path, F_OK) != 0 && errno == ENOENT;
     (void)snprintf(path, sizeof(path), "%s/" UNCONFIRMED_SIGNAL_FILE, p->dir);
@@ -131,6 +136,7 @@ static void on_probed(struct env_call *call, int status)
     if (p->watch != NULL) {
         struct metric *missing = condition_gauge(CONDITION_DATA_MISSING);
         p->watch->probe = NULL;
+        p->watch->is_marked_finalized |= p->has_marked;
         p->watch->has_signal_file = p->has_signal_file;
         video_health_probed(&p->watch->video, p->video_errno);
         report_space(p);
@@ -142,11 +148,19 @@ static void on_probed(struct env_call *call, int status)
     free(p);
 }
 
+static bool must_mark_finalized(const struct watch *w)
+{
+    const struct views *views = w->node->views;
+    return !w->is_marked_finalized && views != NULL &&
+           views_rules(views, VIEW_ACCOUNTS, 0) > PREVIOUS_FOLD_RULES;
+}
+
 static void watch_folder(struct watch *w)
 {
     if (w->probe == NULL && (w->probe = malloc(sizeof(*w->probe))) != NULL) {
         probe_init(w->probe, w->node->env, w->node->config);
         w->probe->watch = w;
+        w->probe->must_mark = must_mark_finalized(w);
         env_call_start(w->node->env, 0, &w->probe->call, probe_run, on_probed);
     }
 }
@@ -292,6 +306,12 @@ int watch_start(struct watch *w, const struct node *node, const struct tls_net *
 
 void watch_stop(struct watch *w)
 {
+    struct error err = {0};
+    /* The views are stored next. */
+    if (w->node != NULL && must_mark_finalized(w) &&
+        data_dir_mark_finalized(w->node->env, w->node->config->data_dir, &err) != 0) {
+        log_error("file_not_written", "reason=" LOG_Q, err.text);
+    }
     env_timer_close(&w->timer);
     disk_watch_stop(&w->data_disk);
     disk_watch_stop(&w->media_disk);

@@ -27,7 +27,8 @@ struct watch {
     struct log_throttle key_warnings;
     unsigned misfit_ticks; /* in a row */
     unsigned foreign_ticks;
-    bool has_signal_file; /* nodes/services/viewers/unconfirmed.h */
+    bool is_marked_finalized; /* the data folder */
+    bool has_signal_file;     /* nodes/services/viewers/unconfirmed.h */
     bool is_ready_for_viewers;
     uint64_t n_refusals; /* of the client, at the last tick */
     struct video_health video;

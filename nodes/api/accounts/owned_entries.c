@@ -25,6 +25,11 @@ static struct entry_owner owner_of(const struct api_request *req, enum owner_kin
     return (struct entry_owner){kind, kind == OWNER_USER ? req->user.name : req->name};
 }
 
+static bool is_finalized(const struct api_request *req)
+{
+    return views_support_all(req->views, VIEW_ACCOUNTS, ERASURE_RULES);
+}
+
 /* --- The export --- */
 
 struct entry_export {
@@ -157,6 +162,10 @@ void owned_export_channel_entries(struct api_request *req)
 void owned_join_entries(struct api_request *req, json_t *answer)
 {
     add_arrays(req, OWNER_USER, answer);
+    bool is_indexed = is_finalized(req) && erasure_is_indexed(req->views);
+    if (!is_indexed && json_object_set_new(answer, "incomplete", json_true()) != 0) {
+        (void)api_check(req, WEIR_ENOMEM, "export");
+    }
 }
 
 /* --- Erasing, at a home --- */
@@ -227,11 +236,6 @@ const struct api_home_step home_erase_messages = {.name = "erase_messages",
                                                   .is_slow = true};
 
 /* --- Before a name gets a new owner --- */
-
-static bool is_finalized(const struct api_request *req)
-{
-    return views_support_all(req->views, VIEW_ACCOUNTS, ERASURE_RULES);
-}
 
 static bool require_complete_index(struct api_request *req)
 {

@@ -16,6 +16,7 @@ let cluster, node, backup, browser, oldRules, boss, beforeFinalization;
 
 const runReleased = (...args) => execFileSync(released, args, { encoding: 'utf8', stdio: 'pipe' });
 const doctor = () => cluster.cli('doctor', 'cluster');
+const exported = () => boss.must('GET', '/api/me/export');
 const grant = (user) => cluster.cli('sub', 'grant', user, 'boss', '--tier', '1', '--key', user);
 const keepRecords = () => cluster.cli('topic', 'defaults', '--set', 'retention.ms=-1');
 
@@ -70,6 +71,7 @@ test('the status, the doctor and the admin screen show the pending upgrade', asy
   await page.getByText(words).waitFor();
   await inspect(page, 'pending-upgrade');
   assert.deepEqual(await node.rulesInUse(), [oldRules]);
+  assert.equal((await exported()).incomplete, true);
 });
 
 test('a newer option disables the delay, and the release restores the backup', async () => {
@@ -116,6 +118,17 @@ test('the second upgrade gets the whole delay, which then finalizes it', async (
   await keepRecords();
   setDelayLine(`${DELAY} = 48h`);
   await backup.pass();
+});
+
+test('the release refuses the finalized data folder', async () => {
+  await node.kill('SIGTERM');
+  const options = { encoding: 'utf8', stdio: 'pipe', timeout: 30_000 };
+  assert.throws(() => execFileSync(released, ['node', '--config', node.config], options), {
+    stderr: /needs Weir 0\.5 or later/,
+  });
+  node.start();
+  await cluster.settled();
+  await until('a complete export', async () => !(await exported()).incomplete);
 });
 
 test('the release runs a restore to a time before the finalization', async (t) => {

@@ -11,6 +11,7 @@
 #include <cmocka.h>
 
 #include "base/env_uv.h"
+#include "base/system/files.h"
 #include "nodes/program/data_dir.h"
 
 static uv_loop_t loop;
@@ -158,6 +159,31 @@ static void data_dir_take__repairs_its_own_file_after_a_flipped_bit_or_truncatio
     }
 }
 
+static void data_dir_take__accepts_only_the_finalization_of_this_release(void **state)
+{
+    static const char marked[] = "weir-node 1\nid 1\nname n1\nneeds Weir 0.5 or later\n";
+    static const char later[] = "weir-node 1\nid 1\nname n1\nneeds Weir 9.5 or later\n";
+    struct config *config = config_of("n1", 1);
+    struct error err = {0};
+    char path[128];
+    (void)state;
+    (void)snprintf(path, sizeof(path), "%s/data/node", top);
+    assert_int_equal(take(config, &err), 0);
+    for (size_t len = 0; len < sizeof(marked); len++) {
+        char text[128] = "";
+        write_node_file(marked, len);
+        assert_int_equal(take(config, &err), 0);
+        assert_int_equal(data_dir_mark_finalized(env, config->data_dir, &err), 0);
+        assert_int_equal(file_read_start(env, path, text, sizeof(text) - 1, &(size_t){0}, &err), 0);
+        assert_string_equal(text, marked);
+    }
+    write_node_file(later, strlen(later));
+    assert_int_equal(take(config, &err), WEIR_ECONFIG);
+    assert_non_null(strstr(err.text, "needs Weir 9.5 or later: its upgrade is finalized"));
+    free(config);
+    remove_folder();
+}
+
 static void data_dir_take__names_the_folder_it_can_not_create(void **state)
 {
     struct config *config = config_of("n1", 1);
@@ -177,6 +203,7 @@ int main(void)
         cmocka_unit_test(data_dir_take__names_the_process_that_has_it),
         cmocka_unit_test(data_dir_take__refuses_the_folder_of_another_node),
         cmocka_unit_test(data_dir_take__repairs_its_own_file_after_a_flipped_bit_or_truncation),
+        cmocka_unit_test(data_dir_take__accepts_only_the_finalization_of_this_release),
         cmocka_unit_test(data_dir_take__names_the_folder_it_can_not_create),
     };
     return cmocka_run_group_tests(tests, open_env, close_env);
