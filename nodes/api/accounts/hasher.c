@@ -66,7 +66,7 @@ static void fail_all(struct hasher *h, int status)
 static void on_ended(void *data)
 {
     struct hasher *h = data;
-    log_warn("hasher_exited", "%s", h->child.end.log_fields);
+    child_log_end(&h->child, LOG_WARN, "hasher_exited");
     if (child_keeps_failing(CHILD_HASHER)) {
         fail_all(h, WEIR_EUNAVAILABLE);
     }

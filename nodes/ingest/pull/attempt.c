@@ -198,7 +198,7 @@ static void on_drained(void *data)
 static void on_ended(void *data)
 {
     struct attempt *a = data;
-    log_error("pull_process_failed", "%s", a->child.end.log_fields);
+    child_log_end(&a->child, LOG_ERROR, "pull_process_failed");
     fail(a, "internal", "");
 }
 

@@ -130,7 +130,7 @@ static void on_output(void *data)
 static void on_ended(void *data)
 {
     struct udp_input *in = data;
-    log_error(in->protocol->failed_event, "%s", in->child.end.log_fields);
+    child_log_end(&in->child, LOG_ERROR, in->protocol->failed_event);
     metric_add(*in->protocol->restarts, 1);
     LIST_FOREACH_SAFE(it, next, &in->callers)
     {

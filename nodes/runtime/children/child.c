@@ -73,12 +73,6 @@ static void end(struct child *c, int error)
     struct child_end *e = &c->end;
     assert(error < 0 && e->error == 0);
     e->error = error;
-    if (error == WEIR_ECLOSED) {
-        (void)snprintf(e->log_fields, sizeof(e->log_fields), "status=%d signal=%d", e->status,
-                       e->signal);
-    } else {
-        (void)snprintf(e->log_fields, sizeof(e->log_fields), "error=\"%s\"", error_name(error));
-    }
     if (error != WEIR_ECLOSED || e->signal != 0 || c->options.restarts) {
         metric_add(failures[c->options.kind], 1);
     }
@@ -304,4 +298,13 @@ int child_start(struct child *c, struct env *env, const struct child_options *op
         return rc;
     }
     return 0;
+}
+
+void child_log_end(const struct child *c, enum log_level level, const char *event)
+{
+    if (c->end.error == WEIR_ECLOSED) {
+        log_event(level, event, "status=%d signal=%d", c->end.status, c->end.signal);
+    } else {
+        log_event(level, event, "error=" LOG_Q, error_name(c->end.error));
+    }
 }

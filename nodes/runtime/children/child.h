@@ -9,6 +9,7 @@
 #define NODES_RUNTIME_CHILDREN_CHILD_H
 
 #include "base/bytes.h"
+#include "base/logging.h"
 #include "base/process.h"
 #include "nodes/runtime/children/table.h"
 
@@ -41,7 +42,6 @@ struct child {
     struct child_end {
         int error; /* WEIR_ECLOSED: it has exited; WEIR_ETIMEOUT: it hung; 0: no end yet */
         int status, signal;
-        char log_fields[96];
     } end;
     bool is_held;
     size_t taken, frame_size; /* bytes of the output; of the frame that was taken last */
@@ -76,6 +76,8 @@ void child_put_back(struct child *c);
 /* Backpressure: a held child is not read, and has no deadline. */
 void child_hold(struct child *c, bool is_held);
 
+/* Logs why it has ended. */
+void child_log_end(const struct child *c, enum log_level level, const char *event);
 /* True while a child that restarts has failed three times in a row. */
 bool child_keeps_failing(enum child_kind kind);
 

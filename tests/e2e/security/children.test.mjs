@@ -220,4 +220,5 @@ test('a node reports a hasher that keeps failing, until it works again', async (
   clearInterval(killer);
   await until('the recovery', async () => !(await problem()));
   assert.equal((await logIn()).status, 200);
+  assert.match(cluster.nodes[0].logTail(2000), / hasher_exited status=0 signal=9/);
 });

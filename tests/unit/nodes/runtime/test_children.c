@@ -201,7 +201,7 @@ static void assert_restarts_after(uint64_t ms)
     process.events.exited(process.events.data, 0, SIGKILL);
     virtual_env_run(&env, ms * 1000 - 1);
     assert_null(child.process);
-    assert_string_equal(child.end.log_fields, "status=0 signal=9");
+    assert_int_equal(child.end.signal, SIGKILL);
     virtual_env_run(&env, 1);
     assert_non_null(child.process);
 }
