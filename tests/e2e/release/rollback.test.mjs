@@ -122,6 +122,7 @@ test('the second upgrade gets the whole delay, which then finalizes it', async (
 
 test('the release refuses the finalized data folder', async () => {
   await node.kill('SIGTERM');
+  setDelayLine(`#since 0.5: ${DELAY} = 48h`);
   const options = { encoding: 'utf8', stdio: 'pipe', timeout: 30_000 };
   assert.throws(() => execFileSync(released, ['node', '--config', node.config], options), {
     stderr: /needs Weir 0\.5 or later/,
