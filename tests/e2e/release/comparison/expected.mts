@@ -47,6 +47,10 @@ export const INTENDED: Listed[] = [
     "0.4 reported the time of --time, although the records are those of the backup's end.",
     /^records only: weir restore .*\.time_ms/,
   ],
+  [
+    'All invalid fields are now described in the same words. Statuses and codes are the same.',
+    /POST \/api\/admin\/restore .*\.body\.message: .*expected one of/,
+  ],
 ];
 
 /** Places that also differ between two runs of one program. */
