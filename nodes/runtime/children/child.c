@@ -206,6 +206,7 @@ static void on_read(void *data, const uint8_t *bytes, size_t n)
 /* Decodes into the one result that is not NULL. */
 static bool take(struct child *c, struct wire_frame *ret_frame, struct input_message *ret_message)
 {
+    assert(ret_frame != NULL || ret_message != NULL);
     size_t left = c->output.len - c->taken;
     if (left == 0 && c->output.cap > IDLE_OUTPUT_MAX) {
         bytes_close(&c->output);
