@@ -313,8 +313,11 @@ test('every query of the alerts and of the dashboard finds series', async () => 
   await cluster.cli('log', 'groups', 'archive', '--set', 'chat=begin');
   const rules = await prometheus.alertRules();
   assert.ok(rules.length > 0);
-  // With `bool`, a comparison keeps the series for which it is false.
-  for (const { query } of rules) await assertMatches(query.replace(/ (==|[<>]=?) /g, ' $1 bool '));
+  // With `bool`, a comparison keeps the series for which it is false. Both sides of an
+  // `unless` then have series, whose labels must match.
+  for (const { query } of rules) {
+    await assertMatches(query.replace(/ (==|[<>]=?) /g, ' $1 bool ').replace(/ unless /g, ' and '));
+  }
 
   const dashboard = JSON.parse(readFileSync(join(top, 'deploy/grafana.json'), 'utf8'));
   const variable = dashboard.templating.list.find(({ name }) => name === 'job');
