@@ -227,10 +227,8 @@ static void count_moves(const struct home_partition *before, unsigned *ret_lost,
 #define HOTTEST_PERMILLE 650
 #define OLD_EVERY        7
 #define CRASH_AT_S       200
-/* A partition waits 900 s before each move, and two of its homes can be busy. The quiet time is
- * longer than that wait, or it could miss a partition that moves back and forth. */
-#define QUIET_FROM_S 3000
-#define END_S        4000
+#define QUIET_FROM_S     2100 /* after the new controller's dwell time, and some moves */
+#define END_S            2500
 
 static uint32_t cpu_permille[CONFIG_PARTITIONS_MAX];
 
