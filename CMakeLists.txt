@@ -42,7 +42,8 @@ if(WEIR_ASAN)
   add_link_options(-fsanitize=address,undefined)
   find_program(WEIR_MOLD ld.mold)
   if(WEIR_MOLD AND CMAKE_C_COMPILER_ID STREQUAL "GNU") # links the many tests much faster
-    add_link_options(-fuse-ld=mold -Wl,--no-threads,--no-fork)
+    # mold 1.10 can begin the RELRO segment on an unmapped page, and such a program does not load.
+    add_link_options(-fuse-ld=mold -Wl,--no-threads,--no-fork,-z,norelro)
   endif()
 elseif(WEIR_TSAN)
   add_compile_options(-fsanitize=thread)
