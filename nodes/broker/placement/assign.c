@@ -559,13 +559,23 @@ static void consider_relief(struct plan *plan, struct home_partition *p,
     }
 }
 
+static bool is_settled(const struct partition_usage *usage, uint32_t id)
+{
+    for (unsigned k = 0; k < HOMES_LIST_MAX; k++) {
+        if (usage->settled[k] == id) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static struct relief find_relief(struct plan *plan, const struct planned_node *from)
 {
     struct relief best = {.partition = NULL};
     for (uint32_t i = 0; i < plan->n_partitions; i++) {
         struct home_partition *p = &plan->partitions[i];
         if (home_partition_place(p, from->id) != NULL && p->n_places < HOME_PLACES_MAX &&
-            plan->input->usage->partitions[i].has_dwelt &&
+            is_settled(&plan->input->usage->partitions[i], from->id) &&
             plan->cpu_permille[i] >= ASSIGN_PART_PERMILLE && is_at_rest(plan, p)) {
             consider_relief(plan, p, from, &best);
         }

@@ -54,7 +54,7 @@ struct partition_usage {
         uint32_t id;
         struct home_partition_usage usage;
     } of[HOME_PLACES_MAX];
-    bool has_dwelt; /* its homes have not changed for long */
+    uint32_t settled[HOMES_LIST_MAX]; /* the ids of the nodes that have been its homes for long */
 };
 
 /* All zero: nothing is known, and only the numbers of partitions count. */

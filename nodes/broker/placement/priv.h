@@ -30,7 +30,7 @@ struct front_pending {
 };
 
 #define FRONTS_STEADY_NS UINT64_C(300000000000) /* until a load counts */
-#define FRONTS_DWELL_NS  UINT64_C(900000000000) /* until a partition moves for load again */
+#define FRONTS_DWELL_NS  UINT64_C(900000000000) /* until a new home may leave for load */
 
 /* When this controller has last seen something, or else when it began. */
 struct usage_times {
@@ -39,7 +39,10 @@ struct usage_times {
         uint64_t changed_ns; /* a move of its partitions, or no load */
     } nodes[HOMES_NODES_MAX];
     struct partition_times {
-        uint64_t version, changed_ns;
+        struct place_time {
+            uint32_t id;
+            uint64_t serving_ns; /* since when it serves */
+        } of[HOMES_LIST_MAX];
     } partitions[CONFIG_PARTITIONS_MAX];
 };
 

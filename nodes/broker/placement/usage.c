@@ -1,6 +1,7 @@
 /* What front nodes report about their resources. It is in no record: a node gets no partition from
  * a new controller before it has reported to it. All waiting times start again there, so an
  * election delays moves for load, and never hastens them. */
+#include <string.h>
 #include <sys/param.h>
 
 #include "base/logging.h"
@@ -109,16 +110,42 @@ uint32_t fronts_list_without_space(const struct fronts *f, uint32_t ret_indexes[
     return n;
 }
 
+static uint64_t serving_since_ns(const struct partition_times *times, uint32_t id, uint64_t now_ns)
+{
+    for (unsigned k = 0; k < HOMES_LIST_MAX; k++) {
+        if (times->of[k].id == id) {
+            return times->of[k].serving_ns;
+        }
+    }
+    return now_ns;
+}
+
+/* A busy partition loads all its homes. Each has its own waiting time, so that the relief of one
+ * does not delay that of the others. */
+static void note_settled_homes(const struct home_partition *p, uint64_t now_ns,
+                               struct partition_times *times, struct partition_usage *usage)
+{
+    const struct partition_times before = *times;
+    memset(times, 0, sizeof(*times));
+    memset(usage->settled, 0, sizeof(usage->settled));
+    for (unsigned k = 0; k < p->n_places; k++) {
+        if (p->places[k].state != HOME_SERVING) {
+            continue;
+        }
+        const uint32_t id = p->places[k].id;
+        times->of[k] = (struct place_time){id, serving_since_ns(&before, id, now_ns)};
+        if (now_ns >= times->of[k].serving_ns + FRONTS_DWELL_NS) {
+            usage->settled[k] = id;
+        }
+    }
+}
+
 static void note_moves(struct fronts *f, uint64_t now_ns)
 {
     const struct home_table *table = f->cluster->homes;
     for (uint32_t i = 0; i < table->n_partitions; i++) {
         const struct home_partition *p = &table->partitions[i];
-        struct partition_times *times = &f->times.partitions[i];
-        if (times->version != p->version) {
-            *times = (struct partition_times){.version = p->version, .changed_ns = now_ns};
-        }
-        f->usage.partitions[i].has_dwelt = now_ns >= times->changed_ns + FRONTS_DWELL_NS;
+        note_settled_homes(p, now_ns, &f->times.partitions[i], &f->usage.partitions[i]);
         for (unsigned k = 0; k < p->n_places; k++) {
             const struct home_front *front = home_table_front(table, p->places[k].id);
             if (front != NULL && p->places[k].state != HOME_SERVING) {

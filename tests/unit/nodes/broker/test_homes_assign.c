@@ -524,8 +524,8 @@ static void report_loads(void)
             .is_busy = cpu >= ASSIGN_BUSY_PERMILLE};
     }
     for (uint32_t i = 0; i < table->n_partitions; i++) {
-        usage.partitions[i].has_dwelt = true;
         for (unsigned k = 0; k < table->partitions[i].n_places; k++) {
+            usage.partitions[i].settled[k] = table->partitions[i].places[k].id;
             usage.partitions[i].of[k] = (struct place_usage){table->partitions[i].places[k].id,
                                                              {.cpu_permille = cpu_of_partition[i]}};
         }
@@ -609,7 +609,7 @@ static void load_moves__wait_for_the_dwell_time_and_for_each_other(void **state)
     }
     report_loads();
     for (uint32_t i = 0; i < 16; i++) {
-        usage.partitions[i].has_dwelt = false;
+        memset(usage.partitions[i].settled, 0, sizeof(usage.partitions[i].settled));
     }
     assert_false(step(BOTH));
     report_loads();
@@ -650,7 +650,7 @@ static void load_move__needs_a_free_place(void **state)
         .reported = {.has_cpu = true, .cpu_permille = 900}, .is_steady = true, .is_busy = true};
     usage.nodes[p->n_places] = (struct node_usage){.reported.has_cpu = true, .is_steady = true};
     usage.partitions[0] =
-        (struct partition_usage){.of = {{1, {.cpu_permille = 100}}}, .has_dwelt = true};
+        (struct partition_usage){.of = {{1, {.cpu_permille = 100}}}, .settled = {1}};
     assert_false(step(BOTH));
     p->n_places--;
     assert_true(step(BOTH));
