@@ -3,19 +3,13 @@
 #include <assert.h>
 #include <string.h>
 
-#include "views/accounts/standing.h"
+#include "nodes/site/audience/proofs.h"
+#include "nodes/site/audience/standing.h"
 #include "views/ledger/ledger.h"
 #include "views/recording/recording.h"
 #include "views/stop/withheld.h"
 
 static_assert(AUDIENCE_TIER_MAX == LEDGER_TIER_MAX, "an audience can name each tier");
-
-/* What a visitor asks for, and with which proofs. */
-struct claim {
-    const char *channel;
-    uint64_t broadcast;
-    const char *user, *ticket;
-};
 
 int watch_audience(struct views *views, const char *channel, struct account_audience *ret)
 {
@@ -32,12 +26,6 @@ int watch_audience(struct views *views, const char *channel, struct account_audi
         ret->level = site.level;
     }
     return rc;
-}
-
-bool watch_is_protected(struct views *views, const char *channel)
-{
-    struct account_audience audience;
-    return watch_audience(views, channel, &audience) != 0 || audience_is_protected(audience.level);
 }
 
 /* --- Broadcasts --- */
@@ -79,21 +67,6 @@ int watch_broadcast_audience(struct views *views, const char *channel, uint64_t 
     return rc == 0 ? accounts_broadcast_audience(views, channel, broadcast, ran_ms, ret) : rc;
 }
 
-bool watch_broadcast_is_open(struct views *views, const char *channel, uint64_t broadcast)
-{
-    struct account_audience audience;
-    return watch_broadcast_audience(views, channel, broadcast, &audience) == 0 &&
-           audience.level == AUDIENCE_PUBLIC;
-}
-
-bool watch_broadcast_is_protected(struct views *views, const char *channel, uint64_t broadcast)
-{
-    struct account_audience audience;
-    return watch_is_protected(views, channel) ||
-           watch_broadcast_audience(views, channel, broadcast, &audience) != 0 ||
-           audience_is_protected(audience.level);
-}
-
 const struct view_stop *watch_stopped_fold(struct views *views, const char *channel,
                                            const uint64_t *broadcast)
 {
@@ -106,7 +79,7 @@ const struct view_stop *watch_stopped_fold(struct views *views, const char *chan
     return needs_right ? stop : NULL;
 }
 
-/* --- Users --- */
+/* --- Subscriptions --- */
 
 /* The end of the user's time at this tier or a higher one; 0: there is none. */
 static int64_t paid_until_ms(const struct node *node, const char *channel, const char *user,
@@ -146,167 +119,150 @@ void watch_note_subscription(const struct node *node, const char *channel,
     }
 }
 
-static bool admits_user(const struct node *node, const char *channel,
-                        const struct account_audience *audience, const char *user)
-{
-    enum account_role role = ACCOUNT_NONE;
-    int64_t invited_ms = 0;
-    if (audience->level == AUDIENCE_USERS) {
-        return true;
-    }
-    if (accounts_role(node->views, channel, user, &role) == 0 && role != ACCOUNT_NONE) {
-        return true;
-    }
-    if (accounts_guest(node->views, audience, user, &invited_ms) == 0) {
-        return true;
-    }
-    return audience->level == AUDIENCE_SUBSCRIBERS &&
-           paid_until_ms(node, channel, user, audience->tier) > env_wall_ms(node->env);
-}
+/* --- Facts --- */
 
-bool watch_lists_broadcast(const struct node *node, const char *channel, uint64_t broadcast,
-                           const char *user)
-{
-    struct account_audience audience;
-    return watch_broadcast_audience(node->views, channel, broadcast, &audience) == 0 &&
-           (audience.level == AUDIENCE_PUBLIC ||
-            (user[0] != '\0' && admits_user(node, channel, &audience, user)));
-}
-
-/* --- Tickets --- */
-
-struct login_search {
-    uint64_t proof;
-    int64_t now_ms;
+/* Who asks about which channel. */
+struct claim {
+    struct views *views;
+    const char *channel;
+    const struct node *node;     /* may be NULL without a user */
+    const char *user;            /* "": nobody */
+    const struct proofs *proofs; /* may be NULL */
 };
 
-static int match_login(void *data, const struct account_token *token)
+static struct claim claim_of_anybody(struct views *views, const char *channel)
 {
-    const struct login_search *search = data;
-    return load_be64(token->hash) == search->proof && !account_token_expired(token, search->now_ms);
+    return (struct claim){.views = views, .channel = channel, .user = ""};
 }
 
-static bool is_logged_in(const struct node *node, const struct watch_ticket *ticket)
+/* The functions below return false if a fact can't be read. */
+static bool gather_audience(const struct claim *c, const struct account_audience *audience,
+                            struct access_audience *ret)
 {
-    struct login_search search = {watch_ticket_login(ticket), env_wall_ms(node->env)};
-    return views_stop_of_key(node->views, VIEW_ACCOUNTS, ticket->user) == NULL &&
-           accounts_tokens(node->views, ticket->user, match_login, &search) > 0 &&
-           accounts_user_state(node->views, ticket->user) == ACCOUNT_ACTIVE;
+    int64_t invited_ms = 0;
+    *ret = (struct access_audience){.level = audience->level};
+    if (c->user[0] != '\0' && audience->level != AUDIENCE_PUBLIC) {
+        ret->is_guest = accounts_guest(c->views, audience, c->user, &invited_ms) == 0;
+        ret->has_paid =
+            audience->level == AUDIENCE_SUBSCRIBERS &&
+            paid_until_ms(c->node, c->channel, c->user, audience->tier) > env_wall_ms(c->node->env);
+    }
+    if (c->proofs != NULL) {
+        proofs_apply(c->proofs, audience, ret);
+    }
+    return !audience_is_protected(audience->level) ||
+           views_stop_of_key(c->views, VIEW_ACCOUNTS, c->channel) == NULL;
 }
 
-static bool admits_login(const struct node *node, const char *channel,
-                         const struct account_audience *audience, const struct watch_ticket *ticket)
+static bool gather_channel(const struct claim *c, struct access_facts *facts)
 {
-    if (admits_user(node, channel, audience, ticket->user)) {
+    struct account_audience audience;
+    /* A private site guards its lists as a whole. */
+    int rc = facts->purpose == ACCESS_LIST_ON_SITE
+                 ? accounts_audience(c->views, c->channel, &audience)
+                 : watch_audience(c->views, c->channel, &audience);
+    return rc == 0 && gather_audience(c, &audience, &facts->channel);
+}
+
+static bool gather_video(const struct claim *c, uint64_t broadcast, struct access_facts *facts)
+{
+    struct account_audience audience;
+    return watch_broadcast_audience(c->views, c->channel, broadcast, &audience) == 0 &&
+           gather_audience(c, &audience, &facts->video.audience);
+}
+
+/* What is open to anybody costs no reads about the user. */
+static bool decide(const struct claim *c, struct access_facts *facts)
+{
+    if (c->user[0] != '\0' && !access_allows(facts)) {
+        (void)standing_of_user(c->views, c->channel, c->user, env_wall_ms(c->node->env),
+                               &facts->user);
+    }
+    return access_allows(facts);
+}
+
+/* `broadcast` NULL: only the channel counts. */
+static bool allows(const struct claim *c, enum access_purpose purpose, const uint64_t *broadcast)
+{
+    struct access_facts facts = {.purpose = purpose,
+                                 .channel_state = accounts_channel_state_of(c->views, c->channel)};
+    return gather_channel(c, &facts) &&
+           (broadcast == NULL || gather_video(c, *broadcast, &facts)) && decide(c, &facts);
+}
+
+/* For a visitor who has been admitted to the channel. */
+static bool allows_video(const struct claim *c, enum access_purpose purpose, uint64_t broadcast)
+{
+    struct access_facts facts = {.purpose = purpose};
+    return gather_video(c, broadcast, &facts) && decide(c, &facts);
+}
+
+/* --- Watching --- */
+
+bool watch_is_protected(struct views *views, const char *channel)
+{
+    const struct claim c = claim_of_anybody(views, channel);
+    struct access_facts facts = {.purpose = ACCESS_WATCH};
+    return !gather_channel(&c, &facts) || !access_allows(&facts);
+}
+
+bool watch_broadcast_is_protected(struct views *views, const char *channel, uint64_t broadcast)
+{
+    const struct claim c = claim_of_anybody(views, channel);
+    return watch_is_protected(views, channel) || !allows_video(&c, ACCESS_WATCH, broadcast);
+}
+
+static bool admits(const struct node *node, const char *channel, const uint64_t *broadcast,
+                   const char *user, const char *ticket)
+{
+    struct proofs proofs;
+    struct claim c = {.views = node->views, .channel = channel, .node = node, .user = ""};
+    if (proofs_read(node, channel, broadcast, ticket, &proofs)) {
+        c.proofs = &proofs;
+        c.user = proofs_user(&proofs);
+    }
+    if (c.user[0] != '\0' && allows(&c, ACCESS_WATCH, broadcast)) {
         return true;
     }
-    return audience->level == AUDIENCE_SUBSCRIBERS && !node_serves_channel(node, channel) &&
-           ticket->tier >= audience->tier && ticket->paid_until_ms > env_wall_ms(node->env);
-}
-
-/* An address admits to its channel, and to one broadcast or to those of the live audience. */
-static bool admits_address(struct views *views, const struct claim *claim,
-                           const struct account_audience *audience,
-                           const struct watch_ticket *ticket)
-{
-    struct account_audience other;
-    if (accounts_audience(views, claim->channel, &other) != 0 ||
-        ticket->proof != other.address_epoch) {
-        return false;
-    }
-    if (strcmp(audience->scope, other.scope) == 0) {
-        return true;
-    }
-    if (ticket->extra != WATCH_LIVE) {
-        return ticket->extra == claim->broadcast;
-    }
-    return accounts_live_audience(views, claim->channel, &other) == 0 &&
-           strcmp(audience->scope, other.scope) == 0;
-}
-
-static bool is_password(const struct account_audience *audience, uint64_t epoch)
-{
-    return audience->level == AUDIENCE_PASSWORD && epoch == audience->password_epoch;
-}
-
-static bool admits_ticket(const struct node *node, const struct claim *claim,
-                          const struct account_audience *audience)
-{
-    struct watch_ticket ticket;
-    if (!watch_ticket_read(node->config, claim->channel, claim->ticket, env_wall_ms(node->env),
-                           &ticket)) {
-        return false;
-    }
-    bool needs_login = ticket.kind == WATCH_TICKET_LOGIN || ticket.user[0] != '\0';
-    if (needs_login && !is_logged_in(node, &ticket)) {
-        return false;
-    }
-    switch (ticket.kind) {
-    case WATCH_TICKET_LOGIN:
-        return is_password(audience, ticket.extra) ||
-               admits_login(node, claim->channel, audience, &ticket);
-    case WATCH_TICKET_PASSWORD:
-        return is_password(audience, ticket.proof) || is_password(audience, ticket.extra);
-    case WATCH_TICKET_ADDRESS:
-        return admits_address(node->views, claim, audience, &ticket);
-    }
-    return false;
-}
-
-/* --- The check --- */
-
-static bool admits(const struct node *node, const struct claim *claim,
-                   const struct account_audience *audience)
-{
-    if (!audience_is_protected(audience->level)) {
-        return true;
-    }
-    if (views_stop_of_key(node->views, VIEW_ACCOUNTS, claim->channel) != NULL) {
-        return false;
-    }
-    return (claim->user[0] != '\0' && admits_user(node, claim->channel, audience, claim->user)) ||
-           (claim->ticket != NULL && admits_ticket(node, claim, audience));
+    c.user = user;
+    return allows(&c, ACCESS_WATCH, broadcast);
 }
 
 bool watch_admits(const struct node *node, const char *channel, const char *user,
                   const char *ticket)
 {
-    const struct claim claim = {channel, WATCH_LIVE, user, ticket};
-    struct account_audience audience;
-    return watch_audience(node->views, channel, &audience) == 0 && admits(node, &claim, &audience);
-}
-
-static bool is_address_of_other(const struct node *node, const char *channel, uint64_t broadcast,
-                                const char *text)
-{
-    struct watch_ticket ticket;
-    return text != NULL &&
-           watch_ticket_read(node->config, channel, text, env_wall_ms(node->env), &ticket) &&
-           ticket.kind == WATCH_TICKET_ADDRESS && ticket.extra != WATCH_LIVE &&
-           ticket.extra != broadcast;
+    return admits(node, channel, NULL, user, ticket);
 }
 
 bool watch_admits_broadcast(const struct node *node, const char *channel, uint64_t broadcast,
                             const char *user, const char *ticket)
 {
-    if (is_address_of_other(node, channel, broadcast, ticket)) {
-        ticket = NULL;
-    }
-    const struct claim claim = {channel, broadcast, user, ticket};
     struct account_audience audience;
-    if (!watch_admits(node, channel, user, ticket)) {
+    if (broadcast != WATCH_LIVE && !node_serves_channel(node, channel) &&
+        (accounts_audience(node->views, channel, &audience) != 0 ||
+         audience.has_broadcast_audiences)) {
         return false;
     }
-    if (broadcast != WATCH_LIVE && !node_serves_channel(node, channel)) {
-        return accounts_audience(node->views, channel, &audience) == 0 &&
-               !audience.has_broadcast_audiences;
-    }
-    return watch_broadcast_audience(node->views, channel, broadcast, &audience) == 0 &&
-           admits(node, &claim, &audience);
+    return admits(node, channel, &broadcast, user, ticket);
+}
+
+/* --- Lists --- */
+
+bool watch_broadcast_is_open(struct views *views, const char *channel, uint64_t broadcast)
+{
+    const struct claim c = claim_of_anybody(views, channel);
+    return allows_video(&c, ACCESS_LIST_IN_CHANNEL, broadcast);
+}
+
+bool watch_lists_broadcast(const struct node *node, const char *channel, uint64_t broadcast,
+                           const char *user)
+{
+    const struct claim c = {.views = node->views, .channel = channel, .node = node, .user = user};
+    return allows_video(&c, ACCESS_LIST_IN_CHANNEL, broadcast);
 }
 
 bool watch_lists_live(const struct node *node, const char *channel, const char *user)
 {
-    return watch_admits(node, channel, user, NULL) &&
-           watch_lists_broadcast(node, channel, WATCH_LIVE, user);
+    const struct claim c = {.views = node->views, .channel = channel, .node = node, .user = user};
+    return allows(&c, ACCESS_LIST_IN_CHANNEL, &(uint64_t){WATCH_LIVE});
 }

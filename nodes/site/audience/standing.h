@@ -1,0 +1,13 @@
+/* A user's standing in a channel: the account's state, the role and the ban. Whatever a role
+ * permits asks here. accounts_channel_state_of gives the standing of a channel. Loop thread. */
+#ifndef NODES_SITE_AUDIENCE_STANDING_H
+#define NODES_SITE_AUDIENCE_STANDING_H
+
+#include "nodes/site/audience/decision.h"
+
+/* `channel` "": on the site. `user` "": nobody. The ban is read only if it would suspend the role.
+ * After an error, which is that of accounts_role, the standing has no role. */
+int standing_of_user(struct views *views, const char *channel, const char *user, int64_t now_ms,
+                     struct access_user *ret_user);
+
+#endif
