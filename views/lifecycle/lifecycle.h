@@ -186,6 +186,17 @@ struct lifecycle_channel {
     struct map_link link;
 };
 
+/* Where a new session continues the timeline. The first one leaves room for times to step back. */
+static inline int64_t lifecycle_session_start_ms(const struct lifecycle_channel *c)
+{
+    return c->end_us > 0 ? (c->end_us + 999) / 1000 : 1000;
+}
+
+struct lifecycle_copy {
+    uint64_t broadcast;
+    const struct lifecycle_copy *next;
+};
+
 /* Extra data for listeners of VIEW_LIFECYCLE; accepted records only. These are copies, because the
  * live state may be newer: listeners run after the whole batch was folded. */
 struct lifecycle_outcome {
@@ -205,6 +216,8 @@ struct lifecycle_outcome {
     bool has_rendition; /* RenditionStart and PartCommitted */
     uint32_t rendition;
     bool changes_no_video; /* a follow, a rate, a cue or an upload's progress */
+    /* Reruns that have lost video with it. Treat each as `removed` and `discards`. */
+    const struct lifecycle_copy *copies;
 };
 
 struct lifecycle_info {
