@@ -31,6 +31,7 @@ enum migration_id {
     MIGRATION_EFFECTS,
     MIGRATION_STATISTICS,
     MIGRATION_ERASURE_INDEX,
+    MIGRATION_INVITES,
 };
 
 struct view_migration {

@@ -61,6 +61,8 @@ static const struct {
     [LIMIT_WEBHOOKS] = {"webhooks", 0, 0, "limit", "webhooks; remove one first"},
     [LIMIT_WEBHOOK_REQUESTS] = {"webhook_requests", 60, HOUR_S / 6, NULL,
                                 "new webhooks, tests and repeats in ten minutes"},
+    [LIMIT_GROUP_CHANGES] = {"group_changes", 240, HOUR_S / 6, NULL,
+                             "changes of groups in ten minutes"},
 };
 
 /* The rates of a user, which only the homes of their subject count. That can double one during a
@@ -70,7 +72,7 @@ static const bool divided[sizeof(limits) / sizeof(limits[0])] = {
     [LIMIT_PICTURES] = true,  [LIMIT_SHOWN_NAMES] = true,      [LIMIT_CHANNEL_CHANGES] = true,
     [LIMIT_FOLLOWS] = true,   [LIMIT_RIGHTS] = true,           [LIMIT_NEW_REMINDERS] = true,
     [LIMIT_EXPORTS] = true,   [LIMIT_PAID_LISTS] = true,       [LIMIT_WEBHOOK_REQUESTS] = true,
-    [LIMIT_UNFOLLOWS] = true, [LIMIT_PICTURE_REMOVALS] = true,
+    [LIMIT_UNFOLLOWS] = true, [LIMIT_PICTURE_REMOVALS] = true, [LIMIT_GROUP_CHANGES] = true,
 };
 
 struct reservation {

@@ -42,6 +42,7 @@ enum api_limit {
     LIMIT_NEW_REMINDERS,
     LIMIT_WEBHOOKS,
     LIMIT_WEBHOOK_REQUESTS,
+    LIMIT_GROUP_CHANGES,
 };
 
 /* A rate. `subject` is any text; only a keyed hash of it is stored. A repeated `item` counts once;

@@ -129,6 +129,7 @@ static int fold_user_delete(struct account_fold *f, const Weir__UserDelete *m)
     rc = account_revoke_all(f, &u);
     rc = rc == 0 && u.suspended ? view_delete(f->txn, KEY(account_user_suspensions, u.name)) : rc;
     rc = rc == 0 ? account_unfollow_all(f, u.name) : rc;
+    rc = rc == 0 ? account_groups_remove(f->txn, u.name) : rc;
     rc = rc == 0 ? view_delete(f->txn, KEY(account_users, u.name)) : rc;
     const uint8_t hidden = 1;
     size_t len = fold_rules(f->txn) >= VIEW_RULES_8 ? sizeof(hidden) : 0;
@@ -157,6 +158,10 @@ static int fold_reservation(struct account_fold *f, const Weir__Reservation *m)
     X(USER_DELETE, 3, fold_user_delete, RESTORE_SPECIAL, EVENT_NONE)                               \
     X(INVITE_CREATE, 3, account_fold_invite_create, RESTORE_UNDO, EVENT_NONE)                      \
     X(INVITE_USE, 3, account_fold_invite_use, RESTORE_KEEP, EVENT_NONE)                            \
+    X(INVITE_REVOKE, 15, account_fold_invite_revoke, RESTORE_SPECIAL, EVENT_NONE)                  \
+    X(GROUP_SET, 15, account_fold_group_set, RESTORE_UNDO, EVENT_NONE)                             \
+    X(GROUP_DELETE, 15, account_fold_group_delete, RESTORE_SPECIAL, EVENT_NONE)                    \
+    X(GROUP_MEMBERS, 15, account_fold_group_members, RESTORE_SPECIAL, EVENT_NONE)                  \
     X(SUSPENSION, 8, account_fold_suspension, RESTORE_SPECIAL, EVENT_NONE)                         \
     X(CHANNEL_CLOSE, 8, account_fold_channel_close, RESTORE_SPECIAL, EVENT_NONE)                   \
     X(CHANNEL_TRANSFER, 8, account_fold_channel_transfer, RESTORE_KEEP, EVENT_NONE)                \
@@ -186,6 +191,7 @@ static const struct view_migration *const migrations[] = {
     &account_channels_index.migration,
     &account_roles_index.migration,
     &account_followers_migration,
+    &account_invites_migration,
     NULL,
 };
 
@@ -248,6 +254,21 @@ int accounts_scan(struct views *views, const char *record_key, const struct tabl
 {
     return views_scan_range(views, VIEW_ACCOUNTS, views_partition(views, VIEW_ACCOUNTS, record_key),
                             (struct view_range){.prefix = prefix}, cb, data);
+}
+
+int accounts_search(struct views *views, int (*cb)(void *data, struct fold_txn *txn), void *data)
+{
+    uint32_t n = views_partitions(views, VIEW_ACCOUNTS);
+    int rc = n == 0 ? WEIR_EUNAVAILABLE : WEIR_ENOTFOUND;
+    for (uint32_t i = 0; i < n && rc == WEIR_ENOTFOUND; i++) {
+        struct fold_txn *txn = NULL;
+        rc = views_read_begin(views, VIEW_ACCOUNTS, i, &txn);
+        if (rc == 0) {
+            rc = cb(data, txn);
+            views_read_end(txn);
+        }
+    }
+    return rc;
 }
 
 int accounts_user(struct views *views, const char *name, struct account_user *ret_user)

@@ -19,6 +19,8 @@ int accounts_scan(struct views *views, const char *record_key, const struct tabl
 /* A table whose key is a name, in all partitions, after that name. */
 int accounts_scan_after(struct views *views, const struct view_table *table, const char *after,
                         fold_iter_cb cb, void *data);
+/* Reads one partition after the other, while cb returns WEIR_ENOTFOUND. */
+int accounts_search(struct views *views, int (*cb)(void *data, struct fold_txn *txn), void *data);
 
 int account_user_get(struct fold_txn *txn, const char *name, struct account_user *ret);
 int account_user_put(struct fold_txn *txn, const struct account_user *u);
@@ -111,6 +113,26 @@ int account_fold_follows_drop(struct account_fold *f, const Weir__FollowsDrop *m
 int account_unfollow_all(struct account_fold *f, const char *user);
 int account_fold_invite_create(struct account_fold *f, const Weir__InviteCreate *m);
 int account_fold_invite_use(struct account_fold *f, const Weir__InviteUse *m);
+int account_fold_invite_revoke(struct account_fold *f, const Weir__InviteRevoke *m);
+int account_invites_remove(struct fold_txn *txn, uint64_t group);
+/* The invitations with which the user has joined the group admit that user again. */
+int account_invites_allow_return(struct fold_txn *txn, uint64_t group, const char *user);
+extern const struct view_migration account_invites_migration;
+
+/* --- groups.c --- */
+struct account_group;
+int account_group_get(struct fold_txn *txn, uint64_t id, struct account_group *ret);
+/* The group that the entry's key names. */
+int account_group_of_entry(const struct stored_key *kv, struct account_group *ret);
+int account_fold_group_set(struct account_fold *f, const Weir__GroupSet *m);
+int account_fold_group_delete(struct account_fold *f, const Weir__GroupDelete *m);
+int account_fold_group_members(struct account_fold *f, const Weir__MembersChange *m);
+/* Refuses the record unless one more member fits. */
+int account_group_require_room(struct account_fold *f, const struct account_group *group);
+/* The group has room, and the user is not in it. */
+int account_group_add(struct account_fold *f, struct account_group *group, const char *user);
+int account_group_erase_member(const struct stored_key *kv);
+int account_groups_remove(struct fold_txn *txn, const char *user);
 
 /* Parses the name in a secret: `prefix` name `_` random. */
 bool account_secret_name(const char *secret, const char *prefix, char ret_name[NAME_LEN_MAX + 1]);

@@ -4,6 +4,7 @@
 
 #include "base/text/strbuf.h"
 #include "proto/accounts.pb-c.h"
+#include "views/accounts/priv.h"
 #include "views/limits/tables.h"
 #include "views/schema/entry.h"
 
@@ -29,10 +30,6 @@ TABLE(account_tokens, "t", "A log-in or an API token, in the partition of its us
 TABLE(account_tokens_by_user, "i", "An index of account_tokens by user.",
       .key = {USER_PART, PART("token", HASH)}, .with_user = ERASED_BY("user_delete"));
 
-TABLE(account_invites, "v", "An invitation to sign up, and who has used it.",
-      .key = {PART("code", HASH)}, .value = AS_CUSTOM("u64 expires ms, by, user"),
-      .with_user = STAFF_RECORD);
-
 TABLE(account_subscriptions, "b", "A channel in which the user may have a subscription.",
       .key = {USER_PART, CHANNEL_PART}, .with_user = KEPT("it indexes the permanent ledger"),
       .with_channel = KEPT("it indexes the permanent ledger"));
@@ -40,6 +37,34 @@ TABLE(account_subscriptions, "b", "A channel in which the user may have a subscr
 TABLE(account_indexed_partitions, "B",
       "The partitions of the homes whose older subscriptions are in account_subscriptions.",
       .value = AS_CUSTOM("128 bytes with a bit for each partition, lowest first"));
+
+/* --- Groups and invitations --- */
+
+TABLE(account_groups, "g", "A named group of users.", .key = {ID_PART("group")},
+      .value = AS_MESSAGE(stored_group), .with_user = ERASED_BY("user_delete"),
+      .exported_as = "groups");
+
+TABLE(account_groups_by_owner, "h", "An index of account_groups by owner; the site's is empty.",
+      .key = {USER_PART, ID_PART("group")}, .with_user = ERASED_BY("user_delete"));
+
+TABLE(account_group_members, "m", "A member of a group.", .key = {ID_PART("group"), USER_PART},
+      .value = AS_NUMBER("added ms"),
+      .with_user = ERASED_FROM(VIEW_RULES_15, .erase = account_group_erase_member),
+      .exported_as = "memberships");
+
+TABLE(account_invites, "v", "An invitation to sign up, or to join a group.",
+      .key = {PART("code", HASH)},
+      .value = AS_CUSTOM("u64 expires ms, by, user[, u32 uses, u32 used, u64 group, channel, "
+                         "u8 is of an operator]"),
+      .with_user = KEPT("it is a record of the staff, or is erased with its group"),
+      .with_channel = KEPT("it still admits to its group"));
+
+TABLE(account_invites_by_group, "j", "An index of account_invites by group; 0 is none.",
+      .key = {ID_PART("group"), PART("expires_ms", U64), PART("code", HASH)});
+
+TABLE(account_invite_uses, "k", "A user who has taken one use of an invitation.",
+      .key = {PART("code", HASH), USER_PART}, .value = AS_NUMBER("1: has joined the group"),
+      .with_user = ERASED_FROM(VIEW_RULES_15), .exported_as = "used_invitations");
 
 /* --- Channels --- */
 
@@ -172,5 +197,10 @@ const struct view_table *const accounts_tables[] = {
     &account_drained_relays,
     &account_reservations,
     &account_reservation_ends,
+    &account_groups,
+    &account_groups_by_owner,
+    &account_group_members,
+    &account_invites_by_group,
+    &account_invite_uses,
     NULL,
 };

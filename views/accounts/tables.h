@@ -12,6 +12,8 @@ extern const struct view_table account_users, account_deleted_users, account_tok
     account_staff_actions, account_setup_done, account_site_limits, account_restore_state,
     account_relays, account_relay_count, account_revoked_relays, account_trusted_relays,
     account_drained_relays;
+extern const struct view_table account_groups, account_groups_by_owner, account_group_members,
+    account_invites_by_group, account_invite_uses;
 
 extern const struct view_table *const accounts_tables[];
 extern const struct view_table *const private_tables[];

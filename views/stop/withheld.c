@@ -30,7 +30,7 @@ static uint32_t body_of(const struct batch_record *record)
     return (tag[0] < 0x80 ? tag[0] : (tag[0] & 0x7fU) | (uint32_t)tag[1] << 7) >> 3;
 }
 
-/* Log-ins and roles admit nobody during a stop, so their records have no effect here. */
+/* Log-ins, roles and groups admit nobody during a stop, so their records have no effect here. */
 static enum effect effect_of(const struct batch_record *record)
 {
     if (rules_is_record(record)) {
@@ -47,6 +47,10 @@ static enum effect effect_of(const struct batch_record *record)
     case BODY(FOLLOWS_DROP):
     case BODY(INVITE_CREATE):
     case BODY(INVITE_USE):
+    case BODY(INVITE_REVOKE):
+    case BODY(GROUP_SET):
+    case BODY(GROUP_DELETE):
+    case BODY(GROUP_MEMBERS):
     case BODY(STAFF_ACTION):
     case BODY(RESERVATION):
     case BODY(ADDRESS_CLAIM):

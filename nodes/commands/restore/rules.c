@@ -8,6 +8,7 @@
 #include "proto/accounts.pb-c.h"
 #include "views/accounts/accounts.h"
 #include "views/accounts/audience.h"
+#include "views/accounts/groups.h"
 #include "views/accounts/private.h"
 #include "views/chat/chat.h"
 #include "views/chat/room.h"
@@ -166,6 +167,59 @@ static int audience_set(const struct later_record *l)
 {
     const Weir__AudienceSet *m = l->body;
     return keep_if(m->ends_addresses || m->level != AUDIENCE_PUBLIC);
+}
+
+static int keep_rewritten(const struct later_record *l, const ProtobufCMessage *body)
+{
+    char key[RECORD_KEY_MAX];
+    record_pack(VIEW_ACCOUNTS, "", body, l->rewritten, key);
+    return bytes_error(l->rewritten) != 0 ? bytes_error(l->rewritten) : RESTORE_KEEP;
+}
+
+/* Older rules can't revoke an invitation, so a name that nobody can sign up with uses it. */
+static int invite_revoke(const struct later_record *l)
+{
+    const Weir__InviteRevoke *m = l->body;
+    Weir__InviteUse use = WEIR__INVITE_USE__INIT;
+    if (views_rules(l->then, VIEW_ACCOUNTS, l->event->partition) >= GROUP_RULES) {
+        return RESTORE_KEEP;
+    }
+    use.hash = m->hash;
+    use.user = message_text("operator");
+    return keep_rewritten(l, &use.base);
+}
+
+static int group_delete(const struct later_record *l)
+{
+    const Weir__GroupDelete *m = l->body;
+    struct account_group group;
+    return keep_if_found(accounts_owned_group(l->then, m->owner, m->group, &group), true);
+}
+
+/* Removals stay. Of the added users, only those stay who were members at T. */
+static int group_members(const struct later_record *l)
+{
+    const Weir__MembersChange *m = l->body;
+    struct account_group group;
+    int rc = accounts_owned_group(l->then, m->owner, m->group, &group);
+    if (rc != 0 || m->change == WEIR__MEMBERS_CHANGE__CHANGE__REMOVE ||
+        m->change == WEIR__MEMBERS_CHANGE__CHANGE__LEAVE) {
+        return keep_if_found(rc, true);
+    }
+    char *users[GROUP_CHANGE_MAX];
+    Weir__MembersChange kept = *m;
+    kept.users = users;
+    kept.n_users = 0;
+    for (size_t i = 0; i < m->n_users && i < GROUP_CHANGE_MAX; i++) {
+        int64_t added_ms = 0;
+        rc = accounts_group_entry(l->then, &group, m->users[i], &added_ms);
+        if (rc == 0) {
+            users[kept.n_users++] = m->users[i];
+        } else if (rc != WEIR_ENOTFOUND) {
+            return rc;
+        }
+    }
+    return keep_rewritten(l, &kept.base);
 }
 
 static int relay_trust(const struct later_record *l)
@@ -518,6 +572,9 @@ static const struct {
     {ACCOUNTS(AUDIENCE_SET), audience_set},
     {ACCOUNTS(RESERVATION), reservation},
     {ACCOUNTS(RELAY_TRUST), relay_trust},
+    {ACCOUNTS(INVITE_REVOKE), invite_revoke},
+    {ACCOUNTS(GROUP_DELETE), group_delete},
+    {ACCOUNTS(GROUP_MEMBERS), group_members},
 
     {LIFECYCLE(SESSION_CLAIM), session},
     {LIFECYCLE(BROADCAST_END), session},

@@ -11,6 +11,8 @@ const char *const policy_signup_modes[] = {[CONFIG_SIGNUP_CLOSED] = "closed",
                                            [CONFIG_SIGNUP_OPEN] = "open",
                                            [CONFIG_SIGNUP_PROVIDER] = "provider",
                                            NULL};
+const char *const policy_group_signup_modes[] = {
+    [GROUP_SIGNUP_OPERATORS] = "operators", [GROUP_SIGNUP_OWNERS] = "owners", NULL};
 const char *const policy_streamer_modes[] = {
     [STREAMERS_EVERYONE] = "everyone", [STREAMERS_CHOSEN] = "chosen", NULL};
 const char *const policy_category_modes[] = {
@@ -19,6 +21,11 @@ const char *const policy_category_modes[] = {
 enum config_signup policy_signup(const struct node *node)
 {
     return site_setting_choice(node, "signup", node->config->accounts_signup);
+}
+
+enum policy_group_signup policy_group_signup(const struct node *node)
+{
+    return site_setting_choice(node, "group_signup", GROUP_SIGNUP_OPERATORS);
 }
 
 enum policy_streamers policy_streamers(const struct node *node)

@@ -14,6 +14,11 @@
 extern const char *const policy_signup_modes[];
 enum config_signup policy_signup(const struct node *node);
 
+/* Whose invitations to a group allow a sign-up that policy_signup would refuse. */
+enum policy_group_signup { GROUP_SIGNUP_OPERATORS, GROUP_SIGNUP_OWNERS };
+extern const char *const policy_group_signup_modes[];
+enum policy_group_signup policy_group_signup(const struct node *node);
+
 enum policy_streamers {
     STREAMERS_EVERYONE,
     STREAMERS_CHOSEN, /* only operators create channels */
@@ -51,6 +56,7 @@ bool policy_category_find(const struct node *node, const char *given,
 /* --- For the rows of site_settings.c and channel_settings.c (rows.c) --- */
 
 void policy_default_signup(const struct node *node, struct site_value *ret_value);
+void policy_default_group_signup(const struct node *node, struct site_value *ret_value);
 void policy_default_streamers(const struct node *node, struct site_value *ret_value);
 void policy_default_channels(const struct node *node, struct site_value *ret_value);
 void policy_default_quota(const struct node *node, struct site_value *ret_value);

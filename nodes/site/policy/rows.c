@@ -24,6 +24,12 @@ void policy_default_signup(const struct node *node, struct site_value *ret_value
     put_text(policy_signup_modes[node->config->accounts_signup], ret_value);
 }
 
+void policy_default_group_signup(const struct node *node, struct site_value *ret_value)
+{
+    (void)node;
+    put_text(policy_group_signup_modes[GROUP_SIGNUP_OPERATORS], ret_value);
+}
+
 void policy_default_streamers(const struct node *node, struct site_value *ret_value)
 {
     (void)node;

@@ -1,0 +1,41 @@
+/* Invitations: codes with which people sign up, join a group, or both. Only a code's hash is
+ * stored. Errors and callbacks are as in accounts.h.
+ *
+ * A group's invitation is in the group's partition, so one fold counts the use and adds the member.
+ * A use belongs to a name, and repeating a record never takes a second one:
+ *
+ *     none --sign-up begins--> RESERVED --joins--> SPENT --leaves--> RESERVED
+ *
+ * A user who has an account goes from none to SPENT. A member who was removed stays there, and so
+ * can't return with the same code. A name without an account is never a member. */
+#ifndef VIEWS_ACCOUNTS_INVITES_H
+#define VIEWS_ACCOUNTS_INVITES_H
+
+#include "views/accounts/groups.h"
+
+#define INVITE_USES_MAX   USER_GROUP_MEMBERS_MAX
+#define GROUP_INVITES_MAX 20 /* that have not expired */
+
+struct account_invite {
+    uint8_t hash[ACCOUNT_HASH_SIZE];
+    int64_t expires_ms;
+    char by[NAME_LEN_MAX + 1];
+    uint32_t n_uses, n_used;
+    uint64_t group;                 /* 0: it only allows a sign-up */
+    char channel[NAME_LEN_MAX + 1]; /* that it opens; may be "" */
+    bool is_of_operator;
+    char user[NAME_LEN_MAX + 1]; /* who has used one for a single sign-up; else "" */
+};
+
+/* It may have expired. */
+int accounts_invite(struct views *views, const uint8_t hash[ACCOUNT_HASH_SIZE],
+                    struct account_invite *ret);
+/* Those that have not expired. `group` 0: those without a group. */
+typedef int (*accounts_invite_cb)(void *data, const struct account_invite *invite);
+int accounts_invites(struct views *views, uint64_t group, int64_t now_ms, accounts_invite_cb cb,
+                     void *data);
+/* True if the user has a use that is not spent. */
+bool accounts_invite_is_reserved(struct views *views, const char *record_key,
+                                 const uint8_t hash[ACCOUNT_HASH_SIZE], const char *user);
+
+#endif
