@@ -705,6 +705,15 @@ uint64_t config_media_free_bytes(const struct config *config)
     return (mib != 0 ? mib : 4 * (uint64_t)config->log_free_mib_min) << 20;
 }
 
+uint64_t config_live_reserve_bytes(const struct config *config, uint64_t disk_bytes)
+{
+    if (config->media_reserve_mib != 0) {
+        return (uint64_t)config->media_reserve_mib << 20;
+    }
+    uint64_t most = (32 * (uint64_t)config->log_free_mib_min) << 20;
+    return disk_bytes / 10 < most ? disk_bytes / 10 : most;
+}
+
 const struct config_node *config_self(const struct config *config)
 {
     return config_node_by_name(config, config->node_name);

@@ -205,6 +205,7 @@ struct config {
     uint32_t media_retain_gib;   /* 0: no limit */
     uint32_t media_lost_ms;      /* silence of a node until its media is re-replicated */
     uint32_t media_quota_mib;    /* 0: no limit */
+    uint32_t media_reserve_mib;  /* 0: see config_live_reserve_bytes */
     uint32_t trash_keep_ms;      /* 0: no trash */
     char s3_url[CONFIG_URL_MAX], s3_folder[64], s3_region[64], s3_key[129], s3_secret[256];
     char s3_ca[CONFIG_PATH_MAX];
@@ -278,6 +279,8 @@ const struct config_node *config_self(const struct config *config);
 /* Free disk space below which no more video is stored. It is more than the log needs, so that video
  * leaves space for the records of accounts, chat and streams. */
 uint64_t config_media_free_bytes(const struct config *config);
+/* The space above that which only live video may take, on a disk of this size. */
+uint64_t config_live_reserve_bytes(const struct config *config, uint64_t disk_bytes);
 /* The qualities of a channel without a list of its own, as config_ladder_parse names them. */
 void config_cluster_ladder(const struct config *config, char ret_names[CONFIG_LADDER_MAX]);
 /* Whether a channel's owner, or an operator, may choose `encode` for it. */

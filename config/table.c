@@ -194,11 +194,14 @@ const struct option_spec option_table[] = {
     {"media.free_mib_min", OPTION_U32, AT(media_free_mib_min), 0, 1048576, "0",
      "Free disk space below which this node stores no more video, MiB. 0: four times "
      "log.free_mib_min."},
+    {"media.live_reserve_mib", OPTION_U32, AT(media_reserve_mib), 0, UINT32_MAX, "0",
+     "Disk space above media.free_mib_min that only live video may take, MiB. 0: a tenth of the "
+     "disk, up to 32 times log.free_mib_min."},
     {"media.retain_days", OPTION_U32, AT(media_retain_days), 0, 36500, "0",
      "Delete recordings this many days after the end of the broadcast. 0: keep them."},
     {"media.retain_gib", OPTION_U32, AT(media_retain_gib), 0, 1048576, "0",
-     "Delete the oldest recordings above this total size, GiB, not counting replicas. 0: no "
-     "limit."},
+     "Delete the largest account's oldest recordings above this total size, GiB, not counting "
+     "replicas. 0: no limit."},
     {"media.quota_mib", OPTION_U32, AT(media_quota_mib), 0, UINT32_MAX, "0",
      "Storage of a channel without a quota of its own, MiB. 0: no limit."},
     {"upload.max_mib", OPTION_U32, AT(upload_max_mib), 0, 65536, "16384",

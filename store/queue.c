@@ -346,7 +346,7 @@ static void start_call(struct queued_file *f)
     q->busy_slots |= 1u << f->slot;
     f->first = request_of(f->waiting.next);
     f->first->change = (struct store_change){
-        .free_bytes_min = s->options.free_bytes_min,
+        .free_bytes_min = s->options.free_bytes_min + f->first->reserve_bytes,
         .folder_ready = strncmp(prepared_slot(s, object), object, STORE_BROADCAST_HEX) == 0};
     add_to_call(f, f->first);
     if (is_put(f->first) && !fault_on("put_repeats")) {

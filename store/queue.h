@@ -41,8 +41,9 @@ struct store_request {
     uint8_t *buf;
     struct http_body *body;
     bool quiet;
-    uint64_t *ret_bytes; /* of store_pack */
-    store_put_cb cb;     /* or, of a get: */
+    uint64_t reserve_bytes; /* that a put must leave */
+    uint64_t *ret_bytes;    /* of store_pack */
+    store_put_cb cb;        /* or, of a get: */
     store_get_cb get_cb;
     void *data;
     /* Of queue.c: */

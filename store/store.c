@@ -180,6 +180,7 @@ int store_put_start(struct store *s, const struct store_access *a, struct http_b
     r->end = put_end;
     r->cb = cb;
     r->quiet = a->is_quiet || is_upload;
+    r->reserve_bytes = is_live || a->is_quiet ? 0 : s->options.reserve_bytes;
     r->body = http_body_ref(bytes);
     r->write = (struct store_write){.position = a->position, .bytes = bytes};
     r->started_ns = env_now_ns(s->env);

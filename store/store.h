@@ -30,6 +30,7 @@ struct store_options {
     const char *dir;
     uint64_t cache_bytes_max; /* objects kept in memory; least recently used are dropped first */
     uint64_t free_bytes_min;  /* below it puts fail with WEIR_ENOSPC */
+    uint64_t reserve_bytes;   /* above that, for live puts and for quiet ones, which repair */
 };
 int store_open(struct env *env, const struct store_options *options, struct store **ret_store,
                struct error *err);

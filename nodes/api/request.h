@@ -72,6 +72,7 @@ struct api_request {
 
     struct shared_bans *shared_bans;       /* moderation/shared_bans.h */
     bool over_limit;                       /* of a tolerant request (limits.h) */
+    struct api_budget *budget;             /* recordings/budget.c */
     struct owned_walk *owned;              /* accounts/owned.c */
     struct task *task;                     /* jobs.h; NULL: it has a client */
     const struct api_home_step *home_step; /* homes.h; NULL: no call has started it */

@@ -159,9 +159,14 @@ static int store_start(struct node *node, void **ret_state, struct error *err)
     const struct config *config = node->config;
     char dir[PATH_SIZE];
     (void)snprintf(dir, sizeof(dir), "%s/store", config->data_dir);
+    uint64_t disk_bytes = 0;
+    if (env_dir_total_bytes(node->env, dir, &disk_bytes, NULL) != 0) { /* the first start */
+        (void)env_dir_total_bytes(node->env, config->data_dir, &disk_bytes, NULL);
+    }
     struct store_options options = {.dir = dir,
                                     .cache_bytes_max = (uint64_t)config->media_cache_mib << 20,
-                                    .free_bytes_min = config_media_free_bytes(config)};
+                                    .free_bytes_min = config_media_free_bytes(config),
+                                    .reserve_bytes = config_live_reserve_bytes(config, disk_bytes)};
     int rc = store_open(node->env, &options, &node->store, err);
     *ret_state = node->store;
     return rc;

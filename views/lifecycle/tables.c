@@ -98,6 +98,7 @@ const struct view_table *const lifecycle_tables[] = {
     &clip_details,
     &clip_order,
     &clip_counts,
+    &clip_segments,
     &caption_tracks,
     &caption_cues,
     &caption_pieces,

@@ -66,6 +66,25 @@ static int64_t wait_ms_of(const Weir__Reservation *m, const Weir__Reservations *
     return taken < m->max ? 0 : wait_ms;
 }
 
+static uint64_t amount_at(const Weir__Reservations *places, size_t i)
+{
+    return i < places->n_amounts ? places->amounts[i] : 0;
+}
+
+static uint64_t amount_taken(const Weir__Reservations *places, int64_t now_ms)
+{
+    uint64_t sum = 0;
+    for (size_t i = 0; i < places->n_items; i++) {
+        sum += places->ends_ms[i] > now_ms ? amount_at(places, i) : 0;
+    }
+    return sum;
+}
+
+static uint64_t amount_of(const struct book *b, const Weir__Reservation *m)
+{
+    return fold_rules(b->txn) >= RESERVATION_AMOUNT_RULES ? m->amount : 0;
+}
+
 static bool is_valid(const Weir__Reservation *m)
 {
     return text_is_word(m->subject, 1, RESERVATION_WORD_MAX) &&
@@ -105,18 +124,30 @@ static int store(const struct book *b, const Weir__Reservation *m, const Weir__R
     Weir__Reservations now = WEIR__RESERVATIONS__INIT;
     now.items = fold_alloc(b->txn, (old->n_items + 1) * sizeof(char *));
     now.ends_ms = fold_alloc(b->txn, (old->n_items + 1) * sizeof(int64_t));
-    if (now.items == NULL || now.ends_ms == NULL) {
+    now.amounts = fold_alloc(b->txn, (old->n_items + 1) * sizeof(uint64_t));
+    if (now.items == NULL || now.ends_ms == NULL || now.amounts == NULL) {
         return WEIR_ENOMEM;
     }
+    uint64_t amount = amount_of(b, m);
     for (size_t i = 0; i < old->n_items; i++) {
-        if (old->ends_ms[i] > b->now_ms && strcmp(old->items[i], m->item) != 0) {
-            now.items[now.n_items++] = old->items[i];
-            now.ends_ms[now.n_ends_ms++] = old->ends_ms[i];
+        if (old->ends_ms[i] <= b->now_ms) {
+            continue;
         }
+        if (strcmp(old->items[i], m->item) == 0) {
+            amount += amount_at(old, i);
+            continue;
+        }
+        now.items[now.n_items++] = old->items[i];
+        now.ends_ms[now.n_ends_ms++] = old->ends_ms[i];
+        now.amounts[now.n_amounts++] = amount_at(old, i);
     }
     if (m->seconds > 0) {
         now.items[now.n_items++] = m->item;
         now.ends_ms[now.n_ends_ms++] = b->now_ms + m->seconds * 1000ll;
+        now.amounts[now.n_amounts++] = amount;
+    }
+    if (amount_taken(&now, b->now_ms) == 0) {
+        now.n_amounts = 0;
     }
     int rc = view_delete(b->txn, KEY(*b->ends, last_end_ms(old), m->subject, m->kind));
     if (rc == 0) {
@@ -138,6 +169,9 @@ int reservation_fold(struct fold_txn *txn, enum view_topic topic, const Weir__Re
         return rc;
     }
     *ret_wait_ms = wait_ms_of(m, places, now_ms);
+    if (amount_of(&b, m) > m->amount_max - MIN(amount_taken(places, now_ms), m->amount_max)) {
+        *ret_wait_ms = INT64_MAX;
+    }
     if (*ret_wait_ms != 0) {
         return VERDICT_LIMIT;
     }
@@ -162,4 +196,18 @@ int64_t reservation_wait_ms(struct views *views, enum view_topic topic, const We
     int64_t wait_ms = places_get(&b, m, &places) == 0 ? wait_ms_of(m, places, now_ms) : 0;
     views_read_end(txn);
     return wait_ms;
+}
+
+uint64_t reservation_amount(struct views *views, enum view_topic topic, const Weir__Reservation *m,
+                            int64_t now_ms)
+{
+    struct fold_txn *txn = NULL;
+    Weir__Reservations *places = NULL;
+    if (views_read_key(views, topic, m->subject, &txn) != 0) {
+        return 0;
+    }
+    const struct book b = book_of(txn, topic, now_ms);
+    uint64_t amount = places_get(&b, m, &places) == 0 ? amount_taken(places, now_ms) : 0;
+    views_read_end(txn);
+    return amount;
 }

@@ -3,7 +3,8 @@
  *
  * A rate is a number of places that stay taken for its period. For a number of things, the record
  * also lists those that exist; a place then only has to last until all nodes see the new thing. The
- * record contains the limit, so a limit can change without new fold rules.
+ * record contains the limit, so a limit can change without new fold rules. Places can also have
+ * amounts, such as bytes, whose sum has a limit.
  *
  * `accounts` and `lifecycle` fold these records, each with its own places. */
 #ifndef VIEWS_LIMITS_RESERVATIONS_H
@@ -14,6 +15,7 @@
 
 #define RESERVATION_RULES         VIEW_RULES_8
 #define RESERVATION_DIVIDED_RULES VIEW_RULES_13 /* in `lifecycle` */
+#define RESERVATION_AMOUNT_RULES VIEW_RULES_15
 #define RESERVATIONS_MAX          256           /* of one subject and kind */
 #define RESERVATION_WORD_MAX      40
 
@@ -21,6 +23,9 @@
  * VERDICT_LIMIT is the same. INT64_MAX: waiting does not help. Also 0 if this node lacks the
  * subject's partition. */
 int64_t reservation_wait_ms(struct views *views, enum view_topic topic, const Weir__Reservation *m,
+                            int64_t now_ms);
+/* The sum of the amounts of that subject and kind, which the function above ignores. */
+uint64_t reservation_amount(struct views *views, enum view_topic topic, const Weir__Reservation *m,
                             int64_t now_ms);
 
 /* For the folds: a verdict, or an error of the store. */

@@ -170,19 +170,20 @@ int recording_fold_clip(struct lifecycle_fold *f, const Weir__ClipCreate *m)
     rc = rc == 0 ? round_out(&r, m, &clip.span) : rc;
     rc = rc == 0 ? recording_span_bytes(&r, &clip.span, &clip.bytes) : rc;
     rc = rc == 0 ? recording_limits_get(f->txn, f->name, &limits) : rc;
+    rc = rc == 0 ? clip_bytes_add(&r, &clip, &limits) : rc;
     if (rc != 0) {
         return rc;
     }
     if (limits.no_clips) {
         return fold_rules(f->txn) >= VIEW_RULES_8 ? VERDICT_CLIPS_OFF : VERDICT_PAUSED;
     }
-    limits.clip_bytes += clip.bytes;
     r.n_clips++;
     if (m->quota_mib != 0 && limits.clip_bytes > (int64_t)m->quota_mib << 20) {
         return VERDICT_LIMIT;
     }
     rc = m->by[0] != '\0' ? count_for_user(f, m->by) : 0;
     rc = rc == 0 ? view_put(f->txn, KEY(recording_quotas, f->name), &limits.base) : rc;
+    rc = rc == 0 ? clip_bytes_hold(&r, &clip) : rc;
     rc = rc == 0 ? clip_write(&r, &clip) : rc;
     rc = rc == 0 ? post_clip(f, m->id) : rc;
     return rc == 0 ? recording_save(&r) : rc;
@@ -206,16 +207,20 @@ static int on_invalid(void *data, const struct effect *e)
     if (rc != 0) {
         return rc;
     }
-    if (v->cut != NULL && clip.span.to.msn > v->cut->to.msn) {
+    const bool stays = v->cut != NULL && clip.span.to.msn > v->cut->to.msn;
+    rc = clip_bytes_release(r, &clip, stays ? v->cut->to.msn : clip.span.to.msn, &limits);
+    rc = rc == 0 ? view_put(r->txn, KEY(recording_quotas, r->channel), &limits.base) : rc;
+    if (rc != 0) {
+        return rc;
+    }
+    if (stays) {
         clip.span.from = v->cut->to;
         return clip_write(r, &clip);
     }
     r->n_clips--;
-    limits.clip_bytes -= clip.bytes;
     rc = view_delete(r->txn, KEY(clip_details, r->channel, clip.id));
     rc = rc == 0 ? view_delete(r->txn, KEY(clip_order, r->channel, clip.offset)) : rc;
-    rc = rc == 0 ? index_clip(r->txn, r->channel, &clip, false) : rc;
-    return rc == 0 ? view_put(r->txn, KEY(recording_quotas, r->channel), &limits.base) : rc;
+    return rc == 0 ? index_clip(r->txn, r->channel, &clip, false) : rc;
 }
 
 int recording_cut_clips(struct recording *r, const struct recording_span *cut)

@@ -75,6 +75,15 @@ int recording_clips(const struct recording *r, clip_cb cb, void *data);
 /* 1: a clip has the segment that starts at this time. */
 int recording_in_clip(const struct recording *r, int64_t us);
 
+/* --- clip_bytes.c; these change `limits`, which the caller stores --- */
+/* Adds a new clip's size, and writes nothing. */
+int clip_bytes_add(struct recording *r, const struct clip *clip, Weir__ChannelLimits *limits);
+/* For that clip once it is accepted, before it is stored. */
+int clip_bytes_hold(struct recording *r, struct clip *clip);
+/* The clip loses its segments before `to_msn`. */
+int clip_bytes_release(struct recording *r, const struct clip *clip, int64_t to_msn,
+                       Weir__ChannelLimits *limits);
+
 /* --- trash.c --- */
 int recording_fold_trash(struct lifecycle_fold *f, const Weir__BroadcastTrash *m);
 /* As recording_apply, for viewers: of a recording in the trash, they get only the clips. */

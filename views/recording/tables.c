@@ -55,3 +55,7 @@ TABLE(clip_counts, "u", "How many clips a user has made in a channel on one day.
       .key = {CHANNEL_PART, USER_PART}, .value = AS_NUMBER("day * (CLIPS_PER_DAY + 1) + clips"),
       .with_user = ERASED_FROM(VIEW_RULES_15), .with_channel = ERASED_FROM(VIEW_RULES_15),
       .exported_as = "clip_counts");
+
+TABLE(clip_segments, "K", "How many clips share a segment, and its size.",
+      .key = {CHANNEL_PART, BROADCAST_PART, PART("msn", U64)}, .value = AS_MESSAGE(clip_segment),
+      .with_channel = ERASED_BY("clip_delete"), .with_broadcast = DELETED(BY_SUBJECT));

@@ -6,6 +6,6 @@
 
 extern const struct view_table recording_edits, recording_pictures, recording_chapter_marks,
     recording_export_pieces, recording_trash, recording_quotas, recording_removal_log, clip_details,
-    clip_order, clip_counts;
+    clip_order, clip_counts, clip_segments;
 
 #endif

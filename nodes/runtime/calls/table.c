@@ -43,6 +43,9 @@ const struct call_type call_types[] = {
     {CALL(worker_demand), CALL_NODE, CALL_IDEMPOTENT, .try_ms = 1000},
     {CALL(recording_sizes), CALL_EACH_PARTITION, CALL_READ, .key = "partition", .try_ms = 60000,
      .reply_mib = 64},
+    {CALL(erasure_preview), CALL_NODE, CALL_READ, .try_ms = 60000},
+    {CALL(storage_use), CALL_EACH_PARTITION, CALL_READ, .key = "partition", .try_ms = 4000},
+    {CALL(disk_room), CALL_ALL_NODES, CALL_READ, .try_ms = 4000},
 
     /* Records and the API */
     /* In a small cluster, one local step does the work of all channels. */
