@@ -15,8 +15,8 @@
 
 #define RESERVATION_RULES         VIEW_RULES_8
 #define RESERVATION_DIVIDED_RULES VIEW_RULES_13 /* in `lifecycle` */
-#define RESERVATION_AMOUNT_RULES VIEW_RULES_15
-#define RESERVATIONS_MAX          256           /* of one subject and kind */
+#define RESERVATION_AMOUNT_RULES  VIEW_RULES_15
+#define RESERVATIONS_MAX          256 /* of one subject and kind */
 #define RESERVATION_WORD_MAX      40
 
 /* What the fold would say at this time: 0, or the time until a place is free. The event's detail of
