@@ -12,6 +12,7 @@
 #include "nodes/api/request.h"
 #include "nodes/services/forwarding/private_guard.h"
 #include "nodes/services/relays/relays.h"
+#include "nodes/site/audience/standing.h"
 #include "nodes/site/secrets/pass.h"
 
 /* False: the request has none. The cookie does not count beside another kind of Authorization. */
@@ -164,9 +165,7 @@ static void check_right(struct api_request *req)
 {
     enum api_right right = req->endpoint->right;
     const char *channel = is_of_channel(right) ? req->name : "";
-    const struct gate_request request = gate_of(req);
-    int rc = is_of_channel(right) ? gate_role(&request, &req->who.role)
-                                  : accounts_role(req->views, "", req->who.user, &req->who.role);
+    int rc = standing_role(req->views, channel, req->who.user, api_now_ms(req), &req->who.role);
     if (rc == 0 && is_of_channel(right)) {
         (void)accounts_channel_role(req->views, channel, req->who.user, &req->who.channel_role);
     }

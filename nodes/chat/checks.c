@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "base/system/map_key.h"
+#include "nodes/site/audience/standing.h"
 #include "nodes/site/audience/watcher.h"
 #include "proto/accounts.pb-c.h"
 #include "proto/lifecycle.pb-c.h"
@@ -267,12 +268,15 @@ void checks_membership(struct conn *c, struct request *r)
             return;
         }
     }
-    const struct gate_request gate = conn_gate(c, r->room);
+    struct views *views = c->chat->views;
+    struct access_user user;
+    bool has_no_role =
+        standing_of_user(views, r->room, c->user, env_wall_ms(c->chat->env), &user) == 0 &&
+        user.given_role == ACCOUNT_NONE;
+    r->role = access_role(&user);
     r->follows_ms = 0;
-    int rc = follows_since(gate.views, FOLLOWS_OF_CHANNEL, r->room, c->user, &r->follows_ms);
-    if (accounts_role(gate.views, r->room, c->user, &r->role) != 0 || r->role != ACCOUNT_NONE) {
-        (void)gate_role(&gate, &r->role);
-    } else if (s != NULL && channel != NULL && (rc == 0 || rc == WEIR_ENOTFOUND)) {
+    int rc = follows_since(views, FOLLOWS_OF_CHANNEL, r->room, c->user, &r->follows_ms);
+    if (has_no_role && s != NULL && channel != NULL && (rc == 0 || rc == WEIR_ENOTFOUND)) {
         keep_membership(s, (struct membership){channel, r->follows_ms});
     }
 }

@@ -3,7 +3,8 @@
 #include "nodes/chat/other_room.h"
 #include "nodes/chat/person.h"
 #include "nodes/chat/policy.h"
-#include "views/accounts/audience.h"
+#include "nodes/site/audience/right.h"
+#include "nodes/site/audience/standing.h"
 #include "views/lifecycle/lifecycle.h"
 
 #define CONTEST_USAGE                                                                              \
@@ -32,7 +33,8 @@ static bool shows_contest(const struct state_out *o, const Weir__ChatContest *co
         return true;
     }
     return o->user[0] != '\0' && chat_contest_is_undecided(contest) &&
-           accounts_role(o->chat->views, o->room, o->user, &role) == 0 && role >= ACCOUNT_MODERATOR;
+           standing_role(o->chat->views, o->room, o->user, env_wall_ms(o->chat->env), &role) == 0 &&
+           role >= ACCOUNT_MODERATOR;
 }
 
 static void put_state(void *data, const struct chat_state *state)
@@ -144,7 +146,7 @@ static void do_raid(struct conn *c, struct request *r)
     if (rc == SOURCE_WAITS || !request_read(c, r, rc)) {
         return;
     }
-    if (other.refuses_raids || other.is_banned || !accounts_live_is_listed(views, target.name)) {
+    if (other.refuses_raids || other.is_banned || !watch_site_lists_live(views, target.name)) {
         request_refuse(c, r, VERDICT_FENCED, 0);
         return;
     }

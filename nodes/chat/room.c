@@ -8,6 +8,7 @@
 #include "nodes/chat/link/forward.h"
 #include "nodes/chat/link/remote.h"
 #include "nodes/runtime/json/out.h"
+#include "nodes/site/audience/standing.h"
 #include "views/text.h"
 
 #define PUSH_CAP     (256u << 10) /* bytes for one connection in one pass */
@@ -321,9 +322,16 @@ struct gate_request conn_gate(const struct conn *c, const char *room)
 /* A relay learns it from a node, which then takes `sample` out of the request. */
 bool conn_moderates(const struct conn *c, const char *room)
 {
-    enum account_role role = ACCOUNT_NONE;
-    const struct gate_request request = conn_gate(c, room);
-    return request.views != NULL && gate_role(&request, &role) == 0 && role >= ACCOUNT_MODERATOR;
+    struct access_user user;
+    if (c->chat->views == NULL ||
+        standing_of_user(c->chat->views, room, c->user, env_wall_ms(c->chat->env), &user) != 0) {
+        return false;
+    }
+    /* Away from the homes, this only turns sampling off, which any reader may do. */
+    if (user.ban == ACCESS_BAN_UNKNOWN && chat_is_away(c->chat, room)) {
+        return user.given_role >= ACCOUNT_MODERATOR;
+    }
+    return access_role(&user) >= ACCOUNT_MODERATOR;
 }
 
 void conn_check_sampling(struct conn *c)

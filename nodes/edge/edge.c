@@ -284,7 +284,9 @@ static void serve_hls(void *data, struct http_exchange *ex)
         edge_error(ex, 404, "no such resource\n");
     } else if (!has_caught_up(e->node, path.channel) && !admit_unconfirmed(e->node, ex, &path)) {
         edge_error(ex, 503, "this node has not caught up with the log yet\n");
-    } else if (visibility_hides(&e->visibility, path.channel) && !pass_admits_staff(e->node, ex)) {
+    } else if (visibility_hides(&e->visibility, path.channel) &&
+               !watch_serves(accounts_channel_state_of(e->node->views, path.channel),
+                             pass_admits_staff(e->node, ex))) {
         refuse_hidden(ex, accounts_channel_word(e->node->views, path.channel));
     } else if (path.target == EDGE_INSTANT /* it checks by itself */ ||
                !visibility_protects(&e->visibility, e->node, path.channel, path.broadcast) ||

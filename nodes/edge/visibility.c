@@ -54,7 +54,7 @@ static const struct visibility_slot *slot_of(struct visibility *v, const char *c
         strcmp(slot->channel, channel) != 0) {
         slot->generation = v->generation;
         slot->broadcast = broadcast;
-        slot->hidden = accounts_channel_state_of(v->views, channel) == ACCOUNT_SUSPENDED;
+        slot->hidden = !watch_serves(accounts_channel_state_of(v->views, channel), false);
         slot->is_protected = watch_broadcast_is_protected(v->views, channel, broadcast);
         (void)snprintf(slot->channel, sizeof(slot->channel), "%s", channel);
     }

@@ -29,7 +29,7 @@ void visibility_init(struct visibility *v, struct views *views);
 void visibility_close(struct visibility *v);
 /* A view that is rebuilt changes without events, so this runs regularly. */
 void visibility_forget(struct visibility *v);
-/* True for a suspended channel. */
+/* True for a suspended or closed channel. */
 bool visibility_hides(struct visibility *v, const char *channel);
 /* As watch_broadcast_is_protected. At a node that is no home, only the channel counts for another
  * broadcast than WATCH_LIVE, and a home decides the rest. */

@@ -138,6 +138,8 @@ static bool admit_watcher(const struct node *node, const struct endpoint_call *c
     return watch_guard(node, call->ex, channel, NULL);
 }
 
+static const char unknown[] = "{\"error\":\"not_found\",\"message\":\"no such resource\"}";
+
 static void respond_not_found(struct http_exchange *ex, const char *json)
 {
     http_respond(ex, 404, "application/json", "Cache-Control: no-store\r\n" HTTP_OPEN,
@@ -150,6 +152,24 @@ static void respond_hidden(struct http_exchange *ex, const char *word)
     (void)snprintf(json, sizeof(json), "{\"error\":\"%s\",\"message\":\"this channel is %s\"}",
                    word, word);
     respond_not_found(ex, json);
+}
+
+/* False: it was answered. A closed channel still has a page that says so, with empty lists. */
+static bool admit_by_state(const struct node *node, const struct endpoint_call *call)
+{
+    enum account_state state = accounts_channel_state_of(node->views, call->name);
+    if (watch_serves(state, state == ACCOUNT_SUSPENDED && pass_admits_staff(node, call->ex))) {
+        return true;
+    }
+    if (state == ACCOUNT_SUSPENDED) {
+        respond_hidden(call->ex, accounts_channel_word(node->views, call->name));
+        return false;
+    }
+    if (strstr(call->endpoint->path, "/ID") != NULL) {
+        respond_not_found(call->ex, unknown);
+        return false;
+    }
+    return true;
 }
 
 static bool is_below_api(const struct endpoint *e)
@@ -174,7 +194,6 @@ static bool is_for_everybody(const struct endpoint_call *call)
 
 static void handle(void *data, struct http_exchange *ex)
 {
-    static const char unknown[] = "{\"error\":\"not_found\",\"message\":\"no such resource\"}";
     const struct route *route = data;
     struct endpoint_call call = {.role = route->role, .endpoint = route->endpoint, .ex = ex};
     size_t body_len = 0;
@@ -194,9 +213,7 @@ static void handle(void *data, struct http_exchange *ex)
         return;
     }
     if (route->endpoint->right == API_ANYONE && endpoint_is_of_channel(route->endpoint) &&
-        accounts_channel_state_of(route->node->views, call.name) == ACCOUNT_SUSPENDED &&
-        !pass_admits_staff(route->node, ex)) {
-        respond_hidden(ex, accounts_channel_word(route->node->views, call.name));
+        !admit_by_state(route->node, &call)) {
         return;
     }
     if (is_public(route->endpoint) && route->endpoint->guard != GUARD_NONE &&

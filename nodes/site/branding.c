@@ -5,8 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "nodes/site/audience/right.h"
 #include "views/accounts/accounts.h"
-#include "views/accounts/audience.h"
 #include "views/accounts/standing.h"
 
 #define VERSION_BYTES 8
@@ -109,8 +109,7 @@ static void add_home_channel(const struct node *node, json_t *site)
     struct account_channel channel;
     if (site_setting_get(node, "home_channel", &name) &&
         accounts_channel(node->views, name.text, &channel) == 0 &&
-        accounts_channel_state(node->views, &channel) == ACCOUNT_ACTIVE &&
-        accounts_channel_is_listed(node->views, name.text)) {
+        watch_site_lists_channel(node->views, name.text)) {
         (void)json_object_set_new(site, "home_channel", json_string(name.text));
     }
 }

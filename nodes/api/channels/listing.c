@@ -11,9 +11,9 @@
 #include "nodes/api/channels/channels.h"
 #include "nodes/api/list.h"
 #include "nodes/api/search/search.h"
+#include "nodes/site/audience/right.h"
 #include "nodes/site/secrets/pass.h"
 #include "nodes/site/shown_name.h"
-#include "views/accounts/audience.h"
 #include "views/accounts/standing.h"
 
 /* Up to here a list needs no other node, and shows each change at once. */
@@ -44,7 +44,7 @@ static bool is_left_out(const struct api_list *l, const struct account_channel *
     if (listing->language != NULL && !has_language(ch, listing->language)) {
         return true;
     }
-    if (is_public(l) && !accounts_channel_is_listed(l->views, ch->name)) {
+    if (is_public(l) && !watch_channel_is_public(l->views, ch->name)) {
         return true;
     }
     enum account_state state = accounts_channel_state(l->views, ch);
@@ -59,7 +59,7 @@ static int list_channel(void *data, const struct account_channel *ch)
         return api_list_skip(l, ch->name);
     }
     json_t *json = channel_json(ch);
-    if (is_public(l) && !accounts_live_is_listed(l->views, ch->name)) {
+    if (is_public(l) && !watch_broadcast_is_open(l->views, ch->name, WATCH_LIVE)) {
         channel_hide_title(json);
     }
     if (!l->shared) { /* that answer outlasts a change of the name */

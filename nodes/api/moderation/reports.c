@@ -108,6 +108,7 @@ static bool require_reader(struct api_request *req)
 {
     const char *ticket = api_text(req, WATCH_TICKET_PARAMETER);
     if (req->who.role < ACCOUNT_STAFF &&
+        watch_broadcast_is_protected(req->views, req->name, WATCH_LIVE) &&
         !watch_admits_broadcast(req->node, req->name, WATCH_LIVE, req->who.user, ticket)) {
         api_error(req, 403, "forbidden", "only those who may read this chat can report from it");
     }

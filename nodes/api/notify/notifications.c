@@ -11,7 +11,7 @@
 #include "nodes/api/notify/user.h"
 #include "nodes/services/directory/directory.h"
 #include "nodes/services/directory/live_set.h"
-#include "views/accounts/audience.h"
+#include "nodes/site/audience/right.h"
 
 /* --- Settings --- */
 
@@ -130,7 +130,7 @@ static int add_follow(struct news *n, const char *channel)
     const struct live_channel *live =
         live_set_find(directory_live_set(n->node->live_channels), channel);
     if (n->n < ACCOUNT_FOLLOWS_MAX && live != NULL &&
-        accounts_live_is_listed(n->node->views, channel)) {
+        watch_site_lists_live(n->node->views, channel)) {
         n->live[n->n++] = live;
     }
     if (n->follows != NULL && json_array_append_new(n->follows, json_string(channel)) != 0) {

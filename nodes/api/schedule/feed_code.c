@@ -31,16 +31,8 @@ void feed_code_make(struct api_request *req, uint64_t password_epoch, char ret_c
 
 static bool may_watch(const struct api_request *req, uint64_t password_epoch)
 {
-    struct account_audience audience;
-    if (accounts_user_state(req->views, req->user.name) != ACCOUNT_ACTIVE) {
-        return false;
-    }
-    if (watch_admits(req->node, req->name, req->user.name, NULL)) {
-        return true;
-    }
-    return watch_audience(req->views, req->name, &audience) == 0 &&
-           audience.level == AUDIENCE_PASSWORD && password_epoch != 0 &&
-           password_epoch == audience.password_epoch;
+    return accounts_user_state(req->views, req->user.name) == ACCOUNT_ACTIVE &&
+           watch_admits_password(req->node, req->name, req->user.name, password_epoch);
 }
 
 bool feed_code_admits(struct api_request *req, const char *code)

@@ -1,5 +1,5 @@
-/* Only the homes of a channel know its subscribers, and a reminder's task runs at the homes of the
- * user's name. So the task asks them whether the user may watch. */
+/* Only the homes of a channel know its subscribers and bans, and a reminder's task runs at the
+ * homes of the user's name. So the task asks them whether the user may watch. */
 #include "nodes/api/schedule/reminders.h"
 #include "nodes/runtime/calls/calls.h"
 #include "nodes/site/audience/right.h"
@@ -7,10 +7,7 @@
 
 bool reminder_needs_home(const struct node *node, const char *channel)
 {
-    struct account_audience audience;
-    return !node_serves_channel(node, channel) &&
-           watch_audience(node->views, channel, &audience) == 0 &&
-           audience.level == AUDIENCE_SUBSCRIBERS;
+    return !node_serves_channel(node, channel) && watch_is_protected(node->views, channel);
 }
 
 static void serve(void *node, struct incoming *in, const void *message)

@@ -5,6 +5,8 @@
 #include <string.h>
 
 #include "nodes/services/directory/findable.h"
+#include "nodes/site/audience/decision.h"
+#include "nodes/site/audience/right.h"
 #include "views/accounts/audience.h"
 
 static struct search_change *change_new(enum search_change_kind kind)
@@ -72,7 +74,12 @@ static int channel_read(const struct search_sender *s, const struct account_chan
     if (rc != 0) {
         return rc;
     }
-    if (channel->closed || audience.level != AUDIENCE_PUBLIC) {
+    /* A suspended channel stays in the index, and is dropped from each response. */
+    const struct access_facts facts = {.purpose = ACCESS_LIST_ON_SITE,
+                                       .channel_state =
+                                           channel->closed ? ACCOUNT_CLOSED : ACCOUNT_ACTIVE,
+                                       .channel = {.level = audience.level}};
+    if (!access_allows(&facts)) {
         return WEIR_ENOTFOUND;
     }
     rc = accounts_user(s->views, channel->owner, &owner);
@@ -89,7 +96,7 @@ static int channel_read(const struct search_sender *s, const struct account_chan
     memcpy(ret->shown_name, shown.text, sizeof(ret->shown_name));
     ret->live = directory_live(s->directory, channel->name) != NULL;
     /* Hidden words must not become a category or a suggestion either. */
-    if (!accounts_live_is_listed(s->views, channel->name)) {
+    if (!watch_site_lists_live(s->views, channel->name)) {
         ret->account.title[0] = ret->account.category[0] = '\0';
         ret->account.n_tags = 0;
         ret->live = false;

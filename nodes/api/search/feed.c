@@ -23,6 +23,7 @@
 #include "clients/log/binding.h"
 #include "nodes/api/search/changes.h"
 #include "proto/accounts.pb-c.h"
+#include "views/accounts/standing.h"
 #include "views/store/folder.h"
 
 #define SLICE_ITEMS    32 /* read from the views at once: about a third of a millisecond */
@@ -68,6 +69,7 @@ struct search_feed {
 
 static void on_slice(struct work *work);
 static void on_upkeep(struct work *work);
+static void event_add(struct search_feed *f, int kind, const char *name);
 
 static void position_read(const struct search_feed *f, struct search_position *ret)
 {
@@ -145,6 +147,13 @@ static void walk_begin(struct search_feed *f, uint64_t n_needed)
     f->n_needed = n_needed;
 }
 
+static int note_suspended(void *data, const char *name, bool is_channel)
+{
+    struct search_feed *f = data;
+    event_add(f, is_channel ? CHANNEL_CHANGED : USER_CHANGED, name);
+    return f->stage == WAITING;
+}
+
 static void judge_file(struct search_feed *f)
 {
     struct search_position now;
@@ -161,6 +170,8 @@ static void judge_file(struct search_feed *f)
     if (fit == SEARCH_HAS_GAP) {
         walk_begin(f, COMPARED_FIRST);
     }
+    /* A file that 0.4 has written still has their categories. */
+    (void)accounts_each_suspended(f->sender.views, note_suspended, f);
 }
 
 static int begin_index(struct search_feed *f)
@@ -396,6 +407,8 @@ static void on_accounts(void *data, const struct view_event *event)
         event_add(data, USER_CHANGED, record->user_create->name);
     } else if (record->body_case == WEIR__ACCOUNTS_RECORD__BODY_USER_DELETE) {
         event_add(data, USER_CHANGED, record->user_delete->user);
+    } else if (outcome->standing_changed && outcome->user != NULL) {
+        event_add(data, USER_CHANGED, outcome->user);
     }
 }
 

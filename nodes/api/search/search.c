@@ -10,9 +10,9 @@
 #include "nodes/api/subject.h"
 #include "nodes/services/directory/directory.h"
 #include "nodes/services/forwarding/forward.h"
+#include "nodes/site/audience/right.h"
+#include "nodes/site/audience/standing.h"
 #include "nodes/site/shown_name.h"
-#include "views/accounts/audience.h"
-#include "views/accounts/standing.h"
 
 #define LIMIT_DEFAULT 10
 
@@ -81,24 +81,31 @@ static bool has_hidden_broadcast(struct views *views, const char *channel, const
 {
     const char *id = json_string_value(json_object_get(row, "broadcast"));
     int64_t started_ms = json_integer_value(json_object_get(row, "started_ms"));
-    return id != NULL &&
-           !accounts_broadcast_is_listed(views, channel, node_id_parse(id), started_ms);
+    return id != NULL && !watch_broadcast_is_public(views, channel, node_id_parse(id), started_ms);
+}
+
+/* Only rows of clips have a maker. */
+static bool has_hidden_maker(struct views *views, const char *channel, const json_t *row)
+{
+    const char *maker = json_string_value(json_object_get(row, "by"));
+    int64_t created_ms = json_integer_value(json_object_get(row, "created_ms"));
+    return maker != NULL && standing_hides_title(views, channel, maker, created_ms);
 }
 
 static bool is_hidden(struct views *views, const char *channel)
 {
-    return channel == NULL || accounts_channel_state_of(views, channel) != ACCOUNT_ACTIVE ||
-           !accounts_channel_is_listed(views, channel);
+    return channel == NULL || !watch_site_lists_channel(views, channel);
 }
 
-/* The index also has what is suspended, so nothing is indexed again when that ends. It follows a
+/* The index keeps the videos of a suspended channel, so they are not indexed again later. It follows a
  * change of an audience only a little later. */
 static void drop_hidden(struct views *views, json_t *rows, const char *member)
 {
     for (size_t i = json_array_size(rows); i > 0; i--) {
         const json_t *row = json_array_get(rows, i - 1);
         const char *channel = json_string_value(json_object_get(row, member));
-        if (is_hidden(views, channel) || has_hidden_broadcast(views, channel, row)) {
+        if (is_hidden(views, channel) || has_hidden_broadcast(views, channel, row) ||
+            has_hidden_maker(views, channel, row)) {
             (void)json_array_remove(rows, i - 1);
         }
     }

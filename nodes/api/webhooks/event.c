@@ -8,6 +8,7 @@
 
 #include "nodes/api/site.h"
 #include "nodes/site/audience/right.h"
+#include "nodes/site/audience/standing.h"
 #include "nodes/site/gate/gate.h"
 #include "views/accounts/audience.h"
 #include "views/ledger/ledger.h"
@@ -278,6 +279,9 @@ static int describe_clip(struct description *d, uint64_t id)
     }
     d->is_listed =
         d->is_listed && watch_broadcast_is_open(d->node->views, d->event->channel, clip.broadcast);
+    if (standing_hides_title(d->node->views, d->event->channel, clip.by, clip.created_ms)) {
+        clip.title[0] = '\0';
+    }
     (void)snprintf(d->path, sizeof(d->path), "%s/clip/%016" PRIx64, d->event->channel, id);
     d->data = json_pack("{s:o, s:o, s:s?, s:s}", "clip", json_sprintf("%016" PRIx64, id),
                         "broadcast", json_sprintf("%016" PRIx64, clip.broadcast), "user",
@@ -289,8 +293,8 @@ static int describe_stream(struct description *d, const char *broadcast)
 {
     struct account_channel channel = {0};
     int rc = accounts_channel(d->node->views, d->event->channel, &channel);
-    d->is_listed = accounts_broadcast_is_listed(d->node->views, d->event->channel,
-                                                node_id_parse(broadcast), d->event->time_ms);
+    d->is_listed = watch_broadcast_is_public(d->node->views, d->event->channel,
+                                             node_id_parse(broadcast), d->event->time_ms);
     d->data = json_pack("{s:s, s:s, s:s}", "broadcast", broadcast, "title", channel.title,
                         "category", channel.category);
     return rc;
@@ -325,7 +329,7 @@ int webhook_event_describe(const struct node *node, const struct webhook_event *
                            json_t **ret_json)
 {
     struct description d = {.node = node, .event = event};
-    d.is_listed = accounts_channel_is_listed(node->views, event->channel);
+    d.is_listed = watch_channel_is_public(node->views, event->channel);
     (void)snprintf(d.path, sizeof(d.path), "%s", event->channel);
     int rc = event->topic == VIEW_LEDGER ? describe_entry(&d) : describe_copy(&d);
     if (rc != 0 || d.is_hidden ||

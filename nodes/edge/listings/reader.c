@@ -5,7 +5,9 @@
 bool list_reader_open(const struct endpoint_call *call, struct list_reader *ret_reader)
 {
     const struct edge *e = call->role;
-    *ret_reader = (struct list_reader){.node = e->node, .channel = call->name};
+    *ret_reader = (struct list_reader){.node = e->node,
+                                       .channel = call->name,
+                                       .is_closed = watch_is_closed(e->node->views, call->name)};
     if (http_query(call->ex, "personal") == NULL) {
         return true;
     }
@@ -17,6 +19,9 @@ bool list_reader_open(const struct endpoint_call *call, struct list_reader *ret_
 
 bool list_reader_sees(struct list_reader *reader, uint64_t broadcast)
 {
+    if (reader->is_closed) {
+        return false;
+    }
     bool sees = reader->sees_all ||
                 watch_lists_broadcast(reader->node, reader->channel, broadcast, reader->user);
     reader->has_left_out |= !sees;

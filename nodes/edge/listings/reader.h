@@ -11,6 +11,7 @@ struct list_reader {
     const struct node *node;
     const char *channel;
     char user[NAME_LEN_MAX + 1]; /* "": anybody */
+    bool is_closed;              /* the channel */
     bool sees_all;
     bool has_left_out;
 };

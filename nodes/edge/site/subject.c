@@ -6,6 +6,7 @@
 #include "nodes/edge/site/page.h"
 #include "nodes/edge/site/text.h"
 #include "nodes/site/audience/right.h"
+#include "nodes/site/audience/standing.h"
 #include "views/accounts/private.h"
 #include "views/accounts/standing.h"
 
@@ -40,6 +41,9 @@ static void read_clip(struct edge_subject *s)
 {
     const struct edge_address *a = s->address;
     int rc = clip_get(s->edge->node->views, a->channel, a->clip, &s->clip);
+    if (standing_hides_title(s->edge->node->views, a->channel, s->clip.by, s->clip.created_ms)) {
+        s->clip.title[0] = '\0';
+    }
     (void)snprintf(s->clip_folder, sizeof(s->clip_folder),
                    "/hls/%s/%016" PRIx64 "/clip-%016" PRIx64, a->channel, s->clip.broadcast,
                    a->clip);
@@ -108,7 +112,10 @@ void edge_subject_read(struct edge *e, const struct edge_address *address, const
         }
         return;
     }
-    if (accounts_channel_state(views, &s->channel) == ACCOUNT_SUSPENDED) {
+    enum account_state state = accounts_channel_state(views, &s->channel);
+    bool is_item = address->has_broadcast || address->clip != 0 || address->event != 0;
+    bool says_closed = state == ACCOUNT_CLOSED && !is_item;
+    if (!watch_serves(state, false) && !says_closed) {
         s->channel = (struct account_channel){0};
         not_found(s, WEIR_ENOTFOUND);
         return;

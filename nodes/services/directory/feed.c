@@ -1,10 +1,16 @@
 /* Reads the entries of the served partitions from the views. Live channels follow each event at
  * once. Past broadcasts and clips are read in slices (findable.h). */
+#include <string.h>
+
 #include "base/logging.h"
 #include "nodes/services/directory/priv.h"
+#include "nodes/site/audience/right.h"
 #include "proto/messages.h"
-#include "views/accounts/audience.h"
+#include "views/chat/chat.h"
+#include "views/chat/record.h"
+#include "views/recording/recording.h"
 #include "views/stop/stop.h"
+#include "views/text.h"
 
 #define POLL_US    100000 /* until the views have caught up */
 #define RETRY_US   5000000
@@ -36,7 +42,7 @@ static int update_live(struct directory_part *part, const char *channel)
 {
     struct views *views = part->directory->node->views;
     const struct lifecycle_channel *c = lifecycle_live(views, channel);
-    if (c != NULL && accounts_live_is_listed(views, channel)) {
+    if (c != NULL && watch_site_lists_live(views, channel)) {
         return put_live(part, c);
     }
     directory_remove(directory_live_item(part->directory, channel));
@@ -220,18 +226,70 @@ static void on_lifecycle(void *directory, const struct view_event *event)
     }
 }
 
+static void note_channel(struct node_directory *d, const char *channel)
+{
+    struct directory_part *part = directory_part_of(d, channel);
+    if (part->is_following) {
+        proceed(part, findable_note_channel(&part->findable, channel));
+    }
+}
+
+struct maker_walk {
+    struct node_directory *directory;
+    const char *only; /* a channel; NULL: all */
+    char noted[NAME_LEN_MAX + 1];
+};
+
+static int note_clipped_channel(void *data, const char *channel, int64_t clip)
+{
+    struct maker_walk *w = data;
+    (void)clip;
+    if (strcmp(channel, w->noted) == 0 || (w->only != NULL && strcmp(channel, w->only) != 0)) {
+        return 0;
+    }
+    text_copy(w->noted, sizeof(w->noted), channel);
+    note_channel(w->directory, channel);
+    return w->only != NULL;
+}
+
+/* A user's standing decides whether the user's clips can be found. */
+static void note_maker(struct node_directory *d, const char *user, const char *only_channel)
+{
+    struct maker_walk w = {.directory = d, .only = only_channel};
+    (void)clips_of_user(d->node->views, user, note_clipped_channel, &w);
+}
+
+static void on_chat(void *directory, const struct view_event *event)
+{
+    const Weir__ChatRecord *r = event->record;
+    if (event->verdict != VERDICT_OK || r == NULL) {
+        return;
+    }
+    if (r->body_case == CHAT_BODY(BAN) || r->body_case == CHAT_BODY(UNBAN)) {
+        note_maker(directory, chat_field(r, "user"), r->room);
+    } else if (r->body_case == CHAT_BODY(UNDO)) {
+        note_channel(directory, r->room);
+    }
+}
+
 static void on_accounts(void *directory, const struct view_event *event)
 {
     const struct account_outcome *outcome = event->outcome;
-    if (event->verdict != VERDICT_OK || outcome == NULL || outcome->channel == NULL) {
+    if (event->verdict != VERDICT_OK || outcome == NULL) {
+        return;
+    }
+    if (outcome->standing_changed && outcome->user != NULL) {
+        note_maker(directory, outcome->user, NULL);
+    }
+    if (outcome->channel == NULL) {
         return;
     }
     struct directory_part *part = directory_part_of(directory, outcome->channel);
     if (part->input == INPUT_VIEWS) {
         proceed(part, update_live(part, outcome->channel));
     }
-    if (part->is_following && outcome->standing_changed) {
-        proceed(part, findable_note_channel(&part->findable, outcome->channel));
+    if (outcome->standing_changed) {
+        note_channel(directory, outcome->channel);
     }
 }
 
@@ -249,6 +307,8 @@ void directory_feed_listen(struct node_directory *d)
 {
     d->lifecycle = (struct view_listener){.data = d, .event = on_lifecycle, .skipped = on_skipped};
     d->accounts = (struct view_listener){.data = d, .event = on_accounts, .skipped = on_skipped};
+    d->chat = (struct view_listener){.data = d, .event = on_chat, .skipped = on_skipped};
+    views_listen(d->node->views, VIEW_CHAT, &d->chat);
     views_listen(d->node->views, VIEW_LIFECYCLE, &d->lifecycle);
     views_listen(d->node->views, VIEW_ACCOUNTS, &d->accounts);
 }

@@ -7,8 +7,8 @@
 #include "nodes/services/directory/priv.h"
 #include "nodes/services/video/recording_json.h"
 #include "nodes/site/audience/right.h"
+#include "nodes/site/audience/standing.h"
 #include "proto/messages.h"
-#include "views/accounts/audience.h"
 #include "views/recording/stored.h"
 #include "views/text.h"
 
@@ -51,6 +51,13 @@ static Weir__DirectoryEntry gone_clip(const char *channel, uint64_t id)
     return entry;
 }
 
+/* The broadcast may be deleted. */
+static bool is_listed(struct views *views, const char *channel, uint64_t broadcast)
+{
+    return watch_channel_is_public(views, channel) &&
+           watch_broadcast_is_open(views, channel, broadcast);
+}
+
 /* `b` NULL, or not a listed past broadcast with pictures: it is gone. */
 static int put_broadcast(const struct findable *f, const char *channel, uint64_t id,
                          const struct lifecycle_broadcast *b)
@@ -58,7 +65,7 @@ static int put_broadcast(const struct findable *f, const char *channel, uint64_t
     Weir__DirectoryEntry entry = past_entry(channel, id);
     struct lifecycle_info info;
     if (b == NULL || !lifecycle_is_recording(b) || b->trash.offset != 0 ||
-        !accounts_broadcast_is_listed(f->views, channel, id, b->started_ms)) {
+        !is_listed(f->views, channel, id)) {
         entry.is_gone = true;
         return directory_put(f->part, &entry, 0);
     }
@@ -89,11 +96,10 @@ static char *clip_text(struct views *views, const char *channel, const struct cl
     return text;
 }
 
-/* Its broadcast may be deleted. */
 static bool is_clip_listed(struct views *views, const char *channel, const struct clip *clip)
 {
-    return accounts_channel_is_listed(views, channel) &&
-           watch_broadcast_is_open(views, channel, clip->broadcast);
+    return is_listed(views, channel, clip->broadcast) &&
+           !standing_hides_title(views, channel, clip->by, clip->created_ms);
 }
 
 /* `clip` NULL, or of a broadcast that is not listed: it is gone. */

@@ -77,7 +77,7 @@ struct directory_copy {
 struct node_directory {
     struct node *node;
     struct homes_listener homes_listener;
-    struct view_listener lifecycle, accounts;
+    struct view_listener lifecycle, accounts, chat;
     struct env_timer tick;
     bool is_kept, is_filled, is_fetching;
 

@@ -3,6 +3,8 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+#include "nodes/site/audience/standing.h"
+
 json_t *clip_json(struct views *views, const char *channel, const struct clip *clip)
 {
     struct recording r;
@@ -15,9 +17,10 @@ json_t *clip_json(struct views *views, const char *channel, const struct clip *c
     (void)snprintf(id, sizeof(id), "%016" PRIx64, clip->id);
     (void)snprintf(broadcast, sizeof(broadcast), "%016" PRIx64, r.id);
     (void)snprintf(folder, sizeof(folder), "/hls/%s/%s/clip-%s/", channel, broadcast, id);
+    bool is_hidden = standing_hides_title(views, channel, clip->by, clip->created_ms);
     return json_pack("{s:s, s:s, s:s, s:s, s:I, s:s?, s:I, s:I, s:s+++, s:s+, s:s+, s:s+}", "clip",
-                     id, "channel", channel, "title", clip->title, "by", clip->by, "created_ms",
-                     (json_int_t)clip->created_ms, "broadcast",
+                     id, "channel", channel, "title", is_hidden ? "" : clip->title, "by", clip->by,
+                     "created_ms", (json_int_t)clip->created_ms, "broadcast",
                      r.deleted || recording_in_trash(&r) ? NULL : broadcast, "from_ms",
                      (json_int_t)clip->span.from.position_us / 1000, "duration_ms", ms, "page", "/",
                      channel, "/clip/", id, "playlist", folder, "master.m3u8", "thumbnail", folder,

@@ -181,11 +181,13 @@ static bool decide(const struct claim *c, struct access_facts *facts)
     return access_allows(facts);
 }
 
-/* `broadcast` NULL: only the channel counts. */
+/* `broadcast` NULL: only the channel's audience counts. */
 static bool allows(const struct claim *c, enum access_purpose purpose, const uint64_t *broadcast)
 {
-    struct access_facts facts = {.purpose = purpose,
-                                 .channel_state = accounts_channel_state_of(c->views, c->channel)};
+    struct access_facts facts = {.purpose = purpose};
+    if (broadcast != NULL) {
+        facts.channel_state = accounts_channel_state_of(c->views, c->channel);
+    }
     return gather_channel(c, &facts) &&
            (broadcast == NULL || gather_video(c, *broadcast, &facts)) && decide(c, &facts);
 }
@@ -198,6 +200,19 @@ static bool allows_video(const struct claim *c, enum access_purpose purpose, uin
 }
 
 /* --- Watching --- */
+
+bool watch_serves(enum account_state channel_state, bool is_staff)
+{
+    return access_allows(&(struct access_facts){
+        .user = {.is_logged_in = is_staff, .given_role = ACCOUNT_STAFF},
+        .channel_state = channel_state,
+    });
+}
+
+bool watch_is_closed(struct views *views, const char *channel)
+{
+    return !watch_serves(accounts_channel_state_of(views, channel), true);
+}
 
 bool watch_is_protected(struct views *views, const char *channel)
 {
@@ -234,6 +249,18 @@ bool watch_admits(const struct node *node, const char *channel, const char *user
     return admits(node, channel, NULL, user, ticket);
 }
 
+bool watch_admits_password(const struct node *node, const char *channel, const char *user,
+                           uint64_t password_epoch)
+{
+    const struct proofs proofs = {
+        .node = node,
+        .channel = channel,
+        .ticket = {.kind = WATCH_TICKET_PASSWORD, .proof = password_epoch}};
+    const struct claim c = {
+        .views = node->views, .channel = channel, .node = node, .user = user, .proofs = &proofs};
+    return allows(&c, ACCESS_WATCH, NULL);
+}
+
 bool watch_admits_broadcast(const struct node *node, const char *channel, uint64_t broadcast,
                             const char *user, const char *ticket)
 {
@@ -251,7 +278,8 @@ bool watch_admits_broadcast(const struct node *node, const char *channel, uint64
 bool watch_broadcast_is_open(struct views *views, const char *channel, uint64_t broadcast)
 {
     const struct claim c = claim_of_anybody(views, channel);
-    return allows_video(&c, ACCESS_LIST_IN_CHANNEL, broadcast);
+    return allows_video(&c, ACCESS_LIST_IN_CHANNEL, broadcast) &&
+           (broadcast == WATCH_LIVE || !watch_is_closed(views, channel));
 }
 
 bool watch_lists_broadcast(const struct node *node, const char *channel, uint64_t broadcast,
@@ -265,4 +293,37 @@ bool watch_lists_live(const struct node *node, const char *channel, const char *
 {
     const struct claim c = {.views = node->views, .channel = channel, .node = node, .user = user};
     return allows(&c, ACCESS_LIST_IN_CHANNEL, &(uint64_t){WATCH_LIVE});
+}
+
+/* --- The lists of the site --- */
+
+bool watch_channel_is_public(struct views *views, const char *channel)
+{
+    const struct claim c = claim_of_anybody(views, channel);
+    return allows(&c, ACCESS_LIST_ON_SITE, NULL);
+}
+
+bool watch_broadcast_is_public(struct views *views, const char *channel, uint64_t broadcast,
+                               int64_t ran_ms)
+{
+    const struct claim c = claim_of_anybody(views, channel);
+    struct access_facts facts = {.purpose = ACCESS_LIST_ON_SITE};
+    struct account_audience audience;
+    return gather_channel(&c, &facts) &&
+           accounts_broadcast_audience(views, channel, broadcast, ran_ms, &audience) == 0 &&
+           gather_audience(&c, &audience, &facts.video.audience) && access_allows(&facts);
+}
+
+bool watch_site_lists_channel(struct views *views, const char *channel)
+{
+    const struct claim c = claim_of_anybody(views, channel);
+    struct access_facts facts = {.purpose = ACCESS_LIST_ON_SITE,
+                                 .channel_state = accounts_channel_state_of(views, channel)};
+    return gather_channel(&c, &facts) && access_allows(&facts);
+}
+
+bool watch_site_lists_live(struct views *views, const char *channel)
+{
+    const struct claim c = claim_of_anybody(views, channel);
+    return allows(&c, ACCESS_LIST_ON_SITE, &(uint64_t){WATCH_LIVE});
 }

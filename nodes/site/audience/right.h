@@ -1,12 +1,14 @@
-/* The one check of who may watch a channel. It covers video, pictures, the API and the chat. It
+/* Gathers the facts for decision.h from the views. Each function is one question of a reader. It
  * reads the present state, so a right ends with the record that takes it. After an error of the
- * views, nobody is admitted. Loop thread. */
+ * views, nobody is admitted. Only a home's refusal is final: other nodes know neither bans nor
+ * subscriptions. Loop thread. */
 #ifndef NODES_SITE_AUDIENCE_RIGHT_H
 #define NODES_SITE_AUDIENCE_RIGHT_H
 
 #include "nodes/runtime/role.h"
 #include "nodes/site/audience/ticket.h"
 #include "views/accounts/audience.h"
+#include "views/accounts/standing.h"
 #include "views/stop/stop.h"
 
 /* The channel's audience; on a private site, it is at least AUDIENCE_USERS. `channel` "": that of
@@ -15,9 +17,18 @@ int watch_audience(struct views *views, const char *channel, struct account_audi
 /* True if the channel needs a right. */
 bool watch_is_protected(struct views *views, const char *channel);
 
-/* `user` is logged in, or "". `ticket` may be NULL. One of the two must suffice. */
+/* `user` is logged in, or "". `ticket` may be NULL. One of the two must suffice. The channel's state
+ * does not count, because a closed channel still has a page that says so. */
 bool watch_admits(const struct node *node, const char *channel, const char *user,
                   const char *ticket);
+/* The same for a user who has entered the password of this epoch; 0: none. */
+bool watch_admits_password(const struct node *node, const char *channel, const char *user,
+                           uint64_t password_epoch);
+
+/* False if a channel in this state serves not even its public video. */
+bool watch_serves(enum account_state channel_state, bool is_staff);
+/* True if it serves video to nobody. */
+bool watch_is_closed(struct views *views, const char *channel);
 
 /* As `broadcast`: the running broadcast and the next ones, with the chat. */
 #define WATCH_LIVE 0
@@ -44,6 +55,15 @@ const struct view_stop *watch_stopped_fold(struct views *views, const char *chan
 
 /* True if the user may be told that the channel is live. */
 bool watch_lists_live(const struct node *node, const char *channel, const char *user);
+
+/* True if the site's lists and the search may show the channel, or its live broadcast and title. */
+bool watch_site_lists_channel(struct views *views, const char *channel);
+bool watch_site_lists_live(struct views *views, const char *channel);
+/* The same by the audiences alone, for what outlasts a suspension: indexes and events. `ran_ms` is
+ * any time at which the broadcast ran, so any node can ask, also after its deletion. */
+bool watch_channel_is_public(struct views *views, const char *channel);
+bool watch_broadcast_is_public(struct views *views, const char *channel, uint64_t broadcast,
+                               int64_t ran_ms);
 
 /* Notes in the ticket which subscription its user has for the channel and its live audience. */
 void watch_note_subscription(const struct node *node, const char *channel,

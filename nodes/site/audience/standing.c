@@ -33,3 +33,21 @@ int standing_of_user(struct views *views, const char *channel, const char *user,
     }
     return 0;
 }
+
+int standing_role(struct views *views, const char *channel, const char *user, int64_t now_ms,
+                  enum account_role *ret_role)
+{
+    struct access_user standing;
+    int rc = standing_of_user(views, channel, user, now_ms, &standing);
+    *ret_role = access_role(&standing);
+    return standing.ban == ACCESS_BAN_UNKNOWN ? WEIR_EUNAVAILABLE : rc;
+}
+
+bool standing_hides_title(struct views *views, const char *channel, const char *user,
+                          int64_t written_ms)
+{
+    const int64_t after_all_timeouts_ms = INT64_MAX;
+    struct chat_ban ban;
+    return accounts_hides_author(views, user, written_ms) ||
+           chat_ban_of(views, channel, user, after_all_timeouts_ms, &ban) == 0;
+}

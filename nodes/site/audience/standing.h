@@ -10,4 +10,13 @@
 int standing_of_user(struct views *views, const char *channel, const char *user, int64_t now_ms,
                      struct access_user *ret_user);
 
+/* The role that is in effect. WEIR_EUNAVAILABLE, without a role: a ban may have suspended it. */
+int standing_role(struct views *views, const char *channel, const char *user, int64_t now_ms,
+                  enum account_role *ret_role);
+
+/* True if nobody may see a title that the user gave at that time: the user is suspended, deleted,
+ * or banned from the channel permanently. */
+bool standing_hides_title(struct views *views, const char *channel, const char *user,
+                          int64_t written_ms);
+
 #endif

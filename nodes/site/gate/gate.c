@@ -6,6 +6,7 @@
 
 #include "base/system/cpu_limit.h"
 #include "base/text/strbuf.h"
+#include "nodes/site/audience/standing.h"
 #include "nodes/site/gate/text.h"
 #include "nodes/site/gate/words.h"
 #include "proto/messages.h"
@@ -126,23 +127,6 @@ void gate_screen(const struct gate_request *r, const struct gate_policy *policy,
 
 /* --- Everything but chat messages --- */
 
-int gate_role(const struct gate_request *r, enum account_role *ret_role)
-{
-    struct chat_ban ban;
-    int rc = accounts_role(r->views, r->channel, r->user, ret_role);
-    if (*ret_role == ACCOUNT_NONE || *ret_role >= ACCOUNT_OWNER) {
-        return rc;
-    }
-    if (views_stop_of_key(r->views, VIEW_CHAT, r->channel) != NULL) { /* the user may be banned */
-        *ret_role = ACCOUNT_NONE;
-        return WEIR_EUNAVAILABLE;
-    }
-    if (chat_ban_of(r->views, r->channel, r->user, env_wall_ms(r->env), &ban) == 0) {
-        *ret_role = ACCOUNT_NONE;
-    }
-    return rc;
-}
-
 static void check_standing(const struct gate_request *r, struct gate_answer *answer)
 {
     struct chat_ban ban;
@@ -210,7 +194,7 @@ static int check_text(const struct gate_request *r, enum gate_kind kind, const c
     Weir__ChatMessage m = WEIR__CHAT_MESSAGE__INIT;
     char *normal = words_normal(text);
     int rc = normal != NULL ? gate_policy_load(r->views, r->channel, &policy) : WEIR_ENOMEM;
-    (void)gate_role(r, &role);
+    (void)standing_role(r->views, r->channel, r->user, env_wall_ms(r->env), &role);
     if (rc == 0 && text[0] != '\0' && role < ACCOUNT_VIP) {
         m.has_link = words_have_link(text, normal);
         m.only_emotes = kind != GATE_MESSAGE || has_only_emotes(&policy, text);

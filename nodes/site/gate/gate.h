@@ -53,7 +53,4 @@ void gate_screen(const struct gate_request *request, const struct gate_policy *p
  * that channel. */
 bool gate_is_on_ban_list(const struct gate_request *request, const char *list);
 
-/* As accounts_role, but a ban suspends a role that was given in the channel. */
-int gate_role(const struct gate_request *request, enum account_role *ret_role);
-
 #endif

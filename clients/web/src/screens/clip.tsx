@@ -39,7 +39,7 @@ export default function OneClip({ name, id, query }: Place) {
         <div class="side">
           <div class="stack">
             <div class="frame"><Stage url={clip.playlist} live={false} channel={name} thumbnail={clip.thumbnail} /></div>
-            <h1 dir="auto">{clip.title}</h1>
+            <h1 dir="auto">{clip.title || t.clip}</h1>
             <div class="row wrap">
               <p class="muted">{t.clippedBy(clip.by || name)} · {ago(clip.created_ms)}</p>
               <span class="grow" />
