@@ -146,7 +146,8 @@ struct config {
     char site_url[CONFIG_URL_MAX]; /* "": not set */
     /* site.rtmp, .rtmps, .srt. Port 0: not set. Host "": that of the site. */
     struct config_address site_rtmp, site_rtmps, site_srt;
-    struct config_address whip_public;     /* the same, but it must lead to this node */
+    struct config_address whip_public; /* the same, but it must lead to this node */
+    char http_metrics_from[1024];
     char http_proxies[CONFIG_PROXIES_MAX]; /* http.trusted_proxies: net/http/networks.h */
     /* Addresses to listen on: those of this node's line, or listen.peer, .broker, .http, .rtmp,
      * .internal. Name and id as in its line. */

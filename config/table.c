@@ -67,6 +67,8 @@ const struct option_spec option_table[] = {
      "Days for which browsers should use https only (HSTS). 0: not sent."},
     {"http.trusted_proxies", OPTION_TEXT, AT(http_proxies), 0, CONFIG_PROXIES_MAX - 1, "",
      "Addresses or networks of proxies whose X-Forwarded-For and X-Forwarded-Proto are used."},
+    {"http.metrics_from", OPTION_TEXT, AT(http_metrics_from), 0, 1023, "",
+     "Addresses or networks that may read /metrics. Empty: all. weir init lists the private ones."},
     {"listen.peer", OPTION_ADDRESS, AT(listen.peer), 0, 0, "",
      "Address to listen on for other nodes, if it differs from cluster.node."},
     {"listen.broker", OPTION_ADDRESS, AT(listen.broker), 0, 0, "",

@@ -6,6 +6,8 @@
 #include "net/http/parse.h"
 
 #define HTTP_NETWORKS_MAX 512
+#define HTTP_NETWORKS_PRIVATE                                                                      \
+    "127.0.0.0/8 10.0.0.0/8 100.64.0.0/10 172.16.0.0/12 192.168.0.0/16 ::1 fc00::/7"
 
 struct http_networks {
     unsigned n;

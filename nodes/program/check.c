@@ -99,6 +99,10 @@ static int check_networks(const struct config *config, struct error *err)
     if (rv != 0) {
         return error_set(err, rv, "http.trusted_proxies: %.200s", why.text);
     }
+    rv = http_networks_parse(config->http_metrics_from, &networks, &why);
+    if (rv != 0) {
+        return error_set(err, rv, "http.metrics_from: %.200s", why.text);
+    }
     rv = allowed_hosts_check(config->pull_hosts, &why);
     if (rv != 0) {
         return error_set(err, rv, "pull.hosts: %.200s", why.text);

@@ -2,9 +2,44 @@
 
 #include <stdio.h>
 
+#include "base/logging.h"
 #include "base/metrics.h"
+#include "net/http/networks.h"
 #include "nodes/program/version.h"
 #include "nodes/services/relays/relays.h"
+
+/* A proxy that is not trusted hides who asks. A list that is malformed admits nobody. */
+static bool comes_from(const struct http_exchange *ex, const char *list)
+{
+    struct http_networks networks;
+    if (http_header(ex, "x-forwarded-for") != NULL && !http_is_proxied(ex)) {
+        return false;
+    }
+    return http_networks_parse(list, &networks, NULL) == 0 &&
+           http_networks_have(&networks, http_peer(ex));
+}
+
+static void warn_if_exposed(const struct http_exchange *ex)
+{
+    static bool has_warned;
+    if (!has_warned && !comes_from(ex, HTTP_NETWORKS_PRIVATE)) {
+        has_warned = true;
+        log_warn("metrics_are_public", "peer=%s remedy=\"set http.metrics_from\"", http_peer(ex));
+    }
+}
+
+bool metrics_page_admits(const struct config *config, struct http_exchange *ex)
+{
+    if (config->http_metrics_from[0] == '\0') {
+        warn_if_exposed(ex);
+        return true;
+    }
+    if (!comes_from(ex, config->http_metrics_from)) {
+        http_respond_text(ex, 403, "metrics: your address is not in http.metrics_from\n");
+        return false;
+    }
+    return true;
+}
 
 void metrics_page_render(struct bytes *out)
 {

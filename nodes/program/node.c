@@ -124,6 +124,9 @@ static void measure_restore(struct views *views)
 static void on_metrics(void *data, struct http_exchange *ex)
 {
     const struct process *p = data;
+    if (!metrics_page_admits(&p->config, ex)) {
+        return;
+    }
     measure_restore(p->phase == NODE_RUNNING ? p->node.views : NULL);
     if (p->processes != NULL) {
         supervisor_respond_metrics(p->processes, ex);

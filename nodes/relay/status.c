@@ -69,7 +69,10 @@ static void on_name(void *data, struct http_exchange *ex)
 
 static void on_metrics(void *data, struct http_exchange *ex)
 {
-    (void)data;
+    const struct node *node = data;
+    if (!metrics_page_admits(node->config, ex)) {
+        return;
+    }
     if (child_is_open()) {
         child_respond_metrics(ex);
     } else {
@@ -84,7 +87,7 @@ static int status_start(struct node *node, void **ret_state, struct error *err)
         {.method = "GET", .path = "/readyz", .handler = on_readyz, .data = node},
         {.method = "GET", .path = "/readyz/viewers", .handler = on_viewers, .data = node},
         {.method = "GET", .path = RELAY_NAME_PATH, .handler = on_name, .data = node},
-        {.method = "GET", .path = "/metrics", .handler = on_metrics},
+        {.method = "GET", .path = "/metrics", .handler = on_metrics, .data = node},
     };
     *ret_state = NULL;
     if (upstream_process()->is_front) {

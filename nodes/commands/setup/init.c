@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "clients/cli/admin.h"
+#include "net/http/networks.h"
 #include "net/public_socket.h"
 #include "nodes/commands/setup/draft.h"
 #include "nodes/commands/setup/files.h"
@@ -188,6 +189,7 @@ static int compose(struct init *in, struct error *err)
     }
     put_secret(d, "accounts.key");
     draft_put(d, "media.encode", config_encode_name(CONFIG_ENCODE_ON_DEMAND));
+    draft_put(d, "http.metrics_from", HTTP_NETWORKS_PRIVATE);
     if (in->site.url[0] != '\0') {
         draft_put(d, "site.url", in->site.url);
     }
