@@ -13,8 +13,13 @@
 #include "views/chat/erasure.h"
 #include "views/chat/replay.h"
 #include "views/erasure/erasure.h"
+#include "views/lifecycle/tables.h"
+#include "views/lifecycle/task.h"
 #include "views/migrate.h"
+#include "views/recording/tables.h"
+#include "views/schema/entry.h"
 #include "views/text.h"
+#include "views/upload/tables.h"
 
 #define POLL_US       1000000u
 #define PAUSE_US      20000u /* between records: the loops of all nodes have other work */
@@ -22,6 +27,7 @@
 #define FIRST_MS      60000 /* from the start to the first round */
 #define ROUND_MS      3600000
 #define RESTS         20      /* times as long as the last round's slices */
+#define SWEEP_TASK    1       /* the ids of other erasures of a channel are times */
 #define REPLAY_AGE_MS 3600000 /* newer chat stays, even without a broadcast */
 
 enum phase { PHASE_REST, PHASE_USERS, PHASE_CHANNELS, PHASE_REPLAYS };
@@ -82,11 +88,12 @@ static void on_submitted(struct view_submit *submit, int status, enum verdict ve
     request_end(r->eraser, r, status == 0 && verdict == VERDICT_OK);
 }
 
-static enum progress submit(struct eraser *e, const char *room, const ProtobufCMessage *body)
+static enum progress submit(struct eraser *e, enum view_topic topic, const char *name,
+                            const ProtobufCMessage *body)
 {
     struct request *r = request_new(e);
-    if (r == NULL || views_submit_message(e->node->views, VIEW_CHAT, room, body, &r->submit,
-                                          on_submitted) != 0) {
+    if (r == NULL ||
+        views_submit_message(e->node->views, topic, name, body, &r->submit, on_submitted) != 0) {
         request_end(e, r, false);
     }
     return PROGRESS_WAITS;
@@ -135,7 +142,7 @@ static enum progress expire(struct eraser *e)
             (void)snprintf(room, sizeof(room), "expiry_%u", n++);
         } while (chat_partition(views, room) != i);
         m.age_ms = e->age_ms;
-        return submit(e, room, &m.base);
+        return submit(e, VIEW_CHAT, room, &m.base);
     }
     return PROGRESS_IDLE;
 }
@@ -152,6 +159,40 @@ static void on_erased(void *data, int status)
 {
     struct request *r = data;
     request_end(r->eraser, r, status == 0);
+}
+
+static int stop_at_first(void *data, const struct stored_key *kv)
+{
+    (void)data;
+    (void)kv;
+    return 1;
+}
+
+static bool has_leftovers(struct views *views, const char *channel)
+{
+    const struct view_table *const tables[] = {&upload_states, &broadcast_order, &clip_order};
+    uint32_t partition = views_partition(views, VIEW_LIFECYCLE, channel);
+    for (size_t i = 0; i < sizeof(tables) / sizeof(tables[0]); i++) {
+        const struct view_range range = {.prefix = KEY(*tables[i], channel)};
+        if (views_scan_range(views, VIEW_LIFECYCLE, partition, range, stop_at_first, NULL) > 0) {
+            return true;
+        }
+    }
+    return chat_room_needs_erasure(views, channel) > 0;
+}
+
+/* The role `api` runs the task, and checks again that the channel is closed. */
+static enum progress request_sweep(struct eraser *e)
+{
+    Weir__TaskStep m = WEIR__TASK_STEP__INIT;
+    const char *channel = e->place.user;
+    if (!node_serves_channel(e->node, channel) || !has_leftovers(e->node->views, channel)) {
+        return PROGRESS_MORE;
+    }
+    m.broadcast_id = SWEEP_TASK;
+    m.kind = TASK_ERASE_CHANNEL;
+    m.step = TASK_REQUEST;
+    return submit(e, VIEW_LIFECYCLE, channel, &m.base);
 }
 
 /* Accounts that were deleted before 0.3 keep their messages. */
@@ -176,7 +217,7 @@ static enum progress visit_owner(struct eraser *e)
     free(r);
     e->request = NULL;
     e->has_subject = false;
-    return PROGRESS_MORE;
+    return is_user ? PROGRESS_MORE : request_sweep(e);
 }
 
 static enum progress visit_room(struct eraser *e)
@@ -203,7 +244,7 @@ static enum progress visit_room(struct eraser *e)
     e->span = span;
     m.from_ms = span.from_ms;
     m.to_ms = span.to_ms;
-    return submit(e, room, &m.base);
+    return submit(e, VIEW_CHAT, room, &m.base);
 }
 
 static void enter(struct eraser *e, enum phase phase)

@@ -3,9 +3,10 @@
  * - ChatExpire, when deleted text has reached its age. Later nodes in the cluster's list wait some
  *   seconds for the earlier ones.
  * - ChatEraseUser and Erasure (views/erasure/erasure.h), for what a deletion has missed.
+ * - A TASK_ERASE_CHANNEL, for a closed channel that still has video or chat.
  * - ChatDropReplay, for the times that no recording has.
  *
- * The last two are found by a round: hourly or once per retention of `chat`, and soon after the
+ * The last three are found by a round: hourly or once per retention of `chat`, and soon after the
  * index of erasure is complete. It visits deleted users, closed channels and rooms with a replay,
  * in slices. It keeps no state, so any node continues for another one. */
 #ifndef NODES_MAINTENANCE_ERASER_H

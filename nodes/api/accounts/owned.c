@@ -1,6 +1,8 @@
 /* Walks over the tables of owned_user.c and owned_channel.c. */
 #include "nodes/api/accounts/owned.h"
 
+#include <assert.h>
+
 #include "nodes/api/channels/channels.h"
 #include "nodes/api/homes.h"
 #include "nodes/api/jobs.h"
@@ -12,6 +14,7 @@
 struct owned_walk {
     const struct owned_kind *row; /* the next one; NULL: no table has begun */
     json_t *channels;             /* that are left */
+    size_t n_hidden;              /* of them */
     json_t *answer;               /* of an export */
     struct owned_list list;       /* of `row`; without items before its first slice */
     bool erases, erases_user, with_user;
@@ -249,10 +252,36 @@ static void run_row(struct api_request *req)
     }
 }
 
+static void hide_next_channel(struct api_request *req)
+{
+    struct owned_walk *w = req->owned;
+    const char *name = json_string_value(json_array_get(w->channels, w->n_hidden++));
+    if (name != NULL && !has_new_owner(req)) {
+        api_name_parse(name, req->name);
+        API_STEPS(req, channel_begin_erasure, hide_next_channel);
+    }
+}
+
+static void hide_channels(struct api_request *req)
+{
+    assert(json_array_size(req->owned->channels) == 0);
+    channels_owned(req, req->owned->channels);
+    req->owned->n_hidden = 0;
+    API_STEPS(req, hide_next_channel);
+}
+
+void owned_close_channels(struct api_request *req)
+{
+    API_STEPS(req, hide_channels);
+    api_catch_up(req, VIEW_ACCOUNTS, NULL);
+}
+
 static void list_channels(struct api_request *req)
 {
     struct owned_walk *w = req->owned;
-    if (w->with_user) {
+    if (w->erases_user) {
+        hide_channels(req);
+    } else if (w->with_user) {
         channels_owned(req, w->channels);
     } else if (json_array_append_new(w->channels, json_string(req->name)) != 0) {
         (void)api_check(req, WEIR_ENOMEM, "channel");
@@ -316,4 +345,38 @@ void owned_suspend_user(struct api_request *req)
 void owned_suspend_channel(struct api_request *req)
 {
     walk(req, false, false);
+}
+
+/* --- What a closed channel has left --- */
+
+static void confirm_state(struct api_request *req)
+{
+    api_catch_up(req, VIEW_ACCOUNTS, req->name);
+}
+
+/* A transfer may reopen the channel meanwhile. It has then made a sweep of its own. */
+static void sweep_row(struct api_request *req)
+{
+    struct account_channel ch;
+    const struct owned_kind *row = req->owned->row++;
+    if (row->name == NULL || !api_find_channel(req, &ch) || !ch.closed) {
+        return;
+    }
+    API_STEPS(req, sweep_row);
+    if (row->erase != NULL && !row->is_erased_once) {
+        API_STEPS(req, row->erase, confirm_state);
+    }
+}
+
+void owned_sweep_channel(struct api_request *req)
+{
+    req->owned = api_alloc(req, sizeof(*req->owned));
+    if (req->owned == NULL) {
+        return;
+    }
+    *req->owned = (struct owned_walk){.row = owned_by_channel};
+    API_STEPS(req, sweep_row);
+    for (enum view_topic topic = 0; topic < VIEW_TOPICS; topic++) {
+        api_catch_up(req, topic, topic == VIEW_PRIVATE ? NULL : req->name);
+    }
 }

@@ -28,6 +28,7 @@ struct owned_kind {
     /* For req->user, and in a channel's table for the channel req->name. All may be NULL. */
     json_t *(*export)(struct api_request *req);
     api_step erase, suspend;
+    bool is_erased_once; /* of a channel: owned_sweep_channel skips it */
     bool is_in_channels; /* of a user: its export is an array with a part from each partition */
     /* In place of `export`: adds the next items. 1: call again; 0: complete; negative: failed. */
     int (*export_slice)(struct owned_list *list);
@@ -44,10 +45,14 @@ json_t *owned_roles_json(struct api_request *req);
 /* Adds the members for req->user, and `channel_data` for the user's channels. The answer is
  * complete in the next step. */
 void owned_export(struct api_request *req, json_t *answer);
-/* Steps, for req->user with all channels, or for the channel req->name. What makes the user or the
- * channel unreachable comes last, so a failed deletion can be repeated. */
+/* Steps, for req->user with all channels, or for the channel req->name. A channel is hidden first
+ * (channel_begin_erasure). The account goes last, so its user can repeat a failed deletion. */
 void owned_erase_user(struct api_request *req);
 void owned_erase_channel(struct api_request *req);
+/* At a home of the closed channel req->name: erases what has arrived too late for its erasure. */
+void owned_sweep_channel(struct api_request *req);
+/* A step of owned_erase_user: the channels that the user owns now are hidden, and erased next. */
+void owned_close_channels(struct api_request *req);
 /* A step of owned_erase_user: requests the task that finishes the deletion after a failure. */
 void owned_ensure_end(struct api_request *req);
 /* True once that task is stored. */

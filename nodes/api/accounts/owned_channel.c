@@ -221,8 +221,9 @@ static void erase_late_chat(struct api_request *req)
 }
 
 const struct owned_kind owned_by_channel[] = {
-    {"subscribers", .erase = plans_end_of_channel, .suspend = plans_stop_of_channel},
-    {"key", .erase = lock_channel},
+    {"subscribers", .erase = plans_end_of_channel, .suspend = plans_stop_of_channel,
+     .is_erased_once = true},
+    {"key", .erase = lock_channel, .is_erased_once = true},
     {"uploads", .export = uploads_export, .erase = uploads_erase},
     {"broadcasts", .export_slice = export_broadcasts, .exported_max = LISTED_MAX,
      .erase = channel_erase_broadcasts, .suspend = channel_end_broadcast},
@@ -244,10 +245,10 @@ const struct owned_kind owned_by_channel[] = {
     {"goal", .export = goal_json, .erase = channel_erase_goal},
     {"schedule", .export = schedule_export, .erase = schedule_erase},
     {"notified", .erase = erase_notified},
-    {"chat", .export = room_json, .erase = erase_room},
-    {"channel", .export = texts_json, .erase = close_channel},
+    {"chat", .export = room_json, .erase = erase_room, .is_erased_once = true},
+    {"channel", .export = texts_json, .erase = close_channel, .is_erased_once = true},
     /* Those that were paid during the deletion */
-    {"late_subscribers", .erase = end_late_plans},
+    {"late_subscribers", .erase = end_late_plans, .is_erased_once = true},
     {"late_chat", .erase = erase_late_chat},
     {"entries", .erase = owned_erase_channel_entries},
     {0},

@@ -214,5 +214,7 @@ const struct owned_kind owned_by_user[] = {
     /* Those that were paid during the deletion */
     {"late_subscriptions", .erase = plans_end_of_user},
     {"follows", .fetch = follows_fetch, .erase = follows_erase},
+    /* Those that were created or received during the deletion */
+    {"late_channels", .erase = owned_close_channels},
     {0},
 };

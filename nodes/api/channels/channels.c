@@ -226,7 +226,7 @@ static void post_any_channel(struct api_request *req)
             api_catch_up(req, VIEW_LEDGER, req->name);
         }
         if (ch.closed) {
-            API_STEPS(req, owned_clear_channel);
+            API_STEPS(req, owned_sweep_channel, owned_clear_channel);
         }
     }
 }

@@ -17,6 +17,10 @@ int channel_newest_broadcast(const struct api_request *req, struct lifecycle_bro
 /* Asks the node that receives its stream for the figures, if there is one: req->remote. */
 void channel_ask_ingest(struct api_request *req);
 
+/* After this step, the channel is hidden, accepts nothing new, and can't be restored. A job
+ * finishes its erasure after a failure, and erases what was still on its way. */
+void channel_begin_erasure(struct api_request *req);
+
 /* Steps for the deletion of an account. Each repeats itself until nothing is left. */
 void channel_erase_settings(struct api_request *req);
 void channel_erase_refusal(struct api_request *req);

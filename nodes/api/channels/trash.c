@@ -3,6 +3,7 @@
 #include "views/accounts/trash.h"
 
 #include "nodes/api/accounts/owned.h"
+#include "nodes/api/channels/channels.h"
 #include "nodes/api/jobs.h"
 #include "nodes/api/list.h"
 #include "nodes/api/moderation/staff.h"
@@ -34,10 +35,8 @@ static void forbid_restoring(struct api_request *req)
 }
 
 /* The job comes first, so that an erasure that has begun is always finished. */
-static void erase_now(struct api_request *req)
+void channel_begin_erasure(struct api_request *req)
 {
-    api_prepare(req, 200, json_pack("{s:s}", "deleted", req->name));
-    API_STEPS(req, owned_erase_channel);
     if (has_trash(req)) {
         API_STEPS(req, forbid_restoring);
         api_job_request(req, &job_erase_channel, req->name, (uint64_t)api_now_ms(req),
@@ -45,12 +44,23 @@ static void erase_now(struct api_request *req)
     }
 }
 
+static void erase_now(struct api_request *req)
+{
+    api_prepare(req, 200, json_pack("{s:s}", "deleted", req->name));
+    API_STEPS(req, channel_begin_erasure, owned_erase_channel);
+}
+
 static void erase_if_begun(struct api_request *req)
 {
     struct account_channel ch;
     int rc = accounts_channel(req->views, req->name, &ch);
-    if (rc != WEIR_ENOTFOUND && api_check(req, rc, "channel") && ch.erasing) {
+    if (rc == WEIR_ENOTFOUND || !api_check(req, rc, "channel")) {
+        return;
+    }
+    if (ch.erasing) {
         owned_erase_channel(req);
+    } else if (ch.closed) {
+        owned_sweep_channel(req);
     }
 }
 

@@ -97,8 +97,8 @@ static bool is_hidden(struct views *views, const char *channel)
     return channel == NULL || !watch_site_lists_channel(views, channel);
 }
 
-/* The index keeps the videos of a suspended channel, so they are not indexed again later. It follows a
- * change of an audience only a little later. */
+/* The index keeps the videos of a suspended channel, so they are not indexed again later. It
+ * follows a change of an audience only a little later. */
 static void drop_hidden(struct views *views, json_t *rows, const char *member)
 {
     for (size_t i = json_array_size(rows); i > 0; i--) {

@@ -17,8 +17,8 @@ int watch_audience(struct views *views, const char *channel, struct account_audi
 /* True if the channel needs a right. */
 bool watch_is_protected(struct views *views, const char *channel);
 
-/* `user` is logged in, or "". `ticket` may be NULL. One of the two must suffice. The channel's state
- * does not count, because a closed channel still has a page that says so. */
+/* `user` is logged in, or "". `ticket` may be NULL. One of the two must suffice. The channel's
+ * state does not count, because a closed channel still has a page that says so. */
 bool watch_admits(const struct node *node, const char *channel, const char *user,
                   const char *ticket);
 /* The same for a user who has entered the password of this epoch; 0: none. */

@@ -77,7 +77,7 @@ export function ClipCard({ channel, clip: c, by }: { channel: string; clip: Clip
       <Picture url={c.thumbnail}><span class="mark">{clock(c.duration_ms / 1000)}</span></Picture>
       <div class="text">
         <div class="grow">
-          <h3 class="two" dir="auto"><a href={c.page}>{c.title}</a></h3>
+          <h3 class="two" dir="auto"><a href={c.page}>{c.title || t.clip}</a></h3>
           {by && <p class="one" dir="auto">{by}</p>}
           <p class="muted small">{t.clippedBy(c.by || channel)} · {ago(c.created_ms)}</p>
         </div>
