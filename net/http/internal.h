@@ -8,6 +8,7 @@
 #define NET_HTTP_INTERNAL_H
 
 #include "base/admission.h"
+#include "base/limits/shares.h"
 #include "base/list.h"
 #include "base/logging.h"
 #include "base/metrics.h"
@@ -108,7 +109,7 @@ struct http_server {
     struct admission admission;
     uint64_t held_bytes, input_bytes, held_max; /* of responses, of requests; memory.c */
     struct list sending;                        /* receiving connections, oldest first */
-    struct list places;                         /* of the bodies that come in pieces; pieces.c */
+    struct shares open_places, reserved_places; /* of the bodies that come in pieces; pieces.c */
     uint32_t patience_ticks;
     struct env_defer relief;
     struct log_throttle complaints;

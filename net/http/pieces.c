@@ -6,9 +6,11 @@
 #include <strings.h>
 #include <sys/param.h>
 
+#include "base/text/strbuf.h"
 #include "net/http/http2.h"
 
 #define OFFSET_FIELD      "Upload-Offset"
+#define ACCOUNT_FIELD     "Upload-Account: "
 #define RETRY_SOON        "Retry-After: 1\r\n"
 #define OWN_FIELDS_MAX    80 /* bytes of the offset and the length of a piece */
 #define OFFSET_DIGITS_MAX 18
@@ -20,8 +22,6 @@
 #define PLACE_BYTES          ((uint64_t)8 * HTTP_PIECE_BYTES)
 #define RESERVED_PER_ADDRESS 2
 
-enum place { PLACE_NONE, PLACE_OPEN, PLACE_RESERVED };
-
 struct http_pieces {
     struct http_pieces *next;
     struct http_conn *conn;
@@ -32,8 +32,7 @@ struct http_pieces {
     struct bytes waiting;
     uint64_t offset; /* of `waiting` */
     struct env_timer timer;
-    enum place place;
-    struct list in_places;
+    struct share_slot place;
     uint64_t address;
     bool must_resume; /* its connection has waited for the place */
     bool is_complete;
@@ -49,7 +48,7 @@ static void pieces_free(struct http_pieces *p)
         link = &(*link)->next;
     }
     *link = p->next;
-    list_remove(&p->in_places);
+    share_release(&p->place);
     if (p->whole != NULL) {
         p->whole->pieces = NULL;
     }
@@ -59,28 +58,37 @@ static void pieces_free(struct http_pieces *p)
     free(p);
 }
 
-static bool take_place(struct http_pieces *p, enum place place)
+static bool take_place(struct http_pieces *p, struct shares *places, const char *account)
 {
-    struct http_server *server = p->conn->server;
-    unsigned n_taken = 0, n_own = 0;
-    LIST_FOREACH(it, &server->places)
+    places->max = (unsigned)MAX(p->conn->server->held_max / PLACE_BYTES / 2, 1);
+    return shares_take(places, &p->place, account);
+}
+
+/* "": the headers name none, like those of 0.4. */
+static void read_account(const char *headers, char ret_account[SHARES_ACCOUNT_SIZE])
+{
+    const char *field = headers != NULL ? strcasestr(headers, ACCOUNT_FIELD) : NULL;
+    const char *name = field != NULL ? field + strlen(ACCOUNT_FIELD) : "";
+    (void)!str_copy_n(ret_account, SHARES_ACCOUNT_SIZE, name, strcspn(name, "\r"));
+}
+
+static bool take_reserved_place(struct http_pieces *p, const char *headers)
+{
+    struct shares *places = &p->conn->server->reserved_places;
+    char account[SHARES_ACCOUNT_SIZE];
+    unsigned n_own = 0;
+    read_account(headers, account);
+    LIST_FOREACH(it, &places->slots)
     {
-        const struct http_pieces *other = list_entry(it, struct http_pieces, in_places);
-        n_taken += other->place == place;
-        n_own += other->place == place && other->address == p->address;
+        const struct http_pieces *other = list_entry(it, struct http_pieces, place.link);
+        n_own += other->address == p->address && strcmp(other->place.account, account) == 0;
     }
-    if (n_taken >= MAX(server->held_max / PLACE_BYTES / 2, 1) ||
-        (place == PLACE_RESERVED && n_own >= RESERVED_PER_ADDRESS)) {
-        return false;
-    }
-    p->place = place;
-    list_push_back(&server->places, &p->in_places);
-    return true;
+    return n_own < RESERVED_PER_ADDRESS && take_place(p, places, account);
 }
 
 static size_t piece_bytes_max(const struct http_pieces *p)
 {
-    return p->place != PLACE_NONE ? HTTP_PIECE_BYTES : 0;
+    return share_is_held(&p->place) ? HTTP_PIECE_BYTES : 0;
 }
 
 static bool is_broken(const struct http_pieces *p)
@@ -104,6 +112,20 @@ static void schedule(struct http_pieces *p)
     } else if (p->waiting.len > 0) {
         env_timer_start(&p->timer, PIECES_WAIT_US, on_timer);
     }
+}
+
+/* It asks the handler again, with an empty piece. */
+static void on_displaced(struct share_slot *place)
+{
+    struct http_pieces *p = container_of(place, struct http_pieces, place);
+    schedule(p);
+}
+
+void pieces_init(struct http_server *server)
+{
+    static const struct share_kind kind = {.displaced = on_displaced};
+    shares_init(&server->open_places, &kind, 0);
+    shares_init(&server->reserved_places, &kind, 0);
 }
 
 /* --- Answers --- */
@@ -133,7 +155,7 @@ static void on_empty_piece_accepted(struct http_pieces *p, const struct http_ans
 {
     const struct http_answer refusal = {
         .status = 503, .content_type = "", .headers = a->headers, .more = RETRY_SOON};
-    if (take_place(p, PLACE_RESERVED)) {
+    if (take_reserved_place(p, a->headers)) {
         p->must_resume = true;
         schedule(p);
     } else {
@@ -149,7 +171,7 @@ void pieces_answer(struct http_exchange *piece, const struct http_answer *a)
     p->piece = NULL;
     if (a->status != 204 || is_last) {
         answer_client(p, a);
-    } else if (p->place == PLACE_NONE) {
+    } else if (!share_is_held(&p->place)) {
         on_empty_piece_accepted(p, a);
     } else {
         http_body_unref(a->body);
@@ -305,9 +327,8 @@ bool pieces_begin(struct http_exchange *ex)
     p->next = ex->conn->pieces;
     ex->conn->pieces = ex->pieces = p;
     http_on_abort(ex, on_abort, NULL);
-    list_init(&p->in_places);
     p->address = http_budget_address(http_peer(ex));
-    if (!take_place(p, PLACE_OPEN)) {
+    if (!take_place(p, &p->conn->server->open_places, "")) {
         schedule(p);
     }
     return true;

@@ -9,8 +9,9 @@
  * is received meanwhile. When that is full too, the connection is not read.
  *
  * Each body needs one of the server's places, which limit their memory. Half of them are open to
- * any request. The others are reserved: the handler must first accept an empty piece, and one
- * address gets only two. A request without a place gets 503. */
+ * any request. The others are reserved: the handler must first accept an empty piece. Its answer
+ * names an account in `Upload-Account`, because a relay knows none. Accounts share these places
+ * (base/limits/shares.h), and each gets two for one address. A request without a place gets 503. */
 #ifndef NET_HTTP_PIECES_H
 #define NET_HTTP_PIECES_H
 
@@ -18,6 +19,7 @@
 
 #define PIECES_WAIT_US 5000000
 
+void pieces_init(struct http_server *server);
 /* Applies X-HTTP-Method-Override to a POST of tus. */
 void pieces_override_method(struct http_head *head);
 

@@ -7,6 +7,7 @@
 #include "base/descriptors.h"
 #include "net/http/http2.h"
 #include "net/http/internal.h"
+#include "net/http/pieces.h"
 #include "net/http/retire.h"
 
 #define TICK_US         1000000
@@ -137,7 +138,7 @@ int http_server_new_over(struct env *env, struct env *sockets, const char *host,
     admission_init(&server->admission, env, &rules);
     list_init(&server->conns);
     list_init(&server->sending);
-    list_init(&server->places);
+    pieces_init(server);
     http_files_init(&server->files);
     for (unsigned k = 0; k < WAIT_CLASSES; k++) {
         list_init(&server->due[k]);

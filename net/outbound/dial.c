@@ -10,7 +10,7 @@
 #include "net/outbound/allowed_hosts.h"
 #include "net/public_socket.h"
 
-#define THREADS_MAX 1024
+#define THREADS_MAX 2048 /* for all slots of restreams and cameras, and threads that are ending */
 #define WAIT_TURNS  60
 #define TURN_MS     50
 

@@ -77,7 +77,8 @@ static void on_load(void *data, int rc, const void *reply)
 
 void feed_choose(struct feed *f)
 {
-    const Weir__WorkerLoadRequest request = WEIR__WORKER_LOAD_REQUEST__INIT;
+    Weir__WorkerLoadRequest request = WEIR__WORKER_LOAD_REQUEST__INIT;
+    request.channel = f->options.channel;
     env_timer_stop(&f->timer);
     f->state = FEED_CHOOSING;
     candidates_find(f->node, f->options.channel, f->n_failures, &f->candidates);

@@ -17,6 +17,7 @@
 #include "nodes/ingest/pull/pulls.h"
 #include "nodes/ingest/reach.h"
 #include "nodes/ingest/rerun/reruns.h"
+#include "nodes/ingest/restream/outputs.h"
 #include "nodes/ingest/rtmp_publisher.h"
 #include "nodes/ingest/session.h"
 #include "nodes/ingest/srt_publisher.h"
@@ -36,15 +37,17 @@
 #include "views/accounts/accounts.h"
 #include "views/stop/stop.h"
 
-#define SESSIONS_MAX 1024
-#define ENCODERS_MAX 8 /* of one channel */
+#define SESSIONS_MAX  1024
+#define GREETINGS_MIN 64 /* seats without a slot, so that a full node still learns who connects */
+#define ENCODERS_MAX  8  /* of one channel */
 
 /* An encoder's connection with its session. Admission counts it until its stream key is
- * verified. */
+ * verified. It then needs a slot. */
 struct seat {
     struct ingest *role;
     struct session *session;
     struct admission_entry admission_entry;
+    struct share_slot slot;
 };
 
 struct ingest {
@@ -65,7 +68,8 @@ struct ingest {
     struct reruns *reruns;         /* NULL: they have stopped */
     struct view_listener views, accounts, settings;
     struct udp_input *srt, *whip; /* NULL: no such address */
-    struct seat *seats[SESSIONS_MAX];
+    struct shares slots, targets;
+    struct seat *seats[SESSIONS_MAX + GREETINGS_MIN];
     unsigned n_seats;
     bool stopping;
     void (*stopped)(void *data);
@@ -76,6 +80,7 @@ static void seat_free(struct seat *seat)
 {
     struct ingest *in = seat->role;
     admission_leave(&in->admission, &seat->admission_entry);
+    share_release(&seat->slot);
     for (unsigned i = 0; i < in->n_seats; i++) {
         if (in->seats[i] == seat) {
             in->seats[i] = in->seats[--in->n_seats];
@@ -91,8 +96,20 @@ static void on_session_closed(void *data, struct session *s)
     seat_free(data);
 }
 
+static bool is_idle(struct share_slot *slot)
+{
+    return session_is_idle(container_of(slot, struct seat, slot)->session);
+}
+
+static void on_displaced(struct share_slot *slot)
+{
+    session_on_displaced(container_of(slot, struct seat, slot)->session);
+}
+
+static const struct share_kind slot_kind = {is_idle, on_displaced};
+
 /* Waiting encoders stay connected, so one key could take all seats. */
-static bool on_authenticated(void *data, const char *channel)
+static const char *on_authenticated(void *data, const char *channel, const char *account)
 {
     struct seat *seat = data;
     struct ingest *in = seat->role;
@@ -101,16 +118,20 @@ static bool on_authenticated(void *data, const char *channel)
         n += session_is_admitted(in->seats[i]->session, channel);
     }
     if (n >= ENCODERS_MAX) {
-        return false;
+        return "Too many encoders use this stream key. Stop them, or replace the key.";
+    }
+    if (!shares_take(&in->slots, &seat->slot, account)) {
+        log_warn("ingest_full", "channel=%s sessions=%u", channel, in->slots.n);
+        return "This server is full. Try again, or use another server.";
     }
     admission_leave(&in->admission, &seat->admission_entry);
-    return true;
+    return NULL;
 }
 
 static struct session_owner owner_of(struct ingest *in, struct seat *seat)
 {
-    return (struct session_owner){seat, on_session_closed, on_authenticated, &in->holds,
-                                  &in->reach};
+    return (struct session_owner){seat,       on_session_closed, on_authenticated,
+                                  &in->holds, &in->reach,        &in->targets};
 }
 
 static void seat_evict(struct seat *seat)
@@ -136,7 +157,7 @@ static bool make_room(struct ingest *in)
             return true;
         }
     }
-    return admission_evict(&in->admission);
+    return in->n_seats < in->slots.n + GREETINGS_MIN || admission_evict(&in->admission);
 }
 
 static struct seat *seat_new(struct ingest *in, const struct env_stream *stream)
@@ -423,6 +444,8 @@ static int ingest_start(struct node *node, void **ret_state, struct error *err)
     in->node = node;
     in->holds = (struct hold_watch){.node = node, .available_since_ms = env_wall_ms(node->env)};
     admission_init(&in->admission, node->env, &rules);
+    shares_init(&in->slots, &slot_kind, SESSIONS_MAX);
+    outputs_init_slots(&in->targets);
     int rc = open_ports(in, err);
     if (rc < 0) {
         env_timer_close(&in->reach_timer);

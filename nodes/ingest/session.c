@@ -328,8 +328,8 @@ static int start_delivery(struct session *s, const struct lifecycle_channel *c)
     }
     options.pool = s->publisher->pool;
     intake_set_pool(s->intake, options.pool);
-    rc = outputs_new(s->node, s->channel, &s->recent, &s->health, s->publisher->ops->keeps_opus,
-                     &s->outputs);
+    rc = outputs_new(s->node, s->owner.targets, s->channel, &s->recent, &s->health,
+                     s->publisher->ops->keeps_opus, &s->outputs);
     return rc == 0 ? feed_new(s->node, &options, &events, &s->feed) : rc;
 }
 
@@ -465,6 +465,7 @@ static void check_key(struct session *s)
     if (channel.suspended) {
         session_dismiss(s, session_suspension_text(&channel));
     } else if (rc == 0) {
+        memcpy(s->account, channel.owner, sizeof(s->account));
         on_good_key(s, channel.name);
     } else if (rc == WEIR_EUNAVAILABLE || may_lack_account(s)) {
         if (s->ticks > VIEW_TICKS) {

@@ -9,6 +9,7 @@
 #ifndef NODES_INGEST_SESSION_H
 #define NODES_INGEST_SESSION_H
 
+#include "base/limits/shares.h"
 #include "nodes/ingest/rank.h"
 #include "nodes/ingest/reach.h"
 #include "nodes/runtime/role.h"
@@ -21,10 +22,11 @@ struct session_owner {
     void *data;
     /* The session is freed after this. */
     void (*closed)(void *data, struct session *s);
-    /* The stream key is valid. False: the channel has too many encoders at this node. */
-    bool (*authenticated)(void *data, const char *channel);
+    /* The stream key is valid. Returns why this node has no room for the encoder, or NULL. */
+    const char *(*authenticated)(void *data, const char *channel, const char *account);
     struct hold_watch *holds; /* borrowed */
     struct reach *reach;      /* borrowed */
+    struct shares *targets;   /* borrowed; slots for restreams */
 };
 
 /* Ends it at once; `closed` does not run. */
@@ -41,6 +43,10 @@ bool session_is_admitted(const struct session *s, const char *channel);
 bool session_is_placeholder(const struct session *s, const char *channel);
 /* True for a placeholder that has not claimed its channel. */
 bool session_is_spare(const struct session *s);
+/* True unless it has its channel and has sent media. */
+bool session_is_idle(const struct session *s);
+/* Another account has got its slot: disconnects the encoder. The session is freed later. */
+void session_on_displaced(struct session *s);
 /* The channel's stream key was replaced: disconnects an encoder with the old one. */
 /* NULL: that of any channel may have ended. */
 void session_on_key(struct session *s, const char *channel);

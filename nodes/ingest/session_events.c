@@ -44,6 +44,19 @@ bool session_is_spare(const struct session *s)
     return s->rank == RANK_PLACEHOLDER && s->state == SESSION_STANDBY;
 }
 
+bool session_is_idle(const struct session *s)
+{
+    return s->state != SESSION_LIVE || !s->recent.usable;
+}
+
+void session_on_displaced(struct session *s)
+{
+    if (s->state <= SESSION_LIVE) {
+        session_dismiss(s, "This server is full, and an account with fewer encoders needed the "
+                           "slot. Try again, or use another server.");
+    }
+}
+
 /* A silent connection was mostly replaced by its own encoder, which is no problem to report. */
 static void on_replaced(struct session *s)
 {

@@ -61,7 +61,8 @@ struct session {
     bool trusted;                 /* it has named its channel, and needs no key */
     bool named;                   /* other text was sent instead */
     char channel[NAME_LEN_MAX + 1];
-    uint64_t broadcast_id; /* proposed by its claim */
+    char account[NAME_LEN_MAX + 1]; /* its owner, from a good key on */
+    uint64_t broadcast_id;          /* proposed by its claim */
     int64_t epoch;
     int64_t start_ms; /* of its first frame, on the timeline */
     int64_t claimed;  /* offset of its folded claim, until the tracker has it; else NO_EPOCH */

@@ -145,8 +145,9 @@ void session_admit(struct session *s)
     if (dismiss_if_over(s) || dismiss_if_held(s)) {
         return;
     }
-    if (!s->owner.authenticated(s->owner.data, s->channel)) {
-        session_dismiss(s, "Too many encoders use this stream key. Stop them, or replace the key.");
+    const char *refusal = s->owner.authenticated(s->owner.data, s->channel, s->account);
+    if (refusal != NULL) {
+        session_dismiss(s, refusal);
         return;
     }
     session_mark_state(s);

@@ -99,7 +99,9 @@ static void on_open(struct udp_input *in, const struct input_message *m)
     }
     *c = (struct udp_caller){.base.ops = &ops, .id = m->caller};
     memcpy(c->peer, g.peer, sizeof(c->peer));
-    if (udp_input_seat(in, c)) {
+    struct account_channel channel;
+    bool may_stream = accounts_by_stream_key(in->node->views, g.key, &channel) == 0;
+    if (udp_input_seat(in, c, may_stream ? channel.owner : "")) {
         session_publish(c->base.session, g.key, true, g.rank);
         session_handled(c->base.session, NULL);
     }

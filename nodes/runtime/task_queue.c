@@ -7,35 +7,21 @@
 #include <sys/param.h>
 
 #include "base/backoff.h"
-#include "clients/log/together.h"
-#include "nodes/homes/homes.h"
+#include "base/logging.h"
+#include "nodes/runtime/task_priv.h"
 #include "proto/messages.h"
 #include "views/accounts/restored.h"
+#include "views/accounts/standing.h"
 #include "views/stop/stop.h"
 
 #define RANK_MS      50   /* between the claims of two nodes */
 #define RETRY_MS     1000 /* after an error of the log, or while the views lag */
 #define RETRY_MAX_MS 512000
 #define WAIT_MAX_MS  60000 /* the wall clock may jump */
+#define BUSY_MS      200   /* for each heavy task of this node, so that an idle home claims first */
+#define DISPLACE_MS  2000  /* a home with a free slot has claimed the task by then */
 #define PERCENT_MS   900
 #define RENEWALS     4 /* in one lease */
-
-struct task_queue {
-    const struct node *node;
-    const struct task_work *work;
-    void *owner;
-    struct map tasks;
-    struct list ready;
-    unsigned n_running; /* from the claim to the report of the end */
-    struct view_listener listener;
-    struct homes_listener homes_listener;
-    bool served[CONFIG_PARTITIONS_MAX]; /* partitions of the homes, at their last change */
-    uint32_t n_partitions;
-    struct env_timer timer;
-    bool loaded;
-    void (*freed)(void *data); /* not NULL: it closes */
-    void *freed_data;
-};
 
 static void on_task_timer(struct env_timer *timer);
 static void on_queue_timer(struct env_timer *timer);
@@ -109,8 +95,11 @@ static void task_free(struct task *t)
 
 static void wait_for(struct task *t, uint64_t ms)
 {
+    const struct task_queue *q = t->queue;
+    uint64_t busy_ms = q->work->order == TASK_BY_TIME ? q->n_running * BUSY_MS : 0;
     t->phase = TASK_WAITING;
-    env_timer_start(&t->timer, (MIN(ms, WAIT_MAX_MS) + rank_of(t) * RANK_MS) * 1000, on_task_timer);
+    env_timer_start(&t->timer, (MIN(ms, WAIT_MAX_MS) + rank_of(t) * RANK_MS + busy_ms) * 1000,
+                    on_task_timer);
 }
 
 static int64_t ms_until_due(const struct task *t)
@@ -126,6 +115,17 @@ static bool is_wanted(const struct task *t)
 {
     const struct task_work *work = t->queue->work;
     return work->wanted != NULL ? work->wanted(t) : t->stored.exists;
+}
+
+static bool is_paused(const struct task *t)
+{
+    return t->queue->work->order == TASK_BY_TIME &&
+           accounts_channel_state_of(t->node->views, t->channel) != ACCOUNT_ACTIVE;
+}
+
+bool task_is_still_due(struct task *t)
+{
+    return read_stored(t) == 0 && is_wanted(t) && ms_until_due(t) <= 0 && !is_paused(t);
 }
 
 /* False: it waits again, or is freed. */
@@ -146,6 +146,13 @@ static bool is_due(struct task *t)
         task_free(t);
         return false;
     }
+    if (work->order != TASK_BY_ARRIVAL) {
+        t->account = channel_owner_of(t->node, t->channel);
+    }
+    if (is_paused(t)) {
+        wait_for(t, WAIT_MAX_MS); /* on_standing wakes it */
+        return false;
+    }
     if ((work->writes_outside && accounts_restore_holds(t->node->views)) ||
         (work->must_wait != NULL && work->must_wait(t))) {
         wait_for(t, RETRY_MS);
@@ -163,6 +170,7 @@ static void free_when_idle(struct task_queue *q)
     void (*cb)(void *data) = q->freed;
     void *data = q->freed_data;
     if (q->tasks.n == 0) {
+        turns_close(&q->turns);
         free(q);
         cb(data);
     }
@@ -174,6 +182,7 @@ static void leave(struct task *t, uint64_t wait_ms)
     struct task_queue *q = t->queue;
     assert(q->n_running > 0 && !t->reporting);
     q->n_running--;
+    list_remove(&t->link);
     if (q->freed != NULL) {
         task_free(t);
         free_when_idle(q);
@@ -201,6 +210,10 @@ static void run(struct task *t, int64_t epoch)
     t->error[0] = '\0';
     env_timer_start(&t->timer, renewal_ms(t) * 1000, on_task_timer);
     t->slice = (struct work){.data = t};
+    if (!task_order_enter(t)) {
+        task_yield(t);
+        return;
+    }
     if (work_init(t->node->env, &t->slice) == 0) {
         t->state = calloc(1, t->queue->work->state_size + 1);
     }
@@ -218,7 +231,7 @@ static void abort_run(struct task *t)
     }
     t->aborted = true;
     if (t->next != NULL) {
-        return; /* `resume` ends it */
+        return; /* task_records.c ends it */
     }
     if (t->queue->work->abort != NULL) {
         t->queue->work->abort(t);
@@ -245,31 +258,18 @@ void task_slice_start(struct task *t, uint64_t delay_us, task_step_cb step)
     work_start(&t->slice, delay_us, run_slice);
 }
 
-bool task_delays_others(const struct task *t)
+/* Aborts it without a failure. */
+static void interrupt(struct task *t)
 {
-    LIST_FOREACH(it, &t->queue->ready)
-    {
-        struct task *other = list_entry(it, struct task, link);
-        if (strcmp(other->channel, t->channel) != 0 && read_stored(other) == 0 &&
-            is_wanted(other) && ms_until_due(other) <= 0) {
-            return true;
-        }
-    }
-    return false;
+    t->yields = true;
+    abort_run(t);
 }
 
-static void move_channel_back(struct task_queue *q, const char *channel)
+static void on_displaced(struct share_slot *slot)
 {
-    struct list own;
-    list_init(&own);
-    LIST_FOREACH_SAFE(it, next, &q->ready)
-    {
-        if (strcmp(list_entry(it, struct task, link)->channel, channel) == 0) {
-            list_remove(it);
-            list_push_back(&own, it);
-        }
-    }
-    list_move_all(&q->ready, &own);
+    struct task *t = container_of(slot, struct task, slot);
+    log_warn("task_displaced", "channel=%s kind=%u", t->channel, t->queue->work->kind);
+    interrupt(t);
 }
 
 void task_yield(struct task *t)
@@ -282,9 +282,7 @@ void task_end(struct task *t, int status)
 {
     assert(t->phase == TASK_RUNNING && t->next == NULL);
     t->status = status;
-    if (t->queue->work->takes_turns) {
-        move_channel_back(t->queue, t->channel);
-    }
+    task_order_leave(t);
     if (t->state != NULL && t->queue->work->cleanup != NULL) {
         t->queue->work->cleanup(t);
     }
@@ -381,7 +379,9 @@ static void report_end(struct task *t)
         end_unclaimed(t);
     } else if (t->late) {
         report(t, TASK_REQUEST, "");
-    } else if (t->status == 0) {
+    } else if (t->yields && t->queue->work->kind == TASK_EXPORT) {
+        leave(t, 0); /* its fold has no TASK_YIELDED, so its lease ends instead */
+    } else if (t->yields || t->status == 0) {
         report(t, t->yields ? TASK_YIELDED : TASK_DONE, "");
     } else if (t->refusal != NULL) {
         report(t, TASK_REFUSED, t->refusal);
@@ -401,6 +401,8 @@ static void renew(struct task *t)
     if (!is_served(t) ||
         (read_stored(t) == 0 && (t->stored.epoch != t->epoch || t->stored.again))) {
         abort_run(t);
+    } else if (is_paused(t)) {
+        interrupt(t);
     }
     if (t->phase == TASK_RUNNING && !t->reporting && age_ms >= interval_ms &&
         t->queue->freed == NULL) {
@@ -411,6 +413,7 @@ static void renew(struct task *t)
 static void begin(struct task *t)
 {
     t->queue->n_running++;
+    list_push_back(&t->queue->running, &t->link);
     t->takes_over = t->stored.epoch != 0;
     if (needs_claim(t)) {
         t->phase = TASK_CLAIMING;
@@ -420,150 +423,57 @@ static void begin(struct task *t)
     }
 }
 
+static void begin_if_due(struct task *t)
+{
+    assert(t->phase == TASK_READY);
+    list_remove(&t->link);
+    if (is_due(t)) {
+        begin(t);
+    }
+}
+
+static void enqueue(struct task *t)
+{
+    struct task_queue *q = t->queue;
+    bool has_place = q->n_running < q->work->running_max && task_order_admits(t);
+    if (has_place && list_empty(&q->ready)) {
+        begin(t);
+        return;
+    }
+    t->phase = TASK_READY;
+    list_push_back(&q->ready, &t->link);
+    if (has_place) {
+        env_timer_start(&q->timer, 0, on_queue_timer);
+    }
+    if (q->work->order == TASK_BY_SLOTS) {
+        env_timer_start(&t->timer, DISPLACE_MS * 1000, on_task_timer);
+    }
+}
+
+/* The claim comes first, or every home would displace a task. One claim at a time, so that its slot
+ * counts for the next. */
+static void try_displacing(struct task *t)
+{
+    struct task_queue *q = t->queue;
+    if (q->n_running == q->slots.n && shares_have_room(&q->slots, t->account.name)) {
+        begin_if_due(t);
+    } else {
+        env_timer_start(&t->timer, DISPLACE_MS * 1000, on_task_timer);
+    }
+}
+
 static void on_task_timer(struct env_timer *timer)
 {
     struct task *t = timer->data;
-    struct task_queue *q = t->queue;
     if (t->phase == TASK_RUNNING) {
         renew(t);
     } else if (t->phase == TASK_REPORTING && !t->reporting) {
         report_end(t);
+    } else if (t->phase == TASK_READY) {
+        try_displacing(t);
     } else if (t->phase == TASK_WAITING && is_due(t)) {
-        if (q->n_running < q->work->running_max && list_empty(&q->ready)) {
-            begin(t);
-        } else {
-            t->phase = TASK_READY;
-            list_push_back(&q->ready, &t->link);
-        }
+        enqueue(t);
     }
-}
-
-/* --- Records of the work --- */
-
-static void resume(struct task *t, int status)
-{
-    task_step_cb next = t->next;
-    t->next = NULL;
-    for (; t->n_records > 0; t->n_records--) {
-        bytes_close(&t->records++->value);
-    }
-    if (status != 0 || t->aborted) {
-        task_end(t, status != 0 ? status : WEIR_ECLOSED);
-    } else {
-        next(t);
-    }
-}
-
-static void send_records(struct env_timer *retry);
-
-/* The next attempt begins with the first record that has failed. */
-static void end_attempt(struct task *t, int status)
-{
-    for (size_t i = 0; i < t->n_sent; i++) {
-        if (t->records->status != 0) {
-            status = t->records->status;
-            break;
-        }
-        t->write_verdict = t->records->verdict;
-        bytes_close(&t->records++->value);
-        t->n_records--;
-    }
-    if (t->n_records == 0 || t->aborted) {
-        resume(t, status);
-    } else {
-        env_timer_start(&t->retry, status != 0 ? RETRY_MS * 1000 : 0, send_records);
-    }
-}
-
-static void on_written(struct view_submit *submit, int status, enum verdict verdict)
-{
-    struct task *t = submit->data;
-    struct task_record *record = container_of(submit, struct task_record, submit);
-    record->status = status;
-    record->verdict = verdict;
-    if (++t->n_answered == t->n_sent) {
-        end_attempt(t, 0);
-    }
-}
-
-/* True when the record could be stored although an earlier one of its partition is not. */
-static bool could_overtake(const struct task *t, const struct task_record *record)
-{
-    for (size_t i = 0; i < t->n_sent; i++) {
-        if (t->records[i].partition == record->partition) {
-            return !together_with_last(t->node->client, view_topic_names[t->topic],
-                                       record->partition, strlen(record->key) + record->value.len);
-        }
-    }
-    return false;
-}
-
-static void send_records(struct env_timer *retry)
-{
-    struct task *t = retry->data;
-    int rc = t->aborted ? WEIR_ECLOSED : 0;
-    for (size_t i = 0; rc == 0 && i < t->n_records; i++) {
-        rc = bytes_error(&t->records[i].value);
-    }
-    if (rc != 0) {
-        resume(t, rc);
-        return;
-    }
-    t->n_sent = t->n_answered = 0;
-    while (rc == 0 && t->n_sent < t->n_records) {
-        struct task_record *r = &t->records[t->n_sent];
-        r->submit.data = t;
-        r->partition = t->n_records > 1 ? views_partition(t->node->views, t->topic, r->key) : 0;
-        if (could_overtake(t, r)) {
-            break;
-        }
-        rc = views_submit(t->node->views, t->topic, r->key, r->value.data, r->value.len, &r->submit,
-                          on_written);
-        t->n_sent += rc == 0;
-    }
-    if (t->n_sent == 0) {
-        end_attempt(t, rc);
-    }
-}
-
-void task_write_all(struct task *t, enum view_topic topic, struct task_record *records, size_t n,
-                    task_step_cb next)
-{
-    assert(t->phase == TASK_RUNNING && t->next == NULL && n > 0);
-    t->next = next;
-    t->topic = topic;
-    t->records = records;
-    t->n_records = n;
-    env_timer_start(&t->retry, 0, send_records);
-}
-
-void task_write(struct task *t, enum view_topic topic, const char *name,
-                const ProtobufCMessage *message, task_step_cb next)
-{
-    bytes_init(&t->own.value, RECORD_BYTES_MAX);
-    record_pack(topic, name, message, &t->own.value, t->own.key);
-    task_write_all(t, topic, &t->own, 1, next);
-}
-
-static void on_caught_up(struct view_catch_up *catch_up, int status)
-{
-    resume(catch_up->data, status);
-}
-
-void task_catch_up_partition(struct task *t, enum view_topic topic, uint32_t partition,
-                             task_step_cb next)
-{
-    assert(t->phase == TASK_RUNNING && t->next == NULL);
-    t->next = next;
-    int rc = views_catch_up_partition(t->node->views, topic, partition, &t->catch_up, on_caught_up);
-    if (rc != 0) {
-        resume(t, rc);
-    }
-}
-
-void task_catch_up(struct task *t, enum view_topic topic, const char *key, task_step_cb next)
-{
-    task_catch_up_partition(t, topic, views_partition(t->node->views, topic, key), next);
 }
 
 /* --- The queue --- */
@@ -600,6 +510,15 @@ static struct task *find(const struct task_queue *q, const char *channel, uint64
     return NULL;
 }
 
+static void wake(struct task *t)
+{
+    if (t->phase == TASK_WAITING) {
+        wait_for(t, 0);
+    } else if (t->phase == TASK_RUNNING) {
+        env_timer_start(&t->timer, 0, on_task_timer);
+    }
+}
+
 static int offer(struct task_queue *q, const char *channel, uint64_t id, bool postpone)
 {
     if (!may_serve(q->node, channel)) {
@@ -619,11 +538,7 @@ static int offer(struct task_queue *q, const char *channel, uint64_t id, bool po
     if (postpone || t->offered_ns == 0) {
         t->offered_ns = now_ns(t);
     }
-    if (t->phase == TASK_WAITING) {
-        wait_for(t, 0);
-    } else if (t->phase == TASK_RUNNING) {
-        env_timer_start(&t->timer, 0, on_task_timer);
-    }
+    wake(t);
     return 0;
 }
 
@@ -658,11 +573,9 @@ static void on_queue_timer(struct env_timer *timer)
     if (!q->loaded) {
         env_timer_start(timer, RETRY_MS * 1000 / 4, on_queue_timer);
     }
-    while (q->n_running < q->work->running_max && !list_empty(&q->ready)) {
-        struct task *t = list_entry(list_pop(&q->ready), struct task, link);
-        if (is_due(t)) {
-            begin(t);
-        }
+    struct task *t = NULL;
+    while (q->n_running < q->work->running_max && (t = task_order_next(q)) != NULL) {
+        begin_if_due(t);
     }
 }
 
@@ -715,9 +628,28 @@ static void on_record(void *data, const struct view_event *event)
     (void)task_offer(q, record->channel, record->task_step->broadcast_id);
 }
 
+/* Pauses or resumes the tasks of that user or channel. */
+static void on_standing(void *data, const struct view_event *event)
+{
+    struct task_queue *q = data;
+    const struct account_outcome *o = event->outcome;
+    if (event->verdict != VERDICT_OK || o == NULL || !o->standing_changed) {
+        return;
+    }
+    MAP_FOREACH(it, &q->tasks)
+    {
+        struct task *t = container_of(it, struct task, in_map);
+        if ((o->channel != NULL && strcmp(t->channel, o->channel) == 0) ||
+            (o->user != NULL && strcmp(t->account.name, o->user) == 0)) {
+            wake(t);
+        }
+    }
+}
+
 int task_queue_new(const struct node *node, const struct task_work *work, void *owner,
                    struct task_queue **ret_queue, struct error *err)
 {
+    static const struct share_kind slot_kind = {.displaced = on_displaced};
     struct task_queue *q = calloc(1, sizeof(*q));
     if (q == NULL || env_timer_init(node->env, &q->timer) != 0) {
         free(q);
@@ -728,6 +660,13 @@ int task_queue_new(const struct node *node, const struct task_work *work, void *
     q->owner = owner;
     q->timer.data = q;
     list_init(&q->ready);
+    list_init(&q->running);
+    turns_init(&q->turns);
+    shares_init(&q->slots, &slot_kind, work->running_max);
+    if (work->order == TASK_BY_TIME) {
+        q->accounts_listener = (struct view_listener){.data = q, .event = on_standing};
+        views_listen(node->views, VIEW_ACCOUNTS, &q->accounts_listener);
+    }
     q->listener = (struct view_listener){.data = q, .event = on_record, .skipped = on_skipped};
     views_listen(node->views, VIEW_LIFECYCLE, &q->listener);
     q->homes_listener = (struct homes_listener){.data = q, .changed = on_homes_changed};
@@ -747,6 +686,9 @@ void task_queue_free(struct task_queue *q, void (*cb)(void *data), void *data)
     q->freed = cb;
     q->freed_data = data;
     views_unlisten(&q->listener);
+    if (q->work->order == TASK_BY_TIME) {
+        views_unlisten(&q->accounts_listener);
+    }
     homes_unlisten(&q->homes_listener);
     env_timer_close(&q->timer);
     MAP_FOREACH(it, &q->tasks)

@@ -13,21 +13,34 @@
 #ifndef NODES_RUNTIME_TASK_QUEUE_H
 #define NODES_RUNTIME_TASK_QUEUE_H
 
+#include "base/limits/shares.h"
 #include "base/map.h"
 #include "base/scheduler.h"
 #include "nodes/runtime/role.h"
+#include "nodes/site/channel_owner.h"
 #include "views/lifecycle/task.h"
 #include "views/record.h"
 
 struct task;
 typedef void (*task_step_cb)(struct task *task);
 
+/* Which task gets a place among the running ones. An account is the owner of the task's channel. */
+enum task_order {
+    TASK_BY_ARRIVAL,
+    /* Heavy work. An account runs one task at a time, and the account that has used the least time
+     * is next. The tasks pause while their channel is suspended or closed. */
+    TASK_BY_TIME,
+    /* Work without an end, in the slots of base/limits/shares.h. A displaced task is aborted, and
+     * waits again. */
+    TASK_BY_SLOTS,
+};
+
 struct task_work {
     enum task_kind kind;
+    enum task_order order;
     unsigned running_max;  /* on this node */
     uint32_t unclaimed_ms; /* for the first node; the second one waits twice as long, and so on */
     bool writes_outside;   /* it waits while a restored cluster is on hold */
-    bool takes_turns;      /* after a run, the waiting tasks of other channels come first */
     size_t state_size;
     /* Offers the tasks that exist at the start, once the views are ready. May be NULL. */
     int (*load)(void *owner);
@@ -38,9 +51,9 @@ struct task_work {
     bool (*must_wait)(const struct task *task);
     /* task_end follows, now or later. */
     task_step_cb start;
-    /* The claim is lost, or the node stops: makes task_end follow. Not called during task_write or
-     * task_catch_up, which end the task themselves. NULL: it ends at once; `cleanup` cancels the
-     * work. */
+    /* The claim or the place is lost, or the node stops: makes task_end follow. Not called during
+     * task_write or task_catch_up, which end the task themselves. NULL: it ends at once; `cleanup`
+     * cancels the work. */
     task_step_cb abort;
     task_step_cb cleanup;                         /* at its end; may be NULL */
     unsigned (*percent)(const struct task *task); /* may be NULL */
@@ -93,6 +106,9 @@ struct task {
     enum task_phase phase;
     struct map_link in_map;
     struct list link;
+    struct channel_owner account; /* unless TASK_BY_ARRIVAL */
+    struct share_slot slot;
+    uint64_t started_ns; /* of this run */
     struct env_timer timer, retry;
     task_step_cb slice_step;
     int status;
@@ -125,7 +141,7 @@ int task_offer_later(struct task_queue *queue, const char *channel, uint64_t id)
 
 /* 0: it is done; else it is tried again. */
 void task_end(struct task *task, int status);
-/* True: a task of another channel waits for a place on this node, and no node has claimed it. */
+/* For TASK_BY_TIME. True: it is the turn of a task that waits for this place. */
 bool task_delays_others(const struct task *task);
 /* Ends this run without a failure; the task waits for a place again. Needs rules level 14. */
 void task_yield(struct task *task);

@@ -6,10 +6,12 @@
  *
  * Query of the first: epoch, broadcast (hex), wall_ms, discontinuity, and `names` of the renditions
  * from 1 on, between commas (struct stream_options). Of the second: channel, epoch, rendition. */
+#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
 
+#include "base/limits/shares.h"
 #include "base/list.h"
 #include "base/logging.h"
 #include "base/metrics.h"
@@ -19,13 +21,15 @@
 #include "nodes/runtime/calls/calls.h"
 #include "nodes/runtime/role.h"
 #include "nodes/services/encoders/path_check.h"
+#include "nodes/site/channel_owner.h"
 #include "nodes/transcode/commit.h"
 #include "nodes/transcode/stream.h"
 #include "proto/calls/media.pb-c.h"
 
 #define STREAMS_MAX   256
-#define HARDWARE_GAIN 3  /* decoding and scaling remain */
-#define PAUSED_GAIN   10 /* some paused qualities will get viewers */
+#define LOAD_FULL     INT32_MAX /* any node with a free slot is preferred */
+#define HARDWARE_GAIN 3         /* decoding and scaling remain */
+#define PAUSED_GAIN   10        /* some paused qualities will get viewers */
 #define STREAM_PREFIX "/internal/transcode/stream/"
 #define BACKLOG_MAX   (UINT64_C(1) << 30) /* bytes, and at most a quarter of a memory limit */
 
@@ -33,11 +37,18 @@ struct transcode {
     struct node *node;
     struct stream *streams[STREAMS_MAX];
     unsigned n_streams;
+    struct shares slots;
     long millicores;
     struct hardware hardware;
     struct stream_backlog backlog;
     struct path_checks path_checks;
     struct metric *gauge;
+};
+
+struct seat {
+    struct transcode *role;
+    struct stream *stream;
+    struct share_slot slot;
 };
 
 /* An upgrade in progress. */
@@ -62,22 +73,29 @@ static long load_of(const struct transcode *t)
     return (load * 1000 + t->millicores - 1) / t->millicores;
 }
 
+static bool has_room(struct transcode *t, const char *channel)
+{
+    const struct channel_owner owner = channel_owner_of(t->node, channel);
+    return shares_have_room(&t->slots, owner.name);
+}
+
 static void on_load(void *data, struct incoming *in, const void *request)
 {
-    const struct transcode *t = data;
+    struct transcode *t = data;
+    const Weir__WorkerLoadRequest *m = request;
     Weir__WorkerLoadReply reply = WEIR__WORKER_LOAD_REPLY__INIT;
-    (void)request;
-    if (t->n_streams == STREAMS_MAX) {
+    if (!has_room(t, m->channel)) {
         call_fail(in, WEIR_EBUSY);
         return;
     }
-    reply.load = (uint32_t)load_of(t);
+    reply.load = t->n_streams == STREAMS_MAX ? LOAD_FULL : (uint32_t)load_of(t);
     call_reply(in, &reply.base);
 }
 
 static void on_stream_closed(void *data, struct stream *s)
 {
-    struct transcode *t = data;
+    struct seat *seat = data;
+    struct transcode *t = seat->role;
     for (unsigned i = 0; i < t->n_streams; i++) {
         if (t->streams[i] == s) {
             t->streams[i] = t->streams[--t->n_streams];
@@ -85,21 +103,44 @@ static void on_stream_closed(void *data, struct stream *s)
         }
     }
     metric_set(t->gauge, t->n_streams);
+    share_release(&seat->slot);
+    free(seat);
 }
+
+/* Its ingest node then looks for another worker. */
+static void evict(struct share_slot *slot)
+{
+    struct seat *seat = container_of(slot, struct seat, slot);
+    struct stream *s = seat->stream;
+    on_stream_closed(seat, s);
+    stream_kill(s);
+}
+
+static const struct share_kind slot_kind = {.displaced = evict};
 
 static void on_upgraded(void *data, struct env_stream *link, const uint8_t *early, size_t n_early)
 {
     struct taking *taking = data;
     struct transcode *t = taking->role;
+    const struct channel_owner owner = channel_owner_of(t->node, taking->options.channel);
+    struct seat *seat = calloc(1, sizeof(*seat));
     struct error err = {0};
-    struct stream *s;
+    if (seat == NULL || !shares_take(&t->slots, &seat->slot, owner.name)) {
+        free(seat);
+        env_stream_close(link, NULL, NULL);
+        return;
+    }
+    seat->role = t;
     taking->options.backlog = &t->backlog;
-    int rc =
-        stream_new(t->node, &taking->options, link, early, n_early, on_stream_closed, t, &s, &err);
+    int rc = stream_new(t->node, &taking->options, link, early, n_early, on_stream_closed, seat,
+                        &seat->stream, &err);
     if (rc == 0) {
-        t->streams[t->n_streams++] = s;
+        assert(t->n_streams < STREAMS_MAX);
+        t->streams[t->n_streams++] = seat->stream;
         metric_set(t->gauge, t->n_streams);
     } else {
+        share_release(&seat->slot);
+        free(seat);
         log_error("transcode_refused", "channel=%s error=\"%s\"", taking->options.channel,
                   err.code != 0 ? err.text : error_name(rc));
     }
@@ -159,7 +200,7 @@ static void on_stream(void *data, struct http_exchange *ex)
         http_respond_text(ex, 426, "Upgrade: weir-flv expected");
     } else if (!parse_options(ex, &taking.options)) {
         http_respond_text(ex, 400, "missing or malformed parameter");
-    } else if (t->n_streams == STREAMS_MAX) {
+    } else if (!has_room(t, taking.options.channel)) {
         http_respond_text(ex, 503, "too many streams");
     } else {
         take_plan(t, http_query(ex, "names"), &taking.options);
@@ -176,10 +217,6 @@ static void on_local_stream(void *role, const struct node_job *job, struct env_s
                                         .wall_ms = job->wall_ms,
                                         .discontinuity = job->discontinuity,
                                         .loan = env_stream_data(link)}};
-    if (taking.role->n_streams == STREAMS_MAX) {
-        env_stream_close(link, NULL, NULL);
-        return;
-    }
     (void)snprintf(taking.options.channel, sizeof(taking.options.channel), "%s", job->channel);
     take_plan(role, job->names, &taking.options);
     on_upgraded(&taking, link, NULL, 0);
@@ -259,6 +296,7 @@ static int transcode_start(struct node *node, void **ret_state, struct error *er
         return error_set(err, WEIR_ENOMEM, "transcode: out of memory");
     }
     t->node = node;
+    shares_init(&t->slots, &slot_kind, STREAMS_MAX);
     hardware_init(&t->hardware, node->env, node->config->media_encoder, "/dev");
     struct resources resources;
     resources_read(&resources);
@@ -294,7 +332,7 @@ static void transcode_stop(void *state, void (*cb)(void *data), void *data)
     t->node->transcode = NULL;
     path_checks_stop(&t->path_checks);
     while (t->n_streams > 0) {
-        stream_kill(t->streams[--t->n_streams]);
+        evict(list_entry(t->slots.slots.next, struct share_slot, link));
     }
     free(t);
     cb(data);

@@ -12,6 +12,7 @@
 #include "nodes/api/limits.h"
 #include "nodes/api/subject.h"
 #include "nodes/api/uploads/metadata.h"
+#include "nodes/site/channel_owner.h"
 #include "nodes/site/site_limits.h"
 #include "nodes/site/stream_settings.h"
 #include "views/accounts/audience.h"
@@ -107,6 +108,9 @@ static void reply_upload(struct api_request *req, int status)
     }
     if (status == 201) {
         strbuf_printf(&headers, "Location: /api/channels/%s/uploads/%s\r\n", req->name, req->id);
+    } else if (status == 204) { /* for net/http/pieces.h */
+        const struct channel_owner owner = channel_owner_of(req->node, req->name);
+        strbuf_printf(&headers, "Upload-Account: %s\r\n", owner.name);
     } else if (status == 200 && u.metadata[0] != '\0') {
         strbuf_printf(&headers, "Upload-Metadata: %s\r\n", u.metadata);
     }

@@ -5,9 +5,11 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/limits/turns.h"
 #include "nodes/edge/edge.h"
 #include "nodes/edge/listings/kept.h"
 #include "nodes/services/video/movie.h"
+#include "nodes/site/channel_owner.h"
 
 #define WORKERS     2
 #define WAITERS_MAX 1024
@@ -18,6 +20,7 @@ struct waiter {
     struct edge_movies *all;
     struct http_exchange *ex;
     struct edge_path path;
+    struct channel_owner account;
     uint32_t rendition;
     char name[NAME_BYTES]; /* of what it waits for */
 };
@@ -28,10 +31,13 @@ struct edge_movies {
     struct list waiters;
     unsigned n_waiters;
     struct env_defer defer;
+    struct turns turns;
     struct job {
         struct edge_movies *all;
         struct movie *movie; /* NULL: free */
         char name[NAME_BYTES];
+        struct channel_owner account;
+        uint64_t started_ns;
     } jobs[WORKERS];
 };
 
@@ -118,21 +124,37 @@ static struct job *job_for(struct edge_movies *all, const char *name)
     return free_job;
 }
 
-static void start_jobs(struct env_defer *defer)
+/* The first waiter of the account that has used the least time; NULL: none can have a job. */
+static struct waiter *next_waiter(struct edge_movies *all, uint64_t now_ns)
 {
-    struct edge_movies *all = defer->data;
-    struct movie_options options;
+    struct waiter *next = NULL;
+    uint64_t least_ns = UINT64_MAX;
     LIST_FOREACH(it, &all->waiters)
     {
         struct waiter *w = list_entry(it, struct waiter, link);
-        struct job *j = job_for(all, w->name);
-        if (j == NULL) {
+        if (job_for(all, w->name) == NULL) {
             continue;
         }
+        uint64_t used_ns = turns_used_ns(&all->turns, w->account.name, now_ns);
+        if (used_ns < least_ns) {
+            least_ns = used_ns;
+            next = w;
+        }
+    }
+    return next;
+}
+
+static void start_jobs(struct env_defer *defer)
+{
+    struct edge_movies *all = defer->data;
+    const uint64_t now_ns = env_now_ns(all->edge->node->env);
+    struct movie_options options;
+    for (struct waiter *w; (w = next_waiter(all, now_ns)) != NULL;) {
+        struct job *j = job_for(all, w->name);
         int rc = describe(w, &options);
         options.cb = on_made;
         options.data = j;
-        j->all = all;
+        *j = (struct job){.all = all, .account = w->account, .started_ns = now_ns};
         memcpy(j->name, w->name, NAME_BYTES);
         rc = rc == 0 ? movie_start(all->edge->node, &options, &j->movie) : rc;
         if (rc != 0) {
@@ -150,6 +172,7 @@ static void on_made(void *data, int status, const struct movie_result *made)
     struct movie_options options;
     struct list waiters;
     j->movie = NULL;
+    turns_charge(&all->turns, j->account.name, j->started_ns, env_now_ns(all->edge->node->env));
     struct http_body *body = NULL;
     if (status == 0 && made->video_bytes == 0) {
         body = http_body_ref(made->body);
@@ -192,6 +215,7 @@ void edge_movie(struct edge *e, struct http_exchange *ex, const struct edge_path
         http_body_unref(kept);
         return;
     }
+    w->account = channel_owner_of(e->node, path->channel);
     http_on_abort(ex, on_gone, w);
     env_defer(e->node->env, &all->defer, start_jobs);
 }
@@ -205,6 +229,7 @@ int edge_movies_new(struct edge *e, struct edge_movies **ret_movies)
     all->edge = e;
     all->defer.data = all;
     list_init(&all->waiters);
+    turns_init(&all->turns);
     edge_kept_init(&all->kept);
     edge_kept_init_videos(&all->converted);
     return 0;
@@ -224,5 +249,6 @@ void edge_movies_free(struct edge_movies *all)
     lru_clear(&all->converted);
     env_defer_cancel(&all->defer);
     lru_clear(&all->kept);
+    turns_close(&all->turns);
     free(all);
 }

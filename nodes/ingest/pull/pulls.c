@@ -349,6 +349,7 @@ int pulls_new(struct node *node, publisher_seat_cb seat, void *data, struct pull
     }
     pulls->context = (struct attempt_context){node, lane, seat, data};
     pulls->work = (struct task_work){.kind = TASK_PULL,
+                                     .order = TASK_BY_SLOTS,
                                      .running_max = max,
                                      .writes_outside = true,
                                      .state_size = sizeof(struct pull),

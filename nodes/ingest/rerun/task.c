@@ -240,6 +240,7 @@ static void cleanup(struct task *t)
 }
 
 const struct task_work rerun_work = {.kind = TASK_RERUN,
+                                     .order = TASK_BY_SLOTS,
                                      .running_max = RUNNING_MAX,
                                      .writes_outside = true,
                                      .state_size = sizeof(struct rerun),

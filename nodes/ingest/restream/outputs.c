@@ -12,6 +12,7 @@
 #include "nodes/ingest/restream/converter.h"
 #include "nodes/ingest/restream/filler.h"
 #include "nodes/ingest/restream/sender.h"
+#include "nodes/site/channel_owner.h"
 #include "nodes/site/private_test.h"
 #include "nodes/site/stream_settings.h"
 #include "views/accounts/restored.h"
@@ -27,12 +28,20 @@ METRIC_STATIC(counter, bytes_total, "weir_restream_sent_bytes_total", "Sent to r
 #define STEADY_MS    10000 /* a connection this old resets the pause */
 #define SLOW_MS      10000 /* shown for this long after a loss */
 #define OLD_MS       3600000
+#define SLOTS_MAX    1024
+
+/* Allocated by itself, because outputs move. */
+struct output_slot {
+    struct share_slot share;
+    bool is_publishing;
+};
 
 struct output {
     struct stream_target target;
     const struct recent *recent;
     bool keeps_opus;
-    struct sender *sender; /* NULL: waits until retry_ms */
+    struct sender *sender;    /* NULL: waits until retry_ms */
+    struct output_slot *slot; /* of the sender */
     struct sender_status status;
     bool started, flowing; /* the connection has had a key frame; nothing was lost since the last */
     uint32_t zero_ms;      /* the encoder's time stamp at the start */
@@ -45,6 +54,7 @@ struct output {
 
 struct outputs {
     struct node *node;
+    struct shares *slots;
     const char *channel;
     const struct recent *recent;
     const struct health *health;
@@ -64,12 +74,43 @@ static int64_t now_ms(const struct outputs *o)
     return (int64_t)(env_now_ns(o->node->env) / 1000000);
 }
 
+/* --- Slots --- */
+
+static bool is_idle(struct share_slot *share)
+{
+    return !container_of(share, struct output_slot, share)->is_publishing;
+}
+
+void outputs_init_slots(struct shares *slots)
+{
+    static const struct share_kind kind = {.is_idle = is_idle};
+    shares_init(slots, &kind, SLOTS_MAX);
+}
+
+static bool take_slot(const struct outputs *o, struct output *t)
+{
+    const struct channel_owner owner = channel_owner_of(o->node, o->channel);
+    t->slot = calloc(1, sizeof(*t->slot));
+    return t->slot != NULL && shares_take(o->slots, &t->slot->share, owner.name);
+}
+
+static void disconnect(struct output *t, bool unpublish)
+{
+    sender_free(t->sender, unpublish);
+    t->sender = NULL;
+    if (t->slot != NULL) {
+        share_release(&t->slot->share);
+        free(t->slot);
+        t->slot = NULL;
+    }
+}
+
 /* --- Targets --- */
 
 static void drop_all(struct outputs *o, bool unpublish)
 {
     for (unsigned i = 0; i < o->n; i++) {
-        sender_free(o->all[i].sender, unpublish);
+        disconnect(&o->all[i], unpublish);
     }
     free(o->all);
 }
@@ -83,6 +124,7 @@ static void adopt(struct outputs *o, const struct stream_target *target, struct 
         if (strcmp(o->all[i].target.id, target->id) == 0) {
             *ret_output = o->all[i];
             o->all[i].sender = NULL;
+            o->all[i].slot = NULL;
         }
     }
 }
@@ -120,14 +162,16 @@ static void show_filler(void *filler, const struct rtmp_message *m)
     }
 }
 
-int outputs_new(struct node *node, const char *channel, const struct recent *recent,
-                const struct health *health, bool keeps_opus, struct outputs **ret_outputs)
+int outputs_new(struct node *node, struct shares *slots, const char *channel,
+                const struct recent *recent, const struct health *health, bool keeps_opus,
+                struct outputs **ret_outputs)
 {
     struct outputs *o = calloc(1, sizeof(*o));
     if (o == NULL) {
         return WEIR_ENOMEM;
     }
     *o = (struct outputs){.node = node, .channel = channel, .recent = recent, .health = health};
+    o->slots = slots;
     o->keeps_opus = keeps_opus;
     o->converter = (struct converter){
         .env = node->env, .channel = channel, .recent = recent, .cb = forward_converted, .data = o};
@@ -153,8 +197,7 @@ static void fail(struct outputs *o, struct output *t, const char *problem)
     log_event(problem == t->problem ? LOG_DEBUG : LOG_INFO, "restream_failed",
               "channel=%s target=%s host=%s problem=%s", o->channel, t->target.id,
               t->target.to.host, problem);
-    sender_free(t->sender, false);
-    t->sender = NULL;
+    disconnect(t, false);
     t->status = (struct sender_status){0};
     t->started = t->flowing = false;
     t->problem = problem;
@@ -177,7 +220,10 @@ static void watch(struct outputs *o, struct output *t)
     t->sent_bytes += sent;
     metric_add(bytes_total, (int64_t)sent);
     t->progress_ms = status.publishing && (sent > 0 || !t->started) ? now_ms(o) : t->progress_ms;
-    if (status.problem != NULL || now_ms(o) - t->progress_ms > STUCK_MS) {
+    t->slot->is_publishing = status.publishing;
+    if (!share_is_held(&t->slot->share)) {
+        fail(o, t, "busy");
+    } else if (status.problem != NULL || now_ms(o) - t->progress_ms > STUCK_MS) {
         fail(o, t, status.problem != NULL ? status.problem : "timeout");
     }
 }
@@ -201,8 +247,8 @@ void outputs_tick(struct outputs *o)
             t->problem = "held";
         } else if (now_ms(o) >= t->retry_ms) {
             t->dialled_ms = t->progress_ms = now_ms(o);
-            if (sender_new(&t->target.to, config->restream_hosts, config->restream_ca, &t->sender) <
-                0) {
+            if (!take_slot(o, t) || sender_new(&t->target.to, config->restream_hosts,
+                                               config->restream_ca, &t->sender) < 0) {
                 fail(o, t, "busy");
             }
         }

@@ -9,16 +9,20 @@
 
 #include <jansson.h>
 
+#include "base/limits/shares.h"
 #include "nodes/ingest/health.h"
 #include "nodes/ingest/recent.h"
 #include "nodes/runtime/role.h"
 
 struct outputs;
 
+/* A node's slots. Each connection needs one. */
+void outputs_init_slots(struct shares *slots);
 /* All arguments are borrowed until outputs_free. Without `keeps_opus`, Opus becomes AAC
  * (converter.h). WEIR_ENOMEM. */
-int outputs_new(struct node *node, const char *channel, const struct recent *recent,
-                const struct health *health, bool keeps_opus, struct outputs **ret_outputs);
+int outputs_new(struct node *node, struct shares *slots, const char *channel,
+                const struct recent *recent, const struct health *health, bool keeps_opus,
+                struct outputs **ret_outputs);
 /* `unpublish`: the broadcast has ended. May be NULL. */
 void outputs_free(struct outputs *o, bool unpublish);
 /* Reads the channel's targets again. */

@@ -34,7 +34,7 @@ void udp_caller_hang_up(struct publisher *base)
     if (c->input != NULL) {
         notify(c, INPUT_WIRE_CLOSE, 0);
         list_remove(&c->link);
-        c->input->n_callers--;
+        share_release(&c->slot);
         c->input = NULL;
     }
 }
@@ -62,13 +62,27 @@ struct udp_caller *udp_input_find(struct udp_input *in, uint32_t id)
     return NULL;
 }
 
-bool udp_input_seat(struct udp_input *in, struct udp_caller *caller)
+static bool is_idle(struct share_slot *slot)
+{
+    return session_is_idle(container_of(slot, struct udp_caller, slot)->base.session);
+}
+
+static void on_displaced(struct share_slot *slot)
+{
+    struct udp_caller *c = container_of(slot, struct udp_caller, slot);
+    session_on_displaced(c->base.session);
+    udp_caller_hang_up(&c->base);
+}
+
+static const struct share_kind slot_kind = {is_idle, on_displaced};
+
+bool udp_input_seat(struct udp_input *in, struct udp_caller *caller, const char *account)
 {
     caller->input = in;
     list_push_back(&in->callers, &caller->link);
-    if (++in->n_callers > INPUT_CALLERS_MAX) {
+    if (!shares_take(&in->slots, &caller->slot, account)) {
         log_warn("ingest_full", "peer=%s %s_callers=%u", caller->peer,
-                 child_table[in->protocol->kind].verb, in->n_callers - 1);
+                 child_table[in->protocol->kind].verb, in->slots.n);
         caller->base.ops->free(&caller->base);
         return false;
     }
@@ -157,6 +171,7 @@ int udp_input_new(const struct udp_input *options, struct udp_input **ret_input,
     }
     *in = *options;
     list_init(&in->callers);
+    shares_init(&in->slots, &slot_kind, INPUT_CALLERS_MAX);
     int rc = process_udp_socket(in->address->host, in->address->port, &in->socket_fd, err);
     if (rc < 0) {
         free(in);

@@ -17,6 +17,7 @@ struct udp_caller {
     struct publisher base;
     struct udp_input *input; /* NULL: hung up */
     struct list link;
+    struct share_slot slot;
     uint32_t id;
     bool is_accepted, is_patient;
     char peer[ADDRESS_TEXT_MAX];
@@ -41,7 +42,7 @@ struct udp_input {
     int socket_fd;
     struct child child;
     struct list callers;
-    unsigned n_callers;
+    struct shares slots;
 };
 
 /* `options` has the members up to `seat_data`. */
@@ -50,8 +51,9 @@ int udp_input_new(const struct udp_input *options, struct udp_input **ret_input,
 void udp_input_free(struct udp_input *in);
 /* NULL: there is none. */
 struct udp_caller *udp_input_find(struct udp_input *in, uint32_t id);
-/* Gives a session to a caller with its ops, id and peer. False: it was closed and freed. */
-bool udp_input_seat(struct udp_input *in, struct udp_caller *caller);
+/* Gives a session to a caller with its ops, id and peer. `account` is "" unless the caller may
+ * stream. False: it was closed and freed. */
+bool udp_input_seat(struct udp_input *in, struct udp_caller *caller, const char *account);
 
 /* For publisher_ops. */
 int udp_caller_accept(struct publisher *base, struct error *err);

@@ -239,7 +239,9 @@ static void serve_offer(void *data, struct incoming *call, const void *message)
     do {
         p->caller.id = (uint32_t)env_random_u64(env);
     } while (udp_input_find(in, p->caller.id) != NULL);
-    if (!udp_input_seat(in, &p->caller)) {
+    struct account_channel channel;
+    bool may_stream = accounts_may_stream(in->node->views, p->channel, &channel) == 0;
+    if (!udp_input_seat(in, &p->caller, may_stream ? channel.owner : "")) {
         return;
     }
     p->query = name_query_start(env, p->address.host, on_resolved, p);

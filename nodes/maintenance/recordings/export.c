@@ -6,6 +6,9 @@
 #include "nodes/maintenance/recordings/recordings_priv.h"
 #include "nodes/services/video/movie.h"
 
+/* More than for uploads: an export never yields, because it would have to start again. */
+#define AT_ONCE 4
+
 struct exporting {
     struct movie *movie; /* NULL: the last piece is made */
     bool storing;
@@ -111,7 +114,8 @@ static unsigned export_percent(const struct task *t)
 }
 
 const struct task_work export_work = {.kind = TASK_EXPORT,
-                                      .running_max = 1,
+                                      .order = TASK_BY_TIME,
+                                      .running_max = AT_ONCE,
                                       .state_size = sizeof(struct exporting),
                                       .start = export_start,
                                       .abort = export_abort,

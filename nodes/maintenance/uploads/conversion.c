@@ -19,7 +19,8 @@
 #define CRASHES_MAX    4
 #define FAILURES_MAX   180 /* about a day */
 #define ROOM_CHECK_NS  (UINT64_C(10) * 1000000000)
-#define TURN_NS        (UINT64_C(5) * 60 * 1000000000)
+#define TURN_NS        (UINT64_C(5) * 1000000000) /* the shortest */
+#define AT_ONCE        2                          /* so that one account never has all places */
 #define PART_TICKS_MAX (60 * FILE_HZ)
 
 struct conversion {
@@ -492,8 +493,8 @@ static unsigned conversion_percent(const struct task *t)
 }
 
 const struct task_work upload_conversion_work = {.kind = TASK_UPLOAD,
-                                                 .running_max = 1,
-                                                 .takes_turns = true,
+                                                 .running_max = AT_ONCE,
+                                                 .order = TASK_BY_TIME,
                                                  .state_size = sizeof(struct conversion),
                                                  .wanted = is_wanted,
                                                  .start = conversion_start,

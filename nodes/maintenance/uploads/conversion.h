@@ -1,4 +1,4 @@
-/* The task that converts an upload. A node runs one at a time. Loop thread. */
+/* The task that converts an upload. Loop thread. */
 #ifndef NODES_MAINTENANCE_UPLOADS_CONVERSION_H
 #define NODES_MAINTENANCE_UPLOADS_CONVERSION_H
 

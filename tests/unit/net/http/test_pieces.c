@@ -134,6 +134,39 @@ static void reserved_places__need_the_handler_and_are_shared_by_addresses(void *
     }
 }
 
+static void accept_for(unsigned account)
+{
+    char header[64];
+    (void)snprintf(header, sizeof(header), "Upload-Account: user%u\r\n", account);
+    RUN_UNTIL(waiting != NULL);
+    struct http_exchange *ex = waiting;
+    waiting = NULL;
+    http_respond(ex, 204, "", header, NULL);
+}
+
+static void reserved_places__are_shared_by_accounts(void **state)
+{
+    enum { OPEN = 8, NEWEST = 15, NEWCOMER, ALL };
+    struct raw r[ALL];
+    (void)state;
+    for (unsigned i = 0; i < ALL; i++) {
+        raw_open(&r[i]);
+        raw_expect(&r[i], BEGUN, " 100 ");
+        if (i >= OPEN) {
+            accept_for(i / 2);
+        }
+    }
+    accept_for(NEWEST / 2); /* it was displaced, and asks again */
+    RUN_UNTIL(count(&r[NEWEST], " 503 ") == 1);
+    raw_send(&r[NEWCOMER], "abc");
+    answer_piece("10", 3, 204);
+    RUN_UNTIL(count(&r[NEWCOMER], " 204 ") == 1);
+    for (unsigned i = 0; i < ALL; i++) {
+        assert_int_equal(count(&r[i], " 503 "), i == NEWEST);
+        raw_close(&r[i]);
+    }
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup_route, teardown)
 
 int main(void)
@@ -143,6 +176,7 @@ int main(void)
         TEST(refused_piece__ends_the_request),
         TEST(broken_body__is_delivered_as_far_as_it_came),
         TEST(lack_of_memory__acknowledges_no_lost_byte),
+        TEST(reserved_places__are_shared_by_accounts),
         TEST(reserved_places__need_the_handler_and_are_shared_by_addresses),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

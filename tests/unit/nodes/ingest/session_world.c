@@ -143,7 +143,7 @@ int __wrap_accounts_by_stream_key(struct views *views, const char *key,
 {
     (void)views;
     (void)key;
-    *ret_channel = (struct account_channel){.name = "alice"};
+    *ret_channel = (struct account_channel){.name = "alice", .owner = "alice"};
     return w.key_status;
 }
 
@@ -152,8 +152,11 @@ int __wrap_accounts_may_stream(struct views *views, const char *name,
                                struct account_channel *ret_channel)
 {
     (void)views;
-    (void)name;
     *ret_channel = (struct account_channel){.name = "alice", .suspended = w.is_suspended};
+    if (w.owner != NULL) {
+        (void)snprintf(ret_channel->name, sizeof(ret_channel->name), "%s", name);
+        (void)snprintf(ret_channel->owner, sizeof(ret_channel->owner), "%s", w.owner);
+    }
     return w.is_suspended || w.is_deleted ? WEIR_EAUTH : 0;
 }
 
@@ -261,12 +264,13 @@ static void on_closed(void *data, struct session *s)
     w.session = NULL;
 }
 
-static bool on_authenticated(void *data, const char *channel)
+static const char *on_authenticated(void *data, const char *channel, const char *account)
 {
     (void)data;
     (void)channel;
+    (void)account;
     w.authenticated++;
-    return true;
+    return NULL;
 }
 
 int setup(void **state)
@@ -284,7 +288,7 @@ int setup(void **state)
     w.free_bytes = 200u << 20;
     w.key = "live_alice_abcdefghijklmnopqrstuvwxyzabcdefghijklmnopq";
     w.stream = virtual_stream_new(&w.env);
-    struct session_owner owner = {NULL, on_closed, on_authenticated, &w.holds, &w.reach};
+    struct session_owner owner = {NULL, on_closed, on_authenticated, &w.holds, &w.reach, NULL};
     assert_int_equal(rtmp_session_new(&w.node, &owner, &w.stream->base, &w.session), 0);
     return 0;
 }
@@ -325,7 +329,8 @@ void encoder_sends(const char *what)
 
 void placeholder_waits(void)
 {
-    const struct session_owner owner = {NULL, on_closed, on_authenticated, &w.holds, &w.reach};
+    const struct session_owner owner = {NULL,     on_closed, on_authenticated,
+                                        &w.holds, &w.reach,  NULL};
     session_kill(w.session);
     assert_int_equal(placeholder_session_new(&w.node, &owner, SOME, &w.channel,
                                              w.config.media_grace_ms, &w.session),

@@ -43,6 +43,7 @@ extern struct world {
     view_submit_cb submit_cb;
     uint64_t follows; /* as in the session's start */
     unsigned claims, ends;
+    const char *owner; /* not NULL: any channel of a trusted input exists, with this owner */
     bool is_suspended, is_deleted;
     struct lifecycle_broadcast last; /* of the channel; id 0: none */
     struct hold hold;                /* broadcast 0: none */

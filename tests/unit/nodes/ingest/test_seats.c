@@ -1,4 +1,6 @@
-/* Who gets a seat when a fault has filled them all with waiting placeholders. */
+/* Who gets a seat when waiting placeholders or one account have filled them all. */
+#include <string.h>
+
 #include "base/metrics.h"
 #include "role_world.h"
 
@@ -72,6 +74,48 @@ static void placeholder__evicts_no_encoder(void **state)
     assert_int_equal(count_sessions(), SEATS);
 }
 
+static unsigned n_dismissed;
+
+static int accept_publisher(struct publisher *publisher, struct error *err)
+{
+    (void)publisher;
+    (void)err;
+    return 0;
+}
+
+static void dismiss_publisher(struct publisher *publisher, const char *text)
+{
+    (void)publisher;
+    assert_non_null(strstr(text, "This server is full"));
+    n_dismissed++;
+}
+
+static void one_account__gets_all_seats_until_another_needs_one(void **state)
+{
+    static const struct publisher_ops ops = {.protocol = "test",
+                                             .accept = accept_publisher,
+                                             .refuse = dismiss_publisher,
+                                             .abort = dismiss_publisher,
+                                             .free = free_publisher};
+    static struct publisher publishers[SEATS + 1];
+    char channel[NAME_LEN_MAX + 1];
+    (void)state;
+    w.owner = "bob";
+    for (unsigned i = 0; i <= SEATS; i++) {
+        publishers[i] = (struct publisher){.ops = &ops};
+        (void)snprintf(channel, sizeof(channel), "channel%u", i);
+        assert_int_equal(role_seat(&publishers[i]), 0);
+        session_publish_trusted(publishers[i].session, channel, RANK_BACKUP);
+        session_handled(publishers[i].session, NULL);
+        assert_int_equal(n_dismissed, i == SEATS);
+    }
+    w.stream = role_connect();
+    encoder_sends("publish");
+    fold_claim();
+    assert_int_equal(w.accepted, 1);
+    assert_int_equal(n_dismissed, 2);
+}
+
 #define TEST(f) cmocka_unit_test_setup_teardown(f, role_setup, role_teardown)
 
 int main(void)
@@ -79,6 +123,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(rtmp_encoder__evicts_a_waiting_placeholder_and_no_other_encoder),
         TEST(other_inputs__evict_all_waiting_placeholders_but_not_each_other),
+        TEST(one_account__gets_all_seats_until_another_needs_one),
         TEST(placeholder__evicts_no_encoder),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

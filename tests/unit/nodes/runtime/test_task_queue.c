@@ -41,7 +41,6 @@ static void cleanup(struct task *t)
 
 static const struct task_work work = {.kind = KIND,
                                       .running_max = 1,
-                                      .takes_turns = true,
                                       .unclaimed_ms = 50,
                                       .wanted = is_wanted,
                                       .start = start,
@@ -277,28 +276,6 @@ static void task_write_all__begins_no_batch_before_the_last_is_stored(void **sta
     finish(1);
 }
 
-static void task__yields_to_another_channel_without_a_failure(void **state)
-{
-    (void)state;
-    memset(items, 0, sizeof(items));
-    two_nodes_open(VIEW_RULES_14);
-    start_queue(0);
-    offer(0, 1);
-    RUN_UNTIL(items[1].running != NULL);
-    offer(0, 2);
-    RUN_UNTIL(items[2].n_checks > 0);
-    assert_false(task_delays_others(items[1].running));
-    items[3].wanted = true;
-    assert_int_equal(task_offer(queues[0], "other", 3), 0);
-    RUN_UNTIL(task_delays_others(items[1].running));
-    task_yield(items[1].running);
-    for (uint64_t id = 3; id > 0; id--) {
-        RUN_UNTIL(items[id].running != NULL);
-        assert_int_equal(failures_of(1), 0);
-        finish(id);
-    }
-}
-
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int main(void)
@@ -317,7 +294,6 @@ int main(void)
                                         setup_with_older_nodes, teardown),
         cmocka_unit_test_setup_teardown(task_write_all__begins_no_batch_before_the_last_is_stored,
                                         setup_with_older_nodes, teardown),
-        cmocka_unit_test_teardown(task__yields_to_another_channel_without_a_failure, teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

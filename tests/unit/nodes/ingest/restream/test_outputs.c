@@ -21,6 +21,7 @@ static struct world {
     struct node node;
     struct recent recent;
     struct health health;
+    struct shares slots;
     struct outputs *outputs;
     struct sender_status status;
     bool full, is_private_test;
@@ -110,7 +111,9 @@ static void start(struct sender_status status)
     virtual_env_init(&w.env);
     recent_init(&w.recent);
     w.node = (struct node){.config = &w.config, .env = &w.env.base};
-    assert_int_equal(outputs_new(&w.node, "alice", &w.recent, &w.health, true, &w.outputs), 0);
+    outputs_init_slots(&w.slots);
+    assert_int_equal(
+        outputs_new(&w.node, &w.slots, "alice", &w.recent, &w.health, true, &w.outputs), 0);
 }
 
 static void stop(void)
@@ -267,12 +270,36 @@ static void private_test__is_never_sent_and_ends_a_running_restream(void **state
     stop();
 }
 
+static void displaced_target__waits_for_a_slot(void **state)
+{
+    struct share_slot own = {0};
+    struct share_slot other = {0};
+    (void)state;
+    start((struct sender_status){.publishing = true});
+    w.slots.max = 2;
+    assert_true(shares_take(&w.slots, &own, ""));
+    run(1);
+    outputs_reload(w.outputs);
+    run(1);
+    w.slots.kind = &(const struct share_kind){0}; /* the test's slots have no output */
+    assert_true(shares_take(&w.slots, &other, "bob"));
+    run(10);
+    expect("problem", "busy");
+    assert_int_equal(w.dials, 1);
+    share_release(&other);
+    run(10);
+    assert_int_equal(w.dials, 2);
+    stop();
+    assert_int_equal(w.slots.n, 1);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(slow_target__continues_at_a_key_frame_and_is_replaced_when_stuck),
         cmocka_unit_test(failing_target__is_tried_less_and_less_often),
         cmocka_unit_test(private_test__is_never_sent_and_ends_a_running_restream),
+        cmocka_unit_test(displaced_target__waits_for_a_slot),
         cmocka_unit_test(late_sound__gets_no_silence),
         cmocka_unit_test(sound__is_sent_up_to_the_wrap_of_its_time_stamps),
         cmocka_unit_test(missing_sound__is_silence_until_the_encoder_has_some),

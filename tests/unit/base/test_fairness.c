@@ -1,0 +1,131 @@
+/* How accounts share slots and worker time. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <cmocka.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "base/limits/shares.h"
+#include "base/limits/turns.h"
+
+enum { SLOTS = 32, SHARE = 4, HOLDERS = 256 };
+enum use { USED, IDLE };
+
+static struct shares shares;
+static struct holder {
+    struct share_slot slot;
+    enum use use;
+    bool is_displaced;
+} holders[HOLDERS];
+static unsigned n_holders;
+
+static bool is_idle(struct share_slot *slot)
+{
+    return container_of(slot, struct holder, slot)->use == IDLE;
+}
+
+static void on_displaced(struct share_slot *slot)
+{
+    assert_false(share_is_held(slot));
+    container_of(slot, struct holder, slot)->is_displaced = true;
+}
+
+static int setup(void **state)
+{
+    static const struct share_kind kind = {is_idle, on_displaced};
+    (void)state;
+    memset(holders, 0, sizeof(holders));
+    n_holders = 0;
+    shares_init(&shares, &kind, SLOTS);
+    return 0;
+}
+
+/* Returns how many it has got. */
+static unsigned take(const char *account, unsigned n, enum use use)
+{
+    for (unsigned i = 0; i < n; i++) {
+        bool has_room = shares_have_room(&shares, account);
+        holders[n_holders].use = use;
+        assert_int_equal(shares_take(&shares, &holders[n_holders].slot, account), has_room);
+        assert_true(shares.n <= SLOTS);
+        if (!has_room) {
+            return i;
+        }
+        n_holders++;
+    }
+    return n;
+}
+
+static void one_account__gets_all_slots(void **state)
+{
+    (void)state;
+    assert_int_equal(take("ann", SLOTS + 1, USED), SLOTS);
+    share_release(&holders[0].slot);
+    share_release(&holders[0].slot);
+    assert_int_equal(take("ann", 2, USED), 1);
+    assert_int_equal(take("", 1, USED), 0);
+}
+
+static void newcomer__gets_its_share_from_the_newest_of_the_largest(void **state)
+{
+    (void)state;
+    (void)take("ann", 22, USED);
+    (void)take("bob", 10, USED);
+    assert_int_equal(take("eve", SLOTS, USED), SHARE);
+    for (unsigned i = 0; i < SLOTS; i++) {
+        assert_int_equal(holders[i].is_displaced, i >= 22 - SHARE && i < 22);
+    }
+    assert_int_equal(take("ann", 1, USED), 0);
+}
+
+static void idle_slots__go_first_and_take_no_more_that_are_in_use(void **state)
+{
+    (void)state;
+    (void)take("bob", 4, IDLE);
+    (void)take("ann", SLOTS - 4, USED);
+    assert_int_equal(take("eve", SLOTS, IDLE), 2);
+    assert_int_equal(shares_count(&shares, "ann"), SLOTS - 4);
+}
+
+static void many_accounts__leave_a_share_alone(void **state)
+{
+    char account[SHARES_ACCOUNT_SIZE];
+    (void)state;
+    (void)take("ann", SLOTS, USED);
+    for (unsigned i = 0; i < 100; i++) {
+        (void)snprintf(account, sizeof(account), "eve%u", i);
+        (void)take(account, 1, USED);
+    }
+    assert_int_equal(shares_count(&shares, "ann"), SHARE);
+}
+
+static void worker_time__adds_up_and_fades(void **state)
+{
+    struct turns turns;
+    (void)state;
+    turns_init(&turns);
+    turns_charge(&turns, "ann", 0, 30);
+    turns_charge(&turns, "ann", 90, 100);
+    assert_int_equal(turns_used_ns(&turns, "ann", 100), 40);
+    assert_int_equal(turns_used_ns(&turns, "bob", 100), 0);
+    assert_int_equal(turns_used_ns(&turns, "ann", 2 * TURNS_HALF_LIFE_NS), 10);
+    assert_int_equal(turns_used_ns(&turns, "ann", 64 * TURNS_HALF_LIFE_NS), 0);
+    turns_close(&turns);
+}
+
+#define TEST(name) cmocka_unit_test_setup(name, setup)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST(one_account__gets_all_slots),
+        TEST(newcomer__gets_its_share_from_the_newest_of_the_largest),
+        TEST(idle_slots__go_first_and_take_no_more_that_are_in_use),
+        TEST(many_accounts__leave_a_share_alone),
+        TEST(worker_time__adds_up_and_fades),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
