@@ -167,6 +167,7 @@ static int fold_reservation(struct account_fold *f, const Weir__Reservation *m)
     X(CHANNEL_TRANSFER, 8, account_fold_channel_transfer, RESTORE_KEEP, EVENT_NONE)                \
     X(CHANNEL_TRASH, 9, account_fold_channel_trash, RESTORE_SPECIAL, EVENT_NONE)                   \
     X(AUDIENCE_SET, 10, account_fold_audience_set, RESTORE_SPECIAL, EVENT_NONE)                    \
+    X(AUDIENCE_KEEP, 15, account_fold_audience_keep, RESTORE_SPECIAL, EVENT_NONE)                  \
     /* The name stays taken. */                                                                    \
     X(ADDRESS_CLAIM, 10, account_fold_address_claim, RESTORE_KEEP, EVENT_NONE)                     \
     X(STAFF_ACTION, 8, account_fold_staff_action, RESTORE_KEEP, EVENT_NONE)                        \

@@ -2,13 +2,15 @@
 
 #include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/text/strbuf.h"
 #include "proto/messages.h"
 #include "views/accounts/priv.h"
 
-#define AUDIENCE_BYTES_MAX 128
+#define AUDIENCE_BYTES_MAX (128 + (AUDIENCE_GROUPS_MAX * sizeof(uint64_t)))
 #define OF_PERIOD          't'
 #define OF_BROADCAST       'b'
 
@@ -34,6 +36,18 @@ bool audience_is_own(const struct account_audience *audience)
     return slash != NULL && slash[1] == OF_BROADCAST;
 }
 
+int64_t audience_period_start(const struct account_audience *audience)
+{
+    const char *slash = strchr(audience->scope, '/');
+    return slash != NULL && slash[1] == OF_PERIOD ? strtoll(slash + 2, NULL, 16) : 0;
+}
+
+void audience_period_scope(const char *channel, int64_t start_ms,
+                           char ret_scope[AUDIENCE_SCOPE_SIZE])
+{
+    make_scope(channel, OF_PERIOD, (uint64_t)start_ms, ret_scope);
+}
+
 static void audience_init(struct account_audience *a, const char *scope)
 {
     *a = (struct account_audience){.level = AUDIENCE_PUBLIC, .tier = 1};
@@ -48,7 +62,9 @@ static int audience_decode(const uint8_t *value, size_t len, struct account_audi
     ret->tier = cursor_u8(&c);
     ret->password_epoch = cursor_be64(&c);
     ret->address_epoch = cursor_be64(&c);
-    ret->has_broadcast_audiences = cursor_u8(&c) != 0;
+    const unsigned flags = cursor_u8(&c);
+    ret->has_broadcast_audiences = (flags & 1) != 0;
+    ret->kept = (enum audience_kept)(flags >> 1 & 3);
     ret->live_since_ms = (int64_t)cursor_be64(&c);
     ret->chat_from_ms = (int64_t)cursor_be64(&c);
     const uint8_t *password = cursor_take(&c, sizeof(ret->password));
@@ -57,6 +73,9 @@ static int audience_decode(const uint8_t *value, size_t len, struct account_audi
     }
     ret->level = (enum audience_level)level;
     memcpy(ret->password, password, sizeof(ret->password));
+    while (cursor_left(&c) >= sizeof(uint64_t) && ret->groups.n < AUDIENCE_GROUPS_MAX) {
+        ret->groups.ids[ret->groups.n++] = cursor_be64(&c);
+    }
     return 0;
 }
 
@@ -69,7 +88,7 @@ static int audience_find(struct fold_txn *txn, const char *scope, struct account
     return rc == 0 ? audience_decode(value.data, value.len, ret) : rc;
 }
 
-static int audience_get(struct fold_txn *txn, const char *scope, struct account_audience *ret)
+int account_audience_get(struct fold_txn *txn, const char *scope, struct account_audience *ret)
 {
     int rc = audience_find(txn, scope, ret);
     return rc == WEIR_ENOTFOUND ? 0 : rc;
@@ -81,10 +100,35 @@ static int live_audience_get(struct fold_txn *txn, const struct account_audience
     char scope[AUDIENCE_SCOPE_SIZE];
     make_scope(channel->scope, OF_PERIOD, (uint64_t)channel->live_since_ms, scope);
     audience_init(ret, scope);
-    return channel->live_since_ms != 0 ? audience_get(txn, scope, ret) : 0;
+    return channel->live_since_ms != 0 ? account_audience_get(txn, scope, ret) : 0;
 }
 
-static int audience_put(struct fold_txn *txn, const struct account_audience *a)
+static int take_period(void *data, const struct stored_key *kv)
+{
+    struct account_audience *period = data;
+    if (!str_copy(period->scope, sizeof(period->scope), stored_text(kv, "scope"))) {
+        return WEIR_ECORRUPT;
+    }
+    int rc = audience_decode(kv->value, kv->value_len, period);
+    return rc == 0 ? 1 : rc;
+}
+
+/* Before the first period, video is public. */
+static int period_get(struct fold_txn *txn, const char *channel, int64_t ms,
+                      struct account_audience *ret)
+{
+    char all[AUDIENCE_SCOPE_SIZE], last[AUDIENCE_SCOPE_SIZE];
+    audience_period_scope(channel, 0, last);
+    audience_init(ret, last);
+    (void)snprintf(all, sizeof(all), "%.*s/%c", NAME_LEN_MAX, channel, OF_PERIOD);
+    make_scope(channel, OF_PERIOD, (uint64_t)ms, last);
+    const struct view_range range = {KEY(account_audiences, all), KEY(account_audiences, last),
+                                     .reverse = true};
+    int rc = view_scan_range(txn, range, take_period, ret);
+    return rc < 0 ? rc : 0;
+}
+
+int audience_put(struct fold_txn *txn, const struct account_audience *a)
 {
     struct bytes b;
     bytes_init(&b, AUDIENCE_BYTES_MAX);
@@ -92,10 +136,13 @@ static int audience_put(struct fold_txn *txn, const struct account_audience *a)
     bytes_put_u8(&b, (uint8_t)a->tier);
     bytes_put_be64(&b, a->password_epoch);
     bytes_put_be64(&b, a->address_epoch);
-    bytes_put_u8(&b, a->has_broadcast_audiences);
+    bytes_put_u8(&b, (uint8_t)(a->kept << 1 | a->has_broadcast_audiences));
     bytes_put_be64(&b, (uint64_t)a->live_since_ms);
     bytes_put_be64(&b, (uint64_t)a->chat_from_ms);
     bytes_put(&b, a->password, sizeof(a->password));
+    for (uint32_t i = 0; i < a->groups.n; i++) {
+        bytes_put_be64(&b, a->groups.ids[i]);
+    }
     return view_put_bytes(txn, KEY(account_audiences, a->scope), &b);
 }
 
@@ -143,7 +190,7 @@ static int remove_below(struct fold_txn *txn, const struct view_table *table, co
 int account_audience_remove(struct fold_txn *txn, const char *channel)
 {
     struct account_audience old, none;
-    int rc = audience_get(txn, channel, &old);
+    int rc = account_audience_get(txn, channel, &old);
     if (rc != 0 || old.address_epoch == 0) {
         return rc;
     }
@@ -159,7 +206,7 @@ int account_audience_remove(struct fold_txn *txn, const char *channel)
 int account_audience_hand_over(struct fold_txn *txn, const char *channel)
 {
     struct account_audience a;
-    int rc = audience_get(txn, channel, &a);
+    int rc = account_audience_get(txn, channel, &a);
     if (rc != 0 || a.address_epoch == 0) {
         return rc;
     }
@@ -206,6 +253,11 @@ static uint64_t epoch_of(const struct account_fold *f)
     return (uint64_t)f->record->offset + 1;
 }
 
+static bool lacks_password(const Weir__AudienceSet *m, const struct account_audience *a)
+{
+    return m->level == AUDIENCE_PASSWORD && m->password.len == 0 && a->password_epoch == 0;
+}
+
 /* Changes `a` as the record says, and stores it with its guests. */
 static int apply_choice(struct account_fold *f, const Weir__AudienceSet *m,
                         struct account_audience *a)
@@ -214,22 +266,66 @@ static int apply_choice(struct account_fold *f, const Weir__AudienceSet *m,
         memcpy(a->password, m->password.data, sizeof(a->password));
         a->password_epoch = epoch_of(f);
     }
-    if (m->level == AUDIENCE_PASSWORD && a->password_epoch == 0) {
+    if (lacks_password(m, a)) {
         return account_refuse(f, VERDICT_MALFORMED);
     }
     f->outcome->standing_changed |= a->level != m->level;
     a->level = (enum audience_level)m->level;
     a->tier = m->tier;
+    a->kept = AUDIENCE_CHOSEN;
+    a->groups.n = fold_rules(f->txn) >= VIEW_RULES_15 ? (uint32_t)m->n_groups : 0;
+    for (uint32_t i = 0; i < a->groups.n; i++) {
+        a->groups.ids[i] = m->groups[i];
+    }
     int rc = replace_guests(f, m, a->scope);
     return rc == 0 ? audience_put(f->txn, a) : rc;
 }
 
-/* A period never begins before the newest one, so earlier broadcasts keep their audience. */
+/* Moves the start of the newest period back by one period, but not before `since_ms`. */
+static int drop_newest_period(struct fold_txn *txn, struct account_audience *channel,
+                              int64_t since_ms)
+{
+    struct account_audience earlier;
+    char scope[AUDIENCE_SCOPE_SIZE];
+    audience_period_scope(channel->scope, channel->live_since_ms, scope);
+    int rc = period_get(txn, channel->scope, channel->live_since_ms - 1, &earlier);
+    if (rc != 0) {
+        return rc;
+    }
+    channel->live_since_ms = MAX(audience_period_start(&earlier), since_ms);
+    rc = view_delete_all(txn, KEY(account_guests, scope));
+    return rc == 0 ? view_delete(txn, KEY(account_audiences, scope)) : rc;
+}
+
+static int drop_replaced_periods(struct account_fold *f, const Weir__AudienceSet *m,
+                                 struct account_audience *channel)
+{
+    if (!m->replaces_periods || fold_rules(f->txn) < VIEW_RULES_15) {
+        return 0;
+    }
+    for (unsigned i = 0; i < AUDIENCE_BATCH_MAX && channel->live_since_ms > m->since_ms; i++) {
+        int rc = drop_newest_period(f->txn, channel, m->since_ms);
+        if (rc != 0) {
+            return rc;
+        }
+        f->outcome->standing_changed = true;
+    }
+    return 0;
+}
+
+/* Broadcasts before the newest period keep their audience, unless the record replaces periods. */
 static int choose_live(struct account_fold *f, const Weir__AudienceSet *m,
                        struct account_audience *channel)
 {
     struct account_audience live;
     int rc = live_audience_get(f->txn, channel, &live);
+    if (rc != 0) {
+        return rc;
+    }
+    if (lacks_password(m, &live)) {
+        return account_refuse(f, VERDICT_MALFORMED);
+    }
+    rc = drop_replaced_periods(f, m, channel);
     if (rc != 0) {
         return rc;
     }
@@ -246,6 +342,16 @@ static int choose_live(struct account_fold *f, const Weir__AudienceSet *m,
     rc = apply_choice(f, m, &live);
     f->outcome->standing_changed |= ends_history && f->verdict == VERDICT_OK;
     return rc;
+}
+
+static int choose_for_channel(struct account_fold *f, const Weir__AudienceSet *m,
+                              struct account_audience *channel)
+{
+    if (m->hides_chat && fold_rules(f->txn) >= VIEW_RULES_15) {
+        channel->chat_from_ms = f->record->append_ms;
+        f->outcome->standing_changed = true;
+    }
+    return apply_choice(f, m, channel);
 }
 
 static int choose_for_broadcast(struct account_fold *f, const Weir__AudienceSet *m)
@@ -277,7 +383,8 @@ static int drop_draft(struct account_fold *f, const Weir__AudienceSet *m)
 int account_fold_audience_set(struct account_fold *f, const Weir__AudienceSet *m)
 {
     struct account_audience channel;
-    if (!is_valid(m)) {
+    if (!is_valid(m) ||
+        (fold_rules(f->txn) >= VIEW_RULES_15 && m->n_groups > AUDIENCE_GROUPS_MAX)) {
         return account_refuse(f, VERDICT_MALFORMED);
     }
     if (m->drops_draft && fold_rules(f->txn) >= VIEW_RULES_14) {
@@ -287,7 +394,7 @@ int account_fold_audience_set(struct account_fold *f, const Weir__AudienceSet *m
     if (rc != 0 || f->verdict != VERDICT_OK) {
         return rc;
     }
-    rc = audience_get(f->txn, m->channel, &channel);
+    rc = account_audience_get(f->txn, m->channel, &channel);
     if (rc != 0) {
         return rc;
     }
@@ -298,7 +405,7 @@ int account_fold_audience_set(struct account_fold *f, const Weir__AudienceSet *m
         return audience_put(f->txn, &channel);
     }
     if (m->since_ms == 0 && m->broadcast == 0) {
-        return apply_choice(f, m, &channel);
+        return choose_for_channel(f, m, &channel);
     }
     channel.has_broadcast_audiences = true;
     rc = m->broadcast != 0 ? choose_for_broadcast(f, m) : choose_live(f, m, &channel);
@@ -324,7 +431,7 @@ int accounts_audience(struct views *views, const char *channel, struct account_a
     }
     int rc = read_begin(views, channel, &txn);
     if (rc == 0) {
-        rc = audience_get(txn, channel, ret);
+        rc = account_audience_get(txn, channel, ret);
         views_read_end(txn);
     }
     return rc;
@@ -350,36 +457,15 @@ int accounts_live_audience(struct views *views, const char *channel, struct acco
     return rc;
 }
 
-static int take_period(void *data, const struct stored_key *kv)
-{
-    struct account_audience *period = data;
-    if (!str_copy(period->scope, sizeof(period->scope), stored_text(kv, "scope"))) {
-        return WEIR_ECORRUPT;
-    }
-    int rc = audience_decode(kv->value, kv->value_len, period);
-    return rc == 0 ? 1 : rc;
-}
-
-static int period_get(struct fold_txn *txn, const char *channel, int64_t ms,
-                      struct account_audience *ret)
-{
-    char all[AUDIENCE_SCOPE_SIZE], last[AUDIENCE_SCOPE_SIZE];
-    (void)snprintf(all, sizeof(all), "%.*s/%c", NAME_LEN_MAX, channel, OF_PERIOD);
-    make_scope(channel, OF_PERIOD, (uint64_t)ms, last);
-    const struct view_range range = {KEY(account_audiences, all), KEY(account_audiences, last),
-                                     .reverse = true};
-    int rc = view_scan_range(txn, range, take_period, ret);
-    return rc < 0 ? rc : 0;
-}
-
 int accounts_broadcast_audience(struct views *views, const char *channel, uint64_t broadcast,
                                 int64_t ran_ms, struct account_audience *ret)
 {
     struct account_audience of_channel;
     struct fold_txn *txn = NULL;
     char scope[AUDIENCE_SCOPE_SIZE];
-    make_scope(channel, OF_BROADCAST, broadcast, scope);
+    audience_period_scope(channel, 0, scope);
     audience_init(ret, scope);
+    make_scope(channel, OF_BROADCAST, broadcast, scope);
     int rc = accounts_audience(views, channel, &of_channel);
     if (rc != 0 || !of_channel.has_broadcast_audiences) {
         return rc;

@@ -9,6 +9,7 @@
 
 #include "proto/accounts.pb-c.h"
 #include "views/accounts/accounts.h"
+#include "views/accounts/groups.h"
 
 #define AUDIENCE_RULES      VIEW_RULES_10
 #define AUDIENCE_SITE_KEY   "*"
@@ -16,6 +17,8 @@
 #define AUDIENCE_TIER_MAX   3
 #define AUDIENCE_SALT_SIZE  16
 #define AUDIENCE_HASH_SIZE  32
+#define AUDIENCE_FIRST_MS   1  /* the earliest start of a period */
+#define AUDIENCE_BATCH_MAX  32 /* audiences that one record changes */
 #define AUDIENCE_SCOPE_SIZE (NAME_LEN_MAX + sizeof("/t0123456789abcdef"))
 
 /* The numbers are stored. The site is AUDIENCE_PUBLIC or AUDIENCE_USERS. */
@@ -35,6 +38,9 @@ static inline bool audience_is_protected(enum audience_level level)
     return level > AUDIENCE_UNLISTED;
 }
 
+/* What a video was before an AudienceKeep gave it its channel's audience. Stored. */
+enum audience_kept { AUDIENCE_CHOSEN, AUDIENCE_WAS_PUBLIC, AUDIENCE_WAS_UNLISTED };
+
 struct account_audience {
     char scope[AUDIENCE_SCOPE_SIZE]; /* names the channel, the period or the broadcast */
     enum audience_level level;
@@ -42,6 +48,8 @@ struct account_audience {
     /* An epoch is 1 + the offset of the record that began it; 0: there was none. */
     uint64_t password_epoch, address_epoch;
     uint8_t password[AUDIENCE_SALT_SIZE + AUDIENCE_HASH_SIZE];
+    struct group_ids groups;
+    enum audience_kept kept;
     /* Only of a channel. */
     bool has_broadcast_audiences;
     int64_t live_since_ms; /* start of the newest period; 0: there is none */
@@ -56,6 +64,10 @@ Weir__AudienceSet audience_of_draft(const char *channel, uint64_t broadcast,
 
 /* True if it was chosen for one broadcast alone. */
 bool audience_is_own(const struct account_audience *audience);
+/* 0: it is that of no period. */
+int64_t audience_period_start(const struct account_audience *audience);
+void audience_period_scope(const char *channel, int64_t start_ms,
+                           char ret_scope[AUDIENCE_SCOPE_SIZE]);
 
 /* `channel` "": the site. Without a record it is public, so there is no WEIR_ENOTFOUND. */
 int accounts_audience(struct views *views, const char *channel, struct account_audience *ret);
@@ -70,6 +82,10 @@ int accounts_broadcast_audience(struct views *views, const char *channel, uint64
 bool accounts_live_is_listed(struct views *views, const char *channel);
 bool accounts_broadcast_is_listed(struct views *views, const char *channel, uint64_t broadcast,
                                   int64_t ran_ms);
+
+/* The `last` of an AudienceKeep with this `after`. */
+int accounts_audience_batch(struct views *views, const char *channel, const char *after,
+                            char ret_last[AUDIENCE_SCOPE_SIZE]);
 
 /* WEIR_ENOTFOUND: the user is not invited. */
 int accounts_guest(struct views *views, const struct account_audience *audience, const char *user,

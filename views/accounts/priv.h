@@ -69,6 +69,13 @@ int account_fold_audience_set(struct account_fold *f, const Weir__AudienceSet *m
 /* Ends the addresses that the former owner has signed. */
 int account_audience_hand_over(struct fold_txn *txn, const char *channel);
 int account_audience_remove(struct fold_txn *txn, const char *channel);
+struct account_audience;
+/* One that is not stored is public. */
+int account_audience_get(struct fold_txn *txn, const char *scope, struct account_audience *ret);
+int audience_put(struct fold_txn *txn, const struct account_audience *a);
+
+/* --- audience_keep.c --- */
+int account_fold_audience_keep(struct account_fold *f, const Weir__AudienceKeep *m);
 
 /* --- addresses.c --- */
 int account_address_get(struct fold_txn *txn, const char *address,

@@ -100,8 +100,9 @@ static int channel_of_scope(const struct stored_key *kv, char ret_channel[NAME_L
 TABLE(account_audiences, "A", "Who may watch the site, a channel or its broadcasts.",
       .key = {PART("scope", TAIL)},
       .value = AS_CUSTOM("u8 level, u8 tier, u64 password epoch, u64 address epoch, "
-                         "u8 has broadcast audiences, u64 live since ms, u64 chat from ms, "
-                         "salt[16], hash[32]"),
+                         "u8 flags (1 has broadcast audiences, 2 was public, 4 was unlisted), "
+                         "u64 live since ms, u64 chat from ms, "
+                         "salt[16], hash[32], u64 group ..."),
       .is_secret = true,
       .with_channel = KEPT("only an epoch stays, so that signed URLs remain invalid"),
       .exported_as = "audience", .channel_of = channel_of_scope);

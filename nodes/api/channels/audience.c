@@ -3,8 +3,8 @@
 #include <inttypes.h>
 #include <sodium.h>
 #include <string.h>
-#include <sys/param.h>
 
+#include "nodes/api/channels/audience_reach.h"
 #include "nodes/api/channels/channels.h"
 #include "nodes/api/limits.h"
 #include "nodes/site/audience/guard.h"
@@ -137,36 +137,39 @@ json_t *channel_audience_json(struct api_request *req)
     return json;
 }
 
-static bool is_about_live(const struct api_request *req)
+static enum audience_target target_of(const char *id)
 {
-    return strcmp(req->id, "live") == 0;
+    if (id[0] == '\0') {
+        return AUDIENCE_OF_CHANNEL;
+    }
+    return strcmp(id, "live") == 0 ? AUDIENCE_OF_LIVE : AUDIENCE_OF_RECORDING;
 }
 
-/* That of the channel, or of what ID names. False: the request was answered. */
-static bool find_audience(struct api_request *req, struct account_audience *ret)
+/* False: the request was answered. */
+static bool find_audience(struct api_request *req, const char *id, struct account_audience *ret)
 {
     struct recording r;
     *ret = (struct account_audience){0};
     if (!api_find_channel(req, NULL)) {
         return false;
     }
-    if (req->id[0] == '\0') {
+    if (target_of(id) == AUDIENCE_OF_CHANNEL) {
         return api_check(req, accounts_audience(req->views, req->name, ret), "audience");
     }
-    if (is_about_live(req)) {
+    if (target_of(id) == AUDIENCE_OF_LIVE) {
         return api_check(req, accounts_live_audience(req->views, req->name, ret), "audience");
     }
-    uint64_t id = node_id_parse(req->id);
-    int rc = recording_open(req->views, req->name, id, &r);
+    const uint64_t broadcast = node_id_parse(id);
+    int rc = recording_open(req->views, req->name, broadcast, &r);
     recording_close(&r);
-    rc = rc == 0 ? watch_broadcast_audience(req->views, req->name, id, ret) : rc;
+    rc = rc == 0 ? watch_broadcast_audience(req->views, req->name, broadcast, ret) : rc;
     return api_check(req, rc, "broadcast");
 }
 
 static void get_audience(struct api_request *req)
 {
     struct account_audience a;
-    if (find_audience(req, &a)) {
+    if (find_audience(req, req->id, &a)) {
         api_reply(req, 200, audience_json(req, &a));
     }
 }
@@ -213,6 +216,20 @@ static void read_guests(struct api_request *req, struct change *c,
     }
 }
 
+/* The present password keeps its salt, so that it does not count as another audience. */
+static void hash_new_password(struct api_request *req, const char *password,
+                              const struct account_audience *old, struct change *c)
+{
+    uint8_t *salt = c->password, *hash = c->password + AUDIENCE_SALT_SIZE;
+    memcpy(salt, old->password, AUDIENCE_SALT_SIZE);
+    if (old->password_epoch != 0 && audience_hash_password(req, password, salt, hash) &&
+        sodium_memcmp(c->password, old->password, sizeof(c->password)) == 0) {
+        return;
+    }
+    randombytes_buf(salt, AUDIENCE_SALT_SIZE);
+    (void)audience_hash_password(req, password, salt, hash);
+}
+
 static void read_password(struct api_request *req, struct change *c,
                           const struct account_audience *old)
 {
@@ -229,78 +246,62 @@ static void read_password(struct api_request *req, struct change *c,
         !api_check_text(req, "password", api_line(req, password))) {
         return;
     }
-    randombytes_buf(c->password, AUDIENCE_SALT_SIZE);
-    (void)audience_hash_password(req, password, c->password, c->password + AUDIENCE_SALT_SIZE);
+    hash_new_password(req, password, old, c);
     c->record.password = (ProtobufCBinaryData){sizeof(c->password), c->password};
 }
 
-static int take_creation(void *ret_ms, const struct clip *clip)
-{
-    *(int64_t *)ret_ms = clip->created_ms;
-    return 1;
-}
-
-/* A time of the topic `lifecycle`, so that no other clock decides what the period covers. It begins
- * with the running show, or after all that can be watched. Clips outlast their broadcasts. */
-static int64_t find_period_start(struct api_request *req)
+static void read_broadcast(struct api_request *req, const char *id, Weir__AudienceSet *m)
 {
     const struct lifecycle_channel *live = lifecycle_live(req->views, req->name);
-    struct lifecycle_broadcast last;
-    int64_t clipped_ms = 0;
-    if (live != NULL) {
-        return live->broadcast.since_ms;
-    }
-    int rc = channel_newest_broadcast(req, &last);
-    if (rc >= 0) {
-        rc = clips_before(req->views, req->name, INT64_MAX, take_creation, &clipped_ms);
-    }
-    (void)api_check(req, rc, "broadcasts");
-    return MAX(last.ended_ms, clipped_ms) + 1;
-}
-
-/* An encoder that has just stopped may still count as running, so a protected broadcast never gets
- * another audience by accident. */
-static void read_scope(struct api_request *req, Weir__AudienceSet *m,
-                       const struct account_audience *old)
-{
-    const struct lifecycle_channel *live = lifecycle_live(req->views, req->name);
-    if (req->id[0] == '\0') {
+    if (target_of(id) != AUDIENCE_OF_RECORDING) {
         return;
     }
-    if (!is_about_live(req)) {
-        m->broadcast = node_id_parse(req->id);
-        if (live != NULL && live->broadcast.id == m->broadcast) {
-            api_error(req, 409, "live", "%s is running; change the audience `live`", req->id);
-        }
-        return;
-    }
-    m->since_ms = find_period_start(req);
-    if (live != NULL && audience_is_protected(old->level) && old->level != m->level &&
-        !api_flag(req, "running", false)) {
-        api_error(req, 409, "broadcast_running",
-                  "this would apply to the running broadcast from its start; "
-                  "wait for its end, or send `running`: true");
+    m->broadcast = node_id_parse(id);
+    if (live != NULL && live->broadcast.id == m->broadcast) {
+        api_error(req, 409, "live", "%s is running; change the audience `live`", id);
     }
 }
 
-static void change_audience(struct api_request *req)
+/* NULL: the request was answered. */
+static Weir__AudienceSet *read_change(struct api_request *req, const char *id,
+                                      struct account_audience *ret_old)
 {
     struct account_audience old;
     struct change *c = api_alloc(req, sizeof(*c));
-    if (c == NULL || !find_audience(req, &old) ||
+    if (c == NULL || !find_audience(req, id, &old) ||
         !api_require_rules(req, VIEW_ACCOUNTS, req->name, AUDIENCE_RULES)) {
-        return;
+        return NULL;
     }
     weir__audience_set__init(&c->record);
     c->record.channel = req->name;
     c->record.guests = c->guests;
     c->record.level = api_choice(req, "audience");
     c->record.tier = api_number(req, "tier", old.tier);
-    read_scope(req, &c->record, &old);
+    read_broadcast(req, id, &c->record);
     read_guests(req, c, &old);
     read_password(req, c, &old);
-    API_STEPS(req, get_audience);
-    api_submit(req, "audience", VIEW_ACCOUNTS, req->name, &c->record.base, 0);
+    *ret_old = old;
+    return req->answered ? NULL : &c->record;
+}
+
+static void change_audience(struct api_request *req)
+{
+    struct account_audience old;
+    Weir__AudienceSet *record = read_change(req, req->id, &old);
+    if (record != NULL) {
+        API_STEPS(req, get_audience);
+        audience_submit(req, target_of(req->id), &old, record);
+    }
+}
+
+static void preview_change(struct api_request *req)
+{
+    struct account_audience old;
+    const char *id = api_text(req, "broadcast");
+    Weir__AudienceSet *record = read_change(req, id, &old);
+    if (record != NULL) {
+        audience_preview(req, target_of(id), &old, record);
+    }
 }
 
 static void catch_up_with_broadcasts(struct api_request *req)
@@ -313,6 +314,14 @@ static void put_audience(struct api_request *req)
 {
     API_STEPS(req, catch_up_with_broadcasts, change_audience);
     api_catch_up(req, VIEW_ACCOUNTS, NULL);
+}
+
+static void post_preview(struct api_request *req)
+{
+    if (api_within_budget(req)) {
+        API_STEPS(req, catch_up_with_broadcasts, preview_change);
+        api_catch_up(req, VIEW_ACCOUNTS, NULL);
+    }
 }
 
 /* --- The whole site --- */
@@ -335,6 +344,14 @@ static void put_site_audience(struct api_request *req)
     }
 }
 
+static const char *const channel_reaches[] = {[APPLIES_TO_NEW] = "new", [APPLIES_TO_ALL] = "all"};
+static const char *const live_reaches[] = {
+    [APPLIES_TO_NEW] = "new",
+    [APPLIES_TO_ALL] = "all",
+    [APPLIES_TO_STREAM] = "stream",
+    [APPLIES_TO_SAME] = "same",
+};
+
 #define AUDIENCE_FIELDS                                                                            \
     REQUIRED("audience", STRING, ONE_IN(audience_level_names), .ignores_case = true,               \
              .code = "bad_request"),                                                               \
@@ -347,15 +364,19 @@ const struct endpoint api_audience[] = {
     API_ROW("GET", "/api/channels/NAME/audience", API_OWNER, AT_HOME, UNCACHED, get_audience, NULL,
             "AudienceSettings", "who may watch", .catch_up = WITH_ACCOUNTS),
     API_ROW("PUT", "/api/channels/NAME/audience", API_OWNER, AT_HOME, NO_PURGE, put_audience,
-            TAKES(AUDIENCE_FIELDS), "AudienceSettings", "changes that",
-            .limit = LIMIT_CHANNEL_CHANGES),
+            TAKES(AUDIENCE_FIELDS, OPTIONAL("applies_to", STRING, ONE_IN(channel_reaches))),
+            "AudienceSettings", "changes that", .limit = LIMIT_CHANNEL_CHANGES),
     API_ROW("GET", "/api/channels/NAME/audience/ID", API_OWNER, AT_HOME, UNCACHED, get_audience,
             NULL, "AudienceSettings",
             "who may watch that broadcast; with `live`, the running one and the next ones",
             .catch_up = WITH_ACCOUNTS),
     API_ROW("PUT", "/api/channels/NAME/audience/ID", API_OWNER, AT_HOME, NO_PURGE, put_audience,
-            TAKES(AUDIENCE_FIELDS, OPTIONAL("running", FLAG)), "AudienceSettings", "changes that",
-            .limit = LIMIT_CHANNEL_CHANGES),
+            TAKES(AUDIENCE_FIELDS, OPTIONAL("running", FLAG),
+                  OPTIONAL("applies_to", STRING, ONE_IN(live_reaches))),
+            "AudienceSettings", "changes that", .limit = LIMIT_CHANNEL_CHANGES),
+    API_ROW("POST", "/api/channels/NAME/audience-preview", API_OWNER, AT_HOME, NO_PURGE,
+            post_preview, TAKES(AUDIENCE_FIELDS, OPTIONAL("broadcast", STRING)), "AudiencePreview",
+            "what such a change would do; `broadcast` is its ID"),
     API_ROW("GET", "/api/admin/audience", API_OPERATOR, AT_ANY, UNCACHED, get_site_audience, NULL,
             "SiteAudience", "whether the site is `private`"),
     API_ROW("PUT", "/api/admin/audience", API_OPERATOR, AT_ANY, NO_PURGE, put_site_audience,

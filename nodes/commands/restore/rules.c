@@ -22,6 +22,7 @@ void restore_facts_close(struct restore_facts *facts)
 {
     names_close(&facts->later_users);
     names_close(&facts->later_channels);
+    names_close(&facts->unopened_channels);
     names_close(&facts->exempt);
     names_close(&facts->undeleted_users);
     names_close(&facts->deleters);
@@ -166,6 +167,10 @@ static int suspension(const struct later_record *l)
 static int audience_set(const struct later_record *l)
 {
     const Weir__AudienceSet *m = l->body;
+    bool is_of_channel = m->since_ms == 0 && m->broadcast == 0 && !m->ends_addresses;
+    if (is_of_channel && names_have(&l->facts->unopened_channels, m->channel)) {
+        return RESTORE_UNDO;
+    }
     return keep_if(m->ends_addresses || m->level != AUDIENCE_PUBLIC);
 }
 
@@ -220,6 +225,17 @@ static int group_members(const struct later_record *l)
         }
     }
     return keep_rewritten(l, &kept.base);
+}
+
+/* The previous release can't apply it. Then only the channel's audience protects earlier video. */
+static int audience_keep(const struct later_record *l)
+{
+    const Weir__AudienceKeep *m = l->body;
+    if (m->releases || views_support(l->then, VIEW_ACCOUNTS, m->channel, VIEW_RULES_15)) {
+        return keep_if(!m->releases);
+    }
+    int rc = names_put(&l->facts->unopened_channels, m->channel, 0);
+    return rc == 0 ? RESTORE_UNDO : rc;
 }
 
 static int relay_trust(const struct later_record *l)
@@ -570,6 +586,7 @@ static const struct {
     {ACCOUNTS(CHANNEL_CLOSE), channel_close},
     {ACCOUNTS(CHANNEL_TRASH), channel_trash},
     {ACCOUNTS(AUDIENCE_SET), audience_set},
+    {ACCOUNTS(AUDIENCE_KEEP), audience_keep},
     {ACCOUNTS(RESERVATION), reservation},
     {ACCOUNTS(RELAY_TRUST), relay_trust},
     {ACCOUNTS(INVITE_REVOKE), invite_revoke},

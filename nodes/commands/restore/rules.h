@@ -17,6 +17,7 @@ enum undeleted { UNDELETED_CLIP, UNDELETED_WHOLE };
 struct restore_facts {
     int64_t time_ms;
     struct names later_users, later_channels; /* created after T */
+    struct names unopened_channels;           /* an AudienceKeep of theirs was lost */
     /* Of --exempt, in lower case. The number is 1 once a deletion was found. */
     struct names exempt;
     struct names undeleted_users;

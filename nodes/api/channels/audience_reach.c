@@ -1,0 +1,340 @@
+#include "nodes/api/channels/audience_reach.h"
+
+#include <assert.h>
+#include <string.h>
+#include <sys/param.h>
+
+#include "nodes/api/channels/boundary.h"
+#include "nodes/api/channels/channels.h"
+#include "nodes/services/video/division.h"
+#include "proto/lifecycle.pb-c.h"
+#include "proto/messages.h"
+#include "views/accounts/audience_rule.h"
+#include "views/recording/recording.h"
+
+#define POLL_US      100000
+#define COMPARED_MAX 100  /* periods */
+#define COUNTED_MAX  1000 /* broadcasts */
+
+struct reach {
+    Weir__AudienceSet *record;
+    struct audience_rule old, next;
+    bool widens, narrows;
+    uint64_t began_ns;
+    struct boundary boundary;
+    int64_t since_ms; /* the change is for broadcasts that start then or later */
+    bool releases;    /* as in AudienceKeep */
+    char after[AUDIENCE_SCOPE_SIZE];
+};
+
+static void read_rule(const Weir__AudienceSet *m, struct audience_rule *rule)
+{
+    struct account_audience *a = &rule->audience;
+    assert(m->n_groups <= AUDIENCE_GROUPS_MAX && m->n_guests <= AUDIENCE_GUESTS_MAX);
+    a->level = (enum audience_level)m->level;
+    a->tier = m->tier;
+    if (m->password.len != 0) {
+        memcpy(a->password, m->password.data, sizeof(a->password));
+    }
+    for (a->groups.n = 0; a->groups.n < m->n_groups; a->groups.n++) {
+        a->groups.ids[a->groups.n] = m->groups[a->groups.n];
+    }
+    for (size_t i = 0; i < m->n_guests; i++) {
+        (void)audience_rule_invite(rule, m->guests[i], 0);
+    }
+}
+
+/* NULL: the request was answered. */
+static struct reach *reach_new(struct api_request *req, const struct account_audience *old,
+                               Weir__AudienceSet *record)
+{
+    struct reach *r = api_state(req, sizeof(*r));
+    if (r == NULL ||
+        !api_check(req, accounts_audience_rule(req->views, old, &r->old), "audience")) {
+        return NULL;
+    }
+    r->record = record;
+    r->next.audience = *old;
+    read_rule(record, &r->next);
+    r->widens = !audience_rule_is_within(&r->next, &r->old);
+    r->narrows = !audience_rule_is_within(&r->old, &r->next);
+    r->began_ns = env_now_ns(req->node->env);
+    r->boundary.asked_ms = api_now_ms(req);
+    return r;
+}
+
+static bool is_finalized(const struct api_request *req)
+{
+    return views_support(req->views, VIEW_ACCOUNTS, req->name, VIEW_RULES_15);
+}
+
+static void submit_record(struct api_request *req)
+{
+    const struct reach *r = req->state;
+    api_submit(req, "audience", VIEW_ACCOUNTS, req->name, &r->record->base, 0);
+}
+
+/* --- Where new video begins. Times are those of the topic `lifecycle`. --- */
+
+static int take_creation(void *ret_ms, const struct clip *clip)
+{
+    *(int64_t *)ret_ms = clip->created_ms;
+    return 1;
+}
+
+/* Clips outlast their broadcasts. */
+static int64_t time_after_all_video(struct api_request *req)
+{
+    struct lifecycle_broadcast last;
+    int64_t clipped_ms = 0;
+    int rc = channel_newest_broadcast(req, &last);
+    if (rc >= 0) {
+        rc = clips_before(req->views, req->name, INT64_MAX, take_creation, &clipped_ms);
+    }
+    (void)api_check(req, rc, "broadcasts");
+    return MAX(last.ended_ms, clipped_ms) + 1;
+}
+
+static void end_idle_stream(struct api_request *req, const struct lifecycle_channel *live)
+{
+    Weir__BroadcastEnd m = WEIR__BROADCAST_END__INIT;
+    m.session_epoch = live->session_epoch;
+    m.reason = message_text("timeout");
+    m.idle_since_ms = lifecycle_active_ms(live);
+    api_submit(req, "broadcast", VIEW_LIFECYCLE, req->name, &m.base,
+               ACCEPT(FENCED) | ACCEPT(NOT_FOUND));
+}
+
+/* Sets since_ms. */
+static void await_boundary(struct api_request *req)
+{
+    struct reach *r = req->state;
+    const struct lifecycle_channel *live = lifecycle_live(req->views, req->name);
+    const int64_t waited_ms = (int64_t)((env_now_ns(req->node->env) - r->began_ns) / 1000000);
+    const enum boundary_step step = boundary_advance(&r->boundary, live, waited_ms);
+    if (live == NULL || step == BOUNDARY_REACHED) {
+        r->since_ms = live != NULL ? live->broadcast.started_ms : time_after_all_video(req);
+        return;
+    }
+    if (step == BOUNDARY_GIVE_UP || !api_is_awaited(req) ||
+        !node_serves_channel(req->node, req->name)) {
+        api_error(req, 503, "unavailable",
+                  "the stream could not be split at a keyframe, so its audience is unchanged; "
+                  "try again, or end the broadcast first");
+        return;
+    }
+    if (!api_require_rules(req, VIEW_LIFECYCLE, req->name, VIEW_RULES_10)) {
+        return;
+    }
+    API_STEPS(req, await_boundary);
+    if (step == BOUNDARY_END_STREAM) {
+        end_idle_stream(req, live);
+        return;
+    }
+    if (step == BOUNDARY_DIVIDE) {
+        request_division(req->node, live);
+    }
+    api_sleep(req, POLL_US);
+}
+
+/* --- The live audience --- */
+
+typedef bool (*period_test)(const struct reach *r, const struct audience_rule *period);
+
+static bool is_narrowed(const struct reach *r, const struct audience_rule *period)
+{
+    return audience_rule_is_within(&r->next, period);
+}
+
+static bool is_like_newest(const struct reach *r, const struct audience_rule *period)
+{
+    return audience_rule_is_within(&r->old, period) && audience_rule_is_within(period, &r->old);
+}
+
+/* The start of the newest period, or of the earlier ones that pass the test without a gap. */
+static int64_t go_back(struct api_request *req, period_test passes, int64_t limit_ms)
+{
+    const struct reach *r = req->state;
+    int64_t since_ms = audience_period_start(&r->old.audience);
+    for (unsigned i = 0; i < COMPARED_MAX && since_ms > limit_ms && is_finalized(req); i++) {
+        struct account_audience earlier;
+        struct audience_rule rule;
+        int rc = accounts_broadcast_audience(req->views, req->name, 0, since_ms - 1, &earlier);
+        if (rc == 0) {
+            rc = accounts_audience_rule(req->views, &earlier, &rule);
+        }
+        if (!api_check(req, rc, "audience") || rc != 0 || !passes(r, &rule)) {
+            break;
+        }
+        since_ms = audience_period_start(&earlier);
+    }
+    return MAX(since_ms, limit_ms);
+}
+
+static void replace_remaining_periods(struct api_request *req)
+{
+    const struct reach *r = req->state;
+    struct account_audience channel;
+    if (api_check(req, accounts_audience(req->views, req->name, &channel), "audience") &&
+        channel.live_since_ms > r->record->since_ms) {
+        API_STEPS(req, submit_record, replace_remaining_periods);
+    }
+}
+
+static void apply_since(struct api_request *req, int64_t since_ms)
+{
+    const struct reach *r = req->state;
+    r->record->since_ms = since_ms;
+    r->record->replaces_periods = since_ms < audience_period_start(&r->old.audience);
+    if (r->record->replaces_periods &&
+        api_require_rules(req, VIEW_ACCOUNTS, req->name, VIEW_RULES_15)) {
+        API_STEPS(req, replace_remaining_periods);
+    }
+    submit_record(req);
+}
+
+/* A period without video may still have a chat, which new guests must not read. */
+static void begin_period(struct api_request *req)
+{
+    const struct reach *r = req->state;
+    const struct account_audience *old = &r->old.audience;
+    bool needs_own = r->widens && old->level == r->next.audience.level;
+    apply_since(req, MAX(r->since_ms, audience_period_start(old) + (needs_own ? 1 : 0)));
+}
+
+/* Without `applies_to`, a request means what it did in 0.4, unless that exposes video. */
+static void submit_as_released(struct api_request *req, const struct lifecycle_channel *live)
+{
+    const struct reach *r = req->state;
+    const struct account_audience *old = &r->old.audience;
+    const int64_t show_ms = live->broadcast.since_ms;
+    if (api_flag(req, "running", false)) {
+        apply_since(req, is_finalized(req) ? show_ms : MAX(show_ms, audience_period_start(old)));
+    } else if (audience_is_protected(old->level) && old->level != r->next.audience.level) {
+        api_error(req, 409, "broadcast_running",
+                  "a protected broadcast is running; send `applies_to`: \"new\" for its video "
+                  "from now on, or `running`: true for all of it");
+    } else if (r->widens) {
+        API_STEPS(req, await_boundary, begin_period);
+    } else {
+        apply_since(req, go_back(req, is_narrowed, show_ms));
+    }
+}
+
+static void submit_for_live(struct api_request *req, enum applies_to applies_to)
+{
+    const struct reach *r = req->state;
+    const struct lifecycle_channel *live = lifecycle_live(req->views, req->name);
+    if (applies_to == APPLIES_TO_ALL) {
+        apply_since(req, AUDIENCE_FIRST_MS);
+    } else if (applies_to == APPLIES_TO_SAME) {
+        apply_since(req, go_back(req, is_like_newest, AUDIENCE_FIRST_MS));
+    } else if (live != NULL && applies_to == APPLIES_TO_STREAM) {
+        apply_since(req, live->broadcast.since_ms);
+    } else if (live != NULL && !api_has(req, "applies_to")) {
+        submit_as_released(req, live);
+    } else if (live != NULL && !r->widens && !r->narrows) {
+        apply_since(req, MAX(audience_period_start(&r->old.audience), AUDIENCE_FIRST_MS));
+    } else {
+        API_STEPS(req, await_boundary, begin_period);
+    }
+}
+
+/* --- The whole channel --- */
+
+static void change_earlier_video(struct api_request *req)
+{
+    struct reach *r = req->state;
+    Weir__AudienceKeep m = WEIR__AUDIENCE_KEEP__INIT;
+    char last[AUDIENCE_SCOPE_SIZE] = "";
+    (void)api_check(req, accounts_audience_batch(req->views, req->name, r->after, last),
+                    "audience");
+    m.channel = req->name;
+    m.until_ms = r->since_ms;
+    m.after = r->after;
+    m.last = last;
+    m.releases = r->releases;
+    if (last[0] != '\0') {
+        API_STEPS(req, change_earlier_video);
+    }
+    api_submit(req, "audience", VIEW_ACCOUNTS, req->name, &m.base, 0);
+    memcpy(r->after, last, sizeof(last));
+}
+
+static void submit_for_channel(struct api_request *req, enum applies_to applies_to)
+{
+    struct reach *r = req->state;
+    if (applies_to == APPLIES_TO_ALL && is_finalized(req)) {
+        r->releases = true;
+        API_STEPS(req, submit_record, change_earlier_video);
+    } else if (applies_to == APPLIES_TO_ALL || !api_has(req, "applies_to") || !r->widens) {
+        submit_record(req);
+    } else if (api_require_rules(req, VIEW_ACCOUNTS, req->name, VIEW_RULES_15)) {
+        r->record->hides_chat = audience_is_protected(r->old.audience.level);
+        API_STEPS(req, await_boundary, change_earlier_video, submit_record);
+    }
+}
+
+void audience_submit(struct api_request *req, enum audience_target target,
+                     const struct account_audience *old, Weir__AudienceSet *record)
+{
+    const enum applies_to applies_to = (enum applies_to)api_choice(req, "applies_to");
+    if (reach_new(req, old, record) == NULL) {
+        return;
+    }
+    if (target == AUDIENCE_OF_CHANNEL) {
+        submit_for_channel(req, applies_to);
+    } else if (target == AUDIENCE_OF_LIVE) {
+        submit_for_live(req, applies_to);
+    } else {
+        submit_record(req);
+    }
+}
+
+/* --- The preview --- */
+
+struct census {
+    struct api_request *req;
+    enum audience_target target;
+    int64_t same_since_ms;
+    int n_read, n_same, n_all;
+};
+
+static int count_recording(void *data, const struct lifecycle_broadcast *b)
+{
+    struct census *c = data;
+    struct account_audience a;
+    if (++c->n_read > COUNTED_MAX) {
+        return 1;
+    }
+    int rc = accounts_broadcast_audience(c->req->views, c->req->name, b->id, b->started_ms, &a);
+    if (rc != 0 || !lifecycle_is_recording(b) ||
+        (c->target == AUDIENCE_OF_LIVE && audience_is_own(&a))) {
+        return rc;
+    }
+    c->n_all++;
+    c->n_same += b->started_ms >= c->same_since_ms;
+    return 0;
+}
+
+void audience_preview(struct api_request *req, enum audience_target target,
+                      const struct account_audience *old, Weir__AudienceSet *record)
+{
+    struct census c = {.req = req, .target = target, .same_since_ms = INT64_MAX};
+    const struct reach *r = reach_new(req, old, record);
+    if (r == NULL) {
+        return;
+    }
+    if (target == AUDIENCE_OF_LIVE) {
+        c.same_since_ms = go_back(req, is_like_newest, AUDIENCE_FIRST_MS);
+    }
+    if (target != AUDIENCE_OF_RECORDING) {
+        int rc = lifecycle_broadcasts(req->views, req->name, count_recording, &c);
+        (void)api_check(req, rc, "broadcasts");
+    }
+    bool is_live = target != AUDIENCE_OF_RECORDING && lifecycle_live(req->views, req->name) != NULL;
+    api_reply(req, 200,
+              json_pack("{s:b, s:b, s:b, s:i, s:i, s:b}", "widens", r->widens, "narrows",
+                        r->narrows, "live", is_live, "same", c.n_same, "all", c.n_all, "more",
+                        c.n_read > COUNTED_MAX));
+}
