@@ -221,6 +221,8 @@ void edge_vod_playlist(struct edge *e, struct http_exchange *ex, const struct ed
 struct playlist_segment edge_playlist_segment(const struct lifecycle_segment *segment);
 /* The broadcast that this one continues, if the live audience may watch it. Else 0. */
 uint64_t edge_vod_before_division(struct edge *e, const char *channel, uint64_t broadcast);
+/* True if the right to the requested broadcast is enough for the other one. */
+bool edge_vod_shares_right(struct edge *e, const char *channel, uint64_t requested, uint64_t other);
 /* Answers a live URL after the end, with the last window of the newest broadcast. False: there is
  * none. */
 bool edge_vod_last_window(struct edge *e, struct http_exchange *ex, const struct edge_path *path);

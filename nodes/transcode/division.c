@@ -167,10 +167,15 @@ static bool has_waited(const struct division *d, unsigned beats)
     return d->lanes[SOURCE].is_held && d->beat - d->held_beat >= beats;
 }
 
+int64_t division_boundary_ticks(const struct division *d)
+{
+    return d->lanes[SOURCE].end - SAME_TICKS;
+}
+
 /* True when a segment that starts at this time belongs to the next broadcast. */
 static bool is_behind_boundary(const struct division *d, int64_t ticks)
 {
-    return ticks >= d->lanes[SOURCE].end - SAME_TICKS || has_waited(d, DIVISION_LAG_BEATS);
+    return ticks >= division_boundary_ticks(d) || has_waited(d, DIVISION_LAG_BEATS);
 }
 
 static bool has_arrived(const struct division *d, const struct division_lane *lane)

@@ -55,6 +55,8 @@ int division_take(struct division *d, const uint8_t *bytes, const struct wire_fr
                   struct error *err);
 /* Call it every WIRE_BEAT_MS. */
 void division_beat(struct division *d);
+/* In READY: no rendition begins the new broadcast earlier. */
+int64_t division_boundary_ticks(const struct division *d);
 /* Passes on all that waits: for the new broadcast if `is_divided`, else for the same one. */
 int division_end(struct division *d, bool is_divided, struct error *err);
 

@@ -96,11 +96,12 @@ int relay_chunk(struct relay *r, const struct wire_frame *frame, const uint8_t *
     if (wire_get_chunk(frame, &m) < 0) {
         return WEIR_EPROTO;
     }
+    const bool can_begin = m.key && m.dts >= r->first_pts - m.composition;
     LIST_FOREACH_SAFE(it, next, &r->edges)
     {
         struct edge *e = list_entry(it, struct edge, link);
         /* Chunks are repeated for each new edge. */
-        if (e->rendition != m.rendition || (e->dts < 0 ? !m.key : m.dts <= e->dts)) {
+        if (e->rendition != m.rendition || (e->dts < 0 ? !can_begin : m.dts <= e->dts)) {
             continue;
         }
         e->dts = m.dts;

@@ -10,6 +10,7 @@
 
 struct relay {
     struct list edges;
+    int64_t first_pts; /* no edge begins with an earlier key frame */
     void (*watch)(void *data, const struct wire_watch *watch); /* the worker must get it */
     void *data;
 };

@@ -438,6 +438,8 @@ static void on_divided(void *data, bool is_accepted)
         log_info("broadcast_divided", "channel=%s previous=%016" PRIx64 " broadcast=%016" PRIx64,
                  s->options.channel, s->options.broadcast, s->next_broadcast);
         s->options.broadcast = s->next_broadcast;
+        /* A quality that resumes encodes earlier frames, which may have another audience. */
+        s->relay.first_pts = division_boundary_ticks(&s->division);
         stream_request(s, 1u << WIRE_THUMBNAILS);
     }
     int rc = division_end(&s->division, is_accepted, &err);

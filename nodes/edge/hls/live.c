@@ -383,8 +383,10 @@ static void send_part(struct edge *e, const struct lifecycle_channel *c,
     uint64_t broadcast = s->earlier_broadcast != 0 ? s->earlier_broadcast : c->broadcast.id;
     if (broadcast == w->broadcast) {
         edge_media_send_part(e, w->ex, s, w->part);
-    } else {
+    } else if (edge_vod_shares_right(e, c->name, w->broadcast, broadcast)) {
         edge_media_send_part_briefly(e, w->ex, s, w->part);
+    } else {
+        edge_error(w->ex, 404, "this part belongs to the next broadcast\n");
     }
 }
 

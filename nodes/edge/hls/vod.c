@@ -335,6 +335,14 @@ uint64_t edge_vod_before_division(struct edge *e, const char *channel, uint64_t 
     return id != 0 && is_for_live_audience(e->node->views, channel, id) ? id : 0;
 }
 
+bool edge_vod_shares_right(struct edge *e, const char *channel, uint64_t requested, uint64_t other)
+{
+    struct account_audience shown, needed;
+    return watch_broadcast_audience(e->node->views, channel, requested, &shown) == 0 &&
+           watch_broadcast_audience(e->node->views, channel, other, &needed) == 0 &&
+           (!audience_is_protected(needed.level) || strcmp(shown.scope, needed.scope) == 0);
+}
+
 bool edge_vod_last_window(struct edge *e, struct http_exchange *ex, const struct edge_path *path)
 {
     struct lifecycle_broadcast newest = {0};

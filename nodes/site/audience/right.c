@@ -42,7 +42,8 @@ static int find_time_of(struct views *views, const char *channel, uint64_t broad
     } else if (rc == 0 && r.deleted) {
         rc = recording_seek_in(&r, 0, 0, &first) == 0 ? 0 : WEIR_EUNAVAILABLE;
     }
-    *ret_ms = r.deleted ? first.append_ms : r.broadcast.started_ms;
+    /* The next broadcast may have begun in the millisecond of that segment's last part. */
+    *ret_ms = r.deleted ? first.append_ms - 1 : r.broadcast.started_ms;
     recording_close(&r);
     return rc;
 }
