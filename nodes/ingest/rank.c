@@ -3,14 +3,15 @@
 #include <string.h>
 
 #include "base/text/strbuf.h"
+#include "views/lifecycle/lifecycle.h"
 
 #define SEPARATORS " /?&,:\"'"
 
 static const struct {
     const char *name, *prefix;
 } ranks[] = {
-    [RANK_PLACEHOLDER] = {"placeholder", "[placeholder] "},
-    [RANK_PULL] = {"pull", "[pull] "},
+    [RANK_PLACEHOLDER] = {"placeholder", LIFECYCLE_LABEL_PLACEHOLDER},
+    [RANK_PULL] = {"pull", LIFECYCLE_LABEL_CAMERA},
     [RANK_RERUN] = {"rerun", "[rerun] "},
     [RANK_BACKUP] = {"backup", "[backup] "},
     [RANK_PRIMARY] = {"primary", ""},

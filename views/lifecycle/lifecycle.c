@@ -169,15 +169,16 @@ static int check_unused(const struct lifecycle_fold *f, uint64_t id)
     return rc == 0 ? VERDICT_DUPLICATE : rc;
 }
 
-static int begin_broadcast(struct lifecycle_fold *f, uint64_t id, enum lifecycle_origin origin,
+static int begin_broadcast(struct lifecycle_fold *f, uint64_t id, struct lifecycle_input input,
                            int64_t started_ms)
 {
     struct lifecycle_broadcast *b = &f->channel->broadcast;
-    int rc = lifecycle_show_enter(f, id, origin, started_ms);
+    int rc = lifecycle_show_enter(f, id, input, started_ms);
     *b = (struct lifecycle_broadcast){.id = id,
                                       .started_ms = started_ms,
                                       .since_ms = b->since_ms,
-                                      .origin = origin,
+                                      .origin = input.origin,
+                                      .is_camera = input.is_camera,
                                       .start_offset = f->record->offset};
     rc = rc == 0 ? lifecycle_put_broadcast(f->txn, f->name, b) : rc;
     rc = rc == 0 ? statistics_on_begin(f) : rc;
@@ -185,7 +186,7 @@ static int begin_broadcast(struct lifecycle_fold *f, uint64_t id, enum lifecycle
     return rc == 0 ? view_put_number(f->txn, order, (int64_t)id) : rc;
 }
 
-static int begin_stream(struct lifecycle_fold *f, uint64_t id, enum lifecycle_origin origin)
+static int begin_stream(struct lifecycle_fold *f, uint64_t id, struct lifecycle_input input)
 {
     f->channel = lifecycle_channel_new(f->state, f->name, f->record->partition);
     if (f->channel == NULL) {
@@ -194,7 +195,7 @@ static int begin_stream(struct lifecycle_fold *f, uint64_t id, enum lifecycle_or
     f->channel->first_broadcast = id;
     f->channel->since_ms = f->record->append_ms;
     int rc = fold_rules(f->txn) >= VIEW_RULES_14 ? captions_on_stream(f) : 0;
-    return rc == 0 ? begin_broadcast(f, id, origin, f->record->append_ms) : rc;
+    return rc == 0 ? begin_broadcast(f, id, input, f->record->append_ms) : rc;
 }
 
 /* True when the session that the claim names is still the current one. */
@@ -203,7 +204,7 @@ static bool claim_is_current(const struct lifecycle_fold *f, const Weir__Session
     return m->follows == 0 || m->follows == lifecycle_claim_follows(f->channel);
 }
 
-static int divide_stream(struct lifecycle_fold *f, uint64_t id, enum lifecycle_origin origin);
+static int divide_stream(struct lifecycle_fold *f, uint64_t id, struct lifecycle_input input);
 
 static int fold_claim(struct lifecycle_fold *f, const Weir__SessionClaim *m)
 {
@@ -215,14 +216,16 @@ static int fold_claim(struct lifecycle_fold *f, const Weir__SessionClaim *m)
     if (!claim_is_current(f, m)) {
         return VERDICT_FENCED;
     }
-    bool divides = f->channel != NULL && f->channel->broadcast.origin != origin;
+    const struct lifecycle_input input = lifecycle_claimed_input(f, origin, m->encoder);
+    const struct lifecycle_input present = f->channel != NULL ? lifecycle_present_input(f) : input;
+    bool divides = present.origin != input.origin || present.is_camera != input.is_camera;
     int rc = f->channel == NULL || divides ? check_unused(f, m->broadcast_id) : VERDICT_OK;
     if (rc != VERDICT_OK) {
         return rc;
     }
-    rc = f->channel == NULL ? begin_stream(f, m->broadcast_id, origin) : close_all(f);
+    rc = f->channel == NULL ? begin_stream(f, m->broadcast_id, input) : close_all(f);
     rc = rc == 0 ? recording_on_claim(f) : rc;
-    rc = rc == 0 && divides ? divide_stream(f, m->broadcast_id, origin) : rc;
+    rc = rc == 0 && divides ? divide_stream(f, m->broadcast_id, input) : rc;
     if (rc != 0) {
         return rc;
     }
@@ -578,7 +581,7 @@ static int carry_info(struct lifecycle_fold *f, uint64_t previous)
     return fold_info(f, &m);
 }
 
-static int divide_stream(struct lifecycle_fold *f, uint64_t id, enum lifecycle_origin origin)
+static int divide_stream(struct lifecycle_fold *f, uint64_t id, struct lifecycle_input input)
 {
     struct lifecycle_channel *c = f->channel;
     const uint64_t previous = c->broadcast.id;
@@ -586,7 +589,7 @@ static int divide_stream(struct lifecycle_fold *f, uint64_t id, enum lifecycle_o
     f->outcome->divided = previous;
     f->outcome->discards = c->cut_us != 0;
     c->cut_us = 0;
-    rc = rc == 0 ? begin_broadcast(f, id, origin, c->broadcast.ended_ms) : rc;
+    rc = rc == 0 ? begin_broadcast(f, id, input, c->broadcast.ended_ms) : rc;
     for (unsigned i = 0; rc == 0 && i < c->n_renditions; i++) {
         rc = lifecycle_carry_rendition(f->txn, c, c->renditions[i], previous);
     }
@@ -612,7 +615,7 @@ static int fold_divide(struct lifecycle_fold *f, const Weir__BroadcastDivide *m)
     if (!lifecycle_can_divide(f->channel)) {
         return VERDICT_ORDER;
     }
-    return divide_stream(f, m->broadcast_id, f->channel->broadcast.origin);
+    return divide_stream(f, m->broadcast_id, lifecycle_present_input(f));
 }
 
 /* A split finds the partition of the places by their subject. */

@@ -17,8 +17,8 @@
  *   a timeout counts only without activity since its sender's view.
  * - BroadcastDivide of the current worker does the same, but the channel stays live with a new
  *   broadcast. A stream is such a series of broadcasts; most have only one.
- * - So does a SessionClaim of another origin. A show is a stream's run of live broadcasts, or of
- *   reruns. Followers, webhooks and the room learn of each show (show.c).
+ * - So does a SessionClaim of another input. A show is a stream's run of broadcasts from encoders,
+ *   from a camera, or of reruns. Followers, webhooks and the room learn of each show (show.c).
  *
  * Live channels are kept in memory with a ring of their newest segments, so that rendering a
  * playlist reads nothing; everything else is read from the store. Pointers to live state are valid
@@ -50,6 +50,10 @@
 #define LIFECYCLE_REASON_DIVIDED "divided"
 /* Reason of a recording that was never live (views/upload/upload.h). */
 #define LIFECYCLE_REASON_UPLOAD "upload"
+
+/* A claim has these before its encoder's name (nodes/ingest/rank.h). */
+#define LIFECYCLE_LABEL_CAMERA      "[pull] "
+#define LIFECYCLE_LABEL_PLACEHOLDER "[placeholder] "
 
 /* Bytes [position, position + size) of an object, and the nodes that hold them. Without nodes, it
  * is in the bucket. */
@@ -145,6 +149,7 @@ struct lifecycle_broadcast {
     int64_t start_offset;         /* of its first claim */
     int64_t duration_us;          /* set when it has ended */
     enum lifecycle_origin origin;
+    bool is_camera; /* a pulled source; known from rules level 15 on */
     char reason[LIFECYCLE_REASON_MAX + 1];
     struct lifecycle_thumbnail thumbnail;
     struct lifecycle_trash trash;

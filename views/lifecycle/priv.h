@@ -75,8 +75,16 @@ int lifecycle_channel_of_deletion(const struct stored_key *kv, char ret_channel[
 int lifecycle_drop_segments(struct lifecycle_fold *f, uint64_t id);
 
 /* --- show.c: 0, or an error --- */
+struct lifecycle_input {
+    enum lifecycle_origin origin;
+    bool is_camera;
+};
+/* Of the live channel. */
+struct lifecycle_input lifecycle_present_input(const struct lifecycle_fold *f);
+struct lifecycle_input lifecycle_claimed_input(const struct lifecycle_fold *f,
+                                               enum lifecycle_origin origin, const char *encoder);
 /* Before the broadcast `id` begins: sets its origin and its show. */
-int lifecycle_show_enter(struct lifecycle_fold *f, uint64_t id, enum lifecycle_origin origin,
+int lifecycle_show_enter(struct lifecycle_fold *f, uint64_t id, struct lifecycle_input input,
                          int64_t started_ms);
 int lifecycle_show_end(struct lifecycle_fold *f);
 

@@ -5,7 +5,8 @@
 #include "views/recording/priv.h"
 #include "views/text.h"
 
-#define VERSION 1
+#define VERSION     1
+#define FROM_CAMERA 0x80U /* in the byte of the origin */
 
 /* --- Memory --- */
 
@@ -291,7 +292,8 @@ int lifecycle_put_broadcast(struct fold_txn *txn, const char *channel,
     bytes_put_be32(&b, v->thumbnail.height);
     bytes_put_be64(&b, v->thumbnail.msn);
     put_object(&b, &v->thumbnail.object);
-    bool continues = v->since_ms != v->started_ms || v->origin != ORIGIN_LIVE;
+    const uint8_t input = (uint8_t)(v->origin | (v->is_camera ? FROM_CAMERA : 0));
+    bool continues = v->since_ms != v->started_ms || input != ORIGIN_LIVE;
     if (v->trash.offset != 0 || continues) {
         bytes_put_be64(&b, (uint64_t)v->trash.offset);
         bytes_put_be64(&b, (uint64_t)v->trash.since_ms);
@@ -302,8 +304,8 @@ int lifecycle_put_broadcast(struct fold_txn *txn, const char *channel,
     if (continues) {
         bytes_put_be64(&b, (uint64_t)v->since_ms);
     }
-    if (v->origin != ORIGIN_LIVE) {
-        bytes_put_u8(&b, (uint8_t)v->origin);
+    if (input != ORIGIN_LIVE) {
+        bytes_put_u8(&b, input);
     }
     return view_put_bytes(txn, KEY(broadcast_summaries, channel, v->id), &b);
 }
@@ -331,7 +333,9 @@ int lifecycle_decode_broadcast(const uint8_t *value, size_t len, struct lifecycl
         text_take(&c, ret->trash.by, sizeof(ret->trash.by));
     }
     ret->since_ms = cursor_left(&c) > 0 ? (int64_t)cursor_be64(&c) : ret->started_ms;
-    ret->origin = cursor_left(&c) > 0 ? (enum lifecycle_origin)cursor_u8(&c) : ORIGIN_LIVE;
+    const unsigned input = cursor_left(&c) > 0 ? cursor_u8(&c) : ORIGIN_LIVE;
+    ret->origin = (enum lifecycle_origin)(input & ~FROM_CAMERA);
+    ret->is_camera = (input & FROM_CAMERA) != 0;
     c.failed = c.failed || ret->origin >= LIFECYCLE_ORIGINS;
     return value_close(&c);
 }

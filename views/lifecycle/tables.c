@@ -23,7 +23,7 @@ TABLE(broadcast_summaries, "b", "A broadcast's times, thumbnail, origin and stat
                          "be64 duration us, reason; the thumbnail: be32 width, be32 height, "
                          "be64 msn, " OBJECT_LAYOUT
                          "[; the trash: be64 offset, be64 since ms, be64 until ms, u8 by staff, "
-                         "by[; be64 start ms of the show[, u8 origin]]]"),
+                         "by[; be64 start ms of the show[, u8 origin, plus 128 for a camera]]]"),
       .with_user = EXPIRES("when the broadcast leaves the trash"),
       .with_channel = ERASED_BY("broadcast_delete"), .exported_as = "broadcasts",
       .with_broadcast = DELETED(AT_ONCE), .media = {FILES_THUMBNAIL, FILES_MOVABLE, 0});

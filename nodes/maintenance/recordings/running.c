@@ -8,11 +8,10 @@
 #include <sys/param.h>
 
 #include "nodes/maintenance/recordings/recordings_priv.h"
-#include "nodes/runtime/calls/calls.h"
+#include "nodes/services/video/division.h"
+#include "nodes/site/channel_settings.h"
 #include "nodes/site/schedule/programme.h"
 #include "nodes/site/site_limits.h"
-#include "proto/calls/media.pb-c.h"
-#include "proto/messages.h"
 #include "views/stop/stop.h"
 
 #define LENGTH_MIN_US INT64_C(20000000)
@@ -63,17 +62,16 @@ static uint64_t bytes_max_of(const struct node *node, const char *channel)
     return own != 0 ? MIN(own, share) : share;
 }
 
-/* After a failure, the next segment repeats the request. */
-static void request_division(const struct node *node, const struct lifecycle_channel *c)
+/* A camera's show has no end, so `no_recording` would never begin to apply. */
+static bool must_stop_recording(const struct node *node, const struct lifecycle_channel *c)
 {
-    const struct config_node *worker = node_named(node, c->worker_node);
-    Weir__DivideBroadcastRequest m = WEIR__DIVIDE_BROADCAST_REQUEST__INIT;
-    if (worker == NULL) {
-        return;
+    struct setting_value since;
+    if (!c->broadcast.is_camera) {
+        return false;
     }
-    m.channel = message_text(c->name);
-    m.broadcast = c->broadcast.id;
-    (void)call_node(node, worker, &m.base, NULL, NULL, NULL);
+    channel_setting_get(node, channel_setting_find("no_recording"), c->name, &since);
+    const int64_t since_ms = strtoll(since.text, NULL, 10);
+    return c->broadcast.started_ms < since_ms && since_ms <= c->part_ms;
 }
 
 static void plan_round(struct recordings *r, struct lifecycle_size size, uint64_t bytes_max)
@@ -184,8 +182,9 @@ void running_event(struct recordings *r, const struct view_event *event)
     const struct lifecycle_size size = lifecycle_live_size(c);
     const uint64_t bytes_max = bytes_max_of(node, c->name);
     plan_round(r, size, bytes_max);
-    bool is_due =
-        find_rerun(r, c->name) != NULL || running_is_due(c->broadcast.origin, size, bytes_max);
+    bool is_due = find_rerun(r, c->name) != NULL ||
+                  running_is_due(c->broadcast.origin, size, bytes_max) ||
+                  must_stop_recording(node, c);
     if (is_due && lifecycle_can_divide(c)) {
         request_division(node, c);
     }

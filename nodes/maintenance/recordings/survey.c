@@ -91,7 +91,8 @@ static bool is_unwanted(const struct node *node, const char *channel,
         return false;
     }
     channel_setting_get(node, channel_setting_find("no_recording"), channel, &since);
-    return since.text[0] != '\0' && b->since_ms >= strtoll(since.text, NULL, 10);
+    const int64_t began_ms = b->is_camera ? b->started_ms : b->since_ms;
+    return since.text[0] != '\0' && began_ms >= strtoll(since.text, NULL, 10);
 }
 
 /* Players may load a segment for one more window after it has left the live playlist. */
