@@ -23,6 +23,8 @@ weir_test(children SOURCES runtime/test_children.c LIBS virtual_env ${fake_proce
 weir_test(problems SOURCES runtime/test_problems.c
   DEPS nodes/shared nodes/detour nodes/homes store media views proto net clients/log log config base
   PKGS jansson)
+weir_test(decision SOURCES site/test_decision.c
+  DEPS nodes/shared store media views net clients/log proto log config base)
 weir_test(watch_ticket SOURCES site/test_watch_ticket.c
   DEPS nodes/shared store media views net clients/log log config base)
 weir_fuzz(upload_wire SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/upload/upload_wire.c

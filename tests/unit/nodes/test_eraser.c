@@ -10,6 +10,8 @@
 #include "views/chat/replay.h"
 #include "views/chat/tables.h"
 #include "views/erasure/erasure.h"
+#include "views/lifecycle/tables.h"
+#include "views/lifecycle/task.h"
 #include "views/recording/tables.h"
 #include "views/schema/entry.h"
 
@@ -192,10 +194,42 @@ static void round__finishes_the_erasure_of_a_node_that_died(void **state)
     two_nodes_close();
 }
 
+static bool awaits_sweep(const char *channel)
+{
+    return has_entry(VIEW_LIFECYCLE, KEY(lifecycle_tasks, TASK_ERASE_CHANNEL, channel, 1));
+}
+
+static void round__requests_a_sweep_of_closed_channels_with_leftovers(void **state)
+{
+    static const char *const names[] = {"empty", "points", "video"};
+    Weir__SessionClaim claim = WEIR__SESSION_CLAIM__INIT;
+    Weir__ChatWatch watch = WEIR__CHAT_WATCH__INIT;
+    (void)state;
+    two_nodes_open(VIEW_RULES_15);
+    for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
+        Weir__ChannelCreate create = WEIR__CHANNEL_CREATE__INIT;
+        Weir__ChannelClose close = WEIR__CHANNEL_CLOSE__INIT;
+        create.name = create.owner = close.name = message_text(names[i]);
+        put(VIEW_ACCOUNTS, names[i], &create.base);
+        put(VIEW_ACCOUNTS, names[i], &close.base);
+    }
+    claim.node = message_text("n1");
+    claim.broadcast_id = 1;
+    put(VIEW_LIFECYCLE, "video", &claim.base);
+    watch.user = message_text("ann");
+    put(VIEW_CHAT, "points", &watch.base);
+    void *eraser = start_eraser();
+    RUN_UNTIL(awaits_sweep("video") && awaits_sweep("points"));
+    assert_false(awaits_sweep("empty"));
+    eraser_stop(eraser);
+    two_nodes_close();
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(round__erases_deleted_users_and_unused_replays),
+        cmocka_unit_test(round__requests_a_sweep_of_closed_channels_with_leftovers),
         cmocka_unit_test(round__finishes_the_erasure_of_a_node_that_died),
         cmocka_unit_test(round__erases_what_earlier_deletions_have_left)};
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -6,6 +6,7 @@
 #include "../../../views/fake_log.h"
 #include "../../../views/feed.h"
 #include "../api_node.h"
+#include "nodes/site/audience/right.h"
 #include "script.h"
 #include "views/accounts/audience.h"
 #include "views/accounts/tables.h"
@@ -13,11 +14,13 @@
 #include "views/chat/state.h"
 #include "views/chat/tables.h"
 #include "views/erasure/erasure.h"
+#include "views/lifecycle/task.h"
 #include "views/priv.h"
 #include "views/recording/tables.h"
 #include "views/schema/entry.h"
 #include "views/schema/tables.h"
 #include "views/split.h"
+#include "views/upload/tables.h"
 
 #define CREATE "accounts ursula user_create name: 'ursula', display_name: 'ursula', reuse: true"
 #define DELETE "accounts ursula user_delete user: 'ursula'"
@@ -383,6 +386,100 @@ static void invitation_that_older_rules_leave__admits_no_new_owner(void **state)
     assert_int_equal(accounts_guest(node.views, &audience, "ursula", &invited_ms), WEIR_ENOTFOUND);
 }
 
+#define CINEMA "accounts cinema channel_create name: 'cinema', owner: 'ursula'"
+#define UPLOAD                                                                                     \
+    "lifecycle cinema upload_create id: 9, length: 99, keep_ms: 600000, room_bytes: 999, "         \
+    "segment_ms: 2000"
+
+/* The room is erased before the channel is closed. */
+static void create_late_channel(void *data, const struct view_event *event)
+{
+    struct view_submit *submit = data;
+    Weir__ChannelCreate m = WEIR__CHANNEL_CREATE__INIT;
+    (void)event;
+    assert_int_not_equal(accounts_channel_state_of(node.views, "cinema"), ACCOUNT_ACTIVE);
+    assert_int_not_equal(accounts_channel_state_of(node.views, "circus"), ACCOUNT_ACTIVE);
+    m.name = message_text("late");
+    m.owner = message_text("ursula");
+    if (submit->cb == NULL) {
+        int rc = views_submit_message(node.views, VIEW_ACCOUNTS, m.name, &m.base, submit,
+                                      ignore_verdict);
+        assert_int_equal(rc, 0);
+    }
+}
+
+static void deletion__hides_all_channels_first_and_closes_a_late_one(void **state)
+{
+    struct view_submit submit = {0};
+    struct view_listener listener = {.data = &submit, .event = create_late_channel};
+    struct account_channel late;
+    (void)state;
+    play("rules 15");
+    play(CREATE);
+    play(CINEMA);
+    play("accounts circus channel_create name: 'circus', owner: 'ursula'");
+    views_listen(node.views, VIEW_CHAT, &listener);
+    assert_int_equal(ask("DELETE", "/api/admin/users/ursula", "{\"channels\": true}"), 200);
+    views_unlisten(&listener);
+    assert_int_equal(accounts_channel(node.views, "late", &late), 0);
+    assert_true(late.closed);
+}
+
+static void close_with_leftovers(void)
+{
+    play("rules 15");
+    play(CREATE);
+    play(CINEMA);
+    play("accounts cinema channel_close name: 'cinema'");
+    play(UPLOAD);
+    play(WATCH);
+}
+
+static bool is_swept(void)
+{
+    return count_entries(VIEW_LIFECYCLE, &upload_states, "") == 0 && in_chat(&chat_points) == 0;
+}
+
+static void leftovers__are_not_served_and_go_before_a_transfer(void **state)
+{
+    (void)state;
+    close_with_leftovers();
+    assert_false(watch_broadcast_is_open(node.views, "cinema", 9));
+    assert_false(watch_admits_broadcast(&node, "cinema", 9, "ursula", NULL));
+    assert_int_equal(ask("POST", "/api/admin/channels/cinema", "{\"owner\": \"ursula\"}"), 200);
+    assert_true(is_swept());
+}
+
+static int ignore_task(void *data, const Weir__Task *task)
+{
+    (void)data;
+    (void)task;
+    return 0;
+}
+
+static void run_sweep(void)
+{
+    char line[128];
+    (void)snprintf(line, sizeof(line),
+                   "lifecycle cinema task_step broadcast_id: 1, kind: %d, step: %d",
+                   TASK_ERASE_CHANNEL, TASK_REQUEST);
+    play(line);
+    RUN_UNTIL(task_find(node.views, TASK_ERASE_CHANNEL, "cinema", 1, ignore_task, NULL) ==
+              WEIR_ENOTFOUND);
+}
+
+static void sweep__empties_a_closed_channel_and_spares_a_reopened_one(void **state)
+{
+    (void)state;
+    close_with_leftovers();
+    run_sweep();
+    assert_true(is_swept());
+    play("accounts cinema channel_transfer name: 'cinema', owner: 'ursula'");
+    play(WATCH);
+    run_sweep();
+    assert_int_equal(in_chat(&chat_points), 1);
+}
+
 int run_erasure_cases(void)
 {
     const struct CMUnitTest tests[] = {
@@ -393,6 +490,9 @@ int run_erasure_cases(void)
         WITH_NODE(reuse__waits_for_the_index_unless_it_is_harmless),
         WITH_NODE(closed_channel__is_cleared_before_its_transfer),
         WITH_NODE(message_during_the_deletion_of_a_channel__is_erased),
+        WITH_NODE(deletion__hides_all_channels_first_and_closes_a_late_one),
+        WITH_NODE(leftovers__are_not_served_and_go_before_a_transfer),
+        WITH_NODE(sweep__empties_a_closed_channel_and_spares_a_reopened_one),
         WITH_NODE(overtaken_reuse__spares_the_new_owner),
         WITH_NODE(deletion__leaves_a_ban_and_the_stake_of_a_prediction),
         WITH_NODE(export__has_each_entry_once),
