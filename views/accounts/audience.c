@@ -437,12 +437,6 @@ int accounts_audience(struct views *views, const char *channel, struct account_a
     return rc;
 }
 
-bool accounts_channel_is_listed(struct views *views, const char *channel)
-{
-    struct account_audience a;
-    return accounts_audience(views, channel, &a) == 0 && a.level == AUDIENCE_PUBLIC;
-}
-
 int accounts_live_audience(struct views *views, const char *channel, struct account_audience *ret)
 {
     struct account_audience of_channel;
@@ -480,22 +474,6 @@ int accounts_broadcast_audience(struct views *views, const char *channel, uint64
     }
     views_read_end(txn);
     return rc;
-}
-
-bool accounts_live_is_listed(struct views *views, const char *channel)
-{
-    struct account_audience a;
-    return accounts_channel_is_listed(views, channel) &&
-           accounts_live_audience(views, channel, &a) == 0 && a.level == AUDIENCE_PUBLIC;
-}
-
-bool accounts_broadcast_is_listed(struct views *views, const char *channel, uint64_t broadcast,
-                                  int64_t ran_ms)
-{
-    struct account_audience a;
-    return accounts_channel_is_listed(views, channel) &&
-           accounts_broadcast_audience(views, channel, broadcast, ran_ms, &a) == 0 &&
-           a.level == AUDIENCE_PUBLIC;
 }
 
 /* An invitation of a deleted user does not count for a new user of that name. */

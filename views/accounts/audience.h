@@ -71,17 +71,11 @@ void audience_period_scope(const char *channel, int64_t start_ms,
 
 /* `channel` "": the site. Without a record it is public, so there is no WEIR_ENOTFOUND. */
 int accounts_audience(struct views *views, const char *channel, struct account_audience *ret);
-/* True if lists and the search may show the channel. False also after an error. */
-bool accounts_channel_is_listed(struct views *views, const char *channel);
 
 /* These two leave out the audience of the channel. `ran_ms` is any time at which it ran. */
 int accounts_live_audience(struct views *views, const char *channel, struct account_audience *ret);
 int accounts_broadcast_audience(struct views *views, const char *channel, uint64_t broadcast,
                                 int64_t ran_ms, struct account_audience *ret);
-/* These two are false also for a channel that is not listed. */
-bool accounts_live_is_listed(struct views *views, const char *channel);
-bool accounts_broadcast_is_listed(struct views *views, const char *channel, uint64_t broadcast,
-                                  int64_t ran_ms);
 
 /* The `last` of an AudienceKeep with this `after`. */
 int accounts_audience_batch(struct views *views, const char *channel, const char *after,

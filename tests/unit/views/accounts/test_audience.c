@@ -61,15 +61,34 @@ static struct account_audience audience_of(uint64_t broadcast, int64_t ran_ms)
     return a;
 }
 
+static bool channel_is_public(void)
+{
+    struct account_audience a;
+    assert_int_equal(accounts_audience(f.views, CHANNEL, &a), 0);
+    return a.level == AUDIENCE_PUBLIC;
+}
+
+static bool live_is_public(void)
+{
+    struct account_audience a;
+    assert_int_equal(accounts_live_audience(f.views, CHANNEL, &a), 0);
+    return channel_is_public() && a.level == AUDIENCE_PUBLIC;
+}
+
+static bool broadcast_is_public(uint64_t broadcast, int64_t ran_ms)
+{
+    return channel_is_public() && audience_of(broadcast, ran_ms).level == AUDIENCE_PUBLIC;
+}
+
 static void broadcast__keeps_the_audience_of_its_period(void **state)
 {
     int64_t invited_ms = 0;
     (void)state;
     assert_int_equal(choose(AUDIENCE_INVITED, 100, 0), VERDICT_OK);
-    assert_false(accounts_live_is_listed(f.views, CHANNEL));
-    assert_true(accounts_channel_is_listed(f.views, CHANNEL));
+    assert_false(live_is_public());
+    assert_true(channel_is_public());
     assert_int_equal(choose(AUDIENCE_PUBLIC, 200, 0), VERDICT_OK);
-    assert_true(accounts_live_is_listed(f.views, CHANNEL));
+    assert_true(live_is_public());
     assert_int_equal(audience_of(1, 99).level, AUDIENCE_PUBLIC);
     assert_int_equal(audience_of(1, 100).level, AUDIENCE_INVITED);
     assert_int_equal(audience_of(1, 200).level, AUDIENCE_PUBLIC);
@@ -93,10 +112,10 @@ static void own_audience__replaces_that_of_the_period(void **state)
     (void)state;
     assert_int_equal(choose(AUDIENCE_INVITED, 100, 0), VERDICT_OK);
     assert_int_equal(choose(AUDIENCE_PUBLIC, 0, 7), VERDICT_OK);
-    assert_true(accounts_broadcast_is_listed(f.views, CHANNEL, 7, 150));
-    assert_false(accounts_broadcast_is_listed(f.views, CHANNEL, 8, 150));
+    assert_true(broadcast_is_public(7, 150));
+    assert_false(broadcast_is_public(8, 150));
     assert_int_equal(choose(AUDIENCE_UNLISTED, 0, 0), VERDICT_OK);
-    assert_false(accounts_broadcast_is_listed(f.views, CHANNEL, 7, 150));
+    assert_false(broadcast_is_public(7, 150));
 }
 
 static void refused_record__changes_nothing(void **state)
@@ -108,7 +127,7 @@ static void refused_record__changes_nothing(void **state)
     assert_int_equal(choose(AUDIENCE_PASSWORD, 100, 0), VERDICT_MALFORMED);
     assert_int_equal(accounts_audience(f.views, CHANNEL, &channel), 0);
     assert_false(channel.has_broadcast_audiences);
-    assert_true(accounts_live_is_listed(f.views, CHANNEL));
+    assert_true(live_is_public());
 }
 
 static void note_purge(struct feed *feed, const struct view_event *event)
