@@ -130,7 +130,7 @@ const VALUES = [
 
 /** Optional members without which a request fails, or does nothing. */
 const ALSO_SENT = [
-  [/signup$|^PUT .*NAME\/audience|^(POST|PUT|DELETE) \/api\/me(\/payout|\/email)?$/, ['password']],
+  [/signup$|^P.*NAME\/audience|^(POST|PUT|DELETE) \/api\/me(\/payout|\/email)?$/, ['password']],
   [/^POST \/api\/me\/(oidc|factor|factor\/recovery)$/, ['password']],
   [/me\/password$/, ['old']],
   [/^DELETE \/api\/me\/factor$/, ['code']],

@@ -175,6 +175,7 @@ test('a streamer tests privately, and then shares the recording with a password'
   await studio.getByLabel('Password of the broadcast').fill('for the class');
   await inspect(studio, 'audience-recording');
   await save(choice);
+  await studio.use('Confirm');
   await studio.getByText('People with the password').and(studio.locator('p')).waitFor();
 
   await page.goto(node.http + (await studio.locator('a[href*="/vod/"]').getAttribute('href')));

@@ -8,6 +8,7 @@ import { PasswordField } from '../parts/field';
 import { Form, type Values } from '../parts/form';
 import { Problem } from '../parts/problem';
 import { t } from '../text';
+import { useReach } from './reach';
 
 /** `team` is stored as `invited` without guests. */
 type Option = Audience | 'team';
@@ -67,13 +68,12 @@ function textsOf(broadcast: string | undefined) {
 function Choice({ stored, ...props }: Props & { stored: AudienceSettings }) {
   const id = useId();
   const [audience, choose] = useState(optionOf(stored));
-  const [isRunning, warn] = useState(false);
   const texts = textsOf(props.broadcast);
   const [saved, save] = useState(stored);
   const hasGuests = WITH_GUESTS.includes(audience);
+  const reach = useReach(props, saved.audience, t.audiences[audience]);
   const done = (answer: AudienceSettings) => {
     save(answer);
-    warn(false);
     toast(t.saved);
     props.saved?.();
   };
@@ -81,11 +81,11 @@ function Choice({ stored, ...props }: Props & { stored: AudienceSettings }) {
     <Form
       method="PUT"
       path={pathOf(props)}
-      fixed={{ ...(hasGuests && { guests: [] }), ...(isRunning && { running: true }) }}
+      fixed={{ ...(hasGuests && { guests: [] }) }}
       prepare={prepare}
       button={t.save}
       done={done}
-      failed={(why) => warn(why.code === 'broadcast_running')}
+      review={reach.review}
     >
       <div class="field">
         <label for={id}>{texts.label}</label>
@@ -138,6 +138,7 @@ function Choice({ stored, ...props }: Props & { stored: AudienceSettings }) {
           <span class="muted small">{t.invitedUsersHint}</span>
         </div>
       )}
+      {reach.dialog}
     </Form>
   );
 }

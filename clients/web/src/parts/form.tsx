@@ -1,13 +1,16 @@
 // A form whose fields are sent as JSON.
 import type { ComponentChildren } from 'preact';
 import { useRef, useState } from 'preact/hooks';
-import { askUnchecked } from '../net/api';
+import { askUnchecked, type Result } from '../net/api';
 import type { AnswerOf, BodyOf, Change } from '../net/requests';
 import { t } from '../text';
 import { Problem, type Why } from './problem';
 
 /** The fields that are not empty, by name. */
 export type Values = Partial<Record<string, string>>;
+
+/** More members for the request, or why it would fail. undefined: the user has cancelled. */
+export type Reviewed = Result<Record<string, unknown>> | undefined;
 
 interface Props<M extends Change, P extends string> {
   method?: M;
@@ -21,6 +24,8 @@ interface Props<M extends Change, P extends string> {
   isPatch?: boolean;
   /** Replaces the node's text for values that it can't read. */
   malformed?: string;
+  /** Runs before the request, and may ask the user. */
+  review?: (body: Record<string, unknown>) => Promise<Reviewed>;
   done(value: AnswerOf<M, P>, form: HTMLFormElement): void;
   failed?: (why: Why) => void;
   children: ComponentChildren;
@@ -48,6 +53,7 @@ export function Form<P extends string, M extends Change = 'POST'>({
   prepare,
   isPatch = false,
   malformed,
+  review,
   done,
   failed,
   children,
@@ -67,13 +73,14 @@ export function Form<P extends string, M extends Change = 'POST'>({
     const members = Object.entries({ ...fixed, ...(prepare?.(values) ?? values) }).filter(
       ([name]) => !isPatch || sent.has(name),
     );
-    const answer = await askUnchecked<AnswerOf<M, P>>(
-      method ?? 'POST',
-      path,
-      Object.fromEntries(members),
-    );
-    if (!answer.ok) sent.forEach((name) => edited.current.add(name));
+    const body = Object.fromEntries(members);
+    const reviewed: Reviewed = review ? await review(body) : { ok: true, value: {} };
+    const answer = reviewed?.ok
+      ? await askUnchecked<AnswerOf<M, P>>(method ?? 'POST', path, { ...body, ...reviewed.value })
+      : reviewed;
+    if (!answer?.ok) sent.forEach((name) => edited.current.add(name));
     busy(false);
+    if (!answer) return;
     explain(
       answer.ok
         ? undefined

@@ -1,0 +1,96 @@
+// Asks which video a new audience applies to. By default, earlier video stays as it is.
+import { useId, useState } from 'preact/hooks';
+import { askUnchecked, type Audience, type AudiencePreview } from '../net/api';
+import type { Reviewed } from '../parts/form';
+import { t } from '../text';
+import { ConfirmAudience } from './confirm';
+
+type Reach = 'new' | 'stream' | 'same' | 'all';
+
+interface Offer {
+  reach: Reach;
+  label: string;
+  hint?: string;
+}
+
+interface Question {
+  result: string;
+  offers: Offer[];
+  answer: (reviewed: Reviewed) => void;
+}
+
+interface Subject {
+  channel: string;
+  /** Its id, or 'live'. Without it: the whole channel. */
+  broadcast?: string;
+}
+
+function offersOf({ broadcast }: Subject, preview: AudiencePreview): Offer[] {
+  const { live, widens, same, all, more } = preview;
+  const count = (n: number) => (more && n === all ? `${n}+` : String(n));
+  const fromNow: Offer = { reach: 'new', label: t.reachNew, hint: t.reachNewHint };
+  const everything: Offer = { reach: 'all', label: t.reachAll(count(all)) };
+  if (broadcast === undefined) return [{ ...fromNow, hint: t.reachNewOfChannel }, everything];
+  if (broadcast !== 'live') return [];
+  const offers = [fromNow];
+  const hint = live && widens ? t.reachStreamHint : undefined;
+  if (live) offers.push({ reach: 'stream', label: t.reachStream, hint });
+  if (same > 0) offers.push({ reach: 'same', label: t.reachSame(count(same)) });
+  if (all > same) offers.push({ ...everything, hint: t.reachAllHint });
+  return offers;
+}
+
+/** An open stream without recordings is closed at once, from its start. */
+function needsQuestion({ broadcast }: Subject, before: Audience, preview: AudiencePreview) {
+  const wasOpen = before === 'public' || before === 'unlisted';
+  const hasEarlier = preview.all > 0 || (preview.live && !wasOpen);
+  return preview.widens || (preview.narrows && broadcast === 'live' && hasEarlier);
+}
+
+function ReachDialog({ result, offers, answer }: Question) {
+  const name = useId();
+  const [chosen, choose] = useState<Reach>('new');
+  const confirm = () => answer({ ok: true, value: { applies_to: chosen } });
+  return (
+    <ConfirmAudience result={result} confirm={confirm} close={() => answer(undefined)}>
+      {offers.length > 1 && (
+        <fieldset class="stack">
+          <legend class="sr">{t.reachQuestion}</legend>
+          {offers.map(({ reach, label, hint }) => (
+            <label key={reach} class="row">
+              <input
+                type="radio"
+                name={name}
+                checked={reach === chosen}
+                onChange={() => choose(reach)}
+              />
+              <span class="field grow">
+                {label}
+                {hint && <span class="muted small">{hint}</span>}
+              </span>
+            </label>
+          ))}
+        </fieldset>
+      )}
+    </ConfirmAudience>
+  );
+}
+
+/** `review` and `dialog` are for the form. `result` names the new audience. */
+export function useReach(subject: Subject, before: Audience, result: string) {
+  const [question, show] = useState<Question>();
+  const review = async (body: Record<string, unknown>): Promise<Reviewed> => {
+    const { channel, broadcast } = subject;
+    const path = `/api/channels/${channel}/audience-preview`;
+    const preview = await askUnchecked<AudiencePreview>('POST', path, { ...body, broadcast });
+    // A node of 0.4 has no preview.
+    if (!preview.ok && ![404, 405].includes(preview.status)) return preview;
+    if (preview.ok && !needsQuestion(subject, before, preview.value))
+      return { ok: true, value: {} };
+    const offers = preview.ok ? offersOf(subject, preview.value) : [];
+    const reviewed = await new Promise<Reviewed>((answer) => show({ result, offers, answer }));
+    show(undefined);
+    return reviewed;
+  };
+  return { review, dialog: question && <ReachDialog {...question} /> };
+}
