@@ -26,6 +26,7 @@
 #include "proto/messages.h"
 #include "proto/rules.pb-c.h"
 #include "views/accounts/audience.h"
+#include "views/accounts/standing.h"
 #include "views/chat/erasure.h"
 #include "views/record.h"
 
@@ -464,6 +465,41 @@ static void file__is_resumed_with_what_has_changed_meanwhile(void **state)
     assert_true(is_marked_file());
 }
 
+static void suspend(const char *name, bool is_channel, bool is_on)
+{
+    Weir__Suspension m = WEIR__SUSPENSION__INIT;
+    m.name = message_text(name);
+    m.of_channel = is_channel;
+    m.on = is_on;
+    feed_body(&m.base);
+}
+
+static int count_suspended(void *n, const char *name, bool is_channel)
+{
+    assert_string_equal(name, is_channel ? FEED_CHANNEL : "alice");
+    ++*(unsigned *)n;
+    return 0;
+}
+
+static void category__is_hidden_during_a_suspension(void **state)
+{
+    unsigned n = 0;
+    (void)state;
+    raise_rules();
+    store_demo();
+    suspend(FEED_CHANNEL, true, true);
+    suspend("alice", false, true);
+    assert_int_equal(accounts_each_suspended(f.views, count_suspended, &n), 0);
+    assert_int_equal(n, 2);
+    start_node();
+    RUN_UNTIL(has("/api/search?q=game", "categories", "[]"));
+    suspend(FEED_CHANNEL, true, false);
+    suspend("alice", false, false);
+    RUN_UNTIL(has("/api/search?q=game", "categories", "[{\"name\":\"Games\",\"channels\":0}]"));
+    suspend("alice", false, true);
+    RUN_UNTIL(has("/api/search?q=game", "categories", "[]"));
+}
+
 static void damaged_file__is_replaced(void **state)
 {
     (void)state;
@@ -677,6 +713,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(client__may_leave_before_its_answer, setup, teardown),
         cmocka_unit_test_setup_teardown(file__is_resumed_with_what_has_changed_meanwhile, setup,
                                         teardown),
+        cmocka_unit_test_setup_teardown(category__is_hidden_during_a_suspension, setup, teardown),
         cmocka_unit_test_setup_teardown(damaged_file__is_replaced, setup, teardown),
         cmocka_unit_test_setup_teardown(file_ahead_of_the_views__is_replaced, setup, teardown),
         cmocka_unit_test_setup_teardown(full_disk__moves_the_index_into_memory, setup, teardown),
