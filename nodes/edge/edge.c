@@ -325,6 +325,10 @@ static void on_event(void *data, const struct view_event *event)
     if (event->verdict == VERDICT_OK && o->removed) {
         e->n_removals++;
         edge_timelines_forget(e->timelines, o->broadcast);
+        for (const struct lifecycle_copy *c = o->copies; c != NULL; c = c->next) {
+            edge_timelines_forget(e->timelines, c->broadcast);
+            visibility_forget(&e->visibility);
+        }
     }
     if (event->verdict == VERDICT_OK && o->changed_track) {
         e->n_removals++;

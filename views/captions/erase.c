@@ -23,6 +23,7 @@ struct erasure {
     struct recording *r;
     int64_t from_ms, to_ms; /* of the starts of the cues that it may concern */
     struct caption_track track;
+    bool keeps_only_clips;
     struct recording_span *clips; /* of a deleted recording, by their start */
     size_t n_clips, cap, next_clip;
 };
@@ -30,7 +31,7 @@ struct erasure {
 /* For cues in their order. */
 static bool stays(struct erasure *e, const struct cue *cue)
 {
-    if (!e->r->deleted) {
+    if (!e->keeps_only_clips) {
         return !captions_touch_cut(e->r, cue);
     }
     for (; e->next_clip < e->n_clips; e->next_clip++) {
@@ -151,7 +152,7 @@ static int by_start(const void *left, const void *right)
 
 static int keep_only_clips(struct recording *r)
 {
-    struct erasure e = {.r = r, .to_ms = INT64_MAX};
+    struct erasure e = {.r = r, .to_ms = INT64_MAX, .keeps_only_clips = true};
     struct caption_languages languages;
     int rc = captions_languages(r, &languages);
     if (rc == 0 && languages.n > 0) {

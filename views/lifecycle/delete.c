@@ -7,6 +7,7 @@
 #include "base/fault.h"
 #include "proto/lifecycle.pb-c.h"
 #include "views/captions/priv.h"
+#include "views/origin/priv.h"
 #include "views/recording/priv.h"
 #include "views/statistics/priv.h"
 #include "views/text.h"
@@ -88,10 +89,14 @@ static int is_partly_deleted(struct fold_txn *txn, const char *channel, uint64_t
 
 int lifecycle_drop_segments(struct lifecycle_fold *f, uint64_t id)
 {
-    int rc = sweep(f->txn, f->name, id);
+    int rc = origins_on_drop(f, id);
+    if (rc != 0) {
+        return rc;
+    }
+    rc = sweep(f->txn, f->name, id);
     f->outcome->deleted = f->outcome->discards = true;
-    f->outcome->more = rc == 1;
-    return rc < 0 ? rc : put_deleted(f->txn, f->name, id, f->outcome->more);
+    f->outcome->more |= rc == 1;
+    return rc < 0 ? rc : put_deleted(f->txn, f->name, id, rc == 1);
 }
 
 static int may_delete(struct lifecycle_fold *f, const struct lifecycle_broadcast *b,
@@ -152,6 +157,9 @@ int lifecycle_fold_delete(struct lifecycle_fold *f, const Weir__BroadcastDelete 
         rc = may_delete(f, &r.broadcast, m);
         rc = rc == 0 ? statistics_on_delete(f, &r.broadcast) : rc;
         rc = rc == 0 ? unlist(f, &r) : rc;
+        if (rc == 0 && (!m->has_expired || r.broadcast.trash.offset != 0)) {
+            rc = copies_on_delete(f, r.id);
+        }
     }
     return rc == 0 && r.n_clips == 0 ? lifecycle_drop_segments(f, r.id) : rc;
 }

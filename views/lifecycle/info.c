@@ -68,6 +68,10 @@ int lifecycle_fold_info(struct fold_txn *txn, const char *channel, const Weir__B
         (strcmp(info.title, m->title) != 0 || strcmp(info.category, m->category) != 0)) {
         rc = recording_add_chapter(txn, channel, m);
     }
+    if (rc == 0 && b.ended_ms != 0 && append_ms - b.ended_ms >= RECORDING_SETTLED_MS &&
+        fold_rules(txn) >= VIEW_RULES_15) {
+        rc = recording_on_rename(txn, channel, b.id);
+    }
     return rc == 0 ? VERDICT_OK : rc;
 }
 
@@ -76,13 +80,17 @@ int lifecycle_fold_info(struct fold_txn *txn, const char *channel, const Weir__B
 int lifecycle_info(struct views *views, const char *channel, uint64_t broadcast,
                    struct lifecycle_info *ret_info)
 {
-    struct fold_txn *txn = NULL;
+    struct recording r;
     *ret_info = (struct lifecycle_info){.views = 0};
-    int rc = lifecycle_read_begin(views, channel, &txn);
-    if (rc == 0) {
-        rc = lifecycle_read_info(txn, channel, broadcast, ret_info, NULL);
-        views_read_end(txn);
+    int rc = recording_open(views, channel, broadcast, &r);
+    if (rc != 0) {
+        return rc;
     }
+    rc = lifecycle_read_info(r.txn, channel, broadcast, ret_info, NULL);
+    if (rc == 0) {
+        rc = recording_hide_cut_texts(&r, ret_info);
+    }
+    recording_close(&r);
     return rc;
 }
 

@@ -12,6 +12,7 @@
 #include "views/captions/priv.h"
 #include "views/follows/priv.h"
 #include "views/limits/reservations.h"
+#include "views/origin/priv.h"
 #include "views/recording/priv.h"
 #include "views/statistics/priv.h"
 #include "views/text.h"
@@ -238,7 +239,8 @@ static int fold_claim(struct lifecycle_fold *f, const Weir__SessionClaim *m)
     c->worker_epoch = LIFECYCLE_NO_EPOCH;
     c->worker_ms = 0;
     text_copy(c->worker_node, sizeof(c->worker_node), "");
-    return lifecycle_put_channel(f->txn, c);
+    rc = origins_on_session(f, m->first_cue);
+    return rc == 0 ? lifecycle_put_channel(f->txn, c) : rc;
 }
 
 static int fold_assign(struct lifecycle_fold *f, const Weir__TranscodeAssign *m)
@@ -457,7 +459,8 @@ static int fold_part(struct lifecycle_fold *f, const Weir__PartCommitted *m)
         rc = update_summary(f, r, s);
     }
     rc = rc == 0 ? recording_on_part(f, r, m->size) : rc;
-    return rc == 0 ? lifecycle_put_segment(f->txn, c, r->id, s) : rc;
+    rc = rc == 0 ? lifecycle_put_segment(f->txn, c, r->id, s) : rc;
+    return rc == 0 ? origins_on_part(f, m) : rc;
 }
 
 /* Finds the start of a rendition's first segment on the timeline. */
@@ -520,7 +523,8 @@ static int fold_end(struct lifecycle_fold *f, const Weir__BroadcastEnd *m)
     }
     f->outcome->ended = true;
     f->outcome->first = c->first_broadcast;
-    return view_delete(f->txn, KEY(broadcast_sessions, c->name));
+    rc = origins_on_session(f, NULL);
+    return rc == 0 ? view_delete(f->txn, KEY(broadcast_sessions, c->name)) : rc;
 }
 
 static int fold_thumbnail(struct lifecycle_fold *f, const Weir__Thumbnail *m)
@@ -647,6 +651,9 @@ static int fold_reservation(struct lifecycle_fold *f, const Weir__Reservation *m
     X(TASK_STEP, 7, task_fold, RESTORE_SPECIAL, EVENT_NONE, VIDEO_ANY)                             \
     X(RECORDING_RESTORE, 9, recording_fold_restore, RESTORE_KEEP, EVENT_NONE, VIDEO_ANY)           \
     X(BROADCAST_TRASH, 9, recording_fold_trash, RESTORE_SPECIAL, EVENT_OWN, VIDEO_ANY)             \
+    X(RERUN_CUE, 15, origins_fold_cue, RESTORE_UNDO, EVENT_NONE, VIDEO_LIVE) \
+    X(COPIES_CUT, 15, copies_fold_cut, RESTORE_SPECIAL, EVENT_NONE, VIDEO_ANY) \
+    X(CHAPTER_DELETE, 15, recording_fold_chapter_delete, RESTORE_SPECIAL, EVENT_NONE, VIDEO_ANY) \
     /* The records of uploads and captions concern only the channel's owner. */                    \
     X(UPLOAD_CREATE, 14, upload_fold_create, RESTORE_UNDO, EVENT_NONE, VIDEO_NONE)                 \
     X(UPLOAD_PIECE, 14, upload_fold_piece, RESTORE_UNDO, EVENT_NONE, VIDEO_NONE)                   \

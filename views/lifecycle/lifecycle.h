@@ -221,7 +221,7 @@ struct lifecycle_outcome {
     bool has_rendition; /* RenditionStart and PartCommitted */
     uint32_t rendition;
     bool changes_no_video; /* a follow, a rate, a cue or an upload's progress */
-    /* Reruns that have lost video with it. Treat each as `removed` and `discards`. */
+    /* Reruns that it has cut, hidden or shown again. Treat each as `removed` and `discards`. */
     const struct lifecycle_copy *copies;
 };
 

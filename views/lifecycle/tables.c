@@ -6,6 +6,7 @@
 #include "views/follows/tables.h"
 #include "views/lifecycle/priv.h"
 #include "views/limits/tables.h"
+#include "views/origin/tables.h"
 #include "views/recording/tables.h"
 #include "views/statistics/tables.h"
 #include "views/upload/tables.h"
@@ -119,6 +120,11 @@ const struct view_table *const lifecycle_tables[] = {
     &upload_pieces,
     &lifecycle_reservations,
     &lifecycle_reservation_ends,
+    &rerun_cues,
+    &copy_origins,
+    &copy_ranges,
+    &copy_index,
+    &copy_pending_cuts,
     &effect_actors,
     NULL,
 };

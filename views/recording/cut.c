@@ -4,6 +4,7 @@
 
 #include "base/fault.h"
 #include "views/captions/priv.h"
+#include "views/origin/priv.h"
 #include "views/recording/priv.h"
 
 #define IN_FLIGHT_US  1000000 /* from the encoder to the log */
@@ -52,6 +53,9 @@ static int invalidate(struct recording *r, const struct recording_span *cut, int
     int rc = recording_drop_pictures(r, cut->from.msn, last_msn);
     rc = rc == 0 ? recording_cut_clips(r, cut) : rc;
     rc = rc == 0 ? captions_on_cut(r, cut) : rc;
+    if (r->deleted) {
+        return rc;
+    }
     rc = rc == 0 ? recording_last_picture(r, INT64_MAX, &r->broadcast.thumbnail) : rc;
     return rc == 0 ? lifecycle_put_broadcast(r->txn, r->channel, &r->broadcast) : rc;
 }
@@ -65,6 +69,25 @@ static void extend(struct recording_span *cut, struct recording_point to)
 
 /* --- The record --- */
 
+/* Extends a cut over the segment at `last`, and up to the next key frame. */
+static int round_end(struct recording *r, enum recording_axis axis, int64_t last,
+                     struct recording_span *ret)
+{
+    struct recording_row row;
+    int rc = recording_seek(r, axis, last, &row);
+    for (unsigned i = 0; rc == 0 && i <= DEPENDENT_MAX && (i == 0 || !row.independent); i++) {
+        extend(ret, row.span.to);
+        rc = recording_row(r, 0, ret->to.msn, &row);
+    }
+    /* At the end of a session, other renditions may be longer than the source. */
+    if (rc == 0) {
+        extend(ret, row.span.from);
+    } else if (r->deleted || r->broadcast.ended_ms != 0) {
+        ret->to.us += BACKLOG_MS * 1000;
+    }
+    return rc == WEIR_ENOTFOUND ? 0 : rc;
+}
+
 /* Whole segments, up to the next key frame. */
 static int round_out(struct recording *r, const Weir__BroadcastCut *m, struct recording_span *ret)
 {
@@ -74,19 +97,7 @@ static int round_out(struct recording *r, const Weir__BroadcastCut *m, struct re
         return rc != 0 && rc != WEIR_ENOTFOUND ? rc : VERDICT_ORDER;
     }
     *ret = row.span;
-    rc = recording_seek(r, RECORDING_POSITION, m->to_ms != 0 ? m->to_ms * 1000 - 1 : INT64_MAX,
-                        &row);
-    for (unsigned i = 0; rc == 0 && i <= DEPENDENT_MAX && (i == 0 || !row.independent); i++) {
-        extend(ret, row.span.to);
-        rc = recording_row(r, 0, ret->to.msn, &row);
-    }
-    /* At the end of a session, other renditions may be longer than the source. */
-    if (rc == 0) {
-        extend(ret, row.span.from);
-    } else if (r->broadcast.ended_ms != 0) {
-        ret->to.us += BACKLOG_MS * 1000;
-    }
-    return rc == WEIR_ENOTFOUND ? 0 : rc;
+    return round_end(r, RECORDING_POSITION, m->to_ms != 0 ? m->to_ms * 1000 - 1 : INT64_MAX, ret);
 }
 
 /* Adds the cut in memory. It grows by those that it touches. */
@@ -144,6 +155,23 @@ static int round_out_to_now(const struct lifecycle_fold *f, struct recording *r,
     return rc;
 }
 
+static bool is_running(const struct lifecycle_fold *f, const struct recording *r)
+{
+    return f->channel != NULL && f->channel->broadcast.id == r->id;
+}
+
+static int apply_cut(struct lifecycle_fold *f, struct recording *r, struct recording_span cut,
+                     bool to_now)
+{
+    /* A picture may precede its segment. */
+    bool to_end = to_now || cut.to.msn == r->bounds[1].span.to.msn;
+    int rc = merge(r, &cut);
+    rc = rc == 0 ? invalidate(r, &cut, to_end ? INT64_MAX : cut.to.msn - 1) : rc;
+    rc = rc == 0 ? recording_drop_export(r, f->record->offset) : rc;
+    rc = rc == 0 ? recording_removed(f, r) : rc;
+    return rc == 0 && is_running(f, r) ? recording_apply_live(f->txn, f->channel) : rc;
+}
+
 int recording_fold_cut(struct lifecycle_fold *f, const Weir__BroadcastCut *m)
 {
     struct recording r;
@@ -159,19 +187,53 @@ int recording_fold_cut(struct lifecycle_fold *f, const Weir__BroadcastCut *m)
     if (r.deleted || recording_in_trash(&r)) {
         return VERDICT_NOT_FOUND;
     }
-    bool live = f->channel != NULL && f->channel->broadcast.id == r.id;
-    bool to_now = live && m->to_ms == 0;
+    bool to_now = is_running(f, &r) && m->to_ms == 0;
     rc = to_now ? round_out_to_now(f, &r, m, &cut) : round_out(&r, m, &cut);
     if (rc != 0 || fault_on("removal_ignored_here")) {
         return rc;
     }
-    /* A picture may precede its segment. */
-    bool to_end = to_now || cut.to.msn == r.bounds[1].span.to.msn;
-    rc = merge(&r, &cut);
-    rc = rc == 0 ? invalidate(&r, &cut, to_end ? INT64_MAX : cut.to.msn - 1) : rc;
-    rc = rc == 0 ? recording_drop_export(&r, f->record->offset) : rc;
-    rc = rc == 0 ? recording_removed(f, &r) : rc;
-    return rc == 0 && live ? recording_apply_live(f->txn, f->channel) : rc;
+    rc = apply_cut(f, &r, cut, to_now);
+    return rc == 0 && !m->is_loss ? copies_on_cut(f, r.id, &cut) : rc;
+}
+
+/* --- Copies --- */
+
+/* The cut of a copy can't be refused. At the limit, it grows until it touches another one. */
+static void stay_within_limit(const struct recording *r, struct recording_span *cut)
+{
+    if (r->n_cuts < RECORDING_CUTS_MAX) {
+        return;
+    }
+    unsigned n_before = 0;
+    while (n_before < r->n_cuts && r->cuts[n_before].from.msn <= cut->to.msn) {
+        n_before++;
+    }
+    if (n_before == 0) {
+        extend(cut, r->cuts[0].from);
+    } else if (r->cuts[n_before - 1].to.msn < cut->from.msn) {
+        cut->from = r->cuts[n_before - 1].from;
+    }
+}
+
+int recording_cut_copy(struct lifecycle_fold *f, uint64_t id, int64_t from_us, int64_t to_us)
+{
+    struct recording r;
+    struct recording_row first;
+    int rc = recording_load(f->txn, f->name, id, &r);
+    if (rc == 0) {
+        rc = recording_seek(&r, RECORDING_US, from_us + ORIGIN_SLACK_US, &first);
+    }
+    if (rc != 0) {
+        return rc == WEIR_ENOTFOUND ? 0 : rc;
+    }
+    struct recording_span cut = first.span;
+    rc = round_end(&r, RECORDING_US, to_us - ORIGIN_SLACK_US, &cut);
+    if (rc != 0 || recording_kept(&r, cut).msn == 0) {
+        return rc;
+    }
+    stay_within_limit(&r, &cut);
+    rc = apply_cut(f, &r, cut, false);
+    return rc > 0 ? WEIR_ECORRUPT : rc; /* it had more cuts than the limit */
 }
 
 /* --- While the broadcast goes on --- */

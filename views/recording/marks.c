@@ -1,7 +1,5 @@
-/* Pictures and chapters of a recording. */
+/* The pictures of a recording. */
 #include "views/recording/priv.h"
-
-#define FIRST_CHAPTER_MS 5000 /* a title that is set this early counts from the start */
 
 int recording_add_picture(struct lifecycle_fold *f, const struct lifecycle_thumbnail *t)
 {
@@ -83,45 +81,4 @@ int recording_drop_pictures(struct recording *r, int64_t from_msn, int64_t to_ms
     const struct recording_actor actor = recording_actor(r->id, &recording_pictures);
     const struct effect_range range = {r->channel, actor.name, from_msn, to_msn, 0};
     return effects_invalidate(r->txn, &range, drop_picture, r);
-}
-
-/* --- Chapters --- */
-
-int recording_add_chapter(struct fold_txn *txn, const char *channel, const Weir__BroadcastInfo *m)
-{
-    struct recording r = {.txn = txn, .channel = channel, .id = m->broadcast_id};
-    struct recording_span whole;
-    struct bytes b;
-    int rc = recording_whole(&r, &whole);
-    if (rc != 0 && rc != WEIR_ENOTFOUND) {
-        return rc;
-    }
-    int64_t at_ms = whole.to.position_us / 1000;
-    at_ms = at_ms < FIRST_CHAPTER_MS ? 0 : at_ms;
-    bytes_init(&b, LIFECYCLE_VALUE_MAX);
-    text_put(&b, m->title);
-    text_put(&b, m->category);
-    return view_put_bytes(txn, KEY(recording_chapter_marks, channel, r.id, at_ms), &b);
-}
-
-struct chapters {
-    recording_chapter_cb cb;
-    void *data;
-};
-
-static int visit_chapter(void *data, const struct stored_key *kv)
-{
-    const struct chapters *w = data;
-    struct cursor c;
-    cursor_init(&c, kv->value, kv->value_len);
-    const char *title = text_borrow(&c), *category = text_borrow(&c);
-    return cursor_ok(&c) ? w->cb(w->data, stored_number(kv, "position_ms"), title, category)
-                         : WEIR_ECORRUPT;
-}
-
-int recording_chapters(struct recording *r, recording_chapter_cb cb, void *data)
-{
-    const struct view_range all = {KEY(recording_chapter_marks, r->channel, r->id),
-                                   .reverse = true};
-    return view_scan_range(r->txn, all, visit_chapter, &(struct chapters){cb, data});
 }

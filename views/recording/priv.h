@@ -45,6 +45,9 @@ int recording_span_bytes(struct recording *r, const struct recording_span *span,
 
 /* --- cut.c --- */
 int recording_fold_cut(struct lifecycle_fold *f, const Weir__BroadcastCut *m);
+/* Cuts the segments of a rerun that touch a range of its timeline. It may be deleted or in the
+ * trash. 0, or an error. */
+int recording_cut_copy(struct lifecycle_fold *f, uint64_t id, int64_t from_us, int64_t to_us);
 /* Sets `removed`, and clears the nodes of a moved segment. */
 int recording_apply(const struct recording *r, uint32_t rendition, struct lifecycle_segment *s);
 /* Applies the cuts to a live channel in memory. */
@@ -63,6 +66,13 @@ int recording_decode_picture(const uint8_t *value, size_t len, struct lifecycle_
 /* The last one up to that segment; size 0: none. */
 int recording_last_picture(const struct recording *r, int64_t msn, struct lifecycle_thumbnail *ret);
 int recording_drop_pictures(struct recording *r, int64_t from_msn, int64_t to_msn);
+
+/* --- chapters.c --- */
+int recording_fold_chapter_delete(struct lifecycle_fold *f, const Weir__ChapterDelete *m);
+/* If a cut has taken the last chapter, its texts in `info` give way to those of the one before. */
+int recording_hide_cut_texts(struct recording *r, struct lifecycle_info *info);
+/* A title that a person has chosen counts, even if a cut chapter has the same one. */
+int recording_on_rename(struct fold_txn *txn, const char *channel, uint64_t id);
 int recording_add_chapter(struct fold_txn *txn, const char *channel, const Weir__BroadcastInfo *m);
 
 /* --- clip.c --- */

@@ -15,6 +15,8 @@
 
 #define RECORDING_CUTS_MAX 1000 /* separate ones */
 #define RECORDING_MS_MAX   (1ll << 40)
+/* The last figures of a broadcast are written just after its end, with the channel's title. */
+#define RECORDING_SETTLED_MS 5000
 
 /* A boundary between two segments of the source. */
 struct recording_point {
@@ -84,14 +86,14 @@ bool recording_next_kept(const struct recording *r, struct recording_span *rest,
 struct recording_point recording_kept(const struct recording *r, struct recording_span span);
 bool recording_is_cut(const struct recording *r, int64_t position_ms);
 
-/* --- Pictures and chapters (marks.c) --- */
+/* --- Pictures and chapters (marks.c, chapters.c) --- */
 
 /* The last picture up to that position. A position in a cut has none. */
 int recording_picture(struct recording *r, int64_t position_ms,
                       struct lifecycle_object *ret_object);
 typedef int (*recording_chapter_cb)(void *data, int64_t position_ms, const char *title,
                                     const char *category);
-/* Newest first. */
+/* Newest first, without those that lie in a cut. */
 int recording_chapters(struct recording *r, recording_chapter_cb cb, void *data);
 
 /* --- Clips (clip.c) --- */

@@ -1,5 +1,6 @@
 /* The trash. A recording in it stays stored like any other, so its replicas are repaired and backed
  * up. Only the queries for viewers omit it. */
+#include "views/origin/priv.h"
 #include "views/recording/priv.h"
 
 bool recording_in_trash(const struct recording *r)
@@ -79,7 +80,11 @@ int recording_fold_trash(struct lifecycle_fold *f, const Weir__BroadcastTrash *m
         return VERDICT_NOT_FOUND;
     }
     rc = m->restore ? restore(&r, m) : put(f, &r, m);
-    f->outcome->removed = rc == 0;
+    if (rc != 0) {
+        return rc;
+    }
+    f->outcome->removed = true;
+    rc = origins_on_trash(f, r.id, !m->restore);
     return rc == 0 ? lifecycle_put_broadcast(f->txn, f->name, &r.broadcast) : rc;
 }
 

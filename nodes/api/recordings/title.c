@@ -1,13 +1,12 @@
-/* Renames a recording. The newest BroadcastInfo has its title, and the highest figures stay. */
+/* Renames a recording, and removes its chapters. The newest BroadcastInfo has its title, and the
+ * highest figures stay. */
 
 #include "nodes/api/limits.h"
 #include "nodes/api/request.h"
 #include "proto/lifecycle.pb-c.h"
-#include "views/lifecycle/lifecycle.h"
+#include "views/recording/recording.h"
 
 #define CHARACTERS_MAX 140
-/* The last figures of a broadcast are written just after its end, with the channel's title. */
-#define SETTLED_MS 5000
 
 /* False: the request was answered. */
 static bool require_ended(struct api_request *req, uint64_t id)
@@ -15,7 +14,7 @@ static bool require_ended(struct api_request *req, uint64_t id)
     struct lifecycle_broadcast b;
     if (api_check(req, lifecycle_broadcast(req->views, req->name, id, &b), "broadcast") &&
         (b.ended_ms == 0 ||
-         (!lifecycle_is_upload(&b) && api_now_ms(req) < b.ended_ms + SETTLED_MS))) {
+         (!lifecycle_is_upload(&b) && api_now_ms(req) < b.ended_ms + RECORDING_SETTLED_MS))) {
         api_error(req, 409, "live", "%s is running or has just ended; try again after its end",
                   req->id);
     }
@@ -53,9 +52,33 @@ static void put_title(struct api_request *req)
     }
 }
 
+static void reply_chapter_deleted(struct api_request *req)
+{
+    if (req->verdict == VERDICT_NOT_FOUND) {
+        api_error(req, 404, "not_found", "no chapter of %s starts at that position", req->id);
+        return;
+    }
+    api_reply(req, 200, json_pack("{s:s}", "broadcast", req->id));
+}
+
+static void delete_chapter(struct api_request *req)
+{
+    Weir__ChapterDelete m = WEIR__CHAPTER_DELETE__INIT;
+    m.broadcast_id = node_id_parse(req->id);
+    m.at_ms = api_number64(req, "at_ms", 0);
+    if (!req->answered && api_require_rules(req, VIEW_LIFECYCLE, req->name, VIEW_RULES_15)) {
+        API_STEPS(req, reply_chapter_deleted);
+        api_submit(req, "chapter", VIEW_LIFECYCLE, req->name, &m.base, ACCEPT(NOT_FOUND));
+    }
+}
+
 const struct endpoint api_recording_title[] = {
     API_ROW("PUT", "/api/channels/NAME/broadcasts/ID/title", API_EDITOR, AT_HOME, PURGES, put_title,
             TAKES(REQUIRED("title", TEXT, .max = CHARACTERS_MAX, PRINTABLE)), "{broadcast, title}",
             "renames a recording", .pass = true, .limit = LIMIT_CHANNEL_CHANGES),
+    API_ROW("DELETE", "/api/channels/NAME/broadcasts/ID/chapters", API_EDITOR, AT_HOME, PURGES,
+            delete_chapter, TAKES(REQUIRED("at_ms", INTEGER, .max = RECORDING_MS_MAX)),
+            "{broadcast}", "removes the chapter that starts at `at_ms`, and keeps its video",
+            .pass = true, .limit = LIMIT_CHANNEL_CHANGES),
     {0},
 };

@@ -112,6 +112,7 @@ static int delete_again(struct history *h, const struct batch_record *record, st
         Weir__BroadcastDelete m = WEIR__BROADCAST_DELETE__INIT;
         m.broadcast_id = kept->broadcast_delete->broadcast_id;
         m.by = kept->broadcast_delete->by;
+        m.has_expired = kept->broadcast_delete->has_expired;
         rc = history_append(h, kept->channel, &m.base, err);
     }
     weir__lifecycle_record__free_unpacked(kept, NULL);

@@ -492,6 +492,7 @@ static int cut_loss(struct copying *c, const struct named *n, struct loss loss)
     struct recording_row last;
     m.broadcast_id = (uint64_t)n->number;
     m.by = message_text("operator");
+    m.is_loss = views_support(c->restore->views, VIEW_LIFECYCLE, channel_of(n), VIEW_RULES_15);
     int rc = recording_open_listed(c->restore->views, channel_of(n), m.broadcast_id, &recording);
     if (rc == 0) {
         rc = recording_seek(&recording, RECORDING_US, loss.from_us + SAME_US, &first);
@@ -597,6 +598,7 @@ static int cut_tail(struct copying *c, const struct named *n)
     struct recording_row row;
     m.broadcast_id = (uint64_t)n->number;
     m.by = message_text("operator");
+    m.is_loss = views_support(c->restore->views, VIEW_LIFECYCLE, channel_of(n), VIEW_RULES_15);
     int rc = find_tail(c, n, &from_us);
     if (rc != 0 || from_us == INT64_MAX) {
         return rc;

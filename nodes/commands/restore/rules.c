@@ -13,6 +13,7 @@
 #include "views/chat/chat.h"
 #include "views/chat/room.h"
 #include "views/follows/follows.h"
+#include "views/origin/origin.h"
 #include "views/record.h"
 #include "views/recording/recording.h"
 
@@ -265,12 +266,26 @@ static int session(const struct later_record *l)
     return keep_if(live != NULL && outcome != NULL && outcome->broadcast == live->broadcast.id);
 }
 
+/* Its files come back, but not its place in the lists. */
+static int undelete_files(void *facts, uint64_t broadcast)
+{
+    struct names *recordings = &((struct restore_facts *)facts)->undeleted_recordings;
+    char id[ID_SIZE];
+    if (names_have(recordings, id_text(broadcast, id))) {
+        return 0;
+    }
+    return names_put(recordings, id, UNDELETED_CLIP);
+}
+
 static int remove_recording(const struct later_record *l, uint64_t broadcast, int action)
 {
     char id[ID_SIZE];
     bool by_id = exempts(l, id_text(broadcast, id));
     if (exempts(l, channel_of(l)) || by_id || is_undeleted_channel(l, channel_of(l))) {
         int rc = names_put(&l->facts->undeleted_recordings, id, UNDELETED_WHOLE);
+        if (rc == 0) {
+            rc = copies_of_origin(l->then, channel_of(l), broadcast, undelete_files, l->facts);
+        }
         return rc == 0 ? RESTORE_UNDO : rc;
     }
     return action;
@@ -297,6 +312,12 @@ static int caption_track(const struct later_record *l)
                    !exempts(l, channel_of(l)));
 }
 
+/* 0.4 has no record with this effect. */
+static int removal_of_level_15(const struct later_record *l)
+{
+    return keep_if(views_support(l->then, VIEW_LIFECYCLE, channel_of(l), VIEW_RULES_15));
+}
+
 static int statistics_erase(const struct later_record *l)
 {
     return keep_if(!is_undeleted_channel(l, channel_of(l)));
@@ -316,10 +337,7 @@ static int clip_delete(const struct later_record *l)
         !is_undeleted_user(l, clip.by)) {
         return RESTORE_KEEP;
     }
-    struct names *recordings = &l->facts->undeleted_recordings;
-    if (!names_have(recordings, id_text(clip.broadcast, id))) {
-        rc = names_put(recordings, id, UNDELETED_CLIP);
-    }
+    rc = undelete_files(l->facts, clip.broadcast);
     return rc == 0 ? RESTORE_UNDO : rc;
 }
 
@@ -599,6 +617,8 @@ static const struct {
     {LIFECYCLE(BROADCAST_TRASH), broadcast_trash},
     {LIFECYCLE(STATISTICS_ERASE), statistics_erase},
     {LIFECYCLE(CAPTION_TRACK), caption_track},
+    {LIFECYCLE(COPIES_CUT), removal_of_level_15},
+    {LIFECYCLE(CHAPTER_DELETE), removal_of_level_15},
     {LIFECYCLE(CLIP_DELETE), clip_delete},
     {LIFECYCLE(TASK_STEP), task_step},
     {LIFECYCLE(FOLLOW_CHANGE), follow_change},

@@ -97,7 +97,7 @@ static json_t *next_json(struct views *views, const struct recording *r)
     struct account_audience own, other;
     uint64_t next = lifecycle_neighbour(views, r->channel, r->id, LIFECYCLE_AFTER);
     if (next == 0 || watch_broadcast_audience(views, r->channel, r->id, &own) != 0 ||
-        watch_broadcast_audience(views, r->channel, next, &other) != 0 ||
+        watch_needed_audience(views, r->channel, next, &other) != 0 ||
         (other.level != AUDIENCE_PUBLIC && strcmp(own.scope, other.scope) != 0)) {
         return json_null();
     }
@@ -134,7 +134,7 @@ void edge_api_timeline(const struct endpoint_call *call)
         return;
     }
     (void)snprintf(name, sizeof(name), "timeline %s %" PRIx64, channel, id);
-    (void)snprintf(state, sizeof(state), "%" PRId64 " %" PRId64 " %" PRIu64, r.version,
+    (void)snprintf(state, sizeof(state), "%" PRIu64 " %" PRId64 " %" PRIu64, (uint64_t)e->n_removals,
                    r.broadcast.ended_ms, env_now_ns(e->node->env) / KEPT_NS);
     struct http_body *body = edge_kept_find(&e->kept, name, state);
     if (body == NULL && (body = edge_json_body(timeline_json(e->node->views, &r))) != NULL) {

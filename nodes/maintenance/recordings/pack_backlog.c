@@ -149,6 +149,10 @@ static void on_record(void *data, const struct view_event *event)
     if (o->discards || o->deleted) { /* the round forgets one that has left this disk */
         pack_backlog_set_pending(b, o->broadcast);
     }
+    for (const struct lifecycle_copy *c = o->copies; c != NULL; c = c->next) {
+        add(b, &b->next_round, o->channel, c->broadcast);
+        pack_backlog_set_pending(b, c->broadcast);
+    }
 }
 
 static void on_skipped(void *data, enum view_topic topic, uint32_t partition)

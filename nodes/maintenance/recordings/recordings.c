@@ -16,6 +16,14 @@ void recordings_log_task(const struct task *t, const char *event)
     }
 }
 
+/* The fold of a removal has requested tasks, or changed them. */
+static void offer_tasks(struct recordings *r, const char *channel, uint64_t broadcast)
+{
+    (void)task_offer(r->exports, channel, broadcast);
+    (void)task_offer(r->moves, channel, broadcast);
+    (void)task_offer(r->erasures, channel, broadcast);
+}
+
 static void on_event(void *data, const struct view_event *event)
 {
     struct recordings *r = data;
@@ -34,10 +42,12 @@ static void on_event(void *data, const struct view_event *event)
     }
     retention_event(r, event);
     running_event(r, event);
-    if (o->removed) { /* the fold has requested tasks, or changed them */
-        (void)task_offer(r->exports, o->channel, o->broadcast);
-        (void)task_offer(r->moves, o->channel, o->broadcast);
-        (void)task_offer(r->erasures, o->channel, o->broadcast);
+    if (o->removed) {
+        offer_tasks(r, o->channel, o->broadcast);
+    }
+    for (const struct lifecycle_copy *c = o->copies; c != NULL; c = c->next) {
+        erase_broadcast(r, o->channel, c->broadcast);
+        offer_tasks(r, o->channel, c->broadcast);
     }
 }
 

@@ -20,6 +20,7 @@
 #include "nodes/services/forwarding/serving.h"
 #include "nodes/site/site_limits.h"
 #include "proto/messages.h"
+#include "views/origin/origin.h"
 
 #define CHANNEL  "retention" /* of the task */
 #define ID       1
@@ -110,7 +111,7 @@ void retention_event(struct recordings *recordings, const struct view_event *eve
         retention_plan(r, (uint64_t)record->broadcast_trash->keep_ms * 1000);
     }
     r->left = r->left || o->more;
-    if (o->more || o->ended || o->divided != 0 ||
+    if (o->more || o->ended || o->divided != 0 || o->copies != NULL ||
         record->body_case == WEIR__LIFECYCLE_RECORD__BODY_CHANNEL_LIMITS) {
         retention_plan(r, 0);
     }
@@ -155,6 +156,7 @@ static bool write_record(struct task *t, const struct old *o, task_step_cb next)
         m.by = message_text("retention");
         m.min_age_ms = o->min_age_ms;
         m.trash_offset = o->trash_offset;
+        m.has_expired = views_support(t->node->views, VIEW_LIFECYCLE, o->channel, ORIGIN_RULES);
         m.limits_version = has_tasks ? o->limits_version : 0;
         task_write(t, VIEW_LIFECYCLE, o->channel, &m.base, next);
         return true;
@@ -262,6 +264,11 @@ static void continue_deletions(struct task *t)
     struct retention *r = t->owner;
     struct round *round = t->state;
     struct old left;
+    if (copies_find_pending(t->node->views, round->view, left.channel) == 1) {
+        const Weir__CopiesCut m = WEIR__COPIES_CUT__INIT;
+        task_write(t, VIEW_LIFECYCLE, left.channel, &m.base, continue_deletions);
+        return;
+    }
     if (lifecycle_deleted(t->node->views, round->view, 0, take_left, &left) == 1 &&
         write_record(t, &left, continue_deletions)) {
         return;

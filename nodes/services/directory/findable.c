@@ -285,6 +285,12 @@ int findable_note_event(struct findable *f, const struct view_event *event)
     const Weir__LifecycleRecord *r = event->record;
     const struct lifecycle_outcome *outcome = event->outcome;
     struct job job = {.kind = JOB_BROADCAST};
+    if (outcome->copies != NULL) {
+        int rc = note_channel(f, r->channel, true);
+        if (rc < 0) {
+            return rc;
+        }
+    }
     switch (r->body_case) {
     case WEIR__LIFECYCLE_RECORD__BODY_BROADCAST_CUT:
         return note_channel(f, r->channel, true);

@@ -1,0 +1,181 @@
+/* The chapters of a recording. A chapter lasts until the next mark. Readers compare it with the
+ * cuts, so cuts of earlier releases count too. A removed chapter keeps an empty mark, or else the
+ * chapter before it could grow out of its cut. */
+#include <string.h>
+
+#include "views/recording/priv.h"
+
+#define FIRST_CHAPTER_MS 5000 /* a title that is set this early counts from the start */
+
+struct chapter {
+    int64_t at_ms;
+    const char *title, *category;
+    enum { CHAPTER_SHOWN, CHAPTER_CUT, CHAPTER_REMOVED } state;
+};
+
+struct chapter_walk {
+    const struct recording *r;
+    int64_t end_ms; /* of the next one to visit */
+    int (*visit)(void *data, const struct chapter *chapter);
+    void *data;
+};
+
+static bool lies_in_cut(const struct recording *r, int64_t from_ms, int64_t to_ms)
+{
+    for (unsigned i = 0; i < r->n_cuts && r->cuts[i].from.position_us / 1000 <= from_ms; i++) {
+        if (to_ms <= r->cuts[i].to.position_us / 1000) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static int visit_mark(void *data, const struct stored_key *kv)
+{
+    struct chapter_walk *w = data;
+    struct chapter chapter = {stored_number(kv, "position_ms"), "", "", CHAPTER_REMOVED};
+    struct cursor c;
+    cursor_init(&c, kv->value, kv->value_len);
+    if (kv->value_len > 0) {
+        chapter.title = text_borrow(&c);
+        chapter.category = text_borrow(&c);
+        chapter.state = lies_in_cut(w->r, chapter.at_ms, w->end_ms) ? CHAPTER_CUT : CHAPTER_SHOWN;
+    }
+    w->end_ms = chapter.at_ms;
+    return cursor_ok(&c) ? w->visit(w->data, &chapter) : WEIR_ECORRUPT;
+}
+
+/* Newest first. */
+static int walk(struct recording *r, int (*visit)(void *data, const struct chapter *chapter),
+                void *data)
+{
+    struct recording_span whole = {0};
+    int rc = r->n_cuts > 0 ? recording_whole(r, &whole) : 0;
+    if (rc != 0 && rc != WEIR_ENOTFOUND) {
+        return rc;
+    }
+    struct chapter_walk w = {r, whole.to.position_us / 1000, visit, data};
+    const struct view_range all = {KEY(recording_chapter_marks, r->channel, r->id),
+                                   .reverse = true};
+    return view_scan_range(r->txn, all, visit_mark, &w);
+}
+
+/* --- Queries --- */
+
+struct listing {
+    recording_chapter_cb cb;
+    void *data;
+};
+
+static int list_shown(void *data, const struct chapter *c)
+{
+    const struct listing *l = data;
+    return c->state == CHAPTER_SHOWN ? l->cb(l->data, c->at_ms, c->title, c->category) : 0;
+}
+
+int recording_chapters(struct recording *r, recording_chapter_cb cb, void *data)
+{
+    return walk(r, list_shown, &(struct listing){cb, data});
+}
+
+struct retitling {
+    struct lifecycle_info *info;
+    bool is_title_cut, is_category_cut;
+};
+
+/* The last chapter has given the recording its texts, unless somebody has renamed it. */
+static int compare_last(void *data, const struct chapter *c)
+{
+    struct retitling *t = data;
+    t->is_title_cut = c->state == CHAPTER_CUT && strcmp(c->title, t->info->title) == 0;
+    t->is_category_cut = c->state == CHAPTER_CUT && strcmp(c->category, t->info->category) == 0;
+    return 1;
+}
+
+static int replace_texts(void *data, int64_t position_ms, const char *title, const char *category)
+{
+    const struct retitling *t = data;
+    (void)position_ms;
+    if (t->is_title_cut) {
+        text_copy(t->info->title, sizeof(t->info->title), title);
+    }
+    if (t->is_category_cut) {
+        text_copy(t->info->category, sizeof(t->info->category), category);
+    }
+    return 1;
+}
+
+int recording_hide_cut_texts(struct recording *r, struct lifecycle_info *info)
+{
+    struct retitling t = {.info = info};
+    if (r->n_cuts == 0 || r->broadcast.ended_ms == 0) {
+        return 0;
+    }
+    int rc = walk(r, compare_last, &t);
+    if (t.is_title_cut || t.is_category_cut) {
+        (void)replace_texts(&t, 0, "", "");
+        rc = recording_chapters(r, replace_texts, &t);
+    }
+    return rc < 0 ? rc : 0;
+}
+
+/* --- The fold --- */
+
+int recording_add_chapter(struct fold_txn *txn, const char *channel, const Weir__BroadcastInfo *m)
+{
+    struct recording r = {.txn = txn, .channel = channel, .id = m->broadcast_id};
+    struct recording_span whole;
+    struct bytes b;
+    int rc = recording_whole(&r, &whole);
+    if (rc != 0 && rc != WEIR_ENOTFOUND) {
+        return rc;
+    }
+    int64_t at_ms = whole.to.position_us / 1000;
+    at_ms = at_ms < FIRST_CHAPTER_MS ? 0 : at_ms;
+    bytes_init(&b, LIFECYCLE_VALUE_MAX);
+    text_put(&b, m->title);
+    text_put(&b, m->category);
+    return view_put_bytes(txn, KEY(recording_chapter_marks, channel, r.id, at_ms), &b);
+}
+
+static int remove_chapter(const struct recording *r, int64_t at_ms)
+{
+    return view_write(r->txn, KEY(recording_chapter_marks, r->channel, r->id, at_ms), "", 0);
+}
+
+static int remove_last_if_cut(void *recording, const struct chapter *c)
+{
+    int rc = c->state == CHAPTER_CUT ? remove_chapter(recording, c->at_ms) : 0;
+    return rc == 0 ? 1 : rc;
+}
+
+int recording_on_rename(struct fold_txn *txn, const char *channel, uint64_t id)
+{
+    struct recording r;
+    int rc = recording_load(txn, channel, id, &r);
+    if (rc == 0) {
+        rc = walk(&r, remove_last_if_cut, &r);
+    }
+    return rc < 0 ? rc : 0;
+}
+
+static int is_shown_at(void *at_ms, const struct chapter *c)
+{
+    return c->at_ms == *(const int64_t *)at_ms && c->state == CHAPTER_SHOWN;
+}
+
+int recording_fold_chapter_delete(struct lifecycle_fold *f, const Weir__ChapterDelete *m)
+{
+    struct recording r;
+    int64_t at_ms = m->at_ms;
+    int rc = recording_of_record(f, m->broadcast_id, &r);
+    if (rc != 0) {
+        return rc;
+    }
+    rc = walk(&r, is_shown_at, &at_ms);
+    if (rc != 1) {
+        return rc < 0 ? rc : VERDICT_NOT_FOUND;
+    }
+    f->outcome->removed = true;
+    return remove_chapter(&r, at_ms);
+}
