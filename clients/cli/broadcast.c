@@ -30,6 +30,12 @@ static void print_purge(const struct admin_call *a)
         (void)fprintf(stderr, "%s  %s\n", i == 0 ? "external caches must purge:\n" : "",
                       path != NULL ? path : "");
     }
+    const json_t *reruns = json_object_get(a->answer, "untraced_reruns");
+    for (size_t i = 0; i < json_array_size(reruns); i++) {
+        const char *id = json_string_value(json_array_get(reruns, i));
+        (void)fprintf(stderr, "check the rerun %s: Weir does not know what it has played\n",
+                      id != NULL ? id : "");
+    }
 }
 
 /* Seconds, M:SS or H:MM:SS; advances `*text`. -1: it is none. */
@@ -198,7 +204,8 @@ const struct cli_command *const cli_broadcast_commands[] = {
         .name = "cut",
         .summary = "erase a part of a broadcast",
         .doc =
-            "Erase a part of a broadcast permanently, also from its clips. BROADCAST is an id, or "
+            "Erase a part of a broadcast permanently, also from its clips and reruns. BROADCAST is "
+            "an id, or "
             "`live`. RANGE is the last seconds, such as 30, or two times, such as 1:02:00-1:02:45.",
         .options = cut_options,
         ADMIN_REQUEST("POST", ADMIN_CHANNEL_PATH "/cut", .print = print_purge, .run = cut),

@@ -666,6 +666,11 @@ static int on_packet(struct intake *in, bool video, uint32_t timestamp_ms,
     return p->kind == FLV_CONFIG && !video ? on_audio_config(in, p, err) : 0;
 }
 
+int64_t intake_predict_ms(const struct intake *in, enum rtmp_media type, uint32_t timestamp_ms)
+{
+    return timeline_predict(&in->timeline, type == RTMP_VIDEO, timestamp_ms);
+}
+
 int intake_media(struct intake *in, enum rtmp_media type, uint32_t timestamp_ms,
                  const uint8_t *body, size_t len, struct error *err)
 {

@@ -48,6 +48,8 @@ void intake_set_pool(struct intake *in, struct pool *pool);
 /* The node's monotonic time, which limits filling (fill_budget.h). Call it before each message. */
 void intake_set_clock(struct intake *in, int64_t now_ms);
 
+/* Where such a frame will be on the timeline, if it comes next. */
+int64_t intake_predict_ms(const struct intake *in, enum rtmp_media type, uint32_t timestamp_ms);
 /* One RTMP audio or video message. WEIR_EVERSION, WEIR_EPROTO: the stream can't be played; the text
  * names the setting to change. WEIR_ENOMEM, WEIR_ETOOBIG. */
 int intake_media(struct intake *in, enum rtmp_media type, uint32_t timestamp_ms,

@@ -99,6 +99,13 @@ static int64_t map(struct timeline *t, struct timeline_track *track,
     return track->out_ms;
 }
 
+int64_t timeline_predict(const struct timeline *t, bool is_video, uint32_t wire_ms)
+{
+    struct timeline copy = *t;
+    return is_video ? map(&copy, &copy.video, &copy.audio, wire_ms)
+                    : map(&copy, &copy.audio, &copy.video, wire_ms);
+}
+
 /* --- Video --- */
 
 void timeline_video(struct timeline *t, uint32_t wire_ms, int32_t composition_ms, int64_t *ret_dts,

@@ -77,6 +77,9 @@ void timeline_video(struct timeline *t, uint32_t wire_ms, int32_t composition_ms
  * frames to add before this one, which follows them; negative: drop this frame. */
 int timeline_audio(struct timeline *t, uint32_t wire_ms, int64_t *ret_samples);
 
+/* Where the next packet of a track will be, in ms. */
+int64_t timeline_predict(const struct timeline *t, bool is_video, uint32_t wire_ms);
+
 /* To fill a silent track. */
 /* A picture at `at_ms` of the timeline, or just after the last one. */
 int64_t timeline_fill_video(struct timeline *t, int64_t at_ms);

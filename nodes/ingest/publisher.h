@@ -35,8 +35,9 @@ struct publisher {
     /* Of an unattended rank: the wall time when a person set it up. Only a later end of a broadcast
      * pauses it; it is then refused with HOLD_PAUSE_TEXT (nodes/services/encoders/hold.h). */
     int64_t configured_ms;
-    bool is_complete;             /* its stream has ended properly, and all of it is stored */
-    enum lifecycle_origin origin; /* for its claims */
+    bool is_complete;                 /* its stream has ended properly, and all of it is stored */
+    enum lifecycle_origin origin;     /* for its claims */
+    struct Weir__RerunCue *first_cue; /* the same; may be NULL */
     /* It has sent its end in the session of that epoch, and has got no answer. If that broadcast is
      * over, it is refused; after a proper end, with `is_complete`. */
     bool is_ending;
@@ -82,11 +83,14 @@ void session_abandon(struct session *s);
 
 /* Times are on the broadcast's timeline. */
 struct session_progress {
-    bool is_live;            /* media goes to the channel now */
+    bool is_live; /* media goes to the channel now */
+    bool is_claiming;
     int64_t epoch, start_ms; /* of this session, and of its first frame */
     /* The source is committed up to this time, lastly by this session; LIFECYCLE_NO_EPOCH: none. */
     int64_t stored_epoch, stored_ms;
 };
 struct session_progress session_progress(const struct session *s);
+/* As intake_predict_ms. Only while it is live. */
+int64_t session_timeline_ms(const struct session *s, enum rtmp_media type, uint32_t timestamp_ms);
 
 #endif

@@ -26,8 +26,7 @@ METRIC_STATIC(counter, bytes_total, "weir_ingest_received_bytes_total", "Receive
 #define LINGER_TICKS    2                  /* after the last message, before the close */
 #define FINISH_TICKS    (20 * TICKS_PER_S) /* for the last parts */
 #define YIELD_TICKS     (2 * TICKS_PER_S)  /* the same before the placeholder */
-#define START_MS        1000 /* of a new broadcast's timeline: times may step back a little */
-#define LIVE_AGE_MS     1000 /* of the state that a live session reads from a home */
+#define LIVE_AGE_MS     1000               /* of the state that a live session reads from a home */
 #define NAME_BYTES      128
 #define WRONG_KEY                                                                                  \
     "Wrong stream key. Copy the channel's current key into the encoder's stream key field."
@@ -170,6 +169,7 @@ static void claim(struct session *s)
     m.encoder = encoder;
     m.follows = s->follows;
     m.origin = s->publisher->origin;
+    m.first_cue = s->publisher->first_cue;
     (void)submit_record(s, &m.base); /* the next tick tries again */
 }
 
@@ -304,7 +304,7 @@ static void take_in(void *data, const struct rtmp_message *m)
 static int start_delivery(struct session *s, const struct lifecycle_channel *c)
 {
     struct stream_settings settings;
-    int64_t start_ms = c->end_us > 0 ? (c->end_us + 999) / 1000 : START_MS;
+    int64_t start_ms = lifecycle_session_start_ms(c);
     int64_t kept_ms = recent_span_ms(&s->recent) > 0 ? recent_span_ms(&s->recent) : 0;
     struct feed_options options = {.tracker = &s->tracker,
                                    .delay = &s->delay,
@@ -597,10 +597,16 @@ struct session_progress session_progress(const struct session *s)
     const struct lifecycle_rendition *source = c != NULL ? lifecycle_rendition_by_id(c, 0) : NULL;
     return (struct session_progress){
         .is_live = s->state == SESSION_LIVE && s->yield_ticks == 0,
+        .is_claiming = s->state == SESSION_CLAIMING,
         .epoch = s->epoch,
         .start_ms = s->start_ms,
         .stored_epoch = source != NULL ? source->session_epoch : LIFECYCLE_NO_EPOCH,
         .stored_ms = source != NULL ? (source->end_us + 500) / 1000 : 0};
+}
+
+int64_t session_timeline_ms(const struct session *s, enum rtmp_media type, uint32_t timestamp_ms)
+{
+    return intake_predict_ms(s->intake, type, timestamp_ms);
 }
 
 void session_handled(struct session *s, const char *wrong)

@@ -651,9 +651,9 @@ static int fold_reservation(struct lifecycle_fold *f, const Weir__Reservation *m
     X(TASK_STEP, 7, task_fold, RESTORE_SPECIAL, EVENT_NONE, VIDEO_ANY)                             \
     X(RECORDING_RESTORE, 9, recording_fold_restore, RESTORE_KEEP, EVENT_NONE, VIDEO_ANY)           \
     X(BROADCAST_TRASH, 9, recording_fold_trash, RESTORE_SPECIAL, EVENT_OWN, VIDEO_ANY)             \
-    X(RERUN_CUE, 15, origins_fold_cue, RESTORE_UNDO, EVENT_NONE, VIDEO_LIVE) \
-    X(COPIES_CUT, 15, copies_fold_cut, RESTORE_SPECIAL, EVENT_NONE, VIDEO_ANY) \
-    X(CHAPTER_DELETE, 15, recording_fold_chapter_delete, RESTORE_SPECIAL, EVENT_NONE, VIDEO_ANY) \
+    X(RERUN_CUE, 15, origins_fold_cue, RESTORE_UNDO, EVENT_NONE, VIDEO_LIVE)                       \
+    X(COPIES_CUT, 15, copies_fold_cut, RESTORE_SPECIAL, EVENT_NONE, VIDEO_ANY)                     \
+    X(CHAPTER_DELETE, 15, recording_fold_chapter_delete, RESTORE_SPECIAL, EVENT_NONE, VIDEO_ANY)   \
     /* The records of uploads and captions concern only the channel's owner. */                    \
     X(UPLOAD_CREATE, 14, upload_fold_create, RESTORE_UNDO, EVENT_NONE, VIDEO_NONE)                 \
     X(UPLOAD_PIECE, 14, upload_fold_piece, RESTORE_UNDO, EVENT_NONE, VIDEO_NONE)                   \

@@ -21,8 +21,8 @@ TABLE(recording_pictures, "p", "A preview picture.",
 
 TABLE(recording_chapter_marks, "m", "The start of a chapter.",
       .key = {CHANNEL_PART, BROADCAST_PART, PART("position_ms", U64)},
-      .value = AS_CUSTOM("title, category; empty if it was removed"), .with_channel = ERASED_BY("broadcast_delete"),
-      .with_broadcast = DELETED(AT_ONCE));
+      .value = AS_CUSTOM("title, category; empty if it was removed"),
+      .with_channel = ERASED_BY("broadcast_delete"), .with_broadcast = DELETED(AT_ONCE));
 
 TABLE(recording_export_pieces, "h", "A piece of an export's index.",
       .key = {CHANNEL_PART, BROADCAST_PART, PART("piece", U64)},

@@ -156,7 +156,7 @@ static void check_password(struct api_request *req)
     uint8_t hash[AUDIENCE_HASH_SIZE];
     const struct subject subject = read_subject(req);
     int rc = subject.is_broadcast
-                 ? watch_broadcast_audience(req->views, req->name, subject.broadcast, &a)
+                 ? watch_needed_audience(req->views, req->name, subject.broadcast, &a)
                  : accounts_audience(req->views, req->name, &a);
     if (!api_check(req, rc, "channel") ||
         !audience_hash_password(req, api_text(req, "password"), a.password, hash)) {
@@ -221,7 +221,7 @@ static void get_access(struct api_request *req)
     }
     int rc = watch_audience(req->views, req->name, &of_channel);
     if (rc == 0 && subject.is_broadcast) {
-        rc = watch_broadcast_audience(req->views, req->name, subject.broadcast, &own);
+        rc = watch_needed_audience(req->views, req->name, subject.broadcast, &own);
     }
     enum audience_level level = audience_is_protected(own.level) ? own.level : of_channel.level;
     api_reply_query(req, rc, "channel",

@@ -90,9 +90,9 @@ static void delete_broadcast(struct api_request *req)
     } else if (api_check(req, rc, "broadcast") && r.broadcast.ended_ms == 0) {
         api_error(req, 409, "live", "%s is still running; end it first", req->id);
     }
-    api_prepare(req, 200,
-                json_pack("{s:s, s:s, s:o}", "channel", req->name, "deleted", req->id, "purge",
-                          recording_purge_json(req->name, id)));
+    json_t *response = json_pack("{s:s, s:s, s:o}", "channel", req->name, "deleted", req->id,
+                                 "purge", recording_purge_json(req->name, id));
+    api_prepare(req, 200, recording_add_copies(response, req->views, req->name, &r.broadcast));
     staff_record(req, "remove_broadcast", "", req->name, req->id);
     submit_deletion(req, id);
 }

@@ -125,10 +125,10 @@ static void reply_cuts(struct api_request *req)
     (void)recording_open(req->views, req->name, c->newest, &r);
     json_t *cuts = recording_cuts_json(&r);
     recording_close(&r);
-    api_reply(req, 200,
-              json_pack("{s:s, s:o, s:o, s:o}", "channel", req->name, "broadcast",
-                        json_sprintf("%016" PRIx64, c->newest), "cuts", cuts, "purge",
-                        purge_json(req, c)));
+    json_t *response = json_pack("{s:s, s:o, s:o, s:o}", "channel", req->name, "broadcast",
+                                 json_sprintf("%016" PRIx64, c->newest), "cuts", cuts, "purge",
+                                 purge_json(req, c));
+    api_reply(req, 200, recording_add_copies(response, req->views, req->name, &r.broadcast));
 }
 
 static void submit_cut(struct api_request *req, uint64_t broadcast, int64_t from_ms, int64_t to_ms)

@@ -72,7 +72,7 @@ static void reply_trashed(struct api_request *req)
     } else if (find_broadcast(req, &b)) {
         json_t *answer = trashed_json(req->views, req->name, &b);
         (void)json_object_set_new(answer, "purge", recording_purge_json(req->name, b.id));
-        api_prepare(req, 200, answer);
+        api_prepare(req, 200, recording_add_copies(answer, req->views, req->name, &b));
     }
     if (req->verdict == VERDICT_OK) {
         staff_record(req, "trash_broadcast", "", req->name, req->id);

@@ -730,7 +730,7 @@ void edge_live_event(struct edge *e, const struct lifecycle_outcome *outcome)
     if (ch == NULL) {
         return;
     }
-    if (!outcome->has_rendition || outcome->broadcast != ch->broadcast) {
+    if (!outcome->has_rendition || outcome->removed || outcome->broadcast != ch->broadcast) {
         ch->changed = UINT32_MAX; /* a claim closes the open segments of all */
     } else {
         ch->changed |= 1u << slot_of(ch, outcome->rendition);

@@ -324,7 +324,7 @@ static int copy_newest(void *data, const struct lifecycle_broadcast *b)
 static bool is_for_live_audience(struct views *views, const char *channel, uint64_t broadcast)
 {
     struct account_audience own, live;
-    return watch_broadcast_audience(views, channel, broadcast, &own) == 0 &&
+    return watch_needed_audience(views, channel, broadcast, &own) == 0 &&
            (own.level == AUDIENCE_PUBLIC || (accounts_live_audience(views, channel, &live) == 0 &&
                                              strcmp(own.scope, live.scope) == 0));
 }
@@ -339,7 +339,7 @@ bool edge_vod_shares_right(struct edge *e, const char *channel, uint64_t request
 {
     struct account_audience shown, needed;
     return watch_broadcast_audience(e->node->views, channel, requested, &shown) == 0 &&
-           watch_broadcast_audience(e->node->views, channel, other, &needed) == 0 &&
+           watch_needed_audience(e->node->views, channel, other, &needed) == 0 &&
            (!audience_is_protected(needed.level) || strcmp(shown.scope, needed.scope) == 0);
 }
 

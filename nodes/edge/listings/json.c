@@ -8,6 +8,7 @@
 #include "nodes/edge/listings/profiles.h"
 #include "nodes/runtime/json/dump.h"
 #include "nodes/services/viewers/viewers.h"
+#include "nodes/site/audience/origins.h"
 #include "nodes/site/channel_look.h"
 #include "nodes/site/channel_settings.h"
 #include "views/accounts/audience.h"
@@ -148,6 +149,7 @@ json_t *edge_broadcast_json(struct views *views, const char *channel,
     struct account_audience audience;
     const char *level = NULL;
     if (accounts_broadcast_audience(views, channel, b->id, b->started_ms, &audience) == 0 &&
+        origins_narrow(views, channel, b->id, &audience) == 0 &&
         audience.level != AUDIENCE_PUBLIC) {
         level = audience_level_names[audience.level];
     }

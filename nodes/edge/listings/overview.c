@@ -134,8 +134,9 @@ void edge_api_timeline(const struct endpoint_call *call)
         return;
     }
     (void)snprintf(name, sizeof(name), "timeline %s %" PRIx64, channel, id);
-    (void)snprintf(state, sizeof(state), "%" PRIu64 " %" PRId64 " %" PRIu64, (uint64_t)e->n_removals,
-                   r.broadcast.ended_ms, env_now_ns(e->node->env) / KEPT_NS);
+    (void)snprintf(state, sizeof(state), "%" PRIu64 " %" PRId64 " %" PRIu64,
+                   (uint64_t)e->n_removals, r.broadcast.ended_ms,
+                   env_now_ns(e->node->env) / KEPT_NS);
     struct http_body *body = edge_kept_find(&e->kept, name, state);
     if (body == NULL && (body = edge_json_body(timeline_json(e->node->views, &r))) != NULL) {
         edge_kept_add(&e->kept, name, state, body);

@@ -1,6 +1,8 @@
 #include "nodes/ingest/rerun/playout.h"
 
+#include <assert.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/param.h>
 
 #define AHEAD_US      6000000
@@ -48,6 +50,8 @@ static int restart(struct playout *p)
     p->zero_us = present_zero_us(p);
     p->read_us = p->ahead.from_us;
     p->before.until_us = p->added_us = p->retry_us = 0;
+    p->n_past_runs += p->n_runs;
+    p->n_runs = 0;
     p->has_read = p->is_outdated = false;
     return reel_new(p->node, p->channel, p->zero_us, &p->reel);
 }
@@ -94,6 +98,48 @@ static int follow_changes(struct playout *p)
     return 0;
 }
 
+/* --- Origins --- */
+
+static void note_run(struct playout *p, const struct programme_cue *cue, int64_t from_us)
+{
+    if (p->n_runs > 0) {
+        const struct programme_cue *first = &p->runs[p->n_runs - 1].first;
+        int64_t apart_us = (cue->start_us - first->start_us) - (cue->origin_us - first->origin_us);
+        if (cue->broadcast == first->broadcast && cue->audience == first->audience &&
+            cue->kept_until_us == first->kept_until_us && llabs(apart_us) <= PLAYOUT_SAME_US) {
+            return;
+        }
+    }
+    assert(p->n_runs < PLAYOUT_RUNS_MAX);
+    p->runs[p->n_runs++] = (struct playout_run){from_us, *cue};
+}
+
+/* Timestamps wrap, but a tag is near the present. */
+static int64_t wall_us_of(const struct playout *p, const struct input_message *tag)
+{
+    int64_t now_ms = (wall_us(p->node) - p->zero_us) / 1000;
+    return p->zero_us + (1000 * (now_ms + (int32_t)(tag->number - (uint32_t)now_ms)));
+}
+
+static void leave_runs_before(struct playout *p, int64_t at_us)
+{
+    while (p->n_runs > 1 && p->runs[1].from_us <= at_us + PLAYOUT_SAME_US) {
+        memmove(p->runs, p->runs + 1, --p->n_runs * sizeof(p->runs[0]));
+        p->n_past_runs++;
+    }
+}
+
+struct playout_origin playout_origin_of(const struct playout *p, const struct input_message *tag)
+{
+    const struct programme_cue *first = &p->runs[0].first;
+    int64_t us = MAX(first->origin_us + (wall_us_of(p, tag) - first->start_us), 0);
+    return (struct playout_origin){.run = p->n_past_runs,
+                                   .broadcast = first->broadcast,
+                                   .audience = first->audience,
+                                   .us = us,
+                                   .left_us = MAX(first->kept_until_us - us, 0)};
+}
+
 /* --- Reading --- */
 
 static bool has_more(const struct playout *p)
@@ -123,7 +169,9 @@ static int add_segment(struct playout *p)
     /* A new stream goes back to the key frame. A running one can't, and waits for the next. */
     bool is_new = !p->has_read && !p->has_played;
     p->added_us = MIN(cue.end_us, p->ahead.until_us);
-    reel_add(p->reel, &cue, is_new ? cue.start_us : p->read_us, p->added_us);
+    const int64_t from_us = is_new ? cue.start_us : p->read_us;
+    note_run(p, &cue, from_us);
+    reel_add(p->reel, &cue, from_us, p->added_us);
     return 0;
 }
 
@@ -134,6 +182,9 @@ static int read_ahead(struct playout *p, int64_t now_us)
     }
     if (!has_more(p) || now_us < p->retry_us || p->read_us > now_us + AHEAD_US) {
         return 0;
+    }
+    if (p->n_runs == PLAYOUT_RUNS_MAX) { /* their tags are waiting, or could not be read */
+        return p->read_us < now_us - LATE_US ? restart(p) : 0;
     }
     if (p->read_us < now_us - LATE_US) {
         p->read_us = now_us;
@@ -176,5 +227,11 @@ int playout_next(struct playout *p, struct input_message *ret_tag)
         return 0;
     }
     p->has_played = true;
+    leave_runs_before(p, wall_us_of(p, ret_tag));
     return 1;
+}
+
+void playout_put_back(struct playout *p)
+{
+    reel_put_back(p->reel);
 }

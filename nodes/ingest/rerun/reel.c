@@ -147,6 +147,11 @@ int reel_next(struct reel *reel, int64_t now_us, struct input_message *ret_messa
     return reel->child.end.error;
 }
 
+void reel_put_back(struct reel *reel)
+{
+    child_put_back(&reel->child);
+}
+
 /* --- Start and stop --- */
 
 int reel_new(const struct node *node, const char *channel, int64_t zero_us, struct reel **ret_reel)

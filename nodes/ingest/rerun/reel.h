@@ -23,5 +23,7 @@ int reel_status(const struct reel *reel);
 /* 1: the next message, if it is due at that wall time; it is valid until the next call. 0: none.
  * Negative: the process has failed. */
 int reel_next(struct reel *reel, int64_t now_us, struct input_message *ret_message);
+/* The next call returns the same message. */
+void reel_put_back(struct reel *reel);
 
 #endif

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/logging.h"
+#include "nodes/ingest/rerun/cues.h"
 #include "nodes/ingest/rerun/reruns_priv.h"
 #include "nodes/services/encoders/refusal.h"
 #include "views/accounts/accounts.h"
@@ -22,6 +23,7 @@ struct outlet {
     struct publisher base;
     const struct node *node;
     struct rerun *rerun; /* NULL: they have parted */
+    struct cues *cues;
     bool is_accepted;
 };
 
@@ -72,6 +74,7 @@ static const char *node_name(struct publisher *base)
 static void outlet_free(struct publisher *base)
 {
     part(base);
+    cues_free(outlet_of(base)->cues);
     free(outlet_of(base));
 }
 
@@ -94,6 +97,11 @@ static int publish(struct rerun *r)
         return WEIR_ENOMEM;
     }
     *o = (struct outlet){.base.ops = &outlet_ops, .node = all->node, .rerun = r};
+    o->cues = cues_new(all->node->views, r->channel, &o->base);
+    if (o->cues == NULL) {
+        free(o);
+        return WEIR_ENOMEM;
+    }
     o->base.origin = r->playout.is_recorded ? ORIGIN_RECORDED_RERUN : ORIGIN_RERUN;
     o->base.configured_ms = r->playout.ahead.changed_ms;
     r->outlet = o;
@@ -141,6 +149,11 @@ static int deliver(struct rerun *r)
         int rc = playout_next(&r->playout, &tag);
         if (rc != 1) {
             return rc;
+        }
+        if (!cues_admit(r->outlet->cues, &tag, playout_origin_of(&r->playout, &tag))) {
+            playout_put_back(&r->playout);
+            (void)session_received(session, 0); /* the input has not stalled */
+            return 0;
         }
         if (session_received(session, tag.len)) {
             session_media(session, tag.type == INPUT_WIRE_VIDEO ? RTMP_VIDEO : RTMP_AUDIO,

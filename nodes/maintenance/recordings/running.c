@@ -157,6 +157,13 @@ void running_audience_changed(struct recordings *r, const Weir__AudienceSet *m)
     }
 }
 
+/* Live viewers can't watch such a broadcast. The next one will lack that recording. */
+static bool has_closed_origin(const struct node *node, const struct lifecycle_channel *c)
+{
+    return lifecycle_is_rerun(&c->broadcast) &&
+           programme_check_origins(node->views, c->name, c->broadcast.id) == WEIR_EAUTH;
+}
+
 void running_event(struct recordings *r, const struct view_event *event)
 {
     const struct node *node = r->node;
@@ -182,7 +189,7 @@ void running_event(struct recordings *r, const struct view_event *event)
     const struct lifecycle_size size = lifecycle_live_size(c);
     const uint64_t bytes_max = bytes_max_of(node, c->name);
     plan_round(r, size, bytes_max);
-    bool is_due = find_rerun(r, c->name) != NULL ||
+    bool is_due = find_rerun(r, c->name) != NULL || has_closed_origin(node, c) ||
                   running_is_due(c->broadcast.origin, size, bytes_max) ||
                   must_stop_recording(node, c);
     if (is_due && lifecycle_can_divide(c)) {

@@ -123,6 +123,15 @@ static void keep_in_use(const struct survey *s, const struct lifecycle_broadcast
     }
 }
 
+/* The recordings that it has played are cut or deleted. */
+static bool is_empty_rerun(const struct node *node, struct recording *r)
+{
+    struct recording_span whole;
+    return lifecycle_is_rerun(&r->broadcast) && r->n_cuts > 0 &&
+           views_support(node->views, VIEW_LIFECYCLE, r->channel, VIEW_RULES_15) &&
+           recording_whole(r, &whole) == 0 && recording_kept(r, whole).msn == 0;
+}
+
 static int list_one(void *data, const char *channel, const struct lifecycle_broadcast *b)
 {
     struct survey *s = data;
@@ -142,10 +151,11 @@ static int list_one(void *data, const char *channel, const struct lifecycle_broa
     memcpy(o->channel, channel, strlen(channel) + 1);
     int rc = recording_open(node->views, channel, b->id, &r);
     rc = rc == 0 ? recording_size(node, &s->site, &r, &o->bytes) : rc;
+    const bool is_empty = rc == 0 && is_empty_rerun(node, &r);
     recording_close(&r);
     if (b->ended_ms == 0 || is_in_live_window(node, channel, b->id)) {
         keep_in_use(s, b, o);
-    } else if (is_unwanted(node, channel, b)) {
+    } else if (is_empty || is_unwanted(node, channel, b)) {
         o->deletes = true;
     } else if (b->trash.offset != 0) {
         check_expiry(s, &b->trash, o);

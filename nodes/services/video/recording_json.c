@@ -3,6 +3,11 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+#include "views/origin/origin.h"
+
+#define COPIES_MAX           100  /* in one response */
+#define LATER_BROADCASTS_MAX 1000 /* that one request reads */
+
 #include "nodes/site/audience/standing.h"
 
 json_t *clip_json(struct views *views, const char *channel, const struct clip *clip)
@@ -70,4 +75,62 @@ json_t *recording_purge_json(const char *channel, uint64_t broadcast)
     }
     (void)json_array_append_new(list, json_sprintf("/hls/%s/thumb.jpg", channel));
     return list;
+}
+
+/* --- Copies --- */
+
+struct copy_listing {
+    struct views *views;
+    const char *channel;
+    int64_t origin_offset;
+    json_t *list;
+    unsigned n_read;
+};
+
+static int add_paths(void *data, uint64_t copy)
+{
+    struct copy_listing *l = data;
+    if (l->n_read++ == COPIES_MAX) {
+        (void)json_array_append_new(l->list, json_sprintf("/hls/%s/*", l->channel));
+        return 1;
+    }
+    json_t *paths = recording_purge_json(l->channel, copy);
+    (void)json_array_remove(paths, json_array_size(paths) - 1); /* the list has the thumbnail */
+    (void)json_array_extend(l->list, paths);
+    json_decref(paths);
+    return 0;
+}
+
+static int stop_at_first(void *data, const struct copy_origin *origin)
+{
+    (void)data;
+    (void)origin;
+    return 1;
+}
+
+static int add_if_untraced(void *data, const struct lifecycle_broadcast *b)
+{
+    struct copy_listing *l = data;
+    if (b->start_offset <= l->origin_offset || l->n_read++ == LATER_BROADCASTS_MAX) {
+        return 1;
+    }
+    if (b->origin == ORIGIN_RECORDED_RERUN &&
+        origins_of_copy(l->views, l->channel, b->id, stop_at_first, NULL) == 0) {
+        (void)json_array_append_new(l->list, json_sprintf("%016" PRIx64, b->id));
+    }
+    return json_array_size(l->list) == COPIES_MAX;
+}
+
+json_t *recording_add_copies(json_t *response, struct views *views, const char *channel,
+                             const struct lifecycle_broadcast *removed)
+{
+    struct copy_listing paths = {.channel = channel, .list = json_object_get(response, "purge")};
+    struct copy_listing untraced = {views, channel, removed->start_offset, json_array(), 0};
+    (void)copies_of_origin(views, channel, removed->id, add_paths, &paths);
+    (void)lifecycle_broadcasts(views, channel, add_if_untraced, &untraced);
+    if (json_array_size(untraced.list) > 0) {
+        (void)json_object_set(response, "untraced_reruns", untraced.list);
+    }
+    json_decref(untraced.list);
+    return response;
 }

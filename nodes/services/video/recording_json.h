@@ -11,5 +11,9 @@ json_t *recording_cuts_json(const struct recording *r);
 json_t *recording_export_json(struct recording *r);
 /* The paths that caches must drop after a cut or a deletion; `*` stands for any ending. */
 json_t *recording_purge_json(const char *channel, uint64_t broadcast);
+/* Adds the paths of its copies to the response's `purge`, and lists the later recorded reruns whose
+ * origins are unknown. Returns `response`, which may be NULL. */
+json_t *recording_add_copies(json_t *response, struct views *views, const char *channel,
+                             const struct lifecycle_broadcast *removed);
 
 #endif

@@ -75,7 +75,7 @@ void watch_refuse_broadcast(const struct node *node, struct http_exchange *ex, c
     if (broadcast != WATCH_LIVE) {
         (void)snprintf(member, sizeof(member), ",\"broadcast\":\"%016" PRIx64 "\"", broadcast);
     }
-    if (watch_broadcast_audience(node->views, channel, broadcast, &audience) != 0) {
+    if (watch_needed_audience(node->views, channel, broadcast, &audience) != 0) {
         refuse_unknown(ex);
     } else if (audience_is_protected(audience.level)) {
         refuse(node, ex, channel, &audience, member);

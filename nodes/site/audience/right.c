@@ -3,6 +3,7 @@
 #include <assert.h>
 #include <string.h>
 
+#include "nodes/site/audience/origins.h"
 #include "nodes/site/audience/proofs.h"
 #include "nodes/site/audience/standing.h"
 #include "views/ledger/ledger.h"
@@ -66,6 +67,13 @@ int watch_broadcast_audience(struct views *views, const char *channel, uint64_t 
         return accounts_live_audience(views, channel, ret);
     }
     return rc == 0 ? accounts_broadcast_audience(views, channel, broadcast, ran_ms, ret) : rc;
+}
+
+int watch_needed_audience(struct views *views, const char *channel, uint64_t broadcast,
+                          struct account_audience *ret)
+{
+    int rc = watch_broadcast_audience(views, channel, broadcast, ret);
+    return rc == 0 ? origins_narrow(views, channel, broadcast, ret) : rc;
 }
 
 const struct view_stop *watch_stopped_fold(struct views *views, const char *channel,
@@ -165,13 +173,6 @@ static bool gather_channel(const struct claim *c, struct access_facts *facts)
     return rc == 0 && gather_audience(c, &audience, &facts->channel);
 }
 
-static bool gather_video(const struct claim *c, uint64_t broadcast, struct access_facts *facts)
-{
-    struct account_audience audience;
-    return watch_broadcast_audience(c->views, c->channel, broadcast, &audience) == 0 &&
-           gather_audience(c, &audience, &facts->video.audience);
-}
-
 /* What is open to anybody costs no reads about the user. */
 static bool decide(const struct claim *c, struct access_facts *facts)
 {
@@ -180,6 +181,41 @@ static bool decide(const struct claim *c, struct access_facts *facts)
                                &facts->user);
     }
     return access_allows(facts);
+}
+
+struct origin_search {
+    const struct claim *claim;
+    struct access_facts *facts;
+};
+
+static int take_if_refusing(void *data, const struct account_audience *audience)
+{
+    const struct origin_search *s = data;
+    struct access_facts alone = {.purpose = s->facts->purpose, .origin.is_draft = audience == NULL};
+    if (audience != NULL && !gather_audience(s->claim, audience, &alone.origin.audience)) {
+        return WEIR_EUNAVAILABLE;
+    }
+    if (decide(s->claim, &alone)) {
+        return 0;
+    }
+    s->facts->origin = alone.origin;
+    return 1;
+}
+
+/* A copy can have many origins. One that refuses the visitor stands for all. */
+static bool gather_origin(const struct claim *c, uint64_t broadcast,
+                          const struct account_audience *own, struct access_facts *facts)
+{
+    struct origin_search s = {c, facts};
+    return origin_audiences(c->views, c->channel, broadcast, own, take_if_refusing, &s) >= 0;
+}
+
+static bool gather_video(const struct claim *c, uint64_t broadcast, struct access_facts *facts)
+{
+    struct account_audience audience;
+    return watch_broadcast_audience(c->views, c->channel, broadcast, &audience) == 0 &&
+           gather_origin(c, broadcast, &audience, facts) &&
+           gather_audience(c, &audience, &facts->video.audience);
 }
 
 /* `broadcast` NULL: only the channel's audience counts. */
@@ -312,6 +348,7 @@ bool watch_broadcast_is_public(struct views *views, const char *channel, uint64_
     struct account_audience audience;
     return gather_channel(&c, &facts) &&
            accounts_broadcast_audience(views, channel, broadcast, ran_ms, &audience) == 0 &&
+           gather_origin(&c, broadcast, &audience, &facts) &&
            gather_audience(&c, &audience, &facts.video.audience) && access_allows(&facts);
 }
 

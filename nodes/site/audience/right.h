@@ -36,6 +36,9 @@ bool watch_is_closed(struct views *views, const char *channel);
 /* What a broadcast needs in addition to the channel's right. */
 int watch_broadcast_audience(struct views *views, const char *channel, uint64_t broadcast,
                              struct account_audience *ret);
+/* The same, or a narrower one that a rerun has from its origins. Viewers are told this one. */
+int watch_needed_audience(struct views *views, const char *channel, uint64_t broadcast,
+                          struct account_audience *ret);
 /* False if the lists of its channel must leave it out. */
 bool watch_broadcast_is_open(struct views *views, const char *channel, uint64_t broadcast);
 /* True if the user may see it in those lists anyway. The channel's right is not checked. */

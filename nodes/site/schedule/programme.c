@@ -6,6 +6,7 @@
 #include <sys/param.h>
 
 #include "nodes/services/encoders/hold.h"
+#include "nodes/site/audience/origins.h"
 #include "nodes/site/audience/right.h"
 #include "views/recording/recording.h"
 
@@ -14,16 +15,11 @@
 
 /* --- Recordings --- */
 
-static bool admits_all_of(const struct account_audience *own, const struct account_audience *live)
+int programme_check_origins(struct views *views, const char *channel, uint64_t rerun)
 {
-    if (!audience_is_protected(own->level) || strcmp(own->scope, live->scope) == 0) {
-        return true;
-    }
-    if (own->level == AUDIENCE_USERS) {
-        return live->level >= AUDIENCE_USERS;
-    }
-    return own->level == AUDIENCE_SUBSCRIBERS && live->level == own->level &&
-           live->tier >= own->tier;
+    struct account_audience live;
+    int rc = watch_broadcast_audience(views, channel, WATCH_LIVE, &live);
+    return rc == 0 ? origins_play_for(views, channel, rerun, &live) : rc;
 }
 
 static int check_audience(struct views *views, const char *channel, uint64_t broadcast)
@@ -34,7 +30,11 @@ static int check_audience(struct views *views, const char *channel, uint64_t bro
         return rc;
     }
     rc = watch_broadcast_audience(views, channel, WATCH_LIVE, &live);
-    return rc == 0 && !admits_all_of(&own, &live) ? WEIR_EAUTH : rc;
+    if (rc != 0) {
+        return rc;
+    }
+    return origin_plays_for(&own, &live) ? origins_play_for(views, channel, broadcast, &live)
+                                         : WEIR_EAUTH;
 }
 
 /* The caller closes the recording, also after a failure. */
@@ -221,11 +221,12 @@ bool programme_equal(const struct programme *a, const struct programme *b, int64
 /* Converts the time that has been played to a position, which also counts the cuts. -1: the
  * recording is shorter. */
 static int64_t position_after(const struct recording *r, struct recording_span rest,
-                              int64_t played_us)
+                              int64_t played_us, int64_t *ret_kept_until_us)
 {
     for (struct recording_span kept; recording_next_kept(r, &rest, &kept);) {
         int64_t length_us = kept.to.position_us - kept.from.position_us;
         if (played_us < length_us) {
+            *ret_kept_until_us = kept.to.us;
             return kept.from.position_us + played_us;
         }
         played_us -= length_us;
@@ -245,20 +246,27 @@ int programme_cue(struct views *views, const char *channel, const struct program
     struct recording r;
     struct recording_span whole = {0};
     struct recording_row row = {0};
-    int64_t position_us = 0;
+    struct account_audience audience;
+    int64_t position_us = 0, kept_until_us = 0;
     int rc = open_item(views, channel, item->broadcast, &r, &whole);
     if (rc == 0) {
-        position_us = position_after(&r, whole, played_us);
+        position_us = position_after(&r, whole, played_us, &kept_until_us);
         rc = position_us < 0 ? WEIR_ENOTFOUND
                              : recording_seek(&r, RECORDING_POSITION, position_us, &row);
     }
     recording_close(&r);
+    if (rc == 0) {
+        rc = watch_broadcast_audience(views, channel, item->broadcast, &audience);
+    }
     if (rc != 0) {
         return rc;
     }
     *ret_cue = (struct programme_cue){.broadcast = item->broadcast,
                                       .msn = (uint64_t)row.span.from.msn,
                                       .start_us = at_us - (position_us - row.span.from.position_us),
-                                      .end_us = at_us + (row.span.to.position_us - position_us)};
+                                      .end_us = at_us + (row.span.to.position_us - position_us),
+                                      .origin_us = row.span.from.us,
+                                      .kept_until_us = kept_until_us,
+                                      .audience = origin_audience_hash(&audience)};
     return 0;
 }

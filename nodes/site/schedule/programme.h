@@ -18,6 +18,9 @@
 int programme_item_length(struct views *views, const char *channel, uint64_t broadcast,
                           int64_t *ret_us);
 
+/* WEIR_EAUTH: the rerun has shown a recording that may no longer play. Errors of the views. */
+int programme_check_origins(struct views *views, const char *channel, uint64_t rerun);
+
 /* One run of an event, with the recordings that can be played. */
 struct programme {
     int64_t from_us, until_us; /* it holds in between; EVENT_NEVER: until a record changes it */
@@ -42,6 +45,9 @@ bool programme_equal(const struct programme *a, const struct programme *b, int64
 struct programme_cue {
     uint64_t broadcast, msn;
     int64_t start_us, end_us;
+    /* On the recording's timeline: its start, and the next cut or the end. */
+    int64_t origin_us, kept_until_us;
+    uint64_t audience; /* origin_audience_hash */
 };
 /* The segment at a time of a programme with items. WEIR_ENOTFOUND: the programme is outdated. */
 int programme_cue(struct views *views, const char *channel, const struct programme *programme,
