@@ -23,6 +23,8 @@ _Static_assert(NODE_DIGITS + WHIP_SECRET_SIZE == ENDPOINT_ID_SIZE, "a session's 
 struct offer {
     struct whip_nodes nodes;
     unsigned n_tried;
+    uint32_t asked_id;
+    uint32_t full_id; /* of a node that would displace another account's encoder; 0: none */
     char failure[ERROR_TEXT_MAX]; /* "": none of them has the port */
 };
 
@@ -61,8 +63,8 @@ static void on_answer(void *data, int rc, const void *message)
     char location[128];
     if (rc == 0 && reply->status == 201) {
         (void)snprintf(location, sizeof(location),
-                       "Location: " SESSIONS_PATH "%08" PRIx32 "%.32s\r\n",
-                       o->nodes.ids[o->n_tried - 1], reply->session);
+                       "Location: " SESSIONS_PATH "%08" PRIx32 "%.32s\r\n", o->asked_id,
+                       reply->session);
         respond(req, 201, SDP, location, reply->text);
     } else if (rc == 0 && reply->status != 503) {
         api_error(req, (int)reply->status, reply->status == 403 ? "refused" : "bad_offer", "%s",
@@ -70,6 +72,7 @@ static void on_answer(void *data, int rc, const void *message)
     } else {
         if (rc == 0) {
             (void)str_shorten(o->failure, sizeof(o->failure), "%s", reply->text);
+            o->full_id = reply->could_displace ? o->asked_id : o->full_id;
         }
         API_STEPS(req, offer_to_next);
     }
@@ -86,8 +89,9 @@ static bool asks_for_backup(struct api_request *req)
     return is_backup;
 }
 
-static void send_offer(struct api_request *req, const struct config_node *to)
+static void send_offer(struct api_request *req, const struct config_node *to, bool needs_free_slot)
 {
+    struct offer *o = req->state;
     Weir__WhipOfferRequest m = WEIR__WHIP_OFFER_REQUEST__INIT;
     struct config_address site = {0};
     struct pass pass;
@@ -104,6 +108,8 @@ static void send_offer(struct api_request *req, const struct config_node *to)
         m.expires_ms = pass.expires_ms;
     }
     m.backup = asks_for_backup(req);
+    m.needs_free_slot = needs_free_slot;
+    o->asked_id = to->id;
     api_call(req, to, &m.base, on_answer);
 }
 
@@ -113,11 +119,15 @@ static void offer_to_next(struct api_request *req)
     while (req->ex != NULL && o->n_tried < o->nodes.n) {
         const struct config_node *to = node_with_id(req->node, o->nodes.ids[o->n_tried++]);
         if (to != NULL) {
-            send_offer(req, to);
+            send_offer(req, to, true);
             return;
         }
     }
-    if (o->failure[0] != '\0') {
+    const struct config_node *full = o->full_id != 0 ? node_with_id(req->node, o->full_id) : NULL;
+    o->full_id = 0;
+    if (req->ex != NULL && full != NULL) {
+        send_offer(req, full, false);
+    } else if (o->failure[0] != '\0') {
         refuse_with(req, 503, "unavailable", o->failure, "Retry-After: 2\r\n");
     } else {
         api_error(req, 501, "no_whip", "This site has no port for WHIP. Use RTMP.");

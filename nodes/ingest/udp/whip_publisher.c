@@ -38,6 +38,7 @@ struct whip_publisher {
     char channel[NAME_LEN_MAX + 1];
     char secret[WHIP_SECRET_SIZE];
     struct ufrags ufrags; /* of the offer */
+    bool could_displace;
     char encoder[96];
     char answer[INPUT_ANSWER_MAX + 1];
 };
@@ -68,6 +69,7 @@ static void reply(struct whip_publisher *p, uint32_t status, const char *text)
     m.status = status;
     m.text = message_text(text);
     m.session = p->secret;
+    m.could_displace = p->could_displace;
     call_reply(p->call, &m.base);
 }
 
@@ -209,6 +211,19 @@ static unsigned count_offers(struct udp_input *in, const char *channel)
     return n;
 }
 
+/* False: it was refused and freed. */
+static bool seat(struct udp_input *in, struct whip_publisher *p)
+{
+    struct account_channel channel;
+    bool may_stream = accounts_may_stream(in->node->views, p->channel, &channel) == 0;
+    const char *account = may_stream ? channel.owner : "";
+    if (p->request->needs_free_slot && in->slots.n == in->slots.max) {
+        p->could_displace = shares_have_room(&in->slots, account);
+        account = "";
+    }
+    return udp_input_seat(in, &p->caller, account);
+}
+
 static void serve_offer(void *data, struct incoming *call, const void *message)
 {
     struct udp_input *in = data;
@@ -239,9 +254,7 @@ static void serve_offer(void *data, struct incoming *call, const void *message)
     do {
         p->caller.id = (uint32_t)env_random_u64(env);
     } while (udp_input_find(in, p->caller.id) != NULL);
-    struct account_channel channel;
-    bool may_stream = accounts_may_stream(in->node->views, p->channel, &channel) == 0;
-    if (!udp_input_seat(in, &p->caller, may_stream ? channel.owner : "")) {
+    if (!seat(in, p)) {
         return;
     }
     p->query = name_query_start(env, p->address.host, on_resolved, p);
