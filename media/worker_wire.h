@@ -120,6 +120,8 @@ enum wire_warning {
     WIRE_WARN_TRACK = 7,              /* a rendition of extras.h has ended */
     WIRE_WARN_SOUND_ON_DEMAND = 8,    /* the same for one that may be listed as paused */
     WIRE_WARN_NO_SPACE = 9,           /* from the worker's node: full disks have refused a part */
+    WIRE_WARN_AUDIO_DISABLED = 10,    /* an uploaded file has it only in disabled tracks */
+    WIRE_WARN_VIDEO_DISABLED = 11,
 };
 
 struct wire_position {

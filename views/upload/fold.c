@@ -260,5 +260,9 @@ int upload_fold_end(struct lifecycle_fold *f, const Weir__UploadEnd *m)
     if (m->how == UPLOAD_CRASHED) {
         return count_crash(f, u);
     }
+    if (fold_rules(f->txn) >= VIEW_RULES_15) { /* a converted file can have a warning */
+        u->reason = m->reason;
+        u->message = m->message;
+    }
     return m->how == UPLOAD_CONVERTED ? finish(f, u) : refuse(f, u, m);
 }

@@ -42,7 +42,8 @@ struct upload {
     uint32_t percent; /* of the conversion */
     char title[LIFECYCLE_TITLE_MAX + 1], metadata[UPLOAD_METADATA_MAX + 1];
     char ladder[UPLOAD_LADDER_MAX + 1];
-    char reason[UPLOAD_REASON_MAX + 1], message[UPLOAD_MESSAGE_MAX + 1]; /* of a refusal */
+    /* Of a refusal, or a warning about one that is done. */
+    char reason[UPLOAD_REASON_MAX + 1], message[UPLOAD_MESSAGE_MAX + 1];
 };
 int upload_get(struct views *views, const char *channel, uint64_t id, struct upload *ret_upload);
 typedef int (*upload_cb)(void *data, const struct upload *upload);

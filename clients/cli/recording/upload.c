@@ -284,6 +284,9 @@ static enum cli_exit report(struct sending *s)
     if (s->args->cluster.json) {
         return cli_print_json(json_incref(s->state));
     }
+    if (json_object_get(s->state, "warning") != NULL) {
+        printf("warning: %s\n", admin_text(s->state, "message"));
+    }
     printf("recording %s of %s %s; its owner publishes it under Go live, Past broadcasts\n",
            admin_text(s->state, "upload"), s->args->channel,
            has_state(s->state, "done") ? "is a draft" : "is being converted");

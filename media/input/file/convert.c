@@ -204,6 +204,10 @@ static int send_plan(struct conversion *c, const struct file_job *job)
         (uint32_t)MAX((c->survey.segment_max + FILE_HZ * 5 / 6) / FILE_HZ, 1) * 1000;
     bytes_init(&out, WIRE_PAYLOAD_MAX);
     file_put_plan(&out, &plan);
+    if (c->survey.lacks_disabled) {
+        wire_put_warning(
+            &out, c->survey.has_video ? WIRE_WARN_AUDIO_DISABLED : WIRE_WARN_VIDEO_DISABLED, "");
+    }
     return outlet_send(&c->outlet, &out);
 }
 

@@ -6,9 +6,10 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "media/input/file/matroska.h"
+
 #define BUFFER_BYTES 65536
 #define ERRORS_MAX   100 /* in a row */
-#define STREAMS_MAX  100
 #define JUMP_BACK    (FILE_HZ / 2)
 #define JUMP_AHEAD   (10 * FILE_HZ)
 #define TIME_MAX     (INT64_C(1) << 50) /* sums of such times can't overflow */
@@ -80,7 +81,7 @@ static int open_format(struct file_demux *d)
         return AVERROR(ENOMEM);
     }
     d->format->pb = d->io;
-    d->format->max_streams = STREAMS_MAX;
+    d->format->max_streams = FILE_STREAMS_MAX;
     int av = loaded.avformat_open_input(&d->format, "", NULL, NULL);
     return av < 0 ? av : loaded.avformat_find_stream_info(d->format, NULL);
 }
@@ -100,20 +101,44 @@ static int rank_of(const AVStream *s)
     return 2 * (decoder_of(s) != NULL) + ((s->disposition & AV_DISPOSITION_DEFAULT) != 0);
 }
 
+static enum file_track kind_of(const AVStream *s)
+{
+    if (s->codecpar->codec_type == AVMEDIA_TYPE_VIDEO) {
+        return FILE_VIDEO;
+    }
+    return s->codecpar->codec_type == AVMEDIA_TYPE_AUDIO ? FILE_AUDIO : FILE_TRACKS;
+}
+
+static void choose_better(const AVStream **best, const AVStream *s)
+{
+    if (rank_of(s) > rank_of(*best)) {
+        *best = s;
+    }
+}
+
+/* For MP4 and MOV, libavformat reports the flag "enabled" of `tkhd` as "default". In other
+ * containers, "default" is only a preference. */
 static void choose_streams(struct file_demux *d)
 {
-    for (unsigned i = 0; i < d->format->nb_streams; i++) {
+    const bool is_mov = av_match_name("mov", d->format->iformat->name) != 0;
+    struct matroska_tracks matroska = {0};
+    unsigned n[FILE_TRACKS] = {0};
+    if (av_match_name("matroska", d->format->iformat->name) != 0) {
+        matroska = matroska_read_tracks(d->source);
+    }
+    for (unsigned i = 0; i < MIN(d->format->nb_streams, FILE_STREAMS_MAX); i++) {
         const AVStream *s = d->format->streams[i];
-        const AVStream **best = NULL;
-        if ((s->disposition & AV_DISPOSITION_ATTACHED_PIC) != 0) {
-            best = &d->cover;
-        } else if (s->codecpar->codec_type == AVMEDIA_TYPE_VIDEO) {
-            best = &d->streams[FILE_VIDEO];
-        } else if (s->codecpar->codec_type == AVMEDIA_TYPE_AUDIO) {
-            best = &d->streams[FILE_AUDIO];
+        const enum file_track kind = kind_of(s);
+        if (kind == FILE_TRACKS) {
+            continue;
         }
-        if (best != NULL && rank_of(s) > rank_of(*best)) {
-            *best = s;
+        if ((s->disposition & AV_DISPOSITION_ATTACHED_PIC) != 0) {
+            choose_better(&d->cover, s);
+        } else if (matroska.is_disabled[kind][n[kind]++] ||
+                   (is_mov && (s->disposition & AV_DISPOSITION_DEFAULT) == 0)) {
+            d->has_disabled[kind] = true;
+        } else {
+            choose_better(&d->streams[kind], s);
         }
     }
 }

@@ -11,6 +11,8 @@
 /* The code of an error whose text is that of a REFUSAL. */
 #define FILE_REFUSED WEIR_EINVAL
 
+#define FILE_STREAMS_MAX 100
+
 enum file_track { FILE_VIDEO, FILE_AUDIO, FILE_TRACKS };
 
 struct file_demux {
@@ -19,6 +21,7 @@ struct file_demux {
     AVIOContext *io;
     AVFormatContext *format;
     const AVStream *streams[FILE_TRACKS], *cover; /* NULL: none */
+    bool has_disabled[FILE_TRACKS];               /* such streams are never used */
     struct file_clock {
         bool has_begun;
         int64_t shift, next;

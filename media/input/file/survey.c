@@ -245,6 +245,13 @@ static int decide(struct tally *t, const struct file_demux *d, struct error *err
 {
     t->s.has_video = t->tracks[FILE_VIDEO].n > 0;
     t->s.has_sound = t->tracks[FILE_AUDIO].n > 0;
+    t->s.lacks_disabled = (!t->s.has_video && d->has_disabled[FILE_VIDEO]) ||
+                          (!t->s.has_sound && d->has_disabled[FILE_AUDIO]);
+    if (!t->s.has_video && !t->s.has_sound && t->s.lacks_disabled) {
+        return error_set(
+            err, FILE_REFUSED,
+            "disabled all tracks of the file are disabled; enable one, and save the file again");
+    }
     if (!t->s.has_video && !t->s.has_sound) {
         return error_set(err, FILE_REFUSED, "empty the file has neither pictures nor sound");
     }

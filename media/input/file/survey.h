@@ -7,8 +7,9 @@
 /* Times are ticks. */
 struct file_survey {
     bool has_video, has_sound;
-    bool copies;    /* its video is not encoded */
-    int64_t origin; /* the file's time at the start of the recording */
+    bool lacks_disabled; /* the missing one of the two is in a disabled track */
+    bool copies;         /* its video is not encoded */
+    int64_t origin;      /* the file's time at the start of the recording */
     int64_t duration;
     int64_t segment_max;
     uint32_t width, height; /* of the source rendition, before it is turned */

@@ -1,5 +1,6 @@
 /* Messages between a node and its `weir convert`. They are frames of media/worker_wire.h, which
- * have the version and the checksum. The process also sends RENDITION, PART, THUMBNAIL and END.
+ * have the version and the checksum. The process also sends RENDITION, PART, THUMBNAIL, WARNING
+ * and END.
  *
  *   type          from     payload, little endian
  *   64 JOB        node     8 length of the file, 4 segment in ms, then for each of 16 renditions

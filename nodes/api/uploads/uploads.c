@@ -23,7 +23,7 @@
     "\r\nAccess-Control-Expose-Headers: *\r\n"
 #define PIECE_TYPE   "application/offset+octet-stream"
 #define HEADERS_SIZE (UPLOAD_METADATA_MAX + 512)
-#define LISTED_MAX   100 /* refused ones */
+#define LISTED_MAX   100 /* refused ones, or those with a warning */
 #define MIB          (1U << 20)
 
 static_assert(HTTP_PIECE_BYTES <= UPLOAD_PIECE_MAX, "a piece of a request is one of the file");
@@ -77,6 +77,9 @@ static json_t *upload_json(const struct upload *u)
     if (u->state == UPLOAD_REFUSED) {
         (void)json_object_update_new(
             json, json_pack("{s:s, s:s}", "reason", u->reason, "message", u->message));
+    } else if (u->reason[0] != '\0') {
+        (void)json_object_update_new(
+            json, json_pack("{s:s, s:s}", "warning", u->reason, "message", u->message));
     }
     return json;
 }
@@ -331,12 +334,27 @@ json_t *uploads_export(struct api_request *req)
     return list;
 }
 
+static int add_warned(void *list, const struct upload *u)
+{
+    if (u->state != UPLOAD_DONE || u->reason[0] == '\0' || json_array_size(list) >= LISTED_MAX) {
+        return 0;
+    }
+    return json_array_append_new(list, upload_json(u)) == 0 ? 0 : WEIR_ENOMEM;
+}
+
+static json_t *warnings_json(struct api_request *req)
+{
+    json_t *list = json_array();
+    (void)api_check(req, uploads_each(req->views, req->name, add_warned, list), "uploads");
+    return list;
+}
+
 static void get_uploads(struct api_request *req)
 {
     if (api_find_channel(req, NULL)) {
         api_reply(req, 200,
-                  json_pack("{s:o, s:I}", "uploads", uploads_export(req), "max_bytes",
-                            (json_int_t)length_max(req->node)));
+                  json_pack("{s:o, s:o, s:I}", "uploads", uploads_export(req), "warnings",
+                            warnings_json(req), "max_bytes", (json_int_t)length_max(req->node)));
     }
 }
 

@@ -31,7 +31,8 @@ struct conversion {
     uint64_t thumbnail_msn; /* the least of the next one */
     uint64_t bytes, room_bytes, room_checked_ns;
     uint64_t piece_offset;
-    uint64_t started_ns, turn_ends_ns; /* 0: this run has stored no segment yet */
+    uint64_t started_ns, turn_ends_ns;     /* 0: this run has stored no segment yet */
+    const char *warning, *warning_message; /* static; "": none */
     /* What is being stored. */
     struct worker_output output;
     struct wire_rendition rendition;
@@ -323,6 +324,22 @@ static int on_refusal(struct task *t, const struct wire_frame *f)
     return WAITS;
 }
 
+static int on_warning(struct conversion *c, const struct wire_frame *f)
+{
+    struct wire_text m;
+    if (wire_get_text(f, &m) != 0) {
+        return WEIR_EPROTO;
+    }
+    if (m.code == WIRE_WARN_AUDIO_DISABLED) {
+        c->warning = "audio_disabled";
+        c->warning_message = "the file's audio track is disabled, so the recording has no audio";
+    } else if (m.code == WIRE_WARN_VIDEO_DISABLED) {
+        c->warning = "video_disabled";
+        c->warning_message = "the file's video track is disabled, so the recording has only audio";
+    }
+    return HANDLED;
+}
+
 static int on_end(struct task *t)
 {
     struct conversion *c = t->state;
@@ -333,7 +350,7 @@ static int on_end(struct task *t)
         return refuse_for_quota(t);
     }
     stop_process(c);
-    upload_task_end(t, UPLOAD_CONVERTED, "", "");
+    upload_task_end(t, UPLOAD_CONVERTED, c->warning, c->warning_message);
     return WAITS;
 }
 
@@ -356,8 +373,9 @@ static int handle(struct task *t, const struct wire_frame *f)
         return on_thumbnail(t, f);
     case WIRE_END:
         return on_end(t);
-    case WIRE_DUE:
     case WIRE_WARNING:
+        return on_warning(t->state, f);
+    case WIRE_DUE:
         return HANDLED;
     default:
         return WEIR_EPROTO;
@@ -456,6 +474,7 @@ static void conversion_start(struct task *t)
         task_end(t, rc);
         return;
     }
+    c->warning = c->warning_message = "";
     c->started_ns = env_now_ns(t->node->env);
     c->output = (struct worker_output){.broadcast = t->id, .epoch = t->epoch};
     weir__upload_media__init(&c->record);

@@ -66,6 +66,25 @@ function Row({ title, text, share, remove }: Status & { title: string; remove: (
   );
 }
 
+function Warning({ upload, close }: { upload: Upload; close: () => void }) {
+  return (
+    <div class="row">
+      <p class="note grow" role="status">
+        <Icon name="warn" />
+        <span>
+          <strong>
+            <bdi>{upload.title}</bdi>
+          </strong>{' '}
+          {t.uploadWarnings[upload.warning ?? ''] ?? upload.message}
+        </span>
+      </p>
+      <button type="button" class="btn" onClick={close}>
+        {t.close}
+      </button>
+    </div>
+  );
+}
+
 async function load(channel: string) {
   const answer = await ask<UploadList>('GET', uploadsPath(channel));
   return answer.ok ? answer.value : undefined;
@@ -114,6 +133,9 @@ export function Uploads({ channel, changed }: { channel: string; changed: () => 
           />
         </label>
       </div>
+      {value.warnings?.map((u) => (
+        <Warning key={u.upload} upload={u} close={() => void remove(u.upload)} />
+      ))}
       {count > 0 && (
         <ul class="list">
           {others.map((u) => (
