@@ -5,6 +5,7 @@
 #include "nodes/chat/link/forward.h"
 #include "proto/accounts.pb-c.h"
 #include "views/accounts/private.h"
+#include "views/accounts/standing.h"
 #include "views/record.h"
 
 #define MUTED_MAX   500
@@ -28,6 +29,21 @@ static int preferences_get(struct views *views, const struct account_user *user,
         p->values = *p->stored->chatter;
     }
     return rc == WEIR_ENOTFOUND ? 0 : rc;
+}
+
+/* Leaves out deleted users, and `except`. The list is then in `kept`. */
+static void filter_muted(struct views *views, struct preferences *p, const char *except,
+                         char *kept[MUTED_MAX])
+{
+    size_t n = 0;
+    for (size_t i = 0; i < p->values.n_muted && i < MUTED_MAX; i++) {
+        char *name = p->values.muted[i];
+        if (strcmp(name, except) != 0 && accounts_user_state(views, name) != ACCOUNT_CLOSED) {
+            kept[n++] = name;
+        }
+    }
+    p->values.muted = kept;
+    p->values.n_muted = n;
 }
 
 static void preferences_submit(struct conn *c, const struct request *r, struct preferences *p)
@@ -71,9 +87,11 @@ void person_put(struct bytes *out, struct conn *c, const char *room)
     struct account_user user;
     struct account_channel channel;
     struct chat_badge badge = {0};
+    char *muted[MUTED_MAX];
     enum account_role role = ACCOUNT_NONE;
     if (accounts_user(views, c->user, &user) == 0) {
         (void)preferences_get(views, &user, &p);
+        filter_muted(views, &p, "", muted);
         (void)accounts_role(views, room, c->user, &role);
         (void)chat_badge_of(views, room, c->user, env_wall_ms(c->chat->env), &badge);
     }
@@ -110,7 +128,6 @@ static void do_mute(struct conn *c, struct request *r)
     struct preferences p;
     char *muted[MUTED_MAX + 1];
     const char *user = member_text(r->json, "user");
-    size_t n = 0;
     if (user == NULL || !name_valid(user) || strcmp(user, c->user) == 0) {
         request_wrong(c, r);
         return;
@@ -118,13 +135,10 @@ static void do_mute(struct conn *c, struct request *r)
     if (!request_read(c, r, preferences_get(c->chat->views, &r->identity.user, &p))) {
         return;
     }
-    for (size_t i = 0; i < p.values.n_muted && i < MUTED_MAX; i++) {
-        muted[n] = p.values.muted[i];
-        n += strcmp(muted[n], user) != 0;
+    filter_muted(c->chat->views, &p, user, muted);
+    if (!json_is_false(json_object_get(r->json, "on"))) {
+        muted[p.values.n_muted++] = message_text(user);
     }
-    muted[n] = message_text(user);
-    p.values.muted = muted;
-    p.values.n_muted = n + !json_is_false(json_object_get(r->json, "on"));
     if (p.values.n_muted > MUTED_MAX) {
         request_refuse(c, r, VERDICT_LIMIT, 0);
     } else {

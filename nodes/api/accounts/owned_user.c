@@ -15,6 +15,7 @@
 #include "nodes/api/payments/payments.h"
 #include "nodes/api/payments/stopper.h"
 #include "nodes/api/schedule/schedule.h"
+#include "views/accounts/standing.h"
 #include "views/chat/chat.h"
 #include "views/ledger/ledger.h"
 #include "views/recording/recording.h"
@@ -125,7 +126,9 @@ static json_t *chatter_json(struct api_request *req)
     const Weir__PrivateRecord *r = api_personal(req, PRIVATE_BODY(CHATTER));
     json_t *muted = json_array();
     for (size_t i = 0; r != NULL && i < r->chatter->n_muted; i++) {
-        (void)json_array_append_new(muted, json_string(r->chatter->muted[i]));
+        if (accounts_user_state(req->views, r->chatter->muted[i]) != ACCOUNT_CLOSED) {
+            (void)json_array_append_new(muted, json_string(r->chatter->muted[i]));
+        }
     }
     return json_pack("{s:s, s:o}", "color", r != NULL ? r->chatter->color : "", "muted", muted);
 }

@@ -2,6 +2,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "nodes/api/accounts/mutes.h"
 #include "nodes/api/accounts/owned.h"
 #include "nodes/api/list.h"
 #include "nodes/api/moderation/staff.h"
@@ -74,7 +75,8 @@ static void post_users(struct api_request *req)
     if (m.reuse && api_require_rules(req, VIEW_ACCOUNTS, m.name, VIEW_RULES_8)) {
         /* A deletion under older rules has left channels, roles and subscriptions. */
         text_copy(req->user.name, sizeof(req->user.name), m.name);
-        API_STEPS(req, owned_require_index, record_reuse, owned_erase_user, payments_reset_user);
+        API_STEPS(req, owned_require_index, record_reuse, owned_erase_user, mutes_forget,
+                  payments_reset_user);
     }
 }
 

@@ -1,4 +1,4 @@
-// The next owner of a name inherits no channel points or votes.
+// The next owner of a name inherits no channel points, votes or mutes.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Cluster, until, weir } from '../lib/cluster.mjs';
@@ -57,10 +57,21 @@ test('a node that is no home exports, deletes and reuses an account', async (t) 
   const points = data.points.map((one) => [one.channel, one.points, one.vote.id]);
   assert.deepEqual(points, [['cinema', 10, room.id]]);
 
+  const mutes = (names) =>
+    until(
+      `mutes of ${names}`,
+      async () => String((await room.owner.must('state')).muted) === names,
+    );
+  await room.owner.must('mute', { user: 'ann' });
+  await mutes('ann');
   await cluster.cli('user', 'delete', 'ann');
+  await mutes('');
   await until('no invitation', async () => (await usersIn(cluster, 'account_guests')) === '');
   await assertFreshStart(cluster, room, 'ann');
   await room.owner.sees('poll', { votes: [1, 1] });
+  await mutes('');
+  await room.owner.must('mute', { user: 'ann' });
+  await mutes('ann');
 });
 
 test('accounts that 0.4 has deleted are cleaned after the finalization', async (t) => {
