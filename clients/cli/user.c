@@ -103,6 +103,12 @@ static enum cli_exit show_setup_link(struct admin_call *a, struct admin_request 
     return CLI_OK;
 }
 
+static enum cli_exit export_user(struct admin_call *a, struct admin_request *request)
+{
+    a->cluster.json = true;
+    return admin_send(a, request);
+}
+
 static void print_deleted(const struct admin_call *a)
 {
     bool continues = json_object_get(a->answer, "deleting") != NULL;
@@ -265,6 +271,13 @@ const struct cli_command *const cli_user_commands[] = {
         .doc = "End the suspension of a user.",
         .options = ADMIN_ROWS(ADMIN_WORD(0, "NAME"), ADMIN_REASON),
         ADMIN_REQUEST("DELETE", USER "/suspension", .done = "user $0 restored"),
+    },
+    &(const struct cli_command){
+        .name = "export",
+        .summary = "print the data of a user",
+        .doc = "Print what is stored about a user, as JSON. This is recorded as an action.",
+        .options = ADMIN_ROWS(ADMIN_WORD(0, "NAME")),
+        ADMIN_REQUEST("GET", USER "/export", .run = export_user),
     },
     &(const struct cli_command){
         .name = "delete",

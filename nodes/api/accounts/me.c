@@ -5,7 +5,9 @@
 #include "nodes/api/accounts/language.h"
 #include "nodes/api/accounts/owned.h"
 #include "nodes/api/accounts/password.h"
+#include "nodes/api/accounts/session.h"
 #include "nodes/api/channels/channels.h"
+#include "nodes/api/moderation/staff.h"
 #include "nodes/api/slices.h"
 #include "nodes/site/shown_name.h"
 
@@ -24,18 +26,18 @@ static json_t *suspensions_json(struct api_request *req, const json_t *channels)
     return reasons;
 }
 
-static json_t *profile_json(struct api_request *req)
+static json_t *profile_json(struct api_request *req, enum account_role role)
 {
     const struct account_user *u = &req->user;
     char identity[IDENTITY_SIZE];
     json_t *channels = json_array();
     channels_in_use(req, channels);
-    json_t *profile = json_pack(
-        "{s:s, s:s, s:I, s:s, s:o, s:o, s:b, s:b, s:b}", "user", u->name, "display_name",
-        u->display_name, "created_ms", (json_int_t)u->created_ms, "role",
-        account_role_name(req->who.role), "suspended_channels", suspensions_json(req, channels),
-        "channels", channels, "provider", identity_of(req->api, u, identity), "factor",
-        factor_is_on(req), "has_password", password_hash_of(req)[0] != '\0');
+    json_t *profile =
+        json_pack("{s:s, s:s, s:I, s:s, s:o, s:o, s:b, s:b, s:b}", "user", u->name, "display_name",
+                  u->display_name, "created_ms", (json_int_t)u->created_ms, "role",
+                  account_role_name(role), "suspended_channels", suspensions_json(req, channels),
+                  "channels", channels, "provider", identity_of(req->api, u, identity), "factor",
+                  factor_is_on(req), "has_password", password_hash_of(req)[0] != '\0');
     (void)json_object_update_new(profile, email_json(req));
     shown_name_add(req->views, u->name, profile, "shown_name");
     (void)json_object_set_new(profile, "language",
@@ -46,7 +48,7 @@ static json_t *profile_json(struct api_request *req)
 static void get_me(struct api_request *req)
 {
     if (api_find_self(req)) {
-        api_reply_with(req, 200, profile_json(req), "");
+        api_reply_with(req, 200, profile_json(req, req->who.role), "");
     }
 }
 
@@ -56,16 +58,47 @@ static void reply_export(struct api_request *req)
                     "Content-Disposition: attachment; filename=\"weir-account.json\"\r\n");
 }
 
-static void get_export(struct api_request *req)
+/* Of req->user, who need not be the one who asks. */
+static void export_user(struct api_request *req)
 {
+    enum account_role role = ACCOUNT_NONE;
     uint64_t began_ns = env_now_ns(req->node->env);
-    if (!api_find_self(req) || !api_within_budget(req) || !api_begin_slices(req)) {
+    if (!api_check(req, accounts_role(req->views, "", req->user.name, &role), "role") ||
+        !api_within_budget(req) || !api_begin_slices(req)) {
         return;
     }
-    req->state = api_own_json(req, profile_json(req));
+    req->state = api_own_json(req, profile_json(req, role));
     API_STEPS(req, reply_export);
     owned_export(req, req->state);
     api_charge(req, began_ns);
+}
+
+static void get_export(struct api_request *req)
+{
+    if (api_find_self(req)) {
+        export_user(req);
+    }
+}
+
+/* Log-ins and tokens stay refused: the suspension may have stopped a thief who has one. */
+static void post_export(struct api_request *req)
+{
+    API_STEPS(req, export_user);
+    session_check_credentials(req);
+}
+
+static void export_other(struct api_request *req)
+{
+    if (api_find_user(req, req->name)) {
+        API_STEPS(req, export_user);
+        staff_record(req, "export_user", req->name, "", "");
+    }
+}
+
+static void get_export_of_other(struct api_request *req)
+{
+    API_STEPS(req, export_other);
+    session_catch_up(req, req->name);
 }
 
 static void get_roles(struct api_request *req)
@@ -82,5 +115,11 @@ const struct endpoint api_me[] = {
             "its roles in the channels of others"),
     API_ROW("GET", "/api/me/export", API_USER, AT_ANY, UNCACHED, get_export, NULL,
             "ExportedAccount", "what is stored about it, except chat messages"),
+    API_ROW("POST", "/api/export", API_ANYONE, AT_ANY, NO_PURGE, post_export,
+            TAKES(REQUIRED("name", STRING), REQUIRED("password", STRING), OPTIONAL("code", STRING)),
+            "ExportedAccount", "an account's export without a log-in, also while it is suspended"),
+    API_ROW("GET", "/api/admin/users/NAME/export", API_OPERATOR, AT_ANY, UNCACHED,
+            get_export_of_other, NULL, "ExportedAccount",
+            "what is stored about a user; it is recorded as an action"),
     {0},
 };

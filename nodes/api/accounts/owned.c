@@ -136,6 +136,7 @@ static void join_partitions(struct api_request *req)
 static void add_channel(struct api_request *req)
 {
     json_t *all = json_object_get(req->owned->answer, "channel_data");
+    owned_take_incomplete(req, req->remote, req->owned->answer);
     (void)api_check(req, json_object_set(all, req->name, req->remote) == 0 ? 0 : WEIR_ENOMEM,
                     "export");
 }

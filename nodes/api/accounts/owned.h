@@ -60,10 +60,12 @@ bool owned_end_is_ensured(const struct api_request *req);
 void owned_suspend_user(struct api_request *req);
 void owned_suspend_channel(struct api_request *req);
 
-/* --- Entries that the engine erases (owned_entries.c); all but the first are steps --- */
+/* --- Entries that the engine erases (owned_entries.c); all but the first two are steps --- */
 
 /* Joins the homes' arrays of these tables. */
 void owned_join_entries(struct api_request *req, json_t *answer);
+/* Moves `incomplete` from a home's part of the export to the whole. */
+void owned_take_incomplete(struct api_request *req, json_t *part, json_t *answer);
 /* At a home, into req->prepared. */
 void owned_export_user_entries(struct api_request *req);
 void owned_export_channel_entries(struct api_request *req);

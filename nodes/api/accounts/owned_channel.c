@@ -11,10 +11,12 @@
 #include "nodes/api/payments/stopper.h"
 #include "nodes/api/recordings/editing.h"
 #include "nodes/api/schedule/schedule.h"
+#include "nodes/api/site.h"
 #include "nodes/api/statistics/owned.h"
 #include "nodes/api/uploads/uploads.h"
 #include "nodes/api/webhooks/webhooks.h"
 #include "nodes/services/encoders/refusal.h"
+#include "nodes/services/video/recording_json.h"
 #include "nodes/site/channel_settings.h"
 #include "nodes/site/stream_settings.h"
 #include "views/chat/erasure.h"
@@ -48,17 +50,36 @@ static json_t *refusal_json(struct api_request *req)
     return json_pack("{s:s, s:I}", "reason", last.reason, "at_ms", (json_int_t)last.at_ms);
 }
 
-static int add_video(struct owned_list *list, uint64_t id, const char *title, int64_t time_ms)
+/* `kind` is its word in the URL. */
+static json_t *video_json(const struct api_request *req, const char *kind, uint64_t id,
+                          const char *title, int64_t time_ms)
 {
-    return owned_list_add(list, json_pack("{s:o, s:s*, s:I}", "id", json_sprintf("%016" PRIx64, id),
-                                          "title", title, "time_ms", (json_int_t)time_ms));
+    char site[CONFIG_URL_MAX];
+    site_url(req->node, site);
+    return json_pack("{s:o, s:s, s:I, s:o}", "id", json_sprintf("%016" PRIx64, id), "title", title,
+                     "time_ms", (json_int_t)time_ms, "url",
+                     json_sprintf("%s/%s/%s/%016" PRIx64, site, req->name, kind, id));
 }
 
 static int add_broadcast(void *data, const struct lifecycle_broadcast *b)
 {
     struct owned_list *list = data;
+    const struct api_request *req = list->req;
+    struct lifecycle_info info = {0};
+    struct recording r;
     list->before = b->start_offset;
-    return add_video(list, b->id, NULL, b->started_ms);
+    (void)lifecycle_info(req->views, req->name, b->id, &info);
+    json_t *video = video_json(req, "vod", b->id, info.title, b->started_ms);
+    int rc = recording_open(req->views, req->name, b->id, &r);
+    if (rc == 0 && json_object_set_new(video, "chapters", recording_chapters_json(&r)) != 0) {
+        rc = WEIR_ENOMEM;
+    }
+    recording_close(&r);
+    if (rc != 0) {
+        json_decref(video);
+        return rc;
+    }
+    return owned_list_add(list, video);
 }
 
 static int export_broadcasts(struct owned_list *list)
@@ -90,7 +111,8 @@ static int add_clip(void *data, const struct clip *clip)
 {
     struct owned_list *list = data;
     list->before = clip->offset;
-    return add_video(list, clip->id, clip->title, clip->created_ms);
+    return owned_list_add(list,
+                          video_json(list->req, "clip", clip->id, clip->title, clip->created_ms));
 }
 
 static int export_clips(struct owned_list *list)

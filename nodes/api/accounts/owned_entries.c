@@ -139,6 +139,20 @@ static void export_slices(struct api_request *req)
     api_in_slices(req, export_slices, export_next);
 }
 
+static void mark_incomplete(struct api_request *req, json_t *answer)
+{
+    if (json_object_set_new(answer, "incomplete", json_true()) != 0) {
+        (void)api_check(req, WEIR_ENOMEM, "export");
+    }
+}
+
+void owned_take_incomplete(struct api_request *req, json_t *part, json_t *answer)
+{
+    if (json_object_del(part, "incomplete") == 0) {
+        mark_incomplete(req, answer);
+    }
+}
+
 static void export_entries(struct api_request *req, enum owner_kind kind)
 {
     struct entry_export *x = api_state(req, sizeof(*x));
@@ -146,6 +160,9 @@ static void export_entries(struct api_request *req, enum owner_kind kind)
         *x = (struct entry_export){.owner = owner_of(req, kind), .answer = req->prepared};
         API_STEPS(req, export_slices);
         add_arrays(req, kind, x->answer);
+    }
+    if (is_finalized(req) && !erasure_is_indexed(req->views)) {
+        mark_incomplete(req, req->prepared);
     }
 }
 
@@ -162,9 +179,11 @@ void owned_export_channel_entries(struct api_request *req)
 void owned_join_entries(struct api_request *req, json_t *answer)
 {
     add_arrays(req, OWNER_USER, answer);
-    bool is_indexed = is_finalized(req) && erasure_is_indexed(req->views);
-    if (!is_indexed && json_object_set_new(answer, "incomplete", json_true()) != 0) {
-        (void)api_check(req, WEIR_ENOMEM, "export");
+    if (!is_finalized(req)) {
+        mark_incomplete(req, answer);
+    }
+    for (size_t i = 0; i < json_array_size(req->remote); i++) {
+        owned_take_incomplete(req, json_array_get(req->remote, i), answer);
     }
 }
 

@@ -270,16 +270,27 @@ static void check_standing(struct api_request *req)
     }
 }
 
-static void post_login(struct api_request *req)
+static void require_password(struct api_request *req)
 {
-    req->counters = logins;
     (void)api_require_own_origin(req);
     (void)api_text(req, "name");
     (void)api_text(req, "password");
     (void)api_text(req, "code");
-    API_STEPS(req, check_password, check_standing, factor_require, issue_token, confirm_password,
-              reply_started);
+    API_STEPS(req, check_password);
     session_find_account(req);
+}
+
+void session_check_credentials(struct api_request *req)
+{
+    API_STEPS(req, factor_require);
+    require_password(req);
+}
+
+static void post_login(struct api_request *req)
+{
+    req->counters = logins;
+    API_STEPS(req, check_standing, factor_require, issue_token, confirm_password, reply_started);
+    require_password(req);
 }
 
 /* --- Passes --- */

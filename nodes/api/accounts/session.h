@@ -25,5 +25,8 @@ void session_catch_up(struct api_request *req, const char *user);
 /* The same for the member `name`, which may be a verified e-mail address. Sets req->name; "":
  * nobody. */
 void session_find_account(struct api_request *req);
+/* Checks the members `name`, `password` and `code` as a log-in does, but starts none, and accepts a
+ * suspended user. The next step has req->user. It replaces req->state. */
+void session_check_credentials(struct api_request *req);
 
 #endif

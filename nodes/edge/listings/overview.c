@@ -11,9 +11,8 @@
 #include "views/chat/replay.h"
 
 #define BINS          120
-#define CHAPTERS_MAX  200 /* the newest */
-#define BUSY_MESSAGES 10  /* a busy moment has this many in a step of the chat ... */
-#define BUSY_TIMES    2   /* ... and that is so many times the mean */
+#define BUSY_MESSAGES 10 /* a busy moment has this many in a step of the chat ... */
+#define BUSY_TIMES    2  /* ... and that is so many times the mean */
 #define MOMENTS_MAX   12
 #define KEPT_NS       1000000000u
 
@@ -84,13 +83,6 @@ static json_t *chat_json(struct views *views, struct recording *r, int64_t durat
                      "busy_ms", moments);
 }
 
-static int add_chapter(void *list, int64_t position_ms, const char *title, const char *category)
-{
-    json_t *chapter = json_pack("{s:I, s:s, s:s}", "at_ms", (json_int_t)position_ms, "title", title,
-                                "category", category);
-    return json_array_insert_new(list, 0, chapter) != 0 || json_array_size(list) == CHAPTERS_MAX;
-}
-
 /* An id is enough to watch an unlisted broadcast, so only the same audience gets it. */
 static json_t *next_json(struct views *views, const struct recording *r)
 {
@@ -107,9 +99,8 @@ static json_t *next_json(struct views *views, const struct recording *r)
 static json_t *timeline_json(struct views *views, struct recording *r)
 {
     struct recording_span whole;
-    json_t *chapters = json_array();
+    json_t *chapters = recording_chapters_json(r);
     json_int_t ms = recording_whole(r, &whole) == 0 ? whole.to.position_us / 1000 : 0;
-    (void)recording_chapters(r, add_chapter, chapters);
     Weir__ChannelLimits limits;
     bool clips = recording_limits(views, r->channel, &limits) == 0 && !limits.no_clips;
     return json_pack("{s:b, s:b, s:I, s:o, s:o, s:o, s:o}", "live", r->broadcast.ended_ms == 0,

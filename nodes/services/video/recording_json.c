@@ -10,6 +10,8 @@
 
 #include "nodes/site/audience/standing.h"
 
+#define CHAPTERS_MAX 200 /* the newest */
+
 json_t *clip_json(struct views *views, const char *channel, const struct clip *clip)
 {
     struct recording r;
@@ -30,6 +32,20 @@ json_t *clip_json(struct views *views, const char *channel, const struct clip *c
                      (json_int_t)clip->span.from.position_us / 1000, "duration_ms", ms, "page", "/",
                      channel, "/clip/", id, "playlist", folder, "master.m3u8", "thumbnail", folder,
                      "thumb.jpg", "download", folder, "video.mp4");
+}
+
+static int add_chapter(void *list, int64_t position_ms, const char *title, const char *category)
+{
+    json_t *chapter = json_pack("{s:I, s:s, s:s}", "at_ms", (json_int_t)position_ms, "title", title,
+                                "category", category);
+    return json_array_insert_new(list, 0, chapter) != 0 || json_array_size(list) == CHAPTERS_MAX;
+}
+
+json_t *recording_chapters_json(struct recording *r)
+{
+    json_t *chapters = json_array();
+    (void)recording_chapters(r, add_chapter, chapters);
+    return chapters;
 }
 
 json_t *recording_cuts_json(const struct recording *r)

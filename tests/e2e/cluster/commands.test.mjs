@@ -359,6 +359,7 @@ for (const [name, action, ...words] of [
   ['user remove-factor', 'remove_factor'],
   ['user remove-picture', 'remove_picture'],
   ['channel remove-emote', 'remove_emote', 'wave'],
+  ['user export', 'export_user'],
   ['user delete', 'delete_user'],
   ['user reuse', 'reuse_name'],
 ]) {

@@ -21,7 +21,8 @@ const SERVER_ERRORS = [
   [/\.ws header x-weir-ticket/, 503], // a relay that this node does not know yet tries another
 ];
 /** Each request hashes a password or starts a process, and a wrong password is delayed. */
-const SLOW = /\/(login|signup|reset|confirm|me|password|email|oidc|factor|recovery|payout)$/;
+const SLOW =
+  /\/(api\/export|login|signup|reset|confirm|me|password|email|oidc|factor|recovery|payout)$/;
 const SAMPLE = process.env.WEIR_ALL_PROBES ? 1 : 13;
 
 const isSuccess = (status) => status >= 101 && status < 400;

@@ -55,7 +55,7 @@ async function initNumber(s) {
 
 /** By "METHOD PATH WORD", for the parts of paths and for required members. */
 const VALUES = [
-  [/users\/NAME.* NAME$| (owner|user)$|(login|reset) name$/, the('user')],
+  [/users\/NAME.* NAME$| (owner|user)$|(login|reset|export) name$/, the('user')],
   [/addresses\/NAME NAME$/, the('address')],
   [/ (NAME|channel|q)$/, the('channel')],
   [/pages\/ID ID$/, the('page')],
@@ -84,7 +84,7 @@ const VALUES = [
   [/ QUALITY$/, 'source'],
   [/init-.* NUMBER$/, initNumber],
   [/ (NUMBER|PART|SECONDS)$/, 0],
-  [/(login|\/me\S*) (password|old)$/, the('password')],
+  [/(login|export|\/me\S*) (password|old)$/, the('password')],
   [/ password$/, PASSWORD],
   [/reset\/confirm code$/, the('resetCode')],
   [/verify code$/, the('mailCode')],

@@ -1,4 +1,5 @@
 // Tables for spreadsheets.
+import { saveFile } from '../app/save_file';
 
 /** Where a formula would begin. A spreadsheet that splits at semicolons, tabs or lines may ignore
  * the quotes around them, and some read the wide signs as well. */
@@ -23,9 +24,5 @@ export function csv(rows: (string | number)[][]): string {
 
 /** Hands the table to the browser as a download. */
 export function saveCsv(name: string, rows: (string | number)[][]): void {
-  const link = document.createElement('a');
-  link.href = URL.createObjectURL(new Blob([csv(rows)], { type: 'text/csv;charset=utf-8' }));
-  link.download = name;
-  link.click();
-  URL.revokeObjectURL(link.href);
+  saveFile(name, csv(rows), 'text/csv;charset=utf-8');
 }

@@ -1,4 +1,5 @@
 import { useState } from 'preact/hooks';
+import { SuspendedExport } from '../account/suspended_export';
 import { useLoaded, useTitle } from '../app/hooks';
 import { go, type Place } from '../app/router';
 import { loggedIn } from '../app/session';
@@ -19,17 +20,19 @@ export function nextPage(query: URLSearchParams, otherwise: string): string {
 export default function Login({ query }: Place) {
   useTitle(t.logIn);
   const [needsCode, askCode] = useState(false);
+  const [isSuspended, noteSuspension] = useState(query.get('problem') === 'suspended');
   const known = useLoaded(site, 'site').value;
   const problem = t.loginProblems[query.get('problem') ?? ''];
   return (
     <Quay title={t.welcomeBack}>
       {problem && <p class="note err" role="alert"><Icon name="warn" /><span>{problem}</span></p>}
-      <Form path="/api/login" button={t.logIn} failed={(why) => { if (why.code === 'code_required') askCode(true); }}
+      <Form path="/api/login" button={t.logIn} failed={(why) => { if (why.code === 'code_required') askCode(true); noteSuspension(why.code === 'suspended'); }}
         done={(answer) => void loggedIn(answer).then(() => go(nextPage(query, '/-/account')))}>
         <Field label={t.nameOrEmail} name="name" autocomplete="username" autocapitalize="none" spellcheck={false} required autofocus />
         <PasswordField label={t.password} name="password" autocomplete="current-password" required />
         {needsCode && <Field label={t.code} hint={t.codeOrRecovery} name="code" autocapitalize="none" autocomplete="one-time-code" autofocus />}
       </Form>
+      {isSuspended && <SuspendedExport />}
       {known?.provider && <p class="stack"><a class="btn full" href="/api/oidc/login" onClick={() => keepWish('page', nextPage(query, ''))}>{t.logInWith(known.provider)}</a></p>}
       <p class="row wrap">
         {known?.signup !== 'closed' && <a href={`/-/signup${location.search}`}>{t.createAccount}</a>}
