@@ -34,7 +34,8 @@ struct fold_txn {
     uint8_t prefix[VIEW_PREFIX_SIZE];
     uint32_t rules; /* level in force */
     uint64_t n_writes;
-    int64_t offset; /* of the record that is being folded */
+    int64_t offset;                 /* of the record that is being folded */
+    const struct record_type *type; /* of that record; NULL: it has none */
     struct ProtobufCAllocator allocator;
 };
 
@@ -90,6 +91,7 @@ struct views {
     struct view_store *store;
     struct snapshots *snapshots;          /* NULL: not started (views/snapshot/snapshots.h) */
     const struct view_division *division; /* NULL: all are held */
+    struct view_trace *trace;             /* NULL: none (views/store/trace.h) */
     char *dir;
     struct view view[VIEW_TOPICS];
     /* views/stop/ */

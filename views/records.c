@@ -58,5 +58,8 @@ int record_fold(const struct view_ops *ops, void *state, struct fold_txn *txn,
     record->type = type != NULL && type->level <= fold_rules(txn) ? type : NULL;
     event->record = m;
     event->outcome = record->outcome;
-    return ops->fold(state, txn, record, event, err);
+    txn->type = record->type;
+    int rc = ops->fold(state, txn, record, event, err);
+    txn->type = NULL;
+    return rc;
 }

@@ -6,6 +6,7 @@
 #include "views/priv.h"
 #include "views/schema/raw.h"
 #include "views/store/edit.h"
+#include "views/store/trace.h"
 
 void view_prefix(uint8_t prefix[VIEW_PREFIX_SIZE], enum view_topic topic, uint32_t partition)
 {
@@ -64,6 +65,7 @@ int fold_get(struct fold_txn *txn, const void *key, size_t key_len, struct bytes
     struct full_key k;
     struct error err;
     full_key(txn, key, key_len, &k);
+    trace_read(txn, key, key_len);
     const struct overlay_entry *e =
         txn->overlay == NULL ? NULL : overlay_find(txn->overlay, k.data, k.len);
     if (e == NULL) {
@@ -84,6 +86,7 @@ int fold_read(struct fold_txn *txn, const void *key, size_t key_len, const uint8
     struct full_key k;
     struct error err;
     full_key(txn, key, key_len, &k);
+    trace_read(txn, key, key_len);
     const struct overlay_entry *e =
         txn->overlay == NULL ? NULL : overlay_find(txn->overlay, k.data, k.len);
     if (e == NULL) {
@@ -104,13 +107,19 @@ int fold_read(struct fold_txn *txn, const void *key, size_t key_len, const uint8
     return 0;
 }
 
+static void note_write(struct fold_txn *txn, const void *key, size_t key_len)
+{
+    txn->n_writes++;
+    trace_write(txn, key, key_len);
+}
+
 int fold_put(struct fold_txn *txn, const void *key, size_t key_len, const void *value,
              size_t value_len)
 {
     struct full_key k;
     assert(txn->overlay != NULL && key_len > 0 && value_len <= FOLD_VALUE_MAX);
     full_key(txn, key, key_len, &k);
-    txn->n_writes++;
+    note_write(txn, key, key_len);
     return overlay_set(txn->overlay, k.data, k.len, value == NULL ? "" : value, value_len);
 }
 
@@ -119,7 +128,7 @@ int fold_delete(struct fold_txn *txn, const void *key, size_t key_len)
     struct full_key k;
     assert(txn->overlay != NULL && key_len > 0);
     full_key(txn, key, key_len, &k);
-    txn->n_writes++;
+    note_write(txn, key, key_len);
     return overlay_set(txn->overlay, k.data, k.len, NULL, 0);
 }
 
@@ -130,7 +139,7 @@ int fold_replace(struct fold_txn *txn, const void *key, size_t key_len, const vo
     int rc = WEIR_ENOTFOUND;
     assert(txn->overlay != NULL && key_len > 0 && value_len <= FOLD_VALUE_MAX);
     full_key(txn, key, key_len, &k);
-    txn->n_writes++;
+    note_write(txn, key, key_len);
     if (overlay_find(txn->overlay, k.data, k.len) == NULL) {
         rc = view_store_replace(txn->views->store, k.data, k.len, value, value_len);
     }
@@ -143,7 +152,7 @@ int fold_append(struct fold_txn *txn, const void *key, size_t key_len, const voi
     struct error err;
     assert(txn->overlay != NULL && key_len > 0);
     full_key(txn, key, key_len, &k);
-    txn->n_writes++;
+    note_write(txn, key, key_len);
     if (overlay_find(txn->overlay, k.data, k.len) != NULL) {
         return overlay_append(txn->overlay, k.data, k.len, data, len);
     }
@@ -309,6 +318,7 @@ static int scan(struct fold_txn *txn, const void *prefix, size_t prefix_len,
 {
     struct scan s = {.txn = txn, .reverse = reverse};
     full_key(txn, prefix, prefix_len, &s.prefix);
+    trace_scan(txn, prefix, prefix_len);
     s.stored = view_cursor_new(txn->views->store, s.prefix.data, s.prefix.len);
     if (s.stored == NULL) {
         return WEIR_ENOMEM;
