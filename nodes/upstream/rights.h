@@ -1,11 +1,18 @@
 /* Who may have a protected channel's data at a relay (docs/internals/relays.md).
  *
- * A relay has no secret and no views, so it asks a node about its viewers' tickets, in batches. It
- * keeps an admission for RIGHTS_KEPT_MS from the question. One that is in use is renewed before
- * that, so only a ticket's first use waits. A purge voids the channel's verdicts. Loop thread.
+ * A relay has no secret and no views, so it asks a home about its viewers' tickets, in batches. A
+ * verdict is valid for RIGHTS_LEASE_MS after a quorum has last confirmed it. Each answer also
+ * renews the channel's lease: it confirms all earlier admissions, except those that it revokes.
+ * A revocation or a purge only makes the relay ask again, so only a ticket's first use waits.
  *
  * A question is `POST RIGHTS_PATH?channel=NAME` with a line `BROADCAST TICKET` for each ticket.
- * BROADCAST has 16 hexadecimal digits. The answer has one character for each line: 1 or 0. */
+ * BROADCAST has 16 hexadecimal digits. rights/answer.h has the answer. Further parameters:
+ *
+ *   lease, position   the cursor of the last answer, or 0
+ *   home              the node that should answer, if it works; 0: any home
+ *   wait=1            the home may hold the question until a revocation, for up to RIGHTS_HELD_MS
+ *
+ * Loop thread. */
 #ifndef NODES_UPSTREAM_RIGHTS_H
 #define NODES_UPSTREAM_RIGHTS_H
 
@@ -16,7 +23,16 @@
 #define RIGHTS_TICKET_SIZE 256 /* with its NUL */
 #define RIGHTS_ID_DIGITS   16
 #define RIGHTS_BYTES_MAX   ((size_t)RIGHTS_BATCH_MAX * (RIGHTS_ID_DIGITS + 1 + RIGHTS_TICKET_SIZE))
-#define RIGHTS_KEPT_MS     3000
+#define RIGHTS_HELD_MS     1000
+/* A home with an older confirmation does not answer, so that there is time to ask another. */
+#define RIGHTS_CONFIRMED_MS 2000
+/* Also for a node's own viewers. It outlasts an election, and with the chat's half second between
+ * checks, a right still ends within 5 s. */
+#define RIGHTS_LEASE_MS 4200
+
+/* In place of a broadcast: only the channel's right counts, or that of a private site too. */
+#define RIGHTS_OF_CHANNEL UINT64_MAX
+#define RIGHTS_OF_SITE    (UINT64_MAX - 1)
 
 /* --- Relays --- */
 
@@ -51,7 +67,7 @@ enum rights_clearance upstream_clearance(struct upstream *u, const struct http_e
 /* Its texts are borrowed during a call. */
 struct rights_question {
     const char *channel;
-    uint64_t broadcast; /* or WATCH_LIVE */
+    uint64_t broadcast; /* or WATCH_LIVE, or RIGHTS_OF_x */
     const char *ticket; /* needs no NUL, and may be any text */
     size_t ticket_len;
 };
@@ -72,6 +88,8 @@ struct rights_waiter {
  * connection, ask again at least once a second. */
 enum rights_verdict rights_check(struct upstream *u, const struct rights_question *question,
                                  struct rights_waiter *waiter);
+/* True: the channel's lease has run out, so its admissions are void. */
+bool rights_have_lapsed(const struct upstream *u, const char *channel);
 /* For a waiter whose callback has not run. All must be cancelled before upstream_close. */
 void rights_cancel(struct rights_waiter *waiter);
 

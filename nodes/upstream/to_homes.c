@@ -14,6 +14,7 @@
 
 #define TOKEN_PREFIX   "wn_"
 #define PARTITION_MARK '#' /* no channel's name has it */
+#define HOME_MARK      '@'
 
 struct to_homes {
     struct to_homes_options options;
@@ -90,6 +91,24 @@ void upstream_partition_key(uint32_t partition, char ret_key[UPSTREAM_PARTITION_
     (void)snprintf(ret_key, UPSTREAM_PARTITION_KEY_SIZE, "%c%" PRIu32, PARTITION_MARK, partition);
 }
 
+void upstream_home_key(uint32_t partition, uint32_t node_id, char ret_key[UPSTREAM_HOME_KEY_SIZE])
+{
+    (void)snprintf(ret_key, UPSTREAM_HOME_KEY_SIZE, "%c%" PRIu32 "%c%" PRIu32, PARTITION_MARK,
+                   partition, HOME_MARK, node_id);
+}
+
+static void put_preferred_first(const char *key, struct home_list *homes)
+{
+    const char *mark = strchr(key, HOME_MARK);
+    for (unsigned i = 1; mark != NULL && i < homes->n; i++) {
+        const struct config_node *home = homes->at[i];
+        if (home->id == strtoul(mark + 1, NULL, 10)) {
+            homes->at[i] = homes->at[0];
+            homes->at[0] = home;
+        }
+    }
+}
+
 static uint32_t partition_of(const struct to_homes *t, const char *key)
 {
     return key[0] == PARTITION_MARK ? (uint32_t)strtoul(key + 1, NULL, 10)
@@ -138,6 +157,7 @@ bool to_homes_choose(struct upstream *u, const char *key, const struct upstream_
         find_ingest_nodes(t, &homes);
     } else if (key != NULL) {
         homes_route(t->options.homes, partition_of(t, key), NULL, &homes);
+        put_preferred_first(key, &homes);
     }
     for (unsigned i = 0; i < homes.n; i++) {
         const struct config_address *at = config_internal(u->config, homes.at[i]);

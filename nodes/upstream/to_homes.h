@@ -11,6 +11,7 @@
 #define UPSTREAM_ADDRESS_HEADER     "X-Weir-Address"
 #define UPSTREAM_NODE_TOKEN_SIZE    68
 #define UPSTREAM_PARTITION_KEY_SIZE 12
+#define UPSTREAM_HOME_KEY_SIZE      24
 /* The key for any other node with the role `ingest`. */
 #define UPSTREAM_INGEST_KEY "#ingest"
 
@@ -38,6 +39,8 @@ void upstream_put_failed_last(const struct upstream *u, struct home_list *homes)
 
 /* The key for a partition of the homes, or for HOMES_DIRECTORY. */
 void upstream_partition_key(uint32_t partition, char ret_key[UPSTREAM_PARTITION_KEY_SIZE]);
+/* The same, with this node first among the homes that work. */
+void upstream_home_key(uint32_t partition, uint32_t node_id, char ret_key[UPSTREAM_HOME_KEY_SIZE]);
 
 /* This node has answered a change. The following requests carry its age in UPSTREAM_CHANGE_HEADER.
  * Only those that are not about video wait for it. */

@@ -182,6 +182,20 @@ bool home_forward_channel(const struct node *node, struct http_exchange *ex, con
     return true;
 }
 
+bool home_forward_preferring(const struct node *node, struct http_exchange *ex, const char *channel,
+                             uint32_t node_id)
+{
+    char key[UPSTREAM_HOME_KEY_SIZE];
+    const uint32_t partition = homes_partition(node->homes, channel);
+    if (node_id == node->self->id || home_is_forwarded(node, ex) ||
+        !home_is_at(node, node_id, partition)) {
+        return home_forward_channel(node, ex, channel);
+    }
+    upstream_home_key(partition, node_id, key);
+    pass(node, ex, key);
+    return true;
+}
+
 void home_forward_to_other(const struct node *node, struct http_exchange *ex, uint32_t partition)
 {
     char key[UPSTREAM_PARTITION_KEY_SIZE];

@@ -13,7 +13,10 @@
  * The home sees the viewer's address, scheme, host and log-in. It sees the cluster secret only if
  * the request has it. A request from another node gets HOME_MISDIRECTED instead. */
 bool home_forward_channel(const struct node *node, struct http_exchange *ex, const char *channel);
-/* The same for a partition of the homes, or for HOMES_DIRECTORY. */
+/* The same, but the home with this node id answers while it works, even if this node is one too. */
+bool home_forward_preferring(const struct node *node, struct http_exchange *ex, const char *channel,
+                             uint32_t node_id);
+/* As home_forward_channel, for a partition of the homes, or for HOMES_DIRECTORY. */
 bool home_forward(const struct node *node, struct http_exchange *ex, uint32_t partition);
 /* Forwards it even if this node serves the partition. */
 void home_forward_to_other(const struct node *node, struct http_exchange *ex, uint32_t partition);

@@ -112,6 +112,12 @@ struct node_relays {
     /* conn.c */
     struct list conns;
 
+    /* questions.c */
+    struct leases *leases;
+    struct list held;
+    unsigned n_held;
+    struct env_timer held_tick;
+
     /* reach.c */
     struct transfer_lane *lane; /* NULL: not used yet */
     struct list checks;
@@ -182,6 +188,9 @@ void conns_close_all(struct node_relays *relays);
 void conns_tell_all(struct node_relays *relays, enum link_type type, json_t *head);
 
 /* --- questions.c */
+/* Call questions_stop also after a failure. */
+int questions_start(struct node_relays *relays);
+void questions_stop(struct node_relays *relays);
 void questions_on_request(void *relays, struct http_exchange *ex);
 
 /* --- progress_answers.c */

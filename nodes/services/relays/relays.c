@@ -1,6 +1,7 @@
 #include <stdlib.h>
 
 #include "net/http/relayed.h"
+#include "nodes/services/relays/leases.h"
 #include "nodes/services/relays/priv.h"
 #include "nodes/services/relays/purge_copies.h"
 #include "nodes/upstream/links/progress.h"
@@ -15,6 +16,7 @@ static void on_tick(struct env_timer *timer)
     tokens_refresh(r);
     conns_check(r);
     purge_copies_tend(r->copies);
+    leases_expire(r->leases);
     if (r->n > 0) {
         reach_check_due(r);
         presence_exchange(r);
@@ -43,11 +45,12 @@ int relays_start(struct node *node, void **ret_state, struct error *err)
     r->outdated = true;
     list_init(&r->conns);
     list_init(&r->checks);
+    list_init(&r->held);
     home_urls_start(r);
     int rc = confirmation_init(&r->confirmation, node->env, rounds_request, r);
     int purges_rc = purges_start(r);
     if (rc != 0 || purges_rc != 0 || env_timer_init(node->env, &r->tick) != 0 ||
-        rounds_start(r) != 0) {
+        rounds_start(r) != 0 || questions_start(r) != 0) {
         rc = error_set(err, WEIR_ENOMEM, "relays: out of memory");
     } else {
         rc = node_routes(node, routes, sizeof(routes) / sizeof(routes[0]), err);
@@ -76,6 +79,7 @@ void relays_stop(void *state)
     r->is_stopping = true;
     conns_close_all(r);
     confirmation_close(&r->confirmation);
+    questions_stop(r);
     env_defer_cancel(&r->request_check);
     rounds_stop(r);
     views_on_withheld(r->node->views, NULL, NULL);

@@ -13,11 +13,12 @@
 #include "nodes/services/relays/priv.h"
 #include "views/stop/withheld.h"
 
-#define ROUND_GAP_US     50000 /* from one start to the next */
-#define ROUND_TIMEOUT_MS 2000
-#define LATE_US          400000 /* well below a relay's patience with a renewal */
-#define REFRESH_US       1000000
-#define RIGHTS_AGE_US    4000000
+#define ROUND_GAP_US      50000 /* from one start to the next */
+#define ROUND_TIMEOUT_MS  2000
+#define LATE_US           400000 /* well below a relay's patience with a renewal */
+#define REFRESH_US        1000000
+#define RIGHTS_AGE_US     (RIGHTS_LEASE_MS * 1000LL)
+#define RIGHTS_REFRESH_US 500000 /* leaves most of that age for an election */
 /* Outlasts an election, because some players give up at their first 503. */
 #define RIGHTS_WAIT_US 6000000
 
@@ -237,7 +238,7 @@ bool relays_node_is_current(struct node_relays *r)
 static bool knows_rights_at(struct node_relays *r, int64_t confirmed_us)
 {
     const int64_t age_us = relays_now_us(r) - confirmed_us;
-    if (age_us > REFRESH_US) {
+    if (age_us > RIGHTS_REFRESH_US) {
         rounds_request(r);
     }
     return age_us <= RIGHTS_AGE_US;

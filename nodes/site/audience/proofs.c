@@ -15,9 +15,9 @@ static int match_login(void *data, const struct account_token *token)
     return load_be64(token->hash) == search->proof && !account_token_expired(token, search->now_ms);
 }
 
-static bool is_logged_in(const struct node *node, const struct watch_ticket *ticket)
+static bool is_logged_in(const struct node *node, const struct watch_ticket *ticket, int64_t now_ms)
 {
-    struct login_search search = {watch_ticket_login(ticket), env_wall_ms(node->env)};
+    struct login_search search = {watch_ticket_login(ticket), now_ms};
     return views_stop_of_key(node->views, VIEW_ACCOUNTS, ticket->user) == NULL &&
            accounts_tokens(node->views, ticket->user, match_login, &search) > 0 &&
            accounts_user_state(node->views, ticket->user) == ACCOUNT_ACTIVE;
@@ -34,15 +34,14 @@ static bool is_current_address(const struct proofs *p)
 }
 
 bool proofs_read(const struct node *node, const char *channel, const uint64_t *broadcast,
-                 const char *text, struct proofs *ret_proofs)
+                 const char *text, int64_t now_ms, struct proofs *ret_proofs)
 {
-    struct proofs p = {.node = node, .channel = channel, .broadcast = broadcast};
-    if (text == NULL ||
-        !watch_ticket_read(node->config, channel, text, env_wall_ms(node->env), &p.ticket)) {
+    struct proofs p = {.node = node, .channel = channel, .broadcast = broadcast, .now_ms = now_ms};
+    if (text == NULL || !watch_ticket_read(node->config, channel, text, now_ms, &p.ticket)) {
         return false;
     }
     bool needs_login = p.ticket.kind == WATCH_TICKET_LOGIN || p.ticket.user[0] != '\0';
-    if (needs_login && !is_logged_in(node, &p.ticket)) {
+    if (needs_login && !is_logged_in(node, &p.ticket, now_ms)) {
         return false;
     }
     if (p.ticket.kind == WATCH_TICKET_ADDRESS && !is_current_address(&p)) {
@@ -72,7 +71,7 @@ static bool address_covers(const struct proofs *p, const struct account_audience
 static bool notes_payment(const struct proofs *p, const struct account_audience *audience)
 {
     return !node_serves_channel(p->node, p->channel) && p->ticket.tier >= audience->tier &&
-           p->ticket.paid_until_ms > env_wall_ms(p->node->env);
+           p->ticket.paid_until_ms > p->now_ms;
 }
 
 void proofs_apply(const struct proofs *proofs, const struct account_audience *audience,

@@ -11,12 +11,13 @@ struct proofs {
     const struct node *node;
     const char *channel;
     const uint64_t *broadcast; /* NULL: only the channel */
+    int64_t now_ms;            /* the time of the whole decision */
     struct watch_ticket ticket;
 };
 
 /* False: `text` is NULL, or proves nothing here. The result borrows the first three arguments. */
 bool proofs_read(const struct node *node, const char *channel, const uint64_t *broadcast,
-                 const char *text, struct proofs *ret_proofs);
+                 const char *text, int64_t now_ms, struct proofs *ret_proofs);
 /* The user for whose log-in the ticket stands; "": none. */
 const char *proofs_user(const struct proofs *proofs);
 /* Adds what the ticket proves for one audience. */

@@ -144,6 +144,12 @@ static struct claim claim_of_anybody(struct views *views, const char *channel)
     return (struct claim){.views = views, .channel = channel, .user = ""};
 }
 
+/* Relays rely on it to learn when a right expires, so a decision reads no other clock. */
+static int64_t time_of(const struct claim *c)
+{
+    return c->proofs != NULL ? c->proofs->now_ms : env_wall_ms(c->node->env);
+}
+
 /* The functions below return false if a fact can't be read. */
 static bool gather_audience(const struct claim *c, const struct account_audience *audience,
                             struct access_audience *ret)
@@ -152,9 +158,8 @@ static bool gather_audience(const struct claim *c, const struct account_audience
     *ret = (struct access_audience){.level = audience->level};
     if (c->user[0] != '\0' && audience->level != AUDIENCE_PUBLIC) {
         ret->is_guest = accounts_guest(c->views, audience, c->user, &invited_ms) == 0;
-        ret->has_paid =
-            audience->level == AUDIENCE_SUBSCRIBERS &&
-            paid_until_ms(c->node, c->channel, c->user, audience->tier) > env_wall_ms(c->node->env);
+        ret->has_paid = audience->level == AUDIENCE_SUBSCRIBERS &&
+                        paid_until_ms(c->node, c->channel, c->user, audience->tier) > time_of(c);
     }
     if (c->proofs != NULL) {
         proofs_apply(c->proofs, audience, ret);
@@ -177,8 +182,7 @@ static bool gather_channel(const struct claim *c, struct access_facts *facts)
 static bool decide(const struct claim *c, struct access_facts *facts)
 {
     if (c->user[0] != '\0' && !access_allows(facts)) {
-        (void)standing_of_user(c->views, c->channel, c->user, env_wall_ms(c->node->env),
-                               &facts->user);
+        (void)standing_of_user(c->views, c->channel, c->user, time_of(c), &facts->user);
     }
     return access_allows(facts);
 }
@@ -265,11 +269,11 @@ bool watch_broadcast_is_protected(struct views *views, const char *channel, uint
 }
 
 static bool admits(const struct node *node, const char *channel, const uint64_t *broadcast,
-                   const char *user, const char *ticket)
+                   const char *user, const char *ticket, int64_t now_ms)
 {
     struct proofs proofs;
     struct claim c = {.views = node->views, .channel = channel, .node = node, .user = ""};
-    if (proofs_read(node, channel, broadcast, ticket, &proofs)) {
+    if (proofs_read(node, channel, broadcast, ticket, now_ms, &proofs)) {
         c.proofs = &proofs;
         c.user = proofs_user(&proofs);
     }
@@ -283,7 +287,13 @@ static bool admits(const struct node *node, const char *channel, const uint64_t 
 bool watch_admits(const struct node *node, const char *channel, const char *user,
                   const char *ticket)
 {
-    return admits(node, channel, NULL, user, ticket);
+    return admits(node, channel, NULL, user, ticket, env_wall_ms(node->env));
+}
+
+bool watch_admits_at(const struct node *node, const char *channel, const uint64_t *broadcast,
+                     const char *ticket, int64_t wall_ms)
+{
+    return admits(node, channel, broadcast, "", ticket, wall_ms);
 }
 
 bool watch_admits_password(const struct node *node, const char *channel, const char *user,
@@ -292,6 +302,7 @@ bool watch_admits_password(const struct node *node, const char *channel, const c
     const struct proofs proofs = {
         .node = node,
         .channel = channel,
+        .now_ms = env_wall_ms(node->env),
         .ticket = {.kind = WATCH_TICKET_PASSWORD, .proof = password_epoch}};
     const struct claim c = {
         .views = node->views, .channel = channel, .node = node, .user = user, .proofs = &proofs};
@@ -307,7 +318,7 @@ bool watch_admits_broadcast(const struct node *node, const char *channel, uint64
          audience.has_broadcast_audiences)) {
         return false;
     }
-    return admits(node, channel, &broadcast, user, ticket);
+    return admits(node, channel, &broadcast, user, ticket, env_wall_ms(node->env));
 }
 
 /* --- Lists --- */

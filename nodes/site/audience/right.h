@@ -51,6 +51,11 @@ bool watch_broadcast_is_protected(struct views *views, const char *channel, uint
 bool watch_admits_broadcast(const struct node *node, const char *channel, uint64_t broadcast,
                             const char *user, const char *ticket);
 
+/* At a home: whether the ticket admits at a time from now on, if no record comes in between.
+ * `broadcast` NULL: only the channel counts. */
+bool watch_admits_at(const struct node *node, const char *channel, const uint64_t *broadcast,
+                     const char *ticket, int64_t wall_ms);
+
 /* The stopped fold of `accounts` that leaves the right to watch unknown; NULL: there is none.
  * `broadcast` NULL: only the channel counts. */
 const struct view_stop *watch_stopped_fold(struct views *views, const char *channel,
