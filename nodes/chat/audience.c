@@ -4,12 +4,15 @@
 #include "nodes/chat/feed/mirror.h"
 #include "nodes/chat/feed/server.h"
 #include "nodes/chat/link/forward.h"
+#include "nodes/services/relays/relays.h"
 #include "nodes/site/audience/watcher.h"
+#include "nodes/upstream/confirmation.h"
 
 /* A reader is checked in one of that many calls of rooms_check_readers. */
 #define HOME_TURNS      6
 #define ASKING_TURNS    2 /* where the answers of a home have an age of their own */
 #define UNDECIDED_NS    900000000u
+#define LEASE_NS        (RIGHTS_LEASE_MS * 1000000ULL)
 #define CLOSE_TRY_AGAIN 1013
 
 bool chat_is_protected(struct chat *chat, const char *name)
@@ -73,6 +76,42 @@ char *request_copy_ticket(const struct request *r)
     return ticket != NULL ? strdup(ticket) : NULL;
 }
 
+/* It outlives a cancelled wait. */
+struct confirming {
+    struct confirmation_waiter waiter;
+    struct list waits;
+};
+
+static void on_confirmed(struct confirmation_waiter *waiter, bool is_confirmed)
+{
+    struct confirming *confirming = container_of(waiter, struct confirming, waiter);
+    (void)is_confirmed;
+    source_wake(&confirming->waits);
+    free(confirming);
+}
+
+/* False: the request has waited long enough, or can't wait. */
+static bool await_confirmation(struct chat *chat, struct source_wait *wait)
+{
+    const uint64_t now_ns = env_now_ns(chat->env);
+    if (wait->deadline_ns == 0) {
+        wait->deadline_ns = now_ns + LEASE_NS;
+    }
+    if (chat->node->relays == NULL || chat->stopping || now_ns >= wait->deadline_ns) {
+        return false;
+    }
+    struct confirming *confirming = calloc(1, sizeof(*confirming));
+    if (confirming == NULL) {
+        return false;
+    }
+    struct confirmation *confirmation = relays_confirmation(chat->node->relays);
+    list_init(&confirming->waits);
+    list_push_back(&confirming->waits, &wait->link);
+    confirmation_wait(confirmation, &confirming->waiter, confirmation_now_us(confirmation),
+                      on_confirmed);
+    return true;
+}
+
 /* The room's mirror repeats the request at each of its ticks. */
 static int await_verdict(struct conn *c, const struct request *r, struct source_wait *wait)
 {
@@ -103,6 +142,11 @@ int request_check_right(struct conn *c, const struct request *r, struct source_w
         refuse(c, r->room, r->nonce);
         return WEIR_EAUTH;
     }
+    /* Requests without a wait are commands, which the log decides. */
+    if (verdict == WATCHER_ADMITTED && wait != NULL &&
+        watcher_is_unconfirmed(c->chat->node, r->room)) {
+        return await_confirmation(c->chat, wait) ? SOURCE_WAITS : await_verdict(c, r, NULL);
+    }
     return verdict == WATCHER_ADMITTED ? 0 : await_verdict(c, r, wait);
 }
 
@@ -110,6 +154,17 @@ int request_check_right(struct conn *c, const struct request *r, struct source_w
 
 /* A reader whose right stays unknown connects again, and resumes where it can be checked. One that
  * has other rooms only joins again. */
+static void send_elsewhere(struct sub *sub)
+{
+    struct conn *c = sub->conn;
+    if (c->n_subs > 1) {
+        sub_interrupt(sub);
+        return;
+    }
+    sub_free(sub);
+    conn_disconnect(c, CLOSE_TRY_AGAIN, "the right to watch cannot be checked here");
+}
+
 static void check_reader(struct sub *sub, const char *room)
 {
     struct conn *c = sub->conn;
@@ -122,12 +177,15 @@ static void check_reader(struct sub *sub, const char *room)
         refuse(c, room, NULL);
     } else if (sub->undecided_ns == 0) {
         sub->undecided_ns = now_ns;
-    } else if (now_ns - sub->undecided_ns > UNDECIDED_NS && c->n_subs > 1) {
-        sub_interrupt(sub);
     } else if (now_ns - sub->undecided_ns > UNDECIDED_NS) {
-        sub_free(sub);
-        conn_disconnect(c, CLOSE_TRY_AGAIN, "the right to watch cannot be checked here");
+        send_elsewhere(sub);
     }
+}
+
+/* A view that is being loaded would refuse everybody. The node is not confirmed meanwhile. */
+static bool is_loading(const struct views *views, const char *room)
+{
+    return views != NULL && !views_caught_up(views, VIEW_ACCOUNTS, room);
 }
 
 /* Checks the readers whose turn it is. The room may end with its last member. */
@@ -142,9 +200,16 @@ static void check_readers(struct room *room, uint32_t turn, uint32_t turns)
         return;
     }
     memcpy(name, room->name, sizeof(name));
+    const bool is_cut_off = watcher_is_unconfirmed(room->chat->node, name) &&
+                            env_now_ns(room->chat->env) >= room->confirm_by_ns;
+    if (!is_cut_off && turns > 1 && is_loading(room->chat->views, name)) {
+        return;
+    }
     for (uint32_t n = room->n_subs; n > 0; n--) {
         struct sub *sub = room->subs[n - 1];
-        if (sub->undecided_ns != 0 || conn_hash(sub->conn) % turns == turn) {
+        if (is_cut_off) {
+            send_elsewhere(sub);
+        } else if (sub->undecided_ns != 0 || conn_hash(sub->conn) % turns == turn) {
             check_reader(sub, name);
         }
     }
@@ -158,6 +223,9 @@ void room_note_audience(struct room *room)
 
 static void check_audience(struct room *room)
 {
+    if (!room->is_protected) { /* it has needed no confirmation so far */
+        room->confirm_by_ns = env_now_ns(room->chat->env) + LEASE_NS;
+    }
     room_note_audience(room);
     if (room->is_protected || room->format == FORMAT_FEED) {
         check_readers(room, 0, 1);

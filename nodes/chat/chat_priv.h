@@ -87,10 +87,11 @@ struct room {
     struct sub **subs;
     uint32_t n_subs, cap_subs;
     struct list followers;
-    bool is_away;      /* this node does not serve it */
-    bool is_protected; /* its readers need a right (audience.h) */
-    bool is_mirrored;  /* on a node: its source is not the views */
-    bool has_bursts;   /* a new hop or the bridge may send more at once than the ring holds */
+    bool is_away;           /* this node does not serve it */
+    bool is_protected;      /* its readers need a right (audience.h) */
+    uint64_t confirm_by_ns; /* until then, they stay without a confirmation of their rights */
+    bool is_mirrored;       /* on a node: its source is not the views */
+    bool has_bursts;        /* a new hop or the bridge may send more at once than the ring holds */
     bool reports_stalls, is_stalled; /* stalls.h */
     /* The pass that pushes frames to everyone, some at a time. */
     uint32_t pass_at; /* next of subs; those below have been served */

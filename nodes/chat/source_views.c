@@ -357,9 +357,9 @@ static void on_tick(struct env_timer *timer)
     source_node_settle(chat);
     rooms_check_stalls(chat);
     close_stopped_rooms(chat);
+    rooms_check_readers(chat);
     if (views_running_are_ready(chat->views)) {
         policies_tally(chat);
-        rooms_check_readers(chat);
         if (++chat->ticks % SWEEP_TICKS == 0) {
             policies_sweep(chat, false);
             evasion_sweep(chat);

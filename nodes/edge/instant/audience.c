@@ -139,6 +139,18 @@ static void check_due(struct list *members, int64_t now_ms)
     }
 }
 
+/* A lease ends for all viewers at once, and their next checks would be too late. */
+static void pause_viewers(struct audience *a, int64_t now_ms)
+{
+    LIST_FOREACH(it, &a->viewers)
+    {
+        struct audience_member *m = list_entry(it, struct audience_member, link);
+        if (m->is_admitted) {
+            begin_checks(m, now_ms);
+        }
+    }
+}
+
 static void note_protection(struct audience *a, int64_t now_ms)
 {
     bool was_protected = a->is_protected;
@@ -178,9 +190,13 @@ static void check_rights(struct audience *a, int64_t now_ms)
     if (now_ms - a->checked_ms >= CHECK_MS) {
         read_protection(a, now_ms);
     }
-    if (a->is_protected) {
-        check_due(&a->relays, now_ms);
-        check_due(&a->viewers, now_ms);
+    if (!a->is_protected) {
+        return;
+    }
+    check_due(&a->relays, now_ms);
+    check_due(&a->viewers, now_ms);
+    if (watcher_is_unconfirmed(a->all->node, a->source->channel)) {
+        pause_viewers(a, now_ms);
     }
 }
 

@@ -5,7 +5,6 @@
 #include <string.h>
 
 #include "nodes/edge/edge.h"
-#include "nodes/services/relays/relays.h"
 #include "nodes/site/secrets/pass.h"
 
 #define POLL_US     20000
@@ -71,8 +70,7 @@ enum watcher_verdict door_check_ticket(const struct node *node, const char *chan
                                        const char *ticket)
 {
     enum watcher_verdict verdict = watcher_check(node, channel, ticket);
-    if (verdict == WATCHER_ADMITTED && node->relays != NULL &&
-        !relays_rights_are_confirmed(node->relays, channel)) {
+    if (verdict == WATCHER_ADMITTED && watcher_is_unconfirmed(node, channel)) {
         return WATCHER_UNDECIDED;
     }
     return verdict;

@@ -69,6 +69,18 @@ enum watcher_verdict watcher_check(const struct node *node, const char *channel,
     return read_views(node, channel, ticket);
 }
 
+bool watcher_is_unconfirmed(const struct node *node, const char *channel)
+{
+    if (node->upstream != NULL) {
+        return rights_have_lapsed(node->upstream, channel);
+    }
+    if (node->relays != NULL && !relays_rights_are_confirmed(node->relays, channel)) {
+        return true;
+    }
+    return node->to_homes != NULL && !node_serves_channel(node, channel) &&
+           rights_have_lapsed(node->to_homes, channel);
+}
+
 void watcher_ticket_of_login(const struct node *node, const char *channel, const char *user,
                              const uint8_t token_hash[ACCOUNT_HASH_SIZE], int64_t until_ms,
                              char ret_ticket[WATCH_TICKET_SIZE])

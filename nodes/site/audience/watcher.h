@@ -20,6 +20,11 @@ enum watcher_verdict {
 enum watcher_verdict watcher_check(const struct node *node, const char *channel,
                                    const char *ticket);
 
+/* True while this process may have missed the end of a right, because no quorum has confirmed it
+ * or its lease. Nobody may then read, whatever watcher_check says. It is cheap. A node is only
+ * confirmed on demand, so this can also be true for a moment after a time without calls. */
+bool watcher_is_unconfirmed(const struct node *node, const char *channel);
+
 /* On a node. A ticket that stands for a log-in, whether its user has the right or not. Its text
  * changes once a day, so answers about it can be kept. It ends at `until_ms` at the latest. */
 void watcher_ticket_of_login(const struct node *node, const char *channel, const char *user,
