@@ -1,5 +1,6 @@
 #include "net/http/caching.h"
 
+#include <inttypes.h>
 #include <string.h>
 #include <strings.h>
 
@@ -25,6 +26,13 @@ void http_mark_protected(struct http_exchange *ex)
 void http_share_briefly(struct http_exchange *ex)
 {
     ex->is_shared = true;
+}
+
+void http_share_with_admitted(struct http_exchange *ex, uint64_t right)
+{
+    http_keep_for_relay(ex);
+    ex->is_shared = true;
+    ex->right = right;
 }
 
 static const char *next_line(const char *line)
@@ -81,6 +89,17 @@ static const char *completed_value(const struct http_exchange *ex, int status, c
     return status >= 400 && !has_credentials(ex) ? "no-store, max-age=0" : PRIVATE;
 }
 
+static void put_mark(const struct http_exchange *ex, int status, const char *stated,
+                     struct bytes *out)
+{
+    if (ex->is_shared) {
+        bytes_printf(out, HTTP_RELAY_CACHING ": right=%016" PRIx64 ", %s\r\n", ex->right,
+                     status == 200 || status == 304 ? SHARED : "no-store");
+    } else {
+        bytes_printf(out, HTTP_RELAY_CACHING ": %.*s\r\n", (int)strcspn(stated, "\r\n"), stated);
+    }
+}
+
 const char *caching_complete(const struct http_exchange *ex, int status, const char *headers,
                              struct bytes *room)
 {
@@ -91,7 +110,7 @@ const char *caching_complete(const struct http_exchange *ex, int status, const c
     }
     /* An answer from a relay's cache has the field already. */
     if (ex->is_for_relay && !str_starts_with_nocase(headers, HTTP_RELAY_CACHING)) {
-        bytes_printf(room, HTTP_RELAY_CACHING ": %.*s\r\n", (int)strcspn(stated, "\r\n"), stated);
+        put_mark(ex, status, stated, room);
     }
     for (const char *line = headers; *line != '\0'; line = next_line(line)) {
         if (!str_starts_with_nocase(line, FIELD)) {

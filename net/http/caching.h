@@ -21,6 +21,9 @@ void http_mark_protected(struct http_exchange *ex);
 /* For an answer that is the same for everybody. It has no effect on a request with a cookie or an
  * Authorization, or when the handler makes the answer private or states a lifetime. */
 void http_share_briefly(struct http_exchange *ex);
+/* For an answer that is the same for all who have a right. As http_keep_for_relay, with the same
+ * brief lifetime. The mark names the right in its directive `right`, with 16 hexadecimal digits. */
+void http_share_with_admitted(struct http_exchange *ex, uint64_t right);
 
 /* For the server. Returns `headers`, or the completed lines in `room`. NULL: out of memory. */
 const char *caching_complete(const struct http_exchange *ex, int status, const char *headers,

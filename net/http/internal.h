@@ -161,6 +161,7 @@ struct http_exchange {
     bool is_protected; /* http_mark_protected */
     bool is_shared;    /* http_share_briefly */
     bool is_for_relay; /* http_keep_for_relay */
+    uint64_t right;    /* http_share_with_admitted */
     bool relayed;      /* net/http/relayed.h */
     struct http_head head;
     char text[];

@@ -364,8 +364,10 @@ static const struct endpoint endpoints[] = {
               LIMIT_FIELD(EDGE_STREAMS_MAX), AFTER_FIELD, SHARED_FIELD),
         "StreamPage", "live channels, newest first; pages with any of these",
         .cache_by = "after category channel language limit order shared", .guard = GUARD_QUERY),
-    PUBLIC_GET("/api/streams/changes", AT_ANY, CACHED_FILE, edge_api_stream_changes, NULL,
-               "StreamChanges", "channels that have gone live or ended in the last `window_ms`"),
+    PUBLIC_GET("/api/streams/changes", AT_ANY, CACHED_FILE, edge_api_stream_changes,
+               TAKES(OPTIONAL("channel", STRING), SHARED_FIELD), "StreamChanges",
+               "channels that have gone live or ended in the last `window_ms`",
+               .cache_by = "channel shared"),
     PUBLIC_GET("/api/categories", AT_CHOSEN, CACHED_PAGE, edge_api_categories, TAKES(SHARED_FIELD),
                "CategoryList", "categories of the live channels, most viewers first"),
     PUBLIC_GET(

@@ -130,7 +130,13 @@ bool endpoint_takes_shared(const struct endpoint *e)
 bool endpoint_is_shared(const struct endpoint *e, struct http_exchange *ex)
 {
     const char *value = endpoint_takes_shared(e) ? http_query(ex, "shared") : NULL;
-    return value != NULL && strcmp(value, "1") == 0;
+    return value != NULL && (strcmp(value, "1") == 0 || endpoint_is_for_admitted(ex));
+}
+
+bool endpoint_is_for_admitted(struct http_exchange *ex)
+{
+    const char *value = http_query(ex, "shared");
+    return value != NULL && strcmp(value, "ticket") == 0;
 }
 
 static unsigned name_at(const struct endpoint *e)
@@ -147,7 +153,8 @@ bool endpoint_cache_key(const struct node *node, struct http_exchange *ex,
     const struct endpoint *e = endpoint_find(node, "GET", http_path(ex));
     if (e != NULL && endpoint_is_shared(e, ex)) {
         const struct cache_rule state = {CACHE_STATE, name_at(e),
-                                         e->cache_by != NULL ? e->cache_by : "shared"};
+                                         e->cache_by != NULL ? e->cache_by : "shared",
+                                         endpoint_is_for_admitted(ex)};
         return cache_key_of(ex, &state, ret_key);
     }
     enum endpoint_caching caching = e != NULL ? e->caching : folder_of(http_path(ex))->caching;

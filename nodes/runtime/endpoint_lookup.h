@@ -22,6 +22,8 @@ bool endpoint_takes_shared(const struct endpoint *endpoint);
 /* True when a GET has `shared=1`, and its row takes that. Caches then keep the answer for a second,
  * whatever the row says about them, and fetch it through the tree of relays. */
 bool endpoint_is_shared(const struct endpoint *endpoint, struct http_exchange *ex);
+/* For such a request. With `shared=ticket`, it wants what all get who have the right to watch. */
+bool endpoint_is_for_admitted(struct http_exchange *ex);
 /* For a GET or HEAD. False: the request must be forwarded. */
 bool endpoint_cache_key(const struct node *node, struct http_exchange *ex,
                         struct cache_key *ret_key);

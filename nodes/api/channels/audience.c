@@ -75,7 +75,8 @@ bool channel_admits_to_live(struct api_request *req)
     if (accounts_live_audience(req->views, req->name, &live) != 0 || req->ex == NULL) {
         return false;
     }
-    if (!audience_is_protected(live.level)) {
+    if (!audience_is_protected(live.level) ||
+        watch_leave_to_cache(req->node, req->ex, WATCH_LIVE)) {
         return true;
     }
     watch_user_of(req->node, req->ex, user);

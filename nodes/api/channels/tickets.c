@@ -215,7 +215,8 @@ static void get_access(struct api_request *req)
     }
     watch_user_of(req->node, req->ex, user);
     if (subject.is_broadcast &&
-        !admits(req, subject, user, api_query(req, WATCH_TICKET_PARAMETER))) {
+        !admits(req, subject, user, api_query(req, WATCH_TICKET_PARAMETER)) &&
+        !watch_leave_to_cache(req->node, req->ex, subject.broadcast)) {
         refuse(req, subject);
         return;
     }
@@ -289,10 +290,11 @@ const struct endpoint api_tickets[] = {
             TAKES(OPTIONAL("password", STRING), OPTIONAL("broadcast", STRING),
                   OPTIONAL("clip", STRING)),
             "Issued", "a `ticket` to what is protected, for the log-in or the password"),
-    API_ROW(
-        "GET", "/api/channels/NAME/access", API_ANYONE, AT_HOME, UNCACHED, get_access,
-        TAKES(OPTIONAL("ticket", STRING), OPTIONAL("broadcast", STRING), OPTIONAL("clip", STRING)),
-        "Access", "the `audience`, or 403 without the right to watch"),
+    API_ROW("GET", "/api/channels/NAME/access", API_ANYONE, AT_HOME, UNCACHED, get_access,
+            TAKES(OPTIONAL("ticket", STRING), OPTIONAL("broadcast", STRING),
+                  OPTIONAL("clip", STRING), SHARED_FIELD),
+            "Access", "the `audience`, or 403 without the right to watch",
+            .cache_by = "broadcast clip shared"),
     API_ROW(
         "POST", "/api/channels/NAME/addresses", API_OWNER, AT_HOME, NO_PURGE, post_address,
         TAKES(OPTIONAL("seconds", INTEGER, .min = 1, .max = ADDRESS_MAX_S, .code = "bad_request"),

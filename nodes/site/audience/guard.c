@@ -5,7 +5,9 @@
 #include <string.h>
 
 #include "net/http/caching.h"
+#include "nodes/runtime/endpoint_lookup.h"
 #include "nodes/services/forwarding/stopped.h"
+#include "nodes/services/relays/relays.h"
 #include "nodes/site/secrets/pass.h"
 
 #define REFUSAL_MAX 256
@@ -94,6 +96,19 @@ void watch_user_of(const struct node *node, const struct http_exchange *ex,
     }
 }
 
+bool watch_leave_to_cache(const struct node *node, struct http_exchange *ex, uint64_t broadcast)
+{
+    if (!endpoint_is_for_admitted(ex) || relays_clearance(node->relays, ex) != CLEARANCE_CACHE) {
+        return false;
+    }
+    const struct endpoint *e = endpoint_find(node, "GET", http_path(ex));
+    if (e == NULL || !endpoint_takes_shared(e)) {
+        return false;
+    }
+    http_share_with_admitted(ex, broadcast);
+    return true;
+}
+
 /* For what is protected. `broadcast` NULL: only the channel counts. */
 static bool admit(const struct node *node, struct http_exchange *ex, const char *channel,
                   const uint64_t *broadcast, const char *ticket)
@@ -101,6 +116,10 @@ static bool admit(const struct node *node, struct http_exchange *ex, const char 
     http_mark_protected(ex);
     if (http_header(ex, "x-weir-secret") != NULL) {
         return node_authorised(node, ex);
+    }
+    const uint64_t without_video = channel[0] != '\0' ? RIGHTS_OF_CHANNEL : RIGHTS_OF_SITE;
+    if (watch_leave_to_cache(node, ex, broadcast != NULL ? *broadcast : without_video)) {
+        return true;
     }
     if (ticket == NULL) {
         ticket = http_query(ex, WATCH_TICKET_PARAMETER);

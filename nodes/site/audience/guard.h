@@ -13,6 +13,10 @@ bool watch_guard(const struct node *node, struct http_exchange *ex, const char *
 bool watch_guard_broadcast(const struct node *node, struct http_exchange *ex, const char *channel,
                            uint64_t broadcast, const char *ticket);
 
+/* For protected state that is the same for all who have the right to the broadcast, or
+ * RIGHTS_OF_x. True: a trusted cache asks, and will check that right. The last call counts. */
+bool watch_leave_to_cache(const struct node *node, struct http_exchange *ex, uint64_t broadcast);
+
 /* Answers 403 with the error `protected`, and says which right is needed. */
 void watch_refuse(const struct node *node, struct http_exchange *ex, const char *channel);
 /* The same for a visitor who has the channel's right. */

@@ -207,17 +207,27 @@ static void await_verdict(struct cache *cache, const struct client *client,
     }
 }
 
+/* Returns its length; 0: there is none. */
+static size_t find_ticket(const struct client *client, const char **ret_ticket)
+{
+    if (!client->rule.is_for_admitted) {
+        return edge_path_ticket(http_path(client->ex), ret_ticket);
+    }
+    *ret_ticket = http_query(client->ex, CACHE_TICKET_PARAMETER);
+    return *ret_ticket != NULL ? strlen(*ret_ticket) : 0;
+}
+
 /* False: the request waits, or is forwarded. A node then accepts its log-in, or words the
  * refusal. */
-static bool admit(struct cache *cache, const struct client *client, const struct edge_path *path,
-                  enum rights_clearance clearance)
+static bool admit(struct cache *cache, const struct client *client, const char *channel,
+                  uint64_t right, enum rights_clearance clearance)
 {
     if (clearance == CLEARANCE_CACHE) {
         return true;
     }
-    struct rights_question question = {.channel = path->channel, .broadcast = path->broadcast};
+    struct rights_question question = {.channel = channel, .broadcast = right};
     enum rights_verdict verdict = RIGHTS_NO;
-    question.ticket_len = edge_path_ticket(http_path(client->ex), &question.ticket);
+    question.ticket_len = find_ticket(client, &question.ticket);
     if (clearance == CLEARANCE_VIEWER) {
         verdict = rights_check(cache->options.upstream, &question, NULL);
     }
@@ -237,7 +247,7 @@ static enum rights_clearance clearance_of(const struct cache *cache, const struc
 static bool has_ticket(const struct client *client)
 {
     const char *ticket = NULL;
-    return edge_path_ticket(http_path(client->ex), &ticket) > 0;
+    return find_ticket(client, &ticket) > 0;
 }
 
 static bool is_live_on_demand(const struct cache_object *object)
@@ -279,7 +289,8 @@ static bool admit_fetch(struct cache *cache, struct client *client,
     /* A past broadcast can be public while the live one is protected. */
     bool may_be_public = !is_live_on_demand(object) && !has_ticket(client);
     client->is_unchecked = may_be_public || !expects_mark(cache, client, object, now_ns);
-    return client->is_unchecked || admit(cache, client, &object->path, clearance);
+    return client->is_unchecked ||
+           admit(cache, client, object->path.channel, object->path.broadcast, clearance);
 }
 
 /* The fetch had no ticket. A hop refuses it, for example, while it does not know this relay yet. */
@@ -304,7 +315,8 @@ static void answer(struct cache *cache, const struct client *client, const struc
     }
     if (cache_response_is_protected(response)) {
         clearance = clearance_of(cache, client);
-        if (!admit(cache, client, path, clearance)) {
+        uint64_t right = client->rule.is_for_admitted ? response->right : path->broadcast;
+        if (!admit(cache, client, path->channel, right, clearance)) {
             return;
         }
     }

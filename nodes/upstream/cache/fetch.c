@@ -239,7 +239,7 @@ static void put_headers(const struct cache_fetch *f, const struct http_exchange 
     } else {
         bytes_printf(out, "X-Forwarded-Proto: https\r\n"); /* else a node may redirect it */
     }
-    if (f->entry->object.kind == CACHE_VIDEO) {
+    if (f->entry->object.kind == CACHE_VIDEO || f->entry->object.is_for_admitted) {
         bytes_printf(out, RIGHTS_HEADER ": " RIGHTS_KEEPS "\r\n");
     }
     if (f->is_unchecked) {

@@ -107,6 +107,11 @@ static bool add_parameters(const struct http_exchange *ex, const char *names, st
     const struct http_head *head = http_request_head(ex);
     const char *query = head->query != 0 ? head->text + head->query : "";
     size_t n_known = 0, len = 0;
+    size_t n_omitted = 0;
+    if (key->rule.is_for_admitted &&
+        find_pair(query, CACHE_TICKET_PARAMETER, strlen(CACHE_TICKET_PARAMETER), &len) != NULL) {
+        n_omitted = len + 1;
+    }
     for (; *names != '\0'; names += strspn(names, " ")) {
         size_t name_len = strcspn(names, " ");
         const char *pair = find_pair(query, names, name_len, &len);
@@ -119,7 +124,7 @@ static bool add_parameters(const struct http_exchange *ex, const char *names, st
         }
         n_known += len + 1;
     }
-    return n_known >= strlen(query);
+    return n_known + n_omitted >= strlen(query);
 }
 
 /* Nodes accept names in either case, and purges name them in lower case. */
@@ -160,7 +165,8 @@ bool cache_key_of(struct http_exchange *ex, const struct cache_rule *rule,
     if (rule->kind == CACHE_VIDEO) {
         return cache_key_of_video(path, ret_key) && add_directives(ex, ret_key);
     }
-    ret_key->object = (struct cache_object){.kind = rule->kind};
+    ret_key->object =
+        (struct cache_object){.kind = rule->kind, .is_for_admitted = rule->is_for_admitted};
     ret_key->text[0] = '\0';
     return find_name(ex, rule, &ret_key->object) && add_path(ex, ret_key) &&
            (rule->parameters == NULL || add_parameters(ex, rule->parameters, ret_key));

@@ -5,7 +5,8 @@
 #include "media/package/path.h"
 #include "net/http.h"
 
-#define CACHE_KEY_MAX 1024
+#define CACHE_KEY_MAX          1024
+#define CACHE_TICKET_PARAMETER "ticket"
 
 enum cache_kind {
     CACHE_VIDEO, /* below /hls/ */
@@ -13,7 +14,7 @@ enum cache_kind {
     /* The page and public lists. Their text depends on the host. Each use needs a node's
      * confirmation, so they do not go through other relays. */
     CACHE_PAGE,
-    /* Public state of a channel or the site, for a request that accepts an age of a second. */
+    /* State of a channel or the site, for a request that accepts an age of a second. */
     CACHE_STATE,
 };
 
@@ -22,7 +23,8 @@ struct cache_object {
     /* Of other kinds than CACHE_VIDEO only `channel`: the name whose purge removes it, or "". */
     struct edge_path path;
     struct edge_reload reload;
-    unsigned target_at; /* where the path and the query begin in the key's text */
+    unsigned target_at;   /* where the path and the query begin in the key's text */
+    bool is_for_admitted; /* as in its rule */
 };
 
 /* What the endpoint's row says. */
@@ -32,6 +34,8 @@ struct cache_rule {
      * is then the parameter `channel`, if there is one. */
     unsigned name_at;
     const char *parameters; /* between blanks; NULL: the answer does not depend on the query */
+    /* CACHE_STATE as those see it who have the right. The parameter `ticket` is not in the key. */
+    bool is_for_admitted;
 };
 
 struct cache_key {

@@ -23,7 +23,8 @@
 /* What Cache-Control, Vary and some other fields say. */
 struct rules {
     const char *mark; /* of a protected answer: it replaces Cache-Control; NULL: none */
-    bool is_from_parent;
+    bool is_from_parent, has_right;
+    uint64_t right;
     bool is_stated, is_private, no_store, no_cache;
     bool varies_by_coding, varies_by_login, is_gzip;
     int64_t max_age_s, shared_max_age_s; /* negative: absent */
@@ -53,6 +54,9 @@ static void read_directive(const char *item, struct rules *rules)
         rules->max_age_s = (int64_t)number_of(value);
     } else if (is_named(item, "s-maxage")) {
         rules->shared_max_age_s = (int64_t)number_of(value);
+    } else if (is_named(item, "right") && rules->mark != NULL) {
+        rules->has_right = strspn(value, "0123456789abcdef") == TAG_DIGITS;
+        rules->right = strtoull(value, NULL, 16);
     }
 }
 
@@ -99,7 +103,8 @@ static bool is_shareable(const struct cache_object *object, int status, const st
     if (rules->is_private || (rules->is_gzip && !object->reload.has_msn)) {
         return false;
     }
-    if (rules->mark != NULL && object->kind != CACHE_VIDEO) {
+    if (rules->mark != NULL && object->kind != CACHE_VIDEO &&
+        !(object->is_for_admitted && rules->has_right)) {
         return false;
     }
     if (status >= 400 && status < 600) {
@@ -176,11 +181,15 @@ static struct cache_response *allocate(const void *headers, size_t n, const char
 static void put_caching(const char *name, const struct rules *rules, struct bytes *out)
 {
     uint64_t lifetime_s = lifetime_ns_of(rules) / NS_PER_S;
+    bytes_printf(out, "%s: ", name);
+    if (rules->has_right) {
+        bytes_printf(out, "right=%016" PRIx64 ", ", rules->right);
+    }
     if (lifetime_s == 0) {
-        bytes_printf(out, "%s: %s\r\n", name, rules->no_store ? "no-store" : "no-cache");
+        bytes_printf(out, "%s\r\n", rules->no_store ? "no-store" : "no-cache");
         return;
     }
-    bytes_printf(out, "%s: public, max-age=", name);
+    bytes_printf(out, "public, max-age=");
     if (rules->max_age_s >= 0 && rules->max_age_s < rules->shared_max_age_s) {
         bytes_printf(out, "%" PRId64 ", s-maxage=", rules->max_age_s); /* browsers get no purges */
     }
@@ -265,6 +274,7 @@ int cache_response_new(const struct cache_object *object, const struct http_head
     }
     bool is_error = status >= 400;
     r->status = status;
+    r->right = rules.right;
     r->body = confirms ? http_body_ref(earlier->body) : NULL;
     r->tag = confirms ? earlier->tag : tag_of(head);
     r->is_text = rules.varies_by_coding;

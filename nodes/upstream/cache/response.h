@@ -20,6 +20,7 @@ struct cache_response {
     struct cache_position position;
     char *content_type;
     size_t n_mark_bytes;   /* of the first header line, if that marks it as protected; else 0 */
+    uint64_t right;        /* that protected state needs: the `broadcast` of a rights_question */
     size_t n_header_bytes; /* before the age */
     uint64_t written_age_s;
     char headers[];

@@ -57,7 +57,7 @@ function useRepeated(act: () => Promise<void>, key: string): void {
   }, [key]);
 }
 
-/** Public video needs no ticket, and its check is a request that relays answer from their cache. */
+/** Relays answer both checks from their cache. Public video needs no ticket. */
 async function checkRight(channel: string, { broadcast, clip }: Subject): Promise<void> {
   const path = `/api/channels/${channel}`;
   if (ticketOf(channel) === undefined) {
@@ -66,7 +66,7 @@ async function checkRight(channel: string, { broadcast, clip }: Subject): Promis
     return;
   }
   const query = clip ? `clip=${clip}` : `broadcast=${broadcast ?? 'live'}`;
-  const access = await json<Access>(`${path}/access?${query}`);
+  const access = await json<Access>(`${path}/access?${query}`, true);
   if (access?.audience === 'public' || access?.audience === 'unlisted') {
     holdTicket(channel, undefined);
   }

@@ -1,6 +1,6 @@
 // Where the page gets a channel's video and chat. On a site with relays, that is the relay to which
 // /api/nodes steers it. Otherwise it is the node in use. Of the API, only refreshes of the
-// channel's public state go there. The channel '' stands for the lists of the site.
+// channel's state go there. The channel '' stands for the lists of the site.
 // A channel for which the page holds a ticket uses only trusted relays.
 import type { NodeAddresses, RelayAddress } from './api';
 import * as nodes from './nodes';
@@ -243,21 +243,21 @@ export async function get(path: string): Promise<Response> {
 }
 
 /**
- * A channel's public state from its relay. The answer is what everybody gets, and up to a second
- * old. undefined: a node must answer, which also words every refusal.
+ * A channel's state from its relay, up to a second old. The answer is what everybody gets, or with
+ * a ticket, all who may watch. undefined: a node must answer, which also words every refusal.
  */
 export async function getShared(path: string): Promise<Response | undefined> {
   const channel = channelOfRequest(path);
-  const route = routeOf(channel);
-  const at = publicRelay(channel);
-  if (!route || at === undefined) return undefined;
-  const url = new URL(path, at);
-  url.searchParams.set('shared', '1');
+  // The processes in front of a node check tickets too.
+  const at = hasTicket(channel) ? origin(channel) : publicRelay(channel);
+  if (at === undefined) return undefined;
+  const url = new URL(withTicket(path), at);
+  url.searchParams.set('shared', hasTicket(channel) ? 'ticket' : '1');
   const options = { credentials: 'omit', signal: AbortSignal.timeout(ANSWER_MS) } as const;
   const answer = await fetch(url, options).catch(() => undefined);
   if (answer?.ok) return answer;
   await answer?.body?.cancel();
   // A page without video or chat has nothing else that would notice a failed relay.
-  if (!answer || answer.status >= 500) void route.replace((origins) => origins.suspect(at));
+  if (!answer || answer.status >= 500) void suspect(at, channel);
   return undefined;
 }

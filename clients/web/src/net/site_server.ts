@@ -3,7 +3,7 @@
 import type { Clock, Stream, StreamChanges, StreamPage } from './api';
 import * as delivery from './delivery';
 import * as nodes from './nodes';
-import { isSitePrivate } from './tickets';
+import { isSitePrivate, ticketOf } from './tickets';
 
 const ANSWER_MS = 5000;
 const STEERING_WAIT_MS = 1500;
@@ -62,6 +62,10 @@ export async function publicStream(channel: string): Promise<Stream | undefined>
 
 /** undefined: they are not known. */
 export async function streamChanges(): Promise<StreamChanges | undefined> {
-  if (isSitePrivate.peek()) return undefined;
-  return get<StreamChanges>('/api/streams/changes').catch(() => undefined);
+  const channel = shownChannel();
+  const ticket = ticketOf(channel);
+  if (isSitePrivate.peek() && !(ticket && isRelay())) return undefined;
+  // On a private site, a channel's ticket proves the log-in to a relay.
+  const query = ticket ? `?channel=${channel}&ticket=${ticket}&shared=ticket` : '';
+  return get<StreamChanges>(`/api/streams/changes${query}`).catch(() => undefined);
 }
