@@ -35,3 +35,5 @@ weir_test(endpoints SOURCES test_endpoints.c
 weir_test(webhook_places SOURCES test_webhook_places.c
   ${PROJECT_SOURCE_DIR}/nodes/api/webhooks/places.c DEPS proto base PKGS libuv libprotobuf-c)
 target_include_directories(test_webhook_places PRIVATE ${PROJECT_SOURCE_DIR})
+weir_test(boundary SOURCES test_boundary.c
+  DEPS nodes/api nodes/shared views net store media clients/log proto log config base)

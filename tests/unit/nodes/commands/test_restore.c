@@ -10,6 +10,7 @@
 #include "nodes/commands/restore/restore.h"
 #include "nodes/commands/restore/when.h"
 #include "proto/lifecycle.pb-c.h"
+#include "views/accounts/audience.h"
 #include "views/accounts/private.h"
 #include "views/follows/follows.h"
 #include "views/priv.h"
@@ -130,6 +131,26 @@ static void create(const char *name)
     user.name = user.display_name = channel.name = channel.owner = message_text(name);
     earlier(VIEW_ACCOUNTS, name, &user.base);
     earlier(VIEW_ACCOUNTS, name, &channel.base);
+}
+
+static void channel__opens_only_if_its_earlier_video_stays_closed(void **state)
+{
+    Weir__AudienceKeep keep = WEIR__AUDIENCE_KEEP__INIT;
+    Weir__AudienceSet opening = WEIR__AUDIENCE_SET__INIT;
+    (void)state;
+    keep.channel = opening.channel = message_text("mara");
+    opening.level = AUDIENCE_USERS;
+    keep.releases = true;
+    assert_int_equal(later(VIEW_ACCOUNTS, "mara", &keep.base), RESTORE_UNDO);
+    keep.releases = false;
+    assert_int_equal(later(VIEW_ACCOUNTS, "mara", &keep.base), RESTORE_KEEP);
+    assert_int_equal(later(VIEW_ACCOUNTS, "mara", &opening.base), RESTORE_KEEP);
+
+    feed_close(&then);
+    feed_open(&then);
+    feed_rules(&then, VIEW_ACCOUNTS, VIEW_RULES_14);
+    assert_int_equal(later(VIEW_ACCOUNTS, "mara", &keep.base), RESTORE_UNDO);
+    assert_int_equal(later(VIEW_ACCOUNTS, "mara", &opening.base), RESTORE_UNDO);
 }
 
 static void role__can_fall_and_return_but_not_rise(void **state)
@@ -555,6 +576,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(special_rules__match_the_rows_of_records),
         cmocka_unit_test(later_erasures__stay_with_their_migration_if_finalized),
+        WITH_VIEWS(channel__opens_only_if_its_earlier_video_stays_closed),
         WITH_VIEWS(role__can_fall_and_return_but_not_rise),
         WITH_VIEWS(follow__can_end_and_return_but_not_begin),
         WITH_VIEWS(unfollow_after_the_move__outlasts_the_next_import),

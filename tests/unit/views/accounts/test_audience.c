@@ -1,4 +1,6 @@
 /* The audiences of a channel, of its periods and of single broadcasts. */
+#include <string.h>
+
 #include "../feed.h"
 #include "proto/accounts.pb-c.h"
 #include "proto/messages.h"
@@ -130,6 +132,83 @@ static void refused_record__changes_nothing(void **state)
     assert_true(live_is_public());
 }
 
+static void periods__are_replaced_in_batches_after_the_finalization(void **state)
+{
+    Weir__AudienceSet m = WEIR__AUDIENCE_SET__INIT;
+    int64_t invited_ms = 0;
+    (void)state;
+    for (int64_t i = 1; i <= AUDIENCE_BATCH_MAX + 3; i++) {
+        assert_int_equal(choose(AUDIENCE_INVITED, i * 100, 0), VERDICT_OK);
+    }
+    const struct account_audience replaced = audience_of(1, 500);
+    m.channel = message_text(CHANNEL);
+    m.tier = 1;
+    m.since_ms = 150;
+    m.replaces_periods = true;
+    assert_int_equal(put(&m.base), VERDICT_OK);
+    feed_rules(&f, VIEW_ACCOUNTS, VIEW_RULES_15);
+    m.level = AUDIENCE_PASSWORD;
+    assert_int_equal(put(&m.base), VERDICT_MALFORMED);
+    assert_string_equal(audience_of(1, 500).scope, replaced.scope);
+
+    m.level = AUDIENCE_USERS;
+    assert_int_equal(put(&m.base), VERDICT_OK);
+    assert_int_equal(audience_of(1, 299).level, AUDIENCE_INVITED);
+    assert_int_equal(audience_of(1, 300).level, AUDIENCE_USERS);
+    assert_int_equal(put(&m.base), VERDICT_OK);
+    assert_int_equal(audience_of(1, 149).level, AUDIENCE_INVITED);
+    assert_int_equal(audience_of(1, 150).level, AUDIENCE_USERS);
+    assert_int_equal(accounts_guest(f.views, &replaced, "bob", &invited_ms), WEIR_ENOTFOUND);
+}
+
+/* Returns the number of records. `until_ms` 0: it releases. */
+static unsigned keep(int64_t until_ms)
+{
+    Weir__AudienceKeep m = WEIR__AUDIENCE_KEEP__INIT;
+    char after[AUDIENCE_SCOPE_SIZE] = "", last[AUDIENCE_SCOPE_SIZE];
+    unsigned n = 0;
+    m.channel = message_text(CHANNEL);
+    m.until_ms = until_ms;
+    m.releases = until_ms == 0;
+    m.after = after;
+    m.last = last;
+    do {
+        assert_int_equal(accounts_audience_batch(f.views, CHANNEL, after, last), 0);
+        assert_int_equal(put(&m.base), VERDICT_OK);
+        memcpy(after, last, sizeof(after));
+        n++;
+    } while (after[0] != '\0');
+    return n;
+}
+
+static void earlier_video__keeps_the_audience_of_its_channel_until_released(void **state)
+{
+    const uint64_t last_own = AUDIENCE_BATCH_MAX + 5, streamed = 1000;
+    int64_t invited_ms = 0;
+    (void)state;
+    feed_rules(&f, VIEW_ACCOUNTS, VIEW_RULES_15);
+    assert_int_equal(choose(AUDIENCE_INVITED, 0, 0), VERDICT_OK);
+    assert_int_equal(choose(AUDIENCE_UNLISTED, 100, 0), VERDICT_OK);
+    for (uint64_t id = 1; id <= last_own; id++) {
+        assert_int_equal(choose(AUDIENCE_PUBLIC, 0, id), VERDICT_OK);
+    }
+    assert_int_equal(keep(200), 2);
+    for (uint64_t id = 1; id <= last_own + 1; id++) {
+        const struct account_audience kept = audience_of(id, 50);
+        assert_int_equal(kept.level, AUDIENCE_INVITED);
+        assert_int_equal(accounts_guest(f.views, &kept, "bob", &invited_ms), 0);
+    }
+    assert_int_equal(audience_of(streamed, 199).level, AUDIENCE_INVITED);
+    assert_int_equal(audience_of(streamed, 200).level, AUDIENCE_UNLISTED);
+
+    assert_int_equal(choose(AUDIENCE_USERS, 0, 1), VERDICT_OK);
+    assert_int_equal(keep(0), 2);
+    assert_int_equal(audience_of(1, 50).level, AUDIENCE_USERS);
+    assert_int_equal(audience_of(last_own, 50).level, AUDIENCE_PUBLIC);
+    assert_int_equal(audience_of(streamed, 50).level, AUDIENCE_PUBLIC);
+    assert_int_equal(audience_of(streamed, 199).level, AUDIENCE_UNLISTED);
+}
+
 static void note_purge(struct feed *feed, const struct view_event *event)
 {
     *(bool *)feed->data |= ((const struct account_outcome *)event->outcome)->standing_changed;
@@ -159,6 +238,10 @@ int main(void)
                                         teardown),
         cmocka_unit_test_setup_teardown(period__never_begins_before_the_newest, setup, teardown),
         cmocka_unit_test_setup_teardown(own_audience__replaces_that_of_the_period, setup, teardown),
+        cmocka_unit_test_setup_teardown(periods__are_replaced_in_batches_after_the_finalization,
+                                        setup, teardown),
+        cmocka_unit_test_setup_teardown(
+            earlier_video__keeps_the_audience_of_its_channel_until_released, setup, teardown),
         cmocka_unit_test_setup_teardown(refused_record__changes_nothing, setup, teardown),
         cmocka_unit_test_setup_teardown(draft__comes_and_goes_without_a_purge, setup, teardown),
     };

@@ -323,17 +323,23 @@ static void stored_values__equal_the_golden_file(void **state)
     expect_golden(GOLDEN, keys, 3);
 }
 
-static enum verdict claim_as(uint32_t origin, uint64_t id)
+static enum verdict claim_by(const char *encoder, uint32_t origin, uint64_t id)
 {
     Weir__SessionClaim m = WEIR__SESSION_CLAIM__INIT;
     Weir__LifecycleRecord r = WEIR__LIFECYCLE_RECORD__INIT;
     m.node = message_text("n1");
     m.broadcast_id = id;
     m.origin = origin;
+    m.encoder = message_text(encoder);
     r.channel = message_text(FEED_CHANNEL);
     r.body_case = WEIR__LIFECYCLE_RECORD__BODY_SESSION_CLAIM;
     r.session_claim = &m;
     return feed_record(&feed, &r);
+}
+
+static enum verdict claim_as(uint32_t origin, uint64_t id)
+{
+    return claim_by("", origin, id);
 }
 
 static void expect_post(int64_t *number, const char *kind, uint64_t show, bool is_rerun)
@@ -390,6 +396,34 @@ static void rerun__is_stored_as_in_the_golden_file(void **state)
     expect_golden("tests/golden/views/rerun.txt", keys, 2);
 }
 
+static void camera__has_shows_of_its_own(void **state)
+{
+    const struct table_key *key = KEY(broadcast_summaries, FEED_CHANNEL, (uint64_t)SECOND);
+    (void)state;
+    feed_rules(&feed, VIEW_RULES_15);
+    assert_int_equal(claim_by("[pull] gate", ORIGIN_LIVE, SECOND), VERDICT_OK);
+    expect_golden("tests/golden/views/camera.txt", &key, 1);
+    assert_int_equal(claim_by("[placeholder] ", ORIGIN_LIVE, THIRD), VERDICT_OK);
+    feed_reopen(&feed);
+    assert_int_equal(claim_by("[pull] gate", ORIGIN_LIVE, THIRD), VERDICT_OK);
+    assert_int_equal(live()->show, SECOND);
+    assert_int_equal(claim_by("[backup] OBS", ORIGIN_LIVE, THIRD), VERDICT_OK);
+    assert_int_equal(claim_by("OBS", ORIGIN_LIVE, THIRD + 1), VERDICT_OK);
+    assert_int_equal(live()->show, THIRD);
+    assert_int_equal(live()->broadcast.since_ms, live()->broadcast.started_ms);
+}
+
+static void camera__shares_its_show_until_the_finalization(void **state)
+{
+    (void)state;
+    feed_rules(&feed, VIEW_RULES_14);
+    assert_int_equal(claim_by("[pull] gate", ORIGIN_LIVE, SECOND), VERDICT_OK);
+    assert_int_equal(live()->broadcast.id, FEED_BROADCAST);
+    feed_rules(&feed, VIEW_RULES_15);
+    assert_int_equal(claim_by("OBS", ORIGIN_LIVE, SECOND), VERDICT_OK);
+    assert_int_equal(live()->show, SECOND);
+}
+
 static void divided_stream__moves_to_more_partitions(void **state)
 {
     static const uint32_t more[VIEW_TOPICS] = {[VIEW_LIFECYCLE] = 4};
@@ -409,6 +443,8 @@ int main(void)
         T(division__ends_the_broadcast_and_keeps_the_stream),
         T(division__needs_the_worker_video_and_a_new_id),
         T(division__waits_for_all_nodes),
+        T(camera__has_shows_of_its_own),
+        T(camera__shares_its_show_until_the_finalization),
         T(divided_stream__moves_to_more_partitions),
         T(division__waits_for_a_cut_that_still_grows),
         T(removals__reach_the_live_window),

@@ -1,0 +1,76 @@
+// The web app names the result of a wider audience, and asks about earlier video.
+import assert from 'node:assert/strict';
+import { after, before, test } from 'node:test';
+import { inspect, launch, openAs, playerState, pressOn } from '../lib/browser.mjs';
+import { Cluster, until } from '../lib/cluster.mjs';
+import { SMALL, statusOf, stream, studio } from '../lib/recording.mjs';
+
+const PHONE = { viewport: { width: 390, height: 800 } };
+let cluster, node, browser, mara, recorded;
+before(async () => {
+  cluster = await Cluster.start(`${SMALL}media.ladder = none`, undefined, 1);
+  [node] = cluster.nodes;
+  browser = await launch();
+  mara = await studio(cluster, 'mara');
+  recorded = await mara.record(2);
+});
+after(async () => {
+  await browser?.close();
+  await cluster?.stop();
+});
+
+const openSettings = (t) => openAs(t, browser, node, mara.owner, '/-/go-live/mara/audience', PHONE);
+
+async function save(page, label, audience) {
+  const field = page.getByLabel(label);
+  await field.selectOption(audience);
+  await pressOn(field.locator('xpath=ancestor::form').getByRole('button', { name: 'Save' }));
+}
+
+async function confirm(page) {
+  const saved = page.waitForResponse((r) => r.request().method() === 'PUT' && r.ok());
+  await page.use('Confirm');
+  await saved;
+}
+
+async function playsOn(page) {
+  const { frames } = await playerState(page);
+  await until('more frames', async () => (await playerState(page)).frames > frames + 30);
+}
+
+test('opening a channel asks first, and keeps its recordings closed by default', async (t) => {
+  await mara.must('PUT', '/audience', { audience: 'users' });
+  const page = await openSettings(t);
+  await save(page, 'Who may watch', 'public');
+  await page.getByRole('dialog').getByText('Everybody').waitFor();
+  await page.getByLabel('Also all earlier video (recordings: 1)').waitFor();
+  await page.use('Cancel');
+  assert.equal((await mara.must('GET', '/audience')).audience, 'users');
+  await save(page, 'Who may watch', 'public');
+  await confirm(page);
+  assert.equal(await statusOf(node, '/api/channels/mara'), 200);
+  assert.equal(await statusOf(node, recorded.playlist), 403);
+});
+
+test('a private test goes public from now on, and both kinds of viewers play', async (t) => {
+  const label = 'Audience of the running and the next broadcasts';
+  await mara.must('PUT', '/audience/live', { audience: 'invited', guests: [] });
+  const encoder = stream(node, mara.key, 200, { burst: 6, size: '64x36' });
+  t.after(() => encoder.kill());
+  const team = await openAs(t, browser, node, mara.owner, '/mara');
+  const visitor = await openAs(t, browser, node, undefined, '/mara');
+  await playsOn(team);
+  const [rehearsal] = (await mara.must('GET', '/broadcasts?personal=1')).broadcasts;
+  const page = await openSettings(t);
+  await save(page, label, 'public');
+  await page.getByLabel('Also the running broadcast').waitFor();
+  await inspect(page, 'audience-reach');
+  await confirm(page);
+  await Promise.all([visitor, team].map(playsOn));
+  assert.equal(await statusOf(node, rehearsal.playlist), 403);
+
+  await save(page, label, 'unlisted');
+  await page.getByLabel('Also all earlier video (recordings: 2)').check();
+  await confirm(page);
+  assert.equal(await statusOf(node, rehearsal.playlist), 200);
+});
