@@ -52,6 +52,7 @@ function ActionDialog({ chosen, close, done }: { chosen: Chosen; close(): void; 
     <Dialog title={`${title}: ${name}`} close={close}>
       {action === 'delete_user' && <p>{t.deleteUserText}</p>}
       {action === 'delete_channel' && <p>{t.deleteChannelText}</p>}
+      {action === 'remove_broadcast' && <p>{t.reachesReruns}</p>}
       {action === 'trust_relay' && <p>{t.trustRelayText}</p>}
       {action === 'distrust_relay' && <p>{t.distrustRelayText}</p>}
       {action === 'revoke_relay' && <p>{t.revokeRelayText}</p>}

@@ -42,11 +42,13 @@ export function DeleteBroadcast({ channel, broadcast, keepMs, close }: Props) {
     const requests: ['PUT' | 'DELETE', `${'clips' | 'trash' | 'broadcasts'}/${string}`][] =
       doomed.map((clip) => ['DELETE', `clips/${clip}`]);
     requests.push(toTrash ? ['PUT', `trash/${broadcast}`] : ['DELETE', `broadcasts/${broadcast}`]);
+    let result = toTrash ? t.movedToTrash : t.deleted;
     for (const [method, path] of requests) {
       const answer = await ask(method, `/api/channels/${channel}/${path}`);
       if (!answer.ok && answer.status !== 404) return answer;
+      if (answer.ok && 'untraced_reruns' in answer.value) result = t.checkOldReruns;
     }
-    toast(toTrash ? t.movedToTrash : t.deleted);
+    toast(result);
     close();
     return undefined;
   };
@@ -58,6 +60,7 @@ export function DeleteBroadcast({ channel, broadcast, keepMs, close }: Props) {
   return (
     <Dialog title={t.deleteBroadcast} close={close}>
       <p>{keepMs > 0 ? t.trashText(span(Math.ceil(keepMs / 1000))) : t.deleteBroadcastSure}</p>
+      <p>{t.reachesReruns}</p>
       {clips !== undefined && clips.length > 0 && (
         <>
           <p class="note warn">{t.clipsStay(clips.length)}</p>

@@ -38,6 +38,7 @@ export interface Routes {
   'DELETE /api/channels/*/bans/*': [Empty, object];
   'DELETE /api/channels/*/broadcasts/*': [Empty, object];
   'DELETE /api/channels/*/broadcasts/*/captions/*': [Empty, A.Deleted];
+  'DELETE /api/channels/*/broadcasts/*/chapters': [{ at_ms: number }, object];
   'DELETE /api/channels/*/clips/*': [Empty, A.Purge];
   'DELETE /api/channels/*/emotes/*': [Empty, object];
   'DELETE /api/channels/*/follow': [Empty, A.Following];

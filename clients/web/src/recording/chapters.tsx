@@ -3,15 +3,21 @@ import { useState } from 'preact/hooks';
 import { clock, since } from '../app/format';
 import { Picture } from '../parts/cards';
 import { Icon } from '../parts/icon';
+import { later } from '../parts/later';
 import type { Timeline } from '../player/timeline';
 import { t } from '../text';
+
+const RemoveChapter = later(
+  async () => (await import('./remove_chapter')).RemoveChapter,
+  () => null,
+);
 
 const AWAY_MS = 60_000;
 const CATCH_UP_RATE = 1.25;
 const NEWS_MAX = 4;
 const INTO_S = 5; // the nearest picture is then of this chapter
 
-export function Chapters({ timeline }: { timeline: Timeline }) {
+export function Chapters({ timeline, isEditor }: { timeline: Timeline; isEditor: boolean }) {
   const now = timeline.chapterAt(timeline.position.value);
   return (
     <ol class="cards">
@@ -27,6 +33,7 @@ export function Chapters({ timeline }: { timeline: Timeline }) {
               }}>{c.title || timeline.channel}</a></h3>
               <p class="muted small"><bdi>{c.category}</bdi> {c === now && <span class="good">{t.nowPlaying}</span>}</p>
             </div>
+            {isEditor && <RemoveChapter timeline={timeline} chapter={c} />}
           </div>
         </li>
       ))}

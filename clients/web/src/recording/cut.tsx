@@ -22,9 +22,9 @@ export function CutButton({ channel, broadcast, timeline }: { channel: string; b
     ? { broadcast, from_ms: secondsOf(String(from)) * 1000, to_ms: secondsOf(String(to)) * 1000 }
     : { broadcast, seconds: seconds + Math.ceil((Date.now() - opened!.ms) / 1000) });
   const label = timeline ? t.cutRange : t.cutLast(span(seconds));
-  const done = () => {
+  const done = (cut: object) => {
     open(undefined);
-    toast(t.cutDone);
+    toast('untraced_reruns' in cut ? t.checkOldReruns : t.cutDone);
     void timeline?.load();
   };
   return (
@@ -39,6 +39,7 @@ export function CutButton({ channel, broadcast, timeline }: { channel: string; b
               ? <><Field label={t.from} name="from" defaultValue={clock(opened.at)} required /><Field label={t.upTo} name="to" defaultValue={clock(opened.at + CHOICES_S[0]!)} required /></>
               : <div class="row wrap">{CHOICES_S.map((s) => <button type="button" class="chip" aria-pressed={s === seconds} onClick={() => choose(s)}>{span(s)}</button>)}</div>}
             <p>{t.cutText}</p>
+            {timeline && <p>{t.reachesReruns}</p>}
           </Form>
         </Dialog>
       )}

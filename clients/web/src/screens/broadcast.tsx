@@ -59,7 +59,7 @@ export default function PastBroadcast({ name, id, query }: Place) {
   const isAllCut = timeline.overview.value?.live === false && timeline.playable(0) > timeline.duration;
   const tabs = [
     { id: 'chat', title: t.chat, class: 'phone', content: null },
-    { id: 'chapters', title: t.chapters, content: <><h2 class="sr">{t.chapters}</h2><Chapters timeline={timeline} /></> },
+    { id: 'chapters', title: t.chapters, content: <><h2 class="sr">{t.chapters}</h2><Chapters timeline={timeline} isEditor={isEditor} /></> },
     { id: 'past', title: `${t.moreOf} ${who}`, content: <><h2 class="sr">{t.pastBroadcasts}</h2><Past name={name} without={id} /></> },
     { id: 'captions', title: t.captionsTab, content: <Captions channel={name} broadcast={id} changed={() => setTimeout(reloadPlayer, CACHED_MS)} /> },
   ].filter((each) => isOffered[each.id]);
