@@ -312,6 +312,42 @@ static void feed_follow(unsigned op, unsigned bits)
     }
 }
 
+/* A rerun of the broadcast that ran before it, and changes of that one. */
+static void feed_rerun(const struct lifecycle_channel *c, uint64_t newest, unsigned op,
+                       unsigned bits)
+{
+    static uint64_t played;
+    Weir__LifecycleRecord m = WEIR__LIFECYCLE_RECORD__INIT;
+    Weir__OriginPoint point = WEIR__ORIGIN_POINT__INIT;
+    Weir__SessionClaim claim = WEIR__SESSION_CLAIM__INIT;
+    Weir__RerunCue cue = WEIR__RERUN_CUE__INIT;
+    Weir__CopiesCut more = WEIR__COPIES_CUT__INIT;
+    Weir__ChapterDelete chapter = WEIR__CHAPTER_DELETE__INIT;
+    Weir__BroadcastTrash trash = WEIR__BROADCAST_TRASH__INIT;
+    const ProtobufCMessage *const bodies[] = {&claim.base, &cue.base, &more.base, &chapter.base,
+                                              &trash.base};
+    if (op >= sizeof(bodies) / sizeof(bodies[0])) {
+        feed_edit(played, op, bits);
+        return;
+    }
+    played = op == 0 ? newest : played;
+    point.broadcast_id = chapter.broadcast_id = trash.broadcast_id = played;
+    point.us = (int64_t)(bits % 32) * 1000000;
+    trash.restore = (bits & 1) != 0;
+    cue.session_epoch = c != NULL ? c->session_epoch : 0;
+    cue.from_us = c != NULL ? c->end_us : 0;
+    cue.number = bits;
+    cue.duration_us = (int64_t)bits * 1000000;
+    cue.plays = &point;
+    cue.still = (bits & 32) != 0 ? &point : NULL;
+    claim.node = text_n1;
+    claim.broadcast_id = (uint64_t)views_offset(views, VIEW_LIFECYCLE, 0) + 1;
+    claim.origin = ORIGIN_RECORDED_RERUN;
+    claim.first_cue = &cue;
+    record_set_body(&m.base, bodies[op]);
+    feed_message(&m);
+}
+
 /* Nearly valid: the current epochs and numbers, sometimes one off. */
 static void feed_step(unsigned op, unsigned bits)
 {
@@ -343,6 +379,10 @@ static void feed_step(unsigned op, unsigned bits)
     }
     if (op >= 112 && op < 120) {
         feed_captions(newest, op, bits);
+        return;
+    }
+    if (op >= 120) {
+        feed_rerun(c, newest, op % 8, bits);
         return;
     }
     switch (op % 8) {

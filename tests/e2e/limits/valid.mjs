@@ -81,6 +81,7 @@ const VALUES = [
   [/ (ID|broadcast)$/, the('broadcast')],
   [/ WORD$/, the('category')],
   [/ LANGUAGE$/, 'de'],
+  [/chapters at_ms$/, 0],
   [/ QUALITY$/, 'source'],
   [/init-.* NUMBER$/, initNumber],
   [/ (NUMBER|PART|SECONDS)$/, 0],
@@ -172,6 +173,7 @@ export const REFUSALS = [
   [/reports\/anonymous$/, 429], // after 60; the members are checked before
   [/^POST \/whip$/, 400], // the offer reaches its parser, but has no track
   [/api\/whip/, 404], // so there is no session
+  [/ID\/chapters$/, 404], // the first request removes the only chapter
   [/weir-join$/, 403], // needs an invitation
   [/acme-challenge/, 404], // needs an order of a certificate
   [/relay\/rights$/, 400], // a padded body is no list of tickets

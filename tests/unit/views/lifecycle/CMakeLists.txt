@@ -9,6 +9,8 @@ weir_test(upload SOURCES ../upload/test_upload.c lifecycle_feed.c
   DEPS views clients/log log proto config base)
 weir_test(views_captions SOURCES ../captions/test_captions.c lifecycle_feed.c
   DEPS views clients/log log proto config base)
+weir_test(views_origin SOURCES ../origin/test_origin.c lifecycle_feed.c
+  DEPS views clients/log log proto config base)
 weir_test(lifecycle_pause SOURCES test_pause.c lifecycle_feed.c
   DEPS views clients/log log proto config base)
 weir_test(lifecycle_viewers SOURCES test_viewers.c lifecycle_feed.c

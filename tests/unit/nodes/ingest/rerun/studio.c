@@ -251,9 +251,16 @@ static int deliver(void)
     struct input_message m;
     int rc = playout_next(&studio.playout, &m);
     for (; rc == 1; rc = playout_next(&studio.playout, &m)) {
+        const unsigned n_pictures = studio.picture.n;
+        const int64_t at_ms = intake_predict_ms(intake, (enum rtmp_media)m.type, m.number);
         intake_set_clock(intake, env_wall_ms(studio.node.env));
         assert_int_equal(
             intake_media(intake, (enum rtmp_media)m.type, m.number, m.data, m.len, NULL), 0);
+        if (studio.picture.n != n_pictures) { /* its cue would name the right place */
+            const struct playout_origin origin = playout_origin_of(&studio.playout, &m);
+            assert_in_range(llabs(origin.us - studio.picture.source_us), 0, PLAYOUT_SAME_US);
+            assert_in_range(llabs((at_ms * 1000) - studio.picture.stream_us), 0, PLAYOUT_SAME_US);
+        }
     }
     return rc;
 }
