@@ -20,6 +20,7 @@
 #define WAIT_MAX_MS  60000 /* the wall clock may jump */
 #define BUSY_MS      200   /* for each heavy task of this node, so that an idle home claims first */
 #define DISPLACE_MS  2000  /* a home with a free slot has claimed the task by then */
+#define CHOICES_MAX  16    /* in a row, before all ready tasks are checked */
 #define PERCENT_MS   900
 #define RENEWALS     4 /* in one lease */
 
@@ -98,6 +99,7 @@ static void wait_for(struct task *t, uint64_t ms)
     const struct task_queue *q = t->queue;
     uint64_t busy_ms = q->work->order == TASK_BY_TIME ? q->n_running * BUSY_MS : 0;
     t->phase = TASK_WAITING;
+    list_remove(&t->link);
     env_timer_start(&t->timer, (MIN(ms, WAIT_MAX_MS) + rank_of(t) * RANK_MS + busy_ms) * 1000,
                     on_task_timer);
 }
@@ -182,7 +184,6 @@ static void leave(struct task *t, uint64_t wait_ms)
     struct task_queue *q = t->queue;
     assert(q->n_running > 0 && !t->reporting);
     q->n_running--;
-    list_remove(&t->link);
     if (q->freed != NULL) {
         task_free(t);
         free_when_idle(q);
@@ -566,6 +567,15 @@ static bool load(struct task_queue *q)
     return q->work->load == NULL || q->work->load(q->owner) == 0;
 }
 
+/* Each choice visits all ready tasks, and a suspension can pause thousands of them. */
+static void check_ready(struct task_queue *q)
+{
+    LIST_FOREACH_SAFE(it, next, &q->ready)
+    {
+        (void)is_due(list_entry(it, struct task, link));
+    }
+}
+
 static void on_queue_timer(struct env_timer *timer)
 {
     struct task_queue *q = timer->data;
@@ -574,8 +584,12 @@ static void on_queue_timer(struct env_timer *timer)
         env_timer_start(timer, RETRY_MS * 1000 / 4, on_queue_timer);
     }
     struct task *t = NULL;
+    unsigned n_choices = 0;
     while (q->n_running < q->work->running_max && (t = task_order_next(q)) != NULL) {
         begin_if_due(t);
+        if (++n_choices == CHOICES_MAX && q->work->order != TASK_BY_ARRIVAL) {
+            check_ready(q);
+        }
     }
 }
 

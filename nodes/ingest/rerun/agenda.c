@@ -166,6 +166,12 @@ static void on_lifecycle(void *data, const struct view_event *event)
     }
 }
 
+static int check_channel(void *reruns, const char *channel)
+{
+    (void)check_soon(reruns, channel);
+    return 0;
+}
+
 /* Audiences, and the end of a suspension. */
 static void on_accounts(void *data, const struct view_event *event)
 {
@@ -178,6 +184,9 @@ static void on_accounts(void *data, const struct view_event *event)
         (void)check_soon(data, record->audience_set->channel);
     } else if (outcome->standing_changed && outcome->channel != NULL) {
         (void)check_soon(data, outcome->channel);
+    } else if (outcome->standing_changed && outcome->user != NULL) {
+        const struct reruns *r = data;
+        (void)accounts_channels_of(r->node->views, outcome->user, check_channel, data);
     }
 }
 
