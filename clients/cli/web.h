@@ -6,7 +6,7 @@
 
 #include "clients/cli/cli.h"
 
-#define WEB_ANSWER_MAX (16u << 20)
+#define WEB_ANSWER_MAX (256u << 20) /* the largest export of an account */
 
 struct web_ask {
     const char *method, *path; /* path with query, percent-encoded */

@@ -73,7 +73,9 @@ export function Users() {
                     {button('remove_picture', u.name)}
                     {u.shown_name && button('remove_shown_name', u.name)}
                     {button('remove_factor', u.name)}
-                    <a href={`/api/admin/users/${u.name}/export`} download>{t.staffActions.export_user}</a>
+                    <a href={`/api/admin/users/${u.name}/export`} download>
+                      {t.staffActions.export_user}
+                    </a>
                     {button('delete_user', u.name)}
                   </Menu>
                 </td>

@@ -23,10 +23,14 @@ export default function Login({ query }: Place) {
   const [isSuspended, noteSuspension] = useState(query.get('problem') === 'suspended');
   const known = useLoaded(site, 'site').value;
   const problem = t.loginProblems[query.get('problem') ?? ''];
+  const failed = ({ code }: { code: string }) => {
+    if (code === 'code_required') askCode(true);
+    noteSuspension(code === 'suspended');
+  };
   return (
     <Quay title={t.welcomeBack}>
       {problem && <p class="note err" role="alert"><Icon name="warn" /><span>{problem}</span></p>}
-      <Form path="/api/login" button={t.logIn} failed={(why) => { if (why.code === 'code_required') askCode(true); noteSuspension(why.code === 'suspended'); }}
+      <Form path="/api/login" button={t.logIn} failed={failed}
         done={(answer) => void loggedIn(answer).then(() => go(nextPage(query, '/-/account')))}>
         <Field label={t.nameOrEmail} name="name" autocomplete="username" autocapitalize="none" spellcheck={false} required autofocus />
         <PasswordField label={t.password} name="password" autocomplete="current-password" required />

@@ -1,4 +1,4 @@
-/* The converter of uploads: its wire, and what it does when memory is short. */
+/* The converter of uploads: its wire, its choice of tracks, and a lack of memory. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -10,7 +10,7 @@
 #include <unistd.h>
 
 #include "../../nomem_countdown.h"
-#include "media/input/file/demux.h"
+#include "media/input/file/survey.h"
 
 #define FILE_MAX (1U << 20)
 
@@ -95,10 +95,72 @@ static void lack_of_memory__neither_refuses_nor_shortens_a_file(void **state)
     convert_with_each_failure(TESTS_DIR "/fuzz/corpus/upload_file/ladder.mp4", 4);
 }
 
+struct switch_of_track {
+    const char *file, *marker;
+    size_t at; /* from the marker of each track */
+    const char *bytes;
+    bool disables;
+};
+
+/* `tracks` has a bit for each enum file_track. The files have video first. */
+static void survey_with(const struct switch_of_track *with, unsigned tracks)
+{
+    struct bytes file = read_and_close(fopen(with->file, "rbe"));
+    const struct file_source source = {file.len, &file, read_whole};
+    const unsigned disabled = with->disables ? tracks : 0;
+    struct file_survey s;
+    struct error err = {0};
+    size_t from = 0;
+    for (unsigned track = 0; track < FILE_TRACKS; track++) {
+        uint8_t *found =
+            memmem(file.data + from, file.len - from, with->marker, strlen(with->marker));
+        assert_non_null(found);
+        from = (size_t)(found - file.data) + 1;
+        if ((tracks >> track & 1) != 0) {
+            memcpy(found + with->at, with->bytes, 3);
+        }
+    }
+    int rc = file_survey(&source, FILE_HZ, &s, &err);
+    bytes_close(&file);
+    if (disabled == 3) {
+        assert_int_equal(rc, FILE_REFUSED);
+        assert_non_null(strstr(err.text, "disabled"));
+        return;
+    }
+    assert_int_equal(rc, 0);
+    assert_int_equal(s.has_video, disabled != 1U << FILE_VIDEO);
+    assert_int_equal(s.has_sound, disabled != 1U << FILE_AUDIO);
+    assert_int_equal(s.lacks_disabled, disabled != 0);
+}
+
+#define CORPUS      TESTS_DIR "/fuzz/corpus/upload_file/"
+#define FLAG_LACING "\x9C\x81" /* another flag can replace it */
+
+static void disabled_tracks__are_left_out_unlike_those_that_are_no_default(void **state)
+{
+    static const struct switch_of_track switches[] = {
+        {CORPUS "h264.mp4", "tkhd", 5, "\0\0\2", true},
+        {CORPUS "turned.mov", "tkhd", 5, "\0\0\0", true},
+        {CORPUS "turned.mov", "tkhd", 5, "\0\0\1", false},
+        {CORPUS "h264.mkv", FLAG_LACING, 0, "\xB9\x81\0", true},
+        {CORPUS "vp8.webm", FLAG_LACING, 0, "\xB9\x81\0", true},
+        {CORPUS "h264.mkv", FLAG_LACING, 0, "\xB9\x81\1", false},
+        {CORPUS "h264.mkv", FLAG_LACING, 0, "\x88\x81\0", false}, /* FlagDefault */
+    };
+    (void)state;
+    assert_int_equal(input_libraries_load(NULL), 0);
+    for (size_t i = 0; i < sizeof(switches) / sizeof(switches[0]); i++) {
+        for (unsigned tracks = 0; tracks < 1U << FILE_TRACKS; tracks++) {
+            survey_with(&switches[i], tracks);
+        }
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(wire__keeps_its_layout),
+        cmocka_unit_test(disabled_tracks__are_left_out_unlike_those_that_are_no_default),
         cmocka_unit_test(lack_of_memory__neither_refuses_nor_shortens_a_file),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -234,6 +234,35 @@ static void rerun__takes_room_only_if_it_is_recorded(void **state)
     assert_true(room_beside(ORIGIN_RECORDED_RERUN) < 1 << 20);
 }
 
+static void convert_with_warning(const char *stored)
+{
+    Weir__UploadEnd m = WEIR__UPLOAD_END__INIT;
+    struct upload u;
+    OK(feed_upload_piece(&f, 0, 10));
+    OK(claim());
+    OK(feed_upload_segment(&f, 0));
+    m.id = ID;
+    m.how = UPLOAD_CONVERTED;
+    m.epoch = f.worker;
+    m.reason = message_text("audio_disabled");
+    OK(feed_message(&f, &m.base));
+    assert_int_equal(upload_get(f.views, FEED_CHANNEL, ID, &u), 0);
+    assert_string_equal(u.reason, stored);
+}
+
+static void warning__is_dropped_by_released_rules(void **state)
+{
+    (void)state;
+    convert_with_warning("");
+}
+
+static void warning__is_kept(void **state)
+{
+    (void)state;
+    feed_rules(&f, VIEW_RULES_15);
+    convert_with_warning("audio_disabled");
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int main(void)
@@ -245,6 +274,8 @@ int main(void)
         TEST(conversion__is_hidden_and_fenced_and_leaves_the_live_stream_alone),
         TEST(divided_stream__stays_joined_around_an_upload),
         TEST(file__is_discarded_once_another_piece_has_its_offset),
+        TEST(warning__is_dropped_by_released_rules),
+        TEST(warning__is_kept),
         TEST(outages__are_no_crashes),
         TEST(refused_upload__loses_its_audience_with_its_entry),
         TEST(rerun__takes_room_only_if_it_is_recorded),

@@ -8,6 +8,7 @@
 #include "nodes/api/accounts/owned.h"
 #include "script.h"
 #include "views/chat/tables.h"
+#include "views/erasure/erasure.h"
 #include "views/erasure/index.h"
 #include "views/follows/tables.h"
 #include "views/ledger/ledger.h"
@@ -293,11 +294,35 @@ static void anonymous_tip__is_printed_without_payer_text_and_reference(void **st
     assert_int_equal(each_table(check_printed), 0);
 }
 
+static unsigned homes_until_lag; /* 0: no index lags */
+
+__typeof__(erasure_is_indexed) __wrap_erasure_is_indexed, __real_erasure_is_indexed;
+bool __wrap_erasure_is_indexed(struct views *views)
+{
+    return (homes_until_lag == 0 || --homes_until_lag > 0) && __real_erasure_is_indexed(views);
+}
+
+/* It asks the home of the only partition, and then that of the channel. */
+static void export__is_incomplete_if_the_index_of_any_home_is(void **state)
+{
+    (void)state;
+    play("rules 15");
+    play("migrate");
+    play("accounts ursula user_create name: 'ursula', display_name: 'ursula'");
+    play("accounts cinema channel_create name: 'cinema', owner: 'ursula'");
+    for (unsigned home = 0; home <= 2; home++) {
+        homes_until_lag = home;
+        export_ursula();
+        assert_int_equal(json_is_true(json_object_get(answer.json, "incomplete")), home > 0);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(rows__have_rules_that_can_be_followed),
         WITH_NODE(rows__name_fields_of_the_export),
+        WITH_NODE(export__is_incomplete_if_the_index_of_any_home_is),
         WITH_NODE(deleted_user__is_left_only_where_a_row_allows_it),
         WITH_NODE(deleted_channel__is_left_only_where_a_row_allows_it),
         WITH_NODE(anonymous_tip__is_printed_without_payer_text_and_reference),
