@@ -42,9 +42,11 @@ export async function startRelays(cluster, n) {
 
 /** Each links to another node. A node's work for leases depends on whether it has any link, so
  * random choices make two sites differ. */
-export async function startRelaysAt(cluster, nodes) {
+export async function startRelaysAt(cluster, nodes, options) {
   const relays = [];
-  for (const node of nodes) relays.push(await Relay.start(cluster, { cluster: [node.inner] }));
+  for (const node of nodes) {
+    relays.push(await Relay.start(cluster, { ...options, cluster: [node.inner] }));
+  }
   await sleep(LISTS_AGREE_MS);
   return relays;
 }

@@ -70,6 +70,10 @@ const LINES = {
   async audience_ratio() {
     print('scale.audience_ratio', await audienceRatio({ seconds: values.quick ? 15 : 60 }), 'x', 2);
   },
+  async protected_audience_ratio() {
+    const ratio = await audienceRatio({ seconds: values.quick ? 15 : 60, isProtected: true });
+    print('scale.protected_audience_ratio', ratio, 'x', 2);
+  },
   async search_ms() {
     print('scale.search_ms', (await searchFigures()).slowestMs, 'ms', 1);
   },

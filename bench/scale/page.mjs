@@ -6,6 +6,7 @@ import { requestsOfPage } from './page_requests.mjs';
 
 /** The relay counts the page as a viewer. It would serve the parts from its cache. */
 const PLAYLIST = { what: 'GET /hls/NAME/source.m3u8?viewer=VIEWER', to: 'relay', everyS: 5 };
+const PROTECTED_PLAYLIST = { ...PLAYLIST, what: PLAYLIST.what.replace('NAME', '~TICKET/NAME') };
 const REPORTERS_MAX = 1000; // as in clients/web/src/player/quality/reporter.ts
 const GOLDEN_RATIO = 0.618033988749895; // its multiples are spread evenly
 const AT_ONCE = 100;
@@ -30,7 +31,7 @@ export function createUsers(cluster, n) {
 
 /** What the page of a live channel knows. */
 export async function sceneOf(cluster, channel) {
-  const { streams } = await cluster.nodes[0].json(`/api/streams?channel=${channel}`);
+  const { streams } = await cluster.admin('GET', `/api/streams?channel=${channel}`);
   return { channel, broadcast: streams[0].broadcast, viewers: streams[0].viewers };
 }
 
@@ -46,7 +47,8 @@ export class OpenPage {
   answered = 0;
   timers = [];
 
-  /** `scene` has the `channel`, its `broadcast` and the number of `viewers`. `user` is optional. */
+  /** `scene` has the `channel`, its `broadcast` and the number of `viewers`. `user` is optional,
+   * and has a `ticket` if the channel is protected. */
   constructor(scene, number, { relay, node, user, hasPlayer = false }) {
     Object.assign(this, { scene, relay, node, user, hasPlayer });
     this.address = `127.2.${Math.floor(number / 250)}.${1 + (number % 250)}`;
@@ -55,13 +57,14 @@ export class OpenPage {
   }
 
   async open() {
-    const options = { token: this.user?.token, room: this.scene.channel, history: 0, sample: true };
+    const { token, ticket } = this.user ?? {};
+    const options = { token, ticket, room: this.scene.channel, history: 0, sample: true };
     this.chat = await Chat.open(this.relay.ws, { ...options, tls: { localAddress: this.address } });
     this.chat.socket.on('message', () => this.take(this.chat.received.pop()));
     this.chat.socket.on('close', () => (this.failure ??= 'the chat was closed'));
     this.connection = connect(this.relay.http, this.address);
-    if (!this.hasPlayer) this.repeat(PLAYLIST);
-    for (const request of requestsOfPage(this.user !== undefined)) this.repeat(request);
+    if (!this.hasPlayer) this.repeat(ticket ? PROTECTED_PLAYLIST : PLAYLIST);
+    for (const request of requestsOfPage(Boolean(token), Boolean(ticket))) this.repeat(request);
   }
 
   close() {
@@ -106,13 +109,14 @@ export class OpenPage {
     if (method === 'chat') {
       this.chat.say({
         type: pattern,
+        ticket: this.user?.ticket,
         ...(pattern !== 'ping' && { room: channel, nonce: nonce() }),
       });
       return;
     }
     this.requests++;
-    const values = { NAME: channel, ID: broadcast, VIEWER: this.viewer };
-    const path = pattern.replace(/NAME|ID|VIEWER/g, (word) => values[word]);
+    const values = { NAME: channel, ID: broadcast, VIEWER: this.viewer, TICKET: this.user?.ticket };
+    const path = pattern.replace(/NAME|ID|VIEWER|TICKET/g, (word) => values[word]);
     const { status } = await (to === 'relay'
       ? this.connection.request(path, { method, body })
       : this.askNode(method, path));

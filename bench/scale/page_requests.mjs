@@ -19,5 +19,17 @@ export const PAGE_REQUESTS = [
   { what: 'POST /api/me/pass', to: 'node', everyS: 3600, isOfUser: true },
 ];
 
-export const requestsOfPage = (isLoggedIn) =>
-  PAGE_REQUESTS.filter(({ isOfUser }) => isLoggedIn || !isOfUser);
+const WITH_TICKET = 'ticket=TICKET&shared=ticket';
+const PROTECTED_REQUESTS = [
+  { what: `GET /api/channels/NAME/access?broadcast=live&${WITH_TICKET}`, to: 'relay', everyS: 3 },
+  ...PAGE_REQUESTS.map((request) => ({
+    ...request,
+    what: request.what
+      .replace('shared=1', WITH_TICKET)
+      .replace('/changes', `$&?channel=NAME&${WITH_TICKET}`)
+      .replace('/steer?channel=NAME', '$&&trusted=1'),
+  })),
+];
+
+export const requestsOfPage = (isLoggedIn, hasTicket = false) =>
+  (hasTicket ? PROTECTED_REQUESTS : PAGE_REQUESTS).filter((one) => isLoggedIn || !one.isOfUser);

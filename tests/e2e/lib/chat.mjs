@@ -9,7 +9,7 @@ const EVENTS = new Set(['message', 'notice', 'ban', 'unban', 'slow', 'deleted'])
 
 export class Chat {
   /** Resolves once connected, logged in (with a token) and joined (with a room). */
-  static async open(url, { token, room, after, history, sample, tls } = {}) {
+  static async open(url, { token, room, after, history, sample, ticket, tls } = {}) {
     const c = new Chat();
     c.received = [];
     c.waiters = [];
@@ -31,7 +31,7 @@ export class Chat {
     }
     if (room) {
       c.room = room;
-      c.say({ type: 'join', room, after, history, sample });
+      c.say({ type: 'join', room, after, history, sample, ticket });
       c.joined = await c.answer((m) => m.type === 'joined');
     }
     return c;

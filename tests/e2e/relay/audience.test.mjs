@@ -200,8 +200,17 @@ test('the list for load generators has each periodic request of a visitor', asyn
   await checkRecording(t, undefined, requestsOfPage(false));
 });
 
+// The node's clock is not fast, so it refuses the claims of points. Only then is this asked.
+const afterRefusal = { what: 'chat state', to: 'relay', everyS: 300 };
+
 test('it has those of a user too', async (t) => {
-  // The node's clock is not fast, so it refuses the claims of points. Only then is this asked.
-  const afterRefusal = { what: 'chat state', to: 'relay', everyS: 300 };
   await checkRecording(t, vera, [...requestsOfPage(true), afterRefusal]);
+});
+
+test('it has those for a protected channel, also on a private site', async (t) => {
+  for (const { name } of cluster.relays) await cluster.cli('relays', 'trust', name);
+  const areTrusted = async () => (await away.json('/api/nodes?trusted=1')).relays?.length === 2;
+  await until('the trust', areTrusted);
+  await cluster.admin('PUT', '/api/admin/audience', { audience: 'users' });
+  await checkRecording(t, vera, [...requestsOfPage(true, true), afterRefusal]);
 });

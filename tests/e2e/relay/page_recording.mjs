@@ -87,6 +87,7 @@ export class PageRecording {
     const url = new URL(request.url());
     if (!url.protocol.startsWith('http') || isVideo(url)) return;
     for (const name of VARYING) url.searchParams.delete(name);
+    if (url.searchParams.has('ticket')) url.searchParams.set('ticket', 'TICKET');
     const path = (url.pathname + url.search).replaceAll(this.channel, 'NAME');
     this.note(`${request.method()} ${path.replace(/[0-9a-f]{16}/, 'ID')}`, url);
   }
