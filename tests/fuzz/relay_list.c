@@ -1,5 +1,6 @@
 /* Any bytes as changes of the list of relays: it stays sorted, and can be sent on. The same
- * bytes as a report of viewers, a table of homes, a ticket and the option relay.networks. */
+ * bytes as a report of viewers, a table of homes, a ticket, an answer about tickets
+ * and the option relay.networks. */
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
@@ -7,6 +8,7 @@
 #include "nodes/upstream/home_table.h"
 #include "nodes/upstream/regions.h"
 #include "nodes/upstream/relay_list.h"
+#include "nodes/upstream/rights/answer.h"
 #include "nodes/upstream/sketch.h"
 #include "nodes/upstream/ticket.h"
 
@@ -29,6 +31,16 @@ static void read_as_homes(const json_t *json)
         assert(urls[n - 1]->at.host[0] != '\0');
     }
     home_table_close(&table);
+}
+
+static void read_as_rights(const uint8_t *data, size_t size)
+{
+    struct rights_answer answer;
+    if (rights_answer_decode(data, size, &answer)) {
+        struct http_body *body = rights_answer_encode(&answer);
+        assert(body != NULL && rights_answer_decode(body->data, body->len, &answer));
+        http_body_unref(body);
+    }
 }
 
 static void read_as_text(const uint8_t *data, size_t size)
@@ -56,6 +68,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     assert(relay_list_apply(&copy, whole) == 0 && relay_list_equal(&copy, &list));
     read_as_hashes(changes);
     read_as_homes(changes);
+    read_as_rights(data, size);
     read_as_text(data, size);
     json_decref(whole);
     json_decref(changes);

@@ -169,7 +169,7 @@ test('viewers are steered to trusted relays only, and a signed address plays the
   assert.equal(stdout.match(/^0,/gm).length, 10);
 });
 
-/** A refund causes no purge, so only the age of the verdict ends this right. */
+/** A refund causes no purge, so only the home's revocation ends this right. */
 async function subscribeAndRefund(t, key, meanwhile) {
   await must('PUT', `${API}/audience`, { audience: 'subscribers', guests: [] });
   await cluster.admin('POST', '/api/admin/subs', { user: 'pupil', channel: 'lesson', key });

@@ -9,6 +9,10 @@ weir_test(rounds SOURCES services/test_rounds.c
   DEPS nodes/shared nodes/upstream nodes/homes store media views proto net clients/log log config base
   LIBS -Wl,--wrap=env_now_ns,--wrap=env_timer_start,--wrap=node_serves,--wrap=views_partitions
     -Wl,--wrap=views_catch_up_partition,--wrap=views_catch_up_screened)
+weir_test(leases SOURCES services/test_leases.c ../views/feed.c
+  DEPS nodes/shared nodes/upstream nodes/homes store media views proto net clients/log log config
+    base
+  LIBS -Wl,--wrap=env_now_ns,--wrap=env_wall_ms,--wrap=node_serves_channel)
 weir_test(purges SOURCES services/test_purges.c
   DEPS nodes/shared nodes/upstream nodes/homes store media views proto net clients/log log config base
   LIBS -Wl,--wrap=views_listen,--wrap=views_partition_caught_up,--wrap=node_serves
