@@ -66,14 +66,14 @@ test("a request that needs the cookie is repeated at the page's own address", as
 });
 
 test('the alerts overlay joins without a sample, unlike other readers', async (t) => {
-  const { followAlerts } = await load('chat/alerts.ts');
+  const { followAlerts, roomAlerts } = await load('chat/alerts.ts');
   const sampleOf = async (opened) => {
     const socket = await opened;
     socket.onopen();
     return socket.sent.find(({ type }) => type === 'join').sample;
   };
   const ofAlerts = sampleOf(nextSocket());
-  t.after(followAlerts('room', 1000, ignore, ignore));
+  t.after(followAlerts('room', 1000, ignore, roomAlerts('room', ignore)));
   assert.equal(await ofAlerts, false);
   const ofReader = sampleOf(nextSocket());
   const client = new ChatClient('room', null, {});

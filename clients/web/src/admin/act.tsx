@@ -53,6 +53,8 @@ function ActionDialog({ chosen, close, done }: { chosen: Chosen; close(): void; 
       {action === 'delete_user' && <p>{t.deleteUserText}</p>}
       {action === 'delete_channel' && <p>{t.deleteChannelText}</p>}
       {action === 'remove_broadcast' && <p>{t.reachesReruns}</p>}
+      {action === 'transfer_channel' && <p>{t.transferResult}</p>}
+      {/^(?:undelete|restore)_/.test(action) && <p>{t.reopenResult}</p>}
       {action === 'trust_relay' && <p>{t.trustRelayText}</p>}
       {action === 'distrust_relay' && <p>{t.distrustRelayText}</p>}
       {action === 'revoke_relay' && <p>{t.revokeRelayText}</p>}

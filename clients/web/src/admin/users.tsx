@@ -3,6 +3,7 @@ import { useState } from 'preact/hooks';
 import { useLoaded } from '../app/hooks';
 import { day } from '../app/format';
 import { toast } from '../app/toast';
+import { confirmRole } from '../audience/roles';
 import { ask, type Me, type RoleList, type UserList } from '../net/api';
 import { Dialog } from '../parts/dialog';
 import { CopyField } from '../parts/field';
@@ -34,6 +35,7 @@ export function Users() {
   const { button, dialog } = useActions(users.again);
   const role = (name: string) => (roles.value?.ok ? roles.value.value.roles.find((r) => r.user === name)?.role ?? '' : '');
   const set = async (name: string, to: Me['role']) => {
+    if (!confirmRole(name, to)) return roles.again();
     const answer = await ask('PUT', `/api/admin/users/${name}/role`, { role: to });
     toast(answer.ok ? t.saved : explain(answer));
     roles.again();

@@ -44,12 +44,6 @@ export function Addresses({ channel, broadcast }: { channel: string; broadcast?:
           <CopyField label={t.link} value={signed.page} />
           <CopyField label={t.signedPlaylist} value={signed.playlist} />
           <CopyField label={t.signedEmbed} value={signed.embed} />
-          {broadcast === undefined && (
-            <CopyField
-              label={t.alerts}
-              value={`${location.origin}/-/alerts/${channel}?ticket=${signed.ticket}`}
-            />
-          )}
         </>
       )}
       <button type="button" class="btn line danger" onClick={() => void endAll()}>

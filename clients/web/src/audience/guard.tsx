@@ -11,11 +11,12 @@ import { holdTicket, liveRefusal, refusal, siteRefusal, ticketOf, tickets } from
 import type { Refusal, Subject } from '../net/tickets';
 
 const CHECK_MS = 3000;
-// The alerts are left out: a refusal would appear in the broadcast.
-const OF_CHANNEL = new Set(['channel', 'broadcast', 'clip', 'event', 'embed', 'dock', 'moderate']);
-const OF_SITE = new Set(['home', 'category', 'search', 'channels']);
+const OF_PLAYER = new Set(['embed', 'admit-player']);
 /** These have nothing to show without the right to the live broadcast. */
-const OF_LIVE = new Set(['embed', 'dock', 'moderate']);
+const OF_LIVE = new Set([...OF_PLAYER, 'dock', 'moderate']);
+// The alerts are left out: a refusal would appear in the broadcast.
+const OF_CHANNEL = new Set(['channel', 'broadcast', 'clip', 'event', ...OF_LIVE]);
+const OF_SITE = new Set(['home', 'category', 'search', 'channels']);
 
 const useRefusedScreens = () => useLoaded(() => import('./refused'), 'refused').value;
 
@@ -36,10 +37,10 @@ export function liveRefusalOf(channel: string): Refusal | undefined {
 }
 
 /** The recording or the clip that a screen plays. Without a member: neither. */
-function pastOf({ screen, id }: Place): Subject {
+export function pastOf({ screen, id }: Place): Subject {
   if (screen === 'clip') return { clip: id };
-  if (screen === 'embed' && id.startsWith('clip-')) return { clip: id.slice('clip-'.length) };
-  return screen === 'broadcast' || (screen === 'embed' && id !== '') ? { broadcast: id } : {};
+  if (OF_PLAYER.has(screen) && id.startsWith('clip-')) return { clip: id.slice('clip-'.length) };
+  return screen === 'broadcast' || (OF_PLAYER.has(screen) && id !== '') ? { broadcast: id } : {};
 }
 
 /** Also in a hidden tab, which plays on. */
@@ -57,6 +58,11 @@ function useRepeated(act: () => Promise<void>, key: string): void {
   }, [key]);
 }
 
+export function accessPath(channel: string, { broadcast, clip }: Subject): string {
+  const query = clip ? `clip=${clip}` : `broadcast=${broadcast ?? 'live'}`;
+  return `/api/channels/${channel}/access?${query}`;
+}
+
 /** Relays answer both checks from their cache. Public video needs no ticket. */
 async function checkRight(channel: string, { broadcast, clip }: Subject): Promise<void> {
   const path = `/api/channels/${channel}`;
@@ -65,8 +71,7 @@ async function checkRight(channel: string, { broadcast, clip }: Subject): Promis
     await json(clip ? `${path}/clips/${clip}` : `${path}/broadcasts/${broadcast}`, true);
     return;
   }
-  const query = clip ? `clip=${clip}` : `broadcast=${broadcast ?? 'live'}`;
-  const access = await json<Access>(`${path}/access?${query}`, true);
+  const access = await json<Access>(accessPath(channel, { broadcast, clip }), true);
   if (access?.audience === 'public' || access?.audience === 'unlisted') {
     holdTicket(channel, undefined);
   }

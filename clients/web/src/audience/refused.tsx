@@ -9,6 +9,7 @@ import { PasswordField } from '../parts/field';
 import { Form } from '../parts/form';
 import { SupportButtons } from '../parts/subscribe';
 import { t } from '../text';
+import { logInForFrame } from './frame_login';
 
 const AGAIN_MS = 5000;
 
@@ -65,6 +66,7 @@ export function RefusedNotice({ why, isBare, level }: Props & { level: 1 | 2 }) 
           class={audience === 'password' ? 'btn' : 'btn main'}
           href={isBare ? `/${channel}` : logInPath()}
           target={isBare ? '_blank' : undefined}
+          onClick={isBare ? logInForFrame : undefined}
         >
           {t.logIn}
         </a>

@@ -15,8 +15,34 @@ function textOf(e: RoomEvent): string {
   return e.type === 'notice' ? noticeText(e) : '';
 }
 
-/** The result stops it. After `refused`, no more alerts come. */
-export function followAlerts(room: string, shownMs: number, show: (alert: Alert | undefined) => void, refused: () => void): () => void {
+interface AlertListener {
+  begins: (offset: number) => void;
+  event: (e: RoomEvent) => void;
+}
+
+/** Delivers the events behind an offset, or from now on. `now` asks for the node's time. */
+export type AlertSource = (
+  after: number | undefined,
+  listener: AlertListener,
+) => { now(): Promise<number | undefined>; close(): void };
+
+/** For a URL without a key, which needs the right to watch. After `refused`, no more alerts come. */
+export function roomAlerts(room: string, refused: () => void): AlertSource {
+  return (after, listener) => {
+    const client = new ChatClient(room, null, {
+      ...listener,
+      error: (why) => { if (why.code === 'room_not_found') refused(); },
+    }, { history: 0, after, sample: false }); // a sample would lack follows
+    const now = async () => {
+      const state = await client.ask<State>({ type: 'state' });
+      return state.ok ? state.value.now : undefined;
+    };
+    return { now, close: () => client.close() };
+  };
+}
+
+/** The result stops it. */
+export function followAlerts(room: string, shownMs: number, show: (alert: Alert | undefined) => void, source: AlertSource): () => void {
   const key = `alerts.${room}`;
   const stored = recall(key);
   let waiting: Alert[] = [];
@@ -32,14 +58,13 @@ export function followAlerts(room: string, shownMs: number, show: (alert: Alert 
   };
   // A test from before OBS was opened must not appear in a broadcast. This machine's clock may be wrong.
   const test = async ({ offset, time }: RoomEvent) => {
-    const state = await client.ask<State>({ type: 'state' });
-    if (!state.ok || state.value.now - time > TEST_MS) return;
+    const now = await client.now();
+    if (now === undefined || now - time > TEST_MS) return;
     waiting.push({ offset, text: t.testAlert, isTest: true });
     if (!shown) next();
   };
-  const client: ChatClient = new ChatClient(room, null, {
+  const client = source(stored === null ? undefined : Number(stored), {
     begins: (offset) => { if (recall(key) === null) remember(key, String(offset)); },
-    error: (why) => { if (why.code === 'room_not_found') refused(); },
     event: (e) => {
       if (e.type === 'test_alert') void test(e);
       const text = textOf(e);
@@ -47,7 +72,7 @@ export function followAlerts(room: string, shownMs: number, show: (alert: Alert 
       if (e.type === 'deleted') waiting = waiting.filter((alert) => alert.offset !== e.target);
       if (!shown || (e.type === 'deleted' && e.target === shown.offset)) next();
     },
-  }, { history: 0, after: stored === null ? undefined : Number(stored), sample: false }); // a sample would lack follows
+  });
   return () => {
     clearTimeout(timer);
     client.close();

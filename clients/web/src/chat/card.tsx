@@ -3,6 +3,7 @@ import { day, span, timeOfDay } from '../app/format';
 import { Actions } from '../desk/actions';
 import { Field, Switch } from '../parts/field';
 import { Icon } from '../parts/icon';
+import { confirmRole } from '../audience/roles';
 import { t } from '../text';
 import type { Action, Banned, Message, Page } from './events';
 import { submitted, useAct, useList, type InRoom } from './hooks';
@@ -46,7 +47,7 @@ function History({ room, user }: InRoom & { user: string }) {
             <button class="btn" type="button" onClick={() => void act({ type: 'purge', user })}><Icon name="bin" />{t.purge}</button>
           </div>
           {room.you.value?.role === 'owner' && (['moderator', 'vip'] as const).map((role) => (
-            <Switch key={role} isOn={known.role === role} change={(on) => void act({ type: 'role', user, role, on }).then(() => room.revise())}>{t.badges[role]}</Switch>
+            <Switch key={role} isOn={known.role === role} change={(on) => (on && !confirmRole(user, role) ? room.revise() : void act({ type: 'role', user, role, on }).then(() => room.revise()))}>{t.badges[role]}</Switch>
           ))}
         </form>
       )}

@@ -7,7 +7,6 @@ import { AudienceButton } from '../audience/recording';
 import { broadcasts } from '../net/api';
 import { Picture } from '../parts/cards';
 import { Icon } from '../parts/icon';
-import { isDraft } from '../recording/draft';
 import { t } from '../text';
 import { DeleteBroadcast } from './deletion';
 import { RenameButton } from './rename';
@@ -40,10 +39,11 @@ export function Broadcasts({ channel }: { channel: string }) {
                 <div class="grow">
                   <strong><a class="plain" href={`/${channel}/vod/${b.broadcast}`}><bdi>{b.title || channel}</bdi></a></strong>
                   <p class="muted small num">{day(b.started_ms)} · {clock(b.duration_ms / 1000)}{b.views ? ` · ${t.watched(b.views)} · ${t.most(number(b.peak_viewers ?? 0))}` : ''}</p>
-                  {b.audience && <p class="small">{t.whoMayWatch}: {t.audiences[b.audience]}</p>}
+                  {b.draft && <p class="small">{t.draftAudience}</p>}
+                  {b.audience && !b.draft && <p class="small">{t.whoMayWatch}: {t.audiences[b.audience]}</p>}
                 </div>
                 <div class="row wrap">
-                  {isOwner && isDraft(b) && <PublishButton channel={channel} broadcast={b.broadcast} changed={again} />}
+                  {isOwner && b.draft && <PublishButton channel={channel} broadcast={b.broadcast} changed={again} />}
                   <RenameButton channel={channel} broadcast={b} renamed={again} />
                   {isOwner && <AudienceButton channel={channel} broadcast={b} changed={again} />}
                   <ExportButton channel={channel} broadcast={b.broadcast} exported={limits?.exports.includes(b.broadcast) === true} />

@@ -2,11 +2,11 @@
 import { useState } from 'preact/hooks';
 import { submitted, useRoom } from '../chat/hooks';
 import { ask, type Result } from '../net/api';
-import { CopyField, Field } from '../parts/field';
+import { Field } from '../parts/field';
 import { Problem } from '../parts/problem';
 import { SiteImage } from '../parts/site_image';
 import { t } from '../text';
-import { TestAlert } from './test_alert';
+import { Alerts } from './alerts';
 
 const tierText = (tier: number) => (tier === 0 ? t.everyone : t.fromTier(tier));
 
@@ -37,12 +37,7 @@ export function Emotes({ channel }: { channel: string }) {
           <button class="btn main">{t.add}</button>
         </form>
       </section>
-      <section class="box stack">
-        <h2>{t.alerts}</h2><p>{t.alertsText}</p>
-        <CopyField label={t.link} value={`${location.origin}/-/alerts/${channel}`} />
-        <p class="muted small">{t.signedAlertsHint}</p>
-        {room && <TestAlert room={room} />}
-      </section>
+      <Alerts channel={channel} room={room} />
     </div>
   );
 }

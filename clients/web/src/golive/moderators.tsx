@@ -2,6 +2,7 @@
 import { useLoaded } from '../app/hooks';
 import { day } from '../app/format';
 import { toast } from '../app/toast';
+import { confirmRole } from '../audience/roles';
 import { ask, type RoleList } from '../net/api';
 import type { BodyOf } from '../net/requests';
 import { Field } from '../parts/field';
@@ -18,6 +19,7 @@ export function Moderators({ channel }: { channel: string }) {
   const { value, again } = useLoaded(() => ask<RoleList>('GET', `/api/channels/${channel}/roles`), channel);
   const roles = value?.ok ? value.value.roles : [];
   const set = async (user: string, role: Role) => {
+    if (!confirmRole(user, role)) return false;
     const answer = await ask('PUT', `/api/channels/${channel}/roles/${encodeURIComponent(user)}`, { role });
     toast(answer.ok ? t.saved : explain(answer));
     again();
@@ -32,6 +34,7 @@ export function Moderators({ channel }: { channel: string }) {
   return (
     <div class="box stack">
       <p class="muted">{t.teamText}</p>
+      <p class="muted">{t.teamWatches}</p>
       <form class="row wrap bottom" onSubmit={add}>
         <Field label={t.name} name="user" required autocomplete="off" autocapitalize="none" spellcheck={false} />
         <label class="field">{t.role}<select name="role" defaultValue="moderator">{ROLES.map((r) => <option key={r} value={r} selected={r === 'moderator'}>{t.roles[r]}</option>)}</select></label>

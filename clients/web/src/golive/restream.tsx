@@ -23,6 +23,7 @@ export function Restream({ channel, canEdit = false }: { channel: string; canEdi
   }, channel, REFRESH_MS);
   if (!value || (!canEdit && value.targets.length === 0)) return null;
   const change = async (method: 'PUT' | 'DELETE', target: ListedTarget, body?: { paused: boolean }) => {
+    if (body?.paused === false && !confirm(t.restreamResult)) return;
     const answer = await ask(method, `${path}/${target.id}`, body);
     toast(answer.ok ? t.saved : explain(answer));
     again();
@@ -49,6 +50,7 @@ export function Restream({ channel, canEdit = false }: { channel: string; canEdi
         <Form path={path} button={t.add} done={(_, form) => { form.reset(); again(); }}>
           <Field label={t.targetServer} hint={<bdi>rtmps://live.example.com/app</bdi>} name="server" required dir="auto" autocomplete="off" autocapitalize="none" spellcheck={false} />
           <PasswordField label={t.targetKey} hint={t.targetKeyHint} name="key" autocomplete="new-password" />
+          <p class="note warn">{t.restreamResult}</p>
         </Form>
       )}
     </div>

@@ -4,10 +4,10 @@ import { useAct, type InRoom } from '../chat/hooks';
 import { Icon } from '../parts/icon';
 import { t } from '../text';
 
-export function TestAlert({ room }: InRoom) {
+export function TestAlert({ room, needsKey }: InRoom & { needsKey: boolean }) {
   const { act, problem } = useAct(room);
   const send = async () => {
-    if (await act({ type: 'test_alert' })) toast(t.testAlertSent);
+    if (await act({ type: 'test_alert' })) toast(needsKey ? t.testAlertNeedsKey : t.testAlertSent);
   };
   return (
     <>

@@ -3,6 +3,7 @@ import { useState } from 'preact/hooks';
 import { clock, day, timeOfDay } from '../app/format';
 import { useLoaded } from '../app/hooks';
 import { toast } from '../app/toast';
+import { resultOf } from '../audience/result';
 import { ask, type BroadcastTrash, type TrashedBroadcast } from '../net/api';
 import { Dialog } from '../parts/dialog';
 import { Form } from '../parts/form';
@@ -63,6 +64,8 @@ export function Trash({ channel, turn = 0, changed }: Props) {
     changed?.();
   };
   const restore = async (x: TrashedBroadcast) => {
+    const result = x.draft ? t.draftAudience : await resultOf(x.channel, x.audience);
+    if (!confirm(t.restoreSure(result))) return;
     const answer = await ask('POST', `${pathOf(x)}/restore`, {});
     finish(answer.ok ? t.restored : explain(answer));
   };

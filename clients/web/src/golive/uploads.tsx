@@ -2,6 +2,7 @@
 import { useEffect } from 'preact/hooks';
 import { useLoaded } from '../app/hooks';
 import { toast } from '../app/toast';
+import { resultOf } from '../audience/result';
 import { ask, type Upload, type UploadList } from '../net/api';
 import { Icon } from '../parts/icon';
 import { explain, type Why } from '../parts/problem';
@@ -162,6 +163,7 @@ export function Uploads({ channel, changed }: { channel: string; changed: () => 
 
 export function PublishButton(props: { channel: string; broadcast: string; changed: () => void }) {
   const publish = async () => {
+    if (!confirm(t.publishSure(await resultOf(props.channel)))) return;
     const path = `/api/channels/${props.channel}/audience/${props.broadcast}` as const;
     const answer = await ask('PUT', path, { audience: 'public' });
     toast(answer.ok ? t.uploadPublished : explain(answer));

@@ -20,7 +20,7 @@ export async function adoptTicket(channel: string, ticket: string): Promise<void
   holdTicket(channel, ticket);
 }
 
-/** The ticket for a password outlasts the page. */
+/** The ticket for a password, or for a frame on another site, outlasts the page. */
 export function keepTicket(channel: string, ticket: string): Promise<void> {
   remember(`ticket.${channel}`, ticket);
   return adoptTicket(channel, ticket);

@@ -3,7 +3,6 @@ import type { ComponentChildren } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import { ago, clock, hue, languageName, number, since } from '../app/format';
 import type { Broadcast, Clip, News, Stream } from '../net/api';
-import { isDraft } from '../recording/draft';
 import { t } from '../text';
 import { Name } from './name';
 import { Pebble } from './pebble';
@@ -64,7 +63,7 @@ export function BroadcastCard({ channel, broadcast: b, by }: { channel: string; 
         <div class="grow">
           <h3 class="two" dir="auto"><a href={`/${channel}/vod/${b.broadcast}`}>{b.title || channel}</a></h3>
           {by && <p class="one" dir="auto">{by}</p>}
-          <p class="muted small">{isDraft(b) ? t.uploadDraft : ago(b.started_ms)}{b.views ? ` · ${t.watched(b.views)}` : ''}</p>
+          <p class="muted small">{b.draft ? t.uploadDraft : ago(b.started_ms)}{b.views ? ` · ${t.watched(b.views)}` : ''}</p>
         </div>
       </div>
     </article>

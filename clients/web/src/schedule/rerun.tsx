@@ -2,10 +2,10 @@
 import { useState } from 'preact/hooks';
 import { clock, day } from '../app/format';
 import { useLoaded } from '../app/hooks';
+import { audienceOf, resultOf } from '../audience/result';
 import { ask, type Broadcast, type BroadcastList } from '../net/api';
 import { NoAnswer } from '../parts/empty';
 import { Switch } from '../parts/field';
-import { isDraft } from '../recording/draft';
 import { t } from '../text';
 
 const RECORDINGS_MAX = 50;
@@ -33,7 +33,7 @@ async function loadRecordings(channel: string): Promise<Broadcast[]> {
 function describe(one: Broadcast | undefined): string {
   if (!one) return t.rerunGone;
   return [
-    isDraft(one) && t.uploadDraft,
+    one.draft && t.uploadDraft,
     one.title,
     day(one.started_ms),
     clock(one.duration_ms / 1000),
@@ -77,7 +77,7 @@ function Chosen({ all, ids, change }: ListProps) {
 }
 
 function Chooser({ all, ids, change }: ListProps) {
-  const [id, choose] = useState((all.find((one) => !isDraft(one)) ?? all[0])?.broadcast);
+  const [id, choose] = useState((all.find((one) => !one.draft) ?? all[0])?.broadcast);
   if (id === undefined) return <p class="muted">{t.rerunNoRecordings}</p>;
   return (
     <>
@@ -107,6 +107,12 @@ function Chooser({ all, ids, change }: ListProps) {
   );
 }
 
+function Result({ channel }: { channel: string }) {
+  const load = async () => resultOf(channel, await audienceOf(channel, 'live'));
+  const result = useLoaded(load, channel).value;
+  return result === undefined ? null : <p>{t.rerunResult(result)}</p>;
+}
+
 interface Props {
   channel: string;
   rerun: Rerun;
@@ -127,6 +133,7 @@ function Recordings({ channel, rerun, minutes, change }: Props) {
     <>
       <Chooser {...list} />
       <Chosen {...list} />
+      <Result channel={channel} />
       {needed > minutes && (
         <p class="note warn" role="status">
           {t.rerunTooLong(needed)}

@@ -2,7 +2,8 @@
 import { useEffect, useState } from 'preact/hooks';
 import { useTitle } from '../app/hooks';
 import type { Place } from '../app/router';
-import { followAlerts, type Alert } from '../chat/alerts';
+import { alertFeed } from '../chat/alert_feed';
+import { followAlerts, roomAlerts, type Alert } from '../chat/alerts';
 import { adoptTicket, ticketAtHand } from '../net/access';
 import { tickets } from '../net/tickets';
 import { Icon } from '../parts/icon';
@@ -24,7 +25,9 @@ export default function Alerts({ name, query }: Place) {
     // The room may open again, as after a private test.
     let timer: number | undefined;
     const refused = () => { timer ??= window.setTimeout(() => again(turn + 1), AGAIN_MS); };
-    const stop = followAlerts(channel, 1000 * (Number(query.get('seconds')) || SHOWN_S), show, refused);
+    const key = query.get('key');
+    const source = key ? alertFeed(channel, key) : roomAlerts(channel, refused);
+    const stop = followAlerts(channel, 1000 * (Number(query.get('seconds')) || SHOWN_S), show, source);
     return () => {
       clearTimeout(timer);
       stop();

@@ -20,7 +20,6 @@ import { useTimeline } from '../player/timeline';
 import { Chapters } from '../recording/chapters';
 import { ClipButton } from '../recording/clips';
 import { CutButton } from '../recording/cut';
-import { isDraft } from '../recording/draft';
 import { t } from '../text';
 import { startOf } from '../text/forms';
 import { Past, useEditor, useTab } from './channel';
@@ -81,7 +80,7 @@ export default function PastBroadcast({ name, id, query }: Place) {
             <h1 class="two" dir="auto"><bdi>{title}</bdi></h1>
             <p class="one"><a class="plain" href={`/${name}`}><strong><Name account={who} shown={value?.channel?.owner_shown_name} /></strong></a>
               {one?.category && <> · <a href={categoryPath(one.category)}><bdi>{one.category}</bdi></a></>}</p>
-            {one && <p class="muted small num one">{isDraft(one) && <strong>{t.uploadDraft} · </strong>}{day(one.started_ms)} · {clock(one.duration_ms / 1000)}{one.views ? ` · ${t.watched(one.views)}` : ''}</p>}
+            {one && <p class="muted small num one">{one.draft && <strong>{t.uploadDraft} · </strong>}{day(one.started_ms)} · {clock(one.duration_ms / 1000)}{one.views ? ` · ${t.watched(one.views)}` : ''}</p>}
           </div>
           <div class="row acts">
             {isEditor ? <CutButton channel={name} broadcast={id} timeline={timeline} /> : <FollowButton channel={name} />}

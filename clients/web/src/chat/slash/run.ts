@@ -1,4 +1,5 @@
 // Carries out a command other than a message, and tells its result to the one who typed it.
+import { confirmRole } from '../../audience/roles';
 import { t } from '../../text';
 import type { Lines } from '../lines';
 import type { Moderation } from '../moderation';
@@ -36,6 +37,8 @@ async function ask(around: Surroundings, command: Slash, request: Slash['request
 }
 
 export function run(around: Surroundings, command: Slash, request: Slash['request']): void {
+  const givesRole = request.type === 'role' && request.on === true;
+  if (givesRole && !confirmRole(String(request.user), String(request.role))) return;
   if (request.type === 'help') around.room.dialog.value = 'commands';
   else if (request.type === 'delete') deleteNewest(around, String(request.user));
   else if (QUEUED.includes(request.type)) around.moderation.order(request as Command);
