@@ -16,7 +16,10 @@ static void print_broadcast(const json_t *b)
            (int)(seconds / 3600), (int)(seconds / 60 % 60), (int)(seconds % 60),
            admin_flag(b, "live") ? "  live" : "");
     if (admin_flag(b, "uploaded")) {
-        bool is_draft = strcmp(admin_text(b, "audience"), "invited") == 0;
+        bool is_draft = admin_flag(b, "draft");
+        if (json_object_get(b, "draft") == NULL) { /* the node runs 0.4 */
+            is_draft = strcmp(admin_text(b, "audience"), "invited") == 0;
+        }
         printf("  %s  %s", is_draft ? "draft" : "upload", admin_text(b, "title"));
     }
     printf("\n");

@@ -210,7 +210,8 @@ bool chat_homes_are_down(const struct chat *chat, const char *room);
 /* The slot of a user, who may share it: the fold decides anyway. */
 struct rate_slot *chat_rate_slot(struct chat *chat, uint64_t hash);
 
-/* --- replay.c */
+/* --- http/ */
+void chat_serve_alerts(const struct endpoint_call *call);
 void chat_serve_replay(const struct endpoint_call *call);
 void irc_validate(const struct endpoint_call *call);
 

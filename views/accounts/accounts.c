@@ -170,6 +170,9 @@ static int fold_reservation(struct account_fold *f, const Weir__Reservation *m)
     X(AUDIENCE_KEEP, 15, account_fold_audience_keep, RESTORE_SPECIAL, EVENT_NONE)                  \
     /* The name stays taken. */                                                                    \
     X(ADDRESS_CLAIM, 10, account_fold_address_claim, RESTORE_KEEP, EVENT_NONE)                     \
+    /* It would copy other audiences than those for which its URLs were signed. */                 \
+    X(ADDRESS_SIGN, 15, account_fold_address_sign, RESTORE_UNDO, EVENT_NONE)                       \
+    X(ALERTS_KEY, 15, account_fold_alerts_key, RESTORE_SPECIAL, EVENT_NONE)                        \
     X(STAFF_ACTION, 8, account_fold_staff_action, RESTORE_KEEP, EVENT_NONE)                        \
     X(RESERVATION, 8, fold_reservation, RESTORE_SPECIAL, EVENT_NONE)                               \
     /* Restored nodes write their own limits. */                                                   \

@@ -187,11 +187,17 @@ static int remove_below(struct fold_txn *txn, const struct view_table *table, co
     return rc < 0 ? rc : 0;
 }
 
+/* Older rules begin the first epoch with a channel's first audience, and can't end URLs before. */
+static bool lacks_address_epoch(struct fold_txn *txn, const struct account_audience *channel)
+{
+    return channel->address_epoch == 0 && fold_rules(txn) < VIEW_RULES_15;
+}
+
 int account_audience_remove(struct fold_txn *txn, const char *channel)
 {
     struct account_audience old, none;
     int rc = account_audience_get(txn, channel, &old);
-    if (rc != 0 || old.address_epoch == 0) {
+    if (rc != 0 || lacks_address_epoch(txn, &old)) {
         return rc;
     }
     /* Addresses that were signed for the former owner stay invalid for a later one. */
@@ -207,11 +213,12 @@ int account_audience_hand_over(struct fold_txn *txn, const char *channel)
 {
     struct account_audience a;
     int rc = account_audience_get(txn, channel, &a);
-    if (rc != 0 || a.address_epoch == 0) {
+    if (rc != 0 || lacks_address_epoch(txn, &a)) {
         return rc;
     }
     a.address_epoch++;
-    return audience_put(txn, &a);
+    rc = fold_rules(txn) >= VIEW_RULES_15 ? view_delete(txn, KEY(account_alerts, channel)) : 0;
+    return rc == 0 ? audience_put(txn, &a) : rc;
 }
 
 static bool is_valid(const Weir__AudienceSet *m)
@@ -238,7 +245,7 @@ static bool is_valid(const Weir__AudienceSet *m)
            (m->password.len == 0 || m->password.len == AUDIENCE_SALT_SIZE + AUDIENCE_HASH_SIZE);
 }
 
-static int require_open_channel(struct account_fold *f, const char *name)
+int account_require_open_channel(struct account_fold *f, const char *name)
 {
     struct account_channel ch;
     int rc = account_channel_require(f, name, &ch);
@@ -364,12 +371,13 @@ static int choose_for_broadcast(struct account_fold *f, const Weir__AudienceSet 
         return rc;
     }
     bool had_that_of_period = rc == WEIR_ENOTFOUND;
-    rc = apply_choice(f, m, &own);
+    rc = had_that_of_period ? 0 : signing_keep_broadcast(f->txn, m, scope);
+    rc = rc == 0 ? apply_choice(f, m, &own) : rc;
     f->outcome->standing_changed |= had_that_of_period && f->verdict == VERDICT_OK;
     if (m->begins_draft && fold_rules(f->txn) >= VIEW_RULES_14) {
         f->outcome->standing_changed = false;
     }
-    return rc;
+    return rc == 0 && f->verdict == VERDICT_OK ? draft_note_choice(f, m) : rc;
 }
 
 static int drop_draft(struct account_fold *f, const Weir__AudienceSet *m)
@@ -390,15 +398,16 @@ int account_fold_audience_set(struct account_fold *f, const Weir__AudienceSet *m
     if (m->drops_draft && fold_rules(f->txn) >= VIEW_RULES_14) {
         return drop_draft(f, m);
     }
-    int rc = m->channel[0] != '\0' ? require_open_channel(f, m->channel) : 0;
+    int rc = m->channel[0] != '\0' ? account_require_open_channel(f, m->channel) : 0;
     if (rc != 0 || f->verdict != VERDICT_OK) {
         return rc;
     }
     rc = account_audience_get(f->txn, m->channel, &channel);
+    rc = rc == 0 ? signing_keep_for_upgrade(f->txn, &channel) : rc;
     if (rc != 0) {
         return rc;
     }
-    if (m->ends_addresses || channel.address_epoch == 0) {
+    if (m->ends_addresses || lacks_address_epoch(f->txn, &channel)) {
         channel.address_epoch = epoch_of(f);
     }
     if (m->ends_addresses) {

@@ -30,7 +30,7 @@ static int take_guest(void *rule, const struct stored_key *kv)
     return audience_rule_invite(rule, stored_text(kv, "user"), (int64_t)load_be64(kv->value));
 }
 
-static int rule_get(struct fold_txn *txn, const char *scope, struct audience_rule *ret)
+int audience_rule_get(struct fold_txn *txn, const char *scope, struct audience_rule *ret)
 {
     if (strlen(scope) >= AUDIENCE_SCOPE_SIZE) {
         return WEIR_ECORRUPT;
@@ -40,7 +40,7 @@ static int rule_get(struct fold_txn *txn, const char *scope, struct audience_rul
     return rc == 0 ? view_scan(txn, KEY(account_guests, scope), take_guest, ret) : rc;
 }
 
-static int rule_put(struct fold_txn *txn, const struct audience_rule *rule)
+int audience_rule_put(struct fold_txn *txn, const struct audience_rule *rule)
 {
     const char *scope = rule->audience.scope;
     int rc = view_delete_all(txn, KEY(account_guests, scope));
@@ -63,9 +63,9 @@ static int copy_period(struct keeping *k, int64_t from_ms, int64_t to_ms)
 {
     char scope[AUDIENCE_SCOPE_SIZE];
     audience_period_scope(k->m->channel, from_ms, scope);
-    int rc = rule_get(k->f->txn, scope, &k->video);
+    int rc = audience_rule_get(k->f->txn, scope, &k->video);
     audience_period_scope(k->m->channel, to_ms, k->video.audience.scope);
-    return rc == 0 ? rule_put(k->f->txn, &k->video) : rc;
+    return rc == 0 ? audience_rule_put(k->f->txn, &k->video) : rc;
 }
 
 /* Afterwards, all earlier video has a stored period, and the live audience has another one. */
@@ -92,17 +92,17 @@ static int release_video(struct keeping *k)
     a->kept = AUDIENCE_CHOSEN;
     a->groups.n = 0;
     k->video.n_guests = 0;
-    return rule_put(k->f->txn, &k->video);
+    return audience_rule_put(k->f->txn, &k->video);
 }
 
 static int change_video(void *data, const struct stored_key *kv)
 {
     struct keeping *k = data;
     const char *scope = stored_text(kv, "scope");
-    if (k->m->last[0] != '\0' && strcmp(scope, k->m->last) > 0) {
+    if (signing_has_scope(scope) || (k->m->last[0] != '\0' && strcmp(scope, k->m->last) > 0)) {
         return 1;
     }
-    int rc = rule_get(kv->txn, scope, &k->video);
+    int rc = audience_rule_get(kv->txn, scope, &k->video);
     if (rc != 0) {
         return rc;
     }
@@ -112,7 +112,7 @@ static int change_video(void *data, const struct stored_key *kv)
     if (audience_period_start(&k->video.audience) >= k->m->until_ms) {
         return 0;
     }
-    return audience_rule_narrow(&k->video, &k->channel) ? rule_put(kv->txn, &k->video) : 0;
+    return audience_rule_narrow(&k->video, &k->channel) ? audience_rule_put(kv->txn, &k->video) : 0;
 }
 
 int account_fold_audience_keep(struct account_fold *f, const Weir__AudienceKeep *m)
@@ -127,12 +127,15 @@ int account_fold_audience_keep(struct account_fold *f, const Weir__AudienceKeep 
     if (rc != 0 || f->verdict != VERDICT_OK) {
         return rc;
     }
-    rc = rule_get(f->txn, m->channel, &k.channel);
+    rc = audience_rule_get(f->txn, m->channel, &k.channel);
     if (rc != 0 || (!m->releases && k.channel.audience.level == AUDIENCE_PUBLIC)) {
         return rc;
     }
     f->outcome->standing_changed = m->releases && m->last[0] == '\0';
-    rc = m->releases ? 0 : separate_periods(&k);
+    rc = signing_keep_for_upgrade(f->txn, &k.channel.audience);
+    if (rc == 0 && !m->releases) {
+        rc = separate_periods(&k);
+    }
     return rc == 0 ? scan_scopes(f->txn, m->channel, m->after, change_video, &k) : rc;
 }
 
@@ -146,6 +149,9 @@ struct batch_end {
 static int count_scope(void *data, const struct stored_key *kv)
 {
     struct batch_end *end = data;
+    if (signing_has_scope(stored_text(kv, "scope"))) {
+        return 1;
+    }
     if (++end->n < AUDIENCE_BATCH_MAX) {
         return 0;
     }

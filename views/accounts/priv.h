@@ -69,13 +69,30 @@ int account_fold_audience_set(struct account_fold *f, const Weir__AudienceSet *m
 /* Ends the addresses that the former owner has signed. */
 int account_audience_hand_over(struct fold_txn *txn, const char *channel);
 int account_audience_remove(struct fold_txn *txn, const char *channel);
+int account_require_open_channel(struct account_fold *f, const char *name);
 struct account_audience;
 /* One that is not stored is public. */
 int account_audience_get(struct fold_txn *txn, const char *scope, struct account_audience *ret);
 int audience_put(struct fold_txn *txn, const struct account_audience *a);
 
 /* --- audience_keep.c --- */
+struct audience_rule;
+int audience_rule_get(struct fold_txn *txn, const char *scope, struct audience_rule *ret);
+int audience_rule_put(struct fold_txn *txn, const struct audience_rule *rule);
 int account_fold_audience_keep(struct account_fold *f, const Weir__AudienceKeep *m);
+
+/* --- signings.c, draft.c --- */
+int account_fold_address_sign(struct account_fold *f, const Weir__AddressSign *m);
+int account_fold_alerts_key(struct account_fold *f, const Weir__AlertsKey *m);
+/* Before any audience of the channel changes. */
+int signing_keep_for_upgrade(struct fold_txn *txn, const struct account_audience *channel);
+/* Before a broadcast's own audience, which has this scope, changes. */
+int signing_keep_broadcast(struct fold_txn *txn, const Weir__AudienceSet *change,
+                           const char *scope);
+/* True for the copy of an audience. It belongs to no video, and never changes. */
+bool signing_has_scope(const char *scope);
+/* For an accepted record about one broadcast. */
+int draft_note_choice(struct account_fold *f, const Weir__AudienceSet *m);
 
 /* --- addresses.c --- */
 int account_address_get(struct fold_txn *txn, const char *address,

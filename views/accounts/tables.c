@@ -88,8 +88,8 @@ TABLE(account_roles, "r", "A user's role in a channel, or with an empty channel 
       .with_user = KEPT("the user's own roles are erased, but a role names who gave it"),
       .with_channel = ERASED_BY("channel_close"), .exported_as = "roles");
 
-/* A scope is "" (the site), CHANNEL, CHANNEL/tSINCE_MS or CHANNEL/bBROADCAST. Its numbers have 16
- * hex digits. */
+/* A scope is "" (the site), CHANNEL, CHANNEL/tSINCE_MS or CHANNEL/bBROADCAST. The copies of
+ * signings.c are CHANNEL/xBROADCAST, CHANNEL/yID and CHANNEL/zID. The numbers have 16 hex digits. */
 static int channel_of_scope(const struct stored_key *kv, char ret_channel[NAME_LEN_MAX + 1])
 {
     const char *scope = stored_text(kv, "scope");
@@ -111,6 +111,16 @@ TABLE(account_guests, "G", "A user who is invited to watch.",
       .key = {PART("scope", TEXT), PART("user", TAIL)}, .value = AS_NUMBER("invited ms"),
       .with_user = ERASED_FROM(VIEW_RULES_15), .with_channel = ERASED_BY("channel_close"),
       .exported_as = "invitations", .channel_of = channel_of_scope);
+
+TABLE(account_published, "U", "A broadcast whose owner has chosen its audience, so it is no draft.",
+      .key = {CHANNEL_PART, BROADCAST_PART}, .with_channel = ERASED_FROM(VIEW_RULES_15));
+
+TABLE(account_signings, "V", "The newest copy of an audience for which URLs were signed.",
+      .key = {CHANNEL_PART, PART("scope", TEXT), PART("show_ms", U64)},
+      .value = AS_NUMBER("signing"), .with_channel = ERASED_FROM(VIEW_RULES_15));
+
+TABLE(account_alerts, "W", "Which key opens a channel's alerts.", .key = {CHANNEL_PART},
+      .value = AS_NUMBER("epoch"), .with_channel = ERASED_FROM(VIEW_RULES_15));
 
 /* --- Follows: from rules level 13 on, these only shrink (views/follows/follows.h) --- */
 
@@ -203,5 +213,8 @@ const struct view_table *const accounts_tables[] = {
     &account_group_members,
     &account_invites_by_group,
     &account_invite_uses,
+    &account_published,
+    &account_signings,
+    &account_alerts,
     NULL,
 };

@@ -326,7 +326,7 @@ const struct cli_command *const cli_recording_commands[] = {
         .summary = "make a recording from a file",
         .doc =
             "Upload an MP4, MOV, MKV, WebM, MPEG-TS or MP3 file. It becomes a draft: a recording "
-            "that only the channel's team can watch. After an interruption, the same command "
+            "that only its owner and editors can watch. After an interruption, the same command "
             "continues.",
         CLI_OPTIONS(options),
         .run = run,

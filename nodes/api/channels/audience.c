@@ -8,6 +8,7 @@
 #include "nodes/api/channels/channels.h"
 #include "nodes/api/limits.h"
 #include "nodes/site/audience/guard.h"
+#include "views/accounts/draft.h"
 #include "views/accounts/standing.h"
 #include "views/recording/recording.h"
 
@@ -285,11 +286,28 @@ static Weir__AudienceSet *read_change(struct api_request *req, const char *id,
     return req->answered ? NULL : &c->record;
 }
 
+/* Any audience publishes a draft, except the one that 0.4 calls a draft. False: the request was
+ * answered. */
+static bool read_publication(struct api_request *req, const struct account_audience *old,
+                             Weir__AudienceSet *m)
+{
+    bool publishes = api_flag(req, "publish", false);
+    bool is_for_team = m->level == AUDIENCE_INVITED && m->n_guests == 0 && m->n_groups == 0;
+    if (!is_for_team || !accounts_is_draft(req->views, req->name, m->broadcast, old)) {
+        return !req->answered;
+    }
+    if (publishes) {
+        return api_require_rules(req, VIEW_ACCOUNTS, req->name, DRAFT_RULES);
+    }
+    m->keeps_draft = views_support(req->views, VIEW_ACCOUNTS, req->name, DRAFT_RULES);
+    return !req->answered;
+}
+
 static void change_audience(struct api_request *req)
 {
     struct account_audience old;
     Weir__AudienceSet *record = read_change(req, req->id, &old);
-    if (record != NULL) {
+    if (record != NULL && (req->id[0] == '\0' || read_publication(req, &old, record))) {
         API_STEPS(req, get_audience);
         audience_submit(req, target_of(req->id), &old, record);
     }
@@ -372,7 +390,7 @@ const struct endpoint api_audience[] = {
             "who may watch that broadcast; with `live`, the running one and the next ones",
             .catch_up = WITH_ACCOUNTS),
     API_ROW("PUT", "/api/channels/NAME/audience/ID", API_OWNER, AT_HOME, NO_PURGE, put_audience,
-            TAKES(AUDIENCE_FIELDS, OPTIONAL("running", FLAG),
+            TAKES(AUDIENCE_FIELDS, OPTIONAL("running", FLAG), OPTIONAL("publish", FLAG),
                   OPTIONAL("applies_to", STRING, ONE_IN(live_reaches))),
             "AudienceSettings", "changes that", .limit = LIMIT_CHANNEL_CHANGES),
     API_ROW("POST", "/api/channels/NAME/audience-preview", API_OWNER, AT_HOME, NO_PURGE,

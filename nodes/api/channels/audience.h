@@ -8,6 +8,8 @@
 #define AUDIENCE_PASSWORD_MAX 200
 
 /* Tickets for viewers, and signed addresses (tickets.c). */
+/* A step after a transfer. Ends the signed URLs that older fold rules leave valid. */
+void channel_end_first_addresses(struct api_request *req);
 /* The epoch of the channel's password if the request's ticket has it; else 0. */
 uint64_t channel_password_at_hand(struct api_request *req);
 

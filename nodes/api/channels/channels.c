@@ -218,8 +218,8 @@ static void post_any_channel(struct api_request *req)
     bool changes = strcmp(owner, ch.owner) != 0 || ch.closed;
     if (api_find_user(req, owner) && changes &&
         api_require_rules(req, VIEW_ACCOUNTS, req->name, VIEW_RULES_8)) {
-        API_STEPS(req, transfer, unban_owner, channel_erase_targets, channel_erase_source,
-                  webhooks_erase);
+        API_STEPS(req, transfer, channel_end_first_addresses, unban_owner, channel_erase_targets,
+                  channel_erase_source, webhooks_erase);
         /* With a reused name, the owner of a closed channel was somebody else. */
         if (strcmp(owner, ch.owner) != 0 || req->user.reused) {
             API_STEPS(req, payments_hand_over);

@@ -7,8 +7,12 @@
 #include "nodes/api/channels/audience.h"
 #include "nodes/api/limits.h"
 #include "nodes/api/site.h"
+#include "nodes/site/audience/address.h"
 #include "nodes/site/audience/guard.h"
 #include "nodes/site/secrets/pass.h"
+#include "proto/messages.h"
+#include "views/accounts/draft.h"
+#include "views/accounts/signings.h"
 #include "views/recording/recording.h"
 
 #define DAY_MS             (24 * 3600000ll)
@@ -249,38 +253,127 @@ static json_t *addresses_json(const char *site, const char *channel, uint64_t br
         json_sprintf("%s/%s/vod/%016" PRIx64 "?ticket=%s", site, channel, broadcast, ticket));
 }
 
-static void post_address(struct api_request *req)
+static void reply_addresses(struct api_request *req)
 {
-    struct account_audience a;
+    const struct watch_ticket *ticket = req->state;
     char text[WATCH_TICKET_SIZE], site[CONFIG_URL_MAX];
-    uint32_t seconds = api_number(req, "seconds", ADDRESS_DEFAULT_S);
-    if (!api_find_channel(req, NULL) ||
-        !api_check(req, accounts_audience(req->views, req->name, &a), "channel")) {
-        return;
-    }
-    const uint64_t broadcast = read_subject(req).broadcast;
-    if (req->answered) {
-        return;
-    }
-    const struct watch_ticket ticket = {.kind = WATCH_TICKET_ADDRESS,
-                                        .expires_ms = api_now_ms(req) + seconds * 1000ll,
-                                        .proof = a.address_epoch,
-                                        .extra = broadcast};
-    watch_ticket_write(req->node->config, req->name, &ticket, text);
+    watch_ticket_write(req->node->config, req->name, ticket, text);
     site_url(req->node, site);
     json_t *answer =
-        json_pack("{s:s, s:I}", "ticket", text, "expires_ms", (json_int_t)ticket.expires_ms);
-    (void)json_object_update_new(answer, addresses_json(site, req->name, broadcast, text));
+        json_pack("{s:s, s:I}", "ticket", text, "expires_ms", (json_int_t)ticket->expires_ms);
+    (void)json_object_update_new(answer, addresses_json(site, req->name, ticket->extra, text));
     api_reply(req, 201, answer);
 }
 
-static void delete_addresses(struct api_request *req)
+static void take_signing(struct api_request *req)
+{
+    struct watch_ticket *ticket = req->state;
+    ticket->signing = (uint64_t)req->detail;
+}
+
+/* Only the first URL after a change of the audience writes a record. */
+static void find_signing(struct api_request *req, const struct account_audience *channel,
+                         const struct account_audience *video)
+{
+    struct watch_ticket *ticket = req->state;
+    const struct lifecycle_channel *live = lifecycle_live(req->views, req->name);
+    char first_period[AUDIENCE_SCOPE_SIZE];
+    Weir__AddressSign m = WEIR__ADDRESS_SIGN__INIT;
+    audience_period_scope(req->name, 0, first_period);
+    m.channel = req->name;
+    m.video_scope = message_text(channel->has_broadcast_audiences ? video->scope : first_period);
+    m.site_is_private = watch_is_protected(req->views, "");
+    if (ticket->extra == WATCH_LIVE && live != NULL &&
+        live->broadcast.since_ms < channel->live_since_ms) {
+        m.since_ms = live->broadcast.since_ms; /* the live playlist still has its segments */
+    }
+    if (accounts_find_signing(req->views, &m, &ticket->signing) != 0) {
+        API_STEPS(req, take_signing);
+        api_submit(req, "channel", VIEW_ACCOUNTS, req->name, &m.base, 0);
+    }
+}
+
+static void sign_address(struct api_request *req)
+{
+    struct account_audience channel, video;
+    uint32_t seconds = api_number(req, "seconds", ADDRESS_DEFAULT_S);
+    struct watch_ticket *ticket = api_alloc(req, sizeof(*ticket));
+    if (ticket == NULL || !api_find_channel(req, NULL) ||
+        !api_check(req, accounts_audience(req->views, req->name, &channel), "channel")) {
+        return;
+    }
+    const uint64_t broadcast = read_subject(req).broadcast;
+    int rc = watch_broadcast_audience(req->views, req->name, broadcast, &video);
+    if (req->answered || !api_check(req, rc, "broadcast")) {
+        return;
+    }
+    *ticket = (struct watch_ticket){.kind = WATCH_TICKET_ADDRESS,
+                                    .expires_ms = api_now_ms(req) + seconds * 1000ll,
+                                    .proof = channel.address_epoch,
+                                    .extra = broadcast};
+    req->state = ticket;
+    API_STEPS(req, reply_addresses);
+    if (views_support(req->views, VIEW_ACCOUNTS, req->name, SIGNING_RULES)) {
+        find_signing(req, &channel, &video);
+    } else if (!accounts_is_for_team(req->views, &channel) &&
+               !accounts_is_for_team(req->views, &video)) {
+        ticket->tier = WATCH_ADDRESS_NOT_FOR_TEAM;
+    }
+}
+
+/* Another home may have changed the audience a moment ago. */
+static void post_address(struct api_request *req)
+{
+    API_STEPS(req, sign_address);
+    api_try_catch_up(req, VIEW_ACCOUNTS, req->name);
+}
+
+static void end_addresses(struct api_request *req)
 {
     Weir__AudienceSet m = WEIR__AUDIENCE_SET__INIT;
     m.channel = req->name;
     m.ends_addresses = true;
+    api_submit(req, "channel", VIEW_ACCOUNTS, req->name, &m.base, 0);
+}
+
+static void delete_addresses(struct api_request *req)
+{
     if (api_require_rules(req, VIEW_ACCOUNTS, req->name, AUDIENCE_RULES)) {
         api_prepare(req, 200, json_object());
+        end_addresses(req);
+    }
+}
+
+void channel_end_first_addresses(struct api_request *req)
+{
+    struct account_audience a;
+    if (api_check(req, accounts_audience(req->views, req->name, &a), "channel") &&
+        a.address_epoch == 0 &&
+        views_support(req->views, VIEW_ACCOUNTS, req->name, AUDIENCE_RULES)) {
+        end_addresses(req);
+    }
+}
+
+/* --- The URL of the alerts --- */
+
+static void reply_alerts(struct api_request *req)
+{
+    char key[WATCH_TICKET_SIZE], site[CONFIG_URL_MAX];
+    alerts_key_write(req->node->config, req->name, req->detail, key);
+    site_url(req->node, site);
+    api_reply(req, 200,
+              json_pack("{s:o, s:s}", "url",
+                        json_sprintf("%s/-/alerts/%s?key=%s", site, req->name, key), "key", key));
+}
+
+static void post_alerts_address(struct api_request *req)
+{
+    Weir__AlertsKey m = WEIR__ALERTS_KEY__INIT;
+    m.channel = req->name;
+    m.renews = api_flag(req, "renew", false);
+    if (api_find_channel(req, NULL) &&
+        api_require_rules(req, VIEW_ACCOUNTS, req->name, SIGNING_RULES)) {
+        API_STEPS(req, reply_alerts);
         api_submit(req, "channel", VIEW_ACCOUNTS, req->name, &m.base, 0);
     }
 }
@@ -303,5 +396,8 @@ const struct endpoint api_tickets[] = {
     API_ROW("DELETE", "/api/channels/NAME/addresses", API_OWNER, AT_HOME, NO_PURGE,
             delete_addresses, NULL, "{}", "ends all signed addresses", .pass = true,
             .limit = LIMIT_CHANNEL_CHANGES),
+    API_ROW("POST", "/api/channels/NAME/alerts/address", API_OWNER, AT_HOME, NO_PURGE,
+            post_alerts_address, TAKES(OPTIONAL("renew", FLAG)), "AlertsAddress",
+            "the secret URL of the alerts; `renew` replaces it", .limit = LIMIT_CHANNEL_CHANGES),
     {0},
 };

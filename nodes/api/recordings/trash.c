@@ -12,6 +12,7 @@
 #include "nodes/api/moderation/staff.h"
 #include "nodes/api/recordings/editing.h"
 #include "nodes/site/site_limits.h"
+#include "views/accounts/draft.h"
 
 #define ITEM_WORK 7 /* of an item, beyond other items */
 
@@ -26,12 +27,21 @@ static json_t *trashed_json(struct views *views, const char *channel,
         (void)recording_bytes(&r, &bytes);
     }
     recording_close(&r);
-    return json_pack("{s:s, s:o, s:s, s:I, s:I, s:I, s:I, s:I, s:s, s:b}", "channel", channel,
-                     "broadcast", json_sprintf("%016" PRIx64, b->id), "title", info.title,
-                     "started_ms", (json_int_t)b->started_ms, "duration_ms",
-                     (json_int_t)(b->duration_us / 1000), "bytes", (json_int_t)bytes, "deleted_ms",
-                     (json_int_t)b->trash.since_ms, "until_ms", (json_int_t)b->trash.until_ms, "by",
-                     b->trash.by_staff ? "" : b->trash.by, "by_staff", b->trash.by_staff);
+    json_t *json =
+        json_pack("{s:s, s:o, s:s, s:I, s:I, s:I, s:I, s:I, s:s, s:b}", "channel", channel,
+                  "broadcast", json_sprintf("%016" PRIx64, b->id), "title", info.title,
+                  "started_ms", (json_int_t)b->started_ms, "duration_ms",
+                  (json_int_t)(b->duration_us / 1000), "bytes", (json_int_t)bytes, "deleted_ms",
+                  (json_int_t)b->trash.since_ms, "until_ms", (json_int_t)b->trash.until_ms, "by",
+                  b->trash.by_staff ? "" : b->trash.by, "by_staff", b->trash.by_staff);
+    struct account_audience a;
+    if (accounts_broadcast_audience(views, channel, b->id, b->started_ms, &a) == 0 &&
+        a.level != AUDIENCE_PUBLIC) {
+        (void)json_object_update_new(json, json_pack("{s:s, s:b}", "audience",
+                                                     audience_level_names[a.level], "draft",
+                                                     accounts_is_draft(views, channel, b->id, &a)));
+    }
+    return json;
 }
 
 /* ID of the path, also in the trash. False: it was answered. */

@@ -1,10 +1,9 @@
 /* The chat of a recording by position (docs/streaming/recordings.md). */
-#include <string.h>
-
+#include "views/chat/replay.h"
 #include "nodes/chat/chat_priv.h"
+#include "nodes/chat/http/refusal.h"
 #include "nodes/runtime/json/out.h"
 #include "views/accounts/accounts.h"
-#include "views/chat/replay.h"
 #include "views/recording/recording.h"
 #include "views/stop/stop.h"
 
@@ -125,35 +124,19 @@ static int render(struct replay *r, int64_t from, int64_t to)
     return rc < 0 ? rc : bytes_error(&r->out);
 }
 
-/* Takes `failure`. */
-static void respond_failure(struct http_exchange *ex, int status, json_t *failure)
-{
-    char *text = json_dumps(failure, JSON_COMPACT);
-    json_decref(failure);
-    http_respond(ex, status, "application/json", HTTP_OPEN,
-                 text != NULL ? http_body_new((uint8_t *)text, strlen(text)) : NULL);
-}
-
-static void refuse(struct http_exchange *ex, int status, const char *code, const char *text)
-{
-    respond_failure(ex, status, json_pack("{s:s, s:s}", "error", code, "message", text));
-}
-
 void chat_serve_replay(const struct endpoint_call *call)
 {
     struct http_exchange *ex = call->ex;
     struct replay r = {.views = ((struct chat *)call->role)->views};
     const char *name = call->name;
-    json_t *failure = NULL;
-    if (endpoint_query_fails(call, &failure)) {
-        respond_failure(ex, 400, failure);
+    if (!chat_http_check_query(call)) {
         return;
     }
     uint64_t id = node_id_parse(call->id), from = endpoint_number(call, "from_ms", 0);
     uint64_t to = endpoint_number(call, "to_ms", from + WINDOW_MS);
     r.history = endpoint_number(call, "history", 0);
     if (to < from || to > from + WINDOW_MS_MAX) {
-        refuse(ex, 400, "malformed", "to_ms: expected up to 30000 after from_ms");
+        chat_http_refuse(ex, 400, "malformed", "to_ms: expected up to 30000 after from_ms");
         return;
     }
     bytes_init(&r.out, ANSWER_MAX);
@@ -169,9 +152,9 @@ void chat_serve_replay(const struct endpoint_call *call)
                                        .compress = true};
     if (rc != 0 || entity.body == NULL) {
         http_body_unref(entity.body);
-        refuse(ex, rc == WEIR_ENOTFOUND ? 404 : 503,
-               rc == WEIR_ENOTFOUND ? "not_found" : "unavailable",
-               rc == WEIR_ENOTFOUND ? "no such broadcast" : "the chat can't be read now");
+        chat_http_refuse(ex, rc == WEIR_ENOTFOUND ? 404 : 503,
+                         rc == WEIR_ENOTFOUND ? "not_found" : "unavailable",
+                         rc == WEIR_ENOTFOUND ? "no such broadcast" : "the chat can't be read now");
     } else {
         http_respond_entity(ex, &entity);
     }

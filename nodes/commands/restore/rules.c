@@ -239,6 +239,12 @@ static int audience_keep(const struct later_record *l)
     return rc == 0 ? RESTORE_UNDO : rc;
 }
 
+/* A replaced key stays invalid. The previous release has no keys. */
+static int alerts_key(const struct later_record *l)
+{
+    return keep_if(views_rules(l->then, VIEW_ACCOUNTS, l->event->partition) >= VIEW_RULES_15);
+}
+
 static int relay_trust(const struct later_record *l)
 {
     const Weir__RelayTrust *m = l->body;
@@ -605,6 +611,7 @@ static const struct {
     {ACCOUNTS(CHANNEL_TRASH), channel_trash},
     {ACCOUNTS(AUDIENCE_SET), audience_set},
     {ACCOUNTS(AUDIENCE_KEEP), audience_keep},
+    {ACCOUNTS(ALERTS_KEY), alerts_key},
     {ACCOUNTS(RESERVATION), reservation},
     {ACCOUNTS(RELAY_TRUST), relay_trust},
     {ACCOUNTS(INVITE_REVOKE), invite_revoke},

@@ -1,7 +1,6 @@
 #include "nodes/site/audience/proofs.h"
 
-#include <string.h>
-
+#include "nodes/site/audience/address.h"
 #include "nodes/site/audience/right.h"
 
 struct login_search {
@@ -54,17 +53,6 @@ bool proofs_read(const struct node *node, const char *channel, const uint64_t *b
 const char *proofs_user(const struct proofs *proofs)
 {
     return proofs->ticket.kind == WATCH_TICKET_LOGIN ? proofs->ticket.user : "";
-}
-
-/* An address admits to its channel, and to one broadcast or to those of the live audience. */
-static bool address_covers(const struct proofs *p, const struct account_audience *audience)
-{
-    struct account_audience live;
-    if (strcmp(audience->scope, p->channel) == 0 || p->ticket.extra != WATCH_LIVE) {
-        return true;
-    }
-    return accounts_live_audience(p->node->views, p->channel, &live) == 0 &&
-           strcmp(audience->scope, live.scope) == 0;
 }
 
 /* A home reads the ledger instead. */

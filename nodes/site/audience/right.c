@@ -6,6 +6,7 @@
 #include "nodes/site/audience/origins.h"
 #include "nodes/site/audience/proofs.h"
 #include "nodes/site/audience/standing.h"
+#include "views/accounts/draft.h"
 #include "views/ledger/ledger.h"
 #include "views/recording/recording.h"
 #include "views/stop/withheld.h"
@@ -217,8 +218,11 @@ static bool gather_origin(const struct claim *c, uint64_t broadcast,
 static bool gather_video(const struct claim *c, uint64_t broadcast, struct access_facts *facts)
 {
     struct account_audience audience;
-    return watch_broadcast_audience(c->views, c->channel, broadcast, &audience) == 0 &&
-           gather_origin(c, broadcast, &audience, facts) &&
+    if (watch_broadcast_audience(c->views, c->channel, broadcast, &audience) != 0) {
+        return false;
+    }
+    facts->video.is_draft = accounts_is_draft(c->views, c->channel, broadcast, &audience);
+    return gather_origin(c, broadcast, &audience, facts) &&
            gather_audience(c, &audience, &facts->video.audience);
 }
 

@@ -4,8 +4,9 @@
  *
  * Its text is base64url of these bytes; numbers are big-endian:
  *
- *   u8 version (1), u8 kind, u8 tier, u64 expires ms, u64 paid until ms or log-in, u64 proof,
- *   u64 extra, user, 16 bytes of keyed BLAKE2b over the channel, a NUL and all bytes before */
+ *   u8 version (1), u8 kind, u8 tier, u64 expires ms, u64 paid until ms or log-in or signing,
+ *   u64 proof, u64 extra, user,
+ *   16 bytes of keyed BLAKE2b over the channel, a NUL and all bytes before */
 #ifndef NODES_SITE_AUDIENCE_TICKET_H
 #define NODES_SITE_AUDIENCE_TICKET_H
 
@@ -22,6 +23,10 @@ enum watch_ticket_kind {
     WATCH_TICKET_ADDRESS,   /* proof: the epoch of signed addresses */
 };
 
+/* The `tier` of an address for which no signing could be stored yet, and that was not signed for
+ * the team. */
+#define WATCH_ADDRESS_NOT_FOR_TEAM 1
+
 struct watch_ticket {
     enum watch_ticket_kind kind;
     int64_t expires_ms;
@@ -35,7 +40,8 @@ struct watch_ticket {
         /* Of a log-in: with `tier`, the user's subscription as a home saw it, for nodes without
          * the channel's ledger. */
         int64_t paid_until_ms;
-        uint64_t login; /* of a password with a user: the first bytes of the log-in's hash */
+        uint64_t login;   /* of a password with a user: the first bytes of the log-in's hash */
+        uint64_t signing; /* of an address: views/accounts/signings.h */
     };
 };
 

@@ -17,6 +17,7 @@ interface Props {
   channel: string;
   /** Its id, or 'live'. Without it: the whole channel. */
   broadcast?: string;
+  isDraft?: boolean;
   saved?: () => void;
 }
 
@@ -81,7 +82,7 @@ function Choice({ stored, ...props }: Props & { stored: AudienceSettings }) {
     <Form
       method="PUT"
       path={pathOf(props)}
-      fixed={{ ...(hasGuests && { guests: [] }) }}
+      fixed={{ ...(props.isDraft && { publish: true }), ...(hasGuests && { guests: [] }) }}
       prepare={prepare}
       button={t.save}
       done={done}

@@ -12,7 +12,8 @@ interface Props {
   changed: () => void;
 }
 
-export function AudienceButton({ channel, broadcast: { broadcast, audience }, changed }: Props) {
+export function AudienceButton({ channel, broadcast: one, changed }: Props) {
+  const { broadcast, audience, draft } = one;
   const [isOpen, open] = useState(false);
   const isProtected = audience !== undefined && audience !== 'unlisted';
   const saved = () => {
@@ -27,7 +28,8 @@ export function AudienceButton({ channel, broadcast: { broadcast, audience }, ch
       {isOpen && (
         <Dialog title={t.audienceTab} close={() => open(false)}>
           <div class="stack wide-gap">
-            <AudienceChoice channel={channel} broadcast={broadcast} saved={saved} />
+            {draft && <p class="note warn">{t.savingPublishes}</p>}
+            <AudienceChoice channel={channel} broadcast={broadcast} isDraft={draft} saved={saved} />
             {isProtected && <Addresses channel={channel} broadcast={broadcast} />}
           </div>
         </Dialog>

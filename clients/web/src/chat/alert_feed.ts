@@ -10,14 +10,14 @@ const REFUSED_MS = 10_000;
 export function alertFeed(channel: string, key: string): AlertSource {
   return (after, listener) => {
     const query = new URLSearchParams({ key });
-    if (after !== undefined) query.set('after', String(after));
+    if (after !== undefined) query.set('from', String(after + 1));
     let isClosed = false;
     let nowMs: number | undefined;
     const take = (page: AlertList) => {
       nowMs = page.now_ms;
-      listener.begins(page.offset);
+      listener.begins(page.next - 1);
       for (const event of page.events) listener.event(event as RoomEvent);
-      query.set('after', String(page.offset));
+      query.set('from', String(page.next));
     };
     const poll = async (): Promise<void> => {
       const answer = await ask<AlertList>('GET', `/api/channels/${channel}/alerts?${query}`);

@@ -32,12 +32,7 @@ async function loadRecordings(channel: string): Promise<Broadcast[]> {
 
 function describe(one: Broadcast | undefined): string {
   if (!one) return t.rerunGone;
-  return [
-    one.draft && t.uploadDraft,
-    one.title,
-    day(one.started_ms),
-    clock(one.duration_ms / 1000),
-  ]
+  return [one.draft && t.uploadDraft, one.title, day(one.started_ms), clock(one.duration_ms / 1000)]
     .filter(Boolean)
     .join(' · ');
 }

@@ -1,0 +1,157 @@
+#include "nodes/site/audience/address.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "nodes/site/audience/right.h"
+#include "views/accounts/draft.h"
+#include "views/accounts/signings.h"
+#include "views/recording/recording.h"
+
+#define ALERTS_SUFFIX "/alerts"
+#define SUBJECT_SIZE  (NAME_LEN_MAX + sizeof(ALERTS_SUFFIX))
+
+/* --- Signed URLs --- */
+
+static bool either_covers(struct views *views, const struct signing *s,
+                          const struct account_audience *audience)
+{
+    return accounts_signed_covers(views, &s->video, audience) ||
+           accounts_signed_covers(views, &s->channel, audience);
+}
+
+static bool was_live_since(const struct proofs *p, int64_t since_ms)
+{
+    struct recording r;
+    if (p->broadcast == NULL) {
+        return false;
+    }
+    bool was_live = recording_open(p->node->views, p->channel, *p->broadcast, &r) == 0 &&
+                    !r.deleted && !lifecycle_is_upload(&r.broadcast) &&
+                    r.broadcast.started_ms >= since_ms;
+    recording_close(&r);
+    return was_live;
+}
+
+/* A change that reaches back moves the start of a period. */
+static bool is_period_since(const struct proofs *p, const struct account_audience *audience,
+                            int64_t since_ms)
+{
+    struct account_audience then;
+    if (audience_period_start(audience) >= since_ms) {
+        return true;
+    }
+    int rc = accounts_broadcast_audience(p->node->views, p->channel, WATCH_LIVE, since_ms, &then);
+    return rc == 0 && strcmp(then.scope, audience->scope) == 0;
+}
+
+/* For a URL that names no broadcast. */
+static bool covers_video(const struct proofs *p, const struct signing *s,
+                         const struct account_audience *audience)
+{
+    struct views *views = p->node->views;
+    if (audience->kept != AUDIENCE_CHOSEN && accounts_signed_covers(views, &s->channel, audience)) {
+        return true; /* only the channel's audience has protected it */
+    }
+    if (audience_is_own(audience)) { /* it stays covered if it only got more guests */
+        return p->ticket.signing != SIGNING_OF_UPGRADE && audience->level == s->video.level &&
+               was_live_since(p, s->show_ms) && accounts_signed_covers(views, &s->video, audience);
+    }
+    return (is_period_since(p, audience, s->period_ms) || was_live_since(p, s->show_ms)) &&
+           either_covers(views, s, audience);
+}
+
+/* What the broadcast that an older URL names had when the upgrade was finalized. Periods before the
+ * live one have no copies, so they count as they are now. */
+static int find_audience_at_upgrade(const struct proofs *p, struct signing *s)
+{
+    struct views *views = p->node->views;
+    struct account_audience present;
+    struct recording r;
+    const uint64_t id = p->ticket.extra;
+    int rc = accounts_audience_at_upgrade(views, p->channel, id, &s->video);
+    if (rc != WEIR_ENOTFOUND) {
+        return rc;
+    }
+    rc = watch_broadcast_audience(views, p->channel, id, &present);
+    if (rc != 0) {
+        return rc;
+    }
+    bool is_listed = recording_open(views, p->channel, id, &r) == 0 && !r.deleted;
+    const int64_t ran_ms = is_listed ? r.broadcast.started_ms : audience_period_start(&present);
+    recording_close(&r);
+    if (audience_is_own(&present) && !accounts_is_published(views, p->channel, id)) {
+        s->video = present;
+        return 0;
+    }
+    if (ran_ms >= s->period_ms) {
+        return 0;
+    }
+    rc = accounts_broadcast_audience(views, p->channel, WATCH_LIVE, ran_ms, &present);
+    /* Otherwise a later change has reached back over it. */
+    if (rc == 0 && !is_period_since(p, &present, s->period_ms)) {
+        s->video = present;
+    }
+    return rc;
+}
+
+bool address_covers(const struct proofs *proofs, const struct account_audience *audience)
+{
+    const struct watch_ticket *ticket = &proofs->ticket;
+    struct views *views = proofs->node->views;
+    struct signing s;
+    if (!audience_is_protected(audience->level) ||
+        (ticket->tier == WATCH_ADDRESS_NOT_FOR_TEAM && accounts_is_for_team(views, audience)) ||
+        accounts_signing(views, proofs->channel, ticket->signing, &s) != 0) {
+        return false;
+    }
+    /* A private site has no wider audience than its users. */
+    if (audience->level == AUDIENCE_USERS && watch_is_protected(views, "") &&
+        (ticket->signing == SIGNING_OF_UPGRADE || audience_is_protected(s.channel.level))) {
+        s.channel.level = AUDIENCE_USERS;
+    }
+    bool is_of_channel = strcmp(audience->scope, proofs->channel) == 0;
+    if (!is_of_channel && ticket->extra == WATCH_LIVE) {
+        return covers_video(proofs, &s, audience);
+    }
+    if (!is_of_channel && ticket->signing == SIGNING_OF_UPGRADE &&
+        find_audience_at_upgrade(proofs, &s) != 0) {
+        return false;
+    }
+    return either_covers(views, &s, audience);
+}
+
+/* --- Alerts --- */
+
+static void make_subject(const char *channel, char ret_subject[SUBJECT_SIZE])
+{
+    (void)snprintf(ret_subject, SUBJECT_SIZE, "%.*s" ALERTS_SUFFIX, NAME_LEN_MAX, channel);
+}
+
+void alerts_key_write(const struct config *config, const char *channel, int64_t epoch,
+                      char ret_key[WATCH_TICKET_SIZE])
+{
+    char subject[SUBJECT_SIZE];
+    const struct watch_ticket ticket = {
+        .kind = WATCH_TICKET_ADDRESS, .expires_ms = INT64_MAX, .proof = (uint64_t)epoch};
+    make_subject(channel, subject);
+    watch_ticket_write(config, subject, &ticket, ret_key);
+}
+
+int alerts_key_check(const struct node *node, const char *channel, const char *key)
+{
+    char subject[SUBJECT_SIZE];
+    struct watch_ticket ticket;
+    int64_t epoch = 0;
+    make_subject(channel, subject);
+    if (!watch_ticket_read(node->config, subject, key, env_wall_ms(node->env), &ticket)) {
+        return WEIR_EAUTH;
+    }
+    int rc = accounts_alerts_epoch(node->views, channel, &epoch);
+    if ((rc != 0 && rc != WEIR_ENOTFOUND) ||
+        views_stop_of_key(node->views, VIEW_ACCOUNTS, channel) != NULL) {
+        return WEIR_EUNAVAILABLE;
+    }
+    bool is_open = accounts_channel_state_of(node->views, channel) == ACCOUNT_ACTIVE;
+    return rc == 0 && is_open && ticket.proof == (uint64_t)epoch ? 0 : WEIR_EAUTH;
+}
