@@ -89,7 +89,8 @@ TABLE(account_roles, "r", "A user's role in a channel, or with an empty channel 
       .with_channel = ERASED_BY("channel_close"), .exported_as = "roles");
 
 /* A scope is "" (the site), CHANNEL, CHANNEL/tSINCE_MS or CHANNEL/bBROADCAST. The copies of
- * signings.c are CHANNEL/xBROADCAST, CHANNEL/yID and CHANNEL/zID. The numbers have 16 hex digits. */
+ * signings.c are CHANNEL/xBROADCAST, CHANNEL/yID and CHANNEL/zID. The numbers
+ * have 16 hex digits. */
 static int channel_of_scope(const struct stored_key *kv, char ret_channel[NAME_LEN_MAX + 1])
 {
     const char *scope = stored_text(kv, "scope");

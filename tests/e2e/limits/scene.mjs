@@ -129,6 +129,7 @@ const THINGS = {
     const { url } = await s.asUser('GET', `/api/channels/${s.name}/calendar`);
     return new URL(url).searchParams.get('code');
   },
+  alertsKey: async (s) => (await s.inChannel('POST', '/alerts/address', {})).key,
   key: async (s) => (await s.inChannel('POST', '/key')).stream_key,
   async target(s) {
     await s.inChannel('POST', '/restream', { server: s.url('rtmp'), key: 'key' });

@@ -91,6 +91,7 @@ const VALUES = [
   [/verify code$/, the('mailCode')],
   [/factor\/confirm code$/, the('factorCode')],
   [/factor code$/, the('recoveryCode')],
+  [/alerts key$/, the('alertsKey')],
   [/personal.ics code$/, the('feedCode')],
   [/ order$/, the('order')],
   [/subs\/refund of$/, the('grant')],

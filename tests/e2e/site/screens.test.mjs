@@ -52,6 +52,7 @@ const SCREENS = {
   ],
   teo: [
     ['channel', '/mara', 'img.banner', showAbout],
+    ['admit-player', '/-/admit-player/mara', '.empty p'],
     ['closed-broadcast', '/sora', '.watch .empty'],
     ['event', '/mara/event/EVENT', '.note.warn'],
     ['for-subscribers', '/noor', '.support'],
@@ -77,7 +78,7 @@ const SCREENS = {
       press('audienceTab'),
     ],
     ['captions', '/mara/vod/BROADCAST', 'input[type=file]', showCaptions],
-    ['alerts', '/-/go-live/mara/emotes', '.panel .btn'],
+    ['alerts', '/-/go-live/mara/emotes', '.panel .secret'],
     ['statistics', '/-/go-live/mara/statistics', '.chart canvas'],
     ['webhooks', '/-/go-live/mara/webhooks', 'article li'],
     ['add-webhook', '/-/go-live/mara/webhooks', 'dialog form', press('hookAdd')],

@@ -26,7 +26,7 @@ export type AlertSource = (
   listener: AlertListener,
 ) => { now(): Promise<number | undefined>; close(): void };
 
-/** For a URL without a key, which needs the right to watch. After `refused`, no more alerts come. */
+/** For a URL without a key, which needs the right to watch. After `refused`, no alerts come. */
 export function roomAlerts(room: string, refused: () => void): AlertSource {
   return (after, listener) => {
     const client = new ChatClient(room, null, {
@@ -42,7 +42,12 @@ export function roomAlerts(room: string, refused: () => void): AlertSource {
 }
 
 /** The result stops it. */
-export function followAlerts(room: string, shownMs: number, show: (alert: Alert | undefined) => void, source: AlertSource): () => void {
+export function followAlerts(
+  room: string,
+  shownMs: number,
+  show: (alert: Alert | undefined) => void,
+  source: AlertSource,
+): () => void {
   const key = `alerts.${room}`;
   const stored = recall(key);
   let waiting: Alert[] = [];
