@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { Cluster, until } from '../lib/cluster.mjs';
+import { SMALL, stream } from '../lib/recording.mjs';
 import { account } from '../lib/room.mjs';
 import { H264, makeFile, PICTURE, uploader } from '../uploads/upload.mjs';
 
@@ -9,7 +10,7 @@ const TEAM = { audience: 'invited', guests: [] };
 let cluster, node, file, ann, bob;
 
 before(async () => {
-  cluster = await Cluster.start('media.ladder = none', undefined, 1);
+  cluster = await Cluster.start(`${SMALL}media.ladder = none`, undefined, 1);
   [node] = cluster.nodes;
   file = await makeFile(cluster.dir, 'short.mp4', `${PICTURE} -t 2 ${H264}`);
   ann = await account(cluster, 'ann');
@@ -36,7 +37,15 @@ async function channel(name) {
     gets,
     choose: (id, audience) => own.must('PUT', `/audience/${id}`, audience),
     sign: (broadcast) => own.must('POST', '/addresses', { broadcast }),
-    show: async () => (await own.record(2)).broadcast,
+    async show() {
+      const newest = async () => (await own.must('GET', '/broadcasts?personal=1')).broadcasts[0];
+      const earlier = await newest();
+      await stream(node, own.key, 2).done;
+      return until('the recording', async () => {
+        const one = await newest();
+        return one?.broadcast !== earlier?.broadcast && !one.live && one.broadcast;
+      });
+    },
     upload: async () => (await own.ended(await own.send(file))).upload,
     isDraft: async (id) => (await own.must('GET', `/broadcasts/${id}`)).draft,
   };
