@@ -2,6 +2,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/text/strbuf.h"
 #include "clients/cli/admin.h"
 #include "clients/cli/trash.h"
 #include "config/text.h"
@@ -132,6 +133,52 @@ static void print_quota(const struct admin_call *a)
            quota);
 }
 
+/* --- What other limits would erase --- */
+
+static enum cli_exit preview_limits(struct admin_call *a, struct admin_request *request)
+{
+    char path[256];
+    struct strbuf b = strbuf_over(path, sizeof(path));
+    char separator = '?';
+    strbuf_printf(&b, "%s/storage/preview",
+                  a->words[0] != NULL ? ADMIN_CHANNEL_PATH : "/api/admin");
+    for (void *it = json_object_iter(a->body); it != NULL;
+         it = json_object_iter_next(a->body, it)) {
+        strbuf_printf(&b, "%c%s=%lld", separator, json_object_iter_key(it),
+                      json_integer_value(json_object_iter_value(it)));
+        separator = '&';
+    }
+    struct admin_request with_query = *request;
+    with_query.path = path;
+    return admin_send(a, &with_query);
+}
+
+static void check_preview(struct cli_parser *p)
+{
+    const struct admin_call *a = p->args;
+    if (a->words[0] != NULL && admin_number(a->body, "retain_gib") != 0) {
+        cli_refuse(p, "--site-gib applies to all channels; leave CHANNEL out");
+    }
+}
+
+static void print_preview(const struct admin_call *a)
+{
+    const json_int_t n = admin_number(a->answer, "recordings");
+    printf("these limits would erase %lld recording%s with %lld MiB\n", n, n == 1 ? "" : "s",
+           (admin_number(a->answer, "bytes") + (1 << 20) - 1) >> 20);
+}
+
+static const struct cli_option preview_options[] = {
+    ADMIN_WORD(0, "[CHANNEL]"),
+    {"--days", "N", "The age limit, as media.retain_days", ADMIN_NUMBER("retain_days", 36500)},
+    {"--quota", "SIZE", "The quota of a channel, such as 50G", .take = take_quota},
+    {"--site-gib", "N", "The site's size, as media.retain_gib",
+     ADMIN_NUMBER("retain_gib", 1048576)},
+    {.check = check_preview},
+    {.table = admin_options},
+    {0},
+};
+
 static const struct cli_option end_options[] = {
     ADMIN_WORD(0, "CHANNEL"),
     ADMIN_LENIENT_REASON,
@@ -221,6 +268,15 @@ const struct cli_command *const cli_broadcast_commands[] = {
         .options = ADMIN_ROWS(ADMIN_WORD(0, "CHANNEL"), {"SIZE", .take = take_quota}),
         ADMIN_REQUEST("PUT", ADMIN_CHANNEL_PATH "/storage", .is_repeatable = true,
                       .print = print_quota),
+    },
+    &(const struct cli_command){
+        .name = "preview",
+        .summary = "count the recordings that limits would erase",
+        .doc = "Count the recordings that these limits would erase, on the whole site or in one "
+               "channel. It changes nothing.",
+        .options = preview_options,
+        ADMIN_REQUEST("GET", "/api/admin/storage/preview", .print = print_preview,
+                      .run = preview_limits),
     },
     NULL,
 };

@@ -174,6 +174,24 @@ static const struct cli_option reuse_options[] = {
     {0},
 };
 
+static json_int_t mib_of(const struct admin_call *a, const char *member)
+{
+    return (admin_number(a->answer, member) + (1 << 20) - 1) >> 20;
+}
+
+static void print_storage(const struct admin_call *a)
+{
+    printf("%s uses %lld MiB", a->words[0], mib_of(a, "bytes"));
+    if (mib_of(a, "budget_bytes") > 0) {
+        printf(" of %lld MiB", mib_of(a, "budget_bytes"));
+    }
+    printf(": video %lld, unfinished uploads %lld, captions and pictures %lld\n",
+           mib_of(a, "stored_bytes"), mib_of(a, "upload_bytes"), mib_of(a, "log_bytes"));
+    if (admin_flag(a->answer, "incomplete")) {
+        printf("some channels are missing, because their homes have not replied\n");
+    }
+}
+
 const struct cli_command *const cli_user_commands[] = {
     &(const struct cli_command){
         .name = "create",
@@ -300,6 +318,13 @@ const struct cli_command *const cli_user_commands[] = {
         .doc = "Remove the picture of a user.",
         .options = ADMIN_ROWS(ADMIN_WORD(0, "NAME"), ADMIN_REASON),
         ADMIN_REQUEST("DELETE", USER "/picture", .done = "user $0 has no picture now"),
+    },
+    &(const struct cli_command){
+        .name = "storage",
+        .summary = "show what a user's channels store",
+        .doc = "Show what all channels of a user store, and the account's budget.",
+        .options = ADMIN_ROWS(ADMIN_WORD(0, "NAME")),
+        ADMIN_REQUEST("GET", USER "/storage", .print = print_storage),
     },
     &(const struct cli_command){
         .name = "reuse",

@@ -72,6 +72,7 @@ struct api_request {
 
     struct shared_bans *shared_bans;       /* moderation/shared_bans.h */
     bool over_limit;                       /* of a tolerant request (limits.h) */
+    struct api_lock *lock;                 /* lock.c: the newest one */
     struct api_budget *budget;             /* recordings/budget.c */
     struct owned_walk *owned;              /* accounts/owned.c */
     struct task *task;                     /* jobs.h; NULL: it has a client */

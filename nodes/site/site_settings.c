@@ -44,6 +44,7 @@ const struct site_setting site_settings[] = {
     {"channels_per_user", "quotas", SITE_NUMBER, .min = 1, .max = 100,
      .get_default = policy_default_channels},
     {"quota_mib", "quotas", SITE_NUMBER, .max = UINT32_MAX, .get_default = policy_default_quota},
+    {"account_mib", "quotas", SITE_NUMBER, .max = UINT32_MAX - 1},
     {"prices", "prices", SITE_LINE, .max = PRICES_TEXT_MAX, .normalise = policy_normalise_prices,
      .get_default = policy_default_prices},
     {"share_percent", "shares", SITE_NUMBER, .max = 100, .get_default = policy_default_share},

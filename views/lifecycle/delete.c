@@ -208,3 +208,11 @@ int lifecycle_listed(struct views *views, struct lifecycle_place *place, unsigne
     struct lifecycle_page page = {place, max, page_one, &(struct listed_page){cb, data}};
     return lifecycle_page_scan_all(views, KEY(broadcast_summaries), &page);
 }
+
+int lifecycle_listed_of(struct views *views, const char *channel, struct lifecycle_place *place,
+                        unsigned max, lifecycle_listed_cb cb, void *data)
+{
+    struct lifecycle_page page = {place, max, page_one, &(struct listed_page){cb, data}};
+    place->partition = views_partition(views, VIEW_LIFECYCLE, channel);
+    return lifecycle_page_scan(views, KEY(broadcast_summaries, channel), &page);
+}

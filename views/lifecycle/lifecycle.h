@@ -337,6 +337,8 @@ struct lifecycle_place;
 /* With those in the trash. */
 int lifecycle_listed(struct views *views, struct lifecycle_place *place, unsigned max,
                      lifecycle_listed_cb cb, void *data);
+int lifecycle_listed_of(struct views *views, const char *channel, struct lifecycle_place *place,
+                        unsigned max, lifecycle_listed_cb cb, void *data);
 
 /* All objects that belong on the nodes' disks, in pages, to repair replicas. A place is a plain
  * value, and stays valid while the view changes; objects added before it are not visited. Zeroed:

@@ -7,6 +7,7 @@
 #include "nodes/api/captions/captions.h"
 #include "nodes/api/channels/conversion.h"
 #include "nodes/api/limits.h"
+#include "nodes/api/recordings/budget.h"
 #include "views/text.h"
 
 #define NOTE_MAX 256 /* the encoding's name, or why the file is bad */
@@ -131,6 +132,19 @@ static void submit_piece(struct api_request *req)
                ACCEPT(LIMIT) | ACCEPT(FENCED) | ACCEPT(TOO_SHORT));
 }
 
+/* After an error, the fold decides. */
+static int64_t length_ms_of(const struct api_request *req)
+{
+    struct recording r;
+    struct recording_span whole = {0};
+    int rc = recording_open(req->views, req->name, node_id_parse(req->id), &r);
+    if (rc == 0) {
+        rc = recording_whole(&r, &whole);
+    }
+    recording_close(&r);
+    return rc == 0 ? whole.to.position_us / 1000 : INT64_MAX;
+}
+
 /* The process is not trusted: the fold checks its list. */
 static void store_track(struct api_request *req)
 {
@@ -148,14 +162,21 @@ static void store_track(struct api_request *req)
     }
     u->encoding = note;
     u->list = (ProtobufCBinaryData){cursor_left(&c), result.data + c.pos};
+    const size_t start = c.pos;
+    const int64_t length_ms = length_ms_of(req);
     for (struct cue cue; cue_take(&c, &cue); u->n_cues++) {
         u->first_ms = u->n_cues == 0 ? cue.start_ms : u->first_ms;
+        /* Cues after the end stay out of the log. An empty list would delete the track. */
+        if (u->n_cues == 0 || cue.start_ms < length_ms) {
+            u->list.len = c.pos - start;
+        }
     }
     weir__caption_track__init(&u->m);
     u->m.broadcast_id = node_id_parse(req->id);
     u->m.language = u->language;
     env_random(req->node->env, &u->m.upload, sizeof(u->m.upload));
-    submit_piece(req);
+    API_STEPS(req, submit_piece);
+    budget_charge_log(req, u->list.len);
 }
 
 static void put_track(struct api_request *req)

@@ -2,6 +2,8 @@
 
 #include <signal.h>
 
+#include "nodes/api/recordings/budget.h"
+
 #define AT_ONCE_MAX  2
 #define TIMEOUT_US   90000000 /* even for a child that makes progress */
 #define EXIT_TOO_BIG 2
@@ -83,7 +85,14 @@ void conversion_start_of(struct api_request *req, const struct conversion_kind *
     api_sleep(req, TIMEOUT_US);
 }
 
+static void charge_picture(struct api_request *req)
+{
+    const struct conversion *c = req->state;
+    budget_charge_log(req, c->result.len);
+}
+
 void conversion_start(struct api_request *req, const struct conversion_kind *kind)
 {
+    API_STEPS(req, charge_picture);
     conversion_start_of(req, kind, NULL, "picture", "picture");
 }

@@ -21,9 +21,11 @@ struct conversion {
     struct child child;
     size_t n_sent; /* of the body */
 };
-/* Converts the request's body. For the next steps, req->state is the conversion. */
+/* Converts the request's body, and charges the result to a budget (recordings/budget.h). For the
+ * next steps, req->state is the conversion. */
 void conversion_start(struct api_request *req, const struct conversion_kind *kind);
-/* The same for a file that is no picture. Errors have this code, and call it by this noun. */
+/* The same for a file that is no picture, without the charge. Errors have this code, and call it by
+ * this noun. */
 void conversion_start_of(struct api_request *req, const struct conversion_kind *kind,
                          const char *argument, const char *code, const char *noun);
 

@@ -2,8 +2,10 @@
 #include <inttypes.h>
 
 #include "nodes/api/homes.h"
+#include "nodes/api/recordings/budget.h"
 #include "nodes/api/recordings/editing.h"
 #include "nodes/site/site_limits.h"
+#include "proto/calls/media.pb-c.h"
 
 #define DAYS_MAX   36500
 #define PURGES_MAX 200 /* of a partition in one answer */
@@ -80,6 +82,66 @@ static void put_limits(struct api_request *req)
     (void)api_check_limits(req, "retain_days");
     API_STEPS(req, get_storage);
     editing_submit(req, "limits", &m.base, 0);
+}
+
+/* --- What other limits would erase --- */
+
+static void on_preview(void *data, int rc, const void *message)
+{
+    struct api_request *req = data;
+    const Weir__ErasurePreviewReply *reply = message;
+    if (rc != 0) {
+        api_error(req, 503, "unavailable",
+                  "the recordings can't be counted: a home is down, or runs an older version");
+    } else {
+        api_reply(req, 200,
+                  json_pack("{s:I, s:I}", "recordings", (json_int_t)reply->recordings, "bytes",
+                            (json_int_t)reply->bytes));
+    }
+    api_resume(req);
+}
+
+/* -1: it is absent. */
+static int64_t proposed_limit(struct api_request *req, const char *name)
+{
+    return (int64_t)api_query_number(req, name, UINT64_MAX);
+}
+
+static void get_preview(struct api_request *req)
+{
+    Weir__ErasurePreviewRequest request = WEIR__ERASURE_PREVIEW_REQUEST__INIT;
+    Weir__ProposedLimits limits = WEIR__PROPOSED_LIMITS__INIT;
+    request.proposed = &limits;
+    limits.channel = req->name;
+    limits.retain_days = proposed_limit(req, "retain_days");
+    limits.quota_mib = proposed_limit(req, "quota_mib");
+    if (req->name[0] == '\0') {
+        limits.retain_gib = proposed_limit(req, "retain_gib");
+    } else if (api_find_channel(req, NULL)) {
+        limits.retain_mib = proposed_limit(req, "retain_mib");
+    }
+    api_call(req, req->node->self, &request.base, on_preview);
+}
+
+#define PREVIEW_FIELDS(size)                                                                       \
+    TAKES(OPTIONAL("retain_days", INTEGER, .max = DAYS_MAX),                                       \
+          OPTIONAL(size, INTEGER, .max = UINT32_MAX),                                              \
+          OPTIONAL("quota_mib", INTEGER, .max = UINT32_MAX))
+
+/* --- Accounts --- */
+
+static void get_own_use(struct api_request *req)
+{
+    if (api_find_self(req)) {
+        budget_reply_use(req);
+    }
+}
+
+static void get_use(struct api_request *req)
+{
+    if (api_find_user(req, req->name)) {
+        budget_reply_use(req);
+    }
 }
 
 /* --- Purges --- */
@@ -161,6 +223,19 @@ const struct endpoint api_storage[] = {
                   OPTIONAL("retain_days", INTEGER, .max = DAYS_MAX, DEFERRED),
                   OPTIONAL("retain_mib", INTEGER), OPTIONAL("clips", FLAG)),
             "StorageUse", "sets its limits; quota 0: the cluster's"),
+    API_ROW("GET", "/api/channels/NAME/storage/preview", API_OWNER, AT_HOME, UNCACHED, get_preview,
+            PREVIEW_FIELDS("retain_mib"), "ErasurePreview", "what these limits would erase",
+            .catch_up = WITH_LIFECYCLE),
+    API_ROW("GET", "/api/admin/channels/NAME/storage/preview", API_OPERATOR, AT_HOME, UNCACHED,
+            get_preview, PREVIEW_FIELDS("retain_mib"), "ErasurePreview",
+            "what these limits would erase in any channel", .catch_up = WITH_LIFECYCLE),
+    API_ROW("GET", "/api/admin/storage/preview", API_OPERATOR, AT_ANY, UNCACHED, get_preview,
+            PREVIEW_FIELDS("retain_gib"), "ErasurePreview",
+            "what these limits of the site would erase"),
+    API_ROW("GET", "/api/me/storage", API_USER, AT_ANY, UNCACHED, get_own_use, NULL,
+            "AccountStorage", "the account's budget, and what all its channels use"),
+    API_ROW("GET", "/api/admin/users/NAME/storage", API_OPERATOR, AT_ANY, UNCACHED, get_use, NULL,
+            "AccountStorage", "the budget and the use of any account"),
     API_ROW("GET", "/api/admin/purges", API_OPERATOR, AT_ANY, UNCACHED, get_purges, purge_fields,
             "Removals", "paths that caches must drop after cuts and deletions"),
     {0},

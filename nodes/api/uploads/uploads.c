@@ -10,6 +10,7 @@
 #include "base/text/strbuf.h"
 #include "net/http/preflight.h"
 #include "nodes/api/limits.h"
+#include "nodes/api/recordings/budget.h"
 #include "nodes/api/subject.h"
 #include "nodes/api/uploads/metadata.h"
 #include "nodes/site/channel_owner.h"
@@ -225,6 +226,7 @@ static void post_upload(struct api_request *req)
     (void)snprintf(req->id, sizeof(req->id), "%016" PRIx64, c->record.id);
     refuse_for_room(req, upload_room_check(&room, c->record.length));
     API_STEPS(req, submit_audience, submit_creation, drop_audience_if_refused, reply_created);
+    budget_admit_upload(req, c->record.length);
 }
 
 /* --- Pieces --- */

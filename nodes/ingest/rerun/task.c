@@ -7,6 +7,7 @@
 #include "nodes/ingest/rerun/cues.h"
 #include "nodes/ingest/rerun/reruns_priv.h"
 #include "nodes/services/encoders/refusal.h"
+#include "nodes/site/budget/storage.h"
 #include "views/accounts/accounts.h"
 
 #define RUNNING_MAX     256
@@ -17,6 +18,11 @@
 #define UNREADABLE                                                                                 \
     "A scheduled rerun has left out video that the server could not read in time. Tell its "       \
     "operator if that happens again."
+#define ROOM_CHECK_NS UINT64_C(10000000000)
+#define RESUME_BYTES  (INT64_C(1) << 30) /* so that recording does not flap */
+#define NO_ROOM                                                                                    \
+    "A scheduled rerun plays without being recorded, because the account or the disks are full. "  \
+    "Delete recordings, and empty the trash."
 
 /* The session owns it, and may outlive the task. */
 struct outlet {
@@ -35,6 +41,10 @@ struct rerun {
     struct playout playout;
     struct outlet *outlet; /* NULL: it has no session any more */
     bool has_reported;
+    /* A loop costs its owner no bandwidth, so it is recorded only within the budget. */
+    struct storage_measurement *measurement;
+    uint64_t room_checked_ns;
+    bool lacks_room;
 };
 
 /* --- The publisher --- */
@@ -102,7 +112,8 @@ static int publish(struct rerun *r)
         free(o);
         return WEIR_ENOMEM;
     }
-    o->base.origin = r->playout.is_recorded ? ORIGIN_RECORDED_RERUN : ORIGIN_RERUN;
+    o->base.origin =
+        r->playout.is_recorded && !r->lacks_room ? ORIGIN_RECORDED_RERUN : ORIGIN_RERUN;
     o->base.configured_ms = r->playout.ahead.changed_ms;
     r->outlet = o;
     int rc = all->seat(all->seat_data, &o->base);
@@ -116,6 +127,7 @@ static int publish(struct rerun *r)
 /* Without session_unpublish before it, the broadcast waits for the next holder. */
 static void disconnect(struct rerun *r)
 {
+    storage_measure_cancel(&r->measurement);
     playout_close(&r->playout);
     if (r->outlet != NULL) {
         struct session *session = r->outlet->base.session;
@@ -172,6 +184,35 @@ static void report_losses(struct rerun *r)
     }
 }
 
+static int check_room(struct rerun *r, void (*cb)(void *data, const struct storage_report *report))
+{
+    const struct storage_question question = {STORAGE_FOR_RERUN, r->channel, .cb = cb, .data = r};
+    r->room_checked_ns = env_now_ns(r->task->node->env);
+    return storage_measure(r->task->node, &question, &r->measurement);
+}
+
+/* The next holder's session has the other origin, which divides the stream. */
+static void end_if_room_changed(void *data, const struct storage_report *report)
+{
+    const struct rerun *r = data;
+    const int64_t room = storage_room(report).bytes;
+    if (r->lacks_room ? room > RESUME_BYTES && !report->is_incomplete : room <= 0) {
+        task_end(r->task, 0);
+    }
+}
+
+static void watch_room(struct rerun *r)
+{
+    if (r->lacks_room && r->outlet->is_accepted && !r->has_reported) {
+        r->has_reported = true;
+        refusal_store(r->task->node, r->channel, NO_ROOM);
+    }
+    if (r->playout.is_recorded && r->measurement == NULL &&
+        env_now_ns(r->task->node->env) - r->room_checked_ns > ROOM_CHECK_NS) {
+        (void)check_room(r, end_if_room_changed);
+    }
+}
+
 static void on_tick(struct env_timer *timer)
 {
     struct rerun *r = timer->data;
@@ -184,6 +225,7 @@ static void on_tick(struct env_timer *timer)
     struct session *session = r->outlet->base.session;
     report_losses(r);
     if (state == PLAYOUT_RUNS) {
+        watch_room(r);
         env_timer_start_aligned(timer, session_is_patient(session) ? PATIENT_TICK_US : TICK_US,
                                 on_tick);
         return;
@@ -217,6 +259,31 @@ static bool is_wanted(const struct task *t)
            playout_upcoming(t->node, all->zones, t->channel, &p) == 0 && p.n_items > 0;
 }
 
+static void play(struct rerun *r)
+{
+    int rc = playout_open(&r->playout);
+    if (rc == 0) {
+        rc = publish(r);
+    }
+    if (rc == WEIR_ENOTFOUND) {
+        task_end(r->task, 0);
+    } else if (rc != 0) {
+        fail(r, rc);
+    } else {
+        env_timer_start(&r->timer, 0, on_tick);
+    }
+}
+
+static void play_within_room(void *data, const struct storage_report *report)
+{
+    struct rerun *r = data;
+    r->lacks_room = storage_room(report).bytes <= 0;
+    if (r->lacks_room) {
+        log_warn("rerun_not_recorded", "channel=%s", r->channel);
+    }
+    play(r);
+}
+
 static void start(struct task *t)
 {
     struct reruns *all = t->owner;
@@ -230,16 +297,10 @@ static void start(struct task *t)
         return;
     }
     r->timer.data = r;
-    int rc = playout_open(&r->playout);
-    if (rc == 0) {
-        rc = publish(r);
-    }
-    if (rc == WEIR_ENOTFOUND) {
-        task_end(t, 0);
-    } else if (rc != 0) {
-        fail(r, rc);
-    } else {
-        env_timer_start(&r->timer, 0, on_tick);
+    struct programme p;
+    if (playout_upcoming(t->node, all->zones, r->channel, &p) != 0 || !p.is_recorded ||
+        check_room(r, play_within_room) != 0) {
+        play(r);
     }
 }
 

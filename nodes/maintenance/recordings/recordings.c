@@ -76,6 +76,7 @@ int recordings_start(struct node *node, void **ret_state, struct error *err)
     int rc = erase_open(r, err);
     rc = rc == 0 ? retention_open(r, err) : rc;
     rc = rc == 0 ? packer_open(r, err) : rc;
+    rc = rc == 0 ? use_calls_open(r, err) : rc;
     rc = rc == 0 ? space_open(r, err) : rc;
     rc = rc == 0 ? task_queue_new(node, &export_work, r, &r->exports, err) : rc;
     rc = rc == 0 ? task_queue_new(node, &move_work, r, &r->moves, err) : rc;
@@ -126,6 +127,7 @@ void recordings_stop(void *state, void (*cb)(void *data), void *data)
     packer_close(r);
     retention_close(r);
     running_close(r);
+    use_calls_close(r);
     space_close(r);
     r->n_closing = n;
     for (unsigned i = 0; i < n; i++) {

@@ -86,6 +86,11 @@ struct old {
     int64_t ended_ms;
     int64_t min_age_ms, limits_version, trash_offset; /* for its BroadcastDelete */
     bool deletes, moves;
+    bool goes_anyway; /* it is deleted under any limits */
+    /* For the site's size: */
+    bool is_of_clips; /* no broadcast, but what clips keep of a deleted one */
+    char owner[NAME_LEN_MAX + 1];
+    uint64_t account_bytes; /* that are left when its turn comes */
 };
 /* How many of the oldest have to go; sorts the list, oldest first. Pure. */
 size_t retention_choose(struct old *list, size_t n, int64_t now_ms, int64_t keep_ms,
@@ -107,6 +112,7 @@ struct retention {
     bool wanted_in[CONFIG_PARTITIONS_MAX], served[CONFIG_PARTITIONS_MAX];
     struct homes_listener homes;
     struct list listings; /* of sizes.c */
+    struct list previews;
 };
 int retention_open(struct recordings *r, struct error *err);
 /* For every accepted record of `lifecycle`. */
@@ -133,11 +139,15 @@ struct survey {
     const struct node *node;
     uint32_t partition; /* of the homes; SURVEY_ALL: the list comes from sizes.c */
     Weir__SiteLimits site;
+    const Weir__ProposedLimits *proposed; /* NULL: the stored limits apply */
+    const char *channel;                  /* NULL: all */
     struct lifecycle_place place;
     struct old *list; /* the caller frees it */
     size_t n, cap;
 };
 void survey_init(struct survey *s, struct retention *r, uint32_t partition);
+/* Borrows the limits, which may be NULL. */
+void survey_propose(struct survey *s, const Weir__ProposedLimits *proposed);
 /* Lists some recordings. 1: there are more; 0: that was the end. */
 int survey_page(struct survey *s);
 /* NULL: out of memory. */
@@ -145,6 +155,21 @@ struct old *survey_add(struct survey *s);
 /* Applies all limits but the site's size. */
 void survey_choose(struct survey *s);
 void survey_choose_by_size(struct survey *s);
+/* Adds those that a limit has chosen. */
+void survey_count_erased(const struct survey *s, Weir__ErasurePreviewReply *sum);
+
+/* --- site_size.c --- */
+
+void site_size_find_owner(const struct node *node, struct old *o);
+/* Sets `deletes`, and sorts the list. `bytes_max` 0: no limit. Pure. */
+void site_size_choose(struct old *list, size_t n, uint64_t bytes_max);
+
+/* --- preview.c, use_calls.c --- */
+
+void preview_open(struct retention *r);
+void preview_close(struct retention *r);
+int use_calls_open(struct recordings *r, struct error *err);
+void use_calls_close(struct recordings *r);
 
 /* --- sizes.c: the recordings of a partition, for the site's size limit --- */
 
@@ -173,6 +198,8 @@ struct recordings {
     struct erase erase;
     struct packer packer;
     struct retention retention;
+    struct tally *tally;
+    struct list use_queries;
     struct map due_reruns; /* of running.c, by channel */
     struct task_queue *exports, *moves, *erasures;
     unsigned n_closing; /* queues */

@@ -328,6 +328,7 @@ int retention_open(struct recordings *recordings, struct error *err)
     homes_listen(recordings->node->homes, &r->homes);
     retention_plan(r, FIRST_US);
     sizes_open(r);
+    preview_open(r);
     return task_queue_new(recordings->node, &round_work, r, &r->queue, err);
 }
 
@@ -336,6 +337,7 @@ void retention_close(struct recordings *recordings)
     if (recordings->retention.accounts.event != NULL) {
         views_unlisten(&recordings->retention.accounts);
         homes_unlisten(&recordings->retention.homes);
+        preview_close(&recordings->retention);
         sizes_close(&recordings->retention);
     }
     env_timer_close(&recordings->retention.timer);

@@ -50,14 +50,29 @@ uint64_t retention_channel_bytes(const Weir__SiteLimits *site, const Weir__Chann
     return recording_limit_bytes(l, site->quota_mib);
 }
 
-static int recording_size(const struct node *node, const Weir__SiteLimits *site,
-                          struct recording *r, uint64_t *ret_bytes)
+static uint32_t proposed_or(int64_t proposed, uint32_t stored)
+{
+    return proposed < 0 ? stored : (uint32_t)proposed;
+}
+
+static int channel_limits(const struct survey *s, const char *channel, Weir__ChannelLimits *ret)
+{
+    int rc = recording_limits(s->node->views, channel, ret);
+    if (s->channel != NULL) {
+        ret->retain_days = proposed_or(s->proposed->retain_days, ret->retain_days);
+        ret->retain_mib = proposed_or(s->proposed->retain_mib, ret->retain_mib);
+        ret->quota_mib = proposed_or(s->proposed->quota_mib, ret->quota_mib);
+    }
+    return rc;
+}
+
+static int recording_size(const struct survey *s, struct recording *r, uint64_t *ret_bytes)
 {
     Weir__ChannelLimits limits;
     int64_t bytes = 0;
-    int rc = recording_limits(node->views, r->channel, &limits);
-    if (rc == 0 &&
-        (retention_site_bytes(site) != 0 || retention_channel_bytes(site, &limits) != 0)) {
+    int rc = channel_limits(s, r->channel, &limits);
+    if (rc == 0 && (s->proposed != NULL || retention_site_bytes(&s->site) != 0 ||
+                    retention_channel_bytes(&s->site, &limits) != 0)) {
         rc = recording_bytes(r, &bytes);
     }
     *ret_bytes = (uint64_t)bytes;
@@ -149,8 +164,11 @@ static int list_one(void *data, const char *channel, const struct lifecycle_broa
     }
     *o = (struct old){.broadcast = b->id, .ended_ms = b->ended_ms};
     memcpy(o->channel, channel, strlen(channel) + 1);
+    if (retention_site_bytes(&s->site) != 0) {
+        site_size_find_owner(node, o);
+    }
     int rc = recording_open(node->views, channel, b->id, &r);
-    rc = rc == 0 ? recording_size(node, &s->site, &r, &o->bytes) : rc;
+    rc = rc == 0 ? recording_size(s, &r, &o->bytes) : rc;
     const bool is_empty = rc == 0 && is_empty_rerun(node, &r);
     recording_close(&r);
     if (b->ended_ms == 0 || is_in_live_window(node, channel, b->id)) {
@@ -166,6 +184,7 @@ static int list_one(void *data, const char *channel, const struct lifecycle_broa
             retention_plan(s->retention, (uint64_t)move_ms * 1000);
         }
     }
+    o->goes_anyway = o->deletes;
     return rc == WEIR_ENOTFOUND ? 0 : rc;
 }
 
@@ -231,7 +250,7 @@ void survey_choose(struct survey *s)
         while (to < s->n && strcmp(list[to].channel, list[from].channel) == 0) {
             to++;
         }
-        if (recording_limits(s->node->views, list[from].channel, &l) == 0) {
+        if (channel_limits(s, list[from].channel, &l) == 0) {
             uint64_t own_max = retention_channel_bytes(&s->site, &l);
             mark(list + from, to - from, now_ms, (int64_t)l.retain_days * DAY_MS, own_max,
                  l.version + 1);
@@ -243,7 +262,33 @@ void survey_choose(struct survey *s)
 
 void survey_choose_by_size(struct survey *s)
 {
-    mark(s->list, s->n, env_wall_ms(s->node->env), 0, retention_site_bytes(&s->site), 0);
+    site_size_choose(s->list, s->n, retention_site_bytes(&s->site));
+}
+
+void survey_count_erased(const struct survey *s, Weir__ErasurePreviewReply *sum)
+{
+    for (size_t i = 0; i < s->n; i++) {
+        if (s->list[i].deletes && !s->list[i].goes_anyway) {
+            sum->recordings++;
+            sum->bytes += s->list[i].bytes;
+        }
+    }
+}
+
+void survey_propose(struct survey *s, const Weir__ProposedLimits *proposed)
+{
+    s->proposed = proposed;
+    if (proposed == NULL) {
+        return;
+    }
+    if (proposed->channel[0] != '\0') {
+        s->channel = proposed->channel;
+        s->site.retain_gib = 0;
+        return;
+    }
+    s->site.retain_days = proposed_or(proposed->retain_days, s->site.retain_days);
+    s->site.retain_gib = proposed_or(proposed->retain_gib, s->site.retain_gib);
+    s->site.quota_mib = proposed_or(proposed->quota_mib, s->site.quota_mib);
 }
 
 void survey_init(struct survey *s, struct retention *r, uint32_t partition)
@@ -266,6 +311,9 @@ struct old *survey_add(struct survey *s)
 
 int survey_page(struct survey *s)
 {
+    if (s->channel != NULL) {
+        return lifecycle_listed_of(s->node->views, s->channel, &s->place, PAGE, list_one, s);
+    }
     uint32_t n_views = views_partitions(s->node->views, VIEW_LIFECYCLE);
     int rc = lifecycle_listed(s->node->views, &s->place, PAGE, list_one, s);
     return homes_covers(s->node->homes, s->partition, n_views, s->place.partition) ? rc : 0;

@@ -3,6 +3,7 @@
 #include "nodes/maintenance/uploads/conversion.h"
 
 #include <inttypes.h>
+#include <stdio.h>
 #include <string.h>
 #include <sys/param.h>
 
@@ -12,7 +13,7 @@
 #include "nodes/runtime/children/child.h"
 #include "nodes/services/video/reading.h"
 #include "nodes/services/video/worker_output.h"
-#include "nodes/site/site_limits.h"
+#include "nodes/site/budget/storage.h"
 #include "proto/messages.h"
 #include "views/text.h"
 
@@ -29,7 +30,10 @@ struct conversion {
     struct file_plan plan; /* ticks 0: it has not come */
     int64_t done_ticks;
     uint64_t thumbnail_msn; /* the least of the next one */
-    uint64_t bytes, room_bytes, room_checked_ns;
+    int64_t room_bytes;     /* at the last check, less what was stored since */
+    uint64_t room_checked_ns;
+    struct storage_measurement *measurement;
+    bool is_complete; /* only the last check is left */
     uint64_t piece_offset;
     uint64_t started_ns, turn_ends_ns;     /* 0: this run has stored no segment yet */
     const char *warning, *warning_message; /* static; "": none */
@@ -173,14 +177,55 @@ static int on_read_request(struct task *t, const struct wire_frame *f)
     return reading_object(&reader, &piece.object);
 }
 
+/* --- Room ---
+ *
+ * Above a limit, retention would delete other recordings for this one. A check follows the records
+ * that it is about, so of two conversions that end at once, one sees all video of the other. */
+
+static void on_measured(void *data, const struct storage_report *report)
+{
+    struct task *t = data;
+    struct conversion *c = t->state;
+    const struct storage_room room = storage_room(report);
+    c->room_bytes = room.bytes;
+    c->room_checked_ns = env_now_ns(t->node->env);
+    if (room.bytes < 0) {
+        char message[UPLOAD_MESSAGE_MAX + 1];
+        (void)snprintf(message, sizeof(message),
+                       "with its qualities, the recording exceeds the storage of %s",
+                       storage_limit_name(room.limit));
+        refuse(t, "quota", message);
+    } else if (!c->is_complete) {
+        next_frame(t, 0);
+    } else if (report->is_incomplete && report->site_max != STORAGE_UNLIMITED &&
+               views_support(t->node->views, VIEW_LIFECYCLE, t->channel, VIEW_RULES_15)) {
+        fail(t, WEIR_EUNAVAILABLE); /* below that level, a node may be too old to reply */
+    } else {
+        upload_task_end(t, UPLOAD_CONVERTED, c->warning, c->warning_message);
+    }
+}
+
+static int check_room(struct task *t)
+{
+    struct conversion *c = t->state;
+    const struct storage_question question = {STORAGE_FOR_CONVERSION, t->channel, .cb = on_measured,
+                                              .data = t};
+    return storage_measure(t->node, &question, &c->measurement);
+}
+
 /* --- Output --- */
 
 static void on_committed(struct task *t)
 {
-    if (t->write_verdict == VERDICT_OK) {
-        next_frame(t, 0);
-    } else {
+    const struct conversion *c = t->state;
+    if (t->write_verdict != VERDICT_OK) {
         fail(t, t->write_verdict == VERDICT_FENCED ? WEIR_EFENCED : WEIR_EPROTO);
+        return;
+    }
+    const bool is_due =
+        c->room_bytes < 0 || env_now_ns(t->node->env) - c->room_checked_ns > ROOM_CHECK_NS;
+    if (t->aborted || !is_due || check_room(t) != 0) {
+        next_frame(t, 0);
     }
 }
 
@@ -215,29 +260,6 @@ static int store(struct task *t, const uint8_t *data, size_t len)
                              on_stored, t, NULL);
     http_body_unref(body);
     return rc;
-}
-
-/* Above the channel's limit, retention would delete older recordings for this one. */
-static bool has_room(struct task *t, bool must_check)
-{
-    struct conversion *c = t->state;
-    struct upload_room room;
-    uint64_t now_ns = env_now_ns(t->node->env);
-    bool is_due =
-        must_check || c->bytes > c->room_bytes || now_ns - c->room_checked_ns > ROOM_CHECK_NS;
-    if (!is_due ||
-        upload_room(t->node->views, t->channel, site_limits(t->node).quota_mib, &room) != 0) {
-        return true;
-    }
-    c->room_bytes = room.bytes;
-    c->room_checked_ns = now_ns;
-    return c->bytes <= room.bytes;
-}
-
-static int refuse_for_quota(struct task *t)
-{
-    refuse(t, "quota", "with its qualities, the recording exceeds the storage of the channel");
-    return WAITS;
 }
 
 static int on_plan(struct conversion *c, const struct wire_frame *f)
@@ -285,10 +307,7 @@ static int on_part(struct task *t, const struct wire_frame *f)
     if (must_yield(t)) {
         return YIELDS;
     }
-    c->bytes += m.len;
-    if (!has_room(t, false)) {
-        return refuse_for_quota(t);
-    }
+    c->room_bytes -= (int64_t)m.len;
     c->done_ticks = MAX(c->done_ticks, m.start + m.duration);
     c->part = worker_output_part(&c->output, &m, c->plan.renditions.names[m.rendition], m.data);
     c->part.wall_ms = c->upload.created_ms + c->part.start_us / 1000;
@@ -346,12 +365,10 @@ static int on_end(struct task *t)
     if (c->done_ticks == 0) {
         return WEIR_EPROTO;
     }
-    if (!has_room(t, true)) {
-        return refuse_for_quota(t);
-    }
     stop_process(c);
-    upload_task_end(t, UPLOAD_CONVERTED, c->warning, c->warning_message);
-    return WAITS;
+    c->is_complete = true;
+    int rc = check_room(t);
+    return rc == 0 ? WAITS : rc;
 }
 
 /* --- The process --- */
@@ -426,17 +443,12 @@ static int read_progress(struct task *t, struct file_job *job)
 {
     struct conversion *c = t->state;
     struct recording r;
-    int64_t bytes = 0;
     int rc = recording_open(t->node->views, t->channel, t->id, &r);
-    if (rc == 0) {
-        rc = recording_bytes(&r, &bytes);
-    }
     recording_close(&r);
     for (uint32_t i = 0; rc >= 0 && i < WIRE_RENDITIONS; i++) {
         rc = lifecycle_segments(t->node->views, t->channel, t->id, i, true, take_newest,
                                 &job->next[i]);
     }
-    c->bytes = (uint64_t)bytes;
     c->done_ticks = job->next[0].ticks;
     c->thumbnail_msn = r.broadcast.thumbnail.msn + (r.broadcast.thumbnail.object.size > 0);
     return MIN(rc, 0);
@@ -488,7 +500,7 @@ static void conversion_start(struct task *t)
 static void conversion_abort(struct task *t)
 {
     const struct conversion *c = t->state;
-    if (!c->child.is_held) {
+    if (!c->child.is_held || c->measurement != NULL) {
         task_end(t, WEIR_ECLOSED);
     }
 }
@@ -496,6 +508,7 @@ static void conversion_abort(struct task *t)
 static void conversion_cleanup(struct task *t)
 {
     struct conversion *c = t->state;
+    storage_measure_cancel(&c->measurement);
     child_close(&c->child);
 }
 

@@ -571,6 +571,17 @@ command('broadcast quota', async (run) => {
   assert.equal((await get(`${CHANNEL}/storage`)).quota_mib, 2048);
 });
 
+command('broadcast preview', async (run) => {
+  const none = /^these limits would erase 0 recordings with 0 MiB/;
+  assert.match(await run('--days', '1', '--quota', '1G', '--site-gib', '1'), none);
+  assert.match(await run('river', '--quota', '1G'), none);
+});
+
+command('user storage', async (run) => {
+  const { owner } = await get('/api/channels/river');
+  assert.match(await run(owner), /^\w+ uses [1-9]\d* MiB of \d+ MiB: video [1-9]/);
+});
+
 command('recording upload', async (run) => {
   const out = await run('river', join(top, 'tests/fuzz/corpus/upload_file/h264.mp4'));
   assert.match(await cluster.cli('broadcast', 'list', 'river'), / {2}draft {2}h264$/m);

@@ -1,0 +1,208 @@
+/* Gathers a storage_report. It asks the partitions of the account's channels, or all of them if the
+ * site has a size limit, and the disks of the channel's homes. */
+#include <assert.h>
+#include <stdlib.h>
+#include <sys/param.h>
+
+#include "nodes/runtime/calls/calls.h"
+#include "nodes/runtime/disk_space.h"
+#include "nodes/site/budget/storage.h"
+#include "nodes/site/site_limits.h"
+#include "nodes/site/site_settings.h"
+#include "proto/calls/media.pb-c.h"
+#include "views/accounts/accounts.h"
+#include "views/upload/upload.h"
+
+#define DERIVED UINT32_MAX /* as the setting `account_mib` */
+
+struct storage_measurement {
+    const struct node *node;
+    void (*cb)(void *data, const struct storage_report *report);
+    void *data;
+    struct storage_measurement **handle;
+    struct fanout *uses, *disks;
+    bool has_channel_in[CONFIG_PARTITIONS_MAX];
+    uint32_t partition;  /* of the channel */
+    uint64_t disk_bytes; /* of the account's largest home */
+    struct storage_report report;
+};
+
+void storage_measure_cancel(struct storage_measurement **handle)
+{
+    struct storage_measurement *m = *handle;
+    if (m == NULL) {
+        return;
+    }
+    *handle = NULL;
+    fanout_cancel(&m->uses);
+    fanout_cancel(&m->disks);
+    free(m);
+}
+
+/* Three quarters of what the disks hold. A bucket has no size. */
+static int64_t derived_budget(const struct storage_measurement *m)
+{
+    struct disk_space disk = {.total_bytes = m->disk_bytes};
+    if (m->disk_bytes == 0) {
+        (void)disk_space_get(&disk);
+    }
+    if (disk.total_bytes == 0 || m->node->bucket != NULL) {
+        return STORAGE_UNLIMITED;
+    }
+    const double disks = (double)homes_fronts(m->node->homes) / m->report.n_replicas;
+    return (int64_t)MIN((double)disk.total_bytes * MAX(disks, 1) * 3 / 4,
+                        (double)STORAGE_UNLIMITED);
+}
+
+static int64_t account_budget(const struct storage_measurement *m)
+{
+    const uint32_t mib = site_setting_number(m->node, "account_mib", DERIVED);
+    if (mib == 0) {
+        return STORAGE_UNLIMITED;
+    }
+    const int64_t budget = mib == DERIVED ? derived_budget(m) : (int64_t)mib << 20;
+    return MAX(budget, m->report.account.granted);
+}
+
+static void finish_if_done(void *data)
+{
+    struct storage_measurement *m = data;
+    if (m->uses != NULL || m->disks != NULL) {
+        return;
+    }
+    m->report.account_max = account_budget(m);
+    *m->handle = NULL;
+    m->cb(m->data, &m->report);
+    free(m);
+}
+
+/* --- Partitions --- */
+
+static bool wants_partition(void *data, uint32_t partition)
+{
+    const struct storage_measurement *m = data;
+    return m->report.site_max != STORAGE_UNLIMITED || m->has_channel_in[partition];
+}
+
+static void add_bytes(struct storage_use *sum, const Weir__StorageBytes *b)
+{
+    if (b != NULL) {
+        const struct storage_use use = {b->stored, b->announced, b->converted, b->pending,
+                                        b->granted};
+        storage_use_add(sum, &use, 1);
+    }
+}
+
+static void on_use(void *data, uint32_t partition, int rc, const void *message)
+{
+    struct storage_measurement *m = data;
+    const Weir__StorageUseReply *reply = message;
+    if (rc != 0) {
+        m->report.is_incomplete = true;
+        return;
+    }
+    add_bytes(&m->report.account, reply->own);
+    add_bytes(&m->report.site, reply->all);
+    if (m->has_channel_in[partition]) {
+        m->disk_bytes = MAX(m->disk_bytes, reply->disk_bytes);
+    }
+}
+
+static int note_channel(void *data, const char *channel)
+{
+    struct storage_measurement *m = data;
+    m->has_channel_in[homes_partition(m->node->homes, channel)] = true;
+    return 0;
+}
+
+static int ask_partitions(struct storage_measurement *m, const char *owner)
+{
+    const struct fanout_events events = {m, wants_partition, on_use, finish_if_done};
+    const uint32_t site_gib = site_limits(m->node).retain_gib;
+    Weir__StorageUseRequest request = WEIR__STORAGE_USE_REQUEST__INIT;
+    struct storage_subject subject;
+    request.owner = message_text(owner);
+    request.wants_all = site_gib != 0 && storage_limit_applies(STORAGE_SITE, m->report.purpose);
+    m->report.site_max = request.wants_all ? (int64_t)site_gib << 30 : STORAGE_UNLIMITED;
+    if (storage_subject_of(m->node->views, owner, &subject) == 0) {
+        m->report.logged = storage_logged(m->node, &subject);
+    }
+    int rc = accounts_channels_of(m->node->views, owner, note_channel, m);
+    return rc == 0 ? fanout_start(m->node, &request.base, &events, &m->uses) : rc;
+}
+
+/* --- The channel and its disks --- */
+
+static bool wants_node(void *data, uint32_t id)
+{
+    const struct storage_measurement *m = data;
+    const struct front_node *front = homes_front(m->node->homes, id);
+    return id == m->node->self->id ||
+           (front != NULL && front->is_live && node_is_holder(m->node, m->partition, id));
+}
+
+static void on_disk(void *data, uint32_t id, int rc, const void *message)
+{
+    struct storage_report *r = &((struct storage_measurement *)data)->report;
+    const Weir__DiskRoomReply *reply = message;
+    (void)id;
+    if (rc == 0 && r->n_disks < HOMES_LIST_MAX) {
+        r->disks[r->n_disks++] =
+            (struct storage_disk){reply->free, reply->pending, reply->own_pending};
+    }
+}
+
+static int ask_disks(struct storage_measurement *m, const struct account_channel *channel)
+{
+    const struct fanout_events events = {m, wants_node, on_disk, finish_if_done};
+    Weir__DiskRoomRequest request = WEIR__DISK_ROOM_REQUEST__INIT;
+    request.owner = message_text(channel->owner);
+    m->partition = homes_partition(m->node->homes, channel->name);
+    return fanout_start(m->node, &request.base, &events, &m->disks);
+}
+
+static int read_channel(struct storage_measurement *m, const char *channel)
+{
+    struct upload_room room;
+    int rc = upload_room(m->node->views, channel, site_limits(m->node).quota_mib, &room);
+    if (rc != 0) {
+        return rc;
+    }
+    m->report.channel_left = (int64_t)MIN(room.bytes, (uint64_t)STORAGE_UNLIMITED);
+    return storage_use_running(m->node->views, channel, &m->report.channel);
+}
+
+static int ask_about_channel(struct storage_measurement *m, const char *name)
+{
+    struct account_channel channel;
+    int rc = accounts_channel(m->node->views, name, &channel);
+    if (rc == 0 && storage_limit_applies(STORAGE_CHANNEL, m->report.purpose)) {
+        rc = read_channel(m, name);
+    }
+    if (rc == 0 && storage_limit_applies(STORAGE_DISK, m->report.purpose)) {
+        rc = ask_disks(m, &channel);
+    }
+    return rc == 0 ? ask_partitions(m, channel.owner) : rc;
+}
+
+int storage_measure(const struct node *node, const struct storage_question *question,
+                    struct storage_measurement **handle)
+{
+    assert(*handle == NULL && (question->channel == NULL) != (question->user == NULL));
+    struct storage_measurement *m = malloc(sizeof(*m));
+    if (m == NULL) {
+        return WEIR_ENOMEM;
+    }
+    *m = (struct storage_measurement){
+        .node = node, .cb = question->cb, .data = question->data, .handle = handle};
+    m->report.purpose = question->purpose;
+    m->report.channel_left = STORAGE_UNLIMITED;
+    m->report.n_replicas = MAX(node->config->media_replicas, 1);
+    *handle = m;
+    int rc = question->channel != NULL ? ask_about_channel(m, question->channel)
+                                       : ask_partitions(m, question->user);
+    if (rc != 0) {
+        storage_measure_cancel(handle);
+    }
+    return rc;
+}

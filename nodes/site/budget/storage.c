@@ -1,0 +1,100 @@
+#include "nodes/site/budget/storage.h"
+
+#include <assert.h>
+#include <stdlib.h>
+#include <sys/param.h>
+
+bool storage_limit_applies(enum storage_limit limit, enum storage_purpose purpose)
+{
+    if (purpose == STORAGE_FOR_RERUN || purpose == STORAGE_FOR_LOG) {
+        return limit == STORAGE_ACCOUNT || limit == STORAGE_DISK;
+    }
+    return purpose != STORAGE_FOR_CONVERSION || limit != STORAGE_DISK;
+}
+
+const char *storage_limit_name(enum storage_limit limit)
+{
+    static const char *const names[STORAGE_LIMITS] = {[STORAGE_CHANNEL] = "the channel",
+                                                      [STORAGE_ACCOUNT] = "the account",
+                                                      [STORAGE_SITE] = "the site",
+                                                      [STORAGE_DISK] = "the disks"};
+    return names[limit];
+}
+
+/* A file that may never arrive must not end a conversion. */
+static int64_t of_uploads(const struct storage_report *r, const struct storage_use *use)
+{
+    return r->purpose == STORAGE_FOR_CONVERSION ? use->converted : use->announced;
+}
+
+/* Announcing costs nothing. So an account leaves the others a quarter of what it finds. */
+static int64_t share_of(int64_t space, int64_t all_promised, int64_t own_promised)
+{
+    const int64_t found = space - (all_promised - own_promised);
+    return found - (found / 4) - own_promised;
+}
+
+static int64_t site_room(const struct storage_report *r)
+{
+    const int64_t space = r->site_max - r->site.stored;
+    if (r->purpose == STORAGE_FOR_UPLOAD) {
+        return share_of(space, r->site.announced, r->account.announced);
+    }
+    return space - of_uploads(r, &r->site);
+}
+
+static int largest_first(const void *a, const void *b)
+{
+    const int64_t x = *(const int64_t *)a, y = *(const int64_t *)b;
+    return (x < y) - (x > y);
+}
+
+/* A put skips a full home, as long as enough others take it. */
+static int64_t disk_room(const struct storage_report *r)
+{
+    int64_t rooms[HOMES_LIST_MAX];
+    if (r->n_disks == 0) {
+        return STORAGE_UNLIMITED; /* the store still keeps the reserve */
+    }
+    assert(r->n_disks <= HOMES_LIST_MAX && r->n_replicas > 0);
+    for (unsigned i = 0; i < r->n_disks; i++) {
+        const struct storage_disk *d = &r->disks[i];
+        if (r->purpose == STORAGE_FOR_UPLOAD) { /* the file stays until its video is complete */
+            rooms[i] = share_of(d->free, d->pending, d->own_pending) / 2;
+        } else {
+            rooms[i] = d->free - d->pending;
+        }
+    }
+    qsort(rooms, r->n_disks, sizeof(rooms[0]), largest_first);
+    return rooms[MIN(r->n_replicas, r->n_disks) - 1];
+}
+
+int64_t storage_room_within(const struct storage_report *report, enum storage_limit limit)
+{
+    if (!storage_limit_applies(limit, report->purpose)) {
+        return STORAGE_UNLIMITED;
+    }
+    switch (limit) {
+    case STORAGE_CHANNEL:
+        return report->channel_left - of_uploads(report, &report->channel);
+    case STORAGE_ACCOUNT:
+        return report->account_max - report->account.stored - report->logged -
+               of_uploads(report, &report->account);
+    case STORAGE_SITE:
+        return site_room(report);
+    default:
+        return disk_room(report);
+    }
+}
+
+struct storage_room storage_room(const struct storage_report *report)
+{
+    struct storage_room tightest = {STORAGE_UNLIMITED, STORAGE_ACCOUNT};
+    for (enum storage_limit limit = 0; limit < STORAGE_LIMITS; limit++) {
+        const int64_t bytes = storage_room_within(report, limit);
+        if (bytes < tightest.bytes) {
+            tightest = (struct storage_room){bytes, limit};
+        }
+    }
+    return tightest;
+}

@@ -1,0 +1,82 @@
+/* Whether more bytes fit an account, the site and the disks (docs/operating/budgets.md).
+ *
+ * storage_measure asks the homes, and storage_room decides. No sum is stored, so a transfer, a
+ * deletion or a restore can't leave a wrong one. Loop thread. */
+#ifndef NODES_SITE_BUDGET_STORAGE_H
+#define NODES_SITE_BUDGET_STORAGE_H
+
+#include "nodes/homes/homes.h"
+#include "nodes/runtime/role.h"
+#include "proto/accounts.pb-c.h"
+#include "views/recording/use.h"
+
+#define STORAGE_UNLIMITED (INT64_C(1) << 60)
+
+enum storage_limit { STORAGE_CHANNEL, STORAGE_ACCOUNT, STORAGE_SITE, STORAGE_DISK, STORAGE_LIMITS };
+
+/* Live video asks for nothing. */
+enum storage_purpose {
+    STORAGE_FOR_UPLOAD,     /* a new one, by the length of its file */
+    STORAGE_FOR_VIDEO,      /* more of a recording, such as another rendition */
+    STORAGE_FOR_CONVERSION, /* of an accepted upload, which waits for a full disk */
+    STORAGE_FOR_RERUN,      /* its recording, for which limits delete as for live video */
+    STORAGE_FOR_LOG,        /* captions and pictures */
+};
+bool storage_limit_applies(enum storage_limit limit, enum storage_purpose purpose);
+
+struct storage_report {
+    enum storage_purpose purpose;
+    struct storage_use channel, account, site;
+    int64_t logged;                /* by the account, in the last week */
+    int64_t channel_left;          /* of its limit, beside its recordings */
+    int64_t account_max, site_max; /* these three may be STORAGE_UNLIMITED */
+    struct storage_disk {
+        int64_t free; /* above the reserve for live video */
+        int64_t pending, own_pending;
+    } disks[HOMES_LIST_MAX]; /* of the channel's homes that have replied */
+    unsigned n_disks, n_replicas;
+    bool is_incomplete; /* the sums lack a partition */
+};
+
+/* --- Deciding (storage.c); pure --- */
+
+struct storage_room {
+    int64_t bytes;            /* so many more fit; negative: the limit is exceeded */
+    enum storage_limit limit; /* the tightest one */
+};
+struct storage_room storage_room(const struct storage_report *report);
+int64_t storage_room_within(const struct storage_report *report, enum storage_limit limit);
+/* For messages: "the account". */
+const char *storage_limit_name(enum storage_limit limit);
+
+/* --- Measuring (measure.c) --- */
+
+struct storage_question {
+    enum storage_purpose purpose;
+    const char *channel; /* one that this node serves; its owner's budget applies */
+    const char *user;    /* instead of a channel */
+    /* Runs once, in a later turn of the loop. The report is borrowed. */
+    void (*cb)(void *data, const struct storage_report *report);
+    void *data;
+};
+/* The report includes every record that was acknowledged before. `*handle` is as for calls
+ * (calls.h). WEIR_ENOMEM, or an error of the views. */
+struct storage_measurement;
+int storage_measure(const struct node *node, const struct storage_question *question,
+                    struct storage_measurement **handle);
+void storage_measure_cancel(struct storage_measurement **handle);
+
+/* --- Bytes in the log (logged.c) --- */
+
+/* The subject of an account's reservations. A later user of its name gets another one. */
+struct storage_subject {
+    char text[33];
+};
+int storage_subject_of(struct views *views, const char *user, struct storage_subject *ret_subject);
+int64_t storage_logged(const struct node *node, const struct storage_subject *subject);
+/* A record for `accounts` that counts these bytes for a week, unless the sum would exceed
+ * `bytes_max`. It borrows the subject. */
+Weir__Reservation storage_log_record(const struct node *node, const struct storage_subject *subject,
+                                     int64_t bytes, int64_t bytes_max);
+
+#endif
