@@ -3,8 +3,9 @@ import { useId } from 'preact/hooks';
 import { useLoaded } from '../app/hooks';
 import { toast } from '../app/toast';
 import { ask, type SiteField, type SiteSettings } from '../net/api';
-import { Form } from '../parts/form';
+import { Form, type Values } from '../parts/form';
 import { Problem } from '../parts/problem';
+import { confirmLimits } from '../storage/erasure';
 import { t } from '../text';
 
 export const SETTINGS_PATH = '/api/admin/site/settings';
@@ -16,7 +17,19 @@ export function useSiteSettings() {
   return useLoaded(() => ask<SiteSettings>('GET', SETTINGS_PATH), SETTINGS_PATH);
 }
 
+/** The API has sizes in MiB, and all forms have them in GiB. */
+const isSize = (name: string) => name.endsWith('_mib');
+const gibOf = (mib: string) => mib && String(Number((Number(mib) / 1024).toFixed(3)));
+
+function withMib(values: Values): Values {
+  const inMib = (gib?: string) => String(Math.ceil(Number(gib) * 1024));
+  return Object.fromEntries(
+    Object.entries(values).map(([name, value]) => [name, isSize(name) ? inMib(value) : value]),
+  );
+}
+
 function defaultText(field: SiteField): string {
+  if (!field.default) return '';
   const value = t.policyChoices[field.default] ?? field.default;
   return FROM_FILE.includes(field.name) ? t.asConfigured(value) : t.byDefault(value);
 }
@@ -37,7 +50,17 @@ function Control({ field, id, value }: { field: SiteField; id: string; value: st
   }
   if (field.type === 'text') return <textarea rows={6} dir="auto" {...common} />;
   const { min, max } = field;
-  return <input type="number" min={min} max={max} placeholder={defaultText(field)} {...common} />;
+  const step = isSize(field.name) ? 'any' : undefined;
+  return (
+    <input
+      type="number"
+      min={min}
+      max={max}
+      step={step}
+      placeholder={defaultText(field)}
+      {...common}
+    />
+  );
 }
 
 function Setting({ field, value }: { field: SiteField; value: string }) {
@@ -47,10 +70,22 @@ function Setting({ field, value }: { field: SiteField; value: string }) {
       <label for={id}>{t.policyLabels[field.name]}</label>
       <Control field={field} id={id} value={value} />
       <span class="muted small" id={`${id}-hint`}>
-        {t.policyHints[field.name]} {field.type === 'number' && t.whenEmpty(field.default)}
+        {t.policyHints[field.name]}{' '}
+        {field.type === 'number' && field.default && t.whenEmpty(field.default)}
       </span>
     </div>
   );
+}
+
+function SizeSetting({ field, value }: { field: SiteField; value: string }) {
+  const inGib = { ...field, default: gibOf(field.default), max: Math.floor(field.max / 1024) };
+  return <Setting field={inGib} value={gibOf(value)} />;
+}
+
+/** An emptied field can lower the quota too. */
+async function confirmQuota(fields: SiteField[], mib?: string): Promise<boolean> {
+  const quota = Number(mib === '' ? fields.find((f) => f.name === 'quota_mib')?.default : mib);
+  return !quota || confirmLimits('/api/admin', { quota_mib: quota });
 }
 
 export function PolicyForm({ group, title }: { group: string; title: string }) {
@@ -67,12 +102,15 @@ export function PolicyForm({ group, title }: { group: string; title: string }) {
         path={SETTINGS_PATH}
         button={t.save}
         isPatch
+        prepare={withMib}
+        maySend={(body) => confirmQuota(fields, body.quota_mib)}
         fixed={Object.fromEntries(fields.map((field) => [field.name, '']))}
         done={() => toast(t.saved)}
       >
-        {fields.map((field) => (
-          <Setting key={field.name} field={field} value={settings[field.name] ?? ''} />
-        ))}
+        {fields.map((field) => {
+          const Row = isSize(field.name) ? SizeSetting : Setting;
+          return <Row key={field.name} field={field} value={settings[field.name] ?? ''} />;
+        })}
       </Form>
     </section>
   );

@@ -11,6 +11,7 @@ import { Menu } from '../parts/menu';
 import { Name } from '../parts/name';
 import { Pebble } from '../parts/pebble';
 import { explain, Problem } from '../parts/problem';
+import { AccountUse } from '../storage/account_use';
 import { t } from '../text';
 import { useActions } from './act';
 
@@ -28,6 +29,7 @@ function lastBefore(start: string): string {
 export function Users() {
   const [start, find] = useState('');
   const [link, show] = useState<string>();
+  const [measured, measure] = useState<string>();
   const [pages, turn] = useState<string[]>([]);
   const at = pages[pages.length - 1] ?? lastBefore(start);
   const users = useLoaded(() => ask<UserList>('GET', `/api/admin/users?${new URLSearchParams({ limit: String(PAGE), ...(at && { after: at }) })}`), at);
@@ -71,6 +73,7 @@ export function Users() {
                 <td class="r">
                   <Menu label={t.moreFor(u.name)} icon="more">
                     <button type="button" onClick={() => void reset(u.name)}>{t.resetLink}</button>
+                    <button type="button" onClick={() => measure(u.name)}>{t.storage}</button>
                     {button(u.suspended ? 'restore_user' : 'suspend_user', u.name)}
                     {button('remove_picture', u.name)}
                     {u.shown_name && button('remove_shown_name', u.name)}
@@ -92,6 +95,11 @@ export function Users() {
         {list?.next && shown.length > 0 && <button type="button" class="btn" onClick={() => turn([...pages, list.next!])}>{t.next}</button>}
       </p>
       {dialog}
+      {measured && (
+        <Dialog title={t.storage} close={() => measure(undefined)}>
+          <AccountUse user={measured} />
+        </Dialog>
+      )}
       {link && <Dialog title={t.resetLink} close={() => show(undefined)}><p>{t.resetLinkText}</p><CopyField label={t.link} value={link} /></Dialog>}
     </div>
   );

@@ -7,7 +7,7 @@ import { ask, type Upload, type UploadList } from '../net/api';
 import { Icon } from '../parts/icon';
 import { explain, type Why } from '../parts/problem';
 import { readsEnglish, t } from '../text';
-import { size } from './storage';
+import { size } from '../storage/size';
 import { forget, send, sendings, uploadsPath, type Sending } from './upload_sender';
 
 const LIST_MS = 2000;

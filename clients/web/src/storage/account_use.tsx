@@ -1,0 +1,30 @@
+// What all channels of an account use of its budget.
+import { useLoaded } from '../app/hooks';
+import { ask, type AccountStorage } from '../net/api';
+import { Problem } from '../parts/problem';
+import { t } from '../text';
+import { size } from './size';
+
+/** Without `user`, it is the own account. It loads again when `turn` changes. */
+export function AccountUse({ user, turn = '' }: { user?: string; turn?: string }) {
+  const path = user ? `/api/admin/users/${user}/storage` : '/api/me/storage';
+  const { value } = useLoaded(() => ask<AccountStorage>('GET', path), `${path} ${turn}`);
+  if (!value) return null;
+  if (!value.ok) return <Problem why={value} />;
+  const use = value.value;
+  const used = size(use.bytes);
+  const sum = use.budget_bytes ? t.usedOfBudget(used, size(use.budget_bytes)) : used;
+  const parts = t.accountUseParts(
+    size(use.stored_bytes),
+    size(use.upload_bytes),
+    size(use.log_bytes),
+  );
+  return (
+    <div>
+      <p>{t.accountUse(use.user, sum)}</p>
+      <p class="muted small">
+        {parts} {use.incomplete && t.accountUseIncomplete}
+      </p>
+    </div>
+  );
+}

@@ -1,0 +1,61 @@
+// What a channel stores, and the form for what it keeps.
+import { me } from '../app/session';
+import { toast } from '../app/toast';
+import type { StorageUse } from '../net/api';
+import { Field } from '../parts/field';
+import { Form, type Values } from '../parts/form';
+import { t } from '../text';
+import { amountOf } from '../text/forms';
+import { AccountUse } from './account_use';
+import { confirmLimits } from './erasure';
+import { MIB, size } from './size';
+
+/** Text that is no number gives -1, which the node refuses. */
+function whole(text: string | undefined, times: number): number {
+  if (!text || /^0*$/.test(text)) return 0;
+  return Math.ceil((amountOf(text, 2) * times) / 100) || -1;
+}
+
+const limitsOf = (v: Values) => ({ retain_days: whole(v.days, 1), retain_mib: whole(v.gib, 1024) });
+
+export function Storage({ channel, limits: l }: { channel: string; limits: StorageUse }) {
+  return (
+    <div class="box stack">
+      <h2>{t.storage}</h2>
+      <p>
+        {t.pastBroadcasts}: {size(l.bytes)} · {t.clips}: {size(l.clip_bytes)}
+        {l.quota_mib > 0 && ` · ${t.siteLimit}: ${size(l.quota_mib * MIB)}`}
+        {l.cluster_retain_days > 0 && ` · ${t.siteLimit}: ${l.cluster_retain_days} ${t.days}`}
+      </p>
+      {me.value?.channels.includes(channel) && <AccountUse turn={`${l.bytes} ${l.trash_bytes}`} />}
+      <Form
+        method="PUT"
+        path={`/api/channels/${channel}/storage`}
+        button={t.save}
+        malformed={t.badLimit}
+        prepare={(v) => ({ ...limitsOf(v), clips: 'clips' in v })}
+        maySend={({ retain_days = 0, retain_mib = 0 }) =>
+          confirmLimits(`/api/channels/${channel}`, { retain_days, retain_mib })
+        }
+        done={() => toast(t.saved)}
+      >
+        <Field
+          label={t.keepDays}
+          name="days"
+          defaultValue={String(l.retain_days || '')}
+          inputMode="numeric"
+        />
+        <Field
+          label={t.keepGib}
+          name="gib"
+          defaultValue={String(Math.ceil((l.retain_mib - 0.99) / 10.24) / 100 || '')}
+          hint={t.keepHint}
+        />
+        <label class="row">
+          <input type="checkbox" name="clips" defaultChecked={l.clips} />
+          {t.allowClips}
+        </label>
+      </Form>
+    </div>
+  );
+}
