@@ -299,15 +299,15 @@ test('a slow upload never expires; an abandoned one frees disk and quota', async
 
 test('a full or failing disk acknowledges nothing, and loses nothing', async (t) => {
   let disk;
-  const prepare = ({ dir }) => (disk = Disk.make(join(dir, 'disk'), join(dir, 'data/store'), 64));
+  const prepare = ({ dir }) => (disk = Disk.make(join(dir, 'disk'), join(dir, 'data/store'), 256));
   const site = await Cluster.start(SMALL, undefined, 1, { prepare });
   t.after(() => site.stop(() => disk.close()));
   const ida = await uploader(site, 'ida');
   const bytes = padded(small, 2 * MIB);
-  const [first, second] = [await ida.create(bytes.length), await ida.create(60 * MIB)];
+  const [first, second] = [await ida.create(bytes.length), await ida.create(50 * MIB)];
   await ida.patch(first, 0, bytes.subarray(0, MIB));
   const filler = join(disk.at, 'filler');
-  assert.throws(() => execFileSync('fallocate', ['-l', '64M', filler], { stdio: 'ignore' }));
+  assert.throws(() => execFileSync('fallocate', ['-l', '256M', filler], { stdio: 'ignore' }));
   const rest = async () => (await ida.patch(first, MIB, bytes.subarray(MIB))).status;
   assert.equal(await rest(), 507);
   assert.equal(await ida.offset(first), MIB);

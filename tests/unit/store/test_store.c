@@ -10,6 +10,7 @@
 #include <cmocka.h>
 #include <uv.h>
 
+#include "store/priority.h"
 #include "store_fixture.h"
 
 static int setup(void **state)
@@ -225,6 +226,30 @@ static void put__below_the_free_space_limit_is_refused(void **state)
     assert_get_fails(OBJECT, 0, 1, WEIR_ENOTFOUND);
 }
 
+static int put_as(enum store_priority priority, bool is_quiet)
+{
+    const struct store_access access = {OBJECT, 0, priority, is_quiet};
+    struct http_body *body = http_body_copy((const uint8_t *)"x", 1);
+    int status = 1;
+    assert_int_equal(store_put_start(store, &access, body, set_status, &status, NULL, NULL), 0);
+    http_body_unref(body);
+    while (status == 1) {
+        uv_run(&loop, UV_RUN_ONCE);
+    }
+    return status;
+}
+
+static void reserve__is_only_for_live_video_and_repairs(void **state)
+{
+    const struct store_options options = {.dir = dir, .reserve_bytes = UINT64_MAX / 2};
+    (void)state;
+    close_store();
+    assert_int_equal(store_open(env, &options, &store, NULL), 0);
+    assert_int_equal(put_as(STORE_BACKGROUND, false), WEIR_ENOSPC);
+    assert_int_equal(put_as(STORE_LIVE, false), 0);
+    assert_int_equal(put_as(STORE_BACKGROUND, true), 0);
+}
+
 static void put__limits_are_checked(void **state)
 {
     (void)state;
@@ -276,6 +301,7 @@ int main(void)
         TEST(get__ignores_a_put_in_flight),
         TEST(get__from_memory_needs_no_disk),
         TEST(put__many_objects_keep_few_files_open),
+        TEST(reserve__is_only_for_live_video_and_repairs),
         TEST(put__below_the_free_space_limit_is_refused),
         TEST(put__limits_are_checked),
         TEST(put__into_an_unusable_folder_is_an_error_and_later_works),

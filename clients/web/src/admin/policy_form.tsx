@@ -3,9 +3,9 @@ import { useId } from 'preact/hooks';
 import { useLoaded } from '../app/hooks';
 import { toast } from '../app/toast';
 import { ask, type SiteField, type SiteSettings } from '../net/api';
-import { Form, type Values } from '../parts/form';
+import { Form, type Reviewed, type Values } from '../parts/form';
 import { Problem } from '../parts/problem';
-import { confirmLimits } from '../storage/erasure';
+import { ACCEPTED, reviewLimits } from '../storage/erasure';
 import { t } from '../text';
 
 export const SETTINGS_PATH = '/api/admin/site/settings';
@@ -83,9 +83,9 @@ function SizeSetting({ field, value }: { field: SiteField; value: string }) {
 }
 
 /** An emptied field can lower the quota too. */
-async function confirmQuota(fields: SiteField[], mib?: string): Promise<boolean> {
+async function reviewQuota(fields: SiteField[], mib: unknown): Promise<Reviewed> {
   const quota = Number(mib === '' ? fields.find((f) => f.name === 'quota_mib')?.default : mib);
-  return !quota || confirmLimits('/api/admin', { quota_mib: quota });
+  return quota ? reviewLimits('/api/admin', { quota_mib: quota }) : ACCEPTED;
 }
 
 export function PolicyForm({ group, title }: { group: string; title: string }) {
@@ -103,7 +103,7 @@ export function PolicyForm({ group, title }: { group: string; title: string }) {
         button={t.save}
         isPatch
         prepare={withMib}
-        maySend={(body) => confirmQuota(fields, body.quota_mib)}
+        review={(body) => reviewQuota(fields, body.quota_mib)}
         fixed={Object.fromEntries(fields.map((field) => [field.name, '']))}
         done={() => toast(t.saved)}
       >

@@ -1,17 +1,24 @@
 // The question before a limit that erases recordings.
-import { size } from './size';
 import { ask, type ErasurePreview } from '../net/api';
+import type { Reviewed } from '../parts/form';
 import { t } from '../text';
+import { size } from './size';
 
-/** `scope` is the path before `/storage`. True: the limits erase nothing, or the user agrees. */
-export async function confirmLimits(
+export const ACCEPTED: Reviewed = { ok: true, value: {} };
+
+const ifConfirmed = (question: string) => (confirm(question) ? ACCEPTED : undefined);
+
+/** For a form's `review`. `scope` is the path before `/storage`. */
+export async function reviewLimits(
   scope: string,
-  limits: Record<string, number>,
-): Promise<boolean> {
+  limits: Record<string, unknown>,
+): Promise<Reviewed> {
   const query = new URLSearchParams(Object.entries(limits).map(([name, n]) => [name, String(n)]));
   const answer = await ask<ErasurePreview>('GET', `${scope}/storage/preview?${query}`);
-  // The node refuses to save invalid limits too, and the form then says why.
-  if (!answer.ok) return answer.status === 400 || confirm(t.mayEraseRecordings);
+  if (!answer.ok) {
+    // Any other failure, as during an upgrade, must not keep a limit from being raised.
+    return [400, 401, 403].includes(answer.status) ? answer : ifConfirmed(t.mayEraseRecordings);
+  }
   const { recordings, bytes } = answer.value;
-  return recordings === 0 || confirm(t.erasesRecordings(recordings, size(bytes)));
+  return recordings === 0 ? ACCEPTED : ifConfirmed(t.erasesRecordings(recordings, size(bytes)));
 }

@@ -7,7 +7,7 @@ import { Form, type Values } from '../parts/form';
 import { t } from '../text';
 import { amountOf } from '../text/forms';
 import { AccountUse } from './account_use';
-import { confirmLimits } from './erasure';
+import { reviewLimits } from './erasure';
 import { MIB, size } from './size';
 
 /** Text that is no number gives -1, which the node refuses. */
@@ -34,8 +34,8 @@ export function Storage({ channel, limits: l }: { channel: string; limits: Stora
         button={t.save}
         malformed={t.badLimit}
         prepare={(v) => ({ ...limitsOf(v), clips: 'clips' in v })}
-        maySend={({ retain_days = 0, retain_mib = 0 }) =>
-          confirmLimits(`/api/channels/${channel}`, { retain_days, retain_mib })
+        review={({ retain_days, retain_mib }) =>
+          reviewLimits(`/api/channels/${channel}`, { retain_days, retain_mib })
         }
         done={() => toast(t.saved)}
       >

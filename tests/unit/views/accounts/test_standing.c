@@ -154,6 +154,35 @@ static void places__are_limited_and_end(void **state)
     assert_int_equal(reserve("d", 10, NULL), VERDICT_OK);
 }
 
+/* Of 100 in ten seconds. */
+static enum verdict take(const char *item, uint64_t amount)
+{
+    Weir__Reservation m = WEIR__RESERVATION__INIT;
+    m.subject = m.kind = message_text("test");
+    m.item = message_text(item);
+    m.max = m.seconds = 10;
+    m.amount = amount;
+    m.amount_max = 100;
+    return put(VIEW_ACCOUNTS, &m.base);
+}
+
+static void amounts__add_up_and_end(void **state)
+{
+    (void)state;
+    feed_rules(&f, VIEW_ACCOUNTS, VIEW_RULES_14);
+    assert_int_equal(take("a", 500), VERDICT_OK);
+    feed_rules(&f, VIEW_ACCOUNTS, RESERVATION_AMOUNT_RULES);
+    assert_int_equal(take("a", 30), VERDICT_OK);
+    assert_int_equal(take("a", 30), VERDICT_OK);
+    f.now_ms += 5000;
+    assert_int_equal(take("b", 41), VERDICT_LIMIT);
+    assert_int_equal(take("b", UINT64_MAX), VERDICT_LIMIT);
+    assert_int_equal(take("b", 40), VERDICT_OK);
+    f.now_ms += 5000;
+    assert_int_equal(take("a", 61), VERDICT_LIMIT);
+    assert_int_equal(take("a", 60), VERDICT_OK);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int main(void)
@@ -161,6 +190,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(indexes__include_what_came_before_them),
         TEST(channel__shares_the_state_of_its_owner),
+        TEST(amounts__add_up_and_end),
         TEST(places__are_limited_and_end),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,0 +1,238 @@
+/* What an account uses, what still fits, and whose recordings the site's size limit takes. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#include "../../../views/lifecycle/lifecycle_feed.h"
+#include "nodes/maintenance/recordings/recordings_priv.h"
+#include "nodes/maintenance/recordings/tally.h"
+#include "nodes/site/budget/storage.h"
+#include "views/accounts/accounts.h"
+#include "views/upload/upload.h"
+
+#define OK(verdict) assert_int_equal(verdict, VERDICT_OK)
+#define SEGMENT     INT64_C(4000) /* bytes of 2 s */
+
+static struct lifecycle_feed f;
+static struct node node;
+static struct tally *tally;
+
+__typeof__(accounts_channels_of) __wrap_accounts_channels_of;
+int __wrap_accounts_channels_of(struct views *views, const char *user, accounts_name_cb cb,
+                                void *data)
+{
+    (void)views;
+    return strcmp(user, "owner") == 0 ? cb(data, FEED_CHANNEL) : 0;
+}
+
+static int setup(void **state)
+{
+    (void)state;
+    feed_open(&f);
+    feed_rules(&f, VIEW_RULES_14);
+    node.views = f.views;
+    tally = tally_new(&node);
+    return 0;
+}
+
+static int teardown(void **state)
+{
+    (void)state;
+    tally_free(tally);
+    feed_close(&f);
+    return 0;
+}
+
+/* --- Use --- */
+
+static struct tally_reading read_as(const char *owner)
+{
+    struct tally_reading reading = {.owner = owner, .wants_all = true};
+    int rc = 1;
+    while (rc == 1) {
+        rc = tally_read(tally, &reading);
+    }
+    assert_int_equal(rc, 0);
+    return reading;
+}
+
+static void record(void)
+{
+    feed_live(&f);
+    feed_segments(&f, 0, 0, 20);
+    OK(feed_end(&f, f.session));
+}
+
+static int64_t clip_bytes(void)
+{
+    Weir__ChannelLimits limits;
+    assert_int_equal(recording_limits(f.views, FEED_CHANNEL, &limits), 0);
+    return limits.clip_bytes;
+}
+
+static void clips__count_shared_segments_once(void **state)
+{
+    (void)state;
+    feed_rules(&f, VIEW_RULES_15);
+    record();
+    OK(feed_clip(&f, 1, 0, 10000));
+    OK(feed_clip(&f, 2, 0, 10000));
+    OK(feed_clip(&f, 3, 6000, 16000));
+    assert_int_equal(clip_bytes(), 8 * SEGMENT);
+    OK(feed_clip_delete(&f, 1));
+    assert_int_equal(clip_bytes(), 8 * SEGMENT);
+    OK(feed_cut(&f, 0, 2000));
+    assert_int_equal(clip_bytes(), 7 * SEGMENT);
+    OK(feed_clip_delete(&f, 2));
+    assert_int_equal(clip_bytes(), 5 * SEGMENT);
+    OK(feed_clip_delete(&f, 3));
+    assert_int_equal(clip_bytes(), 0);
+}
+
+static void clips__keep_bytes_of_a_deleted_recording_only_after_the_upgrade(void **state)
+{
+    (void)state;
+    record();
+    OK(feed_clip(&f, 1, 0, 20000));
+    feed_rules(&f, VIEW_RULES_15);
+    OK(feed_clip(&f, 2, 0, 10000));
+    assert_int_equal(read_as("other").all.stored, 20 * SEGMENT);
+    OK(feed_cut(&f, 4000, 6000));
+    OK(feed_delete(&f, FEED_BROADCAST, 0));
+    assert_int_equal(read_as("owner").own.stored, 4 * SEGMENT);
+    OK(feed_clip_delete(&f, 1));
+    assert_int_equal(clip_bytes(), 5 * SEGMENT);
+    OK(feed_clip_delete(&f, 2));
+    assert_int_equal(read_as("owner").all.stored, 0);
+}
+
+static void tally__follows_a_broadcast_that_begins_later(void **state)
+{
+    (void)state;
+    assert_int_equal(read_as("other").all.stored, 0);
+    feed_live(&f);
+    feed_segments(&f, 0, 0, 2);
+    assert_int_equal(read_as("other").all.stored, 2 * SEGMENT);
+    feed_segments(&f, 0, 2, 1);
+    OK(feed_end(&f, f.session));
+    assert_int_equal(read_as("other").own.stored, 0);
+    assert_int_equal(read_as("owner").own.stored, 3 * SEGMENT);
+}
+
+static void tally__follows_an_upload(void **state)
+{
+    (void)state;
+    OK(feed_upload(&f, FEED_BROADCAST, 10));
+    assert_int_equal(read_as("other").all.announced, 10);
+    OK(feed_upload_piece(&f, 0, 4));
+    assert_int_equal(read_as("owner").own.pending, 6 + 10);
+    OK(feed_upload_end(&f, UPLOAD_CANCELLED));
+    assert_int_equal(read_as("owner").all.announced, 0);
+}
+
+/* --- Room --- */
+
+static const struct storage_report unlimited = {.channel_left = STORAGE_UNLIMITED,
+                                                .account_max = STORAGE_UNLIMITED,
+                                                .site_max = STORAGE_UNLIMITED,
+                                                .n_replicas = 2};
+
+static void assert_room(const struct storage_report *r, enum storage_limit limit, int64_t bytes)
+{
+    assert_int_equal(storage_room(r).limit, limit);
+    assert_int_equal(storage_room(r).bytes, bytes);
+}
+
+static void room__of_an_account_counts_all_its_bytes(void **state)
+{
+    struct storage_report r = unlimited;
+    (void)state;
+    r.account_max = 1000;
+    r.account = (struct storage_use){.stored = 500, .announced = 200, .converted = 50};
+    r.logged = 10;
+    assert_room(&r, STORAGE_ACCOUNT, 290);
+    r.purpose = STORAGE_FOR_CONVERSION;
+    assert_room(&r, STORAGE_ACCOUNT, 440);
+}
+
+static void room__is_left_for_others_by_any_announcements(void **state)
+{
+    struct storage_report r = unlimited;
+    (void)state;
+    r.site_max = 1000;
+    r.site.stored = 200;
+    assert_room(&r, STORAGE_SITE, 600);
+    r.site.announced = r.account.announced = 600;
+    assert_room(&r, STORAGE_SITE, 0);
+    r.account.announced = 0;
+    assert_room(&r, STORAGE_SITE, 150);
+}
+
+static void room__on_disks_is_that_of_the_last_replica(void **state)
+{
+    struct storage_report r = unlimited;
+    (void)state;
+    r.n_disks = 3;
+    r.disks[0].free = -5;
+    r.disks[1].free = 9000;
+    r.disks[2] = (struct storage_disk){.free = 1000, .pending = 200};
+    assert_room(&r, STORAGE_DISK, 300);
+    r.purpose = STORAGE_FOR_VIDEO;
+    assert_room(&r, STORAGE_DISK, 800);
+}
+
+/* --- The site's size --- */
+
+/* The sum of the chosen ids. */
+static uint64_t chosen(uint64_t bytes_max, uint64_t clip_bytes_of_bea)
+{
+    struct old list[] = {
+        {.owner = "ann", .broadcast = 1, .bytes = 5, .ended_ms = 1},
+        {.owner = "bea", .broadcast = 2, .bytes = 60, .ended_ms = 2},
+        {.owner = "cat", .broadcast = 4, .bytes = 50, .ended_ms = 3},
+        {.owner = "cat", .broadcast = 8, .bytes = 50, .ended_ms = 4},
+        {.owner = "cat", .broadcast = 16, .bytes = 5, .ended_ms = 5, .trash_offset = 1},
+        {.owner = "bea",
+         .bytes = clip_bytes_of_bea,
+         .ended_ms = RETENTION_IN_USE,
+         .is_of_clips = true},
+    };
+    const size_t n = sizeof(list) / sizeof(list[0]);
+    uint64_t sum = 0;
+    site_size_choose(list, n, bytes_max);
+    for (size_t i = 0; i < n; i++) {
+        sum += list[i].deletes ? list[i].broadcast : 0;
+    }
+    return sum;
+}
+
+static void site_limit__takes_from_the_largest_account(void **state)
+{
+    (void)state;
+    assert_int_equal(chosen(170, 0), 0);
+    assert_int_equal(chosen(169, 0), 16);
+    assert_int_equal(chosen(160, 0), 16 + 4);
+    assert_int_equal(chosen(100, 0), 16 + 4 + 2);
+    assert_int_equal(chosen(5, 0), 16 + 4 + 2 + 8);
+    assert_int_equal(chosen(170, 1000), 16 + 2);
+}
+
+int main(void)
+{
+#define T(t) cmocka_unit_test_setup_teardown(t, setup, teardown)
+    const struct CMUnitTest tests[] = {
+        T(clips__count_shared_segments_once),
+        T(clips__keep_bytes_of_a_deleted_recording_only_after_the_upgrade),
+        T(tally__follows_a_broadcast_that_begins_later),
+        T(tally__follows_an_upload),
+        cmocka_unit_test(room__of_an_account_counts_all_its_bytes),
+        cmocka_unit_test(room__is_left_for_others_by_any_announcements),
+        cmocka_unit_test(room__on_disks_is_that_of_the_last_replica),
+        cmocka_unit_test(site_limit__takes_from_the_largest_account),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
