@@ -1,5 +1,8 @@
 /* Takes the cues of a live stream. */
+#include <string.h>
+
 #include "nodes/api/captions/captions.h"
+#include "nodes/api/recordings/budget.h"
 
 #define DATE_MS_MAX 253402300799999
 
@@ -105,6 +108,7 @@ static void post_cue(struct api_request *req)
     API_STEPS(req, check_verdict);
     req->verdict = likely_verdict(req);
     if (req->verdict == VERDICT_OK) {
+        budget_charge_cue(req, strlen(text));
         api_submit(req, "cue", VIEW_LIFECYCLE, req->name, &m.base,
                    ACCEPT(NOT_FOUND) | ACCEPT(ORDER) | ACCEPT(RATE) | ACCEPT(LIMIT));
     }

@@ -17,6 +17,9 @@
 #define LOG_BYTES_MIN (8 * MIB)
 #define LOG_BYTES_MAX (1024 * MIB)
 
+#define FREE_CUE_BYTES  256 /* what a screen shows is never refused */
+#define CUES_PER_CHARGE 32
+
 struct api_budget {
     struct storage_question question;
     struct storage_subject subject;
@@ -136,44 +139,58 @@ void budget_admit_upload(struct api_request *req, uint64_t length)
 /* --- The log --- */
 
 /* What this node can refuse by itself leaves no record. */
+static bool may_fit_log(const struct api_request *req)
+{
+    const struct api_budget *b = req->budget;
+    return storage_logged(req->node, &b->subject) + b->bytes <= b->log_bytes_max;
+}
+
 static void submit_charge(struct api_request *req)
 {
     const struct api_budget *b = req->budget;
     const Weir__Reservation m =
         storage_log_record(req->node, &b->subject, b->bytes, b->log_bytes_max);
     req->verdict = VERDICT_LIMIT;
-    if (storage_logged(req->node, &b->subject) + b->bytes <= b->log_bytes_max) {
+    if (may_fit_log(req)) {
         api_submit(req, "storage", VIEW_ACCOUNTS, m.subject, &m.base, ACCEPT(LIMIT));
     }
+}
+
+static void refuse_for_log(struct api_request *req)
+{
+    api_error(req, 413, "log_full",
+              "this account can store %" PRId64
+              " MiB of captions and pictures in a week; try again in a few days",
+              req->budget->log_bytes_max / MIB);
 }
 
 static void require_charged(struct api_request *req)
 {
     if (req->verdict == VERDICT_LIMIT) {
-        api_error(req, 413, "log_full",
-                  "this account can store %" PRId64
-                  " MiB of captions and pictures in a week; try again in a few days",
-                  req->budget->log_bytes_max / MIB);
+        refuse_for_log(req);
     }
 }
 
 /* Recordings may fill a quota all the time, so the log gets a second one of the same size. */
+static int64_t log_allowance(const struct api_request *req, int64_t budget)
+{
+    Weir__ChannelLimits own = WEIR__CHANNEL_LIMITS__INIT;
+    if (req->budget->question.channel != NULL) {
+        (void)recording_limits(req->views, req->name, &own);
+    }
+    const uint32_t quota_mib =
+        own.quota_mib != 0 ? own.quota_mib : site_limits(req->node).quota_mib;
+    int64_t most = MIN(budget, LOG_BYTES_MAX);
+    if (quota_mib != 0) {
+        most = MIN(most, quota_mib * MIB);
+    }
+    return MAX(most, LOG_BYTES_MIN);
+}
+
 static void raise_allowance(struct api_request *req)
 {
     struct api_budget *b = req->budget;
-    const int64_t quota = site_limits(req->node).quota_mib * MIB;
-    int64_t most = b->report.logged + storage_room(&b->report).bytes;
-    Weir__ChannelLimits own = WEIR__CHANNEL_LIMITS__INIT;
-    if (b->question.channel != NULL) {
-        (void)recording_limits(req->views, req->name, &own);
-    }
-    if (own.quota_mib != 0) {
-        most = MIN(most, own.quota_mib * MIB);
-    } else if (quota != 0) {
-        most = MIN(most, quota);
-    }
-    most = MIN(most, LOG_BYTES_MAX);
-    b->log_bytes_max = MAX(most, LOG_BYTES_MIN);
+    b->log_bytes_max = log_allowance(req, b->report.logged + storage_room(&b->report).bytes);
 }
 
 static void measure_if_refused(struct api_request *req)
@@ -183,16 +200,37 @@ static void measure_if_refused(struct api_request *req)
     }
 }
 
-void budget_charge_log(struct api_request *req, size_t bytes)
+/* False: nothing is counted. The cluster secret has no limits. */
+static bool begin_charge(struct api_request *req, size_t bytes)
 {
     const char *user = req->name[0] == '\0' ? req->who.user : NULL;
-    if (req->who.user[0] == '\0' || !begin(req, STORAGE_FOR_LOG, user, (int64_t)bytes)) {
-        return; /* the cluster secret has no limits */
-    }
-    if (views_support(req->views, VIEW_ACCOUNTS, req->budget->subject.text,
-                      RESERVATION_AMOUNT_RULES)) {
+    return req->who.user[0] != '\0' && begin(req, STORAGE_FOR_LOG, user, (int64_t)bytes) &&
+           views_support(req->views, VIEW_ACCOUNTS, req->budget->subject.text,
+                         RESERVATION_AMOUNT_RULES);
+}
+
+void budget_charge_log(struct api_request *req, size_t bytes)
+{
+    if (begin_charge(req, bytes)) {
         req->budget->log_bytes_max = LOG_BYTES_MIN;
         API_STEPS(req, submit_charge, measure_if_refused);
+    }
+}
+
+/* A record for each cue would reach all nodes. So a random one pays for the others. */
+void budget_charge_cue(struct api_request *req, size_t bytes)
+{
+    if (bytes <= FREE_CUE_BYTES || !begin_charge(req, (bytes - FREE_CUE_BYTES) * CUES_PER_CHARGE)) {
+        return;
+    }
+    struct api_budget *b = req->budget;
+    b->log_bytes_max = log_allowance(req, STORAGE_UNLIMITED);
+    if (!may_fit_log(req)) {
+        refuse_for_log(req);
+    } else if (env_random_u64(req->node->env) % CUES_PER_CHARGE == 0) {
+        const Weir__Reservation m =
+            storage_log_record(req->node, &b->subject, b->bytes, b->log_bytes_max);
+        node_submit_detached(req->node, VIEW_ACCOUNTS, m.subject, &m.base);
     }
 }
 

@@ -85,6 +85,10 @@ test('a recorded loop plays on without a recording once the account is full', as
   const from = await until('video', length);
   await until('more video', async () => (await length()) > from);
   assert.equal((await useOf('lou')).bytes, bytes);
+  const cue = { language: 'en', id: 'one', text: 'a'.repeat(1000) };
+  const isCharged = async () =>
+    (await lou.ask('POST', '/captions', cue)) && (await useOf('lou')).log_bytes > 0;
+  await until('a charge for long cues', isCharged, 120_000, 20);
   await lou.must('DELETE', `/schedule/${event.id}`);
   await cluster.admin('PUT', '/api/admin/channels/lou/storage', { quota_mib: 1000 });
   assert.equal((await useOf('lou')).budget_bytes, 1000 * MIB);
