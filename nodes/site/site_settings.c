@@ -41,6 +41,8 @@ const struct site_setting site_settings[] = {
      .normalise = policy_normalise_signup, .get_default = policy_default_signup},
     {"streamers", "people", SITE_CHOICE, .choices = policy_streamer_modes,
      .get_default = policy_default_streamers},
+    {"group_signup", "people", SITE_CHOICE, .choices = policy_group_signup_modes,
+     .get_default = policy_default_group_signup},
     {"channels_per_user", "quotas", SITE_NUMBER, .min = 1, .max = 100,
      .get_default = policy_default_channels},
     {"quota_mib", "quotas", SITE_NUMBER, .max = UINT32_MAX, .get_default = policy_default_quota},

@@ -157,3 +157,19 @@ bool accounts_in_groups(struct views *views, const char *channel, const struct g
     }
     return false;
 }
+
+bool accounts_any_group_counts(struct views *views, const char *channel,
+                               const struct group_ids *groups)
+{
+    struct account_channel ch;
+    struct account_group group;
+    if (groups->n == 0 || accounts_channel(views, channel, &ch) != 0) {
+        return false;
+    }
+    for (uint32_t i = 0; i < groups->n; i++) {
+        if (accounts_usable_group(views, ch.owner, groups->ids[i], &group) == 0) {
+            return true;
+        }
+    }
+    return false;
+}

@@ -59,5 +59,8 @@ int accounts_group_members(struct views *views, const struct account_group *grou
  * False also after an error. */
 bool accounts_in_groups(struct views *views, const char *channel, const struct group_ids *groups,
                         const char *user);
+/* False if all of them are deleted, or belong to a former owner. */
+bool accounts_any_group_counts(struct views *views, const char *channel,
+                               const struct group_ids *groups);
 
 #endif

@@ -330,11 +330,3 @@ int accounts_invites(struct views *views, uint64_t group, int64_t now_ms, accoun
     int rc = accounts_search(views, walk_partition, &(struct invite_walk){valid, cb, data});
     return rc == WEIR_ENOTFOUND ? 0 : rc;
 }
-
-bool accounts_invite_is_reserved(struct views *views, const char *record_key,
-                                 const uint8_t hash[ACCOUNT_HASH_SIZE], const char *user)
-{
-    int64_t state = USE_NONE;
-    int rc = accounts_read_number(views, record_key, KEY(account_invite_uses, hash, user), &state);
-    return rc == 0 && state == USE_RESERVED;
-}

@@ -34,8 +34,5 @@ int accounts_invite(struct views *views, const uint8_t hash[ACCOUNT_HASH_SIZE],
 typedef int (*accounts_invite_cb)(void *data, const struct account_invite *invite);
 int accounts_invites(struct views *views, uint64_t group, int64_t now_ms, accounts_invite_cb cb,
                      void *data);
-/* True if the user has a use that is not spent. */
-bool accounts_invite_is_reserved(struct views *views, const char *record_key,
-                                 const uint8_t hash[ACCOUNT_HASH_SIZE], const char *user);
 
 #endif

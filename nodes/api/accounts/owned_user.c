@@ -8,6 +8,7 @@
 #include "nodes/api/accounts/tokens.h"
 #include "nodes/api/channels/channels.h"
 #include "nodes/api/follows/follows.h"
+#include "nodes/api/groups/groups.h"
 #include "nodes/api/homes.h"
 #include "nodes/api/moderation/report_store.h"
 #include "nodes/api/notify/user.h"
@@ -201,6 +202,7 @@ const struct owned_kind owned_by_user[] = {
     {"picture", .export = picture_json, .personal = PRIVATE_BODY(PICTURE)},
     {"consent", .export = consent_json, .personal = PRIVATE_BODY(CONSENT)},
     {"reminders", .export = reminders_export, .erase = reminders_erase},
+    {"groups", .export = groups_export},
     {"shown_name", .personal = PRIVATE_BODY(SHOWN_NAME)},
     {"notified_devices", .export = devices_json, .erase = notify_erase},
     {"notifications", .export = notifications_json, .erase = notify_erase},

@@ -69,6 +69,7 @@ void session_refuse(struct api_request *req, const char *account, const char *co
 /* --- Cookies --- */
 
 struct new_session {
+    json_t *fields;
     int status;
     char token[ACCOUNT_SECRET_MAX];
     const char *password_hash; /* against which a log-in was checked */
@@ -176,6 +177,9 @@ static void reply_started(struct api_request *req)
     const struct new_session *s = req->state;
     json_t *answer =
         json_pack("{s:s, s:s}", "user", req->user.name, "display_name", req->user.display_name);
+    if (s->fields != NULL) {
+        (void)json_object_update(answer, s->fields);
+    }
     if (s->status != 303 && api_is_from_elsewhere(req)) { /* the browser would drop a cookie */
         api_reply(req, s->status, add_pass(req, answer, s->token, true));
     } else {
@@ -220,9 +224,15 @@ static void issue_token(struct api_request *req)
 
 void session_start(struct api_request *req, int status)
 {
+    session_start_with(req, status, NULL);
+}
+
+void session_start_with(struct api_request *req, int status, json_t *fields)
+{
     struct new_session *s = api_state(req, sizeof(*s));
     if (s != NULL) {
         s->status = status;
+        s->fields = fields;
         API_STEPS(req, issue_token, reply_started);
     }
 }

@@ -10,6 +10,8 @@
 
 /* Starts a log-in of req->user, and answers with the cookie. Status 303 shows the account. */
 void session_start(struct api_request *req, int status);
+/* The same with more response fields, which belong to the request. They may be NULL. */
+void session_start_with(struct api_request *req, int status, json_t *fields);
 /* Answers, and deletes the cookie. */
 void session_reply_ended(struct api_request *req, int status, json_t *answer);
 /* Ends all log-ins of the user. */

@@ -2,7 +2,6 @@
  * record mentions. So a crash in between leaves no user without a password, and nobody can set the
  * password of another user's name. People from the OpenID provider need no password: a link to
  * their account there is written instead. */
-#include <sodium.h>
 #include <stdio.h>
 #include <string.h>
 #include <strings.h>
@@ -16,18 +15,23 @@
 #include "nodes/api/accounts/reserved.h"
 #include "nodes/api/accounts/session.h"
 #include "nodes/api/accounts/setup.h"
+#include "nodes/api/groups/joining.h"
 #include "nodes/api/limits.h"
 #include "nodes/site/policy/policy.h"
 #include "views/accounts/addresses.h"
-
-#define DAY_MS 86400000ll
 
 struct signup {
     struct oidc_person person;
     bool from_provider;
     bool founder; /* has the setup code, and becomes the operator */
     const char *invitation;
+    struct joining joining;
 };
+
+static bool is_invited(const struct signup *s)
+{
+    return s->invitation[0] != '\0' && !s->founder;
+}
 
 /* --- Steps --- */
 
@@ -43,30 +47,12 @@ static void store_credential(struct api_request *req)
     }
 }
 
-static void check_invitation_used(struct api_request *req)
-{
-    if (req->verdict == VERDICT_EXISTS) {
-        api_error(req, 403, "invitation", "this invitation was used already");
-    } else if (req->verdict != VERDICT_OK) {
-        api_error(req, 403, "invitation", "this invitation is unknown or has expired");
-    }
-}
-
 static void use_invitation(struct api_request *req)
 {
-    const struct signup *s = req->state;
-    uint8_t hash[ACCOUNT_HASH_SIZE];
-    char key[ACCOUNT_INVITE_KEY];
-    Weir__InviteUse m = WEIR__INVITE_USE__INIT;
-    if (s->invitation[0] == '\0' || s->founder) {
-        return;
+    struct signup *s = req->state;
+    if (is_invited(s)) {
+        joining_reserve(req, &s->joining);
     }
-    account_secret_hash(s->invitation, hash);
-    account_invite_key(hash, key);
-    m.hash = (ProtobufCBinaryData){sizeof(hash), hash};
-    m.user = req->user.name;
-    API_STEPS(req, check_invitation_used);
-    api_submit(req, "invitation", VIEW_ACCOUNTS, key, &m.base, ACCEPT_ANY);
 }
 
 /* EXISTS: another request took the name, the name is a deleted user's, or the record was sent
@@ -140,9 +126,21 @@ static void store_email(struct api_request *req)
     }
 }
 
+/* After a failure, the use stays reserved, so the user can open the link again. */
+static void join_group(struct api_request *req)
+{
+    struct signup *s = req->state;
+    if (s->joining.group.id != 0) {
+        joining_enter(req, &s->joining);
+    }
+}
+
 static void log_in(struct api_request *req)
 {
-    session_start(req, 201);
+    const struct signup *s = req->state;
+    bool has_group = s->joining.group.id != 0;
+    session_start_with(req, 201,
+                       has_group ? api_own_json(req, joining_result(req, &s->joining)) : NULL);
 }
 
 /* --- The request --- */
@@ -176,6 +174,31 @@ static void parse_names(struct api_request *req)
     }
 }
 
+static bool policy_admits(const struct api_request *req)
+{
+    const struct signup *s = req->state;
+    uint32_t mode = policy_signup(req->node);
+    return mode == CONFIG_SIGNUP_OPEN || (s->from_provider && mode == CONFIG_SIGNUP_PROVIDER);
+}
+
+static void check_invitation(struct api_request *req)
+{
+    struct signup *s = req->state;
+    if (joining_find(req, s->invitation, &s->joining) && !policy_admits(req) &&
+        !invitation_opens_signup(req->node, &s->joining.invite)) {
+        api_error(req, 403, "closed", "this invitation is only for people who have an account");
+    }
+}
+
+static void find_invitation(struct api_request *req)
+{
+    const struct signup *s = req->state;
+    if (is_invited(s)) {
+        API_STEPS(req, check_invitation);
+        joining_catch_up(req, s->invitation);
+    }
+}
+
 static void check_admission(struct api_request *req)
 {
     static const char *const refusals[] = {
@@ -187,8 +210,7 @@ static void check_admission(struct api_request *req)
     uint32_t mode = policy_signup(req->node);
     setup += strspn(setup, " \t\r\n"); /* it is pasted */
     s->founder = setup_code_is_right(req->api, setup);
-    bool admitted = s->founder || s->invitation[0] != '\0' || mode == CONFIG_SIGNUP_OPEN ||
-                    (s->from_provider && mode == CONFIG_SIGNUP_PROVIDER);
+    bool admitted = s->founder || s->invitation[0] != '\0' || policy_admits(req);
     if (setup[0] != '\0' && !s->founder) {
         session_refuse(req, "setup", "setup_code", "wrong setup code: see `weir user setup-code`");
     } else if (s->founder && accounts_founded(req->views) != WEIR_ENOTFOUND) {
@@ -240,35 +262,15 @@ static void post_signup(struct api_request *req)
         password_check(req);
     }
     email_check(req, api_text(req, "email"));
-    API_STEPS(req, check_admission, check_consent, check_name_is_free, store_credential,
-              use_invitation, consent_store, create_user, appoint_founder, store_email, log_in);
+    API_STEPS(req, check_admission, check_consent, check_name_is_free, find_invitation,
+              store_credential, use_invitation, consent_store, create_user, appoint_founder,
+              join_group, store_email, log_in);
     if (api_has(req, "setup_code")) {
         api_catch_up(req, VIEW_ACCOUNTS, account_role_key(""));
     }
     if (!views_ready(req->views)) { /* the site's policy may not be folded yet */
         api_catch_up(req, VIEW_PRIVATE, NULL);
     }
-}
-
-/* --- Invitations --- */
-
-static void post_invitation(struct api_request *req)
-{
-    uint8_t random[16], hash[ACCOUNT_HASH_SIZE];
-    char code[2 * sizeof(random) + 1], key[ACCOUNT_INVITE_KEY];
-    Weir__InviteCreate m = WEIR__INVITE_CREATE__INIT;
-    uint32_t days = api_number(req, "days", 7);
-    env_random(req->node->env, random, sizeof(random));
-    sodium_bin2hex(code, sizeof(code), random, sizeof(random));
-    account_secret_hash(code, hash);
-    account_invite_key(hash, key);
-    m.hash = (ProtobufCBinaryData){sizeof(hash), hash};
-    m.by = req->who.user;
-    m.expires_ms = api_now_ms(req) + days * DAY_MS;
-    api_prepare(
-        req, 201,
-        json_pack("{s:s, s:I}", "invitation", code, "expires_ms", (json_int_t)m.expires_ms));
-    api_submit(req, "invitation", VIEW_ACCOUNTS, key, &m.base, ACCEPT(EXISTS));
 }
 
 const struct endpoint api_signup[] = {
@@ -280,8 +282,5 @@ const struct endpoint api_signup[] = {
               OPTIONAL("setup_code", STRING), OPTIONAL("consent", FLAG)),
         "201 LoggedIn",
         "creates an account and logs in; with the setup code, the first one becomes the operator"),
-    API_ROW("POST", "/api/admin/invitations", API_OPERATOR, AT_ANY, NO_PURGE, post_invitation,
-            TAKES(OPTIONAL("days", INTEGER, .min = 1, .max = 365)), "201 Invitation",
-            "a code that lets one person sign up"),
     {0},
 };

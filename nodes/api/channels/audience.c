@@ -6,6 +6,8 @@
 
 #include "nodes/api/channels/audience_reach.h"
 #include "nodes/api/channels/channels.h"
+#include "nodes/api/groups/list_request.h"
+#include "nodes/api/groups/of_audience.h"
 #include "nodes/api/limits.h"
 #include "nodes/site/audience/guard.h"
 #include "views/accounts/draft.h"
@@ -97,8 +99,9 @@ static json_t *audience_json(struct api_request *req, const struct account_audie
 {
     json_t *guests = json_array();
     (void)api_check(req, accounts_guests(req->views, a, api_add_name, guests), "audience");
-    return json_pack("{s:s, s:i, s:b, s:o}", "audience", audience_level_names[a->level], "tier",
-                     (int)a->tier, "has_password", a->password_epoch != 0, "guests", guests);
+    return json_pack("{s:s, s:i, s:b, s:o, s:o}", "audience", audience_level_names[a->level],
+                     "tier", (int)a->tier, "has_password", a->password_epoch != 0, "guests", guests,
+                     "groups", audience_groups_json(req, &a->groups));
 }
 
 struct export
@@ -194,27 +197,16 @@ static int keep_guest(void *data, const char *user)
     return 0;
 }
 
-/* A name without an account is refused: anybody could take it later. */
 static void read_guests(struct api_request *req, struct change *c,
                         const struct account_audience *old)
 {
-    char *given[AUDIENCE_GUESTS_MAX];
     if (!api_has(req, "guests")) {
         (void)api_check(req, accounts_guests(req->views, old, keep_guest, c), "guests");
         return;
     }
-    size_t n = api_texts(req, "guests", given);
-    for (size_t i = 0; i < n && !req->answered; i++) {
-        struct account_user user;
-        char name[NAME_LEN_MAX + 1];
-        api_name_parse(given[i], name);
-        if (accounts_user(req->views, name, &user) == 0) {
-            (void)keep_guest(c, name);
-        } else if (name[0] == '\0') {
-            api_refuse(req, "guests", "unknown_guest", "guests: entry %zu is no user name", i + 1);
-        } else if (accounts_user_state(req->views, name) != ACCOUNT_CLOSED) {
-            api_refuse(req, "guests", "unknown_guest", "guests: there is no user %s", name);
-        }
+    const struct user_list *list = user_list_of_guests(req);
+    for (size_t i = 0; list != NULL && i < list->n_users; i++) {
+        (void)keep_guest(c, list->users[i]);
     }
 }
 
@@ -281,6 +273,7 @@ static Weir__AudienceSet *read_change(struct api_request *req, const char *id,
     c->record.tier = api_number(req, "tier", old.tier);
     read_broadcast(req, id, &c->record);
     read_guests(req, c, &old);
+    audience_groups_read(req, &old, &c->record);
     read_password(req, c, &old);
     *ret_old = old;
     return req->answered ? NULL : &c->record;
@@ -377,7 +370,7 @@ static const char *const live_reaches[] = {
         OPTIONAL("tier", INTEGER, .min = 1, .max = AUDIENCE_TIER_MAX, .code = "bad_request"),      \
         OPTIONAL("password", STRING, .min = PASSWORD_MIN, .max = AUDIENCE_PASSWORD_MAX,            \
                  .code = "bad_request", DEFERRED),                                                 \
-        OPTIONAL("guests", STRINGS, .items_max = AUDIENCE_GUESTS_MAX)
+        OPTIONAL("guests", STRINGS, .items_max = AUDIENCE_GUESTS_MAX), AUDIENCE_GROUPS_FIELD
 
 const struct endpoint api_audience[] = {
     API_ROW("GET", "/api/channels/NAME/audience", API_OWNER, AT_HOME, UNCACHED, get_audience, NULL,

@@ -158,7 +158,8 @@ static bool gather_audience(const struct claim *c, const struct account_audience
     int64_t invited_ms = 0;
     *ret = (struct access_audience){.level = audience->level};
     if (c->user[0] != '\0' && audience->level != AUDIENCE_PUBLIC) {
-        ret->is_guest = accounts_guest(c->views, audience, c->user, &invited_ms) == 0;
+        ret->is_guest = accounts_guest(c->views, audience, c->user, &invited_ms) == 0 ||
+                        accounts_in_groups(c->views, c->channel, &audience->groups, c->user);
         ret->has_paid = audience->level == AUDIENCE_SUBSCRIBERS &&
                         paid_until_ms(c->node, c->channel, c->user, audience->tier) > time_of(c);
     }

@@ -76,6 +76,14 @@ const THINGS = {
     const body = { name: s.name, owner: await s.get('user'), title: title(140) };
     return (await s.admin('POST', '/channels', body)).name;
   },
+  async group(s) {
+    return (await s.admin('POST', '/groups', { name: title(60), owner: await s.get('user') })).id;
+  },
+  async member(s) {
+    await s.admin('POST', `/groups/${await s.get('group')}/members`, Buffer.from(s.name));
+    return s.name;
+  },
+  invitation: async (s) => s.admin('POST', `/groups/${await s.get('group')}/invitations`),
   async category(s) {
     const tags = Array.from({ length: 10 }, newName);
     const body = { category: textOf(64, '"'), description: textOf(1000, '"'), tags };

@@ -15,6 +15,8 @@ export const STATED = [
   [/pull address$/, url(constant('SOURCE_URL_MAX') - 1, 'http')],
   [/^POST \S*(signup|channels|users) name$| address$/, word('NAME_LEN_MAX')],
   [/tokens name$/, text('ACCOUNT_TOKEN_NAME_MAX')],
+  [/groups\S* name$/, text('USER_GROUP_NAME_CHARACTERS', characters)],
+  [/invitations uses$/, number('USER_GROUP_MEMBERS_MAX')],
   [/push name$/, text('NOTIFY_DEVICE_NAME')],
   [/relays (name|region|upstream_region)$/, word('ACCOUNT_RELAY_NAME_MAX')],
   [/settings name$/, text('SITE_NAME_CHARACTERS', characters)],

@@ -55,6 +55,11 @@ async function initNumber(s) {
 
 /** By "METHOD PATH WORD", for the parts of paths and for required members. */
 const VALUES = [
+  [/members\/NAME NAME$/, the('member')],
+  [/groups\/ID.* ID$/, the('group')],
+  [/memberships\/ID ID$/, (s) => s.get('member').then(() => s.get('group'))],
+  [/^DELETE .*invitations\/ID ID$/, async (s) => (await s.get('invitation')).id],
+  [/invitations\/ID ID$| invitation$/, async (s) => (await s.get('invitation')).invitation],
   [/users\/NAME.* NAME$| (owner|user)$|(login|reset|export) name$/, the('user')],
   [/addresses\/NAME NAME$/, the('address')],
   [/ (NAME|channel|q)$/, the('channel')],
@@ -132,6 +137,7 @@ const VALUES = [
 
 /** Optional members without which a request fails, or does nothing. */
 const ALSO_SENT = [
+  [/^POST .*admin\/groups$/, ['owner']],
   [/signup$|^P.*NAME\/audience|^(POST|PUT|DELETE) \/api\/me(\/payout|\/email)?$/, ['password']],
   [/^POST \/api\/me\/(oidc|factor|factor\/recovery)$/, ['password']],
   [/me\/password$/, ['old']],
@@ -148,6 +154,7 @@ const ALSO_SENT = [
 
 /** What must exist, beside the things that the request names. */
 const NEEDED = [
+  [/me\/groups$/, 'channel'],
   [/factor\/recovery$|admin.*factor$/, 'recoveryCode'],
   [
     /^(POST|PUT|DELETE) \/api\/(logout|me|me\/(tokens|pass|oidc|password|email|factor|payout))$/,
@@ -234,7 +241,7 @@ async function credentialsOf(route, scene, way) {
     return { 'x-weir-relay': token, 'x-weir-relay-link': token };
   }
   if (route.right === 'staff' || route.right === 'operator') {
-    const owner = route.path.includes('webhooks') ? scene : scene.site; // they have a rate limit
+    const owner = /webhooks|groups/.test(route.path) ? scene : scene.site; // they have a rate limit
     owner.operator ??= new Scene(scene.site);
     await owner.operator.get('operator');
     return owner.operator.credentials(way);
@@ -252,6 +259,7 @@ export async function validRequest(route, scene, way) {
   const members = [...route.required, ...(lookUp(ALSO_SENT, route.name) ?? [])];
   request[route.place] = await valuesOf(route, scene, members);
   if (route.file) request.body = fileOf(route, scene.site);
+  if (route.file === 'list') request.body = Buffer.from(await scene.get('user'));
   request.headers = await credentialsOf(route, scene, way);
   if (route.file in SDP_TYPES) request.headers['content-type'] = SDP_TYPES[route.file];
   if (/^POST .*uploads$/.test(route.name)) await cancelUploads(scene);

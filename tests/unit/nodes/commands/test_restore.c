@@ -11,6 +11,7 @@
 #include "nodes/commands/restore/when.h"
 #include "proto/lifecycle.pb-c.h"
 #include "views/accounts/audience.h"
+#include "views/accounts/invites.h"
 #include "views/accounts/private.h"
 #include "views/follows/follows.h"
 #include "views/priv.h"
@@ -571,6 +572,53 @@ static void site_address__leads_to_the_new_machine(void **state)
     }
 }
 
+static void group__keeps_removals_and_gets_no_later_members(void **state)
+{
+    char *users[] = {message_text("ann"), message_text("bob"), message_text("cat")};
+    Weir__GroupSet set = WEIR__GROUP_SET__INIT;
+    Weir__GroupDelete deletion = WEIR__GROUP_DELETE__INIT;
+    Weir__MembersChange m = WEIR__MEMBERS_CHANGE__INIT;
+    struct account_group group;
+    int64_t added_ms = 0;
+    (void)state;
+    set.group = deletion.group = m.group = 1;
+    set.name = message_text("5a");
+    set.creates = true;
+    assert_int_equal(later(VIEW_ACCOUNTS, "*", &deletion.base), RESTORE_UNDO);
+    earlier(VIEW_ACCOUNTS, "*", &set.base);
+    m.users = users;
+    m.n_users = 2;
+    earlier(VIEW_ACCOUNTS, "*", &m.base);
+
+    m.users = users + 1;
+    m.change = WEIR__MEMBERS_CHANGE__CHANGE__REPLACE;
+    assert_int_equal(judge(VIEW_ACCOUNTS, "*", &m.base, then.views), RESTORE_KEEP);
+    assert_int_equal(accounts_group(then.views, 1, &group), 0);
+    assert_int_equal(group.n_members, 1);
+    assert_int_equal(accounts_group_entry(then.views, &group, "bob", &added_ms), 0);
+    m.change = WEIR__MEMBERS_CHANGE__CHANGE__REMOVE;
+    assert_int_equal(later(VIEW_ACCOUNTS, "*", &m.base), RESTORE_KEEP);
+    assert_int_equal(later(VIEW_ACCOUNTS, "*", &deletion.base), RESTORE_KEEP);
+}
+
+static void revoked_invitation__is_used_up_before_the_finalization(void **state)
+{
+    uint8_t hash[ACCOUNT_HASH_SIZE] = {1};
+    Weir__InviteCreate creation = WEIR__INVITE_CREATE__INIT;
+    Weir__InviteRevoke revocation = WEIR__INVITE_REVOKE__INIT;
+    struct account_invite invite;
+    (void)state;
+    feed_close(&then);
+    feed_open(&then);
+    feed_rules(&then, VIEW_ACCOUNTS, VIEW_RULES_14);
+    creation.hash = revocation.hash = (ProtobufCBinaryData){sizeof(hash), hash};
+    creation.expires_ms = INT64_MAX;
+    earlier(VIEW_ACCOUNTS, "*", &creation.base);
+    assert_int_equal(judge(VIEW_ACCOUNTS, "*", &revocation.base, then.views), RESTORE_KEEP);
+    assert_int_equal(accounts_invite(then.views, hash, &invite), 0);
+    assert_int_equal(invite.n_used, invite.n_uses);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -588,6 +636,10 @@ int main(void)
         cmocka_unit_test(time__is_accepted_as_people_type_it),
         cmocka_unit_test(time__is_refused_if_it_could_mean_another),
         cmocka_unit_test(absent_configuration__is_that_of_the_first_node),
+        cmocka_unit_test_setup_teardown(group__keeps_removals_and_gets_no_later_members, open_then,
+                                        close_then),
+        cmocka_unit_test_setup_teardown(revoked_invitation__is_used_up_before_the_finalization,
+                                        open_then, close_then),
         cmocka_unit_test(own_lines__win_and_the_key_of_personal_data_survives),
         cmocka_unit_test(more_partitions__are_named_with_or_without_an_old_line),
         cmocka_unit_test(long_lines_and_names__are_refused),

@@ -1,0 +1,154 @@
+#include "nodes/api/groups/joining.h"
+
+#include <string.h>
+
+#include "nodes/api/groups/groups.h"
+#include "nodes/api/limits.h"
+#include "views/accounts/standing.h"
+
+/* WEIR_ENOTFOUND also if it has expired, or the group's owner is suspended. */
+static int look_up(struct api_request *req, const char *code, struct joining *ret)
+{
+    uint8_t hash[ACCOUNT_HASH_SIZE];
+    *ret = (struct joining){0};
+    account_secret_hash(code, hash);
+    int rc = accounts_invite(req->views, hash, &ret->invite);
+    if (rc == 0 && ret->invite.group != 0) {
+        rc = accounts_group(req->views, ret->invite.group, &ret->group);
+    }
+    if (rc != 0) {
+        return rc;
+    }
+    const char *owner = ret->group.owner;
+    if (ret->invite.expires_ms <= api_now_ms(req) ||
+        (owner[0] != '\0' && accounts_user_state(req->views, owner) != ACCOUNT_ACTIVE)) {
+        return WEIR_ENOTFOUND;
+    }
+    invitation_key(&ret->group, hash, ret->key);
+    return 0;
+}
+
+void joining_catch_up(struct api_request *req, const char *code)
+{
+    struct joining known;
+    api_catch_up(req, VIEW_ACCOUNTS, look_up(req, code, &known) == 0 ? known.key : NULL);
+}
+
+static void refuse(struct api_request *req, enum verdict verdict)
+{
+    if (verdict == VERDICT_EXISTS) {
+        api_error(req, 403, "invitation", "this invitation was used already");
+    } else if (verdict == VERDICT_BANNED) {
+        api_error(req, 403, "removed_member", "you were removed from this group");
+    } else if (verdict == VERDICT_LIMIT) {
+        group_refuse_full(req);
+    } else {
+        api_error(req, 403, "invitation", "this invitation is unknown or has expired");
+    }
+}
+
+bool joining_find(struct api_request *req, const char *code, struct joining *ret)
+{
+    int rc = look_up(req, code, ret);
+    if (rc == WEIR_ENOTFOUND) {
+        refuse(req, VERDICT_NOT_FOUND);
+    }
+    return api_check(req, rc, "invitation");
+}
+
+static void check_used(struct api_request *req)
+{
+    if (req->verdict != VERDICT_OK && !req->tolerant) {
+        refuse(req, req->verdict);
+    }
+}
+
+static void submit_use(struct api_request *req, struct joining *joining, bool joins)
+{
+    Weir__InviteUse m = WEIR__INVITE_USE__INIT;
+    m.hash = (ProtobufCBinaryData){sizeof(joining->invite.hash), joining->invite.hash};
+    m.user = req->user.name;
+    m.joins = joins;
+    API_STEPS(req, check_used);
+    api_submit(req, "invitation", VIEW_ACCOUNTS, joining->key, &m.base, ACCEPT_ANY);
+}
+
+void joining_reserve(struct api_request *req, struct joining *joining)
+{
+    submit_use(req, joining, false);
+}
+
+static bool is_member(const struct api_request *req, const struct joining *joining)
+{
+    return accounts_group_member(req->views, &joining->group, req->user.name) == 0;
+}
+
+/* An owner who tries the link takes nobody's place. */
+void joining_enter(struct api_request *req, struct joining *joining)
+{
+    if (!is_member(req, joining) && strcmp(joining->group.owner, req->user.name) != 0) {
+        submit_use(req, joining, true);
+    }
+}
+
+json_t *joining_result(struct api_request *req, const struct joining *joining)
+{
+    const char *channel = joining->invite.channel;
+    return json_pack("{s:b, s:s}", "joined", is_member(req, joining), "channel",
+                     invitation_may_open(req->views, &joining->group, channel) ? channel : "");
+}
+
+/* --- Requests --- */
+
+static void describe_invitation(struct api_request *req)
+{
+    struct joining j;
+    if (api_check(req, look_up(req, req->id, &j), "invitation")) {
+        api_reply(req, 200,
+                  json_pack("{s:s, s:s, s:b, s:b, s:I}", "group", j.group.name, "owner",
+                            j.group.owner, "used_up", j.invite.n_used >= j.invite.n_uses,
+                            "signs_up", invitation_signs_up(req->node, &j.invite), "expires_ms",
+                            (json_int_t)j.invite.expires_ms));
+    }
+}
+
+static void get_invitation(struct api_request *req)
+{
+    API_STEPS(req, describe_invitation);
+    joining_catch_up(req, req->id);
+}
+
+static void reply_joined(struct api_request *req)
+{
+    api_reply(req, 200, joining_result(req, req->state));
+}
+
+static void join_group(struct api_request *req)
+{
+    struct joining *joining = api_state(req, sizeof(*joining));
+    if (joining == NULL || !api_find_self(req) ||
+        !joining_find(req, api_text(req, "invitation"), joining)) {
+        return;
+    }
+    if (joining->group.id == 0) {
+        api_error(req, 403, "invitation", "this invitation is only for signing up");
+        return;
+    }
+    API_STEPS(req, reply_joined);
+    joining_enter(req, joining);
+}
+
+static void post_membership(struct api_request *req)
+{
+    API_STEPS(req, join_group);
+    joining_catch_up(req, api_text(req, "invitation"));
+}
+
+const struct endpoint api_joining[] = {
+    API_ROW("GET", "/api/invitations/ID", API_ANYONE, AT_ANY, UNCACHED, get_invitation, NULL,
+            "InvitationOffer", "what the invitation with this code offers", .guard = GUARD_NONE),
+    API_ROW("POST", "/api/me/memberships", API_USER, AT_ANY, NO_PURGE, post_membership,
+            TAKES(REQUIRED("invitation", STRING)), "Joined", "joins the group of an invitation",
+            .limit = LIMIT_GROUP_CHANGES, .ignores_private = true),
+    {0},
+};
