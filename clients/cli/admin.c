@@ -3,9 +3,11 @@
 #include <assert.h>
 #include <string.h>
 
+#include "base/bytes.h"
 #include "base/text/strbuf.h"
 #include "base/text/url.h"
 #include "clients/cli/json.h"
+#include "net/http.h"
 
 #define PATH_SIZE           256
 #define BROADCAST_ID_DIGITS 16
@@ -149,6 +151,46 @@ enum cli_exit admin_send(struct admin_call *a, const struct admin_request *reque
             "can't write to standard output; this is the %s, which is shown only once: %s",
             request->secret, admin_text(a->answer, request->secret));
     }
+    return rv;
+}
+
+static enum cli_exit read_file(const struct admin_file *file, struct bytes *out)
+{
+    const char *path = file->path;
+    uint8_t piece[16384];
+    FILE *in = fopen(strcmp(path, "-") == 0 ? "/dev/stdin" : path, "re");
+    if (in == NULL) {
+        return cli_fail(CLI_USAGE, "%s: %m", path);
+    }
+    while (bytes_error(out) == 0 && !feof(in) && !ferror(in)) {
+        bytes_put(out, piece, fread(piece, 1, sizeof(piece), in));
+    }
+    enum cli_exit rv = CLI_OK;
+    if (ferror(in) || bytes_error(out) == WEIR_ENOMEM) {
+        rv = cli_fail(CLI_FAILED, "%s: %m", path);
+    } else if (bytes_error(out) != 0) {
+        rv =
+            cli_fail(CLI_USAGE, "%s is larger than %s; expected %s", path, file->limit, file->kind);
+    } else if (out->len == 0) {
+        rv = cli_fail(CLI_USAGE, "%s is empty; expected %s", path, file->kind);
+    }
+    (void)fclose(in);
+    return rv;
+}
+
+enum cli_exit admin_send_file(struct admin_call *a, const struct admin_request *request,
+                              const struct admin_file *file)
+{
+    struct bytes content;
+    bytes_init(&content, file->bytes_max);
+    enum cli_exit rv = read_file(file, &content);
+    if (rv == CLI_OK) {
+        a->file = http_body_copy(content.data, content.len);
+        rv = a->file != NULL ? admin_send(a, request) : cli_fail(CLI_FAILED, "out of memory");
+        http_body_unref(a->file);
+        a->file = NULL;
+    }
+    bytes_close(&content);
     return rv;
 }
 

@@ -62,6 +62,14 @@ bool admin_set(struct admin_call *a, const char *member, json_t *value);
 enum cli_exit admin_ask(struct admin_call *a, const struct admin_request *request);
 /* admin_ask, and prints the answer. */
 enum cli_exit admin_send(struct admin_call *a, const struct admin_request *request);
+/* The same with a file as the body. */
+struct admin_file {
+    const char *path; /* "-": standard input */
+    size_t bytes_max;
+    const char *limit, *kind; /* for messages: "8 MiB", "a list" */
+};
+enum cli_exit admin_send_file(struct admin_call *a, const struct admin_request *request,
+                              const struct admin_file *file);
 /* The array `member` of a GET; free it with json_decref. */
 enum cli_exit admin_get_list(struct admin_call *a, const char *path, const char *member,
                              json_t **ret_list);

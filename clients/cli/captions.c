@@ -1,11 +1,7 @@
 /* weir captions list|set|delete */
-#include <string.h>
-
-#include "base/bytes.h"
 #include "base/text/strbuf.h"
 #include "base/text/url.h"
 #include "clients/cli/admin.h"
-#include "net/http.h"
 
 #define CLI_ARGS       struct set_arguments
 #define FILE_BYTES_MAX (8u << 20)
@@ -16,34 +12,13 @@ struct set_arguments {
     const char *file, *encoding;
 };
 
-static enum cli_exit read_file(const char *path, struct bytes *out)
-{
-    uint8_t piece[16384];
-    FILE *in = fopen(strcmp(path, "-") == 0 ? "/dev/stdin" : path, "re");
-    if (in == NULL) {
-        return cli_fail(CLI_USAGE, "%s: %m", path);
-    }
-    while (bytes_error(out) == 0 && !feof(in) && !ferror(in)) {
-        bytes_put(out, piece, fread(piece, 1, sizeof(piece), in));
-    }
-    enum cli_exit rv = CLI_OK;
-    if (ferror(in) || bytes_error(out) == WEIR_ENOMEM) {
-        rv = cli_fail(CLI_FAILED, "%s: %m", path);
-    } else if (bytes_error(out) != 0 || out->len == 0) {
-        rv = cli_fail(CLI_USAGE, "%s is %s; expected a .vtt or .srt file", path,
-                      out->len == 0 ? "empty" : "larger than 8 MiB");
-    }
-    (void)fclose(in);
-    return rv;
-}
-
 static enum cli_exit send_file(struct admin_call *a, struct admin_request *request)
 {
     const struct set_arguments *args = (const struct set_arguments *)a;
     char path[160];
     struct strbuf b = strbuf_over(path, sizeof(path));
     struct admin_request with_query = *request;
-    struct bytes file;
+    const struct admin_file file = {args->file, FILE_BYTES_MAX, "8 MiB", "a .vtt or .srt file"};
     strbuf_put(&b, request->path);
     if (args->encoding != NULL) {
         strbuf_put(&b, "?encoding=");
@@ -53,16 +28,7 @@ static enum cli_exit send_file(struct admin_call *a, struct admin_request *reque
         return cli_fail(CLI_USAGE, "--encoding: expected a name such as windows-1250");
     }
     with_query.path = path;
-    bytes_init(&file, FILE_BYTES_MAX);
-    enum cli_exit rv = read_file(args->file, &file);
-    if (rv == CLI_OK) {
-        a->file = http_body_copy(file.data, file.len);
-        rv = a->file != NULL ? admin_send(a, &with_query) : cli_fail(CLI_FAILED, "out of memory");
-        http_body_unref(a->file);
-        a->file = NULL;
-    }
-    bytes_close(&file);
-    return rv;
+    return admin_send_file(a, &with_query, &file);
 }
 
 static void print_stored(const struct admin_call *a)

@@ -49,6 +49,7 @@ extern const struct cli_command *const cli_log_commands[],
                                                                      *const cli_relays_commands[];
 extern const struct cli_command *const cli_schedule_commands[];
 extern const struct cli_command *const cli_captions_commands[];
+extern const struct cli_command *const cli_user_group_commands[];
 
 /* The parts that need the code of a node, which this layer can't include. */
 #define CLI_TABLES 2

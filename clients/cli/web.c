@@ -86,6 +86,12 @@ static enum cli_exit report(const struct web_call *c, const struct config_addres
     if (message[0] == '\0') {
         return cli_fail(rv, "%s: HTTP status %d", ADDRESS_TEXT(at->host, at->port), c->status);
     }
+    const json_t *rows = json_object_get(c->answer, "rows");
+    for (size_t i = 0; i < json_array_size(rows); i++) {
+        const json_t *row = json_array_get(rows, i);
+        (void)cli_fail(rv, "line %lld: %s: %s", admin_number(row, "line"), admin_text(row, "text"),
+                       admin_text(row, "message"));
+    }
     return cli_fail(rv, "%s", message);
 }
 

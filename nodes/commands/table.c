@@ -16,6 +16,7 @@ const struct cli_group cli_groups[] = {
     {"relays", "machines that serve viewers, and their tokens", cli_relays_commands},
     {"chat", "read and write a chat room", CLI_ONLY(cli_chat_command)},
     {"user", "users and their tokens", cli_user_commands},
+    {"group", "groups of users, and invitation links", cli_user_group_commands},
     {"channel", "channels and their stream keys", cli_channel_commands},
     {"broadcast", "running and past broadcasts", cli_broadcast_commands},
     {"schedule", "events and reruns of a channel", cli_schedule_commands},

@@ -16,6 +16,7 @@ import { Person } from '../lib/people.mjs';
 import { SMALL } from '../lib/recording.mjs';
 import { Machine } from '../lib/setup.mjs';
 import { publish } from '../lib/stream.mjs';
+import { addGroupCases } from './group_commands.mjs';
 import { checkPlan } from './plan_command.mjs';
 import { addTopicCases } from './topic_commands.mjs';
 
@@ -481,6 +482,7 @@ command('log scrub', async (run) => {
 // --- Topics ---
 
 addTopicCases(command, (...words) => cluster.cli(...words));
+addGroupCases(command, (...words) => cluster.cli(...words));
 
 // --- Users of the log ---
 
