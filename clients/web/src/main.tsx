@@ -28,7 +28,7 @@ import { forgetRefusals } from './net/tickets';
 import { OnAirBadge } from './studio/badge';
 import { loadTexts, t } from './text';
 
-const BARE = new Set(['embed', 'dock', 'alerts', 'login', 'signup', 'reset', 'verify']);
+const BARE = new Set(['embed', 'dock', 'alerts', 'login', 'signup', 'join', 'reset', 'verify']);
 const OFF_SITE = new Set(['embed', 'alerts']);
 const WITH_FOOTER = new Set(['home', 'channels', 'category', 'search', 'account', 'page']);
 const PREPARE_MS = 2000; // after the first picture

@@ -1,19 +1,25 @@
 // Who may sign up and stream, and invitations.
 import { useState } from 'preact/hooks';
+import { useLoaded } from '../app/hooks';
 import { toast } from '../app/toast';
-import { ask } from '../net/api';
+import { LinkList } from '../groups/links';
+import { ask, type InvitationList } from '../net/api';
 import { CopyField } from '../parts/field';
 import { Icon } from '../parts/icon';
 import { explain } from '../parts/problem';
 import { t } from '../text';
 import { PolicyForm } from './policy_form';
 
+const PATH = '/api/admin/invitations';
+
 export function Invitations() {
   const [code, show] = useState<string>();
+  const { value: list, again } = useLoaded(() => ask<InvitationList>('GET', PATH), PATH);
   const invite = async () => {
-    const answer = await ask('POST', '/api/admin/invitations', {});
+    const answer = await ask('POST', PATH, {});
     if (answer.ok) show(answer.value.invitation);
     else toast(explain(answer));
+    again();
   };
   return (
     <div class="cols">
@@ -21,6 +27,7 @@ export function Invitations() {
       <div class="box stack">
         <p><button type="button" class="btn main" onClick={() => void invite()}><Icon name="plus" />{t.invite}</button></p>
         {code && <CopyField label={t.invitationLink} value={`${location.origin}/-/signup?invitation=${encodeURIComponent(code)}`} />}
+        {list?.ok && <LinkList base="/api/admin" links={list.value.invitations} changed={again} />}
       </div>
     </div>
   );

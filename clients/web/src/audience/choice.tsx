@@ -5,12 +5,13 @@ import { toast } from '../app/toast';
 import { ask, type Audience, type AudienceSettings } from '../net/api';
 import { CardsLoading } from '../parts/cards';
 import { PasswordField } from '../parts/field';
-import { Form, type Values } from '../parts/form';
+import { Form, type Reviewed, type Values } from '../parts/form';
 import { Problem } from '../parts/problem';
 import { t } from '../text';
+import { groupsOf, useInvited } from './invited';
 import { useReach } from './reach';
 
-/** `team` is stored as `invited` without guests. */
+/** `team` is stored as `invited` without guests and groups. */
 type Option = Audience | 'team';
 
 interface Props {
@@ -33,16 +34,10 @@ const OPTIONS: Option[] = [
 const WITH_GUESTS: Option[] = ['password', 'invited', 'subscribers'];
 const TIERS = [1, 2, 3];
 
-/** Names as people paste them: in lines or with any separators, with or without @. */
-function namesOf(text: string): string[] {
-  return text.split(/[\s,;@،、]+/).filter(Boolean);
-}
-
-function prepare({ tier, guests, ...others }: Values) {
+function prepare({ tier, ...others }: Values) {
   return {
     ...others,
     ...(typeof tier === 'string' && { tier: Number(tier) }),
-    ...(typeof guests === 'string' && { guests: namesOf(guests) }),
     ...(others.audience === 'team' && { audience: 'invited' as const, guests: [] }),
   };
 }
@@ -52,8 +47,9 @@ function pathOf({ channel, broadcast }: Props) {
   return broadcast === undefined ? path : (`${path}/${broadcast}` as const);
 }
 
-function optionOf({ audience, guests }: AudienceSettings): Option {
-  return audience === 'invited' && guests.length === 0 ? 'team' : audience;
+function optionOf(settings: AudienceSettings): Option {
+  const hasNobody = settings.guests.length === 0 && groupsOf(settings).length === 0;
+  return settings.audience === 'invited' && hasNobody ? 'team' : settings.audience;
 }
 
 function textsOf(broadcast: string | undefined) {
@@ -72,7 +68,16 @@ function Choice({ stored, ...props }: Props & { stored: AudienceSettings }) {
   const texts = textsOf(props.broadcast);
   const [saved, save] = useState(stored);
   const hasGuests = WITH_GUESTS.includes(audience);
-  const reach = useReach(props, saved.audience, t.audiences[audience]);
+  const invited = useInvited(props.channel, saved);
+  const result = [t.audiences[audience], ...(hasGuests ? invited.groupNames : [])].join(' · ');
+  const reach = useReach(props, saved.audience, result);
+  const review = async (body: Record<string, unknown>): Promise<Reviewed> => {
+    if (!hasGuests) return reach.review(body);
+    const people = await invited.read();
+    if (!people?.ok) return people;
+    const chosen = await reach.review({ ...body, ...people.value });
+    return chosen?.ok ? { ok: true, value: { ...people.value, ...chosen.value } } : chosen;
+  };
   const done = (answer: AudienceSettings) => {
     save(answer);
     toast(t.saved);
@@ -82,11 +87,11 @@ function Choice({ stored, ...props }: Props & { stored: AudienceSettings }) {
     <Form
       method="PUT"
       path={pathOf(props)}
-      fixed={{ ...(props.isDraft && { publish: true }), ...(hasGuests && { guests: [] }) }}
+      fixed={{ ...(props.isDraft && { publish: true }) }}
       prepare={prepare}
       button={t.save}
       done={done}
-      review={reach.review}
+      review={review}
     >
       <div class="field">
         <label for={id}>{texts.label}</label>
@@ -125,20 +130,7 @@ function Choice({ stored, ...props }: Props & { stored: AudienceSettings }) {
           </select>
         </div>
       )}
-      {hasGuests && (
-        <div class="field">
-          <label for={`${id}-guests`}>{t.invitedUsers}</label>
-          <textarea
-            id={`${id}-guests`}
-            name="guests"
-            rows={5}
-            dir="ltr"
-            spellcheck={false}
-            defaultValue={saved.guests.join('\n')}
-          />
-          <span class="muted small">{t.invitedUsersHint}</span>
-        </div>
-      )}
+      {hasGuests && invited.fields}
       {reach.dialog}
     </Form>
   );

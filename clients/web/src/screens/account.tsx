@@ -11,6 +11,7 @@ import { Profile } from '../account/profile';
 import { Security } from '../account/security';
 import { Subscriptions } from '../account/subscriptions';
 import { Tokens } from '../account/tokens';
+import { GroupsTab } from '../groups/tab';
 import { CardsLoading } from '../parts/cards';
 import { Tabs } from '../parts/tabs';
 import { t } from '../text';
@@ -30,6 +31,7 @@ export default function Account({ name: tab }: Place) {
     { id: 'notifications', title: t.notifications, content: <Notifications user={user} /> },
     { id: 'subscriptions', title: t.subscriptions, content: <Subscriptions user={user.user} /> },
     { id: 'payments', title: t.tipsAndGifts, content: <Paid /> },
+    { id: 'groups', title: t.groups, content: <GroupsTab base="/api/me" /> },
     { id: 'tokens', title: t.tokens, content: <Tokens /> },
   ];
   const chosen = tabs.some((x) => x.id === tab) ? tab : 'profile';

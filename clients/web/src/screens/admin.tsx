@@ -18,6 +18,7 @@ import { FirstSteps } from '../admin/steps';
 import { AllSubscriptions } from '../admin/subscriptions';
 import { Users } from '../admin/users';
 import { PrivateSite } from '../audience/private_site';
+import { GroupsTab } from '../groups/tab';
 import { Empty } from '../parts/empty';
 import { WithOpenReports } from '../parts/open_reports';
 import { Tabs } from '../parts/tabs';
@@ -48,6 +49,7 @@ export default function Admin({ name: tab }: Place) {
     { id: 'payouts', title: t.payouts, content: <Payouts /> },
     { id: 'webhooks', title: t.webhooks, content: <WebhooksTab path="/api/admin/webhooks" /> },
     { id: 'invitations', title: t.whoMayJoin, content: <div class="stack wide-gap"><Invitations /><PrivateSite /></div> },
+    { id: 'groups', title: t.groups, content: <GroupsTab base="/api/admin" /> },
     { id: 'policy', title: t.pricesAndLimits, content: <Policy /> },
     { id: 'steps', title: t.firstSteps, content: <FirstSteps /> },
   ];

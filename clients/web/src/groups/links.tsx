@@ -1,0 +1,119 @@
+// Invitation links.
+import { useId, useState } from 'preact/hooks';
+import { day } from '../app/format';
+import { me } from '../app/session';
+import { toast } from '../app/toast';
+import { ask, type GroupDetails, type Invitation, type ListedInvitation } from '../net/api';
+import { CopyField, Field } from '../parts/field';
+import { Form, type Values } from '../parts/form';
+import { explain } from '../parts/problem';
+import { t } from '../text';
+
+/** The user's own groups, or the site's. */
+export type Base = '/api/me' | '/api/admin';
+
+export interface GroupProps {
+  base: Base;
+  group: GroupDetails;
+  changed: () => void;
+}
+
+interface ListProps {
+  base: Base;
+  links: ListedInvitation[];
+  changed: () => void;
+}
+
+export function LinkList({ base, links, changed }: ListProps) {
+  const revoke = async (id: string) => {
+    const answer = await ask('DELETE', `${base}/invitations/${id}`);
+    toast(answer.ok ? t.revoked : explain(answer));
+    changed();
+  };
+  if (links.length === 0) return null;
+  return (
+    <ul class="list">
+      {links.map((link) => (
+        <li key={link.id}>
+          <div class="grow">
+            <strong>{t.linkUsed(link.used, link.uses)}</strong>
+            <p class="muted small">
+              {[link.channel, t.until(day(link.expires_ms))].filter(Boolean).join(' · ')}
+            </p>
+            {!link.signs_up && <p class="muted small">{t.linkNeedsAccount}</p>}
+          </div>
+          <button type="button" class="btn danger" onClick={() => void revoke(link.id)}>
+            {t.revoke}
+          </button>
+        </li>
+      ))}
+    </ul>
+  );
+}
+
+function prepare({ uses, days, channel }: Values) {
+  return { uses: Number(uses), days: Number(days), channel };
+}
+
+function Count(props: { label: string; name: string; max: number; defaultValue: number }) {
+  const { label, ...input } = props;
+  return (
+    <label class="field">
+      {label}
+      <input type="number" min={1} required {...input} />
+    </label>
+  );
+}
+
+export function Links({ base, group, changed }: GroupProps) {
+  const listId = useId();
+  const [made, show] = useState<Invitation>();
+  const channels = me.value?.channels ?? [];
+  const done = (invitation: Invitation) => {
+    show(invitation);
+    changed();
+  };
+  const revoked = () => {
+    show(undefined);
+    changed();
+  };
+  return (
+    <section class="box stack">
+      <h3>{t.groupLinks}</h3>
+      <Form
+        path={`${base}/groups/${group.id}/invitations`}
+        button={t.createGroupLink}
+        prepare={prepare}
+        done={done}
+      >
+        <div class="cols">
+          <Count label={t.linkUses} name="uses" max={5000} defaultValue={30} />
+          <Count label={t.linkDays} name="days" max={365} defaultValue={7} />
+        </div>
+        <Field
+          label={t.linkChannel}
+          hint={t.linkChannelHint}
+          name="channel"
+          list={listId}
+          autocapitalize="none"
+          defaultValue={channels[0]}
+        />
+        <datalist id={listId}>
+          {channels.map((name) => (
+            <option key={name} value={name} />
+          ))}
+        </datalist>
+      </Form>
+      {made && (
+        <div class="stack" role="status">
+          <CopyField
+            label={t.link}
+            value={`${location.origin}/-/join?invitation=${made.invitation}`}
+          />
+          <p class="muted small">{t.shownOnce}</p>
+        </div>
+      )}
+      <LinkList base={base} links={group.invitations} changed={revoked} />
+    </section>
+  );
+}
