@@ -9,10 +9,12 @@ static int stop_at_guest(void *data, const char *user)
     return 1;
 }
 
-static bool is_only_team(struct views *views, const struct account_audience *audience)
+static bool is_only_team(struct views *views, const char *channel,
+                         const struct account_audience *audience)
 {
     return audience->level == AUDIENCE_INVITED &&
-           accounts_guests(views, audience, stop_at_guest, NULL) <= 0;
+           accounts_guests(views, audience, stop_at_guest, NULL) <= 0 &&
+           !accounts_any_group_counts(views, channel, &audience->groups);
 }
 
 bool private_test_is_chosen(struct views *views, const char *channel)
@@ -22,5 +24,5 @@ bool private_test_is_chosen(struct views *views, const char *channel)
         accounts_live_audience(views, channel, &live) != 0) {
         return true;
     }
-    return is_only_team(views, &of_channel) || is_only_team(views, &live);
+    return is_only_team(views, channel, &of_channel) || is_only_team(views, channel, &live);
 }

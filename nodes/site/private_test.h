@@ -5,7 +5,7 @@
 #include "views/views.h"
 
 /* True if the audience of the channel, or of its live broadcasts, is AUDIENCE_INVITED without
- * guests. True also after an error of the views. */
+ * guests and groups. True also after an error of the views. */
 bool private_test_is_chosen(struct views *views, const char *channel);
 
 #endif

@@ -46,6 +46,7 @@ const SCREENS = {
     ['terms', '/-/page/terms', 'table'],
     ['found', '/-/search?q=mara', 'main a[href="/mara"]'],
     ['signup', '/-/signup', '.site-consent'],
+    ['join', '/-/join', '.note.warn'],
     ['password', '/layla', 'input[type=password]'],
     ['report', '/mara', 'dialog form', report],
     ['closed-recording', '/mara/vod/BROADCAST', '.empty .btn'],
@@ -96,6 +97,8 @@ const SCREENS = {
     ['steps', '/-/admin/steps', '.list li'],
     ['site', '/-/admin/site', '.site-color'],
     ['joining', '/-/admin/invitations', '[role=switch]'],
+    ['groups', '/-/admin/groups', '.list li'],
+    ['group', '/-/admin/groups', 'textarea', press('edit')],
     ['policy', '/-/admin/policy', '.price'],
     ['relays', '/-/admin/relays', 'article'],
     ['trust', '/-/admin/relays', 'dialog form', press('staffActions.trust_relay')],
@@ -112,6 +115,7 @@ const SCREENS = {
 let site, browser;
 before(async () => {
   site = await startShowcase();
+  await site.cluster.admin('POST', '/api/admin/groups', { name: 'W'.repeat(60) });
   browser = await launch();
 });
 after(async () => {
