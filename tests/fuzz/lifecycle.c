@@ -110,10 +110,12 @@ static void feed_message(Weir__LifecycleRecord *m)
 static void feed_claim(uint64_t id, uint64_t follows)
 {
     Weir__LifecycleRecord m = WEIR__LIFECYCLE_RECORD__INIT;
+    static char labels[3][16] = {LIFECYCLE_LABEL_PLACEHOLDER, "", LIFECYCLE_LABEL_CAMERA};
     Weir__SessionClaim b = WEIR__SESSION_CLAIM__INIT;
     b.node = text_n1;
     b.broadcast_id = id;
     b.follows = follows;
+    b.encoder = labels[id % 3];
     m.body_case = WEIR__LIFECYCLE_RECORD__BODY_SESSION_CLAIM;
     m.session_claim = &b;
     feed_message(&m);
