@@ -21,7 +21,7 @@ static uint64_t usage_of(const struct task *t, uint64_t now_ns)
 {
     struct task_queue *q = t->queue;
     if (q->work->order == TASK_BY_TIME) {
-        return turns_used_ns(&q->turns, t->account.name, now_ns);
+        return worker_time_used_ns(&q->times, t->account.name, now_ns);
     }
     return shares_count(&q->slots, t->account.name);
 }
@@ -89,7 +89,7 @@ void task_order_leave(struct task *t)
     struct task_queue *q = t->queue;
     share_release(&t->slot);
     if (q->work->order == TASK_BY_TIME) {
-        turns_charge(&q->turns, t->account.name, t->started_ns, env_now_ns(t->node->env));
+        worker_time_charge(&q->times, t->account.name, t->started_ns, env_now_ns(t->node->env));
         move_channel_back(q, t->channel);
     }
 }

@@ -2,7 +2,7 @@
 #ifndef NODES_RUNTIME_TASK_PRIV_H
 #define NODES_RUNTIME_TASK_PRIV_H
 
-#include "base/limits/turns.h"
+#include "base/limits/worker_time.h"
 #include "nodes/homes/homes.h"
 #include "nodes/runtime/task_queue.h"
 
@@ -14,8 +14,8 @@ struct task_queue {
     struct list ready;
     struct list running; /* from the claim to the report of the end */
     unsigned n_running;
-    struct turns turns;  /* of TASK_BY_TIME */
-    struct shares slots; /* of TASK_BY_SLOTS */
+    struct worker_time times; /* of TASK_BY_TIME */
+    struct shares slots;      /* of TASK_BY_SLOTS */
     struct view_listener listener, accounts_listener;
     struct homes_listener homes_listener;
     bool served[CONFIG_PARTITIONS_MAX]; /* partitions of the homes, at their last change */

@@ -172,7 +172,7 @@ static void free_when_idle(struct task_queue *q)
     void (*cb)(void *data) = q->freed;
     void *data = q->freed_data;
     if (q->tasks.n == 0) {
-        turns_close(&q->turns);
+        worker_time_close(&q->times);
         free(q);
         cb(data);
     }
@@ -675,7 +675,7 @@ int task_queue_new(const struct node *node, const struct task_work *work, void *
     q->timer.data = q;
     list_init(&q->ready);
     list_init(&q->running);
-    turns_init(&q->turns);
+    worker_time_init(&q->times);
     shares_init(&q->slots, &slot_kind, work->running_max);
     if (work->order == TASK_BY_TIME) {
         q->accounts_listener = (struct view_listener){.data = q, .event = on_standing};

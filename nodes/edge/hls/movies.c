@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/limits/turns.h"
+#include "base/limits/worker_time.h"
 #include "nodes/edge/edge.h"
 #include "nodes/edge/listings/kept.h"
 #include "nodes/services/video/movie.h"
@@ -31,7 +31,7 @@ struct edge_movies {
     struct list waiters;
     unsigned n_waiters;
     struct env_defer defer;
-    struct turns turns;
+    struct worker_time times;
     struct job {
         struct edge_movies *all;
         struct movie *movie; /* NULL: free */
@@ -135,7 +135,7 @@ static struct waiter *next_waiter(struct edge_movies *all, uint64_t now_ns)
         if (job_for(all, w->name) == NULL) {
             continue;
         }
-        uint64_t used_ns = turns_used_ns(&all->turns, w->account.name, now_ns);
+        uint64_t used_ns = worker_time_used_ns(&all->times, w->account.name, now_ns);
         if (used_ns < least_ns) {
             least_ns = used_ns;
             next = w;
@@ -172,7 +172,8 @@ static void on_made(void *data, int status, const struct movie_result *made)
     struct movie_options options;
     struct list waiters;
     j->movie = NULL;
-    turns_charge(&all->turns, j->account.name, j->started_ns, env_now_ns(all->edge->node->env));
+    worker_time_charge(&all->times, j->account.name, j->started_ns,
+                       env_now_ns(all->edge->node->env));
     struct http_body *body = NULL;
     if (status == 0 && made->video_bytes == 0) {
         body = http_body_ref(made->body);
@@ -229,7 +230,7 @@ int edge_movies_new(struct edge *e, struct edge_movies **ret_movies)
     all->edge = e;
     all->defer.data = all;
     list_init(&all->waiters);
-    turns_init(&all->turns);
+    worker_time_init(&all->times);
     edge_kept_init(&all->kept);
     edge_kept_init_videos(&all->converted);
     return 0;
@@ -249,6 +250,6 @@ void edge_movies_free(struct edge_movies *all)
     lru_clear(&all->converted);
     env_defer_cancel(&all->defer);
     lru_clear(&all->kept);
-    turns_close(&all->turns);
+    worker_time_close(&all->times);
     free(all);
 }

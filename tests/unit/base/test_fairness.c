@@ -9,7 +9,7 @@
 #include <string.h>
 
 #include "base/limits/shares.h"
-#include "base/limits/turns.h"
+#include "base/limits/worker_time.h"
 
 enum { SLOTS = 32, SHARE = 4, HOLDERS = 256 };
 enum use { USED, IDLE };
@@ -104,16 +104,16 @@ static void many_accounts__leave_a_share_alone(void **state)
 
 static void worker_time__adds_up_and_fades(void **state)
 {
-    struct turns turns;
+    struct worker_time times;
     (void)state;
-    turns_init(&turns);
-    turns_charge(&turns, "ann", 0, 30);
-    turns_charge(&turns, "ann", 90, 100);
-    assert_int_equal(turns_used_ns(&turns, "ann", 100), 40);
-    assert_int_equal(turns_used_ns(&turns, "bob", 100), 0);
-    assert_int_equal(turns_used_ns(&turns, "ann", 2 * TURNS_HALF_LIFE_NS), 10);
-    assert_int_equal(turns_used_ns(&turns, "ann", 64 * TURNS_HALF_LIFE_NS), 0);
-    turns_close(&turns);
+    worker_time_init(&times);
+    worker_time_charge(&times, "ann", 0, 30);
+    worker_time_charge(&times, "ann", 90, 100);
+    assert_int_equal(worker_time_used_ns(&times, "ann", 100), 40);
+    assert_int_equal(worker_time_used_ns(&times, "bob", 100), 0);
+    assert_int_equal(worker_time_used_ns(&times, "ann", 2 * WORKER_TIME_HALF_LIFE_NS), 10);
+    assert_int_equal(worker_time_used_ns(&times, "ann", 64 * WORKER_TIME_HALF_LIFE_NS), 0);
+    worker_time_close(&times);
 }
 
 #define TEST(name) cmocka_unit_test_setup(name, setup)

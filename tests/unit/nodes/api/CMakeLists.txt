@@ -11,7 +11,7 @@ weir_test(payments SOURCES payments/test_payments.c
   DEPS nodes/api nodes/shared views net store media clients/log proto log config base
   PKGS jansson libsodium)
 weir_two_nodes_test(api_request test_request.c)
-weir_two_nodes_test(bridge test_bridge.c -Wl,--wrap=outbox_from,--wrap=ledger_entry_from,--wrap=erasure_is_indexed)
+weir_two_nodes_test(bridge test_bridge.c -Wl,--wrap=outbox_from,--wrap=ledger_entry_from)
 weir_two_nodes_test(api_follows test_follows.c -Wl,--wrap=env_wall_ms,--wrap=follows_era)
 weir_two_nodes_test(api_follow_lists test_follow_lists.c
   -Wl,--wrap=node_serves_channel,--wrap=api_ask_home)
@@ -30,7 +30,7 @@ weir_test(owned SOURCES accounts/test_owned.c accounts/erasure_cases.c accounts/
   PKGS jansson libuv libprotobuf-c
   LIBS -Wl,--wrap=weir_topic,--wrap=weir_produce,--wrap=weir_offsets,--wrap=weir_consume
     -Wl,--wrap=weir_consumer_close,--wrap=weir_consumer_pause,--wrap=client_binding
-    -Wl,--wrap=outbox_from,--wrap=ledger_entry_from)
+    -Wl,--wrap=outbox_from,--wrap=ledger_entry_from,--wrap=erasure_is_indexed)
 weir_two_nodes_test(api_keys test_keys.c)
 weir_test(endpoints SOURCES test_endpoints.c
   DEPS nodes/api nodes/shared views net store media clients/log proto log config base
