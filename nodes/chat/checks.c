@@ -269,7 +269,7 @@ void checks_membership(struct conn *c, struct request *r)
         }
     }
     struct views *views = c->chat->views;
-    struct access_user user;
+    struct user_standing user;
     bool has_no_role =
         standing_of_user(views, r->room, c->user, env_wall_ms(c->chat->env), &user) == 0 &&
         user.given_role == ACCOUNT_NONE;

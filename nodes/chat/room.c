@@ -322,7 +322,7 @@ struct gate_request conn_gate(const struct conn *c, const char *room)
 /* A relay learns it from a node, which then takes `sample` out of the request. */
 bool conn_moderates(const struct conn *c, const char *room)
 {
-    struct access_user user;
+    struct user_standing user;
     if (c->chat->views == NULL ||
         standing_of_user(c->chat->views, room, c->user, env_wall_ms(c->chat->env), &user) != 0) {
         return false;

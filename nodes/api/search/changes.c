@@ -79,7 +79,7 @@ static int channel_read(const struct search_sender *s, const struct account_chan
                                        .channel_state =
                                            channel->closed ? ACCOUNT_CLOSED : ACCOUNT_ACTIVE,
                                        .channel = {.level = audience.level}};
-    if (!access_allows(&facts)) {
+    if (!access_is_allowed(&facts)) {
         return WEIR_ENOTFOUND;
     }
     rc = accounts_user(s->views, channel->owner, &owner);

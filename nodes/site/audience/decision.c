@@ -1,6 +1,6 @@
 #include "nodes/site/audience/decision.h"
 
-static bool is_active(const struct access_user *user)
+static bool is_active(const struct user_standing *user)
 {
     return user->is_logged_in && user->state == ACCOUNT_ACTIVE;
 }
@@ -10,13 +10,13 @@ bool access_ban_suspends(enum account_role role)
     return role != ACCOUNT_NONE && role < ACCOUNT_OWNER;
 }
 
-enum account_role access_role(const struct access_user *user)
+enum account_role access_role(const struct user_standing *user)
 {
     bool is_suspended = user->ban != ACCESS_NOT_BANNED && access_ban_suspends(user->given_role);
     return is_active(user) && !is_suspended ? user->given_role : ACCOUNT_NONE;
 }
 
-static bool is_member(const struct access_user *user, const struct access_audience *audience)
+static bool is_member(const struct user_standing *user, const struct access_audience *audience)
 {
     if (!is_active(user)) {
         return false;
@@ -26,8 +26,8 @@ static bool is_member(const struct access_user *user, const struct access_audien
 }
 
 /* Knowing a URL or a password lets a visitor watch, but adds nothing to a list. */
-static bool passes_audience(const struct access_user *user, const struct access_audience *audience,
-                            bool is_for_list)
+static bool passes_audience(const struct user_standing *user,
+                            const struct access_audience *audience, bool is_for_list)
 {
     if (audience->level == AUDIENCE_PUBLIC || is_member(user, audience)) {
         return true;
@@ -63,7 +63,7 @@ static bool passes_video(const struct access_facts *facts, const struct access_v
     return passes_audience(&facts->user, &video->audience, is_for_list);
 }
 
-bool access_allows(const struct access_facts *facts)
+bool access_is_allowed(const struct access_facts *facts)
 {
     return passes_channel(facts) && passes_video(facts, &facts->video) &&
            passes_video(facts, &facts->origin);

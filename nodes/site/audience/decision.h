@@ -17,7 +17,7 @@ enum access_purpose {
 enum access_ban { ACCESS_NOT_BANNED, ACCESS_BANNED, ACCESS_BAN_UNKNOWN };
 
 /* A user's standing in one channel. */
-struct access_user {
+struct user_standing {
     bool is_logged_in;
     enum account_state state;
     enum account_role given_role; /* access_role says which one is in effect */
@@ -39,18 +39,18 @@ struct access_video {
 
 struct access_facts {
     enum access_purpose purpose;
-    struct access_user user;
+    struct user_standing user;
     enum account_state channel_state;
     struct access_audience channel;
     struct access_video video;
     struct access_video origin; /* of a copy */
 };
 
-bool access_allows(const struct access_facts *facts);
+bool access_is_allowed(const struct access_facts *facts);
 
 /* True for the roles that a ban suspends: those that were given in the channel. */
 bool access_ban_suspends(enum account_role role);
 /* The role that is in effect. A ban that is unknown counts as one. */
-enum account_role access_role(const struct access_user *user);
+enum account_role access_role(const struct user_standing *user);
 
 #endif

@@ -183,10 +183,10 @@ static bool gather_channel(const struct claim *c, struct access_facts *facts)
 /* What is open to anybody costs no reads about the user. */
 static bool decide(const struct claim *c, struct access_facts *facts)
 {
-    if (c->user[0] != '\0' && !access_allows(facts)) {
+    if (c->user[0] != '\0' && !access_is_allowed(facts)) {
         (void)standing_of_user(c->views, c->channel, c->user, time_of(c), &facts->user);
     }
-    return access_allows(facts);
+    return access_is_allowed(facts);
 }
 
 struct origin_search {
@@ -249,7 +249,7 @@ static bool allows_video(const struct claim *c, enum access_purpose purpose, uin
 
 bool watch_serves(enum account_state channel_state, bool is_staff)
 {
-    return access_allows(&(struct access_facts){
+    return access_is_allowed(&(struct access_facts){
         .user = {.is_logged_in = is_staff, .given_role = ACCOUNT_STAFF},
         .channel_state = channel_state,
     });
@@ -264,7 +264,7 @@ bool watch_is_protected(struct views *views, const char *channel)
 {
     const struct claim c = claim_of_anybody(views, channel);
     struct access_facts facts = {.purpose = ACCESS_WATCH};
-    return !gather_channel(&c, &facts) || !access_allows(&facts);
+    return !gather_channel(&c, &facts) || !access_is_allowed(&facts);
 }
 
 bool watch_broadcast_is_protected(struct views *views, const char *channel, uint64_t broadcast)
@@ -365,7 +365,7 @@ bool watch_broadcast_is_public(struct views *views, const char *channel, uint64_
     return gather_channel(&c, &facts) &&
            accounts_broadcast_audience(views, channel, broadcast, ran_ms, &audience) == 0 &&
            gather_origin(&c, broadcast, &audience, &facts) &&
-           gather_audience(&c, &audience, &facts.video.audience) && access_allows(&facts);
+           gather_audience(&c, &audience, &facts.video.audience) && access_is_allowed(&facts);
 }
 
 bool watch_site_lists_channel(struct views *views, const char *channel)
@@ -373,7 +373,7 @@ bool watch_site_lists_channel(struct views *views, const char *channel)
     const struct claim c = claim_of_anybody(views, channel);
     struct access_facts facts = {.purpose = ACCESS_LIST_ON_SITE,
                                  .channel_state = accounts_channel_state_of(views, channel)};
-    return gather_channel(&c, &facts) && access_allows(&facts);
+    return gather_channel(&c, &facts) && access_is_allowed(&facts);
 }
 
 bool watch_site_lists_live(struct views *views, const char *channel)

@@ -18,11 +18,11 @@ static enum access_ban read_ban(struct views *views, const char *channel, const 
 }
 
 int standing_of_user(struct views *views, const char *channel, const char *user, int64_t now_ms,
-                     struct access_user *ret_user)
+                     struct user_standing *ret_user)
 {
     enum account_role role = ACCOUNT_NONE;
-    *ret_user = (struct access_user){.is_logged_in = user[0] != '\0',
-                                     .state = accounts_user_state(views, user)};
+    *ret_user = (struct user_standing){.is_logged_in = user[0] != '\0',
+                                       .state = accounts_user_state(views, user)};
     int rc = accounts_role(views, channel, user, &role);
     if (rc != 0) {
         return rc;
@@ -37,7 +37,7 @@ int standing_of_user(struct views *views, const char *channel, const char *user,
 int standing_role(struct views *views, const char *channel, const char *user, int64_t now_ms,
                   enum account_role *ret_role)
 {
-    struct access_user standing;
+    struct user_standing standing;
     int rc = standing_of_user(views, channel, user, now_ms, &standing);
     *ret_role = access_role(&standing);
     return standing.ban == ACCESS_BAN_UNKNOWN ? WEIR_EUNAVAILABLE : rc;

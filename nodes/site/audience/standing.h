@@ -8,7 +8,7 @@
 /* `channel` "": on the site. `user` "": nobody. The ban is read only if it would suspend the role.
  * After an error, which is that of accounts_role, the standing has no role. */
 int standing_of_user(struct views *views, const char *channel, const char *user, int64_t now_ms,
-                     struct access_user *ret_user);
+                     struct user_standing *ret_user);
 
 /* The role that is in effect. WEIR_EUNAVAILABLE, without a role: a ban may have suspended it. */
 int standing_role(struct views *views, const char *channel, const char *user, int64_t now_ms,

@@ -76,7 +76,7 @@ static struct access_audience nth_audience(unsigned n)
                                     .level = (enum audience_level)(n / 16)};
 }
 
-static unsigned keys_of(const struct access_user *u, const struct access_audience *a, bool lists)
+static unsigned keys_of(const struct user_standing *u, const struct access_audience *a, bool lists)
 {
     unsigned keys = ANYBODY;
     if (!lists) {
@@ -107,7 +107,7 @@ static bool opens_channel(const struct access_facts *f)
 static void check(const struct access_facts *f, unsigned n)
 {
     bool expected = opens_channel(f) && opens_video(f, &f->video) && opens_video(f, &f->origin);
-    if (access_allows(f) != expected) {
+    if (access_is_allowed(f) != expected) {
         fail_msg("case %u must be %s", n, expected ? "allowed" : "refused");
     }
 }
