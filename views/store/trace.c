@@ -5,6 +5,7 @@
 #include <sys/param.h>
 
 #include "proto/lifecycle.pb-c.h"
+#include "views/accounts/tables.h"
 #include "views/lifecycle/tables.h"
 #include "views/priv.h"
 #include "views/recording/tables.h"
@@ -13,14 +14,18 @@
 #define PREFIX_MAX 63 /* a longer prefix is traced by its beginning */
 #define FNV_PRIME  0x100000001b3U
 
-/* These writes repeat throughout a broadcast, and only update its thumbnail, its length and its
- * number of clips. They are not reported, so a kept result must not depend on those fields. */
+/* These frequent writes update only a broadcast's thumbnail, length and number of clips, or a
+ * user's number of tokens. They are not reported, so no kept result may depend on those fields. */
 static const struct {
+    enum view_topic topic;
     uint32_t body;
     const struct view_table *table;
 } routine_writes[] = {
-    {WEIR__LIFECYCLE_RECORD__BODY_THUMBNAIL, &broadcast_summaries},
-    {WEIR__LIFECYCLE_RECORD__BODY_CLIP_CREATE, &recording_edits},
+    {VIEW_LIFECYCLE, WEIR__LIFECYCLE_RECORD__BODY_THUMBNAIL, &broadcast_summaries},
+    {VIEW_LIFECYCLE, WEIR__LIFECYCLE_RECORD__BODY_CLIP_CREATE, &recording_edits},
+    {VIEW_ACCOUNTS, WEIR__ACCOUNTS_RECORD__BODY_TOKEN_ISSUE, &account_users},
+    {VIEW_ACCOUNTS, WEIR__ACCOUNTS_RECORD__BODY_TOKEN_REVOKE, &account_users},
+    {VIEW_ACCOUNTS, WEIR__ACCOUNTS_RECORD__BODY_SESSIONS_END, &account_users},
 };
 
 void views_trace(struct views *views, struct view_trace *trace)
@@ -69,12 +74,13 @@ void trace_scan(const struct fold_txn *txn, const uint8_t *prefix, size_t len)
 
 static bool is_routine(const struct fold_txn *txn, const uint8_t *key, size_t len)
 {
-    if (fold_topic(txn) != VIEW_LIFECYCLE || txn->type == NULL) {
+    if (txn->type == NULL) {
         return false;
     }
     for (size_t i = 0; i < sizeof(routine_writes) / sizeof(routine_writes[0]); i++) {
         const struct view_table *table = routine_writes[i].table;
-        if (txn->type->body == routine_writes[i].body && len >= table->tag_len &&
+        if (fold_topic(txn) == routine_writes[i].topic &&
+            txn->type->body == routine_writes[i].body && len >= table->tag_len &&
             memcmp(key, table->tag, table->tag_len) == 0) {
             return true;
         }

@@ -129,7 +129,7 @@ test('any node passes a question on to the home that has its lease', async () =>
 
 test("a private site's changes need the ticket of a log-in", async () => {
   const changes = '/api/streams/changes?channel=club&';
-  await cluster.admin('PUT', '/api/admin/audience', { audience: 'users' });
+  await cluster.admin('PUT', '/api/admin/audience', { private: true });
   await answers(child, shared(changes, await cluster.admin('POST', `${API}/addresses`, {})), 403);
   await answers(child, shared(changes, bob), 403);
   await cached(child, shared(changes, eve));

@@ -211,6 +211,6 @@ test('it has those for a protected channel, also on a private site', async (t) =
   for (const { name } of cluster.relays) await cluster.cli('relays', 'trust', name);
   const areTrusted = async () => (await away.json('/api/nodes?trusted=1')).relays?.length === 2;
   await until('the trust', areTrusted);
-  await cluster.admin('PUT', '/api/admin/audience', { audience: 'users' });
+  await cluster.admin('PUT', '/api/admin/audience', { private: true });
   await checkRecording(t, vera, [...requestsOfPage(true, true), afterRefusal]);
 });
