@@ -1,9 +1,10 @@
 // Each standing of a user and of a channel, against each reader of video and of titles.
 import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
 import { after, before, test } from 'node:test';
 import { isDeepStrictEqual } from 'node:util';
 import { Chat } from '../lib/chat.mjs';
-import { Cluster, until } from '../lib/cluster.mjs';
+import { Cluster, until, weir } from '../lib/cluster.mjs';
 import { studio } from '../lib/recording.mjs';
 import { account } from '../lib/room.mjs';
 
@@ -90,7 +91,11 @@ async function expectAll(what, readers, isShown, user) {
   const wanted = Object.fromEntries(Object.keys(readers).map((name) => [name, isShown]));
   const seen = {};
   const agrees = async () => {
-    for (const [name, reader] of Object.entries(readers)) seen[name] = await reader(user);
+    await Promise.all(
+      Object.keys(readers).map(async (name) => {
+        seen[name] = await readers[name](user);
+      }),
+    );
     return isDeepStrictEqual(seen, wanted);
   };
   await until(what, agrees, 30_000).catch((e) =>
@@ -124,7 +129,7 @@ test("a role opens the team's video only while its user is in good standing", as
   await club.must('PUT', `/audience/${club.broadcast}`, TEAM);
   await club.must('PUT', '/audience/live', TEAM);
   await expectAll('a stranger', club.video, false, club.maker);
-  for (const role of ['vip', 'moderator', 'editor']) {
+  const tryRole = async (role) => {
     const name = `club_${role}`;
     const user = await account(cluster, name);
     await club.must('PUT', `/roles/${name}`, { role });
@@ -140,7 +145,8 @@ test("a role opens the team's video only while its user is in good standing", as
     }
     await cluster.admin('DELETE', `/api/admin/users/${name}`, {});
     await expectAll(`${role}, deleted`, readers, false, user);
-  }
+  };
+  await Promise.all(['vip', 'moderator', 'editor'].map(tryRole));
 });
 
 test("a clip's title follows its maker's standing, and its video stays", async () => {
@@ -169,6 +175,33 @@ test('only an open channel serves and lists its public video', async () => {
   await cluster.admin('DELETE', '/api/admin/users/wharf', { channels: true });
   await expectAll('closed', readers, false);
   assert.equal((await node.json('/api/channels/wharf')).closed, true);
+});
+
+/** Writes only the ChannelClose of an erasure, so all video is left behind. */
+function closeWithoutErasing(channel) {
+  const nameTag = [0x8a, 0]; // its short form is a line end
+  const input = Buffer.from([
+    0x72,
+    channel.length + 3,
+    ...nameTag,
+    channel.length,
+    ...Buffer.from(channel),
+  ]);
+  const args = ['log', 'produce', 'accounts', '--key', channel, '--config', node.config];
+  execFileSync(weir, args, { input });
+}
+
+test('video that a closed channel has left reaches nobody, not even its next owner', async () => {
+  const { titles, video, lists, owner, maker, broadcast, must } = await scene('ruin');
+  const { chat, ...recorded } = { ...video, ...titles, ...lists };
+  await must('PUT', `/audience/${broadcast}`, TEAM);
+  closeWithoutErasing('ruin');
+  await until('the closing', async () => (await node.json('/api/channels/ruin')).closed);
+  for (const user of [undefined, owner])
+    await expectAll('closed', { ...recorded, chat }, false, user);
+  await cluster.admin('POST', '/api/admin/channels/ruin', { owner: maker.name });
+  await expectAll('reopened', { chat }, true, maker);
+  await expectAll('reopened', recorded, false, maker);
 });
 
 test('only the listed networks read the metrics', async () => {
