@@ -11,7 +11,7 @@ import { nextPage } from '../screens/login';
 import { t } from '../text';
 
 interface Props {
-  known?: Site;
+  known?: Partial<Site>;
   invitation: string;
   query: URLSearchParams;
 }

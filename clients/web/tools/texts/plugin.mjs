@@ -7,18 +7,17 @@ export const INDEX = 'virtual:texts';
 const CHUNK = `${INDEX}/texts-`;
 
 /** Empty outside a build: a language then has all its texts in one module. */
-let screenOf = new Map();
+let screensOf = new Map();
 
 /** `name` is LANGUAGE for the common texts, or LANGUAGE-SCREEN. */
 function chunkCode(name) {
   const [, language, screen] = /^(\w+)(?:-(.+))?$/.exec(name);
-  const code = compileLanguage(
-    language,
-    TEXTS,
-    (key) => screenOf.get(key.split('.')[0]) === screen,
-  );
+  const code = compileLanguage(language, TEXTS, (key) => {
+    const screens = screensOf.get(key.split('.')[0]);
+    return screens ? screens.includes(screen) : screen === undefined;
+  });
   if (screen) return code;
-  const screens = [...new Set(screenOf.values())];
+  const screens = [...new Set([...screensOf.values()].flat())];
   const loaders = screens.map((s) => `"${s}": () => import("${CHUNK}${language}-${s}")`);
   return `${code} export const screens = { ${loaders} };`;
 }
@@ -55,7 +54,7 @@ function reloadOnChange({ watcher, moduleGraph, ws }) {
 export const texts = {
   name: 'texts',
   configResolved({ command }) {
-    if (command === 'build') screenOf = screensOfTexts();
+    if (command === 'build') screensOf = screensOfTexts();
   },
   resolveId: (id) => (id.startsWith(INDEX) ? `\0${id}` : undefined),
   load: (id) => (id.startsWith(`\0${INDEX}`) ? moduleCode(id.slice(1)) : undefined),

@@ -1,4 +1,4 @@
-// Finds the texts that only one screen can show. They are loaded with that screen.
+// Finds the texts that only large screens can show. They are loaded with those screens.
 import { existsSync, readFileSync, readdirSync } from 'node:fs';
 import { dirname, join, parse } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -23,15 +23,17 @@ function namesUsedBy(entry) {
   return names;
 }
 
-/** The screen of each such text or group of texts, by its name. */
+/** The screens of each such text or group of texts, by its name. */
 export function screensOfTexts() {
-  const folder = join(SOURCES, 'screens');
-  const screens = readdirSync(folder).map((f) => [parse(f).name, namesUsedBy(join(folder, f))]);
-  const all = [namesUsedBy(join(SOURCES, 'main.tsx')), ...screens.map(([, names]) => names)];
-  return new Map(
-    screens.flatMap(([screen, names]) => {
-      const own = [...names].filter((name) => all.filter((used) => used.has(name)).length === 1);
-      return own.length < NAMES_MIN ? [] : own.map((name) => [name, screen]);
-    }),
-  );
+  const entries = readdirSync(join(SOURCES, 'screens')).map((file) => join('screens', file));
+  const users = new Map();
+  for (const entry of ['main.tsx', ...entries]) {
+    for (const name of namesUsedBy(join(SOURCES, entry))) {
+      users.set(name, [...(users.get(name) ?? []), parse(entry).name]);
+    }
+  }
+  const soleUsers = [...users.values()].filter((screens) => screens.length === 1).flat();
+  const isLarge = (screen) =>
+    screen !== 'main' && soleUsers.filter((user) => user === screen).length >= NAMES_MIN;
+  return new Map([...users].filter(([, screens]) => screens.every(isLarge)));
 }
