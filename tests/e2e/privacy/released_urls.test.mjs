@@ -20,14 +20,14 @@ function gets(status, broadcast, ticket, channel = 'mara') {
   return until(`${status} for ${path}`, async () => (await node.fetch(path)).status === status);
 }
 
-const hasNewestRules = async () =>
-  String(await node.rulesInUse()) === String(await node.newestRules());
+const reachRules = (level) =>
+  until('the rules', async () => Math.min(...(await node.rulesInUse())) >= level);
 
 before(async () => {
   const prepare = (one) => (one.program = releasedProgram());
   cluster = await Cluster.start(`${SMALL}media.ladder = none`, undefined, 1, { prepare });
   [node] = cluster.nodes;
-  await until('the rules', hasNewestRules);
+  await reachRules(14);
   ofGiven = await sign(await studio(cluster, 'given'));
   mara = await uploader(cluster, 'mara');
   ({ broadcast: lesson } = await mara.record(2));
@@ -59,7 +59,7 @@ test('before the finalization, a transfer ends them, and new ones skip a test', 
 
 test('afterwards, they cover wider audiences and no narrower one', async () => {
   await cluster.cli('cluster', 'finalize');
-  await until('the rules', hasNewestRules);
+  await reachRules(15);
   assert.equal(await isDraft(), true);
   await gets(403, lesson, ofLive);
   for (const [id, ticket] of Object.entries({ live: ofLive, [lesson]: ofLesson })) {
