@@ -79,7 +79,7 @@ test('80 uploads at once share one budget, which follows a channel to its new ow
   assert.equal((await owner.api('GET', '/api/admin/users/ann/storage')).status, 403);
 
   await account(cluster, 'heir');
-  await cluster.cli('channel', 'transfer', 'ann0', 'heir');
+  await cluster.cli('channel', 'owner', 'ann0', 'heir');
   await until('the transfer', async () => (await use()).bytes === 90 * MIB);
   const ofHeir = () => cluster.admin('GET', '/api/admin/users/heir/storage');
   await until('the new owner', async () => (await ofHeir()).bytes === 10 * MIB);

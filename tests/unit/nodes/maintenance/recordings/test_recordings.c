@@ -201,7 +201,7 @@ static void site_limit__counts_a_stream_only_up_to_its_quota(void **state)
 static void site_limit__refuses_recordings_of_another_partition(void **state)
 {
     char channel[] = FEED_CHANNEL;
-    Weir__RecordingSize size = {.channel = channel};
+    Weir__RecordingSize size = {.channel = channel, .owner = channel};
     Weir__RecordingSize *list[] = {&size};
     const Weir__RecordingSizesReply reply = {.recordings = list, .n_recordings = 1};
     struct survey s = {.node = &node};
