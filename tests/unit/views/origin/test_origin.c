@@ -44,6 +44,7 @@ static void commit(unsigned n)
 
 static void end(void)
 {
+    f.now_ms++;
     OK(feed_end(&f, f.session));
     next_msn = 0;
 }
