@@ -43,10 +43,19 @@ export async function observedFetch(origin, path, options) {
   return response;
 }
 
+/** An exception during the exit would leave the exit code at 0. */
+function findMismatches() {
+  try {
+    const description = new Description(program);
+    return new Set([...answers.values()].flatMap((answer) => description.mismatches(answer)));
+  } catch (error) {
+    return new Set([`the comparison has failed: ${error.message}`]);
+  }
+}
+
 process.on('exit', () => {
   if (!isChecked || !program || answers.size === 0) return;
-  const description = new Description(program);
-  const found = new Set([...answers.values()].flatMap((answer) => description.mismatches(answer)));
+  const found = findMismatches();
   if (found.size === 0) return;
   const lines = [...found].map((mismatch) => `${mismatch}\t${file}\n`).join('');
   if (process.env.WEIR_E2E_MISMATCHES) {
