@@ -9,6 +9,7 @@ import { until, weir } from '../lib/cluster.mjs';
 import { releasedProgram, upgradeReaches } from '../lib/released.mjs';
 import { ReleasedData } from '../lib/released_data.mjs';
 
+const NODES = { 2: 3, 3: 4, 4: 3 }; // by format
 const agent = new Agent({ keepAlive: true });
 const matches = (text, pattern) => [...new Set(text.match(pattern))];
 
@@ -59,7 +60,7 @@ async function admissions({ nodes: [node] }, paths, viewers) {
 for (const format of [2, 3, 4]) {
   test(`format ${format}: nobody gains video, before or after the finalization`, async (t) => {
     const data = new ReleasedData(format);
-    const cluster = await data.start('.', 3, (node) => {
+    const cluster = await data.start('.', NODES[format], (node) => {
       node.program = releasedProgram();
       if (!data.config.includes('limits.request_ms_per_address')) {
         appendFileSync(node.config, 'limits.request_ms_per_address = 0\n');
