@@ -19,6 +19,9 @@ export interface Routes {
   'DELETE /api/admin/channels/*/schedule/*': [Empty, A.Deleted];
   'DELETE /api/admin/channels/*/suspension': [{ reason?: string }, object];
   'DELETE /api/admin/channels/*/trash/*': [{ reason?: string }, object];
+  'DELETE /api/admin/groups/*': [Empty, A.Group];
+  'DELETE /api/admin/groups/*/members/*': [Empty, A.GroupDetails];
+  'DELETE /api/admin/invitations/*': [Empty, A.ListedInvitation];
   'DELETE /api/admin/relays/*': [{ reason?: string }, object];
   'DELETE /api/admin/relays/*/drain': [{ reason?: string }, object];
   'DELETE /api/admin/relays/*/trust': [{ reason?: string }, object];
@@ -52,6 +55,10 @@ export interface Routes {
   'DELETE /api/me': [{ channels?: boolean; password?: string }, object];
   'DELETE /api/me/clips/*/*': [Empty, A.Purge];
   'DELETE /api/me/factor': [{ code?: string }, A.Factor];
+  'DELETE /api/me/groups/*': [Empty, A.Group];
+  'DELETE /api/me/groups/*/members/*': [Empty, A.GroupDetails];
+  'DELETE /api/me/invitations/*': [Empty, A.ListedInvitation];
+  'DELETE /api/me/memberships/*': [Empty, A.Memberships];
   'DELETE /api/me/oidc': [Empty, object];
   'DELETE /api/me/picture': [Empty, object];
   'DELETE /api/me/push/*': [Empty, object];
@@ -73,7 +80,11 @@ export interface Routes {
     zone: string; minutes?: number; weekly?: boolean; exceptions?: Array<string>;
     recordings?: Array<string>; loop?: boolean; record?: boolean }, A.ScheduledEvent];
   'POST /api/admin/channels/*/trash/*/restore': [{ reason?: string }, object];
-  'POST /api/admin/invitations': [{ days?: number }, A.Invitation];
+  'POST /api/admin/groups': [{ name: string; owner?: string }, A.GroupDetails];
+  'POST /api/admin/groups/*/invitations': [{ days?: number; uses?: number; channel?: string },
+    A.Invitation];
+  'POST /api/admin/groups/*/members': [Blob, A.GroupDetails];
+  'POST /api/admin/invitations': [{ days?: number; uses?: number }, A.Invitation];
   'POST /api/admin/relays': [{ name: string; public: string; region?: string;
     upstream_region?: string; trusted?: boolean }, A.NewRelay];
   'POST /api/admin/restore': [{ stage: 'confirmed' | 'finished' }, A.RestoreState];
@@ -97,6 +108,10 @@ export interface Routes {
   'POST /api/channels/*': [{ title?: string; category?: string; language?: string;
     tags?: Array<string>; description?: string }, A.ChannelTexts];
   'POST /api/channels/*/addresses': [{ seconds?: number; broadcast?: string }, A.SignedAddresses];
+  'POST /api/channels/*/alerts/address': [{ renew?: boolean }, A.AlertsAddress];
+  'POST /api/channels/*/audience-preview': [{ audience: 'public' | 'unlisted' | 'password' |
+    'users' | 'invited' | 'subscribers'; tier?: number; password?: string; guests?: Array<string>;
+    groups?: Array<string>; broadcast?: string }, A.AudiencePreview];
   'POST /api/channels/*/broadcasts/*/export': [Empty, A.ExportJob];
   'POST /api/channels/*/captions': [{ language: string; text: string; id?: string;
     start_ms?: number; end_ms?: number; duration_ms?: number }, object];
@@ -122,12 +137,19 @@ export interface Routes {
     events?: Array<string>; unlisted?: boolean }, A.NewWebhook];
   'POST /api/channels/*/webhooks/*/repeat': [{ delivery: string }, A.Delivery];
   'POST /api/channels/*/webhooks/*/test': [Empty, A.Delivery];
+  'POST /api/export': [{ name: string; password: string; code?: string }, A.ExportedAccount];
   'POST /api/login': [{ name: string; password: string; code?: string }, A.LoggedIn];
   'POST /api/logout': [{ everywhere?: boolean }, object];
   'POST /api/me/email': [{ email: string; password?: string }, A.Email];
   'POST /api/me/factor': [{ password?: string }, A.FactorSecret];
   'POST /api/me/factor/confirm': [{ code: string }, A.Factor];
   'POST /api/me/factor/recovery': [{ password?: string }, A.Factor];
+  'POST /api/me/groups': [{ name: string }, A.GroupDetails];
+  'POST /api/me/groups/*/invitations': [{ days?: number; uses?: number; channel?: string },
+    A.Invitation];
+  'POST /api/me/groups/*/members': [Blob, A.GroupDetails];
+  'POST /api/me/guest-list': [Blob, A.GuestList];
+  'POST /api/me/memberships': [{ invitation: string }, A.Joined];
   'POST /api/me/oidc': [{ password?: string }, A.Redirect];
   'POST /api/me/pass': [Empty, A.Pass];
   'POST /api/me/password': [{ old?: string; password: string; end_tokens?: boolean }, A.LoggedIn];
@@ -167,25 +189,28 @@ export interface Routes {
     retain_mib?: number; clips?: boolean }, A.StorageUse];
   'PUT /api/admin/channels/*/suspension': [{ reason?: string }, object];
   'PUT /api/admin/channels/*/trash/*': [{ reason?: string }, object];
+  'PUT /api/admin/groups/*': [{ name: string }, A.GroupDetails];
+  'PUT /api/admin/groups/*/members': [Blob, A.GroupDetails];
   'PUT /api/admin/relays/*/drain': [{ reason?: string }, object];
   'PUT /api/admin/relays/*/trust': [{ reason?: string }, object];
   'PUT /api/admin/site/logo': [Blob, A.Logo];
   'PUT /api/admin/site/pages/*': [Blob, A.SitePage];
   'PUT /api/admin/site/settings': [{ name?: string; color?: string; welcome?: string;
-    home_channel?: string; signup?: string; streamers?: string; channels_per_user?: string;
-    quota_mib?: string; prices?: string; share_percent?: string; own_price_min_percent?: string;
-    own_price_max_percent?: string; categories?: string; category_choice?: string },
-    A.SiteSettings];
+    home_channel?: string; signup?: string; streamers?: string; group_signup?: string;
+    channels_per_user?: string; quota_mib?: string; account_mib?: string; prices?: string;
+    share_percent?: string; own_price_min_percent?: string; own_price_max_percent?: string;
+    categories?: string; category_choice?: string }, A.SiteSettings];
   'PUT /api/admin/users/*/role': [{ role: '' | 'staff' | 'operator' }, object];
   'PUT /api/admin/users/*/suspension': [{ reason?: string }, object];
   'PUT /api/channels/*/address': [{ address: string }, object];
   'PUT /api/channels/*/artwork/*': [Blob, A.ChannelArtwork];
   'PUT /api/channels/*/audience': [{ audience: 'public' | 'unlisted' | 'password' | 'users' |
-    'invited' | 'subscribers'; tier?: number; password?: string; guests?: Array<string> },
-    A.AudienceSettings];
+    'invited' | 'subscribers'; tier?: number; password?: string; guests?: Array<string>;
+    groups?: Array<string>; applies_to?: 'new' | 'all' }, A.AudienceSettings];
   'PUT /api/channels/*/audience/*': [{ audience: 'public' | 'unlisted' | 'password' | 'users' |
     'invited' | 'subscribers'; tier?: number; password?: string; guests?: Array<string>;
-    running?: boolean }, A.AudienceSettings];
+    groups?: Array<string>; running?: boolean; publish?: boolean; applies_to?: 'new' | 'all' |
+    'stream' | 'same' }, A.AudienceSettings];
   'PUT /api/channels/*/bans/*': [{ seconds?: number; reason?: string }, object];
   'PUT /api/channels/*/broadcasts/*/captions/*': [Blob, A.NewCaptions];
   'PUT /api/channels/*/broadcasts/*/title': [{ title: string }, object];
@@ -208,6 +233,8 @@ export interface Routes {
   'PUT /api/channels/*/storage': [{ retain_days?: number; retain_mib?: number; clips?: boolean },
     A.StorageUse];
   'PUT /api/channels/*/trash/*': [Empty, object];
+  'PUT /api/me/groups/*': [{ name: string }, A.GroupDetails];
+  'PUT /api/me/groups/*/members': [Blob, A.GroupDetails];
   'PUT /api/me/language': [{ language: string }, object];
   'PUT /api/me/notifications': [{ live_push?: boolean; live_email?: boolean }, A.NotifyBy];
   'PUT /api/me/payout': [{ details: string; password?: string }, A.Payee];
