@@ -56,6 +56,7 @@ export function useInvited(channel: string, saved: AudienceSettings) {
         <label for={id}>{t.invitedUsers}</label>
         <textarea
           id={id}
+          name="guests"
           rows={5}
           dir="ltr"
           spellcheck={false}
