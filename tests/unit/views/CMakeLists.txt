@@ -53,6 +53,11 @@ weir_fuzz(views_moderation SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/views_fold.c D
 if(TARGET fuzz_views_moderation)
   target_compile_definitions(fuzz_views_moderation PRIVATE FUZZ_TOPIC=VIEW_CHAT FUZZ_LEVEL=VIEW_RULES_NEWEST)
 endif()
+weir_fuzz(views_audiences SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/views_fold.c DEPS ${fold_deps})
+if(TARGET fuzz_views_audiences)
+  target_compile_definitions(fuzz_views_audiences PRIVATE FUZZ_TOPIC=VIEW_ACCOUNTS
+    FUZZ_LEVEL=VIEW_RULES_NEWEST)
+endif()
 weir_test(views_moderation SOURCES chat/test_moderation.c feed.c DEPS ${views_deps}
   LIBS -Wl,--wrap=fold_read,--wrap=fold_put,--wrap=fold_alloc)
 weir_test(views_standing SOURCES accounts/test_standing.c feed.c DEPS ${views_deps})
