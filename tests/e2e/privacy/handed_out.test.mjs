@@ -6,6 +6,7 @@ import { after, before, test } from 'node:test';
 import { inspect, launch, openAs } from '../lib/browser.mjs';
 import { Chat } from '../lib/chat.mjs';
 import { Cluster, until } from '../lib/cluster.mjs';
+import { OPEN_SITE } from '../lib/members.mjs';
 import { Relay } from '../lib/relay.mjs';
 import { H264, makeFile, PICTURE, uploader } from '../uploads/upload.mjs';
 
@@ -13,7 +14,7 @@ const PUPIL = { name: 'pupil', password: 'correct horse' };
 let cluster, node, relay, browser, mara, film;
 
 before(async () => {
-  cluster = await Cluster.start('media.ladder = none', undefined, 1);
+  cluster = await Cluster.start(`${OPEN_SITE}\nmedia.ladder = none`, undefined, 1);
   [node] = cluster.nodes;
   [browser, relay] = await Promise.all([launch(), Relay.start(cluster)]);
   mara = await uploader(cluster, 'mara');

@@ -55,7 +55,7 @@ export function StreamCard({ stream: s }: { stream: Partial<Stream> & News & { t
 }
 
 export function BroadcastCard({ channel, broadcast: b, by }: { channel: string; broadcast: Pick<Broadcast, 'broadcast' | 'title' | 'started_ms' | 'duration_ms' |
-  'thumbnail' | 'uploaded' | 'audience'> & { views?: number }; by?: ComponentChildren }) {
+  'thumbnail' | 'draft'> & { views?: number }; by?: ComponentChildren }) {
   return (
     <article class="card" style={{ '--hue': hue(channel) }}>
       <Picture url={b.thumbnail}><span class="mark">{clock(b.duration_ms / 1000)}</span></Picture>
