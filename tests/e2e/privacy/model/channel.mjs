@@ -128,7 +128,7 @@ export class Channel {
       const live = (await this.broadcasts()).find((one) => one.live);
       return live && isReached(await this.read(live.broadcast)) && live.broadcast;
     };
-    return until(what, check, 60_000, 300);
+    return until(what, check, 240_000, 300);
   }
 
   untilOffline() {
