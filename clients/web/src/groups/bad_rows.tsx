@@ -12,7 +12,8 @@ export function BadRows({ rows = [] }: { rows?: BadRow[] }) {
           <span class="grow">
             <strong>
               <bdi>{text}</bdi>
-            </strong>{' '}
+            </strong>
+            <br />
             {t.rowProblems[problem]}
           </span>
         </li>

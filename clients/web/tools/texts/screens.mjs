@@ -1,4 +1,4 @@
-// Finds the texts that only large screens can show. They are loaded with those screens.
+// Finds the texts that are not needed for watching. They are loaded with their screens.
 import { existsSync, readFileSync, readdirSync } from 'node:fs';
 import { dirname, join, parse } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -6,7 +6,8 @@ import { fileURLToPath } from 'node:url';
 const SOURCES = fileURLToPath(new URL('../../src', import.meta.url));
 const IMPORT = /(?:from |import ?\(?)'(\.[^']*)'/g;
 const TEXT = /\bt\s*\.(\w+)/g;
-const NAMES_MIN = 50; // fewer are not worth a request
+/** For the screens on which people watch, the texts are not worth another request. */
+const WITH_OWN_TEXTS = /^(account|admin|go-live|join|login|moderate|reset|setup|signup)$/;
 
 /** The names behind `t.` in a file, and in all that it imports now or later. */
 function namesUsedBy(entry) {
@@ -32,8 +33,6 @@ export function screensOfTexts() {
       users.set(name, [...(users.get(name) ?? []), parse(entry).name]);
     }
   }
-  const soleUsers = [...users.values()].filter((screens) => screens.length === 1).flat();
-  const isLarge = (screen) =>
-    screen !== 'main' && soleUsers.filter((user) => user === screen).length >= NAMES_MIN;
-  return new Map([...users].filter(([, screens]) => screens.every(isLarge)));
+  const hasOwnTexts = (screen) => WITH_OWN_TEXTS.test(screen);
+  return new Map([...users].filter(([, screens]) => screens.every(hasOwnTexts)));
 }
