@@ -104,13 +104,17 @@ async function record(own) {
 }
 
 let mara, other;
+/** Exports are short, so each state gets a queue of them. */
+const EXPORTS = 4;
+const unexported = [];
+const countExports = () => logged('recording_export channel=mara .* error=""').length;
 
 test("an account's long files don't hold up a short one of another", async () => {
   [mara, other] = [await uploader(cluster, 'mara'), await uploader(cluster, 'other')];
   await cluster.create('/api/admin/channels', { name: 'mara2', owner: 'mara' });
   mara.second = await studio(cluster, 'mara2', mara.owner);
   mara.recording = await record(mara);
-  mara.unexported = [await record(mara), await record(mara), mara.recording];
+  for (let i = 0; i < 3 * EXPORTS; i++) unexported.push(await record(mara));
   await mara.send(long);
   for (const kind of Object.values(KINDS)) await kind.start(mara);
   await allKinds(mara, true);
@@ -128,21 +132,22 @@ test('a long file yields when all places are taken, and then continues', async (
 
 for (const [state, [begin, end]] of Object.entries(STATES)) {
   test(`the work of a ${state} stops${end ? ', and resumes afterwards' : ''}`, async () => {
+    const paths = unexported.splice(0, EXPORTS).map((id) => `/broadcasts/${id}/export`);
+    await Promise.all(paths.map((path) => mara.must('POST', path)));
     await change(begin, 'mara');
+    const exported = countExports();
     await allKinds(mara, false);
     if (!end) return;
 
-    // An export is too short to interrupt, so an operator requests one meanwhile.
-    const path = `/api/channels/mara/broadcasts/${mara.unexported.pop()}/export`;
-    const exportState = async () => (await cluster.admin('GET', path)).state;
-    await cluster.admin('POST', path, {});
     advanceClock(cluster.dir, 61); // encoders are refused for a minute
     await other.exported(await record(other));
-    assert.equal(await exportState(), 'waiting');
+    assert.ok(countExports() <= exported + 1, 'only a running export may have finished');
     for (const [name, kind] of Object.entries(KINDS)) assert.ok(!kind.runs(mara), name);
 
     await change(end, 'mara');
     await allKinds(mara, true);
-    await until('the export', async () => (await exportState()) === 'done');
+    for (const path of paths) {
+      await until('an export', async () => (await mara.ask('GET', path)).state === 'done');
+    }
   });
 }

@@ -6,6 +6,7 @@ import { inspect, launch, openAs, openTab } from '../lib/browser.mjs';
 import { Cluster, until } from '../lib/cluster.mjs';
 import { probe } from '../lib/media.mjs';
 import { Member, OPEN_SITE, PASSWORD } from '../lib/members.mjs';
+import { stream } from '../lib/recording.mjs';
 import { account } from '../lib/room.mjs';
 import { totp, TOTP_STEP_MS } from '../lib/totp.mjs';
 import { H264, makeFile, PICTURE, SOUND, uploader } from '../uploads/upload.mjs';
@@ -44,6 +45,11 @@ test('disabled audio is not published, and the owner is told', async (t) => {
 });
 
 test('only operators export others, with titles, chapters and URLs of recordings', async (t) => {
+  await cluster.admin('POST', '/api/admin/channels/mara', { title: 'Rehearsal' });
+  const encoder = stream(node, mara.key, 60, { burst: 2 });
+  const { broadcast } = await mara.live(1);
+  await until('a chapter', async () => (await mara.timeline(broadcast)).chapters.length > 0);
+  await encoder.stop();
   const boss = await account(cluster, 'boss');
   await cluster.admin('PUT', '/api/admin/users/boss/role', { role: 'staff' });
   const { token } = await cluster.create('/api/admin/users/boss/tokens', {
@@ -56,9 +62,9 @@ test('only operators export others, with titles, chapters and URLs of recordings
   const page = await openAs(t, browser, node, { ...boss, token }, '/-/admin/users');
   await page.getByRole('row', { name: 'mara' }).getByRole('button').click();
   const data = await downloaded(page, page.getByText('Download the user’s data'));
-  const [one] = data.channel_data.mara.broadcasts;
+  const [show, one] = data.channel_data.mara.broadcasts;
   assert.deepEqual([data.user, data.role, one.title], ['mara', '', 'Concert']);
-  assert.deepEqual(one.chapters, [{ at_ms: 0, title: 'Concert', category: '' }]);
+  assert.equal(show.chapters[0].title, 'Rehearsal');
   assert.equal(new URL(one.url).pathname, `/mara/vod/${id}`);
   const [action] = (await cluster.admin('GET', '/api/admin/actions')).actions;
   assert.deepEqual([action.action, action.by, action.user], ['export_user', 'boss', 'mara']);
