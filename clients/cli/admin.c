@@ -158,7 +158,7 @@ static enum cli_exit read_file(const struct admin_file *file, struct bytes *out)
 {
     const char *path = file->path;
     uint8_t piece[16384];
-    FILE *in = fopen(strcmp(path, "-") == 0 ? "/dev/stdin" : path, "re");
+    FILE *in = strcmp(path, "-") == 0 ? stdin : fopen(path, "re");
     if (in == NULL) {
         return cli_fail(CLI_USAGE, "%s: %m", path);
     }
@@ -174,7 +174,9 @@ static enum cli_exit read_file(const struct admin_file *file, struct bytes *out)
     } else if (out->len == 0) {
         rv = cli_fail(CLI_USAGE, "%s is empty; expected %s", path, file->kind);
     }
-    (void)fclose(in);
+    if (in != stdin) {
+        (void)fclose(in);
+    }
     return rv;
 }
 
