@@ -51,8 +51,14 @@ function reloadOnChange({ watcher, moduleGraph, ws }) {
   });
 }
 
+/** Rollup would join a small chunk of texts with code, which all languages would then load. */
+function manualChunks(id) {
+  return id.startsWith(`\0${CHUNK}`) ? /texts-\w+-.+$/.exec(id)?.[0] : undefined;
+}
+
 export const texts = {
   name: 'texts',
+  config: () => ({ build: { rollupOptions: { output: { manualChunks } } } }),
   configResolved({ command }) {
     if (command === 'build') screensOf = screensOfTexts();
   },
