@@ -14,7 +14,7 @@ const PUPIL = { name: 'pupil', password: 'correct horse' };
 let cluster, node, relay, browser, mara, film;
 
 before(async () => {
-  cluster = await Cluster.start(`${OPEN_SITE}\nmedia.ladder = none`, undefined, 1);
+  cluster = await Cluster.start(OPEN_SITE, undefined, 1);
   [node] = cluster.nodes;
   [browser, relay] = await Promise.all([launch(), Relay.start(cluster)]);
   mara = await uploader(cluster, 'mara');
@@ -49,7 +49,9 @@ test('a pupil logs in from a frame on another site, which gets no ticket', async
   await mara.must('PUT', `/audience/${film}`, { audience: 'invited', guests: [PUPIL.name] });
   const html = `<script>got = []; onmessage = (e) => got.push(e.data)</script>
     <iframe src="${node.http}/embed/mara/${film}?muted" width="640" height="360"></iframe>`;
-  const school = createServer((_, response) => response.end(html)).listen(0, '127.0.0.2');
+  const school = createServer((_, response) =>
+    response.setHeader('content-type', 'text/html').end(html),
+  ).listen(0, '127.0.0.2');
   t.after(() => school.close());
   await once(school, 'listening');
   const http = `http://127.0.0.2:${school.address().port}`;
