@@ -73,12 +73,8 @@ static int visit_entry(void *walk, const struct indexed_entry *entry)
 static int search_memberships(void *data, struct fold_txn *txn)
 {
     struct group_walk *walk = data;
-    struct key_bytes table;
-    if (!key_encode(KEY(account_group_members), &table)) {
-        return WEIR_EINVAL;
-    }
     const struct entry_owner member = {OWNER_USER, walk->user};
-    int rc = erasure_index_scan(txn, member, &table, visit_entry, walk);
+    int rc = erasure_index_scan(txn, member, NULL, visit_entry, walk);
     return rc == 0 ? WEIR_ENOTFOUND : rc;
 }
 
