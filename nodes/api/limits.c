@@ -35,6 +35,8 @@ static const struct {
                                "mails an hour from one network address"},
     [LIMIT_SIGNUPS_OF_CLIENT] = {"client_signups", 100, HOUR_S, NULL,
                                  "sign-ups an hour from one network address"},
+    [LIMIT_INVITED_OF_CLIENT] = {"client_invited", 250, HOUR_S / 12, NULL,
+                                 "invited sign-ups in five minutes from one network address"},
     [LIMIT_PURCHASES] = {"purchases", 120, HOUR_S, NULL, "purchases an hour"},
     [LIMIT_PICTURES] = {"pictures", 240, HOUR_S, NULL, "pictures an hour"},
     [LIMIT_PICTURE_REMOVALS] = {"picture_removals", 240, HOUR_S, NULL,

@@ -184,7 +184,7 @@ static bool policy_admits(const struct api_request *req)
 static void check_invitation(struct api_request *req)
 {
     struct signup *s = req->state;
-    if (joining_find(req, s->invitation, &s->joining) && !policy_admits(req) &&
+    if (is_invited(s) && joining_find(req, s->invitation, &s->joining) && !policy_admits(req) &&
         !invitation_opens_signup(req->node, &s->joining.invite)) {
         api_error(req, 403, "closed", "this invitation is only for people who have an account");
     }
@@ -194,7 +194,6 @@ static void find_invitation(struct api_request *req)
 {
     const struct signup *s = req->state;
     if (is_invited(s)) {
-        API_STEPS(req, check_invitation);
         joining_catch_up(req, s->invitation);
     }
 }
@@ -244,9 +243,16 @@ static void check_name_is_free(struct api_request *req)
     } else if (api_name_is_reserved(name)) {
         api_error(req, 400, "reserved", "the name %s is not available", name);
     }
-    if (api_require_rules(req, VIEW_ACCOUNTS, name, VIEW_RULES_3)) {
-        api_limit_client(req, LIMIT_SIGNUPS_OF_CLIENT);
-    }
+    (void)api_require_rules(req, VIEW_ACCOUNTS, name, VIEW_RULES_3);
+}
+
+/* A whole school may share one address. Not every link raises the limit, because on an open site
+ * anybody can create one. */
+static void limit_client(struct api_request *req)
+{
+    const struct signup *s = req->state;
+    bool is_trusted = is_invited(s) && joining_is_trusted(req, s->invitation);
+    api_limit_client(req, is_trusted ? LIMIT_INVITED_OF_CLIENT : LIMIT_SIGNUPS_OF_CLIENT);
 }
 
 static void post_signup(struct api_request *req)
@@ -263,8 +269,8 @@ static void post_signup(struct api_request *req)
     }
     email_check(req, api_text(req, "email"));
     API_STEPS(req, check_admission, check_consent, check_name_is_free, find_invitation,
-              store_credential, use_invitation, consent_store, create_user, appoint_founder,
-              join_group, store_email, log_in);
+              limit_client, check_invitation, store_credential, use_invitation, consent_store,
+              create_user, appoint_founder, join_group, store_email, log_in);
     if (api_has(req, "setup_code")) {
         api_catch_up(req, VIEW_ACCOUNTS, account_role_key(""));
     }

@@ -34,6 +34,13 @@ void joining_catch_up(struct api_request *req, const char *code)
     api_catch_up(req, VIEW_ACCOUNTS, look_up(req, code, &known) == 0 ? known.key : NULL);
 }
 
+bool joining_is_trusted(struct api_request *req, const char *code)
+{
+    struct joining j;
+    return look_up(req, code, &j) == 0 && j.invite.n_used < j.invite.n_uses &&
+           invitation_opens_signup(req->node, &j.invite);
+}
+
 static void refuse(struct api_request *req, enum verdict verdict)
 {
     if (verdict == VERDICT_EXISTS) {

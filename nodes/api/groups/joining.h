@@ -12,6 +12,8 @@ struct joining {
 
 /* Waits until this node knows the code, if any node does. */
 void joining_catch_up(struct api_request *req, const char *code);
+/* True if the code has uses left, and the operator lets it create accounts. */
+bool joining_is_trusted(struct api_request *req, const char *code);
 /* False: the request was answered. */
 bool joining_find(struct api_request *req, const char *code, struct joining *ret);
 /* Takes a use for a name whose account is about to be created. */

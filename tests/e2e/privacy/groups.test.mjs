@@ -8,6 +8,8 @@ import { account } from '../lib/room.mjs';
 
 const CONFIG = `${SMALL.replace('accounts partitions=1', 'accounts partitions=3')}
 media.ladder = none
+http.trusted_proxies = 127.0.0.1
+limits.request_ms_per_address = 0
 accounts.signup = closed`;
 const JOIN = '/api/me/memberships';
 let cluster, channel, mara, ann, bob, playlist, lesson;
@@ -120,6 +122,21 @@ test("nobody manages or uses another's group", async () => {
   assert.equal((await choose(other)).error, 'unknown_group');
   assert.equal((await choose(site)).status, 200);
   assert.equal((await ask(ann, 'POST', '/api/me/groups', { name: 'x' })).status, 403);
+});
+
+test("an operator's link works after the 100 sign-ups of an address", async () => {
+  const group = await newGroup('school');
+  const ofOwner = await group.must('POST', '/invitations');
+  const link = await cluster.admin('POST', '/api/admin/invitations', {});
+  const headers = { 'x-forwarded-for': '192.0.2.1', 'x-forwarded-proto': 'https' };
+  const statusOf = async (name, { invitation }) => {
+    const body = { name, password: 'correct horse', invitation };
+    return (await new Person(cluster).ask('POST', '/api/signup', body, headers)).status;
+  };
+  for (let i = 0; i < 100; i++) await statusOf('fay', { invitation: 'wrong' });
+  assert.equal(await statusOf('fay', ofOwner), 429);
+  assert.equal(await statusOf('fay', link), 201);
+  assert.equal(await statusOf('gus', link), 429, 'the link is used up');
 });
 
 test("an owner's link creates accounts only if the operator allows it", async () => {
