@@ -7,6 +7,7 @@
 #include "nodes/api/groups/invitations.h"
 #include "nodes/api/limits.h"
 #include "nodes/api/moderation/staff.h"
+#include "nodes/site/gate/text.h"
 #include "views/text.h"
 
 static bool is_admin_route(const struct api_request *req)
@@ -164,6 +165,11 @@ static void store_name(struct api_request *req, const struct account_group *grou
     m.creates = creates;
     m.name = api_line(req, api_text(req, "name"));
     if (req->answered || !api_check_text(req, "name", m.name)) {
+        return;
+    }
+    const char *fault = text_fault(m.name);
+    if (fault != NULL) {
+        API_MALFORMED(req, "name", "%s", fault);
         return;
     }
     group_record_action(req, group);

@@ -102,6 +102,14 @@ test('all bad rows are reported, and nothing is stored', async () => {
   assert.deepEqual((await group.must('GET', '')).members, []);
 });
 
+test('a name must be readable', async () => {
+  const { path } = await newGroup('readable');
+  for (const name of ['\u3164', `a${'\u0301'.repeat(20)}`]) {
+    assert.equal((await ask(mara, 'POST', '/api/me/groups', { name })).status, 400);
+    assert.equal((await ask(mara, 'PUT', path, { name })).status, 400);
+  }
+});
+
 test("nobody manages or uses another's group", async () => {
   const other = await cluster.admin('POST', '/api/admin/groups', { name: 'x', owner: 'bob' });
   const site = await cluster.admin('POST', '/api/admin/groups', { name: 'x' });
