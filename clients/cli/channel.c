@@ -396,7 +396,8 @@ const struct cli_command *const cli_channel_commands[] = {
         .name = "owner",
         .summary = "give a channel to another user",
         .doc = "Give a channel to another user, also a closed one. Its stream key and restream "
-               "targets are removed. The former owner keeps the earnings.",
+               "targets are removed. The former owner keeps the earnings. That owner's groups lose "
+               "access.",
         .options = ADMIN_ROWS(ADMIN_WORD(0, "NAME"), {"USER", ADMIN_BODY("owner")}, ADMIN_REASON),
         ADMIN_REQUEST("POST", CHANNEL, .done = "channel $0 has a new owner"),
     },
