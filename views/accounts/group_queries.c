@@ -74,7 +74,7 @@ static int search_memberships(void *data, struct fold_txn *txn)
 {
     struct group_walk *walk = data;
     const struct entry_owner member = {OWNER_USER, walk->user};
-    int rc = erasure_index_scan(txn, member, NULL, visit_entry, walk);
+    int rc = erasure_index_scan_from(txn, member, KEY(account_group_members), visit_entry, walk);
     return rc == 0 ? WEIR_ENOTFOUND : rc;
 }
 

@@ -130,3 +130,10 @@ int erasure_index_scan(struct fold_txn *txn, struct entry_owner owner,
         .skip_from = true};
     return view_scan_range(txn, range, visit, &(struct index_scan){cb, data});
 }
+
+int erasure_index_scan_from(struct fold_txn *txn, struct entry_owner owner,
+                            const struct table_key *table, indexed_entry_cb cb, void *data)
+{
+    struct key_bytes tag;
+    return key_encode(table, &tag) ? erasure_index_scan(txn, owner, &tag, cb, data) : WEIR_EINVAL;
+}

@@ -45,5 +45,8 @@ typedef int (*indexed_entry_cb)(void *data, const struct indexed_entry *entry);
 /* As view_scan. It begins behind the key `after`, which may be NULL or empty. */
 int erasure_index_scan(struct fold_txn *txn, struct entry_owner owner,
                        const struct key_bytes *after, indexed_entry_cb cb, void *data);
+/* The same from the first entry of `table` on. */
+int erasure_index_scan_from(struct fold_txn *txn, struct entry_owner owner,
+                            const struct table_key *table, indexed_entry_cb cb, void *data);
 
 #endif
