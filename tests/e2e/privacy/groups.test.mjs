@@ -1,14 +1,16 @@
 // Groups as audiences, their lists and their invitation links, on three nodes.
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import http from 'node:http';
 import { after, before, test } from 'node:test';
 import { Cluster, until } from '../lib/cluster.mjs';
+import { PROXY_ADDRESS } from '../lib/nginx.mjs';
 import { Person } from '../lib/people.mjs';
 import { SMALL, studio } from '../lib/recording.mjs';
 import { account } from '../lib/room.mjs';
 
 const CONFIG = `${SMALL.replace('accounts partitions=1', 'accounts partitions=3')}
 media.ladder = none
-http.trusted_proxies = 127.0.0.1
 limits.request_ms_per_address = 0
 accounts.signup = closed`;
 const JOIN = '/api/me/memberships';
@@ -139,7 +141,10 @@ test("an operator's link works after the 100 sign-ups of an address", async () =
   const headers = { 'x-forwarded-for': '192.0.2.1', 'x-forwarded-proto': 'https' };
   const statusOf = async (name, { invitation }) => {
     const body = { name, password: 'correct horse', invitation };
-    return (await new Person(cluster).ask('POST', '/api/signup', body, headers)).status;
+    const options = { method: 'POST', localAddress: PROXY_ADDRESS, headers };
+    const request = http.request(`${cluster.nodes[0].inner}/api/signup`, options);
+    const [response] = await once(request.end(JSON.stringify(body)), 'response');
+    return response.resume().statusCode;
   };
   for (let i = 0; i < 100; i++) await statusOf('fay', { invitation: 'wrong' });
   assert.equal(await statusOf('fay', ofOwner), 429);
