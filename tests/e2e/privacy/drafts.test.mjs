@@ -24,10 +24,11 @@ async function channel(name) {
   const gets = (status, id, { token, ticket }) =>
     until(`${status} for ${name}/${id}`, async () => {
       const headers = token ? { authorization: `Bearer ${token}` } : {};
+      const proof = ticket ? `~${ticket}/` : '';
       const path =
         id === 'live'
           ? `/api/channels/${name}/access?broadcast=live&ticket=${ticket}`
-          : `/hls/${ticket ? `~${ticket}/` : ''}${name}/vod/${id}.m3u8`;
+          : `/hls/${proof}${name}/vod/${id}.m3u8`;
       const response = await fetch(node.http + path, { headers });
       await response.text();
       return response.status === status;
