@@ -11,7 +11,6 @@ import { account } from '../lib/room.mjs';
 
 const CONFIG = `${SMALL.replace('accounts partitions=1', 'accounts partitions=3')}
 media.ladder = none
-limits.request_ms_per_address = 0
 accounts.signup = closed`;
 const JOIN = '/api/me/memberships';
 let cluster, channel, mara, ann, bob, playlist, lesson;
