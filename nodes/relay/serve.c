@@ -6,6 +6,7 @@
 #include "net/http/preflight.h"
 #include "nodes/edge/playback/collector.h"
 #include "nodes/program/https.h"
+#include "nodes/program/metrics_page.h"
 #include "nodes/relay/cores/child.h"
 #include "nodes/runtime/cookie.h"
 #include "nodes/runtime/endpoint_lookup.h"
@@ -106,13 +107,17 @@ static bool may_be_turned_away(const struct serve *s, const struct http_exchange
 }
 
 /* In front of a node, that node answers relays, and decides what can be served without a lease.
- * False: the request was forwarded or redirected. */
+ * False: the request was forwarded, redirected or refused. */
 static bool filter_for_node(void *data, struct http_exchange *ex)
 {
     struct serve *s = data;
     bool is_from_relay = http_header(ex, UPSTREAM_TOKEN_HEADER) != NULL;
     if (upstream_is_from_sibling(ex)) {
         return true;
+    }
+    /* The node would not learn that the request has passed a proxy that is not trusted. */
+    if (strcmp(http_path(ex), "/metrics") == 0 && !metrics_page_admits(s->node->config, ex)) {
+        return false;
     }
     if (!is_from_relay && !https_redirect(s->node, ex)) {
         return false;

@@ -209,6 +209,11 @@ test('only the listed networks read the metrics', async () => {
   assert.equal(await statusFor({}), 200);
   assert.equal(await statusFor({ 'x-forwarded-for': '192.0.2.1' }), 403);
   await node.kill('SIGTERM');
+  cluster.rewrite(node, 'relay.processes = 1');
+  node.start();
+  await until('the process in front', async () => (await statusFor({})) === 200);
+  assert.equal(await statusFor({ 'x-forwarded-for': '192.0.2.1' }), 403);
+  await node.kill('SIGTERM');
   cluster.rewrite(node, 'http.metrics_from = 10.0.0.0/8');
   node.start();
   assert.equal(await until('the restart', () => statusFor({})), 403);

@@ -8,6 +8,7 @@
 #include <cmocka.h>
 
 #include "nodes/program/https.h"
+#include "nodes/program/metrics_page.h"
 #include "nodes/relay/cores/child.h"
 #include "nodes/relay/serve.h"
 #include "nodes/services/encoders/publish_route.h"
@@ -61,6 +62,13 @@ void __wrap_forward(struct forwarder *f, struct http_exchange *ex)
 bool https_redirect(const struct node *node, struct http_exchange *ex)
 {
     (void)node;
+    (void)ex;
+    return true;
+}
+
+bool metrics_page_admits(const struct config *options, struct http_exchange *ex)
+{
+    (void)options;
     (void)ex;
     return true;
 }
