@@ -89,10 +89,16 @@ static int user_create(const struct later_record *l)
     return rc == 0 ? RESTORE_KEEP : rc;
 }
 
+/* Behind a gap, refused records come here too. They must not close an earlier channel. */
 static int channel_create(const struct later_record *l)
 {
     const Weir__ChannelCreate *m = l->body;
-    int rc = names_put(&l->facts->later_channels, m->name, 0);
+    struct account_channel known;
+    int rc = accounts_channel(l->then, m->name, &known);
+    if (rc != WEIR_ENOTFOUND) {
+        return rc == 0 ? RESTORE_UNDO : rc;
+    }
+    rc = names_put(&l->facts->later_channels, m->name, 0);
     return rc == 0 ? RESTORE_KEEP : rc;
 }
 

@@ -134,6 +134,19 @@ static void create(const char *name)
     earlier(VIEW_ACCOUNTS, name, &channel.base);
 }
 
+static void channel__is_closed_only_if_it_is_new(void **state)
+{
+    Weir__ChannelCreate m = WEIR__CHANNEL_CREATE__INIT;
+    (void)state;
+    create("mara");
+    m.name = m.owner = message_text("mara");
+    assert_int_equal(later(VIEW_ACCOUNTS, m.name, &m.base), RESTORE_UNDO);
+    assert_false(names_have(&facts.later_channels, m.name));
+    m.name = message_text("late");
+    assert_int_equal(later(VIEW_ACCOUNTS, m.name, &m.base), RESTORE_KEEP);
+    assert_true(names_have(&facts.later_channels, m.name));
+}
+
 static void channel__opens_only_if_its_earlier_video_stays_closed(void **state)
 {
     Weir__AudienceKeep keep = WEIR__AUDIENCE_KEEP__INIT;
@@ -624,6 +637,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(special_rules__match_the_rows_of_records),
         cmocka_unit_test(later_erasures__stay_with_their_migration_if_finalized),
+        WITH_VIEWS(channel__is_closed_only_if_it_is_new),
         WITH_VIEWS(channel__opens_only_if_its_earlier_video_stays_closed),
         WITH_VIEWS(role__can_fall_and_return_but_not_rise),
         WITH_VIEWS(follow__can_end_and_return_but_not_begin),
