@@ -1,11 +1,13 @@
 #include "erasure_cases.h"
 
 #include <string.h>
+#include <time.h>
 
 #include "../../../run_until.h"
 #include "../../../views/fake_log.h"
 #include "../../../views/feed.h"
 #include "../api_node.h"
+#include "nodes/api/schedule/reminders.h"
 #include "nodes/site/audience/right.h"
 #include "script.h"
 #include "views/accounts/audience.h"
@@ -480,6 +482,64 @@ static void sweep__empties_a_closed_channel_and_spares_a_reopened_one(void **sta
     assert_int_equal(in_chat(&chat_points), 1);
 }
 
+static void sweep__spares_a_channel_in_the_trash(void **state)
+{
+    (void)state;
+    play("rules 15");
+    play(CREATE);
+    play(CINEMA);
+    play(UPLOAD);
+    assert_int_equal(ask("DELETE", "/api/admin/channels/cinema", "{}"), 200);
+    run_sweep();
+    assert_int_equal(ask("POST", "/api/admin/trash/channels/cinema/restore", "{}"), 200);
+    assert_int_equal(count_entries(VIEW_LIFECYCLE, &upload_states, ""), 1);
+}
+
+static void schedule_with_reminder(void)
+{
+    char start[32], line[256];
+    struct tm utc;
+    const time_t soon_s = (env_wall_ms(env) / 1000) + 300;
+    assert_true(strftime(start, sizeof(start), "%Y-%m-%dT%H:%M", gmtime_r(&soon_s, &utc)) > 0);
+    (void)snprintf(line, sizeof(line),
+                   "private cinema.0000000000000001 event title: 'Film', start: '%s', "
+                   "zone: 'UTC', minutes: 60",
+                   start);
+    play(line);
+    play("private mona.0000000000000001 reminder channel: 'cinema'");
+}
+
+static void expect_told(bool is_told)
+{
+    struct reminder_plan plan;
+    reminder_plan(role, "mona", 1, &plan);
+    assert_int_equal(plan.action, is_told ? REMINDER_SEND : REMINDER_WAIT);
+    assert_int_equal(watch_lists_live(&node, "cinema", "mona"), is_told);
+}
+
+/* Each measure begins before the previous one ends, so the reminder is not sent in between. */
+static void reminders_and_notifications__need_a_good_standing(void **state)
+{
+    (void)state;
+    play("rules 15");
+    play(CREATE);
+    play(CINEMA);
+    play("accounts mona user_create name: 'mona', display_name: 'mona'");
+    play("accounts cinema role_set channel: 'cinema', user: 'mona', role: 'vip', by: 'ursula'");
+    play("accounts cinema audience_set channel: 'cinema', level: 4, tier: 1");
+    play("chat cinema ban user: 'mona', by: 'ursula'");
+    schedule_with_reminder();
+    expect_told(false);
+    play("accounts mona suspension name: 'mona', on: true");
+    play("chat cinema unban user: 'mona', by: 'ursula'");
+    expect_told(false);
+    play("accounts cinema suspension name: 'cinema', of_channel: true, on: true");
+    play("accounts mona suspension name: 'mona'");
+    expect_told(false);
+    play("accounts cinema suspension name: 'cinema', of_channel: true");
+    expect_told(true);
+}
+
 int run_erasure_cases(void)
 {
     const struct CMUnitTest tests[] = {
@@ -493,6 +553,8 @@ int run_erasure_cases(void)
         WITH_NODE(deletion__hides_all_channels_first_and_closes_a_late_one),
         WITH_NODE(leftovers__are_not_served_and_go_before_a_transfer),
         WITH_NODE(sweep__empties_a_closed_channel_and_spares_a_reopened_one),
+        WITH_NODE(sweep__spares_a_channel_in_the_trash),
+        WITH_NODE(reminders_and_notifications__need_a_good_standing),
         WITH_NODE(overtaken_reuse__spares_the_new_owner),
         WITH_NODE(deletion__leaves_a_ban_and_the_stake_of_a_prediction),
         WITH_NODE(export__has_each_entry_once),
