@@ -117,10 +117,24 @@ static void choose_better(const AVStream **best, const AVStream *s)
 }
 
 /* For MP4 and MOV, libavformat reports the flag "enabled" of `tkhd` as "default". In other
- * containers, "default" is only a preference. */
+ * containers, "default" is only a preference. Some muxers set the flag on no track. */
+static bool marks_enabled_tracks(const AVFormatContext *format)
+{
+    if (av_match_name("mov", format->iformat->name) == 0) {
+        return false;
+    }
+    for (unsigned i = 0; i < format->nb_streams; i++) {
+        const AVStream *s = format->streams[i];
+        if (kind_of(s) != FILE_TRACKS && (s->disposition & AV_DISPOSITION_DEFAULT) != 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static void choose_streams(struct file_demux *d)
 {
-    const bool is_mov = av_match_name("mov", d->format->iformat->name) != 0;
+    const bool has_marks = marks_enabled_tracks(d->format);
     struct matroska_tracks matroska = {0};
     unsigned n[FILE_TRACKS] = {0};
     if (av_match_name("matroska", d->format->iformat->name) != 0) {
@@ -135,7 +149,7 @@ static void choose_streams(struct file_demux *d)
         if ((s->disposition & AV_DISPOSITION_ATTACHED_PIC) != 0) {
             choose_better(&d->cover, s);
         } else if (matroska.is_disabled[kind][n[kind]++] ||
-                   (is_mov && (s->disposition & AV_DISPOSITION_DEFAULT) == 0)) {
+                   (has_marks && (s->disposition & AV_DISPOSITION_DEFAULT) == 0)) {
             d->has_disabled[kind] = true;
         } else {
             choose_better(&d->streams[kind], s);

@@ -107,7 +107,8 @@ static void survey_with(const struct switch_of_track *with, unsigned tracks)
 {
     struct bytes file = read_and_close(fopen(with->file, "rbe"));
     const struct file_source source = {file.len, &file, read_whole};
-    const unsigned disabled = with->disables ? tracks : 0;
+    const bool is_unmarked = tracks == 3 && strcmp(with->marker, "tkhd") == 0;
+    const unsigned disabled = with->disables && !is_unmarked ? tracks : 0;
     struct file_survey s;
     struct error err = {0};
     size_t from = 0;
