@@ -56,15 +56,15 @@ static struct share_slot *choose_displaced(struct shares *shares, const char *ac
         struct share_slot *slot = slot_of(it);
         bool is_idle = shares->kind->is_idle != NULL && shares->kind->is_idle(slot);
         struct share_slot **best = is_idle ? &idle : &used;
-        has_idle = has_idle || (is_idle && strcmp(slot->account, account) == 0);
+        has_idle = has_idle || is_idle;
         if (slot->n_of_account >= (*best != NULL ? (*best)->n_of_account : n_own + 2)) {
             *best = slot;
         }
     }
-    if (idle != NULL) {
+    if (has_idle) {
         return idle;
     }
-    return used != NULL && used->n_of_account > share && n_own < share && !has_idle ? used : NULL;
+    return used != NULL && used->n_of_account > shares->max / 2 && n_own < share ? used : NULL;
 }
 
 bool shares_have_room(struct shares *shares, const char *account)

@@ -4,11 +4,11 @@
  * free, an account displaces a slot of another one that has at least two more:
  *
  *   an idle slot      always
- *   a slot in use     only if its account is above its share, and the newcomer is below its share
- *                     and has no idle slot
+ *   a slot in use     only if no slot is idle, its account has more than half of all slots, and
+ *                     the newcomer has less than its share, which is an eighth
  *
- * A share is an eighth of the slots. So no number of new accounts can interrupt work within it.
- * Idle slots go first, then those of the largest account, and of those the newest.
+ * Accounts cost nothing, so filling the free slots from many must not end another one's work.
+ * The largest account loses first, and it loses its newest slot.
  *
  * No allocation; a call visits all slots. One thread. */
 #ifndef BASE_LIMITS_SHARES_H

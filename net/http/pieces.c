@@ -121,9 +121,16 @@ static void on_displaced(struct share_slot *place)
     schedule(p);
 }
 
+/* Any body may lose its place, because its client resumes at the stored offset. */
+static bool can_resume(struct share_slot *place)
+{
+    (void)place;
+    return true;
+}
+
 void pieces_init(struct http_server *server)
 {
-    static const struct share_kind kind = {.displaced = on_displaced};
+    static const struct share_kind kind = {.is_idle = can_resume, .displaced = on_displaced};
     shares_init(&server->open_places, &kind, 0);
     shares_init(&server->reserved_places, &kind, 0);
 }

@@ -527,6 +527,15 @@ bool session_received(struct session *s, size_t n)
     return s->state != SESSION_LINGERING;
 }
 
+/* A primary encoder keeps its slot while a backup or the placeholder bridges a stall. */
+bool session_is_idle(const struct session *s)
+{
+    const bool will_return =
+        s->state < SESSION_LIVE && s->rank == RANK_PRIMARY && s->epoch != LIFECYCLE_NO_EPOCH;
+    const bool has_media = s->recent.usable && s->no_media_ticks <= IDLE_TICKS;
+    return !has_media || (s->state != SESSION_LIVE && !will_return);
+}
+
 bool session_is_patient(const struct session *s)
 {
     return s->state == SESSION_STANDBY || (s->state == SESSION_LIVE && !feed_is_watched(s->feed));

@@ -43,7 +43,7 @@ bool session_is_admitted(const struct session *s, const char *channel);
 bool session_is_placeholder(const struct session *s, const char *channel);
 /* True for a placeholder that has not claimed its channel. */
 bool session_is_spare(const struct session *s);
-/* True unless it has its channel and has sent media. */
+/* True unless it feeds a broadcast and has sent media recently. */
 bool session_is_idle(const struct session *s);
 /* Another account has got its slot: disconnects the encoder. The session is freed later. */
 void session_on_displaced(struct session *s);

@@ -44,11 +44,6 @@ bool session_is_spare(const struct session *s)
     return s->rank == RANK_PLACEHOLDER && s->state == SESSION_STANDBY;
 }
 
-bool session_is_idle(const struct session *s)
-{
-    return s->state != SESSION_LIVE || !s->recent.usable;
-}
-
 void session_on_displaced(struct session *s)
 {
     if (s->state <= SESSION_LIVE) {

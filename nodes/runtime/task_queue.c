@@ -266,6 +266,12 @@ static void interrupt(struct task *t)
     abort_run(t);
 }
 
+static bool is_idle(struct share_slot *slot)
+{
+    const struct task *t = container_of(slot, struct task, slot);
+    return t->queue->work->is_idle != NULL && t->queue->work->is_idle(t);
+}
+
 static void on_displaced(struct share_slot *slot)
 {
     struct task *t = container_of(slot, struct task, slot);
@@ -663,7 +669,7 @@ static void on_standing(void *data, const struct view_event *event)
 int task_queue_new(const struct node *node, const struct task_work *work, void *owner,
                    struct task_queue **ret_queue, struct error *err)
 {
-    static const struct share_kind slot_kind = {.displaced = on_displaced};
+    static const struct share_kind slot_kind = {is_idle, on_displaced};
     struct task_queue *q = calloc(1, sizeof(*q));
     if (q == NULL || env_timer_init(node->env, &q->timer) != 0) {
         free(q);

@@ -57,6 +57,8 @@ struct task_work {
     task_step_cb abort;
     task_step_cb cleanup;                         /* at its end; may be NULL */
     unsigned (*percent)(const struct task *task); /* may be NULL */
+    /* For TASK_BY_SLOTS. True: it makes no use of its slot now. May be NULL. */
+    bool (*is_idle)(const struct task *task);
 };
 
 enum task_phase {

@@ -231,6 +231,12 @@ static void start(struct task *t)
     reload(p);
 }
 
+static bool is_idle(const struct task *t)
+{
+    const struct pull *p = t->state;
+    return p->attempt == NULL || !attempt_is_flowing(p->attempt);
+}
+
 /* Not as a failure: the next holder would have to wait. */
 static void hand_over(struct task *t)
 {
@@ -350,6 +356,7 @@ int pulls_new(struct node *node, publisher_seat_cb seat, void *data, struct pull
     pulls->context = (struct attempt_context){node, lane, seat, data};
     pulls->work = (struct task_work){.kind = TASK_PULL,
                                      .order = TASK_BY_SLOTS,
+                                     .is_idle = is_idle,
                                      .running_max = max,
                                      .writes_outside = true,
                                      .state_size = sizeof(struct pull),

@@ -90,16 +90,29 @@ static void idle_slots__go_first_and_take_no_more_that_are_in_use(void **state)
     assert_int_equal(shares_count(&shares, "ann"), SLOTS - 4);
 }
 
-static void many_accounts__leave_a_share_alone(void **state)
+static void take_from_many_accounts(enum use use)
 {
     char account[SHARES_ACCOUNT_SIZE];
-    (void)state;
-    (void)take("ann", SLOTS, USED);
     for (unsigned i = 0; i < 100; i++) {
         (void)snprintf(account, sizeof(account), "eve%u", i);
-        (void)take(account, 1, USED);
+        (void)take(account, 1, use);
     }
-    assert_int_equal(shares_count(&shares, "ann"), SHARE);
+}
+
+static void many_accounts__leave_half_of_the_slots_alone(void **state)
+{
+    (void)state;
+    (void)take("ann", SLOTS, USED);
+    take_from_many_accounts(USED);
+    assert_int_equal(shares_count(&shares, "ann"), SLOTS / 2);
+}
+
+static void idle_accounts__end_no_work_by_filling_the_slots(void **state)
+{
+    (void)state;
+    (void)take("ann", SLOTS - 1, USED);
+    take_from_many_accounts(IDLE);
+    assert_int_equal(shares_count(&shares, "ann"), SLOTS - 1);
 }
 
 static void worker_time__adds_up_and_fades(void **state)
@@ -124,7 +137,8 @@ int main(void)
         TEST(one_account__gets_all_slots),
         TEST(newcomer__gets_its_share_from_the_newest_of_the_largest),
         TEST(idle_slots__go_first_and_take_no_more_that_are_in_use),
-        TEST(many_accounts__leave_a_share_alone),
+        TEST(many_accounts__leave_half_of_the_slots_alone),
+        TEST(idle_accounts__end_no_work_by_filling_the_slots),
         TEST(worker_time__adds_up_and_fades),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -116,6 +116,21 @@ static void one_account__gets_all_seats_until_another_needs_one(void **state)
     assert_int_equal(n_dismissed, 2);
 }
 
+static void encoder__is_idle_without_recent_media(void **state)
+{
+    (void)state;
+    goes_live();
+    assert_true(session_is_idle(w.session));
+    runs(2, true);
+    assert_false(session_is_idle(w.session));
+    for (unsigned i = 0; i < 16; i++) {
+        assert_true(session_received(w.session, 1));
+        virtual_env_run(&w.env, SECOND_US);
+    }
+    assert_true(session_is_live(w.session, "alice"));
+    assert_true(session_is_idle(w.session));
+}
+
 #define TEST(f) cmocka_unit_test_setup_teardown(f, role_setup, role_teardown)
 
 int main(void)
@@ -125,6 +140,7 @@ int main(void)
         TEST(other_inputs__evict_all_waiting_placeholders_but_not_each_other),
         TEST(one_account__gets_all_seats_until_another_needs_one),
         TEST(placeholder__evicts_no_encoder),
+        cmocka_unit_test_setup_teardown(encoder__is_idle_without_recent_media, setup, teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -185,6 +185,23 @@ static void slot__goes_to_another_account_and_comes_back(void **state)
     finish(ANN_OTHER);
 }
 
+static bool is_oldest(const struct task *t)
+{
+    return t->id == ANN;
+}
+
+static void idle_task__loses_its_slot_before_a_newer_one(void **state)
+{
+    (void)state;
+    open_queue(TASK_BY_SLOTS);
+    work.is_idle = is_oldest;
+    run(ANN);
+    run(ANN_OTHER);
+    run(BOB);
+    assert_null(running[ANN]);
+    assert_non_null(running[ANN_OTHER]);
+}
+
 #define TEST(name) cmocka_unit_test_teardown(name, teardown)
 
 int main(void)
@@ -195,6 +212,7 @@ int main(void)
         TEST(task__yields_to_another_channel_without_a_failure),
         TEST(suspension__pauses_running_and_waiting_tasks),
         TEST(slot__goes_to_another_account_and_comes_back),
+        TEST(idle_task__loses_its_slot_before_a_newer_one),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
