@@ -198,21 +198,37 @@ int recording_fold_cut(struct lifecycle_fold *f, const Weir__BroadcastCut *m)
 
 /* --- Copies --- */
 
-/* The cut of a copy can't be refused. At the limit, it grows until it touches another one. */
-static void stay_within_limit(const struct recording *r, struct recording_span *cut)
+static bool touches_a_cut(const struct recording *r, const struct recording_span *span)
 {
-    if (r->n_cuts < RECORDING_CUTS_MAX) {
-        return;
+    for (unsigned i = 0; i < r->n_cuts && r->cuts[i].from.msn <= span->to.msn; i++) {
+        if (r->cuts[i].to.msn >= span->from.msn) {
+            return true;
+        }
     }
-    unsigned n_before = 0;
-    while (n_before < r->n_cuts && r->cuts[n_before].from.msn <= cut->to.msn) {
-        n_before++;
+    return false;
+}
+
+static int64_t kept_before_us(const struct recording *r, unsigned cut)
+{
+    return r->cuts[cut].from.position_us - r->cuts[cut - 1].to.position_us;
+}
+
+/* The cut of a copy can't be refused. At the limit, the two closest cuts become one. Only a short
+ * loop has so many, and its other rounds repeat the video between them. */
+static int make_room(struct lifecycle_fold *f, struct recording *r,
+                     const struct recording_span *cut)
+{
+    if (r->n_cuts < RECORDING_CUTS_MAX || touches_a_cut(r, cut)) {
+        return 0;
     }
-    if (n_before == 0) {
-        extend(cut, r->cuts[0].from);
-    } else if (r->cuts[n_before - 1].to.msn < cut->from.msn) {
-        cut->from = r->cuts[n_before - 1].from;
+    unsigned closest = 1;
+    for (unsigned i = 2; i < r->n_cuts; i++) {
+        if (kept_before_us(r, i) <= kept_before_us(r, closest)) {
+            closest = i;
+        }
     }
+    const struct recording_span both = {r->cuts[closest - 1].from, r->cuts[closest].to};
+    return apply_cut(f, r, both, false);
 }
 
 int recording_cut_copy(struct lifecycle_fold *f, uint64_t id, int64_t from_us, int64_t to_us)
@@ -231,8 +247,10 @@ int recording_cut_copy(struct lifecycle_fold *f, uint64_t id, int64_t from_us, i
     if (rc != 0 || recording_kept(&r, cut).msn == 0) {
         return rc;
     }
-    stay_within_limit(&r, &cut);
-    rc = apply_cut(f, &r, cut, false);
+    rc = make_room(f, &r, &cut);
+    if (rc == 0) {
+        rc = apply_cut(f, &r, cut, false);
+    }
     return rc > 0 ? WEIR_ECORRUPT : rc; /* it had more cuts than the limit */
 }
 

@@ -308,8 +308,26 @@ static void long_loop__is_withheld_until_all_rounds_are_cut(void **state)
     }
     assert_false(is_withheld(RERUN));
     assert_null(strstr(segments(RERUN), ".."));
-    assert_string_equal(strstr(text, "xx"), "xxxxx.");
+    assert_string_equal(strstr(text, "xx"), "xxxxx.x.");
     assert_int_equal(feed_message(&f, &more.base), VERDICT_NOT_FOUND);
+}
+
+static void limit_of_cuts__spares_the_programme_between_two_loops(void **state)
+{
+    const Weir__CopiesCut more = WEIR__COPIES_CUT__INIT;
+    (void)state;
+    for (unsigned i = 0; i < RECORDING_CUTS_MAX; i++) {
+        play(FILM, 0, 2);
+    }
+    play(OTHER, 0, 4);
+    play(FILM, 0, 2);
+    play(FILM, 0, 2);
+    end();
+    cut(FILM, 0, 1);
+    while (f.outcome.more) {
+        OK(feed_message(&f, &more.base));
+    }
+    assert_string_equal(strstr(segments(RERUN), "xx"), "xxxxx.....x.x.");
 }
 
 /* --- Chapters --- */
@@ -380,6 +398,7 @@ int main(void)
         TEST(trash__withholds_a_copy_until_its_undo_or_erasure),
         TEST(loss_and_expiry__leave_a_copy_alone),
         TEST(long_loop__is_withheld_until_all_rounds_are_cut),
+        TEST(limit_of_cuts__spares_the_programme_between_two_loops),
         TEST(chapters__go_with_a_cut_or_a_request),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
