@@ -10,6 +10,7 @@
 
 #include "../lifecycle/lifecycle_feed.h"
 #include "proto/messages.h"
+#include "views/captions/captions.h"
 #include "views/origin/origin.h"
 
 #define OK(verdict) assert_int_equal(verdict, VERDICT_OK)
@@ -175,6 +176,40 @@ static void cut__reaches_each_round_and_nothing_else(void **state)
     cut(FILM, 0, 1);
     assert_string_equal(segments(RERUN), "..x....x..x");
     assert_false(is_withheld(RERUN));
+}
+
+/* One in each segment. */
+static void add_captions(uint64_t id, unsigned n)
+{
+    Weir__CaptionTrack m = WEIR__CAPTION_TRACK__INIT;
+    struct bytes list;
+    bytes_init(&list, TEXT_MAX);
+    for (unsigned i = 0; i < n; i++) {
+        cue_put(&list, &(struct cue){(i * SEGMENT_MS) + 500, (i * SEGMENT_MS) + 1500, "Hello"});
+    }
+    m.broadcast_id = m.upload = id;
+    m.language = message_text("en");
+    m.cues = (ProtobufCBinaryData){list.len, list.data};
+    OK(feed_message(&f, &m.base));
+    bytes_close(&list);
+}
+
+static void cut__reaches_the_captions_thumbnail_and_export_of_a_copy(void **state)
+{
+    struct recording r;
+    struct caption_track track;
+    (void)state;
+    play(FILM, 2, 2);
+    OK(feed_thumbnail(&f, "0000000000000003/thumb-0-1.jpg"));
+    end();
+    add_captions(RERUN, 2);
+    cut(FILM, 2, 1);
+    assert_int_equal(recording_open(f.views, FEED_CHANNEL, RERUN, &r), 0);
+    assert_int_equal(captions_track(&r, "en", &track), 0);
+    assert_int_equal(track.n_cues, 1);
+    assert_int_equal(r.broadcast.thumbnail.object.size, 0);
+    assert_int_equal(r.export_epoch, f.next - 1); /* earlier exports are void */
+    recording_close(&r);
 }
 
 static void removal__takes_video_in_flight_also_after_a_restart(void **state)
@@ -390,6 +425,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(cut__reaches_each_round_and_nothing_else),
+        TEST(cut__reaches_the_captions_thumbnail_and_export_of_a_copy),
         TEST(removal__takes_video_in_flight_also_after_a_restart),
         TEST(cut__takes_a_frozen_keyframe),
         TEST(cues__follow_a_division_and_end_with_their_session),
