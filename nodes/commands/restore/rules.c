@@ -303,10 +303,28 @@ static int remove_recording(const struct later_record *l, uint64_t broadcast, in
     return action;
 }
 
+static int is_undeleted_origin(void *facts, const struct copy_origin *origin)
+{
+    const struct names *recordings = &((struct restore_facts *)facts)->undeleted_recordings;
+    char id[ID_SIZE];
+    const struct named *found = names_get(recordings, id_text(origin->broadcast, id));
+    return found != NULL && found->number == UNDELETED_WHOLE;
+}
+
+/* Retention erases a rerun that a deletion has emptied, so it comes back with its origin. If there
+ * was another reason, retention erases it again. */
 static int broadcast_delete(const struct later_record *l)
 {
     const Weir__BroadcastDelete *m = l->body;
-    return remove_recording(l, m->broadcast_id, RESTORE_KEEP_LAST);
+    int rc = 0;
+    if (m->has_expired && m->trash_offset == 0) {
+        rc =
+            origins_of_copy(l->then, channel_of(l), m->broadcast_id, is_undeleted_origin, l->facts);
+    }
+    if (rc < 0) {
+        return rc;
+    }
+    return remove_recording(l, m->broadcast_id, rc == 1 ? RESTORE_UNDO : RESTORE_KEEP_LAST);
 }
 
 static int broadcast_trash(const struct later_record *l)

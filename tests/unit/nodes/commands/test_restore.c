@@ -14,6 +14,7 @@
 #include "views/accounts/invites.h"
 #include "views/accounts/private.h"
 #include "views/follows/follows.h"
+#include "views/lifecycle/lifecycle.h"
 #include "views/priv.h"
 #include "views/record.h"
 
@@ -283,6 +284,63 @@ static void lifted_measure__stays_if_it_was_in_force_at_the_time(void **state)
         earlier(VIEW_CHAT, "mara", &ban.base);
         earlier(VIEW_CHAT, "mara", &list.base);
     }
+}
+
+static void commit_part(int64_t worker)
+{
+    char *node = message_text("n1");
+    Weir__RenditionStart start = WEIR__RENDITION_START__INIT;
+    Weir__PartCommitted part = WEIR__PART_COMMITTED__INIT;
+    start.worker_epoch = part.worker_epoch = worker;
+    start.name = message_text("source");
+    start.init_object = part.object = message_text("0000000000000001/video.mp4");
+    start.init_size = part.size = 1;
+    start.n_init_nodes = part.n_nodes = 1;
+    start.init_nodes = part.nodes = &node;
+    start.part_target_ms = start.target_duration_ms = 1000;
+    part.start_us = part.duration_us = 1000000;
+    earlier(VIEW_LIFECYCLE, "mara", &start.base);
+    earlier(VIEW_LIFECYCLE, "mara", &part.base);
+}
+
+/* With a cue, it is a rerun. */
+static void record_broadcast(uint64_t id, Weir__RerunCue *cue)
+{
+    Weir__SessionClaim claim = WEIR__SESSION_CLAIM__INIT;
+    Weir__TranscodeAssign assign = WEIR__TRANSCODE_ASSIGN__INIT;
+    Weir__BroadcastEnd end = WEIR__BROADCAST_END__INIT;
+    claim.node = assign.node = message_text("n1");
+    claim.broadcast_id = id;
+    claim.origin = cue != NULL ? ORIGIN_RECORDED_RERUN : ORIGIN_LIVE;
+    claim.first_cue = cue;
+    earlier(VIEW_LIFECYCLE, "mara", &claim.base);
+    assign.session_epoch = end.session_epoch = lifecycle_live(then.views, "mara")->session_epoch;
+    earlier(VIEW_LIFECYCLE, "mara", &assign.base);
+    commit_part(lifecycle_live(then.views, "mara")->worker_epoch);
+    end.reason = message_text("ended");
+    earlier(VIEW_LIFECYCLE, "mara", &end.base);
+}
+
+static void emptied_rerun__comes_back_with_its_exempt_origin(void **state)
+{
+    Weir__OriginPoint point = WEIR__ORIGIN_POINT__INIT;
+    Weir__RerunCue cue = WEIR__RERUN_CUE__INIT;
+    Weir__BroadcastDelete film = WEIR__BROADCAST_DELETE__INIT, rerun = film;
+    (void)state;
+    feed_rules(&then, VIEW_LIFECYCLE, VIEW_RULES_NEWEST);
+    film.broadcast_id = point.broadcast_id = 1;
+    rerun.broadcast_id = 2;
+    rerun.has_expired = true;
+    cue.plays = &point;
+    cue.duration_us = 1000000;
+    record_broadcast(film.broadcast_id, NULL);
+    record_broadcast(rerun.broadcast_id, &cue);
+    assert_int_equal(names_put(&facts.exempt, "0000000000000001", 0), 0);
+    assert_int_equal(later(VIEW_LIFECYCLE, "mara", &rerun.base), RESTORE_KEEP_LAST);
+    assert_int_equal(later(VIEW_LIFECYCLE, "mara", &film.base), RESTORE_UNDO);
+    assert_int_equal(later(VIEW_LIFECYCLE, "mara", &rerun.base), RESTORE_UNDO);
+    rerun.has_expired = false;
+    assert_int_equal(later(VIEW_LIFECYCLE, "mara", &rerun.base), RESTORE_KEEP_LAST);
 }
 
 static void captions__stay_deleted_but_are_not_replaced(void **state)
@@ -644,6 +702,7 @@ int main(void)
         WITH_VIEWS(unfollow_after_the_move__outlasts_the_next_import),
         WITH_VIEWS(exempt_user__regains_only_the_roles_that_the_deletion_took),
         WITH_VIEWS(lifted_measure__stays_if_it_was_in_force_at_the_time),
+        WITH_VIEWS(emptied_rerun__comes_back_with_its_exempt_origin),
         WITH_VIEWS(personal_data__is_erased_but_not_added),
         cmocka_unit_test_setup_teardown(captions__stay_deleted_but_are_not_replaced, open_then,
                                         close_then),
