@@ -244,8 +244,9 @@ const struct cli_command *const cli_broadcast_commands[] = {
         .name = "delete",
         .summary = "delete a past broadcast and its video",
         .doc =
-            "Delete a past broadcast permanently: its video is removed from every node. BROADCAST "
-            "is its id, as `weir broadcast list` shows it. `weir broadcast trash` can be undone.",
+            "Delete a past broadcast permanently: its video is removed from every node, also from "
+            "recorded reruns. BROADCAST is its id, as `weir broadcast list` shows it. "
+            "`weir broadcast trash` can be undone.",
         .options = removal_options,
         ADMIN_REQUEST("DELETE", ADMIN_CHANNEL_PATH "/broadcasts/$1",
                       .done = "broadcast $1 of $0 deleted", .print = print_purge),
@@ -255,8 +256,8 @@ const struct cli_command *const cli_broadcast_commands[] = {
         .summary = "erase a part of a broadcast",
         .doc =
             "Erase a part of a broadcast permanently, also from its clips and reruns. BROADCAST is "
-            "an id, or "
-            "`live`. RANGE is the last seconds, such as 30, or two times, such as 1:02:00-1:02:45.",
+            "an id, or `live`. RANGE is the last seconds, such as 30, or two times, such as "
+            "1:02:00-1:02:45.",
         .options = cut_options,
         ADMIN_REQUEST("POST", ADMIN_CHANNEL_PATH "/cut", .print = print_purge, .run = cut),
     },

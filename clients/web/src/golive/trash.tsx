@@ -116,6 +116,7 @@ export function Trash({ channel, turn = 0, changed }: Props) {
             done={() => finish(t.deleted)}
           >
             <p>{t.deleteBroadcastSure}</p>
+            <p>{t.reachesReruns}</p>
           </Form>
         </Dialog>
       )}
