@@ -489,7 +489,7 @@ static void sweep__spares_a_channel_in_the_trash(void **state)
     play(CREATE);
     play(CINEMA);
     play(UPLOAD);
-    assert_int_equal(ask("DELETE", "/api/admin/channels/cinema", "{}"), 200);
+    play("accounts cinema channel_trash name: 'cinema', until_ms: 4102444800000");
     run_sweep();
     assert_int_equal(ask("POST", "/api/admin/trash/channels/cinema/restore", "{}"), 200);
     assert_int_equal(count_entries(VIEW_LIFECYCLE, &upload_states, ""), 1);
