@@ -209,7 +209,7 @@ test('only the listed networks read the metrics', async () => {
   assert.equal(await statusFor({}), 200);
   assert.equal(await statusFor({ 'x-forwarded-for': '192.0.2.1' }), 403);
   await node.kill('SIGTERM');
-  cluster.rewrite(node, 'relay.processes = 1');
+  cluster.rewrite(node, `${CONFIG}\nrelay.processes = 1`);
   node.start();
   await until('the process in front', async () => (await statusFor({})) === 200);
   assert.equal(await statusFor({ 'x-forwarded-for': '192.0.2.1' }), 403);
