@@ -99,7 +99,9 @@ static int add_clips(void *data, const char *channel, int64_t bytes)
         return WEIR_ENOMEM;
     }
     *o = (struct old){.bytes = (uint64_t)bytes, .ended_ms = RETENTION_IN_USE};
-    (void)str_copy(o->channel, sizeof(o->channel), channel);
+    if (!str_copy(o->channel, sizeof(o->channel), channel)) {
+        return WEIR_ECORRUPT;
+    }
     site_size_find_owner(s->node, o);
     return 0;
 }
