@@ -123,7 +123,7 @@ static void repair_put_done(void *data, int status)
 
 static void repair_put(struct repair *m)
 {
-    if (store_put(m->store, m->object, m->position, m->body, repair_put_done, m, NULL) != 0) {
+    if (store_put_quiet(m->store, m->object, m->position, m->body, repair_put_done, m, NULL) != 0) {
         repair_free(m); /* the next read retries */
     }
 }

@@ -514,7 +514,10 @@ static void fetch__a_damaged_copy_on_its_own_disk_is_never_shown_and_repaired(vo
     replicate(0, "hellO", &r);
     assert_int_equal(r.status, 0);
     close_store(); /* clears the cache */
-    open_store(0);
+    const struct store_options only_reserve = {
+        .dir = dir, .cache_bytes_max = 1 << 20, .reserve_bytes = UINT64_MAX / 2};
+    assert_int_equal(store_open(env, &only_reserve, &store, NULL), 0);
+    open_cluster();
     bytes_reset(&peers[1].bytes);
     bytes_reset(&peers[2].bytes);
     assert_int_equal(fetch_start(0, "hello", "n1", &r), 0);
