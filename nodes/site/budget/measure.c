@@ -2,6 +2,7 @@
  * site has a size limit, and the disks of the channel's homes. */
 #include <assert.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/param.h>
 
 #include "nodes/runtime/calls/calls.h"
@@ -13,7 +14,8 @@
 #include "views/accounts/accounts.h"
 #include "views/upload/upload.h"
 
-#define DERIVED UINT32_MAX /* as the setting `account_mib` */
+#define DERIVED           UINT32_MAX /* as the setting `account_mib` */
+#define SOLE_CHANNELS_MAX 1000
 
 struct storage_measurement {
     const struct node *node;
@@ -22,6 +24,7 @@ struct storage_measurement {
     struct storage_measurement **handle;
     struct fanout *uses, *disks;
     bool has_channel_in[CONFIG_PARTITIONS_MAX];
+    bool is_sole_owner;  /* of all channels of the site */
     uint32_t partition;  /* of the channel */
     uint64_t disk_bytes; /* of the account's largest home */
     struct storage_report report;
@@ -39,14 +42,14 @@ void storage_measure_cancel(struct storage_measurement **handle)
     free(m);
 }
 
-/* Three quarters of what the disks hold. A bucket has no size. */
+/* Three quarters of what the disks hold; the rest is for other accounts. A bucket has no size. */
 static int64_t derived_budget(const struct storage_measurement *m)
 {
     struct disk_space disk = {.total_bytes = m->disk_bytes};
     if (m->disk_bytes == 0) {
         (void)disk_space_get(&disk);
     }
-    if (disk.total_bytes == 0 || m->node->bucket != NULL) {
+    if (disk.total_bytes == 0 || m->node->bucket != NULL || m->is_sole_owner) {
         return STORAGE_UNLIMITED;
     }
     const double disks = (double)homes_fronts(m->node->homes) / m->report.n_replicas;
@@ -115,12 +118,31 @@ static int note_channel(void *data, const char *channel)
     return 0;
 }
 
+/* The limit bounds the walk, because closed channels stay in the table. */
+struct owner_search {
+    const char *owner;
+    unsigned n_left;
+};
+
+static int may_have_other_owner(void *data, const struct account_channel *channel)
+{
+    struct owner_search *s = data;
+    return s->n_left-- == 0 || (!channel->closed && strcmp(channel->owner, s->owner) != 0);
+}
+
+static bool is_sole_owner(struct views *views, const char *owner)
+{
+    struct owner_search search = {owner, SOLE_CHANNELS_MAX};
+    return accounts_channels(views, may_have_other_owner, &search) == 0;
+}
+
 static int ask_partitions(struct storage_measurement *m, const char *owner)
 {
     const struct fanout_events events = {m, wants_partition, on_use, finish_if_done};
     const uint32_t site_gib = site_limits(m->node).retain_gib;
     Weir__StorageUseRequest request = WEIR__STORAGE_USE_REQUEST__INIT;
     struct storage_subject subject;
+    m->is_sole_owner = is_sole_owner(m->node->views, owner);
     request.owner = message_text(owner);
     request.wants_all = site_gib != 0 && storage_limit_applies(STORAGE_SITE, m->report.purpose);
     m->report.site_max = request.wants_all ? (int64_t)site_gib << 30 : STORAGE_UNLIMITED;

@@ -28,6 +28,12 @@ after(async () => {
 const setBudget = (mib) => cluster.admin('PUT', SETTINGS, { account_mib: mib });
 const useOf = (user) => cluster.admin('GET', `/api/admin/users/${user}/storage`);
 
+test('the default budget begins when a second account has a channel', async () => {
+  assert.equal((await useOf('mara')).budget_bytes, null);
+  await uploader(cluster, 'eli');
+  assert.ok((await useOf('mara')).budget_bytes > 0);
+});
+
 test('a conversion that outgrows the account is refused', async () => {
   const teo = await uploader(cluster, 'teo');
   await setBudget('1');
