@@ -92,8 +92,7 @@ static void require_room(struct api_request *req)
         [STORAGE_CHANNEL] = {"quota", "delete recordings first"},
         [STORAGE_ACCOUNT] = {"account_full",
                              "delete recordings and empty the trash, or cancel uploads"},
-        [STORAGE_SITE] = {"site_full",
-                          "finish other uploads, or ask the operator (media.retain_gib)"},
+        [STORAGE_SITE] = {"site_full", "delete recordings, or ask the operator (media.retain_gib)"},
         [STORAGE_DISK] = {"disk_space", "finish other uploads, or ask the operator"},
     };
     const struct api_budget *b = req->budget;
