@@ -323,10 +323,13 @@ static void record_broadcast(uint64_t id, Weir__RerunCue *cue)
 
 static void emptied_rerun__comes_back_with_its_exempt_origin(void **state)
 {
+    static const uint32_t partitions[VIEW_TOPICS] = {[VIEW_ACCOUNTS] = 1, [VIEW_LIFECYCLE] = 1};
     Weir__OriginPoint point = WEIR__ORIGIN_POINT__INIT;
     Weir__RerunCue cue = WEIR__RERUN_CUE__INIT;
     Weir__BroadcastDelete film = WEIR__BROADCAST_DELETE__INIT, rerun = film;
     (void)state;
+    feed_close(&then);
+    feed_open_topics(&then, partitions);
     feed_rules(&then, VIEW_LIFECYCLE, VIEW_RULES_NEWEST);
     film.broadcast_id = point.broadcast_id = 1;
     rerun.broadcast_id = 2;
