@@ -340,6 +340,9 @@ static bool reached(const struct lifecycle_rendition *r, bool has_part, uint64_t
 static bool is_due(const struct edge *e, const struct edge_waiter *w,
                    const struct lifecycle_channel *c, const struct lifecycle_rendition *r)
 {
+    if (w->is_plain && edge_window_excludes_newcomers(e, c, r)) {
+        return false;
+    }
     if (w->is_plain) {
         return !edge_demand_is_pending(c, r) ||
                (edge_rendition_ready(r) && env_now_ns(e->node->env) >= w->catch_up_ns);

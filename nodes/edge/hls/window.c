@@ -1,5 +1,43 @@
 #include "nodes/edge/hls/window.h"
 
+#include <string.h>
+
+#include "nodes/site/audience/right.h"
+#include "views/accounts/audience_rule.h"
+
+/* True if the running broadcast admits somebody whom the earlier one does not. */
+static bool is_narrower(struct views *views, const struct lifecycle_channel *c, uint64_t earlier)
+{
+    struct account_audience before, now;
+    return watch_needed_audience(views, c->name, earlier, &before) == 0 &&
+           before.level != AUDIENCE_PUBLIC &&
+           watch_needed_audience(views, c->name, c->broadcast.id, &now) == 0 &&
+           (strcmp(before.scope, now.scope) != 0 || before.level != now.level) &&
+           !accounts_audience_is_within(views, &now, &before);
+}
+
+/* How many of the newest complete segments all live viewers may load, up to `max`. */
+static unsigned count_shared(const struct edge *e, const struct lifecycle_channel *c,
+                             const struct lifecycle_rendition *r, unsigned max)
+{
+    const unsigned complete = edge_complete_segments(r);
+    uint64_t checked = 0;
+    for (unsigned n = 0; n < max; n++) {
+        const uint64_t broadcast = r->segments[complete - 1 - n]->earlier_broadcast;
+        if (broadcast != checked && is_narrower(e->node->views, c, broadcast)) {
+            return n;
+        }
+        checked = broadcast;
+    }
+    return max;
+}
+
+bool edge_window_excludes_newcomers(const struct edge *e, const struct lifecycle_channel *c,
+                                    const struct lifecycle_rendition *r)
+{
+    return edge_rendition_ready(r) && count_shared(e, c, r, 1) == 0;
+}
+
 /* Discontinuities up to that segment. A rendition that began late takes the source's count, as
  * players match renditions by it (section 6.2.4). */
 static uint32_t discontinuities(const struct lifecycle_channel *c,
@@ -19,7 +57,8 @@ static uint32_t discontinuities(const struct lifecycle_channel *c,
 void edge_window_list(struct edge *e, const struct lifecycle_channel *c,
                       const struct lifecycle_rendition *r, struct playlist_media *ret)
 {
-    unsigned n = edge_window(e, r) + (r->next_part > 0 ? 1 : 0);
+    const unsigned whole = edge_window(e, r), shared = count_shared(e, c, r, whole);
+    unsigned n = (shared > 0 ? shared : whole) + (r->next_part > 0 ? 1 : 0);
     unsigned n_parts = 0;
     const unsigned parts_max = sizeof(e->parts) / sizeof(e->parts[0]);
     for (unsigned i = n; i-- > 0;) {

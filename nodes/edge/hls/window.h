@@ -8,5 +8,9 @@
  * from the live edge backwards until that is full. */
 void edge_window_list(struct edge *e, const struct lifecycle_channel *c,
                       const struct lifecycle_rendition *r, struct playlist_media *ret);
+/* Players give up at a refused segment, so the window begins anew when the audience grows. This is
+ * true until it can: the new audience has no complete segment yet. */
+bool edge_window_excludes_newcomers(const struct edge *e, const struct lifecycle_channel *c,
+                                    const struct lifecycle_rendition *r);
 
 #endif

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { after, before, describe, test } from 'node:test';
 import WebSocket from 'ws';
+import { Child } from '../lib/child.mjs';
 import { Cluster, until } from '../lib/cluster.mjs';
 import { SMALL, statusOf, stream, studio } from '../lib/recording.mjs';
 import { account } from '../lib/room.mjs';
@@ -87,6 +88,10 @@ async function wholeChannel(t) {
   goLive(t, club);
   const first = await club.running();
   await club.must('PUT', '/audience', { audience: 'public', applies_to: 'new' });
+  const input = ['-live_start_index', '0', '-i', `${node.http}/hls/club/master.m3u8`];
+  const player = new Child('ffmpeg', ['-v', 'error', ...input, '-t', '1', '-f', 'null', '-']);
+  t.after(() => player.kill());
+  assert.equal((await player.ended).code, 0, player.err);
   const second = await club.running(first);
   assert.deepEqual([await club.watchers(first), await club.watchers(second)], ['ida', 'ida,teo']);
   await club.must('PUT', '/audience', { audience: 'public', applies_to: 'all' });

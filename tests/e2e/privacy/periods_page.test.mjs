@@ -1,8 +1,9 @@
 // The web app names the result of a wider audience, and asks about earlier video.
 import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
 import { after, before, test } from 'node:test';
 import { inspect, launch, openAs, playerState, pressOn } from '../lib/browser.mjs';
-import { Cluster, until } from '../lib/cluster.mjs';
+import { Cluster, top, until } from '../lib/cluster.mjs';
 import { SMALL, statusOf, stream, studio } from '../lib/recording.mjs';
 
 const PHONE = { viewport: { width: 390, height: 800 } };
@@ -38,6 +39,19 @@ async function playsOn(page) {
   await until('more frames', async () => (await playerState(page)).frames > frames + 30);
 }
 
+async function startPlainPlayer(page, url) {
+  await page.evaluate(
+    readFileSync(`${top}/clients/web/node_modules/hls.js/dist/hls.min.js`, 'utf8'),
+  );
+  await page.evaluate((source) => {
+    const video = document.body.appendChild(document.createElement('video'));
+    const hls = new globalThis.Hls();
+    video.muted = video.autoplay = true;
+    hls.attachMedia(video);
+    hls.loadSource(source);
+  }, url);
+}
+
 test('opening a channel asks first, and keeps its recordings closed by default', async (t) => {
   await mara.must('PUT', '/audience', { audience: 'users' });
   const page = await openSettings(t);
@@ -59,6 +73,7 @@ test('a private test goes public from now on, and both kinds of viewers play', a
   t.after(() => encoder.kill());
   const team = await openAs(t, browser, node, mara.owner, '/mara');
   const visitor = await openAs(t, browser, node, undefined, '/mara');
+  const plain = await openAs(t, browser, node, undefined, '/healthz', { bypassCSP: true });
   await playsOn(team);
   const [rehearsal] = (await mara.must('GET', '/broadcasts?personal=1')).broadcasts;
   const page = await openSettings(t);
@@ -66,7 +81,8 @@ test('a private test goes public from now on, and both kinds of viewers play', a
   await page.getByLabel('Also the running broadcast').waitFor();
   await inspect(page, 'audience-reach');
   await confirm(page);
-  await Promise.all([visitor, team].map(playsOn));
+  await startPlainPlayer(plain, '/hls/mara/master.m3u8');
+  await Promise.all([visitor, team, plain].map(playsOn));
   assert.equal(await statusOf(node, rehearsal.playlist), 403);
 
   await save(page, label, 'unlisted');
