@@ -60,6 +60,7 @@ static struct reach *reach_new(struct api_request *req, const struct account_aud
     r->narrows = !audience_rule_is_within(&r->old, &r->next);
     r->began_ns = env_now_ns(req->node->env);
     r->boundary.asked_ms = api_now_ms(req);
+    r->boundary.can_wait = !r->narrows && old->level == r->next.audience.level;
     return r;
 }
 

@@ -35,7 +35,7 @@ enum boundary_step boundary_advance(struct boundary *b, const struct lifecycle_c
         b->idle_since_ms = waited_ms;
     }
     if (waited_ms - b->idle_since_ms >= BOUNDARY_IDLE_MS) {
-        return BOUNDARY_END_STREAM;
+        return b->can_wait ? BOUNDARY_WAIT : BOUNDARY_END_STREAM;
     }
     if (waited_ms >= BOUNDARY_TRANSIT_MS && has_video_until(live, b->asked_ms)) {
         b->dividing = live->broadcast.id;

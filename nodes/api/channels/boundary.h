@@ -5,7 +5,7 @@
  *   any       the stream has ended                    -> reached
  *
  * A stream without video has no keyframe to divide at. It is ended, which also discards the video
- * that its ingest still holds. */
+ * that its ingest still holds. A change that can wait leaves that to the grace period. */
 #ifndef NODES_API_CHANNELS_BOUNDARY_H
 #define NODES_API_CHANNELS_BOUNDARY_H
 
@@ -15,9 +15,10 @@
 #define BOUNDARY_IDLE_MS     8000  /* longer than a failover */
 #define BOUNDARY_PATIENCE_MS 45000 /* shorter than a forwarded request may take */
 
-/* Begin with `asked_ms`, and zeros. */
+/* Begin with `asked_ms`, `can_wait`, and zeros. */
 struct boundary {
     int64_t asked_ms;      /* wall time of the request */
+    bool can_wait;         /* for the encoder to return */
     uint64_t dividing;     /* that broadcast; 0: draining */
     int64_t active_ms;     /* the stream's lifecycle_active_ms ... */
     int64_t idle_since_ms; /* ... has been the same since this `waited_ms` */

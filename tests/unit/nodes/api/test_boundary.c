@@ -59,6 +59,16 @@ static void stream__ends_only_if_it_stays_without_video(void **state)
     assert_int_equal(boundary_advance(&boundary, NULL, 20000), BOUNDARY_REACHED);
 }
 
+static void new_guest__waits_for_the_encoder(void **state)
+{
+    (void)state;
+    boundary.can_wait = true;
+    assert_int_equal(after(0), BOUNDARY_WAIT);
+    assert_int_equal(after(BOUNDARY_IDLE_MS), BOUNDARY_WAIT);
+    live.part_ms++;
+    assert_int_equal(after(BOUNDARY_IDLE_MS + 1), BOUNDARY_DIVIDE);
+}
+
 static void wait__has_a_limit(void **state)
 {
     (void)state;
@@ -73,6 +83,7 @@ int main(void)
         cmocka_unit_test_setup(division__counts_only_behind_the_earlier_video_of_all_renditions,
                                setup),
         cmocka_unit_test_setup(stream__ends_only_if_it_stays_without_video, setup),
+        cmocka_unit_test_setup(new_guest__waits_for_the_encoder, setup),
         cmocka_unit_test_setup(wait__has_a_limit, setup),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
