@@ -11,15 +11,43 @@
 #define PUSHES_AT_ONCE 64
 #define MAILS_AT_ONCE  4
 #define NEW_MS         120000 /* a broadcast is offered with each of its first segments */
+#define BREAK_MS       600000 /* an encoder that returns so soon from a camera is no news */
+#define DECIDED_MS     10000  /* by then, a show was offered if it is news */
+
+/* True if the show is only a change between camera and encoder, which may happen often. */
+static bool is_continuation(struct views *views, const struct lifecycle_channel *live)
+{
+    struct lifecycle_broadcast before;
+    if (live->show == live->first_broadcast) {
+        return false;
+    }
+    const uint64_t id = lifecycle_neighbour(views, live->name, live->show, LIFECYCLE_BEFORE);
+    if (id == 0 || lifecycle_broadcast(views, live->name, id, &before) != 0) {
+        /* Unrecorded video is erased after it has left the live playlist. */
+        return live->part_ms - live->broadcast.since_ms > DECIDED_MS;
+    }
+    if (lifecycle_is_rerun(&before) || (id == live->first_broadcast && before.duration_us == 0)) {
+        return false;
+    }
+    return live->broadcast.is_camera || before.ended_ms - before.since_ms < BREAK_MS;
+}
+
+static bool continues_show(struct views *views, const struct lifecycle_channel *live, uint64_t show)
+{
+    struct lifecycle_broadcast first;
+    return is_continuation(views, live) &&
+           lifecycle_broadcast(views, live->name, show, &first) == 0 &&
+           first.started_ms >= live->since_ms;
+}
 
 const struct lifecycle_channel *notifier_broadcast(struct views *views, const char *channel,
                                                    uint64_t broadcast)
 {
     const struct lifecycle_channel *live = lifecycle_live(views, channel);
-    if (live == NULL || lifecycle_is_rerun(&live->broadcast)) {
+    if (live == NULL || live->part_ms == 0 || lifecycle_is_rerun(&live->broadcast)) {
         return NULL;
     }
-    return live->part_ms != 0 && live->show == broadcast ? live : NULL;
+    return live->show == broadcast || continues_show(views, live, broadcast) ? live : NULL;
 }
 
 void notifier_channel(struct api *api, const char *name, struct notify_channel *ret_channel)
@@ -64,6 +92,9 @@ char *notifier_push_text(struct api *api, const char *channel, json_t *members)
 int notify_offer_live(void *notifier, const struct lifecycle_channel *live)
 {
     const struct notifier *n = notifier;
+    if (is_continuation(n->api->node->views, live)) {
+        return 0;
+    }
     return task_offer(n->walks, live->name, live->show);
 }
 

@@ -1,6 +1,7 @@
 // Video keeps the audience under which it was made, unless the owner chooses otherwise.
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
+import { readFileSync } from 'node:fs';
 import { after, before, describe, test } from 'node:test';
 import WebSocket from 'ws';
 import { Child } from '../lib/child.mjs';
@@ -141,6 +142,7 @@ async function unrecordedCamera(t) {
   await nave.must('POST', '/end');
   await until('the erasure', async () => (await nave.listed()).length === 1);
   assert.equal((await nave.listed())[0].broadcast, recorded);
+  assert.equal(readFileSync(node.log, 'utf8').match(/notifying channel=nave/g).length, 1);
 }
 
 describe('audiences over time', { concurrency: 3 }, () => {
