@@ -90,3 +90,20 @@ test('a private test goes public from now on, and both kinds of viewers play', a
   await confirm(page);
   assert.equal(await statusOf(node, rehearsal.playlist), 200);
 });
+
+test('a kept recording asks for the new password of its channel, and then the old', async (t) => {
+  const noor = await studio(cluster, 'noor');
+  const { broadcast } = await noor.record(2);
+  for (const password of ['first term', 'second term']) {
+    await noor.must('PUT', '/audience', { audience: 'password', password, applies_to: 'new' });
+  }
+  const page = await openAs(t, browser, node, undefined, `/noor/vod/${broadcast}`);
+  const enter = async (label, password) => {
+    await page.getByLabel(label).fill(password);
+    await page.getByLabel(label).press('Enter');
+  };
+  await enter('Password of the channel', 'second term');
+  await page.getByText('the password that the channel had at that time').waitFor();
+  await enter('Password of the broadcast', 'first term');
+  await until('a picture', async () => (await playerState(page)).frames > 0);
+});

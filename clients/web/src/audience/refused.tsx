@@ -31,6 +31,9 @@ function Password({ why: { channel, broadcast } }: { why: Refusal }) {
         autocomplete="off"
         required
       />
+      {broadcast !== undefined && broadcast !== 'live' && (
+        <p class="muted small">{t.earlierPassword}</p>
+      )}
     </Form>
   );
 }
