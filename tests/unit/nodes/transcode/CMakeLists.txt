@@ -11,3 +11,6 @@ weir_test(transcode_input SOURCES test_input.c ../../media/media_golden.c
   DEPS nodes/transcode media base)
 weir_test(transcode_division SOURCES test_division.c DEPS nodes/transcode media base)
 weir_test(transcode_hardware SOURCES test_hardware.c LIBS -Wl,--wrap=env_dir_list DEPS nodes/transcode base)
+weir_test(transcode_relay SOURCES test_relay.c DEPS nodes/transcode media base
+  LIBS -Wl,--wrap=env_stream_set_data,--wrap=env_stream_read_start,--wrap=env_stream_send
+    -Wl,--wrap=env_stream_queued_bytes,--wrap=env_stream_close)

@@ -5,6 +5,7 @@
 #include "proto/accounts.pb-c.h"
 #include "proto/messages.h"
 #include "views/accounts/audience.h"
+#include "views/accounts/priv.h"
 #include "views/record.h"
 
 #define CHANNEL "tides"
@@ -209,6 +210,32 @@ static void earlier_video__keeps_the_audience_of_its_channel_until_released(void
     assert_int_equal(audience_of(streamed, 199).level, AUDIENCE_UNLISTED);
 }
 
+static int take_flags(void *flags, const struct stored_key *kv)
+{
+    const size_t at = 18; /* behind the level, the tier and two epochs */
+    assert_true(kv->value_len > at);
+    bytes_put_u8(flags, kv->value[at]);
+    return 0;
+}
+
+static void kept_marks__have_their_stored_bits(void **state)
+{
+    /* The channel, a period that was public, one that was unlisted, and the live one. */
+    static const uint8_t golden[] = {0x01, 0x02, 0x04, 0x00};
+    struct bytes flags;
+    (void)state;
+    feed_rules(&f, VIEW_ACCOUNTS, VIEW_RULES_15);
+    assert_int_equal(choose(AUDIENCE_INVITED, 0, 0), VERDICT_OK);
+    assert_int_equal(choose(AUDIENCE_UNLISTED, 100, 0), VERDICT_OK);
+    assert_int_equal(keep(200), 1);
+    bytes_init(&flags, 64);
+    assert_int_equal(accounts_scan(f.views, CHANNEL, KEY(account_audiences), take_flags, &flags),
+                     0);
+    assert_true(flags.len >= sizeof(golden)); /* the copies for signed URLs follow */
+    assert_memory_equal(flags.data, golden, sizeof(golden));
+    bytes_close(&flags);
+}
+
 static void note_purge(struct feed *feed, const struct view_event *event)
 {
     *(bool *)feed->data |= ((const struct account_outcome *)event->outcome)->standing_changed;
@@ -242,6 +269,7 @@ int main(void)
                                         setup, teardown),
         cmocka_unit_test_setup_teardown(
             earlier_video__keeps_the_audience_of_its_channel_until_released, setup, teardown),
+        cmocka_unit_test_setup_teardown(kept_marks__have_their_stored_bits, setup, teardown),
         cmocka_unit_test_setup_teardown(refused_record__changes_nothing, setup, teardown),
         cmocka_unit_test_setup_teardown(draft__comes_and_goes_without_a_purge, setup, teardown),
     };
