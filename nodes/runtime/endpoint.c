@@ -10,6 +10,7 @@
 #include "nodes/services/encoders/whip.h"
 #include "nodes/services/forwarding/forward.h"
 #include "nodes/services/forwarding/private_guard.h"
+#include "nodes/services/relays/relays.h"
 #include "nodes/site/audience/guard.h"
 #include "nodes/site/audience/ticket.h"
 #include "nodes/site/secrets/pass.h"
@@ -123,12 +124,22 @@ static bool find_broadcast(const struct node *node, const struct endpoint_call *
     return false;
 }
 
-/* False: it was answered, or forwarded. Only a home knows a channel's subscribers. */
+/* A page plays what it has loaded for as long as this check passes. */
+static bool is_check_of_ticket(const struct endpoint_call *call)
+{
+    return strcmp(call->endpoint->path, "/api/channels/NAME/access") == 0 &&
+           http_query(call->ex, WATCH_TICKET_PARAMETER) != NULL;
+}
+
+/* False: it was answered or forwarded, or it waits. Only a home knows a channel's subscribers. */
 static bool admit_watcher(const struct node *node, const struct endpoint_call *call)
 {
     const char *channel = channel_of(call);
     bool is_in_query = channel[0] != '\0' && channel != call->name;
     if (is_in_query && home_forward_channel(node, call->ex, channel)) {
+        return false;
+    }
+    if (is_check_of_ticket(call) && !relays_node_knows_rights(node->relays, call->ex)) {
         return false;
     }
     uint64_t broadcast = WATCH_LIVE;

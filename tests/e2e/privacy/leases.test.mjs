@@ -157,7 +157,13 @@ test('without a quorum, a node and its relays end video, chat and IRC', async (t
   await until('the end of the chats', () => chats.every(({ code }) => code === 1013));
   await irc.closed;
   t.diagnostic(`the chats ended after ${Date.now() - began} ms`);
+  const reader = await Chat.open(node.ws);
+  t.after(() => reader.close());
+  reader.say({ type: 'history', room: 'club', ticket: ann.ticket });
+  const history = reader.answer(({ type }) => type === 'history');
   await Promise.all([
+    assert.rejects(history, { code: 'unavailable' }),
+    ...servers.map((server) => answers(server, shared(`${API}/access?`, ann), 503)),
     assert.rejects(join(node), { code: 'unavailable' }),
     ...servers.map((server) => answers(server, recording(ann), 503)),
     ...players.map(({ closed }) => closed),
