@@ -45,12 +45,15 @@ static bool has_group(const struct audience_rule *rule, uint64_t id)
     return false;
 }
 
-static bool invites_all_of(const struct audience_rule *outer, const struct audience_rule *inner)
+bool audience_rule_invites(const struct audience_rule *outer, const struct audience_rule *inner,
+                           size_t missing_max)
 {
+    size_t n_missing = 0;
     for (size_t i = 0; i < inner->n_guests; i++) {
-        if (find_guest(outer, inner->guests[i].name) == NULL) {
-            return false;
-        }
+        n_missing += find_guest(outer, inner->guests[i].name) == NULL;
+    }
+    if (n_missing > missing_max) {
+        return false;
     }
     for (uint32_t i = 0; i < inner->audience.groups.n; i++) {
         if (!has_group(outer, inner->audience.groups.ids[i])) {
@@ -85,7 +88,7 @@ bool audience_rule_is_within(const struct audience_rule *inner, const struct aud
         return b->level == AUDIENCE_PUBLIC || a->level != AUDIENCE_PUBLIC;
     }
     return audience_is_protected(a->level) && level_is_within(a, b) &&
-           (b->level == AUDIENCE_USERS || invites_all_of(outer, inner));
+           (b->level == AUDIENCE_USERS || audience_rule_invites(outer, inner, 0));
 }
 
 /* --- Narrowing --- */

@@ -19,6 +19,9 @@ struct audience_rule {
 
 /* Ignores a repeated name. WEIR_ETOOBIG: the list is full, or the name is too long. */
 int audience_rule_invite(struct audience_rule *rule, const char *name, int64_t invited_ms);
+/* True if `outer` has all groups of `inner`, and lacks at most `missing_max` of its guests. */
+bool audience_rule_invites(const struct audience_rule *outer, const struct audience_rule *inner,
+                           size_t missing_max);
 /* True if `outer` admits all whom `inner` admits, whoever joins a group or subscribes later. */
 bool audience_rule_is_within(const struct audience_rule *inner, const struct audience_rule *outer);
 /* Narrows a video's audience, so that it no longer depends on that of its channel. If one audience

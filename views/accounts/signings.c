@@ -23,6 +23,11 @@ bool signing_has_scope(const char *scope)
     return slash != NULL && slash[1] >= OF_UPGRADED_BROADCAST;
 }
 
+bool signing_has_guest_entry(const struct stored_key *kv)
+{
+    return kv->parts->table == &account_guests && signing_has_scope(stored_text(kv, "scope"));
+}
+
 /* Taking a free place from a guest must not end the URLs that were sold for a show. */
 static bool depends_on_guests(const struct account_audience *audience)
 {
@@ -235,29 +240,42 @@ int accounts_find_signing(struct views *views, const Weir__AddressSign *m, uint6
     return rc;
 }
 
+/* One scan: accounts_audience_rule would also read the account of each guest. */
+static bool read_rule(struct views *views, const char *scope, struct audience_rule *ret)
+{
+    struct fold_txn *txn = NULL;
+    char channel[AUDIENCE_SCOPE_SIZE];
+    (void)snprintf(channel, sizeof(channel), "%.*s", (int)strcspn(scope, "/"), scope);
+    if (views_read_key(views, VIEW_ACCOUNTS, channel, &txn) != 0) {
+        return false;
+    }
+    int rc = audience_rule_get(txn, scope, ret);
+    views_read_end(txn);
+    return rc == 0;
+}
+
 bool accounts_signed_covers(struct views *views, const struct account_audience *signed_for,
                             const struct account_audience *audience)
 {
     struct audience_rule inner, outer;
-    struct fold_txn *txn = NULL;
-    char channel[AUDIENCE_SCOPE_SIZE];
+    if (depends_on_guests(signed_for)) {
+        return read_rule(views, signed_for->scope, &inner) &&
+               read_rule(views, audience->scope, &outer) && audience_rule_is_within(&inner, &outer);
+    }
     inner.audience = *signed_for;
     outer.audience = *audience;
     inner.n_guests = outer.n_guests = 0;
-    if (!depends_on_guests(signed_for)) {
-        inner.audience.groups.n = 0;
-        return audience_rule_is_within(&inner, &outer);
-    }
-    (void)snprintf(channel, sizeof(channel), "%.*s", (int)strcspn(signed_for->scope, "/"),
-                   signed_for->scope);
-    if (views_read_key(views, VIEW_ACCOUNTS, channel, &txn) != 0) {
-        return false;
-    }
-    /* Two scans: accounts_audience_is_within would also read the account of each guest. */
-    bool is_read = audience_rule_get(txn, signed_for->scope, &inner) == 0 &&
-                   audience_rule_get(txn, audience->scope, &outer) == 0;
-    views_read_end(txn);
-    return is_read && audience_rule_is_within(&inner, &outer);
+    inner.audience.groups.n = 0;
+    return audience_rule_is_within(&inner, &outer);
+}
+
+bool accounts_signed_guests_remain(struct views *views, const struct account_audience *signed_for,
+                                   const struct account_audience *audience)
+{
+    struct audience_rule then, now;
+    return depends_on_guests(signed_for) && read_rule(views, signed_for->scope, &then) &&
+           read_rule(views, audience->scope, &now) &&
+           audience_rule_invites(&now, &then, (then.n_guests + then.audience.groups.n) / 2);
 }
 
 int accounts_alerts_epoch(struct views *views, const char *channel, int64_t *ret_epoch)

@@ -17,6 +17,10 @@ struct signing {
     int64_t period_ms, show_ms;
 };
 
+struct stored_key;
+/* True for a guest in the copy of an audience. That entry invites nobody. */
+bool signing_has_guest_entry(const struct stored_key *kv);
+
 /* An unknown signing has public audiences, so it covers nothing. */
 int accounts_signing(struct views *views, const char *channel, uint64_t id, struct signing *ret);
 /* A broadcast's own audience before its first change at SIGNING_RULES. WEIR_ENOTFOUND: it had that
@@ -29,6 +33,10 @@ int accounts_find_signing(struct views *views, const Weir__AddressSign *m, uint6
 /* True if `audience` is no narrower than one of a signing. False also after an error. */
 bool accounts_signed_covers(struct views *views, const struct account_audience *signed_for,
                             const struct account_audience *audience);
+/* True if `audience` has all groups of a signing's `invited` audience, and at least half of its
+ * entries. So a class can lose pupils, but a lesson for one of them is another audience. */
+bool accounts_signed_guests_remain(struct views *views, const struct account_audience *signed_for,
+                                   const struct account_audience *audience);
 
 /* WEIR_ENOTFOUND: the channel's present owner has no URL for its alerts. */
 int accounts_alerts_epoch(struct views *views, const char *channel, int64_t *ret_epoch);

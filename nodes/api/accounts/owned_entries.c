@@ -5,6 +5,7 @@
 #include "nodes/api/homes.h"
 #include "nodes/api/slices.h"
 #include "nodes/services/forwarding/forward.h"
+#include "views/accounts/signings.h"
 #include "views/chat/erasure.h"
 #include "views/erasure/erasure.h"
 #include "views/schema/catalog.h"
@@ -96,7 +97,7 @@ static int add_entry(void *data, const struct indexed_entry *entry)
 {
     struct entry_export *x = data;
     const struct view_table *table = entry->kv.parts->table;
-    if (is_exported(table, x->owner.kind) &&
+    if (is_exported(table, x->owner.kind) && !signing_has_guest_entry(&entry->kv) &&
         json_array_append_new(json_object_get(x->answer, table->exported_as),
                               entry_json(&entry->kv, x->owner.kind)) != 0) {
         return WEIR_ENOMEM;

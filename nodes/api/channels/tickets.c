@@ -311,13 +311,13 @@ static void sign_address(struct api_request *req)
                                     .expires_ms = api_now_ms(req) + seconds * 1000ll,
                                     .proof = channel.address_epoch,
                                     .extra = broadcast};
+    if (!accounts_is_for_team(req->views, &channel) && !accounts_is_for_team(req->views, &video)) {
+        ticket->tier = WATCH_ADDRESS_NOT_FOR_TEAM;
+    }
     req->state = ticket;
     API_STEPS(req, reply_addresses);
     if (views_support(req->views, VIEW_ACCOUNTS, req->name, SIGNING_RULES)) {
         find_signing(req, &channel, &video);
-    } else if (!accounts_is_for_team(req->views, &channel) &&
-               !accounts_is_for_team(req->views, &video)) {
-        ticket->tier = WATCH_ADDRESS_NOT_FOR_TEAM;
     }
 }
 

@@ -20,6 +20,15 @@ static bool either_covers(struct views *views, const struct signing *s,
            accounts_signed_covers(views, &s->channel, audience);
 }
 
+/* For two states of the audience of one channel or recording. Not for the live audience, where
+ * another password means another show. */
+static bool continues(struct views *views, const struct account_audience *signed_for,
+                      const struct account_audience *audience)
+{
+    return (signed_for->level == AUDIENCE_PASSWORD && audience->level == AUDIENCE_PASSWORD) ||
+           accounts_signed_guests_remain(views, signed_for, audience);
+}
+
 static bool was_live_since(const struct proofs *p, int64_t since_ms)
 {
     struct recording r;
@@ -57,8 +66,27 @@ static bool covers_video(const struct proofs *p, const struct signing *s,
         return p->ticket.signing != SIGNING_OF_UPGRADE && audience->level == s->video.level &&
                was_live_since(p, s->show_ms) && accounts_signed_covers(views, &s->video, audience);
     }
-    return (is_period_since(p, audience, s->period_ms) || was_live_since(p, s->show_ms)) &&
-           either_covers(views, s, audience);
+    if (!is_period_since(p, audience, s->period_ms)) {
+        return was_live_since(p, s->show_ms) && either_covers(views, s, audience);
+    }
+    return either_covers(views, s, audience) ||
+           accounts_signed_guests_remain(views, &s->video, audience) ||
+           (audience->kept != AUDIENCE_CHOSEN && continues(views, &s->channel, audience));
+}
+
+/* For a URL that names a broadcast. `audience` may also be that of one of its origins. */
+static bool covers_named(const struct proofs *p, const struct signing *s,
+                         const struct account_audience *audience)
+{
+    struct views *views = p->node->views;
+    struct account_audience named;
+    if (either_covers(views, s, audience)) {
+        return true;
+    }
+    return watch_broadcast_audience(views, p->channel, p->ticket.extra, &named) == 0 &&
+           strcmp(named.scope, audience->scope) == 0 &&
+           (continues(views, &s->video, audience) ||
+            (audience->kept != AUDIENCE_CHOSEN && continues(views, &s->channel, audience)));
 }
 
 /* What the broadcast that an older URL names had when the upgrade was finalized. Periods before the
@@ -95,6 +123,14 @@ static int find_audience_at_upgrade(const struct proofs *p, struct signing *s)
     return rc;
 }
 
+/* Deleted accounts vanish from a copy. Without guests it would be the team's, and cover all. */
+static void widen_if_emptied(struct views *views, struct account_audience *copy)
+{
+    if (accounts_is_for_team(views, copy)) {
+        copy->level = AUDIENCE_USERS;
+    }
+}
+
 bool address_covers(const struct proofs *proofs, const struct account_audience *audience)
 {
     const struct watch_ticket *ticket = &proofs->ticket;
@@ -105,20 +141,25 @@ bool address_covers(const struct proofs *proofs, const struct account_audience *
         accounts_signing(views, proofs->channel, ticket->signing, &s) != 0) {
         return false;
     }
+    if (ticket->tier == WATCH_ADDRESS_NOT_FOR_TEAM && ticket->signing != SIGNING_OF_UPGRADE) {
+        widen_if_emptied(views, &s.channel);
+        widen_if_emptied(views, &s.video);
+    }
     /* A private site has no wider audience than its users. */
     if (audience->level == AUDIENCE_USERS && watch_is_protected(views, "") &&
         (ticket->signing == SIGNING_OF_UPGRADE || audience_is_protected(s.channel.level))) {
         s.channel.level = AUDIENCE_USERS;
     }
-    bool is_of_channel = strcmp(audience->scope, proofs->channel) == 0;
-    if (!is_of_channel && ticket->extra == WATCH_LIVE) {
+    if (strcmp(audience->scope, proofs->channel) == 0) {
+        return either_covers(views, &s, audience) || continues(views, &s.channel, audience);
+    }
+    if (ticket->extra == WATCH_LIVE) {
         return covers_video(proofs, &s, audience);
     }
-    if (!is_of_channel && ticket->signing == SIGNING_OF_UPGRADE &&
-        find_audience_at_upgrade(proofs, &s) != 0) {
+    if (ticket->signing == SIGNING_OF_UPGRADE && find_audience_at_upgrade(proofs, &s) != 0) {
         return false;
     }
-    return either_covers(views, &s, audience);
+    return covers_named(proofs, &s, audience);
 }
 
 /* --- Alerts --- */

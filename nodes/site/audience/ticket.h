@@ -23,8 +23,8 @@ enum watch_ticket_kind {
     WATCH_TICKET_ADDRESS,   /* proof: the epoch of signed addresses */
 };
 
-/* The `tier` of an address for which no signing could be stored yet, and that was not signed for
- * the team. */
+/* The `tier` of an address that was not signed for the team. Its signing can't tell that before
+ * the finalization, or after its guests were deleted. */
 #define WATCH_ADDRESS_NOT_FOR_TEAM 1
 
 struct watch_ticket {

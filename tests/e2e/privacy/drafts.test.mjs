@@ -91,7 +91,7 @@ test('a URL that was sold for a show skips a private test', async () => {
   await stage.gets(403, 'live', sold);
 });
 
-test('more guests close nothing to a signed URL, and fewer do', async () => {
+test('more guests close nothing to a signed URL, and other guests do', async () => {
   const school = await channel('school');
   const both = { audience: 'invited', guests: ['ann', 'bob'] };
   await school.choose('live', { audience: 'users' });
@@ -110,6 +110,49 @@ test('more guests close nothing to a signed URL, and fewer do', async () => {
   for (const url of [screen, ofLesson]) await school.gets(403, lesson, url);
   await school.choose('live', { ...both, applies_to: 'all' });
   await school.gets(200, 'live', screen);
+});
+
+test('a signed URL outlasts a guest, but opens no lesson for one pupil', async () => {
+  const hall = await channel('hall');
+  await account(cluster, 'cleo');
+  for (const path of ['/audience', '/audience/live']) {
+    const invite = (...guests) => hall.must('PUT', path, { audience: 'invited', guests });
+    await invite('ann', 'bob', 'cleo');
+    const screen = await hall.sign();
+    await invite('ann');
+    await hall.gets(403, 'live', screen);
+    await invite('ann', 'bob');
+    await hall.gets(200, 'live', screen);
+  }
+});
+
+test('a signed URL outlasts a password, but opens no show with another one', async () => {
+  const foyer = await channel('foyer');
+  const lock = (path, password) => foyer.must('PUT', path, { audience: 'password', password });
+  const film = await foyer.upload();
+  await lock('/audience/live', 'of the first show');
+  const paths = ['/audience', `/audience/${film}`];
+  for (const path of paths) await lock(path, 'of the spring');
+  const [screen, ofFilm] = [await foyer.sign(), await foyer.sign(film)];
+  for (const path of paths) await lock(path, 'of the autumn');
+  await foyer.gets(200, 'live', screen);
+  await foyer.gets(200, film, ofFilm);
+  await lock('/audience/live', 'of the second show');
+  await foyer.gets(403, 'live', screen);
+});
+
+test("a signing is not in its guest's export, and opens no more without that guest", async () => {
+  const tutor = await channel('tutor');
+  await account(cluster, 'dora');
+  await tutor.choose('live', { audience: 'invited', guests: ['dora'] });
+  const ofDora = await tutor.sign();
+  const { invitations } = await cluster.admin('GET', '/api/admin/users/dora/export');
+  assert.equal(invitations.length, 1);
+  await cluster.admin('DELETE', '/api/admin/users/dora', { channels: true });
+  for (const guests of [[], ['bob']]) {
+    await tutor.choose('live', { audience: 'invited', guests });
+    await tutor.gets(403, 'live', ofDora);
+  }
 });
 
 test('on a private site, a new owner ends a signed URL, and an upload does not', async () => {
