@@ -8,6 +8,7 @@
 #include "nodes/chat/http/refusal.h"
 #include "nodes/runtime/json/out.h"
 #include "nodes/site/audience/address.h"
+#include "nodes/site/audience/right.h"
 #include "views/stop/stop.h"
 
 #define ITEMS_MAX  500 /* read for one response */
@@ -56,6 +57,8 @@ static int render(struct page *page, const struct chat *chat, const struct endpo
     int rc = chat_from(page->views, room, page->from, ITEMS_MAX, put_item, page);
     bool has_more = page->n_read == ITEMS_MAX;
     bytes_printf(&page->out, "],\"more\":%s", has_more ? "true" : "false");
+    bool is_protected = watch_broadcast_is_protected(page->views, room, WATCH_LIVE);
+    bytes_printf(&page->out, ",\"protected\":%s", is_protected ? "true" : "false");
     /* The previous response may be from a home that is ahead of this one. */
     json_put_number(&page->out, "next", has_more ? page->from : MAX(page->from, end));
     json_put_number(&page->out, "now_ms", env_wall_ms(chat->env));

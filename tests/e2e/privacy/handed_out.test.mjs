@@ -113,3 +113,30 @@ test('its key opens nothing else, and ends with a new key or owner', async (t) =
   await cluster.admin('POST', '/api/admin/channels/mara', { owner: PUPIL.name });
   await ends(renewed);
 });
+
+test('the overlay reads a public chat, and goes on when that is for subscribers', async (t) => {
+  await cluster.admin('PUT', '/api/admin/audience', { private: false });
+  const club = await uploader(cluster, 'club');
+  const { key } = await club.must('POST', '/alerts/address', {});
+  const overlay = await openAs(t, browser, relay, undefined, '/');
+  let joins = 0;
+  overlay.on('websocket', (socket) =>
+    socket.on('framereceived', ({ payload }) => (joins += Number(payload.includes('"joined"')))),
+  );
+  await overlay.goto(`${relay.http}/-/alerts/club?key=${key}&seconds=0.1`);
+  const shown = () => overlay.evaluate(() => localStorage['weir.alerts.club']);
+  const showsSubscriber = async (user) => {
+    const previous = await shown();
+    await cluster.admin('POST', '/api/admin/subs', { user, channel: 'club', key: user });
+    await until(`the alert of ${user}`, async () => (await shown()) !== previous);
+  };
+  await until('the chat', () => joins > 0);
+  await showsSubscriber('mara');
+  const polls = overlay.waitForResponse(/\/alerts\?key=/);
+  await club.must('PUT', '/audience/live', { audience: 'subscribers' });
+  await polls;
+  await showsSubscriber(PUPIL.name);
+  joins = 0;
+  await club.must('PUT', '/audience/live', { audience: 'public' });
+  await until('the chat again', () => joins > 0);
+});

@@ -26,7 +26,7 @@ export type AlertSource = (
   listener: AlertListener,
 ) => { now(): Promise<number | undefined>; close(): void };
 
-/** For a URL without a key, which needs the right to watch. After `refused`, no alerts come. */
+/** Needs the right to watch. After `refused`, no alerts come. */
 export function roomAlerts(room: string, refused: () => void): AlertSource {
   return (after, listener) => {
     const client = new ChatClient(room, null, {
