@@ -6,6 +6,7 @@ import { after, before, describe, test } from 'node:test';
 import WebSocket from 'ws';
 import { Child } from '../lib/child.mjs';
 import { Cluster, until } from '../lib/cluster.mjs';
+import { ffmpegInput } from '../lib/names.mjs';
 import { SMALL, statusOf, stream, studio } from '../lib/recording.mjs';
 import { account } from '../lib/room.mjs';
 import { Camera, footage } from '../pull/camera.mjs';
@@ -89,7 +90,7 @@ async function wholeChannel(t) {
   goLive(t, club);
   const first = await club.running();
   await club.must('PUT', '/audience', { audience: 'public', applies_to: 'new' });
-  const input = ['-live_start_index', '0', '-i', `${node.http}/hls/club/master.m3u8`];
+  const input = ['-live_start_index', '0', ...ffmpegInput(`${node.http}/hls/club/master.m3u8`)];
   const player = new Child('ffmpeg', ['-v', 'error', ...input, '-t', '1', '-f', 'null', '-']);
   t.after(() => player.kill());
   assert.equal((await player.ended).code, 0, player.err);
@@ -142,7 +143,8 @@ async function unrecordedCamera(t) {
   await nave.must('POST', '/end');
   await until('the erasure', async () => (await nave.listed()).length === 1);
   assert.equal((await nave.listed())[0].broadcast, recorded);
-  assert.equal(readFileSync(node.log, 'utf8').match(/notifying channel=nave/g).length, 1);
+  const logs = [...cluster.nodes, ...cluster.fronts].map(({ log }) => readFileSync(log, 'utf8'));
+  assert.equal(logs.join().match(/notifying channel=nave/g).length, 1);
 }
 
 describe('audiences over time', { concurrency: 3 }, () => {
