@@ -126,16 +126,15 @@ static void followers__are_counted_once_until_the_user_is_deleted(void **state)
 static enum verdict use_invite(uint8_t hash[32], const char *user)
 {
     RECORD(invite_use, INVITE_USE, InviteUse,
-           {PROTOBUF_C_MESSAGE_INIT(&weir__invite_use__descriptor), {32, hash}, text(user)});
+           {PROTOBUF_C_MESSAGE_INIT(&weir__invite_use__descriptor), .hash = {32, hash},
+            .user = text(user)});
 }
 
 static enum verdict make_invite(uint8_t hash[32], int64_t expires_ms)
 {
     RECORD(invite_create, INVITE_CREATE, InviteCreate,
-           {PROTOBUF_C_MESSAGE_INIT(&weir__invite_create__descriptor),
-            {32, hash},
-            text("alice"),
-            expires_ms});
+           {PROTOBUF_C_MESSAGE_INIT(&weir__invite_create__descriptor), .hash = {32, hash},
+            .by = text("alice"), .expires_ms = expires_ms, .channel = text("")});
 }
 
 static void invitation__lets_one_person_in_before_it_expires(void **state)
