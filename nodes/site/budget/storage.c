@@ -34,9 +34,12 @@ static int64_t share_of(int64_t space, int64_t all_promised, int64_t own_promise
     return found - (found / 4) - own_promised;
 }
 
+/* Live video keeps a site at its limit. If all video is one account's, the limit makes room for its
+ * uploads too, because nobody else can lose a recording. */
 static int64_t site_room(const struct storage_report *r)
 {
-    const int64_t space = r->site_max - r->site.stored;
+    const bool owns_all = !r->is_incomplete && r->account.stored >= r->site.stored;
+    const int64_t space = owns_all ? r->site_max : r->site_max - r->site.stored;
     if (r->purpose == STORAGE_FOR_UPLOAD) {
         return share_of(space, r->site.announced, r->account.announced);
     }

@@ -172,6 +172,19 @@ static void room__is_left_for_others_by_any_announcements(void **state)
     assert_room(&r, STORAGE_SITE, 150);
 }
 
+static void room__of_a_full_site_is_made_only_from_own_video(void **state)
+{
+    struct storage_report r = unlimited;
+    (void)state;
+    r.site_max = r.site.stored = r.account.stored = 1000;
+    assert_room(&r, STORAGE_SITE, 750);
+    r.is_incomplete = true;
+    assert_room(&r, STORAGE_SITE, 0);
+    r.is_incomplete = false;
+    r.account.stored = 999;
+    assert_room(&r, STORAGE_SITE, 0);
+}
+
 static void room__on_disks_is_that_of_the_last_replica(void **state)
 {
     struct storage_report r = unlimited;
@@ -231,6 +244,7 @@ int main(void)
         T(tally__follows_an_upload),
         cmocka_unit_test(room__of_an_account_counts_all_its_bytes),
         cmocka_unit_test(room__is_left_for_others_by_any_announcements),
+        cmocka_unit_test(room__of_a_full_site_is_made_only_from_own_video),
         cmocka_unit_test(room__on_disks_is_that_of_the_last_replica),
         cmocka_unit_test(site_limit__takes_from_the_largest_account),
     };
