@@ -40,6 +40,16 @@ static const char *id_of(const json_t *groups, const char *given)
     return is_id ? given : NULL;
 }
 
+static enum cli_exit fail_unknown(const char *group, const char *owner)
+{
+    if (owner == NULL) {
+        return cli_fail(CLI_FAILED, "the site has no group '%s'; for a user's group, add --owner",
+                        group);
+    }
+    return cli_fail(CLI_FAILED, "%s has no group '%s'; see weir group list --owner %s", owner,
+                    group, owner);
+}
+
 /* `file` may be NULL. */
 static enum cli_exit send_with(struct admin_call *a, const struct admin_request *request,
                                const struct admin_file *file)
@@ -49,8 +59,7 @@ static enum cli_exit send_with(struct admin_call *a, const struct admin_request 
     enum cli_exit rv = admin_get_list(a, list_path(a), "groups", &groups);
     a->words[0] = id_of(groups, given);
     if (rv == CLI_OK && a->words[0] == NULL) {
-        rv = cli_fail(CLI_FAILED, "%s has no group '%s'; see weir group list",
-                      a->words[2] != NULL ? a->words[2] : "the site", given);
+        rv = fail_unknown(given, a->words[2]);
     } else if (rv == CLI_OK) {
         rv = file != NULL ? admin_send_file(a, request, file) : admin_send(a, request);
     }

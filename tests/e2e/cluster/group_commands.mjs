@@ -33,6 +33,7 @@ export function addGroupCases(command, cli) {
   });
   command('group delete', async (run) => {
     assert.equal(await run('6 ä'), 'group 6 ä deleted\n');
-    await assert.rejects(run('6 ä'), /the site has no group/);
+    await assert.rejects(run('6 ä'), /the site has no group.*add --owner/);
+    await assert.rejects(run('6 ä', '--owner', 'gina'), /see weir group list --owner gina/);
   });
 }
