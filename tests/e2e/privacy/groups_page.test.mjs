@@ -64,6 +64,7 @@ test('a teacher makes a group and a link, pastes a list, and chooses the group',
   const buffer = Buffer.from('\ufeffUsername\r\nAnn\r\n', 'utf16le');
   await page.setInputFiles('[type=file]', { name: 'class.csv', mimeType: 'text/csv', buffer });
   await page.getByRole('heading', { name: '1 member' }).waitFor();
+  await page.getByText('removed members may come back').waitFor();
 
   await page.goto(`${node.http}/-/go-live/mara/audience`);
   const form = page.locator('form', { has: page.getByLabel('Who may watch') });
@@ -78,6 +79,10 @@ test('a teacher makes a group and a link, pastes a list, and chooses the group',
   await page.getByText('Saved', { exact: true }).waitFor();
   const { guests, groups } = await channel.must('GET', '/audience');
   assert.deepEqual([guests, groups.length], [['ann'], 1]);
+
+  await form.getByLabel('Names of invited users').fill('ann\nbob');
+  await pressOn(form.getByRole('button', { name: 'Save' }));
+  await page.getByRole('dialog').getByText('Class 5a · bob · ann').waitFor();
 });
 
 test('the link signs a pupil up', async (t) => {

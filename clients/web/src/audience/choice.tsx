@@ -8,7 +8,7 @@ import { PasswordField } from '../parts/field';
 import { Form, type Reviewed, type Values } from '../parts/form';
 import { Problem } from '../parts/problem';
 import { t } from '../text';
-import { groupsOf, useInvited } from './invited';
+import { groupsOf, guestNames, useInvited } from './invited';
 import { useReach } from './reach';
 
 /** `team` is stored as `invited` without guests and groups. */
@@ -69,13 +69,15 @@ function Choice({ stored, ...props }: Props & { stored: AudienceSettings }) {
   const [saved, save] = useState(stored);
   const hasGuests = WITH_GUESTS.includes(audience);
   const invited = useInvited(props.channel, saved);
-  const result = [t.audiences[audience], ...(hasGuests ? invited.groupNames : [])].join(' · ');
-  const reach = useReach(props, saved.audience, result);
+  const reach = useReach(props, saved.audience);
   const review = async (body: Record<string, unknown>): Promise<Reviewed> => {
-    if (!hasGuests) return reach.review(body);
+    const kind = t.audiences[audience] ?? audience;
+    if (!hasGuests) return reach.review(body, kind);
     const people = await invited.read();
-    if (!people?.ok) return people;
-    const chosen = await reach.review({ ...body, ...people.value });
+    if (!people.ok) return people;
+    const guests = guestNames(people.value.guests, saved.guests);
+    const result = [kind, ...invited.groupNames, ...guests].join(' · ');
+    const chosen = await reach.review({ ...body, ...people.value }, result);
     return chosen?.ok ? { ok: true, value: { ...people.value, ...chosen.value } } : chosen;
   };
   const done = (answer: AudienceSettings) => {

@@ -2,14 +2,23 @@
 import { useId, useState } from 'preact/hooks';
 import { useLoaded } from '../app/hooks';
 import { BadRows } from '../groups/bad_rows';
-import { ask, type AudienceSettings, type BadRow, type GroupList } from '../net/api';
+import { ask, type AudienceSettings, type BadRow, type GroupList, type Result } from '../net/api';
 import { Switch } from '../parts/field';
-import type { Reviewed } from '../parts/form';
 import { t } from '../text';
+
+const NAMED_GUESTS_MAX = 10;
 
 /** A node of 0.4 reports no groups. */
 export function groupsOf({ groups = [] }: Partial<AudienceSettings>): string[] {
   return groups;
+}
+
+/** New guests come first. The rest of a long list is only counted. */
+export function guestNames(guests: string[], before: string[]): string[] {
+  const added = guests.filter((name) => !before.includes(name));
+  const named = [...new Set([...added, ...guests])].slice(0, NAMED_GUESTS_MAX);
+  const rest = guests.length - named.length;
+  return rest > 0 ? [...named, `+${rest}`] : named;
 }
 
 /** `fields` is for the form, and `read` gives their members for the request. */
@@ -23,7 +32,7 @@ export function useInvited(channel: string, saved: AudienceSettings) {
   const [text, type] = useState(saved.guests.join('\n'));
   const [rows, report] = useState<BadRow[]>();
 
-  const read = async (): Promise<Reviewed> => {
+  const read = async (): Promise<Result<{ guests: string[]; groups: string[] }>> => {
     report(undefined);
     if (text === saved.guests.join('\n'))
       return { ok: true, value: { guests: saved.guests, groups } };

@@ -77,9 +77,9 @@ function ReachDialog({ result, offers, answer }: Question) {
 }
 
 /** `review` and `dialog` are for the form. `result` names the new audience. */
-export function useReach(subject: Subject, before: Audience, result: string) {
+export function useReach(subject: Subject, before: Audience) {
   const [question, show] = useState<Question>();
-  const review = async (body: Record<string, unknown>): Promise<Reviewed> => {
+  const review = async (body: Record<string, unknown>, result: string): Promise<Reviewed> => {
     const { channel, broadcast } = subject;
     const path = `/api/channels/${channel}/audience-preview`;
     const preview = await askUnchecked<AudiencePreview>('POST', path, { ...body, broadcast });

@@ -70,6 +70,7 @@ function AddList({ base, group, changed }: GroupProps) {
 
 export function Members(props: GroupProps) {
   const { base, group, changed } = props;
+  const hasOpenLink = group.invitations.some(({ used, uses }) => used < uses);
   const remove = async (user: string) => {
     const answer = await ask('DELETE', `${base}/groups/${group.id}/members/${user}`);
     toast(answer.ok ? t.groupSize(answer.value.size) : explain(answer));
@@ -79,6 +80,7 @@ export function Members(props: GroupProps) {
     <section class="box stack">
       <h3>{t.groupSize(group.size)}</h3>
       <AddList {...props} />
+      {hasOpenLink && <p class="note warn">{t.linkReadmits}</p>}
       <ul class="list">
         {group.members.map((user) => (
           <li key={user}>
