@@ -15,7 +15,7 @@ target_include_directories(test_relay_http PRIVATE ${PROJECT_SOURCE_DIR})
 
 set(wrapped http_server_set_filter http_header forward forwarder_new forwarder_free outbounds_new
   outbounds_free cache_new cache_free node_routes publish_route_add upstream_is_confirmed
-  upstream_is_from_sibling upstream_control control_node_is_ready)
+  upstream_is_from_sibling upstream_control control_node_is_ready http_path)
 list(TRANSFORM wrapped PREPEND -Wl,--wrap=)
 weir_test(relay_serve SOURCES test_serve.c ${PROJECT_SOURCE_DIR}/nodes/relay/serve.c
   DEPS nodes/edge nodes/shared nodes/upstream nodes/homes store media views proto net clients/log

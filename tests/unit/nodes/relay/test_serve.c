@@ -66,6 +66,13 @@ bool https_redirect(const struct node *node, struct http_exchange *ex)
     return true;
 }
 
+__typeof__(http_path) __wrap_http_path;
+const char *__wrap_http_path(const struct http_exchange *ex)
+{
+    (void)ex;
+    return "/api/streams";
+}
+
 bool metrics_page_admits(const struct config *options, struct http_exchange *ex)
 {
     (void)options;
