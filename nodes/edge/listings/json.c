@@ -154,10 +154,8 @@ json_t *edge_broadcast_json(struct views *views, const char *channel,
         audience.level != AUDIENCE_PUBLIC) {
         level = audience_level_names[audience.level];
     }
-    json_t *draft = NULL;
-    if (lifecycle_is_upload(b)) {
-        draft = json_boolean(level != NULL && accounts_is_draft(views, channel, b->id, &audience));
-    }
+    bool is_draft = lifecycle_is_upload(b) && level != NULL &&
+                    accounts_is_draft(views, channel, b->id, &audience);
     return json_pack(
         "{s:o, s:b, s:I, s:o, s:I, s:o, s:o, s:s, s:s, s:I, s:I, s:s*, s:o*, s:o*, s:o*}",
         "broadcast", id, "live", live, "started_ms", (json_int_t)b->started_ms, "ended_ms",
@@ -166,5 +164,5 @@ json_t *edge_broadcast_json(struct views *views, const char *channel,
         thumb_json(channel, b), "title", info.title, "category", info.category, "peak_viewers",
         (json_int_t)info.peak_viewers, "views", (json_int_t)info.views, "audience", level, "rerun",
         lifecycle_is_rerun(b) ? json_true() : NULL, "uploaded",
-        lifecycle_is_upload(b) ? json_true() : NULL, "draft", draft);
+        lifecycle_is_upload(b) ? json_true() : NULL, "draft", is_draft ? json_true() : NULL);
 }

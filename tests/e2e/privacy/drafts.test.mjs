@@ -73,9 +73,9 @@ test('a draft is for editors until it is published', async () => {
   const shared = await club.upload();
   await club.choose(shared, { audience: 'invited', guests: ['bob'] });
   await club.gets(200, shared, bob);
-  assert.equal(await club.isDraft(shared), false);
+  assert.equal(await club.isDraft(shared), undefined);
   await club.choose(shared, TEAM);
-  assert.equal(await club.isDraft(shared), false);
+  assert.equal(await club.isDraft(shared), undefined);
 });
 
 test('a URL that was sold for a show skips a private test', async () => {
