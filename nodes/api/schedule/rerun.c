@@ -50,7 +50,8 @@ static int64_t check_recording(struct api_request *req, const struct schedule_ev
         return 0;
     } else if (rc == WEIR_EAUTH) {
         api_refuse(req, "recordings", "rerun_protected",
-                   "recordings: %016" PRIx64 " is closed to the live audience; publish it first",
+                   "recordings: %016" PRIx64 " is closed to some of the live audience; "
+                   "narrow the live audience, or widen that of the recording and its originals",
                    id);
     } else {
         api_refuse(req, "recordings", "rerun_missing",

@@ -58,7 +58,8 @@ test('a premiere is public, until a recording gets a narrower audience', async (
   const { broadcast } = rerun;
   const { ticket } = await mara.must('POST', '/ticket', { broadcast, password }, guest);
   assert.equal(await statusOf(node, rerun.playlist.replace('/hls/', `/hls/~${ticket}/`)), 200);
-  assert.match((await mara.ask('POST', '/schedule', loopOf([rerun]))).message, /live audience/);
+  const { message } = await mara.ask('POST', '/schedule', loopOf([rerun]));
+  assert.match(message, /closed to some of the live audience; narrow/);
   await setAudience(film, 'public');
   await setAudience(other, 'public');
   await expectCopies(200, true);
