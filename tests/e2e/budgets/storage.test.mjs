@@ -123,7 +123,8 @@ test('the forms count what a limit erases, and save it only after a confirmation
   const { token } = await cluster.create('/api/admin/users/mara/tokens', { scopes: ['session'] });
   const page = await openAs(t, browser, node, { name: 'mara', token }, '/-/admin/policy');
   const label = 'Storage per channel, GiB';
-  assert.match(await save(page, label, '0.002', 'dismiss'), /erases 3 recordings/);
+  assert.match(await save(page, label, '0.002', 'dismiss'), /erases 3 recordings.*ten minutes/);
+  await page.getByText('no limit with object storage or while one account').waitFor();
   await inspect(page, 'quotas');
 
   await page.goto(`${node.http}/-/go-live/mara/broadcasts`);
