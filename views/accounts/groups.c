@@ -152,6 +152,10 @@ static int remove_group(struct fold_txn *txn, const char *owner, uint64_t id)
     if (rc != 0) {
         return rc;
     }
+    rc = view_delete_all(txn, KEY(account_group_removals, id));
+    if (rc != 0) {
+        return rc;
+    }
     rc = view_delete(txn, KEY(account_groups, id));
     return rc == 0 ? view_delete(txn, KEY(account_groups_by_owner, owner, id)) : rc;
 }
@@ -215,14 +219,36 @@ static int count_members(struct fold_txn *txn, const Weir__MembersChange *m,
     return 0;
 }
 
+static int add_member(struct account_fold *f, uint64_t id, const char *user)
+{
+    int rc = view_put_number(f->txn, KEY(account_group_members, id, user), f->record->append_ms);
+    return rc == 0 ? view_delete(f->txn, KEY(account_group_removals, id, user)) : rc;
+}
+
+/* Also for a user who is no member, because a restore may have undone the addition. */
+static int remove_member(struct account_fold *f, uint64_t id, const char *user)
+{
+    int rc = view_put_number(f->txn, KEY(account_group_removals, id, user), f->record->offset);
+    return rc == 0 ? view_delete(f->txn, KEY(account_group_members, id, user)) : rc;
+}
+
+static int remove_entry(void *f, const struct stored_key *kv)
+{
+    return remove_member(f, (uint64_t)stored_number(kv, "group"), stored_text(kv, "user"));
+}
+
 static int write_members(struct account_fold *f, const Weir__MembersChange *m)
 {
-    bool replaces = m->change == CHANGE(REPLACE);
-    bool adds = replaces || m->change == CHANGE(ADD);
-    int rc = replaces ? view_delete_all(f->txn, KEY(account_group_members, m->group)) : 0;
+    if (m->change == CHANGE(LEAVE)) {
+        return view_delete(f->txn, KEY(account_group_members, m->group, m->users[0]));
+    }
+    int rc = 0;
+    if (m->change == CHANGE(REPLACE)) {
+        rc = view_scan(f->txn, KEY(account_group_members, m->group), remove_entry, f);
+    }
     for (size_t i = 0; rc == 0 && i < m->n_users; i++) {
-        const struct table_key *key = KEY(account_group_members, m->group, m->users[i]);
-        rc = adds ? view_put_number(f->txn, key, f->record->append_ms) : view_delete(f->txn, key);
+        rc = m->change == CHANGE(REMOVE) ? remove_member(f, m->group, m->users[i])
+                                         : add_member(f, m->group, m->users[i]);
     }
     return rc;
 }
@@ -246,9 +272,6 @@ int account_fold_group_members(struct account_fold *f, const Weir__MembersChange
         return rc;
     }
     rc = write_members(f, m);
-    if (rc == 0 && m->change == CHANGE(LEAVE) && group.n_members < n_before) {
-        rc = account_invites_allow_return(f->txn, group.id, m->users[0]);
-    }
     return rc == 0 ? group_put(f->txn, &group) : rc;
 }
 
@@ -262,8 +285,7 @@ int account_group_require_room(struct account_fold *f, const struct account_grou
 int account_group_add(struct account_fold *f, struct account_group *group, const char *user)
 {
     group->n_members++;
-    int rc =
-        view_put_number(f->txn, KEY(account_group_members, group->id, user), f->record->append_ms);
+    int rc = add_member(f, group->id, user);
     return rc == 0 ? group_put(f->txn, group) : rc;
 }
 

@@ -39,6 +39,7 @@ static int invite_read(struct fold_txn *txn, const uint8_t hash[ACCOUNT_HASH_SIZ
         ret->group = cursor_be64(&c);
         text_take(&c, ret->channel, sizeof(ret->channel));
         ret->is_of_operator = cursor_u8(&c) != 0;
+        ret->offset = (int64_t)cursor_be64(&c);
     }
     return cursor_ok(&c) ? 0 : WEIR_ECORRUPT;
 }
@@ -62,6 +63,7 @@ static int invite_put(struct fold_txn *txn, const struct account_invite *invite)
         bytes_put_be64(&b, invite->group);
         text_put(&b, invite->channel);
         bytes_put_u8(&b, invite->is_of_operator);
+        bytes_put_be64(&b, (uint64_t)invite->offset);
     }
     return view_put_bytes(txn, KEY(account_invites, invite->hash), &b);
 }
@@ -160,6 +162,7 @@ static int take_terms(struct account_fold *f, const Weir__InviteCreate *m,
         return 0;
     }
     invite->group = m->group;
+    invite->offset = f->record->offset;
     invite->is_of_operator = m->of_operator;
     text_copy(invite->channel, sizeof(invite->channel), m->channel);
     return make_room(f, m->group);
@@ -208,9 +211,6 @@ static int take_use(struct account_fold *f, struct account_invite *invite, const
     if (rc != 0) {
         return rc;
     }
-    if (state == USE_SPENT) {
-        return account_refuse(f, VERDICT_BANNED);
-    }
     if (state == USE_NONE && invite->n_used >= invite->n_uses) {
         return account_refuse(f, VERDICT_EXISTS);
     }
@@ -226,6 +226,14 @@ static int use_for_group(struct account_fold *f, struct account_invite *invite,
     int rc = view_find(f->txn, KEY(account_group_members, invite->group, m->user));
     if (rc != WEIR_ENOTFOUND) {
         return rc; /* a member takes no use */
+    }
+    int64_t removal = -1;
+    rc = view_get_number(f->txn, KEY(account_group_removals, invite->group, m->user), &removal);
+    if (rc != 0) {
+        return rc;
+    }
+    if (removal > invite->offset) {
+        return account_refuse(f, VERDICT_BANNED);
     }
     rc = account_group_get(f->txn, invite->group, &group);
     if (rc != 0) {
@@ -259,22 +267,6 @@ int account_fold_invite_use(struct account_fold *f, const Weir__InviteUse *m)
         return use_single(f, &invite, m->user);
     }
     return invite.group != 0 ? use_for_group(f, &invite, m) : take_use(f, &invite, m);
-}
-
-static int reserve_again(void *data, const struct stored_key *kv)
-{
-    const char *user = data;
-    const struct table_key *key = KEY(account_invite_uses, stored_hash(kv, "code"), user);
-    int rc = view_find(kv->txn, key);
-    if (rc != 0) {
-        return rc == WEIR_ENOTFOUND ? 0 : rc;
-    }
-    return view_put_number(kv->txn, key, USE_RESERVED);
-}
-
-int account_invites_allow_return(struct fold_txn *txn, uint64_t group, const char *user)
-{
-    return view_scan(txn, KEY(account_invites_by_group, group), reserve_again, message_text(user));
 }
 
 /* --- Queries --- */
@@ -329,4 +321,37 @@ int accounts_invites(struct views *views, uint64_t group, int64_t now_ms, accoun
                                      .from = KEY(account_invites_by_group, group, now_ms + 1)};
     int rc = accounts_search(views, walk_partition, &(struct invite_walk){valid, cb, data});
     return rc == WEIR_ENOTFOUND ? 0 : rc;
+}
+
+struct removal_walk {
+    int64_t from;
+    accounts_removal_cb cb;
+    void *data;
+};
+
+static int visit_removal(void *data, const struct stored_key *kv)
+{
+    const struct removal_walk *walk = data;
+    struct account_group group;
+    int64_t offset = 0;
+    int rc = view_get_number(kv->txn, kv->parts, &offset);
+    if (rc != 0 || offset < walk->from) {
+        return rc;
+    }
+    rc = account_group_of_entry(kv, &group);
+    return rc == 0 ? walk->cb(walk->data, &group, stored_text(kv, "user")) : rc;
+}
+
+int accounts_removals(struct views *views, uint32_t partition, int64_t from, accounts_removal_cb cb,
+                      void *data)
+{
+    struct fold_txn *txn = NULL;
+    int rc = views_read_begin(views, VIEW_ACCOUNTS, partition, &txn);
+    if (rc != 0) {
+        return rc;
+    }
+    rc = view_scan(txn, KEY(account_group_removals), visit_removal,
+                   &(struct removal_walk){from, cb, data});
+    views_read_end(txn);
+    return rc;
 }

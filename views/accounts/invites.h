@@ -2,12 +2,10 @@
  * stored. Errors and callbacks are as in accounts.h.
  *
  * A group's invitation is in the group's partition, so one fold counts the use and adds the member.
- * A use belongs to a name, and repeating a record never takes a second one:
+ * A use belongs to a name, and repeating a record never takes a second one. A sign-up reserves its
+ * use first, because a name without an account is never a member.
  *
- *     none --sign-up begins--> RESERVED --joins--> SPENT --leaves--> RESERVED
- *
- * A user who has an account goes from none to SPENT. A member who was removed stays there, and so
- * can't return with the same code. A name without an account is never a member. */
+ * An invitation admits nobody who was removed from the group after its creation. */
 #ifndef VIEWS_ACCOUNTS_INVITES_H
 #define VIEWS_ACCOUNTS_INVITES_H
 
@@ -24,6 +22,7 @@ struct account_invite {
     uint64_t group;                 /* 0: it only allows a sign-up */
     char channel[NAME_LEN_MAX + 1]; /* that it opens; may be "" */
     bool is_of_operator;
+    int64_t offset;              /* of its creation; only with a group */
     char user[NAME_LEN_MAX + 1]; /* who has used one for a single sign-up; else "" */
 };
 
@@ -34,5 +33,10 @@ int accounts_invite(struct views *views, const uint8_t hash[ACCOUNT_HASH_SIZE],
 typedef int (*accounts_invite_cb)(void *data, const struct account_invite *invite);
 int accounts_invites(struct views *views, uint64_t group, int64_t now_ms, accounts_invite_cb cb,
                      void *data);
+
+/* The users who were removed from a group at the offset `from` or later, and not added again. */
+typedef int (*accounts_removal_cb)(void *data, const struct account_group *group, const char *user);
+int accounts_removals(struct views *views, uint32_t partition, int64_t from, accounts_removal_cb cb,
+                      void *data);
 
 #endif

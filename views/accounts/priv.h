@@ -139,8 +139,6 @@ int account_fold_invite_create(struct account_fold *f, const Weir__InviteCreate 
 int account_fold_invite_use(struct account_fold *f, const Weir__InviteUse *m);
 int account_fold_invite_revoke(struct account_fold *f, const Weir__InviteRevoke *m);
 int account_invites_remove(struct fold_txn *txn, uint64_t group);
-/* The invitations with which the user has joined the group admit that user again. */
-int account_invites_allow_return(struct fold_txn *txn, uint64_t group, const char *user);
 extern const struct view_migration account_invites_migration;
 
 /* --- groups.c --- */

@@ -52,10 +52,14 @@ TABLE(account_group_members, "m", "A member of a group.", .key = {ID_PART("group
       .with_user = ERASED_FROM(VIEW_RULES_15, .erase = account_group_erase_member),
       .exported_as = "memberships");
 
+TABLE(account_group_removals, "o", "A removed member, whom older invitations do not admit.",
+      .key = {ID_PART("group"), USER_PART}, .value = AS_NUMBER("offset of the removal"),
+      .with_user = ERASED_FROM(VIEW_RULES_15), .exported_as = "group_removals");
+
 TABLE(account_invites, "v", "An invitation to sign up, or to join a group.",
       .key = {PART("code", HASH)},
       .value = AS_CUSTOM("u64 expires ms, by, user[, u32 uses, u32 used, u64 group, channel, "
-                         "u8 is of an operator]"),
+                         "u8 is of an operator, u64 offset]"),
       .with_user = KEPT("it is a record of the staff, or is erased with its group"),
       .with_channel = KEPT("it still admits to its group"));
 
@@ -212,6 +216,7 @@ const struct view_table *const accounts_tables[] = {
     &account_groups,
     &account_groups_by_owner,
     &account_group_members,
+    &account_group_removals,
     &account_invites_by_group,
     &account_invite_uses,
     &account_published,

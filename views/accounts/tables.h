@@ -13,7 +13,7 @@ extern const struct view_table account_users, account_deleted_users, account_tok
     account_relays, account_relay_count, account_revoked_relays, account_trusted_relays,
     account_drained_relays;
 extern const struct view_table account_groups, account_groups_by_owner, account_group_members,
-    account_invites_by_group, account_invite_uses;
+    account_group_removals, account_invites_by_group, account_invite_uses;
 extern const struct view_table account_published, account_signings, account_alerts;
 
 extern const struct view_table *const accounts_tables[];

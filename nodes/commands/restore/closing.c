@@ -3,6 +3,7 @@
 #include "nodes/commands/restore/restore.h"
 #include "proto/messages.h"
 #include "proto/rules.pb-c.h"
+#include "views/accounts/invites.h"
 #include "views/accounts/private.h"
 #include "views/accounts/restored.h"
 #include "views/recording/recording.h"
@@ -31,6 +32,35 @@ int closing_raise_rules(struct history *h, struct error *err)
 }
 
 /* --- accounts --- */
+
+static int repeat_removal(void *data, const struct account_group *group, const char *user)
+{
+    struct history *h = data;
+    struct account_group then;
+    int rc = accounts_owned_group(h->restore->views, group->owner, group->id, &then);
+    if (rc != 0) {
+        return rc == WEIR_ENOTFOUND ? 0 : rc;
+    }
+    Weir__MembersChange m = WEIR__MEMBERS_CHANGE__INIT;
+    m.owner = then.owner;
+    m.group = then.id;
+    m.change = WEIR__MEMBERS_CHANGE__CHANGE__REMOVE;
+    m.users = (char *[]){message_text(user)};
+    m.n_users = 1;
+    return history_append(h, account_group_key(m.owner), &m.base, NULL);
+}
+
+/* A replaced list does not name whom it removes. If the restore has undone a user's addition, the
+ * kept record misses that user, who could then join with an older invitation. */
+static int repeat_removals(struct history *h, struct error *err)
+{
+    if (h->restore->original == NULL) {
+        return 0;
+    }
+    int rc = accounts_removals(h->restore->original, h->source->partition, h->later_from,
+                               repeat_removal, h);
+    return rc == 0 ? 0 : error_set(err, rc, "removed members: %s", error_name(rc));
+}
 
 /* Their names stay reserved, so nobody inherits their money. */
 static int delete_later_names(struct history *h, struct error *err)
@@ -158,6 +188,7 @@ int closing_write(struct history *h, struct error *err)
     int rc = closing_raise_rules(h, err);
     if (h->topic == VIEW_ACCOUNTS) {
         rc = rc == 0 ? start_hold(h, err) : rc;
+        rc = rc == 0 ? repeat_removals(h, err) : rc;
         rc = rc == 0 ? delete_later_names(h, err) : rc;
         rc = rc == 0 ? take_exempt_from_trash(h, err) : rc;
     } else if (h->topic == VIEW_LIFECYCLE) {

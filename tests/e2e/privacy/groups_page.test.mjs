@@ -64,7 +64,7 @@ test('a teacher makes a group and a link, pastes a list, and chooses the group',
   const buffer = Buffer.from('\ufeffUsername\r\nAnn\r\n', 'utf16le');
   await page.setInputFiles('[type=file]', { name: 'class.csv', mimeType: 'text/csv', buffer });
   await page.getByRole('heading', { name: '1 member' }).waitFor();
-  await page.getByText('removed members may come back').waitFor();
+  await page.getByText('with another account or a newer link').waitFor();
 
   await page.goto(`${node.http}/-/go-live/mara/audience`);
   const form = page.locator('form', { has: page.getByLabel('Who may watch') });

@@ -80,14 +80,19 @@ static enum verdict invite(uint8_t code, uint64_t group, uint32_t uses)
     return put(&m.base);
 }
 
-static enum verdict use(const char *user, bool joins)
+static enum verdict use_code(uint8_t code, const char *user, bool joins)
 {
-    uint8_t hash[ACCOUNT_HASH_SIZE] = {1};
+    uint8_t hash[ACCOUNT_HASH_SIZE] = {code};
     Weir__InviteUse m = WEIR__INVITE_USE__INIT;
     m.hash = (ProtobufCBinaryData){sizeof(hash), hash};
     m.user = message_text(user);
     m.joins = joins;
     return put(&m.base);
+}
+
+static enum verdict use(const char *user, bool joins)
+{
+    return use_code(1, user, joins);
 }
 
 static bool admits(uint64_t id, const char *user)
@@ -188,6 +193,26 @@ static void link__readmits_who_left_but_not_who_was_removed(void **state)
     assert_false(admits(CLASS, "ann"));
 }
 
+static void removal__bars_all_older_links(void **state)
+{
+    (void)state;
+    assert_int_equal(invite(1, CLASS, 5), VERDICT_OK);
+    assert_int_equal(change(CLASS, CHANGE(ADD), "ann"), VERDICT_OK);
+    assert_int_equal(change(CLASS, CHANGE(REPLACE), "bob"), VERDICT_OK);
+    assert_int_equal(invite(2, CLASS, 5), VERDICT_OK);
+    assert_int_equal(change(CLASS, CHANGE(REMOVE), "bob"), VERDICT_OK);
+    assert_int_equal(use_code(1, "ann", true), VERDICT_BANNED);
+    assert_int_equal(use_code(1, "bob", true), VERDICT_BANNED);
+    assert_int_equal(use_code(2, "bob", true), VERDICT_BANNED);
+    assert_int_equal(use_code(2, "ann", true), VERDICT_OK);
+
+    assert_int_equal(change(CLASS, CHANGE(REPLACE), "ann"), VERDICT_OK);
+    assert_int_equal(change(CLASS, CHANGE(LEAVE), "ann"), VERDICT_OK);
+    assert_int_equal(use_code(2, "ann", true), VERDICT_OK);
+    assert_int_equal(change(CLASS, CHANGE(ADD), "bob"), VERDICT_OK);
+    assert_true(admits(CLASS, "ann") && admits(CLASS, "bob"));
+}
+
 static void expired_links__make_room(void **state)
 {
     (void)state;
@@ -256,6 +281,7 @@ int main(void)
         CASE(namesakes__inherit_nothing),
         CASE(uses__count_each_name_once),
         CASE(link__readmits_who_left_but_not_who_was_removed),
+        CASE(removal__bars_all_older_links),
         CASE(expired_links__make_room),
         CASE(limits__refuse_the_whole_change),
         CASE(older_rules__know_one_use_and_no_group),
