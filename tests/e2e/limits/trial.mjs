@@ -79,6 +79,9 @@ export class Trial {
   canUse(way, probe) {
     const needsHttp1 = probe.needsHttp1 || isWebSocket(this.route);
     if (way.isHttp2 && needsHttp1) return false;
+    // This route's handler checks the body's size, and a redirect comes before it.
+    const isHandlersLimit = this.route.path === '/api/playback' && probe.expected === 413;
+    if (way.redirects && isHandlersLimit) return false;
     // Such a refusal ends a connection of HTTP/1.1, and new ones take most of the time.
     const prefersHttp2 = TOO_LONG.includes(probe.expected) && this.number % 11 > 0;
     if (!way.isHttp2 && !needsHttp1 && prefersHttp2) return false;
