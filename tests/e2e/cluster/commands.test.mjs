@@ -102,7 +102,8 @@ command('init', async (run, t) => {
   await run('--no-start', { config: machine.options });
   assert.match((await machine.cli(['node', '--check'])).out, /: good, node n1 of 1$/m);
   assert.match(readFileSync(machine.config, 'utf8'), /^media.encode = on_demand$/m);
-  assert.match(readFileSync(machine.config, 'utf8'), /^http.metrics_from = 127.* fc00::\/7$/m);
+  const privateMetrics = /^#since 0.5: http.metrics_from = 127.* fc00::\/7$/m;
+  assert.match(readFileSync(machine.config, 'utf8'), privateMetrics);
 });
 
 // --- Users ---
