@@ -128,7 +128,10 @@ test('limits and quotas delete the oldest recordings of their channel only', asy
   const onDisk = new Map(filesOf(third.broadcast).filter((file) => file.endsWith('.m4s')).map((file) => [file.split('/').at(-1), readFileSync(file).length]));
   assert.ok(Math.abs(bytes / [...onDisk.values()].reduce((x, y) => x + y) - 1) < 0.1, `${bytes}`);
   const whole = { broadcast: third.broadcast, title: 'a', seconds: 22 };
-  assert.deepEqual([(await bea.ask('POST', '/clips', whole)).status, (await bea.ask('POST', '/clips', whole)).error], [201, 'quota']);
+  assert.equal((await bea.ask('POST', '/clips', whole)).status, 201);
+  assert.equal((await bea.ask('POST', '/clips', whole)).status, 201, 'shared segments count once');
   const { removals } = await cluster.admin('GET', `/api/admin/purges?since_ms=${since}`);
   assert.deepEqual(removals.map((r) => r.purge[0]), [first, second].map((one) => `/hls/bea/${one.broadcast}*`));
+  const { broadcast } = await bea.record(22, fast);
+  assert.equal((await bea.ask('POST', '/clips', { ...whole, broadcast })).error, 'quota');
 });
