@@ -1,4 +1,4 @@
-/* Whether more bytes fit an account, the site and the disks (docs/operating/budgets.md).
+/* Whether more bytes fit an account, the site and the disks (docs/reference/budgets.md).
  *
  * storage_measure asks the homes, and storage_room decides. No sum is stored, so a transfer, a
  * deletion or a restore can't leave a wrong one. Loop thread. */
