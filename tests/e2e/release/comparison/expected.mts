@@ -5,6 +5,7 @@ export type Listed = [reason: string, ...patterns: RegExp[]];
 /** Each pattern must match a difference. Empty this list at a release. */
 export const INTENDED: Listed[] = [
   ['Accounts have a storage budget.', /site\/settings .*fields: adds .*"account_mib"/],
+  ["The operator decides whose groups' links sign people up.", /fields: adds .*"group_signup"/],
   [
     'Operators must see that an upgrade can still be rolled back.',
     /weir doctor .*: adds .*the upgrade is not finalized/,
