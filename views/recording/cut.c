@@ -166,7 +166,8 @@ static int apply_cut(struct lifecycle_fold *f, struct recording *r, struct recor
     /* A picture may precede its segment. */
     bool to_end = to_now || cut.to.msn == r->bounds[1].span.to.msn;
     int rc = merge(r, &cut);
-    rc = rc == 0 ? invalidate(r, &cut, to_end ? INT64_MAX : cut.to.msn - 1) : rc;
+    const int64_t last_msn = to_end ? INT64_MAX : cut.to.msn - 1;
+    rc = rc == 0 ? invalidate(r, &cut, last_msn) : rc;
     rc = rc == 0 ? recording_drop_export(r, f->record->offset) : rc;
     rc = rc == 0 ? recording_removed(f, r) : rc;
     return rc == 0 && is_running(f, r) ? recording_apply_live(f->txn, f->channel) : rc;
