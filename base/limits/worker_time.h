@@ -1,6 +1,6 @@
 /* The worker time that accounts have used. A queue serves the account that has used the least.
  *
- * All times are halved every ten minutes. So new accounts can't keep a long job waiting for ever.
+ * All times are halved every ten minutes. So new accounts can't keep a long job waiting forever.
  * No function fails: an account that was forgotten has used nothing. One thread. */
 #ifndef BASE_LIMITS_WORKER_TIME_H
 #define BASE_LIMITS_WORKER_TIME_H

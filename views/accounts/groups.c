@@ -225,7 +225,7 @@ static int add_member(struct account_fold *f, uint64_t id, const char *user)
     return rc == 0 ? view_delete(f->txn, KEY(account_group_removals, id, user)) : rc;
 }
 
-/* Also for a user who is no member, because a restore may have undone the addition. */
+/* Also for a user who is not a member, because a restore may have undone the addition. */
 static int remove_member(struct account_fold *f, uint64_t id, const char *user)
 {
     int rc = view_put_number(f->txn, KEY(account_group_removals, id, user), f->record->offset);
