@@ -55,7 +55,8 @@ extern const char *const view_topic_names[VIEW_TOPICS];
     X(VERDICT_CLIPS_OFF, 20, "no_clips")                                                           \
     X(VERDICT_SUSPENDED, 21, "suspended")                                                          \
     X(VERDICT_CLOSED, 22, "closed")                                                                \
-    X(VERDICT_FILTERED, 23, "filtered")
+    X(VERDICT_FILTERED, 23, "filtered")                                                            \
+    X(VERDICT_JOURNAL_OPEN, 24, "journal_open")
 #define X(name, value, text) name = value,
 enum verdict { VERDICT_MAP(X) };
 #undef X

@@ -19,6 +19,7 @@ struct calls;
 struct detour_monitor;
 struct endpoint;
 struct homes;
+struct journals;
 struct node_directory;
 struct node_forwarding;
 struct node_relays;
@@ -56,6 +57,7 @@ struct node {
     struct viewers *viewers;              /* NULL: this process counts none */
     struct store *store;
     struct store_cluster *store_cluster;
+    struct journals *journals; /* of live video; NULL on a relay */
     struct pictures *pictures;
     struct bucket *bucket;               /* NULL: no s3.url */
     struct http_server *http;            /* public */

@@ -79,6 +79,15 @@ struct lifecycle_extent {
     const char *nodes[LIFECYCLE_NODES_MAX];
     char *text; /* memory of the strings; owned */
 };
+/* Why a recording lacks video that was live. Stored. */
+enum lifecycle_gap_reason {
+    GAP_NONE,
+    GAP_NO_SPACE,  /* the disks were full */
+    GAP_NO_MEMORY, /* it waited for the disks until the memory budget was spent */
+    GAP_LOST,      /* the nodes that held it have failed */
+    LIFECYCLE_GAP_REASONS
+};
+
 struct lifecycle_segment {
     uint64_t msn;
     int64_t start_us; /* on the broadcast's timeline */
@@ -87,10 +96,11 @@ struct lifecycle_segment {
     uint32_t init;            /* number of its init segment */
     uint32_t discontinuities; /* of the rendition so far, its own included */
     bool discontinuity, complete;
-    bool removed;                    /* by a cut or a deletion: its bytes must not be used */
-    int64_t us_before, bytes_before; /* sums of the rendition's earlier segments */
-    int64_t append_ms;               /* of its last part */
-    uint64_t earlier_broadcast;      /* in a ring: the one that has it; 0: the running one */
+    bool removed;                         /* by a cut or a deletion: its bytes must not be used */
+    enum lifecycle_gap_reason unrecorded; /* of any of its parts */
+    int64_t us_before, bytes_before;      /* sums of the rendition's earlier segments */
+    int64_t append_ms;                    /* of its last part */
+    uint64_t earlier_broadcast;           /* in a ring: the one that has it; 0: the running one */
     unsigned n_parts, n_extents;
     struct lifecycle_part *parts;
     struct lifecycle_extent *extents;
@@ -115,6 +125,7 @@ struct lifecycle_rendition {
     uint64_t next_msn;
     uint32_t next_part;
     int64_t end_us; /* end of its newest part on the timeline */
+    uint64_t step;  /* of its newest record in the open journal; 0: none */
     /* Live only: the newest segments, oldest first; the last one may be open. */
     unsigned n_segments;
     struct lifecycle_segment *segments[LIFECYCLE_RING_SEGMENTS];
@@ -169,6 +180,17 @@ bool lifecycle_is_upload(const struct lifecycle_broadcast *broadcast);
 /* Queries omit such a one, like those in the trash. */
 bool lifecycle_is_unfinished_upload(const struct lifecycle_broadcast *broadcast);
 
+/* The journal of a channel's worker (journal.h). */
+struct lifecycle_journal {
+    bool is_open;
+    uint32_t version; /* of its members; 0: this worker has opened none */
+    unsigned quorum, n_members;
+    struct lifecycle_member {
+        char node[LIFECYCLE_NODE_MAX + 1];
+        uint64_t incarnation;
+    } members[LIFECYCLE_NODES_MAX];
+};
+
 /* A live channel: it has a claim, and its broadcast has not ended. */
 struct lifecycle_channel {
     char name[NAME_LEN_MAX + 1];
@@ -182,10 +204,12 @@ struct lifecycle_channel {
     char encoder[LIFECYCLE_ENCODER_MAX + 1];
     int64_t worker_epoch, worker_ms; /* LIFECYCLE_NO_EPOCH: no worker in this session yet */
     char worker_node[LIFECYCLE_NODE_MAX + 1];
-    int64_t part_ms;  /* append time of the newest part; 0: none yet */
-    int64_t end_us;   /* end of the timeline: where a new session continues */
-    int64_t cut_us;   /* end of the last cut on the timeline; 0: none */
-    uint64_t version; /* grows with every accepted record; differs between nodes */
+    struct lifecycle_journal journal;
+    uint64_t floor_msn; /* after an incomplete journal, live playlists begin here; else 0 */
+    int64_t part_ms;    /* append time of the newest part; 0: none yet */
+    int64_t end_us;     /* end of the timeline: where a new session continues */
+    int64_t cut_us;     /* end of the last cut on the timeline; 0: none */
+    uint64_t version;   /* grows with every accepted record; differs between nodes */
     unsigned n_renditions;
     struct lifecycle_rendition *renditions[LIFECYCLE_RENDITIONS_MAX]; /* by id */
     struct map_link link;

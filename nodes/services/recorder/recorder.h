@@ -1,0 +1,53 @@
+/* Records a worker's output: each whole segment goes to the disks, and then the records of its
+ * parts go to `lifecycle`, in the order of their rendition. It waits out failures of the store and
+ * the log. A segment that full disks refuse, or that exceeds the node's memory budget, is given up:
+ * the log gets its parts as unrecorded. Front loop. */
+#ifndef NODES_SERVICES_RECORDER_RECORDER_H
+#define NODES_SERVICES_RECORDER_RECORDER_H
+
+#include "nodes/runtime/role.h"
+#include "proto/lifecycle.pb-c.h"
+#include "views/lifecycle/lifecycle.h"
+
+struct recorder;
+
+struct recorder_events {
+    void *data;
+    /* The log refused a record (WEIR_EFENCED: the worker is replaced), or no retry can help. It
+     * must free the recorder. */
+    void (*failed)(void *data, int status, const char *text);
+    /* The log has more records. It may free the recorder. */
+    void (*done)(void *data);
+    /* The log has accepted the record of recorder_divide, or wants the broadcast to go on. */
+    void (*divided)(void *data, bool is_accepted);
+    /* Video is not being recorded. It is repeated, and must not free the recorder. */
+    void (*gap)(void *data, enum lifecycle_gap_reason reason);
+};
+
+/* It stores bytes at once, but sends no record before recorder_start. WEIR_ENOMEM. */
+int recorder_new(struct node *node, const char *channel, int64_t worker_epoch,
+                 const struct recorder_events *events, struct recorder **ret_recorder);
+/* Abandons the puts; no callback runs. May be NULL. */
+void recorder_free(struct recorder *r);
+void recorder_start(struct recorder *r);
+
+/* Queues a RenditionStart, PartCommitted or Thumbnail, which is copied. Its nodes, if any, hold the
+ * bytes in memory, and are asked first to store them. Takes the reference to `body`, which is NULL
+ * only for a part that is marked as unrecorded. After an error, the stream must end. */
+int recorder_add(struct recorder *r, const ProtobufCMessage *message, struct http_body *body,
+                 struct error *err);
+/* Records what it has of open segments too. */
+void recorder_flush(struct recorder *r);
+/* Sends a BroadcastDivide. Only while idle; add nothing before its callback. */
+int recorder_divide(struct recorder *r, uint64_t new_broadcast);
+
+bool recorder_is_idle(const struct recorder *r);
+/* The log has accepted this step of the rendition, and all before it. 0: none is known. */
+uint64_t recorder_step(const struct recorder *r, uint32_t rendition);
+size_t recorder_bytes(const struct recorder *r); /* that are not stored yet */
+/* For how long the oldest complete segment has waited; 0: none waits. */
+uint64_t recorder_lag_ns(const struct recorder *r);
+/* The node's budget for store_held_bytes. */
+uint64_t recorder_budget_bytes(const struct node *node);
+
+#endif

@@ -1,0 +1,18 @@
+/* Live video that a node holds in memory, whether or not a disk has it. All reads find it, also
+ * those of other nodes and those that span several parts, except quiet ones. Loop thread. */
+#ifndef STORE_HELD_H
+#define STORE_HELD_H
+
+#include "store/store.h"
+
+struct store_hold;
+
+/* References `bytes`. The same range may be held several times. WEIR_EINVAL, WEIR_ENOMEM. */
+int store_hold(struct store *store, const char *object, uint64_t position, struct http_body *bytes,
+               struct store_hold **ret_hold);
+/* The bytes pass to the cache if `is_live`. `hold` may be NULL. */
+void store_hold_release(struct store_hold *hold, bool is_live);
+/* Of this node; each range counts once. */
+uint64_t store_held_bytes(const struct store *store);
+
+#endif
