@@ -12,7 +12,7 @@ static const char *const names[] = {
     "kafka.group_session_ms",          "kafka.group_session_ms_max",
     "kafka.offset_metadata_bytes_max", "log.transaction_id_retain_ms",
     "log.transaction_ids_max",         "log.transaction_ms_max",
-    "media.live_reserve_mib",
+    "media.live_reserve_mib",          "media.unrecorded_mib",
 };
 
 /* With its line end. */

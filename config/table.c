@@ -199,6 +199,9 @@ const struct option_spec option_table[] = {
     {"media.live_reserve_mib", OPTION_U32, AT(media_reserve_mib), 0, UINT32_MAX, "0",
      "Disk space above media.free_mib_min that only live video may take, MiB. 0: a tenth of the "
      "disk, up to 32 times log.free_mib_min."},
+    {"media.unrecorded_mib", OPTION_U32, AT(media_unrecorded_mib), 0, UINT32_MAX, "0",
+     "Memory for live video that is not recorded yet, MiB. Beyond it, recordings get gaps. 0: a "
+     "quarter of the memory of the machine or control group."},
     {"media.retain_days", OPTION_U32, AT(media_retain_days), 0, 36500, "0",
      "Delete recordings this many days after the end of the broadcast. 0: keep them."},
     {"media.retain_gib", OPTION_U32, AT(media_retain_gib), 0, 1048576, "0",
