@@ -189,6 +189,7 @@ struct config {
     uint32_t raft_heartbeat_ms, raft_election_ms;
     /* media */
     uint32_t media_part_ms, media_segment_ms, media_window_segments, media_grace_ms, media_replicas;
+    uint32_t media_no_quorum_ms;
     uint32_t media_unrecorded_mib;        /* 0: it follows the machine */
     uint32_t media_low_rendition_height;  /* of the transcoded lower rendition */
     char media_ladder[CONFIG_LADDER_MAX]; /* "": only that one */

@@ -7,12 +7,19 @@
 
 /* A test compares this list with the options of the release. */
 static const char *const names[] = {
-    "cluster.finalize_after_ms",       "http.metrics_from",
-    "kafka.group_heartbeat_ms",        "kafka.group_members_max",
-    "kafka.group_session_ms",          "kafka.group_session_ms_max",
-    "kafka.offset_metadata_bytes_max", "log.transaction_id_retain_ms",
-    "log.transaction_ids_max",         "log.transaction_ms_max",
-    "media.live_reserve_mib",          "media.unrecorded_mib",
+    "cluster.finalize_after_ms",
+    "http.metrics_from",
+    "kafka.group_heartbeat_ms",
+    "kafka.group_members_max",
+    "kafka.group_session_ms",
+    "kafka.group_session_ms_max",
+    "kafka.offset_metadata_bytes_max",
+    "log.transaction_id_retain_ms",
+    "log.transaction_ids_max",
+    "log.transaction_ms_max",
+    "media.live_reserve_mib",
+    "media.no_quorum_ms",
+    "media.unrecorded_mib",
 };
 
 /* With its line end. */

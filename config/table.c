@@ -199,6 +199,9 @@ const struct option_spec option_table[] = {
     {"media.live_reserve_mib", OPTION_U32, AT(media_reserve_mib), 0, UINT32_MAX, "0",
      "Disk space above media.free_mib_min that only live video may take, MiB. 0: a tenth of the "
      "disk, up to 32 times log.free_mib_min."},
+    {"media.no_quorum_ms", OPTION_U32, AT(media_no_quorum_ms), 0, 300000, "300000",
+     "Without a quorum, running public broadcasts and relays continue for this long, ms. Nobody "
+     "can end or cut a broadcast meanwhile. With 0, they stop after 10 s."},
     {"media.unrecorded_mib", OPTION_U32, AT(media_unrecorded_mib), 0, UINT32_MAX, "0",
      "Memory for live video that is not recorded yet, MiB. Beyond it, recordings get gaps. 0: a "
      "quarter of the memory of the machine or control group."},
