@@ -116,10 +116,13 @@ void wire_put_start(struct bytes *out, const struct wire_start *m)
             put_position(out, m, i);
         }
     }
-    if (m->planned && m->on_demand != 0) {
+    if (m->planned && (m->on_demand != 0 || m->has_even_parts)) {
         bytes_put_u8(out, 0);
         bytes_put_le32(out, m->on_demand);
         bytes_put_le32(out, m->paused);
+    }
+    if (m->planned && m->has_even_parts) {
+        bytes_put_le32(out, m->gop_ticks);
     }
     wire_seal(out, at);
 }
@@ -326,9 +329,11 @@ static void get_plan(struct cursor *c, struct wire_start *m)
     m->first_target_ms = cursor_le32(c);
     while (cursor_ok(c) && cursor_left(c) > 0) {
         uint8_t i = cursor_u8(c);
-        if (i == 0 && cursor_left(c) == 2 * sizeof(uint32_t)) {
+        m->has_even_parts = i == 0 && cursor_left(c) == 3 * sizeof(uint32_t);
+        if (m->has_even_parts || (i == 0 && cursor_left(c) == 2 * sizeof(uint32_t))) {
             m->on_demand = cursor_le32(c) & ~1u;
             m->paused = cursor_le32(c) & m->on_demand;
+            m->gop_ticks = m->has_even_parts ? cursor_le32(c) : 0;
             return;
         }
         const uint8_t *name = cursor_take(c, WIRE_NAME_SIZE);

@@ -23,7 +23,8 @@
  *                61   may be missing: 8 wall clock at time 0, in ms; 4 target duration of a new
  *                     broadcast (0: its first segment decides); then for each other rendition
  *                     1 number, 16 name, and 20 bytes as above; may be missing: 1 zero, 4 bits of
- *                     what is made on demand, 4 bits of the renditions that begin paused
+ *                     what is made on demand, 4 bits of the renditions that begin paused; only
+ *                     for even parts: 4 ticks of the GOP before the first key frame (0: none)
  *   VIDEO_CONFIG, AUDIO_CONFIG   as in codec.h
  *   VIDEO         0 8 dts, ticks    8 4 composition, ticks    12 1 key frame
  *                13   a sample as in MP4
@@ -141,6 +142,8 @@ struct wire_start {
     uint32_t first_target_ms;
     char names[WIRE_RENDITIONS][WIRE_NAME_SIZE]; /* rendition.h; "": none; the source has none */
     uint32_t on_demand, paused;
+    bool has_even_parts; /* these two as in packager_options; only with a plan */
+    uint32_t gop_ticks;
 };
 
 struct wire_watch {

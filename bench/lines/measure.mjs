@@ -118,8 +118,6 @@ async function measure(cluster, options) {
 }
 
 const options = readArguments();
-// With the default length, hls.js can miss a segment's short last part, and stalls at that hole.
-const EVEN_PARTS = 'media.part_ms = 540';
 const encode = `media.encode = ${options.always ? 'always' : 'on_demand'}`;
-const config = `media.ladder = ${LADDER}\n${encode}\n${EVEN_PARTS}\nlog.segment_mib = 64`;
+const config = `media.ladder = ${LADDER}\n${encode}\nlog.segment_mib = 64`;
 await withCluster(config, (cluster) => measure(cluster, options), 1, { https: true });

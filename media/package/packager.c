@@ -4,13 +4,15 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "media/package/part_length.h"
 #include "media/package/pending.h"
 
 #define FRAME_TICKS_DEFAULT  (CMAF_VIDEO_HZ / 30)
 #define LAST_FRAME_TICKS_MAX CMAF_VIDEO_HZ
-#define PART_PERCENT_MIN     85
 /* EXTINF is rounded to the nearest integer. */
 #define ROUNDING_TICKS (CMAF_VIDEO_HZ / 2 - CMAF_VIDEO_HZ / 100)
+/* Rounding changes the steps between frames by less. */
+#define DUE_MARGIN_TICKS (CMAF_VIDEO_HZ / 500)
 /* x264 describes itself at the start of its first frame. */
 #define KEYINT_WITHIN 2048
 #define NO_LIMIT      (INT64_MAX / 2)
@@ -26,7 +28,9 @@ struct packager {
     uint64_t msn;
     uint32_t part;
     int64_t segment_start, part_start, last_dts, last_key;
-    int64_t keyless_ticks; /* since the last key frame, without pauses */
+    int64_t keyless_ticks;        /* since the last key frame, without pauses */
+    int64_t planned_end;          /* of the segment */
+    int64_t paced_ticks, n_paced; /* sum and number of its steps between frames, without pauses */
     int32_t composition;
     int64_t step_ticks; /* between the last two frames, pauses included */
     uint32_t frame_ticks, gop_ticks, gop_before;
@@ -180,6 +184,37 @@ static int announce(struct packager *p)
                             p->again);
 }
 
+/* A segment that begins with a key frame is expected to have whole GOPs like the last one. */
+static int64_t planned_length(const struct packager *p)
+{
+    const int64_t gop = p->gop_ticks != 0 ? p->gop_ticks : p->options.gop_ticks;
+    const int64_t least = MAX((int64_t)p->options.segment_ticks - PACKAGER_SLACK_TICKS, 1);
+    return gop != 0 ? roundup(least, gop) : p->options.segment_ticks;
+}
+
+/* Of a part that starts so long before the planned end, which may have passed. */
+static struct part_length even_length(const struct packager *p, int64_t rest)
+{
+    const int64_t frame = p->n_paced > 0 ? p->paced_ticks / p->n_paced : p->options.part_ticks + 1;
+    if (rest <= 0) {
+        rest = p->options.segment_ticks + (rest % p->options.segment_ticks);
+    }
+    return part_even_length(rest, frame, p->options.part_ticks);
+}
+
+/* As in a DUE frame, for the part that begins at `start`. */
+static int64_t next_due(const struct packager *p, int64_t start, bool begins_segment)
+{
+    int64_t length = p->options.part_ticks;
+    if (p->options.has_even_parts) {
+        const struct part_length even =
+            even_length(p, begins_segment ? planned_length(p) : p->planned_end - start);
+        length = MIN(even.greatest, even.least + p->frame_ticks - DUE_MARGIN_TICKS);
+    }
+    const int64_t target = (int64_t)p->target_ms * (CMAF_VIDEO_HZ / 1000);
+    return MIN(start + length, begins_segment ? start + target : segment_limit(p));
+}
+
 static int close_part(struct packager *p, int64_t end, bool last, uint32_t n_video,
                       uint32_t n_audio)
 {
@@ -187,7 +222,6 @@ static int close_part(struct packager *p, int64_t end, bool last, uint32_t n_vid
     if (rc < 0) {
         return rc;
     }
-    int64_t limit = last ? end + (int64_t)p->target_ms * (CMAF_VIDEO_HZ / 1000) : segment_limit(p);
     struct packager_part part = {
         .msn = p->msn,
         .part = p->part,
@@ -197,7 +231,7 @@ static int close_part(struct packager *p, int64_t end, bool last, uint32_t n_vid
         .independent = n_video > 0 && p->video.samples[0].sync,
         .last = last,
         .target_ms = p->target_ms,
-        .next_due = MIN(end + p->options.part_ticks, limit),
+        .next_due = next_due(p, end, last),
         .video = pending_run(&p->video, n_video),
         .audio = pending_run(&p->audio, n_audio),
     };
@@ -217,14 +251,22 @@ static void next_segment(struct packager *p)
     p->dependent = true;
 }
 
-/* Closes the parts that end before `now`, with part_ticks each. Stops at an empty part, and before
+static int64_t latest_part_end(const struct packager *p)
+{
+    if (p->options.has_even_parts) {
+        return p->part_start + even_length(p, p->planned_end - p->part_start).greatest;
+    }
+    return p->part_start + p->options.part_ticks;
+}
+
+/* Closes the parts whose latest end is before `now`. Stops at an empty part, and before
  * the last samples unless more follow at once. After a pause longer than a segment may be, it ends
  * segments, too. */
 static int close_elapsed(struct packager *p, int64_t now, bool more_follows)
 {
     int rc = 0;
-    while (rc == 0 && now > p->part_start + p->options.part_ticks) {
-        int64_t end = p->part_start + p->options.part_ticks, limit = segment_limit(p);
+    while (rc == 0 && now > latest_part_end(p)) {
+        int64_t end = latest_part_end(p), limit = segment_limit(p);
         uint32_t n_video = pending_before(&p->video, end);
         uint32_t n_audio = p->has_audio ? pending_before(&p->audio, to_samples(p, end)) : 0;
         bool all = n_video == p->video.n && n_audio == p->audio.n;
@@ -254,7 +296,7 @@ static int split_last(struct packager *p)
     } else {
         return 0;
     }
-    return close_part(p, p->part_start + p->options.part_ticks, false, n_video, n_audio);
+    return close_part(p, latest_part_end(p), false, n_video, n_audio);
 }
 
 static int close_segment(struct packager *p, int64_t end)
@@ -273,15 +315,20 @@ static int close_segment(struct packager *p, int64_t end)
     return rc;
 }
 
+static bool part_ends_at(const struct packager *p, int64_t now)
+{
+    const int64_t length = now - p->part_start, limit = p->options.part_ticks;
+    if (p->options.has_even_parts) {
+        return length >= even_length(p, p->planned_end - p->part_start).least;
+    }
+    return length + p->frame_ticks > limit && length * 100 >= limit * PART_PERCENT_MIN;
+}
+
 /* Called before the frame at `now` is added: closes the open part if it ends here. */
 static int close_at_frame(struct packager *p, int64_t now)
 {
     int rc = close_elapsed(p, now, true);
-    int64_t end = p->part_start + p->options.part_ticks;
-    int64_t have = now - p->part_start;
-    bool next_is_too_far = now + p->frame_ticks > end;
-    bool enough = have * 100 >= (int64_t)p->options.part_ticks * PART_PERCENT_MIN;
-    if (rc == 0 && next_is_too_far && enough && p->video.n + p->audio.n > 0) {
+    if (rc == 0 && part_ends_at(p, now) && p->video.n + p->audio.n > 0) {
         rc = close_part(p, now, false, p->video.n, p->audio.n);
     }
     return rc;
@@ -351,6 +398,8 @@ static void begin_segment(struct packager *p, const struct wire_video *frame)
 {
     take_configs(p);
     p->segment_start = p->part_start = frame->dts;
+    p->planned_end = frame->dts + planned_length(p);
+    p->paced_ticks = p->n_paced = 0;
     p->dependent = false;
     p->composition = frame->composition;
     p->started = true;
@@ -405,6 +454,10 @@ static int take_step(struct packager *p, const struct wire_video *frame, struct 
     pending_extend(&p->video, frame->dts);
     bool pause = p->step_ticks > 0 && step > p->options.part_ticks && step > 3 * p->step_ticks;
     p->step_ticks = step;
+    if (step <= p->options.part_ticks) {
+        p->paced_ticks += step;
+        p->n_paced++;
+    }
     p->keyless_ticks += pause ? p->frame_ticks : step;
     p->frame_ticks = pause ? p->frame_ticks : (uint32_t)step;
     rc = frame->key ? on_key_frame(p, frame) : on_other_frame(p, frame);

@@ -1,9 +1,9 @@
 /* Cuts a publisher's frames into segments and parts: the source rendition, and the boundaries that
  * every other rendition follows.
  *
- * All cuts depend only on the frames since the last key frame that starts a segment, and on their
- * order of arrival. They use no clock and no state of earlier segments. A replacement fed from that
- * key frame makes the same parts.
+ * All cuts depend only on the frames since the last key frame that starts a segment, on their
+ * order of arrival, and on the length of the GOP before. They use no clock. A replacement fed from
+ * that key frame makes the same parts.
  *
  * Segment: ends at the first key frame that comes segment_ticks (less PACKAGER_SLACK_TICKS) after
  * its start, or that brings another configuration. The first segment of a broadcast ends after
@@ -11,7 +11,8 @@
  * more. They end at an earlier key frame when the next one is likely to come too late, and between
  * key frames when it does. The segment after that can be played only behind its predecessor.
  *
- * Part: ends at the last video frame that keeps it within part_ticks. When that would be below 85 %
+ * Part: ends at a video frame, after an even share of the segment (part_length.h). Beside workers
+ * of 0.4, it ends at the last frame that keeps it within part_ticks. When that would be below 85 %
  * of part_ticks (few frames a second) it ends after exactly part_ticks, in the middle of a frame.
  * The last part of a segment ends with it. When an encoder pauses, silence fills the time, so that
  * no part is empty. Only video without sound that has under three frames a second, or a pause,
@@ -56,6 +57,8 @@ struct packager_events {
 struct packager_options {
     uint32_t part_ticks, segment_ticks;
     uint64_t msn; /* of the first segment */
+    bool has_even_parts;
+    uint32_t gop_ticks; /* from the previous key frame to the first one; 0: there was none */
 };
 
 int packager_new(const struct packager_options *options, const struct packager_events *events,

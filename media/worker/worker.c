@@ -143,8 +143,8 @@ static int on_start(struct worker *w, const struct wire_frame *f, struct error *
         }
     }
     w->chunkers[w->n_chunkers++] = &w->blank.chunker;
-    struct packager_options options = {start->part_ticks, start->segment_ticks,
-                                       start->first_msn[0]};
+    struct packager_options options = {start->part_ticks, start->segment_ticks, start->first_msn[0],
+                                       start->has_even_parts, start->gop_ticks};
     struct packager_events events = {w, source_config, source_part};
     int rc = packager_new(&options, &events, &w->packager);
     rc = rc < 0 ? rc : extras_new(&w->outlet, w->sinks, &w->extras);

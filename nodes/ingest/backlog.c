@@ -124,6 +124,9 @@ struct backlog_frame *backlog_add(struct backlog *b, const struct wire_track *in
         b->bytes += f->len;
     }
     if (f != NULL && key) {
+        bool is_first = b->last_key_us == BACKLOG_NONE;
+        f->gop_ticks = is_first ? 0 : (uint32_t)(input->video.dts - b->last_key_dts);
+        b->last_key_dts = input->video.dts;
         b->last_key_us = f->key_us = backlog_us(input->video.dts);
         b->first_key_us = b->first_key_us == BACKLOG_NONE ? f->key_us : b->first_key_us;
     }

@@ -21,6 +21,7 @@ struct backlog_frame {
     uint8_t type; /* enum wire_type */
     uint8_t track;
     int64_t key_us; /* decoding time of a key frame of track 0, as in the log; else BACKLOG_NONE */
+    uint32_t gop_ticks;        /* of a key frame: since the previous one; 0: it is the first */
     struct wire_video picture; /* of track 0; else zero */
     struct pool *pool; /* holds the picture, and `data` is empty; NULL: `data` is the frame */
     size_t len;
@@ -33,6 +34,7 @@ struct backlog {
     struct backlog_frame *configs[BACKLOG_CONFIGS];
     size_t bytes;
     int64_t first_key_us, last_key_us; /* BACKLOG_NONE: no key frame has come */
+    int64_t last_key_dts;
     struct bytes scratch;
     struct pool *pool; /* for the pictures of track 0; borrowed; may be NULL */
 };

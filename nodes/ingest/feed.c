@@ -249,9 +249,16 @@ static void drop_outdated(struct feed *f, const struct lifecycle_channel *c)
 static void prepare_start(struct feed *f, const struct lifecycle_channel *c)
 {
     const struct config *config = f->node->config;
+    /* A successor continues a segment, so all workers of a session must cut alike. */
+    const bool is_first = f->start.part_ticks == 0;
+    const bool has_even_parts =
+        is_first ? rules_of(f, c) >= VIEW_RULES_15 : f->start.has_even_parts;
     (void)plan(f, c);
     position_start(config, c, &f->backlog, all_know_plans(f, c) ? &f->wanted : NULL, &f->position,
                    &f->start);
+    if (has_even_parts) {
+        position_even_parts(config, c, &f->backlog, &f->position, &f->start);
+    }
     (void)position_number(c, &f->wanted, &f->numbered);
     position_on_demand(c, &f->numbered, on_demand(f, c, &f->numbered), &f->position, &f->start);
     f->start.wall_ms = f->options.wall_ms;

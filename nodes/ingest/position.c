@@ -5,11 +5,10 @@
 #include <sys/param.h>
 
 #include "media/intake/timeline.h"
+#include "media/package/part_length.h"
 #include "media/package/rendition.h"
 
 #define TICKS_PER_MS (TIMELINE_HZ / 1000)
-/* Declared part targets exceed the real ones by this much: frame times are rounded to ms. */
-#define PART_SLACK_TICKS (2 * TICKS_PER_MS)
 
 /* A rendition this far behind the source has ended: the others do not wait for its replay. */
 #define ENDED_US 25000000
@@ -218,7 +217,7 @@ void position_start(const struct config *config, const struct lifecycle_channel 
     position_find(c, backlog, planned ? position_number(c, wanted, &numbered) : 1u << 1, p);
     uint32_t height = planned || p->renditions == 0 ? 0 : config->media_low_rendition_height;
     *ret_start = (struct wire_start){
-        .part_ticks = config->media_part_ms * TICKS_PER_MS - PART_SLACK_TICKS,
+        .part_ticks = part_limit_of_target(config->media_part_ms),
         .segment_ticks = config->media_segment_ms * TICKS_PER_MS,
         .low_rendition_height = height,
         .low_rendition_bps = rendition_bps(height, 30),
@@ -233,6 +232,20 @@ void position_start(const struct config *config, const struct lifecycle_channel 
             memcpy(ret_start->names[i], numbered.names[i], WIRE_NAME_SIZE);
         }
     }
+}
+
+void position_even_parts(const struct config *config, const struct lifecycle_channel *c,
+                         const struct backlog *backlog, const struct position *p,
+                         struct wire_start *start)
+{
+    uint32_t target_ms = c->n_renditions > 0 ? c->renditions[0]->part_target_ms : 0;
+    if (target_ms == 0) {
+        target_ms = part_even_target_ms(config->media_part_ms, config->media_segment_ms);
+    }
+    const struct backlog_frame *first = backlog_find_after(backlog, p->from_us);
+    start->has_even_parts = true;
+    start->part_ticks = MIN(part_limit_of_target(target_ms), start->segment_ticks);
+    start->gop_ticks = first != NULL ? first->gop_ticks : 0;
 }
 
 void position_on_demand(const struct lifecycle_channel *c, const struct plan *numbered,

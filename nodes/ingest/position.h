@@ -31,6 +31,10 @@ void position_find(const struct lifecycle_channel *channel, const struct backlog
 void position_start(const struct config *config, const struct lifecycle_channel *channel,
                     const struct backlog *backlog, const struct plan *wanted,
                     struct position *ret_position, struct wire_start *ret_start);
+/* Changes that START to even parts. A stream keeps the part target that it has declared. */
+void position_even_parts(const struct config *config, const struct lifecycle_channel *channel,
+                         const struct backlog *backlog, const struct position *position,
+                         struct wire_start *start);
 /* Completes that START: these bits of `numbered` are made on demand. They begin paused, unless they
  * continue the work of the previous worker. */
 void position_on_demand(const struct lifecycle_channel *channel, const struct plan *numbered,

@@ -3,6 +3,8 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "media/package/part_length.h"
+
 #define OUT_MAX      (2 * (size_t)WIRE_PAYLOAD_MAX)
 #define OUT_KEEP_MAX (256u << 10)
 
@@ -35,6 +37,10 @@ static bool is_to_lend(const struct input *in, const struct wire_frame *f)
 static void take_frame(struct input *in, const uint8_t *bytes, const struct wire_frame *f)
 {
     struct wire_video picture;
+    struct wire_start start;
+    if (f->type == WIRE_START && wire_get_start(f, &start) == 0) {
+        in->part_target_ms = part_target_ms_of_limit(start.part_ticks);
+    }
     bool is_video = f->type == WIRE_VIDEO || f->type == WIRE_LENT;
     if (is_video && f->track == 0 && wire_get_video(f, &picture) == 0) {
         int64_t next_dts = picture.dts + (picture.dts - in->last_dts);

@@ -18,6 +18,7 @@ struct input {
     struct pool_buffer frame; /* incomplete; open once its header is complete */
     struct bytes out;         /* for the worker */
     bool is_urgent;
+    uint32_t part_target_ms; /* of the START */
     int64_t last_dts;
     int64_t due; /* of the worker's last DUE, set by the owner; 0: nothing waits */
 };

@@ -238,7 +238,7 @@ static int on_rendition(struct stream *s, const struct wire_frame *f, struct err
     name_rendition(s, m.rendition, r->name, sizeof(r->name));
     Weir__RenditionStart start = worker_output_start(&o, &m, r->name);
     start.discontinuity = m.discontinuity || (!r->started && s->options.discontinuity);
-    start.part_target_ms = s->node->config->media_part_ms;
+    start.part_target_ms = s->input.part_target_ms;
     start.paused = r->is_paused = m.paused;
     r->started = true;
     count_quality(r, 1);

@@ -77,7 +77,8 @@ static int step(struct packager *p, struct cursor *c, int64_t *video_at, int64_t
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     struct last last = {0};
-    struct packager_options options = {44820, 180000, 0};
+    struct packager_options options = {
+        .part_ticks = 44820, .segment_ticks = 180000, .has_even_parts = size % 2 == 0};
     struct packager_events events = {&last, on_config, on_part};
     struct packager *p;
     struct cursor c;

@@ -213,7 +213,8 @@ static int send_plan(struct conversion *c, const struct file_job *job)
 
 static int open_renditions(struct conversion *c, uint32_t segment_ticks)
 {
-    const struct packager_options options = {NEVER_S * FILE_HZ, segment_ticks, c->from.msn};
+    const struct packager_options options = {
+        .part_ticks = NEVER_S * FILE_HZ, .segment_ticks = segment_ticks, .msn = c->from.msn};
     const struct packager_events events = {c, on_config, on_part};
     for (unsigned i = 0; i < WIRE_RENDITIONS; i++) {
         const struct rendition what = rendition_of(c->outlet.start.names[i]);

@@ -14,6 +14,7 @@
 #define LIVE_FORMAT      "{s:s, s:I, s:I, s:I, s:s, s:s, s:I, s:I, s:I, s:o}"
 #define FIRST            "first_broadcast" /* one more member of it, after a division */
 #define RENDITION_FORMAT "{s:i, s:s, s:i, s:I, s:I, s:i, s:I, s:o}"
+#define PART_TARGET      "part_target_ms"
 #define PAUSED           "paused"    /* one more member of it, during a pause */
 #define SEGMENT_FORMAT   "[I, I, b]" /* number, start, whether it begins with a key frame */
 
@@ -75,7 +76,9 @@ static json_t *rendition_json(const struct lifecycle_rendition *r)
                           (int)r->target_duration_ms, "session", (json_int_t)r->session_epoch,
                           "msn", (json_int_t)r->next_msn, "part", (int)r->next_part, "end_us",
                           (json_int_t)r->end_us, "segments", segments);
-    if (r->is_paused && json_object_set_new(o, PAUSED, json_true()) != 0) {
+    if ((r->is_paused && json_object_set_new(o, PAUSED, json_true()) != 0) ||
+        (r->part_target_ms != 0 &&
+         json_object_set_new(o, PART_TARGET, json_integer(r->part_target_ms)) != 0)) {
         json_decref(o);
         return NULL;
     }
@@ -163,6 +166,7 @@ static bool parse_rendition(json_t *o, struct rendition_memory *m)
     }
     r->id = (uint32_t)id;
     r->target_duration_ms = (uint32_t)target_ms;
+    r->part_target_ms = (uint32_t)json_integer_value(json_object_get(o, PART_TARGET));
     r->session_epoch = session;
     r->next_msn = (uint64_t)msn;
     r->next_part = (uint32_t)part;

@@ -6,7 +6,8 @@
  *   the copy     version (1), offset, ended (a broadcast, or 0), ended_ms, reason, live (or null)
  *   live         name, broadcast, session (its epoch), session_ms, node, encoder, worker (its
  *                epoch), part_ms, end_us, renditions
- *   a rendition  id, name, target_ms, session, msn and part (the next ones), end_us, segments
+ *   a rendition  id, name, target_ms, session, msn and part (the next ones), end_us, segments,
+ *                part_target_ms (missing from 0.4)
  *   a segment    [msn, start in microseconds, whether it begins with a key frame]
  *
  * Ids of 64 bits are written as signed numbers. Other members of `live` are not set. Renditions

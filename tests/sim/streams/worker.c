@@ -60,7 +60,8 @@ static bool start(struct worker *w, const struct wire_frame *f)
     if (w->packager != NULL || wire_get_start(f, m) != 0) {
         return false;
     }
-    const struct packager_options options = {m->part_ticks, m->segment_ticks, m->first_msn[0]};
+    const struct packager_options options = {m->part_ticks, m->segment_ticks, m->first_msn[0],
+                                             m->has_even_parts, m->gop_ticks};
     const struct packager_events events = {&w->sink, sink_config, sink_part};
     dates_init(&w->outlet.dates, m->wall_ms);
     sink_init(&w->sink, &w->outlet, 0);

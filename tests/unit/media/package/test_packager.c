@@ -8,6 +8,7 @@
 #include <cmocka.h>
 
 #include "media/package/packager.h"
+#include "media/package/part_length.h"
 
 #define HZ        CMAF_VIDEO_HZ
 #define PART      44820u /* 498 ms */
@@ -63,16 +64,22 @@ static int on_part(void *data, const struct packager_part *part)
     return 0;
 }
 
-static void open_run(struct run *r, uint64_t msn, bool sound)
+static void open_with(struct run *r, struct packager_options options, bool sound)
 {
     memset(r, 0, sizeof(*r));
-    struct packager_options options = {PART, SEGMENT, msn};
     struct packager_events events = {r, on_config, on_part};
     assert_int_equal(packager_new(&options, &events, &r->p), 0);
     assert_int_equal(packager_video_config(r->p, AVC, sizeof(AVC), NULL), 0);
     if (sound) {
         assert_int_equal(packager_audio_config(r->p, AAC, sizeof(AAC), NULL), 0);
     }
+}
+
+static void open_run(struct run *r, uint64_t msn, bool sound)
+{
+    open_with(r,
+              (struct packager_options){.part_ticks = PART, .segment_ticks = SEGMENT, .msn = msn},
+              sound);
 }
 
 /* A frame at a time in ms, rounded like FLV does; first the audio up to that time. */
@@ -366,6 +373,71 @@ static void first_segment__ends_after_20_s_without_a_key_frame(void **state)
     assert_int_equal(check_target(&r, PACKAGER_SEGMENT_MAX_S), 2);
 }
 
+#define EVEN_TARGET_MS 430
+
+/* GOPs from number `first` to the eighth, and the key frame after them. */
+static void run_evenly(struct run *r, unsigned fps_milli, unsigned gop, unsigned first)
+{
+    const int64_t first_ms = (int64_t)first * gop * 1000000 / fps_milli;
+    const int64_t before_ms = first > 0 ? (int64_t)(first - 1) * gop * 1000000 / fps_milli : 0;
+    const struct packager_options options = {.part_ticks = part_limit_of_target(EVEN_TARGET_MS),
+                                             .segment_ticks = SEGMENT,
+                                             .has_even_parts = true,
+                                             .gop_ticks = (uint32_t)(first_ms - before_ms) * 90};
+    open_with(r, options, true);
+    r->audio_at = first_ms * 48;
+    frames(r, first * gop, ((8 - first) * gop) + 1, fps_milli, gop, true);
+    packager_free(r->p);
+}
+
+static void even_parts__are_equal_with_usual_settings(void **state)
+{
+    (void)state;
+    static const unsigned rates[] = {5, 10, 15, 20, 25, 30, 50, 60, 120};
+    static struct run r;
+    assert_int_equal(part_even_target_ms(500, 2000), EVEN_TARGET_MS);
+    for (size_t i = 0; i < sizeof(rates) / sizeof(rates[0]); i++) {
+        run_evenly(&r, rates[i] * 1000, 2 * rates[i], 0);
+        assert_int_equal(r.n, 8 * 5);
+        for (unsigned k = 0; k < r.n; k++) {
+            assert_int_equal(r.parts[k].duration, 400 * 90);
+        }
+    }
+}
+
+static void check_even_run(unsigned fps_milli, unsigned gop)
+{
+    static struct run r, successor;
+    run_evenly(&r, fps_milli, gop, 0);
+    for (const struct made *m = r.parts; m < r.parts + r.n; m++) {
+        assert_in_range(m->duration, m->last ? 1 : EVEN_TARGET_MS * 90 * 85 / 100,
+                        EVEN_TARGET_MS * 90);
+        if (m->msn > 0 && m->duration <= 200 * 90) { /* the first GOP's length is unknown */
+            fail_msg("%u mHz, GOP of %u: a part of %u ms", fps_milli, gop, m->duration / 90);
+        }
+    }
+    run_evenly(&successor, fps_milli, gop, 4);
+    for (unsigned i = 1; i <= successor.n; i++) {
+        assert_int_equal(successor.parts[successor.n - i].start, r.parts[r.n - i].start);
+        assert_int_equal(successor.parts[successor.n - i].n_video, r.parts[r.n - i].n_video);
+    }
+}
+
+static void even_parts__are_long_enough_and_repeatable_for_any_regular_gop(void **state)
+{
+    (void)state;
+    static const unsigned rates[] = {3000,  4000,  5000,  6000,  7500,  8000,  10000,
+                                     12000, 12500, 15000, 20000, 23976, 24000, 25000,
+                                     29970, 30000, 48000, 50000, 59940, 60000};
+    for (size_t i = 0; i < sizeof(rates) / sizeof(rates[0]); i++) {
+        for (unsigned gop = (rates[i] + 999) / 1000; gop <= 5 * rates[i] / 1000; gop++) {
+            if (gop * 1000000 / rates[i] / 10 != 195) { /* rounding decides where segments end */
+                check_even_run(rates[i], gop);
+            }
+        }
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -382,6 +454,8 @@ int main(void)
         cmocka_unit_test(first_segment__decides_the_target_duration),
         cmocka_unit_test(segments__end_early_when_the_next_key_frame_would_be_too_late),
         cmocka_unit_test(key_frame_interval__is_read_from_x264_despite_a_scene_cut),
+        cmocka_unit_test(even_parts__are_equal_with_usual_settings),
+        cmocka_unit_test(even_parts__are_long_enough_and_repeatable_for_any_regular_gop),
         cmocka_unit_test(audio_pause__is_filled_with_silence),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

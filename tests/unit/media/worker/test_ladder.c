@@ -155,9 +155,10 @@ static void run(const unsigned *rounds, unsigned n)
         sink_init(&r.sinks[i], &r.outlet, i);
     }
     const struct packager_events events = {&r.sinks[0], sink_config, source_part};
-    assert_int_equal(
-        packager_new(&(struct packager_options){44820, 2 * CMAF_VIDEO_HZ, 0}, &events, &r.packager),
-        0);
+    assert_int_equal(packager_new(&(struct packager_options){.part_ticks = 44820,
+                                                             .segment_ticks = 2 * CMAF_VIDEO_HZ},
+                                  &events, &r.packager),
+                     0);
     assert_int_equal(ladder_new(&r.outlet, r.sinks, &r.ladder), 0);
     for (unsigned i = 0; i < n; i++, r.shift += ROUND_S * CMAF_VIDEO_HZ) {
         run_round(i);

@@ -124,6 +124,8 @@ static void input__changes_nothing_in_a_new_broadcast(void **state)
 {
     (void)state;
     compare(&(struct wire_start){.part_ticks = 44820, .segment_ticks = 180000});
+    compare(&(struct wire_start){
+        .part_ticks = 38520, .segment_ticks = 180000, .planned = true, .has_even_parts = true});
 }
 
 static void input__changes_nothing_in_a_replay(void **state)
