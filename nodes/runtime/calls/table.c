@@ -41,6 +41,7 @@ const struct call_type call_types[] = {
     {CALL(worker_load), CALL_NODE, CALL_READ, .try_ms = 300},
     {CALL(divide_broadcast), CALL_NODE, CALL_IDEMPOTENT, .try_ms = 2000},
     {CALL(worker_demand), CALL_NODE, CALL_IDEMPOTENT, .try_ms = 1000},
+    {CALL(journal_length), CALL_NODE, CALL_READ, .try_ms = 700},
     {CALL(recording_sizes), CALL_EACH_PARTITION, CALL_READ, .key = "partition", .try_ms = 60000,
      .reply_mib = 64},
     {CALL(erasure_preview), CALL_NODE, CALL_READ, .try_ms = 60000},
