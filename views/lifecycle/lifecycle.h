@@ -19,6 +19,8 @@
  *   broadcast. A stream is such a series of broadcasts; most have only one.
  * - So does a SessionClaim of another input. A show is a stream's run of broadcasts from encoders,
  *   from a camera, or of reruns. Followers, webhooks and the room learn of each show (show.c).
+ * - A worker may publish parts before the log has them (journal.h). If some may be lost, all
+ *   renditions skip numbers, the source too.
  *
  * Live channels are kept in memory with a ring of their newest segments, so that rendering a
  * playlist reads nothing; everything else is read from the store. Pointers to live state are valid
@@ -96,15 +98,37 @@ struct lifecycle_segment {
     uint32_t init;            /* number of its init segment */
     uint32_t discontinuities; /* of the rendition so far, its own included */
     bool discontinuity, complete;
+    bool ends_pause;                      /* only set in a journal */
+    bool is_borrowed;                     /* by a preview, which frees only its own segments */
     bool removed;                         /* by a cut or a deletion: its bytes must not be used */
     enum lifecycle_gap_reason unrecorded; /* of any of its parts */
     int64_t us_before, bytes_before;      /* sums of the rendition's earlier segments */
     int64_t append_ms;                    /* of its last part */
+    uint32_t waited_ms;                   /* that part was published so much earlier */
     uint64_t earlier_broadcast;           /* in a ring: the one that has it; 0: the running one */
     unsigned n_parts, n_extents;
     struct lifecycle_part *parts;
     struct lifecycle_extent *extents;
 };
+
+/* False: recordings, clips and exports have a gap there. */
+static inline bool lifecycle_segment_is_recorded(const struct lifecycle_segment *s)
+{
+    return !s->removed && s->unrecorded == GAP_NONE;
+}
+
+/* True if its bytes may be served. Those of an unrecorded one are only in the homes' memory, while
+ * it is live. A lost one may lack parts that were published. */
+static inline bool lifecycle_segment_is_playable(const struct lifecycle_segment *s)
+{
+    return !s->removed && s->unrecorded != GAP_LOST;
+}
+
+/* What it adds to bytes_before. */
+static inline int64_t lifecycle_segment_stored_bytes(const struct lifecycle_segment *s)
+{
+    return s->unrecorded == GAP_NONE ? (int64_t)s->size : 0;
+}
 
 struct lifecycle_rendition {
     uint32_t id; /* the number in records: 0 source, 1 lower rendition, ... */
@@ -158,7 +182,7 @@ struct lifecycle_broadcast {
     int64_t started_ms, ended_ms; /* ended_ms 0: still running */
     int64_t since_ms;             /* start of its show: earlier after a division */
     int64_t start_offset;         /* of its first claim */
-    int64_t duration_us;          /* set when it has ended */
+    int64_t duration_us;          /* set when it has ended; 0: no video is recorded */
     enum lifecycle_origin origin;
     bool is_camera; /* a pulled source; known from rules level 15 on */
     char reason[LIFECYCLE_REASON_MAX + 1];
@@ -206,10 +230,12 @@ struct lifecycle_channel {
     char worker_node[LIFECYCLE_NODE_MAX + 1];
     struct lifecycle_journal journal;
     uint64_t floor_msn; /* after an incomplete journal, live playlists begin here; else 0 */
-    int64_t part_ms;    /* append time of the newest part; 0: none yet */
-    int64_t end_us;     /* end of the timeline: where a new session continues */
-    int64_t cut_us;     /* end of the last cut on the timeline; 0: none */
-    uint64_t version;   /* grows with every accepted record; differs between nodes */
+    uint32_t floor_init, floor_discontinuities; /* the numbers that go with it */
+    bool has_cuts_ahead;                        /* of video that the log lacks */
+    int64_t part_ms;                            /* append time of the newest part; 0: none yet */
+    int64_t end_us;   /* end of the timeline: where a new session continues */
+    int64_t cut_us;   /* end of the last cut on the timeline; 0: none */
+    uint64_t version; /* grows with every accepted record; differs between nodes */
     unsigned n_renditions;
     struct lifecycle_rendition *renditions[LIFECYCLE_RENDITIONS_MAX]; /* by id */
     struct map_link link;
@@ -244,7 +270,8 @@ struct lifecycle_outcome {
     bool discards;      /* files of the broadcast may no longer be needed */
     bool has_rendition; /* RenditionStart and PartCommitted */
     uint32_t rendition;
-    bool changes_no_video; /* a follow, a rate, a cue or an upload's progress */
+    enum lifecycle_gap_reason gap; /* a gap of the recording begins with this record */
+    bool changes_no_video;         /* a follow, a rate, a cue or an upload's progress */
     /* Reruns that it has cut, hidden or shown again. Treat each as `removed` and `discards`. */
     const struct lifecycle_copy *copies;
 };

@@ -14,6 +14,7 @@
 #include "views/lifecycle/task.h"
 
 #define RECORDING_CUTS_MAX 1000 /* separate ones */
+#define RECORDING_GAPS_MAX 1000 /* beyond that, the two closest become one */
 #define RECORDING_MS_MAX   (1ll << 40)
 /* The last figures of a broadcast are written just after its end, with the channel's title. */
 #define RECORDING_SETTLED_MS 5000
@@ -30,8 +31,24 @@ struct recording_span {
 /* Where a segment is. */
 struct recording_row {
     struct recording_span span;
-    int64_t append_ms;
+    int64_t append_ms; /* the log's time when its last part was shown live */
     bool complete, independent;
+};
+
+/* Segments of the source that were live, but are not recorded. Skipped numbers are a gap too. They
+ * have no duration, because nobody knows it. */
+struct recording_gap {
+    struct recording_span span;
+    enum lifecycle_gap_reason reason;
+};
+/* "no_space", "no_memory" or "lost". */
+const char *recording_gap_name(enum lifecycle_gap_reason reason);
+
+/* A cut of published video that the log lacks. It joins the cuts as its segments arrive. */
+struct recording_cut_ahead {
+    int64_t from_us, to_us; /* positions */
+    int64_t until_us;       /* on the timeline: it ends there at the latest */
+    bool to_now;            /* it ends exactly there */
 };
 
 /* A broadcast, open for queries. Close it before returning to the loop. */
@@ -51,7 +68,12 @@ struct recording {
         video_bytes; /* of these, the converted video that comes first; 0: it has the source's */
     unsigned n_cuts;
     struct recording_span *cuts; /* in order, without overlap */
-    bool bounded;                /* `bounds` has the source's first and last segment */
+    unsigned n_ahead;
+    struct recording_cut_ahead *ahead; /* by their start */
+    bool has_gaps;                     /* in any rendition */
+    unsigned n_gaps;
+    struct recording_gap *gaps; /* in order, without overlap; cuts may overlap them */
+    bool bounded;               /* `bounds` has the source's first and last segment */
     struct recording_row bounds[2];
 };
 /* Borrows `channel`. */
@@ -77,9 +99,9 @@ int recording_whole(struct recording *r, struct recording_span *ret_span);
 /* Convert between positions and the log's time when they were shown live. */
 int recording_time_of(struct recording *r, int64_t position_ms, int64_t *ret_ms);
 int recording_position_of(struct recording *r, int64_t ms, int64_t *ret_position_ms);
-/* Of all renditions, without cuts. */
+/* Of all renditions, without cuts and gaps. */
 int recording_bytes(struct recording *r, int64_t *ret_bytes);
-/* The first stretch of `*rest` without a cut; advances `*rest`. False: there is none. */
+/* The first stretch of `*rest` without a cut or a gap; advances `*rest`. False: none is left. */
 bool recording_next_kept(const struct recording *r, struct recording_span *rest,
                          struct recording_span *ret_kept);
 /* The sums of these stretches. */
