@@ -289,7 +289,7 @@ int env_uv_new(struct uv_loop_s *loop, struct env **ret_env, struct error *err)
     list_init(&e->posts);
     pthread_mutex_init(&e->post_lock, NULL);
     io_pool_init(&e->pool, e, IO_THREADS, IO_THREADS);
-    io_pool_init(&e->live_pool, e, 1, CALL_KEYS_LIVE);
+    io_pool_init(&e->live_pool, e, 1, IO_THREADS_MAX);
     resolver_init(&e->resolver, &e->base, &e->async);
     /* A write to a closed connection must return an error, not end the process. */
     (void)signal(SIGPIPE, SIG_IGN);

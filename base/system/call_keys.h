@@ -23,4 +23,20 @@ static inline uint64_t call_key_live(uint64_t number)
     return CALL_KEY_LIVE_FIRST + number % CALL_KEYS_LIVE;
 }
 
+/* Each has a thread of its own too. So a frozen disk stops no work that needs no write, and the
+ * probes of such a disk take no thread from others. */
+enum call_thread {
+    CALL_THREAD_WEB_FILES,
+    CALL_THREAD_COMPRESSION,
+    CALL_THREAD_DATA_PROBE,
+    CALL_THREAD_MEDIA_PROBE,
+    CALL_THREADS
+};
+#define CALL_KEY_THREAD_FIRST (CALL_KEY_LIVE_FIRST - CALL_THREADS)
+
+static inline uint64_t call_key_thread(enum call_thread thread)
+{
+    return CALL_KEY_THREAD_FIRST + thread;
+}
+
 #endif

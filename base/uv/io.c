@@ -147,9 +147,9 @@ void io_pool_start(struct env *env, struct env_file *file, const char *path, str
 
 void io_pool_call(struct env *env, uint64_t key, struct env_io *io)
 {
-    static_assert(CALL_KEYS_LIVE <= IO_CALL_QUEUES, "live keys share no queue");
+    static_assert(IO_THREADS_MAX <= IO_CALL_QUEUES, "live keys share no queue");
     bool is_slow = key >= CALL_KEY_SLOW_FIRST;
-    bool is_live = key >= CALL_KEY_LIVE_FIRST && !is_slow;
+    bool is_live = key >= CALL_KEY_THREAD_FIRST && !is_slow;
     struct io_pool *pool = is_live ? &env_uv_of(env)->live_pool : &env_uv_of(env)->pool;
     uint64_t queue = is_slow ? IO_CALL_QUEUES + (key - CALL_KEY_SLOW_FIRST) : key % IO_CALL_QUEUES;
     enqueue(pool, &pool->calls[queue], io);

@@ -15,7 +15,7 @@
 
 /* Threads that write and sync; several, so that the partitions of a node sync in parallel. */
 #define IO_THREADS     4
-#define IO_THREADS_MAX CALL_KEYS_LIVE
+#define IO_THREADS_MAX (CALL_KEYS_LIVE + CALL_THREADS)
 #define IO_CALL_QUEUES 61 /* calls are spread over them by their keys */
 
 struct env_uv_file {
@@ -68,7 +68,7 @@ struct env_uv {
     pthread_mutex_t post_lock;
     struct list posts;
     struct io_pool pool;
-    struct io_pool live_pool; /* for the keys of call_key_live */
+    struct io_pool live_pool; /* for the keys of call_key_live and call_key_thread */
     struct resolver resolver;
     uint8_t read_buffer[READ_BUFFER_SIZE];
 };

@@ -129,6 +129,29 @@ export function fillDisks(...roles: Role[]): Fault {
   };
 }
 
+/** Every write blocks, also that of a log event. */
+export function freezeDisks(...roles: Role[]): Fault {
+  return {
+    configure: async () => ({ ext4: true }),
+    async inject(site, end) {
+      await Promise.all(roles.map((role) => site[role].machine.freezeDisk()));
+      await end;
+      for (const role of roles) site[role].machine.healDisk();
+    },
+  };
+}
+
+export function exhaustDisks(...roles: Role[]): Fault {
+  return {
+    configure: async () => ({ ext4: true }),
+    async inject(site, end) {
+      await Promise.all(roles.map((role) => site[role].machine.exhaustDisk()));
+      await end;
+      for (const role of roles) site[role].machine.healDisk();
+    },
+  };
+}
+
 // --- Processes ---
 
 export function kill(...roles: Role[]): Fault {

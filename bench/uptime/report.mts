@@ -8,6 +8,7 @@ const KINDS = ['hls', 'instant', 'chat', 'page'];
 const KINDS_OF: Record<Figure, string[]> = {
   after_pause_s: ['hls', 'instant'],
   link_s: ['hls', 'instant', 'chat'],
+  disk_s: ['hls', 'instant'],
   player_s: ['page'],
   bystander_s: ['hls', 'instant', 'chat'],
 };

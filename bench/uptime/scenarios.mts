@@ -9,8 +9,10 @@ import {
   cutAllLinks,
   cutLink,
   cutOneWay,
+  exhaustDisks,
   failFold,
   fillDisks,
+  freezeDisks,
   kill,
   noFault,
   pauseDisks,
@@ -28,6 +30,7 @@ const DATA_PACKETS = '-m length --length 121:65535';
 const APART: Options = { encoderAt: 'second' };
 const APART_WITH_TLS: Options = { ...APART, tls: true };
 const SINGLE: Options = { nodes: 1, relay: false };
+const SINGLE_WITH_RELAY: Options = { nodes: 1 };
 const SEVEN: Options = { ...APART, fronts: 4, tls: true, ladder: true };
 
 export const SCENARIOS: Record<string, Scenario> = {
@@ -184,55 +187,101 @@ export const SCENARIOS: Record<string, Scenario> = {
     about: '16 streams; all disks take 200 ms for a sync',
     fault: slowDisks(200, 'leader', 'second', 'third'),
     site: { streams: 16 },
+    figure: 'disk_s',
     jobs: 4,
   },
   disk_700ms: {
     about: 'the leader takes 0.7 s for a sync',
     fault: slowDisks(700, 'leader'),
-    faulty: ['leader'],
+    figure: 'disk_s',
   },
   disk_slow: {
     about: 'the leader takes 2 s for a sync',
     fault: slowDisks(2000, 'leader'),
-    faulty: ['leader'],
+    figure: 'disk_s',
   },
   disk_frozen: {
     about: "the leader's disk does not respond",
     fault: slowDisks(FROZEN_MS, 'leader'),
-    faulty: ['leader'],
+    figure: 'disk_s',
   },
   disk_full: {
     about: "the leader's disk is full",
     fault: fillDisks('leader'),
-    faulty: ['leader'],
+    figure: 'disk_s',
   },
   two_slow: {
     about: 'two of three nodes take 2 s for a sync',
     fault: slowDisks(2000, 'second', 'third'),
-    faulty: ['second', 'third'],
+    figure: 'disk_s',
   },
   two_full: {
     about: 'two of three disks are full',
     fault: fillDisks('second', 'third'),
-    faulty: ['second', 'third'],
+    figure: 'disk_s',
   },
   single_slow: {
     about: 'the only node takes 2 s for a sync',
     fault: slowDisks(2000, 'leader'),
-    site: SINGLE,
-    jobs: 0.5,
+    site: SINGLE_WITH_RELAY,
+    figure: 'disk_s',
+    isQuick: true,
   },
   single_frozen: {
     about: 'the only disk does not respond',
     fault: slowDisks(FROZEN_MS, 'leader'),
-    site: SINGLE,
-    jobs: 0.5,
+    site: SINGLE_WITH_RELAY,
+    figure: 'disk_s',
+    isQuick: true,
   },
   single_full: {
     about: 'the only disk is full',
     fault: fillDisks('leader'),
-    site: SINGLE,
-    jobs: 0.5,
+    site: SINGLE_WITH_RELAY,
+    figure: 'disk_s',
+    isQuick: true,
+  },
+  single_fsfreeze: {
+    about: 'the only file system is frozen, with the log file',
+    fault: freezeDisks('leader'),
+    site: SINGLE_WITH_RELAY,
+    figure: 'disk_s',
+    isQuick: true,
+  },
+  single_exhausted: {
+    about: 'another program takes every free byte of the only disk',
+    fault: exhaustDisks('leader'),
+    site: SINGLE_WITH_RELAY,
+    figure: 'disk_s',
+  },
+  disk_fsfreeze: {
+    about: "the leader's file system is frozen; the channel has a password",
+    fault: freezeDisks('leader'),
+    site: { password: true },
+    figure: 'disk_s',
+  },
+  two_fsfreeze: {
+    about: 'two of three file systems are frozen; the channel has a password',
+    fault: freezeDisks('second', 'third'),
+    site: { password: true },
+    figure: 'disk_s',
+  },
+  all_slow: {
+    about: 'all nodes take 2 s for a sync',
+    fault: slowDisks(2000, 'leader', 'second', 'third'),
+    figure: 'disk_s',
+  },
+  all_fsfreeze: {
+    about: 'all file systems are frozen',
+    fault: freezeDisks('leader', 'second', 'third'),
+    figure: 'disk_s',
+    isQuick: true,
+  },
+  all_exhausted: {
+    about: 'another program takes every free byte of all disks',
+    fault: exhaustDisks('leader', 'second', 'third'),
+    figure: 'disk_s',
+    isQuick: true,
   },
 
   // --- Work that the channel does not need ---

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/env_call.h"
+#include "base/system/call_keys.h"
 #include "base/text/affix.h"
 #include "nodes/edge/site/manifest.h"
 #include "nodes/edge/site/moved.h"
@@ -21,7 +22,6 @@
 #define FILE_MAX   (16u << 20)
 #define READS_MAX  4096
 #define KEPT_MAX   256
-#define FILES_KEY  1 /* one read at a time, so that stored parts never wait for all io threads */
 #define ASSETS     "assets/"
 #define PAGE       "index.html"
 
@@ -243,7 +243,7 @@ int edge_file_read(struct edge_files *f, const char *name, store_get_cb cb, void
     (void)snprintf(r->path, sizeof(r->path), "%s/%s", f->dir, name);
     list_push_back(&f->reads, &r->link);
     f->n_reads++;
-    env_call_start(f->env, FILES_KEY, &r->call, run_read, on_read);
+    env_call_start(f->env, call_key_thread(CALL_THREAD_WEB_FILES), &r->call, run_read, on_read);
     return 0;
 }
 

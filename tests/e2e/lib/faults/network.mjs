@@ -2,10 +2,19 @@
 // namespace routes between them, and drops packets there, so clients always reach every machine.
 // It needs root, and network and mount namespaces of its own, as `./dev test` gives each file.
 import assert from 'node:assert/strict';
-import { execFileSync } from 'node:child_process';
-import { existsSync, mkdirSync, mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { execFile, execFileSync } from 'node:child_process';
+import {
+  appendFileSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  renameSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
 import { networkInterfaces, tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
+import { promisify } from 'node:util';
 import { top, weir } from '../cluster.mjs';
 
 /** Where machines reach the caller. */
@@ -23,13 +32,20 @@ const SLOW_SYNC = [dirname(weir), join(top, 'build')]
   .map((dir) => join(dir, 'libweir_slow_sync.so'))
   .find((path) => existsSync(path));
 const DISK_MIB = 8192;
+const BLOCK_BYTES = 4096;
+const REFILL_MS = 100;
 
 const run = (command, input) =>
   execFileSync(command[0], command.slice(1), { input, encoding: 'utf8', stdio: 'pipe' });
+const runAsync = promisify(execFile);
 const ip = (lines, wrapper = []) => run([...wrapper, 'ip', '-batch', '-'], lines.join('\n'));
 const iptables = (line) => run(['iptables', '-w', ...line.split(/ +/)]);
 
 export class Machine {
+  #isExt4 = false;
+  #isFrozen = false;
+  #refill;
+
   /** @param {string} dir @param {number} number @param {string | undefined} hostName */
   constructor(dir, number, hostName) {
     this.hostName = hostName;
@@ -82,7 +98,51 @@ export class Machine {
     run(['mount', '-o', `remount,size=${mib}M`, this.disk]);
   }
 
+  /** Covers the empty disk with ext4, whose sparse image stays in the tmpfs below. */
+  formatDisk() {
+    const image = join(this.disk, 'image');
+    run(['truncate', '-s', `${DISK_MIB}M`, image]);
+    run(['mkfs.ext4', '-q', '-m', '0', '-N', '65536', '-J', 'size=16', image]);
+    run(['mount', '-o', 'loop,noinit_itable', image, this.disk]);
+    this.#isExt4 = true;
+  }
+
+  /** Every write blocks until `healDisk`. */
+  async freezeDisk() {
+    assert.ok(this.#isExt4);
+    await runAsync('fsfreeze', ['--freeze', this.disk]);
+    this.#isFrozen = true;
+  }
+
+  /** Takes every free block, and until `healDisk` all that the node releases. */
+  async exhaustDisk() {
+    assert.ok(this.#isExt4);
+    const filler = join(this.disk, 'filler');
+    const takeRest = () => {
+      for (const bytes of [256 * BLOCK_BYTES, BLOCK_BYTES]) {
+        const zeros = Buffer.alloc(bytes);
+        const fill = () => {
+          for (;;) appendFileSync(filler, zeros);
+        };
+        assert.throws(fill, { code: 'ENOSPC' });
+      }
+    };
+    // On ext4, a file keeps the blocks of a failed allocation.
+    await assert.rejects(runAsync('fallocate', ['--length', `${DISK_MIB}M`, filler]));
+    takeRest();
+    this.#refill = setInterval(takeRest, REFILL_MS);
+  }
+
+  healDisk() {
+    this.delaySyncs(0);
+    if (this.#isFrozen) run(['fsfreeze', '--unfreeze', this.disk]);
+    this.#isFrozen = false;
+    clearInterval(this.#refill);
+    rmSync(join(this.disk, 'filler'), { force: true });
+  }
+
   remove() {
+    if (this.#isExt4) run(['umount', '--lazy', this.disk]);
     ip([`link delete ${this.device}`]);
     run(['umount', '--lazy', this.disk, this.namespace]);
   }
@@ -91,6 +151,8 @@ export class Machine {
 export class Network {
   /** @type {Machine[]} */
   machines = [];
+  /** Of machines that are added later. */
+  usesExt4 = false;
 
   /** With a `domain`, machines have host names, which the caller must resolve. */
   constructor(domain) {
@@ -107,6 +169,7 @@ export class Network {
     const hostName = this.domain && `${name}.${this.domain}`;
     const machine = new Machine(join(this.dir, name), this.machines.length + 1, hostName);
     this.machines.push(machine);
+    if (this.usesExt4) machine.formatDisk();
     return machine;
   }
 

@@ -3,6 +3,7 @@
 //   leader  leads its partition of `lifecycle`
 //   second  another home; if possible, the one that leads its chat
 //   third   one more home
+import { copyFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Cluster, sleep, until } from '../cluster.mjs';
 import { allNodes, homesOf } from '../homes.mjs';
@@ -37,6 +38,7 @@ const PROGRESS_LIMIT_MS = 90_000;
  * @property {number} [fronts]  further nodes without it
  * @property {boolean} [tls]
  * @property {boolean} [relay]
+ * @property {boolean} [ext4]  disks that can be frozen or exhausted, with the nodes' log files
  * @property {boolean} [ladder]  the servers' viewers then watch different renditions
  * @property {boolean} [password]  protects the channel
  * @property {'leader' | 'second'} [encoderAt]  the leader by default
@@ -57,6 +59,7 @@ export class Site {
   /** @type {{ server: string, kind: string,
    *    client: Pick<HlsViewer, 'lost' | 'received' | 'failures' | 'stop'> }[]} */
   audience = [];
+  #logsOnDisks = [];
 
   /** @param {string} [domain] as for a Network */
   constructor(domain) {
@@ -65,6 +68,7 @@ export class Site {
 
   /** Resolves when all clients are served. @param {Options} options */
   async start(options) {
+    this.network.usesExt4 = Boolean(options.ext4);
     await this.#startCluster(options);
     const channel = await this.cluster.channel(CHANNEL);
     if (options.password) await this.#protect();
@@ -82,6 +86,10 @@ export class Site {
   async #startCluster({ nodes = 3, fronts, tls, relay, ladder, config = '', logs, prepare }) {
     const placeLog = (server) => {
       if (logs) server.log = join(logs, `${server.name}.log`);
+      if (!server.machine || !this.network.usesExt4) return;
+      const onDisk = join(server.machine.disk, 'node.log');
+      if (logs) this.#logsOnDisks.push({ onDisk, kept: server.log });
+      server.log = onDisk;
     };
     const lines = [
       'log.segment_mib = 1',
@@ -226,7 +234,8 @@ export class Site {
   async stop() {
     for (const { client } of this.audience) client.stop();
     for (const { encoder } of this.streams) encoder.stop();
-    for (const machine of this.network.machines) machine.delaySyncs(0);
+    for (const machine of this.network.machines) machine.healDisk();
+    for (const { onDisk, kept } of this.#logsOnDisks) copyFileSync(onDisk, kept);
     this.network.heal();
     await this.cluster?.stop();
     this.network.remove();
