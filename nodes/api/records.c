@@ -7,6 +7,7 @@
 #include "nodes/api/homes.h"
 #include "nodes/api/request.h"
 #include "nodes/services/forwarding/forward.h"
+#include "nodes/services/journal/submit.h"
 #include "views/accounts/relays.h"
 #include "views/record.h"
 #include "views/stop/stop.h"
@@ -14,6 +15,7 @@
 #define CATCH_UP_MS   850 /* without a quorum, a person gets an answer within a second */
 #define RULES_WAIT_NS 5000000000ull
 #define ALONE_WAIT_NS 60000000000ull /* no older node can hold the level down */
+#define SETTLE_MS     2000
 #define RULES_POLL_US 20000
 
 bool api_find_user(struct api_request *req, const char *name)
@@ -93,7 +95,7 @@ struct submission {
     struct view_submit submit;
     const char *what;
     uint64_t accepted;
-    bool beside, is_optional;
+    bool beside, is_optional, settles;
     struct metric *counter;
 };
 
@@ -101,6 +103,12 @@ static void on_folded(struct view_submit *submit, int status, enum verdict verdi
 {
     const struct submission *s = container_of(submit, struct submission, submit);
     struct api_request *req = submit->data;
+    if (s->settles && status == WEIR_ETIMEOUT) {
+        req->may_have_stored = true;
+        req->verdict = VERDICT_JOURNAL_OPEN;
+        api_resume(req);
+        return;
+    }
     bool accepted = status == 0 && (s->accepted >> verdict & 1) != 0;
     req->may_have_stored |= accepted || status == WEIR_EUNKNOWN;
     if (status == 0) {
@@ -141,7 +149,9 @@ static void submit(struct api_request *req, const struct submission *model, enum
     *s = *model;
     s->submit.data = req;
     s->accepted |= ACCEPT(OK);
-    int rc = views_submit_message(req->views, topic, name, message, &s->submit, on_folded);
+    int rc = s->settles
+                 ? journal_submit(req->node, name, message, SETTLE_MS, &s->submit, on_folded)
+                 : views_submit_message(req->views, topic, name, message, &s->submit, on_folded);
     if (rc != 0) {
         on_folded(&s->submit, rc, VERDICT_OK);
     }
@@ -151,6 +161,12 @@ void api_submit(struct api_request *req, const char *what, enum view_topic topic
                 const ProtobufCMessage *message, uint64_t accepted)
 {
     submit(req, &(struct submission){.what = what, .accepted = accepted}, topic, name, message);
+}
+
+void api_submit_settling(struct api_request *req, const ProtobufCMessage *end, uint64_t accepted)
+{
+    const struct submission model = {.what = "broadcast", .accepted = accepted, .settles = true};
+    submit(req, &model, VIEW_LIFECYCLE, req->name, end);
 }
 
 void api_submit_counted(struct api_request *req, const char *what, enum view_topic topic,

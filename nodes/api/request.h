@@ -260,6 +260,10 @@ void api_submit_beside(struct api_request *req, const char *what, enum view_topi
 /* The same for one that a job repairs: its failure is only logged, as in a tolerant request. */
 void api_submit_optional(struct api_request *req, const char *what, enum view_topic topic,
                          const char *name, const ProtobufCMessage *message);
+/* api_submit for the BroadcastEnd of req->name, which may wait for the journal. If that stays open
+ * for two seconds, the next step runs with VERDICT_JOURNAL_OPEN. */
+void api_submit_settling(struct api_request *req, const struct ProtobufCMessage *end,
+                         uint64_t accepted);
 /* Waits until this node has everything that was acknowledged under the key; NULL: in the topic,
  * as far as this node serves it, or the partition of a home's request. */
 void api_catch_up(struct api_request *req, enum view_topic topic, const char *key);

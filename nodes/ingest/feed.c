@@ -13,6 +13,7 @@
 #include "media/intake/dates.h"
 #include "media/package/rendition.h"
 #include "nodes/ingest/feed_priv.h"
+#include "nodes/services/journal/submit.h"
 #include "nodes/site/stream_settings.h"
 #include "proto/lifecycle.pb-c.h"
 
@@ -21,6 +22,7 @@ METRIC_STATIC(counter, assignments_total, "weir_ingest_assignments_total",
 
 /* Two round trips to a node that has just answered: a slower one has died since. */
 #define DIAL_TIMEOUT_MS 1000
+#define SETTLE_MS       5000 /* for the journal of the previous worker */
 #define RETRY_US        200000
 #define NO_SPACE_NS     10000000000ull /* longer than a worker lasts without space */
 /* So many missed beats mean a dead node. 1,500 ms is above any stall of a working node's loop, and
@@ -152,29 +154,23 @@ static const struct lifecycle_channel *own_channel(const struct feed *f)
     return c != NULL && c->session_epoch == f->options.session_epoch ? c : NULL;
 }
 
-/* --- Renditions --- */
-
-/* A partition that this node has not folded to its end does not show its level. */
-static uint32_t rules_of(const struct feed *f, const struct lifecycle_channel *c)
+static bool must_keep_worker(const struct feed *f)
 {
-    const struct views *views = f->node->views;
-    if (!views_caught_up(views, VIEW_LIFECYCLE, c->name)) {
-        return views_rules(views, VIEW_ACCOUNTS, 0);
-    }
-    return views_rules(views, VIEW_LIFECYCLE, views_partition(views, VIEW_LIFECYCLE, c->name));
+    return f->state == FEED_RUNNING && feed_successor_must_wait(f->options.reach, f->options.delay);
 }
 
+/* --- Renditions --- */
+
 /* Nodes of earlier versions know one lower rendition, one track, H.264 and AAC. */
-static bool all_know_plans(const struct feed *f, const struct lifecycle_channel *c)
+static bool all_know_plans(const struct feed *f)
 {
-    return rules_of(f, c) >= VIEW_RULES_5;
+    return tracker_rules(f->options.tracker) >= VIEW_RULES_5;
 }
 
 /* Bits of what a worker with these renditions makes on demand. */
-static uint32_t on_demand(const struct feed *f, const struct lifecycle_channel *c,
-                          const struct plan *numbered)
+static uint32_t on_demand(const struct feed *f, const struct plan *numbered)
 {
-    if (rules_of(f, c) < VIEW_RULES_10 && f->start.on_demand == 0) {
+    if (tracker_rules(f->options.tracker) < VIEW_RULES_10 && f->start.on_demand == 0) {
         return 0;
     }
     uint32_t bits = 1u << WIRE_THUMBNAILS;
@@ -213,15 +209,15 @@ static bool plan(struct feed *f, const struct lifecycle_channel *c)
     /* One that may pause can become the source's copy, or fail. */
     if (f->input.flawed || !f->input.common || f->input.opus || !f->options.on_demand ||
         f->has_sound_failed) {
-        lacks |= (f->start.on_demand & ~on_demand(f, c, &f->numbered)) != 0;
+        lacks |= (f->start.on_demand & ~on_demand(f, &f->numbered)) != 0;
     }
-    return lacks && all_know_plans(f, c);
+    return lacks && all_know_plans(f);
 }
 
 bool feed_encodes(const struct feed *f)
 {
     const struct lifecycle_channel *c = own_channel(f);
-    uint32_t bits = c != NULL ? ~on_demand(f, c, &f->wanted) : UINT32_MAX;
+    uint32_t bits = c != NULL ? ~on_demand(f, &f->wanted) : UINT32_MAX;
     for (unsigned i = 0; c != NULL && i < c->n_renditions; i++) {
         if (!c->renditions[i]->is_paused) {
             bits |= 1u << plan_find(&f->wanted, c->renditions[i]->name);
@@ -252,15 +248,15 @@ static void prepare_start(struct feed *f, const struct lifecycle_channel *c)
     /* A successor continues a segment, so all workers of a session must cut alike. */
     const bool is_first = f->start.part_ticks == 0;
     const bool has_even_parts =
-        is_first ? rules_of(f, c) >= VIEW_RULES_15 : f->start.has_even_parts;
+        is_first ? tracker_rules(f->options.tracker) >= VIEW_RULES_15 : f->start.has_even_parts;
     (void)plan(f, c);
-    position_start(config, c, &f->backlog, all_know_plans(f, c) ? &f->wanted : NULL, &f->position,
+    position_start(config, c, &f->backlog, all_know_plans(f) ? &f->wanted : NULL, &f->position,
                    &f->start);
     if (has_even_parts) {
         position_even_parts(config, c, &f->backlog, &f->position, &f->start);
     }
     (void)position_number(c, &f->wanted, &f->numbered);
-    position_on_demand(c, &f->numbered, on_demand(f, c, &f->numbered), &f->position, &f->start);
+    position_on_demand(c, &f->numbered, on_demand(f, &f->numbered), &f->position, &f->start);
     f->start.wall_ms = f->options.wall_ms;
     if (f->replaces_source) {
         f->start.first_target_ms = (config->media_segment_ms + 500) / 1000 * 1000;
@@ -396,8 +392,8 @@ void feed_assign(struct feed *f)
     f->state = FEED_ASSIGNING;
     f->submit.data = f;
     /* The client does not retry it: a second copy would fence the first one's worker. */
-    int rc = views_submit_message(f->node->views, VIEW_LIFECYCLE, f->options.channel, &assign.base,
-                                  &f->submit, on_assigned);
+    int rc = journal_submit(f->node, f->options.channel, &assign.base, SETTLE_MS, &f->submit,
+                            on_assigned);
     if (rc < 0) {
         feed_retry(f);
         return;
@@ -415,11 +411,12 @@ static void lost(struct feed *f, int status)
 }
 
 /* Counts loop iterations instead of clock time. A stall of this loop, however long, is one missed
- * beat, and pending input is read before the next is counted. */
+ * beat, and pending input is read before the next is counted. Without a quorum, only this
+ * worker can continue. */
 static void on_beat_missed(struct env_timer *timer)
 {
     struct feed *f = timer->data;
-    if (++f->beats_missed < BEATS_MISSED_MAX) {
+    if (++f->beats_missed < BEATS_MISSED_MAX || f->options.reach->lacks_quorum) {
         env_timer_start(timer, WIRE_BEAT_MS * 1000, on_beat_missed);
         return;
     }
@@ -438,7 +435,7 @@ static void restart_beats(struct feed *f)
 /* Replaces the worker if it lacks a rendition that the input needs now. True: it has done so. */
 static bool follow_plan(struct feed *f, const struct lifecycle_channel *c)
 {
-    if (c == NULL || !plan(f, c) || f->state != FEED_RUNNING) {
+    if (c == NULL || must_keep_worker(f) || !plan(f, c) || f->state != FEED_RUNNING) {
         return false;
     }
     log_info("renditions_changed", "channel=%s", f->options.channel);
@@ -641,7 +638,7 @@ void feed_track(struct feed *f, const struct wire_track *input)
     if (f->state != FEED_DIALLING) {
         (void)follow_plan(f, c);
     }
-    if (c != NULL && rules_of(f, c) >= VIEW_RULES_10) {
+    if (c != NULL && tracker_rules(f->options.tracker) >= VIEW_RULES_10) {
         f->all_know_dates = true;
     }
     if (picture && f->all_know_dates &&
@@ -676,6 +673,9 @@ void feed_move_worker(struct feed *f, uint32_t node_id)
 
 void feed_skip_ahead(struct feed *f)
 {
+    if (must_keep_worker(f)) {
+        return;
+    }
     f->skips_ahead = true;
     if (f->state == FEED_RUNNING) {
         replace_worker(f, 0);

@@ -10,6 +10,7 @@
 
 #include "nodes/ingest/backlog.h"
 #include "nodes/ingest/progress/delay.h"
+#include "nodes/ingest/reach.h"
 #include "nodes/ingest/tracking/tracker.h"
 #include "nodes/runtime/role.h"
 
@@ -19,6 +20,7 @@ struct feed_options {
     char channel[NAME_LEN_MAX + 1];
     struct tracker *tracker;   /* of the channel; borrowed */
     const struct delay *delay; /* of the session; borrowed */
+    const struct reach *reach; /* borrowed */
     struct pool *pool;         /* borrowed; may be NULL */
     int64_t session_epoch;
     bool on_demand;  /* qualities without viewers pause */
@@ -26,6 +28,12 @@ struct feed_options {
     char
         ladder[CONFIG_LADDER_MAX]; /* of the channel, from config_ladder_parse; "": the cluster's */
 };
+
+/* True: a new worker or session would have to wait for the log or for the disks. */
+static inline bool feed_successor_must_wait(const struct reach *reach, const struct delay *delay)
+{
+    return reach->lacks_quorum || delay->is_recording_late;
+}
 
 struct feed_events {
     void *data;
@@ -53,7 +61,8 @@ bool feed_lacks_space(const struct feed *f);
 uint32_t feed_working_node(const struct feed *f);
 /* Replaces a running worker, if possible by one on that node. */
 void feed_move_worker(struct feed *f, uint32_t node_id);
-/* Continues with a new worker at the newest key frame, behind a discontinuity. */
+/* Continues with a new worker at the newest key frame, behind a discontinuity. Ignored while a
+ * successor would have to wait. */
 void feed_skip_ahead(struct feed *f);
 /* No more frames follow: the worker sends the rest of its output. */
 void feed_finish(struct feed *f);

@@ -32,12 +32,18 @@ uint32_t position_number(const struct lifecycle_channel *c, const struct plan *w
     return bits & ~1u;
 }
 
-/* The rendition if workers of this session have made it and it is not paused, else NULL. */
+/* An incomplete journal has skipped numbers, and the rendition has no part behind them. */
+static bool is_at_floor(const struct lifecycle_channel *c, const struct lifecycle_rendition *r)
+{
+    return c->floor_msn != 0 && r->next_msn + (r->next_part > 0) <= c->floor_msn;
+}
+
+/* The rendition if workers of this session have made it and it can be resumed, else NULL. */
 static const struct lifecycle_rendition *current(const struct lifecycle_channel *c, uint32_t id)
 {
     const struct lifecycle_rendition *r = lifecycle_rendition_by_id(c, id);
-    return r != NULL && !r->is_paused && r->session_epoch == c->session_epoch &&
-                   (id == 0 || r->n_segments > 0)
+    return r != NULL && !r->is_paused && !is_at_floor(c, r) &&
+                   r->session_epoch == c->session_epoch && (id == 0 || r->n_segments > 0)
                ? r
                : NULL;
 }
@@ -125,7 +131,8 @@ static void begin_one(const struct lifecycle_channel *c, unsigned id, struct pos
         begin_paused(before, id, p);
         return;
     }
-    p->first_msn[id] = before != NULL ? number_after(before) : p->first_msn[0];
+    uint64_t msn = before != NULL ? number_after(before) : p->first_msn[0];
+    p->first_msn[id] = MAX(msn, c->floor_msn);
     p->next[id] = (struct wire_position){p->first_msn[id], 0};
 }
 
@@ -178,10 +185,13 @@ static bool resume(const struct lifecycle_channel *c, const struct backlog *back
 static void begin(const struct lifecycle_channel *c, const struct backlog *backlog,
                   uint32_t renditions, struct position *p)
 {
-    const struct backlog_frame *from = backlog_find_after(backlog, position_needed_us(c, 0));
+    const struct lifecycle_rendition *source = lifecycle_rendition_by_id(c, 0);
+    bool has_begun = source != NULL && source->session_epoch == c->session_epoch;
+    int64_t needed_us = has_begun && is_at_floor(c, source) ? c->end_us : position_needed_us(c, 0);
+    const struct backlog_frame *from = backlog_find_after(backlog, needed_us);
     *p = (struct position){.from_us = from != NULL ? from->key_us : BACKLOG_NONE,
                            .renditions = renditions,
-                           .discontinuity = current(c, 0) != NULL};
+                           .discontinuity = has_begun};
     for (unsigned id = 0; id < WIRE_RENDITIONS; id++) {
         begin_one(c, id, p);
     }

@@ -86,6 +86,7 @@ struct session_progress {
     bool is_live; /* media goes to the channel now */
     bool is_claiming;
     int64_t epoch, start_ms; /* of this session, and of its first frame */
+    int64_t published_ms;
     /* The source is committed up to this time, lastly by this session; LIFECYCLE_NO_EPOCH: none. */
     int64_t stored_epoch, stored_ms;
 };

@@ -18,6 +18,7 @@
 struct reach {
     unsigned silent; /* consecutive checks without a majority */
     bool cut_off;
+    bool lacks_quorum; /* also because of dead processes; the owner sets it */
     int64_t cut_off_from_ms, cut_off_until_ms; /* the last time, by the wall clock; the owner's */
 };
 

@@ -39,7 +39,8 @@
 
 #define SESSIONS_MAX  1024
 #define GREETINGS_MIN 64 /* seats without a slot, so that a full node still learns who connects */
-#define ENCODERS_MAX  8  /* of one channel */
+#define NO_QUORUM_NS  1250000000U /* shorter than a feed waits for a silent worker */
+#define ENCODERS_MAX  8           /* of one channel */
 
 /* An encoder's connection with its session. Admission counts it until its stream key is
  * verified. It then needs a slot. */
@@ -378,6 +379,7 @@ static void on_reach_check(struct env_timer *timer)
     /* Two checks early, so that the metric is set when /readyz reports the same. */
     uint64_t early_ns = 2 * (uint64_t)REACH_CHECK_MS * 1000000;
     (void)reach_check(&in->majority, weir_client_no_majority_ns(in->node->client) + early_ns);
+    in->reach.lacks_quorum = weir_client_no_majority_ns(in->node->client) > NO_QUORUM_NS;
     metric_set(in->cut_off, in->majority.cut_off);
     if (in->majority.cut_off) {
         in->holds.available_since_ms = env_wall_ms(in->node->env);

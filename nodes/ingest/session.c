@@ -8,6 +8,7 @@
 #include "nodes/ingest/session_priv.h"
 #include "nodes/services/encoders/hold.h"
 #include "nodes/services/encoders/refusal.h"
+#include "nodes/services/journal/submit.h"
 #include "nodes/site/stream_settings.h"
 #include "proto/lifecycle.pb-c.h"
 #include "views/accounts/accounts.h"
@@ -23,10 +24,12 @@ METRIC_STATIC(counter, bytes_total, "weir_ingest_received_bytes_total", "Receive
 #define KEY_TICKS       4 /* an unknown key is looked up again: this node's view may lag */
 #define VIEW_TICKS      (15 * TICKS_PER_S) /* the view is not ready yet */
 #define CLAIM_TICKS     (20 * TICKS_PER_S)
-#define LINGER_TICKS    2                  /* after the last message, before the close */
-#define FINISH_TICKS    (20 * TICKS_PER_S) /* for the last parts */
-#define YIELD_TICKS     (2 * TICKS_PER_S)  /* the same before the placeholder */
-#define LIVE_AGE_MS     1000               /* of the state that a live session reads from a home */
+#define LINGER_TICKS    2                   /* after the last message, before the close */
+#define FINISH_TICKS    (20 * TICKS_PER_S)  /* for the last parts */
+#define BACKLOG_TICKS   (600 * TICKS_PER_S) /* the same while they wait for the disks */
+#define SETTLE_MS       5000                /* for an open journal, at each try */
+#define YIELD_TICKS     (2 * TICKS_PER_S)   /* for the last parts before the placeholder */
+#define LIVE_AGE_MS     1000                /* of the state that a live session reads from a home */
 #define NAME_BYTES      128
 #define WRONG_KEY                                                                                  \
     "Wrong stream key. Copy the channel's current key into the encoder's stream key field."
@@ -149,8 +152,7 @@ static int submit_record(struct session *s, const ProtobufCMessage *body)
         return WEIR_EBUSY;
     }
     s->submit.data = s;
-    int rc = views_submit_message(s->node->views, VIEW_LIFECYCLE, s->channel, body, &s->submit,
-                                  on_folded);
+    int rc = journal_submit(s->node, s->channel, body, SETTLE_MS, &s->submit, on_folded);
     s->submitting = rc == 0;
     return rc;
 }
@@ -191,6 +193,7 @@ static void end_broadcast(struct session *s)
     Weir__BroadcastEnd m = WEIR__BROADCAST_END__INIT;
     m.session_epoch = s->epoch;
     m.reason = s->rank == RANK_PLACEHOLDER ? timeout : unpublished;
+    m.waits_for_journal = tracker_rules(&s->tracker) >= VIEW_RULES_15;
     if (!session_has_successor_above(s, RANK_PLACEHOLDER)) {
         (void)submit_record(s, &m.base);
     }
@@ -308,6 +311,7 @@ static int start_delivery(struct session *s, const struct lifecycle_channel *c)
     int64_t kept_ms = recent_span_ms(&s->recent) > 0 ? recent_span_ms(&s->recent) : 0;
     struct feed_options options = {.tracker = &s->tracker,
                                    .delay = &s->delay,
+                                   .reach = s->owner.reach,
                                    .session_epoch = c->session_epoch,
                                    .wall_ms = env_wall_ms(s->node->env) - start_ms - kept_ms};
     stream_settings_get(s->node, s->channel, &settings);
@@ -600,19 +604,6 @@ void session_abandon(struct session *s)
     session_end(s);
 }
 
-struct session_progress session_progress(const struct session *s)
-{
-    const struct lifecycle_channel *c = tracker_live(&s->tracker);
-    const struct lifecycle_rendition *source = c != NULL ? lifecycle_rendition_by_id(c, 0) : NULL;
-    return (struct session_progress){
-        .is_live = s->state == SESSION_LIVE && s->yield_ticks == 0,
-        .is_claiming = s->state == SESSION_CLAIMING,
-        .epoch = s->epoch,
-        .start_ms = s->start_ms,
-        .stored_epoch = source != NULL ? source->session_epoch : LIFECYCLE_NO_EPOCH,
-        .stored_ms = source != NULL ? (source->end_us + 500) / 1000 : 0};
-}
-
 int64_t session_timeline_ms(const struct session *s, enum rtmp_media type, uint32_t timestamp_ms)
 {
     return intake_predict_ms(s->intake, type, timestamp_ms);
@@ -651,6 +642,14 @@ static void continue_claim(struct session *s)
     }
 }
 
+/* Without its session, a stream that has ended properly would get a placeholder. */
+static unsigned finish_ticks_max(const struct session *s)
+{
+    const struct lifecycle_channel *c = tracker_live(&s->tracker);
+    bool is_recording = c != NULL && c->journal.is_open;
+    return s->proper_end && (is_recording || s->submitting) ? BACKLOG_TICKS : FINISH_TICKS;
+}
+
 static void on_state_timeout(struct session *s)
 {
     switch (s->state) {
@@ -685,7 +684,7 @@ static void on_state_timeout(struct session *s)
         break;
     case SESSION_FINISHING:
     case SESSION_ENDING:
-        if (s->ticks > FINISH_TICKS) {
+        if (s->ticks > finish_ticks_max(s)) {
             session_end(s); /* the grace time ends the broadcast */
         } else if (s->state == SESSION_ENDING && !s->submitting) {
             end_broadcast(s);

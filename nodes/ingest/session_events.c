@@ -236,7 +236,8 @@ bool session_on_standby(struct session *s, const char *channel, enum rank rank, 
         return placeholder && s->proper_end;
     }
     if (placeholder && s->state == SESSION_LIVE && s->idle_ticks > STALL_TICKS) {
-        if (s->yield_ticks == 0) { /* a claim would discard the frames of its open part */
+        /* A claim would discard the frames of its open part. */
+        if (s->yield_ticks == 0 && !feed_successor_must_wait(s->owner.reach, &s->delay)) {
             s->yield_ticks = 1;
             feed_finish(s->feed);
         }

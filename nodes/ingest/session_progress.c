@@ -1,4 +1,4 @@
-/* Compares what a session's encoder sends with what the log publishes, and acts on a difference. */
+/* Compares what a session's encoder sends with what is published, and acts on a difference. */
 #include <sys/param.h>
 
 #include "base/logging.h"
@@ -24,6 +24,19 @@ _Static_assert(DELAY_TICK_MS == STANDBY_TICK_MS, "sessions have one tick");
     "recordings. Or use another server."
 #define NO_MEDIA                                                                                   \
     "The encoder has sent no video or audio for 60 seconds: nothing was stored. Connect again."
+
+struct session_progress session_progress(const struct session *s)
+{
+    const struct lifecycle_channel *c = tracker_live(&s->tracker);
+    const struct recorded_end recorded = tracker_recorded(&s->tracker);
+    return (struct session_progress){.is_live = s->state == SESSION_LIVE && s->yield_ticks == 0,
+                                     .is_claiming = s->state == SESSION_CLAIMING,
+                                     .epoch = s->epoch,
+                                     .start_ms = s->start_ms,
+                                     .published_ms = c != NULL ? c->end_us / 1000 : 0,
+                                     .stored_epoch = recorded.session_epoch,
+                                     .stored_ms = (recorded.end_us + 500) / 1000};
+}
 
 /* --- Availability --- */
 
@@ -166,6 +179,10 @@ void session_check_progress(struct session *s)
     follow_timeline(s, c);
     if (delay_tick(&s->delay, c != NULL ? c->end_us : 0)) {
         feed_skip_ahead(s->feed);
+    }
+    const struct lifecycle_rendition *source = c != NULL ? lifecycle_rendition_by_id(c, 0) : NULL;
+    if (source != NULL) {
+        delay_see_recording(&s->delay, source->next_msn, tracker_recorded(&s->tracker).next_msn);
     }
     if (s->rank != RANK_PLACEHOLDER && s->delay.has_pictures && s->no_media_ticks <= STALL_TICKS) {
         count_time(DELAY_TICK_MS, s->delay.age_ms > DELAY_LATE_MS);

@@ -1,6 +1,6 @@
 /* Decides when a waiting session may take a channel.
  *
- * Two signs must agree: the log shows no new part, and the present session's node does not confirm
+ * Two signs must agree: no new part is published, and the present session's node does not confirm
  * its encoder. The first alone may be a worker that is being replaced, the second alone a broken link
  * between two nodes. A wrong decision costs a discontinuity; the log still orders the claims.
  *

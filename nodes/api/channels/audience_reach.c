@@ -102,8 +102,8 @@ static void end_idle_stream(struct api_request *req, const struct lifecycle_chan
     m.session_epoch = live->session_epoch;
     m.reason = message_text("timeout");
     m.idle_since_ms = lifecycle_active_ms(live);
-    api_submit(req, "broadcast", VIEW_LIFECYCLE, req->name, &m.base,
-               ACCEPT(FENCED) | ACCEPT(NOT_FOUND));
+    m.waits_for_journal = live->journal.is_open;
+    api_submit_settling(req, &m.base, ACCEPT(FENCED) | ACCEPT(NOT_FOUND));
 }
 
 /* Sets since_ms. */

@@ -14,13 +14,40 @@
 #include "proto/lifecycle.pb-c.h"
 #include "views/lifecycle/lifecycle.h"
 
-static void submit_end(struct api_request *req, const struct lifecycle_channel *live)
+static Weir__BroadcastEnd end_of(const struct lifecycle_channel *live)
 {
     Weir__BroadcastEnd m = WEIR__BROADCAST_END__INIT;
     m.session_epoch = live->session_epoch;
     m.reason = message_text(LIFECYCLE_REASON_OPERATOR);
+    return m;
+}
+
+static void end_at_once(struct api_request *req, const struct lifecycle_channel *live)
+{
+    const Weir__BroadcastEnd m = end_of(live);
     api_submit(req, "broadcast", VIEW_LIFECYCLE, req->name, &m.base,
                ACCEPT(FENCED) | ACCEPT(NOT_FOUND));
+}
+
+/* A takedown must not wait for the disks, even if the recording loses its end. */
+static void end_if_unsettled(struct api_request *req)
+{
+    const struct lifecycle_channel *live = lifecycle_live(req->views, req->name);
+    if (req->verdict == VERDICT_JOURNAL_OPEN && live != NULL) {
+        end_at_once(req, live);
+    }
+}
+
+static void submit_end(struct api_request *req, const struct lifecycle_channel *live)
+{
+    if (!views_support(req->views, VIEW_LIFECYCLE, req->name, VIEW_RULES_15)) {
+        end_at_once(req, live);
+        return;
+    }
+    Weir__BroadcastEnd m = end_of(live);
+    m.waits_for_journal = true;
+    API_STEPS(req, end_if_unsettled);
+    api_submit_settling(req, &m.base, ACCEPT(FENCED) | ACCEPT(NOT_FOUND));
 }
 
 static void answer_not_live(struct api_request *req)

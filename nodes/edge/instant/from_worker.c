@@ -7,6 +7,7 @@
 #include "media/package/rendition.h"
 #include "nodes/edge/edge.h"
 #include "nodes/edge/instant/source.h"
+#include "nodes/services/journal/published.h"
 #include "views/lifecycle/lifecycle.h"
 
 #define DIAL_TIMEOUT_MS 2500 /* a detour has two TLS handshakes */
@@ -106,7 +107,7 @@ static void dial(struct from_worker *w, const struct config_node *worker)
 /* NULL: the broadcast has ended. */
 static const struct lifecycle_channel *channel_of(const struct from_worker *w)
 {
-    const struct lifecycle_channel *c = lifecycle_live(w->source.node->views, w->source.channel);
+    const struct lifecycle_channel *c = published_live(w->source.node, w->source.channel);
     return c != NULL && c->first_broadcast == w->broadcast ? c : NULL;
 }
 
@@ -184,7 +185,7 @@ static void destroy(struct instant_source *s)
 struct instant_source *instant_from_worker(struct node *node, const struct edge_path *path)
 {
     static const struct instant_source_ops ops = {poll_link, state, is_cut, destroy};
-    const struct lifecycle_channel *c = lifecycle_live(node->views, path->channel);
+    const struct lifecycle_channel *c = published_live(node, path->channel);
     bool is_sound = instant_is_sound(path->rendition);
     if (c == NULL || !(is_sound || rendition_has_video(path->rendition))) {
         return NULL;

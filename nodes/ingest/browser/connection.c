@@ -83,11 +83,12 @@ static void refuse(struct browser_connection *c, const char *code, const char *t
 
 static bool report(struct browser_connection *c, const struct session_progress *p)
 {
-    return answer(c, json_pack("{s:s, s:I, s:I, s:I, s:I, s:I}", "type", "progress", "epoch",
-                               (json_int_t)p->epoch, "start_ms", (json_int_t)p->start_ms,
-                               "stored_epoch", (json_int_t)p->stored_epoch, "stored_ms",
-                               (json_int_t)p->stored_ms, "received_bytes",
-                               (json_int_t)c->received_bytes));
+    return answer(c,
+                  json_pack("{s:s, s:I, s:I, s:I, s:I, s:I, s:I}", "type", "progress", "epoch",
+                            (json_int_t)p->epoch, "start_ms", (json_int_t)p->start_ms,
+                            "stored_epoch", (json_int_t)p->stored_epoch, "stored_ms",
+                            (json_int_t)p->stored_ms, "published_ms", (json_int_t)p->published_ms,
+                            "received_bytes", (json_int_t)c->received_bytes));
 }
 
 /* --- For the session --- */

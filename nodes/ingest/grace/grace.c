@@ -11,12 +11,15 @@
 #include "nodes/ingest/rank.h"
 #include "nodes/ingest/silence.h"
 #include "nodes/runtime/calls/calls.h"
+#include "nodes/services/journal/published.h"
+#include "nodes/services/journal/submit.h"
 #include "proto/calls/media.pb-c.h"
 #include "proto/lifecycle.pb-c.h"
 #include "views/stop/withheld.h"
 
 #define ROUND_US      1000000
 #define STAGGER_MS    1000 /* between nodes: mostly the first one's record ends it */
+#define SETTLE_MS     5000
 #define ENDINGS_MAX   128
 #define WITNESSES_MAX (HOMES_LIST_MAX + 1)
 
@@ -26,6 +29,7 @@ struct ending {
     struct grace *grace; /* NULL: it is freed */
     char channel[NAME_LEN_MAX + 1];
     int64_t session_epoch, active_ms;
+    bool has_journal;
     struct call *calls[WITNESSES_MAX];
     unsigned n_open;
     struct view_submit submit;
@@ -96,10 +100,10 @@ static void submit_end(struct ending *e)
     m.session_epoch = e->session_epoch;
     m.reason = message_text("timeout");
     m.idle_since_ms = e->active_ms;
+    m.waits_for_journal = e->has_journal;
     e->submit.data = e;
     if (grace_has_report(e->grace, e->channel) || grace_is_paused(e->grace, e->channel) ||
-        views_submit_message(e->grace->node->views, VIEW_LIFECYCLE, e->channel, &m.base, &e->submit,
-                             on_ended) != 0) {
+        journal_submit(e->grace->node, e->channel, &m.base, SETTLE_MS, &e->submit, on_ended) != 0) {
         ending_free(e);
     }
 }
@@ -143,6 +147,7 @@ static void begin_ending(struct grace *g, const struct lifecycle_channel *c)
     memcpy(e->channel, c->name, sizeof(e->channel));
     e->session_epoch = c->session_epoch;
     e->active_ms = lifecycle_active_ms(c);
+    e->has_journal = c->journal.is_open;
     map_add(&g->endings, &e->link, map_hash_text(e->channel));
 
     const struct config_node *holder = node_named(g->node, c->session_node);
@@ -180,13 +185,15 @@ static int watch_channel(void *data, const struct lifecycle_channel *c)
     if (is_paused) {
         silence_pause(g->silence, c->name);
     }
-    uint64_t silent_ms = silence_ms(g->silence, c->name, c->session_epoch, c->end_us);
+    const struct lifecycle_channel *published =
+        c->journal.is_open ? published_live(g->node, c->name) : c;
+    uint64_t silent_ms = silence_ms(g->silence, c->name, c->session_epoch, published->end_us);
     if (silent_ms > 0 || write_probes_are_failing(&g->probes, c->name)) {
         write_probes_run(&g->probes, c->name);
     }
     if (silent_ms <= timeout_ms(g->node, c->name)) {
         if (!grace_is_stalled(g, c->name)) {
-            g->events.waiting(g->events.data, c, silent_ms);
+            g->events.waiting(g->events.data, published, silent_ms);
         }
     } else if (!is_paused && MAP_GET(&g->endings, c->name, struct ending, channel) == NULL &&
                !g->events.is_live_here(g->events.data, c->name)) {

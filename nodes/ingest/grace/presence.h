@@ -1,4 +1,4 @@
-/* Tells a channel's homes of an encoder whose video does not reach the log. Each report starts the
+/* Tells a channel's homes of an encoder whose video is not published. Each report starts the
  * grace time again (grace.h). A healthy stream needs none. Loop thread. */
 #ifndef NODES_INGEST_GRACE_PRESENCE_H
 #define NODES_INGEST_GRACE_PRESENCE_H

@@ -75,3 +75,15 @@ bool delay_tick(struct delay *d, int64_t published_us)
     }
     return has_advanced && judge_catch_up(d);
 }
+
+void delay_see_recording(struct delay *d, uint64_t published_msn, uint64_t recorded_msn)
+{
+    bool is_overdue = (d->n_ticks - d->awaited_tick) * DELAY_TICK_MS > DELAY_RECORDING_MS;
+    if (recorded_msn < d->awaited_msn) {
+        d->is_recording_late |= is_overdue;
+        return;
+    }
+    d->is_recording_late = is_overdue && recorded_msn < published_msn;
+    d->awaited_msn = published_msn;
+    d->awaited_tick = d->n_ticks;
+}

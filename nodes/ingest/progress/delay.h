@@ -8,11 +8,12 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#define DELAY_TICK_MS 250
-#define DELAY_LATE_MS 2000  /* players have run out of video */
-#define DELAY_FAR_MS  10000 /* it is no longer live */
-#define DELAY_MAX_MS  45000 /* the backlog has dropped it */
-#define DELAY_HISTORY (DELAY_MAX_MS / DELAY_TICK_MS + 1)
+#define DELAY_TICK_MS      250
+#define DELAY_LATE_MS      2000  /* players have run out of video */
+#define DELAY_FAR_MS       10000 /* it is no longer live */
+#define DELAY_MAX_MS       45000 /* the backlog has dropped it */
+#define DELAY_RECORDING_MS 3000  /* healthy disks never take so long for a segment */
+#define DELAY_HISTORY      (DELAY_MAX_MS / DELAY_TICK_MS + 1)
 
 /* The owner sets the first two members, and zeroes the others. Positions are on the timeline. */
 struct delay {
@@ -27,11 +28,16 @@ struct delay {
     /* Measures how fast it catches up. Tick 0: no trial runs. */
     uint64_t trial_tick, next_trial_tick;
     int64_t trial_unpublished_us;
+    /* Times one published segment after the other, until the log has it. */
+    uint64_t awaited_msn, awaited_tick;
+    bool is_recording_late;
 };
 
 void delay_see_picture(struct delay *d, int64_t at_us, bool is_key);
 /* Every DELAY_TICK_MS. True: parts are published, but would not be live again soon. Skip ahead. */
 bool delay_tick(struct delay *d, int64_t published_us);
+/* After each tick, with the numbers behind the complete segments. */
+void delay_see_recording(struct delay *d, uint64_t published_msn, uint64_t recorded_msn);
 /* The length of the video behind the last published part. */
 int64_t delay_unpublished_us(const struct delay *d);
 

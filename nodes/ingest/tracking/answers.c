@@ -4,7 +4,10 @@
 
 #include "nodes/ingest/tracking/channel_copy.h"
 #include "nodes/runtime/calls/calls.h"
+#include "nodes/services/journal/published.h"
 #include "proto/calls/media.pb-c.h"
+
+#define PUBLISHING_MS 3000 /* the age of the newest part, beyond its duration */
 
 struct poll {
     struct map_link link;
@@ -23,9 +26,18 @@ static int64_t offset_of(const struct views *views, const char *channel)
     return views_offset(views, VIEW_LIFECYCLE, views_partition(views, VIEW_LIFECYCLE, channel));
 }
 
+static bool is_publishing(const struct node *node, const char *channel)
+{
+    const struct lifecycle_channel *c = published_live(node, channel);
+    return c != NULL && c->journal.is_open &&
+           env_wall_ms(node->env) - c->part_ms < node->config->media_part_ms + PUBLISHING_MS;
+}
+
+/* Even without the log, a journal that still publishes shows that nobody has taken over. */
 static bool is_fit(const struct answers *a, const char *channel)
 {
-    return !a->reach->cut_off && views_caught_up(a->node->views, VIEW_LIFECYCLE, channel);
+    return views_caught_up(a->node->views, VIEW_LIFECYCLE, channel) &&
+           (!a->reach->cut_off || is_publishing(a->node, channel));
 }
 
 static void wake_if_due(const struct poll *p)
@@ -44,7 +56,8 @@ static int write_copy(const struct poll *p, struct bytes *out)
     struct views *views = p->answers->node->views;
     const char *channel = p->request->name;
     struct channel_copy copy = {.offset = offset_of(views, channel),
-                                .live = lifecycle_live(views, channel)};
+                                .live = published_live(p->answers->node, channel),
+                                .recorded = recorded_end_of(lifecycle_live(views, channel))};
     if (!is_fit(p->answers, channel) || copy.offset < p->request->from) {
         return WEIR_EUNAVAILABLE;
     }

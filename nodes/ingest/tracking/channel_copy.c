@@ -13,6 +13,9 @@
 #define COPY_FORMAT      "{s:i, s:I, s:I, s:I, s:s, s:o}"
 #define LIVE_FORMAT      "{s:s, s:I, s:I, s:I, s:s, s:s, s:I, s:I, s:I, s:o}"
 #define FIRST            "first_broadcast" /* one more member of it, after a division */
+#define FLOOR            "floor_msn"       /* another one, after an incomplete journal */
+#define RECORDED         "recorded"
+#define RECORDED_FORMAT  "[I, I, I]"
 #define RENDITION_FORMAT "{s:i, s:s, s:i, s:I, s:I, s:i, s:I, s:o}"
 #define PART_TARGET      "part_target_ms"
 #define PAUSED           "paused"    /* one more member of it, during a pause */
@@ -49,7 +52,27 @@ void channel_end_read(struct views *views, const char *channel, struct channel_e
     (void)lifecycle_broadcasts(views, channel, take_newest, ret_end);
 }
 
+struct recorded_end recorded_end_of(const struct lifecycle_channel *channel)
+{
+    const struct lifecycle_rendition *source =
+        channel != NULL ? lifecycle_rendition_by_id(channel, 0) : NULL;
+    if (source == NULL) {
+        return (struct recorded_end){.session_epoch = LIFECYCLE_NO_EPOCH};
+    }
+    return (struct recorded_end){source->session_epoch, source->next_msn, source->end_us};
+}
+
 /* --- Writing --- */
+
+/* Takes `o` and `value`. NULL: one of them is NULL, or there is no memory. */
+static json_t *with_member(json_t *o, const char *name, json_t *value)
+{
+    if (json_object_set_new(o, name, value) != 0) {
+        json_decref(o);
+        return NULL;
+    }
+    return o;
+}
 
 /* Takes both arguments. NULL: one of them is NULL, or there is no memory. */
 static json_t *append(json_t *list, json_t *element)
@@ -99,19 +122,28 @@ static json_t *live_json(const struct lifecycle_channel *c)
                           (json_int_t)c->session_ms, "node", c->session_node, "encoder", c->encoder,
                           "worker", (json_int_t)c->worker_epoch, "part_ms", (json_int_t)c->part_ms,
                           "end_us", (json_int_t)c->end_us, "renditions", renditions);
-    if (c->first_broadcast != c->broadcast.id &&
-        json_object_set_new(o, FIRST, json_integer((json_int_t)c->first_broadcast)) != 0) {
-        json_decref(o);
-        return NULL;
+    if (c->first_broadcast != c->broadcast.id) {
+        o = with_member(o, FIRST, json_integer((json_int_t)c->first_broadcast));
+    }
+    if (c->floor_msn != 0) {
+        o = with_member(o, FLOOR, json_integer((json_int_t)c->floor_msn));
     }
     return o;
 }
 
 static json_t *copy_json(const struct channel_copy *copy)
 {
-    return json_pack(COPY_FORMAT, "version", VERSION, "offset", (json_int_t)copy->offset, "ended",
-                     (json_int_t)copy->end.broadcast, "ended_ms", (json_int_t)copy->end.at_ms,
-                     "reason", copy->end.reason, "live", live_json(copy->live));
+    const struct recorded_end *r = &copy->recorded;
+    json_t *o =
+        json_pack(COPY_FORMAT, "version", VERSION, "offset", (json_int_t)copy->offset, "ended",
+                  (json_int_t)copy->end.broadcast, "ended_ms", (json_int_t)copy->end.at_ms,
+                  "reason", copy->end.reason, "live", live_json(copy->live));
+    if (copy->live == NULL || !copy->live->journal.is_open) {
+        return o;
+    }
+    return with_member(o, RECORDED,
+                       json_pack(RECORDED_FORMAT, (json_int_t)r->session_epoch,
+                                 (json_int_t)r->next_msn, (json_int_t)r->end_us));
 }
 
 int channel_copy_write(const struct channel_copy *copy, struct bytes *out)
@@ -194,6 +226,7 @@ static bool parse_channel(json_t *o, struct channel_memory *m)
     c->session_epoch = session;
     c->session_ms = session_ms;
     c->worker_epoch = worker;
+    c->floor_msn = (uint64_t)json_integer_value(json_object_get(o, FLOOR));
     c->part_ms = part_ms;
     c->end_us = end_us;
     c->n_renditions = (unsigned)json_array_size(renditions);
@@ -227,6 +260,17 @@ static int parse_live(json_t *o, struct channel_copy *copy)
     return 0;
 }
 
+static void parse_recorded(json_t *list, struct channel_copy *copy)
+{
+    json_int_t session = 0, msn = 0, end_us = 0;
+    if (copy->memory == NULL || json_unpack(list, RECORDED_FORMAT, &session, &msn, &end_us) != 0) {
+        copy->recorded = recorded_end_of(copy->live);
+        return;
+    }
+    copy->memory->channel.journal.is_open = true;
+    copy->recorded = (struct recorded_end){session, (uint64_t)msn, end_us};
+}
+
 static int parse_copy(json_t *o, struct channel_copy *ret_copy)
 {
     struct channel_copy copy = {0};
@@ -244,6 +288,7 @@ static int parse_copy(json_t *o, struct channel_copy *ret_copy)
     copy.end.at_ms = ended_ms;
     int rc = json_is_null(live) ? 0 : parse_live(live, &copy);
     if (rc == 0) {
+        parse_recorded(json_object_get(o, RECORDED), &copy);
         *ret_copy = copy;
     }
     return rc;

@@ -10,6 +10,9 @@
  *                part_target_ms (missing from 0.4)
  *   a segment    [msn, start in microseconds, whether it begins with a key frame]
  *
+ * `live` has the published video, and may have floor_msn. While a journal is open, the copy also
+ * has recorded: [session, msn, end_us] of the source in the log.
+ *
  * Ids of 64 bits are written as signed numbers. Other members of `live` are not set. Renditions
  * have the segments of their last minute, and those only their first part. Pure but for reading the
  * view. */
@@ -29,9 +32,19 @@ struct channel_end {
 };
 void channel_end_read(struct views *views, const char *channel, struct channel_end *ret_end);
 
+/* How much of the source the log has. */
+struct recorded_end {
+    int64_t session_epoch; /* LIFECYCLE_NO_EPOCH: nothing */
+    uint64_t next_msn;
+    int64_t end_us;
+};
+/* `channel` may be NULL. */
+struct recorded_end recorded_end_of(const struct lifecycle_channel *channel);
+
 struct channel_copy {
     int64_t offset;                       /* of the view: the next one to fold */
     const struct lifecycle_channel *live; /* NULL: not live */
+    struct recorded_end recorded;
     struct channel_end end;
     struct channel_memory *memory; /* of `live`, after channel_copy_parse */
 };

@@ -3,6 +3,7 @@
 #include <sys/param.h>
 
 #include "nodes/ingest/tracking/answers.h"
+#include "nodes/services/journal/published.h"
 #include "proto/calls/media.pb-c.h"
 #include "proto/messages.h"
 
@@ -33,9 +34,40 @@ bool tracker_is_current(const struct tracker *t)
     return MAX(view_offset(t), copy_offset(t)) >= t->needed;
 }
 
+/* A node may fold a channel without being its home. It then gets no entries of the journal. */
+static bool has_published_more(const struct lifecycle_channel *copy,
+                               const struct lifecycle_channel *own)
+{
+    return copy != NULL && own != NULL && own->journal.is_open &&
+           copy->worker_epoch == own->worker_epoch && copy->broadcast.id == own->broadcast.id &&
+           copy->end_us > own->end_us;
+}
+
 const struct lifecycle_channel *tracker_live(const struct tracker *t)
 {
-    return uses_view(t) ? lifecycle_live(t->node->views, t->channel) : t->copy.live;
+    if (!uses_view(t)) {
+        return t->copy.live;
+    }
+    const struct lifecycle_channel *own = published_live(t->node, t->channel);
+    return has_published_more(t->copy.live, own) ? t->copy.live : own;
+}
+
+struct recorded_end tracker_recorded(const struct tracker *t)
+{
+    if (uses_view(t)) {
+        return recorded_end_of(lifecycle_live(t->node->views, t->channel));
+    }
+    return t->has_copy ? t->copy.recorded : recorded_end_of(NULL);
+}
+
+/* A partition that this node has not folded to its end does not show its level. */
+uint32_t tracker_rules(const struct tracker *t)
+{
+    const struct views *views = t->node->views;
+    if (!views_caught_up(views, VIEW_LIFECYCLE, t->channel)) {
+        return views_rules(views, VIEW_ACCOUNTS, 0);
+    }
+    return views_rules(views, VIEW_LIFECYCLE, views_partition(views, VIEW_LIFECYCLE, t->channel));
 }
 
 void tracker_end(const struct tracker *t, struct channel_end *ret_end)

@@ -1,4 +1,4 @@
-/* The state of one channel in the view `lifecycle`, for a session on any node.
+/* The state of one channel with its published video, for a session on any node.
  *
  * It comes from this node's view where that has it, and else from a long poll at a home
  * (answers.h). The newer of the two counts. Pointers to the state are valid until the next
@@ -35,6 +35,9 @@ bool tracker_is_current(const struct tracker *t);
 
 /* NULL: the channel is not live, or its state is unknown. */
 const struct lifecycle_channel *tracker_live(const struct tracker *t);
+struct recorded_end tracker_recorded(const struct tracker *t);
+/* The level of fold rules. */
+uint32_t tracker_rules(const struct tracker *t);
 void tracker_end(const struct tracker *t, struct channel_end *ret_end);
 
 #endif

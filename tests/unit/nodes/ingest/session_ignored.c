@@ -46,3 +46,12 @@ void __wrap_feed_skip_ahead(struct feed *f)
 {
     (void)f;
 }
+
+__typeof__(views_rules) __wrap_views_rules;
+uint32_t __wrap_views_rules(const struct views *views, enum view_topic topic, uint32_t partition)
+{
+    (void)views;
+    (void)topic;
+    (void)partition;
+    return VIEW_RULES_15;
+}

@@ -119,6 +119,7 @@ int __wrap_views_submit(struct views *views, enum view_topic topic, const char *
     Weir__LifecycleRecord *m = weir__lifecycle_record__unpack(NULL, len, value);
     assert_non_null(m);
     if (m->body_case == WEIR__LIFECYCLE_RECORD__BODY_BROADCAST_END) {
+        assert_true(m->broadcast_end->waits_for_journal);
         w.ends++;
     } else {
         assert_int_equal(m->body_case, WEIR__LIFECYCLE_RECORD__BODY_SESSION_CLAIM);

@@ -91,10 +91,31 @@ static void slow_disks__skip_at_the_bound_of_the_backlog(void **state)
     assert_int_equal(w.skips, 1);
 }
 
+static void recording__is_late_from_a_long_wait_until_it_has_caught_up(void **state)
+{
+    (void)state;
+    struct delay timed = {0};
+    for (uint64_t msn = 1; msn < 100; msn++) {
+        (void)delay_tick(&timed, 0);
+        delay_see_recording(&timed, msn, msn - 1);
+        assert_false(timed.is_recording_late);
+    }
+    for (unsigned ms = 0; ms <= DELAY_RECORDING_MS; ms += DELAY_TICK_MS) {
+        (void)delay_tick(&timed, 0);
+        delay_see_recording(&timed, 110, 98);
+    }
+    assert_true(timed.is_recording_late);
+    delay_see_recording(&timed, 110, 105);
+    assert_true(timed.is_recording_late);
+    delay_see_recording(&timed, 110, 110);
+    assert_false(timed.is_recording_late);
+}
+
 int main(void)
 {
 #define TEST(f) cmocka_unit_test_setup_teardown(f, setup, NULL)
     const struct CMUnitTest tests[] = {
+        TEST(recording__is_late_from_a_long_wait_until_it_has_caught_up),
         TEST(delay__ignores_the_first_segment_and_a_paused_or_fast_encoder),
         TEST(stall__is_late_but_skips_nothing_that_fast_disks_catch_up),
         TEST(short_stall__skips_nothing_on_busy_disks),

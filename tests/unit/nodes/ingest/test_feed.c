@@ -28,6 +28,7 @@ static struct world {
     struct lifecycle_channel channel;
     struct tracker tracker;
     struct delay delay;
+    struct reach reach;
     struct feed *feed;
     int64_t epochs, warned_dts;
     struct view_submit *submit;
@@ -208,6 +209,7 @@ static int setup(void **state)
     struct feed_options options = {.channel = "alice",
                                    .tracker = &w.tracker,
                                    .delay = &w.delay,
+                                   .reach = &w.reach,
                                    .session_epoch = EPOCH,
                                    .on_demand = true};
     struct feed_events events = {.failed = on_failed, .warning = on_warning};
@@ -511,10 +513,40 @@ static void feed__replays_nothing_after_a_long_fault(void **state)
     assert_int_equal(count_pictures(link_opens()), 1);
 }
 
+static void feed__waits_for_a_silent_worker_without_a_quorum(void **state)
+{
+    (void)state;
+    struct virtual_stream *s = link_opens();
+    w.reach.lacks_quorum = true;
+    virtual_env_run(&w.env, 10 * SILENT_US);
+    assert_false(s->closed);
+    w.reach.lacks_quorum = false;
+    virtual_env_run(&w.env, BEAT_US);
+    assert_true(s->closed);
+}
+
+static void feed__keeps_its_worker_while_the_recording_is_late(void **state)
+{
+    (void)state;
+    static const uint8_t aac[] = {0x11, 0x90};
+    struct virtual_stream *s = link_opens();
+    w.delay.is_recording_late = true;
+    feed_skip_ahead(w.feed);
+    feed_track(w.feed, &(struct wire_track){
+                           .track = 1, .type = WIRE_AUDIO_CONFIG, .config = aac, .config_len = 2});
+    send_picture(&(struct wire_video){180000, 0, true, aac, 2});
+    assert_false(s->closed);
+    w.delay.is_recording_late = false;
+    send_picture(&(struct wire_video){270000, 0, true, aac, 2});
+    assert_true(s->closed);
+}
+
 int main(void)
 {
 #define TEST(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
     const struct CMUnitTest tests[] = {
+        TEST(feed__keeps_its_worker_while_the_recording_is_late),
+        TEST(feed__waits_for_a_silent_worker_without_a_quorum),
         TEST(feed__replaces_failing_workers_less_and_less_often),
         TEST(feed__moves_its_worker_to_a_node_with_more_load),
         TEST(feed__replays_its_backlog_unless_it_skips_ahead),

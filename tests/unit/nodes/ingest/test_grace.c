@@ -9,13 +9,14 @@
 
 #include "cluster_world.h"
 #include "nodes/ingest/grace/grace.h"
+#include "nodes/services/journal/published.h"
 #include "proto/calls/media.pb-c.h"
 #include "proto/lifecycle.pb-c.h"
 #include "views/stop/withheld.h"
 
 static struct world {
     struct grace *grace;
-    struct lifecycle_channel channel;
+    struct lifecycle_channel channel, published;
     int64_t offset;
     bool is_frozen; /* the log */
     struct view_submit *submits[2];
@@ -82,6 +83,8 @@ int __wrap_views_submit_message(struct views *views, enum view_topic topic, cons
     (void)topic;
     (void)name;
     if (message->descriptor == &weir__broadcast_end__descriptor) {
+        assert_int_equal(((const Weir__BroadcastEnd *)message)->waits_for_journal,
+                         w.channel.journal.is_open);
         w.n_ends++;
     } else {
         assert_true(((const Weir__TranscodeAssign *)message)->session_epoch < 0);
@@ -91,6 +94,14 @@ int __wrap_views_submit_message(struct views *views, enum view_topic topic, cons
     req->cb = cb;
     w.submits[w.n_submits++] = req;
     return 0;
+}
+
+__typeof__(published_live) __wrap_published_live;
+const struct lifecycle_channel *__wrap_published_live(const struct node *node, const char *channel)
+{
+    (void)node;
+    (void)channel;
+    return &w.published;
 }
 
 __typeof__(call_reply) __wrap_call_reply;
@@ -262,10 +273,23 @@ static void stall__ends_with_a_part_and_begins_with_a_frozen_log(void **state)
     assert_true(grace_is_stalled(w.grace, "alice"));
 }
 
+static void grace__begins_at_the_last_published_part(void **state)
+{
+    (void)state;
+    w.channel.journal.is_open = true;
+    for (unsigned i = 0; i < 100; i++) {
+        w.published.end_us += 1000000;
+        run(1);
+    }
+    assert_int_equal(w.n_probes, 0);
+    expect_end_between(1, 40);
+}
+
 int main(void)
 {
 #define TEST(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
     const struct CMUnitTest tests[] = {
+        TEST(grace__begins_at_the_last_published_part),
         TEST(stalled_channel__gets_no_placeholder_until_its_encoder_leaves),
         TEST(stall__ends_with_a_part_and_begins_with_a_frozen_log),
         TEST(stopped_fold__pauses_the_grace_time_only_if_it_withholds_the_key),

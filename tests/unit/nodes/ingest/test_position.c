@@ -285,9 +285,28 @@ static void new_worker__continues_watched_renditions_and_leaves_others_paused(vo
     backlog_close(&w.backlog);
 }
 
+static void position__continues_behind_an_incomplete_journal(void **state)
+{
+    (void)state;
+    struct world w;
+    struct position p;
+    world_init(&w);
+    w.channel.floor_msn = 1026;
+    find(&w, LOWER, &p);
+    assert_true(p.first_msn[0] == 1026 && p.first_msn[1] == 1026);
+    has(&w, 0, EPOCH, 0, 2, 1);
+    w.renditions[0].next_msn = 1026;
+    w.renditions[0].next_part = 0;
+    find(&w, LOWER, &p);
+    assert_true(p.discontinuity && p.from_us == 7000000);
+    assert_true(p.first_msn[0] == 1026 && p.next[0].msn == 1026 && p.next[1].msn == 1026);
+    backlog_close(&w.backlog);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(position__continues_behind_an_incomplete_journal),
         cmocka_unit_test(new_worker__continues_watched_renditions_and_leaves_others_paused),
         cmocka_unit_test(new_broadcast__starts_at_the_first_key_frame),
         cmocka_unit_test(position__is_missing_without_a_key_frame),

@@ -22,7 +22,8 @@ static struct world {
     bool serves;
     int64_t view_offset; /* 0: the partition is not held */
     struct lifecycle_channel in_view;
-    call_cb answer; /* NULL: no question is open */
+    int64_t published_us; /* at the home; half of it is recorded */
+    call_cb answer;       /* NULL: no question is open */
     Weir__ChannelStateRequest request;
 } w;
 
@@ -93,8 +94,11 @@ static void on_answered(void *data)
 
 static void home_answers(int64_t offset, int64_t session_epoch)
 {
-    const struct lifecycle_channel live = {.session_epoch = session_epoch};
-    const struct channel_copy copy = {.offset = offset, .live = &live};
+    const struct lifecycle_channel live = {.session_epoch = session_epoch,
+                                           .journal.is_open = w.published_us > 0,
+                                           .end_us = w.published_us};
+    const struct channel_copy copy = {
+        .offset = offset, .live = &live, .recorded.end_us = w.published_us / 2};
     struct bytes sent;
     bytes_init(&sent, CHANNEL_COPY_BYTES_MAX);
     assert_int_equal(channel_copy_write(&copy, &sent), 0);
@@ -204,9 +208,25 @@ static void copy__reads_and_writes_the_golden_file(void **state)
 
 #define TEST(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
 
+static void tracker__has_published_and_recorded_video_away_from_the_homes(void **state)
+{
+    (void)state;
+    w.published_us = 8000;
+    tracker_tick(&w.tracker, AGE_MS);
+    home_answers(10, 7);
+    assert_int_equal(tracker_live(&w.tracker)->end_us, 8000);
+    assert_int_equal(tracker_recorded(&w.tracker).end_us, 4000);
+    w.view_offset = 11;
+    w.in_view.journal.is_open = true;
+    assert_int_equal(tracker_live(&w.tracker)->end_us, 8000);
+    w.in_view.journal.is_open = false;
+    assert_ptr_equal(tracker_live(&w.tracker), &w.in_view);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(tracker__has_published_and_recorded_video_away_from_the_homes),
         cmocka_unit_test(copy__reads_and_writes_the_golden_file),
         TEST(tracker__waits_for_a_state_with_the_required_record),
         TEST(former_home__does_not_go_back_to_an_older_copy),

@@ -18,6 +18,8 @@ export interface Progress {
   start_ms: number;
   stored_epoch: number;
   stored_ms: number;
+  /** Nodes before 0.5 send none. */
+  published_ms?: number;
   received_bytes: number;
 }
 

@@ -100,7 +100,9 @@ export class SocketSender extends Sender {
 
   private see(progress: Progress): void {
     const { rate, backlog, link } = this;
-    if (backlog.acknowledge(progress)) this.noteProgress(rate.bps + SOUND_BPS, rate.isReduced);
+    if (backlog.acknowledge(progress) || (progress.published_ms ?? 0) > progress.start_ms) {
+      this.noteProgress(rate.bps + SOUND_BPS, rate.isReduced);
+    }
     if (link && link.lagMs > LAG_MAX_MS) {
       backlog.limit(0);
       link.close(new Problem('unreachable'));
