@@ -19,12 +19,14 @@
 #include <string.h>
 
 #include "base/admission.h"
+#include "nodes/edge/hls/catch_up.h"
 #include "nodes/edge/playback/playback.h"
 #include "nodes/edge/playback/report.h"
 #include "nodes/edge/playback/request.h"
 #include "nodes/edge/playback/sums.h"
 #include "nodes/runtime/json/members.h"
 #include "nodes/services/forwarding/private_guard.h"
+#include "nodes/services/journal/published.h"
 #include "nodes/services/relays/relays.h"
 #include "nodes/services/viewers/unconfirmed.h"
 #include "nodes/site/audience/guard.h"
@@ -154,7 +156,7 @@ static bool has_languages(const struct edge_path *path)
            path->target == EDGE_CLIP_MASTER;
 }
 
-static void answer(struct edge *e, struct http_exchange *ex, const struct edge_path *path)
+void edge_answer(struct edge *e, struct http_exchange *ex, const struct edge_path *path)
 {
     static void (*const handlers[EDGE_TARGETS])(struct edge *, struct http_exchange *,
                                                 const struct edge_path *) = {
@@ -172,31 +174,6 @@ static void answer(struct edge *e, struct http_exchange *ex, const struct edge_p
         return;
     }
     handlers[path->target](e, ex, path);
-}
-
-static void on_caught_up(void *data, struct http_exchange *ex, bool is_current)
-{
-    struct edge *e = data;
-    struct edge_path path;
-    (void)edge_path_parse(http_path(ex), &path);
-    if (!edge_live_is_ahead(e, ex, &path)) {
-        http_continue(ex);
-    } else if (!is_current && home_is_forwarded(e->node, ex)) {
-        home_refuse_misdirected(ex);
-    } else {
-        answer(e, ex, &path);
-    }
-}
-
-/* The viewer may have its playlist from another home, which was a moment ahead of this one. */
-static void answer_when_current(struct edge *e, struct http_exchange *ex,
-                                const struct edge_path *path)
-{
-    if (e->node->relays != NULL && edge_live_is_ahead(e, ex, path)) {
-        home_catch_up(e->node, ex, on_caught_up, e);
-    } else {
-        answer(e, ex, path);
-    }
 }
 
 static bool has_valid_ticket(struct edge *e, const struct http_exchange *ex,
@@ -222,7 +199,7 @@ bool edge_is_demand(struct edge *e, const struct http_exchange *ex, const struct
 static bool would_resume(const struct edge *e, const struct edge_path *path)
 {
     const struct lifecycle_channel *c =
-        path->target == EDGE_PLAYLIST ? lifecycle_live(e->node->views, path->channel) : NULL;
+        path->target == EDGE_PLAYLIST ? published_live(e->node, path->channel) : NULL;
     const struct lifecycle_rendition *r =
         c != NULL ? lifecycle_rendition_find(c, path->rendition) : NULL;
     return r != NULL && r->is_paused;
@@ -301,7 +278,7 @@ static void serve_hls(void *data, struct http_exchange *ex)
             viewers_see_recording(e->node, path.channel, path.broadcast, ex);
         }
         if (stays_here(e, ex, &path)) {
-            answer_when_current(e, ex, &path);
+            edge_answer_when_current(e, ex, &path);
         }
     }
 }
@@ -316,6 +293,12 @@ static void on_skipped(void *data, enum view_topic topic, uint32_t partition)
     e->n_removals++;
     edge_timelines_forget(e->timelines, 0);
     edge_live_skipped(e);
+}
+
+static void on_live_change(void *data, const struct lifecycle_outcome *outcome)
+{
+    edge_live_event(data, outcome);
+    edge_catch_up_wake(data, outcome->channel);
 }
 
 static void on_event(void *data, const struct view_event *event)
@@ -334,7 +317,7 @@ static void on_event(void *data, const struct view_event *event)
         e->n_removals++;
     }
     if (event->verdict == VERDICT_OK && !o->changes_no_video) {
-        edge_live_event(data, event->outcome);
+        on_live_change(e, o);
     }
 }
 
@@ -342,6 +325,7 @@ static void on_tick(struct env_timer *timer)
 {
     struct edge *e = timer->data;
     edge_live_tick(e);
+    edge_catch_up_tick(e);
     edge_streams_tick(e->streams);
     visibility_forget(&e->visibility);
     env_timer_start_aligned(timer, EDGE_TICK_US, on_tick);
@@ -524,6 +508,8 @@ static int edge_start(struct node *node, void **ret_state, struct error *err)
     e->listener.event = on_event;
     e->listener.skipped = on_skipped;
     views_listen(node->views, VIEW_LIFECYCLE, &e->listener);
+    e->published = (struct published_listener){.data = e, .cb = on_live_change};
+    published_listen(node, &e->published);
     e->timer.data = e;
     env_timer_start(&e->timer, EDGE_TICK_US, on_tick);
     *ret_state = e;
@@ -534,6 +520,8 @@ static void edge_stop(void *state, void (*cb)(void *data), void *data)
 {
     struct edge *e = state;
     views_unlisten(&e->listener);
+    published_unlisten(&e->published);
+    edge_catch_up_close(e);
     edge_live_close(e);
     close_parts(e);
     struct instant *instant = e->instant;

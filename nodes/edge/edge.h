@@ -1,8 +1,11 @@
 /* Internals of the edge role: every node answers viewers from its own view and store.
+ * Live URLs show the published state (published.h); recordings show the view.
  *
  *   edge.c                 start and stop, routes, reactions to view changes
  *   visibility.c           channels that are not served
  *   hls/live.c             live playlists, rendered once per state; blocking requests
+ *   hls/reload.c           whether a request names video that is published
+ *   hls/catch_up.c         requests that wait until this home is current
  *   hls/master.c           the live master playlist
  *   hls/demand.c           reports requests to the worker
  *   hls/variants.c         order and groups of the renditions in any master playlist
@@ -46,6 +49,7 @@
 #include "nodes/edge/visibility.h"
 #include "nodes/runtime/endpoint.h"
 #include "nodes/runtime/role.h"
+#include "nodes/services/journal/published.h"
 #include "views/recording/recording.h"
 
 _Static_assert(EDGE_CHANNEL_MAX == NAME_LEN_MAX, "a path holds the name of any channel");
@@ -115,7 +119,9 @@ struct edge {
     struct node *node;
     void *routes;
     struct view_listener listener;
+    struct published_listener published;
     struct map channels;
+    struct map catch_ups; /* hls/catch_up.c */
     unsigned n_waiters;
     struct env_timer timer;
     uint64_t n_removals; /* of video or tracks: each one outdates the kept playlists and text */
@@ -162,12 +168,13 @@ void edge_send_playlist(struct http_exchange *ex, struct http_body *body, uint32
 struct http_body *edge_rendered(struct http_exchange *ex, int rc, const char *what,
                                 struct bytes *b);
 
+/* For an admitted request below /hls/. */
+void edge_answer(struct edge *e, struct http_exchange *ex, const struct edge_path *path);
+
 void edge_live_master(struct edge *e, struct http_exchange *ex, const struct edge_path *path);
 void edge_live_playlist(struct edge *e, struct http_exchange *ex, const struct edge_path *path);
 /* A part that may not exist yet: answers when it does. */
 void edge_live_part(struct edge *e, struct http_exchange *ex, const struct edge_path *path);
-/* True for a part, a segment or a reload that would be refused as too far in the future. */
-bool edge_live_is_ahead(struct edge *e, struct http_exchange *ex, const struct edge_path *path);
 /* True when the request may cause encoding: it is not a stranger's for a protected channel. */
 bool edge_is_demand(struct edge *e, const struct http_exchange *ex, const struct edge_path *path);
 /* A viewer has requested the newest thumbnail. */
@@ -219,6 +226,8 @@ int edge_vod_rendition(struct edge *e, const struct edge_path *path, uint64_t br
 void edge_vod_master(struct edge *e, struct http_exchange *ex, const struct edge_path *path);
 void edge_vod_playlist(struct edge *e, struct http_exchange *ex, const struct edge_path *path);
 struct playlist_segment edge_playlist_segment(const struct lifecycle_segment *segment);
+/* For a recording or a clip, where unrecorded video is a gap. */
+struct playlist_segment edge_recorded_segment(const struct lifecycle_segment *segment);
 /* The broadcast that this one continues, if the live audience may watch it. Else 0. */
 uint64_t edge_vod_before_division(struct edge *e, const char *channel, uint64_t broadcast);
 /* True if the right to the requested broadcast is enough for the other one. */

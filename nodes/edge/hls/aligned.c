@@ -29,7 +29,7 @@ static int take_row(void *data, const struct lifecycle_segment *s)
         r->more = true;
         return 1;
     }
-    r->list[r->n++] = (struct row){s->start_us, s->duration_us, edge_playlist_segment(s)};
+    r->list[r->n++] = (struct row){s->start_us, s->duration_us, edge_recorded_segment(s)};
     return 0;
 }
 
@@ -45,7 +45,8 @@ static int read_rows(const struct edge_aligned *a, uint32_t rendition, uint64_t 
 
 static bool covers(const struct row *own, const struct row *source)
 {
-    return own->listed.complete && llabs(own->start_us - source->start_us) <= SAME_US &&
+    return own->listed.complete && !own->listed.gap &&
+           llabs(own->start_us - source->start_us) <= SAME_US &&
            own->duration_us + SHORTER_US >= source->duration_us;
 }
 
@@ -58,9 +59,10 @@ static struct playlist_segment listed(const struct edge_aligned *a, const struct
     s.msn = source->listed.msn;
     s.discontinuity = source->listed.discontinuity;
     s.prefix = own != NULL ? NULL : a->source_prefix;
-    s.gap = own == NULL && a->source_prefix == NULL;
+    const bool has_no_substitute = own == NULL && a->source_prefix == NULL;
+    s.gap = s.gap || has_no_substitute;
     s.removed = s.removed || source->listed.removed;
-    s.init = s.gap ? 0 : s.init;
+    s.init = has_no_substitute ? 0 : s.init;
     return s;
 }
 

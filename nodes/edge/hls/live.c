@@ -7,11 +7,12 @@
 #include "base/fault.h"
 #include "media/package/rendition.h"
 #include "nodes/edge/edge.h"
-#include "nodes/edge/hls/text.h"
+#include "nodes/edge/hls/reload.h"
 #include "nodes/edge/hls/window.h"
 #include "nodes/edge/listings/kept.h"
 #include "nodes/services/forwarding/forward.h"
 #include "nodes/services/forwarding/stopped.h"
+#include "nodes/services/journal/published.h"
 #include "nodes/services/viewers/steering.h"
 
 #define URI_BYTES    64
@@ -285,7 +286,7 @@ static void send_playlist(struct edge_channel *ch, struct http_exchange *ex,
 
 void edge_live_master(struct edge *e, struct http_exchange *ex, const struct edge_path *path)
 {
-    const struct lifecycle_channel *c = lifecycle_live(e->node->views, path->channel);
+    const struct lifecycle_channel *c = published_live(e->node, path->channel);
     if (c == NULL) {
         edge_error(ex, 404, "%s is not live\n", path->channel);
         return;
@@ -316,27 +317,6 @@ void edge_live_master(struct edge *e, struct http_exchange *ex, const struct edg
 
 /* --- Blocking --- */
 
-/* Section 6.2.5.2. A part past the last of its segment means part 0 of the next segment. */
-static bool reached(const struct lifecycle_rendition *r, bool has_part, uint64_t msn, uint32_t part)
-{
-    if (r->next_msn > msn + 1) {
-        return true;
-    }
-    if (!has_part) {
-        return r->next_msn > msn;
-    }
-    if (r->next_msn == msn) {
-        return r->next_part > part;
-    }
-    if (r->next_msn < msn) {
-        return false;
-    }
-    /* Segment msn is the newest complete one. */
-    unsigned n = edge_complete_segments(r);
-    const struct lifecycle_segment *s = n > 0 ? r->segments[n - 1] : NULL;
-    return (s != NULL && s->msn == msn && part < s->n_parts) || r->next_part > 0;
-}
-
 static bool is_due(const struct edge *e, const struct edge_waiter *w,
                    const struct lifecycle_channel *c, const struct lifecycle_rendition *r)
 {
@@ -347,7 +327,8 @@ static bool is_due(const struct edge *e, const struct edge_waiter *w,
         return !edge_demand_is_pending(c, r) ||
                (edge_rendition_ready(r) && env_now_ns(e->node->env) >= w->catch_up_ns);
     }
-    return reached(r, w->has_part, w->msn, w->part) && (w->media || edge_rendition_ready(r));
+    return edge_reload_is_reached(r, w->has_part, w->msn, w->part) &&
+           (w->media || edge_rendition_ready(r));
 }
 
 static void waiter_free(struct edge_waiter *w)
@@ -363,21 +344,10 @@ static void waiter_aborted(void *data, struct http_exchange *ex)
     waiter_free(data);
 }
 
-/* NULL: the ring does not have it. */
-static const struct lifecycle_segment *segment_of(const struct lifecycle_rendition *r, uint64_t msn)
-{
-    for (unsigned i = r->n_segments; i-- > 0;) {
-        if (r->segments[i]->msn == msn) {
-            return r->segments[i];
-        }
-    }
-    return NULL;
-}
-
 static void send_part(struct edge *e, const struct lifecycle_channel *c,
                       const struct lifecycle_rendition *r, const struct edge_waiter *w)
 {
-    const struct lifecycle_segment *s = segment_of(r, w->msn);
+    const struct lifecycle_segment *s = edge_ring_segment(r, w->msn);
     if (s == NULL || w->part >= s->n_parts) {
         edge_error(w->ex, 404, "segment %" PRIu64 " ended before part %" PRIu32 "\n", w->msn,
                    w->part);
@@ -427,26 +397,6 @@ static void wait_for(struct edge_channel *ch, struct http_exchange *ex,
     http_on_abort(ex, waiter_aborted, w);
 }
 
-/* NULL when the request may be answered or blocked. */
-static const char *too_far(const struct lifecycle_channel *c, const struct lifecycle_rendition *r,
-                           const struct edge_reload *want)
-{
-    if (edge_demand_is_pending(c, r) && c->renditions[0]->next_msn >= r->next_msn) {
-        r = c->renditions[0]; /* it will catch up with the source */
-    }
-    uint64_t last = r->next_msn > 0 ? r->next_msn - 1 : 0; /* complete */
-    uint32_t target = r->part_target_ms > 0 ? r->part_target_ms : 1;
-    /* The Advance Part Limit: three seconds of short parts, or three long ones. */
-    uint32_t limit = target < 1000 ? (3000 + target - 1) / target : 3;
-    if (want->msn > last + 2) {
-        return "_HLS_msn is too far ahead";
-    }
-    if (want->has_part && want->msn == r->next_msn && want->part >= r->next_part + limit) {
-        return "_HLS_part is too far ahead";
-    }
-    return NULL;
-}
-
 static void answer_or_wait(struct edge_channel *ch, struct http_exchange *ex,
                            const struct lifecycle_channel *c, const struct lifecycle_rendition *r,
                            const struct edge_reload *want, const struct edge_path *path)
@@ -459,7 +409,7 @@ static void answer_or_wait(struct edge_channel *ch, struct http_exchange *ex,
                                   .is_plain = !want->has_msn,
                                   .is_text = rendition_language(path->rendition) != NULL,
                                   .is_demand = edge_is_demand(ch->edge, ex, path)};
-    const char *wrong = want->has_msn ? too_far(c, r, want) : NULL;
+    const char *wrong = want->has_msn ? edge_reload_refusal(c, r, want) : NULL;
     if (wrong != NULL) {
         edge_error(ex, 400, "%s\n", wrong);
     } else if (is_due(ch->edge, &w, c, r)) {
@@ -491,17 +441,6 @@ static void refuse_ended(struct http_exchange *ex, const struct lifecycle_rendit
     edge_error(ex, 404, "rendition %s has ended; choose another one\n", r->name);
 }
 
-/* The one whose segments the path means. NULL: none. */
-static const struct lifecycle_rendition *find_rendition(const struct edge *e,
-                                                        const struct lifecycle_channel *c,
-                                                        const struct edge_path *path)
-{
-    if (rendition_language(path->rendition) == NULL) {
-        return lifecycle_rendition_find(c, path->rendition);
-    }
-    return edge_text_find(e, path, c->broadcast.id) == 0 ? lifecycle_rendition_by_id(c, 0) : NULL;
-}
-
 void edge_live_playlist(struct edge *e, struct http_exchange *ex, const struct edge_path *path)
 {
     struct edge_reload want;
@@ -511,14 +450,14 @@ void edge_live_playlist(struct edge *e, struct http_exchange *ex, const struct e
         edge_error(ex, 400, "%s\n", wrong);
         return;
     }
-    const struct lifecycle_channel *c = lifecycle_live(e->node->views, path->channel);
+    const struct lifecycle_channel *c = published_live(e->node, path->channel);
     if (c == NULL) {
         if (!edge_vod_last_window(e, ex, path)) {
             edge_error(ex, 404, "%s is not live\n", path->channel);
         }
         return;
     }
-    const struct lifecycle_rendition *r = find_rendition(e, c, path);
+    const struct lifecycle_rendition *r = edge_live_rendition(e, c, path);
     if (r == NULL) {
         edge_error(ex, 404, "%s has no rendition %s\n", path->channel, path->rendition);
         return;
@@ -551,7 +490,7 @@ void edge_live_see_thumbnail(struct edge *e, const struct lifecycle_channel *c)
 void edge_live_see_rewound(struct edge *e, const struct http_exchange *ex,
                            const struct edge_path *path)
 {
-    const struct lifecycle_channel *c = lifecycle_live(e->node->views, path->channel);
+    const struct lifecycle_channel *c = published_live(e->node, path->channel);
     if (c == NULL || c->broadcast.id != path->broadcast || !edge_is_demand(e, ex, path)) {
         return;
     }
@@ -573,7 +512,7 @@ static bool hinted_before_division(struct edge *e, const struct lifecycle_channe
                                    const struct lifecycle_rendition *r,
                                    const struct edge_path *path)
 {
-    const struct lifecycle_segment *last = segment_of(r, path->msn - 1);
+    const struct lifecycle_segment *last = edge_ring_segment(r, path->msn - 1);
     return path->part == 0 && last != NULL && last->earlier_broadcast != 0 &&
            last->earlier_broadcast == path->broadcast &&
            edge_vod_before_division(e, c->name, c->broadcast.id) == path->broadcast;
@@ -581,7 +520,7 @@ static bool hinted_before_division(struct edge *e, const struct lifecycle_channe
 
 void edge_live_part(struct edge *e, struct http_exchange *ex, const struct edge_path *path)
 {
-    const struct lifecycle_channel *c = lifecycle_live(e->node->views, path->channel);
+    const struct lifecycle_channel *c = published_live(e->node, path->channel);
     const struct lifecycle_rendition *r =
         c != NULL ? lifecycle_rendition_find(c, path->rendition) : NULL;
     bool is_next = r != NULL && c->broadcast.id == path->broadcast && hinted(r, path);
@@ -605,26 +544,6 @@ void edge_live_part(struct edge *e, struct http_exchange *ex, const struct edge_
         return;
     }
     wait_for(ch, ex, r, &w);
-}
-
-bool edge_live_is_ahead(struct edge *e, struct http_exchange *ex, const struct edge_path *path)
-{
-    const struct lifecycle_channel *c = lifecycle_live(e->node->views, path->channel);
-    const struct lifecycle_rendition *r = c != NULL ? find_rendition(e, c, path) : NULL;
-    if (r == NULL) {
-        return false;
-    }
-    if (path->target == EDGE_PLAYLIST) {
-        struct edge_reload want;
-        return edge_reload_parse(http_query(ex, "_HLS_msn"), http_query(ex, "_HLS_part"), NULL,
-                                 &want) == NULL &&
-               want.has_msn && too_far(c, r, &want) != NULL;
-    }
-    if (path->broadcast != c->broadcast.id || path->msn < r->next_msn) {
-        return false;
-    }
-    return path->target == EDGE_SEGMENT ||
-           (path->target == EDGE_PART && (path->msn > r->next_msn || path->part > r->next_part));
 }
 
 /* --- Releasing waiters --- */
@@ -705,7 +624,7 @@ static void channel_wake(struct env_defer *defer)
     if (!node_serves_channel(ch->edge->node, ch->name)) {
         channel_forward_all(ch);
     }
-    const struct lifecycle_channel *c = lifecycle_live(ch->edge->node->views, ch->name);
+    const struct lifecycle_channel *c = published_live(ch->edge->node, ch->name);
     if (c == NULL) {
         channel_release_all(ch);
         channel_drop_bodies(ch);

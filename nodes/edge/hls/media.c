@@ -8,7 +8,9 @@
 #include "media/package/cmaf.h"
 #include "media/package/rendition.h"
 #include "nodes/edge/edge.h"
+#include "nodes/edge/hls/reload.h"
 #include "nodes/edge/hls/text.h"
+#include "nodes/services/journal/published.h"
 #include "nodes/services/video/reading.h"
 
 #define MP4  "video/mp4"
@@ -21,7 +23,8 @@ struct answer {
     struct http_exchange *ex;
     const char *type, *headers;
     uint64_t tag;
-    int64_t append_ms; /* of its segment; 0: it has none */
+    int64_t append_ms;  /* of its segment; 0: it has none */
+    bool is_unrecorded; /* only memory has it, while live playlists list it */
 };
 
 static void send_body(struct http_exchange *ex, const char *type, const char *headers, uint64_t tag,
@@ -48,11 +51,18 @@ static uint64_t tag_of(uint32_t crc32c, uint64_t size)
     return (uint64_t)crc32c << 32 | (uint32_t)size;
 }
 
+static void refuse_unrecorded(struct http_exchange *ex)
+{
+    edge_error(ex, 404, "this video was not recorded\n");
+}
+
 static void on_read(void *data, int status, struct http_body *body)
 {
     struct answer *a = data;
     if (status == 0) {
         send_body(a->ex, a->type, a->headers, a->tag, http_body_ref(body));
+    } else if (a->is_unrecorded) {
+        refuse_unrecorded(a->ex);
     } else {
         edge_fail(a->ex, status, "media");
     }
@@ -61,7 +71,10 @@ static void on_read(void *data, int status, struct http_body *body)
 
 static bool is_live(const struct edge *e, const struct edge_path *path, const struct answer *answer)
 {
-    const struct lifecycle_channel *c = lifecycle_live(e->node->views, path->channel);
+    if (answer->is_unrecorded) {
+        return true;
+    }
+    const struct lifecycle_channel *c = published_live(e->node, path->channel);
     if (c == NULL) {
         return false;
     }
@@ -106,7 +119,7 @@ static void send_stored(struct edge *e, struct answer answer, const struct lifec
 static void send_object(struct edge *e, struct http_exchange *ex, const struct lifecycle_object *o,
                         const char *type, const char *headers)
 {
-    send_stored(e, (struct answer){ex, type, headers, 0, 0}, o, NULL);
+    send_stored(e, (struct answer){.ex = ex, .type = type, .headers = headers}, o, NULL);
 }
 
 static void send_part(struct edge *e, struct http_exchange *ex,
@@ -114,7 +127,10 @@ static void send_part(struct edge *e, struct http_exchange *ex,
 {
     struct lifecycle_object object;
     lifecycle_part_object(segment, part, &object);
-    send_stored(e, (struct answer){ex, MP4, headers, 0, segment->append_ms}, &object, NULL);
+    send_stored(
+        e,
+        (struct answer){ex, MP4, headers, 0, segment->append_ms, segment->unrecorded != GAP_NONE},
+        &object, NULL);
 }
 
 static bool refuse_removed(struct http_exchange *ex, const struct lifecycle_segment *segment)
@@ -163,7 +179,7 @@ struct wanted {
 static bool resolve(struct wanted *w)
 {
     const struct edge_path *path = w->path;
-    const struct lifecycle_channel *c = lifecycle_live(w->e->node->views, path->channel);
+    const struct lifecycle_channel *c = published_live(w->e->node, path->channel);
     const struct lifecycle_rendition *r = NULL;
     struct lifecycle_rendition stored;
     if (c != NULL && c->broadcast.id == path->broadcast) {
@@ -191,8 +207,8 @@ void edge_media_init(struct edge *e, struct http_exchange *ex, const struct edge
     if (!resolve(&w)) {
         return;
     }
-    int rc = lifecycle_init(e->node->views, path->channel, path->broadcast, w.id,
-                            (uint32_t)path->msn, &object);
+    int rc =
+        published_init(e->node, path->channel, path->broadcast, w.id, (uint32_t)path->msn, &object);
     if (rc != 0) {
         edge_fail(ex, rc, "init segment");
         return;
@@ -227,14 +243,16 @@ static int send_segment(void *data, const struct lifecycle_segment *s)
     bool text = rendition_of(w->path->rendition).kind == RENDITION_CAPTIONS;
     if (!s->complete) {
         edge_error(w->ex, 404, "segment %" PRIu64 " is not complete yet\n", s->msn);
+    } else if (s->unrecorded == GAP_LOST && !s->removed) {
+        refuse_unrecorded(w->ex); /* a cache may have it with more parts */
     } else if (!refuse_removed(w->ex, s)) {
         lifecycle_part_object(s, 0, &all);
         all.crc32c = checksum_of(w, s);
         all.size = s->size;
-        send_stored(
-            w->e,
-            (struct answer){w->ex, text ? VTT : MP4, EDGE_IMMUTABLE EDGE_CORS, 0, s->append_ms},
-            &all, s);
+        send_stored(w->e,
+                    (struct answer){w->ex, text ? VTT : MP4, EDGE_IMMUTABLE EDGE_CORS, 0,
+                                    s->append_ms, s->unrecorded != GAP_NONE},
+                    &all, s);
     }
     return 0;
 }
@@ -246,9 +264,8 @@ void edge_media_segment(struct edge *e, struct http_exchange *ex, const struct e
         return;
     }
     struct wanted w = {.e = e, .ex = ex, .path = path};
-    int rc = resolve(&w) ? lifecycle_segment(e->node->views, path->channel, path->broadcast, w.id,
-                                             path->msn, send_segment, &w)
-                         : 0;
+    int rc =
+        resolve(&w) ? edge_published_segment(e->node, path, w.id, path->msn, send_segment, &w) : 0;
     if (rc != 0) {
         edge_fail(ex, rc, "segment");
     }
@@ -271,8 +288,7 @@ void edge_media_part(struct edge *e, struct http_exchange *ex, const struct edge
     if (!resolve(&w)) {
         return;
     }
-    int rc = lifecycle_segment(e->node->views, path->channel, path->broadcast, w.id, path->msn,
-                               send_if_there, &w);
+    int rc = edge_published_segment(e->node, path, w.id, path->msn, send_if_there, &w);
     if (rc == 0 || rc == WEIR_ENOTFOUND) {
         edge_live_part(e, ex, path);
     } else if (rc < 0) {
@@ -286,7 +302,7 @@ void edge_media_thumb(struct edge *e, struct http_exchange *ex, const struct edg
     const struct lifecycle_channel *c = lifecycle_live(e->node->views, path->channel);
     if (c != NULL && (path->target == EDGE_THUMB || path->broadcast == c->broadcast.id) &&
         edge_is_demand(e, ex, path)) {
-        edge_live_see_thumbnail(e, c);
+        edge_live_see_thumbnail(e, published_live(e->node, c->name));
     }
     if (path->target == EDGE_THUMB) {
         if (c == NULL) {

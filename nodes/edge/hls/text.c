@@ -11,6 +11,7 @@
 #include "base/crc32c.h"
 #include "media/package/rendition.h"
 #include "media/text/webvtt.h"
+#include "nodes/edge/hls/reload.h"
 #include "nodes/edge/listings/kept.h"
 
 /* Only files and removals change a settled segment. Their purges reach relays, but neither
@@ -75,6 +76,7 @@ struct bounds {
 };
 
 struct rendering {
+    const struct node *node;
     struct views *views;
     const struct edge_path *path;
     struct bounds own;
@@ -95,15 +97,14 @@ static int take_bounds(void *data, const struct lifecycle_segment *s)
                                .to_timeline_ms = (s->start_us - from_us + 500) / 1000,
                                .append_ms = s->append_ms,
                                .follows_break = s->discontinuity,
-                               .is_complete = s->complete,
+                               .is_complete = s->complete && s->unrecorded != GAP_LOST,
                                .is_removed = s->removed};
     return 0;
 }
 
 static int find_bounds(struct rendering *g, uint64_t msn)
 {
-    return lifecycle_segment(g->views, g->path->channel, g->path->broadcast, 0, msn, take_bounds,
-                             g);
+    return edge_published_segment(g->node, g->path, 0, msn, take_bounds, g);
 }
 
 /* The part of the cue between the discontinuities around the segment, on the timeline. */
@@ -201,7 +202,7 @@ static bool find_segment(const struct edge *e, struct http_exchange *ex, struct 
 /* The stream whose records can still change the segment. NULL: none. */
 static const struct lifecycle_channel *changing_stream(const struct rendering *g)
 {
-    const struct lifecycle_channel *c = lifecycle_live(g->views, g->path->channel);
+    const struct lifecycle_channel *c = published_live(g->node, g->path->channel);
     if (c == NULL || g->own.append_ms < c->since_ms) {
         return NULL;
     }
@@ -210,7 +211,7 @@ static const struct lifecycle_channel *changing_stream(const struct rendering *g
 
 void edge_text_segment(struct edge *e, struct http_exchange *ex, const struct edge_path *path)
 {
-    struct rendering g = {.views = e->node->views, .path = path};
+    struct rendering g = {.node = e->node, .views = e->node->views, .path = path};
     char name[128], state[EDGE_STATE_MAX];
     if (!find_segment(e, ex, &g)) {
         return;

@@ -141,7 +141,11 @@ static int segment_add(struct timeline *t, const struct playlist_segment *s)
         t->segments = grown;
         t->cap = cap;
     }
-    t->segments[t->n_segments++] = *s;
+    /* The numbers of a playlist are consecutive, also where those of the broadcast jump. */
+    struct playlist_segment *added = &t->segments[t->n_segments];
+    *added = *s;
+    added->msn = t->segments[0].msn + t->n_segments++;
+    added->ahead += (int64_t)(s->msn - added->msn);
     return 0;
 }
 
@@ -151,7 +155,7 @@ static int collect(void *data, const struct lifecycle_segment *s)
     if (!s->complete || c->left == 0) {
         return 1;
     }
-    struct playlist_segment listed = edge_playlist_segment(s);
+    struct playlist_segment listed = edge_recorded_segment(s);
     c->rc = segment_add(c->t, &listed);
     c->left--;
     return c->rc != 0;
@@ -183,7 +187,9 @@ static int piece_add(struct timeline *t)
 static int collect_source(struct edge *e, struct timeline *t)
 {
     struct collected c = {.t = t, .left = PIECE_SEGMENTS};
-    uint64_t from = t->n_segments > 0 ? t->segments[t->n_segments - 1].msn + 1 : 0;
+    const struct playlist_segment *last =
+        t->n_segments > 0 ? &t->segments[t->n_segments - 1] : NULL;
+    uint64_t from = last != NULL ? last->msn + (uint64_t)last->ahead + 1 : 0;
     int rc = lifecycle_segments_from(e->node->views, t->channel, t->broadcast, t->rendition, from,
                                      collect, &c);
     rc = rc < 0 ? rc : c.rc;

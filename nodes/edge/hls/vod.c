@@ -58,6 +58,13 @@ struct playlist_segment edge_playlist_segment(const struct lifecycle_segment *s)
                                      .removed = s->removed};
 }
 
+struct playlist_segment edge_recorded_segment(const struct lifecycle_segment *s)
+{
+    struct playlist_segment listed = edge_playlist_segment(s);
+    listed.gap = s->unrecorded != GAP_NONE;
+    return listed;
+}
+
 static int collect(void *data, const struct lifecycle_segment *s)
 {
     struct collected *c = data;

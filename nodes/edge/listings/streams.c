@@ -15,6 +15,7 @@
 #include "nodes/edge/listings/profiles.h"
 #include "nodes/services/directory/directory.h"
 #include "nodes/services/forwarding/forward.h"
+#include "nodes/services/journal/published.h"
 #include "nodes/services/viewers/viewers.h"
 #include "proto/messages.h"
 
@@ -401,7 +402,7 @@ static bool query_read(const struct endpoint_call *call, struct edge_streams_que
 static int render_channel(const struct edge *e, const char *channel,
                           const struct edge_streams_query *q, struct http_body **ret_body)
 {
-    const struct lifecycle_channel *live = lifecycle_live(e->node->views, channel);
+    const struct lifecycle_channel *live = published_live(e->node, channel);
     const struct edge_profile *profile = live != NULL ? edge_profile(e->profiles, channel) : NULL;
     struct edge_stream stream = {.viewers = viewers_count(e->viewers, channel)};
     struct bytes out;

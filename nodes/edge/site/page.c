@@ -8,6 +8,7 @@
 #include "nodes/edge/listings/kept.h"
 #include "nodes/edge/listings/streams.h"
 #include "nodes/services/forwarding/private_guard.h"
+#include "nodes/services/journal/published.h"
 #include "nodes/site/audience/embedding.h"
 #include "proto/lifecycle.pb-c.h"
 #include "views/accounts/private_complete.h"
@@ -113,7 +114,7 @@ void edge_subject_state(const struct edge *e, const struct edge_address *a,
                         char ret_state[EDGE_STATE_MAX])
 {
     const struct lifecycle_channel *live =
-        a->place == EDGE_CHANNEL ? lifecycle_live(e->node->views, a->channel) : NULL;
+        a->place == EDGE_CHANNEL ? published_live(e->node, a->channel) : NULL;
     (void)snprintf(ret_state, EDGE_STATE_MAX, "%" PRIu64 " %" PRIu64 " %" PRIx64 " %d",
                    e->pages->changes, env_now_ns(e->node->env) / KEPT_NS,
                    live != NULL ? live->broadcast.id : 0, live != NULL && edge_live_ready(live));

@@ -90,7 +90,7 @@ static void read_live(struct edge_subject *s)
         s->channel.category[0] = '\0';
         s->channel.n_tags = 0;
     } else {
-        s->live = lifecycle_live(views, s->address->channel);
+        s->live = published_live(s->edge->node, s->address->channel);
     }
 }
 

@@ -2,6 +2,7 @@
 
 #include <fnmatch.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/metrics.h"
 #include "base/text/strbuf.h"
@@ -203,6 +204,12 @@ void home_forward_to_other(const struct node *node, struct http_exchange *ex, ui
     pass(node, ex, key);
 }
 
+void home_forward_channel_to_other(const struct node *node, struct http_exchange *ex,
+                                   const char *channel)
+{
+    pass(node, ex, channel);
+}
+
 bool home_forward(const struct node *node, struct http_exchange *ex, uint32_t partition)
 {
     if (homes_serves(node->homes, partition)) {
@@ -218,4 +225,21 @@ void home_catch_up(const struct node *node, struct http_exchange *ex,
 {
     struct confirmation *confirmation = relays_confirmation(node->relays);
     confirmation_await(confirmation, ex, confirmation_now_us(confirmation), cb, data);
+}
+
+/* A former home stamps its requests. A relay remembers its positions instead, and a blocking reload
+ * names its own. */
+int64_t home_playlist_need_us(const struct node *node, struct http_exchange *ex)
+{
+    if (node->forwarding == NULL || homes_is_alone(node->homes)) {
+        return CONFIRMATION_NEVER;
+    }
+    const struct confirmation *confirmation = relays_confirmation(node->relays);
+    int64_t need_us = node->forwarding->gained_us;
+    if (home_is_forwarded(node, ex) && http_query(ex, "_HLS_msn") == NULL) {
+        const int64_t stamp_us = confirmation_stamp(confirmation, ex);
+        need_us = MAX(need_us, stamp_us);
+    }
+    const bool is_recent = confirmation_now_us(confirmation) - need_us < CONFIRMATION_LEASE_US;
+    return is_recent ? need_us : CONFIRMATION_NEVER;
 }

@@ -20,14 +20,19 @@ bool home_forward_preferring(const struct node *node, struct http_exchange *ex, 
 bool home_forward(const struct node *node, struct http_exchange *ex, uint32_t partition);
 /* Forwards it even if this node serves the partition. */
 void home_forward_to_other(const struct node *node, struct http_exchange *ex, uint32_t partition);
+void home_forward_channel_to_other(const struct node *node, struct http_exchange *ex,
+                                   const char *channel);
 /* Forwards it to another node with the role `ingest`, which need not be a home. */
 void home_forward_to_ingest(const struct node *node, struct http_exchange *ex);
 
-/* Holds the request until this home has all video that any home has listed so far, or for
+/* Holds the request until this home has folded all that is committed so far, or for
  * CONFIRMATION_WAIT_US. `cb` does not run if the client leaves. */
 void home_catch_up(const struct node *node, struct http_exchange *ex,
                    void (*cb)(void *data, struct http_exchange *ex, bool has_caught_up),
                    void *data);
+/* For a live playlist after a move: this home must list all that was published before that time of
+ * its confirmation's clock. Otherwise CONFIRMATION_NEVER. */
+int64_t home_playlist_need_us(const struct node *node, struct http_exchange *ex);
 
 /* This node serves the partition, or one that reports to the controller does. */
 bool home_is_running(const struct node *node, uint32_t partition);
