@@ -191,7 +191,7 @@ void edge_live_close(struct edge *e);
  * start. */
 bool edge_live_ready(const struct lifecycle_channel *c);
 unsigned edge_complete_segments(const struct lifecycle_rendition *r);
-/* True with a complete segment since its last pause. */
+/* True with a complete segment since its last pause, or since floor_msn. */
 bool edge_rendition_ready(const struct lifecycle_rendition *r);
 
 /* Number of complete segments in live playlists: media.window_segments, and at least this many
@@ -257,6 +257,7 @@ struct edge_aligned {
     const char *source_prefix; /* of URIs of the source's segments; NULL: gaps stay */
     uint64_t final_msn; /* the rendition gets no more segments before this one of the source */
     uint64_t source_msn, own_msn; /* position; zero at first */
+    uint32_t gap_init;            /* zero at first */
 };
 /* The next segments, EDGE_ALIGNED_MAX at most. 1: there may be more; 0: that was the end for
  * now. */

@@ -3,6 +3,8 @@
 
 #include "nodes/api/captions/captions.h"
 #include "nodes/api/recordings/budget.h"
+#include "nodes/services/journal/published.h"
+#include "views/lifecycle/journal.h"
 
 #define DATE_MS_MAX 253402300799999
 
@@ -108,6 +110,9 @@ static void post_cue(struct api_request *req)
     API_STEPS(req, check_verdict);
     req->verdict = likely_verdict(req);
     if (req->verdict == VERDICT_OK) {
+        Weir__PublishedEnd end;
+        m.published = lifecycle_published_end(published_live(req->node, req->name),
+                                              env_wall_ms(req->node->env), &end);
         budget_charge_cue(req, strlen(text));
         api_submit(req, "cue", VIEW_LIFECYCLE, req->name, &m.base,
                    ACCEPT(NOT_FOUND) | ACCEPT(ORDER) | ACCEPT(RATE) | ACCEPT(LIMIT));

@@ -6,6 +6,7 @@
 
 #include "nodes/api/channels/boundary.h"
 #include "nodes/api/channels/channels.h"
+#include "nodes/services/journal/published.h"
 #include "nodes/services/video/division.h"
 #include "proto/lifecycle.pb-c.h"
 #include "proto/messages.h"
@@ -112,7 +113,9 @@ static void await_boundary(struct api_request *req)
     struct reach *r = req->state;
     const struct lifecycle_channel *live = lifecycle_live(req->views, req->name);
     const int64_t waited_ms = (int64_t)((env_now_ns(req->node->env) - r->began_ns) / 1000000);
-    const enum boundary_step step = boundary_advance(&r->boundary, live, waited_ms);
+    /* A stream is not idle only because its recording lags. */
+    const struct lifecycle_channel *published = published_live(req->node, req->name);
+    const enum boundary_step step = boundary_advance(&r->boundary, published, waited_ms);
     if (live == NULL || step == BOUNDARY_REACHED) {
         r->since_ms = live != NULL ? live->broadcast.started_ms : time_after_all_video(req);
         return;

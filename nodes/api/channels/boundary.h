@@ -1,6 +1,6 @@
 /* Waits until a stream's video from before a request lies in broadcasts that have ended. Pure.
  *
- *   draining  the log has the video up to the request -> dividing
+ *   draining  video up to the request is published    -> dividing
  *   dividing  another broadcast has begun             -> reached
  *   any       the stream has ended                    -> reached
  *

@@ -108,7 +108,8 @@ static void on_lifecycle(void *data, const struct view_event *event)
         return;
     }
     const struct lifecycle_channel *live = lifecycle_live(n->api->node->views, r->channel);
-    if (live != NULL && live->part_ms - live->broadcast.since_ms < NEW_MS) {
+    const int64_t waited_ms = r->part_committed->waited_ms; /* for the disks */
+    if (live != NULL && live->part_ms - waited_ms - live->broadcast.since_ms < NEW_MS) {
         (void)notify_offer_live(data, live);
     }
 }

@@ -1,22 +1,30 @@
 /* Creates and deletes clips. nodes/edge serves them. */
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "nodes/api/channels/audience.h"
 #include "nodes/api/channels/channels.h"
 #include "nodes/api/homes.h"
 #include "nodes/api/moderation/staff.h"
 #include "nodes/api/recordings/editing.h"
+#include "nodes/services/journal/published.h"
 #include "nodes/site/site_limits.h"
 
 #define DEFAULT_S 30
 
+struct clipping {
+    Weir__ClipCreate record;
+    int64_t needed_ms; /* the recording must reach this position first */
+    unsigned n_polls;
+};
+
 /* Below rules level 8, two refusals have the verdicts ORDER and PAUSED. */
 static void reply_created(struct api_request *req)
 {
-    const uint64_t *id = req->state;
+    const struct clipping *c = req->state;
     struct clip clip;
-    if (clip_get(req->views, req->name, *id, &clip) == 0) {
+    if (clip_get(req->views, req->name, c->record.id, &clip) == 0) {
         api_reply(req, 201, clip_json(req->views, req->name, &clip));
     } else if (req->verdict == VERDICT_TOO_SHORT || req->verdict == VERDICT_ORDER) {
         api_error(req, 409, "range", "this range has less than %d seconds of video",
@@ -33,12 +41,34 @@ static void reply_created(struct api_request *req)
     }
 }
 
+/* The end of the source's complete segments. INT64_MAX: that broadcast has no open journal. */
+static int64_t complete_ms(const struct lifecycle_channel *live, uint64_t broadcast)
+{
+    if (live == NULL || live->broadcast.id != broadcast || !live->journal.is_open) {
+        return INT64_MAX;
+    }
+    const struct lifecycle_rendition *source = lifecycle_rendition_by_id(live, 0);
+    const struct lifecycle_segment *open = source != NULL ? lifecycle_open_segment(source) : NULL;
+    return (open != NULL ? open->us_before : lifecycle_live_size(live).us) / 1000;
+}
+
+/* A clip has only recorded video, but must show the moment that its maker has seen. */
+static void submit_when_recorded(struct api_request *req)
+{
+    struct clipping *c = req->state;
+    if (complete_ms(lifecycle_live(req->views, req->name), c->record.broadcast_id) < c->needed_ms) {
+        editing_poll(req, &c->n_polls, submit_when_recorded, "this video is not recorded");
+        return;
+    }
+    editing_submit(req, "clip", &c->record.base, ACCEPT_ANY);
+}
+
 static void post_clip(struct api_request *req)
 {
     Weir__ClipCreate m = WEIR__CLIP_CREATE__INIT;
     Weir__ChannelLimits limits;
     struct api_range range;
-    uint64_t *id = api_state(req, sizeof(*id));
+    struct clipping *c = api_state(req, sizeof(*c));
     m.title = message_text(api_text(req, "title"));
     (void)api_gate(req, GATE_TITLE, clip_title_valid(m.title) ? m.title : "");
     if (!channel_require_broadcast(req, node_id_parse(api_text(req, "broadcast"))) ||
@@ -52,14 +82,15 @@ static void post_clip(struct api_request *req)
                    "a clip lasts %d to %d seconds", CLIP_MS_MIN / 1000, CLIP_MS_MAX / 1000);
     }
     (void)recording_limits(req->views, req->name, &limits);
-    m.id = *id = env_random_u64(req->node->env) | 1;
+    m.id = env_random_u64(req->node->env) | 1;
     m.broadcast_id = range.broadcast;
     m.from_ms = range.from_ms;
     m.to_ms = range.to_ms;
     m.by = req->who.user;
     m.quota_mib = limits.quota_mib != 0 ? limits.quota_mib : site_limits(req->node).quota_mib;
-    API_STEPS(req, reply_created);
-    editing_submit(req, "clip", &m.base, ACCEPT_ANY);
+    const int64_t published_ms = complete_ms(published_live(req->node, req->name), range.broadcast);
+    *c = (struct clipping){.record = m, .needed_ms = MIN(range.to_ms, published_ms)};
+    API_STEPS(req, submit_when_recorded, reply_created);
 }
 
 /* --- Delete --- */

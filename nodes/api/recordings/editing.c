@@ -1,10 +1,14 @@
 /* Cuts and exports of recordings. */
 #include "nodes/api/recordings/editing.h"
+#include "nodes/services/journal/published.h"
+#include "views/lifecycle/journal.h"
 
 #include <inttypes.h>
 #include <sys/param.h>
 
 #define SEEMS_LIVE_MS 15000
+#define POLL_US       100000
+#define POLLS_MAX     80
 
 void editing_submit(struct api_request *req, const char *what, const ProtobufCMessage *message,
                     uint64_t accepted)
@@ -13,13 +17,23 @@ void editing_submit(struct api_request *req, const char *what, const ProtobufCMe
     api_submit(req, what, VIEW_LIFECYCLE, req->name, message, accepted);
 }
 
+void editing_poll(struct api_request *req, unsigned *n_polls, api_step again, const char *obstacle)
+{
+    if (++*n_polls > POLLS_MAX || !api_is_awaited(req)) {
+        api_error(req, 503, "unavailable", "%s yet; try again", obstacle);
+        return;
+    }
+    API_STEPS(req, again);
+    api_sleep(req, POLL_US);
+}
+
 /* --- Ranges --- */
 
-/* Sets the range's broadcast, and returns its length. */
+/* Sets the range's broadcast, and returns its length as viewers have seen it. */
 static int64_t find_broadcast(struct api_request *req, struct api_range *range)
 {
     const char *id = api_text(req, "broadcast");
-    const struct lifecycle_channel *live = lifecycle_live(req->views, req->name);
+    const struct lifecycle_channel *live = published_live(req->node, req->name);
     struct recording r = {0};
     struct recording_span whole = {0};
     range->broadcast = id[0] == '\0' && live != NULL ? live->broadcast.id : node_id_parse(id);
@@ -34,6 +48,9 @@ static int64_t find_broadcast(struct api_request *req, struct api_range *range)
         (void)recording_whole(&r, &whole);
     }
     recording_close(&r);
+    if (live != NULL && live->journal.is_open && live->broadcast.id == range->broadcast) {
+        return lifecycle_live_size(live).us / 1000;
+    }
     return whole.to.position_us / 1000;
 }
 
@@ -96,6 +113,7 @@ bool editing_range(struct api_request *req, uint32_t seconds, struct api_range *
 struct cutting {
     uint64_t newest, oldest; /* of those so far */
     int64_t left_ms;         /* to cut before the oldest */
+    unsigned n_polls;
 };
 
 static json_t *purge_json(const struct api_request *req, const struct cutting *c)
@@ -138,6 +156,9 @@ static void submit_cut(struct api_request *req, uint64_t broadcast, int64_t from
     m.from_ms = from_ms;
     m.to_ms = to_ms;
     m.by = req->who.user;
+    Weir__PublishedEnd end;
+    m.published = lifecycle_published_end(published_live(req->node, req->name),
+                                          env_wall_ms(req->node->env), &end);
     API_STEPS(req, check_limit);
     bool is_whole = from_ms == 0 && to_ms == 0; /* then ORDER says that it has no video */
     editing_submit(req, "cut", &m.base, ACCEPT(LIMIT) | (is_whole ? ACCEPT(ORDER) : 0));
@@ -193,12 +214,12 @@ static bool continues_stream(const struct api_request *req, uint64_t id)
     return lifecycle_broadcast(req->views, req->name, id, &b) == 0 && b.since_ms != b.started_ms;
 }
 
-static void post_cut(struct api_request *req)
+static void cut_range(struct api_request *req)
 {
-    struct cutting *c = api_state(req, sizeof(*c));
+    struct cutting *c = req->state;
     struct api_range range;
     int64_t length_ms = read_range(req, 0, &range);
-    if (c == NULL || req->answered) {
+    if (req->answered) {
         return;
     }
     bool is_of_stream = range.last && seems_live(req, range.broadcast);
@@ -206,12 +227,32 @@ static void post_cut(struct api_request *req)
     if (!may_be_empty && !check_start(req, &range, length_ms)) {
         return;
     }
-    *c = (struct cutting){range.broadcast, range.broadcast, range.asked_ms - range.to_ms};
+    *c = (struct cutting){range.broadcast, range.broadcast, range.asked_ms - range.to_ms, 0};
     API_STEPS(req, reply_cuts);
     if (is_of_stream) {
         API_STEPS(req, cut_later, cut_earlier);
     }
     submit_cut(req, range.broadcast, range.from_ms, range.last ? 0 : range.to_ms);
+}
+
+/* A node that has restarted would cut less than viewers have seen. */
+static void await_published(struct api_request *req)
+{
+    struct cutting *c = req->state;
+    const struct lifecycle_channel *live = lifecycle_live(req->views, req->name);
+    const uint64_t id = node_id_parse(api_text(req, "broadcast"));
+    if (live != NULL && (id == 0 || seems_live(req, id)) &&
+        !published_is_known(req->node, req->name)) {
+        editing_poll(req, &c->n_polls, await_published,
+                     "this node has not caught up with the live video");
+    }
+}
+
+static void post_cut(struct api_request *req)
+{
+    if (api_state(req, sizeof(struct cutting)) != NULL) {
+        API_STEPS(req, await_published, cut_range);
+    }
 }
 
 /* --- Export --- */

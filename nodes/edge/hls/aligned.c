@@ -62,7 +62,7 @@ static struct playlist_segment listed(const struct edge_aligned *a, const struct
     const bool has_no_substitute = own == NULL && a->source_prefix == NULL;
     s.gap = s.gap || has_no_substitute;
     s.removed = s.removed || source->listed.removed;
-    s.init = has_no_substitute ? 0 : s.init;
+    s.init = has_no_substitute ? a->gap_init : s.init;
     return s;
 }
 
@@ -93,6 +93,24 @@ static int merge(struct edge_aligned *a, const struct rows *source, const struct
     return source->more;
 }
 
+static int take_init(void *ret_init, const struct lifecycle_segment *s)
+{
+    *(uint32_t *)ret_init = s->init;
+    return 1;
+}
+
+/* Players load the init segment of a gap too. After skipped numbers, the first one is not 0. */
+static int find_gap_init(struct edge_aligned *a)
+{
+    struct lifecycle_object init;
+    int rc = lifecycle_init(a->views, a->channel, a->broadcast, a->rendition, a->gap_init, &init);
+    if (rc == WEIR_ENOTFOUND) {
+        rc = lifecycle_segments_from(a->views, a->channel, a->broadcast, a->rendition, 0, take_init,
+                                     &a->gap_init);
+    }
+    return rc < 0 ? rc : 0;
+}
+
 int edge_aligned_next(struct edge_aligned *a, struct playlist_segment *ret, unsigned *ret_n)
 {
     struct rows *rows = malloc(2 * sizeof(*rows));
@@ -102,6 +120,9 @@ int edge_aligned_next(struct edge_aligned *a, struct playlist_segment *ret, unsi
     }
     int rc = read_rows(a, SOURCE_ID, a->source_msn, &rows[0]);
     rc = rc == 0 ? read_rows(a, a->rendition, a->own_msn, &rows[1]) : rc;
+    if (rc == 0 && a->source_prefix == NULL) {
+        rc = find_gap_init(a);
+    }
     rc = rc == 0 ? merge(a, &rows[0], &rows[1], ret, ret_n) : rc;
     free(rows);
     return rc;

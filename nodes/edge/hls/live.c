@@ -130,7 +130,8 @@ bool edge_live_ready(const struct lifecycle_channel *c)
         bool current = !r->has_paused && lifecycle_rendition_current(c, r);
         any = any || !r->has_paused;
         all = all && (!current || edge_rendition_ready(r));
-        enough = enough || (current && edge_complete_segments(r) >= READY_SEGMENTS);
+        enough = enough || (current && edge_complete_segments(r) >= READY_SEGMENTS &&
+                            r->next_msn >= c->floor_msn + READY_SEGMENTS);
     }
     return (any && all) || enough;
 }
@@ -169,6 +170,9 @@ static unsigned reports_of(const struct lifecycle_channel *c, const struct lifec
             continue;
         }
         const struct lifecycle_segment *last = o->segments[o->n_segments - 1];
+        if (last->msn < c->floor_msn) {
+            continue;
+        }
         (void)snprintf(uris[n], URI_BYTES, "%s.m3u8", o->name);
         reports[n] = (struct playlist_report){
             .uri = uris[n], .last_msn = last->msn, .last_part = last->n_parts - 1};
@@ -324,8 +328,8 @@ static bool is_due(const struct edge *e, const struct edge_waiter *w,
         return false;
     }
     if (w->is_plain) {
-        return !edge_demand_is_pending(c, r) ||
-               (edge_rendition_ready(r) && env_now_ns(e->node->env) >= w->catch_up_ns);
+        return edge_rendition_ready(r) &&
+               (!edge_demand_is_pending(c, r) || env_now_ns(e->node->env) >= w->catch_up_ns);
     }
     return edge_reload_is_reached(r, w->has_part, w->msn, w->part) &&
            (w->media || edge_rendition_ready(r));
@@ -470,7 +474,8 @@ void edge_live_playlist(struct edge *e, struct http_exchange *ex, const struct e
     if (edge_is_demand(e, ex, path)) {
         edge_demand_rendition(&ch->demand, e->node, c, r);
     }
-    if (!r->has_paused && !edge_rendition_ready(r)) {
+    /* After skipped numbers it has viewers, whose players may give up at a 404. */
+    if (!r->has_paused && c->floor_msn == 0 && !edge_rendition_ready(r)) {
         edge_error(ex, 404, "%s is starting: no complete segment yet\n", path->channel);
     } else if (has_ended(ch, c, r)) {
         refuse_ended(ex, r);

@@ -23,14 +23,14 @@ unsigned edge_complete_segments(const struct lifecycle_rendition *r)
     return r->n_segments - (r->next_part > 0 ? 1 : 0);
 }
 
-/* True when it has more than `n` complete segments since its last pause. */
+/* True when it has more than `n` complete segments since it last skipped numbers. */
 static bool has_more_than(const struct lifecycle_rendition *r, unsigned n)
 {
     unsigned complete = edge_complete_segments(r);
     if (r->is_paused || complete <= n) {
         return false;
     }
-    return !r->has_paused || r->segments[complete - 1 - n]->msn + 1 + n == r->next_msn;
+    return r->segments[complete - 1 - n]->msn + 1 + n == r->next_msn;
 }
 
 bool edge_rendition_ready(const struct lifecycle_rendition *r)

@@ -55,7 +55,7 @@ struct playlist_segment edge_playlist_segment(const struct lifecycle_segment *s)
                                      .init = s->init,
                                      .discontinuity = s->discontinuity,
                                      .complete = s->complete,
-                                     .removed = s->removed};
+                                     .removed = !lifecycle_segment_is_playable(s)};
 }
 
 struct playlist_segment edge_recorded_segment(const struct lifecycle_segment *s)
@@ -383,7 +383,8 @@ bool edge_vod_last_window(struct edge *e, struct http_exchange *ex, const struct
         rc = lifecycle_segments(e->node->views, path->channel, earlier, rendition.id, true, collect,
                                 &c);
     }
-    if (rc < 0 || c.n == 0) {
+    /* If it has skipped numbers at its end, viewers may have seen more than the log has. */
+    if (rc < 0 || c.n == 0 || c.segments[0].msn + 1 < rendition.next_msn) {
         free(c.segments);
         return false;
     }

@@ -185,6 +185,7 @@ void directory_stop(void *state)
     views_unlisten(&d->lifecycle);
     views_unlisten(&d->accounts);
     views_unlisten(&d->chat);
+    published_unlisten(&d->published);
     homes_unlisten(&d->homes_listener);
     env_timer_close(&d->tick);
     for (uint32_t p = 0; p < d->n_parts; p++) {

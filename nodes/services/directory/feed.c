@@ -12,10 +12,11 @@
 #include "views/stop/stop.h"
 #include "views/text.h"
 
-#define POLL_US    100000 /* until the views have caught up */
-#define RETRY_US   5000000
-#define REFRESH_NS 500000000u
-#define DETAILS_MS 30000 /* between changes that leave the gist */
+#define POLL_US     100000 /* until the views have caught up */
+#define RETRY_US    5000000
+#define REFRESH_NS  500000000u
+#define DETAILS_MS  30000 /* between changes that leave the gist */
+#define STARTING_MS 10000 /* until a worker has begun all its renditions */
 
 /* --- Live channels --- */
 
@@ -24,6 +25,10 @@ static int put_live(struct directory_part *part, const struct lifecycle_channel 
     const struct node_directory *d = part->directory;
     Weir__DirectoryEntry entry = WEIR__DIRECTORY_ENTRY__INIT;
     uint64_t gist = 0;
+    /* Later, the log says the same, and a channel without viewers needs no published state. */
+    if (c->part_ms - c->worker_ms < STARTING_MS) {
+        c = published_live(d->node, c->name);
+    }
     entry.channel = message_text(c->name);
     entry.broadcast = c->broadcast.id;
     entry.started_ms = c->since_ms;
@@ -226,6 +231,17 @@ static void on_lifecycle(void *directory, const struct view_event *event)
     }
 }
 
+static void on_published(void *directory, const struct lifecycle_outcome *outcome)
+{
+    if (!is_relevant(directory, outcome)) {
+        return;
+    }
+    struct directory_part *part = directory_part_of(directory, outcome->channel);
+    if (part->input == INPUT_VIEWS) {
+        proceed(part, update_live(part, outcome->channel));
+    }
+}
+
 static void note_channel(struct node_directory *d, const char *channel)
 {
     struct directory_part *part = directory_part_of(d, channel);
@@ -308,6 +324,8 @@ void directory_feed_listen(struct node_directory *d)
     d->lifecycle = (struct view_listener){.data = d, .event = on_lifecycle, .skipped = on_skipped};
     d->accounts = (struct view_listener){.data = d, .event = on_accounts, .skipped = on_skipped};
     d->chat = (struct view_listener){.data = d, .event = on_chat, .skipped = on_skipped};
+    d->published = (struct published_listener){.data = d, .cb = on_published};
+    published_listen(d->node, &d->published);
     views_listen(d->node->views, VIEW_CHAT, &d->chat);
     views_listen(d->node->views, VIEW_LIFECYCLE, &d->lifecycle);
     views_listen(d->node->views, VIEW_ACCOUNTS, &d->accounts);

@@ -14,6 +14,7 @@
 #include "nodes/services/directory/directory.h"
 #include "nodes/services/directory/findable.h"
 #include "nodes/services/directory/live_set.h"
+#include "nodes/services/journal/published.h"
 
 #define DIRECTORY_VERSION        1 /* of Weir__DirectoryChanges; fields may be added within it */
 #define DIRECTORY_KEY_SIZE       (NAME_LEN_MAX + 19)
@@ -78,6 +79,7 @@ struct node_directory {
     struct node *node;
     struct homes_listener homes_listener;
     struct view_listener lifecycle, accounts, chat;
+    struct published_listener published;
     struct env_timer tick;
     bool is_kept, is_filled, is_fetching;
 

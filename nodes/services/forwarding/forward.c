@@ -231,7 +231,7 @@ void home_catch_up(const struct node *node, struct http_exchange *ex,
  * names its own. */
 int64_t home_playlist_need_us(const struct node *node, struct http_exchange *ex)
 {
-    if (node->forwarding == NULL || homes_is_alone(node->homes)) {
+    if (node->forwarding == NULL) {
         return CONFIRMATION_NEVER;
     }
     const struct confirmation *confirmation = relays_confirmation(node->relays);
@@ -241,5 +241,5 @@ int64_t home_playlist_need_us(const struct node *node, struct http_exchange *ex)
         need_us = MAX(need_us, stamp_us);
     }
     const bool is_recent = confirmation_now_us(confirmation) - need_us < CONFIRMATION_LEASE_US;
-    return is_recent ? need_us : CONFIRMATION_NEVER;
+    return is_recent && !homes_is_alone(node->homes) ? need_us : CONFIRMATION_NEVER;
 }
