@@ -129,6 +129,8 @@ void http_server_set_budget(struct http_server *server, uint32_t ms_per_s);
 /* Answers every new request with 503 and runs no more handlers, so the routes' data may be freed.
  * Requests that handlers have already still need their answers. */
 void http_server_drain(struct http_server *server);
+/* That answer. Its header Weir-Stopping tells the web app to use another server at once. */
+void http_respond_stopping(struct http_exchange *ex);
 void http_server_close(struct http_server *server, void (*cb)(void *data), void *data);
 
 /* --- The request; pointers live as long as the exchange --- */

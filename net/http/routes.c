@@ -204,12 +204,20 @@ void exchange_dispatch(struct http_exchange *ex)
     }
 }
 
+void http_respond_stopping(struct http_exchange *ex)
+{
+    static const char text[] = "503 Service Unavailable: this server is stopping\n";
+    http_respond(ex, 503, "text/plain; charset=utf-8",
+                 "Weir-Stopping: 1\r\nCache-Control: no-store\r\n" HTTP_OPEN,
+                 http_body_copy(text, sizeof(text) - 1));
+}
+
 void http_continue(struct http_exchange *ex)
 {
     struct http_server *server = ex->conn->server;
     const struct http_route *route = ex->route;
     if (server->draining) {
-        http_respond_text(ex, 503, "503 Service Unavailable: this server is stopping");
+        http_respond_stopping(ex);
         return;
     }
     if (server->filter != NULL && !server->filter(server->filter_data, ex)) {

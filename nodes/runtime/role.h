@@ -70,6 +70,7 @@ struct node {
     /* Starts a job on this node without a socket; NULL: no such role. A refusal closes `link`. */
     void (*transcode)(void *role, const struct node_job *job, struct env_stream *link);
     void *transcode_role;
+    bool is_stopping; /* it takes no new work (nodes/program/handover.h) */
 };
 
 struct role {
@@ -77,6 +78,9 @@ struct role {
     uint32_t bit; /* CONFIG_ROLE_x */
     /* Adds its routes, opens its listeners. */
     int (*start)(struct node *node, void **ret_state, struct error *err);
+    /* Moves its work to other nodes. It is called again and again before a planned stop, while all
+     * services still run. True: nothing is left. May be NULL. */
+    bool (*hand_over)(void *state, uint64_t elapsed_ms);
     /* Frees everything, then calls cb. The HTTP servers are drained already: no route runs. */
     void (*stop)(void *state, void (*cb)(void *data), void *data);
     const struct endpoint *const *endpoints; /* tables (endpoint.h); may be NULL */

@@ -38,6 +38,7 @@ const struct call_type call_types[] = {
     {CALL(path_check), CALL_NODE, CALL_READ, .try_ms = 1000},
     {CALL(whip_offer), CALL_NODE, CALL_ONCE, .try_ms = 40000},
     {CALL(whip_session), CALL_NODE, CALL_IDEMPOTENT, .try_ms = 2000},
+    {CALL(journal_notice), CALL_NODE, CALL_IDEMPOTENT, .try_ms = 1000},
     {CALL(worker_load), CALL_NODE, CALL_READ, .try_ms = 300},
     {CALL(divide_broadcast), CALL_NODE, CALL_IDEMPOTENT, .try_ms = 2000},
     {CALL(worker_demand), CALL_NODE, CALL_IDEMPOTENT, .try_ms = 1000},
