@@ -12,6 +12,8 @@
 #define OUT_CHUNK_SIZE    4096u
 #define WINDOW_BYTES      2500000u
 #define MESSAGE_STREAM_ID 1u
+#define CAPS_RECONNECT    1u /* in capsEx */
+#define CAPS_MULTITRACK   2u
 
 enum message_type {
     MSG_SET_CHUNK_SIZE = 1,
@@ -49,6 +51,8 @@ struct rtmp {
     struct rtmp_reader reader;
     struct bytes in, out, scratch;
     char app[RTMP_NAME_MAX], name[RTMP_NAME_MAX], encoder[64];
+    char url[RTMP_URL_MAX];
+    bool can_reconnect;
     /* Acknowledgements: the peer's window, its bytes since the last one, and the running count,
      * which wraps. */
     uint32_t peer_window, unacknowledged, received;
@@ -195,7 +199,8 @@ static int refuse_message(struct rtmp *r, const char *what, struct error *err)
 }
 
 struct connect_args {
-    struct amf0_string app, encoder;
+    struct amf0_string app, encoder, url;
+    double caps;
 };
 
 static void connect_property(void *data, struct amf0_string name, const struct amf0_value *value)
@@ -205,6 +210,10 @@ static void connect_property(void *data, struct amf0_string name, const struct a
         args->app = value->string;
     } else if (amf0_equal(name, "flashVer") && value->type == AMF0_STRING) {
         args->encoder = value->string;
+    } else if (amf0_equal(name, "tcUrl") && value->type == AMF0_STRING) {
+        args->url = value->string;
+    } else if (amf0_equal(name, "capsEx") && value->type == AMF0_NUMBER) {
+        args->caps = value->number;
     }
 }
 
@@ -230,6 +239,11 @@ static int on_connect(struct rtmp *r, const struct command *cmd, struct error *e
         return refuse_message(r, "the server's address is too long", err);
     }
     copy_encoder(r, args.encoder);
+    if (!str_copy_n(r->url, sizeof(r->url), args.url.data, args.url.len)) {
+        r->url[0] = '\0';
+    }
+    r->can_reconnect =
+        args.caps > 0 && args.caps <= UINT32_MAX && ((uint32_t)args.caps & CAPS_RECONNECT) != 0;
     put_control_u32(r, MSG_WINDOW_ACK_SIZE, WINDOW_BYTES);
     uint8_t bandwidth[5] = {0, 0, 0, 0, 2 /* dynamic */};
     store_be32(bandwidth, WINDOW_BYTES);
@@ -241,6 +255,10 @@ static int on_connect(struct rtmp *r, const struct command *cmd, struct error *e
     put_property(b, "fmsVer", "FMS/3,0,1,123"); /* the version that encoders expect */
     amf0_put_name(b, "capabilities");
     amf0_put_number(b, 31);
+    if (r->can_reconnect) {
+        amf0_put_name(b, "capsEx");
+        amf0_put_number(b, CAPS_RECONNECT | CAPS_MULTITRACK);
+    }
     amf0_put_object_end(b);
     put_status(b, "status", "NetConnection.Connect.Success", "Connection succeeded.");
     amf0_put_name(b, "objectEncoding");
@@ -644,4 +662,25 @@ void rtmp_publish_abort(struct rtmp *r, const char *description)
         send_status(r, "error", "NetStream.Publish.Failed", description);
     }
     r->state = RTMP_REFUSED;
+}
+
+const char *rtmp_url(const struct rtmp *r)
+{
+    return r->url;
+}
+
+bool rtmp_request_reconnect(struct rtmp *r, const char *url, const char *description)
+{
+    if (r->state != RTMP_PUBLISHING) {
+        return false;
+    }
+    struct bytes *b = command_begin(r, "onStatus", 0);
+    amf0_put_null(b);
+    put_status(b, "status", "NetConnection.Connect.ReconnectRequest", description);
+    if (url != NULL) {
+        put_property(b, "tcUrl", url);
+    }
+    amf0_put_object_end(b);
+    command_send(r, 0);
+    return r->can_reconnect;
 }

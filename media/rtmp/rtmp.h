@@ -24,6 +24,7 @@
 /* Before a key was accepted: commands are much shorter. */
 #define RTMP_ASSEMBLY_EARLY_MAX (16u << 10)
 #define RTMP_CHUNK_STREAMS_MAX  64
+#define RTMP_URL_MAX            512
 #define RTMP_NAME_MAX           4096 /* of the application and the stream key, with parameters */
 #define RTMP_OUTPUT_MAX         (64u << 10)
 #define RTMP_INPUT_MAX          (1u << 20)
@@ -87,5 +88,11 @@ void rtmp_publish_reject(struct rtmp *rtmp, const char *description);
 /* After acceptance: sends an error status (level "error") with the reason for the encoder's user.
  * Then close. */
 void rtmp_publish_abort(struct rtmp *rtmp, const char *description);
+
+/* The server's URL in `connect` (tcUrl); "": none, or a very long one. */
+const char *rtmp_url(const struct rtmp *rtmp);
+/* Sends a publisher the reconnect request of Enhanced RTMP, and keeps taking its media. `url` NULL:
+ * it uses the same URL again. True: it has declared that it follows such requests. */
+bool rtmp_request_reconnect(struct rtmp *rtmp, const char *url, const char *description);
 
 #endif

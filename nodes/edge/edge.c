@@ -24,6 +24,7 @@
 #include "nodes/edge/playback/report.h"
 #include "nodes/edge/playback/request.h"
 #include "nodes/edge/playback/sums.h"
+#include "nodes/homes/homes.h"
 #include "nodes/runtime/json/members.h"
 #include "nodes/services/forwarding/private_guard.h"
 #include "nodes/services/journal/published.h"
@@ -273,6 +274,7 @@ static void serve_hls(void *data, struct http_exchange *ex)
             return;
         }
         if (path.target == EDGE_PLAYLIST) {
+            e->live_request_ns = env_now_ns(e->node->env);
             viewers_see(e->node, path.channel, ex);
         } else if (path.target == EDGE_VOD_PLAYLIST) {
             viewers_see_recording(e->node, path.channel, path.broadcast, ex);
@@ -516,6 +518,21 @@ static int edge_start(struct node *node, void **ret_state, struct error *err)
     return 0;
 }
 
+/* Load balancers need this long to see that the node is not ready, and to finish its requests. */
+#define HAND_OVER_MS 2000
+#define RELOAD_NS    1000000000U /* an LL-HLS player reloads its playlist more often */
+
+static bool edge_hand_over(void *state, uint64_t elapsed_ms)
+{
+    struct edge *e = state;
+    if (homes_fronts(e->node->homes) <= 1) {
+        return true;
+    }
+    instant_announce_stop(e->instant);
+    const bool has_players = env_now_ns(e->node->env) - e->live_request_ns < RELOAD_NS;
+    return elapsed_ms >= HAND_OVER_MS || !(instant_has_connections(e->instant) || has_players);
+}
+
 static void edge_stop(void *state, void (*cb)(void *data), void *data)
 {
     struct edge *e = state;
@@ -533,6 +550,7 @@ const struct role role_edge = {
     .name = "edge",
     .bit = CONFIG_ROLE_EDGE,
     .start = edge_start,
+    .hand_over = edge_hand_over,
     .stop = edge_stop,
     .endpoints = tables,
     .served_at = "nodes with the role `edge`",

@@ -127,6 +127,7 @@ struct edge {
     uint64_t n_removals; /* of video or tracks: each one outdates the kept playlists and text */
     struct edge_timelines *timelines;
     struct edge_files *files;
+    uint64_t live_request_ns; /* of the last one for a live playlist */
     struct viewers *viewers;
     struct playback *playback;
     struct instant *instant; /* NULL: nobody has asked for it */

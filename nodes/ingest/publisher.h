@@ -14,12 +14,17 @@ struct publisher;
 struct publisher_ops {
     const char *protocol; /* "rtmp" */
     bool keeps_opus;      /* for restream targets, because the streamer could have chosen AAC */
+    bool resends;         /* after a reconnect, the encoder sends again what is not stored */
     /* Tells the encoder to start. Negative: the connection must close. */
     int (*accept)(struct publisher *p, struct error *err);
     /* Sends the encoder the reason why it may not start or must stop. The connection stays until
      * hang_up. */
     void (*refuse)(struct publisher *p, const char *text);
     void (*abort)(struct publisher *p, const char *text);
+    /* Asks an accepted encoder to reconnect, if possible to `other`, which may be NULL. True: it
+     * will disconnect by itself. NULL: the protocol has no such request. */
+    bool (*redirect)(struct publisher *p, const struct config_node *self,
+                     const struct config_node *other, const char *text);
     const char *(*encoder)(struct publisher *p); /* its name and version; "" */
     const char *(*peer)(struct publisher *p);    /* its address; "": hung up */
     void (*hang_up)(struct publisher *p);

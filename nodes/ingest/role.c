@@ -197,7 +197,7 @@ static void on_accept(struct env_listener *listener, struct env_stream *stream)
 /* A seat outside admission, which counts descriptors. Its session must follow at once. */
 static struct seat *seat_add(struct ingest *in)
 {
-    struct seat *seat = make_room(in) ? calloc(1, sizeof(*seat)) : NULL;
+    struct seat *seat = !in->node->is_stopping && make_room(in) ? calloc(1, sizeof(*seat)) : NULL;
     if (seat != NULL) {
         seat->role = in;
         in->seats[in->n_seats++] = seat;
@@ -399,6 +399,7 @@ static void close_listeners(struct ingest *in)
     if (in->secure != NULL) {
         env_listener_close(in->secure);
     }
+    in->listener = in->secure = NULL;
 }
 
 static int open_ports(struct ingest *in, struct error *err)
@@ -487,6 +488,20 @@ static int ingest_start(struct node *node, void **ret_state, struct error *err)
     return browser_input_new(node, on_srt_caller, in, &in->browser, err);
 }
 
+static bool ingest_hand_over(void *state, uint64_t elapsed_ms)
+{
+    struct ingest *in = state;
+    close_listeners(in);
+    bool is_done = pulls_hand_over(in->pulls);
+    is_done &= reruns_hand_over(in->reruns);
+    for (unsigned i = in->n_seats; i-- > 0;) {
+        session_hand_over(in->seats[i]->session, elapsed_ms);
+    }
+    is_done &= udp_input_stop(in->srt);
+    is_done &= udp_input_stop(in->whip);
+    return is_done && in->n_seats == 0;
+}
+
 static void stop_if_done(struct ingest *in)
 {
     if (in->stopping && in->browser == NULL && in->pulls == NULL && in->reruns == NULL) {
@@ -552,5 +567,6 @@ const struct role role_ingest = {
     .name = "ingest",
     .bit = CONFIG_ROLE_INGEST,
     .start = ingest_start,
+    .hand_over = ingest_hand_over,
     .stop = ingest_stop,
 };

@@ -6,6 +6,7 @@
 #include "base/list.h"
 #include "base/logging.h"
 #include "media/rtmp/rtmp.h"
+#include "nodes/ingest/handover/redirect.h"
 #include "nodes/ingest/pace.h"
 #include "nodes/ingest/publisher.h"
 #include "nodes/services/encoders/stream_key.h"
@@ -76,6 +77,17 @@ static void abort_publish(struct publisher *base, const char *text)
     flush(of(base));
 }
 
+static bool redirect(struct publisher *base, const struct config_node *self,
+                     const struct config_node *other, const char *text)
+{
+    struct rtmp_publisher *p = of(base);
+    char url[RTMP_URL_MAX];
+    bool has_url = other != NULL && redirect_url(rtmp_url(p->rtmp), self, other, url, sizeof(url));
+    bool follows = rtmp_request_reconnect(p->rtmp, has_url ? url : NULL, text);
+    flush(p);
+    return follows;
+}
+
 static const char *encoder(struct publisher *base)
 {
     return rtmp_encoder(of(base)->rtmp);
@@ -111,6 +123,7 @@ static const struct publisher_ops ops = {
     .accept = accept_publish,
     .refuse = refuse,
     .abort = abort_publish,
+    .redirect = redirect,
     .encoder = encoder,
     .peer = peer,
     .hang_up = hang_up,

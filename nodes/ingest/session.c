@@ -575,7 +575,7 @@ void session_bad_media(struct session *s, const char *text)
 
 void session_unpublish(struct session *s)
 {
-    s->proper_end = true;
+    s->proper_end |= s->departure == DEPARTURE_NONE; /* else it continues at another node */
 }
 
 /* The connection has ended or must end. */

@@ -31,6 +31,8 @@ struct session_owner {
 
 /* Ends it at once; `closed` does not run. */
 void session_kill(struct session *s);
+/* As `hand_over` of a role. Call it until the session has ended. */
+void session_hand_over(struct session *s, uint64_t elapsed_ms);
 /* Call it for every accepted claim and end. A node may fold only some of them, so the session
  * compares states. */
 void session_on_record(struct session *s, const char *channel);

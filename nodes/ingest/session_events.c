@@ -55,7 +55,7 @@ void session_on_displaced(struct session *s)
 /* A silent connection was mostly replaced by its own encoder, which is no problem to report. */
 static void on_replaced(struct session *s)
 {
-    if (s->idle_ticks > DEAD_TICKS) {
+    if (s->idle_ticks > DEAD_TICKS || s->departure != DEPARTURE_NONE) {
         session_send_off(s, TAKEN_OVER);
     } else {
         session_dismiss(s, TAKEN_OVER);
@@ -228,6 +228,9 @@ bool session_on_standby(struct session *s, const char *channel, enum rank rank, 
     }
     if (rank_is_unattended(rank) && session_has_successor_above(s, rank)) {
         return true; /* or viewers would see it for a moment */
+    }
+    if (s->departure != DEPARTURE_NONE && is_probe) {
+        return false;
     }
     if (s->prefers_backup && rank == RANK_BACKUP && !is_probe) {
         return false;

@@ -49,10 +49,18 @@ enum session_state {
     SESSION_LINGERING,
 };
 
+/* Of the encoder, when this node stops. */
+enum departure {
+    DEPARTURE_NONE,
+    DEPARTURE_TOLD,   /* it reconnects when its connection is closed */
+    DEPARTURE_MOVING, /* it opens another connection, and then closes this one */
+};
+
 struct session {
     struct node *node;
     struct session_owner owner;
     enum session_state state;
+    enum departure departure;
     struct publisher *publisher;
     struct env_timer timer;
     unsigned ticks, idle_ticks;   /* in this state; since the last byte */

@@ -29,6 +29,7 @@
 #include "nodes/program/check.h"
 #include "nodes/program/data_dir.h"
 #include "nodes/program/detours.h"
+#include "nodes/program/handover.h"
 #include "nodes/program/https.h"
 #include "nodes/program/invitations.h"
 #include "nodes/program/kafka_certificate.h"
@@ -40,6 +41,7 @@
 #include "nodes/program/watch.h"
 #include "nodes/relay/cores/supervisor.h"
 #include "nodes/runtime/calls/calls.h"
+#include "nodes/runtime/condition.h"
 #include "nodes/runtime/endpoint.h"
 #include "nodes/services/forwarding/forward.h"
 #include "nodes/services/relays/relays.h"
@@ -48,8 +50,10 @@
 #include "views/stop/stop.h"
 
 #define NODES_MIN 3 /* so that any one may fail */
+/* After the handover, for a node with a bad disk. systemd allows 20 s for both. */
+#define CLOSE_LIMIT_S 10
 
-enum node_phase { NODE_RUNNING, NODE_STOPPING_ROLES, NODE_STOPPING_HTTP };
+enum node_phase { NODE_RUNNING, NODE_HANDING_OVER, NODE_CLOSING };
 
 struct process {
     const struct arguments *arguments;
@@ -59,6 +63,7 @@ struct process {
     struct env_loop *loop;
     struct node node;
     struct services *services;
+    struct handover *handover;
     struct broker_threads *broker;
     struct tls_net *tls;          /* NULL: connections between nodes are not encrypted */
     struct https *https;          /* NULL: plain ports only */
@@ -127,7 +132,7 @@ static void on_metrics(void *data, struct http_exchange *ex)
     if (!metrics_page_admits(&p->config, ex)) {
         return;
     }
-    measure_restore(p->phase == NODE_RUNNING ? p->node.views : NULL);
+    measure_restore(p->phase != NODE_CLOSING ? p->node.views : NULL);
     if (p->processes != NULL) {
         supervisor_respond_metrics(p->processes, ex);
     } else {
@@ -220,7 +225,7 @@ static int http_start(struct process *p, struct error *err)
     return rv == 0 ? probes_route(&p->node, err) : rv;
 }
 
-/* --- Stopping: roles and services, then HTTP, then the broker --- */
+/* --- Stopping: the handover, serving processes, roles and services, HTTP, the broker --- */
 
 static void on_internal_closed(void *data)
 {
@@ -238,9 +243,11 @@ static void on_http_closed(void *data)
     }
 }
 
-static void on_processes_stopped(void *data)
+static void on_services_stopped(void *data)
 {
     struct process *p = data;
+    p->services = NULL;
+    calls_stop(&p->node);
     if (p->node.http != NULL) {
         http_server_close(p->node.http, on_http_closed, p);
     } else {
@@ -248,24 +255,9 @@ static void on_processes_stopped(void *data)
     }
 }
 
-static void on_services_stopped(void *data)
+static void on_processes_stopped(void *data)
 {
     struct process *p = data;
-    p->services = NULL;
-    calls_stop(&p->node);
-    p->phase = NODE_STOPPING_HTTP;
-    if (p->processes != NULL) {
-        supervisor_stop(p->processes, SIGTERM, on_processes_stopped, p);
-    } else {
-        on_processes_stopped(p);
-    }
-}
-
-static void begin_stop(struct process *p)
-{
-    p->phase = NODE_STOPPING_ROLES;
-    watch_stop(&p->watch);
-    calls_drain(&p->node);
     if (p->services != NULL) {
         services_stop(p->services, on_services_stopped, p);
     } else {
@@ -273,12 +265,51 @@ static void begin_stop(struct process *p)
     }
 }
 
+/* Serving processes stop first, or their viewers would wait for video that no longer comes. */
+static void begin_stop(struct process *p)
+{
+    p->phase = NODE_CLOSING;
+    watch_stop(&p->watch);
+    calls_drain(&p->node);
+    handover_free(p->handover);
+    p->handover = NULL;
+    if (p->processes != NULL) {
+        supervisor_stop(p->processes, SIGTERM, on_processes_stopped, p);
+    } else {
+        on_processes_stopped(p);
+    }
+}
+
+/* Everything acknowledged is on disk. A timer would not run while the loop waits for a file. */
+static void on_close_overdue(int signum)
+{
+    (void)signum;
+    _exit(EXIT_FAILURE);
+}
+
+static void on_handed_over(void *data, bool is_complete)
+{
+    if (!is_complete || condition_data_disk_is_slow()) {
+        (void)signal(SIGALRM, on_close_overdue);
+        (void)alarm(CLOSE_LIMIT_S);
+    }
+    begin_stop(data);
+}
+
+static void begin_handover(struct process *p)
+{
+    p->phase = NODE_HANDING_OVER;
+    p->node.is_stopping = true;
+    watch_update_readiness(&p->watch);
+    handover_begin(p->handover, p->services, on_handed_over, p);
+}
+
 static void on_signal(void *data, int signum)
 {
     struct process *p = data;
     if (p->phase == NODE_RUNNING) {
         log_info("node_stopping", "signal=%s", signum == SIGINT ? "INT" : "TERM");
-        begin_stop(p);
+        begin_handover(p);
     } else {
         /* Second signal: exits at once. Everything acknowledged is on disk. */
         log_warn("node_killed", "signal=%s", signum == SIGINT ? "INT" : "TERM");
@@ -291,7 +322,7 @@ static void on_fatal(void *data, const char *reason)
     struct process *p = data;
     log_error("node_failed", "reason=\"%s\"", reason);
     p->failed = true;
-    if (p->phase == NODE_RUNNING) {
+    if (p->phase != NODE_CLOSING) {
         begin_stop(p);
     }
 }
@@ -451,6 +482,9 @@ static int start(struct process *p, struct error *err)
     }
     if (rv == 0) {
         rv = http_start(p, err);
+    }
+    if (rv == 0) {
+        rv = handover_new(&p->node, &p->handover, err);
     }
     if (rv == 0) {
         rv = services_start(&p->node, &p->services, err);

@@ -38,6 +38,11 @@ void ready_reasons(const struct ready_state *s, char *out, size_t size)
     } else if (s->is_drained) {
         strbuf_printf(&b, "drained: remove this node, or run `weir cluster drain NAME --cancel`\n");
     }
+    if (s->is_stopping) {
+        strbuf_put(&b, "stopping: this node is handing over its work\n");
+    } else if (s->is_rejoining) {
+        strbuf_put(&b, "starting: this node does not hold the running broadcasts yet\n");
+    }
     if (s->replicas_failed > 0) {
         strbuf_printf(&b,
                       "replicas of the log failed: %" PRId64 "; `weir cluster status` names them\n",
@@ -68,6 +73,7 @@ void ready_viewer_reasons(const struct ready_state *s, char *out, size_t size)
         .disk_full = s->disk_full,
         .disk_slow = s->disk_slow,
         .is_drained = s->is_drained,
+        .is_stopping = s->is_stopping && !s->is_only_node,
     };
     ready_reasons(&for_recordings, out, size);
 }
@@ -85,6 +91,7 @@ static struct ready_state state_of(const struct node *node)
         .disk_full = condition_of_log(node->config, "weir_broker_disk_full") > 0,
         .disk_slow = condition_data_disk_is_slow(),
         .is_drained = node->self->no_log && homes_have_left(node->homes),
+        .is_stopping = node->is_stopping,
         .defect = refusal != NULL ? refusal : condition_defect(node),
         .no_majority_ns = node->client != NULL ? weir_client_no_majority_ns(node->client) : 0,
         .views_ready = node->views != NULL && views_running_are_ready(node->views),

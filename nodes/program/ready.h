@@ -4,6 +4,7 @@
  *   no majority of the log's nodes is reachable, so nothing can be stored
  *   it is no working member of the cluster (nodes/runtime/condition.h)
  *   it is a drained front node, which can be removed at any moment
+ *   it is stopping, or has just started and is not yet a member of the open journals
  *   a replica of its log has failed
  *   its views are more than ten seconds behind the log, so its answers are stale
  *   its fold of `accounts` or `private` has stopped, and that of another node has not
@@ -27,6 +28,7 @@ struct ready_state {
     const char *hindrance; /* condition_hindrance */
     int64_t replicas_failed;
     bool has_stopped_alone;
+    bool is_stopping, is_rejoining;
     bool disk_full, disk_slow, is_drained;
     /* Only for viewers. */
     const char *defect;      /* condition_defect */

@@ -348,6 +348,18 @@ int services_start(struct node *node, struct services **ret_services, struct err
     return 0;
 }
 
+bool services_hand_over(struct services *s, uint64_t elapsed_ms)
+{
+    bool is_done = true;
+    for (unsigned i = N_SHARED; i < s->n_started; i++) {
+        const struct role *role = roles[i - N_SHARED];
+        if ((s->node->config->roles & role->bit) != 0 && role->hand_over != NULL) {
+            is_done &= role->hand_over(s->states[i], elapsed_ms);
+        }
+    }
+    return is_done;
+}
+
 static void stop_next(void *services)
 {
     struct services *s = services;

@@ -264,6 +264,14 @@ void watch_on_fatal(struct watch *w, void (*fatal)(void *data, const char *reaso
 
 /* --- The timer --- */
 
+void watch_update_readiness(struct watch *w)
+{
+    const struct node *node = w->node;
+    metric_set(metric_gauge("weir_ready", "", "1 while /readyz answers 200."), ready_now(node));
+    w->is_ready_for_viewers = ready_for_viewers(node);
+    metric_set(condition_gauge(CONDITION_READY_FOR_VIEWERS), w->is_ready_for_viewers);
+}
+
 static void on_timer(struct env_timer *timer)
 {
     struct watch *w = timer->data;
@@ -277,12 +285,10 @@ static void on_timer(struct env_timer *timer)
     }
     watch_certificate(node->env, &w->between_nodes, "nodes");
     watch_certificate(node->env, &w->for_viewers, "viewers");
-    metric_set(metric_gauge("weir_ready", "", "1 while /readyz answers 200."), ready_now(node));
     if (node->views != NULL) {
         unconfirmed_tick(node, w->has_signal_file);
     }
-    w->is_ready_for_viewers = ready_for_viewers(node);
-    metric_set(condition_gauge(CONDITION_READY_FOR_VIEWERS), w->is_ready_for_viewers);
+    watch_update_readiness(w);
     if (w->fatal != NULL) {
         watch_fatal(w);
     }

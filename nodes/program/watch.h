@@ -48,5 +48,7 @@ int watch_start(struct watch *w, const struct node *node, const struct tls_net *
 void watch_on_fatal(struct watch *w, void (*fatal)(void *data, const char *reason), void *data);
 /* Also for a zeroed one. */
 void watch_stop(struct watch *w);
+/* Does not wait for the next tick. */
+void watch_update_readiness(struct watch *w);
 
 #endif

@@ -138,7 +138,7 @@ static bool is_due(struct task *t)
         task_free(t);
         return false;
     }
-    if (!views_current(t->node->views) ||
+    if (t->node->is_stopping || !views_current(t->node->views) ||
         views_stop_of_key(t->node->views, VIEW_LIFECYCLE, t->channel) != NULL ||
         read_stored(t) != 0) {
         wait_for(t, RETRY_MS);
@@ -695,6 +695,19 @@ int task_queue_new(const struct node *node, const struct task_work *work, void *
     env_timer_start(&q->timer, 0, on_queue_timer);
     *ret_queue = q;
     return 0;
+}
+
+bool task_queue_hand_over(struct task_queue *q)
+{
+    assert(q->node->is_stopping);
+    LIST_FOREACH(it, &q->running)
+    {
+        struct task *t = list_entry(it, struct task, link);
+        if (t->phase == TASK_RUNNING) {
+            interrupt(t);
+        }
+    }
+    return q->n_running == 0;
 }
 
 void task_queue_free(struct task_queue *q, void (*cb)(void *data), void *data)

@@ -132,6 +132,9 @@ int task_queue_new(const struct node *node, const struct task_work *work, void *
                    struct task_queue **ret_queue, struct error *err);
 /* Aborts its tasks; their leases end by themselves. cb runs now or later. May be NULL. */
 void task_queue_free(struct task_queue *queue, void (*cb)(void *data), void *data);
+/* While the node stops: its running tasks yield, so that another node need not wait for their
+ * leases. Call it until it returns true. Needs rules level 14. */
+bool task_queue_hand_over(struct task_queue *queue);
 /* `load` runs again soon. */
 void task_queue_reload(struct task_queue *queue);
 /* The task may be wanted, or has changed. After WEIR_ENOMEM, the queue loads its tasks again. */

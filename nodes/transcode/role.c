@@ -23,6 +23,7 @@
 #include "nodes/services/encoders/path_check.h"
 #include "nodes/site/channel_owner.h"
 #include "nodes/transcode/commit.h"
+#include "nodes/transcode/notices.h"
 #include "nodes/transcode/stream.h"
 #include "proto/calls/media.pb-c.h"
 
@@ -33,6 +34,9 @@
 #define STREAM_PREFIX "/internal/transcode/stream/"
 #define BACKLOG_MAX   (UINT64_C(1) << 30) /* bytes, and at most a quarter of a memory limit */
 
+/* When the node stops, a worker waits so long for the end of its segments. */
+#define BOUNDARY_WAIT_MS 2500
+
 struct transcode {
     struct node *node;
     struct stream *streams[STREAMS_MAX];
@@ -42,6 +46,7 @@ struct transcode {
     struct hardware hardware;
     struct stream_backlog backlog;
     struct path_checks path_checks;
+    struct notices notices;
     struct metric *gauge;
 };
 
@@ -49,12 +54,14 @@ struct seat {
     struct transcode *role;
     struct stream *stream;
     struct share_slot slot;
+    bool is_local; /* this node has its encoder */
 };
 
 /* An upgrade in progress. */
 struct taking {
     struct transcode *role;
     struct stream_options options;
+    bool is_local;
 };
 
 static long load_of(const struct transcode *t)
@@ -84,7 +91,7 @@ static void on_load(void *data, struct incoming *in, const void *request)
     struct transcode *t = data;
     const Weir__WorkerLoadRequest *m = request;
     Weir__WorkerLoadReply reply = WEIR__WORKER_LOAD_REPLY__INIT;
-    if (!has_room(t, m->channel)) {
+    if (t->node->is_stopping || !has_room(t, m->channel)) {
         call_fail(in, WEIR_EBUSY);
         return;
     }
@@ -137,6 +144,8 @@ static void on_upgraded(void *data, struct env_stream *link, const uint8_t *earl
     if (rc == 0) {
         assert(t->n_streams < STREAMS_MAX);
         t->streams[t->n_streams++] = seat->stream;
+        seat->is_local = taking->is_local;
+        notices_add(&t->notices, taking->options.channel);
         metric_set(t->gauge, t->n_streams);
     } else {
         share_release(&seat->slot);
@@ -212,6 +221,7 @@ static void on_stream(void *data, struct http_exchange *ex)
 static void on_local_stream(void *role, const struct node_job *job, struct env_stream *link)
 {
     struct taking taking = {.role = role,
+                            .is_local = true,
                             .options = {.worker_epoch = job->epoch,
                                         .broadcast = job->broadcast,
                                         .wall_ms = job->wall_ms,
@@ -292,7 +302,8 @@ static void on_divide(void *data, struct incoming *in, const void *request)
 static int transcode_start(struct node *node, void **ret_state, struct error *err)
 {
     struct transcode *t = calloc(1, sizeof(*t));
-    if (t == NULL) {
+    if (t == NULL || notices_init(&t->notices, node) != 0) {
+        free(t);
         return error_set(err, WEIR_ENOMEM, "transcode: out of memory");
     }
     t->node = node;
@@ -313,6 +324,7 @@ static int transcode_start(struct node *node, void **ret_state, struct error *er
     };
     int rc = node_routes(node, routes, sizeof(routes) / sizeof(routes[0]), err);
     if (rc != 0) {
+        notices_close(&t->notices);
         free(t); /* the node ends before it serves a request */
         return rc;
     }
@@ -326,10 +338,30 @@ static int transcode_start(struct node *node, void **ret_state, struct error *er
     return 0;
 }
 
+/* A successor encodes the open segments again while viewers wait, so a worker moves when it has
+ * none. That also spreads the moves. The streams of local encoders end with their sessions. */
+static bool transcode_hand_over(void *state, uint64_t elapsed_ms)
+{
+    struct transcode *t = state;
+    notices_announce_stop(&t->notices);
+    LIST_FOREACH_SAFE(it, next, &t->slots.slots)
+    {
+        struct seat *seat = list_entry(it, struct seat, slot.link);
+        const bool is_due =
+            elapsed_ms >= BOUNDARY_WAIT_MS || stream_is_between_segments(seat->stream);
+        if (is_due && !seat->is_local) {
+            log_info("worker_handed_over", "channel=%s", stream_options(seat->stream)->channel);
+            evict(&seat->slot);
+        }
+    }
+    return t->n_streams == 0;
+}
+
 static void transcode_stop(void *state, void (*cb)(void *data), void *data)
 {
     struct transcode *t = state;
     t->node->transcode = NULL;
+    notices_close(&t->notices);
     path_checks_stop(&t->path_checks);
     while (t->n_streams > 0) {
         evict(list_entry(t->slots.slots.next, struct share_slot, link));
@@ -342,5 +374,6 @@ const struct role role_transcode = {
     .name = "transcode",
     .bit = CONFIG_ROLE_TRANSCODE,
     .start = transcode_start,
+    .hand_over = transcode_hand_over,
     .stop = transcode_stop,
 };

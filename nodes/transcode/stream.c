@@ -557,6 +557,16 @@ void stream_request(struct stream *s, uint32_t requested)
     on_watch(s, &(struct wire_watch){.wanted = relay_wanted(&s->relay), .requested = requested});
 }
 
+bool stream_is_between_segments(const struct stream *s)
+{
+    for (unsigned i = 0; i < WIRE_RENDITIONS; i++) {
+        if (s->renditions[i].open && !s->renditions[i].is_paused) {
+            return false;
+        }
+    }
+    return !s->ended;
+}
+
 bool stream_is_paused(const struct stream *s, unsigned rendition)
 {
     return s->renditions[rendition].is_paused;

@@ -46,6 +46,8 @@ void stream_relay(struct stream *s, struct env_stream *link, uint8_t rendition);
 /* Viewers have requested these: bits as in WATCH. */
 void stream_request(struct stream *s, uint32_t requested);
 bool stream_is_paused(const struct stream *s, unsigned rendition);
+/* True while more parts will come, and each rendition's next one begins a segment. */
+bool stream_is_between_segments(const struct stream *s);
 /* Continues as a new broadcast from the next key frame on; the options then name that one. */
 void stream_divide(struct stream *s);
 /* Ends it now; `closed` does not run. */

@@ -197,6 +197,8 @@ static void obey(const struct input_message *m)
         report(&(struct input_message){.type = INPUT_WIRE_CLOSE, .caller = m->caller});
     } else if (m->type == INPUT_WIRE_CLOSE) {
         (void)loaded.srt_close((SRTSOCKET)m->caller);
+    } else if (m->type == INPUT_WIRE_STOP) {
+        report(m);
     }
 }
 
@@ -209,6 +211,7 @@ static int confine(unsigned long memory_bytes, struct error *err)
                                             .allowed = allowed,
                                             .n_allowed = sizeof(allowed) / sizeof(allowed[0])};
     (void)prctl(PR_SET_PDEATHSIG, SIGKILL); /* a restarted node needs the port */
+    (void)signal(SIGINT, SIG_IGN);          /* after Ctrl-C, it must still tell the encoders */
     (void)mallopt(M_ARENA_MAX, 2);          /* each reserves 64 MiB of the address space */
     int rc = input_libraries_load(err);
     return rc < 0 ? rc : sandbox_enter_with(&options, err);

@@ -13,6 +13,8 @@
 /* For the connection, and then between authentic packets. Browsers renew their consent every 5 s,
  * and the node's own limit of 15 s has a less helpful message. */
 #define TIMEOUT_US 12000000
+/* DTLS never repeats its close_notify, and OBS does not reconnect without it. */
+#define CLOSE_COPIES 3
 
 /* By the first byte (RFC 7983, 7). */
 #define IS_DTLS(byte) ((byte) >= 20 && (byte) <= 63)
@@ -25,7 +27,10 @@ static void send_datagram(void *data, const void *datagram, size_t len)
 {
     const struct whip_peer *p = data;
     assert(p->n_paths > 0);
-    datagram_send(PROCESS_SOCKET_FD, &p->paths[0], datagram, len);
+    const unsigned copies = p->state == WHIP_ENDED ? CLOSE_COPIES : 1;
+    for (unsigned i = 0; i < copies; i++) {
+        datagram_send(PROCESS_SOCKET_FD, &p->paths[0], datagram, len);
+    }
 }
 
 static void on_feedback(void *data, const uint8_t *rtcp, size_t len)

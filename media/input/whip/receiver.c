@@ -76,6 +76,15 @@ static void on_offer(struct receiver *r, const struct input_message *m)
     bytes_close(&sdp);
 }
 
+/* Freeing a connection closes its DTLS. */
+static void on_stop(struct receiver *r, const struct input_message *m)
+{
+    while (r->n_peers > 0) {
+        whip_peer_free(r->peers[--r->n_peers]);
+    }
+    input_wire_put(&r->output, m);
+}
+
 static void on_message(struct receiver *r, const struct input_message *m)
 {
     struct whip_peer *p = NULL;
@@ -84,6 +93,8 @@ static void on_message(struct receiver *r, const struct input_message *m)
     }
     if (m->type == INPUT_WIRE_OFFER) {
         on_offer(r, m);
+    } else if (m->type == INPUT_WIRE_STOP) {
+        on_stop(r, m);
     } else if (p != NULL && m->type == INPUT_WIRE_ACCEPT) {
         whip_peer_accept(p, datagrams_now_us());
     } else if (p != NULL && m->type == INPUT_WIRE_PACE) {
@@ -213,6 +224,7 @@ static int start(struct receiver *r, unsigned long memory_bytes, struct error *e
                                             .allowed = allowed,
                                             .n_allowed = sizeof(allowed) / sizeof(allowed[0])};
     (void)prctl(PR_SET_PDEATHSIG, SIGKILL); /* a restarted node needs the port */
+    (void)signal(SIGINT, SIG_IGN);          /* after Ctrl-C, it must still tell the encoders */
     if (fcntl(PROCESS_FD, F_SETFL, O_NONBLOCK) != 0) {
         return error_errno(err, "only a node can start this process");
     }

@@ -38,6 +38,7 @@ struct instant {
     struct audiences audiences;
     struct door door;
     struct server viewers, relays;
+    bool has_announced_stop;
     void (*closed)(void *data);
     void *closed_data;
 };
@@ -150,6 +151,28 @@ void instant_dismiss_due(struct instant *in)
     if (in->viewers.ws != NULL) {
         ws_server_each(in->viewers.ws, dismiss_if_due, in);
     }
+}
+
+static void announce_stop(void *data, struct ws_conn *c)
+{
+    struct audience_member *m = ws_user(c);
+    (void)data;
+    if (m->has_commanded) {
+        replies_say(&m->replies, c, INSTANT_REPLY_STOPPING, NULL);
+    }
+}
+
+void instant_announce_stop(struct instant *in)
+{
+    if (!in->has_announced_stop && in->viewers.ws != NULL) {
+        ws_server_each(in->viewers.ws, announce_stop, NULL);
+    }
+    in->has_announced_stop = true;
+}
+
+bool instant_has_connections(const struct instant *in)
+{
+    return in->audiences.n_viewers > 0;
 }
 
 /* --- Requests --- */

@@ -11,6 +11,7 @@
 #define INSTANT_REPLY_PROBE     "probe"
 #define INSTANT_REPLY_FILL      "fill"
 #define INSTANT_REPLY_PROBED    "probed"
+#define INSTANT_REPLY_STOPPING  "stopping"
 
 /* Text messages for relays only. They also show that the sender is alive. */
 #define INSTANT_NOTICE_OPENING   "opening"

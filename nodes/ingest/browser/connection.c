@@ -150,6 +150,7 @@ static void connection_free(struct publisher *base)
 
 static const struct publisher_ops ops = {
     .protocol = "browser",
+    .resends = true,
     .accept = accept_page,
     .refuse = dismiss,
     .abort = dismiss,

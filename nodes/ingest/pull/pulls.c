@@ -379,6 +379,11 @@ int pulls_new(struct node *node, publisher_seat_cb seat, void *data, struct pull
     return 0;
 }
 
+bool pulls_hand_over(struct pulls *pulls)
+{
+    return task_queue_hand_over(pulls->queue);
+}
+
 static void on_queue_freed(void *data)
 {
     struct pulls *pulls = data;

@@ -10,6 +10,8 @@ struct pulls;
 
 int pulls_new(struct node *node, publisher_seat_cb seat, void *data, struct pulls **ret_pulls,
               struct error *err);
+/* As task_queue_hand_over. */
+bool pulls_hand_over(struct pulls *pulls);
 /* After their sessions. cb runs now or later. May be NULL. */
 void pulls_free(struct pulls *pulls, void (*cb)(void *data), void *data);
 

@@ -237,6 +237,11 @@ int reruns_new(struct node *node, publisher_seat_cb seat, void *data, struct rer
     return 0;
 }
 
+bool reruns_hand_over(struct reruns *reruns)
+{
+    return task_queue_hand_over(reruns->queue);
+}
+
 void reruns_free(struct reruns *reruns, void (*cb)(void *data), void *data)
 {
     if (reruns == NULL) {

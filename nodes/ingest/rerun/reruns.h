@@ -14,6 +14,8 @@
 struct reruns;
 int reruns_new(struct node *node, publisher_seat_cb seat, void *data, struct reruns **ret_reruns,
                struct error *err);
+/* As task_queue_hand_over. */
+bool reruns_hand_over(struct reruns *reruns);
 /* cb runs now or later. `reruns` may be NULL. */
 void reruns_free(struct reruns *reruns, void (*cb)(void *data), void *data);
 

@@ -79,6 +79,9 @@ static const struct share_kind slot_kind = {is_idle, on_displaced};
 bool udp_input_seat(struct udp_input *in, struct udp_caller *caller, const char *account)
 {
     caller->input = in;
+    if (in->state == UDP_UNUSED) {
+        in->state = UDP_USED;
+    }
     list_push_back(&in->callers, &caller->link);
     if (!shares_take(&in->slots, &caller->slot, account)) {
         log_warn("ingest_full", "peer=%s %s_callers=%u", caller->peer,
@@ -121,7 +124,9 @@ static void on_message(struct udp_input *in, const struct input_message *m)
 {
     struct udp_caller *c = udp_input_find(in, m->caller);
     bool is_media = m->type == INPUT_WIRE_AUDIO || m->type == INPUT_WIRE_VIDEO;
-    if (!is_media && m->type != INPUT_WIRE_CLOSE) {
+    if (m->type == INPUT_WIRE_STOP) {
+        in->state = UDP_UNUSED;
+    } else if (!is_media && m->type != INPUT_WIRE_CLOSE) {
         in->protocol->message(in, c, m);
     } else if (c != NULL && is_media) {
         on_media(c, m);
@@ -187,6 +192,25 @@ int udp_input_new(const struct udp_input *options, struct udp_input **ret_input,
     }
     *ret_input = in;
     return 0;
+}
+
+bool udp_input_stop(struct udp_input *in)
+{
+    if (in == NULL) {
+        return true;
+    }
+    if (!list_empty(&in->callers)) {
+        return false;
+    }
+    if (in->state == UDP_UNUSED || in->child.process == NULL) {
+        child_stop(&in->child);
+        return true;
+    }
+    if (in->state == UDP_USED) {
+        in->state = UDP_STOPPING;
+        child_send_message(&in->child, &(struct input_message){.type = INPUT_WIRE_STOP});
+    }
+    return false;
 }
 
 void udp_input_free(struct udp_input *in)

@@ -43,10 +43,18 @@ struct udp_input {
     struct child child;
     struct list callers;
     struct shares slots;
+    enum {
+        UDP_UNUSED, /* no caller waits for a packet */
+        UDP_USED,
+        UDP_STOPPING, /* the process has got STOP */
+    } state;
 };
 
 /* `options` has the members up to `seat_data`. */
 int udp_input_new(const struct udp_input *options, struct udp_input **ret_input, struct error *err);
+/* While the node stops. It ends the process once that has told all callers of their end. Call it
+ * until it returns true. May be NULL. */
+bool udp_input_stop(struct udp_input *in);
 /* After its sessions. May be NULL. */
 void udp_input_free(struct udp_input *in);
 /* NULL: there is none. */

@@ -230,7 +230,8 @@ static void serve_offer(void *data, struct incoming *call, const void *message)
     const Weir__WhipOfferRequest *request = message;
     struct env *env = in->node->env;
     char name[INPUT_TEXT_MAX];
-    bool has_room = in->child.process != NULL && count_offers(in, request->channel) < OFFERS_MAX;
+    bool has_room = !in->node->is_stopping && in->child.process != NULL &&
+                    count_offers(in, request->channel) < OFFERS_MAX;
     struct whip_publisher *p = has_room ? calloc(1, sizeof(*p)) : NULL;
     if (p == NULL || !str_copy(p->channel, sizeof(p->channel), request->channel) ||
         !str_copy(p->pass.token, sizeof(p->pass.token), request->login) ||
