@@ -142,7 +142,8 @@ export class ClusterLoader implements Loader<Context> {
       },
       onError: (error, _context, details, stats) => {
         open.delete(this);
-        if (error.code === 0 && this.mayGoOn(url)) return elsewhere();
+        const isGone = error.code === 0 || this.getResponseHeader('weir-stopping') !== null;
+        if (isGone && this.mayGoOn(url)) return elsewhere();
         if (error.code >= 500 && isBlocking(url)) return void unblock();
         if (error.code >= 500 && delivery.isAtRelay(url) && this.mayGoOn(url)) return elsewhere();
         if (error.code >= 500 && ++this.refusals <= REFUSALS_MAX) return afterRefusal();

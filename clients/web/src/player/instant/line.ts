@@ -1,11 +1,13 @@
 // The chunks of a stream, from whichever node or relay has them.
 import * as delivery from '../../net/delivery';
+import { sleep } from '../../net/nodes';
 import { SOUND, type Decision } from '../control/types';
 import { Failover, type Reception } from '../failover';
 import { nowSeconds } from '../sightings';
 import { renditionOf } from '../variants';
 import { parseChunk, type Chunk } from './chunk';
 import { Commands, type CommandEvents } from './commands';
+import { Overlap } from './overlap';
 
 const PROTOCOL = 'weir.instant.v1';
 const ENDED = 1000;
@@ -16,6 +18,7 @@ const OPENING_WATCHES = 7;
 const SILENT_WATCHES = 20;
 const OVERDUE_WATCHES = 2;
 const TRIES = 2;
+const HEALTH_CHECK_MS = 1400;
 const REPEAT_MAX_MS = 20_000; // an earlier date comes from another clock
 const CONGESTED_S = 0.3;
 
@@ -30,6 +33,9 @@ export interface LineEvents extends CommandEvents {
 
 export class Line {
   private socket: WebSocket | undefined;
+  private overlap: Overlap | undefined;
+  private stopping: WebSocket | undefined; // its node has announced its stop
+  private lastTime = -Infinity; // unlike `newest`, it follows a restart
   private commands!: Commands;
   private readonly timer = window.setInterval(() => this.watch(), WATCH_MS);
   private from = '';
@@ -54,6 +60,7 @@ export class Line {
     clearInterval(this.timer);
     this.failover.end();
     this.unfollow();
+    this.overlap?.close();
     this.hangUp();
   }
 
@@ -95,7 +102,24 @@ export class Line {
     if (this.socket && new URL(this.address()).origin !== new URL(this.from).origin) this.open();
   }
 
+  /** Behind a load balancer, the same address leads to another node once a health check has run. */
+  private async leaveStoppingNode(): Promise<void> {
+    const { socket } = this;
+    this.stopping = socket;
+    if (!(await delivery.failed(this.from))) await sleep(HEALTH_CHECK_MS);
+    if (this.socket === socket) this.open();
+  }
+
+  private beginOverlap(socket: WebSocket): void {
+    const { rendition } = this.commands;
+    this.overlap?.close();
+    this.overlap = new Overlap(socket, rendition, this.lastTime, (c) => this.deliver(c, rendition));
+    this.socket = undefined;
+  }
+
   private open(): void {
+    const isOpen = this.socket?.readyState === WebSocket.OPEN;
+    if (isOpen && this.stopping && this.socket === this.stopping) this.beginOverlap(this.stopping);
     this.hangUp();
     this.failover.reconnected();
     this.from = this.address();
@@ -131,16 +155,24 @@ export class Line {
 
   private take(message: ArrayBuffer | string): void {
     if (typeof message === 'string' && message.startsWith('cue ')) return this.events.cue?.(message);
+    if (message === 'stopping') return void this.leaveStoppingNode();
     if (typeof message === 'string') return this.commands.take(message);
     const chunk = parseChunk(message);
     if (!chunk) return this.end('failed');
+    this.commands.count(message.byteLength);
+    if (this.overlap?.covers(chunk, this.commands.rendition)) return;
+    this.overlap = undefined;
+    this.deliver(chunk, this.commands.rendition);
+  }
+
+  private deliver(chunk: Chunk, rendition: string): void {
+    this.lastTime = chunk.time;
     this.silent = 0;
     this.silentMax = SILENT_WATCHES;
     if (chunk.time > this.newest) this.tries = TRIES;
     this.newest = Math.max(this.newest, chunk.time);
     this.advance(chunk.epoch + 1000 * (chunk.time + chunk.reorder));
-    this.commands.count(message.byteLength);
-    this.events.chunk(chunk, this.commands.rendition);
+    this.events.chunk(chunk, rendition);
   }
 
   /** Each new connection repeats pictures, also at a server that gets no new ones. */
