@@ -24,7 +24,7 @@ bool editing_range(struct api_request *req, uint32_t seconds, struct api_range *
 void editing_submit(struct api_request *req, const char *what, const ProtobufCMessage *message,
                     uint64_t accepted);
 
-/* Runs `again` after a moment. After some seconds of that, it responds with 503 and the obstacle. */
+/* Runs `again` after a moment. After some seconds of that, it responds with 503. */
 void editing_poll(struct api_request *req, unsigned *n_polls, api_step again, const char *obstacle);
 
 struct owned_list;
