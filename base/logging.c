@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "base/metrics.h"
+#include "base/system/log_file.h"
 #include "base/system/systemd.h"
 #include "base/text/fields.h"
 #include "base/text/strbuf.h"
@@ -20,7 +21,7 @@
 static _Atomic int log_level_now = LOG_INFO;
 
 /* Set before threads start. */
-static enum { OUTPUT_WRITE, OUTPUT_SEND, OUTPUT_POLL } output_way = OUTPUT_WRITE;
+static enum { OUTPUT_WRITE, OUTPUT_SEND, OUTPUT_POLL, OUTPUT_FILE } output_way = OUTPUT_WRITE;
 static int output_fd = STDERR_FILENO;
 static struct metric *dropped; /* NULL: writes wait */
 
@@ -33,7 +34,11 @@ void log_never_wait(void)
                              "Log lines that the reader of standard error did not take in time.");
     output_way = OUTPUT_WRITE;
     output_fd = STDERR_FILENO;
-    if (fstat(STDERR_FILENO, &st) != 0 || S_ISREG(st.st_mode)) {
+    if (fstat(STDERR_FILENO, &st) != 0) {
+        return;
+    }
+    if (S_ISREG(st.st_mode)) {
+        output_way = log_file_start(STDERR_FILENO, dropped) ? OUTPUT_FILE : OUTPUT_WRITE;
         return;
     }
     if (S_ISSOCK(st.st_mode)) {
@@ -64,6 +69,9 @@ static void output(const char *line, size_t n)
 {
     ssize_t written = 0;
     switch (output_way) {
+    case OUTPUT_FILE:
+        log_file_put(line, n);
+        return;
     case OUTPUT_WRITE:
         written = write(output_fd, line, n);
         break;

@@ -26,8 +26,6 @@ struct sync_probe {
     struct env *env;
     struct disk_watch *watch; /* NULL: it has stopped */
     uint64_t began_ns;
-    atomic_bool has_started;
-    bool is_void; /* its time says nothing about its disk */
     char dir[CONFIG_PATH_MAX + 8];
 };
 
@@ -36,7 +34,6 @@ struct sync_probe {
 static int probe_run(struct env_call *call)
 {
     struct sync_probe *p = call->data;
-    atomic_store(&p->has_started, true);
     int fd = open(p->dir, O_TMPFILE | O_WRONLY | O_CLOEXEC, 0600);
     if (fd >= 0) {
         (void)!write(fd, "", 1);
@@ -60,7 +57,7 @@ static void on_probed(struct env_call *call, int status)
     struct sync_probe *p = call->data;
     (void)status;
     if (p->watch != NULL) {
-        p->watch->probed_ms = p->is_void ? 0 : age_ms(p);
+        p->watch->probed_ms = age_ms(p);
         p->watch->idle_ticks = 0;
         p->watch->probe = NULL;
     }
@@ -78,16 +75,9 @@ static void start_probe(struct disk_watch *w, const struct node *node, enum cond
     (void)snprintf(p->dir, sizeof(p->dir), "%s%s", node->config->data_dir,
                    disk == CONDITION_MEDIA_DISK ? "/store" : "");
     w->probe = p;
-    env_call_start(node->env, call_key_slow(disk), &p->call, probe_run, on_probed);
-}
-
-/* The io threads may all be waiting for the media disk. That is no delay of the data disk. */
-static void discount_queueing(struct sync_probe *p)
-{
-    p->is_void = !atomic_load(&p->has_started);
-    if (p->is_void) {
-        p->began_ns = env_now_ns(p->env);
-    }
+    const enum call_thread thread =
+        disk == CONDITION_MEDIA_DISK ? CALL_THREAD_MEDIA_PROBE : CALL_THREAD_DATA_PROBE;
+    env_call_start(node->env, call_key_thread(thread), &p->call, probe_run, on_probed);
 }
 
 static int64_t probe_delay_ms(const struct disk_watch *w)
@@ -123,9 +113,6 @@ void disk_watch_tick(struct disk_watch *w, const struct node *node, enum conditi
     const struct config *config = node->config;
     bool has_log = disk == CONDITION_DATA_DISK && (config->roles & CONFIG_ROLE_LOG) != 0;
     const struct log_disk log = has_log ? condition_log_disk(config) : (struct log_disk){0};
-    if (disk == CONDITION_DATA_DISK && w->probe != NULL) {
-        discount_queueing(w->probe);
-    }
     int64_t probe_ms = probe_delay_ms(w);
     int64_t delay_ms = MAX(log.delay_ms, probe_ms);
     w->samples_ms[w->n_samples++ % DISK_WATCH_SECONDS] = delay_ms;

@@ -5,6 +5,7 @@
 
 #include "base/env_call.h"
 #include "base/map.h"
+#include "base/system/call_keys.h"
 #include "net/http/relayed.h"
 #include "nodes/upstream/cache/cache_priv.h"
 #include "nodes/upstream/forward/headers.h"
@@ -15,7 +16,6 @@
 #define FAR_RELOADS_MAX     64
 /* The server compresses smaller texts itself, on the loop. */
 #define LARGE_TEXT_BYTES (128u << 10)
-#define COMPRESSION_KEY  2
 #define GUNZIP_MAX       (1u << 20) /* bytes; a live playlist has a few thousand */
 
 struct cache_fetch {
@@ -214,8 +214,8 @@ static void on_done(void *data, int status)
     } else if (r->is_text && r->body->len > LARGE_TEXT_BYTES) {
         f->is_compressing = true;
         f->compression.data = f;
-        env_call_start(f->cache->options.env, COMPRESSION_KEY, &f->compression, compress,
-                       on_compressed);
+        env_call_start(f->cache->options.env, call_key_thread(CALL_THREAD_COMPRESSION),
+                       &f->compression, compress, on_compressed);
     } else {
         compress_if_delta(&f->entry->object, r);
         finish(f, 0);
