@@ -10,6 +10,7 @@
 #include "views/chat/erasure.h"
 #include "views/priv.h"
 #include "views/store/folder.h"
+#include "views/store/space.h"
 
 #define DAY_MS          86400000ll
 #define INTERVAL_MS_MIN 1000
@@ -74,7 +75,7 @@ void compact_tick(struct views *views)
     }
     enum view_topic topic = views->compaction.topic == VIEW_CHAT ? VIEW_PRIVATE : VIEW_CHAT;
     views->compaction.topic = topic;
-    if (is_due(views, topic)) {
+    if (is_due(views, topic) && view_store_can_flush(views->store, views->dir)) {
         view_store_erase(views->store, &(uint8_t){(uint8_t)topic}, 1);
     }
 }

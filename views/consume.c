@@ -1,6 +1,7 @@
 /* Consumers of the views: one per partition, restarted after failures. */
 #include "base/logging.h"
 #include "views/priv.h"
+#include "views/store/space.h"
 
 #define COMPLAIN_NS 60000000000ull
 
@@ -271,6 +272,10 @@ void consume_tick(struct views *views)
         topic_tick(views, (enum view_topic)t);
     }
     bool was_damaged = views->damaged;
+    if (was_damaged && views->store != NULL && !view_store_can_open(views->dir)) {
+        consume_stop(views); /* it stays open for reading, so that running broadcasts play */
+        return;
+    }
     if (was_damaged && views_reopen(views, &err) != 0) {
         if (log_throttle_pass(&views->complaints, env_now_ns(views->env), COMPLAIN_NS)) {
             log_error("views_reopen_failed", "dir=%s error=\"%s\"", views->dir, err.text);

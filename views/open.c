@@ -11,6 +11,7 @@
 #include "views/schema/walk.h"
 #include "views/store/folder.h"
 #include "views/store/notes.h"
+#include "views/store/space.h"
 
 const struct view_ops *const view_ops_all[VIEW_TOPICS] = {
     [VIEW_ACCOUNTS] = &accounts_view, [VIEW_CHAT] = &chat_view,
@@ -433,7 +434,8 @@ static void views_on_tick(struct env_timer *timer)
     submit_tick(views);
     consume_tick(views);
     private_complete_store(views);
-    if (++views->ticks % VIEW_FLUSH_TICKS == 0 && views->dirty && views->store != NULL) {
+    if (++views->ticks % VIEW_FLUSH_TICKS == 0 && views->dirty && views->store != NULL &&
+        view_store_can_flush(views->store, views->dir)) {
         views->dirty = false;
         view_store_flush(views->store);
     }

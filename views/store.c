@@ -4,13 +4,13 @@
 #include <sodium.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/statvfs.h>
 
 #include "base/logging.h"
 #include "base/system/resources.h"
 #include "views/store/edit.h"
 #include "views/store/priority.h"
 #include "views/store/priv.h"
+#include "views/store/space.h"
 #include "views/store/table.h"
 #include "views/views.h"
 
@@ -40,8 +40,6 @@
 #define INFO_LOG_BYTES          (1u << 20)
 #define INFO_LOGS               2
 #define INFO_LOG_HEADER_ONLY    5
-#define OPEN_FREE_BYTES         (512u << 10)
-#define OPEN_FREE_INODES        16
 #define MANIFEST_STEP_BYTES     (64u << 10)
 #define REWRITE_LAST_LEVEL      2
 
@@ -262,21 +260,10 @@ static int store_check_format(struct view_store *s, struct error *err)
     return view_store_write(s, err);
 }
 
-/* Opening writes files, among them the header of the info log. */
-static bool has_space(const char *dir)
-{
-    struct statvfs st;
-    if (statvfs(dir, &st) != 0) {
-        return true; /* RocksDB creates the folder, or names the error */
-    }
-    return (uint64_t)st.f_bavail * st.f_frsize >= OPEN_FREE_BYTES &&
-           (st.f_files == 0 || st.f_favail >= OPEN_FREE_INODES);
-}
-
 static int store_try(struct view_store *s, const char *dir, struct error *err)
 {
     char *text = NULL;
-    if (!has_space(dir)) {
+    if (!view_store_can_open(dir)) {
         return error_set(err, WEIR_ENOSPC, "views: %s: the disk is full", dir);
     }
     s->db = rocksdb_open(s->options, dir, &text);

@@ -1,0 +1,36 @@
+#include "views/store/space.h"
+
+#include <sys/statvfs.h>
+
+#include "views/store/priv.h"
+
+/* Opening writes files, among them the header of the info log. */
+#define OPEN_BYTES  (512U << 10U)
+#define OPEN_INODES 16
+/* More than the node's file `reserve`, whose space another program may take at any moment. */
+#define FLUSH_SPARE_BYTES (20U << 20U)
+
+static bool has_space(const char *dir, uint64_t bytes)
+{
+    struct statvfs st;
+    if (statvfs(dir, &st) != 0) {
+        return true; /* RocksDB creates the folder, or names the error */
+    }
+    return (uint64_t)st.f_bavail * st.f_frsize >= bytes &&
+           (st.f_files == 0 || st.f_favail >= OPEN_INODES);
+}
+
+bool view_store_can_open(const char *dir)
+{
+    return has_space(dir, OPEN_BYTES);
+}
+
+bool view_store_can_flush(const struct view_store *s, const char *dir)
+{
+    uint64_t bytes = 0;
+    (void)rocksdb_property_int(s->db, "rocksdb.cur-size-all-mem-tables", &bytes);
+    if (s->buffer != NULL) {
+        bytes += buffer_bytes(s->buffer);
+    }
+    return has_space(dir, FLUSH_SPARE_BYTES + bytes);
+}
