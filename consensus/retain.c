@@ -130,7 +130,7 @@ static void keep(struct group *g)
 {
     struct error err = {0};
     raft_index wanted = partition_removable(g->partition).v;
-    if (wanted == 0) {
+    if (wanted == 0 || group_disk_stalls(g)) { /* a new file would block the loop */
         return;
     }
     partition_set_keep(g->partition, LOG_INDEX(storage_snapshot_stored(g)));

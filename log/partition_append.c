@@ -63,12 +63,19 @@ static bool ends_span(const struct partition *p, const struct segment *seg,
            entry_append_ms(e->payload, e->len) >= seg->first_time_ms + (int64_t)span_ms;
 }
 
+/* On a full disk, the rest of the reserved segment keeps the partition working. */
+static bool can_close_early(const struct partition *p)
+{
+    return p->next_state == NEXT_READY || partition_has_space(p, 2 * segment_size_for(p, 0));
+}
+
 /* The segment for an entry's frame. */
 static int segment_for(struct partition *p, const struct log_entry *e, struct segment **ret_segment)
 {
     struct segment *seg = partition_active(p);
     uint64_t size = frame_size(e->len);
-    if (compact_awaits_close(p, seg) || ends_span(p, seg, e) || seg->s.end + size > seg->size) {
+    if (compact_awaits_close(p, seg) || (ends_span(p, seg, e) && can_close_early(p)) ||
+        seg->s.end + size > seg->size) {
         if (seg->s.end > SEGMENT_HEADER_SIZE) {
             int rc = segment_plan(p, seg, &seg);
             if (rc != 0) {
@@ -317,7 +324,7 @@ static void next_prepare(struct partition *p, uint64_t size)
 static void group_done(struct partition *p)
 {
     metric_observe_us(p->sync_seconds, (env_now_ns(p->env) - p->write_began_ns) / 1000);
-    p->writing = p->rolling = p->reject_logged = false;
+    p->writing = p->rolling = p->reject_logged = p->is_probed = false;
     p->durable = p->submitted;
     tail_trim(&p->tail, p->options.tail_bytes, p->durable);
     mark_touch(p);
@@ -484,6 +491,26 @@ static void declare_transactional(struct partition *p)
     env_dir_sync_start(p->env, p->dir, &p->io, on_declared);
 }
 
+static void on_probed(struct env_io *io, int status)
+{
+    struct partition *p = io->data;
+    (void)status; /* the next write reports errors */
+    p->writing = false;
+    p->is_probed = true;
+    append_write(p);
+    append_release(p);
+}
+
+/* A roll creates and writes files on the loop, which a frozen file system would block. All replicas
+ * roll at the same entry, so no leader could confirm a read. This request changes nothing, but
+ * waits for such a file system. */
+static void probe_disk(struct partition *p, const struct segment *before)
+{
+    p->writing = true;
+    p->io = (struct env_io){.data = p, .offset = SEGMENT_HEADER_SIZE};
+    env_file_allocate_start(before->file, &p->io, on_probed);
+}
+
 void append_write(struct partition *p)
 {
     if (p->writing || p->failed || p->submitted == last_index_of(p)) {
@@ -498,6 +525,10 @@ void append_write(struct partition *p)
     int rc = segment_reopen(p, seg->planned ? p->segments[i - 1] : seg, NULL);
     if (rc != 0) {
         partition_fail(p, rc, "open");
+        return;
+    }
+    if (seg->planned && !p->is_probed && p->segments[i - 1]->file != NULL) {
+        probe_disk(p, p->segments[i - 1]);
         return;
     }
     if (seg->planned && !roll(p, i)) {

@@ -8,6 +8,7 @@
 #include "log/partition_priv.h"
 
 #define RELEASE_UNIT 4096
+#define SPACE_SHARE  8 /* a large segment takes at most this fraction of the free space */
 
 #define INDEX_FILE_MAX (256U << 20)
 
@@ -116,10 +117,18 @@ uint64_t segment_size_for(const struct partition *p, uint64_t bytes)
     return size < largest ? size : largest;
 }
 
+bool partition_has_space(const struct partition *p, uint64_t bytes)
+{
+    uint64_t free_bytes = 0;
+    return p->options.on_demand || env_dir_free_bytes(p->env, p->dir, &free_bytes, NULL) != 0 ||
+           free_bytes >= bytes;
+}
+
 uint64_t segment_size_after(const struct partition *p, uint64_t used)
 {
     uint64_t largest = p->options.segment_bytes;
-    return segment_size_for(p, 2 * used < largest ? 2 * used : largest);
+    uint64_t size = segment_size_for(p, 2 * used < largest ? 2 * used : largest);
+    return partition_has_space(p, SPACE_SHARE * size) ? size : segment_size_for(p, 0);
 }
 
 /* Starts a segment without entries and file. */

@@ -171,6 +171,7 @@ struct partition {
     int rejecting; /* error of failed appends; later ones get it too until their callbacks ran */
     struct env_defer kick;
     bool writing, rolling, reject_logged;
+    bool is_probed; /* the disk has responded since the last group */
     struct env_io io;
     struct iovec iov[GROUP_IOV_MAX];
     uint64_t write_at; /* byte position of entry submitted + 1, when its segment has a file */
@@ -250,7 +251,9 @@ void segment_renew(struct partition *p);
 /* The smallest size of a file that holds `bytes`: first_segment_bytes times a power of two, or
  * segment_bytes, or anything above that. */
 uint64_t segment_size_for(const struct partition *p, uint64_t bytes);
-/* The size of the segment that follows one with `used` bytes. */
+/* Always true with on_demand: only other partitions must work on a full disk. */
+bool partition_has_space(const struct partition *p, uint64_t bytes);
+/* The size of the segment that follows one with `used` bytes; smaller on a nearly full disk. */
 uint64_t segment_size_after(const struct partition *p, uint64_t used);
 /* State of the log before the first entry of segment i; `end` is SEGMENT_HEADER_SIZE. */
 struct segment_close segment_state_at_first(const struct partition *p, uint32_t i);
