@@ -192,7 +192,7 @@ static void replica_open(struct replica *r)
         .may_sleep = true,
         .inflight_bytes_max = (uint64_t)config->log_inflight_mib << 20,
         .vote_log = b->votes,
-        .free_bytes_min = r->uses_reserve ? 0 : (uint64_t)config->log_free_mib_min << 20,
+        .free_bytes_min = space_free_bytes_min(r),
     };
     struct group_events events = {.data = r,
                                   .committed = on_committed,

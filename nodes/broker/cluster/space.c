@@ -24,6 +24,21 @@ bool space_reserve_is_for(const char *topic)
            strcmp(topic, "accounts") == 0;
 }
 
+/* They get half of the reserve. Without them no log is trimmed, so live streams would use it up. */
+static bool has_snapshots(const struct replica *r)
+{
+    return r->topic->own && strcmp(r->topic->name, CONFIG_TOPIC_SNAPSHOTS) == 0;
+}
+
+uint64_t space_free_bytes_min(const struct replica *r)
+{
+    const uint64_t bytes = (uint64_t)r->broker->config->log_free_mib_min << 20;
+    if (r->uses_reserve) {
+        return 0;
+    }
+    return has_snapshots(r) ? bytes / 2 : bytes;
+}
+
 /* --- This node --- */
 
 void space_check(struct broker *b)
@@ -184,7 +199,8 @@ void space_notify_groups(struct broker *b)
             group_set_unfit(g, p->id, is_unfit(b, p));
         }
         unsigned n = maybe_scarce ? group_members(g, members, CONFIG_NODES_MAX) : 0;
-        group_set_scarce(g, !r->uses_reserve && space_is_scarce(b, members, n));
+        group_set_scarce(g,
+                         !r->uses_reserve && !has_snapshots(r) && space_is_scarce(b, members, n));
     }
 }
 

@@ -42,6 +42,8 @@ bool space_is_full(bool was, uint64_t free_bytes, uint64_t free_bytes_min);
 /* True for the topics that may use the space below the limit, because freeing space needs their
  * records: deletions, the log-in and the staff action that go with them, and new nodes. Pure. */
 bool space_reserve_is_for(const char *topic);
+/* The free space below which this replica's leader refuses records. */
+uint64_t space_free_bytes_min(const struct replica *r);
 /* Checks the disk. */
 void space_check(struct broker *b);
 /* At each sweep: checks the disk, and informs the peers and the groups. */
