@@ -24,6 +24,7 @@ struct api {
     struct transfer_lane *login_provider, *payment_provider;
     struct backup_gauge *backup_gauge;
     struct bridge *bridge;
+    struct disk_alerts *disk_alerts;
     struct follows_mover *follows_mover;
     struct hasher *hasher;
     struct mailbox_filler *mailboxes;
@@ -40,6 +41,7 @@ struct api {
     struct setup_announcer *setup_announcer;
     struct api_lists *lists;
     struct webhooks *webhooks;
+    struct lru home_disks;        /* disks/warning.c */
     struct memo follow_lists;     /* follows/list.c */
     struct memo refusals;         /* limits.c */
     unsigned n_pictures;          /* being converted */

@@ -10,13 +10,17 @@
 /* They start in this order, and stop in the reverse order. The jobs of `requests` need `payments`,
  * and `schedule` needs `notify`. `keys` follows the subjects that derive keys from api->seal. */
 const struct api_subject *const api_subjects[] = {
-    &api_subject_branding, &api_subject_accounts,   &api_subject_channels,
-    &api_subject_payments, &api_subject_requests,   &api_subject_follows,
-    &api_subject_groups,   &api_subject_recordings, &api_subject_uploads,
-    &api_subject_captions, &api_subject_moderation, &api_subject_statistics,
-    &api_subject_cluster,  &api_subject_notify,     &api_subject_schedule,
-    &api_subject_keys,     &api_subject_search,     &api_subject_bridge,
-    &api_subject_webhooks, &api_subject_openapi,    NULL,
+    &api_subject_branding,   &api_subject_accounts,
+    &api_subject_channels,   &api_subject_payments,
+    &api_subject_requests,   &api_subject_follows,
+    &api_subject_groups,     &api_subject_recordings,
+    &api_subject_uploads,    &api_subject_captions,
+    &api_subject_moderation, &api_subject_statistics,
+    &api_subject_cluster,    &api_subject_notify,
+    &api_subject_disks,      &api_subject_schedule,
+    &api_subject_keys,       &api_subject_search,
+    &api_subject_bridge,     &api_subject_webhooks,
+    &api_subject_openapi,    NULL,
 };
 #define N_SUBJECTS (sizeof(api_subjects) / sizeof(api_subjects[0]) - 1)
 

@@ -1,11 +1,24 @@
 #include "nodes/ingest/disk_trend.h"
 
 #include <string.h>
+#include <sys/param.h>
 
-#define HOUR_MS 3600000
+#define HOUR_MS    3600000
+#define RECENT_MIN 7
+#define FORECAST_S (7 * 86400) /* minutes say nothing about a longer time */
+
+static void add_recent(struct disk_trend *t, struct disk_sample sample)
+{
+    if (t->n_recent == DISK_TREND_RECENT) {
+        t->n_recent--;
+        memmove(t->recent, t->recent + 1, t->n_recent * sizeof(t->recent[0]));
+    }
+    t->recent[t->n_recent++] = sample;
+}
 
 void disk_trend_add(struct disk_trend *t, int64_t now_ms, uint64_t free_bytes)
 {
+    add_recent(t, (struct disk_sample){now_ms, free_bytes});
     if (t->n > 0 && now_ms - t->last_ms < HOUR_MS) {
         return;
     }
@@ -31,4 +44,28 @@ int64_t disk_trend_full_hours(const struct disk_trend *t, int64_t now_ms, uint64
     double left = free_bytes > limit_bytes ? (double)(free_bytes - limit_bytes) : 0;
     double hours = left / an_hour;
     return hours < 1e6 ? (int64_t)hours : -1;
+}
+
+static double bytes_per_s(const struct disk_sample *from, const struct disk_sample *to)
+{
+    const int64_t ms = MAX(to->at_ms - from->at_ms, 1);
+    return ((double)from->free_bytes - (double)to->free_bytes) * 1000 / (double)ms;
+}
+
+/* The slower half counts, so that one large file is no trend. */
+int64_t disk_trend_full_s(const struct disk_trend *t, uint64_t limit_bytes)
+{
+    if (t->n_recent < RECENT_MIN) {
+        return -1;
+    }
+    const struct disk_sample *middle = &t->recent[t->n_recent / 2];
+    const struct disk_sample *last = &t->recent[t->n_recent - 1];
+    const double rate = MIN(bytes_per_s(t->recent, middle), bytes_per_s(middle, last));
+    const double left = (double)(last->free_bytes - MIN(last->free_bytes, limit_bytes));
+    return left < rate * FORECAST_S ? (int64_t)(left / rate) : -1;
+}
+
+bool disk_trend_is_settled(const struct disk_trend *t)
+{
+    return t->n_recent == DISK_TREND_RECENT;
 }

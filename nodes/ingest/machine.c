@@ -9,6 +9,7 @@
 #include "base/metrics.h"
 #include "base/system/resources.h"
 #include "nodes/ingest/disk_trend.h"
+#include "nodes/runtime/disk_forecast.h"
 #include "nodes/runtime/disk_space.h"
 
 #define SAMPLE_US      5000000u
@@ -20,7 +21,7 @@ struct machine {
     struct resources resources;
     struct machine_times processors, quota; /* at the last sample */
     struct disk_trend disk;
-    struct metric *load, *full_hours;
+    struct metric *load, *full_hours, *full_s;
 };
 
 bool machine_parse_stat(const char *text, uint64_t *ret_busy, uint64_t *ret_all)
@@ -108,6 +109,9 @@ static void sample_disk(struct machine *m)
         metric_set(m->full_hours, disk_trend_full_hours(&m->disk, now_ms, disk.free_bytes,
                                                         config_media_free_bytes(config)));
     }
+    const int64_t full_s = disk_trend_full_s(&m->disk, config_media_free_bytes(config));
+    metric_set(m->full_s, full_s);
+    disk_forecast_set(full_s, disk_trend_is_settled(&m->disk));
 }
 
 static void on_timer(struct env_timer *timer)
@@ -133,6 +137,9 @@ int machine_new(struct node *node, struct machine **ret_machine)
     m->full_hours =
         metric_gauge("weir_disk_full_hours", "",
                      "Hours until the disk is too full for video; -1: it does not fill.");
+    m->full_s = metric_gauge(
+        "weir_disk_full_seconds", "",
+        "Time until recording stops, at the rate of ten minutes; -1: not within a week.");
     metric_set(metric_gauge("weir_start_time_ms", "", "When this node started, Unix time."),
                env_wall_ms(node->env));
     on_timer(&m->timer);

@@ -5,6 +5,7 @@
 #include "nodes/api/channels/activity_request.h"
 #include "nodes/api/channels/channels.h"
 #include "nodes/api/channels/encoder_hold.h"
+#include "nodes/api/disks/warning.h"
 #include "nodes/api/request.h"
 #include "nodes/services/encoders/refusal.h"
 #include "proto/calls/api.pb-c.h"
@@ -51,6 +52,10 @@ static void reply_with_refusal(struct api_request *req, json_t *answer)
     json_t *hold = encoder_hold_json(req);
     if (hold != NULL) {
         (void)json_object_set_new(answer, "hold", hold);
+    }
+    if (json_object_get(answer, "recording") == NULL) { /* the encoder's node knows it first */
+        json_t *warning = recording_warning_json(recording_warning_check(req->api, req->name));
+        (void)json_object_update_new(answer, json_pack("{s:o*}", "recording", warning));
     }
     api_reply(req, 200, answer);
 }

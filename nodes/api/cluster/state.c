@@ -3,12 +3,14 @@
 #include <argp.h>
 #include <inttypes.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/metrics.h"
 #include "base/text/strbuf.h"
 #include "nodes/homes/refusal.h"
 #include "nodes/runtime/calls/calls.h"
 #include "nodes/runtime/condition.h"
+#include "nodes/runtime/disk_forecast.h"
 #include "nodes/runtime/disk_space.h"
 #include "nodes/runtime/json/problems.h"
 #include "proto/calls/api.pb-c.h"
@@ -45,6 +47,12 @@ bool nodes_problem(const struct nodes_signs *s, char *ret_text, size_t size)
     } else if (!s->views_current) {
         (void)str_shorten(ret_text, size,
                           "its answers are old: it has not caught up with the log yet");
+    } else if (s->full_in_s > 0) {
+        const int64_t minutes = (s->full_in_s + 59) / 60;
+        (void)str_shorten(ret_text, size,
+                          "little disk space is left for video: about %" PRId64 " h %" PRId64
+                          " min at the current rate; delete recordings or add disk space",
+                          minutes / 60, minutes % 60);
     } else if (s->free_bytes < 2 * s->limit_bytes) {
         (void)str_shorten(
             ret_text, size,
@@ -63,6 +71,7 @@ static json_t *problem_json(const struct node *node, uint64_t free_bytes, const 
 {
     char text[PROBLEM_TEXT_SIZE];
     const char *refusal = homes_refusal(node->homes);
+    const struct disk_forecast forecast = disk_forecast_get(node->config);
     const struct nodes_signs signs = {
         .silent_ns = condition_silent_ns(node),
         .hindrance = refusal != NULL ? refusal : condition_hindrance(node),
@@ -73,6 +82,7 @@ static json_t *problem_json(const struct node *node, uint64_t free_bytes, const 
         .video_full = metric_value(condition_gauge(CONDITION_VIDEO_FULL)) != 0,
         .first_problem = problems_json_first_fault(problems),
         .views_current = views_current(node->views),
+        .full_in_s = forecast.level == DISK_LEVEL_LOW ? MAX(forecast.full_in_s, 0) : 0,
         .free_bytes = free_bytes,
         .limit_bytes = config_media_free_bytes(node->config),
     };
@@ -109,14 +119,17 @@ static json_t *state_json(const struct node *node)
     condition_problems(node, &list);
     json_t *problems = problems_json(&list);
     bool measured = started_ms != 0;
-    return json_pack("{s:s, s:o, s:I, s:I, s:o, s:I, s:I, s:o, s:o, s:o}", "version",
+    const struct disk_forecast forecast = disk_forecast_get(node->config);
+    return json_pack("{s:s, s:o, s:I, s:I, s:o, s:I, s:I, s:o, s:o, s:o, s:s, s:o*}", "version",
                      number != NULL ? number + 1 : "", "started_ms",
                      measured ? json_integer((json_int_t)started_ms) : json_null(), "streams",
                      (json_int_t)streams, "viewers", (json_int_t)viewers, "load",
                      measured ? json_real((double)load / 1000) : json_null(), "disk_bytes",
                      (json_int_t)disk.total_bytes, "disk_free_bytes", (json_int_t)disk.free_bytes,
                      "full_in_days", full_in_days(measured), "problem",
-                     problem_json(node, disk.free_bytes, problems), "problems", problems);
+                     problem_json(node, disk.free_bytes, problems), "problems", problems, "space",
+                     disk_level_name(forecast.level), "full_in_s",
+                     forecast.full_in_s >= 0 ? json_integer(forecast.full_in_s) : NULL);
 }
 
 static void serve(void *node, struct incoming *in, const void *request)

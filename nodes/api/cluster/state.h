@@ -16,6 +16,7 @@ struct nodes_signs {
     const char *hindrance; /* condition_hindrance */
     bool views_current, settings_differ, video_failing, video_full;
     uint64_t free_bytes, limit_bytes; /* of the disk; video is refused below the limit */
+    int64_t full_in_s;                /* 0: not soon, or unknown */
     const char *first_problem;        /* of condition_problems; NULL: none */
 };
 /* False: nothing. Pure. */

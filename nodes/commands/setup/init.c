@@ -1,7 +1,11 @@
 /* weir init: creates a site of one node, starts it, and prints the link for its first operator. */
+#include <errno.h>
+#include <libgen.h>
 #include <sodium.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
+#include <sys/statvfs.h>
 #include <unistd.h>
 
 #include "clients/cli/admin.h"
@@ -228,6 +232,26 @@ static void warn_of_address(const struct init *in)
     }
 }
 
+static void tell_capacity(const struct config *config)
+{
+    const double bytes_per_hour = 6e6 / 8 * 3600;
+    char path[CONFIG_PATH_MAX];
+    struct statvfs fs;
+    memcpy(path, config->data_dir, sizeof(path));
+    for (char *dir = path; statvfs(dir, &fs) != 0; dir = dirname(dir)) {
+        if (errno != ENOENT || strlen(dir) == 1) {
+            return;
+        }
+    }
+    const uint64_t free_bytes = (uint64_t)fs.f_bavail * fs.f_frsize;
+    const uint64_t spare_bytes = free_bytes - MIN(free_bytes, config_media_free_bytes(config));
+    (void)fprintf(stderr,
+                  "The disk has room for about %.1f hours of recordings at 6 Mbit/s. After that, "
+                  "streams play unrecorded. media.retain_days or media.retain_gib deletes old "
+                  "recordings.\n",
+                  (double)spare_bytes / bytes_per_hour);
+}
+
 /* --- The start --- */
 
 static void get_certificate(const struct init *in)
@@ -337,6 +361,7 @@ static enum cli_exit create_site(struct init *in)
                   m->config);
     draft_tell_kafka(&in->draft);
     warn_of_address(in);
+    tell_capacity(&in->draft.config);
     if (!m->no_start) {
         return start(in);
     }
