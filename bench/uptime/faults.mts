@@ -5,7 +5,6 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { Child } from '../../tests/e2e/lib/child.mjs';
 import { fakeClock } from '../../tests/e2e/lib/clock.mjs';
 import { until, weir } from '../../tests/e2e/lib/cluster.mjs';
-import { isReady } from '../../tests/e2e/lib/faults/encoder.mjs';
 import { FROZEN_MS, packetsToPort } from '../../tests/e2e/lib/faults/network.mjs';
 import type { Node, Site } from '../../tests/e2e/lib/faults/site.mjs';
 import type { Fault, Role } from './scenario.mjs';
@@ -13,7 +12,6 @@ import type { Fault, Role } from './scenario.mjs';
 type Port = 'peer' | 'broker' | 'http' | 'internal';
 
 const FULL_DISK_MIB = 800; // below media.free_mib_min, and above log.free_mib_min
-const RESTART_PAUSE_MS = 8000;
 
 export const noFault: Fault = { inject: (_site, end) => end };
 
@@ -163,21 +161,6 @@ export function kill(...roles: Role[]): Fault {
     },
   };
 }
-
-/** It follows the encoder from node to node, which is the worst order. */
-export const restartEach: Fault = {
-  async inject(site, end) {
-    const first = site.nodes.indexOf(site.leader);
-    for (const node of [...site.nodes.slice(first), ...site.nodes.slice(0, first)]) {
-      await node.kill('SIGTERM');
-      node.start();
-      await until(`${node.name} ready`, () => isReady(node));
-      await site.balance();
-      await sleep(RESTART_PAUSE_MS);
-    }
-    await end;
-  },
-};
 
 export function throttle(role: Role, percent: number): Fault {
   return {

@@ -7,7 +7,7 @@ import { appendFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Chat } from '../../tests/e2e/lib/chat.mjs';
-import { PageViewer } from '../../tests/e2e/lib/faults/clients.mjs';
+import { PageClock, PageViewer } from '../../tests/e2e/lib/faults/clients.mjs';
 import { Encoder } from '../../tests/e2e/lib/faults/encoder.mjs';
 import { ROUTER_ADDRESS } from '../../tests/e2e/lib/faults/network.mjs';
 import { CHANNEL, type Node } from '../../tests/e2e/lib/faults/site.mjs';
@@ -23,15 +23,22 @@ export function withBackupEncoder(role: Role, fault: Fault): Fault {
   };
 }
 
-export function withPage(role: Role, fault: Fault): Fault {
+export function withPage(
+  role: Role,
+  fault: Fault,
+  Client: typeof PageViewer | typeof PageClock = PageViewer,
+  mode: 'any' | 'hls' = 'any',
+): Fault {
   return {
     ...fault,
     async prepare(site) {
+      await fault.prepare?.(site);
       // Loading Playwright would cost every other trial a second.
       const { launch } = await import('../../tests/e2e/lib/browser.mjs');
       const page = await (await launch()).newPage({ viewport: { width: 720, height: 480 } });
+      if (mode === 'hls') await page.routeWebSocket(/\.ws\b/, (socket) => socket.close({ code: 4000 }));
       await page.goto(`${site[role].http}/${CHANNEL}`);
-      site.audience.push({ server: 'browser', kind: 'page', client: new PageViewer(page) });
+      site.audience.push({ server: 'browser', kind: 'page', client: new Client(page) });
     },
   };
 }

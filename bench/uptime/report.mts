@@ -10,6 +10,7 @@ const KINDS_OF: Record<Figure, string[]> = {
   link_s: ['hls', 'instant', 'chat'],
   disk_s: ['hls', 'instant'],
   player_s: ['page'],
+  restart_s: ['hls', 'instant', 'page'],
   bystander_s: ['hls', 'instant', 'chat'],
 };
 

@@ -1,4 +1,5 @@
 // The scenarios. By default a site has three nodes and a relay, and the leader has the encoder.
+import { PageClock } from '../../tests/e2e/lib/faults/clients.mjs';
 import { FROZEN_MS, LARGE_PACKETS, randomPackets } from '../../tests/e2e/lib/faults/network.mjs';
 import type { Options } from '../../tests/e2e/lib/faults/site.mjs';
 import { hangBucket } from './bucket.mjs';
@@ -16,12 +17,12 @@ import {
   kill,
   noFault,
   pauseDisks,
-  restartEach,
   shiftClock,
   slowDisks,
   throttle,
 } from './faults.mjs';
 import { hangDns, reconnectChats, withBackupEncoder, withPage } from './outside.mjs';
+import { restart, restartEach, restartWorker } from './restarts.mjs';
 import type { Scenario } from './scenario.mjs';
 
 // A small stream sends the log no large packets. Those that open a connection are smaller still.
@@ -340,9 +341,35 @@ export const SCENARIOS: Record<string, Scenario> = {
     site: SINGLE,
     jobs: 0.5,
   },
+  restart_others: {
+    about: 'both nodes without the encoder restart in turn; the web app plays LL-HLS at the first',
+    fault: withPage('leader', restart('leader', 'third'), PageClock, 'hls'),
+    site: APART,
+    faulty: ['leader', 'third'],
+    figure: 'restart_s',
+    jobs: 3,
+  },
+  restart_worker: {
+    about: "the worker's node restarts, which also has the web app",
+    fault: withPage('third', restartWorker, PageClock),
+    site: APART,
+    faulty: ['third'],
+    figure: 'restart_s',
+    isQuick: true,
+    jobs: 3,
+  },
+  restart_ladder: {
+    about: "the worker's node restarts, with two encoded qualities and TLS",
+    fault: restartWorker,
+    site: { ...APART_WITH_TLS, ladder: true },
+    faulty: ['third'],
+    figure: 'restart_s',
+    jobs: 2,
+  },
   rolling_restart: {
     about: 'each node restarts, and the encoder moves three times',
-    fault: restartEach,
+    fault: withPage('leader', restartEach, PageClock),
+    jobs: 3,
     faulty: ['leader', 'second', 'third'],
   },
 

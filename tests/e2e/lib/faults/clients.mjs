@@ -206,3 +206,38 @@ export class PageViewer extends Sampler {
     this.#position = position;
   }
 }
+
+const CLOCK_STEP_MS = 100;
+
+/** As PageViewer, for losses below a second: it sums the time in which the video stands still. */
+export class PageClock extends Client {
+  #steps = [];
+
+  constructor(page) {
+    super();
+    this.#sample(page);
+  }
+
+  async #sample(page) {
+    const read = () => document.querySelector('video').currentTime;
+    for (let last = { at: now(), position: 0 }; !this.isStopped; await sleep(CLOCK_STEP_MS)) {
+      const position = await page.evaluate(read).catch(() => 0);
+      const at = now();
+      this.#steps.push({ at, seconds: at - last.at, hasAdvanced: position > last.position });
+      last = { at, position };
+    }
+  }
+
+  #sum(from, to, hasAdvanced) {
+    const steps = this.#steps.filter((s) => s.at > from && s.at <= to);
+    return steps.reduce((sum, s) => (s.hasAdvanced === hasAdvanced ? sum + s.seconds : sum), 0);
+  }
+
+  lost(from, to) {
+    return this.#sum(from, to, false);
+  }
+
+  received(from) {
+    return this.#sum(from, Infinity, true);
+  }
+}
