@@ -18,7 +18,7 @@
  *                                           spaces; a zero byte; the SDP offer
  *  11 ANSWER   process  status of HTTP      with 201 the SDP answer, else the reason
  *  12 PACE     node     1: media may wait for 100 ms
- *  13 STOP     both     0                   after the last CLOSE; returned when all callers are told
+ *  13 STOP     both     0                   returned when all closed callers are told
  *
  * Only SRT uses 1 to 4, and only WHIP 10 and 11. WHIP confirms the node's CLOSE with its own.
  * pull/wire.h has more.

@@ -41,3 +41,31 @@ test('at a sender without commands, another quality takes a new connection', (t)
   );
   assert.deepEqual(refused, ['audio']);
 });
+
+function sendPictures(socket, ...seconds) {
+  for (const second of seconds) {
+    const view = new DataView(new ArrayBuffer(40));
+    view.setUint16(8, 0x0118);
+    view.setUint8(13, Number(second === 0));
+    view.setBigInt64(20, BigInt(second * 90_000), true);
+    socket.onmessage?.({ data: view.buffer });
+  }
+}
+
+test('a node that stops delivers until the next connection has caught up', async (t) => {
+  const times = [];
+  const events = { chunk: ({ time }) => times.push(time), closed: assert.fail };
+  const line = new Line(`${SITE}/hls/river/360p.m3u8`, events);
+  t.after(() => line.close());
+  const old = sockets.at(-1);
+  sendPictures(old, 0, 1);
+  old.onmessage({ data: 'stopping' });
+  while (sockets.at(-1) === old) await new Promise((done) => setTimeout(done, 50));
+  sendPictures(old, 2);
+  sendPictures(sockets.at(-1), 0, 1);
+  sendPictures(old, 3);
+  assert.deepEqual(times, [0, 1, 2, 3]);
+  sendPictures(sockets.at(-1), 2, 3, 4);
+  assert.deepEqual(times, [0, 1, 2, 3, 4]);
+  assert.equal(old.readyState, 3);
+});

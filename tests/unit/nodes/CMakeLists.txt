@@ -41,6 +41,9 @@ target_include_directories(test_directory PRIVATE ${CMAKE_BINARY_DIR}/include/no
 weir_test(ready SOURCES test_ready.c ${CMAKE_SOURCE_DIR}/nodes/program/ready.c
   DEPS nodes/shared nodes/homes store media views net clients/log log config base)
 target_include_directories(test_ready PRIVATE ${CMAKE_BINARY_DIR}/include/nodes_main)
+weir_test(handover_wait
+  SOURCES test_handover_wait.c ${CMAKE_SOURCE_DIR}/nodes/program/handover_wait.c DEPS base)
+target_include_directories(test_handover_wait PRIVATE ${CMAKE_BINARY_DIR}/include/nodes_main)
 weir_test(own_topics SOURCES test_topics.c ${CMAKE_SOURCE_DIR}/nodes/program/topics.c DEPS nodes/broker log proto config base PKGS libuv)
 target_include_directories(test_own_topics PRIVATE ${CMAKE_BINARY_DIR}/include/nodes_main)
 weir_two_nodes_test(task_order runtime/test_task_order.c)

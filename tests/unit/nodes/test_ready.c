@@ -74,9 +74,19 @@ static void missing_leader__is_blamed_on_a_slow_data_disk(void **state)
     assert_non_null(strstr(condition_hindrance(&node), "slow disk"));
 }
 
+static void restart__turns_viewers_away_unless_no_other_node_exists(void **state)
+{
+    (void)state;
+    assert_false(takes_viewers(&(struct ready_state){.is_stopping = true}));
+    assert_false(takes_viewers(&(struct ready_state){.is_rejoining = true}));
+    assert_true(takes_viewers(&(struct ready_state){.is_stopping = true, .is_only_node = true}));
+    assert_true(takes_viewers(&(struct ready_state){.is_rejoining = true, .is_only_node = true}));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(restart__turns_viewers_away_unless_no_other_node_exists),
         cmocka_unit_test(missing_leader__is_blamed_on_a_slow_data_disk),
         cmocka_unit_test(ready_reasons__lists_every_reason),
         cmocka_unit_test(ready_viewer_reasons__excuses_only_what_no_node_does_better),

@@ -6,6 +6,7 @@ weir_fuzz(browser_messages SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/inputs/browser
   DEPS nodes/ingest base)
 weir_test(ingest_silence SOURCES test_silence.c DEPS nodes/ingest config base)
 weir_test(ingest_reach SOURCES test_reach.c DEPS nodes/ingest config base)
+weir_test(ingest_redirect SOURCES test_redirect.c DEPS nodes/ingest config base)
 weir_test(ingest_pace SOURCES test_pace.c LIBS virtual_env DEPS nodes/ingest base)
 weir_test(ingest_health SOURCES test_health.c DEPS nodes/ingest media base)
 weir_test(ingest_machine SOURCES test_machine.c DEPS nodes/ingest nodes/shared views store media net clients/log log config base)

@@ -75,6 +75,14 @@ static int setup_with_older_nodes(void **state)
     return 0;
 }
 
+static int setup_with_yields(void **state)
+{
+    (void)state;
+    memset(items, 0, sizeof(items));
+    two_nodes_open(VIEW_RULES_14);
+    return 0;
+}
+
 static int teardown(void **state)
 {
     (void)state;
@@ -183,6 +191,22 @@ static void task__of_a_stopped_node_is_taken_over(void **state)
     assert_true(items[1].epoch > first_epoch);
 }
 
+static void task__that_is_handed_over_needs_no_end_of_its_lease(void **state)
+{
+    (void)state;
+    start_queue(0);
+    offer(0, 1);
+    RUN_UNTIL(items[1].running != NULL);
+    nodes[0].is_stopping = true;
+    RUN_UNTIL(task_queue_hand_over(queues[0]));
+    start_queue(1);
+    RUN_UNTIL(items[1].running != NULL);
+    nodes[0].is_stopping = false;
+    assert_int_equal(items[1].node, 1);
+    assert_false(items[1].running->takes_over);
+    assert_int_equal(failures_of(1), 0);
+}
+
 static void task__that_cannot_renew_knows_that_its_lease_ends(void **state)
 {
     (void)state;
@@ -281,6 +305,8 @@ static void task_write_all__begins_no_batch_before_the_last_is_stored(void **sta
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(task__that_is_handed_over_needs_no_end_of_its_lease,
+                                        setup_with_yields, teardown),
         TEST(task__claimed_by_two_nodes_runs_on_one),
         TEST(task__offered_before_the_node_knows_the_homes_runs),
         TEST(task__keeps_its_lease_by_renewals),
