@@ -1,0 +1,88 @@
+// The disk for video is frozen while the log works, so the newest video is only in memory.
+import assert from 'node:assert/strict';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { Cluster, until } from '../lib/cluster.mjs';
+import { Disk } from '../lib/disk.mjs';
+import { bytesOf, erased, sampleOf, SMALL, statusOf, stream, studio } from '../lib/recording.mjs';
+import { Relay } from '../lib/relay.mjs';
+
+const CONFIG = `${SMALL}media.ladder = none\nrelay.steering = no`;
+
+async function startWithBacklog(t) {
+  let disk;
+  const cluster = await Cluster.start(CONFIG, undefined, 1, {
+    plain: 'one node',
+    direct: 'it tests no address',
+    prepare({ dir }) {
+      disk = Disk.make(join(dir, 'disk'), join(dir, 'data/store'), 256);
+    },
+  });
+  t.after(() => {
+    disk.thaw();
+    return cluster.stop(() => disk.close());
+  });
+  const [node] = cluster.nodes;
+  const relay = await Relay.start(cluster);
+  const mara = await studio(cluster, 'mara');
+  const encoder = stream(node, mara.key, 150, { burst: 5 });
+  t.after(() => encoder.kill());
+  const { broadcast } = await mara.live(4);
+  const pathOf = (msn) => `/hls/mara/${broadcast}/source/seg-${msn}.m4s`;
+  const answers = async (path, status) => {
+    for (const server of [node, relay]) {
+      await until(`${status} for ${path}`, async () => (await statusOf(server, path)) === status);
+    }
+  };
+  const newest = async () =>
+    Number(/HINT.*part-(\d+)/.exec(await bytesOf(node, '/hls/mara/source.m3u8'))[1]);
+  disk.freeze();
+  encoder.hurry(50);
+  await answers(pathOf(24), 200);
+  return { cluster, disk, node, relay, mara, broadcast, pathOf, answers, newest };
+}
+
+test('cues, cuts and clips count from the published end', async (t) => {
+  const { cluster, disk, node, relay, mara, broadcast, ...live } = await startWithBacklog(t);
+  const spoken = await live.newest();
+  await mara.must('POST', '/captions', { language: 'en', text: 'right now', duration_ms: 20_000 });
+  const text = `/hls/mara/${broadcast}/live-en/seg-${(await live.newest()) + 1}.vtt`;
+  assert.match(String(await until(text, () => bytesOf(relay, text))), /right now/);
+
+  const secret = await sampleOf(relay, live.pathOf(spoken));
+  const { cuts } = await mara.must('POST', '/cut', { seconds: 20 });
+  assert.ok(cuts[0].from_ms >= 30_000, JSON.stringify(cuts));
+  assert.equal(await statusOf(node, secret.path), 410);
+  await live.answers(secret.path, 410);
+  await live.answers(text, 410);
+  await live.answers(live.pathOf(14), 200);
+
+  const range = { title: 'Not on disk', from_ms: 20_000, to_ms: 28_000 };
+  const clip = mara.must('POST', '/clips', range);
+  await live.answers(live.pathOf((await live.newest()) + 2), 200);
+  assert.deepEqual((await node.json('/api/channels/mara/clips')).clips, []);
+  disk.thaw();
+  assert.equal((await clip).duration_ms, 8000);
+  await mara.live(2 * (await live.newest()));
+  await erased(cluster, [secret]);
+});
+
+test('a suspension and a narrower audience reach every cache', async (t) => {
+  const { cluster, mara, pathOf, answers } = await startWithBacklog(t);
+  await mara.must('PUT', '/audience', { audience: 'users' });
+  await answers(pathOf(24), 403);
+  await mara.must('PUT', '/audience', { audience: 'public', applies_to: 'all' });
+  await answers(pathOf(24), 200);
+  await cluster.admin('PUT', '/api/admin/channels/mara/suspension', { reason: 'Not her film' });
+  await answers(pathOf(24), 404);
+  await answers('/hls/mara/source.m3u8', 404);
+});
+
+test('a wider audience gets new video, but not the backlog', async (t) => {
+  const { node, mara, broadcast, pathOf, answers } = await startWithBacklog(t);
+  await mara.must('PUT', '/audience', { audience: 'users' });
+  await mara.must('PUT', '/audience', { audience: 'public', applies_to: 'new' });
+  const playlist = String(await until('new video', () => bytesOf(node, '/hls/mara/source.m3u8')));
+  assert.doesNotMatch(playlist, new RegExp(`${broadcast}|ENDLIST`));
+  await answers(pathOf(24), 403);
+});
