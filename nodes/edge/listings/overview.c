@@ -109,6 +109,17 @@ static json_t *timeline_json(struct views *views, struct recording *r)
                      next_json(views, r));
 }
 
+/* Live viewers are ahead of the recording. `timeline` may be NULL. */
+static json_t *add_published(json_t *timeline, const struct node *node, const struct recording *r)
+{
+    const struct lifecycle_channel *c = published_live(node, r->channel);
+    if (c != NULL && c->broadcast.id == r->id) {
+        (void)json_object_set_new(timeline, "published_ms",
+                                  json_integer(lifecycle_live_size(c).us / 1000));
+    }
+    return timeline;
+}
+
 void edge_api_timeline(const struct endpoint_call *call)
 {
     struct http_exchange *ex = call->ex;
@@ -129,8 +140,11 @@ void edge_api_timeline(const struct endpoint_call *call)
                    (uint64_t)e->n_removals, r.broadcast.ended_ms,
                    env_now_ns(e->node->env) / KEPT_NS);
     struct http_body *body = edge_kept_find(&e->kept, name, state);
-    if (body == NULL && (body = edge_json_body(timeline_json(e->node->views, &r))) != NULL) {
-        edge_kept_add(&e->kept, name, state, body);
+    if (body == NULL) {
+        body = edge_json_body(add_published(timeline_json(e->node->views, &r), e->node, &r));
+        if (body != NULL) {
+            edge_kept_add(&e->kept, name, state, body);
+        }
     }
     recording_close(&r);
     if (body == NULL) {

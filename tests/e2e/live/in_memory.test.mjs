@@ -49,6 +49,9 @@ test('cues, cuts and clips count from the published end', async (t) => {
   const text = `/hls/mara/${broadcast}/live-en/seg-${(await live.newest()) + 1}.vtt`;
   assert.match(String(await until(text, () => bytesOf(relay, text))), /right now/);
 
+  const timeline = await mara.timeline(broadcast);
+  assert.ok(timeline.published_ms >= 2000 * spoken && timeline.duration_ms < 20_000);
+
   const secret = await sampleOf(relay, live.pathOf(spoken));
   const { cuts } = await mara.must('POST', '/cut', { seconds: 20 });
   assert.ok(cuts[0].from_ms >= 30_000, JSON.stringify(cuts));

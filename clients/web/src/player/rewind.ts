@@ -32,6 +32,13 @@ export class Rewind {
     return this.timeline.duration - this.timeline.position.peek();
   }
 
+  /** Seconds before the live end that can't be rewound to. A slow disk adds its backlog. */
+  private get nearLive(): number {
+    const o = this.timeline.overview.peek();
+    const backlog = o?.published_ms ? (o.published_ms - o.duration_ms) / 1000 : 0;
+    return Math.max(NEAR_LIVE_S, backlog + NEAR_LIVE_S / 2);
+  }
+
   private get isPaused(): boolean {
     return this.timeline.isPaused.peek();
   }
@@ -53,7 +60,7 @@ export class Rewind {
   seek(wanted: number, rate?: number): void {
     const { timeline, engine } = this;
     const to = Math.min(timeline.playable(Math.max(0, wanted)), timeline.duration);
-    if (this.isGrowing && timeline.duration - to < NEAR_LIVE_S) return this.goLive();
+    if (this.isGrowing && timeline.duration - to < this.nearLive) return this.goLive();
     if (this.live && timeline.duration - to < NEAR_END_S) return this.playNext();
     this.rate = rate;
     timeline.position.value = to;
@@ -147,6 +154,6 @@ export class Rewind {
       timeline.position.value = isOver ? timeline.playable(0) : next;
       engine.playFrom(timeline.playlist, timeline.position.peek());
     } else if (next !== at && isOver) video.pause();
-    else if (next !== at || (this.isGrowing && this.behind < NEAR_LIVE_S - 1)) this.seek(next, this.rate);
+    else if (next !== at || (this.isGrowing && this.behind < this.nearLive - 1)) this.seek(next, this.rate);
   }
 }

@@ -81,7 +81,7 @@ export class Timeline {
     const o = this.overview.peek();
     if (!o) return 0;
     const sinceLoad = o.live ? Math.min(performance.now() - this.loadedAt, LOAD_MS) : 0;
-    return (o.duration_ms + sinceLoad) / 1000;
+    return ((o.published_ms ?? o.duration_ms) + sinceLoad) / 1000;
   }
 
   /** `at`, or the end of the cut that is there. */
