@@ -17,9 +17,7 @@ struct arena_chunk {
 
 void arena_init(struct arena *a)
 {
-    a->chunks = NULL;
-    a->used = 0;
-    a->failed = false;
+    *a = (struct arena){0};
 }
 
 static void chunks_free(struct arena_chunk *c)
@@ -62,7 +60,8 @@ void *arena_alloc(struct arena *a, size_t n)
     n = (n + alignof(max_align_t) - 1) & ~(alignof(max_align_t) - 1);
     struct arena_chunk *c = a->chunks;
     if (c == NULL || c->size - c->pos < n) {
-        size_t size = n > CHUNK_SIZE ? n : CHUNK_SIZE;
+        size_t least = a->chunk_size != 0 ? a->chunk_size : CHUNK_SIZE;
+        size_t size = n > least ? n : least;
         if (c == NULL && n <= FIRST_CHUNK_SIZE) {
             size = FIRST_CHUNK_SIZE;
         }

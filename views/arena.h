@@ -9,6 +9,7 @@ struct arena_chunk;
 struct arena {
     struct arena_chunk *chunks; /* newest first */
     size_t used;                /* bytes allocated since the reset */
+    size_t chunk_size;          /* 0: the default, which suits a batch */
     bool failed;                /* an allocation failed since the reset */
 };
 

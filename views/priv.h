@@ -32,7 +32,8 @@ struct fold_txn {
     struct arena *arena;
     struct arena own; /* of a read */
     uint8_t prefix[VIEW_PREFIX_SIZE];
-    uint32_t rules; /* level in force */
+    uint32_t rules;  /* level in force */
+    bool is_scratch; /* scratch.h */
     uint64_t n_writes;
     int64_t offset;                 /* of the record that is being folded */
     const struct record_type *type; /* of that record; NULL: it has none */
@@ -109,7 +110,7 @@ struct views {
     bool folding, dirty;
     bool has_picture_refs;     /* views/accounts/pictures.h */
     bool private_was_complete; /* when it was loaded; views/accounts/private_complete.h */
-    uint64_t migration_steps;
+    uint64_t migration_steps, scratch_serial;
     struct {
         int64_t retain_ms;     /* 0: the default */
         enum view_topic topic; /* the last one that was checked */

@@ -110,7 +110,9 @@ int fold_read(struct fold_txn *txn, const void *key, size_t key_len, const uint8
 static void note_write(struct fold_txn *txn, const void *key, size_t key_len)
 {
     txn->n_writes++;
-    trace_write(txn, key, key_len);
+    if (!txn->is_scratch) {
+        trace_write(txn, key, key_len);
+    }
 }
 
 int fold_put(struct fold_txn *txn, const void *key, size_t key_len, const void *value,
@@ -137,7 +139,7 @@ int fold_replace(struct fold_txn *txn, const void *key, size_t key_len, const vo
 {
     struct full_key k;
     int rc = WEIR_ENOTFOUND;
-    assert(txn->overlay != NULL && key_len > 0 && value_len <= FOLD_VALUE_MAX);
+    assert(txn->overlay != NULL && !txn->is_scratch && key_len > 0 && value_len <= FOLD_VALUE_MAX);
     full_key(txn, key, key_len, &k);
     note_write(txn, key, key_len);
     if (overlay_find(txn->overlay, k.data, k.len) == NULL) {
@@ -150,7 +152,7 @@ int fold_append(struct fold_txn *txn, const void *key, size_t key_len, const voi
 {
     struct full_key k;
     struct error err;
-    assert(txn->overlay != NULL && key_len > 0);
+    assert(txn->overlay != NULL && !txn->is_scratch && key_len > 0);
     full_key(txn, key, key_len, &k);
     note_write(txn, key, key_len);
     if (overlay_find(txn->overlay, k.data, k.len) != NULL) {

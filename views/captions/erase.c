@@ -14,6 +14,11 @@ bool captions_touch_cut(const struct recording *r, const struct cue *cue)
             return true;
         }
     }
+    for (unsigned i = 0; i < r->n_ahead && r->ahead[i].from_us / 1000 < cue->end_ms; i++) {
+        if (cue->start_ms < r->ahead[i].to_us / 1000) {
+            return true;
+        }
+    }
     return false;
 }
 

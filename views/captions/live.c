@@ -10,10 +10,17 @@
 #define READING_MS   2000 /* the least for a late text */
 #define IN_FLIGHT_MS 1000 /* of video that is newer than the last part */
 
+/* The source's ring, and its newest published segment if the log lacks some of that. */
+struct source {
+    unsigned n_segments;
+    const struct lifecycle_segment *segments[LIFECYCLE_RING_SEGMENTS + 1];
+    struct lifecycle_segment published;
+};
+
 struct cue_fold {
     struct lifecycle_fold *f;
     const Weir__CaptionCue *m;
-    const struct lifecycle_rendition *source;
+    const struct source *source;
     int64_t now_ms; /* on the timeline */
     struct caption_stream stream;
     struct live_cue cue;
@@ -27,8 +34,35 @@ static int64_t end_ms_of(const struct lifecycle_segment *s)
     return (s->start_us + (int64_t)s->duration_us) / 1000;
 }
 
+/* Returns the present time on the timeline; nothing without segments. */
+static int64_t read_source(const struct cue_fold *c, struct source *ret)
+{
+    const struct lifecycle_fold *f = c->f;
+    const struct lifecycle_rendition *r = lifecycle_rendition_by_id(f->channel, 0);
+    const Weir__PublishedEnd *end = lifecycle_published_if_valid(f, c->m->published);
+    ret->n_segments = r != NULL ? r->n_segments : 0;
+    for (unsigned i = 0; i < ret->n_segments; i++) {
+        ret->segments[i] = r->segments[i];
+    }
+    if (end != NULL && (r == NULL || end->start_us + end->duration_us > r->end_us)) {
+        ret->published = (struct lifecycle_segment){.start_us = end->start_us,
+                                                    .wall_ms = end->wall_ms,
+                                                    .duration_us = (uint64_t)end->duration_us,
+                                                    .us_before = end->position_us,
+                                                    .append_ms = f->record->append_ms,
+                                                    .waited_ms = end->idle_ms};
+        ret->segments[ret->n_segments++] = &ret->published;
+    }
+    if (ret->n_segments == 0) {
+        return 0;
+    }
+    const struct lifecycle_segment *newest = ret->segments[ret->n_segments - 1];
+    int64_t since_part_ms = MAX(f->record->append_ms - recording_row_of(newest).append_ms, 0);
+    return end_ms_of(newest) + MIN(since_part_ms, IN_FLIGHT_MS);
+}
+
 /* A date at which the encoder was away belongs to the start of the next segment. */
-static int64_t time_of_date(const struct lifecycle_rendition *source, int64_t date_ms)
+static int64_t time_of_date(const struct source *source, int64_t date_ms)
 {
     unsigned i = source->n_segments - 1;
     while (i > 0 && source->segments[i]->wall_ms > date_ms) {
@@ -46,10 +80,12 @@ static void place_at(struct cue_fold *c, int64_t ms)
         i--;
     }
     const struct lifecycle_segment *s = c->source->segments[i];
-    c->cue.start_ms = MAX(ms, s->start_us / 1000);
+    const int64_t unknown_us = s == &c->source->published ? s->us_before : 0; /* before it */
+    c->cue.start_ms = MAX(ms, (s->start_us / 1000) - (unknown_us / 1000));
     c->cue.position_ms = c->cue.start_ms - (s->start_us / 1000) + (s->us_before / 1000);
     c->cue.broadcast = c->f->channel->broadcast.id;
-    if (s->earlier_broadcast != 0 && i == newest && ms >= end_ms_of(s)) {
+    const bool ends_log = i == newest || c->source->segments[i + 1] == &c->source->published;
+    if (s->earlier_broadcast != 0 && ends_log && ms >= end_ms_of(s)) {
         c->cue.position_ms = ms - end_ms_of(s); /* the stream has just been divided */
     } else if (s->earlier_broadcast != 0) {
         c->cue.broadcast = s->earlier_broadcast;
@@ -245,7 +281,8 @@ static int store_cue(struct cue_fold *c)
 
 int captions_fold_cue(struct lifecycle_fold *f, const Weir__CaptionCue *m)
 {
-    struct cue_fold c = {.f = f, .m = m};
+    struct source source = {0};
+    struct cue_fold c = {.f = f, .m = m, .source = &source};
     if (!cue_language_valid(m->language) || !text_valid_within(m->id, CAPTION_ID_MAX) ||
         !cue_text_valid(m->text) || m->duration_ms > CUE_DURATION_MS_MAX || m->start_ms < 0) {
         return VERDICT_MALFORMED;
@@ -253,13 +290,10 @@ int captions_fold_cue(struct lifecycle_fold *f, const Weir__CaptionCue *m)
     if (m->start_ms > INT64_MAX / 2) {
         return VERDICT_ORDER;
     }
-    c.source = f->channel != NULL ? lifecycle_rendition_by_id(f->channel, 0) : NULL;
-    const struct lifecycle_segment *newest = c.source != NULL ? lifecycle_newest(c.source) : NULL;
-    if (newest == NULL) {
+    c.now_ms = f->channel != NULL ? read_source(&c, &source) : 0;
+    if (source.n_segments == 0) {
         return VERDICT_NOT_FOUND;
     }
-    int64_t since_part_ms = MAX(f->record->append_ms - newest->append_ms, 0);
-    c.now_ms = end_ms_of(newest) + MIN(since_part_ms, IN_FLIGHT_MS);
     int rc = count_in_stream(&c);
     if (rc != VERDICT_OK) {
         return rc;

@@ -13,7 +13,7 @@ bool lifecycle_can_divide(const struct lifecycle_channel *c)
 {
     const struct lifecycle_rendition *source = lifecycle_rendition_by_id(c, 0);
     const struct lifecycle_segment *newest = source != NULL ? lifecycle_newest(source) : NULL;
-    if (newest == NULL || newest->earlier_broadcast != 0) {
+    if (newest == NULL || newest->earlier_broadcast != 0 || c->has_cuts_ahead) {
         return false;
     }
     return c->cut_us == 0 || source->end_us > c->cut_us + AFTER_CUT_US;

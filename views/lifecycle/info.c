@@ -3,6 +3,7 @@
 
 #include "proto/lifecycle.pb-c.h"
 #include "views/recording/priv.h"
+#include "views/statistics/priv.h"
 #include "views/text.h"
 
 #define VALUE_VERSION 2
@@ -42,9 +43,11 @@ static int info_put(struct fold_txn *txn, const char *channel, const Weir__Broad
     return view_put_bytes(txn, KEY(broadcast_infos, channel, m->broadcast_id), &b);
 }
 
-int lifecycle_fold_info(struct fold_txn *txn, const char *channel, const Weir__BroadcastInfo *m,
-                        int64_t append_ms)
+int lifecycle_fold_info(struct lifecycle_fold *f, const Weir__BroadcastInfo *m)
 {
+    struct fold_txn *txn = f->txn;
+    const char *channel = f->name;
+    const int64_t append_ms = f->record->append_ms;
     struct lifecycle_info info = {.views = 0};
     struct lifecycle_broadcast b = {0};
     struct lifecycle_viewers viewers;
@@ -66,13 +69,14 @@ int lifecycle_fold_info(struct fold_txn *txn, const char *channel, const Weir__B
     rc = info_put(txn, channel, m, &info, &viewers);
     if (rc == 0 && b.ended_ms == 0 &&
         (strcmp(info.title, m->title) != 0 || strcmp(info.category, m->category) != 0)) {
-        rc = recording_add_chapter(txn, channel, m);
+        rc = recording_add_chapter(f, m);
     }
     if (rc == 0 && b.ended_ms != 0 && append_ms - b.ended_ms >= RECORDING_SETTLED_MS &&
         fold_rules(txn) >= VIEW_RULES_15) {
         rc = recording_on_rename(txn, channel, b.id);
     }
-    return rc == 0 ? VERDICT_OK : rc;
+    f->outcome->broadcast = m->broadcast_id;
+    return rc == 0 ? statistics_on_info(f, m) : rc;
 }
 
 /* --- Queries --- */

@@ -18,12 +18,13 @@ bool lifecycle_preview_is_of(const struct lifecycle_preview *p,
 
 /* Applies a RenditionStart or PartCommitted, whose nodes are those that hold its bytes in memory.
  * Cuts apply to it. Returns an error or a verdict: VERDICT_DUPLICATE if the log has it, and
- * VERDICT_ORDER if the view lacks an earlier step or the division before it. */
+ * VERDICT_ORDER if the view lacks an earlier step or the division before it. After an error, it may
+ * only be freed. */
 int lifecycle_preview_apply(struct lifecycle_preview *p, const Weir__LifecycleRecord *entry,
                             int64_t published_ms);
 /* Its version differs from that of every other state of the channel in this process. */
 const struct lifecycle_channel *lifecycle_preview_channel(const struct lifecycle_preview *p);
-/* An init segment that the log lacks. WEIR_ENOTFOUND. */
+/* An init segment, also one that the log lacks. WEIR_ENOTFOUND. */
 int lifecycle_preview_init(const struct lifecycle_preview *p, uint32_t rendition, uint32_t init,
                            struct lifecycle_object *ret_object);
 

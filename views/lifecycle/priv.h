@@ -3,6 +3,7 @@
 #ifndef VIEWS_LIFECYCLE_PRIV_H
 #define VIEWS_LIFECYCLE_PRIV_H
 
+#include "proto/lifecycle.pb-c.h"
 #include "views/lifecycle/lifecycle.h"
 #include "views/lifecycle/tables.h"
 #include "views/schema/entry.h"
@@ -63,13 +64,56 @@ int lifecycle_page_scan(struct views *views, const struct table_key *prefix,
 int lifecycle_page_scan_all(struct views *views, const struct table_key *prefix,
                             struct lifecycle_page *page);
 
-/* --- lifecycle.c: for an upload, whose state is in f->channel. A verdict, or an error --- */
-struct Weir__UploadMedia;
-int lifecycle_fold_media(struct lifecycle_fold *f, const struct Weir__UploadMedia *m);
+/* --- valid.c --- */
+bool lifecycle_node_valid(const char *s);
+bool lifecycle_start_valid(const Weir__RenditionStart *m);
+bool lifecycle_part_valid(const Weir__PartCommitted *m, bool has_step);
+bool lifecycle_thumbnail_valid(const Weir__Thumbnail *m);
+/* NULL unless `m` is about the running broadcast and session. */
+const Weir__PublishedEnd *lifecycle_published_if_valid(const struct lifecycle_fold *f,
+                                                       const Weir__PublishedEnd *m);
+bool lifecycle_epoch_is_current(int64_t epoch, int64_t now);
+/* False also after its journal is closed. */
+bool lifecycle_worker_is_current(const struct lifecycle_channel *c, int64_t epoch);
+
+/* --- session.c: a verdict, or an error --- */
+int lifecycle_fold_claim(struct lifecycle_fold *f, const Weir__SessionClaim *m);
+int lifecycle_fold_assign(struct lifecycle_fold *f, const Weir__TranscodeAssign *m);
+int lifecycle_fold_divide(struct lifecycle_fold *f, const Weir__BroadcastDivide *m);
+int lifecycle_fold_end(struct lifecycle_fold *f, const Weir__BroadcastEnd *m);
+
+/* --- rendition.c: a verdict, or an error --- */
+int lifecycle_fold_start(struct lifecycle_fold *f, const Weir__RenditionStart *m);
+int lifecycle_fold_part(struct lifecycle_fold *f, const Weir__PartCommitted *m);
+int lifecycle_fold_thumbnail(struct lifecycle_fold *f, const Weir__Thumbnail *m);
+/* For an upload, whose state is in f->channel. */
+int lifecycle_fold_media(struct lifecycle_fold *f, const Weir__UploadMedia *m);
+/* Completes all open segments as they are. */
+int lifecycle_close_all(struct lifecycle_fold *f);
+/* Its open segment is lost: caches may have a longer one. */
+int lifecycle_skip_to_floor(struct lifecycle_fold *f, struct lifecycle_rendition *r);
+
+/* --- pause.c: after a segment's first part, before it is stored. 0, or an error --- */
+int lifecycle_pause_on_segment(struct lifecycle_fold *f, struct lifecycle_rendition *r);
+
+/* --- journal.c: a verdict, or an error --- */
+int lifecycle_fold_journal_open(struct lifecycle_fold *f, const Weir__JournalOpen *m);
+int lifecycle_fold_journal_close(struct lifecycle_fold *f, const Weir__JournalClose *m);
+/* For a start or a part. `r` may be NULL. */
+int lifecycle_journal_check(const struct lifecycle_fold *f, int64_t worker_epoch,
+                            const struct lifecycle_rendition *r, uint64_t step);
+int lifecycle_journal_step(struct lifecycle_fold *f, struct lifecycle_rendition *r);
+/* After all other checks of these records, and before their changes. */
+int lifecycle_journal_on_claim(struct lifecycle_fold *f);
+int lifecycle_journal_on_assign(struct lifecycle_fold *f);
+int lifecycle_journal_on_end(struct lifecycle_fold *f, bool waits);
+/* In the new broadcast. */
+int lifecycle_journal_on_divide(struct lifecycle_fold *f);
+/* After its renditions. */
+int lifecycle_journal_load(struct fold_txn *txn, struct lifecycle_channel *c);
 
 /* --- delete.c: a verdict, or (negative) an error --- */
-struct Weir__BroadcastDelete;
-int lifecycle_fold_delete(struct lifecycle_fold *f, const struct Weir__BroadcastDelete *m);
+int lifecycle_fold_delete(struct lifecycle_fold *f, const Weir__BroadcastDelete *m);
 int lifecycle_channel_of_deletion(const struct stored_key *kv, char ret_channel[NAME_LEN_MAX + 1]);
 /* Of a deleted broadcast without clips. */
 int lifecycle_drop_segments(struct lifecycle_fold *f, uint64_t id);
@@ -89,9 +133,7 @@ int lifecycle_show_enter(struct lifecycle_fold *f, uint64_t id, struct lifecycle
 int lifecycle_show_end(struct lifecycle_fold *f);
 
 /* --- info.c: a verdict, or an error --- */
-struct Weir__BroadcastInfo;
-int lifecycle_fold_info(struct fold_txn *txn, const char *channel,
-                        const struct Weir__BroadcastInfo *m, int64_t append_ms);
+int lifecycle_fold_info(struct lifecycle_fold *f, const Weir__BroadcastInfo *m);
 /* `ret_viewers` may be NULL. WEIR_ENOTFOUND: nothing is known. */
 int lifecycle_read_info(struct fold_txn *txn, const char *channel, uint64_t id,
                         struct lifecycle_info *ret, struct lifecycle_viewers *ret_viewers);

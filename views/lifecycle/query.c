@@ -47,7 +47,7 @@ struct lifecycle_size lifecycle_live_size(const struct lifecycle_channel *channe
         if (s == NULL || s->earlier_broadcast != 0) {
             continue;
         }
-        size.bytes += (uint64_t)s->bytes_before + s->size;
+        size.bytes += (uint64_t)(s->bytes_before + lifecycle_segment_stored_bytes(s));
         if (channel->renditions[i]->id == 0) {
             size.us = s->us_before + (int64_t)s->duration_us;
         }

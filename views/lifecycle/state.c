@@ -82,7 +82,7 @@ struct lifecycle_segment *lifecycle_segment_new(void)
 
 void lifecycle_segment_free(struct lifecycle_segment *s)
 {
-    if (s == NULL) {
+    if (s == NULL || s->is_borrowed) {
         return;
     }
     for (unsigned i = 0; i < s->n_extents; i++) {
@@ -434,7 +434,7 @@ int lifecycle_read_object(struct fold_txn *txn, const struct table_key *key,
     return rc == 0 ? lifecycle_decode_object(value.data, value.len, ret_object) : rc;
 }
 
-enum { SEGMENT_DISCONTINUITY = 1, SEGMENT_COMPLETE = 2 };
+enum { SEGMENT_DISCONTINUITY = 1, SEGMENT_COMPLETE = 2, SEGMENT_ENDS_PAUSE = 4 };
 
 void lifecycle_encode_segment(struct bytes *b, const struct lifecycle_segment *s)
 {
@@ -447,7 +447,8 @@ void lifecycle_encode_segment(struct bytes *b, const struct lifecycle_segment *s
     bytes_put_be32(b, s->init);
     bytes_put_be32(b, s->discontinuities);
     bytes_put_u8(b, (uint8_t)((s->discontinuity ? SEGMENT_DISCONTINUITY : 0) |
-                              (s->complete ? SEGMENT_COMPLETE : 0)));
+                              (s->complete ? SEGMENT_COMPLETE : 0) |
+                              (s->ends_pause ? SEGMENT_ENDS_PAUSE : 0)));
     bytes_put_be16(b, (uint16_t)s->n_extents);
     for (unsigned i = 0; i < s->n_extents; i++) {
         text_put(b, s->extents[i].object);
@@ -462,6 +463,10 @@ void lifecycle_encode_segment(struct bytes *b, const struct lifecycle_segment *s
         bytes_put_be64(b, p->position);
         bytes_put_be16(b, (uint16_t)p->extent);
         bytes_put_u8(b, p->independent);
+    }
+    if (s->unrecorded != GAP_NONE || s->waited_ms != 0) {
+        bytes_put_u8(b, (uint8_t)s->unrecorded);
+        bytes_put_be32(b, s->waited_ms);
     }
 }
 
@@ -517,7 +522,11 @@ static int take_parts(struct cursor *c, const struct extents *x, struct lifecycl
             return rc;
         }
     }
-    return value_close(c);
+    if (cursor_left(c) > 0) {
+        s->unrecorded = (enum lifecycle_gap_reason)cursor_u8(c);
+        s->waited_ms = cursor_be32(c);
+    }
+    return s->unrecorded < LIFECYCLE_GAP_REASONS ? value_close(c) : WEIR_ECORRUPT;
 }
 
 static int decode_segment(struct lifecycle_segment *s, const uint8_t *value, size_t len)
@@ -538,6 +547,7 @@ static int decode_segment(struct lifecycle_segment *s, const uint8_t *value, siz
     unsigned flags = cursor_u8(&c);
     s->discontinuity = (flags & SEGMENT_DISCONTINUITY) != 0;
     s->complete = (flags & SEGMENT_COMPLETE) != 0;
+    s->ends_pause = (flags & SEGMENT_ENDS_PAUSE) != 0;
     take_extents(&c, x);
     int rc = cursor_ok(&c) ? take_parts(&c, x, s) : WEIR_ECORRUPT;
     free(x);
@@ -667,6 +677,10 @@ static int load_broadcast(struct load *l)
     rc = view_scan(l->txn, KEY(broadcast_renditions, c->name, c->broadcast.id), load_rendition, l);
     lifecycle_timeline_update(c);
     if (rc != 0 || l->only_newest) {
+        return rc;
+    }
+    rc = lifecycle_journal_load(l->txn, c);
+    if (rc != 0) {
         return rc;
     }
     rc = lifecycle_tail_mark_removed(l->txn, c);

@@ -58,15 +58,24 @@ TABLE(broadcast_segments, "s", "A segment with its parts.",
       .key = {CHANNEL_PART, BROADCAST_PART, PART("rendition", U8), PART("msn", U64)},
       .value = AS_CUSTOM("u8 1; be64 start us, wall ms, append ms, us before and bytes before; "
                          "be32 init, be32 discontinuities, u8 flags (1 discontinuity, "
-                         "2 complete), be16 extents (object name, u8 nodes, node ...), "
+                         "2 complete, 4 ends a pause), "
+                         "be16 extents (object name, u8 nodes, node ...), "
                          "be16 parts (be32 duration us, be32 size, be32 crc32c, be64 position, "
-                         "be16 extent, u8 independent)"),
+                         "be16 extent, u8 independent)[, u8 reason of its gap, be32 waited ms]"),
       .with_channel = ERASED_BY("broadcast_delete"),
       .with_broadcast = DELETED_IN_STEPS(AFTER_CLIPS), .media = {FILES_SEGMENT, FILES_MOVABLE, 4});
 
 TABLE(broadcast_tails, "t", "A copy of a live stream's segment from before its last division.",
       .key = {CHANNEL_PART, PART("rendition", U8), PART("msn", U64)},
       .value = AS_CUSTOM("be64 broadcast, a segment"), .with_channel = ERASED_BY("broadcast_end"));
+
+TABLE(broadcast_journals, "Jj", "The members of a live channel's journal, and its skipped numbers.",
+      .key = {CHANNEL_PART}, .value = AS_MESSAGE(journal_state),
+      .with_channel = ERASED_BY("broadcast_end"));
+
+TABLE(broadcast_steps, "Js", "How much of a rendition the log has from the open journal.",
+      .key = {CHANNEL_PART, PART("rendition", U8)}, .value = AS_NUMBER("the newest step"),
+      .with_channel = ERASED_BY("broadcast_end"));
 
 TABLE(broadcast_deletions, "x", "A deleted broadcast.", .key = {BROADCAST_PART},
       .value = AS_CUSTOM("u8 1, u8 entries are left, channel"),
@@ -87,9 +96,12 @@ const struct view_table *const lifecycle_tables[] = {
     &broadcast_inits,
     &broadcast_segments,
     &broadcast_tails,
+    &broadcast_journals,
+    &broadcast_steps,
     &broadcast_deletions,
     &lifecycle_tasks,
     &recording_edits,
+    &recording_gaps,
     &recording_pictures,
     &recording_chapter_marks,
     &recording_export_pieces,

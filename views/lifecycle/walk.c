@@ -24,7 +24,7 @@ static int visit_segment(const struct walk *w, const struct stored_key *kv)
         return rc;
     }
     rc = recording_apply(&w->recording, (uint32_t)stored_number(kv, "rendition"), s);
-    if (rc == 0 && !s->removed) {
+    if (rc == 0 && lifecycle_segment_is_recorded(s)) {
         rc = w->cb(w->data, &(struct lifecycle_stored){.segment = s});
     }
     lifecycle_segment_free(s);

@@ -116,6 +116,16 @@ static bool shows_cut(const struct recording *r, const Weir__CopyRange *range)
     return false;
 }
 
+static Weir__CopyOrigin origin_of(const struct recording *r, const Weir__OriginPoint *point)
+{
+    Weir__CopyOrigin origin = WEIR__COPY_ORIGIN__INIT;
+    origin.broadcast_id = r->id;
+    origin.started_ms = r->broadcast.started_ms;
+    origin.audience = point->audience;
+    origin.in_trash = recording_in_trash(r);
+    return origin;
+}
+
 static int trace_range(struct lifecycle_fold *f, const Weir__OriginPoint *point,
                        const Weir__CopyRange *range)
 {
@@ -137,11 +147,7 @@ static int trace_range(struct lifecycle_fold *f, const Weir__OriginPoint *point,
     if (r.broadcast.ended_ms == 0) {
         return 0; /* no rerun plays it, and a copy must not become its own origin */
     }
-    Weir__CopyOrigin origin = WEIR__COPY_ORIGIN__INIT;
-    origin.broadcast_id = r.id;
-    origin.started_ms = r.broadcast.started_ms;
-    origin.audience = point->audience;
-    origin.in_trash = recording_in_trash(&r);
+    const Weir__CopyOrigin origin = origin_of(&r, point);
     rc = add_range(f, &origin, *range);
     for (size_t i = 0; rc == 0 && i < older->n_all; i++) {
         rc = inherit((struct inheritance){f, range, older->all[i]}, r.id);
@@ -210,6 +216,47 @@ static bool cue_valid(const Weir__RerunCue *m)
            is_time(m->plays->us) && (m->still == NULL || is_time(m->still->us));
 }
 
+static int add_point(struct lifecycle_fold *f, const Weir__OriginPoint *point)
+{
+    const uint64_t copy = f->channel->broadcast.id;
+    struct recording r;
+    Weir__CopyOrigins *older = NULL;
+    int rc = recording_load(f->txn, f->name, point->broadcast_id, &r);
+    if (rc != 0 || r.deleted || r.broadcast.ended_ms == 0) {
+        return rc == WEIR_ENOTFOUND ? 0 : rc;
+    }
+    rc = origins_read(f->txn, f->name, r.id, &older);
+    for (size_t i = 0; rc == 0 && i < older->n_all; i++) {
+        rc = origins_add(f, copy, *older->all[i]);
+    }
+    return rc == 0 ? origins_add(f, copy, origin_of(&r, point)) : rc;
+}
+
+static int add_cued(void *data, const struct stored_key *kv)
+{
+    struct lifecycle_fold *f = data;
+    const struct lifecycle_rendition *source = lifecycle_rendition_by_id(f->channel, 0);
+    const int64_t traced_us = source != NULL ? source->end_us : 0;
+    Weir__RerunCue *cue = NULL;
+    int rc = stored_message(kv, (void *)&cue);
+    if (rc != 0 || cue->plays == NULL) {
+        return rc != 0 ? rc : WEIR_ECORRUPT;
+    }
+    if (cue->from_us + cue->duration_us <= traced_us + ORIGIN_SLACK_US) {
+        return 0;
+    }
+    rc = add_point(f, cue->plays);
+    return rc == 0 && cue->still != NULL ? add_point(f, cue->still) : rc;
+}
+
+int origins_add_cued(struct lifecycle_fold *f)
+{
+    if (!f->channel->journal.is_open || !is_traced(f)) {
+        return 0;
+    }
+    return view_scan(f->txn, KEY(rerun_cues, f->name), add_cued, f);
+}
+
 int origins_fold_cue(struct lifecycle_fold *f, const Weir__RerunCue *m)
 {
     if (!cue_valid(m)) {
@@ -218,7 +265,8 @@ int origins_fold_cue(struct lifecycle_fold *f, const Weir__RerunCue *m)
     if (m->session_epoch != f->channel->session_epoch || !is_traced(f)) {
         return VERDICT_FENCED;
     }
-    return view_put(f->txn, KEY(rerun_cues, f->name, m->number), &m->base);
+    int rc = view_put(f->txn, KEY(rerun_cues, f->name, m->number), &m->base);
+    return rc == 0 ? origins_add_cued(f) : rc;
 }
 
 int origins_on_session(struct lifecycle_fold *f, const Weir__RerunCue *first)

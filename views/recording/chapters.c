@@ -27,6 +27,11 @@ static bool lies_in_cut(const struct recording *r, int64_t from_ms, int64_t to_m
             return true;
         }
     }
+    for (unsigned i = 0; i < r->n_ahead && r->ahead[i].from_us / 1000 <= from_ms; i++) {
+        if (to_ms <= r->ahead[i].to_us / 1000) {
+            return true;
+        }
+    }
     return false;
 }
 
@@ -121,9 +126,10 @@ int recording_hide_cut_texts(struct recording *r, struct lifecycle_info *info)
 
 /* --- The fold --- */
 
-int recording_add_chapter(struct fold_txn *txn, const char *channel, const Weir__BroadcastInfo *m)
+int recording_add_chapter(struct lifecycle_fold *f, const Weir__BroadcastInfo *m)
 {
-    struct recording r = {.txn = txn, .channel = channel, .id = m->broadcast_id};
+    struct recording r = {.txn = f->txn, .channel = f->name, .id = m->broadcast_id};
+    const Weir__PublishedEnd *end = lifecycle_published_if_valid(f, m->published);
     struct recording_span whole;
     struct bytes b;
     int rc = recording_whole(&r, &whole);
@@ -131,11 +137,14 @@ int recording_add_chapter(struct fold_txn *txn, const char *channel, const Weir_
         return rc;
     }
     int64_t at_ms = whole.to.position_us / 1000;
+    if (end != NULL && end->broadcast_id == r.id) {
+        at_ms = (end->position_us + end->duration_us) / 1000;
+    }
     at_ms = at_ms < FIRST_CHAPTER_MS ? 0 : at_ms;
     bytes_init(&b, LIFECYCLE_VALUE_MAX);
     text_put(&b, m->title);
     text_put(&b, m->category);
-    return view_put_bytes(txn, KEY(recording_chapter_marks, channel, r.id, at_ms), &b);
+    return view_put_bytes(f->txn, KEY(recording_chapter_marks, f->name, r.id, at_ms), &b);
 }
 
 static int remove_chapter(const struct recording *r, int64_t at_ms)

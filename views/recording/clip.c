@@ -84,11 +84,10 @@ static int clip_write(const struct recording *r, const struct clip *clip)
 
 /* --- Creating --- */
 
-static bool too_long(const struct recording_span *s)
+static bool too_long(const struct recording_span *s, unsigned n_segments)
 {
     return s->to.position_us - s->from.position_us > CLIP_MS_MAX * 1000 + SLACK_US ||
-           s->to.us - s->from.us > TIMELINE_MS_MAX * 1000 ||
-           s->to.msn - s->from.msn > CLIP_SEGMENTS_MAX;
+           s->to.us - s->from.us > TIMELINE_MS_MAX * 1000 || n_segments > CLIP_SEGMENTS_MAX;
 }
 
 /* Complete segments, from a key frame on. What an incomplete one lacks is added at the start. */
@@ -101,10 +100,10 @@ static int round_out(struct recording *r, const Weir__ClipCreate *m, struct reco
     bool enough = m->from_ms * 1000 >= row.span.to.position_us;
     s.from = s.to;
     *ret = s;
-    while (rc == 0 && !enough) {
-        rc = recording_row(r, 0, s.from.msn - 1, &row);
+    for (unsigned n = 1; rc == 0 && !enough; n++) {
+        rc = recording_row_before(r, s.from.msn, &row);
         s.from = row.span.from;
-        enough = too_long(&s);
+        enough = too_long(&s, n);
         if (rc == 0 && !enough && row.independent) {
             *ret = s;
             enough = s.from.position_us < (m->from_ms + 1) * 1000 - missing_us;

@@ -18,20 +18,47 @@ static int64_t bytes_before(const struct clip *clip, int64_t source_byte)
     return (int64_t)((__int128_t)clip->bytes * (source_byte - clip->span.from.byte) / all);
 }
 
-static int load_segment(const struct recording *r, const struct clip *clip, int64_t msn,
-                        Weir__ClipSegment **ret_segment)
+struct sharing {
+    const struct recording *r;
+    const struct clip *clip;
+    int64_t to_msn;
+    Weir__ChannelLimits *limits;
+    int (*visit)(const struct sharing *h, const struct table_key *key, Weir__ClipSegment *s);
+};
+
+/* A segment that no clip has yet gets its size. */
+static int each_segment(struct sharing h)
 {
-    struct recording_row row;
-    int rc = view_get(r->txn, KEY(clip_segments, r->channel, r->id, msn), ret_segment);
-    if (rc != 0 || (*ret_segment)->clips > 0) {
-        return rc;
+    const struct recording *r = h.r;
+    struct recording_row row = {.span.to = h.clip->span.from};
+    while (row.span.to.msn < h.to_msn) {
+        int rc = recording_row_from(r, 0, row.span.to.msn, &row);
+        if (rc != 0 || row.span.from.msn >= h.to_msn) {
+            return rc;
+        }
+        const struct table_key *key = KEY(clip_segments, r->channel, r->id, row.span.from.msn);
+        Weir__ClipSegment *s = NULL;
+        rc = view_get(r->txn, key, &s);
+        if (rc != 0) {
+            return rc;
+        }
+        if (s->clips == 0) {
+            s->bytes =
+                bytes_before(h.clip, row.span.to.byte) - bytes_before(h.clip, row.span.from.byte);
+        }
+        rc = h.visit(&h, key, s);
+        if (rc != 0) {
+            return rc;
+        }
     }
-    rc = recording_row(r, 0, msn, &row);
-    if (rc == 0) {
-        (*ret_segment)->bytes =
-            bytes_before(clip, row.span.to.byte) - bytes_before(clip, row.span.from.byte);
-    }
-    return rc;
+    return 0;
+}
+
+static int add_segment(const struct sharing *h, const struct table_key *key, Weir__ClipSegment *s)
+{
+    (void)key;
+    h->limits->clip_bytes += s->clips == 0 ? s->bytes : 0;
+    return 0;
 }
 
 int clip_bytes_add(struct recording *r, const struct clip *clip, Weir__ChannelLimits *limits)
@@ -40,15 +67,13 @@ int clip_bytes_add(struct recording *r, const struct clip *clip, Weir__ChannelLi
         limits->clip_bytes += clip->bytes;
         return 0;
     }
-    for (int64_t msn = clip->span.from.msn; msn < clip->span.to.msn; msn++) {
-        Weir__ClipSegment *s = NULL;
-        int rc = load_segment(r, clip, msn, &s);
-        if (rc != 0) {
-            return rc;
-        }
-        limits->clip_bytes += s->clips == 0 ? s->bytes : 0;
-    }
-    return 0;
+    return each_segment((struct sharing){r, clip, clip->span.to.msn, limits, add_segment});
+}
+
+static int hold_segment(const struct sharing *h, const struct table_key *key, Weir__ClipSegment *s)
+{
+    s->clips++;
+    return view_put(h->r->txn, key, &s->base);
 }
 
 int clip_bytes_hold(struct recording *r, struct clip *clip)
@@ -56,35 +81,20 @@ int clip_bytes_hold(struct recording *r, struct clip *clip)
     if (!shares_segments(r)) {
         return 0;
     }
-    for (int64_t msn = clip->span.from.msn; msn < clip->span.to.msn; msn++) {
-        Weir__ClipSegment *s = NULL;
-        int rc = load_segment(r, clip, msn, &s);
-        if (rc == 0) {
-            s->clips++;
-            rc = view_put(r->txn, KEY(clip_segments, r->channel, r->id, msn), &s->base);
-        }
-        if (rc != 0) {
-            return rc;
-        }
-    }
+    int rc = each_segment((struct sharing){r, clip, clip->span.to.msn, NULL, hold_segment});
     clip->bytes = 0;
-    return 0;
+    return rc;
 }
 
-static int release_segment(struct recording *r, int64_t msn, Weir__ChannelLimits *limits)
+static int release_segment(const struct sharing *h, const struct table_key *key,
+                           Weir__ClipSegment *s)
 {
-    const struct table_key *key = KEY(clip_segments, r->channel, r->id, msn);
-    Weir__ClipSegment *s = NULL;
-    int rc = view_get(r->txn, key, &s);
-    if (rc != 0) {
-        return rc;
-    }
     if (s->clips > 1) {
         s->clips--;
-        return view_put(r->txn, key, &s->base);
+        return view_put(h->r->txn, key, &s->base);
     }
-    limits->clip_bytes -= s->bytes;
-    return view_delete(r->txn, key);
+    h->limits->clip_bytes -= s->bytes;
+    return view_delete(h->r->txn, key);
 }
 
 int clip_bytes_release(struct recording *r, const struct clip *clip, int64_t to_msn,
@@ -94,9 +104,5 @@ int clip_bytes_release(struct recording *r, const struct clip *clip, int64_t to_
         limits->clip_bytes -= to_msn == clip->span.to.msn ? clip->bytes : 0;
         return 0;
     }
-    int rc = 0;
-    for (int64_t msn = clip->span.from.msn; rc == 0 && msn < to_msn; msn++) {
-        rc = release_segment(r, msn, limits);
-    }
-    return rc;
+    return each_segment((struct sharing){r, clip, to_msn, limits, release_segment});
 }

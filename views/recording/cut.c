@@ -9,7 +9,7 @@
 
 #define IN_FLIGHT_US  1000000 /* from the encoder to the log */
 #define BACKLOG_MS    30000   /* the most that a new worker replays */
-#define DEPENDENT_MAX 16      /* segments without a key frame that go with a cut */
+#define UNRECORDED_MS 600000  /* the most that a journal is taken to be ahead of the log */
 
 int recording_apply(const struct recording *r, uint32_t rendition, struct lifecycle_segment *s)
 {
@@ -33,10 +33,11 @@ int recording_apply_live(struct fold_txn *txn, struct lifecycle_channel *c)
 {
     struct recording r;
     int rc = recording_load(txn, c->name, c->broadcast.id, &r);
-    if (rc != 0 || r.n_cuts == 0) {
+    if (rc != 0 || r.n_cuts + r.n_ahead == 0) {
         return rc;
     }
-    c->cut_us = r.cuts[r.n_cuts - 1].to.us;
+    c->has_cuts_ahead = r.n_ahead > 0;
+    c->cut_us = r.n_cuts > 0 ? r.cuts[r.n_cuts - 1].to.us : 0;
     c->broadcast = r.broadcast;
     c->version++;
     for (unsigned i = 0; i < c->n_renditions; i++) {
@@ -75,9 +76,10 @@ static int round_end(struct recording *r, enum recording_axis axis, int64_t last
 {
     struct recording_row row;
     int rc = recording_seek(r, axis, last, &row);
-    for (unsigned i = 0; rc == 0 && i <= DEPENDENT_MAX && (i == 0 || !row.independent); i++) {
+    for (unsigned i = 0; rc == 0 && i <= RECORDING_DEPENDENT_MAX && (i == 0 || !row.independent);
+         i++) {
         extend(ret, row.span.to);
-        rc = recording_row(r, 0, ret->to.msn, &row);
+        rc = recording_row_from(r, 0, ret->to.msn, &row);
     }
     /* At the end of a session, other renditions may be longer than the source. */
     if (rc == 0) {
@@ -132,8 +134,9 @@ static int merge(struct recording *r, struct recording_span *cut)
 
 static int64_t in_flight_us(const struct lifecycle_fold *f, int64_t last_part_ms)
 {
+    const int64_t most_ms = f->channel->journal.is_open ? UNRECORDED_MS : BACKLOG_MS;
     int64_t late_ms = MAX(f->record->append_ms - last_part_ms, 0);
-    return IN_FLIGHT_US + (1000 * MIN(late_ms, BACKLOG_MS));
+    return IN_FLIGHT_US + (1000 * MIN(late_ms, most_ms));
 }
 
 /* A cut up to now includes the video on its way. Right after a division, there is no other. */
@@ -145,7 +148,7 @@ static int round_out_to_now(const struct lifecycle_fold *f, struct recording *r,
     if (m->from_ms == 0 && newest != NULL && newest->earlier_broadcast != 0) {
         const struct recording_point end = recording_row_of(newest).span.to;
         ret->from = ret->to = (struct recording_point){.msn = end.msn, .us = end.us};
-        ret->to.us += in_flight_us(f, newest->append_ms);
+        ret->to.us += in_flight_us(f, recording_row_of(newest).append_ms);
         return 0;
     }
     int rc = round_out(r, m, ret);
@@ -173,6 +176,51 @@ static int apply_cut(struct lifecycle_fold *f, struct recording *r, struct recor
     return rc == 0 && is_running(f, r) ? recording_apply_live(f->txn, f->channel) : rc;
 }
 
+/* The range within the published video. */
+static struct recording_cut_ahead published_range(const Weir__BroadcastCut *m,
+                                                  const Weir__PublishedEnd *end)
+{
+    struct recording_cut_ahead cut = {.from_us = (m->from_ms * 1000) + 999,
+                                      .to_us = end->position_us + end->duration_us,
+                                      .until_us = end->start_us + end->duration_us,
+                                      .to_now = m->to_ms == 0};
+    if (cut.to_now) {
+        cut.until_us += IN_FLIGHT_US + (1000 * MIN((int64_t)end->idle_ms, BACKLOG_MS));
+    } else {
+        cut.to_us = MIN(cut.to_us, m->to_ms * 1000);
+    }
+    return cut;
+}
+
+/* Cuts what the log has of the range, and keeps the rest for the segments to come. */
+static int cut_published(struct lifecycle_fold *f, struct recording *r, const Weir__BroadcastCut *m,
+                         struct recording_cut_ahead ahead)
+{
+    const int64_t recorded_us = lifecycle_live_size(f->channel).us;
+    if (ahead.from_us >= MAX(ahead.to_us, recorded_us)) {
+        return VERDICT_ORDER;
+    }
+    const bool reaches_ahead = ahead.to_us > recorded_us;
+    if (reaches_ahead && r->n_cuts + r->n_ahead >= RECORDING_CUTS_MAX) {
+        return VERDICT_LIMIT;
+    }
+    if (ahead.from_us < recorded_us) {
+        struct recording_span cut = {0};
+        int rc = round_out(r, m, &cut);
+        if (rc != 0) {
+            return rc;
+        }
+        if (ahead.to_now) {
+            cut.to.us = MAX(cut.to.us, ahead.until_us);
+        }
+        rc = apply_cut(f, r, cut, ahead.to_now);
+        if (rc != 0) {
+            return rc;
+        }
+    }
+    return reaches_ahead ? recording_add_cut_ahead(f, r, ahead) : VERDICT_OK;
+}
+
 int recording_fold_cut(struct lifecycle_fold *f, const Weir__BroadcastCut *m)
 {
     struct recording r;
@@ -187,6 +235,11 @@ int recording_fold_cut(struct lifecycle_fold *f, const Weir__BroadcastCut *m)
     }
     if (r.deleted || recording_in_trash(&r)) {
         return VERDICT_NOT_FOUND;
+    }
+    const Weir__PublishedEnd *end = lifecycle_published_if_valid(f, m->published);
+    if (end != NULL && is_running(f, &r)) { /* so it has no copies */
+        return fault_on("removal_ignored_here") ? 0
+                                                : cut_published(f, &r, m, published_range(m, end));
     }
     bool to_now = is_running(f, &r) && m->to_ms == 0;
     rc = to_now ? round_out_to_now(f, &r, m, &cut) : round_out(&r, m, &cut);
@@ -232,6 +285,15 @@ static int make_room(struct lifecycle_fold *f, struct recording *r,
     return apply_cut(f, r, both, false);
 }
 
+int recording_force_cut(struct lifecycle_fold *f, struct recording *r, struct recording_span cut)
+{
+    int rc = make_room(f, r, &cut);
+    if (rc == 0) {
+        rc = apply_cut(f, r, cut, false);
+    }
+    return rc > 0 ? WEIR_ECORRUPT : rc; /* it had more cuts than the limit */
+}
+
 int recording_cut_copy(struct lifecycle_fold *f, uint64_t id, int64_t from_us, int64_t to_us)
 {
     struct recording r;
@@ -245,21 +307,17 @@ int recording_cut_copy(struct lifecycle_fold *f, uint64_t id, int64_t from_us, i
     }
     struct recording_span cut = first.span;
     rc = round_end(&r, RECORDING_US, to_us - ORIGIN_SLACK_US, &cut);
-    if (rc != 0 || recording_kept(&r, cut).msn == 0) {
+    if (rc != 0 || recording_is_all_cut(&r, cut)) {
         return rc;
     }
-    rc = make_room(f, &r, &cut);
-    if (rc == 0) {
-        rc = apply_cut(f, &r, cut, false);
-    }
-    return rc > 0 ? WEIR_ECORRUPT : rc; /* it had more cuts than the limit */
+    return recording_force_cut(f, &r, cut);
 }
 
 /* --- While the broadcast goes on --- */
 
 static bool needs_earlier(const struct lifecycle_rendition *source)
 {
-    for (unsigned back = 0; back <= DEPENDENT_MAX && back < source->n_segments; back++) {
+    for (unsigned back = 0; back <= RECORDING_DEPENDENT_MAX && back < source->n_segments; back++) {
         if (source->segments[source->n_segments - 1 - back]->parts[0].independent) {
             return back > 0;
         }
@@ -267,7 +325,8 @@ static bool needs_earlier(const struct lifecycle_rendition *source)
     return false;
 }
 
-int recording_on_part(struct lifecycle_fold *f, const struct lifecycle_rendition *of, uint32_t size)
+int recording_on_part(struct lifecycle_fold *f, const struct lifecycle_rendition *of,
+                      int64_t added_bytes)
 {
     struct lifecycle_channel *c = f->channel;
     struct lifecycle_segment *s = lifecycle_newest(of);
@@ -280,7 +339,9 @@ int recording_on_part(struct lifecycle_fold *f, const struct lifecycle_rendition
         return rc;
     }
     struct recording_span *cut = &r.cuts[r.n_cuts - 1], at = recording_row_of(s).span;
-    if (of->id == 0 && at.from.msn <= cut->to.msn &&
+    const bool is_next = at.from.msn <= cut->to.msn ||
+                         (c->floor_msn != 0 && at.from.position_us <= cut->to.position_us);
+    if (of->id == 0 && is_next &&
         (s->removed || s->start_us + RECORDING_SAME_US < cut->to.us || needs_earlier(of))) {
         extend(cut, at.to);
         rc = invalidate(&r, &at, at.from.msn);
@@ -289,7 +350,7 @@ int recording_on_part(struct lifecycle_fold *f, const struct lifecycle_rendition
     if (rc != 0 || !s->removed) {
         return rc;
     }
-    r.cut_bytes += size;
+    r.cut_bytes += added_bytes;
     f->outcome->discards = true;
     rc = recording_save(&r);
     return rc == 0 ? recording_apply_live(f->txn, c) : rc;
@@ -315,6 +376,9 @@ int recording_cuts_msn(struct lifecycle_fold *f, int64_t msn)
     const struct lifecycle_channel *c = f->channel;
     const struct lifecycle_rendition *source = lifecycle_rendition_by_id(c, 0);
     struct recording r;
+    if (c->has_cuts_ahead && (source == NULL || (uint64_t)msn >= source->next_msn)) {
+        return 1; /* the log can't tell yet */
+    }
     if (c->cut_us == 0 || source == NULL) {
         return 0;
     }

@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "views/lifecycle/journal.h"
 #include "views/recording/priv.h"
 #include "views/upload/priv.h"
 
@@ -47,7 +48,23 @@ static int find_rendition(void *data, const struct stored_key *kv)
                    : strlen(r.name) == f->word_len && memcmp(r.name, f->name, f->word_len) == 0;
 }
 
-static int segment_standing(const struct recording *r, struct file *f)
+/* Live viewers may still need the stored parts of a segment whose other parts were given up. */
+static bool is_needed(const struct recording *r, const struct lifecycle_channel *live,
+                      const struct lifecycle_segment *s)
+{
+    if (s->unrecorded == GAP_NONE || s->removed) {
+        return !s->removed;
+    }
+    bool is_partly_stored = false;
+    for (unsigned i = 0; i < s->n_extents; i++) {
+        is_partly_stored |= s->extents[i].n_nodes > 0;
+    }
+    return is_partly_stored && live != NULL && live->broadcast.id == r->id &&
+           lifecycle_highest_msn(live) <= s->msn + LIFECYCLE_RING_SEGMENTS;
+}
+
+static int segment_standing(const struct recording *r, const struct lifecycle_channel *live,
+                            struct file *f)
 {
     struct lifecycle_segment *s = NULL;
     int rc = view_scan(r->txn, KEY(broadcast_renditions, r->channel, r->id), find_rendition, f);
@@ -56,8 +73,8 @@ static int segment_standing(const struct recording *r, struct file *f)
     }
     rc = recording_read_segment(r, f->rendition, f->number, &s);
     rc = rc == 0 ? recording_apply(r, f->rendition, s) : rc;
-    int standing = rc == 0 && s->removed ? REMOVED : UNNAMED;
-    for (unsigned i = 0; rc == 0 && !s->removed && i < s->n_extents; i++) {
+    int standing = rc == 0 && !is_needed(r, live, s) ? REMOVED : UNNAMED;
+    for (unsigned i = 0; rc == 0 && standing != REMOVED && i < s->n_extents; i++) {
         standing = strcmp(s->extents[i].object + FOLDER_LEN, f->name) == 0 ? NEEDED : standing;
     }
     lifecycle_segment_free(s);
@@ -73,7 +90,15 @@ static int picture_standing(const struct recording *r, const struct file *f)
     if (rc != 0 || strcmp(t.object.name + FOLDER_LEN, f->name) == 0) {
         return rc != 0 ? rc : NEEDED;
     }
-    return recording_kept(r, at).msn == 0 ? REMOVED : UNNAMED;
+    return recording_is_all_cut(r, at) ? REMOVED : UNNAMED;
+}
+
+static bool is_fenced(const struct lifecycle_channel *live, int64_t epoch)
+{
+    if (epoch == live->worker_epoch) {
+        return !lifecycle_worker_is_current(live, epoch);
+    }
+    return epoch < live->worker_epoch || epoch < live->session_epoch;
 }
 
 int recording_discards(struct recording *r, const struct lifecycle_channel *live, const char *file,
@@ -94,15 +119,14 @@ int recording_discards(struct recording *r, const struct lifecycle_channel *live
     if ((r->deleted && r->n_clips == 0) || (r->moved && !in_bucket)) {
         return 1;
     }
-    int standing = known && strcmp(f.type, ".m4s") == 0   ? segment_standing(r, &f)
+    int standing = known && strcmp(f.type, ".m4s") == 0   ? segment_standing(r, live, &f)
                    : known && strcmp(f.type, ".jpg") == 0 ? picture_standing(r, &f)
                                                           : NEEDED;
     if (standing != UNNAMED) {
         return standing < 0 ? standing : standing == REMOVED;
     }
     /* Only the present worker and later ones can still commit it. */
-    return r->deleted || r->broadcast.ended_ms != 0 ||
-           (live != NULL && (f.epoch < live->worker_epoch || f.epoch < live->session_epoch));
+    return r->deleted || r->broadcast.ended_ms != 0 || (live != NULL && is_fenced(live, f.epoch));
 }
 
 struct edited {
@@ -121,7 +145,7 @@ static int visit_edited(void *data, const struct stored_key *kv)
     if (rc != 0) {
         return rc == WEIR_ENOTFOUND ? 0 : rc;
     }
-    bool edited = r.deleted ? r.n_clips > 0 : r.version != 0 || r.moved;
+    bool edited = r.deleted ? r.n_clips > 0 : r.version != 0 || r.moved || r.has_gaps;
     return edited ? w->cb(w->data, r.channel, r.id) : 0;
 }
 

@@ -12,7 +12,9 @@
 #include "views/text.h"
 #include "views/user_index.h"
 
-#define RECORDING_SAME_US 1000 /* renditions round their times from the same ticks */
+#define RECORDING_SAME_US       1000 /* renditions round their times from the same ticks */
+#define RECORDING_SPAN_BYTES    64
+#define RECORDING_DEPENDENT_MAX 16 /* segments without a key frame that go with a cut or gap */
 
 /* --- recording.c --- */
 int recording_load(struct fold_txn *txn, const char *channel, uint64_t id, struct recording *ret);
@@ -39,6 +41,13 @@ int recording_read_segment(const struct recording *r, uint32_t rendition, int64_
                            struct lifecycle_segment **ret_segment);
 int recording_row(const struct recording *r, uint32_t rendition, int64_t msn,
                   struct recording_row *ret_row);
+/* The first segment from that number on: pauses and incomplete journals skip numbers. */
+int recording_row_from(const struct recording *r, uint32_t rendition, int64_t msn,
+                       struct recording_row *ret_row);
+/* The source's last segment below that number. */
+int recording_row_before(const struct recording *r, int64_t msn, struct recording_row *ret_row);
+/* True if cuts have all of its numbers. Gaps do not count. */
+bool recording_is_all_cut(const struct recording *r, struct recording_span span);
 /* Of all renditions, including cuts. */
 int recording_span_bytes(struct recording *r, const struct recording_span *span,
                          int64_t *ret_bytes);
@@ -48,16 +57,40 @@ int recording_fold_cut(struct lifecycle_fold *f, const Weir__BroadcastCut *m);
 /* Cuts the segments of a rerun that touch a range of its timeline. It may be deleted or in the
  * trash. 0, or an error. */
 int recording_cut_copy(struct lifecycle_fold *f, uint64_t id, int64_t from_us, int64_t to_us);
+/* Applies and saves a cut that can't be refused. 0, or an error. */
+int recording_force_cut(struct lifecycle_fold *f, struct recording *r, struct recording_span cut);
 /* Sets `removed`, and clears the nodes of a moved segment. */
 int recording_apply(const struct recording *r, uint32_t rendition, struct lifecycle_segment *s);
 /* Applies the cuts to a live channel in memory. */
 int recording_apply_live(struct fold_txn *txn, struct lifecycle_channel *c);
 /* A cut also takes later parts of its segments. It ends with its session. */
 int recording_on_part(struct lifecycle_fold *f, const struct lifecycle_rendition *of,
-                      uint32_t size);
+                      int64_t added_bytes);
 int recording_on_claim(struct lifecycle_fold *f);
 /* 1: this segment of the live source is cut, or will be. */
 int recording_cuts_msn(struct lifecycle_fold *f, int64_t msn);
+
+/* --- cut_ahead.c: 0, or an error --- */
+void recording_cuts_ahead_put(struct bytes *b, const struct recording *r);
+int recording_cuts_ahead_take(struct cursor *c, struct recording *r);
+/* Saves `r`, the running broadcast. */
+int recording_add_cut_ahead(struct lifecycle_fold *f, struct recording *r,
+                            struct recording_cut_ahead cut);
+/* After a part of the source is stored. */
+int recording_reach_cuts_ahead(struct lifecycle_fold *f, const struct lifecycle_segment *s);
+/* The journal is closed, so their segments will not come. */
+int recording_end_cuts_ahead(struct lifecycle_fold *f);
+
+/* --- gaps.c: 0, or an error. The folds are about the running broadcast --- */
+int recording_load_gaps(struct recording *r);
+/* After its newest segment has changed. */
+int recording_note_gaps(struct lifecycle_fold *f, const struct lifecycle_rendition *of);
+/* Some video is not recorded, but may have left files. */
+int recording_note_loss(struct lifecycle_fold *f);
+/* At its end: asks for the erasure of the files of its gaps. */
+int recording_discard_gaps(struct lifecycle_fold *f);
+/* 1: it has gaps, and no other video. */
+int recording_is_all_gaps(struct lifecycle_fold *f);
 
 /* --- marks.c --- */
 int recording_add_picture(struct lifecycle_fold *f, const struct lifecycle_thumbnail *t);
@@ -73,7 +106,7 @@ int recording_fold_chapter_delete(struct lifecycle_fold *f, const Weir__ChapterD
 int recording_hide_cut_texts(struct recording *r, struct lifecycle_info *info);
 /* A title that a person has chosen counts, even if a cut chapter has the same one. */
 int recording_on_rename(struct fold_txn *txn, const char *channel, uint64_t id);
-int recording_add_chapter(struct fold_txn *txn, const char *channel, const Weir__BroadcastInfo *m);
+int recording_add_chapter(struct lifecycle_fold *f, const Weir__BroadcastInfo *m);
 
 /* --- clip.c --- */
 extern const struct user_index recording_clips_index;

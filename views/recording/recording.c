@@ -4,8 +4,7 @@
 
 #include "views/recording/priv.h"
 
-#define SPAN_BYTES 64
-enum { IN_BUCKET = 1, MOVED = 2, CONVERTED = 4 };
+enum { IN_BUCKET = 1, MOVED = 2, CONVERTED = 4, HAS_GAPS = 8, HAS_CUTS_AHEAD = 16 };
 
 struct recording_actor recording_actor(uint64_t broadcast, const struct view_table *table)
 {
@@ -50,6 +49,12 @@ int recording_save(const struct recording *r)
     if (r->video_bytes > 0) {
         flags |= CONVERTED;
     }
+    if (r->has_gaps) {
+        flags |= HAS_GAPS;
+    }
+    if (r->n_ahead > 0) {
+        flags |= HAS_CUTS_AHEAD;
+    }
     bytes_put_u8(&b, flags);
     bytes_put_be64(&b, (uint64_t)r->version);
     bytes_put_be64(&b, (uint64_t)r->n_clips);
@@ -58,6 +63,9 @@ int recording_save(const struct recording *r)
     bytes_put_be64(&b, (uint64_t)r->index_bytes);
     if (r->video_bytes > 0) {
         bytes_put_be64(&b, (uint64_t)r->video_bytes);
+    }
+    if (r->n_ahead > 0) {
+        recording_cuts_ahead_put(&b, r);
     }
     for (unsigned i = 0; i < r->n_cuts; i++) {
         recording_span_put(&b, &r->cuts[i]);
@@ -76,7 +84,12 @@ static int decode(struct recording *r, struct cursor c)
     r->export_epoch = (int64_t)cursor_be64(&c);
     r->index_bytes = (int64_t)cursor_be64(&c);
     r->video_bytes = (flags & CONVERTED) != 0 ? (int64_t)cursor_be64(&c) : 0;
-    r->n_cuts = (unsigned)(cursor_left(&c) / SPAN_BYTES);
+    r->has_gaps = (flags & HAS_GAPS) != 0;
+    int rc = (flags & HAS_CUTS_AHEAD) != 0 ? recording_cuts_ahead_take(&c, r) : 0;
+    if (rc != 0) {
+        return rc;
+    }
+    r->n_cuts = (unsigned)(cursor_left(&c) / RECORDING_SPAN_BYTES);
     r->cuts = fold_alloc(r->txn, (r->n_cuts + 1) * sizeof(*r->cuts));
     if (r->cuts == NULL) {
         return WEIR_ENOMEM;
@@ -97,7 +110,8 @@ int recording_load(struct fold_txn *txn, const char *channel, uint64_t id, struc
     if (rc == WEIR_ENOTFOUND && !r->deleted) {
         return 0;
     }
-    return rc == 0 ? decode(r, value) : rc;
+    rc = rc == 0 ? decode(r, value) : rc;
+    return rc == 0 && r->has_gaps ? recording_load_gaps(r) : rc;
 }
 
 int recording_of_record(struct lifecycle_fold *f, uint64_t id, struct recording *ret)
@@ -148,7 +162,7 @@ void recording_close(struct recording *r)
         views_read_end(r->txn);
     }
     r->txn = NULL;
-    r->n_cuts = 0;
+    r->n_cuts = r->n_ahead = r->n_gaps = 0;
 }
 
 bool recording_supported(const struct views *views, const char *channel)

@@ -6,8 +6,8 @@ struct recording_row recording_row_of(const struct lifecycle_segment *s)
     int64_t msn = (int64_t)s->msn, us = (int64_t)s->duration_us;
     return (struct recording_row){.span.from = {msn, s->start_us, s->us_before, s->bytes_before},
                                   .span.to = {msn + 1, s->start_us + us, s->us_before + us,
-                                              s->bytes_before + (int64_t)s->size},
-                                  .append_ms = s->append_ms,
+                                              s->bytes_before + lifecycle_segment_stored_bytes(s)},
+                                  .append_ms = s->append_ms - s->waited_ms,
                                   .complete = s->complete,
                                   .independent = s->n_parts > 0 && s->parts[0].independent};
 }
@@ -64,18 +64,28 @@ static int64_t end_of(const struct recording_row *row, enum recording_axis axis)
     return ends[axis];
 }
 
-/* The segment with that number, or else the first one behind that pause of its rendition. */
-static int row_from(const struct recording *r, uint32_t rendition, int64_t msn,
-                    struct recording_row *ret_row)
+static int nearest_row(const struct recording *r, uint32_t rendition, int64_t msn, bool reverse,
+                       struct recording_row *ret_row)
 {
     int rc = recording_row(r, rendition, msn, ret_row);
-    if (rc != WEIR_ENOTFOUND || rendition == 0) {
+    if (rc != WEIR_ENOTFOUND || msn < 0) {
         return rc;
     }
     const struct table_key *from = KEY(broadcast_segments, r->channel, r->id, rendition, msn);
-    const struct view_range range = {.prefix = KEY_PREFIX(from, 3), .from = from};
+    const struct view_range range = {KEY_PREFIX(from, 3), from, .reverse = reverse};
     rc = view_scan_range(r->txn, range, take_msn, &msn);
     return rc < 0 ? rc : recording_row(r, rendition, msn, ret_row);
+}
+
+int recording_row_from(const struct recording *r, uint32_t rendition, int64_t msn,
+                       struct recording_row *ret_row)
+{
+    return nearest_row(r, rendition, msn, false, ret_row);
+}
+
+int recording_row_before(const struct recording *r, int64_t msn, struct recording_row *ret_row)
+{
+    return nearest_row(r, 0, msn - 1, true, ret_row);
 }
 
 /* Two of three steps interpolate, because segments are mostly alike. The third one bisects. */
@@ -92,7 +102,7 @@ static int search(const struct recording *r, uint32_t rendition, const struct re
         int64_t each = (end_of(&high, axis) - end_of(&low, axis)) / n + 1;
         int64_t ahead = step % 3 == 2 ? n / 2 : (value - end_of(&low, axis)) / each;
         int64_t msn = low.span.from.msn + (ahead > 0 ? ahead : 1);
-        int rc = row_from(r, rendition, msn, ret);
+        int rc = recording_row_from(r, rendition, msn, ret);
         if (rc != 0) {
             return rc;
         }
@@ -139,7 +149,7 @@ int recording_time_of(struct recording *r, int64_t position_ms, int64_t *ret_ms)
     *ret_ms = row.append_ms - (left_ms > 0 ? left_ms : 0);
     if (rc == 0 &&
         row.span.from.msn > r->bounds[0].span.from.msn) { /* segments may come in a burst */
-        rc = recording_row(r, 0, row.span.from.msn - 1, &row);
+        rc = recording_row_before(r, row.span.from.msn, &row);
         *ret_ms = row.append_ms > *ret_ms ? row.append_ms : *ret_ms;
     }
     return rc;
@@ -192,18 +202,36 @@ int recording_bytes(struct recording *r, int64_t *ret_bytes)
     return rc;
 }
 
-/* --- Around cuts --- */
+/* --- Around cuts and gaps --- */
+
+struct omissions {
+    const struct recording *r;
+    unsigned cut, gap;
+};
+
+/* Both lists, by their start. NULL: that was the last. */
+static const struct recording_span *next_omission(struct omissions *o)
+{
+    const struct recording *r = o->r;
+    const bool has_cut = o->cut < r->n_cuts;
+    if (o->gap < r->n_gaps &&
+        (!has_cut || r->gaps[o->gap].span.from.msn < r->cuts[o->cut].from.msn)) {
+        return &r->gaps[o->gap++].span;
+    }
+    return has_cut ? &r->cuts[o->cut++] : NULL;
+}
 
 bool recording_next_kept(const struct recording *r, struct recording_span *rest,
                          struct recording_span *ret_kept)
 {
+    struct omissions all = {.r = r};
     *ret_kept = *rest;
-    for (unsigned i = 0; i < r->n_cuts && r->cuts[i].from.msn < ret_kept->to.msn; i++) {
-        const struct recording_span *cut = &r->cuts[i];
-        if (cut->from.msn > ret_kept->from.msn) {
-            ret_kept->to = cut->from;
-        } else if (cut->to.msn > ret_kept->from.msn) {
-            ret_kept->from = cut->to;
+    for (const struct recording_span *s = next_omission(&all);
+         s != NULL && s->from.msn < ret_kept->to.msn; s = next_omission(&all)) {
+        if (s->from.msn > ret_kept->from.msn) {
+            ret_kept->to = s->from;
+        } else if (s->to.msn > ret_kept->from.msn) {
+            ret_kept->from = s->to;
         }
     }
     rest->from = ret_kept->to;
@@ -219,6 +247,12 @@ struct recording_point recording_kept(const struct recording *r, struct recordin
         sum.byte += kept.to.byte - kept.from.byte;
     }
     return sum;
+}
+
+bool recording_is_all_cut(const struct recording *r, struct recording_span span)
+{
+    const struct recording only_cuts = {.n_cuts = r->n_cuts, .cuts = r->cuts};
+    return recording_kept(&only_cuts, span).msn == 0;
 }
 
 bool recording_is_cut(const struct recording *r, int64_t position_ms)

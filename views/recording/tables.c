@@ -6,12 +6,20 @@
 
 TABLE(recording_edits, "e", "A recording's cuts, number of clips, export and storage.",
       .key = {CHANNEL_PART, BROADCAST_PART},
-      .value = AS_CUSTOM("u8 flags (1 in the bucket, 2 moved, 4 converted export); be64 version, "
+      .value = AS_CUSTOM("u8 flags (1 in the bucket, 2 moved, 4 converted export, 8 gaps, "
+                         "16 cuts ahead of the log); be64 version, "
                          "clips, cut bytes, export epoch and index bytes; "
-                         "with flag 4: be64 video bytes; for each cut a span: be64 msn, us, "
+                         "with flag 4: be64 video bytes; with flag 16: be16 cuts ahead "
+                         "(be64 from and to position, be64 until us, u8 up to now); "
+                         "for each cut a span: be64 msn, us, "
                          "position and byte of its start, then of its end"),
       .with_channel = KEPT("it tells the nodes and the bucket which files to erase"),
       .with_broadcast = DELETED(NEVER));
+
+TABLE(recording_gaps, "Jg", "The live video that a recording lacks.",
+      .key = {CHANNEL_PART, BROADCAST_PART},
+      .value = AS_CUSTOM("for each gap: a span, u8 reason (1 no space, 2 no memory, 3 lost)"),
+      .with_channel = ERASED_BY("broadcast_delete"), .with_broadcast = DELETED(AFTER_CLIPS));
 
 TABLE(recording_pictures, "p", "A preview picture.",
       .key = {CHANNEL_PART, BROADCAST_PART, PART("msn", U64)},

@@ -445,6 +445,9 @@ static int lose_if_unlisted(const struct copying *c, const char *object)
 static int note_lost_segment(void *data, const struct lifecycle_segment *s)
 {
     struct losses *l = data;
+    if (s->unrecorded != GAP_NONE) {
+        return 0;
+    }
     bool is_lost = false;
     bool was_due = s->start_us + SAME_US < l->tail_us;
     for (unsigned i = 0; i < s->n_extents; i++) {
@@ -554,6 +557,9 @@ static int note_segment(void *data, const struct lifecycle_segment *s)
     t->end_us = MAX(t->end_us, s->start_us + (int64_t)s->duration_us);
     if (t->end_us - s->start_us > TAIL_US) {
         return 1;
+    }
+    if (s->unrecorded != GAP_NONE) {
+        return 0;
     }
     bool is_missing = false;
     for (unsigned i = 0; i < s->n_extents; i++) {

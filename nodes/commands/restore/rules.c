@@ -278,6 +278,21 @@ static int session(const struct later_record *l)
     return keep_if(live != NULL && outcome != NULL && outcome->broadcast == live->broadcast.id);
 }
 
+/* The journal that was open at T would reject those records. It lacks its later parts now. */
+static int journal_end(const struct later_record *l)
+{
+    Weir__JournalClose m = *(const Weir__JournalClose *)l->body;
+    const struct lifecycle_channel *live = lifecycle_live(l->then, channel_of(l));
+    char key[RECORD_KEY_MAX];
+    if (live == NULL || !live->journal.is_open || live->worker_epoch != m.worker_epoch) {
+        return RESTORE_UNDO;
+    }
+    m.version = live->journal.version;
+    m.is_complete = false;
+    record_pack(VIEW_LIFECYCLE, channel_of(l), &m.base, l->rewritten, key);
+    return bytes_error(l->rewritten) != 0 ? bytes_error(l->rewritten) : RESTORE_KEEP;
+}
+
 /* Its files come back, but not its place in the lists. */
 static int undelete_files(void *facts, uint64_t broadcast)
 {
@@ -644,6 +659,7 @@ static const struct {
 
     {LIFECYCLE(SESSION_CLAIM), session},
     {LIFECYCLE(BROADCAST_END), session},
+    {LIFECYCLE(JOURNAL_CLOSE), journal_end},
     {LIFECYCLE(BROADCAST_DELETE), broadcast_delete},
     {LIFECYCLE(BROADCAST_TRASH), broadcast_trash},
     {LIFECYCLE(STATISTICS_ERASE), statistics_erase},

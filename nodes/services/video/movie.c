@@ -120,6 +120,7 @@ static int read_segment(void *data, const struct lifecycle_segment *s)
     bool jumps = s->discontinuity || (int64_t)s->msn != m->rest.from.msn;
     m->message = m->options.poster ? MP4_POSTER : jumps ? MP4_JUMP : MP4_SEGMENT;
     m->rest.from.msn = (int64_t)s->msn + 1;
+    m->rest.from.position_us = s->us_before + (int64_t)s->duration_us;
     return reading_segment(&reader, s, NULL);
 }
 
@@ -298,7 +299,8 @@ static int find_copy(void *data, const struct lifecycle_rendition *r)
 static int is_outside(void *data, const struct lifecycle_segment *s)
 {
     const struct copy_search *search = data;
-    return !s->complete || s->start_us < search->from_us || s->start_us >= search->end_us;
+    return !s->complete || s->unrecorded != GAP_NONE || s->start_us < search->from_us ||
+           s->start_us >= search->end_us;
 }
 
 uint32_t movie_clip_rendition(struct views *views, const struct recording *r,
@@ -316,7 +318,8 @@ uint32_t movie_clip_rendition(struct views *views, const struct recording *r,
 unsigned movie_percent(const struct movie *m)
 {
     const struct recording_span *all = &m->options.span;
-    return (unsigned)(100 * (m->rest.from.msn - all->from.msn) / (all->to.msn - all->from.msn + 1));
+    const int64_t done_us = m->rest.from.position_us - all->from.position_us;
+    return (unsigned)(100 * done_us / (all->to.position_us - all->from.position_us + 1));
 }
 
 const char *movie_refusal(int status)

@@ -2,6 +2,7 @@
 
 #include <inttypes.h>
 #include <stdio.h>
+#include <sys/param.h>
 
 #include "views/origin/origin.h"
 
@@ -48,13 +49,48 @@ json_t *recording_chapters_json(struct recording *r)
     return chapters;
 }
 
+struct range {
+    int64_t from_us, to_us;
+};
+
+static json_t *range_json(struct range range)
+{
+    return json_pack("{s:I, s:I}", "from_ms", (json_int_t)range.from_us / 1000, "to_ms",
+                     (json_int_t)range.to_us / 1000);
+}
+
+/* The cuts, and then those ahead of the log. Only the last cut can overlap them. */
+static struct range cut_at(const struct recording *r, unsigned i)
+{
+    if (i < r->n_cuts) {
+        return (struct range){r->cuts[i].from.position_us, r->cuts[i].to.position_us};
+    }
+    return (struct range){r->ahead[i - r->n_cuts].from_us, r->ahead[i - r->n_cuts].to_us};
+}
+
 json_t *recording_cuts_json(const struct recording *r)
 {
+    const unsigned n = r->n_cuts + r->n_ahead;
     json_t *list = json_array();
-    for (unsigned i = 0; i < r->n_cuts; i++) {
-        (void)json_array_append_new(
-            list, json_pack("{s:I, s:I}", "from_ms", (json_int_t)r->cuts[i].from.position_us / 1000,
-                            "to_ms", (json_int_t)r->cuts[i].to.position_us / 1000));
+    for (unsigned i = 0; i < n;) {
+        struct range joined = cut_at(r, i++);
+        for (; i < n && cut_at(r, i).from_us / 1000 <= joined.to_us / 1000; i++) {
+            joined.to_us = MAX(joined.to_us, cut_at(r, i).to_us);
+        }
+        (void)json_array_append_new(list, range_json(joined));
+    }
+    return list;
+}
+
+json_t *recording_gaps_json(const struct recording *r)
+{
+    json_t *list = json_array();
+    for (unsigned i = 0; i < r->n_gaps; i++) {
+        const struct recording_span *span = &r->gaps[i].span;
+        json_t *gap = range_json((struct range){span->from.position_us, span->to.position_us});
+        (void)json_object_set_new(gap, "reason",
+                                  json_string(recording_gap_name(r->gaps[i].reason)));
+        (void)json_array_append_new(list, gap);
     }
     return list;
 }
