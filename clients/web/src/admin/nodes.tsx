@@ -1,6 +1,6 @@
 // The state of each node.
 import { useLoaded } from '../app/hooks';
-import { number } from '../app/format';
+import { number, since } from '../app/format';
 import { ask, type NodeList, type NodeState } from '../net/api';
 import { Icon } from '../parts/icon';
 import { PlaybackFigures } from '../parts/playback';
@@ -10,6 +10,7 @@ import { Backups } from './backups';
 import { UpgradeNote } from './upgrade';
 
 const REFRESH_MS = 5000;
+const DAY_S = 86_400;
 
 export function Bar({ label, part }: { label: string; part: number }) {
   const percent = `${Math.round(part * 100)} %`;
@@ -19,6 +20,11 @@ export function Bar({ label, part }: { label: string; part: number }) {
       <div class="bar" style={{ '--v': percent.replace(' ', '') }}><i /></div>
     </div>
   );
+}
+
+function diskLabel(n: NodeState): string {
+  if (n.full_in_s !== undefined && n.full_in_s < DAY_S) return t.diskFullIn(since(0, n.full_in_s * 1000));
+  return n.full_in_days != null ? t.diskFull(Math.round(n.full_in_days)) : t.disk;
 }
 
 function Card({ node: n }: { node: NodeState }) {
@@ -34,7 +40,7 @@ function Card({ node: n }: { node: NodeState }) {
       {n.home_of !== undefined && <p class="muted">{t.homeOf(n.home_of)} {n.zone && t.zone(n.zone)}</p>}
       {hasFigures && <p class="muted">{t.nodeText(n.streams ?? 0, n.viewers ?? 0)}</p>}
       {hasFigures && <Bar label={t.load} part={n.load ?? 0} />}
-      {hasFigures && <Bar label={n.full_in_days != null ? t.diskFull(Math.round(n.full_in_days)) : t.disk} part={used} />}
+      {hasFigures && <Bar label={diskLabel(n)} part={used} />}
       {n.version && <p class="muted small">{n.version}</p>}
     </article>
   );

@@ -2,8 +2,11 @@
 import { useLoaded } from '../app/hooks';
 import { ask, type StreamHealth } from '../net/api';
 import { Icon } from '../parts/icon';
+import { later } from '../parts/later';
 import { t } from '../text';
 import { HoldNote } from './hold';
+
+export const RecordingNote = later(async () => (await import('./recording_note')).RecordingNote, () => null);
 
 const REFRESH_MS = 5000;
 
@@ -21,10 +24,11 @@ export function useHealth(channel: string) {
 export function EncoderNote({ channel, health }: { channel: string; health: ReturnType<typeof useHealth> }) {
   const { value } = health;
   if (!value?.ok) return null;
-  const { live, refusal, hold, second_encoder: hasSecond } = value.value;
+  const { live, refusal, hold, recording, second_encoder: hasSecond } = value.value;
   if (hold && (!live || hold.pauses)) return <HoldNote channel={channel} hold={hold} onLifted={() => health.again()} />;
   if (hasSecond) return <p class="note warn" role="status"><Icon name="warn" /><span>{t.secondEncoder}</span></p>;
-  return refusal ? <Refusal {...refusal} /> : null;
+  const repeatsRecordingNote = live && recording?.reason === 'no_space';
+  return refusal && !repeatsRecordingNote ? <Refusal {...refusal} /> : null;
 }
 
 export function Health({ measured }: { measured: StreamHealth }) {

@@ -1,4 +1,4 @@
-// The seek bar. With a timeline it shows chat activity, chapters and cuts, and a picture of the place that is pointed at.
+// The seek bar. With a timeline it shows chat activity, chapters, cuts and gaps, and a picture of the place that is pointed at.
 import { h, replace } from '../app/dom';
 import { clock } from '../app/format';
 import type { Overview } from '../net/api';
@@ -78,6 +78,7 @@ export class SeekBar {
     if (!o || o === this.drawn) return;
     this.drawn = o;
     replace(this.marks, waterline(o), ...o.cuts.map((c) => mark('hole', c.from_ms, c.to_ms)),
+      ...(o.gaps ?? []).map((g) => mark('hole unrecorded', g.from_ms, g.to_ms)),
       ...o.chapters.map((c) => c.at_ms > 0 && mark('chapter', c.at_ms)), ...o.chat.busy_ms.map((ms) => mark('moment', ms)));
   }
 
@@ -87,11 +88,12 @@ export class SeekBar {
     const path = timeline.picture(at);
     const url = onCurrent(path);
     const isCut = timeline.playable(at) !== at;
+    const why = timeline.isGap(at) ? t.notRecorded : t.wasCut;
     const isBusy = this.drawn.chat.busy_ms.some((ms) => Math.abs(ms - at * 1000) < this.drawn!.chat.step_ms);
     if (this.imageUrl !== url) loadPicture(image, path);
     this.imageUrl = url;
     image.style.visibility = isCut ? 'hidden' : '';
-    this.label.textContent = [clock(at), isCut ? t.wasCut : isBusy ? t.busyChat : timeline.chapterAt(at)?.title].filter(Boolean).join(' · ');
+    this.label.textContent = [clock(at), isCut ? why : isBusy ? t.busyChat : timeline.chapterAt(at)?.title].filter(Boolean).join(' · ');
     this.preview.style.setProperty('--from', String(at));
     this.preview.hidden = false;
   }

@@ -10,6 +10,10 @@ const PICTURE_S = 10;
 const BEFORE_CUT_S = 0.4; // playing stalls a little before a hole
 const AFTER_CUT_S = 0.1;
 
+function holeAt(holes: Overview['cuts'], at: number) {
+  return holes.find((h) => h.to_ms > h.from_ms && at > h.from_ms / 1000 - BEFORE_CUT_S && at < h.to_ms / 1000);
+}
+
 export class Timeline {
   readonly overview = signal<Overview | undefined>(undefined);
   readonly position = signal(0);
@@ -84,10 +88,16 @@ export class Timeline {
     return ((o.published_ms ?? o.duration_ms) + sinceLoad) / 1000;
   }
 
-  /** `at`, or the end of the cut that is there. */
+  /** `at`, or the end of the cuts and gaps that are there. */
   playable(at: number): number {
-    const cut = this.overview.peek()?.cuts.find((c) => at > c.from_ms / 1000 - BEFORE_CUT_S && at < c.to_ms / 1000);
-    return cut ? cut.to_ms / 1000 + AFTER_CUT_S : at;
+    const { cuts = [], gaps = [] } = this.overview.peek() ?? {};
+    const hole = holeAt(cuts, at) ?? holeAt(gaps, at);
+    return hole ? this.playable(hole.to_ms / 1000 + AFTER_CUT_S) : at;
+  }
+
+  /** This video was live, but the recording lacks it. */
+  isGap(at: number): boolean {
+    return holeAt(this.overview.peek()?.gaps ?? [], at) !== undefined;
   }
 
   chapterAt(at: number): Chapter | undefined {

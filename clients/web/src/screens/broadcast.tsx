@@ -25,6 +25,7 @@ import { startOf } from '../text/forms';
 import { Past, useEditor, useTab } from './channel';
 
 const Captions = later(async () => (await import('../recording/captions')).Captions);
+const Gaps = later(async () => (await import('../recording/gaps')).Gaps, () => null);
 
 const CACHED_MS = 2000; // a relay and the browser each keep the master playlist for a second
 const NEARLY_OVER_S = 30; // a viewer who left there starts again
@@ -56,6 +57,7 @@ export default function PastBroadcast({ name, id, query }: Place) {
   const length = one?.live ? Infinity : (one?.duration_ms ?? 0) / 1000;
   const start = asked < length ? asked : timeline.left < length - NEARLY_OVER_S ? timeline.left : 0;
   const isAllCut = timeline.overview.value?.live === false && timeline.playable(0) > timeline.duration;
+  const gaps = timeline.overview.value?.gaps ?? [];
   const tabs = [
     { id: 'chat', title: t.chat, class: 'phone', content: null },
     { id: 'chapters', title: t.chapters, content: <><h2 class="sr">{t.chapters}</h2><Chapters timeline={timeline} isEditor={isEditor} /></> },
@@ -72,7 +74,7 @@ export default function PastBroadcast({ name, id, query }: Place) {
   return (
     <div class={hasChat ? 'watch' : 'watch alone'} style={{ '--hue': hue(name) }} data-tab={tab}>
       <main id="main" tabIndex={-1}>
-        {isAllCut ? <StageMessage title={t.wasCut} isTall /> : one ? <Stage key={revision} url={one.playlist} live={false} channel={name} thumbnail={one.thumbnail} start={start} timeline={timeline} hasTheatre />
+        {isAllCut ? <StageMessage title={timeline.isGap(0) ? t.notRecorded : t.wasCut} isTall /> : one ? <Stage key={revision} url={one.playlist} live={false} channel={name} thumbnail={one.thumbnail} start={start} timeline={timeline} hasTheatre />
           : failed ? <NoAnswer again={again} /> : <StageMessage title={t.loading} isBusy />}
         <div class="info">
           <Pebble user={value?.channel?.owner ?? name} text={who} size="l" />
@@ -90,6 +92,7 @@ export default function PastBroadcast({ name, id, query }: Place) {
             <ShareButton path={`/${name}/vod/${id}`} embed={`/embed/${name}/${id}`} title={title} position={() => timeline.position.peek()} />
           </div>
         </div>
+        {gaps.length > 0 && <Gaps gaps={gaps} />}
         <Tabs label={t.channel} tabs={tabs} chosen={tab} choose={choose} />
       </main>
       {hasChat && <Replay timeline={timeline} />}

@@ -9,7 +9,7 @@ import { LiveAudienceNote } from '../audience/note';
 import { useUser } from '../app/use_user';
 import { Activity } from '../golive/activity';
 import { About } from '../golive/about';
-import { EncoderNote, Health, useHealth } from '../golive/health';
+import { EncoderNote, Health, RecordingNote, useHealth } from '../golive/health';
 import { Key } from '../golive/key';
 import { tabsOf } from '../golive/tabs';
 import { ask, channel, listFor, site, stream, type BroadcastList, type Viewers } from '../net/api';
@@ -89,6 +89,7 @@ function Studio({ name }: { name: string }) {
     <div class="side">
       <div class="stack wide-gap">
         <EncoderNote channel={name} health={health} />
+        {measured?.recording && <RecordingNote health={measured} />}
         {live && (
           <div class="box row wrap figures">
             <span class="live flow">{live.rerun ? t.rerun : t.youAreLive}</span>
