@@ -46,6 +46,20 @@ groups:
         for: 1h
         labels: {severity: warning}
         annotations: {summary: "The disk will be too full for video within three days."}
+      - alert: WeirDiskFillsFast
+        expr: weir_disk_full_seconds >= 0 < 6 * 3600
+        for: 10m
+        labels: {severity: warning}
+        annotations: {summary: "At the current rate, the disk is too full for video in six hours."}
+      - alert: WeirRecordingDelayed
+        expr: weir_recorder_lag_seconds > 20
+        for: 1m
+        labels: {severity: warning}
+        annotations: {summary: "Live video waits in memory for the disks or the log."}
+      - alert: WeirRecordingGaps
+        expr: increase(weir_recorder_gap_parts_total[5m]) > 0
+        labels: {severity: critical}
+        annotations: {summary: "Live video is not being recorded."}
       - alert: WeirBackupOld
         # A node of a records-only cluster misses the reports that are sent while it is down.
         expr: weir_backup_age_seconds > 3600 unless on (job) (weir_backup_age_seconds >= 0 <= 3600)
@@ -91,7 +105,7 @@ groups:
         expr: max by (job) (weir_homes_without_space) > 0
         for: 1m
         labels: {severity: critical}
-        annotations: {summary: "Channels can't broadcast: too few nodes have space for video."}
+        annotations: {summary: "Channels are not recorded: too few nodes have space for video."}
       - alert: WeirReplicaFailed
         expr: weir_broker_replicas_failed > 0
         for: 1m

@@ -79,6 +79,31 @@ tests:
         exp_samples: [{labels: '{alertname="WeirDiskFills",job="bad"}', value: 1}]
   - interval: 1m
     input_series:
+      - {series: 'weir_disk_full_seconds{job="bad"}', values: 21000+0x130}
+      - {series: 'weir_disk_full_seconds{job="good"}', values: 22000+0x130}
+      - {series: 'weir_disk_full_seconds{job="steady"}', values: -1+0x130}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 2h
+        exp_samples: [{labels: '{alertname="WeirDiskFillsFast",job="bad"}', value: 1}]
+  - interval: 1m
+    input_series:
+      - {series: 'weir_recorder_lag_seconds{job="bad"}', values: 21+0x130}
+      - {series: 'weir_recorder_lag_seconds{job="good"}', values: 2+0x130}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 2h
+        exp_samples: [{labels: '{alertname="WeirRecordingDelayed",job="bad"}', value: 1}]
+  - interval: 1m
+    input_series:
+      - {series: 'weir_recorder_gap_parts_total{job="bad"}', values: 0+1x130}
+      - {series: 'weir_recorder_gap_parts_total{job="good"}', values: 5+0x130}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 2h
+        exp_samples: [{labels: '{alertname="WeirRecordingGaps",job="bad"}', value: 1}]
+  - interval: 1m
+    input_series:
       - {series: 'weir_backup_age_seconds{job="bad"}', values: 3700+0x130}
       - {series: 'weir_backup_age_seconds{job="good"}', values: 3500+0x130}
       - {series: 'weir_backup_age_seconds{job="good",instance="was-down"}', values: 9000+0x130}
