@@ -50,8 +50,11 @@ static void on_offsets(struct weir_offsets_req *offsets, int status)
     c->end = offsets->high_watermark < 0 || status != 0 ? 0 : offsets->high_watermark;
     if (c->req == NULL) {
         free(c);
-    } else if (status != 0 || is_folded(c)) {
-        answer(c, status);
+    } else {
+        c->req->has_leader = status == 0;
+        if (status != 0 || is_folded(c)) {
+            answer(c, status);
+        }
     }
     views_client_done(views);
 }
@@ -104,6 +107,7 @@ static int start(struct views *views, enum view_topic topic, uint32_t partition,
         return WEIR_ENOMEM;
     }
     req->cb = cb;
+    req->has_leader = false;
     c->offsets.data = c;
     c->views = views;
     c->req = req;

@@ -184,6 +184,7 @@ typedef void (*view_catch_up_cb)(struct view_catch_up *req, int status);
 struct view_catch_up {
     void *data;
     uint32_t patience_ms; /* instead of VIEWS_CATCH_UP_MS; 0: that */
+    bool has_leader;      /* out: it has answered */
     view_catch_up_cb cb;
 };
 int views_catch_up(struct views *views, enum view_topic topic, const char *key,

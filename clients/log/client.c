@@ -234,6 +234,24 @@ uint64_t client_node_silent_ns(struct weir_client *c, uint32_t node_id)
     return env_now_ns(c->env) - heard_ns(c, node_id, false);
 }
 
+bool client_reaches_replicas(struct weir_client *c, const char *topic, uint32_t partition,
+                             uint64_t within_ns)
+{
+    const struct client_topic *t = client_topic_get(c, topic);
+    if (t == NULL || partition >= t->n_partitions) {
+        return false;
+    }
+    const struct client_partition *p = t->partitions[partition];
+    if (p->n_replicas == 0) {
+        return weir_client_silent_ns(c) < within_ns;
+    }
+    unsigned n = 0;
+    for (unsigned i = 0; i < p->n_replicas; i++) {
+        n += env_now_ns(c->env) - heard_ns(c, p->replicas[i], true) < within_ns;
+    }
+    return n > p->n_replicas / 2;
+}
+
 static uint64_t since_majority_ns(struct weir_client *c, bool counts_refusals)
 {
     uint64_t newest[CONFIG_NODES_MAX];

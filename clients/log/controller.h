@@ -20,6 +20,9 @@ unsigned client_describe_at_all(struct weir_client *client, const struct bytes *
                                 struct broker_request *requests, broker_reply_cb cb, void *data);
 /* Time since that node's broker last answered, or else since the client's start. */
 uint64_t client_node_silent_ns(struct weir_client *client, uint32_t node_id);
+/* True if most of the partition's replicas have answered or refused a connection in that time. */
+bool client_reaches_replicas(struct weir_client *client, const char *topic, uint32_t partition,
+                             uint64_t within_ns);
 /* For thousands of clients of the same brokers. A broker that is down is dialled once a second
  * instead of ten times, and its loss causes no requests for metadata: the others push it. */
 void client_be_one_of_many(struct weir_client *client);

@@ -13,13 +13,16 @@
 #include "net/http.h"
 #include "nodes/upstream/control/scope.h"
 
-/* Nothing is served to or by a relay with a confirmation older than this. */
+/* Nothing is served to or by a relay with a confirmation older than this, unless a lost quorum
+ * extends its lease (docs/internals/relays.md). */
 #define CONFIRMATION_LEASE_US 10000000
 /* Short, because a child tries its next hop only after the refusal. */
 #define CONFIRMATION_WAIT_US 750000
 #define CONFIRMATION_NEVER   (INT64_MIN / 2)
 /* The milliseconds since the sender applied its last purge of the requested channel. */
 #define CONFIRMATION_STAMP_HEADER "X-Weir-Purged"
+/* The sender has an extended lease, and will purge what it gets. */
+#define CONFIRMATION_EXTENDED_HEADER "X-Weir-Extended"
 
 /* Zeroed: no scope lags. */
 struct confirmation_lags {
@@ -27,7 +30,7 @@ struct confirmation_lags {
     uint32_t max_us;
     uint32_t us[SCOPES];
 };
-#define CONFIRMATION_LAG_MAX_US 60000000 /* stands for any longer one */
+#define CONFIRMATION_LAG_MAX_US 300000000 /* stands for any longer one */
 void confirmation_lags_set(struct confirmation_lags *lags, unsigned scope, int64_t lag_us);
 
 struct confirmation {

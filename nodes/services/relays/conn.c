@@ -140,6 +140,7 @@ static void on_hello(struct relay_conn *conn, const json_t *hello)
     (void)link_text(hello, "version", f->version, sizeof(f->version));
     (void)link_text(hello, "announcement", f->announcement, sizeof(f->announcement));
     conn->purges_files = json_is_true(json_object_get(hello, "files"));
+    conn->takes_extensions = relay != NULL && json_is_true(json_object_get(hello, "extensions"));
     /* A relay of 0.4 takes a lease for one of all scopes. */
     conn->renewal.scope =
         json_is_true(json_object_get(hello, "scopes")) ? SCOPE_ACCOUNTS : SCOPE_ALL;
@@ -171,16 +172,26 @@ static bool describe_lags(const struct confirmation_lags *lags, json_t *lease)
     return !failed;
 }
 
+static bool gets_extension(const struct relay_conn *conn)
+{
+    return conn->takes_extensions && rounds_find_no_quorum(conn->relays);
+}
+
 /* Every purge up to the confirmation is already in the link. */
 static void send_lease(struct relay_conn *conn)
 {
     const struct confirmation *c = &conn->relays->confirmation;
     int64_t age_us = MAX(conn->renewal_asked_us - confirmation_of(c, conn->renewal.scope), 0);
+    age_us = MIN(age_us, CONFIRMATION_LAG_MAX_US);
     int64_t held_us = relays_now_us(conn->relays) - conn->renewal_asked_us;
     bool is_unready = metric_value(condition_gauge(CONDITION_READY_FOR_VIEWERS)) == 0;
     json_t *lease = json_pack("{s:I, s:I, s:I, s:b}", "age_ms", (json_int_t)((age_us + 999) / 1000),
                               "now_ms", (json_int_t)env_wall_ms(conn->relays->node->env), "held_ms",
                               (json_int_t)(held_us / 1000), "unready", is_unready);
+    if (gets_extension(conn)) {
+        (void)json_object_set_new(lease, "extended_ms",
+                                  json_integer(conn->relays->node->config->media_no_quorum_ms));
+    }
     if (c->lags.max_us > 0 && !describe_lags(&c->lags, lease)) {
         json_decref(lease);
         lease = NULL;
@@ -191,7 +202,7 @@ static void send_lease(struct relay_conn *conn)
 static void on_confirmed(struct confirmation_waiter *waiter, bool confirmed)
 {
     struct relay_conn *conn = container_of(waiter, struct relay_conn, renewal);
-    if (confirmed) {
+    if (confirmed || gets_extension(conn)) {
         conn->renewing = false;
         send_lease(conn);
     } else { /* the relay decides when to give up */
@@ -209,7 +220,9 @@ static void on_renew(struct relay_conn *conn, const json_t *request)
     }
     conn->renewal_asked_us = conn->heard_us;
     int64_t need_us = conn->renewal_asked_us - (fresh ? 0 : CONFIRMED_AGO_US);
-    if (need_us <= confirmation_of(confirmation, conn->renewal.scope)) {
+    /* While only other scopes lack a quorum, the next round will succeed. */
+    bool is_hopeless = !relays_node_is_fresh(conn->relays) && gets_extension(conn);
+    if (need_us <= confirmation_of(confirmation, conn->renewal.scope) || is_hopeless) {
         send_lease(conn);
     } else {
         conn->renewing = true;

@@ -53,6 +53,7 @@ struct relay_conn {
     struct confirmation_waiter renewal;
     int64_t heard_us, renewal_asked_us;
     bool greeted, renewing;
+    bool takes_extensions;
     bool purges_files; /* it knows such purges; 0.3 would purge the video too */
 };
 
@@ -164,6 +165,9 @@ void revocations_apply(struct node_relays *relays, const struct relay *before, s
 int rounds_start(struct node_relays *relays);
 /* Confirms this node soon. */
 void rounds_request(void *relays);
+/* True while this node is unconfirmed only because partitions have no quorum, for at most
+ * media.no_quorum_ms. No purge can commit in those. Regular calls keep the result fresh. */
+bool rounds_find_no_quorum(struct node_relays *relays);
 void rounds_stop(struct node_relays *relays);
 
 /* --- purges.c */

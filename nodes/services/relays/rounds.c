@@ -9,6 +9,7 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
+#include "clients/log/controller.h"
 #include "net/http/relayed.h"
 #include "nodes/services/relays/priv.h"
 #include "views/stop/withheld.h"
@@ -21,12 +22,17 @@
 #define RIGHTS_REFRESH_US 500000 /* leaves most of that age for an election */
 /* Outlasts an election, because some players give up at their first 503. */
 #define RIGHTS_WAIT_US 6000000
+#define REACHED_NS     1750000000 /* shorter than a round, so that a split is not missed */
+#define ELECTION_US    1500000
+#define EVIDENCE_US    5000000 /* lasts for two rounds that time out */
 
 struct scope_state {
     int64_t asked_us, confirmed_us;
     int64_t waiting_since_us; /* of protected video; earlier than the confirmation: none waits */
     unsigned n_open;
     bool has_failed, is_late;
+    bool is_at_fault; /* in this round: it has failed, although there may be a quorum */
+    int64_t outage_from_us, outage_until_us; /* the last rounds without a quorum */
 };
 
 enum round_state { ROUND_NONE, ROUND_DUE, ROUND_RUNNING };
@@ -37,8 +43,9 @@ struct rounds {
     enum round_state state;
     struct env_timer timer; /* of the state */
     int64_t began_us;
-    unsigned n_open, n_awaited; /* requests; those of scopes that are not late */
-    uint32_t n_partitions;      /* of `lifecycle` */
+    int64_t outage_us, fault_us; /* when a scope last failed without a quorum, and otherwise */
+    unsigned n_open, n_awaited;  /* requests; those of scopes that are not late */
+    uint32_t n_partitions;       /* of `lifecycle` */
     struct scope_state scopes[SCOPES];
 };
 
@@ -46,7 +53,51 @@ struct barrier {
     struct view_catch_up request;
     struct rounds *rounds;
     struct scope_state *scope;
+    enum view_topic topic;
+    uint32_t partition;
 };
+
+/* --- A lost quorum --- */
+
+/* Silent replicas may have a leader among them. */
+static bool shows_no_quorum(const struct barrier *b)
+{
+    const struct node *node = b->rounds->relays->node;
+    return !b->request.has_leader &&
+           views_partition_caught_up(node->views, b->topic, b->partition) &&
+           client_reaches_replicas(node->client, view_topic_names[b->topic], b->partition,
+                                   REACHED_NS);
+}
+
+static void note_failure(struct rounds *all, struct scope_state *scope)
+{
+    const int64_t now_us = relays_now_us(all->relays);
+    if (scope->is_at_fault) {
+        all->fault_us = now_us;
+        return;
+    }
+    if (scope->outage_from_us <= scope->confirmed_us ||
+        now_us - scope->outage_until_us > CONFIRMATION_LAG_MAX_US) {
+        scope->outage_from_us = scope->asked_us;
+    }
+    scope->outage_until_us = now_us;
+    const int64_t length_us = now_us - scope->outage_from_us;
+    if (length_us > ELECTION_US &&
+        length_us < all->relays->node->config->media_no_quorum_ms * INT64_C(1000)) {
+        all->outage_us = now_us;
+    }
+}
+
+bool rounds_find_no_quorum(struct node_relays *r)
+{
+    const struct rounds *all = r->rounds;
+    const int64_t since_us = relays_now_us(r) - EVIDENCE_US;
+    if (all == NULL || all->outage_us < since_us || all->fault_us >= since_us) {
+        return false;
+    }
+    rounds_request(r);
+    return confirmation_of(&r->confirmation, SCOPE_ALL) < all->outage_us;
+}
 
 /* --- Rounds --- */
 
@@ -71,11 +122,13 @@ static void publish_if_complete(struct rounds *all)
 static void conclude(struct rounds *all, struct scope_state *scope)
 {
     if (scope == &all->scopes[SCOPE_ACCOUNTS]) {
-        scope->has_failed |= views_withhold_relays(all->relays->node->views);
+        scope->is_at_fault |= views_withhold_relays(all->relays->node->views);
     } else {
         scope->is_late = relays_now_us(all->relays) - scope->asked_us >= LATE_US;
     }
-    if (!scope->has_failed) {
+    if (scope->has_failed || scope->is_at_fault) {
+        note_failure(all, scope);
+    } else {
         scope->confirmed_us = scope->asked_us;
     }
 }
@@ -85,6 +138,7 @@ static void on_caught_up(struct view_catch_up *request, int status)
     struct barrier *barrier = request->data;
     struct rounds *all = barrier->rounds;
     struct scope_state *scope = barrier->scope;
+    scope->is_at_fault |= status != 0 && all->relays != NULL && !shows_no_quorum(barrier);
     free(barrier);
     all->n_open--;
     if (all->relays == NULL) {
@@ -109,7 +163,8 @@ static int ask_leader(struct rounds *all, struct scope_state *scope, enum view_t
     if (b == NULL) {
         return WEIR_ENOMEM;
     }
-    *b = (struct barrier){{.data = b, .patience_ms = ROUND_TIMEOUT_MS}, all, scope};
+    *b = (struct barrier){
+        {.data = b, .patience_ms = ROUND_TIMEOUT_MS}, all, scope, topic, partition};
     int rc = topic == VIEW_ACCOUNTS
                  ? views_catch_up_screened(views, partition, &b->request, on_caught_up)
                  : views_catch_up_partition(views, topic, partition, &b->request, on_caught_up);
@@ -130,10 +185,10 @@ static void ask_scope(struct rounds *all, struct scope_state *scope, enum view_t
         return; /* a leader that is late gets no further requests */
     }
     scope->asked_us = all->began_us;
-    scope->has_failed = false;
+    scope->has_failed = scope->is_at_fault = false;
     for (uint32_t p = first; p < end; p++) {
         if (node_serves(all->relays->node, topic, p)) {
-            scope->has_failed |= ask_leader(all, scope, topic, p) != 0;
+            scope->is_at_fault |= ask_leader(all, scope, topic, p) != 0;
         }
     }
     if (scope->n_open == 0) {
@@ -193,9 +248,10 @@ int rounds_start(struct node_relays *r)
     }
     all->relays = r;
     all->timer.data = all;
-    all->began_us = CONFIRMATION_NEVER;
+    all->began_us = all->outage_us = all->fault_us = CONFIRMATION_NEVER;
     for (unsigned i = 0; i < SCOPES; i++) {
         all->scopes[i].confirmed_us = all->scopes[i].waiting_since_us = CONFIRMATION_NEVER;
+        all->scopes[i].outage_from_us = CONFIRMATION_NEVER;
     }
     r->rounds = all;
     return 0;

@@ -298,11 +298,23 @@ static void on_node_held(void *data, struct http_exchange *ex, bool is_confirmed
     }
 }
 
+/* While `accounts` has a quorum, the sender may not know that another partition has none. */
+static bool is_served_without_quorum(struct node_relays *r, const struct http_exchange *ex)
+{
+    return rounds_find_no_quorum(r) && (confirmation_is_current(&r->confirmation) ||
+                                        http_header(ex, CONFIRMATION_EXTENDED_HEADER) != NULL ||
+                                        strcmp(http_path(ex), LINK_PATH) == 0);
+}
+
 /* Its stamps say how current the node needs this home to be. */
 static bool admit_node(struct node_relays *r, struct http_exchange *ex)
 {
     int64_t need_us = confirmation_stamp(&r->confirmation, ex);
     unsigned scope = SCOPE_ACCOUNTS;
+    /* That stamp names no purge. */
+    if (need_us <= relays_now_us(r) - CONFIRMATION_LEASE_US && is_served_without_quorum(r, ex)) {
+        need_us = CONFIRMATION_NEVER;
+    }
     if (strncmp(http_path(ex), "/hls/", strlen("/hls/")) != 0) {
         const char *changed = http_header(ex, UPSTREAM_CHANGE_HEADER);
         need_us = MAX(need_us, confirmation_time_of(&r->confirmation, changed));
@@ -342,7 +354,7 @@ static bool admit(void *data, struct http_exchange *ex)
         return admit_node(r, ex);
     }
     int64_t need_us = confirmation_stamp(&r->confirmation, ex);
-    if (relays_sender(r, ex) != NULL) {
+    if (relays_sender(r, ex) != NULL && !is_served_without_quorum(r, ex)) {
         (void)relays_node_is_current(r); /* renews it in time */
         need_us = MAX(need_us, relays_now_us(r) - CONFIRMATION_LEASE_US);
     }

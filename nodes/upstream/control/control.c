@@ -40,12 +40,20 @@ static void log_wrong_ticket(struct control *c, const struct http_exchange *ex)
 static bool admit(void *data, struct http_exchange *ex)
 {
     struct control *c = data;
-    if (upstream_is_downstream(c->upstream, ex)) {
+    bool is_downstream = upstream_is_downstream(c->upstream, ex);
+    if (is_downstream) {
         http_admit_relay(ex, http_header(ex, TICKET_HEADER));
     } else {
         log_wrong_ticket(c, ex);
     }
     int64_t need_us = confirmation_stamp(&c->confirmation, ex);
+    /* A child that reaches a quorum would keep what it gets. */
+    if (is_downstream && lease_is_extended(c) &&
+        http_header(ex, CONFIRMATION_EXTENDED_HEADER) == NULL &&
+        !confirmation_is_current(&c->confirmation)) {
+        confirmation_refuse(ex);
+        return false;
+    }
     if (need_us > c->confirmation.at_us && c->link.failures >= c->upstream->n_nodes) {
         confirmation_refuse(ex); /* all nodes have failed, so waiting would only delay the child */
         return false;

@@ -2,8 +2,8 @@
  *
  *     UNLINKED -> GREETING -> LINKED <-> RENEWING
  *
- * Any failure leads to the next node. A node without a quorum answers no renewal, so it fails like
- * a silent one. */
+ * Any failure leads to the next node. A node that is cut off answers no renewal, so it fails like a
+ * silent one. One that knows of a lost quorum extends the lease. */
 #include <stdio.h>
 #include <sys/param.h>
 
@@ -150,7 +150,8 @@ static void renew(struct control *c)
 void control_renew_now(void *control)
 {
     struct control *c = control;
-    if (c->state == CONTROL_LINKED) {
+    /* Without a quorum, the node answers at once with an old confirmation. */
+    if (c->state == CONTROL_LINKED && c->outage_reported_us != c->renewal_sent_us) {
         renew(c);
     }
 }
@@ -172,10 +173,10 @@ static bool parse_lags(const json_t *lease, struct confirmation_lags *lags)
 }
 
 /* Another node may confirm the scope. If none does, each round of all nodes is slower. */
-static void leave_lagging_node(struct control *c)
+static void leave_lagging_node(struct control *c, int64_t age_us)
 {
     const int64_t now_us = confirmation_now_us(&c->confirmation);
-    if (c->confirmation.lags.max_us < LAG_US) {
+    if (MAX(age_us, c->confirmation.lags.max_us) < LAG_US) {
         c->n_lagging_nodes = 0;
         c->stays_until_us = now_us;
         return;
@@ -207,8 +208,12 @@ static int on_lease(struct control *c, const json_t *lease)
     c->renewal_took_us = confirmation_now_us(&c->confirmation) - c->renewal_sent_us;
     control_measure_clock(c, lease);
     enter(c, CONTROL_LINKED, RENEW_US);
+    int64_t extended_ms = link_number(lease, "extended_ms", CONFIRMATION_LAG_MAX_US / 1000);
+    if (extended_ms > 0) {
+        lease_note_outage(c, c->renewal_sent_us, extended_ms * 1000);
+    }
     lease_extend(c, c->renewal_sent_us - age_ms * 1000, &lags);
-    leave_lagging_node(c);
+    leave_lagging_node(c, age_ms * 1000);
     return 0;
 }
 
@@ -248,8 +253,9 @@ static void on_opened(struct hop_link *link)
     struct control *c = link->data;
     enter(c, CONTROL_GREETING, timeout_us(c));
     link_send(link->stream, LINK_HELLO,
-              json_pack("{s:s, s:s, s:b, s:b, s:I}", "version", c->options.version, "announcement",
-                        c->announcement, "files", true, "scopes", true, "uplink_mbit",
+              json_pack("{s:s, s:s, s:b, s:b, s:b, s:I}", "version", c->options.version,
+                        "announcement", c->announcement, "files", true, "scopes", true,
+                        "extensions", true, "uplink_mbit",
                         (json_int_t)c->options.config->relay_uplink_mbit));
 }
 

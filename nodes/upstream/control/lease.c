@@ -7,7 +7,8 @@
 #include "nodes/upstream/parents.h"
 #include "nodes/upstream/revocation.h"
 
-#define CUT_OFF_US 4000000
+#define CUT_OFF_US  4000000
+#define RETURNED_US 1000000 /* a younger confirmation shows the end of an outage */
 
 METRIC_STATIC(gauge, confirmed, "weir_relay_confirmed", "1 while this relay has a lease.");
 METRIC_STATIC_ARRAY(
@@ -16,15 +17,46 @@ METRIC_STATIC_ARRAY(
 
 /* --- The lease --- */
 
+bool lease_is_extended(const struct control *c)
+{
+    return c->extended_us > 0 &&
+           confirmation_now_us(&c->confirmation) - c->outage_reported_us < CONFIRMATION_LEASE_US;
+}
+
+void lease_note_outage(struct control *c, int64_t at_us, int64_t length_us)
+{
+    if (!control_is_confirmed(c)) {
+        lease_end(c);
+        (void)snprintf(c->trouble, sizeof(c->trouble), "the cluster has no quorum");
+    } else if (!lease_is_extended(c)) {
+        log_warn("relay_lease_extended", "reason=" LOG_Q, "the cluster has no quorum");
+    }
+    c->outage_reported_us = at_us;
+    c->extended_us = c->has_lease ? length_us : 0;
+}
+
+/* For how much longer a confirmation allows serving. */
+static int64_t time_left_us(const struct control *c, int64_t confirmed_us)
+{
+    int64_t extended_end_us =
+        MIN(confirmed_us + c->extended_us, c->outage_reported_us + CONFIRMATION_LEASE_US);
+    return MAX(confirmed_us + CONFIRMATION_LEASE_US, extended_end_us) -
+           confirmation_now_us(&c->confirmation);
+}
+
 bool control_is_confirmed(const struct control *c)
 {
     bool started = c->options.config != NULL;
-    return !started || (c->has_lease && confirmation_is_current(&c->confirmation));
+    return !started || (c->has_lease && time_left_us(c, c->confirmation.at_us) > 0);
 }
 
 bool control_is_cut_off(const struct control *c)
 {
-    return confirmation_now_us(&c->confirmation) - c->confirmation.at_us > CUT_OFF_US;
+    int64_t renewed_us = c->confirmation.at_us;
+    if (lease_is_extended(c)) {
+        renewed_us = MAX(renewed_us, c->outage_reported_us);
+    }
+    return confirmation_now_us(&c->confirmation) - renewed_us > CUT_OFF_US;
 }
 
 bool control_node_is_ready(const struct control *c)
@@ -37,7 +69,8 @@ void lease_end(struct control *c)
     if (!c->has_lease) {
         return;
     }
-    c->has_lease = false;
+    c->has_lease = c->owes_purge = false;
+    c->extended_us = 0;
     c->confirmation.at_us = CONFIRMATION_NEVER;
     env_timer_stop(&c->expiry);
     metric_set(confirmed, 0);
@@ -64,13 +97,13 @@ static bool has_lags(const struct control *c)
 bool upstream_covers_channel(const struct upstream *u, const char *channel)
 {
     const struct control *c = u->control;
-    return !has_lags(c) || is_within_lease(c, confirmation_of_channel(&c->confirmation, channel));
+    return !has_lags(c) || time_left_us(c, confirmation_of_channel(&c->confirmation, channel)) > 0;
 }
 
 bool upstream_covers_request(const struct upstream *u, struct http_exchange *ex)
 {
     const struct control *c = u->control;
-    return !has_lags(c) || is_within_lease(c, confirmation_of_request(&c->confirmation, ex));
+    return !has_lags(c) || time_left_us(c, confirmation_of_request(&c->confirmation, ex)) > 0;
 }
 
 /* No node may remember the purges that a scope has missed without its lease. */
@@ -80,7 +113,7 @@ static void purge_returning_scopes(struct control *c, int64_t confirmed_us,
     bool has_video = false;
     bool has_files = false;
     for (unsigned i = SCOPE_PRIVATE; i < SCOPE_LIFECYCLE + c->confirmation.lags.n_partitions; i++) {
-        if (!is_within_lease(c, confirmation_of(&c->confirmation, i)) &&
+        if (time_left_us(c, confirmation_of(&c->confirmation, i)) <= 0 &&
             is_within_lease(c, confirmed_us - lags->us[i])) {
             has_files |= i == SCOPE_PRIVATE;
             has_video |= i != SCOPE_PRIVATE;
@@ -92,13 +125,26 @@ static void purge_returning_scopes(struct control *c, int64_t confirmed_us,
     }
 }
 
+/* A short outage costs no purge. The sign for hops begins well before they would refuse. */
+static void follow_outage(struct control *c, int64_t node_confirmed_us)
+{
+    int64_t oldest_us = MIN(node_confirmed_us, confirmation_of(&c->confirmation, SCOPE_ALL));
+    int64_t age_us = confirmation_now_us(&c->confirmation) - oldest_us;
+    if (lease_is_extended(c) && age_us > RETURNED_US) {
+        c->owes_purge |= age_us > CONFIRMATION_LEASE_US / 2;
+    } else if (c->owes_purge) {
+        c->owes_purge = false;
+        c->extended_us = 0;
+        lease_purge(c, NULL);
+    }
+}
+
 void lease_extend(struct control *c, int64_t confirmed_us, const struct confirmation_lags *lags)
 {
-    if (!confirmation_is_current(&c->confirmation)) {
+    if (time_left_us(c, c->confirmation.at_us) <= 0) {
         lease_end(c); /* after a pause of the process, the timer may not have run yet */
     }
-    int64_t left_us = MAX(confirmed_us, c->confirmation.at_us) + CONFIRMATION_LEASE_US -
-                      confirmation_now_us(&c->confirmation);
+    int64_t left_us = time_left_us(c, MAX(confirmed_us, c->confirmation.at_us));
     if (left_us <= 0) {
         return;
     }
@@ -112,6 +158,7 @@ void lease_extend(struct control *c, int64_t confirmed_us, const struct confirma
         purge_returning_scopes(c, confirmed_us, lags);
     }
     confirmation_advance_scopes(&c->confirmation, confirmed_us, lags);
+    follow_outage(c, confirmed_us);
     if (begins) {
         (void)snprintf(c->trouble, sizeof(c->trouble), "its lease has ended");
         metric_set(confirmed, 1);
@@ -171,8 +218,11 @@ void lease_catch_up(struct control *c, const json_t *welcome)
     if (!c->has_lease) {
         return; /* nothing is kept */
     }
-    if (link_number(welcome, "known_ms", INT32_MAX) * 1000 < gap_us) {
-        c->awaits_list = true;
+    bool has_gap = link_number(welcome, "known_ms", INT32_MAX) * 1000 < gap_us;
+    c->awaits_list |= has_gap;
+    if (has_gap && lease_is_extended(c)) {
+        c->owes_purge = true; /* now, no hop could honour its stamp */
+    } else if (has_gap) {
         lease_purge(c, NULL);
         return;
     }
@@ -185,10 +235,13 @@ void lease_catch_up(struct control *c, const json_t *welcome)
     }
 }
 
-/* A server whose confirmation is older than the lease serves nothing, so older purges need no
- * stamp. */
+/* A server whose confirmation is older than the lease serves only those who owe a purge, so older
+ * purges need no stamp. */
 void control_stamp(const struct control *c, const char *key, struct upstream_hop *hop)
 {
+    if (c->owes_purge) {
+        upstream_hop_add_header(hop, CONFIRMATION_EXTENDED_HEADER, "1");
+    }
     if (key == NULL || !c->has_lease) {
         return;
     }

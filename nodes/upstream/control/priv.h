@@ -51,6 +51,9 @@ struct control {
     struct confirmation confirmation;
     struct env_timer expiry;
     bool has_lease; /* as the listeners were told */
+    /* A node has reported a lost quorum. For CONFIRMATION_LEASE_US, the lease has this length. */
+    int64_t outage_reported_us, extended_us;
+    bool owes_purge; /* it may have missed purges, or have fetched from a hop that has */
 
     /* clock.c */
     bool has_clock;
@@ -97,6 +100,9 @@ void drain_on_tick(struct env_timer *timer);
 
 /* --- lease.c */
 void lease_extend(struct control *c, int64_t confirmed_us, const struct confirmation_lags *lags);
+/* Before lease_extend: at `at_us`, a node without a quorum has allowed a lease of that length. */
+void lease_note_outage(struct control *c, int64_t at_us, int64_t length_us);
+bool lease_is_extended(const struct control *c);
 void lease_end(struct control *c);
 /* NULL or "": all channels. */
 void lease_purge(struct control *c, const char *channel);

@@ -1,4 +1,4 @@
-// What viewers get from a node without a quorum.
+// What viewers get from a node without a quorum, if media.no_quorum_ms is 0.
 import assert from 'node:assert/strict';
 import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -14,7 +14,9 @@ const PASSWORD = 'members of the club';
 let cluster, node, others, club, ticket, open, closed, segment;
 
 before(async () => {
-  cluster = await Cluster.start('media.ladder = none\nmedia.grace_ms = 3000\nrelay.steering = no');
+  cluster = await Cluster.start(
+    'media.ladder = none\nmedia.grace_ms = 3000\nrelay.steering = no\nmedia.no_quorum_ms = 0',
+  );
   club = await studio(cluster, 'club');
   [open, closed] = await Promise.all([(await studio(cluster, 'river')).record(4), club.record(4)]);
   [segment] = await samples(cluster.nodes[0], open);

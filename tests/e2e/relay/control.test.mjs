@@ -52,7 +52,7 @@ const isNotReady = (relay, reason) =>
   });
 
 before(async () => {
-  cluster = await Cluster.start(CONFIG, undefined, 3, {
+  cluster = await Cluster.start(`${CONFIG}\nmedia.no_quorum_ms = 0`, undefined, 3, {
     direct: 'relays must not learn of other addresses',
     https: true,
   });

@@ -8,6 +8,7 @@
 #include <cmocka.h>
 
 #include "base/env_loop.h"
+#include "clients/log/controller.h"
 #include "nodes/services/relays/priv.h"
 #include "views/stop/withheld.h"
 
@@ -15,6 +16,7 @@
 
 static uint64_t now_us = 100000000;
 static struct view_catch_up *asked[SCOPE_LIFECYCLE + PARTITIONS];
+static bool reaches_replicas;
 static struct env_timer *timer;
 static void (*timer_cb)(struct env_timer *timer);
 
@@ -47,6 +49,27 @@ uint32_t __wrap_views_partitions(const struct views *views, enum view_topic topi
 {
     (void)views;
     return topic == VIEW_LIFECYCLE ? PARTITIONS : 1;
+}
+
+__typeof__(client_reaches_replicas) __wrap_client_reaches_replicas;
+bool __wrap_client_reaches_replicas(struct weir_client *client, const char *topic,
+                                    uint32_t partition, uint64_t within_ns)
+{
+    (void)client;
+    (void)topic;
+    (void)partition;
+    (void)within_ns;
+    return reaches_replicas;
+}
+
+__typeof__(views_partition_caught_up) __wrap_views_partition_caught_up;
+bool __wrap_views_partition_caught_up(const struct views *views, enum view_topic topic,
+                                      uint32_t partition)
+{
+    (void)views;
+    (void)topic;
+    (void)partition;
+    return true;
 }
 
 static int ask(unsigned scope, struct view_catch_up *req, view_catch_up_cb cb)
@@ -126,9 +149,47 @@ static void protected_video__needs_only_accounts_and_its_own_partition(void **st
     env_loop_free(loop);
 }
 
+static bool finds_no_quorum_after_timeout(struct node_relays *r, bool has_leader)
+{
+    run_later_round(r, SCOPE_ACCOUNTS);
+    now_us += 2000000;
+    struct view_catch_up *req = asked[SCOPE_ACCOUNTS];
+    asked[SCOPE_ACCOUNTS] = NULL;
+    req->has_leader = has_leader;
+    req->cb(req, WEIR_ETIMEOUT);
+    return rounds_find_no_quorum(r);
+}
+
+static void lost_quorum__is_no_silence_and_no_slow_fold(void **state)
+{
+    (void)state;
+    static struct config config = {.media_no_quorum_ms = 10000, .n_nodes = 3};
+    static struct node node = {.config = &config};
+    static struct node_relays r = {.node = &node};
+    struct env_loop *loop = NULL;
+    assert_int_equal(env_loop_new(&loop, NULL), 0);
+    node.env = env_loop_env(loop);
+    assert_int_equal(confirmation_init(&r.confirmation, node.env, rounds_request, &r), 0);
+    assert_int_equal(rounds_start(&r), 0);
+
+    assert_false(finds_no_quorum_after_timeout(&r, false));
+    reaches_replicas = true;
+    assert_false(finds_no_quorum_after_timeout(&r, true));
+    assert_true(finds_no_quorum_after_timeout(&r, false));
+    assert_false(relays_rights_are_confirmed(&r, "river"));
+    assert_true(finds_no_quorum_after_timeout(&r, false));
+    assert_false(finds_no_quorum_after_timeout(&r, false)); /* its time is over */
+    run_later_round(&r, SCOPE_ALL);
+    assert_true(finds_no_quorum_after_timeout(&r, false));
+    confirmation_close(&r.confirmation);
+    rounds_stop(&r);
+    env_loop_free(loop);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(lost_quorum__is_no_silence_and_no_slow_fold),
         cmocka_unit_test(protected_video__needs_only_accounts_and_its_own_partition),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -653,9 +653,52 @@ static void node__is_unready_when_it_says_so_or_renews_no_lease(void **state)
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, start, stop)
 
+static void run_without_quorum(unsigned seconds)
+{
+    for (unsigned i = 0; i < seconds; i++) {
+        now_us += SECOND_US;
+        lease_note_outage(control, now_us, 60 * SECOND_US);
+        lease_extend(control, now_us - CONFIRMATION_LAG_MAX_US, &no_lags);
+    }
+}
+
+static void extended_lease__ends_with_one_purge_when_the_quorum_returns(void **state)
+{
+    (void)state;
+    struct upstream_hop hop;
+    lease_extend(control, now_us, &no_lags);
+    run_without_quorum(30);
+    welcome("{\"known_ms\": 15000, \"purges\": []}");
+    assert_true(upstream_is_confirmed(upstream) && !control_is_cut_off(control));
+    assert_int_equal(upstream_choose(upstream, "river", &hop), 0);
+    assert_non_null(strstr(hop.headers, CONFIRMATION_EXTENDED_HEADER));
+    assert_events("begins ");
+    lease_extend(control, now_us, &no_lags);
+    lease_extend(control, now_us, &no_lags);
+    assert_events("all ");
+}
+
+static void extended_lease__ends_at_its_limit_and_in_silence(void **state)
+{
+    (void)state;
+    lease_extend(control, now_us, &no_lags);
+    run_without_quorum(59);
+    assert_true(upstream_is_confirmed(upstream));
+    run_without_quorum(2);
+    assert_events("begins ends all ");
+    lease_extend(control, now_us, &no_lags);
+    run_without_quorum(5);
+    now_us += CONFIRMATION_LEASE_US;
+    assert_false(upstream_is_confirmed(upstream));
+    run_without_quorum(1);
+    assert_events("begins ends all ");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        TEST(extended_lease__ends_at_its_limit_and_in_silence),
+        TEST(extended_lease__ends_with_one_purge_when_the_quorum_returns),
         TEST(node__is_unready_when_it_says_so_or_renews_no_lease),
         TEST(lease__counts_from_the_confirmation),
         TEST(site_time__follows_the_fastest_recent_renewal),
