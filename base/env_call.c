@@ -35,8 +35,9 @@ int env_file_punch(struct env_file *file, uint64_t offset, uint64_t n)
     return ops->file_punch != NULL ? ops->file_punch(file, offset, n) : -EOPNOTSUPP;
 }
 
-ssize_t env_file_write_blocks(struct env_file *file, const void *buf, size_t n, uint64_t offset)
+ssize_t env_file_write_blocks(struct env_file *file, const struct iovec *iov, unsigned n,
+                              uint64_t offset)
 {
     const struct env_ops *ops = file->env->ops;
-    return ops->file_write_blocks != NULL ? ops->file_write_blocks(file, buf, n, offset) : 0;
+    return ops->file_write_blocks != NULL ? ops->file_write_blocks(file, iov, n, offset) : 0;
 }

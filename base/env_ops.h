@@ -75,7 +75,8 @@ struct env_ops {
     void (*file_uncache)(struct env_file *file, uint64_t end);
     int (*file_punch)(struct env_file *file, uint64_t offset, uint64_t n);
     /* May be NULL. */
-    ssize_t (*file_write_blocks)(struct env_file *file, const void *buf, size_t n, uint64_t offset);
+    ssize_t (*file_write_blocks)(struct env_file *file, const struct iovec *iov, unsigned n,
+                                 uint64_t offset);
 
     int (*dir_make)(struct env *env, const char *path, struct error *err);
     int (*dir_sync)(struct env *env, const char *path, struct error *err);

@@ -69,7 +69,7 @@ static struct http_client *open_client(struct store_cluster *c, const struct sto
 {
     static const struct http_client_limits limits = {CONNECTIONS_MAX, OPENING_MAX, CONNECTIONS_MAX};
     struct store_traffic *traffic = &c->traffic[call->priority];
-    struct http_client **client = call->body != NULL ? &traffic->puts : &traffic->reads;
+    struct http_client **client = call->is_put ? &traffic->puts : &traffic->reads;
     if (*client == NULL && http_client_new_like(c->http, client) == 0) {
         http_client_limit(*client, &limits);
     }
@@ -81,7 +81,7 @@ int store_call_peer(struct store_cluster *c, const struct store_call *call, http
 {
     const struct config_address *at = config_internal(c->config, c->peers[call->peer].node);
     size_t bytes = call->body != NULL ? call->body->len : call->size;
-    const struct http_call_options options = {.method = call->body != NULL ? "PUT" : "GET",
+    const struct http_call_options options = {.method = call->is_put ? "PUT" : "GET",
                                               .host = at->host,
                                               .port = at->port,
                                               .path = call->path,

@@ -39,7 +39,7 @@ struct store_candidates {
 struct store_traffic {
     struct http_client *puts, *reads; /* NULL: not needed yet */
     unsigned n_replications;
-    struct retry_budget hedges;
+    struct retry_budget hedges, read_hedges;
 };
 
 /* Each has STORE_FETCHES_MAX and STORE_WAITERS_MAX places. */
@@ -73,7 +73,8 @@ struct store_call {
     unsigned peer;
     enum store_priority priority;
     const char *path;
-    struct http_body *body; /* of a PUT; NULL: a GET */
+    bool is_put;
+    struct http_body *body; /* may be NULL */
     size_t size;            /* of a GET */
     uint32_t timeout_ms;    /* time for the bytes is added */
 };
@@ -87,9 +88,12 @@ void store_fetch_close(struct store_cluster *c);
 
 bool store_candidates_have(const struct store_candidates *list, unsigned peer);
 bool store_peer_is_down(const struct store_cluster *c, unsigned peer);
+/* It is up, and has not failed recently. */
+bool store_peer_is_healthy(const struct store_cluster *c, unsigned peer,
+                           enum store_priority priority);
 bool store_is_home(const struct store_cluster *c, const char *channel);
 /* Returns how many of them must store it. */
-unsigned store_homes_for_put(struct store_cluster *c, const char *channel, const char *object,
+unsigned store_homes_for_put(struct store_cluster *c, const struct store_put *put,
                              struct store_candidates *ret);
 void store_homes_for_get(struct store_cluster *c, const struct store_range *range,
                          struct store_candidates *ret);

@@ -8,7 +8,7 @@ static void on_some_removed(struct env_io *io, int status)
     struct store_erase *e = io->data;
     struct store *s = e->store;
     if (status == WEIR_EBUSY) {
-        env_dir_empty_start(store_hold(s), e->path, FILES_AT_ONCE, &e->io, on_some_removed);
+        env_dir_empty_start(store_retain(s), e->path, FILES_AT_ONCE, &e->io, on_some_removed);
     } else {
         e->cb(e, status);
     }
@@ -25,6 +25,6 @@ int store_erase_start(struct store *s, const char *broadcast, struct store_erase
     e->store = s;
     e->cb = cb;
     e->io = (struct env_io){.data = e};
-    env_dir_empty_start(store_hold(s), e->path, FILES_AT_ONCE, &e->io, on_some_removed);
+    env_dir_empty_start(store_retain(s), e->path, FILES_AT_ONCE, &e->io, on_some_removed);
     return 0;
 }

@@ -9,11 +9,23 @@
 #include "store/cluster_priv.h"
 
 #define TIMEOUT_MS 1000 /* a healthy node answers in a few milliseconds */
+/* Live video is also asked of the next node after this time, plus that for its bytes. */
+#define HEDGE_US           100000
+#define HEDGE_BYTES_PER_US 20
 
 struct waiter {
     struct list link;
     store_get_cb cb;
     void *data;
+};
+
+/* The request to one candidate. */
+struct attempt {
+    struct fetch *fetch;
+    unsigned peer;
+    bool is_hedge;
+    struct http_call *call;        /* to another node */
+    struct store_request *request; /* on this one */
 };
 
 struct fetch {
@@ -23,10 +35,11 @@ struct fetch {
     struct list waiters;
     struct store_candidates candidates;
     struct env_defer defer;
-    struct http_call *call;
-    bool local_running; /* or the bucket's: neither can be cancelled */
-    bool finished, once;
-    unsigned peer; /* asked now */
+    struct env_timer hedge; /* of live video */
+    struct attempt attempts[CONFIG_NODES_MAX];
+    unsigned n_running;
+    bool bucket_running; /* it can't be cancelled */
+    bool finished, once, has_timer;
     int status;
     struct http_body *body;
     uint64_t position, size;
@@ -55,10 +68,25 @@ static void fetch_free(struct fetch *f)
     free(f);
 }
 
+static void fetch_abandon_attempts(struct fetch *f)
+{
+    env_timer_stop(&f->hedge);
+    for (struct attempt *a = f->attempts; a < f->attempts + f->candidates.next; a++) {
+        if (a->call != NULL) {
+            http_call_cancel(a->call);
+        }
+        if (a->request != NULL) {
+            store_request_cancel(a->request);
+        }
+        *a = (struct attempt){0};
+    }
+}
+
 static void fetch_finish(struct fetch *f)
 {
     struct store_cluster *c = f->cluster;
     env_defer_cancel(&f->defer);
+    env_timer_close(&f->hedge);
     map_remove(&c->fetches, &f->link);
     c->n_fetches[f->kind]--;
     f->finished = true;
@@ -73,7 +101,7 @@ static void fetch_finish(struct fetch *f)
         c->n_waiters[f->kind]--;
         cb(data, f->status, f->status == 0 ? f->body : NULL);
     }
-    if (!f->local_running) {
+    if (!f->bucket_running) {
         fetch_free(f);
     }
 }
@@ -85,6 +113,7 @@ static void fetch_deferred(struct env_defer *defer)
 
 static void fetch_finish_later(struct fetch *f, int status, struct http_body *body)
 {
+    fetch_abandon_attempts(f);
     f->status = status;
     f->body = body != NULL ? http_body_ref(body) : NULL;
     f->defer.data = f;
@@ -170,15 +199,15 @@ static void fetch_keep(const struct fetch *f, struct http_body *body)
     }
 }
 
-static void fetch_answered(struct fetch *f, int status, struct http_body *body)
+static void fetch_answered(struct fetch *f, unsigned peer, int status, struct http_body *body)
 {
-    if (f->peer == 0 && f->own_named) {
-        f->own_missing = status == WEIR_ENOTFOUND;
+    if (peer == 0 && f->own_named) {
+        f->own_missing = status == WEIR_ENOTFOUND && f->kind != FETCH_LIVE;
         f->own_damaged = status == 0 && !fetch_good(f, body);
     }
     if (status == 0 && !fetch_good(f, body)) {
         log_warn("store_bad_copy", "node=%s object=%s position=%" PRIu64 " size=%" PRIu64,
-                 store_peer_name(f->cluster, f->peer), f->object, f->position, f->size);
+                 store_peer_name(f->cluster, peer), f->object, f->position, f->size);
         status = WEIR_ECORRUPT;
     }
     if (status == 0) {
@@ -193,73 +222,123 @@ static void fetch_answered(struct fetch *f, int status, struct http_body *body)
     fetch_next(f);
 }
 
-static void local_get_done(void *data, int status, struct http_body *body)
+static void bucket_get_done(void *data, int status, struct http_body *body)
 {
     struct fetch *f = data;
-    f->local_running = false;
+    f->bucket_running = false;
     if (f->finished) {
         fetch_free(f);
         return;
     }
-    fetch_answered(f, status, body);
+    fetch_answered(f, 0, status, body);
+}
+
+static void attempt_done(void *data, int status, struct http_body *body)
+{
+    struct attempt *a = data;
+    struct fetch *f = a->fetch;
+    a->call = NULL;
+    a->request = NULL;
+    f->n_running--;
+    if (status == 0 && a->is_hedge) {
+        retry_budget_reward(&f->cluster->traffic[STORE_LIVE].read_hedges);
+    }
+    fetch_answered(f, a->peer, status, body);
 }
 
 static void remote_get_done(void *data, int status, struct http_body *body)
 {
-    struct fetch *f = data;
-    f->call = NULL;
+    struct attempt *a = data;
+    struct fetch *f = a->fetch;
     if (status < 0) {
-        store_peer_failed(f->cluster, f->peer, priority_of(f), "get", status);
+        store_peer_failed(f->cluster, a->peer, priority_of(f), "get", status);
     }
-    if (f->quiet && (status < 0 || status == 503) && !store_peer_is_down(f->cluster, f->peer)) {
+    if (f->quiet && (status < 0 || status == 503) && !store_peer_is_down(f->cluster, a->peer)) {
         f->is_unanswered = true;
     }
     bool found = status == 200 || status == 206;
-    fetch_answered(f, found ? 0 : WEIR_ENOTFOUND, body);
+    attempt_done(a, found ? 0 : WEIR_ENOTFOUND, body);
 }
 
-static int fetch_from_peer(struct fetch *f)
+static int attempt_start(struct attempt *a)
 {
+    const struct fetch *f = a->fetch;
     struct store_cluster *c = f->cluster;
-    if (f->peer == 0) {
+    if (a->peer == 0) {
         const struct store_access access = {
             .object = f->object, .position = f->position, .priority = priority_of(f)};
-        int rc = store_get_start(c->local, &access, f->size, local_get_done, f, NULL, NULL);
-        f->local_running = rc == 0;
-        return rc;
+        return store_get_start(c->local, &access, f->size, attempt_done, a, &a->request, NULL);
     }
     char path[STORE_PATH_BYTES];
     (void)snprintf(path, sizeof(path), "/internal/store/%s?position=%" PRIu64 "&size=%" PRIu64 "%s",
                    f->object, f->position, f->size,
                    f->quiet ? "&disk=1" : store_priority_query(priority_of(f)));
     metric_add(c->remote_gets, 1);
-    const struct store_call call = {.peer = f->peer,
+    const struct store_call call = {.peer = a->peer,
                                     .priority = priority_of(f),
                                     .path = path,
                                     .size = f->size,
                                     .timeout_ms = TIMEOUT_MS};
-    return store_call_peer(c, &call, remote_get_done, f, &f->call);
+    return store_call_peer(c, &call, remote_get_done, a, &a->call);
 }
 
 static bool fetch_from_bucket(struct fetch *f, const struct store_range *range)
 {
     const struct s3_call get = {
         .verb = S3_GET, .name = f->object, .position = f->position, .size = f->size};
-    f->local_running =
-        f->kind == FETCH_BUCKET && bucket_ask(range->bucket, &get, local_get_done, f) == 0;
-    return f->local_running;
+    f->bucket_running =
+        f->kind == FETCH_BUCKET && bucket_ask(range->bucket, &get, bucket_get_done, f) == 0;
+    return f->bucket_running;
+}
+
+static void on_hedge(struct env_timer *timer)
+{
+    struct fetch *f = timer->data;
+    struct store_cluster *c = f->cluster;
+    if (f->candidates.next == f->candidates.n) {
+        return;
+    }
+    if (retry_budget_take(&c->traffic[STORE_LIVE].read_hedges, env_now_ns(c->env))) {
+        fetch_next(f);
+    } else {
+        env_timer_start(timer, HEDGE_US, on_hedge);
+    }
+}
+
+/* Without memory for its timer, it asks one node after the other. */
+static void fetch_plan_hedge(struct fetch *f)
+{
+    struct store_cluster *c = f->cluster;
+    if (f->kind != FETCH_LIVE) {
+        return;
+    }
+    if (!f->has_timer && env_timer_init(c->env, &f->hedge) == 0) {
+        f->has_timer = true;
+        f->hedge.data = f;
+        retry_budget_earn(&c->traffic[STORE_LIVE].read_hedges, 1);
+    }
+    if (f->has_timer) {
+        env_timer_start(&f->hedge, HEDGE_US + f->size / HEDGE_BYTES_PER_US, on_hedge);
+    }
 }
 
 static void fetch_next(struct fetch *f)
 {
     while (f->candidates.next < f->candidates.n) {
-        f->peer = f->candidates.peer[f->candidates.next++];
-        int rc = fetch_from_peer(f);
+        unsigned i = f->candidates.next++;
+        f->attempts[i] = (struct attempt){
+            .fetch = f, .peer = f->candidates.peer[i], .is_hedge = f->n_running > 0};
+        int rc = attempt_start(&f->attempts[i]);
         if (rc == 0) {
+            f->n_running++;
+            fetch_plan_hedge(f);
             return;
         }
         f->status = rc;
         f->is_unanswered = f->quiet;
+    }
+    if (f->n_running > 0) {
+        return;
     }
     int status = f->status == WEIR_ECORRUPT ? WEIR_ECORRUPT : WEIR_ENOTFOUND;
     fetch_finish_later(f, f->is_unanswered ? WEIR_EUNAVAILABLE : status, NULL);
@@ -396,9 +475,7 @@ int store_fetch_live(struct store_cluster *c, const struct store_range *range, s
 
 static void fetch_cancel(struct fetch *f)
 {
-    if (f->call != NULL) {
-        http_call_cancel(f->call);
-    }
+    fetch_abandon_attempts(f);
     f->status = WEIR_ECLOSED;
     fetch_finish(f);
 }

@@ -1,6 +1,7 @@
 #include "store/file.h"
 
 #include <stdio.h>
+#include <sys/param.h>
 
 #include "base/env_call.h"
 #include "base/system/blocks.h"
@@ -202,17 +203,29 @@ static int prepare_write(struct store_file *f, struct store_change *change, uint
     return rc == 0 && position > end ? store_file_suspect(f, change) : rc;
 }
 
-static int write_bytes(struct store_file *f, uint64_t position, const struct http_body *bytes)
+static int write_bytes(struct store_file *f, uint64_t position, const struct store_pieces *bytes)
 {
-    size_t done = 0;
+    uint64_t done_to = position;
     if (bytes->len >= BLOCKS_WRITE_MIN) {
-        ssize_t n = env_file_write_blocks(f->handle, bytes->data, bytes->len, position);
+        struct iovec iov[STORE_PIECES_MAX];
+        for (unsigned i = 0; i < bytes->n; i++) {
+            iov[i] = (struct iovec){bytes->at[i]->data, bytes->at[i]->len};
+        }
+        ssize_t n = env_file_write_blocks(f->handle, iov, bytes->n, position);
         if (n < 0) {
             return (int)n;
         }
-        done = (size_t)n;
+        done_to += (size_t)n;
     }
-    return env_file_pwrite(f->handle, bytes->data + done, bytes->len - done, position + done, NULL);
+    int rc = 0;
+    for (unsigned i = 0; rc == 0 && i < bytes->n; position += bytes->at[i++]->len) {
+        const struct http_body *b = bytes->at[i];
+        size_t done = MAX(done_to, position) - position;
+        if (done < b->len) {
+            rc = env_file_pwrite(f->handle, b->data + done, b->len - done, position + done, NULL);
+        }
+    }
+    return rc;
 }
 
 static int write_own_file(struct store_file *f, struct store_change *change,
@@ -223,11 +236,11 @@ static int write_own_file(struct store_file *f, struct store_change *change,
     if (rc != 0) {
         return rc;
     }
-    rc = write_bytes(f, w->position, w->bytes);
+    rc = write_bytes(f, w->position, &w->bytes);
     while (rc == 0 && w->next != NULL) {
         w = w->next;
         rc = prepare_write(f, change, w->position);
-        rc = rc == 0 ? write_bytes(f, w->position, w->bytes) : rc;
+        rc = rc == 0 ? write_bytes(f, w->position, &w->bytes) : rc;
     }
     rc = rc == 0 ? env_file_sync(f->handle, NULL) : rc;
     if (rc == 0 && !f->entry_synced) {
@@ -240,18 +253,20 @@ static int write_own_file(struct store_file *f, struct store_change *change,
         return rc;
     }
     f->entry_synced = true;
-    env_file_uncache(f->handle, w->position + w->bytes->len); /* viewers use our own cache */
+    env_file_uncache(f->handle, w->position + w->bytes.len); /* viewers use our own cache */
     return 0;
 }
 
 static int write_packed(struct store_file *f, struct store_change *change, struct media_pack *pack,
-                        uint64_t position, const struct http_body *bytes)
+                        uint64_t position, const struct store_pieces *bytes)
 {
     int rc = position > media_pack_object_size(pack) ? store_file_suspect(f, change) : 0;
     if (rc != 0) {
         return rc;
     }
-    rc = media_pack_write(pack, position, bytes->data, bytes->len);
+    for (unsigned i = 0; rc == 0 && i < bytes->n; position += bytes->at[i++]->len) {
+        rc = media_pack_write(pack, position, bytes->at[i]->data, bytes->at[i]->len);
+    }
     if (rc != 0) {
         (void)store_file_suspect(f, change);
     }
@@ -262,9 +277,9 @@ int store_file_write(struct store_file *f, struct store_change *change,
                      const struct store_write *writes)
 {
     struct media_pack pack;
-    uint64_t size = writes->bytes->len;
+    uint64_t size = writes->bytes.len;
     for (const struct store_write *w = writes->next; w != NULL; w = w->next) {
-        size += w->bytes->len;
+        size += w->bytes.len;
     }
     int rc = check_space(f, change->free_bytes_min + size);
     if (rc != 0) {
@@ -283,7 +298,7 @@ int store_file_write(struct store_file *f, struct store_change *change,
         return rc;
     }
     for (const struct store_write *w = writes; rc == 0 && w != NULL; w = w->next) {
-        rc = write_packed(f, change, &pack, w->position, w->bytes);
+        rc = write_packed(f, change, &pack, w->position, &w->bytes);
     }
     media_pack_close(&pack);
     return rc;

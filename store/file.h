@@ -7,6 +7,7 @@
 #define STORE_FILE_H
 
 #include "store/inner.h"
+#include "store/pieces.h"
 
 #define STORE_FILE_USES_PACK 1
 
@@ -29,7 +30,7 @@ struct store_change {
 
 struct store_write {
     uint64_t position;
-    const struct http_body *bytes;
+    struct store_pieces bytes;
     const struct store_write *next; /* NULL: the last one */
 };
 /* Durable, with one sync for all. A failure, or a gap before a write, leaves the object suspect. */

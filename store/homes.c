@@ -88,7 +88,8 @@ static void list_homes(struct store_cluster *c, const char *channel, bool with_l
     }
 }
 
-static bool is_healthy(const struct store_cluster *c, unsigned peer, enum store_priority priority)
+bool store_peer_is_healthy(const struct store_cluster *c, unsigned peer,
+                           enum store_priority priority)
 {
     return env_now_ns(c->env) >= c->peers[peer].health[priority].failed_until_ns &&
            !store_peer_is_down(c, peer);
@@ -109,7 +110,8 @@ static void add_one_of_each_zone(const struct store_cluster *c, const struct sto
                                  struct store_candidates *ret)
 {
     for (unsigned i = 0; i < all->n; i++) {
-        if (is_healthy(c, all->peer[i], ret->priority) && !has_zone_of(c, ret, all->peer[i])) {
+        if (store_peer_is_healthy(c, all->peer[i], ret->priority) &&
+            !has_zone_of(c, ret, all->peer[i])) {
             add_peer(ret, all->peer[i]);
         }
     }
@@ -119,7 +121,7 @@ static void healthy_first(const struct store_cluster *c, const struct store_cand
                           struct store_candidates *ret)
 {
     for (unsigned i = 0; i < all->n; i++) {
-        if (is_healthy(c, all->peer[i], ret->priority)) {
+        if (store_peer_is_healthy(c, all->peer[i], ret->priority)) {
             add_peer(ret, all->peer[i]);
         }
     }
@@ -128,11 +130,29 @@ static void healthy_first(const struct store_cluster *c, const struct store_cand
     }
 }
 
-unsigned store_homes_for_put(struct store_cluster *c, const char *channel, const char *object,
+static bool is_holder(const struct store_cluster *c, const struct store_put *put, unsigned peer)
+{
+    for (size_t i = 0; i < put->n_holders; i++) {
+        if (strcmp(put->holders[i], store_peer_name(c, peer)) == 0) {
+            return true;
+        }
+    }
+    return peer == 0;
+}
+
+unsigned store_homes_for_put(struct store_cluster *c, const struct store_put *put,
                              struct store_candidates *ret)
 {
-    struct store_candidates targets = {0};
-    list_homes(c, channel, false, object, &targets);
+    struct store_candidates homes = {0}, targets = {0};
+    list_homes(c, put->channel, false, put->object, &homes);
+    for (unsigned i = 0; i < homes.n; i++) {
+        if (is_holder(c, put, homes.peer[i])) {
+            add_peer(&targets, homes.peer[i]);
+        }
+    }
+    for (unsigned i = 0; i < homes.n; i++) {
+        add_peer(&targets, homes.peer[i]);
+    }
     add_one_of_each_zone(c, &targets, ret);
     healthy_first(c, &targets, ret);
     unsigned copies = MIN(c->config->media_replicas, STORE_NODES_MAX);

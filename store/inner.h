@@ -18,7 +18,7 @@ bool store_is_closing(const struct store *store);
  * needs no lock. */
 uint64_t store_pack_key(const char *object);
 /* Keeps the store open until store_release. */
-struct env *store_hold(struct store *store);
+struct env *store_retain(struct store *store);
 void store_release(struct store *store);
 
 #endif

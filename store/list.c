@@ -88,5 +88,5 @@ void store_list_start(struct store *s, const char *broadcast, enum store_listing
     list->at = names->len;
     list->io = (struct env_io){.data = list};
     list->call = (struct env_call){.data = list};
-    env_dir_list_start(store_hold(s), list->path, names, &list->io, on_files_listed);
+    env_dir_list_start(store_retain(s), list->path, names, &list->io, on_files_listed);
 }

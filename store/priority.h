@@ -4,6 +4,7 @@
 #ifndef STORE_PRIORITY_H
 #define STORE_PRIORITY_H
 
+#include "store/pieces.h"
 #include "store/store.h"
 
 enum store_priority { STORE_BACKGROUND, STORE_LIVE };
@@ -22,6 +23,9 @@ struct store_request;
 int store_put_start(struct store *store, const struct store_access *access, struct http_body *bytes,
                     store_put_cb cb, void *data, struct store_request **ret_request,
                     struct error *err);
+int store_put_pieces(struct store *store, const struct store_access *access,
+                     const struct store_pieces *bytes, store_put_cb cb, void *data,
+                     struct store_request **ret_request, struct error *err);
 int store_get_start(struct store *store, const struct store_access *access, uint64_t size,
                     store_get_cb cb, void *data, struct store_request **ret_request,
                     struct error *err);
@@ -33,24 +37,38 @@ void store_cache_keep_live(struct store *store, const char *object, uint64_t pos
 
 /* --- In the cluster --- */
 
+/* What a live put does if full disks leave too few homes. */
+enum store_if_full {
+    STORE_FULL_WAIT,
+    STORE_FULL_FAIL,  /* with WEIR_ENOSPC */
+    STORE_FULL_FEWER, /* it fails only if all are full */
+};
 struct store_put {
     const char *channel, *object;
     uint64_t position;
-    struct http_body *bytes;
+    struct store_pieces bytes;
+    /* These homes are preferred. With any, homes are asked to write what they hold (store/held.h),
+     * and get the bytes only if they lack them. Borrowed until cb. */
+    char *const *holders;
+    size_t n_holders;
+    enum store_if_full if_full;
     store_replicate_cb cb;
     /* Runs whenever full disks keep the put waiting. It must not cancel the put. */
     void (*lacks_space)(void *data);
     void *data;
 };
 struct store_replication;
-/* As store_replicate, but it never gives up: cb's status is 0 or WEIR_ECLOSED. Only missing copies
- * are retried, within a budget. *ret_replication is valid until cb runs. Refused now: WEIR_EBUSY,
+/* As store_replicate, but only `if_full` or WEIR_ECLOSED makes it fail. Only missing copies are
+ * retried, within a budget. *ret_replication is valid until cb runs. Refused now: WEIR_EBUSY,
  * WEIR_ENOMEM, WEIR_ECLOSED, WEIR_EINVAL, WEIR_ETOOBIG. */
 int store_replicate_live(struct store_cluster *cluster, const struct store_put *put,
                          struct store_replication **ret_replication, struct error *err);
+/* With one copy, it no longer waits for homes that fail or stay silent. Repair adds the others. */
+void store_replication_hurry(struct store_replication *replication);
 /* cb does not run, and the nodes drop the copies that still wait for their disks. */
 void store_replication_cancel(struct store_replication *replication);
-/* As store_fetch. Ranges in the bucket get no priority. */
+/* As store_fetch, but it also asks the next node while one is slow. It does not write a missing
+ * range, which may be only held. Ranges in the bucket get no priority. */
 int store_fetch_live(struct store_cluster *cluster, const struct store_range *range,
                      store_get_cb cb, void *data, struct error *err);
 

@@ -121,7 +121,7 @@ static void close_idle(struct queued_file *f)
     list_remove(&f->turn);
     s->n_idle--;
     map_remove(&s->files, &f->link);
-    env_call_start(store_hold(s), map_hash_text(f->disk.name), &f->call, run_close, on_closed);
+    env_call_start(store_retain(s), map_hash_text(f->disk.name), &f->call, run_close, on_closed);
 }
 
 void store_close_idle_files(struct store *s)
@@ -194,13 +194,13 @@ static void become_ready(struct queued_file *f)
 
 static bool is_put(const struct store_request *r)
 {
-    return r->write.bytes != NULL;
+    return r->write.bytes.n > 0;
 }
 
 /* Size 0: to the end. */
 static bool overlaps(const struct store_write *w, uint64_t position, uint64_t size)
 {
-    return (size == 0 || w->position < position + size) && position < w->position + w->bytes->len;
+    return (size == 0 || w->position < position + size) && position < w->position + w->bytes.len;
 }
 
 static bool has_put_at(struct list *requests, uint64_t position, uint64_t size)
@@ -229,19 +229,19 @@ static bool is_repeat(const struct queued_file *f, const struct store_write *put
         return false;
     }
     for (const struct store_write *w = &f->first->write; w != NULL; w = w->next) {
-        if (overlaps(w, put->position, put->bytes->len)) {
+        if (overlaps(w, put->position, put->bytes.len)) {
             last = w;
         }
     }
-    return last != NULL && last->position == put->position && last->bytes->len == put->bytes->len &&
-           memcmp(last->bytes->data, put->bytes->data, put->bytes->len) == 0;
+    return last != NULL && last->position == put->position &&
+           store_pieces_equal(&last->bytes, &put->bytes);
 }
 
 /* Parts come on several connections. Written out of order, they would make the object suspect. */
 static bool may_overtake(const struct store_request *r, const struct store_request *earlier)
 {
     return is_put(r) && is_put(earlier) &&
-           r->write.position + r->write.bytes->len <= earlier->write.position;
+           r->write.position + r->write.bytes.len <= earlier->write.position;
 }
 
 static void add_to_call(struct queued_file *f, struct store_request *r)
@@ -346,7 +346,7 @@ static void start_call(struct queued_file *f)
     q->busy_slots |= 1u << f->slot;
     f->first = request_of(f->waiting.next);
     f->first->change = (struct store_change){
-        .free_bytes_min = s->options.free_bytes_min + f->first->reserve_bytes,
+        .free_bytes_min = f->first->free_bytes_min,
         .folder_ready = strncmp(prepared_slot(s, object), object, STORE_BROADCAST_HEX) == 0};
     add_to_call(f, f->first);
     if (is_put(f->first) && !fault_on("put_repeats")) {
@@ -397,10 +397,11 @@ int store_request_new(struct store *s, enum store_queue_kind kind, const char *o
     }
     r->store = s;
     r->kind = kind;
+    r->free_bytes_min = s->options.free_bytes_min;
     r->data = data;
     list_init(&r->link);
     s->queues[kind].n_requests++;
-    (void)store_hold(s);
+    (void)store_retain(s);
     *ret_request = r;
     return 0;
 }
@@ -409,6 +410,7 @@ void store_request_free(struct store_request *r)
 {
     struct store *s = r->store;
     s->queues[r->kind].n_requests--;
+    store_pieces_unref(&r->write.bytes);
     http_body_unref(r->body);
     free(r->buf);
     free(r);

@@ -1,4 +1,4 @@
-/* Internals of store.c (the kinds of requests) and queue.c (their way to the disk). */
+/* Internals of store.c (the kinds of requests), queue.c (their way to the disk) and held.c. */
 #ifndef STORE_QUEUE_H
 #define STORE_QUEUE_H
 
@@ -36,14 +36,14 @@ struct store_request {
     store_run_fn run;
     store_end_fn end; /* may be NULL */
     struct store_change change;
-    struct store_write write; /* of a put; it borrows `body` */
+    struct store_write write; /* of a put; it references its pieces */
     uint64_t position, size, started_ns;
     uint8_t *buf;
     struct http_body *body;
     bool quiet;
-    uint64_t reserve_bytes; /* that a put must leave */
-    uint64_t *ret_bytes;    /* of store_pack */
-    store_put_cb cb;        /* or, of a get: */
+    uint64_t free_bytes_min; /* that a put must leave */
+    uint64_t *ret_bytes;     /* of store_pack */
+    store_put_cb cb;         /* or, of a get: */
     store_get_cb get_cb;
     void *data;
     /* Of queue.c: */
@@ -57,9 +57,11 @@ struct store {
     struct env *env;
     struct store_options options;
     struct store_cache *cache;
+    struct map held, held_broadcasts;
+    uint64_t held_bytes;
     struct map files;
     struct list idle;
-    unsigned n_idle, n_holds;
+    unsigned n_idle, n_users;
     struct store_queue queues[STORE_QUEUES];
     uint64_t slow_until_ns;                                 /* after a slow write of live video */
     char prepared[STORE_PREPARED][STORE_BROADCAST_HEX + 1]; /* broadcasts with existing folders */
@@ -88,5 +90,13 @@ bool store_is_being_written(struct store *s, const char *object, uint64_t positi
 void store_close_idle_files(struct store *s);
 /* WEIR_EBUSY: requests for the broadcast are in flight. */
 int store_close_files_of(struct store *s, const char *broadcast);
+
+/* --- held.c --- */
+
+/* The caller gets a reference. NULL: memory lacks some of the range. */
+struct http_body *store_held_read(struct store *s, const char *object, uint64_t position,
+                                  uint64_t size);
+/* False: the range is not held. */
+bool store_held_mark_on_disk(struct store *s, const char *object, uint64_t position, size_t size);
 
 #endif

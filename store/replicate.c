@@ -21,6 +21,9 @@
 METRIC_STATIC(counter, retries_total, "weir_store_retries_total",
               "Parts sent again to a node that had failed to store them.");
 
+METRIC_STATIC(counter, resent_total, "weir_store_resent_total",
+              "Segments sent to a home because it did not hold their parts.");
+
 #define MS_NS UINT64_C(1000000)
 /* The first review of a put is its earliest hedge. A healthy node answers in a few milliseconds. */
 #define FIRST_REVIEW_US 200000
@@ -32,7 +35,8 @@ METRIC_STATIC(counter, retries_total, "weir_store_retries_total",
 #define TIMEOUT_MAX_MS   32000
 #define PAUSE_NS         (200 * MS_NS)
 #define PAUSE_MAX_NS     (1000 * MS_NS)
-#define REPLICATIONS_MAX 4096 /* of each priority */
+#define HURRY_NS         (2000 * MS_NS) /* from the first copy to the others */
+#define REPLICATIONS_MAX 4096           /* of each priority */
 
 enum copy_state { COPY_UNUSED, COPY_UNTRIED, COPY_RUNNING, COPY_STORED, COPY_FAILED };
 
@@ -41,7 +45,7 @@ struct copy {
     enum copy_state state;
     unsigned peer, n_failures, n_timeouts;
     int status;
-    bool is_hedge;
+    bool is_hedge, needs_bytes;
     uint64_t since_ns;             /* in this state */
     struct http_call *call;        /* to another node */
     struct store_request *request; /* on this one */
@@ -56,7 +60,9 @@ struct store_replication {
     struct env_defer defer;
     struct store_candidates homes;
     struct copy copies[CONFIG_NODES_MAX]; /* one for each home, in no order */
+    struct http_body *joined;             /* NULL: no home has needed the bytes yet */
     unsigned n_wanted;
+    bool is_hurried;
     uint64_t asked_ns; /* when the latest request began */
     char object[STORE_OBJECT_NAME_MAX + 1];
     char channel[CONFIG_NAME_MAX];
@@ -104,6 +110,7 @@ static void measure(struct store_peer_health *h, uint64_t took_ns, uint64_t now_
 /* --- One copy --- */
 
 static void advance(struct store_replication *r);
+static int copy_send(struct copy *k);
 
 static void copy_leave_running(struct copy *k, enum copy_state state)
 {
@@ -178,11 +185,25 @@ static void on_put(void *data, int status)
     advance(k->owner);
 }
 
+static void copy_resend(struct copy *k)
+{
+    metric_add(resent_total, 1);
+    k->call = NULL;
+    k->needs_bytes = true;
+    int rc = copy_send(k);
+    if (rc != 0) {
+        on_put(k, rc);
+    }
+}
+
 static void on_remote_put(void *data, int status, struct http_body *body)
 {
+    struct copy *k = data;
     (void)body;
     if (status >= 200 && status < 300) {
         on_put(data, 0);
+    } else if (status == 404 && !k->needs_bytes) {
+        copy_resend(k);
     } else if (status == 507) {
         on_put(data, WEIR_ENOSPC);
     } else {
@@ -192,21 +213,30 @@ static void on_remote_put(void *data, int status, struct http_body *body)
 
 static int copy_send(struct copy *k)
 {
-    const struct store_replication *r = k->owner;
+    struct store_replication *r = k->owner;
     if (k->peer == 0) {
         const struct store_access access = {
             .object = r->object, .position = r->put.position, .priority = r->priority};
-        return store_put_start(r->cluster->local, &access, r->put.bytes, on_put, k, &k->request,
-                               NULL);
+        return store_put_pieces(r->cluster->local, &access, &r->put.bytes, on_put, k, &k->request,
+                                NULL);
     }
-    char path[STORE_PATH_BYTES];
-    (void)snprintf(path, sizeof(path), "/internal/store/%s?position=%" PRIu64 "&channel=%s%s",
-                   r->object, r->put.position, r->channel, store_priority_query(r->priority));
+    char path[STORE_PATH_BYTES], held[32] = "";
+    if (!k->needs_bytes) {
+        (void)snprintf(held, sizeof(held), "&held=%zu", r->put.bytes.len);
+    } else if (r->joined == NULL) {
+        r->joined = store_pieces_join(&r->put.bytes);
+        if (r->joined == NULL) {
+            return WEIR_ENOMEM;
+        }
+    }
+    (void)snprintf(path, sizeof(path), "/internal/store/%s?position=%" PRIu64 "&channel=%s%s%s",
+                   r->object, r->put.position, r->channel, held, store_priority_query(r->priority));
     const struct store_call call = {
         .peer = k->peer,
         .priority = r->priority,
         .path = path,
-        .body = r->put.bytes,
+        .is_put = true,
+        .body = k->needs_bytes ? r->joined : NULL,
         .timeout_ms = (uint32_t)backoff(TIMEOUT_MS, k->n_timeouts, TIMEOUT_MAX_MS)};
     return store_call_peer(r->cluster, &call, on_remote_put, k, &k->call);
 }
@@ -246,7 +276,7 @@ static struct copy *copy_at(struct store_replication *r, unsigned peer)
 static void update_homes(struct store_replication *r)
 {
     r->homes = (struct store_candidates){.priority = r->priority};
-    r->n_wanted = store_homes_for_put(r->cluster, r->channel, r->object, &r->homes);
+    r->n_wanted = store_homes_for_put(r->cluster, &r->put, &r->homes);
     for (struct copy *k = r->copies; k < r->copies + CONFIG_NODES_MAX; k++) {
         if (k->state != COPY_UNUSED && !store_candidates_have(&r->homes, k->peer)) {
             copy_drop(k);
@@ -261,6 +291,7 @@ static void update_homes(struct store_replication *r)
             unused++;
         }
         *unused = (struct copy){.owner = r, .state = COPY_UNTRIED, .peer = r->homes.peer[i]};
+        unused->needs_bytes = r->put.n_holders == 0;
     }
 }
 
@@ -322,6 +353,11 @@ static void repeat_everywhere(struct store_replication *r)
 
 /* --- The put --- */
 
+void store_replication_hurry(struct store_replication *r)
+{
+    r->is_hurried = true;
+}
+
 void store_replication_cancel(struct store_replication *r)
 {
     for (unsigned i = 0; i < CONFIG_NODES_MAX; i++) {
@@ -331,7 +367,8 @@ void store_replication_cancel(struct store_replication *r)
     env_defer_cancel(&r->defer);
     list_remove(&r->link);
     r->cluster->traffic[r->priority].n_replications--;
-    http_body_unref(r->put.bytes);
+    store_pieces_unref(&r->put.bytes);
+    http_body_unref(r->joined);
     free(r);
 }
 
@@ -350,31 +387,67 @@ static void finish(struct store_replication *r, int status)
     cb(data, status, nodes, n);
 }
 
-static bool has_met_full_disk(const struct store_replication *r)
+/* A home counts as full until its retry has succeeded. */
+static unsigned count_full(const struct store_replication *r)
 {
-    for (unsigned i = 0; i < CONFIG_NODES_MAX; i++) {
-        if (r->copies[i].state == COPY_FAILED && r->copies[i].status == WEIR_ENOSPC) {
-            return true;
-        }
+    unsigned n = 0;
+    for (const struct copy *k = r->copies; k < r->copies + CONFIG_NODES_MAX; k++) {
+        n += (k->state == COPY_FAILED || k->state == COPY_RUNNING) && k->status == WEIR_ENOSPC;
     }
-    return false;
+    return n;
+}
+
+static unsigned count_needed(const struct store_replication *r)
+{
+    unsigned n_possible = MAX(r->homes.n - count_full(r), 1);
+    if (r->put.if_full == STORE_FULL_FEWER) {
+        return MIN(r->n_wanted, n_possible);
+    }
+    return r->n_wanted;
 }
 
 static bool is_complete(const struct store_replication *r)
 {
-    return count(r, COPY_STORED) >= r->n_wanted;
+    return count(r, COPY_STORED) >= count_needed(r);
 }
 
 static void on_changed(struct env_defer *defer)
 {
     struct store_replication *r = defer->data;
+    unsigned n_full = count_full(r);
     if (is_complete(r)) {
         finish(r, 0);
     } else if (r->priority == STORE_BACKGROUND && count(r, COPY_RUNNING) == 0) {
-        finish(r, has_met_full_disk(r) ? WEIR_ENOSPC : WEIR_EUNAVAILABLE);
-    } else if (r->put.lacks_space != NULL && lacks_copies(r) && has_met_full_disk(r)) {
+        finish(r, n_full > 0 ? WEIR_ENOSPC : WEIR_EUNAVAILABLE);
+    } else if (n_full > 0 && r->put.if_full != STORE_FULL_WAIT &&
+               r->homes.n - n_full < count_needed(r)) {
+        finish(r, WEIR_ENOSPC);
+    } else if (n_full > 0 && r->put.lacks_space != NULL && lacks_copies(r)) {
         r->put.lacks_space(r->put.data);
     }
+}
+
+/* True if it has a copy, and no other one is likely to come soon. */
+static bool has_all_it_can_get(const struct store_replication *r)
+{
+    bool has_waited = false, has_hope = false;
+    for (const struct copy *k = r->copies; k < r->copies + CONFIG_NODES_MAX; k++) {
+        bool is_open = k->state == COPY_UNTRIED || k->state == COPY_RUNNING;
+        has_waited |= k->state == COPY_STORED && now_of(r) - k->since_ns >= HURRY_NS;
+        has_hope |= is_open && store_peer_is_healthy(r->cluster, k->peer, r->priority);
+    }
+    return count(r, COPY_STORED) > 0 && (has_waited || !has_hope);
+}
+
+/* The rest of a backlog does not wait for the same homes again. */
+static void finish_with_fewer(struct store_replication *r)
+{
+    for (const struct copy *k = r->copies; k < r->copies + CONFIG_NODES_MAX; k++) {
+        if (k->state == COPY_RUNNING && now_of(r) - k->since_ns >= HURRY_NS / 2) {
+            store_peer_failed(r->cluster, k->peer, r->priority, "slow", WEIR_ETIMEOUT);
+        }
+    }
+    finish(r, 0);
 }
 
 static void advance(struct store_replication *r)
@@ -392,7 +465,9 @@ static void on_review(struct env_timer *timer)
     if (is_complete(r)) {
         return;
     }
-    if (fault_on("put_repeats")) {
+    if (r->is_hurried && has_all_it_can_get(r)) {
+        finish_with_fewer(r);
+    } else if (fault_on("put_repeats")) {
         repeat_everywhere(r);
     } else if (!lacks_copies(r)) {
         hedge(r);
@@ -404,7 +479,7 @@ static int replicate(struct store_cluster *c, const struct store_put *put,
                      struct error *err)
 {
     struct store_traffic *traffic = &c->traffic[priority];
-    size_t len = put->bytes->len;
+    size_t len = put->bytes.len;
     if (c->closing) {
         return error_set(err, WEIR_ECLOSED, "store: closing");
     }
@@ -430,7 +505,7 @@ static int replicate(struct store_cluster *c, const struct store_put *put,
     r->put = *put;
     r->put.object = r->object;
     r->put.channel = r->channel;
-    r->put.bytes = http_body_ref(put->bytes);
+    store_pieces_ref(&put->bytes);
     list_push_back(&c->replications, &r->link);
     traffic->n_replications++;
     retry_budget_earn(&traffic->hedges, 1);
@@ -451,8 +526,10 @@ int store_replicate(struct store_cluster *c, const char *channel, const char *ob
                     uint64_t position, struct http_body *bytes, store_replicate_cb cb, void *data,
                     struct error *err)
 {
-    const struct store_put put = {channel, object, position, bytes, cb, NULL, data};
+    struct store_put put = {
+        .channel = channel, .object = object, .position = position, .cb = cb, .data = data};
     struct store_replication *r = NULL;
+    store_pieces_add(&put.bytes, bytes);
     return replicate(c, &put, STORE_BACKGROUND, &r, err);
 }
 

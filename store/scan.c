@@ -78,6 +78,6 @@ int store_scan_start(struct store *s, const char *object, struct store_scan *sca
     memcpy(scan->object, object, strlen(object) + 1);
     (void)snprintf(scan->path, STORE_PATH_MAX, "%s/%.2s/%s" STORE_SUSPECT_SUFFIX, store_dir(s),
                    object, object);
-    env_path_size_start(store_hold(s), scan->path, &scan->io, on_mark);
+    env_path_size_start(store_retain(s), scan->path, &scan->io, on_mark);
     return 0;
 }

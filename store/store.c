@@ -18,6 +18,7 @@
 #define NAME_MAX_BYTES 64
 #define NAME_CHARS     "0123456789abcdefghijklmnopqrstuvwxyz._-"
 #define HEX_DIGITS     "0123456789abcdef"
+#define INIT_BYTES_MAX 16384
 #define COMPLAINTS_NS  UINT64_C(60000000000)
 
 bool store_object_valid(const char *object)
@@ -102,7 +103,7 @@ static void close_when_done(struct store *s)
     if (s->closing) {
         store_close_idle_files(s);
     }
-    if (s->closing && s->n_holds == 0) {
+    if (s->closing && s->n_users == 0) {
         s->close_defer.data = s;
         env_defer(s->env, &s->close_defer, close_run);
     }
@@ -143,22 +144,27 @@ static int put_end(struct store_request *r, const char *object, int status)
         metric_add(s->put_errors, 1);
         return status;
     }
-    metric_add(s->put_bytes, (int64_t)r->body->len);
+    metric_add(s->put_bytes, (int64_t)r->write.bytes.len);
     metric_observe_us(s->put_us, (now_ns - r->started_ns) / 1000);
     if (r->quiet) {
         return 0;
     }
-    if (r->kind == STORE_LIVE_PUTS) {
-        store_cache_offer_live(s->cache, object, r->write.position, r->body, now_ns);
-    } else {
-        store_cache_offer(s->cache, object, r->write.position, r->body, now_ns);
+    uint64_t position = r->write.position;
+    for (unsigned i = 0; i < r->write.bytes.n; i++) {
+        struct http_body *body = r->write.bytes.at[i];
+        if (r->kind != STORE_LIVE_PUTS) {
+            store_cache_offer(s->cache, object, position, body, now_ns);
+        } else if (!store_held_mark_on_disk(s, object, position, body->len)) {
+            store_cache_offer_live(s->cache, object, position, body, now_ns);
+        }
+        position += body->len;
     }
     return 0;
 }
 
-int store_put_start(struct store *s, const struct store_access *a, struct http_body *bytes,
-                    store_put_cb cb, void *data, struct store_request **ret_request,
-                    struct error *err)
+int store_put_pieces(struct store *s, const struct store_access *a,
+                     const struct store_pieces *bytes, store_put_cb cb, void *data,
+                     struct store_request **ret_request, struct error *err)
 {
     struct store_request *r = NULL;
     size_t n = bytes->len;
@@ -180,15 +186,27 @@ int store_put_start(struct store *s, const struct store_access *a, struct http_b
     r->end = put_end;
     r->cb = cb;
     r->quiet = a->is_quiet || is_upload;
-    r->reserve_bytes = is_live || a->is_quiet ? 0 : s->options.reserve_bytes;
-    r->body = http_body_ref(bytes);
-    r->write = (struct store_write){.position = a->position, .bytes = bytes};
+    r->free_bytes_min += is_live || a->is_quiet ? 0 : s->options.reserve_bytes;
+    if (is_live && n <= INIT_BYTES_MAX && strstr(a->object, "/init-") != NULL) {
+        r->free_bytes_min = 0; /* the recording needs it once there is space again */
+    }
+    r->write = (struct store_write){.position = a->position, .bytes = *bytes};
+    store_pieces_ref(bytes);
     r->started_ns = env_now_ns(s->env);
     rc = store_request_start(r, a->object, err);
     if (rc == 0 && ret_request != NULL) {
         *ret_request = r;
     }
     return rc;
+}
+
+int store_put_start(struct store *s, const struct store_access *a, struct http_body *bytes,
+                    store_put_cb cb, void *data, struct store_request **ret_request,
+                    struct error *err)
+{
+    struct store_pieces pieces = {0};
+    store_pieces_add(&pieces, bytes);
+    return store_put_pieces(s, a, &pieces, cb, data, ret_request, err);
 }
 
 int store_put(struct store *s, const char *object, uint64_t position, struct http_body *bytes,
@@ -301,6 +319,9 @@ struct http_body *store_cached(struct store *s, const char *object, uint64_t pos
                                uint64_t size)
 {
     struct http_body *body = store_cache_get(s->cache, object, position, size);
+    if (body == NULL) {
+        body = store_held_read(s, object, position, size);
+    }
     metric_add(s->cache_hits, body != NULL ? 1 : 0);
     return body;
 }
@@ -451,14 +472,14 @@ int store_forget(struct store *s, const char *broadcast, char *ret_path, size_t 
     return 0;
 }
 
-struct env *store_hold(struct store *s)
+struct env *store_retain(struct store *s)
 {
-    s->n_holds++;
+    s->n_users++;
     return s->env;
 }
 
 void store_release(struct store *s)
 {
-    s->n_holds--;
+    s->n_users--;
     close_when_done(s);
 }

@@ -1,6 +1,6 @@
-/* The segment store of one node: objects on disk, appended part by part, each part durable before
- * its reference is committed. An object is one segment (its parts joined), one init segment or one
- * thumbnail.
+/* The segment store of one node: objects on disk, each durable before its reference is committed.
+ * An object is one segment (its parts joined), one init segment or one thumbnail. Live video that
+ * is not durable yet is in store/held.h.
  *
  *   <data>/store/<first 2 hex of broadcast>/<broadcast>/<name>    plain bytes; CRC in the log
  *   <data>/store/<first 2 hex of broadcast>/<broadcast>/<name>~   empty: <name> must be checked

@@ -10,7 +10,8 @@
 
 /* Writes up to the last whole block. Returns the number of bytes written, which may be 0, or a
  * negative code. The caller writes the rest, and syncs. The bytes are copied first, unless their
- * address and `offset` are equal modulo BLOCKS_SIZE. */
-ssize_t env_file_write_blocks(struct env_file *file, const void *buf, size_t n, uint64_t offset);
+ * address and their offset in the file are equal modulo BLOCKS_SIZE. */
+ssize_t env_file_write_blocks(struct env_file *file, const struct iovec *iov, unsigned n,
+                              uint64_t offset);
 
 #endif

@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -14,6 +15,7 @@
 #define BOUNCE_BYTES (1u << 20)
 #define ZERO_BYTES   (256u << 10)
 #define BULK_BYTES   (32u << 10) /* from here on, zeros cost a busy disk more than they save */
+#define RANGES_MAX   32          /* of one system call */
 #define NOWHERE      UINT64_MAX
 
 static const uint8_t zeros[ZERO_BYTES] __attribute__((aligned(BLOCK)));
@@ -103,6 +105,17 @@ struct source {
     size_t at; /* in iov[0] */
 };
 
+/* At most the rest of iov[0]. */
+static void source_skip(struct source *s, size_t n)
+{
+    s->at += n;
+    if (s->at == s->iov->iov_len) {
+        s->iov++;
+        s->n--;
+        s->at = 0;
+    }
+}
+
 static size_t source_take(struct source *s, uint8_t *out, size_t room)
 {
     size_t done = 0;
@@ -110,12 +123,7 @@ static size_t source_take(struct source *s, uint8_t *out, size_t room)
         size_t left = s->iov->iov_len - s->at, n = left < room - done ? left : room - done;
         memcpy(out + done, (const uint8_t *)s->iov->iov_base + s->at, n);
         done += n;
-        s->at += n;
-        if (s->at == s->iov->iov_len) {
-            s->iov++;
-            s->n--;
-            s->at = 0;
-        }
+        source_skip(s, n);
     }
     return done;
 }
@@ -142,18 +150,28 @@ static int head_read(struct direct *d, uint64_t offset, uint8_t *out)
     return 0;
 }
 
-/* Writes `data`, then `more`. Both are aligned, and either may be empty. */
-static int put(struct direct *d, const uint8_t *data, size_t n, const uint8_t *more, size_t n_more,
-               uint64_t at)
+/* Bytes for one write. Each range is aligned by the time it is written. */
+struct ranges {
+    struct iovec at[RANGES_MAX];
+    unsigned n;
+};
+
+static void ranges_add(struct ranges *r, const uint8_t *data, size_t len)
 {
-    size_t done = 0;
-    while (done < n + n_more) {
-        size_t skip = done < n ? done : n;
-        struct iovec rest[2] = {
-            {(void *)(uintptr_t)(data + skip), n - skip},
-            {(void *)(uintptr_t)(more + (done - skip)), n_more - (done - skip)}};
-        unsigned first = rest[0].iov_len == 0;
-        ssize_t rc = pwritev(d->direct_fd, rest + first, (int)(2 - first), (off_t)(at + done));
+    struct iovec *last = r->n > 0 ? &r->at[r->n - 1] : NULL;
+    if (last != NULL && (uint8_t *)last->iov_base + last->iov_len == data) {
+        last->iov_len += len;
+    } else if (len > 0) {
+        r->at[r->n++] = (struct iovec){(void *)(uintptr_t)data, len};
+    }
+}
+
+/* Uses up the ranges. */
+static int put(const struct direct *d, struct ranges *r, uint64_t at)
+{
+    struct iovec *rest = r->at;
+    while (r->n > 0) {
+        ssize_t rc = pwritev(d->direct_fd, rest, (int)r->n, (off_t)at);
         if (rc < 0 && errno == EINTR) {
             continue;
         }
@@ -163,7 +181,14 @@ static int put(struct direct *d, const uint8_t *data, size_t n, const uint8_t *m
         if (rc == 0 || (size_t)rc % BLOCK != 0) { /* the next write would not be aligned */
             return WEIR_EIO;
         }
-        done += (size_t)rc;
+        size_t done = (size_t)rc;
+        at += done;
+        for (; r->n > 0 && done >= rest->iov_len; rest++, r->n--) {
+            done -= rest->iov_len;
+        }
+        if (r->n > 0) {
+            *rest = (struct iovec){(uint8_t *)rest->iov_base + done, rest->iov_len - done};
+        }
     }
     return 0;
 }
@@ -203,7 +228,10 @@ bool direct_write(struct direct *d, const struct env_io *io, bool is_busy, int *
         if (is_busy && whole >= BULK_BYTES) {
             d->n_writes = 0;
         }
-        rc = put(d, buffer, whole, zeros, zeros_behind(d, at + whole, whole), at);
+        struct ranges ranges = {0};
+        ranges_add(&ranges, buffer, whole);
+        ranges_add(&ranges, zeros, zeros_behind(d, at + whole, whole));
+        rc = put(d, &ranges, at);
         if (rc != 0) {
             break;
         }
@@ -222,42 +250,55 @@ bool direct_write(struct direct *d, const struct env_io *io, bool is_busy, int *
     return true;
 }
 
-/* For bytes that lie in memory as they will in their blocks: only the first block is copied. */
-static int put_aligned(struct direct *d, const uint8_t *data, uint64_t offset, uint64_t end)
+/* The buffer starts with the bytes before `offset` in its block. Of bytes that lie in memory as
+ * they will in their blocks, only the partial blocks are copied there. */
+static int put_blocks(const struct direct *d, struct source *s, uint64_t offset, uint64_t end)
 {
-    size_t have = offset % BLOCK, n_first = (BLOCK - have) % BLOCK;
-    memcpy(buffer + have, data, n_first);
-    return put(d, buffer, have + n_first, data + n_first, (size_t)(end - offset) - n_first,
-               offset - have);
-}
-
-/* The buffer starts with the bytes before `offset` in its block. */
-static int put_blocks(struct direct *d, const uint8_t *data, uint64_t offset, uint64_t end)
-{
-    if ((uintptr_t)data % BLOCK == offset % BLOCK) {
-        return put_aligned(d, data, offset, end);
-    }
+    struct ranges ranges = {0};
+    size_t used = offset % BLOCK;
+    uint64_t at = offset - used;
     int rc = 0;
+    ranges_add(&ranges, buffer, used);
     while (rc == 0 && offset < end) {
-        size_t have = offset % BLOCK, room = BOUNCE_BYTES - have;
-        size_t n = end - offset < room ? (size_t)(end - offset) : room;
-        memcpy(buffer + have, data, n);
-        rc = put(d, buffer, have + n, zeros, 0, offset - have);
-        data += n;
+        const uint8_t *data = (const uint8_t *)s->iov->iov_base + s->at;
+        size_t n = MIN(s->iov->iov_len - s->at, end - offset);
+        bool is_aligned = (uintptr_t)data % BLOCK == offset % BLOCK;
+        if (is_aligned && offset % BLOCK == 0 && n >= BLOCK) {
+            n = n / BLOCK * BLOCK;
+            ranges_add(&ranges, data, n);
+        } else {
+            size_t room = is_aligned ? BLOCK - offset % BLOCK : BOUNCE_BYTES - used;
+            n = MIN(n, room);
+            memcpy(buffer + used, data, n);
+            ranges_add(&ranges, buffer + used, n);
+            used += n;
+        }
+        source_skip(s, n);
         offset += n;
+        if (offset % BLOCK == 0 &&
+            (offset == end || used == BOUNCE_BYTES || ranges.n == RANGES_MAX)) {
+            rc = put(d, &ranges, at);
+            at = offset;
+            used = 0;
+        }
     }
     return rc;
 }
 
-ssize_t direct_write_blocks(int fd, const void *data, size_t n, uint64_t offset)
+ssize_t direct_write_blocks(int fd, const struct iovec *iov, unsigned n, uint64_t offset)
 {
     struct direct d = {.fd = fd, .direct_fd = fd, .block_at = NOWHERE};
-    uint64_t end = (offset + n) / BLOCK * BLOCK;
+    struct source source = {.iov = iov, .n = n};
+    uint64_t end = offset;
+    for (unsigned i = 0; i < n; i++) {
+        end += iov[i].iov_len;
+    }
+    end -= end % BLOCK;
     if (end <= offset || bounce_buffer() == NULL || head_read(&d, offset, buffer) != 0 ||
         fcntl(fd, F_SETFL, O_DIRECT) != 0) {
         return 0;
     }
-    int rc = put_blocks(&d, data, offset, end);
+    int rc = put_blocks(&d, &source, offset, end);
     if (fcntl(fd, F_SETFL, 0) != 0) {
         return error_from_errno(errno);
     }

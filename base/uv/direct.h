@@ -27,7 +27,7 @@ void direct_forget(struct direct *d); /* NULL is allowed */
  * was written; use the page cache. `is_busy`: all io threads have work. */
 bool direct_write(struct direct *d, const struct env_io *io, bool is_busy, int *ret_status);
 /* env_file_write_blocks, for any file: it adds no zeros. */
-ssize_t direct_write_blocks(int fd, const void *data, size_t n, uint64_t offset);
+ssize_t direct_write_blocks(int fd, const struct iovec *iov, unsigned n, uint64_t offset);
 /* Frees the buffer of a thread that has written and now ends. */
 void direct_thread_end(void);
 

@@ -135,10 +135,11 @@ int disk_pwrite(struct env_file *file, const void *buf, size_t n, uint64_t offse
     return 0;
 }
 
-ssize_t disk_write_blocks(struct env_file *file, const void *buf, size_t n, uint64_t offset)
+ssize_t disk_write_blocks(struct env_file *file, const struct iovec *iov, unsigned n,
+                          uint64_t offset)
 {
     changed(file);
-    return direct_write_blocks(fd_of(file), buf, n, offset);
+    return direct_write_blocks(fd_of(file), iov, n, offset);
 }
 
 int disk_sync(struct env_file *file, struct error *err)

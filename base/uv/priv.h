@@ -97,7 +97,8 @@ int disk_truncate(struct env_file *file, uint64_t size, struct error *err);
 int disk_allocate(struct env_file *file, uint64_t size, struct error *err);
 void disk_uncache(struct env_file *file, uint64_t end);
 int disk_punch(struct env_file *file, uint64_t offset, uint64_t n);
-ssize_t disk_write_blocks(struct env_file *file, const void *buf, size_t n, uint64_t offset);
+ssize_t disk_write_blocks(struct env_file *file, const struct iovec *iov, unsigned n,
+                          uint64_t offset);
 int disk_dir_make(struct env *env, const char *path, struct error *err);
 int disk_dir_sync(struct env *env, const char *path, struct error *err);
 int disk_dir_list(struct env *env, const char *path, env_dir_cb cb, void *data, struct error *err);

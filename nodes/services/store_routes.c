@@ -5,6 +5,7 @@
 #include "net/http/in_place.h"
 #include "nodes/homes/homes.h"
 #include "nodes/services/forwarding/serving.h"
+#include "store/held.h"
 #include "store/priority.h"
 
 #define PREFIX "/internal/store/"
@@ -91,6 +92,30 @@ static bool is_misdirected(const struct node *node, struct http_exchange *ex)
            homes_state(node->homes, homes_partition(node->homes, channel)) == HOME_NONE;
 }
 
+static int start_put(struct store *store, struct http_exchange *ex,
+                     const struct store_access *access, struct store_request **ret_request,
+                     struct error *err)
+{
+    uint64_t held_size = 0;
+    if (!get_number(ex, "held", &held_size)) {
+        return error_set(err, WEIR_EINVAL, "held");
+    }
+    if (held_size > 0) {
+        struct store_pieces held;
+        if (!store_held_pieces(store, access->object, access->position, held_size, &held)) {
+            return WEIR_ENOTFOUND;
+        }
+        return store_put_pieces(store, access, &held, put_done, ex, ret_request, err);
+    }
+    struct http_body *body = http_request_take_body(ex);
+    if (body == NULL) {
+        return WEIR_ENOMEM;
+    }
+    int rc = store_put_start(store, access, body, put_done, ex, ret_request, err);
+    http_body_unref(body);
+    return rc;
+}
+
 static void put(void *data, struct http_exchange *ex)
 {
     const struct node *node = data;
@@ -110,11 +135,7 @@ static void put(void *data, struct http_exchange *ex)
     }
     const struct store_access access = access_of(ex, object, position);
     struct store_request *request = NULL;
-    struct http_body *body = http_request_take_body(ex);
-    int rc = body == NULL
-                 ? WEIR_ENOMEM
-                 : store_put_start(node->store, &access, body, put_done, ex, &request, &err);
-    http_body_unref(body);
+    int rc = start_put(node->store, ex, &access, &request, &err);
     if (rc != 0) {
         fail(ex, rc, err.text[0] != '\0' ? err.text : "put");
         return;

@@ -9,7 +9,7 @@ weir_test(store_queue SOURCES test_store_queue.c
   DEPS store media net config base PKGS libuv)
 weir_test(store_replicate SOURCES test_store_replicate.c
   LIBS virtual_env -Wl,--wrap=store_call_peer,--wrap=http_call_cancel
-    -Wl,--wrap=store_put_start,--wrap=store_request_cancel
+    -Wl,--wrap=store_put_pieces,--wrap=store_request_cancel
   DEPS store net config base)
 weir_test(store_nomem SOURCES test_store_nomem.c
   LIBS -Wl,--wrap=malloc -Wl,--wrap=calloc -Wl,--wrap=realloc DEPS store media net config base PKGS libuv)

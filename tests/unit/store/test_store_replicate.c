@@ -32,11 +32,14 @@ static struct {
         unsigned n;
     } at[NODES];
     unsigned n_homes, n_stored, n_without_space;
+    struct store_put model;
+    unsigned n_with_bytes;
+    int result; /* the number of copies, or an error */
 } t;
 
 __typeof__(store_call_peer) __wrap_store_call_peer;
 __typeof__(http_call_cancel) __wrap_http_call_cancel;
-__typeof__(store_put_start) __wrap_store_put_start;
+__typeof__(store_put_pieces) __wrap_store_put_pieces;
 __typeof__(store_request_cancel) __wrap_store_request_cancel;
 
 static void *add_request(unsigned node, struct request request)
@@ -49,14 +52,19 @@ static void *add_request(unsigned node, struct request request)
 int __wrap_store_call_peer(struct store_cluster *c, const struct store_call *call, http_call_cb cb,
                            void *data, struct http_call **ret_call)
 {
+    if (call->body != NULL) {
+        assert_memory_equal(call->body->data, "part", 4);
+        t.n_with_bytes++;
+    }
+    assert_true((strstr(call->path, "&held=4") == NULL) == (call->body != NULL));
     *ret_call =
         add_request(c->peers[call->peer].node->id - 1, (struct request){true, NULL, cb, data});
     return 0;
 }
 
-int __wrap_store_put_start(struct store *store, const struct store_access *access,
-                           struct http_body *bytes, store_put_cb cb, void *data,
-                           struct store_request **ret_request, struct error *err)
+int __wrap_store_put_pieces(struct store *store, const struct store_access *access,
+                            const struct store_pieces *bytes, store_put_cb cb, void *data,
+                            struct store_request **ret_request, struct error *err)
 {
     (void)store;
     (void)access;
@@ -176,14 +184,19 @@ static struct store_replication *put_parts(unsigned n_streams)
 {
     struct store_replication *r = NULL;
     char object[64];
-    const struct store_put put = {"alice",   object,         0,   http_body_copy("part", 4),
-                                  on_stored, on_lacks_space, NULL};
+    struct store_put put = t.model;
+    put.channel = "alice";
+    put.object = object;
+    put.cb = put.cb != NULL ? put.cb : on_stored;
+    put.lacks_space = on_lacks_space;
+    store_pieces_add(&put.bytes, http_body_copy("pa", 2));
+    store_pieces_add(&put.bytes, http_body_copy("rt", 2));
     t.n_stored = 0;
     for (unsigned i = 0; i < n_streams; i++) {
         (void)snprintf(object, sizeof(object), "%016x/source-1-0.m4s", i);
         assert_int_equal(store_replicate_live(cluster, &put, &r, NULL), 0);
     }
-    http_body_unref(put.bytes);
+    store_pieces_unref(&put.bytes);
     return r;
 }
 
@@ -267,6 +280,68 @@ static void waiting_put__finds_a_new_home(void **state)
     assert_int_equal(t.n_stored, 1);
 }
 
+static void holder__gets_the_bytes_only_if_it_has_lost_them(void **state)
+{
+    static char name[] = "n3";
+    static char *const holders[] = {name};
+    (void)state;
+    t.model = (struct store_put){.holders = holders, .n_holders = 1};
+    put_parts(STREAMS);
+    assert_true(n_open(2) == STREAMS && t.n_with_bytes == 0);
+    answer(2, 404);
+    assert_true(n_open(2) == STREAMS && t.n_with_bytes == STREAMS);
+    answer_all();
+    assert_int_equal(t.n_stored, STREAMS);
+}
+
+static void on_result(void *data, int status, const char *const *nodes, unsigned n)
+{
+    (void)data;
+    (void)nodes;
+    t.result = status == 0 ? (int)n : status;
+}
+
+/* 0: it waits. */
+static int put_with_answers(enum store_if_full if_full, int own, int second, int third)
+{
+    t.model = (struct store_put){.cb = on_result, .if_full = if_full};
+    t.result = 0;
+    put_parts(1);
+    for (unsigned i = 0; i < 2; i++) {
+        answer(0, own);
+        answer(1, second);
+        answer(2, third);
+    }
+    return t.result;
+}
+
+static void full_disks__end_a_put_only_if_too_few_others_remain(void **state)
+{
+    (void)state;
+    assert_int_equal(put_with_answers(STORE_FULL_FAIL, WEIR_ENOSPC, 0, 0), 2);
+    assert_int_equal(put_with_answers(STORE_FULL_FAIL, 0, 507, 507), WEIR_ENOSPC);
+    assert_int_equal(put_with_answers(STORE_FULL_FEWER, 0, 507, 507), 1);
+    assert_int_equal(put_with_answers(STORE_FULL_FEWER, WEIR_ENOSPC, 507, 507), WEIR_ENOSPC);
+    assert_int_equal(put_with_answers(STORE_FULL_FAIL, 0, 507, 500), 0);
+}
+
+static void hurried_puts__wait_once_for_silent_homes(void **state)
+{
+    (void)state;
+    t.model.cb = on_result;
+    store_replication_hurry(put_parts(1));
+    answer(0, 0);
+    virtual_env_run(&env, SECOND_US);
+    assert_int_equal(t.result, 0);
+    virtual_env_run(&env, 2 * SECOND_US);
+    assert_int_equal(t.result, 1);
+    t.result = 0;
+    store_replication_hurry(put_parts(1));
+    answer(0, 0);
+    virtual_env_run(&env, 300 * MS_US);
+    assert_int_equal(t.result, 1);
+}
+
 static void cancel__abandons_all_requests(void **state)
 {
     (void)state;
@@ -285,6 +360,9 @@ int main(void)
         TEST(retries__have_a_budget_and_keep_finished_copies),
         TEST(waiting_put__finds_a_new_home),
         TEST(cancel__abandons_all_requests),
+        TEST(holder__gets_the_bytes_only_if_it_has_lost_them),
+        TEST(full_disks__end_a_put_only_if_too_few_others_remain),
+        TEST(hurried_puts__wait_once_for_silent_homes),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
