@@ -123,6 +123,7 @@ enum wire_warning {
     WIRE_WARN_NO_SPACE = 9,           /* from the worker's node: full disks have refused a part */
     WIRE_WARN_AUDIO_DISABLED = 10,    /* an uploaded file has it only in disabled tracks */
     WIRE_WARN_VIDEO_DISABLED = 11,
+    WIRE_WARN_NO_MEMORY = 12, /* from the worker's node: video has waited too long for the disks */
 };
 
 struct wire_position {

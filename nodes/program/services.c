@@ -31,6 +31,7 @@
 #include "nodes/services/forwarding/in_node.h"
 #include "nodes/services/forwarding/media.h"
 #include "nodes/services/pictures/pictures.h"
+#include "nodes/services/recorder/recorder.h"
 #include "nodes/services/relays/relays.h"
 #include "nodes/services/store_routes.h"
 #include "store/bucket.h"
@@ -167,6 +168,7 @@ static int store_start(struct node *node, void **ret_state, struct error *err)
                                     .cache_bytes_max = (uint64_t)config->media_cache_mib << 20,
                                     .free_bytes_min = config_media_free_bytes(config),
                                     .reserve_bytes = config_live_reserve_bytes(config, disk_bytes)};
+    recorder_export_budget(node);
     int rc = store_open(node->env, &options, &node->store, err);
     *ret_state = node->store;
     return rc;

@@ -22,7 +22,6 @@
 #include "nodes/runtime/role.h"
 #include "nodes/services/encoders/path_check.h"
 #include "nodes/site/channel_owner.h"
-#include "nodes/transcode/commit.h"
 #include "nodes/transcode/notices.h"
 #include "nodes/transcode/stream.h"
 #include "proto/calls/media.pb-c.h"
@@ -32,7 +31,6 @@
 #define HARDWARE_GAIN 3         /* decoding and scaling remain */
 #define PAUSED_GAIN   10        /* some paused qualities will get viewers */
 #define STREAM_PREFIX "/internal/transcode/stream/"
-#define BACKLOG_MAX   (UINT64_C(1) << 30) /* bytes, and at most a quarter of a memory limit */
 
 /* When the node stops, a worker waits so long for the end of its segments. */
 #define BOUNDARY_WAIT_MS 2500
@@ -44,7 +42,6 @@ struct transcode {
     struct shares slots;
     long millicores;
     struct hardware hardware;
-    struct stream_backlog backlog;
     struct path_checks path_checks;
     struct notices notices;
     struct metric *gauge;
@@ -138,7 +135,6 @@ static void on_upgraded(void *data, struct env_stream *link, const uint8_t *earl
         return;
     }
     seat->role = t;
-    taking->options.backlog = &t->backlog;
     int rc = stream_new(t->node, &taking->options, link, early, n_early, on_stream_closed, seat,
                         &seat->stream, &err);
     if (rc == 0) {
@@ -293,7 +289,7 @@ static void on_divide(void *data, struct incoming *in, const void *request)
     for (unsigned i = 0; i < t->n_streams; i++) {
         const struct stream_options *o = stream_options(t->streams[i]);
         if (o->broadcast == m->broadcast && strcmp(o->channel, m->channel) == 0) {
-            stream_divide(t->streams[i]);
+            stream_divide(t->streams[i], m->is_routine);
         }
     }
     call_reply(in, NULL);
@@ -312,11 +308,6 @@ static int transcode_start(struct node *node, void **ret_state, struct error *er
     struct resources resources;
     resources_read(&resources);
     t->millicores = resources.millicores;
-    t->backlog.bytes_max = BACKLOG_MAX;
-    if (resources.memory_bytes != 0) {
-        t->backlog.bytes_max = MIN(BACKLOG_MAX, resources.memory_bytes / 4);
-    }
-    (void)commit_parts_metric(); /* an alert needs it before the first part */
     t->gauge = metric_gauge("weir_transcode_streams", "", "Streams transcoded on this node.");
     const struct http_route routes[] = {
         {.method = "GET", .path = "/internal/transcode/chunks", .handler = on_chunks, .data = t},

@@ -12,10 +12,12 @@
 #include "media/package/rendition.h"
 #include "nodes/runtime/children/child.h"
 #include "nodes/services/video/worker_output.h"
-#include "nodes/transcode/commit.h"
 #include "nodes/transcode/division.h"
+#include "nodes/transcode/division_timing.h"
 #include "nodes/transcode/input.h"
 #include "nodes/transcode/relay.h"
+#include "nodes/transcode/sink.h"
+#include "store/pieces.h"
 #include "views/lifecycle/lifecycle.h"
 
 METRIC_STATIC(gauge, encoded_qualities, "weir_transcode_encoded_qualities",
@@ -23,13 +25,8 @@ METRIC_STATIC(gauge, encoded_qualities, "weir_transcode_encoded_qualities",
 METRIC_STATIC(gauge, paused_qualities, "weir_transcode_paused_qualities",
               "Qualities of video that this node does not encode, because nobody watches them.");
 
-/* Above these the reading side waits. */
-#define TO_WORKER_MAX (8u << 20)
-#define UNSTORED_MAX  (64u << 20)
-/* A stream sheds its parts at this lag; at the shorter one if they also exceed UNSTORED_MAX, or the
- * node's backlog is full. Before that, the excess is a burst, such as a replay. */
-#define LAG_MAX_NS       UINT64_C(120000000000)
-#define BURST_LAG_MAX_NS UINT64_C(10000000000)
+#define TO_WORKER_MAX (8u << 20)  /* above it, the reading side waits */
+#define UNDIVIDED_MAX (64u << 20) /* bytes that wait for a division; then the stream sheds */
 
 struct output {
     bool started, is_paused;
@@ -48,14 +45,14 @@ struct stream {
     struct env_timer beat;
     struct child worker;
     struct input input;
-    struct commits *commits;
-    size_t backlog_bytes; /* its share of the node's */
+    struct sink sink;
     struct relay relay;
     struct dates dates;
     struct division division;
+    struct division_timing timing;
     uint64_t next_broadcast; /* of the last division sent to the log */
     struct output renditions[WIRE_RENDITIONS];
-    bool link_paused, ended, is_shedding;
+    bool link_paused, ended;
 };
 
 static void count_quality(const struct output *r, int change)
@@ -65,13 +62,6 @@ static void count_quality(const struct output *r, int change)
     }
 }
 
-static void count_backlog(struct stream *s, size_t bytes)
-{
-    s->options.backlog->bytes -= s->backlog_bytes;
-    s->options.backlog->bytes += bytes;
-    s->backlog_bytes = bytes;
-}
-
 /* --- The end --- */
 
 void stream_kill(struct stream *s)
@@ -79,14 +69,12 @@ void stream_kill(struct stream *s)
     for (unsigned i = 0; i < WIRE_RENDITIONS; i++) {
         count_quality(&s->renditions[i], -1);
     }
-    count_backlog(s, 0);
     env_timer_close(&s->beat);
     relay_close(&s->relay);
     division_close(&s->division);
     child_close(&s->worker);
     input_close(&s->input);
-    commits_free(s->commits);
-    s->commits = NULL;
+    sink_close(&s->sink);
     env_stream_close(s->link, free, s);
 }
 
@@ -133,47 +121,84 @@ static void blame_hardware(const struct stream *s)
     }
 }
 
-/* The record must follow all parts of the old broadcast. False: the stream has ended. */
-static bool divide_if_ready(struct stream *s)
+/* --- Divisions and the backlog. Where they return false, the stream has ended. --- */
+
+static bool check(struct stream *s, int rc, const struct error *err)
 {
-    if (s->division.state != DIVISION_READY || !commits_idle(s->commits)) {
-        return true;
-    }
-    s->next_broadcast = env_random_u64(s->node->env) | 1; /* never 0 */
-    int rc = commits_divide(s->commits, s->next_broadcast);
     if (rc != 0) {
-        stream_close(s, LOG_WARN, error_name(rc));
+        stream_close(s, LOG_WARN, err != NULL && err->code != 0 ? err->text : error_name(rc));
     }
     return rc == 0;
 }
 
-static bool must_shed(const struct stream *s)
+/* The record must follow all parts of the old broadcast. */
+static bool divide_if_ready(struct stream *s)
 {
-    const struct stream_backlog *all = s->options.backlog;
-    bool fills_node = s->backlog_bytes > 0 && all->bytes > all->bytes_max;
-    bool is_full = s->worker.is_held || s->backlog_bytes > UNSTORED_MAX || fills_node;
-    return commits_lag_ns(s->commits) >= (is_full ? BURST_LAG_MAX_NS : LAG_MAX_NS);
+    struct recorder *recorder = sink_recorder(&s->sink);
+    if (s->ended || s->division.state == DIVISION_HOLDING || s->division.state == DIVISION_READY) {
+        recorder_flush(recorder);
+    }
+    if (s->division.state != DIVISION_READY || !recorder_is_idle(recorder)) {
+        return true;
+    }
+    s->next_broadcast = env_random_u64(s->node->env) | 1; /* never 0 */
+    return check(s, recorder_divide(recorder, s->next_broadcast), NULL);
 }
 
-/* False: the stream has ended. */
+static bool follow_timing(struct stream *s, enum timing_state before)
+{
+    struct recorder *recorder = sink_recorder(&s->sink);
+    const enum timing_state state = s->timing.state;
+    struct error err = {0};
+    if (state == before) {
+        return true;
+    }
+    recorder_hurry(recorder, state == TIMING_FORCING);
+    if (state == TIMING_TRYING || state == TIMING_FORCING) {
+        division_request(&s->division);
+        return true;
+    }
+    int rc = division_end(&s->division, false, &err);
+    if (rc == 0 && state == TIMING_PROBING) {
+        rc = recorder_probe_log(recorder, s->options.broadcast);
+    }
+    return check(s, rc, &err);
+}
+
+static bool time_division(struct stream *s)
+{
+    const struct recorder *recorder = sink_recorder(&s->sink);
+    const enum timing_state before = s->timing.state;
+    division_beat(&s->division);
+    if (!s->timing.is_asked || s->sink.is_shedding) {
+        return true;
+    }
+    const struct timing_facts facts = {.is_prompt = recorder_is_prompt(recorder),
+                                       .is_at_boundary = s->division.state == DIVISION_READY,
+                                       .awaits_log = recorder_is_dividing(recorder)};
+    division_timing_beat(&s->timing, facts);
+    return follow_timing(s, before);
+}
+
+static void pace_worker(struct stream *s)
+{
+    if (sink_holds_worker(&s->sink, s->worker.is_held) != s->worker.is_held) {
+        child_hold(&s->worker, !s->worker.is_held);
+    }
+}
+
 static bool limit_backlog(struct stream *s)
 {
-    count_backlog(s, commits_bytes(s->commits) + s->division.held.len);
-    if (!s->is_shedding && must_shed(s)) {
-        log_warn("transcode_shedding", "channel=%s epoch=%" PRId64 " unstored_bytes=%zu",
-                 s->options.channel, s->options.worker_epoch, commits_bytes(s->commits));
-        s->is_shedding = true;
-        commits_shed(s->commits);
+    if (!s->sink.is_shedding &&
+        (s->division.held.len > UNDIVIDED_MAX || sink_is_full(&s->sink, s->worker.is_held))) {
+        sink_shed(&s->sink);
         (void)division_end(&s->division, false, NULL); /* its frames are dropped in any case */
-        count_backlog(s, commits_bytes(s->commits));
     }
-    if (s->is_shedding && commits_idle(s->commits)) {
+    if (s->sink.is_shedding && recorder_is_idle(sink_recorder(&s->sink))) {
         stream_close(s, LOG_WARN, "parts were dropped, and a new worker continues behind them");
         return false;
     }
-    if (s->worker.is_held && (s->is_shedding || commits_bytes(s->commits) <= UNSTORED_MAX / 2)) {
-        child_hold(&s->worker, false);
-    }
+    pace_worker(s);
     return true;
 }
 
@@ -188,8 +213,10 @@ static void on_beat(struct env_timer *timer)
     if (s->input.lends && s->input.loan != NULL) {
         pool_trim(loan_pool(s->input.loan));
     }
-    division_beat(&s->division);
-    if (limit_backlog(s)) {
+    if (s->division.state == DIVISION_NONE && !s->ended) {
+        sink_beat(&s->sink);
+    }
+    if (time_division(s) && limit_backlog(s)) {
         (void)divide_if_ready(s);
     }
 }
@@ -197,7 +224,8 @@ static void on_beat(struct env_timer *timer)
 /* The worker has sent everything, and it is committed. Ingest reads this and closes the link. */
 static void finish_if_done(struct stream *s)
 {
-    if (s->ended && commits_idle(s->commits) && s->division.state != DIVISION_READY) {
+    if (s->ended && recorder_is_idle(sink_recorder(&s->sink)) &&
+        s->division.state != DIVISION_READY) {
         reply_empty(s, WIRE_END);
     }
 }
@@ -242,8 +270,7 @@ static int on_rendition(struct stream *s, const struct wire_frame *f, struct err
     start.paused = r->is_paused = m.paused;
     r->started = true;
     count_quality(r, 1);
-    return commits_add(s->commits, m.rendition, o.object, 0, http_body_copy(m.init, m.init_len),
-                       &start.base, err);
+    return sink_add(&s->sink, &start.base, http_body_copy(m.init, m.init_len), err);
 }
 
 static int on_part(struct stream *s, const struct wire_frame *f, struct error *err)
@@ -260,18 +287,17 @@ static int on_part(struct stream *s, const struct wire_frame *f, struct error *e
     r->open = !m.last;
     struct worker_output o = output_of(s);
     size_t size = (size_t)wire_part_size(&m);
-    uint8_t *bytes = malloc(size + 1); /* not 0 */
-    int rc = bytes != NULL ? loan_gather(s->input.loan, &m, bytes) : WEIR_ENOMEM;
+    struct http_body *body = store_body_new(r->position, size);
+    int rc = body != NULL ? loan_gather(s->input.loan, &m, body->data) : WEIR_ENOMEM;
     if (rc != 0) {
-        free(bytes);
+        http_body_unref(body);
         return error_set(err, rc, "part of %zu bytes: %s", size, error_name(rc));
     }
-    Weir__PartCommitted part = worker_output_part(&o, &m, r->name, bytes);
+    Weir__PartCommitted part = worker_output_part(&o, &m, r->name, body->data);
     part.position = r->position;
     part.wall_ms = dates_epoch_ms(&s->dates, m.start) + part.start_us / 1000;
     r->position += size;
-    return commits_add(s->commits, m.rendition, o.object, part.position, http_body_new(bytes, size),
-                       &part.base, err);
+    return sink_add(&s->sink, &part.base, body, err);
 }
 
 static int on_thumbnail(struct stream *s, const struct wire_frame *f, struct error *err)
@@ -282,8 +308,7 @@ static int on_thumbnail(struct stream *s, const struct wire_frame *f, struct err
     }
     struct worker_output o = output_of(s);
     const Weir__Thumbnail thumbnail = worker_output_thumbnail(&o, &m);
-    return commits_add(s->commits, COMMIT_THUMBNAILS, o.object, 0, http_body_copy(m.data, m.len),
-                       &thumbnail.base, err);
+    return sink_add(&s->sink, &thumbnail.base, http_body_copy(m.data, m.len), err);
 }
 
 static int on_date(struct stream *s, const struct wire_frame *f, struct error *err)
@@ -368,9 +393,7 @@ static void on_worker_output(void *data)
             return;
         }
     }
-    if (commits_bytes(s->commits) > UNSTORED_MAX && !s->is_shedding) {
-        child_hold(&s->worker, true);
-    }
+    pace_worker(s);
     (void)divide_if_ready(s);
 }
 
@@ -403,7 +426,7 @@ static void on_worker_ended(void *data)
     stream_close(s, LOG_WARN, end->error == WEIR_ETIMEOUT ? "the worker hangs" : why);
 }
 
-/* --- Commits --- */
+/* --- From the recorder --- */
 
 static void on_commit_failed(void *data, int status, const char *text)
 {
@@ -411,11 +434,15 @@ static void on_commit_failed(void *data, int status, const char *text)
     stream_close(s, status == WEIR_EFENCED ? LOG_INFO : LOG_WARN, text);
 }
 
-static void on_lacks_space(void *data)
+static void on_gap(void *data, enum lifecycle_gap_reason reason)
 {
     struct bytes b;
     bytes_init(&b, 256);
-    wire_put_warning(&b, WIRE_WARN_NO_SPACE, "the disks of the channel's homes are full");
+    if (reason == GAP_NO_SPACE) {
+        wire_put_warning(&b, WIRE_WARN_NO_SPACE, "the disks of the channel's homes are full");
+    } else {
+        wire_put_warning(&b, WIRE_WARN_NO_MEMORY, "the disks of the channel's homes are too slow");
+    }
     reply(data, &b);
 }
 
@@ -442,12 +469,11 @@ static void on_divided(void *data, bool is_accepted)
         s->relay.first_pts = division_boundary_ticks(&s->division);
         stream_request(s, 1u << WIRE_THUMBNAILS);
     }
-    int rc = division_end(&s->division, is_accepted, &err);
-    if (rc != 0) {
-        stream_close(s, LOG_WARN, err.code != 0 ? err.text : error_name(rc));
-        return;
+    s->timing = (struct division_timing){0};
+    recorder_hurry(sink_recorder(&s->sink), false);
+    if (check(s, division_end(&s->division, is_accepted, &err), &err) && divide_if_ready(s)) {
+        finish_if_done(s);
     }
-    finish_if_done(s);
 }
 
 /* --- From ingest --- */
@@ -512,8 +538,10 @@ int stream_new(struct node *node, const struct stream_options *options, struct e
     input_init(&s->input, options->loan);
     relay_init(&s->relay, on_watch, s);
     division_init(&s->division, commit_frame, s);
-    struct commits_events commits = {s, on_commit_failed, on_commit_done, on_divided,
-                                     on_lacks_space};
+    s->sink = (struct sink){.node = node,
+                            .channel = s->options.channel,
+                            .worker_epoch = options->worker_epoch,
+                            .events = {s, on_commit_failed, on_commit_done, on_divided, on_gap}};
     const struct child_options worker = {
         CHILD_WORKER,
         .argument = options->hardware != NULL ? options->hardware->name : NULL,
@@ -522,7 +550,7 @@ int stream_new(struct node *node, const struct stream_options *options, struct e
         .output = on_worker_output,
         .drained = on_worker_drained,
         .ended = on_worker_ended};
-    int rc = commits_new(node, options->channel, options->worker_epoch, &commits, &s->commits);
+    int rc = sink_open(&s->sink);
     if (rc == 0) {
         rc = env_timer_init(node->env, &s->beat);
     }
@@ -572,11 +600,18 @@ bool stream_is_paused(const struct stream *s, unsigned rendition)
     return s->renditions[rendition].is_paused;
 }
 
-void stream_divide(struct stream *s)
+void stream_divide(struct stream *s, bool is_routine)
 {
-    if (!s->is_shedding) {
-        division_request(&s->division);
+    const enum timing_state before = s->timing.state;
+    if (s->sink.is_shedding) {
+        return;
     }
+    if (s->sink.legacy != NULL) { /* its viewers wait for the disks in any case */
+        division_request(&s->division);
+        return;
+    }
+    division_timing_request(&s->timing, is_routine, recorder_is_prompt(sink_recorder(&s->sink)));
+    (void)follow_timing(s, before);
 }
 
 void stream_relay(struct stream *s, struct env_stream *link, uint8_t rendition)

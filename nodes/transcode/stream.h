@@ -1,14 +1,12 @@
-/* One stream on a transcode node: the link from ingest, the worker process, and the commits of its
- * output.
+/* One stream on a transcode node: the link from ingest, the worker process, and the sink of its
+ * output (sink.h).
  *
- * Each part is stored on enough nodes first, then its record goes to `lifecycle`. Stores run side
- * by side, records are sent in order. The link carries frames of media/worker_wire.h. Ingest's go
- * to the worker (input.h). Warnings, errors, WATCH, a beat every WIRE_BEAT_MS, and END once all
- * is committed go back. A failed or fenced worker closes the link: ingest then assigns another.
+ * The link carries frames of media/worker_wire.h. Ingest's go to the worker (input.h). Warnings,
+ * errors, WATCH, a beat every WIRE_BEAT_MS, and END once all is recorded go back. A failed or
+ * fenced worker closes the link: ingest then assigns another.
  *
- * While the disks or the log fail, parts wait, and instant mode goes on. When too many wait, the
- * stream sheds all further parts. The log allows no gap in a worker's parts, so the link then
- * closes as soon as commits work again. Loop thread. */
+ * The worker and instant mode go on whatever the disks and the log do. If the sink had to shed, the
+ * link closes as soon as the log works again. Loop thread. */
 #ifndef NODES_TRANSCODE_STREAM_H
 #define NODES_TRANSCODE_STREAM_H
 
@@ -18,21 +16,15 @@
 
 struct stream;
 
-/* The unstored video of a node's streams. Above the limit, those that lag shed their parts. */
-struct stream_backlog {
-    uint64_t bytes, bytes_max;
-};
-
 struct stream_options {
     char channel[NAME_LEN_MAX + 1];
     uint64_t broadcast;
     int64_t worker_epoch;
     int64_t wall_ms; /* start of the timeline */
     struct plan plan;
-    struct stream_backlog *backlog; /* of the node */
-    struct hardware *hardware;      /* of the node; NULL: the worker uses x264 */
-    struct loan *loan;              /* of an ingest on this node; may be NULL */
-    bool discontinuity;             /* a gap lies between the log's end and the first segment */
+    struct hardware *hardware; /* of the node; NULL: the worker uses x264 */
+    struct loan *loan;         /* of an ingest on this node; may be NULL */
+    bool discontinuity;        /* a gap lies between the log's end and the first segment */
 };
 
 /* `closed` runs once, when the stream has ended for any reason; the memory may live longer. Takes
@@ -48,8 +40,9 @@ void stream_request(struct stream *s, uint32_t requested);
 bool stream_is_paused(const struct stream *s, unsigned rendition);
 /* True while more parts will come, and each rendition's next one begins a segment. */
 bool stream_is_between_segments(const struct stream *s);
-/* Continues as a new broadcast from the next key frame on; the options then name that one. */
-void stream_divide(struct stream *s);
+/* Continues as a new broadcast from a key frame on; the options then name that one. Repeat it until
+ * then (division_timing.h). It may end the stream. */
+void stream_divide(struct stream *s, bool is_routine);
 /* Ends it now; `closed` does not run. */
 void stream_kill(struct stream *s);
 

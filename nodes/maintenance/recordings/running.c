@@ -189,11 +189,14 @@ void running_event(struct recordings *r, const struct view_event *event)
     const struct lifecycle_size size = lifecycle_live_size(c);
     const uint64_t bytes_max = bytes_max_of(node, c->name);
     plan_round(r, size, bytes_max);
-    bool is_due = find_rerun(r, c->name) != NULL || has_closed_origin(node, c) ||
-                  running_is_due(c->broadcast.origin, size, bytes_max) ||
-                  must_stop_recording(node, c);
-    if (is_due && lifecycle_can_divide(c)) {
+    if (!lifecycle_can_divide(c)) {
+        return;
+    }
+    if (find_rerun(r, c->name) != NULL || has_closed_origin(node, c) ||
+        must_stop_recording(node, c)) {
         request_division(node, c);
+    } else if (running_is_due(c->broadcast.origin, size, bytes_max)) {
+        request_routine_division(node, c);
     }
 }
 

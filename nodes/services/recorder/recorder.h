@@ -9,6 +9,8 @@
 #include "proto/lifecycle.pb-c.h"
 #include "views/lifecycle/lifecycle.h"
 
+#define RECORDER_PUTS_MAX 4 /* of a rendition at once */
+
 struct recorder;
 
 struct recorder_events {
@@ -33,21 +35,39 @@ void recorder_start(struct recorder *r);
 
 /* Queues a RenditionStart, PartCommitted or Thumbnail, which is copied. Its nodes, if any, hold the
  * bytes in memory, and are asked first to store them. Takes the reference to `body`, which is NULL
- * only for a part that is marked as unrecorded. After an error, the stream must end. */
+ * only for a part that is marked as unrecorded, or a start whose bytes are lost. After an error,
+ * the stream must end. */
 int recorder_add(struct recorder *r, const ProtobufCMessage *message, struct http_body *body,
                  struct error *err);
 /* Records what it has of open segments too. */
 void recorder_flush(struct recorder *r);
+/* A flush for somebody who waits, while the log is known to work. From then on, it does without
+ * copies that can't be had, and gives up what no disk takes within seconds. */
+void recorder_hurry(struct recorder *r, bool is_hurried);
 /* Sends a BroadcastDivide. Only while idle; add nothing before its callback. */
 int recorder_divide(struct recorder *r, uint64_t new_broadcast);
+/* Sends one that has no effect and no callback, ahead of any backlog. WEIR_ENOMEM. */
+int recorder_probe_log(struct recorder *r, uint64_t running_broadcast);
 
 bool recorder_is_idle(const struct recorder *r);
+/* A division or probe has no verdict yet. */
+bool recorder_is_dividing(const struct recorder *r);
+/* A flush would probably take less than a second. */
+bool recorder_is_prompt(const struct recorder *r);
+/* So many records wait for the log that no more should be added. */
+bool recorder_is_full(const struct recorder *r);
 /* The log has accepted this step of the rendition, and all before it. 0: none is known. */
 uint64_t recorder_step(const struct recorder *r, uint32_t rendition);
 size_t recorder_bytes(const struct recorder *r); /* that are not stored yet */
 /* For how long the oldest complete segment has waited; 0: none waits. */
 uint64_t recorder_lag_ns(const struct recorder *r);
+
 /* The node's budget for store_held_bytes. */
 uint64_t recorder_budget_bytes(const struct node *node);
+void recorder_export_budget(const struct node *node); /* as a metric */
+/* True if the budget is spent, and a stream that holds so much has more than an equal share. */
+bool recorder_exceeds_share(const struct node *node, uint64_t stream_bytes);
+/* For the metrics: a part was published so long after the worker had made it. */
+void recorder_count_published(uint64_t waited_ns);
 
 #endif

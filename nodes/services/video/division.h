@@ -7,5 +7,7 @@
 
 /* It may get lost. It names the running broadcast, so repeating it does no harm. */
 void request_division(const struct node *node, const struct lifecycle_channel *live);
+/* The same, but the worker postpones it while slow disks would stall the viewers. */
+void request_routine_division(const struct node *node, const struct lifecycle_channel *live);
 
 #endif

@@ -1,0 +1,45 @@
+/* The memory for video that is not recorded yet. */
+#include <sys/param.h>
+#include <unistd.h>
+
+#include "base/metrics.h"
+#include "base/system/resources.h"
+#include "nodes/services/recorder/recorder.h"
+#include "store/held.h"
+
+METRIC_STATIC(gauge, budget_gauge, "weir_recorder_budget_bytes",
+              "The limit for weir_store_held_bytes, from media.unrecorded_mib.");
+
+#define MEMORY_DIVISOR 4
+
+static uint64_t usable_memory_bytes(void)
+{
+    static uint64_t bytes;
+    if (bytes == 0) {
+        struct resources resources;
+        resources_read(&resources);
+        bytes = (uint64_t)sysconf(_SC_PHYS_PAGES) * (uint64_t)sysconf(_SC_PAGESIZE);
+        if (resources.memory_bytes != 0) {
+            bytes = MIN(bytes, resources.memory_bytes);
+        }
+    }
+    return bytes;
+}
+
+uint64_t recorder_budget_bytes(const struct node *node)
+{
+    uint64_t given = (uint64_t)node->config->media_unrecorded_mib << 20;
+    return given != 0 ? given : usable_memory_bytes() / MEMORY_DIVISOR;
+}
+
+void recorder_export_budget(const struct node *node)
+{
+    metric_set(budget_gauge, (int64_t)recorder_budget_bytes(node));
+}
+
+bool recorder_exceeds_share(const struct node *node, uint64_t stream_bytes)
+{
+    uint64_t budget = recorder_budget_bytes(node);
+    return store_held_bytes(node->store) > budget &&
+           stream_bytes > budget / store_held_broadcasts(node->store);
+}
