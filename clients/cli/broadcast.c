@@ -26,6 +26,12 @@ static void print_broadcast(const json_t *b)
     printf("\n");
 }
 
+static void print_disconnected(const struct admin_call *a)
+{
+    printf("encoders disconnected: %lld; nodes not reached: %lld\n",
+           admin_number(a->answer, "encoders"), admin_number(a->answer, "unreached_nodes"));
+}
+
 static void print_purge(const struct admin_call *a)
 {
     const json_t *paths = json_object_get(a->answer, "purge");
@@ -221,6 +227,15 @@ const struct cli_command *const cli_broadcast_commands[] = {
         .options = end_options,
         ADMIN_REQUEST("POST", ADMIN_CHANNEL_PATH "/end",
                       .done = "broadcast {broadcast} of $0 ended", .run = end),
+    },
+    &(const struct cli_command){
+        .name = "disconnect",
+        .summary = "stop a channel's video, also without a quorum",
+        .doc = "Disconnect the channel's encoders at all nodes that respond. They can connect "
+               "again once the cluster has a quorum; `weir broadcast end` then keeps them out.",
+        .options = ADMIN_ROWS(ADMIN_WORD(0, "CHANNEL")),
+        ADMIN_REQUEST("POST", ADMIN_CHANNEL_PATH "/disconnect", .is_repeatable = true,
+                      .print = print_disconnected),
     },
     &(const struct cli_command){
         .name = "allow",

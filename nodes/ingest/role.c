@@ -129,10 +129,21 @@ static const char *on_authenticated(void *data, const char *channel, const char 
     return NULL;
 }
 
+static bool resume_session(void *data, struct session *newer)
+{
+    const struct seat *seat = data;
+    for (unsigned i = 0; i < seat->role->n_seats; i++) {
+        if (session_resume(seat->role->seats[i]->session, newer)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static struct session_owner owner_of(struct ingest *in, struct seat *seat)
 {
-    return (struct session_owner){seat,       on_session_closed, on_authenticated,
-                                  &in->holds, &in->reach,        &in->targets};
+    return (struct session_owner){seat,       on_session_closed, on_authenticated, &in->holds,
+                                  &in->reach, &in->targets,      resume_session};
 }
 
 static void seat_evict(struct seat *seat)
@@ -294,6 +305,17 @@ static void on_standby(void *data, struct incoming *call, const void *request)
     call_reply(call, &reply.base);
 }
 
+static void on_disconnect(void *data, struct incoming *call, const void *request)
+{
+    const struct ingest *in = data;
+    const Weir__EncoderDisconnectRequest *m = request;
+    Weir__EncoderDisconnectReply reply = WEIR__ENCODER_DISCONNECT_REPLY__INIT;
+    for (unsigned i = 0; i < in->n_seats; i++) {
+        reply.encoders += session_disconnect(in->seats[i]->session, m->channel);
+    }
+    call_reply(call, &reply.base);
+}
+
 static void serve_health(void *data, struct incoming *call, const void *message)
 {
     const Weir__EncoderHealthRequest *request = message;
@@ -385,7 +407,7 @@ static void on_reach_check(struct env_timer *timer)
         in->holds.available_since_ms = env_wall_ms(in->node->env);
     }
     for (unsigned i = in->n_seats; i-- > 0 && in->reach.cut_off;) {
-        session_on_cut_off(in->seats[i]->session);
+        session_on_silence(in->seats[i]->session);
     }
 }
 
@@ -428,6 +450,7 @@ static void serve_calls(struct ingest *in)
 {
     answers_start(&in->answers, in->node, &in->reach);
     call_serve(in->node, &weir__standby_request__descriptor, on_standby, in);
+    call_serve(in->node, &weir__encoder_disconnect_request__descriptor, on_disconnect, in);
     call_serve(in->node, &weir__encoder_health_request__descriptor, serve_health, in);
 }
 

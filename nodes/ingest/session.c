@@ -24,7 +24,6 @@ METRIC_STATIC(counter, bytes_total, "weir_ingest_received_bytes_total", "Receive
 #define KEY_TICKS       4 /* an unknown key is looked up again: this node's view may lag */
 #define VIEW_TICKS      (15 * TICKS_PER_S) /* the view is not ready yet */
 #define CLAIM_TICKS     (20 * TICKS_PER_S)
-#define LINGER_TICKS    2                   /* after the last message, before the close */
 #define FINISH_TICKS    (20 * TICKS_PER_S)  /* for the last parts */
 #define BACKLOG_TICKS   (600 * TICKS_PER_S) /* the same while they wait for the disks */
 #define SETTLE_MS       5000                /* for an open journal, at each try */
@@ -102,12 +101,17 @@ void session_dismiss(struct session *s, const char *text)
     session_send_off(s, text);
 }
 
+void session_abort(struct session *s, const char *text)
+{
+    log_info("publish_cut_off", "channel=%s epoch=%" PRId64 " reason=\"%s\"", s->channel, s->epoch,
+             text);
+    s->publisher->ops->abort(s->publisher, text);
+}
+
 void session_send_off(struct session *s, const char *text)
 {
     if (s->accepted) {
-        log_info("publish_cut_off", "channel=%s epoch=%" PRId64 " reason=\"%s\"", s->channel,
-                 s->epoch, text);
-        s->publisher->ops->abort(s->publisher, text);
+        session_abort(s, text);
     } else { /* base/auth_guard.h has logged a wrong key */
         log_event(strcmp(text, WRONG_KEY) == 0 ? LOG_DEBUG : LOG_INFO, "publish_refused",
                   "channel=%s reason=\"%s\"", s->channel, text);
@@ -117,7 +121,7 @@ void session_send_off(struct session *s, const char *text)
     session_enter(s, SESSION_LINGERING);
 }
 
-static int accept_once(struct session *s, struct error *err)
+int session_accept_once(struct session *s, struct error *err)
 {
     if (s->accepted) {
         return 0;
@@ -137,7 +141,7 @@ void session_stand_by(struct session *s)
     }
     stop_delivery(s);
     session_enter(s, SESSION_STANDBY);
-    if (accept_once(s, &err) < 0) {
+    if (session_accept_once(s, &err) < 0) {
         session_dismiss(s, err.text);
     }
 }
@@ -238,8 +242,7 @@ static void on_feed_warning(void *data, const char *text, size_t len)
     log_warn("stream_warning", "channel=%s text=\"%.*s\"", s->channel, (int)len, text);
 }
 
-/* The encoder's side has ended. Its remaining frames still have to be committed. */
-static void finish(struct session *s, const char *why)
+void session_finish(struct session *s, const char *why)
 {
     log_info("publish_ended", "channel=%s epoch=%" PRId64 " reason=\"%s\"", s->channel, s->epoch,
              why);
@@ -304,6 +307,12 @@ static void take_in(void *data, const struct rtmp_message *m)
     }
 }
 
+int session_open_outputs(struct session *s)
+{
+    return outputs_new(s->node, s->owner.targets, s->channel, &s->recent, &s->health,
+                       s->publisher->ops->keeps_opus, &s->outputs);
+}
+
 static int start_delivery(struct session *s, const struct lifecycle_channel *c)
 {
     struct stream_settings settings;
@@ -332,8 +341,7 @@ static int start_delivery(struct session *s, const struct lifecycle_channel *c)
     }
     options.pool = s->publisher->pool;
     intake_set_pool(s->intake, options.pool);
-    rc = outputs_new(s->node, s->owner.targets, s->channel, &s->recent, &s->health,
-                     s->publisher->ops->keeps_opus, &s->outputs);
+    rc = session_open_outputs(s);
     return rc == 0 ? feed_new(s->node, &options, &events, &s->feed) : rc;
 }
 
@@ -367,8 +375,8 @@ static void go_live(struct session *s, int64_t epoch)
     log_info("publish_started", "channel=%s epoch=%" PRId64 " encoder=\"%s\" peer=%s rank=%s",
              s->channel, epoch, p->ops->encoder(p), p->ops->peer(p), rank_name(s->rank));
     recent_replay(&s->recent, take_in, s);
-    if (accept_once(s, &err) < 0 && s->state == SESSION_LIVE) {
-        finish(s, err.text);
+    if (session_accept_once(s, &err) < 0 && s->state == SESSION_LIVE) {
+        session_finish(s, err.text);
     }
 }
 
@@ -431,6 +439,9 @@ static void track(struct session *s)
 static void on_good_key(struct session *s, const char *channel)
 {
     (void)snprintf(s->channel, sizeof(s->channel), "%s", channel);
+    if (s->owner.resume != NULL && s->owner.resume(s->owner.data, s)) {
+        return;
+    }
     track(s);
     if (!tracker_is_current(&s->tracker) || !hold_is_known(s->node, channel)) {
         if (s->ticks > VIEW_TICKS) {
@@ -528,7 +539,7 @@ bool session_received(struct session *s, size_t n)
     if (s->state == SESSION_LIVE) {
         health_received(&s->health, now_ms(s), n);
     }
-    return s->state != SESSION_LINGERING;
+    return s->state != SESSION_LINGERING && s->state != SESSION_PARKED;
 }
 
 /* A primary encoder keeps its slot while a backup or the placeholder bridges a stall. */
@@ -583,8 +594,11 @@ void session_line_down(struct session *s, const char *why)
 {
     switch (s->state) {
     case SESSION_LIVE:
-        finish(s, s->proper_end ? "unpublished" : why);
+        if (!session_park(s)) {
+            session_finish(s, s->proper_end ? "unpublished" : why);
+        }
         break;
+    case SESSION_PARKED:
     case SESSION_FINISHING:
     case SESSION_ENDING:
         break;
@@ -614,7 +628,7 @@ void session_handled(struct session *s, const char *wrong)
     if (s->state == SESSION_CHECKING) {
         check_key(s);
     } else if (s->proper_end && s->state == SESSION_LIVE) {
-        finish(s, "unpublished");
+        session_finish(s, "unpublished");
     } else if (s->proper_end && s->state == SESSION_STANDBY) {
         session_end(s);
     } else if (wrong != NULL && s->state != SESSION_LINGERING) {
@@ -677,10 +691,13 @@ static void on_state_timeout(struct session *s)
             session_check_turn(s);
         } else if (s->yield_ticks > 0 && ++s->yield_ticks > YIELD_TICKS) {
             session_stand_by(s);
-        } else {
+        } else if (!session_stop_without_quorum(s)) {
             outputs_tick(s->outputs);
             session_check_progress(s);
         }
+        break;
+    case SESSION_PARKED:
+        session_check_parked(s);
         break;
     case SESSION_FINISHING:
     case SESSION_ENDING:

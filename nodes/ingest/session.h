@@ -27,6 +27,8 @@ struct session_owner {
     struct hold_watch *holds; /* borrowed */
     struct reach *reach;      /* borrowed */
     struct shares *targets;   /* borrowed; slots for restreams */
+    /* Tries session_resume with each session of this node. May be NULL. */
+    bool (*resume)(void *data, struct session *newer);
 };
 
 /* Ends it at once; `closed` does not run. */
@@ -54,6 +56,12 @@ void session_on_displaced(struct session *s);
 void session_on_key(struct session *s, const char *channel);
 /* Rejects or disconnects the encoder because this node is cut off. Idempotent. */
 void session_on_cut_off(struct session *s);
+/* The same while most nodes are silent, unless no other node can do better. Call it regularly. */
+void session_on_silence(struct session *s);
+/* True: `s` has waited for this encoder, and takes its connection. `newer` ends later. */
+bool session_resume(struct session *s, struct session *newer);
+/* For an operator. True: it was a session of that channel, and is freed later. */
+bool session_disconnect(struct session *s, const char *channel);
 /* True when the session owns the channel and receives frames. */
 bool session_is_live(const struct session *s, const char *channel);
 /* Answers with the figures of a live session (health_report.h). */

@@ -21,7 +21,8 @@ static bool is_waiting(const struct session *s)
 
 static bool is_over(const struct session *s)
 {
-    return s->state == SESSION_FINISHING || s->state == SESSION_ENDING;
+    return s->state == SESSION_PARKED || s->state == SESSION_FINISHING ||
+           s->state == SESSION_ENDING;
 }
 
 bool session_is_live(const struct session *s, const char *channel)
@@ -109,7 +110,7 @@ void session_on_cut_off(struct session *s)
 {
     if (s->state >= SESSION_CHECKING && s->state <= SESSION_LIVE) {
         session_report_presence(s);
-        session_dismiss(s, "This server is cut off from the others, try another one.");
+        session_dismiss(s, SESSION_CUT_OFF);
     }
 }
 

@@ -1,5 +1,6 @@
 /* Shared by session.c, which follows the encoder, session_events.c, which follows the cluster,
- * session_turn.c, which decides when to take the channel, and session_progress.c. */
+ * session_turn.c, which decides when to take the channel, session_progress.c and
+ * session_outage.c. */
 #ifndef NODES_INGEST_SESSION_PRIV_H
 #define NODES_INGEST_SESSION_PRIV_H
 
@@ -10,9 +11,11 @@
 #include "nodes/ingest/standby.h"
 #include "views/accounts/accounts.h"
 
-#define TICK_US     (STANDBY_TICK_MS * UINT64_C(1000))
-#define TICKS_PER_S (1000 / STANDBY_TICK_MS)
-#define SKIPPED_MAX 16
+#define TICK_US         (STANDBY_TICK_MS * UINT64_C(1000))
+#define TICKS_PER_S     (1000 / STANDBY_TICK_MS)
+#define SKIPPED_MAX     16
+#define LINGER_TICKS    2 /* after the last message, before the close */
+#define SESSION_CUT_OFF "This server is cut off from the others, try another one."
 
 /* A session without a byte for so long loses the channel to: */
 #define DEAD_TICKS   TICKS_PER_S           /* a primary that connects: mostly its own encoder */
@@ -34,6 +37,9 @@
  *              only another node can publish          -> LINGERING
  *              it stalls, and a placeholder waits     -> STANDBY, once its frames are committed
  *              any other claim                        -> STANDBY
+ *              its line ends, and a claim would wait  -> PARKED
+ *   PARKED     the encoder connects again             -> LIVE
+ *              claims work again                      -> FINISHING
  *   FINISHING  all parts are committed                -> ENDING when it ended properly, else gone
  *   ENDING     the end is folded                      -> gone
  *   LINGERING  a moment has passed                    -> gone */
@@ -44,6 +50,7 @@ enum session_state {
     SESSION_STANDBY,
     SESSION_CLAIMING,
     SESSION_LIVE,
+    SESSION_PARKED,
     SESSION_FINISHING,
     SESSION_ENDING,
     SESSION_LINGERING,
@@ -101,10 +108,13 @@ struct session {
     struct delay delay; /* from LIVE on */
     struct failover failover;
     unsigned no_media_ticks;
-    uint64_t next_report_ns; /* of its presence */
-    bool prefers_backup;     /* this node can't publish, so a waiting backup may take the channel */
-    bool was_displaced;      /* it lost the channel while sending, so this node may be at fault */
-    bool shows_full_disk;    /* in the channel's health */
+    uint32_t unconfirmed_ms;  /* since the last sign of a quorum */
+    int64_t confirmed_offset; /* of the tracker then */
+    bool has_resumed;         /* from PARKED */
+    uint64_t next_report_ns;  /* of its presence */
+    bool prefers_backup;  /* this node can't publish, so a waiting backup may take the channel */
+    bool was_displaced;   /* it lost the channel while sending, so this node may be at fault */
+    bool shows_full_disk; /* in the channel's health */
 };
 
 void session_enter(struct session *s, enum session_state state);
@@ -122,6 +132,12 @@ const char *session_suspension_text(const struct account_channel *channel);
 void session_dismiss(struct session *s, const char *text);
 /* The same for an end that is no problem: the health does not show it. */
 void session_send_off(struct session *s, const char *text);
+/* Only sends an accepted encoder the reason. */
+void session_abort(struct session *s, const char *text);
+int session_accept_once(struct session *s, struct error *err);
+int session_open_outputs(struct session *s);
+/* The encoder's side has ended. Its remaining frames still have to be committed. */
+void session_finish(struct session *s, const char *why);
 /* Gives up the channel and keeps the encoder. */
 void session_stand_by(struct session *s);
 /* Continues what has waited for the tracker. The session may be freed. */
@@ -146,6 +162,15 @@ void session_stop_progress(struct session *s);
 bool session_await_path(struct session *s, const struct lifecycle_channel *c);
 /* Keeps the broadcast open for this encoder (grace/presence.h). Limits its own rate. */
 void session_report_presence(struct session *s);
+
+/* Each tick of LIVE and PARKED. The result is that of delay_tick. */
+bool session_measure_delay(struct session *s);
+
+/* Enters PARKED. False: the encoder can't resume the session, or need not. */
+bool session_park(struct session *s);
+void session_check_parked(struct session *s);
+/* Each tick of LIVE and PARKED. True: media.no_quorum_ms is over, and the encoder was dismissed. */
+bool session_stop_without_quorum(struct session *s);
 
 /* True while a session above that rank waits for the channel. */
 bool session_has_successor_above(const struct session *s, enum rank rank);

@@ -61,7 +61,7 @@ void session_start_progress(struct session *s, const struct lifecycle_channel *c
 {
     const struct config *config = s->node->config;
     s->unstored_ticks = 0;
-    s->prefers_backup = false;
+    s->prefers_backup = s->has_resumed = false;
     s->delay =
         (struct delay){.part_ms = config->media_part_ms, .segment_ms = config->media_segment_ms};
     failover_reset(&s->failover);
@@ -130,9 +130,10 @@ static bool is_disk_full(const struct session *s)
 
 static void update_refusal(struct session *s, const struct lifecycle_channel *c)
 {
-    if (c != NULL && !s->proven && s->rank == RANK_PRIMARY && c->part_ms > c->session_ms) {
+    if (c != NULL && !s->proven && s->rank == RANK_PRIMARY && c->part_ms > c->session_ms &&
+        (!s->has_resumed || s->unstored_ticks == 0)) {
         s->proven = true;
-        refusal_clear(s->node, s->channel, c->session_ms);
+        refusal_clear(s->node, s->channel, s->has_resumed ? c->part_ms : c->session_ms);
     }
     if (s->shows_full_disk && s->unstored_ticks == 0) {
         s->shows_full_disk = false;
@@ -169,6 +170,17 @@ void session_check_claim(struct session *s)
     check_failover(s, is_stalled);
 }
 
+bool session_measure_delay(struct session *s)
+{
+    const struct lifecycle_channel *c = tracker_live(&s->tracker);
+    bool is_far_behind = delay_tick(&s->delay, c != NULL ? c->end_us : 0);
+    const struct lifecycle_rendition *source = c != NULL ? lifecycle_rendition_by_id(c, 0) : NULL;
+    if (source != NULL) {
+        delay_see_recording(&s->delay, source->next_msn, tracker_recorded(&s->tracker).next_msn);
+    }
+    return is_far_behind;
+}
+
 void session_check_progress(struct session *s)
 {
     const struct lifecycle_channel *c = tracker_live(&s->tracker);
@@ -177,12 +189,8 @@ void session_check_progress(struct session *s)
         return;
     }
     follow_timeline(s, c);
-    if (delay_tick(&s->delay, c != NULL ? c->end_us : 0)) {
+    if (session_measure_delay(s)) {
         feed_skip_ahead(s->feed);
-    }
-    const struct lifecycle_rendition *source = c != NULL ? lifecycle_rendition_by_id(c, 0) : NULL;
-    if (source != NULL) {
-        delay_see_recording(&s->delay, source->next_msn, tracker_recorded(&s->tracker).next_msn);
     }
     if (s->rank != RANK_PLACEHOLDER && s->delay.has_pictures && s->no_media_ticks <= STALL_TICKS) {
         count_time(DELAY_TICK_MS, s->delay.age_ms > DELAY_LATE_MS);

@@ -11,6 +11,7 @@
 #include "nodes/api/request.h"
 #include "nodes/services/encoders/hold.h"
 #include "nodes/services/video/recording_json.h"
+#include "proto/calls/media.pb-c.h"
 #include "proto/lifecycle.pb-c.h"
 #include "views/lifecycle/lifecycle.h"
 
@@ -96,6 +97,43 @@ void channel_end_broadcast(struct api_request *req)
     }
 }
 
+struct disconnection {
+    unsigned n_encoders, n_unreached;
+};
+
+static void on_disconnected(void *data, uint32_t node_id, int rc, const void *reply)
+{
+    const struct api_request *req = data;
+    const Weir__EncoderDisconnectReply *m = reply;
+    struct disconnection *d = req->state;
+    (void)node_id;
+    if (rc == 0) {
+        d->n_encoders += m->encoders;
+    } else if (rc != CALL_NOT_SERVED) {
+        d->n_unreached++;
+    }
+}
+
+static void answer_disconnected(struct api_request *req)
+{
+    const struct disconnection *d = req->state;
+    api_reply(req, 200,
+              json_pack("{s:s, s:i, s:i}", "channel", req->name, "encoders", (int)d->n_encoders,
+                        "unreached_nodes", (int)d->n_unreached));
+}
+
+/* It must work without a quorum, so it writes no record. */
+static void post_disconnect(struct api_request *req)
+{
+    Weir__EncoderDisconnectRequest m = WEIR__ENCODER_DISCONNECT_REQUEST__INIT;
+    if (!api_find_channel(req, NULL) || api_state(req, sizeof(struct disconnection)) == NULL) {
+        return;
+    }
+    m.channel = req->name;
+    API_STEPS(req, answer_disconnected);
+    api_fanout(req, &m.base, (struct fanout_events){.each = on_disconnected});
+}
+
 static void submit_deletion(struct api_request *req, uint64_t id)
 {
     Weir__BroadcastDelete m = WEIR__BROADCAST_DELETE__INIT;
@@ -171,6 +209,9 @@ const struct endpoint api_broadcasts[] = {
             "ends the running broadcast; unless `hold` is false, encoders stay refused while they "
             "keep trying",
             .pass = true),
+    API_ROW("POST", "/api/admin/channels/NAME/disconnect", API_OPERATOR, AT_ANY, NO_PURGE,
+            post_disconnect, NULL, "{channel, encoders: int, unreached_nodes: int}",
+            "disconnects the channel's encoders; with the cluster secret, it needs no quorum"),
     API_ROW("DELETE", "/api/admin/channels/NAME/hold", API_OPERATOR, AT_HOME, NO_PURGE,
             encoder_hold_lift, NULL, "ChannelName",
             "admits encoders again after the end of a broadcast"),

@@ -35,6 +35,7 @@ const struct call_type call_types[] = {
     {CALL(channel_state), CALL_HOME, CALL_READ, .key = "name", .try_ms = 1000},
     {CALL(standby), CALL_NODE, CALL_READ, .try_ms = 1000},
     {CALL(encoder_present), CALL_NODE, CALL_IDEMPOTENT, .try_ms = 1000},
+    {CALL(encoder_disconnect), CALL_ALL_NODES, CALL_IDEMPOTENT, .try_ms = 1000},
     {CALL(path_check), CALL_NODE, CALL_READ, .try_ms = 1000},
     {CALL(whip_offer), CALL_NODE, CALL_ONCE, .try_ms = 40000},
     {CALL(whip_session), CALL_NODE, CALL_IDEMPOTENT, .try_ms = 2000},

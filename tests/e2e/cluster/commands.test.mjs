@@ -550,6 +550,10 @@ command('broadcast end', async (run) => {
   assert.equal((await recording(n1, 'river')).broadcast, broadcast);
 });
 
+command('broadcast disconnect', async (run) => {
+  assert.match(await run('river'), /^encoders disconnected: 0; nodes not reached: \d+\n$/);
+});
+
 command('broadcast allow', async (run) => {
   assert.equal(await run('river'), 'river has no hold\n');
 });

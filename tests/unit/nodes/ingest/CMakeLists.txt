@@ -53,6 +53,11 @@ foreach(name session ranks)
     DEPS nodes/ingest nodes/shared views store media net clients/log log proto config base
     PKGS libprotobuf-c)
 endforeach()
+weir_test(ingest_outage
+  SOURCES test_outage.c session_world.c current_view.c session_ignored.c no_journal.c
+  LIBS virtual_env ${session_wraps} -Wl,--wrap=relays_rights_are_confirmed
+  DEPS nodes/ingest nodes/shared views store media net clients/log log proto config base
+  PKGS libprotobuf-c)
 weir_test(ingest_wrong_keys
   SOURCES test_wrong_keys.c session_world.c current_view.c session_ignored.c
     no_journal.c

@@ -289,7 +289,8 @@ int setup(void **state)
     w.free_bytes = 200u << 20;
     w.key = "live_alice_abcdefghijklmnopqrstuvwxyzabcdefghijklmnopq";
     w.stream = virtual_stream_new(&w.env);
-    struct session_owner owner = {NULL, on_closed, on_authenticated, &w.holds, &w.reach, NULL};
+    struct session_owner owner = {NULL, on_closed, on_authenticated, &w.holds, &w.reach,
+                                  NULL, NULL};
     assert_int_equal(rtmp_session_new(&w.node, &owner, &w.stream->base, &w.session), 0);
     return 0;
 }
@@ -330,8 +331,8 @@ void encoder_sends(const char *what)
 
 void placeholder_waits(void)
 {
-    const struct session_owner owner = {NULL,     on_closed, on_authenticated,
-                                        &w.holds, &w.reach,  NULL};
+    const struct session_owner owner = {NULL, on_closed, on_authenticated, &w.holds, &w.reach,
+                                        NULL, NULL};
     session_kill(w.session);
     assert_int_equal(placeholder_session_new(&w.node, &owner, SOME, &w.channel,
                                              w.config.media_grace_ms, &w.session),

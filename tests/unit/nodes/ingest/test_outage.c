@@ -1,0 +1,105 @@
+/* A session while the cluster has no quorum. */
+#include "nodes/services/relays/relays.h"
+#include "session_world.h"
+
+static bool has_leaders;
+
+__typeof__(relays_rights_are_confirmed) __wrap_relays_rights_are_confirmed;
+bool __wrap_relays_rights_are_confirmed(struct node_relays *relays, const char *channel)
+{
+    (void)relays;
+    (void)channel;
+    return has_leaders;
+}
+
+static bool resume(void *data, struct session *newer)
+{
+    (void)data;
+    return session_resume(w.session, newer);
+}
+
+static void encoder_returns(void)
+{
+    const struct session_owner owner = {.holds = &w.holds, .reach = &w.reach, .resume = resume};
+    struct session *newer = NULL;
+    w.stream = virtual_stream_new(&w.env);
+    w.timestamp_ms = 0;
+    assert_int_equal(rtmp_session_new(&w.node, &owner, &w.stream->base, &newer), 0);
+    encoder_sends("publish");
+    session_kill(newer);
+}
+
+static void loses_quorum(void)
+{
+    goes_live();
+    runs(5, true);
+    w.reach.lacks_quorum = w.channel.journal.is_open = true;
+}
+
+static void silence__releases_the_encoder_and_takes_it_back_without_a_claim(void **state)
+{
+    (void)state;
+    loses_quorum();
+    session_on_silence(w.session);
+    assert_int_equal(w.aborted, 0); /* its homes still publish */
+    runs(4, false);
+    session_on_silence(w.session);
+    virtual_env_run(&w.env, 2 * SECOND_US);
+    assert_true(w.aborted == 1 && w.stream->closed);
+    encoder_returns();
+    w.frames = 0;
+    runs(50, false);
+    session_on_silence(w.session);
+    assert_true(w.frames == 50 && w.claims == 1 && w.finishes == 0 && w.aborted == 1);
+    runs(11, false);
+    session_on_silence(w.session);
+    assert_int_equal(w.aborted, 2);
+}
+
+static void lost_connection__keeps_its_worker_until_the_quorum_returns(void **state)
+{
+    (void)state;
+    loses_quorum();
+    virtual_stream_read(w.stream, NULL, 0, WEIR_ECLOSED);
+    virtual_env_run(&w.env, 60 * SECOND_US);
+    assert_int_equal(w.finishes, 0);
+    w.reach.lacks_quorum = false;
+    virtual_env_run(&w.env, SECOND_US);
+    assert_int_equal(w.finishes, 1);
+}
+
+static void session__stops_after_its_time_without_a_quorum(void **state)
+{
+    (void)state;
+    w.config.n_nodes = 3;
+    w.config.media_no_quorum_ms = 300000;
+    goes_live();
+    has_leaders = true; /* only the disks are slow */
+    runs(300, true);
+    has_leaders = false;
+    runs(290, true);
+    assert_int_equal(w.aborted, 0);
+    runs(11, true);
+    assert_non_null(strstr(w.text, "servers are down"));
+}
+
+static void disconnected_encoder__leaves_no_session_to_resume(void **state)
+{
+    (void)state;
+    loses_quorum();
+    assert_false(session_disconnect(w.session, "bob"));
+    assert_true(session_disconnect(w.session, "alice"));
+    expect_close();
+}
+
+int main(void)
+{
+#define TEST(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
+    const struct CMUnitTest tests[] = {
+        TEST(silence__releases_the_encoder_and_takes_it_back_without_a_claim),
+        TEST(lost_connection__keeps_its_worker_until_the_quorum_returns),
+        TEST(session__stops_after_its_time_without_a_quorum),
+        TEST(disconnected_encoder__leaves_no_session_to_resume),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
