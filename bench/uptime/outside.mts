@@ -23,6 +23,18 @@ export function withBackupEncoder(role: Role, fault: Fault): Fault {
   };
 }
 
+/** Those nodes are paused. The encoder knows only the address of its own node. */
+export function silence(...roles: Role[]): Fault {
+  return {
+    async inject(site, end) {
+      site.streams[0].encoder.keepsNode = true;
+      for (const role of roles) site[role].process.kill('SIGSTOP');
+      await end;
+      for (const role of roles) site[role].process.kill('SIGCONT');
+    },
+  };
+}
+
 export function withPage(
   role: Role,
   fault: Fault,
@@ -34,9 +46,10 @@ export function withPage(
     async prepare(site) {
       await fault.prepare?.(site);
       // Loading Playwright would cost every other trial a second.
-      const { launch } = await import('../../tests/e2e/lib/browser.mjs');
+      const { launch, withoutInstantMode } = await import('../../tests/e2e/lib/browser.mjs');
       const page = await (await launch()).newPage({ viewport: { width: 720, height: 480 } });
       if (mode === 'hls') await page.routeWebSocket(/\.ws\b/, (socket) => socket.close({ code: 4000 }));
+      if (mode === 'hls') await withoutInstantMode(page);
       await page.goto(`${site[role].http}/${CHANNEL}`);
       site.audience.push({ server: 'browser', kind: 'page', client: new Client(page) });
     },

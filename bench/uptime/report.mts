@@ -9,6 +9,7 @@ const KINDS_OF: Record<Figure, string[]> = {
   after_pause_s: ['hls', 'instant'],
   link_s: ['hls', 'instant', 'chat'],
   disk_s: ['hls', 'instant'],
+  no_quorum_s: ['page'],
   player_s: ['page'],
   restart_s: ['hls', 'instant', 'page'],
   bystander_s: ['hls', 'instant', 'chat'],

@@ -21,7 +21,7 @@ import {
   slowDisks,
   throttle,
 } from './faults.mjs';
-import { hangDns, reconnectChats, withBackupEncoder, withPage } from './outside.mjs';
+import { hangDns, reconnectChats, silence, withBackupEncoder, withPage } from './outside.mjs';
 import { restart, restartEach, restartWorker } from './restarts.mjs';
 import type { Scenario } from './scenario.mjs';
 
@@ -332,8 +332,17 @@ export const SCENARIOS: Record<string, Scenario> = {
   },
   no_quorum: {
     about: 'two of three nodes are killed',
-    fault: kill('second', 'third'),
+    fault: withPage('leader', kill('second', 'third'), 'hls'),
     faulty: ['second', 'third'],
+    figure: 'no_quorum_s',
+    isQuick: true,
+    jobs: 3,
+  },
+  no_quorum_silent: {
+    about: 'two of three nodes are paused, and the encoder returns to the third',
+    fault: withPage('leader', silence('second', 'third'), 'hls'),
+    faulty: ['second', 'third'],
+    jobs: 3,
   },
   single_restart: {
     about: 'the only node restarts',

@@ -1,5 +1,5 @@
 /* Detects that this node is cut off from the cluster: no majority of the log's nodes has answered
- * for three seconds. An encoder's stream then can't be stored here. Their brokers answer twice a
+ * for three seconds. Another node may then do better for an encoder. Their brokers answer twice a
  * second, independent of leadership and of other load on their nodes.
  *
  * Leader changes, a log without a leader, dead processes (their machines report them) and a slow

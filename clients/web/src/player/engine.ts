@@ -9,6 +9,7 @@ import { Attention } from './attention';
 import { clearCaptions } from './captions';
 import { BEGINNING, control, modeAtStart, qualityOf } from './control/controller';
 import { SOUND, type Conditions, type Mode, type Preference } from './control/types';
+import { Fallback } from './fallback';
 import { HlsEngine, type EngineEvents } from './hls_engine';
 import { InstantEngine } from './instant/engine';
 import { Line } from './instant/line';
@@ -60,6 +61,14 @@ export class Engine {
   private readonly refusedUntil = new Map<string, number>();
   private hlsSince = 0;
   private trial: Line | undefined;
+  private readonly fallback: Fallback = new Fallback({
+    playlist: () => (this.suitsInstant(this.firstVariant) ? this.offer.videos[0]?.url : undefined),
+    date: () => this.now?.date(),
+    startInstant: () => {
+      this.state = { ...BEGINNING, selection: this.state.selection };
+      this.start();
+    },
+  });
   private hasInstantFailed = false;
   private whenBack: (() => void) | undefined;
   private readonly attention: Attention;
@@ -86,6 +95,7 @@ export class Engine {
     clearInterval(this.steering);
     clearInterval(this.texts);
     this.listeners.abort();
+    this.fallback.end();
     this.stop();
   }
 
@@ -176,7 +186,15 @@ export class Engine {
   // --- Changing ---
 
   private get wantsInstant(): boolean {
-    return this.live && !this.isPlain && Source !== undefined && this.preference === 'lowest';
+    return this.live && !this.isPlain && Source !== undefined && this.preferenceNow === 'lowest';
+  }
+
+  private get preferenceNow(): Preference {
+    return this.fallback.isActive ? 'lowest' : this.preference;
+  }
+
+  private suitsInstant(variant: Variant | undefined): boolean {
+    return this.chosen !== SOUND && this.track === 0 && (variant?.rate ?? 0) >= RATE_MIN;
   }
 
   private get firstMode(): Mode {
@@ -301,6 +319,7 @@ export class Engine {
 
   private startHls(date?: number, start = 0, rendition = this.chosen): void {
     const sound = this.chosen === SOUND ? this.offer.sounds[this.track] : undefined;
+    this.fallback.end();
     this.stop();
     if (this.postpones(() => this.startHls(date, start, rendition))) return;
     const url = sound ? this.url.replace(/(\/master)?\.m3u8$/, `/${sound.name}.m3u8`) : this.url;
@@ -358,18 +377,18 @@ export class Engine {
     const { videos } = this.offer;
     const isServed = (name: string) => nowSeconds() >= (this.refusedUntil.get(name) ?? 0);
     const chosen = videos.find((v) => v.name === this.chosen && isServed(v.name));
-    const rate = (chosen ?? videos[0])?.rate ?? 0;
     return {
       ladder: this.chosen === SOUND ? [] : ladderOf(this.offer, (name) => isServed(name) && (mode === 'instant' || name !== SOUND)),
       chosen: chosen?.name,
-      preference: this.preference,
-      hasInstant: this.wantsInstant && this.chosen !== SOUND && this.track === 0 && rate >= RATE_MIN,
+      preference: this.preferenceNow,
+      hasInstant: this.wantsInstant && this.suitsInstant(chosen ?? videos[0]),
       keepsSpeed: KEEPS_SPEED,
     };
   }
 
   private steer(): void {
     const { now, hasInstantFailed, state: before } = this;
+    this.fallback.see(now instanceof HlsEngine && now.isOverdue);
     const seen = now?.observe();
     if (!now || !seen) return;
     this.hasInstantFailed = false;

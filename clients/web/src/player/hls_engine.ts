@@ -99,6 +99,10 @@ export class HlsEngine implements Playback {
     empty(this.video);
   }
 
+  get isOverdue(): boolean {
+    return this.failover?.isOverdue ?? false;
+  }
+
   get usesMediaSource(): boolean {
     return this.hls !== undefined;
   }

@@ -7,6 +7,7 @@ import { Failover, type Reception } from './failover';
 import { secondsAhead } from './playback';
 
 const OVERDUE_MS = 500;
+const FIRST_PLAYLIST_MS = 3000;
 const BUFFER_MIN_S = 2.5; // a pause that a longer buffer hides is waited out
 
 export class HlsFailover {
@@ -14,6 +15,9 @@ export class HlsFailover {
     reception: () => this.reception(),
     reconnect: () => repeatOpenRequests(this.hls.config),
   });
+  /** No new video arrives, or not even a first playlist. */
+  isOverdue = false;
+  private unlistedMs = 0;
   private silentMs = 0;
   private loadedBytes = 0;
 
@@ -32,15 +36,20 @@ export class HlsFailover {
     this.loadedBytes = bytes;
     if (!media || media.paused || !details?.live || !loadingEnabled || isReceiving) {
       this.reset();
+      this.unlistedMs = details || media?.paused ? 0 : this.unlistedMs + intervalMs;
+      this.isOverdue = this.unlistedMs > FIRST_PLAYLIST_MS;
       return;
     }
     this.silentMs += intervalMs;
     const isOverdue = this.silentMs > this.stepMs(details) + OVERDUE_MS;
-    if (isOverdue && secondsAhead(media) < BUFFER_MIN_S) this.failover.begin();
+    if (!isOverdue || secondsAhead(media) >= BUFFER_MIN_S) return;
+    this.failover.begin();
+    this.isOverdue = true;
   }
 
   private reset(): void {
     this.silentMs = 0;
+    this.isOverdue = false;
     this.failover.end();
   }
 

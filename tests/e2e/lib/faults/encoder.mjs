@@ -31,6 +31,7 @@ export function isReady(node) {
 
 export class Encoder {
   disconnects = 0;
+  keepsNode = false;
   #isStopped = false;
 
   /** Sends to `node`, and after a failure to the next of `nodes` that is ready. */
@@ -52,6 +53,7 @@ export class Encoder {
   async #chooseNode() {
     while (!this.#isStopped) {
       await sleep(RECONNECT_MS);
+      if (this.keepsNode) return;
       for (let tries = 0; tries < this.nodes.length; tries++) {
         this.node = this.nodes[(this.nodes.indexOf(this.node) + 1) % this.nodes.length];
         if (await isReady(this.node)) return;
