@@ -39,7 +39,7 @@ export function withPage(
   role: Role,
   fault: Fault,
   Client: typeof PageViewer | typeof PageClock = PageViewer,
-  mode: 'any' | 'hls' = 'any',
+  mode: 'any' | 'hls' | 'prefers_hls' = 'any',
 ): Fault {
   return {
     ...fault,
@@ -48,8 +48,9 @@ export function withPage(
       // Loading Playwright would cost every other trial a second.
       const { launch, withoutInstantMode } = await import('../../tests/e2e/lib/browser.mjs');
       const page = await (await launch()).newPage({ viewport: { width: 720, height: 480 } });
-      if (mode === 'hls') await page.routeWebSocket(/\.ws\b/, (socket) => socket.close({ code: 4000 }));
-      if (mode === 'hls') await withoutInstantMode(page);
+      if (mode === 'hls')
+        await page.routeWebSocket(/\.ws\b/, (socket) => socket.close({ code: 4000 }));
+      if (mode === 'prefers_hls') await withoutInstantMode(page);
       await page.goto(`${site[role].http}/${CHANNEL}`);
       site.audience.push({ server: 'browser', kind: 'page', client: new Client(page) });
     },

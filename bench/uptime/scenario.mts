@@ -1,7 +1,15 @@
 // What a scenario is, and what its trial reports.
 import type { Options, Site } from '../../tests/e2e/lib/faults/site.mjs';
 
-export const FIGURES = ['after_pause_s', 'link_s', 'player_s', 'bystander_s', 'disk_s', 'no_quorum_s', 'restart_s'] as const;
+export const FIGURES = [
+  'after_pause_s',
+  'link_s',
+  'player_s',
+  'bystander_s',
+  'disk_s',
+  'no_quorum_s',
+  'restart_s',
+] as const;
 export type Figure = (typeof FIGURES)[number];
 export type Role = 'leader' | 'second' | 'third';
 

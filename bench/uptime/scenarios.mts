@@ -332,7 +332,7 @@ export const SCENARIOS: Record<string, Scenario> = {
   },
   no_quorum: {
     about: 'two of three nodes are killed',
-    fault: withPage('leader', kill('second', 'third'), 'hls'),
+    fault: withPage('leader', kill('second', 'third'), PageClock, 'prefers_hls'),
     faulty: ['second', 'third'],
     figure: 'no_quorum_s',
     isQuick: true,
@@ -340,7 +340,7 @@ export const SCENARIOS: Record<string, Scenario> = {
   },
   no_quorum_silent: {
     about: 'two of three nodes are paused, and the encoder returns to the third',
-    fault: withPage('leader', silence('second', 'third'), 'hls'),
+    fault: withPage('leader', silence('second', 'third'), PageClock, 'prefers_hls'),
     faulty: ['second', 'third'],
     jobs: 3,
   },
