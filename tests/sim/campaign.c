@@ -312,7 +312,8 @@ void campaign_take_option(struct campaign *o, int letter)
         campaign_usage(o);
     }
     if (o->jobs == 0 || o->jobs > JOBS_MAX || o->run.shards > SIM_SHARDS_MAX ||
-        (o->run.nodes != 0 && (o->run.nodes < 3 || o->run.nodes > SIM_NODES_MAX))) {
+        o->run.nodes > SIM_NODES_MAX || o->run.nodes == 2 ||
+        (o->run.nodes == 1 && !o->mode->allows_one_node)) {
         campaign_usage(o);
     }
 }

@@ -217,7 +217,8 @@ static void say_mean(const struct sim_options *o, const struct sim_counts *sum, 
 
 int main(int argc, char **argv)
 {
-    static const struct sim_mode mode = {usage, run, say_options, say_mean};
+    static const struct sim_mode mode = {usage, run, say_options, say_mean,
+                                         .allows_one_node = false};
     struct campaign campaign = campaign_default(&mode);
     parse(argc, argv, &campaign);
     return campaign_run(&campaign);

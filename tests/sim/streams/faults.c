@@ -2,13 +2,16 @@
  *
  *   steady -> fault -> healed -> steady again, within RECOVERY_LIMIT_S
  *
- * While a majority works, all losses count, up to LOSS_MAX_S. Otherwise they count from the end of
- * the fault, up to its length again and AFTERMATH_S. */
+ * While a majority of the homes works, all losses of viewers count, up to the kind's limit.
+ * Otherwise they count from the end of the fault, up to its length again and AFTERMATH_S. */
+#include <limits.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "streams.h"
 
-#define LOSS_MAX_S       6
+#define FAILOVER_S       6
+#define UNNOTICED_S      1
 #define AFTERMATH_S      3
 #define STEADY_S         4
 #define RECOVERY_LIMIT_S 30
@@ -16,6 +19,10 @@
 /* An fsync takes 0.2 to 2 s on average. */
 #define SLOWNESS_MIN 400
 #define SLOWNESS_MAX 4000
+/* Below media.free_mib_min, and above log.free_mib_min. */
+#define FULL_DISK_FREE_BYTES (750ULL << 20)
+#define CRASH_SEGMENTS_MAX   2
+#define ANY_SEGMENTS         UINT_MAX
 
 struct fault {
     const struct fault_kind *kind;
@@ -24,7 +31,7 @@ struct fault {
 };
 
 enum fault_reach {
-    REACH_LINK,     /* every node must go on serving */
+    REACH_NONE,     /* every node must go on serving */
     REACH_NODE,     /* every other node must */
     REACH_MAJORITY, /* none can */
 };
@@ -34,7 +41,10 @@ struct fault_kind {
     void (*inject)(const struct fault *f);
     enum fault_reach reach;
     unsigned shortest_s, longest_s;
+    unsigned loss_max_s;     /* of a viewer, unless it reaches a majority */
+    unsigned unrecorded_max; /* published segments of a stream */
     bool may_move_encoders;
+    bool fits_one_node;
 };
 
 /* --- The kinds --- */
@@ -50,6 +60,27 @@ static void slow_disk(const struct fault *f)
 {
     f->node->disk.slow = (unsigned)sim_between(SLOWNESS_MIN, SLOWNESS_MAX);
     sim_say("fault: syncs are %u times slower", f->node->disk.slow);
+}
+
+static void slow_disks(const struct fault *f)
+{
+    slow_disk(f);
+    for (unsigned id = 1; id <= sim.n_nodes; id++) {
+        sim.machines[id].disk.slow = f->node->disk.slow;
+    }
+}
+
+static void fill_disk(const struct fault *f)
+{
+    f->node->disk.capacity = disk_used(&f->node->disk) + FULL_DISK_FREE_BYTES;
+}
+
+static void fill_disks(const struct fault *f)
+{
+    (void)f;
+    for (unsigned id = 1; id <= sim.n_nodes; id++) {
+        fill_disk(&(struct fault){.node = &sim.machines[id]});
+    }
 }
 
 static void freeze_disk(const struct fault *f)
@@ -92,6 +123,13 @@ static void cut_all_links(const struct fault *f)
     }
 }
 
+/* The log has no quorum, but the homes reach each other. */
+static void cut_raft(const struct fault *f)
+{
+    sim.cut_port = PORT_PEER;
+    cut_all_links(f);
+}
+
 static void kill_node(const struct fault *f)
 {
     machine_crash(f->node, CRASH_KILL, f->length_ns);
@@ -104,18 +142,51 @@ static void cut_power(const struct fault *f)
     encoders_leave(f->node->id);
 }
 
+static void kill_others(const struct fault *f)
+{
+    for (unsigned id = 1; id <= sim.n_nodes; id++) {
+        if (id != f->node->id) {
+            machine_crash(&sim.machines[id], CRASH_KILL, f->length_ns);
+        }
+    }
+}
+
+static void kill_all(const struct fault *f)
+{
+    kill_others(f);
+    kill_node(f);
+}
+
+static void cut_all_power(const struct fault *f)
+{
+    for (unsigned id = 1; id <= sim.n_nodes; id++) {
+        cut_power(&(struct fault){.node = &sim.machines[id], .length_ns = f->length_ns});
+    }
+}
+
 /* Some outlast media.grace_ms, and the timeout of the log's client. */
 static const struct fault_kind kinds[] = {
-    {"pause", pause_disks, REACH_MAJORITY, 5, 15, false},
-    {"slow", slow_disk, REACH_NODE, 10, 40, true},
-    {"frozen", freeze_disk, REACH_NODE, 10, 40, true},
-    {"link", cut_link, REACH_LINK, 10, 40, false},
-    {"one-way", cut_one_way, REACH_LINK, 10, 40, false},
-    {"port", cut_port, REACH_LINK, 10, 40, false},
-    {"packets", lose_large_packets, REACH_LINK, 10, 40, false},
-    {"split", cut_all_links, REACH_MAJORITY, 5, 40, true},
-    {"kill", kill_node, REACH_NODE, 1, 20, true},
-    {"power", cut_power, REACH_NODE, 5, 40, true},
+    {"pause", pause_disks, REACH_NONE, 5, 60, .loss_max_s = UNNOTICED_S, .fits_one_node = true},
+    {"slow", slow_disk, REACH_NONE, 10, 60, .loss_max_s = UNNOTICED_S},
+    {"slow-all", slow_disks, REACH_NONE, 10, 60, .loss_max_s = UNNOTICED_S, .fits_one_node = true},
+    {"frozen", freeze_disk, REACH_NONE, 10, 60, .loss_max_s = UNNOTICED_S},
+    {"full", fill_disk, REACH_NONE, 10, 60, .loss_max_s = UNNOTICED_S},
+    {"full-all", fill_disks, REACH_NONE, 10, 60, .loss_max_s = UNNOTICED_S,
+     .unrecorded_max = ANY_SEGMENTS, .fits_one_node = true},
+    {"quorum", cut_raft, REACH_NONE, 10, 60, .loss_max_s = UNNOTICED_S},
+    {"link", cut_link, REACH_NONE, 10, 40, .loss_max_s = FAILOVER_S},
+    {"one-way", cut_one_way, REACH_NONE, 10, 40, .loss_max_s = FAILOVER_S},
+    {"port", cut_port, REACH_NONE, 10, 40, .loss_max_s = FAILOVER_S},
+    {"packets", lose_large_packets, REACH_NONE, 10, 40, .loss_max_s = FAILOVER_S},
+    {"split", cut_all_links, REACH_MAJORITY, 5, 40, .may_move_encoders = true},
+    {"kill", kill_node, REACH_NODE, 1, 20, .loss_max_s = FAILOVER_S, .may_move_encoders = true},
+    {"power", cut_power, REACH_NODE, 5, 40, .loss_max_s = FAILOVER_S, .may_move_encoders = true},
+    {"kill-others", kill_others, REACH_MAJORITY, 5, 40, .unrecorded_max = CRASH_SEGMENTS_MAX,
+     .may_move_encoders = true},
+    {"kill-all", kill_all, REACH_MAJORITY, 5, 15, .unrecorded_max = CRASH_SEGMENTS_MAX,
+     .may_move_encoders = true, .fits_one_node = true},
+    {"power-all", cut_all_power, REACH_MAJORITY, 5, 15, .unrecorded_max = CRASH_SEGMENTS_MAX,
+     .may_move_encoders = true, .fits_one_node = true},
 };
 #define N_KINDS (sizeof(kinds) / sizeof(kinds[0]))
 
@@ -129,9 +200,19 @@ const struct fault_kind *fault_kind_named(const char *name)
     return NULL;
 }
 
+bool fault_kind_needs_cluster(const struct fault_kind *kind)
+{
+    return !kind->fits_one_node;
+}
+
 const struct fault_kind *fault_kind_random(void)
 {
-    return &kinds[sim_below(N_KINDS)];
+    for (;;) {
+        const struct fault_kind *kind = &kinds[sim_below(N_KINDS)];
+        if (sim.n_nodes > 1 || kind->fits_one_node) {
+            return kind;
+        }
+    }
 }
 
 /* --- The bounds --- */
@@ -172,7 +253,7 @@ static void check_loss(const struct fault *f)
 {
     struct viewer_loss loss = worst_loss(f);
     bool had_majority = f->kind->reach != REACH_MAJORITY;
-    if (had_majority && loss.ns > LOSS_MAX_S * SIM_S) {
+    if (had_majority && loss.ns > f->kind->loss_max_s * SIM_S) {
         report(f, loss, "a majority was working");
     } else if (!had_majority && loss.ns > f->length_ns + AFTERMATH_S * SIM_S) {
         report(f, loss, "the fault was over");
@@ -188,7 +269,7 @@ static void on_check(struct event *event)
 static struct fault choose(const struct fault_kind *kind)
 {
     uint64_t node = sim_below(sim.n_nodes);
-    uint64_t peer = (node + sim_between(1, sim.n_nodes - 1)) % sim.n_nodes;
+    uint64_t peer = (node + sim_between(1, MAX(sim.n_nodes - 1, 1))) % sim.n_nodes;
     return (struct fault){kind, &sim.machines[1 + node], &sim.machines[1 + peer],
                           sim_between(kind->shortest_s * SIM_S, kind->longest_s * SIM_S)};
 }
@@ -198,6 +279,7 @@ void fault_run(const struct fault_kind *kind)
     struct fault f = choose(kind);
     struct event check = {0};
     unsigned slowness = f.node->disk.slow, disconnects = encoders_disconnects();
+    audit_note_recorded();
     sim_say("fault: %s for %.1f s, node n%u, peer n%u", kind->name, seconds(f.length_ns),
             f.node->id, f.peer->id);
     viewers_reset_losses();
@@ -209,13 +291,17 @@ void fault_run(const struct fault_kind *kind)
     memset(sim.cut, 0, sizeof(sim.cut));
     memset(sim.small_mtu, 0, sizeof(sim.small_mtu));
     sim.cut_port = 0;
-    f.node->disk.slow = slowness;
+    for (unsigned id = 1; id <= sim.n_nodes; id++) {
+        sim.machines[id].disk.slow = slowness;
+        sim.machines[id].disk.capacity = STREAMS_DISK_BYTES;
+    }
     if (kind->reach == REACH_MAJORITY) {
         viewers_reset_losses();
     }
     if (!run_until_steady(RECOVERY_LIMIT_S)) {
         report(&f, viewers_worst_loss(0), "the streams don't recover");
     }
+    audit_recordings(kind->unrecorded_max);
     event_cancel(&check);
     sim_say("fault: %s has cost %.1f s", kind->name, seconds(worst_loss(&f).ns));
     if (!kind->may_move_encoders && encoders_disconnects() > disconnects) {

@@ -2,6 +2,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "campaign.h"
 #include "streams.h"
@@ -9,14 +10,14 @@
 #define FAULTS_PER_RUN 3
 #define FOUNDING_S     5
 #define START_LIMIT_S  40
-#define DISK_BYTES     (1ULL << 40)
-/* An fsync then takes 50 ms on average, and the streams use about half of what the disk can do. */
+/* An fsync then takes 50 ms on average. */
 #define LOADED_DISK_SLOWNESS 100
 
 static const char *only_fault; /* NULL: several, by seed */
 
 static const char usage[] =
     "with --streams:\n"
+    "  --nodes 1        a site with a single node\n"
     "  --only KIND      one fault of that kind (tests/sim/streams/faults.c)\n";
 
 static bool is_loaded(void)
@@ -35,14 +36,14 @@ static void start_nodes(void)
     sim.n_nodes = sim.options.nodes != 0 ? sim.options.nodes : n_nodes;
     sim.n_shards = sim.options.shards != 0 ? sim.options.shards : 1 + (sim.seed % 4 == 3);
     sim.n_clients = 1;
-    unsigned n_with_log = sim_one_in(2) ? sim.n_nodes : 3;
+    unsigned n_with_log = sim_one_in(2) ? sim.n_nodes : MIN(sim.n_nodes, 3);
     sim_say("%u nodes, %u with the log, %u shards, %u streams", sim.n_nodes, n_with_log,
             sim.n_shards, count_streams());
     machines_init();
     nodes_configure(n_with_log);
     for (unsigned id = 1; id <= sim.n_nodes; id++) {
         struct machine *m = &sim.machines[id];
-        m->disk.capacity = DISK_BYTES;
+        m->disk.capacity = STREAMS_DISK_BYTES;
         m->wall_ms = -(int64_t)(m->offset_ns / SIM_MS); /* the wall clocks agree */
         machine_boot_in(m, sim_below(300 * SIM_MS));
     }
@@ -54,6 +55,7 @@ static void start_clients(struct event *event)
     struct env *env = &event->owner->env;
     unsigned n = sim.n_nodes, viewers_each = is_loaded() ? 1 : n;
     encoders_start(env, count_streams());
+    audit_start(env, count_streams());
     for (unsigned stream = 0; stream < count_streams(); stream++) {
         for (unsigned i = 0; i < viewers_each; i++) {
             viewer_start(env, stream, 1 + (stream / n + i) % n);
@@ -110,6 +112,11 @@ static void say_mean(const struct sim_options *options, const struct sim_counts 
     printf("%" PRIu64 " parts played\n", sum->parts / n_runs);
 }
 
+static bool is_possible(const struct fault_kind *kind, unsigned n_nodes)
+{
+    return kind != NULL && (n_nodes != 1 || !fault_kind_needs_cluster(kind));
+}
+
 static void parse(int argc, char **argv, struct campaign *campaign)
 {
     static const struct option names[] = {
@@ -125,14 +132,16 @@ static void parse(int argc, char **argv, struct campaign *campaign)
             campaign_take_option(campaign, letter);
         }
     }
-    if (optind != argc || (only_fault != NULL && fault_kind_named(only_fault) == NULL)) {
+    if (optind != argc ||
+        (only_fault != NULL && !is_possible(fault_kind_named(only_fault), campaign->run.nodes))) {
         campaign_usage(campaign);
     }
 }
 
 int main(int argc, char **argv)
 {
-    static const struct sim_mode mode = {usage, run, say_options, say_mean};
+    static const struct sim_mode mode = {usage, run, say_options, say_mean,
+                                         .allows_one_node = true};
     struct campaign campaign = campaign_default(&mode);
     const char *temporary = getenv("TMPDIR");
     parse(argc, argv, &campaign);

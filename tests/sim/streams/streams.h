@@ -1,18 +1,20 @@
 /* Whole nodes with live streams, in simulated time (docs/internals/testing.md).
  *
- *   encoder.c -RTMP-> `weir node`, unchanged, on three to five machines -LL-HLS-> viewer.c
+ *   encoder.c -RTMP-> `weir node`, unchanged, on one to five machines -LL-HLS-> viewer.c
  *
- * faults.c injects one fault after another, and bounds the video that each may cost. The other
- * files replace what a node takes from outside its env: loops, I/O threads, workers and the
- * host. */
+ * faults.c injects one fault after another, and bounds the video that each may cost. shown.c and
+ * audit.c compare the viewers' video with each other's and with the recordings. The other files
+ * replace what a node takes from outside its env: loops, I/O threads, workers and the host. */
 #ifndef TESTS_SIM_STREAMS_STREAMS_H
 #define TESTS_SIM_STREAMS_STREAMS_H
 
+#include "net/http.h"
 #include "sim.h"
 
 #define STREAMS_SECRET       "the secret of the simulation"
 #define STREAMS_PER_NODE_MAX 6
 #define STREAMS_MAX          (SIM_NODES_MAX * STREAMS_PER_NODE_MAX)
+#define STREAMS_DISK_BYTES   (1ULL << 40)
 #define CHANNEL_FORMAT       "channel%u" /* of a stream's number */
 
 enum node_port { PORT_PEER = 7101, PORT_BROKER = 7201, PORT_HTTP = 8080, PORT_RTMP = 1935 };
@@ -52,16 +54,28 @@ struct viewer_loss {
 };
 
 void viewer_start(struct env *env, unsigned stream, unsigned node);
+/* Requests a file below the stream's /hls/CHANNEL/. */
+void viewer_get(struct http_client *http, unsigned node, unsigned stream, const char *file,
+                http_call_cb cb, void *data);
 void viewers_reset_losses(void);
 uint64_t viewers_total_loss_ns(void);
 /* The greatest loss since the reset. Viewers at `ignored_node` don't count; 0: all do. */
 struct viewer_loss viewers_worst_loss(unsigned ignored_node);
+
+/* --- audit.c --- */
+
+void audit_start(struct env *env, unsigned n_streams);
+/* What the recordings list now must survive every fault. */
+void audit_note_recorded(void);
+/* Runs until the backlog is recorded. Each recording may have lost so many more segments. */
+void audit_recordings(unsigned lost_max);
 
 /* --- faults.c --- */
 
 struct fault_kind;
 /* NULL: unknown. */
 const struct fault_kind *fault_kind_named(const char *name);
+bool fault_kind_needs_cluster(const struct fault_kind *kind);
 const struct fault_kind *fault_kind_random(void);
 /* Runs until all viewers have played for a while without a loss. False: not within `limit_s`. */
 bool run_until_steady(unsigned limit_s);

@@ -9,7 +9,7 @@
 #include <string.h>
 #include <sys/param.h>
 
-#include "net/http.h"
+#include "shown.h"
 #include "streams.h"
 
 #define BUFFER_FIRST_NS SIM_S
@@ -20,15 +20,13 @@
 #define PATH_SIZE       128
 #define PART_TAG        "#EXT-X-PART:DURATION="
 
-struct part {
-    uint64_t broadcast, msn, index, duration_ns;
-};
-
 struct viewer {
     unsigned stream, node;
     struct http_client *http;
     struct env_timer retry;
     struct part played; /* the last one; broadcast 0: none yet */
+    struct part listed; /* the newest one of the last playlist */
+    uint64_t media_sequence;
     struct part queue[QUEUE_MAX];
     unsigned n_queued;
     uint64_t buffered_until_ns, lost_ns;
@@ -111,10 +109,20 @@ static struct part parse_part(const char *line)
     return part;
 }
 
-static bool is_new(const struct viewer *v, const struct part *part)
+static bool is_after(const struct part *a, const struct part *b)
 {
-    return v->played.broadcast == 0 || part->msn > v->played.msn ||
-           (part->msn == v->played.msn && part->index > v->played.index);
+    return a->msn > b->msn || (a->msn == b->msn && a->index > b->index);
+}
+
+static void check_progress(struct viewer *v, const char *text, const struct part *newest)
+{
+    uint64_t media_sequence = strtoull(behind(text, "#EXT-X-MEDIA-SEQUENCE:"), NULL, 10);
+    if (media_sequence < v->media_sequence || is_after(&v->listed, newest)) {
+        sim_violate(SIM_BACK, CHANNEL_FORMAT " at n%u, after part %" PRIu64 ".%" PRIu64 ":\n%s",
+                    v->stream, v->node, v->listed.msn, v->listed.index, text);
+    }
+    v->media_sequence = media_sequence;
+    v->listed = *newest;
 }
 
 static void drop_first(struct viewer *v)
@@ -126,10 +134,16 @@ static void drop_first(struct viewer *v)
 static void read_playlist(struct viewer *v, const char *text)
 {
     bool has_played = v->played.broadcast != 0, has_ended = strstr(text, "#EXT-X-ENDLIST") != NULL;
+    struct part newest = {0};
     for (const char *line = text; (line = strstr(line, PART_TAG)) != NULL; line++) {
         const struct part part = parse_part(line);
-        has_ended |= has_played && part.broadcast != v->played.broadcast;
-        if (!is_new(v, &part)) {
+        if (has_played && part.broadcast != v->played.broadcast) {
+            has_ended = true;
+            break;
+        }
+        shown_listed(v->stream, &newest, &part);
+        newest = part;
+        if (has_played && !is_after(&part, &v->played)) {
             continue;
         }
         if (v->n_queued == (has_played ? QUEUE_MAX : 1)) {
@@ -140,15 +154,23 @@ static void read_playlist(struct viewer *v, const char *text)
     if (has_ended) {
         sim_violate(SIM_ENDED, "the broadcast of " CHANNEL_FORMAT, v->stream);
     }
+    check_progress(v, text, &newest);
 }
 
 /* --- Requests --- */
 
 static void request_next(struct viewer *v);
+static void on_playlist(void *data, int status, struct http_body *body);
+
+static void get(struct viewer *v, const char *file, http_call_cb cb)
+{
+    viewer_get(v->http, v->node, v->stream, file, cb, v);
+}
 
 static void on_retry(struct env_timer *timer)
 {
-    request_next(timer->data);
+    /* A blocking reload would hide a playlist that has gone back. */
+    get(timer->data, "source.m3u8", on_playlist);
 }
 
 static void retry_later(struct viewer *v, const char *what, int status)
@@ -169,6 +191,7 @@ static void on_part(void *data, int status, struct http_body *body)
         retry_later(v, "part", status);
         return;
     }
+    shown_fetched(v->stream, &v->queue[0], body);
     play(v, &v->queue[0]);
     drop_first(v);
     request_next(v);
@@ -189,18 +212,19 @@ static void on_playlist(void *data, int status, struct http_body *body)
     request_next(v);
 }
 
-static void get(struct viewer *v, const char *file, http_call_cb cb)
+void viewer_get(struct http_client *http, unsigned node, unsigned stream, const char *file,
+                http_call_cb cb, void *data)
 {
     char path[2 * PATH_SIZE];
     struct http_call *call = NULL;
-    (void)snprintf(path, sizeof(path), "/hls/" CHANNEL_FORMAT "/%s", v->stream, file);
+    (void)snprintf(path, sizeof(path), "/hls/" CHANNEL_FORMAT "/%s", stream, file);
     const struct http_call_options options = {.method = "GET",
-                                              .host = sim.machines[v->node].host,
+                                              .host = sim.machines[node].host,
                                               .port = PORT_HTTP,
                                               .path = path,
                                               .timeout_ms = TIMEOUT_MS,
                                               .response_max = 1 << 20};
-    require(http_call(v->http, &options, cb, v, &call, NULL) == 0, "a viewer's request");
+    require(http_call(http, &options, cb, data, &call, NULL) == 0, "a viewer's request");
 }
 
 static void request_next(struct viewer *v)
