@@ -10,8 +10,8 @@
  *   lost-broadcast            one whose parts were shown is not listed
  *   inconsistent-vod          edges have different playlists of an ended broadcast
  *   malformed-vod             one that can't be read
- *   vod-gap                   its numbers have gaps
- *   lost-part                 it ends before a part that was shown
+ *   vod-gap                   its numbers have gaps, or it marks one (crc :gap); see losses.c
+ *   lost-part                 it, or one of its segments, lacks a part that was shown
  *   unreadable                an edge can't serve a playlist or a segment
  *   wrong-segment             a segment is not its parts joined, or edges differ
  *   old-epoch                 see lifecycle.c
@@ -96,6 +96,21 @@ static void judge_parts_of(struct lifecycle *l, const struct op *op, int64_t msn
     }
 }
 
+/* No playlist may have shown where the segment ends. A part of unknown size has at least a byte. */
+static void judge_size(struct lifecycle *l, const struct op *op, int64_t msn, int64_t size)
+{
+    int64_t stream = lifecycle_stream(op), reached = table_get(&l->reached, stream, msn, -1);
+    uint64_t shown = 0;
+    for (int64_t k = 0; k <= reached; k++) {
+        shown += (uint64_t)table_get(&l->size, stream, lifecycle_number(msn, k), 1);
+    }
+    if (shown > (uint64_t)size) {
+        report_anomaly(l->r, "lost-part", "{:channel %lld :part [%lld %lld] :index %lld}",
+                       (long long)lifecycle_field(op, "channel"), (long long)msn,
+                       (long long)reached, (long long)op->index);
+    }
+}
+
 static void judge_segment(struct lifecycle *l, const struct op *op, const struct edn *segment,
                           int64_t *session)
 {
@@ -103,7 +118,6 @@ static void judge_segment(struct lifecycle *l, const struct op *op, const struct
     const struct edn *size = edn_at(segment, 1), *crc = edn_at(segment, 2),
                      *marks = edn_at(segment, 3);
     l->segments++;
-    removals_segment(l, op, edn_int(edn_at(segment, 4), -1), edn_is(crc, "gone"));
     if (edn_is(crc, "gone")) {
         return;
     }
@@ -118,8 +132,9 @@ static void judge_segment(struct lifecycle *l, const struct op *op, const struct
     for (const struct edn *m = marks != NULL ? marks->first : NULL; m != NULL; m = m->next) {
         lifecycle_session(l, op, m, session);
     }
-    lifecycle_hash(l, op, lifecycle_stream(op) ^ 1, msn, crc, "wrong-segment");
+    lifecycle_hash(l, op, lifecycle_stream(op) ^ HASH_SEGMENT, msn, crc, "wrong-segment");
     judge_parts_of(l, op, msn, edn_int(size, -1), crc->i);
+    judge_size(l, op, msn, edn_int(size, -1));
 }
 
 /* --- A playlist --- */
@@ -156,7 +171,7 @@ static const struct edn *first_segment(const struct op *op)
     return segments != NULL ? segments->first : NULL;
 }
 
-/* The place after the last one. Runs are too short for retention, so places start at 0. */
+/* The place after the last one. */
 static int64_t end_place(const struct op *op)
 {
     const struct edn *segments = edn_get(op->value, "segments");
@@ -190,11 +205,40 @@ static int64_t may_omit(struct lifecycle *l, const struct op *op, int64_t from, 
     return stand_ins + session_ends(&l->ops->at[source], from, to);
 }
 
+/* The number of the source's segment at that place. They differ after skipped numbers. */
+static int64_t source_msn(struct lifecycle *l, const struct op *op, int64_t place)
+{
+    int64_t source = table_get(&l->source, lifecycle_field(op, "channel"), broadcast_of(op), -1);
+    if (source < 0 || place < 0) {
+        return place;
+    }
+    for (const struct edn *s = first_segment(&l->ops->at[source]); s != NULL; s = s->next) {
+        if (limited(edn_at(s, 4)) == place) {
+            return limited(edn_at(s, 0));
+        }
+    }
+    return place;
+}
+
+static bool may_follow(struct lifecycle *l, const struct op *op, struct position last,
+                       struct position next)
+{
+    if (last.msn < 0 && (!is_source(op) || !losses_has_shown(l, op, next.msn))) {
+        return true;
+    }
+    int64_t omitted = next.msn - last.msn - 1;
+    if (omitted <= 0) {
+        return omitted == 0;
+    }
+    int64_t allowed = may_omit(l, op, last.place, next.place);
+    return omitted <= allowed || losses_excuse(l, op, last.msn, next.msn, allowed);
+}
+
 static void judge_gap(struct lifecycle *l, const struct op *op, struct position last,
                       struct position next)
 {
-    int64_t omitted = next.msn - last.msn - 1;
-    if (omitted < 0 || (omitted > 0 && omitted > may_omit(l, op, last.place, next.place))) {
+    losses_check_recorded(l, op, last.msn, next.msn);
+    if (!may_follow(l, op, last, next)) {
         report_anomaly(l->r, "vod-gap", "{:channel %lld :msns [%lld %lld] :index %lld}",
                        (long long)lifecycle_field(op, "channel"), (long long)last.msn,
                        (long long)next.msn, (long long)op->index);
@@ -204,7 +248,10 @@ static void judge_gap(struct lifecycle *l, const struct op *op, struct position 
 static void judge_end(struct lifecycle *l, const struct op *op, struct position last)
 {
     const int64_t *top = table_find(&l->top, lifecycle_stream(op), 0);
-    if (top != NULL && MSN_OF(*top) > last.msn + may_omit(l, op, last.place, end_place(op))) {
+    int64_t allowed = may_omit(l, op, last.place, end_place(op));
+    losses_check_recorded(l, op, last.msn, INT64_MAX);
+    if (top != NULL && MSN_OF(*top) > last.msn + allowed &&
+        !losses_excuse(l, op, last.msn, INT64_MAX, allowed)) {
         report_anomaly(l->r, "lost-part",
                        "{:channel %lld :part [%lld %lld] :last-msn %lld :index %lld}",
                        (long long)lifecycle_field(op, "channel"), MSN_OF(*top), PART_OF(*top),
@@ -224,13 +271,15 @@ static void judge_vod(struct lifecycle *l, const struct op *op)
                        malformed->text, (long long)op->index);
         return;
     }
-    lifecycle_hash(l, op, lifecycle_stream(op) ^ 2, 0,
+    lifecycle_hash(l, op, lifecycle_stream(op) ^ HASH_VOD, 0,
                    hash != NULL ? hash : edn_get(op->value, "missing"), "inconsistent-vod");
     for (const struct edn *s = first_segment(op); s != NULL; s = s->next) {
         struct position next = {limited(edn_at(s, 0)), limited(edn_at(s, 4))};
-        if (last.msn >= 0) {
-            judge_gap(l, op, last, next);
+        if (edn_is(edn_at(s, 2), "gap")) {
+            continue;
         }
+        judge_gap(l, op, last, next);
+        removals_segment(l, op, source_msn(l, op, next.place), edn_is(edn_at(s, 2), "gone"));
         judge_segment(l, op, s, &session);
         last = next;
     }
@@ -281,6 +330,7 @@ static void find_lost(struct lifecycle *l)
 void archive_check(struct lifecycle *l)
 {
     find_sources(l);
+    removals_check(l);
     for (size_t i = 0; i < l->ops->n; i++) {
         const struct op *op = &l->ops->at[i];
         if (op_is(op, HISTORY_OK, "vod")) {

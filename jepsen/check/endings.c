@@ -7,8 +7,6 @@
  *
  * An end is allowed after the encoder could not send for SILENT_MAX_NS: no node accepted it, or
  * nodes were stopped with its connection open. Missing video is no such reason. */
-#include <string.h>
-
 #include "jepsen/check/lifecycle_priv.h"
 #include "jepsen/check/windows.h"
 
@@ -35,7 +33,7 @@ static bool stops_nodes(const struct window *fault)
 {
     static const char *const names[] = {"pause-one", "pause-minority", "pause-all", "homes-pause"};
     for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
-        if (window_same(fault, &(struct window){.name = names[i], .len = (int)strlen(names[i])})) {
+        if (window_is(fault, names[i])) {
             return true;
         }
     }

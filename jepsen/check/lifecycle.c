@@ -4,13 +4,17 @@
  *     :expect :same: the last one must be resumed
  *   :playlist {:edge "n1", :channel 1, :rendition "source"} -> and :broadcast, :first 4 (media
  *     sequence), :parts [[msn part crc session size] ..] in order, oldest first (nil where not
- *     known), :offset and :hash of its position; or :malformed "why"
+ *     known), :offset and :hash of its position, :last (complete segment); or :malformed "why"
+ *   :fetch {:edge "n1", :channel 1, :rendition "source", :broadcast "63f5..", :segment 7 or
+ *     :init 0} -> and :crc
  *   :view {:node "n1", :topic "chat", :partition 2} -> and :offset, :hash
  *   :play: stalls.c; :broadcasts, :vod: archive.c; :probe: probes.c; :unpublish: endings.c
  *
  *   inconsistent-part         one part, two contents
- *   nonmonotonic-playlist     the newest part or the media sequence of a reader's next playlist is
- *                             lower
+ *   inconsistent-init         one init segment, two contents; of a media segment: wrong-segment
+ *   nonmonotonic-playlist     the newest part or segment, or the media sequence, of a reader's next
+ *                             playlist is lower
+ *   forked-playlist           a segment ends before a part of it that was shown
  *   playlist-gap              the parts of a playlist do not follow one another
  *   inconsistent-playlist     one offset, two playlists
  *   malformed-playlist        one that can't be read
@@ -19,6 +23,7 @@
  *   old-epoch                 a part of a replaced session follows one of its successor */
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "jepsen/check/lifecycle_priv.h"
 
@@ -50,6 +55,10 @@ void lifecycle_content(struct lifecycle *l, const struct op *op, int64_t number,
     int64_t stream = lifecycle_stream(op);
     int64_t *top = table_put(&l->top, stream, 0, number);
     *top = number > *top ? number : *top;
+    int64_t *seen_ns = table_put(&l->seen, stream, MSN_OF(number), op->time_ns);
+    *seen_ns = MIN(*seen_ns, op->time_ns);
+    int64_t *reached = table_put(&l->reached, stream, MSN_OF(number), 0);
+    *reached = MAX(*reached, PART_OF(number));
     if (!edn_is_int(crc)) {
         return;
     }
@@ -113,7 +122,8 @@ static int64_t judge_parts(struct lifecycle *l, const struct op *op)
                            (long long)lifecycle_field(op, "channel"), MSN_OF(last), PART_OF(last),
                            MSN_OF(part), PART_OF(part), (long long)op->index);
         } else if (last >= 0 && PART_OF(part) == 0) {
-            (void)table_put(&l->last_of, stream, MSN_OF(last), PART_OF(last));
+            int64_t *end = table_put(&l->last_of, stream, MSN_OF(last), PART_OF(last));
+            *end = MIN(*end, PART_OF(last));
         }
         lifecycle_session(l, op, edn_at(p, 3), &session);
         lifecycle_content(l, op, part, edn_at(p, 2), edn_at(p, 4));
@@ -154,11 +164,38 @@ static void judge_playlist(struct lifecycle *l, const struct op *op)
     if (first >= 0) {
         judge_back(l, &l->first, op, "first", first);
     }
+    if (lifecycle_field(op, "last") >= 0) {
+        judge_back(l, &l->last, op, "last", lifecycle_field(op, "last"));
+    }
+    if (edn_get(op->value, "ended") != NULL) {
+        (void)table_put(&l->ended, lifecycle_stream(op), 0, op->time_ns);
+    }
     lifecycle_hash(l, op, lifecycle_stream(op), lifecycle_field(op, "offset"),
                    edn_get(op->value, "hash"), "inconsistent-playlist");
 }
 
+static void find_forks(struct lifecycle *l)
+{
+    for (size_t i = 0; l->last_of.n > 0 && i <= l->last_of.mask; i++) {
+        const struct table_entry *e = &l->last_of.entries[i];
+        if (e->used && table_get(&l->reached, e->a, e->b, 0) > e->value) {
+            report_anomaly(l->r, "forked-playlist", "{:msn %lld :last-part %lld}", (long long)e->b,
+                           (long long)e->value);
+        }
+    }
+}
+
 /* --- Other operations --- */
+
+static void judge_fetch(struct lifecycle *l, const struct op *op)
+{
+    const struct edn *crc = edn_get(op->value, "crc");
+    int64_t stream = lifecycle_stream(op);
+    lifecycle_hash(l, op, stream ^ HASH_SEGMENT, lifecycle_field(op, "segment"), crc,
+                   "wrong-segment");
+    lifecycle_hash(l, op, stream ^ HASH_INIT, lifecycle_field(op, "init"), crc,
+                   "inconsistent-init");
+}
 
 static void judge_publish(struct lifecycle *l, const struct op *op)
 {
@@ -194,6 +231,8 @@ static void judge(struct lifecycle *l)
             judge_publish(l, op);
         } else if (op_is(op, HISTORY_OK, "view")) {
             judge_view(l, op);
+        } else if (op_is(op, HISTORY_OK, "fetch")) {
+            judge_fetch(l, op);
         }
     }
 }
@@ -201,18 +240,21 @@ static void judge(struct lifecycle *l)
 void check_lifecycle(const struct ops *ops, struct report *r)
 {
     struct lifecycle l = {.ops = ops, .r = r};
-    struct table *tables[] = {&l.crc,      &l.size,   &l.last_of,   &l.top,   &l.newest,
-                              &l.first,    &l.hash,   &l.broadcast, &l.shown, &l.listed,
-                              &l.sessions, &l.played, &l.removed,   &l.source};
+    struct table *tables[] = {&l.crc,      &l.size,    &l.last_of,   &l.top,    &l.newest,
+                              &l.first,    &l.hash,    &l.broadcast, &l.shown,  &l.listed,
+                              &l.sessions, &l.played,  &l.removed,   &l.source, &l.last,
+                              &l.seen,     &l.reached, &l.ended};
     for (size_t i = 0; i < sizeof(tables) / sizeof(tables[0]); i++) {
         table_open(tables[i]);
     }
     judge(&l);
     endings_check(&l);
     stalls_check(&l);
-    removals_check(&l);
     probes_check(&l);
+    find_forks(&l);
+    losses_open(&l);
     archive_check(&l);
+    losses_close(&l);
     if (l.playlists + l.plays + l.segments == 0) {
         r->unknown = "no broadcast was read";
     }

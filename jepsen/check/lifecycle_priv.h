@@ -5,10 +5,21 @@
 
 #include "jepsen/check/check.h"
 #include "jepsen/check/table.h"
+#include "jepsen/check/windows.h"
 
 #define PART_BITS       12 /* number of a part: msn << PART_BITS | part */
 #define PART_OF(number) ((long long)((number) & ((1 << PART_BITS) - 1)))
 #define MSN_OF(number)  ((long long)((number) >> PART_BITS))
+
+/* Combined with a stream, these separate the kinds of its hashes. */
+enum { HASH_SEGMENT = 1, HASH_VOD, HASH_INIT };
+
+struct losses {
+    struct windows faults;
+    struct outage *outages;
+    size_t n_outages, cap;
+    bool is_single_node;
+};
 
 struct lifecycle {
     const struct ops *ops;
@@ -26,6 +37,11 @@ struct lifecycle {
     struct table played;    /* process, broadcast -> part */
     struct table removed;   /* broadcast, msn -> how certain */
     struct table source;    /* channel, broadcast -> position in ops of the source's :vod */
+    struct table last;      /* process, stream -> newest complete segment */
+    struct table seen;      /* stream, msn -> when it was first shown */
+    struct table reached;   /* stream, msn -> its newest part shown to any client */
+    struct table ended;     /* stream, 0 -> when its end was first shown */
+    struct losses losses;
     uint64_t playlists, parts, views, plays, vods, segments;
 };
 
@@ -54,9 +70,18 @@ void lifecycle_hash(struct lifecycle *l, const struct op *op, int64_t where, int
 void archive_check(struct lifecycle *l);
 /* removals.c; the first runs before the others */
 void removals_check(struct lifecycle *l);
-void removals_segment(struct lifecycle *l, const struct op *op, int64_t place, bool gone);
+void removals_segment(struct lifecycle *l, const struct op *op, int64_t msn, bool gone);
 void removals_listed(struct lifecycle *l, const struct op *op, int64_t broadcast);
 bool removals_may_lack(struct lifecycle *l, int64_t broadcast);
+/* losses.c. A :vod lacks the segments between the numbers `after` and `before`. */
+void losses_open(struct lifecycle *l);
+void losses_close(struct lifecycle *l);
+bool losses_has_shown(const struct lifecycle *l, const struct op *vod, int64_t before);
+/* False: no fault explains it. A lower rendition may lack `n_omitted` segments anyway. */
+bool losses_excuse(struct lifecycle *l, const struct op *vod, int64_t after, int64_t before,
+                   int64_t n_omitted);
+void losses_check_recorded(struct lifecycle *l, const struct op *vod, int64_t after,
+                           int64_t before);
 /* endings.c */
 void endings_check(struct lifecycle *l);
 /* probes.c */

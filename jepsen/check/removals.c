@@ -1,12 +1,15 @@
 /* Cuts and deletions (jepsen/workloads/editor.h), compared with the final reads.
  *
- *   cut-served       an edge sends a segment of an acknowledged cut, in any rendition
+ *   cut-served       an edge sends a segment of an acknowledged cut, in any rendition, or right
+ *                    after a cut up to now, the newest part before it
  *   cut-too-much     a segment is gone that no cut has touched
  *   deleted-listed   an edge lists a broadcast after its acknowledged deletion
  *   not-erased       a disk has a sample of removed video */
 #include "jepsen/check/lifecycle_priv.h"
 
-#define WHOLE (-1) /* in place of a segment's number */
+#define WHOLE              (-1) /* in place of a segment's number */
+#define IN_FLIGHT_SEGMENTS 17   /* 31 s: the most that a cut up to now takes of later video */
+#define SEGMENTS_MAX       65536
 enum { UNTOUCHED, PERHAPS, CERTAINLY };
 
 static int64_t broadcast_of(const struct op *op)
@@ -26,6 +29,40 @@ static void report(struct lifecycle *l, const char *anomaly, const struct op *op
                    (long long)lifecycle_field(op, "channel"), (long long)msn, (long long)op->index);
 }
 
+/* A cut may touch the next `n` segments, whose numbers may come after skipped ones. */
+static void note_following(struct lifecycle *l, const struct op *op, int64_t msn, int64_t n)
+{
+    int64_t source = table_get(&l->source, lifecycle_field(op, "channel"), broadcast_of(op), -1);
+    if (source < 0) {
+        if (n > 0 && msn < INT64_MAX) {
+            note(l, op, msn + 1, PERHAPS);
+        }
+        return;
+    }
+    const struct edn *s = edn_at(edn_get(l->ops->at[source].value, "segments"), 0);
+    for (; s != NULL && n > 0; s = s->next) {
+        if (edn_int(edn_at(s, 0), -1) > msn) {
+            note(l, op, edn_int(edn_at(s, 0), -1), PERHAPS);
+            n--;
+        }
+    }
+}
+
+static void note_live_cut(struct lifecycle *l, const struct op *op, int64_t how)
+{
+    int64_t from = lifecycle_field(op, "msn"), live = lifecycle_field(op, "live-msn");
+    if (from < 0 || live < 0 || live > SEGMENTS_MAX) {
+        return;
+    }
+    for (int64_t msn = from; msn <= live; msn++) {
+        note(l, op, msn, how);
+    }
+    note_following(l, op, live, IN_FLIGHT_SEGMENTS);
+    if (lifecycle_field(op, "live-status") == 200) {
+        report(l, "cut-served", op, live);
+    }
+}
+
 void removals_check(struct lifecycle *l)
 {
     unsigned n[2] = {0};
@@ -36,7 +73,8 @@ void removals_check(struct lifecycle *l)
         n[cuts] += done;
         if (done || op_is(op, HISTORY_INFO, "remove")) {
             note(l, op, cuts ? msn : WHOLE, done ? CERTAINLY : PERHAPS);
-            note(l, op, cuts && msn < INT64_MAX ? msn + 1 : WHOLE, PERHAPS);
+            note_following(l, op, msn, cuts ? 1 : 0);
+            note_live_cut(l, op, done ? CERTAINLY : PERHAPS);
         } else if (op_is(op, HISTORY_OK, "disk") && lifecycle_field(op, "found") > 0) {
             report(l, "not-erased", op, msn);
         }
@@ -44,12 +82,11 @@ void removals_check(struct lifecycle *l)
     report_figure(l->r, ":cuts %u, :deletions %u", n[1], n[0]);
 }
 
-void removals_segment(struct lifecycle *l, const struct op *op, int64_t place, bool gone)
+void removals_segment(struct lifecycle *l, const struct op *op, int64_t msn, bool gone)
 {
-    int64_t how =
-        place < 0 ? UNTOUCHED : table_get(&l->removed, broadcast_of(op), place, UNTOUCHED);
+    int64_t how = msn < 0 ? UNTOUCHED : table_get(&l->removed, broadcast_of(op), msn, UNTOUCHED);
     if (how == (gone ? UNTOUCHED : CERTAINLY)) {
-        report(l, gone ? "cut-too-much" : "cut-served", op, place);
+        report(l, gone ? "cut-too-much" : "cut-served", op, msn);
     }
 }
 

@@ -19,6 +19,11 @@ bool window_same(const struct window *a, const struct window *b)
     return a->len == b->len && memcmp(a->name, b->name, (size_t)a->len) == 0;
 }
 
+bool window_is(const struct window *w, const char *name)
+{
+    return window_same(w, &(struct window){.name = name, .len = (int)strlen(name)});
+}
+
 /* The newest fault of this name without an end; NULL: none. */
 static struct window *open_window(struct windows *w, const struct window *as, int64_t end_ns)
 {

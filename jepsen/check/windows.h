@@ -20,5 +20,6 @@ struct windows {
 void windows_find(struct windows *w, const struct ops *ops);
 void windows_free(struct windows *w);
 bool window_same(const struct window *a, const struct window *b); /* the same fault */
+bool window_is(const struct window *w, const char *name);
 
 #endif

@@ -558,6 +558,27 @@ static void on_tick(struct env_timer *timer)
 
 /* --- Before and after --- */
 
+static void record_life(const struct host *host, int signal)
+{
+    char value[64];
+    const char *how = signal == SIGKILL ? ", :how :killed" : ", :how :stopped";
+    (void)snprintf(value, sizeof(value), "{:node \"%s\"%s}", host->name, signal != 0 ? how : "");
+    history_put(host->observer, HISTORY_INFO, HISTORY_NEMESIS, signal != 0 ? "exit" : "boot", value,
+                NULL);
+}
+
+/* Video in memory may be lost with its nodes (check/losses.c). */
+static void record_lives(struct run *run)
+{
+    char value[32];
+    (void)snprintf(value, sizeof(value), "{:nodes %u}", run->hosts.founders);
+    history_put(run->history, HISTORY_INFO, HISTORY_NEMESIS, "cluster", value, NULL);
+    for (unsigned i = 0; i < run->hosts.n; i++) {
+        run->hosts.at[i].observe = record_life;
+        run->hosts.at[i].observer = run->history;
+    }
+}
+
 static int raise_cluster(struct run *run, struct error *err)
 {
     const struct run_options *o = run->options;
@@ -592,6 +613,9 @@ static int raise_cluster(struct run *run, struct error *err)
     if (rv == 0) {
         run->history = history_open(path);
         rv = run->history == NULL ? error_set(err, WEIR_EIO, "%s: %s", path, strerror(errno)) : 0;
+    }
+    if (rv == 0 && o->workload->media) {
+        record_lives(run);
     }
     run->world = (struct nemesis_world){.hosts = &run->hosts,
                                         .history = run->history,

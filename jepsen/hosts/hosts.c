@@ -220,6 +220,9 @@ int host_start(struct hosts *h, struct host *host, struct error *err)
     host->pid = pid;
     host->paused = false;
     host->starts++;
+    if (host->observe != NULL) {
+        host->observe(host, 0);
+    }
     return 0;
 }
 
@@ -266,6 +269,9 @@ void host_signal(struct host *host, int signal)
     while (waitpid(host->pid, NULL, 0) < 0 && errno == EINTR) {}
     host->pid = 0;
     host->paused = false;
+    if (host->observe != NULL) {
+        host->observe(host, signal);
+    }
 }
 
 bool host_runs(struct host *host)
@@ -670,6 +676,7 @@ void hosts_close(struct hosts *h)
         if (h->disks) {
             (void)hosts_runf(h, "fsfreeze -u %s", host->disk); /* else its processes never end */
         }
+        host->observe = NULL;
         host_signal(host, SIGKILL);
         host_unmount(h, host);
         (void)hosts_runf(h, "rm -rf %s/data", host->disk); /* the disk is a folder */

@@ -61,6 +61,9 @@ struct host {
     unsigned starts, crashes; /* unexpected exits; the last with crash_status (waitpid's) */
     int crash_status;
     pid_t delay_pid; /* of the program that delays its incoming packets; 0: none */
+    /* Called after host_start with 0, and after a signal has ended the node. May be NULL. */
+    void (*observe)(const struct host *host, int signal);
+    void *observer;
 };
 
 struct hosts {

@@ -330,5 +330,12 @@ const struct fault nemesis_faults[] = {
      .delays_syncs = true,
      .begin = slow_freeze_all,
      .end = slow_end},
+    {.name = "disk-full-all",
+     .about = "all nodes have space for the log, but not for video",
+     .kinds = FAULT_DISK | FAULT_PROCESS,
+     .needs_disk = true,
+     .needs_media = true,
+     .begin = disk_full_all,
+     .end = disk_empty},
 };
 const unsigned nemesis_n_faults = sizeof(nemesis_faults) / sizeof(nemesis_faults[0]);

@@ -57,6 +57,7 @@ FAULT(node_leave_workers);
 
 /* faults_disk.c */
 FAULT(disk_full);
+FAULT(disk_full_all);
 FAULT(disk_empty);
 FAULT(disk_read_only);
 FAULT(disk_writable);

@@ -41,6 +41,7 @@ int clone_start(struct nemesis_world *w, char what[NEMESIS_WHAT_MAX], struct err
     }
     clone_host = h->at[i];
     clone_host.pid = 0;
+    clone_host.observe = NULL;
     (void)snprintf(clone_host.dir, sizeof(clone_host.dir), "%s/clone-%u", h->work, w->faults);
     (void)hosts_runf(h, "mkdir -p %s", clone_host.dir);
     /* Files of the running node may disappear during the copy. */

@@ -1,4 +1,4 @@
-/* Disk faults, on one host at a time: the other nodes still have the lost data. */
+/* Disk faults. Data is damaged on one host at a time, so the other nodes still have it. */
 #include <fcntl.h>
 #include <ftw.h>
 #include <signal.h>
@@ -59,10 +59,29 @@ int disk_full(struct nemesis_world *w, char what[NEMESIS_WHAT_MAX], struct error
                  err);
 }
 
+static int shell_at_hit(struct nemesis_world *w, const char *command, struct error *err)
+{
+    for (unsigned i = 0; i < w->hosts->n; i++) {
+        int rv = w->hit[i] ? shell(w, &w->hosts->at[i], command, err) : 0;
+        if (rv != 0) {
+            return rv;
+        }
+    }
+    return 0;
+}
+
+/* In the workloads with video, the log needs 32 MiB, and video 128. */
+int disk_full_all(struct nemesis_world *w, char what[NEMESIS_WHAT_MAX], struct error *err)
+{
+    nemesis_choose(w, HOSTS_MAX, what);
+    return shell_at_hit(
+        w, "fallocate -l $(($(df -B1M --output=avail $d | tail -1) - 96))M $d/ballast", err);
+}
+
 int disk_empty(struct nemesis_world *w, char what[NEMESIS_WHAT_MAX], struct error *err)
 {
     (void)what;
-    return shell(w, the_one(w), "rm -f $d/ballast", err);
+    return shell_at_hit(w, "rm -f $d/ballast", err);
 }
 
 /* --- Read-only: what ext4 does to itself after an error --- */

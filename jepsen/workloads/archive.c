@@ -166,11 +166,13 @@ static void put_segment(struct chain *c, bool gone, const struct http_body *body
     if (body != NULL) {
         (void)snprintf(content, sizeof(content), "%zu %" PRIu32, body->len,
                        crc32c(0, body->data, body->len));
+    } else if (c->playlist.segments[c->segment].unrecorded) {
+        (void)snprintf(content, sizeof(content), "nil :gap");
     }
-    bool fits = str_format(out, TEXT_MAX - c->len, "%s[%" PRIu64 " %s [%s] %" PRIu64 "%s]",
-                           c->len > 0 ? " " : "", msn, gone ? "nil :gone" : content, marks,
-                           c->playlist.first + c->segment,
-                           c->playlist.segments[c->segment].discontinuity ? " :discontinuity" : "");
+    bool fits =
+        str_format(out, TEXT_MAX - c->len, "%s[%" PRIu64 " %s [%s] %" PRIu32 "%s]",
+                   c->len > 0 ? " " : "", msn, gone ? "nil :gone" : content, marks, c->segment,
+                   c->playlist.segments[c->segment].discontinuity ? " :discontinuity" : "");
     if (!fits) {
         run_failed(c->archive->stage->run, "too many segments for the reader");
         return;
@@ -207,9 +209,15 @@ static void next_segment(struct chain *c)
 {
     char path[PATH_SIZE];
     const struct hls_playlist *p = &c->playlist;
-    while (c->rendition != 0 && c->segment < p->n_segments && p->segments[c->segment].source) {
-        c->segment++;
-        c->stand_ins++;
+    for (; c->segment < p->n_segments; c->segment++) {
+        const struct hls_segment *s = &p->segments[c->segment];
+        if (c->rendition != 0 && (s->source || s->unrecorded)) {
+            c->stand_ins++;
+        } else if (s->unrecorded) {
+            put_segment(c, false, NULL);
+        } else {
+            break;
+        }
     }
     if (c->segment == p->n_segments) {
         char *more = malloc(TEXT_MAX + 64);

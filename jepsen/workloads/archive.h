@@ -7,8 +7,8 @@
  *   :broadcasts {:edge "n1", :channel 0} -> :broadcasts [["63f5.." duration-ms] ..] newest first
  *   :vod {:edge "n1", :channel 0, :broadcast "63f5..", :rendition "source"}
  *     -> :hash of the playlist, :segments [[msn size crc [session ..] place :discontinuity?] ..];
- *     place: its number in the playlist; size and crc nil: it could not be read; crc :gone: cut;
- *     :missing true: there is no such playlist */
+ *     place: its index in the playlist; size and crc nil: it could not be read; crc :gone: cut;
+ *     crc :gap: not recorded; :missing true: there is no such playlist */
 #ifndef JEPSEN_WORKLOADS_ARCHIVE_H
 #define JEPSEN_WORKLOADS_ARCHIVE_H
 

@@ -29,6 +29,9 @@ struct editor {
     unsigned clears;
     unsigned n_caching; /* open requests to relays */
     json_int_t from_ms, to_ms;
+    bool is_to_now;
+    struct hls_part live; /* the newest part before a cut up to now */
+    int live_status;
     struct hls_playlist playlist;
     struct sample now, samples[SAMPLES_MAX];
     unsigned n;
@@ -67,23 +70,53 @@ static void end(struct editor *e, enum history_type type, const char *error)
 {
     struct process *p = e->p;
     const char *edge = edge_of(e)->name;
+    char live[64] = "";
+    if (e->is_to_now) {
+        (void)snprintf(live, sizeof(live), ", :live-msn %" PRIu64 ", :live-status %d", e->live.msn,
+                       e->live_status);
+    }
+    e->is_to_now = false;
+    e->live_status = 0;
     e->p = NULL;
     e->due_ns = stage_now_ns(e->stage) + PAUSE_NS / (type == HISTORY_FAIL ? 4 : 1);
     process_end(p, type, error,
-                "{:edge \"%s\", :channel %u, :broadcast \"%s\", :msn %" PRIu64 ", :%s true}", edge,
-                e->now.of.channel, e->now.of.broadcast, e->now.of.msn,
-                e->deletes ? "delete" : "cut");
+                "{:edge \"%s\", :channel %u, :broadcast \"%s\", :msn %" PRIu64 ", :%s true%s}",
+                edge, e->now.of.channel, e->now.of.broadcast, e->now.of.msn,
+                e->deletes ? "delete" : "cut", live);
+}
+
+static void succeed(struct editor *e)
+{
+    e->samples[e->n++] = e->now;
+    end(e, HISTORY_OK, NULL);
+}
+
+static void on_live_part(void *data, int status, struct http_body *body)
+{
+    struct editor *e = data;
+    (void)body;
+    e->live_status = status;
+    succeed(e);
 }
 
 static void on_removed(void *data, int status, json_t *answer)
 {
     struct editor *e = data;
     const char *error = NULL;
+    char path[128];
     enum history_type type = web_outcome(status, answer, &error);
-    if (type == HISTORY_OK) {
-        e->samples[e->n++] = e->now;
+    if (type != HISTORY_OK) {
+        end(e, type, error);
+        return;
     }
-    end(e, type, error);
+    /* A node that is not a home learns of a cut later, like a relay. */
+    if (!e->is_to_now || run_hosts(e->stage->run)->divided) {
+        succeed(e);
+        return;
+    }
+    (void)snprintf(path, sizeof(path), "/hls/%s/%s/source/part-%" PRIu64 ".%u.m4s", name_of(e),
+                   e->now.of.broadcast, e->live.msn, e->live.part);
+    web_get(e->stage->web, edge_of(e), path, ASK_MS, on_live_part, e);
 }
 
 static void ask_removal(struct editor *e)
@@ -94,6 +127,9 @@ static void ask_removal(struct editor *e)
     json_t *range = e->deletes ? NULL
                                : json_pack("{s:s, s:I, s:I}", "broadcast", e->now.of.broadcast,
                                            "from_ms", e->from_ms, "to_ms", e->to_ms);
+    if (e->is_to_now) {
+        (void)json_object_del(range, "to_ms");
+    }
     web_ask(e->stage->web, edge_of(e), e->deletes ? "DELETE" : "POST", path, range, on_removed, e);
 }
 
@@ -125,6 +161,18 @@ static void on_segment(void *data, int status, struct http_body *body)
     }
 }
 
+static void on_live_playlist(void *data, int status, struct http_body *body)
+{
+    struct editor *e = data;
+    const struct hls_playlist *p = &e->playlist;
+    e->is_to_now = status == 200 && hls_parse(body->data, body->len, &e->playlist) == NULL &&
+                   p->n_parts > 0 && strcmp(p->broadcast, e->now.of.broadcast) == 0;
+    if (e->is_to_now) {
+        e->live = p->parts[p->n_parts - 1];
+    }
+    web_get(e->stage->web, edge_of(e), e->now.of.path, ASK_MS, on_segment, e);
+}
+
 /* One segment; a cut of the newest one also touches the next, which may be growing. */
 static void on_playlist(void *data, int status, struct http_body *body)
 {
@@ -151,6 +199,12 @@ static void on_playlist(void *data, int status, struct http_body *body)
     e->now.of.msn = p->segments[at].msn;
     (void)snprintf(e->now.of.path, sizeof(e->now.of.path), "/hls/%s/%s/source/seg-%" PRIu64 ".m4s",
                    name_of(e), e->now.of.broadcast, e->now.of.msn);
+    if (!e->deletes && !p->ended && at + 1 == p->n_segments && run_random(e->stage->run, 3) == 0) {
+        char path[64];
+        (void)snprintf(path, sizeof(path), "/hls/%s/source.m3u8", name_of(e));
+        web_get(e->stage->web, edge_of(e), path, ASK_MS, on_live_playlist, e);
+        return;
+    }
     web_get(e->stage->web, edge_of(e), e->now.of.path, ASK_MS, on_segment, e);
 }
 

@@ -3,6 +3,8 @@
  * that it is in their caches.
  *
  *   :remove {:edge "n1", :channel 0} -> and :broadcast, :msn of the sample, and :cut or :delete true
+ *     A cut up to now also has :live-msn of the newest part before it, which is usually only in
+ *     memory, and the :live-status of that part right afterwards.
  *   :clear, as :remove: a deletion after the final reads, also of long broadcasts
  *   :disk {:node "n1", :channel 0, :broadcast "63f5..", :msn 4} -> and :found, files with the sample */
 #ifndef JEPSEN_WORKLOADS_EDITOR_H

@@ -58,27 +58,36 @@ static const char *take_part(const char *line, struct hls_playlist *p)
 static const char *take_segment(const char *line, struct hls_playlist *p)
 {
     struct hls_part segment;
-    if (!take_uri(line, "seg-", p, &segment)) {
+    bool unrecorded = strstr(line, "/gap-") != NULL;
+    if (!take_uri(line, unrecorded ? "gap-" : "seg-", p, &segment)) {
         return "malformed segment";
     }
     p->segments[p->n_segments].msn = segment.msn;
-    p->segments[p->n_segments++].source = strstr(line, "/source/seg-") != NULL;
+    p->segments[p->n_segments].unrecorded = unrecorded;
+    p->segments[p->n_segments++].source = strstr(line, "/source/") != NULL;
     return NULL;
 }
 
 static bool in_place(const struct hls_playlist *p)
 {
     const struct hls_segment *own = NULL;
-    for (uint32_t i = 0; i < p->n_segments; i++) {
+    uint64_t expected = p->first;
+    bool may_skip = false;
+    for (uint32_t i = 0; i < p->n_segments; i++, expected++) {
         const struct hls_segment *s = &p->segments[i];
+        may_skip |= p->is_recording && s->discontinuity;
         if (s->source || !p->ended) {
-            if (s->msn != p->first + i) {
+            if (s->msn < expected || (s->msn > expected && !may_skip)) {
                 return false;
             }
-        } else if (own != NULL && s->msn <= own->msn) {
-            return false;
+            expected = s->msn;
+            may_skip = false;
+        } else if (!s->unrecorded) {
+            if (own != NULL && s->msn <= own->msn) {
+                return false;
+            }
+            own = s;
         }
-        own = s->source ? own : s;
     }
     return true;
 }
@@ -101,6 +110,10 @@ static const char *take_line(const char *line, struct hls_playlist *p)
         value = strstr(line, "PART-HOLD-BACK=");
         p->hold_back_ms =
             value != NULL ? (uint32_t)(strtod(value + strlen("PART-HOLD-BACK="), NULL) * 1000) : 0;
+    } else if (value_of(line, "#EXT-X-PLAYLIST-TYPE:") != NULL) {
+        p->is_recording = true;
+    } else if ((value = strstr(line, "/init-")) != NULL) {
+        p->init = strtoull(value + strlen("/init-"), NULL, 10);
     } else if (value_of(line, "#EXT-X-ENDLIST") != NULL) {
         p->ended = true;
     } else if (value_of(line, "#EXT-X-PRELOAD-HINT:TYPE=PART") != NULL) {

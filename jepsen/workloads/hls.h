@@ -26,6 +26,7 @@ struct hls_segment {
     uint64_t msn;
     bool source; /* of this rendition */
     bool discontinuity;
+    bool unrecorded; /* a gap that is not a cut */
     uint32_t duration_us;
 };
 
@@ -35,7 +36,8 @@ struct hls_playlist {
     uint32_t n_segments; /* complete ones */
     struct hls_segment segments[HLS_SEGMENTS_MAX];
     uint32_t target_ms, hold_back_ms; /* PART-HOLD-BACK; 0: none */
-    bool ended, hinted;
+    uint64_t init;                    /* number of the last init segment */
+    bool ended, hinted, is_recording;
     struct hls_part next; /* the preload hint */
     struct hls_part parts[HLS_PARTS_MAX];
     unsigned n_parts;
@@ -43,7 +45,7 @@ struct hls_playlist {
 
 /* NULL, or an error. A segment's number must match its position. Only a lower rendition of an ended
  * broadcast lists the source's segments where its own are missing; there its own numbers only need
- * to rise. */
+ * to rise. A recording may skip numbers at a discontinuity. */
 const char *hls_parse(const void *text, size_t len, struct hls_playlist *ret_playlist);
 /* CRC-32C of the text without the lines about other renditions, and without the marks of cuts. */
 uint32_t hls_hash(const void *text, size_t len);

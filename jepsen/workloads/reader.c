@@ -6,6 +6,7 @@
 
 #include "base/crc32c.h"
 #include "base/text/strbuf.h"
+#include "jepsen/workloads/sampler.h"
 #include "net/http.h"
 
 #define BLOCKING_MS 8000 /* edges answer after three target durations */
@@ -64,7 +65,7 @@ static void finish(struct reader *r)
 {
     const struct hls_playlist *p = &r->playlist;
     struct reader_view *v = view_of(r);
-    char where[96] = "";
+    char where[96] = "", last[32] = "";
     size_t at = 0;
     for (unsigned i = 0; i < p->n_parts && at < READER_TEXT - 96; i++) {
         at += put_part(r->text + at, READER_TEXT - at, &p->parts[i],
@@ -76,11 +77,15 @@ static void finish(struct reader *r)
         (void)snprintf(where, sizeof(where), ", :offset %" PRIu64 ", :hash %" PRIu32,
                        number_of(&p->next), r->hash);
     }
+    if (p->n_segments > 0) {
+        (void)snprintf(last, sizeof(last), ", :last %" PRIu64, p->segments[p->n_segments - 1].msn);
+    }
+    r->may_sample = true;
     process_end(r->p, HISTORY_OK, NULL,
                 "{:edge \"%s\", :channel %u, :rendition \"%s\", :broadcast \"%s\", :first %" PRIu64
-                ", :parts [%s]%s%s}",
+                ", :parts [%s]%s%s%s}",
                 edge_name(r), r->channel, stage_renditions[r->rendition], p->broadcast, p->first,
-                at > 0 ? r->text + 1 : "", where, p->ended ? ", :ended true" : "");
+                at > 0 ? r->text + 1 : "", where, last, p->ended ? ", :ended true" : "");
 }
 
 static void fetch_more(struct reader *r);
@@ -130,6 +135,7 @@ static void on_playlist(void *data, int status, struct http_body *body)
     if (status != 200 || body == NULL) {
         char why[32];
         v->known = false;
+        v->n = 0; /* after a failure, a part may have other bytes */
         (void)snprintf(why, sizeof(why), "status %d", status);
         failed(r, status == 404 ? NULL : why);
         return;
@@ -157,6 +163,11 @@ void reader_next(struct reader *r)
 {
     struct stage *s = r->stage;
     char path[PATH_SIZE], reload[64] = "";
+    bool samples = r->may_sample && run_random(s->run, 2) == 0;
+    r->may_sample = false;
+    if (samples && sampler_next(r)) {
+        return;
+    }
     unsigned turn = r->at++;
     r->channel = turn % STAGE_WATCHED;
     r->rendition = turn / STAGE_WATCHED % STAGE_RENDITIONS;

@@ -4,7 +4,9 @@
  *   :playlist {:edge "n1", :channel 0, :rendition "source"}
  *     -> :broadcast, :first 4 (media sequence), :parts [[msn part crc session size] ..], :hash of
  *     the text and :offset, the number of the part in its preload hint; :ended true;
- *     :malformed "why" */
+ *     :last, its newest complete segment; :malformed "why"
+ *
+ * sampler.h has its other operations. */
 #ifndef JEPSEN_WORKLOADS_READER_H
 #define JEPSEN_WORKLOADS_READER_H
 
@@ -38,6 +40,8 @@ struct reader {
     struct hls_playlist playlist;
     uint32_t hash;
     unsigned fetched; /* of the playlist's parts */
+    bool may_sample;  /* the last operation has read `playlist` */
+    char sample[160]; /* the fields of an open sample */
     char text[READER_TEXT];
 };
 

@@ -91,6 +91,28 @@ static void playlist__has_the_sources_segment_only_at_its_own_position(void **st
     assert_non_null(parse_with(6, "72p", 5));
 }
 
+static const char *parse_skip(const char *type, const char *mark)
+{
+    int n = snprintf(text, sizeof(text),
+                     "#EXTM3U\n#EXT-X-TARGETDURATION:2\n%s\n#EXT-X-GAP\n"
+                     "00000000000000ab/source/gap-0.m4s\n%s\n"
+                     "#EXT-X-MAP:URI=\"00000000000000ab/source/init-65.mp4\"\n"
+                     "00000000000000ab/source/seg-1025.m4s\n",
+                     type, mark);
+    return hls_parse(text, (size_t)n, &p);
+}
+
+static void recording__skips_numbers_only_at_a_discontinuity(void **state)
+{
+    (void)state;
+    assert_null(parse_skip("#EXT-X-PLAYLIST-TYPE:EVENT", "#EXT-X-DISCONTINUITY"));
+    assert_true(p.segments[0].unrecorded);
+    assert_false(p.segments[1].unrecorded);
+    assert_int_equal(p.init, 65);
+    assert_non_null(parse_skip("#EXT-X-PLAYLIST-TYPE:EVENT", ""));
+    assert_non_null(parse_skip("", "#EXT-X-DISCONTINUITY"));
+}
+
 static void hash__ignores_lines_about_other_renditions(void **state)
 {
     static const char a[] = "#EXTM3U\n#EXT-X-RENDITION-REPORT:URI=\"x\",LAST-MSN=1\nend";
@@ -120,6 +142,7 @@ int main(void)
         cmocka_unit_test(playlist__of_an_ended_broadcast_says_so),
         cmocka_unit_test(playlist__with_a_segment_at_the_wrong_position_is_malformed),
         cmocka_unit_test(playlist__has_the_sources_segment_only_at_its_own_position),
+        cmocka_unit_test(recording__skips_numbers_only_at_a_discontinuity),
         cmocka_unit_test(hash__ignores_lines_about_other_renditions),
         cmocka_unit_test(sessions__are_identified_by_their_marks),
     };

@@ -1,0 +1,197 @@
+/* When a recording may lack video that was live.
+ *
+ *   of the nemesis: :cluster {:nodes 3}; :boot {:node "n1"}; :exit {:node "n1", :how :killed}
+ *   :recording {:edge "n1", :channel 1, :rendition "source", :broadcast "63f5.."}
+ *     -> and :recorded [[first-msn last-msn] ..]
+ *
+ *   lost-recorded   the final recording lacks a segment that it has listed before
+ *   lost-too-much   a crash of all nodes, and no other fault, has cost more than two segments
+ *   unrecorded      (reported) a loss with one of the reasons below
+ *
+ * Video is at risk from the time when the segment before it is shown, until the segment after it
+ * is. In that time, two nodes, or the only one, must have been down or full. Clean stops alone are
+ * no reason. Every other loss is a vod-gap or a lost-part (archive.c). */
+#include <stdlib.h>
+#include <sys/param.h>
+
+#include "jepsen/check/lifecycle_priv.h"
+#include "jepsen/history/memory.h"
+
+/* A node has started, or noticed its free space, and readers have seen a segment. */
+#define DELAY_NS           (4 * INT64_C(1000000000))
+#define CRASH_SEGMENTS_MAX 2
+
+struct outage {
+    int64_t node, from_ns, to_ns;
+    enum outage_kind { OUTAGE_STOPPED, OUTAGE_KILLED, OUTAGE_FULL } kind;
+};
+
+struct risk {
+    int64_t from_ns, to_ns;
+    int64_t n_shown; /* of the missing segments */
+};
+
+/* --- Outages --- */
+
+static void begin_outage(struct losses *s, const struct op *op, const struct edn *node,
+                         enum outage_kind kind)
+{
+    s->outages = memory_grow(s->outages, s->n_outages, &s->cap, sizeof(*s->outages));
+    s->outages[s->n_outages++] =
+        (struct outage){lifecycle_name(node, 0), op->time_ns, INT64_MAX, kind};
+}
+
+/* Without a node, those of all full disks. */
+static void end_outages(struct losses *s, const struct op *op, const struct edn *node)
+{
+    for (size_t i = 0; i < s->n_outages; i++) {
+        struct outage *o = &s->outages[i];
+        if (o->kind == OUTAGE_FULL ? node == NULL : o->node == lifecycle_name(node, 0)) {
+            o->to_ns = MIN(o->to_ns, op->time_ns);
+        }
+    }
+}
+
+static void read_event(struct losses *s, const struct op *op)
+{
+    const struct edn *node = edn_get(op->value, "node");
+    if (edn_is(op->f, "cluster")) {
+        s->is_single_node = lifecycle_field(op, "nodes") == 1;
+    } else if (edn_is(op->f, "exit")) {
+        bool is_killed = edn_is(edn_get(op->value, "how"), "killed");
+        begin_outage(s, op, node, is_killed ? OUTAGE_KILLED : OUTAGE_STOPPED);
+    } else if (edn_is(op->f, "boot")) {
+        end_outages(s, op, node);
+    } else if (edn_is(op->f, "start-disk-full") || edn_is(op->f, "start-disk-full-all")) {
+        for (node = edn_at(op->value, 0); node != NULL; node = node->next) {
+            begin_outage(s, op, node, OUTAGE_FULL);
+        }
+    } else if (edn_is(op->f, "stop-disk-full") || edn_is(op->f, "stop-disk-full-all")) {
+        end_outages(s, op, NULL);
+    }
+}
+
+void losses_open(struct lifecycle *l)
+{
+    windows_find(&l->losses.faults, l->ops);
+    for (size_t i = 0; i < l->ops->n; i++) {
+        if (l->ops->at[i].process == HISTORY_NEMESIS) {
+            read_event(&l->losses, &l->ops->at[i]);
+        }
+    }
+}
+
+void losses_close(struct lifecycle *l)
+{
+    windows_free(&l->losses.faults);
+    free(l->losses.outages);
+}
+
+/* --- Missing segments --- */
+
+static struct risk risk_of(const struct lifecycle *l, int64_t stream, int64_t after, int64_t before)
+{
+    struct risk risk = {.to_ns = table_get(&l->ended, stream, 0, INT64_MAX)};
+    int64_t earlier_ns = -1, first_ns = INT64_MAX;
+    for (size_t i = 0; l->seen.n > 0 && i <= l->seen.mask; i++) {
+        const struct table_entry *e = &l->seen.entries[i];
+        if (!e->used || e->a != stream) {
+            continue;
+        }
+        if (e->b <= after) {
+            earlier_ns = MAX(earlier_ns, e->value);
+        } else if (e->b >= before) {
+            risk.to_ns = MIN(risk.to_ns, e->value);
+        } else {
+            first_ns = MIN(first_ns, e->value);
+            risk.n_shown++;
+        }
+    }
+    if (earlier_ns >= 0) {
+        first_ns = MIN(first_ns, earlier_ns);
+    }
+    risk.from_ns = first_ns != INT64_MAX ? MAX(first_ns, 0) - DELAY_NS : 0;
+    return risk;
+}
+
+static bool overlaps(const struct risk *risk, int64_t from_ns, int64_t to_ns)
+{
+    return from_ns <= risk->to_ns && to_ns >= risk->from_ns;
+}
+
+static bool has_reason(const struct losses *s, const struct risk *risk)
+{
+    const struct outage *previous = NULL;
+    bool are_enough = s->is_single_node, has_failure = false;
+    for (size_t i = 0; i < s->n_outages; i++) {
+        const struct outage *o = &s->outages[i];
+        if (overlaps(risk, o->from_ns, o->to_ns)) {
+            are_enough |= previous != NULL && previous->node != o->node;
+            has_failure |= o->kind != OUTAGE_STOPPED;
+            previous = o;
+        }
+    }
+    return are_enough && has_failure;
+}
+
+/* Any other fault may have caused a backlog. */
+static int64_t segments_max(const struct losses *s, const struct risk *risk)
+{
+    int64_t n = 0;
+    for (size_t i = 0; i < s->faults.n; i++) {
+        const struct window *w = &s->faults.at[i];
+        if (!overlaps(risk, w->start_ns, w->stop_ns)) {
+            continue;
+        }
+        if (!window_is(w, "power-all") && !window_is(w, "kill-all")) {
+            return INT64_MAX;
+        }
+        n += CRASH_SEGMENTS_MAX;
+    }
+    return n;
+}
+
+bool losses_has_shown(const struct lifecycle *l, const struct op *vod, int64_t before)
+{
+    return risk_of(l, lifecycle_stream(vod), -1, before).n_shown > 0;
+}
+
+bool losses_excuse(struct lifecycle *l, const struct op *vod, int64_t after, int64_t before,
+                   int64_t n_omitted)
+{
+    const struct risk risk = risk_of(l, lifecycle_stream(vod), after, before);
+    if (!has_reason(&l->losses, &risk)) {
+        return false;
+    }
+    char text[REPORT_TEXT_MAX];
+    (void)snprintf(text, sizeof(text), "{:channel %lld :after %lld :segments %lld :index %lld}",
+                   (long long)lifecycle_field(vod, "channel"), (long long)after,
+                   (long long)risk.n_shown, (long long)vod->index);
+    if (risk.n_shown - n_omitted > segments_max(&l->losses, &risk)) {
+        report_anomaly(l->r, "lost-too-much", "%s", text);
+    } else {
+        report_harmless(l->r, "unrecorded", "%s", text);
+    }
+    return true;
+}
+
+/* --- Recorded segments --- */
+
+void losses_check_recorded(struct lifecycle *l, const struct op *vod, int64_t after, int64_t before)
+{
+    for (size_t i = 0; before > after + 1 && i < l->ops->n; i++) {
+        const struct op *op = &l->ops->at[i];
+        if (!op_is(op, HISTORY_OK, "recording") || lifecycle_stream(op) != lifecycle_stream(vod)) {
+            continue;
+        }
+        const struct edn *range = edn_at(edn_get(op->value, "recorded"), 0);
+        for (; range != NULL; range = range->next) {
+            if (edn_int(edn_at(range, 0), before) < before &&
+                edn_int(edn_at(range, 1), after) > after) {
+                report_anomaly(l->r, "lost-recorded", "{:after %lld :indexes [%lld %lld]}",
+                               (long long)after, (long long)op->index, (long long)vod->index);
+                return;
+            }
+        }
+    }
+}
