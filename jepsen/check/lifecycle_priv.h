@@ -18,7 +18,7 @@ struct losses {
     struct windows faults;
     struct outage *outages;
     size_t n_outages, cap;
-    bool is_single_node;
+    int64_t n_nodes;
 };
 
 struct lifecycle {

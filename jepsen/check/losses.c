@@ -9,8 +9,9 @@
  *   unrecorded      (reported) a loss with one of the reasons below
  *
  * Video is at risk from the time when the segment before it is shown, until the segment after it
- * is. In that time, two nodes, or the only one, must have been down or full. Clean stops alone are
- * no reason. Every other loss is a vod-gap or a lost-part (archive.c). */
+ * is. In that time, two nodes, or the only one, must have been down or full. A node that is silent
+ * for longer than a successor waits counts as down. Clean stops alone are no reason. Every other
+ * loss is a vod-gap or a lost-part (archive.c). */
 #include <stdlib.h>
 #include <sys/param.h>
 
@@ -19,11 +20,13 @@
 
 /* A node has started, or noticed its free space, and readers have seen a segment. */
 #define DELAY_NS           (4 * INT64_C(1000000000))
+#define SILENCE_NS         (3 * INT64_C(1000000000))
+#define DIVIDED_NODES      7
 #define CRASH_SEGMENTS_MAX 2
 
 struct outage {
     int64_t node, from_ns, to_ns;
-    enum outage_kind { OUTAGE_STOPPED, OUTAGE_KILLED, OUTAGE_FULL } kind;
+    enum outage_kind { OUTAGE_STOPPED, OUTAGE_KILLED, OUTAGE_SILENT, OUTAGE_FULL } kind;
 };
 
 struct risk {
@@ -33,12 +36,16 @@ struct risk {
 
 /* --- Outages --- */
 
+static void add_outage(struct losses *s, struct outage outage)
+{
+    s->outages = memory_grow(s->outages, s->n_outages, &s->cap, sizeof(*s->outages));
+    s->outages[s->n_outages++] = outage;
+}
+
 static void begin_outage(struct losses *s, const struct op *op, const struct edn *node,
                          enum outage_kind kind)
 {
-    s->outages = memory_grow(s->outages, s->n_outages, &s->cap, sizeof(*s->outages));
-    s->outages[s->n_outages++] =
-        (struct outage){lifecycle_name(node, 0), op->time_ns, INT64_MAX, kind};
+    add_outage(s, (struct outage){lifecycle_name(node, 0), op->time_ns, INT64_MAX, kind});
 }
 
 /* Without a node, those of all full disks. */
@@ -56,7 +63,7 @@ static void read_event(struct losses *s, const struct op *op)
 {
     const struct edn *node = edn_get(op->value, "node");
     if (edn_is(op->f, "cluster")) {
-        s->is_single_node = lifecycle_field(op, "nodes") == 1;
+        s->n_nodes = lifecycle_field(op, "nodes");
     } else if (edn_is(op->f, "exit")) {
         bool is_killed = edn_is(edn_get(op->value, "how"), "killed");
         begin_outage(s, op, node, is_killed ? OUTAGE_KILLED : OUTAGE_STOPPED);
@@ -71,6 +78,33 @@ static void read_event(struct losses *s, const struct op *op)
     }
 }
 
+/* Faults that follow each other count as the same node. Only in a divided cluster can the log work
+ * without most of a channel's homes. */
+static void read_silence(struct losses *s, const struct window *w)
+{
+    enum { FIRST_NODE = -3, SECOND_NODE, MOVED_NODE };
+    static const struct {
+        const char *fault;
+        int64_t node;
+    } silences[] = {
+        {"pause-one", FIRST_NODE},        {"pause-cut", FIRST_NODE},
+        {"partition-one", FIRST_NODE},    {"partition-one-way", FIRST_NODE},
+        {"pause-minority", FIRST_NODE},   {"pause-minority", SECOND_NODE},
+        {"partition-halves", FIRST_NODE}, {"partition-halves", SECOND_NODE},
+        {"homes-pause", MOVED_NODE},      {"homes-cut-log", MOVED_NODE},
+    };
+    if ((uint64_t)w->stop_ns - (uint64_t)w->start_ns < SILENCE_NS) {
+        return;
+    }
+    for (size_t i = 0; i < sizeof(silences) / sizeof(silences[0]); i++) {
+        int64_t node = silences[i].node;
+        if (window_is(w, silences[i].fault) &&
+            (node != SECOND_NODE || s->n_nodes == DIVIDED_NODES)) {
+            add_outage(s, (struct outage){node, w->start_ns, w->stop_ns, OUTAGE_SILENT});
+        }
+    }
+}
+
 void losses_open(struct lifecycle *l)
 {
     windows_find(&l->losses.faults, l->ops);
@@ -78,6 +112,9 @@ void losses_open(struct lifecycle *l)
         if (l->ops->at[i].process == HISTORY_NEMESIS) {
             read_event(&l->losses, &l->ops->at[i]);
         }
+    }
+    for (size_t i = 0; l->losses.n_nodes > 1 && i < l->losses.faults.n; i++) {
+        read_silence(&l->losses, &l->losses.faults.at[i]);
     }
 }
 
@@ -122,7 +159,7 @@ static bool overlaps(const struct risk *risk, int64_t from_ns, int64_t to_ns)
 static bool has_reason(const struct losses *s, const struct risk *risk)
 {
     const struct outage *previous = NULL;
-    bool are_enough = s->is_single_node, has_failure = false;
+    bool are_enough = s->n_nodes == 1, has_failure = false;
     for (size_t i = 0; i < s->n_outages; i++) {
         const struct outage *o = &s->outages[i];
         if (overlaps(risk, o->from_ns, o->to_ns)) {

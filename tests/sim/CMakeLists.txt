@@ -67,4 +67,5 @@ function(weir_wrap_functions program)
   endforeach()
 endfunction()
 
+add_subdirectory(journal)
 add_subdirectory(streams)

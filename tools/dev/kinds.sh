@@ -226,12 +226,15 @@ declare -A JEPSEN_RUNS=(
         --nemesis kill-relay,partition-relay $BRIEF"
     [partial]="--workload broadcast --nodes 3 --time 40 --seed 1 --quiet-ms 1500
         --nemesis link-cut,link-one-way,link-port,link-large-packets,sync-slow-one,sync-slow-all"
+    [losses]='--workload broadcast --nodes 3 --time 40 --seed 1 --quiet-ms 7000
+        --nemesis kill-one,power-all,disk-full-all'
     # One fault, which outlasts media.grace_ms.
     [frozen]='--workload broadcast --nodes 3 --time 80 --seed 1 --fault-ms 160000
         --nemesis sync-frozen-all'
     [kafka]="--workload log-kafka --nodes 3 --time 6 --nemesis power-one $BRIEF"
     [txn]="--workload log-txn --nodes 3 --time 15 --nemesis power-one,partition-one $BRIEF"
     [finds_former_home_answers]='--faults --fault former_home_answers'
+    [finds_journal_closes_early]='--faults --fault journal_closes_early'
     [finds_relay_ignores_cuts]='--faults --fault relay_ignores_cuts'
     [finds_report_repeats]='--faults --fault report_repeats'
     [finds_snapshot_wrong]='--faults --fault snapshot_wrong'

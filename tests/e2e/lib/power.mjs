@@ -6,6 +6,7 @@
 import { execFileSync } from 'node:child_process';
 import { closeSync, existsSync, fsyncSync, linkSync, mkdirSync, openSync, readFileSync, readSync, readdirSync, renameSync, rmSync, unlinkSync, writeSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
+import { weir } from './cluster.mjs';
 
 const run = (...argv) => execFileSync(argv[0], argv.slice(1), { stdio: 'pipe' });
 const quietly = (...argv) => {
@@ -154,4 +155,28 @@ export function loseNames(log, keeps) {
 /** Deletes the files kept for undoing changes. */
 export function forgetKept(at) {
   for (const name of readdirSync(join(at, 'kept'))) unlinkSync(join(at, 'kept', name));
+}
+
+/** Before the node's first start. The caller closes the disk. */
+export function givePowerDisk(node, folder, mib) {
+  const at = join(node.dir, 'disk');
+  const library = join(dirname(weir), 'libweir_names.so');
+  node.disk = PowerDisk.make(join(folder, `${node.name}.power`), at, mib);
+  node.names = join(folder, `${node.name}.names`);
+  node.env = { LD_PRELOAD: library, WEIR_NAMES_LOG: node.names, WEIR_NAMES_DIR: at };
+  node.data = join(at, 'data');
+  node.cluster.rewrite(node, node.cluster.extraConfig);
+  return node.disk;
+}
+
+/** Of all nodes at once. Returns how many sectors and names were not synced. */
+export async function powerFails(cluster, keeps) {
+  await Promise.all(cluster.nodes.map((node) => node.kill()));
+  const lost = { sectors: 0, names: 0 };
+  for (const { disk, names } of cluster.nodes) {
+    lost.sectors += disk.cut(keeps);
+    lost.names += loseNames(names, keeps);
+    forgetKept(disk.at);
+  }
+  return lost;
 }

@@ -32,7 +32,8 @@ static void check_url(struct worker *w, const struct video *v)
         const struct worker *earlier = model.workers[MIN(epoch, w->epoch)];
         const struct worker *later = model.workers[MAX(epoch, w->epoch)];
         if (earlier != later && earlier->shown_end[v->series] > later->first[v->series]) {
-            sim_violate(SIM_DIVERGED, "workers %u and %u share a URL", earlier->epoch, later->epoch);
+            sim_violate(SIM_DIVERGED, "workers %u and %u share a URL", earlier->epoch,
+                        later->epoch);
         }
     }
 }
@@ -52,7 +53,8 @@ void check_playlists(struct model_node *n, const uint64_t ends[N_SERIES])
 {
     for (unsigned i = 0; i < N_SERIES; i++) {
         if (ends[i] < n->shown[i]) {
-            sim_violate(SIM_BACK, "n%u, from number %" PRIu64 " to %" PRIu64, n->id, n->shown[i], ends[i]);
+            sim_violate(SIM_BACK, "n%u, from number %" PRIu64 " to %" PRIu64, n->id, n->shown[i],
+                        ends[i]);
         }
         n->shown[i] = ends[i];
     }
@@ -90,7 +92,8 @@ void check_closed(struct worker *w, bool is_complete)
     }
     /* It costs the open segments, even if the log has every entry. */
     if (!is_complete && !may_lose_video()) {
-        sim_violate(SIM_LOST, "worker %u is incomplete after %u failures", w->epoch, model.n_failures);
+        sim_violate(SIM_LOST, "worker %u is incomplete after %u failures", w->epoch,
+                    model.n_failures);
     }
 }
 
@@ -120,11 +123,13 @@ void check_copies(const struct worker *w)
         }
         newest = index;
         if (sim.n_nodes > 1 && model.n_failures == 0 && (v->holders & ~(1U << w->node)) == 0) {
-            sim_violate(SIM_LOST, "only worker %u has the bytes of entry %" PRIu64, w->epoch, index);
+            sim_violate(SIM_LOST, "only worker %u has the bytes of entry %" PRIu64, w->epoch,
+                        index);
         }
     }
     if (count_members_without(w, newest) > members->n - members->quorum) {
-        sim_violate(SIM_LOST, "a settler can miss entry %" PRIu64 " of worker %u", newest, w->epoch);
+        sim_violate(SIM_LOST, "a settler can miss entry %" PRIu64 " of worker %u", newest,
+                    w->epoch);
     }
 }
 
@@ -142,6 +147,7 @@ void check_publishing(const struct worker *w)
     }
     uint64_t since_ns = MAX(w->videos[s->published + 1].added_ns, w->opened_ns);
     if (!model.is_hasty && model.n_failures <= MIN(spare, 1) && !lasts(since_ns + PUBLISH_NS)) {
-        sim_violate(SIM_STALLED, "worker %u doesn't publish entry %" PRIu64, w->epoch, s->published + 1);
+        sim_violate(SIM_STALLED, "worker %u doesn't publish entry %" PRIu64, w->epoch,
+                    s->published + 1);
     }
 }

@@ -81,7 +81,8 @@ static void split(const struct fault *f)
 /* The node goes on as a zombie. */
 static void cut_from_log(const struct fault *f)
 {
-    extend(sim_one_in(2) ? &f->node->cut_ns[THE_LOG] : &model.nodes[THE_LOG].cut_ns[f->node->id], f);
+    extend(sim_one_in(2) ? &f->node->cut_ns[THE_LOG] : &model.nodes[THE_LOG].cut_ns[f->node->id],
+           f);
     extend(&f->node->lagging_ns, f);
 }
 
@@ -149,22 +150,14 @@ static const struct fault_kind {
     void (*inject)(const struct fault *f);
     unsigned n_failures;
 } kinds[] = {
-    {"kill", kill_node, 1},
-    {"power", cut_power, 1},
-    {"forget", forget, 1},
-    {"pause", pause_node, 1},
-    {"isolate", isolate, 1},
-    {"link", cut_link, 1},
-    {"no-log", cut_from_log, 1},
-    {"kill-all", kill_all, N_NODES},
-    {"split", split, N_NODES},
-    {"lossy", lose_messages, N_NODES},
-    {"force", force_close, N_NODES},
-    {"quorum", lose_quorum, 0},
-    {"disks", stick_disks, 0},
-    {"lag", delay_view, 0},
-    {"replace", replace_worker, 0},
-    {"end", end_stream, 0},
+    {"kill", kill_node, 1},          {"power", cut_power, 1},
+    {"forget", forget, 1},           {"pause", pause_node, 1},
+    {"isolate", isolate, 1},         {"link", cut_link, 1},
+    {"no-log", cut_from_log, 1},     {"kill-all", kill_all, N_NODES},
+    {"split", split, N_NODES},       {"lossy", lose_messages, N_NODES},
+    {"force", force_close, N_NODES}, {"quorum", lose_quorum, 0},
+    {"disks", stick_disks, 0},       {"lag", delay_view, 0},
+    {"replace", replace_worker, 0},  {"end", end_stream, 0},
     {"move", move_home, 0},
 };
 #define N_KINDS (sizeof(kinds) / sizeof(kinds[0]))
@@ -192,8 +185,8 @@ static void begin_fault(void)
     }
     struct fault f = {.node = &model.nodes[model.log->worker->node]};
     if (settling_node() != NULL && sim_one_in(2)) {
- f.node = settling_node();
-} else if (!sim_one_in(4)) {
+        f.node = settling_node();
+    } else if (!sim_one_in(4)) {
         f.node = &model.nodes[sim_between(1, N_NODES)];
     }
     f.peer = &model.nodes[sim_between(1, N_NODES)];

@@ -95,7 +95,8 @@ static void say_options(const struct sim_options *options)
     printf(" --journal");
 }
 
-static void say_mean(const struct sim_options *options, const struct sim_counts *sum, unsigned n_runs)
+static void say_mean(const struct sim_options *options, const struct sim_counts *sum,
+                     unsigned n_runs)
 {
     (void)options;
     printf("%" PRIu64 " entries shown, %.1f complete and %.1f incomplete journals\n",
@@ -104,8 +105,8 @@ static void say_mean(const struct sim_options *options, const struct sim_counts 
 
 int main(int argc, char **argv)
 {
-    static const struct sim_mode mode = {"with --journal, --nodes counts the homes, and may be 1\n", run,
-                                         say_options, say_mean, .allows_one_node = true};
+    static const struct sim_mode mode = {"with --journal, --nodes counts the homes, and may be 1\n",
+                                         run, say_options, say_mean, .allows_one_node = true};
     static const struct option names[] = {
         CAMPAIGN_OPTIONS,
         {"journal", no_argument, NULL, 'm'}, /* by it, ./dev sim has chosen this program */

@@ -19,7 +19,7 @@
 #define N_SERIES     (2 * N_RENDITIONS) /* of URLs: each rendition's segments and init segments */
 #define ENTRIES_MAX  4096
 #define WORKERS_MAX  256
-#define THE_LOG  0 /* in place of a node */
+#define THE_LOG      0 /* in place of a node */
 #define TICK_NS      (100 * SIM_MS)
 
 /* The payload of an entry. */

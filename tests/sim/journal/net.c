@@ -36,7 +36,8 @@ static void post(const struct message *m, struct process *receiver, void (*fn)(s
         struct message *copy = sim_alloc(sizeof(*copy));
         *copy = *m;
         copy->event = (struct event){0};
-        event_at(&copy->event, receiver, due_ns + (is_unlucky() ? sim_below(LATE_NS) : 0), fn, copy);
+        event_at(&copy->event, receiver, due_ns + (is_unlucky() ? sim_below(LATE_NS) : 0), fn,
+                 copy);
     } while (is_unlucky());
 }
 

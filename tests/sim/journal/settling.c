@@ -80,11 +80,14 @@ void settling_tick(struct model_node *n)
     static unsigned serial;
     struct settling *s = &n->settling;
     const struct log_state *view = n->view;
-    if (!view->is_open || view->worker != s->worker || view->members.version != s->settler.members.version) {
+    if (!view->is_open || view->worker != s->worker ||
+        view->members.version != s->settler.members.version) {
         s->serial = 0;
     }
-    if (s->serial == 0 && n->role != ROLE_NONE && view->is_open && view->worker->is_replaced && sim_one_in(sim.seed % 3 == 0 ? 60 : 10)) {
-        sim_say("n%u settles worker %u, version %u", n->id, view->worker->epoch, view->members.version);
+    if (s->serial == 0 && n->role != ROLE_NONE && view->is_open && view->worker->is_replaced &&
+        sim_one_in(sim.seed % 3 == 0 ? 60 : 10)) {
+        sim_say("n%u settles worker %u, version %u", n->id, view->worker->epoch,
+                view->members.version);
         *s = (struct settling){.serial = ++serial, .worker = view->worker};
         journal_settler_init(&s->settler, &view->members, view->worker->node, now_ms());
     }

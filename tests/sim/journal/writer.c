@@ -5,10 +5,10 @@
 
 #include "model.h"
 
-#define REPLICAS      2
-#define RETRY_NS      (500 * SIM_MS)
-#define HASTY_MSNS    60
-#define HASTY_STARTS  4
+#define REPLICAS     2
+#define RETRY_NS     (500 * SIM_MS)
+#define HASTY_MSNS   60
+#define HASTY_STARTS 4
 
 static void run_sender(struct worker *w);
 
@@ -72,7 +72,8 @@ static void on_verdict(const struct message *m)
 
 static void submit(struct worker *w, const struct log_record *record)
 {
-    net_submit(&(struct message){.from = w->node, .receive = on_verdict, .worker = w, .record = *record});
+    net_submit(
+        &(struct message){.from = w->node, .receive = on_verdict, .worker = w, .record = *record});
 }
 
 static void submit_request(struct worker *w)
@@ -94,7 +95,8 @@ static void submit_request(struct worker *w)
 static void record_some(struct worker *w)
 {
     const struct journal_sender *s = &w->sender;
-    if (s->members.version == 0 || lasts(model.disks_stuck_ns) || !sim_one_in(s->is_finishing ? 1 : 10)) {
+    if (s->members.version == 0 || lasts(model.disks_stuck_ns) ||
+        !sim_one_in(s->is_finishing ? 1 : 10)) {
         return;
     }
     submit(w, &(struct log_record){RECORD_VIDEO, .base = s->recorded, .last = s->tail.last,

@@ -22,6 +22,9 @@ target_compile_definitions(sim_streams_faults PRIVATE WEIR_FAULTS)
 
 add_test(NAME sim_streams COMMAND sim_streams --seed 5 --nodes 3 --only link)
 add_test(NAME sim_streams_pause COMMAND sim_streams --seed 2 --nodes 3 --only pause)
+add_test(NAME sim_streams_one_node COMMAND sim_streams --seeds 1..4 --nodes 1)
+add_test(NAME sim_streams_power_cut COMMAND sim_streams --seed 1 --nodes 3 --only power-all)
+add_test(NAME sim_streams_quorum COMMAND sim_streams --seed 1 --nodes 3 --only quorum)
 add_test(NAME sim_streams_seeds COMMAND sim_streams --seeds 1..6 --nodes 3)
 add_test(NAME sim_streams_same_trace COMMAND sim_streams --seed 3 --only kill --twice)
 
