@@ -106,3 +106,15 @@ test('a viewer who is behind a division continues in the next recording', () => 
   rewind.goLive();
   assert.deepEqual([timeline.broadcast, ...state()], ['c', true, 'a.m3u8 50', 'b.m3u8 0', 'live']);
 });
+
+test('a position in a gap moves behind all adjoining gaps and cuts', () => {
+  const { timeline } = watching();
+  const span = (from, to) => ({ from_ms: from * 1000, to_ms: to * 1000 });
+  const gaps = [span(10, 20), span(30, 40), span(50, 50)];
+  timeline.overview.value = { live: false, duration_ms: 100_000, cuts: [span(20, 30)], gaps };
+  assert.deepEqual(
+    [5, 15, 49.9].map((at) => timeline.playable(at)),
+    [5, 40.1, 49.9],
+  );
+  assert.deepEqual([timeline.isGap(15), timeline.isGap(25)], [true, false]);
+});

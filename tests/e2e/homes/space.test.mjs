@@ -59,6 +59,7 @@ test('without space, the owner and the operator get the cause', async (t) => {
 
   const refusal = async () => (await channel.ask('GET', '/health')).refusal;
   assert.match((await until('the refusal', refusal, 120_000, 500)).reason, /disk is full/);
-  const waiting = async () => (await channel.ask('GET', '/health')).unpublished_s;
-  await until('the encoder to outlast the grace time', async () => (await waiting()) > 36);
+  const { recording } = await channel.must('GET', '/health');
+  assert.deepEqual(recording, { state: 'stopped', reason: 'no_space' });
+  await channel.live(36); // longer than the grace time
 });

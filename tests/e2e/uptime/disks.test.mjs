@@ -12,11 +12,11 @@ async function diskNamed(site, node) {
   await statusSays(site, new RegExp(`${node.name}\\b.*disk is (slow|frozen)`));
 }
 
-test('instant mode continues while all disks pause, and everything else afterwards', async (t) => {
+test('video continues while all disks pause, and everything else afterwards', async (t) => {
   const site = await startSite(t, { tls: true, streams: 6 });
-  const instant = site.audience.filter(({ kind }) => kind === 'instant');
+  const viewers = site.audience.filter(({ kind }) => kind !== 'chat');
   for (const { machine } of site.nodes) machine.delaySyncs(FROZEN_MS);
-  await site.progress(PROGRESS_S, instant);
+  await site.progress(PROGRESS_S, viewers);
   for (const node of site.nodes) await diskNamed(site, node);
 
   for (const { machine } of site.nodes) machine.delaySyncs(SYNC_MS);

@@ -12,6 +12,7 @@
 
 #include "base/logging.h"
 #include "base/metrics.h"
+#include "base/system/log_file.h"
 
 #define LINES 20000 /* more than a pipe or socket holds */
 
@@ -126,9 +127,33 @@ static void long_text__leaves_room_for_later_fields(void **state)
     assert_non_null(strstr(fields, "\\\"...\" n=18446744073709551615"));
 }
 
+/* A full pipe blocks a write as a frozen disk does. */
+static void blocked_file__queues_lines_and_drops_the_rest(void **state)
+{
+    static const char line[] = "a line of thirty-two characters\n";
+    const size_t len = sizeof(line) - 1;
+    struct metric *dropped = metric_counter("test_dropped_total", "", "");
+    char text[sizeof(line)] = "";
+    int ends[2];
+    (void)state;
+    assert_int_equal(pipe(ends), 0);
+    assert_true(fcntl(ends[1], F_SETPIPE_SZ, 4096) > 0);
+    assert_true(log_file_start(ends[1], dropped));
+    for (int i = 0; i < LINES; i++) {
+        log_file_put(line, len);
+    }
+    const int64_t kept = LINES - metric_value(dropped);
+    assert_in_range(kept, LOG_FILE_QUEUE_BYTES / len, LINES - 1);
+    for (int64_t i = 0; i < kept; i++) {
+        assert_int_equal(read(ends[0], text, len), len);
+        assert_string_equal(text, line);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(blocked_file__queues_lines_and_drops_the_rest),
         cmocka_unit_test(text__stays_one_value),
         cmocka_unit_test(numbers_and_precisions__are_those_of_printf),
         cmocka_unit_test(long_text__leaves_room_for_later_fields),

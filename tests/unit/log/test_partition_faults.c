@@ -334,10 +334,44 @@ static void disk_full__is_reported_at_the_first_open(void **state)
 
 #define T(f) cmocka_unit_test(f)
 
+static void disk_full__keeps_a_segment_open_beyond_its_span(void **state)
+{
+    (void)state;
+    begin(1);
+    assert_int_equal(harness_open(&h, &err), 0);
+    partition_set_span(h.p, 0, 1);
+    fault_env_set_free(h.env, 0);
+    for (unsigned i = 0; i < 3; i++) {
+        harness_append(&h, 1, 100);
+        harness_run(&h);
+    }
+    assert_int_equal(h.n_errors, 0);
+    die();
+    harness_close(&h);
+}
+
+static void disk_nearly_full__gets_a_small_segment(void **state)
+{
+    (void)state;
+    begin(1);
+    assert_int_equal(harness_open(&h, &err), 0);
+    fault_env_set_free(h.env, h.options.first_segment_bytes);
+    while (partition_size_bytes(h.p) <= h.options.first_segment_bytes) {
+        harness_append(&h, 1, 1500);
+        harness_run(&h);
+        assert_int_equal(h.n_errors, 0);
+    }
+    die();
+    check_recovery(0);
+    harness_close(&h);
+}
+
 int main(void)
 {
     log_set_level(LOG_ERROR);
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(disk_full__keeps_a_segment_open_beyond_its_span),
+        cmocka_unit_test(disk_nearly_full__gets_a_small_segment),
         T(kill__at_every_step_loses_nothing_acknowledged),
         T(power_loss__at_every_step_loses_nothing_acknowledged),
         T(power_loss__with_torn_sectors_at_every_step_loses_nothing_acknowledged),

@@ -40,7 +40,7 @@ weir_test(views_combined SOURCES chat/test_combined.c feed.c fake_log.c DEPS ${v
     -Wl,--wrap=weir_consumer_close,--wrap=weir_consumer_pause)
 weir_test(views_stuck_store SOURCES test_stuck_store.c feed.c fake_log.c DEPS ${views_deps} PKGS libuv
   LIBS -Wl,--wrap=weir_topic,--wrap=weir_produce,--wrap=weir_offsets,--wrap=weir_consume
-    -Wl,--wrap=weir_consumer_close,--wrap=weir_consumer_pause)
+    -Wl,--wrap=weir_consumer_close,--wrap=weir_consumer_pause,--wrap=statvfs)
 set(fold_deps nodes/maintenance/events nodes/shared ${views_deps})
 foreach(t accounts chat ledger private)
   weir_fuzz(views_${t} SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/views_fold.c DEPS ${fold_deps})

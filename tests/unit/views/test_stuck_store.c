@@ -1,9 +1,10 @@
-/* RocksDB on a disk that hangs: the views pause, and no call waits. */
+/* RocksDB on a disk that hangs or is full: the views pause, and no call waits. */
 #include "feed.h"
 
 #include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/statvfs.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 
@@ -30,6 +31,18 @@ __attribute__((visibility("default"))) int fdatasync(int fildes)
     return (int)syscall(SYS_fdatasync, fildes);
 }
 
+static bool is_full;
+
+__typeof__(statvfs) __real_statvfs, __wrap_statvfs;
+int __wrap_statvfs(const char *path, struct statvfs *st)
+{
+    int rc = __real_statvfs(path, st);
+    if (is_full) {
+        st->f_bavail = 0;
+    }
+    return rc;
+}
+
 static void write_value(struct view_store *s, unsigned number)
 {
     static const uint8_t value[VALUE_BYTES];
@@ -43,19 +56,38 @@ static void set_flag(void *data)
     *(bool *)data = true;
 }
 
-static void views__pause_while_the_disk_hangs(void **state)
+static char dir[32];
+static struct env *env;
+static struct views *views;
+
+static void open_views(void)
 {
-    char dir[] = "/tmp/weir-stuck-XXXXXX", command[64];
-    struct env *env = NULL;
-    struct views *views = NULL;
-    bool closed = false;
-    (void)state;
+    (void)snprintf(dir, sizeof(dir), "/tmp/weir-stuck-XXXXXX");
     assert_non_null(mkdtemp(dir));
     assert_int_equal(uv_loop_init(&loop), 0);
     assert_int_equal(env_uv_new(&loop, &env, NULL), 0);
     fake_log_open(env);
     assert_int_equal(views_open(env, fake_log_client(), dir, &views, NULL), 0);
     RUN_UNTIL(views_ready(views));
+}
+
+static void close_views(void)
+{
+    char command[64];
+    bool closed = false;
+    views_close(views, set_flag, &closed);
+    RUN_UNTIL(closed);
+    fake_log_close();
+    env_uv_free(env);
+    assert_int_equal(uv_loop_close(&loop), 0);
+    (void)snprintf(command, sizeof(command), "rm -rf %s", dir);
+    assert_int_equal(system(command), 0);
+}
+
+static void views__pause_while_the_disk_hangs(void **state)
+{
+    (void)state;
+    open_views();
     struct view_store *store = views->store;
     const struct view_partition *p = view_partition_get(views, VIEW_ACCOUNTS, 0);
 
@@ -77,18 +109,33 @@ static void views__pause_while_the_disk_hangs(void **state)
     assert_int_equal(pthread_rwlock_unlock(&disk), 0);
     RUN_UNTIL(p->next == 1);
     assert_ptr_equal(views->store, store);
-    views_close(views, set_flag, &closed);
-    RUN_UNTIL(closed);
-    fake_log_close();
-    env_uv_free(env);
-    assert_int_equal(uv_loop_close(&loop), 0);
-    (void)snprintf(command, sizeof(command), "rm -rf %s", dir);
-    assert_int_equal(system(command), 0);
+    close_views();
+}
+
+static void views__stay_open_while_the_disk_is_full(void **state)
+{
+    (void)state;
+    open_views();
+    is_full = true;
+    fake_log_rules("accounts", VIEW_RULES_NEWEST);
+    RUN_UNTIL(views_offset(views, VIEW_ACCOUNTS, 0) == 1);
+    views->ticks = VIEW_FLUSH_TICKS - 1;
+    RUN_UNTIL(views->ticks > VIEW_FLUSH_TICKS);
+    assert_true(views->dirty);
+
+    views->damaged = true;
+    const uint32_t ticks = views->ticks;
+    RUN_UNTIL(views->ticks > ticks);
+    assert_true(views->store != NULL && views_ready(views));
+    is_full = false;
+    RUN_UNTIL(!views->damaged && views_ready(views));
+    close_views();
 }
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(views__pause_while_the_disk_hangs)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(views__stay_open_while_the_disk_is_full),
+                                       cmocka_unit_test(views__pause_while_the_disk_hangs)};
     (void)alarm(HANG_S); /* ends a call that waits for the disk */
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

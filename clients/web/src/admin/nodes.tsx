@@ -23,7 +23,8 @@ export function Bar({ label, part }: { label: string; part: number }) {
 }
 
 function diskLabel(n: NodeState): string {
-  if (n.full_in_s !== undefined && n.full_in_s < DAY_S) return t.diskFullIn(since(0, n.full_in_s * 1000));
+  const left = n.full_in_s ?? Infinity;
+  if (left < DAY_S) return t.diskFullIn(since(0, left * 1000));
   return n.full_in_days != null ? t.diskFull(Math.round(n.full_in_days)) : t.disk;
 }
 

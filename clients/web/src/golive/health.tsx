@@ -6,7 +6,10 @@ import { later } from '../parts/later';
 import { t } from '../text';
 import { HoldNote } from './hold';
 
-export const RecordingNote = later(async () => (await import('./recording_note')).RecordingNote, () => null);
+export const RecordingNote = later(
+  async () => (await import('./recording_note')).RecordingNote,
+  () => null,
+);
 
 const REFRESH_MS = 5000;
 

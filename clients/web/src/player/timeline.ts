@@ -11,7 +11,9 @@ const BEFORE_CUT_S = 0.4; // playing stalls a little before a hole
 const AFTER_CUT_S = 0.1;
 
 function holeAt(holes: Overview['cuts'], at: number) {
-  return holes.find((h) => h.to_ms > h.from_ms && at > h.from_ms / 1000 - BEFORE_CUT_S && at < h.to_ms / 1000);
+  return holes.find(
+    (h) => h.to_ms > h.from_ms && at > h.from_ms / 1000 - BEFORE_CUT_S && at < h.to_ms / 1000,
+  );
 }
 
 export class Timeline {

@@ -68,9 +68,31 @@ static void disk_trend__looks_back_a_week(void **state)
     assert_int_equal(disk_trend_full_hours(&t, now_ms, free_bytes, free_bytes - 100 * GIB), 100);
 }
 
+static void disk_trend__follows_the_current_rate(void **state)
+{
+    struct disk_trend t = {0};
+    int64_t now_ms = 0;
+    uint64_t free_bytes = 500 * GIB;
+    (void)state;
+    for (unsigned i = 0; i < DISK_TREND_RECENT; i++, now_ms += 4000) {
+        assert_false(disk_trend_is_settled(&t));
+        free_bytes -= i == 10 ? 100 * GIB : 0; /* one large file */
+        disk_trend_add(&t, now_ms, free_bytes);
+        assert_int_equal(disk_trend_full_s(&t, GIB), -1);
+    }
+    for (unsigned i = 0; i < DISK_TREND_RECENT; i++, now_ms += 4000) {
+        free_bytes -= GIB;
+        disk_trend_add(&t, now_ms, free_bytes);
+    }
+    assert_true(disk_trend_is_settled(&t));
+    assert_int_equal(disk_trend_full_s(&t, free_bytes - 100 * GIB), 400);
+    assert_int_equal(disk_trend_full_s(&t, free_bytes + 1), 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(disk_trend__follows_the_current_rate),
         cmocka_unit_test(machine__adds_up_processor_times),
         cmocka_unit_test(machine__counts_the_allowed_processors),
         cmocka_unit_test(disk_trend__needs_an_hour_and_growth),
