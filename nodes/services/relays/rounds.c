@@ -11,7 +11,9 @@
 
 #include "clients/log/controller.h"
 #include "net/http/relayed.h"
+#include "nodes/homes/homes.h"
 #include "nodes/services/relays/priv.h"
+#include "views/stop/stop.h"
 #include "views/stop/withheld.h"
 
 #define ROUND_GAP_US      50000 /* from one start to the next */
@@ -23,6 +25,7 @@
 /* Outlasts an election, because some players give up at their first 503. */
 #define RIGHTS_WAIT_US 6000000
 #define REACHED_NS     1750000000 /* shorter than a round, so that a split is not missed */
+#define BLOCKED_NS     1500000000 /* two pings */
 #define ELECTION_US    1500000
 #define EVIDENCE_US    5000000 /* lasts for two rounds that time out */
 
@@ -155,10 +158,23 @@ static void on_caught_up(struct view_catch_up *request, int status)
     }
 }
 
+/* A frozen disk can block the log's thread. On a site's only node, nothing is committed then, and
+ * each acknowledged change has passed through these views. */
+static bool is_frozen_alone(const struct node *node, enum view_topic topic, uint32_t partition)
+{
+    return weir_client_no_majority_ns(node->client) > BLOCKED_NS && node->config->n_nodes == 1 &&
+           homes_fronts(node->homes) <= 1 && views_current(node->views) &&
+           views_partition_caught_up(node->views, topic, partition) &&
+           views_stop_of(node->views, topic, partition) == NULL;
+}
+
 static int ask_leader(struct rounds *all, struct scope_state *scope, enum view_topic topic,
                       uint32_t partition)
 {
     struct views *views = all->relays->node->views;
+    if (is_frozen_alone(all->relays->node, topic, partition)) {
+        return 0;
+    }
     struct barrier *b = malloc(sizeof(*b));
     if (b == NULL) {
         return WEIR_ENOMEM;

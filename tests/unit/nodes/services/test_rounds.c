@@ -16,7 +16,7 @@
 
 static uint64_t now_us = 100000000;
 static struct view_catch_up *asked[SCOPE_LIFECYCLE + PARTITIONS];
-static bool reaches_replicas;
+static bool reaches_replicas, is_log_silent;
 static struct env_timer *timer;
 static void (*timer_cb)(struct env_timer *timer);
 
@@ -69,6 +69,20 @@ bool __wrap_views_partition_caught_up(const struct views *views, enum view_topic
     (void)views;
     (void)topic;
     (void)partition;
+    return true;
+}
+
+__typeof__(weir_client_no_majority_ns) __wrap_weir_client_no_majority_ns;
+uint64_t __wrap_weir_client_no_majority_ns(struct weir_client *client)
+{
+    (void)client;
+    return is_log_silent ? UINT64_MAX : 0;
+}
+
+__typeof__(views_current) __wrap_views_current;
+bool __wrap_views_current(const struct views *views)
+{
+    (void)views;
     return true;
 }
 
@@ -186,9 +200,35 @@ static void lost_quorum__is_no_silence_and_no_slow_fold(void **state)
     env_loop_free(loop);
 }
 
+static void silent_log__confirms_only_a_single_node(void **state)
+{
+    (void)state;
+    static struct config config = {.n_nodes = 1};
+    static struct node node = {.config = &config};
+    static struct node_relays r = {.node = &node};
+    struct env_loop *loop = NULL;
+    assert_int_equal(env_loop_new(&loop, NULL), 0);
+    node.env = env_loop_env(loop);
+    assert_int_equal(confirmation_init(&r.confirmation, node.env, rounds_request, &r), 0);
+    assert_int_equal(rounds_start(&r), 0);
+
+    is_log_silent = true;
+    run_later_round(&r, SCOPE_ACCOUNTS);
+    assert_true(relays_rights_are_confirmed(&r, "river"));
+    config.n_nodes = 2;
+    run_later_round(&r, SCOPE_ACCOUNTS);
+    assert_false(relays_rights_are_confirmed(&r, "river"));
+    is_log_silent = false;
+    confirmation_close(&r.confirmation);
+    rounds_stop(&r);
+    answer_all_but(SCOPE_ALL);
+    env_loop_free(loop);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(silent_log__confirms_only_a_single_node),
         cmocka_unit_test(lost_quorum__is_no_silence_and_no_slow_fold),
         cmocka_unit_test(protected_video__needs_only_accounts_and_its_own_partition),
     };
