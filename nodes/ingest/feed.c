@@ -24,7 +24,7 @@ METRIC_STATIC(counter, assignments_total, "weir_ingest_assignments_total",
 #define DIAL_TIMEOUT_MS 1000
 #define SETTLE_MS       5000 /* for the journal of the previous worker */
 #define RETRY_US        200000
-#define NO_SPACE_NS     10000000000ull /* longer than a worker lasts without space */
+#define GAP_NS          10000000000ull /* the worker's node repeats its warning sooner */
 /* So many missed beats mean a dead node. 1,500 ms is above any stall of a working node's loop, and
  * below a long rebuffering of players. */
 #define BEATS_MISSED_MAX 6
@@ -555,8 +555,9 @@ static void note_warning(struct feed *f, uint32_t code)
         f->options.on_demand = false;
     } else if (code == WIRE_WARN_SOUND_ON_DEMAND) {
         f->has_sound_failed = true;
-    } else if (code == WIRE_WARN_NO_SPACE) {
-        f->lacks_space_until_ns = env_now_ns(f->node->env) + NO_SPACE_NS;
+    } else if (code == WIRE_WARN_NO_SPACE || code == WIRE_WARN_NO_MEMORY) {
+        f->gap = code == WIRE_WARN_NO_SPACE ? GAP_NO_SPACE : GAP_NO_MEMORY;
+        f->gap_until_ns = env_now_ns(f->node->env) + GAP_NS;
     }
 }
 
@@ -682,9 +683,9 @@ void feed_skip_ahead(struct feed *f)
     }
 }
 
-bool feed_lacks_space(const struct feed *f)
+enum lifecycle_gap_reason feed_gap(const struct feed *f)
 {
-    return env_now_ns(f->node->env) < f->lacks_space_until_ns;
+    return env_now_ns(f->node->env) < f->gap_until_ns ? f->gap : GAP_NONE;
 }
 
 bool feed_is_watched(const struct feed *f)

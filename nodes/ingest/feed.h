@@ -55,8 +55,8 @@ void feed_on_state(struct feed *f);
 void feed_track(struct feed *f, const struct wire_track *input);
 /* True while viewers in instant mode wait for each frame. */
 bool feed_is_watched(const struct feed *f);
-/* True when full disks have refused a part within the last seconds. */
-bool feed_lacks_space(const struct feed *f);
+/* Why video of the last seconds was not recorded. */
+enum lifecycle_gap_reason feed_gap(const struct feed *f);
 /* The id of the worker's node. While no worker runs, it is this node's. */
 uint32_t feed_working_node(const struct feed *f);
 /* Replaces a running worker, if possible by one on that node. */

@@ -43,7 +43,8 @@ struct feed {
     bool finishing, freed, watched;
     bool all_know_dates;
     bool has_sound_failed; /* so it no longer pauses */
-    uint64_t lacks_space_until_ns;
+    enum lifecycle_gap_reason gap;
+    uint64_t gap_until_ns;
     struct dates dates;
     struct dates_meter meter;
     struct plan_input input;

@@ -112,9 +112,10 @@ struct session {
     int64_t confirmed_offset; /* of the tracker then */
     bool has_resumed;         /* from PARKED */
     uint64_t next_report_ns;  /* of its presence */
-    bool prefers_backup;  /* this node can't publish, so a waiting backup may take the channel */
-    bool was_displaced;   /* it lost the channel while sending, so this node may be at fault */
-    bool shows_full_disk; /* in the channel's health */
+    bool prefers_backup; /* this node can't publish, so a waiting backup may take the channel */
+    bool was_displaced;  /* it lost the channel while sending, so this node may be at fault */
+    enum lifecycle_gap_reason gap; /* why its video is not being recorded */
+    int64_t gap_since_ms;
 };
 
 void session_enter(struct session *s, enum session_state state);

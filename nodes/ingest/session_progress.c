@@ -19,9 +19,6 @@ _Static_assert(DELAY_TICK_MS == STANDBY_TICK_MS, "sessions have one tick");
 #define NO_MEDIA_TICKS (60 * TICKS_PER_S) /* with other messages only */
 #define DISK_MARGIN    (16U << 20)        /* a part that did not fit may have been this large */
 #define MS_NS          UINT64_C(1000000)
-#define DISK_FULL                                                                                  \
-    "The server's disk is full: the stream can't be saved. Its operator has to delete "            \
-    "recordings. Or use another server."
 #define NO_MEDIA                                                                                   \
     "The encoder has sent no video or audio for 60 seconds: nothing was stored. Connect again."
 
@@ -135,13 +132,17 @@ static void update_refusal(struct session *s, const struct lifecycle_channel *c)
         s->proven = true;
         refusal_clear(s->node, s->channel, s->has_resumed ? c->part_ms : c->session_ms);
     }
-    if (s->shows_full_disk && s->unstored_ticks == 0) {
-        s->shows_full_disk = false;
-        refusal_clear(s->node, s->channel, env_wall_ms(s->node->env));
-    } else if (!s->shows_full_disk && s->delay.stalled_ms >= DELAY_FAR_MS &&
-               (feed_lacks_space(s->feed) || is_disk_full(s))) {
-        s->shows_full_disk = true;
-        session_tell_owner(s, DISK_FULL);
+}
+
+static void update_gap(struct session *s)
+{
+    enum lifecycle_gap_reason gap = feed_gap(s->feed);
+    if (gap == GAP_NONE && s->delay.stalled_ms >= DELAY_FAR_MS && is_disk_full(s)) {
+        gap = GAP_NO_SPACE;
+    }
+    if (gap != s->gap) {
+        s->gap = gap;
+        s->gap_since_ms = env_wall_ms(s->node->env);
     }
 }
 
@@ -196,6 +197,7 @@ void session_check_progress(struct session *s)
         count_time(DELAY_TICK_MS, s->delay.age_ms > DELAY_LATE_MS);
     }
     update_refusal(s, c);
+    update_gap(s);
     check_failover(s, s->delay.stalled_ms >= FAILOVER_STALLED_MS);
 }
 

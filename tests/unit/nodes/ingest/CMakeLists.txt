@@ -40,7 +40,7 @@ weir_test(ingest_grace SOURCES test_grace.c cluster_world.c no_journal.c
 set(session_wraps ${view_wraps})
 foreach(f rtmp_new rtmp_free rtmp_receive rtmp_output rtmp_encoder rtmp_publish_accept rtmp_publish_reject
         rtmp_publish_abort rtmp_set_pool feed_new feed_free feed_track feed_finish feed_is_watched
-        feed_lacks_space feed_working_node failover_tick presence_report feed_skip_ahead
+        feed_gap feed_working_node failover_tick presence_report feed_skip_ahead
         views_submit lifecycle_live grace_is_paused grace_is_stalled journal_submit views_rules
         accounts_by_stream_key accounts_may_stream lifecycle_broadcasts disk_space_get
         stream_settings_get outputs_tick standby_tick refusal_store refusal_clear hold_get)

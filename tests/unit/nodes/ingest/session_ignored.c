@@ -27,11 +27,11 @@ void __wrap_outputs_tick(void *outputs)
     (void)outputs;
 }
 
-bool __wrap_feed_lacks_space(const struct feed *f);
-bool __wrap_feed_lacks_space(const struct feed *f)
+__typeof__(feed_gap) __wrap_feed_gap;
+enum lifecycle_gap_reason __wrap_feed_gap(const struct feed *f)
 {
     (void)f;
-    return false;
+    return GAP_NONE;
 }
 
 __typeof__(feed_working_node) __wrap_feed_working_node;

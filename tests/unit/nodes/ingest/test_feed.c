@@ -441,12 +441,14 @@ static void feed__remembers_full_disks_beyond_the_end_of_a_worker(void **state)
 {
     (void)state;
     struct virtual_stream *s = link_opens();
-    assert_false(feed_lacks_space(w.feed));
+    assert_int_equal(feed_gap(w.feed), GAP_NONE);
+    warn(s, WIRE_WARN_NO_MEMORY);
+    assert_int_equal(feed_gap(w.feed), GAP_NO_MEMORY);
     warn(s, WIRE_WARN_NO_SPACE);
     virtual_stream_read(s, NULL, 0, WEIR_ECLOSED);
-    assert_true(feed_lacks_space(w.feed));
+    assert_int_equal(feed_gap(w.feed), GAP_NO_SPACE);
     virtual_env_run(&w.env, 11000000);
-    assert_false(feed_lacks_space(w.feed));
+    assert_int_equal(feed_gap(w.feed), GAP_NONE);
 }
 
 static void feed__replaces_failing_workers_less_and_less_often(void **state)

@@ -1,4 +1,5 @@
 /* A session with simulated RTMP, feed and views: when an encoder must use another server. */
+#include "nodes/ingest/session_priv.h"
 #include "session_world.h"
 
 #include "base/metrics.h"
@@ -164,8 +165,9 @@ static void full_disk__is_shown_to_the_owner_until_parts_are_stored(void **state
     goes_live();
     runs(10, true);
     runs(100, false);
-    assert_non_null(strstr(w.refusal, "disk is full"));
+    assert_int_equal(w.session->gap, GAP_NO_SPACE);
     runs(2, true);
+    assert_int_equal(w.session->gap, GAP_NONE);
     assert_string_equal(w.refusal, "");
     assert_int_equal(w.aborted, 0);
 }
