@@ -9,6 +9,7 @@
 #include "base/text/strbuf.h"
 #include "media/input/pull/wire.h"
 #include "net/transfer.h"
+#include "nodes/ingest/progress/on_air.h"
 #include "nodes/ingest/pull/attempt.h"
 #include "nodes/runtime/calls/calls.h"
 #include "nodes/runtime/task_queue.h"
@@ -363,6 +364,7 @@ int pulls_new(struct node *node, publisher_seat_cb seat, void *data, struct pull
                                      .load = load,
                                      .wanted = is_wanted,
                                      .must_wait = must_wait,
+                                     .must_wait = on_air_pull,
                                      .start = start,
                                      .abort = hand_over,
                                      .cleanup = cleanup};

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/logging.h"
+#include "nodes/ingest/progress/on_air.h"
 #include "nodes/ingest/rerun/cues.h"
 #include "nodes/ingest/rerun/reruns_priv.h"
 #include "nodes/services/encoders/refusal.h"
@@ -320,5 +321,6 @@ const struct task_work rerun_work = {.kind = TASK_RERUN,
                                      .state_size = sizeof(struct rerun),
                                      .load = rerun_agendas_load,
                                      .wanted = is_wanted,
+                                     .must_wait = on_air_rerun,
                                      .start = start,
                                      .cleanup = cleanup};
