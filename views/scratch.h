@@ -1,5 +1,5 @@
-/* A txn whose changes stay in its own memory, over the newest committed state. It shows what records
- * would do. Not for view_replace and view_append, which change the store. Only for views/. */
+/* A txn whose changes stay in its own memory, over the newest committed state. It shows what
+ * records would do. Not for view_replace and view_append, which change the store. */
 #ifndef VIEWS_SCRATCH_H
 #define VIEWS_SCRATCH_H
 

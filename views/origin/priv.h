@@ -22,8 +22,8 @@ int origins_on_drop(struct lifecycle_fold *f, uint64_t copy);
 int origins_fold_cue(struct lifecycle_fold *f, const Weir__RerunCue *m);
 /* A session has begun or ended. `first` may be NULL. */
 int origins_on_session(struct lifecycle_fold *f, const Weir__RerunCue *first);
-/* A journal publishes parts before the log can trace them. So its rerun gets the origins of all cues
- * that are still to play, and their audiences apply at once. */
+/* A journal publishes parts before the log can trace them. So its rerun gets the origins of all
+ * cues that are still to play, and their audiences apply at once. */
 int origins_add_cued(struct lifecycle_fold *f);
 /* After the part is stored. */
 int origins_on_part(struct lifecycle_fold *f, const Weir__PartCommitted *m);

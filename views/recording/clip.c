@@ -195,6 +195,17 @@ struct invalidation {
     const struct recording_span *cut; /* NULL: a deletion */
 };
 
+/* Where the clip begins without the cut, and without a gap behind that. */
+static struct recording_point start_after(const struct recording *r, const struct clip *clip,
+                                          const struct recording_span *cut)
+{
+    if (cut == NULL) {
+        return clip->span.to;
+    }
+    struct recording_span rest = {cut->to, clip->span.to}, kept = rest;
+    return r->n_gaps == 0 || recording_next_kept(r, &rest, &kept) ? kept.from : clip->span.to;
+}
+
 static int on_invalid(void *data, const struct effect *e)
 {
     const struct invalidation *v = data;
@@ -206,14 +217,15 @@ static int on_invalid(void *data, const struct effect *e)
     if (rc != 0) {
         return rc;
     }
-    const bool stays = v->cut != NULL && clip.span.to.msn > v->cut->to.msn;
-    rc = clip_bytes_release(r, &clip, stays ? v->cut->to.msn : clip.span.to.msn, &limits);
+    const struct recording_point from = start_after(r, &clip, v->cut);
+    const bool stays = from.msn < clip.span.to.msn;
+    rc = clip_bytes_release(r, &clip, stays ? from.msn : clip.span.to.msn, &limits);
     rc = rc == 0 ? view_put(r->txn, KEY(recording_quotas, r->channel), &limits.base) : rc;
     if (rc != 0) {
         return rc;
     }
     if (stays) {
-        clip.span.from = v->cut->to;
+        clip.span.from = from;
         return clip_write(r, &clip);
     }
     r->n_clips--;

@@ -14,6 +14,8 @@ struct download {
     bool closes_cuts; /* as the MP4 export does */
     int64_t from_ms;  /* the file has the cues that start earlier */
     struct recording recording;
+    struct recording_span stretch; /* without cuts and gaps */
+    int64_t omitted_us;            /* before it */
     struct bytes out;
 };
 
@@ -22,21 +24,26 @@ static void release(void *out)
     bytes_close(out);
 }
 
+/* Advances to the stretch of the export that a cue starts in. False: it starts in a gap. */
+static bool find_stretch(struct download *d, int64_t start_ms)
+{
+    while (d->stretch.to.position_us / 1000 <= start_ms) {
+        struct recording_span rest = {d->stretch.to, {.msn = INT64_MAX, .position_us = INT64_MAX}};
+        const int64_t end_us = d->stretch.to.position_us;
+        (void)recording_next_kept(&d->recording, &rest, &d->stretch);
+        d->omitted_us += d->stretch.from.position_us - end_us;
+    }
+    return d->stretch.from.position_us / 1000 <= start_ms;
+}
+
 static int put_cue(void *data, const struct cue *cue)
 {
     struct download *d = data;
-    int64_t cut_us = 0;
-    if (cue->start_ms < d->from_ms) {
+    if (cue->start_ms < d->from_ms || (d->closes_cuts && !find_stretch(d, cue->start_ms))) {
         return 0;
     }
-    for (unsigned i = 0; d->closes_cuts && i < d->recording.n_cuts; i++) {
-        const struct recording_span *cut = &d->recording.cuts[i];
-        if (cut->to.position_us / 1000 <= cue->start_ms) {
-            cut_us += cut->to.position_us - cut->from.position_us;
-        }
-    }
-    int64_t cut_ms = cut_us / 1000;
-    webvtt_put_cue(&d->out, &(struct cue){cue->start_ms - cut_ms, cue->end_ms - cut_ms, cue->text});
+    const int64_t ms = d->omitted_us / 1000;
+    webvtt_put_cue(&d->out, &(struct cue){cue->start_ms - ms, cue->end_ms - ms, cue->text});
     return bytes_error(&d->out);
 }
 

@@ -103,10 +103,10 @@ static json_t *timeline_json(struct views *views, struct recording *r)
     json_int_t ms = recording_whole(r, &whole) == 0 ? whole.to.position_us / 1000 : 0;
     Weir__ChannelLimits limits;
     bool clips = recording_limits(views, r->channel, &limits) == 0 && !limits.no_clips;
-    return json_pack("{s:b, s:b, s:I, s:o, s:o, s:o, s:o}", "live", r->broadcast.ended_ms == 0,
+    return json_pack("{s:b, s:b, s:I, s:o, s:o, s:o, s:o, s:o}", "live", r->broadcast.ended_ms == 0,
                      "clips", clips, "duration_ms", ms, "chapters", chapters, "cuts",
-                     recording_cuts_json(r), "chat", chat_json(views, r, ms), "next",
-                     next_json(views, r));
+                     recording_cuts_json(r), "gaps", recording_gaps_json(r), "chat",
+                     chat_json(views, r, ms), "next", next_json(views, r));
 }
 
 /* Live viewers are ahead of the recording. `timeline` may be NULL. */

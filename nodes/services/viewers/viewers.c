@@ -12,6 +12,7 @@
 #include "base/text/strbuf.h"
 #include "nodes/runtime/calls/calls.h"
 #include "nodes/services/forwarding/forward.h"
+#include "nodes/services/journal/published.h"
 #include "nodes/services/relays/relays.h"
 #include "nodes/services/viewers/away.h"
 #include "nodes/services/viewers/groups.h"
@@ -25,7 +26,7 @@
 #include "proto/accounts.pb-c.h"
 #include "proto/lifecycle.pb-c.h"
 #include "views/accounts/accounts.h"
-#include "views/lifecycle/lifecycle.h"
+#include "views/lifecycle/journal.h"
 #include "views/statistics/statistics.h"
 #include "views/text.h"
 
@@ -554,6 +555,9 @@ static void write_info(const struct viewers *v, struct channel *ch)
     m.peak_viewers = (uint32_t)ch->peak;
     m.views = views;
     m.viewers = (uint32_t)ch->now;
+    Weir__PublishedEnd end;
+    m.published =
+        lifecycle_published_end(published_live(v->node, ch->name), env_wall_ms(v->node->env), &end);
     ch->written_now = ch->now;
     ch->written_peak = ch->peak;
     ch->written_views = views;
