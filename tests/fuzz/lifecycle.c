@@ -1,7 +1,7 @@
-/* Records of the lifecycle view: nothing may crash, and numbers never have gaps. With an even first
- * byte: any bytes as records, each after two bytes of length (little endian). Odd: byte pairs
- * select nearly valid steps, so that the fuzzer reaches the rules. Each input is also read as a
- * stored value of the statistics. */
+/* Records of the lifecycle view: nothing may crash, and only an incomplete journal skips numbers.
+ * With an even first byte: any bytes as records, each after two bytes of length (little endian).
+ * Odd: byte pairs select nearly valid steps, so that the fuzzer reaches the rules. Each input is
+ * also read as a stored segment, and as a value of the statistics. */
 #include <ftw.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -11,6 +11,8 @@
 #include "event_check.h"
 #include "proto/lifecycle.pb-c.h"
 #include "views/follows/follows.h"
+#include "views/lifecycle/journal.h"
+#include "views/lifecycle/preview.h"
 #include "views/record.h"
 #include "views/recording/recording.h"
 #include "views/statistics/priv.h"
@@ -64,8 +66,9 @@ static int look(void *data, const struct lifecycle_channel *c)
     for (unsigned i = 0; i < c->n_renditions; i++) {
         const struct lifecycle_rendition *r = c->renditions[i];
         for (unsigned s = 1; s < r->n_segments; s++) {
-            if (r->segments[s]->msn != r->segments[s - 1]->msn + 1 ||
-                !r->segments[s - 1]->complete) {
+            const uint64_t next = r->segments[s - 1]->msn + 1, msn = r->segments[s]->msn;
+            const bool skips = msn >= next + JOURNAL_AHEAD_SEGMENTS - 1 && msn <= c->floor_msn;
+            if ((msn != next && !skips) || !r->segments[s - 1]->complete) {
                 abort();
             }
         }
@@ -100,10 +103,46 @@ static char text_demo[] = "demo", text_n1[] = "n1", text_n2[] = "n2", text_codec
             text_a[] = "0000000000000abc/a", text_b[] = "0000000000000abc/b", text_zero[] = "r0",
             text_one[] = "r1", text_end[] = "end";
 
+static void preview(const Weir__LifecycleRecord *m)
+{
+    const struct lifecycle_channel *c = lifecycle_live(views, text_demo);
+    struct lifecycle_preview *p = NULL;
+    if (c == NULL || !c->journal.is_open) {
+        return;
+    }
+    if (lifecycle_preview_new(views, c, &p) != 0 || lifecycle_preview_apply(p, m, 1) < 0) {
+        abort();
+    }
+    (void)look(NULL, lifecycle_preview_channel(p));
+    lifecycle_preview_free(p);
+}
+
+/* 0 without a journal. */
+static uint64_t next_step(uint32_t rendition)
+{
+    const struct lifecycle_channel *c = lifecycle_live(views, text_demo);
+    if (c == NULL || !c->journal.is_open) {
+        return 0;
+    }
+    const struct lifecycle_rendition *r = lifecycle_rendition_by_id(c, rendition);
+    return r != NULL ? r->step + 1 : 1;
+}
+
+static Weir__PublishedEnd *published_end(unsigned bits, Weir__PublishedEnd *end)
+{
+    if (lifecycle_published_end(lifecycle_live(views, text_demo), 0, end) == NULL) {
+        return NULL;
+    }
+    end->start_us += bits % 5 * 3000000;
+    end->position_us += bits % 5 * 3000000;
+    return end;
+}
+
 static void feed_message(Weir__LifecycleRecord *m)
 {
     uint8_t packed[1024];
     m->channel = text_demo;
+    preview(m);
     feed(packed, weir__lifecycle_record__pack(m, packed));
 }
 
@@ -154,6 +193,23 @@ static void feed_divide(int64_t worker)
     feed_message(&m);
 }
 
+static void feed_journal(const struct lifecycle_channel *c, int64_t worker, unsigned bits)
+{
+    Weir__LifecycleRecord m = WEIR__LIFECYCLE_RECORD__INIT;
+    Weir__JournalMember member = WEIR__JOURNAL_MEMBER__INIT, *members = &member;
+    Weir__JournalOpen opening = WEIR__JOURNAL_OPEN__INIT;
+    Weir__JournalClose closing = WEIR__JOURNAL_CLOSE__INIT;
+    member.node = text_n1;
+    member.incarnation = opening.n_members = opening.quorum = 1;
+    opening.members = &members;
+    opening.worker_epoch = closing.worker_epoch = worker;
+    closing.version = c != NULL ? c->journal.version : 0;
+    opening.version = closing.version + 1;
+    closing.is_complete = (bits & 2) != 0;
+    record_set_body(&m.base, (bits & 1) != 0 ? &closing.base : &opening.base);
+    feed_message(&m);
+}
+
 static void feed_start(int64_t worker, uint32_t id, uint64_t msn, unsigned bits)
 {
     char *nodes[] = {text_n1, text_n2};
@@ -169,6 +225,7 @@ static void feed_start(int64_t worker, uint32_t id, uint64_t msn, unsigned bits)
     b.n_init_nodes = 2;
     b.init_nodes = nodes;
     b.first_msn = msn;
+    b.step = next_step(id);
     b.discontinuity = (bits & 2) != 0;
     b.part_target_ms = b.target_duration_ms = 1000;
     m.body_case = WEIR__LIFECYCLE_RECORD__BODY_RENDITION_START;
@@ -191,7 +248,10 @@ static void feed_part(int64_t worker, uint32_t id, uint64_t msn, uint32_t part, 
     b.independent = (bits & 32) == 0;
     b.object = (bits & 1) != 0 ? text_a : text_b;
     b.last = (bits & 2) != 0;
-    b.n_nodes = 1 + (bits & 4) / 4;
+    b.step = next_step(id);
+    b.unrecorded = b.step != 0 && (bits & 4) != 0 ? 1 + bits % 3 : 0;
+    b.waited_ms = bits;
+    b.n_nodes = b.unrecorded != 0 ? 0 : 1 + (bits & 4) / 4;
     b.nodes = nodes;
     m.body_case = WEIR__LIFECYCLE_RECORD__BODY_PART_COMMITTED;
     m.part_committed = &b;
@@ -214,6 +274,7 @@ static void feed_edit(uint64_t broadcast, unsigned op, unsigned bits)
     cut.to_ms = clip.to_ms = bits / 8 * 1000;
     clip.id = unclip.id = 4 * broadcast + op % 4;
     clip.title = text_demo;
+    cut.published = published_end(op / 5, &(Weir__PublishedEnd){0});
     step.kind = bits % TASK_KINDS;
     step.step = bits / TASK_KINDS % TASK_STEPS;
     step.epoch = claimed =
@@ -257,6 +318,7 @@ static void feed_captions(uint64_t broadcast, unsigned op, unsigned bits)
     cue.text = (bits & 6) != 0 ? text_demo : cue.text;
     cue.start_ms = (int64_t)(bits >> 3) * 2000;
     cue.duration_ms = op % 4 * 20000;
+    cue.published = published_end(bits, &(Weir__PublishedEnd){0});
     track.broadcast_id = broadcast;
     track.cues = (ProtobufCBinaryData){sizeof(list) * (op % 4) / 3, list};
     track.piece = bits & 1;
@@ -387,6 +449,10 @@ static void feed_step(unsigned op, unsigned bits)
         feed_rerun(c, newest, op % 8, bits);
         return;
     }
+    if (op >= 104) {
+        feed_journal(c, worker, bits);
+        return;
+    }
     switch (op % 8) {
     case 0:
         feed_claim((uint64_t)views_offset(views, VIEW_LIFECYCLE, 0) + 1,
@@ -458,6 +524,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     if (statistics_broadcast_decode(0, data, size, &stored) == 0) {
         check_playback(&stored.sums.playback);
     }
+    struct lifecycle_segment *segment = NULL;
+    (void)lifecycle_decode_segment(0, data, size, &segment);
+    lifecycle_segment_free(segment);
     cursor_init(&c, data, size);
     if (cursor_u8(&c) % 2 == 0) {
         feed_raw(&c);

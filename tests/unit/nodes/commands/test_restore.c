@@ -346,6 +346,35 @@ static void emptied_rerun__comes_back_with_its_exempt_origin(void **state)
     assert_int_equal(later(VIEW_LIFECYCLE, "mara", &rerun.base), RESTORE_KEEP_LAST);
 }
 
+static void journal__closes_as_incomplete_with_its_members_of_the_time(void **state)
+{
+    Weir__SessionClaim claim = WEIR__SESSION_CLAIM__INIT;
+    Weir__TranscodeAssign assign = WEIR__TRANSCODE_ASSIGN__INIT;
+    Weir__JournalMember member = WEIR__JOURNAL_MEMBER__INIT, *members = &member;
+    Weir__JournalOpen opening = WEIR__JOURNAL_OPEN__INIT;
+    Weir__JournalClose closing = WEIR__JOURNAL_CLOSE__INIT;
+    (void)state;
+    feed_close(&then);
+    feed_open_topics(&then, (const uint32_t[VIEW_TOPICS]){[VIEW_LIFECYCLE] = 1});
+    feed_rules(&then, VIEW_LIFECYCLE, VIEW_RULES_NEWEST);
+    claim.node = assign.node = member.node = message_text("n1");
+    claim.broadcast_id = member.incarnation = opening.n_members = opening.quorum = opening.version =
+        1;
+    opening.members = &members;
+    earlier(VIEW_LIFECYCLE, "mara", &claim.base);
+    const struct lifecycle_channel *live = lifecycle_live(then.views, "mara");
+    assign.session_epoch = live->session_epoch;
+    earlier(VIEW_LIFECYCLE, "mara", &assign.base);
+    opening.worker_epoch = closing.worker_epoch = live->worker_epoch;
+    closing.version = 3;
+    closing.is_complete = true;
+    assert_int_equal(later(VIEW_LIFECYCLE, "mara", &closing.base), RESTORE_UNDO);
+    earlier(VIEW_LIFECYCLE, "mara", &opening.base);
+    assert_int_equal(judge(VIEW_LIFECYCLE, "mara", &closing.base, then.views), RESTORE_KEEP);
+    assert_false(live->journal.is_open);
+    assert_int_not_equal(live->floor_msn, 0);
+}
+
 static void captions__stay_deleted_but_are_not_replaced(void **state)
 {
     Weir__CaptionTrack m = WEIR__CAPTION_TRACK__INIT;
@@ -705,6 +734,7 @@ int main(void)
         WITH_VIEWS(unfollow_after_the_move__outlasts_the_next_import),
         WITH_VIEWS(exempt_user__regains_only_the_roles_that_the_deletion_took),
         WITH_VIEWS(lifted_measure__stays_if_it_was_in_force_at_the_time),
+        WITH_VIEWS(journal__closes_as_incomplete_with_its_members_of_the_time),
         WITH_VIEWS(emptied_rerun__comes_back_with_its_exempt_origin),
         WITH_VIEWS(personal_data__is_erased_but_not_added),
         cmocka_unit_test_setup_teardown(captions__stay_deleted_but_are_not_replaced, open_then,

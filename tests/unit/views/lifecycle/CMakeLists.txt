@@ -11,6 +11,13 @@ weir_test(views_captions SOURCES ../captions/test_captions.c lifecycle_feed.c
   DEPS views clients/log log proto config base)
 weir_test(views_origin SOURCES ../origin/test_origin.c lifecycle_feed.c
   DEPS views clients/log log proto config base)
+if(WEIR_TESTS)
+  add_test(NAME views_origin_limits COMMAND test_views_origin limits)
+endif()
+foreach(name journal preview gaps)
+  weir_test(lifecycle_${name} SOURCES test_${name}.c published_feed.c lifecycle_feed.c
+    DEPS views clients/log log proto config base)
+endforeach()
 weir_test(lifecycle_pause SOURCES test_pause.c lifecycle_feed.c
   DEPS views clients/log log proto config base)
 weir_test(lifecycle_viewers SOURCES test_viewers.c lifecycle_feed.c

@@ -326,12 +326,11 @@ static void loss_and_expiry__leave_a_copy_alone(void **state)
     assert_string_equal(segments(RERUN), "....");
 }
 
-static void long_loop__is_withheld_until_all_rounds_are_cut(void **state)
+static void cut_loop(unsigned n_rounds)
 {
     const Weir__CopiesCut more = WEIR__COPIES_CUT__INIT;
     char channel[NAME_LEN_MAX + 1];
-    (void)state;
-    for (unsigned i = 0; i < RECORDING_CUTS_MAX + 2; i++) {
+    for (unsigned i = 0; i < n_rounds; i++) {
         play(FILM, 0, 2);
     }
     end();
@@ -343,8 +342,21 @@ static void long_loop__is_withheld_until_all_rounds_are_cut(void **state)
     }
     assert_false(is_withheld(RERUN));
     assert_null(strstr(segments(RERUN), ".."));
-    assert_string_equal(strstr(text, "xx"), "xxxxx.x.");
     assert_int_equal(feed_message(&f, &more.base), VERDICT_NOT_FOUND);
+}
+
+static void loop__needs_further_records(void **state)
+{
+    (void)state;
+    cut_loop(130);
+    assert_null(strstr(text, "xx"));
+}
+
+static void long_loop__is_withheld_until_all_rounds_are_cut(void **state)
+{
+    (void)state;
+    cut_loop(RECORDING_CUTS_MAX + 2);
+    assert_string_equal(strstr(text, "xx"), "xxxxx.x.");
 }
 
 static void limit_of_cuts__spares_the_programme_between_two_loops(void **state)
@@ -421,8 +433,12 @@ static void chapters__go_with_a_cut_or_a_request(void **state)
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
-int main(void)
+int main(int argc, char **argv)
 {
+    const struct CMUnitTest limits[] = {
+        TEST(long_loop__is_withheld_until_all_rounds_are_cut),
+        TEST(limit_of_cuts__spares_the_programme_between_two_loops),
+    };
     const struct CMUnitTest tests[] = {
         TEST(cut__reaches_each_round_and_nothing_else),
         TEST(cut__reaches_the_captions_thumbnail_and_export_of_a_copy),
@@ -433,9 +449,11 @@ int main(void)
         TEST(removal__reaches_the_clip_of_an_erased_rerun),
         TEST(trash__withholds_a_copy_until_its_undo_or_erasure),
         TEST(loss_and_expiry__leave_a_copy_alone),
-        TEST(long_loop__is_withheld_until_all_rounds_are_cut),
-        TEST(limit_of_cuts__spares_the_programme_between_two_loops),
+        TEST(loop__needs_further_records),
         TEST(chapters__go_with_a_cut_or_a_request),
     };
+    if (argc > 1 && strcmp(argv[1], "limits") == 0) {
+        return cmocka_run_group_tests(limits, NULL, NULL);
+    }
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
