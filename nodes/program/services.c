@@ -30,6 +30,7 @@
 #include "nodes/services/directory/directory.h"
 #include "nodes/services/forwarding/in_node.h"
 #include "nodes/services/forwarding/media.h"
+#include "nodes/services/journal/service.h"
 #include "nodes/services/pictures/pictures.h"
 #include "nodes/services/recorder/recorder.h"
 #include "nodes/services/relays/relays.h"
@@ -285,6 +286,7 @@ static const struct service shared[] = {
     {"store_cluster", FRONT, store_cluster_start, .close = store_cluster_stop},
     {"views", FRONT, views_start, .stop = views_stop},
     {"holding", FRONT, holding_start, .stop = holding_stop},
+    {"journals", FRONT, journals_start, .close = journals_stop},
     {"relays", FRONT, relays_start, .close = relays_stop},
     {"forwarding", FRONT, in_node_start, .close = in_node_stop},
     {"directory", CONFIG_ROLE_EDGE | CONFIG_ROLE_API, directory_start, .close = directory_stop},

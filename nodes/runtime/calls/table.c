@@ -6,6 +6,7 @@
 #include "nodes/runtime/calls/calls.h"
 #include "proto/calls/api.pb-c.h"
 #include "proto/calls/chat.pb-c.h"
+#include "proto/calls/journal.pb-c.h"
 #include "proto/calls/lists.pb-c.h"
 #include "proto/calls/live_set.pb-c.h"
 #include "proto/calls/media.pb-c.h"
@@ -44,6 +45,9 @@ const struct call_type call_types[] = {
     {CALL(divide_broadcast), CALL_NODE, CALL_IDEMPOTENT, .try_ms = 2000},
     {CALL(worker_demand), CALL_NODE, CALL_IDEMPOTENT, .try_ms = 1000},
     {CALL(journal_length), CALL_NODE, CALL_READ, .try_ms = 700},
+    {CALL(journal_settle), CALL_HOME, CALL_IDEMPOTENT, .key = "channel", .try_ms = 500},
+    {CALL(journal_seal), CALL_NODE, CALL_IDEMPOTENT, .try_ms = 2000, .reply_mib = 64},
+    {CALL(journal_status), CALL_NODE, CALL_READ, .try_ms = 900},
     {CALL(recording_sizes), CALL_EACH_PARTITION, CALL_READ, .key = "partition", .try_ms = 60000,
      .reply_mib = 64},
     {CALL(erasure_preview), CALL_NODE, CALL_READ, .try_ms = 60000},

@@ -16,6 +16,10 @@ bool published_is_known(const struct node *node, const char *channel);
 int published_init(const struct node *node, const char *channel, uint64_t broadcast,
                    uint32_t rendition, uint32_t init, struct lifecycle_object *ret_object);
 
+/* This node is a member of each open journal of its channels that has room for it. After a start,
+ * no other home should stop before that. */
+bool journals_name_this_node(const struct node *node);
+
 /* Learns of entries as a listener of the view learns of their records, and of a channel that has
  * become known. The outcome has the channel, the broadcast, and perhaps the rendition. */
 struct published_listener {

@@ -3,6 +3,7 @@
 #define NODES_SERVICES_JOURNAL_SUBMIT_H
 
 #include "nodes/runtime/role.h"
+#include "proto/messages.h"
 
 /* As views_submit_message, for a SessionClaim, TranscodeAssign or BroadcastEnd. If an open journal
  * rejects it, a home settles the journal, and the record is sent again. cb never gets

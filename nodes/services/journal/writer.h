@@ -10,7 +10,7 @@
 struct journal_writer;
 
 /* `events` are those of its recorder. `failed` also reports a sealed journal, as WEIR_EFENCED, and
- * must release the writer. WEIR_ENOMEM. */
+ * must release the writer. WEIR_ENOMEM; WEIR_EEXISTS: this worker had a writer before. */
 int journal_writer_new(struct node *node, const char *channel, int64_t worker_epoch,
                        const struct recorder_events *events, struct journal_writer **ret_writer);
 /* No more entries come, and no event runs. The node records the rest, closes the journal, and then

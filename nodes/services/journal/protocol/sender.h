@@ -75,7 +75,7 @@ void journal_sender_ack(struct journal_sender *s, uint32_t node, const struct jo
 void journal_sender_unlink(struct journal_sender *s, uint32_t node);
 /* The log has accepted these steps. */
 void journal_sender_recorded(struct journal_sender *s, const struct journal_steps *steps);
-/* The log has accepted `proposed`, now or earlier. After a refusal, the sender may only be closed. */
+/* The log has accepted `proposed`, now or earlier. After a refusal, close the sender. */
 void journal_sender_opened(struct journal_sender *s);
 /* The stream has ended, or a settler asks for it. */
 void journal_sender_finish(struct journal_sender *s);

@@ -62,12 +62,18 @@ void journal_settler_unreachable(struct journal_settler *s, uint32_t node)
 {
     if (node == s->sender_node) {
         s->has_sender = false;
+        s->has_sender_failed = true;
     }
 }
 
 void journal_settler_recorded(struct journal_settler *s, uint64_t last)
 {
     s->recorded = MAX(s->recorded, last);
+}
+
+void journal_settler_refused(struct journal_settler *s)
+{
+    s->is_refused = true;
 }
 
 enum journal_settle_action journal_settler_action(const struct journal_settler *s, uint64_t now_ms)
@@ -78,6 +84,13 @@ enum journal_settle_action journal_settler_action(const struct journal_settler *
     /* A close would lose the entries that only the sender has. */
     if (s->has_sender && now_ms < s->sender_progress_ms + patience_ms) {
         return JOURNAL_SETTLE_WAIT;
+    }
+    if (!s->has_sender_answered && !s->has_sender_failed &&
+        now_ms < s->began_ms + JOURNAL_SENDER_ANSWER_MS) {
+        return JOURNAL_SETTLE_WAIT;
+    }
+    if (s->is_refused) {
+        return JOURNAL_SETTLE_CLOSE_INCOMPLETE;
     }
     bool have_all_answered = s->has_sender_answered && s->answered == (1U << s->members.n) - 1;
     if (!is_complete && !have_all_answered && now_ms < s->began_ms + JOURNAL_SETTLE_PATIENCE_MS) {

@@ -9,6 +9,8 @@
 
 /* It waits so long for members without which the close is incomplete. */
 #define JOURNAL_SETTLE_PATIENCE_MS 3000
+/* It waits so long for the first answer of the sender's node, unless the request fails. */
+#define JOURNAL_SENDER_ANSWER_MS 100
 /* It leaves the work to a sender until that has recorded nothing for so long. */
 #define JOURNAL_SENDER_PATIENCE_MS      3000
 #define JOURNAL_SOLE_SENDER_PATIENCE_MS 15000 /* if only the sender can close it as complete */
@@ -21,7 +23,8 @@ struct journal_settler {
     uint32_t answered, sealed; /* a bit for each member */
     uint64_t adopted;          /* the last entry of the longest tail */
     uint64_t recorded;
-    bool has_sender_answered, has_sender;
+    bool is_refused;
+    bool has_sender_answered, has_sender_failed, has_sender;
     uint64_t sender_recorded, sender_progress_ms;
 };
 
@@ -42,6 +45,8 @@ bool journal_settler_report(struct journal_settler *s, uint32_t node,
 void journal_settler_unreachable(struct journal_settler *s, uint32_t node);
 /* The log has all entries of a tail that ends with `last`. */
 void journal_settler_recorded(struct journal_settler *s, uint64_t last);
+/* The log will never accept some entry of the adopted tail. */
+void journal_settler_refused(struct journal_settler *s);
 enum journal_settle_action journal_settler_action(const struct journal_settler *s, uint64_t now_ms);
 
 #endif
