@@ -344,6 +344,11 @@ static void serve_status(void *data, struct incoming *call, const void *message)
     call_reply(call, &reply.base);
 }
 
+static bool claim_must_wait(const struct task *t)
+{
+    return must_wait(t) || on_air_pull(t);
+}
+
 int pulls_new(struct node *node, publisher_seat_cb seat, void *data, struct pulls **ret_pulls,
               struct error *err)
 {
@@ -363,8 +368,7 @@ int pulls_new(struct node *node, publisher_seat_cb seat, void *data, struct pull
                                      .state_size = sizeof(struct pull),
                                      .load = load,
                                      .wanted = is_wanted,
-                                     .must_wait = must_wait,
-                                     .must_wait = on_air_pull,
+                                     .must_wait = claim_must_wait,
                                      .start = start,
                                      .abort = hand_over,
                                      .cleanup = cleanup};
