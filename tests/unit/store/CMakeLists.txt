@@ -13,6 +13,7 @@ weir_test(store_replicate SOURCES test_store_replicate.c
   DEPS store net config base)
 weir_test(store_nomem SOURCES test_store_nomem.c
   LIBS -Wl,--wrap=malloc -Wl,--wrap=calloc -Wl,--wrap=realloc DEPS store media net config base PKGS libuv)
+weir_test(store_held SOURCES test_store_held.c DEPS store media net config base PKGS libuv)
 weir_test(store_place SOURCES test_store_place.c DEPS store media net config base)
 weir_test(store_erase SOURCES test_store_erase.c DEPS store media net config base PKGS libuv)
 weir_test(store_suspect SOURCES test_store_suspect.c DEPS store media net config base PKGS libuv)

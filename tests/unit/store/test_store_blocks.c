@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "net/http/in_place.h"
+#include "store/priority.h"
 #include "store_fixture.h"
 
 static uint8_t content[3u << 20] __attribute__((aligned(4096)));
@@ -119,6 +120,40 @@ static void put__copies_only_the_partial_blocks_of_an_aligned_body(void **state)
     }
 }
 
+/* Every `copied`th piece is not aligned. */
+static void put_pieces(size_t from, size_t each, unsigned n, unsigned copied)
+{
+    const struct store_access access = {.object = OBJECT, .position = from};
+    struct http_body all = {.refs = 1, .len = sizeof(content), .data = content};
+    struct store_pieces pieces = {0};
+    int status = 1;
+    for (unsigned i = 1; i <= n; i++) {
+        size_t at = from + pieces.len;
+        store_pieces_add(&pieces, i % copied == 0 ? http_body_copy(content + at, each)
+                                                  : http_body_slice(&all, at, each));
+    }
+    assert_int_equal(store_put_pieces(store, &access, &pieces, set_status, &status, NULL, NULL), 0);
+    store_pieces_unref(&pieces);
+    while (status == 1) {
+        uv_run(&loop, UV_RUN_ONCE);
+    }
+    assert_int_equal(status, 0);
+    assert_file_has(from + pieces.len);
+}
+
+static void parts__are_written_with_one_call_and_without_being_joined(void **state)
+{
+    (void)state;
+    n_direct = 0;
+    uncopied = 0;
+    put_pieces(0, 100001, 5, 6);
+    assert_true(n_direct == 1 && uncopied > 500005 - 5 * 4096);
+    put_pieces(500005, 10001, STORE_PIECES_MAX, 7);
+    put_pieces(820037, 2100, STORE_PIECES_MAX, 2);
+    put_pieces(887237, 10, 3, 2);
+    put_pieces(887267, 700001, 3, 1);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -127,6 +162,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(put__reports_a_failed_disk_and_survives_other_blocks, setup,
                                         teardown),
         cmocka_unit_test_setup_teardown(put__copies_only_the_partial_blocks_of_an_aligned_body,
+                                        setup, teardown),
+        cmocka_unit_test_setup_teardown(parts__are_written_with_one_call_and_without_being_joined,
                                         setup, teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -12,6 +12,7 @@
 
 #include "base/crc32c.h"
 #include "base/env_uv.h"
+#include "base/metrics.h"
 #include "config/config.h"
 #include "store/bucket.h"
 #include "store/homes.h"
@@ -622,6 +623,34 @@ static void fetch__of_live_video_has_its_own_places_and_connections(void **state
     }
 }
 
+static void live_fetch__goes_round_a_silent_node_and_repairs_nothing(void **state)
+{
+    (void)state;
+    const char *const nodes[] = {"n1", "n2"};
+    const struct store_range range = {.channel = "alice",
+                                      .object = OBJECT,
+                                      .size = 4,
+                                      .has_crc = true,
+                                      .crc32c = crc32c(0, "live", 4),
+                                      .nodes = nodes,
+                                      .n_nodes = 2};
+    struct result live = {0}, own = {0};
+    struct metric *failures = metric_counter("weir_store_node_failures_total", "", "");
+    const int64_t n_failures = metric_value(failures);
+    notices_silence = true;
+    peers[1].mode = PEER_SILENT;
+    bytes_put(&peers[2].bytes, "live", 4);
+    assert_int_equal(store_fetch_live(cluster, &range, fetched, &live, NULL), 0);
+    wait_for(&live);
+    assert_string_equal(live.text, "live");
+    assert_int_equal(metric_value(failures), n_failures); /* it has not waited for a timeout */
+    close_store();
+    open_store(0);
+    assert_int_equal(store_get_quiet(store, OBJECT, 0, 4, fetched, &own, NULL), 0);
+    wait_for(&own);
+    assert_int_equal(own.status, WEIR_ENOTFOUND);
+}
+
 static void free__completes_open_requests(void **state)
 {
     (void)state;
@@ -662,6 +691,7 @@ int main(void)
         TEST(fetch__prefers_its_own_disk),
         TEST(fetch__of_live_video_has_its_own_places_and_connections),
         TEST(free__completes_open_requests),
+        TEST(live_fetch__goes_round_a_silent_node_and_repairs_nothing),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

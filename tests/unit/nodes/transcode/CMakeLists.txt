@@ -1,10 +1,17 @@
 set(fake_storage
-  -Wl,--wrap=store_replicate_live,--wrap=store_replication_cancel,--wrap=views_submit_message)
+  -Wl,--wrap=store_replicate_live,--wrap=store_replication_cancel,--wrap=views_submit_message
+  -Wl,--wrap=store_replication_hurry,--wrap=env_dir_make)
 # The virtual env is that of tests/unit/ingest: the other end of the link.
 weir_test(transcode_stream SOURCES test_stream.c
   LIBS virtual_env ${fake_process} ${fake_storage}
+    -Wl,--wrap=views_support,--wrap=views_hold_key,--wrap=lifecycle_live
+    -Wl,--wrap=journal_writer_new,--wrap=journal_writer_release
+    -Wl,--wrap=journal_writer_add,--wrap=journal_writer_recorder
   DEPS nodes/transcode nodes/shared views store media net clients/log proto log config base)
-weir_test(transcode_commit SOURCES test_commit.c
+weir_test(recorder SOURCES test_recorder.c
+  LIBS virtual_env ${fake_storage}
+  DEPS nodes/shared views store media net clients/log proto log config base)
+weir_test(legacy_recorder SOURCES test_legacy_recorder.c
   LIBS virtual_env ${fake_storage}
   DEPS nodes/transcode nodes/shared views store media net clients/log proto log config base)
 weir_test(transcode_input SOURCES test_input.c ../../media/media_golden.c

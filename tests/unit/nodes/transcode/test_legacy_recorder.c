@@ -1,13 +1,14 @@
-/* Commits with a simulated store and log. */
+/* Recording without a journal, with a simulated store and log. */
 #include "fake_storage.h"
-#include "nodes/transcode/commit.h"
+#include "nodes/runtime/legacy/recorder.h"
 #include "virtual_env.h"
 
 #define SECOND_US UINT64_C(1000000)
 
 static struct virtual_env env;
+static struct config config;
 static struct node node;
-static struct commits *commits;
+static struct recorder *recorder;
 static unsigned n_divided, n_without_space;
 static int failed_with;
 
@@ -16,8 +17,8 @@ static void on_failed(void *data, int status, const char *text)
     (void)data;
     (void)text;
     failed_with = status;
-    commits_free(commits);
-    commits = NULL;
+    recorder_free(recorder);
+    recorder = NULL;
 }
 
 static void on_done(void *data)
@@ -31,39 +32,45 @@ static void on_divided(void *data, bool is_accepted)
     n_divided += is_accepted;
 }
 
-static void on_lacks_space(void *data)
+static void on_lacks_space(void *data, enum lifecycle_gap_reason reason)
 {
+    assert_int_equal(reason, GAP_NO_SPACE);
     (void)data;
     n_without_space++;
 }
 
 static int setup(void **state)
 {
-    const struct commits_events events = {NULL, on_failed, on_done, on_divided, on_lacks_space};
+    const struct recorder_events events = {NULL, on_failed, on_done, on_divided, on_lacks_space};
     (void)state;
     virtual_env_init(&env);
-    node = (struct node){.env = &env.base};
-    memset(&fake, 0, sizeof(fake));
+    fake_node_open(&node, &config, &env.base);
     n_divided = n_without_space = 0;
     failed_with = 0;
-    return commits_new(&node, "alice", 1, &events, &commits);
+    return legacy_recorder_new(&node, "alice", 1, &events, &recorder);
 }
 
 static int teardown(void **state)
 {
     (void)state;
-    commits_free(commits);
+    recorder_free(recorder);
+    fake_node_close(&node);
+    virtual_env_run(&env, 1);
     virtual_env_close(&env);
     return 0;
 }
 
 /* Each part is one letter. */
-static void add_parts(const char *object, const char *letters)
+static void add_parts(const char *name, const char *letters)
 {
     Weir__PartCommitted m = WEIR__PART_COMMITTED__INIT;
+    char object[64];
+    (void)snprintf(object, sizeof(object), "0000000000000001/%s", name);
+    m.object = object;
     for (m.part = 0; letters[m.part] != '\0'; m.part++) {
         struct http_body *body = http_body_copy(letters + m.part, 1);
-        assert_int_equal(commits_add(commits, 0, object, m.part, body, &m.base, NULL), 0);
+        m.position = m.part;
+        assert_int_equal(recorder_add(recorder, &m.base, body, NULL), 0);
     }
 }
 
@@ -77,7 +84,7 @@ static void store_all(void)
 static void assert_all_committed(const char *records)
 {
     assert_int_equal(failed_with, 0);
-    assert_true(commits_idle(commits) && commits_bytes(commits) == 0);
+    assert_true(recorder_is_idle(recorder) && recorder_bytes(recorder) == 0);
     assert_string_equal(fake.records, records);
 }
 
@@ -87,7 +94,7 @@ static void backlog__needs_one_put_for_each_segment(void **state)
     add_parts("first", "abcdef");
     add_parts("second", "ghi");
     virtual_env_run(&env, 60 * SECOND_US);
-    assert_int_equal(fake.n_puts, COMMIT_PUTS_MAX);
+    assert_int_equal(fake.n_puts, RECORDER_PUTS_MAX);
     store_all();
     assert_string_equal(fake.put_texts[4], "ef");
     assert_int_equal(fake.puts[4].position, 4);
@@ -155,11 +162,12 @@ static void record__that_is_stored_but_not_folded_here_is_not_repeated(void **st
 
 static void start__is_alone_in_the_log(void **state)
 {
-    const Weir__RenditionStart start = WEIR__RENDITION_START__INIT;
+    static char object[] = "0000000000000001/init";
+    Weir__RenditionStart start = WEIR__RENDITION_START__INIT;
+    start.init_object = object;
     (void)state;
     add_parts("first", "a");
-    assert_int_equal(commits_add(commits, 0, "init", 0, http_body_copy("i", 1), &start.base, NULL),
-                     0);
+    assert_int_equal(recorder_add(recorder, &start.base, http_body_copy("i", 1), NULL), 0);
     add_parts("second", "b");
     store_all();
     for (unsigned i = 0; i < 4; i++) {
@@ -173,12 +181,12 @@ static void start__is_alone_in_the_log(void **state)
 static void division__is_repeated_until_it_has_a_verdict(void **state)
 {
     (void)state;
-    assert_int_equal(commits_divide(commits, 7), 0);
+    assert_int_equal(recorder_divide(recorder, 7), 0);
     folded(0, WEIR_EUNKNOWN, VERDICT_OK);
     virtual_env_run(&env, SECOND_US);
     folded(1, 0, VERDICT_DUPLICATE);
     assert_int_equal(n_divided, 1);
-    assert_all_committed("**");
+    assert_all_committed("//");
 }
 
 static void fencing__ends_the_stream_and_abandons_its_puts(void **state)
