@@ -37,6 +37,7 @@ static void finish(struct submission *s, int status, enum verdict verdict)
 {
     struct view_submit *outer = s->outer;
     const view_submit_cb cb = s->cb;
+    outer->topic = VIEW_LIFECYCLE;
     outer->partition = s->own.partition;
     outer->offset = s->own.offset;
     outer->detail = s->own.detail;

@@ -19,10 +19,10 @@ target_link_libraries(virtual_env PUBLIC weir_base PRIVATE weir_flags PkgConfig:
 set(view_wraps
   -Wl,--wrap=views_caught_up,--wrap=views_partition,--wrap=views_offset,--wrap=views_ready
   -Wl,--wrap=views_running_are_ready)
-weir_test(ingest_feed SOURCES test_feed.c current_view.c no_journal.c
+weir_test(ingest_feed SOURCES test_feed.c current_view.c
   LIBS virtual_env ${view_wraps}
     -Wl,--wrap=call_node,--wrap=call_cancel,--wrap=http_call_cancel,--wrap=http_dial_upgrade
-    -Wl,--wrap=views_submit,--wrap=views_rules,--wrap=lifecycle_live,--wrap=journal_submit
+    -Wl,--wrap=views_submit,--wrap=views_rules,--wrap=lifecycle_live
   DEPS nodes/ingest nodes/shared nodes/homes views store media net clients/log log proto config base)
 weir_test(ingest_delay SOURCES test_delay.c DEPS nodes/ingest base)
 set(cluster_wraps -Wl,--wrap=call_node,--wrap=call_cancel,--wrap=call_serve,--wrap=call_reply)
@@ -31,36 +31,34 @@ weir_test(ingest_failover SOURCES test_failover.c cluster_world.c current_view.c
     -Wl,--wrap=weir_offsets,--wrap=call_hold,--wrap=call_wake,--wrap=client_node_silent_ns
     -Wl,--wrap=call_state,--wrap=offsets_set_deadline
   DEPS nodes/ingest nodes/shared nodes/homes views store media net clients/log log proto config base)
-weir_test(ingest_grace SOURCES test_grace.c cluster_world.c no_journal.c
+weir_test(ingest_grace SOURCES test_grace.c cluster_world.c
   LIBS virtual_env ${cluster_wraps} -Wl,--wrap=views_ready,--wrap=views_partition
     -Wl,--wrap=views_running_are_ready,--wrap=views_withhold_secrets
     -Wl,--wrap=views_offset,--wrap=lifecycle_live_each,--wrap=views_submit_message
-    -Wl,--wrap=journal_submit,--wrap=published_live
+    -Wl,--wrap=published_live
   DEPS nodes/ingest nodes/shared nodes/homes views store media net clients/log log proto config base)
 set(session_wraps ${view_wraps})
 foreach(f rtmp_new rtmp_free rtmp_receive rtmp_output rtmp_encoder rtmp_publish_accept rtmp_publish_reject
         rtmp_publish_abort rtmp_set_pool feed_new feed_free feed_track feed_finish feed_is_watched
         feed_gap feed_working_node failover_tick presence_report feed_skip_ahead
-        views_submit lifecycle_live grace_is_paused grace_is_stalled journal_submit views_rules
+        views_submit lifecycle_live grace_is_paused grace_is_stalled views_rules
         accounts_by_stream_key accounts_may_stream lifecycle_broadcasts disk_space_get
         stream_settings_get outputs_tick standby_tick refusal_store refusal_clear hold_get)
   list(APPEND session_wraps -Wl,--wrap=${f})
 endforeach()
 foreach(name session ranks)
   weir_test(ingest_${name} SOURCES test_${name}.c session_world.c current_view.c session_ignored.c
-    no_journal.c
     LIBS virtual_env ${session_wraps}
     DEPS nodes/ingest nodes/shared views store media net clients/log log proto config base
     PKGS libprotobuf-c)
 endforeach()
 weir_test(ingest_outage
-  SOURCES test_outage.c session_world.c current_view.c session_ignored.c no_journal.c
+  SOURCES test_outage.c session_world.c current_view.c session_ignored.c
   LIBS virtual_env ${session_wraps} -Wl,--wrap=relays_rights_are_confirmed
   DEPS nodes/ingest nodes/shared views store media net clients/log log proto config base
   PKGS libprotobuf-c)
 weir_test(ingest_wrong_keys
   SOURCES test_wrong_keys.c session_world.c current_view.c session_ignored.c
-    no_journal.c
   LIBS virtual_env ${session_wraps} -Wl,--wrap=auth_failed,--wrap=udp_input_new
     -Wl,--wrap=child_send_message
   DEPS nodes/ingest nodes/shared views store media media/input net clients/log log proto config base
@@ -73,7 +71,6 @@ foreach(f env_listen env_listener_data views_listen views_unlisten call_serve
 endforeach()
 weir_test(ingest_seats
   SOURCES test_seats.c role_world.c session_world.c current_view.c session_ignored.c
-    no_journal.c
   LIBS virtual_env ${session_wraps} ${role_wraps}
   DEPS nodes/ingest nodes/shared nodes/homes views store media media/input net clients/log log proto
     config base
