@@ -7,12 +7,16 @@
 #include "nodes/homes/refusal.h"
 #include "nodes/runtime/condition.h"
 #include "nodes/services/forwarding/forward.h"
+#include "nodes/services/journal/published.h"
 #include "nodes/services/viewers/unconfirmed.h"
 #include "views/stop/stop.h"
 
 #define TEXT_BYTES 1024
 /* Shorter than the time after which /readyz fails for it, so that a survivor stays ready. */
 #define MAJORITY_DOWN_NS 1500000000u
+
+/* A writer that can't reach this node must not keep it from all other channels. */
+#define REJOIN_MAX_S 10
 
 static bool has_stopped_alone(const struct views *views)
 {
@@ -92,6 +96,7 @@ static struct ready_state state_of(const struct node *node)
         .disk_slow = condition_data_disk_is_slow(),
         .is_drained = node->self->no_log && homes_have_left(node->homes),
         .is_stopping = node->is_stopping,
+        .is_rejoining = !node->has_rejoined && !journals_name_this_node(node),
         .defect = refusal != NULL ? refusal : condition_defect(node),
         .no_majority_ns = node->client != NULL ? weir_client_no_majority_ns(node->client) : 0,
         .views_ready = node->views != NULL && views_running_are_ready(node->views),
@@ -104,6 +109,13 @@ static void reasons_of(const struct node *node, char text[TEXT_BYTES])
 {
     const struct ready_state state = state_of(node);
     ready_reasons(&state, text, TEXT_BYTES);
+}
+
+void ready_follow_journals(struct node *node, unsigned *waited_s)
+{
+    if (!node->has_rejoined && node->views != NULL && views_running_are_current(node->views)) {
+        node->has_rejoined = journals_name_this_node(node) || ++*waited_s >= REJOIN_MAX_S;
+    }
 }
 
 bool ready_now(const struct node *node)

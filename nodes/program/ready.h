@@ -40,6 +40,8 @@ struct ready_state {
 void ready_reasons(const struct ready_state *state, char *ret_text, size_t size);
 void ready_viewer_reasons(const struct ready_state *state, char *ret_text, size_t size);
 
+/* Call it once a second. It sets node->has_rejoined. */
+void ready_follow_journals(struct node *node, unsigned *waited_s);
 bool ready_now(const struct node *node);
 bool ready_for_viewers(const struct node *node);
 /* For a node that is not ready for viewers. A proxy without health checks sends `Weir-If-Ready`,

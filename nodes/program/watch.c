@@ -288,13 +288,14 @@ static void on_timer(struct env_timer *timer)
     if (node->views != NULL) {
         unconfirmed_tick(node, w->has_signal_file);
     }
+    ready_follow_journals(w->node, &w->rejoining_s);
     watch_update_readiness(w);
     if (w->fatal != NULL) {
         watch_fatal(w);
     }
 }
 
-int watch_start(struct watch *w, const struct node *node, const struct tls_net *between_nodes,
+int watch_start(struct watch *w, struct node *node, const struct tls_net *between_nodes,
                 const struct tls_net *for_viewers, struct error *err)
 {
     *w = (struct watch){

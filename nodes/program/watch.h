@@ -18,7 +18,7 @@ struct watched_certificate {
 };
 
 struct watch {
-    const struct node *node;
+    struct node *node;
     struct env_timer timer;
     struct watch_probe *probe; /* NULL: none runs */
     struct watched_certificate between_nodes, for_viewers;
@@ -30,6 +30,7 @@ struct watch {
     bool is_marked_finalized; /* the data folder */
     bool has_signal_file;     /* nodes/services/viewers/unconfirmed.h */
     bool is_ready_for_viewers;
+    unsigned rejoining_s;
     uint64_t n_refusals; /* of the client, at the last tick */
     struct video_health video;
     struct disk_watch data_disk, media_disk;
@@ -42,7 +43,7 @@ void watch_reserve(struct env *env, const struct config *config);
 bool watch_ends_soon(struct env *env, const struct tls_net *net);
 
 /* The certificates may be NULL, and must outlive the watch. */
-int watch_start(struct watch *w, const struct node *node, const struct tls_net *between_nodes,
+int watch_start(struct watch *w, struct node *node, const struct tls_net *between_nodes,
                 const struct tls_net *for_viewers, struct error *err);
 /* `fatal` is called when the node must not continue. It stops the watch. */
 void watch_on_fatal(struct watch *w, void (*fatal)(void *data, const char *reason), void *data);

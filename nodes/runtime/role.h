@@ -70,7 +70,8 @@ struct node {
     /* Starts a job on this node without a socket; NULL: no such role. A refusal closes `link`. */
     void (*transcode)(void *role, const struct node_job *job, struct env_stream *link);
     void *transcode_role;
-    bool is_stopping; /* it takes no new work (nodes/program/handover.h) */
+    bool has_rejoined; /* the journals that were open at its start (nodes/program/ready.h) */
+    bool is_stopping;  /* it takes no new work (nodes/program/handover.h) */
 };
 
 struct role {

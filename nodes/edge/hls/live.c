@@ -693,6 +693,10 @@ static void channel_expire(struct edge_channel *ch, uint64_t now_ns)
                 stopped_refuse(node, ex, stop);
                 continue;
             }
+            if (node->is_stopping) {
+                http_respond_stopping(ex);
+                continue;
+            }
             metric_add(ch->edge->timeouts, 1);
             edge_error(ex, 503, "no new part within %d target durations\n", EDGE_BLOCK_TARGETS);
         }
