@@ -97,6 +97,16 @@ static void start__is_read_as_written(void **state)
     assert_int_equal(out.next[0].part, 2);
     assert_int_equal(out.first_msn[1], 5);
     assert_int_equal(out.low_rendition_bps, 777600);
+    assert_false(out.has_even_parts);
+    in.planned = in.has_even_parts = true;
+    in.gop_ticks = 180180;
+    bytes_reset(&b);
+    wire_put_start(&b, &in);
+    assert_memory_equal(b.data + b.len - 13, "\0\0\0\0\0\0\0\0\0\xd4\xbf\x02\0", 13);
+    assert_int_equal(wire_next(b.data, b.len, &f, NULL), 1);
+    assert_int_equal(wire_get_start(&f, &out), 0);
+    assert_true(out.has_even_parts);
+    assert_int_equal(out.gop_ticks, 180180);
     in.part_ticks = 0;
     bytes_reset(&b);
     wire_put_start(&b, &in);
