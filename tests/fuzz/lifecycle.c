@@ -225,6 +225,7 @@ static void feed_start(int64_t worker, uint32_t id, uint64_t msn, unsigned bits)
     b.n_init_nodes = 2;
     b.init_nodes = nodes;
     b.first_msn = msn;
+    b.is_unstored = (bits & 4) != 0;
     b.step = next_step(id);
     b.discontinuity = (bits & 2) != 0;
     b.part_target_ms = b.target_duration_ms = 1000;

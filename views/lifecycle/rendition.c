@@ -91,7 +91,9 @@ static int start_init(struct lifecycle_fold *f, struct lifecycle_rendition *r,
     lifecycle_object_set(&init, m->init_object, m->init_size, m->init_crc32c, m->n_init_nodes,
                          m->init_nodes);
     const uint64_t id = f->channel->broadcast.id;
-    return lifecycle_put_object(f->txn, KEY(broadcast_inits, f->name, id, r->id, r->init), &init);
+    int rc = lifecycle_put_object(f->txn, KEY(broadcast_inits, f->name, id, r->id, r->init), &init);
+    const bool is_unstored = m->is_unstored && f->channel->journal.is_open;
+    return rc == 0 && is_unstored ? recording_note_unstored_init(f, r) : rc;
 }
 
 /* Sets the start of the next segment, and whether it follows a discontinuity: a declared one, one

@@ -102,6 +102,7 @@ const struct view_table *const lifecycle_tables[] = {
     &lifecycle_tasks,
     &recording_edits,
     &recording_gaps,
+    &recording_unstored_inits,
     &recording_pictures,
     &recording_chapter_marks,
     &recording_export_pieces,

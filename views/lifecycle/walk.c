@@ -51,6 +51,13 @@ static int visit_object(const struct walk *w, const struct stored_key *kv)
     return rc != 0 || skipped ? rc : w->cb(w->data, &stored);
 }
 
+static int visit_init(const struct walk *w, const struct stored_key *kv)
+{
+    int rc = view_find(kv->txn, KEY(recording_unstored_inits, w->channel, w->recording.id,
+                                    stored_number(kv, "rendition"), stored_number(kv, "init")));
+    return rc == WEIR_ENOTFOUND ? visit_object(w, kv) : rc;
+}
+
 /* While a long broadcast is deleted, some of its entries remain. */
 static bool is_wanted(const struct walk *w, const struct table_media *media)
 {
@@ -82,6 +89,9 @@ static int visit(void *data, const struct stored_key *kv)
     }
     if (!is_wanted(w, media)) {
         return PAGE_NEXT_BROADCAST;
+    }
+    if (kv->parts->table == &broadcast_inits && w->recording.has_gaps) {
+        return visit_init(w, kv);
     }
     return media->format == FILES_SEGMENT ? visit_segment(w, kv) : visit_object(w, kv);
 }

@@ -148,13 +148,31 @@ static int note_source(struct lifecycle_fold *f, const struct lifecycle_renditio
     return reason != GAP_NONE ? add_gap(f, (struct recording_gap){span, reason}) : 0;
 }
 
+static int mark_init(struct lifecycle_fold *f, uint32_t rendition, uint32_t init, bool is_unstored)
+{
+    const uint64_t id = f->channel->broadcast.id;
+    return view_set(f->txn, KEY(recording_unstored_inits, f->name, id, rendition, init),
+                    is_unstored);
+}
+
+int recording_note_unstored_init(struct lifecycle_fold *f, const struct lifecycle_rendition *of)
+{
+    struct recording r;
+    int rc = load_marked(f, &r);
+    return rc == 0 ? mark_init(f, of->id, of->init, true) : rc;
+}
+
 int recording_note_gaps(struct lifecycle_fold *f, const struct lifecycle_rendition *of)
 {
-    const struct lifecycle_segment *before = segment_back(of, 1);
+    const struct lifecycle_segment *s = lifecycle_newest(of), *before = segment_back(of, 1);
     const bool was_unrecorded = before != NULL && before->unrecorded != GAP_NONE;
-    const bool is_unrecorded = lifecycle_newest(of)->unrecorded != GAP_NONE;
+    const bool is_unrecorded = s->unrecorded != GAP_NONE;
     /* Nodes then list the whole folder, so only the ends of a gap ask for that. */
     int rc = is_unrecorded != was_unrecorded ? recording_note_loss(f) : 0;
+    const bool may_be_first = before == NULL || before->init != s->init || was_unrecorded;
+    if (rc == 0 && f->channel->journal.is_open && may_be_first && !is_unrecorded) {
+        rc = mark_init(f, of->id, s->init, false);
+    }
     return rc == 0 && of->id == 0 ? note_source(f, of) : rc;
 }
 

@@ -85,6 +85,8 @@ int recording_end_cuts_ahead(struct lifecycle_fold *f);
 int recording_load_gaps(struct recording *r);
 /* After its newest segment has changed. */
 int recording_note_gaps(struct lifecycle_fold *f, const struct lifecycle_rendition *of);
+/* No disk has its newest init segment. */
+int recording_note_unstored_init(struct lifecycle_fold *f, const struct lifecycle_rendition *of);
 /* Some video is not recorded, but may have left files. */
 int recording_note_loss(struct lifecycle_fold *f);
 /* At its end: asks for the erasure of the files of its gaps. */

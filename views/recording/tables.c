@@ -21,6 +21,10 @@ TABLE(recording_gaps, "Jg", "The live video that a recording lacks.",
       .value = AS_CUSTOM("for each gap: a span, u8 reason (1 no space, 2 no memory, 3 lost)"),
       .with_channel = ERASED_BY("broadcast_delete"), .with_broadcast = DELETED(AFTER_CLIPS));
 
+TABLE(recording_unstored_inits, "Ji", "An init segment that repairs and backups must not expect.",
+      .key = {CHANNEL_PART, BROADCAST_PART, PART("rendition", U8), PART("init", U32)},
+      .with_channel = ERASED_BY("broadcast_delete"), .with_broadcast = DELETED(AFTER_CLIPS));
+
 TABLE(recording_pictures, "p", "A preview picture.",
       .key = {CHANNEL_PART, BROADCAST_PART, PART("msn", U64)},
       .value = AS_CUSTOM("be64 msn, be32 width, be32 height, u8 optional, an object"),

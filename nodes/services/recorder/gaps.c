@@ -124,6 +124,7 @@ void recorder_entry_finalize(struct entry *e)
     if (e->kind == ENTRY_START && e->gap != GAP_NONE) {
         const char *self = e->lane->recorder->node->self->name;
         recorder_entry_set_nodes(e, &self, 1);
+        e->record->rendition_start->is_unstored = true;
     }
 }
 

@@ -43,19 +43,39 @@ static void expect_gap(unsigned i, int64_t from_s, int64_t to_s, enum lifecycle_
     assert_int_equal(r.gaps[i].reason, reason);
 }
 
-static int count_segment(void *n, const struct lifecycle_stored *stored)
+static int count_file(void *n, const struct lifecycle_stored *stored)
 {
-    *(unsigned *)n += stored->segment != NULL;
+    (void)stored;
+    ++*(unsigned *)n;
     return 0;
+}
+
+/* That repairs, backups and the bucket expect. */
+static unsigned count_files(void)
+{
+    struct lifecycle_place place = {0};
+    unsigned n = 0;
+    assert_int_equal(lifecycle_walk(feed.views, &place, 100, count_file, &n), 0);
+    return n;
+}
+
+static void unstored_init__is_expected_once_recorded_video_needs_it(void **state)
+{
+    (void)state;
+    publish_start(0, false);
+    entry_at(0)->rendition_start->is_unstored = true;
+    publish_parts(0, 4);
+    record_entries(0, 3, GAP_NO_SPACE);
+    assert_int_equal(count_files(), 0);
+    record_all();
+    assert_int_equal(count_files(), 2);
 }
 
 static void gaps__keep_positions_and_have_no_size_or_files(void **state)
 {
     (void)state;
     struct recording_span whole;
-    struct lifecycle_place place = {0};
     int64_t bytes = 0;
-    unsigned n_stored = 0;
     stream("..ssm./..s");
     assert_int_equal(lifecycle_live_size(recorded()).bytes, 10000);
     OK(feed_cut(&feed, 2000, 6000));
@@ -72,8 +92,7 @@ static void gaps__keep_positions_and_have_no_size_or_files(void **state)
     recording_close(&r);
     assert_true(kept.msn == 4 && kept.position_us == 8000000 && kept.byte == 8000);
     assert_int_equal(bytes, 8000);
-    assert_int_equal(lifecycle_walk(feed.views, &place, 100, count_segment, &n_stored), 0);
-    assert_int_equal(n_stored, 4);
+    assert_int_equal(count_files(), 4 + 2); /* with two init segments */
 }
 
 static void gap__lasts_until_a_key_frame(void **state)
@@ -220,6 +239,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(gaps__keep_positions_and_have_no_size_or_files),
+        TEST(unstored_init__is_expected_once_recorded_video_needs_it),
         TEST(gap__lasts_until_a_key_frame),
         TEST(seeks__cross_skipped_numbers),
         TEST(backlog__keeps_the_times_of_the_chat),
