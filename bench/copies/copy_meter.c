@@ -1,5 +1,6 @@
 /* Preloaded into a node of any version, and into its workers. It counts the bytes that they copy,
- * in two numbers of 8 bytes in the file $COPY_METER/PID: in memory, and in system calls. */
+ * in two numbers of 8 bytes in the file $COPY_METER/PID: in memory, and in system calls. A third
+ * number counts their syncs. */
 #undef _FORTIFY_SOURCE
 #include <dlfcn.h>
 #include <fcntl.h>
@@ -14,7 +15,7 @@
 #include <sys/uio.h>
 #include <unistd.h>
 
-enum place { IN_MEMORY, IN_KERNEL, PLACES };
+enum place { IN_MEMORY, IN_KERNEL, SYNCS, PLACES };
 
 static _Atomic uint64_t *counts;
 static char **first_environment;
@@ -76,6 +77,16 @@ static ssize_t unless_direct(int fd, ssize_t n)
         return done;                                                                               \
     }
 
+#define SYNC(name) \
+    int name(int fd) \
+    { \
+        FIND_REAL(name) \
+        count(SYNCS, 1); \
+        return real(fd); \
+    }
+
+SYNC(fsync)
+SYNC(fdatasync)
 COPY(memcpy)
 COPY(memmove)
 COPY(mempcpy)

@@ -8,11 +8,11 @@ import { print, sum } from '../lib/run.mjs';
 
 const SECONDS = 16; // the clip, twice
 
-/** Bytes so far, just after a part was stored. The stream comes to the first node. */
+/** Bytes so far, just after a segment was stored. The stream comes to the first node. */
 async function readMeters(server) {
   const stored = async () => (await server.storedBytes())[0];
   const before = await stored();
-  await until('a part', async () => (await stored()) > before);
+  await until('a segment', async () => (await stored()) > before);
   const read = (pid, at) => readFileSync(join(server.dir, String(pid))).readUIntLE(at, 6);
   const [node, ...others] = server.pids;
   const groups = { first_node: [node], worker: ingest.descendants(node), other_nodes: others };

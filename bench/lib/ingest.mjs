@@ -80,9 +80,11 @@ export async function storedBy(cluster, node) {
   return Number(page.match(/^weir_store_put_bytes_total (\d+)/m)[1]);
 }
 
-export async function startWeir(dir) {
+/** `settings` are those of each node, such as `program` and `env`. */
+export async function startWeir(dir, settings = {}) {
   const config = `media.rung_height = 0\nmedia.part_ms = ${PART_MS}`;
-  const cluster = await Cluster.startPlain(config, dir);
+  const prepare = (node) => Object.assign(node, settings);
+  const cluster = await Cluster.startPlain(config, dir, 3, { prepare });
   stops.push(() => cluster.stop());
   async function newStream(i) {
     const { name, key } = await cluster.channel(`bench${i}`);

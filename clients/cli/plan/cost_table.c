@@ -82,6 +82,7 @@ const struct plan_cost_row plan_cost_table[COST_COUNT] = {
                                   "a partition in the directory: a request every 2 s"},
     [COST_CONTROLLER_FRONT] = {"controller_front", 28.2, "us/s", "costs",
                                "a front node at the controller: a report each second"},
+    [COST_SEGMENT_RECORDS] = {"segment_records", 5, "records", DERIVED, "those of one segment, which share a batch and its syncs"},
     [COST_LADDER_QUALITIES] = {"ladder_qualities", 6, "qualities", DERIVED,
                                "a stream with a ladder"},
     [COST_LADDER_BYTES] = {"ladder_bytes", 1, "x", DERIVED,

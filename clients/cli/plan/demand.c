@@ -89,6 +89,20 @@ static void add_records(const struct model *m, double records, struct work *w)
     w->log += records * at_rate(in_shard, cost[COST_LOG_RECORD], cost[COST_LOG_RECORD_BUSY]);
 }
 
+static double batches_of_video(const double *cost, double records)
+{
+    return records / fmax(1, cost[COST_SEGMENT_RECORDS]);
+}
+
+/* Only the first record of a segment needs syncs and wake-ups of its own. */
+static void add_video_records(const struct model *m, double records, struct work *w)
+{
+    double batches = batches_of_video(m->cost, records);
+    add_records(m, batches, w);
+    w->records += records - batches;
+    w->log += (records - batches) * m->cost[COST_LOG_RECORD_BUSY];
+}
+
 static double stored_mbit(const struct model *m, const struct channel *c)
 {
     return m->site->mbit * (1 + c->encoded * m->cost[COST_LADDER_BYTES]);
@@ -99,7 +113,7 @@ static void add_stream(const struct model *m, const struct channel *c, struct wo
     const double *cost = m->cost;
     double lower = c->offered * c->encoded;
     double decoding = cost[COST_LADDER_DECODING];
-    add_records(m, (1 + lower) * cost[COST_RENDITION_RECORDS], w);
+    add_video_records(m, (1 + lower) * cost[COST_RENDITION_RECORDS], w);
     w->homes += (1 + lower * cost[COST_LOWER_QUALITY]) * cost[COST_STREAM];
     w->homes += stored_mbit(m, c) * cost[COST_STREAM_MBIT];
     if (m->site->backs_up_media) { /* a home sends it each segment once */
@@ -494,13 +508,14 @@ static struct model model_of(const struct plan_site *site, const double *cost,
 {
     struct model m = {.site = site, .cost = cost, .layout = layout};
     double parts = (site->streams + encoded_qualities(&m)) * cost[COST_RENDITION_RECORDS];
+    double batches = batches_of_video(cost, parts);
     double messages = site->chat_per_minute / 60;
     double watches = site->viewers * site->logged_in_percent / 100 / WATCH_EVERY_S;
     double replicas = fmin(layout->log_nodes, PLAN_REPLICAS);
     m.homes = fmin(layout->fronts, PLAN_HOMES);
     m.away = 1 - m.homes / layout->fronts;
-    m.partition_records = parts / layout->partitions;
-    m.shard_records = (parts + messages) * replicas / (layout->log_nodes * layout->shards);
+    m.partition_records = batches / layout->partitions;
+    m.shard_records = (batches + messages) * replicas / (layout->log_nodes * layout->shards);
     m.home_commands = (messages + watches) * m.homes / layout->fronts;
     m.watches = watches / layout->partitions;
     return m;

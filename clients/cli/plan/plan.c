@@ -15,6 +15,7 @@
 #define ROUNDS_MAX     100
 #define LOG_DAYS       9 /* a record leaves the disks, with the default retention */
 #define KEPT_S         8 /* of the source, from which a worker starts a paused quality */
+#define UNRECORDED_S 3 /* of video in memory, with healthy disks */
 #define DAY_S          86400.0
 #define MB             1e6
 #define RESERVED_BYTES (4 << 20) /* of a replica */
@@ -82,6 +83,7 @@ static struct plan_group needs_of_fronts(const struct plan_site *site, const dou
     double memory = p->layout.fronts * (cost[COST_PROCESS_MEMORY] + cost[COST_FRONT_CACHES]) +
                     d->decoded_streams * cost[COST_LADDER_MEMORY] +
                     (site->streams - d->decoded_streams) * cost[COST_WORKER_MEMORY];
+    memory += d->stored_bits / 8 / MB * UNRECORDED_S * fmin(p->layout.fronts, PLAN_MEDIA_COPIES);
     if (!site->encodes_always) {
         memory += d->ladders * site->mbit / 8 * KEPT_S;
     }

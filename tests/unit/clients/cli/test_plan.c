@@ -509,6 +509,10 @@ static void limits__are_met_in_the_order_of_their_use(void **state)
     plan_limits_of(&site, &costs, &limits);
     assert_int_equal(limits.first, LIMIT_LOG_SYNCS);
     assert_near(limits.growth, 0.5);
+
+    costs.of[COST_SEGMENT_RECORDS] = 4;
+    plan_limits_of(&site, &costs, &limits);
+    assert_near(limits.growth, 2);
 }
 
 static void limits__include_searches_and_the_backup(void **state)
