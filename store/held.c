@@ -26,7 +26,7 @@ struct store_hold {
     struct http_body *body;
     uint64_t position;
     unsigned refs;
-    bool is_on_disk, is_read;
+    bool is_on_disk, is_read, is_live;
     char object[STORE_OBJECT_NAME_MAX + 1];
 };
 
@@ -115,11 +115,15 @@ static void pass_to_cache(const struct store_hold *h)
 
 void store_hold_release(struct store_hold *hold, bool is_live)
 {
-    if (hold == NULL || --hold->refs > 0) {
+    if (hold == NULL) {
+        return;
+    }
+    hold->is_live |= is_live;
+    if (--hold->refs > 0) {
         return;
     }
     struct store *s = hold->store;
-    if (is_live) {
+    if (hold->is_live) {
         pass_to_cache(hold);
     }
     if (--hold->broadcast->n_holds == 0) {

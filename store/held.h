@@ -12,7 +12,7 @@ struct store_hold;
  * closed. WEIR_EINVAL, WEIR_ENOMEM. */
 int store_hold(struct store *store, const char *object, uint64_t position, struct http_body *bytes,
                struct store_hold **ret_hold);
-/* The bytes pass to the cache if `is_live`. `hold` may be NULL. */
+/* After the last release, the bytes pass to the cache if any was `is_live`. `hold` may be NULL. */
 void store_hold_release(struct store_hold *hold, bool is_live);
 /* Of this node; each range counts once. */
 uint64_t store_held_bytes(const struct store *store);

@@ -16,7 +16,8 @@ METRIC_STATIC(gauge, lag_gauge, "weir_recorder_lag_seconds",
               "How long the oldest complete segment has waited for the disks or the log.");
 
 #define ENTRIES_MAX   65536
-#define REPORT_NS     (4000 * RECORDER_MS_NS) /* ingest remembers a gap for 10 s */
+#define REPORT_NS     (4000 * RECORDER_MS_NS)  /* ingest remembers a gap for 10 s */
+#define LIVE_NS       (30000 * RECORDER_MS_NS) /* an older backlog would flood the cache */
 #define PROMPT_NS     (750 * RECORDER_MS_NS)
 #define PROMPT_LAG_NS (2000 * RECORDER_MS_NS)
 
@@ -55,7 +56,7 @@ void recorder_entry_set_body(struct entry *e, struct http_body *body)
     size_t after = body != NULL ? body->len : 0;
     e->lane->recorder->bytes = e->lane->recorder->bytes - before + after;
     metric_add(unstored_gauge, (int64_t)after - (int64_t)before);
-    store_hold_release(e->hold, true);
+    store_hold_release(e->hold, recorder_now_ns(e->lane->recorder) - e->added_ns < LIVE_NS);
     e->hold = NULL;
     http_body_unref(e->body);
     e->body = body != NULL ? http_body_ref(body) : NULL;

@@ -53,7 +53,9 @@ static void live_bytes__pass_to_the_cache_and_join_held_ones(void **state)
     (void)state;
     close_store();
     open_store(1u << 20, 0);
+    struct store_hold *last = hold(0, "abc");
     store_hold_release(hold(0, "abc"), true);
+    store_hold_release(last, false);
     store_hold_release(hold(6, "ghi"), false);
     struct store_hold *h = hold(3, "def");
     assert_true(reads(0, "abcdef") && !reads(6, "ghi"));
