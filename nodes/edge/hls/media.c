@@ -71,9 +71,6 @@ static void on_read(void *data, int status, struct http_body *body)
 
 static bool is_live(const struct edge *e, const struct edge_path *path, const struct answer *answer)
 {
-    if (answer->is_unrecorded) {
-        return true;
-    }
     const struct lifecycle_channel *c = published_live(e->node, path->channel);
     if (c == NULL) {
         return false;
@@ -104,6 +101,7 @@ static void send_stored(struct edge *e, struct answer answer, const struct lifec
                                   .cb = on_read,
                                   .data = a,
                                   .channel = channel,
+                                  .is_unrecorded = answer.is_unrecorded,
                                   .is_live = channel != NULL && is_live(e, &path, &answer)};
     int rc = a == NULL         ? WEIR_ENOMEM
              : segment != NULL ? reading_segment(&reader, segment, NULL)

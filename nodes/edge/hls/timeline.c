@@ -73,17 +73,23 @@ static void bodies_drop(struct timeline *t)
     t->delta = NULL;
 }
 
-static void pieces_drop(struct timeline *t)
+static void text_drop(struct timeline *t)
 {
     for (unsigned i = 0; i < t->n_pieces; i++) {
         free(t->pieces[i].text);
         free(t->pieces[i].gzip.data);
     }
     free(t->pieces);
-    free(t->segments);
     t->pieces = NULL;
+    t->n_pieces = 0;
+}
+
+static void pieces_drop(struct timeline *t)
+{
+    text_drop(t);
+    free(t->segments);
     t->segments = NULL;
-    t->n_pieces = t->cap = 0;
+    t->cap = 0;
 }
 
 static void timeline_free(struct lru *lru, void *element)
@@ -129,6 +135,32 @@ struct collected {
     int rc;
 };
 
+static bool is_unrecorded(const struct playlist_segment *s)
+{
+    return s->gap && s->removed;
+}
+
+/* FFmpeg stops if it can't load the init segment of a gap, and a full disk may have refused that
+ * too. So unrecorded video has that of the segment before it, or else of the first recorded one. */
+static void lend_init(struct timeline *t, struct playlist_segment *added)
+{
+    if (added > t->segments && is_unrecorded(added)) {
+        added->init = added[-1].init;
+        added->prefix = added[-1].prefix;
+        return;
+    }
+    for (const struct playlist_segment *s = added; s > t->segments; s--) {
+        if (!is_unrecorded(s - 1)) {
+            return;
+        }
+    }
+    for (struct playlist_segment *s = t->segments; s < added; s++) {
+        s->init = added->init;
+        s->prefix = added->prefix;
+    }
+    text_drop(t);
+}
+
 static int segment_add(struct timeline *t, const struct playlist_segment *s)
 {
     if (t->n_segments == t->cap) {
@@ -146,6 +178,7 @@ static int segment_add(struct timeline *t, const struct playlist_segment *s)
     *added = *s;
     added->msn = t->segments[0].msn + t->n_segments++;
     added->ahead += (int64_t)(s->msn - added->msn);
+    lend_init(t, added);
     return 0;
 }
 

@@ -62,6 +62,7 @@ struct playlist_segment edge_recorded_segment(const struct lifecycle_segment *s)
 {
     struct playlist_segment listed = edge_playlist_segment(s);
     listed.gap = s->unrecorded != GAP_NONE;
+    listed.removed = !lifecycle_segment_is_recorded(s);
     return listed;
 }
 

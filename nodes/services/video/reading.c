@@ -70,6 +70,7 @@ static void fetch(struct reading *r, const struct lifecycle_object *o)
     for (unsigned i = 0; i < o->n_nodes; i++) {
         nodes[i] = o->nodes[i];
     }
+    struct bucket *bucket = r->reader.is_unrecorded ? NULL : r->reader.node->bucket;
     const struct store_range range = {.channel = r->reader.channel,
                                       .object = o->name,
                                       .position = o->position,
@@ -78,7 +79,7 @@ static void fetch(struct reading *r, const struct lifecycle_object *o)
                                       .crc32c = o->crc32c,
                                       .nodes = nodes,
                                       .n_nodes = o->n_nodes,
-                                      .bucket = r->reader.node->bucket,
+                                      .bucket = bucket,
                                       .once = r->reader.once};
     struct piece *p = &r->pieces[r->n++];
     p->reading = r;

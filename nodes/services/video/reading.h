@@ -16,6 +16,7 @@ struct reader {
     void *data;
     const char *channel; /* used only during the call; NULL: its homes are not asked */
     bool is_live;        /* a running stream needs the bytes now */
+    bool is_unrecorded;  /* the homes may have them in memory, and the bucket does not */
 };
 int reading_object(const struct reader *reader, const struct lifecycle_object *object);
 /* The segment's parts joined; with `object`, only those in it. WEIR_ENOTFOUND: it is removed. */

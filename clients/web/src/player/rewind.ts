@@ -154,6 +154,8 @@ export class Rewind {
       timeline.position.value = isOver ? timeline.playable(0) : next;
       engine.playFrom(timeline.playlist, timeline.position.peek());
     } else if (next !== at && isOver) video.pause();
-    else if (next !== at || (this.isGrowing && this.behind < this.nearLive - 1)) this.seek(next, this.rate);
+    else if (next !== at || (this.isGrowing && this.behind < this.nearLive - 1)) {
+      this.seek(next, this.rate);
+    }
   }
 }

@@ -249,6 +249,18 @@ static void unrecorded_segment__is_a_gap_only_in_the_recording(void **state)
     assert_has(text, "gap-2.m4s");
 }
 
+static void unrecorded_segment__needs_no_init_segment_of_its_own(void **state)
+{
+    (void)state;
+    Weir__RenditionStart m = feed_start_of(&f, 0, 2);
+    m.init_object = message_text(BROADCAST "/never-stored.mp4");
+    m.step = ++journal.step;
+    OK(feed_start_record(&f, &m));
+    record(2, PARTS, GAP_NO_SPACE);
+    assert_has(get("source.m3u8", 200), "init-1.mp4");
+    assert_false(has(get("vod/" BROADCAST "/source.m3u8", 200), "init-1.mp4"));
+}
+
 static void lost_journal__restarts_the_window_and_continues_the_recording(void **state)
 {
     (void)state;
@@ -292,6 +304,7 @@ int main(void)
         TEST(new_home__waits_once_for_all_that_the_worker_has),
         TEST(request_ahead__is_refused_only_by_a_current_home),
         TEST(unrecorded_segment__is_a_gap_only_in_the_recording),
+        TEST(unrecorded_segment__needs_no_init_segment_of_its_own),
         TEST(lost_journal__restarts_the_window_and_continues_the_recording),
         TEST(lost_journal__leaves_no_shorter_last_window),
     };
