@@ -660,7 +660,10 @@ void edge_live_event(struct edge *e, const struct lifecycle_outcome *outcome)
     if (!outcome->has_rendition || outcome->removed || outcome->broadcast != ch->broadcast) {
         ch->changed = UINT32_MAX; /* a claim closes the open segments of all */
     } else {
-        ch->changed |= 1u << slot_of(ch, outcome->rendition);
+        /* It adds no slot, because the fold may still refuse a journal's entry. */
+        for (unsigned i = 0; i < ch->n_slots; i++) {
+            ch->changed |= (uint32_t)(ch->slot_ids[i] == outcome->rendition) << i;
+        }
     }
     /* Once per loop iteration, however many records arrive. */
     ch->wake.data = ch;
