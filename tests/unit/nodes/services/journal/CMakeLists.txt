@@ -1,0 +1,10 @@
+set(deps nodes/shared nodes/upstream nodes/homes store media views proto net clients/log log config
+    base)
+weir_test(journal_wire SOURCES test_wire.c DEPS ${deps})
+weir_test(journal_service
+  SOURCES test_service.c trio.c ../../../views/lifecycle/lifecycle_feed.c DEPS ${deps} PKGS libuv
+  LIBS -Wl,--wrap=views_submit,--wrap=views_catch_up,--wrap=upstream_home_failed
+    -Wl,--wrap=env_now_ns,--wrap=env_timer_start,--wrap=env_timer_start_aligned
+    -Wl,--wrap=lifecycle_live,--wrap=views_partition_caught_up
+    -Wl,--wrap=malloc,--wrap=calloc,--wrap=realloc)
+weir_fuzz(journal_link SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/live/journal_link.c DEPS ${deps})
