@@ -56,6 +56,7 @@ weir_test(ingest_outage
   SOURCES test_outage.c session_world.c current_view.c session_ignored.c
   LIBS virtual_env ${session_wraps} -Wl,--wrap=relays_rights_are_confirmed
   DEPS nodes/ingest nodes/shared views store media net clients/log log proto config base
+    nodes/upstream
   PKGS libprotobuf-c)
 weir_test(ingest_wrong_keys
   SOURCES test_wrong_keys.c session_world.c current_view.c session_ignored.c
