@@ -43,7 +43,7 @@ static int info_put(struct fold_txn *txn, const char *channel, const Weir__Broad
     return view_put_bytes(txn, KEY(broadcast_infos, channel, m->broadcast_id), &b);
 }
 
-int lifecycle_fold_info(struct lifecycle_fold *f, const Weir__BroadcastInfo *m)
+int lifecycle_store_info(struct lifecycle_fold *f, const Weir__BroadcastInfo *m)
 {
     struct fold_txn *txn = f->txn;
     const char *channel = f->name;
@@ -75,7 +75,13 @@ int lifecycle_fold_info(struct lifecycle_fold *f, const Weir__BroadcastInfo *m)
         fold_rules(txn) >= VIEW_RULES_15) {
         rc = recording_on_rename(txn, channel, b.id);
     }
+    return rc;
+}
+
+int lifecycle_fold_info(struct lifecycle_fold *f, const Weir__BroadcastInfo *m)
+{
     f->outcome->broadcast = m->broadcast_id;
+    int rc = lifecycle_store_info(f, m);
     return rc == 0 ? statistics_on_info(f, m) : rc;
 }
 

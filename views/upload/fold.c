@@ -180,7 +180,7 @@ static int finish(struct lifecycle_fold *f, Weir__Upload *u)
     if (rc != VERDICT_OK) {
         return rc;
     }
-    rc = lifecycle_fold_info(f->txn, f->name, &info, u->created_ms);
+    rc = lifecycle_store_info(f, &info);
     if (rc != VERDICT_OK) {
         return rc;
     }
