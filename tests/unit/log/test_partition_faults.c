@@ -361,6 +361,7 @@ static void disk_nearly_full__gets_a_small_segment(void **state)
         harness_run(&h);
         assert_int_equal(h.n_errors, 0);
     }
+    fault_env_set_free(h.env, 1 << 20);
     die();
     check_recovery(0);
     harness_close(&h);
