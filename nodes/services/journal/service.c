@@ -7,6 +7,7 @@
 #include "nodes/homes/homes.h"
 #include "nodes/services/journal/priv.h"
 #include "proto/calls/media.pb-c.h"
+#include "views/fold.h"
 
 #define SWEEP_US 1000000
 
@@ -69,7 +70,8 @@ bool journal_is_over(const struct journals *j, const struct journal_id *id)
     }
     /* A view that is being opened or loaded has no channels. */
     uint32_t partition = views_partition(views, VIEW_LIFECYCLE, id->channel);
-    return views_partition_caught_up(views, VIEW_LIFECYCLE, partition) &&
+    return views_state(views, VIEW_LIFECYCLE) != NULL &&
+           views_partition_caught_up(views, VIEW_LIFECYCLE, partition) &&
            views_offset(views, VIEW_LIFECYCLE, partition) > id->worker_epoch;
 }
 

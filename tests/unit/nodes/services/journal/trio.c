@@ -12,6 +12,7 @@
 #include "nodes/services/journal/service.h"
 #include "nodes/services/store_routes.h"
 #include "nodes/upstream/to_homes.h"
+#include "views/fold.h"
 
 #define HASTE 25
 
@@ -80,8 +81,7 @@ void trio_hasten(uint64_t ms)
 
 __typeof__(views_submit) __wrap_views_submit;
 __typeof__(views_catch_up) __wrap_views_catch_up;
-__typeof__(lifecycle_live) __wrap_lifecycle_live, __real_lifecycle_live;
-__typeof__(views_partition_caught_up) __wrap_views_partition_caught_up;
+__typeof__(views_state) __wrap_views_state, __real_views_state;
 __typeof__(upstream_home_failed) __wrap_upstream_home_failed;
 
 int __wrap_views_submit(struct views *views, enum view_topic topic, const char *key,
@@ -113,16 +113,9 @@ int __wrap_views_catch_up(struct views *views, enum view_topic topic, const char
     return 0;
 }
 
-const struct lifecycle_channel *__wrap_lifecycle_live(struct views *views, const char *channel)
+void *__wrap_views_state(struct views *views, enum view_topic topic)
 {
-    return trio.is_view_closed ? NULL : __real_lifecycle_live(views, channel);
-}
-
-bool __wrap_views_partition_caught_up(const struct views *views, enum view_topic topic,
-                                      uint32_t partition)
-{
-    (void)views, (void)topic, (void)partition;
-    return !trio.is_view_closed;
+    return trio.is_view_closed ? NULL : __real_views_state(views, topic);
 }
 
 void __wrap_upstream_home_failed(struct upstream *h, uint32_t node_id)
