@@ -8,7 +8,8 @@ weir_test(edge_text SOURCES site/test_text.c
   DEPS nodes/edge nodes/shared store media views net clients/log log proto config base PKGS jansson)
 function(edge_test name source)
   weir_test(${name} SOURCES ${source} edge_node.c ../../views/lifecycle/lifecycle_feed.c
-    DEPS nodes/edge nodes/shared nodes/homes store media views net clients/log log proto config base
+    DEPS nodes/edge nodes/shared nodes/homes nodes/upstream store media views net clients/log log
+      proto config base
     PKGS libuv jansson)
 endfunction()
 edge_test(edge test_edge.c)
