@@ -5,7 +5,7 @@ list(TRANSFORM protocol PREPEND ${PROJECT_SOURCE_DIR}/nodes/services/journal/pro
 add_executable(sim_journal ${sources} ${protocol} ../campaign.c ../world.c
   ${PROJECT_SOURCE_DIR}/base/fault.c)
 target_include_directories(sim_journal PRIVATE .. ${PROJECT_SOURCE_DIR})
-target_link_libraries(sim_journal PRIVATE weir_flags weir_nodes_broker weir_base)
+target_link_libraries(sim_journal PRIVATE weir_flags weir_proto weir_base)
 target_compile_definitions(sim_journal PRIVATE WEIR_FAULTS)
 
 add_test(NAME sim_journal COMMAND sim_journal --seeds 1..40)
