@@ -2,19 +2,19 @@
  * recorder. The log accepts the latter at every level, so a node in doubt begins with it, and
  * changes to a journal between two parts.
  *
- * If the log fails for too long, the sink sheds all further output. Only a new worker can continue
+ * If the log fails for too long, the outlet sheds all further output. Only a new worker can continue
  * behind that. Loop thread. */
-#ifndef NODES_TRANSCODE_SINK_H
-#define NODES_TRANSCODE_SINK_H
+#ifndef NODES_TRANSCODE_OUTLET_H
+#define NODES_TRANSCODE_OUTLET_H
 
 #include "nodes/services/journal/writer.h"
 
-struct sink {
+struct outlet {
     struct node *node;
     const char *channel;
     int64_t worker_epoch;
     struct recorder_events events;
-    /* Of sink.c: */
+    /* Of outlet.c: */
     struct journal_writer *writer; /* or: */
     struct recorder *legacy;
     unsigned finalized_beats;
@@ -22,19 +22,19 @@ struct sink {
 };
 
 /* WEIR_ENOMEM. */
-int sink_open(struct sink *s);
-/* No event runs. Also after sink_open has failed. */
-void sink_close(struct sink *s);
+int outlet_open(struct outlet *s);
+/* No event runs. Also after outlet_open has failed. */
+void outlet_close(struct outlet *s);
 /* Valid until the next beat. */
-struct recorder *sink_recorder(const struct sink *s);
+struct recorder *outlet_recorder(const struct outlet *s);
 /* As recorder_add. `body` is NULL for lack of memory. */
-int sink_add(struct sink *s, const ProtobufCMessage *message, struct http_body *body,
-             struct error *err);
+int outlet_add(struct outlet *s, const ProtobufCMessage *message, struct http_body *body,
+               struct error *err);
 /* Call it every WIRE_BEAT_MS. */
-void sink_beat(struct sink *s);
+void outlet_beat(struct outlet *s);
 /* Never with a journal. */
-bool sink_holds_worker(const struct sink *s, bool is_held);
-bool sink_is_full(const struct sink *s, bool is_worker_held);
-void sink_shed(struct sink *s);
+bool outlet_holds_worker(const struct outlet *s, bool is_held);
+bool outlet_is_full(const struct outlet *s, bool is_worker_held);
+void outlet_shed(struct outlet *s);
 
 #endif

@@ -1,4 +1,4 @@
-#include "nodes/transcode/sink.h"
+#include "nodes/transcode/outlet.h"
 
 #include <inttypes.h>
 
@@ -14,17 +14,17 @@ METRIC_STATIC(counter, shed_total, "weir_transcode_shed_parts_total",
  * would wait for the journal meanwhile. */
 #define AWAY_BEATS (15000 / WIRE_BEAT_MS)
 
-static bool is_finalized(const struct sink *s)
+static bool is_finalized(const struct outlet *s)
 {
     return views_support(s->node->views, VIEW_LIFECYCLE, s->channel, VIEW_RULES_15);
 }
 
-static int open_journal(struct sink *s)
+static int open_journal(struct outlet *s)
 {
     return journal_writer_new(s->node, s->channel, s->worker_epoch, &s->events, &s->writer);
 }
 
-int sink_open(struct sink *s)
+int outlet_open(struct outlet *s)
 {
     if (is_finalized(s)) {
         return open_journal(s);
@@ -32,7 +32,7 @@ int sink_open(struct sink *s)
     return legacy_recorder_new(s->node, s->channel, s->worker_epoch, &s->events, &s->legacy);
 }
 
-void sink_close(struct sink *s)
+void outlet_close(struct outlet *s)
 {
     journal_writer_release(s->writer);
     recorder_free(s->legacy);
@@ -40,13 +40,13 @@ void sink_close(struct sink *s)
     s->legacy = NULL;
 }
 
-struct recorder *sink_recorder(const struct sink *s)
+struct recorder *outlet_recorder(const struct outlet *s)
 {
     return s->legacy != NULL ? s->legacy : journal_writer_recorder(s->writer);
 }
 
-int sink_add(struct sink *s, const ProtobufCMessage *message, struct http_body *body,
-             struct error *err)
+int outlet_add(struct outlet *s, const ProtobufCMessage *message, struct http_body *body,
+               struct error *err)
 {
     if (body == NULL) {
         return error_set(err, WEIR_ENOMEM, "video of %s: out of memory", s->channel);
@@ -62,7 +62,7 @@ int sink_add(struct sink *s, const ProtobufCMessage *message, struct http_body *
     return journal_writer_add(s->writer, message, body, err);
 }
 
-void sink_beat(struct sink *s)
+void outlet_beat(struct outlet *s)
 {
     if (s->legacy == NULL || s->is_shedding || !is_finalized(s)) {
         return;
@@ -76,26 +76,26 @@ void sink_beat(struct sink *s)
     }
 }
 
-bool sink_holds_worker(const struct sink *s, bool is_held)
+bool outlet_holds_worker(const struct outlet *s, bool is_held)
 {
     return s->legacy != NULL && !s->is_shedding && legacy_recorder_holds_worker(s->legacy, is_held);
 }
 
-bool sink_is_full(const struct sink *s, bool is_worker_held)
+bool outlet_is_full(const struct outlet *s, bool is_worker_held)
 {
     if (s->legacy != NULL) {
         return legacy_recorder_must_shed(s->legacy, is_worker_held);
     }
-    return recorder_is_full(sink_recorder(s));
+    return recorder_is_full(outlet_recorder(s));
 }
 
-void sink_shed(struct sink *s)
+void outlet_shed(struct outlet *s)
 {
     log_warn("transcode_shedding", "channel=%s epoch=%" PRId64 " unstored_bytes=%zu", s->channel,
-             s->worker_epoch, recorder_bytes(sink_recorder(s)));
+             s->worker_epoch, recorder_bytes(outlet_recorder(s)));
     s->is_shedding = true;
     if (s->legacy != NULL) {
         metric_add(shed_total, legacy_recorder_shed(s->legacy));
     }
-    recorder_flush(sink_recorder(s));
+    recorder_flush(outlet_recorder(s));
 }
