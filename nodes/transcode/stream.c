@@ -15,7 +15,7 @@
 #include "nodes/transcode/division.h"
 #include "nodes/transcode/division_timing.h"
 #include "nodes/transcode/input.h"
-#include "nodes/transcode/outlet.h"
+#include "nodes/transcode/outflow.h"
 #include "nodes/transcode/relay.h"
 #include "store/pieces.h"
 #include "views/lifecycle/lifecycle.h"
@@ -45,7 +45,7 @@ struct stream {
     struct env_timer beat;
     struct child worker;
     struct input input;
-    struct outlet outlet;
+    struct outflow outflow;
     struct relay relay;
     struct dates dates;
     struct division division;
@@ -74,7 +74,7 @@ void stream_kill(struct stream *s)
     division_close(&s->division);
     child_close(&s->worker);
     input_close(&s->input);
-    outlet_close(&s->outlet);
+    outflow_close(&s->outflow);
     env_stream_close(s->link, free, s);
 }
 
@@ -134,7 +134,7 @@ static bool check(struct stream *s, int rc, const struct error *err)
 /* The record must follow all parts of the old broadcast. */
 static bool divide_if_ready(struct stream *s)
 {
-    struct recorder *recorder = outlet_recorder(&s->outlet);
+    struct recorder *recorder = outflow_recorder(&s->outflow);
     if (s->ended || s->division.state == DIVISION_HOLDING || s->division.state == DIVISION_READY) {
         recorder_flush(recorder);
     }
@@ -147,7 +147,7 @@ static bool divide_if_ready(struct stream *s)
 
 static bool follow_timing(struct stream *s, enum timing_state before)
 {
-    struct recorder *recorder = outlet_recorder(&s->outlet);
+    struct recorder *recorder = outflow_recorder(&s->outflow);
     const enum timing_state state = s->timing.state;
     struct error err = {0};
     if (state == before) {
@@ -167,10 +167,10 @@ static bool follow_timing(struct stream *s, enum timing_state before)
 
 static bool time_division(struct stream *s)
 {
-    const struct recorder *recorder = outlet_recorder(&s->outlet);
+    const struct recorder *recorder = outflow_recorder(&s->outflow);
     const enum timing_state before = s->timing.state;
     division_beat(&s->division);
-    if (!s->timing.is_asked || s->outlet.is_shedding) {
+    if (!s->timing.is_asked || s->outflow.is_shedding) {
         return true;
     }
     const struct timing_facts facts = {.is_prompt = recorder_is_prompt(recorder),
@@ -182,19 +182,19 @@ static bool time_division(struct stream *s)
 
 static void pace_worker(struct stream *s)
 {
-    if (outlet_holds_worker(&s->outlet, s->worker.is_held) != s->worker.is_held) {
+    if (outflow_holds_worker(&s->outflow, s->worker.is_held) != s->worker.is_held) {
         child_hold(&s->worker, !s->worker.is_held);
     }
 }
 
 static bool limit_backlog(struct stream *s)
 {
-    if (!s->outlet.is_shedding &&
-        (s->division.held.len > UNDIVIDED_MAX || outlet_is_full(&s->outlet, s->worker.is_held))) {
-        outlet_shed(&s->outlet);
+    if (!s->outflow.is_shedding &&
+        (s->division.held.len > UNDIVIDED_MAX || outflow_is_full(&s->outflow, s->worker.is_held))) {
+        outflow_shed(&s->outflow);
         (void)division_end(&s->division, false, NULL); /* its frames are dropped in any case */
     }
-    if (s->outlet.is_shedding && recorder_is_idle(outlet_recorder(&s->outlet))) {
+    if (s->outflow.is_shedding && recorder_is_idle(outflow_recorder(&s->outflow))) {
         stream_close(s, LOG_WARN, "parts were dropped, and a new worker continues behind them");
         return false;
     }
@@ -214,7 +214,7 @@ static void on_beat(struct env_timer *timer)
         pool_trim(loan_pool(s->input.loan));
     }
     if (s->division.state == DIVISION_NONE && !s->ended) {
-        outlet_beat(&s->outlet);
+        outflow_beat(&s->outflow);
     }
     if (time_division(s) && limit_backlog(s)) {
         (void)divide_if_ready(s);
@@ -224,7 +224,7 @@ static void on_beat(struct env_timer *timer)
 /* The worker has sent everything, and it is committed. Ingest reads this and closes the link. */
 static void finish_if_done(struct stream *s)
 {
-    if (s->ended && recorder_is_idle(outlet_recorder(&s->outlet)) &&
+    if (s->ended && recorder_is_idle(outflow_recorder(&s->outflow)) &&
         s->division.state != DIVISION_READY) {
         reply_empty(s, WIRE_END);
     }
@@ -270,7 +270,7 @@ static int on_rendition(struct stream *s, const struct wire_frame *f, struct err
     start.paused = r->is_paused = m.paused;
     r->started = true;
     count_quality(r, 1);
-    return outlet_add(&s->outlet, &start.base, http_body_copy(m.init, m.init_len), err);
+    return outflow_add(&s->outflow, &start.base, http_body_copy(m.init, m.init_len), err);
 }
 
 static int on_part(struct stream *s, const struct wire_frame *f, struct error *err)
@@ -297,7 +297,7 @@ static int on_part(struct stream *s, const struct wire_frame *f, struct error *e
     part.position = r->position;
     part.wall_ms = dates_epoch_ms(&s->dates, m.start) + part.start_us / 1000;
     r->position += size;
-    return outlet_add(&s->outlet, &part.base, body, err);
+    return outflow_add(&s->outflow, &part.base, body, err);
 }
 
 static int on_thumbnail(struct stream *s, const struct wire_frame *f, struct error *err)
@@ -308,7 +308,7 @@ static int on_thumbnail(struct stream *s, const struct wire_frame *f, struct err
     }
     struct worker_output o = output_of(s);
     const Weir__Thumbnail thumbnail = worker_output_thumbnail(&o, &m);
-    return outlet_add(&s->outlet, &thumbnail.base, http_body_copy(m.data, m.len), err);
+    return outflow_add(&s->outflow, &thumbnail.base, http_body_copy(m.data, m.len), err);
 }
 
 static int on_date(struct stream *s, const struct wire_frame *f, struct error *err)
@@ -470,7 +470,7 @@ static void on_divided(void *data, bool is_accepted)
         stream_request(s, 1u << WIRE_THUMBNAILS);
     }
     s->timing = (struct division_timing){0};
-    recorder_hurry(outlet_recorder(&s->outlet), false);
+    recorder_hurry(outflow_recorder(&s->outflow), false);
     if (check(s, division_end(&s->division, is_accepted, &err), &err) && divide_if_ready(s)) {
         finish_if_done(s);
     }
@@ -538,11 +538,11 @@ int stream_new(struct node *node, const struct stream_options *options, struct e
     input_init(&s->input, options->loan);
     relay_init(&s->relay, on_watch, s);
     division_init(&s->division, commit_frame, s);
-    s->outlet =
-        (struct outlet){.node = node,
-                        .channel = s->options.channel,
-                        .worker_epoch = options->worker_epoch,
-                        .events = {s, on_commit_failed, on_commit_done, on_divided, on_gap}};
+    s->outflow =
+        (struct outflow){.node = node,
+                         .channel = s->options.channel,
+                         .worker_epoch = options->worker_epoch,
+                         .events = {s, on_commit_failed, on_commit_done, on_divided, on_gap}};
     const struct child_options worker = {
         CHILD_WORKER,
         .argument = options->hardware != NULL ? options->hardware->name : NULL,
@@ -551,7 +551,7 @@ int stream_new(struct node *node, const struct stream_options *options, struct e
         .output = on_worker_output,
         .drained = on_worker_drained,
         .ended = on_worker_ended};
-    int rc = outlet_open(&s->outlet);
+    int rc = outflow_open(&s->outflow);
     if (rc == 0) {
         rc = env_timer_init(node->env, &s->beat);
     }
@@ -604,15 +604,15 @@ bool stream_is_paused(const struct stream *s, unsigned rendition)
 void stream_divide(struct stream *s, bool is_routine)
 {
     const enum timing_state before = s->timing.state;
-    if (s->outlet.is_shedding) {
+    if (s->outflow.is_shedding) {
         return;
     }
-    if (s->outlet.legacy != NULL) { /* its viewers wait for the disks in any case */
+    if (s->outflow.legacy != NULL) { /* its viewers wait for the disks in any case */
         division_request(&s->division);
         return;
     }
     division_timing_request(&s->timing, is_routine,
-                            recorder_is_prompt(outlet_recorder(&s->outlet)));
+                            recorder_is_prompt(outflow_recorder(&s->outflow)));
     (void)follow_timing(s, before);
 }
 

@@ -1,11 +1,11 @@
-/* One stream on a transcode node: the link from ingest, the worker process, and the outlet of its
- * output (outlet.h).
+/* One stream on a transcode node: the link from ingest, the worker process, and the outflow of its
+ * output (outflow.h).
  *
  * The link carries frames of media/worker_wire.h. Ingest's go to the worker (input.h). Warnings,
  * errors, WATCH, a beat every WIRE_BEAT_MS, and END once all is recorded go back. A failed or
  * fenced worker closes the link: ingest then assigns another.
  *
- * The worker and instant mode go on whatever the disks and the log do. If the outlet had to shed, the
+ * The worker and instant mode go on whatever the disks and the log do. If output was shed, the
  * link closes as soon as the log works again. Loop thread. */
 #ifndef NODES_TRANSCODE_STREAM_H
 #define NODES_TRANSCODE_STREAM_H
