@@ -43,11 +43,10 @@ static int info_put(struct fold_txn *txn, const char *channel, const Weir__Broad
     return view_put_bytes(txn, KEY(broadcast_infos, channel, m->broadcast_id), &b);
 }
 
-int lifecycle_store_info(struct lifecycle_fold *f, const Weir__BroadcastInfo *m)
+int lifecycle_store_info(struct lifecycle_fold *f, const Weir__BroadcastInfo *m, int64_t append_ms)
 {
     struct fold_txn *txn = f->txn;
     const char *channel = f->name;
-    const int64_t append_ms = f->record->append_ms;
     struct lifecycle_info info = {.views = 0};
     struct lifecycle_broadcast b = {0};
     struct lifecycle_viewers viewers;
@@ -81,7 +80,7 @@ int lifecycle_store_info(struct lifecycle_fold *f, const Weir__BroadcastInfo *m)
 int lifecycle_fold_info(struct lifecycle_fold *f, const Weir__BroadcastInfo *m)
 {
     f->outcome->broadcast = m->broadcast_id;
-    int rc = lifecycle_store_info(f, m);
+    int rc = lifecycle_store_info(f, m, f->record->append_ms);
     return rc == 0 ? statistics_on_info(f, m) : rc;
 }
 

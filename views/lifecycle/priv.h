@@ -135,7 +135,7 @@ int lifecycle_show_end(struct lifecycle_fold *f);
 /* --- info.c: a verdict, or an error --- */
 int lifecycle_fold_info(struct lifecycle_fold *f, const Weir__BroadcastInfo *m);
 /* The same without the statistics. */
-int lifecycle_store_info(struct lifecycle_fold *f, const Weir__BroadcastInfo *m);
+int lifecycle_store_info(struct lifecycle_fold *f, const Weir__BroadcastInfo *m, int64_t append_ms);
 /* `ret_viewers` may be NULL. WEIR_ENOTFOUND: nothing is known. */
 int lifecycle_read_info(struct fold_txn *txn, const char *channel, uint64_t id,
                         struct lifecycle_info *ret, struct lifecycle_viewers *ret_viewers);

@@ -180,7 +180,7 @@ static int finish(struct lifecycle_fold *f, Weir__Upload *u)
     if (rc != VERDICT_OK) {
         return rc;
     }
-    rc = lifecycle_store_info(f, &info);
+    rc = lifecycle_store_info(f, &info, u->created_ms);
     if (rc != VERDICT_OK) {
         return rc;
     }
