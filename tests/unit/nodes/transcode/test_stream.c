@@ -124,9 +124,9 @@ static void stream__sends_heartbeats_while_its_link_is_open(void **state)
     struct stream_options options = {.channel = "alice"};
     struct stream *stream;
     bool closed = false;
-    memset(&config, 0, sizeof(config));
+    struct node node;
     virtual_env_init(&env);
-    struct node node = {.config = &config, .self = &config.nodes[0], .env = &env.base};
+    fake_node_open(&node, &config, &env.base);
     struct virtual_stream *s = virtual_stream_new(&env);
     assert_int_equal(
         stream_new(&node, &options, &s->base, NULL, 0, on_closed, &closed, &stream, NULL), 0);
@@ -138,6 +138,7 @@ static void stream__sends_heartbeats_while_its_link_is_open(void **state)
     virtual_env_run(&env, 10 * BEAT_US);
     assert_int_equal(beats(s), 21);
     stream_kill(stream);
+    fake_node_close(&node);
     virtual_env_run(&env, 10 * BEAT_US);
     assert_int_equal(beats(s), 21);
     assert_false(closed);
