@@ -209,7 +209,7 @@ const struct endpoint api_broadcasts[] = {
             "ends the running broadcast; unless `hold` is false, encoders stay refused while they "
             "keep trying",
             .pass = true),
-    API_ROW("POST", "/api/admin/channels/NAME/disconnect", API_OPERATOR, AT_ANY, NO_PURGE,
+    API_ROW("POST", "/api/admin/encoders/NAME/disconnect", API_OPERATOR, AT_ANY, NO_PURGE,
             post_disconnect, NULL, "{channel, encoders: int, unreached_nodes: int}",
             "disconnects the channel's encoders; with the cluster secret, it needs no quorum"),
     API_ROW("DELETE", "/api/admin/channels/NAME/hold", API_OPERATOR, AT_HOME, NO_PURGE,
