@@ -234,7 +234,7 @@ const struct cli_command *const cli_broadcast_commands[] = {
         .doc = "Disconnect the channel's encoders at all nodes that respond. They can connect "
                "again once the cluster has a quorum; `weir broadcast end` then keeps them out.",
         .options = ADMIN_ROWS(ADMIN_WORD(0, "CHANNEL")),
-        ADMIN_REQUEST("POST", ADMIN_CHANNEL_PATH "/disconnect", .is_repeatable = true,
+        ADMIN_REQUEST("POST", "/api/admin/encoders/$0/disconnect", .is_repeatable = true,
                       .print = print_disconnected),
     },
     &(const struct cli_command){
