@@ -226,7 +226,7 @@ static void tracker__has_published_and_recorded_video_away_from_the_homes(void *
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(tracker__has_published_and_recorded_video_away_from_the_homes),
+        TEST(tracker__has_published_and_recorded_video_away_from_the_homes),
         cmocka_unit_test(copy__reads_and_writes_the_golden_file),
         TEST(tracker__waits_for_a_state_with_the_required_record),
         TEST(former_home__does_not_go_back_to_an_older_copy),
