@@ -15,6 +15,7 @@
 #define FILE_MS          2048
 #define PERIOD_MS        128
 #define RECONNECT_US     2000000
+#define CONNECT_LIMIT_US 1000000
 #define FIRST_CONNECT_US 500000
 
 struct encoder {
@@ -113,6 +114,12 @@ static void on_connected(struct env_stream *stream, int status)
     on_period(&e->timer);
 }
 
+/* The kernel would retry a machine without power at growing intervals. */
+static void on_connect_timeout(struct env_timer *timer)
+{
+    reconnect_later(timer->data);
+}
+
 static void on_connect_due(struct env_timer *timer)
 {
     struct encoder *e = timer->data;
@@ -121,6 +128,7 @@ static void on_connect_due(struct env_timer *timer)
     int rc = env_connect(timer->env, sim.machines[e->node].host, PORT_RTMP, on_connected, e,
                          &e->stream, NULL);
     require(rc == 0, "connecting an encoder");
+    env_timer_start(timer, CONNECT_LIMIT_US, on_connect_timeout);
 }
 
 void encoders_leave(unsigned node)
