@@ -75,8 +75,8 @@ test('an encoder returns after a silent split, and an operator disconnects it', 
   signalOthers('SIGSTOP');
   await encoder.done;
   connect();
-  await watches(node, 3);
+  await watches(node, 4);
   const said = await cluster.run(node, 'broadcast', 'disconnect', 'river');
-  assert.equal(said, 'encoders disconnected: 1; nodes not reached: 2\n');
+  assert.equal(said.stdout, 'encoders disconnected: 1; nodes not reached: 2\n');
   await encoder.done;
 });

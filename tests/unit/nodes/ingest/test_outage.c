@@ -92,10 +92,23 @@ static void disconnected_encoder__leaves_no_session_to_resume(void **state)
     expect_close();
 }
 
+static void proper_end__waits_for_its_backlog(void **state)
+{
+    (void)state;
+    loses_quorum();
+    w.rtmp.unpublish(w.rtmp.data);
+    virtual_stream_read(w.stream, NULL, 0, WEIR_ECLOSED);
+    virtual_env_run(&w.env, 120 * SECOND_US);
+    assert_true(w.closed == 0 && w.ends == 0);
+    w.feed.finished(w.feed.data);
+    assert_int_equal(w.ends, 1);
+}
+
 int main(void)
 {
 #define TEST(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
     const struct CMUnitTest tests[] = {
+        TEST(proper_end__waits_for_its_backlog),
         TEST(silence__releases_the_encoder_and_takes_it_back_without_a_claim),
         TEST(lost_connection__keeps_its_worker_until_the_quorum_returns),
         TEST(session__stops_after_its_time_without_a_quorum),
