@@ -48,7 +48,7 @@ static void submit_end(struct api_request *req, const struct lifecycle_channel *
     Weir__BroadcastEnd m = end_of(live);
     m.waits_for_journal = true;
     API_STEPS(req, end_if_unsettled);
-    api_submit_settling(req, &m.base, ACCEPT(FENCED) | ACCEPT(NOT_FOUND));
+    api_submit_settling(req, &m.base, ACCEPT(FENCED) | ACCEPT(NOT_FOUND) | ACCEPT(JOURNAL_OPEN));
 }
 
 static void answer_not_live(struct api_request *req)
