@@ -1,5 +1,6 @@
 /* Settles a journal at a home. A settlement may end at any time without its close, because those
  * who wait for it ask again. */
+#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -35,6 +36,7 @@ struct waiter {
 struct settlement {
     struct journal_key key;
     struct journals *journals; /* NULL: it is freed after `close` and `barrier` */
+    struct env *env;
     struct journal_settler settler;
     unsigned n_witnesses, n_ticks;
     struct witness witnesses[JOURNAL_MEMBERS_MAX + 2];
@@ -83,8 +85,9 @@ static void on_closed(struct view_submit *submit, int status, enum verdict verdi
     const bool is_accepted = status == 0 && verdict == VERDICT_OK;
     if (is_accepted) {
         metric_add(settled[s->is_complete], 1);
-        log_event(s->is_complete ? LOG_INFO : LOG_WARN, "journal_settled", "channel=%s complete=%d",
-                  s->key.id.channel, s->is_complete);
+        log_event(s->is_complete ? LOG_INFO : LOG_WARN, "journal_settled",
+                  "channel=%s complete=%d took_ms=%" PRIu64, s->key.id.channel, s->is_complete,
+                  (env_now_ns(s->env) / 1000000) - s->settler.began_ms);
     }
     s->is_closing = false;
     if (s->journals == NULL) {
@@ -266,6 +269,7 @@ void journal_settle(struct journals *j, const struct journal_id *id)
         return;
     }
     s->journals = j;
+    s->env = j->node->env;
     s->tick.data = s->barrier.data = s;
     s->confirmed_ms = journal_now_ms(j);
     list_init(&s->waiters);
