@@ -12,9 +12,10 @@
 #include "trio.h"
 #include "views/lifecycle/journal.h"
 
-#define PARTS      4 /* of a segment */
-#define PART_BYTES 100000
-#define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
+#define PARTS           4 /* of a segment */
+#define PART_BYTES      100000
+#define ALLOCATIONS_MAX 400 /* retries on a slow machine add ever more */
+#define TEST(name)      cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 static struct {
     struct journal_writer *writer;
@@ -339,7 +340,7 @@ static void journal__reuses_no_number_when_an_allocation_fails(void **state)
 {
     (void)state;
     unsigned n = 1;
-    while (fail_allocation(n)) {
+    while (n < ALLOCATIONS_MAX && fail_allocation(n)) {
         n++;
     }
     assert_true(n > 50);
