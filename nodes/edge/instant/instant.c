@@ -164,15 +164,15 @@ static void announce_stop(void *data, struct ws_conn *c)
 
 void instant_announce_stop(struct instant *in)
 {
-    if (!in->has_announced_stop && in->viewers.ws != NULL) {
+    if (in != NULL && !in->has_announced_stop && in->viewers.ws != NULL) {
+        in->has_announced_stop = true;
         ws_server_each(in->viewers.ws, announce_stop, NULL);
     }
-    in->has_announced_stop = true;
 }
 
 bool instant_has_connections(const struct instant *in)
 {
-    return in->audiences.n_viewers > 0;
+    return in != NULL && in->audiences.n_viewers > 0;
 }
 
 /* --- Requests --- */

@@ -16,9 +16,9 @@ struct instant *instant_new(struct node *node);
 void instant_request(struct instant *in, struct http_exchange *ex, const struct edge_path *path);
 /* On a relay that drains (nodes/upstream/drain.h). */
 void instant_dismiss_due(struct instant *in);
-/* Tells the viewers who send commands that this node will stop. Idempotent. */
+/* Tells the viewers who send commands that this node will stop. Idempotent. May be NULL. */
 void instant_announce_stop(struct instant *in);
-bool instant_has_connections(const struct instant *in); /* of viewers */
+bool instant_has_connections(const struct instant *in); /* of viewers; may be NULL */
 /* Closes all connections, then calls cb. May be NULL. */
 void instant_free(struct instant *in, void (*cb)(void *data), void *data);
 
