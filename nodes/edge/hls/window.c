@@ -1,6 +1,7 @@
 #include "nodes/edge/hls/window.h"
 
 #include <string.h>
+#include <sys/param.h>
 
 #include "nodes/site/audience/right.h"
 #include "views/accounts/audience_rule.h"
@@ -84,4 +85,36 @@ void edge_window_list(struct edge *e, const struct lifecycle_channel *c,
             (r->id == 0 ? first->discontinuities : discontinuities(c, first)) -
             (first->discontinuity ? 1 : 0);
     }
+}
+
+/* The same in all renditions. Players may have been some segments behind. */
+static int64_t date_before_loss(const struct lifecycle_channel *c)
+{
+    const struct lifecycle_rendition *source = lifecycle_rendition_by_id(c, 0);
+    for (unsigned i = source != NULL ? source->n_segments : 0; i-- > 0;) {
+        if (source->segments[i]->msn < c->floor_msn) {
+            return MAX(source->segments[i]->wall_ms - (int64_t)(edge_window_us(source) / 1000), 0);
+        }
+    }
+    return c->since_ms;
+}
+
+void edge_window_bridge(struct edge *e, const struct lifecycle_channel *c,
+                        struct playlist_media *window)
+{
+    struct playlist_segment *list = e->segments;
+    const unsigned n = window->n_segments;
+    if (c->floor_msn == 0 || n == 0 || n == LIFECYCLE_RING_SEGMENTS ||
+        list[0].msn != c->floor_msn) {
+        return;
+    }
+    memmove(list + 1, list, n * sizeof(*list));
+    list[0] = (struct playlist_segment){.msn = c->floor_msn - 1,
+                                        .wall_ms = date_before_loss(c),
+                                        .duration_us = window->target_duration_ms * UINT64_C(1000),
+                                        .init = list[1].init,
+                                        .prefix = list[1].prefix,
+                                        .complete = true,
+                                        .gap = true};
+    window->n_segments++;
 }

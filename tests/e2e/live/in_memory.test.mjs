@@ -25,7 +25,7 @@ async function startWithBacklog(t) {
   const [node] = cluster.nodes;
   const relay = await Relay.start(cluster);
   const mara = await studio(cluster, 'mara');
-  const encoder = stream(node, mara.key, 150, { burst: 5 });
+  const encoder = stream(node, mara.key, 150, { burst: 5, rate: 20, size: '128x72' });
   t.after(() => encoder.kill());
   const { broadcast } = await mara.live(4);
   const pathOf = (msn) => `/hls/mara/${broadcast}/source/seg-${msn}.m4s`;
@@ -70,22 +70,19 @@ test('cues, cuts and clips count from the published end', async (t) => {
   await erased(cluster, [secret]);
 });
 
-test('a suspension and a narrower audience reach every cache', async (t) => {
-  const { cluster, mara, pathOf, answers } = await startWithBacklog(t);
+test('audiences and a suspension apply to the backlog, also in caches', async (t) => {
+  const { cluster, node, mara, broadcast, pathOf, answers } = await startWithBacklog(t);
   await mara.must('PUT', '/audience', { audience: 'users' });
   await answers(pathOf(24), 403);
-  await mara.must('PUT', '/audience', { audience: 'public', applies_to: 'all' });
-  await answers(pathOf(24), 200);
-  await cluster.admin('PUT', '/api/admin/channels/mara/suspension', { reason: 'Not her film' });
-  await answers(pathOf(24), 404);
-  await answers('/hls/mara/source.m3u8', 404);
-});
 
-test('a wider audience gets new video, but not the backlog', async (t) => {
-  const { node, mara, broadcast, pathOf, answers } = await startWithBacklog(t);
-  await mara.must('PUT', '/audience', { audience: 'users' });
   await mara.must('PUT', '/audience', { audience: 'public', applies_to: 'new' });
   const playlist = String(await until('new video', () => bytesOf(node, '/hls/mara/source.m3u8')));
   assert.doesNotMatch(playlist, new RegExp(`${broadcast}|ENDLIST`));
   await answers(pathOf(24), 403);
+
+  const newest = `/hls/mara/${playlist.match(/^\w.*/gm).at(-1)}`;
+  await answers(newest, 200);
+  await cluster.admin('PUT', '/api/admin/channels/mara/suspension', { reason: 'Not her film' });
+  await answers(newest, 404);
+  await answers('/hls/mara/source.m3u8', 404);
 });

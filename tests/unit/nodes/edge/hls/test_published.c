@@ -271,7 +271,8 @@ static void lost_journal__restarts_the_window_and_continues_the_recording(void *
     OK(feed_assign(&f, f.session, "n1"));
     OK(feed_start(&f, 0, floor_msn, true));
     commit_segments(0, floor_msn, 1);
-    assert_int_equal(count_of(held_response(200), "#EXTINF"), 1);
+    assert_int_equal(count_of(held_response(200), "#EXTINF"), 2);
+    assert_has(held.text, "DATE-TIME:2026-01-02T03:04:03.678Z\n#EXT-X-GAP\n");
     for (unsigned i = 1; i < 3; i++) {
         const char *text = get("vod/" BROADCAST "/source.m3u8", 200);
         assert_int_equal(count_of(text, "#EXTINF"), 3 + i);
