@@ -268,8 +268,9 @@ export const SCENARIOS: Record<string, Scenario> = {
     figure: 'disk_s',
   },
   all_slow: {
-    about: 'all nodes take 2 s for a sync',
+    about: 'all nodes take 2 s for a sync; the channel has a password',
     fault: slowDisks(2000, 'leader', 'second', 'third'),
+    site: { password: true },
     figure: 'disk_s',
   },
   all_fsfreeze: {

@@ -111,7 +111,7 @@ export class Site {
     });
     this.nodes = allNodes(this.cluster);
     if (!relay) return;
-    const server = await Relay.create(this.cluster, { address: ROUTER_ADDRESS });
+    const server = await Relay.create(this.cluster, { address: ROUTER_ADDRESS, trusted: true });
     placeLog(server);
     server.start();
     await server.ready();
