@@ -61,7 +61,7 @@ static const struct line lines[] = {
      "old-epoch inconsistent-part playlist-gap wrong-segment views-differ", true},
     {"playlist_local", &workload_lifecycle, "kill-one", 25, 4000, 500, 3, 0,
      "nonmonotonic-playlist inconsistent-playlist inconsistent-part", false},
-    {"journal_closes_early", &workload_lifecycle, "none", 15, 0, 0, 3, 0,
+    {"journal_closes_early", &workload_broadcast, "kill-transcoder", 15, 5000, 500, 3, 0,
      "lost-part vod-gap forked-playlist inconsistent-part", false},
     {"removal_ignored", &workload_lifecycle, "none", 20, 0, 0, 3, 0, "cut-served deleted-listed",
      false},

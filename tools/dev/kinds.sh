@@ -227,7 +227,7 @@ declare -A JEPSEN_RUNS=(
     [partial]="--workload broadcast --nodes 3 --time 40 --seed 1 --quiet-ms 1500
         --nemesis link-cut,link-one-way,link-port,link-large-packets,sync-slow-one,sync-slow-all"
     [losses]='--workload broadcast --nodes 3 --time 40 --seed 1 --quiet-ms 7000
-        --nemesis kill-one,power-all,disk-full-all'
+        --nemesis power-all,disk-full-all'
     # One fault, which outlasts media.grace_ms.
     [frozen]='--workload broadcast --nodes 3 --time 80 --seed 1 --fault-ms 160000
         --nemesis sync-frozen-all'

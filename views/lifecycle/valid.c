@@ -129,5 +129,5 @@ bool lifecycle_epoch_is_current(int64_t epoch, int64_t now)
 bool lifecycle_worker_is_current(const struct lifecycle_channel *c, int64_t epoch)
 {
     const bool is_closed = c->journal.version != 0 && !c->journal.is_open;
-    return lifecycle_epoch_is_current(epoch, c->worker_epoch) && !is_closed;
+    return (epoch == c->worker_epoch && !is_closed) || fault_on("epoch_ignored");
 }

@@ -137,7 +137,9 @@ export function loseNames(log, keeps) {
     const first = list.findIndex(() => Math.random() >= keeps);
     if (first >= 0) ops.push(...list.slice(first));
   }
-  const back = (kept, path) => kept !== '-' && existsSync(kept) && !existsSync(path) && linkSync(kept, path);
+  const isFree = (path) => existsSync(dirname(path)) && !existsSync(path);
+  const back = (kept, path) =>
+    kept !== '-' && existsSync(kept) && isFree(path) && linkSync(kept, path);
   for (const { what, args } of ops.sort((a, b) => b.n - a.n)) {
     const [path, to] = args;
     if (what === 'create') {

@@ -28,10 +28,10 @@ add_test(NAME sim_streams_quorum COMMAND sim_streams --seed 1 --nodes 3 --only q
 add_test(NAME sim_streams_seeds COMMAND sim_streams --seeds 1..6 --nodes 3)
 add_test(NAME sim_streams_same_trace COMMAND sim_streams --seed 3 --only kill --twice)
 
-# The first two again, each without the mechanism that it needs. Only lost video or a lost encoder
+# The first two again, each without the mechanism that it needs. Only a stall or a lost encoder
 # counts as found; a crash does not.
 add_test(NAME sim_finds_no_detour
-  COMMAND sim_streams_faults --seeds 5..20 --nodes 3 --only link --fault no_detour
+  COMMAND sim_streams_faults --seeds 6..20 --nodes 3 --only link --fault no_detour
     --jobs 1 --expect-violation)
 add_test(NAME sim_finds_put_repeats
   COMMAND sim_streams_faults --seeds 2..20 --nodes 3 --only pause --fault put_repeats

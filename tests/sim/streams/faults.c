@@ -183,9 +183,9 @@ static const struct fault_kind kinds[] = {
     {"power", cut_power, REACH_NODE, 5, 40, .loss_max_s = FAILOVER_S, .may_move_encoders = true},
     {"kill-others", kill_others, REACH_MAJORITY, 5, 40, .unrecorded_max = CRASH_SEGMENTS_MAX,
      .may_move_encoders = true},
-    {"kill-all", kill_all, REACH_MAJORITY, 5, 15, .unrecorded_max = CRASH_SEGMENTS_MAX,
+    {"kill-all", kill_all, REACH_MAJORITY, 10, 15, .unrecorded_max = CRASH_SEGMENTS_MAX,
      .may_move_encoders = true, .fits_one_node = true},
-    {"power-all", cut_all_power, REACH_MAJORITY, 5, 15, .unrecorded_max = CRASH_SEGMENTS_MAX,
+    {"power-all", cut_all_power, REACH_MAJORITY, 10, 15, .unrecorded_max = CRASH_SEGMENTS_MAX,
      .may_move_encoders = true, .fits_one_node = true},
 };
 #define N_KINDS (sizeof(kinds) / sizeof(kinds[0]))
