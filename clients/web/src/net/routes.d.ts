@@ -80,6 +80,7 @@ export interface Routes {
     zone: string; minutes?: number; weekly?: boolean; exceptions?: Array<string>;
     recordings?: Array<string>; loop?: boolean; record?: boolean }, A.ScheduledEvent];
   'POST /api/admin/channels/*/trash/*/restore': [{ reason?: string }, object];
+  'POST /api/admin/encoders/*/disconnect': [Empty, object];
   'POST /api/admin/groups': [{ name: string; owner?: string }, A.GroupDetails];
   'POST /api/admin/groups/*/invitations': [{ days?: number; uses?: number; channel?: string },
     A.Invitation];
