@@ -74,7 +74,9 @@ struct lane {
     unsigned n_log_failures; /* since its last complete entry */
     uint64_t store_retry_ns, log_retry_ns;
     uint64_t step, newest_msn;
-    struct { /* of the last start that has left the queue */
+    uint64_t early_until_ns;
+    bool is_fast; /* its newest segment has ended soon after the previous one */
+    struct {      /* of the last start that has left the queue */
         struct http_body *body;
         struct store_hold *hold;
         char object[STORE_OBJECT_NAME_MAX + 1];

@@ -2,7 +2,8 @@
  *
  * Time is divided into rounds of half a segment. The segments that end in a round are stored at its
  * end, and their records are sent one tick later. So renditions and streams share their wake-ups
- * and the log's syncs, and a segment is still recorded before the next one ends. */
+ * and the log's syncs, and a segment is still recorded before the next one ends. Segments that
+ * come faster than that, as from an encoder that catches up, wait for no round. */
 #include <string.h>
 #include <sys/param.h>
 
@@ -71,7 +72,7 @@ static bool is_due(const struct recorder *r, const struct run *run)
     if (!run->is_closed || recorder_entry_is_urgent(run->first)) {
         return run->is_closed;
     }
-    bool spreads = store_held_bytes(r->node->store) > BURST_BYTES_MAX;
+    bool spreads = run->last->lane->is_fast || store_held_bytes(r->node->store) > BURST_BYTES_MAX;
     return recorder_tick_at(recorder_now_ns(r)) >=
            (spreads ? arrival_tick(run) : round_end_tick(r, run));
 }

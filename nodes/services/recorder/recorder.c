@@ -267,6 +267,18 @@ static bool is_valid(const struct subject *s, const struct http_body *body)
            (body != NULL || s->gap != GAP_NONE || s->kind == ENTRY_START);
 }
 
+static void note_part(const struct entry *e)
+{
+    struct lane *lane = e->lane;
+    const uint64_t segment_ns = lane->recorder->node->config->media_segment_ms * RECORDER_MS_NS;
+    if (e->record->part_committed->last) {
+        lane->is_fast = e->added_ns < lane->early_until_ns;
+        lane->early_until_ns = e->added_ns + segment_ns / 4 * 3;
+    }
+    lane->newest_msn = e->record->part_committed->msn;
+    lane_release_kept(lane, false);
+}
+
 /* Takes the record. */
 static int enqueue(struct recorder *r, Weir__LifecycleRecord *record, struct http_body *body)
 {
@@ -289,8 +301,7 @@ static int enqueue(struct recorder *r, Weir__LifecycleRecord *record, struct htt
         return rc;
     }
     if (s.kind == ENTRY_PART) {
-        e->lane->newest_msn = record->part_committed->msn;
-        lane_release_kept(e->lane, false);
+        note_part(e);
     }
     if (s.gap != GAP_NONE || body == NULL) {
         recorder_entry_give_up(e, s.gap != GAP_NONE ? (enum lifecycle_gap_reason)s.gap : GAP_LOST);

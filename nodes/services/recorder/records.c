@@ -185,7 +185,8 @@ static bool may_send(const struct lane *lane, const struct entry *e)
     const struct recorder *r = lane->recorder;
     uint64_t now_ns = recorder_now_ns(r);
     if (!r->is_started || e->body != NULL || now_ns < lane->log_retry_ns ||
-        (recorder_tick_at(now_ns) < e->send_tick && !recorder_entry_is_urgent(e))) {
+        (recorder_tick_at(now_ns) < e->send_tick && !lane->is_fast &&
+         !recorder_entry_is_urgent(e))) {
         return false;
     }
     if (list_empty(&lane->sent)) {

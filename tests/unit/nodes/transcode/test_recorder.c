@@ -153,6 +153,17 @@ static void segments__get_one_put_each_and_are_recorded_together(void **state)
     assert_int_equal(store_held_bytes(node.store), 0);
 }
 
+static void fast_segments__wait_for_no_round(void **state)
+{
+    (void)state;
+    for (unsigned i = 0; i < 4; i++) {
+        add_part(&alice);
+        virtual_env_run(&env, SECOND_US / 10);
+    }
+    end_puts(0);
+    assert_string_equal(fake.records, "0101");
+}
+
 static void open_segment__is_recorded_after_a_flush_or_a_pause(void **state)
 {
     (void)state;
@@ -284,6 +295,7 @@ int main(void)
         TEST(hurry__gives_up_what_no_disk_takes),
         TEST(log__keeps_up_with_the_published_numbers),
         TEST(step__counts_only_with_a_verdict),
+        TEST(fast_segments__wait_for_no_round),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
