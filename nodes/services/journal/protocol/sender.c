@@ -235,7 +235,8 @@ static bool is_within_limits(const struct journal_sender *s, uint64_t index)
         const struct journal_entry *other = journal_tail_at(&s->tail, i);
         n_starts += other->is_start && other->rendition == e->rendition;
     }
-    return n_starts <= JOURNAL_AHEAD_STARTS && e->msn < s->log_msn + JOURNAL_AHEAD_SEGMENTS &&
+    /* The last skipped number stays free for the gap that live playlists then begin with. */
+    return n_starts <= JOURNAL_AHEAD_STARTS && e->msn + 1 < s->log_msn + JOURNAL_AHEAD_SEGMENTS &&
            index <= s->recorded + JOURNAL_AHEAD_ENTRIES;
 }
 
