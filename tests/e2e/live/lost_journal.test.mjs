@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { launch, withoutInstantMode } from '../lib/browser.mjs';
 import { Cluster, until } from '../lib/cluster.mjs';
 import { Encoder, FPS, makeFilm } from '../lib/faults/encoder.mjs';
 import { recording } from '../lib/media.mjs';
@@ -17,6 +18,25 @@ import {
 
 const CONFIG = `${SMALL}media.ladder = none\nrelay.steering = no\nmedia.grace_ms = 60000`;
 const SKIPPED = 1024;
+
+/** Returns a function that waits until the web app has decoded so many more frames. */
+async function openWebApp(t, url) {
+  const browser = await launch();
+  t.after(() => browser.close());
+  const page = await browser.newPage();
+  await withoutInstantMode(page);
+  await page.goto(url);
+  const decoded = () =>
+    page.locator('video').evaluate((video) => video.getVideoPlaybackQuality().totalVideoFrames);
+  return async (frames) => {
+    let least = Infinity; // the count begins again with a new source
+    await until('video in the web app', async () => {
+      const count = await decoded();
+      least = Math.min(least, count);
+      return count >= least + frames;
+    });
+  };
+}
 
 test('players continue after the skipped numbers, and no URL changes', async (t) => {
   const cluster = await Cluster.start(CONFIG, undefined, 1, {
@@ -36,6 +56,8 @@ test('players continue after the skipped numbers, and no URL changes', async (t)
   const ffmpeg = startFfmpeg(t, url);
   const hlsJsReaches = await startHlsJs(t, url);
   await hlsJsReaches(({ segment }) => segment > 0);
+  const webAppPlays = await openWebApp(t, `${node.http}/mara`);
+  await webAppPlays(1);
   await until('FFmpeg', ffmpeg.frames);
   await witness.progress(servers, 1);
 
@@ -50,6 +72,8 @@ test('players continue after the skipped numbers, and no URL changes', async (t)
   await hlsJsReaches(({ segment }) => segment >= witness.newest - 1);
   await until('more frames in FFmpeg', () => ffmpeg.frames() > framesBeforeAtMost);
   t.diagnostic(`FFmpeg has a second segment after ${Date.now() - killed} ms`);
+  await webAppPlays(FPS);
+  t.diagnostic(`the web app plays after ${Date.now() - killed} ms`);
   await witness.missingAt(node);
 
   await mara.must('POST', '/end');

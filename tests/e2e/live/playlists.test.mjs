@@ -13,8 +13,11 @@ import { Witness } from './witness.mjs';
 const CONFIG = `${SMALL}media.ladder = none\nrelay.steering = no\nmedia.grace_ms = 60000`;
 
 test('no playlist goes back, and no published part is lost', async (t) => {
-  const options = { direct: 'each viewer stays at one server', fronts: 1 };
-  const cluster = await Cluster.start(CONFIG, undefined, 3, options);
+  const cluster = await Cluster.start(CONFIG, undefined, 1, {
+    direct: 'each viewer stays at one server',
+    fronts: 4,
+    configOf: (name) => (name === 'n1' ? 'node.home = no' : ''),
+  });
   t.after(() => cluster.stop());
   const servers = [...allNodes(cluster), await Relay.start(cluster)];
   const mara = await studio(cluster, 'mara');
@@ -25,16 +28,18 @@ test('no playlist goes back, and no published part is lost', async (t) => {
   const witness = new Witness(t, servers, 'mara');
   await witness.progress(servers, 2);
 
-  const { node: killed } = workerOf(cluster, 'mara');
+  // Under load, the worker may run at a node that is no home.
+  const killed = homes.find((home) => home === workerOf(cluster, 'mara').node) ?? homes[0];
   const survivors = servers.filter((server) => server !== killed);
+  const survivingHome = homes.find((home) => home !== killed);
   await killed.kill('SIGKILL');
   await witness.progress(survivors, 2);
-  assert.deepEqual(await witness.missingAt(homes.find((home) => home !== killed)), []);
+  assert.deepEqual(await witness.missingAt(survivingHome), []);
 
   killed.start();
   await witness.progress(servers, 1);
   await until('the node', () => killed.get('/readyz'));
-  await drain(cluster, workerOf(cluster, 'mara').node);
+  await drain(cluster, survivingHome);
   await witness.progress(servers, 2);
   assert.deepEqual(await witness.missingAt(killed), []);
   assert.ok(witness.newest < 1024, 'numbers were skipped');
