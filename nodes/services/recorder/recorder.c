@@ -1,11 +1,11 @@
 #include "nodes/services/recorder/recorder.h"
 
 #include <assert.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <sys/param.h>
 
 #include "base/metrics.h"
-#include "base/text/strbuf.h"
 #include "nodes/services/recorder/priv.h"
 #include "views/lifecycle/journal.h"
 #include "views/record.h"
@@ -97,7 +97,7 @@ int recorder_new(struct node *node, const char *channel, int64_t worker_epoch,
         free(r);
         return WEIR_ENOMEM;
     }
-    (void)str_copy(r->channel, sizeof(r->channel), channel);
+    (void)snprintf(r->channel, sizeof(r->channel), "%s", channel);
     r->tick.data = r;
     r->node = node;
     r->worker_epoch = worker_epoch;
@@ -292,7 +292,7 @@ static int enqueue(struct recorder *r, Weir__LifecycleRecord *record, struct htt
     }
     e->record = record;
     e->position = s.position;
-    (void)str_copy(e->object, sizeof(e->object), s.object);
+    (void)snprintf(e->object, sizeof(e->object), "%s", s.object);
     e->lane->n_segments += begins_segment(e);
     recorder_entry_set_body(e, body);
     int rc = body != NULL ? store_hold(r->node->store, s.object, s.position, body, &e->hold) : 0;
