@@ -41,7 +41,6 @@ void store_cache_keep_live(struct store *store, const char *object, uint64_t pos
 enum store_if_full {
     STORE_FULL_WAIT,
     STORE_FULL_FAIL,  /* with WEIR_ENOSPC */
-    STORE_FULL_FEWER, /* it fails only if all are full */
 };
 struct store_put {
     const char *channel, *object;
@@ -63,8 +62,6 @@ struct store_replication;
  * WEIR_ENOMEM, WEIR_ECLOSED, WEIR_EINVAL, WEIR_ETOOBIG. */
 int store_replicate_live(struct store_cluster *cluster, const struct store_put *put,
                          struct store_replication **ret_replication, struct error *err);
-/* With one copy, it no longer waits for homes that fail or stay silent. Repair adds the others. */
-void store_replication_hurry(struct store_replication *replication);
 /* cb does not run, and the nodes drop the copies that still wait for their disks. */
 void store_replication_cancel(struct store_replication *replication);
 /* As store_fetch, but it also asks the next node while one is slow. It does not write a missing

@@ -35,7 +35,6 @@ METRIC_STATIC(counter, resent_total, "weir_store_resent_total",
 #define TIMEOUT_MAX_MS   32000
 #define PAUSE_NS         (200 * MS_NS)
 #define PAUSE_MAX_NS     (1000 * MS_NS)
-#define HURRY_NS         (2000 * MS_NS) /* from the first copy to the others */
 #define REPLICATIONS_MAX 4096           /* of each priority */
 
 enum copy_state { COPY_UNUSED, COPY_UNTRIED, COPY_RUNNING, COPY_STORED, COPY_FAILED };
@@ -62,7 +61,6 @@ struct store_replication {
     struct copy copies[CONFIG_NODES_MAX]; /* one for each home, in no order */
     struct http_body *joined;             /* NULL: no home has needed the bytes yet */
     unsigned n_wanted;
-    bool is_hurried;
     uint64_t asked_ns; /* when the latest request began */
     char object[STORE_OBJECT_NAME_MAX + 1];
     char channel[CONFIG_NAME_MAX];
@@ -353,11 +351,6 @@ static void repeat_everywhere(struct store_replication *r)
 
 /* --- The put --- */
 
-void store_replication_hurry(struct store_replication *r)
-{
-    r->is_hurried = true;
-}
-
 void store_replication_cancel(struct store_replication *r)
 {
     for (unsigned i = 0; i < CONFIG_NODES_MAX; i++) {
@@ -397,18 +390,9 @@ static unsigned count_full(const struct store_replication *r)
     return n;
 }
 
-static unsigned count_needed(const struct store_replication *r)
-{
-    unsigned n_possible = MAX(r->homes.n - count_full(r), 1);
-    if (r->put.if_full == STORE_FULL_FEWER) {
-        return MIN(r->n_wanted, n_possible);
-    }
-    return r->n_wanted;
-}
-
 static bool is_complete(const struct store_replication *r)
 {
-    return count(r, COPY_STORED) >= count_needed(r);
+    return count(r, COPY_STORED) >= r->n_wanted;
 }
 
 static void on_changed(struct env_defer *defer)
@@ -419,35 +403,12 @@ static void on_changed(struct env_defer *defer)
         finish(r, 0);
     } else if (r->priority == STORE_BACKGROUND && count(r, COPY_RUNNING) == 0) {
         finish(r, n_full > 0 ? WEIR_ENOSPC : WEIR_EUNAVAILABLE);
-    } else if (n_full > 0 && r->put.if_full != STORE_FULL_WAIT &&
-               r->homes.n - n_full < count_needed(r)) {
+    } else if (n_full > 0 && r->put.if_full == STORE_FULL_FAIL &&
+               r->homes.n - n_full < r->n_wanted) {
         finish(r, WEIR_ENOSPC);
     } else if (n_full > 0 && r->put.lacks_space != NULL && lacks_copies(r)) {
         r->put.lacks_space(r->put.data);
     }
-}
-
-/* True if it has a copy, and no other one is likely to come soon. */
-static bool has_all_it_can_get(const struct store_replication *r)
-{
-    bool has_waited = false, has_hope = false;
-    for (const struct copy *k = r->copies; k < r->copies + CONFIG_NODES_MAX; k++) {
-        bool is_open = k->state == COPY_UNTRIED || k->state == COPY_RUNNING;
-        has_waited |= k->state == COPY_STORED && now_of(r) - k->since_ns >= HURRY_NS;
-        has_hope |= is_open && store_peer_is_healthy(r->cluster, k->peer, r->priority);
-    }
-    return count(r, COPY_STORED) > 0 && (has_waited || !has_hope);
-}
-
-/* The rest of a backlog does not wait for the same homes again. */
-static void finish_with_fewer(struct store_replication *r)
-{
-    for (const struct copy *k = r->copies; k < r->copies + CONFIG_NODES_MAX; k++) {
-        if (k->state == COPY_RUNNING && now_of(r) - k->since_ns >= HURRY_NS / 2) {
-            store_peer_failed(r->cluster, k->peer, r->priority, "slow", WEIR_ETIMEOUT);
-        }
-    }
-    finish(r, 0);
 }
 
 static void advance(struct store_replication *r)
@@ -465,9 +426,7 @@ static void on_review(struct env_timer *timer)
     if (is_complete(r)) {
         return;
     }
-    if (r->is_hurried && has_all_it_can_get(r)) {
-        finish_with_fewer(r);
-    } else if (fault_on("put_repeats")) {
+    if (fault_on("put_repeats")) {
         repeat_everywhere(r);
     } else if (!lacks_copies(r)) {
         hedge(r);

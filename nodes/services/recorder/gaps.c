@@ -22,9 +22,10 @@ METRIC_STATIC(counter, gap_parts, "weir_recorder_gap_parts_total",
 /* Healthy disks get their chance however small the budget is, except in a larger burst. */
 #define RUN_PATIENCE_NS   (3000 * RECORDER_MS_NS)
 #define PATIENT_BYTES_MAX (64u << 20)
-/* A hurried recorder gives up when both have passed. */
+/* A hurried recorder gives up when both have passed. Slow disks finish some put sooner, and an
+ * encoder waits longer for its claim. */
 #define HURRIED_NS (3000 * RECORDER_MS_NS)
-#define STALLED_NS (6000 * RECORDER_MS_NS)
+#define STALLED_NS (12000 * RECORDER_MS_NS)
 
 /* --- The live window --- */
 
@@ -180,9 +181,6 @@ static void review_lane(struct lane *lane)
     if (!r->is_stalled && (lane->n_puts > 0 || recorder_now_ns(r) < lane->store_retry_ns)) {
         r->is_stalled = true;
         r->stalled_ns = recorder_now_ns(r);
-    }
-    for (struct list *it = lane->puts.next; r->is_hurried && it != &lane->puts; it = it->next) {
-        store_replication_hurry(list_entry(it, struct entry, put_link)->put);
     }
     /* Only the disks keep the log so far behind that publishing would soon stop. */
     const struct entry *next = entry_first(&lane->storing);

@@ -210,7 +210,7 @@ static void start_put(struct lane *lane, const struct run *run)
     if (r->stepless != NULL) {
         put.lacks_space = on_lacks_space;
     } else {
-        put.if_full = entry_has_init(first) ? STORE_FULL_FEWER : STORE_FULL_FAIL;
+        put.if_full = STORE_FULL_FAIL;
     }
     if (run->last->kind == ENTRY_PART) {
         put.holders = run->last->record->part_committed->nodes;

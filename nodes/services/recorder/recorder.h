@@ -41,8 +41,8 @@ int recorder_add(struct recorder *r, const ProtobufCMessage *message, struct htt
                  struct error *err);
 /* Records what it has of open segments too. */
 void recorder_flush(struct recorder *r);
-/* A flush for somebody who waits, while the log is known to work. From then on, it does without
- * copies that can't be had, and gives up what no disk takes within seconds. */
+/* A flush for somebody who waits, while the log is known to work. From then on, it gives up its
+ * backlog if the disks stand still. */
 void recorder_hurry(struct recorder *r, bool is_hurried);
 /* Sends a BroadcastDivide. Only while idle; add nothing before its callback. */
 int recorder_divide(struct recorder *r, uint64_t new_broadcast);

@@ -320,26 +320,20 @@ static void full_disks__end_a_put_only_if_too_few_others_remain(void **state)
     (void)state;
     assert_int_equal(put_with_answers(STORE_FULL_FAIL, WEIR_ENOSPC, 0, 0), 2);
     assert_int_equal(put_with_answers(STORE_FULL_FAIL, 0, 507, 507), WEIR_ENOSPC);
-    assert_int_equal(put_with_answers(STORE_FULL_FEWER, 0, 507, 507), 1);
-    assert_int_equal(put_with_answers(STORE_FULL_FEWER, WEIR_ENOSPC, 507, 507), WEIR_ENOSPC);
+    assert_int_equal(put_with_answers(STORE_FULL_FAIL, WEIR_ENOSPC, 507, 507), WEIR_ENOSPC);
     assert_int_equal(put_with_answers(STORE_FULL_FAIL, 0, 507, 500), 0);
 }
 
-static void hurried_puts__wait_once_for_silent_homes(void **state)
+static void one_copy__does_not_end_a_put(void **state)
 {
     (void)state;
     t.model.cb = on_result;
-    store_replication_hurry(put_parts(1));
+    put_parts(1);
     answer(0, 0);
-    virtual_env_run(&env, SECOND_US);
+    virtual_env_run(&env, 3 * SECOND_US);
     assert_int_equal(t.result, 0);
-    virtual_env_run(&env, 2 * SECOND_US);
-    assert_int_equal(t.result, 1);
-    t.result = 0;
-    store_replication_hurry(put_parts(1));
-    answer(0, 0);
-    virtual_env_run(&env, 300 * MS_US);
-    assert_int_equal(t.result, 1);
+    answer(1, 0);
+    assert_int_equal(t.result, 2);
 }
 
 static void cancel__abandons_all_requests(void **state)
@@ -362,7 +356,7 @@ int main(void)
         TEST(cancel__abandons_all_requests),
         TEST(holder__gets_the_bytes_only_if_it_has_lost_them),
         TEST(full_disks__end_a_put_only_if_too_few_others_remain),
-        TEST(hurried_puts__wait_once_for_silent_homes),
+        TEST(one_copy__does_not_end_a_put),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

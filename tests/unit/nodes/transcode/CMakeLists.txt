@@ -1,6 +1,6 @@
 set(fake_storage
   -Wl,--wrap=store_replicate_live,--wrap=store_replication_cancel,--wrap=views_submit_message
-  -Wl,--wrap=store_replication_hurry,--wrap=env_dir_make)
+  -Wl,--wrap=env_dir_make)
 # The virtual env is that of tests/unit/ingest: the other end of the link.
 weir_test(transcode_stream SOURCES test_stream.c
   LIBS virtual_env ${fake_process} ${fake_storage}

@@ -26,14 +26,13 @@ static struct {
     struct view_submit *submits[FAKE_CALLS_MAX];
     char
         records[FAKE_CALLS_MAX + 1]; /* a part's number, '-' if unrecorded; '/': division; or '*' */
-    unsigned n_puts, n_cancelled, n_hurried, n_records;
+    unsigned n_puts, n_cancelled, n_records;
     int refusal; /* of new calls */
 } fake;
 
 __typeof__(store_replicate_live) __wrap_store_replicate_live;
 __typeof__(store_replication_cancel) __wrap_store_replication_cancel;
 __typeof__(views_submit_message) __wrap_views_submit_message;
-__typeof__(store_replication_hurry) __wrap_store_replication_hurry;
 __typeof__(env_dir_make) __wrap_env_dir_make;
 
 int __wrap_env_dir_make(struct env *env, const char *path, struct error *err)
@@ -42,12 +41,6 @@ int __wrap_env_dir_make(struct env *env, const char *path, struct error *err)
     (void)path;
     (void)err;
     return 0;
-}
-
-void __wrap_store_replication_hurry(struct store_replication *replication)
-{
-    (void)replication;
-    fake.n_hurried++;
 }
 
 int __wrap_store_replicate_live(struct store_cluster *cluster, const struct store_put *put,

@@ -251,9 +251,21 @@ static void hurry__gives_up_what_no_disk_takes(void **state)
     add_part(&alice);
     recorder_hurry(alice.recorder, true);
     pass(2, FROZEN);
-    assert_true(fake.n_hurried > 0 && fake.n_records == 0);
+    assert_int_equal(fake.n_records, 0);
     pass(2, FROZEN);
     assert_string_equal(fake.records, "*-----------");
+}
+
+static void hurry__waits_for_slow_disks(void **state)
+{
+    (void)state;
+    send_segments(3, FROZEN);
+    recorder_hurry(alice.recorder, true);
+    for (unsigned i = 0; i < 3; i++) {
+        stored(i);
+        pass(10, FROZEN);
+    }
+    assert_string_equal(fake.records, "010101");
 }
 
 static void log__keeps_up_with_the_published_numbers(void **state)
@@ -293,6 +305,7 @@ int main(void)
         TEST(stream_without_keyframes__is_recorded_again_too),
         TEST(refused_init__blocks_nothing_and_is_stored_later),
         TEST(hurry__gives_up_what_no_disk_takes),
+        TEST(hurry__waits_for_slow_disks),
         TEST(log__keeps_up_with_the_published_numbers),
         TEST(step__counts_only_with_a_verdict),
         TEST(fast_segments__wait_for_no_round),
