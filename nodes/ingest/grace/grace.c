@@ -20,6 +20,7 @@
 #define ROUND_US      1000000
 #define STAGGER_MS    1000 /* between nodes: mostly the first one's record ends it */
 #define SETTLE_MS     5000
+#define BACKLOG_MS    600000
 #define ENDINGS_MAX   128
 #define WITNESSES_MAX (HOMES_LIST_MAX + 1)
 
@@ -191,11 +192,13 @@ static int watch_channel(void *data, const struct lifecycle_channel *c)
     if (silent_ms > 0 || write_probes_are_failing(&g->probes, c->name)) {
         write_probes_run(&g->probes, c->name);
     }
+    /* An end would make a gap of the video that still waits for the disks. */
+    const bool awaits_disks = published->end_us > c->end_us && silent_ms < BACKLOG_MS;
     if (silent_ms <= timeout_ms(g->node, c->name)) {
         if (!grace_is_stalled(g, c->name)) {
             g->events.waiting(g->events.data, published, silent_ms);
         }
-    } else if (!is_paused && MAP_GET(&g->endings, c->name, struct ending, channel) == NULL &&
+    } else if (!is_paused && !awaits_disks && MAP_GET(&g->endings, c->name, struct ending, channel) == NULL &&
                !g->events.is_live_here(g->events.data, c->name)) {
         begin_ending(g, c);
     }

@@ -150,7 +150,7 @@ static int record_all(struct journal_adoption *a)
         return rc;
     }
     recorder_start(a->recorder);
-    recorder_hurry(a->recorder, true);
+    recorder_flush(a->recorder);
     return 0;
 }
 
@@ -235,6 +235,13 @@ void journal_adoption_run(struct journal_adoption *a, const struct journal_nodes
         a->has_misses = false;
     }
     env_defer(a->journals->node->env, &a->step, on_step);
+}
+
+void journal_adoption_hurry(struct journal_adoption *a)
+{
+    if (journal_adoption_is_recording(a)) {
+        recorder_hurry(a->recorder, true);
+    }
 }
 
 bool journal_adoption_is_recording(const struct journal_adoption *a)

@@ -19,6 +19,8 @@ void journal_adoption_free(struct journal_adoption *a);
 /* Begins or continues; call it a few times a second. `alive` are the other nodes that have
  * answered. It is borrowed from now on, and may grow. */
 void journal_adoption_run(struct journal_adoption *a, const struct journal_nodes *alive);
+/* As recorder_hurry, if it is recording. `a` may be NULL. */
+void journal_adoption_hurry(struct journal_adoption *a);
 /* Its fetches have ended. `a` may be NULL. */
 bool journal_adoption_is_recording(const struct journal_adoption *a);
 

@@ -282,13 +282,23 @@ static void grace__begins_at_the_last_published_part(void **state)
         run(1);
     }
     assert_int_equal(w.n_probes, 0);
+    w.channel.end_us = w.published.end_us;
     expect_end_between(1, 40);
+}
+
+static void end__waits_ten_minutes_for_a_backlog(void **state)
+{
+    (void)state;
+    w.channel.journal.is_open = true;
+    w.published.end_us = 1000000;
+    expect_end_between(590, 610);
 }
 
 int main(void)
 {
 #define TEST(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
     const struct CMUnitTest tests[] = {
+        TEST(end__waits_ten_minutes_for_a_backlog),
         TEST(grace__begins_at_the_last_published_part),
         TEST(stalled_channel__gets_no_placeholder_until_its_encoder_leaves),
         TEST(stall__ends_with_a_part_and_begins_with_a_frozen_log),

@@ -272,6 +272,21 @@ static void orphan__is_settled_without_a_successor(void **state)
     assert_log_has_all();
 }
 
+static void orphan__waits_for_its_replicas_until_a_successor_comes(void **state)
+{
+    (void)state;
+    publish_without_log(2);
+    kill_writer();
+    trio.configs[1].media_replicas = trio.configs[2].media_replicas = NODES;
+    trio.is_log_stopped = false;
+    pass_ms(30000);
+    assert_int_equal(parts_of(recorded()), 0);
+    trio_hasten(15000);
+    take_over(1);
+    assert_int_equal(parts_of(recorded()), t.n_parts);
+    assert_false(lifecycle_segment_is_recorded(recorded()->renditions[0]->segments[0]));
+}
+
 static void copy__outlasts_a_reopening_of_the_views(void **state)
 {
     (void)state;
@@ -356,6 +371,7 @@ int main(void)
         TEST(takeover__records_the_parts_of_a_dead_writer),
         TEST(takeover__skips_numbers_after_all_homes_have_restarted),
         TEST(orphan__is_settled_without_a_successor),
+        TEST(orphan__waits_for_its_replicas_until_a_successor_comes),
         TEST(copy__outlasts_a_reopening_of_the_views),
         TEST(memory__keeps_only_the_window_above_the_budget),
         TEST(memory__drops_cut_video),
