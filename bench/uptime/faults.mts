@@ -4,7 +4,7 @@ import { writeFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Child } from '../../tests/e2e/lib/child.mjs';
 import { fakeClock } from '../../tests/e2e/lib/clock.mjs';
-import { until, weir } from '../../tests/e2e/lib/cluster.mjs';
+import { weir } from '../../tests/e2e/lib/cluster.mjs';
 import { FROZEN_MS, packetsToPort } from '../../tests/e2e/lib/faults/network.mjs';
 import type { Node, Site } from '../../tests/e2e/lib/faults/site.mjs';
 import type { Fault, Role } from './scenario.mjs';

@@ -561,6 +561,17 @@ static void note_warning(struct feed *f, uint32_t code)
     }
 }
 
+/* A gap can last for days, and its repeated warnings would fill the node's log. */
+static void pass_warning(struct feed *f, const struct wire_text *m)
+{
+    const bool is_gap = m->code == WIRE_WARN_NO_SPACE || m->code == WIRE_WARN_NO_MEMORY;
+    const enum lifecycle_gap_reason before = feed_gap(f);
+    note_warning(f, m->code);
+    if (!is_gap || f->gap != before) {
+        f->events.warning(f->events.data, m->text, m->len);
+    }
+}
+
 /* False: the feed is over, and may be freed. */
 static bool on_frame(struct feed *f, const struct wire_frame *frame)
 {
@@ -570,8 +581,7 @@ static bool on_frame(struct feed *f, const struct wire_frame *frame)
     switch (frame->type) {
     case WIRE_WARNING:
         if (wire_get_text(frame, &m) == 0) {
-            note_warning(f, m.code);
-            f->events.warning(f->events.data, m.text, m.len);
+            pass_warning(f, &m);
         }
         return true;
     case WIRE_WATCH:

@@ -75,6 +75,7 @@ test('the operator and the owner are warned before recording stops', async () =>
   leaveFree(LOW_MIB);
   encoder = publish(`${node.rtmp}/${key}`);
   await plays(4);
+  await until('recorded video', () => node.metric('weir_transcode_parts_total'));
   await mailed('The disk of node n1 is nearly full');
   await mailed('The recording of mara will stop soon');
   const { recording } = await owner.must('GET', '/api/channels/mara/health');

@@ -59,7 +59,7 @@ export const INTENDED: Listed[] = [
 export const VARYING: Listed[] = [
   [
     'The machine, the build and the speed of the run decide them.',
-    /\.(version|load|disk_free_bytes|full_in_days|uptime_ms|\w*age_ms|retry_ms|usable_bytes)$/,
+    /\.(version|load|disk_free_bytes|full_in_\w+|uptime_ms|\w*age_ms|retry_ms|usable_bytes)$/,
     /weir (log transactions|log produce .*|doctor cluster backup) \.out$/,
     /weir doctor .*\.text$/,
   ],
