@@ -182,7 +182,8 @@ static int sink_describe(struct sink *s, const struct wire_part *next, uint32_t 
     struct wire_rendition *r = &s->rendition;
     uint32_t bps = s->bps != 0 ? s->bps : bits_per_second(s->segment_bytes, s->segment_ticks);
     r->bandwidth = bps / 4 < UINT32_MAX - bps ? bps + bps / 4 : bps; /* peaks come later */
-    r->target_duration_ms = target_ms;
+    /* A pause may end with the stream's first parts, which are older than the target. */
+    r->target_duration_ms = target_ms != 0 ? target_ms : r->target_duration_ms;
     r->frame_rate_milli = s->frame_rate_milli != 0 ? s->frame_rate_milli : frames_per_1000_s(s);
     r->frame_rate_milli = s->thin ? 0 : r->frame_rate_milli;
     r->first_msn = next->msn;

@@ -82,6 +82,23 @@ static void missing_sound__needs_no_other_worker(void **state)
     assert_int_equal(last_warning(), WIRE_WARN_TRACK);
 }
 
+static void paused_sink__keeps_its_target_when_it_resumes_in_the_first_segment(void **state)
+{
+    static const uint8_t aac[] = {0x11, 0x90};
+    const struct packager_part first = {.duration = CMAF_VIDEO_HZ};
+    struct sink *sink = &sinks[1];
+    struct codec_audio audio;
+    (void)state;
+    assert_int_equal(codec_audio_parse(aac, sizeof(aac), &audio, NULL), 0);
+    assert_int_equal(sink_config(sink, NULL, &audio, 0, false), 0);
+    assert_int_equal(sink_pause(sink, 128000, 0, 2000), 0);
+    sink_resume(sink);
+    assert_int_equal(sink_config(sink, NULL, &audio, 0, false), 0);
+    assert_int_equal(sink_part(sink, &first), 0);
+    assert_false(sink->rendition.paused);
+    assert_int_equal(sink->rendition.target_duration_ms, 2000);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int main(void)
@@ -89,6 +106,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(paused_sound__reports_that_it_cannot_resume),
         TEST(missing_sound__needs_no_other_worker),
+        TEST(paused_sink__keeps_its_target_when_it_resumes_in_the_first_segment),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
