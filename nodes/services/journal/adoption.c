@@ -1,7 +1,9 @@
 #include "nodes/services/journal/adoption.h"
 
+#include <inttypes.h>
 #include <stdlib.h>
 
+#include "base/logging.h"
 #include "nodes/services/recorder/recorder.h"
 #include "store/priority.h"
 #include "views/record.h"
@@ -93,13 +95,60 @@ int journal_adoption_new(struct journals *j, const struct journal_id *id,
     return 0;
 }
 
+/* --- Entries that the fold refuses --- */
+
+/* Otherwise the entry's verdict may only mean that the view is behind. */
+static bool has_predecessors(const struct lifecycle_channel *c, const struct journal_item *item)
+{
+    const struct lifecycle_rendition *r = lifecycle_rendition_by_id(c, item->entry.rendition);
+    return item->entry.step == (r != NULL ? r->step : 0) + 1 &&
+           strtoull(item->range.object, NULL, 16) == c->broadcast.id;
+}
+
+/* a->n: there is none, or the view can't tell. */
+static size_t first_refused(const struct journal_adoption *a, struct lifecycle_preview *preview)
+{
+    const int64_t now_ms = env_wall_ms(a->journals->node->env);
+    for (size_t i = 0; i < a->n; i++) {
+        const struct journal_item *item = a->entries[i].item;
+        int rc = lifecycle_preview_apply(preview, item->record, now_ms);
+        if (rc != VERDICT_OK && rc != VERDICT_DUPLICATE) {
+            return rc > 0 && has_predecessors(lifecycle_preview_channel(preview), item) ? i : a->n;
+        }
+    }
+    return a->n;
+}
+
+/* Every home's preview stops at a refused entry. So nothing from there on was served unless the log
+ * has it, and the journal is complete without it. False: nothing was dropped. */
+static bool drop_refused(struct journal_adoption *a)
+{
+    const struct lifecycle_channel *c = journal_in_view(a->journals, &a->id);
+    struct lifecycle_preview *preview = NULL;
+    if (c == NULL || lifecycle_preview_new(a->journals->node->views, c, &preview) != 0) {
+        return false;
+    }
+    const size_t n_kept = first_refused(a, preview);
+    lifecycle_preview_free(preview);
+    if (n_kept == a->n) {
+        return false;
+    }
+    const struct journal_entry *e = &a->entries[n_kept].item->entry;
+    log_warn("journal_entry_refused", "channel=%s rendition=%u segment=%" PRIu64 " kind=%s",
+             a->id.channel, e->rendition, e->msn, e->is_start ? "start" : "part");
+    while (a->n > n_kept) {
+        journal_item_free(a->entries[--a->n].item);
+    }
+    return true;
+}
+
 /* --- Recording --- */
 
 static void on_failed(void *data, int status, const char *text)
 {
-    const struct journal_adoption *a = data;
+    struct journal_adoption *a = data;
     (void)text;
-    a->cb(a->data, status);
+    a->cb(a->data, status == WEIR_EPROTO && drop_refused(a) ? WEIR_EBUSY : status);
 }
 
 static void on_recorded(void *data)
@@ -214,6 +263,7 @@ static void on_step(struct env_defer *defer)
     if (a->n_unvisited > 0 || a->n_fetches > 0 || needs_another_pass(a)) {
         return;
     }
+    (void)drop_refused(a);
     int rc = record_all(a);
     if (rc != 0 || a->n == 0) {
         a->cb(a->data, rc);

@@ -7,7 +7,8 @@
 
 struct journal_adoption;
 
-/* status 0: the log has all entries; else as `failed` of a recorder. It must free the adoption. */
+/* status 0: the log has all entries that a home can have served. WEIR_EBUSY: the view was behind,
+ * so begin again. Else as `failed` of a recorder. It must free the adoption. */
 typedef void (*journal_adoption_cb)(void *data, int status);
 
 /* Copies the entries that the view lacks. WEIR_ENOMEM, WEIR_EPROTO. */

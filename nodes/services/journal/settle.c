@@ -153,7 +153,7 @@ static void act(struct settlement *s)
 static void on_adopted(void *data, int status)
 {
     struct settlement *s = data;
-    if (status == WEIR_EFENCED || status == WEIR_ENOMEM) {
+    if (status == WEIR_EFENCED || status == WEIR_ENOMEM || status == WEIR_EBUSY) {
         end(s, status == WEIR_EFENCED);
         return;
     }

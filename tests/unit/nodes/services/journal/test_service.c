@@ -261,6 +261,59 @@ static void takeover__skips_numbers_after_all_homes_have_restarted(void **state)
     assert_int_equal(recorded()->floor_msn, JOURNAL_AHEAD_SEGMENTS);
 }
 
+static void assert_refusal_costs_nothing(const ProtobufCMessage *message)
+{
+    add(message, "data", 4);
+    add_parts(1);
+    t.n_parts--; /* no home shows it */
+    RUN_UNTIL(journal_writer_lag_ns(t.writer) == 0);
+    assert_true(shows_all(0));
+    kill_writer();
+    take_over(1);
+    assert_int_equal(recorded()->floor_msn, 0);
+    assert_log_has_all();
+}
+
+static Weir__RenditionStart malformed_start(void)
+{
+    Weir__RenditionStart m = feed_start_of(&trio.feed, 1, 0);
+    m.init_size = 4;
+    m.target_duration_ms = 0;
+    return m;
+}
+
+static void takeover__ends_the_tail_before_a_malformed_start(void **state)
+{
+    (void)state;
+    publish_without_log(6);
+    const Weir__RenditionStart m = malformed_start();
+    assert_refusal_costs_nothing(&m.base);
+}
+
+static void takeover__ends_the_tail_before_a_part_out_of_order(void **state)
+{
+    (void)state;
+    publish_without_log(6);
+    Weir__PartCommitted m = feed_part_of(&trio.feed, 0, 5, 0);
+    m.size = 4;
+    m.crc32c = crc32c(0, "data", 4);
+    assert_refusal_costs_nothing(&m.base);
+}
+
+static void takeover__records_the_parts_of_a_writer_that_the_log_has_refused(void **state)
+{
+    (void)state;
+    publish_without_log(6);
+    const Weir__RenditionStart m = malformed_start();
+    add(&m.base, "data", 4);
+    RUN_UNTIL(journal_writer_lag_ns(t.writer) == 0);
+    trio.is_log_stopped = false;
+    RUN_UNTIL(t.failure == WEIR_EPROTO);
+    take_over(0);
+    assert_int_equal(recorded()->floor_msn, 0);
+    assert_log_has_all();
+}
+
 static void orphan__is_settled_without_a_successor(void **state)
 {
     (void)state;
@@ -370,6 +423,9 @@ int main(void)
         TEST(takeover__fences_a_running_writer),
         TEST(takeover__records_the_parts_of_a_dead_writer),
         TEST(takeover__skips_numbers_after_all_homes_have_restarted),
+        TEST(takeover__ends_the_tail_before_a_malformed_start),
+        TEST(takeover__ends_the_tail_before_a_part_out_of_order),
+        TEST(takeover__records_the_parts_of_a_writer_that_the_log_has_refused),
         TEST(orphan__is_settled_without_a_successor),
         TEST(orphan__waits_for_its_replicas_until_a_successor_comes),
         TEST(copy__outlasts_a_reopening_of_the_views),
