@@ -13,7 +13,7 @@
 
 #define LIMIT_MIN_MS 10000U
 #define ASKING_MS    5000 /* before the limit, the node asks the leaders */
-/* An encoder may have returned by chance, so it is sent to look for a quorum again. */
+/* An encoder may have returned by chance, so it is sent to look for a quorum once more. */
 #define RETURNED_TICKS (60 * TICKS_PER_S)
 #define NO_QUORUM      "Most of the site's servers are down, try again later."
 #define DISCONNECTED   "An operator has disconnected this encoder."
@@ -57,8 +57,8 @@ static bool is_publishing(const struct session *s)
 /* A quorum starts an unattended source again by itself. */
 static bool keeps_encoder(const struct session *s)
 {
-    return is_publishing(s) || rank_is_unattended(s->rank) ||
-           (s->has_resumed && s->ticks < RETURNED_TICKS);
+    return is_publishing(s) || rank_is_unattended(s->rank) || s->n_returns > 1 ||
+           (s->n_returns == 1 && s->ticks < RETURNED_TICKS);
 }
 
 void session_on_silence(struct session *s)
@@ -106,6 +106,7 @@ bool session_resume(struct session *s, struct session *newer)
 
     log_info("publish_resumed", "channel=%s epoch=%" PRId64, s->channel, s->epoch);
     s->has_resumed = true;
+    s->n_returns++;
     s->accepted = s->proven = false;
     session_enter(s, SESSION_LIVE);
     if (session_accept_once(s, &err) < 0 && s->state == SESSION_LIVE) {

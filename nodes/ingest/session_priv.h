@@ -111,6 +111,7 @@ struct session {
     uint32_t unconfirmed_ms;  /* since the last sign of a quorum */
     int64_t confirmed_offset; /* of the tracker then */
     bool has_resumed;         /* from PARKED */
+    unsigned n_returns;       /* from PARKED, since this node last reached a quorum */
     uint64_t next_report_ns;  /* of its presence */
     bool prefers_backup; /* this node can't publish, so a waiting backup may take the channel */
     bool was_displaced;  /* it lost the channel while sending, so this node may be at fault */

@@ -189,6 +189,9 @@ void session_check_progress(struct session *s)
         session_dismiss(s, NO_MEDIA);
         return;
     }
+    if (!s->owner.reach->lacks_quorum) {
+        s->n_returns = 0;
+    }
     follow_timeline(s, c);
     if (session_measure_delay(s)) {
         feed_skip_ahead(s->feed);

@@ -54,6 +54,24 @@ static void silence__releases_the_encoder_and_takes_it_back_without_a_claim(void
     runs(11, false);
     session_on_silence(w.session);
     assert_int_equal(w.aborted, 2);
+    encoder_returns();
+    runs(120, false);
+    session_on_silence(w.session);
+    assert_int_equal(w.aborted, 2);
+}
+
+static void next_outage__releases_a_returned_encoder_at_once(void **state)
+{
+    (void)state;
+    loses_quorum();
+    virtual_stream_read(w.stream, NULL, 0, WEIR_ECLOSED);
+    encoder_returns();
+    w.reach.lacks_quorum = false;
+    runs(2, true);
+    w.reach.lacks_quorum = true;
+    runs(4, false);
+    session_on_silence(w.session);
+    assert_int_equal(w.aborted, 1);
 }
 
 static void lost_connection__keeps_its_worker_until_the_quorum_returns(void **state)
@@ -110,6 +128,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(proper_end__waits_for_its_backlog),
         TEST(silence__releases_the_encoder_and_takes_it_back_without_a_claim),
+        TEST(next_outage__releases_a_returned_encoder_at_once),
         TEST(lost_connection__keeps_its_worker_until_the_quorum_returns),
         TEST(session__stops_after_its_time_without_a_quorum),
         TEST(disconnected_encoder__leaves_no_session_to_resume),
