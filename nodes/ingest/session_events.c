@@ -48,7 +48,7 @@ bool session_is_spare(const struct session *s)
 
 void session_on_displaced(struct session *s)
 {
-    if (s->state <= SESSION_LIVE) {
+    if (s->state <= SESSION_PARKED) {
         session_dismiss(s, "This server is full, and an account with fewer encoders needed the "
                            "slot. Try again, or use another server.");
     }

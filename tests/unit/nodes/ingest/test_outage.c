@@ -110,6 +110,15 @@ static void disconnected_encoder__leaves_no_session_to_resume(void **state)
     expect_close();
 }
 
+static void parked_session__ends_with_its_slot(void **state)
+{
+    (void)state;
+    loses_quorum();
+    virtual_stream_read(w.stream, NULL, 0, WEIR_ECLOSED);
+    session_on_displaced(w.session);
+    expect_close();
+}
+
 static void proper_end__waits_for_its_backlog(void **state)
 {
     (void)state;
@@ -129,6 +138,7 @@ int main(void)
         TEST(proper_end__waits_for_its_backlog),
         TEST(silence__releases_the_encoder_and_takes_it_back_without_a_claim),
         TEST(next_outage__releases_a_returned_encoder_at_once),
+        TEST(parked_session__ends_with_its_slot),
         TEST(lost_connection__keeps_its_worker_until_the_quorum_returns),
         TEST(session__stops_after_its_time_without_a_quorum),
         TEST(disconnected_encoder__leaves_no_session_to_resume),
