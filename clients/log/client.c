@@ -245,11 +245,20 @@ bool client_reaches_replicas(struct weir_client *c, const char *topic, uint32_t 
     if (p->n_replicas == 0) {
         return weir_client_silent_ns(c) < within_ns;
     }
-    unsigned n = 0;
+    unsigned n_reached = 0;
+    unsigned n_answering = 0;
+    bool is_leader_silent = false;
     for (unsigned i = 0; i < p->n_replicas; i++) {
-        n += env_now_ns(c->env) - heard_ns(c, p->replicas[i], true) < within_ns;
+        const bool is_reached = env_now_ns(c->env) - heard_ns(c, p->replicas[i], true) < within_ns;
+        n_reached += is_reached;
+        n_answering += client_node_silent_ns(c, p->replicas[i]) < within_ns;
+        is_leader_silent |= !is_reached && p->replicas[i] == p->leader_id;
     }
-    return n > p->n_replicas / 2;
+    /* A running majority that elects no other leader may still reach this one. */
+    if (is_leader_silent && n_answering > p->n_replicas / 2) {
+        return false;
+    }
+    return n_reached > p->n_replicas / 2;
 }
 
 static uint64_t since_majority_ns(struct weir_client *c, bool counts_refusals)

@@ -10,6 +10,7 @@
 #include <cmocka.h>
 
 #include "clients/log/client_priv.h"
+#include "clients/log/controller.h"
 #include "harness.h"
 #include "proxy.h"
 
@@ -485,6 +486,29 @@ static void weir_client_silent_ns__grows_without_a_majority(void **state)
     close_once(&o);
 }
 
+static void client_reaches_replicas__is_false_if_a_majority_keeps_a_silent_leader(void **state)
+{
+    (void)state;
+    static struct once o;
+    open_once(&o, 1, 30000);
+    const uint64_t now_ns = env_now_ns(o.h.env);
+    struct client_broker first = {.node_id = 1, .received_ns = now_ns};
+    struct client_broker second = {.node_id = 2, .received_ns = now_ns};
+    struct client_partition p = {.leader_id = 2, .replicas = {1, 2, 3}, .n_replicas = 3};
+    struct client_topic topic = {
+        .name = "t", .partitions = (struct client_partition *[]){&p}, .n_partitions = 1};
+    struct weir_client c = {.env = o.h.env, .brokers = {&first, &second}, .n_brokers = 2};
+    map_add(&c.topics_by_name, &topic.link, map_hash_text(topic.name));
+    assert_true(client_reaches_replicas(&c, "t", 0, now_ns / 2));
+    p.leader_id = 3;
+    assert_false(client_reaches_replicas(&c, "t", 0, now_ns / 2));
+    second = (struct client_broker){.node_id = 2, .refused_ns = now_ns};
+    assert_true(client_reaches_replicas(&c, "t", 0, now_ns / 2));
+    map_remove(&c.topics_by_name, &topic.link);
+    map_close(&c.topics_by_name);
+    close_once(&o);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -495,6 +519,7 @@ int main(void)
         cmocka_unit_test(fenced_producer__does_not_take_its_name_back),
         cmocka_unit_test(rejected_sequence__starts_one_new_epoch),
         cmocka_unit_test(weir_client_silent_ns__grows_without_a_majority),
+        cmocka_unit_test(client_reaches_replicas__is_false_if_a_majority_keeps_a_silent_leader),
         cmocka_unit_test(deposed_leader__does_not_end_a_sequence),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
