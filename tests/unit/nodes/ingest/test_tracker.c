@@ -206,6 +206,30 @@ static void copy__reads_and_writes_the_golden_file(void **state)
     assert_int_equal(channel_copy_parse(golden, len, &copy), WEIR_EPROTO);
 }
 
+static void copy_with_a_journal__reads_and_writes_the_golden_file(void **state)
+{
+    uint8_t golden[1024];
+    struct bytes written;
+    struct channel_copy copy;
+    (void)state;
+    FILE *file = fopen("tests/golden/homes/channel_copy_journal.bin", "re");
+    assert_non_null(file);
+    size_t len = fread(golden, 1, sizeof(golden), file);
+    assert_int_equal(fclose(file), 0);
+    assert_int_equal(channel_copy_parse(golden, len, &copy), 0);
+    assert_int_equal(copy.live->floor_msn, 1);
+    assert_int_equal(copy.live->renditions[0]->part_target_ms, 430);
+    assert_int_equal(copy.recorded.session_epoch, 100);
+    assert_int_equal(copy.recorded.next_msn, 1);
+    assert_int_equal(copy.recorded.end_us, 2000000);
+    bytes_init(&written, CHANNEL_COPY_BYTES_MAX);
+    assert_int_equal(channel_copy_write(&copy, &written), 0);
+    assert_int_equal(written.len, len);
+    assert_memory_equal(written.data, golden, len);
+    bytes_close(&written);
+    channel_copy_close(&copy);
+}
+
 #define TEST(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
 
 static void tracker__has_published_and_recorded_video_away_from_the_homes(void **state)
@@ -228,6 +252,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(tracker__has_published_and_recorded_video_away_from_the_homes),
         cmocka_unit_test(copy__reads_and_writes_the_golden_file),
+        cmocka_unit_test(copy_with_a_journal__reads_and_writes_the_golden_file),
         TEST(tracker__waits_for_a_state_with_the_required_record),
         TEST(former_home__does_not_go_back_to_an_older_copy),
         TEST(new_home__asks_until_its_view_is_as_new_as_the_copy),
