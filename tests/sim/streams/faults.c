@@ -181,7 +181,7 @@ static const struct fault_kind kinds[] = {
     {"split", cut_all_links, REACH_MAJORITY, 5, 40, .may_move_encoders = true},
     {"kill", kill_node, REACH_NODE, 1, 20, .loss_max_s = FAILOVER_S, .may_move_encoders = true},
     {"power", cut_power, REACH_NODE, 5, 40, .loss_max_s = FAILOVER_S, .may_move_encoders = true},
-    {"kill-others", kill_others, REACH_MAJORITY, 5, 40, .unrecorded_max = CRASH_SEGMENTS_MAX,
+    {"kill-others", kill_others, REACH_MAJORITY, 10, 40, .unrecorded_max = CRASH_SEGMENTS_MAX,
      .may_move_encoders = true},
     {"kill-all", kill_all, REACH_MAJORITY, 10, 15, .unrecorded_max = CRASH_SEGMENTS_MAX,
      .may_move_encoders = true, .fits_one_node = true},
