@@ -17,6 +17,7 @@ import { SMALL } from '../lib/recording.mjs';
 import { Machine } from '../lib/setup.mjs';
 import { publish } from '../lib/stream.mjs';
 import { addGroupCases } from './group_commands.mjs';
+import { checkPartitions } from './partitions_command.mjs';
 import { checkPlan } from './plan_command.mjs';
 import { addTopicCases } from './topic_commands.mjs';
 
@@ -774,14 +775,7 @@ command('log dump', async (run) => {
   assert.match(output, /^[1-9]\d* entries, 0 damaged places$/m);
 });
 
-command('cluster partitions', async (run, t) => {
-  await assert.rejects(cluster.cli('cluster', 'partitions', '2'), /not divided: .*homes.divide/);
-  const divided = await Cluster.start(SMALL, undefined, 1, { fronts: 1, direct: 'no viewers' });
-  t.after(() => divided.stop());
-  const config = ['--config', divided.nodes[0].config];
-  assert.equal(await run('2', '--wait', { config }), 'partitions added\n');
-  assert.match(await divided.cli('cluster', 'homes'), /2 partitions/);
-});
+command('cluster partitions', (run, t) => checkPartitions(cluster, run, t));
 
 command('cluster finalize', async (run) => {
   assert.match(await run(), /^The upgrade is finalized/);
