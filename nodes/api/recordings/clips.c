@@ -52,6 +52,18 @@ static int64_t complete_ms(const struct lifecycle_channel *live, uint64_t broadc
     return (open != NULL ? open->us_before : lifecycle_live_size(live).us) / 1000;
 }
 
+/* What the open segment has of the range is added at the start. The fold does that too, but the
+ * log of a journal has no open segment. */
+static void move_before_open_segment(Weir__ClipCreate *m, const struct lifecycle_channel *published)
+{
+    const int64_t end_ms = complete_ms(published, m->broadcast_id);
+    if (end_ms == 0 || m->to_ms <= end_ms || lifecycle_live_size(published).us / 1000 == end_ms) {
+        return;
+    }
+    m->from_ms = MAX(m->from_ms - (m->to_ms - end_ms), 0);
+    m->to_ms = end_ms;
+}
+
 /* A clip has only recorded video, but must show the moment that its maker has seen. */
 static void submit_when_recorded(struct api_request *req)
 {
@@ -88,8 +100,10 @@ static void post_clip(struct api_request *req)
     m.to_ms = range.to_ms;
     m.by = req->who.user;
     m.quota_mib = limits.quota_mib != 0 ? limits.quota_mib : site_limits(req->node).quota_mib;
-    const int64_t published_ms = complete_ms(published_live(req->node, req->name), range.broadcast);
-    *c = (struct clipping){.record = m, .needed_ms = MIN(range.to_ms, published_ms)};
+    const struct lifecycle_channel *published = published_live(req->node, req->name);
+    move_before_open_segment(&m, published);
+    c->record = m;
+    c->needed_ms = MIN(m.to_ms, complete_ms(published, m.broadcast_id));
     API_STEPS(req, submit_when_recorded, reply_created);
 }
 

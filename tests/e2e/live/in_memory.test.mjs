@@ -70,6 +70,16 @@ test('cues, cuts and clips count from the published end', async (t) => {
   await erased(cluster, [secret]);
 });
 
+test('a clip that ends in the open segment has its full length', async (t) => {
+  const { disk, mara, answers, pathOf, newest } = await startWithBacklog(t);
+  disk.thaw();
+  await mara.live(50);
+  const next = (await newest()) + 1;
+  await answers(pathOf(next).replace(/seg-\d+/, `part-${next}.2`), 200);
+  const clip = await mara.must('POST', '/clips', { title: 'Just now', seconds: 5 });
+  assert.equal(clip.duration_ms, 6000);
+});
+
 test('audiences and a suspension apply to the backlog, also in caches', async (t) => {
   const { cluster, node, mara, broadcast, pathOf, answers } = await startWithBacklog(t);
   await mara.must('PUT', '/audience', { audience: 'users' });
