@@ -12,6 +12,8 @@
 #include "nodes/site/site_limits.h"
 
 #define DEFAULT_S 30
+/* Clips that wait for a slow disk must leave places for logins, bans and cuts. */
+#define WAITING_MAX (API_WAITING_MAX / 2)
 
 struct clipping {
     Weir__ClipCreate record;
@@ -68,11 +70,14 @@ static void move_before_open_segment(Weir__ClipCreate *m, const struct lifecycle
 static void submit_when_recorded(struct api_request *req)
 {
     struct clipping *c = req->state;
-    if (complete_ms(lifecycle_live(req->views, req->name), c->record.broadcast_id) < c->needed_ms) {
+    const struct lifecycle_channel *recorded = lifecycle_live(req->views, req->name);
+    if (complete_ms(recorded, c->record.broadcast_id) >= c->needed_ms) {
+        editing_submit(req, "clip", &c->record.base, ACCEPT_ANY);
+    } else if (req->api->n_waiting > WAITING_MAX) {
+        (void)api_check(req, WEIR_EBUSY, "request");
+    } else {
         editing_poll(req, &c->n_polls, submit_when_recorded, "this video is not recorded");
-        return;
     }
-    editing_submit(req, "clip", &c->record.base, ACCEPT_ANY);
 }
 
 static void post_clip(struct api_request *req)
