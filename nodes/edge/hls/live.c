@@ -14,6 +14,7 @@
 #include "nodes/services/forwarding/stopped.h"
 #include "nodes/services/journal/published.h"
 #include "nodes/services/viewers/steering.h"
+#include "views/lifecycle/journal.h"
 
 #define URI_BYTES    64
 #define MASTER_BYTES 8192
@@ -431,7 +432,9 @@ static void answer_or_wait(struct edge_channel *ch, struct http_exchange *ex,
 static bool has_ended(const struct edge_channel *ch, const struct lifecycle_channel *c,
                       const struct lifecycle_rendition *r)
 {
-    if (edge_demand_is_resuming(&ch->demand, c, r)) {
+    /* After a lost journal, each one ends where its recording did, until it has begun again. */
+    const bool follows_loss = c->floor_msn != 0 && lifecycle_highest_msn(c) <= c->floor_msn + 1;
+    if (follows_loss || edge_demand_is_resuming(&ch->demand, c, r)) {
         return false;
     }
     return edge_rendition_stale(c, r) || edge_rendition_replaced(c, r) ||

@@ -3,6 +3,8 @@
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <stdlib.h>
+#include <string.h>
 
 #include <cmocka.h>
 
@@ -63,6 +65,9 @@ int __wrap_call_node(const struct node *n, const struct config_node *to,
     (void)n;
     (void)to;
     (void)handle;
+    if (message->descriptor == &weir__worker_demand_request__descriptor) {
+        return 0;
+    }
     assert_ptr_equal(message->descriptor, &weir__journal_length_request__descriptor);
     journal.is_asked = true;
     journal.reply = cb;
@@ -295,6 +300,73 @@ static void lost_journal__leaves_no_shorter_last_window(void **state)
     assert_has(get("vod/" BROADCAST "/source.m3u8", 200), "ENDLIST");
 }
 
+/* The log has the start of 360p, but none of its video. The source then continues alone. */
+static uint64_t lose_journal_of_ladder(bool is_paused)
+{
+    Weir__RenditionStart m = feed_start_of(&f, 1, 0);
+    m.step = 1;
+    m.paused = is_paused;
+    OK(feed_start_record(&f, &m));
+    const uint64_t floor_msn = lose_journal();
+    OK(feed_claim(&f, "n1", 2));
+    OK(feed_assign(&f, f.session, "n1"));
+    OK(feed_start(&f, 0, floor_msn, true));
+    commit_segments(0, floor_msn, 1);
+    return floor_msn;
+}
+
+static long number_after(const char *text, const char *tag)
+{
+    assert_has(text, tag);
+    return strtol(strstr(text, tag) + strlen(tag), NULL, 10);
+}
+
+static void assert_jumps_like_source(const char *text)
+{
+    const long msn = number_after(text, "MEDIA-SEQUENCE:");
+    const long discontinuities = number_after(text, "DISCONTINUITY-SEQUENCE:");
+    assert_has(text, "DATE-TIME:2026-01-02T03:04:03.678Z\n#EXT-X-GAP\n");
+    assert_int_equal(count_of(text, "#EXT-X-DISCONTINUITY\n"), 1);
+    const char *source = get("source.m3u8", 200);
+    assert_int_equal(number_after(source, "MEDIA-SEQUENCE:"), msn);
+    assert_int_equal(number_after(source, "DISCONTINUITY-SEQUENCE:"), discontinuities);
+}
+
+static void lost_journal__keeps_the_viewers_of_a_quality_that_begins_later(void **state)
+{
+    (void)state;
+    const uint64_t floor_msn = lose_journal_of_ladder(false);
+    start_blocked(&held, "360p.m3u8?_HLS_msn=3");
+    OK(feed_start(&f, 1, floor_msn, true));
+    commit_segments(1, floor_msn, 1);
+    assert_jumps_like_source(held_response(200));
+}
+
+static void lost_journal__ends_a_quality_that_does_not_return(void **state)
+{
+    (void)state;
+    const uint64_t floor_msn = lose_journal_of_ladder(false);
+    start_blocked(&held, "360p.m3u8");
+    commit_segments(0, floor_msn + 1, 1);
+    held_response(404);
+}
+
+static void lost_journal__is_the_same_jump_in_paused_qualities_and_captions(void **state)
+{
+    (void)state;
+    const uint64_t floor_msn = lose_journal_of_ladder(true);
+    OK(feed_pause(&f, 1));
+    start_blocked(&held, "360p.m3u8?_HLS_msn=3");
+    commit_segments(1, floor_msn, 1);
+    assert_jumps_like_source(held_response(200));
+
+    Weir__CaptionCue cue = WEIR__CAPTION_CUE__INIT;
+    cue.language = message_text("en");
+    cue.text = message_text("back again");
+    OK(feed_message(&f, &cue.base));
+    assert_jumps_like_source(get("live-en.m3u8", 200));
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
 int main(void)
@@ -308,6 +380,9 @@ int main(void)
         TEST(unrecorded_segment__needs_no_init_segment_of_its_own),
         TEST(lost_journal__restarts_the_window_and_continues_the_recording),
         TEST(lost_journal__leaves_no_shorter_last_window),
+        TEST(lost_journal__keeps_the_viewers_of_a_quality_that_begins_later),
+        TEST(lost_journal__ends_a_quality_that_does_not_return),
+        TEST(lost_journal__is_the_same_jump_in_paused_qualities_and_captions),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
