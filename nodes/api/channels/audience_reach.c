@@ -19,6 +19,7 @@
 
 struct reach {
     Weir__AudienceSet *record;
+    enum audience_target target;
     struct audience_rule old, next;
     bool widens, narrows;
     uint64_t began_ns;
@@ -76,6 +77,31 @@ static void submit_record(struct api_request *req)
     api_submit(req, "audience", VIEW_ACCOUNTS, req->name, &r->record->base, 0);
 }
 
+static bool are_alike(const struct audience_rule *a, const struct audience_rule *b)
+{
+    return audience_rule_is_within(a, b) && audience_rule_is_within(b, a);
+}
+
+/* The record was made from the old audience, so it would undo a change since then. */
+static void require_no_other_change(struct api_request *req)
+{
+    const struct reach *r = req->state;
+    struct account_audience audience;
+    struct audience_rule now;
+    int rc = r->target == AUDIENCE_OF_LIVE
+                 ? accounts_live_audience(req->views, req->name, &audience)
+                 : accounts_audience(req->views, req->name, &audience);
+    if (rc == 0) {
+        rc = accounts_audience_rule(req->views, &audience, &now);
+    }
+    if (rc != 0) {
+        (void)api_check(req, rc, "audience");
+    } else if (!are_alike(&now, &r->old) && !are_alike(&now, &r->next)) {
+        api_error(req, 409, "audience_changed",
+                  "another request has changed the audience meanwhile; check it, and try again");
+    }
+}
+
 /* --- Where new video begins. Times are those of the topic `lifecycle`. --- */
 
 static int take_creation(void *ret_ms, const struct clip *clip)
@@ -118,6 +144,8 @@ static void await_boundary(struct api_request *req)
     const enum boundary_step step = boundary_advance(&r->boundary, published, waited_ms);
     if (live == NULL || step == BOUNDARY_REACHED) {
         r->since_ms = live != NULL ? live->broadcast.started_ms : time_after_all_video(req);
+        API_STEPS(req, require_no_other_change);
+        api_catch_up(req, VIEW_ACCOUNTS, req->name);
         return;
     }
     if (step == BOUNDARY_GIVE_UP || !api_is_awaited(req) ||
@@ -130,7 +158,7 @@ static void await_boundary(struct api_request *req)
     if (!api_require_rules(req, VIEW_LIFECYCLE, req->name, VIEW_RULES_10)) {
         return;
     }
-    API_STEPS(req, await_boundary);
+    API_STEPS(req, require_no_other_change, await_boundary);
     if (step == BOUNDARY_END_STREAM) {
         end_idle_stream(req, live);
         return;
@@ -152,7 +180,7 @@ static bool is_narrowed(const struct reach *r, const struct audience_rule *perio
 
 static bool is_like_newest(const struct reach *r, const struct audience_rule *period)
 {
-    return audience_rule_is_within(&r->old, period) && audience_rule_is_within(period, &r->old);
+    return are_alike(&r->old, period);
 }
 
 /* The start of the newest period, or of the earlier ones that pass the test without a gap. */
@@ -283,9 +311,11 @@ void audience_submit(struct api_request *req, enum audience_target target,
                      const struct account_audience *old, Weir__AudienceSet *record)
 {
     const enum applies_to applies_to = (enum applies_to)api_choice(req, "applies_to");
-    if (reach_new(req, old, record) == NULL) {
+    struct reach *r = reach_new(req, old, record);
+    if (r == NULL) {
         return;
     }
+    r->target = target;
     if (target == AUDIENCE_OF_CHANNEL) {
         submit_for_channel(req, applies_to);
     } else if (target == AUDIENCE_OF_LIVE) {

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { after, before, describe, test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
 import WebSocket from 'ws';
 import { Child } from '../lib/child.mjs';
 import { Cluster, until } from '../lib/cluster.mjs';
@@ -132,6 +133,23 @@ async function lostEncoder(t) {
   assert.deepEqual([await boat.watchers(first), await boat.watchers(second)], ['ida', 'teo']);
 }
 
+async function overtaken(t, name, path) {
+  const own = await channel(name);
+  await own.must('PUT', path, { audience: 'users' });
+  const encoder = goLive(t, own);
+  await own.running();
+  encoder.kill();
+  const opening = own.ask('PUT', path, { audience: 'public', applies_to: 'new' });
+  // The first password may arrive before that request.
+  let answer;
+  for (let i = 0; !answer; i++) {
+    await own.must('PUT', path, { audience: 'password', password: `word-${i}`, applies_to: 'all' });
+    answer = await Promise.race([opening, sleep(300)]);
+  }
+  assert.deepEqual([answer.status, answer.error], [409, 'audience_changed']);
+  assert.equal((await own.must('GET', path)).audience, 'password');
+}
+
 async function unrecordedCamera(t) {
   const nave = await channel('nave');
   await nave.must('PUT', '/pull', { address: camera.url });
@@ -165,5 +183,9 @@ describe('audiences over time', { concurrency: 3 }, () => {
   test('a new guest gets only later video, while a removal reaches back', newGuest);
   test('a stream that is closed from now on leaves its earlier video public', closing);
   test('a channel is opened without its earlier video, which can follow later', wholeChannel);
+  test('a change that waits for a keyframe does not undo a later one', async (t) => {
+    await overtaken(t, 'yard', '/audience');
+    await overtaken(t, 'barn', '/audience/live');
+  });
   test('earlier recordings follow on request, and a preview counts them', earlierRecordings);
 });
