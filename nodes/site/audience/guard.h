@@ -6,7 +6,8 @@
 
 /* For a request about a channel, or with "" about the site. Its log-in, its ticket or the cluster
  * secret may admit it. `ticket` NULL: that of the query. No cache keeps the answer about anything
- * that is protected. False: the request was answered. */
+ * that is protected. False: the request was answered, or returns to its handler once a quorum has
+ * confirmed this node. */
 bool watch_guard(const struct node *node, struct http_exchange *ex, const char *channel,
                  const char *ticket);
 /* The same for the channel and one of its broadcasts, or WATCH_LIVE. */

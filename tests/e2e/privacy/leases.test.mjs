@@ -150,6 +150,10 @@ test('without a quorum, a node and its relays end video, chat and IRC', async (t
   irc.say('JOIN #club');
   await irc.sees(/JOIN #club/);
   await cached(child, recording(ann));
+  const details = [`${API}?`, `${API}/broadcasts?`, `${API}/broadcasts/${broadcast}/chat?`];
+  const detailsAnswer = (status) =>
+    details.map((path) => answers(node, `${path}ticket=${ann.ticket}`, status));
+  await Promise.all(detailsAnswer(200));
 
   t.after(() => others.forEach((other) => other.process.kill('SIGCONT')));
   for (const other of others) other.process.kill('SIGSTOP');
@@ -166,6 +170,7 @@ test('without a quorum, a node and its relays end video, chat and IRC', async (t
     ...servers.map((server) => answers(server, shared(`${API}/access?`, ann), 503)),
     assert.rejects(join(node), { code: 'unavailable' }),
     ...servers.map((server) => answers(server, recording(ann), 503)),
+    ...detailsAnswer(503),
     ...players.map(({ closed }) => closed),
   ]);
 });
