@@ -507,6 +507,11 @@ bool fault_env_run_call(struct env *env)
     return true;
 }
 
+void fault_env_run_deferred(struct env *env)
+{
+    env_run_deferred(&of(env)->deferred);
+}
+
 void fault_env_run(struct env *env)
 {
     struct fault_env *e = of(env);

@@ -15,6 +15,8 @@ void fault_env_free(struct env *env);
 
 /* Runs deferred calls and disk completions until there are none left. */
 void fault_env_run(struct env *env);
+/* Runs only deferred calls, as if the disk were frozen. */
+void fault_env_run_deferred(struct env *env);
 /* Advances the clock, firing timers on the way, and runs. */
 void fault_env_advance(struct env *env, uint64_t us);
 /* While they are held, the calls of base/env_call.h wait for fault_env_run_call. */

@@ -332,8 +332,6 @@ static void disk_full__is_reported_at_the_first_open(void **state)
     harness_close(&h);
 }
 
-#define T(f) cmocka_unit_test(f)
-
 static void disk_full__keeps_a_segment_open_beyond_its_span(void **state)
 {
     (void)state;
@@ -367,12 +365,36 @@ static void disk_nearly_full__gets_a_small_segment(void **state)
     harness_close(&h);
 }
 
+static void frozen_disk__gets_no_write_from_the_loop_at_a_roll(void **state)
+{
+    (void)state;
+    begin(1);
+    assert_int_equal(harness_open(&h, &err), 0);
+    harness_append(&h, 1, 1500);
+    harness_run(&h);
+    while (partition_size_bytes(h.p) <= 3 * h.options.segment_bytes) {
+        const unsigned steps = fault_env_steps(h.env);
+        harness_append(&h, 1, 1500);
+        fault_env_run_deferred(h.env);
+        assert_int_equal(fault_env_steps(h.env), steps);
+        harness_run(&h);
+        assert_int_equal(h.acked, h.last);
+    }
+    die();
+    fault_env_restart(h.env, FAULT_LOSE_ALL);
+    check_recovery(0);
+    harness_close(&h);
+}
+
+#define T(f) cmocka_unit_test(f)
+
 int main(void)
 {
     log_set_level(LOG_ERROR);
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(disk_full__keeps_a_segment_open_beyond_its_span),
-        cmocka_unit_test(disk_nearly_full__gets_a_small_segment),
+        T(frozen_disk__gets_no_write_from_the_loop_at_a_roll),
+        T(disk_full__keeps_a_segment_open_beyond_its_span),
+        T(disk_nearly_full__gets_a_small_segment),
         T(kill__at_every_step_loses_nothing_acknowledged),
         T(power_loss__at_every_step_loses_nothing_acknowledged),
         T(power_loss__with_torn_sectors_at_every_step_loses_nothing_acknowledged),

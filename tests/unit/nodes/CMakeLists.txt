@@ -26,6 +26,9 @@ weir_test(relay_changes SOURCES services/test_relay_changes.c
   -Wl,--wrap=malloc,--wrap=calloc,--wrap=realloc)
 weir_test(children SOURCES runtime/test_children.c LIBS virtual_env ${fake_process}
   DEPS nodes/shared media/input media proto base)
+weir_test(disk_forecast SOURCES runtime/test_disk_forecast.c
+  DEPS nodes/shared nodes/detour nodes/homes store media views proto net clients/log log config
+    base)
 weir_test(problems SOURCES runtime/test_problems.c
   DEPS nodes/shared nodes/detour nodes/homes store media views proto net clients/log log config base
   PKGS jansson)

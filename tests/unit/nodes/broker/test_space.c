@@ -148,6 +148,21 @@ static void peers__are_counted_once_each_and_within_bounds(void **state)
     assert_false(has_space(&broker, CLUSTER_NODES_MAX + 1));
 }
 
+static void snapshots__get_half_of_the_reserve(void **state)
+{
+    (void)state;
+    static struct topic chat = {.name = "chat", .own = true};
+    static struct topic snapshots = {.name = CONFIG_TOPIC_SNAPSHOTS, .own = true};
+    struct replica r = {.broker = &broker, .topic = &chat};
+    assert_int_equal(space_free_bytes_min(&r), MIN_MIB * MIB);
+    r.topic = &snapshots;
+    assert_int_equal(space_free_bytes_min(&r), MIN_MIB * MIB / 2);
+    snapshots.own = false;
+    assert_int_equal(space_free_bytes_min(&r), MIN_MIB * MIB);
+    r.uses_reserve = true;
+    assert_int_equal(space_free_bytes_min(&r), 0);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
@@ -157,6 +172,7 @@ int main(void)
         TEST(has_space__needs_a_recent_report),
         TEST(space__is_scarce_when_no_majority_of_the_voters_is_above_the_limit),
         TEST(peers__are_counted_once_each_and_within_bounds),
+        TEST(snapshots__get_half_of_the_reserve),
         TEST(silent_peers__are_replaced),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
