@@ -171,7 +171,7 @@ const struct option_spec option_table[] = {
     {"media.grace_ms", OPTION_U32, AT(media_grace_ms), 3000, 600000, "30000",
      "How long a broadcast waits for its encoder to reconnect, ms."},
     {"media.replicas", OPTION_U32, AT(media_replicas), 1, CONFIG_NODES_MAX, "2",
-     "Nodes that store each part before viewers see it."},
+     "Nodes that store each recorded segment."},
     {"media.rung_height", OPTION_U32, AT(media_low_rendition_height), 0, 2160, "360",
      "Without media.ladder: lines of the one lower rendition, on its shorter side. 0: none."},
     {"media.ladder", OPTION_LADDER, AT(media_ladder), 0, 0, "",
