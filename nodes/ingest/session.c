@@ -449,7 +449,9 @@ static void on_good_key(struct session *s, const char *channel)
         }
         return;
     }
-    session_admit(s);
+    if (!session_stop_if_log_full(s)) {
+        session_admit(s);
+    }
 }
 
 /* True if the view may still lack the key or the channel. A key's look-up fails by itself while its
@@ -734,7 +736,7 @@ static void on_tick(struct env_timer *timer)
     if (s->state < SESSION_LIVE && (!s->accepted || !tracker_is_current(&s->tracker))) {
         session_report_presence(s);
     }
-    if (!session_compare_state(s)) {
+    if (!session_compare_state(s) && !session_stop_if_log_full(s)) {
         on_state_timeout(s); /* may end it */
     }
 }

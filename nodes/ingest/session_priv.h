@@ -173,6 +173,8 @@ bool session_park(struct session *s);
 void session_check_parked(struct session *s);
 /* Each tick of LIVE and PARKED. True: media.no_quorum_ms is over, and the encoder was dismissed. */
 bool session_stop_without_quorum(struct session *s);
+/* True: it has sent the encoder away (nodes/runtime/log_allowance.h). */
+bool session_stop_if_log_full(struct session *s);
 
 /* True while a session above that rank waits for the channel. */
 bool session_has_successor_above(const struct session *s, enum rank rank);

@@ -17,6 +17,7 @@
 #include "nodes/program/view_origin.h"
 #include "nodes/runtime/condition.h"
 #include "nodes/runtime/disk_space.h"
+#include "nodes/runtime/log_allowance.h"
 #include "nodes/services/viewers/unconfirmed.h"
 #include "nodes/site/secrets/keyring.h"
 
@@ -38,7 +39,8 @@ struct watch_probe {
     char dir[CONFIG_PATH_MAX];
     bool must_mark;
     /* Results */
-    bool has_marked;
+    bool has_marked, has_free_bytes;
+    uint64_t free_bytes;     /* of the data folder */
     struct disk_space space; /* of the video's disk */
     int video_errno;         /* why its folder can't be written */
     bool measured, reserve_used, missing, has_signal_file;
@@ -60,6 +62,8 @@ static void check_reserve(struct watch_probe *p)
     if (env_dir_free_bytes(p->env, p->dir, &free_bytes, NULL) != 0) {
         return;
     }
+    p->has_free_bytes = true;
+    p->free_bytes = free_bytes;
     /* The disk still counts as full without it. */
     uint64_t bytes = MIN(RESERVE_BYTES, p->limit_bytes / 2);
     (void)snprintf(path, sizeof(path), "%s/reserve", p->dir);
@@ -114,6 +118,9 @@ static void report_space(const struct watch_probe *p)
             metric_gauge("weir_disk_free_bytes", "",
                          "Free space of the video's disk; without video, of the data folder."),
             (int64_t)p->space.free_bytes);
+    }
+    if (p->has_free_bytes) {
+        log_allowance_tick(p->free_bytes, p->limit_bytes);
     }
     if (p->reserve_used) {
         log_error("disk_reserve_used",

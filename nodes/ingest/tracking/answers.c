@@ -4,6 +4,7 @@
 
 #include "nodes/ingest/tracking/channel_copy.h"
 #include "nodes/runtime/calls/calls.h"
+#include "nodes/runtime/log_allowance.h"
 #include "nodes/services/journal/published.h"
 #include "proto/calls/media.pb-c.h"
 
@@ -57,7 +58,8 @@ static int write_copy(const struct poll *p, struct bytes *out)
     const char *channel = p->request->name;
     struct channel_copy copy = {.offset = offset_of(views, channel),
                                 .live = published_live(p->answers->node, channel),
-                                .recorded = recorded_end_of(lifecycle_live(views, channel))};
+                                .recorded = recorded_end_of(lifecycle_live(views, channel)),
+                                .is_log_full = log_allowance_is_spent()};
     if (!is_fit(p->answers, channel) || copy.offset < p->request->from) {
         return WEIR_EUNAVAILABLE;
     }

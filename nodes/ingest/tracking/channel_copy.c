@@ -14,6 +14,7 @@
 #define LIVE_FORMAT      "{s:s, s:I, s:I, s:I, s:s, s:s, s:I, s:I, s:I, s:o}"
 #define FIRST            "first_broadcast" /* one more member of it, after a division */
 #define FLOOR            "floor_msn"       /* another one, after an incomplete journal */
+#define LOG_FULL         "log_full"
 #define RECORDED         "recorded"
 #define RECORDED_FORMAT  "[I, I, I]"
 #define RENDITION_FORMAT "{s:i, s:s, s:i, s:I, s:I, s:i, s:I, s:o}"
@@ -138,6 +139,9 @@ static json_t *copy_json(const struct channel_copy *copy)
         json_pack(COPY_FORMAT, "version", VERSION, "offset", (json_int_t)copy->offset, "ended",
                   (json_int_t)copy->end.broadcast, "ended_ms", (json_int_t)copy->end.at_ms,
                   "reason", copy->end.reason, "live", live_json(copy->live));
+    if (copy->is_log_full) {
+        o = with_member(o, LOG_FULL, json_true());
+    }
     if (copy->live == NULL || !copy->live->journal.is_open) {
         return o;
     }
@@ -284,6 +288,7 @@ static int parse_copy(json_t *o, struct channel_copy *ret_copy)
         return WEIR_EPROTO;
     }
     copy.offset = offset;
+    copy.is_log_full = json_object_get(o, LOG_FULL) != NULL;
     copy.end.broadcast = (uint64_t)ended;
     copy.end.at_ms = ended_ms;
     int rc = json_is_null(live) ? 0 : parse_live(live, &copy);

@@ -11,7 +11,8 @@
  *   a segment    [msn, start in microseconds, whether it begins with a key frame]
  *
  * `live` has the published video, and may have floor_msn. While a journal is open, the copy also
- * has recorded: [session, msn, end_us] of the source in the log.
+ * has recorded: [session, msn, end_us] of the source in the log. It has log_full (true) while the
+ * home's allowance is spent (nodes/runtime/log_allowance.h).
  *
  * Ids of 64 bits are written as signed numbers. Other members of `live` are not set. Renditions
  * have the segments of their last minute, and those only their first part. Pure but for reading the
@@ -46,6 +47,7 @@ struct channel_copy {
     const struct lifecycle_channel *live; /* NULL: not live */
     struct recorded_end recorded;
     struct channel_end end;
+    bool is_log_full;
     struct channel_memory *memory; /* of `live`, after channel_copy_parse */
 };
 

@@ -3,6 +3,7 @@
 #include <sys/param.h>
 
 #include "nodes/ingest/tracking/answers.h"
+#include "nodes/runtime/log_allowance.h"
 #include "nodes/services/journal/published.h"
 #include "proto/calls/media.pb-c.h"
 #include "proto/messages.h"
@@ -58,6 +59,11 @@ struct recorded_end tracker_recorded(const struct tracker *t)
         return recorded_end_of(lifecycle_live(t->node->views, t->channel));
     }
     return t->has_copy ? t->copy.recorded : recorded_end_of(NULL);
+}
+
+bool tracker_is_log_full(const struct tracker *t)
+{
+    return uses_view(t) ? log_allowance_is_spent() : t->copy.is_log_full;
 }
 
 /* A partition that this node has not folded to its end does not show its level. */

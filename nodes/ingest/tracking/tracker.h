@@ -36,6 +36,8 @@ bool tracker_is_current(const struct tracker *t);
 /* NULL: the channel is not live, or its state is unknown. */
 const struct lifecycle_channel *tracker_live(const struct tracker *t);
 struct recorded_end tracker_recorded(const struct tracker *t);
+/* The channel's home has no more space for the records of streams. */
+bool tracker_is_log_full(const struct tracker *t);
 /* The level of fold rules. */
 uint32_t tracker_rules(const struct tracker *t);
 void tracker_end(const struct tracker *t, struct channel_end *ret_end);

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "nodes/homes/homes.h"
+#include "nodes/runtime/log_allowance.h"
 #include "nodes/services/journal/priv.h"
 #include "proto/calls/media.pb-c.h"
 #include "views/fold.h"
@@ -121,6 +122,11 @@ static void on_record(void *data, const struct view_event *event)
     const struct lifecycle_outcome *o = event->outcome;
     if (event->verdict != VERDICT_OK || o == NULL || o->channel == NULL || o->changes_no_video) {
         return;
+    }
+    const Weir__LifecycleRecord *m = event->record;
+    if (m != NULL && m->body_case == WEIR__LIFECYCLE_RECORD__BODY_PART_COMMITTED &&
+        m->part_committed->unrecorded == GAP_NO_SPACE) {
+        log_allowance_count_part();
     }
     bool is_cut = o->removed || o->deleted || o->copies != NULL;
     journal_copies_on_record(j, o->channel, is_cut);

@@ -1,5 +1,6 @@
 /* A session with simulated RTMP, feed and views: when an encoder must use another server. */
 #include "nodes/ingest/session_priv.h"
+#include "nodes/runtime/log_allowance.h"
 #include "session_world.h"
 
 #include "base/metrics.h"
@@ -170,6 +171,51 @@ static void full_disk__is_shown_to_the_owner_until_parts_are_stored(void **state
     assert_int_equal(w.session->gap, GAP_NONE);
     assert_string_equal(w.refusal, "");
     assert_int_equal(w.aborted, 0);
+}
+
+static void measure_disk(uint64_t free_mib, unsigned seconds)
+{
+    for (unsigned i = 0; i < seconds; i++) {
+        log_allowance_tick(free_mib << 20U, UINT64_C(256) << 20U);
+    }
+}
+
+static void fold_a_megabyte_of_gaps(void)
+{
+    for (unsigned i = 0; i < 5000; i++) {
+        log_allowance_count_part();
+    }
+}
+
+static void full_log__ends_a_stream_after_its_allowance_and_the_notice(void **state)
+{
+    (void)state;
+    goes_live();
+    measure_disk(0, 1000);
+    runs(1, true);
+    fold_a_megabyte_of_gaps();
+    measure_disk(100, 1000);
+    measure_disk(0, LOG_ALLOWANCE_NOTICE_S);
+    runs(1, true);
+    assert_int_equal(w.aborted, 0);
+    measure_disk(0, 1);
+    runs(1, true);
+    measure_disk(512, 1);
+    assert_int_equal(w.aborted, 1);
+    assert_non_null(strstr(w.refusal, "disk is full"));
+    assert_false(log_allowance_is_spent());
+}
+
+static void full_log__refuses_an_encoder_without_any_record(void **state)
+{
+    (void)state;
+    fold_a_megabyte_of_gaps();
+    measure_disk(0, 1000);
+    encoder_sends("publish");
+    measure_disk(512, 1);
+    assert_true(w.rejected == 1 && w.claims == 0);
+    assert_non_null(strstr(w.text, "disk is full"));
+    assert_string_equal(w.refusal, "");
 }
 
 static void encoder__is_disconnected_after_a_minute_without_media(void **state)
@@ -597,6 +643,8 @@ int main(void)
         TEST(silent_encoder__is_notified),
         TEST(stalled_session__stays_and_is_reported_while_its_encoder_sends),
         TEST(full_disk__is_shown_to_the_owner_until_parts_are_stored),
+        TEST(full_log__ends_a_stream_after_its_allowance_and_the_notice),
+        TEST(full_log__refuses_an_encoder_without_any_record),
         TEST(encoder__is_disconnected_after_a_minute_without_media),
         TEST(refused_encoder__is_reported),
         TEST(returning_encoder__counts_the_time_in_which_it_was_refused),

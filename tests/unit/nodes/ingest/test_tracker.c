@@ -19,7 +19,7 @@
 static struct world {
     struct node node;
     struct tracker tracker;
-    bool serves;
+    bool serves, is_log_full;
     int64_t view_offset; /* 0: the partition is not held */
     struct lifecycle_channel in_view;
     int64_t published_us; /* at the home; half of it is recorded */
@@ -97,8 +97,10 @@ static void home_answers(int64_t offset, int64_t session_epoch)
     const struct lifecycle_channel live = {.session_epoch = session_epoch,
                                            .journal.is_open = w.published_us > 0,
                                            .end_us = w.published_us};
-    const struct channel_copy copy = {
-        .offset = offset, .live = &live, .recorded.end_us = w.published_us / 2};
+    const struct channel_copy copy = {.offset = offset,
+                                      .live = &live,
+                                      .recorded.end_us = w.published_us / 2,
+                                      .is_log_full = w.is_log_full};
     struct bytes sent;
     bytes_init(&sent, CHANNEL_COPY_BYTES_MAX);
     assert_int_equal(channel_copy_write(&copy, &sent), 0);
@@ -247,12 +249,25 @@ static void tracker__has_published_and_recorded_video_away_from_the_homes(void *
     assert_ptr_equal(tracker_live(&w.tracker), &w.in_view);
 }
 
+static void tracker__learns_of_a_full_log_from_the_home(void **state)
+{
+    (void)state;
+    w.is_log_full = true;
+    tracker_tick(&w.tracker, AGE_MS);
+    home_answers(10, 7);
+    assert_true(tracker_is_log_full(&w.tracker));
+    w.is_log_full = false;
+    home_answers(10, 7);
+    assert_false(tracker_is_log_full(&w.tracker));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(tracker__has_published_and_recorded_video_away_from_the_homes),
         cmocka_unit_test(copy__reads_and_writes_the_golden_file),
         cmocka_unit_test(copy_with_a_journal__reads_and_writes_the_golden_file),
+        TEST(tracker__learns_of_a_full_log_from_the_home),
         TEST(tracker__waits_for_a_state_with_the_required_record),
         TEST(former_home__does_not_go_back_to_an_older_copy),
         TEST(new_home__asks_until_its_view_is_as_new_as_the_copy),
