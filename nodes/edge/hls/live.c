@@ -217,7 +217,7 @@ static int render_playlist(struct edge_channel *ch, const struct lifecycle_chann
                                .n_reports = reports_of(c, r, reports, uris)};
     edge_window_list(e, c, r, &p);
     address_earlier(r, e->segments, p.n_segments, earlier);
-    edge_window_bridge(e, c, &p);
+    edge_window_bridge(e, c, r, &p);
     if (p.text && r->next_part > 0) {
         p.n_segments--; /* text has no parts */
     }

@@ -6,6 +6,8 @@
 #include "nodes/site/audience/right.h"
 #include "views/accounts/audience_rule.h"
 
+#define RESUME_SEGMENTS 16 /* behind floor_msn; a quality that resumes later has no old viewers */
+
 /* True if the running broadcast admits somebody whom the earlier one does not. */
 static bool is_narrower(struct views *views, const struct lifecycle_channel *c, uint64_t earlier)
 {
@@ -99,17 +101,29 @@ static int64_t date_before_loss(const struct lifecycle_channel *c)
     return c->since_ms;
 }
 
+static bool is_first_after_loss(const struct lifecycle_channel *c,
+                                const struct lifecycle_rendition *r, unsigned i)
+{
+    const uint64_t msn = r->segments[i]->msn;
+    return c->floor_msn != 0 && msn >= c->floor_msn && msn < c->floor_msn + RESUME_SEGMENTS &&
+           (i == 0 || r->segments[i - 1]->msn < c->floor_msn);
+}
+
 void edge_window_bridge(struct edge *e, const struct lifecycle_channel *c,
-                        struct playlist_media *window)
+                        const struct lifecycle_rendition *r, struct playlist_media *window)
 {
     struct playlist_segment *list = e->segments;
     const unsigned n = window->n_segments;
-    if (c->floor_msn == 0 || n == 0 || n == LIFECYCLE_RING_SEGMENTS ||
-        list[0].msn != c->floor_msn) {
+    if (n == 0 || n == LIFECYCLE_RING_SEGMENTS || !is_first_after_loss(c, r, r->n_segments - n)) {
         return;
     }
+    /* A quality that was paused lacks the segment at which the others jump. */
+    if (!list[0].discontinuity && window->discontinuity_sequence > 0) {
+        list[0].discontinuity = true;
+        window->discontinuity_sequence--;
+    }
     memmove(list + 1, list, n * sizeof(*list));
-    list[0] = (struct playlist_segment){.msn = c->floor_msn - 1,
+    list[0] = (struct playlist_segment){.msn = list[1].msn - 1,
                                         .wall_ms = date_before_loss(c),
                                         .duration_us = window->target_duration_ms * UINT64_C(1000),
                                         .init = list[1].init,

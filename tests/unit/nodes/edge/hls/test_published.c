@@ -321,14 +321,14 @@ static long number_after(const char *text, const char *tag)
     return strtol(strstr(text, tag) + strlen(tag), NULL, 10);
 }
 
-static void assert_jumps_like_source(const char *text)
+static void assert_jumps_like_source(const char *text, long n_paused)
 {
     const long msn = number_after(text, "MEDIA-SEQUENCE:");
     const long discontinuities = number_after(text, "DISCONTINUITY-SEQUENCE:");
     assert_has(text, "DATE-TIME:2026-01-02T03:04:03.678Z\n#EXT-X-GAP\n");
     assert_int_equal(count_of(text, "#EXT-X-DISCONTINUITY\n"), 1);
     const char *source = get("source.m3u8", 200);
-    assert_int_equal(number_after(source, "MEDIA-SEQUENCE:"), msn);
+    assert_int_equal(number_after(source, "MEDIA-SEQUENCE:") + n_paused, msn);
     assert_int_equal(number_after(source, "DISCONTINUITY-SEQUENCE:"), discontinuities);
 }
 
@@ -339,7 +339,7 @@ static void lost_journal__keeps_the_viewers_of_a_quality_that_begins_later(void 
     start_blocked(&held, "360p.m3u8?_HLS_msn=3");
     OK(feed_start(&f, 1, floor_msn, true));
     commit_segments(1, floor_msn, 1);
-    assert_jumps_like_source(held_response(200));
+    assert_jumps_like_source(held_response(200), 0);
 }
 
 static void lost_journal__ends_a_quality_that_does_not_return(void **state)
@@ -358,13 +358,27 @@ static void lost_journal__is_the_same_jump_in_paused_qualities_and_captions(void
     OK(feed_pause(&f, 1));
     start_blocked(&held, "360p.m3u8?_HLS_msn=3");
     commit_segments(1, floor_msn, 1);
-    assert_jumps_like_source(held_response(200));
+    assert_jumps_like_source(held_response(200), 0);
 
     Weir__CaptionCue cue = WEIR__CAPTION_CUE__INIT;
     cue.language = message_text("en");
     cue.text = message_text("back again");
     OK(feed_message(&f, &cue.base));
-    assert_jumps_like_source(get("live-en.m3u8", 200));
+    assert_jumps_like_source(get("live-en.m3u8", 200), 0);
+}
+
+static void lost_journal__is_bridged_in_a_quality_that_resumes_later(void **state)
+{
+    (void)state;
+    const uint64_t floor_msn = lose_journal_of_ladder(true);
+    OK(feed_pause(&f, 1));
+    start_blocked(&held, "360p.m3u8?_HLS_msn=3");
+    commit_segments(0, floor_msn + 1, 2);
+    commit_segments(1, floor_msn + 2, 1);
+    assert_jumps_like_source(held_response(200), 2);
+    commit_segments(0, floor_msn + 3, 12);
+    commit_segments(1, floor_msn + 3, 12);
+    assert_false(has(get("360p.m3u8", 200), "#EXT-X-GAP"));
 }
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
@@ -381,6 +395,7 @@ int main(void)
         TEST(lost_journal__restarts_the_window_and_continues_the_recording),
         TEST(lost_journal__leaves_no_shorter_last_window),
         TEST(lost_journal__keeps_the_viewers_of_a_quality_that_begins_later),
+        TEST(lost_journal__is_bridged_in_a_quality_that_resumes_later),
         TEST(lost_journal__ends_a_quality_that_does_not_return),
         TEST(lost_journal__is_the_same_jump_in_paused_qualities_and_captions),
     };
