@@ -33,6 +33,7 @@ struct journal_link {
     struct env_defer flush;
     size_t queued;         /* bytes of its batches */
     size_t unsent_at_tick; /* by the stream */
+    struct journal_id last_served;
     unsigned quiet_ticks;
     bool awaits_ack, is_wanted, is_closing;
 };
@@ -109,7 +110,7 @@ static void on_sent(struct env_send *send, int status)
         fail(l, status);
     } else if (l->is_wanted && l->queued < QUEUED_MAX / 2) {
         l->is_wanted = false;
-        journal_writers_on_link(l->journals, l->node, false);
+        journal_writers_on_room(l->journals, &l->last_served);
     }
 }
 
@@ -144,9 +145,9 @@ bool journal_link_request_room(struct journal_link *link)
     if (link->state != LINK_OPEN) {
         return false;
     }
-    bool has_room = link->queued + link->frames.len < QUEUED_MAX;
-    link->is_wanted |= !has_room;
-    return has_room;
+    /* While writers wait for their turn, none may pass them. */
+    link->is_wanted |= link->queued + link->frames.len >= QUEUED_MAX;
+    return !link->is_wanted;
 }
 
 void journal_link_send(struct journal_link *link, const struct journal_message *m)
@@ -155,6 +156,7 @@ void journal_link_send(struct journal_link *link, const struct journal_message *
         link->awaits_ack = true;
         link->quiet_ticks = 0;
     }
+    link->last_served = m->id;
     journal_message_put(&link->frames, m);
     if (m->body != NULL) {
         send_batch(link, m->body);

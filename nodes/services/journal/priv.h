@@ -59,6 +59,8 @@ void journal_link_send(struct journal_link *link, const struct journal_message *
 
 void journal_writers_on_ack(struct journals *j, uint32_t node, const struct journal_message *m);
 void journal_writers_on_link(struct journals *j, uint32_t node, bool has_failed);
+/* A full link has room again. The writers take turns, beginning after that one. */
+void journal_writers_on_room(struct journals *j, const struct journal_id *last_served);
 void journal_writers_on_homes(struct journals *j);
 void journal_writers_on_cut(struct journals *j, const char *channel);
 void journal_writers_tick(struct journals *j);

@@ -497,6 +497,22 @@ void journal_writers_on_link(struct journals *j, uint32_t node, bool has_failed)
     }
 }
 
+void journal_writers_on_room(struct journals *j, const struct journal_id *last_served)
+{
+    const struct journal_writer *last = journal_find(&j->writers, last_served);
+    bool is_after = false;
+    MAP_FOREACH(it, &j->writers)
+    {
+        struct journal_writer *w = writer_of(it);
+        env_defer_cancel(&w->step); /* steps run in the order of waking */
+        if (is_after) {
+            wake(w);
+        }
+        is_after |= w == last;
+    }
+    journal_writers_tick(j);
+}
+
 void journal_writers_on_homes(struct journals *j)
 {
     MAP_FOREACH(it, &j->writers)

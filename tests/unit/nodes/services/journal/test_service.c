@@ -70,7 +70,8 @@ static void start_worker(void)
     Weir__RenditionStart m = feed_start_of(&trio.feed, 0, 0);
     char object[LIFECYCLE_OBJECT_MAX];
     (void)snprintf(object, sizeof(object), "%016" PRIx64 "/init.mp4", t.broadcast);
-    (void)journal_writer_new(&trio.nodes[0], FEED_CHANNEL, trio.feed.worker, &events, &t.writer);
+    (void)journal_writer_new(&trio.nodes[0], trio.feed.channel, trio.feed.worker, &events,
+                             &t.writer);
     m.init_object = object;
     m.init_size = 4;
     m.init_crc32c = crc32c(0, "init", 4);
@@ -200,6 +201,42 @@ static void writer__publishes_more_than_a_link_holds_and_closes(void **state)
     assert_false(recorded()->journal.is_open);
     assert_log_has_all();
     assert_int_equal(held_parts(0) + held_parts(1) + held_parts(2), 0);
+}
+
+static uint64_t published_parts(const char *channel)
+{
+    return parts_of(published_live(&trio.nodes[0], channel));
+}
+
+static void open_journal(void)
+{
+    start_worker();
+    RUN_UNTIL(lifecycle_live(trio.feed.views, trio.feed.channel)->n_renditions == 1);
+}
+
+static void writers__take_turns_on_a_full_link(void **state)
+{
+    (void)state;
+    const unsigned n = 240; /* six times what a link holds */
+    trio_kill(2);
+    open_journal();
+    struct journal_writer *first = t.writer;
+    const int64_t first_epoch = trio.feed.worker;
+    trio.feed.channel = "other";
+    begin_broadcast();
+    open_journal();
+    struct journal_writer *second = t.writer;
+    trio.is_log_stopped = true;
+    add_parts(n);
+
+    t.writer = first;
+    t.broadcast--;
+    t.n_parts = 0;
+    trio.feed.worker = first_epoch;
+    add_parts(n);
+    RUN_UNTIL(published_parts(FEED_CHANNEL) == n || published_parts("other") == n);
+    assert_in_range(published_parts(FEED_CHANNEL) + published_parts("other"), n + (n / 3), 2 * n);
+    journal_writer_release(second);
 }
 
 static void writer__begins_without_a_dead_home(void **state)
@@ -418,6 +455,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(writer__publishes_more_than_a_link_holds_and_closes),
+        TEST(writers__take_turns_on_a_full_link),
         TEST(writer__begins_without_a_dead_home),
         TEST(writer__counts_restarted_homes_only_when_the_log_names_them),
         TEST(takeover__fences_a_running_writer),
