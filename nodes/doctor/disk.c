@@ -126,7 +126,8 @@ static void report_speed(const struct doctor *d, const struct timing *syncs,
         doctor_text("an fsync takes %.1f ms (at most %.1f ms), and the disk writes %.0f MiB/s",
                     median_ms, longest_ms, mib_s);
     if (median_ms >= d->config->media_part_ms) {
-        doctor_report(d, FINDING_PROBLEM, FASTER_DISK, "too slow for live video: %s", figures.text);
+        doctor_report(d, FINDING_PROBLEM, FASTER_DISK,
+                      "too slow for live video to be recorded promptly: %s", figures.text);
     } else if (median_ms > SLOW_SYNC_MS || longest_ms >= d->config->media_part_ms ||
                mib_s < SLOW_MIB_S) {
         doctor_report(d, FINDING_WARNING, FASTER_DISK, "slow: %s", figures.text);

@@ -297,7 +297,8 @@ tls.key = ${dir}/tls/${key}`;
       return { wrapper, env: { ASAN_OPTIONS: 'detect_leaks=0' } };
     };
     await finds(/^(warning|problem) disk: .*slow.* SSD/, config(2), 'disk', delayed(250, '1'));
-    await finds(/^problem disk: too slow for live video/, config(2), 'disk', delayed(1000, '1+'));
+    const tooSlow = /^problem disk: too slow for live video to be recorded/;
+    await finds(tooSlow, config(2), 'disk', delayed(1000, '1+'));
     assert.deepEqual(fs.readdirSync(data), ['lost+found']);
 
     const memory = stopped('', { data: disk.folder });
