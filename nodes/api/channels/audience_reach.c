@@ -141,6 +141,9 @@ static void await_boundary(struct api_request *req)
     const int64_t waited_ms = (int64_t)((env_now_ns(req->node->env) - r->began_ns) / 1000000);
     /* A stream is not idle only because its recording lags. */
     const struct lifecycle_channel *published = published_live(req->node, req->name);
+    if (live != NULL && published != NULL && published->end_us > live->end_us) {
+        r->boundary.idle_since_ms = waited_ms; /* a division publishes nothing meanwhile */
+    }
     const enum boundary_step step = boundary_advance(&r->boundary, published, waited_ms);
     if (live == NULL || step == BOUNDARY_REACHED) {
         r->since_ms = live != NULL ? live->broadcast.started_ms : time_after_all_video(req);
