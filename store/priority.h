@@ -40,7 +40,7 @@ void store_cache_keep_live(struct store *store, const char *object, uint64_t pos
 /* What a live put does if full disks leave too few homes. */
 enum store_if_full {
     STORE_FULL_WAIT,
-    STORE_FULL_FAIL,  /* with WEIR_ENOSPC */
+    STORE_FULL_FAIL, /* with WEIR_ENOSPC */
 };
 struct store_put {
     const char *channel, *object;

@@ -35,7 +35,7 @@ METRIC_STATIC(counter, resent_total, "weir_store_resent_total",
 #define TIMEOUT_MAX_MS   32000
 #define PAUSE_NS         (200 * MS_NS)
 #define PAUSE_MAX_NS     (1000 * MS_NS)
-#define REPLICATIONS_MAX 4096           /* of each priority */
+#define REPLICATIONS_MAX 4096 /* of each priority */
 
 enum copy_state { COPY_UNUSED, COPY_UNTRIED, COPY_RUNNING, COPY_STORED, COPY_FAILED };
 

@@ -77,12 +77,12 @@ static ssize_t unless_direct(int fd, ssize_t n)
         return done;                                                                               \
     }
 
-#define SYNC(name) \
-    int name(int fd) \
-    { \
-        FIND_REAL(name) \
-        count(SYNCS, 1); \
-        return real(fd); \
+#define SYNC(name)                                                                                 \
+    int name(int fd)                                                                               \
+    {                                                                                              \
+        FIND_REAL(name)                                                                            \
+        count(SYNCS, 1);                                                                           \
+        return real(fd);                                                                           \
     }
 
 SYNC(fsync)

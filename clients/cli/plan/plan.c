@@ -15,7 +15,7 @@
 #define ROUNDS_MAX     100
 #define LOG_DAYS       9 /* a record leaves the disks, with the default retention */
 #define KEPT_S         8 /* of the source, from which a worker starts a paused quality */
-#define UNRECORDED_S 3 /* of video in memory, with healthy disks */
+#define UNRECORDED_S   3 /* of video in memory, with healthy disks */
 #define DAY_S          86400.0
 #define MB             1e6
 #define RESERVED_BYTES (4 << 20) /* of a replica */

@@ -198,7 +198,8 @@ static int watch_channel(void *data, const struct lifecycle_channel *c)
         if (!grace_is_stalled(g, c->name)) {
             g->events.waiting(g->events.data, published, silent_ms);
         }
-    } else if (!is_paused && !awaits_disks && MAP_GET(&g->endings, c->name, struct ending, channel) == NULL &&
+    } else if (!is_paused && !awaits_disks &&
+               MAP_GET(&g->endings, c->name, struct ending, channel) == NULL &&
                !g->events.is_live_here(g->events.data, c->name)) {
         begin_ending(g, c);
     }
