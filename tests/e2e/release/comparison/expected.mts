@@ -7,6 +7,11 @@ export const INTENDED: Listed[] = [
   ['Accounts have a storage budget.', /site\/settings .*fields: adds .*"account_mib"/],
   ["The operator decides whose groups' links sign people up.", /fields: adds .*"group_signup"/],
   [
+    'Live video is published from memory, so the estimate has fewer syncs and more memory.',
+    /weir plan .*\.out: (lacks|adds) "(all roles|Busy cores:|Log:) /,
+    /weir plan .*(memory_bytes|busy_cores\.\w+|syncs_per_s|use\.log_\w+): was [\d.]+, is [\d.]+$/,
+  ],
+  [
     'Operators must see that an upgrade can still be rolled back.',
     /weir doctor .*: adds .*the upgrade is not finalized/,
     /weir cluster status \.out: adds "(Note: the upgrade is not finalized|Weir finalizes|")/,
