@@ -1,5 +1,6 @@
 /* Settles a journal at a home. A settlement may end at any time without its close, because those
  * who wait for it ask again. */
+#include <errno.h>
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
@@ -172,6 +173,9 @@ static void on_report(void *data, int rc, const void *reply)
     struct witness *w = data;
     struct settlement *s = w->settlement;
     const Weir__JournalSealReply *m = reply;
+    if (rc == -ECONNREFUSED) {
+        journal_settler_stopped(&s->settler, w->node);
+    }
     if (rc != 0) {
         journal_settler_unreachable(&s->settler, w->node);
         act(s);

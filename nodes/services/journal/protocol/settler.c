@@ -66,6 +66,15 @@ void journal_settler_unreachable(struct journal_settler *s, uint32_t node)
     }
 }
 
+void journal_settler_stopped(struct journal_settler *s, uint32_t node)
+{
+    for (unsigned i = 0; i < s->members.n; i++) {
+        if (s->members.at[i].node == node) {
+            s->stopped |= 1U << i;
+        }
+    }
+}
+
 void journal_settler_recorded(struct journal_settler *s, uint64_t last)
 {
     s->recorded = MAX(s->recorded, last);
@@ -74,6 +83,12 @@ void journal_settler_recorded(struct journal_settler *s, uint64_t last)
 void journal_settler_refused(struct journal_settler *s)
 {
     s->is_refused = true;
+}
+
+static uint64_t members_patience_ms(const struct journal_settler *s)
+{
+    unsigned n_lost = (unsigned)__builtin_popcount((s->answered | s->stopped) & ~s->sealed);
+    return n_lost < s->members.quorum ? JOURNAL_SLOW_PATIENCE_MS : JOURNAL_SETTLE_PATIENCE_MS;
 }
 
 enum journal_settle_action journal_settler_action(const struct journal_settler *s, uint64_t now_ms)
@@ -93,7 +108,7 @@ enum journal_settle_action journal_settler_action(const struct journal_settler *
         return JOURNAL_SETTLE_CLOSE_INCOMPLETE;
     }
     bool have_all_answered = s->has_sender_answered && s->answered == (1U << s->members.n) - 1;
-    if (!is_complete && !have_all_answered && now_ms < s->began_ms + JOURNAL_SETTLE_PATIENCE_MS) {
+    if (!is_complete && !have_all_answered && now_ms < s->began_ms + members_patience_ms(s)) {
         return JOURNAL_SETTLE_WAIT;
     }
     if (s->recorded < s->adopted) {

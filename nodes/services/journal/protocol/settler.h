@@ -9,6 +9,8 @@
 
 /* It waits so long for members without which the close is incomplete. */
 #define JOURNAL_SETTLE_PATIENCE_MS 3000
+/* The same while enough of them may be only slow, and still have their entries. */
+#define JOURNAL_SLOW_PATIENCE_MS 15000
 /* It waits so long for the first answer of the sender's node, unless the request fails. */
 #define JOURNAL_SENDER_ANSWER_MS 100
 /* It leaves the work to a sender until that has recorded nothing for so long. */
@@ -20,8 +22,8 @@ struct journal_settler {
     struct journal_membership members;
     uint32_t sender_node;
     uint64_t began_ms;
-    uint32_t answered, sealed; /* a bit for each member */
-    uint64_t adopted;          /* the last entry of the longest tail */
+    uint32_t answered, sealed, stopped; /* a bit for each member */
+    uint64_t adopted;                   /* the last entry of the longest tail */
     uint64_t recorded;
     bool is_refused;
     bool has_sender_answered, has_sender_failed, has_sender;
@@ -43,6 +45,8 @@ bool journal_settler_report(struct journal_settler *s, uint32_t node,
                             const struct journal_report *report, uint64_t now_ms);
 /* A request to the node has failed. */
 void journal_settler_unreachable(struct journal_settler *s, uint32_t node);
+/* The node refuses connections, so its process has probably ended. */
+void journal_settler_stopped(struct journal_settler *s, uint32_t node);
 /* The log has all entries of a tail that ends with `last`. */
 void journal_settler_recorded(struct journal_settler *s, uint64_t last);
 /* The log will never accept some entry of the adopted tail. */

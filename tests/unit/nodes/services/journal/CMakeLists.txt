@@ -1,5 +1,6 @@
 set(deps nodes/shared nodes/upstream nodes/homes store media views proto net clients/log log config
     base)
+weir_test(journal_settler SOURCES test_settler.c DEPS ${deps})
 weir_test(journal_wire SOURCES test_wire.c DEPS ${deps})
 weir_test(journal_service
   SOURCES test_service.c trio.c ../../../views/lifecycle/lifecycle_feed.c DEPS ${deps} PKGS libuv
