@@ -49,6 +49,7 @@ async function show(href: string): Promise<void> {
   const before = shown.value?.place;
   const isSame = before !== undefined && keyOf(before) === keyOf(place) && (before.id === place.id || place.screen === 'go-live');
   const changes = (shown.value?.changes ?? 0) + (before && !isSame ? 1 : 0);
+  if (!before && message.peek() === t.problems.no_answer) message.value = '';
   if (!isSame) forgetRefusals();
   shown.value = { place, View, changes };
   if (['home', 'category', 'search'].includes(place.screen)) prepare('channel');
@@ -64,7 +65,8 @@ function focusScreen(): void {
 /** The screen could not be loaded: after an upgrade its file has another name, which a new page knows. */
 async function reload(href: string): Promise<void> {
   const isUp = await fetch(href, { method: 'HEAD' }).then(() => true, () => false);
-  if (isUp && shown.value) location.assign(href);
+  if (!shown.value) message.value = t.problems.no_answer!; // it stays, because the page is empty
+  else if (isUp) location.assign(href);
   else toast(t.problems.no_answer!);
 }
 

@@ -62,12 +62,26 @@ test('viewers continue in instant mode, and the backlog is recorded', async (t) 
   await watched;
   await watches(relay, 1);
   await relay.get('/hls/river/master.m3u8');
+  const newcomer = await openAs(t, browser, node, undefined, '/river', { viewport });
+  await playsIn(newcomer, 'instant');
+  await newcomer.close();
 
   for (const other of others) other.start();
   await playsIn(page, 'hls');
   assert.equal((await channel.live(BEYOND_LEASE_S + 2)).broadcast, broadcast);
   const recorded = await (await node.get(`/hls/river/vod/${broadcast}/source.m3u8`)).text();
   assert.doesNotMatch(recorded, /#EXT-X-(GAP|DISCONTINUITY)\n/);
+});
+
+test('a page whose first screen cannot be loaded keeps saying so', async (t) => {
+  const page = await openAs(t, browser, node, undefined, '/healthz', { serviceWorkers: 'block' });
+  await page.clock.install();
+  await page.route('**/assets/stage-*.js', (route) => route.abort());
+  await page.goto(`${node.http}/river`);
+  const message = page.getByText('The server does not answer');
+  await message.waitFor();
+  await page.clock.runFor(10_000);
+  assert.ok(await message.isVisible());
 });
 
 test('an encoder returns after a silent split, and an operator disconnects it', async (t) => {
