@@ -45,7 +45,8 @@ static void check_kind(const struct doctor *d, const char *dir, const struct sta
 static bool check_space(const struct doctor *d, const char *dir, const struct statfs *fs)
 {
     static const char remedy[] = "Add disk space, or delete recordings: see `weir broadcast` and "
-                                 "media.retain_days.";
+                                 "media.retain_days. On a full disk, running broadcasts stay live "
+                                 "but may not be recorded.";
     uint64_t free_mib = fs->f_bavail * (uint64_t)fs->f_bsize / MIB;
     uint64_t log_mib = d->config->log_free_mib_min;
     uint64_t media_mib = config_media_free_bytes(d->config) / MIB;
