@@ -54,7 +54,7 @@ static int end_pause(struct lifecycle_fold *f, struct lifecycle_rendition *r)
     if (same.is_found) {
         first->discontinuity = same.discontinuity;
         first->discontinuities = same.discontinuities;
-    } else if (before != NULL && before->msn >= c->floor_msn) {
+    } else if (source != NULL && before != NULL && before->msn >= c->floor_msn) {
         first->discontinuity = source->session_epoch != c->session_epoch ||
                                (source->start_discontinuity && source->start_msn == first->msn);
         first->discontinuities = before->discontinuities + first->discontinuity;
