@@ -33,10 +33,7 @@ struct campaign {
         {"for", required_argument, NULL, 'f'}, {"jobs", required_argument, NULL, 'j'},             \
         {"nodes", required_argument, NULL, 'n'}, {"shards", required_argument, NULL, 'h'},         \
         {"twice", no_argument, NULL, '2'}, {"expect-violation", no_argument, NULL, 'e'},           \
-        {"verbose", no_argument, NULL, 'v'},                                                       \
-    {                                                                                              \
-        "fault", required_argument, NULL, 'F'                                                      \
-    }
+        {"verbose", no_argument, NULL, 'v'}, {"fault", required_argument, NULL, 'F'}
 
 struct campaign campaign_default(const struct sim_mode *mode);
 _Noreturn void campaign_usage(const struct campaign *o);

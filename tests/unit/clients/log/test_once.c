@@ -24,7 +24,7 @@ struct once {
         struct weir_produce req;
         struct once *once;
         int status;
-    } * slots;
+    } *slots;
     unsigned n, n_sent, n_done, n_acked, n_unknown;
     bool all_done;
     /* Reading. */

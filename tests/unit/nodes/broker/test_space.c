@@ -97,10 +97,7 @@ static void has_space__needs_a_recent_report(void **state)
     assert_true(has_space(&broker, 3));
 }
 
-#define V(n)                                                                                       \
-    {                                                                                              \
-        .id = (n), .role = GROUP_VOTER                                                             \
-    }
+#define V(n) {.id = (n), .role = GROUP_VOTER}
 
 static void space__is_scarce_when_no_majority_of_the_voters_is_above_the_limit(void **state)
 {
