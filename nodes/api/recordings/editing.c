@@ -7,7 +7,6 @@
 #include <sys/param.h>
 
 #define SEEMS_LIVE_MS 15000
-#define STALE_MS      5000 /* from a segment's end until clients see it in duration_ms */
 #define POLL_US       100000
 #define POLLS_MAX     80
 
@@ -215,28 +214,6 @@ static bool continues_stream(const struct api_request *req, uint64_t id)
     return lifecycle_broadcast(req->views, req->name, id, &b) == 0 && b.since_ms != b.started_ms;
 }
 
-/* True for the duration_ms that a client has just read of this live broadcast. */
-static bool is_recorded_length(const struct api_request *req, uint64_t id, int64_t ms)
-{
-    const struct lifecycle_channel *c = lifecycle_live(req->views, req->name);
-    struct recording r;
-    struct recording_row last;
-    if (c == NULL || c->broadcast.id != id || !c->journal.is_open) {
-        return false;
-    }
-    int rc = recording_open(req->views, req->name, id, &r);
-    if (rc == 0) {
-        rc = recording_seek(&r, RECORDING_POSITION, lifecycle_live_size(c).us, &last);
-    }
-    recording_close(&r);
-    if (rc != 0) {
-        return false;
-    }
-    const bool is_new = env_wall_ms(req->node->env) - last.append_ms < STALE_MS;
-    return ms == last.span.to.position_us / 1000 ||
-           (is_new && ms == last.span.from.position_us / 1000);
-}
-
 static void cut_range(struct api_request *req)
 {
     struct cutting *c = req->state;
@@ -249,10 +226,6 @@ static void cut_range(struct api_request *req)
     bool may_be_empty = is_of_stream && continues_stream(req, range.broadcast);
     if (!may_be_empty && !check_start(req, &range, length_ms)) {
         return;
-    }
-    /* Programs for 0.4 take that length for all that viewers have seen. */
-    if (!range.last && is_recorded_length(req, range.broadcast, range.to_ms)) {
-        range.to_ms = MAX(range.to_ms, length_ms);
     }
     *c = (struct cutting){range.broadcast, range.broadcast, range.asked_ms - range.to_ms, 0};
     API_STEPS(req, reply_cuts);

@@ -70,18 +70,6 @@ test('cues, cuts and clips count from the published end', async (t) => {
   await erased(cluster, [secret]);
 });
 
-test('a cut up to the recorded length reaches the published end', async (t) => {
-  const { node, mara, broadcast, pathOf } = await startWithBacklog(t);
-  const { duration_ms } = await until('a timeline with the backlog', async () => {
-    const timeline = await mara.timeline(broadcast);
-    return timeline.published_ms >= 54_000 && timeline;
-  });
-  await mara.must('POST', '/cut', { from_ms: 0, to_ms: duration_ms - 1 });
-  assert.equal(await statusOf(node, pathOf(24)), 200);
-  await mara.must('POST', '/cut', { from_ms: 0, to_ms: duration_ms });
-  assert.equal(await statusOf(node, pathOf(24)), 410);
-});
-
 test('a clip that ends in the open segment has its full length', async (t) => {
   const { disk, mara, answers, pathOf, newest } = await startWithBacklog(t);
   disk.thaw();
