@@ -105,6 +105,9 @@ static void on_removed(void *data, int status, json_t *answer)
     const char *error = NULL;
     char path[128];
     enum history_type type = web_outcome(status, answer, &error);
+    if (status == 400 && e->is_to_now) {
+        run_failed(e->stage->run, "a cut up to now was refused as malformed");
+    }
     if (type != HISTORY_OK) {
         end(e, type, error);
         return;
@@ -127,9 +130,6 @@ static void ask_removal(struct editor *e)
     json_t *range = e->deletes ? NULL
                                : json_pack("{s:s, s:I, s:I}", "broadcast", e->now.of.broadcast,
                                            "from_ms", e->from_ms, "to_ms", e->to_ms);
-    if (e->is_to_now) {
-        (void)json_object_del(range, "to_ms");
-    }
     web_ask(e->stage->web, edge_of(e), e->deletes ? "DELETE" : "POST", path, range, on_removed, e);
 }
 
@@ -169,6 +169,7 @@ static void on_live_playlist(void *data, int status, struct http_body *body)
                    p->n_parts > 0 && strcmp(p->broadcast, e->now.of.broadcast) == 0;
     if (e->is_to_now) {
         e->live = p->parts[p->n_parts - 1];
+        e->to_ms = INT32_MAX; /* with `seconds`, the start would depend on the request's delay */
     }
     web_get(e->stage->web, edge_of(e), e->now.of.path, ASK_MS, on_segment, e);
 }
