@@ -6,21 +6,28 @@
  *
  *   lost-recorded   the final recording lacks a segment that it has listed before
  *   lost-too-much   a crash of all nodes, and no other fault, has cost more than two segments
+ *   lost-too-long   the loss continues after its reason has ended
  *   unrecorded      (reported) a loss with one of the reasons below
  *
  * Video is at risk from the time when the segment before it is shown, until the segment after it
- * is. In that time, two nodes, or the only one, must have been down or full. A node that is silent
- * for longer than a successor waits counts as down. Clean stops alone are no reason. Every other
- * loss is a vod-gap or a lost-part (archive.c). */
+ * is. In that time, two nodes, or the only one, must have been down or full. A silent node counts
+ * only if it outlasts a settler's wait, from the other node's failure on. Clean stops alone are no
+ * reason. Every other loss is a vod-gap or a lost-part (archive.c). */
 #include <stdlib.h>
 #include <sys/param.h>
 
 #include "jepsen/check/lifecycle_priv.h"
 #include "jepsen/history/memory.h"
 
+#define SECOND_NS INT64_C(1000000000)
 /* A node has started, or noticed its free space, and readers have seen a segment. */
-#define DELAY_NS           (4 * INT64_C(1000000000))
-#define SILENCE_NS         (3 * INT64_C(1000000000))
+#define DELAY_NS (4 * SECOND_NS)
+/* A settler's wait for silent members, and the same once a quorum has stopped or restarted. */
+#define SILENCE_NS             (15 * SECOND_NS)
+#define SILENCE_AFTER_STOPS_NS (3 * SECOND_NS)
+/* A recorder has tried the disks again. Readers that return later still see a few old segments. */
+#define RESUME_NS          (15 * SECOND_NS)
+#define LATE_SEGMENTS_MAX  4
 #define DIVIDED_NODES      7
 #define CRASH_SEGMENTS_MAX 2
 
@@ -78,30 +85,28 @@ static void read_event(struct losses *s, const struct op *op)
     }
 }
 
-/* Faults that follow each other count as the same node. Only in a divided cluster can the log work
- * without most of a channel's homes. */
+static bool silences(const struct window *w)
+{
+    static const char *const names[] = {"pause-one",     "pause-minority",   "pause-cut",
+                                        "partition-one", "partition-halves", "partition-one-way",
+                                        "homes-pause",   "homes-cut-log"};
+    for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
+        if (window_is(w, names[i])) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Only in a divided cluster can the log work without most of a channel's homes. So elsewhere, a
+ * minority counts as one node. */
 static void read_silence(struct losses *s, const struct window *w)
 {
-    enum { FIRST_NODE = -3, SECOND_NODE, MOVED_NODE };
-    static const struct {
-        const char *fault;
-        int64_t node;
-    } silences[] = {
-        {"pause-one", FIRST_NODE},        {"pause-cut", FIRST_NODE},
-        {"partition-one", FIRST_NODE},    {"partition-one-way", FIRST_NODE},
-        {"pause-minority", FIRST_NODE},   {"pause-minority", SECOND_NODE},
-        {"partition-halves", FIRST_NODE}, {"partition-halves", SECOND_NODE},
-        {"homes-pause", MOVED_NODE},      {"homes-cut-log", MOVED_NODE},
-    };
-    if ((uint64_t)w->stop_ns - (uint64_t)w->start_ns < SILENCE_NS) {
-        return;
-    }
-    for (size_t i = 0; i < sizeof(silences) / sizeof(silences[0]); i++) {
-        int64_t node = silences[i].node;
-        if (window_is(w, silences[i].fault) &&
-            (node != SECOND_NODE || s->n_nodes == DIVIDED_NODES)) {
-            add_outage(s, (struct outage){node, w->start_ns, w->stop_ns, OUTAGE_SILENT});
-        }
+    const struct edn *node = silences(w) ? edn_at(w->targets, 0) : NULL;
+    while (node != NULL && node->type == EDN_STRING) {
+        add_outage(
+            s, (struct outage){lifecycle_name(node, 0), w->start_ns, w->stop_ns, OUTAGE_SILENT});
+        node = s->n_nodes == DIVIDED_NODES ? node->next : NULL;
     }
 }
 
@@ -156,19 +161,73 @@ static bool overlaps(const struct risk *risk, int64_t from_ns, int64_t to_ns)
     return from_ns <= risk->to_ns && to_ns >= risk->from_ns;
 }
 
-static bool has_reason(const struct losses *s, const struct risk *risk)
+static bool lasts(int64_t from_ns, int64_t to_ns, int64_t length_ns)
 {
-    const struct outage *previous = NULL;
-    bool are_enough = s->n_nodes == 1, has_failure = false;
+    return to_ns > from_ns && (uint64_t)to_ns - (uint64_t)from_ns >= (uint64_t)length_ns;
+}
+
+/* A silent node returns with its video. One that has restarted does not. */
+static bool outlasts(const struct outage *o, int64_t since_ns, int64_t wait_ns)
+{
+    return o->kind != OUTAGE_SILENT || lasts(MAX(o->from_ns, since_ns), o->to_ns, wait_ns);
+}
+
+static bool are_reason(const struct losses *s, const struct risk *risk, const struct outage *a,
+                       const struct outage *b)
+{
+    const int64_t since_ns = MAX(a->from_ns, b->from_ns);
+    if (a->kind != OUTAGE_STOPPED || b->kind != OUTAGE_STOPPED) {
+        return outlasts(a, since_ns, SILENCE_NS) && outlasts(b, since_ns, SILENCE_NS);
+    }
     for (size_t i = 0; i < s->n_outages; i++) {
         const struct outage *o = &s->outages[i];
-        if (overlaps(risk, o->from_ns, o->to_ns)) {
-            are_enough |= previous != NULL && previous->node != o->node;
-            has_failure |= o->kind != OUTAGE_STOPPED;
-            previous = o;
+        if (o->kind == OUTAGE_SILENT && o->node != a->node && o->node != b->node &&
+            overlaps(risk, o->from_ns, o->to_ns) && outlasts(o, since_ns, SILENCE_AFTER_STOPS_NS)) {
+            return true;
         }
     }
-    return are_enough && has_failure;
+    return false;
+}
+
+static bool is_in_reason(const struct losses *s, const struct risk *risk, const struct outage *a)
+{
+    if (s->n_nodes == 1) {
+        return a->kind != OUTAGE_STOPPED;
+    }
+    for (size_t i = 0; i < s->n_outages; i++) {
+        const struct outage *b = &s->outages[i];
+        if (b->node != a->node && overlaps(risk, b->from_ns, b->to_ns) &&
+            are_reason(s, risk, a, b)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* When the last reason has ended. -1: there is none. */
+static int64_t reasons_end_ns(const struct losses *s, const struct risk *risk)
+{
+    int64_t end_ns = -1;
+    for (size_t i = 0; i < s->n_outages; i++) {
+        const struct outage *o = &s->outages[i];
+        if (overlaps(risk, o->from_ns, o->to_ns) && is_in_reason(s, risk, o)) {
+            end_ns = MAX(end_ns, o->to_ns);
+        }
+    }
+    return end_ns;
+}
+
+/* The missing segments that were first shown long after that time. */
+static int64_t count_late(const struct lifecycle *l, int64_t stream, int64_t after, int64_t before,
+                          int64_t end_ns)
+{
+    int64_t n = 0;
+    for (size_t i = 0; l->seen.n > 0 && i <= l->seen.mask; i++) {
+        const struct table_entry *e = &l->seen.entries[i];
+        n += e->used && e->a == stream && e->b > after && e->b < before &&
+             lasts(end_ns, e->value, RESUME_NS);
+    }
+    return n;
 }
 
 /* Any other fault may have caused a backlog. */
@@ -197,7 +256,8 @@ bool losses_excuse(struct lifecycle *l, const struct op *vod, int64_t after, int
                    int64_t n_omitted)
 {
     const struct risk risk = risk_of(l, lifecycle_stream(vod), after, before);
-    if (!has_reason(&l->losses, &risk)) {
+    const int64_t end_ns = reasons_end_ns(&l->losses, &risk);
+    if (end_ns < 0) {
         return false;
     }
     char text[REPORT_TEXT_MAX];
@@ -206,6 +266,9 @@ bool losses_excuse(struct lifecycle *l, const struct op *vod, int64_t after, int
                    (long long)risk.n_shown, (long long)vod->index);
     if (risk.n_shown - n_omitted > segments_max(&l->losses, &risk)) {
         report_anomaly(l->r, "lost-too-much", "%s", text);
+    } else if (count_late(l, lifecycle_stream(vod), after, before, end_ns) - n_omitted >
+               LATE_SEGMENTS_MAX) {
+        report_anomaly(l->r, "lost-too-long", "%s", text);
     } else {
         report_harmless(l->r, "unrecorded", "%s", text);
     }

@@ -54,7 +54,7 @@ void windows_find(struct windows *w, const struct ops *ops)
     w->at = calloc(WINDOWS_MAX, sizeof(*w->at));
     for (size_t i = 0; w->at != NULL && i < ops->n; i++) {
         const struct op *op = &ops->at[i];
-        struct window now = {.start_ns = op->time_ns, .stop_ns = end_ns};
+        struct window now = {.start_ns = op->time_ns, .stop_ns = end_ns, .targets = op->value};
         if (op->process != HISTORY_NEMESIS) {
             continue;
         }
@@ -70,7 +70,9 @@ void windows_find(struct windows *w, const struct ops *ops)
         struct window *open = open_window(w, &now, end_ns);
         if (starts && open == NULL && w->n < WINDOWS_MAX) {
             w->at[w->n++] = now;
-        } else if (!starts && open != NULL) {
+        } else if (starts && open != NULL) {
+            open->targets = op->value;
+        } else if (open != NULL) {
             open->stop_ns = op->time_ns;
         }
     }

@@ -12,6 +12,7 @@ struct window {
     const char *name; /* not terminated */
     int len;
     int64_t start_ns, stop_ns; /* without :stop-NAME: the history's end */
+    const struct edn *targets; /* the value of :start-NAME; may be NULL */
 };
 struct windows {
     struct window *at;
