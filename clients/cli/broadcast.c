@@ -16,6 +16,9 @@ static void print_broadcast(const json_t *b)
     printf("%s  %s  %3d:%02d:%02d%s", admin_text(b, "broadcast"), admin_day(b, "started_ms").text,
            (int)(seconds / 3600), (int)(seconds / 60 % 60), (int)(seconds % 60),
            admin_flag(b, "live") ? "  live" : "");
+    if (admin_flag(b, "has_gaps") && !admin_flag(b, "live")) { /* scripts expect "live" last */
+        printf("  gaps");
+    }
     if (admin_flag(b, "uploaded")) {
         bool is_draft = admin_flag(b, "draft");
         if (json_object_get(b, "draft") == NULL) { /* the node runs 0.4 */

@@ -211,8 +211,15 @@ struct edge_variant {
     const struct lifecycle_rendition *rendition;
     uint32_t bandwidth, average_bandwidth;
 };
-/* Bits per second of a rendition from its start to the end of this segment. */
-uint32_t edge_average_bandwidth(const struct lifecycle_segment *newest);
+/* Bits per second; 0: unknown. */
+uint32_t edge_average_bandwidth(int64_t bytes, int64_t us);
+struct edge_gaps {
+    bool in_source, in_any_rendition;
+    int64_t source_us; /* up to `until_us` on the timeline; a loss of unknown length adds nothing */
+};
+/* None if the recording can't be read. */
+struct edge_gaps edge_gaps_of(struct views *views, const char *channel, uint64_t broadcast,
+                              int64_t until_us);
 struct edge_texts;
 /* Sorts the list. URIs begin with `prefix`; those of pictures without sound with `split_prefix`. */
 int edge_render_variants(struct edge_variant *list, unsigned n, const char *prefix,

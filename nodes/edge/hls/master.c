@@ -181,22 +181,37 @@ static bool is_offered(const struct lifecycle_channel *c, const struct lifecycle
                                !edge_rendition_stale(c, r) && !has_usable(c, 0, UINT64_MAX));
 }
 
-static uint32_t average_of(const struct lifecycle_rendition *r)
+/* The sums of earlier segments lack unrecorded bytes, so with gaps only the ring counts. */
+static uint32_t average_of(const struct lifecycle_rendition *r, bool has_gaps)
 {
     if (!edge_rendition_ready(r)) {
         return r->bandwidth / 5 * 4; /* the worker has added a quarter for peaks */
     }
-    return edge_average_bandwidth(r->segments[edge_complete_segments(r) - 1]);
+    const unsigned n = edge_complete_segments(r);
+    if (!has_gaps) {
+        const struct lifecycle_segment *s = r->segments[n - 1];
+        return edge_average_bandwidth(s->bytes_before + (int64_t)s->size,
+                                      s->us_before + (int64_t)s->duration_us);
+    }
+    int64_t bytes = 0, us = 0;
+    for (unsigned i = 0; i < n; i++) {
+        bytes += (int64_t)r->segments[i]->size;
+        us += (int64_t)r->segments[i]->duration_us;
+    }
+    return edge_average_bandwidth(bytes, us);
 }
 
 int edge_render_master(const struct edge *e, const struct lifecycle_channel *c, struct bytes *out)
 {
+    const bool has_gaps =
+        edge_gaps_of(e->node->views, c->name, c->broadcast.id, INT64_MAX).in_any_rendition;
     struct edge_variant list[LIFECYCLE_RENDITIONS_MAX];
     unsigned n = 0;
     for (unsigned i = 0; i < c->n_renditions; i++) {
         const struct lifecycle_rendition *r = c->renditions[i];
         if (is_offered(c, r)) {
-            list[n++] = (struct edge_variant){r, edge_live_bandwidth(e, r), average_of(r)};
+            list[n++] =
+                (struct edge_variant){r, edge_live_bandwidth(e, r), average_of(r, has_gaps)};
         }
     }
     struct config_languages languages = stream_languages(e->node, c->name);

@@ -14,11 +14,10 @@
 #define URI_BYTES  96
 #define FAST_MILLI 40000
 
-uint32_t edge_average_bandwidth(const struct lifecycle_segment *newest)
+uint32_t edge_average_bandwidth(int64_t bytes, int64_t us)
 {
-    uint64_t ms = ((uint64_t)newest->us_before + newest->duration_us) / 1000;
-    uint64_t bits = 8 * ((uint64_t)newest->bytes_before + newest->size);
-    return ms > 0 ? (uint32_t)MIN(bits * 1000 / ms, UINT32_MAX) : 0;
+    const int64_t ms = us / 1000;
+    return ms > 0 ? (uint32_t)MIN((uint64_t)bytes * 8000 / (uint64_t)ms, UINT32_MAX) : 0;
 }
 
 static uint64_t rank_of(const struct lifecycle_rendition *r)

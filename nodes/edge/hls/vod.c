@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/crc32c.h"
 #include "base/grow.h"
@@ -15,6 +16,7 @@
 #include "nodes/services/video/source_copy.h"
 #include "nodes/site/audience/right.h"
 #include "nodes/site/stream_settings.h"
+#include "views/recording/recording.h"
 
 #define URI_BYTES           96
 #define MASTER_BYTES        8192
@@ -166,16 +168,33 @@ static uint64_t live_version(struct edge *e, const struct edge_path *path)
     return c != NULL && c->broadcast.id == path->broadcast ? c->version : UINT64_MAX;
 }
 
+struct edge_gaps edge_gaps_of(struct views *views, const char *channel, uint64_t broadcast,
+                              int64_t until_us)
+{
+    struct recording r;
+    if (recording_open(views, channel, broadcast, &r) != 0) {
+        return (struct edge_gaps){0};
+    }
+    struct edge_gaps gaps = {.in_source = r.n_gaps > 0, .in_any_rendition = r.has_gaps};
+    for (unsigned i = 0; i < r.n_gaps; i++) {
+        const struct recording_span *span = &r.gaps[i].span;
+        const int64_t later_us = span->to.us > until_us ? span->to.us - until_us : 0;
+        gaps.source_us += MAX(0, span->to.position_us - span->from.position_us - later_us);
+    }
+    recording_close(&r);
+    return gaps;
+}
+
 struct totals {
-    uint32_t average_bandwidth;
-    int64_t us;
+    int64_t stored_bytes, us, end_us;
 };
 
 /* 1: this is the newest complete segment. */
 static int take_totals(void *data, const struct lifecycle_segment *s)
 {
-    *(struct totals *)data =
-        (struct totals){edge_average_bandwidth(s), s->us_before + (int64_t)s->duration_us};
+    *(struct totals *)data = (struct totals){s->bytes_before + lifecycle_segment_stored_bytes(s),
+                                             s->us_before + (int64_t)s->duration_us,
+                                             s->start_us + (int64_t)s->duration_us};
     return s->complete;
 }
 
@@ -193,6 +212,14 @@ static bool is_worth_listing(const struct variants *v, const struct lifecycle_re
     }
     return codec_is_common(source->codecs) && rendition_has_video(r->name) &&
            us * 100 >= v->source_us * COVERED_PERCENT_MIN;
+}
+
+/* Only the source's gaps are listed. Their causes usually affect all renditions. */
+static uint32_t average_of(const struct variants *v, const struct totals *totals)
+{
+    const struct edge_gaps gaps =
+        edge_gaps_of(v->e->node->views, v->path->channel, v->path->broadcast, totals->end_us);
+    return edge_average_bandwidth(totals->stored_bytes, totals->us - gaps.source_us);
 }
 
 static int add_variant(void *data, const struct lifecycle_rendition *r)
@@ -216,7 +243,7 @@ static int add_variant(void *data, const struct lifecycle_rendition *r)
     v->renditions[v->n] = *r;
     v->list[v->n] = (struct edge_variant){&v->renditions[v->n],
                                           r->peak_bandwidth > 0 ? r->peak_bandwidth : r->bandwidth,
-                                          totals.average_bandwidth};
+                                          average_of(v, &totals)};
     v->n++;
     return 0;
 }

@@ -254,6 +254,42 @@ static void unrecorded_segment__is_a_gap_only_in_the_recording(void **state)
     assert_has(text, "gap-2.m4s");
 }
 
+static long average_in(const char *master)
+{
+    static const char name[] = "AVERAGE-BANDWIDTH=";
+    const char *text = get(master, 200);
+    assert_has(text, name);
+    return strtol(strstr(text, name) + strlen(name), NULL, 10);
+}
+
+static void gap__does_not_lower_the_average_bandwidth(void **state)
+{
+    (void)state;
+    const long recorded = average_in("vod/" BROADCAST ".m3u8");
+    const uint32_t part_bytes = 10000; /* 160 kbit/s */
+    for (uint32_t i = 0; i <= 2 * PARTS; i++) {
+        Weir__PartCommitted m = next_part(2 + i / PARTS, i % PARTS);
+        m.size = part_bytes;
+        m.position *= part_bytes;
+        m.unrecorded = GAP_NO_SPACE;
+        m.n_nodes = 0;
+        OK(feed_part_record(&f, &m));
+    }
+    assert_int_equal(average_in("vod/" BROADCAST ".m3u8"), recorded);
+    assert_int_equal(average_in("master.m3u8"), (recorded + 160000) / 2);
+}
+
+static void gap__is_in_the_list_of_broadcasts(void **state)
+{
+    (void)state;
+    assert_false(has(get("/api/channels/demo/broadcasts", 200), "has_gaps"));
+    record(2, PARTS, GAP_NO_SPACE);
+    record(3, PARTS, GAP_NONE);
+    record(4, PARTS, GAP_NO_MEMORY);
+    assert_has(get("/api/channels/demo/broadcasts", 200),
+               "\"has_gaps\":true,\"unrecorded_ms\":4000");
+}
+
 static void unrecorded_segment__needs_no_init_segment_of_its_own(void **state)
 {
     (void)state;
@@ -391,6 +427,8 @@ int main(void)
         TEST(new_home__waits_once_for_all_that_the_worker_has),
         TEST(request_ahead__is_refused_only_by_a_current_home),
         TEST(unrecorded_segment__is_a_gap_only_in_the_recording),
+        TEST(gap__does_not_lower_the_average_bandwidth),
+        TEST(gap__is_in_the_list_of_broadcasts),
         TEST(unrecorded_segment__needs_no_init_segment_of_its_own),
         TEST(lost_journal__restarts_the_window_and_continues_the_recording),
         TEST(lost_journal__leaves_no_shorter_last_window),
