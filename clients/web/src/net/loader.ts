@@ -143,7 +143,8 @@ export class ClusterLoader implements Loader<Context> {
       onError: (error, _context, details, stats) => {
         open.delete(this);
         const isGone = error.code === 0 || this.getResponseHeader('weir-stopping') !== null;
-        if (isGone && this.mayGoOn(url)) return elsewhere();
+        // hls.js would wait until the browser is online, but a local node can return without that.
+        if (isGone && (this.mayGoOn(url) || !navigator.onLine)) return elsewhere();
         if (error.code >= 500 && isBlocking(url)) return void unblock();
         if (error.code >= 500 && delivery.isAtRelay(url) && this.mayGoOn(url)) return elsewhere();
         if (error.code >= 500 && ++this.refusals <= REFUSALS_MAX) return afterRefusal();

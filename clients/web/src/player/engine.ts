@@ -62,7 +62,10 @@ export class Engine {
   private hlsSince = 0;
   private trial: Line | undefined;
   private readonly fallback: Fallback = new Fallback({
-    playlist: () => (this.suitsInstant(this.firstVariant) ? this.offer.videos[0]?.url : undefined),
+    playlist: () => {
+      const isPossible = this.instantSound !== undefined || this.suitsInstant(this.firstVariant);
+      return isPossible ? this.offer.videos[0]?.url : undefined;
+    },
     date: () => this.now?.date(),
     startInstant: () => {
       this.state = { ...BEGINNING, selection: this.state.selection };
@@ -197,6 +200,12 @@ export class Engine {
     return this.chosen !== SOUND && this.track === 0 && (variant?.rate ?? 0) >= RATE_MIN;
   }
 
+  /** *Sound only* in instant mode, which has only the first track. It is used as a fallback. */
+  private get instantSound(): Variant | undefined {
+    if (this.chosen !== SOUND || this.track !== 0) return undefined;
+    return this.offer.sounds.find((v) => v.name === SOUND);
+  }
+
   private get firstMode(): Mode {
     return modeAtStart(this.state.rest, this.conditions('instant'), nowSeconds());
   }
@@ -307,7 +316,7 @@ export class Engine {
   }
 
   private start(): void {
-    const variant = this.firstVariant;
+    const variant = this.instantSound ?? this.firstVariant;
     if (!variant || this.firstMode === 'hls') return this.startHls();
     this.stop();
     if (this.postpones(() => this.start())) return;
@@ -377,11 +386,12 @@ export class Engine {
     const { videos } = this.offer;
     const isServed = (name: string) => nowSeconds() >= (this.refusedUntil.get(name) ?? 0);
     const chosen = videos.find((v) => v.name === this.chosen && isServed(v.name));
+    const sound = this.fallback.isActive ? this.instantSound : undefined;
     return {
       ladder: this.chosen === SOUND ? [] : ladderOf(this.offer, (name) => isServed(name) && (mode === 'instant' || name !== SOUND)),
-      chosen: chosen?.name,
+      chosen: (sound ?? chosen)?.name,
       preference: this.preferenceNow,
-      hasInstant: this.wantsInstant && this.suitsInstant(chosen ?? videos[0]),
+      hasInstant: this.wantsInstant && (Boolean(sound) || this.suitsInstant(chosen ?? videos[0])),
       keepsSpeed: KEEPS_SPEED,
     };
   }
