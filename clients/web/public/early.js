@@ -19,6 +19,18 @@
     setTimeout(() => controller.abort(new DOMException('The time is up.', 'TimeoutError')), ms);
     return controller.signal;
   });
+  // Browsers remember a failed module, so a page that could not start needs a reload.
+  const restart = (isRepeated) => setTimeout(async () => {
+    const options = { method: 'HEAD', signal: AbortSignal.timeout(5000) };
+    const isUp = await fetch(location.href, options).then((r) => r.status < 500, () => false);
+    if (document.querySelector('main > *')) return;
+    if (isUp) location.reload();
+    else restart(true);
+  }, (isRepeated ? 15000 : 1000) * (1 + Math.random()));
+  const onFailure = () =>
+    restart(performance.getEntriesByType('navigation')[0]?.type !== 'navigate');
+  addEventListener('startfailed', onFailure, { once: true });
+  addEventListener('error', ({ target }) => target.type === 'module' && onFailure(), true);
   // The build lists each language with the address of its texts (tools/texts/plugin.mjs).
   const texts = new Map(document.currentScript.dataset.texts.split(' ').map((pair) => pair.split('=')));
   const wanted = [recall('language'), ...navigator.languages.map((l) => l.split('-')[0])];

@@ -62,11 +62,19 @@ function focusScreen(): void {
   first?.focus({ preventScroll: true });
 }
 
+/** public/early.js then reloads the page. */
+function reportFailedStart(): void {
+  dispatchEvent(new Event('startfailed'));
+}
+
 /** The screen could not be loaded: after an upgrade its file has another name, which a new page knows. */
 async function reload(href: string): Promise<void> {
+  if (!shown.value) {
+    message.value = t.problems.no_answer!; // it stays, because the page is empty
+    return reportFailedStart();
+  }
   const isUp = await fetch(href, { method: 'HEAD' }).then(() => true, () => false);
-  if (!shown.value) message.value = t.problems.no_answer!; // it stays, because the page is empty
-  else if (isUp) location.assign(href);
+  if (isUp) location.assign(href);
   else toast(t.problems.no_answer!);
 }
 
@@ -101,4 +109,4 @@ function start(): void {
 }
 
 // public/early.js has asked for the texts before this script arrived.
-void loadTexts(document.documentElement.lang).then(start);
+void loadTexts(document.documentElement.lang).then(start, reportFailedStart);

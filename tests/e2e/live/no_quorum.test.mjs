@@ -77,6 +77,9 @@ test('a page whose first screen cannot be loaded keeps saying so', async (t) => 
   const page = await openAs(t, browser, node, undefined, '/healthz', { serviceWorkers: 'block' });
   await page.clock.install();
   await page.route('**/assets/stage-*.js', (route) => route.abort());
+  await page.route('**/river', (route) =>
+    route.request().method() === 'HEAD' ? route.abort() : route.continue(),
+  );
   await page.goto(`${node.http}/river`);
   const message = page.getByText('The server does not answer');
   await message.waitFor();
