@@ -4,6 +4,7 @@ import { execFileSync } from 'node:child_process';
 import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
+import { inspect, launch, openAs } from '../lib/browser.mjs';
 import { Cluster, until } from '../lib/cluster.mjs';
 import { Disk } from '../lib/disk.mjs';
 import { recording } from '../lib/media.mjs';
@@ -62,6 +63,17 @@ async function assertHasKeptVideo(server, path) {
 
 test('the timeline has both reasons', () => {
   assert.deepEqual([...new Set(timeline.gaps.map(({ reason }) => reason))], ['no_space', 'lost']);
+});
+
+test('the lists of recordings show the gaps', async (t) => {
+  assert.match(await cluster.cli('broadcast', 'list', 'mara'), / {2}gaps$/m);
+  const browser = await launch();
+  t.after(() => browser.close());
+  await t.test('also in the web app', async (inner) => {
+    const page = await openAs(inner, browser, node, mara.owner, '/-/go-live/mara/broadcasts');
+    await page.getByText(/Has gaps · Not recorded: \d/).waitFor();
+    await inspect(page, 'gaps');
+  });
 });
 
 test('an export and its captions omit the gaps', async () => {

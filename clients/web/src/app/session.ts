@@ -25,6 +25,9 @@ export function userName(): string | undefined {
 /** undefined: not known yet; null: nobody. */
 export const me = signal<Me | null | undefined>(userName() ? undefined : null);
 
+/** The last attempt to load `me` has failed. */
+export const hasMeFailed = signal(false);
+
 /** The cookie names the user before a node has confirmed it, so buttons need not move later. */
 export function expectedUser(): string | undefined {
   return me.value === undefined ? userName() : me.value?.user;
@@ -38,6 +41,7 @@ export async function loadMe(): Promise<void> {
   }
   const answer = await ask<Me>('GET', '/api/me');
   clearTimeout(retry);
+  hasMeFailed.value = !answer.ok && answer.status !== 401;
   if (answer.ok) {
     failures = 0;
     ownChannels.value = answer.value.channels;

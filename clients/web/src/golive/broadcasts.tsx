@@ -16,6 +16,11 @@ import { PublishButton, Uploads } from './uploads';
 
 const LIST_MS = 5000;
 
+function GapsNote({ ms = 0 }: { ms?: number }) {
+  const length = `${t.notRecorded}: ${clock(Math.ceil(ms / 1000))}`;
+  return <p class="small">{t.recordingHasGaps}{ms > 0 && ` · ${length}`}</p>;
+}
+
 export function Broadcasts({ channel }: { channel: string }) {
   const { value, again } = useLoaded(() => broadcasts(channel), channel, LIST_MS);
   const list = value?.filter((b) => !b.live);
@@ -39,6 +44,7 @@ export function Broadcasts({ channel }: { channel: string }) {
                 <div class="grow">
                   <strong><a class="plain" href={`/${channel}/vod/${b.broadcast}`}><bdi>{b.title || channel}</bdi></a></strong>
                   <p class="muted small num">{day(b.started_ms)} · {clock(b.duration_ms / 1000)}{b.views ? ` · ${t.watched(b.views)} · ${t.most(number(b.peak_viewers ?? 0))}` : ''}</p>
+                  {b.has_gaps && <GapsNote ms={b.unrecorded_ms} />}
                   {b.draft && <p class="small">{t.draftAudience}</p>}
                   {b.audience && !b.draft && <p class="small">{t.whoMayWatch}: {t.audiences[b.audience]}</p>}
                 </div>

@@ -1,6 +1,6 @@
 // What the encoder sends, and what would make it better.
 import { useLoaded } from '../app/hooks';
-import { ask, type StreamHealth } from '../net/api';
+import { ask, askAt, usualOrigin, type StreamHealth } from '../net/api';
 import { Icon } from '../parts/icon';
 import { later } from '../parts/later';
 import { t } from '../text';
@@ -19,8 +19,18 @@ function Refusal({ reason, at_ms }: NonNullable<StreamHealth['refusal']>) {
   return <p class="note warn" role="status"><Icon name="warn" /><span><strong>{t.encoderRefused(time)}</strong> <bdi lang="en">{reason}</bdi></span></p>;
 }
 
+/** Without a quorum, no node confirms a log-in. An absent encoder fails only the health. */
+async function loadHealth(channel: string) {
+  const answer = await ask<StreamHealth>('GET', `/api/channels/${channel}/health`);
+  if (answer.ok) return answer;
+  const login = await askAt(usualOrigin(), 'GET', '/api/me');
+  if (!login.ok && login.status >= 500) throw new Error(login.message);
+  return answer;
+}
+
+/** During an outage of the site, it is `failed`, and keeps its last value. */
 export function useHealth(channel: string) {
-  return useLoaded(() => ask<StreamHealth>('GET', `/api/channels/${channel}/health`), channel, REFRESH_MS);
+  return useLoaded(() => loadHealth(channel), channel, REFRESH_MS);
 }
 
 /** Why an encoder is not on air. */

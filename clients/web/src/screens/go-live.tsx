@@ -3,7 +3,7 @@ import type { ComponentChildren } from 'preact';
 import { useLoaded, useTitle } from '../app/hooks';
 import { clock, number } from '../app/format';
 import { go, type Place } from '../app/router';
-import { loadMe, me } from '../app/session';
+import { hasMeFailed, loadMe, me } from '../app/session';
 import { toast } from '../app/toast';
 import { LiveAudienceNote } from '../audience/note';
 import { useUser } from '../app/use_user';
@@ -32,6 +32,8 @@ const Restream = later(async () => (await import('../golive/restream')).Restream
 const FirstStepsNote = later(async () => (await import('../admin/steps')).FirstStepsNote, () => null);
 const Chart = later(async () => (await import('../parts/chart')).Chart, () => <div class="chart-bed" aria-busy="true" />);
 const BrowserStudio = later(async () => (await import('../studio/panel')).Panel, () => null);
+const OutageNote = later(async () => (await import('../golive/outage')).OutageNote, () => null);
+const OutageStudio = later(async () => (await import('../golive/outage')).OutageStudio);
 
 const LIVE_MS = 3000;
 const CHANNEL_MS = 10_000;
@@ -80,6 +82,8 @@ function Studio({ name }: { name: string }) {
   const mayBroadcast = me.value?.channels.includes(name) || me.value?.role === 'operator';
   const hasPreview = studioChannel.value === name;
   const isFromHere = hasPreview && phase.value !== 'off';
+  const mayBePrimary = !health.value || health.failed || measured?.source === 'primary';
+  const isTaken = Boolean(live) && mayBePrimary;
   const end = async () => {
     if (!confirm(t.endSure)) return;
     const answer = await ask('POST', `/api/channels/${name}/end`);
@@ -88,6 +92,7 @@ function Studio({ name }: { name: string }) {
   return (
     <div class="side">
       <div class="stack wide-gap">
+        {health.failed && <OutageNote />}
         <EncoderNote channel={name} health={health} />
         {measured?.recording && <RecordingNote health={measured} />}
         {live && (
@@ -102,7 +107,7 @@ function Studio({ name }: { name: string }) {
         )}
         <div class={isFromHere ? 'with-chat first' : 'with-chat'}>
           <div class="frame">
-            {(mayBroadcast || hasPreview) && <BrowserStudio channel={name} isTaken={Boolean(live) && (!health.value || measured?.source === 'primary')} />}
+            {(mayBroadcast || hasPreview) && <BrowserStudio channel={name} isTaken={isTaken} />}
             {!hasPreview && (live?.ready ? <LiveStage stream={live} isMuted />
               : <NoPicture stream={now} isHeld={!live && Boolean(measured?.hold)} />)}
           </div>
@@ -136,7 +141,7 @@ function LiveCut({ name }: { name: string }) {
 function Gate({ name, children }: { name: string; children: ComponentChildren }) {
   const { value } = useLoaded(() => ask('GET', `/api/channels/${name}/health`), name);
   if (!value) return <CardsLoading n={2} />;
-  if (value.ok || value.status >= 500) return <>{children}</>;
+  if (value.ok || value.status === 0 || value.status >= 500) return <>{children}</>;
   if (value.status === 404) return <Empty title={t.noChannel}><p>{t.noChannelText}</p></Empty>;
   return <Empty title={t.notYours}><p>{t.notYoursText}</p></Empty>;
 }
@@ -145,7 +150,10 @@ export default function GoLive({ name, id }: Place) {
   useTitle(t.goLive);
   useUser();
   const user = me.value;
-  if (!user) return <main class="page" id="main" tabIndex={-1}><h1>{t.goLive}</h1><CardsLoading n={2} /></main>;
+  if (!user) {
+    const waiting = hasMeFailed.value ? <OutageStudio name={name} /> : <CardsLoading n={2} />;
+    return <main class="page" id="main" tabIndex={-1}><h1>{t.goLive}</h1>{waiting}</main>;
+  }
   const own = name || user.channels[0];
   const tabs = own ? [{ id: 'studio', title: t.goLive, content: <Studio name={own} /> }, ...tabsOf(user, own)] : [];
   const tab = tabs.find((x) => x.id === id)?.id ?? 'studio';
