@@ -10,6 +10,9 @@
  * Accounts cost nothing, so filling the free slots from many must not end another one's work.
  * The largest account loses first, and it loses its newest slot.
  *
+ * A newcomer may never use its slot. So where slots can be idle, it first gets a trial slot beyond
+ * `max`, and displaces a slot in use only once it uses that. There is one trial slot.
+ *
  * No allocation; a call visits all slots. One thread. */
 #ifndef BASE_LIMITS_SHARES_H
 #define BASE_LIMITS_SHARES_H
@@ -36,13 +39,16 @@ struct share_kind {
 /* The owner may read all members, and change `max`. */
 struct shares {
     const struct share_kind *kind;
-    struct list slots; /* the oldest first */
+    struct list slots;        /* the oldest first */
+    struct share_slot *trial; /* NULL: there is none */
     unsigned n, max;
 };
 
 void shares_init(struct shares *shares, const struct share_kind *kind, unsigned max);
 /* False: the account gets none. An unknown account is "", and displaces nothing. */
 bool shares_take(struct shares *shares, struct share_slot *slot, const char *account);
+/* Ends the trial if its slot is in use. Call it regularly if the kind has `is_idle`. */
+void shares_check_trial(struct shares *shares);
 /* What shares_take would return. */
 bool shares_have_room(struct shares *shares, const char *account);
 unsigned shares_count(struct shares *shares, const char *account);

@@ -70,7 +70,7 @@ struct ingest {
     struct view_listener views, accounts, settings;
     struct udp_input *srt, *whip; /* NULL: no such address */
     struct shares slots, targets;
-    struct seat *seats[SESSIONS_MAX + GREETINGS_MIN];
+    struct seat *seats[SESSIONS_MAX + 1 + GREETINGS_MIN]; /* with the trial slot */
     unsigned n_seats;
     bool stopping;
     void (*stopped)(void *data);
@@ -108,6 +108,18 @@ static void on_displaced(struct share_slot *slot)
 }
 
 static const struct share_kind slot_kind = {is_idle, on_displaced};
+
+static void check_trials(struct ingest *in)
+{
+    if (in->srt != NULL) {
+        shares_check_trial(&in->srt->slots);
+    }
+    if (in->whip != NULL) {
+        shares_check_trial(&in->whip->slots);
+    }
+    shares_check_trial(&in->slots);
+    shares_check_trial(&in->targets);
+}
 
 /* Waiting encoders stay connected, so one key could take all seats. */
 static const char *on_authenticated(void *data, const char *channel, const char *account)
@@ -389,6 +401,7 @@ static void on_reach_check(struct env_timer *timer)
     struct ingest *in = timer->data;
     env_timer_start_aligned(timer, REACH_CHECK_MS * 1000, on_reach_check);
     check_keys_during_stop(in);
+    check_trials(in);
     if (reach_check(&in->reach, condition_silent_ns(in->node))) {
         log_event(in->reach.cut_off ? LOG_WARN : LOG_INFO,
                   in->reach.cut_off ? "ingest_cut_off" : "ingest_reaches_others", "sessions=%u",

@@ -20,6 +20,7 @@
 #define WAIT_MAX_MS  60000 /* the wall clock may jump */
 #define BUSY_MS      200   /* for each heavy task of this node, so that an idle home claims first */
 #define DISPLACE_MS  2000  /* a home with a free slot has claimed the task by then */
+#define TRIAL_MS     250   /* between checks of the trial slot */
 #define CHOICES_MAX  16    /* in a row, before all ready tasks are checked */
 #define PERCENT_MS   900
 #define RENEWALS     4 /* in one lease */
@@ -201,6 +202,14 @@ static uint64_t renewal_ms(const struct task *t)
     return work->percent != NULL ? PERCENT_MS : task_lease_ms(work->kind) / RENEWALS;
 }
 
+static void check_trial(struct task_queue *q)
+{
+    shares_check_trial(&q->slots);
+    if (q->slots.trial != NULL) {
+        env_timer_start(&q->timer, TRIAL_MS * 1000, on_queue_timer);
+    }
+}
+
 static void run(struct task *t, int64_t epoch)
 {
     t->phase = TASK_RUNNING;
@@ -222,6 +231,7 @@ static void run(struct task *t, int64_t epoch)
         task_end(t, WEIR_ENOMEM);
     } else {
         t->queue->work->start(t);
+        check_trial(t->queue);
     }
 }
 
@@ -589,6 +599,7 @@ static void on_queue_timer(struct env_timer *timer)
     if (!q->loaded) {
         env_timer_start(timer, RETRY_MS * 1000 / 4, on_queue_timer);
     }
+    check_trial(q);
     struct task *t = NULL;
     unsigned n_choices = 0;
     while (q->n_running < q->work->running_max && (t = task_order_next(q)) != NULL) {

@@ -217,7 +217,7 @@ static bool seat(struct udp_input *in, struct whip_publisher *p)
     struct account_channel channel;
     bool may_stream = accounts_may_stream(in->node->views, p->channel, &channel) == 0;
     const char *account = may_stream ? channel.owner : "";
-    if (p->request->needs_free_slot && in->slots.n == in->slots.max) {
+    if (p->request->needs_free_slot && in->slots.n >= in->slots.max) {
         p->could_displace = shares_have_room(&in->slots, account);
         account = "";
     }

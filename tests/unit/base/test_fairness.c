@@ -50,7 +50,8 @@ static unsigned take(const char *account, unsigned n, enum use use)
         bool has_room = shares_have_room(&shares, account);
         holders[n_holders].use = use;
         assert_int_equal(shares_take(&shares, &holders[n_holders].slot, account), has_room);
-        assert_true(shares.n <= SLOTS);
+        shares_check_trial(&shares);
+        assert_true(shares.n <= SLOTS || (shares.n == SLOTS + 1 && is_idle(shares.trial)));
         if (!has_room) {
             return i;
         }
@@ -115,6 +116,42 @@ static void idle_accounts__end_no_work_by_filling_the_slots(void **state)
     assert_int_equal(shares_count(&shares, "ann"), SLOTS - 1);
 }
 
+static void newcomer__ends_no_work_until_it_uses_its_slot(void **state)
+{
+    (void)state;
+    (void)take("ann", SLOTS, USED);
+    take_from_many_accounts(IDLE);
+    assert_int_equal(n_holders, SLOTS + 1);
+    assert_int_equal(shares_count(&shares, "ann"), SLOTS);
+    holders[SLOTS].use = USED;
+    assert_false(shares_have_room(&shares, "bob"));
+    shares_check_trial(&shares);
+    assert_true(holders[SLOTS - 1].is_displaced);
+    assert_int_equal(shares.n, SLOTS);
+}
+
+static void trial__ends_when_a_slot_is_released(void **state)
+{
+    (void)state;
+    (void)take("ann", SLOTS, USED);
+    (void)take("bob", 1, IDLE);
+    share_release(&holders[0].slot);
+    holders[SLOTS].use = USED;
+    shares_check_trial(&shares);
+    assert_int_equal(shares.n, SLOTS);
+}
+
+static void trial__passes_to_a_smaller_account(void **state)
+{
+    (void)state;
+    (void)take("ann", SLOTS - 1, USED);
+    (void)take("bob", 1, USED);
+    (void)take("bob", 1, IDLE);
+    assert_int_equal(take("eve", 1, USED), 1);
+    assert_int_equal(shares_count(&shares, "bob"), 1);
+    assert_int_equal(shares_count(&shares, "ann"), SLOTS - 2);
+}
+
 static void worker_time__adds_up_and_fades(void **state)
 {
     struct worker_time times;
@@ -134,6 +171,9 @@ static void worker_time__adds_up_and_fades(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup(newcomer__ends_no_work_until_it_uses_its_slot, setup),
+        cmocka_unit_test_setup(trial__ends_when_a_slot_is_released, setup),
+        cmocka_unit_test_setup(trial__passes_to_a_smaller_account, setup),
         TEST(one_account__gets_all_slots),
         TEST(newcomer__gets_its_share_from_the_newest_of_the_largest),
         TEST(idle_slots__go_first_and_take_no_more_that_are_in_use),

@@ -202,6 +202,24 @@ static void idle_task__loses_its_slot_before_a_newer_one(void **state)
     assert_non_null(running[ANN_OTHER]);
 }
 
+static bool is_of_bob(const struct task *t)
+{
+    return t->id == BOB;
+}
+
+static void new_task__displaces_nothing_while_it_is_idle(void **state)
+{
+    (void)state;
+    open_queue(TASK_BY_SLOTS);
+    work.is_idle = is_of_bob;
+    run(ANN);
+    run(ANN_OTHER);
+    run(BOB);
+    assert_non_null(running[ANN_OTHER]);
+    work.is_idle = NULL;
+    RUN_UNTIL(running[ANN_OTHER] == NULL);
+}
+
 #define TEST(name) cmocka_unit_test_teardown(name, teardown)
 
 int main(void)
@@ -213,6 +231,7 @@ int main(void)
         TEST(suspension__pauses_running_and_waiting_tasks),
         TEST(slot__goes_to_another_account_and_comes_back),
         TEST(idle_task__loses_its_slot_before_a_newer_one),
+        TEST(new_task__displaces_nothing_while_it_is_idle),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
