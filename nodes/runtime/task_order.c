@@ -131,3 +131,11 @@ bool task_delays_others(const struct task *t)
     }
     return false;
 }
+
+bool task_order_ends_turn(const struct task *t)
+{
+    struct task_queue *q = t->queue;
+    const uint64_t turn_ns = q->work->last_place_turn_ms * UINT64_C(1000000);
+    return turn_ns > 0 && q->running.prev == &t->link && !has_place_soon(q) &&
+           env_now_ns(t->node->env) - t->started_ns >= turn_ns && task_delays_others(t);
+}

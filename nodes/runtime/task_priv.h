@@ -36,5 +36,7 @@ bool task_order_admits(const struct task *t);
 /* At the start of a run. False: it gets no slot. */
 bool task_order_enter(struct task *t);
 void task_order_leave(struct task *t);
+/* True: the running task must give up the last place. */
+bool task_order_ends_turn(const struct task *t);
 
 #endif

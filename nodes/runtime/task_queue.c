@@ -418,7 +418,7 @@ static void renew(struct task *t)
     if (!is_served(t) ||
         (read_stored(t) == 0 && (t->stored.epoch != t->epoch || t->stored.again))) {
         abort_run(t);
-    } else if (is_paused(t)) {
+    } else if (is_paused(t) || task_order_ends_turn(t)) {
         interrupt(t);
     }
     if (t->phase == TASK_RUNNING && !t->reporting && age_ms >= interval_ms &&

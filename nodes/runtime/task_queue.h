@@ -41,6 +41,9 @@ struct task_work {
     unsigned running_max;  /* on this node */
     uint32_t unclaimed_ms; /* for the first node; the second one waits twice as long, and so on */
     bool writes_outside;   /* it waits while a restored cluster is on hold */
+    /* For TASK_BY_TIME, if a run can't be continued. While all places are taken, the newest task
+     * gives way after this time, and starts again later. The others run to their end. 0: none. */
+    uint32_t last_place_turn_ms;
     size_t state_size;
     /* Offers the tasks that exist at the start, once the views are ready. May be NULL. */
     int (*load)(void *owner);

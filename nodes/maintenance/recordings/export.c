@@ -6,8 +6,10 @@
 #include "nodes/maintenance/recordings/recordings_priv.h"
 #include "nodes/services/video/movie.h"
 
-/* More than for uploads: an export never yields, because it would have to start again. */
-#define AT_ONCE 4
+/* An export that gives way must start again, and a paused one would keep its worker's memory. So
+ * four run to their end, and accounts take turns in the fifth place. */
+#define AT_ONCE 5
+#define TURN_MS 30000
 
 struct exporting {
     struct movie *movie; /* NULL: the last piece is made */
@@ -116,6 +118,7 @@ static unsigned export_percent(const struct task *t)
 const struct task_work export_work = {.kind = TASK_EXPORT,
                                       .order = TASK_BY_TIME,
                                       .running_max = AT_ONCE,
+                                      .last_place_turn_ms = TURN_MS,
                                       .state_size = sizeof(struct exporting),
                                       .start = export_start,
                                       .abort = export_abort,

@@ -141,6 +141,23 @@ static void task__yields_to_another_channel_without_a_failure(void **state)
     finish(ANN);
 }
 
+static void last_place__goes_round_while_older_tasks_run_on(void **state)
+{
+    (void)state;
+    open_queue(TASK_BY_TIME);
+    work.last_place_turn_ms = HOUR_NS / 1000000;
+    run(ANN);
+    run(BOB);
+    const int64_t epoch = running[ANN]->epoch;
+    offer(EVE);
+    assert_false(task_order_ends_turn(running[BOB]));
+    skipped_ns += HOUR_NS;
+    assert_false(task_order_ends_turn(running[ANN]));
+    finish(EVE);
+    finish(BOB);
+    assert_int_equal(running[ANN]->epoch, epoch);
+}
+
 static void suspend(bool of_channel, bool on)
 {
     Weir__Suspension m = WEIR__SUSPENSION__INIT;
@@ -228,6 +245,7 @@ int main(void)
         TEST(one_account__leaves_a_place_to_others),
         TEST(account_with_the_least_time__is_next_and_the_others_finish),
         TEST(task__yields_to_another_channel_without_a_failure),
+        TEST(last_place__goes_round_while_older_tasks_run_on),
         TEST(suspension__pauses_running_and_waiting_tasks),
         TEST(slot__goes_to_another_account_and_comes_back),
         TEST(idle_task__loses_its_slot_before_a_newer_one),
