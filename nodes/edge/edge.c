@@ -214,7 +214,8 @@ static bool admit_watcher(struct edge *e, struct http_exchange *ex, const struct
         edge_error(ex, 403, "this video is protected: only nodes and trusted relays serve it\n");
         return false;
     }
-    if (clearance != CLEARANCE_CACHE && !relays_node_knows_rights(e->node->relays, ex)) {
+    if (clearance != CLEARANCE_CACHE &&
+        !relays_node_knows_rights(e->node->relays, ex, path->channel)) {
         return false;
     }
     bool is_admitted = clearance == CLEARANCE_CACHE || has_valid_ticket(e, ex, path);

@@ -124,7 +124,7 @@ bool session_stop_without_quorum(struct session *s)
     s->unconfirmed_ms += STANDBY_TICK_MS;
     if (config->n_nodes <= 1 || s->tracker.needed != s->confirmed_offset ||
         (s->unconfirmed_ms + ASKING_MS > limit_ms &&
-         relays_rights_are_confirmed(s->node->relays, s->channel))) {
+         relays_video_is_confirmed(s->node->relays, s->channel))) {
         s->confirmed_offset = s->tracker.needed;
         s->unconfirmed_ms = 0;
     }

@@ -139,7 +139,7 @@ static bool admit_watcher(const struct node *node, const struct endpoint_call *c
     if (is_in_query && home_forward_channel(node, call->ex, channel)) {
         return false;
     }
-    if (is_check_of_ticket(call) && !relays_node_knows_rights(node->relays, call->ex)) {
+    if (is_check_of_ticket(call) && !relays_node_knows_rights(node->relays, call->ex, channel)) {
         return false;
     }
     uint64_t broadcast = WATCH_LIVE;

@@ -49,6 +49,9 @@ void confirmation_lags_set(struct confirmation_lags *lags, unsigned scope, int64
 
 int64_t confirmation_of(const struct confirmation *c, unsigned scope)
 {
+    if (scope > SCOPE_ALL) {
+        return c->of_local_scope(c->data, scope);
+    }
     uint32_t lag_us = scope == SCOPE_ALL ? c->lags.max_us : c->lags.us[scope];
     if (lag_us == CONFIRMATION_LAG_MAX_US || c->at_us == CONFIRMATION_NEVER) {
         return CONFIRMATION_NEVER;
@@ -246,9 +249,15 @@ static void continue_or_refuse(void *data, struct http_exchange *ex, bool confir
 
 bool confirmation_admit(struct confirmation *c, struct http_exchange *ex, int64_t need_us)
 {
-    if (need_us <= confirmation_of_request(c, ex)) {
+    return confirmation_admit_scope(c, ex, SCOPE_ACCOUNTS, need_us);
+}
+
+bool confirmation_admit_scope(struct confirmation *c, struct http_exchange *ex, unsigned scope,
+                              int64_t need_us)
+{
+    if (need_us <= confirmation_of(c, scope) && need_us <= confirmation_of_request(c, ex)) {
         return true;
     }
-    confirmation_await(c, ex, need_us, continue_or_refuse, NULL);
+    confirmation_await_scope(c, ex, scope, need_us, continue_or_refuse, NULL);
     return false;
 }

@@ -41,6 +41,8 @@ struct confirmation {
     struct env_timer timer;
     /* Somebody waits for a newer one. It must not advance the confirmation before it returns. */
     void (*renew)(void *data);
+    /* The time of a scope above SCOPE_ALL. Only a node has these, and no lease names them. */
+    int64_t (*of_local_scope)(void *data, unsigned scope);
     void *data;
 };
 /* WEIR_ENOMEM. */
@@ -93,5 +95,7 @@ void confirmation_await_scope(struct confirmation *c, struct http_exchange *ex, 
                               void *data);
 /* For the gate. False: the request is held, and continues when it is confirmed at `need_us`. */
 bool confirmation_admit(struct confirmation *c, struct http_exchange *ex, int64_t need_us);
+bool confirmation_admit_scope(struct confirmation *c, struct http_exchange *ex, unsigned scope,
+                              int64_t need_us);
 
 #endif

@@ -168,6 +168,9 @@ void rounds_request(void *relays);
 /* True while this node is unconfirmed only because partitions have no quorum, for at most
  * media.no_quorum_ms. No purge can commit in those. Regular calls keep the result fresh. */
 bool rounds_find_no_quorum(struct node_relays *relays);
+/* Of the scopes that can end a right to the channel's video, the one that was confirmed first.
+ * Regular calls keep all of them in the rounds. */
+unsigned rounds_scope_of_rights(struct node_relays *relays, const char *channel);
 void rounds_stop(struct node_relays *relays);
 
 /* --- purges.c */

@@ -105,9 +105,10 @@ static struct rights_cursor cursor_of(struct http_exchange *ex)
                                   parameter(ex, "position", INT64_MAX)};
 }
 
-static uint32_t confirmation_age_ms(const struct node_relays *r, const char *channel)
+static uint32_t confirmation_age_ms(struct node_relays *r, const char *channel)
 {
-    int64_t age_us = relays_now_us(r) - confirmation_of_channel(&r->confirmation, channel);
+    const unsigned scope = rounds_scope_of_rights(r, channel);
+    int64_t age_us = relays_now_us(r) - confirmation_of(&r->confirmation, scope);
     return (uint32_t)MIN((age_us + 999) / 1000, INT32_MAX);
 }
 
@@ -247,7 +248,8 @@ void questions_on_request(void *relays, struct http_exchange *ex)
     }
     (void)relays_rights_are_confirmed(r, channel); /* renews it in time */
     const int64_t need_us = relays_now_us(r) - RIGHTS_CONFIRMED_MS * 1000LL;
-    if (confirmation_admit(&r->confirmation, ex, need_us) && !hold(r, ex)) {
+    const unsigned scope = rounds_scope_of_rights(r, channel);
+    if (confirmation_admit_scope(&r->confirmation, ex, scope, need_us) && !hold(r, ex)) {
         respond(r, ex, 0);
     }
 }

@@ -54,9 +54,12 @@ bool relays_node_is_current(struct node_relays *relays);
 bool relays_node_is_fresh(struct node_relays *relays);
 /* For a viewer's request of protected video. False: this node may have missed the end of a right.
  * The request then returns to its handler after a confirmation, or gets 503. */
-bool relays_node_knows_rights(struct node_relays *relays, struct http_exchange *ex);
+bool relays_node_knows_rights(struct node_relays *relays, struct http_exchange *ex,
+                              const char *channel);
 /* The same without waiting. Regular calls keep the confirmation fresh. */
 bool relays_rights_are_confirmed(struct node_relays *relays, const char *channel);
+/* The same without the channel's bans and subscriptions. */
+bool relays_video_is_confirmed(struct node_relays *relays, const char *channel);
 
 /* For those who wait until this node is more current. */
 struct confirmation *relays_confirmation(struct node_relays *relays);

@@ -4,7 +4,10 @@
  * while protected video is watched.
  *
  * A round needs `accounts`. It waits LATE_US for the other scopes, and not at all for one that was
- * late the last time. Such a scope keeps its older confirmation. */
+ * late the last time. Such a scope keeps its older confirmation.
+ *
+ * A ban in `chat` and a refund in `ledger` end rights too. Their partitions are local scopes, which
+ * a round includes only while one of their channels has protected viewers. */
 #include <assert.h>
 #include <stdlib.h>
 #include <sys/param.h>
@@ -13,6 +16,8 @@
 #include "net/http/relayed.h"
 #include "nodes/homes/homes.h"
 #include "nodes/services/relays/priv.h"
+#include "views/accounts/accounts.h"
+#include "views/accounts/audience.h"
 #include "views/stop/stop.h"
 #include "views/stop/withheld.h"
 
@@ -27,9 +32,18 @@
 #define REACHED_NS     1750000000 /* shorter than a round, so that a split is not missed */
 #define BLOCKED_NS     1500000000 /* two pings */
 #define ELECTION_US    1500000
-#define EVIDENCE_US    5000000 /* lasts for two rounds that time out */
+#define EVIDENCE_US    5000000  /* lasts for two rounds that time out */
+#define WANTED_US      10000000 /* longer than a player's pause between two segments */
+
+enum {
+    SCOPE_CHAT = SCOPE_ALL + 1, /* plus the partition */
+    SCOPE_LEDGER = SCOPE_CHAT + CONFIG_PARTITIONS_MAX,
+    SCOPES_WITH_LOCAL = SCOPE_LEDGER + CONFIG_PARTITIONS_MAX,
+};
 
 struct scope_state {
+    struct rounds *rounds;
+    int64_t wanted_until_us; /* of a local scope */
     int64_t asked_us, confirmed_us;
     int64_t waiting_since_us; /* of protected video; earlier than the confirmation: none waits */
     unsigned n_open;
@@ -49,7 +63,7 @@ struct rounds {
     int64_t outage_us, fault_us; /* when a scope last failed without a quorum, and otherwise */
     unsigned n_open, n_awaited;  /* requests; those of scopes that are not late */
     uint32_t n_partitions;       /* of `lifecycle` */
-    struct scope_state scopes[SCOPES];
+    struct scope_state scopes[SCOPES_WITH_LOCAL];
 };
 
 struct barrier {
@@ -129,10 +143,10 @@ static void conclude(struct rounds *all, struct scope_state *scope)
     } else {
         scope->is_late = relays_now_us(all->relays) - scope->asked_us >= LATE_US;
     }
-    if (scope->has_failed || scope->is_at_fault) {
-        note_failure(all, scope);
-    } else {
+    if (!scope->has_failed && !scope->is_at_fault) {
         scope->confirmed_us = scope->asked_us;
+    } else if (scope < &all->scopes[SCOPES]) { /* no lease depends on a local one */
+        note_failure(all, scope);
     }
 }
 
@@ -212,10 +226,22 @@ static void ask_scope(struct rounds *all, struct scope_state *scope, enum view_t
     }
 }
 
+static void ask_wanted(struct rounds *all, enum view_topic topic, unsigned first_scope)
+{
+    const uint32_t n = views_partitions(all->relays->node->views, topic);
+    for (uint32_t p = 0; p < n; p++) {
+        struct scope_state *scope = &all->scopes[first_scope + p];
+        if (all->began_us < scope->wanted_until_us &&
+            all->began_us - scope->confirmed_us > RIGHTS_REFRESH_US / 2) {
+            ask_scope(all, scope, topic, p, p + 1);
+        }
+    }
+}
+
 static void on_late(struct env_timer *timer)
 {
     struct rounds *all = timer->data;
-    for (unsigned i = SCOPE_PRIVATE; i < SCOPE_LIFECYCLE + all->n_partitions; i++) {
+    for (unsigned i = SCOPE_PRIVATE; i < SCOPES_WITH_LOCAL; i++) {
         all->scopes[i].is_late |= all->scopes[i].n_open > 0;
     }
     all->n_awaited = all->scopes[SCOPE_ACCOUNTS].n_open;
@@ -240,6 +266,8 @@ static void round_begin(struct env_timer *timer)
         for (uint32_t p = 0; p < all->n_partitions; p++) {
             ask_scope(all, &all->scopes[SCOPE_LIFECYCLE + p], VIEW_LIFECYCLE, p, p + 1);
         }
+        ask_wanted(all, VIEW_CHAT, SCOPE_CHAT);
+        ask_wanted(all, VIEW_LEDGER, SCOPE_LEDGER);
     }
     publish_if_complete(all);
 }
@@ -255,6 +283,13 @@ void rounds_request(void *relays)
     }
 }
 
+static int64_t confirmation_of_local(void *relays, unsigned scope)
+{
+    const struct node_relays *r = relays;
+    assert(scope >= SCOPE_CHAT && scope < SCOPES_WITH_LOCAL);
+    return r->rounds->scopes[scope].confirmed_us;
+}
+
 int rounds_start(struct node_relays *r)
 {
     struct rounds *all = calloc(1, sizeof(*all));
@@ -265,11 +300,13 @@ int rounds_start(struct node_relays *r)
     all->relays = r;
     all->timer.data = all;
     all->began_us = all->outage_us = all->fault_us = CONFIRMATION_NEVER;
-    for (unsigned i = 0; i < SCOPES; i++) {
+    for (unsigned i = 0; i < SCOPES_WITH_LOCAL; i++) {
+        all->scopes[i].rounds = all;
         all->scopes[i].confirmed_us = all->scopes[i].waiting_since_us = CONFIRMATION_NEVER;
         all->scopes[i].outage_from_us = CONFIRMATION_NEVER;
     }
     r->rounds = all;
+    r->confirmation.of_local_scope = confirmation_of_local;
     return 0;
 }
 
@@ -307,6 +344,61 @@ bool relays_node_is_current(struct node_relays *r)
     return confirmation_is_current(&r->confirmation);
 }
 
+/* --- Rights --- */
+
+static int stop_at_first(void *data, const struct account_role_entry *entry)
+{
+    (void)data;
+    (void)entry;
+    return 1;
+}
+
+/* A ban ends only the right that a role gives, and a refund only that of a subscriber. */
+static bool can_end_right(struct views *views, enum view_topic topic, const char *channel)
+{
+    struct account_audience audience;
+    if (topic == VIEW_CHAT) {
+        return accounts_roles(views, channel, stop_at_first, NULL) != 0;
+    }
+    return accounts_audience(views, channel, &audience) != 0 ||
+           audience.level == AUDIENCE_SUBSCRIBERS || audience.has_broadcast_audiences;
+}
+
+/* `other`, or the channel's local scope if that is older and matters. A view that is absent or has
+ * stopped grants no right. */
+static unsigned older_scope(struct node_relays *r, enum view_topic topic, const char *channel,
+                            unsigned other)
+{
+    struct views *views = r->node->views;
+    if (r->rounds == NULL || channel[0] == '\0' || views_partitions(views, topic) == 0) {
+        return other;
+    }
+    const uint32_t p = views_partition(views, topic, channel);
+    if (!node_serves(r->node, topic, p) || views_stop_of(views, topic, p) != NULL) {
+        return other;
+    }
+    const unsigned local = (topic == VIEW_CHAT ? SCOPE_CHAT : SCOPE_LEDGER) + p;
+    const int64_t confirmed_us = confirmation_of(&r->confirmation, local);
+    const int64_t now_us = relays_now_us(r);
+    r->rounds->scopes[local].wanted_until_us = now_us + WANTED_US;
+    if (confirmed_us >= confirmation_of(&r->confirmation, other)) {
+        return other;
+    }
+    /* A fresh scope delays nobody, so the usual request reads no view. */
+    return now_us - confirmed_us <= REFRESH_US || can_end_right(views, topic, channel) ? local
+                                                                                       : other;
+}
+
+static unsigned oldest_scope(struct node_relays *r, const char *channel, unsigned other)
+{
+    return older_scope(r, VIEW_LEDGER, channel, older_scope(r, VIEW_CHAT, channel, other));
+}
+
+unsigned rounds_scope_of_rights(struct node_relays *r, const char *channel)
+{
+    return oldest_scope(r, channel, scope_of_channel(channel, r->confirmation.lags.n_partitions));
+}
+
 static bool knows_rights_at(struct node_relays *r, int64_t confirmed_us)
 {
     const int64_t age_us = relays_now_us(r) - confirmed_us;
@@ -316,21 +408,22 @@ static bool knows_rights_at(struct node_relays *r, int64_t confirmed_us)
     return age_us <= RIGHTS_AGE_US;
 }
 
-bool relays_rights_are_confirmed(struct node_relays *r, const char *channel)
+bool relays_video_is_confirmed(struct node_relays *r, const char *channel)
 {
     return knows_rights_at(r, confirmation_of_channel(&r->confirmation, channel));
 }
 
-static struct scope_state *state_of(const struct node_relays *r, struct http_exchange *ex)
+bool relays_rights_are_confirmed(struct node_relays *r, const char *channel)
 {
-    return &r->rounds
-                ->scopes[scope_of_request(ex, views_partitions(r->node->views, VIEW_LIFECYCLE))];
+    const unsigned scope = rounds_scope_of_rights(r, channel);
+    return knows_rights_at(r, confirmation_of(&r->confirmation, scope));
 }
 
 static void on_rights_wait_ended(void *data, struct http_exchange *ex, bool is_confirmed)
 {
-    struct node_relays *r = data;
-    bool may_wait = relays_now_us(r) - state_of(r, ex)->waiting_since_us < RIGHTS_WAIT_US;
+    const struct scope_state *scope = data;
+    const struct node_relays *r = scope->rounds->relays;
+    bool may_wait = relays_now_us(r) - scope->waiting_since_us < RIGHTS_WAIT_US;
     if (!r->is_stopping && (is_confirmed || may_wait)) {
         http_continue(ex);
     } else {
@@ -338,17 +431,20 @@ static void on_rights_wait_ended(void *data, struct http_exchange *ex, bool is_c
     }
 }
 
-bool relays_node_knows_rights(struct node_relays *r, struct http_exchange *ex)
+bool relays_node_knows_rights(struct node_relays *r, struct http_exchange *ex, const char *channel)
 {
-    const int64_t confirmed_us = confirmation_of_request(&r->confirmation, ex);
+    const uint32_t n_partitions = views_partitions(r->node->views, VIEW_LIFECYCLE);
+    const unsigned oldest = oldest_scope(r, channel, scope_of_request(ex, n_partitions));
+    const int64_t confirmed_us = confirmation_of(&r->confirmation, oldest);
     if (knows_rights_at(r, confirmed_us)) {
         return true;
     }
     const int64_t now_us = relays_now_us(r);
-    struct scope_state *scope = state_of(r, ex);
+    struct scope_state *scope = &r->rounds->scopes[oldest];
     if (scope->waiting_since_us <= confirmed_us) {
         scope->waiting_since_us = now_us;
     }
-    confirmation_await(&r->confirmation, ex, now_us - RIGHTS_AGE_US, on_rights_wait_ended, r);
+    confirmation_await_scope(&r->confirmation, ex, oldest, now_us - RIGHTS_AGE_US,
+                             on_rights_wait_ended, scope);
     return false;
 }

@@ -134,7 +134,7 @@ static bool admit(const struct node *node, struct http_exchange *ex, const char 
         watch_refuse_broadcast(node, ex, channel, *broadcast);
         return false;
     }
-    return node->relays == NULL || relays_node_knows_rights(node->relays, ex);
+    return node->relays == NULL || relays_node_knows_rights(node->relays, ex, channel);
 }
 
 bool watch_guard(const struct node *node, struct http_exchange *ex, const char *channel,

@@ -10,6 +10,7 @@ weir_test(rounds SOURCES services/test_rounds.c
   LIBS -Wl,--wrap=env_now_ns,--wrap=env_timer_start,--wrap=node_serves,--wrap=views_partitions
     -Wl,--wrap=client_reaches_replicas,--wrap=views_partition_caught_up
     -Wl,--wrap=weir_client_no_majority_ns,--wrap=views_current
+    -Wl,--wrap=views_partition,--wrap=accounts_roles,--wrap=accounts_audience
     -Wl,--wrap=views_catch_up_partition,--wrap=views_catch_up_screened)
 weir_test(leases SOURCES services/test_leases.c ../views/feed.c
   DEPS nodes/shared nodes/upstream nodes/homes store media views proto net clients/log log config

@@ -54,7 +54,7 @@ foreach(name session ranks)
 endforeach()
 weir_test(ingest_outage
   SOURCES test_outage.c session_world.c current_view.c session_ignored.c
-  LIBS virtual_env ${session_wraps} -Wl,--wrap=relays_rights_are_confirmed
+  LIBS virtual_env ${session_wraps} -Wl,--wrap=relays_video_is_confirmed
   DEPS nodes/ingest nodes/shared views store media net clients/log log proto config base
     nodes/upstream
   PKGS libprotobuf-c)

@@ -4,8 +4,8 @@
 
 static bool has_leaders;
 
-__typeof__(relays_rights_are_confirmed) __wrap_relays_rights_are_confirmed;
-bool __wrap_relays_rights_are_confirmed(struct node_relays *relays, const char *channel)
+__typeof__(relays_video_is_confirmed) __wrap_relays_video_is_confirmed;
+bool __wrap_relays_video_is_confirmed(struct node_relays *relays, const char *channel)
 {
     (void)relays;
     (void)channel;

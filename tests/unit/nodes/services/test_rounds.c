@@ -4,18 +4,23 @@
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <string.h>
 
 #include <cmocka.h>
 
 #include "base/env_loop.h"
 #include "clients/log/controller.h"
 #include "nodes/services/relays/priv.h"
+#include "views/accounts/accounts.h"
+#include "views/accounts/audience.h"
 #include "views/stop/withheld.h"
 
 #define PARTITIONS 8
 
+enum { CHAT = SCOPE_LIFECYCLE + PARTITIONS, LEDGER, LEADERS };
+
 static uint64_t now_us = 100000000;
-static struct view_catch_up *asked[SCOPE_LIFECYCLE + PARTITIONS];
+static struct view_catch_up *asked[LEADERS];
 static bool reaches_replicas, is_log_silent;
 static struct env_timer *timer;
 static void (*timer_cb)(struct env_timer *timer);
@@ -86,6 +91,31 @@ bool __wrap_views_current(const struct views *views)
     return true;
 }
 
+__typeof__(views_partition) __wrap_views_partition;
+uint32_t __wrap_views_partition(const struct views *views, enum view_topic topic, const char *key)
+{
+    (void)views;
+    (void)topic;
+    (void)key;
+    return 0;
+}
+
+__typeof__(accounts_roles) __wrap_accounts_roles;
+int __wrap_accounts_roles(struct views *views, const char *channel, accounts_role_cb cb, void *data)
+{
+    (void)views;
+    return strcmp(channel, "moderated") == 0 ? cb(data, &(struct account_role_entry){0}) : 0;
+}
+
+__typeof__(accounts_audience) __wrap_accounts_audience;
+int __wrap_accounts_audience(struct views *views, const char *channel, struct account_audience *ret)
+{
+    (void)views;
+    const bool is_paid = strcmp(channel, "paid") == 0;
+    *ret = (struct account_audience){.level = is_paid ? AUDIENCE_SUBSCRIBERS : AUDIENCE_INVITED};
+    return 0;
+}
+
 static int ask(unsigned scope, struct view_catch_up *req, view_catch_up_cb cb)
 {
     assert_null(asked[scope]);
@@ -99,6 +129,9 @@ int __wrap_views_catch_up_partition(struct views *views, enum view_topic topic, 
                                     struct view_catch_up *req, view_catch_up_cb cb)
 {
     (void)views;
+    if (topic == VIEW_CHAT || topic == VIEW_LEDGER) {
+        return ask(topic == VIEW_CHAT ? CHAT : LEDGER, req, cb);
+    }
     return ask(topic == VIEW_PRIVATE ? SCOPE_PRIVATE : SCOPE_LIFECYCLE + partition, req, cb);
 }
 
@@ -113,7 +146,7 @@ int __wrap_views_catch_up_screened(struct views *views, uint32_t partition,
 
 static void answer_all_but(unsigned silent)
 {
-    for (unsigned i = 0; i < SCOPE_LIFECYCLE + PARTITIONS; i++) {
+    for (unsigned i = 0; i < LEADERS; i++) {
         struct view_catch_up *req = asked[i];
         if (req != NULL && i != silent) {
             asked[i] = NULL;
@@ -160,6 +193,40 @@ static void protected_video__needs_only_accounts_and_its_own_partition(void **st
     confirmation_close(&r.confirmation);
     rounds_stop(&r);
     answer_all_but(SCOPE_ALL);
+    env_loop_free(loop);
+}
+
+static void lag_and_recover(struct node_relays *r, unsigned silent, const char *affected,
+                            const char *other)
+{
+    run_later_round(r, silent);
+    timer_cb(timer);
+    assert_false(relays_rights_are_confirmed(r, affected));
+    assert_true(relays_video_is_confirmed(r, affected));
+    assert_true(relays_rights_are_confirmed(r, other));
+    assert_int_equal(confirmation_of(&r->confirmation, SCOPE_ALL), now_us);
+    answer_all_but(SCOPE_ALL);
+    assert_true(relays_rights_are_confirmed(r, affected));
+}
+
+static void bans_and_refunds__are_confirmed_where_they_can_end_a_right(void **state)
+{
+    (void)state;
+    static struct node node;
+    static struct node_relays r = {.node = &node};
+    struct env_loop *loop = NULL;
+    assert_int_equal(env_loop_new(&loop, NULL), 0);
+    node.env = env_loop_env(loop);
+    assert_int_equal(confirmation_init(&r.confirmation, node.env, rounds_request, &r), 0);
+    assert_int_equal(rounds_start(&r), 0);
+
+    run_later_round(&r, CHAT);
+    assert_null(asked[CHAT]); /* nobody watches yet */
+    assert_false(relays_rights_are_confirmed(&r, "moderated"));
+    lag_and_recover(&r, CHAT, "moderated", "paid");
+    lag_and_recover(&r, LEDGER, "paid", "moderated");
+    confirmation_close(&r.confirmation);
+    rounds_stop(&r);
     env_loop_free(loop);
 }
 
@@ -228,6 +295,7 @@ static void silent_log__confirms_only_a_single_node(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(bans_and_refunds__are_confirmed_where_they_can_end_a_right),
         cmocka_unit_test(silent_log__confirms_only_a_single_node),
         cmocka_unit_test(lost_quorum__is_no_silence_and_no_slow_fold),
         cmocka_unit_test(protected_video__needs_only_accounts_and_its_own_partition),
