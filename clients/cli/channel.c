@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "clients/cli/admin.h"
+#include "clients/cli/recording/audience.h"
 #include "clients/cli/trash.h"
 
 #define CLI_ARGS struct admin_call
@@ -298,6 +299,7 @@ const struct cli_command *const cli_channel_commands[] = {
         .options = set_options,
         ADMIN_REQUEST("PUT", CHANNEL "/settings", .is_repeatable = true, .print = print_values),
     },
+    &cli_audience_command,
     &(const struct cli_command){
         .name = "ladder",
         .summary = "set the qualities of a channel",

@@ -1,5 +1,18 @@
-// The cases of `weir group`, for commands.test.mjs.
+// The cases of `weir group` and `weir channel audience`, for commands.test.mjs.
 import assert from 'node:assert/strict';
+
+async function checkAudience(run, cli) {
+  await cli('channel', 'create', 'choir', '--owner', 'gina');
+  const [id] = (await cli('group', 'list', '--owner', 'gina')).split(' ');
+  await run('choir', 'invited', '--broadcast', 'live', '--guests', 'gus', '--groups', id);
+  const live = await run('choir', '--broadcast', 'live');
+  assert.equal(live, `audience  invited\nguest     gus\ngroup     ${id}\n`);
+  assert.equal(await run('choir'), 'audience  public\n');
+  assert.match(await run('choir', 'password', '--password', { input: 'soprano\n' }), /password/);
+  assert.match(await run('choir', 'subscribers', '--tier', '2'), /tier +2/);
+  await assert.rejects(run('choir', '--guests', ''), /needs an AUDIENCE/);
+  await assert.rejects(run('choir', 'invited', '--guests', 'typo,gus,slip'), /typo[^]*slip/);
+}
 
 export function addGroupCases(command, cli) {
   let invitation;
@@ -13,6 +26,7 @@ export function addGroupCases(command, cli) {
     assert.match(await run(), /^.* 6 ä\n$/);
     assert.match(await run('--owner', 'gina'), /^.* Choir\n$/);
   });
+  command('channel audience', (run) => checkAudience(run, cli));
   command('group add', async (run) => {
     await assert.rejects(run('6 ä', '-', { input: 'typo\ngus\nA B' }), /line 1: typo[^]*line 3/);
     assert.match(await run('6 ä', '-', { input: 'Name;Login\r\nG. G.;Gina\r\n' }), /members 1 /);
