@@ -11,6 +11,7 @@
 
 #define PAGE        16
 #define IN_USE_US   5000000 /* until the next check of a recording that live viewers need */
+#define GAPS_MS     3600000 /* after its end, a broadcast without recorded video is erased */
 #define DAY_MS      86400000
 #define UNWANTED_MS 3600000 /* after its end, a broadcast stays in spite of `no_recording` */
 
@@ -147,6 +148,14 @@ static bool is_empty_rerun(const struct node *node, struct recording *r)
            recording_whole(r, &whole) == 0 && recording_kept(r, whole).msn == 0;
 }
 
+/* No list shows it, so nobody could free the space that its segments take in the view. */
+static bool is_all_gaps(const struct node *node, const struct recording *r)
+{
+    const struct lifecycle_broadcast *b = &r->broadcast;
+    return r->has_gaps && b->ended_ms != 0 && b->duration_us == 0 &&
+           env_wall_ms(node->env) - b->ended_ms > GAPS_MS;
+}
+
 static int list_one(void *data, const char *channel, const struct lifecycle_broadcast *b)
 {
     struct survey *s = data;
@@ -169,7 +178,7 @@ static int list_one(void *data, const char *channel, const struct lifecycle_broa
     }
     int rc = recording_open(node->views, channel, b->id, &r);
     rc = rc == 0 ? recording_size(s, &r, &o->bytes) : rc;
-    const bool is_empty = rc == 0 && is_empty_rerun(node, &r);
+    const bool is_empty = rc == 0 && (is_empty_rerun(node, &r) || is_all_gaps(node, &r));
     recording_close(&r);
     if (b->ended_ms == 0 || is_in_live_window(node, channel, b->id)) {
         keep_in_use(s, b, o);
