@@ -9,6 +9,7 @@
 #define SPAN_MS_MIN   1000ull /* each segment is a file */
 #define DECIDE_MS_MIN 250ull
 #define DECIDE_MS_MAX 10000ull
+#define TIGHT_BYTES   (8ull << 20)
 
 static bool is_snapshots(const struct topic *topic)
 {
@@ -60,6 +61,20 @@ static void set_options_of_created(const struct replica *r, struct group_options
     }
 }
 
+/* Streams write to `lifecycle` on a full disk too, so its default retention gives way to them. A
+ * retention that the operator has set does not. */
+static bool must_trim_early(const struct replica *r)
+{
+    struct group_member members[CONFIG_NODES_MAX];
+    const struct topic *t = r->topic;
+    if (r->group == NULL || strcmp(t->name, "lifecycle") != 0 || t->retain_ms != 0 ||
+        t->retain_bytes != 0) {
+        return false;
+    }
+    const unsigned n = group_members(r->group, members, CONFIG_NODES_MAX);
+    return r->broker->space.is_tight || space_is_scarce(r->broker, members, n);
+}
+
 void trim_set_options(const struct replica *r, struct group_options *options)
 {
     const struct broker_sizes *sizes = &r->broker->sizes;
@@ -82,6 +97,7 @@ void trim_set_options(const struct replica *r, struct group_options *options)
     } else if (config_is_trimmed(r->topic->name)) {
         options->retain_ms = r->topic->retain_ms != 0 ? r->topic->retain_ms : CONFIG_RETAIN_MS;
         options->partition.segment_span_ms = span_ms_for(options->retain_ms);
+        options->retain_bytes = must_trim_early(r) ? TIGHT_BYTES : options->retain_bytes;
     } else {
         return;
     }
@@ -120,6 +136,7 @@ int broker_handle_trim(struct conn *c, const struct frame *frame, const Protobuf
     } else {
         reply.start = partition_start_offset(group_partition(r->group)).v;
         if (has_retention(r)) {
+            replica_set_limits(r); /* they depend on the free space */
             group_trim(r->group, LOG_OFFSET(m->limit));
         }
         broker_conn_reply(c, BROKER_TRIMMED, frame->correlation, &reply.base);

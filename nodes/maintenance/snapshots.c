@@ -4,6 +4,7 @@
 
 #include "clients/log/binding.h"
 #include "nodes/homes/homes.h"
+#include "nodes/runtime/log_allowance.h"
 #include "views/backup.h"
 #include "views/snapshot/snapshots.h"
 
@@ -47,6 +48,7 @@ int node_snapshots_start(struct node *node, void **ret_state, struct error *err)
         .data = node,
         .rank = rank,
         .is_alone = is_alone,
+        .is_tight = log_allowance_is_tight,
         .held_from = held_from,
     };
     int rc = snapshots_start(node->views, &options, &snapshots, err);

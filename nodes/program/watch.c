@@ -20,6 +20,7 @@
 #include "nodes/runtime/log_allowance.h"
 #include "nodes/services/viewers/unconfirmed.h"
 #include "nodes/site/secrets/keyring.h"
+#include "views/store/space.h"
 
 #define TICK_US       1000000u
 #define PATH_SIZE     (CONFIG_PATH_MAX + 32)
@@ -119,9 +120,6 @@ static void report_space(const struct watch_probe *p)
                          "Free space of the video's disk; without video, of the data folder."),
             (int64_t)p->space.free_bytes);
     }
-    if (p->has_free_bytes) {
-        log_allowance_tick(p->free_bytes, p->limit_bytes);
-    }
     if (p->reserve_used) {
         log_error("disk_reserve_used",
                   "reason=\"the disk is full; delete recordings or add space\"");
@@ -136,6 +134,20 @@ void watch_reserve(struct env *env, const struct config *config)
     report_space(&p);
 }
 
+static void update_allowance(const struct node *node, const struct watch_probe *p)
+{
+    if (!p->has_free_bytes || node->views == NULL) {
+        return;
+    }
+    struct log_space space = {
+        .free_bytes = p->free_bytes, .limit_bytes = p->limit_bytes, .reserved_bytes = UINT64_MAX};
+    if (log_allowance_is_tight()) {
+        space.reserved_bytes = condition_log_reserved_bytes(node->config);
+        space.must_flush_soon = views_must_flush_soon(node->views);
+    }
+    log_allowance_tick(&space);
+}
+
 static void on_probed(struct env_call *call, int status)
 {
     struct watch_probe *p = call->data;
@@ -147,6 +159,7 @@ static void on_probed(struct env_call *call, int status)
         p->watch->has_signal_file = p->has_signal_file;
         video_health_probed(&p->watch->video, p->video_errno);
         report_space(p);
+        update_allowance(p->watch->node, p);
         if (p->missing && metric_value(missing) == 0) {
             log_error("data_folder_missing", "dir=" LOG_Q, p->dir);
         }

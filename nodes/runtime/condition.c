@@ -68,6 +68,19 @@ int64_t condition_of_log(const struct config *config, const char *name)
     return n;
 }
 
+uint64_t condition_log_reserved_bytes(const struct config *config)
+{
+    uint64_t least = UINT64_MAX;
+    for (uint32_t i = 0; i < count_shards(config); i++) {
+        const int64_t bytes =
+            metric_value(metric_gauge("weir_broker_reserved_bytes", label_of(config, i).text, ""));
+        if (bytes > 0) {
+            least = MIN(least, (uint64_t)bytes);
+        }
+    }
+    return least;
+}
+
 struct log_disk condition_log_disk(const struct config *config)
 {
     struct log_disk worst = {0};

@@ -19,6 +19,8 @@ enum condition_gauge {
 struct metric *condition_gauge(enum condition_gauge which);
 /* A gauge of the log role, over all shards; 0 without that role. */
 int64_t condition_of_log(const struct config *config, const char *name);
+/* What each local replica of `lifecycle` can still append on a full disk. UINT64_MAX: unknown. */
+uint64_t condition_log_reserved_bytes(const struct config *config);
 
 struct log_disk {
     int64_t delay_ms;

@@ -1,8 +1,13 @@
-/* Limits the space that unrecorded streams take in the log of a nearly full disk. Without it they
- * would stop chat and payments, and at last the deletions that free space.
+/* Decides when unrecorded streams must stop on a full disk. Their records would otherwise stop chat
+ * and payments, and at last the deletions that free space.
  *
- * Below twice log.free_mib_min, their records may take an eighth of the free space, or a little of
- * the log's reserved segments. Streams stop LOG_ALLOWANCE_NOTICE_S after that. Front loop. */
+ *   free space, by log.free_mib_min   the records of unrecorded parts
+ *   below twice that                  replace older ones (nodes/broker/trim.c)
+ *   below 5/4 of it                   may take an eighth of the free space, so that chat continues
+ *   below it                          may take half, so that the node can still restart
+ *   no further segment fits           may take most of the reserved segments and of the memtables
+ *
+ * Streams stop LOG_ALLOWANCE_NOTICE_S after that, or sooner if deletions are at risk. Front loop. */
 #ifndef NODES_RUNTIME_LOG_ALLOWANCE_H
 #define NODES_RUNTIME_LOG_ALLOWANCE_H
 
@@ -11,10 +16,19 @@
 
 #define LOG_ALLOWANCE_NOTICE_S 120
 
-/* Once a second, with the free space of the data folder and log.free_mib_min. */
-void log_allowance_tick(uint64_t free_bytes, uint64_t limit_bytes);
+struct log_space {
+    uint64_t free_bytes;     /* of the data folder */
+    uint64_t limit_bytes;    /* log.free_mib_min */
+    uint64_t reserved_bytes; /* condition_log_reserved_bytes */
+    bool must_flush_soon;    /* views_must_flush_soon */
+};
+
+/* Once a second. */
+void log_allowance_tick(const struct log_space *space);
 /* This node has folded a part that the disks had no space for. */
 void log_allowance_count_part(void);
+/* Less than twice log.free_mib_min is free. */
+bool log_allowance_is_tight(void);
 bool log_allowance_is_spent(void);
 
 #endif

@@ -7,6 +7,7 @@
 
 #define FIRST_MS_MAX         3600000 /* from the node's start to a partition's first snapshot */
 #define RECORD_BYTES_ASSUMED 200
+#define TIGHT_GROWTH_BYTES   (4U << 20U)
 #define NOTES_PER_ABANDON    4
 #define RANK_MAX             16
 
@@ -120,7 +121,11 @@ static bool has_grown(const struct snapshot_partition *sp, const struct snapshot
     if (p->folded_records > 0) {
         record_bytes = MAX(p->folded_bytes / p->folded_records, 1);
     }
-    uint64_t enough = MAX(last->bytes, sp->s->options.growth_bytes_min);
+    uint64_t least = sp->s->options.growth_bytes_min;
+    if (p->topic == VIEW_LIFECYCLE && sp->s->options.is_tight()) {
+        least = MIN(least, TIGHT_GROWTH_BYTES);
+    }
+    uint64_t enough = MAX(last->bytes, least);
     return p->next > last->offset && (uint64_t)(p->next - last->offset) >= enough / record_bytes;
 }
 

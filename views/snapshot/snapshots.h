@@ -27,6 +27,8 @@ struct snapshots_options {
     uint32_t (*rank)(void *data, enum view_topic topic, uint32_t partition, uint64_t turn);
     /* True: no other node has views, so this one confirms its own snapshots. */
     bool (*is_alone)(void *data);
+    /* True: the disk is nearly full, so `lifecycle` needs snapshots sooner, to be trimmed. */
+    bool (*is_tight)(void);
     /* The first offset of a partition that must stay for other reasons; INT64_MAX: none. */
     int64_t (*held_from)(void *data, const char *topic, uint32_t partition);
 };

@@ -2,6 +2,7 @@
 
 #include <sys/statvfs.h>
 
+#include "views/priv.h"
 #include "views/store/priv.h"
 
 /* Opening writes files, among them the header of the info log. */
@@ -33,4 +34,15 @@ bool view_store_can_flush(const struct view_store *s, const char *dir)
         bytes += buffer_bytes(s->buffer);
     }
     return has_space(dir, FLUSH_SPARE_BYTES + bytes);
+}
+
+bool views_must_flush_soon(const struct views *views)
+{
+    const struct view_store *s = views->store;
+    uint64_t n = 0;
+    if (s == NULL) {
+        return true;
+    }
+    (void)rocksdb_property_int(s->db, "rocksdb.num-immutable-mem-table", &n);
+    return 4 * n >= 3 * (uint64_t)rocksdb_options_get_min_write_buffer_number_to_merge(s->options);
 }

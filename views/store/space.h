@@ -9,4 +9,8 @@ bool view_store_can_open(const char *dir);
 /* The disk has room for all that is in memory. */
 bool view_store_can_flush(const struct view_store *s, const char *dir);
 
+struct views;
+/* The store holds three quarters of the changes at which RocksDB flushes by itself. */
+bool views_must_flush_soon(const struct views *views);
+
 #endif

@@ -2,9 +2,11 @@
 
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/logging.h"
 #include "base/system/period.h"
+#include "log/space/reserved.h"
 #include "nodes/broker/broker_priv.h"
 #include "nodes/broker/cluster/disk_speed.h"
 
@@ -65,6 +67,23 @@ void space_check(struct broker *b)
                   "free_mib=%llu free_mib_min=%u", (unsigned long long)(free_bytes >> 20),
                   b->config->log_free_mib_min);
     }
+}
+
+/* For nodes/runtime/log_allowance.h. */
+static void export_reserved(const struct broker *b)
+{
+    const struct topic *t = broker_topic(b, "lifecycle");
+    uint64_t least = UINT64_MAX;
+    for (uint32_t i = 0; t != NULL && t->own && i < t->partitions; i++) {
+        const struct replica *r = topic_replica(t, i);
+        if (r != NULL && r->group != NULL) {
+            const uint64_t bytes = partition_reserved_bytes(group_partition(r->group));
+            least = MIN(least, bytes);
+        }
+    }
+    metric_set(metric_gauge("weir_broker_reserved_bytes", b->metric_labels,
+                            "Least unused space in a lifecycle replica's files; 0: no replica."),
+               least == UINT64_MAX ? 0 : (int64_t)MAX(least, 1));
 }
 
 /* --- Peers --- */
@@ -211,6 +230,7 @@ void space_tick(struct broker *b, uint64_t now_ns)
     if (now_ns >= period_end_ns(b->space.reported_ns, REPORT_NS)) {
         b->space.reported_ns = now_ns;
         report_space(b);
+        export_reserved(b);
     }
 }
 

@@ -176,7 +176,9 @@ static void full_disk__is_shown_to_the_owner_until_parts_are_stored(void **state
 static void measure_disk(uint64_t free_mib, unsigned seconds)
 {
     for (unsigned i = 0; i < seconds; i++) {
-        log_allowance_tick(free_mib << 20U, UINT64_C(256) << 20U);
+        log_allowance_tick(&(struct log_space){.free_bytes = free_mib << 20U,
+                                               .limit_bytes = 256U << 20U,
+                                               .reserved_bytes = 900U << 10U});
     }
 }
 
