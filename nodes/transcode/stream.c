@@ -153,7 +153,6 @@ static bool follow_timing(struct stream *s, enum timing_state before)
     if (state == before) {
         return true;
     }
-    recorder_hurry(recorder, state == TIMING_FORCING);
     if (state == TIMING_TRYING || state == TIMING_FORCING) {
         division_request(&s->division);
         return true;
@@ -167,11 +166,14 @@ static bool follow_timing(struct stream *s, enum timing_state before)
 
 static bool time_division(struct stream *s)
 {
-    const struct recorder *recorder = outflow_recorder(&s->outflow);
+    struct recorder *recorder = outflow_recorder(&s->outflow);
     const enum timing_state before = s->timing.state;
     division_beat(&s->division);
     if (!s->timing.is_asked || s->outflow.is_shedding) {
         return true;
+    }
+    if (before == TIMING_FORCING) {
+        recorder_hurry(recorder);
     }
     const struct timing_facts facts = {.is_prompt = recorder_is_prompt(recorder),
                                        .is_at_boundary = s->division.state == DIVISION_READY,
@@ -470,7 +472,6 @@ static void on_divided(void *data, bool is_accepted)
         stream_request(s, 1u << WIRE_THUMBNAILS);
     }
     s->timing = (struct division_timing){0};
-    recorder_hurry(outflow_recorder(&s->outflow), false);
     if (check(s, division_end(&s->division, is_accepted, &err), &err) && divide_if_ready(s)) {
         finish_if_done(s);
     }

@@ -290,7 +290,7 @@ void journal_adoption_run(struct journal_adoption *a, const struct journal_nodes
 void journal_adoption_hurry(struct journal_adoption *a)
 {
     if (journal_adoption_is_recording(a)) {
-        recorder_hurry(a->recorder, true);
+        recorder_hurry(a->recorder);
     }
 }
 

@@ -63,6 +63,8 @@ void journal_writers_on_link(struct journals *j, uint32_t node, bool has_failed)
 void journal_writers_on_room(struct journals *j, const struct journal_id *last_served);
 void journal_writers_on_homes(struct journals *j);
 void journal_writers_on_cut(struct journals *j, const char *channel);
+/* The log has rejected a record because this journal is open. */
+void journal_writers_on_successor(struct journals *j, const struct journal_id *id);
 void journal_writers_tick(struct journals *j);
 void journal_writers_sweep(struct journals *j);
 void journal_writers_stop(struct journals *j);

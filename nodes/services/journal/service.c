@@ -120,10 +120,14 @@ static void on_record(void *data, const struct view_event *event)
 {
     struct journals *j = data;
     const struct lifecycle_outcome *o = event->outcome;
+    const Weir__LifecycleRecord *m = event->record;
+    if (m != NULL && event->verdict == VERDICT_JOURNAL_OPEN) {
+        const struct journal_id id = journal_id_of(m->channel, event->detail);
+        journal_writers_on_successor(j, &id);
+    }
     if (event->verdict != VERDICT_OK || o == NULL || o->channel == NULL || o->changes_no_video) {
         return;
     }
-    const Weir__LifecycleRecord *m = event->record;
     if (m != NULL && m->body_case == WEIR__LIFECYCLE_RECORD__BODY_PART_COMMITTED &&
         m->part_committed->unrecorded == GAP_NO_SPACE) {
         log_allowance_count_part();

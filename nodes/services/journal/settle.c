@@ -48,7 +48,6 @@ struct settlement {
     struct view_catch_up barrier;
     uint64_t confirmed_ms; /* when this node last reached the log */
     bool is_closing, is_complete, awaits_barrier;
-    bool is_requested; /* otherwise it is an orphan, whose video can wait for the disks */
     struct list waiters;
 };
 
@@ -236,9 +235,6 @@ static void on_tick(struct env_timer *timer)
         return;
     }
     env_timer_start(timer, TICK_US, on_tick);
-    if (s->is_requested) {
-        journal_adoption_hurry(s->adoption);
-    }
     if (++s->n_ticks % ASK_TICKS == 0) {
         ask(s);
         confirm(s);
@@ -334,7 +330,7 @@ void journal_serve_settle(void *data, struct incoming *in, const void *request)
         call_fail(in, CALL_NOT_SERVED);
         return;
     }
-    s->is_requested = true;
+    journal_adoption_hurry(s->adoption);
     struct waiter *w = call_state(in, sizeof(*w));
     if (w != NULL) {
         w->in = in;

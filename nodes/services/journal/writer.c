@@ -35,8 +35,8 @@ struct journal_writer {
     enum journal_request submitted;
     uint64_t next_submit_ms, released_ms;
     bool is_released, is_checking;
-    bool is_sealed, is_hurried; /* a successor waits; the recorder knows that */
-    bool is_over;               /* it can do no more for the journal */
+    bool is_sealed;
+    bool is_over; /* it can do no more for the journal */
 };
 
 static void on_step(struct env_defer *defer);
@@ -271,10 +271,6 @@ static void on_step(struct env_defer *defer)
     if (w->is_over || is_needless(w, now_ms)) {
         writer_free(w);
         return;
-    }
-    if (w->is_sealed && !w->is_hurried) {
-        w->is_hurried = true;
-        recorder_hurry(w->recorder, true);
     }
     journal_sender_advance(&w->sender, now_ms);
     count_published(w, w->sender.published);
@@ -531,6 +527,14 @@ void journal_writers_on_cut(struct journals *j, const char *channel)
     }
 }
 
+void journal_writers_on_successor(struct journals *j, const struct journal_id *id)
+{
+    const struct journal_writer *w = journal_find(&j->writers, id);
+    if (w != NULL) {
+        recorder_hurry(w->recorder);
+    }
+}
+
 void journal_writers_tick(struct journals *j)
 {
     MAP_FOREACH(it, &j->writers)
@@ -565,6 +569,9 @@ void journal_writers_seal(struct journals *j, const struct journal_id *id,
     }
     w->is_sealed = true;
     wake(w);
+    if (!views_hold_key(j->node->views, VIEW_LIFECYCLE, id->channel)) {
+        recorder_hurry(w->recorder); /* this node can't see whether a successor waits */
+    }
     report->has_sender = true;
     report->recorded = w->sender.recorded;
 }

@@ -22,10 +22,11 @@ METRIC_STATIC(counter, gap_parts, "weir_recorder_gap_parts_total",
 /* Healthy disks get their chance however small the budget is, except in a larger burst. */
 #define RUN_PATIENCE_NS   (3000 * RECORDER_MS_NS)
 #define PATIENT_BYTES_MAX (64u << 20)
-/* A hurried recorder gives up when both have passed. Slow disks finish some put sooner, and an
- * encoder waits longer for its claim. */
-#define HURRIED_NS (3000 * RECORDER_MS_NS)
-#define STALLED_NS (12000 * RECORDER_MS_NS)
+/* Hurries count only in a long stall. A successor needs a commit for each one. So a slow log gives
+ * the disks more time, and a burst of commits after a frozen log counts once. */
+#define STALLED_NS     (13000 * RECORDER_MS_NS)
+#define HURRY_PAUSE_NS (400 * RECORDER_MS_NS)
+#define HURRIES        6
 
 /* --- The live window --- */
 
@@ -180,6 +181,7 @@ static void review_lane(struct lane *lane)
     struct recorder *r = lane->recorder;
     if (!r->is_stalled && (lane->n_puts > 0 || recorder_now_ns(r) < lane->store_retry_ns)) {
         r->is_stalled = true;
+        r->n_hurries = 0;
         r->stalled_ns = recorder_now_ns(r);
     }
     /* Only the disks keep the log so far behind that publishing would soon stop. */
@@ -195,12 +197,24 @@ void recorder_limit_backlog(struct recorder *r)
     for (struct lane *lane = r->lanes; lane < r->lanes + r->n_lanes; lane++) {
         review_lane(lane);
     }
-    bool is_hopeless = r->is_hurried && r->is_stalled &&
-                       recorder_now_ns(r) - r->hurried_ns >= HURRIED_NS &&
-                       recorder_now_ns(r) - r->stalled_ns >= STALLED_NS;
-    while (is_hopeless || recorder_exceeds_share(r->node, r->bytes)) {
-        if (!give_up(oldest_of(r, !is_hopeless))) {
+    while (recorder_exceeds_share(r->node, r->bytes)) {
+        if (!give_up(oldest_of(r, true))) {
             return;
         }
+    }
+}
+
+void recorder_hurry(struct recorder *r)
+{
+    const uint64_t now_ns = recorder_now_ns(r);
+    if (!r->is_stalled || now_ns - r->stalled_ns < STALLED_NS || now_ns < r->next_hurry_ns) {
+        return;
+    }
+    r->next_hurry_ns = now_ns + HURRY_PAUSE_NS;
+    if (++r->n_hurries < HURRIES) {
+        return;
+    }
+    for (struct entry *e = oldest_of(r, false); e != NULL; e = oldest_of(r, false)) {
+        (void)give_up(e);
     }
 }

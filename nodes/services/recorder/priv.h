@@ -108,9 +108,10 @@ struct recorder {
     unsigned n_entries, n_lanes; /* the lanes behind those were never used */
     uint64_t n_added, n_flushed;
     struct env_timer tick;
-    bool is_started, is_ticking, is_hurried, is_stalled, is_freed;
-    uint64_t hurried_ns;
+    bool is_started, is_ticking, is_stalled, is_freed;
     uint64_t stalled_ns; /* since then, puts are running, and none has ended */
+    unsigned n_hurries;  /* that count for this stall */
+    uint64_t next_hurry_ns;
     uint64_t full_until_ns, next_report_ns;
     uint64_t put_took_ns, record_took_ns; /* the latest */
     /* For the next events: */

@@ -207,17 +207,6 @@ void recorder_flush(struct recorder *r)
     do_due_work(r);
 }
 
-void recorder_hurry(struct recorder *r, bool is_hurried)
-{
-    if (!r->is_hurried) {
-        r->hurried_ns = recorder_now_ns(r);
-    }
-    r->is_hurried = is_hurried;
-    if (is_hurried) {
-        recorder_flush(r);
-    }
-}
-
 /* --- New entries --- */
 
 /* Packs and unpacks: a copy that owns all it points to. */

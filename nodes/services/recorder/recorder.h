@@ -41,9 +41,9 @@ int recorder_add(struct recorder *r, const ProtobufCMessage *message, struct htt
                  struct error *err);
 /* Records what it has of open segments too. */
 void recorder_flush(struct recorder *r);
-/* A flush for somebody who waits, while the log is known to work. From then on, it gives up its
- * backlog if the disks stand still. */
-void recorder_hurry(struct recorder *r, bool is_hurried);
+/* Call it whenever live video is known to wait for the disks alone. It gives up the backlog after
+ * several calls, if no put has ended for 15 s. No event runs. */
+void recorder_hurry(struct recorder *r);
 /* Sends a BroadcastDivide. Only while idle; add nothing before its callback. */
 int recorder_divide(struct recorder *r, uint64_t new_broadcast);
 /* Sends one that has no effect and no callback, ahead of any backlog. WEIR_ENOMEM. */

@@ -243,16 +243,23 @@ static void refused_init__blocks_nothing_and_is_stored_later(void **state)
     assert_true(fake.n_puts == 4 && is_in_memory(INIT, 1));
 }
 
+static void hurry(unsigned n, unsigned seconds_each)
+{
+    for (unsigned i = 0; i < n; i++) {
+        recorder_hurry(alice.recorder);
+        pass(seconds_each, FROZEN);
+    }
+}
+
 static void hurry__gives_up_what_no_disk_takes(void **state)
 {
     (void)state;
     add_start();
     send_segments(5, FROZEN);
     add_part(&alice);
-    recorder_hurry(alice.recorder, true);
-    pass(2, FROZEN);
+    hurry(9, 1);
     assert_int_equal(fake.n_records, 0);
-    pass(2, FROZEN);
+    hurry(1, 1);
     assert_string_equal(fake.records, "*-----------");
 }
 
@@ -260,12 +267,21 @@ static void hurry__waits_for_slow_disks(void **state)
 {
     (void)state;
     send_segments(3, FROZEN);
-    recorder_hurry(alice.recorder, true);
     for (unsigned i = 0; i < 3; i++) {
         stored(i);
-        pass(10, FROZEN);
+        hurry(17, 1);
     }
     assert_string_equal(fake.records, "010101");
+}
+
+static void hurry__keeps_the_backlog_while_the_log_is_as_slow(void **state)
+{
+    (void)state;
+    send_segments(2, FROZEN);
+    hurry(4, 30);
+    hurry(20, 0);
+    pass(1, 0);
+    assert_string_equal(fake.records, "0101");
 }
 
 static void log__keeps_up_with_the_published_numbers(void **state)
@@ -306,6 +322,7 @@ int main(void)
         TEST(refused_init__blocks_nothing_and_is_stored_later),
         TEST(hurry__gives_up_what_no_disk_takes),
         TEST(hurry__waits_for_slow_disks),
+        TEST(hurry__keeps_the_backlog_while_the_log_is_as_slow),
         TEST(log__keeps_up_with_the_published_numbers),
         TEST(step__counts_only_with_a_verdict),
         TEST(fast_segments__wait_for_no_round),

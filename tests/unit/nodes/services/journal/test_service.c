@@ -377,6 +377,47 @@ static void orphan__waits_for_its_replicas_until_a_successor_comes(void **state)
     assert_false(lifecycle_segment_is_recorded(recorded()->renditions[0]->segments[0]));
 }
 
+static void begin_backlog(void)
+{
+    publish_without_log(0);
+    trio_kill(2);
+    trio.configs[0].media_replicas = trio.configs[1].media_replicas = NODES;
+    trio.is_log_stopped = false;
+    add_parts(2);
+    RUN_UNTIL(shows_all(0) && shows_all(1));
+}
+
+static void backlog__outlasts_a_successor_that_has_left(void **state)
+{
+    (void)state;
+    Weir__TranscodeAssign m = WEIR__TRANSCODE_ASSIGN__INIT;
+    struct view_submit submit = {0};
+    m.session_epoch = trio.feed.session;
+    m.node = message_text("n2");
+    begin_backlog();
+    assert_int_equal(journal_submit(&trio.nodes[1], FEED_CHANNEL, &m.base, 0, &submit, on_verdict),
+                     0);
+    RUN_UNTIL(t.failure == WEIR_EFENCED);
+    pass_ms(30000);
+    assert_int_equal(parts_of(recorded()), 0);
+    trio.configs[0].media_replicas = trio.configs[1].media_replicas = 2;
+    RUN_UNTIL(!recorded()->journal.is_open);
+    assert_true(lifecycle_segment_is_recorded(recorded()->renditions[0]->segments[0]));
+}
+
+static void writer__gives_up_its_backlog_for_a_successor_that_stays(void **state)
+{
+    (void)state;
+    begin_backlog();
+    release();
+    pass_ms(20000);
+    for (unsigned i = 0; i < 100 && parts_of(recorded()) == 0; i++) {
+        assert_int_equal(feed_assign(&trio.feed, trio.feed.session, "n2"), VERDICT_JOURNAL_OPEN);
+        pass_ms(500);
+    }
+    assert_true(parts_of(recorded()) > 0);
+}
+
 static void copy__outlasts_a_reopening_of_the_views(void **state)
 {
     (void)state;
@@ -466,6 +507,8 @@ int main(void)
         TEST(takeover__records_the_parts_of_a_writer_that_the_log_has_refused),
         TEST(orphan__is_settled_without_a_successor),
         TEST(orphan__waits_for_its_replicas_until_a_successor_comes),
+        TEST(backlog__outlasts_a_successor_that_has_left),
+        TEST(writer__gives_up_its_backlog_for_a_successor_that_stays),
         TEST(copy__outlasts_a_reopening_of_the_views),
         TEST(memory__keeps_only_the_window_above_the_budget),
         TEST(memory__drops_cut_video),
