@@ -6,6 +6,7 @@
 
 #include "base/logging.h"
 #include "base/metrics.h"
+#include "nodes/services/journal/protocol/messages.h"
 #include "nodes/services/recorder/priv.h"
 #include "views/lifecycle/journal.h"
 #include "views/recording/recording.h"
@@ -16,7 +17,10 @@ METRIC_STATIC(counter, gap_parts, "weir_recorder_gap_parts_total",
 #define KEPT_SEGMENTS_MAX 8 /* the cache has the rest of a longer window */
 #define KEPT_EXTRA        2 /* a player's playlist is a little old */
 #define KEYLESS_MAX       8 /* segments; then the recording resumes without a keyframe */
-#define SEGMENTS_MAX      (JOURNAL_AHEAD_SEGMENTS / 4 * 3)
+/* Publishing stops at the journal's limits, so the log must stay closer than these. */
+#define SEGMENTS_MAX (JOURNAL_AHEAD_SEGMENTS / 4 * 3)
+#define STARTS_MAX   (JOURNAL_AHEAD_STARTS / 4 * 3)
+#define ENTRIES_MAX  (JOURNAL_AHEAD_ENTRIES / 4 * 3)
 /* Otherwise a slow disk would never finish any segment. */
 #define PUT_PATIENCE_NS (15000 * RECORDER_MS_NS)
 /* Healthy disks get their chance however small the budget is, except in a larger burst. */
@@ -176,7 +180,7 @@ static bool give_up(struct entry *first)
     return true;
 }
 
-static void review_lane(struct lane *lane)
+static void note_stall(const struct lane *lane)
 {
     struct recorder *r = lane->recorder;
     if (!r->is_stalled && (lane->n_puts > 0 || recorder_now_ns(r) < lane->store_retry_ns)) {
@@ -184,18 +188,35 @@ static void review_lane(struct lane *lane)
         r->n_hurries = 0;
         r->stalled_ns = recorder_now_ns(r);
     }
-    /* Only the disks keep the log so far behind that publishing would soon stop. */
+}
+
+static bool waits_for_log(const struct lane *lane)
+{
     const struct entry *next = entry_first(&lane->storing);
-    if (lane->n_segments > SEGMENTS_MAX && list_empty(&lane->sent) &&
-        (next == NULL || next->body != NULL)) {
-        (void)give_up(oldest_of_lane(lane, false));
+    return !list_empty(&lane->sent) || (next != NULL && next->body == NULL);
+}
+
+/* The limits count from the oldest entry of any rendition, also of a paused one. This gives up at
+ * most one run of each lane. */
+static void let_log_advance(const struct recorder *r)
+{
+    struct entry *e = oldest_of(r, false);
+    while (e != NULL && !waits_for_log(e->lane) &&
+           recorder_now_ns(r) - e->added_ns >= RUN_PATIENCE_NS) {
+        (void)give_up(e);
+        e = oldest_of(r, false);
     }
 }
 
 void recorder_limit_backlog(struct recorder *r)
 {
-    for (struct lane *lane = r->lanes; lane < r->lanes + r->n_lanes; lane++) {
-        review_lane(lane);
+    bool is_far_ahead = r->n_entries > ENTRIES_MAX;
+    for (const struct lane *lane = r->lanes; lane < r->lanes + r->n_lanes; lane++) {
+        note_stall(lane);
+        is_far_ahead |= lane->n_segments > SEGMENTS_MAX || lane->n_starts > STARTS_MAX;
+    }
+    if (is_far_ahead) {
+        let_log_advance(r);
     }
     while (recorder_exceeds_share(r->node, r->bytes)) {
         if (!give_up(oldest_of(r, true))) {

@@ -70,7 +70,7 @@ struct lane {
     struct list queued, storing, sent;
     struct list puts; /* oldest first */
     struct list kept; /* holds for the live window (gaps.c) */
-    unsigned n_puts, n_unanswered, n_segments;
+    unsigned n_puts, n_unanswered, n_segments, n_starts;
     unsigned n_log_failures; /* since its last complete entry */
     uint64_t store_retry_ns, log_retry_ns;
     uint64_t step, newest_msn;

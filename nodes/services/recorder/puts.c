@@ -98,6 +98,8 @@ static void requeue_init(struct lane *lane)
         recorder_fail(lane->recorder, WEIR_ENOMEM, NULL);
         return;
     }
+    e->number = entry_of(lane->queued.next)->number; /* it is as old as what it holds up */
+    e->added_ns = entry_of(lane->queued.next)->added_ns;
     memcpy(e->object, lane->init.object, sizeof(e->object));
     recorder_entry_set_body(e, lane->init.body);
     list_push_front(&lane->queued, &e->link);

@@ -47,6 +47,7 @@ struct entry *recorder_entry_new(struct lane *lane, enum entry_kind kind)
     e->number = ++r->n_added;
     e->added_ns = e->closed_ns = recorder_now_ns(r);
     r->n_entries++;
+    lane->n_starts += kind == ENTRY_START;
     return e;
 }
 
@@ -75,6 +76,7 @@ void recorder_entry_free(struct entry *e)
     }
     recorder_entry_set_body(e, NULL);
     e->lane->recorder->n_entries--;
+    e->lane->n_starts -= e->kind == ENTRY_START;
     e->lane->n_segments -= begins_segment(e);
     list_remove(&e->link);
     weir__lifecycle_record__free_unpacked(e->record, NULL);

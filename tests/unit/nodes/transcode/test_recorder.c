@@ -1,5 +1,6 @@
 /* The recorder of a journal, with a simulated store and log. Segments have two parts of 1 s. */
 #include "fake_storage.h"
+#include "nodes/services/journal/protocol/messages.h"
 #include "nodes/services/recorder/recorder.h"
 #include "views/lifecycle/journal.h"
 #include "virtual_env.h"
@@ -291,6 +292,48 @@ static void log__keeps_up_with_the_published_numbers(void **state)
     assert_true(fake.n_records > 0 && !recorder_is_full(alice.recorder));
 }
 
+static void add_lower_part(unsigned msn, unsigned part)
+{
+    Weir__PartCommitted m = WEIR__PART_COMMITTED__INIT;
+    m.object = object_of(&bob, msn);
+    m.rendition = 1;
+    m.msn = msn;
+    m.position = m.part = part;
+    m.step = 1;
+    assert_int_equal(recorder_add(alice.recorder, &m.base, http_body_copy("p", 1), NULL), 0);
+}
+
+static void log__keeps_up_in_a_rendition_that_has_paused(void **state)
+{
+    (void)state;
+    add_start();
+    add_lower_part(0, 0);
+    send_segments(JOURNAL_AHEAD_SEGMENTS, FROZEN);
+    assert_int_equal(recorder_step(alice.recorder, 1), 1);
+    assert_in_range(recorder_step(alice.recorder, 0), 500, 520);
+}
+
+static void log__keeps_up_with_many_init_segments(void **state)
+{
+    (void)state;
+    for (unsigned i = 0; i < 2 * JOURNAL_AHEAD_STARTS; i++) {
+        add_start();
+        send_segments(1, FROZEN);
+        assert_true(i - (recorder_step(alice.recorder, 0) / 2) < JOURNAL_AHEAD_STARTS);
+    }
+}
+
+static void log__keeps_up_with_many_parts(void **state)
+{
+    (void)state;
+    const unsigned n_parts = 64;
+    for (unsigned i = 0; i < JOURNAL_AHEAD_ENTRIES && fake.n_records == 0; i++) {
+        add_lower_part(i / n_parts, i % n_parts);
+        pass(i % n_parts == 0, FROZEN);
+    }
+    assert_true(fake.n_records > 0);
+}
+
 static void step__counts_only_with_a_verdict(void **state)
 {
     (void)state;
@@ -324,6 +367,9 @@ int main(void)
         TEST(hurry__waits_for_slow_disks),
         TEST(hurry__keeps_the_backlog_while_the_log_is_as_slow),
         TEST(log__keeps_up_with_the_published_numbers),
+        TEST(log__keeps_up_in_a_rendition_that_has_paused),
+        TEST(log__keeps_up_with_many_init_segments),
+        TEST(log__keeps_up_with_many_parts),
         TEST(step__counts_only_with_a_verdict),
         TEST(fast_segments__wait_for_no_round),
     };
