@@ -1,6 +1,7 @@
 /* Decides when a stream is divided. LL-HLS stands still from the boundary until the log has all
  * earlier video and the new broadcast, so a division avoids slow disks. An urgent one accepts the
- * stall, but only once the log has shown that it works. Pure.
+ * stall, but only once the log has shown that it works. Storage limits need a routine one in the
+ * end. So after half an hour, it gets one try on disks that are slow but keep up. Pure.
  *
  *   IDLE     a request, and the recorder is prompt       -> TRYING
  *            an urgent request otherwise                 -> PROBING
@@ -26,12 +27,12 @@ struct division_timing {
 
 struct timing_facts {
     bool is_prompt;
+    uint64_t lag_ms;     /* of the recorder */
     bool is_at_boundary; /* all renditions wait there */
     bool awaits_log;     /* for the probe, or for the division itself */
 };
 
-/* A routine request becomes urgent when it has been repeated for five minutes. */
-void division_timing_request(struct division_timing *t, bool is_routine, bool is_prompt);
+void division_timing_request(struct division_timing *t, bool is_routine, struct timing_facts facts);
 /* Call it every WIRE_BEAT_MS. */
 void division_timing_beat(struct division_timing *t, struct timing_facts facts);
 

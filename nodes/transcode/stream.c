@@ -164,21 +164,26 @@ static bool follow_timing(struct stream *s, enum timing_state before)
     return check(s, rc, &err);
 }
 
+static struct timing_facts timing_facts_of(const struct stream *s)
+{
+    const struct recorder *recorder = outflow_recorder(&s->outflow);
+    return (struct timing_facts){.is_prompt = recorder_is_prompt(recorder),
+                                 .lag_ms = recorder_lag_ns(recorder) / 1000000,
+                                 .is_at_boundary = s->division.state == DIVISION_READY,
+                                 .awaits_log = recorder_is_dividing(recorder)};
+}
+
 static bool time_division(struct stream *s)
 {
-    struct recorder *recorder = outflow_recorder(&s->outflow);
     const enum timing_state before = s->timing.state;
     division_beat(&s->division);
     if (!s->timing.is_asked || s->outflow.is_shedding) {
         return true;
     }
     if (before == TIMING_FORCING) {
-        recorder_hurry(recorder);
+        recorder_hurry(outflow_recorder(&s->outflow));
     }
-    const struct timing_facts facts = {.is_prompt = recorder_is_prompt(recorder),
-                                       .is_at_boundary = s->division.state == DIVISION_READY,
-                                       .awaits_log = recorder_is_dividing(recorder)};
-    division_timing_beat(&s->timing, facts);
+    division_timing_beat(&s->timing, timing_facts_of(s));
     return follow_timing(s, before);
 }
 
@@ -612,8 +617,7 @@ void stream_divide(struct stream *s, bool is_routine)
         division_request(&s->division);
         return;
     }
-    division_timing_request(&s->timing, is_routine,
-                            recorder_is_prompt(outflow_recorder(&s->outflow)));
+    division_timing_request(&s->timing, is_routine, timing_facts_of(s));
     (void)follow_timing(s, before);
 }
 

@@ -464,12 +464,27 @@ static void urgent_division__needs_only_the_log(void **state)
     for (unsigned is_overdue = 0; is_overdue < 2; is_overdue++) {
         struct hanging h;
         open_finalized(&h);
-        ask_division(&h, true, is_overdue != 0 ? 595 : 60, LOG_WORKS);
+        assert_in_range(ask_division(&h, true, is_overdue != 0 ? 3700 : 60, LOG_WORKS), 0, 1);
         assert_false(is_divided(&h));
-        ask_division(&h, is_overdue != 0, 20, LOG_WORKS);
+        ask_division(&h, false, 20, LOG_WORKS);
         assert_true(is_divided(&h));
         end_stream(&h);
     }
+}
+
+static void routine_division__accepts_slow_disks_after_half_an_hour(void **state)
+{
+    struct hanging h;
+    (void)state;
+    open_finalized(&h);
+    while (!is_divided(&h) && h.n_parts < 4000) {
+        play(&h, 8, LOG_WORKS);
+        stream_divide(h.stream, true);
+        end_puts(0);
+    }
+    assert_in_range(h.n_parts, 3600, 3700);
+    assert_null(strchr(fake.records, '-'));
+    end_stream(&h);
 }
 
 int main(void)
@@ -486,6 +501,7 @@ int main(void)
         cmocka_unit_test(worker__is_not_held_by_a_backlog),
         cmocka_unit_test(entries__are_bounded_while_the_log_fails),
         cmocka_unit_test(division__does_not_stall_video_while_the_disks_are_frozen),
+        cmocka_unit_test(routine_division__accepts_slow_disks_after_half_an_hour),
         cmocka_unit_test(urgent_division__needs_only_the_log),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
