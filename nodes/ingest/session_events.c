@@ -238,7 +238,8 @@ bool session_on_standby(struct session *s, const char *channel, enum rank rank, 
         return false;
     }
     if (is_over(s)) {
-        return placeholder && s->proper_end;
+        /* A claim would cost a parked session its backlog, and the worker for its encoder. */
+        return placeholder && (s->proper_end || s->state == SESSION_PARKED);
     }
     if (placeholder && s->state == SESSION_LIVE && s->idle_ticks > STALL_TICKS) {
         /* A claim would discard the frames of its open part. */

@@ -119,6 +119,18 @@ static void parked_session__ends_with_its_slot(void **state)
     expect_close();
 }
 
+static void parked_session__yields_to_a_backup_but_not_to_the_placeholder(void **state)
+{
+    (void)state;
+    loses_quorum();
+    virtual_stream_read(w.stream, NULL, 0, WEIR_ECLOSED);
+    assert_true(session_on_standby(w.session, "alice", RANK_PLACEHOLDER, false));
+    assert_false(session_on_standby(w.session, "alice", RANK_BACKUP, false));
+    w.reach.lacks_quorum = false;
+    virtual_env_run(&w.env, 3 * SECOND_US);
+    assert_false(session_on_standby(w.session, "alice", RANK_PLACEHOLDER, false));
+}
+
 static void proper_end__waits_for_its_backlog(void **state)
 {
     (void)state;
@@ -138,6 +150,7 @@ int main(void)
         TEST(proper_end__waits_for_its_backlog),
         TEST(silence__releases_the_encoder_and_takes_it_back_without_a_claim),
         TEST(next_outage__releases_a_returned_encoder_at_once),
+        TEST(parked_session__yields_to_a_backup_but_not_to_the_placeholder),
         TEST(parked_session__ends_with_its_slot),
         TEST(lost_connection__keeps_its_worker_until_the_quorum_returns),
         TEST(session__stops_after_its_time_without_a_quorum),
