@@ -1,3 +1,4 @@
+#include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -37,6 +38,7 @@ struct fetch {
     struct env_defer defer;
     struct env_timer hedge; /* of live video */
     struct attempt attempts[CONFIG_NODES_MAX];
+    bool is_holder[CONFIG_NODES_MAX]; /* of live video: the range names that candidate */
     unsigned n_running;
     bool bucket_running; /* it can't be cancelled */
     bool finished, once, has_timer;
@@ -253,8 +255,9 @@ static void remote_get_done(void *data, int status, struct http_body *body)
     if (status < 0) {
         store_peer_failed(f->cluster, a->peer, priority_of(f), "get", status);
     }
-    if (f->quiet && (status < 0 || status == 503) && !store_peer_is_down(f->cluster, a->peer)) {
-        f->is_unanswered = true;
+    if (status < 0 || status == 503) {
+        f->is_unanswered |= f->quiet && !store_peer_is_down(f->cluster, a->peer);
+        f->is_unanswered |= f->is_holder[a - f->attempts] && status != -ECONNREFUSED;
     }
     bool found = status == 200 || status == 206;
     attempt_done(a, found ? 0 : WEIR_ENOTFOUND, body);
@@ -335,7 +338,7 @@ static void fetch_next(struct fetch *f)
             return;
         }
         f->status = rc;
-        f->is_unanswered = f->quiet;
+        f->is_unanswered |= f->quiet || f->is_holder[i];
     }
     if (f->n_running > 0) {
         return;
@@ -344,15 +347,21 @@ static void fetch_next(struct fetch *f)
     fetch_finish_later(f, f->is_unanswered ? WEIR_EUNAVAILABLE : status, NULL);
 }
 
-/* A former home does not write an object again. */
-static bool should_hold(const struct store_cluster *c, const struct store_range *range)
+static bool is_named(const struct store_range *range, const char *node)
 {
     for (unsigned i = 0; i < range->n_nodes; i++) {
-        if (strcmp(range->nodes[i], c->self_name) == 0) {
-            return range->channel != NULL && store_is_home(c, range->channel);
+        if (strcmp(range->nodes[i], node) == 0) {
+            return true;
         }
     }
     return false;
+}
+
+/* A former home does not write an object again. */
+static bool should_hold(const struct store_cluster *c, const struct store_range *range)
+{
+    return is_named(range, c->self_name) && range->channel != NULL &&
+           store_is_home(c, range->channel);
 }
 
 static struct fetch *fetch_find(struct store_cluster *c, const struct store_range *range,
@@ -392,6 +401,9 @@ static struct fetch *fetch_new(struct store_cluster *c, const struct store_range
     c->n_fetches[kind]++;
     f->candidates.priority = priority_of(f);
     store_homes_for_get(c, range, &f->candidates);
+    for (unsigned i = 0; kind == FETCH_LIVE && i < f->candidates.n; i++) {
+        f->is_holder[i] = is_named(range, store_peer_name(c, f->candidates.peer[i]));
+    }
     return f;
 }
 

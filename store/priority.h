@@ -65,7 +65,8 @@ int store_replicate_live(struct store_cluster *cluster, const struct store_put *
 /* cb does not run, and the nodes drop the copies that still wait for their disks. */
 void store_replication_cancel(struct store_replication *replication);
 /* As store_fetch, but it also asks the next node while one is slow. It does not write a missing
- * range, which may be only held. Ranges in the bucket get no priority. */
+ * range, which may be only held. Ranges in the bucket get no priority. WEIR_EUNAVAILABLE: a named
+ * node was silent or busy, and may still have it. */
 int store_fetch_live(struct store_cluster *cluster, const struct store_range *range,
                      store_get_cb cb, void *data, struct error *err);
 

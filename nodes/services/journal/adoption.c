@@ -4,13 +4,14 @@
 #include <stdlib.h>
 
 #include "base/logging.h"
+#include "nodes/services/journal/protocol/settler.h"
 #include "nodes/services/recorder/recorder.h"
 #include "store/priority.h"
 #include "views/record.h"
 
 #define FETCHES_MAX 8
 #define PASSES      3
-#define PATIENCE_MS 5000 /* without any bytes; then no further fetch begins */
+#define PATIENCE_MS JOURNAL_SLOW_PATIENCE_MS /* without any bytes; then no further fetch begins */
 
 struct adopted {
     struct journal_adoption *adoption;
@@ -28,7 +29,7 @@ struct journal_adoption {
     /* A pass begins with the newest entry, because members drop the oldest bytes first. */
     size_t n_unvisited;
     unsigned n_passes, n_fetches;
-    bool has_misses; /* in this pass */
+    bool has_misses, has_slow_holder; /* in this pass */
     uint64_t progress_ms;
     size_t n;
     struct adopted entries[];
@@ -221,6 +222,7 @@ static void on_fetched(void *data, int status, struct http_body *body)
         a->progress_ms = journal_now_ms(a->journals);
     } else {
         a->has_misses = true;
+        a->has_slow_holder |= status == WEIR_EUNAVAILABLE;
     }
     env_defer(a->journals->node->env, &a->step, on_step);
 }
@@ -250,7 +252,7 @@ static bool fetch(struct journal_adoption *a, struct adopted *entry)
 
 static bool needs_another_pass(const struct journal_adoption *a)
 {
-    return a->n_passes == 0 || (a->has_misses && a->n_passes < PASSES);
+    return a->n_passes == 0 || a->has_slow_holder || (a->has_misses && a->n_passes < PASSES);
 }
 
 static void on_step(struct env_defer *defer)
@@ -282,7 +284,7 @@ void journal_adoption_run(struct journal_adoption *a, const struct journal_nodes
     if (a->n_unvisited == 0 && needs_another_pass(a)) {
         a->n_passes++;
         a->n_unvisited = a->n;
-        a->has_misses = false;
+        a->has_misses = a->has_slow_holder = false;
     }
     env_defer(a->journals->node->env, &a->step, on_step);
 }

@@ -6,6 +6,6 @@ weir_test(journal_service
   SOURCES test_service.c trio.c ../../../views/lifecycle/lifecycle_feed.c DEPS ${deps} PKGS libuv
   LIBS -Wl,--wrap=views_submit,--wrap=views_catch_up,--wrap=upstream_home_failed
     -Wl,--wrap=env_now_ns,--wrap=env_timer_start,--wrap=env_timer_start_aligned
-    -Wl,--wrap=views_state
+    -Wl,--wrap=views_state,--wrap=store_get_start
     -Wl,--wrap=malloc,--wrap=calloc,--wrap=realloc)
 weir_fuzz(journal_link SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/live/journal_link.c DEPS ${deps})

@@ -285,6 +285,16 @@ static void takeover__records_the_parts_of_a_dead_writer(void **state)
     assert_log_has_all();
 }
 
+static void takeover__waits_for_a_holder_that_is_busy(void **state)
+{
+    (void)state;
+    publish_without_log(1);
+    kill_writer();
+    trio.n_busy_reads = 20;
+    take_over(held_parts(1) < held_parts(2) ? 1 : 2);
+    assert_log_has_all();
+}
+
 static void takeover__skips_numbers_after_all_homes_have_restarted(void **state)
 {
     (void)state;
@@ -501,6 +511,7 @@ int main(void)
         TEST(writer__counts_restarted_homes_only_when_the_log_names_them),
         TEST(takeover__fences_a_running_writer),
         TEST(takeover__records_the_parts_of_a_dead_writer),
+        TEST(takeover__waits_for_a_holder_that_is_busy),
         TEST(takeover__skips_numbers_after_all_homes_have_restarted),
         TEST(takeover__ends_the_tail_before_a_malformed_start),
         TEST(takeover__ends_the_tail_before_a_part_out_of_order),

@@ -12,6 +12,7 @@
 #include "nodes/services/journal/service.h"
 #include "nodes/services/store_routes.h"
 #include "nodes/upstream/to_homes.h"
+#include "store/priority.h"
 #include "views/fold.h"
 
 #define HASTE 25
@@ -160,6 +161,19 @@ static void on_tick(struct env_timer *timer)
 }
 
 /* --- Nodes --- */
+
+__typeof__(store_get_start) __wrap_store_get_start, __real_store_get_start;
+
+int __wrap_store_get_start(struct store *store, const struct store_access *access, uint64_t size,
+                           store_get_cb cb, void *data, struct store_request **ret_request,
+                           struct error *err)
+{
+    if (trio.n_busy_reads > 0) {
+        trio.n_busy_reads--;
+        return error_set(err, WEIR_EBUSY, "busy");
+    }
+    return __real_store_get_start(store, access, size, cb, data, ret_request, err);
+}
 
 static void set_flag(void *flag)
 {

@@ -16,7 +16,8 @@ extern struct trio {
     struct config configs[NODES];
     bool is_log_stopped;
     bool is_view_closed;
-    unsigned countdown; /* the allocation of the nodes that fails, 1 the next one; 0: none */
+    unsigned n_busy_reads; /* the stores refuse so many */
+    unsigned countdown;    /* the allocation of the nodes that fails, 1 the next one; 0: none */
 } trio;
 
 void trio_open(void);
