@@ -75,7 +75,11 @@ static bool is_live(const struct edge *e, const struct edge_path *path, const st
     if (c == NULL) {
         return false;
     }
-    if (path->target == EDGE_INIT) {
+    /* Other reads can wait behind the writes to a frozen disk. */
+    if (path->target == EDGE_THUMB) {
+        return true;
+    }
+    if (path->target == EDGE_INIT || path->target == EDGE_VOD_THUMB) {
         return path->broadcast == c->broadcast.id;
     }
     return answer->append_ms != 0 && lifecycle_active_ms(c) - answer->append_ms < LIVE_WITHIN_MS;
