@@ -13,6 +13,7 @@
 #include "nodes/ingest/browser/input.h"
 #include "nodes/ingest/grace/grace.h"
 #include "nodes/ingest/machine.h"
+#include "nodes/runtime/log_allowance.h"
 #include "nodes/ingest/placeholder.h"
 #include "nodes/ingest/pull/pulls.h"
 #include "nodes/ingest/reach.h"
@@ -363,7 +364,7 @@ static void offer_placeholder(void *data, const struct lifecycle_channel *c, uin
     const struct config *config = in->node->config;
     struct stream_settings settings;
     if (silent_ms <= config->media_part_ms || silent_ms >= config->media_grace_ms ||
-        c->end_us == 0 || in->reach.cut_off || rank_of_label(c->encoder) == RANK_PLACEHOLDER) {
+        c->end_us == 0 || in->reach.cut_off || rank_of_label(c->encoder) == RANK_PLACEHOLDER || log_allowance_is_spent()) {
         return;
     }
     if (isolation_is_evident(in->node)) {

@@ -139,12 +139,11 @@ bool session_stop_if_log_full(struct session *s)
 {
     static const char text[] = "The server's disk is full. Its operator has to delete recordings. "
                                "Or use another server.";
-    /* The placeholder ends by itself. */
-    if (s->state > SESSION_LIVE || s->channel[0] == '\0' || s->rank == RANK_PLACEHOLDER ||
-        !tracker_is_log_full(&s->tracker)) {
+    if (s->state > SESSION_LIVE || s->channel[0] == '\0' || !tracker_is_log_full(&s->tracker)) {
         return false;
     }
-    if (s->accepted) { /* encoders retry, and each stored refusal takes space */
+    /* Encoders retry, and each stored refusal takes space. */
+    if (s->accepted && s->rank != RANK_PLACEHOLDER) {
         session_tell_owner(s, text);
     }
     session_send_off(s, text);

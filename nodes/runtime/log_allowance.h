@@ -7,7 +7,7 @@
  *   below it                          may take half, so that the node can still restart
  *   no further segment fits           may take most of the reserved segments and of the memtables
  *
- * Streams stop LOG_ALLOWANCE_NOTICE_S after that, or sooner if deletions are at risk. Front loop. */
+ * Streams stop LOG_ALLOWANCE_NOTICE_S after that, or sooner to protect deletions. Front loop. */
 #ifndef NODES_RUNTIME_LOG_ALLOWANCE_H
 #define NODES_RUNTIME_LOG_ALLOWANCE_H
 

@@ -9,6 +9,7 @@
 #include "base/text/strbuf.h"
 #include "media/input/pull/wire.h"
 #include "net/transfer.h"
+#include "nodes/runtime/log_allowance.h"
 #include "nodes/ingest/progress/on_air.h"
 #include "nodes/ingest/pull/attempt.h"
 #include "nodes/runtime/calls/calls.h"
@@ -346,7 +347,7 @@ static void serve_status(void *data, struct incoming *call, const void *message)
 
 static bool claim_must_wait(const struct task *t)
 {
-    return must_wait(t) || on_air_pull(t);
+    return must_wait(t) || on_air_pull(t) || log_allowance_is_spent();
 }
 
 int pulls_new(struct node *node, publisher_seat_cb seat, void *data, struct pulls **ret_pulls,

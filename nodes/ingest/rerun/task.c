@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/logging.h"
+#include "nodes/runtime/log_allowance.h"
 #include "nodes/ingest/progress/on_air.h"
 #include "nodes/ingest/rerun/cues.h"
 #include "nodes/ingest/rerun/reruns_priv.h"
@@ -260,6 +261,12 @@ static bool is_wanted(const struct task *t)
            playout_upcoming(t->node, all->zones, t->channel, &p) == 0 && p.n_items > 0;
 }
 
+/* On a full disk, the claims of refused tries would take the space of deletions. */
+static bool must_wait(const struct task *t)
+{
+    return on_air_rerun(t) || log_allowance_is_spent();
+}
+
 static void play(struct rerun *r)
 {
     int rc = playout_open(&r->playout);
@@ -321,6 +328,6 @@ const struct task_work rerun_work = {.kind = TASK_RERUN,
                                      .state_size = sizeof(struct rerun),
                                      .load = rerun_agendas_load,
                                      .wanted = is_wanted,
-                                     .must_wait = on_air_rerun,
+                                     .must_wait = must_wait,
                                      .start = start,
                                      .cleanup = cleanup};

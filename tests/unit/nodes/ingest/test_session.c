@@ -606,6 +606,17 @@ static void live_placeholder__outlasts_a_stall(void **state)
     assert_int_equal(w.closed, 0);
 }
 
+static void full_log__ends_a_placeholder_too(void **state)
+{
+    live_placeholder__outlasts_a_stall(state);
+    fold_a_megabyte_of_gaps();
+    measure_disk(0, 1000);
+    virtual_env_run(&w.env, 6 * (uint64_t)SECOND_US);
+    measure_disk(512, 1);
+    assert_int_equal(w.closed, 1);
+    assert_string_equal(w.refusal, "");
+}
+
 int main(void)
 {
 #define TEST(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
@@ -646,6 +657,7 @@ int main(void)
         TEST(stalled_session__stays_and_is_reported_while_its_encoder_sends),
         TEST(full_disk__is_shown_to_the_owner_until_parts_are_stored),
         TEST(full_log__ends_a_stream_after_its_allowance_and_the_notice),
+        TEST(full_log__ends_a_placeholder_too),
         TEST(full_log__refuses_an_encoder_without_any_record),
         TEST(encoder__is_disconnected_after_a_minute_without_media),
         TEST(refused_encoder__is_reported),
