@@ -13,7 +13,6 @@
 #include "nodes/ingest/browser/input.h"
 #include "nodes/ingest/grace/grace.h"
 #include "nodes/ingest/machine.h"
-#include "nodes/runtime/log_allowance.h"
 #include "nodes/ingest/placeholder.h"
 #include "nodes/ingest/pull/pulls.h"
 #include "nodes/ingest/reach.h"
@@ -27,6 +26,7 @@
 #include "nodes/ingest/udp/whip_publisher.h"
 #include "nodes/runtime/calls/calls.h"
 #include "nodes/runtime/condition.h"
+#include "nodes/runtime/log_allowance.h"
 #include "nodes/services/encoders/path_check.h"
 #include "nodes/services/forwarding/isolation.h"
 #include "nodes/site/stream_settings.h"
@@ -364,7 +364,8 @@ static void offer_placeholder(void *data, const struct lifecycle_channel *c, uin
     const struct config *config = in->node->config;
     struct stream_settings settings;
     if (silent_ms <= config->media_part_ms || silent_ms >= config->media_grace_ms ||
-        c->end_us == 0 || in->reach.cut_off || rank_of_label(c->encoder) == RANK_PLACEHOLDER || log_allowance_is_spent()) {
+        c->end_us == 0 || in->reach.cut_off || rank_of_label(c->encoder) == RANK_PLACEHOLDER ||
+        log_allowance_is_spent()) {
         return;
     }
     if (isolation_is_evident(in->node)) {

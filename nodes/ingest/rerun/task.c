@@ -4,10 +4,10 @@
 #include <string.h>
 
 #include "base/logging.h"
-#include "nodes/runtime/log_allowance.h"
 #include "nodes/ingest/progress/on_air.h"
 #include "nodes/ingest/rerun/cues.h"
 #include "nodes/ingest/rerun/reruns_priv.h"
+#include "nodes/runtime/log_allowance.h"
 #include "nodes/services/encoders/refusal.h"
 #include "nodes/site/budget/storage.h"
 #include "views/accounts/accounts.h"
