@@ -230,6 +230,9 @@ static bool may_follow(struct lifecycle *l, const struct op *op, struct position
     if (omitted <= 0) {
         return omitted == 0;
     }
+    if (is_source(op) && removals_cover(l, op, last.msn, next.msn)) {
+        return true;
+    }
     int64_t allowed = may_omit(l, op, last.place, next.place);
     return omitted <= allowed || losses_excuse(l, op, last.msn, next.msn, allowed);
 }
@@ -251,6 +254,7 @@ static void judge_end(struct lifecycle *l, const struct op *op, struct position 
     int64_t allowed = may_omit(l, op, last.place, end_place(op));
     losses_check_recorded(l, op, last.msn, INT64_MAX);
     if (top != NULL && MSN_OF(*top) > last.msn + allowed &&
+        !(is_source(op) && removals_cover(l, op, last.msn, MSN_OF(*top) + 1)) &&
         !losses_excuse(l, op, last.msn, INT64_MAX, allowed)) {
         report_anomaly(l->r, "lost-part",
                        "{:channel %lld :part [%lld %lld] :last-msn %lld :index %lld}",

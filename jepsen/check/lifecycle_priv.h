@@ -71,6 +71,8 @@ void archive_check(struct lifecycle *l);
 /* removals.c; the first runs before the others */
 void removals_check(struct lifecycle *l);
 void removals_segment(struct lifecycle *l, const struct op *op, int64_t msn, bool gone);
+/* The source's segments between these numbers were cut, so the homes have dropped their bytes. */
+bool removals_cover(struct lifecycle *l, const struct op *op, int64_t after, int64_t before);
 void removals_listed(struct lifecycle *l, const struct op *op, int64_t broadcast);
 bool removals_may_lack(struct lifecycle *l, int64_t broadcast);
 /* losses.c. A :vod lacks the segments between the numbers `after` and `before`. */

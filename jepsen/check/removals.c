@@ -10,7 +10,8 @@
 #define WHOLE              (-1) /* in place of a segment's number */
 #define IN_FLIGHT_SEGMENTS 17   /* 31 s: the most that a cut up to now takes of later video */
 #define SEGMENTS_MAX       65536
-enum { UNTOUCHED, PERHAPS, CERTAINLY };
+#define NEAR_SEGMENTS      2 /* what it usually takes */
+enum { UNTOUCHED, IF_DELAYED, PERHAPS, CERTAINLY };
 
 static int64_t broadcast_of(const struct op *op)
 {
@@ -40,10 +41,10 @@ static void note_following(struct lifecycle *l, const struct op *op, int64_t msn
         return;
     }
     const struct edn *s = edn_at(edn_get(l->ops->at[source].value, "segments"), 0);
-    for (; s != NULL && n > 0; s = s->next) {
+    for (int64_t i = 0; s != NULL && i < n; s = s->next) {
         if (edn_int(edn_at(s, 0), -1) > msn) {
-            note(l, op, edn_int(edn_at(s, 0), -1), PERHAPS);
-            n--;
+            note(l, op, edn_int(edn_at(s, 0), -1), i < NEAR_SEGMENTS ? PERHAPS : IF_DELAYED);
+            i++;
         }
     }
 }
@@ -88,6 +89,16 @@ void removals_segment(struct lifecycle *l, const struct op *op, int64_t msn, boo
     if (how == (gone ? UNTOUCHED : CERTAINLY)) {
         report(l, gone ? "cut-too-much" : "cut-served", op, msn);
     }
+}
+
+bool removals_cover(struct lifecycle *l, const struct op *op, int64_t after, int64_t before)
+{
+    for (int64_t msn = after + 1; msn < before; msn++) {
+        if (table_get(&l->removed, broadcast_of(op), msn, UNTOUCHED) < PERHAPS) {
+            return false;
+        }
+    }
+    return true;
 }
 
 void removals_listed(struct lifecycle *l, const struct op *op, int64_t broadcast)
