@@ -5,6 +5,7 @@
 #include "model.h"
 
 #define PUBLISH_NS SIM_S
+#define SILENCE_MS 15000
 
 /* The checks run where the state changes, and not after each event. */
 void check_process(struct process *p)
@@ -73,6 +74,21 @@ void check_stored(struct worker *w, uint64_t base, uint64_t last, unsigned settl
         if (v->is_shown && !v->is_recorded && (v->holders & reached) == 0 && !may_lose_video()) {
             sim_violate(SIM_LOST, "the bytes of entry %td of worker %u", v - w->videos, w->epoch);
         }
+    }
+}
+
+void check_patience(const struct settling *s)
+{
+    const struct journal_membership *members = &s->settler.members;
+    const uint64_t waited_ms = now_ms() - s->settler.began_ms;
+    unsigned n_lost = 0;
+    for (const struct journal_seat *seat = members->at; seat < members->at + members->n; seat++) {
+        const struct journal_member *m = model.nodes[seat->node].members[s->worker->epoch];
+        n_lost += m == NULL || m->incarnation != seat->incarnation;
+    }
+    if (n_lost < members->quorum && waited_ms < SILENCE_MS) {
+        sim_violate(SIM_LOST, "worker %u is given up after %" PRIu64 " ms", s->worker->epoch,
+                    waited_ms);
     }
 }
 

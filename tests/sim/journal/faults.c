@@ -191,6 +191,9 @@ static void begin_fault(void)
     }
     f.peer = &model.nodes[sim_between(1, N_NODES)];
     f.until_ns = sim.now_ns + sim_below(sim_one_in(2) ? SIM_S : 8 * SIM_S);
+    if (sim_one_in(16)) {
+        f.until_ns += JOURNAL_SLOW_PATIENCE_MS * SIM_MS;
+    }
     sim_say("fault: %s until %.1f, node n%u, peer n%u", kind->name, (double)f.until_ns / 1e9,
             f.node->id, f.peer->id);
     if (kind->n_failures > 0) {

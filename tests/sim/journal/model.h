@@ -60,7 +60,7 @@ struct settling {
     struct worker *worker;
     struct journal_settler settler;
     uint64_t base; /* of the adopted tail */
-    uint64_t retry_ns;
+    uint64_t retry_ns, confirmed_ns;
 };
 
 enum home_role { ROLE_NONE, ROLE_HOME, ROLE_LEAVING };
@@ -139,6 +139,7 @@ struct message {
 };
 
 bool net_reaches(unsigned from, unsigned to);
+bool net_reaches_log(unsigned node);
 /* False: the node has refused the connection. */
 bool net_send(const struct message *m);
 void net_reply(const struct message *request, struct message *reply);
@@ -174,6 +175,8 @@ void check_shown(struct worker *w, struct video *v);
 void check_playlists(struct model_node *n, const uint64_t ends[N_SERIES]);
 /* A settler needs the bytes of these entries. */
 void check_stored(struct worker *w, uint64_t base, uint64_t last, unsigned settler);
+/* The settler gives up on the missing seals. */
+void check_patience(const struct settling *s);
 void check_closed(struct worker *w, bool is_complete);
 void check_copies(const struct worker *w);
 void check_publishing(const struct worker *w);

@@ -24,6 +24,11 @@ bool net_reaches(unsigned from, unsigned to)
     return p != NULL && !lasts(p->busy_until_ns) && is_linked(from, to) && is_linked(to, from);
 }
 
+bool net_reaches_log(unsigned node)
+{
+    return !lasts(model.no_quorum_ns) && is_linked(node, THE_LOG) && is_linked(THE_LOG, node);
+}
+
 static void post(const struct message *m, struct process *receiver, void (*fn)(struct event *event))
 {
     static uint64_t last_ns[N_NODES + 1][N_NODES + 1];

@@ -3,6 +3,8 @@
 #include "model.h"
 
 #define RETRY_NS (300 * SIM_MS)
+/* A home that has not reached the log for so long declares nothing lost. */
+#define CONFIRMED_NS (2 * SIM_S)
 
 /* NULL: the message is for an earlier one. */
 static struct settling *settling_of(const struct message *m)
@@ -48,6 +50,7 @@ static void ask(struct settling *s, struct message *m, unsigned node)
 {
     m->to = node;
     if (!net_send(m)) {
+        journal_settler_stopped(&s->settler, node);
         journal_settler_unreachable(&s->settler, node);
     }
 }
@@ -57,6 +60,13 @@ static void act(struct model_node *n, struct settling *s)
     const struct journal_settler *settler = &s->settler;
     struct message m = {.from = n->id, .worker = s->worker, .serial = s->serial};
     enum journal_settle_action action = journal_settler_action(settler, now_ms());
+    if (action != JOURNAL_SETTLE_CLOSE_COMPLETE && !lasts(s->confirmed_ns + CONFIRMED_NS)) {
+        s->serial = 0;
+        return;
+    }
+    if (action == JOURNAL_SETTLE_CLOSE_INCOMPLETE) {
+        check_patience(s);
+    }
     m.receive = action == JOURNAL_SETTLE_WAIT ? on_seal : on_verdict;
     if (action == JOURNAL_SETTLE_WAIT) {
         ask(s, &m, s->worker->node);
@@ -88,8 +98,12 @@ void settling_tick(struct model_node *n)
         sim_one_in(sim.seed % 3 == 0 ? 60 : 10)) {
         sim_say("n%u settles worker %u, version %u", n->id, view->worker->epoch,
                 view->members.version);
-        *s = (struct settling){.serial = ++serial, .worker = view->worker};
+        *s = (struct settling){
+            .serial = ++serial, .worker = view->worker, .confirmed_ns = sim.now_ns};
         journal_settler_init(&s->settler, &view->members, view->worker->node, now_ms());
+    }
+    if (net_reaches_log(n->id) && lasts(s->confirmed_ns + CONFIRMED_NS)) {
+        s->confirmed_ns = sim.now_ns;
     }
     if (s->serial != 0 && !lasts(s->retry_ns)) {
         s->retry_ns = sim.now_ns + RETRY_NS;
