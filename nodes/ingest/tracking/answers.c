@@ -58,11 +58,11 @@ static int write_copy(const struct poll *p, struct bytes *out)
     const char *channel = p->request->name;
     struct channel_copy copy = {.offset = offset_of(views, channel),
                                 .live = published_live(p->answers->node, channel),
-                                .recorded = recorded_end_of(lifecycle_live(views, channel)),
                                 .is_log_full = log_allowance_is_spent()};
     if (!is_fit(p->answers, channel) || copy.offset < p->request->from) {
         return WEIR_EUNAVAILABLE;
     }
+    copy.recorded = recorded_end_past_cuts(lifecycle_live(views, channel), copy.live);
     if (copy.live == NULL) {
         channel_end_read(views, channel, &copy.end);
     }

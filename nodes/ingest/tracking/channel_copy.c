@@ -3,6 +3,7 @@
 #include <jansson.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/text/strbuf.h"
 #include "proto/checksummed.h"
@@ -61,6 +62,19 @@ struct recorded_end recorded_end_of(const struct lifecycle_channel *channel)
         return (struct recorded_end){.session_epoch = LIFECYCLE_NO_EPOCH};
     }
     return (struct recorded_end){source->session_epoch, source->next_msn, source->end_us};
+}
+
+struct recorded_end recorded_end_past_cuts(const struct lifecycle_channel *recorded,
+                                           const struct lifecycle_channel *published)
+{
+    struct recorded_end end = recorded_end_of(recorded);
+    const struct recorded_end shown = recorded_end_of(published);
+    const int64_t cut_us = published != NULL ? MIN(published->cut_us, shown.end_us) : 0;
+    if (cut_us > end.end_us) {
+        end.session_epoch = shown.session_epoch;
+        end.end_us = cut_us;
+    }
+    return end;
 }
 
 /* --- Writing --- */

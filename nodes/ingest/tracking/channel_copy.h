@@ -11,8 +11,8 @@
  *   a segment    [msn, start in microseconds, whether it begins with a key frame]
  *
  * `live` has the published video, and may have floor_msn. While a journal is open, the copy also
- * has recorded: [session, msn, end_us] of the source in the log. It has log_full (true) while the
- * home's allowance is spent (nodes/runtime/log_allowance.h).
+ * has recorded: [session, msn, end_us] from recorded_end_past_cuts. It has log_full (true) while
+ * the home's allowance is spent (nodes/runtime/log_allowance.h).
  *
  * Ids of 64 bits are written as signed numbers. Other members of `live` are not set. Renditions
  * have the segments of their last minute, and those only their first part. Pure but for reading the
@@ -41,6 +41,10 @@ struct recorded_end {
 };
 /* `channel` may be NULL. */
 struct recorded_end recorded_end_of(const struct lifecycle_channel *channel);
+/* The same, but its time is behind all cut video. After a lost journal, a browser sends the later
+ * frames again, and no cut applies to its new session. Both channels may be NULL. */
+struct recorded_end recorded_end_past_cuts(const struct lifecycle_channel *recorded,
+                                           const struct lifecycle_channel *published);
 
 struct channel_copy {
     int64_t offset;                       /* of the view: the next one to fold */

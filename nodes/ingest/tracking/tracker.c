@@ -56,7 +56,8 @@ const struct lifecycle_channel *tracker_live(const struct tracker *t)
 struct recorded_end tracker_recorded(const struct tracker *t)
 {
     if (uses_view(t)) {
-        return recorded_end_of(lifecycle_live(t->node->views, t->channel));
+        return recorded_end_past_cuts(lifecycle_live(t->node->views, t->channel),
+                                      published_live(t->node, t->channel));
     }
     return t->has_copy ? t->copy.recorded : recorded_end_of(NULL);
 }

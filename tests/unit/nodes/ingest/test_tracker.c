@@ -261,9 +261,28 @@ static void tracker__learns_of_a_full_log_from_the_home(void **state)
     assert_false(tracker_is_log_full(&w.tracker));
 }
 
+static void recorded_end__leaves_no_cut_video_to_send_again(void **state)
+{
+    (void)state;
+    struct lifecycle_rendition stored = {.session_epoch = 7, .next_msn = 2, .end_us = 4000};
+    struct lifecycle_rendition shown = {.session_epoch = 9, .next_msn = 10, .end_us = 20000};
+    const struct lifecycle_channel recorded = {.n_renditions = 1, .renditions = {&stored}};
+    struct lifecycle_channel published = {.n_renditions = 1, .renditions = {&shown}};
+    published.cut_us = 2000;
+    struct recorded_end end = recorded_end_past_cuts(&recorded, &published);
+    assert_true(end.session_epoch == 7 && end.end_us == 4000);
+    published.cut_us = 12000;
+    end = recorded_end_past_cuts(&recorded, &published);
+    assert_true(end.session_epoch == 9 && end.end_us == 12000 && end.next_msn == 2);
+    published.cut_us = 21000;
+    assert_int_equal(recorded_end_past_cuts(&recorded, &published).end_us, 20000);
+    assert_int_equal(recorded_end_past_cuts(NULL, NULL).end_us, 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(recorded_end__leaves_no_cut_video_to_send_again),
         TEST(tracker__has_published_and_recorded_video_away_from_the_homes),
         cmocka_unit_test(copy__reads_and_writes_the_golden_file),
         cmocka_unit_test(copy_with_a_journal__reads_and_writes_the_golden_file),
