@@ -275,6 +275,15 @@ uint64_t lifecycle_highest_msn(const struct lifecycle_channel *c)
     return msn;
 }
 
+uint64_t lifecycle_journal_entries(const struct lifecycle_channel *c)
+{
+    uint64_t entries = 0;
+    for (unsigned i = 0; i < c->n_renditions; i++) {
+        entries += c->renditions[i]->step;
+    }
+    return entries;
+}
+
 Weir__PublishedEnd *lifecycle_published_end(const struct lifecycle_channel *published,
                                             int64_t now_ms, Weir__PublishedEnd *ret_end)
 {

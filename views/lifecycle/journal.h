@@ -22,6 +22,8 @@
 
 /* The highest next_msn of its renditions, and at least floor_msn. */
 uint64_t lifecycle_highest_msn(const struct lifecycle_channel *c);
+/* How many entries of its open journal the channel has. */
+uint64_t lifecycle_journal_entries(const struct lifecycle_channel *c);
 /* Fills and returns `ret_end`, for the field `published` of a record. `published` may be NULL.
  * NULL: it has no open journal, or its broadcast has no video yet. */
 Weir__PublishedEnd *lifecycle_published_end(const struct lifecycle_channel *published,

@@ -1,6 +1,7 @@
 /* Cuts and exports of recordings. */
 #include "nodes/api/recordings/editing.h"
 #include "nodes/services/journal/published.h"
+#include "proto/calls/media.pb-c.h"
 #include "views/lifecycle/journal.h"
 
 #include <inttypes.h>
@@ -114,6 +115,9 @@ struct cutting {
     uint64_t newest, oldest; /* of those so far */
     int64_t left_ms;         /* to cut before the oldest */
     unsigned n_polls;
+    uint64_t began_ns;
+    int64_t worker_epoch;
+    uint64_t entries; /* that this worker had made at the request */
 };
 
 static json_t *purge_json(const struct api_request *req, const struct cutting *c)
@@ -214,6 +218,21 @@ static bool continues_stream(const struct api_request *req, uint64_t id)
     return lifecycle_broadcast(req->views, req->name, id, &b) == 0 && b.since_ms != b.started_ms;
 }
 
+/* The last seconds count from the request, but live video has continued while that waited. */
+static void include_wait(const struct api_request *req, struct api_range *range)
+{
+    const struct cutting *c = req->state;
+    struct env *env = req->node->env;
+    Weir__PublishedEnd end;
+    if (lifecycle_published_end(published_live(req->node, req->name), env_wall_ms(env), &end) ==
+        NULL) {
+        return;
+    }
+    const int64_t waited_ms = (int64_t)((env_now_ns(env) - c->began_ns) / 1000000);
+    range->asked_ms += MAX(waited_ms - end.idle_ms, 0);
+    range->from_ms = MAX(range->to_ms - range->asked_ms, 0);
+}
+
 static void cut_range(struct api_request *req)
 {
     struct cutting *c = req->state;
@@ -227,7 +246,11 @@ static void cut_range(struct api_request *req)
     if (!may_be_empty && !check_start(req, &range, length_ms)) {
         return;
     }
-    *c = (struct cutting){range.broadcast, range.broadcast, range.asked_ms - range.to_ms, 0};
+    if (is_of_stream) {
+        include_wait(req, &range);
+    }
+    c->newest = c->oldest = range.broadcast;
+    c->left_ms = range.asked_ms - range.to_ms;
     API_STEPS(req, reply_cuts);
     if (is_of_stream) {
         API_STEPS(req, cut_later, cut_earlier);
@@ -235,14 +258,53 @@ static void cut_range(struct api_request *req)
     submit_cut(req, range.broadcast, range.from_ms, range.last ? 0 : range.to_ms);
 }
 
-/* A node that has restarted would cut less than viewers have seen. */
+/* NULL: the request is not about video that a journal may have. */
+static const struct lifecycle_channel *journaled_stream(struct api_request *req)
+{
+    const struct lifecycle_channel *live = published_live(req->node, req->name);
+    const uint64_t id = node_id_parse(api_text(req, "broadcast"));
+    return live != NULL && live->journal.is_open && (id == 0 || seems_live(req, id)) ? live : NULL;
+}
+
+/* A worker that does not respond must not prevent a cut. */
+static void on_length(void *data, int rc, const void *reply)
+{
+    struct api_request *req = data;
+    struct cutting *c = req->state;
+    const Weir__JournalLengthReply *m = reply;
+    c->entries = rc == 0 ? m->entries : 0;
+    api_resume(req);
+}
+
+/* Other homes may be ahead of this one. After a lost quorum, instant mode is ahead by minutes. */
+static void ask_worker(struct api_request *req)
+{
+    struct cutting *c = req->state;
+    const struct lifecycle_channel *live = journaled_stream(req);
+    const struct config_node *worker =
+        live != NULL ? node_named(req->node, live->worker_node) : NULL;
+    const json_t *to = json_object_get(req->body, "to_ms");
+    if (worker == NULL ||
+        (to != NULL && json_integer_value(to) <= lifecycle_live_size(live).us / 1000)) {
+        return;
+    }
+    Weir__JournalLengthRequest m = WEIR__JOURNAL_LENGTH_REQUEST__INIT;
+    m.channel = req->name;
+    m.worker_epoch = c->worker_epoch = live->worker_epoch;
+    api_call(req, worker, &m.base, on_length);
+}
+
+/* A node that has restarted, or is behind the worker, would cut less than viewers have seen. */
 static void await_published(struct api_request *req)
 {
     struct cutting *c = req->state;
-    const struct lifecycle_channel *live = lifecycle_live(req->views, req->name);
-    const uint64_t id = node_id_parse(api_text(req, "broadcast"));
-    if (live != NULL && (id == 0 || seems_live(req, id)) &&
-        !published_is_known(req->node, req->name)) {
+    const struct lifecycle_channel *live = journaled_stream(req);
+    if (live == NULL) {
+        return;
+    }
+    const bool is_behind =
+        live->worker_epoch == c->worker_epoch && lifecycle_journal_entries(live) < c->entries;
+    if (is_behind || !published_is_known(req->node, req->name)) {
         editing_poll(req, &c->n_polls, await_published,
                      "this node has not caught up with the live video");
     }
@@ -250,8 +312,10 @@ static void await_published(struct api_request *req)
 
 static void post_cut(struct api_request *req)
 {
-    if (api_state(req, sizeof(struct cutting)) != NULL) {
-        API_STEPS(req, await_published, cut_range);
+    struct cutting *c = api_state(req, sizeof(*c));
+    if (c != NULL) {
+        c->began_ns = env_now_ns(req->node->env);
+        API_STEPS(req, ask_worker, await_published, cut_range);
     }
 }
 

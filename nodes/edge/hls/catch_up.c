@@ -10,6 +10,7 @@
 #include "nodes/services/journal/published.h"
 #include "nodes/upstream/confirmation.h"
 #include "proto/calls/media.pb-c.h"
+#include "views/lifecycle/journal.h"
 
 /* Outlasts the settling of a journal, because some players give up at their first 503. */
 #define UNKNOWN_WAIT_US 6000000
@@ -101,11 +102,7 @@ static void count_received(struct catch_up *u)
         u->round = ROUND_IDLE;
         return;
     }
-    uint64_t entries = 0;
-    for (unsigned i = 0; i < c->n_renditions; i++) {
-        entries += c->renditions[i]->step;
-    }
-    if (entries >= u->entries) {
+    if (lifecycle_journal_entries(c) >= u->entries) {
         u->round = ROUND_IDLE;
         u->current_us = u->asked_us;
     }

@@ -70,6 +70,16 @@ test('cues, cuts and clips count from the published end', async (t) => {
   await erased(cluster, [secret]);
 });
 
+test('a range cuts unrecorded video only if it ends beyond the recorded length', async (t) => {
+  const { node, mara, broadcast, pathOf, newest } = await startWithBacklog(t);
+  const { duration_ms } = await mara.timeline(broadcast);
+  await mara.must('POST', '/cut', { from_ms: 0, to_ms: duration_ms });
+  assert.equal(await statusOf(node, pathOf(24)), 200);
+  const shown = (await newest()) - 1;
+  await mara.must('POST', '/cut', { from_ms: 0, to_ms: Number.MAX_SAFE_INTEGER });
+  assert.equal(await statusOf(node, pathOf(shown)), 410);
+});
+
 test('a clip that ends in the open segment has its full length', async (t) => {
   const { disk, mara, answers, pathOf, newest } = await startWithBacklog(t);
   disk.thaw();
