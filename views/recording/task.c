@@ -162,6 +162,7 @@ int recording_fold_task(struct lifecycle_fold *f, const Weir__TaskStep *m)
         return finish(f, &r, m->kind, t);
     }
     if (m->step == TASK_CLAIM && exports) {
+        f->outcome->discards = r.export_epoch != 0; /* the pieces of an earlier run */
         rc = restart_export(&r, t);
     } else if (m->step == TASK_PROGRESS && m->size > 0) {
         rc = add_piece(&r, t, m);

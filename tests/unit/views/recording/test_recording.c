@@ -286,6 +286,19 @@ static int64_t claim(void)
     return f.next - 1;
 }
 
+static void export__discards_the_pieces_of_an_earlier_run(void **state)
+{
+    (void)state;
+    grow(0, 12);
+    OK(feed_end(&f, f.session));
+    OK(feed_task(&f, TASK_EXPORT, TASK_REQUEST, 0));
+    OK(feed_task(&f, TASK_EXPORT, TASK_CLAIM, 0));
+    assert_false(f.outcome.discards);
+    f.now_ms += task_lease_ms(TASK_EXPORT);
+    OK(feed_task(&f, TASK_EXPORT, TASK_CLAIM, 0));
+    assert_true(f.outcome.discards);
+}
+
 static void move__frees_the_disks_only_when_its_current_claim_is_done(void **state)
 {
     (void)state;
@@ -438,6 +451,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(files__stay_while_a_worker_can_commit_them, setup,
                                         teardown),
         cmocka_unit_test_setup_teardown(clips__are_limited_in_length_and_per_day, setup, teardown),
+        cmocka_unit_test_setup_teardown(export__discards_the_pieces_of_an_earlier_run, setup,
+                                        teardown),
         cmocka_unit_test_setup_teardown(move__frees_the_disks_only_when_its_current_claim_is_done,
                                         setup, teardown),
         cmocka_unit_test_setup_teardown(retention__by_an_outdated_limit_is_rejected, setup,
