@@ -319,7 +319,8 @@ static void log__keeps_up_with_many_init_segments(void **state)
     for (unsigned i = 0; i < 2 * JOURNAL_AHEAD_STARTS; i++) {
         add_start();
         send_segments(1, FROZEN);
-        assert_true(i - (recorder_step(alice.recorder, 0) / 2) < JOURNAL_AHEAD_STARTS);
+        const unsigned n_logged = fake.n_records / 3; /* a start and two parts */
+        assert_true(i - n_logged < JOURNAL_AHEAD_STARTS);
     }
 }
 
