@@ -7,7 +7,6 @@ import { hasMeFailed, loadMe, me } from '../app/session';
 import { toast } from '../app/toast';
 import { LiveAudienceNote } from '../audience/note';
 import { useUser } from '../app/use_user';
-import { Activity } from '../golive/activity';
 import { About } from '../golive/about';
 import { EncoderNote, Health, RecordingNote, useHealth } from '../golive/health';
 import { Key } from '../golive/key';
@@ -18,7 +17,6 @@ import { CardsLoading } from '../parts/cards';
 import { Empty } from '../parts/empty';
 import { Icon } from '../parts/icon';
 import { later } from '../parts/later';
-import { PlaybackFigures } from '../parts/playback';
 import { explain } from '../parts/problem';
 import { Room } from '../parts/room';
 import { Tabs } from '../parts/tabs';
@@ -32,6 +30,11 @@ const Restream = later(async () => (await import('../golive/restream')).Restream
 const FirstStepsNote = later(async () => (await import('../admin/steps')).FirstStepsNote, () => null);
 const Chart = later(async () => (await import('../parts/chart')).Chart, () => <div class="chart-bed" aria-busy="true" />);
 const BrowserStudio = later(async () => (await import('../studio/panel')).Panel, () => null);
+const Activity = later(async () => (await import('../golive/activity')).Activity, () => null);
+const PlaybackFigures = later(
+  async () => (await import('../parts/playback')).PlaybackFigures,
+  () => null,
+);
 const OutageNote = later(async () => (await import('../golive/outage')).OutageNote, () => null);
 const OutageStudio = later(async () => (await import('../golive/outage')).OutageStudio);
 
