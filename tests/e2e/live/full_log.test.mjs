@@ -26,6 +26,7 @@ let cluster, node, disk, channel, encoder, recorded, unrecorded;
 
 before(async () => {
   cluster = await Cluster.start(CONFIG, undefined, 1, {
+    https: true,
     direct: 'only the disk matters',
     prepare(n) {
       disk = join(n.dir, 'disk');
@@ -74,6 +75,17 @@ test('on a nearly full disk, old records of lifecycle make room', async () => {
   await until('free space', () => freeBytes() > 72 * MIB);
   assert.ok((await startOf('lifecycle')) > 0);
   assert.equal(await startOf('chat'), 0);
+});
+
+test('a retention that the operator has set stays', async () => {
+  await node.kill('SIGTERM');
+  cluster.rewrite(node, CONFIG.replace('lifecycle partitions=1', '$& retain_ms=7d'));
+  node.start();
+  await until('the start', () => node.get('/readyz'));
+  const start = await startOf('lifecycle');
+  await append('lifecycle', 4 * MIB);
+  await grows('weir_snapshots_confirmed_total', 12);
+  assert.equal(await startOf('lifecycle'), start);
 });
 
 test('without a free byte, streams stop while log-in and deletion still work', async () => {

@@ -608,6 +608,7 @@ static void live_placeholder__outlasts_a_stall(void **state)
 
 static void full_log__ends_a_placeholder_too(void **state)
 {
+    memcpy(w.channel.name, "alice", sizeof("alice"));
     live_placeholder__outlasts_a_stall(state);
     fold_a_megabyte_of_gaps();
     measure_disk(0, 1000);
