@@ -28,7 +28,7 @@ async function watchUpTo(seconds) {
 before(async () => {
   cluster = await Cluster.start(`${SMALL}media.ladder = none\nrelay.steering = no`);
   [node, ...others] = cluster.nodes;
-  relay = await Relay.start(cluster);
+  relay = await Relay.start(cluster, { trusted: true });
   const club = await studio(cluster, 'club');
   const { playlist } = await club.record(4);
   await club.must('PUT', '/audience', { audience: 'password', password: PASSWORD });
