@@ -1,6 +1,7 @@
 /* The course of a run: faults, then calm, and then the stream ends. */
 #include <inttypes.h>
 #include <stdio.h>
+#include <sys/param.h>
 
 #include "campaign.h"
 #include "model.h"
@@ -86,6 +87,7 @@ static void run(void)
     sim_run_until(sim.now_ns + (TROUBLE_S * SIM_S));
     sim.healing = true;
     model.disks_stuck_ns = 0;
+    sim_run_until(MAX(sim.now_ns, model.no_quorum_ns));
     check_recovery();
 }
 

@@ -88,7 +88,8 @@ void journal_settler_refused(struct journal_settler *s)
 static uint64_t members_patience_ms(const struct journal_settler *s)
 {
     unsigned n_lost = (unsigned)__builtin_popcount((s->answered | s->stopped) & ~s->sealed);
-    return n_lost < s->members.quorum ? JOURNAL_SLOW_PATIENCE_MS : JOURNAL_SETTLE_PATIENCE_MS;
+    bool may_be_slow = n_lost < s->members.quorum && !fault_on("journal_impatient");
+    return may_be_slow ? JOURNAL_SLOW_PATIENCE_MS : JOURNAL_SETTLE_PATIENCE_MS;
 }
 
 enum journal_settle_action journal_settler_action(const struct journal_settler *s, uint64_t now_ms)
