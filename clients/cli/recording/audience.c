@@ -7,7 +7,7 @@
 #include "views/accounts/audience.h"
 
 #define CLI_ARGS struct admin_call
-#define AUDIENCE "/api/channels/$0/audience"
+#define AUDIENCE ADMIN_CHANNEL_PATH "/audience"
 
 static void take_broadcast(struct cli_parser *p, char *id)
 {

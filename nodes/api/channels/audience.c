@@ -371,24 +371,36 @@ static const char *const live_reaches[] = {
         OPTIONAL("password", STRING, .min = PASSWORD_MIN, .max = AUDIENCE_PASSWORD_MAX,            \
                  .code = "bad_request", DEFERRED),                                                 \
         OPTIONAL("guests", STRINGS, .items_max = AUDIENCE_GUESTS_MAX), AUDIENCE_GROUPS_FIELD
+#define CHANNEL_CHANGE                                                                             \
+    TAKES(AUDIENCE_FIELDS, OPTIONAL("applies_to", STRING, ONE_IN(channel_reaches)))
+#define BROADCAST_CHANGE                                                                           \
+    TAKES(AUDIENCE_FIELDS, OPTIONAL("running", FLAG), OPTIONAL("publish", FLAG),                   \
+          OPTIONAL("applies_to", STRING, ONE_IN(live_reaches)))
 
 const struct endpoint api_audience[] = {
     API_ROW("GET", "/api/channels/NAME/audience", API_OWNER, AT_HOME, UNCACHED, get_audience, NULL,
             "AudienceSettings", "who may watch", .catch_up = WITH_ACCOUNTS),
     API_ROW("PUT", "/api/channels/NAME/audience", API_OWNER, AT_HOME, NO_PURGE, put_audience,
-            TAKES(AUDIENCE_FIELDS, OPTIONAL("applies_to", STRING, ONE_IN(channel_reaches))),
-            "AudienceSettings", "changes that", .limit = LIMIT_CHANNEL_CHANGES),
+            CHANNEL_CHANGE, "AudienceSettings", "changes that", .limit = LIMIT_CHANNEL_CHANGES),
     API_ROW("GET", "/api/channels/NAME/audience/ID", API_OWNER, AT_HOME, UNCACHED, get_audience,
             NULL, "AudienceSettings",
             "who may watch that broadcast; with `live`, the running one and the next ones",
             .catch_up = WITH_ACCOUNTS),
     API_ROW("PUT", "/api/channels/NAME/audience/ID", API_OWNER, AT_HOME, NO_PURGE, put_audience,
-            TAKES(AUDIENCE_FIELDS, OPTIONAL("running", FLAG), OPTIONAL("publish", FLAG),
-                  OPTIONAL("applies_to", STRING, ONE_IN(live_reaches))),
-            "AudienceSettings", "changes that", .limit = LIMIT_CHANNEL_CHANGES),
+            BROADCAST_CHANGE, "AudienceSettings", "changes that", .limit = LIMIT_CHANNEL_CHANGES),
     API_ROW("POST", "/api/channels/NAME/audience-preview", API_OWNER, AT_HOME, NO_PURGE,
             post_preview, TAKES(AUDIENCE_FIELDS, OPTIONAL("broadcast", STRING)), "AudiencePreview",
             "what such a change would do; `broadcast` is its ID"),
+    API_ROW("GET", "/api/admin/channels/NAME/audience", API_OPERATOR, AT_HOME, UNCACHED,
+            get_audience, NULL, "AudienceSettings", "who may watch a channel",
+            .catch_up = WITH_ACCOUNTS),
+    API_ROW("PUT", "/api/admin/channels/NAME/audience", API_OPERATOR, AT_HOME, NO_PURGE,
+            put_audience, CHANNEL_CHANGE, "AudienceSettings", "changes that"),
+    API_ROW("GET", "/api/admin/channels/NAME/audience/ID", API_OPERATOR, AT_HOME, UNCACHED,
+            get_audience, NULL, "AudienceSettings", "who may watch a broadcast, or `live`",
+            .catch_up = WITH_ACCOUNTS),
+    API_ROW("PUT", "/api/admin/channels/NAME/audience/ID", API_OPERATOR, AT_HOME, NO_PURGE,
+            put_audience, BROADCAST_CHANGE, "AudienceSettings", "changes that"),
     API_ROW("GET", "/api/admin/audience", API_OPERATOR, AT_ANY, UNCACHED, get_site_audience, NULL,
             "SiteAudience", "whether the site is `private`"),
     API_ROW("PUT", "/api/admin/audience", API_OPERATOR, AT_ANY, NO_PURGE, put_site_audience,
