@@ -175,6 +175,13 @@ export interface Routes {
   'POST /api/verify': [{ code: string }, object];
   'PUT /api/admin/audience': [{ private: boolean }, A.SiteAudience];
   'PUT /api/admin/channels/*/address': [{ address: string; reason?: string }, object];
+  'PUT /api/admin/channels/*/audience': [{ audience: 'public' | 'unlisted' | 'password' |
+    'users' | 'invited' | 'subscribers'; tier?: number; password?: string; guests?: Array<string>;
+    groups?: Array<string>; applies_to?: 'new' | 'all' }, A.AudienceSettings];
+  'PUT /api/admin/channels/*/audience/*': [{ audience: 'public' | 'unlisted' | 'password' |
+    'users' | 'invited' | 'subscribers'; tier?: number; password?: string; guests?: Array<string>;
+    groups?: Array<string>; running?: boolean; publish?: boolean; applies_to?: 'new' | 'all' |
+    'stream' | 'same' }, A.AudienceSettings];
   'PUT /api/admin/channels/*/broadcasts/*/captions/*': [Blob, A.NewCaptions];
   'PUT /api/admin/channels/*/ladder': [{ ladder: string }, object];
   'PUT /api/admin/channels/*/languages': [{ languages: string }, object];
