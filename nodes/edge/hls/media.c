@@ -75,11 +75,7 @@ static bool is_live(const struct edge *e, const struct edge_path *path, const st
     if (c == NULL) {
         return false;
     }
-    /* Other reads can wait behind the writes to a frozen disk. */
-    if (path->target == EDGE_THUMB) {
-        return true;
-    }
-    if (path->target == EDGE_INIT || path->target == EDGE_VOD_THUMB) {
+    if (path->target == EDGE_INIT) {
         return path->broadcast == c->broadcast.id;
     }
     return answer->append_ms != 0 && lifecycle_active_ms(c) - answer->append_ms < LIVE_WITHIN_MS;
