@@ -51,6 +51,8 @@ test('LL-HLS continues after a crash, although the browser reports no network', 
   await page.goto(`${node.http}/mara`);
   await until('video', async () => (await playerState(page)).frames > 0);
 
+  // A stream that is briefly not ready would replace the player by chance.
+  await page.route('**/api/streams?*', (route) => route.abort());
   await node.kill('SIGKILL');
   await page.locator('.stalled').waitFor();
   node.start();
