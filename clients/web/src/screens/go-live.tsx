@@ -7,7 +7,6 @@ import { hasMeFailed, loadMe, me } from '../app/session';
 import { toast } from '../app/toast';
 import { LiveAudienceNote } from '../audience/note';
 import { useUser } from '../app/use_user';
-import { About } from '../golive/about';
 import { EncoderNote, Health, RecordingNote, useHealth } from '../golive/health';
 import { Key } from '../golive/key';
 import { tabsOf } from '../golive/tabs';
@@ -30,6 +29,7 @@ const Restream = later(async () => (await import('../golive/restream')).Restream
 const FirstStepsNote = later(async () => (await import('../admin/steps')).FirstStepsNote, () => null);
 const Chart = later(async () => (await import('../parts/chart')).Chart, () => <div class="chart-bed" aria-busy="true" />);
 const BrowserStudio = later(async () => (await import('../studio/panel')).Panel, () => null);
+const About = later(async () => (await import('../golive/about')).About, () => null);
 const Activity = later(async () => (await import('../golive/activity')).Activity, () => null);
 const PlaybackFigures = later(
   async () => (await import('../parts/playback')).PlaybackFigures,
