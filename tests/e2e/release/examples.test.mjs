@@ -40,6 +40,7 @@ const PLACEHOLDERS = [
   [/\bID\b/, `$(weir channel targets alice --json | grep -Po '"id": ?"?\\K\\w+')`],
   [/\bNODE\b/, '127.0.0.1'],
   [/\bROOM\b/, 'alice'],
+  ['--token TOKEN', '--token $TOKEN'],
   [/\b(NAME|USER|RELAY)\b/, 'bob'],
   [/^\.\/dev/, `WEIR_UP_FOLDER=${FOLDER}/up "${top}/dev"`],
 ];
