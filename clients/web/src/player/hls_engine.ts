@@ -7,7 +7,8 @@ import { showCaptions, timelineController } from './captions';
 import type { Decision, Observation } from './control/types';
 import { HlsFailover } from './hls_failover';
 import { HlsLoads } from './hls_loads';
-import { empty, play, secondsAhead, setSpeed, timeAfter, type Playback } from './playback';
+import { rememberLoadedParts } from './hls_parts';
+import { empty, isBuffered, play, secondsAhead, setSpeed, timeAfter, type Playback } from './playback';
 import { loaderWithText } from './sound_master';
 import { showLoaded } from './timed_text';
 import { renditionOf } from './variants';
@@ -248,6 +249,7 @@ export class HlsEngine implements Playback {
     });
     if (this.live) this.loads = new HlsLoads(hls, (name) => this.events.refused?.(name));
     if (this.live) this.failover = new HlsFailover(hls);
+    if (this.live) rememberLoadedParts(hls);
     hls.once(Events.LEVEL_UPDATED, () => this.events.described?.());
     hls.on(Events.LEVEL_SWITCHED, () => this.events.qualities());
     hls.on(Events.ERROR, (_e, data) => this.onError(data));
@@ -303,11 +305,4 @@ export class HlsEngine implements Playback {
     this.stalledSince = now;
     v.currentTime = edge;
   }
-}
-
-function isBuffered(v: HTMLVideoElement, at: number): boolean {
-  for (let i = 0; i < v.buffered.length; i++) {
-    if (v.buffered.start(i) <= at && at < v.buffered.end(i)) return true;
-  }
-  return false;
 }

@@ -48,6 +48,13 @@ export function rangesAhead({ buffered, currentTime }: HTMLMediaElement): { star
   return all.filter(({ start, end }) => end > start);
 }
 
+export function isBuffered(v: HTMLMediaElement, at: number): boolean {
+  for (let i = 0; i < v.buffered.length; i++) {
+    if (v.buffered.start(i) <= at && at < v.buffered.end(i)) return true;
+  }
+  return false;
+}
+
 export function bufferEnd({ buffered }: HTMLMediaElement): number {
   return buffered.length > 0 ? buffered.end(buffered.length - 1) : 0;
 }
