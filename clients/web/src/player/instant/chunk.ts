@@ -4,6 +4,7 @@ const VERSION = 1;
 const CHUNK = 24;
 const HEAD = 40;
 const HZ = 90_000;
+const SEQUENCE_AT = 20; // in the fragment's mfhd box
 const utf8 = new TextDecoder();
 
 export interface Chunk {
@@ -36,4 +37,8 @@ export function parseChunk(message: ArrayBuffer): Chunk | undefined {
     caption: utf8.decode(next(18)),
     fragment: bytes.subarray(at),
   };
+}
+
+export function isFirstOfWorker({ fragment }: Chunk): boolean {
+  return new DataView(fragment.buffer, fragment.byteOffset).getUint32(SEQUENCE_AT) === 1;
 }

@@ -5,7 +5,7 @@ import { bufferEnd, empty, mimeType, play, rangesAhead, secondsAhead, setSpeed, 
 import { nowSeconds, Sightings } from '../sightings';
 import { showPushed } from '../timed_text';
 import type { Variant } from '../variants';
-import type { Chunk } from './chunk';
+import { isFirstOfWorker, type Chunk } from './chunk';
 import { Line } from './line';
 
 const START_S = 0.2; // Chromium needs this much after a seek, and twice as much after each stall without one
@@ -169,6 +169,11 @@ export class InstantEngine implements Playback {
       this.buffer.addEventListener('updateend', () => this.append(), { signal: this.listeners.signal });
     } else if (withoutProfiles(key.codecs) !== withoutProfiles(last!.codecs)) {
       this.buffer.changeType(mimeType(key.codecs));
+    } else if (key.epoch !== last!.epoch && isFirstOfWorker(key)) {
+      // After a reconnect of the encoder, audio resumes behind a gap. A parser that finds the gap
+      // only after this key frame drops all frames up to the next one.
+      this.buffer.abort();
+      return [key.init];
     }
     return last?.init.length === key.init.length && last.init.every((byte, i) => byte === key.init[i]) ? [] : [key.init];
   }
