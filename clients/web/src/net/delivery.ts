@@ -27,6 +27,7 @@ interface Followed {
 }
 
 const followed = new Map<string, Followed>();
+let isPageFromRelay = false;
 
 const hasTicket = (channel: string) => ticketOf(channel) !== undefined;
 
@@ -37,7 +38,7 @@ async function probeRelay(origin: string, signal: AbortSignal): Promise<void> {
 }
 
 function probe(origin: string, signal: AbortSignal): Promise<unknown> {
-  const isNode = nodes.all().includes(origin) && origin !== location.origin;
+  const isNode = nodes.all().includes(origin) && !(isPageFromRelay && origin === location.origin);
   return isNode ? nodes.probe(origin, signal) : probeRelay(origin, signal);
 }
 
@@ -69,7 +70,9 @@ async function steer(channel: string, route: Route): Promise<void> {
     }
     if (needsTrust !== hasTicket(channel)) return; // a newer call steers
     const others = needsTrust ? nodes.trusted() : nodes.all();
-    await route.steer(relayOrigins(location.origin, relays ?? []), others, needsTrust);
+    const offered = relayOrigins(location.origin, relays ?? []);
+    isPageFromRelay ||= offered.includes(location.origin);
+    await route.steer(offered, others, needsTrust);
   } catch {
     // The next refresh asks again.
   }
