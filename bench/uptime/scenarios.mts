@@ -345,6 +345,13 @@ export const SCENARIOS: Record<string, Scenario> = {
     faulty: ['second', 'third'],
     jobs: 3,
   },
+  no_quorum_steered: {
+    about: 'two of three nodes are paused; the web app plays at the relay, whose lease ends',
+    fault: withPage('leader', silence('second', 'third'), PageClock),
+    site: { steers: true },
+    faulty: ['second', 'third'],
+    jobs: 3,
+  },
   single_restart: {
     about: 'the only node restarts',
     fault: restartEach,

@@ -223,7 +223,11 @@ export class PageClock extends Client {
     for (let last = { at: now(), position: 0 }; !this.isStopped; await sleep(CLOCK_STEP_MS)) {
       const position = await page.evaluate(read).catch(() => 0);
       const at = now();
-      this.#steps.push({ at, seconds: at - last.at, hasAdvanced: position > last.position });
+      const hasAdvanced = position > last.position;
+      if (hasAdvanced !== this.#steps.at(-1)?.hasAdvanced) {
+        this.failures.push({ at, message: `${hasAdvanced ? 'plays' : 'stalls'} at ${position} s` });
+      }
+      this.#steps.push({ at, seconds: at - last.at, hasAdvanced });
       last = { at, position };
     }
   }

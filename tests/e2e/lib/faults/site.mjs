@@ -38,6 +38,7 @@ const PROGRESS_LIMIT_MS = 90_000;
  * @property {number} [fronts]  further nodes without it
  * @property {boolean} [tls]
  * @property {boolean} [relay]
+ * @property {boolean} [steers]  the web app then plays at the relay
  * @property {boolean} [ext4]  disks that can be frozen or exhausted, with the nodes' log files
  * @property {boolean} [ladder]  the servers' viewers then watch different renditions
  * @property {boolean} [password]  protects the channel
@@ -83,7 +84,8 @@ export class Site {
     }
   }
 
-  async #startCluster({ nodes = 3, fronts, tls, relay, ladder, config = '', logs, prepare }) {
+  async #startCluster(options) {
+    const { nodes = 3, fronts, tls, relay, steers, ladder, config = '', logs, prepare } = options;
     const placeLog = (server) => {
       if (logs) server.log = join(logs, `${server.name}.log`);
       if (!server.machine || !this.network.usesExt4) return;
@@ -94,7 +96,7 @@ export class Site {
     const lines = [
       'log.segment_mib = 1',
       'chat.rate_ms = 0',
-      'relay.steering = no',
+      `relay.steering = ${steers ? 'yes' : 'no'}`,
       `media.ladder = ${ladder ? RUNGS.join(' ') : 'none'}`,
       tls ? '' : 'tls.plain = yes',
       config,
