@@ -131,6 +131,19 @@ static bool is_check_of_ticket(const struct endpoint_call *call)
            http_query(call->ex, WATCH_TICKET_PARAMETER) != NULL;
 }
 
+/* Even a public channel shows its title only to those who may watch it live. */
+static bool shows_protected_title(const struct node *node, const struct endpoint_call *call)
+{
+    if (strcmp(call->endpoint->path, "/api/channels/NAME") != 0 ||
+        !watch_broadcast_is_protected(node->views, call->name, WATCH_LIVE)) {
+        return false;
+    }
+    char user[NAME_LEN_MAX + 1];
+    watch_user_of(node, call->ex, user);
+    return watch_admits_broadcast(node, call->name, WATCH_LIVE, user,
+                                  http_query(call->ex, WATCH_TICKET_PARAMETER));
+}
+
 /* False: it was answered or forwarded, or it waits. Only a home knows a channel's subscribers. */
 static bool admit_watcher(const struct node *node, const struct endpoint_call *call)
 {
@@ -139,7 +152,8 @@ static bool admit_watcher(const struct node *node, const struct endpoint_call *c
     if (is_in_query && home_forward_channel(node, call->ex, channel)) {
         return false;
     }
-    if (is_check_of_ticket(call) && !relays_node_knows_rights(node->relays, call->ex, channel)) {
+    if ((is_check_of_ticket(call) || shows_protected_title(node, call)) &&
+        !relays_node_knows_rights(node->relays, call->ex, channel)) {
         return false;
     }
     uint64_t broadcast = WATCH_LIVE;

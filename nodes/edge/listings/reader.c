@@ -1,5 +1,6 @@
 #include "nodes/edge/listings/reader.h"
 
+#include "nodes/services/relays/relays.h"
 #include "nodes/site/audience/guard.h"
 
 bool list_reader_open(const struct endpoint_call *call, struct list_reader *ret_reader)
@@ -14,7 +15,11 @@ bool list_reader_open(const struct endpoint_call *call, struct list_reader *ret_
     http_keep_private(call->ex);
     watch_user_of(e->node, call->ex, ret_reader->user);
     ret_reader->sees_all = http_header(call->ex, "x-weir-secret") != NULL;
-    return !ret_reader->sees_all || node_authorised(e->node, call->ex);
+    if (ret_reader->sees_all) {
+        return node_authorised(e->node, call->ex);
+    }
+    return ret_reader->user[0] == '\0' ||
+           relays_node_knows_rights(e->node->relays, call->ex, call->name);
 }
 
 bool list_reader_sees(struct list_reader *reader, uint64_t broadcast)

@@ -16,7 +16,7 @@ struct list_reader {
     bool has_left_out;
 };
 
-/* False: the request was answered. */
+/* False: the request was answered, or returns to its handler after a confirmation. */
 bool list_reader_open(const struct endpoint_call *call, struct list_reader *ret_reader);
 bool list_reader_sees(struct list_reader *reader, uint64_t broadcast);
 /* Adds the member `is_partial` if something was left out. Returns the answer, which may be NULL. */

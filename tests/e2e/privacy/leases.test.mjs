@@ -35,8 +35,8 @@ async function read(server, path, headers) {
 
 const shared = (path, { ticket }) => `${path}ticket=${ticket}&shared=ticket`;
 const recording = ({ ticket }) => `/hls/~${ticket}/club/vod/${broadcast}.m3u8`;
-const answers = (server, path, status) =>
-  until(`${status} for ${path}`, async () => (await read(server, path)).status === status);
+const answers = (server, path, status, headers) =>
+  until(`${status} for ${path}`, async () => (await read(server, path, headers)).status === status);
 
 /** Resolves with a success that the relay has not forwarded. */
 function cached(relay, path) {
@@ -155,6 +155,16 @@ test('without a quorum, a node and its relays end video, chat and IRC', async (t
     details.map((path) => answers(node, `${path}ticket=${ann.ticket}`, status));
   await Promise.all(detailsAnswer(200));
 
+  const open = '/api/channels/foyer';
+  await cluster.channel('foyer');
+  await cluster.admin('PUT', `${open}/audience/live`, { audience: 'users' });
+  await answers(node, '/api/streams?channel=foyer', 403);
+  const titles = [open, `${open}/broadcasts?personal=1`, `${open}/clips?personal=1`];
+  const titlesAnswer = (status, headers) =>
+    titles.map((path) => answers(node, path, status, headers));
+  const asAnn = { authorization: `Bearer ${ann.token}` };
+  await Promise.all(titlesAnswer(200, asAnn));
+
   t.after(() => others.forEach((other) => other.process.kill('SIGCONT')));
   for (const other of others) other.process.kill('SIGSTOP');
   const began = Date.now();
@@ -171,6 +181,8 @@ test('without a quorum, a node and its relays end video, chat and IRC', async (t
     assert.rejects(join(node), { code: 'unavailable' }),
     ...servers.map((server) => answers(server, recording(ann), 503)),
     ...detailsAnswer(503),
+    ...titlesAnswer(503, asAnn),
+    ...titlesAnswer(200),
     ...players.map(({ closed }) => closed),
   ]);
 });
