@@ -20,15 +20,17 @@
     return controller.signal;
   });
   // Browsers remember a failed module, so a page that could not start needs a reload.
-  const restart = (isRepeated) => setTimeout(async () => {
+  const reloads = history.state?.reloads ?? 0;
+  if (reloads) history.replaceState(null, '');
+  const restart = (tries) => setTimeout(async () => {
     const options = { method: 'HEAD', signal: AbortSignal.timeout(5000) };
-    const isUp = await fetch(location.href, options).then((r) => r.status < 500, () => false);
+    const status = await fetch(location.href, options).then((r) => r.status, () => 500);
     if (document.querySelector('main > *')) return;
-    if (isUp) location.reload();
-    else restart(true);
-  }, (isRepeated ? 15000 : 1000) * (1 + Math.random()));
-  const onFailure = () =>
-    restart(performance.getEntriesByType('navigation')[0]?.type !== 'navigate');
+    if (status >= 500 || status === 429) return restart(tries + 1);
+    history.replaceState({ reloads: reloads + 1 }, '');
+    location.reload();
+  }, Math.min(4 ** tries, 60) * 1000 * (1 + Math.random()));
+  const onFailure = () => reloads < 5 && restart(reloads);
   addEventListener('startfailed', onFailure, { once: true });
   addEventListener('error', ({ target }) => target.type === 'module' && onFailure(), true);
   // The build lists each language with the address of its texts (tools/texts/plugin.mjs).

@@ -40,6 +40,26 @@ for (const script of ['index', 'texts-en', 'stage']) {
   });
 }
 
+test('a script that always fails causes five reloads, and 429 causes none', async (t) => {
+  const page = await openAs(t, browser, node, undefined, '/healthz', { viewport });
+  await page.addInitScript(() => {
+    const start = window.setTimeout;
+    window.setTimeout = (callback) => (window.timer = start(callback));
+    window.addEventListener('error', () => (window.hasFailed = true), true);
+  });
+  const methods = [];
+  await page.route('**/assets/index-*.js', (route) => route.abort());
+  await page.route('**/mara', (route) => {
+    methods.push(route.request().method());
+    return methods.length === 2 ? route.fulfill({ status: 429 }) : route.continue();
+  });
+  await page.goto(`${node.http}/mara`, { waitUntil: 'commit' });
+  await until('a page that gives up', () =>
+    page.evaluate(() => window.hasFailed && !window.timer).catch(() => false),
+  );
+  assert.equal(methods.join(' '), `GET HEAD${' HEAD GET'.repeat(5)}`);
+});
+
 test('LL-HLS continues after a crash, although the browser reports no network', async (t) => {
   const film = makeFilm(join(cluster.dir, 'live.flv'));
   const encoder = new Encoder({ film, key: mara.key, node, nodes: [node] });
