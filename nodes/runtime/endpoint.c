@@ -152,7 +152,7 @@ static bool admit_watcher(const struct node *node, const struct endpoint_call *c
     if (is_in_query && home_forward_channel(node, call->ex, channel)) {
         return false;
     }
-    if ((is_check_of_ticket(call) || shows_protected_title(node, call)) &&
+    if (node->relays != NULL && (is_check_of_ticket(call) || shows_protected_title(node, call)) &&
         !relays_node_knows_rights(node->relays, call->ex, channel)) {
         return false;
     }

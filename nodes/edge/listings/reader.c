@@ -18,7 +18,7 @@ bool list_reader_open(const struct endpoint_call *call, struct list_reader *ret_
     if (ret_reader->sees_all) {
         return node_authorised(e->node, call->ex);
     }
-    return ret_reader->user[0] == '\0' ||
+    return ret_reader->user[0] == '\0' || e->node->relays == NULL ||
            relays_node_knows_rights(e->node->relays, call->ex, call->name);
 }
 
