@@ -9,6 +9,7 @@
 #include "log/space/reserved.h"
 #include "nodes/broker/broker_priv.h"
 #include "nodes/broker/cluster/disk_speed.h"
+#include "proto/event_topics.h"
 
 #define REPORT_NS  500000000u
 #define COUNT_NS   3000000000u
@@ -26,10 +27,11 @@ bool space_reserve_is_for(const char *topic)
            strcmp(topic, "accounts") == 0;
 }
 
-/* They get half of the reserve. Without them no log is trimmed, so live streams would use it up. */
-static bool has_snapshots(const struct replica *r)
+/* Without snapshots no log is trimmed, so live streams would use up the reserve. The events of
+ * `lifecycle` must be stored before their source is trimmed, which then happens early. */
+static bool gets_half_reserve(const struct replica *r)
 {
-    return r->topic->own && strcmp(r->topic->name, CONFIG_TOPIC_SNAPSHOTS) == 0;
+    return r->topic->own && (strcmp(r->topic->name, CONFIG_TOPIC_SNAPSHOTS) == 0 || strcmp(r->topic->name, EVENT_TOPIC_LIFECYCLE) == 0);
 }
 
 uint64_t space_free_bytes_min(const struct replica *r)
@@ -38,7 +40,7 @@ uint64_t space_free_bytes_min(const struct replica *r)
     if (r->uses_reserve) {
         return 0;
     }
-    return has_snapshots(r) ? bytes / 2 : bytes;
+    return gets_half_reserve(r) ? bytes / 2 : bytes;
 }
 
 /* --- This node --- */
@@ -219,7 +221,7 @@ void space_notify_groups(struct broker *b)
         }
         unsigned n = maybe_scarce ? group_members(g, members, CONFIG_NODES_MAX) : 0;
         group_set_scarce(g,
-                         !r->uses_reserve && !has_snapshots(r) && space_is_scarce(b, members, n));
+                         !r->uses_reserve && !gets_half_reserve(r) && space_is_scarce(b, members, n));
     }
 }
 

@@ -163,6 +163,14 @@ static void snapshots__get_half_of_the_reserve(void **state)
     assert_int_equal(space_free_bytes_min(&r), 0);
 }
 
+static void lifecycle_events__continue_as_long_as_snapshots(void **state)
+{
+    (void)state;
+    static struct topic events = {.name = "weir.lifecycle", .own = true};
+    const struct replica r = {.broker = &broker, .topic = &events};
+    assert_int_equal(space_free_bytes_min(&r), MIN_MIB * MIB / 2);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
@@ -173,6 +181,7 @@ int main(void)
         TEST(space__is_scarce_when_no_majority_of_the_voters_is_above_the_limit),
         TEST(peers__are_counted_once_each_and_within_bounds),
         TEST(snapshots__get_half_of_the_reserve),
+TEST(lifecycle_events__continue_as_long_as_snapshots),
         TEST(silent_peers__are_replaced),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
