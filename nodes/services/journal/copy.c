@@ -69,6 +69,20 @@ static int receive_entry(struct journal_copy *c, const struct journal_message *m
     return rc == 0 && was_next ? WEIR_EBUSY : rc;
 }
 
+static int receive_refill(struct journal_copy *c, const struct journal_message *m,
+                          struct journal_ack *ret_ack)
+{
+    struct journal_item *item = journal_item_at(&c->member.tail, m->update.previous + 1);
+    (void)journal_member_receive(&c->member, &m->update, ret_ack);
+    if (m->body == NULL || item->body != NULL) {
+        return 0;
+    }
+    if (!journal_item_matches(item, m->body)) {
+        return WEIR_ECORRUPT;
+    }
+    return journal_item_hold(item, c->journals->node->store, m->body);
+}
+
 static void stamp_published(struct journal_copy *c)
 {
     c->stamped = MAX(c->stamped, c->member.tail.base);
@@ -94,7 +108,9 @@ int journal_copies_receive(struct journals *j, const struct journal_message *m, 
         return WEIR_ENOMEM;
     }
     int rc = 0;
-    if (m->update.kind == JOURNAL_ENTRY) {
+    if (journal_member_has_entry(&c->member, &m->update)) {
+        rc = receive_refill(c, m, &ret_ack->ack);
+    } else if (m->update.kind == JOURNAL_ENTRY) {
         rc = receive_entry(c, m, is_local, &ret_ack->ack);
     } else {
         (void)journal_member_receive(&c->member, &m->update, &ret_ack->ack);

@@ -137,8 +137,6 @@ static void move_home(const struct fault *f)
     for (unsigned id = 1; id <= N_NODES; id++) {
         if (model.nodes[id].role == ROLE_NONE) {
             sim_say("fault: n%u joins", id);
-            /* With its old records, it would get no bytes for them (docs/internals/live.md). */
-            home_forget(&model.nodes[id]);
             model.nodes[id].role = ROLE_HOME;
             f->node->role = ROLE_LEAVING;
             f->node->leaving_ns = sim.now_ns + LEAVE_NS;

@@ -59,7 +59,8 @@ void home_on_update(const struct message *m)
         *member = sim_alloc(sizeof(**member));
         journal_member_init(*member, sim_random() | 1, NULL);
     }
-    if (journal_member_receive(*member, &m->update, &reply.ack) && m->update.has_bytes) {
+    (void)journal_member_receive(*member, &m->update, &reply.ack);
+    if (journal_member_has_entry(*member, &m->update) && m->update.has_bytes) {
         ((struct video *)m->update.entry.payload)->holders |= 1U << n->id;
     }
     if (m->update.kind != JOURNAL_NOTICE) {

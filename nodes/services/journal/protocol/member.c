@@ -62,6 +62,12 @@ bool journal_member_receive(struct journal_member *m, const struct journal_updat
     return is_taken;
 }
 
+bool journal_member_has_entry(const struct journal_member *m, const struct journal_update *update)
+{
+    return update->kind == JOURNAL_ENTRY && update->incarnation == m->incarnation &&
+           update->previous >= m->tail.base && update->previous < m->tail.last;
+}
+
 struct journal_report journal_member_seal(struct journal_member *m)
 {
     m->is_sealed = true;

@@ -27,6 +27,8 @@ void journal_member_close(struct journal_member *m);
 /* True: it has taken the entry, with its payload. Send the acknowledgement, except for a notice. */
 bool journal_member_receive(struct journal_member *m, const struct journal_update *update,
                             struct journal_ack *ret_ack);
+/* The update repeats an entry of its tail. Keep the bytes, if that entry lacks them. */
+bool journal_member_has_entry(const struct journal_member *m, const struct journal_update *update);
 /* It takes no more entries. The report lacks the sender's fields. */
 struct journal_report journal_member_seal(struct journal_member *m);
 

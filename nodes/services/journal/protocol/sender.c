@@ -90,8 +90,16 @@ static uint32_t fill(const struct journal_sender *s, uint32_t peers, uint32_t ch
     return peers;
 }
 
+static void review_holders(struct journal_sender *s)
+{
+    for (unsigned i = 0; i < s->n_peers; i++) {
+        s->peers[i].reviewed = 0;
+    }
+}
+
 static void forget_bytes_after(struct journal_sender *s, unsigned place, uint64_t index)
 {
+    review_holders(s);
     for (uint64_t i = MAX(index, s->tail.base) + 1; i <= s->tail.last; i++) {
         journal_tail_at(&s->tail, i)->holders &= ~(1U << place);
     }
@@ -126,6 +134,7 @@ static unsigned find_or_add_peer(struct journal_sender *s, uint32_t node)
 void journal_sender_set_homes(struct journal_sender *s, const struct journal_home *homes,
                               unsigned n, unsigned replicas)
 {
+    const uint32_t were_eligible = eligible(s);
     unsigned n_ordered = 0;
     for (unsigned i = 0; i < s->n_peers; i++) {
         s->peers[i].is_home = s->peers[i].is_eligible = false;
@@ -146,6 +155,9 @@ void journal_sender_set_homes(struct journal_sender *s, const struct journal_hom
     assert(n_ordered == s->n_peers && replicas > 0);
     unsigned n_seats = MIN(count(eligible(s)), JOURNAL_MEMBERS_MAX);
     s->members_min = MIN(n_seats / 2 + 1, replicas);
+    if (eligible(s) != were_eligible) {
+        review_holders(s);
+    }
     drop_former_homes(s);
 }
 
@@ -168,11 +180,14 @@ void journal_sender_ack(struct journal_sender *s, uint32_t node, const struct jo
     }
     /* All updates behind a lost one report it, but only the first report of a round counts. */
     if (is_new || !p->is_linked || (ack->has_missed && ack->round == p->round)) {
-        forget_bytes_after(s, place, is_new ? 0 : p->acked);
+        const uint64_t certain = p->first_refill != 0 ? p->first_refill - 1 : p->acked;
+        forget_bytes_after(s, place, is_new ? 0 : certain);
+        p->first_refill = p->n_refills = 0;
         p->round++;
         p->sent = p->acked;
         p->is_notice_due = true;
     }
+    p->n_refills -= p->n_refills > 0;
     p->incarnation = ack->incarnation;
     p->sent = MAX(p->sent, p->acked);
     p->is_linked = true;
@@ -387,6 +402,26 @@ static bool needs_bytes(const struct journal_sender *s, unsigned place, uint64_t
            count(e->holders & eligible(s)) < s->members.quorum;
 }
 
+/* Returns the entry's index, or 0 if no refill is due. */
+static uint64_t take_refill(struct journal_sender *s, unsigned place)
+{
+    struct journal_peer *p = &s->peers[place];
+    if (!p->is_linked || p->n_refills == JOURNAL_WINDOW || fault_on("journal_no_refills")) {
+        return 0;
+    }
+    p->reviewed = MAX(p->reviewed, s->recorded);
+    while (p->reviewed < MIN(p->acked, s->published)) {
+        const uint64_t index = ++p->reviewed;
+        if (!has(journal_tail_at(&s->tail, index)->holders, place) &&
+            needs_bytes(s, place, index)) {
+            p->first_refill = p->first_refill != 0 ? MIN(p->first_refill, index) : index;
+            p->n_refills++;
+            return index;
+        }
+    }
+    return 0;
+}
+
 /* JOURNAL_UPDATE_KINDS: none is due. */
 static enum journal_update_kind due_update(const struct journal_sender *s,
                                            const struct journal_peer *p, uint64_t now_ms)
@@ -413,7 +448,10 @@ bool journal_sender_next(struct journal_sender *s, unsigned place, uint64_t now_
 {
     struct journal_peer *p = &s->peers[place];
     enum journal_update_kind kind = due_update(s, p, now_ms);
-    if (kind == JOURNAL_UPDATE_KINDS) {
+    const uint64_t refill = kind == JOURNAL_UPDATE_KINDS ? take_refill(s, place) : 0;
+    if (refill != 0) {
+        kind = JOURNAL_ENTRY;
+    } else if (kind == JOURNAL_UPDATE_KINDS) {
         return false;
     }
     *ret_update = (struct journal_update){.kind = kind,
@@ -426,8 +464,10 @@ bool journal_sender_next(struct journal_sender *s, unsigned place, uint64_t now_
         ret_update->previous = p->sent = s->tail.base;
         ret_update->steps = s->tail.base_steps;
     } else if (kind == JOURNAL_ENTRY) {
-        struct journal_entry *e = journal_tail_at(&s->tail, ++p->sent);
-        ret_update->has_bytes = needs_bytes(s, place, p->sent);
+        const uint64_t index = refill != 0 ? refill : ++p->sent;
+        struct journal_entry *e = journal_tail_at(&s->tail, index);
+        ret_update->previous = index - 1;
+        ret_update->has_bytes = needs_bytes(s, place, index);
         e->holders |= (uint32_t)ret_update->has_bytes << place;
         ret_update->entry = *e;
     }

@@ -35,6 +35,10 @@ struct journal_peer {
     uint64_t incarnation;
     uint32_t round;
     uint64_t sent, acked, told_published;
+    /* A refill repeats an acknowledged entry with its bytes, because too few homes hold them. */
+    uint64_t reviewed;     /* no entry up to here needs one */
+    uint64_t first_refill; /* the lowest of this round; 0: none */
+    unsigned n_refills;    /* on their way, roughly: each acknowledgement counts for one */
     uint64_t awaited_ms, probe_ms, avoided_until_ms;
 };
 

@@ -5,6 +5,7 @@
 
 #include "base/crc32c.h"
 #include "base/logging.h"
+#include "nodes/homes/members.h"
 #include "nodes/services/journal/published.h"
 #include "nodes/services/journal/submit.h"
 #include "nodes/services/journal/writer.h"
@@ -267,6 +268,16 @@ static void writer__counts_restarted_homes_only_when_the_log_names_them(void **s
     RUN_UNTIL(shows_all(2) && journals_name_this_node(&trio.nodes[1]));
 }
 
+static void writer__sends_the_bytes_again_when_their_holder_leaves(void **state)
+{
+    (void)state;
+    publish_without_log(PARTS - 1);
+    const unsigned holder = held_parts(1) > held_parts(2) ? 1 : 2;
+    trio.configs[0].nodes[holder].standing = CONFIG_NODE_DRAINING;
+    homes_follow_members(trio.nodes[0].homes);
+    RUN_UNTIL(held_parts(NODES - holder) == t.n_parts);
+}
+
 static void takeover__fences_a_running_writer(void **state)
 {
     (void)state;
@@ -509,7 +520,8 @@ int main(void)
         TEST(writers__take_turns_on_a_full_link),
         TEST(writer__begins_without_a_dead_home),
         TEST(writer__counts_restarted_homes_only_when_the_log_names_them),
-        TEST(takeover__fences_a_running_writer),
+        TEST(writer__sends_the_bytes_again_when_their_holder_leaves),
+TEST(takeover__fences_a_running_writer),
         TEST(takeover__records_the_parts_of_a_dead_writer),
         TEST(takeover__waits_for_a_holder_that_is_busy),
         TEST(takeover__skips_numbers_after_all_homes_have_restarted),
