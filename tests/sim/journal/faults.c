@@ -135,7 +135,7 @@ static void move_home(const struct fault *f)
         return;
     }
     for (unsigned id = 1; id <= N_NODES; id++) {
-        if (model.nodes[id].role == ROLE_NONE) {
+        if (model.nodes[id].role != ROLE_HOME) { /* with a leaving one, it undoes a move */
             sim_say("fault: n%u joins", id);
             model.nodes[id].role = ROLE_HOME;
             f->node->role = ROLE_LEAVING;
