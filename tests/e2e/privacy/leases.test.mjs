@@ -57,6 +57,7 @@ async function revocations(scope) {
 before(async () => {
   cluster = await Cluster.start(CONFIG, undefined, 3, { direct: 'it chooses the nodes' });
   [node, ...others] = cluster.nodes;
+  await cluster.channel('foyer');
   const { key } = await cluster.channel('club');
   encoder = publish(`${node.rtmp}/${key}`, undefined, 'testsrc2=size=160x90:rate=15');
   const below = { cluster: [node.inner], upstreamRegion: 'north' };
@@ -155,16 +156,6 @@ test('without a quorum, a node and its relays end video, chat and IRC', async (t
     details.map((path) => answers(node, `${path}ticket=${ann.ticket}`, status));
   await Promise.all(detailsAnswer(200));
 
-  const open = '/api/channels/foyer';
-  await cluster.channel('foyer');
-  await cluster.admin('PUT', `${open}/audience/live`, { audience: 'users' });
-  await answers(node, '/api/streams?channel=foyer', 403);
-  const titles = [open, `${open}/broadcasts?personal=1`, `${open}/clips?personal=1`];
-  const titlesAnswer = (status, headers) =>
-    titles.map((path) => answers(node, path, status, headers));
-  const asAnn = { authorization: `Bearer ${ann.token}` };
-  await Promise.all(titlesAnswer(200, asAnn));
-
   t.after(() => others.forEach((other) => other.process.kill('SIGCONT')));
   for (const other of others) other.process.kill('SIGSTOP');
   const began = Date.now();
@@ -181,8 +172,27 @@ test('without a quorum, a node and its relays end video, chat and IRC', async (t
     assert.rejects(join(node), { code: 'unavailable' }),
     ...servers.map((server) => answers(server, recording(ann), 503)),
     ...detailsAnswer(503),
-    ...titlesAnswer(503, asAnn),
-    ...titlesAnswer(200),
     ...players.map(({ closed }) => closed),
   ]);
+});
+
+test('without a quorum, a public channel shows no protected titles', async (t) => {
+  const change = (path, body) => until(path, () => cluster.admin('PUT', path, body));
+  await change('/api/admin/audience', { private: false });
+  await change('/api/channels/foyer/audience/live', { audience: 'users' });
+  const allAnswer = (status, headers) =>
+    Promise.all(
+      ['', '/broadcasts?personal=1', '/clips?personal=1'].map((path) =>
+        answers(node, `/api/channels/foyer${path}`, status, headers),
+      ),
+    );
+  const asAnn = { authorization: `Bearer ${ann.token}` };
+  await allAnswer(200);
+  await answers(node, '/api/streams?channel=foyer', 403);
+  await allAnswer(200, asAnn);
+
+  t.after(() => others.forEach((other) => other.process.kill('SIGCONT')));
+  for (const other of others) other.process.kill('SIGSTOP');
+  await allAnswer(503, asAnn);
+  await allAnswer(200);
 });
