@@ -190,6 +190,7 @@ test('a drain outlasts restarts, and ends with its undoing', async () => {
     /draining/.test(await (await first.fetch('/readyz')).text()),
   );
 
+  await goLive(); // the node's restart has ended the encoder
   await drain('PUT', second);
   await offersOnly();
   await becomes(`${node.inner}${PLAYLIST}?moved=${first.name}`, first, PLAYLIST);
@@ -200,7 +201,6 @@ test('a drain outlasts restarts, and ends with its undoing', async () => {
 });
 
 test('viewers of a protected channel keep their tickets, and avoid untrusted relays', async (t) => {
-  await goLive(); // the node's restart has ended the encoder
   (await watch(first)).socket.close();
   const untrusted = await Relay.start(cluster);
   for (const { name } of [first, second]) await cluster.cli('relays', 'trust', name);
