@@ -31,7 +31,8 @@ bool space_reserve_is_for(const char *topic)
  * `lifecycle` must be stored before their source is trimmed, which then happens early. */
 static bool gets_half_reserve(const struct replica *r)
 {
-    return r->topic->own && (strcmp(r->topic->name, CONFIG_TOPIC_SNAPSHOTS) == 0 || strcmp(r->topic->name, EVENT_TOPIC_LIFECYCLE) == 0);
+    return r->topic->own && (strcmp(r->topic->name, CONFIG_TOPIC_SNAPSHOTS) == 0 ||
+                             strcmp(r->topic->name, EVENT_TOPIC_LIFECYCLE) == 0);
 }
 
 uint64_t space_free_bytes_min(const struct replica *r)
@@ -220,8 +221,8 @@ void space_notify_groups(struct broker *b)
             group_set_unfit(g, p->id, is_unfit(b, p));
         }
         unsigned n = maybe_scarce ? group_members(g, members, CONFIG_NODES_MAX) : 0;
-        group_set_scarce(g,
-                         !r->uses_reserve && !gets_half_reserve(r) && space_is_scarce(b, members, n));
+        group_set_scarce(g, !r->uses_reserve && !gets_half_reserve(r) &&
+                                space_is_scarce(b, members, n));
     }
 }
 

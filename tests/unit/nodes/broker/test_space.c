@@ -181,7 +181,7 @@ int main(void)
         TEST(space__is_scarce_when_no_majority_of_the_voters_is_above_the_limit),
         TEST(peers__are_counted_once_each_and_within_bounds),
         TEST(snapshots__get_half_of_the_reserve),
-TEST(lifecycle_events__continue_as_long_as_snapshots),
+        TEST(lifecycle_events__continue_as_long_as_snapshots),
         TEST(silent_peers__are_replaced),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -521,7 +521,7 @@ int main(void)
         TEST(writer__begins_without_a_dead_home),
         TEST(writer__counts_restarted_homes_only_when_the_log_names_them),
         TEST(writer__sends_the_bytes_again_when_their_holder_leaves),
-TEST(takeover__fences_a_running_writer),
+        TEST(takeover__fences_a_running_writer),
         TEST(takeover__records_the_parts_of_a_dead_writer),
         TEST(takeover__waits_for_a_holder_that_is_busy),
         TEST(takeover__skips_numbers_after_all_homes_have_restarted),
