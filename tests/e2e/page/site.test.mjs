@@ -71,6 +71,7 @@ test('a streamer signs up, goes live, changes the title and appoints a moderator
   await page.getByRole('button', { name: 'Save' }).click();
   await openTab(page, 'Team');
   await page.getByLabel('Name').fill('Guest0');
+  page.once('dialog', (dialog) => dialog.accept());
   await page.getByRole('button', { name: 'Add' }).click();
   await page.getByText('Moderator ·').waitFor();
 
@@ -105,6 +106,7 @@ test('an operator sees the nodes, handles a report and gives a role', async (t) 
   await page.getByText('No open reports').waitFor();
   await openTab(page, 'Users');
   await page.getByLabel('Find a user').fill('guest3');
+  page.once('dialog', (dialog) => dialog.accept());
   await page.getByLabel('Role of guest3').selectOption('staff');
   await until('the role', async () => (await cluster.admin('GET', '/api/admin/roles')).roles.some((r) => r.user === 'guest3' && r.role === 'staff'));
 });
