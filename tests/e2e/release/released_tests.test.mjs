@@ -52,20 +52,22 @@ function applyDifference({ file, reason, released, now }) {
   writeFileSync(pathOf(file), parts.join(now));
 }
 
-// A released test expects this generated page to list the running program's options, in the
-// release's layout. The other generated pages stay as they were released.
-function regenerateCommands() {
-  const page = join(sources, 'docs/reference/cli.md');
+// A released test expects these generated pages to show the running program's options and costs, in
+// the release's layout. The other generated pages stay as they were released.
+const CURRENT_PAGES = ['reference/cli.md', 'reference/costs.md', 'operating/sizing.md'];
+
+function regeneratePages() {
+  const pages = CURRENT_PAGES.map((page) => join(sources, 'docs', page));
   const env = { ...process.env, WEIR_BIN: resolve(weir) };
   execFileSync(process.execPath, [join(sources, 'tools/docs')], { env });
-  const text = readFileSync(page);
+  const texts = pages.map((page) => readFileSync(page));
   unpackSources('RELEASED', sources);
-  writeFileSync(page, text);
+  pages.forEach((page, i) => writeFileSync(page, texts[i]));
 }
 
 before(() => {
   unpackSources('RELEASED', sources);
-  regenerateCommands();
+  regeneratePages();
   for (const built of ['tests/e2e/node_modules', 'clients/web/dist']) {
     symlinkSync(join(top, built), join(sources, built));
   }
