@@ -26,6 +26,8 @@ int net_cut_one_way(struct nemesis_world *w, unsigned from, unsigned to, struct 
 /* In both directions, until net_heal. */
 int net_cut_hosts(struct nemesis_world *w, const struct host *a, const struct host *b,
                   struct error *err);
+/* `host` opens no connection to another node, except to the log's port, until net_heal. */
+int net_block_detours(struct nemesis_world *w, const struct host *host, struct error *err);
 /* Cuts the hit nodes off from the others, in both directions, until net_heal. */
 int net_cut_hit(struct nemesis_world *w, struct error *err);
 

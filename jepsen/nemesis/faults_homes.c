@@ -200,9 +200,17 @@ int homes_return(struct nemesis_world *w, char what[NEMESIS_WHAT_MAX], struct er
     return rv == 0 ? nemesis_start_all(w, err) : rv;
 }
 
-int homes_cut_from_log(struct nemesis_world *w, char what[NEMESIS_WHAT_MAX], struct error *err)
+/* With a detour, the home would route around the cut, and never be replaced. */
+static int choose_home_to_cut(struct nemesis_world *w, char what[NEMESIS_WHAT_MAX],
+                              struct error *err)
 {
     int rv = choose_home(w, without_log(w), what, err);
+    return rv == 0 ? net_block_detours(w, target(w), err) : rv;
+}
+
+int homes_cut_from_log(struct nemesis_world *w, char what[NEMESIS_WHAT_MAX], struct error *err)
+{
+    int rv = choose_home_to_cut(w, what, err);
     for (unsigned i = 0; rv == 0 && i < w->hosts->n_log; i++) {
         rv = net_cut_hosts(w, target(w), &w->hosts->at[i], err);
     }
@@ -212,7 +220,7 @@ int homes_cut_from_log(struct nemesis_world *w, char what[NEMESIS_WHAT_MAX], str
 int homes_cut_from_controller(struct nemesis_world *w, char what[NEMESIS_WHAT_MAX],
                               struct error *err)
 {
-    int rv = choose_home(w, without_log(w), what, err);
+    int rv = choose_home_to_cut(w, what, err);
     return rv == 0 ? cut_from_controller(w, err) : rv;
 }
 

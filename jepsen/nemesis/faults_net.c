@@ -37,6 +37,19 @@ int net_cut_hosts(struct nemesis_world *w, const struct host *a, const struct ho
     return drop_both_ways(w, a, b, ALL_PACKETS, err);
 }
 
+int net_block_detours(struct nemesis_world *w, const struct host *host, struct error *err)
+{
+    char packets[64];
+    int rv = 0;
+    (void)snprintf(packets, sizeof(packets), "-p tcp --syn ! --dport %d", HOST_PORT_LOG);
+    for (unsigned i = 0; rv == 0 && i < w->hosts->n; i++) {
+        if (&w->hosts->at[i] != host) {
+            rv = drop(w, host, &w->hosts->at[i], packets, err);
+        }
+    }
+    return rv;
+}
+
 static int cut(struct nemesis_world *w, unsigned a, unsigned b, struct error *err)
 {
     return net_cut_hosts(w, &w->hosts->at[a], &w->hosts->at[b], err);
