@@ -7,6 +7,8 @@ import { parseIfJson, released, type Run } from './run.mts';
 export const COMMANDS: string[] = released.entries('command').map(({ name }) => name);
 const FLAGS = new Set(released.entries('flag').map(({ name }) => name));
 const INPUT = 'a line of standard input\n';
+/** The costs that have changed. With different ones, the two plans would share few figures. */
+const RELEASED_COSTS = 'stream=4580\nstream_mbit=1220\nstream_forwarded=1040\nlower_quality=0.77\n';
 const lines = (text: string) => text.trim().split(/\s*[;\n]\s*/);
 
 export const SITE_LISTS = lines(`
@@ -27,7 +29,8 @@ export const ONE_NODE_LISTS = lines(`
 export const OTHER_READS = lines(`
   log groups readers; log verify records
   log scrub records; log consume shop.codecs; log consume records --partition 1 --format crc
-  cluster homes; cluster homes mara; cluster keys; plan --streams 100 --viewers 10000
+  cluster homes; cluster homes mara; cluster keys
+  plan --streams 100 --viewers 10000 --costs costs.txt
   backup list shares; backup verify shares --key backup.key; node --check
   log dump records/n1/data/log/meta-0`);
 
@@ -84,6 +87,7 @@ export async function command(run: Run, line: string, ...more: string[]) {
 }
 
 export async function inBothFormats(run: Run, list: string[]) {
+  writeFileSync(join(run.data.folder, 'costs.txt'), RELEASED_COSTS);
   for (const line of list) {
     await command(run, line);
     await command(run, `${line} --json`);
