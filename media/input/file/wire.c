@@ -12,6 +12,26 @@ static size_t begin(struct bytes *out, enum file_wire_type type)
     return at;
 }
 
+static void put_losses(struct bytes *out, const struct file_losses *m)
+{
+    for (unsigned i = 0; i < FILE_LOSS_KINDS; i++) {
+        bytes_put_le32(out, m->of[i].amount);
+        bytes_put_le32(out, m->of[i].start_ms);
+        bytes_put_le32(out, m->of[i].end_ms);
+    }
+}
+
+static struct file_losses take_losses(struct cursor *c)
+{
+    struct file_losses m;
+    for (unsigned i = 0; i < FILE_LOSS_KINDS; i++) {
+        m.of[i].amount = cursor_le32(c);
+        m.of[i].start_ms = cursor_le32(c);
+        m.of[i].end_ms = cursor_le32(c);
+    }
+    return m;
+}
+
 void file_put_job(struct bytes *out, const struct file_job *m)
 {
     size_t at = begin(out, FILE_JOB);
@@ -21,6 +41,8 @@ void file_put_job(struct bytes *out, const struct file_job *m)
         bytes_put_le64(out, m->next[i].msn);
         bytes_put_le64(out, (uint64_t)m->next[i].ticks);
     }
+    bytes_put_u8(out, m->audio_track);
+    put_losses(out, &m->losses);
     bytes_put(out, m->ladder, strlen(m->ladder));
     wire_seal(out, at);
 }
@@ -36,6 +58,8 @@ int file_get_job(const struct wire_frame *f, struct file_job *ret)
         m.next[i].msn = cursor_le64(&c);
         m.next[i].ticks = (int64_t)cursor_le64(&c);
     }
+    m.audio_track = cursor_u8(&c);
+    m.losses = take_losses(&c);
     size_t n = cursor_left(&c);
     if (!cursor_ok(&c) || n >= sizeof(m.ladder) || m.segment_ms == 0 ||
         m.segment_ms > FILE_SEGMENT_MS_MAX) {
@@ -99,4 +123,147 @@ void file_put_refusal(struct bytes *out, const char *text)
     size_t at = begin(out, FILE_REFUSAL);
     bytes_put(out, text, strlen(text));
     wire_seal(out, at);
+}
+
+/* --- What a file has beside its frames --- */
+
+static void put_text(struct bytes *out, const char *text)
+{
+    bytes_put(out, text, strlen(text) + 1);
+}
+
+/* Without a NUL, the cursor fails. */
+static const char *take_text(struct cursor *c, const struct wire_frame *f)
+{
+    size_t left = cursor_left(c);
+    const char *text = left > 0 ? (const char *)f->payload + f->len - left : "";
+    (void)cursor_take(c, strnlen(text, left) + 1);
+    return cursor_ok(c) ? text : "";
+}
+
+static bool is_title(const char *text)
+{
+    size_t n_points = 0;
+    for (const char *at = text; *at != '\0'; at++) {
+        n_points += (*at & 0xc0) != 0x80;
+    }
+    return n_points <= FILE_TITLE_POINTS && cue_text_valid(text) && strchr(text, '\n') == NULL;
+}
+
+void file_put_tags(struct bytes *out, const struct file_tags *m)
+{
+    size_t at = begin(out, FILE_TAGS);
+    bytes_put_le64(out, (uint64_t)m->date_ms);
+    put_text(out, m->title);
+    wire_seal(out, at);
+}
+
+int file_get_tags(const struct wire_frame *f, struct file_tags *ret)
+{
+    struct file_tags m;
+    struct cursor c;
+    cursor_init(&c, f->payload, f->len);
+    m.date_ms = (int64_t)cursor_le64(&c);
+    m.title = take_text(&c, f);
+    if (!cursor_ok(&c) || m.date_ms < 0 || !is_title(m.title)) {
+        return WEIR_EPROTO;
+    }
+    *ret = m;
+    return 0;
+}
+
+void file_put_audio_track(struct bytes *out, const struct file_audio_track *m)
+{
+    size_t at = begin(out, FILE_AUDIO_TRACK);
+    bytes_put_u8(out, m->number);
+    bytes_put_u8(out, m->is_used);
+    bytes_put_u8(out, m->channels);
+    put_text(out, m->language);
+    put_text(out, m->title);
+    wire_seal(out, at);
+}
+
+int file_get_audio_track(const struct wire_frame *f, struct file_audio_track *ret)
+{
+    struct file_audio_track m;
+    struct cursor c;
+    cursor_init(&c, f->payload, f->len);
+    m.number = cursor_u8(&c);
+    m.is_used = cursor_u8(&c) != 0;
+    m.channels = cursor_u8(&c);
+    m.language = take_text(&c, f);
+    m.title = take_text(&c, f);
+    if (!cursor_ok(&c) || m.number == 0 || m.number > FILE_AUDIO_TRACKS_MAX || !is_title(m.title) ||
+        (m.language[0] != '\0' && !cue_language_valid(m.language))) {
+        return WEIR_EPROTO;
+    }
+    *ret = m;
+    return 0;
+}
+
+void file_put_chapter(struct bytes *out, const struct file_chapter *m)
+{
+    size_t at = begin(out, FILE_CHAPTER);
+    bytes_put_le64(out, (uint64_t)m->start_ms);
+    put_text(out, m->title);
+    wire_seal(out, at);
+}
+
+int file_get_chapter(const struct wire_frame *f, struct file_chapter *ret)
+{
+    struct file_chapter m;
+    struct cursor c;
+    cursor_init(&c, f->payload, f->len);
+    m.start_ms = (int64_t)cursor_le64(&c);
+    m.title = take_text(&c, f);
+    if (!cursor_ok(&c) || m.start_ms < 0 || m.start_ms > FILE_TICKS_MAX / FILE_HZ * 1000 ||
+        m.title[0] == '\0' || !is_title(m.title)) {
+        return WEIR_EPROTO;
+    }
+    *ret = m;
+    return 0;
+}
+
+void file_put_subtitles(struct bytes *out, const struct file_subtitles *m)
+{
+    size_t at = begin(out, FILE_SUBTITLES);
+    put_text(out, m->language);
+    bytes_put(out, m->cues, m->len);
+    wire_seal(out, at);
+}
+
+int file_get_subtitles(const struct wire_frame *f, struct file_subtitles *ret)
+{
+    struct file_subtitles m;
+    struct cursor c;
+    cursor_init(&c, f->payload, f->len);
+    m.language = take_text(&c, f);
+    m.len = cursor_left(&c);
+    m.cues = cursor_take(&c, m.len);
+    if (!cursor_ok(&c) || !cue_language_valid(m.language) || m.len == 0 ||
+        m.len > CUE_FILE_BYTES_MAX || !cue_list_valid(m.cues, m.len)) {
+        return WEIR_EPROTO;
+    }
+    *ret = m;
+    return 0;
+}
+
+void file_put_losses(struct bytes *out, const struct file_losses *m)
+{
+    size_t at = begin(out, FILE_LOSSES);
+    put_losses(out, m);
+    wire_seal(out, at);
+}
+
+int file_get_losses(const struct wire_frame *f, struct file_losses *ret)
+{
+    struct file_losses m;
+    struct cursor c;
+    cursor_init(&c, f->payload, f->len);
+    m = take_losses(&c);
+    if (!cursor_ok(&c) || cursor_left(&c) != 0) {
+        return WEIR_EPROTO;
+    }
+    *ret = m;
+    return 0;
 }
