@@ -392,6 +392,11 @@ static int handle(struct task *t, const struct wire_frame *f)
         return on_end(t);
     case WIRE_WARNING:
         return on_warning(t->state, f);
+    case FILE_TAGS:
+    case FILE_AUDIO_TRACK:
+    case FILE_CHAPTER:
+    case FILE_SUBTITLES:
+    case FILE_LOSSES:
     case WIRE_DUE:
         return HANDLED;
     default:
