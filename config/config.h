@@ -195,6 +195,7 @@ struct config {
     char media_ladder[CONFIG_LADDER_MAX]; /* "": only that one */
     uint32_t media_encode;                /* enum config_encode */
     uint32_t media_owners_always;
+    uint32_t media_encode_recordings;
     char media_encoder[24];
     uint32_t media_instant_max;
     uint32_t media_cache_mib, views_cache_mib;

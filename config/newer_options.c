@@ -17,6 +17,7 @@ static const char *const names[] = {
     "log.transaction_id_retain_ms",
     "log.transaction_ids_max",
     "log.transaction_ms_max",
+    "media.encode_recordings",
     "media.live_reserve_mib",
     "media.no_quorum_ms",
     "media.unrecorded_mib",

@@ -180,6 +180,8 @@ const struct option_spec option_table[] = {
      "When qualities are encoded. on_demand: each one only while it has viewers."},
     {"media.owners_always", OPTION_YES, AT(media_owners_always), 0, 0, "yes",
      "With media.encode = on_demand: owners may choose always for their channels."},
+    {"media.encode_recordings", OPTION_YES, AT(media_encode_recordings), 0, 0, "yes",
+     "Encode the qualities that on_demand has left out of a recording, once it is watched."},
     {"media.encoder", OPTION_ENCODER, AT(media_encoder), 0, 0, "auto",
      "H.264 encoder of the qualities. auto: hardware if this machine has it."},
     {"media.instant_max", OPTION_U32, AT(media_instant_max), 0, 1000000, "10000",

@@ -47,6 +47,8 @@ enum task_kind {
     TASK_PULL,   /* keeps a channel's source connected */
     TASK_UPLOAD, /* converts an upload, or removes an abandoned one */
     TASK_RERUN,  /* plays the recordings of an event */
+    /* From rules level 15 on. */
+    TASK_LADDER, /* encodes the renditions that a recording lacks */
     TASK_KINDS
 };
 enum task_step {

@@ -51,6 +51,18 @@ struct recording_cut_ahead {
     bool to_now;            /* it ends exactly there */
 };
 
+/* The renditions that were added after its end (views/ladder/ladder.h). */
+struct recording_ladder {
+    bool exists;         /* some were requested */
+    uint32_t unfinished; /* the id of the one that viewers don't get yet; 0: none */
+    uint32_t on_disks;   /* a bit for each id that `moved` does not apply to */
+    int64_t fence;       /* files with an earlier epoch can't get a record any more */
+    int64_t version;     /* offset of the last record that has published or removed one */
+    uint32_t ending;     /* of the last attempt: enum ladder_ending */
+    uint32_t n_stops;    /* attempts in a row that have added nothing */
+    int64_t retry_ms;    /* earlier requests are rejected */
+};
+
 /* A broadcast, open for queries. Close it before returning to the loop. */
 struct recording {
     struct fold_txn *txn;
@@ -75,6 +87,7 @@ struct recording {
     struct recording_gap *gaps; /* in order, without overlap; cuts may overlap them */
     bool bounded;               /* `bounds` has the source's first and last segment */
     struct recording_row bounds[2];
+    struct recording_ladder ladder;
 };
 /* Borrows `channel`. */
 int recording_open(struct views *views, const char *channel, uint64_t id, struct recording *ret);
