@@ -90,3 +90,13 @@ bool ffmpeg_is_top_field_first(const AVFrame *picture)
 }
 
 #endif
+
+void ffmpeg_set_interlaced(AVFrame *picture, bool is_interlaced)
+{
+#ifdef AV_FRAME_FLAG_INTERLACED
+    picture->flags &= ~AV_FRAME_FLAG_INTERLACED;
+    picture->flags |= is_interlaced ? AV_FRAME_FLAG_INTERLACED : 0;
+#else
+    picture->interlaced_frame = is_interlaced;
+#endif
+}

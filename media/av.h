@@ -22,5 +22,6 @@ bool ffmpeg_decode(AVCodecContext *decoder, const uint8_t *data, size_t len, AVF
 bool ffmpeg_is_key(const AVFrame *picture);
 bool ffmpeg_is_interlaced(const AVFrame *picture);
 bool ffmpeg_is_top_field_first(const AVFrame *picture);
+void ffmpeg_set_interlaced(AVFrame *picture, bool is_interlaced);
 
 #endif

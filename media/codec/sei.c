@@ -23,6 +23,17 @@ void sei_captions_add(struct sei_captions *to, const uint8_t *t, size_t len)
     }
 }
 
+void sei_captions_add_all(struct sei_captions *to, const uint8_t *t, size_t len)
+{
+    for (; len >= 3 && to->len < sizeof(to->data); t += 3, len -= 3) {
+        bool is_valid = (t[0] & 4) != 0, is_708 = (t[0] & 2) != 0;
+        if (is_valid && (is_708 || ((t[1] | t[2]) & 0x7f) != 0)) {
+            memcpy(to->data + to->len, t, 3);
+            to->len += 3;
+        }
+    }
+}
+
 static size_t read_number(struct cursor *c)
 {
     size_t n = 0, byte = 0;

@@ -13,6 +13,8 @@ struct sei_captions {
 
 /* Adds those of the first field that are not padding, as far as they fit. */
 void sei_captions_add(struct sei_captions *to, const uint8_t *triplets, size_t len);
+/* The same with the second field and CEA-708. */
+void sei_captions_add_all(struct sei_captions *to, const uint8_t *triplets, size_t len);
 /* False: the frame has none. Its NAL units have lengths of 4 bytes. */
 bool sei_captions(enum codec_video_id codec, const uint8_t *frame, size_t len,
                   struct sei_captions *ret_captions);

@@ -31,6 +31,7 @@ struct follower_part *follower_part_copy_with(const struct follower_part *part,
         return NULL;
     }
     *copy = *part;
+    copy->video_bytes = MAX(part->video_bytes, part->part.video.len);
     copy->part.video = *video;
     move_run(&copy->part.video, (uint8_t *)(copy + 1));
     move_run(&copy->part.audio, (uint8_t *)(copy + 1) + size_of(video));

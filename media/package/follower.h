@@ -15,6 +15,7 @@ struct follower_part {
     struct list link;
     struct packager_part part;
     struct codec_audio audio; /* sample_rate 0: none */
+    size_t video_bytes;       /* of the source's frames */
     bool announces;           /* the source has a new configuration from here on ... */
     bool again;               /* ... behind a discontinuity */
     bool seen;                /* for the owner */

@@ -85,6 +85,7 @@ int catch_up_start(struct spool *s, const struct item *first, struct rung *r, bo
     c->spool = s;
     spool_reader_init(&c->reader, first);
     pipeline_init(&c->pipeline, 0);
+    c->pipeline.overload.is_cheap = true; /* a viewer waits */
     c->open = spool_start_before(s, NULL);
     c->pipeline.decoder_threads = (unsigned)MIN(av_cpu_count() + 1, DECODER_THREADS_MAX);
     pipeline_add(&c->pipeline, r, is_thin);

@@ -1,8 +1,10 @@
 #include "media/worker/encoder.h"
 
+#include <assert.h>
 #include <libavutil/cpu.h>
 #include <libavutil/hwcontext.h>
 #include <libavutil/imgutils.h>
+#include <libavutil/opt.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -19,33 +21,34 @@
 
 struct kind {
     const char *name, *options;
+    const char *quality_options; /* not every driver accepts them */
     enum AVHWDeviceType device;
     enum AVPixelFormat surface; /* NONE: it takes pictures from main memory */
 };
 
-/* The tune "zerolatency" would make x264 ignore the times and assume one frame rate for every
- * source: one of 15 frames a second would get half its bits. */
-static const struct kind x264 = {
-    "libx264",
-    "preset superfast,forced-idr 1,x264-params "
-    "scenecut=0:keyint=infinite:rc-lookahead=0:sync-lookahead=0:mbtree=0:force-cfr=0",
-    AV_HWDEVICE_TYPE_NONE, AV_PIX_FMT_NONE};
+static const struct kind x264 = {.name = "libx264", .surface = AV_PIX_FMT_NONE};
+/* VA-API and QSV use QVBR. With NVENC's `cq`, FFmpeg 7 drops the buffer size that limits a
+ * segment, so NVENC gets a lowest quantizer instead. */
 static const struct kind hardware_kinds[] = {
-    {"h264_vaapi", "async_depth 1", AV_HWDEVICE_TYPE_VAAPI, AV_PIX_FMT_VAAPI},
-    {"h264_nvenc", "preset p3,tune ll,zerolatency 1,delay 0,forced-idr 1", AV_HWDEVICE_TYPE_CUDA,
-     AV_PIX_FMT_NONE},
-    {"h264_qsv", "preset veryfast,async_depth 1,forced_idr 1", AV_HWDEVICE_TYPE_QSV,
-     AV_PIX_FMT_NONE},
+    {"h264_vaapi", "async_depth 1", "rc_mode QVBR,global_quality 23", AV_HWDEVICE_TYPE_VAAPI,
+     AV_PIX_FMT_VAAPI},
+    {"h264_nvenc", "preset p3,tune ll,zerolatency 1,delay 0,forced-idr 1", "rc vbr,qmin 23,qmax 51",
+     AV_HWDEVICE_TYPE_CUDA, AV_PIX_FMT_NONE},
+    {"h264_qsv", "preset veryfast,async_depth 1,forced_idr 1", "global_quality 23",
+     AV_HWDEVICE_TYPE_QSV, AV_PIX_FMT_NONE},
 };
 
 /* Of the process; constant once it has threads. */
 static const struct kind *chosen = &x264;
 static AVBufferRef *device;
+static bool has_quality_mode; /* else the hardware encodes at an average rate */
 
 struct encoder {
     struct encoder_events events;
     const struct kind *kind;
     uint32_t fps;
+    enum preset_id preset, open_preset; /* the wanted one; that of `context` */
+    double crf_offset;
     AVCodecContext *context; /* NULL: not open */
     struct scaler scaler;
     struct codec_orientation orientation; /* the source's: players turn the pictures */
@@ -124,6 +127,20 @@ void encoder_free(struct encoder *e)
     }
 }
 
+void encoder_set_preset(struct encoder *e, enum preset_id preset)
+{
+    e->preset = preset;
+    if (!preset_get(preset)->is_live) {
+        assert(e->context == NULL);
+        e->kind = &x264;
+    }
+}
+
+void encoder_set_crf_offset(struct encoder *e, double offset)
+{
+    e->crf_offset = offset;
+}
+
 /* --- Opening; these return errors of FFmpeg --- */
 
 static void configure(AVCodecContext *c, const AVFrame *f, uint32_t fps)
@@ -167,6 +184,31 @@ static int use_device(AVCodecContext *c, const struct kind *kind)
     return av_hwframe_ctx_init(c->hw_frames_ctx);
 }
 
+static int configure_hardware(AVCodecContext *c, const struct kind *kind, AVDictionary **options)
+{
+    int av = av_dict_parse_string(options, kind->options, " ", ",", 0);
+    if (av >= 0 && has_quality_mode) {
+        av = av_dict_parse_string(options, kind->quality_options, " ", ",", 0);
+    }
+    return av < 0 ? av : use_device(c, kind);
+}
+
+static int configure_x264(AVCodecContext *c, const struct preset *preset, double crf_offset)
+{
+    const char *const options[][2] = {
+        {"preset", preset->base}, {"x264-params", preset->params}, {"forced-idr", "1"}};
+    c->bit_rate = 0;
+    c->max_b_frames = preset->b_frames;
+    if (!preset->is_live) {
+        c->thread_type = FF_THREAD_FRAME; /* slices cost bits */
+    }
+    int av = av_opt_set_double(c->priv_data, "crf", preset->crf + crf_offset, 0);
+    for (size_t i = 0; av >= 0 && i < sizeof(options) / sizeof(options[0]); i++) {
+        av = av_opt_set(c->priv_data, options[i][0], options[i][1], 0);
+    }
+    return av;
+}
+
 static int open_codec(struct encoder *e)
 {
     const AVCodec *codec = avcodec_find_encoder_by_name(e->kind->name);
@@ -177,11 +219,23 @@ static int open_codec(struct encoder *e)
     }
     e->silent_frames = 0;
     configure(e->context, e->scaled, e->fps);
-    int av = e->kind == &x264 ? 0 : use_device(e->context, e->kind);
-    av = av < 0 ? av : av_dict_parse_string(&options, e->kind->options, " ", ",", 0);
+    e->open_preset = e->preset;
+    int av = e->kind == &x264 ? configure_x264(e->context, preset_get(e->preset), e->crf_offset)
+                              : configure_hardware(e->context, e->kind, &options);
     av = av < 0 ? av : avcodec_open2(e->context, codec, &options);
     av_dict_free(&options);
     return av;
+}
+
+static int open_probe(struct encoder *probe)
+{
+    has_quality_mode = true;
+    if (open_codec(probe) >= 0) {
+        return 0;
+    }
+    avcodec_free_context(&probe->context);
+    has_quality_mode = false;
+    return open_codec(probe);
 }
 
 int encoder_use_hardware(const char *name, struct error *err)
@@ -202,7 +256,7 @@ int encoder_use_hardware(const char *name, struct error *err)
     }
     if (av >= 0) {
         int rc = encoder_new(&small, small.height, 30, &(struct encoder_events){0}, &probe);
-        av = rc < 0 ? AVERROR(ENOMEM) : open_codec(probe);
+        av = rc < 0 ? AVERROR(ENOMEM) : open_probe(probe);
     }
     chosen = av < 0 ? &x264 : chosen;
     return av < 0 ? ffmpeg_failed(err, av, name) : 0;
@@ -234,7 +288,9 @@ static int take_packet(struct encoder *e)
         return AVERROR_INVALIDDATA;
     }
     config.orientation = e->orientation;
-    const struct wire_video frame = {e->packet->pts, 0, unit.idr, e->sample.data, e->sample.len};
+    int64_t dts = preset_get(e->open_preset)->b_frames > 0 ? e->packet->dts : e->packet->pts;
+    const struct wire_video frame = {dts, (int32_t)(e->packet->pts - dts), unit.idr, e->sample.data,
+                                     e->sample.len};
     e->silent_frames = 0;
     e->refused = e->events.frame(e->events.data, &frame, unit.idr ? &config : NULL);
     return e->refused < 0 ? AVERROR_EXIT : 0;
@@ -250,7 +306,7 @@ static int send_picture(struct encoder *e, const AVFrame *picture)
         av = take_packet(e);
         av_packet_unref(e->packet);
     }
-    if (++e->silent_frames > SILENT_FRAMES_MAX) {
+    if (e->kind != &x264 && ++e->silent_frames > SILENT_FRAMES_MAX) {
         return AVERROR(ETIMEDOUT);
     }
     return av == AVERROR(EAGAIN) || av == AVERROR_EOF ? 0 : av;
@@ -290,9 +346,19 @@ static void take_captions(AVFrame *f, const struct sei_captions *captions)
     }
 }
 
+static bool must_change_preset(const struct encoder *e, bool key)
+{
+    return e->kind == &x264 && e->preset != e->open_preset &&
+           (key || e->preset == PRESET_LIVE_CHEAP);
+}
+
 int encoder_push(struct encoder *e, const AVFrame *picture, int64_t pts, bool key,
                  const struct sei_captions *captions, struct error *err)
 {
+    int rc = must_change_preset(e, key) ? encoder_flush(e, err) : 0;
+    if (rc != 0) {
+        return rc;
+    }
     int av = picture != NULL ? take_picture(e, picture) : 0;
     if (av < 0) {
         return ffmpeg_failed(err, av, "scaling");
@@ -314,8 +380,14 @@ int encoder_push(struct encoder *e, const AVFrame *picture, int64_t pts, bool ke
 
 int encoder_flush(struct encoder *e, struct error *err)
 {
-    if (e->context != NULL) {
-        (void)send_picture(e, NULL); /* a failure costs only the last frames */
+    if (e->context == NULL) {
+        return 0;
     }
-    return e->refused < 0 ? error_set(err, e->refused, "encoded frame") : 0;
+    int av = send_picture(e, NULL);
+    avcodec_free_context(&e->context);
+    if (e->refused < 0) {
+        return error_set(err, e->refused, "encoded frame");
+    }
+    /* A failure of hardware costs only the last frames. */
+    return av < 0 && e->kind == &x264 ? ffmpeg_failed(err, av, e->kind->name) : 0;
 }

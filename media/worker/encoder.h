@@ -1,13 +1,15 @@
-/* Scales pictures and encodes them as H.264, with x264 or with hardware.
+/* Scales frames to square pixels, and encodes them as H.264, with x264 or with hardware. The
+ * quality is constant up to 1.2 times rendition_bps, with a buffer of rendition_bps bits.
  *
- * Frames come without reordering, in square pixels. x264 holds one back, because its duration
- * decides its number of bits. When the hardware fails, x264 continues with a key frame. Key frames
- * contain their parameter sets, so that one segment can have frames of two encoders. Runs inside
- * the sandbox; one thread at a time. */
+ * Live presets don't reorder frames. x264 holds one back, because its duration decides its number
+ * of bits. When the hardware fails, x264 continues with a keyframe. Keyframes contain their
+ * parameter sets, so that one segment can have frames of two encoders. Runs inside the sandbox; one
+ * thread at a time. */
 #ifndef MEDIA_WORKER_ENCODER_H
 #define MEDIA_WORKER_ENCODER_H
 
 #include "media/codec/sei.h"
+#include "media/worker/encoding/preset.h"
 #include "media/worker_wire.h"
 
 struct AVFrame;
@@ -28,10 +30,15 @@ int encoder_use_hardware(const char *name, struct error *err);
 int encoder_new(const struct codec_video *source, uint32_t lines, uint32_t fps,
                 const struct encoder_events *events, struct encoder **ret_encoder);
 void encoder_free(struct encoder *e); /* may be NULL */
+/* The default is PRESET_LIVE. A change waits for the next keyframe, but PRESET_LIVE_CHEAP inserts
+ * one. Hardware has only one live preset. Set a file's preset before the first frame. */
+void encoder_set_preset(struct encoder *e, enum preset_id preset);
+/* Lowers the preset's quality. Call it before the first frame, or after encoder_flush. */
+void encoder_set_crf_offset(struct encoder *e, double offset);
 /* `picture` NULL: the last one again, or a black one. Times ascend. `captions` may be NULL. */
 int encoder_push(struct encoder *e, const struct AVFrame *picture, int64_t pts, bool key,
                  const struct sei_captions *captions, struct error *err);
-/* Outputs all remaining frames; afterwards only encoder_free may be called. */
+/* Outputs all remaining frames. The next one is a keyframe. */
 int encoder_flush(struct encoder *e, struct error *err);
 /* Size of the result for a source: `lines` on its shorter side, even numbers, never larger. */
 void encoder_size(const struct codec_video *source, uint32_t lines, uint32_t *ret_width,

@@ -21,6 +21,7 @@ void overload_add(struct overload *o, bool keeps_up, int64_t now_us)
     }
     o->all++;
     o->active += keeps_up;
+    o->is_cheap = o->is_cheap || !keeps_up;
 }
 
 void overload_remove(struct overload *o)
@@ -38,6 +39,7 @@ void overload_drop(struct overload *o, unsigned active, int64_t now_us)
     }
     o->trial_until_us = 0;
     o->active = active;
+    o->is_cheap = true;
     rest(o, now_us);
 }
 
@@ -47,13 +49,27 @@ static bool falls_behind(struct overload *o, const struct overload_frame *f)
 {
     bool was_late = o->late;
     int64_t took_us = f->now_us - o->late_us, done_us = f->media_us - o->late_media_us;
-    o->late = f->waited_us > (o->active > 1 ? OVERLOAD_WAIT_US : OVERLOAD_LAST_WAIT_US);
+    bool is_last_step = o->is_cheap && o->active == 1;
+    o->late = f->waited_us > (is_last_step ? OVERLOAD_LAST_WAIT_US : OVERLOAD_WAIT_US);
     if (was_late && took_us < OVERLOAD_WINDOW_US) {
         return false;
     }
     o->late_us = f->now_us;
     o->late_media_us = f->media_us;
     return was_late && o->late && done_us < took_us + took_us / 8;
+}
+
+static void end_rest(struct overload *o, int64_t now_us)
+{
+    int64_t idle_percent = o->idle_us * 100 / (now_us - o->changed_us);
+    if (o->active < o->all && idle_percent >= OVERLOAD_IDLE_PERCENT) {
+        o->active++;
+        o->trial_until_us = now_us + TRIAL_US;
+    } else if (o->active == o->all && idle_percent >= OVERLOAD_PRESET_IDLE_PERCENT) {
+        o->is_cheap = false;
+        o->trial_until_us = now_us + TRIAL_US;
+    }
+    rest(o, now_us);
 }
 
 void overload_frame(struct overload *o, const struct overload_frame *f)
@@ -67,13 +83,9 @@ void overload_frame(struct overload *o, const struct overload_frame *f)
     if (o->active > 0 && f->waited_us > OVERLOAD_WAIT_US_MAX) {
         overload_drop(o, 0, f->now_us);
     } else if (o->active > 0 && falls_behind(o, f)) {
-        overload_drop(o, o->active - 1, f->now_us);
-    } else if (o->active < o->all && f->key && rested_us >= o->rest_us &&
+        overload_drop(o, o->is_cheap ? o->active - 1 : o->active, f->now_us);
+    } else if (o->is_cheap && f->key && rested_us >= o->rest_us &&
                f->waited_us <= OVERLOAD_WAIT_US) {
-        if (o->idle_us * 100 >= rested_us * OVERLOAD_IDLE_PERCENT) {
-            o->active++;
-            o->trial_until_us = f->now_us + TRIAL_US;
-        }
-        rest(o, f->now_us);
+        end_rest(o, f->now_us);
     }
 }

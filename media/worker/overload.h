@@ -1,7 +1,9 @@
-/* Decides how many rungs a machine can encode.
+/* Decides how many rungs a machine can encode, and with which preset.
  *
- * One is dropped when frames wait and the work does not catch up. One is restored after a rest, if
- * time was left meanwhile. The rest doubles when a restored rung is dropped again soon. Pure. */
+ *   all rungs <-> all rungs, cheap preset <-> one rung less <-> ... <-> none
+ *
+ * It steps down when frames wait and the work does not catch up. It steps up after a rest, if time
+ * was left meanwhile. The rest doubles when a step up is undone soon. Pure. */
 #ifndef MEDIA_WORKER_OVERLOAD_H
 #define MEDIA_WORKER_OVERLOAD_H
 
@@ -15,9 +17,12 @@
 #define OVERLOAD_REST_US      10000000ll
 #define OVERLOAD_REST_US_MAX  320000000ll
 #define OVERLOAD_IDLE_PERCENT 35
+/* Leaves time for the better preset. */
+#define OVERLOAD_PRESET_IDLE_PERCENT 45
 
 struct overload {
     unsigned all, active;
+    bool is_cheap; /* the preset */
     bool late;
     int64_t late_us, late_media_us; /* start of the window in which frames were late */
     int64_t changed_us, idle_us;    /* start of the rest; time without work since */
@@ -33,12 +38,12 @@ struct overload_frame {
 };
 
 void overload_init(struct overload *o, unsigned rungs);
-/* Call it before each frame; updates `active`. Rungs are restored at key frames. */
+/* Call it before each frame; updates `active` and `is_cheap`. It steps up at key frames. */
 void overload_frame(struct overload *o, const struct overload_frame *frame);
 /* One more rung. It is an active one if it has kept up by itself. */
 void overload_add(struct overload *o, bool keeps_up, int64_t now_us);
 void overload_remove(struct overload *o);
-/* Leaves `active` rungs, and starts a rest. */
+/* Leaves `active` rungs with the cheap preset, and starts a rest. */
 void overload_drop(struct overload *o, unsigned active, int64_t now_us);
 
 #endif

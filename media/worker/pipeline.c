@@ -41,6 +41,7 @@ static int follow_overload(struct pipeline *p, const char *why, struct error *er
     for (unsigned i = 0; i < p->n_rungs; i++) {
         struct rung *r = p->steps[i].rung;
         bool thin = i >= p->overload.active;
+        r->is_cheap = p->overload.is_cheap;
         if (r->thin != thin) {
             changed = true;
             rung_set_thin(r, thin);

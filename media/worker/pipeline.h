@@ -1,7 +1,7 @@
 /* One decoder, and the rungs that encode its pictures side by side.
  *
- * On a slow machine the most expensive ones become thin (overload.h). When all are, only key frames
- * are decoded. One thread at a time. */
+ * On a slow machine they use a cheaper preset, and then the most expensive ones become thin
+ * (overload.h). When all are, only key frames are decoded. One thread at a time. */
 #ifndef MEDIA_WORKER_PIPELINE_H
 #define MEDIA_WORKER_PIPELINE_H
 

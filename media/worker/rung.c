@@ -1,5 +1,6 @@
 #include "media/worker/rung.h"
 
+#include <assert.h>
 #include <libavutil/frame.h>
 
 #include "media/av.h"
@@ -17,10 +18,23 @@ void rung_init(struct rung *r, const struct rendition *what, const struct codec_
     follower_init(&r->follower, &(struct packager_events){sink, sink_config, sink_part});
 }
 
-void rung_close(struct rung *r)
+void rung_use_file_profile(struct rung *r, uint32_t frame_ticks)
+{
+    assert(r->encoded == NEVER);
+    r->file.frame_ticks = MAX(frame_ticks, 1);
+}
+
+static void close_encoder(struct rung *r)
 {
     encoder_free(r->encoder);
     r->encoder = NULL;
+    file_encoder_free(r->file.encoder);
+    r->file = (struct rung_file){.frame_ticks = r->file.frame_ticks};
+}
+
+void rung_close(struct rung *r)
+{
+    close_encoder(r);
     follower_close(&r->follower);
 }
 
@@ -29,6 +43,57 @@ void rung_set_thin(struct rung *r, bool thin)
     r->thin = thin;
     sink_set_thin(r->sink, thin);
 }
+
+/* From four thirds of its frame rate on, pictures are left out. */
+static int64_t step_min(const struct rung *r)
+{
+    return CMAF_VIDEO_HZ * 3 / 4 / r->what.fps;
+}
+
+/* --- The file profile --- */
+
+static int on_file_frame(void *data, const struct wire_video *frame,
+                         const struct codec_video *config)
+{
+    struct rung *r = data;
+    return follower_video(&r->follower, frame, config);
+}
+
+static int open_file_encoder(struct rung *r)
+{
+    uint32_t step = r->file.frame_ticks * (uint32_t)(step_min(r) / r->file.frame_ticks + 1);
+    const struct file_encoder_options options = {r->what.lines, r->what.fps,
+                                                 file_encoder_delay(step)};
+    const struct encoder_events events = {.data = r, .frame = on_file_frame};
+    return file_encoder_new(r->source, &options, &events, &r->file.encoder);
+}
+
+/* Without a keyframe, the source's segment is no measure for one that needs a keyframe. */
+static void limit_file_segment(struct rung *r, const struct follower_part *p)
+{
+    r->file.has_segment = true;
+    r->file.limit_bytes = p->part.independent ? p->video_bytes : FILE_ENCODER_NO_LIMIT;
+}
+
+static int end_file_segment(struct rung *r, struct error *err)
+{
+    r->file.has_segment = false;
+    return file_encoder_end_segment(r->file.encoder, r->file.limit_bytes, err);
+}
+
+static int encode_file(struct rung *r, const AVFrame *picture, int64_t pts, struct error *err)
+{
+    if (r->file.encoder == NULL && open_file_encoder(r) < 0) {
+        return error_set(err, WEIR_ENOMEM, "encoder: out of memory");
+    }
+    int rc = r->file.has_segment ? end_file_segment(r, err) : 0;
+    if (rc != 0) {
+        return rc;
+    }
+    return file_encoder_push(r->file.encoder, picture, pts, r->key_due, &r->captions, err);
+}
+
+/* --- The live profile --- */
 
 static int on_frame(void *data, const struct wire_video *frame, const struct codec_video *config)
 {
@@ -45,16 +110,25 @@ static void on_hardware_failed(void *data, const char *why)
     outlet_warn(r->sink->outlet, WIRE_WARN_HARDWARE, "%s; x264 continues", why);
 }
 
-static int encode(struct rung *r, const AVFrame *picture, int64_t pts, struct error *err)
+static int encode_live(struct rung *r, const AVFrame *picture, int64_t pts, struct error *err)
 {
     const struct encoder_events events = {r, on_frame, on_hardware_failed};
     if (r->encoder == NULL &&
         encoder_new(r->source, r->what.lines, r->what.fps, &events, &r->encoder) < 0) {
         return error_set(err, WEIR_ENOMEM, "encoder: out of memory");
     }
+    encoder_set_preset(r->encoder, r->is_cheap ? PRESET_LIVE_CHEAP : PRESET_LIVE);
+    return encoder_push(r->encoder, picture, pts, r->key_due, &r->captions, err);
+}
+
+/* --- Frames and parts --- */
+
+static int encode(struct rung *r, const AVFrame *picture, int64_t pts, struct error *err)
+{
     r->before = r->encoded;
     r->encoded = pts;
-    int rc = encoder_push(r->encoder, picture, pts, r->key_due, &r->captions, err);
+    int rc = r->file.frame_ticks > 0 ? encode_file(r, picture, pts, err)
+                                     : encode_live(r, picture, pts, err);
     r->captions.len = 0;
     r->key_due = false;
     return rc;
@@ -80,6 +154,9 @@ static int pass_parts(struct rung *r, int64_t until, struct error *err)
         if (empty && !r->skipping && (r->thin || part->audio.n_samples == 0)) {
             rc = encode(r, NULL, follower_part_begin(part), err);
         }
+        if (r->file.encoder != NULL && !r->file.has_segment) {
+            limit_file_segment(r, p);
+        }
         r->key_due = r->key_due || part->last;
         r->skipping = sink_skips(r->sink, part->msn + part->last, part->last ? 0 : part->part + 1);
     }
@@ -89,12 +166,6 @@ static int pass_parts(struct rung *r, int64_t until, struct error *err)
 int rung_part(struct rung *r, const struct follower_part *part)
 {
     return follower_part(&r->follower, part);
-}
-
-/* From four thirds of its frame rate on, pictures are left out. */
-static int64_t step_min(const struct rung *r)
-{
-    return CMAF_VIDEO_HZ * 3 / 4 / r->what.fps;
 }
 
 int rung_picture(struct rung *r, const AVFrame *picture, struct error *err)
@@ -121,9 +192,12 @@ int rung_fill(struct rung *r, struct error *err)
 int rung_flush(struct rung *r, struct error *err)
 {
     int rc = rung_fill(r, err);
-    rc = rc < 0 || r->encoder == NULL ? rc : encoder_flush(r->encoder, err);
-    encoder_free(r->encoder);
-    r->encoder = NULL;
+    if (rc == 0 && r->encoder != NULL) {
+        rc = encoder_flush(r->encoder, err);
+    } else if (rc == 0 && r->file.encoder != NULL) {
+        rc = end_file_segment(r, err);
+    }
+    close_encoder(r);
     r->encoded = NEVER;
     return rc < 0 ? rc : follower_flush(&r->follower);
 }

@@ -8,7 +8,7 @@
 
 #include "media/package/follower.h"
 #include "media/package/rendition.h"
-#include "media/worker/encoder.h"
+#include "media/worker/encoding/file_encoder.h"
 #include "media/worker/sink.h"
 
 struct rung {
@@ -20,11 +20,22 @@ struct rung {
     struct sei_captions captions; /* of pictures that were left out */
     int64_t encoded, before;      /* times of the last two pictures that the encoder got */
     bool thin, key_due, skipping;
+    bool is_cheap; /* it uses PRESET_LIVE_CHEAP; the owner sets it */
+    struct rung_file {
+        uint32_t frame_ticks;         /* 0: the rung is live */
+        struct file_encoder *encoder; /* replaces the other one */
+        bool has_segment;             /* the encoder holds a complete one, with this limit: */
+        size_t limit_bytes;
+    } file;
 };
 
 /* `source` is borrowed; it may change after rung_flush. */
 void rung_init(struct rung *r, const struct rendition *what, const struct codec_video *source,
                struct sink *sink);
+/* For a file or a recording whose frames last `frame_ticks` (file_encoder.h). Call it before the
+ * first frame. Each part must be a whole segment. If it is independent, its `video.len` limits the
+ * rung's bytes. */
+void rung_use_file_profile(struct rung *r, uint32_t frame_ticks);
 void rung_close(struct rung *r);
 void rung_set_thin(struct rung *r, bool thin);
 /* A part comes before the pictures behind it. */

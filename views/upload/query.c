@@ -32,6 +32,7 @@ static int describe(struct fold_txn *txn, const char *channel, const Weir__Uploa
                            .created_ms = u->created_ms,
                            .expires_ms = u->expires_ms,
                            .segment_ms = u->created->segment_ms,
+                           .adapts_timing = u->created->adapts_timing,
                            .n_pieces = u->pieces,
                            .n_crashes = u->crashes,
                            .percent = u->state == UPLOAD_DONE ? 100 : task->percent};

@@ -39,6 +39,7 @@ struct upload {
     enum upload_state state;
     int64_t created_ms, expires_ms; /* 0: it does not expire now */
     uint32_t segment_ms, n_pieces, n_crashes;
+    bool adapts_timing;
     uint32_t percent; /* of the conversion */
     char title[LIFECYCLE_TITLE_MAX + 1], metadata[UPLOAD_METADATA_MAX + 1];
     char ladder[UPLOAD_LADDER_MAX + 1];

@@ -220,6 +220,7 @@ static int open_renditions(struct conversion *c, uint32_t segment_ticks)
         const struct rendition what = rendition_of(c->outlet.start.names[i]);
         if (what.kind == RENDITION_ENCODED) {
             rung_init(&c->rungs[i], &what, &c->config, &c->sinks[i]);
+            rung_use_file_profile(&c->rungs[i], file_survey_frame_ticks(&c->survey));
             pipeline_add(&c->pipeline, &c->rungs[i], false);
         } else if (what.kind == RENDITION_SOUND) {
             c->sound_sink = &c->sinks[i];
@@ -240,6 +241,9 @@ static int prepare(struct conversion *c, const struct file_source *source,
     int rc = file_survey(source, segment_ticks, &c->survey, &c->err);
     if (rc != 0) {
         return rc;
+    }
+    if (job->adapts_timing) {
+        file_survey_adapt_timing(&c->survey);
     }
     rc = send_plan(c, job);
     if (rc != 0) {

@@ -3,6 +3,8 @@
 #include <sys/param.h>
 
 #include "media/image/picture_frame.h"
+#include "media/worker/encoding/deinterlace.h"
+#include "media/worker/encoding/file_encoder.h"
 #include "media/worker/scaler.h"
 
 #define PLANES 3
@@ -10,21 +12,23 @@
 struct pictures {
     const struct file_survey *survey;
     AVCodecContext *decoder;
-    struct encoder *encoder;
+    struct file_encoder *encoder;
     struct scaler scaler;
     AVFrame *decoded, *shown, *scaled, *turned;
-    bool has_picture, is_new; /* `shown`; the encoder does not have it yet */
-    int64_t next, end;        /* numbers of frames */
+    AVFrame *previous, *progressive; /* for deinterlacing */
+    struct sei_captions captions;    /* for the next frame */
+    bool has_picture, is_new;        /* `shown`; the encoder does not have it yet */
+    int64_t first, next, end;        /* numbers of frames */
 };
 
 static int64_t time_of(const struct file_survey *s, int64_t frame)
 {
-    return av_rescale(frame, FILE_HZ * s->rate.den, s->rate.num);
+    return av_rescale(frame, FILE_HZ * s->rate.den, s->rate.num) + s->delay;
 }
 
 static int64_t frame_at(const struct file_survey *s, int64_t ticks)
 {
-    return av_rescale(ticks, s->rate.num, FILE_HZ * s->rate.den);
+    return av_rescale(ticks - s->delay, s->rate.num, FILE_HZ * s->rate.den);
 }
 
 /* --- Encoding --- */
@@ -45,9 +49,9 @@ static void turn_plane(const AVFrame *from, AVFrame *to, int plane, struct codec
     }
 }
 
-static int turn(struct pictures *p, struct error *err)
+static int turn(struct pictures *p, const AVFrame *picture, struct error *err)
 {
-    int av = scaler_run(&p->scaler, p->shown, p->scaled);
+    int av = scaler_run(&p->scaler, picture, p->scaled);
     if (av >= 0) {
         av = av_frame_copy_props(p->turned, p->scaled);
     }
@@ -60,22 +64,72 @@ static int turn(struct pictures *p, struct error *err)
     return 0;
 }
 
+/* Makes the shown frame progressive and upright. */
+static int prepare(struct pictures *p, const AVFrame **ret_picture, struct error *err)
+{
+    const AVFrame *picture = p->shown;
+    if (deinterlace_applies(picture)) {
+        int av = deinterlace(p->previous, picture, p->progressive);
+        if (av < 0) {
+            return ffmpeg_failed(err, av, "deinterlacing");
+        }
+        picture = p->progressive;
+    }
+    if (!file_survey_is_turned(p->survey)) {
+        *ret_picture = picture;
+        return 0;
+    }
+    *ret_picture = p->turned;
+    return turn(p, picture, err);
+}
+
+static int encode_next(struct pictures *p, struct error *err)
+{
+    const struct file_survey *s = p->survey;
+    const AVFrame *picture = NULL;
+    int rc = p->is_new ? prepare(p, &picture, err) : 0;
+    if (rc != 0) {
+        return rc;
+    }
+    rc = file_encoder_push(p->encoder, picture, time_of(s, p->next),
+                           p->next % s->segment_frames == 0, &p->captions, err);
+    p->is_new = false;
+    p->captions.len = 0;
+    p->next++;
+    if (rc == 0 && (p->next % s->segment_frames == 0 || p->next == p->end)) {
+        rc = file_encoder_end_segment(p->encoder, FILE_ENCODER_NO_LIMIT, err);
+    }
+    return rc;
+}
+
 static int encode_until(struct pictures *p, int64_t frame, struct error *err)
 {
     int rc = 0;
-    for (; rc == 0 && p->next < MIN(frame, p->end); p->next++) {
-        const AVFrame *picture = p->is_new ? p->shown : NULL;
-        if (p->is_new && file_survey_is_turned(p->survey)) {
-            rc = turn(p, err);
-            picture = p->turned;
-        }
-        p->is_new = false;
-        if (rc == 0) {
-            rc = encoder_push(p->encoder, picture, time_of(p->survey, p->next),
-                              p->next % p->survey->segment_frames == 0, NULL, err);
-        }
+    while (rc == 0 && p->next < MIN(frame, p->end)) {
+        rc = encode_next(p, err);
     }
     return rc;
+}
+
+/* Those of a frame that is left out go with the next one, unless an earlier run has stored them. */
+static void take_captions(struct pictures *p, const AVFrame *frame)
+{
+    const AVFrameSideData *side = av_frame_get_side_data(frame, AV_FRAME_DATA_A53_CC);
+    bool is_stored = frame->pts != AV_NOPTS_VALUE &&
+                     frame_at(p->survey, frame->pts - p->survey->origin) < p->first;
+    if (side != NULL && !is_stored) {
+        sei_captions_add_all(&p->captions, side->data, side->size);
+    }
+}
+
+/* Moves the contents of `frame`. */
+static void show(struct pictures *p, AVFrame *frame)
+{
+    take_captions(p, frame);
+    av_frame_unref(p->previous);
+    av_frame_move_ref(p->previous, p->shown);
+    av_frame_move_ref(p->shown, frame);
+    p->has_picture = p->is_new = true;
 }
 
 /* --- Decoding --- */
@@ -89,9 +143,7 @@ static int decode(struct pictures *p, const AVPacket *packet, struct error *err)
         if (p->has_picture && p->decoded->pts != AV_NOPTS_VALUE) {
             rc = encode_until(p, frame_at(p->survey, p->decoded->pts - p->survey->origin), err);
         }
-        av_frame_unref(p->shown);
-        av_frame_move_ref(p->shown, p->decoded);
-        p->has_picture = p->is_new = true;
+        show(p, p->decoded);
     }
     return av == AVERROR(ENOMEM) ? WEIR_ENOMEM : rc;
 }
@@ -136,24 +188,30 @@ static int pictures_open(struct pictures *p, const struct encoder_events *events
     }
     p->decoded = av_frame_alloc();
     p->shown = av_frame_alloc();
+    p->previous = av_frame_alloc();
+    p->progressive = av_frame_alloc();
     p->scaled = picture_frame_new((int)s->width, (int)s->height, AV_PIX_FMT_YUV420P);
     p->turned = picture_frame_new((int)size.display_width, (int)size.height, AV_PIX_FMT_YUV420P);
-    if (p->decoded == NULL || p->shown == NULL || p->scaled == NULL || p->turned == NULL) {
+    if (p->decoded == NULL || p->shown == NULL || p->scaled == NULL || p->turned == NULL ||
+        p->previous == NULL || p->progressive == NULL) {
         return WEIR_ENOMEM;
     }
-    return encoder_new(&size, CODEC_DIMENSION_MAX, (uint32_t)frame_at(s, FILE_HZ), events,
-                       &p->encoder);
+    const struct file_encoder_options options = {
+        CODEC_DIMENSION_MAX, (uint32_t)av_rescale(1, s->rate.num, s->rate.den), s->delay};
+    return file_encoder_new(&size, &options, events, &p->encoder);
 }
 
 static void pictures_close(struct pictures *p)
 {
-    encoder_free(p->encoder);
+    file_encoder_free(p->encoder);
     avcodec_free_context(&p->decoder);
     scaler_close(&p->scaler);
     av_frame_free(&p->decoded);
     av_frame_free(&p->shown);
     av_frame_free(&p->scaled);
     av_frame_free(&p->turned);
+    av_frame_free(&p->previous);
+    av_frame_free(&p->progressive);
 }
 
 static int encode_all(struct pictures *p, struct file_demux *d, struct error *err)
@@ -162,14 +220,14 @@ static int encode_all(struct pictures *p, struct file_demux *d, struct error *er
     if (rc != 0) {
         return rc;
     }
-    rc = encode_until(p, p->end, err);
-    return rc == 0 ? encoder_flush(p->encoder, err) : rc;
+    return encode_until(p, p->end, err);
 }
 
 int file_pictures_encode(struct file_demux *demux, const struct file_survey *survey, uint64_t msn,
                          const struct encoder_events *events, struct error *err)
 {
     struct pictures p = {.survey = survey,
+                         .first = (int64_t)msn * survey->segment_frames,
                          .next = (int64_t)msn * survey->segment_frames,
                          .end = MAX(frame_at(survey, survey->duration), 1)};
     int rc = pictures_open(&p, events);

@@ -1,5 +1,5 @@
-/* Encodes a file's pictures, or its cover: upright, at a constant rate, and with a key frame for
- * each segment. Inside the sandbox. */
+/* Encodes a file's pictures, or its cover: upright, progressive, at a constant rate, and with
+ * their captions. Each segment has one keyframe. Inside the sandbox. */
 #ifndef MEDIA_INPUT_FILE_PICTURES_H
 #define MEDIA_INPUT_FILE_PICTURES_H
 

@@ -7,7 +7,8 @@
 
 #include "media/input/file/copy.h"
 #include "media/package/packager.h"
-#include "media/worker/encoder.h"
+#include "media/package/rendition.h"
+#include "media/worker/encoding/file_encoder.h"
 
 #define LINES_MAX          1080
 #define COVER_LINES        360
@@ -19,6 +20,8 @@
 #define COPIED_SEGMENT_MAX (13 * FILE_HZ) /* x264 has a key frame in 250 by default */
 #define COPIED_BYTES_MAX   (30U << 20)    /* of a segment */
 #define OVERHANG_MAX       (FILE_HZ / 2)  /* of sound before or behind copied pictures */
+#define STILL_SEGMENT      (FILE_SEGMENT_MS_MAX * FILE_HZ / 1000)
+#define STILL_RATE_DIVISOR 8 /* of rendition_bps */
 #define MATRIX_BYTES       (9 * sizeof(int32_t))
 
 struct extent {
@@ -33,6 +36,11 @@ struct tally {
     int64_t segment_ticks, segment_start;
     size_t segment_bytes;
 };
+
+uint32_t file_survey_frame_ticks(const struct file_survey *s)
+{
+    return (uint32_t)av_rescale_rnd(FILE_HZ, s->rate.den, s->rate.num, AV_ROUND_UP);
+}
 
 bool file_survey_is_turned(const struct file_survey *s)
 {
@@ -78,6 +86,7 @@ static int see_picture(struct tally *t, const AVPacket *p)
     if (t->last_key == AV_NOPTS_VALUE) {
         t->last_key = p->pts;
     }
+    t->s.video_bytes += p->size;
     t->s.keyless_max = MAX(t->s.keyless_max, p->pts - t->last_key);
     if ((p->flags & AV_PKT_FLAG_KEY) != 0) {
         t->last_key = p->pts;
@@ -209,6 +218,38 @@ static void choose_cover(struct file_survey *s, const struct file_demux *d)
 
 /* --- The result --- */
 
+static void set_segments(struct file_survey *s, int64_t ticks)
+{
+    s->segment_frames = av_rescale_rnd(ticks, s->rate.num, FILE_HZ * s->rate.den, AV_ROUND_UP);
+    s->segment_max = av_rescale(s->segment_frames, FILE_HZ * s->rate.den, s->rate.num);
+}
+
+/* Keyframes are nearly all that a cover or slides cost. */
+static bool is_still(const struct file_survey *s)
+{
+    if (!s->has_video) {
+        return true;
+    }
+    int64_t bps = av_rescale(s->video_bytes, 8 * FILE_HZ, MAX(s->duration, 1));
+    bool has_rare_keys = s->keyless_max > 2 * s->segment_max || s->keyless_max == 0;
+    return has_rare_keys &&
+           bps < rendition_bps(MIN(s->width, s->height), FPS_USUAL) / STILL_RATE_DIVISOR;
+}
+
+void file_survey_adapt_timing(struct file_survey *s)
+{
+    if (s->copies) {
+        return;
+    }
+    if (s->duration > STILL_SEGMENT && is_still(s)) {
+        set_segments(s, STILL_SEGMENT);
+    }
+    uint32_t delay = file_encoder_delay(file_survey_frame_ticks(s));
+    s->delay = s->duration + delay <= FILE_TICKS_MAX ? delay : 0;
+    s->origin -= s->delay;
+    s->duration += s->delay;
+}
+
 static int choose_times(struct tally *t, struct error *err)
 {
     struct file_survey *s = &t->s;
@@ -219,9 +260,7 @@ static int choose_times(struct tally *t, struct error *err)
     } else {
         s->origin = MIN(video->first, audio->first);
         s->duration = MAX(video->end, audio->end) - s->origin;
-        s->segment_frames =
-            av_rescale_rnd(t->segment_ticks, s->rate.num, FILE_HZ * s->rate.den, AV_ROUND_UP);
-        s->segment_max = av_rescale(s->segment_frames, FILE_HZ * s->rate.den, s->rate.num);
+        set_segments(s, t->segment_ticks);
     }
     if (s->duration > FILE_TICKS_MAX) {
         return error_set(err, FILE_REFUSED, "length the file plays for more than %d hours",

@@ -19,11 +19,16 @@ struct file_survey {
     int64_t segment_frames;
     int64_t last_picture; /* in the file's time */
     int64_t keyless_max;
+    int64_t video_bytes;
+    uint32_t delay; /* of the first frame, for B-frames */
 };
 
 /* FILE_REFUSED, WEIR_ENOMEM. */
 int file_survey(const struct file_source *source, int64_t segment_ticks,
                 struct file_survey *ret_survey, struct error *err);
+/* For video that is encoded: makes room for B-frames, and gives stills long segments. */
+void file_survey_adapt_timing(struct file_survey *s);
+uint32_t file_survey_frame_ticks(const struct file_survey *s);
 bool file_survey_is_turned(const struct file_survey *s);
 
 #endif

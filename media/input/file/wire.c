@@ -42,6 +42,7 @@ void file_put_job(struct bytes *out, const struct file_job *m)
         bytes_put_le64(out, (uint64_t)m->next[i].ticks);
     }
     bytes_put_u8(out, m->audio_track);
+    bytes_put_u8(out, m->adapts_timing);
     put_losses(out, &m->losses);
     bytes_put(out, m->ladder, strlen(m->ladder));
     wire_seal(out, at);
@@ -59,6 +60,7 @@ int file_get_job(const struct wire_frame *f, struct file_job *ret)
         m.next[i].ticks = (int64_t)cursor_le64(&c);
     }
     m.audio_track = cursor_u8(&c);
+    m.adapts_timing = cursor_u8(&c) != 0;
     m.losses = take_losses(&c);
     size_t n = cursor_left(&c);
     if (!cursor_ok(&c) || n >= sizeof(m.ladder) || m.segment_ms == 0 ||

@@ -5,7 +5,7 @@
  *   type          from     payload, little endian
  *   64 JOB        node     8 length of the file, 4 segment in ms, then for each of 16 renditions
  *                          8 number and 8 start in ticks of its next segment, then 1 audio track,
- *                          the payload of LOSSES, and the ladder
+ *                          1 adapts_timing, the payload of LOSSES, and the ladder
  *   65 READ       process  8 offset in the file
  *   66 PIECE      node     8 offset, then bytes of the file that include the requested one
  *   67 PLAN       process  8 duration in ticks, then 16 names of 16 bytes, filled with NULs
@@ -91,6 +91,7 @@ struct file_job {
     char ladder[FILE_LADDER_SIZE];
     uint8_t audio_track;       /* its number; 0: the converter chooses */
     struct file_losses losses; /* the last ones of earlier runs */
+    bool adapts_timing;        /* see survey.h; 0.4 could not continue such a conversion */
 };
 
 /* Texts are borrowed, and "" if the file has none. A title is one line of UTF-8. A language

@@ -465,6 +465,7 @@ static int start_process(struct task *t)
     const struct child_options options = {CHILD_CONVERT, .data = t, .output = handle_frames,
                                           .ended = on_child_ended};
     struct file_job job = {.length = c->upload.length,
+                           .adapts_timing = c->upload.adapts_timing,
                            .segment_ms = MIN(c->upload.segment_ms, FILE_SEGMENT_MS_MAX)};
     struct bytes frame;
     text_copy(job.ladder, sizeof(job.ladder), c->upload.ladder);
