@@ -1,6 +1,7 @@
 // A request for each route in the release's OpenAPI description.
 import { createHash } from 'node:crypto';
-import { LIMIT_MS, parseIfJson, released, type Run, type Value } from './run.mts';
+import { until } from '../../lib/cluster.mjs';
+import { LIMIT_MS, type Node, parseIfJson, released, type Run, type Value } from './run.mts';
 import { ALSO_SENT, LAST_WRITES, valueOf } from './values.mts';
 
 interface Operation {
@@ -25,11 +26,19 @@ export const ROUTES: Route[] = Object.entries(paths).flatMap(([path, operations]
 /** As an object, so that more names are compatible. */
 const nameSet = (names: string[]) => Object.fromEntries(names.map((name) => [name, true]));
 
+/** Only a group's coordinator has this metric, and elections choose it. See `readGroupLag`. */
+const GROUP_LAG = 'weir_group_lag_records';
+
+function metricTypes(text: string) {
+  const types = text.match(/^# TYPE .*/gm) ?? [];
+  return nameSet(types.filter((line) => !line.includes(GROUP_LAG)));
+}
+
 function bodyOf(path: string, type: string, bytes: Buffer): Value {
   if (/^(image|video|audio)/.test(type))
     return createHash('sha256').update(bytes).digest().readUInt32BE();
   const text = bytes.toString();
-  if (path === '/metrics') return nameSet(text.match(/^# TYPE .*/gm) ?? []);
+  if (path === '/metrics') return metricTypes(text);
   if (path === '/api/openapi.json') return nameSet(Object.keys(JSON.parse(text).paths));
   return parseIfJson(text);
 }
@@ -56,6 +65,21 @@ export function credentials(run: Run, who: string): Headers {
   if (who === 'operator') return { 'x-weir-secret': run.cluster.secret };
   if (who === 'bot') return { authorization: `OAuth ${run.data.secrets.tokens.mara}` };
   return { cookie: run.data.secrets.cookies[who], origin: run.node.inner };
+}
+
+/** Records the type and the series of a group's lag, from whichever node coordinates it. */
+export async function readGroupLag(run: Run, group: string) {
+  const series = `${GROUP_LAG}{group="${group}"`;
+  const headers = credentials(run, 'operator');
+  const scrape = async ({ inner }: Node) => (await fetch(`${inner}/metrics`, { headers })).text();
+  const text: string = await until(`the lag of ${group}`, async () =>
+    (await Promise.all(run.cluster.nodes.map(scrape))).find((one) => one.includes(series)),
+  );
+  const names = text
+    .split('\n')
+    .filter((line) => line.startsWith(series) || line.startsWith(`# TYPE ${GROUP_LAG}`))
+    .map((line) => line.replace(/ \d+$/, ''));
+  run.record(`the lag of ${group}`, nameSet(names));
 }
 
 function pathOf(run: Run, route: Route) {

@@ -14,8 +14,15 @@ import {
   SITE_LISTS,
   writeCommands,
 } from './commands.mts';
-import { credentials, readRoutes, readRoutesAtOnce, request, writeRoutes } from './http.mts';
-import { askChat, askKafka } from './protocols.mts';
+import {
+  credentials,
+  readGroupLag,
+  readRoutes,
+  readRoutesAtOnce,
+  request,
+  writeRoutes,
+} from './http.mts';
+import { askChat, askKafka, GROUP } from './protocols.mts';
 import type { Run } from './run.mts';
 
 const MANY = 1020;
@@ -26,6 +33,7 @@ async function stored(run: Run) {
   await homesSettled(run.cluster);
   await awaitSearch(run.cluster);
   await readRoutes(run);
+  await readGroupLag(run, GROUP);
   await inBothFormats(run, [...SITE_LISTS, ...LOG_LISTS, ...OTHER_READS]);
   const { cookie } = credentials(run, 'mara');
   await request(run, 'a repeated cookie', '/api/me', {
@@ -79,6 +87,7 @@ async function restored(run: Run) {
   await command(run, 'restore --finish');
   await awaitSearch(run.cluster);
   await readRoutes(run);
+  await readGroupLag(run, GROUP);
   await inBothFormats(run, [...SITE_LISTS, ...LOG_LISTS, ...ONE_NODE_LISTS]);
   await askKafka(run);
 }

@@ -49,7 +49,7 @@ const TABLE = readdirSync(TABLE_FOLDER)
   .map((file) => readFileSync(join(TABLE_FOLDER, file), 'utf8'))
   .join('');
 const TOPIC = 'shop.grown';
-const GROUP = 'shop.left';
+export const GROUP = 'shop.left';
 
 /** As for the chat, one object has the fields of many requests. */
 function kafkaFields(api: string, version: number): object {
