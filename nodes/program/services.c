@@ -38,6 +38,7 @@
 #include "store/bucket.h"
 #include "views/accounts/restored.h"
 #include "views/stop/crash_marks.h"
+#include "nodes/maintenance/ladder/ladder.h"
 #include "views/store.h"
 
 #define PATH_SIZE (CONFIG_PATH_MAX + 16)
@@ -300,6 +301,7 @@ static const struct service shared[] = {
     {"settings", FRONT, settings_start, .close = settings_stop},
     {"recordings", FRONT, recordings_start, .stop = recordings_stop},
     {"uploads", FRONT, uploads_start, .stop = uploads_stop},
+    {"ladder", FRONT, ladder_service_start, .stop = ladder_service_stop},
     {"backups", CONFIG_ROLE_LOG, local_backups_start, .stop = local_backups_stop},
     {"problems", CONFIG_ROLE_ALL, problem_reports_start, .stop = problem_reports_stop},
 };

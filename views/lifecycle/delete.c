@@ -11,6 +11,7 @@
 #include "views/recording/priv.h"
 #include "views/statistics/priv.h"
 #include "views/text.h"
+#include "views/ladder/priv.h"
 #include "views/upload/priv.h"
 
 #define KEYS_MAX      8192
@@ -126,6 +127,7 @@ static int unlist(struct lifecycle_fold *f, struct recording *r)
     r->deleted = f->outcome->deleted = true;
     int rc = view_delete(f->txn, KEY(broadcast_order, f->name, r->broadcast.start_offset));
     rc = rc == 0 ? delete_at_once(r) : rc;
+    rc = rc == 0 ? ladder_cancel_task(r) : rc;
     rc = rc == 0 ? recording_drop_pictures(r, 0, INT64_MAX) : rc;
     if (rc == 0 && lifecycle_is_upload(&r->broadcast)) {
         rc = upload_forget(f, r->id);

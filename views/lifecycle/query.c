@@ -3,6 +3,7 @@
 
 #include "views/recording/priv.h"
 #include "views/stop/stop.h"
+#include "views/ladder/priv.h"
 #include "views/text.h"
 
 const struct lifecycle_channel *lifecycle_live(struct views *views, const char *channel)
@@ -265,13 +266,19 @@ static int walk_rendition(void *data, const struct stored_key *kv)
     const struct walk *w = data;
     struct lifecycle_rendition r = {0};
     int rc = lifecycle_decode_rendition(kv->value, kv->value_len, &r);
-    return rc == 0 ? w->rendition(w->cb_data, &r) : rc;
+    struct recording of = {.txn = kv->txn,
+                           .channel = w->channel,
+                           .id = (uint64_t)stored_number(kv, "broadcast")};
+    if (rc == 0 && ladder_is_added(r.name)) {
+        rc = ladder_load(&of);
+    }
+    return rc == 0 && !ladder_is_unfinished(&of, r.id) ? w->rendition(w->cb_data, &r) : rc;
 }
 
 int lifecycle_renditions(struct views *views, const char *channel, uint64_t broadcast,
                          lifecycle_rendition_cb cb, void *data)
 {
-    struct walk w = {.cb_data = data, .rendition = cb};
+    struct walk w = {.channel = channel, .cb_data = data, .rendition = cb};
     const struct view_range all = {.prefix = KEY(broadcast_renditions, channel, broadcast)};
     return lifecycle_scan(views, all, walk_rendition, &w);
 }
@@ -413,7 +420,7 @@ int lifecycle_init(struct views *views, const char *channel, uint64_t broadcast,
     recording_close(&r);
     if (rc == 0) {
         *ret_object = object;
-        ret_object->n_nodes = r.moved ? 0 : object.n_nodes;
+        ret_object->n_nodes = recording_has_moved(&r, rendition) ? 0 : object.n_nodes;
     }
     return rc;
 }

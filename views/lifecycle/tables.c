@@ -103,6 +103,7 @@ const struct view_table *const lifecycle_tables[] = {
     &recording_edits,
     &recording_gaps,
     &recording_unstored_inits,
+    &recording_ladders,
     &recording_pictures,
     &recording_chapter_marks,
     &recording_export_pieces,

@@ -7,6 +7,7 @@
 #include "proto/messages.h"
 #include "views/recording/priv.h"
 #include "views/stop/stop.h"
+#include "views/ladder/priv.h"
 #include "views/text.h"
 
 #define RETRY_FIRST_MS 1000
@@ -151,6 +152,9 @@ int task_fold(struct lifecycle_fold *f, const Weir__TaskStep *m)
     }
     if (m->kind == TASK_EXPORT || m->kind == TASK_BUCKET) {
         return recording_fold_task(f, m);
+    }
+    if (m->kind == TASK_LADDER) {
+        return ladder_fold_task(f, m);
     }
     return fold_step(f, m);
 }

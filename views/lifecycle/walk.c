@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "views/ladder/priv.h"
 #include "views/recording/priv.h"
 
 struct walk {
@@ -15,6 +16,14 @@ struct walk {
     lifecycle_stored_cb cb;
     void *data;
 };
+
+/* Pictures are stored like the source. */
+static uint32_t rendition_of_entry(const struct stored_key *kv)
+{
+    const struct view_table *table = kv->parts->table;
+    const bool has_one = table == &broadcast_segments || table == &broadcast_inits;
+    return has_one ? (uint32_t)stored_number(kv, "rendition") : 0;
+}
 
 static int visit_segment(const struct walk *w, const struct stored_key *kv)
 {
@@ -43,7 +52,7 @@ static int visit_object(const struct walk *w, const struct stored_key *kv)
     } else if (media->format == FILES_OBJECT) {
         rc = lifecycle_decode_object(kv->value, kv->value_len, &t.object);
     }
-    if (w->recording.moved && media->storage == FILES_MOVABLE) {
+    if (recording_has_moved(&w->recording, rendition_of_entry(kv)) && media->storage == FILES_MOVABLE) {
         t.object.n_nodes = 0;
     }
     bool skipped = t.object.size == 0 || (media->format == FILES_PICTURE && t.msn == newest->msn) ||
@@ -71,7 +80,17 @@ static bool is_wanted(const struct walk *w, const struct table_media *media)
     if (media->storage == FILES_ON_DISKS) {
         return w->only_channel == NULL || w->anywhere;
     }
-    return (!r->moved || w->anywhere) && (!r->deleted || r->n_clips > 0);
+    return (!r->moved || r->ladder.on_disks != 0 || w->anywhere) && (!r->deleted || r->n_clips > 0);
+}
+
+/* An added rendition goes to the bucket by itself, once it is published. */
+static bool is_elsewhere(const struct walk *w, uint32_t rendition)
+{
+    if (w->anywhere) {
+        return false;
+    }
+    return recording_has_moved(&w->recording, rendition) ||
+           (w->only_channel != NULL && ladder_is_unfinished(&w->recording, rendition));
 }
 
 static int visit(void *data, const struct stored_key *kv)
@@ -89,6 +108,9 @@ static int visit(void *data, const struct stored_key *kv)
     }
     if (!is_wanted(w, media)) {
         return PAGE_NEXT_BROADCAST;
+    }
+    if (media->storage == FILES_MOVABLE && is_elsewhere(w, rendition_of_entry(kv))) {
+        return 0;
     }
     if (kv->parts->table == &broadcast_inits && w->recording.has_gaps) {
         return visit_init(w, kv);

@@ -106,3 +106,26 @@ int clip_bytes_release(struct recording *r, const struct clip *clip, int64_t to_
     }
     return each_segment((struct sharing){r, clip, to_msn, limits, release_segment});
 }
+
+int clip_bytes_change(const struct recording *r, int64_t msn, int64_t bytes)
+{
+    const struct table_key *key = KEY(clip_segments, r->channel, r->id, msn);
+    Weir__ClipSegment *s = NULL;
+    Weir__ChannelLimits limits;
+    if (r->n_clips == 0) {
+        return 0;
+    }
+    int rc = view_get(r->txn, key, &s);
+    if (rc != 0 || s->clips == 0) {
+        return rc;
+    }
+    rc = recording_limits_get(r->txn, r->channel, &limits);
+    if (rc != 0) {
+        return rc;
+    }
+    const int64_t change = s->bytes + bytes < 0 ? -s->bytes : bytes;
+    s->bytes += change;
+    limits.clip_bytes += change;
+    rc = view_put(r->txn, key, &s->base);
+    return rc == 0 ? view_put(r->txn, KEY(recording_quotas, r->channel), &limits.base) : rc;
+}

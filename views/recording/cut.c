@@ -21,7 +21,7 @@ int recording_apply(const struct recording *r, uint32_t rendition, struct lifecy
                                     : at.from.us + RECORDING_SAME_US < cut->to.us &&
                                           at.to.us - RECORDING_SAME_US > cut->from.us;
     }
-    for (unsigned i = 0; r->moved && i < s->n_extents; i++) {
+    for (unsigned i = 0; recording_has_moved(r, rendition) && i < s->n_extents; i++) {
         s->extents[i].n_nodes = 0;
     }
     int kept = r->deleted && !s->removed ? recording_in_clip(r, s->start_us) : !s->removed;

@@ -2,7 +2,7 @@
  * that died may have stored cut video without committing it.
  *
  *   <rendition>-<epoch>-<msn>.m4s    thumb-<epoch>-<msn>.jpg    export-<epoch>-<piece>.idx
- *   upload-<nonce>-<offset>.bin
+ *   upload-<nonce>-<offset>.bin      <added rendition>-<epoch>-<number>-init.mp4
  *
  * Files with other names stay until the whole folder goes. */
 #include <stdlib.h>
@@ -10,6 +10,7 @@
 
 #include "views/lifecycle/journal.h"
 #include "views/recording/priv.h"
+#include "views/ladder/priv.h"
 #include "views/upload/priv.h"
 
 #define FOLDER_LEN 17 /* "<broadcast>/" */
@@ -81,16 +82,22 @@ static int segment_standing(const struct recording *r, const struct lifecycle_ch
     return rc == 0 || rc == WEIR_ENOTFOUND ? standing : rc;
 }
 
+/* For a file with the number of the source's segment. */
+static bool is_cut(const struct recording *r, const struct file *f)
+{
+    const struct recording_span at = {.from.msn = f->number,
+                                      .to.msn = f->number + (f->number < INT64_MAX)};
+    return recording_is_all_cut(r, at);
+}
+
 static int picture_standing(const struct recording *r, const struct file *f)
 {
     struct lifecycle_thumbnail t;
-    const struct recording_span at = {.from.msn = f->number,
-                                      .to.msn = f->number + (f->number < INT64_MAX)};
     int rc = recording_last_picture(r, f->number, &t);
     if (rc != 0 || strcmp(t.object.name + FOLDER_LEN, f->name) == 0) {
         return rc != 0 ? rc : NEEDED;
     }
-    return recording_is_all_cut(r, at) ? REMOVED : UNNAMED;
+    return is_cut(r, f) ? REMOVED : UNNAMED;
 }
 
 static bool is_fenced(const struct lifecycle_channel *live, int64_t epoch)
@@ -101,6 +108,28 @@ static bool is_fenced(const struct lifecycle_channel *live, int64_t epoch)
     return epoch < live->worker_epoch || epoch < live->session_epoch;
 }
 
+/* Its files arrive after the broadcast's end, perhaps before this node has folded their claim. */
+static int discards_added(const struct recording *r, struct file *f, bool in_bucket)
+{
+    int found = view_scan(r->txn, KEY(broadcast_renditions, r->channel, r->id), find_rendition, f);
+    if (found < 0) {
+        return found;
+    }
+    if ((r->deleted && r->n_clips == 0) ||
+        (found == 1 && !in_bucket && recording_has_moved(r, f->rendition))) {
+        return 1;
+    }
+    const bool is_late = r->deleted || f->epoch < r->ladder.fence;
+    if (strcmp(f->type, ".m4s") != 0) {
+        return found == 0 && is_late;
+    }
+    int standing = segment_standing(r, NULL, f);
+    if (standing != UNNAMED) {
+        return standing < 0 ? standing : standing == REMOVED;
+    }
+    return is_late || is_cut(r, f);
+}
+
 int recording_discards(struct recording *r, const struct lifecycle_channel *live, const char *file,
                        bool in_bucket)
 {
@@ -108,6 +137,9 @@ int recording_discards(struct recording *r, const struct lifecycle_channel *live
     bool known = parse(file, &f);
     if (known && strcmp(f.type, ".idx") == 0) {
         return r->deleted || f.epoch < r->export_epoch;
+    }
+    if (known && ladder_is_added(file)) {
+        return discards_added(r, &f, in_bucket);
     }
     bool is_piece = known && strcmp(f.type, ".bin") == 0;
     if (lifecycle_is_unfinished_upload(&r->broadcast)) {
@@ -145,7 +177,7 @@ static int visit_edited(void *data, const struct stored_key *kv)
     if (rc != 0) {
         return rc == WEIR_ENOTFOUND ? 0 : rc;
     }
-    bool edited = r.deleted ? r.n_clips > 0 : r.version != 0 || r.moved || r.has_gaps;
+    bool edited = r.deleted ? r.n_clips > 0 : r.version != 0 || r.moved || r.has_gaps || r.ladder.exists;
     return edited ? w->cb(w->data, r.channel, r.id) : 0;
 }
 

@@ -23,6 +23,8 @@ int recording_of_record(struct lifecycle_fold *f, uint64_t id, struct recording 
 int recording_save(const struct recording *r);
 /* Saves it after a cut or a deletion, and asks for the erasure of its bytes. */
 int recording_removed(struct lifecycle_fold *f, struct recording *r);
+/* True if only the bucket has that rendition. */
+bool recording_has_moved(const struct recording *r, uint32_t rendition);
 void recording_span_put(struct bytes *b, const struct recording_span *span);
 void recording_span_take(struct cursor *c, struct recording_span *ret_span);
 struct recording_actor {
@@ -37,6 +39,8 @@ static inline int recording_verdict(int rc)
 
 /* --- seek.c --- */
 struct recording_row recording_row_of(const struct lifecycle_segment *s);
+int recording_read_rendition(const struct recording *r, uint32_t id,
+                             struct lifecycle_rendition *ret_rendition);
 int recording_read_segment(const struct recording *r, uint32_t rendition, int64_t msn,
                            struct lifecycle_segment **ret_segment);
 int recording_row(const struct recording *r, uint32_t rendition, int64_t msn,
@@ -128,6 +132,8 @@ int clip_bytes_hold(struct recording *r, struct clip *clip);
 /* The clip loses its segments before `to_msn`. */
 int clip_bytes_release(struct recording *r, const struct clip *clip, int64_t to_msn,
                        Weir__ChannelLimits *limits);
+/* A rendition of that segment is added or removed. This one stores the limits itself. */
+int clip_bytes_change(const struct recording *r, int64_t msn, int64_t bytes);
 
 /* --- trash.c --- */
 int recording_fold_trash(struct lifecycle_fold *f, const Weir__BroadcastTrash *m);

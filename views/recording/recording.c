@@ -2,9 +2,10 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+#include "views/ladder/priv.h"
 #include "views/recording/priv.h"
 
-enum { IN_BUCKET = 1, MOVED = 2, CONVERTED = 4, HAS_GAPS = 8, HAS_CUTS_AHEAD = 16 };
+enum { IN_BUCKET = 1, MOVED = 2, CONVERTED = 4, HAS_GAPS = 8, HAS_CUTS_AHEAD = 16, HAS_LADDER = 32 };
 
 struct recording_actor recording_actor(uint64_t broadcast, const struct view_table *table)
 {
@@ -55,6 +56,9 @@ int recording_save(const struct recording *r)
     if (r->n_ahead > 0) {
         flags |= HAS_CUTS_AHEAD;
     }
+    if (r->ladder.exists) {
+        flags |= HAS_LADDER;
+    }
     bytes_put_u8(&b, flags);
     bytes_put_be64(&b, (uint64_t)r->version);
     bytes_put_be64(&b, (uint64_t)r->n_clips);
@@ -85,6 +89,7 @@ static int decode(struct recording *r, struct cursor c)
     r->index_bytes = (int64_t)cursor_be64(&c);
     r->video_bytes = (flags & CONVERTED) != 0 ? (int64_t)cursor_be64(&c) : 0;
     r->has_gaps = (flags & HAS_GAPS) != 0;
+    r->ladder.exists = (flags & HAS_LADDER) != 0;
     int rc = (flags & HAS_CUTS_AHEAD) != 0 ? recording_cuts_ahead_take(&c, r) : 0;
     if (rc != 0) {
         return rc;
@@ -111,7 +116,16 @@ int recording_load(struct fold_txn *txn, const char *channel, uint64_t id, struc
         return 0;
     }
     rc = rc == 0 ? decode(r, value) : rc;
+    if (rc == 0 && r->ladder.exists) {
+        rc = ladder_load(r);
+    }
     return rc == 0 && r->has_gaps ? recording_load_gaps(r) : rc;
+}
+
+bool recording_has_moved(const struct recording *r, uint32_t rendition)
+{
+    return r->moved &&
+           (rendition >= LIFECYCLE_RENDITIONS_MAX || (r->ladder.on_disks >> rendition & 1) == 0);
 }
 
 int recording_of_record(struct lifecycle_fold *f, uint64_t id, struct recording *ret)

@@ -12,6 +12,14 @@ struct recording_row recording_row_of(const struct lifecycle_segment *s)
                                   .independent = s->n_parts > 0 && s->parts[0].independent};
 }
 
+int recording_read_rendition(const struct recording *r, uint32_t id,
+                             struct lifecycle_rendition *ret_rendition)
+{
+    struct cursor value;
+    int rc = view_read(r->txn, KEY(broadcast_renditions, r->channel, r->id, id), &value);
+    return rc == 0 ? lifecycle_decode_rendition(value.data, value.len, ret_rendition) : rc;
+}
+
 int recording_read_segment(const struct recording *r, uint32_t rendition, int64_t msn,
                            struct lifecycle_segment **ret_segment)
 {

@@ -7,7 +7,7 @@
 TABLE(recording_edits, "e", "A recording's cuts, number of clips, export and storage.",
       .key = {CHANNEL_PART, BROADCAST_PART},
       .value = AS_CUSTOM("u8 flags (1 in the bucket, 2 moved, 4 converted export, 8 gaps, "
-                         "16 cuts ahead of the log); be64 version, "
+                         "16 cuts ahead of the log, 32 ladder); be64 version, "
                          "clips, cut bytes, export epoch and index bytes; "
                          "with flag 4: be64 video bytes; with flag 16: be16 cuts ahead "
                          "(be64 from and to position, be64 until us, u8 up to now); "
@@ -23,6 +23,10 @@ TABLE(recording_gaps, "Jg", "The live video that a recording lacks.",
 
 TABLE(recording_unstored_inits, "Ji", "An init segment that repairs and backups must not expect.",
       .key = {CHANNEL_PART, BROADCAST_PART, PART("rendition", U8), PART("init", U32)},
+      .with_channel = ERASED_BY("broadcast_delete"), .with_broadcast = DELETED(AFTER_CLIPS));
+
+TABLE(recording_ladders, "Jl", "The state of the renditions that are added to a recording.",
+      .key = {CHANNEL_PART, BROADCAST_PART}, .value = AS_MESSAGE(ladder),
       .with_channel = ERASED_BY("broadcast_delete"), .with_broadcast = DELETED(AFTER_CLIPS));
 
 TABLE(recording_pictures, "p", "A preview picture.",

@@ -3,6 +3,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+#include "views/ladder/priv.h"
 #include "views/recording/priv.h"
 
 #define EXPORT_FAILURES_MAX 6
@@ -135,6 +136,9 @@ static int finish(struct lifecycle_fold *f, struct recording *r, enum task_kind 
         r->moved = f->outcome->discards = true;
         r->broadcast.thumbnail.object.n_nodes = 0;
         rc = r->deleted ? 0 : lifecycle_put_broadcast(r->txn, r->channel, &r->broadcast);
+    }
+    if (rc == 0 && kind == TASK_BUCKET) {
+        rc = ladder_on_moved(f, r);
     }
     return rc == 0 ? recording_save(r) : rc;
 }

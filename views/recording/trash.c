@@ -1,6 +1,7 @@
 /* The trash. A recording in it stays stored like any other, so its replicas are repaired and backed
  * up. Only the queries for viewers omit it. */
 #include "views/origin/priv.h"
+#include "views/ladder/priv.h"
 #include "views/recording/priv.h"
 
 bool recording_in_trash(const struct recording *r)
@@ -51,6 +52,7 @@ static int put(struct lifecycle_fold *f, struct recording *r, const Weir__Broadc
     text_copy(trash->by, sizeof(trash->by), m->by);
     int rc = view_set(r->txn, KEY(recording_trash, r->channel, r->id), true);
     rc = rc == 0 ? stop_export(f, r) : rc;
+    rc = rc == 0 ? ladder_cancel_task(r) : rc;
     return rc == 0 ? recording_note_removal(f, r->id) : rc;
 }
 

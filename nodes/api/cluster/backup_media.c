@@ -66,7 +66,8 @@ static void reply_page(struct api_request *req, int rc, json_t *rows,
 /* Changes whenever the files of an ended broadcast do. Positive; 0: it is live. */
 static json_int_t stamp_of(const struct recording *r)
 {
-    const int64_t facts[] = {r->version, r->n_clips, r->export_epoch, r->index_bytes, r->deleted};
+    const int64_t version = r->ladder.version > r->version ? r->ladder.version : r->version;
+    const int64_t facts[] = {version, r->n_clips, r->export_epoch, r->index_bytes, r->deleted};
     uint8_t bytes[sizeof(facts)], hash[crypto_generichash_BYTES_MIN];
     if (!r->deleted && r->broadcast.ended_ms == 0) {
         return 0;

@@ -2,6 +2,7 @@
 #include "nodes/api/recordings/editing.h"
 #include "nodes/services/journal/published.h"
 #include "proto/calls/media.pb-c.h"
+#include "nodes/services/video/ladder_plan.h"
 #include "views/lifecycle/journal.h"
 
 #include <inttypes.h>
@@ -347,6 +348,20 @@ static void post_export(struct api_request *req)
     editing_submit(req, "export", &m.base, ACCEPT_ANY);
 }
 
+/* --- Added renditions --- */
+
+static void get_ladder(struct api_request *req)
+{
+    struct recording r;
+    json_t *answer = NULL;
+    int rc = recording_open_listed(req->views, req->name, node_id_parse(req->id), &r);
+    if (rc == 0) {
+        rc = ladder_json(req->node, &r, &answer);
+    }
+    recording_close(&r);
+    api_reply_query(req, rc, "broadcast", answer);
+}
+
 static const struct field cut_fields[] = {RANGE_FIELDS(), HIDDEN("title", STRING), {0}};
 
 const struct endpoint api_editing[] = {
@@ -356,6 +371,8 @@ const struct endpoint api_editing[] = {
             post_export, NULL, "ExportJob", "makes an MP4 file of a recording", .pass = true),
     API_ROW("GET", "/api/channels/NAME/broadcasts/ID/export", API_EDITOR, AT_HOME, UNCACHED,
             get_export, NULL, "ExportJob", "its progress and address"),
+    API_ROW("GET", "/api/channels/NAME/broadcasts/ID/ladder", API_EDITOR, AT_HOME, UNCACHED,
+            get_ladder, NULL, "RecordingLadder", "the qualities that a recording still lacks"),
     API_ROW("POST", "/api/admin/channels/NAME/cut", API_OPERATOR, AT_HOME, PURGES, post_cut,
             cut_fields, "NewCut", "cuts a broadcast of any channel"),
     {0},

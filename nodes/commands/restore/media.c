@@ -19,6 +19,8 @@
 #include "store/pack.h"
 #include "views/recording/recording.h"
 #include "views/recording/stored.h"
+#include "views/ladder/ladder.h"
+#include "nodes/commands/restore/added.h"
 #include "views/upload/upload.h"
 
 #define PAGE_KEYS   1000
@@ -38,6 +40,7 @@ struct copying {
     struct names recordings;   /* "ID CHANNEL" */
     struct names incomplete;   /* ids of those that lack files */
     struct names lost_exports; /* ids */
+    struct names lost_added; /* "ID/NAME" of added renditions that lack files */
     struct media_list batch;   /* objects to copy */
     struct media_list listed;  /* by the backup, for the broadcast `listed_id` */
     uint64_t listed_id;
@@ -258,8 +261,16 @@ static int no_memory(struct copying *c)
     return error_set(c->err, WEIR_ENOMEM, "no memory for the names of media files");
 }
 
+static bool is_added(const char *object)
+{
+    return ladder_is_added(object + ID_DIGITS + 1);
+}
+
 static int note_incomplete(struct copying *c, const char *object)
 {
+    if (is_added(object)) {
+        return added_note_loss(&c->lost_added, object) == 0 ? 0 : no_memory(c);
+    }
     char id[ID_DIGITS + 1];
     (void)snprintf(id, sizeof(id), "%.16s", object);
     if (!is_export(object) && !c->restore->info->has_media) {
@@ -272,7 +283,7 @@ static int note_incomplete(struct copying *c, const char *object)
 /* The backup never had it, or has noticed its loss. */
 static int note_missing(struct copying *c, const char *object)
 {
-    c->restore->totals.media_missing += !is_export(object);
+    c->restore->totals.media_missing += !is_export(object) && !is_added(object);
     if (c->restore->info->has_media && names_put(&c->unlisted, object, 0) != 0) {
         return no_memory(c);
     }
@@ -681,7 +692,8 @@ static int restore_all(struct copying *c)
     }
     rc = rc == 0 ? copy_files(c) : rc;
     for (const struct named *n = NULL; rc == 0 && (n = names_next(&c->recordings, n));) {
-        if (has_id(&c->incomplete, n->text)) {
+        rc = added_remove_lost(c->h, &c->lost_added, channel_of(n), (uint64_t)n->number, c->err);
+        if (rc == 0 && has_id(&c->incomplete, n->text)) {
             rc = cut_absent(c, n);
         }
         if (rc == 0 && has_id(&c->lost_exports, n->text)) {
@@ -704,6 +716,7 @@ int media_restore(struct history *h, struct error *err)
     names_close(&c.recordings);
     names_close(&c.incomplete);
     names_close(&c.lost_exports);
+    names_close(&c.lost_added);
     names_close(&c.unlisted);
     return rc;
 }

@@ -429,6 +429,7 @@ static int task_step(const struct later_record *l)
         return RESTORE_KEEP;
     case TASK_EXPORT:
     case TASK_UPLOAD:
+    case TASK_LADDER:
     case TASK_MAIL:
     case TASK_NOTIFY:
     case TASK_NOTIFY_AGAIN:

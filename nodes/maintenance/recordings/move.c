@@ -89,7 +89,7 @@ static int take_key(void *data, const char *key, uint64_t size)
     }
     memcpy(m->after, name, strlen(name) + 1);
     int rc = recording_discards(m->recording, NULL, strchr(name, '/') + 1, true);
-    if (rc < 0 || (rc == 0 && m->recording->moved)) {
+    if (rc < 0 || (rc == 0 && m->recording->moved && m->recording->ladder.on_disks == 0)) {
         return rc;
     }
     struct object *o = object_new(m, name, size, true);

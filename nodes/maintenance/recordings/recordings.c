@@ -16,7 +16,7 @@ void recordings_log_task(const struct task *t, const char *event)
     }
 }
 
-/* The fold of a removal has requested tasks, or changed them. */
+/* The fold of a removal or of a new rendition has requested tasks, or changed them. */
 static void offer_tasks(struct recordings *r, const char *channel, uint64_t broadcast)
 {
     (void)task_offer(r->exports, channel, broadcast);
@@ -42,7 +42,7 @@ static void on_event(void *data, const struct view_event *event)
     }
     retention_event(r, event);
     running_event(r, event);
-    if (o->removed) {
+    if (o->removed || record->body_case == WEIR__LIFECYCLE_RECORD__BODY_LADDER_END) {
         offer_tasks(r, o->channel, o->broadcast);
     }
     for (const struct lifecycle_copy *c = o->copies; c != NULL; c = c->next) {

@@ -117,6 +117,8 @@ static bool changes_ended(const Weir__LifecycleRecord *record, const struct life
     return o->ended || o->divided != 0 || o->removed || o->deleted ||
            record->body_case == WEIR__LIFECYCLE_RECORD__BODY_UPLOAD_END ||
            record->body_case == WEIR__LIFECYCLE_RECORD__BODY_RECORDING_RESTORE ||
+           record->body_case == WEIR__LIFECYCLE_RECORD__BODY_LADDER_MEDIA ||
+           record->body_case == WEIR__LIFECYCLE_RECORD__BODY_LADDER_END ||
            (record->body_case == WEIR__LIFECYCLE_RECORD__BODY_TASK_STEP &&
             record->task_step->kind == TASK_EXPORT);
 }

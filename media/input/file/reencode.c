@@ -1,0 +1,238 @@
+/* A stretch is a series of segments with one format and continuous timestamps. Each has its own
+ * decoder and encoder, so no frame crosses a cut. */
+#include "media/input/file/reencode.h"
+
+#include <libavutil/log.h>
+#include <stdlib.h>
+#include <sys/param.h>
+
+#include "media/input/file/wire.h"
+#include "media/package/unpack.h"
+#include "media/worker/pipeline.h"
+
+#define RENDITION_ID 1 /* any but the source's */
+
+struct reencode {
+    struct rendition what;
+    struct outlet outlet;
+    struct sink sink;
+    struct pipeline pipeline; /* has `rung` from a stretch's first segment on */
+    struct rung rung;
+    struct sound audio_only;
+    struct codec_video video; /* config_len 0: no init segment has come */
+    /* The present segment */
+    struct bytes segment;
+    struct follower_part part;
+    struct pending audio;
+    uint32_t n_frames;
+    struct error err;
+};
+
+static int request_input(struct reencode *r)
+{
+    struct bytes out;
+    bytes_init(&out, WIRE_PAYLOAD_MAX);
+    file_put_range(&out, FILE_READ, &(struct file_range){0});
+    return outlet_send(&r->outlet, &out);
+}
+
+/* --- Video --- */
+
+static int end_stretch(struct reencode *r)
+{
+    if (r->pipeline.n_rungs == 0) {
+        return 0;
+    }
+    int rc = pipeline_handle(&r->pipeline, &(struct item){.type = ITEM_FINISH}, 0, &r->err);
+    pipeline_remove(&r->pipeline, &r->rung);
+    rung_close(&r->rung);
+    return rc;
+}
+
+static int decode_sample(void *data, const struct unpack_sample *s)
+{
+    struct reencode *r = data;
+    const struct item item = {
+        .type = ITEM_VIDEO,
+        .video = {s->dts, s->facts.composition, s->facts.sync, s->data, s->facts.size}};
+    return s->video ? pipeline_handle(&r->pipeline, &item, 0, &r->err) : 0;
+}
+
+static int encode_video(struct reencode *r)
+{
+    if (r->pipeline.n_rungs == 0) {
+        rung_init(&r->rung, &r->what, &r->video, &r->sink);
+        rung_use_file_profile(&r->rung, r->part.part.duration / MAX(r->n_frames, 1));
+        pipeline_add(&r->pipeline, &r->rung, false);
+    }
+    int rc = unpack_segment(r->segment.data, r->segment.len, decode_sample, r);
+    if (rc != 0) {
+        return rc;
+    }
+    const struct item item = {.type = ITEM_PART, .owned = &r->part};
+    return pipeline_handle(&r->pipeline, &item, 0, &r->err);
+}
+
+/* --- Audio only --- */
+
+/* A stretch without audio becomes silence. */
+static int describe_audio(struct reencode *r)
+{
+    static const uint8_t aac_stereo_48_khz[] = {0x11, 0x90};
+    struct codec_audio input = r->part.audio;
+    int rc = 0;
+    if (input.config_len == 0) {
+        rc = codec_audio_parse(aac_stereo_48_khz, sizeof(aac_stereo_48_khz), &input, &r->err);
+    }
+    if (rc == 0) {
+        rc = sound_config(&r->audio_only, &input, &r->err);
+    }
+    return rc == 0 ? sink_config(&r->sink, NULL, &r->audio_only.codec, 0, false) : rc;
+}
+
+static int extract_audio(struct reencode *r)
+{
+    struct packager_part part = r->part.part;
+    int rc = r->part.announces ? describe_audio(r) : 0;
+    if (rc != 0) {
+        return rc;
+    }
+    rc = sound_run(&r->audio_only, &part.audio);
+    if (rc != 0) {
+        return rc;
+    }
+    rc = sound_take_alone(&r->audio_only, &part, &part.audio);
+    return rc == 0 ? sink_part(&r->sink, &part) : rc;
+}
+
+/* --- Input --- */
+
+static int survey_sample(void *data, const struct unpack_sample *s)
+{
+    struct reencode *r = data;
+    if (!s->video) {
+        const bool is_repeated = r->audio.n > 0 && s->dts <= r->audio.last;
+        return is_repeated ? 0 : pending_add(&r->audio, s->dts, s->facts, s->data, &r->err);
+    }
+    if (r->n_frames++ == 0 && s->facts.sync) {
+        r->part.part.composition = s->facts.composition;
+    }
+    return 0;
+}
+
+static int take_segment(struct reencode *r, const struct wire_part *m)
+{
+    struct packager_part *part = &r->part.part;
+    r->n_frames = 0;
+    int rc = unpack_segment(r->segment.data, r->segment.len, survey_sample, r);
+    if (rc != 0) {
+        return rc;
+    }
+    part->msn = m->msn;
+    part->start = m->start;
+    part->duration = m->duration;
+    part->audio = pending_run(&r->audio, r->audio.n);
+    rc = r->what.kind == RENDITION_ENCODED ? encode_video(r) : extract_audio(r);
+    r->part.announces = false;
+    pending_drop(&r->audio, &part->audio);
+    bytes_reset(&r->segment);
+    return rc;
+}
+
+static int on_part(struct reencode *r, const struct wire_frame *f)
+{
+    struct wire_part m;
+    if (wire_get_part(f, &m) != 0 || r->video.config_len == 0) {
+        return WEIR_EPROTO;
+    }
+    bytes_put(&r->segment, m.data, m.len);
+    int rc = bytes_error(&r->segment);
+    if (rc != 0 || !m.last) {
+        return rc;
+    }
+    rc = request_input(r); /* the node reads it meanwhile */
+    return rc == 0 ? take_segment(r, &m) : rc;
+}
+
+static int on_rendition(struct reencode *r, const struct wire_frame *f)
+{
+    struct wire_rendition m;
+    int rc = wire_get_rendition(f, &m) == 0 ? end_stretch(r) : WEIR_EPROTO;
+    if (rc != 0) {
+        return rc;
+    }
+    r->outlet.start.target_duration_ms = m.target_duration_ms;
+    r->part = (struct follower_part){
+        .part = {.independent = true, .last = true, .target_ms = m.target_duration_ms},
+        .announces = true};
+    rc = unpack_init(m.init, m.init_len, &r->video, &r->part.audio);
+    return rc == 0 ? request_input(r) : rc;
+}
+
+static int on_end(struct reencode *r)
+{
+    struct bytes out;
+    int rc = end_stretch(r);
+    if (rc != 0) {
+        return rc;
+    }
+    bytes_init(&out, WIRE_PAYLOAD_MAX);
+    wire_put_empty(&out, WIRE_END);
+    rc = outlet_send(&r->outlet, &out);
+    return rc == 0 ? 1 : rc;
+}
+
+int reencode_take(struct reencode *r, const struct wire_frame *f)
+{
+    switch (f->type) {
+    case WIRE_RENDITION:
+        return on_rendition(r, f);
+    case WIRE_PART:
+        return on_part(r, f);
+    case WIRE_END:
+        return on_end(r);
+    default:
+        return WEIR_EPROTO;
+    }
+}
+
+void reencode_free(struct reencode *r)
+{
+    if (r->pipeline.n_rungs > 0) {
+        rung_close(&r->rung);
+    }
+    pipeline_close(&r->pipeline);
+    sound_close(&r->audio_only);
+    pending_close(&r->audio);
+    bytes_close(&r->segment);
+    sink_close(&r->sink);
+    outlet_close(&r->outlet);
+    free(r);
+}
+
+int reencode_new(const char *name, int fd, struct reencode **ret_reencode)
+{
+    const struct rendition what = rendition_of(name);
+    if (what.kind != RENDITION_ENCODED && what.kind != RENDITION_SOUND) {
+        return WEIR_EINVAL;
+    }
+    struct reencode *r = calloc(1, sizeof(*r));
+    if (r == NULL) {
+        return WEIR_ENOMEM;
+    }
+    av_log_set_level(AV_LOG_QUIET);
+    r->what = what;
+    outlet_init(&r->outlet, fd);
+    sink_init(&r->sink, &r->outlet, RENDITION_ID);
+    pipeline_init(&r->pipeline, 0);
+    sound_init(&r->audio_only);
+    pending_init(&r->audio);
+    bytes_init(&r->segment, REENCODE_SEGMENT_MAX);
+    int rc = request_input(r);
+    if (rc != 0) {
+        reencode_free(r);
+        return rc;
+    }
+    *ret_reencode = r;
+    return 0;
+}

@@ -1,0 +1,25 @@
+/* Encodes one more rendition from the segments of a recording's source, in `weir convert:NAME`.
+ *
+ * The process sends a READ (wire.h) for each input. The node replies with frames of
+ * media/worker_wire.h:
+ *
+ *   RENDITION   an init segment and the target duration; also after a discontinuity, cut or gap
+ *   PART ...    the number, the times and the bytes of a segment, in pieces up to the `last` one
+ *   END
+ *
+ * The output has the same types, with one PART for each segment. */
+#ifndef MEDIA_INPUT_FILE_REENCODE_H
+#define MEDIA_INPUT_FILE_REENCODE_H
+
+#include "media/worker_wire.h"
+
+#define REENCODE_SEGMENT_MAX (512U << 20)
+
+struct reencode;
+/* `name` is that of an encoded rendition, or "audio". The output goes to `fd`. */
+int reencode_new(const char *name, int fd, struct reencode **ret_reencode);
+void reencode_free(struct reencode *r);
+/* Returns 1 after END, else 0 or an error. */
+int reencode_take(struct reencode *r, const struct wire_frame *f);
+
+#endif

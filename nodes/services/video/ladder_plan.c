@@ -1,0 +1,219 @@
+#include "nodes/services/video/ladder_plan.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <sys/param.h>
+
+#include "media/intake/plan.h"
+#include "media/package/rendition.h"
+#include "nodes/site/stream_settings.h"
+#include "views/accounts/private_complete.h"
+
+#define FAST_MILLI 40000
+/* A rendition that never paused lacks a little at each failover, which is not worth encoding. */
+#define COVERED_PERCENT_MIN 90
+
+bool ladder_is_enabled(const struct node *node, const char *channel)
+{
+    return node->config->media_encode_recordings != 0 &&
+           views_support(node->views, VIEW_LIFECYCLE, channel, task_level(TASK_LADDER));
+}
+
+/* --- What the recording has --- */
+
+struct inventory {
+    struct recording *recording;
+    struct ladder_plan *plan;
+    int64_t source_us;
+    struct plan_input input;
+    struct plan complete;
+    uint32_t ids; /* a bit for each */
+    bool has_paused, has_audio;
+};
+
+/* The source's row has only its last format. Paused renditions tell of a larger one before. */
+static void note_format(struct inventory *in, const struct lifecycle_rendition *r)
+{
+    const struct rendition what = rendition_of(r->name);
+    in->has_audio |= strchr(r->codecs, ',') != NULL || what.kind == RENDITION_SOUND;
+    if (r->id == 0) {
+        in->plan->source = *r;
+        in->input.lines = MIN(r->width, r->height);
+        in->input.fast = r->frame_rate_milli > FAST_MILLI;
+    } else if (what.kind == RENDITION_TRACK && what.track > 0) {
+        in->input.common_track |=
+            codec_is_common(r->codecs) || codec_is_common(in->plan->source.codecs);
+    } else if (r->has_paused && what.lines > in->input.lines) {
+        in->input.lines = what.lines + 1;
+    }
+}
+
+static int note_rendition(void *data, const struct lifecycle_rendition *r)
+{
+    struct inventory *in = data;
+    struct recording_row last = {0};
+    int rc = recording_seek_in(in->recording, r->id, INT64_MAX, &last);
+    if ((rc != 0 && rc != WEIR_ENOTFOUND) || r->id >= LIFECYCLE_RENDITIONS_MAX) {
+        return rc;
+    }
+    in->ids |= 1U << r->id;
+    in->has_paused |= r->has_paused;
+    note_format(in, r);
+    const struct ladder_name quality = ladder_quality_of(r->name);
+    const int64_t percent_min = r->has_paused ? 100 : COVERED_PERCENT_MIN;
+    if (ladder_is_added(r->name)) {
+        in->plan->added[in->plan->n_added++] = quality;
+    } else if (last.span.to.position_us * 100 < in->source_us * percent_min) {
+        return 0;
+    }
+    if (r->id != 0 && strlen(quality.text) < WIRE_NAME_SIZE) {
+        (void)plan_add(&in->complete, quality.text);
+    }
+    return 0;
+}
+
+/* --- What it lacks --- */
+
+static uint32_t rank_of(const struct ladder_name *quality)
+{
+    const struct rendition what = rendition_of(quality->text);
+    return what.kind == RENDITION_ENCODED ? (2 * what.lines) + (what.fps > 30) : UINT32_MAX;
+}
+
+static int by_rank(const void *a, const void *b)
+{
+    return (rank_of(a) > rank_of(b)) - (rank_of(a) < rank_of(b));
+}
+
+static void list_missing(const struct inventory *in, const char *ladder)
+{
+    struct ladder_plan *plan = in->plan;
+    struct plan wanted;
+    (void)plan_make(&in->input, ladder, false, &wanted);
+    for (unsigned i = 1; i < WIRE_RENDITIONS; i++) {
+        const char *name = wanted.names[i];
+        const enum rendition_kind kind = rendition_of(name).kind;
+        if ((kind == RENDITION_ENCODED || (kind == RENDITION_SOUND && in->has_audio)) &&
+            plan_find(&in->complete, name) == 0) {
+            plan->missing[plan->n_missing++] = ladder_quality_of(name);
+        }
+    }
+    qsort(plan->missing, plan->n_missing, sizeof(plan->missing[0]), by_rank);
+    const unsigned n_free = LIFECYCLE_RENDITIONS_MAX - (unsigned)__builtin_popcount(in->ids);
+    plan->n_missing = MIN(plan->n_missing, n_free);
+    plan->free_id = (uint32_t)__builtin_ctz(~in->ids);
+}
+
+int ladder_plan(const struct node *node, struct recording *r, struct ladder_plan *ret_plan)
+{
+    struct recording_span whole;
+    struct stream_settings settings;
+    *ret_plan = (struct ladder_plan){0};
+    if (!lifecycle_is_recording(&r->broadcast) || lifecycle_is_upload(&r->broadcast)) {
+        return 0;
+    }
+    int rc = private_is_complete(node->views) ? recording_whole(r, &whole) : WEIR_EUNAVAILABLE;
+    if (rc != 0) {
+        return rc;
+    }
+    /* The copy of a source in another codec never pauses, so only lower qualities are planned. */
+    struct inventory in = {r, ret_plan, whole.to.position_us, .input.common = true};
+    rc = lifecycle_renditions(node->views, r->channel, r->id, note_rendition, &in);
+    if (rc != 0) {
+        return rc;
+    }
+    stream_settings_get(node, r->channel, &settings);
+    stream_ladder_or_default(node->config, settings.ladder);
+    if ((in.has_paused || settings.encode == CONFIG_ENCODE_ON_DEMAND) &&
+        recording_kept(r, whole).msn > 0) {
+        list_missing(&in, settings.ladder);
+    }
+    return 0;
+}
+
+/* --- Requests --- */
+
+static bool needs_request(const struct node *node, const char *channel, uint64_t broadcast)
+{
+    struct recording r;
+    struct ladder_plan plan;
+    const bool needs = recording_open(node->views, channel, broadcast, &r) == 0 &&
+                       ladder_check_request(&r, env_wall_ms(node->env)) == VERDICT_OK &&
+                       ladder_plan(node, &r, &plan) == 0 && plan.n_missing > 0;
+    recording_close(&r);
+    return needs;
+}
+
+static void on_requested(struct view_submit *submit, int status, enum verdict verdict)
+{
+    (void)status;
+    (void)verdict;
+    free(submit);
+}
+
+void ladder_request(const struct node *node, const char *channel, uint64_t broadcast)
+{
+    if (!ladder_is_enabled(node, channel) || !needs_request(node, channel, broadcast)) {
+        return;
+    }
+    Weir__TaskStep m = WEIR__TASK_STEP__INIT;
+    m.broadcast_id = broadcast;
+    m.kind = TASK_LADDER;
+    m.step = TASK_REQUEST;
+    struct view_submit *submit = calloc(1, sizeof(*submit));
+    if (submit != NULL && views_submit_message(node->views, VIEW_LIFECYCLE, channel, &m.base,
+                                               submit, on_requested) != 0) {
+        free(submit);
+    }
+}
+
+/* --- The state --- */
+
+/* Of a recording that lacks renditions. `task` may be NULL. */
+static const char *state_of(const struct node *node, const struct recording *r,
+                            const Weir__Task *task)
+{
+    if (!ladder_is_enabled(node, r->channel)) {
+        return "off";
+    }
+    if (task != NULL) {
+        return task->epoch != 0 ? "running" : "waiting";
+    }
+    if (r->ladder.ending == LADDER_NO_ROOM) {
+        return "no_room";
+    }
+    return r->ladder.ending == LADDER_FAILED ? "failed" : "none";
+}
+
+static json_t *names_json(const struct ladder_name *names, unsigned n)
+{
+    json_t *list = json_array();
+    for (unsigned i = 0; i < n; i++) {
+        (void)json_array_append_new(list, json_string(names[i].text));
+    }
+    return list;
+}
+
+int ladder_json(const struct node *node, struct recording *r, json_t **ret_json)
+{
+    struct ladder_plan plan;
+    Weir__Task *task = NULL;
+    int rc = ladder_plan(node, r, &plan);
+    if (rc != 0) {
+        return rc;
+    }
+    rc = recording_task(r, TASK_LADDER, &task);
+    if (rc != 0 && rc != WEIR_ENOTFOUND) {
+        return rc;
+    }
+    const char *state = "done";
+    int percent = 100;
+    if (plan.n_missing > 0 || r->broadcast.ended_ms == 0) {
+        state = state_of(node, r, rc == 0 ? task : NULL);
+        percent = (int)task->percent;
+    }
+    *ret_json = json_pack("{s:s, s:i, s:o, s:o}", "state", state, "percent", percent, "missing",
+                          names_json(plan.missing, plan.n_missing), "added",
+                          names_json(plan.added, plan.n_added));
+    return 0;
+}

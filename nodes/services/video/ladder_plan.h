@@ -1,0 +1,27 @@
+/* Which renditions a recording lacks (views/ladder/ladder.h). Loop thread. */
+#ifndef NODES_SERVICES_VIDEO_LADDER_PLAN_H
+#define NODES_SERVICES_VIDEO_LADDER_PLAN_H
+
+#include <jansson.h>
+
+#include "nodes/runtime/role.h"
+#include "views/ladder/ladder.h"
+
+struct ladder_plan {
+    unsigned n_missing, n_added;
+    /* Qualities. The smallest video comes first, because it helps the most viewers. */
+    struct ladder_name missing[LIFECYCLE_RENDITIONS_MAX], added[LIFECYCLE_RENDITIONS_MAX];
+    uint32_t free_id; /* the lowest one that no published rendition has */
+    struct lifecycle_rendition source;
+};
+
+/* False if the operator has turned it off, and until the upgrade is finalized. */
+bool ladder_is_enabled(const struct node *node, const char *channel);
+/* WEIR_EUNAVAILABLE: the channel's settings are unknown. */
+int ladder_plan(const struct node *node, struct recording *r, struct ladder_plan *ret_plan);
+/* Requests the missing renditions, unless the fold would reject that. Best effort. */
+void ladder_request(const struct node *node, const char *channel, uint64_t broadcast);
+/* The shape `RecordingLadder` of the API. */
+int ladder_json(const struct node *node, struct recording *r, json_t **ret_json);
+
+#endif
