@@ -135,7 +135,7 @@ static int encode(struct rung *r, const AVFrame *picture, int64_t pts, struct er
 }
 
 /* Passes the parts that end by `until`. One without sound must have a picture, and in a thin rung
- * every part. Encoding it completes only earlier parts. */
+ * or a file every part. Encoding it completes only earlier parts. */
 static int pass_parts(struct rung *r, int64_t until, struct error *err)
 {
     int rc = 0;
@@ -151,7 +151,8 @@ static int pass_parts(struct rung *r, int64_t until, struct error *err)
         }
         p->seen = true;
         bool empty = r->encoded < follower_part_end(part) - part->duration;
-        if (empty && !r->skipping && (r->thin || part->audio.n_samples == 0)) {
+        bool needs_frame = r->thin || part->audio.n_samples == 0 || r->file.frame_ticks > 0;
+        if (empty && !r->skipping && needs_frame) {
             rc = encode(r, NULL, follower_part_begin(part), err);
         }
         if (r->file.encoder != NULL && !r->file.has_segment) {

@@ -16,7 +16,8 @@ struct file_source {
  * error, another try may succeed. */
 int file_convert(const struct file_source *source, const struct file_job *job, int fd);
 
-/* The process `weir convert`: enters the sandbox, and converts one file. Does not return. */
-int file_convert_main(unsigned long memory_bytes);
+/* The process `weir convert`: enters the sandbox, and converts one file. With `rendition`, it
+ * encodes that from a recording instead (reencode.h). Does not return. */
+int file_convert_main(unsigned long memory_bytes, const char *rendition);
 
 #endif

@@ -9,6 +9,7 @@
 
 #include "base/system/resources.h"
 #include "media/input/file/convert.h"
+#include "media/input/file/reencode.h"
 #include "media/input/libraries.h"
 #include "media/sandbox.h"
 
@@ -43,14 +44,14 @@ static void receive_bytes(int fd, struct bytes *in, size_t n)
     in->len += n;
 }
 
-static struct wire_frame receive(int fd, enum file_wire_type type, struct bytes *in)
+static struct wire_frame receive(int fd, struct bytes *in)
 {
     struct wire_frame f = {0};
     bytes_reset(in);
     receive_bytes(fd, in, WIRE_HEADER_SIZE);
     require(wire_peek(in->data, in->len, &f, NULL) == 1);
     receive_bytes(fd, in, f.len);
-    require(wire_next(in->data, in->len, &f, NULL) == 1 && f.type == type);
+    require(wire_next(in->data, in->len, &f, NULL) == 1);
     return f;
 }
 
@@ -64,8 +65,8 @@ static void fetch(int fd, uint64_t offset, struct kept *k)
     bytes_reset(&k->frame);
     file_put_range(&k->frame, FILE_READ, &(struct file_range){.offset = offset});
     require(bytes_error(&k->frame) == 0 && sandbox_move(fd, k->frame.data, k->frame.len, true));
-    const struct wire_frame f = receive(fd, FILE_PIECE, &k->frame);
-    require(file_get_range(&f, &k->range) == 0 && has(k, offset));
+    const struct wire_frame f = receive(fd, &k->frame);
+    require(f.type == FILE_PIECE && file_get_range(&f, &k->range) == 0 && has(k, offset));
 }
 
 static struct file_range read_piece(void *data, uint64_t offset)
@@ -99,7 +100,20 @@ static int confine(unsigned long memory_bytes, struct error *err)
     return sandbox_enter(PROCESS_FD, memory_bytes, err);
 }
 
-int file_convert_main(unsigned long memory_bytes)
+static int add_rendition(const char *name)
+{
+    struct reencode *r = NULL;
+    struct bytes in;
+    bytes_init(&in, WIRE_PAYLOAD_MAX);
+    int rc = reencode_new(name, PROCESS_FD, &r);
+    while (rc == 0) {
+        const struct wire_frame f = receive(PROCESS_FD, &in);
+        rc = reencode_take(r, &f);
+    }
+    return MIN(rc, 0);
+}
+
+int file_convert_main(unsigned long memory_bytes, const char *rendition)
 {
     struct reader reader = {.fd = PROCESS_FD};
     struct error err = {0};
@@ -108,11 +122,14 @@ int file_convert_main(unsigned long memory_bytes)
         (void)fprintf(stderr, "weir convert: %s\n", err.text);
         _exit(FILE_EXIT_UNFIT);
     }
+    if (rendition != NULL) {
+        _exit(add_rendition(rendition) != 0);
+    }
     for (unsigned i = 0; i < KEPT_PIECES; i++) {
         bytes_init(&reader.kept[i].frame, WIRE_PAYLOAD_MAX);
     }
-    const struct wire_frame f = receive(PROCESS_FD, FILE_JOB, &reader.kept[0].frame);
-    require(file_get_job(&f, &job) == 0);
+    const struct wire_frame f = receive(PROCESS_FD, &reader.kept[0].frame);
+    require(f.type == FILE_JOB && file_get_job(&f, &job) == 0);
     const struct file_source source = {job.length, &reader, read_piece};
     _exit(file_convert(&source, &job, PROCESS_FD) != 0); /* exit handlers may violate the sandbox */
 }

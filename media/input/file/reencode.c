@@ -44,6 +44,9 @@ static int end_stretch(struct reencode *r)
         return 0;
     }
     int rc = pipeline_handle(&r->pipeline, &(struct item){.type = ITEM_FINISH}, 0, &r->err);
+    if (r->rung.thin) {
+        rung_set_thin(&r->rung, false);
+    }
     pipeline_remove(&r->pipeline, &r->rung);
     rung_close(&r->rung);
     return rc;
@@ -60,12 +63,17 @@ static int decode_sample(void *data, const struct unpack_sample *s)
 
 static int encode_video(struct reencode *r)
 {
+    /* After many damaged frames, the pipeline would go on with keyframes only. */
+    int rc = r->rung.thin && r->part.part.independent ? end_stretch(r) : 0;
+    if (rc != 0) {
+        return rc;
+    }
     if (r->pipeline.n_rungs == 0) {
         rung_init(&r->rung, &r->what, &r->video, &r->sink);
         rung_use_file_profile(&r->rung, r->part.part.duration / MAX(r->n_frames, 1));
         pipeline_add(&r->pipeline, &r->rung, false);
     }
-    int rc = unpack_segment(r->segment.data, r->segment.len, decode_sample, r);
+    rc = unpack_segment(r->segment.data, r->segment.len, decode_sample, r);
     if (rc != 0) {
         return rc;
     }
@@ -93,6 +101,8 @@ static int describe_audio(struct reencode *r)
 static int extract_audio(struct reencode *r)
 {
     struct packager_part part = r->part.part;
+    part.independent = true;
+    part.video.len = 0;
     int rc = r->part.announces ? describe_audio(r) : 0;
     if (rc != 0) {
         return rc;
@@ -114,9 +124,12 @@ static int survey_sample(void *data, const struct unpack_sample *s)
         const bool is_repeated = r->audio.n > 0 && s->dts <= r->audio.last;
         return is_repeated ? 0 : pending_add(&r->audio, s->dts, s->facts, s->data, &r->err);
     }
+    struct packager_part *part = &r->part.part;
     if (r->n_frames++ == 0 && s->facts.sync) {
-        r->part.part.composition = s->facts.composition;
+        part->independent = true;
+        part->composition = s->facts.composition;
     }
+    part->video.len += s->facts.size; /* the limit for the encoded segment */
     return 0;
 }
 
@@ -124,6 +137,8 @@ static int take_segment(struct reencode *r, const struct wire_part *m)
 {
     struct packager_part *part = &r->part.part;
     r->n_frames = 0;
+    part->independent = false;
+    part->video.len = 0;
     int rc = unpack_segment(r->segment.data, r->segment.len, survey_sample, r);
     if (rc != 0) {
         return rc;
@@ -163,7 +178,7 @@ static int on_rendition(struct reencode *r, const struct wire_frame *f)
     }
     r->outlet.start.target_duration_ms = m.target_duration_ms;
     r->part = (struct follower_part){
-        .part = {.independent = true, .last = true, .target_ms = m.target_duration_ms},
+        .part = {.last = true, .target_ms = m.target_duration_ms},
         .announces = true};
     rc = unpack_init(m.init, m.init_len, &r->video, &r->part.audio);
     return rc == 0 ? request_input(r) : rc;

@@ -3,7 +3,7 @@
 #ifndef NODES_COMMANDS_RESTORE_ADDED_H
 #define NODES_COMMANDS_RESTORE_ADDED_H
 
-#include "nodes/commands/restore/history.h"
+#include "nodes/commands/restore/restore.h"
 #include "nodes/commands/restore/names.h"
 
 /* WEIR_ENOMEM. */

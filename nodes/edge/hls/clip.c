@@ -6,6 +6,7 @@
 #include "nodes/edge/listings/json.h"
 #include "nodes/edge/listings/reader.h"
 #include "nodes/services/video/recording_json.h"
+#include "nodes/edge/hls/demand.h"
 #include "nodes/services/viewers/unconfirmed.h"
 
 #define LISTED   24
@@ -102,6 +103,7 @@ void edge_clip_playlist(struct edge *e, struct http_exchange *ex, const struct e
     http_charge(ex, env_now_ns(e->node->env) - began_ns);
     struct http_body *body = edge_rendered(ex, rc, "clip", &out);
     if (body != NULL) {
+        edge_demand_ladder(e, ex, path);
         edge_send_playlist(ex, body, EDGE_VOD_AGE_S);
         http_body_unref(body);
     }

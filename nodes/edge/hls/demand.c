@@ -1,11 +1,17 @@
 #include "nodes/edge/hls/demand.h"
 
+#include <inttypes.h>
+#include <stdio.h>
+
 #include "nodes/edge/edge.h"
 #include "nodes/runtime/calls/calls.h"
+#include "nodes/edge/listings/kept.h"
+#include "nodes/services/video/ladder_plan.h"
 #include "proto/calls/media.pb-c.h"
 
 #define REPEAT_NS        4000000000U /* several fit into the time for which a request counts */
 #define REPEAT_PAUSED_NS 250000000U
+#define REPEAT_LADDER_NS 1000000000U
 #define BEHIND_PARTS     2
 #define RESUMING_TARGETS (EDGE_BLOCK_TARGETS + 1)
 
@@ -65,4 +71,23 @@ bool edge_demand_is_resuming(const struct edge_demand *d, const struct lifecycle
 {
     return r->id < WIRE_RENDITIONS && r->worker_epoch == c->worker_epoch &&
            (r->is_paused || c->end_us < d->resuming_until_us[r->id]);
+}
+
+/* An empty entry among the kept responses limits the checks, however many viewers come. */
+void edge_demand_ladder(struct edge *e, const struct http_exchange *ex,
+                        const struct edge_path *path)
+{
+    char name[NAME_LEN_MAX + 32], state[EDGE_STATE_MAX];
+    const struct lifecycle_channel *c = lifecycle_live(e->node->views, path->channel);
+    if ((c != NULL && c->broadcast.id == path->broadcast) || !edge_is_demand(e, ex, path)) {
+        return;
+    }
+    (void)snprintf(name, sizeof(name), "ladder %s %" PRIx64, path->channel, path->broadcast);
+    (void)snprintf(state, sizeof(state), "%" PRIu64, env_now_ns(e->node->env) / REPEAT_LADDER_NS);
+    struct http_body *mark = edge_kept_find(&e->kept, name, state);
+    if (mark == NULL && (mark = http_body_copy("", 1)) != NULL) {
+        edge_kept_add(&e->kept, name, state, mark);
+        ladder_request(e->node, path->channel, path->broadcast);
+    }
+    http_body_unref(mark);
 }

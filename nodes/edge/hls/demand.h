@@ -27,4 +27,10 @@ void edge_demand_note(struct edge_demand *d, const struct lifecycle_channel *c);
 bool edge_demand_is_resuming(const struct edge_demand *d, const struct lifecycle_channel *c,
                              const struct lifecycle_rendition *r);
 
+/* For any playlist of a recording or a clip: requests the renditions that the recording lacks. */
+struct edge;
+struct edge_path;
+void edge_demand_ladder(struct edge *e, const struct http_exchange *ex,
+                        const struct edge_path *path);
+
 #endif

@@ -10,6 +10,7 @@
 #include "media/codec/codec.h"
 #include "media/package/rendition.h"
 #include "media/worker/demand.h"
+#include "views/ladder/ladder.h"
 #include "nodes/edge/edge.h"
 
 #define KEPT_MAX       128
@@ -282,7 +283,7 @@ static int has_common_source(void *data, const struct lifecycle_rendition *r)
 bool edge_source_fits(const struct edge *e, const struct edge_path *path,
                       const struct lifecycle_rendition *r)
 {
-    return rendition_has_video(r->name) &&
+    return rendition_has_video(r->name) && !ladder_is_added(r->name) &&
            lifecycle_renditions(e->node->views, path->channel, path->broadcast, has_common_source,
                                 NULL) == 1;
 }

@@ -16,6 +16,8 @@
 #include "nodes/services/video/source_copy.h"
 #include "nodes/site/audience/right.h"
 #include "nodes/site/stream_settings.h"
+#include "nodes/edge/hls/demand.h"
+#include "views/ladder/ladder.h"
 #include "views/recording/recording.h"
 
 #define URI_BYTES           96
@@ -116,11 +118,29 @@ static int find_named(void *data, const struct lifecycle_rendition *r)
     return 1;
 }
 
+static int find_added(void *data, const struct lifecycle_rendition *r)
+{
+    const struct named *n = data;
+    if (!ladder_is_added(r->name) || strcmp(ladder_quality_of(r->name).text, n->name) != 0) {
+        return 0;
+    }
+    *n->found = *r;
+    return 1;
+}
+
+/* An added rendition takes over the playlists of its quality. The live one's media keep their
+ * URLs. */
 int edge_vod_rendition(struct edge *e, const struct edge_path *path, uint64_t broadcast,
                        struct lifecycle_rendition *ret)
 {
     struct named named = {path->rendition, ret};
-    int rc = lifecycle_renditions(e->node->views, path->channel, broadcast, find_named, &named);
+    int rc = 0;
+    if (path->target == EDGE_VOD_PLAYLIST || path->target == EDGE_CLIP_PLAYLIST) {
+        rc = lifecycle_renditions(e->node->views, path->channel, broadcast, find_added, &named);
+    }
+    if (rc == 0) {
+        rc = lifecycle_renditions(e->node->views, path->channel, broadcast, find_named, &named);
+    }
     if (rc < 0) {
         return rc;
     }
@@ -215,11 +235,26 @@ static bool is_worth_listing(const struct variants *v, const struct lifecycle_re
 }
 
 /* Only the source's gaps are listed. Their causes usually affect all renditions. */
-static uint32_t average_of(const struct variants *v, const struct totals *totals)
+static uint32_t average_of(const struct variants *v, const struct lifecycle_rendition *r, const struct totals *totals)
 {
+    if (ladder_is_added(r->name)) { /* it has no segments in gaps */
+        return edge_average_bandwidth(totals->stored_bytes, totals->us);
+    }
     const struct edge_gaps gaps =
         edge_gaps_of(v->e->node->views, v->path->channel, v->path->broadcast, totals->end_us);
     return edge_average_bandwidth(totals->stored_bytes, totals->us - gaps.source_us);
+}
+
+/* 1: an added rendition replaces this live one. */
+static int is_replaced(const struct variants *v, const struct lifecycle_rendition *r)
+{
+    struct lifecycle_rendition added;
+    struct named named = {r->name, &added};
+    if (r->id == 0 || live_version(v->e, v->path) != UINT64_MAX) {
+        return 0;
+    }
+    return lifecycle_renditions(v->e->node->views, v->path->channel, v->path->broadcast, find_added,
+                                &named);
 }
 
 static int add_variant(void *data, const struct lifecycle_rendition *r)
@@ -227,7 +262,11 @@ static int add_variant(void *data, const struct lifecycle_rendition *r)
     struct variants *v = data;
     const struct edge_path *path = v->path;
     struct totals totals = {0};
-    int rc = lifecycle_segments(v->e->node->views, path->channel, path->broadcast, r->id, true,
+    int rc = is_replaced(v, r);
+    if (rc != 0) {
+        return MIN(rc, 0);
+    }
+    rc = lifecycle_segments(v->e->node->views, path->channel, path->broadcast, r->id, true,
                                 take_totals, &totals);
     if (rc != 1 || v->n == LIFECYCLE_RENDITIONS_MAX) {
         return rc < 0 ? rc : 0;
@@ -241,9 +280,10 @@ static int add_variant(void *data, const struct lifecycle_rendition *r)
         return 0;
     }
     v->renditions[v->n] = *r;
+    memcpy(v->renditions[v->n].name, ladder_quality_of(r->name).text, sizeof(r->name));
     v->list[v->n] = (struct edge_variant){&v->renditions[v->n],
                                           r->peak_bandwidth > 0 ? r->peak_bandwidth : r->bandwidth,
-                                          average_of(v, &totals)};
+                                          average_of(v, r, &totals)};
     v->n++;
     return 0;
 }
@@ -295,6 +335,7 @@ void edge_vod_master(struct edge *e, struct http_exchange *ex, const struct edge
         edge_fail(ex, rc, "broadcast");
         return;
     }
+    edge_demand_ladder(e, ex, path);
     struct config_languages languages = stream_languages(e->node, path->channel);
     uint64_t named = crc32c(0, languages.text, strlen(languages.text));
     struct kept_key key =
@@ -325,6 +366,7 @@ void edge_vod_playlist(struct edge *e, struct http_exchange *ex, const struct ed
         edge_fail(ex, rc, "broadcast");
     } else {
         edge_live_see_rewound(e, ex, path);
+        edge_demand_ladder(e, ex, path);
         edge_timeline_playlist(e, ex, path, &rendition);
     }
 }

@@ -13,7 +13,7 @@
     ROW(SPLICE, "splice", 3072, 10, splice_process_main(memory))                                   \
     ROW(SOUND, "sound", 1024, 10, sound_process_main(memory))                                      \
     ROW(MP4, "mp4", 3072, 60, mp4_worker_main(memory))                                             \
-    ROW(CONVERT, "convert", 2048, 1800, file_convert_main(memory))                                 \
+    ROW(CONVERT, "convert", 2048, 1800, file_convert_main(memory, argument))                       \
     ROW(HASHER, "hasher", 2048, 10, hasher_main(memory))                                           \
     ROW(CAPTIONS, "captions", 1024, 5, caption_file_main(memory, argument))                        \
     ROW(PICTURE, "picture", 1024, 5, media_picture_main(memory, picture_convert))                  \

@@ -255,18 +255,27 @@ static bool is_live_on_demand(const struct cache_object *object)
     return cache_object_is(object, EDGE_PLAYLIST) || cache_object_is(object, EDGE_THUMB);
 }
 
-/* A worker encodes these while they are requested, and their broadcast is live. */
+static bool is_recorded_playlist(const struct cache_object *object)
+{
+    return cache_object_is(object, EDGE_VOD_MASTER) || cache_object_is(object, EDGE_VOD_PLAYLIST) ||
+           cache_object_is(object, EDGE_CLIP_MASTER) || cache_object_is(object, EDGE_CLIP_PLAYLIST);
+}
+
+/* Requests for these can cause encoding. */
 static bool is_on_demand(const struct cache_object *object)
 {
-    return is_live_on_demand(object) || cache_object_is(object, EDGE_VOD_PLAYLIST) ||
+    return is_live_on_demand(object) || is_recorded_playlist(object) ||
            cache_object_is(object, EDGE_VOD_THUMB);
 }
 
 /* A viewer with a ticket is checked however old the mark is. Else one who reloads rarely would
- * never count, and the quality would pause. */
+ * never count, and the quality would pause. A recording's channel may have no mark at all. */
 static bool expects_mark(const struct cache *cache, const struct client *client,
                          const struct cache_object *object, uint64_t now_ns)
 {
+    if (is_recorded_playlist(object) && has_ticket(client)) {
+        return true;
+    }
     const struct cache_channel *channel = cache_channel_find(cache, object->path.channel);
     return channel != NULL && channel->protected_until_ns != 0 &&
            (now_ns < channel->protected_until_ns || has_ticket(client));

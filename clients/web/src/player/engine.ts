@@ -14,7 +14,7 @@ import { HlsEngine, type EngineEvents } from './hls_engine';
 import { InstantEngine } from './instant/engine';
 import { Line } from './instant/line';
 import type { Choice } from './menu';
-import { KEEPS_SPEED, mimeType, play, Source, type Playback } from './playback';
+import { KEEPS_SPEED, mimeType, play, secondsAhead, Source, type Playback } from './playback';
 import { qualityFor, Recovery, skipFor } from './recovery';
 import { nowSeconds } from './sightings';
 import { languageTrack } from './timed_text';
@@ -51,6 +51,9 @@ export class Engine {
   private track = 0;
   private readonly reloadedFor = new Set<string>(); // languages of timed text
   private languages: string[] = [];
+  private offerUrl = '';
+  private hasNewQuality = false; // of a recording, since hls.js has read its master playlist
+  private isLookingForQuality = false;
   private heldAt: number | undefined; // date of the picture at which instant mode was paused
   private preference = storedPreference();
   private state = BEGINNING;
@@ -179,7 +182,10 @@ export class Engine {
     const text = await delivery.get(url).then((answer) => (answer.ok ? answer.text() : '')).catch(() => '');
     if (text === '' || url !== this.url) return;
     const { videos, sounds } = parseMaster(text, new URL(this.url, location.origin).href);
+    const known = url === this.offerUrl ? this.offer.videos.length : Infinity;
     this.offer = { videos: videos.filter((v) => Source?.isTypeSupported(mimeType(v.codecs)) ?? true), sounds };
+    this.offerUrl = url;
+    this.hasNewQuality ||= this.offer.videos.length > known;
     this.languages = textLanguages(text);
     for (const language of this.languages) languageTrack(this.video, language);
     this.lacksCodec = videos.length > 0 && this.offer.videos.length === 0;
@@ -249,7 +255,8 @@ export class Engine {
   private async review(): Promise<void> {
     const { now, chosen } = this;
     const playing = now?.playing;
-    if (!this.live || this.video.paused || playing === undefined) return;
+    if (!this.live) return this.reviewRecording();
+    if (this.video.paused || playing === undefined) return;
     if (chosen === SOUND) return this.refreshLadder();
     const isBlind = now instanceof HlsEngine && playing.startsWith(SOUND);
     if (!isBlind && (chosen === AUTO || chosen === playing)) return this.refreshLadder();
@@ -257,6 +264,19 @@ export class Engine {
     if (now !== this.now || chosen !== this.chosen) return;
     if (isBlind && this.offer.videos.length > 0) this.start();
     else if (this.offer.videos.some((v) => v.name === chosen)) this.choose(chosen, this.track);
+  }
+
+  /** A recording gets lower qualities while it is watched. Restarting costs nothing in a stall. */
+  private async reviewRecording(): Promise<void> {
+    const { now, video } = this;
+    const isStalled = () => !video.paused && secondsAhead(video) < NEAR_S
+      && !(video.duration - video.currentTime < 2 * NEAR_S);
+    if (!(now instanceof HlsEngine) || this.isPlain || this.isLookingForQuality || !isStalled()) return;
+    this.isLookingForQuality = true;
+    if (!this.hasNewQuality) await this.learn();
+    this.isLookingForQuality = false;
+    if (now !== this.now || !this.hasNewQuality || !isStalled()) return;
+    this.startHls(undefined, now.place().at, this.chosen, true);
   }
 
   /** Most qualities appear in a broadcast's first seconds. Their bit rates keep changing, and captions can begin at any time. */
@@ -326,18 +346,19 @@ export class Engine {
     this.onQualities();
   }
 
-  private startHls(date?: number, start = 0, rendition = this.chosen): void {
+  private startHls(date?: number, start = 0, rendition = this.chosen, isSlow = false): void {
     const sound = this.chosen === SOUND ? this.offer.sounds[this.track] : undefined;
     this.fallback.end();
     this.stop();
     if (this.postpones(() => this.startHls(date, start, rendition))) return;
     const url = sound ? this.url.replace(/(\/master)?\.m3u8$/, `/${sound.name}.m3u8`) : this.url;
     const first = this.live && rendition === AUTO ? this.firstVariant?.name : undefined;
-    const beginning = { rendition: first ?? rendition, track: this.track, date, start, isPlain: this.isPlain, languages: sound && this.languages };
+    const beginning = { rendition: first ?? rendition, track: this.track, date, start, isSlow, isPlain: this.isPlain, languages: sound && this.languages };
     const events = { ...this.modeEvents, lost: this.events.lost, described: () => this.steer() };
     this.now = new HlsEngine(this.video, new URL(url, location.origin).href, this.live, beginning, events);
     this.video.dataset.mode = 'hls';
     this.hlsSince = nowSeconds();
+    this.hasNewQuality = false;
   }
 
   private get modeEvents() {

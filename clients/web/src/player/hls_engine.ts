@@ -23,6 +23,8 @@ export interface Beginning {
   start: number;
   /** The element gets the playlist's address, as casting needs it. Errors are the caller's. */
   isPlain?: boolean;
+  /** The connection has proved slow, so it begins with the lowest quality. */
+  isSlow?: boolean;
   /** Of the timed text for a playlist of sound alone. */
   languages?: string[];
 }
@@ -234,7 +236,7 @@ export class HlsEngine implements Playback {
       liveSyncOnStallIncrease: 0, // the controller sets the distance
       backBufferLength: 30,
       maxBufferLength: this.live ? 20 : 40,
-      abrEwmaDefaultEstimate: 5_000_000,
+      abrEwmaDefaultEstimate: this.beginning.isSlow ? 100_000 : 5_000_000,
       capLevelToPlayerSize: false,
       renderTextTracksNatively: false,
       timelineController,
@@ -244,6 +246,7 @@ export class HlsEngine implements Playback {
     hls.on(Events.MANIFEST_PARSED, () => {
       const level = this.levelOf(this.beginning.rendition);
       if (level >= 0) hls.startLevel = hls.loadLevel = level;
+      else if (this.beginning.isSlow) hls.startLevel = 0;
       this.events.qualities();
       if (!this.isHeld) play(this.video);
     });

@@ -240,9 +240,9 @@ export class Player {
     this.refreshMenu();
   }
 
-  /** A rendition is not offered while its transcoder can't keep up. */
+  /** A rendition is not offered while its transcoder can't keep up, and a recording can get more. */
   private refreshMenu(): void {
-    if (this.menu.isOpen && this.options.live) void this.engine.learn();
+    if (this.menu.isOpen) void this.engine.learn();
   }
 
   private toggleMute(): void {
