@@ -14,6 +14,7 @@
 #include "nodes/maintenance/eraser.h"
 #include "nodes/maintenance/events/events.h"
 #include "nodes/maintenance/holding.h"
+#include "nodes/maintenance/ladder/ladder.h"
 #include "nodes/maintenance/migrator.h"
 #include "nodes/maintenance/probes.h"
 #include "nodes/maintenance/recordings/recordings.h"
@@ -38,7 +39,6 @@
 #include "store/bucket.h"
 #include "views/accounts/restored.h"
 #include "views/stop/crash_marks.h"
-#include "nodes/maintenance/ladder/ladder.h"
 #include "views/store.h"
 
 #define PATH_SIZE (CONFIG_PATH_MAX + 16)

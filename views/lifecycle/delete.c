@@ -7,11 +7,11 @@
 #include "base/fault.h"
 #include "proto/lifecycle.pb-c.h"
 #include "views/captions/priv.h"
+#include "views/ladder/priv.h"
 #include "views/origin/priv.h"
 #include "views/recording/priv.h"
 #include "views/statistics/priv.h"
 #include "views/text.h"
-#include "views/ladder/priv.h"
 #include "views/upload/priv.h"
 
 #define KEYS_MAX      8192

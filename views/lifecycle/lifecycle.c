@@ -9,12 +9,12 @@
 #include "proto/lifecycle.pb-c.h"
 #include "views/captions/priv.h"
 #include "views/follows/priv.h"
+#include "views/ladder/priv.h"
 #include "views/limits/reservations.h"
 #include "views/origin/priv.h"
 #include "views/recording/priv.h"
 #include "views/statistics/priv.h"
 #include "views/text.h"
-#include "views/ladder/priv.h"
 #include "views/upload/priv.h"
 
 /* A split finds the partition of the places by their subject. */
@@ -51,8 +51,8 @@ static int fold_reservation(struct lifecycle_fold *f, const Weir__Reservation *m
     X(RERUN_CUE, 15, origins_fold_cue, RESTORE_UNDO, EVENT_NONE, VIDEO_LIVE)                       \
     X(COPIES_CUT, 15, copies_fold_cut, RESTORE_SPECIAL, EVENT_NONE, VIDEO_ANY)                     \
     X(CHAPTER_DELETE, 15, recording_fold_chapter_delete, RESTORE_SPECIAL, EVENT_NONE, VIDEO_ANY)   \
-    X(LADDER_MEDIA, 15, ladder_fold_media, RESTORE_UNDO, EVENT_NONE, VIDEO_NONE) \
-    X(LADDER_END, 15, ladder_fold_end, RESTORE_UNDO, EVENT_NONE, VIDEO_ANY) \
+    X(LADDER_MEDIA, 15, ladder_fold_media, RESTORE_UNDO, EVENT_NONE, VIDEO_NONE)                   \
+    X(LADDER_END, 15, ladder_fold_end, RESTORE_UNDO, EVENT_NONE, VIDEO_ANY)                        \
     /* The records of uploads and captions concern only the channel's owner. */                    \
     X(UPLOAD_CREATE, 14, upload_fold_create, RESTORE_UNDO, EVENT_NONE, VIDEO_NONE)                 \
     X(UPLOAD_PIECE, 14, upload_fold_piece, RESTORE_UNDO, EVENT_NONE, VIDEO_NONE)                   \

@@ -1,9 +1,9 @@
 #include <assert.h>
 #include <string.h>
 
+#include "views/ladder/priv.h"
 #include "views/recording/priv.h"
 #include "views/stop/stop.h"
-#include "views/ladder/priv.h"
 #include "views/text.h"
 
 const struct lifecycle_channel *lifecycle_live(struct views *views, const char *channel)
@@ -266,9 +266,8 @@ static int walk_rendition(void *data, const struct stored_key *kv)
     const struct walk *w = data;
     struct lifecycle_rendition r = {0};
     int rc = lifecycle_decode_rendition(kv->value, kv->value_len, &r);
-    struct recording of = {.txn = kv->txn,
-                           .channel = w->channel,
-                           .id = (uint64_t)stored_number(kv, "broadcast")};
+    struct recording of = {
+        .txn = kv->txn, .channel = w->channel, .id = (uint64_t)stored_number(kv, "broadcast")};
     if (rc == 0 && ladder_is_added(r.name)) {
         rc = ladder_load(&of);
     }

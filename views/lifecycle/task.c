@@ -5,9 +5,9 @@
 
 #include "base/backoff.h"
 #include "proto/messages.h"
+#include "views/ladder/priv.h"
 #include "views/recording/priv.h"
 #include "views/stop/stop.h"
-#include "views/ladder/priv.h"
 #include "views/text.h"
 
 #define RETRY_FIRST_MS 1000

@@ -52,7 +52,8 @@ static int visit_object(const struct walk *w, const struct stored_key *kv)
     } else if (media->format == FILES_OBJECT) {
         rc = lifecycle_decode_object(kv->value, kv->value_len, &t.object);
     }
-    if (recording_has_moved(&w->recording, rendition_of_entry(kv)) && media->storage == FILES_MOVABLE) {
+    if (recording_has_moved(&w->recording, rendition_of_entry(kv)) &&
+        media->storage == FILES_MOVABLE) {
         t.object.n_nodes = 0;
     }
     bool skipped = t.object.size == 0 || (media->format == FILES_PICTURE && t.msn == newest->msn) ||

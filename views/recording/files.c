@@ -8,9 +8,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "views/ladder/priv.h"
 #include "views/lifecycle/journal.h"
 #include "views/recording/priv.h"
-#include "views/ladder/priv.h"
 #include "views/upload/priv.h"
 
 #define FOLDER_LEN 17 /* "<broadcast>/" */
@@ -177,7 +177,8 @@ static int visit_edited(void *data, const struct stored_key *kv)
     if (rc != 0) {
         return rc == WEIR_ENOTFOUND ? 0 : rc;
     }
-    bool edited = r.deleted ? r.n_clips > 0 : r.version != 0 || r.moved || r.has_gaps || r.ladder.exists;
+    bool edited =
+        r.deleted ? r.n_clips > 0 : r.version != 0 || r.moved || r.has_gaps || r.ladder.exists;
     return edited ? w->cb(w->data, r.channel, r.id) : 0;
 }
 

@@ -5,7 +5,14 @@
 #include "views/ladder/priv.h"
 #include "views/recording/priv.h"
 
-enum { IN_BUCKET = 1, MOVED = 2, CONVERTED = 4, HAS_GAPS = 8, HAS_CUTS_AHEAD = 16, HAS_LADDER = 32 };
+enum {
+    IN_BUCKET = 1,
+    MOVED = 2,
+    CONVERTED = 4,
+    HAS_GAPS = 8,
+    HAS_CUTS_AHEAD = 16,
+    HAS_LADDER = 32
+};
 
 struct recording_actor recording_actor(uint64_t broadcast, const struct view_table *table)
 {

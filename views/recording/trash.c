@@ -1,7 +1,7 @@
 /* The trash. A recording in it stays stored like any other, so its replicas are repaired and backed
  * up. Only the queries for viewers omit it. */
-#include "views/origin/priv.h"
 #include "views/ladder/priv.h"
+#include "views/origin/priv.h"
 #include "views/recording/priv.h"
 
 bool recording_in_trash(const struct recording *r)

@@ -177,9 +177,8 @@ static int on_rendition(struct reencode *r, const struct wire_frame *f)
         return rc;
     }
     r->outlet.start.target_duration_ms = m.target_duration_ms;
-    r->part = (struct follower_part){
-        .part = {.last = true, .target_ms = m.target_duration_ms},
-        .announces = true};
+    r->part = (struct follower_part){.part = {.last = true, .target_ms = m.target_duration_ms},
+                                     .announces = true};
     rc = unpack_init(m.init, m.init_len, &r->video, &r->part.audio);
     return rc == 0 ? request_input(r) : rc;
 }

@@ -1,8 +1,8 @@
 /* Cuts and exports of recordings. */
 #include "nodes/api/recordings/editing.h"
 #include "nodes/services/journal/published.h"
-#include "proto/calls/media.pb-c.h"
 #include "nodes/services/video/ladder_plan.h"
+#include "proto/calls/media.pb-c.h"
 #include "views/lifecycle/journal.h"
 
 #include <inttypes.h>

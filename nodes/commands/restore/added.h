@@ -3,8 +3,8 @@
 #ifndef NODES_COMMANDS_RESTORE_ADDED_H
 #define NODES_COMMANDS_RESTORE_ADDED_H
 
-#include "nodes/commands/restore/restore.h"
 #include "nodes/commands/restore/names.h"
+#include "nodes/commands/restore/restore.h"
 
 /* WEIR_ENOMEM. */
 int added_note_loss(struct names *lost, const char *object);

@@ -14,13 +14,13 @@
 
 #include "base/grow.h"
 #include "base/system/files.h"
+#include "nodes/commands/restore/added.h"
 #include "nodes/commands/restore/restore.h"
 #include "proto/messages.h"
 #include "store/pack.h"
+#include "views/ladder/ladder.h"
 #include "views/recording/recording.h"
 #include "views/recording/stored.h"
-#include "views/ladder/ladder.h"
-#include "nodes/commands/restore/added.h"
 #include "views/upload/upload.h"
 
 #define PAGE_KEYS   1000
@@ -40,7 +40,7 @@ struct copying {
     struct names recordings;   /* "ID CHANNEL" */
     struct names incomplete;   /* ids of those that lack files */
     struct names lost_exports; /* ids */
-    struct names lost_added; /* "ID/NAME" of added renditions that lack files */
+    struct names lost_added;   /* "ID/NAME" of added renditions that lack files */
     struct media_list batch;   /* objects to copy */
     struct media_list listed;  /* by the backup, for the broadcast `listed_id` */
     uint64_t listed_id;

@@ -3,10 +3,10 @@
 #include <stdio.h>
 
 #include "media/package/rendition.h"
+#include "nodes/edge/hls/demand.h"
 #include "nodes/edge/listings/json.h"
 #include "nodes/edge/listings/reader.h"
 #include "nodes/services/video/recording_json.h"
-#include "nodes/edge/hls/demand.h"
 #include "nodes/services/viewers/unconfirmed.h"
 
 #define LISTED   24

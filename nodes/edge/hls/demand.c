@@ -4,8 +4,8 @@
 #include <stdio.h>
 
 #include "nodes/edge/edge.h"
-#include "nodes/runtime/calls/calls.h"
 #include "nodes/edge/listings/kept.h"
+#include "nodes/runtime/calls/calls.h"
 #include "nodes/services/video/ladder_plan.h"
 #include "proto/calls/media.pb-c.h"
 

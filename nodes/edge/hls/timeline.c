@@ -10,8 +10,8 @@
 #include "media/codec/codec.h"
 #include "media/package/rendition.h"
 #include "media/worker/demand.h"
-#include "views/ladder/ladder.h"
 #include "nodes/edge/edge.h"
+#include "views/ladder/ladder.h"
 
 #define KEPT_MAX       128
 #define KEPT_BYTES_MAX (64u << 20)

@@ -11,12 +11,12 @@
 #include "media/codec/codec.h"
 #include "media/package/rendition.h"
 #include "nodes/edge/edge.h"
+#include "nodes/edge/hls/demand.h"
 #include "nodes/edge/hls/text.h"
 #include "nodes/edge/listings/kept.h"
 #include "nodes/services/video/source_copy.h"
 #include "nodes/site/audience/right.h"
 #include "nodes/site/stream_settings.h"
-#include "nodes/edge/hls/demand.h"
 #include "views/ladder/ladder.h"
 #include "views/recording/recording.h"
 
@@ -235,7 +235,8 @@ static bool is_worth_listing(const struct variants *v, const struct lifecycle_re
 }
 
 /* Only the source's gaps are listed. Their causes usually affect all renditions. */
-static uint32_t average_of(const struct variants *v, const struct lifecycle_rendition *r, const struct totals *totals)
+static uint32_t average_of(const struct variants *v, const struct lifecycle_rendition *r,
+                           const struct totals *totals)
 {
     if (ladder_is_added(r->name)) { /* it has no segments in gaps */
         return edge_average_bandwidth(totals->stored_bytes, totals->us);
@@ -267,7 +268,7 @@ static int add_variant(void *data, const struct lifecycle_rendition *r)
         return MIN(rc, 0);
     }
     rc = lifecycle_segments(v->e->node->views, path->channel, path->broadcast, r->id, true,
-                                take_totals, &totals);
+                            take_totals, &totals);
     if (rc != 1 || v->n == LIFECYCLE_RENDITIONS_MAX) {
         return rc < 0 ? rc : 0;
     }

@@ -25,8 +25,8 @@ struct encoding {
     struct ladder_source source;
     struct ladder_name quality, name;
     uint32_t rendition;
-    uint32_t n_inits; /* of this run */
-    uint64_t next_msn;           /* earlier segments only prepare the decoder */
+    uint32_t n_inits;  /* of this run */
+    uint64_t next_msn; /* earlier segments only prepare the decoder */
     int64_t done_us, all_us;
     int64_t expected_bytes; /* 0: an earlier run has begun it */
     bool has_progressed;

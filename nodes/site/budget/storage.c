@@ -38,7 +38,8 @@ static int64_t share_of(int64_t space, int64_t all_promised, int64_t own_promise
  * uploads too, because nobody else can lose a recording. It makes none for a viewer's request. */
 static int64_t site_room(const struct storage_report *r)
 {
-    const bool owns_all = r->purpose != STORAGE_FOR_VIDEO && !r->is_incomplete && r->account.stored >= r->site.stored;
+    const bool owns_all =
+        r->purpose != STORAGE_FOR_VIDEO && !r->is_incomplete && r->account.stored >= r->site.stored;
     const int64_t space = owns_all ? r->site_max : r->site_max - r->site.stored;
     if (r->purpose == STORAGE_FOR_UPLOAD) {
         return share_of(space, r->site.announced, r->account.announced);

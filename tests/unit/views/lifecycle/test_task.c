@@ -68,7 +68,8 @@ static void new_kinds__wait_for_their_level(void **state)
     }
     feed_rules(&f, VIEW_RULES_14);
     for (enum task_kind kind = TASK_DELIVER_FOLLOWS; kind < TASK_KINDS; kind++) {
-        assert_int_equal(feed_task(&f, kind, TASK_CLAIM, 0), VERDICT_OK);
+        enum verdict expected = kind < TASK_LADDER ? VERDICT_OK : VERDICT_MALFORMED;
+        assert_int_equal(feed_task(&f, kind, TASK_CLAIM, 0), expected);
     }
     assert_int_equal(feed_task(&f, TASK_KINDS, TASK_CLAIM, 0), VERDICT_MALFORMED);
 }

@@ -183,6 +183,9 @@ static void room__of_a_full_site_is_made_only_from_own_video(void **state)
     r.is_incomplete = false;
     r.account.stored = 999;
     assert_room(&r, STORAGE_SITE, 0);
+    r.account.stored = 1000;
+    r.purpose = STORAGE_FOR_VIDEO; /* a viewer must not cause a deletion */
+    assert_room(&r, STORAGE_SITE, 0);
 }
 
 static void room__on_disks_is_that_of_the_last_replica(void **state)
