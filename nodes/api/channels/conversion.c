@@ -6,7 +6,10 @@
 
 #define AT_ONCE_MAX  2
 #define TIMEOUT_US   90000000 /* even for a child that makes progress */
+#define EXIT_INVALID 1
 #define EXIT_TOO_BIG 2
+#define SECOND_US    UINT64_C(1000000)
+#define RETRY_AFTER  "Retry-After: 2\r\n"
 #define PIECE_BYTES  (256u << 10)
 
 /* What the pipe does not accept is copied. For a whole picture, that would hold the loop. */
@@ -35,15 +38,40 @@ static void release(void *data)
     child_close(&c->child);
 }
 
+/* Only CPU time is the file's fault. The deadline also counts some of the wait for a CPU. */
+static bool has_used_its_time(const struct child *child)
+{
+    bool is_late = child->end.error == 0 || child->end.error == WEIR_ETIMEOUT;
+    return is_late && child->cpu_us + SECOND_US >= child->deadline_s * SECOND_US;
+}
+
+/* It lacked CPU time, memory or another resource, or was ended from outside. */
+static bool was_interrupted(const struct child_end *end)
+{
+    if (end->error != WEIR_ECLOSED) {
+        return end->error != WEIR_ETOOBIG;
+    }
+    if (end->signal != 0) {
+        return end->signal == SIGKILL || end->signal == SIGTERM;
+    }
+    return end->status != 0 && end->status != EXIT_INVALID && end->status != EXIT_TOO_BIG;
+}
+
+static void refuse_for_overload(struct api_request *req, const char *code, const char *noun)
+{
+    req->headers = RETRY_AFTER;
+    api_error(req, 503, code, "the server can't read this %s now; try again", noun);
+}
+
 static void read_result(struct api_request *req)
 {
     struct conversion *c = req->state;
     const struct child_end *end = &c->child.end;
     const struct bytes *out = &c->child.output;
-    if (end->error == 0 || end->error == WEIR_ETIMEOUT) {
+    if (has_used_its_time(&c->child)) {
         api_error(req, 400, c->code, "this %s takes too long to read", c->noun);
-    } else if (end->signal == SIGKILL || end->error == WEIR_ENOMEM) {
-        api_error(req, 503, "unavailable", "reading this %s was interrupted; try again", c->noun);
+    } else if (was_interrupted(end)) {
+        refuse_for_overload(req, "unavailable", c->noun);
     } else if (end->status == EXIT_TOO_BIG) {
         api_error(req, 400, c->code, "%s", c->kind->too_big);
     } else if (end->error != WEIR_ECLOSED || end->status != 0 || end->signal != 0 ||
@@ -63,8 +91,10 @@ void conversion_start_of(struct api_request *req, const struct conversion_kind *
     struct conversion *c = api_state(req, sizeof(*c));
     if (data == NULL || n == 0) {
         api_error(req, 400, code, "the body must be a %s", noun);
+    } else if (req->api->n_pictures >= AT_ONCE_MAX) {
+        refuse_for_overload(req, "busy", noun);
     }
-    if (!api_check(req, req->api->n_pictures < AT_ONCE_MAX ? 0 : WEIR_EBUSY, code)) {
+    if (c == NULL || req->answered) {
         return;
     }
     *c = (struct conversion){.req = req, .kind = kind, .code = code, .noun = noun};
@@ -76,11 +106,13 @@ void conversion_start_of(struct api_request *req, const struct conversion_kind *
         kind->child,          argument,         .output_max = kind->result_max + 4, .data = c,
         .drained = send_more, .ended = on_ended};
     store_le32(size, (uint32_t)n);
-    if (api_check(req, child_start(&c->child, req->node->env, &options), code)) {
-        c->child.is_awaited = true;
-        child_send(&c->child, size, sizeof(size));
-        send_more(c);
+    if (child_start(&c->child, req->node->env, &options) != 0) {
+        refuse_for_overload(req, "unavailable", noun);
+        return;
     }
+    c->child.is_awaited = true;
+    child_send(&c->child, size, sizeof(size));
+    send_more(c);
     API_STEPS(req, read_result);
     api_sleep(req, TIMEOUT_US);
 }

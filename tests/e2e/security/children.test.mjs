@@ -125,8 +125,7 @@ const record = async (channel) => channel.published(await channel.send(readFileS
 async function failsClearly(fault, path, body, headers) {
   const put = () => new Person(cluster).askOf(node, 'PUT', path, body, headers);
   const { status, message } = await fault.during(put);
-  const expected = fault.signal === 'SIGSTOP' ? /^400 .*takes too long/ : /^503 .*try again/;
-  assert.match(`${status} ${message}`, expected);
+  assert.match(`${status} ${message}`, /^503 .*try again/);
   const again = await put();
   assert.ok(again.status < 300, again.message);
 }
