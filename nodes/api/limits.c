@@ -46,6 +46,7 @@ static const struct {
                          "new addresses a year"},
     [LIMIT_CHANNEL_CHANGES] = {"channel_changes", 120, HOUR_S / 6, NULL,
                                "changes of channels in ten minutes"},
+    [LIMIT_UPLOADS] = {"uploads", 240, HOUR_S / 6, NULL, "new uploads in ten minutes"},
     [LIMIT_FOLLOWS] = {"follows", 240, HOUR_S / 6, NULL, "new follows in ten minutes"},
     [LIMIT_UNFOLLOWS] = {"unfollows", 240, HOUR_S / 6, NULL, "unfollows in ten minutes"},
     [LIMIT_RIGHTS] = {"rights", 240, HOUR_S / 6, NULL, "new tokens and roles in ten minutes"},
@@ -75,6 +76,7 @@ static const bool divided[sizeof(limits) / sizeof(limits[0])] = {
     [LIMIT_FOLLOWS] = true,   [LIMIT_RIGHTS] = true,           [LIMIT_NEW_REMINDERS] = true,
     [LIMIT_EXPORTS] = true,   [LIMIT_PAID_LISTS] = true,       [LIMIT_WEBHOOK_REQUESTS] = true,
     [LIMIT_UNFOLLOWS] = true, [LIMIT_PICTURE_REMOVALS] = true, [LIMIT_GROUP_CHANGES] = true,
+    [LIMIT_UPLOADS] = true,
 };
 
 struct reservation {

@@ -44,6 +44,7 @@ enum api_limit {
     LIMIT_WEBHOOKS,
     LIMIT_WEBHOOK_REQUESTS,
     LIMIT_GROUP_CHANGES,
+    LIMIT_UPLOADS,
 };
 
 /* A rate. `subject` is any text; only a keyed hash of it is stored. A repeated `item` counts once;

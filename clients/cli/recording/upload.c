@@ -21,6 +21,7 @@
 #define METADATA_SIZE 2048
 #define CHANNEL_MAX   64
 #define PIECE_MIN     (64U << 10)
+#define ROOM_PAUSE_MS 2000
 #define PAUSE_MS      500
 #define TIMEOUTS      6 /* in a row without progress, after which the command ends */
 #define BAR_WIDTH     30
@@ -38,7 +39,9 @@ struct sending {
     size_t piece_bytes;
     char metadata[METADATA_SIZE];
     char path[4 * CHANNEL_MAX];
-    json_t *state; /* the upload, as a node has described it last */
+    json_t *state;  /* the upload, as a node has described it last */
+    json_t *others; /* the channel's uploads before its creation */
+    bool has_waited;
     unsigned node;
     uint64_t progressed_ns;
     int shown_percent; /* -1: no bar is open */
@@ -81,14 +84,19 @@ static void set_state(struct sending *s, json_t *state)
     s->offset = (uint64_t)admin_number(state, "offset");
 }
 
+static bool has_stalled(const struct sending *s)
+{
+    uint64_t waited_ms = (blocking_now_ns() - s->progressed_ns) / 1000000;
+    return waited_ms >= (uint64_t)TIMEOUTS * s->args->cluster.timeout_ms;
+}
+
 /* After a failed request; takes its answer. CLI_OK: try again, at the next node. */
 static enum cli_exit change_node(struct sending *s, int status, json_t *answer)
 {
     const struct cli_cluster *cluster = &s->args->cluster;
     bool may_pass = status < 0 || status >= 500 || status == 409 || answer == NULL;
-    uint64_t waited_ms = (blocking_now_ns() - s->progressed_ns) / 1000000;
     enum cli_exit rv = CLI_OK;
-    if (may_pass && waited_ms < (uint64_t)TIMEOUTS * cluster->timeout_ms) {
+    if (may_pass && !has_stalled(s)) {
         s->node = (s->node + 1) % cluster->n_http;
         blocking_sleep(PAUSE_MS);
     } else if (may_pass) {
@@ -218,28 +226,105 @@ static json_t *find_unfinished(const struct sending *s, const json_t *uploads)
     return NULL;
 }
 
+static enum cli_exit list_uploads(const struct sending *s, json_t **ret_uploads)
+{
+    const struct web_ask list = {.method = "GET", .path = s->path, .repeatable = true, .node = -1};
+    json_t *answer = NULL;
+    enum cli_exit rv = web_ask(&s->args->cluster, &list, &answer);
+    *ret_uploads = json_incref(json_object_get(answer, "uploads"));
+    json_decref(answer);
+    return rv;
+}
+
+static bool is_any(const json_t *uploads, const char *state)
+{
+    for (size_t i = 0; i < json_array_size(uploads); i++) {
+        if (has_state(json_array_get(uploads, i), state)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* True if the end of the other uploads may lift this refusal. Abandoned ones don't end. */
+static bool may_get_room(const struct sending *s, const json_t *refusal)
+{
+    static const char *const storage[] = {"quota", "account_full", "site_full", "disk_space"};
+    const char *code = admin_text(refusal, "error");
+    if (strcmp(code, "too_many_uploads") == 0) {
+        return is_any(s->others, "converting") || !has_stalled(s);
+    }
+    for (size_t i = 0; i < sizeof(storage) / sizeof(storage[0]); i++) {
+        if (strcmp(code, storage[i]) == 0) {
+            return is_any(s->others, "converting");
+        }
+    }
+    return false;
+}
+
+/* CLI_OK without a state: try again. */
+static enum cli_exit create(struct sending *s)
+{
+    const struct cli_cluster *cluster = &s->args->cluster;
+    char headers[METADATA_SIZE + 128];
+    const struct web_ask ask = {.method = "POST", .path = s->path, .headers = headers};
+    json_t *answer = NULL;
+    (void)snprintf(headers, sizeof(headers),
+                   TUS_HEADER "Upload-Length: %" PRIu64 "\r\nUpload-Metadata: %s\r\n", s->length,
+                   s->metadata);
+    int status = web_ask_quietly(cluster, &cluster->internal[s->node], &ask, &answer);
+    if (status == 201 && answer != NULL) {
+        set_state(s, answer);
+        return CLI_OK;
+    }
+    if (status == 409) { /* unlike that of a piece, this conflict stays */
+        enum cli_exit rv = cli_fail(CLI_FAILED, "%s", admin_text(answer, "message"));
+        json_decref(answer);
+        return rv;
+    }
+    if (!may_get_room(s, answer)) {
+        return change_node(s, status, answer);
+    }
+    json_decref(answer);
+    if (!s->has_waited && !cluster->json) {
+        (void)dprintf(STDERR_FILENO, "waiting for the channel's other uploads\n");
+    }
+    s->has_waited = true;
+    if (is_any(s->others, "converting")) {
+        s->progressed_ns = blocking_now_ns();
+    }
+    blocking_sleep(ROOM_PAUSE_MS);
+    return CLI_OK;
+}
+
+/* The list also has an upload whose creation got no response. */
+static enum cli_exit find_or_create(struct sending *s)
+{
+    json_t *uploads = NULL;
+    enum cli_exit rv = list_uploads(s, &uploads);
+    if (rv != CLI_OK) {
+        return rv;
+    }
+    if (!json_equal(uploads, s->others)) {
+        s->progressed_ns = blocking_now_ns();
+    }
+    json_decref(s->others);
+    s->others = uploads;
+    set_state(s, find_unfinished(s, uploads));
+    return s->state != NULL ? CLI_OK : create(s);
+}
+
 static enum cli_exit begin(struct sending *s)
 {
-    char headers[METADATA_SIZE + 128];
-    const struct web_ask list = {.method = "GET", .path = s->path, .repeatable = true, .node = -1};
-    const struct web_ask create = {
-        .method = "POST", .path = s->path, .headers = headers, .node = -1};
     struct strbuf path = strbuf_over(s->path, sizeof(s->path));
-    json_t *answer = NULL;
+    enum cli_exit rv = CLI_OK;
     strbuf_put(&path, "/api/channels/");
     url_encode(&path, s->args->channel, "");
     strbuf_put(&path, "/uploads");
-    enum cli_exit rv = web_ask(&s->args->cluster, &list, &answer);
-    json_t *upload = find_unfinished(s, json_object_get(answer, "uploads"));
-    json_decref(answer);
-    if (rv == CLI_OK && upload == NULL) {
-        (void)snprintf(headers, sizeof(headers),
-                       TUS_HEADER "Upload-Length: %" PRIu64 "\r\nUpload-Metadata: %s\r\n",
-                       s->length, s->metadata);
-        rv = web_ask(&s->args->cluster, &create, &upload);
+    while (rv == CLI_OK && s->state == NULL) {
+        rv = find_or_create(s);
     }
-    set_state(s, upload);
-    strbuf_printf(&path, "/%s", admin_text(upload, "upload"));
+    strbuf_printf(&path, "/%s", admin_text(s->state, "upload"));
     return rv;
 }
 
@@ -307,6 +392,7 @@ static int run(const struct cli_call *call)
         (void)fclose(s.file);
     }
     json_decref(s.state);
+    json_decref(s.others);
     return (int)rv;
 }
 

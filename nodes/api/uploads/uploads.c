@@ -416,7 +416,7 @@ const struct endpoint api_uploads[] = {
             "204", "the version, extensions and size limit of tus", .serve = serve_options),
     API_ROW("POST", "/api/channels/NAME/uploads", API_EDITOR, AT_HOME, NO_PURGE, post_upload, NULL,
             "201 Upload", "begins the upload of a recording, with the headers of tus", .pass = true,
-            .limit = LIMIT_CHANNEL_CHANGES, .catch_up = WITH_LIFECYCLE),
+            .limit = LIMIT_UPLOADS, .catch_up = WITH_LIFECYCLE),
     API_ROW("GET", "/api/channels/NAME/uploads", API_EDITOR, AT_HOME, UNCACHED, get_uploads, NULL,
             "UploadList", "the unfinished and the refused uploads", .catch_up = WITH_LIFECYCLE,
             .reach = REACH_INTERNAL),
