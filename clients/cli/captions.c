@@ -31,6 +31,19 @@ static enum cli_exit send_file(struct admin_call *a, struct admin_request *reque
     return admin_send_file(a, &with_query, &file);
 }
 
+static void print_invalid(const json_t *response)
+{
+    const json_t *lines = json_object_get(response, "skipped_lines");
+    for (size_t i = 0; i < json_array_size(lines); i++) {
+        const json_t *line = json_array_get(lines, i);
+        printf("skipped line %lld: %s\n", admin_number(line, "line"), admin_text(line, "message"));
+    }
+    json_int_t n_more = admin_number(response, "invalid") - (json_int_t)json_array_size(lines);
+    if (n_more > 0) {
+        printf("further invalid cues: %lld\n", n_more);
+    }
+}
+
 static void print_stored(const struct admin_call *a)
 {
     json_int_t n = admin_number(a->answer, "cues");
@@ -38,6 +51,11 @@ static void print_stored(const struct admin_call *a)
            admin_text(a->answer, "encoding"));
     if (admin_number(a->answer, "skipped") > 0) {
         printf("skipped in cuts or after the end: %lld\n", admin_number(a->answer, "skipped"));
+    }
+    print_invalid(a->answer);
+    const char *sample = admin_text(a->answer, "sample");
+    if (sample[0] != '\0') {
+        printf("if this text looks wrong, give another --encoding:\n%s\n", sample);
     }
 }
 
@@ -52,8 +70,7 @@ static const struct cli_option set_options[] = {
     {"BROADCAST", CLI_TEXT(call.words[1]), .take = admin_take_broadcast},
     {"LANGUAGE", CLI_TEXT(call.words[2])},
     {"FILE", CLI_TEXT(file)},
-    {"--encoding", "NAME", "Of a file that is not Unicode; else the language's Windows code page",
-     CLI_TEXT(encoding)},
+    {"--encoding", "NAME", "Of a file that is not Unicode; else it is guessed", CLI_TEXT(encoding)},
     {.table = admin_options},
     {0},
 };
@@ -62,7 +79,7 @@ static const struct cli_command set_command = {
     .name = "set",
     .summary = "add a .vtt or .srt file to a recording",
     .doc = "Replace a recording's captions in LANGUAGE, such as en or pt-BR, with a .vtt or .srt "
-           "file. A file with an error changes nothing.",
+           "file. Invalid cues are skipped, and their lines are listed.",
     .options = set_options,
     ADMIN_REQUEST("PUT", TRACKS "/$2", .is_repeatable = true, .print = print_stored,
                   .run = send_file),

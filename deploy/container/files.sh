@@ -96,7 +96,8 @@ grep -v /base-files_ <<<"$files" |
 unpack "$package"
 # Files with captions come in code pages. Those of mainframes and most of East Asia's are left out.
 find "$root"/usr/lib/*/gconv -name '*.so' -regextype posix-extended \
-    ! -regex '.*/(CP125.|CP932|IBM874|UHC|libKSC|GBK|BIG5|ISO8859-.*|KOI8-.)\.so' -delete
+    ! -regex '.*/(CP125.|IBM(850|852|866|874)|ISO8859-.*|KOI8-.|MACINTOSH)\.so' \
+    ! -regex '.*/(CP932|EUC-JP|libJIS|UHC|libKSC|GBK|BIG5)\.so' -delete
 find "$root/usr/share/doc" -type f ! -name copyright -delete
 configure
 install -D "$here/weir-entrypoint" "$root/usr/local/bin/weir-entrypoint"

@@ -1,5 +1,5 @@
 /* People's files lack numbers and empty lines, or have too many. So only a line with times begins a
- * cue, and each other line is judged by its neighbours. */
+ * cue, and each other line is judged by its neighbours. An invalid cue is skipped with its text. */
 #include "media/text/caption_file.h"
 
 #include <stdlib.h>
@@ -7,13 +7,15 @@
 #include <sys/param.h>
 
 #include "base/grow.h"
+#include "base/text/utf8.h"
 #include "media/text/markup.h"
 #include "media/text/timing.h"
 
 #define DECODED_BYTES_MAX (40u << 20)
 #define RAW_TEXT_MAX      (16u << 10)
 #define BLANKS            " \t\f\x1a" /* with the mark that ends a file of DOS */
-#define EXPECTED_TIMES    "expected times such as 00:01:02,500 --> 00:01:04,000"
+/* Of all pieces of a long cue. A mistyped end must not use up the file's limit. */
+#define CUE_PIECES_BYTES_MAX (CUE_FILE_BYTES_MAX / 4)
 
 struct line {
     const char *text; /* NULL: the file has ended */
@@ -33,11 +35,13 @@ struct parser {
     char *rest;
     unsigned n_lines;
     bool is_webvtt, in_comment;
+    bool is_skipping; /* until the next cue */
     struct line head; /* of the open cue; number 0: none */
     struct bytes raw; /* its text so far */
     struct entry *entries;
     size_t n, cap, list_bytes;
     struct bytes texts;
+    struct caption_faults faults;
     struct error *err;
 };
 
@@ -65,36 +69,63 @@ static int add_entry(struct parser *p, const struct cue *cue)
     return bytes_error(&p->texts);
 }
 
-/* A long cue becomes several. One without text or duration is dropped. */
+/* Drops the open cue, and the rest of its text. */
+static void skip_cue(struct parser *p, unsigned line, enum cue_fault kind)
+{
+    caption_faults_add(&p->faults, line, kind);
+    bytes_reset(&p->raw);
+    p->is_skipping = true;
+}
+
+/* A long cue becomes several. */
+static int add_cue(struct parser *p, const struct cue *cue)
+{
+    const int64_t duration_ms = cue->end_ms - cue->start_ms;
+    if (duration_ms <= 0) {
+        skip_cue(p, p->head.number, duration_ms < 0 ? CUE_REVERSED : CUE_NO_DURATION);
+        return 0;
+    }
+    if (duration_ms / CUE_DURATION_MS_MAX * (int64_t)cue_size(cue) > CUE_PIECES_BYTES_MAX) {
+        skip_cue(p, p->head.number, CUE_TOO_LONG);
+        return 0;
+    }
+    int rc = 0;
+    for (int64_t ms = cue->start_ms; rc == 0 && ms < cue->end_ms; ms += CUE_DURATION_MS_MAX) {
+        rc = add_entry(p, &(struct cue){ms, MIN(cue->end_ms, ms + CUE_DURATION_MS_MAX), cue->text});
+    }
+    return rc;
+}
+
+/* A cue without text is dropped. */
 static int close_cue(struct parser *p)
 {
     char text[CUE_TEXT_MAX + 1];
-    const struct cue *times = &p->head.times;
+    const struct cue cue = {p->head.times.start_ms, p->head.times.end_ms, text};
     bytes_put_u8(&p->raw, 0);
     if (bytes_error(&p->raw) == WEIR_ENOMEM) {
         return WEIR_ENOMEM;
     }
     if (bytes_error(&p->raw) != 0 || !cue_text_clean((const char *)p->raw.data, text)) {
-        return error_set(p->err, WEIR_EINVAL, "line %u: this cue has more than %d bytes of text",
-                         p->head.number, CUE_TEXT_MAX);
+        skip_cue(p, p->head.number, CUE_TOO_MUCH_TEXT);
+        return 0;
     }
     bytes_reset(&p->raw);
-    int rc = 0;
-    for (int64_t ms = times->start_ms; rc == 0 && text[0] != '\0' && ms < times->end_ms;
-         ms += CUE_DURATION_MS_MAX) {
-        rc = add_entry(p, &(struct cue){ms, MIN(times->end_ms, ms + CUE_DURATION_MS_MAX), text});
-    }
-    return rc;
+    return text[0] != '\0' ? add_cue(p, &cue) : 0;
 }
 
 static int open_cue(struct parser *p, const struct line *line)
 {
-    if (line->times.end_ms < line->times.start_ms) {
-        return refuse(p, line->number, "this cue ends before it starts");
-    }
     int rc = close_cue(p);
     p->head = *line;
     p->in_comment = false;
+    p->is_skipping = false;
+    return rc;
+}
+
+static int open_invalid_cue(struct parser *p, unsigned line, enum cue_fault kind)
+{
+    int rc = close_cue(p);
+    skip_cue(p, line, kind);
     return rc;
 }
 
@@ -145,31 +176,57 @@ static bool is_identifier(const struct line *line, const struct line *next)
     return line->begins_block && !next->begins_block;
 }
 
-static int take_line(struct parser *p, const struct line *line, const struct line *next)
+/* In WebVTT, an arrow at the start of a block belongs to times, however they look. */
+static void mark_broken_times(const struct parser *p, const struct line *line, struct line *next)
+{
+    bool follows_identifier = line->begins_block && line->timing == TIMING_NONE;
+    if (p->is_webvtt && next->text != NULL && next->timing == TIMING_NONE &&
+        (next->begins_block || follows_identifier) && strstr(next->text, "-->") != NULL) {
+        next->timing = TIMING_BROKEN;
+    }
+}
+
+static int take_text(struct parser *p, const struct line *line)
+{
+    if (p->is_skipping) {
+        return 0;
+    }
+    bool is_damaged = !utf8_valid(line->text, strlen(line->text));
+    if (is_damaged && line->begins_block) { /* the cue before it is complete */
+        return open_invalid_cue(p, line->number, CUE_BAD_ENCODING);
+    }
+    if (is_damaged) {
+        skip_cue(p, line->number, CUE_BAD_ENCODING);
+    } else if (p->head.number != 0) { /* else it is a title */
+        markup_strip(line->text, &p->raw);
+        bytes_put_u8(&p->raw, '\n');
+    }
+    return 0;
+}
+
+static int take_line(struct parser *p, const struct line *line, struct line *next)
 {
     if (line->begins_block) {
         p->is_webvtt = p->is_webvtt || begins_with_word(line->text, "WEBVTT");
         p->in_comment = p->is_webvtt && begins_comment(line->text);
     }
+    mark_broken_times(p, line, next);
     if (line->timing == TIMING_VALID) {
         return open_cue(p, line);
     }
     if (line->timing == TIMING_BROKEN && !p->in_comment) {
-        return refuse(p, line->number, EXPECTED_TIMES);
+        return open_invalid_cue(p, line->number, CUE_BAD_TIMES);
     }
     if (p->in_comment || is_identifier(line, next)) {
         return 0;
     }
-    bool awaits_text = p->head.number != 0 && p->raw.len == 0;
-    if (line->begins_block && is_number(line->text) && !awaits_text) {
+    bool awaits_text = p->head.number != 0 && p->raw.len == 0 && !p->is_skipping;
+    bool heads_block = next->text != NULL && !next->begins_block;
+    if (line->begins_block && is_number(line->text) && (heads_block || !awaits_text)) {
         bool is_leftover = next->text == NULL;
-        return is_leftover ? 0 : refuse(p, line->number + 1, EXPECTED_TIMES);
+        return is_leftover ? 0 : open_invalid_cue(p, line->number + 1, CUE_BAD_TIMES);
     }
-    if (p->head.number != 0) { /* else it is a title */
-        markup_strip(line->text, &p->raw);
-        bytes_put_u8(&p->raw, '\n');
-    }
-    return 0;
+    return take_text(p, line);
 }
 
 static int take_lines(struct parser *p)
@@ -197,8 +254,13 @@ static int by_start(const void *left, const void *right)
 
 static int put_list(struct parser *p, struct bytes *list)
 {
+    if (p->n == 0 && p->faults.n > 0) {
+        const struct caption_fault *first = &p->faults.listed[0];
+        return refuse(p, first->line, cue_fault_texts[first->kind].message);
+    }
     if (p->n == 0) {
-        return refuse(p, 1, "this is no .srt or .vtt file with a cue; " EXPECTED_TIMES);
+        return error_set(p->err, WEIR_EINVAL, "line 1: this is no .srt or .vtt file with a cue; %s",
+                         cue_fault_texts[CUE_BAD_TIMES].message);
     }
     qsort(p->entries, p->n, sizeof(*p->entries), by_start);
     size_t minute_at = list->len;
@@ -216,7 +278,8 @@ static int put_list(struct parser *p, struct bytes *list)
     return bytes_error(list);
 }
 
-int caption_file_parse(char *text, struct bytes *list, struct error *err)
+int caption_file_parse_noting(char *text, struct bytes *list, struct caption_faults *ret_faults,
+                              struct error *err)
 {
     struct parser p = {.err = err};
     p.rest = text;
@@ -226,28 +289,43 @@ int caption_file_parse(char *text, struct bytes *list, struct error *err)
     if (rc == 0) {
         rc = put_list(&p, list);
     }
+    if (rc == 0) {
+        *ret_faults = p.faults;
+    }
     free(p.entries);
     bytes_close(&p.raw);
     bytes_close(&p.texts);
     return rc;
 }
 
-int caption_file_convert(const struct code_page *page, struct cursor file, struct bytes *out)
+int caption_file_parse(char *text, struct bytes *list, struct error *err)
 {
-    struct bytes text;
+    struct caption_faults faults;
+    return caption_file_parse_noting(text, list, &faults, err);
+}
+
+int caption_file_convert(const struct code_pages *pages, const char *language, struct cursor file,
+                         struct bytes *out)
+{
+    struct bytes text, list;
     struct error err = {0};
-    const char *encoding = "";
+    struct caption_report report = {0};
     bytes_init(&text, DECODED_BYTES_MAX);
-    int rc = encoding_decode(page, file, &text, &encoding, &err);
+    bytes_init(&list, CUE_FILE_BYTES_MAX);
+    int rc = encoding_decode(pages, language, file, &text, &report.note, &err);
     if (rc == 0) {
-        bytes_put(out, encoding, strlen(encoding) + 1);
-        rc = caption_file_parse((char *)text.data, out, &err);
+        rc = caption_file_parse_noting((char *)text.data, &list, &report.faults, &err);
+    }
+    if (rc == 0) {
+        cursor_init(&report.list, list.data, list.len);
+    } else {
+        report.note = err.text;
+    }
+    if (rc == 0 || rc == WEIR_EINVAL) {
+        caption_report_put(out, &report);
+        rc = bytes_error(out);
     }
     bytes_close(&text);
-    if (rc != WEIR_EINVAL) {
-        return rc;
-    }
-    bytes_reset(out);
-    bytes_put(out, err.text, strlen(err.text) + 1);
-    return bytes_error(out);
+    bytes_close(&list);
+    return rc;
 }

@@ -3,44 +3,11 @@
 #include <ctype.h>
 #include <string.h>
 
-#include "base/text/strbuf.h"
 #include "base/text/utf8.h"
 
-#define GROWTH_MAX 4 /* bytes of UTF-8 for one of a code page */
-
-const char *encoding_of_language(const char *tag)
-{
-    static const struct {
-        const char *name, *languages;
-    } pages[] = {
-        {"windows-1250", " bs cs hr hu pl ro sk sl sq sr-latn "},
-        {"windows-1251", " be bg kk ky mk mn ru sr uk "},
-        {"windows-1253", " el "},
-        {"windows-1254", " az tr "},
-        {"windows-1255", " he yi "},
-        {"windows-1256", " ar fa ur "},
-        {"windows-1257", " et lt lv "},
-        {"windows-1258", " vi "},
-        {"cp874", " th "},
-        {"cp932", " ja "},
-        {"cp949", " ko "},
-        {"big5", " zh-hant zh-hk zh-tw "},
-        {"gbk", " zh "},
-    };
-    for (size_t n = strlen(tag); n > 0; n--) {
-        char word[32];
-        if (isalnum((unsigned char)tag[n]) ||
-            !str_format(word, sizeof(word), " %.*s ", (int)n, tag)) {
-            continue;
-        }
-        for (size_t i = 0; i < sizeof(pages) / sizeof(pages[0]); i++) {
-            if (strstr(pages[i].languages, word) != NULL) {
-                return pages[i].name;
-            }
-        }
-    }
-    return "windows-1252";
-}
+#define ESCAPE 0x1b
+/* If more than one in so many non-ASCII lines is damaged, the code page is the wrong one. */
+#define LINES_PER_DAMAGE 10
 
 bool encoding_name_valid(const char *name)
 {
@@ -49,17 +16,6 @@ bool encoding_name_valid(const char *name)
         n++;
     }
     return n > 0 && n <= ENCODING_NAME_MAX && name[n] == '\0';
-}
-
-bool code_page_open(const char *name, struct code_page *ret_page)
-{
-    *ret_page = (struct code_page){name, iconv_open("UTF-8", name)};
-    return (intptr_t)ret_page->decoder != -1;
-}
-
-void code_page_close(struct code_page *page)
-{
-    (void)iconv_close(page->decoder);
 }
 
 void encoding_put_utf8(struct bytes *out, uint32_t code)
@@ -81,7 +37,7 @@ static bool begins_with(const struct cursor *file, const char *mark)
     return file->len >= strlen(mark) && memcmp(file->data, mark, strlen(mark)) == 0;
 }
 
-/* A damaged file must get an error: a code page would garble all its other characters. */
+/* A damaged file is still UTF-8: a code page would garble all its other characters. */
 static bool is_mostly_utf8(const struct cursor *file)
 {
     size_t valid = 0, invalid = 0;
@@ -110,97 +66,121 @@ static enum form form_of(const struct cursor *file)
     return begins_with(file, "\xef\xbb\xbf") || is_mostly_utf8(file) ? FORM_UTF8 : FORM_CODE_PAGE;
 }
 
-/* --- Decoding. False: `out` ends before an invalid character. --- */
+/* --- Decoding --- */
 
-static bool from_utf8(struct cursor file, struct bytes *out)
+static void from_utf8(struct cursor file, struct bytes *out)
 {
-    size_t at = 0;
-    for (size_t n = 1; n > 0 && at < file.len; at += n) {
-        n = utf8_length((const char *)file.data + at, file.len - at);
+    bytes_put(out, file.data, file.len);
+    for (size_t at = 0; at < out->len;) {
+        size_t n = utf8_length((const char *)out->data + at, out->len - at);
+        if (n == 0) {
+            out->data[at++] = TEXT_DAMAGE;
+        }
+        at += n;
     }
-    bytes_put(out, file.data, at);
-    return at == file.len;
 }
 
-static bool from_utf16(struct cursor file, uint16_t (*next)(struct cursor *), struct bytes *out)
+static void from_utf16(struct cursor file, uint16_t (*next)(struct cursor *), struct bytes *out)
 {
-    while (cursor_left(&file) > 0) {
+    while (cursor_left(&file) >= 2) {
         uint32_t code = next(&file);
-        if (code >= 0xd800 && code <= 0xdfff) {
-            uint32_t low = next(&file);
-            if (code >= 0xdc00 || low < 0xdc00 || low > 0xdfff) {
-                return false;
-            }
-            code = 0x10000 + ((code - 0xd800) << 10) + (low - 0xdc00);
+        if (code < 0xd800 || code > 0xdfff) {
+            encoding_put_utf8(out, code);
+            continue;
         }
-        if (!cursor_ok(&file)) {
-            return false;
+        struct cursor rest = file;
+        uint32_t low = next(&rest);
+        if (code >= 0xdc00 || low < 0xdc00 || low > 0xdfff) {
+            bytes_put_u8(out, TEXT_DAMAGE);
+            continue;
         }
-        encoding_put_utf8(out, code);
+        encoding_put_utf8(out, 0x10000 + ((code - 0xd800) << 10) + (low - 0xdc00));
+        file = rest;
     }
-    return true;
+    if (cursor_left(&file) > 0) {
+        bytes_put_u8(out, TEXT_DAMAGE);
+    }
 }
 
-static bool from_code_page(struct cursor file, iconv_t decoder, struct bytes *out)
+/* Returns the encoding's name. */
+static const char *from_unicode(enum form form, struct cursor file, struct bytes *out)
 {
-    size_t room = GROWTH_MAX * file.len;
-    char *from = (char *)(uintptr_t)file.data, *to = (char *)bytes_reserve(out, room);
-    if (to == NULL) {
-        return false;
+    if (form == FORM_UTF8) {
+        from_utf8(file, out);
+        return "utf-8";
     }
-    (void)iconv(decoder, &from, &file.len, &to, &room);
-    (void)iconv(decoder, NULL, NULL, &to, &room); /* it may hold back a letter for its accent */
-    out->len = (size_t)((uint8_t *)to - out->data);
-    return file.len == 0;
+    from_utf16(file, form == FORM_UTF16_LE ? cursor_le16 : cursor_be16, out);
+    return form == FORM_UTF16_LE ? "utf-16le" : "utf-16be";
 }
 
-/* In place, up to the first NUL. Joined files have several byte order marks, and a second
- * conversion for Windows leaves CR CR LF. Returns the number of the last line. */
-static unsigned unify_lines(char *text)
+/* Zeros at the end are padding. After an escape of ISO 2022, ASCII stands for other characters. */
+static void terminate(struct bytes *text)
 {
-    unsigned line = 1;
+    while (text->len > 0 && text->data[text->len - 1] == '\0') {
+        text->len--;
+    }
+    for (size_t i = 0; i < text->len; i++) {
+        if (text->data[i] == '\0' || text->data[i] == ESCAPE) {
+            text->data[i] = TEXT_DAMAGE;
+        }
+    }
+    bytes_put_u8(text, 0);
+}
+
+/* In place. Joined files have several byte order marks, and a second
+ * conversion for Windows leaves CR CR LF. */
+static void unify_lines(char *text)
+{
     char *to = text;
     for (const char *at = text; *at != '\0'; at++) {
         if (*at == '\xef' && strncmp(at, "\xef\xbb\xbf", 3) == 0) {
             at += 2;
         } else if (*at != '\r' || (at[1] != '\n' && strncmp(at, "\r\r\n", 3) != 0)) {
-            *to = (char)(*at == '\r' ? '\n' : *at);
-            line += *to++ == '\n';
+            *to++ = (char)(*at == '\r' ? '\n' : *at);
         }
     }
     *to = '\0';
-    return line;
 }
 
-int encoding_decode(const struct code_page *page, struct cursor file, struct bytes *out,
-                    const char **ret_encoding, struct error *err)
+/* In the wrong code page, the lines that can be decoded are wrong too. */
+static int check_code_page(const char *text, const char *name, struct error *err)
 {
-    const char *const names[] = {"utf-8", "utf-16le", "utf-16be", page->name};
+    unsigned n_damaged = 0, n_non_ascii = 0, first_damaged = 0;
+    for (unsigned line = 1; *text != '\0'; line++) {
+        size_t len = strcspn(text, "\n"), ascii_len = 0;
+        while (ascii_len < len && isascii((unsigned char)text[ascii_len])) {
+            ascii_len++;
+        }
+        n_non_ascii += ascii_len < len;
+        if (memchr(text, TEXT_DAMAGE, len) != NULL && n_damaged++ == 0) {
+            first_damaged = line;
+        }
+        text += len + (text[len] == '\n');
+    }
+    if (n_damaged <= 1 || n_damaged * LINES_PER_DAMAGE <= n_non_ascii) {
+        return 0;
+    }
+    return error_set(err, WEIR_EINVAL,
+                     "line %u: this is no text in %s; save the file as .srt or .vtt in UTF-8",
+                     first_damaged, name);
+}
+
+int encoding_decode(const struct code_pages *pages, const char *language, struct cursor file,
+                    struct bytes *out, const char **ret_encoding, struct error *err)
+{
     enum form form = form_of(&file);
-    bool is_valid = false;
-    if (form == FORM_UTF8) {
-        is_valid = from_utf8(file, out);
-    } else if (form == FORM_CODE_PAGE) {
-        is_valid = from_code_page(file, page->decoder, out);
-    } else {
-        is_valid = from_utf16(file, form == FORM_UTF16_LE ? cursor_le16 : cursor_be16, out);
-    }
-    while (out->len > 0 && out->data[out->len - 1] == '\0') {
-        out->len--;
-    }
-    bytes_put_u8(out, 0);
+    const char *name = form == FORM_CODE_PAGE ? code_pages_decode(pages, language, file, out)
+                                              : from_unicode(form, file, out);
+    terminate(out);
     if (bytes_error(out) != 0) {
         return error_set(err, WEIR_ENOMEM, "no memory for the text");
     }
     char *text = (char *)out->data;
-    is_valid = is_valid && strlen(text) + 1 == out->len;
-    unsigned line = unify_lines(text);
-    if (!is_valid) {
-        return error_set(err, WEIR_EINVAL,
-                         "line %u: this is no text in %s; save the file as .srt or .vtt in UTF-8",
-                         line, names[form]);
-    }
+    unify_lines(text);
     out->len = strlen(text) + 1;
-    *ret_encoding = names[form];
-    return 0;
+    int rc = form == FORM_CODE_PAGE ? check_code_page(text, name, err) : 0;
+    if (rc == 0) {
+        *ret_encoding = name;
+    }
+    return rc;
 }

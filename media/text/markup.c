@@ -4,8 +4,10 @@
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
+#include <uchar.h>
 
 #include "media/text/encoding.h"
+#include "media/text/entities.h"
 
 #define TAG_MAX 200
 
@@ -51,30 +53,50 @@ static size_t take_override(const char *text)
     return text[1] == '\\' || (n == at + 2 && strchr("biu", text[at]) != NULL) ? n : 0;
 }
 
-static size_t take_reference(const char *text, struct bytes *out)
+static int compare_entity(const void *name, const void *entity)
 {
-    static const struct {
-        const char *name;
-        uint32_t code;
-    } named[] = {{"&amp;", '&'},   {"&lt;", '<'},    {"&gt;", '>'},     {"&quot;", '"'},
-                 {"&apos;", '\''}, {"&nbsp;", 0xa0}, {"&lrm;", 0x200e}, {"&rlm;", 0x200f}};
-    for (size_t i = 0; i < sizeof(named) / sizeof(named[0]); i++) {
-        if (strncmp(text, named[i].name, strlen(named[i].name)) == 0) {
-            encoding_put_utf8(out, named[i].code);
-            return strlen(named[i].name);
-        }
+    return strcmp(name, ((const struct html_entity *)entity)->name);
+}
+
+/* Without a semicolon, the rule of HTML's attributes applies: "?a&copy=1" and "Q&notes" stay. */
+static size_t take_named_reference(const char *text, struct bytes *out)
+{
+    char name[HTML_ENTITY_NAME_MAX + 1] = "";
+    const char *end = text + 1;
+    for (size_t n = 0; n < HTML_ENTITY_NAME_MAX && isalnum((unsigned char)*end); n++) {
+        name[n] = *end++;
     }
-    if (text[1] != '#') {
+    const struct html_entity *entity =
+        bsearch(name, html_entities, html_entity_count, sizeof(*entity), compare_entity);
+    if (entity == NULL || *end == '=' || (*end != ';' && !entity->may_omit_semicolon)) {
         return 0;
     }
-    char *end = NULL;
+    encoding_put_utf8(out, entity->codes[0]);
+    if (entity->codes[1] != 0) {
+        encoding_put_utf8(out, entity->codes[1]);
+    }
+    return (size_t)(end - text) + (*end == ';');
+}
+
+static size_t take_numeric_reference(const char *text, struct bytes *out)
+{
+    /* HTML reads the numbers from 0x80 to 0x9f as Windows-1252. */
+    static const char16_t windows[] = u"€\x81‚ƒ„…†‡ˆ‰Š‹Œ\x8dŽ\x8f\x90‘’“”•–—˜™š›œ\x9džŸ";
     bool is_hex = tolower((unsigned char)text[2]) == 'x';
-    unsigned long code = strtoul(text + 2 + is_hex, &end, is_hex ? 16 : 10);
-    if (*end != ';' || code == 0 || code > 0x10ffff || (code >= 0xd800 && code <= 0xdfff)) {
+    const char *digits = text + 2 + is_hex;
+    char *end = NULL;
+    if (!isxdigit((unsigned char)*digits)) {
         return 0;
     }
-    encoding_put_utf8(out, (uint32_t)code);
-    return (size_t)(end - text) + 1;
+    unsigned long code = strtoul(digits, &end, is_hex ? 16 : 10);
+    if (code == 0 || code > 0x10ffff || (code >= 0xd800 && code <= 0xdfff)) {
+        return 0;
+    }
+    if (code < ' ' && *end != ';') { /* "takes #1&#2" */
+        return 0;
+    }
+    encoding_put_utf8(out, code >= 0x80 && code <= 0x9f ? windows[code - 0x80] : (uint32_t)code);
+    return (size_t)(end - text) + (*end == ';');
 }
 
 void markup_strip(const char *line, struct bytes *out)
@@ -86,7 +108,8 @@ void markup_strip(const char *line, struct bytes *out)
         } else if (*line == '{') {
             n = take_override(line);
         } else if (*line == '&') {
-            n = take_reference(line, out);
+            n = line[1] == '#' ? take_numeric_reference(line, out)
+                               : take_named_reference(line, out);
         }
         if (n == 0) {
             bytes_put_u8(out, (uint8_t)*line++);

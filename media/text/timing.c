@@ -92,8 +92,10 @@ enum timing timing_parse(const char *line, struct cue *ret_times)
     const char *at = take_time(line, &start);
     bool follows_words = start.n_fields == 0 && begins_with_words(line);
     /* A speaker may say "10:30 -> 11:00", or "1 --> 2". */
+    bool has_two_times = at != NULL && start.n_fields == 2 && start.has_fraction &&
+                         !begins_with_words(at) && has_cue_time(at, true);
     bool is_meant =
-        (start.n_fields == 3 && start.has_fraction) ||
+        has_two_times || (start.n_fields == 3 && start.has_fraction) ||
         (strstr(line, "-->") != NULL && (start.has_fraction || has_cue_time(line, follows_words)));
     if (at != NULL) {
         at = take_arrow(at);

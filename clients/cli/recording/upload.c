@@ -277,11 +277,6 @@ static enum cli_exit create(struct sending *s)
         set_state(s, answer);
         return CLI_OK;
     }
-    if (status == 409) { /* unlike that of a piece, this conflict stays */
-        enum cli_exit rv = cli_fail(CLI_FAILED, "%s", admin_text(answer, "message"));
-        json_decref(answer);
-        return rv;
-    }
     if (!may_get_room(s, answer)) {
         return change_node(s, status, answer);
     }

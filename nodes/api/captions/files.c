@@ -1,16 +1,17 @@
 /* Lists, replaces and deletes the tracks of a recording. */
+#include <ctype.h>
 #include <inttypes.h>
 #include <string.h>
 #include <sys/param.h>
 
+#include "base/text/strbuf.h"
 #include "media/text/caption_file.h"
 #include "nodes/api/captions/captions.h"
 #include "nodes/api/channels/conversion.h"
 #include "nodes/api/limits.h"
 #include "nodes/api/recordings/budget.h"
-#include "views/text.h"
 
-#define NOTE_MAX 256 /* the encoding's name, or why the file is bad */
+#define SAMPLE_BYTES_ENOUGH 16
 
 /* The last word of the path. False: the request was answered, or its client has gone. */
 static bool read_language(struct api_request *req, char ret_tag[CUE_LANGUAGE_MAX + 1])
@@ -89,11 +90,55 @@ static bool require_ended(struct api_request *req)
 
 struct track_upload {
     char language[CUE_LANGUAGE_MAX + 1];
-    const char *encoding;
-    ProtobufCBinaryData list;
+    struct caption_report report;
+    ProtobufCBinaryData list; /* the part that is stored */
     int64_t n_cues, first_ms;
     Weir__CaptionTrack m;
 };
+
+static json_t *faults_json(const struct caption_faults *faults)
+{
+    json_t *list = json_array();
+    for (uint32_t i = 0; i < caption_faults_listed(faults); i++) {
+        const struct cue_fault_text *text = &cue_fault_texts[faults->listed[i].kind];
+        json_t *item = json_pack("{s:I, s:s, s:s}", "line", (json_int_t)faults->listed[i].line,
+                                 "reason", text->reason, "message", text->message);
+        (void)json_array_append_new(list, item);
+    }
+    return json_pack("{s:I, s:o}", "invalid", (json_int_t)faults->n, "skipped_lines", list);
+}
+
+/* The text with the most non-ASCII bytes shows best whether the code page was right. */
+static const char *sample_of(struct cursor list)
+{
+    const char *sample = NULL;
+    size_t most = 0;
+    for (struct cue cue; most < SAMPLE_BYTES_ENOUGH && cue_take(&list, &cue);) {
+        size_t n = 0;
+        for (const char *c = cue.text; *c != '\0'; c++) {
+            n += !isascii((unsigned char)*c);
+        }
+        if (n > most && cue_text_valid(cue.text)) {
+            most = n;
+            sample = cue.text;
+        }
+    }
+    return sample;
+}
+
+static void reply_stored(struct api_request *req)
+{
+    const struct track_upload *u = req->state;
+    bool is_unicode = strncmp(u->report.note, "utf-", strlen("utf-")) == 0;
+    json_t *json =
+        json_pack("{s:s, s:s, s:I, s:I, s:s*}", "language", u->language, "encoding", u->report.note,
+                  "cues", (json_int_t)req->detail, "skipped", (json_int_t)(u->n_cues - req->detail),
+                  "sample", is_unicode ? NULL : sample_of(u->report.list));
+    if (u->report.faults.n > 0) {
+        (void)json_object_update_new(json, faults_json(&u->report.faults));
+    }
+    api_reply(req, 200, json);
+}
 
 static void submit_piece(struct api_request *req);
 
@@ -114,10 +159,7 @@ static void check_piece(struct api_request *req)
         u->m.piece++;
         submit_piece(req);
     } else {
-        api_reply(req, 200,
-                  json_pack("{s:s, s:s, s:I, s:I}", "language", u->language, "encoding",
-                            u->encoding, "cues", (json_int_t)req->detail, "skipped",
-                            (json_int_t)(u->n_cues - req->detail)));
+        reply_stored(req);
     }
 }
 
@@ -149,26 +191,26 @@ static int64_t length_ms_of(const struct api_request *req)
 static void store_track(struct api_request *req)
 {
     const ProtobufCBinaryData result = ((const struct conversion *)req->state)->result;
-    struct cursor c = {.data = result.data, .len = result.len};
-    const char *note = text_borrow(&c);
-    if (note == NULL || !text_valid_within(note, NOTE_MAX)) {
-        (void)api_check(req, WEIR_ECORRUPT, "captions");
-    } else if (cursor_left(&c) == 0) {
-        api_error(req, 400, "captions", "%s", note);
-    }
     struct track_upload *u = api_state(req, sizeof(*u));
     if (u == NULL || !read_language(req, u->language)) {
         return;
     }
-    u->encoding = note;
-    u->list = (ProtobufCBinaryData){cursor_left(&c), result.data + c.pos};
-    const size_t start = c.pos;
+    if (!caption_report_parse(result.data, result.len, &u->report)) {
+        (void)api_check(req, WEIR_ECORRUPT, "captions");
+        return;
+    }
+    struct cursor c = u->report.list;
+    if (c.len == 0) {
+        api_error(req, 400, "captions", "%s", u->report.note);
+        return;
+    }
+    u->list = (ProtobufCBinaryData){c.len, result.data + (result.len - c.len)};
     const int64_t length_ms = length_ms_of(req);
     for (struct cue cue; cue_take(&c, &cue); u->n_cues++) {
         u->first_ms = u->n_cues == 0 ? cue.start_ms : u->first_ms;
         /* Cues after the end stay out of the log. An empty list would delete the track. */
         if (u->n_cues == 0 || cue.start_ms < length_ms) {
-            u->list.len = c.pos - start;
+            u->list.len = c.pos;
         }
     }
     weir__caption_track__init(&u->m);
@@ -181,7 +223,7 @@ static void store_track(struct api_request *req)
 
 static void put_track(struct api_request *req)
 {
-    static const struct conversion_kind kind = {CHILD_CAPTIONS, CUE_FILE_BYTES_MAX + NOTE_MAX,
+    static const struct conversion_kind kind = {CHILD_CAPTIONS, CAPTION_REPORT_MAX,
                                                 "this file has too much text",
                                                 "this file can't be read"};
     char language[CUE_LANGUAGE_MAX + 1];
@@ -192,9 +234,13 @@ static void put_track(struct api_request *req)
     if (req->answered || !read_language(req, language) || !require_ended(req)) {
         return;
     }
+    char argument[ENCODING_NAME_MAX + 2];
+    if (encoding != NULL) {
+        (void)str_print(argument, sizeof(argument), "=%s", encoding);
+    }
     API_STEPS(req, store_track);
-    conversion_start_of(req, &kind, encoding != NULL ? encoding : encoding_of_language(language),
-                        "captions", "file with captions");
+    conversion_start_of(req, &kind, encoding != NULL ? argument : language, "captions",
+                        "file with captions");
 }
 
 static void delete_track(struct api_request *req)

@@ -71,12 +71,14 @@ test('a file replaces its track, and a bad one leaves it', async () => {
   const file = join(cluster.dir, 'film.srt');
   const set = (...more) => cluster.cli('captions', 'set', 'mara', film.broadcast, ...more, file);
   writeFileSync(file, SRT, 'latin1');
-  assert.match(await set('de'), /2 cues, read as windows-1252/);
+  assert.match(await set('de'), /2 cues, read as windows-1252\n.*\nGrüße/);
   assert.match(await set('pt_BR', '--encoding', 'ISO-8859-15'), /pt-br.*ISO-8859-15/);
   await assert.rejects(set('de', '--encoding', 'nothing'), /nothing is unknown/);
   await assert.rejects(set('German'), /a tag such as/);
   writeFileSync(file, SRT.replace('0:00:03', 'x'));
-  await assert.rejects(set('de'), /line 6: expected times/);
+  assert.match(await set('pt-BR'), /1 cue, .*\nskipped line 6: expected times/);
+  writeFileSync(file, SRT.replaceAll('> 0', '> x'));
+  await assert.rejects(set('de'), /line 2: expected times/);
   const shifted = await mara.send('PUT', `${tracks}/de`, SRT.replaceAll('0:00:', '1:00:'));
   assert.match(shifted.message, /starts at 1:00:01/);
   await cluster.cli('captions', 'delete', 'mara', film.broadcast, 'pt-BR');

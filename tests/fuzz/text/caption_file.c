@@ -33,22 +33,22 @@ static void check_round_trip(struct cursor list)
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-    static struct code_page page;
+    static struct code_pages pages;
+    struct caption_report report;
     struct bytes out;
-    if (page.name == NULL && !code_page_open("cp932", &page)) {
+    if (pages.n == 0 && !code_pages_open(NULL, &pages)) {
         abort();
     }
     (void)cue_list_valid(data, size);
-    bytes_init(&out, 1u << 20);
-    if (caption_file_convert(&page, (struct cursor){.data = data, .len = size}, &out) != 0) {
+    (void)caption_report_parse(data, size, &report);
+    bytes_init(&out, CAPTION_REPORT_MAX);
+    if (caption_file_convert(&pages, "ja", (struct cursor){.data = data, .len = size}, &out) != 0 ||
+        !caption_report_parse(out.data, out.len, &report) ||
+        !cue_list_valid(report.list.data, report.list.len)) {
         abort();
     }
-    size_t at = strlen((const char *)out.data) + 1;
-    if (!cue_list_valid(out.data + at, out.len - at)) {
-        abort();
-    }
-    if (at < out.len) {
-        check_round_trip((struct cursor){.data = out.data + at, .len = out.len - at});
+    if (report.list.len > 0) {
+        check_round_trip(report.list);
     }
     bytes_close(&out);
     return 0;
