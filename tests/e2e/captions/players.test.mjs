@@ -210,8 +210,10 @@ test('an editor adds and deletes a file on the page, and a clip shows it', async
     await page.use('Add');
   };
   await openTab(page, 'Captions');
-  await add('1\n0:00 --> 0:50\nCafé\n\n2\n0:11 --> 0:13\nclipped');
+  await add('1\n0:00 --> 0:50\nCafé\n\n2\n0:11 --> 0:13\nclipped\n\n3\n0:15 --> 0:14\nwrong');
   await page.getByText('read as windows-1252').waitFor();
+  await page.getByText('Wrong end time: line 10').waitFor();
+  await page.getByText('add it again: Café').waitFor();
   await pressControl(page, 'Captions');
   await shows(page, 'Café');
   await add('1\n0:00 --> soon\nother');

@@ -42,7 +42,7 @@ async function askWithFallback<T>(origin: string, method: string, path: string, 
 }
 
 function isPassing(method: string, code: string): boolean {
-  return code === 'unavailable' || (method === 'PUT' && (code === 'unknown_outcome' || code === 'stopping'));
+  return code === 'unavailable' || (method === 'PUT' && ['unknown_outcome', 'stopping', 'busy'].includes(code));
 }
 
 /** The node in use, unless the user would be logged out there. */

@@ -5,7 +5,11 @@ import { recall, remember } from '../app/store';
 import { t } from '../text';
 import { Menu } from './menu';
 
-const baseOf = (tag: string) => tag.split('-')[0];
+/** Also turns 'ger' into 'de'. */
+function baseOf(tag: string): string {
+  const [base] = tag.split('-');
+  return /^[a-z]{2,3}$/.test(base) ? new Intl.Locale(base).language : base;
+}
 
 /** Tags in lower case. The encoder's captions have the language ''. */
 export function bestLanguage(offered: string[], wanted: string[]): string | undefined {

@@ -22,6 +22,48 @@ function worded(why: Why): Why {
 
 type CaptionsPath = `/api/channels/${string}/broadcasts/${string}/captions`;
 
+/** One sentence for each cause, with its lines. */
+function faultsOf({ skipped_lines: faults = [] }: NewCaptions): string[] {
+  const lines = new Map<string, number[]>();
+  for (const { line, reason, message } of faults) {
+    const cause = t.captionsFaults[reason] ?? message;
+    lines.set(cause, [...(lines.get(cause) ?? []), line]);
+  }
+  return [...lines].map(([cause, all]) => t.captionsLines(cause, all.length, all.join(', ')));
+}
+
+function Result({ stored }: { stored: NewCaptions }) {
+  const { encoding, skipped, sample, invalid } = stored;
+  return (
+    <div class="stack" role="status">
+      <div class="note">
+        <Icon name="info" />
+        <div class="grow">
+          <p>
+            {t.captionsStored(encoding)} {skipped > 0 && t.captionsSkipped(skipped)}
+          </p>
+          {sample && (
+            <p>
+              {t.captionsCheck} <q dir="auto">{sample}</q>
+            </p>
+          )}
+        </div>
+      </div>
+      {invalid && (
+        <div class="note warn">
+          <Icon name="warn" />
+          <div class="grow">
+            <strong>{t.captionsInvalid(invalid)}</strong>
+            {faultsOf(stored).map((text) => (
+              <p key={text}>{text}</p>
+            ))}
+          </div>
+        </div>
+      )}
+    </div>
+  );
+}
+
 function Upload({ path, done }: { path: CaptionsPath; done(): void }) {
   const list = useId();
   const [state, set] = useState<{ isBusy?: boolean; why?: Why; stored?: NewCaptions }>({});
@@ -58,15 +100,7 @@ function Upload({ path, done }: { path: CaptionsPath; done(): void }) {
         <input type="file" name="file" accept=".vtt,.srt,.txt" required />
       </label>
       {why && <Problem why={why} />}
-      {stored && (
-        <p class="note" role="status">
-          <Icon name="info" />
-          <span>
-            {t.captionsStored(stored.encoding)}{' '}
-            {stored.skipped > 0 && t.captionsSkipped(stored.skipped)}
-          </span>
-        </p>
-      )}
+      {stored && <Result stored={stored} />}
       <button class="btn main" disabled={isBusy} aria-busy={isBusy}>
         {isBusy ? t.wait : t.add}
       </button>
