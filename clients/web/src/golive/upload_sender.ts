@@ -10,6 +10,11 @@ const LEAST_PIECE = 128 << 10;
 const SILENCE_MS = 45_000;
 const PAUSE_MS = 500;
 const PAUSE_MAX_MS = 15_000;
+/** UPLOADS_OPEN_MAX of the nodes. Trying anyway would use up the user's rate of new uploads. */
+const OPEN_MAX = 20;
+const ROOM_PAUSE_MS = 1000;
+/** An unfinished upload reserves storage, so the end of its conversion may lift these. */
+const STORAGE_LIMITS = ['quota', 'account_full', 'site_full', 'disk_space', 'disk_full'];
 const NO_ANSWER: Why = { status: 0, code: 'no_answer', message: '' };
 
 export interface Sending {
@@ -18,7 +23,8 @@ export interface Sending {
   /** Once a node has created the upload. */
   id?: string;
   sent: number;
-  isInterrupted: boolean;
+  /** `queued` waits for the files before it, and `limited` for a limit of the site. */
+  state: 'queued' | 'limited' | 'sending' | 'interrupted';
   failure?: Why;
   stop: AbortController;
 }
@@ -44,9 +50,7 @@ const metadataOf = (file: File) => ({ filename: file.name, modified: String(file
 function isOfFile(upload: Upload, file: File): boolean {
   const base64 = (text: string) => btoa(String.fromCharCode(...new TextEncoder().encode(text)));
   const pairs = Object.entries(metadataOf(file)).map(([key, value]) => `${key} ${base64(value)}`);
-  return (
-    upload.state !== 'refused' && upload.length === file.size && upload.metadata === pairs.join(',')
-  );
+  return upload.length === file.size && upload.metadata === pairs.join(',');
 }
 
 function whyOf(status: number, body: string): Why {
@@ -88,7 +92,7 @@ async function attempt(s: Sending, origin: string, chunkSize: number): Promise<W
       onUploadUrlAvailable: () => update(s, { id: upload.url?.split('/').pop() }),
       onProgress(sent) {
         expectProgress();
-        update(s, { sent, isInterrupted: false });
+        update(s, { sent, state: 'sending' });
       },
       onSuccess: () => end(),
       onError(error) {
@@ -101,10 +105,32 @@ async function attempt(s: Sending, origin: string, chunkSize: number): Promise<W
   });
 }
 
-async function findEarlier(s: Sending): Promise<void> {
-  const list = await ask<UploadList>('GET', uploadsPath(s.channel));
-  const earlier = list.ok ? list.value.uploads.find((u) => isOfFile(u, s.file)) : undefined;
-  if (earlier) update(s, { id: earlier.upload, sent: earlier.offset });
+/** The unfinished uploads. After a failure, the next request finds the reason. */
+async function listOpen({ channel }: Sending): Promise<Upload[]> {
+  const list = await ask<UploadList>('GET', uploadsPath(channel));
+  return list.ok ? list.value.uploads.filter((u) => u.state !== 'refused') : [];
+}
+
+function pauseForLimit(s: Sending, ms: number): Promise<void> {
+  update(s, { state: 'limited' });
+  return nodes.sleep(ms);
+}
+
+/** Finds the file's earlier upload, or waits until the channel can have another. */
+async function awaitTurn(s: Sending): Promise<Upload[]> {
+  for (;;) {
+    const open = await listOpen(s);
+    const earlier = s.id === undefined && open.find((u) => isOfFile(u, s.file));
+    if (earlier) update(s, { id: earlier.upload, sent: earlier.offset });
+    if (s.id !== undefined || open.length < OPEN_MAX || s.stop.signal.aborted) return open;
+    await pauseForLimit(s, ROOM_PAUSE_MS);
+  }
+}
+
+/** `open` is the list from before the refusal. */
+function isPassingLimit({ status, code }: Why, open: Upload[]): boolean {
+  if (STORAGE_LIMITS.includes(code)) return open.some((u) => u.state === 'converting');
+  return status === 429 || code === 'too_many_uploads';
 }
 
 /** A file that was changed or removed fails like a broken line. */
@@ -121,10 +147,12 @@ function isReadable(file: File): Promise<boolean> {
 const mayPass = ({ status }: Why) =>
   [0, 408, 409].includes(status) || (status >= 500 && status !== 507);
 
+const backoffMs = (failures: number) => Math.min(PAUSE_MS * 2 ** failures, PAUSE_MAX_MS);
+
 async function sendWhole(s: Sending): Promise<Why | undefined> {
   let piece = FIRST_PIECE;
   for (let failures = 0; ; failures++) {
-    if (s.id === undefined) await findEarlier(s);
+    const open = await awaitTurn(s);
     const origin = usualOrigin();
     const before = s.sent;
     const why = await attempt(s, origin, piece).catch(() => NO_ANSWER);
@@ -132,13 +160,15 @@ async function sendWhole(s: Sending): Promise<Why | undefined> {
     if (!(await isReadable(s.file))) return { status: 0, code: 'unreadable', message: '' };
     // A proxy may close the connection before the browser has read its 413.
     const isTooLarge = why.status === 413 || (why.status === 0 && (await nodes.answers(origin)));
-    if (isTooLarge && s.id !== undefined && piece > LEAST_PIECE) {
+    if (isPassingLimit(why, open)) {
+      await pauseForLimit(s, backoffMs(failures));
+    } else if (isTooLarge && s.id !== undefined && piece > LEAST_PIECE) {
       piece /= 2;
     } else if (mayPass(why)) {
       if (s.sent > before) failures = 0;
-      update(s, { isInterrupted: true });
+      update(s, { state: 'interrupted' });
       await nodes.failed(origin);
-      await nodes.sleep(Math.min(PAUSE_MS * 2 ** failures, PAUSE_MAX_MS));
+      await nodes.sleep(backoffMs(failures));
     } else {
       return why;
     }
@@ -148,7 +178,7 @@ async function sendWhole(s: Sending): Promise<Why | undefined> {
 const confirmLeaving = (event: Event) => event.preventDefault();
 
 export function send(channel: string, file: File): void {
-  const s: Sending = { channel, file, sent: 0, isInterrupted: false, stop: new AbortController() };
+  const s: Sending = { channel, file, sent: 0, state: 'queued', stop: new AbortController() };
   const others = sendings.value.filter((other) => !other.failure || other.file.name !== file.name);
   sendings.value = [...others, s];
   queue = queue.then(async () => {

@@ -21,9 +21,9 @@ interface Status {
 
 const refusal = (why: Why) => t.uploadRefusals[why.code] ?? explain(why);
 
-function statusOfSending({ file, sent, isInterrupted, failure }: Sending): Status {
+function statusOfSending({ file, sent, state, failure }: Sending): Status {
   if (failure) return { text: refusal(failure) };
-  const text = isInterrupted ? t.uploadInterrupted : t.uploadSent(size(sent), size(file.size));
+  const text = t.uploadWaits[state] ?? t.uploadSent(size(sent), size(file.size));
   return { text, share: sent / (file.size || 1) };
 }
 
