@@ -82,12 +82,13 @@ export function CopyField({ label, value, isSecret = false }: { label: string; v
   );
 }
 
-interface SwitchProps { isOn: boolean; change(isOn: boolean): void; disabled?: boolean; children: ComponentChildren }
+/** Unlike `disabled`, `isBusy` keeps the focus. The caller then ignores changes. */
+interface SwitchProps { isOn: boolean; change(isOn: boolean): void; disabled?: boolean; isBusy?: boolean; children: ComponentChildren }
 
-export function Switch({ isOn, change, disabled, children }: SwitchProps) {
+export function Switch({ isOn, change, disabled, isBusy, children }: SwitchProps) {
   return (
     <label class="switch">
-      <input type="checkbox" role="switch" checked={isOn} disabled={disabled} onChange={(e) => change(e.currentTarget.checked)} />
+      <input type="checkbox" role="switch" checked={isOn} disabled={disabled} aria-disabled={isBusy} onChange={(e) => change(e.currentTarget.checked)} />
       <span>{children}</span>
     </label>
   );

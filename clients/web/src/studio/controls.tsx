@@ -1,5 +1,6 @@
 // The preview of an open studio, with its buttons and devices.
 import { useId, useLayoutEffect, useRef } from 'preact/hooks';
+import { Switch } from '../parts/field';
 import { Icon } from '../parts/icon';
 import { t } from '../text';
 import { QUALITIES, type Capture } from './capture/capture';
@@ -156,6 +157,14 @@ export function Controls({ open, channel }: Props & { channel: string }) {
           change={(lines) => open.setQuality(Number(lines))}
         />
       </div>
+      <Switch
+        isOn={open.isMusic.value}
+        isBusy={isAsking.value}
+        change={(isOn) => void adjust(() => open.setMusic(isOn))}
+      >
+        {t.studioMusic}
+      </Switch>
+      <p class="muted small">{t.studioMusicHint}</p>
     </>
   );
 }

@@ -2,7 +2,7 @@
 import { computed, signal } from '@preact/signals';
 import { recall, remember } from '../../app/store';
 import { Problem, problemOf } from '../problem';
-import { openDevice, type Kind } from './devices';
+import { UNFILTERED, openDevice, type Kind } from './devices';
 import { Mixer } from './mixer';
 import { Scene } from './scene';
 
@@ -20,6 +20,7 @@ export class Capture {
   readonly devices = signal<MediaDeviceInfo[]>([]);
   readonly streams = signal<Partial<Record<Kind, MediaStream>>>({});
   readonly isMuted = signal(false);
+  readonly isMusic = signal(recall('studio.music') === 'true');
   readonly source = computed<Source | undefined>(() => {
     const streams = this.streams.value;
     return streams.screen && streams.camera ? 'both' : KINDS.find((kind) => streams[kind]);
@@ -89,6 +90,15 @@ export class Capture {
       await this.change('camera', { deviceId: { exact: this.settingsOf('camera')?.deviceId } });
   }
 
+  /** Chromium can't change the filters of an open microphone. */
+  async setMusic(isMusic: boolean): Promise<void> {
+    remember('studio.music', String(isMusic));
+    this.isMusic.value = isMusic;
+    if (!this.streams.peek().microphone) return;
+    this.set('microphone', undefined);
+    await this.openUsual('microphone');
+  }
+
   mute(isMuted: boolean): void {
     this.isMuted.value = isMuted;
     this.streams
@@ -117,7 +127,8 @@ export class Capture {
 
   private async open(kind: Kind, which: MediaTrackConstraints = {}): Promise<void> {
     if (this.closing.signal.aborted) return;
-    const stream = await openDevice(kind, this.scene.lines, which);
+    const filters = kind === 'microphone' && this.isMusic.peek() ? UNFILTERED : {};
+    const stream = await openDevice(kind, this.scene.lines, { ...filters, ...which });
     if (this.closing.signal.aborted) return stop(stream);
     (stream.getVideoTracks()[0] ?? stream.getTracks()[0]).onended = () => {
       this.set(kind, undefined);

@@ -1,6 +1,7 @@
 // Asks the browser for a device, and names the reason for a refusal.
 import { Problem, problemOf } from '../problem';
 import { FRAME_RATE } from './scene';
+import { CHANNELS } from './sound_block';
 
 export type Kind = 'camera' | 'microphone' | 'screen';
 
@@ -15,6 +16,15 @@ const REASONS: Record<string, string> = {
   OverconstrainedError: 'missing',
 };
 
+/** Browsers filter audio for calls by default. That makes it mono, and fades held notes. */
+export const UNFILTERED = {
+  echoCancellation: false,
+  noiseSuppression: false,
+  autoGainControl: false,
+  voiceIsolation: false,
+  channelCount: CHANNELS,
+};
+
 /** Some phones have the function, but refuse each call. */
 export function canShareScreen(): boolean {
   const isPhone = /Android|iPhone|iPad/.test(navigator.userAgent);
@@ -24,7 +34,7 @@ export function canShareScreen(): boolean {
 function request(kind: Kind, lines: number, which: MediaTrackConstraints): Promise<MediaStream> {
   const { mediaDevices } = navigator;
   const video = { width: (lines * 16) / 9, height: lines, frameRate: FRAME_RATE, ...which };
-  if (kind === 'screen') return mediaDevices.getDisplayMedia({ video, audio: true });
+  if (kind === 'screen') return mediaDevices.getDisplayMedia({ video, audio: UNFILTERED });
   return mediaDevices.getUserMedia(kind === 'camera' ? { video } : { audio: which });
 }
 

@@ -3,7 +3,7 @@ import type { Capture } from '../capture/capture';
 import { BLOCK_FRAMES, BLOCK_MS, type SoundBlock } from '../capture/sound_block';
 import { SOUND, closeCodec, dataOf, newVideoEncoder, videoConfig } from './codecs';
 import type { Packet } from './messages';
-import { frameRateAt, type Rate } from './rate';
+import { MUSIC_BPS, SOUND_BPS, frameRateAt, type Rate } from './rate';
 
 const KEY_MS = 2000;
 const QUEUE_MAX = 3;
@@ -35,7 +35,6 @@ export class Encoder {
   ) {
     this.video = newVideoEncoder((packet) => this.passPicture(packet), error);
     this.audio = new AudioEncoder({ output: (chunk) => this.passSound(chunk), error });
-    this.audio.configure(SOUND);
     capture.scene.onPicture = (atMs) => this.addPicture(this.timeOf(atMs));
     capture.mixer.onSound = (samples, atMs) => this.addSound(samples, this.timeOf(atMs));
   }
@@ -85,8 +84,19 @@ export class Encoder {
     frame.close();
   }
 
+  /** Without the reset, the encoder would flush a padded packet that has no timestamp. */
+  private configureAudio(): void {
+    const bitrate = this.capture.isMusic.peek() ? MUSIC_BPS : SOUND_BPS;
+    if (this.audio.state === 'configured' && bitrate === this.rate.audioBps) return;
+    this.audio.reset();
+    this.soundTimes.length = 0;
+    this.audio.configure({ ...SOUND, bitrate });
+    this.rate.audioBps = bitrate;
+  }
+
   private addSound(data: SoundBlock['samples'], timeMs: number): void {
     if (timeMs <= this.last.soundMs || this.audio.state === 'closed') return;
+    this.configureAudio();
     const timestamp = this.blocks++ * BLOCK_MS * 1000;
     const block = new AudioData({
       ...SOUND,

@@ -2,6 +2,8 @@
 // then is its capacity.
 
 export const SOUND_BPS = 96_000;
+/** The node asks WHIP senders for the same. */
+export const MUSIC_BPS = 128_000;
 const MIN_BPS = 80_000;
 const START_BPS = 1_500_000;
 const WINDOW_MS = 1000;
@@ -28,6 +30,8 @@ export function frameRateAt(bps: number): number {
 
 export class Rate {
   bps: number;
+  /** What the audio takes of the connection. */
+  audioBps = SOUND_BPS;
   /** The line has lowered it. */
   isReduced = false;
   private roundTripMs = ROUND_TRIP_MAX_MS;
@@ -59,7 +63,7 @@ export class Rate {
 
   /** The rest of the line empties the queue. */
   private lower(lineBps: number, queuedMs: number): void {
-    const fitting = lineBps * (queuedMs > FAR_BEHIND_MS ? 0.5 : 0.75) - SOUND_BPS;
+    const fitting = lineBps * (queuedMs > FAR_BEHIND_MS ? 0.5 : 0.75) - this.audioBps;
     if (fitting >= this.bps) return;
     this.bps = Math.round(Math.max(fitting, this.bps / FALL_MAX, MIN_BPS));
     this.isReduced = true;

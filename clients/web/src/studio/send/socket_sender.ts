@@ -6,7 +6,7 @@ import { recode } from './codecs';
 import { Encoder } from './encoder';
 import { Link } from './link';
 import type { Packet, Progress } from './messages';
-import { Rate, SOUND_BPS, bitrateFor } from './rate';
+import { Rate, bitrateFor } from './rate';
 import { Sender } from './sender';
 
 const KEPT_MS = 30_000;
@@ -101,7 +101,7 @@ export class SocketSender extends Sender {
   private see(progress: Progress): void {
     const { rate, backlog, link } = this;
     if (backlog.acknowledge(progress) || (progress.published_ms ?? 0) > progress.start_ms) {
-      this.noteProgress(rate.bps + SOUND_BPS, rate.isReduced);
+      this.noteProgress(rate.bps + rate.audioBps, rate.isReduced);
     }
     if (link && link.lagMs > LAG_MAX_MS) {
       backlog.limit(0);
