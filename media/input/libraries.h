@@ -22,11 +22,13 @@
     X(av_packet_alloc) \
     X(av_packet_free) \
     X(av_packet_unref) \
+    X(av_probe_input_format3) \
     X(av_read_frame) \
     X(avcodec_get_name) \
     X(avformat_alloc_context) \
     X(avformat_close_input) \
     X(avformat_find_stream_info) \
+    X(avformat_get_class) \
     X(avformat_open_input) \
     X(avio_alloc_context) \
     X(avio_context_free)

@@ -1,8 +1,10 @@
 #include "media/worker/downmix.h"
 
+#include <float.h>
 #include <libavutil/audio_fifo.h>
 #include <libavutil/channel_layout.h>
 #include <libavutil/opt.h>
+#include <math.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -12,6 +14,8 @@
 #define BITS_PER_SECOND   160000
 #define BITS_PER_SAMPLE   5 /* of both channels; it limits low rates */
 #define MINUS_3_DB        0.70710678f
+#define RELEASE_S         0.2f
+#define EXCESS_MAX        15.0f /* a damaged frame must not mute what follows */
 #define FRAME_SAMPLES     1024
 #define INPUT_SAMPLES_MAX 5760
 
@@ -22,6 +26,7 @@ struct downmix {
     struct codec_audio input;
     AVAudioFifo *fifo;
     int64_t next; /* time of its first sample */
+    float excess; /* the limiter divides samples by 1 + this */
 };
 
 void downmix_free(struct downmix *d)
@@ -175,29 +180,37 @@ static float sample_of(const AVFrame *in, int channel, int i)
     return (float)all[i * in->ch_layout.nb_channels + channel] / 32768;
 }
 
-/* Scales the mix so that all channels at full level do not clip. */
+/* The front channels keep their level, so the mix can exceed full scale. */
 static void mix(const AVFrame *in, AVFrame *out)
 {
     float *const to[2] = {(float *)(void *)out->data[0], (float *)(void *)out->data[1]};
     int n = in->nb_samples < out->nb_samples ? in->nb_samples : out->nb_samples;
-    float sum[2] = {0, 0}, gain[2];
+    float gain[2];
     AVChannelLayout layout = layout_of(in);
     for (int side = 0; side < 2; side++) {
         memset(to[side], 0, (size_t)out->nb_samples * sizeof(float));
     }
     for (int c = 0; c < in->ch_layout.nb_channels; c++) {
         gains(av_channel_layout_channel_from_index(&layout, (unsigned)c), gain);
-        sum[0] += gain[0];
-        sum[1] += gain[1];
-    }
-    float most = sum[0] > sum[1] ? sum[0] : sum[1];
-    float scale = most > 1 ? 1 / most : 1;
-    for (int c = 0; c < in->ch_layout.nb_channels; c++) {
-        gains(av_channel_layout_channel_from_index(&layout, (unsigned)c), gain);
         for (int side = 0; side < 2; side++) {
             for (int i = 0; i < n && gain[side] > 0; i++) {
-                to[side][i] += sample_of(in, c, i) * gain[side] * scale;
+                to[side][i] += sample_of(in, c, i) * gain[side];
             }
+        }
+    }
+}
+
+/* Lowers both sides at once for a peak, and raises them slowly. */
+static void limit(struct downmix *d)
+{
+    float *left = (float *)(void *)d->mixed->data[0], *right = (float *)(void *)d->mixed->data[1];
+    const float decay = 1 - 1 / (RELEASE_S * (float)d->encoder->sample_rate);
+    for (int i = 0; i < d->mixed->nb_samples; i++) {
+        const float peak = FFMAX(fabsf(left[i]), fabsf(right[i]));
+        if (peak > 1 || d->excess > FLT_EPSILON) {
+            d->excess = FFMAX(d->excess * decay, FFMIN(peak - 1, EXCESS_MAX));
+            left[i] = av_clipf(left[i] / (1 + d->excess), -1, 1);
+            right[i] = av_clipf(right[i] / (1 + d->excess), -1, 1);
         }
     }
 }
@@ -230,6 +243,7 @@ int downmix_decoded(struct downmix *d, const AVFrame *decoded, int n, int64_t sa
     bool is_usable = decoded != NULL && (decoded->format == AV_SAMPLE_FMT_FLTP ||
                                          decoded->format == AV_SAMPLE_FMT_S16);
     mix(is_usable ? decoded : &nothing, d->mixed);
+    limit(d);
     d->next = samples - av_audio_fifo_size(d->fifo);
     int rc = av_audio_fifo_write(d->fifo, (void **)d->mixed->data, n) < 0 ? WEIR_ENOMEM : 0;
     while (rc == 0 && av_audio_fifo_size(d->fifo) >= FRAME_SAMPLES) {

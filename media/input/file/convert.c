@@ -7,8 +7,10 @@
 #include <sys/param.h>
 
 #include "media/input/file/copy.h"
+#include "media/input/file/metadata.h"
 #include "media/input/file/pictures.h"
 #include "media/input/file/sound.h"
+#include "media/input/file/subtitles.h"
 #include "media/worker/ladder.h"
 #include "media/worker/pipeline.h"
 #include "media/worker/sound.h"
@@ -23,6 +25,10 @@ struct conversion {
     struct file_position from;
     struct file_demux demux;
     struct file_sound *sound; /* NULL: none */
+    struct file_subtitle_reader *subtitles;
+    struct bytes metadata; /* frames that follow PLAN */
+    struct file_loss_report losses;
+    int64_t output_end;
     struct outlet outlet;
     struct sink sinks[WIRE_RENDITIONS];
     struct packager *packager;
@@ -70,13 +76,25 @@ static int send_sound_alone(struct conversion *c)
     return rc == 0 ? sink_part(c->sound_sink, &part) : rc;
 }
 
+static int send_losses(struct conversion *c)
+{
+    struct bytes out;
+    bytes_init(&out, WIRE_PAYLOAD_MAX);
+    file_losses_put(&c->losses, &out);
+    return outlet_send(&c->outlet, &out);
+}
+
 static int on_part(void *data, const struct packager_part *part)
 {
     struct conversion *c = data;
     const struct item item = {.type = ITEM_PART, .owned = &c->part};
     c->part.part = *part;
     c->part.part.target_ms = c->outlet.start.target_duration_ms;
-    int rc = sink_part(&c->sinks[0], &c->part.part);
+    c->output_end = part->start + part->duration;
+    int rc = send_losses(c);
+    if (rc == 0) {
+        rc = sink_part(&c->sinks[0], &c->part.part);
+    }
     if (rc == 0 && c->sound_sink != NULL) {
         rc = send_sound_alone(c);
     }
@@ -127,7 +145,7 @@ static int on_encoded(void *data, const struct wire_video *frame, const struct c
 static int encode_video(struct conversion *c)
 {
     const struct encoder_events events = {.data = c, .frame = on_encoded};
-    int rc = file_pictures_encode(&c->demux, &c->survey, c->from.msn, &events, &c->err);
+    int rc = file_pictures_encode(&c->demux, &c->survey, c->from.msn, &c->losses, &events, &c->err);
     return c->frame_status != 0 ? c->frame_status : rc;
 }
 
@@ -135,9 +153,9 @@ static int copy_video(struct conversion *c)
 {
     struct file_copy copy;
     int rc = 0;
-    file_copy_init(&copy, c->demux.streams[FILE_VIDEO]);
+    file_copy_init(&copy);
     while (rc == 0 && (rc = file_demux_next(&c->demux, FILE_VIDEO)) == 1) {
-        if (file_copy_take(&copy, c->demux.packet) != 1) { /* it has passed the survey */
+        if (file_copy_take(&copy, &c->demux) != 1) { /* it has passed the survey */
             rc = WEIR_ENOMEM;
             break;
         }
@@ -147,6 +165,24 @@ static int copy_video(struct conversion *c)
     }
     file_copy_close(&copy);
     return rc;
+}
+
+static int send_texts_and_losses(struct conversion *c)
+{
+    struct file_loss *losses = c->losses.found.of;
+    struct bytes out;
+    bytes_init(&out, WIRE_PAYLOAD_MAX);
+    int n_incomplete = file_subtitles_put(c->subtitles, &out);
+    if (n_incomplete < 0) {
+        bytes_close(&out);
+        return n_incomplete;
+    }
+    losses[FILE_LOSS_SUBTITLE_TRACKS].amount = (uint32_t)n_incomplete;
+    losses[FILE_LOSS_CHAPTERS].amount =
+        file_chapters_put(&out, c->demux.container.format, &c->survey);
+    file_losses_check_end(&c->losses, MAX(c->output_end, c->from.ticks));
+    file_losses_put(&c->losses, &out);
+    return outlet_send(&c->outlet, &out);
 }
 
 static int finish(struct conversion *c)
@@ -162,7 +198,8 @@ static int finish(struct conversion *c)
     if (rc != 0) {
         return rc;
     }
-    return pipeline_handle(&c->pipeline, &(struct item){.type = ITEM_FINISH}, 0, &c->err);
+    rc = pipeline_handle(&c->pipeline, &(struct item){.type = ITEM_FINISH}, 0, &c->err);
+    return rc == 0 ? send_texts_and_losses(c) : rc;
 }
 
 /* --- Renditions --- */
@@ -208,7 +245,8 @@ static int send_plan(struct conversion *c, const struct file_job *job)
         wire_put_warning(
             &out, c->survey.has_video ? WIRE_WARN_AUDIO_DISABLED : WIRE_WARN_VIDEO_DISABLED, "");
     }
-    return outlet_send(&c->outlet, &out);
+    int rc = outlet_send(&c->outlet, &out);
+    return rc == 0 ? outlet_send(&c->outlet, &c->metadata) : rc;
 }
 
 static int open_renditions(struct conversion *c, uint32_t segment_ticks)
@@ -238,7 +276,7 @@ static int prepare(struct conversion *c, const struct file_source *source,
                    const struct file_job *job)
 {
     uint32_t segment_ticks = job->segment_ms * (uint32_t)(FILE_HZ / 1000);
-    int rc = file_survey(source, segment_ticks, &c->survey, &c->err);
+    int rc = file_survey(source, job, &c->metadata, &c->survey, &c->err);
     if (rc != 0) {
         return rc;
     }
@@ -249,11 +287,17 @@ static int prepare(struct conversion *c, const struct file_source *source,
     if (rc != 0) {
         return rc;
     }
+    file_losses_init(&c->losses, &c->survey, &job->losses, c->from.ticks);
     rc = open_renditions(c, segment_ticks);
     if (rc == 0 && c->survey.has_sound) {
-        rc = file_sound_new(source, &c->survey, c->from.ticks, c->packager, &c->sound, &c->err);
+        rc = file_sound_new(source, &c->survey, c->from.ticks, &c->losses, c->packager, &c->sound,
+                            &c->err);
     }
-    return rc == 0 ? file_demux_open(&c->demux, source, &c->err) : rc;
+    if (rc != 0) {
+        return rc;
+    }
+    rc = file_demux_open(&c->demux, source, &c->survey.selection, &c->err);
+    return rc == 0 ? file_subtitles_new(&c->demux, &c->survey, &c->subtitles) : rc;
 }
 
 /* Other errors may pass, and a refusal erases the file. */
@@ -280,6 +324,8 @@ static void conversion_free(struct conversion *c)
     pipeline_close(&c->pipeline);
     sound_close(&c->sound_alone);
     file_sound_free(c->sound);
+    file_subtitles_free(c->subtitles);
+    bytes_close(&c->metadata);
     file_demux_close(&c->demux);
     packager_free(c->packager);
     for (unsigned i = 0; i < WIRE_RENDITIONS; i++) {
@@ -296,6 +342,7 @@ int file_convert(const struct file_source *source, const struct file_job *job, i
         return WEIR_ENOMEM;
     }
     av_log_set_level(AV_LOG_QUIET);
+    bytes_init(&c->metadata, WIRE_PAYLOAD_MAX);
     outlet_init(&c->outlet, fd);
     sound_init(&c->sound_alone);
     pipeline_init(&c->pipeline, 0);

@@ -10,18 +10,56 @@
 #define ROUNDING_TICKS (FILE_HZ / 1000)
 #define LENGTH_SIZE    4
 
-void file_copy_init(struct file_copy *c, const AVStream *video)
+void file_copy_init(struct file_copy *c)
 {
-    *c = (struct file_copy){.parameters = video->codecpar, .step = FILE_HZ / 30};
-    if (video->r_frame_rate.num > 0 && video->r_frame_rate.den > 0) {
-        c->step = av_rescale(FILE_HZ, video->r_frame_rate.den, video->r_frame_rate.num);
-    }
+    *c = (struct file_copy){.step = FILE_HZ / 30};
     bytes_init(&c->sample, WIRE_PAYLOAD_MAX);
 }
 
 void file_copy_close(struct file_copy *c)
 {
+    av_parser_close(c->parser);
+    avcodec_free_context(&c->parser_codec);
     bytes_close(&c->sample);
+}
+
+static int begin(struct file_copy *c, const AVStream *video)
+{
+    c->parameters = video->codecpar;
+    c->delay = video->codecpar->video_delay;
+    if (video->r_frame_rate.num > 0 && video->r_frame_rate.den > 0) {
+        c->step = av_rescale(FILE_HZ, video->r_frame_rate.den, video->r_frame_rate.num);
+    }
+    c->parser = av_parser_init(AV_CODEC_ID_H264);
+    c->parser_codec = avcodec_alloc_context3(NULL);
+    if (c->parser == NULL || c->parser_codec == NULL ||
+        avcodec_parameters_to_context(c->parser_codec, c->parameters) < 0) {
+        return WEIR_ENOMEM;
+    }
+    c->parser->flags |= PARSER_FLAG_COMPLETE_FRAMES;
+    return 0;
+}
+
+/* As with a further sample description of MP4, or a new sequence header of FLV. */
+static bool changes_parameters(const struct file_copy *c, const AVPacket *packet)
+{
+    size_t len = 0;
+    const uint8_t *given = av_packet_get_side_data(packet, AV_PKT_DATA_NEW_EXTRADATA, &len);
+    return len > 0 && (len != (size_t)c->parameters->extradata_size ||
+                       memcmp(given, c->parameters->extradata, len) != 0);
+}
+
+/* False: the timestamps contradict the order that the frames themselves state. */
+static bool follow_order(struct file_copy *c, const AVPacket *packet)
+{
+    const int previous = c->order;
+    uint8_t *out = NULL;
+    int len = 0;
+    (void)av_parser_parse2(c->parser, c->parser_codec, &out, &len, packet->data, packet->size,
+                           AV_NOPTS_VALUE, AV_NOPTS_VALUE, 0);
+    c->order = c->parser->output_picture_number;
+    return c->frame.key || c->order >= previous ||
+           packet->pts < c->frame.dts + c->frame.composition;
 }
 
 /* MPEG-TS has the parameter sets only in its key frames. */
@@ -46,7 +84,7 @@ static int read_config(struct file_copy *c, const struct h264_unit *unit)
 /* Matroska stores no decoding times. They are the presentation times in order, `delay` later. */
 static int64_t next_dts(struct file_copy *c, int64_t pts)
 {
-    int delay = c->parameters->video_delay, at = delay;
+    int delay = c->delay, at = delay;
     for (int i = 0; c->n_frames == 0 && i < delay; i++) {
         c->waiting[i] = pts - (delay - i) * c->step;
     }
@@ -76,12 +114,20 @@ static bool set_times(struct file_copy *c, int64_t pts)
            (!c->frame.key || abs(c->frame.composition - c->key_composition) <= ROUNDING_TICKS);
 }
 
-int file_copy_take(struct file_copy *c, const AVPacket *packet)
+int file_copy_take(struct file_copy *c, const struct file_demux *d)
 {
+    const AVPacket *packet = d->packet;
     struct h264_unit unit;
-    /* An editor hides the pictures before its cut, which must not show. */
-    if (c->parameters->codec_id != AV_CODEC_ID_H264 || (packet->flags & AV_PKT_FLAG_DISCARD) != 0 ||
-        (unsigned)c->parameters->video_delay > COPY_DELAY_MAX) {
+    /* An editor hides the pictures before its cut, which must not show. Only decoding tells what a
+     * damaged file has lost. */
+    if (d->stream->codecpar->codec_id != AV_CODEC_ID_H264 ||
+        (packet->flags & AV_PKT_FLAG_DISCARD) != 0 || d->unreadable > 0) {
+        return 0;
+    }
+    if (c->parameters == NULL && begin(c, d->stream) != 0) {
+        return WEIR_ENOMEM;
+    }
+    if ((unsigned)c->delay > COPY_DELAY_MAX || changes_parameters(c, packet)) {
         return 0;
     }
     bytes_reset(&c->sample);
@@ -98,5 +144,5 @@ int file_copy_take(struct file_copy *c, const AVPacket *packet)
     c->frame.data = c->sample.data;
     c->frame.len = c->sample.len;
     return nal_parameters(&c->config, c->frame.data, c->frame.len) != NAL_PARAMETERS_OTHER &&
-           set_times(c, packet->pts);
+           follow_order(c, packet) && set_times(c, packet->pts);
 }

@@ -7,7 +7,11 @@
 #define COPY_DELAY_MAX 16
 
 struct file_copy {
-    const AVCodecParameters *parameters;
+    const AVCodecParameters *parameters; /* of the first packet */
+    int delay;                           /* in frames */
+    AVCodecParserContext *parser;
+    AVCodecContext *parser_codec;
+    int order; /* the picture order count of the last frame */
     struct codec_video config;
     struct bytes sample;
     struct wire_video frame; /* the last one, with the file's times */
@@ -17,10 +21,10 @@ struct file_copy {
     int64_t waiting[COPY_DELAY_MAX + 1]; /* times that are no decoding time yet, ascending */
 };
 
-void file_copy_init(struct file_copy *c, const AVStream *video);
+void file_copy_init(struct file_copy *c);
 void file_copy_close(struct file_copy *c);
 /* Takes each packet from the first on. 1: c->frame is set; 0: the video must be encoded;
  * WEIR_ENOMEM. */
-int file_copy_take(struct file_copy *c, const AVPacket *packet);
+int file_copy_take(struct file_copy *c, const struct file_demux *d);
 
 #endif

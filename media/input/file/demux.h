@@ -1,42 +1,40 @@
-/* Reads the packets of a file's main picture and sound, from its start. Several can read one file.
- * Inside the sandbox. */
+/* Reads the packets of a file's selected video and audio, from its start and on one timeline.
+ * Several can read one file. Inside the sandbox. */
 #ifndef MEDIA_INPUT_FILE_DEMUX_H
 #define MEDIA_INPUT_FILE_DEMUX_H
 
-#include <libavcodec/avcodec.h>
-
-#include "media/input/file/convert.h"
-#include "media/input/libraries.h"
-
-/* The code of an error whose text is that of a REFUSAL. */
-#define FILE_REFUSED WEIR_EINVAL
-
-#define FILE_STREAMS_MAX 100
-
-enum file_track { FILE_VIDEO, FILE_AUDIO, FILE_TRACKS };
+#include "media/input/file/selection.h"
 
 struct file_demux {
-    const struct file_source *source;
-    uint64_t position;
-    AVIOContext *io;
-    AVFormatContext *format;
-    const AVStream *streams[FILE_TRACKS], *cover; /* NULL: none */
-    bool has_disabled[FILE_TRACKS];               /* such streams are never used */
+    struct file_container container;
+    struct file_selection selection;
+    /* Optional. It gets each packet of any stream, unchanged. A negative result ends reading. */
+    int (*observe)(void *data, const struct file_demux *d);
+    void *observer;
+    const AVStream *streams[FILE_TRACKS]; /* of the track's first packet; NULL: none yet */
     struct file_clock {
         bool has_begun;
-        int64_t shift, next;
+        int64_t shift;     /* added to the file's timestamps */
+        int64_t next, end; /* the expected dts, and the end of the presentation so far */
+        int64_t stated, n_since,
+            step; /* the last dts from the file; packets since; their distance */
     } clocks[FILE_TRACKS];
-    /* The last packet. Its pts and duration are ticks, without the jumps of MPEG-TS. */
+    /* The last packet. It always has pts and dts, in ticks and without the jumps of MPEG-TS. */
     AVPacket *packet;
+    const AVStream *stream;
     enum file_track track;
+    bool has_pts;       /* else that is an estimate */
+    int64_t unreadable; /* ticks before it, in damaged bytes */
 };
 
-/* Close it, also after an error. FILE_REFUSED, WEIR_ENOMEM. */
-int file_demux_open(struct file_demux *d, const struct file_source *source, struct error *err);
+/* `selection` NULL: the caller sets it before reading. Close the demuxer, also after an error.
+ * FILE_REFUSED, WEIR_ENOMEM. */
+int file_demux_open(struct file_demux *d, const struct file_source *source,
+                    const struct file_selection *selection, struct error *err);
 void file_demux_close(struct file_demux *d); /* safe on zeroed memory */
 /* FILE_TRACKS: of any track. 1: d->packet is the next one; 0: the file has ended; WEIR_ENOMEM. */
 int file_demux_next(struct file_demux *d, enum file_track track);
-/* Its frames have times in ticks. FILE_REFUSED, WEIR_ENOMEM. */
-int file_decoder_open(const AVStream *stream, AVCodecContext **ret_decoder, struct error *err);
+/* NULL: none. */
+const AVStream *file_demux_cover(const struct file_demux *d);
 
 #endif

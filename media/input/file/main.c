@@ -9,8 +9,8 @@
 
 #include "base/system/resources.h"
 #include "media/input/file/convert.h"
+#include "media/input/file/probe.h"
 #include "media/input/file/reencode.h"
-#include "media/input/libraries.h"
 #include "media/sandbox.h"
 
 #define LOWEST_NICE 19
@@ -85,6 +85,22 @@ static struct file_range read_piece(void *data, uint64_t offset)
     return best->range;
 }
 
+static void reply_to_probe(int fd, const struct wire_frame *f)
+{
+    struct file_range probe;
+    struct error err = {0};
+    struct bytes out;
+    require(file_get_range(f, &probe) == 0);
+    bytes_init(&out, WIRE_PAYLOAD_MAX);
+    if (file_probe(&probe, &err) == 0) {
+        wire_put_empty(&out, WIRE_END);
+    } else {
+        file_put_refusal(&out, err.text);
+    }
+    require(bytes_error(&out) == 0 && sandbox_move(fd, out.data, out.len, true));
+    bytes_close(&out);
+}
+
 static int confine(unsigned long memory_bytes, struct error *err)
 {
     struct resources resources;
@@ -94,9 +110,9 @@ static int confine(unsigned long memory_bytes, struct error *err)
     }
     resources_read(&resources);
     av_cpu_force_count((int)MIN(resources_threads(&resources), THREADS_MAX));
+    av_log_set_level(AV_LOG_QUIET);
     (void)signal(SIGPIPE, SIG_IGN);
     (void)mallopt(M_ARENA_MAX, ARENAS_MAX);
-    (void)setpriority(PRIO_PROCESS, 0, LOWEST_NICE);
     return sandbox_enter(PROCESS_FD, memory_bytes, err);
 }
 
@@ -118,6 +134,17 @@ int file_convert_main(unsigned long memory_bytes, const char *rendition)
     struct reader reader = {.fd = PROCESS_FD};
     struct error err = {0};
     struct file_job job;
+    struct wire_frame f = {0};
+    for (unsigned i = 0; i < KEPT_PIECES; i++) {
+        bytes_init(&reader.kept[i].frame, WIRE_PAYLOAD_MAX);
+    }
+    /* A request waits for a probe, so the type decides the priority, which the sandbox fixes. */
+    if (rendition == NULL) {
+        f = receive(PROCESS_FD, &reader.kept[0].frame);
+    }
+    if (f.type != FILE_PROBE) {
+        (void)setpriority(PRIO_PROCESS, 0, LOWEST_NICE);
+    }
     if (confine(memory_bytes, &err) != 0) {
         (void)fprintf(stderr, "weir convert: %s\n", err.text);
         _exit(FILE_EXIT_UNFIT);
@@ -125,10 +152,10 @@ int file_convert_main(unsigned long memory_bytes, const char *rendition)
     if (rendition != NULL) {
         _exit(add_rendition(rendition) != 0);
     }
-    for (unsigned i = 0; i < KEPT_PIECES; i++) {
-        bytes_init(&reader.kept[i].frame, WIRE_PAYLOAD_MAX);
+    if (f.type == FILE_PROBE) {
+        reply_to_probe(PROCESS_FD, &f);
+        _exit(0);
     }
-    const struct wire_frame f = receive(PROCESS_FD, &reader.kept[0].frame);
     require(f.type == FILE_JOB && file_get_job(&f, &job) == 0);
     const struct file_source source = {job.length, &reader, read_piece};
     _exit(file_convert(&source, &job, PROCESS_FD) != 0); /* exit handlers may violate the sandbox */

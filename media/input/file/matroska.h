@@ -3,7 +3,7 @@
 #ifndef MEDIA_INPUT_FILE_MATROSKA_H
 #define MEDIA_INPUT_FILE_MATROSKA_H
 
-#include "media/input/file/demux.h"
+#include "media/input/file/container.h"
 
 /* By the kind of track, and its position among those of its kind. */
 struct matroska_tracks {

@@ -3,6 +3,7 @@
 #include <sys/param.h>
 
 #include "media/image/picture_frame.h"
+#include "media/input/file/decoder.h"
 #include "media/worker/encoding/deinterlace.h"
 #include "media/worker/encoding/file_encoder.h"
 #include "media/worker/scaler.h"
@@ -11,7 +12,8 @@
 
 struct pictures {
     const struct file_survey *survey;
-    AVCodecContext *decoder;
+    struct file_loss_report *losses;
+    struct file_decoder *decoder;
     struct file_encoder *encoder;
     struct scaler scaler;
     AVFrame *decoded, *shown, *scaled, *turned;
@@ -134,33 +136,20 @@ static void show(struct pictures *p, AVFrame *frame)
 
 /* --- Decoding --- */
 
-/* NULL: the end. The last good picture stays in the place of damaged ones. */
-static int decode(struct pictures *p, const AVPacket *packet, struct error *err)
-{
-    int av = avcodec_send_packet(p->decoder, packet), rc = 0;
-    while (rc == 0 && av != AVERROR(ENOMEM) &&
-           (av = avcodec_receive_frame(p->decoder, p->decoded)) == 0) {
-        if (p->has_picture && p->decoded->pts != AV_NOPTS_VALUE) {
-            rc = encode_until(p, frame_at(p->survey, p->decoded->pts - p->survey->origin), err);
-        }
-        show(p, p->decoded);
-    }
-    return av == AVERROR(ENOMEM) ? WEIR_ENOMEM : rc;
-}
-
-/* Begins two key frames early: with open GOPs, pictures need the one before their own. */
+/* Begins two key frames early: with open GOPs, pictures need the one before their own.
+ * The last good picture stays in the place of damaged ones. */
 static int decode_video(struct pictures *p, struct file_demux *d, struct error *err)
 {
     const struct file_survey *s = p->survey;
-    int64_t begin = MIN(s->origin + time_of(s, p->next), s->last_picture) - 2 * s->keyless_max;
-    bool has_begun = begin <= s->origin;
-    int rc = file_decoder_open(d->streams[FILE_VIDEO], &p->decoder, err);
-    while (rc == 0 && (rc = file_demux_next(d, FILE_VIDEO)) == 1) {
-        has_begun |= d->packet->pts >= begin && (d->packet->flags & AV_PKT_FLAG_KEY) != 0;
-        rc = has_begun ? decode(p, d->packet, err) : 0;
-    }
-    if (rc == 0) {
-        rc = decode(p, NULL, err);
+    int64_t begin =
+        MIN(s->origin + time_of(s, p->next), s->tracks[FILE_VIDEO].last) - 2 * s->keyless_max;
+    const struct file_decoder_options options = {
+        d, FILE_VIDEO, begin > s->tracks[FILE_VIDEO].first ? begin : INT64_MIN,
+        s->has_ascending_pts, p->losses};
+    int rc = file_decoder_new(&options, &p->decoder);
+    while (rc == 0 && (rc = file_decoder_next(p->decoder, p->decoded)) == 1) {
+        rc = p->has_picture ? encode_until(p, frame_at(s, p->decoded->pts - s->origin), err) : 0;
+        show(p, p->decoded);
     }
     if (rc == 0 && !p->has_picture && p->next == 0) {
         return error_set(err, FILE_REFUSED, "damaged no picture of the file can be decoded");
@@ -169,14 +158,13 @@ static int decode_video(struct pictures *p, struct file_demux *d, struct error *
 }
 
 /* Without a cover that can be read, the picture is black. */
-static int decode_cover(struct pictures *p, const AVStream *cover, struct error *err)
+static int decode_cover(struct pictures *p, const struct file_demux *d)
 {
-    int rc = cover != NULL ? file_decoder_open(cover, &p->decoder, NULL) : FILE_REFUSED;
-    if (rc != 0) {
-        return rc == FILE_REFUSED ? 0 : rc;
+    int rc = file_cover_decode(file_demux_cover(d), p->decoded);
+    if (rc == 1) {
+        show(p, p->decoded);
     }
-    rc = decode(p, &cover->attached_pic, err);
-    return rc == 0 ? decode(p, NULL, err) : rc;
+    return MIN(rc, 0);
 }
 
 static int pictures_open(struct pictures *p, const struct encoder_events *events)
@@ -204,7 +192,7 @@ static int pictures_open(struct pictures *p, const struct encoder_events *events
 static void pictures_close(struct pictures *p)
 {
     file_encoder_free(p->encoder);
-    avcodec_free_context(&p->decoder);
+    file_decoder_free(p->decoder);
     scaler_close(&p->scaler);
     av_frame_free(&p->decoded);
     av_frame_free(&p->shown);
@@ -216,7 +204,7 @@ static void pictures_close(struct pictures *p)
 
 static int encode_all(struct pictures *p, struct file_demux *d, struct error *err)
 {
-    int rc = p->survey->has_video ? decode_video(p, d, err) : decode_cover(p, d->cover, err);
+    int rc = p->survey->has_video ? decode_video(p, d, err) : decode_cover(p, d);
     if (rc != 0) {
         return rc;
     }
@@ -224,9 +212,11 @@ static int encode_all(struct pictures *p, struct file_demux *d, struct error *er
 }
 
 int file_pictures_encode(struct file_demux *demux, const struct file_survey *survey, uint64_t msn,
-                         const struct encoder_events *events, struct error *err)
+                         struct file_loss_report *losses, const struct encoder_events *events,
+                         struct error *err)
 {
     struct pictures p = {.survey = survey,
+                         .losses = losses,
                          .first = (int64_t)msn * survey->segment_frames,
                          .next = (int64_t)msn * survey->segment_frames,
                          .end = MAX(frame_at(survey, survey->duration), 1)};

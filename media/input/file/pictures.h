@@ -3,11 +3,12 @@
 #ifndef MEDIA_INPUT_FILE_PICTURES_H
 #define MEDIA_INPUT_FILE_PICTURES_H
 
-#include "media/input/file/survey.h"
+#include "media/input/file/losses.h"
 #include "media/worker/encoder.h"
 
 /* From the segment `msn` to the end. `demux` has just been opened. */
 int file_pictures_encode(struct file_demux *demux, const struct file_survey *survey, uint64_t msn,
-                         const struct encoder_events *events, struct error *err);
+                         struct file_loss_report *losses, const struct encoder_events *events,
+                         struct error *err);
 
 #endif

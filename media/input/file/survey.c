@@ -6,6 +6,8 @@
 #include <sys/param.h>
 
 #include "media/input/file/copy.h"
+#include "media/input/file/decoder.h"
+#include "media/input/file/metadata.h"
 #include "media/package/packager.h"
 #include "media/package/rendition.h"
 #include "media/worker/encoding/file_encoder.h"
@@ -22,15 +24,14 @@
 #define OVERHANG_MAX       (FILE_HZ / 2)  /* of sound before or behind copied pictures */
 #define STILL_SEGMENT      (FILE_SEGMENT_MS_MAX * FILE_HZ / 1000)
 #define STILL_RATE_DIVISOR 8 /* of rendition_bps */
+#define RATE_WINDOW_S      2
 #define MATRIX_BYTES       (9 * sizeof(int32_t))
-
-struct extent {
-    int64_t n, first, last, end;
-};
 
 struct tally {
     struct file_survey s;
-    struct extent tracks[FILE_TRACKS];
+    const struct file_job *job;
+    int64_t window_start, n_in_window, n_in_window_max; /* frames in RATE_WINDOW_S */
+    int64_t last_pts;
     int64_t last_key;
     struct file_copy copy;
     int64_t segment_ticks, segment_start;
@@ -50,10 +51,10 @@ bool file_survey_is_turned(const struct file_survey *s)
 /* --- Packets --- */
 
 /* Segments end as in media/package/packager.h. */
-static int try_copy(struct tally *t, const AVPacket *packet)
+static int try_copy(struct tally *t, const struct file_demux *d)
 {
     const struct wire_video *f = &t->copy.frame;
-    int rc = file_copy_take(&t->copy, packet);
+    int rc = file_copy_take(&t->copy, d);
     if (rc != 1) {
         t->s.copies = false;
         return rc;
@@ -71,7 +72,7 @@ static int try_copy(struct tally *t, const AVPacket *packet)
     return 0;
 }
 
-static void extend(struct extent *e, const AVPacket *p)
+static void extend(struct file_extent *e, const AVPacket *p)
 {
     if (e->n++ == 0) {
         e->first = e->last = e->end = p->pts;
@@ -81,17 +82,36 @@ static void extend(struct extent *e, const AVPacket *p)
     e->end = MAX(e->end, p->pts + MAX(p->duration, 1));
 }
 
-static int see_picture(struct tally *t, const AVPacket *p)
+static int see_picture(struct tally *t, const struct file_demux *d)
 {
+    const AVPacket *p = d->packet;
     if (t->last_key == AV_NOPTS_VALUE) {
-        t->last_key = p->pts;
+        t->last_key = t->window_start = p->pts;
+    } else if (p->pts <= t->last_pts) {
+        t->s.has_ascending_pts = false;
     }
+    t->last_pts = p->pts;
+    if (p->dts >= t->window_start + RATE_WINDOW_S * FILE_HZ) {
+        t->window_start = p->dts;
+        t->n_in_window = 0;
+    }
+    t->n_in_window++;
+    t->n_in_window_max = MAX(t->n_in_window_max, t->n_in_window);
     t->s.video_bytes += p->size;
     t->s.keyless_max = MAX(t->s.keyless_max, p->pts - t->last_key);
     if ((p->flags & AV_PKT_FLAG_KEY) != 0) {
         t->last_key = p->pts;
     }
-    return t->s.copies ? try_copy(t, p) : 0;
+    return t->s.copies ? try_copy(t, d) : 0;
+}
+
+static void tally_init(struct tally *t, const struct file_job *job)
+{
+    *t = (struct tally){.s = {.copies = true, .has_ascending_pts = true},
+                        .job = job,
+                        .segment_ticks = job->segment_ms * (FILE_HZ / 1000),
+                        .last_key = AV_NOPTS_VALUE};
+    file_copy_init(&t->copy);
 }
 
 static int read_all(struct tally *t, struct file_demux *d)
@@ -99,11 +119,42 @@ static int read_all(struct tally *t, struct file_demux *d)
     int rc = 0;
     while (rc == 0 && (rc = file_demux_next(d, FILE_TRACKS)) == 1) {
         if ((d->packet->flags & AV_PKT_FLAG_DISCARD) == 0) {
-            extend(&t->tracks[d->track], d->packet);
+            extend(&t->s.tracks[d->track], d->packet);
         }
-        rc = d->track == FILE_VIDEO ? see_picture(t, d->packet) : 0;
+        rc = d->track == FILE_VIDEO ? see_picture(t, d) : 0;
     }
     return rc;
+}
+
+static int count_packet(void *data, const struct file_demux *d)
+{
+    file_inventory_add(data, &d->container);
+    return 0;
+}
+
+/* Only the packets tell which streams are right. If the header has suggested others, the file is
+ * read a second time. */
+static int read_best_streams(struct tally *t, struct file_demux *d,
+                             struct file_inventory *inventory, struct error *err)
+{
+    const struct file_source *source = d->container.source;
+    d->selection = file_select(&d->container, NULL, t->job->audio_track);
+    d->observe = count_packet;
+    d->observer = inventory;
+    int rc = read_all(t, d);
+    if (rc != 0) {
+        return rc;
+    }
+    const struct file_selection best = file_select(&d->container, inventory, t->job->audio_track);
+    if (memcmp(best.uses, d->selection.uses, sizeof(best.uses)) == 0) {
+        d->selection = best;
+        return 0;
+    }
+    file_copy_close(&t->copy);
+    tally_init(t, t->job);
+    file_demux_close(d);
+    rc = file_demux_open(d, source, &best, err);
+    return rc == 0 ? read_all(t, d) : rc;
 }
 
 /* --- The picture --- */
@@ -144,6 +195,35 @@ static struct codec_matrix turn_of(const AVStream *s)
     return (struct codec_matrix){.a = sign_of(m[0]), .d = sign_of(m[4])};
 }
 
+/* libavformat knows the size only if a frame lies within its probe. */
+static int decode_size(const struct file_demux *d, AVCodecParameters *parameters, struct error *err)
+{
+    struct file_demux again;
+    const struct file_decoder_options options = {
+        .demux = &again, .track = FILE_VIDEO, .from = INT64_MIN};
+    struct file_decoder *decoder = NULL;
+    AVFrame *frame = av_frame_alloc();
+    if (frame == NULL) {
+        return WEIR_ENOMEM;
+    }
+    int rc = file_demux_open(&again, d->container.source, &d->selection, err);
+    if (rc == 0) {
+        rc = file_decoder_new(&options, &decoder);
+    }
+    if (rc == 0) {
+        rc = file_decoder_next(decoder, frame);
+    }
+    if (rc == 1) {
+        parameters->width = frame->width;
+        parameters->height = frame->height;
+        parameters->sample_aspect_ratio = frame->sample_aspect_ratio;
+    }
+    av_frame_free(&frame);
+    file_decoder_free(decoder);
+    file_demux_close(&again);
+    return MIN(rc, 0);
+}
+
 /* In square pixels. False: it has none that can be used. */
 static bool read_size(const AVStream *s, struct codec_video *ret)
 {
@@ -160,30 +240,44 @@ static bool read_size(const AVStream *s, struct codec_video *ret)
     return true;
 }
 
-static double mean_fps(const struct extent *e)
+static double mean_fps(const struct file_extent *e)
 {
     return e->last > e->first ? (double)((e->n - 1) * FILE_HZ) / (double)(e->last - e->first) : 0;
 }
 
-/* A variable rate becomes one of the two usual ones. */
-static AVRational choose_rate(const AVStream *s, double mean)
+static bool is_near(AVRational rate, double mean)
+{
+    double fps = rate.den > 0 ? av_q2d(rate) : 0;
+    return fps >= FPS_MIN && fps <= FPS_MAX && mean > fps * 0.99 && mean < fps * 1.01;
+}
+
+/* A variable rate becomes the usual one that has room for the fastest part. 0.4 could not continue
+ * a conversion with another rate than its own. */
+static AVRational choose_rate(const struct tally *t, const AVStream *s)
 {
     const AVRational stated[] = {s->r_frame_rate, av_div_q(s->r_frame_rate, (AVRational){2, 1})};
+    double fps = mean_fps(&t->s.tracks[FILE_VIDEO]);
     for (size_t i = 0; i < sizeof(stated) / sizeof(stated[0]); i++) { /* of frames, or of fields */
-        double fps = stated[i].den > 0 ? av_q2d(stated[i]) : 0;
-        if (fps >= FPS_MIN && fps <= FPS_MAX && mean > fps * 0.99 && mean < fps * 1.01) {
+        if (is_near(stated[i], fps)) {
             return stated[i];
         }
     }
-    return (AVRational){mean > FPS_USUAL * 1.2 ? FPS_MAX : FPS_USUAL, 1};
+    if (t->job->adapts_timing) {
+        fps = MAX(fps, (double)t->n_in_window_max / RATE_WINDOW_S);
+    }
+    return (AVRational){fps > FPS_USUAL * 1.2 ? FPS_MAX : FPS_USUAL, 1};
 }
 
 static int choose_picture(struct tally *t, const struct file_demux *d, struct error *err)
 {
-    const struct extent *video = &t->tracks[FILE_VIDEO], *audio = &t->tracks[FILE_AUDIO];
+    const struct file_extent *video = &t->s.tracks[FILE_VIDEO], *audio = &t->s.tracks[FILE_AUDIO];
     const AVStream *stream = d->streams[FILE_VIDEO];
     struct file_survey *s = &t->s;
     struct codec_video size = {0};
+    int rc = stream->codecpar->width == 0 ? decode_size(d, stream->codecpar, err) : 0;
+    if (rc != 0) {
+        return rc;
+    }
     if (stream->codecpar->width == 0) {
         return error_set(err, FILE_REFUSED, "damaged no picture of the file can be decoded");
     }
@@ -196,8 +290,7 @@ static int choose_picture(struct tally *t, const struct file_demux *d, struct er
         s->has_sound && MAX(video->first - audio->first, audio->end - video->end) > OVERHANG_MAX;
     bool has_shape = llabs((int64_t)size.display_width - t->copy.config.display_width) <= 1;
     s->turn = turn_of(stream);
-    s->rate = choose_rate(stream, mean_fps(video));
-    s->last_picture = video->last;
+    s->rate = choose_rate(t, stream);
     s->copies = s->copies && has_shape && !overhangs && !file_survey_is_turned(s) &&
                 mean_fps(video) <= COPIED_FPS_MAX;
     encoder_size(&size, s->copies ? CODEC_DIMENSION_MAX : LINES_MAX, &s->width, &s->height);
@@ -207,8 +300,9 @@ static int choose_picture(struct tally *t, const struct file_demux *d, struct er
 static void choose_cover(struct file_survey *s, const struct file_demux *d)
 {
     struct codec_video size = {.display_width = COVER_WIDTH, .height = COVER_LINES};
-    if (d->cover != NULL) {
-        (void)read_size(d->cover, &size);
+    const AVStream *cover = file_demux_cover(d);
+    if (cover != NULL) {
+        (void)read_size(cover, &size);
     }
     s->copies = false;
     s->turn = turn_of(NULL);
@@ -253,8 +347,8 @@ void file_survey_adapt_timing(struct file_survey *s)
 static int choose_times(struct tally *t, struct error *err)
 {
     struct file_survey *s = &t->s;
-    const struct extent *video = &t->tracks[s->has_video ? FILE_VIDEO : FILE_AUDIO];
-    const struct extent *audio = &t->tracks[s->has_sound ? FILE_AUDIO : FILE_VIDEO];
+    const struct file_extent *video = &t->s.tracks[s->has_video ? FILE_VIDEO : FILE_AUDIO];
+    const struct file_extent *audio = &t->s.tracks[s->has_sound ? FILE_AUDIO : FILE_VIDEO];
     if (s->copies) {
         s->duration = video->end - s->origin;
     } else {
@@ -274,7 +368,7 @@ static int check_codecs(const struct tally *t, const struct file_demux *d, struc
     int rc = 0;
     for (unsigned i = 0; rc == 0 && i < FILE_TRACKS; i++) {
         AVCodecContext *decoder = NULL;
-        rc = t->tracks[i].n > 0 ? file_decoder_open(d->streams[i], &decoder, err) : 0;
+        rc = t->s.tracks[i].n > 0 ? file_codec_open(d->streams[i], &decoder, err) : 0;
         avcodec_free_context(&decoder);
     }
     return rc;
@@ -282,10 +376,10 @@ static int check_codecs(const struct tally *t, const struct file_demux *d, struc
 
 static int decide(struct tally *t, const struct file_demux *d, struct error *err)
 {
-    t->s.has_video = t->tracks[FILE_VIDEO].n > 0;
-    t->s.has_sound = t->tracks[FILE_AUDIO].n > 0;
-    t->s.lacks_disabled = (!t->s.has_video && d->has_disabled[FILE_VIDEO]) ||
-                          (!t->s.has_sound && d->has_disabled[FILE_AUDIO]);
+    t->s.has_video = t->s.tracks[FILE_VIDEO].n > 0;
+    t->s.has_sound = t->s.tracks[FILE_AUDIO].n > 0;
+    t->s.lacks_disabled = (!t->s.has_video && d->selection.has_disabled[FILE_VIDEO]) ||
+                          (!t->s.has_sound && d->selection.has_disabled[FILE_AUDIO]);
     if (!t->s.has_video && !t->s.has_sound && t->s.lacks_disabled) {
         return error_set(
             err, FILE_REFUSED,
@@ -306,21 +400,35 @@ static int decide(struct tally *t, const struct file_demux *d, struct error *err
     return rc == 0 ? choose_times(t, err) : rc;
 }
 
-int file_survey(const struct file_source *source, int64_t segment_ticks,
-                struct file_survey *ret_survey, struct error *err)
+static void describe_container(struct file_survey *s, const struct file_demux *d,
+                               const struct file_inventory *inventory)
 {
-    struct tally t = {.segment_ticks = segment_ticks, .last_key = AV_NOPTS_VALUE};
+    const AVFormatContext *format = d->container.format;
+    s->selection = d->selection;
+    s->shortfall = file_inventory_shortfall(inventory, &d->container);
+    s->is_stream = file_container_is_stream(&d->container);
+    for (unsigned i = 0; i < format->nb_streams; i++) {
+        s->has_subtitles |= format->streams[i]->codecpar->codec_type == AVMEDIA_TYPE_SUBTITLE;
+    }
+}
+
+int file_survey(const struct file_source *source, const struct file_job *job,
+                struct bytes *metadata, struct file_survey *ret_survey, struct error *err)
+{
+    struct file_inventory inventory = {0};
+    struct tally t;
     struct file_demux d;
-    int rc = file_demux_open(&d, source, err);
-    if (rc == 0 && d.streams[FILE_VIDEO] != NULL) {
-        t.s.copies = true;
-        file_copy_init(&t.copy, d.streams[FILE_VIDEO]);
+    tally_init(&t, job);
+    int rc = file_demux_open(&d, source, NULL, err);
+    if (rc == 0) {
+        rc = read_best_streams(&t, &d, &inventory, err);
     }
     if (rc == 0) {
-        rc = read_all(&t, &d);
-    }
-    if (rc == 0) {
+        describe_container(&t.s, &d, &inventory);
         rc = decide(&t, &d, err);
+    }
+    if (rc == 0 && metadata != NULL) {
+        file_metadata_put(metadata, &d);
     }
     if (rc == 0) {
         *ret_survey = t.s;

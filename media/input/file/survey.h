@@ -6,6 +6,13 @@
 
 /* Times are ticks. */
 struct file_survey {
+    struct file_selection selection;
+    struct file_extent {
+        int64_t n, first, last, end; /* packets, and their times in the file */
+    } tracks[FILE_TRACKS];
+    int64_t shortfall; /* the file states a duration that is longer by this */
+    bool is_stream;    /* file_container_is_stream */
+    bool has_subtitles;
     bool has_video, has_sound;
     bool lacks_disabled; /* the missing one of the two is in a disabled track */
     bool copies;         /* its video is not encoded */
@@ -17,15 +24,15 @@ struct file_survey {
     AVRational rate;
     /* For encoding. */
     int64_t segment_frames;
-    int64_t last_picture; /* in the file's time */
+    bool has_ascending_pts; /* in the order of decoding; with B-frames, they are really dts */
     int64_t keyless_max;
     int64_t video_bytes;
     uint32_t delay; /* of the first frame, for B-frames */
 };
 
-/* FILE_REFUSED, WEIR_ENOMEM. */
-int file_survey(const struct file_source *source, int64_t segment_ticks,
-                struct file_survey *ret_survey, struct error *err);
+/* Appends TAGS and AUDIO to `metadata`, which may be NULL. FILE_REFUSED, WEIR_ENOMEM. */
+int file_survey(const struct file_source *source, const struct file_job *job,
+                struct bytes *metadata, struct file_survey *ret_survey, struct error *err);
 /* For video that is encoded: makes room for B-frames, and gives stills long segments. */
 void file_survey_adapt_timing(struct file_survey *s);
 uint32_t file_survey_frame_ticks(const struct file_survey *s);

@@ -44,6 +44,7 @@ const FORMATS = {
   'odd_size.webm': `${BOTH} -vf scale=97:63 -c:v libvpx-vp9 -deadline realtime -live 1`,
   'h264.ts': `${BOTH} ${H264} -c:a aac`,
   'wrapping_times.ts': `${BOTH} -c:v mpeg2video -flags +ildct -c:a ac3 -output_ts_offset 95440`,
+  'xvid.avi': `${BOTH} -c:v mpeg4 -bf 2 -c:a pcm_s16le`,
   'variable_rate.mp4': `${BOTH} -vf select='lt(t,1)+gte(t,3)' -fps_mode vfr ${H264}`,
 };
 for (const [name, words] of Object.entries(FORMATS)) {
@@ -144,9 +145,9 @@ test("a file that can't be used is refused with the reason, and leaves no bytes"
   const cases = [
     ['format', Buffer.from('Minutes of the meeting\n'.repeat(100))],
     ['format', Buffer.from('ffconcat version 1.0\nfile plain.mp4\n')],
-    ['format', await make('old.avi', `${PICTURE} -t 1`)],
+    ['format', await make('raw.y4m', `${PICTURE} -t 1`)],
     ['damaged', plain.subarray(0, plain.length >> 1)],
-    ['codec', await make('rare.mkv', `${PICTURE} -t 1 -c:v ffv1`)],
+    ['codec', await make('rare.mkv', `${PICTURE} -t 1 -c:v asv1`)],
     ['empty', await make('words.mkv', '-i words.srt')],
     ['size', await make('wide.mkv', `${PICTURE} -t 0.2 -vf scale=9000:16,setsar=1 ${H264}`)],
     ['length', await make('days.mkv', `-f lavfi -i color=size=32x32:rate=1/1000 -t 90000 ${H264}`)],

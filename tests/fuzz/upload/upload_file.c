@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
+#include "media/input/file/probe.h"
 #include "media/input/file/survey.h"
 
 #define PIECE_BYTES 1000
@@ -36,7 +37,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         }
         loaded.av_log_set_level(AV_LOG_QUIET);
     }
-    if (size == 0 || file_survey(&source, FILE_HZ / 2, &s, NULL) != 0 || s.duration > TICKS_MAX ||
+    (void)file_probe(&(struct file_range){size, data, size / 2}, NULL);
+    if (size == 0 || file_survey(&source, &job, NULL, &s, NULL) != 0 || s.duration > TICKS_MAX ||
         s.width * s.height > PIXELS_MAX) {
         return 0;
     }

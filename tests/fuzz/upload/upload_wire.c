@@ -8,6 +8,23 @@
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
+static void check_texts(const struct wire_frame *f)
+{
+    struct file_tags tags;
+    struct file_audio_track audio;
+    struct file_chapter chapter;
+    struct file_subtitles subtitles;
+    struct file_losses losses;
+    if ((file_get_tags(f, &tags) == 0 && strlen(tags.title) > FILE_TITLE_MAX) ||
+        (file_get_audio_track(f, &audio) == 0 && strlen(audio.language) > CUE_LANGUAGE_MAX) ||
+        (file_get_chapter(f, &chapter) == 0 && strlen(chapter.title) > FILE_TITLE_MAX) ||
+        (file_get_subtitles(f, &subtitles) == 0 &&
+         subtitles.cues + subtitles.len != f->payload + f->len) ||
+        (file_get_losses(f, &losses) == 0 && f->len != sizeof(losses))) {
+        abort();
+    }
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     const struct wire_frame f = {.payload = data, .len = size};
@@ -21,6 +38,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         abort();
     }
     free(header);
+    check_texts(&f);
     if (file_get_job(&f, &job) == 0 && strlen(job.ladder) >= sizeof(job.ladder)) {
         abort();
     }

@@ -1,6 +1,7 @@
 weir_test(upload_convert SOURCES test_file.c DEPS media/input media proto base
   LIBS -Wl,--wrap=malloc -Wl,--wrap=calloc -Wl,--wrap=realloc)
 target_compile_definitions(test_upload_convert PRIVATE TESTS_DIR="${CMAKE_SOURCE_DIR}/tests")
+weir_test(upload_layouts SOURCES test_file_layouts.c converted.c DEPS media/input media proto base)
 weir_fuzz(upload_file SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/upload/upload_file.c
   DEPS media/input media proto base)
 weir_test(srt SOURCES test_srt.c DEPS media/input media proto base)

@@ -27,7 +27,10 @@ static struct bytes read_and_close(FILE *file)
 
 static void wire__keeps_its_layout(void **state)
 {
-    const struct file_job job = {5000000000, 2000, {[1] = {3, 540000}}, "360p audio"};
+    const struct file_losses losses = {{[FILE_LOSS_AUDIO] = {300, 1000, 2500}}};
+    const struct file_job job = {5000000000, 2000, {[1] = {3, 540000}}, "360p audio", 2,
+                                 losses,     true};
+    const uint8_t cues[] = {[7] = 5, [9] = 200, 'H', 'i', 0};
     const struct file_plan plan = {900000, {{"", "360p"}}};
     struct bytes golden =
         read_and_close(fopen(TESTS_DIR "/golden/media/convert_wire_v1.bin", "rbe"));
@@ -39,6 +42,12 @@ static void wire__keeps_its_layout(void **state)
     file_put_range(&out, FILE_PIECE, &(struct file_range){7, (const uint8_t *)"abc", 3});
     file_put_plan(&out, &plan);
     file_put_refusal(&out, "empty no sound");
+    file_put_range(&out, FILE_PROBE, &(struct file_range){9, (const uint8_t *)"abc", 3});
+    file_put_tags(&out, &(struct file_tags){1000000000000, "Concert"});
+    file_put_audio_track(&out, &(struct file_audio_track){2, true, 6, "de", "Hall"});
+    file_put_chapter(&out, &(struct file_chapter){60000, "Encore"});
+    file_put_subtitles(&out, &(struct file_subtitles){"en", cues, sizeof(cues)});
+    file_put_losses(&out, &losses);
     assert_int_equal(out.len, golden.len);
     assert_memory_equal(out.data, golden.data, out.len);
     bytes_close(&out);
@@ -121,7 +130,7 @@ static void survey_with(const struct switch_of_track *with, unsigned tracks)
             memcpy(found + with->at, with->bytes, 3);
         }
     }
-    int rc = file_survey(&source, FILE_HZ, &s, &err);
+    int rc = file_survey(&source, &(struct file_job){.segment_ms = 1000}, NULL, &s, &err);
     bytes_close(&file);
     if (disabled == 3) {
         assert_int_equal(rc, FILE_REFUSED);

@@ -135,6 +135,41 @@ static void downmix__keeps_each_channel_on_its_side(void **state)
     assert_true(mixed("quad", AV_CHAN_BACK_LEFT).power[0] > 50);
 }
 
+/* The tone has a power of 1/8. The encoder's delay takes some frames. */
+static void downmix__keeps_the_loudness(void **state)
+{
+    (void)state;
+    struct seen centre = mixed("5.1(side)", AV_CHAN_FRONT_CENTER);
+    assert_in_range(8 * (centre.power[0] + centre.power[1]) / FRAME, FRAMES - 4, FRAMES + 1);
+}
+
+/* A sine at full scale has a power of 1/2, and a clipped one nearly 1. */
+static void loud_mix__is_lowered_instead_of_clipped(void **state)
+{
+    (void)state;
+    float tone[FRAME];
+    uint8_t *planes[6];
+    const AVFrame in = {.extended_data = planes,
+                        .nb_samples = FRAME,
+                        .format = AV_SAMPLE_FMT_FLTP,
+                        .ch_layout = AV_CHANNEL_LAYOUT_5POINT1};
+    struct downmix *d;
+    size_t len;
+    for (int i = 0; i < FRAME; i++) {
+        tone[i] = sinf((float)i * (float)M_PI / 64);
+        planes[i % 6] = (uint8_t *)tone;
+    }
+    assert_int_equal(downmix_new_decoded(RATE, &d), 0);
+    const uint8_t *config = downmix_config(d, &len);
+    struct seen seen = {.decoder = open_decoder(config, len)};
+    for (int n = 0; n < FRAMES; n++) {
+        assert_int_equal(downmix_decoded(d, &in, FRAME, FIRST_AT + n * FRAME, on_mixed, &seen), 0);
+    }
+    assert_in_range(2 * seen.power[0] / FRAME, FRAMES - 4, FRAMES + 1);
+    avcodec_free_context(&seen.decoder);
+    downmix_free(d);
+}
+
 static void damaged_audio__becomes_silence_of_the_same_length(void **state)
 {
     (void)state;
@@ -189,6 +224,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(downmix__keeps_each_channel_on_its_side),
+        cmocka_unit_test(downmix__keeps_the_loudness),
+        cmocka_unit_test(loud_mix__is_lowered_instead_of_clipped),
         cmocka_unit_test(damaged_audio__becomes_silence_of_the_same_length),
         cmocka_unit_test(silence__can_be_decoded_in_every_layout),
     };

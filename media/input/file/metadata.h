@@ -1,0 +1,16 @@
+/* A file's date, title, audio tracks and chapters, as frames of wire.h. Errors stick in `out`.
+ * Inside the sandbox. */
+#ifndef MEDIA_INPUT_FILE_METADATA_H
+#define MEDIA_INPUT_FILE_METADATA_H
+
+#include "media/input/file/survey.h"
+
+/* TAGS, and each AUDIO. `d` has read the whole file. */
+void file_metadata_put(struct bytes *out, const struct file_demux *d);
+/* Each CHAPTER. Returns how many are left out. */
+uint32_t file_chapters_put(struct bytes *out, const AVFormatContext *format,
+                           const struct file_survey *survey);
+/* False: the file names none. */
+bool file_language_of(const AVStream *stream, char ret_tag[CUE_LANGUAGE_MAX + 1]);
+
+#endif
