@@ -1,4 +1,4 @@
-// The worker and then ffmpeg make the same ladder in real time. Weir's x264 preset is superfast.
+// The worker and then ffmpeg make the same ladder in real time. Weir's x264 preset is veryfast.
 import { join } from 'node:path';
 import { sleep, until } from '../../tests/e2e/lib/cluster.mjs';
 import { liveReady } from '../../tests/e2e/lib/hls.mjs';

@@ -56,7 +56,9 @@ static bool falls_behind(struct overload *o, const struct overload_frame *f)
     }
     o->late_us = f->now_us;
     o->late_media_us = f->media_us;
-    return was_late && o->late && done_us < took_us + took_us / 8;
+    /* After a step to the cheap preset, a short wait only has to shrink. */
+    bool may_be_slow = o->is_cheap && f->waited_us < 2 * OVERLOAD_WAIT_US;
+    return was_late && o->late && done_us < took_us + (may_be_slow ? 0 : took_us / 8);
 }
 
 static void end_rest(struct overload *o, int64_t now_us)

@@ -12,6 +12,7 @@
 
 void scaler_close(struct scaler *s)
 {
+    lanczos_close(&s->lanczos);
     sws_freeContext(s->context);
     av_frame_free(&s->deep);
     *s = (struct scaler){0};
@@ -29,6 +30,7 @@ static int open_context(struct scaler *s, const AVFrame *to)
 {
     const struct scaler_input *in = &s->input;
     bool full_range = to->format == AV_PIX_FMT_YUVJ420P;
+    int thumbnail_flags = SWS_BILINEAR | (is_rgb(to) ? SWS_ACCURATE_RND | SWS_FULL_CHR_H_INT : 0);
     const struct {
         const char *name;
         int value;
@@ -41,7 +43,7 @@ static int open_context(struct scaler *s, const AVFrame *to)
         {"dsth", to->height},
         {"dst_format", to->format},
         {"dst_range", full_range},
-        {"sws_flags", SWS_BILINEAR | (is_rgb(to) ? SWS_ACCURATE_RND | SWS_FULL_CHR_H_INT : 0)},
+        {"sws_flags", is_rgb(to) || full_range ? thumbnail_flags : SWS_LANCZOS},
     };
     sws_freeContext(s->context);
     s->context = sws_alloc_context();
@@ -115,5 +117,5 @@ int scaler_run(struct scaler *s, const AVFrame *from, AVFrame *to)
     to->colorspace = is_rgb(from) ? AVCOL_SPC_SMPTE170M : from->colorspace; /* swscale's choice */
     to->color_primaries = from->color_primaries;
     to->color_trc = from->color_trc;
-    return scale(s, from, to);
+    return lanczos_applies(from, to) ? lanczos_run(&s->lanczos, from, to) : scale(s, from, to);
 }

@@ -4,11 +4,12 @@
 #ifndef MEDIA_WORKER_SCALER_H
 #define MEDIA_WORKER_SCALER_H
 
-#include "media/av.h"
+#include "media/worker/encoding/lanczos.h"
 
 /* Starts zeroed. */
 struct scaler {
-    struct SwsContext *context;
+    struct lanczos lanczos;
+    struct SwsContext *context; /* for frames that also need a conversion */
     struct scaler_input {
         int width, height, format, full_range, matrix;
     } input;       /* that the context was made for */

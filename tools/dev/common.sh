@@ -26,7 +26,7 @@ declare -A PACKAGES=(
         libsnappy-dev liblz4-dev
         libzstd-dev libssl-dev libnghttp2-dev libcurl4-openssl-dev zlib1g-dev libjansson-dev libsqlite3-dev libutf8proc-dev libfribidi-dev libpcre2-dev libsodium-dev libseccomp-dev libcmocka-dev
         libavformat-dev libavcodec-dev libavfilter-dev libavutil-dev libswscale-dev
-        libswresample-dev libsrt-gnutls-dev libsrtp2-dev tzdata w3c-sgml-lib"
+        libswresample-dev libzimg-dev libsrt-gnutls-dev libsrtp2-dev tzdata w3c-sgml-lib"
     [run]="tzdata curl ffmpeg fonts-dejavu-core procps iproute2 kcat"
     [lint]="clang-format-19 shellcheck git"
     [tidy]="clang-tidy librdkafka-dev libnetfilter-queue-dev"

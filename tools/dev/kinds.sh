@@ -28,7 +28,10 @@ run_lint() {
     case $1 in
     fast) lint_fast ;;
     plan) check_plan ;;
-    bench-types) tests/e2e/node_modules/.bin/tsc --project bench/uptime ;;
+    bench-types)
+        tests/e2e/node_modules/.bin/tsc --project bench/uptime &&
+            tests/e2e/node_modules/.bin/tsc --project bench/picture
+        ;;
     comparison-types) tests/e2e/node_modules/.bin/tsc --project tests/e2e/release/comparison ;;
     clang-tidy) lint_clang_tidy ;;
     clang-tidy-changed)

@@ -31,6 +31,17 @@ function unit([a, b]) {
   return Buffer.from([0, 0, 0, 1, 6, ...escaped]);
 }
 
+/** Adds `text` to every second of raw H.264 that has one slice a frame, and no B-frames. */
+export function withCaptions(h264, text) {
+  const all = codes(text);
+  const start = '\0\0\x01';
+  let frame = 0;
+  return Buffer.concat(h264.toString('latin1').split(start).slice(1).flatMap((bytes) => {
+    const nal = Buffer.from(start + bytes, 'latin1');
+    return [1, 5].includes(nal[3] & 0x1f) ? [unit(all[frame++ % all.length]), nal] : [nal];
+  }));
+}
+
 /** Streams until `stop()`, with `text` as the captions of every second. */
 export function publishCaptioned(url, text) {
   const camera = new Child('ffmpeg', ['-loglevel', 'error', '-nostdin', '-re', '-f', 'lavfi', '-i', `testsrc2=size=640x360:rate=${RATE}`, '-c:v', 'libx264',

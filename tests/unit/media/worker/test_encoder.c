@@ -18,7 +18,7 @@
 #include "media/worker/encoder.h"
 
 static struct {
-    bool present, asked, hangs;
+    bool present, asked, hangs, lacks_quality_mode, uses_quality_mode;
     unsigned frames_left;
 } hardware;
 
@@ -50,6 +50,10 @@ const AVCodec *__wrap_avcodec_find_encoder_by_name(const char *name)
 int __wrap_avcodec_open2(AVCodecContext *c, const AVCodec *codec, AVDictionary **options)
 {
     if (hardware.asked && av_codec_is_encoder(codec)) {
+        hardware.uses_quality_mode = av_dict_get(*options, "qmin", NULL, 0) != NULL;
+        if (hardware.uses_quality_mode && hardware.lacks_quality_mode) {
+            return AVERROR(EINVAL);
+        }
         c->opaque = &hardware;
         av_dict_set(options, "preset", "ultrafast", 0);
         av_dict_set(options, "tune", "zerolatency", 0);
@@ -141,6 +145,21 @@ static void hardware__is_used_until_it_fails_or_hangs(void **state)
     }
 }
 
+static void hardware__encodes_by_quality_if_its_driver_can(void **state)
+{
+    struct run r;
+    (void)state;
+    hardware.present = true;
+    for (unsigned lacks = 0; lacks < 2; lacks++) {
+        hardware.lacks_quality_mode = lacks != 0;
+        hardware.frames_left = 100;
+        assert_int_equal(encoder_use_hardware("h264_nvenc", NULL), 0);
+        encode(&r, 1);
+        assert_int_equal(r.failures, 0);
+        assert_int_equal(hardware.uses_quality_mode, !lacks);
+    }
+}
+
 static void hardware__that_is_absent_leaves_x264(void **state)
 {
     struct run r;
@@ -189,6 +208,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(encoder__gives_15_fps_the_full_bit_rate),
         cmocka_unit_test(hardware__is_used_until_it_fails_or_hangs),
+        cmocka_unit_test(hardware__encodes_by_quality_if_its_driver_can),
         cmocka_unit_test(hardware__that_is_absent_leaves_x264),
         cmocka_unit_test(rendition_height__applies_to_the_shorter_side),
         cmocka_unit_test(pixels__become_square),

@@ -20,7 +20,7 @@ struct machine {
     unsigned changes;
 };
 
-/* `percent` of the time is needed with 0, 1, 2 and 3 rungs. */
+/* `percent` of the time is needed with 0, 1, 2 and 3 rungs. The cheap preset saves a fifth. */
 static void run(struct machine *m, int64_t seconds, const int64_t percent[4])
 {
     for (int64_t end = m->frames + seconds * 1000000 / FRAME_US; m->frames < end; m->frames++) {
@@ -33,7 +33,7 @@ static void run(struct machine *m, int64_t seconds, const int64_t percent[4])
         overload_frame(&m->overload, &f);
         m->longest_wait_us = f.waited_us > m->longest_wait_us ? f.waited_us : m->longest_wait_us;
         m->changes += m->overload.active != before;
-        m->now_us += FRAME_US * percent[m->overload.active] / 100;
+        m->now_us += FRAME_US * percent[m->overload.active] / (m->overload.is_cheap ? 125 : 100);
     }
 }
 
@@ -48,12 +48,29 @@ static void backlog__of_a_new_worker_drops_nothing(void **state)
     assert_int_equal(m.changes, 0);
 }
 
+static void preset__steps_down_before_a_rung_is_dropped_and_up_again(void **state)
+{
+    (void)state;
+    for (unsigned rungs = 1; rungs <= 3; rungs++) {
+        struct machine m = {0};
+        overload_init(&m.overload, rungs);
+        run(&m, 60, fast);
+        assert_false(m.overload.is_cheap);
+        run(&m, 600, (const int64_t[]){1, 115, 115, 115});
+        assert_true(m.overload.is_cheap);
+        assert_true(m.longest_wait_us < 500000);
+        run(&m, 30, fast);
+        assert_false(m.overload.is_cheap);
+        assert_int_equal(m.changes, 0);
+    }
+}
+
 static void rung__is_dropped_soon_and_restored_when_there_is_time(void **state)
 {
     struct machine m = {0};
     (void)state;
     overload_init(&m.overload, 3);
-    run(&m, 600, (const int64_t[]){1, 30, 75, 150});
+    run(&m, 600, (const int64_t[]){1, 30, 90, 150});
     assert_true(m.overload.active == 2 && m.changes == 1);
     assert_true(m.longest_wait_us < 500000);
     run(&m, 30, fast);
@@ -84,6 +101,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(backlog__of_a_new_worker_drops_nothing),
+        cmocka_unit_test(preset__steps_down_before_a_rung_is_dropped_and_up_again),
         cmocka_unit_test(rung__is_dropped_soon_and_restored_when_there_is_time),
         cmocka_unit_test(rung__that_never_fits_is_tried_less_and_less),
         cmocka_unit_test(all_rungs__are_dropped_after_a_long_halt),

@@ -1,0 +1,89 @@
+#include "media/worker/encoding/lanczos.h"
+
+#include <assert.h>
+#include <stdlib.h>
+#include <zimg.h>
+
+#define PLANES    3
+#define LOBES     4
+#define ALIGNMENT 32 /* of zimg's buffers, without AVX-512 */
+#define SIDE_MIN  32 /* the filter must fit into the frame */
+
+void lanczos_close(struct lanczos *l)
+{
+    zimg_filter_graph_free(l->graph);
+    free(l->scratch);
+    *l = (struct lanczos){0};
+}
+
+static bool is_usable(const AVFrame *f)
+{
+    for (int i = 0; i < PLANES; i++) {
+        if ((uintptr_t)f->data[i] % ALIGNMENT != 0 || f->linesize[i] % ALIGNMENT != 0) {
+            return false;
+        }
+    }
+    return f->format == AV_PIX_FMT_YUV420P && f->color_range != AVCOL_RANGE_JPEG &&
+           !ffmpeg_is_interlaced(f) && f->width % 2 == 0 && f->height % 2 == 0 &&
+           f->width >= SIDE_MIN && f->height >= SIDE_MIN;
+}
+
+bool lanczos_applies(const AVFrame *from, const AVFrame *to)
+{
+    return is_usable(from) && is_usable(to) &&
+           (from->width != to->width || from->height != to->height);
+}
+
+static zimg_image_format format_of(const AVFrame *f)
+{
+    zimg_image_format format;
+    zimg_image_format_default(&format, ZIMG_API_VERSION);
+    format.width = (unsigned)f->width;
+    format.height = (unsigned)f->height;
+    format.pixel_type = ZIMG_PIXEL_BYTE;
+    format.pixel_range = ZIMG_RANGE_LIMITED;
+    format.color_family = ZIMG_COLOR_YUV;
+    format.subsample_w = format.subsample_h = 1;
+    return format;
+}
+
+static int open_graph(struct lanczos *l, const AVFrame *from, const AVFrame *to)
+{
+    const zimg_image_format input = format_of(from), output = format_of(to);
+    zimg_graph_builder_params params;
+    size_t size = 0;
+    zimg_graph_builder_params_default(&params, ZIMG_API_VERSION);
+    params.resample_filter = ZIMG_RESIZE_LANCZOS;
+    params.filter_param_a = LOBES;
+    params.resample_filter_uv = ZIMG_RESIZE_BILINEAR;
+    lanczos_close(l);
+    l->graph = zimg_filter_graph_build(&input, &output, &params);
+    if (l->graph == NULL || zimg_filter_graph_get_tmp_size(l->graph, &size) != ZIMG_ERROR_SUCCESS ||
+        posix_memalign(&l->scratch, ALIGNMENT, size) != 0) {
+        return AVERROR(ENOMEM);
+    }
+    l->width = from->width;
+    l->height = from->height;
+    return 0;
+}
+
+int lanczos_run(struct lanczos *l, const AVFrame *from, AVFrame *to)
+{
+    zimg_image_buffer_const input = {.version = ZIMG_API_VERSION};
+    zimg_image_buffer output = {.version = ZIMG_API_VERSION};
+    assert(lanczos_applies(from, to));
+    int av = l->width != from->width || l->height != from->height ? open_graph(l, from, to) : 0;
+    if (av < 0) {
+        return av;
+    }
+    for (int i = 0; i < PLANES; i++) {
+        input.plane[i].data = from->data[i];
+        input.plane[i].stride = from->linesize[i];
+        output.plane[i].data = to->data[i];
+        output.plane[i].stride = to->linesize[i];
+        input.plane[i].mask = output.plane[i].mask = ZIMG_BUFFER_MAX;
+    }
+    zimg_error_code_e code =
+        zimg_filter_graph_process(l->graph, &input, &output, l->scratch, NULL, NULL, NULL, NULL);
+    return code == ZIMG_ERROR_SUCCESS ? 0 : AVERROR_EXTERNAL;
+}

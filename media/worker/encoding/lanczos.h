@@ -1,0 +1,20 @@
+/* Resizes 8-bit 4:2:0 video with zimg, which needs less than half of swscale's CPU time for a
+ * Lanczos filter. It converts nothing. One thread at a time. */
+#ifndef MEDIA_WORKER_ENCODING_LANCZOS_H
+#define MEDIA_WORKER_ENCODING_LANCZOS_H
+
+#include "media/av.h"
+
+/* Starts zeroed. */
+struct lanczos {
+    struct zimg_filter_graph *graph;
+    void *scratch;
+    int width, height; /* of the graph's input */
+};
+
+void lanczos_close(struct lanczos *l);
+bool lanczos_applies(const AVFrame *from, const AVFrame *to);
+/* The size of `to` never changes. Negative: an error of FFmpeg. */
+int lanczos_run(struct lanczos *l, const AVFrame *from, AVFrame *to);
+
+#endif
