@@ -21,6 +21,7 @@ struct input_audio {
     int64_t dts;               /* of the next frame; TAGS_NO_TIME */
     int sample_rate, samples;  /* of the last good frame; 0: there was none */
     unsigned failures;         /* before it */
+    bool was_valid;
 };
 
 /* The decoders whose output downmix.h takes. NULL: the codec is not supported. */
@@ -40,6 +41,17 @@ static const char *decoder_name(enum AVCodecID codec)
         {AV_CODEC_ID_PCM_ALAW, "pcm_alaw"},
         {AV_CODEC_ID_PCM_MULAW, "pcm_mulaw"},
         {AV_CODEC_ID_PCM_S16BE, "pcm_s16be"},
+        {AV_CODEC_ID_PCM_S24BE, "pcm_s24be"},
+        {AV_CODEC_ID_ADPCM_G722, "g722"},
+        {AV_CODEC_ID_ADPCM_G726, "g726"},
+        {AV_CODEC_ID_ADPCM_G726LE, "g726le"},
+        {AV_CODEC_ID_G723_1, "g723_1"},
+        {AV_CODEC_ID_GSM, "gsm"},
+        {AV_CODEC_ID_AMR_NB, "amrnb"},
+        {AV_CODEC_ID_AMR_WB, "amrwb"},
+        {AV_CODEC_ID_MP3ADU, "mp3adufloat"},
+        {AV_CODEC_ID_SPEEX, "libspeex"},
+        {AV_CODEC_ID_VORBIS, "vorbis"},
     };
     for (size_t i = 0; i < sizeof(decoders) / sizeof(decoders[0]); i++) {
         if (decoders[i].codec == codec) {
@@ -88,10 +100,16 @@ void input_audio_free(struct input_audio *a)
 
 /* --- Decoding --- */
 
-void input_audio_set_pcm(struct input_audio *a, int sample_rate, int channels)
+bool input_audio_describe(struct input_audio *a, const AVCodecParameters *parameters)
 {
+    const AVCodec *codec = avcodec_find_decoder_by_name(decoder_name(a->codec));
     avcodec_free_context(&a->decoder);
-    a->decoder = ffmpeg_pcm_decoder(avcodec_find_decoder(a->codec), sample_rate, channels);
+    a->decoder = codec != NULL ? avcodec_alloc_context3(codec) : NULL;
+    if (a->decoder != NULL && (avcodec_parameters_to_context(a->decoder, parameters) < 0 ||
+                               avcodec_open2(a->decoder, codec, NULL) < 0)) {
+        avcodec_free_context(&a->decoder);
+    }
+    return a->decoder != NULL;
 }
 
 static int open_decoder(struct input_audio *a, const struct tags_frame *first, struct error *err)
@@ -230,16 +248,21 @@ int input_audio_put(struct input_audio *a, const struct tags_frame *frame, bool 
     if (rc < 0) {
         return rc;
     }
-    bool good = !damaged && decode(a, frame);
+    a->was_valid = !damaged && decode(a, frame);
     if (frame->dts != TAGS_NO_TIME) {
         a->dts = frame->dts;
     }
     if (a->dts == TAGS_NO_TIME) {
         return 0;
     }
-    rc = good ? put_good(a, frame, err) : put_silence(a, err);
+    rc = a->was_valid ? put_good(a, frame, err) : put_silence(a, err);
     if (a->sample_rate > 0) {
         a->dts += (int64_t)a->samples * TICKS_PER_S / a->sample_rate;
     }
     return rc;
+}
+
+bool input_audio_was_valid(const struct input_audio *a)
+{
+    return a->was_valid;
 }

@@ -1,4 +1,4 @@
-/* Checks and converts the sound of an MPEG-TS stream. Inside the sandbox; one thread at a time.
+/* Checks and converts the sound of MPEG-TS and RTSP. Inside the sandbox; one thread at a time.
  *
  * Every frame is decoded, because one damaged frame stops a browser. Silence replaces those that
  * fail. AAC with a numbered layout and Opus with up to two channels pass unchanged. Everything else
@@ -6,7 +6,7 @@
 #ifndef MEDIA_INPUT_AUDIO_H
 #define MEDIA_INPUT_AUDIO_H
 
-#include <libavcodec/codec_id.h>
+#include <libavcodec/codec_par.h>
 
 #include "media/input/tags.h"
 
@@ -19,11 +19,13 @@ bool input_audio_supports(enum AVCodecID codec);
 int input_audio_new(enum AVCodecID codec, struct tags_stream *stream,
                     struct input_audio **ret_audio);
 void input_audio_free(struct input_audio *a); /* may be NULL */
-/* Before the first frame of G.711 or L16, which do not name their format. */
-void input_audio_set_pcm(struct input_audio *a, int sample_rate, int channels);
+/* Before the first frame, if frames do not name their format. False: it can't be decoded. */
+bool input_audio_describe(struct input_audio *a, const AVCodecParameters *parameters);
 /* `damaged`: bytes of it may be missing. WEIR_EPROTO and WEIR_EVERSION have a text for the
  * streamer. WEIR_ENOMEM. */
 int input_audio_put(struct input_audio *a, const struct tags_frame *frame, bool damaged,
                     struct error *err);
+/* False: the last frame could not be decoded. */
+bool input_audio_was_valid(const struct input_audio *a);
 
 #endif

@@ -173,11 +173,22 @@ static AVChannelLayout layout_of(const AVFrame *in)
 
 static float sample_of(const AVFrame *in, int channel, int i)
 {
-    if (in->format == AV_SAMPLE_FMT_FLTP) {
+    const void *all = in->data[0];
+    int at = i * in->ch_layout.nb_channels + channel;
+    switch (in->format) {
+    case AV_SAMPLE_FMT_FLTP:
         return ((const float *)(const void *)in->extended_data[channel])[i];
+    case AV_SAMPLE_FMT_S16P:
+        return (float)((const int16_t *)(const void *)in->extended_data[channel])[i] / 0x1p15F;
+    case AV_SAMPLE_FMT_FLT:
+        return ((const float *)all)[at];
+    case AV_SAMPLE_FMT_S16:
+        return (float)((const int16_t *)all)[at] / 0x1p15F;
+    case AV_SAMPLE_FMT_S32:
+        return (float)((const int32_t *)all)[at] / 0x1p31F;
+    default:
+        return 0;
     }
-    const int16_t *all = (const void *)in->data[0];
-    return (float)all[i * in->ch_layout.nb_channels + channel] / 32768;
 }
 
 /* The front channels keep their level, so the mix can exceed full scale. */
@@ -240,9 +251,7 @@ int downmix_decoded(struct downmix *d, const AVFrame *decoded, int n, int64_t sa
     }
     n = n < INPUT_SAMPLES_MAX ? n : INPUT_SAMPLES_MAX;
     d->mixed->nb_samples = n;
-    bool is_usable = decoded != NULL && (decoded->format == AV_SAMPLE_FMT_FLTP ||
-                                         decoded->format == AV_SAMPLE_FMT_S16);
-    mix(is_usable ? decoded : &nothing, d->mixed);
+    mix(decoded != NULL ? decoded : &nothing, d->mixed);
     limit(d);
     d->next = samples - av_audio_fifo_size(d->fifo);
     int rc = av_audio_fifo_write(d->fifo, (void **)d->mixed->data, n) < 0 ? WEIR_ENOMEM : 0;

@@ -24,7 +24,7 @@ int downmix_frame(struct downmix *d, const struct wire_audio *frame, downmix_cb 
 /* For callers with a decoder of their own. WEIR_EVERSION: AAC lacks this rate. WEIR_ENOMEM. */
 struct AVFrame;
 int downmix_new_decoded(int sample_rate, struct downmix **ret_downmix);
-/* `n` samples that begin at the time `samples`, as planar floats or interleaved in 16 bits.
+/* `n` samples that begin at the time `samples`, as floats, in 16 bits, or interleaved in 32.
  * `decoded` NULL: silence. */
 int downmix_decoded(struct downmix *d, const struct AVFrame *decoded, int n, int64_t samples,
                     downmix_cb cb, void *data);

@@ -1,5 +1,6 @@
 #include "net/outbound/outbound.h"
 
+#include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
 #include <netdb.h>
@@ -10,8 +11,10 @@
 #include "base/error.h"
 #include "base/text/strbuf.h"
 
-#define BUFFER_BYTES (64u << 10)
-#define TURN_MS      500
+#define BUFFER_BYTES   (64u << 10)
+#define TURN_MS        500
+#define LINGER_TURNS   50
+#define LINGER_TURN_MS 10
 
 struct outbound {
     atomic_int owners; /* the caller and the thread */
@@ -74,7 +77,7 @@ static bool carry_out(struct tunnel *t)
 }
 
 /* Until libcurl has no more: `poll` does not see what it has decrypted. The write blocks, and fails
- * when the process ends. */
+ * when the other end is closed. */
 static bool carry_in(struct tunnel *t)
 {
     CURLcode code = CURLE_OK;
@@ -184,5 +187,35 @@ void outbound_free(struct outbound *o)
     if (o != NULL) {
         atomic_store(&o->cancelled, 1);
         release(o);
+    }
+}
+
+/* Closing with unread input resets the connection, and the peer may miss the last bytes. */
+static void linger(void *data)
+{
+    struct outbound *o = data;
+    uint8_t discarded[BUFFER_BYTES];
+    int fd = outbound_take_socket(o);
+    for (unsigned i = 0; i < LINGER_TURNS; i++) {
+        ssize_t n = recv(fd, discarded, sizeof(discarded), MSG_DONTWAIT);
+        if (n == 0 || (n < 0 && errno != EAGAIN)) {
+            break;
+        }
+        (void)poll(NULL, 0, LINGER_TURN_MS);
+    }
+    (void)close(fd);
+    outbound_free(o);
+}
+
+void outbound_finish(struct outbound *o, int fd, const void *data, size_t len)
+{
+    bool is_sent = len > 0 && send(fd, data, len, MSG_DONTWAIT | MSG_NOSIGNAL) > 0;
+    if (is_sent && !o->dial.tls) { /* the tunnel would close both directions */
+        (void)shutdown(fd, SHUT_WR);
+    }
+    atomic_store(&o->fd, fd);
+    if (!is_sent || !dial_thread_start(linger, o)) {
+        (void)close(outbound_take_socket(o));
+        outbound_free(o);
     }
 }

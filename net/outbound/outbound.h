@@ -18,5 +18,8 @@ const char *outbound_timeout_problem(struct outbound *o);
 int outbound_take_socket(struct outbound *o);
 /* Ends a connection with TLS too. May be NULL. */
 void outbound_free(struct outbound *o);
+/* The same, but first sends last bytes to the taken socket, if it has room. Takes that socket back,
+ * and closes it when the peer does, or after half a second. */
+void outbound_finish(struct outbound *o, int fd, const void *data, size_t len);
 
 #endif

@@ -80,6 +80,14 @@ void pull_output_close(struct pull_output *o)
     bytes_close(&o->configs[1]);
 }
 
+void pull_note(struct pull_output *o, const char *text)
+{
+    if (strcmp(text, o->note) != 0) {
+        size_t len = str_shorten(o->note, sizeof(o->note), "%s", text);
+        pull_output_put(o, PULL_MESSAGE(NOTE, .data = o->note, .len = len));
+    }
+}
+
 void pull_fail(struct pull_output *o, enum pull_problem problem, const char *detail)
 {
     pull_output_put(o,
@@ -103,7 +111,7 @@ void pull_fail_status(struct pull_output *o, unsigned status)
 void pull_fail_codec(struct pull_output *o, const char *video_codec)
 {
     char detail[ERROR_TEXT_MAX];
-    (void)str_shorten(detail, sizeof(detail), "Its video is %.16s. Set it to H.264 or HEVC.",
+    (void)str_shorten(detail, sizeof(detail), "Its video is %.47s. Set it to H.264 or HEVC.",
                       video_codec);
     pull_fail(o, PULL_FORMAT, detail);
 }

@@ -14,6 +14,7 @@ struct pull_output {
     bool is_over;              /* it has its last message */
     bool has_video;            /* set it if that is known before the first picture */
 
+    char note[ERROR_TEXT_MAX]; /* the last one */
     bool flows, has_sound;
     uint32_t first_sound_ms;
     struct bytes configs[2]; /* until it flows: of sound, and of video */
@@ -23,6 +24,8 @@ struct pull_output {
 void pull_output_init(struct pull_output *o);
 void pull_output_close(struct pull_output *o);
 void pull_output_put(struct pull_output *o, const struct input_message *m);
+/* Tells the owner what is not played, while the connection continues. "": all is played. */
+void pull_note(struct pull_output *o, const char *text);
 /* The first failure counts. The detail must not repeat an address. */
 void pull_fail(struct pull_output *o, enum pull_problem problem, const char *detail);
 /* For an answer of RTSP or HTTP. */

@@ -6,6 +6,7 @@
 #include <malloc.h>
 #include <poll.h>
 #include <signal.h>
+#include <sys/param.h>
 #include <sys/prctl.h>
 #include <sys/syscall.h>
 #include <unistd.h>
@@ -15,6 +16,7 @@
 #include "media/input/pull/hls.h"
 #include "media/input/pull/rtsp.h"
 #include "media/input/pull/srt_caller.h"
+#include "media/input/srt/demux.h"
 #include "media/sandbox.h"
 
 #define READ_BYTES   (512u << 10)
@@ -32,6 +34,17 @@ struct puller {
     struct frame_parser parser;
     bool is_patient;
     struct hls *hls;
+    char resumed[PULL_TEXT_MAX];
+};
+
+struct camera {
+    struct puller *puller;
+    struct rtsp *rtsp;
+    struct bytes requests;
+    bool may_rest;
+    size_t demuxed; /* bytes of rtsp_mpeg_ts */
+    size_t input_len;
+    uint8_t input[READ_BYTES + RTSP_MESSAGE_MAX];
 };
 
 static int64_t now_ms(void)
@@ -76,6 +89,8 @@ static void read_node(struct puller *p)
         unsigned type = m.type;
         if (type == PULL_WIRE_OPEN) {
             take_address(&p->address, &m);
+        } else if (type == PULL_WIRE_RESUME) {
+            rc = str_copy_n(p->resumed, sizeof(p->resumed), m.data, m.len) ? 0 : WEIR_ETOOBIG;
         } else if (type == INPUT_WIRE_PACE) {
             p->is_patient = m.number != 0;
         } else if (p->hls != NULL) {
@@ -99,33 +114,73 @@ static void await(struct puller *p, bool for_source, int timeout_ms)
 
 /* --- Sources --- */
 
+/* Writes, waits and reads once. */
+static void exchange(struct camera *c)
+{
+    struct bytes *requests = &c->requests;
+    ssize_t sent = requests->len > 0 ? write(PROCESS_SOCKET_FD, requests->data, requests->len) : 0;
+    if (sent > 0) {
+        bytes_consume(requests, (size_t)sent);
+    }
+    bool rests = c->puller->is_patient && c->may_rest;
+    await(c->puller, !rests, rests ? until_next_ms(PATIENT_MS) : IDLE_MS);
+    rtsp_tick(c->rtsp, now_ms());
+    ssize_t n = read(PROCESS_SOCKET_FD, c->input + c->input_len, sizeof(c->input) - c->input_len);
+    c->may_rest = n > 0 && n < BUSY_BYTES;
+    if (n > 0) {
+        size_t used = rtsp_receive(c->rtsp, c->input, c->input_len + (size_t)n);
+        c->input_len = c->input_len + (size_t)n - used;
+        memmove(c->input, c->input + used, c->input_len);
+    } else if (n == 0 || errno != EAGAIN) {
+        rtsp_closed(c->rtsp);
+    }
+}
+
+static size_t read_mpeg_ts(void *data, uint8_t *buffer, size_t size)
+{
+    struct camera *c = data;
+    struct bytes *received = rtsp_mpeg_ts(c->rtsp);
+    while (c->demuxed == received->len) {
+        if (c->puller->output.is_over) {
+            return 0;
+        }
+        bytes_reset(received);
+        c->demuxed = 0;
+        exchange(c);
+    }
+    size = MIN(size, received->len - c->demuxed);
+    memcpy(buffer, received->data + c->demuxed, size);
+    c->demuxed += size;
+    return size;
+}
+
+static void on_demuxed(void *data, enum rtmp_media type, uint32_t ms, const uint8_t *body,
+                       size_t len)
+{
+    const struct camera *c = data;
+    const struct tags_stream *stream = &c->puller->output.stream;
+    stream->cb(stream->data, type, ms, body, len);
+}
+
 static void run_rtsp(struct puller *p, uint32_t random)
 {
-    static uint8_t input[READ_BYTES + RTSP_MESSAGE_MAX];
-    struct bytes requests;
-    size_t len = 0;
-    ssize_t n = 0;
-    bytes_init(&requests, REQUESTS_MAX);
-    struct rtsp *r = rtsp_new(&p->address, random, &requests, &p->output, now_ms());
-    while (r != NULL && !p->output.is_over) {
-        ssize_t sent = requests.len > 0 ? write(PROCESS_SOCKET_FD, requests.data, requests.len) : 0;
-        if (sent > 0) {
-            bytes_consume(&requests, (size_t)sent);
-        }
-        bool rests = p->is_patient && n > 0 && n < BUSY_BYTES;
-        await(p, !rests, rests ? until_next_ms(PATIENT_MS) : IDLE_MS);
-        rtsp_tick(r, now_ms());
-        n = read(PROCESS_SOCKET_FD, input + len, sizeof(input) - len);
-        if (n > 0) {
-            size_t used = rtsp_receive(r, input, len + (size_t)n);
-            len = len + (size_t)n - used;
-            memmove(input, input + used, len);
-        } else if (n == 0 || errno != EAGAIN) {
-            rtsp_closed(r);
-        }
+    static struct camera c;
+    struct error err = {0};
+    c.puller = p;
+    bytes_init(&c.requests, REQUESTS_MAX);
+    c.rtsp = rtsp_new(&p->address, p->resumed, random, &c.requests, &p->output, now_ms());
+    if (c.rtsp == NULL) {
+        return;
     }
-    rtsp_free(r);
-    bytes_close(&requests);
+    while (!p->output.is_over && rtsp_mpeg_ts(c.rtsp) == NULL) {
+        exchange(&c);
+    }
+    p->output.has_video = false; /* a description calls all MPEG-TS video */
+    if (!p->output.is_over && demux_run(read_mpeg_ts, on_demuxed, &c, &err) < 0) {
+        pull_fail(&p->output, PULL_FORMAT, err.text);
+    }
+    rtsp_free(c.rtsp);
+    bytes_close(&c.requests);
 }
 
 static void run_hls(struct puller *p)
@@ -146,9 +201,12 @@ static int confine(enum source_protocol protocol, unsigned long memory_bytes, st
 {
     static const int for_srt[] = {SYS_recvmsg,     SYS_sendmsg,    SYS_pselect6,  SYS_getsockname,
                                   SYS_getpeername, SYS_getsockopt, SYS_setsockopt};
+    static const int refused[] = {SYS_uname}; /* FFmpeg's RTP asks for the host name */
     const struct sandbox_options options = {
         .keep_fd = protocol == SOURCE_HLS ? PROCESS_FD : PROCESS_SOCKET_FD,
         .memory_bytes = memory_bytes,
+        .refused = refused,
+        .n_refused = sizeof(refused) / sizeof(refused[0]),
         .allowed = for_srt,
         .n_allowed = protocol == SOURCE_SRT ? sizeof(for_srt) / sizeof(for_srt[0]) : 0};
     (void)signal(SIGPIPE, SIG_IGN);
@@ -157,7 +215,7 @@ static int confine(enum source_protocol protocol, unsigned long memory_bytes, st
     if (protocol == SOURCE_RTSP && fcntl(PROCESS_SOCKET_FD, F_SETFL, O_NONBLOCK) != 0) {
         return error_errno(err, "fcntl");
     }
-    int rc = protocol == SOURCE_RTSP ? 0 : input_libraries_load(err);
+    int rc = input_libraries_load(err);
     return rc < 0 ? rc : sandbox_enter_with(&options, err);
 }
 

@@ -4,7 +4,11 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/text/strbuf.h"
 #include "media/input/pull/text.h"
+
+#define CHALLENGE_MAX 2048
+#define DIGESTS_MAX   3
 
 struct hex {
     char text[2 * AV_HASH_MAX_SIZE + 1];
@@ -21,25 +25,71 @@ static const char *hash_named(const char *algorithm)
     return line_after(algorithm, "SHA-512-256") != NULL ? "SHA512/256" : NULL;
 }
 
-void rtsp_login_offer(struct rtsp_login *l, const char *challenge)
+/* Commas separate both challenges and their parameters (RFC 7235, 4.1). */
+static const char *challenge_end(const char *challenge)
 {
-    struct rtsp_login d = {.method = RTSP_LOGIN_DIGEST};
-    const char *list = line_after(challenge, "Digest");
+    const char *end = line_item_end(challenge, ',');
+    while (*end != '\0') {
+        const char *item = end + strspn(end, ", \t");
+        size_t name_len = strcspn(item, "=, \t");
+        size_t blanks = strspn(item + name_len, " \t");
+        if (line_after(item, "Basic") != NULL || (blanks > 0 && item[name_len + blanks] != '=')) {
+            break;
+        }
+        end = line_item_end(item, ',');
+    }
+    return end;
+}
+
+/* Some cameras have only spaces between the parameters. */
+static void insert_commas(char *list)
+{
+    for (char *at = list; *(at += line_item_end(at, ' ') - at) != '\0'; at++) {
+        if (at > list && strchr("= ", at[-1]) == NULL && at[strspn(at, " ")] != '=') {
+            *at = ',';
+        }
+    }
+}
+
+static bool read_digest(const char *parameters, size_t len, struct rtsp_login *d)
+{
+    char list[CHALLENGE_MAX];
     char qop[64];
-    if (l->method == RTSP_LOGIN_NONE && line_after(challenge, "Basic") != NULL) {
-        l->method = RTSP_LOGIN_BASIC;
+    if (!str_copy_n(list, sizeof(list), parameters, len)) {
+        return false;
     }
-    if (l->method == RTSP_LOGIN_DIGEST || list == NULL) {
-        return;
+    insert_commas(list);
+    *d = (struct rtsp_login){.method = RTSP_LOGIN_DIGEST};
+    (void)line_attribute(list, ',', "algorithm", d->algorithm, sizeof(d->algorithm));
+    (void)line_attribute(list, ',', "realm", d->realm, sizeof(d->realm));
+    d->has_opaque = line_attribute(list, ',', "opaque", d->opaque, sizeof(d->opaque));
+    d->has_qop = line_attribute(list, ',', "qop", qop, sizeof(qop)) && qop[0] != '\0';
+    d->hash = hash_named(d->algorithm);
+    return d->hash != NULL && line_attribute(list, ',', "nonce", d->nonce, sizeof(d->nonce));
+}
+
+unsigned rtsp_login_choose(struct rtsp_login *l, const char *challenges, unsigned choice)
+{
+    struct rtsp_login digests[DIGESTS_MAX];
+    unsigned n = 0;
+    bool has_basic = false;
+    while (*challenges != '\0' && n < DIGESTS_MAX) {
+        const char *start = challenges + strspn(challenges, ", \t");
+        const char *digest = line_after(start, "Digest");
+        challenges = challenge_end(start);
+        has_basic |= line_after(start, "Basic") != NULL;
+        if (digest != NULL && read_digest(digest, (size_t)(challenges - digest), &digests[n])) {
+            n++;
+        }
     }
-    (void)line_attribute(list, ',', "algorithm", d.algorithm, sizeof(d.algorithm));
-    (void)line_attribute(list, ',', "realm", d.realm, sizeof(d.realm));
-    d.has_opaque = line_attribute(list, ',', "opaque", d.opaque, sizeof(d.opaque));
-    d.has_qop = line_attribute(list, ',', "qop", qop, sizeof(qop)) && qop[0] != '\0';
-    d.hash = hash_named(d.algorithm);
-    if (d.hash != NULL && line_attribute(list, ',', "nonce", d.nonce, sizeof(d.nonce))) {
-        *l = d;
+    if (n > 0) {
+        *l = digests[choice % n];
+        return n;
     }
+    if (has_basic) {
+        *l = (struct rtsp_login){.method = RTSP_LOGIN_BASIC};
+    }
+    return has_basic;
 }
 
 /* Of the texts with colons between them. */

@@ -16,8 +16,10 @@ struct rtsp_login {
     uint32_t count;
 };
 
-/* Takes the value of a header WWW-Authenticate, if it is supported and better than the last. */
-void rtsp_login_offer(struct rtsp_login *l, const char *challenge);
+/* Chooses among the values of all headers WWW-Authenticate, joined by commas. `choice` counts the
+ * supported challenges, and wraps. Basic reveals the password, so it only counts without Digest.
+ * Returns their number; with 0, the login is unchanged. */
+unsigned rtsp_login_choose(struct rtsp_login *l, const char *challenges, unsigned choice);
 /* Appends the header Authorization, if there was a challenge. */
 void rtsp_login_put(struct rtsp_login *l, const struct source_address *who, const char *method,
                     const char *url, const char *client_nonce, struct bytes *out);

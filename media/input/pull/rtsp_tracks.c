@@ -1,25 +1,52 @@
 #include "media/input/pull/rtsp_tracks.h"
 
 #include <stdlib.h>
+#include <string.h>
+#include <sys/param.h>
 
-#include "media/codec/bits.h"
-#include "media/input/audio.h"
+#include "base/text/strbuf.h"
+#include "media/input/pull/rtsp_audio.h"
+#include "media/input/pull/text.h"
+#include "media/input/srt/tables.h"
 #include "media/input/whip/clocks.h"
 #include "media/input/whip/decode_times.h"
 #include "media/input/whip/pictures.h"
 
-#define AAC_FRAME_MAX 8192
+#define SETS_MAX      4096
+#define MPEG_TS_MAX   (1U << 20)
+#define EXPLAIN_MS    5000 /* without a first frame */
+#define COMFORT_NOISE 13
+#define TAIL_BYTES    16U
+
+struct track {
+    const struct rtsp_format *format;
+    struct rtp_packet last; /* of its payload, only the tail is kept */
+    uint8_t tail[TAIL_BYTES];
+    bool has_packets;
+    bool has_described_type; /* packets of other types are then metadata */
+    /* Its sequence numbers have risen by one: within a frame, and between frames. */
+    bool is_counting[2];
+};
 
 struct rtsp_tracks {
-    const struct rtsp_format *format; /* of the sound */
+    struct pull_output *output;
+    struct track tracks[RTSP_KINDS];
+    uint16_t sequence;  /* of the last packet of any track or type */
+    int64_t started_ms; /* -1: not yet */
     struct track_clock clocks[RTSP_KINDS];
-    struct tags tags[RTSP_KINDS];
-    uint16_t sequence; /* of the last packet of video */
+
+    struct tags video_tags;
     struct pictures_state pictures;
     struct decode_times decode_times;
-    struct input_audio *pcm; /* NULL: frames pass, as those of RTMP do */
-    struct bytes fragments;  /* of a frame of AAC */
+    bool has_picture, is_video_recognized, is_mpeg_ts;
+    struct bytes mpeg_ts;
+
+    struct rtsp_audio *audio; /* NULL: there is none, or it is not supported */
+    struct rtsp_format detected_audio;
+    unsigned audio_refusal; /* a status; 0: none */
 };
+
+/* --- Video --- */
 
 static void on_picture(void *data, const struct rtp_picture *p)
 {
@@ -33,97 +60,142 @@ static void on_picture(void *data, const struct rtp_picture *p)
     int64_t offset = clock_offset(clock, &t->clocks[RTSP_SOUND], dts, true);
     const struct tags_frame frame = {
         .dts = dts + offset, .pts = pts + offset, .key = p->is_key, .data = p->data, .len = p->len};
-    tags_put(&t->tags[RTSP_VIDEO], &frame);
+    tags_put(&t->video_tags, &frame);
+    t->has_picture = true;
 }
 
-/* --- Sound --- */
-
-/* Further frames of the packet follow this one. */
-static void put_frame(struct rtsp_tracks *t, struct tags_frame *frame, struct cursor *c, size_t len)
+static void open_video(struct rtsp_tracks *t, bool is_hevc)
 {
-    frame->data = cursor_take(c, len);
-    frame->len = len;
-    if (cursor_ok(c)) {
-        tags_put(&t->tags[RTSP_SOUND], frame);
-        frame->dts = TAGS_NO_TIME;
-    }
+    uint8_t sets[SETS_MAX];
+    size_t len = rtsp_format_sets(t->tracks[RTSP_VIDEO].format, sets, sizeof(sets));
+    pictures_close(&t->pictures);
+    pictures_init(&t->pictures, on_picture, t);
+    t->pictures.is_hevc = is_hevc;
+    pictures_describe(&t->pictures, sets, len);
+    t->video_tags.codec = is_hevc ? TAGS_HEVC : TAGS_H264;
 }
 
-/* RFC 3640. Each fragment names the size of the whole frame. */
-static void put_aac(struct rtsp_tracks *t, struct tags_frame *frame, struct cursor *c)
+static void detect_video(struct rtsp_tracks *t, const struct rtp_packet *p)
 {
-    struct bits headers = {.n_bits = cursor_be16(c)};
-    headers.data = cursor_take(c, (headers.n_bits + 7) / 8);
-    while (cursor_ok(c) && cursor_left(c) > 0 && !headers.failed) {
-        size_t len = bits_read(&headers, t->format->size_bits);
-        (void)bits_read(&headers, t->format->index_bits);
-        if (len > cursor_left(c)) {
-            bytes_put(&t->fragments, c->data + c->pos, cursor_left(c));
-            cursor_init(c, t->fragments.data, t->fragments.len);
-            put_frame(t, frame, c, len);
-            return;
-        }
-        put_frame(t, frame, c, len);
-    }
-}
-
-/* RFC 6416, with the configuration in the description. */
-static void put_latm(struct rtsp_tracks *t, struct tags_frame *frame, struct cursor *c)
-{
-    for (size_t len = 0; cursor_ok(c) && cursor_left(c) > 0;) {
-        uint8_t more = cursor_u8(c);
-        len += more;
-        if (more < UINT8_MAX) {
-            put_frame(t, frame, c, len);
-            len = 0;
+    bool is_hevc = false;
+    if (p->len % TS_PACKET_BYTES == 0 && p->payload[0] == TS_SYNC &&
+        p->payload[p->len - TS_PACKET_BYTES] == TS_SYNC && !t->is_video_recognized) {
+        t->is_mpeg_ts = true;
+    } else if (p->len > 4 && memcmp(p->payload, "\0\0\1\xba", 4) == 0) {
+        pull_fail(t->output, PULL_FORMAT, "It sends MPEG-PS. Set it to standard RTP or MPEG-TS.");
+    } else if (pictures_detect_codec(p, &is_hevc)) {
+        t->is_video_recognized = true;
+        if (is_hevc != t->pictures.is_hevc) {
+            open_video(t, is_hevc);
         }
     }
+}
+
+static void put_video(struct rtsp_tracks *t, const struct rtp_packet *p, int64_t arrival_us)
+{
+    if (!t->has_picture && !t->is_mpeg_ts) {
+        detect_video(t, p);
+    }
+    if (t->is_mpeg_ts) {
+        bytes_put(&t->mpeg_ts, p->payload, p->len);
+    } else {
+        pictures_add(&t->pictures, p, arrival_us);
+    }
+}
+
+/* --- Audio --- */
+
+static void open_audio(struct rtsp_tracks *t, const struct rtsp_format *format)
+{
+    rtsp_audio_free(t->audio);
+    t->audio = rtsp_audio_new(format, &t->output->stream);
+    t->tracks[RTSP_SOUND].format = format;
+    t->clocks[RTSP_SOUND].hz = format->hz;
 }
 
 static void put_sound(struct rtsp_tracks *t, const struct rtp_packet *p, int64_t arrival_us)
 {
+    const struct track *track = &t->tracks[RTSP_SOUND];
+    if (!track->has_packets && !track->has_described_type &&
+        rtsp_format_of_audio_type(p->type, &t->detected_audio) &&
+        line_after(track->format->name, t->detected_audio.name) == NULL) {
+        open_audio(t, &t->detected_audio);
+    }
+    if (t->audio == NULL || t->is_mpeg_ts) {
+        return;
+    }
     struct track_clock *clock = &t->clocks[RTSP_SOUND];
-    struct cursor c;
-    if (p->timestamp != clock->timestamp) {
-        bytes_reset(&t->fragments);
-    }
     int64_t time = clock_time(clock, p->timestamp, arrival_us);
-    struct tags_frame frame = {.dts =
-                                   time + clock_offset(clock, &t->clocks[RTSP_VIDEO], time, false),
-                               .data = p->payload,
-                               .len = p->len,
-                               .config = t->format->config,
-                               .config_len = t->format->config_len};
-    cursor_init(&c, p->payload, p->len);
-    if (t->pcm != NULL) {
-        (void)input_audio_put(t->pcm, &frame, false, NULL); /* the picture goes on without it */
-    } else if (t->format->codec == RTSP_AAC) {
-        put_aac(t, &frame, &c);
-    } else if (t->format->codec == RTSP_LATM) {
-        put_latm(t, &frame, &c);
-    } else {
-        put_frame(t, &frame, &c, p->len);
-    }
+    rtsp_audio_put(t->audio, p, time + clock_offset(clock, &t->clocks[RTSP_VIDEO], time, false));
+}
+
+void rtsp_tracks_refuse_audio(struct rtsp_tracks *t, unsigned status)
+{
+    t->audio_refusal = status;
 }
 
 /* --- Packets --- */
 
+static bool is_media(const struct track *track, const struct rtp_packet *p)
+{
+    return p->type == track->format->payload_type ||
+           (!track->has_described_type && p->type != COMFORT_NOISE);
+}
+
+static const uint8_t *tail_of(const struct rtp_packet *p)
+{
+    return p->payload + p->len - MIN(p->len, TAIL_BYTES);
+}
+
+/* The header is not enough, because a counter may stand still. */
+static bool is_duplicate(const struct track *track, const struct rtp_packet *p)
+{
+    const struct rtp_packet *last = &track->last;
+    return p->sequence == last->sequence && p->timestamp == last->timestamp &&
+           p->len == last->len && memcmp(track->tail, tail_of(p), MIN(p->len, TAIL_BYTES)) == 0;
+}
+
+/* Some cameras have one counter for all their tracks, or don't count by one. */
+static void check_sequence(struct rtsp_tracks *t, enum rtsp_kind kind, const struct rtp_packet *p,
+                           bool follows_any)
+{
+    struct track *track = &t->tracks[kind];
+    bool *is_counting = &track->is_counting[p->timestamp != track->last.timestamp];
+    uint16_t step = (uint16_t)(p->sequence - track->last.sequence);
+    if (step == 1) {
+        *is_counting |= track->has_packets;
+    } else if (step > 1 && !follows_any && *is_counting && kind == RTSP_VIDEO) {
+        pictures_lose(&t->pictures);
+    }
+}
+
 void rtsp_tracks_packet(struct rtsp_tracks *t, enum rtsp_kind kind, const uint8_t *data, size_t len,
                         int64_t now_ms)
 {
+    struct track *track = &t->tracks[kind];
     struct rtp_packet p;
-    if (rtp_is_rtcp(data, len) || !rtp_parse(data, len, 0, &p)) {
+    if (!rtp_parse(data, len, 0, &p)) {
         return;
     }
-    if (kind == RTSP_SOUND) {
-        put_sound(t, &p, now_ms * 1000);
-        return;
-    }
-    if ((uint16_t)(p.sequence - t->sequence) > 1) {
-        pictures_lose(&t->pictures);
-    }
+    bool follows_any = (uint16_t)(p.sequence - t->sequence) == 1;
     t->sequence = p.sequence;
-    pictures_add(&t->pictures, &p, now_ms * 1000);
+    if (!is_media(track, &p)) {
+        if ((uint16_t)(p.sequence - track->last.sequence) == 1) {
+            track->last.sequence = p.sequence;
+        }
+        return;
+    }
+    if (is_duplicate(track, &p)) {
+        return;
+    }
+    track->has_described_type = p.type == track->format->payload_type;
+    check_sequence(t, kind, &p, follows_any);
+    if (p.len > 0) {
+        (kind == RTSP_VIDEO ? put_video : put_sound)(t, &p, now_ms * 1000);
+        track->has_packets = true;
+    }
+    track->last = p;
+    memcpy(track->tail, tail_of(&p), MIN(p.len, TAIL_BYTES));
 }
 
 void rtsp_tracks_report(struct rtsp_tracks *t, enum rtsp_kind kind, const uint8_t *data, size_t len)
@@ -135,43 +207,94 @@ void rtsp_tracks_report(struct rtsp_tracks *t, enum rtsp_kind kind, const uint8_
     }
 }
 
-struct rtsp_tracks *rtsp_tracks_new(const struct rtsp_format formats[RTSP_KINDS],
-                                    struct tags_stream *stream)
+struct bytes *rtsp_tracks_mpeg_ts(struct rtsp_tracks *t)
 {
-    static const enum AVCodecID pcm_codecs[] = {[RTSP_ALAW] = AV_CODEC_ID_PCM_ALAW,
-                                                [RTSP_ULAW] = AV_CODEC_ID_PCM_MULAW,
-                                                [RTSP_L16] = AV_CODEC_ID_PCM_S16BE};
-    const struct rtsp_format *video = &formats[RTSP_VIDEO];
-    const struct rtsp_format *sound = &formats[RTSP_SOUND];
-    enum AVCodecID pcm = pcm_codecs[sound->codec];
-    struct rtsp_tracks *t = calloc(1, sizeof(*t));
-    if (t == NULL || (pcm != AV_CODEC_ID_NONE && input_audio_new(pcm, stream, &t->pcm) != 0)) {
-        free(t);
+    return t->is_mpeg_ts ? &t->mpeg_ts : NULL;
+}
+
+/* --- What is not played --- */
+
+/* NULL: there is none. */
+static const char *video_problem(const struct rtsp_tracks *t, bool is_overdue)
+{
+    const struct track *track = &t->tracks[RTSP_VIDEO];
+    const struct rtsp_format *f = track->format;
+    if (t->pictures.is_too_large) {
+        return "Its frames are larger than 4 MiB. Lower its bitrate.";
+    }
+    if (f->codec == RTSP_NO_CODEC || t->has_picture || !is_overdue) {
         return NULL;
     }
-    if (t->pcm != NULL) {
-        input_audio_set_pcm(t->pcm, (int)sound->hz, (int)sound->channels);
+    if (!track->has_packets) {
+        return "It describes video, but sends none.";
     }
-    t->format = sound;
+    if (line_number(f->parameters, ';', "packetization-mode", 0) > 1 ||
+        line_number(f->parameters, ';', "sprop-max-don-diff", 0) > 0) {
+        return "Its video packets are interleaved. Set it to non-interleaved packetization.";
+    }
+    if (f->has_srtp_key) {
+        return "Its video may be encrypted. Switch off SRTP, and use rtsps:// instead.";
+    }
+    if (t->pictures.lacks_sets) {
+        return "Its keyframes and its SDP lack the parameter sets (SPS and PPS).";
+    }
+    return "It sends video, but no complete keyframe of H.264 or HEVC so far.";
+}
+
+void rtsp_tracks_check(struct rtsp_tracks *t, int64_t now_ms)
+{
+    const struct track *audio = &t->tracks[RTSP_SOUND];
+    const char *name = audio->format->name;
+    char text[ERROR_TEXT_MAX];
+    struct strbuf note = strbuf_over(text, sizeof(text));
+    if (t->started_ms < 0) {
+        t->started_ms = now_ms;
+    }
+    bool is_overdue = now_ms - t->started_ms > EXPLAIN_MS;
+    const char *problem = video_problem(t, is_overdue);
+    if (t->is_mpeg_ts) {
+        strbuf_put(&note, audio->has_packets ? "Only the audio inside its MPEG-TS is used." : "");
+    } else if (problem != NULL) {
+        strbuf_put(&note, problem);
+    } else if (t->audio_refusal != 0) {
+        strbuf_printf(&note, "It refuses to send its audio, with status %u.", t->audio_refusal);
+    } else if (t->audio == NULL && name[0] != '\0') {
+        strbuf_printf(&note, RTSP_UNSUPPORTED_AUDIO, name);
+    } else if (t->audio != NULL && rtsp_audio_is_failing(t->audio)) {
+        strbuf_printf(&note, "Its audio can't be decoded as %s. Set it to AAC or G.711.", name);
+    } else if (t->audio != NULL && !audio->has_packets && is_overdue) {
+        strbuf_put(&note, "It describes audio, but sends none.");
+    }
+    pull_note(t->output, text);
+}
+
+struct rtsp_tracks *rtsp_tracks_new(const struct rtsp_format formats[RTSP_KINDS],
+                                    struct pull_output *output)
+{
+    const struct rtsp_format *video = &formats[RTSP_VIDEO];
+    struct rtsp_tracks *t = calloc(1, sizeof(*t));
+    if (t == NULL) {
+        return NULL;
+    }
+    t->output = output;
+    t->started_ms = -1;
+    t->tracks[RTSP_VIDEO].format = video;
     t->clocks[RTSP_VIDEO].hz = video->hz;
-    t->clocks[RTSP_SOUND].hz = sound->hz;
-    tags_init(&t->tags[RTSP_VIDEO], video->codec == RTSP_HEVC ? TAGS_HEVC : TAGS_H264, stream);
-    tags_init(&t->tags[RTSP_SOUND], sound->codec == RTSP_OPUS ? TAGS_OPUS : TAGS_AAC, stream);
-    bytes_init(&t->fragments, AAC_FRAME_MAX);
-    pictures_init(&t->pictures, on_picture, t);
-    t->pictures.is_hevc = video->codec == RTSP_HEVC;
-    pictures_describe(&t->pictures, video->config, video->config_len);
+    t->is_mpeg_ts = video->codec == RTSP_MPEG_TS;
+    bytes_init(&t->mpeg_ts, MPEG_TS_MAX);
+    tags_init(&t->video_tags, TAGS_H264, &output->stream);
+    open_video(t, video->codec == RTSP_HEVC);
+    open_audio(t, &formats[RTSP_SOUND]);
     return t;
 }
 
 void rtsp_tracks_free(struct rtsp_tracks *t)
 {
     if (t != NULL) {
-        tags_close(&t->tags[RTSP_VIDEO]);
-        tags_close(&t->tags[RTSP_SOUND]);
+        tags_close(&t->video_tags);
         pictures_close(&t->pictures);
-        input_audio_free(t->pcm);
-        bytes_close(&t->fragments);
+        bytes_close(&t->mpeg_ts);
+        rtsp_audio_free(t->audio);
         free(t);
     }
 }

@@ -30,7 +30,7 @@ const char *line_after(const char *line, const char *prefix)
     return strncasecmp(line, prefix, n) == 0 ? line + n + strspn(line + n, BLANKS) : NULL;
 }
 
-static const char *item_end(const char *item, char separator)
+const char *line_item_end(const char *item, char separator)
 {
     for (bool is_quoted = false; *item != '\0' && (is_quoted || *item != separator); item++) {
         is_quoted = is_quoted != (*item == '"');
@@ -43,7 +43,7 @@ bool line_attribute(const char *list, char separator, const char *name, char *re
 {
     ret_value[0] = '\0';
     while (*list != '\0') {
-        const char *end = item_end(list, separator);
+        const char *end = line_item_end(list, separator);
         const char *value = line_after(list + strspn(list, BLANKS), name);
         value = value != NULL ? line_after(value, "=") : NULL;
         if (value != NULL && value[0] == '"') {

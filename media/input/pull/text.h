@@ -10,6 +10,8 @@
 char *line_next(char **rest);
 /* The text behind the prefix, which may have any case, and behind blanks. NULL: another start. */
 const char *line_after(const char *line, const char *prefix);
+/* The next separator outside quotes, or the end of the text. */
+const char *line_item_end(const char *item, char separator);
 /* Finds NAME=VALUE or NAME="VALUE" in a list. False: absent or too long; the value is then "". */
 bool line_attribute(const char *list, char separator, const char *name, char *ret_value,
                     size_t size);

@@ -1,5 +1,5 @@
 /* What a node and `weir pull` exchange beside AUDIO, VIDEO and PACE of media/input/wire.h. The
- * caller is 0, or for the last three the number of a fetch. "|" is a NUL.
+ * caller is 0, or for 68 to 70 the number of a fetch. "|" is a NUL.
  *
  *   type         from     number              data
  *   65 OPEN      node     SRT's latency, ms   URL | user | password |
@@ -8,6 +8,9 @@
  *   68 FETCH     process  enum pull_file      first byte (8), bytes or 0 for all (8), URL
  *   69 BODY      node     0                   the next piece of the answer; of a redirect, its URL
  *   70 FETCHED   node     status of HTTP, or 0
+ *   71 NOTE      process  0                   what can't be played at the moment, or nothing
+ *   72 TEARDOWN  process  0                   what the node sends to the camera when it disconnects
+ *   73 RESUME    both     0                   text for the next process, which gets it before OPEN
  *
  * Pure. */
 #ifndef MEDIA_INPUT_PULL_WIRE_H
@@ -17,6 +20,7 @@
 
 #define PULL_FETCHES   2 /* at a time */
 #define PULL_FETCH_MAX (64u << 20)
+#define PULL_TEXT_MAX  (32u << 10) /* of TEARDOWN and RESUME */
 
 enum pull_wire_type {
     PULL_WIRE_OPEN = 65,
@@ -25,6 +29,9 @@ enum pull_wire_type {
     PULL_WIRE_FETCH,
     PULL_WIRE_BODY,
     PULL_WIRE_FETCHED,
+    PULL_WIRE_NOTE,
+    PULL_WIRE_TEARDOWN,
+    PULL_WIRE_RESUME,
 };
 #define PULL_MESSAGE(name, ...)                                                                    \
     (&(const struct input_message){.type = (enum input_wire_type)PULL_WIRE_##name, __VA_ARGS__})

@@ -56,8 +56,11 @@ bool rtp_parse(const uint8_t *data, size_t len, uint8_t counter_id, struct rtp_p
     (void)cursor_take(&c, 4 * (size_t)(flags & 15));
     p.counter = (flags & HAS_EXTENSION) != 0 ? take_counter(&c, counter_id) : -1;
     size_t padding = (flags & HAS_PADDING) != 0 ? data[len - 1] : 0;
-    if (!cursor_ok(&c) || flags >> 6 != VERSION || padding > cursor_left(&c)) {
+    if (!cursor_ok(&c) || flags >> 6 != VERSION) {
         return false;
+    }
+    if (padding > cursor_left(&c)) {
+        padding = 0; /* the flag is wrong */
     }
     p.payload = data + c.pos;
     p.len = cursor_left(&c) - padding;

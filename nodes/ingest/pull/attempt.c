@@ -2,7 +2,6 @@
 
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "base/logging.h"
 #include "base/text/strbuf.h"
@@ -15,6 +14,7 @@
 #define DIAL_MS       10000
 #define START_MS      (INTAKE_KEY_MS + 10000)
 #define REDIRECTS_MAX 5
+#define RESUMES_MAX   4
 
 enum phase { PHASE_ADMITTING, PHASE_DIALLING, PHASE_STARTING, PHASE_FLOWING, PHASE_OVER };
 
@@ -26,9 +26,12 @@ struct attempt {
     void *data;
     struct source_address address;
     enum phase phase;
-    unsigned phase_ms, redirects;
+    unsigned phase_ms, redirects, resumes;
     struct env_timer timer;
     struct outbound *outbound;
+    int socket_fd;                  /* shared with the process; -1: none */
+    struct bytes teardown, resumed; /* the data of those messages */
+    char note[INPUT_TEXT_MAX];
     struct child child;
     struct fetch fetches[PULL_FETCHES];
     struct token_bucket fetched, played;
@@ -63,7 +66,13 @@ static void disconnect(struct attempt *a)
         fetch_close(&a->fetches[i]);
     }
     child_stop(&a->child);
-    outbound_free(a->outbound);
+    if (a->socket_fd >= 0) {
+        outbound_finish(a->outbound, a->socket_fd, a->teardown.data, a->teardown.len);
+    } else {
+        outbound_free(a->outbound);
+    }
+    bytes_reset(&a->teardown);
+    a->socket_fd = -1;
     a->outbound = NULL;
 }
 
@@ -125,6 +134,17 @@ static void on_redirect(struct attempt *a, const struct input_message *m)
     enter(a, PHASE_DIALLING);
 }
 
+static void on_resume(struct attempt *a, const struct input_message *m)
+{
+    if (a->resumes++ == RESUMES_MAX) {
+        fail(a, "login", "");
+        return;
+    }
+    bytes_put(&a->resumed, m->data, m->len);
+    disconnect(a);
+    enter(a, PHASE_DIALLING);
+}
+
 static void on_media(struct attempt *a, const struct input_message *m)
 {
     if (a->phase == PHASE_STARTING) {
@@ -161,10 +181,21 @@ static bool on_message(struct attempt *a, const struct input_message *m)
         fetch_start(&a->fetches[m->caller], m)) {
         return true;
     }
+    if (type == PULL_WIRE_NOTE) {
+        input_wire_text(m, a->note);
+        return true;
+    }
+    if (type == PULL_WIRE_TEARDOWN && a->address.protocol == SOURCE_RTSP) {
+        bytes_reset(&a->teardown);
+        bytes_put(&a->teardown, m->data, m->len);
+        return true;
+    }
     if (type == PULL_WIRE_FAILED) {
         on_failed(a, m);
     } else if (type == PULL_WIRE_REDIRECT && a->phase == PHASE_STARTING) {
         on_redirect(a, m);
+    } else if (type == PULL_WIRE_RESUME && a->phase == PHASE_STARTING) {
+        on_resume(a, m);
     } else {
         fail(a, "internal", "");
     }
@@ -239,6 +270,11 @@ static const char *spawn(struct attempt *a, int socket_fd)
     }
     a->is_patient = false;
     enter(a, PHASE_STARTING);
+    if (a->resumed.len > 0) {
+        child_send_message(&a->child,
+                           PULL_MESSAGE(RESUME, .data = a->resumed.data, .len = a->resumed.len));
+    }
+    bytes_reset(&a->resumed);
     send_address(a);
     return NULL;
 }
@@ -267,9 +303,8 @@ static const char *check_dialling(struct attempt *a)
         return a->phase_ms > DIAL_MS ? outbound_timeout_problem(a->outbound)
                                      : outbound_problem(a->outbound);
     }
-    const char *problem = spawn(a, fd);
-    (void)close(fd);
-    return problem;
+    a->socket_fd = fd;
+    return spawn(a, fd);
 }
 
 static void on_tick(struct env_timer *timer)
@@ -289,7 +324,7 @@ static void on_tick(struct env_timer *timer)
         problem = "no_key_frame";
     }
     if (problem != NULL) {
-        fail(a, problem, "");
+        fail(a, problem, a->note);
     }
 }
 
@@ -335,6 +370,8 @@ static void publisher_free(struct publisher *p)
     hang_up(p);
     env_timer_close(&a->timer);
     child_close(&a->child);
+    bytes_close(&a->teardown);
+    bytes_close(&a->resumed);
     free(a);
 }
 
@@ -360,6 +397,9 @@ struct attempt *attempt_start(const struct attempt_context *context, const char 
     a->context = context;
     a->address = source->address;
     a->timer.data = a;
+    a->socket_fd = -1;
+    bytes_init(&a->teardown, PULL_TEXT_MAX);
+    bytes_init(&a->resumed, PULL_TEXT_MAX);
     if (context->seat(context->seat_data, &a->base) != 0) {
         return NULL;
     }
@@ -368,6 +408,11 @@ struct attempt *attempt_start(const struct attempt_context *context, const char 
     session_publish_trusted(a->base.session, channel, RANK_PULL);
     enter(a, PHASE_ADMITTING);
     return a;
+}
+
+const char *attempt_note(const struct attempt *a)
+{
+    return a->note;
 }
 
 bool attempt_is_flowing(const struct attempt *a)

@@ -1,7 +1,7 @@
 /* One connection to a channel's source, as a publisher. Its session owns it.
  *
  *   ADMITTING -> DIALLING -> STARTING -> FLOWING       any of them -> OVER
- *                   ^------------'  a redirect
+ *                   ^------------'  a redirect, or a log-in that needs a new connection
  *
  * The source is contacted only after the session has admitted the channel. The node connects, and a
  * sandboxed process parses (media/input/pull/puller.h). It is not trusted. Loop thread. */
@@ -29,6 +29,8 @@ struct attempt *attempt_start(const struct attempt_context *context, const char 
                               void *data);
 /* "connecting", "standby" or "live". */
 const char *attempt_state(const struct attempt *a, const char *channel);
+/* What of the source is not played, and why; or "". */
+const char *attempt_note(const struct attempt *a);
 bool attempt_is_flowing(const struct attempt *a);
 /* The callback does not run. May be NULL. */
 void attempt_stop(struct attempt *a, bool ends_broadcast);

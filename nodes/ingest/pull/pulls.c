@@ -341,6 +341,8 @@ static void serve_status(void *data, struct incoming *call, const void *message)
         reply.state = message_text("failed");
         reply.problem = f.problem;
         reply.detail = f.detail;
+    } else if (attempt != NULL) {
+        reply.detail = message_text(attempt_note(attempt));
     }
     call_reply(call, &reply.base);
 }

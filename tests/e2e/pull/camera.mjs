@@ -8,13 +8,13 @@ import { createServer as createTlsServer } from 'node:tls';
 export const FRAME_RATE = 10;
 const PIECE_BYTES = 500;
 const SAMPLES = 8000 / FRAME_RATE;
-const CHALLENGE = 'realm="a, b", nonce="n", qop="auth"';
-const START_CODE = Buffer.from([0, 0, 0, 1]);
+export const CHALLENGE = 'realm="a, b", nonce="n", qop="auth"';
+export const START_CODE = Buffer.from([0, 0, 0, 1]);
 
-const lavfi = (args) =>
+export const lavfi = (args) =>
   execFileSync('ffmpeg', `-v error -f lavfi -i ${args} -`.split(/\s+/), { maxBuffer: 1 << 26 });
 const typeOf = (unit) => unit[0] & 31;
-const isSet = (unit) => [7, 8].includes(typeOf(unit));
+export const isSet = (unit) => [7, 8].includes(typeOf(unit));
 
 /** One key frame and its followers, each as NAL units, and a second of 440 Hz in A-law. */
 export function footage(seconds) {
@@ -33,7 +33,7 @@ export function footage(seconds) {
   return { frames, sound: lavfi('sine=sample_rate=8000 -t 1 -f alaw') };
 }
 
-function fragments(unit) {
+export function fragments(unit) {
   if (unit.length <= PIECE_BYTES) return [unit];
   const pieces = [];
   for (let at = 1; at < unit.length; at += PIECE_BYTES) {
@@ -52,6 +52,9 @@ function fragments(unit) {
  * - `sets`: only in the 'description', only in the 'stream', or 'glued' to the key frame
  * - `codec`, `moreSdp`, `isMute`, `marksAll`; `clock`: its speed
  * - `runsFree`: a connection begins at any picture, not with a key frame
+ * - `challenges`: values of WWW-Authenticate; `closesAfter401`; `headers`: of DESCRIBE
+ * - `paths`: a pattern for the URLs that SETUP accepts
+ * - any method, such as `editSdp` and `editPacket`
  */
 export class Camera {
   sockets = new Set();
@@ -103,6 +106,7 @@ export class Camera {
           `content-length: ${body.length}`,
         ];
         socket.write(`${head.join('\r\n')}\r\n\r\n${body}`);
+        if (status === 401 && this.closesAfter401) socket.removeAllListeners('data').end();
       }
     });
   }
@@ -139,11 +143,14 @@ export class Camera {
     if (this.redirect) return [302, [`Location: ${this.redirect}`]];
     if (this.password && !this.admits(request)) {
       const scheme = this.algorithm === 'Basic' ? 'Basic' : 'Digest';
-      return [401, [`WWW-Authenticate: ${scheme} ${CHALLENGE}, algorithm=${this.algorithm}`]];
+      const challenges = this.challenges ?? [`${scheme} ${CHALLENGE}, algorithm=${this.algorithm}`];
+      return [401, challenges.map((value) => `WWW-Authenticate: ${value}`)];
     }
-    if (method === 'DESCRIBE') return [this.status ?? 200, [], this.description()];
+    if (method === 'DESCRIBE')
+      return [this.status ?? 200, this.headers, this.editSdp(this.description())];
     if (method === 'SETUP') {
-      const channels = url.endsWith('/video') ? '4-5' : '6-7';
+      if (this.paths?.test(url) === false) return [404];
+      const channels = { video: '4-5', talk: '8-9' }[/video|talk/.exec(url)] ?? '6-7';
       return [
         200,
         [
@@ -164,16 +171,40 @@ export class Camera {
     return units.filter((unit) => this.sets !== 'description' || !isSet(unit));
   }
 
+  editSdp(text) {
+    return text;
+  }
+
+  /** Returns the packets to send in its place. */
+  editPacket(packet) {
+    return [packet];
+  }
+
+  payloadsOf(n) {
+    return this.unitsOf(n).flatMap(fragments);
+  }
+
+  /** The audio packets that follow frame `n`. */
+  audioOf(n) {
+    const at = (n % FRAME_RATE) * SAMPLES;
+    const payload = this.sound.subarray(at, at + SAMPLES);
+    return [{ type: 8, time: n * SAMPLES + 12345678, payload }];
+  }
+
   play(socket) {
     const sequences = { 4: 65500, 6: 9 };
-    const send = (channel, isMarked, time, payload) => {
+    const write = ({ channel, type, isMarked, sequence, time, payload }) => {
       const head = Buffer.alloc(16);
-      head.set([36, channel, 0, 0, 0x80, (isMarked ? 0x80 : 0) | (channel === 4 ? 96 : 8)]);
+      head.set([36, channel, 0, 0, 0x80, (isMarked ? 0x80 : 0) | type]);
       head.writeUInt16BE(12 + payload.length, 2);
-      head.writeUInt16BE(sequences[channel]++ & 0xffff, 6);
+      head.writeUInt16BE(sequence & 0xffff, 6);
       head.writeUInt32BE(time >>> 0, 8);
       socket.write(Buffer.concat([head, payload]));
     };
+    const send = (packet) =>
+      this.editPacket({ ...packet, n, sequence: sequences[packet.channel]++ }, sequences).forEach(
+        write,
+      );
     const zeroMs = this.runsFree ? 0 : performance.now();
     const due = () => ((performance.now() - zeroMs) * FRAME_RATE * this.clock) / 1000;
     let n = Math.floor(due());
@@ -181,11 +212,11 @@ export class Camera {
       socket.cork();
       for (; n < due() && !this.isFrozen; n++) {
         const time = (n * 90000) / FRAME_RATE - 200_000; // it wraps soon
-        const packets = this.unitsOf(n).flatMap(fragments);
-        packets.forEach((p, i) => send(4, this.marksAll || i === packets.length - 1, time, p));
-        const at = (n % FRAME_RATE) * SAMPLES;
-        if (!this.isMute)
-          send(6, false, n * SAMPLES + 12345678, this.sound.subarray(at, at + SAMPLES));
+        this.payloadsOf(n).forEach((payload, i, all) => {
+          const isMarked = this.marksAll || i === all.length - 1;
+          send({ channel: 4, type: 96, isMarked, time, payload });
+        });
+        if (!this.isMute) this.audioOf(n).forEach((packet) => send({ ...packet, channel: 6 }));
       }
       socket.uncork();
     }, 50);

@@ -1,5 +1,6 @@
 /* Payloads of H.264. Each follows a byte with its time, marker and loss, and one of length. */
 #include <assert.h>
+#include <string.h>
 
 #include "media/codec/nal.h"
 #include "media/input/whip/decode_times.h"
@@ -14,7 +15,7 @@ static void on_picture(void *times, const struct rtp_picture *p)
     cursor_init(&c, p->data, p->len);
     while (cursor_left(&c) > 0) {
         bool is_whole = nal_next(&c, CODEC_H264, &unit);
-        assert(is_whole);
+        assert(is_whole && memmem(unit.data, unit.len, "\0\0\1", 3) == NULL);
     }
     int64_t dts = decode_times_next(times, p->timestamp, p->is_key, p->may_reorder);
     assert(dts <= p->timestamp && (p->is_key || !p->follows_gap));

@@ -49,9 +49,10 @@ static unsigned play_camera(size_t piece)
     size_t len = read_file("tests/fuzz/corpus/pull_rtsp/h264_pcma");
     struct pull_output output;
     struct bytes requests;
+    assert_int_equal(input_libraries_load(NULL), 0);
     bytes_init(&requests, 65536);
     pull_output_init(&output);
-    struct rtsp *r = rtsp_new(&address, 1, &requests, &output, 1);
+    struct rtsp *r = rtsp_new(&address, "", 1, &requests, &output, 1);
     for (size_t used = 0, end = len % piece; r != NULL && end <= len; end += piece) {
         used += rtsp_receive(r, file + used, end - used);
     }
@@ -82,6 +83,30 @@ static void camera__survives_each_failed_allocation(void **state)
     } while (countdown == 0);
     countdown = 0;
     assert_true(failing > 5 && n == CAMERA_PICTURES);
+}
+
+static void note_teardown_and_resume__match_their_golden_file(void **state)
+{
+    static const char responses[] = "RTSP/1.0 200 OK\n\n"
+                                    "RTSP/1.0 200 OK\nContent-Length: 20\n\nm=video 0 RTP/AVP 96"
+                                    "RTSP/1.0 200 OK\nSession: 7\n\n"
+                                    "RTSP/1.0 401 No\nWWW-Authenticate: Basic\n\n";
+    const struct source_address address = {.url = "rtsp://camera/", .user = "a"};
+    struct pull_output output;
+    struct bytes requests;
+    (void)state;
+    bytes_init(&requests, 65536);
+    pull_output_init(&output);
+    struct rtsp *r = rtsp_new(&address, "", 1, &requests, &output, 1);
+    pull_note(&output, "It is sent once.");
+    pull_note(&output, "It is sent once.");
+    (void)rtsp_receive(r, (const uint8_t *)responses, strlen(responses));
+    rtsp_closed(r);
+    assert_int_equal(output.wire.len, read_file("tests/golden/pull/rtsp.bin"));
+    assert_memory_equal(output.wire.data, file, output.wire.len);
+    rtsp_free(r);
+    pull_output_close(&output);
+    bytes_close(&requests);
 }
 
 static void fetch__matches_its_golden_file(void **state)
@@ -134,6 +159,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(camera__plays_however_its_bytes_are_divided),
         cmocka_unit_test(camera__survives_each_failed_allocation),
+        cmocka_unit_test(note_teardown_and_resume__match_their_golden_file),
         cmocka_unit_test(fetch__matches_its_golden_file),
         cmocka_unit_test(master__gives_the_best_h264_and_its_default_sound),
         cmocka_unit_test(packed_sound__has_the_time_of_its_id3_tag),
