@@ -13,7 +13,8 @@
 static void print_broadcast(const json_t *b)
 {
     json_int_t seconds = admin_number(b, "duration_ms") / 1000;
-    printf("%s  %s  %3d:%02d:%02d%s", admin_text(b, "broadcast"), admin_day(b, "started_ms").text,
+    const char *date = json_object_get(b, "date_ms") != NULL ? "date_ms" : "started_ms";
+    printf("%s  %s  %3d:%02d:%02d%s", admin_text(b, "broadcast"), admin_day(b, date).text,
            (int)(seconds / 3600), (int)(seconds / 60 % 60), (int)(seconds % 60),
            admin_flag(b, "live") ? "  live" : "");
     if (admin_flag(b, "has_gaps") && !admin_flag(b, "live")) { /* scripts expect "live" last */

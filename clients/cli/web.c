@@ -11,6 +11,7 @@
 struct web_call {
     int status; /* HTTP, or negative */
     json_t *answer;
+    struct http_body *range; /* instead, with status 206 */
 };
 
 /* Fails only if the files of TLS are unusable. */
@@ -37,7 +38,9 @@ static enum cli_exit call_node(struct web_call *c, const struct cli_cluster *clu
         .response_max = WEB_ANSWER_MAX,
     };
     *c = (struct web_call){.status = blocking_http(sockets, &options, &response)};
-    if (response != NULL) {
+    if (response != NULL && c->status == 206) {
+        c->range = http_body_ref(response);
+    } else if (response != NULL) {
         c->answer = json_loadb((const char *)response->data, response->len, 0, NULL);
     }
     http_body_unref(response);
@@ -107,8 +110,8 @@ static void refuse_if_incomplete(struct web_call *c)
                           "a part of the list is unavailable; `weir cluster` shows the nodes");
 }
 
-enum cli_exit web_ask(const struct cli_cluster *cluster, const struct web_ask *ask,
-                      json_t **ret_answer)
+static enum cli_exit call_any(const struct cli_cluster *cluster, const struct web_ask *ask,
+                              struct web_call *ret_call)
 {
     struct web_call c = {0};
     unsigned first = ask->node < 0 ? 0 : (unsigned)ask->node;
@@ -123,8 +126,8 @@ enum cli_exit web_ask(const struct cli_cluster *cluster, const struct web_ask *a
             return rv;
         }
         refuse_if_incomplete(&c);
-        if (c.status >= 200 && c.status < 300 && c.answer != NULL) {
-            *ret_answer = c.answer;
+        if (c.status >= 200 && c.status < 300 && (c.answer != NULL || c.range != NULL)) {
+            *ret_call = c;
             return CLI_OK;
         }
         if (i + 1 == end || !try_next(&c, ask)) {
@@ -134,6 +137,31 @@ enum cli_exit web_ask(const struct cli_cluster *cluster, const struct web_ask *a
         }
     }
     return CLI_FAILED;
+}
+
+enum cli_exit web_ask(const struct cli_cluster *cluster, const struct web_ask *ask,
+                      json_t **ret_answer)
+{
+    struct web_call c = {0};
+    enum cli_exit rv = call_any(cluster, ask, &c);
+    if (rv == CLI_OK) {
+        http_body_unref(c.range);
+        *ret_answer = c.answer;
+    }
+    return rv;
+}
+
+enum cli_exit web_ask_bytes(const struct cli_cluster *cluster, const struct web_ask *ask,
+                            struct http_body **ret_bytes)
+{
+    struct web_call c = {0};
+    enum cli_exit rv = call_any(cluster, ask, &c);
+    json_decref(c.answer);
+    if (rv == CLI_OK && c.range == NULL) {
+        return cli_fail(CLI_FAILED, "%s: the node ignores the range", ask->path);
+    }
+    *ret_bytes = c.range;
+    return rv;
 }
 
 int web_get(const struct cli_cluster *cluster, const struct config_address *at, const char *path,

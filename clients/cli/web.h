@@ -22,6 +22,9 @@ struct web_ask {
  * stderr. */
 enum cli_exit web_ask(const struct cli_cluster *cluster, const struct web_ask *ask,
                       json_t **ret_answer);
+/* The same for a request with a Range header; unref the bytes. */
+enum cli_exit web_ask_bytes(const struct cli_cluster *cluster, const struct web_ask *ask,
+                            struct http_body **ret_bytes);
 /* GET from one node; prints nothing on stderr. Returns the HTTP status, or a negative code. The
  * answer's JSON (call json_decref) is NULL when there is none. */
 int web_get(const struct cli_cluster *cluster, const struct config_address *at, const char *path,

@@ -17,6 +17,7 @@
 #include "net/http/internal.h"
 #include "net/http/pieces.h"
 #include "net/http/relayed.h"
+#include "net/http/tus.h"
 
 #define PRIVATE_HEADER  "Cache-Control: private, no-store\r\n"
 #define TEXT_ANSWER_MAX 2048
@@ -37,7 +38,7 @@ struct http_exchange *exchange_new(struct http_conn *conn, const void *head, siz
         ex->client = http_networks_client(&conn->server->proxies, &ex->head);
     }
     if (*ret_status == 0) {
-        pieces_override_method(&ex->head);
+        tus_begin(ex);
         http_check_token(ex);
     }
     return ex;
@@ -506,7 +507,8 @@ void exchange_end(struct http_exchange *ex, struct http_conn *conn)
 
 bool exchange_is_bodiless(const struct http_exchange *ex, int status)
 {
-    return status == 204 || status == 304 || strcmp(http_method(ex), "HEAD") == 0;
+    return status == 204 || status == 304 || ex->came_as_head ||
+           strcmp(http_method(ex), "HEAD") == 0;
 }
 
 static void send_answer(struct http_exchange *ex, const struct http_answer *a)
@@ -552,11 +554,16 @@ void exchange_answer(struct http_exchange *ex, const struct http_answer *a)
         return;
     }
     struct http_answer completed = *a;
-    struct bytes room;
+    struct bytes room, tus_room;
+    bytes_init(&tus_room, HTTP_HEAD_MAX);
     bytes_init(&room, strlen(a->headers) + HTTP_HEAD_MAX);
     const char *headers = caching_complete(ex, a->status, a->headers, &room);
     completed.headers = headers != NULL ? headers : PRIVATE_HEADER;
+    if (ex->is_tus) {
+        tus_complete(ex, &completed, &tus_room);
+    }
     send_answer(ex, &completed);
+    bytes_close(&tus_room);
     bytes_close(&room);
 }
 

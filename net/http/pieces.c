@@ -259,18 +259,6 @@ static void on_timer(struct env_timer *timer)
 
 /* --- The client's request --- */
 
-void pieces_override_method(struct http_head *head)
-{
-    if (strcmp(head->text + head->method, "POST") != 0 ||
-        http_head_field(head, "Tus-Resumable") == NULL) {
-        return;
-    }
-    const char *method = http_head_field(head, "X-HTTP-Method-Override");
-    if (method != NULL && (strcmp(method, "PATCH") == 0 || strcmp(method, "DELETE") == 0)) {
-        head->method = (uint16_t)(method - head->text);
-    }
-}
-
 static bool is_shared_field(const char *name)
 {
     static const char *const own[] = {OFFSET_FIELD, "Content-Length", "Transfer-Encoding", "Expect",

@@ -20,8 +20,6 @@
 #define PIECES_WAIT_US 5000000
 
 void pieces_init(struct http_server *server);
-/* Applies X-HTTP-Method-Override to a POST of tus. */
-void pieces_override_method(struct http_head *head);
 
 /* Sets ex->pieces. False: the body must be read whole, also for lack of memory. */
 bool pieces_begin(struct http_exchange *ex);

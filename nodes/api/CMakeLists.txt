@@ -1,5 +1,5 @@
 weir_layer(nodes/api
-  DEPS base config proto log net store media clients/log views nodes/upstream nodes/homes nodes/shared
+  DEPS base config proto log net store media media/input clients/log views nodes/upstream nodes/homes nodes/shared
   PKGS jansson libsodium libcurl libprotobuf-c sqlite3 openssl)
 include(notify/texts.cmake)
 

@@ -45,6 +45,8 @@ struct cue captions_as_spoken(const struct live_cue *cue);
 /* --- live.c, upload.c --- */
 int captions_fold_cue(struct lifecycle_fold *f, const Weir__CaptionCue *m);
 int captions_fold_track(struct lifecycle_fold *f, const Weir__CaptionTrack *m);
+/* The same for an unfinished upload that has all its segments. */
+int captions_fold_converted(struct lifecycle_fold *f, uint64_t id, const Weir__CaptionTrack *m);
 
 /* --- erase.c --- */
 bool captions_touch_cut(const struct recording *r, const struct cue *cue);

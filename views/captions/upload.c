@@ -128,12 +128,27 @@ static int take_piece(struct lifecycle_fold *f, struct recording *r, const Weir_
     return rc;
 }
 
+static bool is_valid(const Weir__CaptionTrack *m)
+{
+    return cue_language_valid(m->language) && m->piece < PIECES_MAX &&
+           m->cues.len <= CAPTION_PIECE_BYTES && (m->cues.len > 0 || (!m->more && m->piece == 0));
+}
+
+int captions_fold_converted(struct lifecycle_fold *f, uint64_t id, const Weir__CaptionTrack *m)
+{
+    struct recording r;
+    if (!is_valid(m) || m->cues.len == 0) {
+        return VERDICT_MALFORMED;
+    }
+    int rc = recording_load(f->txn, f->name, id, &r);
+    return rc == 0 ? take_piece(f, &r, m) : recording_verdict(rc);
+}
+
 int captions_fold_track(struct lifecycle_fold *f, const Weir__CaptionTrack *m)
 {
     struct recording r;
     struct caption_track track;
-    if (!cue_language_valid(m->language) || m->piece >= PIECES_MAX ||
-        m->cues.len > CAPTION_PIECE_BYTES || (m->cues.len == 0 && (m->more || m->piece > 0))) {
+    if (!is_valid(m)) {
         return VERDICT_MALFORMED;
     }
     int rc = recording_of_record(f, m->broadcast_id, &r);

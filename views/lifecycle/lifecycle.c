@@ -12,6 +12,7 @@
 #include "views/ladder/priv.h"
 #include "views/limits/reservations.h"
 #include "views/origin/priv.h"
+#include "views/recording/details.h"
 #include "views/recording/priv.h"
 #include "views/statistics/priv.h"
 #include "views/text.h"
@@ -53,6 +54,7 @@ static int fold_reservation(struct lifecycle_fold *f, const Weir__Reservation *m
     X(CHAPTER_DELETE, 15, recording_fold_chapter_delete, RESTORE_SPECIAL, EVENT_NONE, VIDEO_ANY)   \
     X(LADDER_MEDIA, 15, ladder_fold_media, RESTORE_UNDO, EVENT_NONE, VIDEO_NONE)                   \
     X(LADDER_END, 15, ladder_fold_end, RESTORE_UNDO, EVENT_NONE, VIDEO_ANY)                        \
+    X(RECORDING_EDIT, 15, recording_fold_edit, RESTORE_UNDO, EVENT_NONE, VIDEO_ANY)                \
     /* The records of uploads and captions concern only the channel's owner. */                    \
     X(UPLOAD_CREATE, 14, upload_fold_create, RESTORE_UNDO, EVENT_NONE, VIDEO_NONE)                 \
     X(UPLOAD_PIECE, 14, upload_fold_piece, RESTORE_UNDO, EVENT_NONE, VIDEO_NONE)                   \

@@ -132,6 +132,7 @@ const struct view_table *const lifecycle_tables[] = {
     &follows_sweeps,
     &upload_states,
     &upload_pieces,
+    &recording_details,
     &lifecycle_reservations,
     &lifecycle_reservation_ends,
     &rerun_cues,

@@ -76,7 +76,7 @@ static bool is_wanted(const struct walk *w, const struct table_media *media)
         return false;
     }
     if (media->storage == FILES_TEMPORARY) {
-        return w->only_channel == NULL;
+        return w->only_channel == NULL || (w->anywhere && r->broadcast.ended_ms != 0);
     }
     if (media->storage == FILES_ON_DISKS) {
         return w->only_channel == NULL || w->anywhere;

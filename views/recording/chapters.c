@@ -126,12 +126,21 @@ int recording_hide_cut_texts(struct recording *r, struct lifecycle_info *info)
 
 /* --- The fold --- */
 
+int recording_put_chapter(struct lifecycle_fold *f, uint64_t id, int64_t at_ms, const char *title,
+                          const char *category)
+{
+    struct bytes b;
+    bytes_init(&b, LIFECYCLE_VALUE_MAX);
+    text_put(&b, title);
+    text_put(&b, category);
+    return view_put_bytes(f->txn, KEY(recording_chapter_marks, f->name, id, at_ms), &b);
+}
+
 int recording_add_chapter(struct lifecycle_fold *f, const Weir__BroadcastInfo *m)
 {
     struct recording r = {.txn = f->txn, .channel = f->name, .id = m->broadcast_id};
     const Weir__PublishedEnd *end = lifecycle_published_if_valid(f, m->published);
     struct recording_span whole;
-    struct bytes b;
     int rc = recording_whole(&r, &whole);
     if (rc != 0 && rc != WEIR_ENOTFOUND) {
         return rc;
@@ -141,10 +150,7 @@ int recording_add_chapter(struct lifecycle_fold *f, const Weir__BroadcastInfo *m
         at_ms = (end->position_us + end->duration_us) / 1000;
     }
     at_ms = at_ms < FIRST_CHAPTER_MS ? 0 : at_ms;
-    bytes_init(&b, LIFECYCLE_VALUE_MAX);
-    text_put(&b, m->title);
-    text_put(&b, m->category);
-    return view_put_bytes(f->txn, KEY(recording_chapter_marks, f->name, r.id, at_ms), &b);
+    return recording_put_chapter(f, r.id, at_ms, m->title, m->category);
 }
 
 static int remove_chapter(const struct recording *r, int64_t at_ms)

@@ -6,6 +6,7 @@
 #include "views/captions/priv.h"
 #include "views/origin/priv.h"
 #include "views/recording/priv.h"
+#include "views/upload/priv.h"
 
 #define IN_FLIGHT_US  1000000 /* from the encoder to the log */
 #define BACKLOG_MS    30000   /* the most that a new worker replays */
@@ -247,7 +248,11 @@ int recording_fold_cut(struct lifecycle_fold *f, const Weir__BroadcastCut *m)
         return rc;
     }
     rc = apply_cut(f, &r, cut, to_now);
-    return rc == 0 && !m->is_loss ? copies_on_cut(f, r.id, &cut) : rc;
+    if (rc != 0 || m->is_loss) {
+        return rc;
+    }
+    rc = upload_on_cut(f, r.id);
+    return rc == 0 ? copies_on_cut(f, r.id, &cut) : rc;
 }
 
 /* --- Copies --- */

@@ -146,7 +146,7 @@ int recording_discards(struct recording *r, const struct lifecycle_channel *live
         return is_piece ? upload_piece_has_lost(r, file, f.number) : 0;
     }
     if (is_piece) {
-        return 1;
+        return upload_piece_is_unused(r, file, f.number);
     }
     if ((r->deleted && r->n_clips == 0) || (r->moved && !in_bucket)) {
         return 1;

@@ -112,6 +112,9 @@ int recording_fold_chapter_delete(struct lifecycle_fold *f, const Weir__ChapterD
 int recording_hide_cut_texts(struct recording *r, struct lifecycle_info *info);
 /* A title that a person has chosen counts, even if a cut chapter has the same one. */
 int recording_on_rename(struct fold_txn *txn, const char *channel, uint64_t id);
+/* It replaces one with the same start. */
+int recording_put_chapter(struct lifecycle_fold *f, uint64_t id, int64_t at_ms, const char *title,
+                          const char *category);
 int recording_add_chapter(struct lifecycle_fold *f, const Weir__BroadcastInfo *m);
 
 /* --- clip.c --- */

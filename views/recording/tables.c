@@ -40,6 +40,10 @@ TABLE(recording_chapter_marks, "m", "The start of a chapter.",
       .value = AS_CUSTOM("title, category; empty if it was removed"),
       .with_channel = ERASED_BY("broadcast_delete"), .with_broadcast = DELETED(AT_ONCE));
 
+TABLE(recording_details, "D", "A recording's own date.", .key = {CHANNEL_PART, BROADCAST_PART},
+      .value = AS_MESSAGE(recording_details), .with_channel = ERASED_BY("broadcast_delete"),
+      .exported_as = "broadcasts", .with_broadcast = DELETED(AT_ONCE));
+
 TABLE(recording_export_pieces, "h", "A piece of an export's index.",
       .key = {CHANNEL_PART, BROADCAST_PART, PART("piece", U64)},
       .value = AS_CUSTOM("u8 1, " OBJECT_LAYOUT), .with_channel = ERASED_BY("broadcast_delete"),

@@ -81,7 +81,7 @@ static int add_ended(void *sum, const struct stored_key *kv)
     int64_t bytes = 0;
     int rc = load_recording(kv, &r);
     if (rc == 0 && r.broadcast.ended_ms != 0 && r.broadcast.origin != ORIGIN_RERUN) {
-        rc = recording_bytes(&r, &bytes);
+        rc = upload_bytes_with_original(&r, &bytes);
         *(int64_t *)sum += bytes + r.index_bytes;
     }
     return rc == WEIR_ENOTFOUND ? 0 : rc;

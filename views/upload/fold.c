@@ -4,16 +4,26 @@
 
 #define SWEEP_PIECES 256 /* between searches for the files of failed requests */
 
+static bool knows_contents(const struct lifecycle_fold *f)
+{
+    return fold_rules(f->txn) >= UPLOAD_CONTENTS_RULES;
+}
+
 /* Also ends any claim of its task: a piece overtakes an expiry that is under way. */
 static int save(struct lifecycle_fold *f, Weir__Upload *u)
 {
     Weir__Task task = WEIR__TASK__INIT;
-    u->expires_ms = u->state == UPLOAD_CONVERTING ? 0 : f->record->append_ms + u->created->keep_ms;
+    const bool expires = u->state != UPLOAD_CONVERTING && !u->keeps_original;
+    u->expires_ms = expires ? f->record->append_ms + u->created->keep_ms : 0;
     task.channel = message_text(f->name);
     task.broadcast_id = u->created->id;
     task.due_ms = u->expires_ms;
-    int rc = view_put(f->txn, KEY(upload_states, f->name, u->created->id), &u->base);
-    return rc == 0 ? task_put(f->txn, TASK_UPLOAD, &task) : rc;
+    int rc = upload_put(f, u);
+    if (rc != 0) {
+        return rc;
+    }
+    return u->keeps_original ? task_delete(f->txn, TASK_UPLOAD, &task)
+                             : task_put(f->txn, TASK_UPLOAD, &task);
 }
 
 int upload_forget(struct lifecycle_fold *f, uint64_t id)
@@ -61,6 +71,19 @@ static int check_creation(struct lifecycle_fold *f, const Weir__UploadCreate *m)
     return rc == 0 ? (int)upload_room_check(&room, m->length) : rc;
 }
 
+static int check_original(struct lifecycle_fold *f, const Weir__UploadCreate *m)
+{
+    Weir__Upload *keeper = NULL;
+    int rc = recording_verdict(upload_load(f->txn, f->name, m->original_id, &keeper));
+    if (rc != VERDICT_OK) {
+        return rc;
+    }
+    if (m->length != keeper->created->length || m->audio_track > UPLOAD_TRACKS_MAX) {
+        return VERDICT_MALFORMED;
+    }
+    return keeper->keeps_original ? VERDICT_OK : VERDICT_NOT_FOUND;
+}
+
 static int add_broadcast(struct lifecycle_fold *f, uint64_t id)
 {
     const struct lifecycle_broadcast b = {.id = id,
@@ -78,6 +101,11 @@ int upload_fold_create(struct lifecycle_fold *f, const Weir__UploadCreate *m)
     Weir__Upload u = WEIR__UPLOAD__INIT;
     Weir__UploadCreate created = *m;
     int rc = check_creation(f, m);
+    if (rc == VERDICT_OK && m->original_id != 0 && knows_contents(f)) {
+        rc = check_original(f, m);
+        u.offset = m->length;
+        u.state = UPLOAD_CONVERTING;
+    }
     if (rc != VERDICT_OK) {
         return rc;
     }
@@ -114,6 +142,9 @@ int upload_fold_piece(struct lifecycle_fold *f, const Weir__UploadPiece *m)
     if (m->size > u->created->length - u->offset || u->pieces == UPLOAD_PIECES_MAX) {
         return VERDICT_LIMIT;
     }
+    if (u->state != UPLOAD_RECEIVING) {
+        return VERDICT_ORDER;
+    }
     u->offset += m->size;
     u->pieces++;
     if (u->offset == u->created->length) {
@@ -126,11 +157,25 @@ int upload_fold_piece(struct lifecycle_fold *f, const Weir__UploadPiece *m)
 
 /* --- Converting --- */
 
-int upload_fold_media(struct lifecycle_fold *f, const Weir__UploadMedia *m)
+static int add_media(struct lifecycle_fold *f, const Weir__UploadMedia *m, int64_t epoch)
 {
     struct lifecycle_channel state;
     struct lifecycle_fold inner = *f;
+    inner.channel = &state;
+    int rc = lifecycle_channel_read(f->txn, f->name, m->id, &state);
+    if (rc == 0) {
+        state.worker_epoch = epoch;
+        rc = lifecycle_fold_media(&inner, m);
+    }
+    lifecycle_channel_close(&state);
+    f->outcome->has_rendition = false;
+    return rc;
+}
+
+int upload_fold_media(struct lifecycle_fold *f, const Weir__UploadMedia *m)
+{
     Weir__Upload *u = NULL;
+    int64_t epoch = 0;
     int rc = load(f, m->id, &u);
     if (rc != VERDICT_OK) {
         return rc;
@@ -138,17 +183,35 @@ int upload_fold_media(struct lifecycle_fold *f, const Weir__UploadMedia *m)
     if (u->state != UPLOAD_CONVERTING) {
         return VERDICT_ORDER;
     }
-    inner.channel = &state;
-    rc = lifecycle_channel_read(f->txn, f->name, m->id, &state);
-    if (rc == 0) {
-        rc = read_epoch(f, m->id, &state.worker_epoch);
+    rc = read_epoch(f, m->id, &epoch);
+    if (rc != VERDICT_OK) {
+        return rc;
     }
-    if (rc == 0) {
-        rc = lifecycle_fold_media(&inner, m);
+    if (!knows_contents(f)) {
+        return add_media(f, m, epoch);
     }
-    lifecycle_channel_close(&state);
-    f->outcome->has_rendition = false;
-    return rc;
+    if (m->epoch != 0) {
+        return m->epoch == epoch ? upload_fold_contents(f, u, m) : VERDICT_FENCED;
+    }
+    if (!upload_losses_valid(m->losses, m->n_losses)) {
+        return VERDICT_MALFORMED;
+    }
+    rc = add_media(f, m, epoch);
+    if (rc != VERDICT_OK || m->n_losses == 0) {
+        return rc;
+    }
+    u->losses = m->losses;
+    u->n_losses = m->n_losses;
+    return upload_put(f, u);
+}
+
+/* The nodes erase the files. With a version, they also check that after each start, and backups
+ * notice the change. */
+static int discard_unused_files(struct lifecycle_fold *f, struct recording *r)
+{
+    r->version = f->record->offset;
+    f->outcome->discards = true;
+    return recording_save(r);
 }
 
 static int end_broadcast(struct lifecycle_fold *f, uint64_t id)
@@ -165,10 +228,7 @@ static int end_broadcast(struct lifecycle_fold *f, uint64_t id)
     r.broadcast.duration_us = whole.to.position_us;
     r.broadcast.ended_ms = MAX(f->record->append_ms, r.broadcast.started_ms + 1);
     rc = lifecycle_put_broadcast(f->txn, f->name, &r.broadcast);
-    /* The nodes erase its pieces. With a version, they also check that after each start. */
-    r.version = f->record->offset;
-    f->outcome->discards = true;
-    return rc == 0 ? recording_save(&r) : rc;
+    return rc == 0 ? discard_unused_files(f, &r) : rc;
 }
 
 static int finish(struct lifecycle_fold *f, Weir__Upload *u)
@@ -185,11 +245,44 @@ static int finish(struct lifecycle_fold *f, Weir__Upload *u)
         return rc;
     }
     u->state = UPLOAD_DONE;
-    rc = view_delete_all(f->txn, KEY(upload_pieces, f->name, u->created->id));
+    u->keeps_original = u->n_losses > 0 && u->pieces > 0;
+    if (!u->keeps_original) {
+        rc = view_delete_all(f->txn, KEY(upload_pieces, f->name, u->created->id));
+    }
     return rc == 0 ? save(f, u) : rc;
 }
 
 /* --- Ends --- */
+
+/* The upload still names its losses, until it expires. */
+static int drop_original(struct lifecycle_fold *f, Weir__Upload *u)
+{
+    struct recording r;
+    if (!u->keeps_original) {
+        return 0;
+    }
+    int rc = recording_load(f->txn, f->name, u->created->id, &r);
+    if (rc != 0) {
+        return rc;
+    }
+    rc = view_delete_all(f->txn, KEY(upload_pieces, f->name, r.id));
+    if (rc != 0) {
+        return rc;
+    }
+    u->keeps_original = false;
+    rc = discard_unused_files(f, &r);
+    return rc == 0 ? save(f, u) : rc;
+}
+
+int upload_on_cut(struct lifecycle_fold *f, uint64_t id)
+{
+    Weir__Upload *u = NULL;
+    int rc = upload_load(f->txn, f->name, id, &u);
+    if (rc != 0) {
+        return rc == WEIR_ENOTFOUND ? 0 : rc;
+    }
+    return drop_original(f, u);
+}
 
 static int request_audience_removal(struct lifecycle_fold *f, uint64_t id)
 {
@@ -217,7 +310,7 @@ static int count_crash(struct lifecycle_fold *f, Weir__Upload *u)
 {
     f->outcome->changes_no_video = true;
     u->crashes++;
-    return view_put(f->txn, KEY(upload_states, f->name, u->created->id), &u->base);
+    return upload_put(f, u);
 }
 
 static int refuse(struct lifecycle_fold *f, Weir__Upload *u, const Weir__UploadEnd *m)
@@ -229,29 +322,29 @@ static int refuse(struct lifecycle_fold *f, Weir__Upload *u, const Weir__UploadE
     return rc == 0 ? save(f, u) : rc;
 }
 
-int upload_fold_end(struct lifecycle_fold *f, const Weir__UploadEnd *m)
+static bool is_valid_end(const struct lifecycle_fold *f, const Weir__UploadEnd *m)
 {
-    Weir__Upload *u = NULL;
-    int64_t epoch = 0;
-    if (m->how > UPLOAD_CRASHED || !text_valid_within(m->reason, UPLOAD_REASON_MAX) ||
+    if (!text_valid_within(m->reason, UPLOAD_REASON_MAX) ||
         !text_valid_within(m->message, UPLOAD_MESSAGE_MAX)) {
-        return VERDICT_MALFORMED;
+        return false;
     }
-    int rc = load(f, m->id, &u);
-    if (rc != VERDICT_OK) {
-        return rc;
+    if (!knows_contents(f)) {
+        return m->how <= UPLOAD_CRASHED;
     }
-    if (m->how == UPLOAD_CANCELLED) {
-        return discard(f, u);
-    }
-    rc = read_epoch(f, m->id, &epoch);
+    return m->how <= UPLOAD_ORIGINAL_LOST && upload_losses_valid(m->losses, m->n_losses);
+}
+
+static int end_by_task(struct lifecycle_fold *f, Weir__Upload *u, const Weir__UploadEnd *m)
+{
+    int64_t epoch = 0;
+    int rc = read_epoch(f, m->id, &epoch);
     if (rc != VERDICT_OK) {
         return rc;
     }
     if (m->epoch != epoch) {
         return VERDICT_FENCED;
     }
-    if ((m->how == UPLOAD_EXPIRED) == (u->state == UPLOAD_CONVERTING)) {
+    if ((m->how == UPLOAD_EXPIRED) == (u->state == UPLOAD_CONVERTING) || u->keeps_original) {
         return VERDICT_ORDER;
     }
     if (m->how == UPLOAD_EXPIRED) {
@@ -260,9 +353,34 @@ int upload_fold_end(struct lifecycle_fold *f, const Weir__UploadEnd *m)
     if (m->how == UPLOAD_CRASHED) {
         return count_crash(f, u);
     }
-    if (fold_rules(f->txn) >= VIEW_RULES_15) { /* a converted file can have a warning */
+    if (knows_contents(f)) { /* a converted file can have a warning */
         u->reason = m->reason;
         u->message = m->message;
+        u->losses = m->losses;
+        u->n_losses = m->n_losses;
     }
     return m->how == UPLOAD_CONVERTED ? finish(f, u) : refuse(f, u, m);
+}
+
+int upload_fold_end(struct lifecycle_fold *f, const Weir__UploadEnd *m)
+{
+    Weir__Upload *u = NULL;
+    if (!is_valid_end(f, m)) {
+        return VERDICT_MALFORMED;
+    }
+    int rc = load(f, m->id, &u);
+    if (rc != VERDICT_OK) {
+        return rc;
+    }
+    switch (m->how) {
+    case UPLOAD_CANCELLED:
+        rc = drop_original(f, u);
+        return rc == 0 ? discard(f, u) : rc;
+    case UPLOAD_UNSUPPORTED:
+        return u->state == UPLOAD_RECEIVING ? refuse(f, u, m) : VERDICT_ORDER;
+    case UPLOAD_ORIGINAL_LOST:
+        return drop_original(f, u);
+    default:
+        return end_by_task(f, u, m);
+    }
 }

@@ -12,6 +12,16 @@ int upload_fold_media(struct lifecycle_fold *f, const Weir__UploadMedia *m);
 int upload_fold_end(struct lifecycle_fold *f, const Weir__UploadEnd *m);
 /* Deletes its state and its task, but not its broadcast and its pieces. */
 int upload_forget(struct lifecycle_fold *f, uint64_t id);
+/* Erases the recording's original, if it has one, because that contains the cut video. */
+int upload_on_cut(struct lifecycle_fold *f, uint64_t id);
+
+/* --- contents.c --- */
+
+/* Unlike other changes of an upload, this leaves its task alone. */
+int upload_put(struct lifecycle_fold *f, const Weir__Upload *u);
+bool upload_losses_valid(Weir__UploadLoss *const *losses, size_t n);
+/* For a record with tags, an audio track, a chapter or captions. */
+int upload_fold_contents(struct lifecycle_fold *f, Weir__Upload *u, const Weir__UploadMedia *m);
 
 /* --- query.c --- */
 
@@ -19,6 +29,10 @@ int upload_forget(struct lifecycle_fold *f, uint64_t id);
 int upload_load(struct fold_txn *txn, const char *channel, uint64_t id, Weir__Upload **ret_upload);
 /* 1: another piece has that offset, so no record can name this file any more. */
 int upload_piece_has_lost(const struct recording *r, const char *file, int64_t offset);
+/* After the conversion. 1: the file is no part of a kept original. */
+int upload_piece_is_unused(const struct recording *r, const char *file, int64_t offset);
+/* recording_bytes, plus the length of its original. */
+int upload_bytes_with_original(struct recording *r, int64_t *ret_bytes);
 /* Adds the channel's unfinished uploads. */
 int upload_count_open(struct fold_txn *txn, const char *channel, struct upload_room *room);
 

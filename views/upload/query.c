@@ -17,10 +17,34 @@ static int unpack(const struct stored_key *kv, Weir__Upload **ret_upload)
     return rc == 0 && (*ret_upload)->created == NULL ? WEIR_ECORRUPT : rc;
 }
 
+static void describe_contents(const Weir__Upload *u, struct upload *ret)
+{
+    ret->file_id = u->created->original_id != 0 ? u->created->original_id : u->created->id;
+    ret->audio_track = u->created->audio_track;
+    ret->has_losses = u->n_losses > 0;
+    ret->keeps_original = u->keeps_original;
+    for (size_t i = 0; i < u->n_losses; i++) {
+        const Weir__UploadLoss *loss = u->losses[i];
+        ret->losses[loss->kind] = (struct upload_loss){loss->amount, loss->from_ms, loss->to_ms};
+    }
+    ret->n_audio_tracks = (unsigned)u->n_audio_tracks;
+    for (size_t i = 0; i < u->n_audio_tracks; i++) {
+        const Weir__UploadAudioTrack *from = u->audio_tracks[i];
+        struct upload_track *to = &ret->audio_tracks[i];
+        *to = (struct upload_track){
+            .number = from->number, .channels = from->channels, .is_used = from->is_used};
+        text_copy(to->language, sizeof(to->language), from->language);
+        text_copy(to->title, sizeof(to->title), from->title);
+    }
+}
+
 static int describe(struct fold_txn *txn, const char *channel, const Weir__Upload *u,
                     struct upload *ret)
 {
     Weir__Task *task = NULL;
+    if (!upload_losses_valid(u->losses, u->n_losses) || u->n_audio_tracks > UPLOAD_TRACKS_MAX) {
+        return WEIR_ECORRUPT;
+    }
     int rc = task_get(txn, TASK_UPLOAD, channel, u->created->id, &task);
     if (rc != 0 && rc != WEIR_ENOTFOUND) {
         return rc;
@@ -41,6 +65,7 @@ static int describe(struct fold_txn *txn, const char *channel, const Weir__Uploa
     text_copy(ret->ladder, sizeof(ret->ladder), u->created->ladder);
     text_copy(ret->reason, sizeof(ret->reason), u->reason);
     text_copy(ret->message, sizeof(ret->message), u->message);
+    describe_contents(u, ret);
     return 0;
 }
 
@@ -146,7 +171,30 @@ int upload_piece_has_lost(const struct recording *r, const char *file, int64_t o
            strcmp(slash + 1, file) != 0;
 }
 
+int upload_piece_is_unused(const struct recording *r, const char *file, int64_t offset)
+{
+    int rc = view_find(r->txn, KEY(upload_pieces, r->channel, r->id, offset));
+    if (rc != 0) {
+        return rc == WEIR_ENOTFOUND ? 1 : rc;
+    }
+    return upload_piece_has_lost(r, file, offset);
+}
+
 /* --- Room --- */
+
+int upload_bytes_with_original(struct recording *r, int64_t *ret_bytes)
+{
+    Weir__Upload *u = NULL;
+    int rc = recording_bytes(r, ret_bytes);
+    if (rc != 0 || !lifecycle_is_upload(&r->broadcast)) {
+        return rc;
+    }
+    rc = upload_load(r->txn, r->channel, r->id, &u);
+    if (rc == 0 && u->keeps_original) {
+        *ret_bytes += (int64_t)u->created->length;
+    }
+    return rc == WEIR_ENOTFOUND ? 0 : rc;
+}
 
 static int count_open(void *data, const struct stored_key *kv)
 {
@@ -174,7 +222,7 @@ static int subtract_recording(void *data, const struct stored_key *kv)
                             (uint64_t)stored_number(kv, "broadcast"), &r);
     if (rc == 0 && !recording_in_trash(&r) && !lifecycle_is_unfinished_upload(&r.broadcast) &&
         r.broadcast.origin != ORIGIN_RERUN) {
-        rc = recording_bytes(&r, &bytes);
+        rc = upload_bytes_with_original(&r, &bytes);
     }
     room->bytes -= MIN(room->bytes, (uint64_t)bytes);
     return rc == WEIR_ENOTFOUND ? 0 : rc;

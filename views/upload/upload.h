@@ -1,6 +1,7 @@
 /* Uploads in the lifecycle view: files that become recordings (docs/internals/uploads.md).
  *
  *   RECEIVING   the last piece           -> CONVERTING
+ *               UPLOAD_UNSUPPORTED       -> REFUSED
  *   CONVERTING  UPLOAD_CONVERTED         -> DONE
  *               UPLOAD_UNUSABLE          -> REFUSED
  *   any         cancelled, or expired    -> gone; the recording of one that is DONE stays
@@ -8,23 +9,30 @@
  * An upload is a hidden broadcast with the same id. So its files are repaired, moved and erased
  * like any others. Its TASK_UPLOAD is due at once while it is CONVERTING, and else when it expires.
  *
+ * One that is DONE with losses keeps its pieces, the original, and has no task. That lasts until it
+ * is cancelled, or its recording is cut or deleted. Another upload can convert that original again.
+ *
  * Queries return as those of views/recording/recording.h. Loop thread of the views. */
 #ifndef VIEWS_UPLOAD_UPLOAD_H
 #define VIEWS_UPLOAD_UPLOAD_H
 
+#include "base/text/cues.h"
 #include "views/recording/recording.h"
 
-#define UPLOAD_RULES        VIEW_RULES_14
-#define UPLOADS_OPEN_MAX    20 /* unfinished ones of a channel */
-#define UPLOAD_PIECES_MAX   65536
-#define UPLOAD_PIECE_MAX    (2U << 20)
-#define UPLOAD_LENGTH_MAX   ((uint64_t)UPLOAD_PIECES_MAX * UPLOAD_PIECE_MAX)
-#define UPLOAD_METADATA_MAX 2048
-#define UPLOAD_LADDER_MAX   255
-#define UPLOAD_REASON_MAX   32
-#define UPLOAD_MESSAGE_MAX  200
+#define UPLOAD_RULES           VIEW_RULES_14
+#define UPLOAD_CONTENTS_RULES  VIEW_RULES_15 /* losses, originals, tags, chapters and captions */
+#define UPLOADS_OPEN_MAX       20            /* unfinished ones of a channel */
+#define UPLOAD_PIECES_MAX      65536
+#define UPLOAD_PIECE_MAX       (2U << 20)
+#define UPLOAD_LENGTH_MAX      ((uint64_t)UPLOAD_PIECES_MAX * UPLOAD_PIECE_MAX)
+#define UPLOAD_METADATA_MAX    2048
+#define UPLOAD_LADDER_MAX      255
+#define UPLOAD_REASON_MAX      32
+#define UPLOAD_MESSAGE_MAX     200
+#define UPLOAD_TRACKS_MAX      32
+#define UPLOAD_TRACK_TITLE_MAX 80
 
-/* Both are stored. */
+/* These three are stored. */
 enum upload_state { UPLOAD_RECEIVING, UPLOAD_CONVERTING, UPLOAD_DONE, UPLOAD_REFUSED };
 enum upload_ending {
     UPLOAD_CANCELLED,
@@ -32,6 +40,32 @@ enum upload_ending {
     UPLOAD_CONVERTED,
     UPLOAD_UNUSABLE,
     UPLOAD_CRASHED, /* only one try of its conversion has ended */
+    /* From UPLOAD_CONTENTS_RULES on: */
+    UPLOAD_UNSUPPORTED,   /* by its first bytes */
+    UPLOAD_ORIGINAL_LOST, /* a restore has not found its pieces */
+};
+enum upload_loss_kind {
+    /* The amount is a duration in ms. */
+    UPLOAD_LOSS_VIDEO,
+    UPLOAD_LOSS_AUDIO,
+    UPLOAD_LOSS_END,
+    /* The amount is a count. */
+    UPLOAD_LOSS_VIDEO_TRACKS,
+    UPLOAD_LOSS_AUDIO_TRACKS,
+    UPLOAD_LOSS_SUBTITLE_TRACKS,
+    UPLOAD_LOSS_CHAPTERS,
+    UPLOAD_LOSS_KINDS,
+};
+
+struct upload_loss {
+    uint32_t amount; /* 0: nothing is missing */
+    uint32_t from_ms, to_ms;
+};
+
+struct upload_track {
+    uint32_t number, channels;
+    bool is_used;
+    char language[CUE_LANGUAGE_MAX + 1], title[UPLOAD_TRACK_TITLE_MAX + 1];
 };
 
 struct upload {
@@ -45,6 +79,12 @@ struct upload {
     char ladder[UPLOAD_LADDER_MAX + 1];
     /* Of a refusal, or a warning about one that is done. */
     char reason[UPLOAD_REASON_MAX + 1], message[UPLOAD_MESSAGE_MAX + 1];
+    uint64_t file_id;     /* the upload that has its pieces; usually itself */
+    uint32_t audio_track; /* that the owner has chosen; 0: none */
+    bool has_losses, keeps_original;
+    struct upload_loss losses[UPLOAD_LOSS_KINDS];
+    unsigned n_audio_tracks;
+    struct upload_track audio_tracks[UPLOAD_TRACKS_MAX];
 };
 int upload_get(struct views *views, const char *channel, uint64_t id, struct upload *ret_upload);
 typedef int (*upload_cb)(void *data, const struct upload *upload);

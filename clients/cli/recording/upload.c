@@ -14,6 +14,7 @@
 #include "clients/blocking/wait.h"
 #include "clients/cli/admin.h"
 #include "clients/cli/json.h"
+#include "clients/cli/recording/review.h"
 #include "net/http.h"
 
 #define TUS_HEADER    "Tus-Resumable: 1.0.0\r\n"
@@ -165,6 +166,12 @@ static enum cli_exit send_piece(struct sending *s)
     if (status == 204) {
         s->offset += n;
         return CLI_OK;
+    }
+    if (status == 415 && answer != NULL) {
+        end_bar(s);
+        (void)cli_fail(CLI_FAILED, "%s: %s", s->args->file, admin_text(answer, "message"));
+        json_decref(answer);
+        return CLI_FAILED;
     }
     if (status == 413 || status == WEIR_ETIMEOUT) { /* a proxy, or a slow line */
         s->piece_bytes = MAX(s->piece_bytes / 2, PIECE_MIN);
@@ -370,6 +377,7 @@ static enum cli_exit report(struct sending *s)
     printf("recording %s of %s %s; its owner publishes it under Go live, Past broadcasts\n",
            admin_text(s->state, "upload"), s->args->channel,
            has_state(s->state, "done") ? "is a draft" : "is being converted");
+    review_print_choices(s->args->channel, s->state);
     return CLI_OK;
 }
 
@@ -395,7 +403,7 @@ static int run(const struct cli_call *call)
 static const struct cli_option options[] = {
     {"CHANNEL", CLI_TEXT(channel), .max = CHANNEL_MAX},
     {"FILE", CLI_PATH(file)},
-    {"--title", "TEXT", "The title, instead of the file's name", CLI_TEXT(title), .max = VALUE_MAX},
+    {"--title", "TEXT", "The title, instead of the file's own", CLI_TEXT(title), .max = VALUE_MAX},
     {"--no-wait", NULL, "End when the file is stored, before its conversion", CLI_FLAG(no_wait)},
     {CLI_INCLUDE(cluster, cli_cluster_options)},
     {0},
@@ -406,11 +414,15 @@ const struct cli_command *const cli_recording_commands[] = {
         .name = "upload",
         .summary = "make a recording from a file",
         .doc =
-            "Upload an MP4, MOV, MKV, WebM, MPEG-TS or MP3 file. It becomes a draft: a recording "
-            "that only its owner and editors can watch. After an interruption, the same command "
-            "continues.",
+            "Upload a video or audio file. It becomes a draft: a recording that only its owner and "
+            "editors can watch. After an interruption, the same command continues.",
         CLI_OPTIONS(options),
         .run = run,
     },
+    &cli_recording_review,
+    &cli_recording_accept,
+    &cli_recording_original,
+    &cli_recording_convert,
+    &cli_recording_date,
     NULL,
 };

@@ -2,6 +2,8 @@
 
 #include <string.h>
 
+#include "base/text/utf8.h"
+
 #define NUMBER_SIZE sizeof(uint64_t)
 
 static size_t begin(struct bytes *out, enum file_wire_type type)
@@ -125,6 +127,19 @@ void file_put_refusal(struct bytes *out, const char *text)
     size_t at = begin(out, FILE_REFUSAL);
     bytes_put(out, text, strlen(text));
     wire_seal(out, at);
+}
+
+int file_get_refusal(const struct wire_frame *f, struct file_refusal *ret)
+{
+    const char *text = (const char *)f->payload;
+    const char *space = f->len > 0 ? memchr(text, ' ', f->len) : NULL;
+    const size_t n = space != NULL ? (size_t)(space - text) : 0;
+    if (n == 0 || n >= sizeof(ret->reason)) {
+        return WEIR_EPROTO;
+    }
+    (void)utf8_printable(ret->reason, sizeof(ret->reason), text, n);
+    (void)utf8_printable(ret->message, sizeof(ret->message), space + 1, f->len - n - 1);
+    return 0;
 }
 
 /* --- What a file has beside its frames --- */

@@ -125,6 +125,11 @@ struct file_plan {
     struct plan renditions;
 };
 
+/* Printable texts. */
+struct file_refusal {
+    char reason[32 + 1], message[200 + 1];
+};
+
 struct file_range {
     uint64_t offset;
     const uint8_t *data;
@@ -145,6 +150,7 @@ void file_put_losses(struct bytes *out, const struct file_losses *m);
 int file_get_job(const struct wire_frame *f, struct file_job *ret);
 int file_get_plan(const struct wire_frame *f, struct file_plan *ret);
 int file_get_range(const struct wire_frame *f, struct file_range *ret);
+int file_get_refusal(const struct wire_frame *f, struct file_refusal *ret);
 int file_get_tags(const struct wire_frame *f, struct file_tags *ret);
 int file_get_audio_track(const struct wire_frame *f, struct file_audio_track *ret);
 int file_get_chapter(const struct wire_frame *f, struct file_chapter *ret);

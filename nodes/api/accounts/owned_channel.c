@@ -23,7 +23,7 @@
 #include "views/chat/record.h"
 #include "views/chat/room.h"
 #include "views/ledger/ledger.h"
-#include "views/recording/recording.h"
+#include "views/recording/details.h"
 
 #define LISTED_MAX     10000 /* broadcasts, or clips; the API has all of them in pages */
 #define STATISTICS_MAX 1000  /* of the newest broadcasts */
@@ -70,6 +70,10 @@ static int add_broadcast(void *data, const struct lifecycle_broadcast *b)
     list->before = b->start_offset;
     (void)lifecycle_info(req->views, req->name, b->id, &info);
     json_t *video = video_json(req, "vod", b->id, info.title, b->started_ms);
+    const int64_t date_ms = recording_date_ms(req->views, req->name, b->id);
+    if (date_ms != 0) {
+        (void)json_object_set_new(video, "date_ms", json_integer(date_ms));
+    }
     int rc = recording_open(req->views, req->name, b->id, &r);
     if (rc == 0 && json_object_set_new(video, "chapters", recording_chapters_json(&r)) != 0) {
         rc = WEIR_ENOMEM;

@@ -7,15 +7,11 @@
 
 #include "nodes/api/lock.h"
 #include "nodes/site/budget/storage.h"
-#include "nodes/site/site_limits.h"
 #include "views/limits/reservations.h"
 
 #define MIB        (INT64_C(1) << 20)
 #define MEASURE_US 30000000
 #define SMALL_PART 256 /* of the room: so many such uploads at once would still fit */
-/* In a week. Even a full account can correct its captions, or change its picture. */
-#define LOG_BYTES_MIN (8 * MIB)
-#define LOG_BYTES_MAX (1024 * MIB)
 
 #define FREE_CUE_BYTES  256 /* what a screen shows is never refused */
 #define CUES_PER_CHARGE 32
@@ -170,26 +166,11 @@ static void require_charged(struct api_request *req)
     }
 }
 
-/* Recordings may fill a quota all the time, so the log gets a second one of the same size. */
-static int64_t log_allowance(const struct api_request *req, int64_t budget)
-{
-    Weir__ChannelLimits own = WEIR__CHANNEL_LIMITS__INIT;
-    if (req->budget->question.channel != NULL) {
-        (void)recording_limits(req->views, req->name, &own);
-    }
-    const uint32_t quota_mib =
-        own.quota_mib != 0 ? own.quota_mib : site_limits(req->node).quota_mib;
-    int64_t most = MIN(budget, LOG_BYTES_MAX);
-    if (quota_mib != 0) {
-        most = MIN(most, quota_mib * MIB);
-    }
-    return MAX(most, LOG_BYTES_MIN);
-}
-
 static void raise_allowance(struct api_request *req)
 {
     struct api_budget *b = req->budget;
-    b->log_bytes_max = log_allowance(req, b->report.logged + storage_room(&b->report).bytes);
+    b->log_bytes_max = storage_log_allowance(req->node, b->question.channel,
+                                             b->report.logged + storage_room(&b->report).bytes);
 }
 
 static void measure_if_refused(struct api_request *req)
@@ -211,7 +192,7 @@ static bool begin_charge(struct api_request *req, size_t bytes)
 void budget_charge_log(struct api_request *req, size_t bytes)
 {
     if (begin_charge(req, bytes)) {
-        req->budget->log_bytes_max = LOG_BYTES_MIN;
+        req->budget->log_bytes_max = STORAGE_LOG_BYTES_MIN;
         API_STEPS(req, submit_charge, measure_if_refused);
     }
 }
@@ -223,7 +204,7 @@ void budget_charge_cue(struct api_request *req, size_t bytes)
         return;
     }
     struct api_budget *b = req->budget;
-    b->log_bytes_max = log_allowance(req, STORAGE_UNLIMITED);
+    b->log_bytes_max = storage_log_allowance(req->node, b->question.channel, STORAGE_UNLIMITED);
     if (!may_fit_log(req)) {
         refuse_for_log(req);
     } else if (env_random_u64(req->node->env) % CUES_PER_CHARGE == 0) {

@@ -1,10 +1,11 @@
-/* Renames a recording, and removes its chapters. The newest BroadcastInfo has its title, and the
+/* Changes a recording's title, date and chapters. The newest BroadcastInfo has its title, and the
  * highest figures stay. */
+#include <time.h>
 
 #include "nodes/api/limits.h"
 #include "nodes/api/request.h"
 #include "proto/lifecycle.pb-c.h"
-#include "views/recording/recording.h"
+#include "views/recording/details.h"
 
 #define CHARACTERS_MAX 140
 
@@ -52,6 +53,43 @@ static void put_title(struct api_request *req)
     }
 }
 
+/* A day alone means noon in UTC, which is on that day in nearly all time zones. */
+static bool parse_date(const char *text, int64_t *ret_ms)
+{
+    struct tm tm = {.tm_hour = 12};
+    const char *rest = strptime(text, "%Y-%m-%d", &tm);
+    if (rest != NULL && *rest != '\0') {
+        rest = strptime(rest, "T%H:%M:%S%z", &tm);
+    }
+    if (rest == NULL || *rest != '\0') {
+        return false;
+    }
+    const struct tm given = tm;
+    *ret_ms = ((int64_t)timegm(&tm) - given.tm_gmtoff) * 1000;
+    return tm.tm_mday == given.tm_mday; /* timegm turns 30 February into a day of March */
+}
+
+static void put_details(struct api_request *req)
+{
+    Weir__RecordingEdit m = WEIR__RECORDING_EDIT__INIT;
+    Weir__RecordingDetails details = WEIR__RECORDING_DETAILS__INIT;
+    const char *date = api_text(req, "date");
+    if (date[0] != '\0' && !parse_date(date, &details.date_ms)) {
+        API_MALFORMED(req, "date", "expected 1998-07-31, or 1998-07-31T20:15:00+02:00");
+    } else if (!recording_date_valid(details.date_ms, api_now_ms(req))) {
+        API_MALFORMED(req, "date", "expected a day between the year 1800 and today");
+    }
+    if (!api_require_rules(req, VIEW_LIFECYCLE, req->name, DETAILS_RULES)) {
+        return;
+    }
+    m.broadcast_id = node_id_parse(req->id);
+    m.which = DETAIL_DATE;
+    m.details = &details;
+    json_t *date_ms = details.date_ms != 0 ? json_integer(details.date_ms) : NULL;
+    api_prepare(req, 200, json_pack("{s:s, s:o*}", "broadcast", req->id, "date_ms", date_ms));
+    api_submit(req, "broadcast", VIEW_LIFECYCLE, req->name, &m.base, 0);
+}
+
 static void reply_chapter_deleted(struct api_request *req)
 {
     if (req->verdict == VERDICT_NOT_FOUND) {
@@ -72,10 +110,17 @@ static void delete_chapter(struct api_request *req)
     }
 }
 
+static const struct field details_fields[] = {REQUIRED("date", STRING, .max = 32), {0}};
+
 const struct endpoint api_recording_title[] = {
     API_ROW("PUT", "/api/channels/NAME/broadcasts/ID/title", API_EDITOR, AT_HOME, PURGES, put_title,
             TAKES(REQUIRED("title", TEXT, .max = CHARACTERS_MAX, PRINTABLE)), "{broadcast, title}",
             "renames a recording", .pass = true, .limit = LIMIT_CHANNEL_CHANGES),
+    API_ROW("PUT", "/api/channels/NAME/broadcasts/ID/details", API_EDITOR, AT_HOME, PURGES,
+            put_details, details_fields, "{broadcast, date_ms?}",
+            "sets its date; an empty one removes it", .pass = true, .limit = LIMIT_CHANNEL_CHANGES),
+    API_ROW("PUT", "/api/admin/channels/NAME/broadcasts/ID/details", API_OPERATOR, AT_HOME, PURGES,
+            put_details, details_fields, "{broadcast, date_ms?}", "sets the date of any recording"),
     API_ROW("DELETE", "/api/channels/NAME/broadcasts/ID/chapters", API_EDITOR, AT_HOME, PURGES,
             delete_chapter, TAKES(REQUIRED("at_ms", INTEGER, .max = RECORDING_MS_MAX)),
             "{broadcast}", "removes the chapter that starts at `at_ms`, and keeps its video",

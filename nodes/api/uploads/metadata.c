@@ -1,6 +1,7 @@
 #include "nodes/api/uploads/metadata.h"
 
 #include <sodium.h>
+#include <stdio.h>
 #include <string.h>
 
 #include "base/text/utf8.h"
@@ -21,6 +22,15 @@ static void set_title(char *title, const char *text, size_t len)
     title[at] = '\0';
 }
 
+static void set_filename(struct upload_metadata *m, const char *text, size_t len)
+{
+    const char *dot = memrchr(text, '.', len);
+    (void)utf8_printable(m->filename, sizeof(m->filename), text, len);
+    if (m->title[0] == '\0') {
+        set_title(m->title, text, dot != NULL && dot > text ? (size_t)(dot - text) : len);
+    }
+}
+
 static bool is_short_ascii(const char *header)
 {
     size_t n = 0;
@@ -30,10 +40,10 @@ static bool is_short_ascii(const char *header)
     return header[n] == '\0' && n <= UPLOAD_METADATA_MAX;
 }
 
-bool upload_metadata_title(const char *header, char ret_title[LIFECYCLE_TITLE_MAX + 1])
+bool upload_metadata_parse(const char *header, struct upload_metadata *ret)
 {
     char value[UPLOAD_METADATA_MAX];
-    ret_title[0] = '\0';
+    *ret = (struct upload_metadata){0};
     if (!is_short_ascii(header)) {
         return false;
     }
@@ -44,12 +54,20 @@ bool upload_metadata_title(const char *header, char ret_title[LIFECYCLE_TITLE_MA
             return false;
         }
         if (is_key(at, key_len, "title") && len > 0) {
-            set_title(ret_title, value, len);
-        } else if (is_key(at, key_len, "filename") && ret_title[0] == '\0') {
-            const char *dot = memrchr(value, '.', len);
-            set_title(ret_title, value, dot != NULL && dot > value ? (size_t)(dot - value) : len);
+            set_title(ret->title, value, len);
+            ret->has_title = true;
+        } else if (is_key(at, key_len, "filename")) {
+            set_filename(ret, value, len);
         }
         at += pair_len;
     }
     return true;
+}
+
+void upload_title_of_track(const char *title, unsigned track,
+                           char ret_title[LIFECYCLE_TITLE_MAX + 1])
+{
+    char text[LIFECYCLE_TITLE_MAX + 16];
+    (void)snprintf(text, sizeof(text), "%s%s(%u)", title, title[0] != '\0' ? " " : "", track);
+    set_title(ret_title, text, strlen(text));
 }

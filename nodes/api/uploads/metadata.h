@@ -4,8 +4,17 @@
 
 #include "views/upload/upload.h"
 
-/* Its `title`, else its `filename` without the ending, else "". The title is shortened and
- * printable. False: the header is malformed or too long. */
-bool upload_metadata_title(const char *header, char ret_title[LIFECYCLE_TITLE_MAX + 1]);
+/* The texts are shortened and printable. */
+struct upload_metadata {
+    char filename[LIFECYCLE_TITLE_MAX + 1];
+    char title[LIFECYCLE_TITLE_MAX + 1]; /* else `filename` without its extension, else "" */
+    bool has_title;
+};
+
+/* False: the header is malformed or too long. */
+bool upload_metadata_parse(const char *header, struct upload_metadata *ret);
+/* "Concert (2)", so that the owner can tell the drafts of one file apart. */
+void upload_title_of_track(const char *title, unsigned track,
+                           char ret_title[LIFECYCLE_TITLE_MAX + 1]);
 
 #endif

@@ -12,16 +12,17 @@
 #include "nodes/api/limits.h"
 #include "nodes/api/recordings/budget.h"
 #include "nodes/api/subject.h"
+#include "nodes/api/uploads/download.h"
+#include "nodes/api/uploads/json.h"
 #include "nodes/api/uploads/metadata.h"
+#include "nodes/api/uploads/probe.h"
 #include "nodes/site/channel_owner.h"
 #include "nodes/site/site_limits.h"
 #include "nodes/site/stream_settings.h"
 #include "views/accounts/audience.h"
 
-#define TUS_VERSION "1.0.0"
-#define TUS_HEADERS                                                                                \
-    "Tus-Resumable: " TUS_VERSION "\r\nTus-Version: " TUS_VERSION                                  \
-    "\r\nAccess-Control-Expose-Headers: *\r\n"
+#define TUS_VERSION  "1.0.0"
+#define EXPOSED      "Access-Control-Expose-Headers: *\r\n" /* net/http/tus.h adds the version */
 #define PIECE_TYPE   "application/offset+octet-stream"
 #define HEADERS_SIZE (UPLOAD_METADATA_MAX + 512)
 #define LISTED_MAX   100 /* refused ones, or those with a warning */
@@ -41,7 +42,7 @@ static uint64_t length_max(const struct node *node)
 static bool require_version(struct api_request *req, bool is_optional)
 {
     const char *version = api_header(req, "Tus-Resumable");
-    req->headers = TUS_HEADERS;
+    req->headers = EXPOSED;
     if (version != NULL ? strcmp(version, TUS_VERSION) != 0 : !is_optional) {
         api_error(req, 412, "version", "send the header Tus-Resumable: " TUS_VERSION);
     }
@@ -63,26 +64,22 @@ static bool find_upload(struct api_request *req, struct upload *ret_upload)
                      "upload");
 }
 
-static json_t *upload_json(const struct upload *u)
+/* WEIR_ENOTFOUND: it is in the trash. */
+static int find_recording(const struct api_request *req, uint64_t id)
 {
-    static const char *const states[] = {[UPLOAD_RECEIVING] = "receiving",
-                                         [UPLOAD_CONVERTING] = "converting",
-                                         [UPLOAD_DONE] = "done",
-                                         [UPLOAD_REFUSED] = "refused"};
-    json_t *json = json_pack("{s:o, s:s, s:s, s:s, s:I, s:I, s:i, s:I, s:o}", "upload",
-                             json_sprintf("%016" PRIx64, u->id), "state", states[u->state], "title",
-                             u->title, "metadata", u->metadata, "length", (json_int_t)u->length,
-                             "offset", (json_int_t)u->offset, "percent", (int)u->percent,
-                             "created_ms", (json_int_t)u->created_ms, "expires_ms",
-                             u->expires_ms != 0 ? json_integer(u->expires_ms) : json_null());
-    if (u->state == UPLOAD_REFUSED) {
-        (void)json_object_update_new(
-            json, json_pack("{s:s, s:s}", "reason", u->reason, "message", u->message));
-    } else if (u->reason[0] != '\0') {
-        (void)json_object_update_new(
-            json, json_pack("{s:s, s:s}", "warning", u->reason, "message", u->message));
+    struct recording r;
+    int rc = recording_open_listed(req->views, req->name, id, &r);
+    recording_close(&r);
+    return rc;
+}
+
+/* A file that was refused after its last piece has only a state, as its transfer has succeeded. */
+static bool require_supported(struct api_request *req, const struct upload *u)
+{
+    if (u->state == UPLOAD_REFUSED && u->offset < u->length) {
+        api_error(req, 415, u->reason, "%s", u->message);
     }
-    return json;
+    return !req->answered;
 }
 
 static void put_expiry(struct strbuf *headers, int64_t ms)
@@ -96,13 +93,25 @@ static void put_expiry(struct strbuf *headers, int64_t ms)
     }
 }
 
+static void add_expiry_to_errors(struct api_request *req, const struct upload *u)
+{
+    char *text = u->state == UPLOAD_RECEIVING ? api_alloc(req, HEADERS_SIZE) : NULL;
+    if (text != NULL) {
+        struct strbuf headers = strbuf_over(text, HEADERS_SIZE);
+        strbuf_put(&headers, EXPOSED);
+        put_expiry(&headers, u->expires_ms);
+        req->headers = text;
+    }
+}
+
 /* 200 for a read, 201 for a creation, 204 for a piece. */
 static void reply_upload(struct api_request *req, int status)
 {
     char text[HEADERS_SIZE];
     struct strbuf headers = strbuf_over(text, sizeof(text));
     struct upload u;
-    if (!find_upload(req, &u)) {
+    req->headers = EXPOSED;
+    if (!find_upload(req, &u) || (status == 204 && !require_supported(req, &u))) {
         return;
     }
     strbuf_printf(&headers, "Upload-Offset: %" PRIu64 "\r\nUpload-Length: %" PRIu64 "\r\n",
@@ -118,7 +127,7 @@ static void reply_upload(struct api_request *req, int status)
     } else if (status == 200 && u.metadata[0] != '\0') {
         strbuf_printf(&headers, "Upload-Metadata: %s\r\n", u.metadata);
     }
-    api_reply_with(req, status, upload_json(&u), text);
+    api_reply_with(req, status, upload_json(req->name, &u), text);
 }
 
 /* --- Creation --- */
@@ -127,7 +136,8 @@ struct creation {
     Weir__UploadCreate record;
     enum verdict verdict;
     struct stream_settings settings;
-    char title[LIFECYCLE_TITLE_MAX + 1], metadata[UPLOAD_METADATA_MAX + 1];
+    struct upload_metadata parsed;
+    char metadata[UPLOAD_METADATA_MAX + 1];
 };
 
 static void refuse_for_room(struct api_request *req, enum verdict verdict)
@@ -156,7 +166,7 @@ static void drop_audience_if_refused(struct api_request *req)
 {
     struct creation *c = req->state;
     c->verdict = req->verdict;
-    if (c->verdict == VERDICT_RATE || c->verdict == VERDICT_LIMIT) {
+    if (c->verdict != VERDICT_OK && c->verdict != VERDICT_DUPLICATE) {
         const Weir__AudienceSet m = audience_of_draft(req->name, c->record.id, DRAFT_DROPPED);
         api_submit(req, "audience", VIEW_ACCOUNTS, req->name, &m.base, 0);
     }
@@ -166,7 +176,7 @@ static void submit_creation(struct api_request *req)
 {
     const struct creation *c = req->state;
     api_submit(req, "upload", VIEW_LIFECYCLE, req->name, &c->record.base,
-               ACCEPT(RATE) | ACCEPT(LIMIT) | ACCEPT(DUPLICATE));
+               ACCEPT(RATE) | ACCEPT(LIMIT) | ACCEPT(DUPLICATE) | ACCEPT(NOT_FOUND));
 }
 
 /* This comes first, so no failure leaves a public recording. */
@@ -181,12 +191,15 @@ static void submit_audience(struct api_request *req)
 static bool read_creation(struct api_request *req, struct creation *c)
 {
     const char *metadata = api_header(req, "Upload-Metadata");
+    const char *deferral = api_header(req, "Upload-Defer-Length");
     weir__upload_create__init(&c->record);
     if (!require_version(req, false) || !read_number(req, "Upload-Length", &c->record.length)) {
         return false;
     }
     if (length_max(req->node) == 0) {
         api_error(req, 403, "uploads_off", "this site takes no uploads (upload.max_mib)");
+    } else if (deferral != NULL && strcmp(deferral, "1") != 0) {
+        api_error(req, 400, "malformed", "Upload-Defer-Length: send only Upload-Length");
     } else if (c->record.length == 0) {
         api_error(req, 400, "empty", "the file is empty");
     } else if (c->record.length > length_max(req->node)) {
@@ -194,23 +207,25 @@ static bool read_creation(struct api_request *req, struct creation *c)
                   "the file has %" PRIu64 " MiB; this site takes up to %" PRIu32
                   " MiB (upload.max_mib)",
                   howmany(c->record.length, MIB), req->node->config->upload_max_mib);
-    } else if (metadata != NULL && (!upload_metadata_title(metadata, c->title) ||
+    } else if (metadata != NULL && (!upload_metadata_parse(metadata, &c->parsed) ||
                                     !str_copy(c->metadata, sizeof(c->metadata), metadata))) {
         api_error(req, 400, "malformed",
                   "Upload-Metadata: expected keys with values in base64, up to %d bytes",
                   UPLOAD_METADATA_MAX);
     }
-    c->record.title = c->title;
+    c->record.title = c->parsed.title;
+    c->record.prefers_file_title =
+        !c->parsed.has_title &&
+        views_support(req->views, VIEW_LIFECYCLE, req->name, UPLOAD_CONTENTS_RULES);
     c->record.metadata = c->metadata;
     return !req->answered;
 }
 
-static void post_upload(struct api_request *req)
+static void create(struct api_request *req, struct creation *c)
 {
     const struct config *config = req->node->config;
-    struct creation *c = api_state(req, sizeof(*c));
     struct upload_room room;
-    if (c == NULL || !read_creation(req, c) || !api_find_channel(req, NULL) ||
+    if (!api_find_channel(req, NULL) ||
         !api_require_rules(req, VIEW_LIFECYCLE, req->name, UPLOAD_RULES) ||
         !api_check(req, upload_room(req->views, req->name, site_limits(req->node).quota_mib, &room),
                    "storage")) {
@@ -222,6 +237,7 @@ static void post_upload(struct api_request *req)
     c->record.keep_ms = config->upload_keep_ms;
     c->record.room_bytes = room.bytes;
     c->record.ladder = c->settings.ladder;
+    c->record.adapts_timing = views_support(req->views, VIEW_LIFECYCLE, req->name, VIEW_RULES_15);
     c->record.segment_ms = config->media_segment_ms;
     (void)snprintf(req->id, sizeof(req->id), "%016" PRIx64, c->record.id);
     refuse_for_room(req, upload_room_check(&room, c->record.length));
@@ -229,7 +245,20 @@ static void post_upload(struct api_request *req)
     budget_admit_upload(req, c->record.length);
 }
 
+static void post_upload(struct api_request *req)
+{
+    struct creation *c = api_state(req, sizeof(*c));
+    if (c != NULL && read_creation(req, c)) {
+        create(req, c);
+    }
+}
+
 /* --- Pieces --- */
+
+static void reply_appended(struct api_request *req)
+{
+    reply_upload(req, 204);
+}
 
 static void reply_stored(struct api_request *req)
 {
@@ -237,7 +266,8 @@ static void reply_stored(struct api_request *req)
         api_error(req, 409, "offset",
                   "another request has continued this upload; ask for its offset");
     } else {
-        reply_upload(req, 204);
+        API_STEPS(req, reply_appended);
+        upload_probe_if_due(req, req->state);
     }
 }
 
@@ -291,7 +321,11 @@ static void patch_upload(struct api_request *req)
     uint64_t offset = 0;
     size_t len = 0;
     if (!require_version(req, false) || !read_number(req, "Upload-Offset", &offset) ||
-        !find_upload(req, &u) || !api_require_type(req, PIECE_TYPE)) {
+        !find_upload(req, &u)) {
+        return;
+    }
+    add_expiry_to_errors(req, &u);
+    if (!require_supported(req, &u) || !api_require_type(req, PIECE_TYPE)) {
         return;
     }
     (void)http_request_body(req->ex, &len);
@@ -320,43 +354,64 @@ static void get_upload(struct api_request *req)
     }
 }
 
-static int add_upload(void *list, const struct upload *u)
+struct listing {
+    struct api_request *req;
+    json_t *list;
+};
+
+static int add_to(const struct listing *l, const struct upload *u)
 {
+    return json_array_append_new(l->list, upload_json(l->req->name, u)) == 0 ? 0 : WEIR_ENOMEM;
+}
+
+static int add_unless_done(void *data, const struct upload *u)
+{
+    const struct listing *l = data;
     if (u->state == UPLOAD_DONE ||
-        (u->state == UPLOAD_REFUSED && json_array_size(list) >= LISTED_MAX)) {
+        (u->state == UPLOAD_REFUSED && json_array_size(l->list) >= LISTED_MAX)) {
         return 0;
     }
-    return json_array_append_new(list, upload_json(u)) == 0 ? 0 : WEIR_ENOMEM;
+    return add_to(l, u);
+}
+
+static int add_warned(void *data, const struct upload *u)
+{
+    const struct listing *l = data;
+    if (u->state != UPLOAD_DONE || (u->reason[0] == '\0' && !u->has_losses) ||
+        json_array_size(l->list) >= LISTED_MAX) {
+        return 0;
+    }
+    int rc = find_recording(l->req, u->id);
+    if (rc != 0) {
+        return rc == WEIR_ENOTFOUND ? 0 : rc;
+    }
+    return add_to(l, u);
+}
+
+static int add_exported(void *listing, const struct upload *u)
+{
+    return u->keeps_original ? add_to(listing, u) : add_unless_done(listing, u);
+}
+
+static json_t *list_json(struct api_request *req, upload_cb add)
+{
+    struct listing l = {req, json_array()};
+    (void)api_check(req, uploads_each(req->views, req->name, add, &l), "uploads");
+    return l.list;
 }
 
 json_t *uploads_export(struct api_request *req)
 {
-    json_t *list = json_array();
-    (void)api_check(req, uploads_each(req->views, req->name, add_upload, list), "uploads");
-    return list;
-}
-
-static int add_warned(void *list, const struct upload *u)
-{
-    if (u->state != UPLOAD_DONE || u->reason[0] == '\0' || json_array_size(list) >= LISTED_MAX) {
-        return 0;
-    }
-    return json_array_append_new(list, upload_json(u)) == 0 ? 0 : WEIR_ENOMEM;
-}
-
-static json_t *warnings_json(struct api_request *req)
-{
-    json_t *list = json_array();
-    (void)api_check(req, uploads_each(req->views, req->name, add_warned, list), "uploads");
-    return list;
+    return list_json(req, add_exported);
 }
 
 static void get_uploads(struct api_request *req)
 {
     if (api_find_channel(req, NULL)) {
         api_reply(req, 200,
-                  json_pack("{s:o, s:o, s:I}", "uploads", uploads_export(req), "warnings",
-                            warnings_json(req), "max_bytes", (json_int_t)length_max(req->node)));
+                  json_pack("{s:o, s:o, s:I}", "uploads", list_json(req, add_unless_done),
+                            "warnings", list_json(req, add_warned), "max_bytes",
+                            (json_int_t)length_max(req->node)));
     }
 }
 
@@ -368,12 +423,11 @@ static void serve_options(const struct endpoint_call *call)
         http_respond_preflight(call->ex, "GET, HEAD, POST, ");
         return;
     }
-    (void)snprintf(headers, sizeof(headers),
-                   TUS_HEADERS
-                   "Access-Control-Allow-Origin: *\r\n"
-                   "Tus-Extension: creation,expiration,termination\r\nTus-Max-Size: %" PRIu64
-                   "\r\n",
-                   length_max(api->node));
+    (void)snprintf(
+        headers, sizeof(headers),
+        EXPOSED "Access-Control-Allow-Origin: *\r\n"
+                "Tus-Extension: creation,expiration,termination\r\nTus-Max-Size: %" PRIu64 "\r\n",
+        length_max(api->node));
     http_respond(call->ex, 204, "", headers, NULL);
 }
 
@@ -411,6 +465,85 @@ void uploads_erase(struct api_request *req)
     }
 }
 
+/* --- Originals --- */
+
+/* The trash hides it too, or else the owner could bring back what the staff has removed. */
+static bool find_original(struct api_request *req, struct upload *ret_upload)
+{
+    if (!find_upload(req, ret_upload)) {
+        return false;
+    }
+    if (!ret_upload->keeps_original) {
+        api_error(req, 404, "not_found", "upload %s keeps no original file", req->id);
+        return false;
+    }
+    return api_check(req, find_recording(req, ret_upload->id), "broadcast");
+}
+
+static void get_original(struct api_request *req)
+{
+    struct upload u;
+    if (find_original(req, &u)) {
+        upload_download(req, &u);
+    }
+}
+
+static bool has_audio_track(const struct upload *u, uint32_t number)
+{
+    for (unsigned i = 0; i < u->n_audio_tracks; i++) {
+        if (u->audio_tracks[i].number == number) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* The result is another recording, because caches keep the segments of this one. */
+static void convert_original(struct api_request *req)
+{
+    const uint32_t track = api_number(req, "audio_track", 0);
+    struct creation *c = api_state(req, sizeof(*c));
+    struct lifecycle_info info;
+    struct upload u;
+    if (c == NULL || !find_original(req, &u) ||
+        !api_check(req, lifecycle_info(req->views, req->name, u.id, &info), "broadcast")) {
+        return;
+    }
+    if (!has_audio_track(&u, track)) {
+        API_MALFORMED(req, "audio_track", "the file has no audio track %" PRIu32, track);
+        return;
+    }
+    upload_title_of_track(info.title, track, c->parsed.title);
+    weir__upload_create__init(&c->record);
+    c->record.title = c->parsed.title;
+    c->record.length = u.length;
+    c->record.original_id = u.id;
+    c->record.audio_track = track;
+    create(req, c);
+}
+
+static int is_converting_file(void *id, const struct upload *u)
+{
+    return u->state == UPLOAD_CONVERTING && u->file_id == *(const uint64_t *)id;
+}
+
+static void delete_original(struct api_request *req)
+{
+    struct upload u;
+    if (!find_original(req, &u)) {
+        return;
+    }
+    int rc = uploads_each(req->views, req->name, is_converting_file, &u.id);
+    if (rc == 1) {
+        api_error(req, 409, "converting", "the file is being converted again; wait for that");
+    } else if (api_check(req, rc, "uploads")) {
+        api_prepare(req, 200, json_pack("{s:s, s:b}", "id", req->id, "deleted", true));
+        submit_cancellation(req, u.id);
+    }
+}
+
+#define ORIGINAL "/api/channels/NAME/uploads/ID/original"
+
 const struct endpoint api_uploads[] = {
     API_ROW("OPTIONS", "/api/channels/NAME/uploads", API_ANYONE, AT_HOME, NO_PURGE, NULL, NULL,
             "204", "the version, extensions and size limit of tus", .serve = serve_options),
@@ -428,6 +561,15 @@ const struct endpoint api_uploads[] = {
     API_ROW("DELETE", "/api/channels/NAME/uploads/ID", API_EDITOR, AT_HOME, NO_PURGE, delete_upload,
             NULL, "204", "cancels it; a finished recording stays", .pass = true,
             .catch_up = WITH_LIFECYCLE),
+    API_ROW("GET", ORIGINAL, API_EDITOR, AT_HOME, UNCACHED, get_original, NULL,
+            "application/octet-stream", "the file of an incomplete recording",
+            .catch_up = WITH_LIFECYCLE, .reach = REACH_INTERNAL),
+    API_ROW("POST", ORIGINAL, API_EDITOR, AT_HOME, NO_PURGE, convert_original,
+            TAKES(REQUIRED("audio_track", INTEGER, .min = 1, .max = UPLOAD_TRACKS_MAX)),
+            "201 Upload", "converts it into another draft", .pass = true,
+            .limit = LIMIT_CHANNEL_CHANGES, .catch_up = WITH_LIFECYCLE),
+    API_ROW("DELETE", ORIGINAL, API_EDITOR, AT_HOME, NO_PURGE, delete_original, NULL, "Deleted",
+            "accepts the recording, and erases the file", .pass = true, .catch_up = WITH_LIFECYCLE),
     {0},
 };
 

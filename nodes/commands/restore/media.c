@@ -36,13 +36,14 @@
 struct copying {
     struct history *h;
     struct restore *restore;
-    struct backup *media;      /* has the files; NULL: their share is lost */
-    struct names recordings;   /* "ID CHANNEL" */
-    struct names incomplete;   /* ids of those that lack files */
-    struct names lost_exports; /* ids */
-    struct names lost_added;   /* "ID/NAME" of added renditions that lack files */
-    struct media_list batch;   /* objects to copy */
-    struct media_list listed;  /* by the backup, for the broadcast `listed_id` */
+    struct backup *media;        /* has the files; NULL: their share is lost */
+    struct names recordings;     /* "ID CHANNEL" */
+    struct names incomplete;     /* ids of those that lack files */
+    struct names lost_exports;   /* ids */
+    struct names lost_added;     /* "ID/NAME" of added renditions that lack files */
+    struct names lost_originals; /* ids */
+    struct media_list batch;     /* objects to copy */
+    struct media_list listed;    /* by the backup, for the broadcast `listed_id` */
     uint64_t listed_id;
     bool list_is_lost;
     struct names unlisted;                /* objects that the backup neither has nor names */
@@ -210,6 +211,16 @@ static int export_again(struct copying *c, const struct named *n)
     return append(c, n, &m.base);
 }
 
+static int drop_original(struct copying *c, const struct named *n)
+{
+    Weir__UploadEnd m = WEIR__UPLOAD_END__INIT;
+    m.id = (uint64_t)n->number;
+    m.how = UPLOAD_ORIGINAL_LOST;
+    (void)fprintf(stderr, "the original file of recording %.16s of %s is not in the backup\n",
+                  n->text, channel_of(n));
+    return append(c, n, &m.base);
+}
+
 /* No backup has their pieces. */
 static int cancel_uploads(struct copying *c)
 {
@@ -256,6 +267,11 @@ static bool is_export(const char *object)
     return strncmp(object + ID_DIGITS, "/export-", strlen("/export-")) == 0;
 }
 
+static bool is_original(const char *object)
+{
+    return strncmp(object + ID_DIGITS, "/upload-", strlen("/upload-")) == 0;
+}
+
 static int no_memory(struct copying *c)
 {
     return error_set(c->err, WEIR_ENOMEM, "no memory for the names of media files");
@@ -277,13 +293,17 @@ static int note_incomplete(struct copying *c, const char *object)
         return 0;
     }
     struct names *ids = is_export(object) ? &c->lost_exports : &c->incomplete;
+    if (is_original(object)) {
+        ids = &c->lost_originals;
+    }
     return names_put(ids, id, 0) == 0 ? 0 : no_memory(c);
 }
 
 /* The backup never had it, or has noticed its loss. */
 static int note_missing(struct copying *c, const char *object)
 {
-    c->restore->totals.media_missing += !is_export(object) && !is_added(object);
+    c->restore->totals.media_missing +=
+        !is_export(object) && !is_added(object) && !is_original(object);
     if (c->restore->info->has_media && names_put(&c->unlisted, object, 0) != 0) {
         return no_memory(c);
     }
@@ -699,6 +719,9 @@ static int restore_all(struct copying *c)
         if (rc == 0 && has_id(&c->lost_exports, n->text)) {
             rc = export_again(c, n);
         }
+        if (rc == 0 && has_id(&c->lost_originals, n->text)) {
+            rc = drop_original(c, n);
+        }
     }
     return rc;
 }
@@ -717,6 +740,7 @@ int media_restore(struct history *h, struct error *err)
     names_close(&c.incomplete);
     names_close(&c.lost_exports);
     names_close(&c.lost_added);
+    names_close(&c.lost_originals);
     names_close(&c.unlisted);
     return rc;
 }

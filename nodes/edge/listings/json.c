@@ -16,6 +16,7 @@
 #include "views/accounts/standing.h"
 #include "views/follows/follows.h"
 #include "views/ledger/ledger.h"
+#include "views/recording/details.h"
 
 struct http_body *edge_json_body(json_t *value)
 {
@@ -157,9 +158,10 @@ json_t *edge_broadcast_json(struct views *views, const char *channel,
     bool is_draft = lifecycle_is_upload(b) && level != NULL &&
                     accounts_is_draft(views, channel, b->id, &audience);
     const struct edge_gaps gaps = edge_gaps_of(views, channel, b->id, INT64_MAX);
+    const int64_t date_ms = recording_date_ms(views, channel, b->id);
     return json_pack(
         "{s:o, s:b, s:I, s:o, s:I, s:o, s:o, s:s, s:s, s:I, s:I, s:s*, s:o*, s:o*, s:o*, s:o*, "
-        "s:o*}",
+        "s:o*, s:o*}",
         "broadcast", id, "live", live, "started_ms", (json_int_t)b->started_ms, "ended_ms",
         live ? json_null() : json_integer((json_int_t)b->ended_ms), "duration_ms",
         duration_ms_of(views, channel, b), "playlist", playlist, "thumbnail",
@@ -168,5 +170,6 @@ json_t *edge_broadcast_json(struct views *views, const char *channel,
         lifecycle_is_rerun(b) ? json_true() : NULL, "uploaded",
         lifecycle_is_upload(b) ? json_true() : NULL, "draft", is_draft ? json_true() : NULL,
         "has_gaps", gaps.in_source ? json_true() : NULL, "unrecorded_ms",
-        gaps.in_source ? json_integer(gaps.source_us / 1000) : NULL);
+        gaps.in_source ? json_integer(gaps.source_us / 1000) : NULL, "date_ms",
+        date_ms != 0 ? json_integer(date_ms) : NULL);
 }

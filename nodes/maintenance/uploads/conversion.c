@@ -2,14 +2,15 @@
  * the process waits meanwhile. So live parts never queue behind more than one object. */
 #include "nodes/maintenance/uploads/conversion.h"
 
+#include <assert.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/param.h>
 
 #include "base/logging.h"
-#include "base/text/utf8.h"
 #include "media/input/file/wire.h"
+#include "nodes/maintenance/uploads/contents.h"
 #include "nodes/runtime/children/child.h"
 #include "nodes/services/video/reading.h"
 #include "nodes/services/video/worker_output.h"
@@ -25,6 +26,7 @@
 #define PART_TICKS_MAX (60 * FILE_HZ)
 
 struct conversion {
+    struct contents contents;
     struct upload upload;
     struct child child;    /* held while a frame is being handled */
     struct file_plan plan; /* ticks 0: it has not come */
@@ -45,6 +47,7 @@ struct conversion {
     Weir__Thumbnail thumbnail;
     Weir__UploadMedia record;
 };
+static_assert(offsetof(struct conversion, contents) == 0, "contents.h");
 
 /* Results of a frame, beside errors. */
 enum { WAITS, HANDLED, YIELDS };
@@ -70,6 +73,9 @@ void upload_task_end(struct task *t, enum upload_ending how, const char *reason,
     m.epoch = t->epoch;
     m.reason = message_text(reason);
     m.message = message_text(message);
+    if (how == UPLOAD_CONVERTED) {
+        contents_complete_end(t, &m);
+    }
     log_info("upload_ended", "channel=%s upload=%016" PRIx64 " result=%s reason=" LOG_Q, t->channel,
              t->id, results[how], message);
     task_write(t, VIEW_LIFECYCLE, t->channel, &m.base, on_ended);
@@ -169,7 +175,11 @@ static int on_read_request(struct task *t, const struct wire_frame *f)
     if (file_get_range(f, &wanted) != 0 || wanted.offset >= c->upload.length) {
         return WEIR_EPROTO;
     }
-    int rc = upload_piece_at(t->node->views, t->channel, t->id, wanted.offset, &piece);
+    int rc = upload_piece_at(t->node->views, t->channel, c->upload.file_id, wanted.offset, &piece);
+    if (rc == WEIR_ENOTFOUND && c->upload.file_id != t->id) {
+        refuse(t, "original", "the original file was erased during this conversion");
+        return WAITS;
+    }
     if (rc != 0) {
         return rc;
     }
@@ -312,6 +322,7 @@ static int on_part(struct task *t, const struct wire_frame *f)
     c->part = worker_output_part(&c->output, &m, c->plan.renditions.names[m.rendition], m.data);
     c->part.wall_ms = c->upload.created_ms + c->part.start_us / 1000;
     c->record.part = &c->part;
+    contents_complete_part(t, &c->record);
     return store(t, m.data, m.len);
 }
 
@@ -333,13 +344,11 @@ static int on_thumbnail(struct task *t, const struct wire_frame *f)
 
 static int on_refusal(struct task *t, const struct wire_frame *f)
 {
-    char text[UPLOAD_MESSAGE_MAX + 1];
-    size_t n = strcspn(utf8_printable(text, sizeof(text), (const char *)f->payload, f->len), " ");
-    if (text[n] != ' ' || n > UPLOAD_REASON_MAX) {
+    struct file_refusal m;
+    if (file_get_refusal(f, &m) != 0) {
         return WEIR_EPROTO;
     }
-    text[n] = '\0';
-    refuse(t, text, text + n + 1);
+    refuse(t, m.reason, m.message);
     return WAITS;
 }
 
@@ -357,6 +366,16 @@ static int on_warning(struct conversion *c, const struct wire_frame *f)
         c->warning_message = "the file's video track is disabled, so the recording has only audio";
     }
     return HANDLED;
+}
+
+static int on_contents(struct task *t, const struct wire_frame *f)
+{
+    const struct conversion *c = t->state;
+    int rc = contents_take(t, f, c->room_bytes);
+    if (rc < 0) {
+        return rc;
+    }
+    return rc == 1 ? WAITS : HANDLED;
 }
 
 static int on_end(struct task *t)
@@ -397,6 +416,7 @@ static int handle(struct task *t, const struct wire_frame *f)
     case FILE_CHAPTER:
     case FILE_SUBTITLES:
     case FILE_LOSSES:
+        return on_contents(t, f);
     case WIRE_DUE:
         return HANDLED;
     default:
@@ -466,7 +486,9 @@ static int start_process(struct task *t)
                                           .ended = on_child_ended};
     struct file_job job = {.length = c->upload.length,
                            .adapts_timing = c->upload.adapts_timing,
-                           .segment_ms = MIN(c->upload.segment_ms, FILE_SEGMENT_MS_MAX)};
+                           .segment_ms = MIN(c->upload.segment_ms, FILE_SEGMENT_MS_MAX),
+                           .audio_track = (uint8_t)c->upload.audio_track,
+                           .losses = c->contents.losses};
     struct bytes frame;
     text_copy(job.ladder, sizeof(job.ladder), c->upload.ladder);
     int rc = read_progress(t, &job);
@@ -492,6 +514,7 @@ static void conversion_start(struct task *t)
         task_end(t, rc);
         return;
     }
+    contents_init(&c->contents, &c->upload, on_committed);
     c->warning = c->warning_message = "";
     c->started_ns = env_now_ns(t->node->env);
     c->output = (struct worker_output){.broadcast = t->id, .epoch = t->epoch};
@@ -516,6 +539,7 @@ static void conversion_cleanup(struct task *t)
     struct conversion *c = t->state;
     storage_measure_cancel(&c->measurement);
     child_close(&c->child);
+    contents_close(&c->contents);
 }
 
 static bool is_wanted(const struct task *t)

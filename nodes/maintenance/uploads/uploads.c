@@ -25,11 +25,12 @@ static void on_audience_dropped(struct task *t)
 
 static void expire(struct task *t)
 {
-    struct upload u;
+    struct upload u = {0};
     if (t->stored.erases) { /* it has ended without a recording */
         const Weir__AudienceSet m = audience_of_draft(t->channel, t->id, DRAFT_DROPPED);
         task_write(t, VIEW_ACCOUNTS, t->channel, &m.base, on_audience_dropped);
-    } else if (upload_get(t->node->views, t->channel, t->id, &u) == WEIR_ENOTFOUND) {
+    } else if (upload_get(t->node->views, t->channel, t->id, &u) == WEIR_ENOTFOUND ||
+               u.keeps_original) {
         task_end(t, 0); /* a late claim has created the task again */
     } else {
         upload_task_end(t, UPLOAD_EXPIRED, "", "");
@@ -48,6 +49,7 @@ static void on_event(void *data, const struct view_event *event)
     if (event->verdict == VERDICT_OK &&
         (r->body_case == WEIR__LIFECYCLE_RECORD__BODY_UPLOAD_CREATE ||
          r->body_case == WEIR__LIFECYCLE_RECORD__BODY_UPLOAD_PIECE ||
+         r->body_case == WEIR__LIFECYCLE_RECORD__BODY_BROADCAST_CUT ||
          r->body_case == WEIR__LIFECYCLE_RECORD__BODY_UPLOAD_END)) {
         (void)task_offer(u->conversions, o->channel, o->broadcast);
         (void)task_offer(u->expiries, o->channel, o->broadcast);

@@ -4,14 +4,32 @@
 #include <sodium.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "nodes/site/budget/storage.h"
+#include "nodes/site/site_limits.h"
 #include "proto/messages.h"
 #include "views/accounts/accounts.h"
 #include "views/limits/reservations.h"
 
-#define DAY_S 86400
-#define DAYS  7
+#define DAY_S         86400
+#define DAYS          7
+#define LOG_BYTES_MAX (INT64_C(1) << 30)
+
+/* Recordings may fill a quota all the time, so the log gets a second one of the same size. */
+int64_t storage_log_allowance(const struct node *node, const char *channel, int64_t budget)
+{
+    Weir__ChannelLimits own = WEIR__CHANNEL_LIMITS__INIT;
+    if (channel != NULL) {
+        (void)recording_limits(node->views, channel, &own);
+    }
+    const int64_t quota_mib = own.quota_mib != 0 ? own.quota_mib : site_limits(node).quota_mib;
+    int64_t most = MIN(budget, LOG_BYTES_MAX);
+    if (quota_mib != 0) {
+        most = MIN(most, quota_mib << 20);
+    }
+    return MAX(most, STORAGE_LOG_BYTES_MIN);
+}
 
 int storage_subject_of(struct views *views, const char *user, struct storage_subject *ret_subject)
 {

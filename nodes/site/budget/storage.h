@@ -68,6 +68,11 @@ void storage_measure_cancel(struct storage_measurement **handle);
 
 /* --- Bytes in the log (logged.c) --- */
 
+/* In a week. Even a full account can correct its captions, or change its picture. */
+#define STORAGE_LOG_BYTES_MIN (INT64_C(8) << 20)
+/* The most for a week, if the account's video leaves `budget` bytes. `channel` may be NULL. */
+int64_t storage_log_allowance(const struct node *node, const char *channel, int64_t budget);
+
 /* The subject of an account's reservations. A later user of its name gets another one. */
 struct storage_subject {
     char text[33];

@@ -19,6 +19,7 @@ import { publish } from '../lib/stream.mjs';
 import { addGroupCases } from './group_commands.mjs';
 import { checkPartitions } from './partitions_command.mjs';
 import { checkPlan } from './plan_command.mjs';
+import { addRecordingCases } from './recording_commands.mjs';
 import { addTopicCases } from './topic_commands.mjs';
 
 const CHANNEL = '/api/channels/river';
@@ -595,6 +596,8 @@ command('recording upload', async (run) => {
   assert.match(await cluster.cli('broadcast', 'list', 'river'), / {2}draft {2}h264$/m);
   await cluster.cli('broadcast', 'delete', 'river', /(\w{16}) of river is a draft/.exec(out)[1]);
 });
+
+addRecordingCases(command, () => cluster);
 
 command('captions set', async (run) => {
   const file = join(cluster.dir, 'river.srt');

@@ -87,6 +87,8 @@ const VALUES = [
   [/ WORD$/, the('category')],
   [/ LANGUAGE$/, 'de'],
   [/chapters at_ms$/, 0],
+  [/details date$/, '1998-07-31'],
+  [/ audio_track$/, 1],
   [/ QUALITY$/, 'source'],
   [/init-.* NUMBER$/, initNumber],
   [/ (NUMBER|PART|SECONDS)$/, 0],
@@ -182,6 +184,7 @@ export const REFUSALS = [
   [/^POST \/whip$/, 400], // the offer reaches its parser, but has no track
   [/api\/whip/, 404], // so there is no session
   [/ID\/chapters$/, 404], // the first request removes the only chapter
+  [/ID\/original$/, 404], // needs a conversion with a loss
   [/weir-join$/, 403], // needs an invitation
   [/acme-challenge/, 404], // needs an order of a certificate
   [/relay\/rights$/, 400], // a padded body is no list of tickets

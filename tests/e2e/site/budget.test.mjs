@@ -45,6 +45,12 @@ function textsOf(screen) {
     .sort((a, b) => sum(b) - sum(a))[0];
 }
 
+/** A tab may have texts of its own, too. */
+function textsOfPart(part) {
+  const [, name] = /^assets\/(\w+)-/.exec(part);
+  return textsOf(name).slice(1);
+}
+
 function withImports(first) {
   const files = new Set(first);
   for (const file of files) {
@@ -66,7 +72,8 @@ function statesOf(screen) {
   const first = ['index.html', 'early.js', ...textsOf(screen), main, ...styles, chunkOf(screen)];
   const parts = laterPartsOf(screen, withImports(first));
   const always = [...first, ...parts.filter(isEmoji)];
-  return [withImports(always), ...parts.map((part) => withImports([...always, part]))];
+  const withPart = (part) => withImports([...always, part, ...textsOfPart(part)]);
+  return [withImports(always), ...parts.map(withPart)];
 }
 
 for (const { name } of readdirSync(join(top, 'clients/web/src/screens')).map(parse)) {

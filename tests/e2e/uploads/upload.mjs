@@ -15,6 +15,9 @@ export const PIECE = { ...TUS, 'content-type': 'application/offset+octet-stream'
 export const PICTURE = '-f lavfi -i testsrc2=size=96x64:rate=10';
 export const SOUND = '-f lavfi -i sine=frequency=440';
 export const H264 = '-c:v libx264 -preset veryfast -pix_fmt yuv420p -g 20 -sc_threshold 0';
+/** English at 440 Hz, and German at 880 Hz. */
+export const TWO_TRACKS = `${PICTURE} ${SOUND} -f lavfi -i sine=frequency=880 -map 0 -map 1 -map 2
+  -t 4 ${H264} -c:a aac -metadata:s:a:0 language=eng -metadata:s:a:1 language=ger`;
 /** A conversion has the lowest priority. */
 export const CONVERSION_MS = 600_000;
 

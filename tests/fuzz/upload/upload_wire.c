@@ -28,17 +28,23 @@ static void check_texts(const struct wire_frame *f)
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     const struct wire_frame f = {.payload = data, .len = size};
-    char title[LIFECYCLE_TITLE_MAX + 1];
+    struct upload_metadata metadata;
+    struct file_refusal refusal;
     struct file_job job;
     struct file_plan plan;
     struct file_range range;
     char *header = size > 0 ? strndup((const char *)data, size) : NULL;
-    if (header != NULL && upload_metadata_title(header, title) &&
-        !text_valid_within(title, LIFECYCLE_TITLE_MAX)) {
+    if (header != NULL && upload_metadata_parse(header, &metadata) &&
+        !text_valid_within(metadata.title, LIFECYCLE_TITLE_MAX)) {
         abort();
     }
     free(header);
     check_texts(&f);
+    if (file_get_refusal(&f, &refusal) == 0 &&
+        (!text_valid_within(refusal.reason, UPLOAD_REASON_MAX) ||
+         !text_valid_within(refusal.message, UPLOAD_MESSAGE_MAX))) {
+        abort();
+    }
     if (file_get_job(&f, &job) == 0 && strlen(job.ladder) >= sizeof(job.ladder)) {
         abort();
     }

@@ -1,6 +1,6 @@
 // Past broadcasts of an own channel: what they were, exporting and deleting them.
 import { useState } from 'preact/hooks';
-import { clock, day, number } from '../app/format';
+import { clock, dateOf, number } from '../app/format';
 import { useLoaded } from '../app/hooks';
 import { me } from '../app/session';
 import { AudienceButton } from '../audience/recording';
@@ -8,6 +8,7 @@ import { broadcasts } from '../net/api';
 import { Picture } from '../parts/cards';
 import { Icon } from '../parts/icon';
 import { t } from '../text';
+import { DateButton } from './date';
 import { DeleteBroadcast } from './deletion';
 import { RenameButton } from './rename';
 import { ExportButton, Storage, useLimits } from './storage';
@@ -34,7 +35,7 @@ export function Broadcasts({ channel }: { channel: string }) {
   return (
     <div class="side">
       <div class="stack wide-gap">
-        <Uploads channel={channel} changed={again} />
+        <Uploads channel={channel} changed={again} deleteRecording={doom} />
         <div class="box">
           {list?.length === 0 && <p class="muted">{t.noBroadcastsText}</p>}
           <ul class="list">
@@ -43,7 +44,7 @@ export function Broadcasts({ channel }: { channel: string }) {
                 <div class="small-pic"><Picture url={b.thumbnail} /></div>
                 <div class="grow">
                   <strong><a class="plain" href={`/${channel}/vod/${b.broadcast}`}><bdi>{b.title || channel}</bdi></a></strong>
-                  <p class="muted small num">{day(b.started_ms)} · {clock(b.duration_ms / 1000)}{b.views ? ` · ${t.watched(b.views)} · ${t.most(number(b.peak_viewers ?? 0))}` : ''}</p>
+                  <p class="muted small num">{dateOf(b)} · {clock(b.duration_ms / 1000)}{b.views ? ` · ${t.watched(b.views)} · ${t.most(number(b.peak_viewers ?? 0))}` : ''}</p>
                   {b.has_gaps && <GapsNote ms={b.unrecorded_ms} />}
                   {b.draft && <p class="small">{t.draftAudience}</p>}
                   {b.audience && !b.draft && <p class="small">{t.whoMayWatch}: {t.audiences[b.audience]}</p>}
@@ -51,6 +52,7 @@ export function Broadcasts({ channel }: { channel: string }) {
                 <div class="row wrap">
                   {isOwner && b.draft && <PublishButton channel={channel} broadcast={b.broadcast} changed={again} />}
                   <RenameButton channel={channel} broadcast={b} renamed={again} />
+                  <DateButton channel={channel} broadcast={b} changed={again} />
                   {isOwner && <AudienceButton channel={channel} broadcast={b} changed={again} />}
                   <ExportButton channel={channel} broadcast={b.broadcast} exported={limits?.exports.includes(b.broadcast) === true} />
                   <button type="button" class="btn danger" onClick={() => doom(b.broadcast)}><Icon name="bin" />{t.delete}</button>

@@ -2,11 +2,14 @@
 import type { Me } from '../net/api';
 import { later } from '../parts/later';
 import type { Tab } from '../parts/tabs';
-import { t } from '../text';
+import { loadTextsOf, t } from '../text';
 import { WebhooksTab } from '../webhooks/tab';
 
 const Audience = later(async () => (await import('../audience/settings')).AudienceSettings);
-const Broadcasts = later(async () => (await import('./broadcasts')).Broadcasts);
+const Broadcasts = later(async () => {
+  const [tab] = await Promise.all([import('./broadcasts'), loadTextsOf('broadcasts')]);
+  return tab.Broadcasts;
+});
 const Earnings = later(async () => (await import('./earnings')).Earnings);
 const Emotes = later(async () => (await import('./emotes')).Emotes);
 const Look = later(async () => (await import('./look')).Look);

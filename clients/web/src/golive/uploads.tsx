@@ -8,10 +8,20 @@ import { Icon } from '../parts/icon';
 import { explain, type Why } from '../parts/problem';
 import { readsEnglish, t } from '../text';
 import { size } from '../storage/size';
+import { UploadReview } from './upload_review';
 import { forget, send, sendings, uploadsPath, type Sending } from './upload_sender';
 
 const LIST_MS = 2000;
-const TYPES = 'video/*,audio/mpeg,.mp4,.m4v,.m4a,.mov,.mkv,.webm,.ts,.mts,.m2ts,.mp3';
+// Systems know no media type for many of these extensions.
+const TYPES =
+  'video/*,audio/*,.mp4,.m4v,.mov,.3gp,.mkv,.webm,.ts,.mts,.m2ts,.m2t,.avi,.divx,.dv,.mxf,.vob,' +
+  '.mpg,.mpeg,.mod,.tod,.wmv,.asf,.flv,.f4v,.ogv,.mp3,.m4a,.m4b,.mka,.wav,.flac,.wma,.ogg,.opus';
+
+interface Props {
+  channel: string;
+  changed: () => void;
+  deleteRecording: (id: string) => void;
+}
 
 interface Status {
   text: string;
@@ -19,7 +29,13 @@ interface Status {
   share?: number;
 }
 
-const refusal = (why: Why) => t.uploadRefusals[why.code] ?? explain(why);
+const UNSUPPORTED = 415;
+
+/** About a file, the node's own message is more exact. */
+function refusal(why: Why): string {
+  if (why.status === UNSUPPORTED && readsEnglish()) return explain({ ...why, status: 0, code: '' });
+  return t.uploadRefusals[why.code] ?? explain(why);
+}
 
 function statusOfSending({ file, sent, state, failure }: Sending): Status {
   if (failure) return { text: refusal(failure) };
@@ -37,8 +53,7 @@ function statusOfUpload({
 }: Upload): Status {
   if (state === 'receiving') return { text: t.uploadIncomplete, share: offset / length };
   if (state !== 'refused') return { text: t.uploadConverting(percent), share: percent / 100 };
-  // The node's own message is more exact.
-  return { text: refusal({ status: 0, code: readsEnglish() ? '' : reason, message }) };
+  return { text: refusal({ status: UNSUPPORTED, code: reason, message }) };
 }
 
 function Row({ title, text, share, remove }: Status & { title: string; remove: () => void }) {
@@ -67,31 +82,12 @@ function Row({ title, text, share, remove }: Status & { title: string; remove: (
   );
 }
 
-function Warning({ upload, close }: { upload: Upload; close: () => void }) {
-  return (
-    <div class="row">
-      <p class="note grow" role="status">
-        <Icon name="warn" />
-        <span>
-          <strong>
-            <bdi>{upload.title}</bdi>
-          </strong>{' '}
-          {t.uploadWarnings[upload.warning ?? ''] ?? upload.message}
-        </span>
-      </p>
-      <button type="button" class="btn" onClick={close}>
-        {t.close}
-      </button>
-    </div>
-  );
-}
-
 async function load(channel: string) {
   const answer = await ask<UploadList>('GET', uploadsPath(channel));
   return answer.ok ? answer.value : undefined;
 }
 
-export function Uploads({ channel, changed }: { channel: string; changed: () => void }) {
+export function Uploads({ channel, changed, deleteRecording }: Props) {
   const own = sendings.value.filter((s) => s.channel === channel);
   const { value, again } = useLoaded(
     () => load(channel),
@@ -135,7 +131,15 @@ export function Uploads({ channel, changed }: { channel: string; changed: () => 
         </label>
       </div>
       {value.warnings?.map((u) => (
-        <Warning key={u.upload} upload={u} close={() => void remove(u.upload)} />
+        <UploadReview
+          key={u.upload}
+          channel={channel}
+          upload={u}
+          isInUse={others.some((o) => o.converted_from === u.upload && o.state === 'converting')}
+          changed={again}
+          deleteRecording={() => deleteRecording(u.upload)}
+          close={() => void remove(u.upload)}
+        />
       ))}
       {count > 0 && (
         <ul class="list">

@@ -1,7 +1,7 @@
 // Live channels and past broadcasts as cards. The whole card is the link.
 import type { ComponentChildren } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
-import { ago, clock, hue, languageName, number, since } from '../app/format';
+import { ago, clock, dateOf, hue, languageName, number, since } from '../app/format';
 import type { Broadcast, Clip, News, Stream } from '../net/api';
 import { t } from '../text';
 import { Name } from './name';
@@ -55,7 +55,7 @@ export function StreamCard({ stream: s }: { stream: Partial<Stream> & News & { t
 }
 
 export function BroadcastCard({ channel, broadcast: b, by }: { channel: string; broadcast: Pick<Broadcast, 'broadcast' | 'title' | 'started_ms' | 'duration_ms' |
-  'thumbnail' | 'draft'> & { views?: number }; by?: ComponentChildren }) {
+  'thumbnail' | 'draft' | 'date_ms'> & { views?: number }; by?: ComponentChildren }) {
   return (
     <article class="card" style={{ '--hue': hue(channel) }}>
       <Picture url={b.thumbnail}><span class="mark">{clock(b.duration_ms / 1000)}</span></Picture>
@@ -63,7 +63,7 @@ export function BroadcastCard({ channel, broadcast: b, by }: { channel: string; 
         <div class="grow">
           <h3 class="two" dir="auto"><a href={`/${channel}/vod/${b.broadcast}`}>{b.title || channel}</a></h3>
           {by && <p class="one" dir="auto">{by}</p>}
-          <p class="muted small">{b.draft ? t.uploadDraft : ago(b.started_ms)}{b.views ? ` · ${t.watched(b.views)}` : ''}</p>
+          <p class="muted small">{b.draft ? t.uploadDraft : dateOf(b, ago)}{b.views ? ` · ${t.watched(b.views)}` : ''}</p>
         </div>
       </div>
     </article>

@@ -9,7 +9,9 @@ interface FieldProps {
   label: ComponentChildren;
   hint?: ComponentChildren;
   name: string;
-  type?: 'text' | 'email';
+  type?: 'text' | 'email' | 'date';
+  min?: string;
+  max?: string;
   autocomplete?: string;
   autocapitalize?: 'none';
   spellcheck?: boolean;

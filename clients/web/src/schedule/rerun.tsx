@@ -1,6 +1,6 @@
 // The recordings that an event plays.
 import { useState } from 'preact/hooks';
-import { clock, day } from '../app/format';
+import { clock, dateOf } from '../app/format';
 import { useLoaded } from '../app/hooks';
 import { audienceOf, resultOf } from '../audience/result';
 import { ask, type Broadcast, type BroadcastList } from '../net/api';
@@ -32,7 +32,7 @@ async function loadRecordings(channel: string): Promise<Broadcast[]> {
 
 function describe(one: Broadcast | undefined): string {
   if (!one) return t.rerunGone;
-  return [one.draft && t.uploadDraft, one.title, day(one.started_ms), clock(one.duration_ms / 1000)]
+  return [one.draft && t.uploadDraft, one.title, dateOf(one), clock(one.duration_ms / 1000)]
     .filter(Boolean)
     .join(' · ');
 }

@@ -1,7 +1,7 @@
 // A past broadcast.
 import { useState } from 'preact/hooks';
 import { useLoaded, useTitle } from '../app/hooks';
-import { clock, day, hue } from '../app/format';
+import { clock, dateOf, hue } from '../app/format';
 import { categoryPath, type Place } from '../app/router';
 import * as api from '../net/api';
 import { Empty, NoAnswer } from '../parts/empty';
@@ -82,7 +82,7 @@ export default function PastBroadcast({ name, id, query }: Place) {
             <h1 class="two" dir="auto"><bdi>{title}</bdi></h1>
             <p class="one"><a class="plain" href={`/${name}`}><strong><Name account={who} shown={value?.channel?.owner_shown_name} /></strong></a>
               {one?.category && <> · <a href={categoryPath(one.category)}><bdi>{one.category}</bdi></a></>}</p>
-            {one && <p class="muted small num one">{one.draft && <strong>{t.uploadDraft} · </strong>}{day(one.started_ms)} · {clock(one.duration_ms / 1000)}{one.views ? ` · ${t.watched(one.views)}` : ''}</p>}
+            {one && <p class="muted small num one">{one.draft && <strong>{t.uploadDraft} · </strong>}{dateOf(one)} · {clock(one.duration_ms / 1000)}{one.views ? ` · ${t.watched(one.views)}` : ''}</p>}
           </div>
           <div class="row acts">
             {isEditor ? <CutButton channel={name} broadcast={id} timeline={timeline} /> : <FollowButton channel={name} />}

@@ -8,8 +8,11 @@ const IMPORT = /(?:from |import ?\(?)'(\.[^']*)'/g;
 const TEXT = /\bt\s*\.(\w+)/g;
 /** For the screens on which people watch, the texts are not worth another request. */
 const WITH_OWN_TEXTS = /^(account|admin|go-live|join|login|moderate|reset|setup|signup)$/;
+/** Tabs that load their own texts, as screens do: by the name of their file. */
+const TABS = ['golive/broadcasts.tsx'];
+const isTab = (file) => TABS.some((tab) => join(SOURCES, tab) === file);
 
-/** The names behind `t.` in a file, and in all that it imports now or later. */
+/** The names behind `t.` in a file, and in all that it imports now or later, except for TABS. */
 function namesUsedBy(entry) {
   const files = new Set([entry]);
   const names = new Set();
@@ -18,7 +21,8 @@ function namesUsedBy(entry) {
     for (const [, name] of code.matchAll(TEXT)) names.add(name);
     for (const [, path] of code.matchAll(IMPORT)) {
       const paths = ['.ts', '.tsx', '/index.ts'].map((end) => join(dirname(file), path + end));
-      files.add(paths.find(existsSync) ?? file);
+      const next = paths.find(existsSync);
+      if (next && !isTab(next)) files.add(next);
     }
   }
   return names;
@@ -28,11 +32,12 @@ function namesUsedBy(entry) {
 export function screensOfTexts() {
   const entries = readdirSync(join(SOURCES, 'screens')).map((file) => join('screens', file));
   const users = new Map();
-  for (const entry of ['main.tsx', ...entries]) {
+  for (const entry of ['main.tsx', ...entries, ...TABS]) {
     for (const name of namesUsedBy(join(SOURCES, entry))) {
       users.set(name, [...(users.get(name) ?? []), parse(entry).name]);
     }
   }
-  const hasOwnTexts = (screen) => WITH_OWN_TEXTS.test(screen);
+  const hasOwnTexts = (screen) =>
+    WITH_OWN_TEXTS.test(screen) || TABS.some((tab) => parse(tab).name === screen);
   return new Map([...users].filter(([, screens]) => screens.every(hasOwnTexts)));
 }

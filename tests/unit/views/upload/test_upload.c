@@ -3,11 +3,14 @@
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <stdio.h>
 
 #include <cmocka.h>
 
 #include "../lifecycle/lifecycle_feed.h"
 #include "proto/messages.h"
+#include "views/recording/details.h"
+#include "views/recording/use.h"
 #include "views/upload/upload.h"
 
 #define OK(verdict) assert_int_equal(verdict, VERDICT_OK)
@@ -263,6 +266,225 @@ static void warning__is_kept(void **state)
     convert_with_warning("audio_disabled");
 }
 
+static Weir__UploadLoss gap = {PROTOBUF_C_MESSAGE_INIT(&weir__upload_loss__descriptor),
+                               UPLOAD_LOSS_AUDIO, 40, 100, 140};
+static Weir__UploadLoss *gaps[] = {&gap};
+
+static void begin_conversion(uint32_t rules)
+{
+    if (rules != UPLOAD_RULES) {
+        feed_rules(&f, rules);
+    }
+    OK(feed_upload_piece(&f, 0, 10));
+    OK(claim());
+    OK(feed_upload_segment(&f, 0));
+}
+
+static void end_with_loss(void)
+{
+    Weir__UploadEnd m = WEIR__UPLOAD_END__INIT;
+    m.id = ID;
+    m.how = UPLOAD_CONVERTED;
+    m.epoch = f.worker;
+    m.losses = gaps;
+    m.n_losses = 1;
+    OK(feed_message(&f, &m.base));
+}
+
+static struct upload upload_of(uint64_t id)
+{
+    struct upload u;
+    assert_int_equal(upload_get(f.views, FEED_CHANNEL, id, &u), 0);
+    return u;
+}
+
+struct footprint {
+    unsigned n_repaired, n_in_backup, n_for_bucket;
+    int64_t of_account;
+    struct upload_room room;
+};
+
+static struct footprint footprint(void)
+{
+    struct footprint p = {.n_repaired = n_objects()};
+    struct lifecycle_place places[2] = {0};
+    OK(lifecycle_walk_whole(f.views, FEED_CHANNEL, ID, &places[0], 100, count, &p.n_in_backup));
+    OK(lifecycle_walk_one(f.views, FEED_CHANNEL, ID, &places[1], 100, count, &p.n_for_bucket));
+    OK(storage_use_ended(f.views, FEED_CHANNEL, &p.of_account));
+    OK(upload_room(f.views, FEED_CHANNEL, 1, &p.room));
+    return p;
+}
+
+static void original__stays_until_it_is_accepted(void **state)
+{
+    (void)state;
+    begin_conversion(UPLOAD_CONTENTS_RULES);
+    end_with_loss();
+    assert_int_equal(drops_audience(), WEIR_ENOTFOUND);
+    f.now_ms += FEED_UPLOAD_KEEP_MS;
+    OK(claim());
+    assert_int_equal(feed_upload_end(&f, UPLOAD_EXPIRED), VERDICT_ORDER);
+    assert_int_equal(discards("upload-0-0.bin"), 0);
+    assert_int_equal(discards("upload-7-0.bin") + discards("upload-7-4.bin"), 2);
+    const struct footprint before = footprint();
+    OK(feed_upload_end(&f, UPLOAD_CANCELLED));
+    assert_true(f.outcome.discards && !f.outcome.deleted);
+    assert_int_equal(discards("upload-0-0.bin"), 1);
+    const struct footprint after = footprint();
+    assert_int_equal(before.n_repaired, after.n_repaired + 1);
+    assert_int_equal(before.n_in_backup, after.n_in_backup + 1);
+    assert_int_equal(before.n_for_bucket, after.n_for_bucket);
+    assert_int_equal(before.of_account, after.of_account + 10);
+    assert_int_equal(before.room.bytes, after.room.bytes - 10);
+}
+
+static void original__is_erased_by_a_cut(void **state)
+{
+    (void)state;
+    begin_conversion(UPLOAD_CONTENTS_RULES);
+    end_with_loss();
+    assert_true(upload_of(ID).keeps_original);
+    OK(feed_cut(&f, 0, 100));
+    assert_int_equal(discards("upload-0-0.bin"), 1);
+    const struct upload u = upload_of(ID);
+    assert_true(u.has_losses && !u.keeps_original && u.expires_ms != 0);
+}
+
+static void original__is_erased_with_its_recording(void **state)
+{
+    Weir__BroadcastDelete m = WEIR__BROADCAST_DELETE__INIT;
+    (void)state;
+    begin_conversion(UPLOAD_CONTENTS_RULES);
+    end_with_loss();
+    f.now_ms += 1000;
+    m.broadcast_id = ID;
+    OK(feed_message(&f, &m.base));
+    assert_int_equal(n_objects(), 0);
+    assert_int_equal(footprint().of_account, 0);
+}
+
+static void original__can_be_converted_again(void **state)
+{
+    Weir__UploadCreate m = WEIR__UPLOAD_CREATE__INIT;
+    (void)state;
+    m.id = 1;
+    m.original_id = ID;
+    m.audio_track = 2;
+    m.length = 10;
+    m.room_bytes = FEED_UPLOAD_ROOM;
+    m.segment_ms = 2000;
+    begin_conversion(UPLOAD_CONTENTS_RULES);
+    assert_int_equal(feed_message(&f, &m.base), VERDICT_NOT_FOUND);
+    end_with_loss();
+    OK(feed_message(&f, &m.base));
+    const struct upload u = upload_of(1);
+    assert_true(u.state == UPLOAD_CONVERTING && u.file_id == ID && u.audio_track == 2);
+    OK(feed_upload_end(&f, UPLOAD_ORIGINAL_LOST));
+    m.id = 2;
+    assert_int_equal(feed_message(&f, &m.base), VERDICT_NOT_FOUND);
+}
+
+static void losses__outlast_a_run(void **state)
+{
+    Weir__UploadMedia m = WEIR__UPLOAD_MEDIA__INIT;
+    Weir__PartCommitted part = WEIR__PART_COMMITTED__INIT;
+    char object[LIFECYCLE_OBJECT_MAX + 1], *nodes[] = {message_text("n1")};
+    (void)state;
+    begin_conversion(UPLOAD_CONTENTS_RULES);
+    (void)snprintf(object, sizeof(object), "%016llx/source-1-1.m4s", (unsigned long long)ID);
+    part.msn = part.size = part.n_nodes = 1;
+    part.start_us = part.duration_us = FEED_PART_US;
+    part.independent = part.last = true;
+    part.object = object;
+    part.nodes = nodes;
+    m.id = ID;
+    m.part = &part;
+    m.losses = gaps;
+    m.n_losses = 1;
+    assert_int_equal(feed_message(&f, &m.base), VERDICT_FENCED);
+    assert_false(upload_of(ID).has_losses);
+    part.worker_epoch = f.worker;
+    OK(feed_message(&f, &m.base));
+    OK(feed_upload_segment(&f, 2));
+    feed_reopen(&f);
+    assert_int_equal(upload_of(ID).losses[UPLOAD_LOSS_AUDIO].to_ms, gap.to_ms);
+}
+
+static void unsupported_file__takes_no_more_pieces(void **state)
+{
+    (void)state;
+    OK(feed_upload_piece(&f, 0, 4));
+    assert_int_equal(feed_upload_end(&f, UPLOAD_UNSUPPORTED), VERDICT_MALFORMED);
+    feed_rules(&f, UPLOAD_CONTENTS_RULES);
+    OK(feed_upload_end(&f, UPLOAD_UNSUPPORTED));
+    assert_int_equal(feed_upload_piece(&f, 4, 6), VERDICT_ORDER);
+    assert_int_equal(upload_of(ID).state, UPLOAD_REFUSED);
+    assert_int_equal(n_objects(), 0);
+}
+
+static enum verdict feed_track(uint32_t number, int64_t epoch)
+{
+    Weir__UploadMedia m = WEIR__UPLOAD_MEDIA__INIT;
+    Weir__UploadAudioTrack track = WEIR__UPLOAD_AUDIO_TRACK__INIT;
+    track.number = number;
+    m.id = ID;
+    m.epoch = epoch;
+    m.audio_track = &track;
+    return feed_message(&f, &m.base);
+}
+
+static void contents__are_fenced_and_repeatable(void **state)
+{
+    (void)state;
+    begin_conversion(UPLOAD_CONTENTS_RULES);
+    assert_int_equal(feed_track(1, f.worker + 1), VERDICT_FENCED);
+    assert_int_equal(feed_track(UPLOAD_TRACKS_MAX + 1, f.worker), VERDICT_MALFORMED);
+    for (uint32_t i = 0; i < 2 * UPLOAD_TRACKS_MAX; i++) {
+        OK(feed_track((i % UPLOAD_TRACKS_MAX) + 1, f.worker));
+    }
+    assert_int_equal(upload_of(ID).n_audio_tracks, UPLOAD_TRACKS_MAX);
+}
+
+static enum verdict feed_date(int64_t date_ms)
+{
+    Weir__RecordingEdit m = WEIR__RECORDING_EDIT__INIT;
+    Weir__RecordingDetails details = WEIR__RECORDING_DETAILS__INIT;
+    details.date_ms = date_ms;
+    m.broadcast_id = ID;
+    m.which = DETAIL_DATE;
+    m.details = &details;
+    return feed_message(&f, &m.base);
+}
+
+static void date__leaves_the_age_alone(void **state)
+{
+    Weir__BroadcastDelete retention = WEIR__BROADCAST_DELETE__INIT;
+    (void)state;
+    begin_conversion(DETAILS_RULES);
+    OK(feed_upload_end(&f, UPLOAD_CONVERTED));
+    assert_int_equal(feed_date(INT64_MAX), VERDICT_MALFORMED);
+    assert_int_equal(feed_date(INT64_MIN), VERDICT_MALFORMED);
+    OK(feed_date(DETAILS_DATE_MS_MIN));
+    assert_int_equal(recording_date_ms(f.views, FEED_CHANNEL, ID), DETAILS_DATE_MS_MIN);
+    retention.broadcast_id = ID;
+    retention.min_age_ms = 60000;
+    assert_int_equal(feed_message(&f, &retention.base), VERDICT_ORDER);
+    f.now_ms += 2 * retention.min_age_ms;
+    OK(feed_message(&f, &retention.base));
+    assert_int_equal(recording_date_ms(f.views, FEED_CHANNEL, ID), 0);
+}
+
+static void released_rules__keep_no_contents(void **state)
+{
+    (void)state;
+    begin_conversion(UPLOAD_RULES);
+    assert_int_equal(feed_track(1, f.worker), VERDICT_MALFORMED);
+    end_with_loss();
+    assert_int_equal(feed_date(1), VERDICT_MALFORMED);
+    assert_false(upload_of(ID).has_losses);
+    assert_int_equal(discards("upload-0-0.bin"), 1);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int main(void)
@@ -276,6 +498,15 @@ int main(void)
         TEST(file__is_discarded_once_another_piece_has_its_offset),
         TEST(warning__is_dropped_by_released_rules),
         TEST(warning__is_kept),
+        TEST(original__stays_until_it_is_accepted),
+        TEST(original__is_erased_by_a_cut),
+        TEST(original__is_erased_with_its_recording),
+        TEST(original__can_be_converted_again),
+        TEST(losses__outlast_a_run),
+        TEST(unsupported_file__takes_no_more_pieces),
+        TEST(contents__are_fenced_and_repeatable),
+        TEST(date__leaves_the_age_alone),
+        TEST(released_rules__keep_no_contents),
         TEST(outages__are_no_crashes),
         TEST(refused_upload__loses_its_audience_with_its_entry),
         TEST(rerun__takes_room_only_if_it_is_recorded),

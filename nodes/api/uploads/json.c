@@ -1,0 +1,126 @@
+#include "nodes/api/uploads/json.h"
+
+#include <inttypes.h>
+
+#include "base/text/strbuf.h"
+
+#define MESSAGE_SIZE 1024
+
+static const struct {
+    const char *name, *words;
+    bool is_duration;
+} kinds[UPLOAD_LOSS_KINDS] = {
+    [UPLOAD_LOSS_VIDEO] = {"video", "of video", true},
+    [UPLOAD_LOSS_AUDIO] = {"audio", "of audio", true},
+    [UPLOAD_LOSS_END] = {"end", "at the file's end", true},
+    [UPLOAD_LOSS_VIDEO_TRACKS] = {"video_tracks", "video track", false},
+    [UPLOAD_LOSS_AUDIO_TRACKS] = {"audio_tracks", "audio track", false},
+    [UPLOAD_LOSS_SUBTITLE_TRACKS] = {"subtitle_tracks", "subtitle track", false},
+    [UPLOAD_LOSS_CHAPTERS] = {"chapters", "chapter", false},
+};
+
+static void put_position(struct strbuf *out, const char *word, uint32_t ms)
+{
+    const unsigned seconds = ms / 1000;
+    strbuf_printf(out, " %s %u:%02u:%02u", word, seconds / 3600, seconds / 60 % 60, seconds % 60);
+}
+
+static void put_loss(struct strbuf *out, enum upload_loss_kind kind, const struct upload_loss *loss)
+{
+    if (!kinds[kind].is_duration) {
+        strbuf_printf(out, "%" PRIu32 " %s%s", loss->amount, kinds[kind].words,
+                      loss->amount == 1 ? "" : "s");
+        return;
+    }
+    strbuf_printf(out, "%g s %s", loss->amount / 1000.0, kinds[kind].words);
+    if (kind != UPLOAD_LOSS_END) {
+        put_position(out, "between", loss->from_ms);
+        put_position(out, "and", loss->to_ms + 999);
+    }
+}
+
+static json_t *loss_json(enum upload_loss_kind kind, const struct upload_loss *loss)
+{
+    if (!kinds[kind].is_duration) {
+        return json_pack("{s:s, s:I}", "what", kinds[kind].name, "count", (json_int_t)loss->amount);
+    }
+    return json_pack("{s:s, s:I, s:I, s:I}", "what", kinds[kind].name, "duration_ms",
+                     (json_int_t)loss->amount, "from_ms", (json_int_t)loss->from_ms, "to_ms",
+                     (json_int_t)loss->to_ms);
+}
+
+static json_t *losses_json(const struct upload *u)
+{
+    char text[MESSAGE_SIZE];
+    struct strbuf message = strbuf_over(text, sizeof(text));
+    const char *separator = "the recording lacks ";
+    json_t *missing = json_array();
+    for (enum upload_loss_kind kind = 0; kind < UPLOAD_LOSS_KINDS; kind++) {
+        if (u->losses[kind].amount > 0) {
+            strbuf_put(&message, separator);
+            separator = ", ";
+            put_loss(&message, kind, &u->losses[kind]);
+            (void)json_array_append_new(missing, loss_json(kind, &u->losses[kind]));
+        }
+    }
+    const char *warning = "incomplete";
+    if (u->reason[0] != '\0') {
+        warning = u->reason;
+        strbuf_printf(&message, "; %s", u->message);
+    }
+    return json_pack("{s:s, s:s, s:o}", "warning", warning, "message", text, "missing", missing);
+}
+
+static json_t *result_json(const struct upload *u)
+{
+    if (u->state == UPLOAD_REFUSED) {
+        return json_pack("{s:s, s:s}", "reason", u->reason, "message", u->message);
+    }
+    if (u->state == UPLOAD_DONE && u->has_losses) {
+        return losses_json(u);
+    }
+    if (u->reason[0] != '\0') {
+        return json_pack("{s:s, s:s}", "warning", u->reason, "message", u->message);
+    }
+    return json_object();
+}
+
+static json_t *original_json(const char *channel, const struct upload *u)
+{
+    if (u->file_id != u->id) {
+        return json_pack("{s:o}", "converted_from", json_sprintf("%016" PRIx64, u->file_id));
+    }
+    if (!u->keeps_original) {
+        return json_object();
+    }
+    json_t *tracks = json_array();
+    for (unsigned i = 0; i < u->n_audio_tracks; i++) {
+        const struct upload_track *t = &u->audio_tracks[i];
+        json_t *track =
+            json_pack("{s:i, s:b, s:i, s:s, s:s}", "number", (int)t->number, "used", t->is_used,
+                      "channels", (int)t->channels, "language", t->language, "title", t->title);
+        (void)json_array_append_new(tracks, track);
+    }
+    json_t *path = json_sprintf("/api/channels/%s/uploads/%016" PRIx64 "/original", channel, u->id);
+    return json_pack("{s:o, s:o}", "original", path, "audio_tracks", tracks);
+}
+
+json_t *upload_json(const char *channel, const struct upload *u)
+{
+    static const char *const states[] = {[UPLOAD_RECEIVING] = "receiving",
+                                         [UPLOAD_CONVERTING] = "converting",
+                                         [UPLOAD_DONE] = "done",
+                                         [UPLOAD_REFUSED] = "refused"};
+    json_t *json = json_pack("{s:o, s:s, s:s, s:s, s:I, s:I, s:i, s:I, s:o}", "upload",
+                             json_sprintf("%016" PRIx64, u->id), "state", states[u->state], "title",
+                             u->title, "metadata", u->metadata, "length", (json_int_t)u->length,
+                             "offset", (json_int_t)u->offset, "percent", (int)u->percent,
+                             "created_ms", (json_int_t)u->created_ms, "expires_ms",
+                             u->expires_ms != 0 ? json_integer(u->expires_ms) : json_null());
+    if (json_object_update_new(json, result_json(u)) != 0 ||
+        json_object_update_new(json, original_json(channel, u)) != 0) {
+        json_decref(json);
+        return NULL;
+    }
+    return json;
+}
