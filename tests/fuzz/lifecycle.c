@@ -11,6 +11,7 @@
 #include "event_check.h"
 #include "proto/lifecycle.pb-c.h"
 #include "views/follows/follows.h"
+#include "views/ladder/ladder.h"
 #include "views/lifecycle/journal.h"
 #include "views/lifecycle/preview.h"
 #include "views/record.h"
@@ -285,6 +286,55 @@ static void feed_edit(uint64_t broadcast, unsigned op, unsigned bits)
     feed_message(&m);
 }
 
+static void feed_ladder_media(uint64_t broadcast, int64_t epoch, unsigned bits)
+{
+    static char name[] = "36px00000000";
+    char *nodes[] = {text_n1};
+    Weir__LifecycleRecord m = WEIR__LIFECYCLE_RECORD__INIT;
+    Weir__LadderMedia media = WEIR__LADDER_MEDIA__INIT;
+    Weir__RenditionStart begin = WEIR__RENDITION_START__INIT;
+    Weir__PartCommitted part = WEIR__PART_COMMITTED__INIT;
+    begin.worker_epoch = part.worker_epoch = epoch;
+    begin.rendition = part.rendition = 1 + bits / 128;
+    begin.name = name;
+    begin.init_object = part.object = text_a;
+    begin.init_nodes = part.nodes = nodes;
+    begin.n_init_nodes = part.n_nodes = begin.init_size = part.size = 1;
+    begin.part_target_ms = begin.target_duration_ms = 1000;
+    part.msn = 5 + bits / 2 % 4;
+    part.duration_us = 3000000;
+    part.start_us = (int64_t)part.msn * part.duration_us;
+    part.last = true;
+    media.broadcast_id = broadcast;
+    media.start = bits % 2 == 0 ? &begin : NULL;
+    media.part = bits % 2 == 1 ? &part : NULL;
+    record_set_body(&m.base, &media.base);
+    feed_message(&m);
+}
+
+static void feed_ladder(uint64_t broadcast, unsigned op, unsigned bits)
+{
+    static int64_t claimed;
+    Weir__LifecycleRecord m = WEIR__LIFECYCLE_RECORD__INIT;
+    Weir__TaskStep step = WEIR__TASK_STEP__INIT;
+    Weir__LadderEnd end = WEIR__LADDER_END__INIT;
+    if (op % 4 >= 2) {
+        feed_ladder_media(broadcast, claimed, bits);
+        return;
+    }
+    step.broadcast_id = end.broadcast_id = broadcast;
+    step.kind = TASK_LADDER;
+    step.step = bits % TASK_STEPS;
+    if (op % 4 == 0 && step.step == TASK_CLAIM) {
+        claimed = views_offset(views, VIEW_LIFECYCLE, 0);
+    }
+    step.epoch = end.epoch = claimed;
+    end.how = bits % LADDER_ENDINGS;
+    end.rendition = bits / 64;
+    record_set_body(&m.base, op % 4 == 0 ? &step.base : &end.base);
+    feed_message(&m);
+}
+
 static void feed_playback(uint64_t broadcast, unsigned op, unsigned bits)
 {
     Weir__LifecycleRecord m = WEIR__LIFECYCLE_RECORD__INIT;
@@ -426,6 +476,10 @@ static void feed_step(unsigned op, unsigned bits)
     uint32_t part = (r != NULL ? r->next_part : 0) + ((bits & 0xc0) == 0x80 ? 1 : 0);
     static uint64_t newest;
     newest = c != NULL ? c->broadcast.id : newest;
+    if (op >= 240) {
+        feed_ladder(newest, op, bits);
+        return;
+    }
     if (op >= 160) {
         feed_edit(newest, op, bits);
         return;

@@ -26,6 +26,7 @@ import { Past, useEditor, useTab } from './channel';
 
 const Captions = later(async () => (await import('../recording/captions')).Captions);
 const Gaps = later(async () => (await import('../recording/gaps')).Gaps, () => null);
+const Ladder = later(async () => (await import('../recording/ladder')).Ladder, () => null);
 
 const CACHED_MS = 2000; // a relay and the browser each keep the master playlist for a second
 const NEARLY_OVER_S = 30; // a viewer who left there starts again
@@ -93,6 +94,7 @@ export default function PastBroadcast({ name, id, query }: Place) {
           </div>
         </div>
         {gaps.length > 0 && <Gaps gaps={gaps} />}
+        {isEditor && one?.live === false && <Ladder channel={name} broadcast={id} />}
         <Tabs label={t.channel} tabs={tabs} chosen={tab} choose={choose} />
       </main>
       {hasChat && <Replay timeline={timeline} />}

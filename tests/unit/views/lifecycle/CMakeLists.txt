@@ -23,6 +23,8 @@ weir_test(lifecycle_pause SOURCES test_pause.c lifecycle_feed.c
 weir_test(lifecycle_viewers SOURCES test_viewers.c lifecycle_feed.c
   DEPS views clients/log log proto config base)
 weir_test(recording SOURCES ../recording/test_recording.c lifecycle_feed.c DEPS views clients/log log proto config base)
+weir_test(recording_added SOURCES ../recording/test_added.c lifecycle_feed.c
+  DEPS views clients/log log proto config base)
 weir_fuzz(lifecycle SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/lifecycle.c
   DEPS nodes/maintenance/events nodes/shared views clients/log log proto config base)
 weir_test(lifecycle_nomem SOURCES test_nomem.c lifecycle_feed.c

@@ -1,0 +1,24 @@
+// Tells a channel's editors about the qualities that a recording still lacks.
+import { useEffect } from 'preact/hooks';
+import { useLoaded } from '../app/hooks';
+import { ask } from '../net/api';
+import { t } from '../text';
+
+const RELOAD_MS = 5000;
+
+export function Ladder({ channel, broadcast }: { channel: string; broadcast: string }) {
+  const { value: ladder, again } = useLoaded(async () => {
+    const result = await ask('GET', `/api/channels/${channel}/broadcasts/${broadcast}/ladder`);
+    return result.ok ? result.value : null;
+  }, broadcast);
+  const isFinal = ladder?.state === 'done' || ladder?.state === 'off';
+  useEffect(() => {
+    const timer = isFinal ? undefined : setInterval(again, RELOAD_MS);
+    return () => clearInterval(timer);
+  }, [isFinal]);
+  if (!ladder || isFinal || ladder.state === 'none') return null;
+  const names = ladder.missing.map((name) => (name === 'audio' ? t.soundOnly : name)).join(', ');
+  if (ladder.state === 'no_room') return <p class="note missed">{t.qualitiesNoRoom(names)}</p>;
+  if (ladder.state === 'failed') return <p class="note missed">{t.qualitiesFailed(names)}</p>;
+  return <p class="note">{t.qualitiesAdding(names)}</p>;
+}

@@ -1,0 +1,86 @@
+// Added renditions of difficult sources, and in the web app.
+import assert from 'node:assert/strict';
+import { join } from 'node:path';
+import { after, before, test } from 'node:test';
+import { launch, openAs, playerState } from '../lib/browser.mjs';
+import { Cluster, until } from '../lib/cluster.mjs';
+import { mediaPlaylist } from '../lib/hls.mjs';
+import { makeClip, send } from '../lib/inputs.mjs';
+import { probe, recording } from '../lib/media.mjs';
+import { bytesOf, segments, stream, studio } from '../lib/recording.mjs';
+import { assertSameFrames, CONFIG, qualitiesOf, reaches, watch } from './ladder.mjs';
+
+const H264 = ['-c:v', 'libx264', '-preset', 'ultrafast'];
+const HEVC = ['-c:v', 'libx265', '-preset', 'ultrafast', '-x265-params', 'log-level=none'];
+
+let site, node;
+before(async () => {
+  site = await Cluster.start(CONFIG, undefined, 1);
+  [node] = site.nodes;
+});
+after(() => site?.stop());
+
+/** The number of video samples. In each fragment, their run follows a `tfhd` of track 1. */
+async function framesIn(path) {
+  const bytes = await bytesOf(node, path);
+  let frames = 0;
+  for (let at = bytes.indexOf('tfhd'); at > 0; at = bytes.indexOf('tfhd', at + 1)) {
+    if (bytes.readUInt32BE(at + 8) !== 1) continue;
+    frames += bytes.readUInt32BE(bytes.indexOf('trun', at) + 8);
+  }
+  return frames;
+}
+
+test('it follows changes of codec and size, and skips cuts', async () => {
+  const lake = await studio(site, 'lake');
+  await site.cli('channel', 'set', 'lake', 'ladder', 'none');
+  const inputs = [
+    [...H264, '-s', '192x108', '-an'],
+    [...HEVC, '-s', '128x96', '-c:a', 'libopus'],
+    [...H264, '-s', '160x90', '-c:a', 'aac', '-g', '120'],
+  ];
+  for (const [i, codecs] of inputs.entries()) {
+    const clip = await makeClip(join(site.dir, `${i}.mp4`), codecs);
+    const encoder = send(clip, `${node.srt}?tlpktdrop=0&connect_timeout=30000&streamid=${lake.key}`);
+    await lake.live(7 * (i + 1));
+    await encoder.kill(i + 1 < inputs.length ? 'SIGKILL' : 'SIGINT');
+  }
+  const vod = await recording(node, 'lake');
+  await lake.must('POST', '/cut', { broadcast: vod.broadcast, from_ms: 2500, to_ms: 3000 });
+  await site.cli('channel', 'set', 'lake', 'ladder', '36p audio');
+  await watch(node, vod.playlist, ['source', '36p', 'audio']);
+  const all = await segments(node, vod.playlist);
+  const [source, own] = ['/source/', '/36px'].map((f) => all.filter((s) => s.path.includes(f)));
+  const frames = (list) => Promise.all(list.map((s) => (s.isGap ? 'cut' : framesIn(s.path))));
+  assert.deepEqual(await frames(own), await frames(source));
+  assert.ok((await probe(node.http + vod.of('audio'))).audio.times.at(-1) > 20);
+});
+
+test('a partial quality is replaced, and its URLs keep their bytes', async () => {
+  const pond = await studio(site, 'pond');
+  const encoder = stream(node, pond.key, 60, { burst: 14 });
+  await pond.live(12);
+  const { parsed } = await until('72p', () => mediaPlaylist(node, '/hls/pond/72p.m3u8'));
+  const path = `/hls/pond/${parsed.segments[0].uri}`;
+  const live = await bytesOf(node, path);
+  await encoder.stop();
+  const vod = await recording(node, 'pond');
+  assert.deepEqual(await qualitiesOf(node, vod.playlist), ['source']);
+  await watch(node, vod.playlist);
+  assert.doesNotMatch((await mediaPlaylist(node, vod.of('72p'))).text, /source/);
+  await assertSameFrames(node, vod, '72p');
+  assert.ok(live.equals(await bytesOf(node, path)));
+});
+
+test('the web app continues in a new quality when the source stalls', async (t) => {
+  const mara = await studio(site, 'mara');
+  const vod = await mara.record(12);
+  const browser = await launch();
+  const page = await openAs(t, browser, node, mara.owner, '/healthz');
+  t.after(() => browser.close());
+  await page.route(/\/source\/seg-[1-9]/, () => {});
+  await page.goto(`${node.http}/mara/vod/${vod.broadcast}`);
+  await reaches(mara, vod, 'done');
+  await until('later video', async () => (await playerState(page)).time > 3);
+  assert.ok((await playerState(page)).width < 192);
+});
