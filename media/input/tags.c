@@ -34,6 +34,11 @@ static int64_t distance(int64_t from, int64_t to)
     return d < WRAP / 2 ? d : d - WRAP;
 }
 
+uint32_t tags_timestamp_ms(const struct tags_stream *s, int64_t dts)
+{
+    return (uint32_t)((s->ticks + distance(s->dts, dts)) / TICKS_PER_MS);
+}
+
 static struct bytes *begin(struct bytes *b, const char *head, size_t len)
 {
     bytes_reset(b);

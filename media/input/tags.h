@@ -4,6 +4,7 @@
 #ifndef MEDIA_INPUT_TAGS_H
 #define MEDIA_INPUT_TAGS_H
 
+#include "media/intake/sync.h"
 #include "media/rtmp/rtmp.h"
 
 #define TAGS_NO_TIME INT64_MIN
@@ -19,14 +20,19 @@ struct tags_frame {
 
 typedef void (*tags_cb)(void *data, enum rtmp_media type, uint32_t timestamp_ms,
                         const uint8_t *body, size_t len);
+typedef void (*tags_sample_cb)(void *data, const struct sync_sample *sample);
 
-/* Shared by the tracks of a stream. Starts zeroed but for the callback. */
+/* Shared by the tracks of a stream. Starts zeroed but for the callbacks. */
 struct tags_stream {
     tags_cb cb;
     void *data;
     bool started;
-    int64_t dts, ticks; /* the last time stamp, and the same without wraps */
+    int64_t dts, ticks;    /* the last time stamp, and the same without wraps */
+    tags_sample_cb sample; /* for RTP (whip/clocks.h); may be NULL */
 };
+
+/* The timestamp that a tag would get. The stream must have started. */
+uint32_t tags_timestamp_ms(const struct tags_stream *s, int64_t dts);
 
 struct tags {
     struct tags_stream *stream;

@@ -2,6 +2,10 @@
 
 #include <inttypes.h>
 
+#define SAMPLE_SIZE 16
+
+enum { SAMPLE_VIDEO = 1, SAMPLE_REPORT = 2 };
+
 void input_wire_put(struct bytes *out, const struct input_message *m)
 {
     static const uint8_t header[FRAME_HEADER_SIZE];
@@ -16,6 +20,32 @@ void input_wire_put(struct bytes *out, const struct input_message *m)
                                 .head_len = (uint32_t)m->len + 4};
         out->error = frame_encode_header(&f, out->data + at, NULL);
     }
+}
+
+void input_wire_put_sample(struct bytes *out, uint32_t caller, const struct sync_sample *sample)
+{
+    uint8_t data[SAMPLE_SIZE];
+    uint32_t flags = sample->is_video ? SAMPLE_VIDEO : 0;
+    flags |= sample->has_report ? SAMPLE_REPORT : 0;
+    store_le32(data, sample->arrival.timestamp_ms);
+    store_le32(data + 4, sample->arrival.time_ms);
+    store_le32(data + 8, sample->report.timestamp_ms);
+    store_le32(data + 12, sample->report.time_ms);
+    input_wire_put(out,
+                   &(struct input_message){INPUT_WIRE_SAMPLE, caller, flags, data, sizeof(data)});
+}
+
+bool input_wire_get_sample(const struct input_message *m, struct sync_sample *ret_sample)
+{
+    const uint8_t *data = m->data;
+    if (m->type != INPUT_WIRE_SAMPLE || m->len != SAMPLE_SIZE) {
+        return false;
+    }
+    *ret_sample = (struct sync_sample){.is_video = (m->number & SAMPLE_VIDEO) != 0,
+                                       .has_report = (m->number & SAMPLE_REPORT) != 0,
+                                       .arrival = {load_le32(data), load_le32(data + 4)},
+                                       .report = {load_le32(data + 8), load_le32(data + 12)}};
+    return true;
 }
 
 void input_wire_begin_offer(struct bytes *out, uint32_t caller, const char *password,

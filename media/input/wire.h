@@ -19,6 +19,9 @@
  *  11 ANSWER   process  status of HTTP      with 201 the SDP answer, else the reason
  *  12 PACE     node     1: media may wait for 100 ms
  *  13 STOP     both     0                   returned when all closed callers are told
+ *  14 SAMPLE   process  1: video            an RTP track's clock (media/intake/sync.h): timestamp
+ *                       +2: has a report    and time of an arrival, and of a sender report; each
+ *                                           has 4 bytes, little endian, in ms
  *
  * Only SRT uses 1 to 4, and only WHIP 10 and 11. WHIP confirms the node's CLOSE with its own.
  * pull/wire.h has more.
@@ -27,6 +30,7 @@
 #ifndef MEDIA_INPUT_WIRE_H
 #define MEDIA_INPUT_WIRE_H
 
+#include "media/intake/sync.h"
 #include "proto/frame.h"
 
 #define INPUT_HEADER_SIZE (FRAME_HEADER_SIZE + 4)
@@ -49,6 +53,7 @@ enum input_wire_type {
     INPUT_WIRE_ANSWER,
     INPUT_WIRE_PACE,
     INPUT_WIRE_STOP,
+    INPUT_WIRE_SAMPLE,
 };
 
 struct input_message {
@@ -60,6 +65,9 @@ struct input_message {
 
 /* Errors stick in `out`. */
 void input_wire_put(struct bytes *out, const struct input_message *m);
+void input_wire_put_sample(struct bytes *out, uint32_t caller, const struct sync_sample *sample);
+/* False: it is no valid SAMPLE. */
+bool input_wire_get_sample(const struct input_message *m, struct sync_sample *ret_sample);
 /* The data of an OFFER, up to its SDP. The caller's id is the ufrag. */
 void input_wire_begin_offer(struct bytes *out, uint32_t caller, const char *password,
                             const char *host);

@@ -9,6 +9,7 @@
 #include "media/codec/g711.h"
 #include "media/codec/h264.h"
 #include "media/codec/nal.h"
+#include "media/intake/early_audio.h"
 #include "media/intake/freeze.h"
 #include "media/intake/still.h"
 #include "media/intake/timeline.h"
@@ -44,6 +45,7 @@ struct video {
     unsigned length_size; /* of NAL units in packets */
     bool held_key;        /* one of the packets in `unit` was marked as a key frame */
     bool own_parameters;  /* frames have had others than the configuration */
+    bool was_joined_late; /* frames came before the first keyframe */
     bool marked;          /* the encoder marks key frames */
     unsigned n_unmarked;  /* key frames without a mark */
     unsigned n_useless;   /* packets in a row without a usable picture */
@@ -59,6 +61,7 @@ struct audio {
     struct codec_audio codec;
     uint8_t silence[CODEC_SILENCE_MAX];
     size_t silence_len;
+    struct early_audio early;
     struct bytes last; /* the last frame */
     int64_t first_ms;  /* of the first frame; NONE */
     int64_t from_ms;   /* of the first picture: silence starts there without frames; NONE */
@@ -90,6 +93,7 @@ int intake_new(int64_t start_ms, const struct intake_events *events, struct inta
     bytes_init(&in->video.unit, UNIT_MAX);
     freeze_init(&in->video.freeze);
     bytes_init(&in->audio.last, RTMP_MESSAGE_MAX);
+    early_audio_init(&in->audio.early);
     bytes_init(&in->config, 256u << 10);
     in->video.waits_ms = NONE;
     in->video.length_size = 4;
@@ -107,6 +111,7 @@ void intake_free(struct intake *in)
     bytes_close(&in->video.unit);
     freeze_close(&in->video.freeze);
     bytes_close(&in->audio.last);
+    early_audio_close(&in->audio.early);
     bytes_close(&in->config);
     tracks_free(in->tracks);
     free(in);
@@ -122,6 +127,16 @@ void intake_set_clock(struct intake *in, int64_t now_ms)
     fill_budget_renew(&in->budget, now_ms);
 }
 
+void intake_set_arrival(struct intake *in, int64_t now_ms)
+{
+    timeline_set_arrival(&in->timeline, now_ms);
+}
+
+void intake_add_rtp_sample(struct intake *in, const struct sync_sample *sample)
+{
+    timeline_add_rtp_sample(&in->timeline, sample);
+}
+
 static void skip(struct intake *in, const char *what)
 {
     in->events.skipped(in->events.data, what);
@@ -133,8 +148,17 @@ static void emit_config(struct intake *in, enum wire_type type, const uint8_t *c
     in->events.track(in->events.data, &out);
 }
 
+static void emit_early_audio(struct intake *in, int64_t before_ms)
+{
+    struct wire_track out = {.type = WIRE_AUDIO};
+    while (early_audio_next(&in->audio.early, before_ms, &out.audio)) {
+        in->events.track(in->events.data, &out);
+    }
+}
+
 static void emit_video(struct intake *in, const struct wire_video *frame)
 {
+    emit_early_audio(in, frame->dts / TICKS_PER_MS);
     in->events.track(in->events.data, &(struct wire_track){.type = WIRE_VIDEO, .video = *frame});
 }
 
@@ -150,6 +174,10 @@ static int64_t usual_lag(int64_t lag, int64_t now)
 static void emit_audio(struct intake *in, int64_t samples, const uint8_t *data, size_t len)
 {
     const struct wire_track out = {.type = WIRE_AUDIO, .audio = {samples, data, len}};
+    if (in->video.source == SOURCE_NONE) {
+        early_audio_put(&in->audio.early, &out.audio, in->timeline.sample_rate);
+        return;
+    }
     in->events.track(in->events.data, &out);
 }
 
@@ -211,7 +239,7 @@ static void fill_stills(struct intake *in, int64_t now)
         emit_config(in, WIRE_VIDEO_CONFIG, still_config, still_config_len);
         v->source = SOURCE_STILL;
         v->due = true;
-        v->last_ms = now - INTAKE_FILL_MS;
+        v->last_ms = early_audio_start_ms(&in->audio.early, now) - INTAKE_FILL_MS;
     }
     while (fill_budget_left(&in->budget) && v->last_ms + INTAKE_FILL_MS <= now - v->lag_ms) {
         fill_budget_spend(&in->budget, still_frame_len);
@@ -219,6 +247,25 @@ static void fill_stills(struct intake *in, int64_t now)
         const struct wire_video frame = {timeline_fill_video(&in->timeline, v->last_ms), 0, true,
                                          still_frame, still_frame_len};
         emit_video(in, &frame);
+    }
+    emit_early_audio(in, INT64_MAX);
+}
+
+/* A stream that was joined between two keyframes begins at the next one instead. Repeats would
+ * give its playlist a target duration that its keyframe interval can't keep. */
+static void fill_start(struct intake *in, const struct wire_video *key)
+{
+    if (in->video.was_joined_late || nal_is_open_key(in->video.avc.id, key->data, key->len)) {
+        return;
+    }
+    struct wire_track out = {.type = WIRE_VIDEO, .video = *key, .fills = true};
+    int64_t key_ms = key->dts / TICKS_PER_MS;
+    for (int64_t ms = early_audio_start_ms(&in->audio.early, key_ms);
+         ms + INTAKE_FILL_MS / 2 < key_ms && fill_budget_left(&in->budget); ms += INTAKE_FILL_MS) {
+        fill_budget_spend(&in->budget, key->len);
+        emit_early_audio(in, ms);
+        out.video.dts = ms * TICKS_PER_MS;
+        in->events.track(in->events.data, &out);
     }
 }
 
@@ -428,6 +475,7 @@ static bool emit_picture(struct intake *in, const struct wire_video *frame, int6
 {
     struct video *v = &in->video;
     if (!frame->key && v->source != SOURCE_CAMERA) {
+        v->was_joined_late = true;
         return false;
     }
     if (frame->key && v->due) {
@@ -444,9 +492,13 @@ static bool emit_picture(struct intake *in, const struct wire_video *frame, int6
     if (!freeze_see(&v->freeze, &out)) {
         return false;
     }
+    if (v->source == SOURCE_NONE && in->tracks == NULL) {
+        fill_start(in, &out);
+    }
     v->source = SOURCE_CAMERA;
     v->last_ms = now;
     emit_video(in, &out);
+    emit_early_audio(in, INT64_MAX);
     if (in->tracks != NULL) {
         tracks_release(in->tracks, out.dts + out.composition);
     }
@@ -540,6 +592,7 @@ static int take_audio_config(struct intake *in, const uint8_t *data, size_t len,
     if (a->known && is_same_sound(&a->codec, &aac)) {
         return 0;
     }
+    emit_early_audio(in, INT64_MAX);
     a->codec = aac;
     a->known = true;
     set_frame_samples(in, aac.frame_samples);
@@ -669,6 +722,11 @@ static int on_packet(struct intake *in, bool video, uint32_t timestamp_ms,
 int64_t intake_predict_ms(const struct intake *in, enum rtmp_media type, uint32_t timestamp_ms)
 {
     return timeline_predict(&in->timeline, type == RTMP_VIDEO, timestamp_ms);
+}
+
+int64_t intake_last_ms(const struct intake *in, enum rtmp_media type, uint32_t timestamp_ms)
+{
+    return timeline_last(&in->timeline, type == RTMP_VIDEO, timestamp_ms);
 }
 
 int intake_media(struct intake *in, enum rtmp_media type, uint32_t timestamp_ms,

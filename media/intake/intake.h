@@ -7,13 +7,15 @@
  * - no sound, or not yet: silence. Players would also stop at the start of a track that starts
  *   later than the pictures;
  * - pictures are dropped or paused while sound continues: the last one stays (freeze.h);
+ * - video starts late: its first keyframe is also shown for the audio before it;
  * - no picture at all: a still one (still.h), so that every player can play the sound.
  *
  * Input that can't be repaired is an error with a text for the streamer, within seconds. Pure:
- * depends on the packets and their order, and on intake_set_clock. One thread at a time. */
+ * depends on the packets and their order, and on the given times. One thread at a time. */
 #ifndef MEDIA_INTAKE_INTAKE_H
 #define MEDIA_INTAKE_INTAKE_H
 
+#include "media/intake/sync.h"
 #include "media/rtmp/flv.h"
 #include "media/rtmp/rtmp.h"
 #include "media/worker_wire.h"
@@ -47,7 +49,12 @@ void intake_free(struct intake *in); /* may be NULL */
 void intake_set_pool(struct intake *in, struct pool *pool);
 /* The node's monotonic time, which limits filling (fill_budget.h). Call it before each message. */
 void intake_set_clock(struct intake *in, int64_t now_ms);
+/* These two are for timeline.h, which explains them. */
+void intake_set_arrival(struct intake *in, int64_t now_ms);
+void intake_add_rtp_sample(struct intake *in, const struct sync_sample *sample);
 
+/* Where the last message is on the timeline. */
+int64_t intake_last_ms(const struct intake *in, enum rtmp_media type, uint32_t timestamp_ms);
 /* Where such a frame will be on the timeline, if it comes next. */
 int64_t intake_predict_ms(const struct intake *in, enum rtmp_media type, uint32_t timestamp_ms);
 /* One RTMP audio or video message. WEIR_EVERSION, WEIR_EPROTO: the stream can't be played; the text

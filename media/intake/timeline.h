@@ -1,6 +1,6 @@
-/* The timeline of a broadcast, owned by ingest. It converts 32-bit milliseconds of encoders to one
- * continuous 64-bit timeline. Encoders may wrap at 49 days, restart at 0, jump, step back, or round
- * audio times to milliseconds.
+/* The timeline of a broadcast, and the only place that corrects a live source's timestamps. It
+ * converts their 32-bit milliseconds to one continuous 64-bit timeline. Each track's clock may wrap,
+ * restart at 0, step either way, or run at the wrong speed.
  *
  * Video times count TIMELINE_HZ ticks and are strictly increasing.
  *
@@ -11,16 +11,18 @@
  * dropped or repeated. That keeps sound within 40 ms of the picture. It costs a frame every 3.5
  * minutes at 100 ppm.
  *
- * A jump of a track (back by more than TIMELINE_BACK_MS, ahead by more than TIMELINE_AHEAD_MS)
- * starts a new epoch right where the old one ended. The other track joins it when its own times
- * jump near there, so that the offset between sound and picture is kept. A track that was only
- * paused continues at its own times. After a clock was set back by less, both tracks repeat times:
- * frames for times already covered are dropped. Pure. */
+ * After a step of its clock, a track continues where it was. If the other clock then steps too, it
+ * gets the same correction, which keeps the source's own sync. A track that was only paused keeps
+ * its timestamps. Beyond TIMELINE_BACK_MS and TIMELINE_AHEAD_MS, a step needs no further evidence.
+ * Smaller ones are told from gaps by arrival times. sync.h measures the error that remains, and
+ * wrong speeds. No frame waits for any of this. Pure. */
 #ifndef MEDIA_INTAKE_TIMELINE_H
 #define MEDIA_INTAKE_TIMELINE_H
 
 #include <stdbool.h>
 #include <stdint.h>
+
+#include "media/intake/sync.h"
 
 #define TIMELINE_HZ           90000
 #define TIMELINE_BACK_MS      1000
@@ -31,19 +33,6 @@
 #define TIMELINE_GAP_MS       100   /* longer gaps in the sound are filled at once */
 #define TIMELINE_ALIGN_FRAMES 48
 #define TIMELINE_MISSING_MAX  4096 /* frames: a minute and more */
-
-/* Maps a track's raw times: out_ms = raw_ms + offset_ms. */
-struct timeline_track {
-    bool started;
-    uint32_t wire_ms; /* last, as received */
-    int64_t raw_ms;   /* last, without wraps */
-    int64_t high_ms;  /* highest raw time in this epoch */
-    int64_t offset_ms;
-    uint32_t epoch;    /* counts jumps */
-    int64_t out_ms;    /* last */
-    int32_t step_ms;   /* between the last two packets, if it was forward */
-    unsigned n_behind; /* packets in a row far below high_ms */
-};
 
 /* Distance between the sample counter and the encoder's times. */
 struct timeline_align {
@@ -56,8 +45,14 @@ struct timeline_align {
 
 struct timeline {
     int64_t start_ms;
-    uint32_t epoch;
+    bool has_arrivals;
+    int64_t arrival_ms;
     struct timeline_track video, audio;
+    uint32_t open_step_ms; /* removed from the video's clock lately, minus that of the audio's */
+    bool had_shared_clock; /* before that step */
+    struct sync sync;
+    int64_t last_pts;    /* as the source has stamped it ... */
+    int64_t n_same_pts;  /* ... also on so many frames before */
     int64_t video_ticks; /* last result, -1 before the first */
     uint32_t sample_rate, frame_samples;
     int64_t audio_samples; /* due time of the next frame, -1 before the first */
@@ -68,6 +63,10 @@ struct timeline {
 /* The first packet gets start_ms (>= 0): 1 s for a new broadcast, the committed end for a continued
  * one. */
 void timeline_init(struct timeline *t, int64_t start_ms);
+/* When the next frames arrive. Without it, only large steps are corrected. */
+void timeline_set_arrival(struct timeline *t, int64_t now_ms);
+/* From a source whose tracks have clocks of their own. The values need not be trustworthy. */
+void timeline_add_rtp_sample(struct timeline *t, const struct sync_sample *sample);
 /* Call it with each audio configuration. */
 void timeline_set_audio(struct timeline *t, uint32_t sample_rate, uint32_t frame_samples);
 /* *ret_dts is strictly above the last one's; pts = dts + *ret_composition is the encoder's time. */
@@ -79,6 +78,8 @@ int timeline_audio(struct timeline *t, uint32_t wire_ms, int64_t *ret_samples);
 
 /* Where the next packet of a track will be, in ms. */
 int64_t timeline_predict(const struct timeline *t, bool is_video, uint32_t wire_ms);
+/* The same for the packet that has just come. */
+int64_t timeline_last(const struct timeline *t, bool is_video, uint32_t wire_ms);
 
 /* To fill a silent track. */
 /* A picture at `at_ms` of the timeline, or just after the last one. */

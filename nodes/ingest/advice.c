@@ -41,12 +41,18 @@ unsigned advice_give(const struct health_figures *f, struct advice ret[ADVICE_CO
     ret[4] = (struct advice){"sound", above(f->quiet_ms, ADVICE_QUIET_MS, UINT32_MAX), quiet_s};
     ret[5] = (struct advice){"b_frames", above(f->reorder_ms, ADVICE_REORDER_MS, UINT32_MAX),
                              f->reorder_ms};
+    if (f->audio_stopped_ms > 0) {
+        ret[4].level = ADVICE_BAD;
+    }
     unsigned n = 6;
     if (f->open_gop) {
         ret[n++] = (struct advice){"open_gop", ADVICE_BAD, -1};
     }
     if (f->interlaced) {
         ret[n++] = (struct advice){"interlaced", ADVICE_WARN, -1};
+    }
+    if (f->video_stopped_ms > 0) {
+        ret[n++] = (struct advice){"no_video", ADVICE_BAD, (double)f->video_stopped_ms / 1e3};
     }
     return n;
 }

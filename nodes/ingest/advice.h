@@ -39,13 +39,14 @@ struct advice {
  *   bitrate      bit/s to set instead; none when good
  *   line         times that the encoder fell behind
  *   frame_rate   % of pictures at an irregular time
- *   sound        s without audible sound
+ *   sound        s without audible sound; bad if the track has stopped
  *   b_frames     ms of delay
  *   open_gop     none; only if it applies
  *   interlaced   the same
+ *   no_video     s since the video has stopped; only if it applies
  *
  * Returns their number. */
-#define ADVICE_CODES 8
+#define ADVICE_CODES 9
 unsigned advice_give(const struct health_figures *f, struct advice ret[ADVICE_CODES]);
 
 #endif

@@ -235,6 +235,8 @@ void health_read(const struct health *h, int64_t now_ms, struct health_figures *
         .reorder_ms = h->reorder_ms,
         .quiet_ms = (uint32_t)(now_ms - h->audible_ms),
         .declared_bps = h->declared_bps,
+        .video_stopped_ms = h->video_stopped_ms,
+        .audio_stopped_ms = h->audio_stopped_ms,
         .open_gop = h->open_gop,
         .interlaced = h->interlaced,
     };

@@ -57,6 +57,8 @@ struct health {
     uint32_t reorder_ms;
     bool open_gop, interlaced;
     int64_t audible_ms;
+
+    uint64_t video_stopped_ms, audio_stopped_ms; /* the session sets them (progress/watchdog.h) */
 };
 
 void health_init(struct health *h, int64_t now_ms);
@@ -80,6 +82,7 @@ struct health_figures {
     uint64_t carried_bps;      /* what a line that was too slow carried; 0: it never was */
     uint64_t declared_bps;     /* as set in the encoder; 0: unknown */
     bool open_gop, interlaced;
+    uint64_t video_stopped_ms, audio_stopped_ms;
     uint64_t pixels_s; /* 0: unknown */
 };
 void health_read(const struct health *h, int64_t now_ms, struct health_figures *ret);

@@ -7,6 +7,7 @@
 #define NODES_INGEST_PUBLISHER_H
 
 #include "media/intake/intake.h"
+#include "nodes/ingest/progress/watchdog.h"
 #include "nodes/ingest/session.h"
 
 struct publisher;
@@ -35,8 +36,9 @@ struct publisher_ops {
 struct publisher {
     const struct publisher_ops *ops;
     struct session *session;
-    struct pool *pool; /* the session's, once it has been live; may be NULL */
-    bool parsing;      /* input is being parsed: send no output now */
+    struct pool *pool;        /* the session's, once it has been live; may be NULL */
+    struct watchdog watchdog; /* the session runs it */
+    bool parsing;             /* input is being parsed: send no output now */
     /* Of an unattended rank: the wall time when a person set it up. Only a later end of a broadcast
      * pauses it; it is then refused with HOLD_PAUSE_TEXT (nodes/services/encoders/hold.h). */
     int64_t configured_ms;
@@ -70,6 +72,7 @@ bool session_is_patient(const struct session *s);
 /* One FLV tag body of an accepted encoder. */
 void session_media(struct session *s, enum rtmp_media type, uint32_t timestamp_ms,
                    const uint8_t *body, size_t len);
+void session_rtp_sample(struct session *s, const struct sync_sample *sample);
 /* The bit rate that is set in the encoder for video; 0: unknown. */
 void session_declared(struct session *s, uint64_t video_bps);
 /* The media is unusable: sends the encoder the text and disconnects it. */

@@ -301,7 +301,12 @@ static void take_in(void *data, const struct rtmp_message *m)
         return;
     }
     enum rtmp_media type = (enum rtmp_media)m->type;
-    intake_set_clock(s->intake, now_ms(s));
+    int64_t arrival_ms = now_ms(s);
+    intake_set_clock(s->intake, arrival_ms);
+    /* Weir's own senders compute positions on the timeline from their timestamps. */
+    if (!s->publisher->ops->resends && s->rank != RANK_RERUN && s->rank != RANK_PLACEHOLDER) {
+        intake_set_arrival(s->intake, arrival_ms);
+    }
     if (intake_media(s->intake, type, m->timestamp_ms, m->body, m->len, &err) < 0) {
         session_dismiss(s, err.text);
     }
@@ -561,16 +566,26 @@ bool session_is_patient(const struct session *s)
 void session_media(struct session *s, enum rtmp_media type, uint32_t timestamp_ms,
                    const uint8_t *body, size_t len)
 {
-    const struct rtmp_message m = {
+    struct rtmp_message m = {
         .type = (uint8_t)type, .timestamp_ms = timestamp_ms, .body = body, .len = len};
     enum packet_kind kind =
         recent_put(&s->recent, &m, s->state < SESSION_LIVE || s->yield_ticks > 0);
     if (kind == PACKET_START || kind == PACKET_FRAME) {
         s->no_media_ticks = 0;
+        watchdog_see_frame(&s->publisher->watchdog,
+                           type == RTMP_VIDEO ? WATCHDOG_VIDEO : WATCHDOG_AUDIO);
     }
     take_in(s, &m);
-    if (s->state == SESSION_LIVE) {
+    if (s->state == SESSION_LIVE && s->yield_ticks == 0) {
+        m.timestamp_ms = (uint32_t)intake_last_ms(s->intake, type, timestamp_ms);
         outputs_put(s->outputs, &m, kind);
+    }
+}
+
+void session_rtp_sample(struct session *s, const struct sync_sample *sample)
+{
+    if (s->state == SESSION_LIVE) {
+        intake_add_rtp_sample(s->intake, sample);
     }
 }
 
@@ -723,6 +738,7 @@ static void on_tick(struct env_timer *timer)
     s->ticks++;
     s->idle_ticks++;
     s->no_media_ticks++;
+    session_watch_tracks(s);
     for (unsigned rank = 0; rank <= RANK_PRIMARY; rank++) {
         s->successor_ticks[rank] -= s->successor_ticks[rank] > 0;
     }

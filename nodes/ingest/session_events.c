@@ -7,8 +7,9 @@
 #include "views/recording/recording.h"
 #include "views/stop/withheld.h"
 
-#define SUCCESSOR_TICKS (3 * TICKS_PER_S / 2) /* after its last question */
-#define TAKEN_OVER      "Another encoder took over the channel. Stop one of the two."
+#define SUCCESSOR_TICKS  (3 * TICKS_PER_S / 2) /* after its last question */
+#define BACKUP_MARGIN_MS 2000 /* for a backup to notice that it has lost the track too */
+#define TAKEN_OVER       "Another encoder took over the channel. Stop one of the two."
 
 static bool is_of(const struct session *s, const char *channel)
 {
@@ -219,6 +220,16 @@ bool session_has_successor_above(const struct session *s, enum rank rank)
     return false;
 }
 
+/* The web app can't stand by: it stops when it loses the channel. */
+static bool should_yield(const struct session *s, enum rank successor)
+{
+    if (successor == RANK_PLACEHOLDER) {
+        return s->idle_ticks > STALL_TICKS;
+    }
+    return successor == RANK_BACKUP && !s->publisher->ops->resends &&
+           watchdog_is_overdue(&s->publisher->watchdog, BACKUP_MARGIN_MS);
+}
+
 bool session_on_standby(struct session *s, const char *channel, enum rank rank, bool is_probe)
 {
     bool placeholder = rank == RANK_PLACEHOLDER;
@@ -241,7 +252,7 @@ bool session_on_standby(struct session *s, const char *channel, enum rank rank, 
         /* A claim would cost a parked session its backlog, and the worker for its encoder. */
         return placeholder && (s->proper_end || s->state == SESSION_PARKED);
     }
-    if (placeholder && s->state == SESSION_LIVE && s->idle_ticks > STALL_TICKS) {
+    if (s->state == SESSION_LIVE && should_yield(s, rank)) {
         /* A claim would discard the frames of its open part. */
         if (s->yield_ticks == 0 && !feed_successor_must_wait(s->owner.reach, &s->delay)) {
             s->yield_ticks = 1;

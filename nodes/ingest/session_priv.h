@@ -36,6 +36,7 @@
  *              another primary claims                 -> LINGERING
  *              only another node can publish          -> LINGERING
  *              it stalls, and a placeholder waits     -> STANDBY, once its frames are committed
+ *              a track stops, and a backup waits      -> the same
  *              any other claim                        -> STANDBY
  *              its line ends, and a claim would wait  -> PARKED
  *   PARKED     the encoder connects again             -> LIVE
@@ -152,6 +153,8 @@ void session_start_probe(struct session *s);
 void session_check_probe(struct session *s);
 void session_check_turn(struct session *s);
 
+/* Each tick. */
+void session_watch_tracks(struct session *s);
 /* Before it enters LIVE. */
 void session_start_progress(struct session *s, const struct lifecycle_channel *c);
 /* The ticks of CLAIMING and of LIVE. They may dismiss the encoder. */

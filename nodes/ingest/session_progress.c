@@ -14,6 +14,7 @@ METRIC_STATIC(time_counter, late_total, "weir_ingest_late_seconds_total",
               "The part of that time in which their video was not published in time.");
 
 _Static_assert(DELAY_TICK_MS == STANDBY_TICK_MS, "sessions have one tick");
+_Static_assert(WATCHDOG_TICK_MS == STANDBY_TICK_MS, "sessions have one tick");
 
 #define REPORT_TICKS   (2 * TICKS_PER_S)  /* without a part; less than any grace time */
 #define NO_MEDIA_TICKS (60 * TICKS_PER_S) /* with other messages only */
@@ -89,6 +90,23 @@ void session_report_presence(struct session *s)
 }
 
 /* --- Stalls --- */
+
+void session_watch_tracks(struct session *s)
+{
+    struct watchdog *w = &s->publisher->watchdog;
+    bool was_overdue = watchdog_is_overdue(w, 0);
+    watchdog_tick(w);
+    s->health.video_stopped_ms = watchdog_stopped_ms(w, WATCHDOG_VIDEO);
+    s->health.audio_stopped_ms = watchdog_stopped_ms(w, WATCHDOG_AUDIO);
+    bool lacks_video = s->health.video_stopped_ms > 0;
+    if (!was_overdue && watchdog_is_overdue(w, 0)) {
+        log_info("track_stopped", "channel=%s rank=%s track=%s", s->channel, rank_name(s->rank),
+                 lacks_video ? "video" : "audio");
+    }
+    if (lacks_video && s->state == SESSION_STANDBY) {
+        s->recent.has_video = false; /* so that it can take the channel without a keyframe */
+    }
+}
 
 /* The encoder stays connected if its backup can take over. */
 static void release(struct session *s)

@@ -5,7 +5,8 @@
 #include "nodes/ingest/session_priv.h"
 #include "nodes/services/encoders/hold.h"
 
-#define PROBE_TICKS (2 * TICKS_PER_S) /* more than DEAD_TICKS, and than a failed request takes */
+#define PROBE_TICKS    (2 * TICKS_PER_S) /* more than DEAD_TICKS, and than a failed request takes */
+#define HANDOVER_TICKS (10 * TICKS_PER_S) /* for a backup to get a keyframe, and to claim */
 #define HELD                                                                                       \
     "An operator has ended this broadcast, or the channel's team has. To stream again, allow it "  \
     "on the page Go live."
@@ -163,13 +164,26 @@ void session_admit(struct session *s)
 
 /* --- While it waits --- */
 
+/* An encoder that has lost a track displaces only the placeholder, and is no ready backup. */
+static enum rank waiting_rank(const struct session *s)
+{
+    bool is_demoted = s->rank >= RANK_BACKUP && watchdog_is_overdue(&s->publisher->watchdog, 0);
+    return is_demoted ? RANK_PULL : s->rank;
+}
+
 /* A dead connection is confirmed for a while too, but it adds no parts. */
 static void report_second_encoder(struct session *s)
 {
-    if (s->rank == RANK_PRIMARY && s->standby.has_seen_parts && !s->reported) {
+    if (waiting_rank(s) == RANK_PRIMARY && s->standby.has_seen_parts && !s->reported) {
         s->reported = true;
         session_tell_owner(s, SECOND_ENCODER);
     }
+}
+
+static bool is_handing_over(const struct session *s, const struct lifecycle_channel *c)
+{
+    return waiting_rank(s) != s->rank && c != NULL && s->ticks < HANDOVER_TICKS &&
+           (c->session_epoch == s->epoch || rank_of_label(c->encoder) == RANK_PLACEHOLDER);
 }
 
 /* Only an encoder that sends, and that can start with a key frame, takes a channel. */
@@ -183,9 +197,10 @@ void session_check_turn(struct session *s)
     int64_t tail_us = INT64_C(2000) * s->node->config->media_part_ms;
     if (s->rank == RANK_PLACEHOLDER && (c == NULL || llabs(c->end_us - s->stored_us) > tail_us)) {
         session_end(s);
-    } else if (s->idle_ticks > STALL_TICKS || !s->recent.usable || session_await_path(s, c)) {
+    } else if (s->idle_ticks > STALL_TICKS || !s->recent.usable || is_handing_over(s, c) ||
+               session_await_path(s, c)) {
         standby_reset(&s->standby);
-    } else if (!standby_tick(&s->standby, s->node, c, s->rank)) {
+    } else if (!standby_tick(&s->standby, s->node, c, waiting_rank(s))) {
         report_second_encoder(s);
     } else if (recent_span_ms(&s->recent) >= 0) {
         take_channel(s);

@@ -1,6 +1,6 @@
 /* An encoder that sends anything: a sequence of packets, each a byte of type, 2 of time, 1 of
  * length and the body. The output must be valid input for the packager: rising times, audio without
- * gaps. */
+ * gaps. Bit 1 of the type adds an RTP sample, and the higher bits advance the arrival time. */
 #include <stdlib.h>
 
 #include "media/codec/codec.h"
@@ -91,11 +91,19 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     }
     cursor_init(&c, data, size);
     uint32_t ms = 0;
+    int64_t now_ms = 0;
     while (rc == 0 && cursor_left(&c) > 0) {
         uint8_t type = cursor_u8(&c);
         ms += (uint32_t)(int16_t)cursor_be16(&c);
         size_t len = cursor_u8(&c);
         const uint8_t *body = cursor_take(&c, len);
+        now_ms += (type >> 2) * 16;
+        intake_set_arrival(in, now_ms);
+        if (cursor_ok(&c) && (type & 2) != 0 && len >= 4) {
+            const struct sync_sample sample = {
+                (type & 1) != 0, len % 2 == 0, {ms, (uint32_t)now_ms}, {ms, load_le32(body)}};
+            intake_add_rtp_sample(in, &sample);
+        }
         if (cursor_ok(&c)) {
             rc = intake_media(in, (type & 1) != 0 ? RTMP_VIDEO : RTMP_AUDIO, ms, body, len, NULL);
         }

@@ -37,6 +37,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     frame_parser_init(&parser, INPUT_WIRE_MAX);
     int rc = frame_parser_feed(&parser, wire.data, wire.len);
     while (rc == 0 && input_wire_next(&parser, &m) == 1) {
+        struct sync_sample sample;
+        (void)input_wire_get_sample(&m, &sample);
         input_wire_text(&m, text);
     }
     frame_parser_close(&parser);

@@ -65,9 +65,17 @@ static void on_tag(void *data, enum rtmp_media type, uint32_t ms, const uint8_t 
     }
 }
 
+static void on_sample(void *data, const struct sync_sample *sample)
+{
+    struct pull_output *o = data;
+    if (o->flows && !o->is_over) {
+        input_wire_put_sample(&o->wire, 0, sample);
+    }
+}
+
 void pull_output_init(struct pull_output *o)
 {
-    *o = (struct pull_output){.stream = {.cb = on_tag, .data = o}};
+    *o = (struct pull_output){.stream = {.cb = on_tag, .data = o, .sample = on_sample}};
     bytes_init(&o->wire, WIRE_MAX);
     bytes_init(&o->configs[0], CONFIG_MAX);
     bytes_init(&o->configs[1], CONFIG_MAX);

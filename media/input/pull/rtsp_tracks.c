@@ -52,15 +52,16 @@ static void on_picture(void *data, const struct rtp_picture *p)
 {
     struct rtsp_tracks *t = data;
     struct track_clock *clock = &t->clocks[RTSP_VIDEO];
-    if (p->follows_gap) {
+    int64_t pts = clock_time(clock, p->timestamp, p->arrival_us);
+    if (p->follows_gap || clock->has_leaped) {
         decode_times_restart(&t->decode_times);
     }
-    int64_t pts = clock_time(clock, p->timestamp, p->arrival_us);
     int64_t dts = decode_times_next(&t->decode_times, pts, p->is_key, p->may_reorder);
-    int64_t offset = clock_offset(clock, &t->clocks[RTSP_SOUND], dts, true);
+    int64_t offset = clock_origin(clock, &t->clocks[RTSP_SOUND], dts);
     const struct tags_frame frame = {
         .dts = dts + offset, .pts = pts + offset, .key = p->is_key, .data = p->data, .len = p->len};
     tags_put(&t->video_tags, &frame);
+    clock_sample(clock, dts, true, &t->output->stream);
     t->has_picture = true;
 }
 
@@ -126,7 +127,8 @@ static void put_sound(struct rtsp_tracks *t, const struct rtp_packet *p, int64_t
     }
     struct track_clock *clock = &t->clocks[RTSP_SOUND];
     int64_t time = clock_time(clock, p->timestamp, arrival_us);
-    rtsp_audio_put(t->audio, p, time + clock_offset(clock, &t->clocks[RTSP_VIDEO], time, false));
+    rtsp_audio_put(t->audio, p, time + clock_origin(clock, &t->clocks[RTSP_VIDEO], time));
+    clock_sample(clock, time, false, &t->output->stream);
 }
 
 void rtsp_tracks_refuse_audio(struct rtsp_tracks *t, unsigned status)

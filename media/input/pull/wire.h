@@ -1,5 +1,5 @@
-/* What a node and `weir pull` exchange beside AUDIO, VIDEO and PACE of media/input/wire.h. The
- * caller is 0, or for 68 to 70 the number of a fetch. "|" is a NUL.
+/* What a node and `weir pull` exchange beside AUDIO, VIDEO, PACE and SAMPLE of media/input/wire.h.
+ * The caller is 0, or for 68 to 70 the number of a fetch. "|" is a NUL.
  *
  *   type         from     number              data
  *   65 OPEN      node     SRT's latency, ms   URL | user | password |

@@ -1,77 +1,76 @@
 #include "media/input/whip/clocks.h"
 
 #include <stdlib.h>
-#include <sys/param.h>
 
-#define MS        ((int64_t)CLOCKS_HZ / 1000)
-#define WINDOW    (4000 * MS)
-#define JUMP      (10000 * MS)
-#define PLAUSIBLE (1000 * MS) /* between sender reports and arrivals */
-#define TOLERANCE (20 * MS)
-#define STEP      (3 * MS) /* for each picture */
+#define MS           ((int64_t)CLOCKS_HZ / 1000)
+#define LEAP         (1000 * MS)
+#define PLAUSIBLE    (1000 * MS) /* between sender reports and arrivals */
+#define SAMPLE_EVERY (250 * MS)
+#define FASTER       (4 * MS) /* than the last sample: the frame is sampled at once */
 
 static int64_t ticks_of(const struct track_clock *c, int64_t units)
 {
-    return units * CLOCKS_HZ / c->hz;
+    return units / c->hz * CLOCKS_HZ + units % c->hz * CLOCKS_HZ / c->hz;
 }
 
 int64_t clock_time(struct track_clock *c, uint32_t timestamp, int64_t arrival_us)
 {
     int64_t arrival = arrival_us * MS / 1000;
-    int64_t step = (int32_t)(timestamp - c->timestamp);
-    if (c->is_started) {
-        int64_t elapsed = arrival - c->arrival;
-        c->units += llabs(ticks_of(c, step) - elapsed) > JUMP ? elapsed * c->hz / CLOCKS_HZ : step;
-    }
+    int64_t step = c->is_started ? (int32_t)(timestamp - c->timestamp) : 0;
+    c->has_leaped = ticks_of(c, step) - (arrival - c->arrival) > LEAP;
+    /* Only endless jumps get to 2^32 s. Tags wrap there too. */
+    c->units = (c->units + step) % (c->hz << 32);
     c->is_started = true;
     c->timestamp = timestamp;
     c->arrival = arrival;
     return ticks_of(c, c->units);
 }
 
-static void note_transit(struct track_clock *c, int64_t transit)
+static int64_t reported_wall(const struct track_clock *c)
 {
-    if (!c->has_offset || c->arrival / WINDOW != c->window) {
-        c->window = c->arrival / WINDOW;
-        c->transits[1] = c->has_offset ? c->transits[0] : transit;
-        c->transits[0] = transit;
+    return (int64_t)((c->report.ntp >> 20) * CLOCKS_HZ >> 12);
+}
+
+static int64_t reported_time(const struct track_clock *c)
+{
+    return ticks_of(c, c->units + (int32_t)(c->report.timestamp - c->timestamp));
+}
+
+int64_t clock_origin(struct track_clock *c, const struct track_clock *other, int64_t time)
+{
+    if (c->has_origin) {
+        return c->origin;
     }
-    c->transits[0] = MIN(c->transits[0], transit);
-}
-
-static int64_t least_transit(const struct track_clock *c)
-{
-    return MIN(c->transits[0], c->transits[1]);
-}
-
-/* The sender's wall clock at the track's time 0. */
-static int64_t reported_origin(const struct track_clock *c)
-{
-    int64_t wall = (int64_t)((c->report.ntp >> 20) * CLOCKS_HZ >> 12);
-    return wall - ticks_of(c, c->units + (int32_t)(c->report.timestamp - c->timestamp));
-}
-
-static int64_t wanted_offset(const struct track_clock *c, const struct track_clock *other)
-{
-    int64_t measured = least_transit(c) - least_transit(other);
-    int64_t reported = reported_origin(c) - reported_origin(other);
+    c->has_origin = true;
+    c->transit = c->arrival - time;
+    if (!other->has_origin) {
+        return c->origin;
+    }
+    int64_t measured = c->transit - other->transit;
+    int64_t reported =
+        reported_wall(c) - reported_time(c) - (reported_wall(other) - reported_time(other));
     bool is_reported = c->has_report && other->has_report && llabs(reported - measured) < PLAUSIBLE;
-    return other->offset + (is_reported ? reported : measured);
+    c->origin = is_reported ? reported : measured;
+    return c->origin;
 }
 
-int64_t clock_offset(struct track_clock *c, const struct track_clock *other, int64_t time,
-                     bool follows)
+void clock_sample(struct track_clock *c, int64_t time, bool is_video,
+                  const struct tags_stream *stream)
 {
-    note_transit(c, c->arrival - time);
-    if (!c->has_offset) {
-        c->has_offset = true;
-        c->offset = other->has_offset ? wanted_offset(c, other) : 0;
-    } else if (follows && other->has_offset) {
-        int64_t error = wanted_offset(c, other) - c->offset;
-        c->is_moving = llabs(error) > (c->is_moving ? STEP : TOLERANCE);
-        if (c->is_moving) {
-            c->offset += error > 0 ? STEP : -STEP;
-        }
+    int64_t transit = c->arrival - time;
+    if (c->arrival - c->sampled < SAMPLE_EVERY && transit > c->transit - FASTER) {
+        return;
     }
-    return c->offset;
+    c->sampled = c->arrival;
+    c->transit = transit;
+    if (stream->sample == NULL || !stream->started) {
+        return;
+    }
+    const struct sync_sample sample = {
+        .is_video = is_video,
+        .has_report = c->has_report,
+        .arrival = {tags_timestamp_ms(stream, time + c->origin), (uint32_t)(c->arrival / MS)},
+        .report = {tags_timestamp_ms(stream, reported_time(c) + c->origin),
+                   (uint32_t)(reported_wall(c) / MS)}};
+    stream->sample(stream->data, &sample);
 }

@@ -22,7 +22,9 @@ int64_t decode_times_next(struct decode_times *d, int64_t pts, bool is_key, bool
     while (place < d->n && d->highest[place] > pts) {
         place++;
     }
-    if (place > DECODE_DEPTH_MAX || (place > 0 && !may_reorder)) { /* the clock was set back */
+    /* A pyramid of B-frames deepens by one level at a time. */
+    bool is_too_deep = place > DECODE_DEPTH_MAX || place > MAX(d->depth + 1, USUAL_DEPTH);
+    if (is_too_deep || (place > 0 && !may_reorder)) { /* the clock was set back */
         d->n = place = 0;
     }
     d->has_reordered |= place > 0;

@@ -44,6 +44,14 @@ static void on_feedback(void *data, const uint8_t *rtcp, size_t len)
     }
 }
 
+static void end_if_full(struct whip_peer *p)
+{
+    if (bytes_error(&p->messages) != 0) {
+        bytes_reset(&p->messages);
+        whip_peer_end(p, false, "The server can't keep up with this stream. Lower the bit rate.");
+    }
+}
+
 static void on_tag(void *data, enum rtmp_media type, uint32_t timestamp_ms, const uint8_t *body,
                    size_t len)
 {
@@ -51,10 +59,14 @@ static void on_tag(void *data, enum rtmp_media type, uint32_t timestamp_ms, cons
     const struct input_message m = {type == RTMP_VIDEO ? INPUT_WIRE_VIDEO : INPUT_WIRE_AUDIO,
                                     p->caller, timestamp_ms, body, len};
     input_wire_put(&p->messages, &m);
-    if (bytes_error(&p->messages) != 0) {
-        bytes_reset(&p->messages);
-        whip_peer_end(p, false, "The server can't keep up with this stream. Lower the bit rate.");
-    }
+    end_if_full(p);
+}
+
+static void on_sample(void *data, const struct sync_sample *sample)
+{
+    struct whip_peer *p = data;
+    input_wire_put_sample(&p->messages, p->caller, sample);
+    end_if_full(p);
 }
 
 struct whip_peer *whip_peer_new(uint32_t caller, const struct sdp_offer *offer,
@@ -65,7 +77,7 @@ struct whip_peer *whip_peer_new(uint32_t caller, const struct sdp_offer *offer,
         return NULL;
     }
     struct dtls_options dtls = {.is_client = offer->is_passive, .send = send_datagram, .data = p};
-    const struct whip_stream_events events = {p, on_tag, on_feedback};
+    const struct whip_stream_events events = {p, on_tag, on_feedback, on_sample};
     memcpy(dtls.fingerprint, offer->fingerprint, sizeof(dtls.fingerprint));
     *p = (struct whip_peer){.caller = caller, .deadline_us = INT64_MAX, .local = *local};
     bytes_init(&p->messages, INPUT_WIRE_MAX);

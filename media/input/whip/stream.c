@@ -33,7 +33,8 @@ struct whip_stream {
     struct tags_stream tags;
     struct pictures_state pictures;
     struct decode_times decode_times;
-    int64_t last_dts, sound_end; /* TAGS_NO_TIME */
+    int64_t sound_end;   /* TAGS_NO_TIME */
+    bool has_lost_sound; /* the last packet */
     struct rtp_arrivals arrivals;
     uint32_t last_source;
     struct bytes rtcp;
@@ -46,22 +47,22 @@ static void on_picture(void *data, const struct rtp_picture *p)
 {
     struct whip_stream *s = data;
     struct track *t = &s->tracks[SDP_VIDEO];
-    if (p->follows_gap) {
+    int64_t pts = clock_time(&t->clock, p->timestamp, p->arrival_us);
+    if (p->follows_gap || t->clock.has_leaped) {
         decode_times_restart(&s->decode_times);
     }
     if (p->is_key) {
         s->key_us = p->arrival_us;
         s->key_request_us = 0;
     }
-    int64_t pts = clock_time(&t->clock, p->timestamp, p->arrival_us);
     int64_t dts = decode_times_next(&s->decode_times, pts, p->is_key, p->may_reorder);
-    int64_t offset = clock_offset(&t->clock, &s->tracks[SDP_AUDIO].clock, dts, true);
-    s->last_dts = MAX(dts + offset, s->last_dts + CLOCKS_HZ / 1000);
-    tags_put(&t->tags, &(struct tags_frame){.dts = s->last_dts,
-                                            .pts = MAX(pts + offset, s->last_dts),
+    int64_t origin = clock_origin(&t->clock, &s->tracks[SDP_AUDIO].clock, dts);
+    tags_put(&t->tags, &(struct tags_frame){.dts = dts + origin,
+                                            .pts = pts + origin,
                                             .key = p->is_key,
                                             .data = p->data,
                                             .len = p->len});
+    clock_sample(&t->clock, dts, true, &s->tags);
 }
 
 static int64_t duration_of(const uint8_t *opus, size_t len)
@@ -86,14 +87,16 @@ static void on_sound(struct whip_stream *s, const struct rtp_packet *p, int64_t 
     if (opus_samples(p->payload, p->len) == 0) {
         return;
     }
-    int64_t time = clock_time(clock, p->timestamp, arrival_us);
-    time += clock_offset(clock, &s->tracks[SDP_VIDEO].clock, time, false);
+    int64_t own_time = clock_time(clock, p->timestamp, arrival_us);
+    int64_t time = own_time + clock_origin(clock, &s->tracks[SDP_VIDEO].clock, own_time);
     const uint8_t empty = p->payload[0] & 0xfc;
     int64_t step = duration_of(&empty, 1);
-    while (s->sound_end + step <= time && s->sound_end + CONCEALED_MAX * step >= time) {
+    while (s->has_lost_sound && s->sound_end + step <= time &&
+           s->sound_end + CONCEALED_MAX * step >= time) {
         emit_sound(s, s->sound_end, &empty, 1);
     }
     emit_sound(s, time, p->payload, p->len);
+    clock_sample(clock, own_time, false, &s->tags);
 }
 
 static bool is_ready(const struct reorder *queue, int64_t overdue_us)
@@ -115,6 +118,7 @@ static void release(struct whip_stream *s, int64_t now_us)
             if (sound->packet != NULL) {
                 on_sound(s, sound->packet, sound->due_us);
             }
+            s->has_lost_sound = sound->packet == NULL;
             reorder_pop(audio);
             continue;
         }
@@ -264,8 +268,9 @@ struct whip_stream *whip_stream_new(const struct sdp_offer *offer,
         return NULL;
     }
     s->events = *events;
-    s->tags = (struct tags_stream){.cb = events->tag, .data = events->data};
-    s->last_dts = s->sound_end = TAGS_NO_TIME;
+    s->tags =
+        (struct tags_stream){.cb = events->tag, .data = events->data, .sample = events->sample};
+    s->sound_end = TAGS_NO_TIME;
     for (unsigned kind = 0; kind < SDP_KINDS; kind++) {
         struct track *t = &s->tracks[kind];
         t->sdp = offer->tracks[kind];

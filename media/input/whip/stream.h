@@ -16,6 +16,7 @@ struct whip_stream_events {
     void *data;
     tags_cb tag;
     void (*feedback)(void *data, const uint8_t *rtcp, size_t len); /* up to RTCP_SIZE_MAX */
+    tags_sample_cb sample;                                         /* may be NULL */
 };
 
 /* NULL: out of memory. */

@@ -177,6 +177,11 @@ static bool on_message(struct attempt *a, const struct input_message *m)
         on_media(a, m);
         return a->child.is_started;
     }
+    struct sync_sample sample;
+    if (input_wire_get_sample(m, &sample)) {
+        session_rtp_sample(a->base.session, &sample);
+        return true;
+    }
     if (type == PULL_WIRE_FETCH && a->address.protocol == SOURCE_HLS && m->caller < PULL_FETCHES &&
         fetch_start(&a->fetches[m->caller], m)) {
         return true;
@@ -378,7 +383,8 @@ static void publisher_free(struct publisher *p)
 /* --- For its holder --- */
 
 struct attempt *attempt_start(const struct attempt_context *context, const char *channel,
-                              const struct channel_source *source, attempt_failed_cb cb, void *data)
+                              const struct channel_source *source, const struct watchdog *earlier,
+                              attempt_failed_cb cb, void *data)
 {
     struct attempt *a = calloc(1, sizeof(*a));
     if (a == NULL || env_timer_init(context->node->env, &a->timer) < 0) {
@@ -394,6 +400,8 @@ struct attempt *attempt_start(const struct attempt_context *context, const char 
                                     .hang_up = hang_up,
                                     .free = publisher_free};
     a->base = (struct publisher){.ops = &a->ops, .configured_ms = source->changed_ms};
+    a->base.watchdog = *earlier;
+    watchdog_reconnect(&a->base.watchdog);
     a->context = context;
     a->address = source->address;
     a->timer.data = a;
@@ -413,6 +421,20 @@ struct attempt *attempt_start(const struct attempt_context *context, const char 
 const char *attempt_note(const struct attempt *a)
 {
     return a->note;
+}
+
+void attempt_check_tracks(struct attempt *a, struct watchdog *ret_watchdog)
+{
+    const struct watchdog *w = &a->base.watchdog;
+    *ret_watchdog = *w;
+    if (watchdog_stopped_ms(w, WATCHDOG_VIDEO) > 0) {
+        fail(a, "silent", "Its video has stopped.");
+        return;
+    }
+    /* HLS has no connection to renew, and a new start would repeat segments of good video. */
+    if (watchdog_stopped_ms(w, WATCHDOG_AUDIO) > 0 && a->address.protocol != SOURCE_HLS) {
+        fail(a, "silent", "Its audio has stopped.");
+    }
 }
 
 bool attempt_is_flowing(const struct attempt *a)

@@ -53,6 +53,7 @@ struct pull {
     struct channel_source source;
     bool is_outdated; /* `source` may be */
     struct attempt *attempt;
+    struct watchdog watchdog; /* of the last attempt */
     unsigned pause_s, flowing_s;
     struct failure failure;
 };
@@ -146,7 +147,7 @@ static void try_again(struct pull *p)
         return;
     }
     p->flowing_s = 0;
-    p->attempt = attempt_start(&pulls->context, p->channel, &p->source, on_failed, p);
+    p->attempt = attempt_start(&pulls->context, p->channel, &p->source, &p->watchdog, on_failed, p);
     if (p->attempt == NULL) {
         on_failed(p, "internal", "");
     }
@@ -187,6 +188,7 @@ static void on_tick(struct env_timer *timer)
         if (attempt_is_flowing(p->attempt) && ++p->flowing_s == STEADY_S) {
             p->failure = (struct failure){0};
         }
+        attempt_check_tracks(p->attempt, &p->watchdog);
     } else if (p->pause_s >= REST_S) {
         rest(p);
     } else if (p->pause_s > 1) {

@@ -124,8 +124,13 @@ static void on_message(struct udp_input *in, const struct input_message *m)
 {
     struct udp_caller *c = udp_input_find(in, m->caller);
     bool is_media = m->type == INPUT_WIRE_AUDIO || m->type == INPUT_WIRE_VIDEO;
+    struct sync_sample sample;
     if (m->type == INPUT_WIRE_STOP) {
         in->state = UDP_UNUSED;
+    } else if (input_wire_get_sample(m, &sample)) {
+        if (c != NULL) {
+            session_rtp_sample(c->base.session, &sample);
+        }
     } else if (!is_media && m->type != INPUT_WIRE_CLOSE) {
         in->protocol->message(in, c, m);
     } else if (c != NULL && is_media) {

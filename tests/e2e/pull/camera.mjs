@@ -51,6 +51,7 @@ export function fragments(unit) {
  * - `timeoutS`: it hangs up after so long without a request
  * - `sets`: only in the 'description', only in the 'stream', or 'glued' to the key frame
  * - `codec`, `moreSdp`, `isMute`, `marksAll`; `clock`: its speed
+ * - `loses`: 'video' or 'audio', which stops after 3 s of the first connection
  * - `runsFree`: a connection begins at any picture, not with a key frame
  * - `challenges`: values of WWW-Authenticate; `closesAfter401`; `headers`: of DESCRIBE
  * - `paths`: a pattern for the URLs that SETUP accepts
@@ -193,7 +194,9 @@ export class Camera {
 
   play(socket) {
     const sequences = { 4: 65500, 6: 9 };
+    const lost = this.connections === 1 && { video: 4, audio: 6 }[this.loses];
     const write = ({ channel, type, isMarked, sequence, time, payload }) => {
+      if (channel === lost && n > 3 * FRAME_RATE) return;
       const head = Buffer.alloc(16);
       head.set([36, channel, 0, 0, 0x80, (isMarked ? 0x80 : 0) | type]);
       head.writeUInt16BE(12 + payload.length, 2);

@@ -45,6 +45,16 @@ describe('cameras', { concurrency: 5 }, () => {
     assert.equal(source.camera.connections, 1);
   });
 
+  for (const loses of ['video', 'audio']) {
+    it(`a camera that loses its ${loses} is reconnected`, async () => {
+      const source = await pull({ loses });
+      await until('a new connection', () => source.camera.connections > 1, 60_000);
+      await source.grows(3);
+      assert.deepEqual([(await source.broadcasts()).length, source.camera.connections], [1, 2]);
+      await source.ask('DELETE');
+    });
+  }
+
   for (const clock of [0.8, 1.25]) {
     it(`a camera whose clock runs at ${clock} makes one recording with true dates`, async () => {
       const source = await pull({ clock });

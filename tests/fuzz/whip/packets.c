@@ -17,6 +17,12 @@ static void on_tag(void *data, enum rtmp_media type, uint32_t timestamp_ms, cons
     assert(len >= 5 && (type == RTMP_VIDEO) == ((body[0] & 15) == 7));
 }
 
+static void on_sample(void *data, const struct sync_sample *sample)
+{
+    (void)data;
+    (void)sample;
+}
+
 static void on_feedback(void *data, const uint8_t *rtcp, size_t len)
 {
     (void)data;
@@ -38,7 +44,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     static const struct sdp_offer offer = {
         .tracks = {{96, 97, .counter_id = 3}, {111, SDP_NO_TYPE, .counter_id = 3}}};
-    static const struct whip_stream_events events = {NULL, on_tag, on_feedback};
+    static const struct whip_stream_events events = {NULL, on_tag, on_feedback, on_sample};
     struct whip_stream *s = whip_stream_new(&offer, &events);
     int64_t now_us = 1;
     for (size_t at = 0; at + 2 < size && at + 2 + data[at + 1] <= size; at += 2U + data[at + 1]) {

@@ -8,6 +8,7 @@ weir_test(srt SOURCES test_srt.c DEPS media/input media proto base)
 weir_fuzz(srt SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/srt.c DEPS media/input media proto base)
 weir_test(whip SOURCES test_whip.c DEPS media/input media net base
   LIBS -Wl,--wrap=malloc,--wrap=calloc,--wrap=realloc)
+weir_test(input_sync SOURCES test_sync.c DEPS media/input media net proto base)
 weir_fuzz(whip_sdp SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/whip/sdp.c
   DEPS media/input media net proto base)
 weir_fuzz(whip_packets SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/whip/packets.c

@@ -46,6 +46,24 @@ static void whip__matches_its_golden_file(void **state)
     expect_file("whip_wire_v1.bin", &out);
 }
 
+static void sample__matches_its_golden_file(void **state)
+{
+    (void)state;
+    struct sync_sample sample = {true, true, {1, 2}, {3, 4}};
+    struct input_message m;
+    struct bytes out;
+    bytes_init(&out, INPUT_WIRE_MAX);
+    input_wire_put_sample(&out, 7, &sample);
+    assert_int_equal(input_wire_decode(out.data, out.len, &m), 1);
+    sample = (struct sync_sample){0};
+    assert_true(input_wire_get_sample(&m, &sample));
+    m.len--;
+    assert_false(input_wire_get_sample(&m, &sample));
+    bytes_reset(&out);
+    input_wire_put_sample(&out, 7, &sample);
+    expect_file("input_wire_sample.bin", &out);
+}
+
 static void splice__matches_its_golden_file(void **state)
 {
     (void)state;
@@ -64,6 +82,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(whip__matches_its_golden_file),
+        cmocka_unit_test(sample__matches_its_golden_file),
         cmocka_unit_test(splice__matches_its_golden_file),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

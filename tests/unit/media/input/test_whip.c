@@ -12,6 +12,7 @@
 #include "media/input/whip/arrivals.h"
 #include "media/input/whip/rtp.h"
 #include "media/input/whip/stream.h"
+#include "media/intake/timeline.h"
 #include "net/webrtc/stun.h"
 
 #define BYTES(text) (const uint8_t *)(text), sizeof(text) - 1
@@ -27,6 +28,7 @@ enum { VIDEO = 96, REPAIR = 97, AUDIO = 111, MARKER = 128 };
 
 static struct {
     struct whip_stream *stream;
+    struct timeline timeline;
     int64_t now_ms;
     uint16_t numbers[MARKER];
     struct seen {
@@ -39,12 +41,24 @@ static struct {
 
 static void on_tag(void *data, enum rtmp_media type, uint32_t ms, const uint8_t *body, size_t len)
 {
+    int64_t time = 0;
+    int32_t composition = 0;
     (void)data;
     if (type == RTMP_VIDEO && body[1] == 1) {
-        t.pictures[t.n_pictures++] = (struct seen){ms, ms + load_be16(body + 3), len - 5};
+        timeline_video(&t.timeline, ms, 0, &time, &composition);
+        time = t.timeline.video.out_ms;
+        t.pictures[t.n_pictures++] = (struct seen){time, time + load_be16(body + 3), len - 5};
     } else if (body[0] == 0x91) {
-        t.sounds[t.n_sounds++] = (struct seen){ms, ms, len - 5};
+        (void)timeline_audio(&t.timeline, ms, &time);
+        time = t.timeline.audio.out_ms;
+        t.sounds[t.n_sounds++] = (struct seen){time, time, len - 5};
     }
+}
+
+static void on_sample(void *data, const struct sync_sample *sample)
+{
+    (void)data;
+    timeline_add_rtp_sample(&t.timeline, sample);
 }
 
 static void on_feedback(void *data, const uint8_t *rtcp, size_t len)
@@ -64,9 +78,12 @@ static int start(void **state)
     (void)state;
     whip_stream_free(t.stream);
     memset(&t, 0, sizeof(t));
+    timeline_init(&t.timeline, 1000);
+    timeline_set_audio(&t.timeline, 48000, 960);
     t.now_ms = 5000;
     t.numbers[VIDEO] = 65532;
-    t.stream = whip_stream_new(&offer, &(struct whip_stream_events){NULL, on_tag, on_feedback});
+    t.stream =
+        whip_stream_new(&offer, &(struct whip_stream_events){NULL, on_tag, on_feedback, on_sample});
     return 0;
 }
 

@@ -32,8 +32,9 @@ struct run {
     int rc;
     unsigned configs, pictures, keys, sounds, silent, skipped, stills;
     int64_t last_dts, last_samples; /* -1: none */
-    int64_t first_samples;
-    int64_t widest_ms; /* longest interval between two pictures */
+    int64_t first_samples, first_dts;
+    unsigned unplayable; /* audio frames before the first video frame */
+    int64_t widest_ms;   /* longest interval between two pictures */
     uint8_t audio_config[CODEC_AUDIO_CONFIG_MAX];
     size_t last_len;
     uint8_t last[64]; /* start of the last picture */
@@ -64,6 +65,7 @@ static void on_video(void *data, const struct wire_video *frame)
     if (r->last_dts >= 0 && (frame->dts - r->last_dts) / TICKS_MS > r->widest_ms) {
         r->widest_ms = (frame->dts - r->last_dts) / TICKS_MS;
     }
+    r->first_dts = r->last_dts < 0 ? frame->dts : r->first_dts;
     r->last_dts = frame->dts;
     r->pictures++;
     r->keys += frame->key;
@@ -79,6 +81,7 @@ static void on_audio(void *data, const struct wire_audio *frame)
     r->first_samples = r->last_samples < 0 ? frame->samples : r->first_samples;
     r->last_samples = frame->samples;
     r->sounds++;
+    r->unplayable += r->pictures == 0;
     if (frame->len == 3 && frame->data[0] == r->sound) {
         r->sound_at = frame->samples * 1000 / RATE;
     } else {
@@ -351,7 +354,7 @@ static void audio_only__gets_a_still_picture_until_video_starts(void **state)
     microphone(&r);
     stream(&r, 0, 20000, false, true);
     assert_int_equal(r.rc, 0);
-    assert_in_range(r.stills, 16, 18);
+    assert_int_equal(r.stills, 20);
     assert_true(r.widest_ms <= INTAKE_FILL_MS);
     assert_int_equal(r.configs, 2);
     camera(&r, 20000);
@@ -361,6 +364,23 @@ static void audio_only__gets_a_still_picture_until_video_starts(void **state)
     assert_int_equal(r.pictures, r.stills + 5 * FPS);
     assert_true(llabs(r.sound_at - video_ms(&r)) <= 50);
     end(&r);
+}
+
+static void audio_before_the_first_keyframe__is_kept(void **state)
+{
+    (void)state;
+    for (int64_t key_ms = 1000; key_ms <= 10000; key_ms += 1000) {
+        struct run r;
+        begin(&r);
+        microphone(&r);
+        stream(&r, 0, key_ms, false, true);
+        camera(&r, key_ms);
+        stream(&r, key_ms, 16000, true, true);
+        assert_int_equal(r.first_dts, START_MS * TICKS_MS);
+        assert_int_equal(r.unplayable + r.silent, 0);
+        assert_int_equal(r.sounds, 16 * RATE / FRAME);
+        end(&r);
+    }
 }
 
 /* Checks the warning to the encoder, and its time. */
@@ -642,6 +662,7 @@ int main(void)
         cmocka_unit_test(clock_set_back__keeps_audio_and_video_in_sync),
         cmocka_unit_test(paused_camera__repeats_its_last_key_frame),
         cmocka_unit_test(audio_only__gets_a_still_picture_until_video_starts),
+        cmocka_unit_test(audio_before_the_first_keyframe__is_kept),
         cmocka_unit_test(unmarked_key_frames__are_reported),
         cmocka_unit_test(missing_key_frames__are_reported),
         cmocka_unit_test(slide_show_with_audio__continues_between_its_pictures),

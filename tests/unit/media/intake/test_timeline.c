@@ -58,6 +58,17 @@ static void video__is_strictly_increasing_and_keeps_the_shown_time(void **state)
     assert_int_equal(dts + composition, (20 + 40) * MS);
 }
 
+static void video__frames_with_one_timestamp_are_spread(void **state)
+{
+    (void)state;
+    struct timeline t;
+    timeline_init(&t, 0);
+    video(&t, 0);
+    video(&t, 80);
+    assert_int_equal(video(&t, 80) / MS, 120);
+    assert_int_equal(video(&t, 160), 160 * MS);
+}
+
 static void restart_at_zero__continues_one_frame_later(void **state)
 {
     (void)state;
@@ -161,6 +172,7 @@ int main(void)
         cmocka_unit_test(video__starts_at_the_timeline_start_and_keeps_intervals),
         cmocka_unit_test(video__continues_over_the_wrap_of_32_bits),
         cmocka_unit_test(video__is_strictly_increasing_and_keeps_the_shown_time),
+        cmocka_unit_test(video__frames_with_one_timestamp_are_spread),
         cmocka_unit_test(restart_at_zero__continues_one_frame_later),
         cmocka_unit_test(jump_ahead__is_removed_from_the_timeline),
         cmocka_unit_test(slide_show__keeps_its_times_only_without_sound),

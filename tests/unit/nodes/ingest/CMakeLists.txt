@@ -46,7 +46,7 @@ foreach(f rtmp_new rtmp_free rtmp_receive rtmp_output rtmp_encoder rtmp_publish_
         stream_settings_get outputs_tick standby_tick refusal_store refusal_clear hold_get)
   list(APPEND session_wraps -Wl,--wrap=${f})
 endforeach()
-foreach(name session ranks)
+foreach(name session ranks watchdog)
   weir_test(ingest_${name} SOURCES test_${name}.c session_world.c current_view.c session_ignored.c
     LIBS virtual_env ${session_wraps}
     DEPS nodes/ingest nodes/shared views store media net clients/log log proto config base

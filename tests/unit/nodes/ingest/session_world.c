@@ -192,7 +192,7 @@ bool __wrap_standby_tick(struct standby *standby, const struct node *node,
 {
     (void)node;
     (void)c;
-    (void)rank;
+    w.waiting_rank = rank;
     standby->has_seen_parts = w.is_taken;
     return standby->probe.answered != NULL ? !w.is_taken : w.turn;
 }

@@ -60,6 +60,7 @@ extern struct world {
     struct feed_options options;
     struct feed_events feed;
     unsigned finishes;
+    enum rank waiting_rank;
     bool turn;         /* a waiting session may claim */
     bool is_taken;     /* another encoder sends */
     char text[256];    /* the reason sent to the encoder */
