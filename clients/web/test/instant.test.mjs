@@ -45,6 +45,12 @@ test('ladder: each step saves bits, and sound alone is the last', () => {
   assert.deepEqual(names('avc1', 'source'), ['720p', '360p']);
 });
 
+test('ladder: slides keep their peak and their average', () => {
+  const variant = (name, average) => `#EXT-X-STREAM-INF:BANDWIDTH=1300,RESOLUTION=9x9,AVERAGE-BANDWIDTH=${average}\n${name}.m3u8\n`;
+  const offer = parseMaster(variant('source', 200) + variant('360p', 40), 'http://node/');
+  assert.deepEqual(ladderOf(offer, () => true), [{ name: 'source', bitRate: 1000, average: 200 }, { name: '360p', bitRate: 900, average: 40 }]);
+});
+
 test('chunk: reads what the worker writes', () => {
   const file = readFileSync(new URL('../../../tests/golden/media/worker_wire_plans.bin', import.meta.url));
   const { buffer } = new Uint8Array(file.subarray(0, 12 + file.readUInt32LE(4)));

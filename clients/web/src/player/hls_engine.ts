@@ -9,6 +9,7 @@ import { HlsFailover } from './hls_failover';
 import { HlsLoads } from './hls_loads';
 import { rememberLoadedParts } from './hls_parts';
 import { empty, isBuffered, play, secondsAhead, setSpeed, timeAfter, type Playback } from './playback';
+import { renewOutdatedEstimate } from './recorded_abr';
 import { loaderWithText } from './sound_master';
 import { showLoaded } from './timed_text';
 import { renditionOf } from './variants';
@@ -253,6 +254,7 @@ export class HlsEngine implements Playback {
     if (this.live) this.loads = new HlsLoads(hls, (name) => this.events.refused?.(name));
     if (this.live) this.failover = new HlsFailover(hls);
     if (this.live) rememberLoadedParts(hls);
+    else renewOutdatedEstimate(hls);
     hls.once(Events.LEVEL_UPDATED, () => this.events.described?.());
     hls.on(Events.LEVEL_SWITCHED, () => this.events.qualities());
     hls.on(Events.ERROR, (_e, data) => this.onError(data));

@@ -2,7 +2,7 @@
 import { SOUND, type Quality } from './control/types';
 
 const SOUND_BIT_RATE = 130_000; // if the playlist does not say it
-const PEAK = 1.6; // the average covers the whole broadcast, and only the peak shows its last seconds
+const PEAK = 1.3; // the largest segment, over the bitrate of lasting motion
 const STEP = 0.9; // a still picture gives all qualities one bit rate
 
 export interface Variant {
@@ -13,8 +13,9 @@ export interface Variant {
   /** Of the shorter side; 0: sound alone. */
   lines: number;
   rate: number;
-  /** The average, in bit/s; 0: unknown. */
+  /** As in `Quality`, in bit/s; 0: unknown. */
   bitRate: number;
+  average: number;
   language?: string;
 }
 
@@ -35,8 +36,9 @@ export function parseMaster(text: string, base: string): Offer {
     const value = (name: string) => new RegExp(`[:,]${name}=("[^"]*"|[^,]*)`).exec(row)?.[1]?.replaceAll('"', '');
     const uri = row.startsWith('#EXT-X-STREAM-INF') ? rows[i + 1] : value('TYPE') === 'AUDIO' ? value('URI') : undefined;
     if (!uri) return [];
+    const average = Number(value('AVERAGE-BANDWIDTH') ?? 0);
     return [{ name: renditionOf(uri), url: new URL(uri, base).href, codecs: value('CODECS') ?? '', language: value('LANGUAGE'),
-      bitRate: Math.max(Number(value('AVERAGE-BANDWIDTH') ?? 0), Number(value('BANDWIDTH') ?? 0) / PEAK),
+      average, bitRate: Math.max(average, Number(value('BANDWIDTH') ?? 0) / PEAK),
       lines: Math.min(...(value('RESOLUTION') ?? '0').split('x').map(Number)), rate: Number(value('FRAME-RATE') ?? 0) }];
   });
   return { videos: all.filter((v) => v.lines > 0), sounds: all.filter((v) => v.lines === 0) };
@@ -56,10 +58,11 @@ export function label({ lines, rate }: Variant): string {
 export function ladderOf({ videos, sounds }: Offer, isUsable: (name: string) => boolean): Quality[] {
   const ladder: Quality[] = [];
   let declared = Infinity;
-  for (const { name, bitRate } of videos) {
+  for (const { name, bitRate, average } of videos) {
     if (!isUsable(name) || STEP * bitRate > declared) continue;
     declared = bitRate;
-    ladder.push({ name, bitRate: Math.min(bitRate, STEP * (ladder[ladder.length - 1]?.bitRate ?? Infinity)) });
+    const stepped = Math.min(bitRate, STEP * (ladder[ladder.length - 1]?.bitRate ?? Infinity));
+    ladder.push({ name, bitRate: stepped, average: Math.min(average || stepped, stepped) });
   }
   const lowest = ladder[ladder.length - 1];
   const hasSound = videos[0]?.codecs.includes(',') ?? false;

@@ -1,6 +1,6 @@
 // Models of both modes: what reaches a player over a line, and what its decisions change.
 import { load } from '../load.mjs';
-import { LADDER } from './lines.mjs';
+import { LADDER, varies } from './lines.mjs';
 
 const { Commands } = await load('player/instant/commands.ts');
 
@@ -8,12 +8,24 @@ export const TICK = 0.05;
 const PICTURES = 20; // in a second
 const GROUP = 2 * PICTURES;
 const KEY_WEIGHT = 6;
+const SLIDE_KEY_WEIGHT = 100;
 const PART = GROUP / 4;
 const FILL = 'fill '.padEnd(4096, '.');
 
-function bytesOf(quality, picture) {
+function bytesOf({ slides, joinsAt }, quality, picture) {
   const perGroup = (LADDER.find(({ name }) => name === quality).bitRate / 8) * (GROUP / PICTURES);
-  return (perGroup * (picture % GROUP === 0 ? KEY_WEIGHT : 1)) / (GROUP - 1 + KEY_WEIGHT);
+  const at = picture / PICTURES - joinsAt;
+  const isSlide = slides && at >= slides.from && at < slides.to && varies(slides, quality);
+  const [share, keyWeight] = isSlide ? [slides.share, SLIDE_KEY_WEIGHT] : [1, KEY_WEIGHT];
+  return (share * perGroup * (picture % GROUP === 0 ? keyWeight : 1)) / (GROUP - 1 + keyWeight);
+}
+
+export const SEGMENT_S = GROUP / PICTURES;
+
+/** Of a recording. */
+export function segmentBytes({ slides }, quality, number) {
+  const sizeOf = (picture) => bytesOf({ slides, joinsAt: 0 }, quality, number * GROUP + picture);
+  return sizeOf(0) + (GROUP - 1) * sizeOf(1);
 }
 
 const keyBefore = (picture) => picture - (picture % GROUP);
@@ -67,7 +79,7 @@ export class InstantSender {
     }
     const picture = this.next++;
     this.position = Math.max(this.position, this.next);
-    return { start: picture / PICTURES, bytes: bytesOf(this.quality, picture) };
+    return { start: picture / PICTURES, bytes: bytesOf(this.line, this.quality, picture) };
   }
 
   send(now) {
@@ -138,7 +150,9 @@ export class HlsSender {
     if (isKey) this.quality = this.decision.quality;
     if (end > newestPicture(this.line, now)) return undefined;
     let bytes = 0;
-    for (let picture = this.next; picture < end; picture++) bytes += bytesOf(this.quality, picture);
+    for (let picture = this.next; picture < end; picture++) {
+      bytes += bytesOf(this.line, this.quality, picture);
+    }
     return { end, bytes, loaded: 0, seconds: 0, reported: 0, first: now + this.line.roundTrip };
   }
 
@@ -157,7 +171,7 @@ export class HlsSender {
       request.reported = request.seconds;
       seen.transfers.push({
         bytes: request.loaded,
-        seconds: request.seconds,
+        seconds: request.seconds + line.timerError(),
         wait: line.roundTrip,
       });
     }

@@ -1,13 +1,29 @@
 // What the controller must reach on each kind of line, in simulated seconds and counts.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { load } from '../load.mjs';
 import { lineOf } from './lines.mjs';
+import { watchRecording } from './recording.mjs';
 import { figures, watch } from './viewer.mjs';
+
+const { renewOutdatedEstimate } = await load('player/recorded_abr.ts');
 
 const UNDISTURBED = { stalled: 0, switches: 0, recovery: 0 };
 const ADAPTS = { stalled: 2.5, lateStops: 0, switches: 4, recovery: 30 };
 
+// `blurred` is the time in which slides are not shown in the best quality.
+// A slow line may begin with a short stop and a lower quality.
+const JUMP = { ...ADAPTS, stalled: 1, blurred: 6 };
+const SLIDES = {
+  slides: { ...UNDISTURBED, blurred: 0, delay: 1.5 },
+  fall_in_slides: { ...ADAPTS, switches: 6 },
+  jump: JUMP,
+  first_jump: JUMP,
+  slides_between: { lateStops: 0, blurred: 30, recovery: 30 },
+};
+
 const INSTANT = {
+  ...SLIDES,
   calm: { ...UNDISTURBED, speeds: 4 },
   far: UNDISTURBED,
   jitter: { stalled: 1, switches: 0, recovery: 0 },
@@ -35,6 +51,7 @@ const PLAYERS = {
     options: { preference: 'normal' },
     delayMax: 2,
     limits: {
+      ...SLIDES,
       calm: UNDISTURBED,
       far: { stalled: 0.5, lateStops: 0 },
       fall: ADAPTS,
@@ -48,11 +65,20 @@ const PLAYERS = {
     delayMax: 6,
     limits: { fall: { ...ADAPTS, stalled: 0.5 }, jitter: { stalled: 0 } },
   },
+  'a recording': {
+    play: (line) => watchRecording(line, renewOutdatedEstimate),
+    limits: {
+      slides: UNDISTURBED,
+      fall_in_slides: { stalled: 0, switches: 4, recovery: 60 },
+      jump: { stalled: 0, recovery: 10 },
+      mobile: { stalled: 0, recovery: 10 },
+    },
+  },
 };
 
-function excesses({ options, delayMax, limits }, kind, seed) {
+function excesses({ play, options, delayMax, limits }, kind, seed) {
   const line = lineOf(kind, seed);
-  const seen = figures(line, watch(line, options), delayMax);
+  const seen = play?.(line) ?? figures(line, watch(line, options), delayMax);
   return Object.entries(limits[kind])
     .filter(([figure, most]) => !(seen[figure] <= most))
     .map(

@@ -13,7 +13,6 @@ const STARTS_FROM_S = 0.2;
 export function watch(line, { preference = 'lowest', keepsSpeed = false, chosen } = {}) {
   const isInstant = preference === 'lowest';
   const sender = isInstant ? new InstantSender(line) : new HlsSender(line);
-  const ladder = isInstant ? LADDER : LADDER.slice(0, -1);
   const samples = [];
   let [state, buffer, end, plays] = [BEGINNING, 0, 0, false];
   for (let tick = 0; tick < SECONDS / TICK; tick++) {
@@ -25,6 +24,7 @@ export function watch(line, { preference = 'lowest', keepsSpeed = false, chosen 
     }
     const hasStopped = plays && buffer < STOPS_BELOW_S;
     plays = plays ? !hasStopped : buffer >= STARTS_FROM_S;
+    const { ladder } = now < line.early?.until ? line.early : line;
     state = control(state, {
       now,
       mode,
@@ -35,7 +35,7 @@ export function watch(line, { preference = 'lowest', keepsSpeed = false, chosen 
       queue,
       buffer,
       hasStopped,
-      ladder,
+      ladder: isInstant ? ladder : ladder.slice(0, -1),
       chosen,
       preference,
       keepsSpeed,
@@ -62,7 +62,10 @@ export function figures(line, samples, delayMax) {
   const changes = (value) =>
     count(troubled, (s, i) => i > 0 && value(s) !== value(troubled[i - 1]));
   const lastBad = samples.findLast((s) => s.loading !== LADDER[0].name || s.delay > delayMax);
+  const slides = samples.filter(({ now }) => now >= line.slides?.from && now < line.slides?.to);
   return {
+    blurred: TICK * count(slides, ({ loading }) => loading !== LADDER[0].name),
+    delay: Math.max(...troubled.map(({ delay }) => delay)),
     stalled: TICK * count(samples, ({ now, plays }) => now >= line.from && !plays),
     lateStops: count(troubled, ({ now, hasStopped }) => hasStopped && now > line.from + 30),
     unused: 1 - mean(troubled, rateOf) / mean(troubled, (s) => possible(s).bitRate),

@@ -9,12 +9,20 @@ import {
   type Troubles,
 } from './distance';
 import { paceFor } from './pace';
-import { nextSelection, roundTrip, selected, UNLIMITED, type Selection } from './quality';
+import {
+  awaitsJump,
+  nextSelection,
+  roundTrip,
+  selected,
+  UNLIMITED,
+  type Selection,
+} from './quality';
 import { backlog, nextTiming, NO_TIMING, type Timing } from './timing';
 import type { Conditions, Decision, Input, Mode } from './types';
 
 const REST_MIN_S = 10;
 const REST_MAX_S = 320;
+const BEFORE_JUMP_S = 3;
 const URGENT_BACKLOG_S = 1;
 // Round trips, as shares of a part's duration.
 const SEGMENTS_FROM = 0.6;
@@ -86,9 +94,10 @@ export function control(before: State, input: Input): State {
   const quality = qualityOf(selection, input);
   const isAuto = input.chosen === undefined;
   const inSegments = loadsSegments(before.decision.loadsSegments, selection, input);
-  const isLimited = inSegments || (isAuto && quality !== input.ladder[0]?.name);
+  const isAtRisk = isAuto && awaitsJump(selection, now);
+  const isLimited = inSegments || isAtRisk || (isAuto && quality !== input.ladder[0]?.name);
   const troubles = nextTroubles(before.troubles, timing, input, isLimited);
-  const distance = distanceFor(troubles, timing, input);
+  const distance = Math.max(distanceFor(troubles, timing, input), isAtRisk ? BEFORE_JUMP_S : 0);
   const place = { distance, backlog: backlog(timing, now), isOpening: isOpening(troubles, now) };
   const { speed, skip } = paceFor(before.decision.speed, place, input);
   // A change of the mode empties the buffer.

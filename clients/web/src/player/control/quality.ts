@@ -1,5 +1,13 @@
 // Which quality the line carries. Video that falls behind lowers it, and fast transfers raise it.
-import { arrivingBitRate, backlog, congestedRate, type Timing } from './timing';
+import {
+  mayJump,
+  neededBitRate,
+  nextMotion,
+  possibleBitRate,
+  UNKNOWN_MOTION,
+  type Motion,
+} from './motion';
+import { arrivingBitRate, backlog, congestedRate, keyFrameRate, type Timing } from './timing';
 import { SOUND, type Input, type Quality, type Transfer } from './types';
 
 // Shares of the line's rate that a quality may take.
@@ -32,6 +40,15 @@ const PROBE_TIMED_S = 0.07; // a line may pass a shorter burst faster than its r
 const RESPONSES_KEPT = 4;
 const SLOW_RESPONSE_S = 0.5;
 const BUSY_MIN = 0.4;
+// The time of a small response is mostly that of the page's event loop.
+const LARGE_RESPONSE_BYTES = 16_000;
+const TIMED_RESPONSE_BYTES = 3000;
+const TIMED_RESPONSE_S = 0.025;
+const UNTIMED_S = 4; // beyond the hold, without a timed response: then it tries the next quality
+
+const RATE_VALID_S = 60;
+const JUMPED_S = 1; // of backlog; the key frame of a slide causes less
+const AT_RISK_S = 7; // one late key frame is forgotten sooner
 
 export interface Selection {
   /** The best quality that the line carries; none: it carries all. */
@@ -40,6 +57,9 @@ export interface Selection {
   /** The line's rate, as last seen. */
   rate: number;
   responses: Transfer[];
+  motion: Motion;
+  /** Since when the line carries the selected quality only because little moves. */
+  atRisk?: number;
   hold: number;
   probeBytes: number;
   pings: boolean;
@@ -54,6 +74,7 @@ export const UNLIMITED: Selection = {
   isUrgent: false,
   rate: Infinity,
   responses: [],
+  motion: UNKNOWN_MOTION,
   hold: HOLD_MIN_S,
   probeBytes: 0,
   pings: false,
@@ -82,6 +103,11 @@ export function roundTrip({ responses }: Selection): number {
   return responses.length < 2 ? 0 : Math.min(...responses.map(({ wait = 0 }) => wait));
 }
 
+/** The player needs a buffer that lasts until a lower quality arrives. */
+export function awaitsJump({ atRisk = Infinity }: Selection, now: number): boolean {
+  return now - atRisk > AT_RISK_S;
+}
+
 function lowered(before: Selection, from: Quality, ladder: Quality[], input: Input): Selection {
   const { now, buffer } = input;
   const share = buffer < EMPTY_S ? SHARE_WHEN_EMPTY : SHARE;
@@ -89,12 +115,16 @@ function lowered(before: Selection, from: Quality, ladder: Quality[], input: Inp
   const limit = fitting(lower, share * before.rate);
   if (!limit) return before;
   const wasWrong = now - before.raised < WRONG_S;
-  const lossUntilKey = KEY_INTERVAL_S * (from.bitRate / before.rate - 1);
+  const hold = wasWrong ? Math.min(HOLD_MAX_S, 2 * before.hold) : HOLD_MIN_S;
+  const lossUntilKey = KEY_INTERVAL_S * (possibleBitRate(from, before.motion) / before.rate - 1);
   return {
     ...before,
     limit,
     isUrgent: lossUntilKey > buffer / 2,
-    hold: wasWrong ? Math.min(HOLD_MAX_S, 2 * before.hold) : HOLD_MIN_S,
+    // After a jump, the ladder is outdated until the master playlist has the new peak.
+    hold: awaitsJump(before, now) ? HOLD_MAX_S : hold,
+    atRisk: undefined,
+    motion: { share: 1, at: before.motion.at },
     lowered: now,
   };
 }
@@ -103,10 +133,18 @@ function raised(before: Selection, to: Quality, { now, ladder }: Input): Selecti
   return { ...before, limit: to === ladder[0] ? undefined : to, isUrgent: false, raised: now };
 }
 
+/** Those that show the line's rate. Slides may have none. */
+function timedResponses(responses: Transfer[]): Transfer[] {
+  const newest = responses.slice(-1);
+  if (newest[0]!.seconds > SLOW_RESPONSE_S) return newest;
+  const large = responses.filter(({ bytes }) => bytes >= LARGE_RESPONSE_BYTES);
+  if (large.length > 0) return large;
+  const small = responses.filter(({ bytes }) => bytes >= TIMED_RESPONSE_BYTES);
+  return small.every(({ seconds }) => seconds >= TIMED_RESPONSE_S) ? small : [];
+}
+
 /** The line carries no video during a request's round trip. */
-function responseRate(selection: Selection, timing: Timing): number {
-  const newest = selection.responses.slice(-1);
-  const counted = newest[0]!.seconds > SLOW_RESPONSE_S ? newest : selection.responses;
+function responseRate(counted: Transfer[], selection: Selection, timing: Timing): number {
   const bytes = counted.reduce((sum, response) => sum + response.bytes, 0);
   const seconds = counted.reduce((sum, response) => sum + response.seconds, 0);
   const busy = 1 - roundTrip(selection) / Math.max(SLOW_RESPONSE_S, ...timing.steps);
@@ -121,15 +159,48 @@ function measured(before: Selection, timing: Timing, { now, mode, transfers }: I
     return { ...before, rate, measured: now };
   }
   const responses = [...before.responses, ...transfers].slice(-RESPONSES_KEPT);
-  const selection = { ...before, responses, measured: now };
-  return { ...selection, rate: responseRate(selection, timing) };
+  const selection = { ...before, responses };
+  const timed = timedResponses(responses);
+  if (timed.length > 0) {
+    return { ...selection, rate: responseRate(timed, selection, timing), measured: now };
+  }
+  const atLeast = (8 * last.bytes) / (last.seconds + (last.wait ?? 0));
+  return { ...selection, rate: Math.max(before.rate, atLeast) };
+}
+
+/** In the best quality, instant mode sends no probes until key frames show a slow line. */
+function withMotion(before: Selection, timing: Timing, input: Input): Selection {
+  const { now, mode, ladder } = input;
+  const motion = nextMotion(before.motion, timing, input);
+  if (motion === before.motion) return before;
+  const quality = selected(before, ladder);
+  if (!quality || !mayJump(quality, motion)) return { ...before, motion, atRisk: undefined };
+  let { rate } = before;
+  if (!before.limit && now - before.measured > RATE_VALID_S) {
+    rate = mode === 'instant' ? keyFrameRate(timing) : Infinity;
+  }
+  const atRisk = rate < possibleBitRate(quality, motion) ? (before.atRisk ?? now) : undefined;
+  return { ...before, motion, rate, atRisk };
+}
+
+function unmeasuredFor(selection: Selection, now: number): number {
+  return now - Math.max(selection.measured, selection.lowered, selection.raised);
+}
+
+function isTooSlow(selection: Selection, current: Quality, timing: Timing, input: Input): boolean {
+  const step = input.mode === 'hls' ? Math.max(...timing.steps) : 0;
+  const isBehind = backlog(timing, input.now) > step + BEHIND_S;
+  if (!isBehind && input.mode === 'instant') return false;
+  const declared = (isBehind ? possibleBitRate : neededBitRate)(current, selection.motion);
+  return selection.rate < Math.max(declared, arrivingBitRate(timing));
 }
 
 function probing(before: Selection, { now, ladder }: Input): Selection {
   const steady = now - Math.max(before.lowered, before.raised);
   const pause = Math.min(PROBE_PAUSE_MAX_S, PROBE_PAUSE_MIN_S + PROBE_PAUSE_GROWTH * steady);
   if (now - before.probed < pause) return before;
-  const bytes = (PROBE_S * Math.min(before.rate, ladder[0]!.bitRate)) / 8;
+  const useful = possibleBitRate(ladder[0]!, before.motion);
+  const bytes = (PROBE_S * Math.min(before.rate, useful)) / 8;
   const probeBytes = Math.round(Math.min(PROBE_BYTES_MAX, Math.max(PROBE_BYTES_MIN, bytes)));
   return { ...before, probeBytes, probed: now };
 }
@@ -141,10 +212,15 @@ function afterTransfer(
   input: Input,
 ): Selection {
   const { now, ladder } = input;
-  const isBehind = input.mode === 'hls' || backlog(timing, now) > BEHIND_S;
-  const needed = Math.max(current.bitRate, arrivingBitRate(timing));
-  if (isBehind && selection.rate < needed) return lowered(selection, current, ladder, input);
-  const best = fitting(ladder, SHARE * selection.rate)!;
+  const { rate, motion } = selection;
+  if (selection.measured === now && isTooSlow(selection, current, timing, input)) {
+    return lowered(selection, current, ladder, input);
+  }
+  const better = ladder[ladder.indexOf(current) - 1];
+  if (better && unmeasuredFor(selection, now) > selection.hold + UNTIMED_S) {
+    return raised(selection, better, input);
+  }
+  const best = ladder.find((q) => neededBitRate(q, motion) <= SHARE * rate) ?? fitting(ladder, 0)!;
   const mayRise = now - selection.lowered >= selection.hold;
   const { limit } = selection;
   const hasLostLimit = limit !== undefined && !ladder.some(({ name }) => name === limit.name);
@@ -162,9 +238,10 @@ function afterCongestion(selection: Selection, current: Quality, input: Input): 
 function whileCalm(selection: Selection, current: Quality, input: Input): Selection {
   const { now, ladder } = input;
   const better = ladder[ladder.indexOf(current) - 1];
-  if (!better || now - selection.lowered < selection.hold) return selection;
-  const known = Math.max(selection.measured, selection.lowered, selection.raised);
-  if (now - known > UNMEASURED_S) return raised(selection, better, input);
+  if (!better && !awaitsJump(selection, now)) return selection;
+  if (now - selection.lowered < selection.hold) return selection;
+  if (better && unmeasuredFor(selection, now) > UNMEASURED_S)
+    return raised(selection, better, input);
   // Without a change of speed, only a stop makes the buffer grow.
   const hasRoom = input.buffer >= PROBE_BUFFER_S || input.keepsSpeed;
   return hasRoom ? probing(selection, input) : selection;
@@ -178,6 +255,10 @@ function betweenProbes(
   input: Input,
 ): Selection {
   const { now, buffer, queue, ladder } = input;
+  if (awaitsJump(before, now) && backlog(timing, now) > JUMPED_S && (queue ?? 0) > QUEUE_S) {
+    const after = lowered(before, current, picturesOf(ladder), input);
+    if (after !== before) return after;
+  }
   const loss = Math.max(LOSS_MIN_S, LOSS_OF_BUFFER * buffer);
   const silence = now - (timing.recent[timing.recent.length - 1]?.at ?? now);
   if (silence < SILENCE_S && congestedRate(timing, loss / 2) === undefined) {
@@ -194,7 +275,8 @@ function betweenProbes(
 }
 
 export function nextSelection(before: Selection, timing: Timing, input: Input): Selection {
-  const selection = measured({ ...before, probeBytes: 0, pings: false }, timing, input);
+  const withRate = measured({ ...before, probeBytes: 0, pings: false }, timing, input);
+  const selection = withMotion(withRate, timing, input);
   const wanted = selected(selection, input.ladder);
   const current = input.ladder.find(({ name }) => name === input.loading);
   if (input.chosen !== undefined || !wanted || !current) return selection;

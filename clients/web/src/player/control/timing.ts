@@ -6,6 +6,9 @@ const BASE_S = 30; // a delay that lasts longer belongs to the line
 const RECENT_S = 4;
 const MEASURED_MIN_S = 1.4;
 const RECENT_MIN = 4; // arrivals
+const BEFORE_KEY = 8; // frames
+const KEY_TIMED_S = 0.03;
+const KEY_BYTES_MIN = 6000;
 
 export interface Second {
   at: number;
@@ -111,6 +114,20 @@ export function congestedRate({ recent }: Timing, loss: number): number | undefi
     if (sum.video - sum.wait >= loss) return undefined; // it is catching up
   }
   return undefined;
+}
+
+/**
+ * The line's rate, from how much later the largest recent frame came than those before it. The
+ * encoder may have caused that delay, so the true rate can be higher.
+ */
+export function keyFrameRate({ recent }: Timing): number {
+  const sizes = recent.map(({ bytes }) => bytes);
+  const index = sizes.lastIndexOf(Math.max(...sizes.slice(BEFORE_KEY)));
+  const key = recent[index];
+  if (!key || key.bytes < KEY_BYTES_MIN) return Infinity;
+  const offsets = recent.slice(index - BEFORE_KEY, index).map(({ at, end }) => at - end);
+  const late = key.at - key.end - Math.max(...offsets);
+  return late < KEY_TIMED_S ? Infinity : (8 * key.bytes) / late;
 }
 
 /** Of the video that has just arrived; 0 while there is too little of it. */

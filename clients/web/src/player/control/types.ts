@@ -10,7 +10,10 @@ export const SOUND = 'audio';
 
 export interface Quality {
   name: string;
+  /** In motion. */
   bitRate: number;
+  /** Of the broadcast so far, and at most `bitRate`. None: the bitrate is constant. */
+  average?: number;
 }
 
 /** A picture of instant mode, or a part or segment of LL-HLS. */
