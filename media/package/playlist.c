@@ -106,6 +106,9 @@ int playlist_render_variants(const struct playlist_variant *variants, unsigned n
         if (v->average_bandwidth != 0) {
             bytes_printf(out, ",AVERAGE-BANDWIDTH=%" PRIu32, v->average_bandwidth);
         }
+        if (v->score != 0) {
+            bytes_printf(out, ",SCORE=%u", v->score);
+        }
         if (v->video_range != NULL) {
             bytes_printf(out, ",VIDEO-RANGE=%s", v->video_range);
         }

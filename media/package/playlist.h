@@ -28,6 +28,7 @@ struct playlist_variant {
     const char *codecs;
     uint32_t bandwidth;         /* peak, bits per second */
     uint32_t average_bandwidth; /* 0: unknown */
+    unsigned score;             /* higher is better; 0 in all variants: omitted */
     uint32_t width, height;
     uint32_t frame_rate_milli;
     enum playlist_role role;
@@ -59,6 +60,7 @@ struct playlist_segment {
     int64_t ahead;      /* number in its URIs less `msn` */
     bool gap;           /* it has no bytes */
     bool removed;       /* a gap that keeps its URIs, which players compare between reloads */
+    uint32_t size;      /* bytes; not rendered */
 };
 
 struct playlist_report {

@@ -8,8 +8,10 @@
 #include "media/worker/demand.h"
 
 #define PAST_TICKS_MAX ((int64_t)6 * CMAF_VIDEO_HZ + PACKAGER_SLACK_TICKS)
-/* Estimated CPU time for all complete segments, if they are more than one. */
-#define PAST_CPU_MS 600
+/* Estimated CPU time for two and three complete segments. FFmpeg starts three segments back, and
+ * aligns the variants only if they differ by at most one. So the second is worth more. */
+#define TWO_SEGMENTS_CPU_MS   1300
+#define THREE_SEGMENTS_CPU_MS 600
 /* That one processor decodes in a second. */
 #define DECODED_PIXELS      400000000
 #define DECODER_THREADS_MAX 4
@@ -25,10 +27,10 @@ struct catch_up {
     int rc;
 };
 
-static int64_t affordable_ticks(const struct rung *r, uint32_t rate_milli)
+static int64_t affordable_ticks(const struct rung *r, uint32_t rate_milli, int64_t cpu_ms)
 {
     int64_t decoding = (int64_t)r->source->width * r->source->height * rate_milli / DECODED_PIXELS;
-    int64_t ticks = (int64_t)PAST_CPU_MS * CMAF_VIDEO_HZ / (decoding + rendition_cost(&r->what));
+    int64_t ticks = cpu_ms * CMAF_VIDEO_HZ / (decoding + rendition_cost(&r->what));
     return MIN(ticks, PAST_TICKS_MAX);
 }
 
@@ -39,8 +41,10 @@ const struct item *catch_up_first(struct spool *s, const struct rung *r, bool wi
     if (first == NULL || first->msn < r->sink->resume_msn) {
         return NULL;
     }
-    const int64_t dts_min = first->video.dts - affordable_ticks(r, rate_milli);
+    const int64_t open_dts = first->video.dts;
     for (unsigned n = 0; with_past && n < DEMAND_PAST_SEGMENTS; n++) {
+        const int64_t cpu_ms = n == 1 ? TWO_SEGMENTS_CPU_MS : THREE_SEGMENTS_CPU_MS;
+        const int64_t dts_min = open_dts - affordable_ticks(r, rate_milli, cpu_ms);
         const struct item *before = spool_start_before(s, first);
         if (before == NULL || before->msn < r->sink->resume_msn ||
             (n > 0 && before->video.dts < dts_min)) {

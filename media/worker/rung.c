@@ -15,6 +15,7 @@ void rung_init(struct rung *r, const struct rendition *what, const struct codec_
                        .source = source,
                        .encoded = NEVER,
                        .skipping = sink_skips(sink, sink->outlet->start.first_msn[0], 0)};
+    sink->cap_fps = what->fps;
     follower_init(&r->follower, &(struct packager_events){sink, sink_config, sink_part});
 }
 
@@ -259,9 +260,7 @@ int rung_probe(struct rung *r, const struct codec_audio *audio, struct error *er
 
 int rung_pause(struct rung *r, const struct rung_rates *source)
 {
-    const struct wire_rendition *size = &r->sink->rendition;
-    uint32_t bps = rendition_bps(MIN(size->width, size->height), r->what.fps);
     uint32_t left_out = (uint32_t)(step_min(r) * source->frame_rate_milli / 1000 / CMAF_VIDEO_HZ);
-    return sink_pause(r->sink, bps + source->sound_bps, source->frame_rate_milli / (left_out + 1),
+    return sink_pause(r->sink, source->sound_bps, source->frame_rate_milli / (left_out + 1),
                       source->target_ms);
 }

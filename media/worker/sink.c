@@ -5,6 +5,7 @@
 #include <sys/param.h>
 
 #include "media/intake/still.h"
+#include "media/package/rendition.h"
 #include "media/worker/decoder.h"
 
 #define TRANSFER_PQ     16 /* ITU-T H.273 */
@@ -13,6 +14,9 @@
 #define BUFFER_KEEP_MAX (1u << 20)
 /* Shorter segments are too short to measure a rendition. */
 #define MEASURED_TICKS_MIN CMAF_VIDEO_HZ
+/* Of rendition_bps. The encoder sustains 120 %, and its buffer allows 170 % for a segment of 2 s.
+ * Apple's authoring rules let a live peak exceed the declared one by a quarter. */
+#define CAP_PERCENT 140
 
 void sink_init(struct sink *s, struct outlet *outlet, uint8_t rendition)
 {
@@ -145,6 +149,15 @@ static uint32_t frames_per_1000_s(const struct sink *s)
     return s->segment_ticks > 0 ? (uint32_t)(frames / (uint64_t)s->segment_ticks) : 0;
 }
 
+static uint64_t cap_bps(const struct sink *s)
+{
+    if (s->cap_fps == 0) {
+        return 0;
+    }
+    const uint32_t lines = MIN(s->rendition.width, s->rendition.height);
+    return (uint64_t)rendition_bps(lines, s->cap_fps) * CAP_PERCENT / 100;
+}
+
 /* Ignores small changes, as each one is a record. The rate measured from a few parts may be much
  * too high, because they start with a key frame. */
 static bool sink_has_changed(const struct sink *s, uint32_t bps, uint32_t rate)
@@ -154,8 +167,9 @@ static bool sink_has_changed(const struct sink *s, uint32_t bps, uint32_t rate)
     bool steady =
         rate > 0 && rate / 5 >= s->frame_rate_milli / 6 && s->frame_rate_milli / 5 >= rate / 6;
     bool faster = rate / 3 > r->frame_rate_milli / 2, slower = r->frame_rate_milli / 3 > rate / 2;
-    return (steady && (faster || slower)) || bps > r->bandwidth ||
-           (s->bps == 0 && bps < r->bandwidth / 2);
+    const uint64_t needed = cap_bps(s) + bps;
+    return (steady && (faster || slower)) || needed > r->bandwidth ||
+           (s->bps == 0 && needed < r->bandwidth / 2);
 }
 
 /* Schedules a new description, with the next segment, when the last one is far from the measured
@@ -181,7 +195,7 @@ static int sink_describe(struct sink *s, const struct wire_part *next, uint32_t 
 {
     struct wire_rendition *r = &s->rendition;
     uint32_t bps = s->bps != 0 ? s->bps : bits_per_second(s->segment_bytes, s->segment_ticks);
-    r->bandwidth = bps / 4 < UINT32_MAX - bps ? bps + bps / 4 : bps; /* peaks come later */
+    r->bandwidth = (uint32_t)MIN(cap_bps(s) + bps + bps / 4, UINT32_MAX); /* peaks come later */
     /* A pause may end with the stream's first parts, which are older than the target. */
     r->target_duration_ms = target_ms != 0 ? target_ms : r->target_duration_ms;
     r->frame_rate_milli = s->frame_rate_milli != 0 ? s->frame_rate_milli : frames_per_1000_s(s);
@@ -290,7 +304,7 @@ static int sink_bytes(struct sink *s, const struct packager_part *part, const st
     int rc = bytes_error(bytes) != 0 ? bytes_error(bytes) : bytes_error(&s->ranges);
     bool skips = sink_skips(s, part->msn, part->part);
     if (!skips || part->video.n_samples > 0) { /* rungs encode nothing for skipped parts */
-        s->segment_bytes += bytes->len + part->video.lent_len;
+        s->segment_bytes += s->cap_fps > 0 ? part->audio.len : bytes->len + part->video.lent_len;
         s->segment_ticks += part->duration;
         s->segment_frames += part->video.n_samples;
     }

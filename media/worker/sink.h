@@ -28,9 +28,12 @@ struct sink {
     bool thin, was_thin;    /* now; in the open segment */
     struct wire_rendition rendition;
     struct bytes init, fragment, ranges, held;
-    bool described;         /* the last RENDITION sent is still correct */
-    bool known;             /* one was sent */
-    uint64_t segment_bytes; /* of the open segment */
+    bool described; /* the last RENDITION sent is still correct */
+    bool known;     /* one was sent */
+    /* Above 0 for encoded video, whose bitrate varies below the cap for this frame rate. The sink
+     * then declares the cap, and measures only the audio. */
+    uint32_t cap_fps;
+    uint64_t segment_bytes; /* that are measured, of the open segment */
     int64_t segment_ticks;
     uint32_t segment_frames;
     uint32_t bps, frame_rate_milli; /* of the last complete segment; 0: none yet */
@@ -52,7 +55,8 @@ void sink_set_thin(struct sink *s, bool thin);
 void sink_add_traits(struct sink *s, unsigned traits);
 /* One that is not needed stops at the end of a segment. */
 void sink_set_needed(struct sink *s, bool is_needed);
-/* Describes it as paused, with its last configuration. The rates are estimates. */
+/* Describes it as paused, with its last configuration. The rates are estimates of what the sink
+ * would measure. */
 int sink_pause(struct sink *s, uint32_t bps, uint32_t frame_rate_milli, uint32_t target_ms);
 /* A configuration must follow, and then part 0 of a segment. */
 void sink_resume(struct sink *s);

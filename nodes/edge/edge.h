@@ -66,8 +66,8 @@ struct edge_waiter {
     struct edge *edge;
     struct http_exchange *ex;
     uint64_t deadline_ns, msn;
-    uint64_t catch_up_ns; /* until then it also waits for a resumed rendition to catch up */
-    uint64_t broadcast;   /* in the address of a part */
+    struct edge_demand_hold hold; /* of a plain request */
+    uint64_t broadcast;           /* in the address of a part */
     uint32_t part;
     bool media;    /* waits for the part itself, not the playlist */
     bool has_part; /* else: the whole segment msn */
@@ -200,8 +200,9 @@ bool edge_rendition_ready(const struct lifecycle_rendition *r);
 #define EDGE_WINDOW_TARGETS 3
 unsigned edge_window(const struct edge *e, const struct lifecycle_rendition *r);
 uint64_t edge_window_us(const struct lifecycle_rendition *r);
-/* The peak of the listed segments, with some headroom (section 4.4.6.2). */
-uint32_t edge_live_bandwidth(const struct edge *e, const struct lifecycle_rendition *r);
+/* The peak that players must expect (section 4.4.6.2), also while the video shows slides. */
+uint32_t edge_live_bandwidth(const struct edge *e, const struct lifecycle_channel *c,
+                             const struct lifecycle_rendition *r);
 /* True when the rendition has ended, though the broadcast continues. */
 bool edge_rendition_stale(const struct lifecycle_channel *c, const struct lifecycle_rendition *r);
 /* True for one that shows only key frames now, while a smaller one moves. */
@@ -220,6 +221,9 @@ struct edge_gaps {
 /* None if the recording can't be read. */
 struct edge_gaps edge_gaps_of(struct views *views, const char *channel, uint64_t broadcast,
                               int64_t until_us);
+/* For live video: raises each peak to those of the lesser variants. A source that shows slides would
+ * otherwise look cheapest, although motion will make it the most expensive. Sorts the list. */
+void edge_order_peaks(struct edge_variant *list, unsigned n);
 struct edge_texts;
 /* Sorts the list. URIs begin with `prefix`; those of pictures without sound with `split_prefix`. */
 int edge_render_variants(struct edge_variant *list, unsigned n, const char *prefix,
@@ -285,6 +289,9 @@ void edge_media_send_part_briefly(struct edge *e, struct http_exchange *ex,
 /* The recording of a clip's or an export's path, and the span that it shows. */
 int edge_clip_open(struct edge *e, const struct edge_path *path, struct recording *ret_recording,
                    struct recording_span *ret_span);
+/* Gives the variants the bitrates of their playlists in that clip. */
+int edge_clip_measure(struct edge *e, const struct edge_path *path, struct edge_variant *list,
+                      unsigned n);
 void edge_clip_playlist(struct edge *e, struct http_exchange *ex, const struct edge_path *path);
 
 int edge_movies_new(struct edge *e, struct edge_movies **ret_movies);

@@ -3,16 +3,18 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "views/lifecycle/peak.h"
 #include "views/origin/priv.h"
 #include "views/recording/priv.h"
 
 #define FIRST_RENDITIONS_MAX 8
 
-/* Updates the rendition's summary after a segment. */
+/* Updates the rendition's summary after its newest segment. */
 static int update_summary(struct lifecycle_fold *f, struct lifecycle_rendition *r,
                           const struct lifecycle_segment *s)
 {
-    uint32_t bps = lifecycle_segment_bandwidth(s);
+    uint32_t bps = fold_rules(f->txn) >= VIEW_RULES_15 ? peak_in_ring(r, r->n_segments - 1)
+                                                       : lifecycle_segment_bandwidth(s);
     bool dependent = r->dependent || !s->parts[0].independent;
     if (bps <= r->peak_bandwidth && dependent == r->dependent) {
         return 0;

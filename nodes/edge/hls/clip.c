@@ -1,6 +1,7 @@
 /* Playlists and lists of clips. A clip's playlist names segments of its broadcast. */
 #include <inttypes.h>
 #include <stdio.h>
+#include <sys/param.h>
 
 #include "media/package/rendition.h"
 #include "nodes/edge/hls/demand.h"
@@ -8,6 +9,7 @@
 #include "nodes/edge/listings/reader.h"
 #include "nodes/services/video/recording_json.h"
 #include "nodes/services/viewers/unconfirmed.h"
+#include "views/lifecycle/peak.h"
 
 #define LISTED   24
 #define READ_MAX 1000 /* per answer: many may be left out */
@@ -52,28 +54,82 @@ static int collect(const struct recording *r, struct edge_aligned *a, int64_t en
     return rc < 0 ? rc : n;
 }
 
-static int render_media(struct edge *e, const struct edge_path *path, struct recording *r,
-                        const struct recording_span *span, struct bytes *out)
+/* Returns the number of segments in that rendition's playlist, or an error. */
+static int list_segments(struct edge *e, const struct edge_path *path, struct recording *r,
+                         const struct recording_span *span, const struct lifecycle_rendition *of,
+                         struct playlist_segment ret_segments[CLIP_SEGMENTS_MAX])
 {
-    struct playlist_segment segments[CLIP_SEGMENTS_MAX];
-    struct lifecycle_rendition of;
     struct recording_row first;
-    char prefix[32];
-    int rc = edge_vod_rendition(e, path, path->broadcast, &of);
-    rc = rc == 0 ? recording_seek_in(r, of.id, span->from.us, &first) : rc;
+    int rc = recording_seek_in(r, of->id, span->from.us, &first);
     if (rc != 0) {
         return rc;
     }
     struct edge_aligned aligned = {.views = e->node->views,
                                    .channel = path->channel,
                                    .broadcast = r->id,
-                                   .rendition = of.id,
+                                   .rendition = of->id,
                                    .source_prefix =
-                                       edge_source_fits(e, path, &of) ? "../source/" : NULL,
+                                       edge_source_fits(e, path, of) ? "../source/" : NULL,
                                    .final_msn = UINT64_MAX,
                                    .source_msn = (uint64_t)span->from.msn,
                                    .own_msn = (uint64_t)first.span.from.msn};
-    int n = collect(r, &aligned, span->to.msn, segments);
+    return collect(r, &aligned, span->to.msn, ret_segments);
+}
+
+/* A playlist without any bytes keeps the bitrates of its broadcast. */
+static void measure(struct edge_variant *v, const struct playlist_segment *listed,
+                    unsigned n_listed)
+{
+    struct peak_segment segments[CLIP_SEGMENTS_MAX], total = {0};
+    unsigned n = 0;
+    uint32_t peak = 0;
+    for (const struct playlist_segment *s = listed; s < listed + n_listed; s++) {
+        if (s->gap || s->removed) {
+            continue;
+        }
+        segments[n++] = (struct peak_segment){s->size, s->duration_us};
+        total.bytes += s->size;
+        total.us += s->duration_us;
+        const uint32_t bps = peak_ending_with(segments, n, v->rendition->target_duration_ms);
+        peak = MAX(peak, bps);
+    }
+    const uint32_t average = edge_average_bandwidth((int64_t)total.bytes, (int64_t)total.us);
+    if (average > 0) {
+        v->average_bandwidth = average;
+        v->bandwidth = MAX(peak, average);
+    }
+}
+
+int edge_clip_measure(struct edge *e, const struct edge_path *path, struct edge_variant *list,
+                      unsigned n)
+{
+    struct playlist_segment segments[CLIP_SEGMENTS_MAX];
+    struct recording r;
+    struct recording_span span;
+    int rc = edge_clip_open(e, path, &r, &span);
+    for (unsigned i = 0; rc == 0 && i < n; i++) {
+        const int n_listed = list_segments(e, path, &r, &span, list[i].rendition, segments);
+        if (n_listed >= 0) {
+            measure(&list[i], segments, (unsigned)n_listed);
+        } else if (n_listed != WEIR_ENOTFOUND) {
+            rc = n_listed;
+        }
+    }
+    recording_close(&r);
+    return rc;
+}
+
+static int render_media(struct edge *e, const struct edge_path *path, struct recording *r,
+                        const struct recording_span *span, struct bytes *out)
+{
+    struct playlist_segment segments[CLIP_SEGMENTS_MAX];
+    struct lifecycle_rendition of;
+    char prefix[32];
+    int rc = edge_vod_rendition(e, path, path->broadcast, &of);
+    if (rc != 0) {
+        return rc;
+    }
+    int n = list_segments(e, path, r, span, &of, segments);
     (void)snprintf(prefix, sizeof(prefix), "../%s/", of.name);
     const struct playlist_media media = {.kind = PLAYLIST_VOD,
                                          .text = rendition_of(of.name).kind == RENDITION_CAPTIONS,

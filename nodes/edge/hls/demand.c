@@ -14,6 +14,12 @@
 #define REPEAT_LADDER_NS 1000000000U
 #define BEHIND_PARTS     2
 #define RESUMING_TARGETS (EDGE_BLOCK_TARGETS + 1)
+/* A player that starts on a lagging playlist keeps that delay. But its viewer waits meanwhile. */
+#define LIVE_EDGE_HOLD_NS 500000000U
+/* FFmpeg starts each variant three segments before the end of its playlist, and counts time from
+ * the earliest. So one playlist that lacks whole segments shortens the video of all others. */
+#define SEGMENTS_HOLD_TARGETS (EDGE_BLOCK_TARGETS - 1)
+#define SAME_END_US           100000
 
 static void report(struct edge_demand *d, const struct node *node,
                    const struct lifecycle_channel *c, unsigned bit, uint64_t repeat_ns)
@@ -90,4 +96,32 @@ void edge_demand_ladder(struct edge *e, const struct http_exchange *ex,
         ladder_request(e->node, path->channel, path->broadcast);
     }
     http_body_unref(mark);
+}
+
+static int64_t complete_until_us(const struct lifecycle_rendition *r)
+{
+    const struct lifecycle_segment *s = r->segments[edge_complete_segments(r) - 1];
+    return s->start_us + (int64_t)s->duration_us;
+}
+
+struct edge_demand_hold edge_demand_hold_of(const struct edge_demand *d,
+                                            const struct lifecycle_channel *c,
+                                            const struct lifecycle_rendition *r, uint64_t now_ns)
+{
+    const struct lifecycle_rendition *source = lifecycle_rendition_by_id(c, 0);
+    struct edge_demand_hold hold = {.since_ns = now_ns};
+    if (source != NULL && edge_rendition_ready(source) && edge_demand_is_resuming(d, c, r)) {
+        hold.needed_us = complete_until_us(source);
+    }
+    return hold;
+}
+
+bool edge_demand_holds(const struct edge_demand_hold *hold, const struct lifecycle_channel *c,
+                       const struct lifecycle_rendition *r, uint64_t now_ns)
+{
+    const uint64_t held_ns = now_ns - hold->since_ns;
+    if (complete_until_us(r) + SAME_END_US < hold->needed_us) {
+        return held_ns < (uint64_t)r->target_duration_ms * 1000000 * SEGMENTS_HOLD_TARGETS;
+    }
+    return edge_demand_is_pending(c, r) && held_ns < LIVE_EDGE_HOLD_NS;
 }

@@ -33,4 +33,16 @@ struct edge_path;
 void edge_demand_ladder(struct edge *e, const struct http_exchange *ex,
                         const struct edge_path *path);
 
+/* A player's first request for a playlist waits while the rendition catches up after a pause. */
+struct edge_demand_hold {
+    uint64_t since_ns;
+    int64_t needed_us; /* on the timeline, where the source's complete segments ended; 0: nothing */
+};
+struct edge_demand_hold edge_demand_hold_of(const struct edge_demand *d,
+                                            const struct lifecycle_channel *c,
+                                            const struct lifecycle_rendition *r, uint64_t now_ns);
+/* For a rendition that has a complete segment. */
+bool edge_demand_holds(const struct edge_demand_hold *hold, const struct lifecycle_channel *c,
+                       const struct lifecycle_rendition *r, uint64_t now_ns);
+
 #endif

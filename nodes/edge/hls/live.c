@@ -22,8 +22,6 @@
 #define READY_SEGMENTS 3
 /* A rendition missing for so long after a reconnect will not return. */
 #define NOT_BEGUN_US 5000000
-/* A player that starts on a playlist which lags keeps that delay. But its viewer waits meanwhile. */
-#define CATCH_UP_NS 500000000u
 
 /* --- Channels --- */
 
@@ -331,7 +329,7 @@ static bool is_due(const struct edge *e, const struct edge_waiter *w,
     }
     if (w->is_plain) {
         return edge_rendition_ready(r) &&
-               (!edge_demand_is_pending(c, r) || env_now_ns(e->node->env) >= w->catch_up_ns);
+               !edge_demand_holds(&w->hold, c, r, env_now_ns(e->node->env));
     }
     return edge_reload_is_reached(r, w->has_part, w->msn, w->part) &&
            (w->media || edge_rendition_ready(r));
@@ -407,7 +405,8 @@ static void answer_or_wait(struct edge_channel *ch, struct http_exchange *ex,
                            const struct lifecycle_channel *c, const struct lifecycle_rendition *r,
                            const struct edge_reload *want, const struct edge_path *path)
 {
-    const struct edge_waiter w = {.catch_up_ns = env_now_ns(ch->edge->node->env) + CATCH_UP_NS,
+    const uint64_t now_ns = env_now_ns(ch->edge->node->env);
+    const struct edge_waiter w = {.hold = edge_demand_hold_of(&ch->demand, c, r, now_ns),
                                   .msn = want->msn,
                                   .part = want->part,
                                   .has_part = want->has_part,

@@ -1,11 +1,14 @@
 /* The live master playlist, and the length of live playlists. Both follow from the newest segments
  * of the view. */
+#include <sys/param.h>
+
 #include "media/codec/codec.h"
 #include "media/package/rendition.h"
 #include "nodes/edge/edge.h"
 #include "nodes/edge/hls/text.h"
 #include "nodes/services/video/source_copy.h"
 #include "nodes/site/stream_settings.h"
+#include "views/lifecycle/peak.h"
 
 /* A rendition further behind the source than this counts as ended. */
 #define STALE_US 10000000
@@ -15,7 +18,7 @@
 #define FULL_PIXELS     (1920 * 1080)
 /* Below this, segments contain no measurable media. */
 #define BANDWIDTH_MIN 1000
-/* For later peaks. */
+/* For later peaks of the streamer's encoder, whose limit is unknown. */
 #define HEADROOM_PERCENT 30
 
 unsigned edge_complete_segments(const struct lifecycle_rendition *r)
@@ -56,19 +59,31 @@ unsigned edge_window(const struct edge *e, const struct lifecycle_rendition *r)
     return n;
 }
 
-uint32_t edge_live_bandwidth(const struct edge *e, const struct lifecycle_rendition *r)
+static bool is_encoded(const struct lifecycle_rendition *r)
+{
+    return r->id != 0 && rendition_has_video(r->name) &&
+           rendition_of(r->name).kind != RENDITION_TRACK;
+}
+
+uint32_t edge_live_bandwidth(const struct edge *e, const struct lifecycle_channel *c,
+                             const struct lifecycle_rendition *r)
 {
     unsigned complete = edge_complete_segments(r), window = edge_window(e, r);
     uint64_t peak = 0;
     for (unsigned i = complete - window; i < complete; i++) {
-        uint32_t bps = lifecycle_segment_bandwidth(r->segments[i]);
-        peak = bps > peak ? bps : peak;
+        const uint32_t bps = peak_in_ring(r, i);
+        peak = MAX(peak, bps);
     }
-    if (peak < BANDWIDTH_MIN) {
-        return r->bandwidth;
+    if (is_encoded(r) || peak < BANDWIDTH_MIN) {
+        peak = MAX(peak, r->bandwidth);
+    } else {
+        peak += peak * HEADROOM_PERCENT / 100;
     }
-    peak += peak * HEADROOM_PERCENT / 100;
-    return peak < UINT32_MAX ? (uint32_t)peak : UINT32_MAX;
+    /* With earlier rules, one short segment can make the stored peak many times too high. */
+    if (views_rules(e->node->views, VIEW_LIFECYCLE, c->partition) >= VIEW_RULES_15) {
+        peak = MAX(peak, r->peak_bandwidth);
+    }
+    return (uint32_t)MIN(peak, UINT32_MAX);
 }
 
 /* True for a rendition that started during the broadcast and is still shorter than a live
@@ -112,12 +127,6 @@ bool edge_rendition_stale(const struct lifecycle_channel *c, const struct lifecy
 static uint64_t pixels(const struct lifecycle_rendition *r)
 {
     return (uint64_t)r->width * r->height;
-}
-
-static bool is_encoded(const struct lifecycle_rendition *r)
-{
-    return r->id != 0 && rendition_has_video(r->name) &&
-           rendition_of(r->name).kind != RENDITION_TRACK;
 }
 
 static bool is_thin(const struct lifecycle_rendition *r, const struct lifecycle_rendition *source)
@@ -182,11 +191,8 @@ static bool is_offered(const struct lifecycle_channel *c, const struct lifecycle
 }
 
 /* The sums of earlier segments lack unrecorded bytes, so with gaps only the ring counts. */
-static uint32_t average_of(const struct lifecycle_rendition *r, bool has_gaps)
+static uint32_t measured_average(const struct lifecycle_rendition *r, bool has_gaps)
 {
-    if (!edge_rendition_ready(r)) {
-        return r->bandwidth / 5 * 4; /* the worker has added a quarter for peaks */
-    }
     const unsigned n = edge_complete_segments(r);
     if (!has_gaps) {
         const struct lifecycle_segment *s = r->segments[n - 1];
@@ -201,6 +207,21 @@ static uint32_t average_of(const struct lifecycle_rendition *r, bool has_gaps)
     return edge_average_bandwidth(bytes, us);
 }
 
+static uint32_t average_of(const struct lifecycle_channel *c, const struct lifecycle_rendition *r,
+                           bool has_gaps)
+{
+    if (edge_rendition_ready(r)) {
+        return measured_average(r, has_gaps);
+    }
+    const uint32_t estimate = r->bandwidth / 5 * 4; /* the worker's figure is a peak */
+    const struct lifecycle_rendition *source = lifecycle_rendition_by_id(c, 0);
+    if (!is_encoded(r) || source == NULL || !edge_rendition_ready(source)) {
+        return estimate;
+    }
+    const uint32_t of_source = measured_average(source, has_gaps);
+    return MIN(estimate, of_source);
+}
+
 int edge_render_master(const struct edge *e, const struct lifecycle_channel *c, struct bytes *out)
 {
     const bool has_gaps =
@@ -211,9 +232,10 @@ int edge_render_master(const struct edge *e, const struct lifecycle_channel *c, 
         const struct lifecycle_rendition *r = c->renditions[i];
         if (is_offered(c, r)) {
             list[n++] =
-                (struct edge_variant){r, edge_live_bandwidth(e, r), average_of(r, has_gaps)};
+                (struct edge_variant){r, edge_live_bandwidth(e, c, r), average_of(c, r, has_gaps)};
         }
     }
+    edge_order_peaks(list, n);
     struct config_languages languages = stream_languages(e->node, c->name);
     struct edge_texts texts;
     int rc = edge_texts_live(e, c->name, c->since_ms, &texts);

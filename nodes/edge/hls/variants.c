@@ -34,6 +34,46 @@ static int compare(const void *left, const void *right)
     return rank_of(a) != rank_of(b) ? (rank_of(a) > rank_of(b) ? -1 : 1) : (int)a->id - (int)b->id;
 }
 
+void edge_order_peaks(struct edge_variant *list, unsigned n)
+{
+    uint32_t highest = 0;
+    qsort(list, n, sizeof(*list), compare);
+    for (unsigned i = n; i-- > 0;) {
+        highest = MAX(highest, list[i].bandwidth);
+        if (rendition_has_video(list[i].rendition->name)) {
+            list[i].bandwidth = highest;
+        }
+    }
+}
+
+/* Without scores, players take the variant with the highest bitrate for the best. */
+static void score_if_misleading(struct playlist_variant *variants, unsigned n)
+{
+    bool is_misleading = false;
+    for (unsigned i = 1; i < n && variants[i].width > 0; i++) {
+        is_misleading |= variants[i].bandwidth >= variants[i - 1].bandwidth ||
+                         variants[i].average_bandwidth > variants[i - 1].average_bandwidth;
+    }
+    for (unsigned i = 0; is_misleading && i < n; i++) {
+        variants[i].score = n - i;
+    }
+}
+
+/* A variant's bitrates cover any audio track that a player may add (section 4.4.6.2). */
+static void add_largest_track(struct playlist_variant *v, const struct edge_variant *list,
+                              unsigned n)
+{
+    uint64_t peak = 0, average = 0;
+    for (unsigned i = 0; i < n; i++) {
+        if (rendition_of(list[i].rendition->name).kind == RENDITION_SOUND) {
+            peak = MAX(peak, list[i].bandwidth);
+            average = MAX(average, list[i].average_bandwidth);
+        }
+    }
+    v->bandwidth = (uint32_t)MIN(v->bandwidth + peak, UINT32_MAX);
+    v->average_bandwidth = (uint32_t)MIN(v->average_bandwidth + average, v->bandwidth);
+}
+
 /* The first audio track, if there are others; else NULL. */
 static const struct edge_variant *first_of_tracks(const struct edge_variant *list, unsigned n)
 {
@@ -71,17 +111,12 @@ int edge_render_variants(struct edge_variant *list, unsigned n, const char *pref
     char uris[LIFECYCLE_RENDITIONS_MAX + CAPTION_LANGUAGES_MAX][URI_BYTES];
     char codecs[LIFECYCLE_RENDITIONS_MAX][2 * LIFECYCLE_CODECS_MAX + 2];
     bool independent = true;
-    uint32_t most = 0, most_average = 0;
     qsort(list, n, sizeof(*list), compare);
     const struct edge_variant *sound = first_of_tracks(list, n);
-    for (unsigned i = n; i-- > 0;) {
+    for (unsigned i = 0; i < n; i++) {
         const struct lifecycle_rendition *r = list[i].rendition;
         struct rendition what = rendition_of(r->name);
         bool split = sound != NULL && rendition_has_video(r->name);
-        /* A still picture can make the source the one with the fewest bits. It must not be listed
-         * as the cheapest: later pictures will need more. */
-        most = list[i].bandwidth > most ? list[i].bandwidth : most;
-        most_average = MAX(most_average, MIN(list[i].average_bandwidth, list[i].bandwidth));
         independent = independent && !r->dependent;
         (void)snprintf(uris[i], URI_BYTES, "%s%s.m3u8", split ? split_prefix : prefix, r->name);
         if (split) {
@@ -90,20 +125,23 @@ int edge_render_variants(struct edge_variant *list, unsigned n, const char *pref
         }
         variants[i] = (struct playlist_variant){.uri = uris[i],
                                                 .codecs = split ? codecs[i] : r->codecs,
-                                                .bandwidth = most + (split ? sound->bandwidth : 0),
+                                                .bandwidth = list[i].bandwidth,
                                                 .width = r->width,
                                                 .height = r->height,
                                                 .frame_rate_milli = r->frame_rate_milli,
                                                 .role = role_of(&what, sound != NULL),
                                                 .track = what.track,
                                                 .video_range = video_range_of(r)};
-        variants[i].average_bandwidth =
-            MIN(variants[i].bandwidth, most_average + (split ? sound->average_bandwidth : 0));
+        variants[i].average_bandwidth = MIN(list[i].average_bandwidth, list[i].bandwidth);
+        if (split) {
+            add_largest_track(&variants[i], list, n);
+        }
         if (what.kind == RENDITION_SOUND && what.track < CONFIG_LANGUAGES_MAX &&
             languages->tags[what.track][0] != '\0') {
             variants[i].language = languages->tags[what.track];
         }
     }
+    score_if_misleading(variants, n);
     for (unsigned i = 0; i < texts->languages.n; i++, n++) {
         const char *tag = texts->languages.tags[i];
         (void)snprintf(uris[n], URI_BYTES, "%s%s%s.m3u8", prefix, texts->prefix, tag);

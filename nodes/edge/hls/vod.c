@@ -56,6 +56,7 @@ struct playlist_segment edge_playlist_segment(const struct lifecycle_segment *s)
     return (struct playlist_segment){.msn = s->msn,
                                      .wall_ms = s->wall_ms,
                                      .duration_us = s->duration_us,
+                                     .size = (uint32_t)MIN(s->size, UINT32_MAX),
                                      .init = s->init,
                                      .discontinuity = s->discontinuity,
                                      .complete = s->complete,
@@ -282,9 +283,10 @@ static int add_variant(void *data, const struct lifecycle_rendition *r)
     }
     v->renditions[v->n] = *r;
     memcpy(v->renditions[v->n].name, ladder_quality_of(r->name).text, sizeof(r->name));
-    v->list[v->n] = (struct edge_variant){&v->renditions[v->n],
-                                          r->peak_bandwidth > 0 ? r->peak_bandwidth : r->bandwidth,
-                                          average_of(v, r, &totals)};
+    const uint32_t average = average_of(v, r, &totals);
+    /* A recording that is shorter than half a segment has no peak. */
+    const uint32_t peak = r->peak_bandwidth > 0 ? r->peak_bandwidth : MAX(average, 1);
+    v->list[v->n] = (struct edge_variant){&v->renditions[v->n], peak, average};
     v->n++;
     return 0;
 }
@@ -317,6 +319,9 @@ int edge_vod_render_master(struct edge *e, const struct edge_path *path, struct 
     }
     bytes_init(out, MASTER_BYTES);
     int rc = lifecycle_renditions(e->node->views, path->channel, path->broadcast, add_variant, &v);
+    if (rc == 0 && path->target == EDGE_CLIP_MASTER) {
+        rc = edge_clip_measure(e, path, v.list, v.n);
+    }
     struct edge_texts texts;
     if (rc == 0 && v.n > 0) {
         rc = edge_texts_recorded(e, path->channel, path->broadcast, &texts);

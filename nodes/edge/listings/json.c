@@ -102,7 +102,7 @@ static void put_renditions(const struct edge *e, const struct lifecycle_channel 
                          ",\"frame_rate\":%" PRIu32 ".%03" PRIu32 ",\"bandwidth\":%" PRIu32
                          ",\"codecs\":\"%s\"}",
                          separator, r->name, r->width, r->height, r->frame_rate_milli / 1000,
-                         r->frame_rate_milli % 1000, edge_live_bandwidth(e, r), r->codecs);
+                         r->frame_rate_milli % 1000, edge_live_bandwidth(e, c, r), r->codecs);
             separator = ",";
         }
     }

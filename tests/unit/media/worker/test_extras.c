@@ -9,6 +9,8 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
+#include "media/intake/still.h"
+#include "media/package/rendition.h"
 #include "media/worker/extras.h"
 #include "media/worker/sound.h"
 
@@ -99,12 +101,36 @@ static void paused_sink__keeps_its_target_when_it_resumes_in_the_first_segment(v
     assert_int_equal(sink->rendition.target_duration_ms, 2000);
 }
 
+static void encoded_sink__declares_its_cap_once_whatever_the_bitrate(void **state)
+{
+    static const uint8_t frame[250000];
+    struct sink *sink = &sinks[1];
+    struct codec_video video;
+    (void)state;
+    sink->state = SINK_RUNNING;
+    sink->cap_fps = 30;
+    assert_int_equal(codec_video_parse(still_config, still_config_len, &video, NULL), 0);
+    assert_int_equal(sink_config(sink, &video, NULL, 0, false), 0);
+    for (uint32_t size = 2000; size <= sizeof(frame); size *= 5) {
+        const struct cmaf_sample sample = {.size = size, .duration = 2 * CMAF_VIDEO_HZ};
+        const struct packager_part segment = {
+            .last = true,
+            .duration = sample.duration,
+            .target_ms = 2000,
+            .video = {.samples = &sample, .n_samples = 1, .data = frame, .len = size}};
+        assert_int_equal(sink_part(sink, &segment), 0);
+        assert_int_equal(sink->rendition.bandwidth, rendition_bps(360, 30) * 14 / 10);
+        assert_true(sink->described);
+    }
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(paused_sound__reports_that_it_cannot_resume),
+        TEST(encoded_sink__declares_its_cap_once_whatever_the_bitrate),
         TEST(missing_sound__needs_no_other_worker),
         TEST(paused_sink__keeps_its_target_when_it_resumes_in_the_first_segment),
     };

@@ -19,6 +19,7 @@ edge_test(edge_priority hls/test_priority.c)
 target_link_options(test_edge_priority PRIVATE
   -Wl,--wrap=store_get_start,--wrap=store_put_start,--wrap=store_request_cancel)
 edge_test(edge_renditions hls/test_renditions.c)
+edge_test(edge_bitrates hls/test_bitrates.c)
 edge_test(edge_published hls/test_published.c)
 target_link_options(test_edge_published PRIVATE -Wl,--wrap=published_live,--wrap=published_is_known
   -Wl,--wrap=home_playlist_need_us,--wrap=call_node,--wrap=env_now_ns)

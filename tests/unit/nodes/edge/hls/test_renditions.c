@@ -32,10 +32,10 @@ static void master__has_the_bandwidth_of_the_listed_segments(void **state)
     name_segments(0, 0, 3, 10000); /* a still picture, 160 kbit/s; the lower rendition needs more */
     name_segments(1, 0, 3, 20000);
     const char *text = get("master.m3u8", 200);
-    assert_has(text, "BANDWIDTH=416000,CODECS=\"avc1.64001f,mp4a.40.2\",RESOLUTION=640x360");
-    assert_has(text, "BANDWIDTH=416000,CODECS=\"avc1.64001f,mp4a.40.2\",RESOLUTION=1280x720");
+    assert_has(text, "BANDWIDTH=800000,CODECS=\"avc1.64001f,mp4a.40.2\",RESOLUTION=640x360");
+    assert_has(text, "BANDWIDTH=800000,CODECS=\"avc1.64001f,mp4a.40.2\",RESOLUTION=1280x720");
     name_segments(0, 3, 1, 200000);
-    assert_has(get("master.m3u8", 200), "BANDWIDTH=4160000,");
+    assert_has(get("master.m3u8", 200), "BANDWIDTH=8000000,");
     name_segments(0, 4, 8, 100000); /* the peak has left the window */
     assert_has(get("master.m3u8", 200), "BANDWIDTH=2080000,");
     assert_has(get("vod/" BROADCAST ".m3u8", 200), "BANDWIDTH=3200000,");
@@ -367,6 +367,23 @@ static void paused_rendition__that_resumes_slowly_is_held(void **state)
     assert_int_equal(plain.status, 200);
 }
 
+static void paused_rendition__is_held_until_it_has_the_segments_of_the_source(void **state)
+{
+    static struct reply plain;
+    (void)state;
+    begin_session_paused(0);
+    name_segments(0, 0, 10, 1000);
+    start_blocked(&plain, "360p.m3u8");
+    name_segments(1, 7, 2, 1000);
+    for (uint32_t part = 0; part < 4; part++) {
+        settle();
+        assert_false(plain.done);
+        assert_int_equal(feed_part(&f, 1, 9, part, part == 3), VERDICT_OK);
+    }
+    run_until(&plain.done);
+    assert_has(plain.text, "seg-9.m4s");
+}
+
 static void paused_rendition__ends_when_the_next_worker_does_not_declare_it(void **state)
 {
     (void)state;
@@ -426,6 +443,7 @@ int main(void)
                                         edge_setup, edge_teardown),
         TEST(paused_rendition__that_resumes_thin_is_served_before_it_is_refused),
         TEST(paused_rendition__that_resumes_slowly_is_held),
+        TEST(paused_rendition__is_held_until_it_has_the_segments_of_the_source),
         TEST(paused_rendition__ends_when_the_next_worker_does_not_declare_it),
         TEST(master__has_the_bandwidth_of_the_listed_segments),
         TEST(master__lists_only_continuing_renditions),
