@@ -11,6 +11,7 @@
 
 #include <cmocka.h>
 
+#include "media/input/libraries.h"
 #include "media/input/pull/rtsp_tracks.h"
 #include "media/input/whip/stream.h"
 #include "media/intake/intake.h"
@@ -51,7 +52,7 @@ static struct source {
     int batch_ms, stall_from_ms, stall_ms;
     int now_ms, fault_ms, check_ms;
     struct track tracks[KINDS];
-    struct tags_stream stream;
+    struct pull_output output;
     struct rtsp_tracks *rtsp;
     struct whip_stream *whip;
     struct intake *intake;
@@ -247,17 +248,19 @@ static void run(void)
 {
     static const struct sdp_offer offer = {
         .tracks = {{96, .repair_type = SDP_NO_TYPE}, {97, .repair_type = SDP_NO_TYPE}}};
-    static const struct rtsp_format formats[RTSP_KINDS] = {{.codec = RTSP_H264, .hz = 90000},
-                                                           {.codec = RTSP_OPUS,
-                                                            .hz = 48000,
-                                                            .config = OPUS_HEAD,
-                                                            .config_len = sizeof(OPUS_HEAD) - 1}};
+    static const struct rtsp_format formats[RTSP_KINDS] = {
+        {.codec = RTSP_H264, .name = "H264", .payload_type = 96, .hz = 90000},
+        {.codec = RTSP_OTHER_AUDIO,
+         .name = "OPUS",
+         .payload_type = 97,
+         .hz = 48000,
+         .channels = 2}};
     const struct intake_events events = {NULL, on_skipped, on_track};
     assert_int_equal(intake_new(1000, &events, &s.intake), 0);
-    s.stream = (struct tags_stream){.cb = on_tag, .sample = on_sample};
-    tags_init(&s.tracks[VIDEO].tags, TAGS_H264, &s.stream);
-    tags_init(&s.tracks[AUDIO].tags, TAGS_OPUS, &s.stream);
-    s.rtsp = rtsp_tracks_new(formats, &s.stream);
+    s.output.stream = (struct tags_stream){.cb = on_tag, .sample = on_sample};
+    tags_init(&s.tracks[VIDEO].tags, TAGS_H264, &s.output.stream);
+    tags_init(&s.tracks[AUDIO].tags, TAGS_OPUS, &s.output.stream);
+    s.rtsp = rtsp_tracks_new(formats, &s.output);
     s.whip =
         whip_stream_new(&offer, &(struct whip_stream_events){NULL, on_tag, on_feedback, on_sample});
     for (; s.now_ms < s.check_ms + 25000; s.now_ms += TICK_MS) {
@@ -397,5 +400,6 @@ int main(void)
         cmocka_unit_test(wrong_speed__is_corrected),
         cmocka_unit_test(gaps_and_delays__are_no_faults_of_the_clock),
     };
+    assert_int_equal(input_libraries_load(NULL), 0);
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
