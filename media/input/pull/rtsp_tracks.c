@@ -162,7 +162,8 @@ static void check_sequence(struct rtsp_tracks *t, enum rtsp_kind kind, const str
                            bool follows_any)
 {
     struct track *track = &t->tracks[kind];
-    bool *is_counting = &track->is_counting[p->timestamp != track->last.timestamp];
+    bool is_new_frame = track->last.marker && p->timestamp != track->last.timestamp;
+    bool *is_counting = &track->is_counting[is_new_frame];
     uint16_t step = (uint16_t)(p->sequence - track->last.sequence);
     if (step == 1) {
         *is_counting |= track->has_packets;

@@ -170,10 +170,10 @@ function ac3Audio() {
 
 /** Debian's ffmpeg has no encoder for it, but any bits are a valid frame. */
 function amrAudio() {
-  const payload = Buffer.from(`f0bcbcbcbc3c${'55'.repeat(5 * 31)}`, 'hex');
+  const payload = Buffer.from(`f03c${'55'.repeat(31)}`, 'hex');
   return {
     ...audioSdp(97, 'a=rtpmap:97 AMR/8000', 'a=fmtp:97 octet-align=1'),
-    audioOf: (n) => [{ type: 97, time: 800 * n, payload }],
+    audioOf: (n) => [0, 1, 2, 3, 4].map((i) => ({ type: 97, time: 800 * n + 160 * i, payload })),
   };
 }
 
@@ -281,7 +281,7 @@ const ENCODERS = [
 ];
 const FORMATS = {
   ...Object.fromEntries(ENCODERS.map((codec) => [codec, () => encodedAudio(codec)])),
-  GSM: () => plainAudio(3, '-f gsm', 33, 160),
+  GSM: () => ({ ...plainAudio(3, '-f gsm', 33, 160), ...audioSdp(3, 'a=rtpmap:3 GSM/8000') }),
   'G.723.1': () => plainAudio(4, '-f g723_1', 24, 240),
   'AAC with ADTS headers and no configuration': adtsAudio,
   'AC-3': ac3Audio,
@@ -337,6 +337,13 @@ describe('cameras', { concurrency: 8 }, () => {
       await source.ask('DELETE');
     });
   }
+
+  it('a lost packet leaves no damaged frame', async () => {
+    const editPacket = (p) => (p.isMarked && [0, 15].includes(p.n) ? [] : [p]);
+    const { frames, stderr } = await byWeir({ editPacket });
+    assert.equal(stderr, '');
+    assert.ok(frames.every((frame) => ordinary.frames.includes(frame)));
+  });
 
   it('a refused password is never sent with Basic after Digest', async () => {
     const challenges = ['Basic realm="x"', digest('MD5')];
