@@ -15,7 +15,8 @@ const LIST_MS = 2000;
 // Systems know no media type for many of these extensions.
 const TYPES =
   'video/*,audio/*,.mp4,.m4v,.mov,.3gp,.mkv,.webm,.ts,.mts,.m2ts,.m2t,.avi,.divx,.dv,.mxf,.vob,' +
-  '.mpg,.mpeg,.mod,.tod,.wmv,.asf,.flv,.f4v,.ogv,.mp3,.m4a,.m4b,.mka,.wav,.flac,.wma,.ogg,.opus';
+  '.mpg,.mpeg,.mod,.tod,.wmv,.asf,.flv,.f4v,.ogv,.mp3,.m4a,.m4b,.mka,.wav,.flac,.wma,.ogg,.opus,' +
+  '.rm,.rmvb,.wtv,.m2v,.h264,.hevc,.aac,.ac3,.dts,.aif,.aiff,.caf,.amr,.ape,.wv,.w64';
 
 interface Props {
   channel: string;

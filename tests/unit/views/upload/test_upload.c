@@ -392,7 +392,7 @@ static void losses__outlast_a_run(void **state)
     (void)state;
     begin_conversion(UPLOAD_CONTENTS_RULES);
     (void)snprintf(object, sizeof(object), "%016llx/source-1-1.m4s", (unsigned long long)ID);
-    part.msn = part.size = part.n_nodes = 1;
+    part.msn = part.n_nodes = part.size = 1;
     part.start_us = part.duration_us = FEED_PART_US;
     part.independent = part.last = true;
     part.object = object;
