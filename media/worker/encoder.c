@@ -16,7 +16,8 @@
 #define GOP_FRAMES_NEVER  30000             /* only the caller sets key frames */
 #define THREAD_PIXELS     (1280 * 720 * 30) /* a second */
 #define SURFACES          8
-#define SILENT_FRAMES_MAX 30 /* hardware that returns nothing has failed */
+#define SILENT_FRAMES_MAX 30     /* hardware that returns nothing has failed */
+#define FILE_CAP_BPS_MIN  100000 /* headers alone would fill the buffer of tiny frames */
 #define PROFILE_HIGH      100
 
 struct kind {
@@ -201,6 +202,8 @@ static int configure_x264(AVCodecContext *c, const struct preset *preset, double
     c->max_b_frames = preset->b_frames;
     if (!preset->is_live) {
         c->thread_type = FF_THREAD_FRAME; /* slices cost bits */
+        c->rc_max_rate = FFMAX(c->rc_max_rate, FILE_CAP_BPS_MIN);
+        c->rc_buffer_size = FFMAX(c->rc_buffer_size, FILE_CAP_BPS_MIN);
     }
     int av = av_opt_set_double(c->priv_data, "crf", preset->crf + crf_offset, 0);
     for (size_t i = 0; av >= 0 && i < sizeof(options) / sizeof(options[0]); i++) {

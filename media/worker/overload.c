@@ -51,7 +51,7 @@ static bool falls_behind(struct overload *o, const struct overload_frame *f)
     int64_t took_us = f->now_us - o->late_us, done_us = f->media_us - o->late_media_us;
     bool is_last_step = o->is_cheap && o->active == 1;
     o->late = f->waited_us > (is_last_step ? OVERLOAD_LAST_WAIT_US : OVERLOAD_WAIT_US);
-    if (was_late && took_us < OVERLOAD_WINDOW_US) {
+    if (was_late && took_us < (o->is_cheap ? OVERLOAD_WINDOW_US : OVERLOAD_WINDOW_US / 2)) {
         return false;
     }
     o->late_us = f->now_us;

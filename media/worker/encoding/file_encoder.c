@@ -153,6 +153,9 @@ static int shrink(struct file_encoder *f, size_t limit_bytes, struct error *err)
     if (rc == 0 && segment_count(&f->segment) != segment_count(&first)) {
         rc = error_set(err, WEIR_EPROTO, "a second encoding of a segment has lost frames");
     }
+    if (len >= limit_bytes) {
+        FFSWAP(struct segment, first, f->segment); /* the loss of quality would be in vain */
+    }
     segment_close(&first);
     return rc;
 }

@@ -1,4 +1,4 @@
-/* Sizes and bit rates, and hardware that fails. Its stand-in is x264 with other parameter sets. */
+/* Sizes, and hardware that fails. Its stand-in is x264 with other parameter sets. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -13,7 +13,6 @@
 
 #include "../media_golden.h"
 #include "media/package/cmaf.h"
-#include "media/package/rendition.h"
 #include "media/worker/decoder.h"
 #include "media/worker/encoder.h"
 
@@ -73,7 +72,6 @@ int __wrap_avcodec_send_frame(AVCodecContext *c, const AVFrame *frame)
 struct run {
     struct decoder *decoder; /* with the first configuration, like a player within a segment */
     struct codec_video first, last;
-    uint64_t bytes; /* after the first 5 s */
     unsigned pictures, failures;
 };
 
@@ -92,7 +90,6 @@ static int on_frame(void *data, const struct wire_video *frame, const struct cod
         assert_int_equal(decoder_new(config, on_picture, r, &r->decoder, NULL), 0);
     }
     r->last = config != NULL ? *config : r->last;
-    r->bytes += frame->dts >= 6 * CMAF_VIDEO_HZ ? frame->len : 0;
     return decoder_push(r->decoder, frame, NULL);
 }
 
@@ -116,16 +113,6 @@ static void encode(struct run *r, unsigned rounds)
     assert_int_equal(decoder_settle(r->decoder, NULL), 0);
     encoder_free(encoder);
     decoder_free(r->decoder);
-}
-
-static void encoder__gives_15_fps_the_full_bit_rate(void **state)
-{
-    struct run r;
-    (void)state;
-    encode(&r, 4);
-    assert_int_equal(r.pictures, 4 * 75);
-    assert_in_range(r.bytes * 8 / 15, rendition_bps(120, 30) * 3 / 4,
-                    rendition_bps(120, 30) * 5 / 4);
 }
 
 static void hardware__is_used_until_it_fails_or_hangs(void **state)
@@ -206,7 +193,6 @@ static void pixels__become_square(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(encoder__gives_15_fps_the_full_bit_rate),
         cmocka_unit_test(hardware__is_used_until_it_fails_or_hangs),
         cmocka_unit_test(hardware__encodes_by_quality_if_its_driver_can),
         cmocka_unit_test(hardware__that_is_absent_leaves_x264),

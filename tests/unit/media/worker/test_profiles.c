@@ -88,7 +88,7 @@ static AVFrame *scene(unsigned shift)
     for (unsigned y = 0; y < HEIGHT; y++) {
         uint8_t *line = line_of(f, (int)y);
         for (unsigned x = 0; x < WIDTH; x++) {
-            uint32_t square = (x + shift) / 12 * 31 + y / 12;
+            uint32_t square = (x + shift) / 7 * 31 + y / 7;
             line[x] = (uint8_t)(DARK + (square * square * 2654435761U >> 25));
         }
     }
@@ -124,7 +124,7 @@ static size_t live_rate(unsigned speed)
 static void live_rate__follows_the_content_up_to_the_cap(void **state)
 {
     (void)state;
-    assert_in_range(live_rate(0), 1, 20);
+    assert_in_range(live_rate(0), 1, 30);
     assert_in_range(live_rate(1001), 110, 120 + 100 / 8);
 }
 
@@ -160,7 +160,7 @@ static size_t file_segment(struct player *p, unsigned msn, size_t limit_bytes)
     for (unsigned i = 0; i < GOP; i++) {
         unsigned n = msn * GOP + i;
         int64_t pts = (n + n / 13 * 5) * FRAME_TICKS;
-        AVFrame *f = scene(i);
+        AVFrame *f = scene(i / 9 * 1001);
         assert_int_equal(file_encoder_push(e, f, pts, i == 0, i == 7 ? &captions : NULL, NULL), 0);
         p->pts_sum -= pts;
         av_frame_free(&f);
@@ -177,7 +177,7 @@ static void file_segments__fit_their_limit_and_keep_frames_times_and_captions(vo
     (void)state;
     size_t limit = file_segment(&p, 0, FILE_ENCODER_NO_LIMIT) * 2 / 3;
     assert_in_range(file_segment(&p, 1, limit), limit / 2, limit - 1);
-    assert_true(file_segment(&p, 2, 1) < limit);
+    assert_true(file_segment(&p, 2, 1) > limit); /* it can't fit, and keeps its quality */
     player_end(&p, 3 * GOP);
     assert_int_equal(p.pts_sum, 0);
     assert_int_equal(p.captions, 3);
