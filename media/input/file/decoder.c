@@ -21,6 +21,7 @@ struct file_decoder {
     bool has_begun, has_ended, is_draining;
     bool holds_packet; /* the demuxer's packet is for the next codec */
     int64_t packet_pts, packet_duration;
+    bool lacks_references; /* from unreadable bytes until the next key frame */
     bool has_frames;
     int64_t last_pts, next_pts, newest_pts; /* of frames */
     /* Video: the ascending pts of the packets whose frames have not come yet. */
@@ -222,6 +223,10 @@ static bool follow_parameters(struct file_decoder *d)
     const bool is_other = in->stream != d->stream || p->codec_id != d->codec_id;
     size_t len = 0;
     const uint8_t *given = av_packet_get_side_data(in->packet, AV_PKT_DATA_NEW_EXTRADATA, &len);
+    if (is_other && in->stream == d->stream && d->has_frames) {
+        /* libavformat has dropped the last two packets of the earlier codec. */
+        report(d, d->packet_pts + d->packet_duration, d->packet_pts + 3 * d->packet_duration);
+    }
     if (is_other) {
         d->stream = in->stream;
         d->codec_id = p->codec_id;
@@ -244,7 +249,9 @@ static int send_packet(struct file_decoder *d)
                                        NULL) == WEIR_ENOMEM) {
         return WEIR_ENOMEM;
     }
-    report(d, p->dts - in->unreadable, p->dts);
+    d->lacks_references = d->o.track == FILE_VIDEO && (d->lacks_references || in->unreadable > 0) &&
+                          (p->flags & AV_PKT_FLAG_KEY) == 0;
+    report(d, p->dts - in->unreadable, p->dts + (d->lacks_references ? p->duration : 0));
     d->packet_pts = p->pts;
     d->packet_duration = p->duration;
     if (d->o.track == FILE_VIDEO && (p->flags & AV_PKT_FLAG_DISCARD) == 0) {

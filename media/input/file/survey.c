@@ -24,13 +24,12 @@
 #define OVERHANG_MAX       (FILE_HZ / 2)  /* of sound before or behind copied pictures */
 #define STILL_SEGMENT      (FILE_SEGMENT_MS_MAX * FILE_HZ / 1000)
 #define STILL_RATE_DIVISOR 8 /* of rendition_bps */
-#define RATE_WINDOW_S      2
 #define MATRIX_BYTES       (9 * sizeof(int32_t))
 
 struct tally {
     struct file_survey s;
     const struct file_job *job;
-    int64_t window_start, n_in_window, n_in_window_max; /* frames in RATE_WINDOW_S */
+    int64_t window_start, n_in_window, n_in_window_max; /* frames in one second */
     int64_t last_pts;
     int64_t last_key;
     struct file_copy copy;
@@ -91,7 +90,7 @@ static int see_picture(struct tally *t, const struct file_demux *d)
         t->s.has_ascending_pts = false;
     }
     t->last_pts = p->pts;
-    if (p->dts >= t->window_start + RATE_WINDOW_S * FILE_HZ) {
+    if (p->dts >= t->window_start + FILE_HZ) {
         t->window_start = p->dts;
         t->n_in_window = 0;
     }
@@ -263,7 +262,7 @@ static AVRational choose_rate(const struct tally *t, const AVStream *s)
         }
     }
     if (t->job->adapts_timing) {
-        fps = MAX(fps, (double)t->n_in_window_max / RATE_WINDOW_S);
+        fps = MAX(fps, (double)t->n_in_window_max);
     }
     return (AVRational){fps > FPS_USUAL * 1.2 ? FPS_MAX : FPS_USUAL, 1};
 }

@@ -24,7 +24,7 @@
 static const char functions[] =
     "set -e; ff() { ffmpeg -nostdin -v fatal -y \"$@\"; };"
     "film() { s=$1; n=$2; shift 2; ff -f lavfi -i \"color=s=8x2:r=25:d=$s,"
-    "geq='16+219*mod(floor((N+1+$n)/pow(2,X)),2)':128:128:i=n,scale=128:32:flags=neighbor\" "
+    "geq='16+219*mod(floor((N+1+$n)/pow(2,X)),2)':128:128:i=n,scale=128:96:flags=neighbor\" "
     "-f lavfi -i \"aevalsrc='mod(floor(t),2)*sin(2764*t)/4':s=48000:d=$s\" \"$@\"; };"
     "erase() { dd if=/dev/zero of=$1 bs=$(($(wc -c <$1) / 100)) seek=$2 count=$3 "
     "conv=notrunc status=none; };"

@@ -131,17 +131,17 @@ static struct layout layouts[] = {
     {"other_codecs_and_back.ts",
      .command =
          LONG "a.mp4; film 2 0" X264
-              "a.ts; film 2 50 -s 256x64 -c:a ac3 -mpegts_start_pid 512 b.ts; film 2 100" X264
+              "a.ts; film 2 50 -s 256x192 -c:a ac3 -mpegts_start_pid 512 b.ts; film 2 100" X264
               "c.ts; cat a.ts b.ts c.ts >",
      .reference = "a.mp4", .resumes = true},
-    {"other_codecs.ts",
+    {"other_codecs.ts", .losses = LOST(VIDEO),
      .command = WHOLE "film 2 0 a.ts; film 2 50" X264 "-c:a aac b.ts; cat a.ts b.ts >",
      .reference = "whole.mp4"},
     {"joined.vob", .command = WHOLE "film 2 0 a.vob; film 2 50 -c:a ac3 b.vob; cat a.vob b.vob >",
      .reference = "whole.mp4"},
     {"other_parameters.flv",
      .command = WHOLE "film 2 0" X264 "-c:a aac a.flv; film 2 50" X264
-                      "-s 256x64 -c:a aac -ar 32000 b.flv; tail -c +14 b.flv | cat a.flv - >",
+                      "-s 256x192 -c:a aac -ar 32000 b.flv; tail -c +14 b.flv | cat a.flv - >",
      .reference = "whole.mp4", .resumes = true},
     {"late_audio.ts", .command = "film 10 0" X264 "-af atrim=start=8.5 -c:a aac"},
     {"late_key.ts", .command = "film 10 0" X264 "-g 220 a.ts; tail -c +3761 a.ts >",
