@@ -26,7 +26,8 @@ export interface Point {
 }
 
 const run = promisify(execFile);
-export const ffmpeg = (...args: string[]) => run('ffmpeg', ['-nostdin', '-nostats', '-y', ...args]);
+export const ffmpeg = (...args: string[]) =>
+  run('ffmpeg', ['-nostdin', '-nostats', '-hide_banner', '-y', ...args]);
 export const sizeOf = (lines: number) => `${2 * Math.round((lines * 8) / 9)}x${lines}`;
 /** As rendition_bps in media/package/rendition.c. */
 export const nominalBps = (lines: number) => 3 * lines * (lines + Math.min(lines, 360)) + 1000;
@@ -38,8 +39,8 @@ export async function measure(path: string, source: Source): Promise<Point> {
   if (sizes.length !== FRAMES) {
     throw new Error(`${sizes.length} frames instead of ${FRAMES}; on a busy machine, use --speed`);
   }
-  const luma = 'extractplanes=y,settb=1,setpts=N';
-  const graph = `[0]scale=${sizeOf(source.lines)},${luma}[a];[1]${luma}[b];[a][b]ssim`;
+  const byIndex = 'settb=1,setpts=N';
+  const graph = `[0]scale=${sizeOf(source.lines)},${byIndex}[a];[1]${byIndex}[b];[a][b]ssim`;
   const { stderr } = await ffmpeg(
     '-i',
     path,
