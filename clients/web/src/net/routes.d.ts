@@ -51,6 +51,7 @@ export interface Routes {
   'DELETE /api/channels/*/schedule/*': [Empty, A.Deleted];
   'DELETE /api/channels/*/trash/*': [Empty, object];
   'DELETE /api/channels/*/uploads/*': [Empty, object];
+  'DELETE /api/channels/*/uploads/*/original': [Empty, A.Deleted];
   'DELETE /api/channels/*/webhooks/*': [Empty, A.Deleted];
   'DELETE /api/me': [{ channels?: boolean; password?: string }, object];
   'DELETE /api/me/clips/*/*': [Empty, A.Purge];
@@ -134,6 +135,7 @@ export interface Routes {
     anonymous?: boolean; page?: string }, A.Redirect];
   'POST /api/channels/*/trash/*/restore': [Empty, object];
   'POST /api/channels/*/uploads': [Empty, A.Upload];
+  'POST /api/channels/*/uploads/*/original': [{ audio_track: number }, A.Upload];
   'POST /api/channels/*/webhooks': [{ url: string; format?: 'json' | 'discord' | 'slack';
     events?: Array<string>; unlisted?: boolean }, A.NewWebhook];
   'POST /api/channels/*/webhooks/*/repeat': [{ delivery: string }, A.Delivery];
@@ -183,6 +185,7 @@ export interface Routes {
     groups?: Array<string>; running?: boolean; publish?: boolean; applies_to?: 'new' | 'all' |
     'stream' | 'same' }, A.AudienceSettings];
   'PUT /api/admin/channels/*/broadcasts/*/captions/*': [Blob, A.NewCaptions];
+  'PUT /api/admin/channels/*/broadcasts/*/details': [{ date: string }, object];
   'PUT /api/admin/channels/*/ladder': [{ ladder: string }, object];
   'PUT /api/admin/channels/*/languages': [{ languages: string }, object];
   'PUT /api/admin/channels/*/placeholder': [{ placeholder?: boolean }, object];
@@ -221,6 +224,7 @@ export interface Routes {
     'stream' | 'same' }, A.AudienceSettings];
   'PUT /api/channels/*/bans/*': [{ seconds?: number; reason?: string }, object];
   'PUT /api/channels/*/broadcasts/*/captions/*': [Blob, A.NewCaptions];
+  'PUT /api/channels/*/broadcasts/*/details': [{ date: string }, object];
   'PUT /api/channels/*/broadcasts/*/title': [{ title: string }, object];
   'PUT /api/channels/*/emotes/*': [Blob, object];
   'PUT /api/channels/*/follow': [Empty, A.Following];
