@@ -131,6 +131,8 @@ static void clip__has_the_rates_of_its_own_segments(void **state)
     assert_kbit(CLIP, LOWER, 80, 60);
 }
 
+#define TEST(name) cmocka_unit_test_setup_teardown(name, edge_setup, edge_teardown)
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {

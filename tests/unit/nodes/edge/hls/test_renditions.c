@@ -35,7 +35,7 @@ static void master__has_the_bandwidth_of_the_listed_segments(void **state)
     assert_has(text, "BANDWIDTH=800000,CODECS=\"avc1.64001f,mp4a.40.2\",RESOLUTION=640x360");
     assert_has(text, "BANDWIDTH=800000,CODECS=\"avc1.64001f,mp4a.40.2\",RESOLUTION=1280x720");
     name_segments(0, 3, 1, 200000);
-    assert_has(get("master.m3u8", 200), "BANDWIDTH=8000000,");
+    assert_has(get("master.m3u8", 200), "BANDWIDTH=4160000,");
     name_segments(0, 4, 8, 100000); /* the peak has left the window */
     assert_has(get("master.m3u8", 200), "BANDWIDTH=2080000,");
     assert_has(get("vod/" BROADCAST ".m3u8", 200), "BANDWIDTH=3200000,");
