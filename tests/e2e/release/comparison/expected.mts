@@ -46,6 +46,10 @@ export const INTENDED: Listed[] = [
     /kafka ApiVersions \d \.api_keys\[\]\.max_version/,
   ],
   [
+    '0.4 gave a clip the bitrates of its broadcast, and a small source those of a rendition.',
+    /GET \/hls\/.*\.m3u8 .*: (lacks|adds) "#EXT-X-STREAM-INF:BANDWIDTH=/,
+  ],
+  [
     'A records-only cluster now knows its backups.',
     /^records only: weir doctor .*: lacks .*(gets no reports|weir backup list TARGET)/,
     /^records only: weir doctor .*: adds .*(of-records|Set TARGET)/,
