@@ -5,6 +5,7 @@
 #include <sys/param.h>
 
 #include "base/text/utf8.h"
+#include "nodes/maintenance/uploads/conversion.h"
 #include "nodes/site/budget/storage.h"
 #include "proto/messages.h"
 #include "views/accounts/accounts.h"
@@ -48,7 +49,7 @@ static void write_record(struct task *t, Weir__UploadMedia *m, task_step_cb next
 
 static int take_tags(struct task *t, const struct wire_frame *f)
 {
-    const struct contents *c = t->state;
+    const struct contents *c = conversion_contents(t);
     Weir__UploadMedia m = WEIR__UPLOAD_MEDIA__INIT;
     Weir__UploadTags tags = WEIR__UPLOAD_TAGS__INIT;
     char title[LIFECYCLE_TITLE_MAX + 1];
@@ -65,7 +66,7 @@ static int take_tags(struct task *t, const struct wire_frame *f)
 
 static int take_audio_track(struct task *t, const struct wire_frame *f)
 {
-    struct contents *c = t->state;
+    struct contents *c = conversion_contents(t);
     Weir__UploadMedia m = WEIR__UPLOAD_MEDIA__INIT;
     Weir__UploadAudioTrack track = WEIR__UPLOAD_AUDIO_TRACK__INIT;
     char title[UPLOAD_TRACK_TITLE_MAX + 1];
@@ -86,7 +87,7 @@ static int take_audio_track(struct task *t, const struct wire_frame *f)
 
 static int take_chapter(struct task *t, const struct wire_frame *f)
 {
-    const struct contents *c = t->state;
+    const struct contents *c = conversion_contents(t);
     Weir__UploadMedia m = WEIR__UPLOAD_MEDIA__INIT;
     Weir__Chapter chapter = WEIR__CHAPTER__INIT;
     char title[LIFECYCLE_TITLE_MAX + 1];
@@ -106,7 +107,7 @@ static int take_chapter(struct task *t, const struct wire_frame *f)
 /* Follows the charge, and each piece. Refused subtitles are a loss, and the conversion goes on. */
 static void write_next_piece(struct task *t)
 {
-    struct contents *c = t->state;
+    struct contents *c = conversion_contents(t);
     Weir__UploadMedia m = WEIR__UPLOAD_MEDIA__INIT;
     if (t->write_verdict == VERDICT_LIMIT || t->write_verdict == VERDICT_TOO_SHORT) {
         c->n_dropped_subtitles++;
@@ -130,7 +131,7 @@ static void write_next_piece(struct task *t)
 /* They count against the same weekly allowance as files with captions. */
 static int charge_subtitles(struct task *t, int64_t room_bytes)
 {
-    const struct contents *c = t->state;
+    const struct contents *c = conversion_contents(t);
     struct account_channel channel;
     struct storage_subject subject;
     int rc = accounts_channel(t->node->views, t->channel, &channel);
@@ -153,7 +154,7 @@ static int charge_subtitles(struct task *t, int64_t room_bytes)
 
 static int take_subtitles(struct task *t, const struct wire_frame *f, int64_t room_bytes)
 {
-    struct contents *c = t->state;
+    struct contents *c = conversion_contents(t);
     struct file_subtitles found;
     if (file_get_subtitles(f, &found) != 0) {
         return WEIR_EPROTO;
@@ -170,7 +171,7 @@ static int take_subtitles(struct task *t, const struct wire_frame *f, int64_t ro
 
 int contents_take(struct task *t, const struct wire_frame *f, int64_t room_bytes)
 {
-    struct contents *c = t->state;
+    struct contents *c = conversion_contents(t);
     if (f->type == FILE_LOSSES) {
         c->has_unstored_losses = true;
         return file_get_losses(f, &c->losses);
@@ -216,7 +217,7 @@ static size_t list_losses(struct contents *c, const struct file_losses *losses)
 
 void contents_complete_part(struct task *t, Weir__UploadMedia *m)
 {
-    struct contents *c = t->state;
+    struct contents *c = conversion_contents(t);
     if (c->has_unstored_losses && can_store(t)) {
         m->n_losses = list_losses(c, &c->losses);
         m->losses = c->loss_list;
@@ -226,7 +227,7 @@ void contents_complete_part(struct task *t, Weir__UploadMedia *m)
 
 void contents_complete_end(struct task *t, Weir__UploadEnd *m)
 {
-    struct contents *c = t->state;
+    struct contents *c = conversion_contents(t);
     struct file_losses losses = c->losses;
     if (!can_store(t)) {
         return;

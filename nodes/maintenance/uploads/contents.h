@@ -7,7 +7,6 @@
 #include "nodes/runtime/task_queue.h"
 #include "views/upload/upload.h"
 
-/* It is the first member of the task's state. */
 struct contents {
     const struct upload *upload;
     task_step_cb stored;

@@ -1,8 +1,6 @@
-/* Serves the reads of a `weir convert`, and stores its output. It handles one frame at a time, and
- * the process waits meanwhile. So live parts never queue behind more than one object. */
+/* Serves the reads of a `weir convert` from an upload, and writes the records of its output. */
 #include "nodes/maintenance/uploads/conversion.h"
 
-#include <assert.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -11,48 +9,39 @@
 #include "base/logging.h"
 #include "media/input/file/wire.h"
 #include "nodes/maintenance/uploads/contents.h"
-#include "nodes/runtime/children/child.h"
+#include "nodes/services/video/converter.h"
 #include "nodes/services/video/reading.h"
-#include "nodes/services/video/worker_output.h"
-#include "nodes/site/budget/storage.h"
 #include "proto/messages.h"
 #include "views/text.h"
 
 #define CRASHES_MAX    4
 #define FAILURES_MAX   180 /* about a day */
-#define ROOM_CHECK_NS  (UINT64_C(10) * 1000000000)
-#define TURN_NS        (UINT64_C(5) * 1000000000) /* the shortest */
-#define AT_ONCE        2                          /* so that one account never has all places */
+#define AT_ONCE        2   /* so that one account never has all places */
 #define PART_TICKS_MAX (60 * FILE_HZ)
 
 struct conversion {
+    struct converter converter;
     struct contents contents;
     struct upload upload;
-    struct child child;    /* held while a frame is being handled */
     struct file_plan plan; /* ticks 0: it has not come */
     int64_t done_ticks;
     uint64_t thumbnail_msn; /* the least of the next one */
-    int64_t room_bytes;     /* at the last check, less what was stored since */
-    uint64_t room_checked_ns;
-    struct storage_measurement *measurement;
-    bool is_complete; /* only the last check is left */
+    bool is_complete;       /* only the last check is left */
     uint64_t piece_offset;
-    uint64_t started_ns, turn_ends_ns;     /* 0: this run has stored no segment yet */
     const char *warning, *warning_message; /* static; "": none */
     /* What is being stored. */
-    struct worker_output output;
     struct wire_rendition rendition;
     Weir__RenditionStart start;
     Weir__PartCommitted part;
     Weir__Thumbnail thumbnail;
     Weir__UploadMedia record;
 };
-static_assert(offsetof(struct conversion, contents) == 0, "contents.h");
 
-/* Results of a frame, beside errors. */
-enum { WAITS, HANDLED, YIELDS };
-
-static void handle_frames(void *data);
+struct contents *conversion_contents(const struct task *t)
+{
+    struct conversion *c = t->state;
+    return &c->contents;
+}
 
 /* --- Ends --- */
 
@@ -81,14 +70,10 @@ void upload_task_end(struct task *t, enum upload_ending how, const char *reason,
     task_write(t, VIEW_LIFECYCLE, t->channel, &m.base, on_ended);
 }
 
-static void stop_process(struct conversion *c)
-{
-    child_stop(&c->child);
-}
-
 static void refuse(struct task *t, const char *reason, const char *message)
 {
-    stop_process(t->state);
+    struct conversion *c = t->state;
+    child_stop(&c->converter.child);
     upload_task_end(t, UPLOAD_UNUSABLE, reason, message);
 }
 
@@ -103,18 +88,12 @@ static void count_crash(struct task *t)
     m.id = t->id;
     m.how = UPLOAD_CRASHED;
     m.epoch = t->epoch;
-    stop_process(t->state);
     task_write(t, VIEW_LIFECYCLE, t->channel, &m.base, on_crash_counted);
 }
 
-/* WEIR_EPROTO: the process has failed, which the file may cause each time. */
-static void fail(struct task *t, int status)
+static void on_failed(struct task *t, int status)
 {
     const struct conversion *c = t->state;
-    if (t->aborted || status == WEIR_EFENCED) {
-        task_end(t, WEIR_ECLOSED);
-        return;
-    }
     log_warn("upload_interrupted", "channel=%s upload=%016" PRIx64 " error=" LOG_Q, t->channel,
              t->id, status == WEIR_EPROTO ? "the converter has failed" : error_name(status));
     if (status == WEIR_EPROTO && c->upload.n_crashes >= CRASHES_MAX) {
@@ -128,28 +107,7 @@ static void fail(struct task *t, int status)
     }
 }
 
-static void next_frame(struct task *t, int status)
-{
-    struct conversion *c = t->state;
-    if (status != 0 || t->aborted) {
-        fail(t, status);
-        return;
-    }
-    child_hold(&c->child, false);
-    handle_frames(t);
-}
-
 /* --- Reads --- */
-
-static int send_frame(struct conversion *c, struct bytes *frame)
-{
-    int rc = bytes_error(frame);
-    if (rc == 0) {
-        child_send(&c->child, frame->data, frame->len);
-    }
-    bytes_close(frame);
-    return rc;
-}
 
 static void on_piece(void *data, int status, struct http_body *body)
 {
@@ -160,9 +118,9 @@ static void on_piece(void *data, int status, struct http_body *body)
         bytes_init(&frame, WIRE_HEADER_SIZE + WIRE_PAYLOAD_MAX);
         file_put_range(&frame, FILE_PIECE,
                        &(struct file_range){c->piece_offset, body->data, body->len});
-        status = send_frame(c, &frame);
+        status = converter_send(t, &frame);
     }
-    next_frame(t, status);
+    converter_resume(t, status);
 }
 
 static int on_read_request(struct task *t, const struct wire_frame *f)
@@ -178,7 +136,7 @@ static int on_read_request(struct task *t, const struct wire_frame *f)
     int rc = upload_piece_at(t->node->views, t->channel, c->upload.file_id, wanted.offset, &piece);
     if (rc == WEIR_ENOTFOUND && c->upload.file_id != t->id) {
         refuse(t, "original", "the original file was erased during this conversion");
-        return WAITS;
+        return CONVERTER_WAITS;
     }
     if (rc != 0) {
         return rc;
@@ -187,18 +145,12 @@ static int on_read_request(struct task *t, const struct wire_frame *f)
     return reading_object(&reader, &piece.object);
 }
 
-/* --- Room ---
- *
- * Above a limit, retention would delete other recordings for this one. A check follows the records
- * that it is about, so of two conversions that end at once, one sees all video of the other. */
+/* --- Room --- */
 
-static void on_measured(void *data, const struct storage_report *report)
+static void on_measured(struct task *t, const struct storage_report *report)
 {
-    struct task *t = data;
     struct conversion *c = t->state;
     const struct storage_room room = storage_room(report);
-    c->room_bytes = room.bytes;
-    c->room_checked_ns = env_now_ns(t->node->env);
     if (room.bytes < 0) {
         char message[UPLOAD_MESSAGE_MAX + 1];
         (void)snprintf(message, sizeof(message),
@@ -206,70 +158,26 @@ static void on_measured(void *data, const struct storage_report *report)
                        storage_limit_name(room.limit));
         refuse(t, "quota", message);
     } else if (!c->is_complete) {
-        next_frame(t, 0);
+        converter_resume(t, 0);
     } else if (report->is_incomplete && report->site_max != STORAGE_UNLIMITED &&
                views_support(t->node->views, VIEW_LIFECYCLE, t->channel, VIEW_RULES_15)) {
-        fail(t, WEIR_EUNAVAILABLE); /* below that level, a node may be too old to reply */
+        converter_fail(t, WEIR_EUNAVAILABLE); /* below that level, a node may be too old to reply */
     } else {
         upload_task_end(t, UPLOAD_CONVERTED, c->warning, c->warning_message);
     }
 }
 
-static int check_room(struct task *t)
-{
-    struct conversion *c = t->state;
-    const struct storage_question question = {STORAGE_FOR_CONVERSION, t->channel, .cb = on_measured,
-                                              .data = t};
-    return storage_measure(t->node, &question, &c->measurement);
-}
-
 /* --- Output --- */
 
-static void on_committed(struct task *t)
+static void commit(struct task *t, char **nodes, unsigned n)
 {
-    const struct conversion *c = t->state;
-    if (t->write_verdict != VERDICT_OK) {
-        fail(t, t->write_verdict == VERDICT_FENCED ? WEIR_EFENCED : WEIR_EPROTO);
-        return;
-    }
-    const bool is_due =
-        c->room_bytes < 0 || env_now_ns(t->node->env) - c->room_checked_ns > ROOM_CHECK_NS;
-    if (t->aborted || !is_due || check_room(t) != 0) {
-        next_frame(t, 0);
-    }
-}
-
-static void on_stored(void *data, int status, const char *const *nodes, unsigned n)
-{
-    struct task *t = data;
     struct conversion *c = t->state;
-    char *names[STORE_NODES_MAX];
-    if (status != 0) {
-        fail(t, status);
-        return;
-    }
-    for (unsigned i = 0; i < n; i++) {
-        names[i] = message_text(nodes[i]);
-    }
-    c->start.init_nodes = c->part.nodes = c->thumbnail.nodes = names;
+    c->start.init_nodes = c->part.nodes = c->thumbnail.nodes = nodes;
     c->start.n_init_nodes = c->part.n_nodes = c->thumbnail.n_nodes = n;
     c->record.id = t->id;
-    task_write(t, VIEW_LIFECYCLE, t->channel, &c->record.base, on_committed);
+    task_write(t, VIEW_LIFECYCLE, t->channel, &c->record.base, converter_committed);
     c->start.init_nodes = c->part.nodes = c->thumbnail.nodes = NULL;
     weir__upload_media__init(&c->record);
-}
-
-static int store(struct task *t, const uint8_t *data, size_t len)
-{
-    const struct conversion *c = t->state;
-    struct http_body *body = http_body_copy(data, len);
-    if (body == NULL) {
-        return WEIR_ENOMEM;
-    }
-    int rc = store_replicate(t->node->store_cluster, t->channel, c->output.object, 0, body,
-                             on_stored, t, NULL);
-    http_body_unref(body);
-    return rc;
 }
 
 static int on_plan(struct conversion *c, const struct wire_frame *f)
@@ -278,7 +186,7 @@ static int on_plan(struct conversion *c, const struct wire_frame *f)
         return WEIR_EPROTO;
     }
     text_copy(c->plan.renditions.names[0], WIRE_NAME_SIZE, "source");
-    return HANDLED;
+    return CONVERTER_HANDLED;
 }
 
 static int on_rendition(struct task *t, const struct wire_frame *f)
@@ -288,22 +196,10 @@ static int on_rendition(struct task *t, const struct wire_frame *f)
     if (wire_get_rendition(f, m) != 0 || m->paused) {
         return WEIR_EPROTO;
     }
-    c->start = worker_output_start(&c->output, m, c->plan.renditions.names[m->rendition]);
+    c->start = worker_output_start(&c->converter.output, m, c->plan.renditions.names[m->rendition]);
     c->start.part_target_ms = m->target_duration_ms;
     c->record.start = &c->start;
-    return store(t, m->init, m->init_len);
-}
-
-/* Each run first reads the whole file. So a turn begins with its first segment, and is at least as
- * long as that preparation. */
-static bool must_yield(struct task *t)
-{
-    struct conversion *c = t->state;
-    uint64_t now_ns = env_now_ns(t->node->env);
-    if (c->turn_ends_ns == 0) {
-        c->turn_ends_ns = now_ns + MAX(TURN_NS, now_ns - c->started_ns);
-    }
-    return now_ns > c->turn_ends_ns && task_delays_others(t);
+    return converter_store(t, m->init, m->init_len);
 }
 
 static int on_part(struct task *t, const struct wire_frame *f)
@@ -314,16 +210,17 @@ static int on_part(struct task *t, const struct wire_frame *f)
         m.start > c->plan.ticks || m.duration > PART_TICKS_MAX) {
         return WEIR_EPROTO;
     }
-    if (must_yield(t)) {
-        return YIELDS;
+    if (converter_ends_turn(t)) {
+        log_info("upload_paused", "channel=%s upload=%016" PRIx64, t->channel, t->id);
+        return CONVERTER_YIELDS;
     }
-    c->room_bytes -= (int64_t)m.len;
     c->done_ticks = MAX(c->done_ticks, m.start + m.duration);
-    c->part = worker_output_part(&c->output, &m, c->plan.renditions.names[m.rendition], m.data);
+    c->part =
+        worker_output_part(&c->converter.output, &m, c->plan.renditions.names[m.rendition], m.data);
     c->part.wall_ms = c->upload.created_ms + c->part.start_us / 1000;
     c->record.part = &c->part;
     contents_complete_part(t, &c->record);
-    return store(t, m.data, m.len);
+    return converter_store(t, m.data, m.len);
 }
 
 static int on_thumbnail(struct task *t, const struct wire_frame *f)
@@ -334,12 +231,12 @@ static int on_thumbnail(struct task *t, const struct wire_frame *f)
         return WEIR_EPROTO;
     }
     if (m.msn < c->thumbnail_msn) {
-        return HANDLED;
+        return CONVERTER_HANDLED;
     }
     c->thumbnail_msn = m.msn + 1;
-    c->thumbnail = worker_output_thumbnail(&c->output, &m);
+    c->thumbnail = worker_output_thumbnail(&c->converter.output, &m);
     c->record.thumbnail = &c->thumbnail;
-    return store(t, m.data, m.len);
+    return converter_store(t, m.data, m.len);
 }
 
 static int on_refusal(struct task *t, const struct wire_frame *f)
@@ -349,7 +246,7 @@ static int on_refusal(struct task *t, const struct wire_frame *f)
         return WEIR_EPROTO;
     }
     refuse(t, m.reason, m.message);
-    return WAITS;
+    return CONVERTER_WAITS;
 }
 
 static int on_warning(struct conversion *c, const struct wire_frame *f)
@@ -365,17 +262,17 @@ static int on_warning(struct conversion *c, const struct wire_frame *f)
         c->warning = "video_disabled";
         c->warning_message = "the file's video track is disabled, so the recording has only audio";
     }
-    return HANDLED;
+    return CONVERTER_HANDLED;
 }
 
 static int on_contents(struct task *t, const struct wire_frame *f)
 {
     const struct conversion *c = t->state;
-    int rc = contents_take(t, f, c->room_bytes);
+    int rc = contents_take(t, f, c->converter.room_bytes);
     if (rc < 0) {
         return rc;
     }
-    return rc == 1 ? WAITS : HANDLED;
+    return rc == 1 ? CONVERTER_WAITS : CONVERTER_HANDLED;
 }
 
 static int on_end(struct task *t)
@@ -384,10 +281,10 @@ static int on_end(struct task *t)
     if (c->done_ticks == 0) {
         return WEIR_EPROTO;
     }
-    stop_process(c);
+    child_stop(&c->converter.child);
     c->is_complete = true;
-    int rc = check_room(t);
-    return rc == 0 ? WAITS : rc;
+    int rc = converter_measure(t);
+    return rc == 0 ? CONVERTER_WAITS : rc;
 }
 
 /* --- The process --- */
@@ -418,38 +315,10 @@ static int handle(struct task *t, const struct wire_frame *f)
     case FILE_LOSSES:
         return on_contents(t, f);
     case WIRE_DUE:
-        return HANDLED;
+        return CONVERTER_HANDLED;
     default:
         return WEIR_EPROTO;
     }
-}
-
-static void handle_frames(void *data)
-{
-    struct task *t = data;
-    struct conversion *c = t->state;
-    struct wire_frame f;
-    int rc = HANDLED;
-    while (rc == HANDLED && child_next_frame(&c->child, &f)) {
-        rc = handle(t, &f);
-    }
-    if (rc < 0) {
-        fail(t, rc);
-    } else if (rc == YIELDS) {
-        log_info("upload_paused", "channel=%s upload=%016" PRIx64, t->channel, t->id);
-        task_yield(t);
-    } else if (rc == WAITS) {
-        child_hold(&c->child, true);
-    }
-}
-
-static void on_child_ended(void *data)
-{
-    struct task *t = data;
-    const struct conversion *c = t->state;
-    bool is_node_unfit =
-        c->child.end.status == FILE_EXIT_UNFIT || c->child.end.error == WEIR_ENOMEM;
-    fail(t, is_node_unfit ? WEIR_EUNAVAILABLE : WEIR_EPROTO);
 }
 
 /* --- The task --- */
@@ -482,8 +351,6 @@ static int read_progress(struct task *t, struct file_job *job)
 static int start_process(struct task *t)
 {
     struct conversion *c = t->state;
-    const struct child_options options = {CHILD_CONVERT, .data = t, .output = handle_frames,
-                                          .ended = on_child_ended};
     struct file_job job = {.length = c->upload.length,
                            .adapts_timing = c->upload.adapts_timing,
                            .segment_ms = MIN(c->upload.segment_ms, FILE_SEGMENT_MS_MAX),
@@ -493,52 +360,42 @@ static int start_process(struct task *t)
     text_copy(job.ladder, sizeof(job.ladder), c->upload.ladder);
     int rc = read_progress(t, &job);
     if (rc == 0) {
-        rc = child_start(&c->child, t->node->env, &options);
+        rc = converter_start(t, NULL);
     }
     if (rc != 0) {
         return rc;
     }
     log_info("upload_converting", "channel=%s upload=%016" PRIx64 " segment=%" PRIu64 " pid=%ld",
-             t->channel, t->id, job.next[0].msn, process_pid(c->child.process));
-    c->child.is_awaited = true;
+             t->channel, t->id, job.next[0].msn, process_pid(c->converter.child.process));
     bytes_init(&frame, WIRE_HEADER_SIZE + WIRE_PAYLOAD_MAX);
     file_put_job(&frame, &job);
-    return send_frame(c, &frame);
+    return converter_send(t, &frame);
 }
 
 static void conversion_start(struct task *t)
 {
+    static const struct converter_ops ops = {STORAGE_FOR_CONVERSION, handle, commit, on_measured,
+                                             on_failed};
     struct conversion *c = t->state;
+    converter_init(t, &ops);
     int rc = upload_get(t->node->views, t->channel, t->id, &c->upload);
     if (rc != 0) {
         task_end(t, rc);
         return;
     }
-    contents_init(&c->contents, &c->upload, on_committed);
+    contents_init(&c->contents, &c->upload, converter_committed);
     c->warning = c->warning_message = "";
-    c->started_ns = env_now_ns(t->node->env);
-    c->output = (struct worker_output){.broadcast = t->id, .epoch = t->epoch};
     weir__upload_media__init(&c->record);
     rc = start_process(t);
     if (rc != 0) {
-        fail(t, rc);
-    }
-}
-
-/* A read or a put that is under way ends the task itself. */
-static void conversion_abort(struct task *t)
-{
-    const struct conversion *c = t->state;
-    if (!c->child.is_held || c->measurement != NULL) {
-        task_end(t, WEIR_ECLOSED);
+        converter_fail(t, rc);
     }
 }
 
 static void conversion_cleanup(struct task *t)
 {
     struct conversion *c = t->state;
-    storage_measure_cancel(&c->measurement);
-    child_close(&c->child);
+    converter_cleanup(t);
     contents_close(&c->contents);
 }
 
@@ -560,6 +417,6 @@ const struct task_work upload_conversion_work = {.kind = TASK_UPLOAD,
                                                  .state_size = sizeof(struct conversion),
                                                  .wanted = is_wanted,
                                                  .start = conversion_start,
-                                                 .abort = conversion_abort,
+                                                 .abort = converter_abort,
                                                  .cleanup = conversion_cleanup,
                                                  .percent = conversion_percent};

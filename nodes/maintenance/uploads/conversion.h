@@ -10,5 +10,7 @@ extern const struct task_work upload_conversion_work;
 /* Writes an UploadEnd, and then ends the task. */
 void upload_task_end(struct task *t, enum upload_ending how, const char *reason,
                      const char *message);
+/* Of a running conversion. */
+struct contents *conversion_contents(const struct task *t);
 
 #endif
