@@ -15,7 +15,7 @@ const HEVC = ['-c:v', 'libx265', '-preset', 'ultrafast', '-x265-params', 'log-le
 
 let site, node;
 before(async () => {
-  site = await Cluster.start(CONFIG, undefined, 1);
+  site = await Cluster.start(CONFIG, undefined, 1, { srt: true });
   [node] = site.nodes;
 });
 after(() => site?.stop());
@@ -58,12 +58,13 @@ test('it follows changes of codec and size, and skips cuts', async () => {
 
 test('a partial quality is replaced, and its URLs keep their bytes', async () => {
   const pond = await studio(site, 'pond');
-  const encoder = stream(node, pond.key, 60, { burst: 14 });
+  const encoder = stream(node, pond.key, 40, { burst: 14 });
   await pond.live(12);
   const { parsed } = await until('72p', () => mediaPlaylist(node, '/hls/pond/72p.m3u8'));
   const path = `/hls/pond/${parsed.segments[0].uri}`;
   const live = await bytesOf(node, path);
-  await encoder.stop();
+  encoder.hurry(40);
+  await encoder.done;
   const vod = await recording(node, 'pond');
   assert.deepEqual(await qualitiesOf(node, vod.playlist), ['source']);
   await watch(node, vod.playlist);
