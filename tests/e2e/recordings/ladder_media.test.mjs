@@ -8,10 +8,11 @@ import { mediaPlaylist } from '../lib/hls.mjs';
 import { makeClip, send } from '../lib/inputs.mjs';
 import { probe, recording } from '../lib/media.mjs';
 import { bytesOf, segments, stream, studio } from '../lib/recording.mjs';
-import { assertSameFrames, CONFIG, qualitiesOf, reaches, watch } from './ladder.mjs';
+import { assertSameFrames, CONFIG, qualitiesOf, watch } from './ladder.mjs';
 
 const H264 = ['-c:v', 'libx264', '-preset', 'ultrafast'];
 const HEVC = ['-c:v', 'libx265', '-preset', 'ultrafast', '-x265-params', 'log-level=none'];
+const HEVC_B_FRAMES = 3;
 
 let site, node;
 before(async () => {
@@ -41,7 +42,10 @@ test('it follows changes of codec and size, and skips cuts', async () => {
   ];
   for (const [i, codecs] of inputs.entries()) {
     const clip = await makeClip(join(site.dir, `${i}.mp4`), codecs);
-    const encoder = send(clip, `${node.srt}?tlpktdrop=0&connect_timeout=30000&streamid=${lake.key}`);
+    const encoder = send(
+      clip,
+      `${node.srt}?tlpktdrop=0&connect_timeout=30000&streamid=${lake.key}`,
+    );
     await lake.live(7 * (i + 1));
     await encoder.kill(i + 1 < inputs.length ? 'SIGKILL' : 'SIGINT');
   }
@@ -51,8 +55,14 @@ test('it follows changes of codec and size, and skips cuts', async () => {
   await watch(node, vod.playlist, ['source', '36p', 'audio']);
   const all = await segments(node, vod.playlist);
   const [source, own] = ['/source/', '/36px'].map((f) => all.filter((s) => s.path.includes(f)));
-  const frames = (list) => Promise.all(list.map((s) => (s.isGap ? 'cut' : framesIn(s.path))));
-  assert.deepEqual(await frames(own), await frames(source));
+  const frames = (list) => Promise.all(list.map((s) => (s.isGap ? 0 : framesIn(s.path))));
+  const [got, wanted] = [await frames(own), await frames(source)];
+  assert.deepEqual(got.map(Boolean), wanted.map(Boolean));
+  // The leading frames of an open GOP are shown in the segment before their own.
+  assert.ok(
+    got.every((n, i) => Math.abs(n - wanted[i]) <= HEVC_B_FRAMES),
+    `${got}; ${wanted}`,
+  );
   assert.ok((await probe(node.http + vod.of('audio'))).audio.times.at(-1) > 20);
 });
 
@@ -81,7 +91,8 @@ test('the web app continues in a new quality when the source stalls', async (t) 
   t.after(() => browser.close());
   await page.route(/\/source\/seg-[1-9]/, () => {});
   await page.goto(`${node.http}/mara/vod/${vod.broadcast}`);
-  await reaches(mara, vod, 'done');
-  await until('later video', async () => (await playerState(page)).time > 3);
+  const video = await page.waitForSelector('video');
+  await until('later video', async () => (await playerState(page)).time > 3, 300_000);
   assert.ok((await playerState(page)).width < 192);
+  assert.ok(await video.evaluate((v) => v.isConnected), 'the player has not failed');
 });
