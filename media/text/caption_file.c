@@ -278,8 +278,8 @@ static int put_list(struct parser *p, struct bytes *list)
     return bytes_error(list);
 }
 
-int caption_file_parse_noting(char *text, struct bytes *list, struct caption_faults *ret_faults,
-                              struct error *err)
+int caption_file_parse(char *text, struct bytes *list, struct caption_faults *ret_faults,
+                       struct error *err)
 {
     struct parser p = {.err = err};
     p.rest = text;
@@ -298,12 +298,6 @@ int caption_file_parse_noting(char *text, struct bytes *list, struct caption_fau
     return rc;
 }
 
-int caption_file_parse(char *text, struct bytes *list, struct error *err)
-{
-    struct caption_faults faults;
-    return caption_file_parse_noting(text, list, &faults, err);
-}
-
 int caption_file_convert(const struct code_pages *pages, const char *language, struct cursor file,
                          struct bytes *out)
 {
@@ -314,7 +308,7 @@ int caption_file_convert(const struct code_pages *pages, const char *language, s
     bytes_init(&list, CUE_FILE_BYTES_MAX);
     int rc = encoding_decode(pages, language, file, &text, &report.note, &err);
     if (rc == 0) {
-        rc = caption_file_parse_noting((char *)text.data, &list, &report.faults, &err);
+        rc = caption_file_parse((char *)text.data, &list, &report.faults, &err);
     }
     if (rc == 0) {
         cursor_init(&report.list, list.data, list.len);

@@ -7,10 +7,8 @@
 
 /* Appends a valid list (base/text/cues.h) with at least one cue, and skips invalid cues. Changes
  * `text`, which is a result of encoding_decode. WEIR_EINVAL names the line; WEIR_ENOMEM. */
-int caption_file_parse(char *text, struct bytes *list, struct error *err);
-/* The same, and reports the skipped cues. */
-int caption_file_parse_noting(char *text, struct bytes *list, struct caption_faults *ret_faults,
-                              struct error *err);
+int caption_file_parse(char *text, struct bytes *list, struct caption_faults *ret_faults,
+                       struct error *err);
 
 /* Appends a report (caption_report.h), also for a refused file. WEIR_ENOMEM. */
 int caption_file_convert(const struct code_pages *pages, const char *language, struct cursor file,

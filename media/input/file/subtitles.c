@@ -159,7 +159,7 @@ static int put_track(struct track *t, struct bytes *out)
         return WEIR_ENOMEM;
     }
     bytes_init(&list, CUE_FILE_BYTES_MAX);
-    int rc = caption_file_parse_noting((char *)t->webvtt.data, &list, &faults, NULL);
+    int rc = caption_file_parse((char *)t->webvtt.data, &list, &faults, NULL);
     if (rc == 0) {
         file_put_subtitles(out, &(struct file_subtitles){t->language, list.data, list.len});
     }

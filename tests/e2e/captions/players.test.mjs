@@ -214,6 +214,7 @@ test('an editor adds and deletes a file on the page, and a clip shows it', async
   await page.getByText('read as windows-1252').waitFor();
   await page.getByText('Wrong end time: line 10').waitFor();
   await page.getByText('add it again: Café').waitFor();
+  await inspect(page, 'captions-skipped');
   await pressControl(page, 'Captions');
   await shows(page, 'Café');
   await add('1\n0:00 --> soon\nother');

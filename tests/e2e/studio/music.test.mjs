@@ -12,7 +12,7 @@ import {
   decode,
   endBroadcast,
   goLive,
-  openLoggedIn,
+  openStudio,
   smallDevices,
   storesMore,
 } from './studio.mjs';
@@ -28,7 +28,7 @@ const filtersOf = (s) => [
 const site = {};
 let node;
 before(async () => {
-  site.cluster = await Cluster.start(`${CONFIG}accounts.signup = open`, undefined, 1, {
+  site.cluster = await Cluster.start(CONFIG, undefined, 1, {
     whip: true,
     direct: 'its subject is the browser',
   });
@@ -80,7 +80,7 @@ async function assertNoteIsRecorded(t, page, name) {
 }
 
 test('the mode can be turned on during a broadcast', async (t) => {
-  const { page } = await openLoggedIn(t, site, 'mara', [smallDevices, noteBitrates]);
+  const { page } = await openStudio(t, site, 'mara', [smallDevices, noteBitrates]);
   await goLive(page);
   await until('audio', () => page.evaluate('bitrates.length'));
   assert.equal((await newestAudio(page)).noiseSuppression, true);
@@ -94,7 +94,8 @@ test('the mode can be turned on during a broadcast', async (t) => {
 });
 
 test('the mode is remembered, and works with WHIP', async (t) => {
-  const { page } = await openLoggedIn(t, site, 'teo', [smallDevices, 'delete window.AudioEncoder']);
+  const { page } = await openStudio(t, site, 'teo', [smallDevices, 'delete window.AudioEncoder']);
+  await page.context().grantPermissions(['camera', 'microphone']); // else WebRTC needs a route
   await button(page, 'Camera').click();
   await switchOf(page).check();
   await page.reload();
@@ -103,7 +104,7 @@ test('the mode is remembered, and works with WHIP', async (t) => {
 });
 
 test("a shared tab's audio is unfiltered without the mode", async (t) => {
-  const { page } = await openLoggedIn(t, site, 'noor', [smallDevices]);
+  const { page } = await openStudio(t, site, 'noor', [smallDevices]);
   await button(page, 'Screen').click();
   const settings = await until('its audio', () =>
     page.evaluate(() => window.tracks?.find(({ kind }) => kind === 'audio').getSettings()),

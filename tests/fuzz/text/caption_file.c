@@ -13,6 +13,7 @@ static void check_round_trip(struct cursor list)
 {
     struct bytes text, again;
     struct error err;
+    struct caption_faults faults;
     struct cue cue = {0};
     bytes_init(&text, 16u << 20);
     bytes_init(&again, 16u << 20);
@@ -23,7 +24,7 @@ static void check_round_trip(struct cursor list)
     bytes_put_u8(&text, 0);
     /* A text that looks like times is ambiguous. */
     bool is_plain = memchr(list.data, ':', list.len) == NULL && cue.end_ms < WRITTEN_MS_MAX;
-    if (is_plain && (caption_file_parse((char *)text.data, &again, &err) != 0 ||
+    if (is_plain && (caption_file_parse((char *)text.data, &again, &faults, &err) != 0 ||
                      again.len != list.len || memcmp(again.data, list.data, list.len) != 0)) {
         abort();
     }
