@@ -62,6 +62,7 @@ const newestAudio = (page) =>
 
 /** A busy machine leaves gaps, so it looks for intact pieces of 50 ms. */
 async function assertNoteIsRecorded(t, page, name) {
+  await page.locator('.studio [role=meter][aria-valuenow="67"]').waitFor(); // a peak of -20 dB
   await storesMore(node, name, 2);
   assert.deepEqual(filtersOf(await newestAudio(page)), UNFILTERED);
   const pcm = await decode(await endBroadcast(page, node, name), '-ac 2 -ar 8000 -f f32le');
