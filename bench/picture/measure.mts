@@ -14,6 +14,7 @@ const OPTIONS = {
   speed: { type: 'string' },
   frames: { type: 'boolean' },
 };
+const SPEED = 0.5; // so that two slow cores keep the better preset
 const KINDS: Kind[] = ['live', 'upload'];
 const CONFIG = 'media.encode = always\nmedia.encoder = libx264';
 
@@ -37,7 +38,7 @@ interface Result {
 }
 
 const { values, positionals } = readArguments(OPTIONS, USAGE) as Arguments;
-const speed = Number(values.speed ?? 1);
+const speed = Number(values.speed ?? SPEED);
 if (!(speed >= 0.2 && speed <= 1)) refuse('--speed must be from 0.2 to 1', USAGE);
 const missing = positionals.find((path) => !existsSync(path));
 if (missing !== undefined) refuse(`there is no file '${missing}'`, USAGE);

@@ -77,7 +77,7 @@ export class Site {
   /** The worker and ffmpeg run side by side, because the speed of shared cores varies. */
   async ladderCores(source: Source): Promise<{ weir: number; peer: number }> {
     const { name, rtmp } = await this.channel(CPU_LADDER);
-    const input = words(`-v error -threads 1 -filter_threads 1 -readrate ${this.speed}
+    const input = words(`-v error -readrate ${this.speed}
       -stream_loop -1 -i`);
     const outputs = CPU_LADDER.flatMap((lines) =>
       words(`${peerOptions('live', lines, nominalBps(lines))} -f null -`),

@@ -10,7 +10,7 @@
 #include "media/worker/catch_up.h"
 #include "media/worker/thumbnail.h"
 
-#define THREAD_COST 400 /* as rendition_cost */
+#define THREAD_COST 250 /* as rendition_cost */
 
 /* A rung is in the live pipeline, or catches up, or is paused. */
 struct step {
