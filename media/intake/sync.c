@@ -2,6 +2,7 @@
 
 #include <assert.h>
 #include <math.h>
+#include <stdlib.h>
 #include <string.h>
 
 #define WINDOW_MS 1000
@@ -65,6 +66,27 @@ static double speed_of(const struct sync_track *track)
            fmax((int32_t)(last.time_ms - first.time_ms), 1);
 }
 
+static int compare_ms(const void *a, const void *b)
+{
+    double difference = *(const double *)a - *(const double *)b;
+    return (difference > 0) - (difference < 0);
+}
+
+/* The median, because some senders report their last frame's timestamp, which B-frames scatter. */
+static double reported_error_ms(const struct sync *s, const struct timeline_track *video,
+                                const struct timeline_track *audio)
+{
+    double errors_ms[SYNC_WINDOWS];
+    assert(s->n_windows > 0);
+    for (unsigned i = 0; i < s->n_windows; i++) {
+        uint32_t zero_ms = s->audio.reports[i].time_ms;
+        errors_ms[i] = transit_ms(video, s->video.reports[i], zero_ms) -
+                       transit_ms(audio, s->audio.reports[i], zero_ms);
+    }
+    qsort(errors_ms, s->n_windows, sizeof(errors_ms[0]), compare_ms);
+    return errors_ms[s->n_windows / 2];
+}
+
 static struct measurement measure(const struct sync *s, const struct timeline_track *video,
                                   const struct timeline_track *audio)
 {
@@ -88,9 +110,7 @@ static struct measurement measure(const struct sync *s, const struct timeline_tr
         m.declared_ms =
             audio->position_ms - video->position_ms + (int32_t)(video->wire_ms - audio->wire_ms);
     } else if (s->video.has_report && s->audio.has_report) {
-        uint32_t zero_ms = s->audio.report.time_ms;
-        m.declared_ms = transit_ms(video, s->video.report, zero_ms) -
-                        transit_ms(audio, s->audio.report, zero_ms);
+        m.declared_ms = reported_error_ms(s, video, audio);
         m.is_declared = fabs(m.skew_ms - m.declared_ms) < REPORT_LAG_MAX_MS;
     }
     return m;
@@ -123,7 +143,8 @@ static void learn_lag(struct sync *s, const struct measurement *m)
         s->knows_first_lag = true;
         s->first_lag_ms = m->skews_ms[0] - m->declared_ms;
     }
-    if (s->knows_lag || !m->is_steady || (s->is_rtp && !m->is_declared)) {
+    bool has_wrong_speed = fabs(m->video_speed - m->audio_speed) > RATE_NOISE;
+    if (s->knows_lag || !m->is_steady || has_wrong_speed || (s->is_rtp && !m->is_declared)) {
         return;
     }
     s->knows_lag = true;
@@ -239,6 +260,18 @@ static void keep_fastest(struct sync_track *t, const struct timeline_track *trac
     }
 }
 
+static void keep_report(struct sync_track *t, struct sync_point report)
+{
+    for (unsigned i = 0; i < SYNC_WINDOWS && !t->has_report; i++) {
+        t->reports[i] = report;
+    }
+    if (t->n_samples == 0) {
+        memmove(t->reports + 1, t->reports, sizeof(t->reports) - sizeof(report));
+    }
+    t->has_report = true;
+    t->reports[0] = report;
+}
+
 static bool end_window(struct sync *s, struct timeline_track *video, struct timeline_track *audio)
 {
     if (!s->is_rtp && s->video.n_samples < WINDOW_FRAMES_MIN) {
@@ -265,8 +298,9 @@ bool sync_add(struct sync *s, const struct sync_sample *sample, struct timeline_
         s->window_ms = sample->arrival.time_ms;
     }
     struct sync_track *t = sample->is_video ? &s->video : &s->audio;
-    t->has_report = sample->has_report;
-    t->report = sample->report;
+    if (sample->has_report) {
+        keep_report(t, sample->report);
+    }
     keep_fastest(t, sample->is_video ? video : audio, sample->arrival);
     return has_ended;
 }

@@ -31,7 +31,7 @@ struct sync_track {
     struct sync_point fastest[SYNC_WINDOWS]; /* of each window, newest first */
     unsigned n_samples;                      /* in the open window */
     bool has_report;
-    struct sync_point report;
+    struct sync_point reports[SYNC_WINDOWS]; /* the last one of each window */
 };
 
 struct sync {

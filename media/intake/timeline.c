@@ -12,7 +12,9 @@
 #define EARLY_MS           200  /* the node may read a source only every 100 ms */
 #define REGULAR_FRAMES     4
 #define PACE_MAX           16
-#define SLEW               0.1   /* of the video's speed; more could reorder B-frames */
+#define SLEW               0.1  /* of the video's speed; more could reorder B-frames */
+#define FINE_SLEW          0.03 /* for small errors, which are often noise */
+#define FINE_MS            100
 #define SLEW_MAX_MS        500   /* a larger error is removed at once */
 #define SAME_PTS_MS        200   /* frames with one timestamp are spread over at most this */
 #define COMPOSITION_MAX_MS 10000 /* larger ones are invalid */
@@ -211,7 +213,8 @@ static void slew_video(struct timeline *t, int64_t interval)
     if (t->sync.error_ms == 0 || interval <= 0) {
         return;
     }
-    double most_ms = (double)interval * t->video.rate * SLEW;
+    double slew = fabs(t->sync.error_ms) < FINE_MS ? FINE_SLEW : SLEW;
+    double most_ms = (double)interval * t->video.rate * slew;
     double by_ms = copysign(fmin(fabs(t->sync.error_ms), most_ms), t->sync.error_ms);
     shift(&t->video, &t->audio, by_ms);
     t->sync.error_ms -= by_ms;
