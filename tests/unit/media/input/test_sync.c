@@ -299,7 +299,7 @@ static bool holds(int tolerance_ms)
 static void check(void (*add_fault)(struct track *t), int within_ms, int tolerance_ms)
 {
     const char *seeds = getenv("SYNC_SEEDS");
-    unsigned n = seeds != NULL ? (unsigned)strtoul(seeds, NULL, 10) : 24;
+    unsigned n = seeds != NULL ? (unsigned)strtoul(seeds, NULL, 10) : 120;
     unsigned n_failed = 0;
     for (unsigned seed = 0; seed < n; seed++) {
         choose_source(seed);
