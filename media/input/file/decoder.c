@@ -22,6 +22,7 @@ struct file_decoder {
     bool holds_packet; /* the demuxer's packet is for the next codec */
     int64_t packet_pts, packet_duration;
     bool lacks_references; /* from unreadable bytes until the next key frame */
+    int64_t key_pts;
     bool has_frames;
     int64_t last_pts, next_pts, newest_pts; /* of frames */
     /* Video: the ascending pts of the packets whose frames have not come yet. */
@@ -241,6 +242,20 @@ static bool follow_parameters(struct file_decoder *d)
     return is_other || (in->packet->flags & AV_PKT_FLAG_KEY) != 0;
 }
 
+/* Matroska's dts are estimates, which show a gap only some packets after its end. */
+static void report_unreadable(struct file_decoder *d)
+{
+    const struct file_demux *in = d->o.demux;
+    const AVPacket *p = in->packet;
+    if (d->o.track == FILE_AUDIO || (p->flags & AV_PKT_FLAG_KEY) != 0) {
+        d->key_pts = p->pts;
+        d->lacks_references = false;
+    } else if (in->unreadable > 0 && d->key_pts < p->dts) {
+        d->lacks_references = true;
+    }
+    report(d, p->dts - in->unreadable, p->dts + (d->lacks_references ? p->duration : 0));
+}
+
 static int send_packet(struct file_decoder *d)
 {
     const struct file_demux *in = d->o.demux;
@@ -249,9 +264,7 @@ static int send_packet(struct file_decoder *d)
                                        NULL) == WEIR_ENOMEM) {
         return WEIR_ENOMEM;
     }
-    d->lacks_references = d->o.track == FILE_VIDEO && (d->lacks_references || in->unreadable > 0) &&
-                          (p->flags & AV_PKT_FLAG_KEY) == 0;
-    report(d, p->dts - in->unreadable, p->dts + (d->lacks_references ? p->duration : 0));
+    report_unreadable(d);
     d->packet_pts = p->pts;
     d->packet_duration = p->duration;
     if (d->o.track == FILE_VIDEO && (p->flags & AV_PKT_FLAG_DISCARD) == 0) {

@@ -127,6 +127,35 @@ static uint64_t stated_bytes(const struct file_container *c)
     return MIN(load_le64(object + ASF_SIZE_AT), INT64_MAX);
 }
 
+/* Packets of MPEG-TS have 188 bytes, or 192 with a timecode. */
+static int64_t count_pes_starts(const struct file_source *source, uint64_t from, int pid)
+{
+    enum { SYNC = 0x47, STARTS_PES = 0x40, PLAIN_SIZE = 188, TIMED_SIZE = 192, STEP = 8192 };
+    const uint8_t header[] = {SYNC, (uint8_t)(STARTS_PES | pid >> 8), (uint8_t)pid};
+    uint8_t data[STEP + TIMED_SIZE];
+    int64_t n = 0;
+    for (; file_source_copy(source, from, data, sizeof(data)) > 0; from += STEP) {
+        for (const uint8_t *at = data; at < data + STEP; at++) {
+            n += *at == SYNC && memcmp(at, header, sizeof(header)) == 0 &&
+                 (at[PLAIN_SIZE] == SYNC || at[TIMED_SIZE] == SYNC);
+        }
+    }
+    return n;
+}
+
+/* If a PID changes its codec, FFmpeg 5.1 keeps the old parser, which finds no further frame. */
+static int64_t unparsed_ticks(const struct file_inventory *v, const struct file_container *c)
+{
+    const struct file_stream_count *s = &v->streams[v->last_video];
+    if (!v->has_video || !file_container_is(c, "mpegts") ||
+        (unsigned)v->last_video >= c->format->nb_streams) {
+        return 0;
+    }
+    const int pid = c->format->streams[v->last_video]->id;
+    const int64_t n = count_pes_starts(c->source, (uint64_t)s->last_offset, pid);
+    return av_rescale(s->end - s->start, MAX(n - 1, 0), s->n_chunks);
+}
+
 int64_t file_inventory_shortfall(const struct file_inventory *v, const struct file_container *c)
 {
     int64_t end = 0, span = 0, slack = SHORTFALL_MIN;
@@ -147,5 +176,7 @@ int64_t file_inventory_shortfall(const struct file_inventory *v, const struct fi
         const uint64_t unread = MAX(stated_bytes(c), length) - read;
         missing = av_rescale(span, (int64_t)unread, (int64_t)MAX(read, 1));
     }
+    const int64_t unparsed = unparsed_ticks(v, c);
+    missing = MAX(missing, unparsed);
     return missing > slack ? MIN(missing, FILE_TICKS_MAX) : 0;
 }

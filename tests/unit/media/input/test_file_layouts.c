@@ -134,9 +134,6 @@ static struct layout layouts[] = {
               "a.ts; film 2 50 -s 256x192 -c:a ac3 -mpegts_start_pid 512 b.ts; film 2 100" X264
               "c.ts; cat a.ts b.ts c.ts >",
      .reference = "a.mp4", .resumes = true},
-    {"other_codecs.ts", .losses = LOST(VIDEO),
-     .command = WHOLE "film 2 0 a.ts; film 2 50" X264 "-c:a aac b.ts; cat a.ts b.ts >",
-     .reference = "whole.mp4"},
     {"joined.vob", .command = WHOLE "film 2 0 a.vob; film 2 50 -c:a ac3 b.vob; cat a.vob b.vob >",
      .reference = "whole.mp4"},
     {"other_parameters.flv",
@@ -262,6 +259,16 @@ static void layout__keeps_what_ffmpeg_plays(void **state)
     }
 }
 
+/* Whether the second half can be read depends on the version of FFmpeg. */
+static void other_codec_on_the_same_pid__is_kept_or_reported(void **state)
+{
+    (void)state;
+    shell("film 2 0 a.ts; film 2 50" X264 "b.ts; cat a.ts b.ts >same_pid.ts");
+    const struct file_losses lost = convert("same_pid.ts", 0, false).losses;
+    assert_near("the lost video", lost.of[FILE_LOSS_VIDEO].amount + lost.of[FILE_LOSS_END].amount,
+                4000 - 40 * play("out.mp4", true, false).n_frames, 400);
+}
+
 static void other_files__are_refused_by_their_first_bytes(void **state)
 {
     static const struct {
@@ -292,10 +299,11 @@ int main(int argc, char **argv)
 {
     enum { N_LAYOUTS = sizeof(layouts) / sizeof(layouts[0]) };
     char folder[] = "/tmp/weir-layouts-XXXXXX";
-    struct CMUnitTest tests[N_LAYOUTS + 1] = {
+    struct CMUnitTest tests[N_LAYOUTS + 2] = {
+        cmocka_unit_test(other_codec_on_the_same_pid__is_kept_or_reported),
         cmocka_unit_test(other_files__are_refused_by_their_first_bytes)};
     for (size_t i = 0; i < N_LAYOUTS; i++) {
-        tests[i + 1] = (struct CMUnitTest){.name = layouts[i].name,
+        tests[i + 2] = (struct CMUnitTest){.name = layouts[i].name,
                                            .test_func = layout__keeps_what_ffmpeg_plays,
                                            .initial_state = &layouts[i]};
     }

@@ -143,7 +143,7 @@ static void downmix__keeps_the_loudness(void **state)
     assert_in_range(8 * (centre.power[0] + centre.power[1]) / FRAME, FRAMES * 3 / 4, FRAMES + 1);
 }
 
-/* A sine at full scale has a power of 1/2, and this mix has 3/4 if it is clipped. */
+/* A sawtooth at full scale has a power of 1/3, and this mix has 0.6 if it is clipped. */
 static void loud_mix__is_lowered_instead_of_clipped(void **state)
 {
     (void)state;
@@ -156,7 +156,7 @@ static void loud_mix__is_lowered_instead_of_clipped(void **state)
     struct downmix *d;
     size_t len;
     for (int i = 0; i < FRAME; i++) {
-        tone[i] = sinf((float)i * (float)M_PI / 64);
+        tone[i] = (float)(i % 128) / 64 - 1;
         planes[i % 6] = (uint8_t *)(i % 6 % 4 == 0 ? tone : silence); /* front left and side left */
     }
     assert_int_equal(downmix_new_decoded(RATE, &d), 0);
@@ -165,7 +165,7 @@ static void loud_mix__is_lowered_instead_of_clipped(void **state)
     for (int n = 0; n < FRAMES; n++) {
         assert_int_equal(downmix_decoded(d, &in, FRAME, FIRST_AT + n * FRAME, on_mixed, &seen), 0);
     }
-    assert_in_range(2 * seen.power[0] / FRAME, FRAMES * 3 / 4, FRAMES + 1);
+    assert_in_range(3 * seen.power[0] / FRAME, FRAMES * 3 / 4, FRAMES + 1);
     avcodec_free_context(&seen.decoder);
     downmix_free(d);
 }
