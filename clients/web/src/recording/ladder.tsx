@@ -1,14 +1,15 @@
 // Tells a channel's editors about the qualities that a recording still lacks.
 import { useEffect } from 'preact/hooks';
 import { useLoaded } from '../app/hooks';
-import { ask } from '../net/api';
+import { ask, type RecordingLadder } from '../net/api';
 import { t } from '../text';
 
 const RELOAD_MS = 5000;
 
 export function Ladder({ channel, broadcast }: { channel: string; broadcast: string }) {
   const { value: ladder, again } = useLoaded(async () => {
-    const result = await ask('GET', `/api/channels/${channel}/broadcasts/${broadcast}/ladder`);
+    const path = `/api/channels/${channel}/broadcasts/${broadcast}/ladder`;
+    const result = await ask<RecordingLadder>('GET', path);
     return result.ok ? result.value : null;
   }, broadcast);
   const isFinal = ladder?.state === 'done' || ladder?.state === 'off';
