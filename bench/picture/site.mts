@@ -47,7 +47,7 @@ export class Site {
     const { of } = await recording(this.node, name);
     const path = await this.save(this.node.inner + of(`${lines}p`));
     if (readFileSync(path).includes(CHEAP_PRESET)) {
-      console.error('The next figures include the preset for overload. Use a lower --speed.');
+      throw new Error('the worker has stepped down to its cheap preset; use a lower --speed');
     }
     return path;
   }
