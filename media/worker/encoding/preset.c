@@ -13,7 +13,7 @@
 #define FILE_PARAMS COMMON "vbv-init=0.5:rc-lookahead=25:psy=0"
 
 static const struct preset presets[PRESET_IDS] = {
-    [PRESET_LIVE] = {"veryfast", LIVE_PARAMS ":partitions=p8x8,i8x8", 22, .is_live = true},
+    [PRESET_LIVE] = {"veryfast", LIVE_PARAMS ":me=dia:partitions=p8x8,i8x8", 22, .is_live = true},
     [PRESET_LIVE_CHEAP] = {"superfast", LIVE_PARAMS, 24, .is_live = true},
     [PRESET_FILE] = {"faster", FILE_PARAMS, 20, .b_frames = 3},
     [PRESET_FILE_IN_ORDER] = {"faster", FILE_PARAMS, 20, .b_frames = 0},
