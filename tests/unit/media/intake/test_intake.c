@@ -383,6 +383,23 @@ static void audio_before_the_first_keyframe__is_kept(void **state)
     }
 }
 
+static void restream_timestamps__continue_after_a_step(void **state)
+{
+    (void)state;
+    struct run r;
+    begin(&r);
+    camera(&r, 0);
+    microphone(&r);
+    for (int64_t ms = 0; ms < 8000; ms += STEP_MS) {
+        uint32_t timestamp_ms = (uint32_t)(ms < 4000 ? ms : ms - 3000);
+        intake_set_arrival(r.in, ms);
+        sounds(&r, ms, ms + STEP_MS);
+        picture(&r, timestamp_ms, ms % 1000 == 0);
+        assert_int_equal(intake_last_ms(r.in, RTMP_VIDEO, timestamp_ms), START_MS + ms);
+    }
+    end(&r);
+}
+
 /* Checks the warning to the encoder, and its time. */
 static void expect_warning(struct run *r, int64_t ms, int64_t within_ms, const char *what)
 {
@@ -663,6 +680,7 @@ int main(void)
         cmocka_unit_test(paused_camera__repeats_its_last_key_frame),
         cmocka_unit_test(audio_only__gets_a_still_picture_until_video_starts),
         cmocka_unit_test(audio_before_the_first_keyframe__is_kept),
+        cmocka_unit_test(restream_timestamps__continue_after_a_step),
         cmocka_unit_test(unmarked_key_frames__are_reported),
         cmocka_unit_test(missing_key_frames__are_reported),
         cmocka_unit_test(slide_show_with_audio__continues_between_its_pictures),
