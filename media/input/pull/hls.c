@@ -227,6 +227,19 @@ static void decrypt(struct loader *l, const char *tag)
     av_free(aes);
 }
 
+static void note_audio(struct pull_output *output, const struct hls_segment *s)
+{
+    char text[ERROR_TEXT_MAX];
+    if (s->has_audio) {
+        pull_note(output, "");
+    } else if (s->other_audio != NULL) {
+        (void)str_shorten(text, sizeof(text),
+                          "Its audio is %s, which is not supported. Set it to AAC.",
+                          s->other_audio);
+        pull_note(output, text);
+    }
+}
+
 static bool take_segment(struct hls *h, struct loader *l, const struct hls_entry *e)
 {
     struct hls_segment s;
@@ -242,6 +255,7 @@ static bool take_segment(struct hls *h, struct loader *l, const struct hls_entry
     if (l->lane == 0 && !s.has_video && s.other_video != NULL) {
         pull_fail_codec(h->output, s.other_video);
     }
+    note_audio(h->output, &s);
     if (list_empty(&s.frames)) {
         return false;
     }

@@ -100,6 +100,9 @@ static struct track *track_of(struct reader *r, const AVStream *stream)
         r->segment->other_video = avcodec_get_name(p->codec_id);
         return NULL;
     } else if (!input_audio_supports(p->codec_id)) {
+        if (p->codec_type == AVMEDIA_TYPE_AUDIO) {
+            r->segment->other_audio = avcodec_get_name(p->codec_id);
+        }
         return NULL;
     }
     t->stream = stream;
@@ -243,6 +246,7 @@ void hls_segment_read(const uint8_t *data, size_t len, bool wants_video, bool wa
     av_free(io != NULL ? io->buffer : buffer);
     loaded.avio_context_free(&io);
     s->has_video = !list_empty(&r.video.frames);
+    s->has_audio = !list_empty(&r.sound.frames);
     const struct track *leading = s->has_video ? &r.video : &r.sound;
     s->start = leading->first;
     s->end = leading->last + leading->step;

@@ -25,8 +25,8 @@ struct hls_segment {
     struct list frames; /* by their decoding times */
     size_t bytes;
     int64_t start, end; /* ticks of 90 kHz: of the video, if it has any */
-    bool has_video;
-    const char *other_video; /* the name of an unsupported codec; NULL: none */
+    bool has_video, has_audio;
+    const char *other_video, *other_audio; /* the name of an unsupported codec; NULL: none */
 };
 
 /* `frames` is empty if the bytes are unusable. The caller frees each frame. */

@@ -162,6 +162,12 @@ static void on_demuxed(void *data, enum rtmp_media type, uint32_t ms, const uint
     stream->cb(stream->data, type, ms, body, len);
 }
 
+static void on_note(void *data, const char *text)
+{
+    const struct camera *c = data;
+    pull_note(&c->puller->output, text);
+}
+
 static void run_rtsp(struct puller *p, uint32_t random)
 {
     static struct camera c;
@@ -176,7 +182,7 @@ static void run_rtsp(struct puller *p, uint32_t random)
         exchange(&c);
     }
     p->output.has_video = false; /* a description calls all MPEG-TS video */
-    if (!p->output.is_over && demux_run(read_mpeg_ts, on_demuxed, &c, &err) < 0) {
+    if (!p->output.is_over && demux_run(read_mpeg_ts, on_demuxed, on_note, &c, &err) < 0) {
         pull_fail(&p->output, PULL_FORMAT, err.text);
     }
     rtsp_free(c.rtsp);

@@ -17,6 +17,7 @@
 #define EXPLAIN_MS    5000 /* without a first frame */
 #define COMFORT_NOISE 13
 #define TAIL_BYTES    16U
+#define INTERVALS_MIN 8 /* that show the frame rate */
 
 struct track {
     const struct rtsp_format *format;
@@ -26,6 +27,10 @@ struct track {
     bool has_described_type; /* packets of other types are then metadata */
     /* Its sequence numbers have risen by one: within a frame, and between frames. */
     bool is_counting[2];
+    /* Between the timestamps of a marked packet and the next one. It is not positive with B-frames,
+     * repeated timestamps, or markers inside frames. */
+    int64_t least_interval;
+    uint64_t n_intervals;
 };
 
 struct rtsp_tracks {
@@ -82,6 +87,7 @@ static void detect_video(struct rtsp_tracks *t, const struct rtp_packet *p)
     if (p->len % TS_PACKET_BYTES == 0 && p->payload[0] == TS_SYNC &&
         p->payload[p->len - TS_PACKET_BYTES] == TS_SYNC && !t->is_video_recognized) {
         t->is_mpeg_ts = true;
+        pull_note(t->output, "");
     } else if (p->len > 4 && memcmp(p->payload, "\0\0\1\xba", 4) == 0) {
         pull_fail(t->output, PULL_FORMAT, "It sends MPEG-PS. Set it to standard RTP or MPEG-TS.");
     } else if (pictures_detect_codec(p, &is_hevc)) {
@@ -157,7 +163,22 @@ static bool is_duplicate(const struct track *track, const struct rtp_packet *p)
            p->len == last->len && memcmp(track->tail, tail_of(p), MIN(p->len, TAIL_BYTES)) == 0;
 }
 
-/* Some cameras have one counter for all their tracks, or don't count by one. */
+static void note_interval(struct track *track, int64_t interval)
+{
+    if (track->n_intervals++ == 0 || interval < track->least_interval) {
+        track->least_interval = interval;
+    }
+}
+
+/* True if the last frame is complete, and no other fits into the interval. The depacketizer notices
+ * by itself when the next frame lacks its start. */
+static bool is_next_frame(const struct track *track, int64_t interval)
+{
+    return track->last.marker && track->n_intervals >= INTERVALS_MIN && interval > 0 &&
+           interval < track->least_interval * 3 / 2;
+}
+
+/* Some cameras have one counter for all their tracks, don't count by one, or skip numbers. */
 static void check_sequence(struct rtsp_tracks *t, enum rtsp_kind kind, const struct rtp_packet *p,
                            bool follows_any)
 {
@@ -165,10 +186,15 @@ static void check_sequence(struct rtsp_tracks *t, enum rtsp_kind kind, const str
     bool is_new_frame = track->last.marker && p->timestamp != track->last.timestamp;
     bool *is_counting = &track->is_counting[is_new_frame];
     uint16_t step = (uint16_t)(p->sequence - track->last.sequence);
+    int64_t interval = (int32_t)(p->timestamp - track->last.timestamp);
     if (step == 1) {
         *is_counting |= track->has_packets;
-    } else if (step > 1 && !follows_any && *is_counting && kind == RTSP_VIDEO) {
+    } else if (step > 1 && !follows_any && *is_counting && kind == RTSP_VIDEO &&
+               !is_next_frame(track, interval)) {
         pictures_lose(&t->pictures);
+    }
+    if (track->last.marker) {
+        note_interval(track, interval);
     }
 }
 
@@ -250,13 +276,16 @@ void rtsp_tracks_check(struct rtsp_tracks *t, int64_t now_ms)
     const char *name = audio->format->name;
     char text[ERROR_TEXT_MAX];
     struct strbuf note = strbuf_over(text, sizeof(text));
+    if (t->is_mpeg_ts && !audio->has_packets) {
+        return; /* the demuxer makes the notes */
+    }
     if (t->started_ms < 0) {
         t->started_ms = now_ms;
     }
     bool is_overdue = now_ms - t->started_ms > EXPLAIN_MS;
     const char *problem = video_problem(t, is_overdue);
     if (t->is_mpeg_ts) {
-        strbuf_put(&note, audio->has_packets ? "Only the audio inside its MPEG-TS is used." : "");
+        strbuf_put(&note, "Only the audio inside its MPEG-TS is used.");
     } else if (problem != NULL) {
         strbuf_put(&note, problem);
     } else if (t->audio_refusal != 0) {

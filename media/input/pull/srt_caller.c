@@ -41,6 +41,12 @@ static void on_tag(void *data, enum rtmp_media type, uint32_t ms, const uint8_t 
     c->output->stream.cb(c->output, type, ms, body, len);
 }
 
+static void on_note(void *data, const char *text)
+{
+    const struct caller *c = data;
+    pull_note(c->output, text);
+}
+
 static bool set_number(SRTSOCKET s, SRT_SOCKOPT option, int value)
 {
     return loaded.srt_setsockflag(s, option, &value, sizeof(value)) == 0;
@@ -82,7 +88,7 @@ void srt_caller_run(const struct source_address *address, struct pull_output *ou
         pull_fail(output, PULL_INTERNAL, loaded.srt_getlasterror_str());
     } else if (loaded.srt_connect(s, (struct sockaddr *)&peer, (int)peer_len) == SRT_ERROR) {
         report_rejection(output, loaded.srt_getrejectreason(s));
-    } else if (demux_run(on_read, on_tag, &c, &err) < 0) {
+    } else if (demux_run(on_read, on_tag, on_note, &c, &err) < 0) {
         pull_fail(output, PULL_FORMAT, err.text);
     } else {
         bool is_silent = c.error == SRT_ETIMEOUT || c.error == SRT_EASYNCRCV;

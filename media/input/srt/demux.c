@@ -27,6 +27,8 @@ enum pictures {
 
 struct demux {
     demux_read_cb read;
+    demux_note_cb note;
+    bool has_note;
     struct tags_stream out;
     struct track video, audio;
     struct tags video_tags;
@@ -110,6 +112,16 @@ static const AVStream *first_like(const AVFormatContext *format, const AVStream 
         }
     }
     return NULL;
+}
+
+static bool has_video(const AVFormatContext *format)
+{
+    for (unsigned i = 0; i < format->nb_streams; i++) {
+        if (format->streams[i]->codecpar->codec_type == AVMEDIA_TYPE_VIDEO) {
+            return true;
+        }
+    }
+    return false;
 }
 
 static bool is_outdated(const struct track *track, const AVFormatContext *format,
@@ -209,6 +221,29 @@ static int take(struct demux *d, const AVFormatContext *format, const AVPacket *
     return 0;
 }
 
+static int take_or_note(struct demux *d, const AVFormatContext *format, const AVPacket *packet,
+                        struct error *err)
+{
+    const AVStream *stream = format->streams[packet->stream_index];
+    if (d->note == NULL || stream->codecpar->codec_type != AVMEDIA_TYPE_AUDIO ||
+        !has_video(format)) {
+        return take(d, format, packet, err);
+    }
+    struct error problem = {0};
+    int rc = take(d, format, packet, &problem);
+    if (rc == WEIR_ENOMEM) {
+        return error_set(err, rc, "%s", problem.text);
+    }
+    if (rc < 0) {
+        d->has_note = true;
+        d->note(d->out.data, problem.text);
+    } else if (d->has_note && stream == d->audio.stream && input_audio_was_valid(d->sound)) {
+        d->has_note = false;
+        d->note(d->out.data, "");
+    }
+    return 0;
+}
+
 /* Without avformat_find_stream_info, which decodes and delays the start by seconds. */
 static int read_all(struct demux *d, AVIOContext *io, AVPacket *packet, struct error *err)
 {
@@ -225,7 +260,7 @@ static int read_all(struct demux *d, AVIOContext *io, AVPacket *packet, struct e
         loaded.avformat_open_input(&format, "", loaded.av_find_input_format("mpegts"), NULL);
     while (rc == 0 && format != NULL && (status >= 0 || status == AVERROR(EAGAIN))) {
         status = loaded.av_read_frame(format, packet);
-        rc = status >= 0 ? take(d, format, packet, err) : 0;
+        rc = status >= 0 ? take_or_note(d, format, packet, err) : 0;
         loaded.av_packet_unref(packet);
     }
     loaded.avformat_close_input(&format);
@@ -253,9 +288,9 @@ static int run_demuxer(struct demux *d, struct error *err)
     return rc;
 }
 
-int demux_run(demux_read_cb read, tags_cb tag, void *data, struct error *err)
+int demux_run(demux_read_cb read, tags_cb tag, demux_note_cb note, void *data, struct error *err)
 {
-    struct demux d = {.read = read, .out = {.cb = tag, .data = data}};
+    struct demux d = {.read = read, .note = note, .out = {.cb = tag, .data = data}};
     int rc = 0;
     do {
         rc = run_demuxer(&d, err);

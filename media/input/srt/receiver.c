@@ -103,7 +103,7 @@ static void *run_caller(void *data)
 {
     struct caller c = {.socket = (SRTSOCKET)(intptr_t)data};
     struct error err = {0};
-    bool proper = demux_run(on_read, on_tag, &c, &err) == 0 && c.silent_ms < PROPER_MS;
+    bool proper = demux_run(on_read, on_tag, NULL, &c, &err) == 0 && c.silent_ms < PROPER_MS;
     report(&(struct input_message){INPUT_WIRE_CLOSE, (uint32_t)c.socket, proper, err.text,
                                    strlen(err.text)});
     return NULL;

@@ -1,7 +1,9 @@
 // Cameras that break the RFCs, or use rare formats. Weir records what ffmpeg gets from them.
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
+import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
+import { createServer } from 'node:http';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { promisify } from 'node:util';
@@ -22,6 +24,7 @@ import { Source, startSite } from './sources.mjs';
 const SECONDS = 3; // that are compared
 const SENT_SECONDS = 8; // of generated audio and MPEG-TS
 const HZ = 8000;
+const DTS = 'dca -strict -2 -b:a 256k'; // which is not supported
 const film = footage(1);
 let cluster;
 let files = 0;
@@ -177,9 +180,9 @@ function amrAudio() {
   };
 }
 
-function mpegTs() {
+function mpegTs(audio = 'aac') {
   const all = lavfi(`testsrc2=s=160x90:r=${FRAME_RATE} -f lavfi -i sine -t ${SENT_SECONDS}
-    -c:v libx264 -preset ultrafast -g ${FRAME_RATE} -c:a aac -pes_payload_size 0 -f mpegts`);
+    -c:v libx264 -preset ultrafast -g ${FRAME_RATE} -c:a ${audio} -pes_payload_size 0 -f mpegts`);
   const size = 188 * Math.ceil(all.length / 188 / SENT_SECONDS / FRAME_RATE);
   return {
     isMute: true,
@@ -231,6 +234,9 @@ const QUIRKS = {
         .map((p) => p.map((byte, i) => (i === 1 && (p[0] & 31) === 28 ? byte & ~64 : byte))),
   },
   'sequence numbers in steps of two': video((p) => ({ sequence: 2 * p.sequence })),
+  'sequence numbers that skip between two frames': video(
+    (p) => p.n >= 15 && { sequence: p.sequence + 7 },
+  ),
   'one sequence for both tracks': {
     editPacket: (p, next) => [{ ...p, sequence: next[4] + next[6] }],
   },
@@ -293,12 +299,19 @@ const FORMATS = {
 const UNPLAYABLE = [
   [audioSdp(97, 'a=rtpmap:97 EVS/16000'), 'live', /audio is EVS/],
   [audioSdp(8, 'a=rtpmap:8 AC3/8000'), 'live', /decoded as AC3/],
+  [mpegTs(DTS), 'live', /dts is not supported/],
   [{ paths: /video/ }, 'live', /audio, with status 404/],
   [{ audioOf: () => [] }, 'live', /audio, but sends none/],
   [{ payloadsOf: () => [] }, 'connecting', /video, but sends none/],
   [{ sets: 'description', ...sdp(/a=fmtp.*/, '') }, 'connecting', /parameter sets/],
   [{ payloadsOf: () => [Buffer.from('000001ba44', 'hex')] }, 'format', /MPEG-PS/],
 ];
+
+const LOSSES = {
+  packet: (p) => p.isMarked && [0, 15].includes(p.n),
+  frame: (p) => p.n === 15,
+  'start of a frame': (p) => p.n === 15 && !p.isMarked,
+};
 
 describe('cameras', { concurrency: 8 }, () => {
   before(async () => {
@@ -338,12 +351,29 @@ describe('cameras', { concurrency: 8 }, () => {
     });
   }
 
-  it('a lost packet leaves no damaged frame', async () => {
-    const editPacket = (p) => (p.isMarked && [0, 15].includes(p.n) ? [] : [p]);
-    const { frames, stderr } = await byWeir({ editPacket });
-    assert.equal(stderr, '');
-    assert.ok(frames.every((frame) => ordinary.frames.includes(frame)));
+  it('the status names unsupported audio in HLS', async () => {
+    const segment = lavfi(`testsrc2=s=160x90:r=${FRAME_RATE} -f lavfi -i sine -t 1
+      -c:v libx264 -preset ultrafast -c:a ${DTS} -f mpegts`);
+    let playlist = '#EXTM3U\n#EXT-X-TARGETDURATION:1\n';
+    const server = createServer(({ url }, response) => {
+      if (url.endsWith('.ts')) return response.end(segment);
+      playlist += `#EXTINF:1,\n${playlist.length}.ts\n`;
+      return response.end(playlist);
+    });
+    await once(server.listen(0, '127.0.0.1').unref(), 'listening');
+    const source = await Source.set(cluster, `http://127.0.0.1:${server.address().port}/a.m3u8`);
+    assert.match((await source.becomes('live')).detail, /audio is dts/);
+    await source.ask('DELETE');
   });
+
+  for (const [name, isLost] of Object.entries(LOSSES)) {
+    it(`a lost ${name} leaves no damaged frame`, async () => {
+      const editPacket = (p) => (p.channel === 4 && isLost(p) ? [] : [p]);
+      const { frames, stderr } = await byWeir({ editPacket });
+      assert.equal(stderr, '');
+      assert.ok(frames.every((frame) => ordinary.frames.includes(frame)));
+    });
+  }
 
   it('a refused password is never sent with Basic after Digest', async () => {
     const challenges = ['Basic realm="x"', digest('MD5')];
