@@ -4,6 +4,8 @@ target_compile_definitions(test_upload_convert PRIVATE TESTS_DIR="${CMAKE_SOURCE
 weir_test(upload_layouts SOURCES test_file_layouts.c converted.c DEPS media/input media proto base)
 weir_fuzz(upload_file SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/upload/upload_file.c
   DEPS media/input media proto base)
+weir_fuzz(reencode SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/upload/reencode.c
+  DEPS media/input media proto base)
 weir_test(srt SOURCES test_srt.c DEPS media/input media proto base)
 weir_fuzz(srt SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/srt.c DEPS media/input media proto base)
 weir_test(whip SOURCES test_whip.c DEPS media/input media net base
