@@ -6,10 +6,10 @@
 #define REMOVED_MAX 512 /* segments in one record */
 /* Anybody can cause a request, so each attempt without a result doubles the pause before the next.
  * The pause is long if the attempt has cost CPU time. */
-#define PAUSE_MS          5000
-#define PAUSE_MAX_MS      600000
-#define LONG_PAUSE_MS     3600000
-#define LONG_PAUSE_MAX_MS (UINT64_C(30) * 24 * 3600000)
+#define PAUSE_MS      5000
+#define PAUSE_MAX_MS  600000
+#define LONG_PAUSE_MS 3600000
+#define DAY_MS        UINT64_C(86400000)
 
 static int save(struct recording *r)
 {
@@ -39,8 +39,10 @@ int ladder_cancel_task(struct recording *r)
 static int end_task(const struct lifecycle_fold *f, struct recording *r, bool was_costly)
 {
     const uint32_t n = r->ladder.n_stops++;
-    const uint64_t pause_ms = was_costly ? backoff(LONG_PAUSE_MS, n, LONG_PAUSE_MAX_MS)
-                                         : backoff(PAUSE_MS, n, PAUSE_MAX_MS);
+    /* The owner may free some room at any time. */
+    const uint64_t long_max_ms = r->ladder.ending == LADDER_FAILED ? 30 * DAY_MS : DAY_MS;
+    const uint64_t pause_ms =
+        was_costly ? backoff(LONG_PAUSE_MS, n, long_max_ms) : backoff(PAUSE_MS, n, PAUSE_MAX_MS);
     r->ladder.retry_ms = f->record->append_ms + (int64_t)pause_ms;
     int rc = ladder_cancel_task(r);
     return rc == 0 ? save(r) : rc;

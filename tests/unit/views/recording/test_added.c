@@ -303,6 +303,19 @@ static void removal__of_a_long_one_takes_steps_and_delays_the_next_attempt(void 
     OK(request());
 }
 
+static void lack_of_room__delays_the_next_attempt_by_a_day_at_most(void **state)
+{
+    (void)state;
+    begin_task();
+    for (unsigned i = 0; i < 8; i++) {
+        add_all(0, 1);
+        OK(end(LADDER_NO_ROOM));
+        f.now_ms += 86400000;
+        OK(request());
+        f.worker = claim(TASK_LADDER);
+    }
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int main(void)
@@ -316,6 +329,7 @@ int main(void)
         TEST(clip__counts_and_keeps_the_added_segments),
         TEST(bucket__gets_a_rendition_after_it_is_published),
         TEST(removal__of_a_long_one_takes_steps_and_delays_the_next_attempt),
+        TEST(lack_of_room__delays_the_next_attempt_by_a_day_at_most),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
