@@ -10,7 +10,10 @@ import { total } from '../lib/metrics.mjs';
 import { filesIn, segments, SMALL, statusOf, stream, studio } from '../lib/recording.mjs';
 import { Backup } from '../lib/restore.mjs';
 
-const CONFIG = `${SMALL}media.ladder = 72p 54p audio\nmedia.encode = on_demand`;
+// Added renditions would replace the paused ones in the playlists.
+const CONFIG = `${SMALL}media.ladder = 72p 54p audio
+media.encode = on_demand
+media.encode_recordings = no`;
 const SEGMENT_S = 2;
 const FILM_S = 240;
 const PAUSE_S = 70; // a restore looks for the end of the backup in the last minute
