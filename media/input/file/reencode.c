@@ -183,10 +183,24 @@ static int on_rendition(struct reencode *r, const struct wire_frame *f)
     return rc == 0 ? request_input(r) : rc;
 }
 
+/* Without any decoded frame, the rendition would be black. The check precedes the output of the
+ * last segment, so that a later run can't complete the rendition either. */
+static int check_decoded(struct reencode *r)
+{
+    if (r->pipeline.decoder == NULL) {
+        return 0;
+    }
+    int rc = decoder_settle(r->pipeline.decoder, &r->err);
+    return rc == 0 && r->pipeline.picture == NULL ? WEIR_ECORRUPT : rc;
+}
+
 static int on_end(struct reencode *r)
 {
     struct bytes out;
-    int rc = end_stretch(r);
+    int rc = check_decoded(r);
+    if (rc == 0) {
+        rc = end_stretch(r);
+    }
     if (rc != 0) {
         return rc;
     }
