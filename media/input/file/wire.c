@@ -36,6 +36,7 @@ static struct file_losses take_losses(struct cursor *c)
 
 void file_put_job(struct bytes *out, const struct file_job *m)
 {
+    const struct file_losses none = {0};
     size_t at = begin(out, FILE_JOB);
     bytes_put_le64(out, m->length);
     bytes_put_le32(out, m->segment_ms);
@@ -43,10 +44,13 @@ void file_put_job(struct bytes *out, const struct file_job *m)
         bytes_put_le64(out, m->next[i].msn);
         bytes_put_le64(out, (uint64_t)m->next[i].ticks);
     }
-    bytes_put_u8(out, m->audio_track);
-    bytes_put_u8(out, m->adapts_timing);
-    put_losses(out, &m->losses);
     bytes_put(out, m->ladder, strlen(m->ladder));
+    if (m->audio_track != 0 || m->adapts_timing || memcmp(&m->losses, &none, sizeof(none)) != 0) {
+        bytes_put_u8(out, 0);
+        bytes_put_u8(out, m->audio_track);
+        bytes_put_u8(out, m->adapts_timing);
+        put_losses(out, &m->losses);
+    }
     wire_seal(out, at);
 }
 
@@ -61,15 +65,19 @@ int file_get_job(const struct wire_frame *f, struct file_job *ret)
         m.next[i].msn = cursor_le64(&c);
         m.next[i].ticks = (int64_t)cursor_le64(&c);
     }
-    m.audio_track = cursor_u8(&c);
-    m.adapts_timing = cursor_u8(&c) != 0;
-    m.losses = take_losses(&c);
-    size_t n = cursor_left(&c);
-    if (!cursor_ok(&c) || n >= sizeof(m.ladder) || m.segment_ms == 0 ||
+    for (size_t i = 0; i < sizeof(m.ladder) && cursor_left(&c) > 0; i++) {
+        m.ladder[i] = (char)cursor_u8(&c);
+        if (m.ladder[i] == '\0') {
+            m.audio_track = cursor_u8(&c);
+            m.adapts_timing = cursor_u8(&c) != 0;
+            m.losses = take_losses(&c);
+            break;
+        }
+    }
+    if (!cursor_ok(&c) || m.ladder[sizeof(m.ladder) - 1] != '\0' || m.segment_ms == 0 ||
         m.segment_ms > FILE_SEGMENT_MS_MAX) {
         return WEIR_EPROTO;
     }
-    memcpy(m.ladder, f->payload + f->len - n, n);
     *ret = m;
     return 0;
 }

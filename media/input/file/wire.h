@@ -4,8 +4,8 @@
  *
  *   type          from     payload, little endian
  *   64 JOB        node     8 length of the file, 4 segment in ms, then for each of 16 renditions
- *                          8 number and 8 start in ticks of its next segment, then 1 audio track,
- *                          1 adapts_timing, the payload of LOSSES, and the ladder
+ *                          8 number and 8 start in ticks of its next segment, then the ladder;
+ *                          optionally a NUL, 1 audio track, 1 adapts_timing, the payload of LOSSES
  *   65 READ       process  8 offset in the file
  *   66 PIECE      node     8 offset, then bytes of the file that include the requested one
  *   67 PLAN       process  8 duration in ticks, then 16 names of 16 bytes, filled with NULs

@@ -28,7 +28,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     static int fd = -1;
     struct file_range file = {0, data, size};
     const struct file_source source = {size, &file, read_piece};
-    struct file_job job = {.length = size, .segment_ms = 500, .ladder = "160p audio"};
+    struct file_job job = {
+        .length = size, .segment_ms = 500, .ladder = "160p audio", .adapts_timing = size % 2 == 0};
     struct file_survey s;
     if (fd < 0) {
         fd = open("/dev/null", O_WRONLY | O_CLOEXEC);
