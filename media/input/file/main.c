@@ -9,6 +9,7 @@
 
 #include "base/system/resources.h"
 #include "media/input/file/convert.h"
+#include "media/input/file/metadata.h"
 #include "media/input/file/probe.h"
 #include "media/input/file/reencode.h"
 #include "media/sandbox.h"
@@ -144,6 +145,9 @@ int file_convert_main(unsigned long memory_bytes, const char *rendition)
     }
     if (f.type != FILE_PROBE) {
         (void)setpriority(PRIO_PROCESS, 0, LOWEST_NICE);
+    }
+    if (f.type == FILE_JOB) {
+        file_metadata_load_code_pages();
     }
     if (confine(memory_bytes, &err) != 0) {
         (void)fprintf(stderr, "weir convert: %s\n", err.text);

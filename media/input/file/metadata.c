@@ -6,6 +6,7 @@
 #include <sys/param.h>
 
 #include "base/text/utf8.h"
+#include "media/text/encoding.h"
 #include "media/text/language.h"
 
 #define FIRST_YEAR 71 /* since 1900; a device without a clock counts from 1970 or 1904 */
@@ -13,16 +14,23 @@
 
 /* --- Texts --- */
 
-/* Shortens it. A text in an unknown code page becomes empty. */
-static void clean_title(const char *given, char ret_title[CUE_TEXT_MAX + 1])
+static struct code_pages code_pages;
+
+void file_metadata_load_code_pages(void)
+{
+    (void)code_pages_open(NULL, &code_pages);
+}
+
+/* It ends before the first invalid character, as where a field of fixed size has cut one. */
+static void shorten_title(const char *given, char ret_title[CUE_TEXT_MAX + 1])
 {
     char line[FILE_TITLE_MAX + 1];
     size_t left = strlen(given), len = 0;
-    if (!utf8_valid(given, left)) {
-        left = 0;
-    }
     for (unsigned i = 0; left > 0 && i < FILE_TITLE_POINTS; i++) {
         const size_t n = utf8_length(given, left);
+        if (n == 0) {
+            break;
+        }
         if (utf8_is_control(utf8_code_point(given, n))) {
             line[len++] = ' ';
         } else {
@@ -34,6 +42,24 @@ static void clean_title(const char *given, char ret_title[CUE_TEXT_MAX + 1])
     }
     line[len] = '\0';
     (void)cue_text_clean(line, ret_title);
+}
+
+/* AVI, WAV and ID3v1 have the code page of the computer that wrote them. */
+static void clean_title(const char *given, char ret_title[CUE_TEXT_MAX + 1])
+{
+    if (utf8_valid(given, strlen(given))) {
+        shorten_title(given, ret_title);
+        return;
+    }
+    const struct cursor text = {.data = (const uint8_t *)given,
+                                .len = strnlen(given, (size_t)FILE_TITLE_MAX)};
+    const char *encoding = NULL;
+    struct bytes decoded;
+    bytes_init(&decoded, WIRE_PAYLOAD_MAX);
+    const bool is_decoded = code_pages.n > 0 && encoding_decode(&code_pages, "und", text, &decoded,
+                                                                &encoding, NULL) == 0;
+    shorten_title(is_decoded ? (const char *)decoded.data : "", ret_title);
+    bytes_close(&decoded);
 }
 
 bool file_language_of(const AVStream *stream, char ret_tag[CUE_LANGUAGE_MAX + 1])

@@ -5,6 +5,8 @@
 
 #include "media/input/file/survey.h"
 
+/* For titles that are not UTF-8, which are otherwise dropped. Call it once, before the sandbox. */
+void file_metadata_load_code_pages(void);
 /* TAGS, and each AUDIO. `d` has read the whole file. */
 void file_metadata_put(struct bytes *out, const struct file_demux *d);
 /* Each CHAPTER. Returns how many are left out. */
