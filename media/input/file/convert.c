@@ -6,6 +6,7 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "media/input/file/check.h"
 #include "media/input/file/copy.h"
 #include "media/input/file/metadata.h"
 #include "media/input/file/pictures.h"
@@ -145,14 +146,16 @@ static int on_encoded(void *data, const struct wire_video *frame, const struct c
 static int encode_video(struct conversion *c)
 {
     const struct encoder_events events = {.data = c, .frame = on_encoded};
-    int rc = file_pictures_encode(&c->demux, &c->survey, c->from.msn, &c->losses, &events, &c->err);
+    int rc =
+        file_pictures_encode(&c->demux, &c->survey, c->from.ticks, &c->losses, &events, &c->err);
     return c->frame_status != 0 ? c->frame_status : rc;
 }
 
 static int copy_video(struct conversion *c)
 {
     struct file_copy copy;
-    int rc = 0;
+    struct file_check check;
+    int rc = file_check_open(&check, c->demux.container.source, &c->losses, &c->err);
     file_copy_init(&copy);
     while (rc == 0 && (rc = file_demux_next(&c->demux, FILE_VIDEO)) == 1) {
         if (file_copy_take(&copy, &c->demux) != 1) { /* it has passed the survey */
@@ -161,8 +164,12 @@ static int copy_video(struct conversion *c)
         }
         struct wire_video frame = copy.frame;
         frame.dts -= c->survey.origin;
-        rc = frame.dts >= c->from.ticks ? take_frame(c, &frame, &copy.config) : 0;
+        rc = file_check_until(&check, c->demux.packet->pts);
+        if (rc == 0 && frame.dts >= c->from.ticks) {
+            rc = take_frame(c, &frame, &copy.config);
+        }
     }
+    file_check_close(&check);
     file_copy_close(&copy);
     return rc;
 }

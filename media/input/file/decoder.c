@@ -23,6 +23,8 @@ struct file_decoder {
     int64_t packet_pts, packet_duration;
     bool lacks_references; /* from unreadable bytes until the next key frame */
     int64_t key_pts;
+    bool shows_damage; /* the frames refer to one with errors */
+    int64_t damage_pts;
     bool has_frames;
     int64_t last_pts, next_pts, newest_pts; /* of frames */
     /* Video: the ascending pts of the packets whose frames have not come yet. */
@@ -33,6 +35,16 @@ struct file_decoder {
 };
 
 /* --- Codecs --- */
+
+/* An error of audio must belong to the last packet. Before FFmpeg 7, the threads of H.264 can lose
+ * the error flags of reordered frames. */
+static bool can_use_threads(const AVCodecContext *c)
+{
+    if (LIBAVCODEC_VERSION_MAJOR < 61 && c->codec_id == AV_CODEC_ID_H264 && c->has_b_frames > 0) {
+        return false;
+    }
+    return c->codec_type == AVMEDIA_TYPE_VIDEO;
+}
 
 static int open_codec(const AVStream *stream, const uint8_t *extradata, size_t len,
                       AVCodecContext **ret_codec, struct error *err)
@@ -53,8 +65,7 @@ static int open_codec(const AVStream *stream, const uint8_t *extradata, size_t l
     }
     c->pkt_timebase = (AVRational){1, FILE_HZ};
     c->max_pixels = (int64_t)CODEC_DIMENSION_MAX * CODEC_DIMENSION_MAX;
-    /* Without threads, an error belongs to the last packet. */
-    c->thread_count = c->codec_type == AVMEDIA_TYPE_VIDEO ? av_cpu_count() : 1;
+    c->thread_count = can_use_threads(c) ? av_cpu_count() : 1;
     int av = codec != NULL ? avcodec_open2(c, codec, NULL) : AVERROR_DECODER_NOT_FOUND;
     if (av < 0) {
         avcodec_free_context(&c);
@@ -165,6 +176,20 @@ static int64_t take_ordered_pts(struct file_decoder *d, const AVFrame *frame)
     return take_pending(d);
 }
 
+static void report_damage(struct file_decoder *d, const AVFrame *frame)
+{
+    if (frame->pict_type == AV_PICTURE_TYPE_I) {
+        d->shows_damage = false;
+    }
+    if (d->shows_damage) {
+        report(d, d->damage_pts, d->next_pts);
+    } else if (frame->decode_error_flags != 0) {
+        report(d, frame->pts, d->next_pts);
+        d->shows_damage = frame->pict_type != AV_PICTURE_TYPE_B;
+        d->damage_pts = frame->pts;
+    }
+}
+
 static void time_video(struct file_decoder *d, AVFrame *frame)
 {
     if (d->o.has_ascending_pts && d->codec->has_b_frames > 0 && d->n_pending > 0) {
@@ -179,9 +204,7 @@ static void time_video(struct file_decoder *d, AVFrame *frame)
     while (d->n_pending > 0 && d->pending[0] == frame->pts) {
         (void)take_pending(d);
     }
-    if (frame->decode_error_flags != 0) {
-        report(d, frame->pts, d->next_pts);
-    }
+    report_damage(d, frame);
     d->suspect_frames -= d->suspect_frames > 0;
 }
 
@@ -263,6 +286,9 @@ static int send_packet(struct file_decoder *d)
     if (d->codec == NULL && open_codec(d->stream, d->extradata.data, d->extradata.len, &d->codec,
                                        NULL) == WEIR_ENOMEM) {
         return WEIR_ENOMEM;
+    }
+    if (d->codec != NULL && d->o.only_checks) {
+        d->codec->skip_loop_filter = AVDISCARD_ALL;
     }
     report_unreadable(d);
     d->packet_pts = p->pts;

@@ -14,6 +14,7 @@ struct file_decoder_options {
     int64_t from;
     bool has_ascending_pts;          /* as in struct file_survey */
     struct file_loss_report *losses; /* may be NULL */
+    bool only_checks;                /* the pixels of its frames may be wrong, which is faster */
 };
 
 /* WEIR_ENOMEM. */

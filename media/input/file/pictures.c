@@ -85,6 +85,12 @@ static int prepare(struct pictures *p, const AVFrame **ret_picture, struct error
     return turn(p, picture, err);
 }
 
+/* The stored segments can have any length, if an earlier release has copied them. */
+static bool begins_segment(const struct pictures *p)
+{
+    return (p->next - p->first) % p->survey->segment_frames == 0;
+}
+
 static int encode_next(struct pictures *p, struct error *err)
 {
     const struct file_survey *s = p->survey;
@@ -93,12 +99,12 @@ static int encode_next(struct pictures *p, struct error *err)
     if (rc != 0) {
         return rc;
     }
-    rc = file_encoder_push(p->encoder, picture, time_of(s, p->next),
-                           p->next % s->segment_frames == 0, &p->captions, err);
+    rc = file_encoder_push(p->encoder, picture, time_of(s, p->next), begins_segment(p),
+                           &p->captions, err);
     p->is_new = false;
     p->captions.len = 0;
     p->next++;
-    if (rc == 0 && (p->next % s->segment_frames == 0 || p->next == p->end)) {
+    if (rc == 0 && (begins_segment(p) || p->next == p->end)) {
         rc = file_encoder_end_segment(p->encoder, FILE_ENCODER_NO_LIMIT, err);
     }
     return rc;
@@ -143,9 +149,13 @@ static int decode_video(struct pictures *p, struct file_demux *d, struct error *
     const struct file_survey *s = p->survey;
     int64_t begin =
         MIN(s->origin + time_of(s, p->next), s->tracks[FILE_VIDEO].last) - 2 * s->keyless_max;
-    const struct file_decoder_options options = {
-        d, FILE_VIDEO, begin > s->tracks[FILE_VIDEO].first ? begin : INT64_MIN,
-        s->has_ascending_pts, p->losses};
+    const struct file_decoder_options options = {d,
+                                                 FILE_VIDEO,
+                                                 begin > s->tracks[FILE_VIDEO].first ? begin
+                                                                                     : INT64_MIN,
+                                                 s->has_ascending_pts,
+                                                 p->losses,
+                                                 .only_checks = false};
     int rc = file_decoder_new(&options, &p->decoder);
     while (rc == 0 && (rc = file_decoder_next(p->decoder, p->decoded)) == 1) {
         rc = p->has_picture ? encode_until(p, frame_at(s, p->decoded->pts - s->origin), err) : 0;
@@ -211,14 +221,14 @@ static int encode_all(struct pictures *p, struct file_demux *d, struct error *er
     return encode_until(p, p->end, err);
 }
 
-int file_pictures_encode(struct file_demux *demux, const struct file_survey *survey, uint64_t msn,
+int file_pictures_encode(struct file_demux *demux, const struct file_survey *survey, int64_t from,
                          struct file_loss_report *losses, const struct encoder_events *events,
                          struct error *err)
 {
     struct pictures p = {.survey = survey,
                          .losses = losses,
-                         .first = (int64_t)msn * survey->segment_frames,
-                         .next = (int64_t)msn * survey->segment_frames,
+                         .first = frame_at(survey, from + survey->delay),
+                         .next = frame_at(survey, from + survey->delay),
                          .end = MAX(frame_at(survey, survey->duration), 1)};
     int rc = pictures_open(&p, events);
     if (rc == 0) {

@@ -6,8 +6,8 @@
 #include "media/input/file/losses.h"
 #include "media/worker/encoder.h"
 
-/* From the segment `msn` to the end. `demux` has just been opened. */
-int file_pictures_encode(struct file_demux *demux, const struct file_survey *survey, uint64_t msn,
+/* `from` is the end of the stored segments, in ticks. `demux` has just been opened. */
+int file_pictures_encode(struct file_demux *demux, const struct file_survey *survey, int64_t from,
                          struct file_loss_report *losses, const struct encoder_events *events,
                          struct error *err);
 

@@ -25,15 +25,27 @@ static struct bytes read_and_close(FILE *file)
     return all;
 }
 
+/* The first frame is a JOB, which must also survive reading. */
+static void assert_golden(struct bytes *out, const char *path)
+{
+    struct bytes golden = read_and_close(fopen(path, "rbe"));
+    struct wire_frame f;
+    struct file_job job;
+    assert_int_equal(out->len, golden.len);
+    assert_memory_equal(out->data, golden.data, out->len);
+    assert_int_equal(wire_next(golden.data, golden.len, &f, NULL), 1);
+    assert_int_equal(file_get_job(&f, &job), 0);
+    bytes_reset(out);
+    file_put_job(out, &job);
+    assert_int_equal(out->len, f.size);
+    assert_memory_equal(out->data, golden.data, f.size);
+    bytes_close(&golden);
+}
+
 static void wire__keeps_its_layout(void **state)
 {
-    const struct file_losses losses = {{[FILE_LOSS_AUDIO] = {300, 1000, 2500}}};
-    const struct file_job job = {5000000000, 2000, {[1] = {3, 540000}}, "360p audio", 2,
-                                 losses,     true};
-    const uint8_t cues[] = {[7] = 5, [9] = 200, 'H', 'i', 0};
+    const struct file_job job = {5000000000, 2000, {[1] = {3, 540000}}, .ladder = "360p audio"};
     const struct file_plan plan = {900000, {{"", "360p"}}};
-    struct bytes golden =
-        read_and_close(fopen(TESTS_DIR "/golden/media/convert_wire_v1.bin", "rbe"));
     struct bytes out;
     (void)state;
     bytes_init(&out, FILE_MAX);
@@ -42,16 +54,28 @@ static void wire__keeps_its_layout(void **state)
     file_put_range(&out, FILE_PIECE, &(struct file_range){7, (const uint8_t *)"abc", 3});
     file_put_plan(&out, &plan);
     file_put_refusal(&out, "empty no sound");
+    assert_golden(&out, TESTS_DIR "/golden/media/convert_wire_v1.bin");
+    bytes_close(&out);
+}
+
+static void wire__keeps_the_layout_of_contents(void **state)
+{
+    const struct file_losses losses = {{[FILE_LOSS_AUDIO] = {300, 1000, 2500}}};
+    const struct file_job job = {5000000000, 2000, {[1] = {3, 540000}}, "360p audio", 2,
+                                 losses,     true};
+    const uint8_t cues[] = {[7] = 5, [9] = 200, 'H', 'i', 0};
+    struct bytes out;
+    (void)state;
+    bytes_init(&out, FILE_MAX);
+    file_put_job(&out, &job);
     file_put_range(&out, FILE_PROBE, &(struct file_range){9, (const uint8_t *)"abc", 3});
     file_put_tags(&out, &(struct file_tags){1000000000000, "Concert"});
     file_put_audio_track(&out, &(struct file_audio_track){2, true, 6, "de", "Hall"});
     file_put_chapter(&out, &(struct file_chapter){60000, "Encore"});
     file_put_subtitles(&out, &(struct file_subtitles){"en", cues, sizeof(cues)});
     file_put_losses(&out, &losses);
-    assert_int_equal(out.len, golden.len);
-    assert_memory_equal(out.data, golden.data, out.len);
+    assert_golden(&out, TESTS_DIR "/golden/media/convert_wire_contents.bin");
     bytes_close(&out);
-    bytes_close(&golden);
 }
 
 static struct file_range read_whole(void *data, uint64_t offset)
@@ -102,6 +126,34 @@ static void lack_of_memory__neither_refuses_nor_shortens_a_file(void **state)
     assert_int_equal(input_libraries_load(NULL), 0);
     convert_with_each_failure(TESTS_DIR "/fuzz/corpus/upload_file/turned.mov", 4);
     convert_with_each_failure(TESTS_DIR "/fuzz/corpus/upload_file/ladder.mp4", 4);
+}
+
+/* 0.4 has copied some files that are now encoded, and cut them at their own key frames. */
+static void encoding__continues_where_the_stored_segments_end(void **state)
+{
+    struct bytes file =
+        read_and_close(fopen(TESTS_DIR "/fuzz/corpus/upload_file/turned.mov", "rbe"));
+    const struct file_source source = {file.len, &file, read_whole};
+    struct file_job job = {.length = file.len, .segment_ms = 500};
+    struct wire_frame f = {0};
+    struct wire_part part;
+    FILE *out = tmpfile();
+    (void)state;
+    for (unsigned i = 0; i < WIRE_RENDITIONS; i++) {
+        job.next[i] = (struct file_position){1, FILE_HZ / 5};
+    }
+    assert_non_null(out);
+    assert_int_equal(input_libraries_load(NULL), 0);
+    assert_int_equal(file_convert(&source, &job, fileno(out)), 0);
+    struct bytes frames = read_and_close(out);
+    for (size_t at = 0; f.type != WIRE_PART; at += f.size) {
+        assert_int_equal(wire_next(frames.data + at, frames.len - at, &f, NULL), 1);
+    }
+    assert_int_equal(wire_get_part(&f, &part), 0);
+    assert_int_equal(part.msn, 1);
+    assert_int_equal(part.start, FILE_HZ / 5);
+    bytes_close(&frames);
+    bytes_close(&file);
 }
 
 struct switch_of_track {
@@ -170,6 +222,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(wire__keeps_its_layout),
+        cmocka_unit_test(wire__keeps_the_layout_of_contents),
+        cmocka_unit_test(encoding__continues_where_the_stored_segments_end),
         cmocka_unit_test(disabled_tracks__are_left_out_unlike_those_that_are_no_default),
         cmocka_unit_test(lack_of_memory__neither_refuses_nor_shortens_a_file),
     };

@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include "converted.h"
+#include "media/input/file/metadata.h"
 #include "media/input/file/probe.h"
 
 #define LOST(kind) (1U << FILE_LOSS_##kind)
@@ -79,6 +80,17 @@ static void to_bitmaps(struct bytes *file)
     memcpy(codec, "S_HDMV/PGS", 11);
 }
 
+/* Keeps the headers of the first key frame, so that only a decoder notices. */
+static void damage_slice(struct bytes *file)
+{
+    uint8_t *nal = file->data + box_at(file, "mdat") + 8;
+    while ((nal[4] & 0x1f) != 5) {
+        nal += 4 + AV_RB32(nal);
+    }
+    const size_t half = AV_RB32(nal) / 2;
+    memset(nal + 4 + half, 0, half);
+}
+
 /* --- Layouts --- */
 
 #define WHOLE "film 4 0" X264 "whole.mp4;"
@@ -109,6 +121,11 @@ static struct layout layouts[] = {
      .lacks_audio = true},
     {"talk.wav", .command = SHORT "-metadata date=2001-09-09", .lacks_video = true,
      .texts = "tags 1000036800 \n"},
+    {"western.avi", .command = SHORT "-metadata 'title=Gr\374\337e aus K\366ln'",
+     .texts = "tags 0 Grüße aus Köln\n"},
+    {"cyrillic.wav",
+     .command = SHORT "-metadata \"title=$(echo Новый год | iconv -f utf-8 -t cp1251)\"",
+     .lacks_video = true, .texts = "tags 0 Новый год\n"},
     {"piped.wav", .command = SHORT "-f wav - >", .lacks_video = true},
     {"concert.flac", .command = SHORT "-vn -metadata date=2001-09-09T03:46:40+0200",
      .lacks_video = true, .texts = "tags 1000000000 \n"},
@@ -269,6 +286,21 @@ static void other_codec_on_the_same_pid__is_kept_or_reported(void **state)
                 4000 - 40 * play("out.mp4", true, false).n_frames, 400);
 }
 
+static void damage_inside_a_frame__is_reported_until_the_next_key_frame(void **state)
+{
+    static const char *const copied_and_encoded[] = {"yuv420p", "yuv444p"};
+    (void)state;
+    for (unsigned i = 0; i < 2; i++) {
+        shell(SHORT X264 "-an -vf noise=alls=30 -pix_fmt %s slice.mp4", copied_and_encoded[i]);
+        struct bytes file = file_bytes("slice.mp4");
+        damage_slice(&file);
+        file_write("slice.mp4", &file);
+        bytes_close(&file);
+        const struct file_losses lost = convert("slice.mp4", 0, true).losses;
+        assert_near(copied_and_encoded[i], lost.of[FILE_LOSS_VIDEO].amount, 1000, SYNC_MS);
+    }
+}
+
 static void other_files__are_refused_by_their_first_bytes(void **state)
 {
     static const struct {
@@ -299,17 +331,19 @@ int main(int argc, char **argv)
 {
     enum { N_LAYOUTS = sizeof(layouts) / sizeof(layouts[0]) };
     char folder[] = "/tmp/weir-layouts-XXXXXX";
-    struct CMUnitTest tests[N_LAYOUTS + 2] = {
+    struct CMUnitTest tests[N_LAYOUTS + 3] = {
+        cmocka_unit_test(damage_inside_a_frame__is_reported_until_the_next_key_frame),
         cmocka_unit_test(other_codec_on_the_same_pid__is_kept_or_reported),
         cmocka_unit_test(other_files__are_refused_by_their_first_bytes)};
     for (size_t i = 0; i < N_LAYOUTS; i++) {
-        tests[i + 2] = (struct CMUnitTest){.name = layouts[i].name,
+        tests[i + 3] = (struct CMUnitTest){.name = layouts[i].name,
                                            .test_func = layout__keeps_what_ffmpeg_plays,
                                            .initial_state = &layouts[i]};
     }
     if (mkdtemp(folder) == NULL || chdir(folder) != 0 || input_libraries_load(NULL) != 0) {
         return 1;
     }
+    file_metadata_load_code_pages();
     cmocka_set_test_filter(argc > 1 ? argv[1] : "*");
     int n_failed = cmocka_run_group_tests(tests, NULL, NULL);
     if (n_failed == 0) {
