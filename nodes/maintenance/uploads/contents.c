@@ -1,9 +1,11 @@
 #include "nodes/maintenance/uploads/contents.h"
 
 #include <assert.h>
+#include <inttypes.h>
 #include <string.h>
 #include <sys/param.h>
 
+#include "base/logging.h"
 #include "base/text/utf8.h"
 #include "nodes/maintenance/uploads/conversion.h"
 #include "nodes/site/budget/storage.h"
@@ -230,6 +232,9 @@ void contents_complete_end(struct task *t, Weir__UploadEnd *m)
     struct contents *c = conversion_contents(t);
     struct file_losses losses = c->losses;
     if (!can_store(t)) {
+        if (list_losses(c, &losses) > 0) {
+            log_warn("upload_incomplete", "channel=%s upload=%016" PRIx64, t->channel, t->id);
+        }
         return;
     }
     losses.of[FILE_LOSS_SUBTITLE_TRACKS].amount += c->n_dropped_subtitles;
