@@ -184,6 +184,45 @@ static void file_segments__fit_their_limit_and_keep_frames_times_and_captions(vo
     assert_true(p.b_frames > GOP);
 }
 
+/* Encodes a segment twice, because no frame fits its limit. */
+static void encode_interlaced(int width, int height, enum AVPixelFormat format)
+{
+    const struct codec_video size = {.display_width = (uint32_t)width, .height = (uint32_t)height};
+    const struct file_encoder_options options = {36, 30, file_encoder_delay(FRAME_TICKS)};
+    struct player p = {0};
+    const struct encoder_events events = {.data = &p, .frame = on_frame};
+    struct file_encoder *e = NULL;
+    AVFrame *f = dark_frame(width, height, format), *progressive = av_frame_alloc();
+    assert_int_equal(file_encoder_new(&size, &options, &events, &e), 0);
+    assert_int_equal(file_encoder_push(e, f, 0, true, NULL, NULL), 0);
+    ffmpeg_set_interlaced(f, true);
+    const AVFrame *second = f;
+    if (deinterlace_applies(f)) {
+        assert_int_equal(deinterlace(f, f, progressive), 0);
+        second = progressive;
+    }
+    assert_int_equal(file_encoder_push(e, second, FRAME_TICKS, false, NULL, NULL), 0);
+    assert_int_equal(file_encoder_end_segment(e, 1, NULL), 0);
+    file_encoder_free(e);
+    player_end(&p, 2);
+    av_frame_free(&f);
+    av_frame_free(&progressive);
+}
+
+static void file_segments__take_odd_sizes_and_formats(void **state)
+{
+    static const int sizes[][2] = {{1, 1}, {3, 9}, {201, 5}, {39, 77}, {66, 38}};
+    static const enum AVPixelFormat formats[] = {
+        AV_PIX_FMT_YUV420P, AV_PIX_FMT_YUV410P, AV_PIX_FMT_YUVJ422P, AV_PIX_FMT_GRAY16,
+        AV_PIX_FMT_PAL8,    AV_PIX_FMT_RGB555,  AV_PIX_FMT_BGR24,    AV_PIX_FMT_YUVA420P};
+    (void)state;
+    for (size_t i = 0; i < sizeof(sizes) / sizeof(sizes[0]); i++) {
+        for (size_t k = 0; k < sizeof(formats) / sizeof(formats[0]); k++) {
+            encode_interlaced(sizes[i][0], sizes[i][1], formats[k]);
+        }
+    }
+}
+
 /* --- Filters --- */
 
 /* A bilinear filter keeps three quarters of this contrast. NV12 is the input of hardware. */
@@ -242,6 +281,7 @@ int main(void)
         cmocka_unit_test(live_rate__follows_the_content_up_to_the_cap),
         cmocka_unit_test(live_presets__share_their_parameter_sets_and_add_no_delay),
         cmocka_unit_test(file_segments__fit_their_limit_and_keep_frames_times_and_captions),
+        cmocka_unit_test(file_segments__take_odd_sizes_and_formats),
         cmocka_unit_test(scaler__keeps_the_contrast_of_fine_stripes),
         cmocka_unit_test(deinterlacer__keeps_still_lines_and_removes_combing),
     };
