@@ -4,10 +4,17 @@
 #include <stdlib.h>
 #include <zimg.h>
 
-#define PLANES    3
-#define LOBES     4
-#define ALIGNMENT 32 /* of zimg's buffers, without AVX-512 */
-#define SIDE_MIN  32 /* the filter must fit into the frame */
+#define PLANES   3
+#define LOBES    4
+#define SIDE_MIN 32 /* the filter must fit into the frame */
+
+/* Of zimg's buffers. FFmpeg guarantees no more on ARM64, and a stricter test would send some frames
+ * of a stream to swscale, whose result differs. */
+#ifdef __aarch64__
+#define ALIGNMENT 16
+#else
+#define ALIGNMENT 32 /* without AVX-512 */
+#endif
 
 void lanczos_close(struct lanczos *l)
 {

@@ -247,6 +247,20 @@ static void scaler__keeps_the_contrast_of_fine_stripes(void **state)
     }
 }
 
+static void scaler__uses_one_filter_wherever_frames_are_allocated(void **state)
+{
+    AVFrame *frames[16];
+    const int n = sizeof(frames) / sizeof(frames[0]);
+    (void)state;
+    for (int i = 0; i < n; i++) {
+        frames[i] = dark_frame(WIDTH + 2 * i, HEIGHT, AV_PIX_FMT_YUV420P);
+        assert_true(i == 0 || lanczos_applies(frames[i], frames[0]));
+    }
+    for (int i = 0; i < n; i++) {
+        av_frame_free(&frames[i]);
+    }
+}
+
 /* Lines 10 and 21 are still. A bar appears in the second field, which is the top one. */
 static void deinterlacer__keeps_still_lines_and_removes_combing(void **state)
 {
@@ -283,6 +297,7 @@ int main(void)
         cmocka_unit_test(file_segments__fit_their_limit_and_keep_frames_times_and_captions),
         cmocka_unit_test(file_segments__take_odd_sizes_and_formats),
         cmocka_unit_test(scaler__keeps_the_contrast_of_fine_stripes),
+        cmocka_unit_test(scaler__uses_one_filter_wherever_frames_are_allocated),
         cmocka_unit_test(deinterlacer__keeps_still_lines_and_removes_combing),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
