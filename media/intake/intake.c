@@ -14,12 +14,14 @@
 #include "media/intake/still.h"
 #include "media/intake/timeline.h"
 #include "media/intake/tracks.h"
+#include "media/package/packager.h"
 
 #define UNIT_MAX     (RTMP_MESSAGE_MAX + (64u << 10))
 #define HELD_MAX     (64u << 10) /* units waiting for their picture */
 #define LAG_MAX      5000        /* ms: limit for the usual delay between the tracks */
 #define LAG_DECAY    64          /* packets until a smaller lag applies */
 #define MARGIN_MS    100         /* filling ends this much before real packets are expected */
+#define LATE_MS      500         /* a first keyframe within this time is an ordinary start */
 #define TICKS_PER_MS (TIMELINE_HZ / 1000)
 #define NONE         INT64_MIN
 
@@ -251,21 +253,34 @@ static void fill_stills(struct intake *in, int64_t now)
     emit_early_audio(in, INT64_MAX);
 }
 
-/* A stream that was joined between two keyframes begins at the next one instead. Repeats would
- * give its playlist a target duration that its keyframe interval can't keep. */
+/* Repeats the first keyframe for the audio before it, as a lead-in (packager.h). A stream that was
+ * joined between two keyframes begins at the next one instead. */
 static void fill_start(struct intake *in, const struct wire_video *key)
 {
-    if (in->video.was_joined_late || nal_is_open_key(in->video.avc.id, key->data, key->len)) {
+    const struct video *v = &in->video;
+    const int64_t key_ms = key->dts / TICKS_PER_MS;
+    const int64_t from_ms = early_audio_start_ms(&in->audio.early, key_ms);
+    if (MAX(key_ms, in->timeline.audio.out_ms) - from_ms <= LATE_MS || v->was_joined_late) {
+        emit_early_audio(in, INT64_MAX); /* in the order of arrival */
         return;
     }
-    struct wire_track out = {.type = WIRE_VIDEO, .video = *key, .fills = true};
-    int64_t key_ms = key->dts / TICKS_PER_MS;
-    for (int64_t ms = early_audio_start_ms(&in->audio.early, key_ms);
-         ms + INTAKE_FILL_MS / 2 < key_ms && fill_budget_left(&in->budget); ms += INTAKE_FILL_MS) {
+    if (key_ms - from_ms <= LATE_MS || in->tracks != NULL ||
+        nal_is_open_key(v->avc.id, key->data, key->len)) {
+        return;
+    }
+    const struct wire_track config = {.type = WIRE_VIDEO_CONFIG,
+                                      .config = v->avc.config,
+                                      .config_len = v->avc.config_len,
+                                      .fills = true};
+    struct wire_track repeat = {.type = WIRE_VIDEO, .video = *key, .fills = true};
+    const int64_t ticks = key->dts - from_ms * TICKS_PER_MS;
+    const int64_t n = howmany(ticks, PACKAGER_LEAD_IN_TICKS);
+    for (int64_t left = n; left > 0 && fill_budget_left(&in->budget); left--) {
         fill_budget_spend(&in->budget, key->len);
-        emit_early_audio(in, ms);
-        out.video.dts = ms * TICKS_PER_MS;
-        in->events.track(in->events.data, &out);
+        repeat.video.dts = key->dts - ticks * left / n;
+        emit_early_audio(in, repeat.video.dts / TICKS_PER_MS);
+        in->events.track(in->events.data, &repeat);
+        in->events.track(in->events.data, &config);
     }
 }
 
@@ -492,7 +507,7 @@ static bool emit_picture(struct intake *in, const struct wire_video *frame, int6
     if (!freeze_see(&v->freeze, &out)) {
         return false;
     }
-    if (v->source == SOURCE_NONE && in->tracks == NULL) {
+    if (v->source == SOURCE_NONE) {
         fill_start(in, &out);
     }
     v->source = SOURCE_CAMERA;

@@ -38,6 +38,7 @@ struct packager {
     int64_t next_sound; /* samples; end of the track, -1: no sound yet */
     bool silenced;      /* a pause was filled up to there */
     bool dependent;     /* the segment started without a key frame */
+    bool is_lead_in;    /* the segment has one frame, which is marked so */
     struct pending video, audio;
 };
 
@@ -301,7 +302,7 @@ static int split_last(struct packager *p)
 
 static int close_segment(struct packager *p, int64_t end)
 {
-    if (p->target_ms == 0) {
+    if (p->target_ms == 0 && !p->is_lead_in) {
         decide_target(p, end);
     }
     int rc = close_elapsed(p, end, false);
@@ -345,6 +346,7 @@ int packager_video_config(struct packager *p, const uint8_t *config, size_t len,
     }
     p->next_avc = avc;
     p->video_changed = !p->has_video || !codec_video_equal(&avc, &p->avc);
+    p->is_lead_in = p->started && !p->dependent && p->last_dts == p->segment_start;
     return 0;
 }
 
@@ -420,6 +422,16 @@ static int on_other_frame(struct packager *p, const struct wire_video *frame)
     return rc;
 }
 
+/* Leaves the state of a replacement that starts with the next frame. */
+static void forget_lead_in(struct packager *p)
+{
+    p->is_lead_in = false;
+    p->options.gop_ticks = p->gop_ticks;
+    p->gop_ticks = p->gop_before = 0;
+    p->frame_ticks = FRAME_TICKS_DEFAULT;
+    p->step_ticks = 0;
+}
+
 static int on_key_frame(struct packager *p, const struct wire_video *frame)
 {
     int64_t due = p->segment_start + p->options.segment_ticks - PACKAGER_SLACK_TICKS;
@@ -427,10 +439,13 @@ static int on_key_frame(struct packager *p, const struct wire_video *frame)
     p->gop_ticks = (uint32_t)(frame->dts - p->last_key);
     p->last_key = frame->dts;
     due = frame->dts + gop_expected(p) > segment_limit(p) ? frame->dts : due;
-    if (frame->dts < due && !p->video_changed && !p->audio_changed) {
+    if (frame->dts < due && !p->is_lead_in && !p->video_changed && !p->audio_changed) {
         return close_at_frame(p, frame->dts);
     }
     int rc = close_segment(p, frame->dts);
+    if (p->is_lead_in) {
+        forget_lead_in(p);
+    }
     begin_segment(p, frame);
     return rc;
 }
@@ -460,6 +475,8 @@ static int take_step(struct packager *p, const struct wire_video *frame, struct 
     }
     p->keyless_ticks += pause ? p->frame_ticks : step;
     p->frame_ticks = pause ? p->frame_ticks : (uint32_t)step;
+    p->is_lead_in = p->is_lead_in && frame->key && step <= PACKAGER_LEAD_IN_TICKS &&
+                    !p->video_changed && !p->audio_changed;
     rc = frame->key ? on_key_frame(p, frame) : on_other_frame(p, frame);
     return rc < 0 ? error_set(err, rc, "part %llu.%u", (unsigned long long)p->msn, p->part) : 0;
 }
@@ -521,7 +538,7 @@ int packager_finish(struct packager *p, struct error *err)
     if (!p->started) {
         return 0;
     }
-    p->started = false;
+    p->started = p->is_lead_in = false;
     /* Players wait for the sound of a long last picture. */
     int64_t end = p->last_dts +
                   (p->frame_ticks < LAST_FRAME_TICKS_MAX ? p->frame_ticks : LAST_FRAME_TICKS_MAX);

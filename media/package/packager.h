@@ -11,6 +11,10 @@
  * more. They end at an earlier key frame when the next one is likely to come too late, and between
  * key frames when it does. The segment after that can be played only behind its predecessor.
  *
+ * Lead-in: keyframes that only cover the audio before a late first keyframe. Each is followed by the
+ * unchanged video configuration, a mark that survives a replay and that workers of 0.4 ignore. Each
+ * becomes a segment that fits any target duration. None counts as the first segment or as a GOP.
+ *
  * Part: ends at a video frame, after an even share of the segment (part_length.h). Beside workers
  * of 0.4, it ends at the last frame that keeps it within part_ticks. When that would be below 85 %
  * of part_ticks (few frames a second) it ends after exactly part_ticks, in the middle of a frame.
@@ -25,8 +29,9 @@
 #include "media/worker_wire.h"
 
 #define PACKAGER_SLACK_TICKS   (CMAF_VIDEO_HZ / 20)
-#define PACKAGER_SEGMENT_MAX_S 20 /* of the first one, without pauses */
-#define PACKAGER_KEYLESS_MAX_S 70 /* between key frames, without pauses */
+#define PACKAGER_LEAD_IN_TICKS CMAF_VIDEO_HZ /* the longest frame of a lead-in */
+#define PACKAGER_SEGMENT_MAX_S 20            /* of the first one, without pauses */
+#define PACKAGER_KEYLESS_MAX_S 70            /* between key frames, without pauses */
 #define PACKAGER_PAUSE_MAX_S   55
 
 struct packager;

@@ -123,6 +123,9 @@ static void measure(struct ladder *l, const struct item *item)
         .frame_rate_milli = (uint32_t)(l->frames * 1000 * CMAF_VIDEO_HZ / l->ticks),
         .sound_bps = (uint32_t)(l->sound_bytes * 8 * CMAF_VIDEO_HZ / l->ticks),
         .target_ms = p->part.target_ms};
+    if (p->part.last && p->part.target_ms == 0) { /* a lead-in has another frame rate */
+        l->ticks = l->frames = l->sound_bytes = 0;
+    }
 }
 
 /* --- The ladder's thread: items --- */

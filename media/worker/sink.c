@@ -172,13 +172,19 @@ static bool sink_has_changed(const struct sink *s, uint32_t bps, uint32_t rate)
            (s->bps == 0 && needed < r->bandwidth / 2);
 }
 
+/* At the end of a segment: all others have been sent by then. */
+static bool holds_lead_in(const struct sink *s)
+{
+    return s->held.len > 0;
+}
+
 /* Schedules a new description, with the next segment, when the last one is far from the measured
  * values. */
 static void sink_end_segment(struct sink *s)
 {
     uint32_t bps = bits_per_second(s->segment_bytes, s->segment_ticks);
     uint32_t rate = frames_per_1000_s(s);
-    if (s->segment_ticks >= MEASURED_TICKS_MIN && !s->was_thin) {
+    if (s->segment_ticks >= MEASURED_TICKS_MIN && !s->was_thin && !holds_lead_in(s)) {
         bool again = s->described && sink_has_changed(s, bps, rate);
         s->bps = bps;
         s->frame_rate_milli = rate > 0 ? rate : s->frame_rate_milli;
@@ -191,7 +197,7 @@ static void sink_end_segment(struct sink *s)
 }
 
 /* Sends the description, based on the last complete segment, else on the open one. */
-static int sink_describe(struct sink *s, const struct wire_part *next, uint32_t target_ms)
+static int sink_describe(struct sink *s, uint64_t first_msn, uint32_t target_ms)
 {
     struct wire_rendition *r = &s->rendition;
     uint32_t bps = s->bps != 0 ? s->bps : bits_per_second(s->segment_bytes, s->segment_ticks);
@@ -200,7 +206,7 @@ static int sink_describe(struct sink *s, const struct wire_part *next, uint32_t 
     r->target_duration_ms = target_ms != 0 ? target_ms : r->target_duration_ms;
     r->frame_rate_milli = s->frame_rate_milli != 0 ? s->frame_rate_milli : frames_per_1000_s(s);
     r->frame_rate_milli = s->thin ? 0 : r->frame_rate_milli;
-    r->first_msn = next->msn;
+    r->first_msn = first_msn;
     r->paused = s->state == SINK_PAUSED;
     r->init = s->init.data;
     r->init_len = s->init.len;
@@ -230,7 +236,7 @@ int sink_pause(struct sink *s, uint32_t bps, uint32_t frame_rate_milli, uint32_t
     s->msn_offset = 0;
     s->bps = bps;
     s->frame_rate_milli = frame_rate_milli;
-    return sink_describe(s, &(struct wire_part){.msn = s->resume_msn}, target_ms);
+    return sink_describe(s, s->resume_msn, target_ms);
 }
 
 void sink_resume(struct sink *s)
@@ -244,14 +250,17 @@ void sink_resume(struct sink *s)
 static int sink_send(struct sink *s, const struct wire_part *part, const struct packager_part *cut)
 {
     bool hold = !s->known && s->outlet->start.target_duration_ms == 0;
+    if (s->held.len == 0) {
+        s->held_msn = part->msn;
+    }
     wire_put_part(&s->held, part);
-    if (hold && !part->last) {
+    if (hold && (!part->last || cut->target_ms == 0)) {
         return bytes_error(&s->held);
     }
     if (part->rendition == 0) {
         wire_put_due(&s->held, cut->next_due);
     }
-    int rc = s->described ? 0 : sink_describe(s, part, cut->target_ms);
+    int rc = s->described ? 0 : sink_describe(s, s->held_msn, cut->target_ms);
     if (rc == 0) {
         rc = bytes_error(&s->held) != 0 ? bytes_error(&s->held)
                                         : outlet_write(s->outlet, s->held.data, s->held.len);
@@ -316,7 +325,7 @@ static int sink_bytes(struct sink *s, const struct packager_part *part, const st
     if (part->last) {
         sink_end_segment(s);
     }
-    if (part->last && !skips && s->state == SINK_PAUSING) {
+    if (part->last && !skips && s->state == SINK_PAUSING && !holds_lead_in(s)) {
         s->state = SINK_STOPPED;
         s->resume_msn = MAX(part->msn, out.msn) + 1;
     }

@@ -1,8 +1,8 @@
 /* Output of one rendition: its descriptions and parts as frames for the transcode role.
  *
  * The first segment of a broadcast is held back until it is complete: its target duration and
- * bandwidth are unknown before, and no player could start. Parts that another worker has committed
- * are left out. One thread at a time. */
+ * bandwidth are unknown before, and no player could start. So is a lead-in before it. Parts that
+ * another worker has committed are left out. One thread at a time. */
 #ifndef MEDIA_WORKER_SINK_H
 #define MEDIA_WORKER_SINK_H
 
@@ -28,8 +28,9 @@ struct sink {
     bool thin, was_thin;    /* now; in the open segment */
     struct wire_rendition rendition;
     struct bytes init, fragment, ranges, held;
-    bool described; /* the last RENDITION sent is still correct */
-    bool known;     /* one was sent */
+    uint64_t held_msn; /* of the first part in `held` */
+    bool described;    /* the last RENDITION sent is still correct */
+    bool known;        /* one was sent */
     /* Above 0 for encoded video, whose bitrate varies below the cap for this frame rate. The sink
      * then declares the cap, and measures only the audio. */
     uint32_t cap_fps;
