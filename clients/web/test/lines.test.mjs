@@ -1,4 +1,4 @@
-// The controller on 3,230 simulated lines.
+// The controller on 5,100 simulated lines.
 import { testLines } from './sim/suite.mjs';
 
-testLines(95);
+testLines(150);
