@@ -84,7 +84,8 @@ export class Site {
     );
     const sender = sendFilm(source.path, rtmp, this.speed);
     await offers(this.node, name, ['source', ...namesOf(CPU_LADDER)]);
-    const other = start('ffmpeg', [...input, source.path, ...outputs]);
+    // The worker encodes at a low priority, and would step down when ffmpeg displaces it.
+    const other = start('nice', ['-n', '19', 'ffmpeg', ...input, source.path, ...outputs]);
     const pids = [workerOf(this.cluster, name)?.pid, other.pid];
     const [weir, peer] = await Promise.all(pids.map((pid) => this.coresOf(pid)));
     sender.kill();
