@@ -140,6 +140,7 @@ struct cut {
 struct summary {
     struct described described[2][8];
     unsigned n_described[2];
+    uint32_t source_bandwidth;
     struct cut cuts[2][512];
     unsigned renditions, parts[2], thumbnails, chunks, ends, errors;
     struct wire_position next[2];
@@ -164,10 +165,28 @@ static void take_part(struct summary *s, const struct wire_frame *f)
     bytes_put(&s->media[p.rendition], p.data, p.len);
 }
 
+/* The generated sources have constant quality, so the worker corrects their bandwidth. */
+static bool only_corrects_bandwidth(const struct summary *s, const struct wire_rendition *r)
+{
+    if (r->rendition != 0 || s->n_described[0] == 0) {
+        return false;
+    }
+    const struct described *last = &s->described[0][s->n_described[0] - 1];
+    return r->bandwidth != s->source_bandwidth && !r->discontinuity && r->width == last->width &&
+           r->height == last->height && r->target_duration_ms == last->target_ms;
+}
+
 static void take_rendition(struct summary *s, const struct wire_frame *f)
 {
     struct wire_rendition r;
     assert_int_equal(wire_get_rendition(f, &r), 0);
+    const bool is_correction = only_corrects_bandwidth(s, &r);
+    if (r.rendition == 0) {
+        s->source_bandwidth = r.bandwidth;
+    }
+    if (is_correction) {
+        return;
+    }
     assert_true(s->n_described[r.rendition] < 8);
     s->described[r.rendition][s->n_described[r.rendition]++] =
         (struct described){r.first_msn, r.width, r.height, r.target_duration_ms, r.discontinuity};
