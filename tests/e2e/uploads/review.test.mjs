@@ -50,7 +50,10 @@ test('the owner downloads the original, chooses a track, accepts, and sets a dat
   await page.getByText('Jul 31, 1965').waitFor();
 
   await page.use('Other audio track');
-  await page.getByRole('dialog').getByRole('combobox').selectOption({ label: '2 · Deutsch · mono' });
+  await page
+    .getByRole('dialog')
+    .getByRole('combobox')
+    .selectOption({ label: '2 · Deutsch · mono' });
   await inspect(page, 'track-390');
   await page.use('Convert again');
   await page.getByRole('link', { name: 'Concert (2)' }).waitFor({ timeout: CONVERSION_MS });

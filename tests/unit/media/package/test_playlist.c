@@ -107,11 +107,11 @@ static void master__lists_variants_with_their_attributes(void **state)
 {
     (void)state;
     static const struct playlist_variant variants[] = {
-        {"source.m3u8", "avc1.64001f,mp4a.40.2", 3200000, 0, 1280, 720, 29970, PLAYLIST_VARIANT, 0,
+        {"source.m3u8", "avc1.64001f,mp4a.40.2", 3200000, 0, 0, 1280, 720, 29970, PLAYLIST_VARIANT,
+         0, NULL, NULL},
+        {"360p.m3u8", "avc1.64001e,mp4a.40.2", 900000, 0, 0, 640, 360, 30000, PLAYLIST_VARIANT, 0,
          NULL, NULL},
-        {"360p.m3u8", "avc1.64001e,mp4a.40.2", 900000, 0, 640, 360, 30000, PLAYLIST_VARIANT, 0,
-         NULL, NULL},
-        {"audio.m3u8", "mp4a.40.2", 160000, 0, 0, 0, 0, PLAYLIST_VARIANT, 0, NULL, NULL},
+        {"audio.m3u8", "mp4a.40.2", 160000, 0, 0, 0, 0, 0, PLAYLIST_VARIANT, 0, NULL, NULL},
     };
     struct bytes out;
     bytes_init(&out, 4096);
@@ -286,7 +286,7 @@ static void render__refuses_text_that_breaks_out_of_its_attribute(void **state)
     struct bytes out;
     bytes_init(&out, 4096);
     static const struct playlist_variant bad[] = {
-        {"a.m3u8", "x\"\n#EXT", 1, 0, 0, 0, 0, PLAYLIST_VARIANT, 0, NULL, NULL}};
+        {"a.m3u8", "x\"\n#EXT", 1, 0, 0, 0, 0, 0, PLAYLIST_VARIANT, 0, NULL, NULL}};
     assert_int_equal(playlist_render_variants(bad, 1, true, &out), WEIR_EINVAL);
     live.media_prefix = "a b/";
     assert_int_equal(playlist_render_media(&live, &out), WEIR_EINVAL);
