@@ -154,7 +154,7 @@ static int shrink(struct file_encoder *f, size_t limit_bytes, struct error *err)
         rc = error_set(err, WEIR_EPROTO, "a second encoding of a segment has lost frames");
     }
     if (len >= limit_bytes) {
-        FFSWAP(struct segment, first, f->segment); /* the loss of quality would be in vain */
+        FFSWAP(struct segment, first, f->segment); /* keep the better quality */
     }
     segment_close(&first);
     return rc;
