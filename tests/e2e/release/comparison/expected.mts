@@ -46,8 +46,9 @@ export const INTENDED: Listed[] = [
     /kafka ApiVersions \d \.api_keys\[\]\.max_version/,
   ],
   [
-    '0.4 gave a clip the bitrates of its broadcast, and a small source those of a rendition.',
-    /GET \/hls\/.*\.m3u8 .*: (lacks|adds) "#EXT-X-STREAM-INF:BANDWIDTH=/,
+    '0.4 gave a clip the average bitrate of its broadcast.',
+    /^stored: GET .*\/clip-\w+\/master\.m3u8 .*: lacks .*=46996,.*AVERAGE-BANDWIDTH=44449,/,
+    /^stored: GET .*\/clip-\w+\/master\.m3u8 .*: adds .*=46996,.*AVERAGE-BANDWIDTH=44989,/,
   ],
   [
     'A records-only cluster now knows its backups.',
