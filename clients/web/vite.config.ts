@@ -15,9 +15,15 @@ const emoji = {
   },
 };
 
+// Size checks find the player by its name, which a small chunk that is joined to it would replace.
+function chunkFileNames({ moduleIds }: { moduleIds: string[] }) {
+  const isPlayer = moduleIds.some((id) => id.includes('/node_modules/hls.js/'));
+  return `assets/${isPlayer ? 'stage' : '[name]'}-[hash].js`;
+}
+
 export default defineConfig({
   plugins: [emoji, texts],
-  build: { target: 'es2020', chunkSizeWarningLimit: 700, modulePreload: { polyfill: false }, rollupOptions: { output: { experimentalMinChunkSize: 1200 } } },
+  build: { target: 'es2020', chunkSizeWarningLimit: 700, modulePreload: { polyfill: false }, rollupOptions: { output: { experimentalMinChunkSize: 1200, chunkFileNames } } },
   esbuild: { jsx: 'automatic', jsxImportSource: 'preact' },
   server: {
     proxy: { '/api': node, '/hls': node, '/chat': { target: node, ws: true } },
