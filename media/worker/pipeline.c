@@ -14,6 +14,10 @@ static void encode_step(void *data, unsigned i)
 static int on_picture(void *data, const struct AVFrame *picture, struct error *err)
 {
     struct pipeline *p = data;
+    int rc = p->observer != NULL ? p->observer(p->observer_data, picture, err) : 0;
+    if (rc != 0) {
+        return rc;
+    }
     p->picture = picture;
     crew_run(&p->crew, p->n_rungs);
     for (unsigned i = 0; i < p->n_rungs; i++) {

@@ -18,6 +18,8 @@ struct pipeline {
     int64_t idle_us; /* of its thread since the last frame; the owner adds to it */
     struct crew crew;
     const struct AVFrame *picture; /* that the crew encodes */
+    decoder_cb observer;           /* gets each frame before the rungs; the owner may set it */
+    void *observer_data;
     unsigned n_rungs;
     struct pipeline_step {
         struct rung *rung;

@@ -1,4 +1,5 @@
 #include <assert.h>
+#include <stdio.h>
 
 #include "base/backoff.h"
 #include "views/ladder/priv.h"
@@ -78,8 +79,9 @@ int ladder_fold_task(struct lifecycle_fold *f, const Weir__TaskStep *m)
         return VERDICT_FENCED;
     }
     if (m->step == TASK_DONE || m->step == TASK_REFUSED) {
-        r.ladder.ending = LADDER_PUBLISHED;
-        return end_task(f, &r, false);
+        const bool has_failed = ladder_count_failed(task->subject) > 0;
+        r.ladder.ending = has_failed ? LADDER_FAILED : LADDER_PUBLISHED;
+        return end_task(f, &r, has_failed);
     }
     if (m->step == TASK_CLAIM) {
         r.ladder.fence = task->epoch;
@@ -304,11 +306,28 @@ static int remove_unfinished(struct lifecycle_fold *f, struct recording *r)
     r->ladder.unfinished = 0;
     r->ladder.on_disks &= ~(1U << id);
     note_change(f, r);
+    rc = view_set(r->txn, KEY(recording_incomplete, r->channel, r->id, id), false);
+    if (rc != 0) {
+        return rc;
+    }
     rc = view_delete_all(r->txn, KEY(broadcast_inits, r->channel, r->id, id));
     return rc == 0 ? view_delete(r->txn, KEY(broadcast_renditions, r->channel, r->id, id)) : rc;
 }
 
-static int give_up(struct lifecycle_fold *f, struct recording *r, enum ladder_ending how)
+static int skip_quality(const struct lifecycle_fold *f, struct recording *r, const Weir__Task *task)
+{
+    char subject[16];
+    Weir__Task next = *task;
+    (void)snprintf(subject, sizeof(subject), "%u", ladder_count_failed(task->subject) + 1);
+    next.subject = subject;
+    next.failures = 0;
+    r->ladder.fence = f->record->offset; /* a repeated record must not skip another one */
+    int rc = task_put(f->txn, TASK_LADDER, &next);
+    return rc == 0 ? save(r) : rc;
+}
+
+static int give_up(struct lifecycle_fold *f, struct recording *r, const Weir__Task *task,
+                   enum ladder_ending how)
 {
     const bool has_begun = r->ladder.unfinished != 0;
     int rc = has_begun ? remove_unfinished(f, r) : 0;
@@ -318,8 +337,20 @@ static int give_up(struct lifecycle_fold *f, struct recording *r, enum ladder_en
     if (r->ladder.unfinished != 0) {
         return save(r);
     }
+    if (how == LADDER_FAILED) {
+        return skip_quality(f, r, task);
+    }
     r->ladder.ending = how;
-    return end_task(f, r, has_begun || how == LADDER_FAILED);
+    return end_task(f, r, has_begun || ladder_count_failed(task->subject) > 0);
+}
+
+static int mark_incomplete(const struct recording *r)
+{
+    const uint32_t id = r->ladder.unfinished;
+    if (id == 0) {
+        return VERDICT_ORDER;
+    }
+    return view_set(r->txn, KEY(recording_incomplete, r->channel, r->id, id), true);
 }
 
 static int lose(struct lifecycle_fold *f, struct recording *r, uint32_t id)
@@ -361,5 +392,8 @@ int ladder_fold_end(struct lifecycle_fold *f, const Weir__LadderEnd *m)
     if (rc != VERDICT_OK) {
         return rc;
     }
-    return m->how == LADDER_PUBLISHED ? publish(f, &r) : give_up(f, &r, m->how);
+    if (m->how == LADDER_DAMAGED) {
+        return mark_incomplete(&r);
+    }
+    return m->how == LADDER_PUBLISHED ? publish(f, &r) : give_up(f, &r, task, m->how);
 }

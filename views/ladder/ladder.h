@@ -18,8 +18,9 @@
 enum ladder_ending {
     LADDER_PUBLISHED,
     LADDER_NO_ROOM,
-    LADDER_FAILED,
-    LADDER_LOST, /* a restore lacks its files */
+    LADDER_FAILED,  /* the task continues with the next quality */
+    LADDER_LOST,    /* a restore lacks its files */
+    LADDER_DAMAGED, /* the unfinished one lacks frames that can't be decoded, and continues */
     LADDER_ENDINGS
 };
 
@@ -40,6 +41,11 @@ struct ladder_name ladder_quality_of(const char *name);
 
 /* The verdict that a request would get at that time, or an error. */
 int ladder_check_request(struct recording *r, int64_t now_ms);
+
+/* The subject of a task is the number of qualities that have failed in it; "" is none. */
+unsigned ladder_count_failed(const char *subject);
+/* 1: the rendition lacks frames of the source. */
+int ladder_is_incomplete(const struct recording *r, uint32_t rendition);
 
 struct ladder_progress {
     struct lifecycle_rendition rendition;

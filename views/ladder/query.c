@@ -1,3 +1,5 @@
+#include <stdlib.h>
+
 #include "views/ladder/priv.h"
 
 #define DEPENDENT_MAX 128 /* segments between two keyframes */
@@ -44,6 +46,20 @@ int ladder_check_request(struct recording *r, int64_t now_ms)
     }
     unsigned n_tasks = 0;
     return view_scan(r->txn, KEY(lifecycle_tasks, TASK_LADDER, r->channel), count_task, &n_tasks);
+}
+
+unsigned ladder_count_failed(const char *subject)
+{
+    return (unsigned)strtoul(subject, NULL, 10);
+}
+
+int ladder_is_incomplete(const struct recording *r, uint32_t rendition)
+{
+    int rc = view_find(r->txn, KEY(recording_incomplete, r->channel, r->id, rendition));
+    if (rc != 0) {
+        return rc == WEIR_ENOTFOUND ? 0 : rc;
+    }
+    return 1;
 }
 
 static int read_unfinished(const struct recording *r, struct ladder_progress *p)

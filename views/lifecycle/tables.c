@@ -104,6 +104,7 @@ const struct view_table *const lifecycle_tables[] = {
     &recording_gaps,
     &recording_unstored_inits,
     &recording_ladders,
+    &recording_incomplete,
     &recording_pictures,
     &recording_chapter_marks,
     &recording_export_pieces,

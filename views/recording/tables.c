@@ -29,6 +29,10 @@ TABLE(recording_ladders, "Jl", "The state of the renditions that are added to a 
       .key = {CHANNEL_PART, BROADCAST_PART}, .value = AS_MESSAGE(ladder),
       .with_channel = ERASED_BY("broadcast_delete"), .with_broadcast = DELETED(AFTER_CLIPS));
 
+TABLE(recording_incomplete, "Jm", "An added rendition that lacks frames.",
+      .key = {CHANNEL_PART, BROADCAST_PART, PART("rendition", U8)},
+      .with_channel = ERASED_BY("broadcast_delete"), .with_broadcast = DELETED(AFTER_CLIPS));
+
 TABLE(recording_pictures, "p", "A preview picture.",
       .key = {CHANNEL_PART, BROADCAST_PART, PART("msn", U64)},
       .value = AS_CUSTOM("be64 msn, be32 width, be32 height, u8 optional, an object"),

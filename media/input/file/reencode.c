@@ -6,11 +6,15 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
+#include "media/av.h"
 #include "media/input/file/wire.h"
 #include "media/package/unpack.h"
 #include "media/worker/pipeline.h"
 
-#define RENDITION_ID 1 /* any but the source's */
+#define RENDITION_ID  1   /* any but the source's */
+#define DELAYED_MAX   40  /* a decoder holds back 16 frames, or 32 fields */
+#define UNDECODED_MAX 900 /* frames in a row: 30 s at 30 fps */
+#define NO_KEYFRAME   INT64_MAX
 
 struct reencode {
     struct rendition what;
@@ -20,6 +24,12 @@ struct reencode {
     struct rung rung;
     struct sound audio_only;
     struct codec_video video; /* config_len 0: no init segment has come */
+    /* The comparison of the decoder's input and output */
+    int64_t first_pts; /* of the stretch's first keyframe; no player shows earlier frames */
+    int64_t undecoded_pts[UNDECODED_MAX];
+    unsigned n_undecoded;
+    unsigned n_second_fields; /* of the last frame, which may have been two samples */
+    bool has_reported_loss;
     /* The present segment */
     struct bytes segment;
     struct follower_part part;
@@ -36,6 +46,71 @@ static int request_input(struct reencode *r)
     return outlet_send(&r->outlet, &out);
 }
 
+/* --- Losses --- */
+
+static int report_loss(struct reencode *r)
+{
+    struct bytes out;
+    if (r->has_reported_loss) {
+        return 0;
+    }
+    r->has_reported_loss = true;
+    bytes_init(&out, WIRE_PAYLOAD_MAX);
+    file_put_losses(&out, &(struct file_losses){0});
+    return outlet_send(&r->outlet, &out);
+}
+
+static int refuse(struct reencode *r)
+{
+    struct bytes out;
+    bytes_init(&out, WIRE_PAYLOAD_MAX);
+    file_put_refusal(&out, "damaged the video can't be decoded");
+    int rc = outlet_send(&r->outlet, &out);
+    return rc == 0 ? 1 : rc;
+}
+
+/* 1: it has refused. */
+static int expect_frame(struct reencode *r, const struct wire_video *frame)
+{
+    const int64_t pts = frame->dts + frame->composition;
+    if (frame->key && r->first_pts == NO_KEYFRAME) {
+        r->first_pts = pts;
+    }
+    if (pts < r->first_pts) {
+        return 0;
+    }
+    if (r->n_undecoded == UNDECODED_MAX) {
+        return refuse(r);
+    }
+    r->undecoded_pts[r->n_undecoded++] = pts;
+    return r->n_undecoded > DELAYED_MAX ? report_loss(r) : 0;
+}
+
+/* Frames come in the order of their timestamps, so earlier ones are lost. */
+static int on_decoded(void *data, const AVFrame *frame, struct error *err)
+{
+    struct reencode *r = data;
+    unsigned n_later = 0, n_earlier = 0;
+    (void)err;
+    for (unsigned i = 0; i < r->n_undecoded; i++) {
+        const int64_t pts = r->undecoded_pts[i];
+        n_earlier += pts < frame->pts;
+        if (pts > frame->pts) {
+            r->undecoded_pts[n_later++] = pts;
+        }
+    }
+    const bool has_lost = n_earlier > r->n_second_fields;
+    r->n_undecoded = n_later;
+    r->n_second_fields = ffmpeg_is_interlaced(frame) ? 1 : 0;
+    return has_lost ? report_loss(r) : 0;
+}
+
+static int drain_decoder(struct reencode *r)
+{
+    int rc = r->pipeline.decoder != NULL ? decoder_settle(r->pipeline.decoder, &r->err) : 0;
+    return rc == 0 && r->n_undecoded > r->n_second_fields ? report_loss(r) : rc;
+}
+
 /* --- Video --- */
 
 static int end_stretch(struct reencode *r)
@@ -43,7 +118,11 @@ static int end_stretch(struct reencode *r)
     if (r->pipeline.n_rungs == 0) {
         return 0;
     }
-    int rc = pipeline_handle(&r->pipeline, &(struct item){.type = ITEM_FINISH}, 0, &r->err);
+    int rc = drain_decoder(r);
+    if (rc != 0) {
+        return rc;
+    }
+    rc = pipeline_handle(&r->pipeline, &(struct item){.type = ITEM_FINISH}, 0, &r->err);
     if (r->rung.thin) {
         rung_set_thin(&r->rung, false);
     }
@@ -58,7 +137,11 @@ static int decode_sample(void *data, const struct unpack_sample *s)
     const struct item item = {
         .type = ITEM_VIDEO,
         .video = {s->dts, s->facts.composition, s->facts.sync, s->data, s->facts.size}};
-    return s->video ? pipeline_handle(&r->pipeline, &item, 0, &r->err) : 0;
+    if (!s->video) {
+        return 0;
+    }
+    int rc = expect_frame(r, &item.video);
+    return rc == 0 ? pipeline_handle(&r->pipeline, &item, 0, &r->err) : rc;
 }
 
 static int encode_video(struct reencode *r)
@@ -176,6 +259,8 @@ static int on_rendition(struct reencode *r, const struct wire_frame *f)
     if (rc != 0) {
         return rc;
     }
+    r->first_pts = NO_KEYFRAME;
+    r->n_undecoded = 0;
     r->outlet.start.target_duration_ms = m.target_duration_ms;
     r->part = (struct follower_part){.part = {.last = true, .target_ms = m.target_duration_ms},
                                      .announces = true};
@@ -190,8 +275,8 @@ static int check_decoded(struct reencode *r)
     if (r->pipeline.decoder == NULL) {
         return 0;
     }
-    int rc = decoder_settle(r->pipeline.decoder, &r->err);
-    return rc == 0 && r->pipeline.picture == NULL ? WEIR_ECORRUPT : rc;
+    int rc = drain_decoder(r);
+    return rc == 0 && r->pipeline.picture == NULL ? refuse(r) : rc;
 }
 
 static int on_end(struct reencode *r)
@@ -253,6 +338,8 @@ int reencode_new(const char *name, int fd, struct reencode **ret_reencode)
     outlet_init(&r->outlet, fd);
     sink_init(&r->sink, &r->outlet, RENDITION_ID);
     pipeline_init(&r->pipeline, 0);
+    r->pipeline.observer = on_decoded;
+    r->pipeline.observer_data = r;
     sound_init(&r->audio_only);
     pending_init(&r->audio);
     bytes_init(&r->segment, REENCODE_SEGMENT_MAX);

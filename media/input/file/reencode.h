@@ -7,7 +7,8 @@
  *   PART ...    the number, the times and the bytes of a segment, in pieces up to the `last` one
  *   END
  *
- * The output has the same types, with one PART for each segment. */
+ * The output has the same types, with one PART for each segment. LOSSES, without amounts, precedes
+ * the first segment that lacks frames. REFUSAL replaces the rest if too many can't be decoded. */
 #ifndef MEDIA_INPUT_FILE_REENCODE_H
 #define MEDIA_INPUT_FILE_REENCODE_H
 
@@ -19,7 +20,7 @@ struct reencode;
 /* `name` is that of an encoded rendition, or "audio". The output goes to `fd`. */
 int reencode_new(const char *name, int fd, struct reencode **ret_reencode);
 void reencode_free(struct reencode *r);
-/* Returns 1 after END, else 0 or an error. */
+/* Returns 1 after END or a refusal, else 0 or an error. */
 int reencode_take(struct reencode *r, const struct wire_frame *f);
 
 #endif

@@ -30,6 +30,8 @@ struct encoding {
     int64_t done_us, all_us;
     int64_t expected_bytes; /* 0: an earlier run has begun it */
     bool has_progressed;
+    bool has_started;       /* this run has stored a start of the rendition */
+    bool has_unstored_loss; /* it was reported before that */
     enum ladder_ending ending;
     /* What is being stored. */
     struct wire_rendition description;
@@ -100,10 +102,39 @@ static void on_failed(struct task *t, int status)
 
 /* --- Output --- */
 
+static void store_loss(struct task *t)
+{
+    struct encoding *e = t->state;
+    Weir__LadderEnd m = WEIR__LADDER_END__INIT;
+    m.broadcast_id = t->id;
+    m.how = LADDER_DAMAGED;
+    m.epoch = t->epoch;
+    e->has_unstored_loss = false;
+    log_warn("ladder_incomplete", "channel=%s broadcast=%016" PRIx64 " rendition=%s", t->channel,
+             t->id, e->quality.text);
+    task_write(t, VIEW_LIFECYCLE, t->channel, &m.base, converter_committed);
+}
+
+static int on_loss(struct task *t)
+{
+    struct encoding *e = t->state;
+    if (!e->has_started) {
+        e->has_unstored_loss = true;
+        return CONVERTER_HANDLED;
+    }
+    store_loss(t);
+    return CONVERTER_WAITS;
+}
+
 static void on_committed(struct task *t)
 {
     struct encoding *e = t->state;
     e->has_progressed |= !e->is_storing_init && t->write_verdict == VERDICT_OK;
+    e->has_started |= t->write_verdict == VERDICT_OK || t->write_verdict == VERDICT_DUPLICATE;
+    if (e->has_started && e->has_unstored_loss) {
+        store_loss(t);
+        return;
+    }
     converter_committed(t);
 }
 
@@ -221,6 +252,11 @@ static int handle(struct task *t, const struct wire_frame *f)
         child_stop(&e->converter.child);
         e->phase = ENCODED;
         return converter_measure(t);
+    case FILE_LOSSES:
+        return on_loss(t);
+    case FILE_REFUSAL:
+        end(t, LADDER_FAILED);
+        return CONVERTER_WAITS;
     case WIRE_WARNING:
         return CONVERTER_HANDLED;
     default:
@@ -270,7 +306,7 @@ static int64_t expected_bytes(const char *quality, struct recording_point source
     return MIN(source.position_us / 1000 * bps / 8000, source.byte);
 }
 
-/* 1: the recording lacks nothing. The claim is folded here, so the view has all that earlier
+/* 1: no quality is left to try. The claim is folded here, so the view has all that earlier
  * holders have stored. */
 static int prepare(struct task *t, struct recording *r)
 {
@@ -284,13 +320,16 @@ static int prepare(struct task *t, struct recording *r)
     if (rc != 0) {
         return rc;
     }
+    /* Those that have failed are still missing, and come first. */
+    const unsigned n_failed = ladder_count_failed(t->stored.subject);
     if (r->ladder.unfinished != 0) {
         e->rendition = r->ladder.unfinished;
         memcpy(e->name.text, progress.rendition.name, sizeof(e->name.text));
-    } else if (plan.n_missing > 0) {
+    } else if (plan.n_missing > n_failed) {
+        const char *quality = plan.missing[n_failed].text;
         e->rendition = plan.free_id;
-        e->name = ladder_name_new(plan.missing[0].text, (uint32_t)env_random_u64(t->node->env));
-        e->expected_bytes = expected_bytes(plan.missing[0].text, recording_kept(r, progress.rest));
+        e->name = ladder_name_new(quality, (uint32_t)env_random_u64(t->node->env));
+        e->expected_bytes = expected_bytes(quality, recording_kept(r, progress.rest));
     } else {
         return 1;
     }

@@ -63,6 +63,13 @@ static int note_rendition(void *data, const struct lifecycle_rendition *r)
     const int64_t percent_min = r->has_paused ? 100 : COVERED_PERCENT_MIN;
     if (ladder_is_added(r->name)) {
         in->plan->added[in->plan->n_added++] = quality;
+        rc = ladder_is_incomplete(in->recording, r->id);
+        if (rc < 0) {
+            return rc;
+        }
+        if (rc == 1) {
+            in->plan->incomplete[in->plan->n_incomplete++] = quality;
+        }
     } else if (last.span.to.position_us * 100 < in->source_us * percent_min) {
         return 0;
     }
@@ -212,8 +219,9 @@ int ladder_json(const struct node *node, struct recording *r, json_t **ret_json)
         state = state_of(node, r, rc == 0 ? task : NULL);
         percent = (int)task->percent;
     }
-    *ret_json = json_pack("{s:s, s:i, s:o, s:o}", "state", state, "percent", percent, "missing",
-                          names_json(plan.missing, plan.n_missing), "added",
-                          names_json(plan.added, plan.n_added));
+    *ret_json = json_pack("{s:s, s:i, s:o, s:o, s:o}", "state", state, "percent", percent,
+                          "missing", names_json(plan.missing, plan.n_missing), "added",
+                          names_json(plan.added, plan.n_added), "incomplete",
+                          names_json(plan.incomplete, plan.n_incomplete));
     return 0;
 }

@@ -8,7 +8,7 @@ import { mediaPlaylist } from '../lib/hls.mjs';
 import { makeClip, send } from '../lib/inputs.mjs';
 import { probe, recording } from '../lib/media.mjs';
 import { bytesOf, segments, stream, studio } from '../lib/recording.mjs';
-import { assertSameFrames, CONFIG, qualitiesOf, watch } from './ladder.mjs';
+import { assertSameFrames, CONFIG, ladderOf, qualitiesOf, watch } from './ladder.mjs';
 
 const H264 = ['-c:v', 'libx264', '-preset', 'ultrafast'];
 const HEVC = ['-c:v', 'libx265', '-preset', 'ultrafast', '-x265-params', 'log-level=none'];
@@ -53,6 +53,7 @@ test('it follows changes of codec and size, and skips cuts', async () => {
   await lake.must('POST', '/cut', { broadcast: vod.broadcast, from_ms: 2500, to_ms: 3000 });
   await site.cli('channel', 'set', 'lake', 'ladder', '36p audio');
   await watch(node, vod.playlist, ['source', '36p', 'audio']);
+  assert.deepEqual((await ladderOf(lake, vod)).incomplete, []);
   const all = await segments(node, vod.playlist);
   const [source, own] = ['/source/', '/36px'].map((f) => all.filter((s) => s.path.includes(f)));
   const frames = (list) => Promise.all(list.map((s) => (s.isGap ? 0 : framesIn(s.path))));

@@ -6,6 +6,14 @@ import { t } from '../text';
 
 const RELOAD_MS = 5000;
 
+function Missing({ ladder }: { ladder: RecordingLadder }) {
+  if (ladder.state === 'none') return null;
+  const names = ladder.missing.map((name) => (name === 'audio' ? t.soundOnly : name)).join(', ');
+  if (ladder.state === 'no_room') return <p class="note missed">{t.qualitiesNoRoom(names)}</p>;
+  if (ladder.state === 'failed') return <p class="note missed">{t.qualitiesFailed(names)}</p>;
+  return <p class="note">{t.qualitiesAdding(names)}</p>;
+}
+
 export function Ladder({ channel, broadcast }: { channel: string; broadcast: string }) {
   const { value: ladder, again } = useLoaded(async () => {
     const path = `/api/channels/${channel}/broadcasts/${broadcast}/ladder`;
@@ -17,9 +25,12 @@ export function Ladder({ channel, broadcast }: { channel: string; broadcast: str
     const timer = isFinal ? undefined : setInterval(again, RELOAD_MS);
     return () => clearInterval(timer);
   }, [isFinal]);
-  if (!ladder || isFinal || ladder.state === 'none') return null;
-  const names = ladder.missing.map((name) => (name === 'audio' ? t.soundOnly : name)).join(', ');
-  if (ladder.state === 'no_room') return <p class="note missed">{t.qualitiesNoRoom(names)}</p>;
-  if (ladder.state === 'failed') return <p class="note missed">{t.qualitiesFailed(names)}</p>;
-  return <p class="note">{t.qualitiesAdding(names)}</p>;
+  if (!ladder) return null;
+  const incomplete = ladder.incomplete.join(', ');
+  return (
+    <>
+      {!isFinal && <Missing ladder={ladder} />}
+      {incomplete && <p class="note missed">{t.qualitiesIncomplete(incomplete)}</p>}
+    </>
+  );
 }

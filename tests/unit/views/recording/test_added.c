@@ -316,6 +316,59 @@ static void lack_of_room__delays_the_next_attempt_by_a_day_at_most(void **state)
     }
 }
 
+static int count_failed(void *data, const Weir__Task *task)
+{
+    (void)data;
+    assert_int_equal(task->failures, 0);
+    return (int)ladder_count_failed(task->subject);
+}
+
+static void failure__skips_one_quality_and_delays_its_next_attempt(void **state)
+{
+    (void)state;
+    begin_task();
+    OK(feed_task(&f, TASK_LADDER, TASK_FAILED, f.worker));
+    f.worker = claim(TASK_LADDER);
+    OK(end(LADDER_FAILED));
+    assert_int_equal(end(LADDER_FAILED), VERDICT_FENCED);
+    assert_int_equal(
+        task_find(f.views, TASK_LADDER, FEED_CHANNEL, FEED_BROADCAST, count_failed, NULL), 1);
+    f.worker = claim(TASK_LADDER);
+    add_all(0, SEGMENTS);
+    OK(end(LADDER_PUBLISHED));
+    OK(feed_task(&f, TASK_LADDER, TASK_DONE, f.worker));
+    f.now_ms += 3599000;
+    assert_int_equal(request(), VERDICT_RATE);
+    f.now_ms += 1000;
+    OK(request());
+    assert_int_equal(
+        task_find(f.views, TASK_LADDER, FEED_CHANNEL, FEED_BROADCAST, count_failed, NULL), 0);
+}
+
+static int is_incomplete(void)
+{
+    struct recording r;
+    OK(recording_open(f.views, FEED_CHANNEL, FEED_BROADCAST, &r));
+    int rc = ladder_is_incomplete(&r, ADDED);
+    recording_close(&r);
+    return rc;
+}
+
+static void loss__outlasts_a_run_but_not_its_rendition(void **state)
+{
+    (void)state;
+    begin_task();
+    assert_int_equal(end(LADDER_DAMAGED), VERDICT_ORDER);
+    add_all(0, 2);
+    OK(end(LADDER_DAMAGED));
+    f.worker = claim(TASK_LADDER);
+    add_all(2, SEGMENTS);
+    OK(end(LADDER_PUBLISHED));
+    assert_int_equal(is_incomplete(), 1);
+    OK(end(LADDER_LOST));
+    assert_int_equal(is_incomplete(), 0);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int main(void)
@@ -329,6 +382,8 @@ int main(void)
         TEST(clip__counts_and_keeps_the_added_segments),
         TEST(bucket__gets_a_rendition_after_it_is_published),
         TEST(removal__of_a_long_one_takes_steps_and_delays_the_next_attempt),
+        TEST(failure__skips_one_quality_and_delays_its_next_attempt),
+        TEST(loss__outlasts_a_run_but_not_its_rendition),
         TEST(lack_of_room__delays_the_next_attempt_by_a_day_at_most),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
