@@ -185,7 +185,7 @@ static void print_storage(const struct admin_call *a)
     if (mib_of(a, "budget_bytes") > 0) {
         printf(" of %lld MiB", mib_of(a, "budget_bytes"));
     }
-    printf(": video %lld, unfinished uploads %lld, captions and pictures %lld\n",
+    printf(": video %lld, uploads and originals %lld, captions and pictures %lld\n",
            mib_of(a, "stored_bytes"), mib_of(a, "upload_bytes"), mib_of(a, "log_bytes"));
     if (admin_flag(a->answer, "incomplete")) {
         printf("some channels are missing, because their homes have not replied\n");

@@ -81,7 +81,7 @@ static int add_ended(void *sum, const struct stored_key *kv)
     int64_t bytes = 0;
     int rc = load_recording(kv, &r);
     if (rc == 0 && r.broadcast.ended_ms != 0 && r.broadcast.origin != ORIGIN_RERUN) {
-        rc = upload_bytes_with_original(&r, &bytes);
+        rc = recording_bytes(&r, &bytes);
         *(int64_t *)sum += bytes + r.index_bytes;
     }
     return rc == WEIR_ENOTFOUND ? 0 : rc;
@@ -112,15 +112,23 @@ static int add_upload(void *data, const struct stored_key *kv)
     struct recording r;
     int64_t converted = 0;
     int rc = stored_message(kv, &u);
-    if (rc != 0 || u->created == NULL || u->state >= UPLOAD_DONE) {
+    if (rc != 0 || u->created == NULL) {
         return rc;
+    }
+    const int64_t length = (int64_t)u->created->length;
+    if (u->keeps_original) {
+        use->announced += length;
+        use->converted += length;
+    }
+    if (u->state >= UPLOAD_DONE) {
+        return 0;
     }
     rc = recording_load(kv->txn, stored_text(kv, "channel"), u->created->id, &r);
     if (rc == 0) {
         rc = recording_bytes(&r, &converted);
     }
-    const int64_t length = (int64_t)u->created->length;
-    use->announced += MAX(length, converted);
+    const bool will_keep = u->n_losses > 0 && u->pieces > 0;
+    use->announced += will_keep ? length + converted : MAX(length, converted);
     use->converted += converted;
     use->pending += length - (int64_t)u->offset + MAX(length - converted, 0);
     return rc == WEIR_ENOTFOUND ? 0 : rc;

@@ -7,7 +7,8 @@
 
 struct storage_use {
     int64_t stored; /* broadcasts, the trash, exports, and what only clips keep */
-    /* Of unfinished uploads: */
+    /* Of unfinished uploads. The first two include kept originals, because size limits make room
+     * only within `stored`. */
     int64_t announced; /* their lengths, or their video if that is more */
     int64_t converted; /* their video so far */
     int64_t pending;   /* what they will still write: the rest of the file, and of its video */

@@ -31,9 +31,7 @@ int upload_load(struct fold_txn *txn, const char *channel, uint64_t id, Weir__Up
 int upload_piece_has_lost(const struct recording *r, const char *file, int64_t offset);
 /* After the conversion. 1: the file is no part of a kept original. */
 int upload_piece_is_unused(const struct recording *r, const char *file, int64_t offset);
-/* recording_bytes, plus the length of its original. */
-int upload_bytes_with_original(struct recording *r, int64_t *ret_bytes);
-/* Adds the channel's unfinished uploads. */
+/* Adds the channel's unfinished uploads and kept originals. */
 int upload_count_open(struct fold_txn *txn, const char *channel, struct upload_room *room);
 
 #endif

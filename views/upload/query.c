@@ -3,6 +3,7 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "views/upload/loss_note.h"
 #include "views/upload/priv.h"
 
 int upload_load(struct fold_txn *txn, const char *channel, uint64_t id, Weir__Upload **ret_upload)
@@ -66,7 +67,9 @@ static int describe(struct fold_txn *txn, const char *channel, const Weir__Uploa
     text_copy(ret->reason, sizeof(ret->reason), u->reason);
     text_copy(ret->message, sizeof(ret->message), u->message);
     describe_contents(u, ret);
-    return 0;
+    rc = loss_notes_read(txn, channel, ret->id, &ret->noted_losses);
+    ret->has_losses |= ret->noted_losses != 0;
+    return rc;
 }
 
 int upload_get(struct views *views, const char *channel, uint64_t id, struct upload *ret_upload)
@@ -182,16 +185,16 @@ int upload_piece_is_unused(const struct recording *r, const char *file, int64_t 
 
 /* --- Room --- */
 
-int upload_bytes_with_original(struct recording *r, int64_t *ret_bytes)
+int upload_original_bytes(const struct recording *r, int64_t *ret_bytes)
 {
     Weir__Upload *u = NULL;
-    int rc = recording_bytes(r, ret_bytes);
-    if (rc != 0 || !lifecycle_is_upload(&r->broadcast)) {
-        return rc;
+    *ret_bytes = 0;
+    if (!lifecycle_is_upload(&r->broadcast)) {
+        return 0;
     }
-    rc = upload_load(r->txn, r->channel, r->id, &u);
+    int rc = upload_load(r->txn, r->channel, r->id, &u);
     if (rc == 0 && u->keeps_original) {
-        *ret_bytes += (int64_t)u->created->length;
+        *ret_bytes = (int64_t)u->created->length;
     }
     return rc == WEIR_ENOTFOUND ? 0 : rc;
 }
@@ -204,6 +207,8 @@ static int count_open(void *data, const struct stored_key *kv)
     if (rc == 0 && u->state < UPLOAD_DONE) {
         room->n_open++;
         room->reserved += u->created->length;
+    } else if (rc == 0 && u->keeps_original) {
+        room->originals += u->created->length;
     }
     return rc;
 }
@@ -222,7 +227,7 @@ static int subtract_recording(void *data, const struct stored_key *kv)
                             (uint64_t)stored_number(kv, "broadcast"), &r);
     if (rc == 0 && !recording_in_trash(&r) && !lifecycle_is_unfinished_upload(&r.broadcast) &&
         r.broadcast.origin != ORIGIN_RERUN) {
-        rc = upload_bytes_with_original(&r, &bytes);
+        rc = recording_bytes(&r, &bytes);
     }
     room->bytes -= MIN(room->bytes, (uint64_t)bytes);
     return rc == WEIR_ENOTFOUND ? 0 : rc;
@@ -266,5 +271,5 @@ enum verdict upload_room_check(const struct upload_room *room, uint64_t length)
     if (room->n_open >= UPLOADS_OPEN_MAX) {
         return VERDICT_RATE;
     }
-    return room->reserved + length > room->bytes ? VERDICT_LIMIT : VERDICT_OK;
+    return room->reserved + room->originals + length > room->bytes ? VERDICT_LIMIT : VERDICT_OK;
 }

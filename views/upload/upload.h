@@ -82,6 +82,7 @@ struct upload {
     uint64_t file_id;     /* the upload that has its pieces; usually itself */
     uint32_t audio_track; /* that the owner has chosen; 0: none */
     bool has_losses, keeps_original;
+    uint32_t noted_losses; /* a bit for each kind in its notes (loss_note.h) */
     struct upload_loss losses[UPLOAD_LOSS_KINDS];
     unsigned n_audio_tracks;
     struct upload_track audio_tracks[UPLOAD_TRACKS_MAX];
@@ -101,11 +102,15 @@ struct upload_piece {
 int upload_piece_at(struct views *views, const char *channel, uint64_t id, uint64_t offset,
                     struct upload_piece *ret_piece);
 
+/* The length of the recording's kept original, or 0. */
+int upload_original_bytes(const struct recording *r, int64_t *ret_bytes);
+
 /* What the channel's size limit leaves. The trash does not count, because limits erase it first.
  * Nor do reruns that are not recorded. */
 struct upload_room {
-    uint64_t bytes;    /* beside its recordings; UINT64_MAX: there is no limit */
-    uint64_t reserved; /* the lengths of its unfinished uploads */
+    uint64_t bytes;     /* beside its recordings; UINT64_MAX: there is no limit */
+    uint64_t reserved;  /* the lengths of its unfinished uploads */
+    uint64_t originals; /* also in the trash, because limits erase nothing for them */
     unsigned n_open;
 };
 int upload_room(struct views *views, const char *channel, uint32_t site_quota_mib,

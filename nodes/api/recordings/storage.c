@@ -6,6 +6,7 @@
 #include "nodes/api/recordings/editing.h"
 #include "nodes/site/site_limits.h"
 #include "proto/calls/media.pb-c.h"
+#include "views/upload/upload.h"
 
 #define DAYS_MAX   36500
 #define PURGES_MAX 200 /* of a partition in one answer */
@@ -22,12 +23,15 @@ static int add_usage(void *data, const struct lifecycle_broadcast *b)
     struct usage *u = data;
     struct recording r;
     Weir__Task *task = NULL;
-    int64_t bytes = 0;
+    int64_t bytes = 0, original = 0;
     int rc = recording_open(u->views, u->channel, b->id, &r);
     rc = rc == 0 ? recording_bytes(&r, &bytes) : rc;
+    if (rc == 0) {
+        rc = upload_original_bytes(&r, &original);
+    }
     if (b->trash.offset != 0) {
         recording_close(&r);
-        u->trashed += bytes;
+        u->trashed += bytes + original;
         return rc;
     }
     if (rc == 0 && (r.index_bytes > 0 || recording_task(&r, TASK_EXPORT, &task) == 0) &&
@@ -35,7 +39,7 @@ static int add_usage(void *data, const struct lifecycle_broadcast *b)
         rc = WEIR_ENOMEM;
     }
     recording_close(&r);
-    u->bytes += bytes;
+    u->bytes += bytes + original;
     u->moved += r.moved ? bytes : 0;
     return rc;
 }

@@ -13,6 +13,7 @@
 #include "nodes/api/recordings/editing.h"
 #include "nodes/site/site_limits.h"
 #include "views/accounts/draft.h"
+#include "views/upload/upload.h"
 
 #define ITEM_WORK 7 /* of an item, beyond other items */
 
@@ -21,10 +22,12 @@ static json_t *trashed_json(struct views *views, const char *channel,
 {
     struct lifecycle_info info;
     struct recording r;
-    int64_t bytes = 0;
+    int64_t bytes = 0, original = 0;
     (void)lifecycle_info(views, channel, b->id, &info);
     if (recording_open(views, channel, b->id, &r) == 0) {
         (void)recording_bytes(&r, &bytes);
+        (void)upload_original_bytes(&r, &original);
+        bytes += original;
     }
     recording_close(&r);
     json_t *json =

@@ -7,16 +7,16 @@
 #define MESSAGE_SIZE 1024
 
 static const struct {
-    const char *name, *words;
+    const char *name, *words, *without_amount;
     bool is_duration;
 } kinds[UPLOAD_LOSS_KINDS] = {
-    [UPLOAD_LOSS_VIDEO] = {"video", "of video", true},
-    [UPLOAD_LOSS_AUDIO] = {"audio", "of audio", true},
-    [UPLOAD_LOSS_END] = {"end", "at the file's end", true},
-    [UPLOAD_LOSS_VIDEO_TRACKS] = {"video_tracks", "video track", false},
-    [UPLOAD_LOSS_AUDIO_TRACKS] = {"audio_tracks", "audio track", false},
-    [UPLOAD_LOSS_SUBTITLE_TRACKS] = {"subtitle_tracks", "subtitle track", false},
-    [UPLOAD_LOSS_CHAPTERS] = {"chapters", "chapter", false},
+    [UPLOAD_LOSS_VIDEO] = {"video", "of video", "some video", true},
+    [UPLOAD_LOSS_AUDIO] = {"audio", "of audio", "some audio", true},
+    [UPLOAD_LOSS_END] = {"end", "at the file's end", "the file's end", true},
+    [UPLOAD_LOSS_VIDEO_TRACKS] = {"video_tracks", "video track", "video tracks", false},
+    [UPLOAD_LOSS_AUDIO_TRACKS] = {"audio_tracks", "audio track", "audio tracks", false},
+    [UPLOAD_LOSS_SUBTITLE_TRACKS] = {"subtitle_tracks", "subtitle track", "subtitles", false},
+    [UPLOAD_LOSS_CHAPTERS] = {"chapters", "chapter", "chapters", false},
 };
 
 static void put_position(struct strbuf *out, const char *word, uint32_t ms)
@@ -27,6 +27,10 @@ static void put_position(struct strbuf *out, const char *word, uint32_t ms)
 
 static void put_loss(struct strbuf *out, enum upload_loss_kind kind, const struct upload_loss *loss)
 {
+    if (loss->amount == 0) {
+        strbuf_put(out, kinds[kind].without_amount);
+        return;
+    }
     if (!kinds[kind].is_duration) {
         strbuf_printf(out, "%" PRIu32 " %s%s", loss->amount, kinds[kind].words,
                       loss->amount == 1 ? "" : "s");
@@ -41,6 +45,9 @@ static void put_loss(struct strbuf *out, enum upload_loss_kind kind, const struc
 
 static json_t *loss_json(enum upload_loss_kind kind, const struct upload_loss *loss)
 {
+    if (loss->amount == 0) {
+        return json_pack("{s:s}", "what", kinds[kind].name);
+    }
     if (!kinds[kind].is_duration) {
         return json_pack("{s:s, s:I}", "what", kinds[kind].name, "count", (json_int_t)loss->amount);
     }
@@ -56,7 +63,7 @@ static json_t *losses_json(const struct upload *u)
     const char *separator = "the recording lacks ";
     json_t *missing = json_array();
     for (enum upload_loss_kind kind = 0; kind < UPLOAD_LOSS_KINDS; kind++) {
-        if (u->losses[kind].amount > 0) {
+        if (u->losses[kind].amount > 0 || (u->noted_losses & (1U << kind)) != 0) {
             strbuf_put(&message, separator);
             separator = ", ";
             put_loss(&message, kind, &u->losses[kind]);
@@ -67,6 +74,10 @@ static json_t *losses_json(const struct upload *u)
     if (u->reason[0] != '\0') {
         warning = u->reason;
         strbuf_printf(&message, "; %s", u->message);
+    }
+    if (u->noted_losses != 0 && !u->keeps_original) {
+        strbuf_put(&message, "; keep your file, because the site stores no originals during its "
+                             "upgrade");
     }
     return json_pack("{s:s, s:s, s:o}", "warning", warning, "message", text, "missing", missing);
 }

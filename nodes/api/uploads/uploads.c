@@ -135,6 +135,7 @@ static void reply_upload(struct api_request *req, int status)
 struct creation {
     Weir__UploadCreate record;
     enum verdict verdict;
+    uint64_t originals_bytes;
     struct stream_settings settings;
     struct upload_metadata parsed;
     char metadata[UPLOAD_METADATA_MAX + 1];
@@ -147,6 +148,11 @@ static void refuse_for_room(struct api_request *req, enum verdict verdict)
         api_error(req, 403, "too_many_uploads",
                   "%s has %d unfinished uploads; wait for one, or cancel one", req->name,
                   UPLOADS_OPEN_MAX);
+    } else if (verdict == VERDICT_LIMIT && c->originals_bytes > 0) {
+        api_error(req, 413, "quota",
+                  "the file does not fit beside %" PRIu64 " MiB of kept originals; accept "
+                  "incomplete recordings, or delete recordings and empty the trash",
+                  howmany(c->originals_bytes, MIB));
     } else if (verdict == VERDICT_LIMIT) {
         api_error(req, 413, "quota",
                   "the file has %" PRIu64 " MiB, and %s has %" PRIu64
@@ -236,6 +242,7 @@ static void create(struct api_request *req, struct creation *c)
     c->record.id = env_random_u64(req->node->env) | 1; /* never 0 */
     c->record.keep_ms = config->upload_keep_ms;
     c->record.room_bytes = room.bytes;
+    c->originals_bytes = room.originals;
     c->record.ladder = c->settings.ladder;
     c->record.adapts_timing = views_support(req->views, VIEW_LIFECYCLE, req->name, VIEW_RULES_15);
     c->record.segment_ms = config->media_segment_ms;

@@ -14,6 +14,7 @@
 #include "views/captions/captions.h"
 #include "views/limits/reservations.h"
 #include "views/text.h"
+#include "views/upload/loss_note.h"
 
 #define RECORDS_MAX (1 + FILE_AUDIO_TRACKS_MAX + FILE_CHAPTERS_MAX + FILE_SUBTITLES_MAX)
 
@@ -22,7 +23,8 @@ static_assert(FILE_AUDIO_TRACKS_MAX <= UPLOAD_TRACKS_MAX, "the fold accepts each
 
 void contents_init(struct contents *c, const struct upload *upload, task_step_cb stored)
 {
-    *c = (struct contents){.upload = upload, .stored = stored};
+    *c =
+        (struct contents){.upload = upload, .stored = stored, .noted_losses = upload->noted_losses};
     bytes_init(&c->cues, CUE_FILE_BYTES_MAX);
     for (unsigned kind = 0; kind < UPLOAD_LOSS_KINDS; kind++) {
         const struct upload_loss *loss = &upload->losses[kind];
@@ -45,6 +47,44 @@ static void write_record(struct task *t, Weir__UploadMedia *m, task_step_cb next
     m->id = t->id;
     m->epoch = t->epoch;
     task_write(t, VIEW_LIFECYCLE, t->channel, &m->base, next);
+}
+
+/* --- Until an upgrade is finalized --- */
+
+static int note_losses(struct task *t, uint32_t kinds)
+{
+    struct contents *c = conversion_contents(t);
+    struct loss_note note;
+    if (can_store(t) || (kinds & ~c->noted_losses) == 0) {
+        return 0;
+    }
+    c->noted_losses |= kinds;
+    log_warn("upload_incomplete", "channel=%s upload=%016" PRIx64, t->channel, t->id);
+    loss_note_init(&note, t->channel, t->id, kinds);
+    task_write(t, VIEW_LIFECYCLE, t->channel, &note.record.base, c->stored);
+    return 1;
+}
+
+int contents_note_loss(struct task *t, enum upload_loss_kind kind)
+{
+    return note_losses(t, 1U << kind);
+}
+
+static uint32_t kinds_of(const struct file_losses *losses)
+{
+    uint32_t kinds = 0;
+    for (unsigned kind = 0; kind < UPLOAD_LOSS_KINDS; kind++) {
+        kinds |= losses->of[kind].amount > 0 ? 1U << kind : 0;
+    }
+    return kinds;
+}
+
+static int note_dropped(struct task *t, const struct wire_frame *f)
+{
+    if (f->type == FILE_CHAPTER) {
+        return contents_note_loss(t, UPLOAD_LOSS_CHAPTERS);
+    }
+    return f->type == FILE_SUBTITLES ? contents_note_loss(t, UPLOAD_LOSS_SUBTITLE_TRACKS) : 0;
 }
 
 /* --- Tags, audio tracks and chapters --- */
@@ -176,13 +216,14 @@ int contents_take(struct task *t, const struct wire_frame *f, int64_t room_bytes
     struct contents *c = conversion_contents(t);
     if (f->type == FILE_LOSSES) {
         c->has_unstored_losses = true;
-        return file_get_losses(f, &c->losses);
+        int rc = file_get_losses(f, &c->losses);
+        return rc == 0 ? note_losses(t, kinds_of(&c->losses)) : rc;
     }
     if (++c->n_records > RECORDS_MAX) {
         return WEIR_EPROTO;
     }
     if (!can_store(t)) {
-        return 0;
+        return note_dropped(t, f);
     }
     switch (f->type) {
     case FILE_TAGS:
@@ -232,9 +273,6 @@ void contents_complete_end(struct task *t, Weir__UploadEnd *m)
     struct contents *c = conversion_contents(t);
     struct file_losses losses = c->losses;
     if (!can_store(t)) {
-        if (list_losses(c, &losses) > 0) {
-            log_warn("upload_incomplete", "channel=%s upload=%016" PRIx64, t->channel, t->id);
-        }
         return;
     }
     losses.of[FILE_LOSS_SUBTITLE_TRACKS].amount += c->n_dropped_subtitles;

@@ -1,5 +1,5 @@
 /* Stores what a converter reports beside the frames: tags, audio tracks, chapters, subtitles and
- * losses. Below UPLOAD_CONTENTS_RULES, it stores nothing. Loop thread. */
+ * losses. Below UPLOAD_CONTENTS_RULES, it only notes the kinds of losses. Loop thread. */
 #ifndef NODES_MAINTENANCE_UPLOADS_CONTENTS_H
 #define NODES_MAINTENANCE_UPLOADS_CONTENTS_H
 
@@ -12,6 +12,7 @@ struct contents {
     task_step_cb stored;
     struct file_losses losses; /* as the converter has reported them */
     bool has_unstored_losses, has_audio;
+    uint32_t noted_losses;
     unsigned n_records, n_dropped_subtitles;
     Weir__UploadLoss loss_messages[UPLOAD_LOSS_KINDS], *loss_list[UPLOAD_LOSS_KINDS];
     /* The subtitles that are being stored. */
@@ -27,6 +28,8 @@ void contents_close(struct contents *c);
 /* Takes a frame from TAGS to LOSSES. `room_bytes` is what the storage limits leave.
  * 1: `stored` follows, with the task's write_verdict. 0: it is done. Else an error. */
 int contents_take(struct task *t, const struct wire_frame *f, int64_t room_bytes);
+/* For a disabled track. Results as above. */
+int contents_note_loss(struct task *t, enum upload_loss_kind kind);
 /* These add the losses to a record, which borrows them. */
 void contents_complete_part(struct task *t, Weir__UploadMedia *m);
 void contents_complete_end(struct task *t, Weir__UploadEnd *m);

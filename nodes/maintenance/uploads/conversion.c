@@ -249,8 +249,10 @@ static int on_refusal(struct task *t, const struct wire_frame *f)
     return CONVERTER_WAITS;
 }
 
-static int on_warning(struct conversion *c, const struct wire_frame *f)
+static int on_warning(struct task *t, const struct wire_frame *f)
 {
+    struct conversion *c = t->state;
+    int rc = 0;
     struct wire_text m;
     if (wire_get_text(f, &m) != 0) {
         return WEIR_EPROTO;
@@ -258,11 +260,13 @@ static int on_warning(struct conversion *c, const struct wire_frame *f)
     if (m.code == WIRE_WARN_AUDIO_DISABLED) {
         c->warning = "audio_disabled";
         c->warning_message = "the file's audio track is disabled, so the recording has no audio";
+        rc = contents_note_loss(t, UPLOAD_LOSS_AUDIO_TRACKS);
     } else if (m.code == WIRE_WARN_VIDEO_DISABLED) {
         c->warning = "video_disabled";
         c->warning_message = "the file's video track is disabled, so the recording has only audio";
+        rc = contents_note_loss(t, UPLOAD_LOSS_VIDEO_TRACKS);
     }
-    return CONVERTER_HANDLED;
+    return rc == 1 ? CONVERTER_WAITS : CONVERTER_HANDLED;
 }
 
 static int on_contents(struct task *t, const struct wire_frame *f)
@@ -307,7 +311,7 @@ static int handle(struct task *t, const struct wire_frame *f)
     case WIRE_END:
         return on_end(t);
     case WIRE_WARNING:
-        return on_warning(t->state, f);
+        return on_warning(t, f);
     case FILE_TAGS:
     case FILE_AUDIO_TRACK:
     case FILE_CHAPTER:

@@ -27,6 +27,7 @@ const originalPath = ({ channel, upload }: Props) =>
 function lossText({ what, count, duration_ms = 0, from_ms = 0, to_ms = 0 }: UploadLoss): string {
   const name = t.uploadLosses[what] ?? what;
   if (count !== undefined) return t.uploadLossCount(name, count);
+  if (duration_ms === 0) return name;
   const seconds = Math.ceil(duration_ms / 100) / 10;
   return t.uploadLossTime(name, seconds, clock(from_ms / 1000), clock(Math.ceil(to_ms / 1000)));
 }

@@ -301,6 +301,7 @@ static struct upload upload_of(uint64_t id)
 struct footprint {
     unsigned n_repaired, n_in_backup, n_for_bucket;
     int64_t of_account;
+    struct storage_use running;
     struct upload_room room;
 };
 
@@ -311,6 +312,8 @@ static struct footprint footprint(void)
     OK(lifecycle_walk_whole(f.views, FEED_CHANNEL, ID, &places[0], 100, count, &p.n_in_backup));
     OK(lifecycle_walk_one(f.views, FEED_CHANNEL, ID, &places[1], 100, count, &p.n_for_bucket));
     OK(storage_use_ended(f.views, FEED_CHANNEL, &p.of_account));
+    OK(storage_use_running(f.views, FEED_CHANNEL, &p.running));
+    p.of_account += p.running.announced;
     OK(upload_room(f.views, FEED_CHANNEL, 1, &p.room));
     return p;
 }
@@ -335,7 +338,9 @@ static void original__stays_until_it_is_accepted(void **state)
     assert_int_equal(before.n_in_backup, after.n_in_backup + 1);
     assert_int_equal(before.n_for_bucket, after.n_for_bucket);
     assert_int_equal(before.of_account, after.of_account + 10);
-    assert_int_equal(before.room.bytes, after.room.bytes - 10);
+    assert_int_equal(before.running.converted, after.running.converted + 10);
+    OK(upload_room_check(&before.room, after.room.bytes - 10));
+    assert_int_equal(upload_room_check(&before.room, after.room.bytes - 9), VERDICT_LIMIT);
 }
 
 static void original__is_erased_by_a_cut(void **state)

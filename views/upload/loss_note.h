@@ -1,0 +1,20 @@
+/* Which kinds of losses a conversion has had below UPLOAD_CONTENTS_RULES.
+ *
+ * Those rules store no warning with an upload, so a note is a reservation of its channel
+ * (views/limits/reservations.h). 0.4 folds it, never reads it, and lets it expire.
+ *
+ *   kind   "losses_" and the upload's id, in 16 hexadecimal digits
+ *   item   a decimal number with a bit for each upload_loss_kind; all items count */
+#ifndef VIEWS_UPLOAD_LOSS_NOTE_H
+#define VIEWS_UPLOAD_LOSS_NOTE_H
+
+#include "views/limits/reservations.h"
+
+struct loss_note {
+    Weir__Reservation record; /* borrows the channel, and the texts below */
+    char kind[RESERVATION_WORD_MAX + 1], item[RESERVATION_WORD_MAX + 1];
+};
+void loss_note_init(struct loss_note *note, const char *channel, uint64_t id, uint32_t kinds);
+int loss_notes_read(struct fold_txn *txn, const char *channel, uint64_t id, uint32_t *ret_kinds);
+
+#endif
