@@ -1,4 +1,4 @@
-// Costs of lower qualities. Both are ratios of two loads on the same cluster.
+// The costs of lower qualities, at the homes and in the worker.
 import { join } from 'node:path';
 import { masterPlaylist } from '../../tests/e2e/lib/hls.mjs';
 import { offers } from '../../tests/e2e/lib/media.mjs';
@@ -8,9 +8,10 @@ import { evenChannels } from '../scale/site.mjs';
 import { growth, homesOf, meter, PARTITIONS, printCost } from './meter.mjs';
 
 const TINY = ['72p', '36p'];
-const WHOLE = ['720p', '480p', '360p', '160p']; // as for `ladder_cores`
-const SPEED = 1 / 3; // so that a small machine drops no quality
+const WHOLE = ['720p', '480p', '360p', '160p'];
+const SPEED = 1 / 4; // so that a small machine keeps its preset, and drops no quality
 const SEGMENT_S = 2;
+const US_PER_S = 1e6;
 
 /** The figures with `count` streams that have these qualities. The streams then end. */
 async function withLadder(cluster, { prefix, count, send, seconds }, names) {
@@ -45,5 +46,6 @@ export async function measureLadder(cluster, idle, films) {
   const large = { count: 1, send, seconds: SEGMENT_S / SPEED };
   const least = await withLadder(cluster, { ...large, prefix: 'last' }, WHOLE.slice(-1));
   const whole = await withLadder(cluster, { ...large, prefix: 'full' }, WHOLE);
+  printCost('ladder_cores', whole.workers / US_PER_S / SPEED, 'cores', 2);
   printCost('ladder_decoding', Math.min(1, least.workers / whole.workers), 'x', 2);
 }
