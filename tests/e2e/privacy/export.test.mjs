@@ -33,14 +33,16 @@ async function downloaded(page, control) {
 }
 
 test('disabled audio is not published, and the owner is told', async (t) => {
-  assert.equal((await mara.ended(id)).warning, 'audio_disabled');
+  const upload = await mara.ended(id);
+  assert.equal(upload.warning, 'audio_disabled');
+  assert.ok(upload.original, 'the file with the audio is kept');
   assert.equal((await probe((await mara.published(id)).of('source'))).audio, undefined);
   const page = await openAs(t, browser, node, mara.owner, '/-/go-live');
   await openTab(page, 'Past broadcasts');
   const warning = page.getByText('the recording has no audio');
   await warning.waitFor();
   await inspect(page, 'disabled-track');
-  await page.getByRole('region', { name: 'Upload a recording' }).getByText('Close').click();
+  await page.use('Accept');
   await warning.waitFor({ state: 'detached' });
 });
 
