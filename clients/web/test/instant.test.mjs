@@ -48,7 +48,7 @@ test('ladder: each step saves bits, and sound alone is the last', () => {
 test('ladder: slides keep their peak and their average', () => {
   const variant = (name, average) => `#EXT-X-STREAM-INF:BANDWIDTH=1300,RESOLUTION=9x9,AVERAGE-BANDWIDTH=${average}\n${name}.m3u8\n`;
   const offer = parseMaster(variant('source', 200) + variant('360p', 40), 'http://node/');
-  assert.deepEqual(ladderOf(offer, () => true), [{ name: 'source', bitRate: 1000, average: 200 }, { name: '360p', bitRate: 900, average: 40 }]);
+  assert.deepEqual(ladderOf(offer, () => true), [{ name: 'source', bitRate: 1000, average: 200, isPeakRaised: true }, { name: '360p', bitRate: 900, average: 40 }]);
 });
 
 test('chunk: reads what the worker writes', () => {

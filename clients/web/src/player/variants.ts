@@ -1,5 +1,5 @@
 // The renditions that a master playlist offers.
-import { SOUND, type Quality } from './control/types';
+import { SOUND, SOURCE, type Quality } from './control/types';
 
 const SOUND_BIT_RATE = 130_000; // if the playlist does not say it
 const PEAK = 1.3; // the largest segment, over the bitrate of lasting motion
@@ -64,6 +64,7 @@ export function ladderOf({ videos, sounds }: Offer, isUsable: (name: string) => 
     const stepped = Math.min(bitRate, STEP * (ladder[ladder.length - 1]?.bitRate ?? Infinity));
     ladder.push({ name, bitRate: stepped, average: Math.min(average || stepped, stepped) });
   }
+  if (ladder[0] && ladder[0].bitRate === videos[1]?.bitRate && ladder[0].name === SOURCE) ladder[0].isPeakRaised = true;
   const lowest = ladder[ladder.length - 1];
   const hasSound = videos[0]?.codecs.includes(',') ?? false;
   if (!lowest || !hasSound || !isUsable(SOUND)) return ladder;

@@ -61,7 +61,11 @@ export const KINDS = {
     const line = KINDS.jump(between);
     const [source, next, ...others] = line.ladder;
     const { bitRate } = next;
-    const ladder = [{ ...source, bitRate }, { ...next, bitRate: 0.9 * bitRate }, ...others];
+    const ladder = [
+      { ...source, bitRate, isPeakRaised: true },
+      { ...next, bitRate: 0.9 * bitRate },
+      ...others,
+    ];
     return { ...line, early: { ladder, until: line.slides.to + 6 } };
   },
   slides_between: (between) => ({ ...slow(between), ...withSlides(between, 15, between(55, 60)) }),

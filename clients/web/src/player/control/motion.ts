@@ -1,13 +1,13 @@
 // Video of constant quality needs its full bitrate only in motion, and a twentieth of it for
 // slides. The share that arrives in one quality predicts what the others need.
-import { arrivingBitRate, type Timing } from './timing';
-import { SOUND, type Input, type Quality } from './types';
+import { arrivingBitRate, medianBitRate, type Timing } from './timing';
+import { SOUND, SOURCE, type Input, type Quality } from './types';
 
-const SOURCE = 'source';
 const STEP_S = 1;
 const FORGOTTEN_S = 20;
 const STILL_BELOW = 0.75;
 const SLIDES_BELOW = 0.5;
+const SLIDES_MEDIAN_MAX = 350_000; // between keyframes, slides have only audio and headers
 const JUMP_S = 6; // until a jump has shown its full bitrate
 const JUMP_FACTOR = 20;
 const USUAL_SOURCE_BIT_RATE = 6_000_000;
@@ -18,6 +18,8 @@ export interface Motion {
   at: number;
   /** When the source last showed slides, and its bitrate then. */
   slides?: { at: number; bitRate: number };
+  /** The source's bitrate when it was last loaded, unless it had just shown slides. */
+  steadyBitRate?: number;
 }
 
 export const UNKNOWN_MOTION: Motion = { share: 0, at: -Infinity };
@@ -30,15 +32,22 @@ export function nextMotion(before: Motion, timing: Timing, input: Input): Motion
   if (!current || arriving === 0) return before;
   const seen = loading === SOUND ? 0 : Math.min(1, arriving / current.bitRate);
   const share = Math.max(seen, before.share - (now - before.at) / FORGOTTEN_S);
-  const showsSlides = loading === SOURCE && share < SLIDES_BELOW;
-  const bitRate = Math.max(arriving, current.average ?? 0);
   const earlier = before.slides && now - before.slides.at < JUMP_S ? before.slides : undefined;
-  return { share, at: now, slides: showsSlides ? { at: now, bitRate } : earlier };
+  if (loading !== SOURCE) return { ...before, share, at: now, slides: earlier };
+  const showsSlides = share < SLIDES_BELOW && medianBitRate(timing) < SLIDES_MEDIAN_MAX;
+  const bitRate = Math.max(arriving, current.average ?? 0);
+  const slides = showsSlides ? { at: now, bitRate } : earlier;
+  return { share, at: now, slides, steadyBitRate: slides ? undefined : bitRate };
+}
+
+function fullBitRate({ bitRate, isPeakRaised }: Quality, { steadyBitRate }: Motion): number {
+  return isPeakRaised ? (steadyBitRate ?? bitRate) : bitRate;
 }
 
 /** The average shows a source that keeps its bitrate during slides. */
-export function neededBitRate({ bitRate, average = bitRate }: Quality, { share }: Motion): number {
-  return Math.max(average, share * bitRate);
+export function neededBitRate(quality: Quality, motion: Motion): number {
+  const { bitRate, average = bitRate } = quality;
+  return Math.max(average, Math.min(motion.share * bitRate, fullBitRate(quality, motion)));
 }
 
 export function mayJump(quality: Quality, motion: Motion): boolean {
@@ -46,7 +55,8 @@ export function mayJump(quality: Quality, motion: Motion): boolean {
 }
 
 /** The playlist does not know the full bitrate of a source that has shown only slides. */
-export function possibleBitRate({ name, bitRate }: Quality, { slides }: Motion): number {
-  if (name !== SOURCE || !slides) return bitRate;
-  return Math.max(bitRate, Math.min(USUAL_SOURCE_BIT_RATE, JUMP_FACTOR * slides.bitRate));
+export function possibleBitRate(quality: Quality, motion: Motion): number {
+  const { slides } = motion;
+  if (quality.name !== SOURCE || !slides) return fullBitRate(quality, motion);
+  return Math.max(quality.bitRate, Math.min(USUAL_SOURCE_BIT_RATE, JUMP_FACTOR * slides.bitRate));
 }

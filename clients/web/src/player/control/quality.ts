@@ -124,7 +124,7 @@ function lowered(before: Selection, from: Quality, ladder: Quality[], input: Inp
     // After a jump, the ladder is outdated until the master playlist has the new peak.
     hold: awaitsJump(before, now) ? HOLD_MAX_S : hold,
     atRisk: undefined,
-    motion: { share: 1, at: before.motion.at },
+    motion: { ...before.motion, share: 1, slides: undefined },
     lowered: now,
   };
 }

@@ -137,3 +137,9 @@ export function arrivingBitRate({ recent }: Timing): number {
   if (seconds < MEASURED_MIN_S) return 0;
   return (8 * later.reduce((sum, { bytes }) => sum + bytes, 0)) / seconds;
 }
+
+/** Of the median arrival, which leaves out keyframes. */
+export function medianBitRate({ recent }: Timing): number {
+  const rates = recent.slice(1).map(({ bytes, end }, i) => (8 * bytes) / (end - recent[i]!.end));
+  return rates.sort((a, b) => a - b)[(rates.length - 1) >> 1] ?? 0;
+}

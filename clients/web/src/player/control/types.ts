@@ -7,6 +7,7 @@ export type Preference = 'lowest' | 'normal' | 'smoothest';
 
 /** The rendition without a picture. */
 export const SOUND = 'audio';
+export const SOURCE = 'source';
 
 export interface Quality {
   name: string;
@@ -14,6 +15,8 @@ export interface Quality {
   bitRate: number;
   /** Of the broadcast so far, and at most `bitRate`. None: the bitrate is constant. */
   average?: number;
+  /** The playlist has raised its peak to that of the next quality, so it may be much lower. */
+  isPeakRaised?: boolean;
 }
 
 /** A picture of instant mode, or a part or segment of LL-HLS. */
