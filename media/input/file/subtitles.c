@@ -47,6 +47,16 @@ static bool draws_after(const char *styles, const char *end, bool draws)
 static size_t put_character(struct strbuf *out, const char *at)
 {
     static const char escapes[] = "Nnh{}\\", meanings[] = "\n\n {}\\";
+    /* FFmpeg 7 adds an empty style to an opening brace, and a word joiner to a backslash. */
+    static const char brace[] = "\\{{}", backslash[] = "\\\xe2\x81\xa0";
+    if (strncmp(at, brace, strlen(brace)) == 0) {
+        strbuf_put(out, "{");
+        return strlen(brace);
+    }
+    if (strncmp(at, backslash, strlen(backslash)) == 0) {
+        strbuf_put(out, "\\");
+        return strlen(backslash);
+    }
     const char *escape = at[0] == '\\' && at[1] != '\0' ? strchr(escapes, at[1]) : NULL;
     strbuf_put_n(out, escape != NULL ? &meanings[escape - escapes] : at, 1);
     return escape != NULL ? 2 : 1;

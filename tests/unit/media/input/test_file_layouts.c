@@ -182,6 +182,10 @@ static struct layout layouts[] = {
 
     {"texts.mp4", .command = TEXTS "-c:s mov_text", .texts = ALL_TEXTS, .resumes = true},
     {"texts.mkv", .command = TEXTS "-c:s ass", .texts = ALL_TEXTS},
+    {"braces.mkv",
+     .command = "printf 'WEBVTT\\n\\n00:01.200 --> 00:01.900\\n{a} C:\\\\dir\\n' >a.vtt;" SHORT
+                "-i a.vtt -c:s copy" X264,
+     .texts = "cue und 1+700 {a} C:\\dir\n"},
     {"one_language.mkv", .command = TEXTS "-map 2 -c:s srt", .texts = ALL_TEXTS,
      .losses = LOST(SUBTITLE_TRACKS)},
     {"bitmaps.mkv", .command = TEXTS "-c:s srt", .edit = to_bitmaps,
