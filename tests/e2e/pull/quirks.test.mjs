@@ -156,8 +156,10 @@ function adtsAudio() {
 function ac3Audio() {
   const all = lavfi(`sine=r=32000:d=${SENT_SECONDS} -b:a 32k -f ac3`);
   const first = (n) => Math.floor((n * 32000) / FRAME_RATE / 1536);
-  const payloadOf = (from, to) =>
-    Buffer.from([0, to - from, ...all.subarray(192 * from, 192 * to)]);
+  const payloadOf = (from, to) => {
+    const at = 192 * (from % first((SENT_SECONDS - 1) * FRAME_RATE)); // it must not run out
+    return Buffer.from([0, to - from, ...all.subarray(at, at + 192 * (to - from))]);
+  };
   return {
     ...audioSdp(97, 'a=rtpmap:97 AC3/32000'),
     audioOf: (n) => [
