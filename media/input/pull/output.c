@@ -11,6 +11,8 @@
 #define HELD_MAX      (1u << 20)
 #define FRAME_MAX     (INPUT_WIRE_MAX - 64)
 #define NO_PICTURE_MS 5000 /* of sound alone: the source has no video */
+/* Less audio is an ordinary start. Converted G.711 begins with 0.4 s of silence. */
+#define LATE_KEY_MS 900
 
 void pull_output_put(struct pull_output *o, const struct input_message *m)
 {
@@ -60,10 +62,12 @@ static void hold_audio(struct pull_output *o, uint32_t ms, const uint8_t *body, 
 
 static void start_flow(struct pull_output *o, bool video, uint32_t ms)
 {
-    if (!video) {
-        bytes_reset(&o->held); /* so the node waits a little longer for undeclared video */
+    uint32_t first_ms = trim_held(o, ms);
+    /* Without the held audio, the node waits a little longer for undeclared video. */
+    if (!video || ms - first_ms < LATE_KEY_MS) {
+        bytes_reset(&o->held);
+        first_ms = ms;
     }
-    const uint32_t first_ms = trim_held(o, ms);
     o->flows = true;
     put_tag(o, true, first_ms, o->configs[1].data, o->configs[1].len);
     put_tag(o, false, first_ms, o->configs[0].data, o->configs[0].len);

@@ -118,6 +118,7 @@ static void output__holds_audio_until_the_first_keyframe(void **state)
 {
     (void)state;
     assert_int_equal(first_audio_ms(0), 0);
+    assert_int_equal(first_audio_ms(600), 600);
     assert_int_equal(first_audio_ms(3000), 0);
     assert_int_equal(first_audio_ms(30000), 22020);
 }
