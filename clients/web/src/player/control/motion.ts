@@ -37,7 +37,9 @@ export function nextMotion(before: Motion, timing: Timing, input: Input): Motion
   const showsSlides = share < SLIDES_BELOW && medianBitRate(timing) < SLIDES_MEDIAN_MAX;
   const bitRate = Math.max(arriving, current.average ?? 0);
   const slides = showsSlides ? { at: now, bitRate } : earlier;
-  return { share, at: now, slides, steadyBitRate: slides ? undefined : bitRate };
+  // Right after a switch down, the share is 1, and a jump has not shown its full bitrate yet.
+  const isSteady = !slides && (share < STILL_BELOW || before.steadyBitRate !== undefined);
+  return { share, at: now, slides, steadyBitRate: isSteady ? bitRate : undefined };
 }
 
 function fullBitRate({ bitRate, isPeakRaised }: Quality, { steadyBitRate }: Motion): number {
