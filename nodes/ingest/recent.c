@@ -2,8 +2,7 @@
 
 #include "media/rtmp/flv.h"
 
-#define CONFIG_MAX      (64u << 10)
-#define EARLY_AUDIO_MAX (1u << 20)
+#define CONFIG_MAX (64u << 10)
 
 void recent_init(struct recent *r)
 {
@@ -12,7 +11,6 @@ void recent_init(struct recent *r)
         bytes_init(&r->configs[i], CONFIG_MAX);
     }
     bytes_init(&r->packets, RECENT_BYTES_MAX);
-    bytes_init(&r->early_audio, EARLY_AUDIO_MAX);
 }
 
 void recent_close(struct recent *r)
@@ -21,7 +19,6 @@ void recent_close(struct recent *r)
         bytes_close(&r->configs[i]);
     }
     bytes_close(&r->packets);
-    bytes_close(&r->early_audio);
 }
 
 enum packet_kind recent_kind(const struct recent *r, const struct rtmp_message *m)
@@ -51,32 +48,11 @@ static unsigned config_slot(const struct rtmp_message *m, enum packet_kind kind)
     return kind == PACKET_CONFIG ? video : RECENT_CONFIGS;
 }
 
-static void put_packet(struct bytes *packets, const struct rtmp_message *m)
-{
-    bytes_put_le32(packets, m->timestamp_ms);
-    bytes_put_u8(packets, m->type);
-    bytes_put_le32(packets, (uint32_t)m->len);
-    bytes_put(packets, m->body, m->len);
-}
-
-void recent_drop_early_audio(struct recent *r)
-{
-    bytes_close(&r->early_audio);
-}
-
 enum packet_kind recent_put(struct recent *r, const struct rtmp_message *m, bool keep)
 {
     enum packet_kind kind = recent_kind(r, m);
     unsigned slot = config_slot(m, kind);
     r->has_video = r->has_video || m->type == RTMP_VIDEO;
-    if (r->keeps_early_audio && !r->usable && kind == PACKET_FRAME && m->type == RTMP_AUDIO) {
-        put_packet(&r->early_audio, m);
-    }
-    /* Early audio belongs to the first keyframe, and to the configurations before it. */
-    if (bytes_error(&r->early_audio) != 0 || kind == PACKET_CONFIG ||
-        (r->usable && kind == PACKET_START)) {
-        recent_drop_early_audio(r);
-    }
     r->usable = r->usable || kind == PACKET_START;
     if (slot < RECENT_CONFIGS) {
         bytes_reset(&r->configs[slot]);
@@ -87,12 +63,14 @@ enum packet_kind recent_put(struct recent *r, const struct rtmp_message *m, bool
         r->first_ms = m->timestamp_ms;
     }
     if (keep && (kind == PACKET_START || r->packets.len > 0)) {
-        put_packet(&r->packets, m);
+        bytes_put_u8(&r->packets, m->type);
+        bytes_put_le32(&r->packets, m->timestamp_ms);
+        bytes_put_le32(&r->packets, (uint32_t)m->len);
+        bytes_put(&r->packets, m->body, m->len);
         r->last_ms = m->timestamp_ms;
     }
     if (bytes_error(&r->packets) != 0 || recent_span_ms(r) > RECENT_MS_MAX) {
         bytes_reset(&r->packets);
-        recent_drop_early_audio(r);
     }
     return kind;
 }
@@ -101,15 +79,6 @@ int32_t recent_span_ms(const struct recent *r)
 {
     int32_t span_ms = (int32_t)(r->last_ms - r->first_ms);
     return r->packets.len == 0 ? -1 : span_ms > 0 ? span_ms : 0;
-}
-
-int32_t recent_early_audio_ms(const struct recent *r)
-{
-    if (r->early_audio.len == 0) {
-        return 0;
-    }
-    int32_t ms = (int32_t)(r->first_ms - load_le32(r->early_audio.data));
-    return ms > 0 ? ms : 0;
 }
 
 void recent_configs(const struct recent *r, uint32_t timestamp_ms, recent_cb cb, void *data)
@@ -125,23 +94,18 @@ void recent_configs(const struct recent *r, uint32_t timestamp_ms, recent_cb cb,
     }
 }
 
-static void replay(struct bytes *packets, recent_cb cb, void *data)
+void recent_replay(struct recent *r, recent_cb cb, void *data)
 {
     struct cursor c;
-    cursor_init(&c, packets->data, packets->len);
+    recent_configs(r, r->first_ms, cb, data);
+    cursor_init(&c, r->packets.data, r->packets.len);
     while (cursor_left(&c) > 0) {
-        struct rtmp_message m = {.timestamp_ms = cursor_le32(&c)};
-        m.type = cursor_u8(&c);
+        struct rtmp_message m = {.type = cursor_u8(&c)};
+        m.timestamp_ms = cursor_le32(&c);
         m.len = cursor_le32(&c);
         m.body = cursor_take(&c, m.len);
         cb(data, &m);
     }
-    bytes_close(packets);
-}
-
-void recent_replay(struct recent *r, recent_cb cb, void *data)
-{
-    recent_configs(r, r->first_ms, cb, data);
-    replay(&r->early_audio, cb, data);
-    replay(&r->packets, cb, data);
+    bytes_close(&r->packets);
+    bytes_init(&r->packets, RECENT_BYTES_MAX);
 }

@@ -1,6 +1,5 @@
 /* The packets needed to start in the middle of an encoder's stream: the newest configuration of each
- * track and, on request, the packets since the last key frame. The first keyframe can also keep the
- * audio before it, for a lead-in (media/package/packager.h). Pure. */
+ * track and, on request, the packets since the last key frame. Pure. */
 #ifndef NODES_INGEST_RECENT_H
 #define NODES_INGEST_RECENT_H
 
@@ -20,8 +19,6 @@ enum packet_kind {
 struct recent {
     struct bytes configs[RECENT_CONFIGS], packets;
     uint32_t first_ms, last_ms; /* of `packets` */
-    struct bytes early_audio;   /* packets before the first keyframe */
-    bool keeps_early_audio;     /* the owner may set it before the first packet */
     bool has_video;
     bool usable; /* there has been a PACKET_START */
 };
@@ -35,11 +32,8 @@ enum packet_kind recent_kind(const struct recent *r, const struct rtmp_message *
 enum packet_kind recent_put(struct recent *r, const struct rtmp_message *m, bool keep);
 /* Length of the kept packets; -1: there are none. */
 int32_t recent_span_ms(const struct recent *r);
-/* How long before those packets the early audio begins; 0: there is none. */
-int32_t recent_early_audio_ms(const struct recent *r);
-void recent_drop_early_audio(struct recent *r);
 void recent_configs(const struct recent *r, uint32_t timestamp_ms, recent_cb cb, void *data);
-/* The configurations, then the early audio and the kept packets, which are dropped. */
+/* The configurations, then the kept packets, which are dropped. */
 void recent_replay(struct recent *r, recent_cb cb, void *data);
 
 #endif

@@ -323,7 +323,6 @@ static int start_delivery(struct session *s, const struct lifecycle_channel *c)
     struct stream_settings settings;
     int64_t start_ms = lifecycle_session_start_ms(c);
     int64_t kept_ms = recent_span_ms(&s->recent) > 0 ? recent_span_ms(&s->recent) : 0;
-    kept_ms += recent_early_audio_ms(&s->recent);
     struct feed_options options = {.tracker = &s->tracker,
                                    .delay = &s->delay,
                                    .reach = s->owner.reach,
@@ -536,7 +535,6 @@ void session_publish_trusted(struct session *s, const char *channel, enum rank r
 {
     s->rank = rank;
     s->trusted = true;
-    s->recent.keeps_early_audio = rank == RANK_PULL;
     (void)snprintf(s->channel, sizeof(s->channel), "%s", channel);
     session_enter(s, SESSION_CHECKING);
 }

@@ -109,9 +109,6 @@ static void take_channel(struct session *s)
     if (dismiss_if_over(s) || (may_be_held && dismiss_if_held(s))) {
         return;
     }
-    if (tracker_live(&s->tracker) != NULL) {
-        recent_drop_early_audio(&s->recent); /* it would delay the present viewers */
-    }
     session_claim(s);
 }
 

@@ -3,16 +3,12 @@
 #include <string.h>
 
 #include "base/text/strbuf.h"
-#include "media/intake/intake.h"
 #include "media/rtmp/flv.h"
 
 #define WIRE_MAX      (64u << 20)
 #define CONFIG_MAX    (64u << 10)
-#define HELD_MAX      (1u << 20)
 #define FRAME_MAX     (INPUT_WIRE_MAX - 64)
 #define NO_PICTURE_MS 5000 /* of sound alone: the source has no video */
-/* Less audio is an ordinary start. Converted G.711 begins with 0.4 s of silence. */
-#define LATE_KEY_MS 900
 
 void pull_output_put(struct pull_output *o, const struct input_message *m)
 {
@@ -32,51 +28,6 @@ static void put_tag(struct pull_output *o, bool video, uint32_t ms, const uint8_
     }
 }
 
-/* With more audio than this, the node would begin with a still image instead of the video.
- * Returns the timestamp of the oldest frame that is left, or `ms`. */
-static uint32_t trim_held(struct pull_output *o, uint32_t ms)
-{
-    struct input_message m;
-    size_t at = 0;
-    while (at < o->held.len && input_wire_decode(o->held.data + at, o->held.len - at, &m) == 1) {
-        if (ms - m.number < INTAKE_WARM_UP_MS) {
-            bytes_consume(&o->held, at);
-            return m.number;
-        }
-        at += INPUT_HEADER_SIZE + m.len;
-    }
-    bytes_reset(&o->held);
-    return ms;
-}
-
-static void hold_audio(struct pull_output *o, uint32_t ms, const uint8_t *body, size_t len)
-{
-    const struct input_message m = {
-        .type = INPUT_WIRE_AUDIO, .number = ms, .data = body, .len = len};
-    (void)trim_held(o, ms);
-    input_wire_put(&o->held, &m);
-    if (bytes_error(&o->held) != 0) {
-        bytes_reset(&o->held);
-    }
-}
-
-static void start_flow(struct pull_output *o, bool video, uint32_t ms)
-{
-    uint32_t first_ms = trim_held(o, ms);
-    /* Without the held audio, the node waits a little longer for undeclared video. */
-    if (!video || ms - first_ms < LATE_KEY_MS) {
-        bytes_reset(&o->held);
-        first_ms = ms;
-    }
-    o->flows = true;
-    put_tag(o, true, first_ms, o->configs[1].data, o->configs[1].len);
-    put_tag(o, false, first_ms, o->configs[0].data, o->configs[0].len);
-    if (!o->is_over) {
-        bytes_put(&o->wire, o->held.data, o->held.len);
-    }
-    bytes_close(&o->held);
-}
-
 static bool begins_flow(struct pull_output *o, bool video, uint32_t ms, const uint8_t *body,
                         size_t len)
 {
@@ -88,15 +39,11 @@ static bool begins_flow(struct pull_output *o, bool video, uint32_t ms, const ui
         o->has_video = o->has_video || video;
         bytes_reset(&o->configs[video]);
         bytes_put(&o->configs[video], body, len);
-        if (!video) {
-            bytes_reset(&o->held);
-        }
         return false;
     }
     if (video) {
         return p.key;
     }
-    hold_audio(o, ms, body, len);
     if (!o->has_sound) {
         o->has_sound = true;
         o->first_sound_ms = ms;
@@ -109,7 +56,9 @@ static void on_tag(void *data, enum rtmp_media type, uint32_t ms, const uint8_t 
     struct pull_output *o = data;
     bool video = type == RTMP_VIDEO;
     if (!o->flows && begins_flow(o, video, ms, body, len)) {
-        start_flow(o, video, ms);
+        o->flows = true;
+        put_tag(o, true, ms, o->configs[1].data, o->configs[1].len);
+        put_tag(o, false, ms, o->configs[0].data, o->configs[0].len);
     }
     if (o->flows) {
         put_tag(o, video, ms, body, len);
@@ -130,7 +79,6 @@ void pull_output_init(struct pull_output *o)
     bytes_init(&o->wire, WIRE_MAX);
     bytes_init(&o->configs[0], CONFIG_MAX);
     bytes_init(&o->configs[1], CONFIG_MAX);
-    bytes_init(&o->held, HELD_MAX);
 }
 
 void pull_output_close(struct pull_output *o)
@@ -138,7 +86,6 @@ void pull_output_close(struct pull_output *o)
     bytes_close(&o->wire);
     bytes_close(&o->configs[0]);
     bytes_close(&o->configs[1]);
-    bytes_close(&o->held);
 }
 
 void pull_note(struct pull_output *o, const char *text)

@@ -1,5 +1,5 @@
-/* Collects the messages of `weir pull` for its node (wire.h). Audio is held until the first
- * keyframe, so that it does not start the broadcast alone. Pure. */
+/* Collects the messages of `weir pull` for its node (wire.h). Frames begin with the first key
+ * frame, so that sound alone does not start the broadcast. Pure. */
 #ifndef MEDIA_INPUT_PULL_OUTPUT_H
 #define MEDIA_INPUT_PULL_OUTPUT_H
 
@@ -18,7 +18,6 @@ struct pull_output {
     bool flows, has_sound;
     uint32_t first_sound_ms;
     struct bytes configs[2]; /* until it flows: of sound, and of video */
-    struct bytes held;       /* until it flows: the messages of the newest audio frames */
 };
 
 /* It must not move afterwards. */

@@ -136,7 +136,7 @@ const struct lifecycle_channel *__wrap_lifecycle_live(struct views *views, const
 {
     (void)views;
     (void)channel;
-    return w.is_offline ? NULL : &w.channel;
+    return &w.channel;
 }
 
 int __wrap_accounts_by_stream_key(struct views *views, const char *key,

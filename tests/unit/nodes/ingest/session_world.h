@@ -35,7 +35,6 @@ extern struct world {
     struct config config;
     struct node node;
     struct lifecycle_channel channel;
-    bool is_offline; /* the channel is not live */
     struct rtmp_events rtmp;
     struct bytes output;
     struct virtual_stream *stream;

@@ -60,41 +60,6 @@ static void pull__yields_and_resumes_after_the_other_broadcast(void **state)
     takes_its_turn();
 }
 
-/* Returns how long before the keyframe the session's video begins. */
-static int64_t pulls_audio_before_keyframe(uint32_t key_ms)
-{
-    uint8_t config[128] = {0x17};
-    memcpy(config + 5, still_config, still_config_len);
-    publishes(RANK_PULL);
-    session_media(w.session, RTMP_VIDEO, 0, config, 5 + still_config_len);
-    session_media(w.session, RTMP_AUDIO, 0, (const uint8_t *)"\xaf\0\x11\x90", 4);
-    for (uint32_t samples = 0; samples / 48 < key_ms; samples += 1024) {
-        session_media(w.session, RTMP_AUDIO, samples / 48, (const uint8_t *)"\xaf\1\x21\2\3", 5);
-    }
-    session_media(w.session, RTMP_VIDEO, key_ms, (const uint8_t *)"\x17\1\0\0\0\0\0\0\1\x65", 10);
-    w.turn = true;
-    virtual_env_run(&w.env, SECOND_US / 2);
-    w.is_offline = false;
-    session_on_record(w.session, "alice");
-    fold_claim();
-    return env_wall_ms(w.node.env) - w.options.wall_ms - w.session->start_ms;
-}
-
-static void pull__begins_a_broadcast_with_its_early_audio(void **state)
-{
-    (void)state;
-    w.is_offline = true;
-    assert_int_equal(pulls_audio_before_keyframe(7000), 7000);
-    assert_int_equal(w.frames, 8); /* the lead-in has one for each second */
-}
-
-static void pull__continues_a_broadcast_at_its_keyframe(void **state)
-{
-    (void)state;
-    assert_int_equal(pulls_audio_before_keyframe(7000), 0);
-    assert_int_equal(w.frames, 1);
-}
-
 static void encoder__leaves_its_stream_to_the_highest_that_waits(void **state)
 {
     (void)state;
@@ -197,8 +162,6 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(ranks__take_the_channel_only_from_lower_ones),
         TEST(pull__yields_and_resumes_after_the_other_broadcast),
-        TEST(pull__begins_a_broadcast_with_its_early_audio),
-        TEST(pull__continues_a_broadcast_at_its_keyframe),
         TEST(encoder__leaves_its_stream_to_the_highest_that_waits),
         TEST(rerun__is_paused_when_a_person_ends_the_broadcast),
         TEST(pause__begins_before_the_hold_is_stored),

@@ -85,44 +85,6 @@ static void camera__survives_each_failed_allocation(void **state)
     assert_true(failing > 5 && n == CAMERA_PICTURES);
 }
 
-/* Returns the timestamp of the first audio frame. None may be missing from there on. */
-static uint32_t first_audio_ms(uint32_t key_ms)
-{
-    enum { FRAME_MS = 20 };
-    struct pull_output o;
-    struct input_message m = {0};
-    pull_output_init(&o);
-    o.has_video = true;
-    o.stream.cb(&o, RTMP_AUDIO, 0, (const uint8_t *)"\xaf\0\x11\x90", 4);
-    for (uint32_t ms = 0; ms < key_ms; ms += FRAME_MS) {
-        o.stream.cb(&o, RTMP_AUDIO, ms, (const uint8_t *)"\xaf\1\x21\2\3", 5);
-    }
-    assert_int_equal(o.wire.len, 0);
-    o.stream.cb(&o, RTMP_VIDEO, key_ms, (const uint8_t *)"\x17\0\0\0\0\1", 6);
-    o.stream.cb(&o, RTMP_VIDEO, key_ms, (const uint8_t *)"\x17\1\0\0\0\0\0\0\2\x65\x88", 11);
-    uint32_t first_ms = 0;
-    for (size_t at = 0, i = 0; at < o.wire.len; at += INPUT_HEADER_SIZE + m.len, i++) {
-        assert_int_equal(input_wire_decode(o.wire.data + at, o.wire.len - at, &m), 1);
-        if (i < 2) { /* the configurations */
-            first_ms = m.number;
-        } else {
-            assert_int_equal(m.number, first_ms + (i - 2) * FRAME_MS);
-        }
-    }
-    assert_true(m.type == INPUT_WIRE_VIDEO && m.number == key_ms);
-    pull_output_close(&o);
-    return first_ms;
-}
-
-static void output__holds_audio_until_the_first_keyframe(void **state)
-{
-    (void)state;
-    assert_int_equal(first_audio_ms(0), 0);
-    assert_int_equal(first_audio_ms(600), 600);
-    assert_int_equal(first_audio_ms(3000), 0);
-    assert_int_equal(first_audio_ms(30000), 22020);
-}
-
 static void note_teardown_and_resume__match_their_golden_file(void **state)
 {
     static const char responses[] = "RTSP/1.0 200 OK\n\n"
@@ -197,7 +159,6 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(camera__plays_however_its_bytes_are_divided),
         cmocka_unit_test(camera__survives_each_failed_allocation),
-        cmocka_unit_test(output__holds_audio_until_the_first_keyframe),
         cmocka_unit_test(note_teardown_and_resume__match_their_golden_file),
         cmocka_unit_test(fetch__matches_its_golden_file),
         cmocka_unit_test(master__gives_the_best_h264_and_its_default_sound),
