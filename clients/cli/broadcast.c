@@ -52,6 +52,39 @@ static void print_purge(const struct admin_call *a)
     }
 }
 
+static void print_position(const char *before, json_int_t ms)
+{
+    (void)fprintf(stderr, "%s%lld:%02lld:%02lld.%lld", before, ms / 3600000, ms / 60000 % 60,
+                  ms / 1000 % 60, ms / 100 % 10);
+}
+
+/* The response lists all cuts of the broadcast in order, and joins adjacent ones. May be NULL. */
+static const json_t *find_new_cut(const struct admin_call *a)
+{
+    const json_t *cuts = json_object_get(a->answer, "cuts"), *found = NULL;
+    const bool is_last = json_object_get(a->body, "seconds") != NULL;
+    for (size_t i = 0; i < json_array_size(cuts); i++) {
+        const json_t *range = json_array_get(cuts, i);
+        if (is_last || (admin_number(range, "from_ms") < admin_number(a->body, "to_ms") &&
+                        admin_number(range, "to_ms") > admin_number(a->body, "from_ms"))) {
+            found = range;
+        }
+    }
+    return found;
+}
+
+static void print_cut(const struct admin_call *a)
+{
+    const json_t *range = find_new_cut(a);
+    (void)fputs("cuts are rounded outwards to whole segments", stderr);
+    if (range != NULL) {
+        print_position("; this broadcast now lacks ", admin_number(range, "from_ms"));
+        print_position(" to ", admin_number(range, "to_ms"));
+    }
+    (void)fputs("\n", stderr);
+    print_purge(a);
+}
+
 /* Seconds, M:SS or H:MM:SS; advances `*text`. -1: it is none. */
 static json_int_t take_seconds(const char **text)
 {
@@ -276,9 +309,9 @@ const struct cli_command *const cli_broadcast_commands[] = {
         .doc =
             "Erase a part of a broadcast permanently, also from its clips and reruns. BROADCAST is "
             "an id, or `live`. RANGE is the last seconds, such as 30, or two times, such as "
-            "1:02:00-1:02:45.",
+            "1:02:00-1:02:45. It is rounded outwards, which can erase a few more seconds.",
         .options = cut_options,
-        ADMIN_REQUEST("POST", ADMIN_CHANNEL_PATH "/cut", .print = print_purge, .run = cut),
+        ADMIN_REQUEST("POST", ADMIN_CHANNEL_PATH "/cut", .print = print_cut, .run = cut),
     },
     &(const struct cli_command){
         .name = "quota",

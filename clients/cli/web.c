@@ -4,8 +4,10 @@
 #include <string.h>
 
 #include "base/address.h"
+#include "base/text/affix.h"
 #include "clients/blocking/network.h"
 #include "clients/cli/admin.h"
+#include "config/release.h"
 
 /* One request to one node. */
 struct web_call {
@@ -85,7 +87,8 @@ static enum cli_exit report(const struct web_call *c, const struct config_addres
         return cli_fail(CLI_FAILED, "%s refuses the cluster secret" CLI_SECRET_HELP,
                         ADDRESS_TEXT(at->host, at->port));
     }
-    enum cli_exit rv = c->status >= 502 ? CLI_UNAVAILABLE : CLI_FAILED;
+    const bool needs_finalization = str_ends_with(message, FINALIZE_HINT); /* no retry helps */
+    enum cli_exit rv = c->status >= 502 && !needs_finalization ? CLI_UNAVAILABLE : CLI_FAILED;
     if (message[0] == '\0') {
         return cli_fail(rv, "%s: HTTP status %d", ADDRESS_TEXT(at->host, at->port), c->status);
     }

@@ -121,9 +121,17 @@ static void check_owners(const struct doctor *d)
 
 static void report_self_signed(const struct doctor *d, const char *remedy)
 {
-    if (config_is_records_only(d->config)) {
+    const struct config *c = d->config;
+    const bool has_https = c->listen.https.port != 0;
+    const bool is_for_kafka = !has_https && c->listen.rtmps.port == 0 && c->listen_ircs.port == 0;
+    if (config_is_records_only(c) || is_for_kafka) {
         doctor_report(d, FINDING_UNUSED, remedy,
                       "there is no public certificate, so Kafka's clients need a file to trust");
+        return;
+    }
+    if (!has_https) {
+        doctor_report(d, FINDING_WARNING, remedy,
+                      "clients of RTMPS or IRC get a self-signed certificate, which most refuse");
         return;
     }
     doctor_report(d, FINDING_WARNING, remedy,

@@ -360,7 +360,9 @@ static const struct endpoint endpoints[] = {
     PUBLIC_GET(
         "/api/channels/NAME/broadcasts", AT_HOME, CACHED_PAGE, edge_api_channels,
         TAKES(LIMIT_FIELD(EDGE_LIST_MAX), AFTER_FIELD, OPTIONAL("personal", STRING), SHARED_FIELD),
-        "BroadcastList", "broadcasts of a channel, newest first: 100, or pages with `limit`",
+        "BroadcastList",
+        "broadcasts of a channel, newest first: 100, or pages with `limit`; drafts need "
+        "`personal=1`",
         .cache_by = "after limit shared", .reach = REACH_INTERNAL),
     PUBLIC_GET("/api/channels/NAME/broadcasts/ID", AT_HOME, CACHED_PAGE, edge_api_broadcast,
                TAKES(SHARED_FIELD), "Broadcast", "one broadcast"),

@@ -1,5 +1,6 @@
 #include "views/upload/loss_note.h"
 
+#include <assert.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -9,6 +10,8 @@
 #include "views/schema/entry.h"
 
 #define KEEP_S (60 * 86400) /* longer than any upload.keep_ms */
+
+static_assert(LOSS_NOTE_TITLE == 7, "stored notes have this bit");
 
 void loss_note_init(struct loss_note *note, const char *channel, uint64_t id, uint32_t kinds)
 {

@@ -4,11 +4,17 @@
  * (views/limits/reservations.h). 0.4 folds it, never reads it, and lets it expire.
  *
  *   kind   "losses_" and the upload's id, in 16 hexadecimal digits
- *   item   a decimal number with a bit for each upload_loss_kind; all items count */
+ *   item   a decimal number with a bit for each upload_loss_kind and LOSS_NOTE_ kind; all items
+ *          count */
 #ifndef VIEWS_UPLOAD_LOSS_NOTE_H
 #define VIEWS_UPLOAD_LOSS_NOTE_H
 
 #include "views/limits/reservations.h"
+#include "views/upload/upload.h"
+
+/* Only notes have these kinds, because later rules store a file's tags. */
+enum { LOSS_NOTE_TITLE = UPLOAD_LOSS_KINDS, LOSS_NOTE_DATE, LOSS_NOTE_KINDS };
+#define LOSS_NOTE_TAGS (1U << LOSS_NOTE_TITLE | 1U << LOSS_NOTE_DATE)
 
 struct loss_note {
     Weir__Reservation record; /* borrows the channel, and the texts below */

@@ -6,6 +6,8 @@
 #include <sys/param.h>
 #include <unistd.h>
 
+#include "base/text/strbuf.h"
+#include "base/text/url.h"
 #include "clients/cli/admin.h"
 #include "clients/cli/json.h"
 #include "net/http.h"
@@ -106,9 +108,34 @@ static enum cli_exit save_original(const struct admin_call *a, const char *path)
     return rv;
 }
 
+/* Only the route of the original explains why it is gone. */
+static enum cli_exit require_original(const struct admin_call *a)
+{
+    char path[256];
+    struct strbuf b = strbuf_over(path, sizeof(path));
+    struct http_body *bytes = NULL;
+    strbuf_put(&b, "/api/channels/");
+    url_encode(&b, a->words[0], "");
+    strbuf_printf(&b, "/uploads/%s/original", a->words[1]);
+    if (!strbuf_fits(&b)) {
+        return cli_fail(CLI_USAGE, "a name or an id is too long");
+    }
+    const struct web_ask ask = {.method = "GET",
+                                .path = path,
+                                .headers = "Range: bytes=0-0\r\n",
+                                .repeatable = true,
+                                .node = -1};
+    enum cli_exit rv = web_ask_bytes(&a->cluster, &ask, &bytes);
+    http_body_unref(bytes);
+    return rv;
+}
+
 static enum cli_exit download(struct admin_call *a, struct admin_request *request)
 {
-    enum cli_exit rv = admin_ask(a, request);
+    enum cli_exit rv = require_original(a);
+    if (rv == CLI_OK) {
+        rv = admin_ask(a, request);
+    }
     if (rv != CLI_OK) {
         return rv;
     }

@@ -363,6 +363,13 @@ static enum cli_exit await_conversion(struct sending *s)
     return rv;
 }
 
+/* Most cameras write a date, and scripts expect one line for such a file. Tags are listed last. */
+static FILE *stream_for_warning(const json_t *upload)
+{
+    const char *first = admin_text(json_array_get(json_object_get(upload, "missing"), 0), "what");
+    return strcmp(first, "title") == 0 || strcmp(first, "date") == 0 ? stderr : stdout;
+}
+
 static enum cli_exit report(struct sending *s)
 {
     if (has_state(s->state, "refused")) {
@@ -372,7 +379,8 @@ static enum cli_exit report(struct sending *s)
         return cli_print_json(json_incref(s->state));
     }
     if (json_object_get(s->state, "warning") != NULL) {
-        printf("warning: %s\n", admin_text(s->state, "message"));
+        (void)fprintf(stream_for_warning(s->state), "warning: %s\n",
+                      admin_text(s->state, "message"));
     }
     printf("recording %s of %s %s; its owner publishes it under Go live, Past broadcasts\n",
            admin_text(s->state, "upload"), s->args->channel,

@@ -15,6 +15,7 @@
 #define DELAYED_MAX   40  /* a decoder holds back 16 frames, or 32 fields */
 #define UNDECODED_MAX 900 /* frames in a row: 30 s at 30 fps */
 #define NO_KEYFRAME   INT64_MAX
+#define ASSUMED_FPS   20 /* its delay for B-frames suffices for all higher rates */
 
 struct reencode {
     struct rendition what;
@@ -144,6 +145,16 @@ static int decode_sample(void *data, const struct unpack_sample *s)
     return rc == 0 ? pipeline_handle(&r->pipeline, &item, 0, &r->err) : rc;
 }
 
+/* A lead-in (packager.h) does not show the rate of the frames after it. */
+static uint32_t frame_ticks(const struct reencode *r)
+{
+    const uint32_t duration = r->part.part.duration;
+    if (r->n_frames == 1 && duration <= PACKAGER_LEAD_IN_TICKS) {
+        return MIN(duration, CMAF_VIDEO_HZ / ASSUMED_FPS);
+    }
+    return duration / MAX(r->n_frames, 1);
+}
+
 static int encode_video(struct reencode *r)
 {
     /* After many damaged frames, the pipeline would go on with keyframes only. */
@@ -153,7 +164,7 @@ static int encode_video(struct reencode *r)
     }
     if (r->pipeline.n_rungs == 0) {
         rung_init(&r->rung, &r->what, &r->video, &r->sink);
-        rung_use_file_profile(&r->rung, r->part.part.duration / MAX(r->n_frames, 1));
+        rung_use_file_profile(&r->rung, frame_ticks(r));
         pipeline_add(&r->pipeline, &r->rung, false);
     }
     rc = unpack_segment(r->segment.data, r->segment.len, decode_sample, r);

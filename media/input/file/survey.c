@@ -25,12 +25,18 @@
 #define STILL_SEGMENT      (FILE_SEGMENT_MS_MAX * FILE_HZ / 1000)
 #define STILL_RATE_DIVISOR 8 /* of rendition_bps */
 #define MATRIX_BYTES       (9 * sizeof(int32_t))
+#define STATED_RATES       2
+#define STEP_TOLERANCE     (FILE_HZ / 1000) /* Matroska and FLV round to milliseconds */
+#define SHORT_STEPS_MAX    2                /* the first decoding times may be guessed */
 
 struct tally {
     struct file_survey s;
     const struct file_job *job;
     int64_t window_start, n_in_window, n_in_window_max; /* frames in one second */
-    int64_t last_pts;
+    int64_t last_pts, last_dts;
+    struct steps {
+        int64_t n_equal, n_shorter;
+    } steps[STATED_RATES]; /* between frames, compared with each stated_rate */
     int64_t last_key;
     struct file_copy copy;
     int64_t segment_ticks, segment_start;
@@ -81,14 +87,39 @@ static void extend(struct file_extent *e, const AVPacket *p)
     e->end = MAX(e->end, p->pts + MAX(p->duration, 1));
 }
 
+/* A header states the rate of frames, or that of fields. */
+static AVRational stated_rate(const AVStream *s, unsigned i)
+{
+    return i == 0 ? s->r_frame_rate : av_div_q(s->r_frame_rate, (AVRational){2, 1});
+}
+
+static bool is_usable(AVRational rate)
+{
+    return rate.den > 0 && av_q2d(rate) >= FPS_MIN && av_q2d(rate) <= FPS_MAX;
+}
+
+static void count_step(struct tally *t, const AVStream *s, int64_t step)
+{
+    for (unsigned i = 0; i < STATED_RATES; i++) {
+        const AVRational rate = stated_rate(s, i);
+        if (is_usable(rate)) {
+            const int64_t expected = av_rescale(FILE_HZ, rate.den, rate.num);
+            t->steps[i].n_equal += llabs(step - expected) <= STEP_TOLERANCE;
+            t->steps[i].n_shorter += step < expected - STEP_TOLERANCE;
+        }
+    }
+}
+
 static int see_picture(struct tally *t, const struct file_demux *d)
 {
     const AVPacket *p = d->packet;
     if (t->last_key == AV_NOPTS_VALUE) {
         t->last_key = t->window_start = p->pts;
-    } else if (p->pts <= t->last_pts) {
-        t->s.has_ascending_pts = false;
+    } else {
+        t->s.has_ascending_pts &= p->pts > t->last_pts;
+        count_step(t, d->streams[FILE_VIDEO], p->dts - t->last_dts);
     }
+    t->last_dts = p->dts;
     t->last_pts = p->pts;
     if (p->dts >= t->window_start + FILE_HZ) {
         t->window_start = p->dts;
@@ -246,19 +277,25 @@ static double mean_fps(const struct file_extent *e)
 
 static bool is_near(AVRational rate, double mean)
 {
-    double fps = rate.den > 0 ? av_q2d(rate) : 0;
-    return fps >= FPS_MIN && fps <= FPS_MAX && mean > fps * 0.99 && mean < fps * 1.01;
+    return is_usable(rate) && mean > av_q2d(rate) * 0.99 && mean < av_q2d(rate) * 1.01;
+}
+
+/* Lost frames lower the mean rate, but don't make it variable. */
+static bool is_constant_between_gaps(const struct steps *steps, int64_t n_frames)
+{
+    return steps->n_equal > n_frames / 2 && steps->n_shorter <= SHORT_STEPS_MAX;
 }
 
 /* A variable rate becomes the usual one that has room for the fastest part. 0.4 could not continue
  * a conversion with another rate than its own. */
 static AVRational choose_rate(const struct tally *t, const AVStream *s)
 {
-    const AVRational stated[] = {s->r_frame_rate, av_div_q(s->r_frame_rate, (AVRational){2, 1})};
-    double fps = mean_fps(&t->s.tracks[FILE_VIDEO]);
-    for (size_t i = 0; i < sizeof(stated) / sizeof(stated[0]); i++) { /* of frames, or of fields */
-        if (is_near(stated[i], fps)) {
-            return stated[i];
+    const struct file_extent *video = &t->s.tracks[FILE_VIDEO];
+    double fps = mean_fps(video);
+    for (unsigned i = 0; i < STATED_RATES; i++) {
+        if (is_near(stated_rate(s, i), fps) ||
+            (t->job->adapts_timing && is_constant_between_gaps(&t->steps[i], video->n))) {
+            return stated_rate(s, i);
         }
     }
     if (t->job->adapts_timing) {

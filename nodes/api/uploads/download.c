@@ -6,8 +6,8 @@
 
 #include "base/text/strbuf.h"
 #include "base/text/url.h"
-#include "nodes/api/uploads/metadata.h"
 #include "nodes/services/video/reading.h"
+#include "views/upload/metadata.h"
 
 #define PER_NODE_MAX    64
 #define PER_USER_MAX    4

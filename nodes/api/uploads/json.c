@@ -3,13 +3,14 @@
 #include <inttypes.h>
 
 #include "base/text/strbuf.h"
+#include "views/upload/loss_note.h"
 
 #define MESSAGE_SIZE 1024
 
 static const struct {
     const char *name, *words, *without_amount;
     bool is_duration;
-} kinds[UPLOAD_LOSS_KINDS] = {
+} kinds[LOSS_NOTE_KINDS] = {
     [UPLOAD_LOSS_VIDEO] = {"video", "of video", "some video", true},
     [UPLOAD_LOSS_AUDIO] = {"audio", "of audio", "some audio", true},
     [UPLOAD_LOSS_END] = {"end", "at the file's end", "the file's end", true},
@@ -17,6 +18,8 @@ static const struct {
     [UPLOAD_LOSS_AUDIO_TRACKS] = {"audio_tracks", "audio track", "audio tracks", false},
     [UPLOAD_LOSS_SUBTITLE_TRACKS] = {"subtitle_tracks", "subtitle track", "subtitles", false},
     [UPLOAD_LOSS_CHAPTERS] = {"chapters", "chapter", "chapters", false},
+    [LOSS_NOTE_TITLE] = {"title", .without_amount = "the file's title"},
+    [LOSS_NOTE_DATE] = {"date", .without_amount = "the file's date"},
 };
 
 static void put_position(struct strbuf *out, const char *word, uint32_t ms)
@@ -25,7 +28,7 @@ static void put_position(struct strbuf *out, const char *word, uint32_t ms)
     strbuf_printf(out, " %s %u:%02u:%02u", word, seconds / 3600, seconds / 60 % 60, seconds % 60);
 }
 
-static void put_loss(struct strbuf *out, enum upload_loss_kind kind, const struct upload_loss *loss)
+static void put_loss(struct strbuf *out, unsigned kind, const struct upload_loss *loss)
 {
     if (loss->amount == 0) {
         strbuf_put(out, kinds[kind].without_amount);
@@ -43,7 +46,7 @@ static void put_loss(struct strbuf *out, enum upload_loss_kind kind, const struc
     }
 }
 
-static json_t *loss_json(enum upload_loss_kind kind, const struct upload_loss *loss)
+static json_t *loss_json(unsigned kind, const struct upload_loss *loss)
 {
     if (loss->amount == 0) {
         return json_pack("{s:s}", "what", kinds[kind].name);
@@ -62,12 +65,14 @@ static json_t *losses_json(const struct upload *u)
     struct strbuf message = strbuf_over(text, sizeof(text));
     const char *separator = "the recording lacks ";
     json_t *missing = json_array();
-    for (enum upload_loss_kind kind = 0; kind < UPLOAD_LOSS_KINDS; kind++) {
-        if (u->losses[kind].amount > 0 || (u->noted_losses & (1U << kind)) != 0) {
+    for (unsigned kind = 0; kind < LOSS_NOTE_KINDS; kind++) {
+        const struct upload_loss loss =
+            kind < UPLOAD_LOSS_KINDS ? u->losses[kind] : (struct upload_loss){0};
+        if (loss.amount > 0 || (u->noted_losses & (1U << kind)) != 0) {
             strbuf_put(&message, separator);
             separator = ", ";
-            put_loss(&message, kind, &u->losses[kind]);
-            (void)json_array_append_new(missing, loss_json(kind, &u->losses[kind]));
+            put_loss(&message, kind, &loss);
+            (void)json_array_append_new(missing, loss_json(kind, &loss));
         }
     }
     const char *warning = "incomplete";
@@ -75,7 +80,7 @@ static json_t *losses_json(const struct upload *u)
         warning = u->reason;
         strbuf_printf(&message, "; %s", u->message);
     }
-    if (u->noted_losses != 0 && !u->keeps_original) {
+    if ((u->noted_losses & ~LOSS_NOTE_TAGS) != 0 && !u->keeps_original) {
         strbuf_put(&message, "; keep your file, because the site stores no originals during its "
                              "upgrade");
     }

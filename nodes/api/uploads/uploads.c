@@ -14,12 +14,12 @@
 #include "nodes/api/subject.h"
 #include "nodes/api/uploads/download.h"
 #include "nodes/api/uploads/json.h"
-#include "nodes/api/uploads/metadata.h"
 #include "nodes/api/uploads/probe.h"
 #include "nodes/site/channel_owner.h"
 #include "nodes/site/site_limits.h"
 #include "nodes/site/stream_settings.h"
 #include "views/accounts/audience.h"
+#include "views/upload/metadata.h"
 
 #define TUS_VERSION  "1.0.0"
 #define EXPOSED      "Access-Control-Expose-Headers: *\r\n" /* net/http/tus.h adds the version */
@@ -477,7 +477,15 @@ void uploads_erase(struct api_request *req)
 /* The trash hides it too, or else the owner could bring back what the staff has removed. */
 static bool find_original(struct api_request *req, struct upload *ret_upload)
 {
-    if (!find_upload(req, ret_upload)) {
+    const uint64_t id = node_id_parse(req->id);
+    const int found = upload_get(req->views, req->name, id, ret_upload);
+    if (found == WEIR_ENOTFOUND && find_recording(req, id) == 0) {
+        api_error(req, 404, "not_found",
+                  "this recording has no original file, which is kept only until an incomplete "
+                  "recording is accepted or cut");
+        return false;
+    }
+    if (!api_check(req, found, "upload")) {
         return false;
     }
     if (!ret_upload->keeps_original) {

@@ -1,8 +1,42 @@
 /* weir cluster finalize */
+#include "clients/cli/admin.h"
 #include "clients/cli/ask.h"
 #include "clients/cli/json.h"
 #include "config/release.h"
 #include "nodes/commands/cluster/cluster.h"
+
+/* False also for a node that has no views or is down: it refuses no feature. */
+static bool has_previous_rules(const struct cli_cluster *cluster, const struct config_address *at)
+{
+    json_t *response = NULL;
+    bool found = false;
+    (void)web_get(cluster, at, "/internal/views", &response);
+    const json_t *views = json_object_get(response, "views");
+    for (size_t i = 0; i < json_array_size(views); i++) {
+        found |= admin_number(json_array_get(views, i), "rules") <= PREVIOUS_FOLD_RULES;
+    }
+    json_decref(response);
+    return found;
+}
+
+/* The nodes raise their levels of fold rules only after the controller has decided. */
+static void await_features(const struct cli_cluster *cluster)
+{
+    const uint64_t deadline_ns = blocking_now_ns() + cluster->timeout_ms * 1000000ULL;
+    for (unsigned i = 0; i < cluster->n_http;) {
+        const struct config_address *at = &cluster->internal[i];
+        if (blocking_now_ns() >= deadline_ns) {
+            (void)fprintf(stderr, "%s has not confirmed the new features yet\n",
+                          ADDRESS_TEXT(at->host, at->port));
+            return;
+        }
+        if (has_previous_rules(cluster, at)) {
+            blocking_sleep(ASK_RETRY_MS);
+        } else {
+            i++;
+        }
+    }
+}
 
 static int run(const struct cli_call *call)
 {
@@ -17,6 +51,7 @@ static int run(const struct cli_call *call)
     if (rv != CLI_OK) {
         return rv;
     }
+    await_features(cluster);
     if (cluster->json) {
         return cli_print_json(json_pack("{s:s}", "done", "finalized"));
     }

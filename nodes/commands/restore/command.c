@@ -597,8 +597,8 @@ const struct cli_command cli_restore_command = {
              "--config names the file of a NEW node instead, which you then start. It needs only "
              "node.name, node.data and the cluster.node lines; the backup adds the rest. Run the "
              "command for each node; the first one in the list gets the data. An absent file gets "
-             "the old addresses. With options such as --host, it is written and its node is "
-             "started as by `weir init`.\n\n"
+             "the old addresses, and the old data folder if that is unused. With options such as "
+             "--host, it is written and its node is started as by `weir init`.\n\n"
              "The new cluster writes to no outside service, bucket or backup before --finish.",
     CLI_OPTIONS(options),
     .forms = "TARGET --key FILE\n--finish",

@@ -30,7 +30,7 @@ int original_check_absent(const struct config *config, const struct config *was,
         if (was_broker(was, at) && answers(at)) {
             return error_set(err, WEIR_EBUSY,
                              "a node runs at %s, an address of the original; stop it, or give the "
-                             "new cluster cluster.node lines with other addresses",
+                             "new cluster other addresses, with --port or in cluster.node lines",
                              ADDRESS_TEXT(at->host, at->port));
         }
     }

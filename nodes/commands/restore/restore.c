@@ -55,10 +55,11 @@ void restore_progress(struct restore *r, const struct backup_partition *p)
 
 static int refuse_folder(const struct config *config, struct error *err)
 {
-    return error_set(err, WEIR_EEXISTS,
-                     "%.120s has the data of a node, which a restore never overwrites; stop the "
-                     "node and move the folder away, or change node.data",
-                     config->data_dir);
+    return error_set(
+        err, WEIR_EEXISTS,
+        "%.100s has the data of a node, which a restore never overwrites; stop the "
+        "node and move the folder away, or use --data (in an existing file, node.data)",
+        config->data_dir);
 }
 
 /* A node writes the file `node` at its first start. */

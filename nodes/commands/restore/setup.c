@@ -17,6 +17,7 @@
 #include "config/text.h"
 #include "nodes/commands/backup/backup.h"
 #include "nodes/commands/cluster/cluster.h"
+#include "nodes/commands/restore/restore.h"
 #include "nodes/commands/setup/draft.h"
 #include "nodes/commands/setup/files.h"
 
@@ -127,6 +128,21 @@ int setup_open(struct setup *s, const char *path, struct error *err)
 
 /* --- Planning --- */
 
+/* An absent file gets the original's data folder, unless a node has its data there. */
+static int avoid_used_folder(struct setup *s, struct error *err)
+{
+    char line[PATH_SIZE];
+    if (s->exists || strcmp(s->path, CONFIG_PATH_DEFAULT) == 0 ||
+        config_environment_has("node.data") || restore_check_folder(&s->was, NULL) == 0) {
+        return 0;
+    }
+    const int parent_len = (int)(strlen(s->folder) - strlen(MERGE_FOLDER));
+    (void)snprintf(line, sizeof(line), "node.data = \"%.*sdata\"\n", parent_len, s->folder);
+    free(s->own);
+    s->own = strdup(line);
+    return s->own != NULL ? 0 : error_set(err, WEIR_ENOMEM, "%s: out of memory", s->path);
+}
+
 /* After an interruption, the file begins with the lines that the same options give. */
 static int draft_own(struct setup *s, struct error *err)
 {
@@ -134,7 +150,7 @@ static int draft_own(struct setup *s, struct error *err)
     bool is_empty = s->own[strspn(s->own, " \t\n")] == '\0';
     bool needs_lines = s->is_machine_open && is_empty && !config_environment_has("cluster.node");
     if (!needs_lines && !setup_has_node_options(s)) {
-        return 0;
+        return avoid_used_folder(s, err);
     }
     int rc = place_node(&s->machine, &s->was, &s->url, &text, err);
     if (rc != 0) {

@@ -13,8 +13,10 @@
 #include "views/accounts/accounts.h"
 #include "views/captions/captions.h"
 #include "views/limits/reservations.h"
+#include "views/recording/details.h"
 #include "views/text.h"
 #include "views/upload/loss_note.h"
+#include "views/upload/metadata.h"
 
 #define RECORDS_MAX (1 + FILE_AUDIO_TRACKS_MAX + FILE_CHAPTERS_MAX + FILE_SUBTITLES_MAX)
 
@@ -79,8 +81,31 @@ static uint32_t kinds_of(const struct file_losses *losses)
     return kinds;
 }
 
+/* Only those that the recording would have got after the finalization. */
+static int note_dropped_tags(struct task *t, const struct wire_frame *f)
+{
+    const struct upload *u = conversion_contents(t)->upload;
+    struct upload_metadata given;
+    struct file_tags found;
+    uint32_t kinds = 0;
+    if (file_get_tags(f, &found) != 0) {
+        return WEIR_EPROTO;
+    }
+    const bool has_own_title = upload_metadata_parse(u->metadata, &given) && given.has_title;
+    if (!has_own_title && found.title[0] != '\0' && strcmp(found.title, u->title) != 0) {
+        kinds |= 1U << LOSS_NOTE_TITLE;
+    }
+    if (found.date_ms != 0 && recording_date_valid(found.date_ms, u->created_ms)) {
+        kinds |= 1U << LOSS_NOTE_DATE;
+    }
+    return note_losses(t, kinds);
+}
+
 static int note_dropped(struct task *t, const struct wire_frame *f)
 {
+    if (f->type == FILE_TAGS) {
+        return note_dropped_tags(t, f);
+    }
     if (f->type == FILE_CHAPTER) {
         return contents_note_loss(t, UPLOAD_LOSS_CHAPTERS);
     }

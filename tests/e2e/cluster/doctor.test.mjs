@@ -255,6 +255,16 @@ tls.key = ${dir}/tls/${key}`;
     await check(/^warning .*not encrypted/, stopped('tls.plain = yes'));
   });
 
+  test('a self-signed certificate without HTTPS', async () => {
+    const withPort = (name, extra) => stopped(extra, { words: `${name}=127.0.0.1:${https}` });
+    await finds(
+      /Kafka's clients need a file/,
+      withPort('kafka', 'kafka.tls = yes'),
+      'certificates',
+    );
+    await finds(/^warning .*clients of RTMPS/, withPort('rtmps', ''), 'certificates');
+  });
+
   test('certificates for viewers', async () => {
     const { key, cert } = selfSigned('site', 'DNS:live.test', 30);
     const files = `https.cert = ${cert}\nhttps.key = ${key}\n`;

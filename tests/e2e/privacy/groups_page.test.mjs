@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { inspect, launch, openAs, pressOn } from '../lib/browser.mjs';
-import { Cluster, freePorts } from '../lib/cluster.mjs';
+import { Cluster, freePorts, until } from '../lib/cluster.mjs';
 import { openProvider } from '../lib/provider.mjs';
 import { SMALL, studio } from '../lib/recording.mjs';
 import { account } from '../lib/room.mjs';
@@ -119,4 +119,16 @@ test('a used link shows no form, and a member can leave', async (t) => {
   const page = await openAs(t, browser, node, ann, '/-/account/groups');
   await page.use('Leave');
   await page.getByText('You are not in any group.').waitFor();
+});
+
+test('a new link opens the channel that admits the group', async (t) => {
+  const { owner } = await studio(cluster, 'nora');
+  await cluster.create('/api/admin/channels', { name: 'physics', owner: 'nora' });
+  const { id } = await cluster.admin('POST', '/api/admin/groups', { name: '6b', owner: 'nora' });
+  const audience = { audience: 'invited', groups: [id] };
+  await cluster.admin('PUT', '/api/admin/channels/physics/audience', audience);
+  const page = await openAs(t, browser, node, owner, '/-/account/groups', PHONE);
+  await page.locator('li', { hasText: '6b' }).getByRole('button').click();
+  const field = page.getByLabel('Channel that it opens');
+  await until('the channel', async () => (await field.inputValue()) === 'physics');
 });

@@ -233,6 +233,14 @@ test('a restore leaves the folder and the addresses of the original alone', asyn
   await assert.rejects(original.cli('restore', '--finish'), /was not restored/);
 });
 
+test('a new configuration beside the original gets its own data folder', async () => {
+  const config = join(folder, 'beside', 'weir.conf');
+  await refused(/an address of the original.*--port/, config);
+  const { code, err } = await backup.run(...backup.restoreArgs(config, '--config-only'));
+  assert.equal(code, 0, err);
+  assert.ok(readFileSync(config, 'utf8').includes(`node.data = "${folder}/beside/data"`));
+});
+
 test('wrong times and names are refused with their cause', async () => {
   const config = await newConfig('wrong');
   await refused(/'noon-ish' is no time/, config, '--time', 'noon-ish');

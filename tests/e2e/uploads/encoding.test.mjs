@@ -70,3 +70,18 @@ test('CEA-608 captions survive in every encoded rendition', async () => {
     assert.match(String(cues), /Good evening/, name);
   }
 });
+
+test('the command that cuts reports the range between the keyframes', async () => {
+  const id = await mara.send(await make('cut.mp4', `${MOTION} ${H264} -bf 0 -g 60`));
+  await mara.ended(id);
+  const { stdout, stderr } = await cluster.run(
+    cluster.nodes[0],
+    'broadcast',
+    'cut',
+    'mara',
+    id,
+    '3-4',
+  );
+  assert.equal(stdout, `broadcast ${id} of mara: cut 3-4\n`);
+  assert.match(stderr, /rounded outwards.* lacks 0:00:02.0 to 0:00:04.0$/m);
+});

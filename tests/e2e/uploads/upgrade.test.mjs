@@ -34,6 +34,13 @@ test('the owner is told what is missing, and a rollback still works', async (t) 
   writeFileSync(join(cluster.dir, 'a.srt'), '1\n00:00:00,500 --> 00:00:01,500\nHello\n');
   const subtitled = await convert(`${PICTURE} -i a.srt -t 2 ${H264}`);
   assert.deepEqual(subtitled.missing, [{ what: 'subtitle_tracks' }]);
+  const tags = '-metadata title=Concert -metadata creation_time=2001-02-03T04:05:06Z';
+  const tagged = await convert(`${PICTURE} -t 1 ${tags} ${H264}`);
+  assert.deepEqual(tagged.missing, [{ what: 'title' }, { what: 'date' }]);
+  const file = join(cluster.dir, 'a.mkv');
+  const titled = await cluster.run(node, 'recording', 'upload', 'mara', file, '--title', 'Mine');
+  assert.match(titled.stdout, /^recording /);
+  assert.match(titled.stderr, /lacks the file's date$/m);
 
   await restartWith(released);
   await mara.published(bilingual.upload);
@@ -42,7 +49,16 @@ test('the owner is told what is missing, and a rollback still works', async (t) 
 
   await restartWith(weir);
   await upgradeReaches(cluster, 'pending');
+  const createGroup = () => cluster.cli('group', 'create', 'class');
+  await assert.rejects(createGroup(), { code: 1, stderr: /once the upgrade is finalized/ });
   await cluster.cli('cluster', 'finalize');
+  await createGroup();
   await upgradeReaches(cluster, 'finalized');
   assert.deepEqual(await mara.ended(bilingual.upload), bilingual);
+
+  const { upload } = await convert(TWO_TRACKS);
+  await cluster.cli('recording', 'accept', 'mara', upload);
+  await assert.rejects(cluster.cli('recording', 'original', 'mara', upload, `${file}.copy`), {
+    stderr: /has no original file, .* accepted/,
+  });
 });

@@ -3,8 +3,8 @@
 #include <string.h>
 
 #include "media/input/file/wire.h"
-#include "nodes/api/uploads/metadata.h"
 #include "views/text.h"
+#include "views/upload/metadata.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

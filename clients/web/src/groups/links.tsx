@@ -1,13 +1,22 @@
 // Invitation links.
 import { useId, useState } from 'preact/hooks';
 import { day } from '../app/format';
+import { useLoaded } from '../app/hooks';
 import { me } from '../app/session';
 import { toast } from '../app/toast';
-import { ask, type GroupDetails, type Invitation, type ListedInvitation } from '../net/api';
+import {
+  ask,
+  type AudienceSettings,
+  type GroupDetails,
+  type Invitation,
+  type ListedInvitation,
+} from '../net/api';
 import { CopyField, Field } from '../parts/field';
 import { Form, type Values } from '../parts/form';
 import { explain } from '../parts/problem';
 import { t } from '../text';
+
+const SEARCHED_CHANNELS_MAX = 50;
 
 /** The user's own groups, or the site's. */
 export type Base = '/api/me' | '/api/admin';
@@ -65,10 +74,24 @@ function Count(props: { label: string; name: string; max: number; defaultValue: 
   );
 }
 
+/** The first channel that admits the group, as a whole or to its live broadcasts. */
+async function findChannel(channels: string[], group: string): Promise<string | undefined> {
+  if (channels.length < 2) return undefined;
+  for (const name of channels.slice(0, SEARCHED_CHANNELS_MAX)) {
+    const path = `/api/channels/${name}/audience`;
+    const answers = await Promise.all(
+      [path, `${path}/live`].map((scope) => ask<Partial<AudienceSettings>>('GET', scope)),
+    );
+    if (answers.some((answer) => answer.ok && answer.value.groups?.includes(group))) return name;
+  }
+  return undefined;
+}
+
 export function Links({ base, group, changed }: GroupProps) {
   const listId = useId();
   const [made, show] = useState<Invitation>();
   const channels = me.value?.channels ?? [];
+  const admitting = useLoaded(() => findChannel(channels, group.id), group.id).value;
   const done = (invitation: Invitation) => {
     show(invitation);
     changed();
@@ -96,7 +119,7 @@ export function Links({ base, group, changed }: GroupProps) {
           name="channel"
           list={listId}
           autocapitalize="none"
-          defaultValue={channels[0]}
+          defaultValue={admitting ?? channels[0]}
         />
         <datalist id={listId}>
           {channels.map((name) => (

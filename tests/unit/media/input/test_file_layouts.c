@@ -15,6 +15,7 @@
 #include "converted.h"
 #include "media/input/file/metadata.h"
 #include "media/input/file/probe.h"
+#include "media/input/file/reencode.h"
 
 #define LOST(kind) (1U << FILE_LOSS_##kind)
 #define SYNC_MS    50
@@ -330,17 +331,92 @@ static void other_files__are_refused_by_their_first_bytes(void **state)
     }
 }
 
+static void timing__keeps_the_rate_of_a_damaged_file(void **state)
+{
+    (void)state;
+    shell(LONG X264 "-pix_fmt yuv422p -c:a flac gap.mkv; erase gap.mkv 40 10");
+    assert_true((convert("gap.mkv", 0, false).loss_bits & LOST(VIDEO)) != 0);
+    shell("ffprobe -v fatal -show_streams out.mp4 | grep -qx r_frame_rate=25/1");
+}
+
+static struct file_range read_whole(void *data, uint64_t offset)
+{
+    const struct bytes *file = data;
+    (void)offset;
+    return (struct file_range){0, file->data, file->len};
+}
+
+/* The first frame of late.mp4 fills a segment. */
+static struct bytes read_recording(void)
+{
+    struct bytes file = file_bytes("late.mp4");
+    const struct file_source source = {file.len, &file, read_whole};
+    const struct file_job job = {.length = file.len, .segment_ms = 300};
+    FILE *out = fopen("frames", "wbe");
+    assert_non_null(out);
+    assert_int_equal(file_convert(&source, &job, fileno(out)), 0);
+    assert_int_equal(fclose(out), 0);
+    bytes_close(&file);
+    return file_bytes("frames");
+}
+
+static struct bytes reencode_source(void)
+{
+    struct bytes frames = read_recording();
+    struct reencode *r = NULL;
+    struct wire_frame f;
+    FILE *out = fopen("encoded", "wbe");
+    assert_non_null(out);
+    assert_int_equal(reencode_new("72p", fileno(out), &r), 0);
+    for (size_t at = 0; wire_next(frames.data + at, frames.len - at, &f, NULL) == 1; at += f.size) {
+        if (f.type == WIRE_RENDITION || f.type == WIRE_PART || f.type == WIRE_END) {
+            assert_int_equal(reencode_take(r, &f), f.type == WIRE_END);
+        }
+    }
+    reencode_free(r);
+    bytes_close(&frames);
+    assert_int_equal(fclose(out), 0);
+    return file_bytes("encoded");
+}
+
+static void timing__has_b_frames_after_a_lead_in(void **state)
+{
+    struct wire_rendition rendition;
+    struct wire_part part;
+    struct wire_frame f;
+    struct bytes mp4;
+    (void)state;
+    shell("ff -f lavfi -i testsrc2=s=128x96:r=25:d=3 -vf \"select='not(between(n,1,7))'\" "
+          "-fps_mode passthrough" X264 "-bf 0 -force_key_frames 0.32 late.mp4");
+    struct bytes frames = reencode_source();
+    bytes_init(&mp4, MIB);
+    for (size_t at = 0; wire_next(frames.data + at, frames.len - at, &f, NULL) == 1; at += f.size) {
+        if (f.type == WIRE_RENDITION && mp4.len == 0 && wire_get_rendition(&f, &rendition) == 0) {
+            bytes_put(&mp4, rendition.init, rendition.init_len);
+        } else if (f.type == WIRE_PART && wire_get_part(&f, &part) == 0) {
+            bytes_put(&mp4, part.data, part.len);
+        }
+    }
+    file_write("out.mp4", &mp4);
+    shell("ffprobe -v fatal -show_frames out.mp4 >list; grep -q pict_type=B list;"
+          "test $(grep -c pict_type list) = 68");
+    bytes_close(&mp4);
+    bytes_close(&frames);
+}
+
 /* An argument selects tests by a pattern. The files of a failed run stay. */
 int main(int argc, char **argv)
 {
     enum { N_LAYOUTS = sizeof(layouts) / sizeof(layouts[0]) };
     char folder[] = "/tmp/weir-layouts-XXXXXX";
-    struct CMUnitTest tests[N_LAYOUTS + 3] = {
+    struct CMUnitTest tests[N_LAYOUTS + 5] = {
+        cmocka_unit_test(timing__keeps_the_rate_of_a_damaged_file),
+        cmocka_unit_test(timing__has_b_frames_after_a_lead_in),
         cmocka_unit_test(damage_inside_a_frame__is_reported_until_the_next_key_frame),
         cmocka_unit_test(other_codec_on_the_same_pid__is_kept_or_reported),
         cmocka_unit_test(other_files__are_refused_by_their_first_bytes)};
     for (size_t i = 0; i < N_LAYOUTS; i++) {
-        tests[i + 3] = (struct CMUnitTest){.name = layouts[i].name,
+        tests[i + 5] = (struct CMUnitTest){.name = layouts[i].name,
                                            .test_func = layout__keeps_what_ffmpeg_plays,
                                            .initial_state = &layouts[i]};
     }

@@ -1,4 +1,4 @@
-#include "nodes/api/uploads/metadata.h"
+#include "views/upload/metadata.h"
 
 #include <sodium.h>
 #include <stdio.h>

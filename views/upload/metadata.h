@@ -1,6 +1,6 @@
 /* Upload-Metadata of tus: pairs of a key and a value in base64, between commas. Pure. */
-#ifndef NODES_API_UPLOADS_METADATA_H
-#define NODES_API_UPLOADS_METADATA_H
+#ifndef VIEWS_UPLOAD_METADATA_H
+#define VIEWS_UPLOAD_METADATA_H
 
 #include "views/upload/upload.h"
 
