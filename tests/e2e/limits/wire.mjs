@@ -6,6 +6,8 @@ import { connect } from 'node:net';
 import { gunzipSync } from 'node:zlib';
 
 const TIMEOUT_MS = 60_000;
+/** Less than a node's limit, so that no request meets a connection that the node is closing. */
+const IDLE_MS = 30_000;
 
 /** A request is { method, path, parts, query, headers, body }. `parts` are already escaped. */
 export function targetOf({ path, parts = {}, query = {} }) {
@@ -35,7 +37,11 @@ export class Way {
   constructor(name, url, options = {}) {
     Object.assign(this, { name, url: new URL(url), ...options });
     this.client = url.startsWith('https') ? https : http;
-    this.agent = new this.client.Agent({ keepAlive: true, rejectUnauthorized: false });
+    this.agent = new this.client.Agent({
+      keepAlive: true,
+      timeout: IDLE_MS,
+      rejectUnauthorized: false,
+    });
   }
 
   fieldsOf(request) {
