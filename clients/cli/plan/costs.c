@@ -29,7 +29,7 @@ static const double scaled_share[COST_COUNT] = {
     [COST_STREAM] = 0.2,      [COST_STREAM_MBIT] = 0.8,   [COST_WORKER] = 0.4,
     [COST_FETCH_SEND] = 0.8,  [COST_FETCH_RECEIVE] = 0.1, [COST_VIEWER] = 0.4,
     [COST_VIEWER_MBIT] = 0.1, [COST_PAGE_REQUEST] = 0.3,  [COST_PAGE_FORWARDED] = 0.9,
-    [COST_PAGE_CACHED] = 0.7, [COST_PROBE] = 1,           [COST_LADDER_CORES] = 0.3,
+    [COST_PAGE_CACHED] = 0.7, [COST_PROBE] = 1,           [COST_LADDER_CORES] = 1,
     [COST_SEARCH] = 1,
 };
 

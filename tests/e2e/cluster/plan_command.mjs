@@ -28,7 +28,7 @@ export async function checkPlan(run, cluster) {
   assert.equal(always.busy_cores.encoding, 5 * 4);
   const faster = JSON.parse(await plan(...small, '--speed', '2', '--json'));
   const percent = (part) => Math.round((100 * faster.busy_cores[part]) / busy[part]);
-  assert.deepEqual([faster.speed, percent('encoding')], [2, 85]);
+  assert.deepEqual([faster.speed, percent('encoding')], [2, 50]);
   assert.match(await plan(...small, '--top', '900'), /^Top stream: 900 viewers$/m);
   assert.match(await plan(...small, '--nodes=4', '--relays=2'), /^log, front +4 .*\nrelay +2 /m);
   assert.deepEqual(large.pictures, { count: 400_000, bytes: 200_000 * (10_600 + 15_000) });

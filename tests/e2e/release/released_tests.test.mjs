@@ -24,7 +24,8 @@ const FILES = [
 
 // The intended differences. Each replaces one expectation, so the rest of its test still counts.
 // `now` must reject the behaviour of the release: the test then fails when the difference is gone.
-// A row is { file, reason, released, now }; the last two are source text.
+// A row is { file, reason, released, now }; the last two are source text. `helper` names the module
+// that has this text, if the test file imports it.
 const DIFFERENCES = [
   {
     file: 'cluster/commands',
@@ -38,6 +39,13 @@ const DIFFERENCES = [
     released: 'const all = await commands();',
     now: 'const all = (await commands()).filter((name) => covered.includes(name));',
   },
+  {
+    file: 'cluster/commands',
+    helper: 'cluster/plan_command.mjs',
+    reason: 'a corrected estimate: cores of twice the speed encode in half the time',
+    released: '[2, 85]',
+    now: '[2, 50]',
+  },
 ];
 
 const PASSED_TEST = /^# Subtest: .*\nok [^#\n]*\n( {2}.*\n)*/gm;
@@ -45,11 +53,12 @@ const PASSED_TEST = /^# Subtest: .*\nok [^#\n]*\n( {2}.*\n)*/gm;
 const sources = mkdtempSync(join(process.env.WEIR_E2E_DIR ?? tmpdir(), 'weir-released-'));
 const pathOf = (file) => join(sources, 'tests/e2e', `${file}.test.mjs`);
 
-function applyDifference({ file, reason, released, now }) {
+function applyDifference({ file, helper, reason, released, now }) {
   assert.ok(FILES.includes(file), `${file} is not run: ${reason}`);
-  const parts = readFileSync(pathOf(file), 'utf8').split(released);
+  const path = helper ? join(sources, 'tests/e2e', helper) : pathOf(file);
+  const parts = readFileSync(path, 'utf8').split(released);
   assert.equal(parts.length, 2, `${file} must contain ${released} once: ${reason}`);
-  writeFileSync(pathOf(file), parts.join(now));
+  writeFileSync(path, parts.join(now));
 }
 
 // A released test expects these generated pages to show the running program's options and costs, in

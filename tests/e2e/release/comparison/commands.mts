@@ -8,7 +8,13 @@ export const COMMANDS: string[] = released.entries('command').map(({ name }) => 
 const FLAGS = new Set(released.entries('flag').map(({ name }) => name));
 const INPUT = 'a line of standard input\n';
 /** The costs that have changed. With different ones, the two plans would share few figures. */
-const RELEASED_COSTS = 'stream=4580\nstream_mbit=1220\nstream_forwarded=1040\nlower_quality=0.77\n';
+const RELEASED_COSTS = `stream=4580
+stream_mbit=1220
+stream_forwarded=1040
+lower_quality=0.77
+ladder_cores=0.8
+ladder_decoding=0.36
+`;
 const lines = (text: string) => text.trim().split(/\s*[;\n]\s*/);
 
 export const SITE_LISTS = lines(`
