@@ -429,7 +429,7 @@ static void plan__of_a_small_site_has_one_or_three_machines(void **state)
     struct site_plan plan = plan_of(site);
     (void)state;
     assert_int_equal(plan.n_groups, 1);
-    assert_true(plan.groups[0].count == 1 && plan.groups[0].cores == 2);
+    assert_true(plan.groups[0].count == 1 && plan.groups[0].cores == 4);
     assert_true(plan.layout.partitions == 8 && plan.layout.shards == 1 && plan.layout.relays == 0);
     assert_near(plan.disks.recordings, 6 * 3e6 / 8 * 7 * 86400); /* a ladder counts twice */
 
