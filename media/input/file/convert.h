@@ -16,8 +16,9 @@ struct file_source {
  * error, another try may succeed. */
 int file_convert(const struct file_source *source, const struct file_job *job, int fd);
 
-/* The process `weir convert`: enters the sandbox, and converts one file. With `rendition`, it
- * encodes that from a recording instead (reencode.h). Does not return. */
-int file_convert_main(unsigned long memory_bytes, const char *rendition);
+/* The process `weir convert`: enters the sandbox, and converts one file. With FILE_PROBE_ARGUMENT,
+ * it only checks a file's beginning. Any other argument names a rendition, which it encodes from a
+ * recording (reencode.h). Does not return. */
+int file_convert_main(unsigned long memory_bytes, const char *argument);
 
 #endif

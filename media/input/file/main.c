@@ -3,6 +3,7 @@
 #include <malloc.h>
 #include <signal.h>
 #include <stdio.h>
+#include <string.h>
 #include <sys/param.h>
 #include <sys/resource.h>
 #include <unistd.h>
@@ -130,32 +131,30 @@ static int add_rendition(const char *name)
     return MIN(rc, 0);
 }
 
-int file_convert_main(unsigned long memory_bytes, const char *rendition)
+int file_convert_main(unsigned long memory_bytes, const char *argument)
 {
+    const bool is_probe = argument != NULL && strcmp(argument, FILE_PROBE_ARGUMENT) == 0;
     struct reader reader = {.fd = PROCESS_FD};
     struct error err = {0};
     struct file_job job;
-    struct wire_frame f = {0};
     for (unsigned i = 0; i < KEPT_PIECES; i++) {
         bytes_init(&reader.kept[i].frame, WIRE_PAYLOAD_MAX);
     }
-    /* A request waits for a probe, so the type decides the priority, which the sandbox fixes. */
-    if (rendition == NULL) {
-        f = receive(PROCESS_FD, &reader.kept[0].frame);
-    }
-    if (f.type != FILE_PROBE) {
+    /* A request waits for a probe. Inside the sandbox, the priority can't change. */
+    if (!is_probe) {
         (void)setpriority(PRIO_PROCESS, 0, LOWEST_NICE);
     }
-    if (f.type == FILE_JOB) {
+    if (argument == NULL) {
         file_metadata_load_code_pages();
     }
     if (confine(memory_bytes, &err) != 0) {
         (void)fprintf(stderr, "weir convert: %s\n", err.text);
         _exit(FILE_EXIT_UNFIT);
     }
-    if (rendition != NULL) {
-        _exit(add_rendition(rendition) != 0);
+    if (argument != NULL && !is_probe) {
+        _exit(add_rendition(argument) != 0);
     }
+    const struct wire_frame f = receive(PROCESS_FD, &reader.kept[0].frame);
     if (f.type == FILE_PROBE) {
         reply_to_probe(PROCESS_FD, &f);
         _exit(0);

@@ -42,6 +42,8 @@
 #define FILE_CHAPTERS_MAX     200
 #define FILE_SUBTITLES_MAX    16
 
+#define FILE_PROBE_ARGUMENT "probe" /* of a process that gets FILE_PROBE */
+
 #define FILE_EXIT_UNFIT 2 /* the status of a process that lacks its libraries or its sandbox */
 
 enum file_wire_type {

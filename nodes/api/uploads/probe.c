@@ -63,8 +63,8 @@ static void on_ended(void *req)
 static void start_child(struct api_request *req)
 {
     struct probe *p = req->state;
-    const struct child_options options = {CHILD_CONVERT, .data = req, .output = on_output,
-                                          .ended = on_ended};
+    const struct child_options options = {CHILD_CONVERT, .argument = FILE_PROBE_ARGUMENT,
+                                          .data = req, .output = on_output, .ended = on_ended};
     struct bytes frame;
     bytes_init(&frame, WIRE_HEADER_SIZE + WIRE_PAYLOAD_MAX);
     file_put_range(&frame, FILE_PROBE, &(struct file_range){p->length, p->head.data, p->head.len});
