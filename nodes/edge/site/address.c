@@ -51,6 +51,17 @@ static void lower(char *name)
     }
 }
 
+static const char *find_tab(const char *name)
+{
+    static const char *const tabs[] = {"about", "chat", "clips", "collections", "videos"};
+    for (unsigned i = 0; i < sizeof(tabs) / sizeof(tabs[0]); i++) {
+        if (strcasecmp(tabs[i], name) == 0) {
+            return tabs[i];
+        }
+    }
+    return NULL;
+}
+
 /* Names are compared without regard to capitals: people type them. */
 static bool parse_channel(const char *path, const char *end, struct edge_address *a)
 {
@@ -74,6 +85,15 @@ static bool parse_channel(const char *path, const char *end, struct edge_address
         a->has_broadcast = false;
         a->event = node_id_parse(id);
         return a->event != 0 && name_valid(a->channel);
+    }
+    if (!a->embed && !a->dock && strcmp(name, "collection") == 0) {
+        a->has_broadcast = false;
+        a->collection = node_id_parse(id);
+        return a->collection != 0 && name_valid(a->channel);
+    }
+    if (!a->embed && !a->dock && name[0] != '\0' && id[0] == '\0') {
+        a->tab = find_tab(name);
+        return a->tab != NULL && name_valid(a->channel);
     }
     bool fits =
         a->embed || (a->dock ? id[0] == '\0' : strcmp(name, a->has_broadcast ? "vod" : "") == 0);
@@ -119,6 +139,15 @@ void edge_address_path(const struct edge_address *a, bool embed,
     }
     if (a->event != 0 && !embed) {
         event_path(a->channel, a->event, ret_path);
+        return;
+    }
+    if (a->collection != 0 && !embed) {
+        (void)snprintf(ret_path, EDGE_ADDRESS_PATH_MAX, "/%s/collection/%016" PRIx64, a->channel,
+                       a->collection);
+        return;
+    }
+    if (a->tab != NULL && !embed) {
+        (void)snprintf(ret_path, EDGE_ADDRESS_PATH_MAX, "/%s/%s", a->channel, a->tab);
         return;
     }
     if (a->has_broadcast) {

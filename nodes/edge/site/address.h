@@ -3,6 +3,8 @@
  *
  *   /                                    the live channels
  *   /<channel>                           a channel
+ *   /<channel>/<tab>                     a tab of it: about, chat, clips, collections or videos
+ *   /<channel>/collection/<id>           a collection of its videos
  *   /<channel>/vod/<broadcast>           a past broadcast
  *   /<channel>/clip/<id>                 a clip; its player alone: /embed/<channel>/clip-<id>
  *   /<channel>/event/<id>                an event of its schedule
@@ -25,6 +27,8 @@ struct edge_address {
     uint64_t broadcast;   /* same */
     uint64_t clip;        /* same; 0: none */
     uint64_t event;       /* same */
+    uint64_t collection;  /* same */
+    const char *tab;      /* same; static, or NULL */
     const char *category; /* of EDGE_CATEGORY; borrowed */
     char channel[NAME_LEN_MAX + 1];
 };

@@ -190,9 +190,9 @@ static struct http_body *page_get(struct edge *e, struct http_exchange *ex,
     struct edge_subject subject;
     struct bytes out;
     edge_site_url(e->node, ex, site);
-    (void)snprintf(name, sizeof(name), "page %d %d %d %d %016" PRIx64 " %s %s", (int)a->place,
-                   a->embed, a->has_broadcast, a->event != 0, a->broadcast | a->clip | a->event,
-                   a->channel, site);
+    char path[EDGE_ADDRESS_PATH_MAX];
+    edge_address_path(a, a->embed, path);
+    (void)snprintf(name, sizeof(name), "page %d %s %s", (int)a->place, path, site);
     state_of(e->pages, a, state);
     struct http_body *body =
         a->place != EDGE_CATEGORY ? edge_kept_find(&e->kept, name, state) : NULL;

@@ -2,12 +2,13 @@
 import { useEffect } from 'preact/hooks';
 import * as api from '../net/api';
 import { channelAt, rememberAddress } from './addresses';
-import { go } from './router';
+import { go, placeOf } from './router';
 
 const nameInPath = () => /^\/(\w+)/.exec(location.pathname)?.[1]?.toLowerCase() ?? '';
 
 function replaceName(name: string): void {
-  go(`/${name}${location.search}${location.hash}`, 'replace');
+  const path = location.pathname.replace(/^\/[^/]+/, `/${name}`);
+  go(`${path}${location.search}${location.hash}`, 'replace');
 }
 
 /** null: no such channel. undefined: `name` is an address, and the page goes on to its channel. */
@@ -30,7 +31,7 @@ export function useAddress(channel: api.Channel | undefined): void {
     if (!channel || !address) return;
     rememberAddress(channel);
     const isStillHere =
-      /^\/[^/]+\/*$/.test(location.pathname) && channelAt(nameInPath()) === channel.name;
+      placeOf(location.href).screen === 'channel' && channelAt(nameInPath()) === channel.name;
     if (isStillHere && nameInPath() !== address) replaceName(address);
   }, [address, shown]);
 }

@@ -29,7 +29,7 @@ const PAGES: [RegExp, string][] = [
   [new RegExp(`^/${CHANNEL}/vod/([0-9a-f]{16})$`), 'broadcast'],
   [new RegExp(`^/${CHANNEL}/clip/([0-9a-f]{16})$`), 'clip'],
   [new RegExp(`^/${CHANNEL}/event/([0-9a-f]{16})$`), 'event'],
-  [new RegExp(`^/${CHANNEL}$`), 'channel'],
+  [new RegExp(`^/${CHANNEL}(?:/(about|chat|clips|collections|videos|collection/[0-9a-f]{16}))?$`), 'channel'],
 ];
 
 /** The address of a category. Its name may contain slashes. */
@@ -63,7 +63,7 @@ export function placeOf(href: string): Place {
   if (path === '/' && home) return { screen: 'channel', name: home, id: '', query: url.searchParams };
   for (const [pattern, screen] of PAGES) {
     const found = pattern.exec(screen === 'category' ? path : path.toLowerCase());
-    if (found && screen === 'channel') return { screen, name: channelAt(found[1]!), id: '', query: url.searchParams };
+    if (found && screen === 'channel') return { screen, name: channelAt(found[1]!), id: found[2] ?? '', query: url.searchParams };
     if (found) return { screen, name: decode(found[1]), id: found[2] ?? '', query: url.searchParams };
   }
   return { screen: 'lost', name: path, id: '', query: url.searchParams };
