@@ -156,6 +156,9 @@ static bool admit_watcher(const struct node *node, const struct endpoint_call *c
         !relays_node_knows_rights(node->relays, call->ex, channel)) {
         return false;
     }
+    if (call->endpoint->guard == GUARD_BUYERS && watch_channel_tier(node->views, channel) > 0) {
+        return watch_guard(node, call->ex, "", NULL);
+    }
     uint64_t broadcast = WATCH_LIVE;
     if (is_in_query || find_broadcast(node, call, &broadcast)) {
         return watch_guard_broadcast(node, call->ex, channel, broadcast, NULL);

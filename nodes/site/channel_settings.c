@@ -7,6 +7,7 @@
 #include "config/ladder.h"
 #include "config/languages.h"
 #include "nodes/site/audience/embedding.h"
+#include "nodes/site/audience/paywall.h"
 #include "nodes/site/policy/policy.h"
 #include "proto/messages.h"
 #include "views/accounts/private_complete.h"
@@ -75,6 +76,8 @@ static int normalise_since(const struct node *node, struct setting_value *value,
     return 0;
 }
 
+#define OF_TIER API_OWNER, .passes_gate = true, .has_own_form = true, .rules = VIEW_RULES_15
+
 const struct channel_setting channel_settings[] = {
     {"ladder", SETTING_LINE, 1000, API_OWNER, .normalise = normalise_ladder,
      .own_record = PRIVATE_BODY(LADDER)},
@@ -90,6 +93,13 @@ const struct channel_setting channel_settings[] = {
      .rules = VIEW_RULES_10},
     {EMBED_SITES_SETTING, SETTING_LINE, EMBED_SITES_MAX, API_OWNER,
      .normalise = embed_sites_normalise, .rules = VIEW_RULES_10},
+    {PAYWALL_SETTING, SETTING_FLAG, 1, API_OWNER, .has_own_form = true, .rules = VIEW_RULES_15},
+    {"tier1_name", SETTING_LINE, TIER_NAME_MAX, OF_TIER, .is_public = true},
+    {"tier1_text", SETTING_LINE, TIER_TEXT_MAX, OF_TIER},
+    {"tier2_name", SETTING_LINE, TIER_NAME_MAX, OF_TIER, .is_public = true},
+    {"tier2_text", SETTING_LINE, TIER_TEXT_MAX, OF_TIER},
+    {"tier3_name", SETTING_LINE, TIER_NAME_MAX, OF_TIER, .is_public = true},
+    {"tier3_text", SETTING_LINE, TIER_TEXT_MAX, OF_TIER},
     {0},
 };
 

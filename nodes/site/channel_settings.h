@@ -25,11 +25,12 @@ struct setting_value {
 };
 
 struct channel_setting {
-    const char *name; /* [a-z_]{1,22}; permanent */
+    const char *name; /* [a-z0-9_]{1,22}; permanent */
     enum setting_type type;
     uint32_t characters_max;
     enum api_right right; /* to change it */
     bool is_public;
+    bool passes_gate;  /* as a title does */
     bool has_own_form; /* the generic form leaves it out */
     uint32_t rules;    /* the level of the first version that obeys it; 0: that of its record */
     /* Checks the value and gives it its stored form; may be NULL. WEIR_EINVAL, WEIR_EAUTH. */

@@ -7,6 +7,7 @@
 #include "nodes/services/encoders/hold.h"
 #include "nodes/services/encoders/refusal.h"
 #include "nodes/site/channel_settings.h"
+#include "nodes/site/gate/text.h"
 #include "nodes/site/stream_settings.h"
 
 /* --- Reading --- */
@@ -93,6 +94,15 @@ static bool setting_field(size_t i, struct field *ret_field)
     return s->name != NULL;
 }
 
+static void pass_gate(struct api_request *req, const struct channel_setting *s, const char *text)
+{
+    const char *fault = text_fault(text);
+    if (fault != NULL) { /* the gate's own error names no field */
+        api_refuse(req, s->name, "malformed", "%s: %s", s->name, fault);
+    }
+    (void)api_gate(req, GATE_TITLE, text);
+}
+
 /* Only in /settings, a flag may also be a text, and null is the default. False: the member may be
  * sent, but not stored. */
 static bool parse_member(struct api_request *req, const struct channel_setting *s,
@@ -130,6 +140,8 @@ static bool parse_member(struct api_request *req, const struct channel_setting *
     } else if (!channel_setting_ready(req->node, s)) {
         api_error(req, 503, "unavailable", "%s: this works once all nodes run this version",
                   s->name);
+    } else if (s->passes_gate && value->text[0] != '\0') {
+        pass_gate(req, s, value->text);
     }
     return !req->answered;
 }

@@ -138,6 +138,8 @@ struct claim {
     const struct node *node;     /* may be NULL without a user */
     const char *user;            /* "": nobody */
     const struct proofs *proofs; /* may be NULL */
+    bool is_buyer; /* instead of `user`: one who has only a log-in and `bought_tier` */
+    uint32_t bought_tier;
 };
 
 static struct claim claim_of_anybody(struct views *views, const char *channel)
@@ -163,6 +165,9 @@ static bool gather_audience(const struct claim *c, const struct account_audience
         ret->has_paid = audience->level == AUDIENCE_SUBSCRIBERS &&
                         paid_until_ms(c->node, c->channel, c->user, audience->tier) > time_of(c);
     }
+    if (c->is_buyer) {
+        ret->has_paid = audience->tier <= c->bought_tier;
+    }
     if (c->proofs != NULL) {
         proofs_apply(c->proofs, audience, ret);
     }
@@ -183,6 +188,9 @@ static bool gather_channel(const struct claim *c, struct access_facts *facts)
 /* What is open to anybody costs no reads about the user. */
 static bool decide(const struct claim *c, struct access_facts *facts)
 {
+    if (c->is_buyer) {
+        facts->user = (struct user_standing){.is_logged_in = true, .state = ACCOUNT_ACTIVE};
+    }
     if (c->user[0] != '\0' && !access_is_allowed(facts)) {
         (void)standing_of_user(c->views, c->channel, c->user, time_of(c), &facts->user);
     }
@@ -324,6 +332,29 @@ bool watch_admits_broadcast(const struct node *node, const char *channel, uint64
         return false;
     }
     return admits(node, channel, &broadcast, user, ticket, env_wall_ms(node->env));
+}
+
+/* --- Buying --- */
+
+int watch_video_tier(struct views *views, const char *channel, uint64_t broadcast, bool is_for_list)
+{
+    struct claim c = claim_of_anybody(views, channel);
+    c.is_buyer = true;
+    for (; c.bought_tier <= AUDIENCE_TIER_MAX; c.bought_tier++) {
+        if (allows_video(&c, is_for_list ? ACCESS_LIST_IN_CHANNEL : ACCESS_WATCH, broadcast)) {
+            return (int)c.bought_tier;
+        }
+    }
+    return WATCH_NOT_FOR_SALE;
+}
+
+int watch_channel_tier(struct views *views, const char *channel)
+{
+    struct account_audience audience;
+    if (watch_audience(views, channel, &audience) != 0 || audience.level != AUDIENCE_SUBSCRIBERS) {
+        return 0;
+    }
+    return (int)audience.tier;
 }
 
 /* --- Lists --- */

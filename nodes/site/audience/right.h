@@ -73,6 +73,14 @@ bool watch_channel_is_public(struct views *views, const char *channel);
 bool watch_broadcast_is_public(struct views *views, const char *channel, uint64_t broadcast,
                                int64_t ran_ms);
 
+/* The lowest tier that admits a user without other rights to the broadcast; 0: none is needed. The
+ * channel's right is not checked. With `is_for_list`, unlisted video is not for sale. */
+#define WATCH_NOT_FOR_SALE (-1)
+int watch_video_tier(struct views *views, const char *channel, uint64_t broadcast,
+                     bool is_for_list);
+/* The tier that the whole channel needs; 0: its audience is another one. */
+int watch_channel_tier(struct views *views, const char *channel);
+
 /* Notes in the ticket which subscription its user has for the channel and its live audience. */
 void watch_note_subscription(const struct node *node, const char *channel,
                              struct watch_ticket *ticket);
