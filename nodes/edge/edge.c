@@ -20,6 +20,7 @@
 
 #include "base/admission.h"
 #include "nodes/edge/hls/catch_up.h"
+#include "nodes/edge/listings/offer.h"
 #include "nodes/edge/playback/playback.h"
 #include "nodes/edge/playback/report.h"
 #include "nodes/edge/playback/request.h"
@@ -419,7 +420,7 @@ static const struct endpoint endpoints[] = {
     VIDEO_ROW("/hls/NAME/ID/clip-CLIP/video.mp4", UNCACHED, NULL, "video/mp4", "a clip as a file"),
     {0},
 };
-static const struct endpoint *const tables[] = {endpoints, NULL};
+static const struct endpoint *const tables[] = {endpoints, edge_offer_endpoints, NULL};
 
 static int add_routes(struct edge *e, struct error *err)
 {

@@ -167,10 +167,10 @@ static void parse_names(struct api_request *req)
     display += strspn(display, " \t\r\n@");
     bool fits =
         str_copy_n(u->display_name, sizeof(u->display_name), display, strcspn(display, " \t\r\n"));
-    if (!fits || u->name[0] == '\0' || strcasecmp(u->name, u->display_name) != 0) {
-        api_refuse(req, u->name[0] == '\0' ? "name" : "display_name", "name",
-                   "a name has 2 to 25 of the letters a to z, digits and _; the display name may "
-                   "only differ in capitals");
+    if (u->name[0] == '\0') {
+        api_refuse(req, "name", "name", "a name has 2 to 25 of the letters a to z, digits and _");
+    } else if (!fits || strcasecmp(u->name, u->display_name) != 0) {
+        api_refuse(req, "display_name", "name", "the display name may only differ in capitals");
     }
 }
 

@@ -8,14 +8,16 @@
 
 #include <sodium.h>
 
+#include "base/crc32c.h"
 #include "base/logging.h"
 #include "base/text/strbuf.h"
 #include "nodes/api/site.h"
+#include "nodes/site/audience/paywall.h"
 
 #define TRIES          3
 #define PATH_MAX_BYTES 1536
 #define ANSWER_MAX     (8u << 20) /* a page of events */
-#define PRODUCT_MAX    128
+#define PRODUCT_MAX    256
 
 const char *stripe_text(const json_t *o, const char *name)
 {
@@ -240,6 +242,18 @@ static void put_idempotency_key(struct transfer *t, const char *key)
                     sodium_bin2hex(hex, sizeof(hex), hash, sizeof(hash)));
 }
 
+/* As the payer reads it on Stripe's pages and invoices. */
+static void describe_tier(const struct api_request *req, uint32_t tier, const char *suffix,
+                          char ret_text[PRODUCT_MAX])
+{
+    char name[TIER_NAME_SIZE];
+    paywall_tier_name(req->node, req->name, tier, name);
+    if (name[0] == '\0') {
+        (void)snprintf(name, sizeof(name), "tier %u", tier);
+    }
+    (void)snprintf(ret_text, PRODUCT_MAX, "%s, %s%s", req->name, name, suffix);
+}
+
 static void buy(struct api_request *req, const struct payment_order *o)
 {
     const struct payments *p = req->api->payments;
@@ -252,8 +266,7 @@ static void buy(struct api_request *req, const struct payment_order *o)
     if (o->kind == PAYMENT_TIP) {
         (void)snprintf(product, sizeof(product), "Tip for %s", o->channel);
     } else {
-        (void)snprintf(product, sizeof(product), "%s, tier %u%s", o->channel, o->tier,
-                       renews ? "" : ", a month as a gift");
+        describe_tier(req, o->tier, renews ? "" : ", a month as a gift", product);
     }
     put(t, "mode", renews ? "subscription" : "payment");
     put(t, "client_reference_id", o->user);
@@ -323,11 +336,18 @@ static void renew(struct api_request *req, const char *plan, bool renews)
 
 /* --- Another tier --- */
 
-/* The product that Checkout has made is inactive, and takes no other price. */
+/* The product that Checkout has made is inactive, and takes no other price. A renamed tier gets
+ * another product. */
 static void name_product(struct api_request *req, char ret_id[PRODUCT_MAX])
 {
-    (void)snprintf(ret_id, PRODUCT_MAX, "weir_%s_%s_%u", req->api->payments->site, req->name,
-                   api_number(req, "tier", 0));
+    char name[TIER_NAME_SIZE], version[16] = "";
+    uint32_t tier = api_number(req, "tier", 1);
+    paywall_tier_name(req->node, req->name, tier, name);
+    if (name[0] != '\0') {
+        (void)snprintf(version, sizeof(version), "_%08x", crc32c(0, name, strlen(name)));
+    }
+    (void)snprintf(ret_id, PRODUCT_MAX, "weir_%s_%s_%u%s", req->api->payments->site, req->name,
+                   tier, version);
 }
 
 static void check_product(struct api_request *req)
@@ -342,7 +362,7 @@ static void create_product(struct api_request *req)
     char id[PRODUCT_MAX], name[PRODUCT_MAX];
     struct transfer *t = stripe_transfer(req, "products", "");
     name_product(req, id);
-    (void)snprintf(name, sizeof(name), "%s, tier %u", req->name, api_number(req, "tier", 0));
+    describe_tier(req, api_number(req, "tier", 1), "", name);
     put(t, "id", id);
     put(t, "name", name);
     API_STEPS(req, check_product);

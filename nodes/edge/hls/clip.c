@@ -9,6 +9,7 @@
 #include "nodes/edge/listings/reader.h"
 #include "nodes/services/video/recording_json.h"
 #include "nodes/services/viewers/unconfirmed.h"
+#include "nodes/site/audience/paywall.h"
 #include "views/lifecycle/peak.h"
 
 #define LISTED   24
@@ -171,6 +172,7 @@ struct listing {
     struct views *views;
     const char *channel;
     struct list_reader reader;
+    bool shows_locked;
     json_t *list;
     unsigned n_read;
     uint64_t max;
@@ -184,11 +186,19 @@ static int add_clip(void *data, const struct clip *clip)
         return 1;
     }
     l->before = clip->offset;
-    if (!list_reader_sees(&l->reader, clip->broadcast)) {
+    bool sees = list_reader_sees(&l->reader, clip->broadcast);
+    int tier = 0;
+    if (!sees && l->shows_locked) {
+        tier = watch_video_tier(l->views, l->channel, clip->broadcast, true);
+    }
+    if (!sees && tier <= 0) {
         return 0;
     }
-    return json_array_append_new(l->list, clip_json(l->views, l->channel, clip)) == 0 ? 0
-                                                                                      : WEIR_ENOMEM;
+    json_t *json = clip_json(l->views, l->channel, clip);
+    if (!sees) {
+        json = paywall_lock(json, l->channel, clip->broadcast, tier);
+    }
+    return json_array_append_new(l->list, json) == 0 ? 0 : WEIR_ENOMEM;
 }
 
 void edge_api_clips(const struct endpoint_call *call)
@@ -199,6 +209,7 @@ void edge_api_clips(const struct endpoint_call *call)
     if (!edge_api_page(call, &l.max, &l.before) || !list_reader_open(call, &l.reader)) {
         return;
     }
+    l.shows_locked = !l.reader.is_closed && paywall_is_shown(l.reader.node, l.channel);
     l.list = json_array();
     int rc = clips_before(l.views, l.channel, l.before, add_clip, &l);
     if (rc < 0) {

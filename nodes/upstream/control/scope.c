@@ -36,7 +36,8 @@ unsigned scope_of_request(struct http_exchange *ex, uint32_t n_partitions)
     if (edge_path_parse(path, &video)) {
         return scope_of_channel(video.channel, n_partitions);
     }
-    if (is_at_or_below(CHANNELS "*/broadcasts", path) || is_at_or_below(CHANNELS "*/clips", path)) {
+    if (is_at_or_below(CHANNELS "*/broadcasts", path) || is_at_or_below(CHANNELS "*/clips", path) ||
+        is_at_or_below(CHANNELS "*/offer", path)) {
         return scope_of_channel(path + strlen(CHANNELS), n_partitions);
     }
     if (strcmp(path, PROGRESS_PATH) == 0 || strcmp(path, "/api/streams") == 0) {

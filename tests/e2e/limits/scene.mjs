@@ -47,6 +47,12 @@ const COSTLY = {
     new Child('ffmpeg', args, { stdio: 'pipe' }).stdin.end(s.site.video);
     return newestBroadcast(s, ({ live }) => !live);
   },
+  async locked(s) {
+    const id = await s.get('broadcast');
+    await s.inChannel('PUT', '/settings', { paywall_preview: true });
+    await s.inChannel('PUT', `/audience/${id}`, { audience: 'subscribers' });
+    return id;
+  },
   async live(s) {
     s.stream = publish(await streamUrl(s), undefined, 'testsrc2=size=64x64:rate=15');
     s.site.streams.push(s.stream);

@@ -49,6 +49,8 @@ export const STATED = [
   [/ reference$/, text(120)],
   [/ details$/, text('DETAILS_CHARACTERS_MAX', characters)],
   [/ chat_rules$/, text(1000, characters)],
+  [/ tier\d_name$/, text('TIER_NAME_MAX', characters)],
+  [/ tier\d_text$/, text('TIER_TEXT_MAX', characters)],
   [/ welcome$/, text(500, characters)],
   [/ q$/, text('SEARCH_QUERY_MAX')],
   [/webhooks url$/, url(constant('WEBHOOK_URL_MAX') - 1, 'http')],

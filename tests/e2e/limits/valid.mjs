@@ -69,6 +69,7 @@ const VALUES = [
   [/uploads.* ID$/, newUpload],
   [/emotes.* ID$/, the('emote')],
   [/artwork.* ID$/, the('artwork')],
+  [/offer.* ID$/, the('locked')],
   [/tokens.* ID$/, the('spareToken')],
   [/push.* ID$/, the('device')],
   [/clips.* ID$| CLIP$/, the('clip')],
