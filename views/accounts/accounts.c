@@ -13,6 +13,7 @@
 #include "views/accounts/priv.h"
 #include "views/accounts/standing.h"
 #include "views/limits/reservations.h"
+#include "views/schedule/priv.h"
 #include "views/stop/withheld.h"
 #include "views/text.h"
 
@@ -147,6 +148,7 @@ static int fold_reservation(struct account_fold *f, const Weir__Reservation *m)
     X(USER_CREATE, 1, fold_user_create, RESTORE_SPECIAL, EVENT_NONE)                               \
     X(CHANNEL_CREATE, 1, account_fold_channel_create, RESTORE_SPECIAL, EVENT_NONE)                 \
     X(CHANNEL_UPDATE, 1, account_fold_channel_update, RESTORE_UNDO, EVENT_NONE)                    \
+    X(EVENT_TITLE, 15, event_title_fold, RESTORE_UNDO, EVENT_NONE)                                 \
     X(STREAM_KEY_SET, 1, account_fold_stream_key, RESTORE_SPECIAL, EVENT_NONE)                     \
     X(TOKEN_ISSUE, 1, account_fold_token_issue, RESTORE_UNDO, EVENT_NONE)                          \
     X(TOKEN_REVOKE, 1, account_fold_token_revoke, RESTORE_KEEP, EVENT_NONE)                        \

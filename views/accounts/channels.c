@@ -5,6 +5,7 @@
 
 #include "views/accounts/priv.h"
 #include "views/outbox.h"
+#include "views/schedule/priv.h"
 #include "views/text.h"
 #include "views/user_index.h"
 
@@ -196,6 +197,10 @@ int account_fold_channel_update(struct account_fold *f, const Weir__ChannelUpdat
     if (ch.closed) {
         return account_refuse(f, VERDICT_CLOSED);
     }
+    rc = strcmp(ch.title, m->title) != 0 ? event_title_on_edit(f->txn, ch.name) : 0;
+    if (rc != 0) {
+        return rc;
+    }
     if (described) {
         text_copy(ch.description, sizeof(ch.description), m->description);
     }
@@ -247,6 +252,10 @@ int account_fold_channel_close(struct account_fold *f, const Weir__ChannelClose 
     text_copy(ch.name, sizeof(ch.name), old.name);
     text_copy(ch.owner, sizeof(ch.owner), old.owner);
     f->outcome->standing_changed = true;
+    rc = event_title_on_close(f->txn, ch.name);
+    if (rc != 0) {
+        return rc;
+    }
     rc = account_roles_remove(f->txn, ch.name);
     rc = rc == 0 ? account_audience_remove(f->txn, ch.name) : rc;
     rc = rc == 0 && old.trashed ? view_delete(f->txn, KEY(account_trash, ch.name)) : rc;

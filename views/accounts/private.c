@@ -90,6 +90,8 @@ bool private_is_erased(const Weir__PrivateRecord *r)
         return r->live->broadcast == 0;
     case WEIR__PRIVATE_RECORD__BODY_EVENT:
         return r->event->title[0] == '\0';
+    case WEIR__PRIVATE_RECORD__BODY_HOLIDAYS:
+        return r->holidays->changed_ms == 0;
     case WEIR__PRIVATE_RECORD__BODY_REMINDER:
         return r->reminder->channel[0] == '\0';
     case WEIR__PRIVATE_RECORD__BODY_REMINDED:
@@ -200,6 +202,7 @@ static int fold_any(struct private_fold *f, const void *body)
     X(DELIVERY, 1, fold_any, RESTORE_SPECIAL, EVENT_NONE)                                          \
     X(COLLECTED, 1, fold_any, RESTORE_UNDO, EVENT_NONE)                                            \
     X(EVENT, 1, fold_any, RESTORE_SPECIAL, EVENT_NONE)                                             \
+    X(HOLIDAYS, 1, fold_any, RESTORE_SPECIAL, EVENT_NONE)                                          \
     X(REMINDER, 1, fold_any, RESTORE_SPECIAL, EVENT_NONE)                                          \
     /* A restore keeps it, so that nothing is sent again. */                                       \
     X(REMINDED, 1, fold_any, RESTORE_KEEP, EVENT_NONE)                                             \

@@ -1,5 +1,7 @@
 #include "views/accounts/tables.h"
 
+#include "views/schedule/priv.h"
+
 #include <string.h>
 
 #include "base/text/strbuf.h"
@@ -219,6 +221,7 @@ const struct view_table *const accounts_tables[] = {
     &account_group_removals,
     &account_invites_by_group,
     &account_invite_uses,
+    &event_titles,
     &account_published,
     &account_signings,
     &account_alerts,

@@ -10,6 +10,7 @@
 #include "views/ladder/priv.h"
 #include "views/origin/priv.h"
 #include "views/recording/priv.h"
+#include "views/schedule/priv.h"
 #include "views/statistics/priv.h"
 #include "views/text.h"
 #include "views/upload/priv.h"
@@ -133,6 +134,10 @@ static int unlist(struct lifecycle_fold *f, struct recording *r)
         rc = upload_forget(f, r->id);
     }
     if (rc != 0 || fold_rules(f->txn) < VIEW_RULES_7) {
+        return rc;
+    }
+    rc = event_link_on_delete(f->txn, f->name, &r->broadcast);
+    if (rc != 0) {
         return rc;
     }
     rc = captions_on_delete(r);

@@ -3,6 +3,7 @@
 
 #include "proto/lifecycle.pb-c.h"
 #include "views/recording/priv.h"
+#include "views/schedule/priv.h"
 #include "views/statistics/priv.h"
 #include "views/text.h"
 
@@ -65,7 +66,15 @@ int lifecycle_store_info(struct lifecycle_fold *f, const Weir__BroadcastInfo *m,
     }
     int64_t at_ms = b.ended_ms != 0 && b.ended_ms < append_ms ? b.ended_ms : append_ms;
     lifecycle_viewers_add(&viewers, at_ms - b.started_ms, m->viewers);
-    rc = info_put(txn, channel, m, &info, &viewers);
+    Weir__BroadcastInfo stored = *m;
+    rc = event_link_keeps_title(txn, channel, &b, append_ms);
+    if (rc < 0) {
+        return rc;
+    }
+    if (rc == 1 && info.title[0] != '\0') {
+        stored.title = info.title;
+    }
+    rc = info_put(txn, channel, &stored, &info, &viewers);
     if (rc == 0 && b.ended_ms == 0 &&
         (strcmp(info.title, m->title) != 0 || strcmp(info.category, m->category) != 0)) {
         rc = recording_add_chapter(f, m);

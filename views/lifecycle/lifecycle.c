@@ -14,6 +14,7 @@
 #include "views/origin/priv.h"
 #include "views/recording/details.h"
 #include "views/recording/priv.h"
+#include "views/schedule/priv.h"
 #include "views/statistics/priv.h"
 #include "views/text.h"
 #include "views/upload/priv.h"
@@ -40,6 +41,7 @@ static int fold_reservation(struct lifecycle_fold *f, const Weir__Reservation *m
     X(JOURNAL_CLOSE, 15, lifecycle_fold_journal_close, RESTORE_SPECIAL, EVENT_NONE, VIDEO_LIVE)    \
     X(BROADCAST_DELETE, 2, lifecycle_fold_delete, RESTORE_SPECIAL, EVENT_OWN, VIDEO_ANY)           \
     X(BROADCAST_INFO, 3, lifecycle_fold_info, RESTORE_UNDO, EVENT_OWN, VIDEO_ANY)                  \
+    X(BROADCAST_EVENT, 15, event_link_fold, RESTORE_UNDO, EVENT_NONE, VIDEO_NONE)                  \
     X(STATISTICS_ERASE, 10, statistics_fold_erase, RESTORE_SPECIAL, EVENT_NONE, VIDEO_ANY)         \
     X(BROADCAST_PLAYBACK, 10, statistics_fold_playback, RESTORE_UNDO, EVENT_NONE, VIDEO_ANY)       \
     X(BROADCAST_CUT, 7, recording_fold_cut, RESTORE_KEEP, EVENT_OWN, VIDEO_ANY)                    \

@@ -8,6 +8,7 @@
 #include "views/limits/tables.h"
 #include "views/origin/tables.h"
 #include "views/recording/tables.h"
+#include "views/schedule/priv.h"
 #include "views/statistics/tables.h"
 #include "views/upload/tables.h"
 
@@ -136,6 +137,8 @@ const struct view_table *const lifecycle_tables[] = {
     &recording_details,
     &lifecycle_reservations,
     &lifecycle_reservation_ends,
+    &event_links,
+    &event_broadcasts,
     &rerun_cues,
     &copy_origins,
     &copy_ranges,

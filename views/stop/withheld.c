@@ -39,6 +39,7 @@ static enum effect effect_of(const struct batch_record *record)
     switch (body_of(record)) {
     case BODY(USER_CREATE):
     case BODY(CHANNEL_UPDATE):
+    case BODY(EVENT_TITLE):
     case BODY(TOKEN_ISSUE):
     case BODY(TOKEN_REVOKE):
     case BODY(SESSIONS_END):

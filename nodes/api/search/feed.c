@@ -401,6 +401,8 @@ static void on_accounts(void *data, const struct view_event *event)
         event_add(data, CHANNEL_CHANGED, record->channel_create->name);
     } else if (record->body_case == WEIR__ACCOUNTS_RECORD__BODY_CHANNEL_UPDATE) {
         event_add(data, CHANNEL_CHANGED, record->channel_update->name);
+    } else if (record->body_case == WEIR__ACCOUNTS_RECORD__BODY_EVENT_TITLE) {
+        event_add(data, CHANNEL_CHANGED, record->event_title->channel);
     } else if (outcome->standing_changed && outcome->channel != NULL) {
         event_add(data, CHANNEL_CHANGED, outcome->channel);
     } else if (record->body_case == WEIR__ACCOUNTS_RECORD__BODY_USER_CREATE) {

@@ -695,6 +695,7 @@ static const struct {
     {PRIVATE(DEVICE), sealed_of_user},
     {PRIVATE(LIVE), channel_data},
     {PRIVATE(EVENT), channel_data},
+    {PRIVATE(HOLIDAYS), channel_data},
     {PRIVATE(REMINDER), user_data},
     {PRIVATE(REPORT), sealed_of_user},
     {PRIVATE(LADDER), channel_data},

@@ -609,6 +609,9 @@ static void on_event(void *data, const struct view_event *event)
     if (event->topic == VIEW_ACCOUNTS &&
         account->body_case == WEIR__ACCOUNTS_RECORD__BODY_CHANNEL_UPDATE) {
         (void)write_chapter(data, lifecycle_live(views, account->channel_update->name));
+    } else if (event->topic == VIEW_ACCOUNTS &&
+               account->body_case == WEIR__ACCOUNTS_RECORD__BODY_EVENT_TITLE) {
+        (void)write_chapter(data, lifecycle_live(views, account->event_title->channel));
     } else if (event->topic == VIEW_LIFECYCLE &&
                stream->body_case == WEIR__LIFECYCLE_RECORD__BODY_SESSION_CLAIM) {
         (void)write_chapter(data, lifecycle_live(views, stream->channel));
