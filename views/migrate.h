@@ -32,6 +32,7 @@ enum migration_id {
     MIGRATION_STATISTICS,
     MIGRATION_ERASURE_INDEX,
     MIGRATION_INVITES,
+    MIGRATION_ADMISSIONS,
 };
 
 struct view_migration {

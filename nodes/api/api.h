@@ -43,6 +43,7 @@ struct api {
     struct webhooks *webhooks;
     struct lru home_disks;        /* disks/warning.c */
     struct memo follow_lists;     /* follows/list.c */
+    struct memo upcoming;         /* personal/upcoming.c */
     struct memo refusals;         /* limits.c */
     unsigned n_pictures;          /* being converted */
     int64_t reset_ms[API_RESETS]; /* accounts/password.c */

@@ -49,6 +49,7 @@ static const struct {
     [LIMIT_UPLOADS] = {"uploads", 240, HOUR_S / 6, NULL, "new uploads in ten minutes"},
     [LIMIT_FOLLOWS] = {"follows", 240, HOUR_S / 6, NULL, "new follows in ten minutes"},
     [LIMIT_UNFOLLOWS] = {"unfollows", 240, HOUR_S / 6, NULL, "unfollows in ten minutes"},
+    [LIMIT_POSITIONS] = {"positions", 240, HOUR_S / 6, NULL, "watch positions in ten minutes"},
     [LIMIT_RIGHTS] = {"rights", 240, HOUR_S / 6, NULL, "new tokens and roles in ten minutes"},
     [LIMIT_WATCH_PASSWORDS] = {"watch_passwords", 250, HOUR_S / 6, NULL,
                                "passwords in ten minutes from one network address"},
@@ -76,7 +77,7 @@ static const bool divided[sizeof(limits) / sizeof(limits[0])] = {
     [LIMIT_FOLLOWS] = true,   [LIMIT_RIGHTS] = true,           [LIMIT_NEW_REMINDERS] = true,
     [LIMIT_EXPORTS] = true,   [LIMIT_PAID_LISTS] = true,       [LIMIT_WEBHOOK_REQUESTS] = true,
     [LIMIT_UNFOLLOWS] = true, [LIMIT_PICTURE_REMOVALS] = true, [LIMIT_GROUP_CHANGES] = true,
-    [LIMIT_UPLOADS] = true,
+    [LIMIT_UPLOADS] = true,   [LIMIT_POSITIONS] = true,
 };
 
 struct reservation {

@@ -30,6 +30,7 @@ enum api_limit {
     LIMIT_CHANNEL_CHANGES,
     LIMIT_FOLLOWS,
     LIMIT_UNFOLLOWS,
+    LIMIT_POSITIONS,
     LIMIT_EXPORTS,    /* only if it needs other nodes */
     LIMIT_PAID_LISTS, /* the same */
     LIMIT_RIGHTS,     /* tokens and roles */

@@ -194,11 +194,8 @@ RECORDS(RECORD_FOLD)
 static const struct record_type types[] = {RECORDS(RECORD_TYPE)};
 
 static const struct view_migration *const migrations[] = {
-    &account_channels_index.migration,
-    &account_roles_index.migration,
-    &account_followers_migration,
-    &account_invites_migration,
-    NULL,
+    &account_channels_index.migration, &account_roles_index.migration, &account_followers_migration,
+    &account_invites_migration,        &account_admissions_migration,  NULL,
 };
 
 static int accounts_fold(void *state, struct fold_txn *txn, const struct fold_record *record,

@@ -143,7 +143,8 @@ int audience_put(struct fold_txn *txn, const struct account_audience *a)
     for (uint32_t i = 0; i < a->groups.n; i++) {
         bytes_put_be64(&b, a->groups.ids[i]);
     }
-    return view_put_bytes(txn, KEY(account_audiences, a->scope), &b);
+    int rc = view_put_bytes(txn, KEY(account_audiences, a->scope), &b);
+    return rc == 0 ? audience_index_add(txn, a) : rc;
 }
 
 Weir__AudienceSet audience_of_draft(const char *channel, uint64_t broadcast,

@@ -141,6 +141,11 @@ int account_fold_invite_revoke(struct account_fold *f, const Weir__InviteRevoke 
 int account_invites_remove(struct fold_txn *txn, uint64_t group);
 extern const struct view_migration account_invites_migration;
 
+/* --- audience_index.c --- */
+
+int audience_index_add(struct fold_txn *txn, const struct account_audience *a);
+extern const struct view_migration account_admissions_migration;
+
 /* --- groups.c --- */
 struct account_group;
 int account_group_get(struct fold_txn *txn, uint64_t id, struct account_group *ret);

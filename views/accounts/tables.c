@@ -119,6 +119,10 @@ TABLE(account_guests, "G", "A user who is invited to watch.",
       .with_user = ERASED_FROM(VIEW_RULES_15), .with_channel = ERASED_BY("channel_close"),
       .exported_as = "invitations", .channel_of = channel_of_scope);
 
+TABLE(account_admissions, "I",
+      "A channel that has admitted a group; 0 stands for all users, and 1 for the staff.",
+      .key = {ID_PART("group"), CHANNEL_PART}, .with_channel = ERASED_FROM(VIEW_RULES_15));
+
 TABLE(account_published, "U", "A broadcast whose owner has chosen its audience, so it is no draft.",
       .key = {CHANNEL_PART, BROADCAST_PART}, .with_channel = ERASED_FROM(VIEW_RULES_15));
 
@@ -225,5 +229,6 @@ const struct view_table *const accounts_tables[] = {
     &account_published,
     &account_signings,
     &account_alerts,
+    &account_admissions,
     NULL,
 };

@@ -12,6 +12,7 @@
 #include "views/ladder/priv.h"
 #include "views/limits/reservations.h"
 #include "views/origin/priv.h"
+#include "views/positions/positions.h"
 #include "views/recording/details.h"
 #include "views/recording/priv.h"
 #include "views/schedule/priv.h"
@@ -64,6 +65,8 @@ static int fold_reservation(struct lifecycle_fold *f, const Weir__Reservation *m
     X(UPLOAD_END, 14, upload_fold_end, RESTORE_UNDO, EVENT_NONE, VIDEO_ANY)                        \
     X(CAPTION_CUE, 14, captions_fold_cue, RESTORE_UNDO, EVENT_NONE, VIDEO_NONE)                    \
     X(CAPTION_TRACK, 14, captions_fold_track, RESTORE_SPECIAL, EVENT_NONE, VIDEO_ANY)              \
+    X(POSITION_SET, 15, positions_fold_set, RESTORE_UNDO, EVENT_NONE, VIDEO_NONE)                  \
+    X(POSITION_DELETE, 15, positions_fold_delete, RESTORE_KEEP, EVENT_NONE, VIDEO_NONE)            \
     /* The room has the event of a follow. After a restore, tasks repeat what was undone. */       \
     X(FOLLOW_CHANGE, 13, follows_fold_change, RESTORE_SPECIAL, EVENT_NONE, VIDEO_NONE)             \
     X(FOLLOWER_CHANGE, 13, follows_fold_follower, RESTORE_UNDO, EVENT_NONE, VIDEO_NONE)            \

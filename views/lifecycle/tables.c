@@ -7,6 +7,7 @@
 #include "views/lifecycle/priv.h"
 #include "views/limits/tables.h"
 #include "views/origin/tables.h"
+#include "views/positions/positions.h"
 #include "views/recording/tables.h"
 #include "views/schedule/priv.h"
 #include "views/statistics/tables.h"
@@ -132,6 +133,7 @@ const struct view_table *const lifecycle_tables[] = {
     &follows_channel_totals,
     &follows_by_time,
     &follows_sweeps,
+    &watch_positions,
     &upload_states,
     &upload_pieces,
     &recording_details,

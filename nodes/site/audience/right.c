@@ -379,6 +379,27 @@ bool watch_lists_live(const struct node *node, const char *channel, const char *
     return allows(&c, ACCESS_LIST_IN_CHANNEL, &(uint64_t){WATCH_LIVE});
 }
 
+bool watch_lists_channel(const struct node *node, const char *channel, const char *user)
+{
+    const struct claim c = {.views = node->views, .channel = channel, .node = node, .user = user};
+    struct access_facts facts = {.purpose = ACCESS_LIST_ON_SITE,
+                                 .channel_state = accounts_channel_state_of(node->views, channel)};
+    return gather_channel(&c, &facts) && decide(&c, &facts);
+}
+
+bool watch_is_member(const struct node *node, const char *channel, const char *user)
+{
+    const struct claim c = {.views = node->views, .channel = channel, .node = node, .user = user};
+    struct access_facts facts = {.purpose = ACCESS_LIST_IN_CHANNEL};
+    enum account_role role = ACCOUNT_NONE;
+    if (accounts_channel_role(node->views, channel, user, &role) != 0 ||
+        !gather_channel(&c, &facts) || !gather_video(&c, WATCH_LIVE, &facts)) {
+        return false;
+    }
+    return role != ACCOUNT_NONE || facts.channel.is_guest || facts.video.audience.is_guest ||
+           paid_until_ms(node, channel, user, 1) > time_of(&c);
+}
+
 /* --- The lists of the site --- */
 
 bool watch_channel_is_public(struct views *views, const char *channel)

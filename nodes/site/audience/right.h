@@ -63,6 +63,11 @@ const struct view_stop *watch_stopped_fold(struct views *views, const char *chan
 
 /* True if the user may be told that the channel is live. */
 bool watch_lists_live(const struct node *node, const char *channel, const char *user);
+/* True if this user's lists and search may show the channel. */
+bool watch_lists_channel(const struct node *node, const char *channel, const char *user);
+/* True if the user has a role in the channel, subscribes to it, or is invited to it or to its live
+ * broadcasts. That alone is no right to watch. */
+bool watch_is_member(const struct node *node, const char *channel, const char *user);
 
 /* True if the site's lists and the search may show the channel, or its live broadcast and title. */
 bool watch_site_lists_channel(struct views *views, const char *channel);

@@ -64,6 +64,8 @@ const VALUES = [
   [/addresses\/NAME NAME$/, the('address')],
   [/ (NAME|channel|q)$/, the('channel')],
   [/pages\/ID ID$/, the('page')],
+  [/positions\/ID ID$/, () => '0123456789abcdef'],
+  [/positions\/ID \w+_ms$/, () => 1000],
   [/schedule.* ID$/, the('event')],
   [/reminders.* ID$/, the('reminder')],
   [/uploads.* ID$/, newUpload],

@@ -105,8 +105,12 @@ export function followLogIns(): void {
   });
 }
 
+/** Work that still needs the log-in. */
+export const beforeLogOut = new Set<() => Promise<unknown>>();
+
 /** Ends the log-in on this device, or on all. False: it goes on, and the user was told why. */
 export async function logOut(everywhere = false): Promise<boolean> {
+  await Promise.all([...beforeLogOut].map((finish) => finish()));
   const answer = await ask('POST', '/api/logout', { everywhere });
   const hasEnded = answer.ok || (answer.status === 401 && await nodes.answers(location.origin));
   if (!answer.ok && !hasEnded) {

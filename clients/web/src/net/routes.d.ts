@@ -62,6 +62,7 @@ export interface Routes {
   'DELETE /api/me/memberships/*': [Empty, A.Memberships];
   'DELETE /api/me/oidc': [Empty, object];
   'DELETE /api/me/picture': [Empty, object];
+  'DELETE /api/me/positions/*': [Empty, { broadcast: string }];
   'DELETE /api/me/push/*': [Empty, object];
   'DELETE /api/me/reminders/*': [Empty, A.ReminderChange];
   'DELETE /api/me/tokens/*': [Empty, object];

@@ -1,12 +1,13 @@
 // A whole broadcast, and where its viewer is. The player and the parts around it share it. Times are seconds.
 import { signal, type Signal } from '@preact/signals';
 import { useEffect, useMemo } from 'preact/hooks';
-import { recall, remember } from '../app/store';
+import { notePosition, resumeAt, sendPositions, viewer } from '../home/positions';
 import { json, type Chapter, type Overview } from '../net/api';
 import { useCalm } from './calm';
 
 const LOAD_MS = 5000;
 const PICTURE_S = 10;
+const MOVED_S = 0.2;
 const BEFORE_CUT_S = 0.4; // playing stalls a little before a hole
 const AFTER_CUT_S = 0.1;
 
@@ -23,8 +24,6 @@ export class Timeline {
   readonly isRewound = signal(false);
   /** The viewer has paused, not the browser. */
   readonly isPaused = signal(false);
-  /** Where this browser stopped watching the last time; 0: it never did. */
-  left: number;
   /** A live player shows it, and has not reached the end. */
   readonly isWatched = signal(false);
   /** Of the stream that a live player shows. `replaced`: it has ended, and another one is live. */
@@ -42,17 +41,27 @@ export class Timeline {
   /** Set by the player: turns its sound off. The result restores it. */
   hush: () => () => void = () => () => undefined;
   private loadedAt = 0;
+  private leftAt: number | undefined;
+  private savedAt = 0;
+  private readonly viewer = viewer.peek();
   private readonly id: Signal<string>;
 
-  constructor(readonly channel: string, broadcast: string) {
-    const [seen, at] = (recall(`seen.${channel}`) ?? '').split(' ');
-    this.left = seen === broadcast ? Number(at) || 0 : 0;
+  constructor(readonly channel: string, broadcast: string, private readonly isRecording = false) {
     this.id = signal(broadcast);
     this.newest = broadcast;
   }
 
   get broadcast(): string {
     return this.id.value;
+  }
+
+  /** Where the viewer stopped the last time, or 0. It is fixed once this visit saves another. */
+  get left(): number {
+    return this.leftAt ?? resumeAt(this.channel, this.broadcast);
+  }
+
+  set left(at: number) {
+    this.leftAt = at;
   }
 
   get playlist(): string {
@@ -64,7 +73,7 @@ export class Timeline {
     if (broadcast === this.broadcast) return;
     this.id.value = broadcast;
     this.overview.value = this.seenUpTo = undefined;
-    this.position.value = this.left = 0;
+    this.position.value = this.left = this.savedAt = 0;
     this.isGone = false;
     void this.load(true);
   }
@@ -79,8 +88,18 @@ export class Timeline {
     this.overview.value = found;
   }
 
-  save(): void {
-    if (this.position.peek() > 0) remember(`seen.${this.channel}`, `${this.broadcast} ${Math.floor(this.position.peek())}`);
+  /** False: there was nothing new. */
+  save(): boolean {
+    const at = this.position.peek();
+    const overview = this.overview.peek();
+    // A video that stands still must not overwrite what another device has watched since.
+    const hasMoved = Math.abs(at - (this.savedAt || this.left)) >= MOVED_S;
+    if (!overview || at === 0 || !hasMoved || this.viewer !== viewer.peek()) return false;
+    this.leftAt = this.left;
+    this.savedAt = at;
+    const duration_ms = this.isRecording && !overview.live ? overview.duration_ms : 0;
+    notePosition({ channel: this.channel, broadcast: this.broadcast, position_ms: Math.floor(at * 1000), duration_ms });
+    return true;
   }
 
   get duration(): number {
@@ -118,7 +137,7 @@ export class Timeline {
 }
 
 export function useTimeline(channel: string, broadcast: string | undefined): Timeline | undefined {
-  const timeline = useMemo(() => (broadcast ? new Timeline(channel, broadcast) : undefined), [channel, broadcast]);
+  const timeline = useMemo(() => (broadcast ? new Timeline(channel, broadcast, true) : undefined), [channel, broadcast]);
   useRefreshed(timeline);
   return timeline;
 }
@@ -128,13 +147,31 @@ export function useRefreshed(timeline: Timeline | undefined): void {
   useEffect(() => {
     if (!timeline || !isCalm) return undefined;
     void timeline.load(true); // all waiting pages do this when a broadcast begins
-    const timer = setInterval(() => {
-      timeline.save();
-      void timeline.load(true);
-    }, LOAD_MS);
-    return () => {
-      timeline.save();
-      clearInterval(timer);
-    };
+    const timer = setInterval(() => void timeline.load(true), LOAD_MS);
+    return () => clearInterval(timer);
   }, [timeline, isCalm]);
+  useEffect(() => timeline && keepPosition(timeline), [timeline]);
+}
+
+/** The account gets the position when the video stops, or the viewer leaves. The result ends it. */
+function keepPosition(timeline: Timeline): () => void {
+  let wasMoving = false;
+  const timer = setInterval(() => {
+    const isMoving = timeline.save();
+    if (wasMoving && !isMoving) void sendPositions();
+    wasMoving = isMoving;
+  }, LOAD_MS);
+  const leave = () => {
+    timeline.save();
+    void sendPositions();
+  };
+  const onVisibility = () => { if (document.hidden) leave(); };
+  document.addEventListener('visibilitychange', onVisibility);
+  window.addEventListener('pagehide', leave);
+  return () => {
+    leave();
+    clearInterval(timer);
+    document.removeEventListener('visibilitychange', onVisibility);
+    window.removeEventListener('pagehide', leave);
+  };
 }
