@@ -5,6 +5,7 @@ import { useLayoutEffect } from 'preact/hooks';
 import './style/tokens.css';
 import './style/base.css';
 import './style/parts.css';
+import './style/forms.css';
 import './style/player.css';
 import './style/chat.css';
 import './style/community.css';
@@ -16,6 +17,7 @@ import './style/fallbacks.css';
 import { Header } from './app/header';
 import { followNews } from './app/news';
 import { address, followLinks, placeOf, prepare, prepareAll, screenOf, type Place, type Screen } from './app/router';
+import { restoreScroll } from './app/scroll';
 import { followLogIns, loadMe } from './app/session';
 import { message, toast } from './app/toast';
 import { Guard } from './audience/guard';
@@ -54,7 +56,7 @@ async function show(href: string): Promise<void> {
   shown.value = { place, View, changes };
   if (['home', 'category', 'search'].includes(place.screen)) prepare('channel');
   if (place.screen === 'login') prepare('signup');
-  if (!isSame) window.scrollTo(0, 0);
+  if (!restoreScroll() && !isSame) window.scrollTo(0, 0);
 }
 
 function focusScreen(): void {

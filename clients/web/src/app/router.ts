@@ -6,6 +6,9 @@ import { channelAt } from './addresses';
 import { brand } from '../brand/brand';
 import { loadTextsOf } from '../text';
 import { prepareFormats } from './format';
+import { keepScroll, takeOverScrolling } from './scroll';
+import { mayLeave } from './unsaved';
+import { acceptMove, pushVisit, replaceVisit, startVisits, stepsMoved } from './visit';
 
 /** What an address names. */
 export interface Place {
@@ -104,10 +107,31 @@ export async function prepareAll(): Promise<void> {
   document.documentElement.dataset.prepared = '';
 }
 
+/** A new entry of the history asks before edits are lost. */
 export function go(to: string, how: 'push' | 'replace' = 'push'): void {
   const url = new URL(to, location.href).href;
-  if (url !== location.href) history[how === 'push' ? 'pushState' : 'replaceState'](null, '', url);
+  if (url !== location.href && how === 'replace') replaceVisit(url);
+  if (url !== location.href) {
+    if (!isShown(url) && !mayLeave()) return;
+    keepScroll();
+    pushVisit(url);
+  }
   address.value = url;
+}
+
+/** Whether only the fragment differs. */
+function isShown(url: string): boolean {
+  return url.split('#')[0] === address.peek().split('#')[0];
+}
+
+/** Back and Forward can't be prevented, only undone. */
+function followHistory(): void {
+  const steps = stepsMoved();
+  if (steps === 0) return;
+  if (!isShown(location.href) && !mayLeave()) return history.go(-steps);
+  keepScroll();
+  acceptMove();
+  address.value = location.href;
 }
 
 /** Links inside the page change the screen without loading it anew. */
@@ -120,6 +144,8 @@ export function followLinks(): void {
     e.preventDefault();
     go(link.href);
   });
-  window.addEventListener('popstate', () => { address.value = location.href; });
+  startVisits();
+  takeOverScrolling();
+  window.addEventListener('popstate', followHistory);
   address.value = location.href; // it may have changed while the texts were loading
 }

@@ -1,10 +1,15 @@
-// A form whose fields are sent as JSON.
+// Forms. They show errors at their fields, and ask before edits are lost.
 import type { ComponentChildren } from 'preact';
-import { useRef, useState } from 'preact/hooks';
+import { useContext, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
+import { toast } from '../app/toast';
+import { guardEdits } from '../app/unsaved';
+import { Edits, type Control } from '../forms/edits';
+import { checkControls, clearError, controlNamed, focusError, labelOf, showError } from '../forms/field_errors';
+import { GroupContext, type Outcome } from '../forms/group';
 import { askUnchecked, type Result } from '../net/api';
 import type { AnswerOf, BodyOf, Change } from '../net/requests';
 import { t } from '../text';
-import { Problem, type Why } from './problem';
+import { explain, fieldOf, Problem, type Why } from './problem';
 
 /** The fields that are not empty, by name. */
 export type Values = Partial<Record<string, string>>;
@@ -12,10 +17,117 @@ export type Values = Partial<Record<string, string>>;
 /** More members for the request, or why it would fail. undefined: the user has cancelled. */
 export type Reviewed = Result<Record<string, unknown>> | undefined;
 
-interface Props<M extends Change, P extends string> {
+interface Common<T> {
+  /**
+   * Names an action. A form without one has Save, which it shares within a FormGroup. false: the
+   * buttons are among the children, and the pressed one's name and value are among the values.
+   */
+  button?: string | false;
+  buttonClass?: string;
+  class?: string;
+  /** What was typed is not worth a question, as in a log-in. */
+  isDisposable?: boolean;
+  done?(value: T, form: HTMLFormElement): void;
+  failed?: (why: Why) => void;
+  children?: ComponentChildren;
+}
+
+type Sent<T> = Result<T> | undefined;
+
+interface CustomProps<T> extends Common<T> {
+  /** `edited` has the names of the changed fields. undefined: the user has cancelled. */
+  send: (values: Values, form: HTMLFormElement, edited: string[]) => Sent<T> | Promise<Sent<T>>;
+}
+
+/** Gives the form's element and edits, the error that belongs to no field, and `save`. */
+function useSaving<T>(props: CustomProps<T>) {
+  const element = useRef<HTMLFormElement>(null);
+  const latest = useRef(props);
+  latest.current = props;
+  const [problem, setProblem] = useState<Why>();
+  const member = useMemo(() => {
+    const edits = new Edits(element);
+    const check = () => {
+      setProblem(undefined);
+      return checkControls(element.current!);
+    };
+    const save = async (pressed?: HTMLButtonElement | null): Promise<Outcome> => {
+      const form = element.current;
+      if (!form) return 'cancelled';
+      const { send, done, failed } = latest.current;
+      const filled = [...new FormData(form)].filter(([, value]) => value !== '');
+      if (pressed?.name) filled.push([pressed.name, pressed.value]);
+      const sent = edits.snapshot();
+      const answer = await send(Object.fromEntries(filled) as Values, form, edits.changedNames());
+      if (!answer) return 'cancelled';
+      if (answer.ok) {
+        edits.markSaved(sent);
+        done?.(answer.value, form);
+        return 'saved';
+      }
+      const control = controlNamed(form, fieldOf(answer));
+      if (control) showError(control, explain({ ...answer, label: labelOf(control) }));
+      else setProblem(answer);
+      failed?.(answer);
+      return 'failed';
+    };
+    return { edits, check, save };
+  }, []);
+  return { element, member, problem };
+}
+
+/** A form that sends its values in its own way. */
+export function CustomForm<T>(props: CustomProps<T>) {
+  const { button, buttonClass = 'btn main full', isDisposable, children } = props;
+  const { element, member, problem } = useSaving(props);
+  const { edits } = member;
+  const [isBusy, setBusy] = useState(false);
+  const around = useContext(GroupContext);
+  const group = button === undefined ? around : undefined;
+  useLayoutEffect(edits.observe);
+  useLayoutEffect(() => group?.join(member), [group]);
+  useLayoutEffect(() => (isDisposable ? undefined : guardEdits(element.current!, edits)), [isDisposable]);
+  const submit = async (event: SubmitEvent) => {
+    event.preventDefault();
+    if (isBusy || event.target !== element.current) return;
+    if (group) return group.save();
+    if (!member.check()) return focusError(element.current);
+    setBusy(true);
+    const pressed = event.submitter as HTMLButtonElement | null;
+const outcome = await member.save(pressed).finally(() => setBusy(false));
+    if (outcome === 'failed') focusError(element.current);
+    if (outcome === 'saved' && button === undefined) toast(t.saved);
+  };
+  return (
+    <form
+      ref={element}
+      class={props.class ?? 'stack'}
+      noValidate
+      onSubmit={(event) => void submit(event)}
+      onFocusIn={edits.observe}
+      onPointerDown={edits.observe}
+      onClickCapture={edits.touch}
+      onInputCapture={edits.touch}
+      onDropCapture={edits.touch}
+      onInput={(event) => clearError(event.target as Control)}
+      onReset={edits.abandon}
+    >
+      {children}
+      {problem && <Problem why={problem} />}
+      {/* Enter submits only a form with a button. */}
+{group && <button hidden />}
+{!group && button !== false && (
+        <button class={buttonClass} aria-disabled={isBusy} aria-busy={isBusy}>
+          {isBusy ? t.wait : (button ?? t.save)}
+        </button>
+      )}
+    </form>
+  );
+}
+
+interface Props<M extends Change, P extends string> extends Common<AnswerOf<M, P>> {
   method?: M;
   path: [BodyOf<M, P>] extends [never] ? never : P;
-  button: string;
   /** Members besides the fields. */
   fixed?: Partial<BodyOf<M, P>>;
   /** Makes members of the fields. */
@@ -25,93 +137,28 @@ interface Props<M extends Change, P extends string> {
   /** Replaces the node's text for values that it can't read. */
   malformed?: string;
   /** Runs before the request, and may ask the user. */
-  review?: (body: Record<string, unknown>) => Promise<Reviewed>;
-  done(value: AnswerOf<M, P>, form: HTMLFormElement): void;
-  failed?: (why: Why) => void;
-  children: ComponentChildren;
+  review?: (body: Record<string, unknown>) => Reviewed | Promise<Reviewed>;
 }
 
 /** Without a password in the form, `unauthorized` means that the log-in has ended. */
-function codeOf(code: string, path: string, values: Record<string, unknown>): string {
+function codeOf(code: string, path: string, values: Values): string {
   if (code !== 'unauthorized' || !('password' in values)) return code;
   if (path.startsWith('/api/me')) return 'wrong_old';
   return /.@/.test(String(values.name)) ? 'wrong_address' : 'wrong_password';
 }
 
-function labelOf(form: HTMLFormElement, name = ''): string | undefined {
-  return (
-    (form.elements.namedItem(name) as HTMLInputElement | null)?.labels?.[0]?.firstChild
-      ?.textContent ?? undefined
-  );
-}
-
-export function Form<P extends string, M extends Change = 'POST'>({
-  method,
-  path,
-  button,
-  fixed,
-  prepare,
-  isPatch = false,
-  malformed,
-  review,
-  done,
-  failed,
-  children,
-}: Props<M, P>) {
-  const [isBusy, busy] = useState(false);
-  const [problem, explain] = useState<Why>();
-  const edited = useRef(new Set<string>());
-  const submit = async (e: SubmitEvent) => {
-    e.preventDefault();
-    const form = e.currentTarget as HTMLFormElement;
-    busy(true);
-    const values = Object.fromEntries(
-      [...new FormData(form)].filter(([, v]) => v !== ''),
-    ) as Values;
-    const sent = edited.current;
-    edited.current = new Set();
-    const members = Object.entries({ ...fixed, ...(prepare?.(values) ?? values) }).filter(
-      ([name]) => !isPatch || sent.has(name),
-    );
-    const body = Object.fromEntries(members);
+/** A form whose fields are sent as JSON, in one request. */
+export function Form<P extends string, M extends Change = 'POST'>(props: Props<M, P>) {
+  const { method = 'POST', path, fixed, prepare, isPatch, malformed, review, ...common } = props;
+  const send = async (values: Values, _: HTMLFormElement, edited: string[]) => {
+    const members = Object.entries({ ...fixed, ...(prepare?.(values) ?? values) });
+    const body = Object.fromEntries(members.filter(([name]) => !isPatch || edited.includes(name)));
     const reviewed: Reviewed = review ? await review(body) : { ok: true, value: {} };
-    const answer = reviewed?.ok
-      ? await askUnchecked<AnswerOf<M, P>>(method ?? 'POST', path, { ...body, ...reviewed.value })
-      : reviewed;
-    if (!answer?.ok) sent.forEach((name) => edited.current.add(name));
-    busy(false);
-    if (!answer) return;
-    explain(
-      answer.ok
-        ? undefined
-        : {
-            ...answer,
-            code: codeOf(answer.code, path, values),
-            label: labelOf(form, answer.failure?.field),
-          },
-    );
-    if (answer.ok) done(answer.value, form);
-    else failed?.(answer);
+    if (!reviewed?.ok) return reviewed;
+    const answer = await askUnchecked<AnswerOf<M, P>>(method, path, { ...body, ...reviewed.value });
+    if (answer.ok) return answer;
+    if (malformed && answer.code === 'malformed') return { ...answer, code: '', message: malformed };
+    return { ...answer, code: codeOf(answer.code, path, values) };
   };
-  return (
-    <form
-      class="stack"
-      onSubmit={(e) => void submit(e)}
-      onInput={(e) => edited.current.add((e.target as HTMLInputElement).name)}
-    >
-      {children}
-      {problem && (
-        <Problem
-          why={
-            malformed && problem.code === 'malformed'
-              ? { ...problem, code: '', message: malformed }
-              : problem
-          }
-        />
-      )}
-      <button class="btn main full" disabled={isBusy} aria-busy={isBusy}>
-        {isBusy ? t.wait : button}
-      </button>
-    </form>
-  );
+  return <CustomForm {...common} send={send} />;
 }

@@ -12,6 +12,16 @@ export interface Why {
   label?: string;
 }
 
+/** A form's own refusal of a field. `text` is in the reader's language. */
+export function invalid(field: string, text: string) {
+  return { ok: false, status: 400, code: '', message: text, failure: { field } } as const;
+}
+
+/** Some codes are the name of their field. */
+export function fieldOf({ code, failure }: Why): string {
+  return failure?.field ?? code;
+}
+
 /** Other codes have texts of their own. */
 const GENERAL_CODES = ['malformed', 'bad_request', 'invalid'];
 

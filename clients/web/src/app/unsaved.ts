@@ -1,0 +1,38 @@
+// The question before edits are lost.
+import { t } from '../text';
+
+export interface Unsaved {
+  isChanged(): boolean;
+  /** The user has given up the edits, and is not asked about them again. */
+  abandon(): void;
+}
+
+const guarded = new Map<Element, Unsaved>();
+
+function changedIn(area: Node): Unsaved[] {
+  return [...guarded]
+    .filter(([element, edits]) => area.contains(element) && edits.isChanged())
+    .map(([, edits]) => edits);
+}
+
+function beforeUnload(event: Event): void {
+  if (changedIn(document).length > 0) event.preventDefault();
+}
+
+/** Guards the edits in `element` until the result is called. */
+export function guardEdits(element: Element, edits: Unsaved): () => void {
+  guarded.set(element, edits);
+  addEventListener('beforeunload', beforeUnload);
+  return () => {
+    guarded.delete(element);
+    if (guarded.size === 0) removeEventListener('beforeunload', beforeUnload);
+  };
+}
+
+/** Asks the user if `area`, by default the whole page, has unsaved edits. */
+export function mayLeave(area?: Node | null): boolean {
+  const changed = changedIn(area ?? document);
+  if (changed.length > 0 && !confirm(t.discardEdits)) return false;
+  changed.forEach((edits) => edits.abandon());
+  return true;
+}

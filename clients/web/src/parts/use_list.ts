@@ -1,0 +1,187 @@
+// Loads a list page by page. Back restores the loaded pages. `List` shows the result.
+import { signal } from '@preact/signals';
+import { useLayoutEffect, useMemo } from 'preact/hooks';
+import { keep, recall } from '../app/visit';
+import { ask, type Result } from '../net/api';
+import { cookieUser } from '../net/pass';
+import type { Why } from './problem';
+
+export interface Page<T, A = unknown> {
+  items: T[];
+  next?: string | null;
+  /** A part of the cluster did not answer. */
+  incomplete?: boolean;
+  answer?: A;
+}
+
+/** `after` is empty for the first page. An exception means that no node answers. */
+type Load<T, A> = (after: string, isRefresh: boolean) => Promise<Result<Page<T, A>>>;
+
+export interface Paged<T, A = unknown> {
+  /** undefined until the first page has arrived. */
+  items: T[] | undefined;
+  /** The whole answer for the first page. */
+  first: A | undefined;
+  hasMore: boolean;
+  isLoading: boolean;
+  isIncomplete: boolean;
+  problem: Why | undefined;
+  more: () => void;
+  /** Loads the remaining pages. undefined: that failed. */
+  all: () => Promise<T[] | undefined>;
+  /** Loads the shown pages again. They stay until then. */
+  again: () => void;
+  change: (edit: (items: T[]) => T[]) => void;
+}
+
+/** The first `count` pages that have items, joined. */
+type Joined<T, A> = Page<T, A> & { count: number };
+
+const PAGE_SIZE = 50;
+const RETRY_MS = 10_000;
+const NO_ANSWER = { ok: false, status: 0, code: 'no_answer', message: '' } as const;
+
+function join<T, A>(before: Joined<T, A> | undefined, page: Page<T, A>): Joined<T, A> {
+  return {
+    items: [...(before?.items ?? []), ...page.items],
+    next: page.next,
+    incomplete: before?.incomplete || page.incomplete,
+    answer: before?.answer ?? page.answer,
+    count: (before?.count ?? 0) + Math.min(page.items.length, 1),
+  };
+}
+
+export class Pager<T, A> {
+  readonly shown = signal<Joined<T, A> | undefined>(undefined);
+  readonly problem = signal<Why | undefined>(undefined);
+  readonly isLoading = signal(false);
+  private wanted: number;
+  private queue: Promise<unknown> = Promise.resolve();
+  private waiting = 0;
+  private isStopped = false;
+
+  constructor(
+    public load: Load<T, A>,
+    restored?: Joined<T, A>,
+  ) {
+    this.shown.value = restored;
+    this.wanted = restored?.count || 1;
+  }
+
+  /** Adds `pages` pages. */
+  extend(pages: number) {
+    this.wanted = (this.shown.peek()?.count ?? 0) + pages;
+    this.isLoading.value = true;
+    return this.enqueue(() => this.read(this.shown.peek(), false));
+  }
+
+  reload(isRefresh = false) {
+    return this.enqueue(() => this.read(undefined, isRefresh));
+  }
+
+  refresh(): void {
+    if (this.waiting === 0) void this.reload(true);
+  }
+
+  stop(): void {
+    this.isStopped = true;
+  }
+
+  /** One at a time, so that a slow answer can't replace a newer one. */
+  private enqueue(work: () => Promise<T[] | undefined>) {
+    this.waiting++;
+    const result = this.queue.then(work).finally(() => {
+      if (--this.waiting === 0) this.isLoading.value = false;
+    });
+    this.queue = result;
+    return result;
+  }
+
+  private async read(start: Joined<T, A> | undefined, isRefresh: boolean) {
+    let joined = start;
+    while (!joined || (joined.next && joined.count < this.wanted)) {
+      if (this.isStopped) return undefined;
+      const page = await this.load(joined?.next ?? '', isRefresh).catch(() => NO_ANSWER);
+      if (!page.ok) {
+        if (page.status === 401 || page.status === 403) this.shown.value = undefined;
+        this.problem.value = page;
+        return undefined;
+      }
+      joined = join(joined, page.value);
+    }
+    this.problem.value = undefined;
+    this.shown.value = joined;
+    return joined.items;
+  }
+}
+
+/** A list from any source. It starts anew when `key` changes, which is unique on its screen. */
+export function usePages<T, A = unknown>(key: string, load: Load<T, A>, everyMs = 0): Paged<T, A> {
+  const name = `list ${cookieUser()} ${key}`;
+  const pager = useMemo(() => new Pager(load, recall<Joined<T, A>>(name)), [name]);
+  pager.load = load;
+  const shown = pager.shown.value;
+  const problem = pager.problem.value;
+  const mayPass = problem && (problem.status === 0 || problem.status >= 500);
+  const pauseMs = everyMs || (mayPass ? RETRY_MS : 0);
+  useLayoutEffect(() => keep(name, shown));
+  useLayoutEffect(() => {
+    void pager.reload();
+    return () => pager.stop();
+  }, [pager]);
+  useLayoutEffect(() => {
+    if (!pauseMs) return undefined;
+    const timer = setInterval(() => document.hidden || pager.refresh(), pauseMs);
+    return () => clearInterval(timer);
+  }, [pager, pauseMs]);
+  return {
+    items: shown?.items,
+    first: shown?.answer,
+    hasMore: Boolean(shown?.next),
+    isLoading: pager.isLoading.value,
+    isIncomplete: Boolean(shown?.incomplete),
+    problem,
+    more: () => void pager.extend(1),
+    all: () => pager.extend(Infinity),
+    again: () => void pager.reload(),
+    change: (edit) => {
+      const now = pager.shown.peek();
+      if (now) pager.shown.value = { ...now, items: edit(now.items) };
+    },
+  };
+}
+
+interface Options {
+  size?: number;
+  everyMs?: number;
+  /** Such as `json`, instead of a request as the user. undefined counts as an empty list. */
+  get?: (path: string, isRefresh: boolean) => Promise<unknown>;
+}
+
+/** Reads the pages of the API's list `member` at `path`, which may have a query. */
+export function pagesAt<T, A = unknown>(
+  path: string,
+  member: string,
+  { size = PAGE_SIZE, get }: Options = {},
+): Load<T, A> {
+  return async (after, isRefresh) => {
+    const query = new URLSearchParams({ limit: String(size), ...(after && { after }) });
+    const url = `${path}${path.includes('?') ? '&' : '?'}${query}`;
+    const result: Result<unknown> = get
+      ? { ok: true, value: await get(url, isRefresh) }
+      : await ask('GET', url);
+    if (!result.ok) return result;
+    const answer = (result.value ?? {}) as Omit<Page<T>, 'items'> & Record<string, unknown>;
+    const items = (answer[member] ?? []) as T[];
+    const { next, incomplete } = answer;
+    return { ok: true, value: { items, next, incomplete, answer: result.value as A } };
+  };
+}
+
+export function useList<T, A = unknown>(
+  path: string,
+  member: string,
+  options: Options = {},
+): Paged<T, A> {
+  return usePages(`${member} ${path}`, pagesAt<T, A>(path, member, options), options.everyMs);
+}
