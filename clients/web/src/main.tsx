@@ -12,6 +12,7 @@ import './style/community.css';
 import './style/screens.css';
 import './style/look.css';
 import './style/studio.css';
+import './style/side_bar.css';
 import './style/brand.css';
 import './style/fallbacks.css';
 import { Header } from './app/header';

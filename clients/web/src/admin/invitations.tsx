@@ -8,7 +8,6 @@ import { CopyField } from '../parts/field';
 import { Icon } from '../parts/icon';
 import { explain } from '../parts/problem';
 import { t } from '../text';
-import { PolicyForm } from './policy_form';
 
 const PATH = '/api/admin/invitations';
 
@@ -23,7 +22,6 @@ export function Invitations() {
   };
   return (
     <div class="cols">
-      <PolicyForm group="people" title={t.whoMayJoin} />
       <div class="box stack">
         <p><button type="button" class="btn main" onClick={() => void invite()}><Icon name="plus" />{t.invite}</button></p>
         {code && <CopyField label={t.invitationLink} value={`${location.origin}/-/signup?invitation=${encodeURIComponent(code)}`} />}

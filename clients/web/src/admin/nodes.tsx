@@ -47,21 +47,32 @@ function Card({ node: n }: { node: NodeState }) {
   );
 }
 
-export function Nodes() {
-  const { value } = useLoaded(() => ask<NodeList>('GET', '/api/admin/nodes'), 'nodes', REFRESH_MS);
-  if (!value) return <p class="muted">{t.loading}</p>;
-  if (!value.ok) return <Problem why={value} />;
-  const { nodes, upgrade } = value.value;
+export function useNodes() {
+  return useLoaded(() => ask<NodeList>('GET', '/api/admin/nodes'), 'nodes', REFRESH_MS).value;
+}
+
+export function ClusterNotes({ list: { nodes, upgrade } }: { list: NodeList }) {
   const sum = (what: 'streams' | 'viewers') => nodes.reduce((n, x) => n + (x[what] ?? 0), 0);
   const isWell = nodes.every((n) => n.up && !n.problem);
   return (
-    <div class="stack wide-gap">
+    <>
       <p class={isWell ? 'note' : 'note warn'} role="status">
         <Icon name={isWell ? 'check' : 'warn'} />
         <span><strong>{isWell ? t.allWell : t.notWell}</strong> {t.clusterText(number(sum('streams')), number(sum('viewers')))}</span>
       </p>
       <UpgradeNote upgrade={upgrade} />
-      <div class="cols">{nodes.map((n) => <Card key={n.name} node={n} />)}</div>
+    </>
+  );
+}
+
+export function Nodes() {
+  const answer = useNodes();
+  if (!answer) return <p class="muted">{t.loading}</p>;
+  if (!answer.ok) return <Problem why={answer} />;
+  return (
+    <div class="stack wide-gap">
+      <ClusterNotes list={answer.value} />
+      <div class="cols">{answer.value.nodes.map((n) => <Card key={n.name} node={n} />)}</div>
       <PlaybackFigures />
       <Backups />
     </div>

@@ -6,7 +6,7 @@ import { t } from '../text';
 import { PolicyForm } from './policy_form';
 import { SitePrices } from './site_prices';
 
-function Money() {
+export function Prices() {
   const known = useLoaded(site, 'site').value;
   if (!known) return null;
   if (!known.payments) {
@@ -20,19 +20,16 @@ function Money() {
     );
   }
   return (
-    <>
+    <div class="cols">
       <SitePrices />
       <PolicyForm group="shares" title={t.forStreamers} />
-    </>
+    </div>
   );
 }
 
 export function Policy() {
   return (
     <div class="cols">
-      <div class="stack wide-gap">
-        <Money />
-      </div>
       <div class="stack wide-gap">
         <PolicyForm group="quotas" title={t.quotas} />
         <PolicyForm group="categories" title={t.categories} />

@@ -1,17 +1,12 @@
 // The operator's tab for the site's name, logo, colour and pages.
-import { useId, useState } from 'preact/hooks';
-import { useLoaded } from '../app/hooks';
 import { toast } from '../app/toast';
 import { brand, siteLogo } from '../brand/brand';
-import { pagePath } from '../brand/parts';
-import { ask, json, site, type Result, type SitePage } from '../net/api';
+import { ask, site, type Result } from '../net/api';
 import { explain } from '../parts/problem';
 import { t } from '../text';
 import { SiteForm } from './site_form';
 
 const LOGO = '/api/admin/site/logo';
-const PAGES = ['terms', 'privacy', 'contact', 'rules'];
-const PAGE_BYTES = 48_000;
 
 async function showSaved(): Promise<void> {
   const known = await site().catch(() => undefined);
@@ -19,7 +14,7 @@ async function showSaved(): Promise<void> {
   toast(t.saved);
 }
 
-async function report(asking: Promise<Result<object>>): Promise<void> {
+export async function report(asking: Promise<Result<object>>): Promise<void> {
   const answer = await asking;
   if (answer.ok) await showSaved();
   else toast(explain(answer));
@@ -56,41 +51,6 @@ function Logo() {
   );
 }
 
-function PageEditor({ page }: { page: string }) {
-  const id = useId();
-  const load = async () => (await json<SitePage>(`/api/site/pages/${page}`))?.text ?? '';
-  const stored = useLoaded(load, page).value;
-  const [edited, edit] = useState<string>();
-  if (stored === undefined) return null;
-  const text = edited ?? stored;
-  const save = (e: Event) => {
-    e.preventDefault();
-    const body = new Blob([text]);
-    if (body.size > PAGE_BYTES) toast(t.pageTooLong);
-    else void report(ask('PUT', `/api/admin/site/pages/${page}`, body));
-  };
-  return (
-    <form class="field" onSubmit={save}>
-      <label for={id}>{t.sitePages[page]}</label>
-      <textarea
-        id={id}
-        dir="auto"
-        rows={7}
-        value={text}
-        onInput={(e) => edit(e.currentTarget.value)}
-      />
-      <div class="row wrap">
-        <button class="btn main">{t.save}</button>
-        {brand.value.pages?.includes(page) && (
-          <a class="btn" href={pagePath(page)} target="_blank" rel="noopener">
-            {t.show}
-          </a>
-        )}
-      </div>
-    </form>
-  );
-}
-
 export function SiteBranding() {
   return (
     <div class="stack wide-gap">
@@ -100,13 +60,6 @@ export function SiteBranding() {
           <SiteForm group="identity" saved={() => void showSaved()} />
         </div>
         <Logo />
-      </div>
-      <div class="box stack">
-        <h2>{t.sitePagesTitle}</h2>
-        <p class="muted">{t.sitePagesHint}</p>
-        {PAGES.map((page) => (
-          <PageEditor key={page} page={page} />
-        ))}
       </div>
     </div>
   );

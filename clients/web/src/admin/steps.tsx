@@ -11,9 +11,9 @@ const HIDDEN = 'first-steps-hidden';
 
 const PLACES: Record<string, string> = {
   look: '/-/admin/site',
-  pages: '/-/admin/site',
-  signup: '/-/admin/invitations',
-  prices: '/-/admin/policy',
+  pages: '/-/admin/pages',
+  signup: '/-/admin/access',
+  prices: '/-/admin/prices',
   channel: '/-/go-live',
 };
 

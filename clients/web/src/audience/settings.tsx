@@ -1,6 +1,5 @@
 // The tab on which an owner decides who may watch.
 import { t } from '../text';
-import { Addresses } from './addresses';
 import { AudienceChoice } from './choice';
 
 export function AudienceSettings({ channel }: { channel: string }) {
@@ -16,7 +15,6 @@ export function AudienceSettings({ channel }: { channel: string }) {
           <AudienceChoice channel={channel} />
         </div>
       </div>
-      <Addresses channel={channel} />
     </div>
   );
 }

@@ -2,7 +2,7 @@
 import { useLoaded } from '../app/hooks';
 import { toast } from '../app/toast';
 import { audienceOf, isProtected } from '../audience/result';
-import type { RoomState } from '../chat/state';
+import { useRoom } from '../chat/hooks';
 import { ask } from '../net/api';
 import { CopyField } from '../parts/field';
 import { explain, Problem } from '../parts/problem';
@@ -41,7 +41,8 @@ function Address({ channel, needsKey }: { channel: string; needsKey?: boolean })
   );
 }
 
-export function Alerts({ channel, room }: { channel: string; room?: RoomState }) {
+export function AlertsPage({ channel }: { channel: string }) {
+  const room = useRoom(channel);
   const needsKey = useLoaded(() => audienceOf(channel, 'live').then(isProtected), channel).value;
   return (
     <section class="box stack">

@@ -6,7 +6,6 @@ import { Field } from '../parts/field';
 import { Problem } from '../parts/problem';
 import { SiteImage } from '../parts/site_image';
 import { t } from '../text';
-import { Alerts } from './alerts';
 
 const tierText = (tier: number) => (tier === 0 ? t.everyone : t.fromTier(tier));
 
@@ -37,7 +36,6 @@ export function Emotes({ channel }: { channel: string }) {
           <button class="btn main">{t.add}</button>
         </form>
       </section>
-      <Alerts channel={channel} room={room} />
     </div>
   );
 }

@@ -53,11 +53,12 @@ function complete(fields: SettingField[], values: Record<string, unknown>) {
   );
 }
 
-export function SettingFields({ channel }: { channel: string }) {
+export function SettingFields({ channel, name }: { channel: string; name: string }) {
   const path = `/api/channels/${channel}/settings` as const;
   const answer = useLoaded(() => ask<ChannelForm>('GET', path), path).value;
   if (!answer?.ok || answer.value.fields.length === 0) return null;
-  const { settings, fields } = answer.value;
+  const { settings } = answer.value;
+  const fields = answer.value.fields.filter((field) => field.name === name);
   return (
     <div class="box stack">
       <h2>{t.channel}</h2>
@@ -75,4 +76,12 @@ export function SettingFields({ channel }: { channel: string }) {
       </Form>
     </div>
   );
+}
+
+export function ChatSettings({ channel }: { channel: string }) {
+  return <SettingFields channel={channel} name="chat_rules" />;
+}
+
+export function EmbedSettings({ channel }: { channel: string }) {
+  return <SettingFields channel={channel} name="embed_sites" />;
 }

@@ -51,7 +51,7 @@ function PriceForm({ path, offer, saved }: { path: SettingsPath; offer: Offer; s
   );
 }
 
-function Prices({ channel }: { channel: string }) {
+export function Money({ channel }: { channel: string }) {
   const load = () => ask<Offer>('GET', `/api/channels/${channel}/prices`);
   const { value, again } = useLoaded(load, channel);
   if (!value) return null;
@@ -85,7 +85,7 @@ function Prices({ channel }: { channel: string }) {
   );
 }
 
-function PayoutDetails({ user }: { user: Me }) {
+export function PayoutDetails({ user }: { user: Me }) {
   const id = useId();
   const { value } = useLoaded(() => ask<Payee>('GET', '/api/me/payout'), 'payout');
   if (!value) return null;
@@ -118,14 +118,5 @@ function PayoutDetails({ user }: { user: Me }) {
         <Proof user={user} />
       </Form>
     </section>
-  );
-}
-
-export function Money({ channel, user }: { channel: string; user: Me }) {
-  return (
-    <div class="cols">
-      <Prices channel={channel} />
-      <PayoutDetails user={user} />
-    </div>
   );
 }

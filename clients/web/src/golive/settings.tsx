@@ -8,8 +8,6 @@ import { Form } from '../parts/form';
 import { explain, Problem } from '../parts/problem';
 import { t } from '../text';
 import { SettingFields } from './fields';
-import { Restream } from './restream';
-import { Source } from './source';
 import { useSettings } from './use_settings';
 
 const namesOf = (ladder: string) => ladder.split(' ').filter((name) => name && name !== 'none');
@@ -84,11 +82,11 @@ function Switches({ channel, stored }: { channel: string; stored: StreamSettings
 export function Settings({ channel }: { channel: string }) {
   const answer = useSettings(channel);
   if (!answer) return <CardsLoading n={2} />;
-  const fields = <SettingFields channel={channel} />;
+  const fields = <SettingFields channel={channel} name="no_recording" />;
   if (!answer.ok) return <div class="stack wide-gap">{answer.status !== 403 && <Problem why={answer} />}{fields}</div>;
   return (
     <div class="side">
-      <div class="stack wide-gap"><Source channel={channel} hasForm /><Restream channel={channel} canEdit />{fields}</div>
+      <div class="stack wide-gap">{fields}</div>
       <Switches channel={channel} stored={answer.value} />
     </div>
   );

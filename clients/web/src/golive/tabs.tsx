@@ -1,47 +1,102 @@
-// The tabs of Go live beside the studio, and who sees them. Each is loaded when it is opened.
+// The pages of the studio, and who sees them. Each is loaded when it is opened.
+import type { ComponentChildren } from 'preact';
 import type { Me } from '../net/api';
 import { later } from '../parts/later';
-import type { Tab } from '../parts/tabs';
+import type { Section } from '../parts/side_bar';
 import { loadTextsOf, t } from '../text';
 import { WebhooksTab } from '../webhooks/tab';
 
+const Addresses = later(async () => (await import('../audience/addresses')).Addresses);
+const AlertsPage = later(async () => (await import('./alerts')).AlertsPage);
 const Audience = later(async () => (await import('../audience/settings')).AudienceSettings);
 const Broadcasts = later(async () => {
   const [tab] = await Promise.all([import('./broadcasts'), loadTextsOf('broadcasts')]);
   return tab.Broadcasts;
 });
+const ChatSettings = later(async () => (await import('./fields')).ChatSettings);
 const Earnings = later(async () => (await import('./earnings')).Earnings);
+const EmbedSettings = later(async () => (await import('./fields')).EmbedSettings);
 const Emotes = later(async () => (await import('./emotes')).Emotes);
 const Look = later(async () => (await import('./look')).Look);
 const Moderators = later(async () => (await import('./moderators')).Moderators);
 const Money = later(async () => (await import('./money')).Money);
+const PayoutDetails = later(async () => (await import('./money')).PayoutDetails);
+const Restream = later(async () => (await import('./restream')).Restream);
 const Schedule = later(async () => (await import('../schedule/editor')).ScheduleEditor);
 const Settings = later(async () => (await import('./settings')).Settings);
+const Source = later(async () => (await import('./source')).Source);
 const Statistics = later(async () => (await import('./statistics/statistics')).Statistics);
 const Supporters = later(async () => (await import('./supporters')).Supporters);
 
-const OWNER_ONLY = ['audience', 'webhooks', 'earnings', 'money', 'supporters'];
+const OWNER_ONLY = ['audience', 'guests', 'webhooks', 'earnings', 'money', 'payout', 'supporters'];
+const NOT_FOR_EDITORS = ['statistics', 'source', 'restream'];
 
-function maySee(user: Me, channel: string, tab: string): boolean {
+function maySee(user: Me, channel: string, page: string): boolean {
   if (user.channels.includes(channel)) return true;
-  return tab === 'statistics' ? user.role === 'operator' : !OWNER_ONLY.includes(tab);
+  return NOT_FOR_EDITORS.includes(page) ? user.role === 'operator' : !OWNER_ONLY.includes(page);
 }
 
-export function tabsOf(user: Me, channel: string): Tab[] {
+interface Studio {
+  user: Me;
+  channel: string;
+  hasMoney: boolean;
+  /** The content of the first page. */
+  dashboard: ComponentChildren;
+}
+
+function allSections({ user, channel, hasMoney, dashboard }: Studio): Section[] {
+  const names = t.studioMenu;
   const webhooks = `/api/channels/${channel}/webhooks` as const;
-  const all = [
-    { id: 'settings', title: t.streamSettings, content: <Settings channel={channel} /> },
-    { id: 'schedule', title: t.schedule, content: <Schedule channel={channel} /> },
-    { id: 'audience', title: t.audienceTab, content: <Audience channel={channel} /> },
-    { id: 'look', title: t.channelLook, content: <Look channel={channel} /> },
-    { id: 'broadcasts', title: t.pastBroadcasts, content: <Broadcasts channel={channel} /> },
-    { id: 'moderators', title: t.team, content: <Moderators channel={channel} /> },
-    { id: 'emotes', title: t.emotesAndAlerts, content: <Emotes channel={channel} /> },
-    { id: 'statistics', title: t.statistics, content: <Statistics channel={channel} /> },
-    { id: 'webhooks', title: t.webhooks, content: <WebhooksTab path={webhooks} /> },
-    { id: 'earnings', title: t.earnings, content: <Earnings channel={channel} /> },
-    { id: 'money', title: t.pricesAndPayouts, content: <Money channel={channel} user={user} /> },
-    { id: 'supporters', title: t.supporters, content: <Supporters channel={channel} /> },
+  const live = [
+    { id: 'studio', title: t.goLive, content: dashboard },
+    { id: 'source', title: names.source, content: <Source channel={channel} hasForm /> },
+    { id: 'restream', title: t.restream, content: <Restream channel={channel} canEdit /> },
   ];
-  return all.filter((tab) => maySee(user, channel, tab.id));
+  const videos = [{ id: 'videos', title: names.videos, content: <Broadcasts channel={channel} /> }];
+  const schedule = [{ id: 'schedule', title: t.schedule, content: <Schedule channel={channel} /> }];
+  const supporters = hasMoney ? names.supporters : t.followerList;
+  const community = [
+    { id: 'supporters', title: supporters, content: <Supporters channel={channel} /> },
+    { id: 'chat', title: names.chat, content: <ChatSettings channel={channel} /> },
+    { id: 'moderators', title: t.team, content: <Moderators channel={channel} /> },
+    { id: 'emotes', title: t.emotes, content: <Emotes channel={channel} /> },
+    { id: 'alerts', title: t.alerts, content: <AlertsPage channel={channel} /> },
+  ];
+  const statistics = [
+    { id: 'statistics', title: t.statistics, content: <Statistics channel={channel} /> },
+  ];
+  const money = [
+    { id: 'earnings', title: t.earnings, content: <Earnings channel={channel} /> },
+    { id: 'money', title: names.tiers, content: <Money channel={channel} /> },
+    { id: 'payout', title: t.payoutDetails, content: <PayoutDetails user={user} /> },
+  ].map((page) => ({ ...page, isUnused: !hasMoney }));
+  const settings = [
+    { id: 'audience', title: names.audience, content: <Audience channel={channel} /> },
+    { id: 'guests', title: names.guests, content: <Addresses channel={channel} /> },
+    { id: 'look', title: t.channelLook, content: <Look channel={channel} /> },
+    { id: 'settings', title: names.stream, content: <Settings channel={channel} /> },
+    { id: 'embedding', title: names.embedding, content: <EmbedSettings channel={channel} /> },
+    { id: 'webhooks', title: t.webhooks, content: <WebhooksTab path={webhooks} /> },
+  ];
+  return [
+    { title: t.live, icon: 'cam', pages: live },
+    { title: names.videos, icon: 'play', pages: videos },
+    { title: t.schedule, icon: 'clock', pages: schedule },
+    { title: names.community, icon: 'users', pages: community },
+    { title: t.statistics, icon: 'statistics', pages: statistics },
+    { title: t.moneySection, icon: 'gem', pages: money },
+    { title: t.settings, icon: 'gear', pages: settings },
+  ];
+}
+
+export function sectionsOf(studio: Studio): Section[] {
+  return allSections(studio).map((section) => ({
+    ...section,
+    pages: section.pages.filter((page) => maySee(studio.user, studio.channel, page.id)),
+  }));
+}
+
+/** The page that the last part of a URL names. In 0.4, the videos were at `broadcasts`. */
+export function pageOf(id: string): string {
+  return id === 'broadcasts' ? 'videos' : id || 'studio';
 }

@@ -1,6 +1,5 @@
 // What a streamer needs: server and key, preview, title, health, viewers and what just happened.
-import type { ComponentChildren } from 'preact';
-import { useLoaded, useTitle } from '../app/hooks';
+import { useLoaded } from '../app/hooks';
 import { clock, number } from '../app/format';
 import { go, type Place } from '../app/router';
 import { hasMeFailed, loadMe, me } from '../app/session';
@@ -9,8 +8,9 @@ import { LiveAudienceNote } from '../audience/note';
 import { useUser } from '../app/use_user';
 import { EncoderNote, Health, RecordingNote, useHealth } from '../golive/health';
 import { Key } from '../golive/key';
-import { tabsOf } from '../golive/tabs';
-import { ask, channel, listFor, site, stream, type BroadcastList, type Viewers } from '../net/api';
+import { pageOf, sectionsOf } from '../golive/tabs';
+import { useMoney } from '../golive/use_money';
+import { ask, channel, listFor, site, stream, type BroadcastList, type Me, type Viewers } from '../net/api';
 import { siteTime } from '../net/clock';
 import { CardsLoading } from '../parts/cards';
 import { Empty } from '../parts/empty';
@@ -18,7 +18,7 @@ import { Icon } from '../parts/icon';
 import { later } from '../parts/later';
 import { explain } from '../parts/problem';
 import { Room } from '../parts/room';
-import { Tabs } from '../parts/tabs';
+import { PlainScreen, SideBarScreen } from '../parts/side_bar';
 import { LiveStage, StageMessage } from '../player/stage';
 import { CutButton } from '../recording/cut';
 import { phase, studioChannel } from '../studio/state';
@@ -74,7 +74,7 @@ function NoPicture({ stream, isHeld }: { stream: object | null | undefined; isHe
   return <StageMessage title={t.starting} isBusy />;
 }
 
-function Studio({ name }: { name: string }) {
+function Dashboard({ name }: { name: string }) {
   const now = useLoaded(async () => (await stream(name)) ?? null, name, LIVE_MS).value;
   const live = now ?? undefined;
   const known = useLoaded(async () => (await channel(name)) ?? null, name, CHANNEL_MS).value;
@@ -140,44 +140,106 @@ function LiveCut({ name }: { name: string }) {
   return live ? <CutButton channel={name} broadcast={live.broadcast} /> : null;
 }
 
-/** Only for those who may change the channel. */
-function Gate({ name, children }: { name: string; children: ComponentChildren }) {
-  const { value } = useLoaded(() => ask('GET', `/api/channels/${name}/health`), name);
-  if (!value) return <CardsLoading n={2} />;
-  if (value.ok || value.status === 0 || value.status >= 500) return <>{children}</>;
-  if (value.status === 404) return <Empty title={t.noChannel}><p>{t.noChannelText}</p></Empty>;
+interface StudioProps {
+  user: Me;
+  /** Of the channel. */
+  name: string;
+  page: string;
+}
+
+function ChannelChoice({ user, name, page }: StudioProps) {
+  const names = [...new Set([...user.channels, name])];
+  if (names.length === 1) return <p class="muted one"><bdi>{name}</bdi></p>;
+  const choose = ({ currentTarget: list }: { currentTarget: HTMLSelectElement }) => {
+    const chosen = list.value;
+    list.value = name; // the user may stay, to keep unsaved edits
+    go(`/-/go-live/${chosen}/${page}`);
+  };
+  return (
+    <select class="round" aria-label={t.channel} value={name} onChange={choose}>
+      {names.map((each) => <option key={each}>{each}</option>)}
+    </select>
+  );
+}
+
+function Actions({ name, page }: StudioProps) {
+  return (
+    <>
+      {page !== 'studio' && <LiveCut name={name} />}
+      <a class="btn" href={`/${name}`} aria-label={t.toChannel}>
+        <Icon name="eye" /><span class="wide">{t.toChannel}</span>
+      </a>
+      {page === 'studio' && (
+        <a class="btn" href={`/-/moderate/${name}`}><Icon name="shield" />{t.moderate}</a>
+      )}
+    </>
+  );
+}
+
+function Notes({ user, name, page }: StudioProps) {
+  const reason = user.suspended_channels?.[name];
+  return (
+    <>
+      {user.role === 'operator' && page === 'studio' && <FirstStepsNote />}
+      {reason !== undefined && (
+        <p class="note err" role="alert">
+          <Icon name="warn" /><span>{t.channelSuspended} <bdi>{reason}</bdi></span>
+        </p>
+      )}
+    </>
+  );
+}
+
+function Refused({ status }: { status: number }) {
+  if (status === 404) return <Empty title={t.noChannel}><p>{t.noChannelText}</p></Empty>;
   return <Empty title={t.notYours}><p>{t.notYoursText}</p></Empty>;
 }
 
-export default function GoLive({ name, id }: Place) {
-  useTitle(t.goLive);
+/** Only for those who may change the channel. */
+function Studio(props: StudioProps) {
+  const { user, name, page } = props;
+  const isOwner = user.channels.includes(name);
+  const hasMoney = useMoney(name, isOwner);
+  const right = useLoaded(() => ask('GET', `/api/channels/${name}/health`), name).value;
+  if (!right && !isOwner) {
+    return <PlainScreen title={t.studioName}><CardsLoading n={2} /></PlainScreen>;
+  }
+  if (right && !right.ok && right.status > 0 && right.status < 500) {
+    return (
+      <PlainScreen title={t.studioName}>
+        <ChannelChoice {...props} />
+        <Notes {...props} />
+        <Refused status={right.status} />
+      </PlainScreen>
+    );
+  }
+  return (
+    <SideBarScreen
+      title={t.studioName}
+      base={`/-/go-live/${name}`}
+      sections={sectionsOf({ user, channel: name, hasMoney, dashboard: <Dashboard name={name} /> })}
+      chosen={page}
+      subject={<ChannelChoice {...props} />}
+      actions={<Actions {...props} />}
+      notes={<Notes {...props} />}
+    />
+  );
+}
+
+export default function GoLive({ name, id, query }: Place) {
   useUser();
   const user = me.value;
   if (!user) {
     const waiting = hasMeFailed.value ? <OutageStudio name={name} /> : <CardsLoading n={2} />;
-    return <main class="page" id="main" tabIndex={-1}><h1>{t.goLive}</h1>{waiting}</main>;
+    return <PlainScreen title={t.studioName}>{waiting}</PlainScreen>;
   }
   const own = name || user.channels[0];
-  const tabs = own ? [{ id: 'studio', title: t.goLive, content: <Studio name={own} /> }, ...tabsOf(user, own)] : [];
-  const tab = tabs.find((x) => x.id === id)?.id ?? 'studio';
+  // A link names the page in its query while the user has no channel.
+  if (own) return <Studio user={user} name={own} page={pageOf(id || (query.get('open') ?? ''))} />;
   return (
-    <main class="page" id="main" tabIndex={-1}>
-      <div class="head">
-        <h1>{own ? <bdi>{own}</bdi> : t.goLive}</h1>
-        {user.channels.length > 1 && (
-          <select class="round" aria-label={t.channel} value={own} onChange={(e) => go(`/-/go-live/${e.currentTarget.value}`)}>
-            {user.channels.map((c) => <option key={c}>{c}</option>)}
-          </select>
-        )}
-        {own && tab !== 'studio' && <LiveCut name={own} />}
-        {own && <a class="btn" href={`/${own}`}><Icon name="eye" />{t.toChannel}</a>}
-        {own && <a class="btn" href={`/-/moderate/${own}`}><Icon name="shield" />{t.moderate}</a>}
-      </div>
+    <PlainScreen title={t.studioName}>
       {user.role === 'operator' && <FirstStepsNote />}
-      {own && user.suspended_channels?.[own] !== undefined && (
-        <p class="note err" role="alert"><Icon name="warn" /><span>{t.channelSuspended} <bdi>{user.suspended_channels[own]}</bdi></span></p>
-      )}
-      {own ? <Gate name={own}><div><Tabs key={own} label={t.goLive} tabs={tabs} chosen={tab} choose={(x) => go(`/-/go-live/${own}/${x}`)} /></div></Gate> : <Start />}
-    </main>
+      <Start />
+    </PlainScreen>
   );
 }
