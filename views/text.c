@@ -54,6 +54,23 @@ bool text_valid_within(const char *s, size_t max)
     return len <= max && text_valid(s, len, NULL);
 }
 
+bool text_lines_valid(const char *s, size_t max)
+{
+    if (strlen(s) > max) {
+        return false;
+    }
+    for (;; s++) {
+        size_t n = strcspn(s, "\n");
+        if (!text_valid(s, n, NULL)) {
+            return false;
+        }
+        s += n;
+        if (*s == '\0') {
+            return true;
+        }
+    }
+}
+
 bool text_is_word(const char *s, size_t min, size_t max)
 {
     size_t n = 0;

@@ -9,6 +9,8 @@
 bool text_valid(const char *s, size_t len, size_t *ret_code_points);
 /* May be empty; at most max bytes. */
 bool text_valid_within(const char *s, size_t max);
+/* The same, and it may have line feeds. */
+bool text_lines_valid(const char *s, size_t max);
 /* [a-z0-9_]{min,max} */
 bool text_is_word(const char *s, size_t min, size_t max);
 

@@ -106,5 +106,5 @@ int artwork_convert_banner(const uint8_t *data, size_t n, struct bytes *out)
 
 int artwork_convert_offline(const uint8_t *data, size_t n, struct bytes *out)
 {
-    return convert(data, n, (struct size){1280, 720}, out);
+    return convert(data, n, (struct size){ARTWORK_SCREEN_WIDTH, ARTWORK_SCREEN_HEIGHT}, out);
 }

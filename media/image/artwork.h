@@ -6,6 +6,9 @@
 #include "base/bytes.h"
 
 #define ARTWORK_RESULT_MAX (46U << 10) /* fits a record of the topic `private` */
+/* Of an offline picture, and of the thumbnail of a recording. */
+#define ARTWORK_SCREEN_WIDTH  1280
+#define ARTWORK_SCREEN_HEIGHT 720
 
 /* The middle of a JPEG, PNG, WebP or GIF becomes a WebP of 1600 by 320, or of 1280 by 720 pixels. A
  * picture with very much detail gets smaller. WEIR_EINVAL: it is none, or damaged; WEIR_ETOOBIG:

@@ -19,7 +19,7 @@ struct api_job {
 };
 extern const struct api_job job_delete_user, job_refund_trial, job_erase_channel,
     job_stop_plans_of_user, job_fetch_payments, job_deliver_follows, job_check_follower,
-    job_sweep_follows, job_forget_follows;
+    job_sweep_follows, job_forget_follows, job_erase_thumbnail;
 
 int api_jobs_new(struct api *api, struct api_jobs **ret_jobs, struct error *err);
 void api_jobs_stop(struct api_jobs *jobs); /* may be NULL; the role frees it later */

@@ -46,6 +46,7 @@ enum api_limit {
     LIMIT_WEBHOOK_REQUESTS,
     LIMIT_GROUP_CHANGES,
     LIMIT_UPLOADS,
+    LIMIT_VIDEO_EDITS,
 };
 
 /* A rate. `subject` is any text; only a keyed hash of it is stored. A repeated `item` counts once;

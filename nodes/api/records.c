@@ -97,6 +97,7 @@ struct submission {
     uint64_t accepted;
     bool beside, is_optional, settles;
     struct metric *counter;
+    int *result; /* may be NULL */
 };
 
 static void on_folded(struct view_submit *submit, int status, enum verdict verdict)
@@ -116,6 +117,11 @@ static void on_folded(struct view_submit *submit, int status, enum verdict verdi
     }
     if (accepted && verdict == VERDICT_OK && s->counter != NULL) {
         metric_add(s->counter, 1);
+    }
+    if (s->result != NULL) {
+        *s->result = status != 0 ? status : (int)verdict;
+        api_resume(req);
+        return;
     }
     if (!s->is_optional && (!accepted || !s->beside)) {
         req->verdict = verdict;
@@ -187,6 +193,13 @@ void api_submit_optional(struct api_request *req, const char *what, enum view_to
                          const char *name, const ProtobufCMessage *message)
 {
     submit(req, &(struct submission){.what = what, .is_optional = true}, topic, name, message);
+}
+
+void api_submit_noted(struct api_request *req, enum view_topic topic, const char *name,
+                      const ProtobufCMessage *message, int *ret_result)
+{
+    *ret_result = WEIR_EUNKNOWN;
+    submit(req, &(struct submission){.result = ret_result}, topic, name, message);
 }
 
 /* --- Catching up --- */

@@ -260,6 +260,10 @@ void api_submit_beside(struct api_request *req, const char *what, enum view_topi
 /* The same for one that a job repairs: its failure is only logged, as in a tolerant request. */
 void api_submit_optional(struct api_request *req, const char *what, enum view_topic topic,
                          const char *name, const ProtobufCMessage *message);
+/* The same for one of many: no failure ends the request. *ret_result is set before the next step,
+ * to the verdict or a negative error. */
+void api_submit_noted(struct api_request *req, enum view_topic topic, const char *name,
+                      const ProtobufCMessage *message, int *ret_result);
 /* api_submit for the BroadcastEnd of req->name, which may wait for the journal. If that stays open
  * for two seconds, the next step runs with VERDICT_JOURNAL_OPEN. */
 void api_submit_settling(struct api_request *req, const struct ProtobufCMessage *end,

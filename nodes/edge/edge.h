@@ -18,6 +18,7 @@
  *   hls/movies.c           posters and MP4 indexes of clips, made on demand
  *   hls/download.c         MP4 files
  *   instant/               instant mode
+ *   library/               a channel's videos by order, search and collection
  *   listings/overview.c    chapters, cuts and chat activity of a broadcast
  *   listings/streams.c     /api/streams
  *   listings/categories.c  /api/categories
@@ -130,6 +131,7 @@ struct edge {
     uint64_t live_request_ns; /* of the last one for a live playlist */
     struct viewers *viewers;
     struct playback *playback;
+    struct library *library;
     struct instant *instant; /* NULL: nobody has asked for it */
     struct edge_streams *streams;
     struct edge_profiles *profiles;

@@ -146,24 +146,6 @@ int account_channel_require(struct account_fold *f, const char *name, struct acc
     return rc == WEIR_ENOTFOUND ? 0 : rc;
 }
 
-/* Lines of text. */
-static bool description_valid(const char *text)
-{
-    if (strlen(text) > ACCOUNT_DESCRIPTION_MAX) {
-        return false;
-    }
-    for (;; text++) {
-        size_t n = strcspn(text, "\n");
-        if (!text_valid(text, n, NULL)) {
-            return false;
-        }
-        text += n;
-        if (*text == '\0') {
-            return true;
-        }
-    }
-}
-
 static bool update_valid(const Weir__ChannelUpdate *m)
 {
     if (!title_valid(m->title) || !text_valid_within(m->category, ACCOUNT_CATEGORY_MAX) ||
@@ -180,14 +162,15 @@ static bool update_valid(const Weir__ChannelUpdate *m)
 
 bool account_channel_update_is_valid(const Weir__ChannelUpdate *m)
 {
-    return update_valid(m) && description_valid(m->description);
+    return update_valid(m) && text_lines_valid(m->description, ACCOUNT_DESCRIPTION_MAX);
 }
 
 int account_fold_channel_update(struct account_fold *f, const Weir__ChannelUpdate *m)
 {
     struct account_channel ch;
     bool described = fold_rules(f->txn) >= VIEW_RULES_3;
-    if (!update_valid(m) || (described && !description_valid(m->description))) {
+    if (!update_valid(m) ||
+        (described && !text_lines_valid(m->description, ACCOUNT_DESCRIPTION_MAX))) {
         return account_refuse(f, VERDICT_MALFORMED);
     }
     int rc = account_channel_require(f, m->name, &ch);

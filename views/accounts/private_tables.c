@@ -76,7 +76,7 @@ PRIVATE_TABLE(private_sources, PULL, "The source that a channel pulls.", .is_sec
               .with_channel = ERASED_BY("pull"), .exported_as = "source_server");
 PRIVATE_TABLE(private_emotes, EMOTE, "A reference to an emote's picture.",
               .with_channel = ERASED_BY("emote"), .exported_as = "emotes");
-PRIVATE_TABLE(private_artwork, ARTWORK, "A reference to a channel's banner or offline picture.",
+PRIVATE_TABLE(private_artwork, ARTWORK, "A reference to a banner, offline picture or thumbnail.",
               .with_channel = ERASED_BY("artwork"), .exported_as = "artwork");
 PRIVATE_TABLE(private_schedules, EVENT, "An event of a channel's schedule.",
               .with_channel = ERASED_BY("event"), .exported_as = "schedule");

@@ -9,6 +9,7 @@
 #include "views/captions/priv.h"
 #include "views/ladder/priv.h"
 #include "views/origin/priv.h"
+#include "views/recording/details.h"
 #include "views/recording/priv.h"
 #include "views/schedule/priv.h"
 #include "views/statistics/priv.h"
@@ -127,6 +128,7 @@ static int unlist(struct lifecycle_fold *f, struct recording *r)
 {
     r->deleted = f->outcome->deleted = true;
     int rc = view_delete(f->txn, KEY(broadcast_order, f->name, r->broadcast.start_offset));
+    rc = rc == 0 ? recording_details_on_delete(r) : rc;
     rc = rc == 0 ? delete_at_once(r) : rc;
     rc = rc == 0 ? ladder_cancel_task(r) : rc;
     rc = rc == 0 ? recording_drop_pictures(r, 0, INT64_MAX) : rc;

@@ -13,6 +13,7 @@
 #include "views/limits/reservations.h"
 #include "views/origin/priv.h"
 #include "views/positions/positions.h"
+#include "views/recording/collections.h"
 #include "views/recording/details.h"
 #include "views/recording/priv.h"
 #include "views/schedule/priv.h"
@@ -58,6 +59,10 @@ static int fold_reservation(struct lifecycle_fold *f, const Weir__Reservation *m
     X(LADDER_MEDIA, 15, ladder_fold_media, RESTORE_UNDO, EVENT_NONE, VIDEO_NONE)                   \
     X(LADDER_END, 15, ladder_fold_end, RESTORE_UNDO, EVENT_NONE, VIDEO_ANY)                        \
     X(RECORDING_EDIT, 15, recording_fold_edit, RESTORE_UNDO, EVENT_NONE, VIDEO_ANY)                \
+    X(RECORDING_VIEWS, 15, recording_fold_views, RESTORE_UNDO, EVENT_NONE, VIDEO_NONE)             \
+    X(COLLECTION_EDIT, 15, collection_fold_edit, RESTORE_UNDO, EVENT_NONE, VIDEO_NONE)             \
+    X(COLLECTION_VIDEOS, 15, collection_fold_videos, RESTORE_UNDO, EVENT_NONE, VIDEO_NONE)         \
+    X(COLLECTION_DELETE, 15, collection_fold_delete, RESTORE_UNDO, EVENT_NONE, VIDEO_NONE)         \
     /* The records of uploads and captions concern only the channel's owner. */                    \
     X(UPLOAD_CREATE, 14, upload_fold_create, RESTORE_UNDO, EVENT_NONE, VIDEO_NONE)                 \
     X(UPLOAD_PIECE, 14, upload_fold_piece, RESTORE_UNDO, EVENT_NONE, VIDEO_NONE)                   \

@@ -266,7 +266,7 @@ struct lifecycle_outcome {
     bool deleted;       /* this record deleted it, perhaps not all keys ... */
     bool more;          /* ... then another one must follow */
     bool removed;       /* a cut or a deletion: rendered answers are outdated */
-    bool changed_track; /* a file has replaced its captions in a language, or they are deleted */
+    bool changed_track; /* its captions, added renditions, chapters or thumbnail have changed */
     bool discards;      /* files of the broadcast may no longer be needed */
     bool has_rendition; /* RenditionStart and PartCommitted */
     uint32_t rendition;

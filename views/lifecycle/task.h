@@ -48,7 +48,8 @@ enum task_kind {
     TASK_UPLOAD, /* converts an upload, or removes an abandoned one */
     TASK_RERUN,  /* plays the recordings of an event */
     /* From rules level 15 on. */
-    TASK_LADDER, /* encodes the renditions that a recording lacks */
+    TASK_LADDER,          /* encodes the renditions that a recording lacks */
+    TASK_ERASE_THUMBNAIL, /* the uploaded image of a deleted recording */
     TASK_KINDS
 };
 enum task_step {

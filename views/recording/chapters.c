@@ -3,6 +3,7 @@
  * chapter before it could grow out of its cut. */
 #include <string.h>
 
+#include "views/recording/details.h"
 #include "views/recording/priv.h"
 
 #define FIRST_CHAPTER_MS 5000 /* a title that is set this early counts from the start */
@@ -193,4 +194,82 @@ int recording_fold_chapter_delete(struct lifecycle_fold *f, const Weir__ChapterD
     }
     f->outcome->removed = true;
     return remove_chapter(&r, at_ms);
+}
+
+/* --- The owner's chapters --- */
+
+static bool are_valid(Weir__Chapter *const *chapters, size_t n)
+{
+    int64_t earlier_ms = -1;
+    for (size_t i = 0; i < n; i++) {
+        if (chapters[i]->at_ms <= earlier_ms || chapters[i]->at_ms > RECORDING_MS_MAX ||
+            !text_valid_within(chapters[i]->title, LIFECYCLE_TITLE_MAX)) {
+            return false;
+        }
+        earlier_ms = chapters[i]->at_ms;
+    }
+    return n <= DETAILS_CHAPTERS_MAX;
+}
+
+/* Without its mark, the title of a cut chapter would return as that of the recording. */
+static int store_shown_texts(struct lifecycle_fold *f, struct recording *r)
+{
+    Weir__BroadcastInfo m = WEIR__BROADCAST_INFO__INIT;
+    struct lifecycle_info info;
+    struct lifecycle_viewers viewers;
+    int rc = lifecycle_read_info(f->txn, f->name, r->id, &info, &viewers);
+    if (rc == 0) {
+        rc = recording_hide_cut_texts(r, &info);
+    }
+    if (rc != 0) {
+        return rc == WEIR_ENOTFOUND ? 0 : rc;
+    }
+    m.broadcast_id = r->id;
+    m.title = info.title;
+    m.category = info.category;
+    m.viewers = viewers.now;
+    return lifecycle_store_info(f, &m, f->record->append_ms);
+}
+
+/* A new chapter has the category of the old one in which it starts. */
+struct inheritance {
+    Weir__Chapter *const *chapters;
+    size_t n_left;
+    char categories[DETAILS_CHAPTERS_MAX][LIFECYCLE_CATEGORY_MAX + 1];
+};
+
+static int pass_on_category(void *data, const struct chapter *old)
+{
+    struct inheritance *h = data;
+    while (old->state == CHAPTER_SHOWN && h->n_left > 0 &&
+           h->chapters[h->n_left - 1]->at_ms >= old->at_ms) {
+        h->n_left--;
+        text_copy(h->categories[h->n_left], sizeof(h->categories[0]), old->category);
+    }
+    return 0;
+}
+
+int recording_replace_chapters(struct lifecycle_fold *f, struct recording *r,
+                               const Weir__RecordingEdit *m)
+{
+    struct inheritance h = {.chapters = m->chapters, .n_left = m->n_chapters};
+    if (!are_valid(m->chapters, m->n_chapters)) {
+        return VERDICT_MALFORMED;
+    }
+    if (r->broadcast.ended_ms == 0) {
+        return VERDICT_ORDER;
+    }
+    int rc = walk(r, pass_on_category, &h);
+    if (rc == 0 && r->n_cuts > 0) {
+        rc = store_shown_texts(f, r);
+    }
+    if (rc != 0) {
+        return rc;
+    }
+    rc = view_delete_all(f->txn, KEY(recording_chapter_marks, f->name, r->id));
+    for (size_t i = 0; rc == 0 && i < m->n_chapters; i++) {
+        const Weir__Chapter *c = m->chapters[i];
+        rc = recording_put_chapter(f, r->id, c->at_ms, c->title, h.categories[i]);
+    }
+    return rc;
 }

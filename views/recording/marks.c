@@ -1,4 +1,5 @@
 /* The pictures of a recording. */
+#include "views/recording/details.h"
 #include "views/recording/priv.h"
 
 int recording_add_picture(struct lifecycle_fold *f, const struct lifecycle_thumbnail *t)
@@ -55,19 +56,78 @@ int recording_last_picture(const struct recording *r, int64_t msn, struct lifecy
     return find_picture(r, KEY(recording_pictures, r->channel, r->id, msn), ret);
 }
 
-int recording_picture(struct recording *r, int64_t position_ms, struct lifecycle_object *ret_object)
+static int picture_at(struct recording *r, int64_t position_ms, struct lifecycle_thumbnail *ret)
 {
     struct recording_row row;
-    struct lifecycle_thumbnail t = {0};
+    *ret = (struct lifecycle_thumbnail){0};
     int rc = recording_seek(r, RECORDING_POSITION, position_ms * 1000, &row);
     if (rc == 0 && !recording_is_cut(r, position_ms)) {
-        rc = recording_last_picture(r, row.span.from.msn, &t);
-        if (rc == 0 && t.object.size == 0) {
-            rc = find_picture(r, NULL, &t); /* after a division or a cut, it starts between two */
+        rc = recording_last_picture(r, row.span.from.msn, ret);
+        if (rc == 0 && ret->object.size == 0) {
+            rc = find_picture(r, NULL, ret); /* after a division or a cut, it starts between two */
         }
     }
+    return rc == 0 && ret->object.size == 0 ? WEIR_ENOTFOUND : rc;
+}
+
+int recording_picture(struct recording *r, int64_t position_ms, struct lifecycle_object *ret_object)
+{
+    struct lifecycle_thumbnail t;
+    int rc = picture_at(r, position_ms, &t);
     *ret_object = t.object;
-    return rc == 0 && t.object.size == 0 ? WEIR_ENOTFOUND : rc;
+    return rc;
+}
+
+/* Before rules level 7, only the newest picture was repaired, so others may be lost. */
+static int require_repaired(const struct recording *r, uint64_t msn)
+{
+    struct lifecycle_thumbnail t;
+    struct cursor value;
+    bool is_optional = false;
+    int rc = view_read(r->txn, KEY(recording_pictures, r->channel, r->id, msn), &value);
+    if (rc == 0) {
+        rc = recording_decode_picture(value.data, value.len, &t, &is_optional);
+    }
+    return rc == 0 && is_optional ? WEIR_ENOTFOUND : rc;
+}
+
+/* Videos begin with titles or a waiting screen, and end with credits. */
+static int picture_after_third(struct recording *r, struct lifecycle_thumbnail *ret)
+{
+    struct recording_span rest, kept;
+    int rc = recording_whole(r, &rest);
+    if (rc != 0) {
+        return rc;
+    }
+    int64_t left_us = recording_kept(r, rest).position_us / 3;
+    while (recording_next_kept(r, &rest, &kept)) {
+        const int64_t at_us = kept.from.position_us + left_us;
+        if (at_us < kept.to.position_us) {
+            rc = picture_at(r, at_us / 1000, ret);
+            return rc == 0 ? require_repaired(r, ret->msn) : rc;
+        }
+        left_us = at_us - kept.to.position_us;
+    }
+    return WEIR_ENOTFOUND;
+}
+
+int recording_thumbnail(struct recording *r, struct lifecycle_thumbnail *ret)
+{
+    Weir__RecordingDetails *details = NULL;
+    int rc = recording_details_get(r, &details);
+    if (rc != 0) {
+        return rc;
+    }
+    rc = details->has_frame ? picture_at(r, details->frame_ms, ret) : WEIR_ENOTFOUND;
+    if (rc == WEIR_ENOTFOUND && r->broadcast.ended_ms != 0) {
+        rc = picture_after_third(r, ret);
+    }
+    if (rc != WEIR_ENOTFOUND) {
+        return rc;
+    }
+    *ret = r->broadcast.thumbnail;
+    ret->object.n_nodes = r->moved ? 0 : ret->object.n_nodes;
+    return ret->object.size > 0 ? 0 : WEIR_ENOTFOUND;
 }
 
 static int drop_picture(void *data, const struct effect *e)

@@ -108,6 +108,8 @@ int recording_drop_pictures(struct recording *r, int64_t from_msn, int64_t to_ms
 
 /* --- chapters.c --- */
 int recording_fold_chapter_delete(struct lifecycle_fold *f, const Weir__ChapterDelete *m);
+int recording_replace_chapters(struct lifecycle_fold *f, struct recording *r,
+                               const Weir__RecordingEdit *m);
 /* If a cut has taken the last chapter, its texts in `info` give way to those of the one before. */
 int recording_hide_cut_texts(struct recording *r, struct lifecycle_info *info);
 /* A title that a person has chosen counts, even if a cut chapter has the same one. */

@@ -44,9 +44,22 @@ TABLE(recording_chapter_marks, "m", "The start of a chapter.",
       .value = AS_CUSTOM("title, category; empty if it was removed"),
       .with_channel = ERASED_BY("broadcast_delete"), .with_broadcast = DELETED(AT_ONCE));
 
-TABLE(recording_details, "D", "A recording's own date.", .key = {CHANNEL_PART, BROADCAST_PART},
-      .value = AS_MESSAGE(recording_details), .with_channel = ERASED_BY("broadcast_delete"),
-      .exported_as = "broadcasts", .with_broadcast = DELETED(AT_ONCE));
+TABLE(recording_details, "D", "A recording's own date, description and thumbnail.",
+      .key = {CHANNEL_PART, BROADCAST_PART}, .value = AS_MESSAGE(recording_details),
+      .with_channel = ERASED_BY("broadcast_delete"), .exported_as = "broadcasts",
+      .with_broadcast = DELETED(AT_ONCE));
+
+TABLE(recording_view_counts, "Nv", "How often a recording was viewed.",
+      .key = {CHANNEL_PART, BROADCAST_PART}, .value = AS_NUMBER("views"),
+      .with_channel = ERASED_BY("broadcast_delete"), .exported_as = "broadcasts",
+      .with_broadcast = DELETED(AT_ONCE));
+
+TABLE(collection_contents, "Nc", "A collection's texts and recordings.",
+      .key = {CHANNEL_PART, ID_PART("collection")}, .value = AS_MESSAGE(collection),
+      .with_channel = ERASED_FROM(VIEW_RULES_15), .exported_as = "collections");
+
+TABLE(collection_order, "No", "The order of a channel's collections.", .key = {CHANNEL_PART},
+      .value = AS_MESSAGE(collection_order), .with_channel = ERASED_FROM(VIEW_RULES_15));
 
 TABLE(recording_export_pieces, "h", "A piece of an export's index.",
       .key = {CHANNEL_PART, BROADCAST_PART, PART("piece", U64)},

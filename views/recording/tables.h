@@ -7,6 +7,7 @@
 extern const struct view_table recording_edits, recording_gaps, recording_unstored_inits,
     recording_ladders, recording_incomplete, recording_pictures, recording_chapter_marks,
     recording_export_pieces, recording_trash, recording_quotas, recording_removal_log, clip_details,
-    clip_order, clip_counts, clip_segments, recording_details;
+    clip_order, clip_counts, clip_segments, recording_details, recording_view_counts,
+    collection_contents, collection_order;
 
 #endif

@@ -58,6 +58,10 @@ int statistics_month(struct views *views, const char *channel, uint32_t month,
         return rc;
     }
     rc = statistics_month_get(txn, channel, month, &m);
+    if (rc == 0) {
+        rc = view_read_number(txn, KEY(statistics_video_views, channel, month), &m.video_views);
+        rc = rc == WEIR_ENOTFOUND ? 0 : rc;
+    }
     if (rc == 0 && live != NULL) {
         rc = add_running(txn, live, month, &m.sums);
     }

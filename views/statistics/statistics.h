@@ -31,6 +31,7 @@ struct statistics_broadcast {
 
 struct statistics_month {
     uint32_t broadcasts; /* that began in it */
+    int64_t video_views; /* of recordings; only a query fills it in */
     struct statistics_sums sums;
 };
 

@@ -4,6 +4,6 @@
 
 #include "views/schema/table.h"
 
-extern const struct view_table statistics_by_broadcast, statistics_by_month;
+extern const struct view_table statistics_by_broadcast, statistics_by_month, statistics_video_views;
 
 #endif

@@ -430,6 +430,7 @@ static int task_step(const struct later_record *l)
     case TASK_EXPORT:
     case TASK_UPLOAD:
     case TASK_LADDER:
+    case TASK_ERASE_THUMBNAIL:
     case TASK_MAIL:
     case TASK_NOTIFY:
     case TASK_NOTIFY_AGAIN:

@@ -4,6 +4,7 @@
 
 #include "nodes/edge/listings/json.h"
 #include "nodes/edge/listings/reader.h"
+#include "nodes/services/video/broadcast_json.h"
 #include "nodes/services/viewers/unconfirmed.h"
 #include "nodes/site/audience/right.h"
 
@@ -34,7 +35,7 @@ static int add_broadcast(void *data, const struct lifecycle_broadcast *b)
     if (!list_reader_sees(&l->reader, b->id)) {
         return 0;
     }
-    json_t *o = edge_broadcast_json(l->views, l->channel, b);
+    json_t *o = broadcast_json(l->views, l->channel, b);
     return o == NULL || json_array_append_new(l->list, o) != 0 ? WEIR_ENOMEM : 0;
 }
 
@@ -99,6 +100,6 @@ void edge_api_broadcast(const struct endpoint_call *call)
     if (rc != 0) {
         edge_fail(call->ex, rc, "broadcast");
     } else {
-        edge_answer_json(call->ex, edge_broadcast_json(views, call->name, &b));
+        edge_answer_json(call->ex, broadcast_details_json(views, call->name, &b));
     }
 }

@@ -8,15 +8,11 @@
 #include "nodes/edge/listings/profiles.h"
 #include "nodes/runtime/json/dump.h"
 #include "nodes/services/viewers/viewers.h"
-#include "nodes/site/audience/origins.h"
 #include "nodes/site/channel_look.h"
 #include "nodes/site/channel_settings.h"
-#include "views/accounts/audience.h"
-#include "views/accounts/draft.h"
 #include "views/accounts/standing.h"
 #include "views/follows/follows.h"
 #include "views/ledger/ledger.h"
-#include "views/recording/details.h"
 
 struct http_body *edge_json_body(json_t *value)
 {
@@ -47,11 +43,6 @@ void edge_answer_json(struct http_exchange *ex, json_t *answer)
 json_t *edge_thumb_json(const char *channel, uint64_t broadcast)
 {
     return json_sprintf("/hls/%s/%016" PRIx64 "/thumb.jpg", channel, broadcast);
-}
-
-static json_t *thumb_json(const char *channel, const struct lifecycle_broadcast *b)
-{
-    return b->thumbnail.object.size == 0 ? json_null() : edge_thumb_json(channel, b->id);
 }
 
 json_t *edge_tags_json(const struct account_channel *a)
@@ -131,45 +122,4 @@ void edge_stream_put(const struct edge *e, const struct lifecycle_channel *c, st
     if (profile != NULL) {
         bytes_put(out, profile->json + 1, strlen(profile->json) - 1); /* goes on after its "{" */
     }
-}
-
-static json_int_t duration_ms_of(struct views *views, const char *channel,
-                                 const struct lifecycle_broadcast *b)
-{
-    const struct lifecycle_channel *c = b->ended_ms == 0 ? lifecycle_live(views, channel) : NULL;
-    return (c != NULL ? lifecycle_live_size(c).us : b->duration_us) / 1000;
-}
-
-json_t *edge_broadcast_json(struct views *views, const char *channel,
-                            const struct lifecycle_broadcast *b)
-{
-    bool live = b->ended_ms == 0;
-    struct lifecycle_info info;
-    json_t *id = json_sprintf("%016" PRIx64, b->id);
-    json_t *playlist = json_sprintf("/hls/%s/vod/%016" PRIx64 ".m3u8", channel, b->id);
-    (void)lifecycle_info(views, channel, b->id, &info);
-    struct account_audience audience;
-    const char *level = NULL;
-    if (accounts_broadcast_audience(views, channel, b->id, b->started_ms, &audience) == 0 &&
-        origins_narrow(views, channel, b->id, &audience) == 0 &&
-        audience.level != AUDIENCE_PUBLIC) {
-        level = audience_level_names[audience.level];
-    }
-    bool is_draft = lifecycle_is_upload(b) && level != NULL &&
-                    accounts_is_draft(views, channel, b->id, &audience);
-    const struct edge_gaps gaps = edge_gaps_of(views, channel, b->id, INT64_MAX);
-    const int64_t date_ms = recording_date_ms(views, channel, b->id);
-    return json_pack(
-        "{s:o, s:b, s:I, s:o, s:I, s:o, s:o, s:s, s:s, s:I, s:I, s:s*, s:o*, s:o*, s:o*, s:o*, "
-        "s:o*, s:o*}",
-        "broadcast", id, "live", live, "started_ms", (json_int_t)b->started_ms, "ended_ms",
-        live ? json_null() : json_integer((json_int_t)b->ended_ms), "duration_ms",
-        duration_ms_of(views, channel, b), "playlist", playlist, "thumbnail",
-        thumb_json(channel, b), "title", info.title, "category", info.category, "peak_viewers",
-        (json_int_t)info.peak_viewers, "views", (json_int_t)info.views, "audience", level, "rerun",
-        lifecycle_is_rerun(b) ? json_true() : NULL, "uploaded",
-        lifecycle_is_upload(b) ? json_true() : NULL, "draft", is_draft ? json_true() : NULL,
-        "has_gaps", gaps.in_source ? json_true() : NULL, "unrecorded_ms",
-        gaps.in_source ? json_integer(gaps.source_us / 1000) : NULL, "date_ms",
-        date_ms != 0 ? json_integer(date_ms) : NULL);
 }

@@ -12,9 +12,6 @@ void edge_stream_put(const struct edge *e, const struct lifecycle_channel *c, st
 json_t *edge_tags_json(const struct account_channel *channel);
 /* As in /api/channels/NAME. */
 json_t *edge_channel_json(const struct edge *e, const struct account_channel *channel);
-/* As in /api/channels/NAME/broadcasts. */
-json_t *edge_broadcast_json(struct views *views, const char *channel,
-                            const struct lifecycle_broadcast *b);
 /* The path of a broadcast's newest picture. */
 json_t *edge_thumb_json(const char *channel, uint64_t broadcast);
 /* The user's display name; without such a user, the name itself. */

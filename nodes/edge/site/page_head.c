@@ -9,6 +9,7 @@
 #include "nodes/edge/site/moved.h"
 #include "nodes/edge/site/page.h"
 #include "nodes/edge/site/text.h"
+#include "nodes/services/video/broadcast_json.h"
 #include "nodes/site/audience/right.h"
 
 #define DESCRIPTION_MAX 200 /* code points */
@@ -248,7 +249,7 @@ static void put_channel_state(const struct edge_subject *s, struct bytes *out)
     }
     if (s->address->has_broadcast) {
         put_value(&json, ",\"broadcast\"",
-                  edge_broadcast_json(s->edge->node->views, s->address->channel, &s->broadcast));
+                  broadcast_details_json(s->edge->node->views, s->address->channel, &s->broadcast));
     }
     bytes_printf(&json, "}");
     put_state(out, &json);
