@@ -4,6 +4,7 @@
 #include <sys/param.h>
 
 #include "nodes/edge/listings/json.h"
+#include "nodes/services/video/broadcast_json.h"
 #include "nodes/services/video/recording_json.h"
 #include "nodes/services/viewers/unconfirmed.h"
 #include "nodes/site/audience/paywall.h"
@@ -65,7 +66,7 @@ static json_t *preview_json(const struct seller *s, const struct lifecycle_broad
     if (tier == 0) {
         return NULL;
     }
-    return paywall_lock(edge_broadcast_json(s->views, s->channel, b), s->channel, b->id, tier);
+    return paywall_lock(broadcast_json(s->views, s->channel, b), s->channel, b->id, tier);
 }
 
 struct newest {
