@@ -108,3 +108,8 @@ int artwork_convert_offline(const uint8_t *data, size_t n, struct bytes *out)
 {
     return convert(data, n, (struct size){ARTWORK_SCREEN_WIDTH, ARTWORK_SCREEN_HEIGHT}, out);
 }
+
+int artwork_convert_avatar(const uint8_t *data, size_t n, struct bytes *out)
+{
+    return convert(data, n, (struct size){192, 192}, out);
+}

@@ -1,4 +1,4 @@
-/* A channel's banner and offline picture. `weir banner` and `weir offline-picture` convert them as
+/* A channel's avatar, banner and offline picture. Sandboxed processes convert them as
  * `weir picture` does (picture.h). */
 #ifndef MEDIA_IMAGE_ARTWORK_H
 #define MEDIA_IMAGE_ARTWORK_H
@@ -15,5 +15,7 @@
  * more than 50 megapixels, or more than twelve times as long as wide. */
 int artwork_convert_banner(const uint8_t *data, size_t n, struct bytes *out);
 int artwork_convert_offline(const uint8_t *data, size_t n, struct bytes *out);
+/* The same with 192 by 192 pixels. */
+int artwork_convert_avatar(const uint8_t *data, size_t n, struct bytes *out);
 
 #endif

@@ -5,10 +5,13 @@
 #include "base/bytes.h"
 
 #define LOGO_SIDE       256         /* pixels */
-#define LOGO_RESULT_MAX (46u << 10) /* fits a record of the topic `private` */
+#define LOGO_RESULT_MAX (46u << 10) /* of each WebP; fits a record of the topic `private` */
 
 /* A JPEG, PNG, WebP or GIF becomes a square WebP. It keeps its transparency, and nothing is cut
- * off. Errors as of picture_convert. */
+ * off. From a ratio of 3 to 2 on, a second WebP follows, in the logo's own proportions. Errors as
+ * of picture_convert. */
 int logo_convert(const uint8_t *data, size_t n, struct bytes *out);
+/* Where the first WebP of such a result ends; at most n. */
+size_t logo_square_size(const uint8_t *result, size_t n);
 
 #endif

@@ -23,20 +23,27 @@ bool site_name(const struct node *node, char ret_name[SITE_NAME_SIZE])
     return is_set;
 }
 
-bool site_logo_path(const struct node *node, char ret_path[SITE_LOGO_PATH_SIZE])
+const struct site_image_row site_images[SITE_IMAGES] = {
+    [SITE_LOGO] = {"site", "logo", "/api/site/logo"},
+    [SITE_WIDE_LOGO] = {"site_wide", "wide_logo", "/api/site/logo/wide"},
+    [SITE_COVER] = {"site_cover", "cover", "/api/site/cover"},
+};
+
+bool site_image_path(const struct node *node, enum site_image image,
+                     char ret_path[SITE_IMAGE_PATH_SIZE])
 {
     Weir__PrivateRecord *r = NULL;
     uint8_t hash[crypto_generichash_BYTES_MIN];
     char version[2 * VERSION_BYTES + 1];
     if (!site_settings_ready(node) ||
-        private_get(node->views, PRIVATE_BODY(SITE_LOGO), SITE_LOGO_RECORD, &r) != 0) {
+        private_get(node->views, PRIVATE_BODY(SITE_LOGO), site_images[image].record, &r) != 0) {
         return false;
     }
     const ProtobufCBinaryData *webp = &r->site_logo->webp;
     (void)crypto_generichash(hash, sizeof(hash), webp->data, webp->len, NULL, 0);
     weir__private_record__free_unpacked(r, NULL);
     sodium_bin2hex(version, sizeof(version), hash, VERSION_BYTES);
-    (void)snprintf(ret_path, SITE_LOGO_PATH_SIZE, "/api/site/logo?v=%s", version);
+    (void)snprintf(ret_path, SITE_IMAGE_PATH_SIZE, "%s?v=%s", site_images[image].route, version);
     return true;
 }
 
@@ -116,10 +123,12 @@ static void add_home_channel(const struct node *node, json_t *site)
 
 json_t *site_public_json(const struct node *node)
 {
-    char logo[SITE_LOGO_PATH_SIZE];
     json_t *site = site_settings_json(node, true);
-    if (site_logo_path(node, logo)) {
-        (void)json_object_set_new(site, "logo", json_string(logo));
+    for (enum site_image image = SITE_LOGO; image < SITE_IMAGES; image++) {
+        char path[SITE_IMAGE_PATH_SIZE];
+        if (site_image_path(node, image, path)) {
+            (void)json_object_set_new(site, site_images[image].field, json_string(path));
+        }
     }
     add_pages(node, site);
     add_home_channel(node, site);

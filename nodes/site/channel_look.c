@@ -4,10 +4,10 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "nodes/site/shown_name.h"
+#define AVATAR "avatar"
 
 const struct channel_setting channel_address_setting = {.name = "address", .type = SETTING_LINE};
-const char *const channel_artwork_kinds[] = {"banner", "offline", NULL};
+const char *const channel_artwork_kinds[] = {AVATAR, "banner", "offline", NULL};
 
 void channel_address(const struct node *node, const char *channel,
                      char ret_address[NAME_LEN_MAX + 1])
@@ -24,6 +24,12 @@ void channel_artwork_name(const char *channel, const char *kind,
     (void)snprintf(ret_name, PRIVATE_NAME_MAX + 1, "%.25s.%.21s", channel, kind);
 }
 
+static json_t *artwork_url(const char *channel, const char *kind, const Weir__PrivateRecord *r)
+{
+    return json_sprintf("/api/channels/%s/artwork/%s?v=%08" PRIx32, channel, kind,
+                        r->artwork->version);
+}
+
 json_t *channel_artwork_json(struct views *views, const char *channel)
 {
     json_t *urls = json_object();
@@ -32,13 +38,64 @@ json_t *channel_artwork_json(struct views *views, const char *channel)
         Weir__PrivateRecord *r = NULL;
         channel_artwork_name(channel, *kind, name);
         if (private_get(views, PRIVATE_BODY(ARTWORK), name, &r) == 0) {
-            (void)json_object_set_new(urls, *kind,
-                                      json_sprintf("/api/channels/%s/artwork/%s?v=%08" PRIx32,
-                                                   channel, *kind, r->artwork->version));
+            (void)json_object_set_new(urls, *kind, artwork_url(channel, *kind, r));
             weir__private_record__free_unpacked(r, NULL);
         }
     }
     return urls;
+}
+
+/* Lists keep the identity until a record changes it, so an incomplete view is read too. */
+bool channel_shown_name(struct views *views, const char *channel,
+                        char ret_text[SHOWN_NAME_BYTES_MAX + 1])
+{
+    char name[PRIVATE_NAME_MAX + 1];
+    Weir__PrivateRecord *r = NULL;
+    (void)snprintf(name, sizeof(name), "%.25s." CHANNEL_NAME_SETTING, channel);
+    if (private_get_so_far(views, PRIVATE_BODY(SETTING), name, &r) != 0) {
+        return false;
+    }
+    (void)snprintf(ret_text, SHOWN_NAME_BYTES_MAX + 1, "%s", r->setting->value);
+    weir__private_record__free_unpacked(r, NULL);
+    return true;
+}
+
+void channel_identity_add(struct views *views, const char *channel, json_t *object)
+{
+    char text[SHOWN_NAME_BYTES_MAX + 1], name[PRIVATE_NAME_MAX + 1];
+    Weir__PrivateRecord *r = NULL;
+    if (channel_shown_name(views, channel, text)) {
+        (void)json_object_set_new(object, "channel_shown_name", json_string(text));
+    }
+    channel_artwork_name(channel, AVATAR, name);
+    if (private_get_so_far(views, PRIVATE_BODY(ARTWORK), name, &r) == 0) {
+        (void)json_object_set_new(object, "channel_avatar", artwork_url(channel, AVATAR, r));
+        weir__private_record__free_unpacked(r, NULL);
+    }
+}
+
+void channel_byline_add(struct views *views, const char *channel, json_t *object)
+{
+    struct account_channel account;
+    if (accounts_channel(views, channel, &account) == 0) {
+        shown_name_add(views, account.owner, object, "shown_name");
+        channel_identity_add(views, channel, object);
+    }
+}
+
+bool channel_identity_changes(const struct view_event *event, char ret_channel[NAME_LEN_MAX + 1])
+{
+    const Weir__PrivateRecord *r = event->record;
+    if (event->verdict != VERDICT_OK || r == NULL) {
+        return false;
+    }
+    size_t len = strcspn(r->name, ".");
+    const char *suffix = r->name + len;
+    (void)snprintf(ret_channel, NAME_LEN_MAX + 1, "%.*s", (int)len, r->name);
+    if (r->body_case == PRIVATE_BODY(SETTING)) {
+        return strcmp(suffix, "." CHANNEL_NAME_SETTING) == 0;
+    }
+    return r->body_case == PRIVATE_BODY(ARTWORK) && strcmp(suffix, "." AVATAR) == 0;
 }
 
 void channel_look_add(const struct node *node, const struct account_channel *channel,
@@ -54,5 +111,6 @@ void channel_look_add(const struct node *node, const struct account_channel *cha
         (void)json_object_set(object, "artwork", artwork);
     }
     json_decref(artwork);
+    channel_identity_add(node->views, channel->name, object);
     shown_name_add(node->views, channel->owner, object, "owner_shown_name");
 }

@@ -1,9 +1,9 @@
-/* How a channel presents itself: its address, its pictures, and its owner's shown name. Loop
- * thread. */
+/* How a channel presents itself: its address, its pictures and its shown name. Loop thread. */
 #ifndef NODES_SITE_CHANNEL_LOOK_H
 #define NODES_SITE_CHANNEL_LOOK_H
 
 #include "nodes/site/channel_settings.h"
+#include "nodes/site/shown_name.h"
 #include "views/accounts/accounts.h"
 
 /* Which of its addresses (views/accounts/addresses.h) a channel uses. It is no row of the table,
@@ -21,7 +21,19 @@ void channel_artwork_name(const char *channel, const char *kind,
 /* An object with the URL of each picture that the channel has, by kind. */
 json_t *channel_artwork_json(struct views *views, const char *channel);
 
-/* Adds the members `address`, `artwork` and `owner_shown_name`, as far as the channel has them.
+/* A channel without its own name or avatar appears with its owner's. */
+#define CHANNEL_NAME_SETTING "shown_name"
+/* False: it has none, and ret_text is unchanged. */
+bool channel_shown_name(struct views *views, const char *channel,
+                        char ret_text[SHOWN_NAME_BYTES_MAX + 1]);
+/* Adds `channel_shown_name` and `channel_avatar`, if it has them. `object` may be NULL. */
+void channel_identity_add(struct views *views, const char *channel, json_t *object);
+/* For a row of a list across channels: the same, and the owner's `shown_name`. */
+void channel_byline_add(struct views *views, const char *channel, json_t *object);
+/* For listeners of VIEW_PRIVATE. True: the record changes this channel's name or avatar. */
+bool channel_identity_changes(const struct view_event *event, char ret_channel[NAME_LEN_MAX + 1]);
+
+/* Adds the identity, `address`, `artwork` and `owner_shown_name`, as far as the channel has them.
  * `object` may be NULL. */
 void channel_look_add(const struct node *node, const struct account_channel *channel,
                       json_t *object);

@@ -8,6 +8,8 @@
 #include "config/languages.h"
 #include "nodes/site/audience/embedding.h"
 #include "nodes/site/audience/paywall.h"
+
+#include "nodes/site/channel_look.h"
 #include "nodes/site/policy/policy.h"
 #include "proto/messages.h"
 #include "views/accounts/private_complete.h"
@@ -78,6 +80,15 @@ static int normalise_since(const struct node *node, struct setting_value *value,
 
 #define OF_TIER API_OWNER, .passes_gate = true, .has_own_form = true, .rules = VIEW_RULES_15
 
+static int normalise_name(const struct node *node, struct setting_value *value, struct error *err)
+{
+    char name[SHOWN_NAME_BYTES_MAX + 1] = "";
+    (void)node;
+    int rc = shown_name_parse(value->text, name, err);
+    memcpy(value->text, name, sizeof(name));
+    return rc;
+}
+
 const struct channel_setting channel_settings[] = {
     {"ladder", SETTING_LINE, 1000, API_OWNER, .normalise = normalise_ladder,
      .own_record = PRIVATE_BODY(LADDER)},
@@ -88,6 +99,9 @@ const struct channel_setting channel_settings[] = {
      .rules = VIEW_RULES_10},
     {"prices", SETTING_LINE, PRICES_TEXT_MAX, API_OWNER, .normalise = policy_normalise_own_prices,
      .has_own_form = true, .rules = VIEW_RULES_10},
+    {CHANNEL_NAME_SETTING, SETTING_LINE, SHOWN_NAME_CHARACTERS_MAX, API_EDITOR,
+     .normalise = normalise_name, .passes_gate = true, .has_own_form = true,
+     .rules = VIEW_RULES_15},
     {"chat_rules", SETTING_TEXT, 1000, API_EDITOR, .is_public = true},
     {"no_recording", SETTING_FLAG, 1, API_OWNER, .normalise = normalise_since,
      .rules = VIEW_RULES_10},

@@ -146,14 +146,6 @@ void shown_name_add(struct views *views, const char *user, json_t *object, const
     }
 }
 
-void shown_name_add_owner(struct views *views, const char *channel, json_t *object)
-{
-    struct account_channel account;
-    if (accounts_channel(views, channel, &account) == 0) {
-        shown_name_add(views, account.owner, object, "shown_name");
-    }
-}
-
 bool shown_name_changes(const struct view_event *event, char ret_user[NAME_LEN_MAX + 1])
 {
     const Weir__PrivateRecord *r = event->record;

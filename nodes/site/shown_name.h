@@ -36,8 +36,6 @@ void shown_name_label_of(struct views *views, const char *user,
                          char ret_label[SHOWN_NAME_LABEL_SIZE]);
 /* Adds the shown name as `member`, if there is one. `object` may be NULL. */
 void shown_name_add(struct views *views, const char *user, json_t *object, const char *member);
-/* The same for the owner of a channel, as `shown_name`. */
-void shown_name_add_owner(struct views *views, const char *channel, json_t *object);
 /* For listeners of VIEW_PRIVATE. True: the record changes the name of this user. */
 bool shown_name_changes(const struct view_event *event, char ret_user[NAME_LEN_MAX + 1]);
 

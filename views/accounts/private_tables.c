@@ -95,7 +95,7 @@ PRIVATE_TABLE(private_deliveries, DELIVERY, "One event for one webhook.", .is_se
 
 PRIVATE_TABLE(private_webhook_progress, COLLECTED, "How far events have become deliveries.");
 PRIVATE_TABLE(private_site_settings, SITE_SETTING, "A setting or a page of the site.");
-PRIVATE_TABLE(private_site_logo, SITE_LOGO, "The site's logo.");
+PRIVATE_TABLE(private_site_logo, SITE_LOGO, "The site's logo or cover image.");
 PRIVATE_TABLE(private_backups, BACKUP, "What a backup has last reported.", .is_secret = true);
 PRIVATE_TABLE(private_sealing_keys, KEYS, "Which key encrypts the other records.",
               .is_secret = true);

@@ -70,3 +70,7 @@ test('markdown: headings begin below the title of the screen', () => {
   assert.equal(render('# A\n### B'), '<h2>A</h2>\n<h3>B</h3>\n');
   assert.equal(render('## A'), '<h2>A</h2>\n');
 });
+
+test('markdown: a postal address keeps its lines', () => {
+  assert.equal(render('Hill School\r\nMill Lane 4'), '<p>Hill School<br>\nMill Lane 4</p>\n');
+});

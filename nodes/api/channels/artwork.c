@@ -1,5 +1,5 @@
-/* A channel's banner and offline picture. They are in the topic `private`, so that they can be
- * erased. The steps are about the kind req->id. */
+/* A channel's avatar, banner and offline picture. They are in the topic `private`, so that they
+ * can be erased. The steps are about the kind req->id. */
 #include "media/image/artwork.h"
 
 #include <string.h>
@@ -14,23 +14,31 @@
 #define TOO_BIG    "this picture is too large or too narrow: up to 50 megapixels, and 12 to 1"
 #define UNREADABLE "this is no JPEG, PNG, WebP or GIF picture, or it is damaged"
 
+#define CONVERSION(child) {child, ARTWORK_RESULT_MAX, TOO_BIG, UNREADABLE}
+
+static const struct artwork_kind {
+    const char *name;
+    const char *removal; /* in the staff's log */
+    uint32_t rules;
+    struct conversion_kind conversion;
+} kinds[] = {
+    {"avatar", "remove_avatar", VIEW_RULES_15, CONVERSION(CHILD_AVATAR)},
+    {"banner", "remove_banner", VIEW_RULES_10, CONVERSION(CHILD_BANNER)},
+    {"offline", "remove_offline_picture", VIEW_RULES_10, CONVERSION(CHILD_OFFLINE)},
+};
+
 /* NULL: the request was answered. */
-static const struct conversion_kind *find_kind(struct api_request *req)
+static const struct artwork_kind *find_kind(struct api_request *req)
 {
-    static const struct conversion_kind banner = {CHILD_BANNER, ARTWORK_RESULT_MAX, TOO_BIG,
-                                                  UNREADABLE};
-    static const struct conversion_kind offline = {CHILD_OFFLINE, ARTWORK_RESULT_MAX, TOO_BIG,
-                                                   UNREADABLE};
     if (!api_find_channel(req, NULL)) {
         return NULL;
     }
-    if (strcmp(req->id, "banner") == 0) {
-        return &banner;
+    for (size_t i = 0; i < sizeof(kinds) / sizeof(kinds[0]); i++) {
+        if (strcmp(req->id, kinds[i].name) == 0) {
+            return &kinds[i];
+        }
     }
-    if (strcmp(req->id, "offline") == 0) {
-        return &offline;
-    }
-    api_error(req, 404, "not_found", "a channel has the pictures `banner` and `offline`");
+    api_error(req, 404, "not_found", "a channel has the pictures `avatar`, `banner` and `offline`");
     return NULL;
 }
 
@@ -57,10 +65,10 @@ static void store_picture(struct api_request *req)
 
 static void put_picture(struct api_request *req)
 {
-    const struct conversion_kind *kind = find_kind(req);
-    if (kind != NULL && api_require_rules(req, VIEW_PRIVATE, "", VIEW_RULES_10)) {
+    const struct artwork_kind *kind = find_kind(req);
+    if (kind != NULL && api_require_rules(req, VIEW_PRIVATE, "", kind->rules)) {
         API_STEPS(req, store_picture, reply_artwork);
-        conversion_start(req, kind);
+        conversion_start(req, &kind->conversion);
     }
 }
 
@@ -80,10 +88,9 @@ static void erase_picture(struct api_request *req)
 
 static void delete_picture(struct api_request *req)
 {
-    if (find_kind(req) != NULL) {
-        bool is_banner = strcmp(req->id, "banner") == 0;
-        staff_record(req, is_banner ? "remove_banner" : "remove_offline_picture", "", req->name,
-                     "");
+    const struct artwork_kind *kind = find_kind(req);
+    if (kind != NULL) {
+        staff_record(req, kind->removal, "", req->name, "");
         API_STEPS(req, erase_picture, reply_artwork);
         api_catch_up(req, VIEW_PRIVATE, NULL); /* another node may just have stored it */
     }
@@ -107,16 +114,17 @@ static void get_picture(struct api_request *req)
 
 const struct endpoint api_artwork[] = {
     API_ROW("GET", "/api/channels/NAME/artwork/ID", API_ANYONE, AT_HOME, CACHED_FILE, get_picture,
-            NULL, "image/webp", "the picture `banner` or `offline` as WebP", .cache_by = "v"),
+            NULL, "image/webp", "the picture `avatar`, `banner` or `offline` as WebP",
+            .cache_by = "v"),
     API_ROW("PUT", "/api/channels/NAME/artwork/ID", API_EDITOR, AT_HOME, NO_PURGE, put_picture,
             TAKES(PICTURE_FILE), "ChannelArtwork",
-            "sets the picture `banner` or `offline`: JPEG, PNG, WebP or GIF, up to 8 MiB",
+            "sets the picture `avatar`, `banner` or `offline`: JPEG, PNG, WebP or GIF, up to 8 MiB",
             .pass = true, .limit = LIMIT_PICTURES),
     API_ROW("DELETE", "/api/channels/NAME/artwork/ID", API_EDITOR, AT_HOME, NO_PURGE,
             delete_picture, NULL, "ChannelArtwork", "removes it", .pass = true,
             .limit = LIMIT_PICTURE_REMOVALS),
     API_ROW("DELETE", "/api/admin/channels/NAME/artwork/ID", API_STAFF, AT_HOME, NO_PURGE,
             delete_picture, TAKES(REASON_FIELD), "ChannelArtwork",
-            "removes a channel's picture `banner` or `offline`", .pass = true),
+            "removes a channel's picture `avatar`, `banner` or `offline`", .pass = true),
     {0},
 };

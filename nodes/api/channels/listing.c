@@ -12,6 +12,7 @@
 #include "nodes/api/list.h"
 #include "nodes/api/search/search.h"
 #include "nodes/site/audience/right.h"
+#include "nodes/site/channel_look.h"
 #include "nodes/site/secrets/pass.h"
 #include "nodes/site/shown_name.h"
 #include "views/accounts/standing.h"
@@ -64,6 +65,7 @@ static int list_channel(void *data, const struct account_channel *ch)
     }
     if (!l->shared) { /* that answer outlasts a change of the name */
         shown_name_add(l->views, ch->owner, json, "owner_shown_name");
+        channel_identity_add(l->views, ch->name, json);
     }
     if (!is_public(l)) {
         (void)json_object_set_new(json, "state",

@@ -4,8 +4,10 @@
 #include "nodes/api/channels/channels.h"
 #include "nodes/api/encoder_urls.h"
 #include "nodes/api/limits.h"
+#include "nodes/api/moderation/staff.h"
 #include "nodes/services/encoders/hold.h"
 #include "nodes/services/encoders/refusal.h"
+#include "nodes/site/channel_look.h"
 #include "nodes/site/channel_settings.h"
 #include "nodes/site/gate/text.h"
 #include "nodes/site/stream_settings.h"
@@ -213,6 +215,15 @@ void channel_erase_refusal(struct api_request *req)
     erase(req, &refusal_setting);
 }
 
+static void delete_shown_name(struct api_request *req)
+{
+    if (api_find_channel(req, NULL)) {
+        api_prepare(req, 200, json_pack("{s:s}", "channel", req->name));
+        staff_record(req, "remove_channel_name", "", req->name, "");
+        erase(req, channel_setting_find(CHANNEL_NAME_SETTING));
+    }
+}
+
 const struct endpoint api_settings[] = {
     API_ROW("GET", "/api/channels/NAME/settings", API_EDITOR, AT_HOME, UNCACHED, get_settings, NULL,
             "ChannelForm", "all settings of the channel, and the fields for a form"),
@@ -251,5 +262,8 @@ const struct endpoint api_settings[] = {
     API_ROW("PUT", "/api/admin/channels/NAME/settings", API_OPERATOR, AT_HOME, NO_PURGE,
             put_settings, TAKES(OPTIONAL("SETTING", GROUP, .member = setting_field)), "ChannelForm",
             "changes them"),
+    API_ROW("DELETE", "/api/admin/channels/NAME/shown-name", API_STAFF, AT_HOME, NO_PURGE,
+            delete_shown_name, TAKES(REASON_FIELD), "{channel}", "removes a channel's shown name",
+            .pass = true, .catch_up = WITH_PRIVATE),
     {0},
 };

@@ -9,7 +9,7 @@
 #include "nodes/site/branding.h"
 
 #define PART_MAX 65536 /* bytes of the text, and of the HTML */
-#define URL_SIZE (CONFIG_URL_MAX + SITE_LOGO_PATH_SIZE)
+#define URL_SIZE (CONFIG_URL_MAX + SITE_IMAGE_PATH_SIZE)
 
 _Static_assert(1 + SITE_PAGES <= MAIL_LINKS_MAX, "the footer links the site and its pages");
 
@@ -27,12 +27,12 @@ struct brand {
 /* False: the operator has set nothing. */
 static bool brand_read(const struct node *node, const char *language, struct brand *b)
 {
-    char logo[SITE_LOGO_PATH_SIZE] = "";
+    char logo[SITE_IMAGE_PATH_SIZE] = "";
     const char *pages[SITE_PAGES];
     site_url(node, b->url);
     b->has_name = site_name(node, b->name);
     b->has_color = site_setting_get(node, "color", &b->color);
-    b->has_logo = site_logo_path(node, logo);
+    b->has_logo = site_image_path(node, SITE_LOGO, logo);
     (void)snprintf(b->logo_url, sizeof(b->logo_url), "%s%s", b->url, logo);
     b->n_pages = site_pages_present(node, pages);
     for (size_t i = 0; i < b->n_pages; i++) {

@@ -6,6 +6,7 @@
 #include <strings.h>
 
 #include "nodes/site/branding.h"
+#include "nodes/site/channel_look.h"
 #include "views/accounts/private.h"
 
 #define PUSHES_AT_ONCE 64
@@ -68,7 +69,7 @@ void notifier_channel(struct api *api, const char *name, struct notify_channel *
         (void)snprintf(ret_channel->display_name, sizeof(ret_channel->display_name), "%s",
                        owner.display_name);
     }
-    if (shown_name_of(views, ch.owner, &shown)) {
+    if (channel_shown_name(views, name, shown.text) || shown_name_of(views, ch.owner, &shown)) {
         memcpy(ret_channel->shown_name, shown.text, sizeof(shown.text));
     }
     shown_name_label(ret_channel->shown_name, ret_channel->display_name, ret_channel->label);
@@ -77,12 +78,12 @@ void notifier_channel(struct api *api, const char *name, struct notify_channel *
 char *notifier_push_text(struct api *api, const char *channel, json_t *members)
 {
     struct notify_channel about;
-    char logo[SITE_LOGO_PATH_SIZE];
+    char logo[SITE_IMAGE_PATH_SIZE];
     notifier_channel(api, channel, &about);
     json_t *json =
         json_pack("{s:s, s:s, s:s*, s:s*}", "channel", channel, "display_name", about.display_name,
                   "shown_name", about.shown_name[0] != '\0' ? about.shown_name : NULL, "icon",
-                  site_logo_path(api->node, logo) ? logo : NULL);
+                  site_image_path(api->node, SITE_LOGO, logo) ? logo : NULL);
     char *text = json_object_update(json, members) == 0 ? json_dumps(json, JSON_COMPACT) : NULL;
     json_decref(members);
     json_decref(json);

@@ -31,7 +31,7 @@ const struct lifecycle_channel *notifier_broadcast(struct views *views, const ch
 
 struct notify_channel {
     char display_name[NAME_LEN_MAX + 1];       /* the owner's spelling of the channel's name */
-    char shown_name[SHOWN_NAME_BYTES_MAX + 1]; /* the owner's; "": none */
+    char shown_name[SHOWN_NAME_BYTES_MAX + 1]; /* its own, or the owner's; "": none */
     char label[SHOWN_NAME_LABEL_SIZE];         /* both names */
     char title[ACCOUNT_TITLE_MAX + 1], category[ACCOUNT_CATEGORY_MAX + 1];
 };

@@ -7,6 +7,7 @@
 #include "nodes/services/directory/findable.h"
 #include "nodes/site/audience/decision.h"
 #include "nodes/site/audience/right.h"
+#include "nodes/site/channel_look.h"
 #include "views/accounts/audience.h"
 
 static struct search_change *change_new(enum search_change_kind kind)
@@ -90,6 +91,7 @@ static int channel_read(const struct search_sender *s, const struct account_chan
     if (rc != 0 && rc != WEIR_ENOTFOUND) {
         return rc;
     }
+    (void)channel_shown_name(s->views, channel->name, shown.text);
     ret->account = *channel;
     ret->partition = views_partition(s->views, VIEW_ACCOUNTS, channel->name);
     memcpy(ret->display_name, owner.display_name, sizeof(ret->display_name));

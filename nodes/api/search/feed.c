@@ -22,6 +22,7 @@
 #include "base/scheduler.h"
 #include "clients/log/binding.h"
 #include "nodes/api/search/changes.h"
+#include "nodes/site/channel_look.h"
 #include "proto/accounts.pb-c.h"
 #include "views/accounts/standing.h"
 #include "views/store/folder.h"
@@ -416,9 +417,14 @@ static void on_accounts(void *data, const struct view_event *event)
 
 static void on_private(void *data, const struct view_event *event)
 {
-    char user[NAME_LEN_MAX + 1];
-    if (note_record(data, event) && shown_name_changes(event, user)) {
-        event_add(data, USER_CHANGED, user);
+    char name[NAME_LEN_MAX + 1];
+    if (!note_record(data, event)) {
+        return;
+    }
+    if (shown_name_changes(event, name)) {
+        event_add(data, USER_CHANGED, name);
+    } else if (channel_identity_changes(event, name)) {
+        event_add(data, CHANNEL_CHANGED, name);
     }
 }
 

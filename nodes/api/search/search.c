@@ -12,6 +12,7 @@
 #include "nodes/services/forwarding/forward.h"
 #include "nodes/site/audience/right.h"
 #include "nodes/site/audience/standing.h"
+#include "nodes/site/channel_look.h"
 #include "nodes/site/shown_name.h"
 
 #define LIMIT_DEFAULT 10
@@ -118,7 +119,7 @@ static void finish_list(struct views *views, json_t *answer, const char *list, c
     drop_hidden(views, rows, member);
     for (size_t i = 0; i < json_array_size(rows); i++) {
         json_t *row = json_array_get(rows, i);
-        shown_name_add_owner(views, json_string_value(json_object_get(row, member)), row);
+        channel_byline_add(views, json_string_value(json_object_get(row, member)), row);
     }
 }
 

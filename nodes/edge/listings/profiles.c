@@ -6,6 +6,7 @@
 
 #include "nodes/edge/listings/json.h"
 #include "nodes/runtime/json/dump.h"
+#include "nodes/site/channel_look.h"
 #include "nodes/site/gate/words.h"
 #include "nodes/site/shown_name.h"
 #include "proto/accounts.pb-c.h"
@@ -70,9 +71,11 @@ static void on_event(void *data, const struct view_event *event)
 
 static void on_private(void *data, const struct view_event *event)
 {
-    char user[NAME_LEN_MAX + 1];
-    if (shown_name_changes(event, user)) {
-        forget_owned(data, user);
+    char name[NAME_LEN_MAX + 1];
+    if (shown_name_changes(event, name)) {
+        forget_owned(data, name);
+    } else if (channel_identity_changes(event, name)) {
+        forget(data, find(data, name));
     }
 }
 
@@ -132,6 +135,7 @@ const struct edge_profile *edge_profile(struct edge_profiles *p, const char *cha
                              a.category, "language", a.language, "owner", a.owner, "display_name",
                              display_name, "tags", edge_tags_json(&a));
     shown_name_add(p->views, a.owner, json, "shown_name");
+    channel_identity_add(p->views, channel, json);
     char *text = json != NULL ? json_dump_printable(json) : NULL;
     profile = text != NULL ? calloc(1, sizeof(*profile)) : NULL;
     json_decref(json);

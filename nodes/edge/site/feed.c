@@ -117,13 +117,13 @@ static int put_entry(void *data, const struct lifecycle_broadcast *b)
 
 static void put_branding(const struct edge_subject *s, struct bytes *out)
 {
-    char logo[SITE_LOGO_PATH_SIZE];
+    char logo[SITE_IMAGE_PATH_SIZE];
     if (s->is_branded) {
         bytes_printf(out, "<subtitle>");
         edge_text_put(out, s->site_name);
         bytes_printf(out, "</subtitle>\n");
     }
-    if (site_logo_path(s->edge->node, logo)) {
+    if (site_image_path(s->edge->node, SITE_LOGO, logo)) {
         bytes_printf(out, "<icon>");
         edge_text_put(out, s->site);
         bytes_printf(out, "%s</icon>\n", logo);

@@ -25,13 +25,13 @@ static void add_setting(const struct node *node, const char *setting, json_t *me
 /* The members that replace those of the file. */
 static json_t *own_members(const struct node *node)
 {
-    char logo[SITE_LOGO_PATH_SIZE];
+    char logo[SITE_IMAGE_PATH_SIZE];
     json_t *members = json_object();
     add_setting(node, "name", members, "name");
     add_setting(node, "name", members, "short_name");
     add_setting(node, "welcome", members, "description");
     add_setting(node, "color", members, "theme_color");
-    if (site_logo_path(node, logo)) {
+    if (site_image_path(node, SITE_LOGO, logo)) {
         (void)json_object_set_new(members, "icons",
                                   json_pack("[{s:s, s:o, s:s}]", "src", logo, "sizes",
                                             json_sprintf("%dx%d", LOGO_SIDE, LOGO_SIDE), "type",

@@ -119,8 +119,8 @@ static void put_preview(const struct edge_subject *s, struct bytes *out)
 {
     struct edge_picture picture;
     char embed[EDGE_ADDRESS_PATH_MAX];
-    bool has_picture =
-        edge_subject_picture(s, &picture) || site_logo_path(s->edge->node, picture.path);
+    bool has_picture = edge_subject_picture(s, &picture) ||
+                       site_image_path(s->edge->node, SITE_LOGO, picture.path);
     put_meta(out, "og:type");
     bytes_printf(out, "%s\">\n", s->known ? "video.other" : "website");
     put_meta(out, "og:url");

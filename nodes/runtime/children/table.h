@@ -19,6 +19,7 @@
     ROW(PICTURE, "picture", 1024, 5, media_picture_main(memory, picture_convert))                  \
     ROW(LOGO, "logo", 1024, 5, media_picture_main(memory, logo_convert))                           \
     ROW(EMOTE, "emote", 1024, 5, media_picture_main(memory, emote_convert))                        \
+    ROW(AVATAR, "avatar", 1024, 5, media_picture_main(memory, artwork_convert_avatar))             \
     ROW(BANNER, "banner", 1024, 5, media_picture_main(memory, artwork_convert_banner))             \
     ROW(OFFLINE, "offline-picture", 1024, 5, media_picture_main(memory, artwork_convert_offline))
 

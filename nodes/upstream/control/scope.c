@@ -47,6 +47,7 @@ unsigned scope_of_request(struct http_exchange *ex, uint32_t n_partitions)
     bool is_picture = is_at_or_below("/api/users/*/picture", path) ||
                       is_at_or_below(CHANNELS "*/emotes/*", path) ||
                       is_at_or_below(CHANNELS "*/artwork/*", path) ||
-                      is_at_or_below("/api/site/logo", path);
+                      is_at_or_below("/api/site/logo", path) ||
+                      is_at_or_below("/api/site/cover", path);
     return is_picture ? SCOPE_PRIVATE : SCOPE_ACCOUNTS;
 }

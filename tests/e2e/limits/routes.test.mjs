@@ -10,7 +10,7 @@ import { Trial } from './trial.mjs';
 
 const SELECTED = new RegExp(process.env.WEIR_ROUTES ?? '');
 const LANES = 8;
-const IN_TURN = [/picture|logo|emotes|artwork/, /admin\/webhooks/, /reports/];
+const IN_TURN = [/picture|logo|site\/cover|emotes|artwork/, /admin\/webhooks/, /reports/];
 const site = new Site();
 let scene;
 let routes;

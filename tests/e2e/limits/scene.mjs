@@ -5,6 +5,7 @@ import { Child } from '../lib/child.mjs';
 import { until } from '../lib/cluster.mjs';
 import { publish } from '../lib/stream.mjs';
 import { totp } from '../lib/totp.mjs';
+import { picture } from '../lib/room.mjs';
 import { characters, textOf } from './texts.mjs';
 
 export const PASSWORD = 'correct horse battery';
@@ -65,7 +66,8 @@ const COSTLY = {
   },
   artwork: (s) => s.inChannel('PUT', '/artwork/banner', s.site.picture).then(() => 'banner'),
   picture: (s) => s.asUser('PUT', '/api/me/picture', s.site.picture),
-  logo: (s) => s.admin('PUT', '/site/logo', s.site.picture),
+  logo: (s) => s.admin('PUT', '/site/logo', picture(1, '128x32')),
+  cover: (s) => s.admin('PUT', '/site/cover', s.site.picture),
 };
 
 const THINGS = {

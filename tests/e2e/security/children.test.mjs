@@ -190,6 +190,7 @@ const scenarios = {
   picture: imageAt('/api/me/picture'),
   emote: imageAt('/api/channels/NAME/emotes/wave'),
   banner: imageAt('/api/channels/NAME/artwork/banner'),
+  avatar: imageAt('/api/channels/NAME/artwork/avatar'),
   'offline-picture': imageAt('/api/channels/NAME/artwork/offline'),
 };
 

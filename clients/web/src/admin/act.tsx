@@ -18,6 +18,8 @@ const ACTIONS = {
   end_broadcast: ['POST', 'channels/NAME/end'],
   remove_broadcast: ['DELETE', 'channels/NAME/broadcasts/ID'],
   remove_clip: ['DELETE', 'channels/NAME/clips/ID'],
+  remove_channel_name: ['DELETE', 'channels/NAME/shown-name'],
+  remove_avatar: ['DELETE', 'channels/NAME/artwork/avatar'],
   remove_banner: ['DELETE', 'channels/NAME/artwork/banner'],
   remove_offline_picture: ['DELETE', 'channels/NAME/artwork/offline'],
   transfer_channel: ['POST', 'channels/NAME'],

@@ -80,6 +80,8 @@ export function Channels() {
                 {c.state === 'suspended' && button('restore_channel', c.name)}
                 {isInUse(c) &&
                   button(c.state === 'active' ? 'suspend_user' : 'restore_user', c.owner)}
+                {c.channel_shown_name && button('remove_channel_name', c.name)}
+                {c.channel_avatar && button('remove_avatar', c.name)}
                 {isInUse(c) && button('remove_banner', c.name)}
                 {isInUse(c) && button('remove_offline_picture', c.name)}
                 {isOperator && c.state !== 'deleted' && button('transfer_channel', c.name)}

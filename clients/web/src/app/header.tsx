@@ -1,5 +1,5 @@
 // The head of every page: where one can go, search, news, and the user's own menu.
-import { siteLogo, siteName } from '../brand/brand';
+import { Logo } from '../brand/parts';
 import { PageLinks } from '../brand/parts';
 import { Icon } from '../parts/icon';
 import { Menu } from '../parts/menu';
@@ -60,10 +60,6 @@ function OwnMenu() {
       <ModeratedInMenu user={user.user} />
     </Menu>
   );
-}
-
-export function Logo() {
-  return <a class="logo" href="/" aria-label={`${siteName()}: ${t.home}`}><img src={siteLogo()} alt="" width="32" height="32" /><span class="wide" dir="auto">{siteName()}</span></a>;
 }
 
 export function Header() {

@@ -1,8 +1,9 @@
 // What a visitor needs in order to watch a protected channel or broadcast, or a private site.
 import { useLoaded, useTitle } from '../app/hooks';
 import { logInPath, me } from '../app/session';
+import { Welcome } from '../brand/parts';
 import { keepTicket, obtainTicket } from '../net/access';
-import { ask, type Issued } from '../net/api';
+import type { Issued } from '../net/api';
 import { forgetRefusals, type Refusal } from '../net/tickets';
 import { Empty } from '../parts/empty';
 import { PasswordField } from '../parts/field';
@@ -85,11 +86,12 @@ export function RefusedScreen({ why, isBare }: Props) {
   // An invitation or a payment may arrive meanwhile.
   const tryAgain = async () => {
     if (user === undefined || channel === '') return;
-    if (await obtainTicket(channel, { broadcast }, ask)) forgetRefusals();
+    if (await obtainTicket(channel, { broadcast })) forgetRefusals();
   };
   useLoaded(tryAgain, `${channel} ${user}`, AGAIN_MS);
   return (
     <main class="page" id="main" tabIndex={-1}>
+      {channel === '' && !isBare && <Welcome isEntrance />}
       <RefusedNotice why={why} isBare={isBare} level={1} />
     </main>
   );

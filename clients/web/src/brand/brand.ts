@@ -20,6 +20,17 @@ export function siteLogo(): string {
   return brand.value.logo ?? OWN_LOGO;
 }
 
+/** Beside the log-in, and behind messages in the player's place. */
+export function siteCover(): string {
+  return brand.value.cover ?? '/calm.svg';
+}
+
+/** Such a site does not show Weir's mascot. */
+export function hasOwnLook(): boolean {
+  const { name, logo, cover } = brand.value;
+  return Boolean(name ?? logo ?? cover);
+}
+
 function showColor(color: string | undefined): void {
   const { style } = document.documentElement;
   const tokens = color === undefined ? {} : colorTokens(color);

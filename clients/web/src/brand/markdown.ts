@@ -4,7 +4,7 @@ import MarkdownIt from 'markdown-it';
 const LOWEST_HEADING = 6;
 
 // Pictures would tell other sites who reads the page.
-const markdown = new MarkdownIt({ html: false, linkify: true }).disable('image');
+const markdown = new MarkdownIt({ html: false, linkify: true, breaks: true }).disable('image');
 
 /** The screen has the only <h1>, so the text's highest headings become <h2>. */
 export function render(text: string): string {

@@ -1,9 +1,29 @@
 // Where the site presents itself on other screens.
+import { LinkedText } from '../parts/linked_text';
 import { t } from '../text';
-import { brand, siteName } from './brand';
+import { brand, siteLogo, siteName } from './brand';
 
 export function pagePath(page: string): string {
   return `/-/page/${page}`;
+}
+
+/** A wide logo takes the place of the name. */
+export function Logo() {
+  const wide = brand.value.wide_logo;
+  return (
+    <a class="logo" href="/" aria-label={`${siteName()}: ${t.home}`}>
+      {wide ? (
+        <img class="wordmark" src={wide} alt="" height="36" />
+      ) : (
+        <>
+          <img src={siteLogo()} alt="" width="32" height="32" />
+          <span class="wide" dir="auto">
+            {siteName()}
+          </span>
+        </>
+      )}
+    </a>
+  );
 }
 
 export function PageLinks() {
@@ -36,17 +56,23 @@ export function Footer() {
   );
 }
 
-export function Welcome() {
-  const { welcome, logo } = brand.value;
-  if (!welcome) return null;
+/** `isEntrance`: visitors see nothing else of a private site, so a name alone is shown too. */
+export function Welcome({ isEntrance = false }: { isEntrance?: boolean }) {
+  const { name, welcome, logo, wide_logo: wideLogo, cover } = brand.value;
+  if (!welcome && !(isEntrance && name)) return null;
   return (
     <section class="box site-welcome">
-      {logo && <img src={logo} alt="" width="72" height="72" />}
+      {cover && <img class="site-cover" src={cover} alt="" width="1280" height="720" />}
+      {!cover && !wideLogo && logo && <img src={logo} alt="" width="72" height="72" />}
       <div class="stack tight grow">
         <h2>
           <bdi>{siteName()}</bdi>
         </h2>
-        <p dir="auto">{welcome}</p>
+        {welcome && (
+          <p dir="auto">
+            <LinkedText text={welcome} />
+          </p>
+        )}
       </div>
     </section>
   );

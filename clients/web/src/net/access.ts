@@ -1,12 +1,11 @@
 // Gets a ticket when a node says that a channel is protected, or notes what is missing.
 import { recall, remember } from '../app/store';
+import { ask } from './ask';
 import { getShared } from './delivery';
 import * as nodes from './nodes';
 import { cookieUser } from './pass';
 import { channelOfRequest, holdTicket, isSitePrivate, refusal, ticketOf } from './tickets';
 import { liveRefusal, siteRefusal, subjectOfRequest, type Refusal, type Subject } from './tickets';
-
-type Ask = typeof import('./api').ask;
 
 const TICKET = /^[\w-]{1,111}$/;
 const LIST_OF_SITE = /^\/api\/(streams|categories)\b/;
@@ -34,7 +33,7 @@ export function ticketAtHand(channel: string, broadcast = ''): string | undefine
   return given.find((text): text is string => isUsable(text ?? ''));
 }
 
-async function obtain(channel: string, subject: Subject, ask: Ask): Promise<boolean> {
+async function obtain(channel: string, subject: Subject): Promise<boolean> {
   const answer = await ask('POST', `/api/channels/${channel}/ticket`, subject);
   const ticket = answer.ok ? answer.value.ticket : ticketAtHand(channel, subject.broadcast);
   if (ticket) await adoptTicket(channel, ticket);
@@ -42,16 +41,15 @@ async function obtain(channel: string, subject: Subject, ask: Ask): Promise<bool
 }
 
 /** True: requests about the subject may succeed now. Parallel calls share one request. */
-export function obtainTicket(channel: string, subject: Subject, ask: Ask): Promise<boolean> {
+export function obtainTicket(channel: string, subject: Subject): Promise<boolean> {
   const key = JSON.stringify([channel, subject]);
-  const request =
-    requests.get(key) ?? obtain(channel, subject, ask).finally(() => requests.delete(key));
+  const request = requests.get(key) ?? obtain(channel, subject).finally(() => requests.delete(key));
   requests.set(key, request);
   return request;
 }
 
 /** True: there is something new to try after this refusal. */
-async function mend(why: Refusal, used: string | undefined, ask: Ask): Promise<boolean> {
+async function mend(why: Refusal, used: string | undefined): Promise<boolean> {
   const { channel, broadcast } = why;
   if (channel === '') {
     const isNew = !isSitePrivate.peek() && cookieUser() !== undefined;
@@ -60,7 +58,7 @@ async function mend(why: Refusal, used: string | undefined, ask: Ask): Promise<b
   }
   if (used !== undefined) spent.add(`${used} ${broadcast ?? ''}`);
   if (ticketOf(channel) !== used) return true;
-  return obtainTicket(channel, { broadcast }, ask);
+  return obtainTicket(channel, { broadcast });
 }
 
 /** The channel's refusal outranks that of a broadcast, which leaves the ticket in use. */
@@ -79,7 +77,7 @@ function noteRefusal(why: Refusal): void {
   refusal.value = why;
 }
 
-async function noteAdmission(path: string, answer: Response, ask: Ask): Promise<void> {
+async function noteAdmission(path: string, answer: Response): Promise<void> {
   const channel = channelOfRequest(path);
   const subject = subjectOfRequest(path);
   if (answer.ok && subject.broadcast === 'live' && liveRefusal.peek()?.channel === channel) {
@@ -89,7 +87,7 @@ async function noteAdmission(path: string, answer: Response, ask: Ask): Promise<
   const isProtected = answer.headers.has('x-weir-protected');
   if (isProtected && LIST_OF_SITE.test(path) && channel === '') isSitePrivate.value = true;
   if (isProtected && channel !== '' && ticketOf(channel) === undefined) {
-    await obtainTicket(channel, subject, ask);
+    await obtainTicket(channel, subject);
   }
 }
 
@@ -100,24 +98,20 @@ const TRIES = 4;
  * As nodes.get. undefined: the visitor lacks the right, and a refusal says which. A refresh asks
  * the channel's relay first.
  */
-export async function getAdmitted(
-  path: string,
-  ask: Ask,
-  isRefresh = false,
-): Promise<Response | undefined> {
+export async function getAdmitted(path: string, isRefresh = false): Promise<Response | undefined> {
   const channel = channelOfRequest(path);
   const shared = isRefresh ? await getShared(path) : undefined;
   for (let tries = 1; ; tries++) {
     const used = ticketOf(channel);
     const answer = shared ?? (await nodes.get(path));
     if (answer.status !== 403) {
-      await noteAdmission(path, answer, ask);
+      await noteAdmission(path, answer);
       return answer;
     }
     const said = (await answer.clone().json()) as Refusal & { error?: string };
     if (said.error !== 'protected') return answer;
     const why = { channel, broadcast: said.broadcast, audience: said.audience, tier: said.tier };
-    if (tries === TRIES || !(await mend(why, used, ask))) {
+    if (tries === TRIES || !(await mend(why, used))) {
       noteRefusal(why);
       return undefined;
     }

@@ -2,7 +2,7 @@
 // /api/nodes steers it. Otherwise it is the node in use. Of the API, only refreshes of the
 // channel's state go there. The channel '' stands for the lists of the site.
 // A channel for which the page holds a ticket uses only trusted relays.
-import type { NodeAddresses, RelayAddress } from './api';
+import type { NodeAddresses, RelayAddress } from './generated';
 import * as nodes from './nodes';
 import { relayOrigins } from './origins';
 import { cookieUser } from './pass';

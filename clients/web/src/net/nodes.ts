@@ -1,6 +1,6 @@
 // The node that this page talks to (origins.ts chooses it), and requests to it.
 import { signal } from '@preact/signals';
-import type { NodeAddresses } from './api';
+import type { NodeAddresses } from './generated';
 import { backoffMs } from './backoff';
 import { Origins, otherOrigins, relayOrigins, type Probe } from './origins';
 import { passFor } from './pass';

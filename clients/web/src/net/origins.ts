@@ -1,6 +1,6 @@
 // Chooses the node that the page talks to. Every node serves everything. The page starts with the address it was loaded from and
 // changes to another node only when a request fails and that node answers, or when that node has video which this one lacks.
-import type { NodeAddress, RelayAddress } from './api';
+import type { NodeAddress, RelayAddress } from './generated';
 
 /** Resolves when `origin` answers; rejects when it does not. */
 export type Probe = (origin: string, signal: AbortSignal) => Promise<unknown>;

@@ -17,6 +17,7 @@ export interface Routes {
   'DELETE /api/admin/channels/*/pull': [Empty, A.Pull];
   'DELETE /api/admin/channels/*/restream/*': [Empty, A.Deleted];
   'DELETE /api/admin/channels/*/schedule/*': [Empty, A.Deleted];
+  'DELETE /api/admin/channels/*/shown-name': [{ reason?: string }, object];
   'DELETE /api/admin/channels/*/suspension': [{ reason?: string }, object];
   'DELETE /api/admin/channels/*/trash/*': [{ reason?: string }, object];
   'DELETE /api/admin/groups/*': [Empty, A.Group];
@@ -26,6 +27,7 @@ export interface Routes {
   'DELETE /api/admin/relays/*/drain': [{ reason?: string }, object];
   'DELETE /api/admin/relays/*/trust': [{ reason?: string }, object];
   'DELETE /api/admin/reports/*': [{ reason?: string }, object];
+  'DELETE /api/admin/site/cover': [Empty, A.Cover];
   'DELETE /api/admin/site/logo': [Empty, A.Logo];
   'DELETE /api/admin/trash/channels/*': [{ reason?: string }, object];
   'DELETE /api/admin/users/*': [{ channels?: boolean; reason?: string }, object];
@@ -195,8 +197,8 @@ export interface Routes {
     zone: string; minutes?: number; weekly?: boolean; exceptions?: Array<string>;
     recordings?: Array<string>; loop?: boolean; record?: boolean }, A.ScheduledEvent];
   'PUT /api/admin/channels/*/settings': [{ ladder?: string; languages?: string;
-    placeholder?: boolean; encode?: string; prices?: string; chat_rules?: string;
-    no_recording?: boolean; embed_sites?: string }, A.ChannelForm];
+    placeholder?: boolean; encode?: string; prices?: string; shown_name?: string;
+    chat_rules?: string; no_recording?: boolean; embed_sites?: string }, A.ChannelForm];
   'PUT /api/admin/channels/*/storage': [{ quota_mib?: number; retain_days?: number;
     retain_mib?: number; clips?: boolean }, A.StorageUse];
   'PUT /api/admin/channels/*/suspension': [{ reason?: string }, object];
@@ -205,6 +207,7 @@ export interface Routes {
   'PUT /api/admin/groups/*/members': [Blob, A.GroupDetails];
   'PUT /api/admin/relays/*/drain': [{ reason?: string }, object];
   'PUT /api/admin/relays/*/trust': [{ reason?: string }, object];
+  'PUT /api/admin/site/cover': [Blob, A.Cover];
   'PUT /api/admin/site/logo': [Blob, A.Logo];
   'PUT /api/admin/site/pages/*': [Blob, A.SitePage];
   'PUT /api/admin/site/settings': [{ name?: string; color?: string; welcome?: string;
@@ -241,8 +244,8 @@ export interface Routes {
     recordings?: Array<string>; loop?: boolean; record?: boolean }, A.ScheduledEvent];
   'PUT /api/channels/*/schedule/*/reminder': [Empty, A.ReminderChange];
   'PUT /api/channels/*/settings': [{ ladder?: string; languages?: string; placeholder?: boolean;
-    encode?: string; prices?: string; chat_rules?: string; no_recording?: boolean;
-    embed_sites?: string }, A.ChannelForm];
+    encode?: string; prices?: string; shown_name?: string; chat_rules?: string;
+    no_recording?: boolean; embed_sites?: string }, A.ChannelForm];
   'PUT /api/channels/*/storage': [{ retain_days?: number; retain_mib?: number; clips?: boolean },
     A.StorageUse];
   'PUT /api/channels/*/trash/*': [Empty, object];

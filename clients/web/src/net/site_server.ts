@@ -1,6 +1,6 @@
 // Where the page asks for the site's public data: at the server of the channel that it shows. On a
 // site with relays, that is a relay. A screen without a channel follows the channel ''.
-import type { Clock, Stream, StreamChanges, StreamPage } from './api';
+import type { Clock, Stream, StreamChanges, StreamPage } from './generated';
 import * as delivery from './delivery';
 import * as nodes from './nodes';
 import { isSitePrivate, ticketOf } from './tickets';

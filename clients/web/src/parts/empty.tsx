@@ -1,6 +1,6 @@
 // What a screen shows when there is nothing, or when no node answers.
 import type { ComponentChildren } from 'preact';
-import { siteName } from '../brand/brand';
+import { hasOwnLook, siteName } from '../brand/brand';
 import { t } from '../text';
 import { Icon } from './icon';
 
@@ -8,7 +8,7 @@ export function Empty({ title, children, level = 2 }: { title: ComponentChildren
   const Heading = level === 1 ? 'h1' : 'h2';
   return (
     <div class="empty">
-      <img src="/otter.svg" alt="" width="420" height="100" />
+      {!hasOwnLook() && <img src="/otter.svg" alt="" width="420" height="100" />}
       <Heading class="big">{title}</Heading>
       {children}
     </div>

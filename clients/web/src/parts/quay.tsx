@@ -1,7 +1,7 @@
 // The frame of the screens for logging in: a form beside a picture.
 import type { ComponentChildren } from 'preact';
-import { Logo } from '../app/header';
-import { PageList } from '../brand/parts';
+import { siteCover } from '../brand/brand';
+import { Logo, PageList } from '../brand/parts';
 
 export function Quay({ title, children }: { title: string; children: ComponentChildren }) {
   return (
@@ -12,7 +12,7 @@ export function Quay({ title, children }: { title: string; children: ComponentCh
         {children}
         <PageList />
       </main>
-      <img src="/calm.svg" alt="" width="640" height="360" />
+      <img src={siteCover()} alt="" width="640" height="360" />
     </div>
   );
 }

@@ -1,5 +1,6 @@
 // The player's place in a screen. When playing fails it says so, and begins again where it was.
 import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
+import { siteCover } from '../brand/brand';
 import type { Stream } from '../net/api';
 import { backoffMs } from '../net/backoff';
 import { SiteImage } from '../parts/site_image';
@@ -89,7 +90,7 @@ export function StageMessage({ title, text, picture, isBusy = false, isTall = is
   return (
     <div class={isTall ? 'stage' : 'stage low'}>
       <div class={picture ? 'player still own' : 'player still'} role="status">
-        <SiteImage path={picture ?? '/calm.svg'} />
+        <SiteImage path={picture ?? siteCover()} />
         <div class="over">
           {isBusy ? <span class="live flow">{title}</span> : <h2 class="big">{title}</h2>}
           {text && <p>{text}</p>}

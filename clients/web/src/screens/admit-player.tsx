@@ -6,7 +6,7 @@ import { expectedUser, logInPath } from '../app/session';
 import { handToFrame } from '../audience/frame_login';
 import { accessPath, pastOf } from '../audience/guard';
 import { obtainTicket } from '../net/access';
-import { ask, json } from '../net/api';
+import { json } from '../net/api';
 import { ticketOf } from '../net/tickets';
 import { Empty } from '../parts/empty';
 import { t } from '../text';
@@ -19,7 +19,7 @@ async function admit(place: Place): Promise<boolean> {
     return false;
   }
   if (!(await json(accessPath(channel, subject)))) return false;
-  await obtainTicket(channel, subject, ask);
+  await obtainTicket(channel, subject);
   handToFrame({ channel, ticket: ticketOf(channel) });
   return true;
 }

@@ -24,7 +24,7 @@ export default function Page({ name }: Place) {
     <main class="page site-page" id="main" tabIndex={-1}>
       <h1>{title}</h1>
       {failed && <NoAnswer again={again} />}
-      {value && <div class="box" dir="auto" dangerouslySetInnerHTML={{ __html: value }} />}
+      {value && <div class="box markdown" dir="auto" dangerouslySetInnerHTML={{ __html: value }} />}
     </main>
   );
 }
