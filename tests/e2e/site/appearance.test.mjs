@@ -208,6 +208,29 @@ test('pictures are converted, exported, removed by the staff and erased', async 
   assert.equal((await node.json('/api/channels/ines')).artwork, undefined);
 });
 
+test('a channel has its own name and avatar in lists and in the search', async () => {
+  const { owner } = await studio(cluster, 'class7');
+  const rename = (name) => ask(owner, 'PUT', '/api/channels/class7/settings', { shown_name: name });
+  await setName(owner, 'Frau Ünal');
+  assert.equal((await rename('Maths @admin')).field, 'shown_name');
+  assert.equal((await rename(' Geometry  7b ')).settings.shown_name, 'Geometry 7b');
+  const { artwork } = await ask(owner, 'PUT', '/api/channels/class7/artwork/avatar', picture(1));
+  const isOwn = (row) =>
+    row.channel_shown_name === 'Geometry 7b' && row.channel_avatar === artwork.avatar;
+  await everywhere('the channel', async (at) => isOwn(await at.json('/api/channels/class7')));
+  for (const path of ['/api/channels', '/api/search?q=geometry']) {
+    await everywhere(path, async (at) => (await at.json(path)).channels.some(isOwn));
+  }
+  assert.equal(sizeOf(await bytesOf(relay, artwork.avatar)), 'webp,192,192');
+  await nameIsKnown('class7', 'Frau Ünal');
+
+  await cluster.admin('DELETE', '/api/admin/channels/class7/shown-name', {});
+  assert.ok((await staffActions()).includes('remove_channel_name'));
+  await everywhere('the removal', async (at) => {
+    return (await at.json('/api/search?q=geometry')).channels.length === 0;
+  });
+});
+
 async function leadsTo(path, wanted) {
   await everywhere(`${path} to ${wanted}`, async (node) => {
     const answer = await fetch(node.http + path, { redirect: 'manual' });

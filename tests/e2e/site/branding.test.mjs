@@ -244,3 +244,43 @@ test('a channel is the home page, while it is public', async (t) => {
   await cluster.admin('PUT', '/api/channels/teacher/audience', { audience: 'users' });
   await allNodesHave('no home channel', (known) => known.home_channel === undefined);
 });
+
+async function putImage(kind, size) {
+  const headers = { 'x-weir-secret': cluster.secret };
+  const request = { method: 'PUT', headers, body: picture(1, size) };
+  assert.equal((await cluster.nodes[0].fetch(`/api/admin/site/${kind}`, request)).status, 200);
+}
+
+test('on a phone, a private site opens with its own name, welcome and images', async (t) => {
+  await putImage('logo', '480x96');
+  await putImage('cover', '640x360');
+  await cluster.admin('PUT', '/api/admin/audience', { private: true });
+  await change({ name: NAME, color: '#cc0000', welcome: 'Help: https://example.org/help.' });
+  await until('the first page', async () => {
+    const html = await (await cluster.nodes[1].fetch('/')).text();
+    return ['"wide_logo"', '"cover"', 'org/help', '#cc0000'].every((part) => html.includes(part));
+  });
+  const page = await visit(t, cluster.nodes[1].https);
+  await page.setViewportSize({ width: 390, height: 844 });
+  await page.getByText('Private site').waitFor();
+  await page.getByRole('heading', { name: NAME }).waitFor();
+  await page.locator('a[href="https://example.org/help"]').waitFor();
+  await page.locator('img[src^="/api/site/cover"]').evaluate((image) => image.decode());
+  const { height, ratio } = await page.locator('.logo img').evaluate(async (image) => {
+    await image.decode();
+    const own = image.naturalWidth / image.naturalHeight;
+    return { height: image.width / own, ratio: own };
+  });
+  assert.equal(ratio, 5);
+  assert.ok(height >= 20, `the logo is ${height} px high`);
+  assert.equal(await page.locator('img[src*=otter]').count(), 0);
+  const [red, green] = await page.locator('h1').evaluate((text) => {
+    text.classList.add('good');
+    return getComputedStyle(text).color.match(/\d+/g).map(Number);
+  });
+  assert.ok(green > red, 'a good state keeps its colour');
+  await inspect(page, 'private-entrance');
+
+  await putImage('logo', '64x64');
+  await allNodesHave('only the square logo', (known) => known.logo && !known.wide_logo);
+});
