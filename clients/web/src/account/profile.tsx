@@ -7,9 +7,11 @@ import { toast } from '../app/toast';
 import { ask, site, type Me } from '../net/api';
 import { Field } from '../parts/field';
 import { Form } from '../parts/form';
+import { FormGroup } from '../parts/form_group';
 import { Icon } from '../parts/icon';
 import { Name } from '../parts/name';
 import { Pebble, renewed } from '../parts/pebble';
+import { PictureForm } from '../parts/picture_form';
 import { explain } from '../parts/problem';
 import { t } from '../text';
 import { DeleteAccount } from './deletion';
@@ -17,23 +19,13 @@ import { Proof } from './proof';
 import { ShownName } from './shown_name';
 
 function OwnPicture({ user }: { user: Me }) {
-  const done = (answer: Awaited<ReturnType<typeof ask>>) => {
-    toast(answer.ok ? t.saved : explain(answer));
-    if (answer.ok) renewed.value++;
-  };
   return (
-    <div class="row">
-      <Pebble key={renewed.value} user={user.user} text={user.display_name} size="xl" />
-      <div class="row wrap">
-        <label class="btn"><Icon name="user" />{t.choosePicture}
-          <input class="sr" type="file" accept="image/jpeg,image/png,image/webp,image/gif" onChange={(e) => {
-            const [file] = e.currentTarget.files ?? [];
-            if (file) void ask('PUT', '/api/me/picture', file).then(done);
-          }} />
-        </label>
-        <button type="button" class="btn" onClick={() => void ask('DELETE', '/api/me/picture').then(done)}>{t.remove}</button>
-      </div>
-    </div>
+    <PictureForm
+      stored={<Pebble key={renewed.value} user={user.user} text={user.display_name} size="xl" />}
+      class="peb xl"
+      send={(method, file) => ask(method, '/api/me/picture', file)}
+      done={() => renewed.value++}
+    />
   );
 }
 
@@ -52,7 +44,7 @@ export function Profile({ user }: { user: Me }) {
     go('/-/go-live');
   };
   return (
-    <div class="stack wide-gap">
+    <FormGroup>
       <div class="box stack">
         <OwnPicture user={user} />
         <p><strong><Name account={user.display_name} shown={user.shown_name} /></strong>{user.email && <>, <bdi>{user.email}</bdi></>}</p>
@@ -63,7 +55,7 @@ export function Profile({ user }: { user: Me }) {
       <ShownName user={user} />
       <div class="box stack">
         <h2>{t.email}</h2>
-        <Form path="/api/me/email" button={t.save} fixed={{ email: '' }} done={() => void loadMe().then(() => toast(t.saved))}>
+        <Form path="/api/me/email" fixed={{ email: '' }} done={() => void loadMe()}>
           <Field label={t.email} name="email" type="email" autocomplete="email" defaultValue={user.email}
             hint={hasMail ? mailHint : t.noMail} />
           <Proof user={user} />
@@ -75,6 +67,6 @@ export function Profile({ user }: { user: Me }) {
         <button type="button" class="btn danger" onClick={() => leave(true)}>{t.deleteAccount}</button>
       </div>
       {isLeaving && <DeleteAccount user={user} close={() => leave(false)} />}
-    </div>
+    </FormGroup>
   );
 }

@@ -1,21 +1,19 @@
 // The user's name in any script.
 import { loadMe } from '../app/session';
-import { toast } from '../app/toast';
 import type { Me } from '../net/api';
 import { Field } from '../parts/field';
 import { Form } from '../parts/form';
 import { t } from '../text';
 
 export function ShownName({ user }: { user: Me }) {
-  const done = () => void loadMe().then(() => toast(t.saved));
   return (
     <div class="box stack">
       <Form
         method="PUT"
         path="/api/me/shown-name"
         fixed={{ shown_name: '' }}
-        button={t.useShownName}
-        done={done}
+
+        done={() => void loadMe()}
       >
         <Field
           label={t.shownName}

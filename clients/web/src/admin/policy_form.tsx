@@ -1,17 +1,13 @@
 // One group of the operator's rules. An empty field leaves the value to the nodes' configuration.
-import { useId } from 'preact/hooks';
 import { useLoaded } from '../app/hooks';
-import { toast } from '../app/toast';
 import { ask, type SiteField, type SiteSettings } from '../net/api';
+import { Field, SelectField, TextField } from '../parts/field';
 import { Form, type Reviewed, type Values } from '../parts/form';
 import { Problem } from '../parts/problem';
 import { ACCEPTED, reviewLimits } from '../storage/erasure';
 import { t } from '../text';
 
 export const SETTINGS_PATH = '/api/admin/site/settings';
-
-/** These have an option of the configuration as their default. */
-const FROM_FILE = ['signup', 'quota_mib', 'share_percent'];
 
 export function useSiteSettings() {
   return useLoaded(() => ask<SiteSettings>('GET', SETTINGS_PATH), SETTINGS_PATH);
@@ -28,52 +24,35 @@ function withMib(values: Values): Values {
   );
 }
 
+/** What applies while the field is empty. */
 function defaultText(field: SiteField): string {
-  if (!field.default) return '';
-  const value = t.policyChoices[field.default] ?? field.default;
-  return FROM_FILE.includes(field.name) ? t.asConfigured(value) : t.byDefault(value);
-}
-
-function Control({ field, id, value }: { field: SiteField; id: string; value: string }) {
-  const common = { id, name: field.name, defaultValue: value, 'aria-describedby': `${id}-hint` };
-  if (field.choices) {
-    return (
-      <select {...common}>
-        <option value="">{defaultText(field)}</option>
-        {field.choices.map((choice) => (
-          <option key={choice} value={choice} selected={choice === value}>
-            {t.policyChoices[choice]}
-          </option>
-        ))}
-      </select>
-    );
-  }
-  if (field.type === 'text') return <textarea rows={6} dir="auto" {...common} />;
-  const { min, max } = field;
-  const step = isSize(field.name) ? 'any' : undefined;
-  return (
-    <input
-      type="number"
-      min={min}
-      max={max}
-      step={step}
-      placeholder={defaultText(field)}
-      {...common}
-    />
-  );
+  if (isSize(field.name) && field.default === '0') return t.withoutLimit;
+  if (!field.default) return t.automaticLimit;
+  return t.byDefault(t.policyChoices[field.default] ?? field.default);
 }
 
 function Setting({ field, value }: { field: SiteField; value: string }) {
-  const id = useId();
+  const { name, min, max, choices } = field;
+  const common = {
+    name,
+    label: t.policyLabels[name],
+    hint: t.policyHints[name],
+    defaultValue: value,
+  };
+  if (choices) {
+    const options = choices.map((choice) => [choice, t.policyChoices[choice] ?? choice] as const);
+    return <SelectField {...common} options={[['', defaultText(field)], ...options]} />;
+  }
+  if (field.type === 'text') return <TextField {...common} rows={6} />;
   return (
-    <div class="field">
-      <label for={id}>{t.policyLabels[field.name]}</label>
-      <Control field={field} id={id} value={value} />
-      <span class="muted small" id={`${id}-hint`}>
-        {t.policyHints[field.name]}{' '}
-        {field.type === 'number' && field.default && t.whenEmpty(field.default)}
-      </span>
-    </div>
+    <Field
+      {...common}
+      type="number"
+      min={String(min)}
+      max={String(max)}
+      step={isSize(name) ? 'any' : undefined}
+      placeholder={defaultText(field)}
+    />
   );
 }
 
@@ -100,12 +79,11 @@ export function PolicyForm({ group, title }: { group: string; title: string }) {
       <Form
         method="PUT"
         path={SETTINGS_PATH}
-        button={t.save}
+
         isPatch
         prepare={withMib}
         review={(body) => reviewQuota(fields, body.quota_mib)}
         fixed={Object.fromEntries(fields.map((field) => [field.name, '']))}
-        done={() => toast(t.saved)}
       >
         {fields.map((field) => {
           const Row = isSize(field.name) ? SizeSetting : Setting;

@@ -1,66 +1,33 @@
-// The operator's tab for the site's name, logo, colour and pages.
-import { toast } from '../app/toast';
+// The operator's page for the site's name, logo and colour.
 import { brand, siteLogo } from '../brand/brand';
-import { ask, site, type Result } from '../net/api';
-import { explain } from '../parts/problem';
+import { ask } from '../net/api';
+import { PictureForm } from '../parts/picture_form';
 import { t } from '../text';
-import { SiteForm } from './site_form';
-
-const LOGO = '/api/admin/site/logo';
-
-async function showSaved(): Promise<void> {
-  const known = await site().catch(() => undefined);
-  if (known?.settings) brand.value = known.settings;
-  toast(t.saved);
-}
-
-export async function report(asking: Promise<Result<object>>): Promise<void> {
-  const answer = await asking;
-  if (answer.ok) await showSaved();
-  else toast(explain(answer));
-}
+import { reloadBrand, SiteForm } from './site_form';
 
 function Logo() {
-  const upload = ({ currentTarget: input }: { currentTarget: HTMLInputElement }) => {
-    const [file] = input.files ?? [];
-    if (file) void report(ask('PUT', LOGO, file));
-    input.value = '';
-  };
   return (
-    <div class="box stack">
+    <section class="box stack" aria-label={t.siteLogo}>
       <h2>{t.siteLogo}</h2>
-      <div class="row wrap">
-        <img src={siteLogo()} alt="" width="72" height="72" />
-        <label class="btn">
-          {t.choosePicture}
-          <input
-            class="sr"
-            type="file"
-            accept="image/jpeg,image/png,image/webp,image/gif"
-            onChange={upload}
-          />
-        </label>
-        {brand.value.logo && (
-          <button type="button" class="btn" onClick={() => void report(ask('DELETE', LOGO))}>
-            {t.remove}
-          </button>
-        )}
-      </div>
-      <p class="muted small">{t.siteLogoHint}</p>
-    </div>
+      <PictureForm
+        stored={brand.value.logo && <img class="logo-preview" src={siteLogo()} alt="" />}
+        class="logo-preview"
+        hint={t.siteLogoHint}
+        send={(method, file) => ask(method, '/api/admin/site/logo', file)}
+        done={() => void reloadBrand()}
+      />
+    </section>
   );
 }
 
 export function SiteBranding() {
   return (
-    <div class="stack wide-gap">
-      <div class="cols">
-        <div class="box stack">
-          <h2>{t.siteIdentity}</h2>
-          <SiteForm group="identity" saved={() => void showSaved()} />
-        </div>
-        <Logo />
+    <div class="cols">
+      <div class="box stack">
+        <h2>{t.siteIdentity}</h2>
+        <SiteForm group="identity" />
       </div>
+      <Logo />
     </div>
   );
 }

@@ -1,8 +1,10 @@
 // A form for one group of the site's settings. The node names the fields.
 import { useId, useState } from 'preact/hooks';
 import { useLoaded } from '../app/hooks';
-import { ask, type SiteField, type SiteSettings } from '../net/api';
+import { brand } from '../brand/brand';
+import { ask, site, type SiteField, type SiteSettings } from '../net/api';
 import { Form } from '../parts/form';
+import { Problem } from '../parts/problem';
 import { t } from '../text';
 
 const PATH = '/api/admin/site/settings';
@@ -88,18 +90,25 @@ function complete(fields: SiteField[], values: Record<string, unknown>) {
   );
 }
 
-export function SiteForm({ group, saved }: { group: string; saved(): void }) {
+/** Shows what was saved. */
+export async function reloadBrand(): Promise<void> {
+  const known = await site().catch(() => undefined);
+  if (known?.settings) brand.value = known.settings;
+}
+
+export function SiteForm({ group }: { group: string }) {
   const answer = useLoaded(() => ask<SiteSettings>('GET', PATH), PATH).value;
-  if (!answer?.ok) return null;
+  if (!answer) return <p class="muted">{t.loading}</p>;
+  if (!answer.ok) return <Problem why={answer} />;
   const fields = answer.value.fields.filter((field) => field.group === group);
   return (
     <Form
       method="PUT"
       path={PATH}
-      button={t.save}
+
       isPatch
       prepare={(values) => complete(fields, values)}
-      done={saved}
+      done={() => void reloadBrand()}
     >
       {fields.map((field) => (
         <Row key={field.name} field={field} stored={answer.value.settings[field.name] ?? ''} />

@@ -1,55 +1,43 @@
-// The site's terms and other pages.
-import { useId, useState } from 'preact/hooks';
+// The operator's texts: terms, privacy, contact and rules.
 import { useLoaded } from '../app/hooks';
-import { toast } from '../app/toast';
 import { brand } from '../brand/brand';
+import { MarkdownField } from '../brand/markdown_field';
 import { pagePath } from '../brand/parts';
 import { ask, json, type SitePage } from '../net/api';
+import { CustomForm, type Values } from '../parts/form';
+import { invalid } from '../parts/problem';
 import { t } from '../text';
-import { report } from './site';
+import { reloadBrand } from './site_form';
 
-const PAGES = ['terms', 'privacy', 'contact', 'rules'];
+const PAGES = ['terms', 'privacy', 'contact', 'rules'] as const;
 const PAGE_BYTES = 48_000;
 
-function PageEditor({ page }: { page: string }) {
-  const id = useId();
+function PageEditor({ page }: { page: (typeof PAGES)[number] }) {
   const load = async () => (await json<SitePage>(`/api/site/pages/${page}`))?.text ?? '';
   const stored = useLoaded(load, page).value;
-  const [edited, edit] = useState<string>();
   if (stored === undefined) return null;
-  const text = edited ?? stored;
-  const save = (e: Event) => {
-    e.preventDefault();
+  const send = async ({ text = '' }: Values) => {
     const body = new Blob([text]);
-    if (body.size > PAGE_BYTES) toast(t.pageTooLong);
-    else void report(ask('PUT', `/api/admin/site/pages/${page}`, body));
+    if (body.size > PAGE_BYTES) return invalid('text', t.pageTooLong);
+    return ask('PUT', `/api/admin/site/pages/${page}`, body);
   };
   return (
-    <form class="field" onSubmit={save}>
-      <label for={id}>{t.sitePages[page]}</label>
-      <textarea
-        id={id}
-        dir="auto"
-        rows={7}
-        value={text}
-        onInput={(e) => edit(e.currentTarget.value)}
-      />
-      <div class="row wrap">
-        <button class="btn main">{t.save}</button>
-        {brand.value.pages?.includes(page) && (
+    <CustomForm send={send} done={() => void reloadBrand()}>
+      <MarkdownField name="text" label={t.sitePages[page]} value={stored} />
+      {brand.value.pages?.includes(page) && (
+        <p>
           <a class="btn" href={pagePath(page)} target="_blank" rel="noopener">
             {t.show}
           </a>
-        )}
-      </div>
-    </form>
+        </p>
+      )}
+    </CustomForm>
   );
 }
 
 export function SitePages() {
   return (
     <div class="box stack">
-      <h2>{t.sitePagesTitle}</h2>
       <p class="muted">{t.sitePagesHint}</p>
       {PAGES.map((page) => (
         <PageEditor key={page} page={page} />

@@ -33,7 +33,7 @@ function PriceForm({ stored, saved }: { stored: Price[]; saved(): void }) {
     <Form
       method="PUT"
       path={SETTINGS_PATH}
-      button={t.save}
+
       prepare={(values) => ({ prices: pricesText(currencies, values) })}
       malformed={t.pricesUnpayable}
       done={saved}
@@ -64,14 +64,10 @@ export function SitePrices() {
   if (!value.ok) return <Problem why={value} />;
   const stored = value.value.settings.prices ?? '';
   const applied = stored || (value.value.fields.find((f) => f.name === 'prices')?.default ?? '');
-  const saved = () => {
-    toast(t.saved);
-    again();
-  };
   const reset = async () => {
     const answer = await ask('PUT', SETTINGS_PATH, { prices: '' });
-    if (answer.ok) saved();
-    else toast(explain(answer));
+    toast(answer.ok ? t.saved : explain(answer));
+    again();
   };
   return (
     <section class="box stack" aria-label={t.monthlyPrices}>
@@ -79,7 +75,7 @@ export function SitePrices() {
       <p class="muted">
         {stored ? t.pricesFromPage : t.pricesFromFile} {t.pricesKept}
       </p>
-      <PriceForm key={applied} stored={pricesOf(applied)} saved={saved} />
+      <PriceForm key={applied} stored={pricesOf(applied)} saved={again} />
       {stored && (
         <button type="button" class="btn" onClick={() => void reset()}>
           {t.useFilePrices}

@@ -24,6 +24,7 @@ export class Edits implements Unsaved {
   readonly showsChange = signal(false);
   private stored: Snapshot = new Map();
   private isTouched = false;
+  private readonly defaults = new WeakMap<Control, string>();
 
   constructor(private readonly form: { current: HTMLFormElement | null }) {}
 
@@ -39,8 +40,18 @@ export class Edits implements Unsaved {
   /** Until the user touches the form, its values are the stored ones, however late they arrive. */
   observe = (): void => {
     if (!this.isTouched) this.stored = this.snapshot();
+    controlsOf(this.form.current).forEach((control) => this.followDefault(control));
     this.showsChange.value = this.isChanged();
   };
+
+  /** A refresh may bring a new text for a field that the user has left alone. */
+  private followDefault(control: Control): void {
+    if (!('defaultValue' in control) || control.type === 'hidden') return;
+    const { name, value, defaultValue } = control;
+    const wasDefault = this.stored.get(name) === `\0${this.defaults.get(control)}`;
+    if (wasDefault && value === defaultValue) this.stored.set(name, `\0${value}`);
+    this.defaults.set(control, defaultValue);
+  }
 
   touch = (): void => {
     this.isTouched = true;
@@ -66,5 +77,6 @@ export class Edits implements Unsaved {
 
   abandon = (): void => {
     this.isTouched = false;
+    this.showsChange.value = false;
   };
 }

@@ -1,15 +1,12 @@
 // Title, category, language, tags and description of a channel.
 import { useId } from 'preact/hooks';
 import { useLoaded } from '../app/hooks';
-import { languageName } from '../app/format';
 import { toast } from '../app/toast';
 import { categories, site, type Channel } from '../net/api';
-import { Field } from '../parts/field';
+import { Field, SelectField, TextField } from '../parts/field';
 import { Form, type Values } from '../parts/form';
+import { LanguageField } from '../parts/language_field';
 import { t } from '../text';
-
-const LANGUAGES = ['ar', 'cs', 'da', 'de', 'el', 'en', 'es', 'fa', 'fi', 'fr', 'he', 'hi', 'hu', 'id', 'is', 'it', 'ja', 'ko', 'nl', 'no', 'pl', 'pt', 'ro', 'ru', 'sv',
-  'th', 'tr', 'uk', 'vi', 'zh'];
 
 /** "Calm, no spoilers" as a list; Arabic, Chinese and Japanese commas count, too. */
 export function tagsOf(text: string): string[] {
@@ -18,15 +15,8 @@ export function tagsOf(text: string): string[] {
 
 /** The present category may have left the site's list. */
 function ListedCategory({ listed, present }: { listed: string[]; present: string }) {
-  const id = useId();
-  return (
-    <div class="field">
-      <label for={id}>{t.category}</label>
-      <select id={id} name="category">
-        {[...new Set(['', ...listed, present])].map((c) => <option key={c} value={c} selected={c === present}>{c || t.noLanguage}</option>)}
-      </select>
-    </div>
-  );
+  const options = [...new Set(['', ...listed, present])].map((c) => [c, c || t.noLanguage] as const);
+  return <SelectField label={t.category} name="category" options={options} defaultValue={present} />;
 }
 
 export function About({ channel }: { channel: Channel }) {
@@ -35,7 +25,6 @@ export function About({ channel }: { channel: Channel }) {
   const policy = useLoaded(site, 'site').value;
   const listed = policy?.categories ?? [];
   const known = [...new Set([...listed, ...live.map((c) => c.name)])];
-  const languages = LANGUAGES.includes(channel.language) || channel.language === '' ? LANGUAGES : [channel.language, ...LANGUAGES];
   const prepare = (v: Values) => ({ title: '', category: '', language: '', description: '', ...v, tags: tagsOf(String(v.tags ?? '')) });
   return (
     <div class="box stack">
@@ -45,16 +34,11 @@ export function About({ channel }: { channel: Channel }) {
         <div class="cols narrow">
           {policy?.categories_fixed ? <ListedCategory listed={listed} present={channel.category} />
             : <Field label={t.category} name="category" dir="auto" list={id} maxLength={64} defaultValue={channel.category} />}
-          <label class="field">{t.language}
-            <select name="language" defaultValue={channel.language}>
-              <option value="">{t.noLanguage}</option>
-              {languages.map((l) => <option key={l} value={l} selected={l === channel.language}>{languageName(l)}</option>)}
-            </select>
-          </label>
+          <LanguageField label={t.language} name="language" none={t.noLanguage} defaultValue={channel.language} />
         </div>
         <datalist id={id}>{known.map((c) => <option key={c} value={c} />)}</datalist>
         <Field label={t.tags} hint={t.tagsHint} name="tags" dir="auto" defaultValue={channel.tags.join(', ')} />
-        <label class="field">{t.description}<textarea name="description" rows={3} maxLength={1000} dir="auto" defaultValue={channel.description} /></label>
+        <TextField label={t.description} name="description" rows={3} maxLength={1000} defaultValue={channel.description} />
       </Form>
     </div>
   );

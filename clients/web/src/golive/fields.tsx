@@ -1,9 +1,10 @@
 // A form for the channel's settings that have none of their own. The node names the fields.
 import { useId } from 'preact/hooks';
 import { useLoaded } from '../app/hooks';
-import { toast } from '../app/toast';
 import { ask, type ChannelForm, type SettingField } from '../net/api';
+import { SwitchField } from '../parts/field';
 import { Form } from '../parts/form';
+import { Problem } from '../parts/problem';
 import { t } from '../text';
 
 function Input({ field, value }: { field: SettingField; value: string | boolean | undefined }) {
@@ -12,10 +13,10 @@ function Input({ field, value }: { field: SettingField; value: string | boolean 
   const { label, hint } = t.channelSettings[name] ?? { label: name, hint: '' };
   if (type === 'flag') {
     return (
-      <label class="switch">
-        <input type="checkbox" role="switch" name={name} defaultChecked={value === true} />
-        <span>{label}</span>
-      </label>
+      <>
+        <SwitchField name={name} label={label} defaultChecked={value === true} />
+        <p class="muted small">{hint}</p>
+      </>
     );
   }
   const input = {
@@ -53,35 +54,39 @@ function complete(fields: SettingField[], values: Record<string, unknown>) {
   );
 }
 
-export function SettingFields({ channel, name }: { channel: string; name: string }) {
+/** These have their own pages. */
+const PAGES: Record<string, string> = { chat_rules: 'chat', embed_sites: 'embedding' };
+
+function SettingFields({ channel, page }: { channel: string; page?: string }) {
   const path = `/api/channels/${channel}/settings` as const;
   const answer = useLoaded(() => ask<ChannelForm>('GET', path), path).value;
-  if (!answer?.ok || answer.value.fields.length === 0) return null;
-  const { settings } = answer.value;
-  const fields = answer.value.fields.filter((field) => field.name === name);
+  if (!answer) return <p class="muted">{t.loading}</p>;
+  if (!answer.ok) return <Problem why={answer} />;
+  const fields = answer.value.fields.filter(({ name }) => PAGES[name] === page);
+  if (fields.length === 0) return null;
   return (
-    <div class="box stack">
-      <h2>{t.channel}</h2>
-      <Form
-        method="PUT"
-        path={path}
-        button={t.save}
-        isPatch
-        prepare={(values) => complete(fields, values)}
-        done={() => toast(t.saved)}
-      >
-        {fields.map((field) => (
-          <Input key={field.name} field={field} value={settings[field.name]} />
-        ))}
-      </Form>
-    </div>
+    <Form
+      class="box stack"
+      method="PUT"
+      path={path}
+      isPatch
+      prepare={(values) => complete(fields, values)}
+    >
+      {fields.map((field) => (
+        <Input key={field.name} field={field} value={answer.value.settings[field.name]} />
+      ))}
+    </Form>
   );
 }
 
 export function ChatSettings({ channel }: { channel: string }) {
-  return <SettingFields channel={channel} name="chat_rules" />;
+  return <SettingFields channel={channel} page="chat" />;
 }
 
 export function EmbedSettings({ channel }: { channel: string }) {
-  return <SettingFields channel={channel} name="embed_sites" />;
+  return <SettingFields channel={channel} page="embedding" />;
+}
+
+export function OtherSettings({ channel }: { channel: string }) {
+  return <SettingFields channel={channel} />;
 }

@@ -22,7 +22,7 @@ export function GoalForm({ channel }: { channel: string }) {
     toast(answer.ok ? t.saved : explain(answer));
     again();
   };
-  const prepare = ({ title, amount, currency }: Values) => {
+  const prepare = ({ title, minor: amount, currency }: Values) => {
     const { digits } = prices.find((p) => p.currency === currency)!;
     return { title, currency, minor: Math.min(amountOf(String(amount), digits) || 0, AMOUNT_MAX) };
   };
@@ -35,7 +35,7 @@ export function GoalForm({ channel }: { channel: string }) {
       ) : (
         <Form method="PUT" path={`/api/channels/${channel}/goal`} button={t.save} prepare={prepare} done={again}>
           <Field label={t.title} name="title" required maxLength={TITLE_MAX} dir="auto" autocomplete="off" />
-          <Field label={t.amount} name="amount" required autocomplete="off" />
+          <Field label={t.amount} name="minor" required autocomplete="off" />
           <label class="field">{t.currency}<select name="currency">{prices.map((p) => <option key={p.currency} value={p.currency}>{p.currency.toUpperCase()}</option>)}</select></label>
         </Form>
       )}

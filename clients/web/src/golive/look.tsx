@@ -2,16 +2,14 @@
 import { useId, useState } from 'preact/hooks';
 import { useLoaded } from '../app/hooks';
 import { me } from '../app/session';
-import { toast } from '../app/toast';
-import { ask, type Artwork, type Channel, type ChannelArtwork, type Result } from '../net/api';
+import { ask, type Artwork, type Channel } from '../net/api';
 import { onCurrent } from '../net/nodes';
 import { CardsLoading } from '../parts/cards';
 import { Field } from '../parts/field';
 import { Form } from '../parts/form';
+import { PictureForm } from '../parts/picture_form';
 import { Problem } from '../parts/problem';
 import { t } from '../text';
-
-type Answer = Result<ChannelArtwork>;
 
 interface PictureProps {
   channel: Channel;
@@ -23,50 +21,23 @@ interface PictureProps {
 function PictureBox({ channel, kind, title, hint }: PictureProps) {
   const id = useId();
   const [url, show] = useState(channel.artwork?.[kind]);
-  const [answer, answered] = useState<Answer>();
-  const change = async (method: 'PUT' | 'DELETE', file?: File) => {
-    const result: Answer = await ask(method, `/api/channels/${channel.name}/artwork/${kind}`, file);
-    answered(result);
-    if (!result.ok) return;
-    show(result.value.artwork[kind]);
-    toast(t.saved);
-  };
-  const upload = (input: HTMLInputElement) => {
-    const [file] = input.files ?? [];
-    if (file) void change('PUT', file).then(() => (input.value = ''));
-  };
   return (
     <section class="box stack" aria-labelledby={id}>
       <h2 id={id}>{title}</h2>
-      {url && <img class={`artwork ${kind}`} src={onCurrent(url)} alt={title} />}
-      <p class="muted">{hint}</p>
-      {answer && !answer.ok && <Problem why={answer} />}
-      <div class="row wrap">
-        <label class="btn">
-          {t.choosePicture}
-          <input
-            class="sr"
-            type="file"
-            accept="image/jpeg,image/png,image/webp,image/gif"
-            onChange={(e) => upload(e.currentTarget)}
-          />
-        </label>
-        {url && (
-          <button type="button" class="btn" onClick={() => void change('DELETE')}>
-            {t.remove}
-          </button>
-        )}
-      </div>
+      <PictureForm
+        stored={url && <img class={`artwork ${kind}`} src={onCurrent(url)} alt={title} />}
+        class={`artwork ${kind}`}
+        hint={hint}
+        send={(method, file) => ask(method, `/api/channels/${channel.name}/artwork/${kind}`, file)}
+        done={(answer) => show(answer.artwork[kind])}
+      />
     </section>
   );
 }
 
 function AddressBox({ channel }: { channel: Channel }) {
   const [address, moved] = useState(channel.address ?? channel.name);
-  const done = (answer: { address: string }) => {
-    moved(answer.address);
-    toast(t.saved);
-  };
+  const done = (answer: { address: string }) => moved(answer.address);
   return (
     <section class="box stack">
       <h2>{t.channelAddress}</h2>
@@ -75,7 +46,7 @@ function AddressBox({ channel }: { channel: Channel }) {
           {location.host}/{address}
         </a>
       </p>
-      <Form method="PUT" path={`/api/channels/${channel.name}/address`} button={t.save} done={done}>
+      <Form method="PUT" path={`/api/channels/${channel.name}/address`} done={done}>
         <Field
           label={t.newChannelAddress}
           hint={t.channelAddressHint}

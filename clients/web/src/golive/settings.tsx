@@ -1,80 +1,111 @@
 // The channel's qualities and languages, and what happens when its encoder fails.
-import { useId, useState } from 'preact/hooks';
-import { toast } from '../app/toast';
-import { ask, type StreamSettings } from '../net/api';
+import { useState } from 'preact/hooks';
+import type { StreamSettings } from '../net/api';
 import { CardsLoading } from '../parts/cards';
-import { CopyField, Field, Switch } from '../parts/field';
-import { Form } from '../parts/form';
-import { explain, Problem } from '../parts/problem';
+import { CopyField, Labelled, SwitchField } from '../parts/field';
+import { Form, type Values } from '../parts/form';
+import { Icon } from '../parts/icon';
+import { LanguageField } from '../parts/language_field';
+import { Problem } from '../parts/problem';
 import { t } from '../text';
-import { SettingFields } from './fields';
+import { OtherSettings } from './fields';
 import { useSettings } from './use_settings';
+
+const TRACKS_MAX = 8;
+const UNKNOWN_LANGUAGE = 'und';
+
+interface Props {
+  channel: string;
+  stored: StreamSettings;
+}
 
 const namesOf = (ladder: string) => ladder.split(' ').filter((name) => name && name !== 'none');
 
-function Encode({ channel, stored }: { channel: string; stored: StreamSettings['encode'] }) {
-  const id = useId();
-  const [now, set] = useState(stored.channel);
-  const save = async (encode: string) => {
-    set(encode);
-    const answer = await ask('PUT', `/api/channels/${channel}/settings`, { encode });
-    if (!answer.ok) set(now);
-    toast(answer.ok ? t.saved : explain(answer));
-  };
+function Encode({ channel, stored: { encode } }: Props) {
   const names = { always: t.encodeAlways, on_demand: t.encodeOnDemand };
+  const option = (value: string) => ({ value, selected: value === encode.channel });
   return (
-    <div class="field">
-      <label for={id}>{t.encodeWhen}</label>
-      <select id={id} aria-describedby={`${id}-hint`} value={now}
-        onChange={(e) => void save(e.currentTarget.value)}>
-        <option value="">{t.encodeDefault(names[stored.cluster])}</option>
-        <option value="always" disabled={!stored.may_choose_always}>{names.always}</option>
-        <option value="on_demand">{names.on_demand}</option>
-      </select>
-      <span class="muted small" id={`${id}-hint`}>{t.encodeHint}</span>
+    <Form method="PUT" path={`/api/channels/${channel}/settings`} fixed={{ encode: '' }}>
+      <Labelled label={t.encodeWhen} hint={t.encodeHint}>
+        {(link) => (
+          <select name="encode" {...link}>
+            <option {...option('')}>{t.encodeDefault(names[encode.cluster])}</option>
+            <option {...option('always')} disabled={!encode.may_choose_always}>{names.always}</option>
+            <option {...option('on_demand')}>{names.on_demand}</option>
+          </select>
+        )}
+      </Labelled>
+    </Form>
+  );
+}
+
+function Qualities({ channel, stored }: Props) {
+  const [ladder, setLadder] = useState(stored.ladder);
+  const offered = namesOf(stored.cluster_ladder);
+  const chosen = namesOf(ladder || stored.cluster_ladder);
+  const isFixed = chosen.some((name) => !offered.includes(name));
+  // Nodes before 0.4 send no `encode`.
+  const hasChoice = stored.encode && chosen.length > 0;
+  const prepare = (values: Values) => {
+    const next = offered.filter((name) => name in values);
+    return { ladder: next.length === offered.length ? '' : next.join(' ') || 'none' };
+  };
+  const offer = offered.length > 0 ? t.qualitiesText : t.qualitiesNone;
+  return (
+    <div class="box stack">
+      <h2>{t.qualities}</h2>
+      <Form method="PUT" path={`/api/channels/${channel}/ladder`} prepare={prepare}
+        done={(answer: { ladder: string }) => setLadder(answer.ladder)}>
+        <p class="muted">{isFixed ? t.qualitiesFixed : offer}</p>
+        {(isFixed ? chosen : offered).map((name) => (
+          <SwitchField key={name} name={name} label={name === 'audio' ? t.qualitySound : name}
+            defaultChecked={chosen.includes(name)} disabled={isFixed} />
+        ))}
+      </Form>
+      {hasChoice && <Encode channel={channel} stored={stored} />}
     </div>
   );
 }
 
-function Switches({ channel, stored }: { channel: string; stored: StreamSettings }) {
-  const [now, set] = useState(stored);
-  const save = async (name: 'ladder' | 'placeholder', value: string | boolean) => {
-    set((old) => ({ ...old, [name]: value }));
-    const answer = await ask('PUT', `/api/channels/${channel}/${name}`, { [name]: value });
-    if (!answer.ok) set((old) => ({ ...old, [name]: now[name] }));
-    toast(answer.ok ? t.saved : explain(answer));
-  };
-  const offered = namesOf(now.cluster_ladder);
-  const chosen = namesOf(now.ladder || now.cluster_ladder);
-  const isFixed = chosen.some((name) => !offered.includes(name));
-  // Nodes before 0.4 send no `encode`.
-  const hasChoice = stored.encode && chosen.length > 0;
-  const choose = (name: string, isOn: boolean) => {
-    const next = offered.filter((n) => (n === name ? isOn : chosen.includes(n)));
-    void save('ladder', next.length === offered.length ? '' : next.join(' ') || 'none');
+function Outage({ channel, stored }: Props) {
+  return (
+    <div class="box stack">
+      <h2>{t.ifEncoderFails}</h2>
+      <Form method="PUT" path={`/api/channels/${channel}/placeholder`}
+        prepare={(values) => ({ placeholder: 'placeholder' in values })}>
+        <SwitchField name="placeholder" defaultChecked={stored.placeholder}
+          label={t.showPlaceholder(Math.round(stored.grace_ms / 1000))} />
+      </Form>
+      <CopyField label={t.backupServer} value={stored.backup_server} />
+      <p class="muted small">{t.backupText}</p>
+    </div>
+  );
+}
+
+function Tracks({ channel, stored }: Props) {
+  const [tracks, setTracks] = useState(stored.languages.split(' '));
+  const prepare = (values: Values) => {
+    const codes = tracks.map((_, i) => values[`track${i}`] ?? UNKNOWN_LANGUAGE);
+    while (codes[codes.length - 1] === UNKNOWN_LANGUAGE) codes.pop();
+    return { languages: codes.join(' ') };
   };
   return (
-    <div class="stack wide-gap">
-      <div class="box stack">
-        <h2>{t.qualities}</h2>
-        <p class="muted">{isFixed ? t.qualitiesFixed : offered.length > 0 ? t.qualitiesText : t.qualitiesNone}</p>
-        {(isFixed ? chosen : offered).map((name) => (
-          <Switch key={name} isOn={chosen.includes(name)} disabled={isFixed} change={(isOn) => choose(name, isOn)}>{name === 'audio' ? t.qualitySound : name}</Switch>
+    <div class="box stack">
+      <h2>{t.soundTracks}</h2>
+      <p class="muted">{t.trackLanguagesText}</p>
+      <Form method="PUT" path={`/api/channels/${channel}/languages`} prepare={prepare}>
+        {tracks.map((code, i) => (
+          <LanguageField key={i} name={`track${i}`} label={t.trackNumber(i + 1)} none={t.noLanguage}
+            defaultValue={code === UNKNOWN_LANGUAGE ? '' : code} />
         ))}
-        {hasChoice && <Encode channel={channel} stored={stored.encode} />}
-      </div>
-      <div class="box stack">
-        <h2>{t.ifEncoderFails}</h2>
-        <Switch isOn={now.placeholder} change={(isOn) => void save('placeholder', isOn)}>{t.showPlaceholder(Math.round(now.grace_ms / 1000))}</Switch>
-        <CopyField label={t.backupServer} value={now.backup_server} />
-        <p class="muted small">{t.backupText}</p>
-      </div>
-      <div class="box stack">
-        <h2>{t.soundTracks}</h2>
-        <Form method="PUT" path={`/api/channels/${channel}/languages`} fixed={{ languages: '' }} button={t.save} done={() => toast(t.saved)}>
-          <Field name="languages" label={t.trackLanguages} hint={t.trackLanguagesHint} defaultValue={stored.languages} />
-        </Form>
-      </div>
+        {tracks.length < TRACKS_MAX && (
+          <p>
+            <button type="button" class="btn" onClick={() => setTracks([...tracks, ''])}>
+              <Icon name="plus" />{t.addTrack}
+            </button>
+          </p>
+        )}
+      </Form>
     </div>
   );
 }
@@ -82,12 +113,17 @@ function Switches({ channel, stored }: { channel: string; stored: StreamSettings
 export function Settings({ channel }: { channel: string }) {
   const answer = useSettings(channel);
   if (!answer) return <CardsLoading n={2} />;
-  const fields = <SettingFields channel={channel} name="no_recording" />;
-  if (!answer.ok) return <div class="stack wide-gap">{answer.status !== 403 && <Problem why={answer} />}{fields}</div>;
+  if (!answer.ok) return <Problem why={answer} />;
   return (
-    <div class="side">
-      <div class="stack wide-gap">{fields}</div>
-      <Switches channel={channel} stored={answer.value} />
+    <div class="cols">
+      <div class="stack wide-gap">
+        <Qualities channel={channel} stored={answer.value} />
+        <Tracks channel={channel} stored={answer.value} />
+      </div>
+      <div class="stack wide-gap">
+        <Outage channel={channel} stored={answer.value} />
+        <OtherSettings channel={channel} />
+      </div>
     </div>
   );
 }

@@ -84,7 +84,8 @@ export function Source({ channel, hasForm = false }: { channel: string; hasForm?
   const everyMs = isSet ? REFRESH_MS : 0;
   const { value, again } = useLoaded(load, `${channel} ${everyMs}`, everyMs, undefined, true);
   const canSet = hasForm && value?.enabled;
-  if (!value || (!value.source && !canSet)) return null;
+  if (!value) return null;
+  if (!value.source && !canSet) return hasForm ? <p class="note">{t.pullIsOff}</p> : null;
   const hint = (
     <>
       <bdi>rtsp://user:password@host:554/path</bdi>

@@ -154,9 +154,8 @@ export function Form<P extends string, M extends Change = 'POST'>(props: Props<M
     const members = Object.entries({ ...fixed, ...(prepare?.(values) ?? values) });
     const body = Object.fromEntries(members.filter(([name]) => !isPatch || edited.includes(name)));
     const reviewed: Reviewed = review ? await review(body) : { ok: true, value: {} };
-    if (!reviewed?.ok) return reviewed;
-    const answer = await askUnchecked<AnswerOf<M, P>>(method, path, { ...body, ...reviewed.value });
-    if (answer.ok) return answer;
+    const answer = !reviewed?.ok ? reviewed : await askUnchecked<AnswerOf<M, P>>(method, path, { ...body, ...reviewed.value });
+    if (!answer || answer.ok) return answer;
     if (malformed && answer.code === 'malformed') return { ...answer, code: '', message: malformed };
     return { ...answer, code: codeOf(answer.code, path, values) };
   };

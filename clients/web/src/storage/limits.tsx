@@ -1,6 +1,5 @@
 // What a channel stores, and the form for what it keeps.
 import { me } from '../app/session';
-import { toast } from '../app/toast';
 import type { StorageUse } from '../net/api';
 import { Field } from '../parts/field';
 import { Form, type Values } from '../parts/form';
@@ -16,7 +15,10 @@ function whole(text: string | undefined, times: number): number {
   return Math.ceil((amountOf(text, 2) * times) / 100) || -1;
 }
 
-const limitsOf = (v: Values) => ({ retain_days: whole(v.days, 1), retain_mib: whole(v.gib, 1024) });
+const limitsOf = (v: Values) => ({
+  retain_days: whole(v.retain_days, 1),
+  retain_mib: whole(v.retain_mib, 1024),
+});
 
 export function Storage({ channel, limits: l }: { channel: string; limits: StorageUse }) {
   return (
@@ -31,23 +33,24 @@ export function Storage({ channel, limits: l }: { channel: string; limits: Stora
       <Form
         method="PUT"
         path={`/api/channels/${channel}/storage`}
-        button={t.save}
+
         malformed={t.badLimit}
         prepare={(v) => ({ ...limitsOf(v), clips: 'clips' in v })}
         review={({ retain_days, retain_mib }) =>
           reviewLimits(`/api/channels/${channel}`, { retain_days, retain_mib })
         }
-        done={() => toast(t.saved)}
       >
         <Field
           label={t.keepDays}
-          name="days"
+          name="retain_days"
+          placeholder={t.withoutLimit}
           defaultValue={String(l.retain_days || '')}
           inputMode="numeric"
         />
         <Field
           label={t.keepGib}
-          name="gib"
+          name="retain_mib"
+          placeholder={t.withoutLimit}
           defaultValue={String(Math.ceil((l.retain_mib - 0.99) / 10.24) / 100 || '')}
           hint={t.keepHint}
         />
