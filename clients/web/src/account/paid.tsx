@@ -1,10 +1,9 @@
 // The tips and gifts that the user has paid.
 import { day, money } from '../app/format';
-import { useLoaded } from '../app/hooks';
-import { ask, type OwnPayment, type OwnPaymentList } from '../net/api';
-import { CardsLoading } from '../parts/cards';
+import type { OwnPayment } from '../net/api';
 import { Icon } from '../parts/icon';
-import { Problem } from '../parts/problem';
+import { Rows } from '../parts/list';
+import { useList } from '../parts/use_list';
 import { t } from '../text';
 
 function Item({ payment: p }: { payment: OwnPayment }) {
@@ -26,21 +25,14 @@ function Item({ payment: p }: { payment: OwnPayment }) {
 }
 
 export function Paid() {
-  const load = () => ask<OwnPaymentList>('GET', '/api/me/payments?partial=1');
-  const { value } = useLoaded(load, 'paid');
-  if (!value) return <CardsLoading n={1} />;
-  if (!value.ok) return <Problem why={value} />;
-  const { payments, incomplete } = value.value;
+  const list = useList<OwnPayment>('/api/me/payments?partial=1', 'payments');
   return (
     <div class="box stack">
       <h2>{t.tipsAndGifts}</h2>
-      {incomplete && <p class="muted">{t.paidIncomplete}</p>}
-      {!incomplete && payments.length === 0 && <p class="muted">{t.nothingYet}</p>}
-      <ul class="list">
-        {payments.map((p, i) => (
-          <Item key={i} payment={p} />
-        ))}
-      </ul>
+
+      <Rows list={list} empty={t.nothingYet}>
+        {(p, i) => <Item key={i} payment={p} />}
+      </Rows>
     </div>
   );
 }

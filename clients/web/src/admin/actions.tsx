@@ -1,24 +1,18 @@
 // What the staff and the operators did, with their reasons.
 import { ago } from '../app/format';
-import { useLoaded } from '../app/hooks';
-import { ask, type StaffActionList } from '../net/api';
-import { Problem } from '../parts/problem';
+import type { StaffActionList } from '../net/api';
+import { Rows } from '../parts/list';
+import { useList } from '../parts/use_list';
 import { t } from '../text';
 import { useActions } from './act';
-import { Pages, usePages } from './pages';
 
 export function ActionLog() {
-  const pages = usePages();
-  const path = `/api/admin/actions?${pages.query}`;
-  const { value, again } = useLoaded(() => ask<StaffActionList>('GET', path), path);
-  const { button, dialog } = useActions(again);
-  if (!value) return <p class="muted">{t.loading}</p>;
-  if (!value.ok) return <Problem why={value} />;
+  const list = useList<StaffActionList['actions'][number]>('/api/admin/actions', 'actions');
+  const { button, dialog } = useActions(list.again);
   return (
     <div class="box">
-      {value.value.actions.length === 0 && <p class="muted">{t.noActions}</p>}
-      <ul class="list">
-        {value.value.actions.map((a, i) => (
+      <Rows list={list} empty={t.noActions}>
+        {(a, i) => (
           <li key={i} class="wrap">
             <div class="grow">
               <p>
@@ -38,9 +32,8 @@ export function ActionLog() {
             {a.action === 'suspend_user' && button('restore_user', a.user, '', 'btn')}
             {a.action === 'suspend_channel' && button('restore_channel', a.channel, '', 'btn')}
           </li>
-        ))}
-      </ul>
-      <Pages pages={pages} next={value.value.next} />
+        )}
+      </Rows>
       {dialog}
     </div>
   );

@@ -1,46 +1,37 @@
 // All channels, with what the staff can do to them.
-import { useState } from 'preact/hooks';
-import { useLoaded } from '../app/hooks';
 import { me } from '../app/session';
+import { useKept } from '../app/visit';
 import { keptUntil, Trash } from '../golive/trash';
-import { ask, type AdminChannel, type AdminChannelList, type ChannelTrash } from '../net/api';
+import type { AdminChannel, ChannelTrash } from '../net/api';
 import { Menu } from '../parts/menu';
-import { Problem } from '../parts/problem';
+import { Rows } from '../parts/list';
+import { useList } from '../parts/use_list';
 import { t } from '../text';
 import { useActions } from './act';
 import { FindChannel } from './find_channel';
 import { NewChannel } from './new_channel';
-import { Pages, usePages } from './pages';
 
 const isInUse = (c: AdminChannel) => c.state === 'active' || c.state === 'suspended';
 
-/** The list is not sorted by name, so a name is looked up by itself. */
-function useChannels(name: string, query: string) {
-  const path = name
-    ? `/api/admin/channels?${new URLSearchParams({ name })}`
-    : `/api/admin/channels?${query}`;
-  return useLoaded(() => ask<AdminChannelList>('GET', path), path);
-}
-
 export function Channels() {
-  const [name, find] = useState('');
-  const pages = usePages();
-  const { value, again } = useChannels(name, pages.query);
-  const trash = useLoaded(() => ask<ChannelTrash>('GET', '/api/admin/trash/channels'), 'trash');
-  const trashed = trash.value?.ok ? trash.value.value.channels.filter((c) => !c.erasing) : [];
+  const [name, find] = useKept('channel', '');
+  // The list is not sorted by name, so a name is looked up by itself.
+  const query = name && `?${new URLSearchParams({ name })}`;
+  const list = useList<AdminChannel>(`/api/admin/channels${query}`, 'channels');
+  const trash = useList<ChannelTrash['channels'][number]>('/api/admin/trash/channels', 'channels');
+  const trashed = trash.items?.filter((c) => !c.erasing) ?? [];
   const { button, dialog } = useActions(() => {
-    again();
+    list.again();
     trash.again();
   });
   const isOperator = me.value?.role === 'operator';
-  if (value && !value.ok) return <Problem why={value} />;
   return (
     <div class="stack wide-gap">
-      {trashed.length > 0 && (
+      {(trashed.length > 0 || trash.hasMore) && (
         <section class="box" aria-label={t.deletedChannels}>
           <h2>{t.deletedChannels}</h2>
-          <ul class="list">
-            {trashed.map((c) => (
+          <Rows list={{ ...trash, items: trashed }} empty={null}>
+            {(c) => (
               <li key={c.channel} class="wrap">
                 <div class="grow">
                   <strong>
@@ -51,18 +42,18 @@ export function Channels() {
                 {isOperator && button('undelete_channel', c.channel, '', 'btn')}
                 {isOperator && button('erase_channel', c.channel, '', 'btn danger')}
               </li>
-            ))}
-          </ul>
+            )}
+          </Rows>
         </section>
       )}
       <div class="box">
         <div class="head">
           <h2>{t.allChannels}</h2>
-          <FindChannel find={find} />
-          {isOperator && <NewChannel done={again} />}
+          <FindChannel name={name} find={find} />
+          {isOperator && <NewChannel done={list.again} />}
         </div>
-        <ul class="list">
-          {value?.value.channels.map((c) => (
+        <Rows list={list} empty={t.nothingFound}>
+          {(c) => (
             <li key={c.name}>
               <div class="grow">
                 <a href={`/${c.name}`}>
@@ -90,10 +81,8 @@ export function Channels() {
                 {isOperator && c.state === 'deleted' && button('erase_channel', c.name)}
               </Menu>
             </li>
-          ))}
-        </ul>
-        {value?.value.channels.length === 0 && <p class="muted">{t.nothingFound}</p>}
-        {!name && <Pages pages={pages} next={value?.value.next} />}
+          )}
+        </Rows>
         {dialog}
       </div>
       <Trash />

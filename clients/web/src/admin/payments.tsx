@@ -1,17 +1,16 @@
-// The newest payments of all channels, and their refunds.
+// The payments of all channels, and their refunds.
 import { useState } from 'preact/hooks';
 import { day, money } from '../app/format';
-import { useLoaded } from '../app/hooks';
 import { toast } from '../app/toast';
-import { ask, type ListedPurchase, type PurchaseList } from '../net/api';
+import { useKept } from '../app/visit';
+import type { ListedPurchase } from '../net/api';
 import { Dialog } from '../parts/dialog';
 import { Field } from '../parts/field';
 import { Form } from '../parts/form';
-import { Problem } from '../parts/problem';
+import { Rows } from '../parts/list';
+import { useList } from '../parts/use_list';
 import { t } from '../text';
 import { FindChannel } from './find_channel';
-
-const LISTED_MAX = 100; // as at the node
 
 function purposeOf(p: ListedPurchase): string[] {
   if (p.kind === 'tip') return [t.tip];
@@ -69,13 +68,11 @@ function RefundDialog({ payment: p, close, changed }: RefundProps) {
 }
 
 export function AllPayments() {
-  const [user, findUser] = useState('');
-  const [channel, findChannel] = useState('');
+  const [user, findUser] = useKept('payer', '');
+  const [channel, findChannel] = useKept('channel', '');
   const [chosen, choose] = useState<ListedPurchase>();
   const path = `/api/admin/payments?${new URLSearchParams({ user, channel, partial: '1' })}`;
-  const load = () => ask<PurchaseList>('GET', path);
-  const { value, again } = useLoaded(load, path, 0, undefined, true);
-  const found = value?.ok ? value.value : undefined;
+  const list = useList<ListedPurchase>(path, 'payments');
   return (
     <section class="box stack" aria-label={t.allPayments}>
       <h2>{t.allPayments}</h2>
@@ -83,19 +80,17 @@ export function AllPayments() {
         <input
           type="search"
           class="find"
+          defaultValue={user}
           aria-label={t.findPayer}
           placeholder={t.findPayer}
           autocapitalize="none"
           onInput={(e) => findUser(e.currentTarget.value.trim().toLowerCase())}
         />
-        <FindChannel find={findChannel} />
+        <FindChannel name={channel} find={findChannel} />
       </div>
-      {!value && <p class="muted">{t.loading}</p>}
-      {value && !value.ok && <Problem why={value} />}
-      {found?.incomplete && <p class="muted">{t.paidIncomplete}</p>}
-      {found?.payments.length === 0 && <p class="muted">{t.noPayments}</p>}
-      <ul class="list">
-        {found?.payments.map((p) => (
+
+      <Rows list={list} empty={t.noPayments}>
+        {(p) => (
           <li key={`${p.channel}/${p.key}`} class="wrap">
             <Summary payment={p} />
             {p.refunded_minor < p.minor && (
@@ -104,10 +99,11 @@ export function AllPayments() {
               </button>
             )}
           </li>
-        ))}
-      </ul>
-      {found?.payments.length === LISTED_MAX && <p class="muted">{t.newestPayments(LISTED_MAX)}</p>}
-      {chosen && <RefundDialog payment={chosen} close={() => choose(undefined)} changed={again} />}
+        )}
+      </Rows>
+      {chosen && (
+        <RefundDialog payment={chosen} close={() => choose(undefined)} changed={list.again} />
+      )}
     </section>
   );
 }

@@ -6,7 +6,9 @@ import { Dialog } from '../parts/dialog';
 import { Field } from '../parts/field';
 import { Form } from '../parts/form';
 import { digitsOf } from '../parts/prices';
+import { Rows } from '../parts/list';
 import { Problem } from '../parts/problem';
+import { useSlices } from '../parts/use_list';
 import { money } from '../app/format';
 import { t } from '../text';
 import { PayeeDetails } from './payee';
@@ -32,6 +34,7 @@ async function owed(): Promise<Owed[]> {
 
 export function Payouts() {
   const { value, failed, again } = useLoaded(owed, 'owed');
+  const list = useSlices('owed', value);
   const [paying, pay] = useState<Owed>();
   const [shown, show] = useState<Owed>();
   const cost = (x: Owed) => money(x.minor, { currency: x.currency, digits: digitsOf(x.currency) });
@@ -39,16 +42,15 @@ export function Payouts() {
   return (
     <div class="box">
       <h2>{t.owedToChannels}</h2>
-      {value?.length === 0 && <p class="muted">{t.nothingOwed}</p>}
-      <ul class="list">
-        {value?.map((x) => (
+      <Rows list={list} empty={t.nothingOwed}>
+        {(x) => (
           <li key={payee(x) + x.currency} class="wrap">
             <div class="grow"><strong>{payee(x)}</strong><p class="num">{cost(x)}</p></div>
             <button type="button" class="btn" onClick={() => show(x)}>{t.payoutDetails}</button>
             <button type="button" class="btn" onClick={() => pay(x)}>{t.wasPaid}</button>
           </li>
-        ))}
-      </ul>
+        )}
+      </Rows>
       {shown && (
         <Dialog title={`${payee(shown)}: ${cost(shown)}`} close={() => show(undefined)}>
           <PayeeDetails channel={shown.channel} former={shown.former} />

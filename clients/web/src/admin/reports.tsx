@@ -8,11 +8,12 @@ import { Icon } from '../parts/icon';
 import { Menu } from '../parts/menu';
 import { openReports } from '../parts/open_reports';
 import { explain, Problem } from '../parts/problem';
+import { Rows } from '../parts/list';
+import { useSlices } from '../parts/use_list';
 import { t } from '../text';
 import { useActions } from './act';
 
 const REFRESH_MS = 15_000;
-const SHOWN = 50; // the others follow when these are handled
 
 type Button = ReturnType<typeof useActions>['button'];
 
@@ -50,13 +51,12 @@ export function Reports() {
     if (!answer.ok) toast(explain(answer));
     again();
   };
-  if (!value) return <p class="muted">{t.loading}</p>;
-  if (!value.ok) return <Problem why={value} />;
-  if (value.value.reports.length === 0) return <div class="box"><p class="muted">{t.noReports}</p></div>;
+  const list = useSlices('reports', value?.ok ? value.value.reports : undefined);
+  if (value && !value.ok) return <Problem why={value} />;
   return (
     <div class="box">
-      <ul class="list">
-        {value.value.reports.slice(0, SHOWN).map((r) => (
+      <Rows list={list} empty={t.noReports}>
+        {(r) => (
           <li key={r.id}>
             <div class="grow stack">
               <div>
@@ -78,8 +78,8 @@ export function Reports() {
               </div>
             </div>
           </li>
-        ))}
-      </ul>
+        )}
+      </Rows>
       {dialog}
     </div>
   );

@@ -1,9 +1,10 @@
 // The subscriptions of all channels, also ended ones.
-import { useState } from 'preact/hooks';
 import { day } from '../app/format';
+import { useKept } from '../app/visit';
 import type { AdminSubscription } from '../net/api';
 import { siteTime } from '../net/clock';
-import { PagedList } from '../parts/paged';
+import { Rows } from '../parts/list';
+import { useList } from '../parts/use_list';
 import { t } from '../text';
 import { FindChannel } from './find_channel';
 
@@ -24,15 +25,18 @@ function Item({ sub: s }: { sub: AdminSubscription }) {
 }
 
 export function AllSubscriptions() {
-  const [channel, find] = useState('');
-  const filter = channel ? `${new URLSearchParams({ channel })}&` : '';
+  const [channel, find] = useKept('channel', '');
+  const query = new URLSearchParams({ partial: '1', ...(channel && { channel }) });
+  const list = useList<AdminSubscription>(`/api/admin/subs?${query}`, 'subs');
   return (
-    <PagedList<AdminSubscription>
-      title={t.subscriptions}
-      path={`/api/admin/subs?partial=1&${filter}`}
-      member="subs"
-      item={(s) => <Item key={`${s.channel}/${s.user}`} sub={s} />}
-      tools={<FindChannel find={find} />}
-    />
+    <section class="box stack" aria-label={t.subscriptions}>
+      <div class="head">
+        <h2>{t.subscriptions}</h2>
+        <FindChannel name={channel} find={find} />
+      </div>
+      <Rows list={list} empty={t.nobodyYet}>
+        {(s) => <Item key={`${s.channel}/${s.user}`} sub={s} />}
+      </Rows>
+    </section>
   );
 }

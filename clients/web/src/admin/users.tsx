@@ -3,19 +3,21 @@ import { useState } from 'preact/hooks';
 import { useLoaded } from '../app/hooks';
 import { day } from '../app/format';
 import { toast } from '../app/toast';
+import { useKept } from '../app/visit';
 import { confirmRole } from '../audience/roles';
 import { ask, type Me, type RoleList, type UserList } from '../net/api';
 import { Dialog } from '../parts/dialog';
 import { CopyField } from '../parts/field';
+import { List } from '../parts/list';
 import { Menu } from '../parts/menu';
 import { Name } from '../parts/name';
 import { Pebble } from '../parts/pebble';
-import { explain, Problem } from '../parts/problem';
+import { explain } from '../parts/problem';
+import { pagesAt, usePages } from '../parts/use_list';
 import { AccountUse } from '../storage/account_use';
 import { t } from '../text';
 import { useActions } from './act';
 
-const PAGE = 50;
 const NAME_MAX = 25;
 const LETTERS = '0123456789_abcdefghijklmnopqrstuvwxyz'; // in the order of the list
 
@@ -26,13 +28,22 @@ function lastBefore(start: string): string {
   return place <= 0 ? rest : (rest + LETTERS.charAt(place - 1)).padEnd(NAME_MAX, 'z');
 }
 
+/** The users whose names begin with `start`. */
+function useUsers(start: string) {
+  const load = pagesAt<UserList['users'][number]>('/api/admin/users', 'users');
+  return usePages(`users ${start}`, async (after) => {
+    const page = await load(after || lastBefore(start), false);
+    if (!page.ok) return page;
+    const items = page.value.items.filter((user) => user.name.startsWith(start));
+    return { ok: true, value: { items, next: items.length === page.value.items.length ? page.value.next : null } };
+  });
+}
+
 export function Users() {
-  const [start, find] = useState('');
+  const [start, find] = useKept('user', '');
   const [link, show] = useState<string>();
   const [measured, measure] = useState<string>();
-  const [pages, turn] = useState<string[]>([]);
-  const at = pages[pages.length - 1] ?? lastBefore(start);
-  const users = useLoaded(() => ask<UserList>('GET', `/api/admin/users?${new URLSearchParams({ limit: String(PAGE), ...(at && { after: at }) })}`), at);
+  const users = useUsers(start);
   const roles = useLoaded(() => ask<RoleList>('GET', '/api/admin/roles'), 'roles');
   const { button, dialog } = useActions(users.again);
   const role = (name: string) => (roles.value?.ok ? roles.value.value.roles.find((r) => r.user === name)?.role ?? '' : '');
@@ -47,17 +58,14 @@ export function Users() {
     if (answer.ok) show(answer.value.link);
     else toast(explain(answer));
   };
-  if (users.value && !users.value.ok) return <Problem why={users.value} />;
-  const list = users.value?.ok ? users.value.value : undefined;
-  const shown = list?.users.filter((u) => u.name.startsWith(start)) ?? [];
   return (
     <div class="box">
       <div class="head">
         <h2>{t.users}</h2>
         <input type="search" class="find" aria-label={t.findUser} placeholder={t.findUser} autocapitalize="none" value={start}
-          onInput={(e) => { turn([]); find(e.currentTarget.value.trim().toLowerCase().replace(/[^a-z0-9_]/g, '')); }} />
+          onInput={(e) => { find(e.currentTarget.value.trim().toLowerCase().replace(/[^a-z0-9_]/g, '')); }} />
       </div>
-      <div class="table">
+      <List list={users} empty={t.nothingFound}>{(shown) => <div class="table">
         <table class="users">
           <thead><tr><th>{t.name}</th><th>{t.role}</th><th class="wide">{t.since}</th><th><span class="sr">{t.more}</span></th></tr></thead>
           <tbody>
@@ -88,12 +96,7 @@ export function Users() {
             ))}
           </tbody>
         </table>
-      </div>
-      {list && shown.length === 0 && <p class="muted">{t.nothingFound}</p>}
-      <p class="row">
-        {pages.length > 0 && <button type="button" class="btn" onClick={() => turn(pages.slice(0, -1))}>{t.previous}</button>}
-        {list?.next && shown.length > 0 && <button type="button" class="btn" onClick={() => turn([...pages, list.next!])}>{t.next}</button>}
-      </p>
+      </div>}</List>
       {dialog}
       {measured && (
         <Dialog title={t.storage} close={() => measure(undefined)}>

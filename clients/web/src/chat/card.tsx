@@ -2,11 +2,13 @@
 import { day, span, timeOfDay } from '../app/format';
 import { Actions } from '../desk/actions';
 import { Field, Switch } from '../parts/field';
+import { CustomForm, type Values } from '../parts/form';
 import { Icon } from '../parts/icon';
+import { List } from '../parts/list';
 import { confirmRole } from '../audience/roles';
 import { t } from '../text';
 import type { Action, Banned, Message, Page } from './events';
-import { submitted, useAct, useList, type InRoom } from './hooks';
+import { askRoom, useAct, useEvents, type InRoom } from './hooks';
 
 const TIMEOUTS_S = [60, 600, 3600, 86_400, 604_800];
 
@@ -20,10 +22,13 @@ interface Known extends Page<Action> {
 }
 
 function History({ room, user }: InRoom & { user: string }) {
-  const known = useList<Known>(room, { type: 'card', user, limit: 20 });
+  const list = useEvents<Action, Known>(room, { type: 'card', user, limit: 20 });
   const { act, problem } = useAct(room);
-  if (!known) return <p class="muted">{t.loading}</p>;
-  const ban = submitted(({ reason, seconds }, _, button) => act({ type: 'ban', user, reason, seconds: button === 'ban' ? 0 : Number(seconds) }));
+  const known = list.first;
+  const actions = <List list={list} empty={null}>{(items) => <Actions room={room} items={items} />}</List>;
+  if (!known) return actions;
+  const ban = ({ reason = '', seconds, forever }: Values) =>
+    askRoom(room, { type: 'ban', user, reason: reason.trim(), seconds: forever ? 0 : Number(seconds) }, 'reason');
   return (
     <>
       <p class="muted small">{[known.created && t.joinedOn(day(known.created)), known.follows && t.followsSince(day(known.follows))].filter(Boolean).join(' · ')}</p>
@@ -38,21 +43,21 @@ function History({ room, user }: InRoom & { user: string }) {
         ))}
       </ul>
       {known.role !== 'owner' && user !== room.you.value?.user && (
-        <form class="stack" onSubmit={ban}>
+        <CustomForm button={false} send={ban} isDisposable>
           <Field label={t.reason} name="reason" maxLength={125} dir="auto" />
           <div class="row wrap">
             <select class="round" name="seconds" aria-label={t.duration}>{TIMEOUTS_S.map((s) => <option key={s} value={s}>{span(s)}</option>)}</select>
             <button class="btn"><Icon name="clock" />{t.timeOut}</button>
-            <button class="btn danger" name="ban"><Icon name="ban" />{t.ban}</button>
+            <button class="btn danger" name="forever" value="on"><Icon name="ban" />{t.ban}</button>
             <button class="btn" type="button" onClick={() => void act({ type: 'purge', user })}><Icon name="bin" />{t.purge}</button>
           </div>
           {room.you.value?.role === 'owner' && (['moderator', 'vip'] as const).map((role) => (
             <Switch key={role} isOn={known.role === role} change={(on) => (on && !confirmRole(user, role) ? room.revise() : void act({ type: 'role', user, role, on }).then(() => room.revise()))}>{t.badges[role]}</Switch>
           ))}
-        </form>
+        </CustomForm>
       )}
       {problem}
-      <Actions room={room} items={known.items} />
+      {actions}
     </>
   );
 }

@@ -2,10 +2,12 @@
 import { span } from '../app/format';
 import { useLoaded } from '../app/hooks';
 import { Dialog } from '../parts/dialog';
-import { Field } from '../parts/field';
+import { Field, TextField } from '../parts/field';
+import { CustomForm, type Values } from '../parts/form';
 import { t } from '../text';
+import { Bans } from './bans';
 import { Card } from './card';
-import { submitted, useAct, type InRoom } from './hooks';
+import { askRoom, useAct, type InRoom } from './hooks';
 import { Picker } from './picker';
 import { Rules } from './rules';
 import { Help } from './slash/help';
@@ -16,6 +18,7 @@ const CONTEST_S = [60, 120, 300, 600, 1800];
 interface Props extends InRoom {
   insert(text: string): void;
   announce(text: string): void;
+  unban(user: string): void;
   report(user: string, offset: number): void;
   /** The screen shows cards itself. */
   hasCards: boolean;
@@ -45,27 +48,28 @@ function Preferences({ room, close }: InRoom & { close(): void }) {
 function Tools({ room, announce, close }: Props & { close(): void }) {
   const { act, problem } = useAct(room);
   const run = (command: object) => act(command).then((ok) => ok && close());
-  const start = submitted(({ title = '', options = '', seconds }, _, type) =>
-    run({ type, title: oneLine(title), options: options.split('\n').map(oneLine).filter(Boolean), seconds: Number(seconds) }));
+  const start = ({ type, title = '', options = '', seconds }: Values) =>
+    askRoom(room, { type, title: oneLine(title), options: options.split('\n').map(oneLine).filter(Boolean), seconds: Number(seconds) }, 'options');
+  const raid = ({ channel }: Values) => askRoom(room, { type: 'raid', channel: nameOf(channel) }, 'channel');
   return (
     <>
       {problem}
-      <form class="stack" onSubmit={start}>
+      <CustomForm button={false} send={start} done={close}>
         <Field label={t.question} name="title" required maxLength={100} dir="auto" />
-        <label class="field">{t.answers}<textarea name="options" rows={3} required dir="auto" /></label>
+        <TextField label={t.answers} name="options" rows={3} required />
         <div class="row wrap">
           <select class="round" name="seconds" aria-label={t.duration}>{CONTEST_S.map((s) => <option key={s} value={s}>{span(s)}</option>)}</select>
-          <button class="btn main" name="poll">{t.startPoll}</button>
-          <button class="btn" name="prediction">{t.startPrediction}</button>
+          <button class="btn main" name="type" value="poll">{t.startPoll}</button>
+          <button class="btn" name="type" value="prediction">{t.startPrediction}</button>
         </div>
-      </form>
-      <form class="inline" onSubmit={submitted(({ text = '' }) => { announce(oneLine(text)); close(); })}>
+      </CustomForm>
+      <CustomForm class="inline" button={false} send={({ text = '' }) => ({ ok: true, value: announce(oneLine(text)) })} done={close}>
         <Field label={t.announcement} name="text" required maxLength={500} dir="auto" /><button class="btn">{t.announce}</button>
-      </form>
+      </CustomForm>
       {room.you.value?.role === 'owner' && (
-        <form class="inline" onSubmit={submitted(({ channel }) => run({ type: 'raid', channel: nameOf(channel) }))}>
+        <CustomForm class="inline" button={false} send={raid} done={close}>
           <Field label={t.raidWhom} name="channel" required autocapitalize="none" /><button class="btn">{t.raid}</button>
-        </form>
+        </CustomForm>
       )}
       <div class="row wrap">
         <a class="btn" href={`/-/moderate/${room.name}`} onClick={close}>{t.moderate}</a>
@@ -94,6 +98,7 @@ export function Dialogs(props: Props) {
   if (open === 'picker') return <Dialog title={t.emotes} close={close}><Picker room={room} insert={pick} /></Dialog>;
   if (open === 'preferences') return <Dialog title={t.chatSettings} close={close}><Preferences room={room} close={close} /></Dialog>;
   if (open === 'commands') return <Dialog title={t.slashCommands} close={close}><Help room={room} /></Dialog>;
+  if (open === 'bans') return <Dialog title={t.bannedUsers} close={close}><Bans room={room} unban={props.unban} /></Dialog>;
   if (open === 'many') return <Dialog title={t.selectMany} close={close}><Many room={room} /></Dialog>;
   return open === 'tools' ? <Dialog title={t.tools} close={close}><Tools {...props} close={close} /></Dialog> : null;
 }

@@ -1,7 +1,11 @@
 // Requests to a room from components.
-import { useEffect, useState } from 'preact/hooks';
+import { useEffect, useRef, useState } from 'preact/hooks';
 import { useLoaded } from '../app/hooks';
+import type { Result } from '../net/api';
+import { invalid } from '../parts/problem';
+import { usePages, type Load } from '../parts/use_list';
 import { ChatClient } from './client';
+import type { Page } from './events';
 import { refusalText, RoomState } from './state';
 
 export interface InRoom { room: RoomState }
@@ -41,8 +45,8 @@ export function useRoom(name: string): RoomState | undefined {
   return room;
 }
 
-/** A moderators' list, loaded again whenever it may have changed. */
-export function useList<T>(room: RoomState, command: object): T | undefined {
+/** An answer for moderators, loaded again whenever it may have changed. */
+export function useAnswer<T>(room: RoomState, command: object): T | undefined {
   return useLoaded(async () => {
     const answer = await room.ask<T>(command);
     if (!answer.ok) throw new Error(answer.message);
@@ -61,11 +65,31 @@ export function useSecondsUntil(room: RoomState, time: number): number {
   return left;
 }
 
-/** A form's handler that gets its fields, trimmed, and the name of the button. */
-export function submitted(handle: (fields: Record<string, string>, form: HTMLFormElement, button: string) => unknown) {
-  return (e: SubmitEvent) => {
-    e.preventDefault();
-    const form = e.currentTarget as HTMLFormElement;
-    handle(Object.fromEntries([...new FormData(form)].map(([k, v]) => [k, String(v).trim()])), form, e.submitter?.getAttribute('name') ?? '');
-  };
+const ABOUT_A_VALUE = ['bad_request', 'bad_text', 'not_found', 'room_not_found', 'exists', 'filtered'];
+
+/** A request for a form or a list. A refusal of a value is shown at `field`. */
+export async function askRoom<T = object>(room: RoomState, command: object, field = ''): Promise<Result<T>> {
+  const answer = await room.ask<T>(command);
+  if (answer.ok) return answer;
+  if (ABOUT_A_VALUE.includes(answer.code)) return invalid(field, refusalText(answer));
+  return { ok: false, status: 0, code: '', message: refusalText(answer) };
+}
+
+/** A moderators' list, loaded again whenever it may have changed. */
+export function useRoomPages<T, A = unknown>(room: RoomState, key: string, load: Load<T, A>) {
+  const list = usePages(`${room.name} ${key}`, load);
+  const revision = room.revision.value;
+  const first = useRef(revision);
+  useEffect(() => { if (revision !== first.current) list.again(); }, [revision]);
+  return list;
+}
+
+/** The same for a list of the room's events, the newest first. */
+export function useEvents<T extends { offset: number }, A extends Page<T> = Page<T>>(room: RoomState, command: object) {
+  return useRoomPages<T, A>(room, JSON.stringify(command), async (after) => {
+    const page = await askRoom<A>(room, { ...command, before: after ? Number(after) : undefined });
+    if (!page.ok) return page;
+    const { items, more } = page.value;
+    return { ok: true, value: { items, next: more ? items[items.length - 1]?.offset.toString() : null, answer: page.value } };
+  });
 }

@@ -1,7 +1,6 @@
 // What the owner of a room does: each action is confirmed with a way to take it back, or said to wait for the connection, or to have
 // failed.
 import { siteTime } from '../net/clock';
-import { BanList, type BanListActions } from './bans';
 import type { RoomEvent } from './events';
 import { SettingMenus } from './settings';
 import { refusalText } from './state';
@@ -15,7 +14,7 @@ const NOTICE_MS = 20_000;
 export interface ModerationActions {
   do(command: Command): Entry;
   cancel(entry: Entry): boolean;
-  bans: BanListActions['load'];
+  bans(): void;
   more(): void;
   trouble(why: Refusal): void;
 }
@@ -43,21 +42,16 @@ function failedText(c: Command): string {
 
 export class Moderation {
   private readonly settings = new SettingMenus((command) => this.actions.do(command));
-  private readonly list: BanList;
   readonly tools = h('div', { class: 'moderating' }, ...this.settings.elements,
     h('button', { type: 'button', class: 'quiet', onclick: () => this.actions.more() }, t.tools),
-    h('button', { type: 'button', class: 'quiet', title: t.bansTitle, onclick: () => this.list.open() }, t.bans));
+    h('button', { type: 'button', class: 'quiet', title: t.bansTitle, onclick: () => this.actions.bans() }, t.bans));
   readonly notice = h('p', { class: 'done', role: 'status', hidden: true });
-  readonly dialog: HTMLElement;
   private readonly until = new Map<string, number>(); // bans in force as far as this page saw them: when they end, 0 never
   private readonly undo = new Map<string, () => void>();
   private isConnected = false;
   private timer: number | undefined;
 
-  constructor(private readonly actions: ModerationActions) {
-    this.list = new BanList({ load: actions.bans, unban: (user) => this.unban(user) });
-    this.dialog = this.list.element;
-  }
+  constructor(private readonly actions: ModerationActions) {}
 
   close(): void {
     clearTimeout(this.timer);
@@ -74,8 +68,6 @@ export class Moderation {
   event(e: RoomEvent): void {
     if (e.type === 'ban') this.until.set(e.user, e.until ?? 0);
     else if (e.type === 'unban') this.until.delete(e.user);
-    else return;
-    this.list.changed();
   }
 
   delete(m: { offset: number }): void {
@@ -116,7 +108,7 @@ export class Moderation {
     this.actions.trouble({ code: '', message: `${failedText(entry.command)}: ${refusalText(why)}` });
   }
 
-  private unban(user: string, timeout?: boolean): void {
+  unban(user: string, timeout?: boolean): void {
     const before = this.until.get(user);
     this.act({ type: 'unban', user, timeout }, before === undefined ? undefined : () => this.banUntil(user, before));
   }

@@ -40,7 +40,7 @@ export class ChatPanel {
   private readonly moderation = new Moderation({
     do: (command) => this.client.do(command),
     cancel: (entry) => this.client.cancel(entry),
-    bans: (after) => this.client.ask({ type: 'bans', after }),
+    bans: () => { this.state.dialog.value = 'bans'; },
     more: () => { this.state.dialog.value = 'tools'; },
     trouble: (why) => this.fail(why),
   });
@@ -88,11 +88,12 @@ export class ChatPanel {
     const out = h('a', { class: 'ib', href: `/dock/${room}`, target: '_blank', 'aria-label': t.chatWindow, title: t.chatWindow }, icon('out'));
     replace(element,
       h('header', {}, h('h2', { class: 'grow' }, t.chat), this.status, options.links && this.shield, options.links && out),
-      this.lines.element, this.trouble, this.moderation.notice, this.rules, this.compose.element, this.moderation.dialog, this.dialogs);
+      this.lines.element, this.trouble, this.moderation.notice, this.rules, this.compose.element, this.dialogs);
     this.compose.element.addEventListener('focusin', () => this.showRules());
     this.compose.element.addEventListener('input', () => { if (Date.now() - this.rulesAt > RULES_MS) this.showRules(); });
     render(createElement(Board, { room: state, followsRaids: options.links === true }), this.board);
     render(createElement(Dialogs, { room: state, hasCards: options.hasCards === true, report: this.report,
+      unban: (user) => this.moderation.unban(user),
       insert: (text) => this.compose.insert(text), announce: (text) => this.send(text, undefined, 'announcement') }), this.dialogs);
     this.client = new ChatClient(room, recall('token'), {
       state: (now, node) => this.showState(now, node),

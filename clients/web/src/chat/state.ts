@@ -28,7 +28,7 @@ export class RoomState {
   readonly sampledAt = signal(0);
   /** Grows when moderators' lists must be loaded again. */
   readonly revision = signal(0);
-  readonly dialog = signal<'picker' | 'preferences' | 'tools' | 'commands' | 'many' | undefined>(undefined);
+  readonly dialog = signal<'picker' | 'preferences' | 'tools' | 'commands' | 'many' | 'bans' | undefined>(undefined);
   /** Whose card is open, and from which message. */
   readonly card = signal<{ user: string; offset?: number } | undefined>(undefined);
   /** Who wrote lately, the newest last. */
@@ -88,6 +88,7 @@ export class RoomState {
     if (changed) this.settings.value = { ...this.settings.value, [changed[0]]: changed[1] };
     if (e.type === 'pin' || e.type === 'emote' || e.type === 'poll' || e.type === 'prediction') this.take(e);
     if ((e.type === 'deleted' && e.target === pin?.target) || (e.type === 'purged' && ['', pin?.user].includes(e.user))) this.pin.value = undefined;
+    if ((e.type === 'ban' || e.type === 'unban') && this.dialog.value === 'bans') this.revise();
     if (e.type === 'raid') this.raid.value = e;
     if (e.type === 'sampled') this.sampledAt.value = this.now();
     const isPaid = e.type === 'prediction' && ['resolved', 'cancelled'].includes(e.status) && you?.votes.some((v) => v.id === e.id);

@@ -1,23 +1,27 @@
 // Filters, which can be tried first, and the bans of other channels.
 import { useState } from 'preact/hooks';
 import type { Filter, SharedBans } from '../chat/events';
-import { submitted, useAct, useList, type InRoom } from '../chat/hooks';
+import { askRoom, useAct, useAnswer, type InRoom } from '../chat/hooks';
 import { nameOf } from '../chat/text';
 import { Field } from '../parts/field';
+import { CustomForm, type Values } from '../parts/form';
 import { t } from '../text';
 
 interface Trial { checked: number; matched: number; complete: boolean; items: { user: string; text: string }[] }
 
 export function Filters({ room }: InRoom) {
-  const items = useList<{ items: (Filter | SharedBans)[] }>(room, { type: 'filters' })?.items ?? [];
+  const items = useAnswer<{ items: (Filter | SharedBans)[] }>(room, { type: 'filters' })?.items ?? [];
   const { act, problem } = useAct(room);
   const [trial, show] = useState<Trial>();
-  const filter = submitted(async ({ pattern, regex, exceptions = '', action }, form, type) => {
-    const answer = await act<Trial>({ type, pattern, action, regex: regex !== undefined, exceptions: exceptions.split(/\s*[,;،]\s*/).filter(Boolean) });
-    show(type === 'try_filter' ? answer : undefined);
-    if (answer && type === 'filter') form.reset();
-  });
-  const share = submitted(async ({ channel }, form) => { if (await act({ type: 'ban_list', channel: nameOf(channel), on: true })) form.reset(); });
+  const filter = async ({ type, pattern = '', regex, exceptions = '', action }: Values, form: HTMLFormElement) => {
+    const allowed = exceptions.trim().split(/\s*[,;،]\s*/).filter(Boolean);
+    const answer = await askRoom<Trial>(room, { type, pattern: pattern.trim(), action, regex: regex !== undefined, exceptions: allowed }, 'pattern');
+    show(answer.ok && type === 'try_filter' ? answer.value : undefined);
+    if (answer.ok && type === 'try_filter') return undefined; // it is still unsaved
+    if (answer.ok) form.reset();
+    return answer;
+  };
+  const share = ({ channel }: Values) => askRoom(room, { type: 'ban_list', channel: nameOf(channel), on: true }, 'channel');
   return (
     <section class="box stack">
       <h2>{t.filters}</h2>
@@ -33,17 +37,17 @@ export function Filters({ room }: InRoom) {
           );
         })}
       </ul>
-      <form class="stack" onSubmit={filter}>
+      <CustomForm button={false} send={filter}>
         <Field label={t.wordOrPattern} hint={t.wordHint} name="pattern" required autocapitalize="none" dir="auto" />
         <label class="switch"><input type="checkbox" role="switch" name="regex" />{t.isRegex}</label>
         <Field label={t.exceptions} hint={t.exceptionsHint} name="exceptions" dir="auto" />
         <select name="action" aria-label={t.filterAction}><option value="hold">{t.filterActions.hold}</option><option value="block">{t.filterActions.block}</option></select>
-        <div class="row wrap"><button class="btn" name="try_filter">{t.tryFilter}</button><button class="btn main" name="filter">{t.addFilter}</button></div>
-      </form>
+        <div class="row wrap"><button class="btn" name="type" value="try_filter">{t.tryFilter}</button><button class="btn main" name="type" value="filter">{t.addFilter}</button></div>
+      </CustomForm>
       {problem}
       <p role="status">{trial && `${t.tried(trial.matched, trial.checked)} ${trial.complete ? '' : t.triedPartly}`}</p>
       {trial && <ul class="said small" tabIndex={0} aria-label={t.tryFilter}>{trial.items.map((m, i) => <li key={i}><strong>{m.user}</strong>: <bdi>{m.text}</bdi></li>)}</ul>}
-      <form class="inline" onSubmit={share}><Field label={t.applyBans} name="channel" required autocapitalize="none" /><button class="btn">{t.add}</button></form>
+      <CustomForm class="inline" button={false} send={share} done={(_, form) => form.reset()}><Field label={t.applyBans} name="channel" required autocapitalize="none" /><button class="btn">{t.add}</button></CustomForm>
     </section>
   );
 }

@@ -1,9 +1,10 @@
 // Messages that wait for a moderator.
 import { useState } from 'preact/hooks';
 import { number } from '../app/format';
-import type { Message, Page } from '../chat/events';
-import { useAct, useList, useTask, type InRoom } from '../chat/hooks';
+import type { Message } from '../chat/events';
+import { useAct, useEvents, useTask, type InRoom } from '../chat/hooks';
 import { Icon } from '../parts/icon';
+import { List } from '../parts/list';
 import { Name } from '../parts/name';
 import { t } from '../text';
 import { BanByPhrase } from './phrase';
@@ -11,9 +12,9 @@ import { useStill } from './still';
 import { removeAll } from './sweep';
 
 export function Held({ room }: InRoom) {
-  const page = useList<Page<Message & { hold: keyof typeof t.holds; hold_detail: string }>>(room, { type: 'held' });
+  const list = useEvents<Message & { hold: keyof typeof t.holds; hold_detail: string }>(room, { type: 'held' });
   const { act, problem } = useAct(room);
-  const { rows, isGone, listeners } = useStill([...page?.items ?? []].reverse());
+  const { rows, isGone, listeners } = useStill([...list.items ?? []].reverse());
   const sweep = useTask();
   const [isBanning, setBanning] = useState(false);
   const decide = (button: HTMLElement, command: object) => {
@@ -23,9 +24,9 @@ export function Held({ room }: InRoom) {
   };
   return (
     <section class="box stack">
-      <div class="row"><h2 class="grow">{t.waitingForYou}</h2><span class="mark" role="status">{number(page?.items.length ?? 0)}{page?.more && '+'}</span></div>
+      <div class="row"><h2 class="grow">{t.waitingForYou}</h2><span class="mark" role="status">{number(list.items?.length ?? 0)}{list.hasMore && '+'}</span></div>
       <div class="row wrap">
-        <button type="button" class="btn danger" disabled={sweep.isBusy || !page?.items.length} onClick={() => { if (confirm(t.removeAllSure)) void sweep.run(() => removeAll(room)); }}>
+        <button type="button" class="btn danger" disabled={sweep.isBusy || !list.items?.length} onClick={() => { if (confirm(t.removeAllSure)) void sweep.run(() => removeAll(room)); }}>
           <Icon name="bin" />{sweep.isBusy ? t.wait : t.removeAll}
         </button>
         <button type="button" class="btn" onClick={() => setBanning(true)}><Icon name="ban" />{t.banByPhrase}</button>
@@ -33,7 +34,7 @@ export function Held({ room }: InRoom) {
       </div>
       {sweep.problem}
       {isBanning && <BanByPhrase room={room} close={() => setBanning(false)} />}
-      <ul class="list held tall" {...listeners}>
+      <List list={{ ...list, items: rows }} empty={null}>{() => <ul class="list held tall" {...listeners}>
         {rows.map((m) => (
           <li key={m.offset}>
             <p><button type="button" class="quiet" onClick={() => { room.card.value = { user: m.user }; }}><Name account={m.display_name} shown={m.shown_name} /></button> <bdi>{m.text}</bdi></p>
@@ -50,7 +51,7 @@ export function Held({ room }: InRoom) {
             </div>
           </li>
         ))}
-      </ul>
+      </ul>}</List>
       {problem}
     </section>
   );

@@ -1,10 +1,12 @@
 // The moderation log, and undoing a moderator's actions in a time range.
 import { useState } from 'preact/hooks';
-import type { Action, Page } from '../chat/events';
-import { submitted, useAct, useList, type InRoom } from '../chat/hooks';
+import type { Action } from '../chat/events';
+import { askRoom, useEvents, type InRoom } from '../chat/hooks';
 import { nameOf } from '../chat/text';
 import { Dialog } from '../parts/dialog';
 import { Field } from '../parts/field';
+import { CustomForm, type Values } from '../parts/form';
+import { List } from '../parts/list';
 import { t } from '../text';
 import { Actions } from './actions';
 
@@ -15,38 +17,29 @@ function localTime(ms: number): string {
 }
 
 function UndoRange({ room, names, close }: InRoom & { names: string[]; close(): void }) {
-  const { act, problem } = useAct(room);
-  const undo = submitted(async ({ moderator, from = '', to = '' }) => {
-    if (await act({ type: 'undo', moderator: nameOf(moderator), from: Date.parse(from), to: to === '' ? 0 : Date.parse(to) + MINUTE_MS - 1 })) close();
-  });
+  const undo = ({ moderator, from = '', to = '' }: Values) =>
+    askRoom(room, { type: 'undo', moderator: nameOf(moderator), from: Date.parse(from), to: to === '' ? 0 : Date.parse(to) + MINUTE_MS - 1 }, 'moderator');
   return (
     <Dialog title={t.undoRange} close={close}>
-      <form class="stack" onSubmit={undo}>
+      <CustomForm button={t.undo} send={undo} done={close}>
         <p>{t.undoRangeText}</p>
         <Field label={t.badges.moderator} name="moderator" list="moderators" required autocapitalize="none" />
         <datalist id="moderators">{[...new Set(names)].map((name) => <option key={name} value={name} />)}</datalist>
         <label class="field">{t.timeFrom}<input type="datetime-local" name="from" required defaultValue={localTime(room.now() - 60 * MINUTE_MS)} /></label>
         <label class="field">{t.timeTo}<input type="datetime-local" name="to" /></label>
-        {problem}
-        <button class="btn main">{t.undo}</button>
-      </form>
+      </CustomForm>
     </Dialog>
   );
 }
 
 export function Log({ room }: InRoom) {
-  const [before, turn] = useState<number[]>([]);
   const [isUndoing, undoing] = useState(false);
-  const page = useList<Page<Action>>(room, { type: 'log', before: before[0], limit: 20 });
-  const items = page?.items ?? [];
+  const list = useEvents<Action>(room, { type: 'log', limit: 20 });
   return (
     <section class="box stack">
       <div class="row wrap"><h2 class="grow">{t.whatWasDone}</h2><button type="button" class="btn" onClick={() => undoing(true)}>{t.undoRange}</button></div>
-      {page && items.length === 0 && <p class="muted">{t.nothingYet}</p>}
-      <Actions room={room} items={items} />
-      {before.length > 0 && <button type="button" class="btn" onClick={() => turn(before.slice(1))}>{t.previous}</button>}
-      {page?.more && <button type="button" class="btn" onClick={() => turn([items[items.length - 1]!.offset, ...before])}>{t.next}</button>}
-      {isUndoing && <UndoRange room={room} names={items.map((a) => a.by)} close={() => undoing(false)} />}
+      <List list={list} empty={t.nothingYet}>{(items) => <Actions room={room} items={items} />}</List>
+      {isUndoing && <UndoRange room={room} names={list.items?.map((a) => a.by) ?? []} close={() => undoing(false)} />}
     </section>
   );
 }

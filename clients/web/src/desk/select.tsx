@@ -2,9 +2,10 @@
 import { useEffect, useMemo, useState } from 'preact/hooks';
 import { number, span } from '../app/format';
 import type { Message } from '../chat/events';
-import { submitted, useTask, type InRoom } from '../chat/hooks';
+import { useTask, type InRoom } from '../chat/hooks';
 import { oneLine } from '../chat/text';
 import { Field } from '../parts/field';
+import { CustomForm, type Values } from '../parts/form';
 import { t } from '../text';
 import { authorsIn, recentMessages, rowsOf, sendAll, type Progress, type Row } from './bulk';
 
@@ -67,18 +68,19 @@ function Actions({ chosen, isByPerson, isBusy, send }: ActionsProps) {
   const users = authorsIn(chosen);
   const remove = ({ messages: [m] }: Row) =>
     isByPerson ? { type: 'purge', user: m.user } : { type: 'delete', offset: m.offset };
-  const act = submitted(({ reason = '' }, _, button) => {
+  const act = ({ reason = '', button }: Values) => {
     const seconds = button === 'ban' ? 0 : time;
     if (button === 'delete') send(chosen.map(remove));
     else if (seconds > 0 || confirm(t.banManySure(users.length))) {
       send(users.map((user) => ({ type: 'ban', user, seconds, reason: oneLine(reason) })));
     }
-  });
+    return undefined; // the list shows the progress
+  };
   const disabled = isBusy || chosen.length === 0;
   // Enter in the reason would press the first button.
   const keepEnter = (e: KeyboardEvent) => e.key === 'Enter' && e.preventDefault();
   return (
-    <form class="stack" onSubmit={act}>
+    <CustomForm button={false} send={act} isDisposable>
       <div class="inline" onKeyDown={keepEnter}>
         <Field label={t.reason} name="reason" maxLength={125} dir="auto" />
         <select
@@ -94,17 +96,17 @@ function Actions({ chosen, isByPerson, isBusy, send }: ActionsProps) {
         </select>
       </div>
       <div class="row wrap">
-        <button class="btn" name="delete" disabled={disabled}>
+        <button class="btn" name="button" value="delete" disabled={disabled}>
           {isByPerson ? t.purge : t.delete} ({number(chosen.length)})
         </button>
-        <button class="btn" name="timeout" disabled={disabled}>
+        <button class="btn" name="button" value="timeout" disabled={disabled}>
           {t.timeOut} ({number(users.length)})
         </button>
-        <button class="btn line danger" name="ban" disabled={disabled}>
+        <button class="btn line danger" name="button" value="ban" disabled={disabled}>
           {t.ban} ({number(users.length)})
         </button>
       </div>
-    </form>
+    </CustomForm>
   );
 }
 

@@ -4,9 +4,12 @@ import { useLoaded } from '../app/hooks';
 import { ask, type ActivityEvent, type ActivityList } from '../net/api';
 import { Icon } from '../parts/icon';
 import type { IconName } from '../parts/icons';
+import { Rows } from '../parts/list';
+import { useSlices } from '../parts/use_list';
 import { t } from '../text';
 
 const REFRESH_MS = 10_000;
+const PAGE = 12;
 const ICONS: Record<string, IconName> = { follow: 'plus', sub: 'star', start: 'cam', title: 'info', ban: 'ban', gifts: 'gift', tip: 'gem' };
 
 function describe(e: ActivityEvent): string {
@@ -21,18 +24,18 @@ function describe(e: ActivityEvent): string {
 export function Activity({ channel }: { channel: string }) {
   const { value } = useLoaded(() => ask<ActivityList>('GET', `/api/channels/${channel}/activity`), channel, REFRESH_MS);
   const events = value?.ok ? value.value.activity : [];
+  const list = useSlices('activity', value && events, PAGE);
   return (
     <div class="box stack">
       <h2>{t.justNow}</h2>
-      {value && events.length === 0 && <p class="muted">{t.nothingYet}</p>}
-      <ul class="list">
-        {events.slice(0, 12).map((e) => (
+      <Rows list={list} empty={t.nothingYet}>
+        {(e) => (
           <li key={`${e.at_ms}${e.kind}${e.user}`}>
             <Icon name={ICONS[e.kind] ?? 'info'} class="good" />
             <div class="grow"><bdi>{describe(e)}</bdi></div><time class="muted small">{ago(e.at_ms)}</time>
           </li>
-        ))}
-      </ul>
+        )}
+      </Rows>
     </div>
   );
 }

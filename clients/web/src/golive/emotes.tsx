@@ -1,8 +1,9 @@
-// The channel's emotes, and the address of its alerts.
+// The channel's emotes.
 import { useState } from 'preact/hooks';
-import { submitted, useRoom } from '../chat/hooks';
+import { useRoom } from '../chat/hooks';
 import { ask, type Result } from '../net/api';
 import { Field } from '../parts/field';
+import { CustomForm, type Values } from '../parts/form';
 import { Problem } from '../parts/problem';
 import { SiteImage } from '../parts/site_image';
 import { t } from '../text';
@@ -13,11 +14,8 @@ export function Emotes({ channel }: { channel: string }) {
   const room = useRoom(channel);
   const [answer, answered] = useState<Result<object>>();
   const path = `/api/channels/${channel}/emotes` as const;
-  const upload = submitted(async ({ name = '', tier }, form) => {
-    const result = await ask('PUT', `${path}/${name.replace(/:/g, '').toLowerCase()}?tier=${tier}`, new FormData(form).get('file') as File);
-    answered(result);
-    if (result.ok) form.reset();
-  });
+  const upload = ({ name = '', tier }: Values, form: HTMLFormElement) =>
+    ask('PUT', `${path}/${name.trim().replace(/:/g, '').toLowerCase()}?tier=${tier}`, new FormData(form).get('picture') as File);
   return (
     <div class="cols">
       <section class="box stack">
@@ -28,13 +26,12 @@ export function Emotes({ channel }: { channel: string }) {
               <button type="button" class="btn" aria-label={`${t.remove}: ${e.name}`} onClick={() => void ask('DELETE', `${path}/${e.name}`).then(answered)}>{t.remove}</button></li>
           ))}
         </ul>
-        <form class="stack" onSubmit={upload}>
+        {answer && !answer.ok && <Problem why={answer} />}
+        <CustomForm button={t.add} send={upload} done={(_, form) => form.reset()}>
           <Field label={t.name} hint={t.emoteNameHint} name="name" required pattern="\s*:?\w{2,20}:?\s*" autocapitalize="none" />
-          <label class="field">{t.emoteFile}<input type="file" name="file" required accept="image/png,image/gif,image/jpeg,image/webp" /></label>
+          <Field label={t.emoteFile} type="file" name="picture" required accept="image/png,image/gif,image/jpeg,image/webp" />
           <select name="tier" aria-label={t.forWhom}>{[0, 1, 2, 3].map((tier) => <option key={tier} value={tier}>{tierText(tier)}</option>)}</select>
-          {answer && !answer.ok && <Problem why={answer} />}
-          <button class="btn main">{t.add}</button>
-        </form>
+        </CustomForm>
       </section>
     </div>
   );

@@ -1,8 +1,8 @@
-// A channel's banner, offline picture and address.
+// A channel's name, pictures and URL.
 import { useId, useState } from 'preact/hooks';
 import { useLoaded } from '../app/hooks';
 import { me } from '../app/session';
-import { ask, type Artwork, type Channel } from '../net/api';
+import { ask, type Artwork, type Channel, type ChannelForm } from '../net/api';
 import { onCurrent } from '../net/nodes';
 import { CardsLoading } from '../parts/cards';
 import { Field } from '../parts/field';
@@ -32,6 +32,24 @@ function PictureBox({ channel, kind, title, hint }: PictureProps) {
         done={(answer) => show(answer.artwork[kind])}
       />
     </section>
+  );
+}
+
+function NameBox({ channel }: { channel: string }) {
+  const path = `/api/channels/${channel}/settings` as const;
+  const answer = useLoaded(() => ask<ChannelForm>('GET', path), path).value;
+  const stored = answer?.ok ? answer.value.settings.shown_name : undefined;
+  if (typeof stored !== 'string') return null;
+  return (
+    <Form class="box stack" method="PUT" path={path} fixed={{ shown_name: '' }}>
+      <Field
+        label={t.channelOwnName}
+        hint={t.channelOwnNameHint}
+        name="shown_name"
+        dir="auto"
+        defaultValue={stored}
+      />
+    </Form>
   );
 }
 
@@ -67,7 +85,17 @@ export function Look({ channel: name }: { channel: string }) {
   if (!answer.ok) return <Problem why={answer} />;
   const channel = answer.value;
   return (
-    <div class="side">
+    <div class="cols">
+      <div class="stack wide-gap">
+        <NameBox channel={name} />
+        <PictureBox
+          channel={channel}
+          kind="avatar"
+          title={t.channelPicture}
+          hint={t.channelPictureHint}
+        />
+        {me.value?.user === channel.owner && <AddressBox channel={channel} />}
+      </div>
       <div class="stack wide-gap">
         <PictureBox
           channel={channel}
@@ -82,7 +110,6 @@ export function Look({ channel: name }: { channel: string }) {
           hint={t.offlinePictureHint}
         />
       </div>
-      <div>{me.value?.user === channel.owner && <AddressBox channel={channel} />}</div>
     </div>
   );
 }

@@ -1,8 +1,10 @@
 // Who follows the channel, and who subscribes to it.
+import type { ComponentChildren } from 'preact';
 import { day } from '../app/format';
 import type { Follower, Subscriber } from '../net/api';
 import { Name } from '../parts/name';
-import { PagedList } from '../parts/paged';
+import { Rows } from '../parts/list';
+import { useList } from '../parts/use_list';
 import { Pebble } from '../parts/pebble';
 import { t } from '../text';
 
@@ -25,18 +27,37 @@ function describe(s: Subscriber): string {
   return [...parts, ...(s.gift ? [t.giftKind] : [])].join(' · ');
 }
 
+interface PeopleProps<T> {
+  title: string;
+  path: string;
+  member: string;
+  item: (person: T) => ComponentChildren;
+}
+
+function People<T>({ title, path, member, item }: PeopleProps<T>) {
+  const list = useList<T>(path, member);
+  return (
+    <section class="box stack" aria-label={title}>
+      <h2>{title}</h2>
+      <Rows list={list} empty={t.nobodyYet}>
+        {item}
+      </Rows>
+    </section>
+  );
+}
+
 export function Supporters({ channel }: { channel: string }) {
   return (
     <div class="cols">
-      <PagedList<Follower>
+      <People<Follower>
         title={t.followerList}
-        path={`/api/channels/${channel}/followers?`}
+        path={`/api/channels/${channel}/followers`}
         member="followers"
         item={(f) => <Person key={f.user} who={f} about={t.sinceDay(day(f.since_ms))} />}
       />
-      <PagedList<Subscriber>
+      <People<Subscriber>
         title={t.subscriberList}
-        path={`/api/channels/${channel}/subscribers?`}
+        path={`/api/channels/${channel}/subscribers`}
         member="subscribers"
         item={(s) => <Person key={s.user} who={s} about={describe(s)} />}
       />

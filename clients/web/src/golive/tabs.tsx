@@ -29,7 +29,7 @@ const Statistics = later(async () => (await import('./statistics/statistics')).S
 const Supporters = later(async () => (await import('./supporters')).Supporters);
 
 const OWNER_ONLY = ['audience', 'guests', 'webhooks', 'earnings', 'money', 'payout', 'supporters'];
-const NOT_FOR_EDITORS = ['statistics', 'source', 'restream'];
+const NOT_FOR_EDITORS = ['statistics', 'source', 'restream', 'settings', 'embedding'];
 
 function maySee(user: Me, channel: string, page: string): boolean {
   if (user.channels.includes(channel)) return true;

@@ -2,6 +2,7 @@
 import { useEffect, useRef } from 'preact/hooks';
 import { useLoaded } from '../app/hooks';
 import { toast } from '../app/toast';
+import { mayLeave } from '../app/unsaved';
 import { ask, type GroupDetails } from '../net/api';
 import { CardsLoading } from '../parts/cards';
 import { Field } from '../parts/field';
@@ -21,13 +22,9 @@ function Settings({ base, group, changed, close }: GroupProps & { close: () => v
     toast(answer.ok ? t.deleted : explain(answer));
     if (answer.ok) close();
   };
-  const renamed = () => {
-    toast(t.saved);
-    changed();
-  };
   return (
     <section class="box stack">
-      <Form method="PUT" path={path} button={t.save} done={renamed}>
+      <Form method="PUT" path={path} done={changed}>
         <Field label={t.groupName} name="name" dir="auto" required defaultValue={group.name} />
       </Form>
       <button type="button" class="btn danger" onClick={() => void remove()}>
@@ -54,7 +51,7 @@ export function GroupPage({ base, id, close }: { base: Base; id: string; close: 
         <h2 class="grow">
           <bdi>{answer?.ok ? answer.value.name : t.groups}</bdi>
         </h2>
-        <button type="button" class="btn" ref={back} onClick={close}>
+        <button type="button" class="btn" ref={back} onClick={() => mayLeave() && close()}>
           {t.allGroups}
         </button>
       </div>

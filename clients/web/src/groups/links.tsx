@@ -14,6 +14,8 @@ import {
 import { CopyField, Field } from '../parts/field';
 import { Form, type Values } from '../parts/form';
 import { explain } from '../parts/problem';
+import { Rows } from '../parts/list';
+import { useSlices, type Shown } from '../parts/use_list';
 import { t } from '../text';
 
 const SEARCHED_CHANNELS_MAX = 50;
@@ -29,7 +31,7 @@ export interface GroupProps {
 
 interface ListProps {
   base: Base;
-  links: ListedInvitation[];
+  links: Shown<ListedInvitation>;
   changed: () => void;
 }
 
@@ -39,10 +41,9 @@ export function LinkList({ base, links, changed }: ListProps) {
     toast(answer.ok ? t.revoked : explain(answer));
     changed();
   };
-  if (links.length === 0) return null;
   return (
-    <ul class="list">
-      {links.map((link) => (
+    <Rows list={links} empty={null}>
+      {(link) => (
         <li key={link.id}>
           <div class="grow">
             <strong>{t.linkUsed(link.used, link.uses)}</strong>
@@ -55,8 +56,8 @@ export function LinkList({ base, links, changed }: ListProps) {
             {t.revoke}
           </button>
         </li>
-      ))}
-    </ul>
+      )}
+    </Rows>
   );
 }
 
@@ -89,6 +90,7 @@ async function findChannel(channels: string[], group: string): Promise<string | 
 
 export function Links({ base, group, changed }: GroupProps) {
   const listId = useId();
+  const links = useSlices('links', group.invitations);
   const [made, show] = useState<Invitation>();
   const channels = me.value?.channels ?? [];
   const admitting = useLoaded(() => findChannel(channels, group.id), group.id).value;
@@ -136,7 +138,7 @@ export function Links({ base, group, changed }: GroupProps) {
           <p class="muted small">{t.shownOnce}</p>
         </div>
       )}
-      <LinkList base={base} links={group.invitations} changed={revoked} />
+      <LinkList base={base} links={links} changed={revoked} />
     </section>
   );
 }

@@ -1,75 +1,64 @@
 // The members of a group, and the form for a pasted list or a file.
-import { useId, useState } from 'preact/hooks';
+import { useState } from 'preact/hooks';
 import { toast } from '../app/toast';
 import { ask } from '../net/api';
-import { Switch } from '../parts/field';
-import { explain, Problem, type Why } from '../parts/problem';
+import { SwitchField, TextField } from '../parts/field';
+import { CustomForm, type Values } from '../parts/form';
+import { Rows } from '../parts/list';
+import { explain, type Why } from '../parts/problem';
+import { useSlices } from '../parts/use_list';
 import { t } from '../text';
 import { BadRows } from './bad_rows';
 import type { GroupProps } from './links';
 
 function AddList({ base, group, changed }: GroupProps) {
-  const id = useId();
-  const [text, type] = useState('');
-  const [replaces, replace] = useState(false);
   const [problem, report] = useState<Why>();
-  const send = async (list: Blob) => {
+  const send = async (values: Values, form: HTMLFormElement) => {
+    const input = form.elements.namedItem('file') as HTMLInputElement;
+    const list = input.files?.[0] ?? new Blob([values.list ?? '']);
     const path = `${base}/groups/${group.id}/members` as const;
-    const answer = await (replaces ? ask('PUT', path, list) : ask('POST', path, list));
-    report(answer.ok ? undefined : answer);
-    if (!answer.ok) return;
-    toast(t.groupSize(answer.value.size));
-    type('');
-    replace(false);
+    const answer = await (values.replaces ? ask('PUT', path, list) : ask('POST', path, list));
+    input.value = ''; // so that the corrected file can be chosen again
+    if (answer.ok || answer.status !== 400) return answer;
+    return { ...answer, failure: { ...answer.failure, field: 'list' } };
+  };
+  const done = ({ size }: { size: number }, form: HTMLFormElement) => {
+    toast(t.groupSize(size));
+    report(undefined);
+    form.reset();
     changed();
   };
-  const sendFile = (input: HTMLInputElement) => {
-    const file = input.files?.[0];
-    if (file) void send(file);
-    input.value = ''; // so that the corrected file can be chosen again
-  };
   return (
-    <div class="stack">
-      <div class="field">
-        <label for={id}>{t.memberList}</label>
-        <textarea
-          id={id}
-          rows={4}
-          dir="ltr"
-          spellcheck={false}
-          aria-describedby={`${id}-hint`}
-          value={text}
-          onInput={(e) => type(e.currentTarget.value)}
-        />
-        <span class="muted small" id={`${id}-hint`}>
-          {t.memberListHint}
-        </span>
-      </div>
-      <Switch isOn={replaces} change={replace}>
-        {t.replaceMembers}
-      </Switch>
-      {problem && <Problem why={problem} />}
+    <CustomForm button={false} send={send} done={done} failed={report}>
+      <TextField
+        name="list"
+        label={t.memberList}
+        hint={t.memberListHint}
+        dir="ltr"
+        spellcheck={false}
+      />
       <BadRows rows={problem?.failure?.rows} />
+      <SwitchField name="replaces" label={t.replaceMembers} />
       <div class="row wrap">
-        <button type="button" class="btn main" onClick={() => void send(new Blob([text]))}>
-          {t.add}
-        </button>
+        <button class="btn main">{t.add}</button>
         <label class="btn">
           {t.memberFile}
           <input
             class="sr"
             type="file"
+            name="file"
             accept=".csv,.tsv,.txt"
-            onChange={(e) => sendFile(e.currentTarget)}
+            onChange={(e) => e.currentTarget.form?.requestSubmit()}
           />
         </label>
       </div>
-    </div>
+    </CustomForm>
   );
 }
 
 export function Members(props: GroupProps) {
   const { base, group, changed } = props;
+  const members = useSlices('members', group.members);
   const hasOpenLink = group.invitations.some(({ used, uses }) => used < uses);
   const remove = async (user: string) => {
     const answer = await ask('DELETE', `${base}/groups/${group.id}/members/${user}`);
@@ -81,8 +70,8 @@ export function Members(props: GroupProps) {
       <h3>{t.groupSize(group.size)}</h3>
       <AddList {...props} />
       {hasOpenLink && <p class="note warn">{t.linkReadmits}</p>}
-      <ul class="list">
-        {group.members.map((user) => (
+      <Rows list={members} empty={null}>
+        {(user) => (
           <li key={user}>
             <span class="grow">
               <bdi>{user}</bdi>
@@ -96,8 +85,8 @@ export function Members(props: GroupProps) {
               {t.remove}
             </button>
           </li>
-        ))}
-      </ul>
+        )}
+      </Rows>
     </section>
   );
 }

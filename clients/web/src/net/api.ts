@@ -82,15 +82,6 @@ export async function channels(language: string, limit: number, after = ''): Pro
   return page.channels.length === 0 && page.next ? channels(language, limit, page.next) : page;
 }
 
-/** The page at `path`, or the first later one whose list `member` has an item. */
-export async function filledPage<T extends { next?: string | null }>(path: string, member: keyof T): Promise<Result<T>> {
-  const answer = await ask<T>('GET', path);
-  if (!answer.ok || !answer.value.next || (answer.value[member] as unknown[]).length > 0) return answer;
-  const url = new URL(path, location.origin);
-  url.searchParams.set('after', answer.value.next);
-  return filledPage<T>(url.pathname + url.search, member);
-}
-
 export async function broadcasts(name: string, isRefresh = false): Promise<Broadcast[]> {
   const path = `/api/channels/${name}/broadcasts`;
   let list = await json<BroadcastList>(path, isRefresh);

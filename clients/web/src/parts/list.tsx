@@ -2,10 +2,10 @@
 import type { ComponentChildren } from 'preact';
 import { t } from '../text';
 import { Problem } from './problem';
-import type { Paged } from './use_list';
+import type { Shown } from './use_list';
 
 interface Props<T> {
-  list: Paged<T>;
+  list: Shown<T>;
   empty: ComponentChildren;
   loading?: ComponentChildren;
   children: (items: T[]) => ComponentChildren;
@@ -17,11 +17,12 @@ const asNote = (content: ComponentChildren) =>
 export function List<T>({ list, empty, loading = t.loading, children }: Props<T>) {
   const { items, problem, hasMore, isLoading, isIncomplete } = list;
   const isEmpty = items?.length === 0 && !hasMore && !isIncomplete;
+  if (isEmpty && !empty && !problem) return null;
   return (
     <div class="stack">
       {!items && !problem && asNote(loading)}
       {isEmpty && asNote(empty)}
-      {isIncomplete && asNote(t.supportIncomplete)}
+      {isIncomplete && asNote(t.listIncomplete)}
       {items && items.length > 0 && children(items)}
       {problem && <Problem why={problem} />}
       {(problem || hasMore) && (
@@ -37,4 +38,13 @@ export function List<T>({ list, empty, loading = t.loading, children }: Props<T>
       )}
     </div>
   );
+}
+
+interface RowsProps<T> extends Omit<Props<T>, 'children'> {
+  /** Gives an <li>. */
+  children: (item: T, index: number) => ComponentChildren;
+}
+
+export function Rows<T>({ children: row, ...props }: RowsProps<T>) {
+  return <List {...props}>{(items) => <ul class="list">{items.map(row)}</ul>}</List>;
 }

@@ -1,7 +1,7 @@
 // Loads a list page by page. Back restores the loaded pages. `List` shows the result.
 import { signal } from '@preact/signals';
 import { useLayoutEffect, useMemo } from 'preact/hooks';
-import { keep, recall } from '../app/visit';
+import { keep, recall, useKept } from '../app/visit';
 import { ask, type Result } from '../net/api';
 import { cookieUser } from '../net/pass';
 import type { Why } from './problem';
@@ -15,7 +15,7 @@ export interface Page<T, A = unknown> {
 }
 
 /** `after` is empty for the first page. An exception means that no node answers. */
-type Load<T, A> = (after: string, isRefresh: boolean) => Promise<Result<Page<T, A>>>;
+export type Load<T, A> = (after: string, isRefresh: boolean) => Promise<Result<Page<T, A>>>;
 
 export interface Paged<T, A = unknown> {
   /** undefined until the first page has arrived. */
@@ -33,6 +33,9 @@ export interface Paged<T, A = unknown> {
   again: () => void;
   change: (edit: (items: T[]) => T[]) => void;
 }
+
+/** What `List` needs. */
+export type Shown<T> = Pick<Paged<T>, 'items' | 'hasMore' | 'more'> & Partial<Paged<T>>;
 
 /** The first `count` pages that have items, joined. */
 type Joined<T, A> = Page<T, A> & { count: number };
@@ -184,4 +187,14 @@ export function useList<T, A = unknown>(
   options: Options = {},
 ): Paged<T, A> {
   return usePages(`${member} ${path}`, pagesAt<T, A>(path, member, options), options.everyMs);
+}
+
+/** Shows a long list that has arrived in one answer page by page. */
+export function useSlices<T>(key: string, whole: T[] | undefined, size = PAGE_SIZE): Shown<T> {
+  const [count, setCount] = useKept(`slices ${key}`, size);
+  return {
+    items: whole?.slice(0, count),
+    hasMore: whole !== undefined && whole.length > count,
+    more: () => setCount(count + size),
+  };
 }

@@ -4,7 +4,6 @@ import { useLoaded, useTitle } from '../app/hooks';
 import type { Place } from '../app/router';
 import { useUser } from '../app/use_user';
 import { Card } from '../chat/card';
-import { submitted } from '../chat/hooks';
 import type { ChatPanel } from '../chat/panel';
 import { nameOf } from '../chat/text';
 import { Filters } from '../desk/filters';
@@ -13,6 +12,7 @@ import { Log } from '../desk/log';
 import { EmergencySwitches, Modes } from '../desk/modes';
 import { channel } from '../net/api';
 import { Field } from '../parts/field';
+import { CustomForm } from '../parts/form';
 import { Room } from '../parts/room';
 import { t } from '../text';
 
@@ -23,9 +23,9 @@ function Person({ panel }: { panel: ChatPanel }) {
   useLayoutEffect(() => title.current?.focus(), [card]);
   return (
     <section class="box stack">
-      <form class="inline" onSubmit={submitted(({ user }) => { room.card.value = { user: nameOf(user) }; })}>
+      <CustomForm class="inline" button={false} isDisposable send={({ user }) => ({ ok: true, value: nameOf(user) })} done={(user) => { room.card.value = { user }; }}>
         <Field label={t.findUser} name="user" required pattern="\s*@?\w{2,25}\s*" autocapitalize="none" /><button class="btn">{t.show}</button>
-      </form>
+      </CustomForm>
       {card && <><h2 ref={title} tabIndex={-1}>{card.user}</h2><Card key={card.user} room={room} {...card} report={panel.report} /></>}
     </section>
   );

@@ -29,7 +29,7 @@ export default function Reset({ query }: Place) {
   return (
     <Quay title={t.forgot}>
       <p>{t.resetText}</p>
-      <Form path="/api/reset" button={t.sendLink} done={() => send(true)}>
+      <Form path="/api/reset" button={t.sendLink} isDisposable done={() => send(true)}>
         <Field label={t.nameOrEmail} name="name" autocomplete="username" autocapitalize="none" spellcheck={false} required autofocus />
       </Form>
       {isSent && <p class="note" role="status"><Icon name="mail" /><span>{t.linkSent}</span></p>}
