@@ -32,6 +32,8 @@ static int normalise_channel(const struct node *node, struct site_value *value, 
     return 0;
 }
 
+static const char *const purposes[] = {"community", "streamer", "school", NULL};
+
 const struct site_setting site_settings[] = {
     {"name", "identity", SITE_LINE, .max = SITE_NAME_CHARACTERS, .is_public = true},
     {"color", "identity", SITE_COLOR, .is_public = true},
@@ -39,7 +41,7 @@ const struct site_setting site_settings[] = {
     {"home_channel", "identity", SITE_LINE, .max = NAME_LEN_MAX, .normalise = normalise_channel},
     {"signup", "people", SITE_CHOICE, .choices = policy_signup_modes,
      .normalise = policy_normalise_signup, .get_default = policy_default_signup},
-    {"streamers", "people", SITE_CHOICE, .choices = policy_streamer_modes,
+    {"streamers", "people", SITE_CHOICE, .choices = policy_streamer_modes, .is_public = true,
      .get_default = policy_default_streamers},
     {"group_signup", "people", SITE_CHOICE, .choices = policy_group_signup_modes,
      .get_default = policy_default_group_signup},
@@ -57,6 +59,7 @@ const struct site_setting site_settings[] = {
     {"categories", "categories", SITE_TEXT, .max = 4000, .normalise = policy_normalise_categories},
     {"category_choice", "categories", SITE_CHOICE, .choices = policy_category_modes,
      .get_default = policy_default_category_mode},
+    {"purpose", "setup", SITE_CHOICE, .choices = purposes},
     {0},
 };
 

@@ -382,7 +382,7 @@ static enum cli_exit report(struct sending *s)
         (void)fprintf(stream_for_warning(s->state), "warning: %s\n",
                       admin_text(s->state, "message"));
     }
-    printf("recording %s of %s %s; its owner publishes it under Go live, Past broadcasts\n",
+    printf("recording %s of %s %s; its owner publishes it under Studio, Videos\n",
            admin_text(s->state, "upload"), s->args->channel,
            has_state(s->state, "done") ? "is a draft" : "is being converted");
     review_print_choices(s->args->channel, s->state);

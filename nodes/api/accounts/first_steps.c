@@ -1,7 +1,11 @@
 /* What the operator of a new site has still to do. Nothing is stored: each state follows from the
  * settings. */
+#include <string.h>
+
 #include "nodes/api/request.h"
 #include "nodes/site/policy/policy.h"
+#include "views/accounts/audience.h"
+#include "views/accounts/groups.h"
 
 static bool is_set(const struct node *node, const char *name)
 {
@@ -15,23 +19,56 @@ static int stop_at_open_channel(void *unused, const struct account_channel *chan
     return !channel->closed && !channel->trashed;
 }
 
-static json_t *step_json(const char *name, bool is_done, bool is_optional)
+static int stop_at_group(void *unused, const struct account_group *group)
 {
-    return json_pack("{s:s, s:b, s:b}", "name", name, "done", is_done, "optional", is_optional);
+    (void)unused;
+    (void)group;
+    return 1;
+}
+
+static void add_step(json_t *steps, const char *name, bool is_done, bool is_optional)
+{
+    (void)json_array_append_new(steps, json_pack("{s:s, s:b, s:b}", "name", name, "done", is_done,
+                                                 "optional", is_optional));
+}
+
+static int add_steps(const struct api_request *req, bool is_school, json_t *steps)
+{
+    const struct node *node = req->node;
+    struct account_audience site;
+    int rc = accounts_audience(req->views, "", &site);
+    if (rc != 0) {
+        return rc;
+    }
+    int channels = accounts_channels(req->views, stop_at_open_channel, NULL);
+    if (channels < 0) {
+        return channels;
+    }
+    bool has_pages = is_set(node, "page.terms") && is_set(node, "page.privacy");
+    bool has_signup = is_set(node, "signup") || policy_signup(node) != CONFIG_SIGNUP_CLOSED;
+    add_step(steps, "look", is_set(node, "name"), false);
+    add_step(steps, "pages", has_pages, false);
+    add_step(steps, "signup", has_signup, false);
+    if (is_school) {
+        add_step(steps, "group", accounts_groups_of(req->views, "", stop_at_group, NULL) > 0, true);
+    } else {
+        add_step(steps, "prices", req->api->payments != NULL, true);
+    }
+    add_step(steps, "channel", channels > 0, false);
+    add_step(steps, "privacy", audience_is_protected(site.level), !is_school);
+    add_step(steps, "mail", node->config->mail_server[0] != '\0', true);
+    return 0;
 }
 
 static void get_first_steps(struct api_request *req)
 {
-    const struct node *node = req->node;
-    bool has_pages = is_set(node, "page.terms") && is_set(node, "page.privacy");
-    bool has_signup = is_set(node, "signup") || policy_signup(node) != CONFIG_SIGNUP_CLOSED;
-    int found = accounts_channels(req->views, stop_at_open_channel, NULL);
+    struct site_value purpose;
+    bool has_purpose = site_setting_get(req->node, "purpose", &purpose);
+    json_t *steps = json_array();
+    int rc = add_steps(req, strcmp(purpose.text, "school") == 0, steps);
     api_reply_query(
-        req, found < 0 ? found : 0, "channels",
-        json_pack("{s:[o, o, o, o, o]}", "steps", step_json("look", is_set(node, "name"), false),
-                  step_json("pages", has_pages, false), step_json("signup", has_signup, false),
-                  step_json("prices", req->api->payments != NULL, true),
-                  step_json("channel", found > 0, false)));
+        req, rc, "channels",
+        json_pack("{s:o, s:s*}", "steps", steps, "purpose", has_purpose ? purpose.text : NULL));
 }
 
 const struct endpoint api_first_steps[] = {

@@ -2,9 +2,10 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { after, before, test } from 'node:test';
-import { inspect, launch, openAs, openTab } from '../lib/browser.mjs';
+import { inspect, launch, openAs } from '../lib/browser.mjs';
 import { Cluster, until } from '../lib/cluster.mjs';
 import { Member, OPEN_SITE, PASSWORD } from '../lib/members.mjs';
+import { openPage } from '../lib/navigation.mts';
 import { statusOf, stream } from '../lib/recording.mjs';
 import { picture } from '../lib/room.mjs';
 import { totp } from '../lib/totp.mjs';
@@ -105,16 +106,16 @@ test('from a report, the staff removes video and suspends its owner', async (t) 
   );
   await appeal.close();
 
-  await openTab(page, 'Actions');
+  await openPage(page, 'actions');
   await page.getByText('Again <b>and</b> again').waitFor();
   await inspect(page, 'actions');
   await act(page, page.getByRole('button', { name: 'Restore the user' }), 'An appeal');
   for (const path of paths) await everywhere(path, 200);
   await mara.must('GET', '/api/me');
-  await openTab(page, 'Reports');
+  await openPage(page, 'reports');
   await act(page, report.getByRole('button', { name: 'Remove the recording' }), 'Copyright');
   await everywhere(`/hls/mara/vod/${broadcast}.m3u8`, 404);
-  await openTab(page, 'Channels');
+  await openPage(page, 'channels');
   await page.getByRole('button', { name: 'More for mara' }).waitFor();
   await inspect(page, 'channels');
   const { actions } = await sam.must('GET', '/api/admin/actions');

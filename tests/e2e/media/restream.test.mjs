@@ -11,6 +11,7 @@ import { Child } from '../lib/child.mjs';
 import { Cluster, freePorts, until } from '../lib/cluster.mjs';
 import { liveReady } from '../lib/hls.mjs';
 import { makeClip, pictures, send } from '../lib/inputs.mjs';
+import { openPage } from '../lib/navigation.mts';
 import { signUpReady } from '../lib/people.mjs';
 import { join as signUp, logInAs } from '../lib/site.mjs';
 
@@ -74,6 +75,7 @@ test('the page changes the settings, and shows why a target fails', async (t) =>
   await page.getByLabel('Languages').fill('EN, pt_br');
   await page.locator('form', { has: page.getByLabel('Languages') }).getByRole('button', { name: 'Save' }).click();
   await until('the changes', async () => /^ladder +480p audio\n.*\nplaceholder +off\nlanguages +en pt-BR/.test(await cluster.cli('channel', 'settings', 'alice')));
+  await openPage(page, 'restream');
   await page.getByLabel('Server of the platform').fill(`rtmp://127.0.0.1:${plainPort}/app`);
   await page.getByLabel('Stream key of the platform').fill(SECRET);
   await page.getByRole('button', { name: 'Add' }).click();

@@ -34,7 +34,7 @@ test('a viewer sees the rules before the first message, and again after a change
   const [first, second] = cluster.nodes;
   await setRules('mara', '');
   const rules = '1. Be <b>kind</b>\n2. No spoilers 🐈';
-  const studio = await openAs(t, browser, first, owner, '/-/go-live/mara/settings');
+  const studio = await openAs(t, browser, first, owner, '/-/go-live/mara/chat');
   await studio.getByLabel('Chat rules').fill(`${rules}\n`);
   await studio.getByLabel('Chat rules').locator('xpath=ancestor::form').getByText('Save').click();
   await everywhere('mara', rules);

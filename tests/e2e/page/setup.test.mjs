@@ -35,8 +35,11 @@ test('the link of weir init leads to an operator with a stream key, once', async
   const page = await openAs(t, browser, m, undefined, `${path}.`);
   await page.getByLabel('Name', { exact: true }).fill('Ada');
   await page.getByLabel('Password', { exact: true }).fill(password);
+  await page.getByRole('radio', { name: 'Community' }).check();
   await inspect(page, 'setup');
   await page.getByRole('button', { name: 'Sign up' }).click();
+  await page.getByRole('link', { name: 'To the studio' }).click();
+  await page.use('Create a stream key');
   const key = await page.getByLabel('Stream key', { exact: true }).inputValue();
   const server = await page.getByLabel('Server', { exact: true }).inputValue();
   const me = await page.evaluate(async () => (await fetch('/api/me')).json());

@@ -3,9 +3,10 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { after, before, test } from 'node:test';
-import { clickTool, launch, openTab, playerState, WAIT_LIMIT_MS } from '../lib/browser.mjs';
+import { clickTool, launch, playerState, WAIT_LIMIT_MS } from '../lib/browser.mjs';
 import { Cluster, until } from '../lib/cluster.mjs';
 import { startFirefox } from '../lib/firefox.mjs';
+import { openPage } from '../lib/navigation.mts';
 import { CHANNELS, logInAs, populate } from '../lib/site.mjs';
 import { publish } from '../lib/stream.mjs';
 
@@ -57,8 +58,8 @@ test('a streamer signs up, goes live, changes the title and appoints a moderator
   await signUp(page, 'rita');
   await page.getByRole('button', { name: 'Create your channel' }).click();
   await page.getByText('Waiting for your picture').waitFor();
-  await page.getByText('You have no stream key yet').waitFor(); // until then, the button asks first
-  await page.getByRole('button', { name: 'New stream key' }).click();
+  await page.getByText('You have no stream key yet').waitFor();
+  await page.getByRole('button', { name: 'Create a stream key' }).click();
   const key = await page.getByLabel('Stream key', { exact: true }).inputValue();
   const encoder = publish(`${cluster.nodes[1].rtmp}/${key}`);
   t.after(async () => { // a broadcast that ends later would move the home page of another test
@@ -69,7 +70,7 @@ test('a streamer signs up, goes live, changes the title and appoints a moderator
   await page.getByLabel('Title').fill('Rivers <b>& boats</b>');
   await page.getByLabel('Tags').fill('Calm, #rivers');
   await page.getByRole('button', { name: 'Save' }).click();
-  await openTab(page, 'Team');
+  await openPage(page, 'moderators');
   await page.getByLabel('Name').fill('Guest0');
   page.once('dialog', (dialog) => dialog.accept());
   await page.getByRole('button', { name: 'Add' }).click();
@@ -96,15 +97,16 @@ test('an operator sees the nodes, handles a report and gives a role', async (t) 
   await reader.getByText('Reported to the staff').waitFor();
   const page = await open(t, { person: site.owners.layla });
   await page.goto(`${front}/-/admin`);
+  await openPage(page, 'nodes');
   for (const { name } of cluster.nodes) await page.getByRole('heading', { name }).waitFor();
   await page.getByText('There is no backup').waitFor();
   await cluster.admin('PUT', '/internal/backups/00000000000000b1', { target: '/mnt/far', complete_age_ms: 3 * 3_600_000, copied: {} });
   await page.getByText('Newest backup: 3 hours ago').waitFor();
-  await openTab(page, 'Reports');
+  await openPage(page, 'reports');
   await page.getByText('こんばんは').waitFor();
   await page.getByRole('button', { name: 'Done' }).click();
   await page.getByText('No open reports').waitFor();
-  await openTab(page, 'Users');
+  await openPage(page, 'users');
   await page.getByLabel('Find a user').fill('guest3');
   page.once('dialog', (dialog) => dialog.accept());
   await page.getByLabel('Role of guest3').selectOption('staff');

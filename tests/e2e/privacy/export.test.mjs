@@ -2,10 +2,11 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { after, before, test } from 'node:test';
-import { inspect, launch, openAs, openTab } from '../lib/browser.mjs';
+import { inspect, launch, openAs } from '../lib/browser.mjs';
 import { Cluster, until } from '../lib/cluster.mjs';
 import { probe } from '../lib/media.mjs';
 import { Member, OPEN_SITE, PASSWORD } from '../lib/members.mjs';
+import { openPage } from '../lib/navigation.mts';
 import { stream } from '../lib/recording.mjs';
 import { account } from '../lib/room.mjs';
 import { totp, TOTP_STEP_MS } from '../lib/totp.mjs';
@@ -38,7 +39,7 @@ test('disabled audio is not published, and the owner is told', async (t) => {
   assert.ok(upload.original, 'the file with the audio is kept');
   assert.equal((await probe((await mara.published(id)).of('source'))).audio, undefined);
   const page = await openAs(t, browser, node, mara.owner, '/-/go-live');
-  await openTab(page, 'Past broadcasts');
+  await openPage(page, 'videos');
   const warning = page.getByText('the recording has no audio');
   await warning.waitFor();
   await inspect(page, 'disabled-track');

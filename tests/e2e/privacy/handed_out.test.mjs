@@ -77,7 +77,7 @@ test('a pupil logs in from a frame on another site, which gets no ticket', async
 });
 
 test('the URL of the alerts works under any audience, through a relay', async (t) => {
-  const studio = await openAs(t, browser, node, mara.owner, '/-/go-live/mara/emotes');
+  const studio = await openAs(t, browser, node, mara.owner, '/-/go-live/mara/alerts');
   const url = new URL(await studio.getByLabel('Link', { exact: true }).inputValue());
   await inspect(studio, 'alerts');
   await mara.must('PUT', '/audience/live', { audience: 'invited', guests: [] });

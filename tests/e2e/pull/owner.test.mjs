@@ -41,7 +41,7 @@ test('the page sets a camera, shows why it fails, and plays it', async (t) => {
     browser,
     source.node,
     { name: 'alice', token },
-    '/-/go-live/alice/settings',
+    '/-/go-live/alice/source',
   );
   t.after(() => browser.close());
   const box = page.getByRole('region', { name: 'Camera or other source' });

@@ -1,8 +1,9 @@
 // A streamer chooses a name, pictures and an address on the page, and a viewer sees them.
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
-import { inspect, launch, openAs, openTab } from '../lib/browser.mjs';
+import { inspect, launch, openAs } from '../lib/browser.mjs';
 import { Cluster, until } from '../lib/cluster.mjs';
+import { openPage } from '../lib/navigation.mts';
 import { SMALL, statusOf, studio } from '../lib/recording.mjs';
 import { openRoom, picture } from '../lib/room.mjs';
 
@@ -105,7 +106,7 @@ test('an editor renames a recording', async (t) => {
     return (await ask('PUT', `/broadcasts/${broadcast}/title`, { title: 'Frist' })).status === 200;
   });
   const page = await openAs(t, browser, cluster.nodes[0], owner, '/-/go-live/noor/look', PHONE);
-  await openTab(page, 'Past broadcasts');
+  await openPage(page, 'videos');
   await page.use('Rename');
   const title = page.getByRole('dialog').getByLabel('Title');
   assert.equal(await title.inputValue(), 'Frist');

@@ -8,6 +8,7 @@ import { PushService } from '../accounts/push_service.mjs';
 import { inspect, launch, openAs } from '../lib/browser.mjs';
 import { Cluster, freePorts, until } from '../lib/cluster.mjs';
 import { Member } from '../lib/members.mjs';
+import { openPage } from '../lib/navigation.mts';
 import { Mailbox, Person, signUpReady } from '../lib/people.mjs';
 import { openProvider } from '../lib/provider.mjs';
 import { picture } from '../lib/room.mjs';
@@ -128,6 +129,7 @@ test('the operator sets name, colour, welcome text, logo and pages in the form',
   const file = { name: 'logo.png', mimeType: 'image/png', buffer: picture(1) };
   await page.locator('input[type=file]').setInputFiles(file);
   await page.locator('link[rel=icon][href^="/api/site/logo"]').waitFor({ state: 'attached' });
+  await openPage(page, 'pages');
   const terms = page.getByRole('textbox', { name: 'Terms' });
   await terms.fill('## Conduct\n\nBe **kind**. <script>alert(1)</script>');
   await save(terms);

@@ -5,15 +5,9 @@ import { appendFileSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
-import {
-  chatLoaded,
-  launch,
-  openAs,
-  openTab,
-  playerState,
-  WAIT_LIMIT_MS,
-} from '../lib/browser.mjs';
+import { chatLoaded, launch, openAs, playerState, WAIT_LIMIT_MS } from '../lib/browser.mjs';
 import { Cluster, freePorts, until } from '../lib/cluster.mjs';
+import { openPage } from '../lib/navigation.mts';
 import { Relay, UNCHECKED } from '../lib/relay.mjs';
 import { picture } from '../lib/room.mjs';
 import { publish } from '../lib/stream.mjs';
@@ -88,22 +82,15 @@ async function signUp(page, name) {
   await button(page, 'Your menu').waitFor();
 }
 
-async function becomeOperator(t, site, name) {
+async function becomeOperator(t, site, name, purpose) {
   const page = await visit(t, site.front);
   await page.locator('a[href="/-/setup"]').click();
   await page.getByLabel('Setup code').fill(site.setupCode);
+  await page.getByRole('radio', { name: purpose }).check();
   await enterAccount(page, name);
   await page.use('Sign up');
-  await page.getByText('Steps left to set up your site').waitFor();
+  await page.getByRole('heading', { name: 'First steps' }).waitFor();
   return page;
-}
-
-async function allowSignUp(page, mode) {
-  await openTab(page, 'First steps');
-  await follow(page, 'Choose who may sign up');
-  const choice = page.getByLabel('Who may sign up');
-  await choice.selectOption(mode);
-  await save(choice);
 }
 
 /** Copies server and key into an encoder. Returns a node that does not receive the stream. */
@@ -138,7 +125,6 @@ async function say(writer, reader, text) {
 }
 
 async function brandSchool(page) {
-  await follow(page, 'First steps');
   await follow(page, 'Give the site a name and a look');
   const name = page.getByLabel('Name of the site');
   await name.fill(SCHOOL);
@@ -147,6 +133,7 @@ async function brandSchool(page) {
   const logo = { name: 'logo.png', mimeType: 'image/png', buffer: picture(1) };
   await page.getByLabel('Choose a picture').setInputFiles(logo);
   await page.locator('.logo img[src*="/api/site/logo"]').waitFor();
+  await follow(page, 'Next step');
   for (const title of ['Terms', 'Privacy']) {
     const text = page.getByRole('textbox', { name: title });
     await text.fill(`## ${title} of the school\n\nLessons stay **in the class**.`);
@@ -156,8 +143,8 @@ async function brandSchool(page) {
 
 /** The browser's zone is UTC. Returns the event's address. */
 async function scheduleLesson(page) {
-  await chooseInMenu(page, 'Go live');
-  await openTab(page, 'Schedule');
+  await chooseInMenu(page, 'Studio');
+  await openPage(page, 'schedule');
   await page.use('Add an event');
   const dialog = page.getByRole('dialog');
   await dialog.getByLabel('Title').fill(LESSON);
@@ -179,11 +166,9 @@ async function joinSchool(t, site, invitation) {
 
 test('a school sets up a private, branded site, and gives a scheduled lesson', async (t) => {
   const site = await install(t);
-  const teacher = await becomeOperator(t, site, 'ada');
+  const teacher = await becomeOperator(t, site, 'ada', 'School or club');
   await brandSchool(teacher);
-  await allowSignUp(teacher, 'invitation');
-  await teacher.getByRole('switch', { name: 'Private site' }).click();
-  await teacher.getByRole('switch', { name: 'Private site', checked: true }).waitFor();
+  await openPage(teacher, 'invitations');
   await teacher.use('Invite somebody');
   const invitation = await teacher.getByLabel('Link for one person', { exact: true }).inputValue();
   const lesson = await scheduleLesson(teacher);
@@ -204,7 +189,8 @@ test('a school sets up a private, branded site, and gives a scheduled lesson', a
   await pupil.use('Remind me');
   await pupil.getByRole('button', { name: 'Remind me', pressed: true }).waitFor();
 
-  await openTab(teacher, 'Go live');
+  await openPage(teacher, 'studio');
+  await teacher.use('Create a stream key');
   const victim = await goLive(t, teacher, site.cluster);
   await playsOn(pupil); // the countdown gives way to the lesson
   await victim.kill();
@@ -218,10 +204,10 @@ test('a school sets up a private, branded site, and gives a scheduled lesson', a
 async function openChannel(t, site, name) {
   const page = await visit(t, site.front, '/-/login');
   await signUp(page, name);
-  await chooseInMenu(page, 'Go live');
+  await chooseInMenu(page, 'Studio');
   await page.use('Create your channel');
   await page.getByText('You have no stream key yet').waitFor();
-  await page.use('New stream key');
+  await page.use('Create a stream key');
   await page.getByLabel('Stream key', { exact: true }).waitFor();
   await page.getByLabel('Title').fill(SHOW);
   await save(page.getByLabel('Title'));
@@ -229,7 +215,7 @@ async function openChannel(t, site, name) {
 }
 
 async function trustRelay(page) {
-  await openTab(page, 'Relays');
+  await openPage(page, 'relays');
   await page.use('Trust the relay');
   const dialog = page.getByRole('dialog');
   await dialog.getByLabel('Reason').fill('Our own machine');
@@ -257,18 +243,16 @@ async function subscribe(page, stripe, cluster) {
 test('a streamer gives a broadcast for subscribers', async (t) => {
   const { stripe, config } = await openStripe(t);
   const site = await install(t, config);
-  const operator = await becomeOperator(t, site, 'ada');
-  await follow(operator, 'First steps');
-  await allowSignUp(operator, 'open');
+  const operator = await becomeOperator(t, site, 'ada', 'Community');
   await trustRelay(operator);
   await operator.close();
 
   const streamer = await openChannel(t, site, 'mara');
-  await openTab(streamer, 'Audience');
+  await openPage(streamer, 'audience');
   const audience = streamer.getByLabel('Audience of the running and the next broadcasts');
   await audience.selectOption('subscribers');
   await save(audience);
-  await openTab(streamer, 'Go live');
+  await openPage(streamer, 'studio');
   const victim = await goLive(t, streamer, site.cluster);
 
   const fan = await visit(t, site.front, '/mara', { viewport: { width: 390, height: 844 } });
@@ -284,6 +268,6 @@ test('a streamer gives a broadcast for subscribers', async (t) => {
   await say(fan, streamer, 'Worth every cent');
   await playsOn(fan);
 
-  await openTab(streamer, 'Your community');
+  await openPage(streamer, 'supporters');
   await streamer.getByRole('region', { name: 'Subscribers' }).getByText('vera').waitFor();
 });

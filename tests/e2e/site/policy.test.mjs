@@ -71,7 +71,7 @@ test('a new site leads to its setup, and then to the first steps', async (t) => 
 
 test('the file decides who signs up until the page does, and again afterwards', async (t) => {
   assert.equal((await signUp('early')).error, 'closed');
-  const page = await open(t, ada, '/-/admin/invitations');
+  const page = await open(t, ada, '/-/admin/access');
   const mode = page.getByLabel('Who may sign up');
   assert.equal(await mode.locator(':checked').innerText(), 'Configuration file: Nobody');
   await mode.selectOption('open');
@@ -130,7 +130,7 @@ test('streamers choose from the list of categories', async (t) => {
 });
 
 test('prices and the share change without a restart', async (t) => {
-  const page = await open(t, ada, '/-/admin/policy');
+  const page = await open(t, ada, '/-/admin/prices');
   await page.getByText('The prices of the configuration file apply.').waitFor();
   await page.getByLabel('Tier 1').fill('3,50');
   await page.getByLabel('Add a currency').selectOption('jpy');
@@ -156,7 +156,8 @@ test('prices and the share change without a restart', async (t) => {
 test('the staff sees how many reports are open', async (t) => {
   await ben.must('POST', '/api/reports', { channel: 'ben_two', user: 'ada', reason: 'Rude' });
   const page = await open(t, ada, '/-/admin/subscriptions');
-  await page.getByRole('tab', { name: 'Reports (1)' }).waitFor();
+  await page.use('Administration');
+  await page.getByRole('link', { name: 'Moderation (1)' }).waitFor();
   await page.getByRole('listitem').filter({ hasText: 'ada in the channel ben' }).waitFor();
   await inspect(page, 'all-subscriptions');
   await page.getByLabel('Name of a channel').fill('ben_two');

@@ -107,7 +107,7 @@ test('only the user and the operators see payout details', async (t) => {
   const put = (body) => mara.ask('PUT', '/api/me/payout', body);
   assert.equal((await put({ details })).error, 'password_required');
   assert.equal((await put({ details: 'é'.repeat(501), password: PASSWORD })).status, 400);
-  const page = await open(t, mara, '/-/go-live/mara/money');
+  const page = await open(t, mara, '/-/go-live/mara/payout');
   await page.getByLabel('Payout details').fill(details);
   await page.locator('[name=password]').fill(PASSWORD);
   await page.keyboard.press('Enter');

@@ -49,7 +49,7 @@ test('a test alert reaches the alerts page, and nothing else', async (t) => {
   });
   const shows = (text) =>
     until(text, () => alerts.evaluate((wanted) => window.shown.has(wanted), text));
-  const studio = await openAs(t, browser, first, owner, '/-/go-live/noor/emotes');
+  const studio = await openAs(t, browser, first, owner, '/-/go-live/noor/alerts');
   await studio.use('Send a test alert');
   await shows('This is a test alert');
 

@@ -1,10 +1,11 @@
 // The studio's controls, and what it says when it can't work.
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
-import { inspect, openTab } from '../lib/browser.mjs';
+import { inspect } from '../lib/browser.mjs';
 import { Cluster, until } from '../lib/cluster.mjs';
 import { probe, recording } from '../lib/media.mjs';
 import { publicName } from '../lib/names.mjs';
+import { openPage } from '../lib/navigation.mts';
 import {
   CONFIG,
   brightness,
@@ -47,9 +48,9 @@ test('a broadcast outlasts changes of devices, sources and screens', async (t) =
   await inspect(page, 'studio-closed');
   await button(page, 'Camera').click();
   await until('sound', async () => (await level()) > 0);
-  await openTab(page, 'Schedule');
+  await openPage(page, 'schedule');
   await until('the end of the preview', async () => (await openTracks(page)).length === 0);
-  await openTab(page, 'Go live');
+  await openPage(page, 'studio');
 
   await goLive(page);
   await button(page, 'Mute').click();

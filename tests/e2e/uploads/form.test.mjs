@@ -5,8 +5,9 @@ import { writeFileSync } from 'node:fs';
 import { createServer, request } from 'node:http';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
-import { inspect, launch, openAs, openTab, plays } from '../lib/browser.mjs';
+import { inspect, launch, openAs, plays } from '../lib/browser.mjs';
 import { Cluster, until } from '../lib/cluster.mjs';
+import { openPage } from '../lib/navigation.mts';
 import { SMALL } from '../lib/recording.mjs';
 import { H264, makeFile, MIB, padded, PICTURE, SOUND, uploader } from './upload.mjs';
 
@@ -58,7 +59,7 @@ test("after a proxy's 413 the page sends smaller pieces, also after a reload", a
   const mara = await uploader(cluster, 'mara');
   const proxy = await startProxy(t, node);
   const page = await openAs(t, browser, proxy, mara.owner, '/-/go-live');
-  await openTab(page, 'Past broadcasts');
+  await openPage(page, 'videos');
   await choose(page, { name: 'Minutes.mp4', mimeType: 'video/mp4', buffer: Buffer.from('text') });
   await page.getByText('This is not an MP4, MOV').waitFor();
   proxy.holdsFrom = 5 * MIB;
@@ -71,7 +72,7 @@ test("after a proxy's 413 the page sends smaller pieces, also after a reload", a
   await inspect(page, 'upload-1440');
 
   await page.reload();
-  await openTab(page, 'Past broadcasts');
+  await openPage(page, 'videos');
   await page.getByText('Choose the same file again').waitFor();
   await page.setViewportSize({ width: 390, height: 900 });
   await inspect(page, 'upload-390');
@@ -104,7 +105,7 @@ test('the page continues at another node, and its user can watch the draft', asy
   const noor = { name: 'noor', token };
   await cluster.create('/api/admin/channels', { name: 'noor', owner: 'noor' });
   const page = await openAs(t, browser, n2, noor, '/-/go-live');
-  await openTab(page, 'Past broadcasts');
+  await openPage(page, 'videos');
   await page.route(`${n2.http}/**/uploads/*`, async (route) => {
     if (route.request().headers()['upload-offset'] > 0) await n2.kill();
     await route.continue();

@@ -2,8 +2,9 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { after, before, test } from 'node:test';
-import { inspect, launch, openAs, openTab } from '../lib/browser.mjs';
+import { inspect, launch, openAs } from '../lib/browser.mjs';
 import { Cluster } from '../lib/cluster.mjs';
+import { openPage } from '../lib/navigation.mts';
 import { SMALL } from '../lib/recording.mjs';
 import { CONVERSION_MS, makeFile, MIB, TWO_TRACKS, uploader } from './upload.mjs';
 
@@ -24,7 +25,7 @@ test('the owner downloads the original, chooses a track, accepts, and sets a dat
   const file = whole.subarray(0, whole.length >> 1);
   await mara.ended(await mara.send(file, { metadata: { filename: 'Concert.mp4' } }));
   const page = await openAs(t, browser, cluster.nodes[0], mara.owner, '/-/go-live');
-  await openTab(page, 'Past broadcasts');
+  await openPage(page, 'videos');
   const review = page.getByRole('group', { name: 'Concert', exact: true });
   await review.getByText('Audio tracks: 1 missing').waitFor();
   await review.getByText(/The end: [\d.]+ s between/).waitFor();

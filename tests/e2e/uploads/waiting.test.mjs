@@ -3,8 +3,9 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
-import { inspect, launch, openAs, openTab } from '../lib/browser.mjs';
+import { inspect, launch, openAs } from '../lib/browser.mjs';
 import { Cluster, until } from '../lib/cluster.mjs';
+import { openPage } from '../lib/navigation.mts';
 import { SMALL } from '../lib/recording.mjs';
 import { CONVERSION_MS, H264, makeFile, PICTURE, TUS, uploader } from './upload.mjs';
 
@@ -40,7 +41,7 @@ test('files that are chosen together wait, and arrive in order', async (t) => {
     const refusal = route.request().method() === 'POST' && refusals.pop();
     return refusal ? route.fulfill(refusal) : route.continue();
   });
-  await openTab(page, 'Past broadcasts');
+  await openPage(page, 'videos');
   const files = [1, 2, 3, 4].map((n) => ({ name: `Part ${n}.mp4`, mimeType: 'video/mp4', buffer }));
   await page.getByLabel('Choose files').setInputFiles(files);
   await page.setViewportSize({ width: 390, height: 900 });

@@ -2,7 +2,11 @@
 import { Icon } from '../parts/icon';
 import { t } from '../text';
 
-const OPTIONS = ['mail.server = smtp://mail.example.org:587', 'mail.from = live@example.org'];
+const OPTIONS = [
+  'site.url = https://live.example.org',
+  'mail.server = smtp://USER:PASSWORD@mail.example.org:587',
+  'mail.from = live@example.org',
+];
 
 export function Mail({ isOn }: { isOn: boolean }) {
   return (

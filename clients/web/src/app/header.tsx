@@ -1,6 +1,6 @@
 // The head of every page: where one can go, search, news, and the user's own menu.
-import { Logo } from '../brand/parts';
-import { PageLinks } from '../brand/parts';
+import { brand } from '../brand/brand';
+import { Logo, PageLinks } from '../brand/parts';
 import { Icon } from '../parts/icon';
 import { Menu } from '../parts/menu';
 import { WithOpenReports } from '../parts/open_reports';
@@ -44,6 +44,18 @@ function Settings() {
   );
 }
 
+/** Also true for visitors of a site on which every user may stream. */
+function mayStream(): boolean {
+  const user = me.value;
+  if (user && (user.channels.length > 0 || user.role === 'operator')) return true;
+  return brand.value.streamers !== 'chosen';
+}
+
+function uploadPath(): string {
+  const channel = me.value?.channels[0];
+  return channel ? `/-/go-live/${channel}/videos` : '/-/go-live?open=videos';
+}
+
 function OwnMenu() {
   const user = me.value!;
   const isStaff = user.role === 'staff' || user.role === 'operator';
@@ -52,7 +64,8 @@ function OwnMenu() {
       <a href="/-/account"><Icon name="user" />{t.account}</a>
       <a href="/-/channels"><Icon name="users" />{t.followedChannels}</a>
       {user.channels.map((name) => <a key={name} href={`/${name}`}><Icon name="play" />{t.yourChannel(name)}</a>)}
-      <a href="/-/go-live"><Icon name="cam" />{t.goLive}</a>
+      {mayStream() && <a href="/-/go-live"><Icon name="cam" />{t.studioName}</a>}
+      {mayStream() && <a href={uploadPath()}><Icon name="upload" />{t.uploadLink}</a>}
       {user.channels.slice(0, 1).map((name) => <a key={name} href={`/-/moderate/${name}`}><Icon name="shield" />{t.moderate}</a>)}
       {isStaff && <a href="/-/admin"><Icon name="server" /><WithOpenReports title={t.administration} /></a>}
       <Settings />
@@ -73,14 +86,15 @@ export function Header() {
         <nav aria-label={t.mainMenu}>
           <a href="/" aria-current={current('/')}>{t.watch}</a>
           <a href="/-/channels" aria-current={current('/-/channels')}>{t.channels}</a>
-          <a href="/-/go-live" aria-current={current('/-/go-live')}>{t.goLive}</a>
+          {mayStream() && <a href="/-/go-live" aria-current={current('/-/go-live')}>{t.goLive}</a>}
+          {mayStream() && <a href={uploadPath()}>{t.uploadLink}</a>}
         </nav>
         <SearchBox />
         {me.value && <Bell />}
         {me.value && <OwnMenu />}
         {me.value === null && (
           <>
-            <Menu label={t.settings} icon="gear"><Settings /><a href="/-/channels"><Icon name="users" />{t.channels}</a><a class="phone-only" href="/-/go-live"><Icon name="cam" />{t.goLive}</a></Menu>
+            <Menu label={t.settings} icon="gear"><Settings /><a href="/-/channels"><Icon name="users" />{t.channels}</a>{mayStream() && <a href="/-/go-live"><Icon name="cam" />{t.goLive}</a>}</Menu>
             <a class="btn main account-link" href={logInPath()}>{t.logIn}</a>
           </>
         )}

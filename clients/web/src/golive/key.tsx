@@ -3,7 +3,7 @@ import { signal } from '@preact/signals';
 import { useLoaded } from '../app/hooks';
 import { toast } from '../app/toast';
 import { ask, site } from '../net/api';
-import { CopyField } from '../parts/field';
+import { copy, CopyField } from '../parts/field';
 import { Icon } from '../parts/icon';
 import { explain } from '../parts/problem';
 import { t } from '../text';
@@ -12,7 +12,7 @@ import { useSettings } from './use_settings';
 /** New keys stay readable until the page is closed. */
 const keys = signal<Record<string, string>>({});
 
-export async function createKey(channel: string): Promise<void> {
+async function createKey(channel: string): Promise<void> {
   const answer = await ask('POST', `/api/channels/${channel}/key`);
   if (answer.ok) keys.value = { ...keys.value, [channel]: answer.value.stream_key };
   else toast(explain(answer));
@@ -51,7 +51,18 @@ export function Key({ channel, isLive }: { channel: string; isLive: boolean }) {
       {server && <CopyField label={t.server} value={server} />}
       {key ? <><CopyField label={t.streamKey} value={key} isSecret /><p class="note warn"><Icon name="lock" /><span>{t.keyOnce}</span></p></>
         : <p class="muted">{isFirst ? t.noKey : t.keyHidden}</p>}
-      <p><button type="button" class={isLive ? 'btn' : 'btn main'} onClick={() => void renew()}><Icon name="key" />{t.newKey}</button></p>
+      <p class="row wrap">
+        {key && (
+          <button type="button" class="btn main" onClick={() => void copy(key)}>
+            <Icon name="copy" />{t.copyKey}
+          </button>
+        )}
+        {settings && (
+          <button type="button" class={isFirst ? 'btn main' : 'btn line'} onClick={() => void renew()}>
+            {isFirst ? t.createKey : t.resetKey}
+          </button>
+        )}
+      </p>
       <details>
         <summary>{t.goodSettings}</summary>
         <p class="muted small">{t.goodSettingsPlace}</p>

@@ -6,26 +6,39 @@ import type { Section } from '../parts/side_bar';
 import { loadTextsOf, t } from '../text';
 import { WebhooksTab } from '../webhooks/tab';
 
+/** Gives a large page texts of its own (tools/texts/screens.mjs). `name` is that of its file. */
+async function withTexts<Code>(name: string, loading: Promise<Code>): Promise<Code> {
+  const [code] = await Promise.all([loading, loadTextsOf(name)]);
+  return code;
+}
+
 const Addresses = later(async () => (await import('../audience/addresses')).Addresses);
 const AlertsPage = later(async () => (await import('./alerts')).AlertsPage);
-const Audience = later(async () => (await import('../audience/settings')).AudienceSettings);
-const Broadcasts = later(async () => {
-  const [tab] = await Promise.all([import('./broadcasts'), loadTextsOf('broadcasts')]);
-  return tab.Broadcasts;
-});
+const Audience = later(
+  async () => (await withTexts('settings', import('../audience/settings'))).AudienceSettings,
+);
+const Broadcasts = later(
+  async () => (await withTexts('broadcasts', import('./broadcasts'))).Broadcasts,
+);
 const ChatSettings = later(async () => (await import('./fields')).ChatSettings);
-const Earnings = later(async () => (await import('./earnings')).Earnings);
+const Earnings = later(async () => (await withTexts('earnings', import('./earnings'))).Earnings);
 const EmbedSettings = later(async () => (await import('./fields')).EmbedSettings);
 const Emotes = later(async () => (await import('./emotes')).Emotes);
-const Look = later(async () => (await import('./look')).Look);
+const Look = later(async () => (await withTexts('look', import('./look'))).Look);
 const Moderators = later(async () => (await import('./moderators')).Moderators);
-const Money = later(async () => (await import('./money')).Money);
-const PayoutDetails = later(async () => (await import('./money')).PayoutDetails);
+const Money = later(async () => (await withTexts('money', import('./money'))).Money);
+const PayoutDetails = later(
+  async () => (await withTexts('money', import('./money'))).PayoutDetails,
+);
 const Restream = later(async () => (await import('./restream')).Restream);
-const Schedule = later(async () => (await import('../schedule/editor')).ScheduleEditor);
-const Settings = later(async () => (await import('./settings')).Settings);
+const Schedule = later(
+  async () => (await withTexts('editor', import('../schedule/editor'))).ScheduleEditor,
+);
+const Settings = later(async () => (await withTexts('settings', import('./settings'))).Settings);
 const Source = later(async () => (await import('./source')).Source);
-const Statistics = later(async () => (await import('./statistics/statistics')).Statistics);
+const Statistics = later(
+  async () => (await withTexts('statistics', import('./statistics/statistics'))).Statistics,
+);
 const Supporters = later(async () => (await import('./supporters')).Supporters);
 
 const OWNER_ONLY = ['audience', 'guests', 'webhooks', 'earnings', 'money', 'payout', 'supporters'];

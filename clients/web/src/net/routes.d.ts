@@ -214,7 +214,7 @@ export interface Routes {
     home_channel?: string; signup?: string; streamers?: string; group_signup?: string;
     channels_per_user?: string; quota_mib?: string; account_mib?: string; prices?: string;
     share_percent?: string; own_price_min_percent?: string; own_price_max_percent?: string;
-    categories?: string; category_choice?: string }, A.SiteSettings];
+    categories?: string; category_choice?: string; purpose?: string }, A.SiteSettings];
   'PUT /api/admin/users/*/role': [{ role: '' | 'staff' | 'operator' }, object];
   'PUT /api/admin/users/*/suspension': [{ reason?: string }, object];
   'PUT /api/channels/*/address': [{ address: string }, object];

@@ -3,6 +3,7 @@
 import type { ComponentChildren } from 'preact';
 import { useId, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { useTitle } from '../app/hooks';
+import { FormGroup } from './form_group';
 import { Icon } from './icon';
 import type { IconName } from './icons';
 
@@ -132,7 +133,7 @@ export function SideBarScreen({ title, base, sections, chosen, subject, actions,
         <PageLinks base={base} section={section} current={page} />
         {notes}
         <div key={`${base}/${page.id}`} class="panel" data-page={page.id}>
-          {page.content}
+          <FormGroup>{page.content}</FormGroup>
         </div>
       </div>
     </main>

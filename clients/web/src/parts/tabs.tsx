@@ -1,6 +1,7 @@
 // Tabs, as the ARIA practices describe them: arrows choose, one of them is in the order of Tab.
 import type { ComponentChildren } from 'preact';
 import { useEffect, useId, useRef } from 'preact/hooks';
+import { mayLeave } from '../app/unsaved';
 
 export interface Tab {
   id: string;
@@ -23,6 +24,9 @@ export function Tabs({ label, tabs, chosen, choose }: Props) {
     const { current } = list;
     if (current && current.scrollWidth > current.clientWidth) current.querySelector('[aria-selected=true]')?.scrollIntoView({ block: 'nearest', inline: 'center' });
   }, [chosen]);
+  const open = (id: string) => {
+    if (id === chosen || mayLeave(document.getElementById(`${base}-panel`))) choose(id);
+  };
   const key = (e: KeyboardEvent) => {
     const step = { ArrowRight: 1, ArrowDown: 1, ArrowLeft: -1, ArrowUp: -1 }[e.key];
     if (step === undefined) return;
@@ -38,7 +42,7 @@ export function Tabs({ label, tabs, chosen, choose }: Props) {
       <div ref={list} class="tabs" role="tablist" aria-label={label} onKeyDown={key}>
         {tabs.map((tab) => (
           <button key={tab.id} type="button" role="tab" id={`${base}-${tab.id}`} class={tab.class} aria-selected={tab.id === chosen}
-            aria-controls={`${base}-panel`} tabIndex={tab.id === chosen ? 0 : -1} onClick={() => choose(tab.id)}>
+            aria-controls={`${base}-panel`} tabIndex={tab.id === chosen ? 0 : -1} onClick={() => open(tab.id)}>
             {tab.title}
           </button>
         ))}

@@ -10,6 +10,7 @@ import { Filters } from '../desk/filters';
 import { Held } from '../desk/held';
 import { Log } from '../desk/log';
 import { EmergencySwitches, Modes } from '../desk/modes';
+import { Watched } from '../desk/watched';
 import { channel } from '../net/api';
 import { Field } from '../parts/field';
 import { CustomForm } from '../parts/form';
@@ -39,10 +40,10 @@ export default function Moderate({ name }: Place) {
   const room = panel?.state.moderates.value ? panel.state : undefined;
   return (
     <main id="main" tabIndex={-1}>
-      <h1 class="sr">{t.moderate}: {name}</h1>
       <EmergencySwitches room={room} />
       <div class="desk">
-        <div class="stack">
+        <Watched name={name} known={known ?? undefined} />
+        <div class="rules stack">
           {room ? <><Held room={room} /><Modes room={room} /><Filters room={room} /></> : panel?.state.you.value && <p class="note err" role="alert">{t.notModerator}</p>}
         </div>
         <Room channel={name} owner={known?.owner ?? ''} options={{ hasCards: true, panel: setPanel }} />

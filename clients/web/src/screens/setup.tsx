@@ -1,12 +1,16 @@
-// The page behind the link for the first operator. It creates the account and its channel.
+// The page behind the link for the first operator. It creates the account, and sets up the site.
+import { useState } from 'preact/hooks';
 import { useLoaded, useTitle } from '../app/hooks';
-import { address, go } from '../app/router';
-import { loadMe, loggedIn } from '../app/session';
-import { createKey } from '../golive/key';
-import { ask, site, type LoggedIn } from '../net/api';
+import { address } from '../app/router';
+import { loggedIn } from '../app/session';
+import { site, type LoggedIn } from '../net/api';
 import { Field, PasswordField } from '../parts/field';
 import { Form } from '../parts/form';
 import { Quay } from '../parts/quay';
+import { PurposeChoice } from '../setup/choice';
+import { Progress } from '../setup/progress';
+import { presetOf, type Purpose } from '../setup/purposes';
+import { tasksOf } from '../setup/tasks';
 import { t } from '../text';
 
 /** The code in the link's fragment, without the end of a sentence that the link stood in. */
@@ -14,20 +18,24 @@ function codeOf(href: string): string {
   return /^#([\w-]+)/.exec(new URL(href).hash)?.[1] ?? '';
 }
 
-/** After a failure, the next screen offers the missing step as a button. */
-async function prepareChannel(answer: LoggedIn): Promise<void> {
-  await loggedIn(answer);
-  if ((await ask('POST', '/api/channels', {})).ok) {
-    await createKey(answer.user);
-    await loadMe();
-  }
-  go('/-/go-live', 'replace');
-}
-
 export default function Setup() {
   useTitle(t.setupTitle);
   const known = useLoaded(site, 'site').value;
   const code = codeOf(address.value);
+  const [purpose, setPurpose] = useState<Purpose>();
+  const [operator, setOperator] = useState<string>();
+  const preset = purpose && known && presetOf(purpose, known.signup);
+  const signedUp = async (answer: LoggedIn) => {
+    await loggedIn(answer);
+    setOperator(answer.user);
+  };
+  if (operator && purpose && preset) {
+    return (
+      <Quay title={t.setupTitle}>
+        <Progress tasks={tasksOf(purpose, preset, operator)} />
+      </Quay>
+    );
+  }
   if (known?.setup_used) {
     return (
       <Quay title={t.setupUsed}>
@@ -44,9 +52,11 @@ export default function Setup() {
       <Form
         path="/api/signup"
         button={t.signUp}
-        fixed={{ setup_code: code }}
-        done={(answer) => void prepareChannel(answer)}
+        prepare={({ name, password, setup_code = code }) => ({ name, password, setup_code })}
+        isDisposable
+        done={(answer) => void signedUp(answer)}
       >
+        <PurposeChoice preset={preset} choose={setPurpose} />
         <Field
           label={t.name}
           hint={t.nameHint}
@@ -55,7 +65,6 @@ export default function Setup() {
           autocapitalize="none"
           spellcheck={false}
           required
-          autofocus
         />
         <PasswordField
           label={t.password}

@@ -8,8 +8,12 @@ const IMPORT = /(?:from |import ?\(?)'(\.[^']*)'/g;
 const TEXT = /\bt\s*\.(\w+)/g;
 /** For the screens on which people watch, the texts are not worth another request. */
 const WITH_OWN_TEXTS = /^(account|admin|go-live|join|login|moderate|reset|setup|signup)$/;
-/** Tabs that load their own texts, as screens do: by the name of their file. */
-const TABS = ['golive/broadcasts.tsx'];
+const STUDIO = join(SOURCES, 'golive/tabs.tsx');
+const WITH_TEXTS = /withTexts\('\w+', import\('([^']+)'\)\)/g;
+/** The studio's pages that load their own texts, as screens do: by the name of their file. */
+const TABS = [...readFileSync(STUDIO, 'utf8').matchAll(WITH_TEXTS)].map(([, path]) =>
+  join('golive', `${path}.tsx`),
+);
 const isTab = (file) => TABS.some((tab) => join(SOURCES, tab) === file);
 
 /** The names behind `t.` in a file, and in all that it imports now or later, except for TABS. */
@@ -22,7 +26,7 @@ function namesUsedBy(entry) {
     for (const [, path] of code.matchAll(IMPORT)) {
       const paths = ['.ts', '.tsx', '/index.ts'].map((end) => join(dirname(file), path + end));
       const next = paths.find(existsSync);
-      if (next && !isTab(next)) files.add(next);
+      if (next && !(file === STUDIO && isTab(next))) files.add(next);
     }
   }
   return names;

@@ -7,6 +7,8 @@ export const INTENDED: Listed[] = [
   ['Channels have more settings.', /weir channel [gs]et .*: adds .*(paywall_preview|tier\d_)/],
   ['Accounts have a storage budget.', /site\/settings .*fields: adds .*"account_mib"/],
   ["The operator decides whose groups' links sign people up.", /fields: adds .*"group_signup"/],
+  ['The set-up stores what the site is for.', /fields: adds .*"purpose"/],
+  ['The first steps mention privacy and mail.', /first-steps .*steps: adds .*"(privacy|mail)"/],
   [
     'Live video is published from memory, so the estimate has fewer syncs and more memory.',
     /weir plan .*\.out: (lacks|adds) "(all roles|Busy cores:|Log:) /,

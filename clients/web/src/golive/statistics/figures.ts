@@ -1,7 +1,8 @@
 // The figures that the charts and the table show of each period.
-import { clock, money, number } from '../../app/format';
+import { money, number } from '../../app/format';
 import { t } from '../../text';
-import { currenciesOf, HOUR_MS, incomeOf, type Currency, type Period } from './periods';
+import { duration, unitFor } from './duration';
+import { currenciesOf, incomeOf, videoViewsOf, type Currency, type Period } from './periods';
 
 export interface Figure {
   name: string;
@@ -24,12 +25,15 @@ function income(c: Currency): Figure {
 }
 
 export function figuresOf(periods: Period[]): Figure[] {
+  const unit = unitFor(Math.max(...periods.map((period) => period.watch_ms)));
+  const hasViews = periods.some((period) => videoViewsOf(period) > 0);
   return [
+    ...(hasViews ? [count(t.totalNames.views, videoViewsOf)] : []),
     {
       name: t.watchTime,
-      unit: t.hours,
-      value: (period) => period.watch_ms / HOUR_MS,
-      text: (period) => clock(period.watch_ms / 1000),
+      unit: unit.name,
+      value: (period) => period.watch_ms / unit.ms,
+      text: (period) => duration(period.watch_ms),
     },
     count(t.averageViewers, (period) => period.average_viewers),
     count(t.peakViewers, (period) => period.peak_viewers),

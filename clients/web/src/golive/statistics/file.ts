@@ -2,10 +2,16 @@
 import { toast } from '../../app/toast';
 import { explain } from '../../parts/problem';
 import { saveCsv } from '../csv';
-import { currenciesOf, HOUR_MS, incomeOf, periodsOf, qualityShares, stalledShare } from './periods';
+import {
+  allPeriods,
+  currenciesOf,
+  HOUR_MS,
+  incomeOf,
+  qualityShares,
+  stalledShare,
+} from './periods';
 import type { Currency, Kind, Period } from './periods';
 
-const PAGE = 1000;
 const OWN_COLUMNS = {
   broadcasts: ['started', 'broadcast', 'title', 'different_viewers'],
   months: ['month', 'broadcasts'],
@@ -40,26 +46,21 @@ function cells(period: Period, currencies: Currency[]) {
     period.follows,
     ...playbackCells(period),
     ...currencies.map((c) => (incomeOf(period, c) / 10 ** c.digits).toFixed(c.digits)),
+    ...('month' in period ? [period.video_views ?? 0] : []),
   ];
 }
 
 export async function download(channel: string, kind: Kind): Promise<void> {
-  const periods: Period[] = [];
-  for (let after: string | null = ''; after !== null;) {
-    const page = await periodsOf(channel, kind, PAGE, after);
-    if (!page.ok) {
-      toast(explain(page));
-      return;
-    }
-    periods.push(...page.periods);
-    after = page.next;
-  }
+  const answer = await allPeriods(channel, kind);
+  if (!answer.ok) return toast(explain(answer));
+  const periods = answer.value;
   const currencies = currenciesOf(periods);
   const head = [
     ...OWN_COLUMNS[kind],
     ...COLUMNS,
     ...PLAYBACK_COLUMNS,
     ...currencies.map((c) => `income_${c.currency}`),
+    ...(kind === 'months' ? ['video_views'] : []),
   ];
   saveCsv(`${channel}-${kind}.csv`, [head, ...periods.map((period) => cells(period, currencies))]);
 }

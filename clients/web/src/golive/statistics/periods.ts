@@ -1,5 +1,6 @@
 // The figures of a channel's broadcasts and months, as the API has them.
-import { ask, type BroadcastFigures, type MonthFigures, type Playback } from '../../net/api';
+import type { BroadcastFigures, MonthFigures, Playback, Result } from '../../net/api';
+import { pagesAt } from '../../parts/use_list';
 
 export type Kind = 'broadcasts' | 'months';
 
@@ -12,13 +13,28 @@ export interface Currency {
 
 export const HOUR_MS = 3_600_000;
 
-/** One page, newest first. */
-export async function periodsOf(channel: string, kind: Kind, limit: number, after: string) {
-  const query = new URLSearchParams({ limit: String(limit), ...(after && { after }) });
-  const path = `/api/channels/${channel}/statistics/${kind}?${query}`;
-  const answer = await ask<Record<Kind, Period[]> & { next: string | null }>('GET', path);
-  if (!answer.ok) return answer;
-  return { ok: true as const, periods: answer.value[kind], next: answer.value.next };
+const LARGEST_PAGE = 1000;
+
+/** Its list has the newest period first. */
+export function pathOf(channel: string, kind: Kind): string {
+  return `/api/channels/${channel}/statistics/${kind}`;
+}
+
+export async function allPeriods(channel: string, kind: Kind): Promise<Result<Period[]>> {
+  const load = pagesAt<Period>(pathOf(channel, kind), kind, { size: LARGEST_PAGE });
+  const periods: Period[] = [];
+  for (let after: string | null = ''; after !== null;) {
+    const page = await load(after, false);
+    if (!page.ok) return page;
+    periods.push(...page.value.items);
+    after = page.value.next ?? null;
+  }
+  return { ok: true, value: periods };
+}
+
+/** Only months have them. */
+export function videoViewsOf(period: Period): number {
+  return 'month' in period ? (period.video_views ?? 0) : 0;
 }
 
 /** Those in which any of the periods has income. */

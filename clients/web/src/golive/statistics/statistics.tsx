@@ -1,17 +1,19 @@
-// How the channel did in each broadcast and month: a chart for each figure, and a table of all.
-import { useState } from 'preact/hooks';
-import { clock, day, monthName, shortDay, shortMonth } from '../../app/format';
-import { useLoaded } from '../../app/hooks';
+// How the channel did: its totals, then charts and a table of each broadcast or month.
+import { day, monthName, shortDay, shortMonth } from '../../app/format';
+import { useKept } from '../../app/visit';
 import { CardsLoading } from '../../parts/cards';
 import { BarChart } from '../../parts/chart';
 import { Empty } from '../../parts/empty';
 import { Icon } from '../../parts/icon';
-import { Problem } from '../../parts/problem';
+import { List } from '../../parts/list';
+import { useList } from '../../parts/use_list';
 import { t } from '../../text';
+import { duration } from './duration';
 import { figuresOf } from './figures';
 import { download } from './file';
-import { periodsOf, type Kind, type Period } from './periods';
+import { pathOf, type Kind, type Period } from './periods';
 import { playbackColumns, type Column } from './playback';
+import { Totals } from './totals';
 
 const PAGE = 24;
 const KINDS: Kind[] = ['broadcasts', 'months'];
@@ -89,20 +91,8 @@ function Table({ channel, kind, periods, label, columns }: TableProps) {
   );
 }
 
-function Pages({ channel, kind }: { channel: string; kind: Kind }) {
-  const [trail, setTrail] = useState<string[]>([]); // where each page after the first begins
-  const after = trail[trail.length - 1] ?? '';
-  const { value } = useLoaded(() => periodsOf(channel, kind, PAGE, after), after);
-  if (!value) return <CardsLoading n={2} />;
-  if (!value.ok) return <Problem why={value} />;
-  const { periods, next } = value;
-  if (periods.length === 0)
-    return (
-      <Empty title={t.noBroadcasts}>
-        <p>{t.noStatisticsText}</p>
-      </Empty>
-    );
-  const duration = { name: t.duration, text: (period: Period) => clock(period.live_ms / 1000) };
+function Periods({ channel, kind, periods }: { channel: string; kind: Kind; periods: Period[] }) {
+  const length = { name: t.duration, text: (period: Period) => duration(period.live_ms) };
   const reported = periods.filter((period) => period.playback.viewing_ms > 0);
   return (
     <>
@@ -126,31 +116,26 @@ function Pages({ channel, kind }: { channel: string; kind: Kind }) {
           kind={kind}
           periods={periods}
           label={t.statistics}
-          columns={[duration, ...figuresOf(periods)]}
+          columns={[length, ...figuresOf(periods)]}
         />
         <p class="muted small">{t.statisticsHints[kind]}</p>
         <p class="muted small">{t.newFollowersHint}</p>
-        <div class="row wrap">
-          {trail.length > 0 && (
-            <button type="button" class="btn" onClick={() => setTrail(trail.slice(0, -1))}>
-              {t.newerPeriods}
-            </button>
-          )}
-          {next !== null && (
-            <button type="button" class="btn" onClick={() => setTrail([...trail, next])}>
-              {t.olderPeriods}
-            </button>
-          )}
-        </div>
       </div>
     </>
   );
 }
 
 export function Statistics({ channel }: { channel: string }) {
-  const [kind, choose] = useState<Kind>('broadcasts');
+  const [kind, choose] = useKept<Kind>('statistics', 'broadcasts');
+  const list = useList<Period>(pathOf(channel, kind), kind, { size: PAGE });
+  const empty = (
+    <Empty title={t.noBroadcasts}>
+      <p>{t.noStatisticsText}</p>
+    </Empty>
+  );
   return (
     <div class="stack wide-gap">
+      <Totals channel={channel} />
       <div class="row wrap">
         {KINDS.map((k) => (
           <button
@@ -169,7 +154,9 @@ export function Statistics({ channel }: { channel: string }) {
           {t.downloadCsv}
         </button>
       </div>
-      <Pages key={kind} channel={channel} kind={kind} />
+      <List list={list} empty={empty} loading={<CardsLoading n={2} />}>
+        {(periods) => <Periods channel={channel} kind={kind} periods={periods} />}
+      </List>
     </div>
   );
 }
