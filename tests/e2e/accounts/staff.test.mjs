@@ -5,7 +5,7 @@ import { after, before, test } from 'node:test';
 import { inspect, launch, openAs } from '../lib/browser.mjs';
 import { Cluster, until } from '../lib/cluster.mjs';
 import { Member, OPEN_SITE, PASSWORD } from '../lib/members.mjs';
-import { openPage } from '../lib/navigation.mts';
+import { openPage } from '../lib/navigation.mjs';
 import { statusOf, stream } from '../lib/recording.mjs';
 import { picture } from '../lib/room.mjs';
 import { totp } from '../lib/totp.mjs';

@@ -11,7 +11,7 @@ import { Child } from '../lib/child.mjs';
 import { Cluster, freePorts, until } from '../lib/cluster.mjs';
 import { liveReady } from '../lib/hls.mjs';
 import { makeClip, pictures, send } from '../lib/inputs.mjs';
-import { openPage } from '../lib/navigation.mts';
+import { openPage } from '../lib/navigation.mjs';
 import { signUpReady } from '../lib/people.mjs';
 import { join as signUp, logInAs } from '../lib/site.mjs';
 

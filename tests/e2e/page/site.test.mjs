@@ -6,7 +6,7 @@ import { after, before, test } from 'node:test';
 import { clickTool, launch, playerState, WAIT_LIMIT_MS } from '../lib/browser.mjs';
 import { Cluster, until } from '../lib/cluster.mjs';
 import { startFirefox } from '../lib/firefox.mjs';
-import { openPage } from '../lib/navigation.mts';
+import { openPage } from '../lib/navigation.mjs';
 import { CHANNELS, logInAs, populate } from '../lib/site.mjs';
 import { publish } from '../lib/stream.mjs';
 

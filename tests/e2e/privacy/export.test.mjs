@@ -6,7 +6,7 @@ import { inspect, launch, openAs } from '../lib/browser.mjs';
 import { Cluster, until } from '../lib/cluster.mjs';
 import { probe } from '../lib/media.mjs';
 import { Member, OPEN_SITE, PASSWORD } from '../lib/members.mjs';
-import { openPage } from '../lib/navigation.mts';
+import { openPage } from '../lib/navigation.mjs';
 import { stream } from '../lib/recording.mjs';
 import { account } from '../lib/room.mjs';
 import { totp, TOTP_STEP_MS } from '../lib/totp.mjs';

@@ -8,7 +8,7 @@ import { PushService } from '../accounts/push_service.mjs';
 import { inspect, launch, openAs } from '../lib/browser.mjs';
 import { Cluster, freePorts, until } from '../lib/cluster.mjs';
 import { Member } from '../lib/members.mjs';
-import { openPage } from '../lib/navigation.mts';
+import { openPage } from '../lib/navigation.mjs';
 import { Mailbox, Person, signUpReady } from '../lib/people.mjs';
 import { openProvider } from '../lib/provider.mjs';
 import { picture } from '../lib/room.mjs';

@@ -4,7 +4,7 @@ import { after, before, test } from 'node:test';
 import { inspect, launch, openAs, playerState } from '../lib/browser.mjs';
 import { Cluster, until } from '../lib/cluster.mjs';
 import { Member } from '../lib/members.mjs';
-import { openPage } from '../lib/navigation.mts';
+import { openPage } from '../lib/navigation.mjs';
 import { publish } from '../lib/stream.mjs';
 
 const PHONE = { viewport: { width: 390, height: 844 } };

@@ -5,7 +5,7 @@ import { inspect } from '../lib/browser.mjs';
 import { Cluster, until } from '../lib/cluster.mjs';
 import { probe, recording } from '../lib/media.mjs';
 import { publicName } from '../lib/names.mjs';
-import { openPage } from '../lib/navigation.mts';
+import { openPage } from '../lib/navigation.mjs';
 import {
   CONFIG,
   brightness,

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { inspect, launch, openAs, plays } from '../lib/browser.mjs';
 import { Cluster, until } from '../lib/cluster.mjs';
-import { openPage } from '../lib/navigation.mts';
+import { openPage } from '../lib/navigation.mjs';
 import { SMALL } from '../lib/recording.mjs';
 import { H264, makeFile, MIB, padded, PICTURE, SOUND, uploader } from './upload.mjs';
 

@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs';
 import { after, before, test } from 'node:test';
 import { inspect, launch, openAs } from '../lib/browser.mjs';
 import { Cluster } from '../lib/cluster.mjs';
-import { openPage } from '../lib/navigation.mts';
+import { openPage } from '../lib/navigation.mjs';
 import { SMALL } from '../lib/recording.mjs';
 import { CONVERSION_MS, makeFile, MIB, TWO_TRACKS, uploader } from './upload.mjs';
 

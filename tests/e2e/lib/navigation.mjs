@@ -1,8 +1,7 @@
 // Moves through the studio and the administration by their links, on phones too.
-import type { Page } from 'playwright-core';
 
 /** Opens the page whose URL ends in `id`, from any other page with the same side bar. */
-export async function openPage(page: Page, id: string): Promise<void> {
+export async function openPage(page, id) {
   const section = page.locator(`.side-bar a[data-pages~="${id}"]`);
   const first = (await section.getAttribute('data-pages'))?.split(' ')[0];
   if (id === first || !(await section.getAttribute('aria-current'))) {
