@@ -244,6 +244,24 @@ bool api_require_type(struct api_request *req, const char *type)
     return !req->answered;
 }
 
+char *api_lines(struct api_request *req, const char *given)
+{
+    char *text = api_alloc(req, strlen(given) + 1);
+    size_t len = 0;
+    if (text == NULL) {
+        return message_text("");
+    }
+    for (given += strspn(given, " \t\r\n"); *given != '\0'; given++) {
+        if (*given != '\r') {
+            text[len++] = *given == '\t' ? ' ' : *given;
+        }
+    }
+    while (len > 0 && strchr(" \n", text[len - 1]) != NULL) {
+        text[--len] = '\0';
+    }
+    return text;
+}
+
 void api_name_parse(const char *given, char ret_name[NAME_LEN_MAX + 1])
 {
     given += strspn(given, BLANKS "@");

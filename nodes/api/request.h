@@ -224,6 +224,8 @@ bool api_require_type(struct api_request *req, const char *type);
 void api_one_line(const char *given, char *out);
 /* The same in the request's memory. */
 char *api_line(struct api_request *req, const char *given);
+/* The same, but it keeps line feeds. */
+char *api_lines(struct api_request *req, const char *given);
 /* A name as people type it: without blanks around it, and in lower case. "" if it can be none. */
 void api_name_parse(const char *given, char ret_name[NAME_LEN_MAX + 1]);
 

@@ -20,6 +20,9 @@
 
 #include "base/admission.h"
 #include "nodes/edge/hls/catch_up.h"
+#include "nodes/edge/library/collections.h"
+#include "nodes/edge/library/library.h"
+#include "nodes/edge/library/list.h"
 #include "nodes/edge/listings/offer.h"
 #include "nodes/edge/playback/playback.h"
 #include "nodes/edge/playback/report.h"
@@ -358,15 +361,14 @@ static const struct endpoint endpoints[] = {
                .cache_by = "channel shared"),
     PUBLIC_GET("/api/categories", AT_CHOSEN, CACHED_PAGE, edge_api_categories, TAKES(SHARED_FIELD),
                "CategoryList", "categories of the live channels, most viewers first"),
-    PUBLIC_GET(
-        "/api/channels/NAME/broadcasts", AT_HOME, CACHED_PAGE, edge_api_channels,
-        TAKES(LIMIT_FIELD(EDGE_LIST_MAX), AFTER_FIELD, OPTIONAL("personal", STRING), SHARED_FIELD),
-        "BroadcastList",
-        "broadcasts of a channel, newest first: 100, or pages with `limit`; drafts need "
-        "`personal=1`",
-        .cache_by = "after limit shared", .reach = REACH_INTERNAL),
+    PUBLIC_GET("/api/channels/NAME/broadcasts", AT_HOME, CACHED_PAGE, edge_api_channels,
+               library_list_fields, "BroadcastList",
+               "broadcasts of a channel, newest first: 100, or pages with `limit`; drafts need "
+               "`personal=1`; an order or filter omits the running one",
+               .cache_by = "after collection kind limit order q shared state",
+               .reach = REACH_INTERNAL),
     PUBLIC_GET("/api/channels/NAME/broadcasts/ID", AT_HOME, CACHED_PAGE, edge_api_broadcast,
-               TAKES(SHARED_FIELD), "Broadcast", "one broadcast"),
+               TAKES(SHARED_FIELD), "Video", "one broadcast"),
     PUBLIC_GET("/api/channels/NAME/broadcasts/ID/timeline", AT_HOME, CACHED_PAGE, edge_api_timeline,
                TAKES(SHARED_FIELD), "Overview",
                "length, chapters, cuts and chat activity of a broadcast"),
@@ -390,6 +392,8 @@ static const struct endpoint endpoints[] = {
                "the nodes' clock, as `now_ms`", .guard = GUARD_NONE),
     API_ROW("POST", PLAYBACK_PATH, API_ANYONE, AT_CHOSEN, NO_PURGE, NULL, playback_fields, "{}",
             "an anonymous report of a player", .serve = playback_receive),
+    API_ROW("POST", "/api/channels/NAME/broadcasts/ID/views", API_ANYONE, AT_HOME, NO_PURGE, NULL,
+            NULL, "{}", "reports a view of a recording", .serve = playback_receive_view),
     VIDEO_ROW("/hls/NAME/master.m3u8", CACHED_VIDEO, NULL, EDGE_M3U8 "; 302", "the live broadcast"),
     VIDEO_ROW("/hls/NAME/QUALITY.m3u8", CACHED_VIDEO,
               TAKES(OPTIONAL("_HLS_msn", STRING), OPTIONAL("_HLS_part", STRING),
@@ -409,8 +413,8 @@ static const struct endpoint endpoints[] = {
     VIDEO_ROW("/hls/NAME/thumb.jpg", CACHED_VIDEO, NULL, "image/jpeg",
               "a picture of the live broadcast"),
     VIDEO_ROW("/hls/NAME/vod/ID.m3u8", CACHED_VIDEO, NULL, EDGE_M3U8, "a broadcast from its start"),
-    VIDEO_ROW("/hls/NAME/ID/thumb.jpg", CACHED_VIDEO, NULL, "image/jpeg",
-              "a picture of a broadcast"),
+    VIDEO_ROW("/hls/NAME/ID/thumb.jpg", CACHED_VIDEO, NULL, "image/jpeg; image/webp",
+              "the thumbnail of a broadcast; an uploaded one is WebP"),
     VIDEO_ROW("/hls/NAME/ID/preview-SECONDS.jpg", CACHED_VIDEO, NULL, "image/jpeg",
               "its picture at that position"),
     VIDEO_ROW("/hls/NAME/ID/video.mp4", UNCACHED, NULL, "video/mp4", "its export"),
@@ -420,7 +424,8 @@ static const struct endpoint endpoints[] = {
     VIDEO_ROW("/hls/NAME/ID/clip-CLIP/video.mp4", UNCACHED, NULL, "video/mp4", "a clip as a file"),
     {0},
 };
-static const struct endpoint *const tables[] = {endpoints, edge_offer_endpoints, NULL};
+static const struct endpoint *const tables[] = {endpoints, collection_endpoints,
+                                                edge_offer_endpoints, NULL};
 
 static int add_routes(struct edge *e, struct error *err)
 {
@@ -469,6 +474,7 @@ static void close_parts(struct edge *e)
     edge_timelines_free(e->timelines);
     viewers_free(e->viewers);
     playback_free(e->playback);
+    library_free(e->library);
     edge_files_free(e->files);
     edge_pages_free(e->pages);
     edge_streams_free(e->streams);
@@ -483,6 +489,7 @@ static int edge_open(struct edge *e, struct error *err)
     int rc = env_timer_init(e->node->env, &e->timer);
     rc = rc == 0 ? viewers_new(e->node, &e->viewers, err) : rc;
     rc = rc == 0 ? playback_new(e->node, &e->playback, err) : rc;
+    rc = rc == 0 ? library_new(e->node, &e->library) : rc;
     rc = rc == 0 ? edge_timelines_new(e, &e->timelines) : rc;
     rc = rc == 0 ? edge_movies_new(e, &e->movies) : rc;
     rc = rc == 0 ? edge_profiles_new(e->node->views, &e->profiles) : rc;

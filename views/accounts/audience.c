@@ -514,6 +514,7 @@ struct guest_walk {
     struct views *views;
     accounts_name_cb cb;
     void *data;
+    bool skips_namesakes;
 };
 
 static int visit_guest(void *data, const struct stored_key *kv)
@@ -523,19 +524,31 @@ static int visit_guest(void *data, const struct stored_key *kv)
     if (kv->value_len != sizeof(uint64_t) || !stored_name(kv, "user", user)) {
         return WEIR_ECORRUPT;
     }
-    return is_later_namesake(w->views, user, (int64_t)load_be64(kv->value)) ? 0
-                                                                            : w->cb(w->data, user);
+    if (w->skips_namesakes && is_later_namesake(w->views, user, (int64_t)load_be64(kv->value))) {
+        return 0;
+    }
+    return w->cb(w->data, user);
 }
 
-int accounts_guests(struct views *views, const struct account_audience *audience,
-                    accounts_name_cb cb, void *data)
+static int walk_guests(const struct account_audience *audience, struct guest_walk w)
 {
     struct fold_txn *txn = NULL;
-    struct guest_walk w = {views, cb, data};
-    int rc = read_begin(views, audience->scope, &txn);
+    int rc = read_begin(w.views, audience->scope, &txn);
     if (rc == 0) {
         rc = view_scan(txn, KEY(account_guests, audience->scope), visit_guest, &w);
         views_read_end(txn);
     }
     return rc;
+}
+
+int accounts_guests(struct views *views, const struct account_audience *audience,
+                    accounts_name_cb cb, void *data)
+{
+    return walk_guests(audience, (struct guest_walk){views, cb, data, .skips_namesakes = true});
+}
+
+int accounts_invited_names(struct views *views, const struct account_audience *audience,
+                           accounts_name_cb cb, void *data)
+{
+    return walk_guests(audience, (struct guest_walk){views, cb, data, .skips_namesakes = false});
 }

@@ -86,5 +86,8 @@ int accounts_guest(struct views *views, const struct account_audience *audience,
                    int64_t *ret_invited_ms);
 int accounts_guests(struct views *views, const struct account_audience *audience,
                     accounts_name_cb cb, void *data);
+/* Faster, but it includes names that have passed to another user since their invitation. */
+int accounts_invited_names(struct views *views, const struct account_audience *audience,
+                           accounts_name_cb cb, void *data);
 
 #endif

@@ -17,6 +17,7 @@
 #include "nodes/api/webhooks/webhooks.h"
 #include "nodes/services/encoders/refusal.h"
 #include "nodes/services/video/recording_json.h"
+#include "nodes/services/video/thumbnail.h"
 #include "nodes/site/channel_settings.h"
 #include "nodes/site/stream_settings.h"
 #include "views/chat/erasure.h"
@@ -61,6 +62,24 @@ static json_t *video_json(const struct api_request *req, const char *kind, uint6
                      json_sprintf("%s/%s/%s/%016" PRIx64, site, req->name, kind, id));
 }
 
+/* NULL: they can't be read. */
+static json_t *details_json(struct recording *r)
+{
+    Weir__RecordingDetails *d = NULL;
+    char thumbnail[THUMBNAIL_PATH_SIZE];
+    uint64_t n_views = 0;
+    if (recording_details_get(r, &d) != 0 || recording_views(r, &n_views) != 0) {
+        return NULL;
+    }
+    const bool is_chosen = (d->has_frame || d->image != 0) && thumbnail_path(r, d, thumbnail);
+    return json_pack("{s:o*, s:o, s:s*, s:s*, s:o*}", "date_ms",
+                     d->date_ms != 0 ? json_integer(d->date_ms) : NULL, "chapters",
+                     recording_chapters_json(r), "description",
+                     d->description[0] != '\0' ? d->description : NULL, "thumbnail",
+                     is_chosen ? thumbnail : NULL, "video_views",
+                     n_views > 0 ? json_integer((json_int_t)n_views) : NULL);
+}
+
 static int add_broadcast(void *data, const struct lifecycle_broadcast *b)
 {
     struct owned_list *list = data;
@@ -70,12 +89,8 @@ static int add_broadcast(void *data, const struct lifecycle_broadcast *b)
     list->before = b->start_offset;
     (void)lifecycle_info(req->views, req->name, b->id, &info);
     json_t *video = video_json(req, "vod", b->id, info.title, b->started_ms);
-    const int64_t date_ms = recording_date_ms(req->views, req->name, b->id);
-    if (date_ms != 0) {
-        (void)json_object_set_new(video, "date_ms", json_integer(date_ms));
-    }
     int rc = recording_open(req->views, req->name, b->id, &r);
-    if (rc == 0 && json_object_set_new(video, "chapters", recording_chapters_json(&r)) != 0) {
+    if (rc == 0 && json_object_update_new(video, details_json(&r)) != 0) {
         rc = WEIR_ENOMEM;
     }
     recording_close(&r);

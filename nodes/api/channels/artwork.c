@@ -16,6 +16,8 @@
 
 #define CONVERSION(child) {child, ARTWORK_RESULT_MAX, TOO_BIG, UNREADABLE}
 
+const struct conversion_kind artwork_screen_conversion = CONVERSION(CHILD_OFFLINE);
+
 static const struct artwork_kind {
     const char *name;
     const char *removal; /* in the staff's log */

@@ -9,6 +9,8 @@
 #include "nodes/api/groups/list_request.h"
 #include "nodes/api/groups/of_audience.h"
 #include "nodes/api/limits.h"
+#include "nodes/api/recordings/budget.h"
+#include "nodes/api/recordings/bulk.h"
 #include "nodes/site/audience/guard.h"
 #include "views/accounts/draft.h"
 #include "views/accounts/standing.h"
@@ -257,26 +259,29 @@ static void read_broadcast(struct api_request *req, const char *id, Weir__Audien
 }
 
 /* NULL: the request was answered. */
-static Weir__AudienceSet *read_change(struct api_request *req, const char *id,
-                                      struct account_audience *ret_old)
+static Weir__AudienceSet *read_choice(struct api_request *req, const char *id,
+                                      const struct account_audience *old)
 {
-    struct account_audience old;
     struct change *c = api_alloc(req, sizeof(*c));
-    if (c == NULL || !find_audience(req, id, &old) ||
-        !api_require_rules(req, VIEW_ACCOUNTS, req->name, AUDIENCE_RULES)) {
+    if (c == NULL || !api_require_rules(req, VIEW_ACCOUNTS, req->name, AUDIENCE_RULES)) {
         return NULL;
     }
     weir__audience_set__init(&c->record);
     c->record.channel = req->name;
     c->record.guests = c->guests;
     c->record.level = api_choice(req, "audience");
-    c->record.tier = api_number(req, "tier", old.tier);
+    c->record.tier = api_number(req, "tier", old->tier);
     read_broadcast(req, id, &c->record);
-    read_guests(req, c, &old);
-    audience_groups_read(req, &old, &c->record);
-    read_password(req, c, &old);
-    *ret_old = old;
+    read_guests(req, c, old);
+    audience_groups_read(req, old, &c->record);
+    read_password(req, c, old);
     return req->answered ? NULL : &c->record;
+}
+
+static Weir__AudienceSet *read_change(struct api_request *req, const char *id,
+                                      struct account_audience *ret_old)
+{
+    return find_audience(req, id, ret_old) ? read_choice(req, id, ret_old) : NULL;
 }
 
 /* Any audience publishes a draft, except the one that 0.4 calls a draft. False: the request was
@@ -336,6 +341,47 @@ static void post_preview(struct api_request *req)
     }
 }
 
+/* --- Many recordings --- */
+
+static void change_item(struct api_request *req, struct bulk_item *item)
+{
+    const struct bulk *bulk = req->state;
+    Weir__AudienceSet m = *(const Weir__AudienceSet *)bulk->data;
+    struct lifecycle_broadcast b;
+    struct account_audience old;
+    if (!bulk_find_ended(req, item, &b)) {
+        return;
+    }
+    m.broadcast = item->id;
+    item->result = accounts_broadcast_audience(req->views, req->name, b.id, b.started_ms, &old);
+    if (item->result == 0 && read_publication(req, &old, &m)) {
+        api_submit_noted(req, VIEW_ACCOUNTS, req->name, &m.base, &item->result);
+    }
+}
+
+/* All get exactly this audience, so none keeps its former guests, groups or tier. */
+static void change_many(struct api_request *req)
+{
+    const struct account_audience none = {.tier = 1};
+    struct bulk *bulk = bulk_read(req);
+    Weir__AudienceSet *model = read_choice(req, "", &none);
+    (void)api_flag(req, "publish", false);
+    if (bulk == NULL || model == NULL || req->answered) {
+        return;
+    }
+    bulk->data = model;
+    bulk_run(req, change_item);
+    if (model->n_guests > 0) {
+        budget_charge_text(req, bulk->n * weir__audience_set__get_packed_size(model));
+    }
+}
+
+static void put_bulk_audience(struct api_request *req)
+{
+    API_STEPS(req, catch_up_with_broadcasts, change_many);
+    api_catch_up(req, VIEW_ACCOUNTS, NULL);
+}
+
 /* --- The whole site --- */
 
 static void get_site_audience(struct api_request *req)
@@ -388,6 +434,10 @@ const struct endpoint api_audience[] = {
             .catch_up = WITH_ACCOUNTS),
     API_ROW("PUT", "/api/channels/NAME/audience/ID", API_OWNER, AT_HOME, NO_PURGE, put_audience,
             BROADCAST_CHANGE, "AudienceSettings", "changes that", .limit = LIMIT_CHANNEL_CHANGES),
+    API_ROW("PUT", "/api/channels/NAME/bulk/audience", API_OWNER, AT_HOME, NO_PURGE,
+            put_bulk_audience, TAKES(BULK_FIELD, AUDIENCE_FIELDS, OPTIONAL("publish", FLAG)),
+            "BulkResult", "gives up to 200 recordings this audience",
+            .limit = LIMIT_CHANNEL_CHANGES),
     API_ROW("POST", "/api/channels/NAME/audience-preview", API_OWNER, AT_HOME, NO_PURGE,
             post_preview, TAKES(AUDIENCE_FIELDS, OPTIONAL("broadcast", STRING)), "AudiencePreview",
             "what such a change would do; `broadcast` is its ID"),

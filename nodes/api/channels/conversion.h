@@ -11,6 +11,9 @@ struct conversion_kind {
     const char *too_big, *unreadable; /* error texts */
 };
 
+/* To a WebP with the size of an offline picture. In artwork.c. */
+extern const struct conversion_kind artwork_screen_conversion;
+
 struct conversion {
     ProtobufCBinaryData result;
     uint32_t purpose; /* the caller's */

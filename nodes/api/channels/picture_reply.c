@@ -1,66 +1,14 @@
 #include "nodes/api/channels/picture_reply.h"
 
-#include <stdlib.h>
-#include <string.h>
-
 #include "nodes/services/forwarding/forward.h"
-#include "nodes/services/pictures/pictures.h"
+#include "nodes/services/pictures/response.h"
 
-/* It waits outside its API request, so that pictures can't use up API_WAITING_MAX. */
-struct pending_reply {
-    struct picture_request read;
-    struct http_exchange *ex;
-    const char *type;
-};
-
-/* Takes the reference to `body`. */
-static void respond(struct http_exchange *ex, const char *type, struct http_body *body)
+static struct http_entity entity_of(const char *type, struct http_body *body)
 {
-    const struct http_entity entity = {
+    return (struct http_entity){
         .body = body,
         .content_type = type,
         .headers = "Cache-Control: max-age=300\r\nX-Content-Type-Options: nosniff\r\n" HTTP_OPEN};
-    http_respond_entity(ex, &entity);
-}
-
-static void on_read(void *data, int status, struct http_body *body)
-{
-    static const char refusal[] =
-        "{\"error\":\"unavailable\",\"message\":\"this picture can't be read now; try again\"}";
-    struct pending_reply *reply = data;
-    http_on_abort(reply->ex, NULL, NULL);
-    if (status == 0) {
-        respond(reply->ex, reply->type, http_body_ref(body));
-    } else {
-        http_respond(reply->ex, 503, "application/json", "Cache-Control: no-store\r\n" HTTP_OPEN,
-                     http_body_copy(refusal, strlen(refusal)));
-    }
-    free(reply);
-}
-
-static void on_abort(void *data, struct http_exchange *ex)
-{
-    struct pending_reply *reply = data;
-    (void)ex;
-    picture_read_cancel(&reply->read);
-    free(reply);
-}
-
-static int read_and_reply(struct api_request *req, const char *type, const struct picture_ref *ref)
-{
-    struct pending_reply *reply = malloc(sizeof(*reply));
-    if (reply == NULL) {
-        return WEIR_ENOMEM;
-    }
-    *reply = (struct pending_reply){.read = {.data = reply, .cb = on_read}, .type = type};
-    int rc = picture_read(req->node->pictures, ref, &reply->read);
-    if (rc != 0) {
-        free(reply);
-        return rc;
-    }
-    reply->ex = api_take_exchange(req);
-    http_on_abort(reply->ex, on_abort, reply);
-    return 0;
 }
 
 bool picture_require_view(struct api_request *req)
@@ -87,12 +35,8 @@ void picture_reply(struct api_request *req, const char *type, Weir__PrivateRecor
         !api_check(req, picture_ref_get(req->views, kind, name, &ref), "picture")) {
         return;
     }
-    struct http_body *cached = picture_cached(req->node->pictures, &ref);
-    if (cached != NULL) {
-        respond(api_take_exchange(req), type, cached);
-    } else {
-        (void)api_check(req, read_and_reply(req, type, &ref), "picture");
-    }
+    /* It waits outside its API request, so that pictures can't use up API_WAITING_MAX. */
+    picture_respond(req->node->pictures, api_take_exchange(req), &ref, entity_of(type, NULL));
 }
 
 void picture_reply_bytes(struct api_request *req, const char *type,
@@ -103,7 +47,8 @@ void picture_reply_bytes(struct api_request *req, const char *type,
     } else if (req->ex != NULL) {
         struct http_body *body = http_body_copy(picture->data, picture->len);
         if (api_check(req, body != NULL ? 0 : WEIR_ENOMEM, "picture")) {
-            respond(api_take_exchange(req), type, body);
+            const struct http_entity entity = entity_of(type, body);
+            http_respond_entity(api_take_exchange(req), &entity);
         }
     }
 }

@@ -13,6 +13,7 @@
 #define MEASURE_US 30000000
 #define SMALL_PART 256 /* of the room: so many such uploads at once would still fit */
 
+#define FREE_TEXT_BYTES 1024
 #define FREE_CUE_BYTES  256 /* what a screen shows is never refused */
 #define CUES_PER_CHARGE 32
 
@@ -194,6 +195,13 @@ void budget_charge_log(struct api_request *req, size_t bytes)
     if (begin_charge(req, bytes)) {
         req->budget->log_bytes_max = STORAGE_LOG_BYTES_MIN;
         API_STEPS(req, submit_charge, measure_if_refused);
+    }
+}
+
+void budget_charge_text(struct api_request *req, size_t bytes)
+{
+    if (bytes > FREE_TEXT_BYTES) {
+        budget_charge_log(req, bytes);
     }
 }
 

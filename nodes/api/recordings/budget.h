@@ -11,6 +11,8 @@ void budget_admit_upload(struct api_request *req, uint64_t length);
 /* Counts bytes for the log, from rules level 15 on. The owner of the channel NAME pays for them;
  * without NAME, the user does. */
 void budget_charge_log(struct api_request *req, size_t bytes);
+/* The same for texts. Short ones are free, so that a full account can still be put in order. */
+void budget_charge_text(struct api_request *req, size_t bytes);
 /* The same for a live cue, but it adds no step, and counts only long ones. */
 void budget_charge_cue(struct api_request *req, size_t bytes);
 /* Answers with the use of req->user. */

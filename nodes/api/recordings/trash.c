@@ -10,9 +10,11 @@
 #include "nodes/api/limits.h"
 #include "nodes/api/list.h"
 #include "nodes/api/moderation/staff.h"
+#include "nodes/api/recordings/bulk.h"
 #include "nodes/api/recordings/editing.h"
 #include "nodes/site/site_limits.h"
 #include "views/accounts/draft.h"
+#include "views/recording/details.h"
 #include "views/upload/upload.h"
 
 #define ITEM_WORK 7 /* of an item, beyond other items */
@@ -37,6 +39,10 @@ static json_t *trashed_json(struct views *views, const char *channel,
                   (json_int_t)(b->duration_us / 1000), "bytes", (json_int_t)bytes, "deleted_ms",
                   (json_int_t)b->trash.since_ms, "until_ms", (json_int_t)b->trash.until_ms, "by",
                   b->trash.by_staff ? "" : b->trash.by, "by_staff", b->trash.by_staff);
+    const int64_t date_ms = recording_date_ms(views, channel, b->id);
+    if (date_ms != 0) {
+        (void)json_object_set_new(json, "date_ms", json_integer(date_ms));
+    }
     struct account_audience a;
     if (accounts_broadcast_audience(views, channel, b->id, b->started_ms, &a) == 0 &&
         a.level != AUDIENCE_PUBLIC) {
@@ -92,13 +98,20 @@ static void reply_trashed(struct api_request *req)
     }
 }
 
+/* False: the request was answered. */
+static bool require_trash(struct api_request *req)
+{
+    if (site_trash_ms(req->node) == 0) {
+        api_error(req, 409, "no_trash", "this site has no trash, because trash.keep_ms is 0");
+    }
+    return !req->answered;
+}
+
 static void put_trash(struct api_request *req)
 {
     Weir__BroadcastTrash m = WEIR__BROADCAST_TRASH__INIT;
     m.keep_ms = site_trash_ms(req->node);
-    if (m.keep_ms == 0) {
-        api_error(req, 409, "no_trash", "this site has no trash, because trash.keep_ms is 0");
-    }
+    (void)require_trash(req);
     (void)api_find_channel(req, NULL);
     API_STEPS(req, reply_trashed);
     submit(req, &m, ACCEPT(EXISTS) | ACCEPT(ORDER) | ACCEPT(NOT_FOUND));
@@ -120,17 +133,22 @@ static void reply_restored(struct api_request *req)
     }
 }
 
+/* False: the request was answered. */
+static bool require_listed_channel(struct api_request *req)
+{
+    struct account_channel channel;
+    if (api_find_channel(req, &channel) && channel.trashed) {
+        api_error(req, 409, "deleted", "the channel %s is in the trash: restore it first",
+                  req->name);
+    }
+    return !req->answered;
+}
+
 static void post_restore(struct api_request *req)
 {
     Weir__BroadcastTrash m = WEIR__BROADCAST_TRASH__INIT;
-    struct account_channel channel;
     m.restore = true;
-    if (!api_find_channel(req, &channel)) {
-        return;
-    }
-    if (channel.trashed) {
-        api_error(req, 409, "deleted", "the channel %s is in the trash: restore it first",
-                  req->name);
+    if (!require_listed_channel(req)) {
         return;
     }
     API_STEPS(req, reply_restored);
@@ -169,6 +187,68 @@ static void delete_trashed(struct api_request *req)
     API_STEPS(req, check_erased);
     api_submit(req, "broadcast", VIEW_LIFECYCLE, req->name, &m.base,
                ACCEPT(NOT_FOUND) | ACCEPT(FENCED));
+}
+
+/* --- Many at once --- */
+
+static void move_item(struct api_request *req, struct bulk_item *item, bool restores)
+{
+    Weir__BroadcastTrash m = WEIR__BROADCAST_TRASH__INIT;
+    struct lifecycle_broadcast b;
+    m.broadcast_id = item->id;
+    m.by = api_author(req);
+    m.restore = restores;
+    m.keep_ms = restores ? 0 : site_trash_ms(req->node);
+    if (bulk_find_ended(req, item, &b)) {
+        api_submit_noted(req, VIEW_LIFECYCLE, req->name, &m.base, &item->result);
+    }
+}
+
+static void trash_item(struct api_request *req, struct bulk_item *item)
+{
+    move_item(req, item, false);
+}
+
+static void restore_item(struct api_request *req, struct bulk_item *item)
+{
+    move_item(req, item, true);
+}
+
+static void delete_item(struct api_request *req, struct bulk_item *item)
+{
+    Weir__BroadcastDelete m = WEIR__BROADCAST_DELETE__INIT;
+    struct lifecycle_broadcast b;
+    m.broadcast_id = item->id;
+    m.by = api_author(req);
+    if (bulk_find_ended(req, item, &b)) {
+        api_submit_noted(req, VIEW_LIFECYCLE, req->name, &m.base, &item->result);
+    }
+}
+
+static void change_many(struct api_request *req, bulk_change change)
+{
+    if (bulk_read(req) != NULL && api_require_rules(req, VIEW_LIFECYCLE, req->name, VIEW_RULES_9)) {
+        bulk_run(req, change);
+    }
+}
+
+static void post_bulk_trash(struct api_request *req)
+{
+    if (require_trash(req)) {
+        change_many(req, trash_item);
+    }
+}
+
+static void post_bulk_restore(struct api_request *req)
+{
+    if (require_listed_channel(req)) {
+        change_many(req, restore_item);
+    }
+}
+
+static void post_bulk_delete(struct api_request *req)
+{
+    change_many(req, delete_item);
 }
 
 /* --- Lists; the cursor is CHANNEL/ID --- */
@@ -247,6 +327,15 @@ const struct endpoint api_recording_trash[] = {
     API_ROW("DELETE", "/api/channels/NAME/trash/ID", API_EDITOR, AT_HOME, PURGES, delete_trashed,
             NULL, "{channel, deleted}", "erases it now, on every node", .pass = true,
             .catch_up = WITH_LIFECYCLE),
+    API_ROW("POST", "/api/channels/NAME/bulk/trash", API_EDITOR, AT_HOME, PURGES, post_bulk_trash,
+            TAKES(BULK_FIELD), "BulkResult", "moves up to 200 recordings to the trash",
+            .pass = true, .limit = LIMIT_CHANNEL_CHANGES, .catch_up = WITH_LIFECYCLE),
+    API_ROW("POST", "/api/channels/NAME/bulk/restore", API_EDITOR, AT_HOME, PURGES,
+            post_bulk_restore, TAKES(BULK_FIELD), "BulkResult", "brings them back",
+            .limit = LIMIT_CHANNEL_CHANGES, .catch_up = WITH_LIFECYCLE),
+    API_ROW("POST", "/api/channels/NAME/bulk/delete", API_EDITOR, AT_HOME, PURGES, post_bulk_delete,
+            TAKES(BULK_FIELD), "BulkResult", "erases them, in the trash or not", .pass = true,
+            .limit = LIMIT_CHANNEL_CHANGES, .catch_up = WITH_LIFECYCLE),
     API_ROW("GET", "/api/admin/trash/broadcasts", API_STAFF, AT_ANY, UNCACHED, get_trash,
             TAKES(PAGE_FIELDS, PARTIAL_FIELD), "BroadcastTrash", "all recordings in the trash"),
     API_ROW("GET", "/api/admin/channels/NAME/trash", API_STAFF, AT_HOME, UNCACHED, get_trash,

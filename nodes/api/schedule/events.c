@@ -152,20 +152,7 @@ static void read_title(struct api_request *req, struct schedule_event *e)
 
 static void read_description(struct api_request *req, struct schedule_event *e)
 {
-    const char *given = api_text(req, "description");
-    char *text = api_alloc(req, strlen(given) + 1);
-    size_t len = 0;
-    if (text == NULL) {
-        return;
-    }
-    for (given += strspn(given, " \t\r\n"); *given != '\0'; given++) {
-        if (*given != '\r') {
-            text[len++] = *given == '\t' ? ' ' : *given;
-        }
-    }
-    while (len > 0 && strchr(" \n", text[len - 1]) != NULL) {
-        text[--len] = '\0';
-    }
+    const char *text = api_lines(req, api_text(req, "description"));
     if (check_text(req, "description", text)) {
         text_copy(e->description, sizeof(e->description), text);
     }

@@ -63,9 +63,10 @@ json_t *statistics_broadcast_json(const struct statistics_broadcast *b)
 
 static json_t *statistics_month_json(uint32_t month, const struct statistics_month *m)
 {
-    return with_sums(json_pack("{s:o, s:I}", "month",
+    return with_sums(json_pack("{s:o, s:I, s:o*}", "month",
                                json_sprintf("%04u-%02u", month / 12, month % 12 + 1), "broadcasts",
-                               (json_int_t)m->broadcasts),
+                               (json_int_t)m->broadcasts, "video_views",
+                               m->video_views > 0 ? json_integer(m->video_views) : NULL),
                      &m->sums);
 }
 

@@ -11,7 +11,9 @@
 #include "nodes/edge/hls/reload.h"
 #include "nodes/edge/hls/text.h"
 #include "nodes/services/journal/published.h"
+#include "nodes/services/pictures/response.h"
 #include "nodes/services/video/reading.h"
+#include "nodes/services/video/thumbnail.h"
 
 #define MP4  "video/mp4"
 #define VTT  "text/vtt; charset=utf-8"
@@ -294,36 +296,61 @@ void edge_media_part(struct edge *e, struct http_exchange *ex, const struct edge
     }
 }
 
-void edge_media_thumb(struct edge *e, struct http_exchange *ex, const struct edge_path *path)
+#define THUMBNAIL_HEADERS "Cache-Control: public, max-age=5\r\n" EDGE_CORS
+
+static void send_newest_frame(struct edge *e, struct http_exchange *ex,
+                              const struct lifecycle_channel *c)
 {
-    struct lifecycle_broadcast b;
-    const struct lifecycle_channel *c = lifecycle_live(e->node->views, path->channel);
-    if (c != NULL && (path->target == EDGE_THUMB || path->broadcast == c->broadcast.id) &&
-        edge_is_demand(e, ex, path)) {
-        edge_live_see_thumbnail(e, published_live(e->node, c->name));
-    }
-    if (path->target == EDGE_THUMB) {
-        if (c == NULL) {
-            edge_error(ex, 404, "%s is not live\n", path->channel);
-            return;
-        }
-        b = c->broadcast;
-        if (b.thumbnail.object.size == 0) {
-            uint64_t earlier = edge_vod_before_division(e, c->name, b.id);
-            (void)lifecycle_broadcast(e->node->views, c->name, earlier, &b);
-        }
-    } else {
-        int rc = lifecycle_broadcast(e->node->views, path->channel, path->broadcast, &b);
-        if (rc != 0) {
-            edge_fail(ex, rc, "broadcast");
-            return;
-        }
+    struct lifecycle_broadcast b = c->broadcast;
+    if (b.thumbnail.object.size == 0) {
+        uint64_t earlier = edge_vod_before_division(e, c->name, b.id);
+        (void)lifecycle_broadcast(e->node->views, c->name, earlier, &b);
     }
     if (b.thumbnail.object.size == 0) {
         edge_error(ex, 404, "no thumbnail yet\n");
         return;
     }
-    send_object(e, ex, &b.thumbnail.object, JPEG, "Cache-Control: public, max-age=5\r\n" EDGE_CORS);
+    send_object(e, ex, &b.thumbnail.object, JPEG, THUMBNAIL_HEADERS);
+}
+
+static void send_chosen_thumbnail(struct edge *e, struct http_exchange *ex,
+                                  const struct edge_path *path)
+{
+    struct lifecycle_broadcast b;
+    struct thumbnail t;
+    int rc = lifecycle_broadcast(e->node->views, path->channel, path->broadcast, &b);
+    if (rc != 0) {
+        edge_fail(ex, rc, "broadcast");
+        return;
+    }
+    rc = thumbnail_find(e->node->views, path->channel, b.id, &t);
+    if (rc == WEIR_ENOTFOUND) {
+        edge_error(ex, 404, "no thumbnail yet\n");
+    } else if (rc != 0) {
+        edge_fail(ex, rc, "thumbnail");
+    } else if (t.is_image) {
+        const struct http_entity entity = {.content_type = "image/webp",
+                                           .headers = THUMBNAIL_HEADERS};
+        picture_respond(e->node->pictures, ex, &t.image, entity);
+    } else {
+        send_object(e, ex, &t.frame, JPEG, THUMBNAIL_HEADERS);
+    }
+}
+
+void edge_media_thumb(struct edge *e, struct http_exchange *ex, const struct edge_path *path)
+{
+    const struct lifecycle_channel *c = lifecycle_live(e->node->views, path->channel);
+    if (c != NULL && (path->target == EDGE_THUMB || path->broadcast == c->broadcast.id) &&
+        edge_is_demand(e, ex, path)) {
+        edge_live_see_thumbnail(e, published_live(e->node, c->name));
+    }
+    if (path->target != EDGE_THUMB) {
+        send_chosen_thumbnail(e, ex, path);
+    } else if (c == NULL) {
+        edge_error(ex, 404, "%s is not live\n", path->channel);
+    } else {
+        send_newest_frame(e, ex, c);
+    }
 }
 
 void edge_media_preview(struct edge *e, struct http_exchange *ex, const struct edge_path *path)

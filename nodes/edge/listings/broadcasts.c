@@ -2,6 +2,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+#include "nodes/edge/library/list.h"
 #include "nodes/edge/listings/json.h"
 #include "nodes/edge/listings/reader.h"
 #include "nodes/services/video/broadcast_json.h"
@@ -55,7 +56,7 @@ bool edge_api_page(const struct endpoint_call *call, uint64_t *max, int64_t *ret
     return true;
 }
 
-void edge_api_channels(const struct endpoint_call *call)
+static void list_by_start(const struct endpoint_call *call)
 {
     struct http_exchange *ex = call->ex;
     struct edge *e = call->role;
@@ -84,6 +85,15 @@ void edge_api_channels(const struct endpoint_call *call)
         (void)json_object_set_new(answer, "next", l.next > 0 ? json_string(next) : json_null());
     }
     edge_answer_json(ex, list_reader_mark(&l.reader, answer));
+}
+
+void edge_api_channels(const struct endpoint_call *call)
+{
+    if (library_list_is_asked(call)) {
+        library_list_serve(call);
+    } else {
+        list_by_start(call);
+    }
 }
 
 void edge_api_broadcast(const struct endpoint_call *call)

@@ -6,18 +6,24 @@
 
 #include "proto/lifecycle.pb-c.h"
 #include "views/statistics/playback.h"
+#include "views/text.h"
 
 #define WRITES_PER_TURN 32
 #define PAUSE_MIN_US    10000
 #define CLOCK_SKEW_MS   5000 /* between nodes */
+#define BATCHES_MAX     65536
+#define VIEWED_MAX      32 /* recordings of one batch */
 
 struct batch {
     struct map_link link;
     struct list by_age;
     char name[NAME_LEN_MAX + 1];
-    uint64_t broadcast;
+    uint64_t broadcast; /* of `sums`; 0: it has views */
     int64_t due_us;
     struct statistics_playback sums;
+    size_t n_viewed;
+    uint64_t viewed[VIEWED_MAX];
+    uint32_t views[VIEWED_MAX];
 };
 
 static int64_t now_us(const struct playback_batches *all)
@@ -32,8 +38,7 @@ static void batch_free(struct playback_batches *all, struct batch *b)
     free(b);
 }
 
-/* A failed write is not repeated: it may have counted, and the shares hold without it. */
-static void batch_write(const struct node *node, struct batch *b)
+static void write_sums(const struct node *node, struct batch *b)
 {
     const uint32_t partition = views_partition(node->views, VIEW_LIFECYCLE, b->name);
     if (views_rules(node->views, VIEW_LIFECYCLE, partition) < VIEW_RULES_10) {
@@ -49,6 +54,25 @@ static void batch_write(const struct node *node, struct batch *b)
     m.quality_lines = b->sums.quality_lines;
     m.quality_ms = b->sums.quality_ms;
     node_submit_detached(node, VIEW_LIFECYCLE, b->name, &m.base);
+}
+
+static void write_views(const struct node *node, struct batch *b)
+{
+    Weir__RecordingViews m = WEIR__RECORDING_VIEWS__INIT;
+    m.n_broadcasts = m.n_views = b->n_viewed;
+    m.broadcasts = b->viewed;
+    m.views = b->views;
+    node_submit_detached(node, VIEW_LIFECYCLE, b->name, &m.base);
+}
+
+/* A failed write is not repeated, because it may have counted. */
+static void batch_write(const struct node *node, struct batch *b)
+{
+    if (b->broadcast != 0) {
+        write_sums(node, b);
+    } else {
+        write_views(node, b);
+    }
 }
 
 static void on_due(struct env_timer *timer)
@@ -69,26 +93,27 @@ static void on_due(struct env_timer *timer)
     }
 }
 
-/* NULL: out of memory. */
-static struct batch *batch_get(struct playback_batches *all, const struct lifecycle_channel *live)
+/* NULL: there is no room. */
+static struct batch *batch_get(struct playback_batches *all, const char *channel,
+                               uint64_t broadcast)
 {
-    struct batch *b = MAP_GET(&all->channels, live->name, struct batch, name);
-    if (b != NULL && b->broadcast == live->broadcast.id) {
+    struct batch *b = MAP_GET(&all->channels, channel, struct batch, name);
+    if (b != NULL && b->broadcast == broadcast && b->n_viewed < VIEWED_MAX) {
         return b;
     }
     if (b != NULL) {
         batch_write(all->node, b);
         batch_free(all, b);
     }
-    b = calloc(1, sizeof(*b));
+    b = all->channels.n < BATCHES_MAX ? calloc(1, sizeof(*b)) : NULL;
     if (b == NULL) {
         return NULL;
     }
-    memcpy(b->name, live->name, sizeof(b->name));
-    b->broadcast = live->broadcast.id;
-    b->due_us = now_us(all) + PLAYBACK_BATCH_US;
+    text_copy(b->name, sizeof(b->name), channel);
+    b->broadcast = broadcast;
+    b->due_us = now_us(all) + all->period_us;
     if (list_empty(&all->by_age)) {
-        env_timer_start(&all->timer, PLAYBACK_BATCH_US, on_due);
+        env_timer_start(&all->timer, all->period_us, on_due);
     }
     list_push_back(&all->by_age, &b->by_age);
     map_add(&all->channels, &b->link, map_hash_text(b->name));
@@ -103,7 +128,7 @@ void playback_batches_add(struct playback_batches *all, const struct lifecycle_c
     if (f->viewing_ms / report->weight / report->n_reports > age_ms + CLOCK_SKEW_MS) {
         return;
     }
-    struct batch *b = batch_get(all, live);
+    struct batch *b = batch_get(all, live->name, live->broadcast.id);
     if (b == NULL) {
         return;
     }
@@ -125,9 +150,26 @@ void playback_batches_add(struct playback_batches *all, const struct lifecycle_c
     }
 }
 
-int playback_batches_init(struct playback_batches *all, const struct node *node)
+void playback_batches_add_view(struct playback_batches *all, const char *channel,
+                               uint64_t broadcast)
 {
-    *all = (struct playback_batches){.node = node};
+    struct batch *b = batch_get(all, channel, 0);
+    if (b == NULL) {
+        return;
+    }
+    size_t i = 0;
+    while (i < b->n_viewed && b->viewed[i] != broadcast) {
+        i++;
+    }
+    if (i == b->n_viewed) {
+        b->viewed[b->n_viewed++] = broadcast;
+    }
+    b->views[i]++;
+}
+
+int playback_batches_init(struct playback_batches *all, const struct node *node, uint32_t period_us)
+{
+    *all = (struct playback_batches){.node = node, .period_us = period_us};
     list_init(&all->by_age);
     int rc = env_timer_init(node->env, &all->timer);
     all->timer.data = all;

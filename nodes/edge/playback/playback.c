@@ -8,13 +8,17 @@
 #include "nodes/edge/playback/request.h"
 #include "nodes/edge/playback/sums.h"
 #include "nodes/edge/playback/tally.h"
+#include "nodes/edge/playback/view_filter.h"
 #include "nodes/runtime/calls/calls.h"
 #include "nodes/services/forwarding/forward.h"
 #include "nodes/services/relays/relays.h"
 #include "nodes/services/viewers/viewers.h"
+#include "nodes/site/audience/guard.h"
 #include "proto/calls/api.pb-c.h"
 #include "views/accounts/accounts.h"
+#include "views/accounts/draft.h"
 #include "views/lifecycle/lifecycle.h"
+#include "views/recording/details.h"
 
 #define BY_MODE                                                                                    \
     [PLAYBACK_INSTANT] = "mode=\"instant\"", [PLAYBACK_HLS] = "mode=\"hls\"",                      \
@@ -33,7 +37,8 @@ struct playback {
     struct node *node;
     struct playback_quota quota;
     struct playback_tally tally;
-    struct playback_batches batches;
+    struct playback_batches batches, view_batches;
+    struct view_filter view_filter;
 };
 
 static uint64_t now_ms(const struct playback *p)
@@ -104,6 +109,48 @@ void playback_receive(const struct endpoint_call *call)
         return;
     }
     take(e, report, playback_address_hash(http_peer(call->ex)));
+    playback_request_accept(call->ex);
+}
+
+/* --- Views of recordings --- */
+
+static bool counts_views(struct views *views, const char *channel,
+                         const struct lifecycle_broadcast *b)
+{
+    struct account_audience audience;
+    return lifecycle_is_recording(b) &&
+           views_support(views, VIEW_LIFECYCLE, channel, DETAILS_RULES) &&
+           accounts_broadcast_audience(views, channel, b->id, b->started_ms, &audience) == 0 &&
+           !accounts_is_draft(views, channel, b->id, &audience);
+}
+
+static uint32_t viewer_hash(const struct node *node, struct http_exchange *ex)
+{
+    char user[NAME_LEN_MAX + 1];
+    watch_user_of(node, ex, user);
+    return user[0] != '\0' ? map_hash_text(user) : playback_address_hash(http_peer(ex));
+}
+
+/* The answer does not tell whether it has counted. */
+void playback_receive_view(const struct endpoint_call *call)
+{
+    const struct edge *e = call->role;
+    struct playback *p = e->playback;
+    struct lifecycle_broadcast b;
+    const uint64_t id = node_id_parse(call->id);
+    if (!watch_guard_broadcast(p->node, call->ex, call->name, id, NULL)) {
+        return;
+    }
+    int rc = lifecycle_broadcast(p->node->views, call->name, id, &b);
+    if (rc != 0) {
+        edge_fail(call->ex, rc, "broadcast");
+        return;
+    }
+    const uint32_t now_s = (uint32_t)(now_ms(p) / 1000);
+    if (counts_views(p->node->views, call->name, &b) &&
+        view_filter_take(&p->view_filter, viewer_hash(p->node, call->ex), id, now_s)) {
+        playback_batches_add_view(&p->view_batches, call->name, id);
+    }
     playback_request_accept(call->ex);
 }
 
@@ -200,7 +247,9 @@ int playback_new(struct node *node, struct playback **ret_playback, struct error
     p->node = node;
     playback_tally_init(&p->tally);
     *ret_playback = p;
-    if (playback_batches_init(&p->batches, node) != 0) {
+    const int reports_rc = playback_batches_init(&p->batches, node, PLAYBACK_BATCH_US);
+    const int views_rc = playback_batches_init(&p->view_batches, node, VIEWS_BATCH_US);
+    if (reports_rc != 0 || views_rc != 0) {
         return error_set(err, WEIR_ENOMEM, "playback reports: out of memory");
     }
     call_serve(node, &weir__playback_request__descriptor, serve_sums, p);
@@ -211,6 +260,7 @@ void playback_free(struct playback *p)
 {
     if (p != NULL) {
         playback_batches_close(&p->batches);
+        playback_batches_close(&p->view_batches);
         playback_tally_close(&p->tally);
         free(p);
     }

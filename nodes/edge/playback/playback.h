@@ -13,6 +13,8 @@ void playback_free(struct playback *playback); /* may be NULL */
 
 /* The endpoint for reports. */
 void playback_receive(const struct endpoint_call *call);
+/* The endpoint for views of recordings. */
+void playback_receive_view(const struct endpoint_call *call);
 /* The route PLAYBACK_SUMS_PATH. */
 void playback_receive_sums(void *edge, struct http_exchange *ex);
 

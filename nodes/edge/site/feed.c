@@ -8,6 +8,7 @@
 #include "nodes/edge/listings/kept.h"
 #include "nodes/edge/site/page.h"
 #include "nodes/edge/site/text.h"
+#include "nodes/services/video/thumbnail.h"
 #include "nodes/site/audience/right.h"
 
 #define ENTRIES_MAX 50
@@ -65,14 +66,23 @@ static void put_link(const struct edge_subject *s, struct bytes *out, const char
 static void put_thumbnail(const struct edge_subject *s, struct bytes *out,
                           const struct lifecycle_broadcast *b)
 {
-    if (b->thumbnail.object.size > 0) {
+    struct thumbnail t;
+    if (thumbnail_find(s->edge->node->views, s->channel.name, b->id, &t) == 0) {
         bytes_printf(out, "<media:thumbnail url=\"");
         edge_text_put(out, s->site);
-        bytes_printf(out,
-                     "/hls/%s/%016" PRIx64 "/thumb.jpg\" width=\"%" PRIu32 "\" height=\"%" PRIu32
-                     "\"/>\n",
-                     s->channel.name, b->id, b->thumbnail.width, b->thumbnail.height);
+        bytes_printf(out, "%s\" width=\"%" PRIu32 "\" height=\"%" PRIu32 "\"/>\n", t.path, t.width,
+                     t.height);
     }
+}
+
+static void put_summary(const struct edge_subject *s, struct bytes *out, uint64_t broadcast)
+{
+    struct bytes text;
+    bytes_init(&text, EDGE_PAGE_MAX);
+    if (edge_subject_put_description(s, broadcast, &text) && bytes_error(&text) == 0) {
+        bytes_printf(out, "<summary>%.*s</summary>\n", (int)text.len, (const char *)text.data);
+    }
+    bytes_close(&text);
 }
 
 static int put_entry(void *data, const struct lifecycle_broadcast *b)
@@ -102,10 +112,11 @@ static int put_entry(void *data, const struct lifecycle_broadcast *b)
     bytes_printf(out, "<entry>\n");
     put_id(out, "broadcast", s->channel.name, b->id);
     put_title(out, live && info.title[0] == '\0' ? s->channel.title : info.title, s->owner);
-    put_time(out, "published", b->started_ms);
+    put_time(out, "published", recording_shown_ms(s->edge->node->views, s->channel.name, b));
     put_time(out, "updated", updated_ms);
     put_link(s, out, "rel=\"alternate\" type=\"text/html\"", path);
     put_thumbnail(s, out, b);
+    put_summary(s, out, b->id);
     if (info.category[0] != '\0') {
         bytes_printf(out, "<category term=\"");
         edge_text_put(out, info.category);

@@ -69,6 +69,7 @@ static void on_lifecycle(void *data, const struct view_event *event)
     const Weir__LifecycleRecord *r = event->record;
     p->changes += event->verdict == VERDICT_OK &&
                   (o->ended || o->divided != 0 || o->deleted || o->removed ||
+                   r->body_case == WEIR__LIFECYCLE_RECORD__BODY_RECORDING_EDIT ||
                    r->body_case == WEIR__LIFECYCLE_RECORD__BODY_FOLLOWER_CHANGE);
 }
 

@@ -55,6 +55,10 @@ void edge_subject_read(struct edge *e, const struct edge_address *address, const
 const char *edge_subject_title(const struct edge_subject *s);
 /* "A title - Alice", as text. */
 void edge_subject_put_title(const struct edge_subject *s, struct bytes *out);
+#define EDGE_DESCRIPTION_MAX 200 /* code points */
+/* The start of the description of one of its channel's videos. False: that has none. */
+bool edge_subject_put_description(const struct edge_subject *s, uint64_t broadcast,
+                                  struct bytes *out);
 /* The path of its newest picture, and its size if it is known; false: there is none. */
 #define EDGE_PICTURE_MAX 96
 struct edge_picture {

@@ -11,14 +11,14 @@
 #include "nodes/edge/site/text.h"
 #include "nodes/services/video/broadcast_json.h"
 #include "nodes/site/audience/right.h"
+#include "views/recording/details.h"
 
-#define DESCRIPTION_MAX 200 /* code points */
-#define HOME_STREAMS    60  /* with their data */
-#define HOME_LINKS      100
-#define PAST_LINKS      20
-#define PAST_READ_MAX   100
-#define EMBED_WIDTH     1280
-#define EMBED_HEIGHT    720
+#define HOME_STREAMS  60 /* with their data */
+#define HOME_LINKS    100
+#define PAST_LINKS    20
+#define PAST_READ_MAX 100
+#define EMBED_WIDTH   1280
+#define EMBED_HEIGHT  720
 
 /* --- Pieces --- */
 
@@ -66,16 +66,19 @@ static void put_date(struct bytes *out, int64_t ms)
 static void put_event_description(const struct edge_subject *s, struct bytes *out)
 {
     const char *own = s->event.description;
-    edge_text_put_short(out, own[0] != '\0' ? own : s->channel.description, DESCRIPTION_MAX);
+    edge_text_put_short(out, own[0] != '\0' ? own : s->channel.description, EDGE_DESCRIPTION_MAX);
 }
 
 static void put_channel_description(const struct edge_subject *s, struct bytes *out)
 {
     const char *category = s->live != NULL ? s->channel.category : "";
+    if (s->address->has_broadcast && edge_subject_put_description(s, s->broadcast.id, out)) {
+        return;
+    }
     edge_text_put(out, s->owner);
     if (s->address->has_broadcast) {
-        bytes_printf(out, " streamed this on ");
-        put_date(out, s->broadcast.started_ms);
+        bytes_printf(out, "%s", lifecycle_is_upload(&s->broadcast) ? ", " : " streamed this on ");
+        put_date(out, recording_shown_ms(s->edge->node->views, s->address->channel, &s->broadcast));
         category = s->info.category;
     } else if (s->address->clip != 0) {
         bytes_printf(out, ", clipped on ");
@@ -87,14 +90,15 @@ static void put_channel_description(const struct edge_subject *s, struct bytes *
     bytes_printf(out, "%s", category[0] != '\0' ? ": " : "");
     edge_text_put(out, category);
     bytes_printf(out, ". ");
-    edge_text_put_short(out, s->channel.description, DESCRIPTION_MAX);
+    edge_text_put_short(out, s->channel.description, EDGE_DESCRIPTION_MAX);
 }
 
 static void put_site_description(const struct edge_subject *s, struct bytes *out)
 {
     struct site_value welcome;
     bool is_set = site_setting_get(s->edge->node, "welcome", &welcome);
-    edge_text_put_short(out, is_set ? welcome.text : "Live streams and chat.", DESCRIPTION_MAX);
+    edge_text_put_short(out, is_set ? welcome.text : "Live streams and chat.",
+                        EDGE_DESCRIPTION_MAX);
 }
 
 static void put_description(const struct edge_subject *s, struct bytes *out)
@@ -317,7 +321,7 @@ static int put_past(void *data, const struct lifecycle_broadcast *b)
         (void)lifecycle_info(p->subject->edge->node->views, channel, b->id, &info);
         bytes_printf(p->out, "%s<li><a href=\"/%s/vod/%016" PRIx64 "\">",
                      p->n == 0 ? "<h2>Past broadcasts</h2>\n<ul>\n" : "", channel, b->id);
-        put_date(p->out, b->started_ms);
+        put_date(p->out, recording_shown_ms(p->subject->edge->node->views, channel, b));
         bytes_printf(p->out, " <bdi>");
         edge_text_put(p->out, info.title);
         bytes_printf(p->out,

@@ -5,6 +5,7 @@
 #include "nodes/edge/listings/json.h"
 #include "nodes/edge/site/page.h"
 #include "nodes/edge/site/text.h"
+#include "nodes/services/video/thumbnail.h"
 #include "nodes/site/audience/right.h"
 #include "nodes/site/audience/standing.h"
 #include "views/accounts/private.h"
@@ -156,18 +157,33 @@ void edge_subject_put_title(const struct edge_subject *s, struct bytes *out)
     }
 }
 
+bool edge_subject_put_description(const struct edge_subject *s, uint64_t broadcast,
+                                  struct bytes *out)
+{
+    Weir__RecordingDetails *details = NULL;
+    struct recording r;
+    const bool has_one =
+        recording_open(s->edge->node->views, s->address->channel, broadcast, &r) == 0 &&
+        recording_details_get(&r, &details) == 0 && details->description[0] != '\0';
+    if (has_one) {
+        edge_text_put_short(out, details->description, EDGE_DESCRIPTION_MAX);
+    }
+    recording_close(&r);
+    return has_one;
+}
+
 /* --- Pictures --- */
 
-static bool thumbnail(const char *channel, const struct lifecycle_broadcast *b,
+static bool thumbnail(struct views *views, const char *channel, uint64_t broadcast,
                       struct edge_picture *ret)
 {
-    if (b->thumbnail.object.size == 0) {
+    struct thumbnail t;
+    if (thumbnail_find(views, channel, broadcast, &t) != 0) {
         return false;
     }
-    (void)snprintf(ret->path, sizeof(ret->path), "/hls/%s/%016" PRIx64 "/thumb.jpg", channel,
-                   b->id);
-    ret->width = b->thumbnail.width;
-    ret->height = b->thumbnail.height;
+    (void)snprintf(ret->path, sizeof(ret->path), "%s", t.path);
+    ret->width = t.width;
+    ret->height = t.height;
     return true;
 }
 
@@ -183,7 +199,7 @@ static int search_in(void *data, const struct lifecycle_broadcast *b)
 {
     struct search *s = data;
     if (watch_broadcast_is_open(s->views, s->channel, b->id) &&
-        thumbnail(s->channel, b, s->picture)) {
+        thumbnail(s->views, s->channel, b->id, s->picture)) {
         return 1;
     }
     return ++s->n_read == READ_MAX ? 2 : 0;
@@ -219,7 +235,7 @@ bool edge_subject_picture(const struct edge_subject *s, struct edge_picture *ret
         (void)snprintf(ret->path, sizeof(ret->path), "%s/thumb.jpg", s->clip_folder);
         return true;
     }
-    return thumbnail(channel, &s->broadcast, ret) ||
+    return thumbnail(search.views, channel, s->broadcast.id, ret) ||
            (!s->address->has_broadcast &&
             lifecycle_broadcasts(s->edge->node->views, channel, search_in, &search) == 1) ||
            owner_picture(s, ret);

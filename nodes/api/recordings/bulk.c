@@ -1,0 +1,117 @@
+#include "nodes/api/recordings/bulk.h"
+
+#include <inttypes.h>
+
+#include "views/recording/recording.h"
+
+/* Records that arrive together are folded together, while live video waits. */
+#define AT_ONCE 8
+
+static void add_once(struct bulk *bulk, uint64_t id)
+{
+    for (size_t i = 0; i < bulk->n; i++) {
+        if (bulk->items[i].id == id) {
+            return;
+        }
+    }
+    bulk->items[bulk->n++] = (struct bulk_item){id, WEIR_EUNAVAILABLE};
+}
+
+struct bulk *bulk_read(struct api_request *req)
+{
+    char *ids[BULK_MAX];
+    const size_t n = api_texts(req, "broadcasts", ids);
+    struct bulk *bulk = api_state(req, sizeof(*bulk));
+    if (bulk == NULL || !api_find_channel(req, NULL)) {
+        return NULL;
+    }
+    for (size_t i = 0; i < n; i++) {
+        const uint64_t id = node_id_parse(ids[i]);
+        if (id == 0) {
+            API_MALFORMED(req, "broadcasts", "entry %zu is no id of a video", i + 1);
+            return NULL;
+        }
+        add_once(bulk, id);
+    }
+    return bulk;
+}
+
+bool bulk_find_ended(struct api_request *req, struct bulk_item *item,
+                     struct lifecycle_broadcast *ret_broadcast)
+{
+    struct recording r;
+    item->result = recording_open(req->views, req->name, item->id, &r);
+    recording_close(&r);
+    if (item->result == WEIR_ENOTFOUND || r.deleted ||
+        lifecycle_is_unfinished_upload(&r.broadcast)) {
+        item->result = VERDICT_NOT_FOUND;
+    } else if (item->result == 0 && r.broadcast.ended_ms == 0) {
+        item->result = VERDICT_ORDER;
+    }
+    *ret_broadcast = r.broadcast;
+    return item->result == VERDICT_OK;
+}
+
+/* After an error of the log, each further record would wait for its own timeout. */
+static void change_next(struct api_request *req)
+{
+    struct bulk *bulk = req->state;
+    for (size_t i = 0; i < bulk->n_begun; i++) {
+        if (bulk->items[i].result < 0) {
+            return;
+        }
+    }
+    if (bulk->n_begun + AT_ONCE < bulk->n) {
+        API_STEPS(req, change_next);
+    }
+    for (size_t i = 0; i < AT_ONCE && bulk->n_begun < bulk->n; i++) {
+        bulk->change(req, &bulk->items[bulk->n_begun++]);
+    }
+}
+
+void bulk_run(struct api_request *req, bulk_change change)
+{
+    struct bulk *bulk = req->state;
+    bulk->change = change;
+    API_STEPS(req, change_next, bulk_reply);
+}
+
+struct failure {
+    const char *code, *message;
+};
+
+static struct failure failure_of(int result)
+{
+    switch (result) {
+    case VERDICT_NOT_FOUND:
+        return (struct failure){"not_found", "the channel has no such video"};
+    case VERDICT_ORDER:
+        return (struct failure){"live", "it is still running; end it first"};
+    case VERDICT_LIMIT:
+        return (struct failure){"full", "the collection is full"};
+    case VERDICT_FENCED:
+        return (struct failure){"forbidden", "only the staff can restore what it has removed"};
+    default:
+        return (struct failure){"unavailable", "the change was not confirmed; try again"};
+    }
+}
+
+void bulk_reply(struct api_request *req)
+{
+    const struct bulk *bulk = req->state;
+    json_t *done = json_array(), *failed = json_array();
+    int rc = 0;
+    for (size_t i = 0; rc == 0 && i < bulk->n; i++) {
+        const int result = bulk->items[i].result;
+        json_t *id = json_sprintf("%016" PRIx64, bulk->items[i].id);
+        if (result == VERDICT_OK || result == VERDICT_EXISTS) {
+            rc = json_array_append_new(done, id);
+            continue;
+        }
+        const struct failure f = failure_of(result);
+        rc = json_array_append_new(failed, json_pack("{s:o, s:s, s:s}", "broadcast", id, "error",
+                                                     f.code, "message", f.message));
+    }
+    api_reply_query(req, rc == 0 ? 0 : WEIR_ENOMEM, "result",
+                    json_pack("{s:o, s:o}", "done", done, "failed", failed));
+}

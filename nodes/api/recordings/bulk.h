@@ -1,0 +1,39 @@
+/* One request that changes many recordings of the channel NAME. It counts once against rate limits.
+ * A recording that can't be changed does not stop the others, and the answer names it. */
+#ifndef NODES_API_RECORDINGS_BULK_H
+#define NODES_API_RECORDINGS_BULK_H
+
+#include "nodes/api/request.h"
+#include "views/lifecycle/lifecycle.h"
+
+#define BULK_MAX   200
+#define BULK_FIELD REQUIRED("broadcasts", STRINGS, .items_max = BULK_MAX)
+
+struct bulk_item {
+    uint64_t id;
+    int result; /* a verdict, or a negative error; VERDICT_ORDER: it is live */
+};
+
+/* Sets the result, at once or with api_submit_noted. */
+typedef void (*bulk_change)(struct api_request *req, struct bulk_item *item);
+
+struct bulk {
+    size_t n;
+    struct bulk_item items[BULK_MAX]; /* each id once */
+    void *data;                       /* the caller's */
+    /* Internals */
+    bulk_change change;
+    size_t n_begun;
+};
+
+/* Reads the field `broadcasts` into req->state. NULL: the request was answered. */
+struct bulk *bulk_read(struct api_request *req);
+/* Adds the steps that change each item, and then answer. */
+void bulk_run(struct api_request *req, bulk_change change);
+/* Also in the trash. False: it is missing or live, which its result says. */
+bool bulk_find_ended(struct api_request *req, struct bulk_item *item,
+                     struct lifecycle_broadcast *ret_broadcast);
+/* Answers with the shape `BulkResult`. */
+void bulk_reply(struct api_request *req);
+
+#endif

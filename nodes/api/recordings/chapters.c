@@ -1,0 +1,101 @@
+/* Replaces a recording's chapters, or removes one. */
+#include <stdlib.h>
+#include <string.h>
+
+#include "nodes/api/limits.h"
+#include "nodes/api/recordings/chapter_line.h"
+#include "nodes/api/recordings/details.h"
+#include "views/text.h"
+
+struct chapter_list {
+    Weir__Chapter items[DETAILS_CHAPTERS_MAX];
+    Weir__Chapter *sorted[DETAILS_CHAPTERS_MAX];
+};
+
+/* Why the line can't follow the first `n` items. NULL: it was added. */
+static const char *add_line(struct chapter_list *list, size_t n, const char *line, int64_t end_ms)
+{
+    Weir__Chapter chapter = WEIR__CHAPTER__INIT;
+    const char *title = chapter_line_parse(line, &chapter.at_ms);
+    if (title == NULL) {
+        return "must look like \"2:03 Title\" or \"1:02:03 Title\"";
+    }
+    if (!text_valid_within(title, LIFECYCLE_TITLE_MAX)) {
+        return "has a title that is too long, or has control characters";
+    }
+    if (chapter.at_ms > end_ms) {
+        return "starts after the end of the video";
+    }
+    for (size_t i = 0; i < n; i++) {
+        if (list->items[i].at_ms == chapter.at_ms) {
+            return "starts at the same position as an earlier one";
+        }
+    }
+    chapter.title = message_text(title);
+    list->items[n] = chapter;
+    return NULL;
+}
+
+static int compare_starts(const void *a, const void *b)
+{
+    const Weir__Chapter *first = a, *second = b;
+    return (first->at_ms > second->at_ms) - (first->at_ms < second->at_ms);
+}
+
+static void put_chapters(struct api_request *req)
+{
+    char *lines[DETAILS_CHAPTERS_MAX];
+    const size_t n = api_texts(req, "chapters", lines);
+    struct chapter_list *list = api_alloc(req, sizeof(*list));
+    Weir__RecordingEdit *m = details_edit_new(req);
+    if (list == NULL || m == NULL || !details_require_ended(req)) {
+        return;
+    }
+    const int64_t end_ms = details_length_ms(req);
+    for (size_t i = 0; i < n; i++) {
+        const char *fault = add_line(list, i, lines[i], end_ms);
+        if (fault != NULL) {
+            API_MALFORMED(req, "chapters", "entry %zu %s", i + 1, fault);
+            return;
+        }
+        list->sorted[i] = &list->items[i];
+    }
+    qsort(list->items, n, sizeof(list->items[0]), compare_starts);
+    m->which = DETAIL_CHAPTERS;
+    m->chapters = list->sorted;
+    m->n_chapters = n;
+    api_prepare(req, 200, json_pack("{s:s}", "broadcast", req->id));
+    details_submit(req, m);
+}
+
+static void reply_chapter_deleted(struct api_request *req)
+{
+    if (req->verdict == VERDICT_NOT_FOUND) {
+        api_error(req, 404, "not_found", "no chapter of %s starts at that position", req->id);
+        return;
+    }
+    api_reply(req, 200, json_pack("{s:s}", "broadcast", req->id));
+}
+
+static void delete_chapter(struct api_request *req)
+{
+    Weir__ChapterDelete m = WEIR__CHAPTER_DELETE__INIT;
+    m.broadcast_id = node_id_parse(req->id);
+    m.at_ms = api_number64(req, "at_ms", 0);
+    if (!req->answered && api_require_rules(req, VIEW_LIFECYCLE, req->name, VIEW_RULES_15)) {
+        API_STEPS(req, reply_chapter_deleted);
+        api_submit(req, "chapter", VIEW_LIFECYCLE, req->name, &m.base, ACCEPT(NOT_FOUND));
+    }
+}
+
+const struct endpoint api_recording_chapters[] = {
+    API_ROW("PUT", "/api/channels/NAME/broadcasts/ID/chapters", API_EDITOR, AT_HOME, PURGES,
+            put_chapters, TAKES(REQUIRED("chapters", STRINGS, .items_max = DETAILS_CHAPTERS_MAX)),
+            "{broadcast}", "replaces its chapters; each looks like `1:02:03 Title`", .pass = true,
+            .limit = LIMIT_VIDEO_EDITS, .catch_up = WITH_LIFECYCLE),
+    API_ROW("DELETE", "/api/channels/NAME/broadcasts/ID/chapters", API_EDITOR, AT_HOME, PURGES,
+            delete_chapter, TAKES(REQUIRED("at_ms", INTEGER, .max = RECORDING_MS_MAX)),
+            "{broadcast}", "removes the chapter that starts at `at_ms`, and keeps its video",
+            .pass = true, .limit = LIMIT_CHANNEL_CHANGES),
+    {0},
+};

@@ -1,0 +1,194 @@
+/* Changes a channel's collections. nodes/edge/library lists them. */
+#include "views/recording/collections.h"
+
+#include <assert.h>
+#include <inttypes.h>
+
+#include "nodes/api/limits.h"
+#include "nodes/api/recordings/budget.h"
+#include "nodes/api/recordings/bulk.h"
+#include "nodes/api/recordings/details.h"
+
+static_assert(BULK_MAX <= COLLECTION_CHANGE_MAX, "one record takes all videos of a request");
+
+/* False: the request was answered. */
+static bool require_collections(struct api_request *req)
+{
+    struct account_channel channel;
+    if (api_find_channel(req, &channel) && (channel.closed || channel.trashed)) {
+        api_error(req, 409, "deleted", "the channel %s is deleted", req->name);
+    }
+    return api_require_rules(req, VIEW_LIFECYCLE, req->name, DETAILS_RULES);
+}
+
+/* --- Texts and order --- */
+
+static int reply_texts(void *data, uint64_t id, const Weir__Collection *c)
+{
+    struct api_request *req = data;
+    const Weir__CollectionEdit *m = req->state;
+    api_prepare(req, m->creates ? 201 : 200,
+                json_pack("{s:o, s:s, s:s}", "collection", json_sprintf("%016" PRIx64, id), "title",
+                          c->title, "description", c->description));
+    return 0;
+}
+
+static void reply_edited(struct api_request *req)
+{
+    const Weir__CollectionEdit *m = req->state;
+    if (req->verdict == VERDICT_LIMIT) {
+        api_error(req, 409, "limit", "at most %d collections; delete one first", COLLECTIONS_MAX);
+        return;
+    }
+    int rc = collection_find(req->views, req->name, m->id, reply_texts, req);
+    (void)api_check(req, rc, "collection");
+}
+
+static void submit_edit(struct api_request *req)
+{
+    const Weir__CollectionEdit *m = req->state;
+    api_submit(req, "collection", VIEW_LIFECYCLE, req->name, &m->base, ACCEPT(LIMIT));
+}
+
+static void edit_collection(struct api_request *req)
+{
+    Weir__CollectionEdit *m = api_state(req, sizeof(*m));
+    if (m == NULL) {
+        return;
+    }
+    weir__collection_edit__init(m);
+    m->creates = req->id[0] == '\0';
+    m->id = m->creates ? env_random_u64(req->node->env) | 1 : node_id_parse(req->id);
+    if (m->creates || api_has(req, "title")) {
+        m->which |= COLLECTION_TITLE;
+        m->title = api_line(req, api_text(req, "title"));
+        (void)api_check_text(req, "title", m->title);
+    }
+    if (api_has(req, "description")) {
+        m->which |= COLLECTION_DESCRIPTION;
+        m->description = details_read_description(req);
+    }
+    m->position = api_number(req, "position", 0);
+    if (api_check(req, m->id != 0 ? 0 : WEIR_ENOTFOUND, "collection") && require_collections(req)) {
+        API_STEPS(req, submit_edit, reply_edited);
+        budget_charge_text(req, weir__collection_edit__get_packed_size(m));
+    }
+}
+
+static void delete_collection(struct api_request *req)
+{
+    Weir__CollectionDelete m = WEIR__COLLECTION_DELETE__INIT;
+    m.id = node_id_parse(req->id);
+    if (require_collections(req)) {
+        api_prepare(req, 200, json_pack("{s:s}", "deleted", req->id));
+        api_submit(req, "collection", VIEW_LIFECYCLE, req->name, &m.base, 0);
+    }
+}
+
+/* --- Videos --- */
+
+static int note_left_out(void *data, uint64_t id, const Weir__Collection *c)
+{
+    struct bulk *bulk = data;
+    (void)id;
+    for (size_t i = 0; i < bulk->n; i++) {
+        struct bulk_item *item = &bulk->items[i];
+        if (item->result == VERDICT_OK && !collection_has(c, item->id)) {
+            item->result = VERDICT_LIMIT;
+        }
+    }
+    return 0;
+}
+
+static void refuse_anchor(struct api_request *req)
+{
+    API_MALFORMED(req, "before", "expected a video of this collection");
+}
+
+static void check_added(struct api_request *req)
+{
+    if (req->verdict == VERDICT_ORDER) {
+        refuse_anchor(req);
+        return;
+    }
+    int rc =
+        collection_find(req->views, req->name, node_id_parse(req->id), note_left_out, req->state);
+    (void)api_check(req, rc, "collection");
+}
+
+/* With the items that have not failed. */
+static void submit_videos(struct api_request *req, Weir__CollectionVideos m)
+{
+    const struct bulk *bulk = req->state;
+    uint64_t ids[BULK_MAX];
+    m.id = node_id_parse(req->id);
+    m.broadcasts = ids;
+    for (size_t i = 0; i < bulk->n; i++) {
+        if (bulk->items[i].result == VERDICT_OK) {
+            ids[m.n_broadcasts++] = bulk->items[i].id;
+        }
+    }
+    api_submit(req, "collection", VIEW_LIFECYCLE, req->name, &m.base, ACCEPT(ORDER));
+}
+
+static void post_videos(struct api_request *req)
+{
+    Weir__CollectionVideos m = WEIR__COLLECTION_VIDEOS__INIT;
+    struct bulk *bulk = bulk_read(req);
+    const char *before = api_text(req, "before");
+    m.before = node_id_parse(before);
+    if (before[0] != '\0' && m.before == 0) {
+        refuse_anchor(req);
+    }
+    if (bulk == NULL || !require_collections(req)) {
+        return;
+    }
+    for (size_t i = 0; i < bulk->n; i++) {
+        struct lifecycle_broadcast b;
+        if (bulk_find_ended(req, &bulk->items[i], &b) && b.trash.offset != 0) {
+            bulk->items[i].result = VERDICT_NOT_FOUND;
+        }
+    }
+    API_STEPS(req, check_added, bulk_reply);
+    submit_videos(req, m);
+}
+
+static void delete_videos(struct api_request *req)
+{
+    Weir__CollectionVideos m = WEIR__COLLECTION_VIDEOS__INIT;
+    struct bulk *bulk = bulk_read(req);
+    if (bulk == NULL || !require_collections(req)) {
+        return;
+    }
+    for (size_t i = 0; i < bulk->n; i++) {
+        bulk->items[i].result = VERDICT_OK;
+    }
+    m.removes = true;
+    API_STEPS(req, bulk_reply);
+    submit_videos(req, m);
+}
+
+#define TITLE_LIMITS   .min = 1, .max = TITLE_POINTS_MAX, PRINTABLE, DEFERRED
+#define POSITION_FIELD OPTIONAL("position", INTEGER, .min = 1, .max = COLLECTIONS_MAX)
+
+const struct endpoint api_collections[] = {
+    API_ROW("POST", "/api/channels/NAME/collections", API_EDITOR, AT_HOME, PURGES, edit_collection,
+            TAKES(REQUIRED("title", TEXT, TITLE_LIMITS), DESCRIPTION_FIELD, POSITION_FIELD),
+            "201 CollectionTexts", "creates a collection", .pass = true,
+            .limit = LIMIT_VIDEO_EDITS),
+    API_ROW("PUT", "/api/channels/NAME/collections/ID", API_EDITOR, AT_HOME, PURGES,
+            edit_collection,
+            TAKES(OPTIONAL("title", TEXT, TITLE_LIMITS), DESCRIPTION_FIELD, POSITION_FIELD),
+            "CollectionTexts", "changes or moves it", .pass = true, .limit = LIMIT_VIDEO_EDITS),
+    API_ROW("DELETE", "/api/channels/NAME/collections/ID", API_EDITOR, AT_HOME, PURGES,
+            delete_collection, NULL, "{deleted}", "deletes it, and keeps its videos", .pass = true,
+            .limit = LIMIT_VIDEO_EDITS),
+    API_ROW("POST", "/api/channels/NAME/collections/ID/videos", API_EDITOR, AT_HOME, PURGES,
+            post_videos, TAKES(BULK_FIELD, OPTIONAL("before", STRING)), "BulkResult",
+            "adds or moves videos, to the end or `before` another", .pass = true,
+            .limit = LIMIT_VIDEO_EDITS, .catch_up = WITH_LIFECYCLE),
+    API_ROW("DELETE", "/api/channels/NAME/collections/ID/videos", API_EDITOR, AT_HOME, PURGES,
+            delete_videos, TAKES(BULK_FIELD), "BulkResult", "removes videos from it", .pass = true,
+            .limit = LIMIT_VIDEO_EDITS),
+    {0},
+};

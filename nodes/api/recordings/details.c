@@ -1,0 +1,215 @@
+/* Changes a recording's title, date, description and chosen frame. The newest BroadcastInfo has its
+ * title, and the highest figures stay. */
+#include "nodes/api/recordings/details.h"
+
+#include <string.h>
+#include <time.h>
+
+#include "nodes/api/limits.h"
+#include "nodes/api/recordings/budget.h"
+#include "nodes/services/video/broadcast_json.h"
+#include "views/text.h"
+
+char *details_read_description(struct api_request *req)
+{
+    char *text = api_lines(req, api_text(req, "description"));
+    if (!text_lines_valid(text, DETAILS_DESCRIPTION_MAX)) {
+        API_MALFORMED(req, "description", "expected text without control characters");
+    }
+    return text;
+}
+
+int64_t details_length_ms(struct api_request *req)
+{
+    struct recording r;
+    struct recording_span whole = {0};
+    int rc = recording_open_listed(req->views, req->name, node_id_parse(req->id), &r);
+    if (rc == 0) {
+        rc = recording_whole(&r, &whole);
+    }
+    recording_close(&r);
+    return api_check(req, rc, "broadcast") ? whole.to.position_us / 1000 : 0;
+}
+
+Weir__RecordingEdit *details_edit_new(struct api_request *req)
+{
+    Weir__RecordingEdit *edit = api_alloc(req, sizeof(*edit));
+    Weir__RecordingDetails *details = api_alloc(req, sizeof(*details));
+    if (edit == NULL || details == NULL) {
+        return NULL;
+    }
+    weir__recording_edit__init(edit);
+    weir__recording_details__init(details);
+    edit->broadcast_id = node_id_parse(req->id);
+    edit->details = details;
+    return edit;
+}
+
+static void submit_edit(struct api_request *req)
+{
+    const Weir__RecordingEdit *edit = req->state;
+    api_submit(req, "broadcast", VIEW_LIFECYCLE, req->name, &edit->base, 0);
+}
+
+void details_submit(struct api_request *req, Weir__RecordingEdit *edit)
+{
+    if (!api_require_rules(req, VIEW_LIFECYCLE, req->name, DETAILS_RULES)) {
+        return;
+    }
+    req->state = edit;
+    API_STEPS(req, submit_edit);
+    if ((edit->which & DETAIL_THUMBNAIL) != 0) {
+        API_STEPS(req, thumbnail_erase_image);
+    }
+    budget_charge_text(req, weir__recording_edit__get_packed_size(edit));
+}
+
+void details_reply(struct api_request *req)
+{
+    struct lifecycle_broadcast b;
+    int rc = lifecycle_broadcast(req->views, req->name, node_id_parse(req->id), &b);
+    if (api_check(req, rc, "broadcast")) {
+        api_reply(req, 200, broadcast_details_json(req->views, req->name, &b));
+    }
+}
+
+bool details_require_ended(struct api_request *req)
+{
+    const uint64_t id = node_id_parse(req->id);
+    struct lifecycle_broadcast b;
+    if (api_check(req, lifecycle_broadcast(req->views, req->name, id, &b), "broadcast") &&
+        (b.ended_ms == 0 ||
+         (!lifecycle_is_upload(&b) && api_now_ms(req) < b.ended_ms + RECORDING_SETTLED_MS))) {
+        api_error(req, 409, "live", "%s is running or has just ended; try again after its end",
+                  req->id);
+    }
+    return !req->answered;
+}
+
+static void store_title(struct api_request *req)
+{
+    const uint64_t id = node_id_parse(req->id);
+    struct lifecycle_info info = {0};
+    struct lifecycle_viewers viewers = {0};
+    Weir__BroadcastInfo m = WEIR__BROADCAST_INFO__INIT;
+    int rc = lifecycle_info(req->views, req->name, id, &info);
+    if (rc == 0 || rc == WEIR_ENOTFOUND) {
+        rc = lifecycle_viewers(req->views, req->name, id, &viewers);
+    }
+    if (!api_check(req, rc, "broadcast")) {
+        return;
+    }
+    m.broadcast_id = id;
+    m.title = message_text(api_text(req, "title"));
+    m.category = info.category;
+    m.peak_viewers = info.peak_viewers;
+    m.views = info.views;
+    m.viewers = viewers.now;
+    api_submit(req, "broadcast", VIEW_LIFECYCLE, req->name, &m.base, 0);
+}
+
+static void put_title(struct api_request *req)
+{
+    const char *title = api_text(req, "title");
+    if (details_require_ended(req) &&
+        api_require_rules(req, VIEW_LIFECYCLE, req->name, VIEW_RULES_3)) {
+        api_prepare(req, 200, json_pack("{s:s, s:s}", "broadcast", req->id, "title", title));
+        store_title(req);
+    }
+}
+
+/* A day alone means noon in UTC, which is on that day in nearly all time zones. */
+static bool parse_date(const char *text, int64_t *ret_ms)
+{
+    struct tm tm = {.tm_hour = 12};
+    const char *rest = strptime(text, "%Y-%m-%d", &tm);
+    if (rest != NULL && *rest != '\0') {
+        rest = strptime(rest, "T%H:%M:%S%z", &tm);
+    }
+    if (rest == NULL || *rest != '\0') {
+        return false;
+    }
+    const struct tm given = tm;
+    *ret_ms = ((int64_t)timegm(&tm) - given.tm_gmtoff) * 1000;
+    return tm.tm_mday == given.tm_mday; /* timegm turns 30 February into a day of March */
+}
+
+static void read_date(struct api_request *req, Weir__RecordingEdit *m)
+{
+    const char *date = api_text(req, "date");
+    m->which |= DETAIL_DATE;
+    if (date[0] != '\0' && !parse_date(date, &m->details->date_ms)) {
+        API_MALFORMED(req, "date", "expected 1998-07-31, or 1998-07-31T20:15:00+02:00");
+    } else if (!recording_date_valid(m->details->date_ms, api_now_ms(req))) {
+        API_MALFORMED(req, "date", "expected a day between the year 1800 and today");
+    }
+}
+
+static bool has_frame_at(struct api_request *req, int64_t position_ms)
+{
+    struct recording r;
+    struct lifecycle_object picture;
+    const bool is_found = recording_open(req->views, req->name, node_id_parse(req->id), &r) == 0 &&
+                          recording_picture(&r, position_ms, &picture) == 0;
+    recording_close(&r);
+    return is_found;
+}
+
+static void read_frame(struct api_request *req, Weir__RecordingEdit *m)
+{
+    const int64_t position_ms = api_number64(req, "thumbnail_ms", 0);
+    m->which |= DETAIL_THUMBNAIL;
+    m->details->has_frame = true;
+    m->details->frame_ms = position_ms;
+    if (position_ms > details_length_ms(req) || !has_frame_at(req, position_ms)) {
+        API_MALFORMED(req, "thumbnail_ms", "the video has no frame at this position");
+    }
+}
+
+static void put_details(struct api_request *req)
+{
+    Weir__RecordingEdit *m = details_edit_new(req);
+    if (m == NULL) {
+        return;
+    }
+    (void)api_text(req, "title"); /* nothing is stored if any field is invalid */
+    if (api_has(req, "date")) {
+        read_date(req, m);
+    }
+    if (api_has(req, "description")) {
+        m->which |= DETAIL_DESCRIPTION;
+        m->details->description = details_read_description(req);
+    }
+    if (api_has(req, "thumbnail_ms")) {
+        read_frame(req, m);
+    }
+    API_STEPS(req, details_reply);
+    if (api_has(req, "title") && details_require_ended(req)) {
+        API_STEPS(req, store_title);
+    }
+    if (m->which != 0) {
+        details_submit(req, m);
+    }
+}
+
+static const struct field details_fields[] = {
+    OPTIONAL("title", TEXT, .max = TITLE_POINTS_MAX, PRINTABLE),
+    OPTIONAL("date", STRING, .max = 32),
+    DESCRIPTION_FIELD,
+    OPTIONAL("thumbnail_ms", INTEGER, .max = RECORDING_MS_MAX),
+    {0},
+};
+
+const struct endpoint api_recording_details[] = {
+    API_ROW("PUT", "/api/channels/NAME/broadcasts/ID/title", API_EDITOR, AT_HOME, PURGES, put_title,
+            TAKES(REQUIRED("title", TEXT, .max = TITLE_POINTS_MAX, PRINTABLE)),
+            "{broadcast, title}", "renames a recording", .pass = true,
+            .limit = LIMIT_CHANNEL_CHANGES),
+    API_ROW("PUT", "/api/channels/NAME/broadcasts/ID/details", API_EDITOR, AT_HOME, PURGES,
+            put_details, details_fields, "Video",
+            "changes the given details; an empty text removes one", .pass = true,
+            .limit = LIMIT_VIDEO_EDITS, .catch_up = WITH_LIFECYCLE),
+    API_ROW("PUT", "/api/admin/channels/NAME/broadcasts/ID/details", API_OPERATOR, AT_HOME, PURGES,
+            put_details, details_fields, "Video", "changes the details of any recording"),
+    {0},
+};

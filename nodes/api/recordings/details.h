@@ -1,0 +1,26 @@
+/* Shared by the endpoints that describe the recording ID of the path. */
+#ifndef NODES_API_RECORDINGS_DETAILS_H
+#define NODES_API_RECORDINGS_DETAILS_H
+
+#include "nodes/api/request.h"
+#include "views/recording/details.h"
+
+#define TITLE_POINTS_MAX  140
+#define DESCRIPTION_FIELD OPTIONAL("description", TEXT, .max = DETAILS_DESCRIPTION_POINTS)
+
+/* The field `description`, with plain line feeds and without blanks around it. */
+char *details_read_description(struct api_request *req);
+/* False: it is missing or still running, and the request was answered. */
+bool details_require_ended(struct api_request *req);
+/* With its cuts. 0: the request was answered. */
+int64_t details_length_ms(struct api_request *req);
+/* An empty edit, in the request's memory. NULL: the request was answered. */
+Weir__RecordingEdit *details_edit_new(struct api_request *req);
+/* Charges its size to the owner's budget, and submits it. Replaces req->state. */
+void details_submit(struct api_request *req, Weir__RecordingEdit *edit);
+
+/* Steps. The first one answers with the shape `Video`. */
+void details_reply(struct api_request *req);
+void thumbnail_erase_image(struct api_request *req);
+
+#endif

@@ -1,0 +1,127 @@
+/* A recording's uploaded thumbnail. Its details name the image before that is stored, and until it
+ * is erased. So the fold knows at a deletion whether a job must erase one. */
+#include "nodes/services/video/thumbnail.h"
+
+#include "nodes/api/channels/conversion.h"
+#include "nodes/api/jobs.h"
+#include "nodes/api/limits.h"
+#include "nodes/api/recordings/details.h"
+
+static uint64_t broadcast_of(const struct api_request *req)
+{
+    return req->task != NULL ? req->task->id : node_id_parse(req->id);
+}
+
+static void erase_known_image(struct api_request *req)
+{
+    char name[PRIVATE_NAME_MAX + 1];
+    thumbnail_image_name(req->name, broadcast_of(req), name);
+    if (api_private(req, PRIVATE_BODY(ARTWORK), name) != NULL) {
+        api_erase_private(req, PRIVATE_BODY(ARTWORK), name);
+    }
+}
+
+void thumbnail_erase_image(struct api_request *req)
+{
+    API_STEPS(req, erase_known_image);
+    api_catch_up(req, VIEW_PRIVATE, NULL); /* another node may just have stored it */
+}
+
+/* 0: none. */
+static void name_image(struct api_request *req, uint32_t version)
+{
+    Weir__RecordingEdit *m = details_edit_new(req);
+    if (m != NULL) {
+        m->which = DETAIL_THUMBNAIL;
+        m->details->image = version;
+        api_submit(req, "broadcast", VIEW_LIFECYCLE, req->name, &m->base, 0);
+    }
+}
+
+static void name_new_image(struct api_request *req)
+{
+    struct conversion *c = req->state;
+    c->purpose = (uint32_t)env_random_u64(req->node->env) | 1;
+    name_image(req, c->purpose);
+}
+
+static void store_image(struct api_request *req)
+{
+    const struct conversion *c = req->state;
+    char name[PRIVATE_NAME_MAX + 1];
+    Weir__PrivateArtwork m = WEIR__PRIVATE_ARTWORK__INIT;
+    thumbnail_image_name(req->name, broadcast_of(req), name);
+    m.webp = c->result;
+    m.version = c->purpose;
+    api_submit(req, "picture", VIEW_PRIVATE, name, &m.base, 0);
+}
+
+static void catch_up_with_details(struct api_request *req)
+{
+    api_catch_up(req, VIEW_LIFECYCLE, req->name);
+}
+
+/* A deletion or another choice may have come between the two records. */
+static void erase_if_unnamed(struct api_request *req)
+{
+    Weir__RecordingDetails *details = NULL;
+    struct recording r;
+    int rc = recording_open(req->views, req->name, broadcast_of(req), &r);
+    if (rc == 0) {
+        rc = recording_details_get(&r, &details);
+    }
+    const bool is_unnamed = rc == WEIR_ENOTFOUND || (rc == 0 && details->image == 0);
+    recording_close(&r);
+    if (is_unnamed) {
+        erase_known_image(req);
+    }
+}
+
+/* False: the request was answered. */
+static bool require_editable(struct api_request *req)
+{
+    struct lifecycle_broadcast b;
+    int rc = lifecycle_broadcast(req->views, req->name, broadcast_of(req), &b);
+    return api_check(req, rc, "broadcast") &&
+           api_require_rules(req, VIEW_LIFECYCLE, req->name, DETAILS_RULES);
+}
+
+static void put_image(struct api_request *req)
+{
+    if (require_editable(req)) {
+        API_STEPS(req, name_new_image, store_image, catch_up_with_details, erase_if_unnamed,
+                  details_reply);
+        conversion_start(req, &artwork_screen_conversion);
+    }
+}
+
+static void choose_default(struct api_request *req)
+{
+    name_image(req, 0);
+}
+
+static void delete_choice(struct api_request *req)
+{
+    if (require_editable(req)) {
+        API_STEPS(req, thumbnail_erase_image, choose_default, details_reply);
+    }
+}
+
+static uint64_t task_of_event(const struct view_event *event)
+{
+    const struct lifecycle_outcome *outcome = event->outcome;
+    return outcome->deleted ? outcome->broadcast : 0;
+}
+
+const struct api_job job_erase_thumbnail = {
+    .kind = TASK_ERASE_THUMBNAIL, .run = thumbnail_erase_image, .task_of_event = task_of_event};
+
+const struct endpoint api_recording_thumbnail[] = {
+    API_ROW("PUT", "/api/channels/NAME/broadcasts/ID/thumbnail", API_EDITOR, AT_HOME, PURGES,
+            put_image, TAKES(PICTURE_FILE), "Video", "makes an image its thumbnail", .pass = true,
+            .limit = LIMIT_PICTURES, .catch_up = WITH_LIFECYCLE),
+    API_ROW("DELETE", "/api/channels/NAME/broadcasts/ID/thumbnail", API_EDITOR, AT_HOME, PURGES,
+            delete_choice, NULL, "Video", "returns to the default thumbnail", .pass = true,
+            .limit = LIMIT_PICTURE_REMOVALS, .catch_up = WITH_LIFECYCLE),
+    {0},
+};

@@ -1,0 +1,250 @@
+#include "nodes/edge/library/library.h"
+
+#include <stdlib.h>
+
+#include "base/scheduler.h"
+#include "nodes/edge/edge.h"
+#include "nodes/site/audience/right.h"
+
+#define STEPS_AT_ONCE 64 /* within a request */
+
+struct library {
+    const struct node *node;
+    struct lru channels;
+    struct view_listener lifecycle, accounts;
+    size_t n_waiters;
+};
+
+struct cached_channel {
+    struct lru_entry entry;
+    struct library *library;
+    struct video_index index;
+    uint64_t resets; /* of the views that it was read from */
+    struct work work;
+    struct list waiters;
+};
+
+struct waiter {
+    struct list link;
+    struct library *library;
+    struct endpoint_call call;
+    bool was_protected; /* the channel */
+};
+
+/* --- Requests that wait --- */
+
+static void waiter_free(struct waiter *w)
+{
+    w->library->n_waiters--;
+    list_remove(&w->link);
+    free(w);
+}
+
+static void on_abort(void *waiter, struct http_exchange *ex)
+{
+    (void)ex;
+    waiter_free(waiter);
+}
+
+static int add_waiter(struct cached_channel *c, const struct endpoint_call *call)
+{
+    if (c->library->n_waiters == LIBRARY_WAITERS_MAX) {
+        return WEIR_EUNAVAILABLE;
+    }
+    struct waiter *w = malloc(sizeof(*w));
+    if (w == NULL) {
+        return WEIR_ENOMEM;
+    }
+    *w = (struct waiter){.library = c->library,
+                         .call = *call,
+                         .was_protected = watch_is_protected(c->index.views, call->name)};
+    c->library->n_waiters++;
+    list_push_back(&c->waiters, &w->link);
+    http_on_abort(call->ex, on_abort, w);
+    return 0;
+}
+
+static struct endpoint_call take_waiter(struct list *link)
+{
+    struct waiter *w = list_entry(link, struct waiter, link);
+    const struct endpoint_call call = w->call;
+    http_on_abort(call.ex, NULL, NULL);
+    waiter_free(w);
+    return call;
+}
+
+/* The answer of a channel that has become protected meanwhile must not reach a cache. */
+static void serve_first_waiter(struct cached_channel *c)
+{
+    struct waiter *first = list_entry(list_next(&c->waiters), struct waiter, link);
+    const bool was_protected = first->was_protected;
+    const struct endpoint_call call = take_waiter(&first->link);
+    if (!was_protected && watch_is_protected(c->index.views, call.name)) {
+        edge_fail(call.ex, WEIR_EUNAVAILABLE, "videos");
+        return;
+    }
+    call.endpoint->serve(&call);
+}
+
+/* --- Channels --- */
+
+static void release_channel(struct lru *lru, void *element)
+{
+    struct cached_channel *c = element;
+    (void)lru;
+    LIST_FOREACH_SAFE(it, next, &c->waiters)
+    {
+        edge_fail(take_waiter(it).ex, WEIR_EUNAVAILABLE, "videos");
+    }
+    work_close(&c->work);
+    video_index_clear(&c->index);
+    free(c);
+}
+
+static bool has_waiters(const void *element)
+{
+    const struct cached_channel *c = element;
+    return !list_empty(&c->waiters);
+}
+
+LRU_KIND(channels_kind, "video_indexes", .release = release_channel, .is_pinned = has_waiters);
+
+static void update_size(struct cached_channel *c)
+{
+    lru_resize(&c->library->channels, &c->entry, sizeof(*c) + c->index.bytes);
+    lru_trim(&c->library->channels, &c->entry);
+}
+
+static void on_slice(struct work *work)
+{
+    struct cached_channel *c = work->data;
+    while (!video_index_is_current(&c->index)) {
+        if (video_index_step(&c->index) != 0) {
+            lru_drop(&c->library->channels, &c->entry);
+            return;
+        }
+        if (!work_has_time(work)) {
+            break;
+        }
+    }
+    update_size(c);
+    if (!video_index_is_current(&c->index)) {
+        work_start(work, 0, on_slice);
+    } else if (has_waiters(c)) {
+        work_start(work, 0, on_slice);
+        serve_first_waiter(c);
+    }
+}
+
+/* NULL: out of memory. */
+static struct cached_channel *channel_get(struct library *library, const char *name)
+{
+    struct cached_channel *c = lru_get(&library->channels, name);
+    if (c != NULL) {
+        return c;
+    }
+    c = calloc(1, sizeof(*c));
+    if (c == NULL || work_init(library->node->env, &c->work) != 0) {
+        free(c);
+        return NULL;
+    }
+    c->library = library;
+    c->work.data = c;
+    list_init(&c->waiters);
+    video_index_init(&c->index, library->node->views, name);
+    lru_add(&library->channels, &c->entry, c->index.channel, sizeof(*c));
+    return c;
+}
+
+static int read_at_once(struct cached_channel *c)
+{
+    const struct views *views = c->index.views;
+    const uint64_t resets =
+        views_resets(views, VIEW_LIFECYCLE) + views_resets(views, VIEW_ACCOUNTS);
+    int rc = 0;
+    if (resets != c->resets) {
+        c->resets = resets;
+        video_index_clear(&c->index);
+    }
+    for (unsigned i = 0; rc == 0 && i < STEPS_AT_ONCE && !video_index_is_current(&c->index); i++) {
+        rc = video_index_step(&c->index);
+    }
+    update_size(c);
+    return rc;
+}
+
+const struct video_index *library_index(struct library *library, const struct endpoint_call *call)
+{
+    struct cached_channel *c = channel_get(library, call->name);
+    int rc = c != NULL ? read_at_once(c) : WEIR_ENOMEM;
+    if (rc == 0 && video_index_is_current(&c->index)) {
+        return &c->index;
+    }
+    if (rc == 0) {
+        work_start(&c->work, 0, on_slice);
+        rc = add_waiter(c, call);
+    }
+    if (rc != 0) {
+        edge_fail(call->ex, rc, "videos");
+    }
+    return NULL;
+}
+
+/* --- Records --- */
+
+static void note(struct library *library, const char *channel, const struct view_event *event,
+                 void (*apply)(struct video_index *index, const struct view_event *event))
+{
+    struct cached_channel *c = channel != NULL ? lru_peek(&library->channels, channel) : NULL;
+    if (c == NULL) {
+        return;
+    }
+    const bool was_current = video_index_is_current(&c->index);
+    apply(&c->index, event);
+    if (was_current && !video_index_is_current(&c->index)) {
+        work_start(&c->work, 0, on_slice);
+    }
+}
+
+static void on_lifecycle(void *library, const struct view_event *event)
+{
+    const struct lifecycle_outcome *outcome = event->outcome;
+    if (event->verdict == VERDICT_OK) {
+        note(library, outcome->channel, event, video_index_note_lifecycle);
+    }
+}
+
+static void on_account(void *library, const struct view_event *event)
+{
+    const struct account_outcome *outcome = event->outcome;
+    if (event->verdict == VERDICT_OK) {
+        note(library, outcome->channel, event, video_index_note_account);
+    }
+}
+
+int library_new(const struct node *node, struct library **ret_library)
+{
+    struct library *library = calloc(1, sizeof(*library));
+    if (library == NULL) {
+        return WEIR_ENOMEM;
+    }
+    library->node = node;
+    lru_init(&library->channels, &channels_kind, LRU_UNLIMITED, LIBRARY_BYTES_MAX);
+    library->lifecycle = (struct view_listener){.data = library, .event = on_lifecycle};
+    library->accounts = (struct view_listener){.data = library, .event = on_account};
+    views_listen(node->views, VIEW_LIFECYCLE, &library->lifecycle);
+    views_listen(node->views, VIEW_ACCOUNTS, &library->accounts);
+    *ret_library = library;
+    return 0;
+}
+
+void library_free(struct library *library)
+{
+    if (library == NULL) {
+        return;
+    }
+    views_unlisten(&library->lifecycle);
+    views_unlisten(&library->accounts);
+    lru_clear(&library->channels);
+    free(library);
+}
