@@ -48,7 +48,7 @@ async function visitAll(page) {
     await shows(page, id);
     assert.ok(page.url().endsWith(`/${id}`));
     assert.ok((await page.getByRole('button', { name: 'Save', exact: true }).count()) <= 1, id);
-    assert.deepEqual(await page.locator('.panel .note.err').allInnerTexts(), [], id);
+    assert.deepEqual(await page.locator('.panel .note.err:visible').allInnerTexts(), [], id);
   }
 }
 

@@ -85,7 +85,7 @@ const SCREENS = {
     ],
     ['captions', '/mara/vod/BROADCAST', 'input[type=file]', showCaptions],
     ['alerts', '/-/go-live/mara/alerts', '.panel .secret'],
-    ['statistics', '/-/go-live/mara/statistics', '.chart canvas'],
+    ['statistics', '/-/go-live/mara/statistics', '.chart svg'],
     ['webhooks', '/-/go-live/mara/webhooks', 'article li'],
     ['add-webhook', '/-/go-live/mara/webhooks', 'dialog form', press('hookAdd')],
     ['money', '/-/go-live/mara/money', '.price'],
@@ -220,25 +220,12 @@ test('the buttons of a recording share one line on a wide screen', async (t) => 
   assert.equal(new Set(tops).size, 1);
 });
 
-/** In the page: notes each text that is drawn on a canvas, and where. */
-function noteDrawnTexts() {
-  const { prototype } = globalThis.CanvasRenderingContext2D;
-  const { fillText } = prototype;
-  globalThis.drawn = [];
-  prototype.fillText = function (text, x, y) {
-    globalThis.drawn.push({ text, part: x / this.canvas.width });
-    fillText.call(this, text, x, y);
-  };
-}
-
 test('the charts of the statistics run from right to left in Arabic', async (t) => {
-  const page = await openIn(t, 'mara', '/-/page/contact', 'ar');
-  await page.addInitScript(noteDrawnTexts);
-  await page.goto(`${site.cluster.nodes[0].http}/-/go-live/mara/statistics`);
-  const drawn = () => page.evaluate(() => globalThis.drawn);
-  await until('a date', async () => (await drawn()).some(({ text }) => text.startsWith('\u2067')));
-  const isOnTheRight = ({ text, part }) => /^\p{Nd}$/u.test(text) && part > 0.5;
-  await until('a scale on the right', async () => (await drawn()).some(isOnTheRight));
+  const page = await openIn(t, 'mara', '/-/go-live/mara/statistics', 'ar');
+  const drawing = page.locator('.chart svg').first();
+  assert.ok(await drawing.evaluate((svg) => getComputedStyle(svg).transform.includes('(-1,')));
+  const scale = await page.locator('.chart-values').first().boundingBox();
+  assert.ok(scale.x > (await drawing.boundingBox()).x);
 });
 
 test('the cards of followed channels have the owner’s display name', async (t) => {

@@ -189,7 +189,7 @@ test('the page has charts, a table and a file without formulas', async (t) => {
     phone,
   );
   await page.getByRole('link', { name: TITLE }).last().waitFor();
-  await page.getByRole('img', { name: 'Income (EUR)' }).locator('canvas').waitFor();
+  await page.getByRole('img', { name: 'Income (EUR)' }).locator('svg').waitFor();
   assert.equal(await page.evaluate(() => document.documentElement.scrollWidth), 390);
   const playback = page.getByRole('group', { name: 'Playback for your viewers' });
   assert.match(await playback.innerText(), /0\.4 s\s+1\.25%\s+90p\s+77%\s+Sound only\s+23%/);

@@ -1,81 +1,66 @@
-// A line over time, as water that rises and falls, and bars.
-import { useEffect, useRef } from 'preact/hooks';
-import uPlot from 'uplot';
-import 'uplot/dist/uPlot.min.css';
+// A line over time, as water that rises and falls, and bars. Both run in the text's direction.
+import type { ComponentChildren } from 'preact';
 import { number, timeOfDay } from '../app/format';
+import { labelledOf, ticksFor } from './chart_scale';
 
-const HEIGHT = 200;
-const colour = (name: string): string => getComputedStyle(document.documentElement).getPropertyValue(name).trim();
+const BAR_WIDTH_MAX = 14;
 
-/** Colours of the theme, which a canvas can't look up: a hidden element resolves them. */
-function resolved(host: HTMLElement, name: string): string {
-  const probe = document.createElement('i');
-  probe.style.color = colour(name);
-  host.append(probe);
-  const value = getComputedStyle(probe).color;
-  probe.remove();
-  return value;
+/** Gives the position of an index or of a value, in per cent of the drawing. */
+type Axis = (n: number) => number;
+
+interface Props {
+  label: string;
+  values: number[];
 }
 
-/** What differs between the kinds of charts. */
-type Shape = (line: string, axis: uPlot.Axis) => Pick<uPlot.Options, 'scales' | 'axes' | 'series'>;
-
-function Plot({ label, shape, data, version }: { label: string; shape: Shape; data: uPlot.AlignedData; version: string }) {
-  const host = useRef<HTMLDivElement>(null);
-  useEffect(() => {
-    const element = host.current!;
-    const draw = () => {
-      const [line, muted, grid] = ['--accent', '--muted', '--line'].map((name) => resolved(element, name));
-      const axis = { stroke: muted, grid: { stroke: grid, width: 1 }, ticks: { show: false }, font: '12px system-ui' };
-      return new uPlot({ width: element.clientWidth, height: HEIGHT, legend: { show: false }, cursor: { show: false }, ...shape(line!, axis) }, data, element);
-    };
-    let plot = draw();
-    const redraw = () => {
-      plot.destroy();
-      plot = draw();
-    };
-    const sizes = new ResizeObserver(() => plot.setSize({ width: element.clientWidth, height: HEIGHT }));
-    const theme = new MutationObserver(redraw);
-    const scheme = matchMedia('(prefers-color-scheme: dark)');
-    scheme.addEventListener('change', redraw);
-    sizes.observe(element);
-    theme.observe(document.documentElement, { attributes: true, attributeFilter: ['data-theme'] });
-    return () => {
-      sizes.disconnect();
-      theme.disconnect();
-      scheme.removeEventListener('change', redraw);
-      plot.destroy();
-    };
-  }, [version]);
-  return <div ref={host} class="chart" role="img" aria-label={label} dir="ltr" />;
+interface PlotProps extends Props {
+  nameOf: (index: number) => string;
+  draw: (x: Axis, y: Axis) => ComponentChildren;
 }
 
-export function Chart({ label, startMs, stepMs, values }: { label: string; startMs: number; stepMs: number; values: number[] }) {
-  const shape: Shape = (line, axis) => ({
-    scales: { y: { range: (_u, _min, max) => [0, Math.max(5, Math.ceil(max * 1.1))] } },
-    axes: [{ ...axis, grid: { show: false }, values: (_u, at) => at.map((s) => timeOfDay(s * 1000)) }, { ...axis, size: 44, incrs: [1, 2, 5, 10, 20, 50, 100, 200, 500, 1000, 5000, 10_000, 50_000] }],
-    series: [{}, { stroke: line, width: 2.5, fill: line.replace('rgb(', 'rgba(').replace(')', ', .2)'), points: { show: values.length < 2 } }],
-  });
-  const times = values.map((_, i) => (startMs + i * stepMs) / 1000);
-  return <Plot label={label} shape={shape} data={[times, values]} version={`${startMs} ${stepMs} ${values.join()}`} />;
+function Plot({ label, values, nameOf, draw }: PlotProps) {
+  const ticks = ticksFor(values);
+  const top = Math.max(...ticks);
+  const x: Axis = (index) => (100 * (index + 0.5)) / values.length;
+  const y: Axis = (value) => (100 * (top - value)) / (top - ticks[0]);
+  return (
+    <div class="chart" role="img" aria-label={label}>
+      <div class="chart-values">
+        {ticks.map((tick) => <span key={tick}>{number(tick)}</span>)}
+      </div>
+      <svg viewBox="0 0 100 100" preserveAspectRatio="none">
+        {ticks.map((tick) => <line key={tick} x2={100} y1={y(tick)} y2={y(tick)} />)}
+        {draw(x, y)}
+      </svg>
+      <div class="chart-names">
+        {labelledOf(values.length).map((i) => (
+          <span key={i} style={{ insetInlineStart: `${x(i)}%` }}>{nameOf(i)}</span>
+        ))}
+      </div>
+    </div>
+  );
 }
 
-/** One bar for each name, in the direction of the page's text. Values may be negative. */
-export function BarChart({ label, names, values }: { label: string; names: string[]; values: number[] }) {
-  const isWhole = values.every(Number.isInteger);
-  const isRtl = document.documentElement.dir === 'rtl';
-  // uPlot needs a host that runs left to right, so a name states its own direction.
-  const shown = isRtl ? names.map((name) => `\u2067${name}\u2069`) : names;
-  const shape: Shape = (line, axis) => ({
-    scales: {
-      x: { time: false, dir: isRtl ? -1 : 1, range: () => [-0.5, names.length - 0.5] },
-      y: { range: (_u, min, max) => [Math.min(0, min * 1.1), Math.max(max * 1.1, isWhole ? 1 : 0.1)] },
-    },
-    axes: [
-      { ...axis, grid: { show: false }, size: 32, space: 72, incrs: [1, 2, 3, 4, 6, 12, 24], values: (_u, at) => at.map((i) => shown[i] ?? '') },
-      { ...axis, size: 60, side: isRtl ? 1 : 3, values: (_u, at) => at.map((n) => (isWhole && !Number.isInteger(n) ? '' : number(n))) },
-    ],
-    series: [{}, { fill: line, width: 0, paths: uPlot.paths.bars?.({ size: [0.7, 48] }), points: { show: false } }],
-  });
-  return <Plot label={label} shape={shape} data={[names.map((_, i) => i), values]} version={`${names.join()} ${values.join()}`} />;
+export function Chart({ label, values, startMs, stepMs }: Props & { startMs: number; stepMs: number }) {
+  const draw = (x: Axis, y: Axis) => {
+    const points = values.map((value, i) => `${x(i)},${y(value)}`).join(' ');
+    return (
+      <>
+        <polygon points={`${x(0)},${y(0)} ${points} ${x(values.length - 1)},${y(0)}`} />
+        <polyline points={points} />
+      </>
+    );
+  };
+  const nameOf = (i: number) => timeOfDay(startMs + i * stepMs);
+  return <Plot label={label} values={values} nameOf={nameOf} draw={draw} />;
+}
+
+/** One bar for each name. Values may be negative. */
+export function BarChart({ label, values, names }: Props & { names: string[] }) {
+  const width = Math.min(BAR_WIDTH_MAX, 70 / values.length);
+  const draw = (x: Axis, y: Axis) =>
+    values.map((value, i) => (
+      <rect key={i} x={x(i) - width / 2} y={y(Math.max(0, value))} width={width} height={Math.abs(y(value) - y(0))} />
+    ));
+  return <Plot label={label} values={values} nameOf={(i) => names[i]} draw={draw} />;
 }
