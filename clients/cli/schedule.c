@@ -15,6 +15,9 @@ static void print_event(const json_t *e)
     printf("%s  %s %s  %d min%s  %s\n", admin_text(e, "id"), admin_text(e, "start"),
            admin_text(e, "zone"), (int)admin_number(e, "minutes"),
            admin_flag(e, "weekly") ? " weekly" : "", admin_text(e, "title"));
+    if (json_object_get(e, "until") != NULL) {
+        printf("  until %s\n", admin_text(e, "until"));
+    }
     if (json_array_size(recordings) == 0) {
         return;
     }
@@ -84,6 +87,9 @@ static const struct cli_option event_options[] = {
      ADMIN_NUMBER("minutes", WEEK_MINUTES)},
     {"--description", "TEXT", "Shown on the event's page", ADMIN_BODY("description")},
     {"--weekly", NULL, "Repeat it every week", ADMIN_BODY("weekly")},
+    {"--until", "DATE", "The last day of a weekly event", ADMIN_BODY("until")},
+    {"--in-holidays", NULL, "Keep it during the channel's holidays",
+     ADMIN_BODY("ignores_holidays")},
     {"--except", "DATES", "Leave out these weeks, or move them with DATE=START", .take = take_list,
      .data = "exceptions"},
     {"--play", "IDS", "Play these recordings live; ids of `weir broadcast list`, with commas",

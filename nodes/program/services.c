@@ -12,6 +12,7 @@
 #include "clients/log/refusal.h"
 #include "nodes/homes/members.h"
 #include "nodes/maintenance/eraser.h"
+#include "nodes/maintenance/event_titles.h"
 #include "nodes/maintenance/events/events.h"
 #include "nodes/maintenance/holding.h"
 #include "nodes/maintenance/ladder/ladder.h"
@@ -298,6 +299,7 @@ static const struct service shared[] = {
     {"snapshots", FRONT, node_snapshots_start, .close = node_snapshots_stop},
     {"eraser", FRONT, eraser_start, .close = eraser_stop},
     {"events", FRONT, events_start, .close = events_stop},
+    {"event_titles", FRONT, event_titles_start, .close = event_titles_stop},
     {"settings", FRONT, settings_start, .close = settings_stop},
     {"recordings", FRONT, recordings_start, .stop = recordings_stop},
     {"uploads", FRONT, uploads_start, .stop = uploads_stop},

@@ -1,13 +1,12 @@
 #include "views/accounts/tables.h"
 
-#include "views/schedule/priv.h"
-
 #include <string.h>
 
 #include "base/text/strbuf.h"
 #include "proto/accounts.pb-c.h"
 #include "views/accounts/priv.h"
 #include "views/limits/tables.h"
+#include "views/schedule/priv.h"
 #include "views/schema/entry.h"
 
 #define NAME_IS_RESERVED KEPT("the name stays reserved")

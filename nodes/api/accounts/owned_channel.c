@@ -25,6 +25,7 @@
 #include "views/chat/room.h"
 #include "views/ledger/ledger.h"
 #include "views/recording/details.h"
+#include "views/schedule/link.h"
 
 #define LISTED_MAX     10000 /* broadcasts, or clips; the API has all of them in pages */
 #define STATISTICS_MAX 1000  /* of the newest broadcasts */
@@ -89,6 +90,10 @@ static int add_broadcast(void *data, const struct lifecycle_broadcast *b)
     list->before = b->start_offset;
     (void)lifecycle_info(req->views, req->name, b->id, &info);
     json_t *video = video_json(req, "vod", b->id, info.title, b->started_ms);
+    struct event_link link;
+    if (event_link_get(req->views, req->name, b->id, &link) == 0) {
+        (void)json_object_set_new(video, "event", json_sprintf("%016" PRIx64, link.event));
+    }
     int rc = recording_open(req->views, req->name, b->id, &r);
     if (rc == 0 && json_object_update_new(video, details_json(&r)) != 0) {
         rc = WEIR_ENOMEM;
@@ -285,6 +290,7 @@ const struct owned_kind owned_by_channel[] = {
     {"encoder_refusal", .export = refusal_json, .erase = channel_erase_refusal},
     {"goal", .export = goal_json, .erase = channel_erase_goal},
     {"schedule", .export = schedule_export, .erase = schedule_erase},
+    {"holidays", .export = holidays_export, .erase = holidays_erase},
     {"notified", .erase = erase_notified},
     {"chat", .export = room_json, .erase = erase_room, .is_erased_once = true},
     {"channel", .export = texts_json, .erase = close_channel, .is_erased_once = true},

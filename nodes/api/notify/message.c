@@ -13,6 +13,7 @@
 #include "nodes/api/notify/unsubscribe.h"
 #include "nodes/api/notify/user.h"
 #include "nodes/api/site.h"
+#include "nodes/site/schedule/on_air.h"
 
 #define NOTIFICATION_COUNTERS(variable, by)                                                        \
     METRIC_STATIC_ARRAY(counter, variable, "weir_notifications_total",                             \
@@ -35,6 +36,7 @@ static int make_push(struct notifier *n, const struct lifecycle_channel *live, c
         return rc;
     }
     notifier_channel(n->api, live->name, &about);
+    on_air_expect_title(n->api->node, n->api->zones, live->name, about.title);
     seal_code(&n->api->seal, "live", live->name, topic);
     json_t *members = json_pack("{s:s, s:I, s:s+}", "title", about.title, "started_ms",
                                 (json_int_t)live->broadcast.since_ms, "url", "/", live->name);
@@ -54,6 +56,7 @@ static bool make_words(struct notifier *n, const char *channel, const char *lang
     struct notify_channel about;
     char site[CONFIG_URL_MAX], title[sizeof(about.title) + 1];
     notifier_channel(n->api, channel, &about);
+    on_air_expect_title(n->api->node, n->api->zones, channel, about.title);
     site_url(n->api->node, site);
     (void)snprintf(title, sizeof(title), "%s%s", about.title, about.title[0] != '\0' ? "\n" : "");
     return mail_words_make(language, "live",

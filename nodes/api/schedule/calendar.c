@@ -14,7 +14,7 @@
 #include "nodes/site/audience/right.h"
 #include "nodes/site/secrets/pass.h"
 
-#define CALENDAR_MAX (4u << 20)
+#define CALENDAR_MAX (12u << 20) /* each moved date repeats its event's texts */
 #define ZONE_AHEAD_S ((int64_t)10 * 366 * ZONE_DAY_S)
 #define HEADERS      "Cache-Control: no-cache\r\nAccess-Control-Allow-Origin: *\r\n"
 
@@ -28,6 +28,7 @@ struct calendar {
     struct api_request *req;
     struct bytes stored; /* struct schedule_event, as they were at the start */
     struct bytes events, out;
+    struct holidays holidays;
     size_t n_events_done, n_zones_done;
     struct zone_use zones[2 * EVENTS_MAX]; /* a restore can exceed the limit */
     size_t n_zones;
@@ -62,8 +63,9 @@ static void begin_event(struct calendar *c, const struct schedule_event *e)
     event_path(e->channel, e->id, path);
     ical_line(out, "BEGIN:VEVENT");
     ical_line(out, "UID:weir-%s-%016" PRIx64, e->channel, e->id);
-    ical_line(out, "DTSTAMP:%sZ", ical_time(e->changed_ms / 1000, when));
-    ical_line(out, "SEQUENCE:%" PRIu32, e->changes);
+    ical_line(out, "DTSTAMP:%sZ",
+              ical_time(MAX(e->changed_ms, e->holidays.changed_ms) / 1000, when));
+    ical_line(out, "SEQUENCE:%" PRIu32, e->changes + c->holidays.changes); /* it never falls */
     ical_line(out, "DURATION:PT%" PRIu32 "M", e->minutes);
     ical_text(out, "SUMMARY", e->title);
     if (e->description[0] != '\0') {
@@ -79,21 +81,49 @@ static void put_local(struct calendar *c, const char *name, const struct schedul
     ical_line(&c->events, "%s;TZID=%s:%s", name, e->zone, ical_time(local_s, when));
 }
 
+static void put_rule(struct calendar *c, const struct schedule_event *e, const struct zone *zone)
+{
+    char when[ICAL_TIME_SIZE];
+    if (e->until_day == 0) {
+        ical_line(&c->events, "RRULE:FREQ=WEEKLY");
+        return;
+    }
+    /* The end of that day, as programs disagree about a time that the clocks skip or repeat. */
+    const int64_t until_s = zone_to_utc_s(zone, (((int64_t)e->until_day + 1) * ZONE_DAY_S) - 1);
+    ical_line(&c->events, "RRULE:FREQ=WEEKLY;UNTIL=%sZ", ical_time(until_s, when));
+}
+
+/* `holiday` is that of these days, or NULL. So a date with two reasons is written once. */
+static void put_cancelled(struct calendar *c, const struct schedule_event *e,
+                          const struct zone *zone, struct day_range days,
+                          const struct holiday *holiday)
+{
+    struct event_date date;
+    for (uint32_t day = days.first; event_date_from(e, zone, day, &date) && date.day <= days.last;
+         day = date.day + 1) {
+        if (date.is_cancelled && holidays_find(&e->holidays, date.day) == holiday) {
+            put_local(c, "EXDATE", e, event_local_s(e, date.day));
+        }
+    }
+}
+
 /* A week that is moved is a component of its own, with the same UID. */
-static void put_weekly(struct calendar *c, const struct schedule_event *e)
+static void put_weekly(struct calendar *c, const struct schedule_event *e, const struct zone *zone)
 {
     const struct event_exception *end = e->exceptions + e->n_exceptions;
     begin_event(c, e);
     put_local(c, "DTSTART", e, e->local_s);
-    ical_line(&c->events, "RRULE:FREQ=WEEKLY");
+    put_rule(c, e, zone);
     for (const struct event_exception *x = e->exceptions; x < end; x++) {
-        if (x->moved_s == 0) {
-            put_local(c, "EXDATE", e, x->usual_s);
-        }
+        const uint32_t day = (uint32_t)(x->usual_s / ZONE_DAY_S);
+        put_cancelled(c, e, zone, (struct day_range){day, day}, NULL);
+    }
+    for (unsigned i = 0; i < e->holidays.n; i++) {
+        put_cancelled(c, e, zone, e->holidays.at[i].days, &e->holidays.at[i]);
     }
     ical_line(&c->events, "END:VEVENT");
     for (const struct event_exception *x = e->exceptions; x < end; x++) {
-        if (x->moved_s != 0) {
+        if (x->moved_s != 0 && x->usual_s / ZONE_DAY_S <= event_last_day(e)) {
             begin_event(c, e);
             put_local(c, "RECURRENCE-ID", e, x->usual_s);
             put_local(c, "DTSTART", e, x->moved_s);
@@ -110,7 +140,7 @@ static int add_event(struct calendar *c, const struct schedule_event *e)
         return WEIR_EUNAVAILABLE;
     }
     if (e->weekly) {
-        put_weekly(c, e);
+        put_weekly(c, e, zone);
         return use_zone(c, e, zone);
     }
     begin_event(c, e);
@@ -205,6 +235,7 @@ static void reply_calendar(struct api_request *req, const struct schedule_event 
         ical_text(&c->out, "X-WR-CALNAME", req->name);
         ical_line(&c->out, "REFRESH-INTERVAL;VALUE=DURATION:PT1H");
     }
+    (void)api_check(req, holidays_get(req->views, req->name, &c->holidays), "holidays");
     int rc = only != NULL ? keep_event(c, only) : events_each(req->views, req->name, keep_event, c);
     (void)api_check(req, rc, "calendar");
     API_STEPS(req, put_components, finish_calendar);

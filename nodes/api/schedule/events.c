@@ -45,10 +45,14 @@ static json_t *exceptions_json(const struct schedule_event *e)
 
 static json_t *stored_json(const struct schedule_event *e, bool is_for_team)
 {
-    json_t *json = json_pack(
-        "{s:o, s:s, s:s, s:s, s:s, s:s, s:i, s:b, s:o}", "id", id_json(e->id), "channel",
-        e->channel, "title", e->title, "description", e->description, "start", e->start, "zone",
-        e->zone, "minutes", (int)e->minutes, "weekly", e->weekly, "exceptions", exceptions_json(e));
+    char until[EVENT_DATE_SIZE];
+    json_t *json =
+        json_pack("{s:o, s:s, s:s, s:s, s:s, s:s, s:i, s:b, s:o, s:s*, s:o*}", "id", id_json(e->id),
+                  "channel", e->channel, "title", e->title, "description", e->description, "start",
+                  e->start, "zone", e->zone, "minutes", (int)e->minutes, "weekly", e->weekly,
+                  "exceptions", exceptions_json(e), "until",
+                  e->until_day != 0 ? event_day_format(e->until_day, until) : NULL,
+                  "ignores_holidays", e->ignores_holidays ? json_true() : NULL);
     if (e->n_recordings > 0 && json_object_update_new(json, rerun_json(e, is_for_team)) != 0) {
         json_decref(json);
         return NULL;
@@ -56,22 +60,24 @@ static json_t *stored_json(const struct schedule_event *e, bool is_for_team)
     return json;
 }
 
-/* With the times at which it runs now, or next. A single event keeps them after its end. */
-static json_t *event_json(struct api_request *req, const struct schedule_event *e)
+json_t *schedule_event_json(struct api_request *req, const struct schedule_event *e,
+                            bool is_for_team)
 {
     const struct zone *zone = schedule_zone_of(req, e);
     if (zone == NULL) {
         return NULL;
     }
-    int64_t duration_ms = event_duration_ms(e);
-    int64_t start_ms = event_start_after_ms(e, zone, e->weekly ? api_now_ms(req) - duration_ms : 0);
-    json_t *json = stored_json(e, req->endpoint->right != API_ANYONE);
-    if (json_object_set_new(json, "start_ms", json_integer(start_ms)) != 0 ||
-        json_object_set_new(json, "end_ms", json_integer(start_ms + duration_ms)) != 0) {
+    json_t *json = stored_json(e, is_for_team);
+    if (json_object_update_new(json, schedule_times_json(e, zone, api_now_ms(req))) != 0) {
         json_decref(json);
         return NULL;
     }
     return json;
+}
+
+static json_t *event_json(struct api_request *req, const struct schedule_event *e)
+{
+    return schedule_event_json(req, e, req->endpoint->right != API_ANYONE);
 }
 
 struct listing {
@@ -102,9 +108,9 @@ static void get_schedule(struct api_request *req)
     }
     struct listing l = {req, json_array()};
     int rc = events_each(req->views, req->name, insert_by_start, &l);
-    api_reply_query(
-        req, rc, "schedule",
-        json_pack("{s:o, s:I}", "events", l.list, "now_ms", (json_int_t)api_now_ms(req)));
+    api_reply_query(req, rc, "schedule",
+                    json_pack("{s:o, s:o, s:I}", "events", l.list, "holidays", holidays_export(req),
+                              "now_ms", (json_int_t)api_now_ms(req)));
 }
 
 static void get_event(struct api_request *req)
@@ -194,6 +200,18 @@ static void read_exceptions(struct api_request *req, struct schedule_event *e)
     }
 }
 
+static void read_term(struct api_request *req, struct schedule_event *e)
+{
+    const char *until = api_text(req, "until");
+    e->ignores_holidays = api_flag(req, "ignores_holidays", false);
+    e->until_day = 0;
+    if (until[0] != '\0' && (!e->weekly || !event_day_parse(until, &e->until_day) ||
+                             e->until_day < event_first_day(e))) {
+        api_refuse(req, "until", "event_until",
+                   "until: a date like 2030-07-05 for a weekly event, not before its start");
+    }
+}
+
 /* False: the request was answered. */
 static bool read_members(struct api_request *req, struct schedule_event *e)
 {
@@ -202,7 +220,12 @@ static bool read_members(struct api_request *req, struct schedule_event *e)
     uint32_t minutes = rerun_read_members(req, e);
     read_time(req, e, minutes != 0 && !e->loops ? minutes : DEFAULT_MINUTES);
     read_exceptions(req, e);
-    return api_require_rules(req, VIEW_PRIVATE, "", VIEW_RULES_10);
+    read_term(req, e);
+    memcpy(e->channel, req->name, sizeof(e->channel));
+    const bool has_term =
+        e->until_day != 0 || e->ignores_holidays || e->n_exceptions > EVENT_EXCEPTIONS_OLD;
+    return api_require_rules(req, VIEW_PRIVATE, "", has_term ? VIEW_RULES_15 : VIEW_RULES_10) &&
+           api_check(req, event_load_holidays(req->views, e), "holidays");
 }
 
 /* --- Changes --- */
@@ -212,6 +235,7 @@ static void store(struct api_request *req)
     struct schedule_event *e = req->state;
     char name[PRIVATE_NAME_MAX + 1];
     char times[EVENT_TIMES_SIZE];
+    char until[EVENT_DATE_SIZE];
     Weir__PrivateEvent m = WEIR__PRIVATE_EVENT__INIT;
     event_times_format(e, times);
     m.title = e->title;
@@ -220,6 +244,10 @@ static void store(struct api_request *req)
     m.zone = e->zone;
     m.minutes = e->minutes;
     m.weekly = e->weekly;
+    if (e->until_day != 0) {
+        m.until = event_day_format(e->until_day, until);
+    }
+    m.ignores_holidays = e->ignores_holidays;
     m.n_recordings = e->n_recordings;
     m.recordings = e->recordings;
     m.loop = e->loops;
@@ -243,8 +271,9 @@ static int erase_event(void *req, const struct schedule_event *e)
 static int list_or_erase(void *data, const struct schedule_event *e)
 {
     const struct listing *l = data;
-    int64_t end_ms = e->local_s * 1000 + event_duration_ms(e); /* the zone hardly matters */
-    if (!e->weekly && end_ms < api_now_ms(l->req) - KEPT_MS) {
+    /* The zone hardly matters. */
+    int64_t end_ms = (event_local_s(e, event_last_day(e)) * 1000) + event_duration_ms(e);
+    if (end_ms < api_now_ms(l->req) - KEPT_MS) {
         return erase_event(l->req, e);
     }
     return json_array_append_new(l->list, id_json(e->id)) == 0 ? 0 : WEIR_ENOMEM;
@@ -259,7 +288,6 @@ static void add_event(struct api_request *req)
         !api_check(req, events_each(req->views, req->name, list_or_erase, &ids), "schedule")) {
         return;
     }
-    memcpy(e->channel, req->name, sizeof(e->channel));
     e->id = env_random_u64(req->node->env) | 1;
     (void)snprintf(id, sizeof(id), "%016" PRIx64, e->id);
     API_STEPS(req, store);
@@ -336,6 +364,8 @@ static const struct field event_fields[] = {
     OPTIONAL("recordings", STRINGS, .items_max = EVENT_RECORDINGS_MAX),
     OPTIONAL("loop", FLAG),
     OPTIONAL("record", FLAG),
+    OPTIONAL("until", STRING),
+    OPTIONAL("ignores_holidays", FLAG),
     {0}};
 
 /* Changes catch up: an outdated view would bring back an event that another node has deleted. */

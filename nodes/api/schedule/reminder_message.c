@@ -2,6 +2,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <time.h>
 
 #include "nodes/api/accounts/language.h"
@@ -11,6 +12,8 @@
 #include "nodes/api/notify/user.h"
 #include "nodes/api/schedule/reminders.h"
 #include "nodes/api/site.h"
+
+#define DATE_PATH_SIZE (EVENT_PATH_SIZE + sizeof("?date=") + EVENT_DATE_SIZE)
 
 bool reminder_address(struct api *api, const char *user, char ret_address[EMAIL_MAX + 1])
 {
@@ -30,12 +33,28 @@ static void message_id(struct api *api, const struct reminder_plan *plan, const 
     seal_code(&api->seal, "reminder", text, ret_id);
 }
 
+/* Later, it leads to the recording of this date. */
+static void date_path(struct api *api, const struct reminder_plan *plan,
+                      char ret_path[DATE_PATH_SIZE])
+{
+    const struct schedule_event *e = &plan->event;
+    char day[EVENT_DATE_SIZE];
+    struct event_date date;
+    event_path(e->channel, e->id, ret_path);
+    if (e->weekly &&
+        event_date_after(e, zones_find(api->zones, e->zone), plan->start_ms - 1, &date)) {
+        const size_t len = strlen(ret_path);
+        (void)snprintf(ret_path + len, DATE_PATH_SIZE - len, "?date=%s",
+                       event_day_format(date.day, day));
+    }
+}
+
 static struct transfer *make_push(struct api *api, const struct reminder_plan *plan,
                                   const char *user, const struct notify_device *device)
 {
     const struct schedule_event *e = &plan->event;
-    char path[EVENT_PATH_SIZE], topic[SEAL_CODE_SIZE];
-    event_path(e->channel, e->id, path);
+    char path[DATE_PATH_SIZE], topic[SEAL_CODE_SIZE];
+    date_path(api, plan, path);
     message_id(api, plan, user, topic);
     json_t *members = json_pack("{s:s, s:I, s:s}", "title", e->title, "starts_ms",
                                 (json_int_t)plan->start_ms, "url", path);
@@ -65,12 +84,12 @@ static struct transfer *make_mail(struct api *api, const struct reminder_plan *p
                                   const char *user, const char *to)
 {
     const struct schedule_event *e = &plan->event;
-    char site[CONFIG_URL_MAX], path[EVENT_PATH_SIZE], id[SEAL_CODE_SIZE], start[ZONE_NAME_MAX + 32];
+    char site[CONFIG_URL_MAX], path[DATE_PATH_SIZE], id[SEAL_CODE_SIZE], start[ZONE_NAME_MAX + 32];
     struct account_user account;
     struct notify_channel about;
     struct mail_words words;
     site_url(api->node, site);
-    event_path(e->channel, e->id, path);
+    date_path(api, plan, path);
     message_id(api, plan, user, id);
     format_start(api, plan, start, sizeof(start));
     if (accounts_user(api->node->views, user, &account) != 0) {

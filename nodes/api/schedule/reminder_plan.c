@@ -29,7 +29,9 @@ static void plan_start(struct reminder_plan *plan, const struct zone *zone, int6
         plan->start_ms = event_start_after_ms(e, zone, done_ms);
     }
     if (plan->start_ms == EVENT_NEVER) {
-        plan->due_ms = event_start_after_ms(e, zone, 0) + KEPT_MS;
+        struct event_date last = {0};
+        (void)event_date_from(e, zone, event_last_day(e), &last);
+        plan->due_ms = last.start_ms + KEPT_MS;
         plan->action = plan->due_ms <= now_ms ? REMINDER_ERASE : REMINDER_WAIT;
     } else {
         plan->due_ms = plan->start_ms - BEFORE_MS;

@@ -255,10 +255,22 @@ static void see_event(struct task *t)
     catch_up_with(t, PRIVATE_BODY(EVENT), name, follow_plan);
 }
 
+static void see_holidays(struct task *t)
+{
+    const struct sending *s = t->state;
+    Weir__PrivateRecord *asked = NULL;
+    if (private_get(t->node->views, PRIVATE_BODY(REMINDER), s->name, &asked) != 0) {
+        follow_plan(t);
+        return;
+    }
+    catch_up_with(t, PRIVATE_BODY(HOLIDAYS), asked->reminder->channel, see_event);
+    weir__private_record__free_unpacked(asked, NULL);
+}
+
 static void see_reminder(struct task *t)
 {
     const struct sending *s = t->state;
-    catch_up_with(t, PRIVATE_BODY(REMINDER), s->name, see_event);
+    catch_up_with(t, PRIVATE_BODY(REMINDER), s->name, see_holidays);
 }
 
 static void start(struct task *t)

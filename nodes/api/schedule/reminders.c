@@ -100,7 +100,7 @@ static void on_record(void *data, const struct view_event *event)
     if (event->verdict != VERDICT_OK) {
         return;
     }
-    if (record->body_case == PRIVATE_BODY(EVENT)) {
+    if (record->body_case == PRIVATE_BODY(EVENT) || record->body_case == PRIVATE_BODY(HOLIDAYS)) {
         reminders_sweep_at(r, 0);
     } else if (record->body_case == PRIVATE_BODY(REMINDER)) {
         uint64_t id = event_record_split(record->name, user);

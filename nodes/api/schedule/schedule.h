@@ -11,6 +11,18 @@ bool schedule_find_event(struct api_request *req, struct schedule_event *ret_eve
 /* NULL: this node lacks it, and the request was answered. */
 const struct zone *schedule_zone_of(struct api_request *req, const struct schedule_event *event);
 
+/* With the times at which it runs now or next, or has last run. NULL: out of memory, or the request
+ * was answered. */
+json_t *schedule_event_json(struct api_request *req, const struct schedule_event *event,
+                            bool is_for_team);
+/* dates.c. Those times, and the cancelled dates that viewers must know about. */
+json_t *schedule_times_json(const struct schedule_event *event, const struct zone *zone,
+                            int64_t now_ms);
+
+/* holidays.c. Those of req->name; also for owned.h. */
+json_t *holidays_export(struct api_request *req);
+void holidays_erase(struct api_request *req);
+
 /* rerun.c. Replaces the event's recordings with those of the request, which it may answer. Returns
  * the minutes that an event needs to play them once. */
 uint32_t rerun_read_members(struct api_request *req, struct schedule_event *event);

@@ -3,7 +3,8 @@
 #include "nodes/api/schedule/reminders.h"
 #include "nodes/api/subject.h"
 
-extern const struct endpoint api_schedule[], api_calendar[], api_reminders[];
+extern const struct endpoint api_schedule[], api_calendar[], api_reminders[], api_holidays[],
+    api_event_dates[];
 
 static int start(struct api *api, struct error *err)
 {
@@ -26,7 +27,8 @@ static void release(struct api *api)
 }
 
 const struct api_subject api_subject_schedule = {
-    .endpoints = API_ENDPOINTS(api_schedule, api_calendar, api_reminders),
+    .endpoints =
+        API_ENDPOINTS(api_schedule, api_calendar, api_reminders, api_holidays, api_event_dates),
     .start = start,
     .stop = stop,
     .release = release,

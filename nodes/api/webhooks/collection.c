@@ -89,7 +89,7 @@ static void store_event(struct task *t, size_t source)
     c->n_stored = 0;
     int rc = webhooks_wanting(t->node->views, event, &c->hooks);
     rc = rc == 0 ? webhooks_drop_orphans(t->node->views, &c->hooks) : rc;
-    rc = rc == 0 ? webhook_event_describe(t->node, event, &c->json) : rc;
+    rc = rc == 0 ? webhook_event_describe(t->node, c->api->zones, event, &c->json) : rc;
     if (rc != 0) {
         task_end(t, rc);
     } else {

@@ -10,6 +10,7 @@
 #include "nodes/site/audience/right.h"
 #include "nodes/site/audience/standing.h"
 #include "nodes/site/gate/gate.h"
+#include "nodes/site/schedule/on_air.h"
 #include "views/accounts/audience.h"
 #include "views/ledger/ledger.h"
 #include "views/outbox.h"
@@ -201,6 +202,7 @@ json_t *webhook_event_json(const struct node *node, const struct webhook_event *
 
 struct description {
     const struct node *node;
+    struct zones *zones;
     const struct webhook_event *event;
     char path[NAME_LEN_MAX + 32];
     json_t *data;
@@ -289,10 +291,27 @@ static int describe_clip(struct description *d, uint64_t id)
     return 0;
 }
 
+/* The channel gets a scheduled event's title just after the start, and loses it at the end. */
+static void use_scheduled_title(const struct description *d, uint64_t show,
+                                struct account_channel *channel)
+{
+    struct views *views = d->node->views;
+    const struct lifecycle_channel *live = lifecycle_live(views, channel->name);
+    struct event_link link;
+    struct lifecycle_info info;
+    if (live != NULL && live->show == show) {
+        on_air_expect_title(d->node, d->zones, channel->name, channel->title);
+    } else if (event_link_get(views, channel->name, show, &link) == 0 &&
+               lifecycle_info(views, channel->name, show, &info) == 0) {
+        (void)snprintf(channel->title, sizeof(channel->title), "%s", info.title);
+    }
+}
+
 static int describe_stream(struct description *d, const char *broadcast)
 {
     struct account_channel channel = {0};
     int rc = accounts_channel(d->node->views, d->event->channel, &channel);
+    use_scheduled_title(d, node_id_parse(broadcast), &channel);
     d->is_listed = watch_broadcast_is_public(d->node->views, d->event->channel,
                                              node_id_parse(broadcast), d->event->time_ms);
     d->data = json_pack("{s:s, s:s, s:s}", "broadcast", broadcast, "title", channel.title,
@@ -325,10 +344,10 @@ static int describe_copy(struct description *d)
     return rc;
 }
 
-int webhook_event_describe(const struct node *node, const struct webhook_event *event,
-                           json_t **ret_json)
+int webhook_event_describe(const struct node *node, struct zones *zones,
+                           const struct webhook_event *event, json_t **ret_json)
 {
-    struct description d = {.node = node, .event = event};
+    struct description d = {.node = node, .zones = zones, .event = event};
     d.is_listed = watch_channel_is_public(node->views, event->channel);
     (void)snprintf(d.path, sizeof(d.path), "%s", event->channel);
     int rc = event->topic == VIEW_LEDGER ? describe_entry(&d) : describe_copy(&d);

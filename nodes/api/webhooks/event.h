@@ -5,6 +5,7 @@
 #include <jansson.h>
 
 #include "nodes/runtime/role.h"
+#include "nodes/site/schedule/zones.h"
 #include "views/views.h"
 
 /* Stored: never renumber. */
@@ -49,8 +50,8 @@ void webhook_event_now(struct env *env, enum webhook_type type, const char *chan
                        struct webhook_event *ret_event);
 
 /* The JSON of an event that has a place. *ret_json is NULL if nobody may be told of it. */
-int webhook_event_describe(const struct node *node, const struct webhook_event *event,
-                           json_t **ret_json);
+int webhook_event_describe(const struct node *node, struct zones *zones,
+                           const struct webhook_event *event, json_t **ret_json);
 /* For that JSON. False: lists did not show the event's channel or broadcast. */
 bool webhook_event_is_listed(const json_t *json);
 /* The JSON around `data`, which it owns. `path` is that of the event's page, without the first

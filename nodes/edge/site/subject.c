@@ -1,7 +1,9 @@
 /* What a page, a preview or a feed is about, read from the views. */
 #include <inttypes.h>
 #include <stdio.h>
+#include <string.h>
 
+#include "base/text/utf8.h"
 #include "nodes/edge/listings/json.h"
 #include "nodes/edge/site/page.h"
 #include "nodes/edge/site/text.h"
@@ -10,6 +12,7 @@
 #include "nodes/site/audience/standing.h"
 #include "views/accounts/private.h"
 #include "views/accounts/standing.h"
+#include "views/schedule/link.h"
 
 #define READ_MAX 20 /* broadcasts, to find a picture */
 
@@ -52,9 +55,32 @@ static void read_clip(struct edge_subject *s)
     s->known = rc == 0;
 }
 
+/* 1: the recording lends its title to the event. */
+static int name_event(void *data, struct event_place place, uint64_t broadcast)
+{
+    struct edge_subject *s = data;
+    struct views *views = s->edge->node->views;
+    struct lifecycle_broadcast b;
+    struct lifecycle_info info;
+    (void)place;
+    if (lifecycle_broadcast(views, s->address->channel, broadcast, &b) != 0 ||
+        !watch_broadcast_is_open(views, s->address->channel, broadcast)) {
+        return WEIR_ENOTFOUND;
+    }
+    (void)lifecycle_info(views, s->address->channel, broadcast, &info);
+    (void)utf8_printable(s->event.title, sizeof(s->event.title), info.title, strlen(info.title));
+    return 1;
+}
+
+/* The URL of an erased event still leads to its recordings. */
 static void read_event(struct edge_subject *s)
 {
     int rc = event_get(s->edge->node->views, s->address->channel, s->address->event, &s->event);
+    if (rc == WEIR_ENOTFOUND &&
+        event_broadcasts_before(s->edge->node->views, s->address->channel, s->address->event,
+                                (struct event_place){UINT32_MAX, INT64_MAX}, name_event, s) == 1) {
+        rc = 0;
+    }
     not_found(s, rc);
     s->known = rc == 0;
 }

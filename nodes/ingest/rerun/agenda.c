@@ -152,6 +152,9 @@ static void on_private(void *data, const struct view_event *event)
     const char *dot = strchr(record->name, '.');
     if (record->body_case == PRIVATE_BODY(EVENT) && take_event(r, record) != 0) {
         task_queue_reload(r->queue);
+    } else if (record->body_case == PRIVATE_BODY(HOLIDAYS)) {
+        /* A series that they had cancelled entirely has no agenda. */
+        (void)private_each_of(r->node->views, PRIVATE_BODY(EVENT), record->name, take_event, r);
     } else if (dot != NULL && strcmp(dot + 1, hold_setting.name) == 0) {
         (void)event_record_split(record->name, channel);
         (void)check_soon(r, channel);

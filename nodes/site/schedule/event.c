@@ -24,12 +24,17 @@ static bool read_record(const Weir__PrivateRecord *record, struct schedule_event
     const Weir__PrivateEvent *m = record->event;
     struct schedule_event e = {.minutes = m->minutes,
                                .weekly = m->weekly != 0,
+                               .ignores_holidays = m->ignores_holidays != 0,
                                .loops = m->loop != 0,
                                .is_recorded = m->record != 0,
                                .changed_ms = m->changed_ms,
                                .changes = m->changes};
     e.id = event_record_split(record->name, e.channel);
     if (e.id == 0 || !event_times_parse(&e, m->start) || m->n_recordings > EVENT_RECORDINGS_MAX) {
+        return false;
+    }
+    if (m->until[0] != '\0' &&
+        (!event_day_parse(m->until, &e.until_day) || e.until_day < event_first_day(&e))) {
         return false;
     }
     for (; e.n_recordings < m->n_recordings; e.n_recordings++) {
@@ -40,6 +45,18 @@ static bool read_record(const Weir__PrivateRecord *record, struct schedule_event
     (void)snprintf(e.zone, sizeof(e.zone), "%s", m->zone);
     *ret_event = e;
     return true;
+}
+
+/* A loop over several days would lose them all for one holiday. */
+static bool follows_holidays(const struct schedule_event *e)
+{
+    return e->weekly && !e->ignores_holidays && e->minutes <= EVENT_MINUTES_MAX;
+}
+
+int event_load_holidays(struct views *views, struct schedule_event *e)
+{
+    e->holidays.n = 0;
+    return follows_holidays(e) ? holidays_get(views, e->channel, &e->holidays) : 0;
 }
 
 int event_get(struct views *views, const char *channel, uint64_t id,
@@ -54,24 +71,35 @@ int event_get(struct views *views, const char *channel, uint64_t id,
     }
     bool good = read_record(record, ret_event);
     weir__private_record__free_unpacked(record, NULL);
-    return good ? 0 : WEIR_ENOTFOUND;
+    return good ? event_load_holidays(views, ret_event) : WEIR_ENOTFOUND;
 }
 
 struct event_walk {
     event_cb cb;
     void *data;
+    struct holidays holidays;
 };
 
 static int visit(void *data, const Weir__PrivateRecord *record)
 {
     const struct event_walk *w = data;
     struct schedule_event event;
-    return read_record(record, &event) ? w->cb(w->data, &event) : 0;
+    if (!read_record(record, &event)) {
+        return 0;
+    }
+    if (follows_holidays(&event)) {
+        event.holidays = w->holidays;
+    }
+    return w->cb(w->data, &event);
 }
 
 int events_each(struct views *views, const char *channel, event_cb cb, void *data)
 {
-    struct event_walk w = {cb, data};
+    struct event_walk w = {.cb = cb, .data = data};
+    int rc = holidays_get(views, channel, &w.holidays);
+    if (rc != 0) {
+        return rc;
+    }
     return private_each_of(views, PRIVATE_BODY(EVENT), channel, visit, &w);
 }
 

@@ -180,6 +180,7 @@ static int take_run(struct views *views, const char *channel, const struct run *
         return 0;
     }
     p.start_us = run->start_ms * 1000;
+    p.event = e.id;
     p.changed_ms = e.changed_ms;
     p.is_recorded = e.is_recorded;
     p.until_us = MIN(p.until_us, run->end_ms * 1000);

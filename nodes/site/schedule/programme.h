@@ -30,6 +30,7 @@ struct programme {
         int64_t length_us;
     } items[EVENT_RECORDINGS_MAX];
     int64_t start_us, length_us; /* of the first round */
+    uint64_t event;
     int64_t changed_ms;
     bool is_recorded;
     const char *problem; /* for the owner: why an event does not play; static, or NULL */

@@ -1,13 +1,14 @@
-/* When an event starts. */
+/* An event's times as text. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
 
+#include "base/text/strbuf.h"
 #include "nodes/site/schedule/event.h"
 
 #define START_FORMAT "%Y-%m-%dT%H:%M"
-#define DATE_LEN     (sizeof("2027-03-01") - 1)
+#define DATE_LEN     (EVENT_DATE_SIZE - 1)
 /* Starts stay a day apart, so that they don't overlap. A reminder remembers only the last one. */
 #define APART_MIN_S ZONE_DAY_S
 
@@ -25,6 +26,29 @@ bool event_start_parse(const char *text, int64_t *ret_local_s)
     }
     *ret_local_s = local_s;
     return true;
+}
+
+bool event_day_parse(const char *text, uint32_t *ret_day)
+{
+    char start[EVENT_START_SIZE];
+    int64_t local_s = 0;
+    if (!str_format(start, sizeof(start), "%sT00:00", text) ||
+        !event_start_parse(start, &local_s)) {
+        return false;
+    }
+    *ret_day = (uint32_t)(local_s / ZONE_DAY_S);
+    return true;
+}
+
+char *event_day_format(uint32_t day, char ret_text[EVENT_DATE_SIZE])
+{
+    const time_t seconds = (time_t)day * ZONE_DAY_S;
+    struct tm tm;
+    if (gmtime_r(&seconds, &tm) == NULL ||
+        strftime(ret_text, EVENT_DATE_SIZE, "%Y-%m-%d", &tm) == 0) {
+        ret_text[0] = '\0';
+    }
+    return ret_text;
 }
 
 /* --- Exceptions --- */
@@ -104,40 +128,4 @@ void event_times_format(const struct schedule_event *e, char ret_text[EVENT_TIME
         size_t len = strlen(ret_text);
         (void)snprintf(ret_text + len, EVENT_TIMES_SIZE - len, " %s", e->exceptions[i].text);
     }
-}
-
-/* --- Starts --- */
-
-static int64_t usual_start_after_ms(const struct schedule_event *e, const struct zone *zone,
-                                    int64_t after_ms)
-{
-    int64_t local_s = e->local_s;
-    int64_t passed_s = after_ms / 1000 - ZONE_OFFSET_MAX_S - local_s; /* at least, in any zone */
-    if (e->weekly && passed_s > 0) {
-        local_s += passed_s / EVENT_WEEK_S * EVENT_WEEK_S;
-    }
-    int64_t start_ms = zone_to_utc_s(zone, local_s) * 1000;
-    while (e->weekly && (start_ms <= after_ms || is_exception(e, local_s))) {
-        local_s += EVENT_WEEK_S;
-        start_ms = zone_to_utc_s(zone, local_s) * 1000;
-    }
-    return start_ms > after_ms ? start_ms : EVENT_NEVER;
-}
-
-int64_t event_start_after_ms(const struct schedule_event *e, const struct zone *zone,
-                             int64_t after_ms)
-{
-    int64_t start_ms = usual_start_after_ms(e, zone, after_ms);
-    for (unsigned i = 0; i < e->n_exceptions; i++) {
-        int64_t moved_ms = zone_to_utc_s(zone, e->exceptions[i].moved_s) * 1000;
-        if (e->exceptions[i].moved_s != 0 && moved_ms > after_ms && moved_ms < start_ms) {
-            start_ms = moved_ms;
-        }
-    }
-    return start_ms;
-}
-
-int64_t event_duration_ms(const struct schedule_event *e)
-{
-    return (int64_t)e->minutes * 60000;
 }

@@ -1,0 +1,96 @@
+/* The dates of an event, with those that are cancelled. */
+#include "nodes/api/schedule/schedule.h"
+
+#define DATES_MAX     100
+#define DATES_DEFAULT 10
+#define NOTICE_DAYS   14 /* behind the next date */
+#define NOTICES_MAX   16
+
+static json_t *flag_json(bool is_set)
+{
+    return is_set ? json_true() : NULL;
+}
+
+static json_t *date_json(const struct schedule_event *e, const struct event_date *date)
+{
+    char day[EVENT_DATE_SIZE];
+    const struct holiday *holiday =
+        date->is_cancelled ? holidays_find(&e->holidays, date->day) : NULL;
+    return json_pack("{s:s, s:I, s:I, s:o*, s:o*, s:s*}", "date", event_day_format(date->day, day),
+                     "start_ms", (json_int_t)date->start_ms, "end_ms", (json_int_t)date->end_ms,
+                     "cancelled", flag_json(date->is_cancelled), "moved", flag_json(date->is_moved),
+                     "holiday", holiday != NULL ? holiday->name : NULL);
+}
+
+/* No earlier date is still to end. */
+static uint32_t present_day(const struct schedule_event *e, const struct zone *zone, int64_t now_ms)
+{
+    struct event_date date;
+    uint32_t day = event_day_before(now_ms);
+    while (event_date_from(e, zone, day, &date) && date.end_ms <= now_ms) {
+        day = date.day + 1;
+    }
+    return day;
+}
+
+json_t *schedule_times_json(const struct schedule_event *e, const struct zone *zone, int64_t now_ms)
+{
+    const struct event_date shown = event_date_at(e, zone, now_ms);
+    json_t *json = date_json(e, &shown);
+    json_t *cancelled = json_array();
+    struct event_date date;
+    uint32_t day = present_day(e, zone, now_ms);
+    while (json_array_size(cancelled) < NOTICES_MAX && event_date_from(e, zone, day, &date)) {
+        if (date.is_cancelled) {
+            (void)json_array_append_new(cancelled, date_json(e, &date));
+        } else if (date.day >= shown.day + NOTICE_DAYS) {
+            break;
+        }
+        day = date.day + 1;
+    }
+    if (json_array_size(cancelled) > 0) {
+        (void)json_object_set(json, "cancelled_dates", cancelled);
+    }
+    json_decref(cancelled);
+    return json;
+}
+
+static void read_day(struct api_request *req, const char *name, uint32_t *day)
+{
+    const char *text = api_query_text(req, name);
+    if (text != NULL && text[0] != '\0' && !event_day_parse(text, day)) {
+        api_refuse(req, name, "malformed", "%s: expected a date like 2030-03-01", name);
+    }
+}
+
+static void get_dates(struct api_request *req)
+{
+    struct schedule_event e;
+    struct event_date date;
+    char next[EVENT_DATE_SIZE];
+    const struct zone *zone = schedule_find_event(req, &e) ? schedule_zone_of(req, &e) : NULL;
+    if (zone == NULL) {
+        return;
+    }
+    uint32_t day = present_day(&e, zone, api_now_ms(req));
+    read_day(req, "from", &day);
+    read_day(req, "after", &day);
+    const uint64_t limit = api_query_number(req, "limit", DATES_DEFAULT);
+    json_t *dates = json_array();
+    bool has_more = event_date_from(&e, zone, day, &date);
+    for (uint64_t i = 0; has_more && i < limit; i++) {
+        (void)json_array_append_new(dates, date_json(&e, &date));
+        has_more = event_date_from(&e, zone, date.day + 1, &date) &&
+                   date.day < zone_date_s(ZONE_LAST_YEAR + 1, 1, 1) / ZONE_DAY_S;
+    }
+    api_reply(req, 200,
+              json_pack("{s:o, s:s?}", "dates", dates, "next",
+                        has_more ? event_day_format(date.day, next) : NULL));
+}
+
+const struct endpoint api_event_dates[] = {
+    API_ROW("GET", "/api/channels/NAME/schedule/ID/dates", API_ANYONE, AT_HOME, UNCACHED, get_dates,
+            TAKES(OPTIONAL("from", STRING), LIMIT_FIELD(DATES_MAX), AFTER_FIELD), "EventDateList",
+            "an event's dates, also cancelled ones, from now or from the day `from`"),
+    {0},
+};
