@@ -4,6 +4,7 @@
 #include "net/http/relayed.h"
 #include "nodes/edge/instant/instant.h"
 #include "nodes/edge/listings/changes.h"
+#include "nodes/edge/listings/event_videos.h"
 #include "nodes/edge/listings/kept.h"
 #include "nodes/edge/listings/profiles.h"
 #include "nodes/edge/listings/streams.h"
@@ -425,7 +426,7 @@ static const struct endpoint endpoints[] = {
     {0},
 };
 static const struct endpoint *const tables[] = {endpoints, collection_endpoints,
-                                                edge_offer_endpoints, NULL};
+                                                edge_offer_endpoints, edge_event_endpoints, NULL};
 
 static int add_routes(struct edge *e, struct error *err)
 {

@@ -11,6 +11,7 @@ import './style/chat.css';
 import './style/community.css';
 import './style/screens.css';
 import './style/look.css';
+import './style/schedule.css';
 import './style/studio.css';
 import './style/side_bar.css';
 import './style/brand.css';

@@ -127,6 +127,7 @@ const VALUES = [
   [/admin.* role$/, 'staff'],
   [/ role$/, 'vip'],
   [/ languages?$/, 'de'],
+  [/ holidays$/, ['2090-04-10/2090-04-21 Easter']],
   [/ ladder$/, ''],
   [/ audience$/, 'password'],
   [/ private$/, false],

@@ -65,7 +65,7 @@ async function viewerOf(name) {
   /** How often the mailbox and each browser have been reminded. */
   person.counts = (event) => [
     person.mails(event).length,
-    ...person.browsers.map((b) => b.messages.filter((m) => m.url.endsWith(event.id)).length),
+    ...person.browsers.map((b) => b.messages.filter((m) => m.url.includes(event.id)).length),
   ];
   person.reminded = (event, n = 1) =>
     until(`reminder ${n} of ${name}`, () => person.counts(event).every((count) => count >= n));
@@ -75,6 +75,25 @@ async function viewerOf(name) {
 const remindersOf = async (person) => (await person.must('GET', '/api/me/reminders')).reminders;
 
 describe('with all nodes', { concurrency: true }, () => {
+  test('holidays and the last date hold back a reminder', async () => {
+    const [owner, pia] = await Promise.all([streamerOf('school'), viewerOf('pia')]);
+    const series = { ...startingIn(8 - 7 * 24 * 60), weekly: true };
+    const [lesson, over, club] = [
+      await owner.add(series),
+      await owner.add({ ...series, until: series.start.slice(0, 10) }),
+      await owner.add({ ...series, ignores_holidays: true }),
+    ];
+    const path = '/api/channels/school/holidays';
+    await owner.must('PUT', path, { holidays: [lesson.date] });
+    await assert.rejects(pia.remind(over));
+    await pia.remind(lesson);
+    await pia.remind(club);
+    await pia.reminded(club);
+    assert.deepEqual(pia.counts(lesson), [0, 0, 0]);
+    await owner.must('PUT', path, { holidays: [] });
+    await pia.reminded(lesson);
+  });
+
   test('a reminder comes shortly before the start, and again when the event moves', async () => {
     const [owner, ann] = await Promise.all([streamerOf('mara'), viewerOf('ann')]);
     const [event, cancelled] = [await owner.add(startingIn(60)), await owner.add(startingIn(60))];
@@ -90,6 +109,7 @@ describe('with all nodes', { concurrency: true }, () => {
     const weekly = await owner.add({ ...lastWeek, weekly: true });
     await ann.remind(weekly);
     await ann.reminded(weekly);
+    assert.ok(ann.browsers[0].messages.at(-1).url.endsWith(`?date=${weekly.date}`));
     assert.deepEqual(ann.counts(event), [0, 0, 0]);
 
     await owner.must('PUT', cancelled.path, startingIn(8));

@@ -75,6 +75,11 @@ export function dayName(ms: number): string {
   return format({ dateStyle: 'full' }).format(ms);
 }
 
+/** "Dec 18 – 23, 2026" for days such as "2026-12-18", in any time zone. */
+export function calendarDays(first: string, last = first): string {
+  return format({ dateStyle: 'medium', timeZone: 'UTC' }).formatRange(Date.parse(first), Date.parse(last));
+}
+
 /** "December 2026" for "2026-12". */
 export function monthName(month: string): string {
   return format({ month: 'long', year: 'numeric', timeZone: 'UTC' }).format(Date.parse(`${month}-01T00:00:00Z`));

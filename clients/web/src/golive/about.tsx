@@ -6,7 +6,10 @@ import { categories, site, type Channel } from '../net/api';
 import { Field, SelectField, TextField } from '../parts/field';
 import { Form, type Values } from '../parts/form';
 import { LanguageField } from '../parts/language_field';
+import { later } from '../parts/later';
 import { t } from '../text';
+
+const TitleNote = later(async () => (await import('../schedule/title_note')).TitleNote, () => null);
 
 /** "Calm, no spoilers" as a list; Arabic, Chinese and Japanese commas count, too. */
 export function tagsOf(text: string): string[] {
@@ -29,6 +32,7 @@ export function About({ channel }: { channel: Channel }) {
   return (
     <div class="box stack">
       <h2>{t.whatItIs}</h2>
+      <TitleNote channel={channel.name} />
       <Form path={`/api/channels/${channel.name}`} button={t.save} isPatch prepare={prepare} done={() => toast(t.savedForAll)}>
         <Field label={t.title} name="title" maxLength={140} dir="auto" defaultValue={channel.title} />
         <div class="cols narrow">

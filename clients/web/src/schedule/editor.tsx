@@ -6,12 +6,13 @@ import { ask, type ScheduledEvent } from '../net/api';
 import { CardsLoading } from '../parts/cards';
 import { Dialog } from '../parts/dialog';
 import { NoAnswer } from '../parts/empty';
-import { Field, Switch } from '../parts/field';
+import { Field, Switch, SwitchField, TextField } from '../parts/field';
 import { Form } from '../parts/form';
 import { Icon } from '../parts/icon';
 import { explain } from '../parts/problem';
 import { t } from '../text';
-import { apiPath, schedulePath, useSchedule } from './events';
+import { apiPath, FIRST_DAY, LAST_DAY, schedulePath, useSchedule } from './events';
+import { HolidaysEditor } from './holidays';
 import { RerunFields, type Rerun } from './rerun';
 import { EventRow } from './row';
 import { FeedField } from './upcoming';
@@ -42,14 +43,36 @@ function ZoneField({ zone }: { zone: string }) {
   );
 }
 
+function TermFields({ event }: { event?: ScheduledEvent }) {
+  return (
+    <>
+      <Field
+        label={t.eventUntil}
+        hint={t.eventUntilHint}
+        type="date"
+        name="until"
+        max={LAST_DAY}
+        defaultValue={event?.until}
+      />
+      <SwitchField
+        label={t.eventInHolidays}
+        name="ignores_holidays"
+        defaultChecked={event?.ignores_holidays}
+      />
+    </>
+  );
+}
+
 interface FormProps {
   channel: string;
   /** Without one, the form adds an event. */
   event?: ScheduledEvent;
+  /** A node of 0.4 would ignore them. */
+  hasTerms: boolean;
   done(): void;
 }
 
-function EventForm({ channel, event, done }: FormProps) {
+function EventForm({ channel, event, hasTerms, done }: FormProps) {
   const [weekly, setWeekly] = useState(event?.weekly ?? false);
   const [weeks, setWeeks] = useState(weeksOf(event?.exceptions ?? []));
   const exceptions = weekly ? exceptionsOf(weeks) : [];
@@ -64,8 +87,14 @@ function EventForm({ channel, event, done }: FormProps) {
     <Form
       method={event ? 'PUT' : 'POST'}
       path={event ? apiPath(event) : schedulePath(channel)}
-      button={t.save}
-      prepare={(values) => ({ ...values, minutes: Number(minutes), weekly, exceptions, ...played })}
+      prepare={(values) => ({
+        ...values,
+        minutes: Number(minutes),
+        weekly,
+        exceptions,
+        ignores_holidays: 'ignores_holidays' in values,
+        ...played,
+      })}
       done={done}
     >
       <Field
@@ -77,27 +106,22 @@ function EventForm({ channel, event, done }: FormProps) {
         autocomplete="off"
         defaultValue={event?.title}
       />
-      <label class="field">
-        {t.description}
-        <textarea
-          name="description"
-          rows={3}
-          maxLength={DESCRIPTION_MAX}
-          dir="auto"
-          defaultValue={event?.description}
-        />
-      </label>
-      <label class="field">
-        {t.eventStart}
-        <input
-          type="datetime-local"
-          name="start"
-          required
-          min="2000-01-01T00:00"
-          max="2099-12-31T23:59"
-          defaultValue={event?.start}
-        />
-      </label>
+      <TextField
+        label={t.description}
+        name="description"
+        rows={3}
+        maxLength={DESCRIPTION_MAX}
+        defaultValue={event?.description}
+      />
+      <Field
+        label={t.eventStart}
+        type="datetime-local"
+        name="start"
+        required
+        min={`${FIRST_DAY}T00:00`}
+        max={`${LAST_DAY}T23:59`}
+        defaultValue={event?.start}
+      />
       <ZoneField zone={event?.zone ?? Intl.DateTimeFormat().resolvedOptions().timeZone} />
       <label class="field">
         {t.eventMinutes}
@@ -114,6 +138,7 @@ function EventForm({ channel, event, done }: FormProps) {
       <Switch isOn={weekly} change={setWeekly}>
         {t.everyWeek}
       </Switch>
+      {weekly && hasTerms && <TermFields event={event} />}
       {weekly && <WeekFields weeks={weeks} change={setWeeks} />}
       <RerunFields channel={channel} rerun={rerun} minutes={Number(minutes)} change={setRerun} />
     </Form>
@@ -139,35 +164,46 @@ export function ScheduleEditor({ channel }: { channel: string }) {
   };
   const done = () => {
     setOpen(undefined);
-    toast(t.saved);
     again();
   };
   return (
-    <div class="box stack">
-      <div class="row wrap">
-        <h2 class="grow">{t.schedule}</h2>
-        <button type="button" class="btn main" onClick={() => setOpen({})}>
-          <Icon name="plus" />
-          {t.addEvent}
-        </button>
+    <div class="stack wide-gap">
+      <div class="box stack">
+        <div class="row wrap">
+          <h2 class="grow">{t.scheduleEvents}</h2>
+          <button type="button" class="btn main" onClick={() => setOpen({})}>
+            <Icon name="plus" />
+            {t.addEvent}
+          </button>
+        </div>
+        <p class="muted">
+          {t.scheduleText} {t.eventNamesStream}
+        </p>
+        <ul class="list">
+          {schedule.events.map((event) => (
+            <EventRow key={event.id} event={event}>
+              <button type="button" class="btn" onClick={() => void edit(event)}>
+                {t.edit}
+              </button>
+              <button type="button" class="btn danger" onClick={() => void remove(event)}>
+                {t.delete}
+              </button>
+            </EventRow>
+          ))}
+        </ul>
+        <FeedField channel={channel} />
       </div>
-      <p class="muted">{t.scheduleText}</p>
-      <ul class="list">
-        {schedule.events.map((event) => (
-          <EventRow key={event.id} event={event}>
-            <button type="button" class="btn" onClick={() => void edit(event)}>
-              {t.edit}
-            </button>
-            <button type="button" class="btn danger" onClick={() => void remove(event)}>
-              {t.delete}
-            </button>
-          </EventRow>
-        ))}
-      </ul>
-      <FeedField channel={channel} />
+      {schedule.holidays && (
+        <HolidaysEditor channel={channel} stored={schedule.holidays} done={again} />
+      )}
       {open && (
         <Dialog title={open.event ? t.edit : t.addEvent} close={() => setOpen(undefined)}>
-          <EventForm channel={channel} event={open.event} done={done} />
+          <EventForm
+            channel={channel}
+            event={open.event}
+            hasTerms={Boolean(schedule.holidays)}
+            done={done}
+          />
         </Dialog>
       )}
     </div>

@@ -1,12 +1,18 @@
 // A channel's schedule, as its node gives it.
 import { useChannelState } from '../app/channel_state';
 import type { Loaded } from '../app/hooks';
-import { json, type EventList, type ScheduledEvent } from '../net/api';
+import { json, type EventList, type Holiday, type ScheduledEvent } from '../net/api';
 
 const REFRESH_MS = 30_000;
+/** A stream that starts so long before an event belongs to it. */
+export const EARLY_MS = 30 * 60_000;
+export const FIRST_DAY = '2000-01-01';
+export const LAST_DAY = '2099-12-31';
 
 export interface Schedule {
   events: ScheduledEvent[];
+  /** undefined: the node runs 0.4. */
+  holidays?: Holiday[];
   /** The node's time: the device's clock may be wrong. */
   now(): number;
 }
@@ -14,12 +20,17 @@ export interface Schedule {
 export const schedulePath = (channel: string) => `/api/channels/${channel}/schedule` as const;
 export const apiPath = (event: ScheduledEvent) =>
   `${schedulePath(event.channel)}/${event.id}` as const;
-export const pagePath = (event: ScheduledEvent) => `/${event.channel}/event/${event.id}`;
+export const pagePath = (event: ScheduledEvent, date?: string) =>
+  `/${event.channel}/event/${event.id}${date ? `?date=${date}` : ''}`;
 
 async function load(channel: string, isRefresh: boolean): Promise<Schedule> {
   const answer = await json<EventList>(schedulePath(channel), isRefresh);
   const aheadMs = answer ? answer.now_ms - Date.now() : 0;
-  return { events: answer?.events ?? [], now: () => Date.now() + aheadMs };
+  return {
+    events: answer?.events ?? [],
+    holidays: answer?.holidays,
+    now: () => Date.now() + aheadMs,
+  };
 }
 
 export function useSchedule(channel: string): Loaded<Schedule> {
@@ -28,5 +39,5 @@ export function useSchedule(channel: string): Loaded<Schedule> {
 
 /** Those that have not ended. */
 export function upcoming(schedule: Schedule): ScheduledEvent[] {
-  return schedule.events.filter((event) => event.end_ms > schedule.now());
+  return schedule.events.filter((event) => !event.cancelled && event.end_ms > schedule.now());
 }

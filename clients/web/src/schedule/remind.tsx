@@ -11,6 +11,8 @@ import { explain } from '../parts/problem';
 import { t } from '../text';
 import { apiPath } from './events';
 
+const WEEK_MS = 7 * 86_400_000;
+
 export interface Reminders {
   has(event: ScheduledEvent): boolean;
   toggle(event: ScheduledEvent): void;
@@ -64,7 +66,10 @@ interface ButtonProps {
 
 export function RemindButton({ event, reminders, now }: ButtonProps) {
   const isOn = reminders.has(event);
-  if (!event.weekly && event.start_ms <= now) return null;
+  const hasLater = event.until
+    ? Date.parse(event.until) - Date.parse(event.date ?? '') >= WEEK_MS && event.end_ms > now
+    : event.weekly;
+  if (event.cancelled || (!hasLater && event.start_ms <= now)) return null;
   return (
     <button type="button" class="btn" aria-pressed={isOn} onClick={() => reminders.toggle(event)}>
       <Icon name={isOn ? 'check' : 'bell'} />

@@ -3,13 +3,15 @@ import { useState } from 'preact/hooks';
 import { clock, dateOf } from '../app/format';
 import { useLoaded } from '../app/hooks';
 import { audienceOf, resultOf } from '../audience/result';
-import { ask, type Broadcast, type BroadcastList } from '../net/api';
+import { ask, type Broadcast } from '../net/api';
 import { NoAnswer } from '../parts/empty';
 import { Switch } from '../parts/field';
+import { List } from '../parts/list';
+import { useList } from '../parts/use_list';
 import { t } from '../text';
 
 const RECORDINGS_MAX = 50;
-const PAGES_MAX = 20;
+const WORDS_MAX = 50;
 
 export interface Rerun {
   recordings: string[];
@@ -17,17 +19,16 @@ export interface Rerun {
   record: boolean;
 }
 
-async function loadRecordings(channel: string): Promise<Broadcast[]> {
-  const all: Broadcast[] = [];
-  const query = new URLSearchParams({ personal: '1', limit: '100' });
-  for (let page = 0; page < PAGES_MAX; page++) {
-    const answer = await ask<BroadcastList>('GET', `/api/channels/${channel}/broadcasts?${query}`);
-    if (!answer.ok) throw new Error(answer.message);
-    all.push(...answer.value.broadcasts.filter((one) => !one.live));
-    if (!answer.value.next) break;
-    query.set('after', answer.value.next);
-  }
-  return all;
+/** Those of these videos that still exist. */
+async function loadChosen(channel: string, ids: string[]) {
+  const known = new Map<string, Broadcast>();
+  const load = async (id: string) => {
+    const answer = await ask<Broadcast>('GET', `/api/channels/${channel}/broadcasts/${id}`);
+    if (answer.ok) known.set(id, answer.value);
+    else if (answer.status !== 404) throw new Error(answer.message);
+  };
+  await Promise.all(ids.map(load));
+  return known;
 }
 
 function describe(one: Broadcast | undefined): string {
@@ -72,7 +73,9 @@ function Chosen({ all, ids, change }: ListProps) {
 }
 
 function Chooser({ all, ids, change }: ListProps) {
-  const [id, choose] = useState((all.find((one) => !one.draft) ?? all[0])?.broadcast);
+  const [wanted, choose] = useState('');
+  const usual = all.find((one) => !one.draft) ?? all[0];
+  const id = (all.find((one) => one.broadcast === wanted) ?? usual)?.broadcast;
   if (id === undefined) return <p class="muted">{t.rerunNoRecordings}</p>;
   return (
     <>
@@ -117,16 +120,39 @@ interface Props {
 }
 
 function Recordings({ channel, rerun, minutes, change }: Props) {
-  const { value: all, failed, again } = useLoaded(() => loadRecordings(channel), channel);
-  if (!all) return failed ? <NoAnswer again={again} /> : <p role="status">{t.wait}</p>;
   const ids = rerun.recordings;
+  const [words, setWords] = useState('');
+  const query = new URLSearchParams({ personal: '1', ...(words && { q: words }) });
+  const videos = useList<Broadcast>(`/api/channels/${channel}/broadcasts?${query}`, 'broadcasts');
+  const { value: known, failed, again } = useLoaded(() => loadChosen(channel, ids), channel);
+  if (!known) return failed ? <NoAnswer again={again} /> : <p role="status">{t.wait}</p>;
+  for (const one of videos.items ?? []) known.set(one.broadcast, one);
+  const all = [...known.values()];
   const list = { all, ids, change: (recordings: string[]) => change({ ...rerun, recordings }) };
+  const chooser = (
+    <div class="stack">
+      {(videos.hasMore || words !== '' || !videos.items) && (
+        <label class="field">
+          {t.search}
+          <input
+            type="search"
+            dir="auto"
+            maxLength={WORDS_MAX}
+            onInput={(e) => setWords(e.currentTarget.value.trim())}
+          />
+        </label>
+      )}
+      <List list={videos} empty={words ? t.rerunNoMatch : t.rerunNoRecordings}>
+        {(items) => <Chooser {...list} all={items.filter((one) => !one.live)} />}
+      </List>
+    </div>
+  );
   const lengthMs = (id: string) => all.find((one) => one.broadcast === id)?.duration_ms ?? 0;
   const needed = Math.ceil(ids.reduce((sum, id) => sum + lengthMs(id), 0) / 60_000);
-  if (ids.length === 0) return <Chooser {...list} />;
+  if (ids.length === 0) return chooser;
   return (
     <>
-      <Chooser {...list} />
+      {chooser}
       <Chosen {...list} />
       <Result channel={channel} />
       {needed > minutes && (

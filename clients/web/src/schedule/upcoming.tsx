@@ -1,11 +1,12 @@
 // The schedule on a channel's page. A channel without events shows nothing.
+import { calendarDays } from '../app/format';
 import { useLoaded } from '../app/hooks';
 import { me } from '../app/session';
-import { ask, type CalendarAddress } from '../net/api';
+import { ask, type CalendarAddress, type Holiday } from '../net/api';
 import { tickets } from '../net/tickets';
 import { CopyField } from '../parts/field';
 import { t } from '../text';
-import { schedulePath, upcoming, useSchedule, type Schedule } from './events';
+import { schedulePath, useSchedule, type Schedule } from './events';
 import { RemindButton, UnreachableNote, useReminders } from './remind';
 import { EventRow } from './row';
 
@@ -34,8 +35,38 @@ export function FeedField({ channel }: { channel: string }) {
   return tickets.value.has(channel) ? null : <PublicFeed channel={channel} />;
 }
 
+/** With a series whose remaining dates are cancelled, so that viewers learn that. */
+function announced(schedule: Schedule) {
+  return schedule.events.filter((event) => event.end_ms > schedule.now() || event.cancelled_dates);
+}
+
+export function HolidayList({ holidays }: { holidays: Holiday[] }) {
+  return (
+    <ul class="list">
+      {holidays.map(({ first, last, name }, i) => (
+        <li key={i} class="wrap event-text">
+          {calendarDays(first, last)} <bdi class="muted">{name}</bdi>
+        </li>
+      ))}
+    </ul>
+  );
+}
+
+function NextHolidays({ schedule }: { schedule: Schedule }) {
+  const next = schedule.holidays?.filter(
+    ({ last }) => Date.parse(`${last}T23:59`) > schedule.now(),
+  );
+  if (!next?.length) return null;
+  return (
+    <details class="holiday-list">
+      <summary>{t.holidays}</summary>
+      <HolidayList holidays={next} />
+    </details>
+  );
+}
+
 function Events({ channel, schedule }: { channel: string; schedule: Schedule }) {
-  const events = upcoming(schedule);
+  const events = announced(schedule);
   const reminders = useReminders(events);
   return (
     <section class="box stack" aria-label={t.schedule}>
@@ -48,6 +79,7 @@ function Events({ channel, schedule }: { channel: string; schedule: Schedule }) 
         ))}
       </ul>
       <UnreachableNote events={events} reminders={reminders} />
+      <NextHolidays schedule={schedule} />
       <FeedField channel={channel} />
     </section>
   );
@@ -55,6 +87,6 @@ function Events({ channel, schedule }: { channel: string; schedule: Schedule }) 
 
 export function Upcoming({ channel }: { channel: string }) {
   const schedule = useSchedule(channel).value;
-  if (!schedule || upcoming(schedule).length === 0) return null;
+  if (!schedule || announced(schedule).length === 0) return null;
   return <Events channel={channel} schedule={schedule} />;
 }

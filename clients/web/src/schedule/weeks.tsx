@@ -1,7 +1,7 @@
 // The single weeks of a weekly event that are moved or left out.
 import { t } from '../text';
 
-const WEEKS_MAX = 12;
+const WEEKS_MAX = 60;
 
 export interface Week {
   key: number;
@@ -42,6 +42,7 @@ export function WeekFields({ weeks, change }: Props) {
             {t.eventUsualDate}
             <input
               type="date"
+              name="exceptions"
               required
               value={week.date}
               onInput={(e) => edit(week, { date: e.currentTarget.value })}

@@ -13,6 +13,7 @@
 #include "base/bytes.h"
 #include "base/env_uv.h"
 #include "nodes/site/schedule/event.h"
+#include "nodes/site/schedule/match.h"
 #include "nodes/site/schedule/zone_rule.h"
 
 static uv_loop_t loop;
@@ -237,6 +238,111 @@ static void exceptions__leave_out_and_move_weeks(void **state)
     assert_false(event_times_parse(&e, text));
 }
 
+static void holidays__are_ranges_of_real_days(void **state)
+{
+    static const char *const wrong[] = {"",
+                                        "2027-02-29",
+                                        "2027-03-02/2027-03-01",
+                                        "2027-03-01/",
+                                        "2027-03-01Easter",
+                                        "2027-03-01 a\nb",
+                                        "2027-03-01 12345678901234567890123456789012345678901"};
+    struct holiday h;
+    (void)state;
+    for (size_t i = 0; i < sizeof(wrong) / sizeof(wrong[0]); i++) {
+        assert_false(holiday_parse(wrong[i], &h));
+    }
+    assert_true(holiday_parse("2028-02-28/2028-03-01 Leap days", &h));
+    assert_int_equal(h.days.last - h.days.first, 2);
+    assert_string_equal(h.name, "Leap days");
+}
+
+/* Monday 00:30 in Auckland is a Sunday in UTC. Summer time ends on 7 April. */
+static void terms__skip_local_holidays_and_end(void **state)
+{
+    static const char *const starts[] = {"2024-03-17T11:30", "2024-04-01T21:00",
+                                         "2024-04-14T12:30"};
+    struct schedule_event e = {.weekly = true, .minutes = 45, .holidays.n = 2};
+    const struct zone *zone = zones_find(zones, "Pacific/Auckland");
+    int64_t start_ms = 0;
+    (void)state;
+    assert_true(event_times_parse(&e, "2024-03-18T00:30 2024-04-01=2024-04-02T10:00 "
+                                      "2024-04-29=2024-04-27T10:00"));
+    assert_true(holiday_parse("2024-03-25/2024-04-14", &e.holidays.at[0]));
+    assert_true(holiday_parse("2024-04-22", &e.holidays.at[1]));
+    assert_true(event_day_parse("2024-04-28", &e.until_day));
+    for (size_t i = 0; i < sizeof(starts) / sizeof(starts[0]); i++) {
+        start_ms = event_start_after_ms(&e, zone, start_ms);
+        assert_int_equal(start_ms, time_s(starts[i]) * 1000);
+    }
+    assert_int_equal(event_start_after_ms(&e, zone, start_ms), EVENT_NEVER);
+    assert_int_equal(event_date_at(&e, zone, 2 * start_ms).start_ms, start_ms);
+}
+
+/* Minutes after the start of the first of two lessons, which last 45 each. */
+static int64_t minute_ms(int minute)
+{
+    return (time_s("2030-01-07T09:00") + (60LL * minute)) * 1000;
+}
+
+static struct event_link lesson(int n)
+{
+    if (n != 1 && n != 2) {
+        return (struct event_link){0};
+    }
+    return (struct event_link){(uint64_t)n, 1, minute_ms(45 * (n - 1)), minute_ms(45 * n)};
+}
+
+static void broadcasts__find_their_lesson(void **state)
+{
+    enum { DIVIDE = -1 };
+    static const struct {
+        int started, now, expected, own, previous, pause;
+        bool is_divided, is_camera;
+    } cases[] = {
+        {-31, -31, .expected = 0},
+        {-31, 0, .expected = DIVIDE},
+        {-30, -30, .expected = 1},
+        {-10, 5, .expected = 1},
+        {20, 20, .expected = 1},
+        {38, 38, 1, .previous = 1},
+        {41, 41, 2, .previous = 1},
+        {41, 42, 2, .own = 2},
+        {0, 45, DIVIDE, .own = 1},
+        {43, 43, 1, .previous = 1, .is_divided = true},
+        {45, 45, 2, .previous = 1, .is_divided = true},
+        {45, 200, 2, .own = 2},
+        {95, 95, 2, .previous = 2, .pause = 1},
+        {99, 99, 0, .previous = 2, .pause = 5},
+        {1485, 1485, 0, .previous = 2, .is_divided = true},
+        {-10, -10, 0, .is_camera = true},
+        {-10, 0, DIVIDE, .is_camera = true},
+        {45, 90, DIVIDE, .own = 2, .is_camera = true},
+        {90, 90, 0, .previous = 2, .is_divided = true, .is_camera = true},
+    };
+    (void)state;
+    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+        const int running = (cases[i].now + 45) / 45;
+        const struct lifecycle_broadcast b = {
+            .started_ms = minute_ms(cases[i].started),
+            .since_ms = minute_ms(cases[i].is_divided ? 0 : cases[i].started),
+            .is_camera = cases[i].is_camera};
+        const struct match_facts facts = {.now_ms = minute_ms(cases[i].now),
+                                          .broadcast = &b,
+                                          .own = lesson(cases[i].own),
+                                          .running = lesson(running),
+                                          .next = lesson(running + 1),
+                                          .previous = lesson(cases[i].previous),
+                                          .previous_ended_ms =
+                                              minute_ms(cases[i].started - cases[i].pause)};
+        const struct match match = match_decide(&facts);
+        const int found = match.action == MATCH_DIVIDE ? DIVIDE : (int)match.link.event;
+        if (found != cases[i].expected) {
+            fail_msg("case %zu gives %d", i, found);
+        }
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -247,6 +353,9 @@ int main(void)
         cmocka_unit_test(starts__are_real_times),
         cmocka_unit_test(weekly_events__keep_their_local_time),
         cmocka_unit_test(exceptions__leave_out_and_move_weeks),
+        cmocka_unit_test(holidays__are_ranges_of_real_days),
+        cmocka_unit_test(terms__skip_local_holidays_and_end),
+        cmocka_unit_test(broadcasts__find_their_lesson),
     };
     return cmocka_run_group_tests(tests, set_up, tear_down);
 }
