@@ -288,12 +288,8 @@ bool api_gather(struct api_request *req, const struct api_home_step *step)
     return call_each(req, step, accepts_partial_list(req) ? USE_REACHABLE : USE_ALL);
 }
 
-void api_ask_homes_of(struct api_request *req, const struct api_home_step *step,
-                      const json_t *channels)
+static void skip_other_partitions(struct api_request *req, const json_t *channels)
 {
-    if (!api_gather(req, step) || req->answered) {
-        return;
-    }
     struct step_calls *s = req->step_calls;
     assert(s->n_results > 0);
     for (uint32_t i = 0; i < s->n_results; i++) {
@@ -302,6 +298,22 @@ void api_ask_homes_of(struct api_request *req, const struct api_home_step *step,
     for (size_t i = 0; i < json_array_size(channels); i++) {
         const char *channel = json_string_value(json_array_get(channels, i));
         s->results[homes_partition(req->node->homes, channel) % s->n_results].is_skipped = false;
+    }
+}
+
+void api_ask_homes_of(struct api_request *req, const struct api_home_step *step,
+                      const json_t *channels)
+{
+    if (api_gather(req, step) && !req->answered) {
+        skip_other_partitions(req, channels);
+    }
+}
+
+void api_try_homes_of(struct api_request *req, const struct api_home_step *step,
+                      const json_t *channels)
+{
+    if (api_ask_reachable(req, step) && !req->answered) {
+        skip_other_partitions(req, channels);
     }
 }
 

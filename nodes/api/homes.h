@@ -85,6 +85,9 @@ bool api_gather(struct api_request *req, const struct api_home_step *step);
 /* The same for only the partitions of these channels. */
 void api_ask_homes_of(struct api_request *req, const struct api_home_step *step,
                       const json_t *channels);
+/* The same, always as api_ask_reachable. */
+void api_try_homes_of(struct api_request *req, const struct api_home_step *step,
+                      const json_t *channels);
 /* For a paged list whose cursor is the member `channel` of an item, and then "/" and the
  * member `second`, unless that is NULL. The first call is for the next step. The step at the homes
  * makes its list as usual, calls the second, and leaves out what it does not cover. */

@@ -1,17 +1,11 @@
-/* How a user is notified that channels are live: settings, browsers, and the list for the page. */
+/* How a user is notified that channels are live: settings and browsers. */
 #include <sodium.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
-#include "nodes/api/follows/follows.h"
-#include "nodes/api/homes.h"
 #include "nodes/api/limits.h"
 #include "nodes/api/notify/notifier.h"
 #include "nodes/api/notify/user.h"
-#include "nodes/services/directory/directory.h"
-#include "nodes/services/directory/live_set.h"
-#include "nodes/site/audience/right.h"
 
 /* --- Settings --- */
 
@@ -116,88 +110,6 @@ static void delete_push(struct api_request *req)
     }
 }
 
-/* --- News --- */
-
-struct news {
-    const struct node *node;
-    const struct live_channel *live[ACCOUNT_FOLLOWS_MAX];
-    size_t n;
-    json_t *follows; /* NULL: not wanted */
-};
-
-static int add_follow(struct news *n, const char *channel)
-{
-    const struct live_channel *live =
-        live_set_find(directory_live_set(n->node->live_channels), channel);
-    if (n->n < ACCOUNT_FOLLOWS_MAX && live != NULL &&
-        watch_site_lists_live(n->node->views, channel)) {
-        n->live[n->n++] = live;
-    }
-    if (n->follows != NULL && json_array_append_new(n->follows, json_string(channel)) != 0) {
-        return WEIR_ENOMEM;
-    }
-    return 0;
-}
-
-static int by_start(const void *a, const void *b)
-{
-    const struct live_channel *x = *(const struct live_channel *const *)a;
-    const struct live_channel *y = *(const struct live_channel *const *)b;
-    int64_t more = y->started_ms - x->started_ms;
-    return more != 0 ? (more > 0) - (more < 0) : strcmp(x->name, y->name);
-}
-
-static json_t *news_json(struct api *api, const struct live_channel *live)
-{
-    struct notify_channel ch;
-    char id[17];
-    notifier_channel(api, live->name, &ch);
-    (void)snprintf(id, sizeof(id), "%016llx", (unsigned long long)live->broadcast);
-    return json_pack("{s:s, s:s, s:s, s:s, s:s, s:I}", "channel", live->name, "display_name",
-                     ch.display_name, "title", ch.title, "category", ch.category, "broadcast", id,
-                     "started_ms", (json_int_t)live->started_ms);
-}
-
-/* A page asks so when it loads, and after its user's follows have changed. */
-static bool wants_follows(struct api_request *req)
-{
-    const char *follows = api_query(req, "follows");
-    return follows != NULL && strcmp(follows, "1") == 0;
-}
-
-/* One walk over the user's follows; live channels are in memory. */
-static void reply_news(struct api_request *req)
-{
-    const json_t *followed = json_object_get(req->remote, "follows");
-    struct news *n = api_alloc(req, sizeof(*n));
-    if (n == NULL) {
-        return;
-    }
-    json_t *list = json_array();
-    n->node = req->node;
-    n->follows = wants_follows(req) ? json_array() : NULL;
-    int rc = 0;
-    for (size_t i = 0; rc == 0 && i < json_array_size(followed); i++) {
-        const json_t *channel = json_object_get(json_array_get(followed, i), "channel");
-        rc = json_is_string(channel) ? add_follow(n, json_string_value(channel)) : WEIR_EPROTO;
-    }
-    qsort((void *)n->live, n->n, sizeof(struct live_channel *), by_start);
-    for (size_t i = 0; rc == 0 && i < n->n; i++) {
-        rc = json_array_append_new(list, news_json(req->api, n->live[i])) == 0 ? 0 : WEIR_ENOMEM;
-    }
-    api_reply_query(req, rc, "news", json_pack("{s:o, s:o*}", "news", list, "follows", n->follows));
-}
-
-static void get_news(struct api_request *req)
-{
-    if (!directory_has_live_copy(req->node->live_channels) && api_hand_to_directory(req)) {
-        return;
-    }
-    if (api_find_self(req)) {
-        API_STEPS(req, wants_follows(req) ? follows_fetch : follows_fetch_recent, reply_news);
-    }
-}
-
 const struct endpoint api_notifications[] = {
     API_ROW("GET", "/api/me/notifications", API_USER, AT_ANY, UNCACHED, get_notifications, NULL,
             "NotifySettings", "how the user is notified, and the key for web push"),
@@ -211,9 +123,5 @@ const struct endpoint api_notifications[] = {
             "Device", "adds a browser that gets notifications, once"),
     API_ROW("DELETE", "/api/me/push/ID", API_USER, AT_ANY, NO_PURGE, delete_push, NULL, "{deleted}",
             "removes a browser", .pass = true),
-    API_ROW("GET", "/api/me/news", API_USER, AT_CHOSEN, UNCACHED, get_news,
-            TAKES(OPTIONAL("follows", STRING)), "NewsList",
-            "the followed channels that are live; with `follows=1` also the names of all",
-            .ignores_private = true),
     {0},
 };

@@ -1,4 +1,4 @@
-/* The task of one broadcast: walks over the channel's followers, in slices.
+/* The task of one broadcast: walks over the channel's followers and members, in slices.
  *
  * The record PrivateLive has the place of the walk, and the recipients before it that are still
  * open. It is written after every change, at most ten times a second. A node that continues for
@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "base/logging.h"
+#include "nodes/api/notify/members.h"
 #include "nodes/api/notify/notifier.h"
 #include "nodes/api/notify/user.h"
 #include "nodes/site/audience/right.h"
@@ -17,6 +18,7 @@
 #define WALKS_MAX     256
 #define OPEN_MAX      256 /* recipients in memory, and in the record */
 #define SLICE_RECORDS 32
+#define SLICE_MEMBERS 8
 #define FOLLOWER_ROOM (2 * NOTIFY_DEVICES_MAX) /* parallel requests can exceed the limit */
 #define SAVE_US       100000
 #define BEAT_US       5000000 /* nodes of data format 2 take over after 20 s without a record */
@@ -25,13 +27,25 @@
 #define LATE_MS       1800000    /* later, nobody is notified of a broadcast any more */
 
 /* Pushes come before mails, which are slower. Until followers are indexed, the walk visits all
- * devices and all settings instead. Stored: never renumber. */
-enum walk_pass { PASS_ALL_DEVICES, PASS_ALL_SETTINGS, PASS_NONE, PASS_PUSHES, PASS_MAILS, PASSES };
+ * devices and all settings instead. Members come last, because a node before 0.5 ends a walk at
+ * their passes. Stored: never renumber. */
+enum walk_pass {
+    PASS_ALL_DEVICES,
+    PASS_ALL_SETTINGS,
+    PASS_NONE,
+    PASS_PUSHES,
+    PASS_MAILS,
+    PASS_MEMBER_PUSHES,
+    PASS_MEMBER_MAILS,
+    PASSES
+};
 static const enum walk_pass pass_after[PASSES] = {
     [PASS_ALL_DEVICES] = PASS_ALL_SETTINGS,
     [PASS_ALL_SETTINGS] = PASS_NONE,
     [PASS_PUSHES] = PASS_MAILS,
-    [PASS_MAILS] = PASS_NONE,
+    [PASS_MAILS] = PASS_MEMBER_PUSHES,
+    [PASS_MEMBER_PUSHES] = PASS_MEMBER_MAILS,
+    [PASS_MEMBER_MAILS] = PASS_NONE,
 };
 
 enum recipient_state { RECIPIENT_FREE, RECIPIENT_NEW, RECIPIENT_SENDING, RECIPIENT_FAILED };
@@ -144,7 +158,7 @@ static int open_device(void *task, const Weir__PrivateRecord *record)
     return 0;
 }
 
-static int visit_follower(void *data, const char *user)
+static int visit_user(void *data, const char *user)
 {
     struct task *t = data;
     const struct walk *w = t->state;
@@ -156,10 +170,11 @@ static int visit_follower(void *data, const char *user)
         return 0;
     }
     int rc = notify_settings(t->node->views, user, &wants);
-    if (rc == 0 && w->pass == PASS_PUSHES && wants.push) {
+    bool is_push = w->pass == PASS_PUSHES || w->pass == PASS_MEMBER_PUSHES;
+    if (rc == 0 && is_push && wants.push) {
         return private_each_of(t->node->views, PRIVATE_BODY(DEVICE), user, open_device, t);
     }
-    if (rc == 0 && w->pass == PASS_MAILS && wants.mail) {
+    if (rc == 0 && !is_push && wants.mail) {
         (void)open_recipient(t, user);
     }
     return rc;
@@ -168,7 +183,7 @@ static int visit_follower(void *data, const char *user)
 static int visit_by_name(void *task, const char *user, int64_t since_ms)
 {
     (void)since_ms;
-    return visit_follower(task, user);
+    return visit_user(task, user);
 }
 
 /* An older node may continue the walk, and it goes by the partitions of `accounts`. Once there is
@@ -177,7 +192,7 @@ static int visit_followers(struct task *t, struct user_place *place)
 {
     struct views *views = t->node->views;
     if (place->partition != BY_NAME && !follows_are_divided(views, t->channel)) {
-        return accounts_followers_slice(views, t->channel, place, SLICE_RECORDS, visit_follower, t);
+        return accounts_followers_slice(views, t->channel, place, SLICE_RECORDS, visit_user, t);
     }
     if (place->partition != BY_NAME && views_partitions(views, VIEW_ACCOUNTS) > 1) {
         place->user[0] = '\0';
@@ -197,6 +212,10 @@ static int visit_slice(struct task *t)
     }
     if (w->pass == PASS_ALL_SETTINGS) {
         return private_slice(views, PRIVATE_BODY(NOTIFY), &w->place, SLICE_RECORDS, visit, t);
+    }
+    if (w->pass == PASS_MEMBER_PUSHES || w->pass == PASS_MEMBER_MAILS) {
+        return notify_members_slice(t->node, t->channel, w->place.name, SLICE_MEMBERS, visit_user,
+                                    t);
     }
     struct user_place place = {.partition = w->place.partition};
     memcpy(place.user, w->place.name, NAME_LEN_MAX);

@@ -1,8 +1,9 @@
 #include "nodes/api/subject.h"
 #include "nodes/api/homes.h"
 
-extern const struct endpoint api_positions[];
-extern const struct api_home_step home_positions;
+extern const struct endpoint api_news[], api_own_channels[], api_positions[], api_signal[],
+    api_upcoming[];
+extern const struct api_home_step home_judge_channels, home_positions;
 
 static void release(struct api *api)
 {
@@ -10,7 +11,7 @@ static void release(struct api *api)
 }
 
 const struct api_subject api_subject_personal = {
-    .endpoints = API_ENDPOINTS(api_positions),
-    .home_steps = API_HOME_STEPS(&home_positions),
+    .endpoints = API_ENDPOINTS(api_news, api_own_channels, api_positions, api_signal, api_upcoming),
+    .home_steps = API_HOME_STEPS(&home_judge_channels, &home_positions),
     .release = release,
 };

@@ -64,6 +64,7 @@ const VALUES = [
   [/addresses\/NAME NAME$/, the('address')],
   [/ (NAME|channel|q)$/, the('channel')],
   [/pages\/ID ID$/, the('page')],
+  [/signal key$/, () => 'expired'],
   [/positions\/ID ID$/, () => '0123456789abcdef'],
   [/positions\/ID \w+_ms$/, () => 1000],
   [/schedule.* ID$/, the('event')],

@@ -1,0 +1,278 @@
+#include "nodes/api/personal/choice.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "nodes/api/homes.h"
+#include "nodes/api/personal/signal.h"
+#include "nodes/api/slices.h"
+#include "nodes/services/viewers/viewers.h"
+#include "nodes/site/audience/related.h"
+#include "nodes/site/audience/right.h"
+#include "views/text.h"
+
+struct choosing {
+    struct choice choice;
+    struct choice_options options;
+    size_t n_sorted, n_judged;
+    json_t *related;   /* their names as keys */
+    json_t *elsewhere; /* the names of the channels that other nodes must judge */
+    json_t *verdicts;
+};
+
+static bool has_flag(const json_t *object, const char *name)
+{
+    return json_is_true(json_object_get(object, name));
+}
+
+/* --- Verdicts, at a home --- */
+
+static json_t *live_json(const struct node *node, const char *channel)
+{
+    const struct lifecycle_channel *live = signal_unlisted_live(node->views, channel);
+    if (live == NULL) {
+        return NULL;
+    }
+    uint64_t viewers = node->viewers != NULL ? viewers_count(node->viewers, channel) : 0;
+    return json_pack("{s:o, s:I, s:I, s:b}", "broadcast",
+                     json_sprintf("%016" PRIx64, live->broadcast.id), "started_ms",
+                     (json_int_t)live->since_ms, "viewers", (json_int_t)viewers, "rerun",
+                     lifecycle_is_rerun(&live->broadcast));
+}
+
+static void add_verdict(struct api_request *req, struct choosing *c, const char *channel)
+{
+    const char *user = req->user.name;
+    if (c->options.only_live && lifecycle_live(req->views, channel) == NULL) {
+        return;
+    }
+    if (accounts_channel_state_of(req->views, channel) != ACCOUNT_ACTIVE ||
+        !watch_admits(req->node, channel, user, NULL)) {
+        return;
+    }
+    bool shows_live = watch_lists_live(req->node, channel, user);
+    json_t *live = shows_live ? live_json(req->node, channel) : NULL;
+    json_t *signal = c->options.with_signals ? signal_json(req->api, channel, shows_live) : NULL;
+    json_t *verdict = json_pack("{s:s, s:b, s:b, s:b, s:o*, s:o*}", "channel", channel, "listed",
+                                watch_lists_channel(req->node, channel, user), "member",
+                                watch_is_member(req->node, channel, user), "shows_live", shows_live,
+                                "live", live, "signal", signal);
+    if (json_array_append_new(c->verdicts, verdict) != 0) {
+        (void)api_check(req, WEIR_ENOMEM, "channels");
+    }
+}
+
+static bool judge_next_for_caller(struct api_request *req)
+{
+    struct choosing *c = req->state;
+    const json_t *names = json_object_get(req->body, "channels");
+    const char *channel = json_string_value(json_array_get(names, c->n_judged++));
+    if (channel != NULL && name_valid(channel) && api_covers(req, channel)) {
+        add_verdict(req, c, channel);
+    }
+    return channel != NULL;
+}
+
+static void judge_for_caller(struct api_request *req)
+{
+    api_in_slices(req, judge_for_caller, judge_next_for_caller);
+}
+
+static void begin_at_home(struct api_request *req)
+{
+    struct choosing *c = api_state(req, sizeof(*c));
+    if (c == NULL) {
+        return;
+    }
+    c->options.with_signals = has_flag(req->body, "with_signals");
+    c->options.only_live = has_flag(req->body, "only_live");
+    api_prepare(req, 200, json_pack("{s:[]}", "verdicts"));
+    c->verdicts = json_object_get(req->prepared, "verdicts");
+    API_STEPS(req, judge_for_caller);
+}
+
+const struct api_home_step home_judge_channels = {.name = "judge_channels", .run = begin_at_home};
+
+/* --- Candidates --- */
+
+static int by_name(const void *a, const void *b)
+{
+    const struct chosen_channel *x = a;
+    const struct chosen_channel *y = b;
+    return strcmp(x->name, y->name);
+}
+
+static void sort_candidates(struct choosing *c)
+{
+    qsort(c->choice.channels, c->choice.n, sizeof(struct chosen_channel), by_name);
+    c->n_sorted = c->choice.n;
+}
+
+static struct chosen_channel *find_candidate(const struct choosing *c, const char *name)
+{
+    struct chosen_channel wanted = {0};
+    text_copy(wanted.name, sizeof(wanted.name), name);
+    return bsearch(&wanted, c->choice.channels, c->n_sorted, sizeof(wanted), by_name);
+}
+
+static void add_candidate(struct choosing *c, const char *name, bool is_followed)
+{
+    struct chosen_channel *ch = &c->choice.channels[c->choice.n++];
+    text_copy(ch->name, sizeof(ch->name), name);
+    ch->is_followed = is_followed;
+}
+
+static int gather_candidates(struct api_request *req, struct choosing *c)
+{
+    const json_t *follows = json_object_get(req->remote, "follows");
+    struct related_channels related;
+    int rc = watch_related_channels(req->views, req->user.name, &related);
+    if (rc != 0) {
+        return rc;
+    }
+    size_t n_related = c->options.with_others ? related.n : related.n_tied;
+    size_t n_follows = json_array_size(follows);
+    c->choice.channels =
+        api_alloc(req, (n_follows + n_related + 1) * sizeof(struct chosen_channel));
+    if (c->choice.channels == NULL) {
+        return WEIR_ENOMEM;
+    }
+    req->is_incomplete |= related.is_incomplete && n_related == related.n;
+    for (size_t i = 0; i < n_follows; i++) {
+        const json_t *name = json_object_get(json_array_get(follows, i), "channel");
+        if (!json_is_string(name)) {
+            return WEIR_EPROTO;
+        }
+        add_candidate(c, json_string_value(name), true);
+    }
+    sort_candidates(c);
+    for (size_t i = 0; i < n_related; i++) {
+        if (json_object_set_new(c->related, related.names[i], json_true()) != 0) {
+            return WEIR_ENOMEM;
+        }
+        if (find_candidate(c, related.names[i]) == NULL) {
+            add_candidate(c, related.names[i], false);
+        }
+    }
+    sort_candidates(c);
+    return 0;
+}
+
+/* --- The choice --- */
+
+/* One read settles this for most channels. A poll needs no more about those. */
+static bool has_no_audience(struct views *views, const char *channel)
+{
+    struct account_audience audience;
+    return accounts_audience(views, channel, &audience) == 0 && audience.level == AUDIENCE_PUBLIC &&
+           audience.live_since_ms == 0;
+}
+
+static void judge_or_put_off(struct api_request *req, struct choosing *c, struct chosen_channel *ch)
+{
+    bool is_here = node_serves_channel(req->node, ch->name);
+    bool is_offline = is_here && lifecycle_live(req->views, ch->name) == NULL;
+    if (c->options.only_live && (is_offline || has_no_audience(req->views, ch->name))) {
+        return;
+    }
+    ch->is_visible = ch->shows_live = watch_site_lists_live(req->views, ch->name);
+    if (ch->is_visible && !has_flag(c->related, ch->name)) {
+        return;
+    }
+    if (is_here) {
+        add_verdict(req, c, ch->name);
+    } else {
+        (void)api_check(req, api_add_name(c->elsewhere, ch->name), "channels");
+    }
+}
+
+static bool judge_next(struct api_request *req)
+{
+    struct choosing *c = req->state;
+    if (c->n_judged < c->choice.n) {
+        judge_or_put_off(req, c, &c->choice.channels[c->n_judged++]);
+    }
+    return c->n_judged < c->choice.n;
+}
+
+static void judge_here(struct api_request *req)
+{
+    api_in_slices(req, judge_here, judge_next);
+}
+
+static void join_verdicts(struct api_request *req)
+{
+    const struct choosing *c = req->state;
+    if (json_array_extend(c->verdicts, api_own_json(req, api_joined(req, "verdicts"))) != 0) {
+        (void)api_check(req, WEIR_ENOMEM, "channels");
+    }
+}
+
+static void ask_other_homes(struct api_request *req)
+{
+    const struct choosing *c = req->state;
+    if (json_array_size(c->elsewhere) == 0) {
+        return;
+    }
+    req->body =
+        api_own_json(req, json_pack("{s:O, s:b, s:b}", "channels", c->elsewhere, "with_signals",
+                                    c->options.with_signals, "only_live", c->options.only_live));
+    if (api_check(req, req->body != NULL ? 0 : WEIR_ENOMEM, "channels")) {
+        API_STEPS(req, join_verdicts);
+        api_try_homes_of(req, &home_judge_channels, c->elsewhere);
+    }
+}
+
+static void apply_verdict(const struct choosing *c, const json_t *verdict)
+{
+    const char *name = json_string_value(json_object_get(verdict, "channel"));
+    struct chosen_channel *ch = name != NULL ? find_candidate(c, name) : NULL;
+    /* An unlisted channel admits everybody, but only its followers and members know it. */
+    if (ch == NULL || !(ch->is_followed || has_flag(verdict, "listed"))) {
+        return;
+    }
+    ch->is_visible = true;
+    ch->is_member = has_flag(verdict, "member");
+    ch->shows_live = has_flag(verdict, "shows_live");
+    ch->live = json_object_get(verdict, "live");
+    ch->signal = json_object_get(verdict, "signal");
+}
+
+static int mark_owned(void *choosing, const char *channel)
+{
+    struct chosen_channel *ch = find_candidate(choosing, channel);
+    if (ch != NULL) {
+        ch->is_owned = true;
+    }
+    return 0;
+}
+
+static void conclude(struct api_request *req)
+{
+    struct choosing *c = req->state;
+    req->state = &c->choice;
+    if (json_array_size(c->verdicts) == 0) {
+        return;
+    }
+    for (size_t i = 0; i < json_array_size(c->verdicts); i++) {
+        apply_verdict(c, json_array_get(c->verdicts, i));
+    }
+    int rc = accounts_channels_of(req->views, req->user.name, mark_owned, c);
+    (void)api_check(req, rc, "channels");
+}
+
+void choose_channels(struct api_request *req, struct choice_options options)
+{
+    struct choosing *c = api_state(req, sizeof(*c));
+    if (c == NULL) {
+        return;
+    }
+    c->options = options;
+    c->related = api_own_json(req, json_object());
+    c->elsewhere = api_own_json(req, json_array());
+    c->verdicts = api_own_json(req, json_array());
+    if (api_check(req, gather_candidates(req, c), "channels")) {
+        API_STEPS(req, judge_here, ask_other_homes, conclude);
+    }
+}

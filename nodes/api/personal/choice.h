@@ -1,0 +1,35 @@
+/* Chooses the channels for a user's own lists: the followed ones, and those of related.h. Only a
+ * channel's homes know its subscribers, its bans, and whether it is live without being listed. So
+ * they give a verdict on each channel that is not simply public. Loop thread. */
+#ifndef NODES_API_PERSONAL_CHOICE_H
+#define NODES_API_PERSONAL_CHOICE_H
+
+#include "nodes/api/request.h"
+
+struct choice_options {
+    bool with_others;  /* also channels that admit the user without any tie */
+    bool with_signals; /* signal.h */
+    bool only_live;    /* verdicts on other channels may be missing */
+};
+
+struct chosen_channel {
+    char name[NAME_LEN_MAX + 1];
+    bool is_followed, is_owned;
+    bool is_member;  /* watch_is_member, for a channel that the user may see */
+    bool is_visible; /* false: only a follower may see even its name */
+    bool shows_live; /* the user may know the live status and the title */
+    /* Borrowed from the request; they may be NULL. `live` has the fields of a stream that the user
+     * may watch, and that the site does not list. */
+    json_t *live, *signal;
+};
+
+struct choice {
+    size_t n;
+    struct chosen_channel *channels; /* by name */
+};
+
+/* For req->user, directly after follows_fetch. The next step finds a `struct choice` in req->state.
+ * Homes that don't answer set req->is_incomplete. */
+void choose_channels(struct api_request *req, struct choice_options options);
+
+#endif

@@ -1,0 +1,177 @@
+/* What is live for the user: followed channels, and streams for an audience that has the user. */
+#include <inttypes.h>
+#include <string.h>
+
+#include "nodes/api/follows/follows.h"
+#include "nodes/api/homes.h"
+#include "nodes/api/notify/notifier.h"
+#include "nodes/api/personal/choice.h"
+#include "nodes/services/directory/directory.h"
+#include "nodes/services/directory/live_set.h"
+#include "nodes/site/audience/right.h"
+#include "nodes/site/channel_look.h"
+
+static bool is_asked_for(struct api_request *req, const char *parameter)
+{
+    const char *value = api_query(req, parameter);
+    return value != NULL && strcmp(value, "1") == 0;
+}
+
+/* Takes `fields`. */
+static json_t *news_json(struct api_request *req, const char *channel, json_t *fields)
+{
+    struct notify_channel about;
+    notifier_channel(req->api, channel, &about);
+    json_t *json = json_pack("{s:s, s:s, s:s, s:s}", "channel", channel, "display_name",
+                             about.display_name, "title", about.title, "category", about.category);
+    if (json_object_update_new(json, fields) != 0) {
+        json_decref(json);
+        return NULL;
+    }
+    channel_byline_add(req->views, channel, json);
+    return json;
+}
+
+static json_t *listed_fields(const struct live_channel *live)
+{
+    return json_pack("{s:o, s:I}", "broadcast", json_sprintf("%016" PRIx64, live->broadcast),
+                     "started_ms", (json_int_t)live->started_ms);
+}
+
+/* No public list has this stream, so it gets all that a card and the filters need. */
+static json_t *unlisted_fields(struct views *views, const struct chosen_channel *chosen)
+{
+    struct account_channel ch = {0};
+    (void)accounts_channel(views, chosen->name, &ch);
+    json_t *tags = json_array();
+    for (uint32_t i = 0; i < ch.n_tags; i++) {
+        (void)api_add_name(tags, ch.tags[i]);
+    }
+    json_t *json = json_pack("{s:b, s:s, s:s, s:o}", "unlisted", true, "owner", ch.owner,
+                             "language", ch.language, "tags", tags);
+    if (json_object_update(json, chosen->live) != 0) {
+        json_decref(json);
+        return NULL;
+    }
+    return json;
+}
+
+static json_int_t start_of(const json_t *item)
+{
+    return json_integer_value(json_object_get(item, "started_ms"));
+}
+
+/* The newest first. Takes `item`. */
+static int insert_by_start(json_t *list, json_t *item)
+{
+    size_t low = 0;
+    for (size_t high = json_array_size(list); low < high;) {
+        size_t middle = low + ((high - low) / 2);
+        if (start_of(json_array_get(list, middle)) >= start_of(item)) {
+            low = middle + 1;
+        } else {
+            high = middle;
+        }
+    }
+    return json_array_insert_new(list, low, item) == 0 ? 0 : WEIR_ENOMEM;
+}
+
+/* All but `news` may be NULL: they are not wanted. */
+struct news_lists {
+    json_t *news, *others, *follows, *signals;
+};
+
+/* Owners need no notice of their own streams. */
+static bool is_newsworthy(const struct chosen_channel *ch)
+{
+    return ch->is_followed || (ch->is_member && !ch->is_owned);
+}
+
+static int add_stream(struct api_request *req, const struct chosen_channel *ch,
+                      const struct news_lists *lists)
+{
+    if (ch->live != NULL) {
+        bool is_news = is_newsworthy(ch) && !json_is_true(json_object_get(ch->live, "rerun"));
+        json_t *list = is_news ? lists->news : lists->others;
+        if (list == NULL) {
+            return 0;
+        }
+        return insert_by_start(list, news_json(req, ch->name, unlisted_fields(req->views, ch)));
+    }
+    const struct live_channel *live =
+        live_set_find(directory_live_set(req->node->live_channels), ch->name);
+    if (live == NULL || !ch->is_followed || !watch_site_lists_live(req->views, ch->name)) {
+        return 0;
+    }
+    return insert_by_start(lists->news, news_json(req, ch->name, listed_fields(live)));
+}
+
+/* A member always gets one, because the owner may choose the audience just before the start. */
+static bool needs_signal(struct views *views, const struct chosen_channel *ch, bool with_others)
+{
+    if (ch->is_member && !ch->is_owned) {
+        return true;
+    }
+    return ch->shows_live && (ch->is_followed || with_others) &&
+           !watch_site_lists_live(views, ch->name);
+}
+
+static int add_channel(struct api_request *req, const struct chosen_channel *ch,
+                       const struct news_lists *lists)
+{
+    if (ch->signal != NULL && needs_signal(req->views, ch, lists->others != NULL) &&
+        json_array_append(lists->signals, ch->signal) != 0) {
+        return WEIR_ENOMEM;
+    }
+    if (lists->follows != NULL && ch->is_followed && api_add_name(lists->follows, ch->name) != 0) {
+        return WEIR_ENOMEM;
+    }
+    return add_stream(req, ch, lists);
+}
+
+static void reply_news(struct api_request *req)
+{
+    const struct choice *choice = req->state;
+    struct news_lists lists = {.news = json_array(), .signals = api_own_json(req, json_array())};
+    lists.others = is_asked_for(req, "others") ? json_array() : NULL;
+    lists.follows = is_asked_for(req, "follows") ? json_array() : NULL;
+    int rc = 0;
+    for (size_t i = 0; rc == 0 && i < choice->n; i++) {
+        rc = add_channel(req, &choice->channels[i], &lists);
+    }
+    json_t *signals = json_array_size(lists.signals) > 0 ? lists.signals : NULL;
+    json_t *incomplete = req->is_incomplete ? json_true() : NULL;
+    api_reply_query(req, rc, "news",
+                    json_pack("{s:o, s:o*, s:o*, s:O*, s:o*}", "news", lists.news, "others",
+                              lists.others, "follows", lists.follows, "signals", signals,
+                              "incomplete", incomplete));
+}
+
+/* A page asks for the follows when it loads, and when it then keeps the news current by itself. */
+static void choose(struct api_request *req)
+{
+    bool is_poll = !is_asked_for(req, "follows");
+    choose_channels(req, (struct choice_options){.with_others = is_asked_for(req, "others"),
+                                                 .with_signals = !is_poll,
+                                                 .only_live = is_poll});
+}
+
+static void get_news(struct api_request *req)
+{
+    if (!directory_has_live_copy(req->node->live_channels) && api_hand_to_directory(req)) {
+        return;
+    }
+    if (api_find_self(req)) {
+        api_step fetch = is_asked_for(req, "follows") ? follows_fetch : follows_fetch_recent;
+        API_STEPS(req, fetch, choose, reply_news);
+    }
+}
+
+const struct endpoint api_news[] = {
+    API_ROW("GET", "/api/me/news", API_USER, AT_CHOSEN, UNCACHED, get_news,
+            TAKES(OPTIONAL("follows", STRING), OPTIONAL("others", STRING)), "NewsList",
+            "the user's channels that are live; `follows=1` adds all follows, and `others=1` "
+            "further protected streams that the user may watch",
+            .ignores_private = true),
+    {0},
+};

@@ -1,0 +1,205 @@
+#include "nodes/api/personal/upcoming.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <sys/param.h>
+
+#include "nodes/api/schedule/schedule.h"
+#include "nodes/api/slices.h"
+#include "nodes/site/audience/right.h"
+#include "nodes/site/channel_look.h"
+
+#define OF_CHANNEL_MAX 3  /* so that one channel can't fill the list */
+#define CHANNELS_MAX   24 /* more than are shown, because their events pass while they are kept */
+#define SLICE_EVENTS   8
+/* A node keeps the result of its scan for so long per event, which bounds the share of its time. */
+#define KEPT_MS_PER_EVENT 20
+#define SCAN_MS_MAX       15000
+#define CHANNELS_KEY      "channels"
+#define FRESH_KEY         "fresh"
+
+static json_int_t start_of(const json_t *item)
+{
+    return json_integer_value(json_object_get(item, "start_ms"));
+}
+
+static bool has_room(const json_t *list, size_t max, int64_t start_ms)
+{
+    return start_ms != EVENT_NEVER &&
+           (json_array_size(list) < max || start_ms < start_of(json_array_get(list, max - 1)));
+}
+
+/* Takes `item`. */
+static int keep_soonest(json_t *list, size_t max, json_t *item)
+{
+    size_t at = json_array_size(list);
+    while (at > 0 && start_of(json_array_get(list, at - 1)) > start_of(item)) {
+        at--;
+    }
+    if (json_array_insert_new(list, at, item) != 0) {
+        return WEIR_ENOMEM;
+    }
+    (void)json_array_remove(list, max);
+    return 0;
+}
+
+/* An event that has begun stays, since its stream may be late. A rerun never is. */
+static int64_t next_start_ms(const struct api_request *req, const struct schedule_event *event)
+{
+    const struct zone *zone = zones_find(req->api->zones, event->zone);
+    if (zone == NULL) {
+        return EVENT_NEVER;
+    }
+    int64_t now_ms = api_now_ms(req);
+    int64_t start_ms = event_start_after_ms(event, zone, now_ms - event_duration_ms(event));
+    return event->n_recordings > 0 && start_ms <= now_ms ? EVENT_NEVER : start_ms;
+}
+
+/* --- The events of one channel --- */
+
+struct channel_events {
+    struct api_request *req;
+    json_t *own, *all;
+};
+
+static int add_event(void *data, const struct schedule_event *event)
+{
+    const struct channel_events *e = data;
+    int64_t start_ms = next_start_ms(e->req, event);
+    if (!has_room(e->own, OF_CHANNEL_MAX, start_ms) || !has_room(e->all, UPCOMING_MAX, start_ms)) {
+        return 0;
+    }
+    return keep_soonest(e->own, OF_CHANNEL_MAX, schedule_event_json(e->req, event, false));
+}
+
+void upcoming_add(struct api_request *req, const char *channel, json_t *events)
+{
+    struct channel_events e = {req, json_array(), events};
+    int rc = events_each(req->views, channel, add_event, &e);
+    for (size_t i = 0; rc == 0 && i < json_array_size(e.own); i++) {
+        json_t *event = json_array_get(e.own, i);
+        channel_byline_add(req->views, channel, event);
+        rc = keep_soonest(events, UPCOMING_MAX, json_incref(event));
+    }
+    json_decref(e.own);
+    (void)api_check(req, rc, "schedule");
+}
+
+/* --- The site's events ---
+ *
+ * A scan finds the channels with the soonest events. Only their names are kept, so a changed event
+ * or audience shows at once. While one request scans, the others use the former names. */
+
+struct scan {
+    struct private_place place;
+    uint64_t n_events;
+    json_t *channels; /* {channel, start_ms} */
+};
+
+static const char *channel_at(const json_t *channels, size_t i)
+{
+    return json_string_value(json_object_get(json_array_get(channels, i), "channel"));
+}
+
+static int note_channel(json_t *channels, const char *name, int64_t start_ms)
+{
+    for (size_t i = 0; i < json_array_size(channels); i++) {
+        if (strcmp(channel_at(channels, i), name) == 0) {
+            start_ms = MIN(start_ms, start_of(json_array_get(channels, i)));
+            (void)json_array_remove(channels, i);
+            break;
+        }
+    }
+    return keep_soonest(channels, CHANNELS_MAX,
+                        json_pack("{s:s, s:I}", "channel", name, "start_ms", (json_int_t)start_ms));
+}
+
+static int scan_event(void *data, const Weir__PrivateRecord *record)
+{
+    const struct api_request *req = data;
+    struct scan *scan = req->state;
+    struct schedule_event event;
+    char channel[NAME_LEN_MAX + 1];
+    uint64_t id = event_record_split(record->name, channel);
+    scan->n_events++;
+    if (event_get(req->views, channel, id, &event) != 0) {
+        return 0;
+    }
+    int64_t start_ms = next_start_ms(req, &event);
+    if (!has_room(scan->channels, CHANNELS_MAX, start_ms) ||
+        !watch_site_lists_channel(req->views, channel)) {
+        return 0;
+    }
+    return note_channel(scan->channels, channel, start_ms);
+}
+
+static uint64_t steady_ms(const struct api_request *req)
+{
+    return env_now_ns(req->node->env) / 1000000;
+}
+
+static void keep_result(struct api_request *req, const struct scan *scan)
+{
+    struct memo *memo = &req->api->upcoming;
+    char *text = json_dumps(scan->channels, JSON_COMPACT);
+    if (text != NULL) {
+        memo_put(memo, CHANNELS_KEY, text, steady_ms(req), UINT32_MAX);
+        memo_put(memo, FRESH_KEY, "", steady_ms(req), scan->n_events * KEPT_MS_PER_EVENT);
+    }
+    free(text);
+}
+
+static bool scan_slice(struct api_request *req)
+{
+    struct scan *scan = req->state;
+    int rc =
+        private_slice(req->views, PRIVATE_BODY(EVENT), &scan->place, SLICE_EVENTS, scan_event, req);
+    if (rc == 0) {
+        keep_result(req, scan);
+    }
+    return api_check(req, MIN(rc, 0), "schedule") && rc == 1;
+}
+
+static void scan_events(struct api_request *req)
+{
+    api_in_slices(req, scan_events, scan_slice);
+}
+
+static void reply_events(struct api_request *req)
+{
+    const struct scan *scan = req->state;
+    json_t *events = json_array();
+    for (size_t i = 0; i < json_array_size(scan->channels); i++) {
+        const char *channel = channel_at(scan->channels, i);
+        int64_t start_ms = start_of(json_array_get(scan->channels, i));
+        if (has_room(events, UPCOMING_MAX, start_ms) &&
+            watch_site_lists_channel(req->views, channel)) {
+            upcoming_add(req, channel, events);
+        }
+    }
+    api_reply(req, 200, json_pack("{s:o}", "events", events));
+}
+
+static void get_schedule(struct api_request *req)
+{
+    struct memo *memo = &req->api->upcoming;
+    struct scan *scan = api_state(req, sizeof(*scan));
+    if (scan == NULL) {
+        return;
+    }
+    API_STEPS(req, reply_events);
+    if (memo_get(memo, FRESH_KEY, steady_ms(req), NULL) != NULL) {
+        const char *kept = memo_get(memo, CHANNELS_KEY, steady_ms(req), NULL);
+        scan->channels = api_own_json(req, json_loads(kept != NULL ? kept : "[]", 0, NULL));
+        return;
+    }
+    memo_put(memo, FRESH_KEY, "", steady_ms(req), SCAN_MS_MAX);
+    scan->channels = api_own_json(req, json_array());
+    API_STEPS(req, scan_events);
+}
+
+const struct endpoint api_upcoming[] = {
+    API_ROW("GET", "/api/schedule", API_ANYONE, AT_ANY, UNCACHED, get_schedule, TAKES(SHARED_FIELD),
+            "UpcomingEvents", "the next six events of the public channels"),
+    {0},
+};
