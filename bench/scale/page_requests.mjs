@@ -1,6 +1,7 @@
 // What the page of a live channel repeats while it is open behind a relay, apart from its video.
 // tests/e2e/relay/audience.test.mjs compares this list with the real page.
 // `to` is the server that the page asks. `isOfUser`: only with a log-in.
+// A member of a channel also polls its signal, at the relay: tests/e2e/videos/home.test.mjs.
 export const PAGE_REQUESTS = [
   { what: 'GET /api/streams?channel=NAME&shared=1', to: 'relay', everyS: 3 },
   { what: 'GET /api/channels/NAME/broadcasts/ID/timeline?shared=1', to: 'relay', everyS: 5 },

@@ -10,6 +10,7 @@ import './style/player.css';
 import './style/chat.css';
 import './style/community.css';
 import './style/screens.css';
+import './style/home.css';
 import './style/look.css';
 import './style/schedule.css';
 import './style/studio.css';

@@ -67,3 +67,25 @@ test('without the list, or with an older node, it asks once a minute', () => {
   assert.equal(firstRequestMs(checkOf(), changes({ window_ms: 0 })), 60_000);
   assert.equal(firstRequestMs(checkOf({ news: [] }), changes()), 60_000);
 });
+
+const signalsOf = (n) => Array.from({ length: n }, (_, i) => ({ key: i, state: 'quiet' }));
+
+test('signals take turns, and only a changed one leads to a node', async () => {
+  const check = checkOf({ news: [], follows: [], signals: signalsOf(20) });
+  const stateOf = async ({ key }) => (key === 19 ? 'live' : 'quiet');
+  assert.equal(await check.isSignalled(stateOf), false);
+  assert.equal(await check.isSignalled(stateOf), true);
+});
+
+test('after a failed signal or incomplete news, a node is asked within a minute', async () => {
+  const check = checkOf({ news: [], follows: [], signals: signalsOf(1) });
+  assert.equal(await check.isSignalled(async () => undefined), false);
+  for (const each of [check, checkOf({ news: [], follows: [], incomplete: true })]) {
+    assert.equal(firstRequestMs(each, changes()), 60_000);
+  }
+});
+
+test('the public list does not end a protected stream', async () => {
+  const news = [{ ...river, unlisted: true }];
+  assert.deepEqual(await checkOf().update(news, changes({ ended: ['river'] })), news);
+});

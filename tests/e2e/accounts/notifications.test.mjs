@@ -186,6 +186,30 @@ test('push services are public https servers, or named in the configuration', as
   assert.equal(await refusal({ auth: undefined }), 'malformed');
 });
 
+test('members get one notification of a protected stream, also without following', async (t) => {
+  const school = await streamerOf('school', 'Fractions');
+  const elsewhere = await streamerOf('elsewhere', '');
+  const members = [await followerOf(school, 'keen')];
+  for (const name of ['guest', 'pupil', 'payer', 'aide']) {
+    members.push(await followerOf(elsewhere, name));
+  }
+  const outsiders = [await followerOf(school, 'curious'), await followerOf(elsewhere, 'thrifty')];
+  const { id } = await school.must('POST', '/api/me/groups', { name: '5a' });
+  await school.must('POST', `/api/me/groups/${id}/members`, { users: ['pupil', 'guest', 'keen'] });
+  await school.must('PUT', '/api/channels/school/roles/aide', { role: 'moderator' });
+  for (const [user, tier] of Object.entries({ payer: 2, thrifty: 1 })) {
+    await cluster.admin('POST', '/api/admin/subs', { user, tier, channel: 'school', key: user });
+  }
+  const audience = { audience: 'subscribers', tier: 2, guests: ['guest'], groups: [id] };
+  await school.must('PUT', '/api/channels/school/audience/live', audience);
+  const stream = publish(school.urls[0], undefined, 'testsrc2=size=160x90:rate=15');
+  t.after(() => stream.stop());
+  await until('the end of the walk', () => logged('notified', 'school').length > 0);
+  const received = (person) => [person.browsers[0].messages.length, person.mails().length];
+  for (const person of members) assert.deepEqual(received(person), [1, 1], person.name);
+  for (const person of outsiders) assert.deepEqual(received(person), [0, 0], person.name);
+});
+
 test('followers get one notification for each broadcast, on every device and by mail', async () => {
   const title = 'Grüße & <b>"quotes"</b>';
   const streamer = await streamerOf('Streamer', title);

@@ -202,8 +202,8 @@ test('a broadcast from its category to its deletion', async (t) => {
   await page.getByLabel('Start at').check();
   assert.match(await page.getByLabel('Link', { exact: true }).inputValue(), /\?t=\d+$/);
   await page.goto(node.http);
-  await page.getByRole('heading', { name: 'Channels you follow', exact: true }).waitFor();
-  await page.locator(`a[href="/mara/vod/${broadcast}"]`).waitFor();
+  await page.getByRole('heading', { name: 'Your channels', exact: true }).waitFor();
+  await page.locator(`a[href="/mara/vod/${broadcast}"]`).first().waitFor();
   await page.getByRole('link', { name: 'The rock' }).waitFor();
 
   const studio = await open(t, owner, '/-/go-live/mara/broadcasts');

@@ -235,7 +235,7 @@ test('the cards of followed channels have the owner’s display name', async (t)
   await until('the public recording', async () => (await listed()).length === 1);
   const page = await openIn(t, 'teo', '/', 'en');
   for (const part of ['.directory li', '.card']) {
-    await page.locator(part).getByText('Mara Müller-Lüdenscheidt').waitFor();
+    await page.locator(part).getByText('Mara Müller-Lüdenscheidt').first().waitFor();
   }
 });
 

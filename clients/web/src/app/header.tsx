@@ -62,7 +62,7 @@ function OwnMenu() {
   return (
     <Menu label={t.yourMenu} face={<Pebble user={user.user} text={user.display_name} size="s" />}>
       <a href="/-/account"><Icon name="user" />{t.account}</a>
-      <a href="/-/channels"><Icon name="users" />{t.followedChannels}</a>
+      <a href="/-/channels"><Icon name="users" />{t.homeChannels}</a>
       {user.channels.map((name) => <a key={name} href={`/${name}`}><Icon name="play" />{t.yourChannel(name)}</a>)}
       {mayStream() && <a href="/-/go-live"><Icon name="cam" />{t.studioName}</a>}
       {mayStream() && <a href={uploadPath()}><Icon name="upload" />{t.uploadLink}</a>}

@@ -1,9 +1,9 @@
-// Followed channels that are live. When one goes live, every open page says so once.
+// The user's channels that are live. When one goes live, every open page says so once.
 import { computed, effect, signal } from '@preact/signals';
 import { ask, type News, type NewsList, type StreamChanges } from '../net/api';
 import { siteTime } from '../net/clock';
 import { hasRelays } from '../net/nodes';
-import { isRelay, publicStream, streamChanges } from '../net/site_server';
+import { isRelay, publicStream, stateOfSignal, streamChanges } from '../net/site_server';
 import { t } from '../text';
 import { NewsCheck } from './news_check';
 import { loggedOut, me, userName } from './session';
@@ -15,6 +15,8 @@ const AT_NODE_POLL_MS = 60_000; // sites with relays have far more viewers per n
 const PATIENCE_MS = 6000;
 
 export const news = signal<News[]>([]);
+/** Further protected streams that the user may watch, while `followOthers` lasts. */
+export const otherNews = signal<News[]>([]);
 /** The first answer has arrived, or nobody is logged in. */
 export const isKnown = signal(false);
 export const seenMs = signal(Number(recall('news_seen') ?? 0));
@@ -24,9 +26,14 @@ export function seeNews(): void {
   remember('news_seen', String(seenMs.value));
 }
 
-const pollMs = () => (hasRelays.peek() && !isRelay() ? AT_NODE_POLL_MS : POLL_MS);
-
 let check = new NewsCheck();
+let openLists = 0;
+let requests = 0;
+let newestAnswer = 0;
+
+/** A screen that lists streams without a relay asks a node all the time anyway. */
+const asksNode = () => !hasRelays.peek() || (openLists > 0 && !isRelay());
+const pollMs = () => (asksNode() || isRelay() ? POLL_MS : AT_NODE_POLL_MS);
 
 /** Call it before `next` replaces the news. */
 function announce(next: News[]): void {
@@ -34,20 +41,25 @@ function announce(next: News[]): void {
   const before = new Set(news.peek().map(streamOf));
   const since = siteTime() - 4 * (hasRelays.peek() ? AT_NODE_POLL_MS : POLL_MS);
   const fresh = next.find((n) => !before.has(streamOf(n)) && n.started_ms > since);
-  if (fresh) toast(t.isLive(fresh.display_name || fresh.channel));
+  if (fresh) toast(t.isLive(fresh.channel_shown_name || fresh.display_name || fresh.channel));
 }
 
 /** Asks a node. Call it after the user's follows have changed. */
 export async function loadNews(withFollows = true): Promise<void> {
   const isFirst = !isKnown.peek();
-  const answer = await ask<NewsList>('GET', `/api/me/news${withFollows ? '?follows=1' : ''}`);
-  isKnown.value = true;
+  const [request, user] = [++requests, reader.peek()];
+  const query = [withFollows && 'follows=1', openLists > 0 && 'others=1'].filter(Boolean).join('&');
+  const answer = await ask<NewsList>('GET', `/api/me/news${query && `?${query}`}`);
+  if (request < newestAnswer || user !== reader.peek()) return;
+  newestAnswer = request;
+  if (request === requests) isKnown.value = true;
   if (!answer.ok) {
     if (answer.status === 401) loggedOut();
     return;
   }
   if (!isFirst) announce(answer.value.news);
   news.value = answer.value.news;
+  otherNews.value = answer.value.others ?? [];
   check.take(answer.value, Date.now());
 }
 
@@ -57,7 +69,9 @@ async function describe(channel: string): Promise<News | undefined> {
   if (!stream) return undefined;
   const display_name = stream.owner === channel ? stream.display_name : channel;
   const { title, category, broadcast, started_ms } = stream;
-  return { channel, display_name, title, category, broadcast, started_ms };
+  const { owner, shown_name, channel_shown_name, channel_avatar } = stream;
+  const identity = { owner, display_name, shown_name, channel_shown_name, channel_avatar };
+  return { channel, ...identity, title, category, broadcast, started_ms };
 }
 
 /** All followers of a channel do this within one poll, so it must not lead to a node. */
@@ -71,21 +85,28 @@ async function applyChanges(changes: StreamChanges): Promise<void> {
 }
 
 async function poll(): Promise<void> {
-  if (!hasRelays.peek()) return loadNews(false);
-  const changes = await streamChanges();
-  if (check.mustAsk(changes, Date.now())) await loadNews();
+  if (asksNode()) return loadNews(false);
+  const [changes, isSignalled] = await Promise.all([streamChanges(), check.isSignalled(stateOfSignal)]);
+  if (check.mustAsk(changes, Date.now()) || isSignalled) await loadNews();
   else if (changes) await applyChanges(changes);
 }
 
 /** Who is probably logged in: the cookie names them before the node has answered. */
 const reader = computed(() => (me.value === undefined ? userName() : me.value?.user));
 
+/** For a screen that lists live streams. The result ends it. */
+export function followOthers(): () => void {
+  openLists++;
+  if (reader.peek()) void loadNews();
+  return () => { openLists--; };
+}
+
 export function followNews(): void {
   setTimeout(() => { isKnown.value = true; }, PATIENCE_MS); // a node that fails: screens do not wait longer
   effect(() => {
+    news.value = otherNews.value = [];
     if (!reader.value) {
       isKnown.value = true;
-      news.value = [];
       return undefined;
     }
     check = new NewsCheck();

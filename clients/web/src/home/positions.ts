@@ -52,13 +52,13 @@ async function fetchAccount(user: string): Promise<void> {
 }
 
 /** Resolves when the account's positions are known, or after a short wait. It never fails. */
-export async function loadPositions(): Promise<void> {
+export async function loadPositions(isPatient = false): Promise<void> {
   const user = viewer.peek();
   if (user === '') return;
   if (!loading || Math.abs(Date.now() - loading.sinceMs) > FRESH_MS) {
-    loading = { sinceMs: Date.now(), done: Promise.race([fetchAccount(user), sleep(PATIENCE_MS)]) };
+    loading = { sinceMs: Date.now(), done: fetchAccount(user) };
   }
-  await loading.done;
+  await Promise.race([loading.done, sleep(isPatient ? ANSWER_MS : PATIENCE_MS)]);
 }
 
 /** Unlike `ask`, it outlasts the page. */

@@ -1,6 +1,6 @@
 // Where the page asks for the site's public data: at the server of the channel that it shows. On a
 // site with relays, that is a relay. A screen without a channel follows the channel ''.
-import type { Clock, Stream, StreamChanges, StreamPage } from './generated';
+import type { Clock, NewsSignal, Stream, StreamChanges, StreamPage } from './generated';
 import * as delivery from './delivery';
 import * as nodes from './nodes';
 import { isSitePrivate, ticketOf } from './tickets';
@@ -58,6 +58,12 @@ export async function publicStream(channel: string): Promise<Stream | undefined>
   const path = `/api/streams?${new URLSearchParams({ channel, shared: '1' })}`;
   const page = await get<StreamPage>(path).catch(() => undefined);
   return page?.streams[0];
+}
+
+/** undefined: it is not known. */
+export async function stateOfSignal({ channel, key }: NewsSignal): Promise<string | undefined> {
+  const path = `/api/channels/${channel}/signal?key=${key}`;
+  return (await get<{ state: string }>(path).catch(() => undefined))?.state;
 }
 
 /** undefined: they are not known. */

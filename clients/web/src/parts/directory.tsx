@@ -1,34 +1,37 @@
 // Channels as small links, whether they are live or not.
-import { news } from '../app/news';
-import type { ListedChannel } from '../net/api';
+import type { News, PersonalChannel } from '../net/api';
 import { t } from '../text';
-import { Name } from './name';
-import { Pebble } from './pebble';
+import { ChannelAvatar, ChannelName } from './channel_identity';
 
-export type Entry = Partial<ListedChannel> & { name: string };
+function Entry({ channel, stream }: { channel: PersonalChannel; stream: News | undefined }) {
+  const title = stream?.title ?? channel.title;
+  return (
+    <li class="box row">
+      <ChannelAvatar name={channel.name} of={channel} />
+      <div class="grow">
+        <p class="one">
+          <a class="plain" href={`/${channel.name}`}>
+            <strong>
+              <ChannelName name={channel.name} of={channel} />
+            </strong>
+          </a>
+        </p>
+        {title && (
+          <p class="muted small one" dir="auto">
+            {title}
+          </p>
+        )}
+      </div>
+      {stream && <span class="live">{stream.rerun ? t.rerun : t.live}</span>}
+    </li>
+  );
+}
 
-export function Directory({ channels }: { channels: Entry[] }) {
+export function Directory({ channels, live }: { channels: PersonalChannel[]; live: News[] }) {
   return (
     <ul class="directory">
-      {channels.map(({ name, owner = name, owner_shown_name: shown, title }) => (
-        <li key={name} class="box row">
-          <Pebble user={owner} text={name} />
-          <div class="grow">
-            <p class="one">
-              <a class="plain" href={`/${name}`}>
-                <strong>
-                  <Name account={name} shown={shown} />
-                </strong>
-              </a>
-            </p>
-            {title && (
-              <p class="muted small one" dir="auto">
-                {title}
-              </p>
-            )}
-          </div>
-          {news.value.some((n) => n.channel === name) && <span class="live">{t.live}</span>}
-        </li>
+      {channels.map((c) => (
+        <Entry key={c.name} channel={c} stream={live.find((s) => s.channel === c.name)} />
       ))}
     </ul>
   );

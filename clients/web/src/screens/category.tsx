@@ -1,58 +1,74 @@
-// Live channels of a category.
-import { useState } from 'preact/hooks';
-import { useLoaded, useSteady, useTitle } from '../app/hooks';
+// The live streams and the videos of a category.
 import { hue } from '../app/format';
-import { Name } from '../parts/name';
-import { comparable } from '../text/forms';
+import { useTitle } from '../app/hooks';
 import type { Place } from '../app/router';
-import { search, streams, type StreamQuery } from '../net/api';
-import { BroadcastCard, CardsLoading, StreamCard } from '../parts/cards';
-import { Empty, NoAnswer } from '../parts/empty';
+import { useKept } from '../app/visit';
+import { NobodyLive, OrderChips, StreamList } from '../home/live';
+import { Shelf } from '../home/shelves';
+import { unlistedStreams, useStreams, type Order } from '../home/use_streams';
+import { search } from '../net/api';
+import { BroadcastCard } from '../parts/cards';
+import { ChannelName } from '../parts/channel_identity';
+import { List } from '../parts/list';
 import { SiteImage } from '../parts/site_image';
+import { usePages } from '../parts/use_list';
 import { t } from '../text';
-import { OrderChips } from './home';
+import { comparable } from '../text/forms';
 
-const REFRESH_MS = 5000;
-const MOST = 200;
+const STREAMS = 200;
+const VIDEOS = 24;
 const TAGS = 12;
+
+function Videos({ category }: { category: string }) {
+  const list = usePages('videos', async (after) => {
+    const found = await search(category, VIDEOS, after);
+    const items = found.broadcasts.filter((b) => comparable(b.category) === comparable(category));
+    return { ok: true, value: { items, next: found.next?.broadcasts } };
+  });
+  if (!list.items?.length) return null;
+  return (
+    <Shelf title={t.pastBroadcasts}>
+      <List list={list} empty={null}>
+        {(videos) => (
+          <div class="cards">
+            {videos.map((b) => <BroadcastCard key={b.broadcast} channel={b.channel} broadcast={b} by={<ChannelName name={b.channel} of={b} />} />)}
+          </div>
+        )}
+      </List>
+    </Shelf>
+  );
+}
 
 export default function Category({ name }: Place) {
   useTitle(name);
-  const [order, choose] = useState<NonNullable<StreamQuery['order']>>('viewers');
-  const [tag, want] = useState('');
-  const { value, failed, again } = useLoaded(async (isRefresh) => ({ ...(await streams({ order, category: name, limit: MOST }, isRefresh)), of: `${name} ${order}` }), `${name} ${order}`, REFRESH_MS, undefined, true);
-  const past = useLoaded(() => search(name, 12), name).value?.broadcasts.filter((b) => comparable(b.category) === comparable(name)) ?? [];
-  const all = useSteady(value?.streams, (s) => s.channel, value?.of ?? '') ?? [];
+  const [order, choose] = useKept<Order>('order', 'viewers');
+  const [tag, want] = useKept('tag', '');
+  const list = useStreams({ order, category: name, limit: STREAMS });
+  const all = list.items ?? [];
+  const total = (list.first?.total ?? 0) + unlistedStreams({ category: name }).length;
+  const viewers = all.reduce((n, s) => n + (s.viewers ?? 0), 0);
   const found = [...new Set(all.flatMap((s) => s.tags ?? []))];
   const tags = found.filter((x, i) => i < TAGS || x === tag);
-  const list = found.includes(tag) ? all.filter((s) => s.tags?.includes(tag)) : all;
+  const items = found.includes(tag) ? all.filter((s) => s.tags?.includes(tag)) : list.items;
   const top = all.find((s) => s.thumbnail)?.thumbnail;
+  const tools = all.length > 1 ? <OrderChips order={order} choose={choose} /> : <a href="/">{t.allLive}</a>;
   return (
     <main id="main" tabIndex={-1}>
       <div class="pool wide-pool" style={{ '--hue': hue(name) }}>
         {top && <SiteImage path={top} width="640" height="360" />}
         <h1 class="big"><bdi>{name}</bdi></h1>
-        {value && <p>{t.watching(all.reduce((n, s) => n + (s.viewers ?? 0), 0))} · {t.channelsLive(all.length)}</p>}
+        {list.items && <p>{t.watching(viewers)} · {t.channelsLive(Math.max(total, all.length))}</p>}
       </div>
       <div class="page">
-        <section>
-          <div class="head"><h2>{t.liveNow}</h2>{all.length > 1 && <OrderChips order={order} choose={choose} />}</div>
+        <Shelf title={t.liveNow} tools={tools}>
           {tags.length > 0 && (
             <div class="scroll tags" role="group" aria-label={t.tags}>
               {tags.map((x) => <button key={x} type="button" class="chip" aria-pressed={x === tag} onClick={() => want(x === tag ? '' : x)}><bdi>{x}</bdi></button>)}
             </div>
           )}
-          {failed && !value && <NoAnswer again={again} />}
-          {!value && !failed && <CardsLoading n={4} />}
-          {value && all.length === 0 && <Empty title={t.nobodyLive}><p>{t.nobodyHereText}</p><a class="btn main" href="/">{t.allLive}</a></Empty>}
-          <div class="cards">{list.map((s) => <StreamCard key={s.channel} stream={s} />)}</div>
-        </section>
-        {past.length > 0 && (
-          <section>
-            <div class="head"><h2>{t.pastBroadcasts}</h2></div>
-            <div class="cards">{past.map((b) => <BroadcastCard key={b.broadcast} channel={b.channel} broadcast={b} by={<Name account={b.display_name} shown={b.shown_name} />} />)}</div>
-          </section>
-        )}
+          <StreamList list={{ ...list, items }} empty={<NobodyLive hint={t.nobodyHereText} />} />
+        </Shelf>
+        <Videos category={name} />
       </div>
     </main>
   );

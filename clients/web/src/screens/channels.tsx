@@ -1,84 +1,77 @@
-// The channels that the user follows, and all channels. With ?language=de, those of a language.
-import { useState } from 'preact/hooks';
+// The user's channels, and all that the viewer may watch. With ?language=de, those of a language.
 import { languageName } from '../app/format';
-import { useLoaded, useTitle } from '../app/hooks';
+import { useTitle } from '../app/hooks';
 import { Moderated } from '../app/moderated';
+import { news } from '../app/news';
 import type { Place } from '../app/router';
-import { me } from '../app/session';
-import { channels, follows, streams } from '../net/api';
-import { CardsLoading, StreamCard } from '../parts/cards';
+import { expectedUser } from '../app/session';
+import { followedChannels } from '../home/content';
+import { StreamList } from '../home/live';
+import { Shelf } from '../home/shelves';
+import { hasLanguage, useStreams } from '../home/use_streams';
+import { channels, type News, type PersonalChannel } from '../net/api';
 import { Directory } from '../parts/directory';
-import { NoAnswer } from '../parts/empty';
+import { List } from '../parts/list';
+import { Pager, pagesAt, usePages } from '../parts/use_list';
 import { t } from '../text';
 
 const PAGE = 60;
+const ownPages = (query: string) =>
+  pagesAt<PersonalChannel>(`/api/me/channels${query}`, 'channels', { size: PAGE });
 
-function Followed({ user }: { user: string }) {
-  const names = useLoaded(follows, user).value;
-  if (!names) return null;
+async function yourPage(after: string) {
+  const page = await ownPages('')(after, false);
+  if (page.ok || page.status !== 404) return page;
+  return { ok: true, value: { items: await followedChannels() } } as const;
+}
+
+function Yours({ live }: { live: News[] }) {
+  const list = usePages('yours', yourPage);
   return (
-    <section>
-      <div class="head">
-        <h2>{t.followedChannels}</h2>
-      </div>
-      {names.length === 0 && <p class="muted">{t.followNobody}</p>}
-      <Directory channels={[...names].sort().map((name) => ({ name }))} />
-    </section>
+    <Shelf title={t.homeChannels}>
+      <List list={list} empty={t.followNobody}>
+        {(items) => <Directory channels={items} live={live} />}
+      </List>
+    </Shelf>
   );
 }
 
-function Live({ language }: { language: string }) {
-  const load = () => streams({ language, order: 'viewers', limit: PAGE });
-  const list = useLoaded(load, language).value?.streams ?? [];
-  if (list.length === 0) return null;
-  return (
-    <section>
-      <div class="head">
-        <h2>{t.liveNow}</h2>
-      </div>
-      <div class="cards">
-        {list.map((s) => (
-          <StreamCard key={s.channel} stream={s} />
-        ))}
-      </div>
-    </section>
-  );
-}
-
-function Pages({ language, after = '' }: { language: string; after?: string }) {
-  const { value, failed, again } = useLoaded(() => channels(language, PAGE, after), after);
-  const [hasMore, setHasMore] = useState(false);
-  if (!value) return failed ? <NoAnswer again={again} /> : <CardsLoading n={2} />;
-  return (
-    <div class="stack">
-      {value.channels.length === 0 && <p class="muted">{t.nothingFound}</p>}
-      <Directory channels={value.channels} />
-      {value.next && hasMore && <Pages language={language} after={value.next} />}
-      {value.next && !hasMore && (
-        <button type="button" class="btn" onClick={() => setHasMore(true)}>
-          {t.more}
-        </button>
-      )}
-    </div>
-  );
+/** The first page begins with the protected channels that admit the user. */
+async function sitePage(language: string, after: string) {
+  const unlisted = new Pager(ownPages('?unlisted=1'));
+  const [page, own = []] = await Promise.all([
+    channels(language, PAGE, after),
+    after === '' && expectedUser() ? unlisted.extend(Infinity) : [],
+  ]);
+  const items = [...own.filter((channel) => hasLanguage(channel, language)), ...page.channels];
+  const hasFailed = (unlisted.problem.peek()?.status ?? 404) !== 404; // release 0.4 lacks that list
+  const incomplete = hasFailed || unlisted.shown.peek()?.incomplete;
+  return { ok: true, value: { items, next: page.next, incomplete } } as const;
 }
 
 export default function Channels({ query }: Place) {
   const [language = ''] = (query.get('language') ?? '').split('-');
   const title = language === '' ? t.channels : `${t.channels}: ${languageName(language)}`;
   useTitle(title);
+  const user = expectedUser();
+  const streams = useStreams({ order: 'viewers', language, limit: PAGE });
+  const live = [...news.value, ...(streams.items ?? [])];
+  const all = usePages<PersonalChannel>(`all ${language}`, (after) => sitePage(language, after));
   return (
     <main class="page" id="main" tabIndex={-1}>
       <h1>{title}</h1>
-      {language === '' && me.value && <Followed user={me.value.user} />}
-      {language === '' && me.value && <Moderated user={me.value.user} />}
-      {language !== '' && <Live language={language} />}
-      <section>
-        <div class="head">
-          <h2>{t.everyChannel}</h2>
-        </div>
-        <Pages key={language} language={language} />
-      </section>
+      {language === '' && user && <Yours live={live} />}
+      {language === '' && user && <Moderated user={user} />}
+      {language !== '' && Boolean(streams.items?.length) && (
+        <Shelf title={t.liveNow}>
+          <StreamList list={streams} empty={null} />
+        </Shelf>
+      )}
+      <Shelf title={t.everyChannel}>
+        <List list={all} empty={t.nothingFound}>
+          {(items) => <Directory channels={items} live={live} />}
+        </List>
+      </Shelf>
     </main>
   );
 }

@@ -1,124 +1,128 @@
-// Who is live: followed channels first, then categories, then everybody.
+// The home screen: what is live for the viewer, coming up, unfinished videos, channels and new
+// videos. A viewer without channels gets the site's live streams first, and others get them last.
+import { Fragment } from 'preact';
 import { useState } from 'preact/hooks';
-import { useLoaded, useSteady, useTitle } from '../app/hooks';
-import { languageName, number } from '../app/format';
+import { languageName } from '../app/format';
+import { useTitle } from '../app/hooks';
 import { isKnown, news } from '../app/news';
-import { categoryPath } from '../app/router';
-import { me } from '../app/session';
 import { takeFirst } from '../app/state';
+import { useKept } from '../app/visit';
 import { Welcome } from '../brand/parts';
-import { categories, streams, type Category, type Stream, type StreamQuery } from '../net/api';
+import type { Content } from '../home/content';
+import { Categories, NobodyLive, OrderChips, StreamCards, StreamList } from '../home/live';
+import { viewer } from '../home/positions';
+import { RecentClips, Shelf, Shelves } from '../home/shelves';
+import { useContent } from '../home/use_content';
+import { asLive, useStreams, type Live, type Order } from '../home/use_streams';
 import { CardsLoading, StreamCard } from '../parts/cards';
-import { Empty, NoAnswer } from '../parts/empty';
 import { Icon } from '../parts/icon';
-import { Offline } from '../parts/offline';
-import { SiteImage } from '../parts/site_image';
+import { NoOperator } from '../parts/no_operator';
 import { t } from '../text';
-import { comparable } from '../text/forms';
 
-const REFRESH_MS = 5000;
 const PAGE = 24;
-const MOST = 480;
-const POOLS = 8;
+const FEATURED = 4;
 
-type Order = NonNullable<StreamQuery['order']>;
+/** All streams of the user's channels. Others fill the first row. */
+function streamsForUser(live: Live[], content: Content | undefined): Live[] {
+  const inNews = news.value.map((n) => live.find((s) => s.channel === n.channel) ?? asLive(n));
+  const others = live.filter((s) => !inNews.includes(s));
+  const isOwn = (s: Live) => content?.channels.some(({ name }) => name === s.channel);
+  const own = [...inNews, ...others.filter(isOwn)];
+  return [...own, ...others.filter((s) => !isOwn(s))].slice(0, Math.max(own.length, FEATURED));
+}
 
-function Followed({ all }: { all: Stream[] }) {
-  const live = news.value.map((n) => all.find((s) => s.channel === n.channel) ?? { ...n, thumbnail: `/hls/${n.channel}/thumb.jpg` });
-  const [first, ...others] = live;
-  if (!first) return null;
+function LiveForYou({ streams }: { streams: Live[] }) {
+  const featured = streams.length >= FEATURED ? streams.slice(0, FEATURED) : [];
+  const [first, ...next] = featured.map((s) => <StreamCard key={s.channel} stream={s} />);
+  const rest = streams.slice(featured.length);
   return (
-    <section>
-      <div class="head"><h2 class="title">{t.liveFollowed}</h2><a href="/-/account/notifications">{t.tellMe}</a></div>
-      <div class={others.length > 0 ? 'hero' : 'cards'}>
-        <StreamCard key={first.channel} stream={first} />
-        {others.length > 0 && <div class="up-next">{others.slice(0, 3).map((s) => <StreamCard key={s.channel} stream={s} />)}</div>}
+    <Shelf title={t.homeLive} tools={<a href="/-/account/notifications">{t.tellMe}</a>}>
+      <div class="stack">
+        {first && (
+          <div class="hero">
+            {first}
+            <div class="up-next">{next}</div>
+          </div>
+        )}
+        {rest.length > 0 && <StreamCards streams={rest} />}
       </div>
-    </section>
+    </Shelf>
   );
 }
 
-/** The categories of some streams, until the node has answered. */
-function categoriesOf(list: Stream[]): Category[] {
-  const all = new Map<string, Category>();
-  for (const s of list.filter((x) => x.category !== '')) {
-    const c = all.get(comparable(s.category)) ?? { name: s.category, channels: 0, viewers: 0, thumbnail: s.thumbnail };
-    all.set(comparable(s.category), { ...c, channels: c.channels + 1, viewers: c.viewers + (s.viewers ?? 0) });
-  }
-  return [...all.values()];
+function useSiteStreams() {
+  const [first] = useState(takeFirst);
+  const [order, chooseOrder] = useKept<Order>('order', 'viewers');
+  const [language, chooseLanguage] = useKept('language', '');
+  const list = useStreams({ order, language, limit: PAGE }, first.streams?.slice(0, PAGE));
+  return { list, order, chooseOrder, language, chooseLanguage };
 }
 
-function Pools({ streams: list }: { streams: Stream[] }) {
-  const [isAll, all] = useState(false);
-  const loaded = useLoaded(categories, 'categories', REFRESH_MS * 4, categoriesOf(list));
-  const value = useSteady(loaded.value, (c) => c.name, '');
-  if (!value || value.length === 0) return null;
+function AllLive(props: ReturnType<typeof useSiteStreams>) {
+  const { list, order, chooseOrder, language, chooseLanguage } = props;
+  const [languages] = useState(new Set([language])); // a filter must not remove its alternatives
+  const live = list.items ?? [];
+  for (const stream of live) languages.add(stream.language ?? '');
+  languages.delete('');
+  const streams = <StreamList list={list} empty={<NobodyLive hint={t.nobodyLiveText} />} />;
+  if (live.length === 0 && language === '') return streams;
+  const tools = (
+    <>
+      {live.length > 1 && <OrderChips order={order} choose={chooseOrder} />}
+      {(languages.size > 1 || language !== '') && (
+        <select class="round" aria-label={t.language} value={language} onChange={(e) => chooseLanguage(e.currentTarget.value)}>
+          <option value="">{t.anyLanguage}</option>
+          {[...languages].sort().map((code) => <option key={code} value={code}>{languageName(code)}</option>)}
+        </select>
+      )}
+    </>
+  );
   return (
-    <section>
-      <div class="head"><h2>{t.categories}</h2>{value.length > POOLS && !isAll && <button type="button" class="btn" onClick={() => all(true)}>{t.more}</button>}</div>
-      <div class="pools">
-        {value.slice(0, isAll ? undefined : POOLS).map((c) => (
-          <a key={c.name} class="pool" href={categoryPath(c.name)}>
-            {c.thumbnail && <SiteImage path={c.thumbnail} width="640" height="360" loading="lazy" />}
-            <strong><bdi>{c.name}</bdi></strong><span class="small num">{t.watching(c.viewers)}</span>
-          </a>
-        ))}
-      </div>
-    </section>
+    <>
+      <Shelf title={t.everyoneLive} tools={tools}>{streams}</Shelf>
+      <Categories streams={live} />
+    </>
   );
 }
 
-export function OrderChips({ order, choose }: { order: Order; choose(order: Order): void }) {
-  const orders: [Order, string, string?][] = [['viewers', t.mostWatched], ['newest', t.justStarted], ['small', t.smallRooms, t.smallRoomsText]];
+function Sections({ user }: { user: string }) {
+  const site = useSiteStreams();
+  const { content, isLate, again } = useContent(user);
+  // A user's sections appear all at once, so that nothing moves.
+  const awaitsOwn = user !== '' && !(isKnown.value && content);
+  const awaitsLive = !site.list.items && !site.list.problem;
+  if ((awaitsOwn || awaitsLive) && !isLate) return <CardsLoading />;
+
+  const live = site.list.items ?? [];
+  const isPersonal = content?.hasOwnChannels || news.value.length > 0;
+  const forUser = isPersonal ? streamsForUser(live, content) : [];
+  const hasMoreLive = live.some((s) => !forUser.includes(s)) || site.list.hasMore;
+  const endsWithLive = forUser.length > 0 && (hasMoreLive || site.language !== '');
   return (
-    <div class="scroll" role="group" aria-label={t.order}>
-      {orders.map(([id, text, title]) => (
-        <button key={id} type="button" class="chip" aria-pressed={id === order} title={title} onClick={() => choose(id)}>{text}</button>
-      ))}
-    </div>
+    <Fragment key="loaded">
+      {forUser.length > 0 ? <LiveForYou streams={forUser} /> : <AllLive {...site} />}
+      {content?.isIncomplete && !site.list.problem && (
+        <p class="note warn wrap">
+          <Icon name="warn" />
+          <span class="grow">{t.homeIncomplete}</span>
+          <button type="button" class="btn" onClick={again}>{t.tryNow}</button>
+        </p>
+      )}
+      {content && <Shelves content={content} live={[...forUser, ...live]} />}
+      {endsWithLive && <AllLive {...site} />}
+      {content?.hasOwnChannels && <RecentClips content={content} />}
+      {content?.channels.length === 0 && user === '' && <NoOperator />}
+    </Fragment>
   );
 }
 
 export default function Home() {
   useTitle(undefined);
-  const [first] = useState(takeFirst);
-  const [order, choose] = useState<Order>('viewers');
-  const [language, speak] = useState('');
-  const [limit, show] = useState(PAGE);
-  const { value, failed, again } = useLoaded(async (isRefresh) => ({ ...(await streams({ order, language, limit }, isRefresh)), of: `${order} ${language}` }), `${order} ${language} ${limit}`,
-    REFRESH_MS, first.streams && { streams: first.streams.slice(0, PAGE), total: first.total, of: 'viewers ' }, true);
-  const [known, know] = useState<string[]>([]);
-  const list = useSteady(isKnown.value ? value?.streams : undefined, (s) => s.channel, value?.of ?? ''); // all at once, so that nothing moves
-  const languages = [...new Set([...known, ...(list ?? []).map((s) => s.language ?? '')])].filter((l) => l !== '').sort();
-  if (languages.length > known.length) know(languages);
-  const total = value?.total ?? list?.length ?? 0;
   return (
     <main class="page" id="main" tabIndex={-1}>
       <h1 class="sr">{t.home}</h1>
       <Welcome />
-      {me.value && <Followed all={list ?? []} />}
-      {list && list.length > 0 && <Pools streams={list} />}
-      <section key={list ? 'list' : 'loading'}>
-        <div class="head">
-          <h2>{t.everyoneLive}</h2>
-          {(total > 1 || language !== '') && <OrderChips order={order} choose={choose} />}
-          {languages.length > 1 && (
-            <select class="round" aria-label={t.language} value={language} onChange={(e) => speak(e.currentTarget.value)}>
-              <option value="">{t.anyLanguage}</option>
-              {languages.map((l) => <option key={l} value={l}>{languageName(l)}</option>)}
-            </select>
-          )}
-        </div>
-        {failed && !list && <NoAnswer again={again} />}
-        {failed && list && <p class="note warn" role="status"><Icon name="warn" /><span>{t.noAnswerTrying}</span></p>}
-        {!list && !failed && <CardsLoading />}
-        {list?.length === 0 && <Empty title={t.nobodyLive}><p>{t.nobodyLiveText}</p></Empty>}
-        {list && list.length > 0 && <div class="cards">{list.slice(0, limit).map((s) => <StreamCard key={s.channel} stream={s} />)}</div>}
-        {total > limit && limit < MOST && (
-          <p class="more"><button type="button" class="btn" onClick={() => show(limit * 2)}>{t.showMore(number(total - limit))}</button></p>
-        )}
-      </section>
-      {list && me.value !== undefined && <Offline isQuiet={total === 0} />}
+      <Sections key={viewer.value} user={viewer.value} />
     </main>
   );
 }

@@ -1,0 +1,130 @@
+// Loads what the home screen shows besides live streams. It asks as the user, because a refusal in
+// one channel must not become the screen's refusal.
+import { ticketAtHand } from '../net/access';
+import * as api from '../net/api';
+import type { ChannelFacts } from '../parts/channel_identity';
+import { isFinished, isOfRecording } from './position_list';
+import { loadPositions, positions } from './positions';
+
+const CHANNELS = 12;
+const EVENTS = 6;
+const VIDEOS = 12;
+const PER_CHANNEL = 2;
+const CLIPS = 8;
+const UNFINISHED = 8;
+const UNFINISHED_TRIED = 24; // some may be deleted
+
+export type Video = (api.FoundVideo | api.Broadcast) & ChannelFacts & { channel: string };
+
+export interface Content {
+  events: api.UpcomingEvent[];
+  unfinished: Video[];
+  /** The user's own, or else some of the site. */
+  channels: api.PersonalChannel[];
+  hasOwnChannels: boolean;
+  videos: Video[];
+  /** A node has failed to answer a part. */
+  isIncomplete: boolean;
+}
+
+/** undefined: it is gone or refused, or the node is of release 0.4. Other failures throw. */
+async function get<T>(path: string): Promise<T | undefined> {
+  const answer = await api.ask<T>('GET', path);
+  if (answer.ok) return answer.value;
+  if (answer.status === 0 || answer.status >= 429) throw new Error(answer.message);
+  return undefined;
+}
+
+function firstOfEach<T>(items: T[], keyOf: (item: T) => string): T[] {
+  const keys = items.map(keyOf);
+  return items.filter((item, i) => keys.indexOf(keyOf(item)) === i);
+}
+
+/** All that a node of release 0.4 knows of the user's channels. */
+export async function followedChannels(): Promise<api.PersonalChannel[]> {
+  return (await api.follows()).map((name) => ({ name }));
+}
+
+async function ownPart(): Promise<Partial<api.PersonalHome>> {
+  const home = await get<api.PersonalHome>('/api/me/home');
+  return home ?? { channels: (await followedChannels()).slice(0, CHANNELS) };
+}
+
+async function videoAt({ channel, broadcast }: api.Position): Promise<Video[]> {
+  const ticket = ticketAtHand(channel, broadcast); // of a password
+  const path = `/api/channels/${channel}/broadcasts/${broadcast}`;
+  const video = await get<api.Broadcast>(ticket ? `${path}?ticket=${ticket}` : path);
+  return video ? [{ ...video, channel }] : [];
+}
+
+async function unfinishedVideos(): Promise<Video[]> {
+  await loadPositions(true);
+  const isUnfinished = (p: api.Position) => isOfRecording(p) && !isFinished(p);
+  const untried = positions.peek().filter(isUnfinished).slice(0, UNFINISHED_TRIED);
+  const videos: Video[] = [];
+  while (untried.length > 0 && videos.length < UNFINISHED) {
+    const next = untried.splice(0, UNFINISHED - videos.length);
+    videos.push(...(await Promise.all(next.map(videoAt))).flat());
+  }
+  return videos;
+}
+
+async function newestOf<T>(channels: api.PersonalChannel[], kind: 'broadcasts' | 'clips') {
+  const of = async ({ name }: api.PersonalChannel) => {
+    const path = `/api/channels/${name}/${kind}?limit=${PER_CHANNEL}&personal=1`;
+    const page = await get<Record<string, T[]>>(path).catch(() => undefined);
+    return (page?.[kind] ?? []).map((item) => ({ ...item, channel: name }));
+  };
+  return (await Promise.all(channels.map(of))).flat();
+}
+
+/** On a large site, the newest videos would never include those of the user's channels. */
+async function withVideosOf(channels: api.PersonalChannel[], ofSite: Video[]): Promise<Video[]> {
+  const lacking = channels.filter(({ name }) => ofSite.every((v) => v.channel !== name));
+  const own = (await newestOf<api.Broadcast>(lacking, 'broadcasts'))
+    .filter((video) => !video.live && !video.draft)
+    .sort((a, b) => b.started_ms - a.started_ms)
+    .slice(0, VIDEOS / 3);
+  return [...ofSite.slice(0, VIDEOS - own.length), ...own];
+}
+
+export async function loadClips(channels: api.PersonalChannel[]) {
+  const clips = await newestOf<api.Clip>(channels, 'clips');
+  return clips.sort((a, b) => b.created_ms - a.created_ms).slice(0, CLIPS);
+}
+
+/** The site's events only fill the places that the user's own leave free. */
+function chooseEvents(own: api.UpcomingEvent[], others: api.UpcomingEvent[]) {
+  const byStart = (a: api.UpcomingEvent, b: api.UpcomingEvent) => a.start_ms - b.start_ms;
+  const all = firstOfEach([...own, ...others.sort(byStart)], (event) => event.id);
+  return all.slice(0, EVENTS).sort(byStart);
+}
+
+export async function loadContent(isUser: boolean): Promise<Content> {
+  let hasFailed = false;
+  const fail = () => {
+    hasFailed = true;
+    return undefined;
+  };
+  const newest = isUser
+    ? get<api.NewVideos>(`/api/me/videos?limit=${VIDEOS}`)
+    : api.json<api.NewVideos>(`/api/videos?limit=${VIDEOS}`, true);
+  const [own, schedule, ofSite, unfinished = []] = await Promise.all([
+    isUser ? ownPart().catch(fail) : undefined,
+    api.json<api.UpcomingEvents>('/api/schedule', true).catch(fail),
+    newest.catch(fail),
+    unfinishedVideos().catch(fail),
+  ]);
+  let channels = own?.channels ?? [];
+  const hasOwnChannels = channels.length > 0;
+  if (!hasOwnChannels) {
+    const listed = await api.channels('', CHANNELS).catch(fail);
+    channels = [...(own?.other_channels ?? []), ...(listed?.channels ?? [])].slice(0, CHANNELS);
+  }
+  let videos: Video[] = ofSite?.broadcasts ?? [];
+  if (!ofSite || (hasOwnChannels && ofSite.next)) videos = await withVideosOf(channels, videos);
+  const otherEvents = [...(own?.other_events ?? []), ...(schedule?.events ?? [])];
+  const events = chooseEvents(own?.events ?? [], otherEvents);
+  const isIncomplete = hasFailed || Boolean(own?.incomplete || ofSite?.incomplete);
+  return { events, unfinished, channels, hasOwnChannels, videos, isIncomplete };
+}

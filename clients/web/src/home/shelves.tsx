@@ -1,0 +1,136 @@
+// The sections of the home screen below the live streams. An empty one is left out.
+import type { ComponentChildren } from 'preact';
+import { useLoaded } from '../app/hooks';
+import { toast } from '../app/toast';
+import type { UpcomingEvent } from '../net/api';
+import { siteTime } from '../net/clock';
+import { BroadcastCard, ClipCard } from '../parts/cards';
+import { ChannelName } from '../parts/channel_identity';
+import { Directory } from '../parts/directory';
+import { Icon } from '../parts/icon';
+import { RemindButton, UnreachableNote, useReminders } from '../schedule/remind';
+import { EventRow } from '../schedule/row';
+import { t } from '../text';
+import { loadClips, type Content, type Video } from './content';
+import { forgetPosition, progressOf } from './positions';
+import type { Live } from './use_streams';
+
+interface ShelfProps {
+  title: string;
+  /** Beside the title. */
+  tools?: ComponentChildren;
+  children: ComponentChildren;
+}
+
+export function Shelf({ title, tools, children }: ShelfProps) {
+  return (
+    <section aria-label={title}>
+      <div class="head">
+        <h2>{title}</h2>
+        {tools}
+      </div>
+      {children}
+    </section>
+  );
+}
+
+function ComingUp({ events }: { events: UpcomingEvent[] }) {
+  const reminders = useReminders(events);
+  return (
+    <Shelf title={t.homeComingUp}>
+      <div class="stack">
+        <ul class="coming-up">
+          {events.map((event) => (
+            <EventRow key={event.id} event={event} by={<ChannelName name={event.channel} of={event} />}>
+              <RemindButton event={event} reminders={reminders} now={siteTime()} />
+            </EventRow>
+          ))}
+        </ul>
+        <UnreachableNote events={events} reminders={reminders} />
+      </div>
+    </Shelf>
+  );
+}
+
+function byline({ channels, videos }: Content, name: string) {
+  const facts = channels.find((c) => c.name === name) ?? videos.find((v) => v.channel === name);
+  return <ChannelName name={name} of={facts} />;
+}
+
+function VideoCard({ video, content }: { video: Video; content: Content }) {
+  const { channel } = video;
+  return <BroadcastCard channel={channel} broadcast={video} by={byline(content, channel)} />;
+}
+
+/** The button goes with its card, so the focus needs another place. */
+async function remove(video: Video, card: HTMLElement | null): Promise<void> {
+  const neighbour = card?.nextElementSibling ?? card?.previousElementSibling;
+  if (!(await forgetPosition(video.broadcast))) return toast(t.problems.no_answer!);
+  const next = neighbour?.querySelector('a') ?? document.getElementById('main');
+  next?.focus({ preventScroll: true });
+}
+
+function ContinueWatching({ content }: { content: Content }) {
+  const videos = content.unfinished.filter((video) => {
+    const progress = progressOf(video.channel, video.broadcast);
+    return progress > 0 && progress < 1;
+  });
+  if (videos.length === 0) return null;
+  return (
+    <Shelf title={t.homeContinue}>
+      <div class="cards unfinished">
+        {videos.map((video) => (
+          <div key={video.broadcast}>
+            <VideoCard video={video} content={content} />
+            <button type="button" class="ib" title={t.remove} aria-label={t.homeForget(video.title || video.channel)} onClick={(e) => void remove(video, e.currentTarget.parentElement)}>
+              <Icon name="x" />
+            </button>
+          </div>
+        ))}
+      </div>
+    </Shelf>
+  );
+}
+
+export function Shelves({ content, live }: { content: Content; live: Live[] }) {
+  const { channels, hasOwnChannels, videos } = content;
+  const isOnAir = (event: UpcomingEvent) =>
+    event.start_ms <= siteTime() && live.some((s) => s.channel === event.channel);
+  const events = content.events.filter((event) => event.end_ms > siteTime() && !isOnAir(event));
+  return (
+    <>
+      {events.length > 0 && <ComingUp events={events} />}
+      <ContinueWatching content={content} />
+      {channels.length > 0 && (
+        <Shelf title={hasOwnChannels ? t.homeChannels : t.channels} tools={<a href="/-/channels">{t.everyChannel}</a>}>
+          <Directory channels={channels} live={live} />
+        </Shelf>
+      )}
+      {videos.length > 0 && (
+        <Shelf title={t.homeVideos}>
+          <div class="cards">
+            {videos.map((video) => (
+              <VideoCard key={video.broadcast} video={video} content={content} />
+            ))}
+          </div>
+        </Shelf>
+      )}
+    </>
+  );
+}
+
+/** They arrive last, so they belong at the end of the screen. */
+export function RecentClips({ content }: { content: Content }) {
+  const { channels } = content;
+  const clips = useLoaded(() => loadClips(channels), channels.map((c) => c.name).join()).value;
+  if (!clips || clips.length === 0) return null;
+  return (
+    <Shelf title={t.recentClips}>
+      <div class="cards">
+        {clips.map((clip) => (
+          <ClipCard key={clip.clip} channel={clip.channel} clip={clip} by={byline(content, clip.channel)} />
+        ))}
+      </div>
+    </Shelf>
+  );
+}
