@@ -1,0 +1,136 @@
+// The home screen and watch positions in a browser, on a public site with a relay.
+import assert from 'node:assert/strict';
+import { after, before, test } from 'node:test';
+import { inspect, playerState } from '../lib/browser.mjs';
+import { until } from '../lib/cluster.mjs';
+import { publish } from '../lib/stream.mjs';
+import { PageRecording } from '../relay/page_recording.mjs';
+import { PHONE, Site } from './site.mjs';
+
+let site, ann, school, first, second, lesson;
+before(async () => (site = await Site.start()));
+after(async () => {
+  await lesson?.stop();
+  await site?.stop();
+});
+
+const shelf = (page, name) => page.getByRole('region', { name, exact: true });
+const link = (scope, name) => scope.getByRole('link', { name, exact: true });
+const fits = (page) => page.evaluate(() => document.documentElement.scrollWidth <= innerWidth);
+
+async function headings(page) {
+  await shelf(page, 'New videos').waitFor();
+  return (await page.locator('#main h2').allInnerTexts()).join(', ');
+}
+
+/** Resolves with the position, once the video plays. */
+async function playing(page) {
+  await page.waitForFunction(() => document.querySelector('video')?.played.length > 0);
+  const { time } = await playerState(page);
+  await until('progress', async () => (await playerState(page)).time > time + 1);
+  return time;
+}
+
+async function watch(page, id, seconds) {
+  await page.goto(new URL(`/club/vod/${id}?t=${seconds}`, page.url()).href);
+  await playing(page);
+}
+
+async function inspectTranslated(t, person, path, name, selector) {
+  for (const options of [{ locale: 'de' }, { locale: 'ar', ...PHONE }]) {
+    const viewport = { width: options.viewport?.width ?? 1440, height: person ? 1800 : 700 };
+    const page = await site.open(t, person, path, { ...options, viewport });
+    await page.locator(selector).first().waitFor();
+    await inspect(page, `${name}-${options.locale}`);
+    assert.ok(await fits(page));
+    await page.close();
+  }
+}
+
+test('an empty site says in one line that nobody is live', async (t) => {
+  const page = await site.open(t, undefined, '/', PHONE);
+  assert.ok((await page.locator('.nobody-live').boundingBox()).height < 32);
+  await inspectTranslated(t, undefined, '/', 'home-empty', '.nobody-live');
+});
+
+test('a visitor gets public events and videos, and each video keeps its position', async (t) => {
+  ann = await site.user('ann');
+  const club = await site.channel('club');
+  school = await site.channel('school');
+  await school.must('PUT', '/audience', { audience: 'invited', guests: ['ann'] });
+  await school.must('PATCH', '', { title: 'Fractions', category: 'Maths' });
+  const film = await site.film(200);
+  [first, second] = [await club.add('Part 1', film), await club.add('Part 2', film)];
+  await school.add('Homework', await site.film());
+  const start = new Date(Date.now() + 86_400_000).toISOString().slice(0, 16);
+  await club.must('POST', '/schedule', { title: 'Open day', start, zone: 'UTC' });
+  await school.must('POST', '/schedule', { title: 'Exam', start, zone: 'UTC', weekly: true });
+
+  const page = await site.open(t, undefined, '/');
+  await watch(page, first, 100);
+  await watch(page, second, 20);
+  await page.locator('a.logo').click();
+  assert.equal(await headings(page), 'Coming up, Continue watching, Channels, New videos');
+  assert.doesNotMatch(await page.locator('#main').innerText(), /school|Exam|Homework/);
+  await link(shelf(page, 'Continue watching'), 'Part 1').click();
+  assert.ok((await playing(page)) >= 100);
+});
+
+test('a user continues on another device, and leaves nothing on a shared one', async (t) => {
+  const scopes = ['session'];
+  const { token } = await site.cluster.create('/api/admin/users/ann/tokens', { scopes });
+  const shared = await site.open(t, { ...ann, token }, '/');
+  await watch(shared, second, 20);
+  await watch(shared, first, 100);
+  await shared.use('Your menu');
+  await shared.use('Log out');
+  assert.equal(await headings(shared), 'Coming up, Channels, New videos');
+  const stored = await shared.evaluate(() => JSON.stringify(localStorage));
+  assert.ok(!stored.includes(first) && !stored.includes(second), stored);
+
+  const phone = await site.open(t, ann, '/', { ...PHONE, node: site.nodes[1] });
+  const unfinished = shelf(phone, 'Continue watching');
+  await phone.use('Remove Part 2');
+  await link(unfinished, 'Part 2').waitFor({ state: 'detached' });
+  await phone.reload();
+  await unfinished.waitFor();
+  assert.deepEqual(await unfinished.locator('h3').allInnerTexts(), ['Part 1']);
+  await link(unfinished, 'Part 1').click();
+  assert.ok((await playing(phone)) >= 100);
+});
+
+test('an open home screen asks no node, and still shows a lesson that begins', async (t) => {
+  const page = await site.open(t, ann, '/healthz');
+  const serverOf = ({ origin }) => (origin === site.relay.http ? 'relay' : 'node');
+  const recording = await PageRecording.start(page, 'school', serverOf);
+  const asked = (server) => recording.requests.filter((r) => r.to === server).map((r) => r.what);
+  const stepUntil = (what, check) => until(what, () => recording.step(15).then(check), 60_000, 1000);
+  const expectOnlyRelay = async () => {
+    await recording.step(15);
+    recording.requests = [];
+    const forwarded = await site.relay.metric('weir_relay_forwarded_total');
+    for (let i = 0; i < 8; i++) await recording.step(15);
+    assert.deepEqual(asked('node').filter((what, i, all) => all.indexOf(what) < i), []);
+    assert.equal(await site.relay.metric('weir_relay_forwarded_total'), forwarded);
+  };
+  await page.goto(site.nodes[0].http);
+  await link(shelf(page, 'Coming up'), 'Exam').waitFor();
+  await link(shelf(page, 'New videos'), 'Homework').waitFor();
+  await recording.pause();
+  await stepUntil('the signal', () => asked('relay').some((what) => what.includes('/signal')));
+  await expectOnlyRelay();
+
+  const url = `${site.nodes[2].rtmp}/${school.key}`;
+  lesson = publish(url, undefined, 'testsrc2=size=160x90:rate=15');
+  await stepUntil('the lesson', () => link(shelf(page, 'Live for you'), 'Fractions').count());
+  const order = 'Live for you, Coming up, Continue watching, Your channels, New videos';
+  assert.equal(await headings(page), order);
+  await expectOnlyRelay();
+});
+
+test('the lists of channels and of a category have the lesson too', async (t) => {
+  await inspectTranslated(t, ann, '/', 'home', '.card .live');
+  await inspectTranslated(t, ann, '/-/channels', 'channels', '.directory .live');
+  await inspectTranslated(t, ann, '/category/Maths', 'category', '.card a[href="/school"]');
+  await inspectTranslated(t, undefined, '/category/Maths', 'category-empty', '.nobody-live');
+});
