@@ -195,7 +195,7 @@ test('members get one notification of a protected stream, also without following
   }
   const outsiders = [await followerOf(school, 'curious'), await followerOf(elsewhere, 'thrifty')];
   const { id } = await school.must('POST', '/api/me/groups', { name: '5a' });
-  await school.must('POST', `/api/me/groups/${id}/members`, { users: ['pupil', 'guest', 'keen'] });
+  await school.must('POST', `/api/me/groups/${id}/members`, Buffer.from('pupil\nguest\nkeen'));
   await school.must('PUT', '/api/channels/school/roles/aide', { role: 'moderator' });
   for (const [user, tier] of Object.entries({ payer: 2, thrifty: 1 })) {
     await cluster.admin('POST', '/api/admin/subs', { user, tier, channel: 'school', key: user });

@@ -104,13 +104,17 @@ test('an open home screen asks no node, and still shows a lesson that begins', a
   const serverOf = ({ origin }) => (origin === site.relay.http ? 'relay' : 'node');
   const recording = await PageRecording.start(page, 'school', serverOf);
   const asked = (server) => recording.requests.filter((r) => r.to === server).map((r) => r.what);
-  const stepUntil = (what, check) => until(what, () => recording.step(15).then(check), 60_000, 1000);
+  const stepUntil = (what, check) =>
+    until(what, () => recording.step(15).then(check), 60_000, 1000);
   const expectOnlyRelay = async () => {
     await recording.step(15);
     recording.requests = [];
     const forwarded = await site.relay.metric('weir_relay_forwarded_total');
     for (let i = 0; i < 8; i++) await recording.step(15);
-    assert.deepEqual(asked('node').filter((what, i, all) => all.indexOf(what) < i), []);
+    assert.deepEqual(
+      asked('node').filter((what, i, all) => all.indexOf(what) < i),
+      [],
+    );
     assert.equal(await site.relay.metric('weir_relay_forwarded_total'), forwarded);
   };
   await page.goto(site.nodes[0].http);

@@ -106,7 +106,8 @@ test('an unlisted channel is only for its followers and its team', async () => {
 
 test('a signal tells only the admitted of the stream, and ends with a removal', async () => {
   await choose('/audience/live', { audience: 'invited', guests: ['guest'], groups: [group] });
-  const keyOf = async (name) => (await must(name, 'GET', '/api/me/news?follows=1')).signals?.[0].key;
+  const keyOf = async (name) =>
+    (await must(name, 'GET', '/api/me/news?follows=1')).signals?.[0].key;
   const stateOf = async (key) => (await home.json(`${C}/signal?key=${key}`)).state;
   const key = await keyOf('pupil');
   assert.deepEqual([await keyOf('guest'), await keyOf('fan')], [key, undefined]);
@@ -135,7 +136,8 @@ test('the list of channels has pages', async () => {
 test('a position belongs to its user, is exported, and ends with the account', async () => {
   const [first, second] = ['1', '2'].map((digit) => digit.repeat(16));
   const position = { channel: 'club', position_ms: 5000, duration_ms: 60_000 };
-  for (const id of [first, second]) await must('stranger', 'PUT', `/api/me/positions/${id}`, position);
+  for (const id of [first, second])
+    await must('stranger', 'PUT', `/api/me/positions/${id}`, position);
   await must('stranger', 'DELETE', `/api/me/positions/${second}`);
   assert.equal(await whoGets('/api/me/positions', mentions(first)), 'stranger');
   const { positions } = await must('stranger', 'GET', '/api/me/export');

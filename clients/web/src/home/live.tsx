@@ -61,7 +61,16 @@ export function OrderChips({ order, choose }: { order: Order; choose: (order: Or
   return (
     <div class="scroll" role="group" aria-label={t.order}>
       {orders.map(([id, text, title]) => (
-        <button key={id} type="button" class="chip" aria-pressed={id === order} title={title} onClick={() => choose(id)}>{text}</button>
+        <button
+          key={id}
+          type="button"
+          class="chip"
+          aria-pressed={id === order}
+          title={title}
+          onClick={() => choose(id)}
+        >
+          {text}
+        </button>
       ))}
     </div>
   );
@@ -88,13 +97,22 @@ export function Categories({ streams }: { streams: Live[] }) {
     <section>
       <div class="head">
         <h2>{t.categories}</h2>
-        {steady.length > POOLS && !showsAll && <button type="button" class="btn" onClick={() => showAll(true)}>{t.more}</button>}
+        {steady.length > POOLS && !showsAll && (
+          <button type="button" class="btn" onClick={() => showAll(true)}>
+            {t.more}
+          </button>
+        )}
       </div>
       <div class="pools">
         {steady.slice(0, showsAll ? undefined : POOLS).map((c) => (
           <a key={c.name} class="pool" href={categoryPath(c.name)}>
-            {c.thumbnail && <SiteImage path={c.thumbnail} width="640" height="360" loading="lazy" />}
-            <strong><bdi>{c.name}</bdi></strong><span class="small num">{t.watching(c.viewers)}</span>
+            {c.thumbnail && (
+              <SiteImage path={c.thumbnail} width="640" height="360" loading="lazy" />
+            )}
+            <strong>
+              <bdi>{c.name}</bdi>
+            </strong>
+            <span class="small num">{t.watching(c.viewers)}</span>
           </a>
         ))}
       </div>

@@ -41,7 +41,11 @@ function ComingUp({ events }: { events: UpcomingEvent[] }) {
       <div class="stack">
         <ul class="coming-up">
           {events.map((event) => (
-            <EventRow key={event.id} event={event} by={<ChannelName name={event.channel} of={event} />}>
+            <EventRow
+              key={event.id}
+              event={event}
+              by={<ChannelName name={event.channel} of={event} />}
+            >
               <RemindButton event={event} reminders={reminders} now={siteTime()} />
             </EventRow>
           ))}
@@ -82,7 +86,13 @@ function ContinueWatching({ content }: { content: Content }) {
         {videos.map((video) => (
           <div key={video.broadcast}>
             <VideoCard video={video} content={content} />
-            <button type="button" class="ib" title={t.remove} aria-label={t.homeForget(video.title || video.channel)} onClick={(e) => void remove(video, e.currentTarget.parentElement)}>
+            <button
+              type="button"
+              class="ib"
+              title={t.remove}
+              aria-label={t.homeForget(video.title || video.channel)}
+              onClick={(e) => void remove(video, e.currentTarget.parentElement)}
+            >
               <Icon name="x" />
             </button>
           </div>
@@ -102,7 +112,10 @@ export function Shelves({ content, live }: { content: Content; live: Live[] }) {
       {events.length > 0 && <ComingUp events={events} />}
       <ContinueWatching content={content} />
       {channels.length > 0 && (
-        <Shelf title={hasOwnChannels ? t.homeChannels : t.channels} tools={<a href="/-/channels">{t.everyChannel}</a>}>
+        <Shelf
+          title={hasOwnChannels ? t.homeChannels : t.channels}
+          tools={<a href="/-/channels">{t.everyChannel}</a>}
+        >
           <Directory channels={channels} live={live} />
         </Shelf>
       )}
@@ -128,7 +141,12 @@ export function RecentClips({ content }: { content: Content }) {
     <Shelf title={t.recentClips}>
       <div class="cards">
         {clips.map((clip) => (
-          <ClipCard key={clip.clip} channel={clip.channel} clip={clip} by={byline(content, clip.channel)} />
+          <ClipCard
+            key={clip.clip}
+            channel={clip.channel}
+            clip={clip}
+            by={byline(content, clip.channel)}
+          />
         ))}
       </div>
     </Shelf>

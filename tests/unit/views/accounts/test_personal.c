@@ -58,10 +58,12 @@ static void index__finds_audiences_from_before_the_upgrade(void **state)
     assert_int_equal(accounts_channels_inviting(f.views, "bob", check_channel, data), 0);
     assert_string_equal(*next, "");
     next = channels + 1;
-    assert_int_equal(accounts_channels_admitting(f.views, AUDIENCE_OF_USERS, check_channel, data), 0);
+    assert_int_equal(accounts_channels_admitting(f.views, AUDIENCE_OF_USERS, check_channel, data),
+                     0);
     assert_string_equal(*next, "");
     next = channels;
-    assert_int_equal(accounts_channels_admitting(f.views, AUDIENCE_OF_STAFF, check_channel, data), 0);
+    assert_int_equal(accounts_channels_admitting(f.views, AUDIENCE_OF_STAFF, check_channel, data),
+                     0);
     assert_string_equal(*next, "");
 }
 
