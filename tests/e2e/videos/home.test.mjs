@@ -58,7 +58,7 @@ test('a visitor gets public events and videos, and each video keeps its position
   const club = await site.channel('club');
   school = await site.channel('school');
   await school.must('PUT', '/audience', { audience: 'invited', guests: ['ann'] });
-  await school.must('PATCH', '', { title: 'Fractions', category: 'Maths' });
+  await school.must('POST', '', { title: 'Fractions', category: 'Maths' });
   const film = await site.film(200);
   [first, second] = [await club.add('Part 1', film), await club.add('Part 2', film)];
   await school.add('Homework', await site.film());

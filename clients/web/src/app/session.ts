@@ -106,7 +106,7 @@ export function followLogIns(): void {
 }
 
 /** Work that still needs the log-in. */
-export const beforeLogOut = new Set<() => Promise<unknown>>();
+export const beforeLogOut = new Set<() => unknown>();
 
 /** Ends the log-in on this device, or on all. False: it goes on, and the user was told why. */
 export async function logOut(everywhere = false): Promise<boolean> {

@@ -1,6 +1,7 @@
 // A whole broadcast, and where its viewer is. The player and the parts around it share it. Times are seconds.
 import { signal, type Signal } from '@preact/signals';
 import { useEffect, useMemo } from 'preact/hooks';
+import { beforeLogOut } from '../app/session';
 import { notePosition, resumeAt, sendPositions, viewer } from '../home/positions';
 import { json, type Chapter, type Overview } from '../net/api';
 import { useCalm } from './calm';
@@ -168,10 +169,12 @@ function keepPosition(timeline: Timeline): () => void {
   const onVisibility = () => { if (document.hidden) leave(); };
   document.addEventListener('visibilitychange', onVisibility);
   window.addEventListener('pagehide', leave);
+  beforeLogOut.add(leave);
   return () => {
     leave();
     clearInterval(timer);
     document.removeEventListener('visibilitychange', onVisibility);
     window.removeEventListener('pagehide', leave);
+    beforeLogOut.delete(leave);
   };
 }
