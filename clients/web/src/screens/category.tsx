@@ -1,4 +1,5 @@
 // The live streams and the videos of a category.
+import { useRef } from 'preact/hooks';
 import { hue } from '../app/format';
 import { useTitle } from '../app/hooks';
 import type { Place } from '../app/router';
@@ -17,13 +18,17 @@ import { comparable } from '../text/forms';
 
 const STREAMS = 200;
 const VIDEOS = 24;
+const EMPTY_PAGES = 10;
 const TAGS = 12;
 
 function Videos({ category }: { category: string }) {
+  const emptyPages = useRef(0);
   const list = usePages('videos', async (after) => {
     const found = await search(category, VIDEOS, after);
     const items = found.broadcasts.filter((b) => comparable(b.category) === comparable(category));
-    return { ok: true, value: { items, next: found.next?.broadcasts } };
+    // A common word in titles must not make the list read all results.
+    const isEnd = items.length === 0 && ++emptyPages.current > EMPTY_PAGES;
+    return { ok: true, value: { items, next: isEnd ? null : found.next?.broadcasts } };
   });
   if (!list.items?.length) return null;
   return (
