@@ -117,10 +117,13 @@ export async function categories(isRefresh = false): Promise<Category[]> {
   return list.sort((a, b) => b.viewers - a.viewers || b.channels - a.channels);
 }
 
-export async function search(text: string, limit: number): Promise<Found> {
+/** With all that the user may watch. `after` continues one list. */
+export async function search(text: string, limit: number, after = ''): Promise<Found> {
   const nothing: Found = { channels: [], categories: [], broadcasts: [], clips: [], meant: null };
-  // An older node finds no clips.
-  return { ...nothing, ...(await json<Found>(`/api/search?${new URLSearchParams({ q: text, limit: String(limit) })}`)) };
+  const query = new URLSearchParams({ q: text, limit: String(limit), ...(after && { after }) });
+  // An older node has no personal search, and finds no clips.
+  const own = await personal<Found>(`/api/me/search?${query}`);
+  return { ...nothing, ...(own ?? (await json<Found>(`/api/search?${query}`, true))) };
 }
 
 export async function site(): Promise<Partial<Site> & Pick<Site, 'signup'>> {
