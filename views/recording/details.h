@@ -10,7 +10,7 @@
 #define DETAILS_DATE_MS_MIN        INT64_C(-5364662400000) /* the year 1800 */
 #define DETAILS_DESCRIPTION_POINTS 5000
 #define DETAILS_DESCRIPTION_MAX    20000 /* bytes */
-#define DETAILS_CHAPTERS_MAX       500
+#define DETAILS_CHAPTERS_MAX       200
 #define DETAILS_COUNTED_MAX        256 /* recordings of one RecordingViews */
 
 /* Bits of RecordingEdit.which. */

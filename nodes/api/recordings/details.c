@@ -183,6 +183,9 @@ static void put_details(struct api_request *req)
     if (api_has(req, "thumbnail_ms")) {
         read_frame(req, m);
     }
+    if (m->which == 0 && !api_has(req, "title")) {
+        api_error(req, 400, "malformed", "expected title, date, description or thumbnail_ms");
+    }
     API_STEPS(req, details_reply);
     if (api_has(req, "title") && details_require_ended(req)) {
         API_STEPS(req, store_title);

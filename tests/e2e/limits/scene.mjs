@@ -108,6 +108,13 @@ const THINGS = {
     const body = { title: title(100), broadcast: await s.get('broadcast'), seconds: 5 };
     return (await s.asUser('POST', `/api/channels/${s.name}/clips`, body)).clip;
   },
+  async collection(s) {
+    const broadcasts = [await s.get('broadcast')];
+    await s.get('finished');
+    const { collection } = await s.inChannel('POST', '/collections', { title: title(140) });
+    await s.inChannel('POST', `/collections/${collection}/videos`, { broadcasts });
+    return collection;
+  },
   async finished(s) {
     const path = `/broadcasts/${await s.get('broadcast')}/title`;
     await until('its end', () => s.inChannel('PUT', path, { title: title(140) }));

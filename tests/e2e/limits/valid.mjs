@@ -70,6 +70,9 @@ const VALUES = [
   [/schedule.* ID$/, the('event')],
   [/reminders.* ID$/, the('reminder')],
   [/uploads.* ID$/, newUpload],
+  [/collections\/ID.* ID$/, the('collection')],
+  [/(bulk\/\w+|ID\/videos) broadcasts$/, async (s) => [await s.get('broadcast')]],
+  [/chapters chapters$/, ['0:00 Start']],
   [/emotes.* ID$/, the('emote')],
   [/artwork.* ID$/, the('artwork')],
   [/offer.* ID$/, the('locked')],
@@ -144,6 +147,8 @@ const VALUES = [
 
 /** Optional members without which a request fails, or does nothing. */
 const ALSO_SENT = [
+  [/ID\/details$/, ['date']],
+  [/bulk\/audience$/, ['password']],
   [/^POST .*admin\/groups$/, ['owner']],
   [/signup$|^P.*NAME\/audience|^(POST|PUT|DELETE) \/api\/me(\/payout|\/email)?$/, ['password']],
   [/^POST \/api\/me\/(oidc|factor|factor\/recovery)$/, ['password']],
@@ -180,7 +185,7 @@ const NEEDED = [
   [/\/end$/, 'live'],
   [/NAME\/captions$/, 'cue'],
   [/captions\/LANGUAGE$/, 'captions'],
-  [/ID\/title$/, 'finished'],
+  [/^PUT .*ID\/(title|details|chapters)$/, 'finished'],
 ];
 
 /** The answers of handlers that can refuse even a valid request on this site. */
@@ -189,7 +194,7 @@ export const REFUSALS = [
   [/reports\/anonymous$/, 429], // after 60; the members are checked before
   [/^POST \/whip$/, 400], // the offer reaches its parser, but has no track
   [/api\/whip/, 404], // so there is no session
-  [/ID\/chapters$/, 404], // the first request removes the only chapter
+  [/^DELETE .*ID\/chapters$/, 404], // the first request removes the only chapter
   [/ID\/original$/, 404], // needs a conversion with a loss
   [/weir-join$/, 403], // needs an invitation
   [/acme-challenge/, 404], // needs an order of a certificate
