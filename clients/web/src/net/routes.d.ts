@@ -44,7 +44,10 @@ export interface Routes {
   'DELETE /api/channels/*/broadcasts/*': [Empty, object];
   'DELETE /api/channels/*/broadcasts/*/captions/*': [Empty, A.Deleted];
   'DELETE /api/channels/*/broadcasts/*/chapters': [{ at_ms: number }, object];
+  'DELETE /api/channels/*/broadcasts/*/thumbnail': [Empty, A.Video];
   'DELETE /api/channels/*/clips/*': [Empty, A.Purge];
+  'DELETE /api/channels/*/collections/*': [Empty, object];
+  'DELETE /api/channels/*/collections/*/videos': [{ broadcasts: Array<string> }, A.BulkResult];
   'DELETE /api/channels/*/emotes/*': [Empty, object];
   'DELETE /api/channels/*/follow': [Empty, A.Following];
   'DELETE /api/channels/*/hold': [Empty, A.ChannelName];
@@ -64,7 +67,7 @@ export interface Routes {
   'DELETE /api/me/memberships/*': [Empty, A.Memberships];
   'DELETE /api/me/oidc': [Empty, object];
   'DELETE /api/me/picture': [Empty, object];
-  'DELETE /api/me/positions/*': [Empty, { broadcast: string }];
+  'DELETE /api/me/positions/*': [Empty, object];
   'DELETE /api/me/push/*': [Empty, object];
   'DELETE /api/me/reminders/*': [Empty, A.ReminderChange];
   'DELETE /api/me/tokens/*': [Empty, object];
@@ -118,10 +121,18 @@ export interface Routes {
     'users' | 'invited' | 'subscribers'; tier?: number; password?: string; guests?: Array<string>;
     groups?: Array<string>; broadcast?: string }, A.AudiencePreview];
   'POST /api/channels/*/broadcasts/*/export': [Empty, A.ExportJob];
+  'POST /api/channels/*/broadcasts/*/views': [Empty, object];
+  'POST /api/channels/*/bulk/delete': [{ broadcasts: Array<string> }, A.BulkResult];
+  'POST /api/channels/*/bulk/restore': [{ broadcasts: Array<string> }, A.BulkResult];
+  'POST /api/channels/*/bulk/trash': [{ broadcasts: Array<string> }, A.BulkResult];
   'POST /api/channels/*/captions': [{ language: string; text: string; id?: string;
     start_ms?: number; end_ms?: number; duration_ms?: number }, object];
   'POST /api/channels/*/clips': [{ title: string; broadcast?: string; seconds?: number;
     from_ms?: number; to_ms?: number }, A.Clip];
+  'POST /api/channels/*/collections': [{ title: string; description?: string; position?: number },
+    A.CollectionTexts];
+  'POST /api/channels/*/collections/*/videos': [{ broadcasts: Array<string>; before?: string },
+    A.BulkResult];
   'POST /api/channels/*/cut': [{ broadcast?: string; seconds?: number; from_ms?: number;
     to_ms?: number }, A.NewCut];
   'POST /api/channels/*/end': [Empty, object];
@@ -188,7 +199,8 @@ export interface Routes {
     groups?: Array<string>; running?: boolean; publish?: boolean; applies_to?: 'new' | 'all' |
     'stream' | 'same' }, A.AudienceSettings];
   'PUT /api/admin/channels/*/broadcasts/*/captions/*': [Blob, A.NewCaptions];
-  'PUT /api/admin/channels/*/broadcasts/*/details': [{ date: string }, object];
+  'PUT /api/admin/channels/*/broadcasts/*/details': [{ title?: string; date?: string;
+    description?: string; thumbnail_ms?: number }, A.Video];
   'PUT /api/admin/channels/*/ladder': [{ ladder: string }, object];
   'PUT /api/admin/channels/*/languages': [{ languages: string }, object];
   'PUT /api/admin/channels/*/placeholder': [{ placeholder?: boolean }, object];
@@ -198,7 +210,9 @@ export interface Routes {
     recordings?: Array<string>; loop?: boolean; record?: boolean }, A.ScheduledEvent];
   'PUT /api/admin/channels/*/settings': [{ ladder?: string; languages?: string;
     placeholder?: boolean; encode?: string; prices?: string; shown_name?: string;
-    chat_rules?: string; no_recording?: boolean; embed_sites?: string }, A.ChannelForm];
+    chat_rules?: string; no_recording?: boolean; embed_sites?: string; paywall_preview?: boolean;
+    tier1_name?: string; tier1_text?: string; tier2_name?: string; tier2_text?: string;
+    tier3_name?: string; tier3_text?: string }, A.ChannelForm];
   'PUT /api/admin/channels/*/storage': [{ quota_mib?: number; retain_days?: number;
     retain_mib?: number; clips?: boolean }, A.StorageUse];
   'PUT /api/admin/channels/*/suspension': [{ reason?: string }, object];
@@ -228,8 +242,16 @@ export interface Routes {
     'stream' | 'same' }, A.AudienceSettings];
   'PUT /api/channels/*/bans/*': [{ seconds?: number; reason?: string }, object];
   'PUT /api/channels/*/broadcasts/*/captions/*': [Blob, A.NewCaptions];
-  'PUT /api/channels/*/broadcasts/*/details': [{ date: string }, object];
+  'PUT /api/channels/*/broadcasts/*/chapters': [{ chapters: Array<string> }, object];
+  'PUT /api/channels/*/broadcasts/*/details': [{ title?: string; date?: string;
+    description?: string; thumbnail_ms?: number }, A.Video];
+  'PUT /api/channels/*/broadcasts/*/thumbnail': [Blob, A.Video];
   'PUT /api/channels/*/broadcasts/*/title': [{ title: string }, object];
+  'PUT /api/channels/*/bulk/audience': [{ broadcasts: Array<string>; audience: 'public' |
+    'unlisted' | 'password' | 'users' | 'invited' | 'subscribers'; tier?: number; password?: string;
+    guests?: Array<string>; groups?: Array<string>; publish?: boolean }, A.BulkResult];
+  'PUT /api/channels/*/collections/*': [{ title?: string; description?: string;
+    position?: number }, A.CollectionTexts];
   'PUT /api/channels/*/emotes/*': [Blob, object];
   'PUT /api/channels/*/follow': [Empty, A.Following];
   'PUT /api/channels/*/goal': [{ title?: string; minor?: number; currency?: string }, object];
@@ -245,7 +267,9 @@ export interface Routes {
   'PUT /api/channels/*/schedule/*/reminder': [Empty, A.ReminderChange];
   'PUT /api/channels/*/settings': [{ ladder?: string; languages?: string; placeholder?: boolean;
     encode?: string; prices?: string; shown_name?: string; chat_rules?: string;
-    no_recording?: boolean; embed_sites?: string }, A.ChannelForm];
+    no_recording?: boolean; embed_sites?: string; paywall_preview?: boolean; tier1_name?: string;
+    tier1_text?: string; tier2_name?: string; tier2_text?: string; tier3_name?: string;
+    tier3_text?: string }, A.ChannelForm];
   'PUT /api/channels/*/storage': [{ retain_days?: number; retain_mib?: number; clips?: boolean },
     A.StorageUse];
   'PUT /api/channels/*/trash/*': [Empty, object];
@@ -255,6 +279,8 @@ export interface Routes {
   'PUT /api/me/notifications': [{ live_push?: boolean; live_email?: boolean }, A.NotifyBy];
   'PUT /api/me/payout': [{ details: string; password?: string }, A.Payee];
   'PUT /api/me/picture': [Blob, object];
+  'PUT /api/me/positions/*': [{ channel: string; position_ms: number; duration_ms: number },
+    object];
   'PUT /api/me/shown-name': [{ shown_name: string }, object];
   'PUT /api/me/subscriptions/*': [{ renews?: boolean; tier?: number; minor?: number }, object];
 }
