@@ -29,7 +29,8 @@ struct account_invite {
 /* It may have expired. */
 int accounts_invite(struct views *views, const uint8_t hash[ACCOUNT_HASH_SIZE],
                     struct account_invite *ret);
-/* Those that have not expired. `group` 0: those without a group. */
+/* Those that have not expired. `group` 0: those without a group. Each partition has them by
+ * their expiry, and a callback's WEIR_ENOTFOUND skips the rest of one. */
 typedef int (*accounts_invite_cb)(void *data, const struct account_invite *invite);
 int accounts_invites(struct views *views, uint64_t group, int64_t now_ms, accounts_invite_cb cb,
                      void *data);

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "nodes/api/field_error.h"
 #include "nodes/site/branding.h"
 
 #define DIGEST_SIZE (2 * crypto_hash_sha256_BYTES + 1)
@@ -39,8 +40,8 @@ void consent_require(struct api_request *req)
 {
     struct digests digests;
     if (!api_flag(req, "consent", false) && read_digests(req, &digests)) {
-        api_error(req, 400, "consent",
-                  "signing up needs consent to this site's terms and privacy page");
+        api_field_error(req, "consent", 400, "consent",
+                        "signing up needs consent to this site's terms and privacy page");
     }
 }
 

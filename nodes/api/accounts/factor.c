@@ -11,6 +11,7 @@
 #include "net/totp.h"
 #include "nodes/api/accounts/password.h"
 #include "nodes/api/accounts/session.h"
+#include "nodes/api/field_error.h"
 #include "nodes/api/limits.h"
 #include "nodes/api/moderation/staff.h"
 
@@ -137,7 +138,7 @@ static void judge_code(struct api_request *req)
     } else if (req->endpoint->right == API_ANYONE) {
         session_refuse(req, req->user.name, "wrong_code", "this code is wrong or was used");
     } else {
-        api_error(req, 400, "wrong_code", "this code is wrong or was used");
+        api_field_error(req, "code", 400, "wrong_code", "this code is wrong or was used");
     }
 }
 
@@ -225,7 +226,8 @@ static void confirm_factor(struct api_request *req)
     if (f != NULL && use_code(req, f)) {
         store_with_recovery(req, f);
     } else {
-        api_error(req, 400, "wrong_code", "this code is wrong: check the clock of your phone");
+        api_field_error(req, "code", 400, "wrong_code",
+                        "this code is wrong: check the clock of your phone");
     }
 }
 

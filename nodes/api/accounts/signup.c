@@ -15,6 +15,7 @@
 #include "nodes/api/accounts/reserved.h"
 #include "nodes/api/accounts/session.h"
 #include "nodes/api/accounts/setup.h"
+#include "nodes/api/field_error.h"
 #include "nodes/api/groups/joining.h"
 #include "nodes/api/limits.h"
 #include "nodes/site/policy/policy.h"
@@ -62,7 +63,7 @@ static void check_created(struct api_request *req)
     struct account_user stored;
     if (accounts_user(req->views, req->user.name, &stored) != 0 ||
         strcmp(stored.credential, req->user.credential) != 0) {
-        api_error(req, 409, "exists", "the name %s is taken", req->user.name);
+        api_field_error(req, "name", 409, "exists", "the name %s is taken", req->user.name);
     } else {
         req->user = stored;
     }
@@ -81,7 +82,8 @@ static void create_user(struct api_request *req)
 
 static void refuse_used_code(struct api_request *req)
 {
-    api_error(req, 403, "setup_code", "the setup code was used; ask an operator");
+    api_field_error(req, "setup_code", 403, "setup_code",
+                    "the setup code was used; ask an operator");
 }
 
 /* EXISTS: the record was sent twice, or another person has used the code at the same time. The code
@@ -237,11 +239,11 @@ static void check_name_is_free(struct api_request *req)
     if (rc == 0 || accounts_channel(req->views, name, &channel) == 0 ||
         accounts_address(req->views, name, channel.name) == 0 ||
         accounts_user_state(req->views, name) == ACCOUNT_CLOSED) {
-        api_error(req, 409, "exists", "the name %s is taken", name);
+        api_field_error(req, "name", 409, "exists", "the name %s is taken", name);
     } else if (rc != WEIR_ENOTFOUND) {
         (void)api_check(req, rc, "user");
     } else if (api_name_is_reserved(name)) {
-        api_error(req, 400, "reserved", "the name %s is not available", name);
+        api_field_error(req, "name", 400, "reserved", "the name %s is not available", name);
     }
     (void)api_require_rules(req, VIEW_ACCOUNTS, name, VIEW_RULES_3);
 }

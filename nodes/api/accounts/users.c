@@ -4,6 +4,7 @@
 
 #include "nodes/api/accounts/mutes.h"
 #include "nodes/api/accounts/owned.h"
+#include "nodes/api/field_error.h"
 #include "nodes/api/list.h"
 #include "nodes/api/moderation/staff.h"
 #include "nodes/api/payments/payments.h"
@@ -60,14 +61,15 @@ static void post_users(struct api_request *req)
     if (!name_valid(m.name)) {
         API_MALFORMED(req, "name", "2 to 25 of a-z, 0-9 and _ were expected");
     } else if (rc == 0) {
-        api_error(req, 409, "exists", "there is a user %s already", m.name);
+        api_field_error(req, "name", 409, "exists", "there is a user %s already", m.name);
     } else if (rc != WEIR_ENOTFOUND) {
         (void)api_check(req, rc, "user");
     } else if (!m.reuse && accounts_user_state(req->views, m.name) == ACCOUNT_CLOSED) {
-        api_error(req, 409, "exists",
-                  "%s is the name of a deleted user; to give it to a new one, run `weir user reuse "
-                  "%s`, or send \"reuse\": true",
-                  m.name, m.name);
+        api_field_error(
+            req, "name", 409, "exists",
+            "%s is the name of a deleted user; to give it to a new one, run `weir user reuse "
+            "%s`, or send \"reuse\": true",
+            m.name, m.name);
     } else if (strcasecmp(m.name, m.display_name) != 0) {
         API_MALFORMED(req, "display_name", "it may only differ in capitals");
     }

@@ -4,6 +4,7 @@
 
 #include "nodes/api/accounts/reserved.h"
 #include "nodes/api/channels/look.h"
+#include "nodes/api/field_error.h"
 #include "nodes/api/limits.h"
 #include "nodes/api/moderation/staff.h"
 #include "nodes/site/channel_look.h"
@@ -32,7 +33,8 @@ static void use_address(struct api_request *req)
 
 static void refuse_taken(struct api_request *req)
 {
-    api_error(req, 409, "exists", "the name %s is taken", (const char *)req->state);
+    api_field_error(req, "address", 409, "exists", "the name %s is taken",
+                    (const char *)req->state);
 }
 
 static void check_claimed(struct api_request *req)
@@ -76,8 +78,8 @@ static void claim_if_free(struct api_request *req)
     if (is_claimed || is_name_of_another(req->views, address, channel.owner)) {
         refuse_taken(req);
     } else if (api_name_is_reserved(address)) {
-        api_error(req, 400, "reserved", "/%s is an address of this site; choose another name",
-                  address);
+        api_field_error(req, "address", 400, "reserved",
+                        "/%s is an address of this site; choose another name", address);
     } else if (api_require_rules(req, VIEW_ACCOUNTS, address, ADDRESS_RULES)) {
         API_STEPS(req, claim_address);
         api_limit_rate(req, LIMIT_ADDRESSES, req->name, address);

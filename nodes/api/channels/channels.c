@@ -9,6 +9,7 @@
 #include "nodes/api/channels/listing.h"
 #include "nodes/api/channels/pull.h"
 #include "nodes/api/encoder_urls.h"
+#include "nodes/api/field_error.h"
 #include "nodes/api/limits.h"
 #include "nodes/api/list.h"
 #include "nodes/api/moderation/staff.h"
@@ -49,7 +50,7 @@ static void reply_created(struct api_request *req)
     if (req->verdict == VERDICT_MALFORMED) {
         reply_malformed(req);
     } else if (accounts_address(req->views, req->name, ch.name) == 0) {
-        api_error(req, 409, "exists", "the name %s is taken", req->name);
+        api_field_error(req, "name", 409, "exists", "the name %s is taken", req->name);
     } else if (!api_find_channel(req, &ch)) {
         return;
     } else if (strcmp(ch.owner, req->user.name) !=
@@ -110,13 +111,13 @@ static void post_channels(struct api_request *req)
     if (!name_valid(m.name)) {
         API_MALFORMED(req, "name", "2 to 25 of a-z, 0-9 and _ were expected");
     } else if (rc == 0) {
-        api_error(req, 409, "exists", "there is a channel %s already", m.name);
+        api_field_error(req, "name", 409, "exists", "there is a channel %s already", m.name);
     } else if (rc != WEIR_ENOTFOUND) {
         (void)api_check(req, rc, "channel");
     } else if (api_name_is_page(m.name) ||
                (req->who.role != ACCOUNT_OPERATOR && api_name_is_reserved(m.name))) {
-        api_error(req, 400, "reserved", "/%s is an address of this site; choose another name",
-                  m.name);
+        api_field_error(req, "name", 400, "reserved",
+                        "/%s is an address of this site; choose another name", m.name);
     }
     check_ownership(req, m.name, m.owner);
     if (api_check(req, accounts_user(req->views, m.owner, &req->user), "owner")) {

@@ -8,6 +8,7 @@
 #include "nodes/api/channels/channels.h"
 #include "nodes/api/channels/conversion.h"
 #include "nodes/api/channels/picture_reply.h"
+#include "nodes/api/field_error.h"
 #include "nodes/api/limits.h"
 #include "nodes/api/moderation/staff.h"
 #include "views/chat/record.h"
@@ -57,8 +58,9 @@ static void check_change(struct api_request *req)
     api_name_parse(req->id, name);
     (void)snprintf(req->id, sizeof(req->id), "%s", name);
     if (api_find_channel(req, NULL) && !text_is_word(name, 2, CHAT_EMOTE_NAME_MAX)) {
-        api_error(req, 400, "name", "the name of an emote has 2 to %d letters, digits or _",
-                  CHAT_EMOTE_NAME_MAX);
+        api_field_error(req, "name", 400, "name",
+                        "the name of an emote has 2 to %d letters, digits or _",
+                        CHAT_EMOTE_NAME_MAX);
     }
     (void)api_require_rules(req, VIEW_PRIVATE, "", VIEW_RULES_6);
     (void)api_require_rules(req, VIEW_CHAT, req->name, VIEW_RULES_6);

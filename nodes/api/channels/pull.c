@@ -5,6 +5,7 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "nodes/api/field_error.h"
 #include "nodes/api/limits.h"
 #include "nodes/homes/homes.h"
 #include "nodes/services/encoders/source.h"
@@ -86,9 +87,10 @@ static ProtobufCBinaryData seal_address(struct api_request *req)
     } else if (source_address_parse(text, &address, &err) != 0) {
         api_refuse(req, "address", "address", "%s", err.text);
     } else if (source_address_is_refused(&address, config->pull_hosts)) {
-        api_error(req, 400, "private_address",
-                  "This address is not on the public Internet. The operator can allow it with "
-                  "pull.hosts.");
+        api_field_error(
+            req, "address", 400, "private_address",
+            "This address is not on the public Internet. The operator can allow it with "
+            "pull.hosts.");
     }
     return api_seal(req, text, strlen(text));
 }

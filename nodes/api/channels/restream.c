@@ -4,6 +4,7 @@
 
 #include "base/text/strbuf.h"
 #include "nodes/api/channels/channels.h"
+#include "nodes/api/field_error.h"
 #include "nodes/api/limits.h"
 #include "nodes/site/private_test.h"
 #include "nodes/site/stream_settings.h"
@@ -107,7 +108,7 @@ static void post_target(struct api_request *req)
     struct stream_target t = {0}, all[CONFIG_TARGETS_MAX];
     struct error err = {0};
     if (restream_target_parse(api_text(req, "server"), api_text(req, "key"), &t.to, &err) < 0) {
-        api_error(req, 400, "target", "%s", err.text);
+        api_field_error(req, "server", 400, "target", "%s", err.text);
     }
     int n = stream_targets_get(req->node, req->name, all);
     if (!api_find_channel(req, NULL) || !api_require_rules(req, VIEW_PRIVATE, "", VIEW_RULES_5) ||
@@ -121,12 +122,12 @@ static void post_target(struct api_request *req)
     }
     if (restream_target_is_private(&t.to) &&
         !restream_target_is_named(&t.to, config->restream_hosts)) {
-        api_error(req, 400, "private_address",
-                  "This server is not on the public Internet. The operator can allow it with "
-                  "restream.hosts.");
+        api_field_error(req, "server", 400, "private_address",
+                        "This server is not on the public Internet. The operator can allow it with "
+                        "restream.hosts.");
     } else if (is_own_key(req, t.to.key)) {
-        api_error(req, 400, "target",
-                  "This is the channel's own key. Enter that of the other platform.");
+        api_field_error(req, "key", 400, "target",
+                        "This is the channel's own key. Enter that of the other platform.");
     }
     struct stream_target *added = api_state(req, sizeof(*added));
     json_t *ids = api_own_json(req, json_array());

@@ -5,6 +5,7 @@
 #include <sys/param.h>
 
 #include "nodes/api/channels/audience.h"
+#include "nodes/api/field_error.h"
 #include "nodes/api/limits.h"
 #include "nodes/api/site.h"
 #include "nodes/site/audience/address.h"
@@ -168,7 +169,7 @@ static void check_password(struct api_request *req)
     }
     if (a.level != AUDIENCE_PASSWORD ||
         sodium_memcmp(hash, a.password + AUDIENCE_SALT_SIZE, sizeof(hash)) != 0) {
-        api_error(req, 403, "wrong_watch_password", "this is not the password");
+        api_field_error(req, "password", 403, "wrong_watch_password", "this is not the password");
         return;
     }
     struct watch_ticket ticket = {.kind = WATCH_TICKET_PASSWORD,

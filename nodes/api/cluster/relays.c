@@ -6,6 +6,7 @@
 #include "base/address.h"
 #include "base/admission.h"
 #include "config/relay.h"
+#include "nodes/api/field_error.h"
 #include "nodes/api/moderation/staff.h"
 #include "nodes/api/request.h"
 #include "nodes/services/relays/operator_figures.h"
@@ -248,7 +249,8 @@ static void finish_addition(struct api_request *req)
 {
     const struct addition *a = req->state;
     if (req->verdict == VERDICT_EXISTS) {
-        api_error(req, 409, "exists", "there is a relay named %s; revoke it first", a->name);
+        api_field_error(req, "name", 409, "exists", "there is a relay named %s; revoke it first",
+                        a->name);
         return;
     }
     if (req->verdict == VERDICT_LIMIT) {
@@ -272,8 +274,8 @@ static int refuse_same_url(void *data, const Weir__RelayAdd *other)
     struct api_request *req = data;
     const struct addition *a = req->state;
     if (strcmp(other->public_url, a->public_url) == 0 && strcmp(other->name, a->name) != 0) {
-        api_error(req, 409, "exists", "the relay %s has this address; each needs its own",
-                  other->name);
+        api_field_error(req, "public", 409, "exists",
+                        "the relay %s has this address; each needs its own", other->name);
     }
     return 0;
 }

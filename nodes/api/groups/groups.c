@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "nodes/api/field_error.h"
 #include "nodes/api/groups/invitations.h"
 #include "nodes/api/limits.h"
 #include "nodes/api/moderation/staff.h"
@@ -151,7 +152,7 @@ static void get_groups(struct api_request *req)
 static void check_stored(struct api_request *req)
 {
     if (req->verdict == VERDICT_EXISTS) {
-        api_error(req, 409, "group_exists", "another group has this name");
+        api_field_error(req, "name", 409, "group_exists", "another group has this name");
     } else if (req->verdict == VERDICT_LIMIT) {
         api_error(req, 409, "limit", "at most %d groups; delete one first", USER_GROUPS_MAX);
     }

@@ -4,9 +4,12 @@
 #include <sodium.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 
+#include "nodes/api/dated_list.h"
 #include "nodes/api/groups/groups.h"
 #include "nodes/api/limits.h"
+#include "nodes/api/list.h"
 #include "nodes/api/site.h"
 #include "nodes/site/policy/policy.h"
 #include "views/text.h"
@@ -67,32 +70,46 @@ static json_t *invite_json(const struct node *node, const struct account_invite 
 
 struct listing {
     const struct node *node;
-    json_t *list;
+    const struct dated_list *list;
 };
+
+static const struct dated_list by_expiry = {
+    .time_member = "expires_ms", .max = LISTED_MAX, .is_ascending = true};
 
 static int add_invite(void *data, const struct account_invite *invite)
 {
     const struct listing *l = data;
-    if (json_array_append_new(l->list, invite_json(l->node, invite)) != 0) {
-        return WEIR_ENOMEM;
+    if (dated_list_is_beyond(l->list, invite->expires_ms)) {
+        return WEIR_ENOTFOUND; /* on to the next partition */
     }
-    return json_array_size(l->list) == LISTED_MAX;
+    return dated_list_add(l->list, invite_json(l->node, invite));
+}
+
+static void collect(struct api_request *req, uint64_t group, const struct dated_list *list)
+{
+    struct listing l = {req->node, list};
+    int64_t now_ms = api_now_ms(req);
+    int rc = accounts_invites(req->views, group, MAX(now_ms, list->after_ms), add_invite, &l);
+    (void)api_check(req, rc, "invitations");
 }
 
 json_t *invitations_json(struct api_request *req, uint64_t group)
 {
-    struct listing l = {req->node, json_array()};
-    (void)api_check(req, accounts_invites(req->views, group, api_now_ms(req), add_invite, &l),
-                    "invitations");
-    return l.list;
+    struct dated_list list = by_expiry;
+    list.items = api_own_json(req, json_array());
+    collect(req, group, &list);
+    return json_incref(list.items);
 }
 
 static void list_invitations(struct api_request *req)
 {
-    if (api_require_rules(req, VIEW_ACCOUNTS, account_group_key(""), GROUP_RULES)) {
-        json_t *list = invitations_json(req, 0);
-        bool is_full = json_array_size(list) == LISTED_MAX;
-        api_reply(req, 200, json_pack("{s:o, s:b}", "invitations", list, "more", is_full));
+    struct dated_list list = by_expiry;
+    if (dated_list_begin(req, &list) &&
+        api_require_rules(req, VIEW_ACCOUNTS, account_group_key(""), GROUP_RULES)) {
+        collect(req, 0, &list);
+        api_reply(req, 200,
+                  json_pack("{s:O, s:b, s:o*}", "invitations", list.items, "more",
+                            dated_list_is_full(&list), "next", dated_list_next(&list)));
     }
 }
 
@@ -238,8 +255,8 @@ const struct endpoint api_invitations[] = {
     API_ROW("POST", "/api/admin/invitations", API_OPERATOR, AT_ANY, NO_PURGE, post_invitation,
             TAKES(TERMS), "201 Invitation",
             "a code that lets one person sign up, or `uses` people"),
-    API_ROW("GET", "/api/admin/invitations", API_OPERATOR, AT_ANY, UNCACHED, get_invitations, NULL,
-            "InvitationList", "those that have not expired"),
+    API_ROW("GET", "/api/admin/invitations", API_OPERATOR, AT_ANY, UNCACHED, get_invitations,
+            TAKES(PAGE_FIELDS), "InvitationList", "those that have not expired"),
     GROUP_ROWS("POST", "/groups/ID/invitations", NO_PURGE, post_group_invitation,
                TAKES(TERMS, OPTIONAL("channel", STRING)), "201 Invitation",
                "a link that adds people to the group; by default 30, within 7 days",

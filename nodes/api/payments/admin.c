@@ -7,7 +7,7 @@
 #include "views/ledger/newest.h"
 #include "views/text.h"
 
-#define LISTED_MAX       100 /* the newest */
+#define LISTED_MAX       100 /* in one answer */
 #define STAFF_TARGET_MAX 40  /* bytes; the fold refuses an action with a longer one */
 
 /* --- The list --- */
@@ -15,17 +15,17 @@
 struct search {
     const struct api_request *req;
     const char *channel, *user; /* "": any */
-    struct purchase_list found; /* `channel`, `key` and `time_ms`; the newest first */
+    struct dated_list found;    /* `channel`, `key` and `time_ms`; the newest first */
 };
 
 static int note_entry(const struct search *s, const struct ledger_entry *e)
 {
     char key[LEDGER_KEY_MAX + 1];
-    if (!purchase_begins_at(e, key)) {
+    if (dated_list_is_before(&s->found, e->append_ms) || !purchase_begins_at(e, key)) {
         return 0;
     }
-    return purchase_list_add(&s->found, json_pack("{s:s, s:s, s:I}", "channel", e->after.channel,
-                                                  "key", key, "time_ms", (json_int_t)e->append_ms));
+    return dated_list_add(&s->found, json_pack("{s:s, s:s, s:I}", "channel", e->after.channel,
+                                               "key", key, "time_ms", (json_int_t)e->append_ms));
 }
 
 static int note_of_user(void *data, const struct ledger_entry *e, const Weir__LedgerRecord *m)
@@ -40,12 +40,29 @@ static int note_newest(void *data, const struct ledger_entry *e, const Weir__Led
 {
     const struct search *s = data;
     (void)m;
-    return purchase_list_takes(&s->found, e->append_ms) ? note_entry(s, e) : 1;
+    return dated_list_is_beyond(&s->found, e->append_ms) ? 1 : note_entry(s, e);
+}
+
+/* An offset from which all entries belong to earlier pages. */
+static int64_t end_of_page(const struct search *s, uint32_t partition)
+{
+    int64_t low = 0, high = INT64_MAX;
+    while (s->found.after_ms != 0 && low < high) {
+        int64_t middle = high - (high - low) / 2;
+        struct ledger_entry e;
+        if (ledger_entry_before(s->req->views, partition, middle, &e) == 0 &&
+            dated_list_is_before(&s->found, e.append_ms)) {
+            high = e.offset;
+        } else {
+            low = middle;
+        }
+    }
+    return high;
 }
 
 static int search_partition(struct search *s, uint32_t partition)
 {
-    struct ledger_entry e = {.offset = INT64_MAX};
+    struct ledger_entry e = {.offset = end_of_page(s, partition)};
     int rc = 0;
     while (rc == 0) {
         rc = ledger_entry_before(s->req->views, partition, e.offset, &e);
@@ -91,14 +108,17 @@ static const char *query_text(struct api_request *req, const char *name)
 
 static void list_here(struct api_request *req)
 {
-    const struct purchase_list empty = {.max = LISTED_MAX, .items = json_array()};
-    struct search s = {req, query_text(req, "channel"), query_text(req, "user"), empty};
+    struct search s = {
+        .req = req, .channel = query_text(req, "channel"), .user = query_text(req, "user")};
+    if (!purchase_list_begin(req, LISTED_MAX, &s.found)) {
+        return;
+    }
     int rc = search(&s);
     for (size_t i = 0; rc == 0 && i < json_array_size(s.found.items); i++) {
         rc = describe(req->views, json_array_get(s.found.items, i));
     }
     (void)api_check(req, rc, "payments");
-    purchase_list_reply(req, s.found.items);
+    purchase_list_reply(req, &s.found);
 }
 
 const struct api_home_step home_purchases = {.name = "purchases",
@@ -115,8 +135,12 @@ static void join_partitions(struct api_request *req)
 static void get_payments(struct api_request *req)
 {
     const char *channel = query_text(req, "channel");
+    struct dated_list empty;
+    if (!purchase_list_begin(req, LISTED_MAX, &empty)) {
+        return;
+    }
     if (channel[0] != '\0' && !name_valid(channel)) {
-        purchase_list_reply(req, json_array());
+        purchase_list_reply(req, &empty);
     } else if (channel[0] == '\0' && api_gather(req, &home_purchases)) {
         API_STEPS(req, join_partitions);
     } else if (!api_hand_to_home(req, &home_purchases, channel)) {
@@ -173,10 +197,12 @@ static void post_refund(struct api_request *req)
 }
 
 const struct endpoint api_payments_admin[] = {
-    API_ROW("GET", "/api/admin/payments", API_OPERATOR, AT_CHOSEN, UNCACHED, get_payments,
-            TAKES(OPTIONAL("user", STRING), OPTIONAL("channel", STRING), PARTIAL_FIELD),
-            "PurchaseList",
-            "the newest 100 payments and grants, with what was refunded; `user` is the payer"),
+    API_ROW(
+        "GET", "/api/admin/payments", API_OPERATOR, AT_CHOSEN, UNCACHED, get_payments,
+        TAKES(OPTIONAL("user", STRING), OPTIONAL("channel", STRING), LIMIT_FIELD(LISTED_MAX),
+              AFTER_FIELD, PARTIAL_FIELD),
+        "PurchaseList",
+        "payments and grants with their refunds, newest first: 100, or pages; `user` is the payer"),
     API_ROW("POST", "/api/admin/channels/NAME/refunds", API_OPERATOR, AT_HOME, NO_PURGE,
             post_refund, TAKES(REQUIRED("of", STRING), REASON_FIELD), "Purchase",
             "returns what is left of the payment with the key `of`, also at the provider",

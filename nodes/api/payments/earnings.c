@@ -4,6 +4,7 @@
 #include <string.h>
 #include <time.h>
 
+#include "nodes/api/field_error.h"
 #include "nodes/api/list.h"
 #include "nodes/api/payments/payments.h"
 #include "nodes/site/channel_settings.h"
@@ -173,7 +174,7 @@ static void get_prices(struct api_request *req)
 static void check_new(struct api_request *req)
 {
     if (req->verdict == VERDICT_DUPLICATE) {
-        api_error(req, 409, "exists", "this reference was booked before");
+        api_field_error(req, "reference", 409, "exists", "this reference was booked before");
     }
 }
 

@@ -4,6 +4,7 @@
 #include <sys/param.h>
 
 #include "nodes/api/accounts/owned.h"
+#include "nodes/api/field_error.h"
 #include "nodes/api/homes.h"
 #include "nodes/api/limits.h"
 #include "nodes/api/moderation/shared_bans.h"
@@ -97,7 +98,7 @@ static bool can_receive(struct api_request *req, const char *user)
     struct gate_answer answer;
     if (api_check(req, gate_check(&request, GATE_PURCHASE, "", &answer), "to") &&
         answer.verdict != VERDICT_OK) {
-        api_error(req, 409, "to", "This user can't get a subscription here.");
+        api_field_error(req, "to", 409, "to", "This user can't get a subscription here.");
     }
     return !req->answered;
 }
@@ -123,9 +124,10 @@ static void subscribe(struct api_request *req, void *unused)
     } else if (to[0] != '\0' && room > 0) {
         API_MALFORMED(req, "count", "it excludes `to`");
     } else if (to[0] != '\0' && accounts_user(req->views, o.to, &req->user) != 0) {
-        api_error(req, 404, "to", "There is no user with this name.");
+        api_field_error(req, "to", 404, "to", "There is no user with this name.");
     } else if (room > people) {
-        api_error(req, 409, "room", "Only %u people here can get a gift now.", people);
+        api_field_error(req, "count", 409, "room", "Only %u people here can get a gift now.",
+                        people);
     } else if (o.kind == PAYMENT_SUB && is_subscribed(req)) {
         api_error(req, 409, "subscribed",
                   "You subscribe to this channel. Change the tier in your account.");

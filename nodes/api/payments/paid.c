@@ -4,11 +4,11 @@
 #include "nodes/api/payments/payments.h"
 #include "nodes/api/payments/purchase.h"
 
-#define LISTED_MAX 200 /* the newest; the export has all */
+#define LISTED_MAX 200 /* in one answer */
 
 struct listing {
     const struct api_request *req;
-    struct purchase_list list;
+    struct dated_list list;
 };
 
 static json_t *purpose_json(const struct ledger_entry *e, const Weir__LedgerRecord *m)
@@ -26,7 +26,8 @@ static int add_entry(void *data, const struct ledger_entry *e, const Weir__Ledge
     const struct listing *l = data;
     struct ledger_entry refund;
     bool is_listed = e->kind == LEDGER_TIP || (e->kind == LEDGER_PAYMENT && ledger_is_gift(m));
-    if (!is_listed || !purchase_is_own(l->req, e) || !purchase_list_takes(&l->list, e->append_ms)) {
+    if (!is_listed || !purchase_is_own(l->req, e) || dated_list_is_before(&l->list, e->append_ms) ||
+        dated_list_is_beyond(&l->list, e->append_ms)) {
         return 0;
     }
     bool is_refunded = ledger_refund_entry(l->req->views, m->channel, e->key, &refund) == 0;
@@ -35,7 +36,7 @@ static int add_entry(void *data, const struct ledger_entry *e, const Weir__Ledge
     (void)json_object_update_new(item,
                                  json_pack("{s:s, s:I, s:b}", "channel", m->channel, "time_ms",
                                            (json_int_t)e->append_ms, "refunded", is_refunded));
-    return purchase_list_add(&l->list, item);
+    return dated_list_add(&l->list, item);
 }
 
 static void join_partitions(struct api_request *req)
@@ -45,16 +46,20 @@ static void join_partitions(struct api_request *req)
 
 static void list_paid(struct api_request *req)
 {
+    struct listing l = {.req = req};
+    if (!purchase_list_begin(req, LISTED_MAX, &l.list)) {
+        return;
+    }
     if (api_gather(req, &home_paid)) {
         API_STEPS(req, join_partitions);
         return;
     }
     uint64_t began_ns = env_now_ns(req->node->env);
-    struct listing l = {req, {.max = LISTED_MAX, .later_first = true, .items = json_array()}};
+    l.list.later_first = true;
     int rc = ledger_entries_paid_by(req->views, req->user.name, add_entry, &l);
     api_charge(req, began_ns);
     (void)api_check(req, rc, "payments");
-    purchase_list_reply(req, l.list.items);
+    purchase_list_reply(req, &l.list);
 }
 
 const struct api_home_step home_paid = {
@@ -72,7 +77,8 @@ static void get_paid(struct api_request *req)
 }
 
 const struct endpoint api_paid[] = {
-    API_ROW("GET", "/api/me/payments", API_USER, AT_ANY, UNCACHED, get_paid, TAKES(PARTIAL_FIELD),
-            "OwnPaymentList", "the user's newest 200 tips and gifts"),
+    API_ROW("GET", "/api/me/payments", API_USER, AT_ANY, UNCACHED, get_paid,
+            TAKES(LIMIT_FIELD(LISTED_MAX), AFTER_FIELD, PARTIAL_FIELD), "OwnPaymentList",
+            "the user's tips and gifts, newest first: 200, or pages"),
     {0},
 };

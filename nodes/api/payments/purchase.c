@@ -139,39 +139,17 @@ bool purchase_is_own(const struct api_request *req, const struct ledger_entry *e
 
 /* --- Lists --- */
 
-static json_int_t time_of(const json_t *item)
+bool purchase_list_begin(struct api_request *req, size_t max, struct dated_list *ret_list)
 {
-    return json_integer_value(json_object_get(item, "time_ms"));
+    *ret_list = (struct dated_list){.time_member = "time_ms", .max = max};
+    return dated_list_begin(req, ret_list);
 }
 
-static size_t place_of(const struct purchase_list *list, int64_t time_ms)
-{
-    int64_t older_ms = list->later_first ? time_ms : time_ms - 1;
-    size_t place = json_array_size(list->items);
-    while (place > 0 && time_of(json_array_get(list->items, place - 1)) <= older_ms) {
-        place--;
-    }
-    return place;
-}
-
-bool purchase_list_takes(const struct purchase_list *list, int64_t time_ms)
-{
-    return place_of(list, time_ms) < list->max;
-}
-
-int purchase_list_add(const struct purchase_list *list, json_t *item)
-{
-    if (json_array_insert_new(list->items, place_of(list, time_of(item)), item) != 0) {
-        return WEIR_ENOMEM;
-    }
-    (void)json_array_remove(list->items, list->max); /* if there is one too many */
-    return 0;
-}
-
-void purchase_list_reply(struct api_request *req, json_t *items)
+void purchase_list_reply(struct api_request *req, const struct dated_list *list)
 {
     api_reply_with(req, 200,
-                   json_pack("{s:o, s:o*}", "payments", items, "incomplete",
+                   json_pack("{s:O, s:o*, s:o*}", "payments", list->items, "next",
+                             dated_list_next(list), "incomplete",
                              req->is_incomplete ? json_true() : NULL),
                    "");
 }
@@ -179,10 +157,13 @@ void purchase_list_reply(struct api_request *req, json_t *items)
 void purchase_list_join(struct api_request *req, size_t max)
 {
     const json_t *all = api_own_json(req, api_joined(req, "payments"));
-    const struct purchase_list list = {.max = max, .items = json_array()};
+    struct dated_list list;
+    if (!purchase_list_begin(req, max, &list)) {
+        return;
+    }
     for (size_t i = 0; i < json_array_size(all); i++) {
-        (void)api_check(req, purchase_list_add(&list, json_incref(json_array_get(all, i))),
+        (void)api_check(req, dated_list_add(&list, json_incref(json_array_get(all, i))),
                         "payments");
     }
-    purchase_list_reply(req, list.items);
+    purchase_list_reply(req, &list);
 }

@@ -3,6 +3,7 @@
 #ifndef NODES_API_PAYMENTS_PURCHASE_H
 #define NODES_API_PAYMENTS_PURCHASE_H
 
+#include "nodes/api/dated_list.h"
 #include "nodes/api/payments/payments.h"
 
 struct purchase {
@@ -24,17 +25,9 @@ json_t *purchase_json(const struct purchase *purchase);
  * or the payer was a deleted user with this name. */
 bool purchase_is_own(const struct api_request *req, const struct ledger_entry *entry);
 
-/* An array of the newest `max` items by their `time_ms`, the newest first. */
-struct purchase_list {
-    size_t max;
-    bool later_first; /* of items with one time, the one that is added later */
-    json_t *items;
-};
-bool purchase_list_takes(const struct purchase_list *list, int64_t time_ms);
-/* Takes ownership of the item. */
-int purchase_list_add(const struct purchase_list *list, json_t *item);
-/* Takes ownership of the items. */
-void purchase_list_reply(struct api_request *req, json_t *items);
+/* An empty list of payments, the newest first. False: the request is answered. */
+bool purchase_list_begin(struct api_request *req, size_t max, struct dated_list *ret_list);
+void purchase_list_reply(struct api_request *req, const struct dated_list *list);
 /* Answers with the newest items of those that the homes have sent. */
 void purchase_list_join(struct api_request *req, size_t max);
 

@@ -6,6 +6,7 @@
 #include <sys/param.h>
 
 #include "base/text/strbuf.h"
+#include "nodes/api/field_error.h"
 #include "nodes/api/limits.h"
 #include "nodes/api/webhooks/address.h"
 #include "nodes/api/webhooks/attempt.h"
@@ -154,9 +155,9 @@ static void parse_address(struct api_request *req, char ret_url[WEBHOOK_URL_MAX]
                    "or a fragment",
                    WEBHOOK_URL_MAX);
     } else if (address == WEBHOOK_ADDRESS_PRIVATE) {
-        api_error(req, 400, "webhook_private",
-                  "This server is not on the public Internet. The operator can allow it with "
-                  "webhooks.hosts.");
+        api_field_error(req, "url", 400, "webhook_private",
+                        "This server is not on the public Internet. The operator can allow it with "
+                        "webhooks.hosts.");
     }
 }
 

@@ -39,6 +39,16 @@ interface CustomProps<T> extends Common<T> {
   send: (values: Values, form: HTMLFormElement, edited: string[]) => Sent<T> | Promise<Sent<T>>;
 }
 
+/** These are about a value, but may not say which. */
+const ABOUT_A_VALUE = ['malformed', 'bad_text', 'filtered', 'no_links'];
+
+function controlAtFault(form: HTMLFormElement, why: Why, edited: string[]): Control | undefined {
+  if (why.status >= 500) return undefined;
+  if (why.code === 'wrong_old') return controlNamed(form, 'old') ?? controlNamed(form, 'password');
+  const isEvident = edited.length === 1 && ABOUT_A_VALUE.includes(why.code);
+  return controlNamed(form, fieldOf(why)) ?? (isEvident ? controlNamed(form, edited[0]) : undefined);
+}
+
 /** Gives the form's element and edits, the error that belongs to no field, and `save`. */
 function useSaving<T>(props: CustomProps<T>) {
   const element = useRef<HTMLFormElement>(null);
@@ -58,14 +68,15 @@ function useSaving<T>(props: CustomProps<T>) {
       const filled = [...new FormData(form)].filter(([, value]) => value !== '');
       if (pressed?.name) filled.push([pressed.name, pressed.value]);
       const sent = edits.snapshot();
-      const answer = await send(Object.fromEntries(filled) as Values, form, edits.changedNames());
+const edited = edits.changedNames();
+const answer = await send(Object.fromEntries(filled) as Values, form, edited);
       if (!answer) return 'cancelled';
       if (answer.ok) {
         edits.markSaved(sent);
         done?.(answer.value, form);
         return 'saved';
       }
-      const control = controlNamed(form, fieldOf(answer));
+      const control = controlAtFault(form, answer, edited);
       if (control) showError(control, explain({ ...answer, label: labelOf(control) }));
       else setProblem(answer);
       failed?.(answer);

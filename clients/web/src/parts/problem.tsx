@@ -17,9 +17,9 @@ export function invalid(field: string, text: string) {
   return { ok: false, status: 400, code: '', message: text, failure: { field } } as const;
 }
 
-/** Some codes are the name of their field. */
-export function fieldOf({ code, failure }: Why): string {
-  return failure?.field ?? code;
+/** The field that an error is about. Some errors name it only by their code or their message. */
+export function fieldOf({ code, message, failure }: Why): string {
+  return failure?.field ?? /^(\w+): /.exec(message)?.[1] ?? code;
 }
 
 /** Other codes have texts of their own. */
@@ -34,10 +34,10 @@ function brokenRule({ code, failure = {}, label = failure.field }: Why): string 
 }
 
 export function explain(why: Why): string {
-  const [subject] = why.message.split(':');
-  const general = readsEnglish() ? undefined : (t.apiErrors[why.code] ?? t.chatErrors[why.code]);
+  if (why.code === '' && why.message !== '') return why.message; // from `invalid`
+  const general = readsEnglish() ? undefined : (t.apiErrors[why.code] ?? t.chatErrors[why.code] ?? t.unknownProblem);
   return (
-    t.problemsAbout[`${why.code} ${subject}`] ??
+    t.problemsAbout[`${why.code} ${fieldOf(why)}`] ??
     brokenRule(why) ??
     t.problems[why.code] ??
     t.refusals[why.code] ??
