@@ -15,7 +15,18 @@ const PATTERNS = [
 ];
 
 /** Only encoders, commands and other programs get these. */
-const NOT_IN_FORMS = [];
+const NOT_IN_FORMS = [
+  'bad_json',
+  'media_type',
+  'no_ice_restart',
+  'no_whip',
+  'not_live',
+  'not_restored',
+  'offset',
+  'signature',
+  'too_many_rooms',
+  'version',
+];
 
 const codes = new Set(
   sourcesIn('../../../nodes', /\.[ch]$/)
@@ -46,7 +57,7 @@ for (const language of Object.keys(languageNames()).filter((code) => code !== 'e
     const { problems, refusals, apiErrors, chatErrors } = english.t;
     const inEnglish = [problems, refusals, apiErrors, chatErrors].flatMap(Object.values);
     const noTexts = [ENGLISH, t.unknownProblem, ...inEnglish];
-    const lacksText = (code) => noTexts.includes(explain(why(code)));
+    const lacksText = (code) => !(code in t.uploadRefusals) && noTexts.includes(explain(why(code)));
     assert.deepEqual(
       [...codes].filter((code) => !NOT_IN_FORMS.includes(code) && lacksText(code)),
       [],

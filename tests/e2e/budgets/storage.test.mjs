@@ -110,7 +110,7 @@ async function save(page, label, value, reply) {
     await dialog[reply]();
     return dialog.message();
   });
-  await page.locator('form', { has: field }).getByRole('button', { name: 'Save' }).click();
+  await page.getByRole('button', { name: 'Save' }).click();
   return question;
 }
 

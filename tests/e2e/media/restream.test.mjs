@@ -72,8 +72,10 @@ test('the page changes the settings, and shows why a target fails', async (t) =>
   await page.goto(`${cluster.nodes[0].https}/-/go-live/alice/settings`);
   await page.getByText('720p').click();
   await page.getByText('Show a placeholder').click();
-  await page.getByLabel('Languages').fill('EN, pt_br');
-  await page.locator('form', { has: page.getByLabel('Languages') }).getByRole('button', { name: 'Save' }).click();
+  await page.getByLabel('Track 1').selectOption({ label: 'English' });
+  await page.getByRole('button', { name: 'Add a track' }).click();
+  await page.getByLabel('Track 2').selectOption('pt-BR');
+  await page.getByRole('button', { name: 'Save' }).click();
   await until('the changes', async () => /^ladder +480p audio\n.*\nplaceholder +off\nlanguages +en pt-BR/.test(await cluster.cli('channel', 'settings', 'alice')));
   await openPage(page, 'restream');
   await page.getByLabel('Server of the platform').fill(`rtmp://127.0.0.1:${plainPort}/app`);

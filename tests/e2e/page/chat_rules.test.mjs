@@ -36,7 +36,7 @@ test('a viewer sees the rules before the first message, and again after a change
   const rules = '1. Be <b>kind</b>\n2. No spoilers 🐈';
   const studio = await openAs(t, browser, first, owner, '/-/go-live/mara/chat');
   await studio.getByLabel('Chat rules').fill(`${rules}\n`);
-  await studio.getByLabel('Chat rules').locator('xpath=ancestor::form').getByText('Save').click();
+  await studio.use('Save');
   await everywhere('mara', rules);
 
   const page = await openAs(t, browser, second, await guest('teo'), '/mara');

@@ -43,6 +43,7 @@ test('an owner chooses it', async (t) => {
   assert.equal(await choice.locator(':checked').textContent(), 'Site default: Only while watched');
   await inspect(choice.page(), 'encode');
   await choice.selectOption('always');
+  await choice.page().use('Save');
   await until('the change', async () => (await shown()) === 'always');
 });
 

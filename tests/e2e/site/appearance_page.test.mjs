@@ -27,6 +27,7 @@ async function upload(page, title) {
   const box = page.getByRole('region', { name: title });
   const file = { name: 'a.png', mimeType: 'image/png', buffer: picture(1, '640x360') };
   await box.getByLabel('Choose a picture').setInputFiles(file);
+  await page.use('Save');
   await loaded(box.getByRole('img', { name: title }));
 }
 
@@ -35,7 +36,7 @@ test('a viewer sees the name, the pictures and the address of a channel', async 
   const [node] = cluster.nodes;
   const own = await openAs(t, browser, node, owner, '/-/account', PHONE);
   await own.getByLabel('Display name').fill(NAME);
-  await own.use('Apply');
+  await own.use('Save');
   await own.locator('.named', { hasText: '@mara' }).waitFor();
   await inspect(own, 'display-name');
 

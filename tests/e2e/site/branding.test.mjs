@@ -118,21 +118,20 @@ test('the operator sets name, colour, welcome text, logo and pages in the form',
     return (await first.fetch('/api/admin/site/settings', { headers })).ok;
   });
   const page = await openAs(t, browser, first, head, '/-/admin/site');
-  const save = (field) =>
-    page.locator('form', { has: field }).getByRole('button', { name: 'Save' }).click();
   const name = page.getByLabel('Name of the site');
   await name.fill(NAME);
   await page.getByLabel('Colour', { exact: true }).fill(COLOR);
   await page.getByLabel('Welcome text').fill(WELCOME);
-  await save(name);
+  await page.use('Save');
   await page.getByRole('banner').getByText(NAME).waitFor();
   const file = { name: 'logo.png', mimeType: 'image/png', buffer: picture(1) };
-  await page.locator('input[type=file]').setInputFiles(file);
+  await page.getByRole('region', { name: 'Logo' }).locator('[type=file]').setInputFiles(file);
+  await page.use('Save');
   await page.locator('link[rel=icon][href^="/api/site/logo"]').waitFor({ state: 'attached' });
   await openPage(page, 'pages');
   const terms = page.getByRole('textbox', { name: 'Terms' });
   await terms.fill('## Conduct\n\nBe **kind**. <script>alert(1)</script>');
-  await save(terms);
+  await page.use('Save');
   await page.getByRole('link', { name: 'Show' }).waitFor();
   await inspect(page, 'site-form');
   await allNodesHave('the terms', ({ pages }) => pages?.includes('terms'));

@@ -60,13 +60,12 @@ async function chooseInMenu(page, name) {
   await page.locator('.menu').getByRole('link', { name }).click();
 }
 
-/** Saves the form of this field, and waits for the node's consent. */
+/** Saves the page of this field, and waits for the node's consent. */
 async function save(field) {
   const stored = field.page().waitForResponse((r) => r.request().method() !== 'GET' && r.ok());
-  const form = field.locator('xpath=ancestor::form');
-  await button(form, 'Save').click();
+  await button(field.page(), 'Save').click();
   await stored;
-  await form.locator('[aria-busy=true]').waitFor({ state: 'detached' });
+  await field.page().locator('button[aria-busy=true]').waitFor({ state: 'detached' });
 }
 
 async function enterAccount(page, name) {
@@ -131,7 +130,8 @@ async function brandSchool(page) {
   await page.getByLabel('Colour', { exact: true }).fill('#7a3cc4');
   await save(name);
   const logo = { name: 'logo.png', mimeType: 'image/png', buffer: picture(1) };
-  await page.getByLabel('Choose a picture').setInputFiles(logo);
+  await page.getByLabel('Choose a picture').first().setInputFiles(logo);
+  await save(name);
   await page.locator('.logo img[src*="/api/site/logo"]').waitFor();
   await follow(page, 'Next step');
   for (const title of ['Terms', 'Privacy']) {

@@ -39,8 +39,6 @@ async function set(values) {
   await everywhere(values);
 }
 
-const save = (page, name) =>
-  page.getByRole('region', { name }).getByRole('button', { name: 'Save' }).click();
 const signUp = (name) =>
   new Person(cluster).ask('POST', '/api/signup', { name, password: PASSWORD });
 const open = (t, person, path) => openAs(t, browser, cluster.nodes[0], person, path, PHONE);
@@ -73,9 +71,9 @@ test('the file decides who signs up until the page does, and again afterwards', 
   assert.equal((await signUp('early')).error, 'closed');
   const page = await open(t, ada, '/-/admin/access');
   const mode = page.getByLabel('Who may sign up');
-  assert.equal(await mode.locator(':checked').innerText(), 'Configuration file: Nobody');
+  assert.equal(await mode.locator(':checked').innerText(), 'Default: Nobody');
   await mode.selectOption('open');
-  await save(page, 'Signing up');
+  await page.use('Save');
   await everywhere({ signup: 'open', streamers: '' });
   await inspect(page, 'policy-people');
   ben = await Member.join(cluster, 'ben');
@@ -83,7 +81,7 @@ test('the file decides who signs up until the page does, and again afterwards', 
   await page.reload();
   assert.equal(await mode.inputValue(), 'open');
   await mode.selectOption('');
-  await save(page, 'Signing up');
+  await page.use('Save');
   await everywhere({ signup: '' });
   assert.equal((await signUp('late')).error, 'closed');
   assert.match((await ada.ask('PUT', SETTINGS, { signup: 'provider' })).message, /oidc.issuer/);
@@ -135,9 +133,8 @@ test('prices and the share change without a restart', async (t) => {
   await page.getByLabel('Tier 1').fill('3,50');
   await page.getByLabel('Add a currency').selectOption('jpy');
   for (const tier of [1, 2, 3]) await page.locator(`[name=jpy${tier}]`).fill(`${tier}00`);
-  await save(page, 'Prices per month');
   await page.getByLabel('The streamer’s share').fill('80');
-  await save(page, 'For streamers');
+  await page.use('Save');
   await everywhere({ prices: 'eur 350 999 2499, jpy 100 200 300', share_percent: '80' });
   await inspect(page, 'policy-prices');
   await (await ada.order('ben', 'subscribe', { tier: 1 })).pay();

@@ -1,4 +1,4 @@
-// Why something did not work: in the page's language where it is known, else as the node says.
+// Why something did not work, in the page's language.
 import type { Failure } from '../net/api';
 import { readsEnglish, t } from '../text';
 import { Icon } from './icon';
@@ -33,17 +33,23 @@ function brokenRule({ code, failure = {}, label = failure.field }: Why): string 
   return text ?? (readsEnglish() ? undefined : t.fieldInvalid(label));
 }
 
+/** Codes, and codes with a field, that share the text of another one. */
+const SAME_TEXT: Record<string, string> = {
+'exists address': 'exists name', 'not_found owner': 'not_found user',
+broadcast_running: 'live', converting: 'pending', duplicate: 'exists', invalid: 'malformed', key_reused: 'exists', no_trash: 'disabled', order: 'fenced', other_provider: 'refund_refused', rate: 'rate_limited', stopping: 'busy', targets_max: 'limit', tier: 'malformed', unbalanced: 'internal',
+};
+
+/** In English, the node's own message is more exact. */
+function generalText({ code, message }: Why): string {
+  if (readsEnglish()) return message.charAt(0).toUpperCase() + message.slice(1) || t.problems.no_answer;
+  const key = SAME_TEXT[code] ?? code;
+  return t.apiErrors[key] ?? t.chatErrors[key] ?? t.unknownProblem;
+}
+
 export function explain(why: Why): string {
   if (why.code === '' && why.message !== '') return why.message; // from `invalid`
-  const general = readsEnglish() ? undefined : (t.apiErrors[why.code] ?? t.chatErrors[why.code] ?? t.unknownProblem);
-  return (
-    t.problemsAbout[`${why.code} ${fieldOf(why)}`] ??
-    brokenRule(why) ??
-    t.problems[why.code] ??
-    t.refusals[why.code] ??
-    general ??
-    (why.message.charAt(0).toUpperCase() + why.message.slice(1) || t.problems.no_answer!)
-  );
+  const about = `${why.code} ${fieldOf(why)}`;
+  return t.problemsAbout[SAME_TEXT[about] ?? about] ?? brokenRule(why) ?? t.problems[why.code] ?? t.refusals[why.code] ?? generalText(why);
 }
 
 export function Problem({ why }: { why: Why }) {
