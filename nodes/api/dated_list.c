@@ -4,14 +4,17 @@
 
 bool dated_list_begin(struct api_request *req, struct dated_list *list)
 {
-    const char *after = api_query_text(req, "after");
+    /* A step at a home has no row that declares it. */
+    const struct field limit_field = LIMIT_FIELD((int64_t)list->max);
+    const json_t *limit = api_query_field(req, &limit_field);
+    const char *after = api_query(req, "after");
     uint64_t after_ms = 0;
     if (after != NULL && after[0] != '\0' && !api_number_parse(after, INT64_MAX - 1, &after_ms)) {
         API_MALFORMED(req, "after", "the `next` of a page was expected");
     }
     list->after_ms = (int64_t)after_ms;
-    list->is_page = after != NULL || api_query(req, "limit") != NULL;
-    list->max = api_query_number(req, "limit", list->max);
+    list->is_page = after != NULL || limit != NULL;
+    list->max = limit != NULL ? (size_t)json_integer_value(limit) : list->max;
     list->items = api_own_json(req, json_array());
     return !req->answered;
 }

@@ -9,7 +9,7 @@
 
 struct dated_list {
     const char *time_member;
-    size_t max;
+    size_t max; /* `limit` may lower it */
     bool is_ascending;
     bool later_first; /* of items with one time, the one that is added later */
 

@@ -22,9 +22,9 @@ test('only the router changes the history', () => {
 
 test('whoever requests a list with pages follows them, or asks for a chosen part', () => {
   const [shapes] = sourcesIn('../../../nodes/api/openapi', /\.shapes$/);
-  const paged = [...shapes.text.matchAll(/^(\w+) =[^;]*\b(?:Paged|next\??: string)\b/gm)].map(
-    ([, name]) => name,
-  );
+  const paged = [
+    ...shapes.text.matchAll(/^(\w+) =(?:[^;]*\bPaged\b| \{\w+: \w+\[\], next\b)/gm),
+  ].map(([, name]) => name);
   const request = new RegExp(`\\b(?:ask|json|listFor)<(?:${paged.join('|')})>`);
   const isCut = (text) =>
     request.test(text) &&

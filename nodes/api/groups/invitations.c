@@ -9,7 +9,6 @@
 #include "nodes/api/dated_list.h"
 #include "nodes/api/groups/groups.h"
 #include "nodes/api/limits.h"
-#include "nodes/api/list.h"
 #include "nodes/api/site.h"
 #include "nodes/site/policy/policy.h"
 #include "views/text.h"
@@ -256,7 +255,8 @@ const struct endpoint api_invitations[] = {
             TAKES(TERMS), "201 Invitation",
             "a code that lets one person sign up, or `uses` people"),
     API_ROW("GET", "/api/admin/invitations", API_OPERATOR, AT_ANY, UNCACHED, get_invitations,
-            TAKES(PAGE_FIELDS), "InvitationList", "those that have not expired"),
+            TAKES(LIMIT_FIELD(LISTED_MAX), AFTER_FIELD), "InvitationList",
+            "those that have not expired"),
     GROUP_ROWS("POST", "/groups/ID/invitations", NO_PURGE, post_group_invitation,
                TAKES(TERMS, OPTIONAL("channel", STRING)), "201 Invitation",
                "a link that adds people to the group; by default 30, within 7 days",

@@ -4,7 +4,7 @@ import { after, before, test } from 'node:test';
 import { inspect, launch, openAs } from '../lib/browser.mjs';
 import { Cluster, until } from '../lib/cluster.mjs';
 import { Member } from '../lib/members.mjs';
-import { openPage } from '../lib/navigation.mts';
+import { openPage } from '../lib/navigation.mjs';
 
 const USERS = Array.from({ length: 110 }, (_, i) => `user${100 + i}`);
 let cluster, browser, node, ada;

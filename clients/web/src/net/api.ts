@@ -1,6 +1,6 @@
 // What the nodes answer under /api (docs/reference/api.md).
 import { getAdmitted } from './access';
-import { ask, type Result } from './ask';
+import { ask } from './ask';
 import type { Broadcast, BroadcastList, Category, CategoryList, Channel, ChannelList, Clip, Follows, Found, Site, Stream, StreamPage } from './generated';
 import { cookieUser } from './pass';
 import { PersonalAnswer } from './personal';
