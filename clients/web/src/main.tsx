@@ -15,6 +15,7 @@ import './style/look.css';
 import './style/schedule.css';
 import './style/studio.css';
 import './style/side_bar.css';
+import './style/paywall.css';
 import './style/brand.css';
 import './style/fallbacks.css';
 import { Header } from './app/header';

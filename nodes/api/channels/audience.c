@@ -176,9 +176,14 @@ static bool find_audience(struct api_request *req, const char *id, struct accoun
 static void get_audience(struct api_request *req)
 {
     struct account_audience a;
-    if (find_audience(req, req->id, &a)) {
-        api_reply(req, 200, audience_json(req, &a));
+    if (!find_audience(req, req->id, &a)) {
+        return;
     }
+    json_t *json = audience_json(req, &a);
+    if (watch_is_protected(req->views, "")) {
+        (void)json_object_set_new(json, "private_site", json_true());
+    }
+    api_reply(req, 200, json);
 }
 
 struct change {

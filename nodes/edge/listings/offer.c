@@ -8,6 +8,7 @@
 #include "nodes/services/video/recording_json.h"
 #include "nodes/services/viewers/unconfirmed.h"
 #include "nodes/site/audience/paywall.h"
+#include "nodes/site/channel_look.h"
 #include "nodes/site/policy/policy.h"
 #include "views/chat/record.h"
 #include "views/chat/room.h"
@@ -199,6 +200,9 @@ static void get_offer(const struct endpoint_call *call)
                   prices_json(&prices), "tiers", tiers_json(&s), "channel_tier", s.channel_tier,
                   "live_tier", needed_json(&s, WATCH_LIVE));
     (void)json_object_update_new(json, about_subject(&s, call->ex));
+    if (s.has_previews || s.channel_tier == 0) {
+        channel_byline_add(s.views, s.channel, json);
+    }
     edge_answer_json(call->ex, json);
 }
 

@@ -5,9 +5,11 @@ import { Icon } from '../parts/icon';
 import { Rows } from '../parts/list';
 import { useList } from '../parts/use_list';
 import { t } from '../text';
+import { loadedTierName } from '../tiers/offer';
 
 function Item({ payment: p }: { payment: OwnPayment }) {
-  const purpose = p.kind === 'tip' ? [t.tip] : [t.giftFor(p.to ?? ''), t.tierOf(p.tier ?? 1)];
+  const purpose =
+    p.kind === 'tip' ? [t.tip] : [t.giftFor(p.to ?? ''), loadedTierName(p.channel, p.tier ?? 1)];
   const facts = [...purpose, day(p.time_ms), ...(p.refunded ? [t.lines.refunds] : [])];
   return (
     <li>

@@ -4,11 +4,13 @@ import { loggedIn } from '../app/session';
 import { takeWish } from '../app/wish';
 import { brand } from '../brand/brand';
 import { Consent, withConsent } from '../brand/consent';
-import type { LoggedIn, Site } from '../net/api';
+import { ask, type LoggedIn, type Site } from '../net/api';
 import { Field, PasswordField } from '../parts/field';
-import { Form } from '../parts/form';
+import { CustomForm, type Values } from '../parts/form';
+import { invalid } from '../parts/problem';
 import { nextPage } from '../screens/login';
 import { t } from '../text';
+import { faultOfName } from './user_name';
 
 interface Props {
   known?: Partial<Site>;
@@ -39,16 +41,21 @@ export function SignupForm({ known, invitation, query }: Props) {
     takeWish('page');
     go(answer.joined ? `/${answer.channel ?? ''}` : joinPath(invitation), 'replace');
   };
+  const send = async (values: Values) => {
+    const name = values.name?.trim() ?? '';
+    const fault = faultOfName(name);
+    if (fault) return invalid('name', fault);
+    const body = { ...(invitation !== '' && { invitation }), ...withConsent(values), name };
+    const answer = await ask('POST', '/api/signup', body);
+    const isTaken = !answer.ok && ['exists', 'reserved'].includes(answer.code);
+    return isTaken
+      ? invalid('name', answer.code === 'exists' ? t.nameTaken(name) : t.apiErrors.reserved)
+      : answer;
+  };
   return (
-    <Form
-      path="/api/signup"
-      button={t.signUp}
-      fixed={invitation ? { invitation } : {}}
-      prepare={withConsent}
-      done={(answer) => void done(answer)}
-    >
+    <CustomForm button={t.signUp} send={send} done={(answer) => void done(answer)} isDisposable>
       <Field
-        label={t.name}
+        label={t.userName}
         hint={t.nameHint}
         name="name"
         autocomplete="username"
@@ -85,6 +92,6 @@ export function SignupForm({ known, invitation, query }: Props) {
         <Field label={t.invitation} name="invitation" autocomplete="off" />
       )}
       <Consent pages={(known?.settings ?? brand.value).pages} />
-    </Form>
+    </CustomForm>
   );
 }

@@ -2,23 +2,19 @@
 import { day, money } from '../app/format';
 import { useLoaded } from '../app/hooks';
 import { toast } from '../app/toast';
-import { ask, type Subscription, type SubscriptionList } from '../net/api';
+import { ask, type Subscription } from '../net/api';
 import { siteTime } from '../net/clock';
 import { CardsLoading } from '../parts/cards';
 import { Pebble } from '../parts/pebble';
 import { explain } from '../parts/problem';
 import { t } from '../text';
-
-export async function subscriptions(channel?: string): Promise<SubscriptionList> {
-  const answer = await ask<SubscriptionList>('GET', `/api/me/subscriptions${channel === undefined ? '?partial=1' : `?channel=${channel}`}`);
-  if (!answer.ok) throw new Error(answer.message);
-  return { ...answer.value, subscriptions: answer.value.subscriptions.filter((s) => s.renews || s.paused === true || s.expires_ms > siteTime()) };
-}
+import { loadedTierName } from '../tiers/offer';
+import { subscriptions } from '../tiers/own';
 
 /** Another tier has the channel's present price. */
 function offer(s: Subscription, tier: number): string {
   const minor = s.change_prices?.[tier - 1];
-  return tier !== s.tier && minor && s.price ? `${t.tierOf(tier)}: ${money(minor, s.price)}` : t.tierOf(tier);
+  return tier !== s.tier && minor && s.price ? `${loadedTierName(s.channel, tier)}: ${money(minor, s.price)}` : loadedTierName(s.channel, tier);
 }
 
 function status(s: Subscription): string {
@@ -56,7 +52,7 @@ export function Subscriptions({ user }: { user: string }) {
             <Pebble user={s.channel} text={s.channel} size="s" />
             <div class="grow">
               <strong><a href={`/${s.channel}`}>{s.channel}</a></strong>
-              <p class="muted small">{t.tierOf(s.tier)}, {t.monthsLong(s.months_total)}{s.by !== user && ` · ${s.by === '' ? t.giftBySomebody : t.giftFrom(s.by)}`} · {status(s)}</p>
+              <p class="muted small">{loadedTierName(s.channel, s.tier)}, {t.monthsLong(s.months_total)}{s.by !== user && ` · ${s.by === '' ? t.giftBySomebody : t.giftFrom(s.by)}`} · {status(s)}</p>
               {s.renews && s.price && <p class="small">{t.perMonth(money(s.price.minor, s.price))}</p>}
             </div>
             {s.renews && (

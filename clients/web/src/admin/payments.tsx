@@ -10,12 +10,13 @@ import { Form } from '../parts/form';
 import { Rows } from '../parts/list';
 import { useList } from '../parts/use_list';
 import { t } from '../text';
+import { loadedTierName } from '../tiers/offer';
 import { FindChannel } from './find_channel';
 
 function purposeOf(p: ListedPurchase): string[] {
   if (p.kind === 'tip') return [t.tip];
-  if (p.kind === 'subscription') return [t.subscriptionKind, t.tierOf(p.tier)];
-  return [p.to ? t.giftFor(p.to) : t.giftsToRoom(p.count), t.tierOf(p.tier)];
+  if (p.kind === 'subscription') return [t.subscriptionKind, loadedTierName(p.channel, p.tier)];
+  return [p.to ? t.giftFor(p.to) : t.giftsToRoom(p.count), loadedTierName(p.channel, p.tier)];
 }
 
 function Summary({ payment: p }: { payment: ListedPurchase }) {

@@ -6,11 +6,16 @@ import { siteTime } from '../net/clock';
 import { Rows } from '../parts/list';
 import { useList } from '../parts/use_list';
 import { t } from '../text';
+import { loadedTierName } from '../tiers/offer';
 import { FindChannel } from './find_channel';
 
 function Item({ sub: s }: { sub: AdminSubscription }) {
   const end = s.expires_ms > siteTime() ? t.until : t.endedOn;
-  const facts = [t.tierOf(s.tier), t.monthsLong(s.months_total), end(day(s.expires_ms))];
+  const facts = [
+    loadedTierName(s.channel, s.tier),
+    t.monthsLong(s.months_total),
+    end(day(s.expires_ms)),
+  ];
   return (
     <li>
       <div class="grow">

@@ -1,10 +1,23 @@
 // What a visitor wanted before logging in. It is not in the address, where a link could set it.
 import { recall, remember } from './store';
 
-const LIFETIME_MS = 15 * 60_000;
-
-/** The page to return to from a provider, a channel to follow, a reminder, or an invitation. */
-type Kind = 'page' | 'follow' | 'remind' | 'invitation';
+/** Each kind, and for how many minutes it is kept. */
+const MINUTES = {
+  /** The page to return to from an OpenID provider. */
+  page: 15,
+  follow: 15,
+  remind: 15,
+  invitation: 15,
+  /** What a visitor has chosen to buy. */
+  purchase: 60,
+  /** Where that was, for the links in mails. */
+  video: 24 * 60,
+  /** The page to return to from the payment provider. */
+  checkout: 24 * 60,
+  /** The channel, if that payment is a gift or a tip. */
+  gift: 24 * 60,
+};
+type Kind = keyof typeof MINUTES;
 
 export function keepWish(kind: Kind, value: string): void {
   remember(`wish.${kind}`, `${Date.now()} ${value}`);
@@ -13,7 +26,7 @@ export function keepWish(kind: Kind, value: string): void {
 /** '' if there is none. */
 export function readWish(kind: Kind): string {
   const [, time, value = ''] = /^(\d+) (.*)$/.exec(recall(`wish.${kind}`) ?? '') ?? [];
-  return Date.now() - Number(time) < LIFETIME_MS ? value : '';
+  return Date.now() - Number(time) < MINUTES[kind] * 60_000 ? value : '';
 }
 
 /** Returns it once. */

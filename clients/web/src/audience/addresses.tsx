@@ -1,4 +1,4 @@
-// Signed addresses of a channel or of one recording.
+// Guest links: signed URLs of a channel or of one recording.
 import { useId, useState } from 'preact/hooks';
 import { toast } from '../app/toast';
 import { ask, type SignedAddresses } from '../net/api';
@@ -28,6 +28,7 @@ export function Addresses({ channel, broadcast }: { channel: string; broadcast?:
         path={path}
         prepare={({ days }) => ({ seconds: Number(days) * DAY_S, broadcast })}
         button={t.makeAddresses}
+        isDisposable
         done={show}
       >
         <div class="field">

@@ -1,9 +1,9 @@
 // Asks which video a new audience applies to. By default, earlier video stays as it is.
 import { useId, useState } from 'preact/hooks';
-import { askUnchecked, type Audience, type AudiencePreview } from '../net/api';
-import type { Reviewed } from '../parts/form';
+import { askUnchecked, type Audience, type AudiencePreview, type Result } from '../net/api';
 import { t } from '../text';
 import { ConfirmAudience } from './confirm';
+import type { AudienceBody } from './fields';
 
 type Reach = 'new' | 'stream' | 'same' | 'all';
 
@@ -13,10 +13,19 @@ interface Offer {
   hint?: string;
 }
 
+/** A request that the owner has confirmed, and what it does. */
+export interface Change {
+  body: AudienceBody & { applies_to?: Reach };
+  widens: boolean;
+  narrows: boolean;
+}
+
 interface Question {
+  /** Says which audience is meant, on a page with two. */
+  about?: string;
   result: string;
   offers: Offer[];
-  answer: (reviewed: Reviewed) => void;
+  answer: (reach?: Reach) => void;
 }
 
 interface Subject {
@@ -47,12 +56,13 @@ function needsQuestion({ broadcast }: Subject, before: Audience, preview: Audien
   return preview.widens || (preview.narrows && broadcast === 'live' && hasEarlier);
 }
 
-function ReachDialog({ result, offers, answer }: Question) {
+function ReachDialog({ about, result, offers, answer }: Question) {
   const name = useId();
   const [chosen, choose] = useState<Reach>('new');
-  const confirm = () => answer({ ok: true, value: { applies_to: chosen } });
+  const confirm = () => answer(chosen);
   return (
     <ConfirmAudience result={result} confirm={confirm} close={() => answer(undefined)}>
+      {about && <p class="muted">{about}</p>}
       {offers.length > 1 && (
         <fieldset class="stack">
           <legend class="sr">{t.reachQuestion}</legend>
@@ -79,18 +89,29 @@ function ReachDialog({ result, offers, answer }: Question) {
 /** `review` and `dialog` are for the form. `result` names the new audience. */
 export function useReach(subject: Subject, before: Audience) {
   const [question, show] = useState<Question>();
-  const review = async (body: Record<string, unknown>, result: string): Promise<Reviewed> => {
+  const review = async (
+    body: AudienceBody,
+    result: string,
+  ): Promise<Result<Change> | undefined> => {
     const { channel, broadcast } = subject;
     const path = `/api/channels/${channel}/audience-preview`;
     const preview = await askUnchecked<AudiencePreview>('POST', path, { ...body, broadcast });
     // A node of 0.4 has no preview.
     if (!preview.ok && ![404, 405].includes(preview.status)) return preview;
+    const { widens, narrows } = preview.ok
+      ? preview.value
+      : { widens: true, narrows: body.audience !== 'public' };
     if (preview.ok && !needsQuestion(subject, before, preview.value))
-      return { ok: true, value: {} };
+      return { ok: true, value: { body, widens, narrows } };
     const offers = preview.ok ? offersOf(subject, preview.value) : [];
-    const reviewed = await new Promise<Reviewed>((answer) => show({ result, offers, answer }));
+    const about = { channel: t.aboutWholeChannel, live: t.aboutLiveStreams }[
+      broadcast ?? 'channel'
+    ];
+    const reach = await new Promise<Reach | undefined>((answer) =>
+      show({ about, result, offers, answer }),
+    );
     show(undefined);
-    return reviewed;
+    return reach && { ok: true, value: { body: { ...body, applies_to: reach }, widens, narrows } };
   };
   return { review, dialog: question && <ReachDialog {...question} /> };
 }

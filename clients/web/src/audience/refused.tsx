@@ -1,18 +1,24 @@
 // What a visitor needs in order to watch a protected channel or broadcast, or a private site.
 import { useLoaded, useTitle } from '../app/hooks';
-import { logInPath, me } from '../app/session';
+import { address, placeOf } from '../app/router';
+import { expectedUser, logInPath, me } from '../app/session';
 import { Welcome } from '../brand/parts';
 import { keepTicket, obtainTicket } from '../net/access';
 import type { Issued } from '../net/api';
-import { forgetRefusals, type Refusal } from '../net/tickets';
+import { forgetRefusals, type Refusal, type Subject } from '../net/tickets';
 import { Empty } from '../parts/empty';
 import { PasswordField } from '../parts/field';
 import { Form } from '../parts/form';
-import { SupportButtons } from '../parts/subscribe';
+import { useThanks } from '../parts/thanks';
 import { t } from '../text';
+import { tierName } from '../tiers/names';
+import { loadOffer } from '../tiers/offer';
+import { Paywall } from '../tiers/paywall';
 import { logInForFrame } from './frame_login';
+import { pastOf } from './guard';
 
 const AGAIN_MS = 5000;
+const OFFER_MS = 30_000;
 
 function Password({ why: { channel, broadcast } }: { why: Refusal }) {
   const enter = async ({ ticket }: Issued) => {
@@ -24,6 +30,7 @@ function Password({ why: { channel, broadcast } }: { why: Refusal }) {
       path={`/api/channels/${channel}/ticket`}
       fixed={{ broadcast }}
       button={t.watchProtected}
+      isDisposable
       done={(issued) => void enter(issued)}
     >
       <PasswordField
@@ -41,7 +48,9 @@ function Password({ why: { channel, broadcast } }: { why: Refusal }) {
 
 function needOf({ channel, audience, tier }: Refusal): string {
   if (channel === '') return t.siteIsPrivate;
-  return audience === 'subscribers' ? t.needsTier(tier) : (t.audienceNeeds[audience] ?? '');
+  return audience === 'subscribers'
+    ? t.needsTier(tierName(channel, tier))
+    : (t.audienceNeeds[audience] ?? '');
 }
 
 function titleOf({ channel, broadcast }: Refusal): string {
@@ -55,26 +64,49 @@ interface Props {
   isBare: boolean;
 }
 
+function LogIn({ why, isBare, isMain }: Props & { isMain: boolean }) {
+  if (me.value) return null;
+  return (
+    <a
+      class={isMain ? 'btn main' : 'btn'}
+      href={isBare ? `/${why.channel}` : logInPath()}
+      target={isBare ? '_blank' : undefined}
+      onClick={isBare ? logInForFrame : undefined}
+    >
+      {t.logIn}
+    </a>
+  );
+}
+
+/** null: there is nothing to buy. undefined: not known yet. */
+function useOffer({ channel, audience }: Refusal, video: Subject) {
+  const load = async (isRefresh: boolean) => {
+    if (audience !== 'subscribers') return null;
+    const answer = await loadOffer(channel, video);
+    if (!answer.ok) return isRefresh ? undefined : null;
+    return answer.value.prices.length > 0 ? answer.value : null;
+  };
+  const key = JSON.stringify([channel, audience, video, expectedUser()]);
+  return useLoaded(load, key, OFFER_MS).value;
+}
+
 export function RefusedNotice({ why, isBare, level }: Props & { level: 1 | 2 }) {
-  const { channel, audience } = why;
-  const user = me.value?.user;
+  const place = placeOf(address.value);
+  const offer = useOffer(why, pastOf(place));
+  if (offer === undefined) return null;
+  if (offer && offer.video_tier !== null) {
+    return (
+      <Paywall why={why} offer={offer} place={place} level={level}>
+        <LogIn why={why} isBare={isBare} isMain={false} />
+      </Paywall>
+    );
+  }
   return (
     <Empty title={titleOf(why)} level={level}>
-      <p>{needOf(why)}</p>
-      {audience === 'password' && <Password why={why} />}
-      {audience === 'subscribers' && user !== undefined && !isBare && level === 1 && (
-        <SupportButtons channel={channel} title={channel} onlySubscribes />
-      )}
-      {user === undefined && (
-        <a
-          class={audience === 'password' ? 'btn' : 'btn main'}
-          href={isBare ? `/${channel}` : logInPath()}
-          target={isBare ? '_blank' : undefined}
-          onClick={isBare ? logInForFrame : undefined}
-        >
-          {t.logIn}
-        </a>
-      )}
+      <p>{offer ? t.notForSale : needOf(why)}</p>
+      {offer && !isBare && <a href={`/${why.channel}`}>{why.channel}</a>}
+      {why.audience === 'password' && <Password why={why} />}
+      <LogIn why={why} isBare={isBare} isMain={why.audience !== 'password'} />
     </Empty>
   );
 }
@@ -83,6 +115,7 @@ export function RefusedScreen({ why, isBare }: Props) {
   const { channel, broadcast } = why;
   const user = me.value?.user;
   useTitle(titleOf(why));
+  useThanks(new URLSearchParams(location.search));
   // An invitation or a payment may arrive meanwhile.
   const tryAgain = async () => {
     if (user === undefined || channel === '') return;

@@ -4,6 +4,8 @@ import { replace } from '../app/dom';
 import { clock, number } from '../app/format';
 import { go } from '../app/router';
 import { Icon } from '../parts/icon';
+import { userName } from '../app/session';
+import { SubscribeToChat } from '../parts/subscribe';
 import { t } from '../text';
 import type { Contest, Pin } from './events';
 import { useAct, useSecondsUntil, type InRoom } from './hooks';
@@ -106,8 +108,12 @@ function Raid({ room, channel, time }: InRoom & { channel: string; time: number 
 export function Board({ room, followsRaids }: InRoom & { followsRaids: boolean }) {
   const [pin, raid] = [room.pin.value, room.raid.value];
   const isSampled = useSecondsUntil(room, room.sampledAt.value + SAMPLED_MS) > 0;
+  const you = room.you.value;
+  const mayWrite = you ? you.tier > 0 || you.role === 'vip' || room.moderates.value : userName() !== undefined;
+  const needsSubscription = Boolean(room.settings.value.subscribers_only) && !mayWrite;
   return (
     <>
+      {needsSubscription && <SubscribeToChat channel={room.name} />}
       {isSampled && <p class="muted small" role="status">{t.sampled}</p>}
       {raid && followsRaids && <Raid key={raid.time} room={room} channel={raid.channel} time={raid.time} />}
       {pin && <Pinned key={pin.target} room={room} pin={pin} />}

@@ -4,6 +4,7 @@ import { hue, span, timeOfDay } from '../app/format';
 import { loadPicture } from '../net/pictures';
 import type { IconName } from '../parts/icons';
 import { t } from '../text';
+import { withTierName } from '../tiers/names';
 import type { Badge, Message, Notice } from './events';
 import { noticeText } from './notices';
 import type { RoomState } from './state';
@@ -33,8 +34,8 @@ export function textNodes(room: Pick<RoomState, 'emoteUrl'>, text: string, emote
     : h('a', { href: p.href, target: '_blank', rel: 'noopener noreferrer nofollow', dir: 'ltr' }, p.text)));
 }
 
-function badge(b: Badge): Child {
-  const title = b.kind === 'sub' ? t.subscriberFor(b.tier ?? 1, b.months ?? 1) : b.kind === 'owner' ? t.owner : t.badges[b.kind];
+function badge(b: Badge, room: string): Child {
+  const title = b.kind === 'sub' ? withTierName(t.subscriberFor(b.tier ?? 1, b.months ?? 1), room, b.tier ?? 1) : b.kind === 'owner' ? t.owner : t.badges[b.kind];
   const months = (b.months ?? 0) > 1 && b.months;
   return b.kind in BADGES && h('span', { class: `chat-badge ${b.kind === 'moderator' ? 'mod' : b.kind}${b.tier ? ` tier${b.tier}` : ''}`, role: 'img', title, 'data-months': months }, icon(BADGES[b.kind]));
 }
@@ -73,7 +74,7 @@ export function messageLine(room: Pick<RoomState, 'emoteUrl'>, m: Message, actio
   return h('li', { class: ['message', m.style, m.first && 'first'].filter(Boolean).join(' '), 'data-offset': m.offset, 'data-user': m.user, tabindex: -1 },
     quote, m.style === 'announcement' && h('p', { class: 'quote' }, t.announcement),
     h('time', { datetime: at.toISOString(), title: at.toLocaleString() }, timeOfDay(m.time)), ' ',
-    ...m.badges.map(badge), name, m.style === 'action' ? ' ' : ': ', text, actions && tools(m, actions));
+    ...m.badges.map((b) => badge(b, m.room)), name, m.style === 'action' ? ' ' : ': ', text, actions && tools(m, actions));
 }
 
 /** It has a user's own words, so that it can be deleted like a message. */

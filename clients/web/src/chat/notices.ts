@@ -1,6 +1,7 @@
 // Notices in the page's language. Nodes write their text in English.
 import { money } from '../app/format';
 import { readsEnglish, t } from '../text';
+import { withTierName } from '../tiers/names';
 import type { Notice } from './events';
 
 const TIP = /^(\S+) tipped (\d+)\.?(\d*) ([A-Z]{3})(: .*)?$/su;
@@ -13,8 +14,8 @@ function tipText(text: string): string {
   return t.tipFrom(who === ANONYMOUS ? t.somebody : who, amount) + words;
 }
 
-/** '': it is not shown. Gifts to the room are one notice, but each receiver sees their own too. */
-export function noticeText(e: Notice, reader?: string): string {
+/** Gifts to the room are one notice, but each receiver sees their own too. */
+function wording(e: Notice, reader?: string): string {
   const { count = 1, index = 0 } = e;
   const by = e.by || t.somebody;
   if (e.text === '') return '';
@@ -26,4 +27,10 @@ export function noticeText(e: Notice, reader?: string): string {
   if (e.gift) return t.giftedToUser(by, e.user, e.tier);
   const text = t.subscribedAt(e.user, e.tier);
   return e.months > 1 ? `${text} (${t.monthsLong(e.months)})` : text;
+}
+
+/** '': it is not shown. */
+export function noticeText(e: Notice, reader?: string): string {
+  const text = wording(e, reader);
+  return text !== '' && e.kind === 'sub' ? withTierName(text, e.room, e.tier) : text;
 }

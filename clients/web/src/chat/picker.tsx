@@ -2,6 +2,7 @@
 import { useEffect, useState } from 'preact/hooks';
 import { SiteImage } from '../parts/site_image';
 import { t } from '../text';
+import { withTierName } from '../tiers/names';
 import { choices, loadEmoji } from './emoji';
 import type { InRoom } from './hooks';
 
@@ -24,7 +25,7 @@ export function Picker({ room, insert }: InRoom & { insert(text: string): void }
       <input type="search" autofocus aria-label={t.search} placeholder={t.search} onInput={(e) => search(e.currentTarget.value)} />
       <div class="picker" onKeyDown={move}>
         {choices(room, query).map((c, i) => {
-          const name = c.name.replace(/_/g, ' ') + (c.lockedTier ? ` (${t.fromTier(c.lockedTier)})` : '');
+          const name = c.name.replace(/_/g, ' ') + (c.lockedTier ? ` (${withTierName(t.fromTier(c.lockedTier), room.name, c.lockedTier)})` : '');
           return (
             <button key={c.text} type="button" tabIndex={i === 0 ? 0 : -1} title={name} aria-label={name} aria-disabled={Boolean(c.lockedTier)}
               onClick={() => { if (!c.lockedTier) insert(c.text); }}>

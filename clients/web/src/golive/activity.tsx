@@ -7,6 +7,7 @@ import type { IconName } from '../parts/icons';
 import { Rows } from '../parts/list';
 import { useSlices } from '../parts/use_list';
 import { t } from '../text';
+import { withTierName } from '../tiers/names';
 
 const REFRESH_MS = 10_000;
 const PAGE = 12;
@@ -32,7 +33,7 @@ export function Activity({ channel }: { channel: string }) {
         {(e) => (
           <li key={`${e.at_ms}${e.kind}${e.user}`}>
             <Icon name={ICONS[e.kind] ?? 'info'} class="good" />
-            <div class="grow"><bdi>{describe(e)}</bdi></div><time class="muted small">{ago(e.at_ms)}</time>
+            <div class="grow"><bdi>{withTierName(describe(e), channel, e.tier ?? 0)}</bdi></div><time class="muted small">{ago(e.at_ms)}</time>
           </li>
         )}
       </Rows>

@@ -9,6 +9,7 @@ import { Empty } from '../parts/empty';
 import { Icon } from '../parts/icon';
 import { explain, Problem } from '../parts/problem';
 import { t } from '../text';
+import { tierName } from '../tiers/names';
 import { saveCsv } from './csv';
 import { EntryList } from './entries';
 import { GoalForm } from './goal';
@@ -37,7 +38,7 @@ async function download(channel: string, month: string, owed: Earnings['owed']):
 
 function Statement({ channel, currency, digits, lines }: { channel: string; currency: string; digits: number; lines: EarningsLine[] }) {
   const [open, show] = useState<EarningsLine>();
-  const name = (l: EarningsLine) => `${t.lines[l.line]}${l.tier > 0 ? `, ${t.tierOf(l.tier)}` : ''}`;
+  const name = (l: EarningsLine) => `${t.lines[l.line]}${l.tier > 0 ? `, ${tierName(channel, l.tier)}` : ''}`;
   const cost = (minor: number) => money(minor, { currency, digits });
   return (
     <div class="table">

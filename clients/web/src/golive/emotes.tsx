@@ -7,8 +7,9 @@ import { CustomForm, type Values } from '../parts/form';
 import { Problem } from '../parts/problem';
 import { SiteImage } from '../parts/site_image';
 import { t } from '../text';
+import { withTierName } from '../tiers/names';
 
-const tierText = (tier: number) => (tier === 0 ? t.everyone : t.fromTier(tier));
+const tierText = (channel: string, tier: number) => (tier === 0 ? t.everyone : withTierName(t.fromTier(tier), channel, tier));
 
 export function Emotes({ channel }: { channel: string }) {
   const room = useRoom(channel);
@@ -22,7 +23,7 @@ export function Emotes({ channel }: { channel: string }) {
         <h2>{t.emotes}</h2>
         <ul class="list">
           {room?.emotes.value.map((e) => (
-            <li key={e.name}><SiteImage class="emote" path={room.emoteUrl(e.name)} /><code class="grow">:{e.name}:</code><span class="muted small">{tierText(e.tier)}</span>
+            <li key={e.name}><SiteImage class="emote" path={room.emoteUrl(e.name)} /><code class="grow">:{e.name}:</code><span class="muted small">{tierText(channel, e.tier)}</span>
               <button type="button" class="btn" aria-label={`${t.remove}: ${e.name}`} onClick={() => void ask('DELETE', `${path}/${e.name}`).then(answered)}>{t.remove}</button></li>
           ))}
         </ul>
@@ -30,7 +31,7 @@ export function Emotes({ channel }: { channel: string }) {
         <CustomForm button={t.add} send={upload} done={(_, form) => form.reset()}>
           <Field label={t.name} hint={t.emoteNameHint} name="name" required pattern="\s*:?\w{2,20}:?\s*" autocapitalize="none" />
           <Field label={t.emoteFile} type="file" name="picture" required accept="image/png,image/gif,image/jpeg,image/webp" />
-          <select name="tier" aria-label={t.forWhom}>{[0, 1, 2, 3].map((tier) => <option key={tier} value={tier}>{tierText(tier)}</option>)}</select>
+          <select name="tier" aria-label={t.forWhom}>{[0, 1, 2, 3].map((tier) => <option key={tier} value={tier}>{tierText(channel, tier)}</option>)}</select>
         </CustomForm>
       </section>
     </div>

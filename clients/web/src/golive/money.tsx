@@ -9,33 +9,32 @@ import { Form } from '../parts/form';
 import { pricesText, TierFields } from '../parts/prices';
 import { explain, Problem } from '../parts/problem';
 import { t } from '../text';
+import { TierEditor } from '../tiers/editor';
+import { tierName } from '../tiers/names';
 
 const DETAILS_MAX = 500;
 
-function FixedPrices({ prices }: { prices: Price[] }) {
+function FixedPrices({ channel, prices }: { channel: string; prices: Price[] }) {
   return (
     <>
       <p>{t.pricesFixed}</p>
       {prices.map((p) => (
         <p key={p.currency} class="num">
-          {p.tiers.map((minor, i) => `${t.tierOf(i + 1)}: ${money(minor, p)}`).join(' · ')}
+          {p.tiers.map((minor, i) => `${tierName(channel, i + 1)}: ${money(minor, p)}`).join(' · ')}
         </p>
       ))}
     </>
   );
 }
 
-type SettingsPath = `/api/channels/${string}/settings`;
-
-function PriceForm({ path, offer, saved }: { path: SettingsPath; offer: Offer; saved(): void }) {
+function PriceForm({ channel, offer, saved }: { channel: string; offer: Offer; saved(): void }) {
   const currencies = offer.prices.map((p) => p.currency);
   const bound = (list: Price[], at: number, tier: number) =>
     money(list[at]!.tiers[tier]!, list[at]!);
   return (
     <Form
       method="PUT"
-      path={path}
-      button={t.save}
+      path={`/api/channels/${channel}/settings`}
       prepare={(values) => ({ prices: pricesText(currencies, values) })}
       malformed={t.pricesOutside}
       done={saved}
@@ -44,6 +43,7 @@ function PriceForm({ path, offer, saved }: { path: SettingsPath; offer: Offer; s
         <TierFields
           key={`${price.currency} ${price.tiers.join()}`}
           price={price}
+          channel={channel}
           hint={(x) => t.priceRange(bound(offer.lowest, at, x), bound(offer.highest, at, x))}
         />
       ))}
@@ -51,21 +51,17 @@ function PriceForm({ path, offer, saved }: { path: SettingsPath; offer: Offer; s
   );
 }
 
-export function Money({ channel }: { channel: string }) {
+function Prices({ channel }: { channel: string }) {
   const load = () => ask<Offer>('GET', `/api/channels/${channel}/prices`);
   const { value, again } = useLoaded(load, channel);
   if (!value) return null;
   if (!value.ok) return value.status === 404 ? null : <Problem why={value} />;
   const offer = value.value;
   const path = `/api/channels/${channel}/settings` as const;
-  const saved = () => {
-    toast(t.saved);
-    again();
-  };
   const reset = async () => {
     const answer = await ask('PUT', path, { prices: '' });
-    if (answer.ok) saved();
-    else toast(explain(answer));
+    toast(answer.ok ? t.saved : explain(answer));
+    again();
   };
   const isFixed = JSON.stringify(offer.lowest) === JSON.stringify(offer.highest);
   return (
@@ -74,14 +70,23 @@ export function Money({ channel }: { channel: string }) {
       <p class="muted">
         {t.yourShare(offer.share)} {t.pricesKept}
       </p>
-      {isFixed && <FixedPrices prices={offer.prices} />}
-      {!isFixed && <PriceForm path={path} offer={offer} saved={saved} />}
+      {isFixed && <FixedPrices channel={channel} prices={offer.prices} />}
+      {!isFixed && <PriceForm channel={channel} offer={offer} saved={again} />}
       {offer.own && (
         <button type="button" class="btn" onClick={() => void reset()}>
           {t.useSitePrices}
         </button>
       )}
     </section>
+  );
+}
+
+export function Money({ channel }: { channel: string }) {
+  return (
+    <>
+      <TierEditor channel={channel} />
+      <Prices channel={channel} />
+    </>
   );
 }
 
@@ -93,13 +98,7 @@ export function PayoutDetails({ user }: { user: Me }) {
   return (
     <section class="box stack" aria-label={t.payouts}>
       <h2>{t.payouts}</h2>
-      <Form
-        method="PUT"
-        path="/api/me/payout"
-        fixed={{ details: '' }}
-        button={t.save}
-        done={() => toast(t.saved)}
-      >
+      <Form method="PUT" path="/api/me/payout" fixed={{ details: '' }}>
         <div class="field">
           <label for={id}>{t.payoutDetails}</label>
           <textarea

@@ -7,6 +7,7 @@ import { Rows } from '../parts/list';
 import { useList } from '../parts/use_list';
 import { Pebble } from '../parts/pebble';
 import { t } from '../text';
+import { tierName } from '../tiers/names';
 
 function Person({ who, about }: { who: Follower | Subscriber; about: string }) {
   return (
@@ -22,8 +23,8 @@ function Person({ who, about }: { who: Follower | Subscriber; about: string }) {
   );
 }
 
-function describe(s: Subscriber): string {
-  const parts = [t.tierOf(s.tier), t.monthsLong(s.months_total)];
+function describe(channel: string, s: Subscriber): string {
+  const parts = [tierName(channel, s.tier), t.monthsLong(s.months_total)];
   return [...parts, ...(s.gift ? [t.giftKind] : [])].join(' · ');
 }
 
@@ -59,7 +60,7 @@ export function Supporters({ channel }: { channel: string }) {
         title={t.subscriberList}
         path={`/api/channels/${channel}/subscribers`}
         member="subscribers"
-        item={(s) => <Person key={s.user} who={s} about={describe(s)} />}
+        item={(s) => <Person key={s.user} who={s} about={describe(channel, s)} />}
       />
     </div>
   );

@@ -5,19 +5,21 @@ import { t } from '../text';
 export function BadRows({ rows = [] }: { rows?: BadRow[] }) {
   if (rows.length === 0) return null;
   return (
-    <ul class="list small">
-      {rows.map(({ line, text, problem }, i) => (
-        <li key={i}>
-          <span class="muted">{t.rowLine(line)}</span>
-          <span class="grow">
-            <strong>
-              <bdi>{text}</bdi>
-            </strong>
-            <br />
-            {t.rowProblems[problem]}
-          </span>
-        </li>
-      ))}
-    </ul>
+    <div role="alert">
+      <ul class="list small">
+        {rows.map(({ line, text, problem }, i) => (
+          <li key={i}>
+            <span class="muted">{t.rowLine(line)}</span>
+            <span class="grow">
+              <strong>
+                <bdi>{text}</bdi>
+              </strong>
+              <br />
+              {t.rowProblems[problem]}
+            </span>
+          </li>
+        ))}
+      </ul>
+    </div>
   );
 }

@@ -4,6 +4,7 @@ import { ask } from './ask';
 import type { Broadcast, BroadcastList, Category, CategoryList, Channel, ChannelList, Clip, Follows, Found, Site, Stream, StreamPage } from './generated';
 import { cookieUser } from './pass';
 import { PersonalAnswer } from './personal';
+import { noteTierSettings } from './tier_names';
 import { ticketOf } from './tickets';
 
 export * from './ask';
@@ -55,6 +56,7 @@ const readerOf = (name: string) => [name, cookieUser(), ticketOf(name)];
 export async function channel(name: string, isRefresh = false): Promise<Channel | undefined> {
   const path = `/api/channels/${name}`;
   const shared = await json<Channel>(path, isRefresh);
+  if (shared) noteTierSettings(shared.name, shared.settings);
   if (!shared?.hides_title) return shared;
   const own = await personalChannel.get(readerOf(name), isRefresh, () => personal(path));
   const { title, category, tags, hides_title } = own ?? shared;

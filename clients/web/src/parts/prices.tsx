@@ -2,7 +2,7 @@
 import { number } from '../app/format';
 import { amountOf } from '../text/forms';
 import type { Price } from '../net/api';
-import { t } from '../text';
+import { tierName } from '../tiers/names';
 
 const WITHOUT_CENTS = 'bif clp djf gnf jpy kmf krw mga pyg rwf vnd vuv xaf xof xpf'.split(' ');
 const WITH_THOUSANDTHS = 'bhd jod kwd omr tnd'.split(' ');
@@ -40,10 +40,12 @@ export function pricesText(currencies: string[], values: Record<string, unknown>
 interface Props {
   /** Without tiers, the fields are empty. */
   price: Price;
+  /** Its names of the tiers are the labels. */
+  channel?: string;
   hint?: (index: number) => string;
 }
 
-export function TierFields({ price: { currency, digits, tiers }, hint }: Props) {
+export function TierFields({ price: { currency, digits, tiers }, hint, channel = '' }: Props) {
   const point = number(0.5).includes(',') ? ',' : '.';
   const shown = (minor?: number) =>
     minor ? (minor / 10 ** digits).toFixed(digits).replace('.', point) : '';
@@ -52,7 +54,7 @@ export function TierFields({ price: { currency, digits, tiers }, hint }: Props) 
       <legend>{currency.toUpperCase()}</legend>
       {[1, 2, 3].map((tier, index) => (
         <label key={tier} class="field">
-          {t.tierOf(tier)}
+          {tierName(channel, tier)}
           <input
             name={`${currency}${tier}`}
             inputMode="decimal"

@@ -8,6 +8,7 @@ import { adoptTicket, ticketAtHand } from '../net/access';
 import { tickets } from '../net/tickets';
 import { Icon } from '../parts/icon';
 import { t } from '../text';
+import { loadTierNames } from '../tiers/offer';
 
 const SHOWN_S = 6;
 const AGAIN_MS = 5000;
@@ -22,6 +23,7 @@ export default function Alerts({ name, query }: Place) {
     document.documentElement.classList.add('see-through'); // the browser of OBS may not know :has
     const ticket = ticketAtHand(channel);
     if (ticket !== undefined && !hasTicket) void adoptTicket(channel, ticket);
+    loadTierNames(channel);
     // The room may open again, as after a private test.
     let timer: number | undefined;
     const refused = () => { timer ??= window.setTimeout(() => again(turn + 1), AGAIN_MS); };

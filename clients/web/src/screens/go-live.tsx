@@ -4,7 +4,6 @@ import { clock, number } from '../app/format';
 import { go, type Place } from '../app/router';
 import { hasMeFailed, loadMe, me } from '../app/session';
 import { toast } from '../app/toast';
-import { LiveAudienceNote } from '../audience/note';
 import { useUser } from '../app/use_user';
 import { EncoderNote, Health, RecordingNote, useHealth } from '../golive/health';
 import { Key } from '../golive/key';
@@ -35,6 +34,7 @@ const PlaybackFigures = later(
   async () => (await import('../parts/playback')).PlaybackFigures,
   () => null,
 );
+const LiveAudienceNote = later(async () => (await import('../audience/note')).LiveAudienceNote, () => null);
 const OutageNote = later(async () => (await import('../golive/outage')).OutageNote, () => null);
 const OutageStudio = later(async () => (await import('../golive/outage')).OutageStudio);
 
@@ -123,7 +123,7 @@ function Dashboard({ name }: { name: string }) {
         {known && <About channel={known} />}
       </div>
       <div class="stack wide-gap">
-        <LiveAudienceNote channel={name} />
+        {!isFromHere && <LiveAudienceNote channel={name} />}
         {measured?.live && measured.protocol !== 'browser' && !isFromHere && <Health measured={measured} />}
         {live ? <Restream channel={name} /> : null}
         {!isFromHere && <Key channel={name} isLive={Boolean(live) && !live?.rerun} />}

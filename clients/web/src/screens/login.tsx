@@ -3,7 +3,7 @@ import { SuspendedExport } from '../account/suspended_export';
 import { useLoaded, useTitle } from '../app/hooks';
 import { go, type Place } from '../app/router';
 import { loggedIn } from '../app/session';
-import { keepWish } from '../app/wish';
+import { keepWish, readWish } from '../app/wish';
 import { site } from '../net/api';
 import { Field, PasswordField } from '../parts/field';
 import { Form } from '../parts/form';
@@ -13,7 +13,7 @@ import { t } from '../text';
 
 /** Where to go afterwards: an address of this site, never one of another. */
 export function nextPage(query: URLSearchParams, otherwise: string): string {
-  const to = query.get('to') ?? '';
+  const to = query.get('to') ?? (readWish('purchase') && readWish('video')); // a reset's link has none
   return /^\/(?![/\\])/.test(to) ? to : otherwise;
 }
 
@@ -28,9 +28,10 @@ export default function Login({ query }: Place) {
     noteSuspension(code === 'suspended');
   };
   return (
-    <Quay title={t.welcomeBack}>
+    <Quay title={t.logIn}>
+      {readWish('purchase') && <p class="muted">{t.accountToBuy}</p>}
       {problem && <p class="note err" role="alert"><Icon name="warn" /><span>{problem}</span></p>}
-      <Form path="/api/login" button={t.logIn} failed={failed}
+      <Form path="/api/login" button={t.logIn} failed={failed} isDisposable
         done={(answer) => void loggedIn(answer).then(() => go(nextPage(query, '/-/account')))}>
         <Field label={t.nameOrEmail} name="name" autocomplete="username" autocapitalize="none" spellcheck={false} required autofocus />
         <PasswordField label={t.password} name="password" autocomplete="current-password" required />

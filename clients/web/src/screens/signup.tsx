@@ -17,6 +17,7 @@ export default function Signup({ query }: Place) {
   return (
     <Quay title={isProvider ? t.chooseName : t.signUpTitle}>
       {isRefused && <p class="note warn"><Icon name="info" /><span>{t.signupModes[known.signup]}</span></p>}
+      {readWish('purchase') && <p class="muted">{t.accountToBuy}</p>}
       <SignupForm known={known} invitation={invitation} query={query} />
       <p><a href={`/-/login${location.search}`}>{t.haveAccount}</a></p>
     </Quay>

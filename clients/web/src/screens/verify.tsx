@@ -2,6 +2,7 @@
 import { useLoaded, useTitle } from '../app/hooks';
 import type { Place } from '../app/router';
 import { loadMe } from '../app/session';
+import { readWish } from '../app/wish';
 import { ask } from '../net/api';
 import { Problem } from '../parts/problem';
 import { Quay } from '../parts/quay';
@@ -15,10 +16,12 @@ export default function Verify({ query }: Place) {
     if (answer.ok) await loadMe();
     return answer;
   }, code);
+  const video = readWish('video');
   return (
     <Quay title={!value ? t.confirming : value.ok ? t.confirmed : t.notConfirmed}>
       {value && !value.ok && <Problem why={value} />}
-      <a class="btn main full" href="/-/account">{t.account}</a>
+      {video && <a class="btn main full" href={video}>{t.backToVideo}</a>}
+      <a class={video ? 'btn full' : 'btn main full'} href="/-/account">{t.account}</a>
     </Quay>
   );
 }

@@ -1,5 +1,6 @@
 // The preview of an open studio, with its buttons and devices.
 import { useId, useLayoutEffect, useRef } from 'preact/hooks';
+import { LiveAudienceNote } from '../audience/note';
 import { Switch } from '../parts/field';
 import { Icon } from '../parts/icon';
 import { t } from '../text';
@@ -138,6 +139,7 @@ export function Controls({ open, channel }: Props & { channel: string }) {
           </button>
         )}
       </div>
+      <LiveAudienceNote channel={channel} />
       <div class="row wrap actions">
         <MainButton channel={channel} />
         {isOff && (
