@@ -33,7 +33,7 @@ test('the link of weir init leads to an operator with a stream key, once', async
   t.after(() => browser.close());
   const path = link.slice(m.http.length);
   const page = await openAs(t, browser, m, undefined, `${path}.`);
-  await page.getByLabel('Name', { exact: true }).fill('Ada');
+  await page.getByLabel('User name').fill('Ada');
   await page.getByLabel('Password', { exact: true }).fill(password);
   await page.getByRole('radio', { name: 'Community' }).check();
   await inspect(page, 'setup');

@@ -71,18 +71,18 @@ test('a teacher makes a group and a link, pastes a list, and chooses the group',
   await form.getByLabel('Who may watch').selectOption('invited');
   await pressOn(form.getByLabel('Class 5a'), 'Space');
   await form.getByLabel('Names of invited users').fill('x@example.org\nnobody');
-  await pressOn(form.getByRole('button', { name: 'Save' }));
+  await page.use('Save');
   await form.getByText('Line 2').waitFor();
   await inspect(page, 'group-audience');
   await form.getByLabel('Names of invited users').fill('Username\n@Ann');
-  await pressOn(form.getByRole('button', { name: 'Save' }));
+  await page.use('Save');
   await page.getByText('Saved', { exact: true }).waitFor();
   const { guests, groups } = await channel.must('GET', '/audience');
   assert.deepEqual([guests, groups.length], [['ann'], 1]);
 
   await form.getByLabel('Names of invited users').fill('ann\nbob');
-  await pressOn(form.getByRole('button', { name: 'Save' }));
-  await page.getByRole('dialog').getByText('Class 5a · bob · ann').waitFor();
+  await page.use('Save');
+  await page.getByRole('dialog').getByText('Class 5a, bob, ann').waitFor();
 });
 
 test('the link signs a pupil up', async (t) => {

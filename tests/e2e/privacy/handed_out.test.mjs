@@ -41,7 +41,7 @@ test('publishing names the audience first, and can be cancelled', async (t) => {
     return dialog.message();
   });
   await page.use('Publish');
-  assert.match(await asked, /Who can watch then: Users who are logged in/);
+  assert.match(await asked, /Who can watch then: users who are logged in/);
   assert.equal((await mara.must('GET', `/broadcasts/${film}`)).draft, true);
 });
 

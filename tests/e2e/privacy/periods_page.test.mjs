@@ -25,7 +25,7 @@ const openSettings = (t) => openAs(t, browser, node, mara.owner, '/-/go-live/mar
 async function save(page, label, audience) {
   const field = page.getByLabel(label);
   await field.selectOption(audience);
-  await pressOn(field.locator('xpath=ancestor::form').getByRole('button', { name: 'Save' }));
+  await page.use('Save');
 }
 
 async function confirm(page) {
@@ -67,7 +67,7 @@ test('opening a channel asks first, and keeps its recordings closed by default',
 });
 
 test('a private test goes public from now on, and both kinds of viewers play', async (t) => {
-  const label = 'Audience of the running and the next broadcasts';
+  const label = 'Limit live streams to';
   await mara.must('PUT', '/audience/live', { audience: 'invited', guests: [] });
   const encoder = stream(node, mara.key, 200, { burst: 6, size: '64x36' });
   t.after(() => encoder.kill());

@@ -47,7 +47,7 @@ test('a password locks a viewer out, lets them in, and is remembered', async (t)
   const choice = studio.getByLabel('Who may watch');
   await choice.selectOption('password');
   await studio.getByLabel('Password of the channel').fill('open sesame');
-  await choice.locator('xpath=ancestor::form').getByText('Save').click();
+  await studio.use('Save');
   await refusal(page).waitFor();
   await inspect(studio, 'audience-settings');
   await studio.close();
@@ -126,7 +126,7 @@ test("a private site's refusal does not replace that of a channel", async (t) =>
 test('a subscriber watches through the death of the node, until a refund', async (t) => {
   await choose({ audience: 'subscribers' });
   const page = await openAs(t, browser, cluster.nodes[2], pupil, '/mara');
-  await page.getByText('It is for subscribers of tier 1 or higher.').waitFor();
+  await page.getByText('It needs the subscription “Tier 1” or a higher one.').waitFor();
   await cluster.admin('POST', '/api/admin/subs', { user: 'teo', channel: 'mara', key: 'month' });
   await playsOn(page);
   await chatLoaded(page);
@@ -156,16 +156,16 @@ test('a streamer tests privately, and then shares the recording with a password'
   const page = await openAs(t, browser, node, undefined, '/mara');
   await playsOn(page);
   const studio = await openAs(t, browser, node, owner, '/-/go-live/mara/audience');
-  const live = studio.getByLabel('Audience of the running and the next broadcasts');
+  const live = studio.getByLabel('Limit live streams to');
   const save = (field) => pressOn(field.locator('xpath=ancestor::form').getByRole('button').last());
   await live.selectOption('team');
-  await refusingTimelineFirst(page, node, () => save(live));
+  await refusingTimelineFirst(page, node, () => studio.use('Save'));
   await page.getByText('Broadcasts are not public at the moment').waitFor();
   await inspect(page, 'audience-live');
   await playsOn(await openAs(t, browser, node, owner, '/mara'));
 
   await live.selectOption('public');
-  await save(live);
+  await studio.use('Save');
   await studio.getByText('The new audience could watch it from its start.').waitFor();
   await encoder.stop();
   await studio.goto(`${node.http}/-/go-live/mara/broadcasts`);

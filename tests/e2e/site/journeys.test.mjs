@@ -11,7 +11,7 @@ import { openPage } from '../lib/navigation.mjs';
 import { Relay, UNCHECKED } from '../lib/relay.mjs';
 import { picture } from '../lib/room.mjs';
 import { publish } from '../lib/stream.mjs';
-import { FakeStripe } from '../lib/stripe.mjs';
+import { openStripe } from '../lib/stripe_site.mjs';
 
 const PASSWORD = 'nine yellow ferries';
 const SCHOOL = 'Harbour School';
@@ -32,22 +32,6 @@ async function install(t, config = '') {
   const relay = await Relay.start(cluster, { https: true });
   const { setup_code: setupCode } = await cluster.admin('GET', '/api/admin/setup');
   return { cluster, relay, setupCode, front: { http: cluster.site } };
-}
-
-async function openStripe(t) {
-  const stripe = new FakeStripe({ key: 'sk_live_weir', signing: 'whsec_weir', random: () => 0.25 });
-  await stripe.open((await freePorts(1))[0]);
-  const folder = mkdtempSync(join(tmpdir(), 'weir-journey-'));
-  t.after(async () => {
-    await stripe.close();
-    rmSync(folder, { recursive: true });
-  });
-  const lines = ['payments.provider = stripe', `payments.url = ${stripe.url}`];
-  for (const secret of ['key', 'signing']) {
-    writeFileSync(join(folder, secret), stripe[secret]);
-    lines.push(`payments.${secret} = ${join(folder, secret)}`);
-  }
-  return { stripe, config: [...lines, 'payments.prices = eur 500 1000 2500'].join('\n') };
 }
 
 const visit = (t, place, path = '/', options) =>
@@ -233,8 +217,7 @@ function watchRelay(page, relay) {
 }
 
 async function subscribe(page, stripe, cluster) {
-  await page.use('Subscribe');
-  await page.getByRole('dialog').getByRole('button', { name: '5.00' }).click();
+  await page.use('Watch for €5.00 a month');
   await button(page, 'Pay').click();
   await page.waitForURL((url) => url.origin !== stripe.url);
   await stripe.deliver(cluster.nodes, 1);
@@ -249,14 +232,14 @@ test('a streamer gives a broadcast for subscribers', async (t) => {
 
   const streamer = await openChannel(t, site, 'mara');
   await openPage(streamer, 'audience');
-  const audience = streamer.getByLabel('Audience of the running and the next broadcasts');
+  const audience = streamer.getByLabel('Limit live streams to');
   await audience.selectOption('subscribers');
   await save(audience);
   await openPage(streamer, 'studio');
   const victim = await goLive(t, streamer, site.cluster);
 
   const fan = await visit(t, site.front, '/mara', { viewport: { width: 390, height: 844 } });
-  await fan.getByText('It is for subscribers of tier 1 or higher.').waitFor();
+  await fan.getByText('Live streams are for subscribers').waitFor();
   assert.ok(!(await fan.content()).includes(SHOW));
   await fan.locator('#main').getByRole('link', { name: 'Log in' }).click();
   await signUp(fan, 'vera');

@@ -75,7 +75,7 @@ test('a streamer sets prices within limits; a running subscription keeps its own
   assert.equal((await setPrices(mara, 'usd 500 1000 2500')).status, 400);
   assert.equal((await setPrices(vera, 'eur 500 1000 2500')).status, 403);
   const page = await open(t, mara, '/-/go-live/mara/money');
-  await page.getByLabel('Tier 1').fill('3');
+  await page.getByLabel(/^Tier 1/).fill('3');
   await page.keyboard.press('Enter');
   await everywhere('prices', [300, 1000, 2500]);
   await inspect(page, 'own-prices');
@@ -206,7 +206,7 @@ test('an operator finds a payment and refunds it; the staff may not', async (t) 
   assert.equal(charge.amount_refunded, 1234);
 });
 
-test('a buyer returns to the locked recording, at the relay', async (t) => {
+test('a buyer returns only to this site, and is not sold a missing video', async (t) => {
   const uma = await Member.join(cluster, 'uma');
   const id = '0123456789abcdef';
   for (const page of ['//example.org', `vod/${id}/..`, `vod/${id}?x`, 'vod/../../../-/admin']) {
@@ -230,17 +230,6 @@ test('a buyer returns to the locked recording, at the relay', async (t) => {
     });
   }
   const page = await openAs(t, browser, relay, uma, recording, PHONE);
-  const lock = page.getByRole('heading', { name: 'This channel is not public' });
-  await lock.waitFor();
-  await page.use('Subscribe');
-  await page.use(/^Pay .* a month/);
-  await page.waitForURL(`${stripe.url}/pay/*`);
-  const session = stripe.sessions[page.url().split('/').at(-1)];
-  assert.equal(session.own.form.cancel_url, relay.http + recording);
-  assert.equal(session.success_url, `${relay.http}${recording}?thanks`);
-  await page.getByRole('button', { name: 'Pay' }).click();
-  await page.waitForURL((url) => url.origin + url.pathname === relay.http + recording);
-  await lock.waitFor();
-  await stripe.deliver([away], 1);
-  await page.getByRole('link', { name: 'To the channel' }).waitFor(); // no recording has this id
+  await page.getByText('A subscription alone does not unlock this video.').waitFor();
+  assert.equal(await page.getByRole('button', { name: 'a month' }).count(), 0);
 });

@@ -73,7 +73,7 @@ test('a new user goes live, is watched, and loses no picture when the node dies'
   await page.evaluate(smallDevices);
   await page.evaluate(numberPictures);
   const hasPass = passArrives(page);
-  await page.getByLabel('Name', { exact: true }).fill('rita');
+  await page.getByLabel('User name').fill('rita');
   await page.getByLabel('Password', { exact: true }).fill('correct horse');
   await page.use('Sign up');
   await page.use('Create your channel');

@@ -55,7 +55,8 @@ function Prices({ channel }: { channel: string }) {
   const load = () => ask<Offer>('GET', `/api/channels/${channel}/prices`);
   const { value, again } = useLoaded(load, channel);
   if (!value) return null;
-  if (!value.ok) return value.status === 404 ? null : <Problem why={value} />;
+  if (!value.ok)
+    return value.status === 404 ? <p class="note">{t.noProvider}</p> : <Problem why={value} />;
   const offer = value.value;
   const path = `/api/channels/${channel}/settings` as const;
   const reset = async () => {
