@@ -1,8 +1,7 @@
 // Two sites from their first minute, each on three nodes and a relay. After the start, people use
 // only the page and an encoder. A node is killed during each broadcast.
 import assert from 'node:assert/strict';
-import { appendFileSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { appendFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { chatLoaded, launch, openAs, playerState, WAIT_LIMIT_MS } from '../lib/browser.mjs';
