@@ -85,7 +85,8 @@ export interface Routes {
   'POST /api/admin/channels/*/restream': [{ server: string; key?: string }, A.Target];
   'POST /api/admin/channels/*/schedule': [{ title: string; description?: string; start: string;
     zone: string; minutes?: number; weekly?: boolean; exceptions?: Array<string>;
-    recordings?: Array<string>; loop?: boolean; record?: boolean }, A.ScheduledEvent];
+    recordings?: Array<string>; loop?: boolean; record?: boolean; until?: string;
+    ignores_holidays?: boolean }, A.ScheduledEvent];
   'POST /api/admin/channels/*/trash/*/restore': [{ reason?: string }, object];
   'POST /api/admin/encoders/*/disconnect': [Empty, object];
   'POST /api/admin/groups': [{ name: string; owner?: string }, A.GroupDetails];
@@ -140,7 +141,8 @@ export interface Routes {
   'POST /api/channels/*/restream': [{ server: string; key?: string }, A.Target];
   'POST /api/channels/*/schedule': [{ title: string; description?: string; start: string;
     zone: string; minutes?: number; weekly?: boolean; exceptions?: Array<string>;
-    recordings?: Array<string>; loop?: boolean; record?: boolean }, A.ScheduledEvent];
+    recordings?: Array<string>; loop?: boolean; record?: boolean; until?: string;
+    ignores_holidays?: boolean }, A.ScheduledEvent];
   'POST /api/channels/*/subscribe': [{ tier?: number; key: string; currency?: string; to?: string;
     count?: number; anonymous?: boolean; page?: string }, A.Redirect];
   'POST /api/channels/*/ticket': [{ password?: string; broadcast?: string; clip?: string },
@@ -207,7 +209,8 @@ export interface Routes {
   'PUT /api/admin/channels/*/pull': [{ address?: string; paused?: boolean }, A.Pull];
   'PUT /api/admin/channels/*/schedule/*': [{ title: string; description?: string; start: string;
     zone: string; minutes?: number; weekly?: boolean; exceptions?: Array<string>;
-    recordings?: Array<string>; loop?: boolean; record?: boolean }, A.ScheduledEvent];
+    recordings?: Array<string>; loop?: boolean; record?: boolean; until?: string;
+    ignores_holidays?: boolean }, A.ScheduledEvent];
   'PUT /api/admin/channels/*/settings': [{ ladder?: string; languages?: string;
     placeholder?: boolean; encode?: string; prices?: string; shown_name?: string;
     chat_rules?: string; no_recording?: boolean; embed_sites?: string; paywall_preview?: boolean;
@@ -255,6 +258,7 @@ export interface Routes {
   'PUT /api/channels/*/emotes/*': [Blob, object];
   'PUT /api/channels/*/follow': [Empty, A.Following];
   'PUT /api/channels/*/goal': [{ title?: string; minor?: number; currency?: string }, object];
+  'PUT /api/channels/*/holidays': [{ holidays: Array<string> }, A.HolidayList];
   'PUT /api/channels/*/ladder': [{ ladder: string }, object];
   'PUT /api/channels/*/languages': [{ languages: string }, object];
   'PUT /api/channels/*/placeholder': [{ placeholder?: boolean }, object];
@@ -263,7 +267,8 @@ export interface Routes {
   'PUT /api/channels/*/roles/*': [{ role: '' | 'vip' | 'moderator' | 'editor' }, object];
   'PUT /api/channels/*/schedule/*': [{ title: string; description?: string; start: string;
     zone: string; minutes?: number; weekly?: boolean; exceptions?: Array<string>;
-    recordings?: Array<string>; loop?: boolean; record?: boolean }, A.ScheduledEvent];
+    recordings?: Array<string>; loop?: boolean; record?: boolean; until?: string;
+    ignores_holidays?: boolean }, A.ScheduledEvent];
   'PUT /api/channels/*/schedule/*/reminder': [Empty, A.ReminderChange];
   'PUT /api/channels/*/settings': [{ ladder?: string; languages?: string; placeholder?: boolean;
     encode?: string; prices?: string; shown_name?: string; chat_rules?: string;
