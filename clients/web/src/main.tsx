@@ -37,6 +37,7 @@ import { loadTexts, t } from './text';
 const BARE = new Set(['embed', 'dock', 'alerts', 'login', 'signup', 'join', 'reset', 'verify']);
 const OFF_SITE = new Set(['embed', 'alerts']);
 const WITH_FOOTER = new Set(['home', 'channels', 'category', 'search', 'account', 'page']);
+const WITH_SIDE_BAR = new Set(['admin', 'go-live']);
 const PREPARE_MS = 2000; // after the first picture
 
 /** `changes` counts how often one screen has replaced another. */
@@ -60,7 +61,8 @@ async function show(href: string): Promise<void> {
   shown.value = { place, View, changes };
   if (['home', 'category', 'search'].includes(place.screen)) prepare('channel');
   if (place.screen === 'login') prepare('signup');
-  if (!restoreScroll() && !isSame) window.scrollTo(0, 0);
+  const isOtherPage = WITH_SIDE_BAR.has(place.screen) && (before?.name !== place.name || before.id !== place.id);
+  if (!restoreScroll() && (!isSame || isOtherPage)) window.scrollTo(0, 0);
 }
 
 function focusScreen(): void {

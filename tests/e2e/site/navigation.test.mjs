@@ -72,6 +72,17 @@ test('a phone reaches every page through the list, and each has at most one Save
   await inspect(page, 'section-list');
 });
 
+test('another page begins at its top', async (t) => {
+  const page = await open(t, ada, '/-/admin/pages', { viewport: { width: 1440, height: 600 } });
+  await shows(page, 'pages');
+  await page.evaluate(() => {
+    document.body.style.minHeight = '200vh';
+    scrollTo(0, 100);
+  });
+  await openPage(page, 'overview');
+  assert.equal(await page.evaluate(() => scrollY), 0);
+});
+
 test('money and relays are hidden until they are used', async (t) => {
   const admin = await open(t, ada, '/-/admin');
   await admin.getByText('Optional features').waitFor();

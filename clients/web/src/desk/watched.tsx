@@ -18,7 +18,7 @@ export function Watched({ name, known }: { name: string; known?: Channel }) {
             <ChannelName name={name} of={known} />
           </a>
         </h1>
-        <p class="muted one">
+        <p class="muted two">
           <bdi>{live === null ? t.isOffline(channelLabel(name, known)) : live?.title}</bdi>
         </p>
       </div>

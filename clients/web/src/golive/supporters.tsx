@@ -47,7 +47,7 @@ function People<T>({ title, path, member, item }: PeopleProps<T>) {
   );
 }
 
-export function Supporters({ channel }: { channel: string }) {
+export function Supporters({ channel, hasMoney }: { channel: string; hasMoney: boolean }) {
   return (
     <div class="cols">
       <People<Follower>
@@ -56,12 +56,14 @@ export function Supporters({ channel }: { channel: string }) {
         member="followers"
         item={(f) => <Person key={f.user} who={f} about={t.sinceDay(day(f.since_ms))} />}
       />
-      <People<Subscriber>
-        title={t.subscriberList}
-        path={`/api/channels/${channel}/subscribers`}
-        member="subscribers"
-        item={(s) => <Person key={s.user} who={s} about={describe(channel, s)} />}
-      />
+      {hasMoney && (
+        <People<Subscriber>
+          title={t.subscriberList}
+          path={`/api/channels/${channel}/subscribers`}
+          member="subscribers"
+          item={(s) => <Person key={s.user} who={s} about={describe(channel, s)} />}
+        />
+      )}
     </div>
   );
 }

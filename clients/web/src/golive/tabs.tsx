@@ -69,7 +69,11 @@ function allSections({ user, channel, hasMoney, dashboard }: Studio): Section[] 
   const schedule = [{ id: 'schedule', title: t.schedule, content: <Schedule channel={channel} /> }];
   const supporters = hasMoney ? names.supporters : t.followerList;
   const community = [
-    { id: 'supporters', title: supporters, content: <Supporters channel={channel} /> },
+    {
+      id: 'supporters',
+      title: supporters,
+      content: <Supporters channel={channel} hasMoney={hasMoney} />,
+    },
     { id: 'chat', title: names.chat, content: <ChatSettings channel={channel} /> },
     { id: 'moderators', title: t.team, content: <Moderators channel={channel} /> },
     { id: 'emotes', title: t.emotes, content: <Emotes channel={channel} /> },

@@ -165,10 +165,10 @@ function ChannelChoice({ user, name, page }: StudioProps) {
 function Actions({ name, page }: StudioProps) {
   return (
     <>
-      {page !== 'studio' && <LiveCut name={name} />}
       <a class="btn" href={`/${name}`} aria-label={t.toChannel}>
         <Icon name="eye" /><span class="wide">{t.toChannel}</span>
       </a>
+      {page !== 'studio' && <LiveCut name={name} />}
       {page === 'studio' && (
         <a class="btn" href={`/-/moderate/${name}`}><Icon name="shield" />{t.moderate}</a>
       )}
