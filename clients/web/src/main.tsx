@@ -16,6 +16,7 @@ import './style/schedule.css';
 import './style/studio.css';
 import './style/side_bar.css';
 import './style/paywall.css';
+import './style/videos.css';
 import './style/brand.css';
 import './style/fallbacks.css';
 import { Header } from './app/header';
@@ -54,7 +55,7 @@ async function show(href: string): Promise<void> {
   const View = await screenOf(place);
   if (href !== address.value) return;
   const before = shown.value?.place;
-  const isSame = before !== undefined && keyOf(before) === keyOf(place) && (before.id === place.id || place.screen === 'go-live');
+  const isSame = before !== undefined && keyOf(before) === keyOf(place) && (before.id === place.id || ['go-live', 'channel'].includes(place.screen));
   const changes = (shown.value?.changes ?? 0) + (before && !isSame ? 1 : 0);
   if (!before && message.peek() === t.problems.no_answer) message.value = '';
   if (!isSame) forgetRefusals();

@@ -53,9 +53,13 @@ export function day(ms: number): string {
   return format({ dateStyle: 'medium', timeStyle: 'short' }).format(ms);
 }
 
+export function dateOnly(ms: number): string {
+  return format({ dateStyle: 'medium' }).format(ms);
+}
+
 /** A recording's own date, or else its start in the given form. */
 export function dateOf(b: { date_ms?: number; started_ms: number }, otherwise = day): string {
-  return b.date_ms ? format({ dateStyle: 'medium' }).format(b.date_ms) : otherwise(b.started_ms);
+  return b.date_ms ? dateOnly(b.date_ms) : otherwise(b.started_ms);
 }
 
 /** "Fri, Mar 1, 7:00 – 8:30 PM", with the year unless it is this one. */

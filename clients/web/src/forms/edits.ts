@@ -17,7 +17,7 @@ function valueOf(control: Control): string {
 }
 
 /** A password manager fills in the current password without being asked. */
-const NO_EDITS = '[readonly], [type=search], [autocomplete=current-password]';
+const NO_EDITS = '[readonly], [data-no-edit], [type=search], [autocomplete=current-password]';
 
 export class Edits implements Unsaved {
   /** Follows `isChanged`, for rendering. */

@@ -4,20 +4,20 @@ import { useLoaded } from '../app/hooks';
 import { toast } from '../app/toast';
 import { ask, type ExportJob, type StorageUse } from '../net/api';
 import { Icon } from '../parts/icon';
-import { later } from '../parts/later';
 import { explain } from '../parts/problem';
 import { size } from '../storage/size';
 import { t } from '../text';
 
 const PROGRESS_MS = 1000;
+const LIMITS_MS = 10_000;
 
-/** `turn` changes with the list of recordings. */
-export function useLimits(channel: string, turn: number): StorageUse | undefined {
-  const found = useLoaded(async () => ({ channel, answer: await ask<StorageUse>('GET', `/api/channels/${channel}/storage`) }), `${channel} ${turn}`, 0, undefined, true).value;
-  return found?.channel === channel && found.answer.ok ? found.answer.value : undefined;
+export function useLimits(channel: string): StorageUse | undefined {
+  return useLoaded(async () => {
+    const answer = await ask<StorageUse>('GET', `/api/channels/${channel}/storage`);
+    if (!answer.ok) throw new Error(answer.message);
+    return answer.value;
+  }, channel, LIMITS_MS).value;
 }
-
-export const Storage = later(async () => (await import('../storage/limits')).Storage, () => null);
 
 export function ExportButton({ channel, broadcast, exported }: { channel: string; broadcast: string; exported: boolean }) {
   const [job, set] = useState<ExportJob>();

@@ -17,9 +17,6 @@ const AlertsPage = later(async () => (await import('./alerts')).AlertsPage);
 const Audience = later(
   async () => (await withTexts('settings', import('../audience/settings'))).AudienceSettings,
 );
-const Broadcasts = later(
-  async () => (await withTexts('broadcasts', import('./broadcasts'))).Broadcasts,
-);
 const ChatSettings = later(async () => (await import('./fields')).ChatSettings);
 const Earnings = later(async () => (await withTexts('earnings', import('./earnings'))).Earnings);
 const EmbedSettings = later(async () => (await import('./fields')).EmbedSettings);
@@ -40,6 +37,11 @@ const Statistics = later(
   async () => (await withTexts('statistics', import('./statistics/statistics'))).Statistics,
 );
 const Supporters = later(async () => (await import('./supporters')).Supporters);
+const OwnVideos = later(async () => (await withTexts('own_videos', import('../videos/manage/own_videos'))).OwnVideos);
+const VideoEditor = later(async () => (await withTexts('video_editor', import('../videos/manage/video_editor'))).VideoEditor);
+const OwnCollections = later(async () => (await withTexts('own_collections', import('../videos/manage/own_collections'))).OwnCollections);
+const Trash = later(async () => (await withTexts('trash', import('./trash'))).Trash);
+const StoragePage = later(async () => (await withTexts('limits', import('../storage/limits'))).StoragePage);
 
 const OWNER_ONLY = ['audience', 'guests', 'webhooks', 'earnings', 'money', 'payout', 'supporters'];
 const NOT_FOR_EDITORS = ['statistics', 'source', 'restream', 'settings', 'embedding'];
@@ -53,11 +55,23 @@ interface Studio {
   user: Me;
   channel: string;
   hasMoney: boolean;
+  query: URLSearchParams;
   /** The content of the first page. */
   dashboard: ComponentChildren;
 }
 
-function allSections({ user, channel, hasMoney, dashboard }: Studio): Section[] {
+function videoPages(channel: string, query: URLSearchParams): Section['pages'] {
+  const id = /^[0-9a-f]{16}$/.exec(query.get('edit') ?? '')?.[0];
+  const videos = id ? <VideoEditor key={id} channel={channel} id={id} /> : <OwnVideos channel={channel} query={query} />;
+  return [
+    { id: 'videos', title: t.videosTab, content: videos },
+    { id: 'collections', title: t.collections, content: <OwnCollections channel={channel} id={id} /> },
+    { id: 'trash', title: t.trash, content: <Trash channel={channel} /> },
+    { id: 'storage', title: t.storage, content: <StoragePage channel={channel} /> },
+  ];
+}
+
+function allSections({ user, channel, query, hasMoney, dashboard }: Studio): Section[] {
   const names = t.studioMenu;
   const webhooks = `/api/channels/${channel}/webhooks` as const;
   const live = [
@@ -65,7 +79,6 @@ function allSections({ user, channel, hasMoney, dashboard }: Studio): Section[] 
     { id: 'source', title: names.source, content: <Source channel={channel} hasForm /> },
     { id: 'restream', title: t.restream, content: <Restream channel={channel} canEdit /> },
   ];
-  const videos = [{ id: 'videos', title: names.videos, content: <Broadcasts channel={channel} /> }];
   const schedule = [{ id: 'schedule', title: t.schedule, content: <Schedule channel={channel} /> }];
   const supporters = hasMoney ? names.supporters : t.followerList;
   const community = [
@@ -97,7 +110,7 @@ function allSections({ user, channel, hasMoney, dashboard }: Studio): Section[] 
   ];
   return [
     { title: t.live, icon: 'cam', pages: live },
-    { title: names.videos, icon: 'play', pages: videos },
+    { title: names.videos, icon: 'play', pages: videoPages(channel, query) },
     { title: t.schedule, icon: 'clock', pages: schedule },
     { title: names.community, icon: 'users', pages: community },
     { title: t.statistics, icon: 'statistics', pages: statistics },

@@ -182,6 +182,7 @@ export function send(channel: string, file: File): void {
   const others = sendings.value.filter((other) => !other.failure || other.file.name !== file.name);
   sendings.value = [...others, s];
   queue = queue.then(async () => {
+    if (s.stop.signal.aborted) return;
     addEventListener('beforeunload', confirmLeaving);
     const failure = await sendWhole(s);
     removeEventListener('beforeunload', confirmLeaving);

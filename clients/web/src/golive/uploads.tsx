@@ -2,7 +2,6 @@
 import { useEffect } from 'preact/hooks';
 import { useLoaded } from '../app/hooks';
 import { toast } from '../app/toast';
-import { resultOf } from '../audience/result';
 import { ask, type Upload, type UploadList } from '../net/api';
 import { Icon } from '../parts/icon';
 import { explain, type Why } from '../parts/problem';
@@ -21,7 +20,7 @@ const TYPES =
 interface Props {
   channel: string;
   changed: () => void;
-  deleteRecording: (id: string) => void;
+  deleteRecording: (video: { broadcast: string; title: string }) => void;
 }
 
 interface Status {
@@ -83,6 +82,27 @@ function Row({ title, text, share, remove }: Status & { title: string; remove: (
   );
 }
 
+function QueueSummary({ own }: { own: Sending[] }) {
+  const failed = own.filter((s) => s.failure);
+  const queued = own.filter((s) => !s.failure && s.state === 'queued');
+  if (failed.length === 0 && queued.length < 2) return null;
+  return (
+    <div class="row wrap">
+      {queued.length > 0 && (
+        <>
+          <strong class="grow num">{t.uploadsWaiting(queued.length)}</strong>
+          <button type="button" class="btn" onClick={() => queued.forEach(forget)}>{t.cancelWaitingUploads}</button>
+        </>
+      )}
+      {failed.length > 0 && (
+        <button type="button" class="btn" onClick={() => failed.forEach((s) => send(s.channel, s.file))}>
+          <Icon name="undo" />{t.retryUploads(failed.length)}
+        </button>
+      )}
+    </div>
+  );
+}
+
 async function load(channel: string) {
   const answer = await ask<UploadList>('GET', uploadsPath(channel));
   return answer.ok ? answer.value : undefined;
@@ -116,10 +136,9 @@ export function Uploads({ channel, changed, deleteRecording }: Props) {
   if (!value?.max_bytes) return null;
   return (
     <section class="box stack" aria-label={t.uploadTitle}>
-      <h2>{t.uploadTitle}</h2>
-      <p class="muted">{t.uploadText(size(value.max_bytes))}</p>
-      <div class="row">
-        <label class="btn">
+      <div class="row wrap upload-start">
+        <div class="grow"><h2>{t.uploadTitle}</h2><p class="muted small">{t.uploadText(size(value.max_bytes))}</p></div>
+        <label class="btn main">
           <Icon name="plus" />
           {t.uploadChoose}
           <input
@@ -138,12 +157,13 @@ export function Uploads({ channel, changed, deleteRecording }: Props) {
           upload={u}
           isInUse={others.some((o) => o.converted_from === u.upload && o.state === 'converting')}
           changed={again}
-          deleteRecording={() => deleteRecording(u.upload)}
+          deleteRecording={() => deleteRecording({ broadcast: u.upload, title: u.title })}
           close={() => void remove(u.upload)}
         />
       ))}
+      <QueueSummary own={own} />
       {count > 0 && (
-        <ul class="list">
+        <ul class="list upload-queue">
           {others.map((u) => (
             <Row
               key={u.upload}
@@ -163,20 +183,5 @@ export function Uploads({ channel, changed, deleteRecording }: Props) {
         </ul>
       )}
     </section>
-  );
-}
-
-export function PublishButton(props: { channel: string; broadcast: string; changed: () => void }) {
-  const publish = async () => {
-    if (!confirm(t.publishSure(await resultOf(props.channel)))) return;
-    const path = `/api/channels/${props.channel}/audience/${props.broadcast}` as const;
-    const answer = await ask('PUT', path, { audience: 'public' });
-    toast(answer.ok ? t.uploadPublished : explain(answer));
-    props.changed();
-  };
-  return (
-    <button type="button" class="btn main" onClick={() => void publish()}>
-      {t.uploadPublish}
-    </button>
   );
 }

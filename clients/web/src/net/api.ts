@@ -1,7 +1,7 @@
 // What the nodes answer under /api (docs/reference/api.md).
 import { getAdmitted } from './access';
 import { ask } from './ask';
-import type { Broadcast, BroadcastList, Category, CategoryList, Channel, ChannelList, Clip, Follows, Found, Site, Stream, StreamPage } from './generated';
+import type { Broadcast, BroadcastList, Category, CategoryList, Channel, ChannelList, Clip, Follows, Found, Site, Stream, StreamPage, Video } from './generated';
 import { cookieUser } from './pass';
 import { PersonalAnswer } from './personal';
 import { noteTierSettings } from './tier_names';
@@ -50,7 +50,6 @@ async function personal<T>(path: string): Promise<T | undefined> {
 }
 
 const personalChannel = new PersonalAnswer<Channel>();
-const personalBroadcasts = new PersonalAnswer<BroadcastList>();
 const readerOf = (name: string) => [name, cookieUser(), ticketOf(name)];
 
 export async function channel(name: string, isRefresh = false): Promise<Channel | undefined> {
@@ -64,8 +63,8 @@ export async function channel(name: string, isRefresh = false): Promise<Channel 
 }
 
 /** A list of broadcasts or clips, with those that only this user may see. */
-export async function listFor<T extends object>(path: string): Promise<T | undefined> {
-  const shared = await json<T & { is_partial?: boolean }>(path);
+export async function listFor<T extends object>(path: string, isRefresh = false): Promise<T | undefined> {
+  const shared = await json<T & { is_partial?: boolean }>(path, isRefresh);
   if (!shared?.is_partial) return shared;
   return (await personal<T>(`${path}${path.includes('?') ? '&' : '?'}personal=1`)) ?? shared;
 }
@@ -84,19 +83,8 @@ export async function channels(language: string, limit: number, after = ''): Pro
   return page.channels.length === 0 && page.next ? channels(language, limit, page.next) : page;
 }
 
-export async function broadcasts(name: string, isRefresh = false): Promise<Broadcast[]> {
-  const path = `/api/channels/${name}/broadcasts`;
-  let list = await json<BroadcastList>(path, isRefresh);
-  if (list?.is_partial) {
-    // Without views and lengths, which change all the time.
-    const basis = [readerOf(name), list.live, list.broadcasts.map((b) => [b.broadcast, b.title])];
-    list = (await personalBroadcasts.get(basis, isRefresh, () => personal(`${path}?personal=1`))) ?? list;
-  }
-  return (list?.broadcasts ?? []).sort((a, b) => b.started_ms - a.started_ms);
-}
-
-export async function broadcast(name: string, id: string): Promise<Broadcast | undefined> {
-  const one = await json<Broadcast>(`/api/channels/${name}/broadcasts/${id}`).catch(() => undefined);
+export async function broadcast(name: string, id: string): Promise<Video | undefined> {
+  const one = await json<Video>(`/api/channels/${name}/broadcasts/${id}`).catch(() => undefined);
   return one ?? findInList(name, id);
 }
 

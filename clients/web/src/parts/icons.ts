@@ -37,6 +37,7 @@ export const ICONS = {
   muted: '<path d="M4 9.5v5h3.5l4.5 4v-13l-4.5 4z" fill="currentColor"/><path d="m16 9.5 5 5m0-5-5 5"/>',
   out: '<path d="M14 5h5v5M19 5l-8 8M10 6H5v13h13v-5"/>',
   pause: '<path d="M8.5 6v12M15.5 6v12" stroke-width="3.5"/>',
+  pen: '<path d="m4.5 19.5 1-4.5L16 4.5 19.5 8 9 18.5zM13.5 7l3.5 3.5"/>',
   pin: '<path d="M9 4h6v6l3 4H6l3-4zM12 14v7"/>',
   pip: '<rect x="3" y="5" width="18" height="14" rx="2.5"/><rect x="12" y="11.5" width="6.5" height="5" rx="1" fill="currentColor"/>',
   play: '<path d="M8 5.5v13l11-6.5z" fill="currentColor"/>',

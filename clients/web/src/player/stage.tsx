@@ -1,4 +1,5 @@
 // The player's place in a screen. When playing fails it says so, and begins again where it was.
+import type { ComponentChildren } from 'preact';
 import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
 import { siteCover } from '../brand/brand';
 import type { Stream } from '../net/api';
@@ -6,6 +7,7 @@ import { backoffMs } from '../net/backoff';
 import { SiteImage } from '../parts/site_image';
 import { t } from '../text';
 import { noteAudience } from '../net/crowd';
+import { followViewing } from '../videos/viewing';
 import { findPoster, picture } from './picture';
 import { Player } from './player';
 import { Reporter } from './quality/reporter';
@@ -24,9 +26,13 @@ interface Props {
   isMuted?: boolean;
   /** Of a live stream. Only a sample of a large audience reports. */
   viewers?: number;
+  /** A recording has played to its end. */
+  ended?: () => void;
 }
 
-export function Stage({ url, live, channel, thumbnail, start = 0, timeline, hasTheatre = false, isMuted = false, viewers = 0 }: Props) {
+export function Stage({ url, live, channel, thumbnail, start = 0, timeline, hasTheatre = false, isMuted = false, viewers = 0, ended }: Props) {
+  const onEnd = useRef(ended);
+  onEnd.current = ended;
   const host = useRef<HTMLDivElement>(null);
   const at = useRef(start);
   const restarts = useRef(0); // since it last played
@@ -63,6 +69,7 @@ export function Stage({ url, live, channel, thumbnail, start = 0, timeline, hasT
     void poster?.then((address) => { player.video.poster = address; });
     host.current!.replaceChildren(player.element);
     reporter.current!.follow(player.video);
+    if (timeline && !live) followViewing(player.video, timeline, () => onEnd.current?.());
     player.video.addEventListener('playing', () => {
       restarts.current = 0;
       lose(false);
@@ -86,7 +93,7 @@ export function LiveStage({ stream, ...more }: { stream: Stream } & Pick<Props, 
 }
 
 /** What stands in the player's place while nothing plays. */
-export function StageMessage({ title, text, picture, isBusy = false, isTall = isBusy }: { title: string; text?: string; picture?: string; isBusy?: boolean; isTall?: boolean }) {
+export function StageMessage({ title, text, picture, isBusy = false, isTall = isBusy, children }: { children?: ComponentChildren; title: string; text?: string; picture?: string; isBusy?: boolean; isTall?: boolean }) {
   return (
     <div class={isTall ? 'stage' : 'stage low'}>
       <div class={picture ? 'player still own' : 'player still'} role="status">
@@ -94,6 +101,7 @@ export function StageMessage({ title, text, picture, isBusy = false, isTall = is
         <div class="over">
           {isBusy ? <span class="live flow">{title}</span> : <h2 class="big">{title}</h2>}
           {text && <p>{text}</p>}
+          {children}
         </div>
       </div>
     </div>

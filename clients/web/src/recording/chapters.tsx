@@ -20,7 +20,7 @@ const INTO_S = 5; // the nearest picture is then of this chapter
 export function Chapters({ timeline, isEditor }: { timeline: Timeline; isEditor: boolean }) {
   const now = timeline.chapterAt(timeline.position.value);
   return (
-    <ol class="cards">
+    <ol class="cards video-cards">
       {timeline.overview.value?.chapters.map((c) => (
         <li key={c.at_ms} class="card">
           <Picture url={timeline.picture(c.at_ms / 1000 + INTO_S)}><span class="mark">{clock(c.at_ms / 1000)}</span></Picture>

@@ -4,12 +4,14 @@ import { clock } from '../app/format';
 import { useLoaded } from '../app/hooks';
 import { go } from '../app/router';
 import { logInPath, me } from '../app/session';
-import { listFor, type Clip, type ClipPage } from '../net/api';
+import { listFor, type Clip } from '../net/api';
 import { ClipCard, Picture } from '../parts/cards';
 import { Dialog } from '../parts/dialog';
 import { CopyField, Field } from '../parts/field';
 import { Form } from '../parts/form';
 import { Icon } from '../parts/icon';
+import { List } from '../parts/list';
+import { useList } from '../parts/use_list';
 import type { Timeline } from '../player/timeline';
 import { t } from '../text';
 
@@ -17,6 +19,7 @@ const SHORTEST_S = 5;
 const USUAL_S = 30;
 const LONGEST_S = 60;
 const REACH_S = 90;
+const CLIPS_PAGE = 24;
 
 function Maker({ timeline }: { timeline: Timeline }) {
   const [at] = useState(Math.floor(timeline.position.peek()));
@@ -54,16 +57,12 @@ export function ClipButton({ timeline }: { timeline: Timeline }) {
   );
 }
 
-export function Clips({ channel, after = '', without }: { channel: string; after?: string; without?: string }) {
-  const page = useLoaded(() => listFor<ClipPage>(`/api/channels/${channel}/clips${after && `?after=${after}`}`), channel).value;
-  const [hasMore, more] = useState(false);
-  if (page?.clips.every((c) => c.clip === without)) return <p class="muted">{t.noClips}</p>;
+export function Clips({ channel, without }: { channel: string; without?: string }) {
+  const list = useList<Clip>(`/api/channels/${channel}/clips`, 'clips', { size: CLIPS_PAGE, get: listFor });
+  const items = list.items?.filter((c) => c.clip !== without);
   return (
-    <div class="stack">
-      <div class="cards">
-        {page?.clips.filter((c) => c.clip !== without).map((c) => <ClipCard key={c.clip} channel={channel} clip={c} />)}
-      </div>
-      {page?.next && (hasMore ? <Clips channel={channel} after={page.next} without={without} /> : <button type="button" class="btn" onClick={() => more(true)}>{t.moreClips}</button>)}
-    </div>
+    <List list={{ ...list, items }} empty={t.noClips}>
+      {(clips) => <div class="cards">{clips.map((c) => <ClipCard key={c.clip} channel={channel} clip={c} />)}</div>}
+    </List>
   );
 }

@@ -34,7 +34,7 @@ export function CutButton({ channel, broadcast, timeline }: { channel: string; b
       </button>
       {opened && (
         <Dialog title={t.cutAsk} close={() => open(undefined)}>
-          <Form path={`/api/channels/${channel}/cut`} button={t.cutNow} prepare={prepare} malformed={t.badRange} done={done}>
+          <Form path={`/api/channels/${channel}/cut`} button={t.cutNow} isDisposable prepare={prepare} malformed={t.badRange} done={done}>
             {timeline
               ? <><Field label={t.from} name="from" defaultValue={clock(opened.at)} required /><Field label={t.upTo} name="to" defaultValue={clock(opened.at + CHOICES_S[0]!)} required /></>
               : <div class="row wrap">{CHOICES_S.map((s) => <button type="button" class="chip" aria-pressed={s === seconds} onClick={() => choose(s)}>{span(s)}</button>)}</div>}

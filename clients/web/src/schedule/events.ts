@@ -33,8 +33,9 @@ async function load(channel: string, isRefresh: boolean): Promise<Schedule> {
   };
 }
 
-export function useSchedule(channel: string): Loaded<Schedule> {
-  return useChannelState(channel, (isRefresh) => load(channel, isRefresh), REFRESH_MS);
+/** `isShared`: many pages may ask at once, so a relay also answers the first request. */
+export function useSchedule(channel: string, isShared = false): Loaded<Schedule> {
+  return useChannelState(channel, (isRefresh) => load(channel, isRefresh || isShared), REFRESH_MS);
 }
 
 /** Those that have not ended. */

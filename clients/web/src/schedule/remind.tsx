@@ -1,5 +1,6 @@
 // Asks for the reminder of an event, or cancels it.
-import { useLayoutEffect, useState } from 'preact/hooks';
+import { signal } from '@preact/signals';
+import { useLayoutEffect } from 'preact/hooks';
 import { useLoaded } from '../app/hooks';
 import { go } from '../app/router';
 import { logInPath, me } from '../app/session';
@@ -20,6 +21,9 @@ export interface Reminders {
   isUnreachable: boolean;
 }
 
+/** A click counts more than a list that arrives after it, also for the event's other buttons. */
+const clicks = signal<Record<string, boolean>>({});
+
 async function load(): Promise<ReminderList> {
   const answer = await ask<ReminderList>('GET', '/api/me/reminders');
   if (!answer.ok) throw new Error(answer.message);
@@ -30,25 +34,22 @@ async function load(): Promise<ReminderList> {
 export function useReminders(events: ScheduledEvent[] | undefined): Reminders {
   const user = me.value === null ? null : me.value?.user;
   const stored = useLoaded(async () => (user ? load() : null), user ?? '').value;
-  // A click counts more than a list that arrives after it.
-  const [chosen, choose] = useState<Record<string, boolean>>({});
   const has = ({ id }: ScheduledEvent) =>
-    chosen[id] ?? stored?.reminders.some((reminder) => reminder.id === id) ?? false;
+    clicks.value[`${user} ${id}`] ?? stored?.reminders.some((reminder) => reminder.id === id) ?? false;
   const set = async (event: ScheduledEvent, isWanted: boolean) => {
-    choose((old) => ({ ...old, [event.id]: isWanted }));
+    clicks.value = { ...clicks.peek(), [`${user} ${event.id}`]: isWanted };
     const answer = isWanted
       ? await ask('PUT', `${apiPath(event)}/reminder`)
       : await ask('DELETE', `/api/me/reminders/${event.id}`);
     if (answer.ok) return;
-    choose((old) => ({ ...old, [event.id]: !isWanted }));
+    clicks.value = { ...clicks.peek(), [`${user} ${event.id}`]: !isWanted };
     toast(explain(answer));
   };
   useLayoutEffect(() => {
     if (user === undefined || !events) return;
     const id = takeWish('remind'); // a visitor who returns has given up
     const wanted = events.find((event) => event.id === id);
-    if (user === null) choose({});
-    else if (wanted) void set(wanted, true);
+    if (user !== null && wanted) void set(wanted, true);
   }, [user, events === undefined]);
   const toggle = (event: ScheduledEvent) => {
     if (user !== null) return void set(event, !has(event));

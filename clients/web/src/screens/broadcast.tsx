@@ -1,14 +1,17 @@
-// A past broadcast.
+// A video: a past broadcast or an upload.
 import { useState } from 'preact/hooks';
 import { useLoaded, useTitle } from '../app/hooks';
 import { clock, dateOf, hue } from '../app/format';
 import { categoryPath, type Place } from '../app/router';
+import { useKept } from '../app/visit';
+import { loadPositions } from '../home/positions';
 import * as api from '../net/api';
+import { ChannelAvatar, channelLabel, ChannelName } from '../parts/channel_identity';
 import { Empty, NoAnswer } from '../parts/empty';
 import { FollowButton } from '../parts/follow';
+import { Icon } from '../parts/icon';
 import { later } from '../parts/later';
-import { Name } from '../parts/name';
-import { Pebble } from '../parts/pebble';
+import { LinkedText } from '../parts/linked_text';
 import { ReportButton } from '../parts/report';
 import { ShareButton } from '../parts/share';
 import { SupportButtons } from '../parts/subscribe';
@@ -22,47 +25,53 @@ import { ClipButton } from '../recording/clips';
 import { CutButton } from '../recording/cut';
 import { t } from '../text';
 import { startOf } from '../text/forms';
-import { Past, useEditor, useTab } from './channel';
+import { useIsPhone } from '../videos/channel_tabs';
+import { MoreVideos } from '../videos/library';
+import { editorLink } from '../videos/links';
+import { playOn, SeriesBar, useSeries } from '../videos/series';
+import { useEditor } from './channel';
 
 const Captions = later(async () => (await import('../recording/captions')).Captions);
 const Gaps = later(async () => (await import('../recording/gaps')).Gaps, () => null);
 const Ladder = later(async () => (await import('../recording/ladder')).Ladder, () => null);
 
 const CACHED_MS = 2000; // a relay and the browser each keep the master playlist for a second
-const NEARLY_OVER_S = 30; // a viewer who left there starts again
 
 export default function PastBroadcast({ name, id, query }: Place) {
   useThanks(query);
   const { value, failed, again } = useLoaded(async () => {
-    const [channel, one] = await Promise.all([api.channel(name), api.broadcast(name, id)]);
+    const [channel, one] = await Promise.all([api.channel(name), api.broadcast(name, id), loadPositions()]);
     return { channel, one };
   }, `${name}/${id}`);
   const one = value?.one;
-  const who = value?.channel?.owner_display_name ?? name;
+  const who = channelLabel(name, value?.channel);
   const title = one?.title || value?.channel?.title || name;
   useTitle(title);
   const timeline = useTimeline(name, id)!;
   const isEditor = useEditor(name, value?.channel?.owner);
-  const [wanted, choose] = useTab('chapters');
+  const [wanted, choose] = useKept('tab', 'chapters');
+  const isPhone = useIsPhone();
   const lacksChapters = timeline.overview.value?.chapters.length === 0;
-  const editsCaptions = isEditor && one?.live === false;
+  const mayEdit = isEditor && one?.live === false;
   const [revision, revise] = useState(0); // new captions need a new player
   const reloadPlayer = () => {
     timeline.left = timeline.position.peek();
     revise((n) => n + 1);
   };
   const hasChat = !one?.uploaded;
-  const isOffered: Record<string, boolean> = { chat: hasChat, chapters: !lacksChapters, past: true, captions: editsCaptions };
-  const tab = isOffered[wanted] ? wanted : 'past';
+  const series = useSeries(name, id, query.get('collection'));
+  const isOffered: Record<string, boolean> = { chapters: !lacksChapters, series: Boolean(series), past: true, chat: hasChat && isPhone, captions: mayEdit };
+  const tab = [wanted, 'chapters', 'series'].find((each) => isOffered[each]) ?? 'past';
   const asked = startOf(query.get('t') ?? '');
   const length = one?.live ? Infinity : (one?.duration_ms ?? 0) / 1000;
-  const start = asked < length ? asked : timeline.left < length - NEARLY_OVER_S ? timeline.left : 0;
+  const start = asked < length ? asked : timeline.left < length ? timeline.left : 0;
   const isAllCut = timeline.overview.value?.live === false && timeline.playable(0) > timeline.duration;
   const gaps = timeline.overview.value?.gaps ?? [];
   const tabs = [
     { id: 'chat', title: t.chat, class: 'phone', content: null },
     { id: 'chapters', title: t.chapters, content: <><h2 class="sr">{t.chapters}</h2><Chapters timeline={timeline} isEditor={isEditor} /></> },
-    { id: 'past', title: `${t.moreOf} ${who}`, content: <><h2 class="sr">{t.pastBroadcasts}</h2><Past name={name} without={id} /></> },
+    { id: 'series', title: t.collection, content: <MoreVideos channel={name} playing={id} collection={series?.collection} /> },
+    { id: 'past', title: `${t.moreOf} ${who}`, content: <MoreVideos channel={name} playing={id} /> },
     { id: 'captions', title: t.captionsTab, content: <Captions channel={name} broadcast={id} changed={() => setTimeout(reloadPlayer, CACHED_MS)} /> },
   ].filter((each) => isOffered[each.id]);
   if (value && !one) {
@@ -75,23 +84,28 @@ export default function PastBroadcast({ name, id, query }: Place) {
   return (
     <div class={hasChat ? 'watch' : 'watch alone'} style={{ '--hue': hue(name) }} data-tab={tab}>
       <main id="main" tabIndex={-1}>
-        {isAllCut ? <StageMessage title={timeline.isGap(0) ? t.notRecorded : t.wasCut} isTall /> : one ? <Stage key={revision} url={one.playlist} live={false} channel={name} thumbnail={one.thumbnail} start={start} timeline={timeline} hasTheatre />
+        {isAllCut ? <StageMessage title={timeline.isGap(0) ? t.notRecorded : t.wasCut} isTall /> : one ? <Stage key={revision} url={one.playlist} live={false} channel={name} thumbnail={one.thumbnail} start={start} timeline={timeline} hasTheatre ended={() => playOn(name, series)} />
           : failed ? <NoAnswer again={again} /> : <StageMessage title={t.loading} isBusy />}
         <div class="info">
-          <Pebble user={value?.channel?.owner ?? name} text={who} size="l" />
+          <ChannelAvatar name={name} of={value?.channel} size="l" />
           <div class="grow">
             <h1 class="two" dir="auto"><bdi>{title}</bdi></h1>
-            <p class="one"><a class="plain" href={`/${name}`}><strong><Name account={who} shown={value?.channel?.owner_shown_name} /></strong></a>
+            <p class="one"><a class="plain" href={`/${name}`}><strong><ChannelName name={name} of={value?.channel} /></strong></a>
               {one?.category && <> · <a href={categoryPath(one.category)}><bdi>{one.category}</bdi></a></>}</p>
-            {one && <p class="muted small num one">{one.draft && <strong>{t.uploadDraft} · </strong>}{dateOf(one)} · {clock(one.duration_ms / 1000)}{one.views ? ` · ${t.watched(one.views)}` : ''}</p>}
+            {one && <p class="muted small num one">{one.draft && <strong>{t.uploadDraft} · </strong>}<bdi>{dateOf(one)}</bdi> · {clock(one.duration_ms / 1000)} · <bdi>{t.viewCount(one.views)}</bdi></p>}
           </div>
           <div class="row acts">
             {isEditor ? <CutButton channel={name} broadcast={id} timeline={timeline} /> : <FollowButton channel={name} />}
+            {mayEdit && <a class="btn" href={editorLink(name, 'videos', id)}><Icon name="pen" />{t.edit}</a>}
             {!isEditor && <SupportButtons channel={name} title={who} />}
             <ClipButton timeline={timeline} />
             <ReportButton channel={name} broadcast={id} />
             <ShareButton path={`/${name}/vod/${id}`} embed={`/embed/${name}/${id}`} title={title} position={() => timeline.position.peek()} />
           </div>
+        </div>
+        <div class="stack video-about">
+          {series && <SeriesBar channel={name} place={series} />}
+          {one?.description && <p class="box text" dir="auto"><LinkedText text={one.description} /></p>}
         </div>
         {gaps.length > 0 && <Gaps gaps={gaps} />}
         {isEditor && one?.live === false && <Ladder channel={name} broadcast={id} />}

@@ -6,10 +6,9 @@ import { me } from '../app/session';
 import { toast } from '../app/toast';
 import * as api from '../net/api';
 import { withTicket } from '../net/tickets';
+import { ChannelAvatar, ChannelName } from '../parts/channel_identity';
 import { Empty, NoAnswer } from '../parts/empty';
 import { Icon } from '../parts/icon';
-import { Name } from '../parts/name';
-import { Pebble } from '../parts/pebble';
 import { explain } from '../parts/problem';
 import { ReportButton } from '../parts/report';
 import { ShareButton } from '../parts/share';
@@ -24,7 +23,6 @@ export default function OneClip({ name, id, query }: Place) {
   const { value, failed, again } = useLoaded(() => Promise.all([api.clip(name, id), api.channel(name)]), id);
   const [clip, channel] = value ?? [];
   const mayDelete = useEditor(name, channel?.owner) || me.value?.role === 'operator';
-  const who = channel?.owner_display_name ?? name;
   const toChannel = <a class="btn" href={`/${name}`}>{t.toChannel}</a>;
   useTitle(clip?.title);
   const remove = async () => {
@@ -49,8 +47,8 @@ export default function OneClip({ name, id, query }: Place) {
                 : <ReportButton channel={name} clip={clip.clip} />}
             </div>
             <div class="box row wrap">
-              <Pebble user={channel?.owner ?? name} text={who} size="l" />
-              <strong><Name account={who} shown={channel?.owner_shown_name} /></strong>
+              <ChannelAvatar name={name} of={channel} size="l" />
+              <strong><ChannelName name={name} of={channel} /></strong>
               <span class="grow" />
               {toChannel}
               {clip.broadcast && <a class="btn" href={`/${name}/vod/${clip.broadcast}?t=${Math.floor(clip.from_ms / 1000)}`}>{t.wholeBroadcast}</a>}

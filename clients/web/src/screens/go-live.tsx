@@ -196,7 +196,7 @@ function Refused({ status }: { status: number }) {
 }
 
 /** Only for those who may change the channel. */
-function Studio(props: StudioProps) {
+function Studio({ query, ...props }: StudioProps & Pick<Place, 'query'>) {
   const { user, name, page } = props;
   const isOwner = user.channels.includes(name);
   const hasMoney = useMoney(name, isOwner);
@@ -217,7 +217,7 @@ function Studio(props: StudioProps) {
     <SideBarScreen
       title={t.studioName}
       base={`/-/go-live/${name}`}
-      sections={sectionsOf({ user, channel: name, hasMoney, dashboard: <Dashboard name={name} /> })}
+      sections={sectionsOf({ user, channel: name, query, hasMoney, dashboard: <Dashboard name={name} /> })}
       chosen={page}
       subject={<ChannelChoice {...props} />}
       actions={<Actions {...props} />}
@@ -235,7 +235,7 @@ export default function GoLive({ name, id, query }: Place) {
   }
   const own = name || user.channels[0];
   // A link names the page in its query while the user has no channel.
-  if (own) return <Studio user={user} name={own} page={pageOf(id || (query.get('open') ?? ''))} />;
+  if (own) return <Studio query={query} user={user} name={own} page={pageOf(id || (query.get('open') ?? ''))} />;
   return (
     <PlainScreen title={t.studioName}>
       {user.role === 'operator' && <FirstStepsNote />}

@@ -1,6 +1,8 @@
 // What a channel stores, and the form for what it keeps.
 import { me } from '../app/session';
+import { useLimits } from '../golive/storage';
 import type { StorageUse } from '../net/api';
+import { CardsLoading } from '../parts/cards';
 import { Field } from '../parts/field';
 import { Form, type Values } from '../parts/form';
 import { t } from '../text';
@@ -20,12 +22,11 @@ const limitsOf = (v: Values) => ({
   retain_mib: whole(v.retain_mib, 1024),
 });
 
-export function Storage({ channel, limits: l }: { channel: string; limits: StorageUse }) {
+function Storage({ channel, limits: l }: { channel: string; limits: StorageUse }) {
   return (
     <div class="box stack">
-      <h2>{t.storage}</h2>
       <p>
-        {t.pastBroadcasts}: {size(l.bytes)} · {t.clips}: {size(l.clip_bytes)}
+        {t.videosTab}: {size(l.bytes)} · {t.clips}: {size(l.clip_bytes)}
         {l.quota_mib > 0 && ` · ${t.siteLimit}: ${size(l.quota_mib * MIB)}`}
         {l.cluster_retain_days > 0 && ` · ${t.siteLimit}: ${l.cluster_retain_days} ${t.days}`}
       </p>
@@ -61,4 +62,9 @@ export function Storage({ channel, limits: l }: { channel: string; limits: Stora
       </Form>
     </div>
   );
+}
+
+export function StoragePage({ channel }: { channel: string }) {
+  const limits = useLimits(channel);
+  return limits ? <Storage channel={channel} limits={limits} /> : <CardsLoading n={1} />;
 }

@@ -1,0 +1,37 @@
+// Follows the playback of a recording: counts the view, and reports the end.
+import { ask } from '../net/api';
+import type { Timeline } from '../player/timeline';
+
+const VIEW_S = 5;
+
+/** A timeline outlasts a player that has failed. */
+const counted = new WeakSet<Timeline>();
+
+function playedSeconds({ played }: HTMLVideoElement): number {
+  let sum = 0;
+  for (let i = 0; i < played.length; i++) sum += played.end(i) - played.start(i);
+  return sum;
+}
+
+function countView(timeline: Timeline): void {
+  if (counted.has(timeline)) return;
+  counted.add(timeline);
+  void ask('POST', `/api/channels/${timeline.channel}/broadcasts/${timeline.broadcast}/views`);
+}
+
+export function followViewing(video: HTMLVideoElement, timeline: Timeline, ended: () => void): void {
+  video.addEventListener('timeupdate', () => {
+    if (playedSeconds(video) >= VIEW_S) countView(timeline);
+  });
+  const finish = () => {
+    if (!video.isConnected) return;
+    countView(timeline);
+    ended();
+  };
+  video.addEventListener('ended', finish);
+  // The player pauses before an end that was cut.
+  video.addEventListener('pause', () => {
+    const next = timeline.playable(video.currentTime);
+    if (!video.ended && next > video.currentTime && next >= timeline.duration) finish();
+  });
+}
