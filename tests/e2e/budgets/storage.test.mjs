@@ -127,7 +127,7 @@ test('the forms count what a limit erases, and save it only after a confirmation
   await page.getByText('no limit with object storage or while one account').waitFor();
   await inspect(page, 'quotas');
 
-  await page.goto(`${node.http}/-/go-live/mara/broadcasts`);
+  await page.goto(`${node.http}/-/go-live/mara/storage`);
   await page.getByText(/All channels of mara: 2\d MiB of/).waitFor();
   await inspect(page, 'storage');
   assert.match(await save(page, 'GiB to keep', '0.01', 'dismiss'), /erases 2 recordings/);

@@ -207,9 +207,10 @@ test('a broadcast from its category to its deletion', async (t) => {
   await page.getByRole('link', { name: 'The rock' }).waitFor();
 
   const studio = await open(t, owner, '/-/go-live/mara/broadcasts');
+  await studio.getByLabel('Select the shown videos').check();
   await studio.use('Delete');
-  await studio.getByText('1 clip was made of it').waitFor();
-  await studio.getByLabel('Delete its clips too').check();
+  await studio.getByText('1 clip stays').waitFor();
+  await studio.getByLabel('Delete the clips too').check();
   await studio.use('Delete for good');
   await studio.getByRole('dialog').waitFor({ state: 'detached' });
   assert.deepEqual((await node.json('/api/channels/mara/clips')).clips, []);

@@ -35,13 +35,10 @@ async function read(path) {
 
 test('publishing names the audience first, and can be cancelled', async (t) => {
   const page = await openAs(t, browser, node, mara.owner, '/-/go-live/mara/broadcasts');
-  page.removeAllListeners('dialog');
-  const asked = page.waitForEvent('dialog').then(async (dialog) => {
-    await dialog.dismiss();
-    return dialog.message();
-  });
+  await page.getByLabel('Select the shown videos').check();
   await page.use('Publish');
-  assert.match(await asked, /Who can watch then: users who are logged in/);
+  await page.getByText(/Who can watch then: users who are logged in/).waitFor();
+  await page.use('Close');
   assert.equal((await mara.must('GET', `/broadcasts/${film}`)).draft, true);
 });
 

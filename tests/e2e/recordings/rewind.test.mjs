@@ -189,10 +189,11 @@ test('a broadcast is rewound, clipped, cut, replayed, exported and deleted', asy
     await playsAt(desk, 34);
     await desk.setViewportSize({ width: 1440, height: 900 });
     assert.ok(!(await chat('from_ms=34000&history=100')).items.some((i) => i.at_ms < 34_000));
-    await desk.goto(`${node.http}/-/go-live/mara/broadcasts`);
+    await desk.goto(`${node.http}/-/go-live/mara/storage`);
     await desk.getByLabel('GiB to keep').fill('1,5');
     await desk.use('Save');
     await until('the limit', async () => (await mara.must('GET', '/storage')).retain_mib === 1536);
+    await desk.goto(`${node.http}/-/go-live/mara/videos?edit=${broadcast}`);
     await desk.use('Export as MP4');
     await desk.getByRole('link', { name: 'Download MP4' }).waitFor();
     await desk.reload();
@@ -204,6 +205,7 @@ test('a broadcast is rewound, clipped, cut, replayed, exported and deleted', asy
     await desk.getByRole('heading', { name: 'Removed' }).waitFor();
     await desk.goBack();
     await desk.use('Delete');
+    await desk.use('Delete for good');
     await until('the deletion', async () => (await mara.must('GET', '/storage')).bytes === 0);
   });
 });

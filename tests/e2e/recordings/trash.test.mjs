@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { inspect, launch, openAs } from '../lib/browser.mjs';
+import { openPage } from '../lib/navigation.mjs';
 import { Cluster, until } from '../lib/cluster.mjs';
 import * as homes from '../lib/homes.mjs';
 import { Member, OPEN_SITE, PASSWORD } from '../lib/members.mjs';
@@ -69,10 +70,13 @@ test('the page moves a recording to the trash, and brings it back with its expor
   const page = await openAs(t, browser, n1, owner, '/-/go-live/mara/broadcasts', {
     viewport: { width: 390, height: 844 },
   });
+  await page.getByLabel('Select the shown videos').check();
   await page.use('Delete');
-  await page.getByText('restore it for 7 days').waitFor();
+  await page.getByText('from the trash for 7 days').waitFor();
   await page.getByRole('button', { name: 'Move to the trash' }).click();
-  await page.getByRole('region', { name: 'Trash' }).getByText('Kept until').waitFor();
+  await page.getByRole('dialog').waitFor({ state: 'detached' });
+  await openPage(page, 'trash');
+  await page.getByText('Kept until').waitFor();
   await inspect(page, 'trash');
 
   const hidden = all.filter((s) => s.from >= 6 || s.path.endsWith('.jpg')).map((s) => s.path);

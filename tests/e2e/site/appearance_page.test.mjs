@@ -108,12 +108,14 @@ test('an editor renames a recording', async (t) => {
   });
   const page = await openAs(t, browser, cluster.nodes[0], owner, '/-/go-live/noor/look', PHONE);
   await openPage(page, 'videos');
-  await page.use('Rename');
-  const title = page.getByRole('dialog').getByLabel('Title');
+  await page.getByRole('link', { name: 'Edit', exact: true }).click();
+  const title = page.getByLabel('Title');
   assert.equal(await title.inputValue(), 'Frist');
   await title.fill('First');
   await inspect(page, 'rename');
   await title.press('Enter');
+  await page.getByText('Saved', { exact: true }).waitFor();
+  await page.goBack();
   await page.getByRole('link', { name: 'First' }).waitFor();
   await inspect(page, 'renamed');
   assert.ok(await fits(page));

@@ -169,6 +169,7 @@ test('a streamer tests privately, and then shares the recording with a password'
   await studio.getByText('The new audience could watch it from its start.').waitFor();
   await encoder.stop();
   await studio.goto(`${node.http}/-/go-live/mara/broadcasts`);
+  await studio.getByRole('link', { name: 'Edit', exact: true }).click();
   await studio.getByRole('button', { name: 'Audience' }).click();
   const choice = studio.getByRole('dialog').getByLabel('Who may watch');
   await choice.selectOption('password');

@@ -237,7 +237,7 @@ test('a channel is the home page, while it is public', async (t) => {
     (await (await node.get('/')).text()).includes('"home_channel"'),
   );
   const page = await openAs(t, browser, node, undefined, '/');
-  await page.getByRole('tab', { name: 'Past broadcasts' }).waitFor();
+  await page.getByRole('tab', { name: 'Videos' }).waitFor();
   await page.getByText(WELCOME).waitFor();
   await page.getByRole('link', { name: 'Terms' }).waitFor();
   assert.equal(new URL(page.url()).pathname, '/');

@@ -20,9 +20,14 @@ const ALL_LOOKS = [390, 1440].flatMap((width) => ['dark', 'light'].map((theme) =
 const press = (key) => (page, texts) =>
   pressOn(page.getByRole('button', { name: texts[key] }).first());
 
-/** On a phone, a channel starts with its chat. */
+/** On a phone, a live channel starts with its chat. */
 const showAbout = (page, texts) => page.getByRole('tab', { name: texts.aboutTab }).click();
 const showCaptions = (page, texts) => page.getByRole('tab', { name: texts.captionsTab }).click();
+
+const withVideos = (action) => async (page, texts) => {
+  await page.getByLabel(texts.selectShownVideos).check();
+  await press(action)(page, texts);
+};
 
 async function report(page, texts) {
   await showAbout(page, texts);
@@ -77,10 +82,19 @@ const SCREENS = {
     ['edit-event', '/-/go-live/mara/schedule', 'dialog [type=date]', changeWeek],
     ['look', '/-/go-live/mara/look', '.artwork.offline'],
     ['broadcasts', '/-/go-live/mara/broadcasts', 'a[href*="/vod/"]'],
-    ['rename', '/-/go-live/mara/broadcasts', 'dialog form', press('renameRecording')],
+    ['video-editor', '/-/go-live/mara/videos?edit=BROADCAST', '[name=chapters]'],
+    ['bulk-audience', '/-/go-live/mara/videos', 'dialog form', withVideos('audienceTab')],
+    ['bulk-collect', '/-/go-live/mara/videos', 'dialog form', withVideos('addToCollection')],
+    ['bulk-delete', '/-/go-live/mara/videos', 'dialog form', withVideos('delete')],
+    ['collections', '/-/go-live/mara/collections', '.ordered li'],
+    ['collection-editor', '/-/go-live/mara/collections?edit=COLLECTION', '.ordered li'],
+    ['trash', '/-/go-live/mara/trash', '.panel .box'],
+    ['storage', '/-/go-live/mara/storage', '[name=gib]'],
+    ['library', '/mara/videos', '.card h3'],
+    ['collection', '/mara/collection/COLLECTION', '.card h3'],
     [
       'recording-audience',
-      '/-/go-live/mara/broadcasts',
+      '/-/go-live/mara/videos?edit=BROADCAST',
       'dialog [name=audience]',
       press('audienceTab'),
     ],
@@ -127,6 +141,10 @@ let site, browser;
 before(async () => {
   site = await startShowcase();
   await site.cluster.admin('POST', '/api/admin/groups', { name: 'W'.repeat(60) });
+  const { mara } = site.people;
+  const path = '/api/channels/mara/collections';
+  site.collection = (await mara.must('POST', path, { title: 'W'.repeat(60) })).collection;
+  await mara.must('POST', `${path}/${site.collection}/videos`, { broadcasts: [site.broadcast] });
   browser = await launch();
 });
 after(async () => {
@@ -176,7 +194,10 @@ async function faultsIn(page, name, [width, colorScheme]) {
 }
 
 async function show(page, texts, [, path, selector, step]) {
-  const filled = path.replace('EVENT', site.event).replace('BROADCAST', site.broadcast);
+  const filled = path
+    .replace('EVENT', site.event)
+    .replace('BROADCAST', site.broadcast)
+    .replace('COLLECTION', site.collection);
   await page.goto(site.cluster.nodes[0].http + filled);
   await step?.(page, texts);
   await page.locator(selector).first().waitFor({ state: 'attached' });
@@ -213,9 +234,9 @@ for (const [who, screens] of Object.entries(SCREENS)) {
 const openIn = (t, who, path, locale) =>
   openAs(t, browser, site.cluster.nodes[0], site.people[who], path, { locale });
 
-test('the buttons of a recording share one line on a wide screen', async (t) => {
+test('the actions for videos share one line on a wide screen', async (t) => {
   const page = await openIn(t, 'mara', '/-/go-live/mara/broadcasts', 'ar');
-  const buttons = page.locator('li:has(.small-pic) .btn');
+  const buttons = page.locator('.bulk-bar > .btn');
   await buttons.nth(3).waitFor();
   const tops = await buttons.evaluateAll((all) => all.map((button) => button.offsetTop));
   assert.equal(new Set(tops).size, 1);

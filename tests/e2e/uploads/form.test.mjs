@@ -80,14 +80,16 @@ test("after a proxy's 413 the page sends smaller pieces, also after a reload", a
   await page.use('Remove');
   await page.getByText('Minutes').waitFor({ state: 'detached' });
   await choose(page, path);
-  await page.getByRole('button', { name: 'Publish' }).waitFor();
+  await page.getByRole('link', { name: 'Spring concert' }).waitFor();
   assert.equal(proxy.offsets[0], 5);
   await inspect(page, 'draft-390');
   await page.getByRole('link', { name: 'Spring concert' }).click();
   await page.locator('.info').getByText('Draft').waitFor();
   assert.equal(await page.getByRole('tab', { name: 'Chat' }).count(), 0);
   await page.goBack();
+  await page.getByLabel('Select the shown videos').check();
   await page.use('Publish');
+  await page.use('Publish 1 draft');
   const one = await until(
     'the list',
     async () => (await node.json('/api/channels/mara/broadcasts')).broadcasts[0],

@@ -44,10 +44,12 @@ test('the owner downloads the original, chooses a track, accepts, and sets a dat
 
   await page.setViewportSize({ width: 390, height: 1200 });
   await inspect(page, 'review-390');
-  await page.getByRole('button', { name: 'Date', exact: true }).click();
+  await page.getByRole('link', { name: 'Edit', exact: true }).click();
   await page.getByLabel('Recorded on').fill('1965-07-31');
   await inspect(page, 'date-390');
-  await page.getByRole('dialog').getByRole('button', { name: 'Save' }).click();
+  await page.use('Save');
+  await page.getByText('Saved', { exact: true }).waitFor();
+  await page.goBack();
   await page.getByText('Jul 31, 1965').waitFor();
 
   await page.use('Other audio track');

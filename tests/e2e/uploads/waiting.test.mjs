@@ -54,6 +54,11 @@ test('files that are chosen together wait, and arrive in order', async (t) => {
   const links = page.getByRole('link', { name: /^Part \d/ });
   await until('all drafts', async () => (await links.count()) === 3, CONVERSION_MS, 500);
   assert.deepEqual(await links.allInnerTexts(), ['Part 4', 'Part 3', 'Part 2']);
+
+  refusals.push({ status: 403, json: { error: 'quota' } });
+  await page.getByLabel('Choose files').setInputFiles(files[0]);
+  await page.use('Try again');
+  await page.getByRole('link', { name: 'Part 1' }).waitFor({ timeout: CONVERSION_MS });
 });
 
 test('the command waits, but not for abandoned uploads', async () => {

@@ -82,7 +82,12 @@ async function publish(page, visitor) {
   await page.getByText(/Who can watch then: everybody/i).waitFor();
   await inspect(page, 'bulk-publish');
   await confirmDialog(page, `Publish ${COUNT} drafts`);
-  await visitUntil(visitor, '/club/videos?order=oldest', '.video-filters span:not(:empty), .empty', `${COUNT} videos`);
+  await visitUntil(
+    visitor,
+    '/club/videos?order=oldest',
+    '.video-filters span:not(:empty), .empty',
+    `${COUNT} videos`,
+  );
   await showAll(visitor, CARDS, ALL);
 }
 
@@ -102,7 +107,12 @@ async function reorder(page, visitor) {
   await save(page);
   await visitUntil(visitor, '/club/collections', CARDS, 'Sailing course');
   const path = await link(visitor, 'Rowing course').getAttribute('href');
-  await visitUntil(visitor, path, '.panel .head p', `${COUNT / 2 - 1} videos · ${clock(COUNT / 2 - 1)}`);
+  await visitUntil(
+    visitor,
+    path,
+    '.panel .head p',
+    `${COUNT / 2 - 1} videos · ${clock(COUNT / 2 - 1)}`,
+  );
   await visitor.getByText('From the first stroke').waitFor();
   await showAll(visitor, CARDS, [ROWING.at(-1), 'Rowing 3', 'Rowing 1', ...ROWING.slice(3, -1)]);
 }
@@ -114,7 +124,10 @@ async function protect(page, visitor) {
   await selectMatching(page, 'Sailing', COUNT / 2);
   // The first attempt skips a video.
   const skipOne = async (route) => {
-    const { broadcasts: [broadcast, ...others], ...rest } = route.request().postDataJSON();
+    const {
+      broadcasts: [broadcast, ...others],
+      ...rest
+    } = route.request().postDataJSON();
     const response = await route.fetch({ postData: { ...rest, broadcasts: others } });
     const failed = [{ broadcast, error: 'unavailable', message: '' }];
     await route.fulfill({ response, json: { ...(await response.json()), failed } });

@@ -38,7 +38,11 @@ async function playing(page, title) {
   return video.evaluate((v) => v.played.start(v.played.length - 1));
 }
 
-const seek = (page, to) => page.locator('video').first().evaluate((v, s) => (v.currentTime = s), to);
+const seek = (page, to) =>
+  page
+    .locator('video')
+    .first()
+    .evaluate((v, s) => (v.currentTime = s), to);
 
 test('a viewer continues a series', async (t) => {
   const page = await site.open(t, undefined, '/-/signup?to=/club');
@@ -71,12 +75,20 @@ test('a viewer continues a series', async (t) => {
   assert.ok((await playing(phone, 'Knots 2')) >= 90);
   await phone.getByLabel('Autoplay').uncheck();
   await seek(phone, LENGTH_S - 1);
-  await until('the end', () => phone.locator('video').first().evaluate((v) => v.ended));
+  await until('the end', () =>
+    phone
+      .locator('video')
+      .first()
+      .evaluate((v) => v.ended),
+  );
   await inspect(phone, 'series');
   await link(phone, 'Next: Knots 3').tap();
   await phone.getByText('Video 3 of 3').waitFor();
   assert.equal(await phone.locator('[rel=next]').count(), 0);
-  await until('the view', async () => (await club.must('GET', `/broadcasts/${ids['Knots 1']}`)).views);
+  await until(
+    'the view',
+    async () => (await club.must('GET', `/broadcasts/${ids['Knots 1']}`)).views,
+  );
 });
 
 test('Back and a reload restore the search, the order and the pages', async (t) => {
@@ -93,14 +105,24 @@ test('Back and a reload restore the search, the order and the pages', async (t) 
   await link(page, 'Race 25').click();
   await playing(page, 'Race 25');
   await page.goBack();
-  await until('the scroll position', async () => (await page.evaluate(() => window.scrollY)) === top);
+  await until(
+    'the scroll position',
+    async () => (await page.evaluate(() => window.scrollY)) === top,
+  );
   await page.reload();
   await expectTexts(page, CARDS, RACES);
   assert.equal(await page.getByLabel('Search videos').inputValue(), 'race');
 });
 
 test('nodes and the relay serve each tab', async (t) => {
-  for (const tab of ['about', 'chat', 'videos', 'collections', 'clips', `collection/${collection}`]) {
+  for (const tab of [
+    'about',
+    'chat',
+    'videos',
+    'collections',
+    'clips',
+    `collection/${collection}`,
+  ]) {
     for (const server of [...site.nodes, site.relay]) {
       const answer = await server.fetch(`/club/${tab}`);
       assert.equal(answer.status, 200);
@@ -142,7 +164,9 @@ test('one Save stores the title, description, date, thumbnail and chapters', asy
   await page.getByText('Saved', { exact: true }).waitFor();
   await until('the frame', async () => (await stored()).thumbnail_ms === 100_000);
   const buffer = await makeFile(site.cluster.dir, 'a.png', '-f lavfi -i smptebars -frames:v 1');
-  await page.getByLabel('Upload an image').setInputFiles({ name: 'a.png', mimeType: 'image/png', buffer });
+  await page
+    .getByLabel('Upload an image')
+    .setInputFiles({ name: 'a.png', mimeType: 'image/png', buffer });
   await page.use('Save');
   await page.locator('.save-bar.changed').waitFor({ state: 'detached' });
   await until('the image', async () => (await stored()).has_own_thumbnail);

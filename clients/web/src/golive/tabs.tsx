@@ -37,11 +37,21 @@ const Statistics = later(
   async () => (await withTexts('statistics', import('./statistics/statistics'))).Statistics,
 );
 const Supporters = later(async () => (await import('./supporters')).Supporters);
-const OwnVideos = later(async () => (await withTexts('own_videos', import('../videos/manage/own_videos'))).OwnVideos);
-const VideoEditor = later(async () => (await withTexts('video_editor', import('../videos/manage/video_editor'))).VideoEditor);
-const OwnCollections = later(async () => (await withTexts('own_collections', import('../videos/manage/own_collections'))).OwnCollections);
+const OwnVideos = later(
+  async () => (await withTexts('own_videos', import('../videos/manage/own_videos'))).OwnVideos,
+);
+const VideoEditor = later(
+  async () =>
+    (await withTexts('video_editor', import('../videos/manage/video_editor'))).VideoEditor,
+);
+const OwnCollections = later(
+  async () =>
+    (await withTexts('own_collections', import('../videos/manage/own_collections'))).OwnCollections,
+);
 const Trash = later(async () => (await withTexts('trash', import('./trash'))).Trash);
-const StoragePage = later(async () => (await withTexts('limits', import('../storage/limits'))).StoragePage);
+const StoragePage = later(
+  async () => (await withTexts('limits', import('../storage/limits'))).StoragePage,
+);
 
 const OWNER_ONLY = ['audience', 'guests', 'webhooks', 'earnings', 'money', 'payout', 'supporters'];
 const NOT_FOR_EDITORS = ['statistics', 'source', 'restream', 'settings', 'embedding'];
@@ -62,10 +72,18 @@ interface Studio {
 
 function videoPages(channel: string, query: URLSearchParams): Section['pages'] {
   const id = /^[0-9a-f]{16}$/.exec(query.get('edit') ?? '')?.[0];
-  const videos = id ? <VideoEditor key={id} channel={channel} id={id} /> : <OwnVideos channel={channel} query={query} />;
+  const videos = id ? (
+    <VideoEditor key={id} channel={channel} id={id} />
+  ) : (
+    <OwnVideos channel={channel} query={query} />
+  );
   return [
     { id: 'videos', title: t.videosTab, content: videos },
-    { id: 'collections', title: t.collections, content: <OwnCollections channel={channel} id={id} /> },
+    {
+      id: 'collections',
+      title: t.collections,
+      content: <OwnCollections channel={channel} id={id} />,
+    },
     { id: 'trash', title: t.trash, content: <Trash channel={channel} /> },
     { id: 'storage', title: t.storage, content: <StoragePage channel={channel} /> },
   ];

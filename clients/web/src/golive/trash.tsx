@@ -38,14 +38,19 @@ function WholeTrash({ channel, list }: { channel: string; list: Paged<TrashedBro
   };
   const erase = async () => {
     const videos = await list.all();
-    if (videos && confirm(`${t.deleteVideos(videos.length)}\n${t.erasingIsFinal}`)) await change(videos, 'delete', t.deleted);
+    if (videos && confirm(`${t.deleteVideos(videos.length)}\n${t.erasingIsFinal}`))
+      await change(videos, 'delete', t.deleted);
   };
   return (
     <>
       {(list.items?.length ?? 0) > 1 && (
         <div class="row wrap">
-          <button type="button" class="btn" onClick={() => void restore()}>{t.restoreAll}</button>
-          <button type="button" class="btn danger" onClick={() => void erase()}>{t.emptyTrash}</button>
+          <button type="button" class="btn" onClick={() => void restore()}>
+            {t.restoreAll}
+          </button>
+          <button type="button" class="btn danger" onClick={() => void erase()}>
+            {t.emptyTrash}
+          </button>
         </div>
       )}
       {problem && <Problem why={problem} />}
@@ -53,9 +58,18 @@ function WholeTrash({ channel, list }: { channel: string; list: Paged<TrashedBro
   );
 }
 
-function Row({ video, isStaff, changed }: { video: TrashedBroadcast; isStaff: boolean; changed: () => void }) {
+function Row({
+  video,
+  isStaff,
+  changed,
+}: {
+  video: TrashedBroadcast;
+  isStaff: boolean;
+  changed: () => void;
+}) {
   const [isErasing, setErasing] = useState(false);
-  const path = `/api/${isStaff ? 'admin/' : ''}channels/${video.channel}/trash/${video.broadcast}` as const;
+  const path =
+    `/api/${isStaff ? 'admin/' : ''}channels/${video.channel}/trash/${video.broadcast}` as const;
   const finish = (text: string) => {
     toast(text);
     setErasing(false);
@@ -69,15 +83,27 @@ function Row({ video, isStaff, changed }: { video: TrashedBroadcast; isStaff: bo
   return (
     <li class="wrap">
       <div class="grow">
-        <strong><bdi>{video.title || video.channel}</bdi></strong>
+        <strong>
+          <bdi>{video.title || video.channel}</bdi>
+        </strong>
         <p class="muted small num">
-          {isStaff && <><bdi>{video.channel}</bdi> · </>}
+          {isStaff && (
+            <>
+              <bdi>{video.channel}</bdi> ·{' '}
+            </>
+          )}
           {dateOf(video)} · {clock(video.duration_ms / 1000)} · {keptUntil(video.until_ms)}
           {video.by_staff && ` · ${t.removedByStaff}`}
         </p>
       </div>
-      {(isStaff || !video.by_staff) && <button type="button" class="btn" onClick={() => void restore()}>{t.restoreIt}</button>}
-      <button type="button" class="btn danger" onClick={() => setErasing(true)}>{t.eraseNow}</button>
+      {(isStaff || !video.by_staff) && (
+        <button type="button" class="btn" onClick={() => void restore()}>
+          {t.restoreIt}
+        </button>
+      )}
+      <button type="button" class="btn danger" onClick={() => setErasing(true)}>
+        {t.eraseNow}
+      </button>
       {isErasing && (
         <Dialog title={t.deleteVideos(1)} close={() => setErasing(false)}>
           <Form method="DELETE" path={path} button={t.deleteForever} done={() => finish(t.deleted)}>
@@ -97,10 +123,16 @@ export function Trash({ channel }: { channel?: string }) {
   const list = useList<TrashedBroadcast>(`${path}?partial=1`, 'broadcasts', { everyMs: LIST_MS });
   if (isStaff && !list.items?.length && !list.isIncomplete) return null;
   return (
-    <div class="box stack" role={isStaff ? 'region' : undefined} aria-label={isStaff ? t.trash : undefined}>
+    <div
+      class="box stack"
+      role={isStaff ? 'region' : undefined}
+      aria-label={isStaff ? t.trash : undefined}
+    >
       {isStaff ? <h2>{t.trash}</h2> : <WholeTrash channel={channel} list={list} />}
       <Rows list={list} empty={t.trashIsEmpty}>
-        {(video) => <Row key={video.broadcast} video={video} isStaff={isStaff} changed={list.again} />}
+        {(video) => (
+          <Row key={video.broadcast} video={video} isStaff={isStaff} changed={list.again} />
+        )}
       </Rows>
     </div>
   );

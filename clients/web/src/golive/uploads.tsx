@@ -91,12 +91,19 @@ function QueueSummary({ own }: { own: Sending[] }) {
       {queued.length > 0 && (
         <>
           <strong class="grow num">{t.uploadsWaiting(queued.length)}</strong>
-          <button type="button" class="btn" onClick={() => queued.forEach(forget)}>{t.cancelWaitingUploads}</button>
+          <button type="button" class="btn" onClick={() => queued.forEach(forget)}>
+            {t.cancelWaitingUploads}
+          </button>
         </>
       )}
       {failed.length > 0 && (
-        <button type="button" class="btn" onClick={() => failed.forEach((s) => send(s.channel, s.file))}>
-          <Icon name="undo" />{t.retryUploads(failed.length)}
+        <button
+          type="button"
+          class="btn"
+          onClick={() => failed.forEach((s) => send(s.channel, s.file))}
+        >
+          <Icon name="undo" />
+          {t.retryUploads(failed.length)}
         </button>
       )}
     </div>
@@ -137,7 +144,10 @@ export function Uploads({ channel, changed, deleteRecording }: Props) {
   return (
     <section class="box stack" aria-label={t.uploadTitle}>
       <div class="row wrap upload-start">
-        <div class="grow"><h2>{t.uploadTitle}</h2><p class="muted small">{t.uploadText(size(value.max_bytes))}</p></div>
+        <div class="grow">
+          <h2>{t.uploadTitle}</h2>
+          <p class="muted small">{t.uploadText(size(value.max_bytes))}</p>
+        </div>
         <label class="btn main">
           <Icon name="plus" />
           {t.uploadChoose}

@@ -35,7 +35,9 @@ export function useReminders(events: ScheduledEvent[] | undefined): Reminders {
   const user = me.value === null ? null : me.value?.user;
   const stored = useLoaded(async () => (user ? load() : null), user ?? '').value;
   const has = ({ id }: ScheduledEvent) =>
-    clicks.value[`${user} ${id}`] ?? stored?.reminders.some((reminder) => reminder.id === id) ?? false;
+    clicks.value[`${user} ${id}`] ??
+    stored?.reminders.some((reminder) => reminder.id === id) ??
+    false;
   const set = async (event: ScheduledEvent, isWanted: boolean) => {
     clicks.value = { ...clicks.peek(), [`${user} ${event.id}`]: isWanted };
     const answer = isWanted

@@ -51,14 +51,33 @@ export function useChannelTab(id: string, { state, hasChat }: Showing): string {
 
 function About({ channel }: { channel: Channel }) {
   const { tags, language, artwork, description } = channel;
-  const marks = tags.map((text) => ({ text, href: `/-/search?${new URLSearchParams({ q: text })}` }));
-  if (language) marks.unshift({ text: languageName(language), href: `/-/channels?${new URLSearchParams({ language })}` });
+  const marks = tags.map((text) => ({
+    text,
+    href: `/-/search?${new URLSearchParams({ q: text })}`,
+  }));
+  if (language)
+    marks.unshift({
+      text: languageName(language),
+      href: `/-/channels?${new URLSearchParams({ language })}`,
+    });
   return (
     <div class="box stack">
       {artwork?.banner && <SiteImage class="artwork banner" path={artwork.banner} />}
-      <h2>{t.about} <bdi>{channelLabel(channel.name, channel)}</bdi></h2>
-      <p class="text" dir="auto">{description === '' ? t.noDescription : <LinkedText text={description} />}</p>
-      {marks.length > 0 && <p class="row wrap">{marks.map((x) => <a key={x.href} class="chip" href={x.href}><bdi>{x.text}</bdi></a>)}</p>}
+      <h2>
+        {t.about} <bdi>{channelLabel(channel.name, channel)}</bdi>
+      </h2>
+      <p class="text" dir="auto">
+        {description === '' ? t.noDescription : <LinkedText text={description} />}
+      </p>
+      {marks.length > 0 && (
+        <p class="row wrap">
+          {marks.map((x) => (
+            <a key={x.href} class="chip" href={x.href}>
+              <bdi>{x.text}</bdi>
+            </a>
+          ))}
+        </p>
+      )}
     </div>
   );
 }
@@ -82,7 +101,11 @@ export function ChannelTabs({ place: { name, id, query }, channel, tab, state, h
       <PageList />
     </div>
   );
-  const collections = collection ? <OneCollection channel={name} collection={collection} query={query} /> : <Collections channel={name} />;
+  const collections = collection ? (
+    <OneCollection channel={name} collection={collection} query={query} />
+  ) : (
+    <Collections channel={name} />
+  );
   const isOffered: Record<string, boolean> = { home: state !== 'live', chat: hasChat };
   const tabs = [
     { id: 'home', title: t.home, content: overview },
@@ -90,7 +113,16 @@ export function ChannelTabs({ place: { name, id, query }, channel, tab, state, h
     { id: 'about', title: t.aboutTab, content: overview },
     { id: 'videos', title: t.videosTab, content: <Library channel={name} query={query} /> },
     { id: 'collections', title: t.collections, content: collections },
-    { id: 'clips', title: t.clips, content: <><h2 class="sr">{t.clips}</h2><Clips channel={name} /></> },
+    {
+      id: 'clips',
+      title: t.clips,
+      content: (
+        <>
+          <h2 class="sr">{t.clips}</h2>
+          <Clips channel={name} />
+        </>
+      ),
+    },
   ].filter((each) => isOffered[each.id] ?? true);
   const choose = (chosen: string) => go(tabLink(channel?.address ?? name, chosen));
   return <Tabs label={t.channel} tabs={tabs} chosen={tab} choose={choose} />;

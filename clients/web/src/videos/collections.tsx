@@ -23,11 +23,17 @@ export function CollectionCards({ channel, items }: { channel: string; items: Co
     <div class="cards video-cards">
       {items.map(({ collection, title, description, first, videos }) => (
         <article key={collection} class="card">
-          <Picture url={first?.thumbnail}><span class="mark">{t.videoCount(videos)}</span></Picture>
+          <Picture url={first?.thumbnail}>
+            <span class="mark">{t.videoCount(videos)}</span>
+          </Picture>
           <div class="text">
             <div class="grow">
-              <h3 class="two" dir="auto"><a href={collectionLink(channel, collection)}>{title}</a></h3>
-              <p class="muted small two" dir="auto">{description}</p>
+              <h3 class="two" dir="auto">
+                <a href={collectionLink(channel, collection)}>{title}</a>
+              </h3>
+              <p class="muted small two" dir="auto">
+                {description}
+              </p>
             </div>
           </div>
         </article>
@@ -84,22 +90,40 @@ function PlayButton({ list, ...named }: Named & { list: Paged<Broadcast> }) {
 export function OneCollection({ query, ...named }: Named & { query: URLSearchParams }) {
   const { channel, collection } = named;
   const path = `${collectionsPath(channel)}/${collection}`;
-  const { value: one, failed, again } = useLoaded(async () => (await listFor<Collection>(path)) ?? null, path);
+  const {
+    value: one,
+    failed,
+    again,
+  } = useLoaded(async () => (await listFor<Collection>(path)) ?? null, path);
   const list = usePageInUrl(useVideos(channel, { collection }, CARDS_PAGE), query, CARDS_PAGE);
   if (one === undefined) return failed ? <NoAnswer again={again} /> : <CardsLoading n={4} />;
   if (one === null) {
-    return <Empty title={t.noSuchCollection}><a class="btn" href={tabLink(channel, 'collections')}>{t.allCollections}</a></Empty>;
+    return (
+      <Empty title={t.noSuchCollection}>
+        <a class="btn" href={tabLink(channel, 'collections')}>
+          {t.allCollections}
+        </a>
+      </Empty>
+    );
   }
   return (
     <div class="stack">
       <div class="head">
         <div>
-          <h2><bdi>{one.title}</bdi></h2>
-          <p class="muted num">{t.videoCount(one.videos)} · {clock(one.duration_ms / 1000)}</p>
+          <h2>
+            <bdi>{one.title}</bdi>
+          </h2>
+          <p class="muted num">
+            {t.videoCount(one.videos)} · {clock(one.duration_ms / 1000)}
+          </p>
         </div>
         <PlayButton {...named} list={list} />
       </div>
-      {one.description && <p class="text" dir="auto"><LinkedText text={one.description} /></p>}
+      {one.description && (
+        <p class="text" dir="auto">
+          <LinkedText text={one.description} />
+        </p>
+      )}
       <List list={list} empty={t.noBroadcasts} loading={<CardsLoading n={4} />}>
         {(videos) => <VideoCards {...named} videos={videos} />}
       </List>

@@ -18,8 +18,16 @@ interface ChoiceProps {
 export function QueryChoice({ query, name, label, choices, texts }: ChoiceProps) {
   const choose = (value: string) => changeQuery(name, value === choices[0] ? '' : value);
   return (
-    <select aria-label={label} value={choiceOf(query, name, choices)} onChange={(e) => choose(e.currentTarget.value)}>
-      {choices.map((choice) => <option key={choice} value={choice}>{texts[choice]}</option>)}
+    <select
+      aria-label={label}
+      value={choiceOf(query, name, choices)}
+      onChange={(e) => choose(e.currentTarget.value)}
+    >
+      {choices.map((choice) => (
+        <option key={choice} value={choice}>
+          {texts[choice]}
+        </option>
+      ))}
     </select>
   );
 }
@@ -42,8 +50,14 @@ function SearchField({ text }: { text: string }) {
     }, TYPING_MS);
   };
   return (
-    <input ref={input} type="search" maxLength={SEARCH_MAX} aria-label={t.searchVideos} placeholder={t.searchVideos}
-      onInput={(e) => searchSoon(e.currentTarget.value)} />
+    <input
+      ref={input}
+      type="search"
+      maxLength={SEARCH_MAX}
+      aria-label={t.searchVideos}
+      placeholder={t.searchVideos}
+      onInput={(e) => searchSoon(e.currentTarget.value)}
+    />
   );
 }
 
@@ -58,8 +72,16 @@ export function Filters({ query, total, children }: Props) {
     <div class="row wrap video-filters">
       <SearchField text={searchOf(query)} />
       {children}
-      <QueryChoice query={query} name="order" label={t.sortVideos} choices={ORDERS} texts={t.videoOrders} />
-      <span class="muted num" aria-live="polite">{total !== undefined && t.videoCount(total)}</span>
+      <QueryChoice
+        query={query}
+        name="order"
+        label={t.sortVideos}
+        choices={ORDERS}
+        texts={t.videoOrders}
+      />
+      <span class="muted num" aria-live="polite">
+        {total !== undefined && t.videoCount(total)}
+      </span>
     </div>
   );
 }

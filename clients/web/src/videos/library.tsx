@@ -23,9 +23,13 @@ export function VideoCards({ channel, videos, collection, playing }: CardsProps)
   return (
     <div class="cards video-cards">
       {videos.map((video, i) => (
-        <BroadcastCard key={video.broadcast} channel={channel} broadcast={video}
+        <BroadcastCard
+          key={video.broadcast}
+          channel={channel}
+          broadcast={video}
           place={collection ? { collection, position: i + 1 } : undefined}
-          by={video.broadcast === playing && <span class="good">{t.nowPlaying}</span>} />
+          by={video.broadcast === playing && <span class="good">{t.nowPlaying}</span>}
+        />
       ))}
     </div>
   );
@@ -35,7 +39,12 @@ export function Library({ channel, query }: { channel: string; query: URLSearchP
   const filter = { order: choiceOf(query, 'order', ORDERS), q: searchOf(query) };
   const list = usePageInUrl(useVideos(channel, filter, CARDS_PAGE), query, CARDS_PAGE);
   const isEmpty = filter.q === '' && list.items?.length === 0;
-  if (isEmpty) return <Empty title={t.noBroadcasts}><p>{t.noBroadcastsText}</p></Empty>;
+  if (isEmpty)
+    return (
+      <Empty title={t.noBroadcasts}>
+        <p>{t.noBroadcastsText}</p>
+      </Empty>
+    );
   return (
     <div class="stack video-library">
       <h2 class="sr">{t.videosTab}</h2>

@@ -23,12 +23,23 @@ function NextEvent({ events, now }: { events: ScheduledEvent[]; now: number }) {
   return (
     <>
       <div class="next-event">
-        <strong class="two" dir="auto">{event.title}</strong>
-        <p><When event={event} /></p>
+        <strong class="two" dir="auto">
+          {event.title}
+        </strong>
+        <p>
+          <When event={event} />
+        </p>
         <Cancellations event={event} />
       </div>
-      {event.start_ms <= now ? <p>{t.startsHere}</p> : (
-        <button type="button" class="btn main" aria-pressed={isOn} onClick={() => reminders.toggle(event)}>
+      {event.start_ms <= now ? (
+        <p>{t.startsHere}</p>
+      ) : (
+        <button
+          type="button"
+          class="btn main"
+          aria-pressed={isOn}
+          onClick={() => reminders.toggle(event)}
+        >
           <Icon name={isOn ? 'check' : 'bell'} />
           {t.tellMeAtStart}
         </button>
@@ -51,7 +62,11 @@ export function OfflineStage({ channel, who, picture, isTall }: StageProps) {
   const otherwise = <p>{lastMs ? t.lastLive(ago(lastMs)) : t.startsHere}</p>;
   return (
     <StageMessage isTall={isTall || Boolean(picture)} picture={picture} title={t.isOffline(who)}>
-      {schedule && events.length > 0 ? <NextEvent events={events} now={schedule.now()} /> : otherwise}
+      {schedule && events.length > 0 ? (
+        <NextEvent events={events} now={schedule.now()} />
+      ) : (
+        otherwise
+      )}
     </StageMessage>
   );
 }
@@ -59,7 +74,10 @@ export function OfflineStage({ channel, who, picture, isTall }: StageProps) {
 function Shelf(props: { title: string; all: string; href: string; children: ComponentChildren }) {
   return (
     <section>
-      <div class="head"><h2>{props.title}</h2><a href={props.href}>{props.all}</a></div>
+      <div class="head">
+        <h2>{props.title}</h2>
+        <a href={props.href}>{props.all}</a>
+      </div>
       {props.children}
     </section>
   );

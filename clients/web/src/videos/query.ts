@@ -28,7 +28,11 @@ export function searchOf(query: URLSearchParams): string {
 }
 
 /** Loads the list up to the URL's `page`. The result's `more` also updates that. */
-export function usePageInUrl<T, A>(list: Paged<T, A>, query: URLSearchParams, size: number): Paged<T, A> {
+export function usePageInUrl<T, A>(
+  list: Paged<T, A>,
+  query: URLSearchParams,
+  size: number,
+): Paged<T, A> {
   const loaded = Math.ceil((list.items?.length ?? 0) / size);
   const wanted = Math.min(Number(query.get('page')), PAGES_MAX);
   useEffect(() => {

@@ -1,9 +1,18 @@
 // Reads a channel's videos and collections, with all that the viewer may see.
-import { listFor, type Broadcast, type BroadcastList, type Collection, type CollectionPlace, type CollectionPlaces } from '../net/api';
+import {
+  listFor,
+  type Broadcast,
+  type BroadcastList,
+  type Collection,
+  type CollectionPlace,
+  type CollectionPlaces,
+} from '../net/api';
 import { useList } from '../parts/use_list';
 
 /** Parameters of the API's list. Empty ones are left out. */
-export type Filter = Partial<Record<'order' | 'q' | 'state' | 'kind' | 'collection' | 'personal', string>>;
+export type Filter = Partial<
+  Record<'order' | 'q' | 'state' | 'kind' | 'collection' | 'personal', string>
+>;
 
 export function videosPath(channel: string, filter: Filter): string {
   const query = new URLSearchParams(Object.entries(filter).filter(([, value]) => value));
@@ -21,7 +30,10 @@ async function getVideos(path: string, isRefresh: boolean) {
 }
 
 export function useVideos(channel: string, filter: Filter, size: number) {
-  return useList<Broadcast, BroadcastList>(videosPath(channel, filter), 'broadcasts', { size, get: getVideos });
+  return useList<Broadcast, BroadcastList>(videosPath(channel, filter), 'broadcasts', {
+    size,
+    get: getVideos,
+  });
 }
 
 export function useCollections(channel: string, size: number) {

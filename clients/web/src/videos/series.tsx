@@ -34,12 +34,24 @@ export function SeriesBar({ channel, place }: { channel: string; place: Collecti
   return (
     <section class="box row wrap series" aria-label={t.collection}>
       <div class="grow">
-        <a href={collectionLink(channel, collection)}><strong><bdi>{place.title}</bdi></strong></a>
+        <a href={collectionLink(channel, collection)}>
+          <strong>
+            <bdi>{place.title}</bdi>
+          </strong>
+        </a>
         <p class="muted small num">{t.videoOfAll(place.position, place.videos)}</p>
       </div>
-      {next && <Switch isOn={playsOn.value} change={choosePlayingOn}>{t.autoplay}</Switch>}
+      {next && (
+        <Switch isOn={playsOn.value} change={choosePlayingOn}>
+          {t.autoplay}
+        </Switch>
+      )}
       <div class="row">
-        {previous && <a class="btn" rel="prev" href={videoLink(channel, previous.broadcast, collection)}>{t.previous}</a>}
+        {previous && (
+          <a class="btn" rel="prev" href={videoLink(channel, previous.broadcast, collection)}>
+            {t.previous}
+          </a>
+        )}
         {next && (
           <a class="btn main" rel="next" href={videoLink(channel, next.broadcast, collection)}>
             {t.next}: <bdi class="one">{next.title || channel}</bdi>

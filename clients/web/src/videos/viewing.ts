@@ -19,7 +19,11 @@ function countView(timeline: Timeline): void {
   void ask('POST', `/api/channels/${timeline.channel}/broadcasts/${timeline.broadcast}/views`);
 }
 
-export function followViewing(video: HTMLVideoElement, timeline: Timeline, ended: () => void): void {
+export function followViewing(
+  video: HTMLVideoElement,
+  timeline: Timeline,
+  ended: () => void,
+): void {
   video.addEventListener('timeupdate', () => {
     if (playedSeconds(video) >= VIEW_S) countView(timeline);
   });

@@ -27,7 +27,10 @@ export interface Outcome extends BulkResult {
   untraced_reruns?: unknown;
 }
 
-async function changeEach(ids: string[], single: NonNullable<BulkRequest['single']>): Promise<Outcome> {
+async function changeEach(
+  ids: string[],
+  single: NonNullable<BulkRequest['single']>,
+): Promise<Outcome> {
   const done: string[] = [];
   for (const id of ids) {
     const answer = await single(id);
@@ -53,16 +56,29 @@ function failureOf(videos: Named[], { done, failed, refusal }: Outcome): Why | u
     return `${title}: ${t.bulkErrors[error] ?? message}`;
   });
   if (refusal) reasons.push(explain(refusal));
-  return { status: 0, code: '', message: [t.bulkPartly(done.length, videos.length), ...reasons].join(' ') };
+  return {
+    status: 0,
+    code: '',
+    message: [t.bulkPartly(done.length, videos.length), ...reasons].join(' '),
+  };
 }
 
 /** It succeeds only if all videos were changed. `changed` gets those that were, in any case. */
-export async function changeVideos(videos: Named[], request: BulkRequest, changed?: (ids: string[]) => void): Promise<Result<Outcome>> {
+export async function changeVideos(
+  videos: Named[],
+  request: BulkRequest,
+  changed?: (ids: string[]) => void,
+): Promise<Result<Outcome>> {
   const ids = videos.map((video) => video.broadcast);
   let all: Outcome = { done: [], failed: [] };
   for (let from = 0; from < ids.length && !all.refusal; from += BULK_MAX) {
     const part = await changePart(ids.slice(from, from + BULK_MAX), request);
-    all = { ...all, ...part, done: [...all.done, ...part.done], failed: [...all.failed, ...part.failed] };
+    all = {
+      ...all,
+      ...part,
+      done: [...all.done, ...part.done],
+      failed: [...all.failed, ...part.failed],
+    };
   }
   changed?.(all.done);
   const failure = failureOf(videos, all);

@@ -24,10 +24,16 @@ export function BulkAudience({ publishes, ...props }: BulkProps & { publishes: b
   };
   return (
     <Dialog title={publishes ? t.uploadPublish : t.audienceTab} close={close}>
-      <CustomForm send={send} done={done} button={publishes ? t.publishDrafts(videos.length) : t.applyToVideos(videos.length)}>
+      <CustomForm
+        send={send}
+        done={done}
+        button={publishes ? t.publishDrafts(videos.length) : t.applyToVideos(videos.length)}
+      >
         {!publishes && <p>{t.replacesAudiences}</p>}
         {audience.fields}
-        <p class="note" aria-live="polite">{audience.sentence}</p>
+        <p class="note" aria-live="polite">
+          {audience.sentence}
+        </p>
       </CustomForm>
     </Dialog>
   );

@@ -6,9 +6,18 @@ import type { Broadcast } from '../../net/api';
 import { later } from '../../parts/later';
 import { t } from '../../text';
 
-const BulkAudience = later(async () => (await import('./bulk_audience')).BulkAudience, () => null);
-const BulkCollection = later(async () => (await import('./bulk_collection')).BulkCollection, () => null);
-export const Deletion = later(async () => (await import('./deletion')).Deletion, () => null);
+const BulkAudience = later(
+  async () => (await import('./bulk_audience')).BulkAudience,
+  () => null,
+);
+const BulkCollection = later(
+  async () => (await import('./bulk_collection')).BulkCollection,
+  () => null,
+);
+export const Deletion = later(
+  async () => (await import('./deletion')).Deletion,
+  () => null,
+);
 
 type Action = 'publish' | 'audience' | 'collect' | 'delete';
 
@@ -30,13 +39,30 @@ export function BulkBar({ channel, videos, changed, children }: Props) {
   const [action, open] = useState<Action>();
   const isOwner = me.value?.channels.includes(channel) === true;
   const button = (opens: Action, label: string, look = '') => (
-    <button type="button" class={`btn ${look}`} disabled={affected(videos, opens).length === 0} onClick={() => open(opens)}>{label}</button>
+    <button
+      type="button"
+      class={`btn ${look}`}
+      disabled={affected(videos, opens).length === 0}
+      onClick={() => open(opens)}
+    >
+      {label}
+    </button>
   );
-  const props = { channel, videos: affected(videos, action), changed, close: () => open(undefined) };
+  const props = {
+    channel,
+    videos: affected(videos, action),
+    changed,
+    close: () => open(undefined),
+  };
   return (
     <>
       <div class="bulk-bar row wrap">
-        <p class="row wrap"><strong class="num" aria-live="polite">{t.videosSelected(videos.length)}</strong>{children}</p>
+        <p class="row wrap">
+          <strong class="num" aria-live="polite">
+            {t.videosSelected(videos.length)}
+          </strong>
+          {children}
+        </p>
         {isOwner && button('publish', t.uploadPublish, 'main')}
         {isOwner && button('audience', t.audienceTab)}
         {button('collect', t.addToCollection)}

@@ -37,7 +37,13 @@ export function BulkCollection({ channel, videos, changed, close }: BulkProps<Br
     <Dialog title={t.addToCollection} close={close}>
       <CustomForm send={send} done={done} button={t.addVideos(videos.length)}>
         {list.problem && <Problem why={list.problem} />}
-        <SelectField label={t.collection} name="collection" options={[['', t.newCollection], ...existing]} defaultValue={chosen} change={choose} />
+        <SelectField
+          label={t.collection}
+          name="collection"
+          options={[['', t.newCollection], ...existing]}
+          defaultValue={chosen}
+          change={choose}
+        />
         {chosen === '' && <CollectionFields />}
         {videos.length > 1 && <SelectField label={t.sortVideos} name="order" options={orders} />}
       </CustomForm>

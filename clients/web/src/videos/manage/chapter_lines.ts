@@ -3,7 +3,8 @@ import { clock } from '../../app/format';
 import { secondsOf } from '../../text/forms';
 
 const TITLE_MAX = 140;
-const LINE = /^[([]?(\p{Nd}+(?:[:：]\p{Nd}{2}){1,2})(?:\.(\d{1,3}))?[)\]]?(?:\s+(?:[-–—]\s+)?(.*))?$/u;
+const LINE =
+  /^[([]?(\p{Nd}+(?:[:：]\p{Nd}{2}){1,2})(?:\.(\d{1,3}))?[)\]]?(?:\s+(?:[-–—]\s+)?(.*))?$/u;
 
 interface Mark {
   at_ms: number;

@@ -32,10 +32,18 @@ interface Changes {
 
 const UNCHANGED: Changes = { moved: [], removed: [] };
 
-async function store(path: string, videos: Broadcast[], { moved, removed }: Changes): Promise<Result<object>> {
+async function store(
+  path: string,
+  videos: Broadcast[],
+  { moved, removed }: Changes,
+): Promise<Result<object>> {
   const movedIds = new Set(moved.map((video) => video.broadcast));
   for (const { run, before } of movedRuns(videos, (video) => movedIds.has(video.broadcast))) {
-    const result = await changeVideos(run, { method: 'POST', path, body: { before: before?.broadcast } });
+    const result = await changeVideos(run, {
+      method: 'POST',
+      path,
+      body: { before: before?.broadcast },
+    });
     if (!result.ok) return result;
   }
   return changeVideos(removed, { method: 'DELETE', path });
@@ -44,19 +52,31 @@ async function store(path: string, videos: Broadcast[], { moved, removed }: Chan
 function Member({ channel, video }: { channel: string; video: Broadcast }) {
   return (
     <>
-      <div class="small-pic"><Picture url={video.thumbnail} /></div>
+      <div class="small-pic">
+        <Picture url={video.thumbnail} />
+      </div>
       <div class="grow">
-        <strong class="two"><bdi>{video.title || channel}</bdi></strong>
-        <p class="muted small num"><bdi>{video.draft ? t.uploadDraft : dateOf(video, dateOnly)}</bdi> · {clock(video.duration_ms / 1000)}</p>
+        <strong class="two">
+          <bdi>{video.title || channel}</bdi>
+        </strong>
+        <p class="muted small num">
+          <bdi>{video.draft ? t.uploadDraft : dateOf(video, dateOnly)}</bdi> ·{' '}
+          {clock(video.duration_ms / 1000)}
+        </p>
       </div>
     </>
   );
 }
 
 function Members({ channel, id }: Props) {
-  const list = useList<Broadcast>(videosPath(channel, { collection: id, personal: '1' }), 'broadcasts', { size: 100 });
+  const list = useList<Broadcast>(
+    videosPath(channel, { collection: id, personal: '1' }),
+    'broadcasts',
+    { size: 100 },
+  );
   const [changes, setChanges] = useState(UNCHANGED);
-  const note = (kind: keyof Changes, videos: Broadcast[]) => setChanges((old) => ({ ...old, [kind]: [...old[kind], ...videos] }));
+  const note = (kind: keyof Changes, videos: Broadcast[]) =>
+    setChanges((old) => ({ ...old, [kind]: [...old[kind], ...videos] }));
   const sort = async (by: string) => {
     const all = await list.all();
     if (!all) return;
@@ -75,7 +95,14 @@ function Members({ channel, id }: Props) {
   // Changes during the request are still unsaved.
   const done = (stored: Changes) => setChanges((now) => (now === stored ? UNCHANGED : now));
   const removeButton = (video: Broadcast) => (
-    <button type="button" class="ib" aria-label={`${t.remove}: ${video.title}`} onClick={() => remove(video)}><Icon name="x" /></button>
+    <button
+      type="button"
+      class="ib"
+      aria-label={`${t.remove}: ${video.title}`}
+      onClick={() => remove(video)}
+    >
+      <Icon name="x" />
+    </button>
   );
   return (
     <CustomForm class="box stack" send={send} done={done}>
@@ -83,10 +110,20 @@ function Members({ channel, id }: Props) {
       <div class="row">
         <h3 class="grow">{t.videosTab}</h3>
         <Menu label={t.sortVideos} class="btn">
-          {SORTINGS.map((by) => <button key={by} type="button" onClick={() => void sort(by)}>{t.collectionOrders[by]}</button>)}
+          {SORTINGS.map((by) => (
+            <button key={by} type="button" onClick={() => void sort(by)}>
+              {t.collectionOrders[by]}
+            </button>
+          ))}
         </Menu>
       </div>
-      <OrderedList list={list} empty={t.noBroadcasts} idOf={(video) => video.broadcast} moved={(video) => note('moved', [video])} action={removeButton}>
+      <OrderedList
+        list={list}
+        empty={t.noBroadcasts}
+        idOf={(video) => video.broadcast}
+        moved={(video) => note('moved', [video])}
+        action={removeButton}
+      >
         {(video) => <Member channel={channel} video={video} />}
       </OrderedList>
       <a href={editorLink(channel, 'videos')}>{t.howToCollect}</a>
@@ -96,7 +133,10 @@ function Members({ channel, id }: Props) {
 
 export function CollectionEditor({ channel, id }: Props) {
   const path = `${collectionsPath(channel)}/${id}` as const;
-  const { value: answer, again } = useLoaded(() => ask<Collection>('GET', `${path}?personal=1`), path);
+  const { value: answer, again } = useLoaded(
+    () => ask<Collection>('GET', `${path}?personal=1`),
+    path,
+  );
   useLayoutEffect(() => scrollTo(0, 0), []);
   const remove = async () => {
     if (!confirm(t.deleteCollectionSure)) return;
@@ -109,14 +149,29 @@ export function CollectionEditor({ channel, id }: Props) {
   return (
     <FormGroup>
       <div class="row wrap">
-        <h2 class="grow"><bdi>{answer.value.title}</bdi></h2>
+        <h2 class="grow">
+          <bdi>{answer.value.title}</bdi>
+        </h2>
         <a href={editorLink(channel, 'collections')}>{t.allCollections}</a>
       </div>
       <div class="row wrap">
-        <a class="btn" href={collectionLink(channel, id)}><Icon name="play" />{t.watch}</a>
-        <button type="button" class="btn danger" onClick={() => void remove()}><Icon name="bin" />{t.delete}</button>
+        <a class="btn" href={collectionLink(channel, id)}>
+          <Icon name="play" />
+          {t.watch}
+        </a>
+        <button type="button" class="btn danger" onClick={() => void remove()}>
+          <Icon name="bin" />
+          {t.delete}
+        </button>
       </div>
-      <Form class="box stack" method="PUT" path={path} fixed={{ description: '' }} isPatch done={again}>
+      <Form
+        class="box stack"
+        method="PUT"
+        path={path}
+        fixed={{ description: '' }}
+        isPatch
+        done={again}
+      >
         <CollectionFields stored={answer.value} />
       </Form>
       <Members channel={channel} id={id} />

@@ -12,8 +12,22 @@ export function useOwnCollections(channel: string) {
 export function CollectionFields({ stored }: { stored?: Collection }) {
   return (
     <>
-      <Field label={t.title} name="title" required maxLength={140} dir="auto" autocomplete="off" defaultValue={stored?.title} />
-      <TextField label={t.description} name="description" rows={2} maxLength={1000} defaultValue={stored?.description} />
+      <Field
+        label={t.title}
+        name="title"
+        required
+        maxLength={140}
+        dir="auto"
+        autocomplete="off"
+        defaultValue={stored?.title}
+      />
+      <TextField
+        label={t.description}
+        name="description"
+        rows={2}
+        maxLength={1000}
+        defaultValue={stored?.description}
+      />
     </>
   );
 }

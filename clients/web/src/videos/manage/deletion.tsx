@@ -26,7 +26,10 @@ async function loadFacts({ channel, videos }: BulkProps): Promise<Facts> {
   ]);
   if (!storage.ok || !clips) throw new Error('the storage or the clips could not be read');
   const ids = new Set(videos.map((video) => video.broadcast));
-  return { clips: clips.filter((clip) => ids.has(clip.broadcast ?? '')), keepMs: storage.value.trash_keep_ms ?? 0 };
+  return {
+    clips: clips.filter((clip) => ids.has(clip.broadcast ?? '')),
+    keepMs: storage.value.trash_keep_ms ?? 0,
+  };
 }
 
 function requestFor(channel: string, erases: boolean): BulkRequest {
@@ -34,7 +37,8 @@ function requestFor(channel: string, erases: boolean): BulkRequest {
   return {
     method: 'POST',
     path: `${path}/bulk/${erases ? 'delete' : 'trash'}`,
-    single: (id) => erases ? ask('DELETE', `${path}/broadcasts/${id}`) : ask('PUT', `${path}/trash/${id}`),
+    single: (id) =>
+      erases ? ask('DELETE', `${path}/broadcasts/${id}`) : ask('PUT', `${path}/trash/${id}`),
   };
 }
 
@@ -63,12 +67,16 @@ function Choices({ clips, keepMs, ...props }: BulkProps & Facts) {
       {clips.length > 0 && (
         <>
           <p class="note warn">{t.clipsRemain(clips.length)}</p>
-          <Switch isOn={withClips} change={setWithClips}>{t.deleteTheClips}</Switch>
+          <Switch isOn={withClips} change={setWithClips}>
+            {t.deleteTheClips}
+          </Switch>
           {withClips && keepMs > 0 && <p class="muted small">{t.clipsHaveNoTrash}</p>}
         </>
       )}
       {keepMs > 0 && <button class="btn main">{t.moveToTrash}</button>}
-      <button class="btn line danger" name="erase" value="yes">{t.deleteForever}</button>
+      <button class="btn line danger" name="erase" value="yes">
+        {t.deleteForever}
+      </button>
     </CustomForm>
   );
 }

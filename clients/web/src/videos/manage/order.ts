@@ -23,7 +23,10 @@ export function withMoved<T>(items: T[], item: T, index: number): T[] {
  * Each run of moved items, with the item that follows it. Storing only these keeps the places of
  * videos that are in the trash, or that somebody else has added.
  */
-export function movedRuns<T>(items: T[], isMoved: (item: T) => boolean): { run: T[]; before?: T }[] {
+export function movedRuns<T>(
+  items: T[],
+  isMoved: (item: T) => boolean,
+): { run: T[]; before?: T }[] {
   const runs = [];
   let run: T[] = [];
   for (const item of items) {

@@ -30,14 +30,39 @@ function PositionField({ title, index, move }: Movable) {
   useLayoutEffect(() => {
     field.current!.value = String(index + 1);
   }, [index]);
-  return <input ref={field} data-no-edit inputMode="numeric" aria-label={t.positionOfItem(title)} onKeyDown={onKeyDown} onChange={(e) => apply(e.currentTarget)} />;
+  return (
+    <input
+      ref={field}
+      data-no-edit
+      inputMode="numeric"
+      aria-label={t.positionOfItem(title)}
+      onKeyDown={onKeyDown}
+      onChange={(e) => apply(e.currentTarget)}
+    />
+  );
 }
 
 function Arrows({ title, index, move, isLast }: Movable & { isLast: boolean }) {
   return (
     <>
-      <button type="button" class="ib" aria-label={t.moveItemUp(title)} aria-disabled={index === 0} onClick={() => move(index - 1)}><Icon name="down" class="upward" /></button>
-      <button type="button" class="ib" aria-label={t.moveItemDown(title)} aria-disabled={isLast} onClick={() => move(index + 1)}><Icon name="down" /></button>
+      <button
+        type="button"
+        class="ib"
+        aria-label={t.moveItemUp(title)}
+        aria-disabled={index === 0}
+        onClick={() => move(index - 1)}
+      >
+        <Icon name="down" class="upward" />
+      </button>
+      <button
+        type="button"
+        class="ib"
+        aria-label={t.moveItemDown(title)}
+        aria-disabled={isLast}
+        onClick={() => move(index + 1)}
+      >
+        <Icon name="down" />
+      </button>
     </>
   );
 }
@@ -52,7 +77,14 @@ interface Props<T> {
   children: (item: T) => ComponentChildren;
 }
 
-export function OrderedList<T extends { title: string }>({ list, empty, idOf, moved, action, children }: Props<T>) {
+export function OrderedList<T extends { title: string }>({
+  list,
+  empty,
+  idOf,
+  moved,
+  action,
+  children,
+}: Props<T>) {
   const [last, setLast] = useState<{ text: string; focused: HTMLElement | null }>();
   // An element loses the focus when it is moved.
   useLayoutEffect(() => last?.focused?.focus(), [last]);
@@ -61,7 +93,10 @@ export function OrderedList<T extends { title: string }>({ list, empty, idOf, mo
     if (!items) return;
     const index = Math.max(0, Math.min(wanted, items.length - 1));
     if (items[index] === item) return;
-    setLast({ text: t.movedItem(item.title, index + 1), focused: document.activeElement as HTMLElement | null });
+    setLast({
+      text: t.movedItem(item.title, index + 1),
+      focused: document.activeElement as HTMLElement | null,
+    });
     list.change((old) => withMoved(old, item, index));
     moved(item, index);
   };
@@ -80,8 +115,12 @@ export function OrderedList<T extends { title: string }>({ list, empty, idOf, mo
   };
   return (
     <>
-      <List list={list} empty={empty}>{(items) => <ol class="list ordered">{items.map(row)}</ol>}</List>
-      <p class="sr" aria-live="polite">{last?.text}</p>
+      <List list={list} empty={empty}>
+        {(items) => <ol class="list ordered">{items.map(row)}</ol>}
+      </List>
+      <p class="sr" aria-live="polite">
+        {last?.text}
+      </p>
     </>
   );
 }

@@ -35,17 +35,37 @@ function Order({ channel, list }: { channel: string; list: Paged<Collection> }) 
     }
     return { ok: true, value: moves };
   };
-  const forget = (stored: Move[]) => setMoves((now) => now.filter((move) => !stored.includes(move)));
+  const forget = (stored: Move[]) =>
+    setMoves((now) => now.filter((move) => !stored.includes(move)));
   const edit = ({ collection, title }: Collection) => (
-    <a class="ib" href={editorLink(channel, 'collections', collection)} aria-label={`${t.edit}: ${title}`} title={t.edit}><Icon name="pen" /></a>
+    <a
+      class="ib"
+      href={editorLink(channel, 'collections', collection)}
+      aria-label={`${t.edit}: ${title}`}
+      title={t.edit}
+    >
+      <Icon name="pen" />
+    </a>
   );
   const rows = (
-    <OrderedList list={list} empty={t.noCollections} idOf={(one) => one.collection} moved={moved} action={edit}>
+    <OrderedList
+      list={list}
+      empty={t.noCollections}
+      idOf={(one) => one.collection}
+      moved={moved}
+      action={edit}
+    >
       {({ collection, title, videos, first }) => (
         <>
-          <div class="small-pic"><Picture url={first?.thumbnail} /></div>
+          <div class="small-pic">
+            <Picture url={first?.thumbnail} />
+          </div>
           <div class="grow">
-            <a class="plain two" href={collectionLink(channel, collection)}><strong><bdi>{title}</bdi></strong></a>
+            <a class="plain two" href={collectionLink(channel, collection)}>
+              <strong>
+                <bdi>{title}</bdi>
+              </strong>
+            </a>
             <p class="muted small num">{t.videoCount(videos)}</p>
           </div>
         </>
@@ -72,12 +92,17 @@ function AllCollections({ channel }: { channel: string }) {
     <div class="box stack">
       <div class="head">
         <p class="muted">{t.collectionsText}</p>
-        <button type="button" class="btn" onClick={() => setAdding(true)}><Icon name="plus" />{t.newCollection}</button>
+        <button type="button" class="btn" onClick={() => setAdding(true)}>
+          <Icon name="plus" />
+          {t.newCollection}
+        </button>
       </div>
       <Order channel={channel} list={list} />
       {isAdding && (
         <Dialog title={t.newCollection} close={() => setAdding(false)}>
-          <Form path={collectionsPath(channel)} button={t.add} done={added}><CollectionFields /></Form>
+          <Form path={collectionsPath(channel)} button={t.add} done={added}>
+            <CollectionFields />
+          </Form>
         </Dialog>
       )}
     </div>
@@ -85,5 +110,9 @@ function AllCollections({ channel }: { channel: string }) {
 }
 
 export function OwnCollections({ channel, id }: { channel: string; id: string | undefined }) {
-  return id ? <CollectionEditor key={id} channel={channel} id={id} /> : <AllCollections channel={channel} />;
+  return id ? (
+    <CollectionEditor key={id} channel={channel} id={id} />
+  ) : (
+    <AllCollections channel={channel} />
+  );
 }

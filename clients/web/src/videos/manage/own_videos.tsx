@@ -29,7 +29,10 @@ export function OwnVideos({ channel, query }: { channel: string; query: URLSearc
   const q = searchOf(query);
   const order = choiceOf(query, 'order', ORDERS);
   const path = videosPath(channel, { order, q, ...FILTERS[shown], personal: '1' });
-  const pages = useList<Broadcast, BroadcastList>(path, 'broadcasts', { size: PAGE, everyMs: LIST_MS });
+  const pages = useList<Broadcast, BroadcastList>(path, 'broadcasts', {
+    size: PAGE,
+    everyMs: LIST_MS,
+  });
   const list = usePageInUrl(pages, query, PAGE);
   const [doomed, doom] = useState<Named>();
   const empty = q === '' && shown === 'all' ? t.noBroadcastsText : t.nothingFound;
@@ -38,12 +41,31 @@ export function OwnVideos({ channel, query }: { channel: string; query: URLSearc
       <Uploads channel={channel} changed={list.again} deleteRecording={doom} />
       <div class="box stack">
         <Filters query={query} total={list.first?.total}>
-          <QueryChoice query={query} name="show" label={t.filterVideos} choices={choices} texts={t.videoFilters} />
+          <QueryChoice
+            query={query}
+            name="show"
+            label={t.filterVideos}
+            choices={choices}
+            texts={t.videoFilters}
+          />
         </Filters>
         {/* The key ends the selection, so that no action reaches videos that no longer match. */}
-        <VideoTable key={`${channel} ${shown} ${q}`} channel={channel} path={path} list={list} empty={empty} />
+        <VideoTable
+          key={`${channel} ${shown} ${q}`}
+          channel={channel}
+          path={path}
+          list={list}
+          empty={empty}
+        />
       </div>
-      {doomed && <Deletion channel={channel} videos={[doomed]} changed={list.again} close={() => doom(undefined)} />}
+      {doomed && (
+        <Deletion
+          channel={channel}
+          videos={[doomed]}
+          changed={list.again}
+          close={() => doom(undefined)}
+        />
+      )}
     </div>
   );
 }

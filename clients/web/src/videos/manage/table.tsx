@@ -16,7 +16,12 @@ import { useSelection, type Selection } from './selection';
 
 function GapsNote({ ms = 0 }: { ms?: number }) {
   const length = `${t.notRecorded}: ${clock(Math.ceil(ms / 1000))}`;
-  return <p class="small">{t.recordingHasGaps}{ms > 0 && ` · ${length}`}</p>;
+  return (
+    <p class="small">
+      {t.recordingHasGaps}
+      {ms > 0 && ` · ${length}`}
+    </p>
+  );
 }
 
 /** Without an audience of its own, a video has its channel's, which may not be everybody. */
@@ -25,28 +30,59 @@ function Visibility({ video }: { video: Broadcast }) {
   return <>{video.audience ? t.audiences[video.audience] : t.uploadPublished}</>;
 }
 
-function Row({ channel, video, selection }: { channel: string; video: Broadcast; selection: Selection }) {
+function Row({
+  channel,
+  video,
+  selection,
+}: {
+  channel: string;
+  video: Broadcast;
+  selection: Selection;
+}) {
   const title = video.title || channel;
   return (
     <tr>
       <td>
-        <label><input type="checkbox" aria-label={title} checked={selection.has(video)} onClick={(e) => selection.toggle(video, e.shiftKey)} /></label>
+        <label>
+          <input
+            type="checkbox"
+            aria-label={title}
+            checked={selection.has(video)}
+            onClick={(e) => selection.toggle(video, e.shiftKey)}
+          />
+        </label>
       </td>
       <th scope="row">
         <div class="row">
-          <div class="small-pic"><Picture url={video.thumbnail} /></div>
+          <div class="small-pic">
+            <Picture url={video.thumbnail} />
+          </div>
           <div class="grow">
-            <a class="plain two" href={videoLink(channel, video.broadcast)}><bdi>{title}</bdi></a>
-            <p class="muted small num">{clock(video.duration_ms / 1000)}{video.peak_viewers > 0 && ` · ${t.most(number(video.peak_viewers))}`}</p>
+            <a class="plain two" href={videoLink(channel, video.broadcast)}>
+              <bdi>{title}</bdi>
+            </a>
+            <p class="muted small num">
+              {clock(video.duration_ms / 1000)}
+              {video.peak_viewers > 0 && ` · ${t.most(number(video.peak_viewers))}`}
+            </p>
             {video.has_gaps && <GapsNote ms={video.unrecorded_ms} />}
           </div>
         </div>
       </th>
-      <td class="small"><Visibility video={video} /></td>
+      <td class="small">
+        <Visibility video={video} />
+      </td>
       <td class="muted small num">{dateOf(video, dateOnly)}</td>
       <td class="muted small r">{t.viewCount(video.views)}</td>
       <td class="r">
-        <a class="ib" href={editorLink(channel, 'videos', video.broadcast)} aria-label={t.edit} title={t.edit}><Icon name="pen" /></a>
+        <a
+          class="ib"
+          href={editorLink(channel, 'videos', video.broadcast)}
+          aria-label={t.edit}
+          title={t.edit}
+        >
+          <Icon name="pen" />
+        </a>
       </td>
     </tr>
   );
@@ -59,22 +95,43 @@ function Head({ videos, selection }: { videos: Broadcast[]; selection: Selection
       <tr>
         <td>
           <label>
-            <input type="checkbox" aria-label={t.selectShownVideos} checked={hasAll} indeterminate={!hasAll && selection.videos.length > 0}
-              onClick={() => (hasAll ? selection.clear() : selection.add(videos))} />
+            <input
+              type="checkbox"
+              aria-label={t.selectShownVideos}
+              checked={hasAll}
+              indeterminate={!hasAll && selection.videos.length > 0}
+              onClick={() => (hasAll ? selection.clear() : selection.add(videos))}
+            />
           </label>
         </td>
         <th scope="col">{t.videosTab}</th>
-        <th scope="col" class="wide">{t.videoVisibility}</th>
-        <th scope="col" class="wide">{t.recordingDate}</th>
-        <th scope="col" class="wide r">{t.viewsColumn}</th>
-        <th scope="col"><span class="sr">{t.edit}</span></th>
+        <th scope="col" class="wide">
+          {t.videoVisibility}
+        </th>
+        <th scope="col" class="wide">
+          {t.recordingDate}
+        </th>
+        <th scope="col" class="wide r">
+          {t.viewsColumn}
+        </th>
+        <th scope="col">
+          <span class="sr">{t.edit}</span>
+        </th>
       </tr>
     </thead>
   );
 }
 
 /** Reads all pages without showing them. */
-function SelectMatching({ path, total, selection }: { path: string; total: number; selection: Selection }) {
+function SelectMatching({
+  path,
+  total,
+  selection,
+}: {
+  path: string;
+  total: number;
+  selection: Selection;
+}) {
   const [isBusy, setBusy] = useState(false);
   const hasAll = selection.videos.length >= total;
   const select = async () => {
@@ -88,7 +145,11 @@ function SelectMatching({ path, total, selection }: { path: string; total: numbe
     else toast(explain(pager.problem.value!));
   };
   const label = hasAll ? t.clearVideoSelection : t.selectMatching(total);
-  return <button type="button" class="btn line" aria-busy={isBusy} onClick={() => void select()}>{isBusy ? t.wait : label}</button>;
+  return (
+    <button type="button" class="btn line" aria-busy={isBusy} onClick={() => void select()}>
+      {isBusy ? t.wait : label}
+    </button>
+  );
 }
 
 interface Props {
@@ -119,7 +180,9 @@ export function VideoTable({ channel, path, list, empty }: Props) {
           <table class="video-table">
             <Head videos={videos} selection={selection} />
             <tbody>
-              {videos.map((video) => <Row key={video.broadcast} channel={channel} video={video} selection={selection} />)}
+              {videos.map((video) => (
+                <Row key={video.broadcast} channel={channel} video={video} selection={selection} />
+              ))}
             </tbody>
           </table>
         )}

@@ -20,7 +20,10 @@ import { Deletion } from './bulk_bar';
 import { chapterLine, parseChapters } from './chapter_lines';
 import { ThumbnailForm } from './thumbnail';
 
-const AudienceButton = later(async () => (await import('../../audience/recording')).AudienceButton, () => null);
+const AudienceButton = later(
+  async () => (await import('../../audience/recording')).AudienceButton,
+  () => null,
+);
 
 interface Props {
   channel: string;
@@ -28,7 +31,8 @@ interface Props {
   changed: () => void;
 }
 
-const pathOf = (channel: string, id: string) => `/api/channels/${channel}/broadcasts/${id}` as const;
+const pathOf = (channel: string, id: string) =>
+  `/api/channels/${channel}/broadcasts/${id}` as const;
 
 function localDay(ms: number): string {
   return new Date(ms - new Date(ms).getTimezoneOffset() * 60_000).toISOString().slice(0, 10);
@@ -45,14 +49,31 @@ function Details({ channel, video, changed }: Props) {
     // This route also works during an upgrade from 0.4.
     if (edited.join() === 'title') return ask('PUT', `${path}/title`, { title });
     const all = Object.entries({ title, description, date: atLocalNoon(date) });
-    return ask('PUT', `${path}/details`, Object.fromEntries(all.filter(([name]) => edited.includes(name))));
+    return ask(
+      'PUT',
+      `${path}/details`,
+      Object.fromEntries(all.filter(([name]) => edited.includes(name))),
+    );
   };
   return (
     <CustomForm send={send} done={changed}>
       <Field label={t.title} name="title" maxLength={140} dir="auto" defaultValue={video.title} />
-      <TextField label={t.description} name="description" rows={5} maxLength={5000} defaultValue={video.description} />
-      <Field label={t.recordedOn} hint={t.recordedOnHint} name="date" type="date" min="1800-01-02" max={localDay(Date.now())}
-        defaultValue={localDay(video.date_ms ?? video.started_ms)} />
+      <TextField
+        label={t.description}
+        name="description"
+        rows={5}
+        maxLength={5000}
+        defaultValue={video.description}
+      />
+      <Field
+        label={t.recordedOn}
+        hint={t.recordedOnHint}
+        name="date"
+        type="date"
+        min="1800-01-02"
+        max={localDay(Date.now())}
+        defaultValue={localDay(video.date_ms ?? video.started_ms)}
+      />
     </CustomForm>
   );
 }
@@ -61,13 +82,24 @@ function ChaptersForm({ channel, video, stored }: Props & { stored: Chapter[] })
   const send = (values: Values) => {
     const { chapters, invalidLines } = parseChapters(values.chapters ?? '', video.duration_ms);
     if (invalidLines.length > 0) {
-      return invalid('chapters', t.invalidChapters(invalidLines.join(', '), clock(video.duration_ms / 1000)));
+      return invalid(
+        'chapters',
+        t.invalidChapters(invalidLines.join(', '), clock(video.duration_ms / 1000)),
+      );
     }
-    return ask('PUT', `${pathOf(channel, video.broadcast)}/chapters`, { chapters: chapters.map(chapterLine) });
+    return ask('PUT', `${pathOf(channel, video.broadcast)}/chapters`, {
+      chapters: chapters.map(chapterLine),
+    });
   };
   return (
     <CustomForm send={send}>
-      <TextField label={t.chapters} hint={t.chaptersHint} name="chapters" rows={5} defaultValue={stored.map(chapterLine).join('\n')} />
+      <TextField
+        label={t.chapters}
+        hint={t.chaptersHint}
+        name="chapters"
+        rows={5}
+        defaultValue={stored.map(chapterLine).join('\n')}
+      />
     </CustomForm>
   );
 }
@@ -80,11 +112,26 @@ function Actions({ channel, video, changed }: Props) {
   };
   return (
     <div class="row wrap">
-      <a class="btn" href={videoLink(channel, video.broadcast)}><Icon name="play" />{t.watch}</a>
-      {me.value?.channels.includes(channel) && <AudienceButton channel={channel} broadcast={video} changed={changed} />}
+      <a class="btn" href={videoLink(channel, video.broadcast)}>
+        <Icon name="play" />
+        {t.watch}
+      </a>
+      {me.value?.channels.includes(channel) && (
+        <AudienceButton channel={channel} broadcast={video} changed={changed} />
+      )}
       <ExportButton channel={channel} broadcast={video.broadcast} exported={isExported} />
-      <button type="button" class="btn danger" onClick={() => setDeleting(true)}><Icon name="bin" />{t.delete}</button>
-      {isDeleting && <Deletion channel={channel} videos={[video]} changed={leave} close={() => setDeleting(false)} />}
+      <button type="button" class="btn danger" onClick={() => setDeleting(true)}>
+        <Icon name="bin" />
+        {t.delete}
+      </button>
+      {isDeleting && (
+        <Deletion
+          channel={channel}
+          videos={[video]}
+          changed={leave}
+          close={() => setDeleting(false)}
+        />
+      )}
     </div>
   );
 }
@@ -108,10 +155,19 @@ export function VideoEditor({ channel, id }: { channel: string; id: string }) {
   const props = { channel, video, changed: again };
   return (
     <FormGroup>
-      <div class="row wrap"><h2 class="grow"><bdi>{video.title || channel}</bdi></h2>{back}</div>
+      <div class="row wrap">
+        <h2 class="grow">
+          <bdi>{video.title || channel}</bdi>
+        </h2>
+        {back}
+      </div>
       <Actions {...props} />
       {video.draft && <p class="note">{t.draftAudience}</p>}
-      {!video.draft && video.audience && <p>{t.whoMayWatch}: {t.audiences[video.audience]}</p>}
+      {!video.draft && video.audience && (
+        <p>
+          {t.whoMayWatch}: {t.audiences[video.audience]}
+        </p>
+      )}
       <div class="side">
         <div class="box stack">
           <Details {...props} />
