@@ -25,7 +25,7 @@ export function CollectionFields({ stored }: { stored?: Collection }) {
         label={t.description}
         name="description"
         rows={2}
-        maxLength={1000}
+        maxLength={5000}
         defaultValue={stored?.description}
       />
     </>
