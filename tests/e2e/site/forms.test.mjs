@@ -89,6 +89,14 @@ test('links, Back and a reload ask before edits are lost', async (t) => {
   await page.locator('table.users').waitFor();
 });
 
+test('edits that stay on the screen after the question can still be saved', async (t) => {
+  const page = await open(t, '/-/admin/pages?from=mail');
+  await textbox(page, 'Contact').fill('Another street');
+  await answer(page, 'accept', () => page.locator('.page-links a[href$="/pages"]').click());
+  await page.use('Save');
+  await until('the text', async () => (await storedPage('contact')) === 'Another street');
+});
+
 test('tabs and dialogs ask too, but not after the edit was taken back', async (t) => {
   const page = await open(t, '/-/account');
   const tab = () => page.getByRole('tab', { name: 'Tokens' }).click();

@@ -3,15 +3,15 @@ import { t } from '../text';
 
 export interface Unsaved {
   isChanged(): boolean;
-  /** The user has given up the edits, and is not asked about them again. */
-  abandon(): void;
+  /** The user is not asked again. If the form stays after all, it can still be saved. */
+  isAbandoned: boolean;
 }
 
 const guarded = new Map<Element, Unsaved>();
 
 function changedIn(area: Node): Unsaved[] {
   return [...guarded]
-    .filter(([element, edits]) => area.contains(element) && edits.isChanged())
+    .filter(([element, edits]) => area.contains(element) && edits.isChanged() && !edits.isAbandoned)
     .map(([, edits]) => edits);
 }
 
@@ -33,6 +33,6 @@ export function guardEdits(element: Element, edits: Unsaved): () => void {
 export function mayLeave(area?: Node | null): boolean {
   const changed = changedIn(area ?? document);
   if (changed.length > 0 && !confirm(t.discardEdits)) return false;
-  changed.forEach((edits) => edits.abandon());
+  for (const edits of changed) edits.isAbandoned = true;
   return true;
 }

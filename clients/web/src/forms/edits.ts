@@ -23,6 +23,7 @@ export class Edits implements Unsaved {
   /** Follows `isChanged`, for rendering. */
   readonly showsChange = signal(false);
   private stored: Snapshot = new Map();
+  isAbandoned = false;
   private isTouched = false;
   private readonly defaults = new WeakMap<Control, string>();
 
@@ -55,6 +56,7 @@ export class Edits implements Unsaved {
 
   touch = (): void => {
     this.isTouched = true;
+    this.isAbandoned = false;
     setTimeout(this.observe); // after the event's effects are rendered
   };
 
@@ -75,7 +77,7 @@ export class Edits implements Unsaved {
     this.observe();
   }
 
-  abandon = (): void => {
+  reset = (): void => {
     this.isTouched = false;
     this.showsChange.value = false;
   };

@@ -3,6 +3,8 @@ import { t } from '../text';
 import { controlsOf, type Control } from './edits';
 
 const notes = new WeakMap<Control, HTMLElement>();
+/** These keep their name by `aria-label`, because the error is inside their label. */
+const named = new WeakSet<Control>();
 let lastId = 0;
 
 export function labelOf(control: Control): string {
@@ -21,6 +23,7 @@ export function clearError(control: Control): void {
   if (!note) return;
   notes.delete(control);
   note.remove();
+  if (named.delete(control)) control.removeAttribute('aria-label');
   control.removeAttribute('aria-invalid');
   const others = control.getAttribute('aria-describedby')?.replace(note.id, '').trim();
   if (others) control.setAttribute('aria-describedby', others);
@@ -35,6 +38,10 @@ export function showError(control: Control, text: string): void {
   note.setAttribute('role', 'alert');
   note.textContent = text;
   notes.set(control, note);
+  if (control.matches('label.field :not([aria-label])')) {
+    control.setAttribute('aria-label', labelOf(control));
+    named.add(control);
+  }
   (control.closest('.field > *') ?? control.closest('label') ?? control).after(note);
   control.closest('details')?.setAttribute('open', '');
   control.setAttribute('aria-invalid', 'true');

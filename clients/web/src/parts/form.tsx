@@ -121,7 +121,7 @@ const outcome = await member.save(pressed).finally(() => setBusy(false));
       onInputCapture={edits.touch}
       onDropCapture={edits.touch}
       onInput={(event) => clearError(event.target as Control)}
-      onReset={edits.abandon}
+      onReset={edits.reset}
     >
       {children}
       {problem && <Problem why={problem} />}

@@ -35,8 +35,23 @@ function brokenRule({ code, failure = {}, label = failure.field }: Why): string 
 
 /** Codes, and codes with a field, that share the text of another one. */
 const SAME_TEXT: Record<string, string> = {
-'exists address': 'exists name', 'not_found owner': 'not_found user',
-broadcast_running: 'live', converting: 'pending', duplicate: 'exists', invalid: 'malformed', key_reused: 'exists', no_trash: 'disabled', order: 'fenced', other_provider: 'refund_refused', rate: 'rate_limited', stopping: 'busy', targets_max: 'limit', tier: 'malformed', unbalanced: 'internal',
+  'exists address': 'exists name',
+  'not_found owner': 'not_found user',
+  broadcast_running: 'live',
+  converting: 'pending',
+  duplicate: 'exists',
+  invalid: 'malformed',
+  key_reused: 'exists',
+  no_trash: 'disabled',
+  order: 'fenced',
+  other_provider: 'refund_refused',
+  rate: 'rate_limited',
+  stopping: 'busy',
+  targets_max: 'limit',
+  tier: 'malformed',
+  too_many_uploads: 'limit',
+  unbalanced: 'internal',
+  uploads_off: 'disabled',
 };
 
 /** In English, the node's own message is more exact. */
