@@ -6,6 +6,7 @@ import { audienceRatio } from './audience.mjs';
 import { measureFoldShare, measureFollowShare } from './folds.mjs';
 import { hotRoom } from './hot_room.mjs';
 import { measureLadder } from './ladder.mjs';
+import { measureLibrary } from './library.mjs';
 import { lowRate } from './low_rate.mjs';
 import { planError } from './plan_error.mjs';
 import { measureRelayed } from './relayed.mjs';
@@ -14,8 +15,12 @@ import { measureSize, planOfLoad } from './sizes.mjs';
 
 const LARGEST = 64; // only its idle CPU time is measured
 const PARTITIONS_OF_LARGEST = 86; // each node is a home of four, as with 6 nodes
-const USAGE = './dev bench scale [--quick] [--costs FILE] [LINE...]';
-const OPTIONS = { quick: { type: 'boolean' }, costs: { type: 'string' } };
+const USAGE = './dev bench scale [--quick] [--costs FILE] [--videos N] [LINE...]';
+const OPTIONS = {
+  quick: { type: 'boolean' },
+  costs: { type: 'string' },
+  videos: { type: 'string' },
+};
 
 const { values, positionals } = readArguments(OPTIONS, USAGE);
 const effort = values.quick
@@ -79,6 +84,11 @@ const LINES = {
   },
   async start_ratio() {
     print('scale.start_ratio', (await searchFigures()).startRatio, 'x', 2);
+  },
+  async library_ms() {
+    const videos = Number(values.videos ?? (values.quick ? 50_000 : 1_000_000));
+    const slowestMs = await measureLibrary({ videos, rounds: values.quick ? 15 : 101 });
+    print('scale.library_ms', slowestMs, 'ms', 1);
   },
   async hot_room() {
     await hotRoom(effort.loadSeconds);

@@ -14,13 +14,13 @@ const WORDS = 30_000;
 // --- The channels ---
 
 /** Of two to four syllables. */
-function wordAt(place) {
+export function wordAt(place) {
   const digits = (place + SYLLABLES.length).toString(SYLLABLES.length);
   return [...digits].map((digit) => SYLLABLES[parseInt(digit, SYLLABLES.length)]).join('');
 }
 
 /** A word's frequency falls with its place, as in a language. */
-function wordOf(seed) {
+export function wordOf(seed) {
   const mixed = Math.imul(seed + 1, 0x85ebca6b);
   const share = (Math.imul(mixed ^ (mixed >>> 15), 0xc2b2ae35) >>> 0) / 2 ** 32;
   return wordAt(Math.floor(WORDS ** share));
@@ -71,7 +71,7 @@ async function startMs(node, rounds) {
 }
 
 const someName = (i) => channelName((i * 7919) % MANY);
-const misspelt = (word, at) => `${word.slice(0, at)}x${word.slice(at + 1)}`;
+export const misspelt = (word, at) => `${word.slice(0, at)}x${word.slice(at + 1)}`;
 const search = (q) => `/api/search?${new URLSearchParams({ q })}`;
 const list = (query) => `/api/channels?${new URLSearchParams({ limit: PAGE, ...query })}`;
 const hasFound = (answer) => answer.channels.length > 0;
@@ -104,13 +104,16 @@ const KINDS = {
 };
 
 /** The median time until the whole answer has arrived. */
-async function requestMs(node, [pathOf, isRight], rounds) {
+export async function requestMs(node, [pathOf, isRight, headers], rounds) {
   const times = [];
   for (let i = 0; i < rounds; i++) {
     const began = performance.now();
-    const text = await (await node.get(pathOf(i))).text();
+    const answer = await node.fetch(pathOf(i), { headers });
+    const text = await answer.text();
     times.push(performance.now() - began);
-    if (!isRight(JSON.parse(text))) throw new Error(`${pathOf(i)}: ${text.slice(0, 200)}`);
+    if (!answer.ok || !isRight(JSON.parse(text))) {
+      throw new Error(`${pathOf(i)}: ${text.slice(0, 200)}`);
+    }
   }
   return quantile(times, 0.5);
 }

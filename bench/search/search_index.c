@@ -131,13 +131,13 @@ static void query_make(enum kind kind, char *out, size_t size)
 static void measure(struct search_index *index, enum kind kind)
 {
     static double took[QUERIES];
-    char query[SEARCH_QUERY_MAX];
     struct error err = {0};
     for (unsigned i = 0; i < QUERIES; i++) {
         json_t *answer = NULL;
-        query_make(kind, query, sizeof(query));
+        struct search_query query = {.limit = 10, .suggests = true};
+        query_make(kind, query.text, sizeof(query.text));
         double begin = now_ms();
-        check(search_index_query(index, query, 10, &answer, &err), &err);
+        check(search_index_query(index, &query, &answer, &err), &err);
         took[i] = now_ms() - begin;
         json_decref(answer);
     }

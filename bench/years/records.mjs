@@ -40,21 +40,30 @@ export async function folded(cluster, node, topic) {
   return views.filter((view) => view.topic === topic).reduce((n, view) => n + view.offset, 0);
 }
 
-/** Writes `make(i)`, which is [key, value], `count` times. Resolves when all nodes have folded. */
-export async function fill(cluster, topic, count, make) {
-  const [first] = cluster.nodes;
-  const end = (await folded(cluster, first, topic)) + count;
-  const options = ['--key-separator', ' ', '--window', '8192', '--config', first.config];
+/** Each record is [key, value]. */
+export async function produce(node, topic, records) {
+  const options = ['--key-separator', ' ', '--window', '8192', '--config', node.config];
   const child = spawn(weir, ['log', 'produce', topic, ...options], {
     stdio: ['pipe', 'ignore', 'ignore'],
   });
   const exited = once(child, 'exit');
-  for (let i = 0; i < count; i++) {
-    if (!child.stdin.write(`${make(i).join(' ')}\n`, 'latin1')) await once(child.stdin, 'drain');
+  for (const record of records) {
+    if (!child.stdin.write(`${record.join(' ')}\n`, 'latin1')) await once(child.stdin, 'drain');
   }
   child.stdin.end();
   const [code] = await exited;
   if (code !== 0) throw new Error(`weir log produce ${topic} ended with ${code}`);
+}
+
+function* generate(count, make) {
+  for (let i = 0; i < count; i++) yield make(i);
+}
+
+/** Writes the record `make(i)` `count` times. Resolves when all nodes have folded. */
+export async function fill(cluster, topic, count, make) {
+  const [first] = cluster.nodes;
+  const end = (await folded(cluster, first, topic)) + count;
+  await produce(first, topic, generate(count, make));
   for (const node of cluster.nodes) {
     await until('the fold', async () => (await folded(cluster, node, topic)) >= end, 600_000);
   }

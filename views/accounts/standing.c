@@ -161,34 +161,6 @@ int accounts_next_deleted(struct views *views, struct user_place *place)
     return WEIR_ENOTFOUND;
 }
 
-struct suspended_walk {
-    accounts_suspended_cb cb;
-    void *data;
-};
-
-static int visit_suspended(void *data, const struct stored_key *kv)
-{
-    const struct suspended_walk *w = data;
-    char name[NAME_LEN_MAX + 1];
-    bool is_channel = kv->parts->table != &account_user_suspensions;
-    if (!stored_name(kv, is_channel ? "channel" : "user", name)) {
-        return WEIR_ECORRUPT;
-    }
-    return w->cb(w->data, name, is_channel);
-}
-
-int accounts_each_suspended(struct views *views, accounts_suspended_cb cb, void *data)
-{
-    const struct view_table *const tables[] = {&account_user_suspensions,
-                                               &account_channel_suspensions, &account_trash};
-    struct suspended_walk w = {cb, data};
-    int rc = 0;
-    for (size_t i = 0; rc == 0 && i < sizeof(tables) / sizeof(tables[0]); i++) {
-        rc = accounts_scan_after(views, tables[i], "", visit_suspended, &w);
-    }
-    return rc;
-}
-
 void accounts_suspension_reason(struct views *views, const char *name, bool of_channel,
                                 char ret_reason[ACCOUNT_REASON_MAX + 1])
 {

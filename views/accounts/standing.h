@@ -22,9 +22,6 @@ const char *accounts_channel_word(struct views *views, const char *name);
 bool accounts_hides_author(struct views *views, const char *user, int64_t written_ms);
 /* Advances to the next name that was ever deleted. WEIR_ENOTFOUND: that was the end. */
 int accounts_next_deleted(struct views *views, struct user_place *place);
-/* The users and channels with a suspension of their own, and the channels in the trash. */
-typedef int (*accounts_suspended_cb)(void *data, const char *name, bool is_channel);
-int accounts_each_suspended(struct views *views, accounts_suspended_cb cb, void *data);
 /* "": there is none. */
 void accounts_suspension_reason(struct views *views, const char *name, bool of_channel,
                                 char ret_reason[ACCOUNT_REASON_MAX + 1]);

@@ -5,7 +5,6 @@
 #include <string.h>
 
 #include "nodes/services/directory/findable.h"
-#include "nodes/site/audience/decision.h"
 #include "nodes/site/audience/right.h"
 #include "nodes/site/channel_look.h"
 #include "views/accounts/audience.h"
@@ -68,19 +67,17 @@ int search_send_purge(const struct search_sender *s, int64_t now_ms, int64_t int
 static int channel_read(const struct search_sender *s, const struct account_channel *channel,
                         struct search_channel *ret)
 {
-    struct account_audience audience;
+    struct account_audience audience, live;
     struct account_user owner;
     struct shown_name shown = {0};
     int rc = accounts_audience(s->views, channel->name, &audience);
+    if (rc == 0) {
+        rc = watch_needed_audience(s->views, channel->name, WATCH_LIVE, &live);
+    }
     if (rc != 0) {
         return rc;
     }
-    /* A suspended channel stays in the index, and is dropped from each response. */
-    const struct access_facts facts = {.purpose = ACCESS_LIST_ON_SITE,
-                                       .channel_state =
-                                           channel->closed ? ACCOUNT_CLOSED : ACCOUNT_ACTIVE,
-                                       .channel = {.level = audience.level}};
-    if (!access_is_allowed(&facts)) {
+    if (channel->closed) {
         return WEIR_ENOTFOUND;
     }
     rc = accounts_user(s->views, channel->owner, &owner);
@@ -96,12 +93,17 @@ static int channel_read(const struct search_sender *s, const struct account_chan
     ret->partition = views_partition(s->views, VIEW_ACCOUNTS, channel->name);
     memcpy(ret->display_name, owner.display_name, sizeof(ret->display_name));
     memcpy(ret->shown_name, shown.text, sizeof(ret->shown_name));
-    ret->live = directory_live(s->directory, channel->name) != NULL;
-    /* Hidden words must not become a category or a suggestion either. */
-    if (!watch_site_lists_live(s->views, channel->name)) {
+    ret->live = directory_live(s->directory, channel->name) != NULL &&
+                watch_site_lists_live(s->views, channel->name);
+    ret->reach = findable_reach_of(audience.level, AUDIENCE_PUBLIC);
+    if (live.level != AUDIENCE_PUBLIC) {
+        ret->stream_reach = findable_reach_of(audience.level, live.level);
+    }
+    /* A suspended channel stays in the index, and is dropped from each response. Its words must not
+     * become a category or a suggestion. */
+    if (accounts_channel_state(s->views, channel) != ACCOUNT_ACTIVE) {
         ret->account.title[0] = ret->account.category[0] = '\0';
         ret->account.n_tags = 0;
-        ret->live = false;
     }
     return 0;
 }
@@ -141,7 +143,8 @@ int search_send_channels_of(struct search_sender *s, const char *user)
 
 /* --- The directory --- */
 
-static int send_broadcast(const struct search_sender *s, const Weir__DirectoryEntry *entry)
+static int send_broadcast(const struct search_sender *s, uint32_t partition,
+                          const Weir__DirectoryEntry *entry)
 {
     struct search_change *c =
         change_new(entry->is_gone ? SEARCH_DELETE_BROADCAST : SEARCH_SET_BROADCAST);
@@ -150,17 +153,22 @@ static int send_broadcast(const struct search_sender *s, const Weir__DirectoryEn
     }
     struct search_broadcast *b = &c->broadcast;
     *b = (struct search_broadcast){.id = entry->broadcast,
+                                   .partition = partition,
+                                   .reach = (enum findable_reach)entry->reach,
+                                   .date_ms = entry->date_ms,
                                    .started_ms = entry->started_ms,
                                    .duration_ms = entry->duration_ms,
                                    .has_thumbnail = entry->has_thumbnail != 0};
     (void)snprintf(b->channel, sizeof(b->channel), "%s", entry->channel);
     (void)snprintf(b->title, sizeof(b->title), "%s", entry->title);
     (void)snprintf(b->category, sizeof(b->category), "%s", entry->category);
+    (void)snprintf(b->thumbnail_query, sizeof(b->thumbnail_query), "%s", entry->thumbnail_query);
     search_worker_change(s->worker, c);
     return 0;
 }
 
-static int send_clip(const struct search_sender *s, const Weir__DirectoryEntry *entry)
+static int send_clip(const struct search_sender *s, uint32_t partition,
+                     const Weir__DirectoryEntry *entry)
 {
     bool is_gone = entry->is_gone || entry->json.len > SEARCH_CLIP_JSON_MAX;
     struct search_change *c = change_new(is_gone ? SEARCH_DELETE_CLIP : SEARCH_SET_CLIP);
@@ -169,6 +177,8 @@ static int send_clip(const struct search_sender *s, const Weir__DirectoryEntry *
     }
     struct search_clip *clip = &c->clip;
     clip->id = entry->broadcast;
+    clip->partition = partition;
+    clip->reach = (enum findable_reach)entry->reach;
     clip->created_ms = entry->started_ms;
     (void)snprintf(clip->channel, sizeof(clip->channel), "%s", entry->channel);
     (void)snprintf(clip->title, sizeof(clip->title), "%s", entry->title);
@@ -179,10 +189,32 @@ static int send_clip(const struct search_sender *s, const Weir__DirectoryEntry *
     return 0;
 }
 
-int search_send_entry(void *sender, const Weir__DirectoryEntry *entry)
+static int send_partition(const struct search_sender *s, enum search_change_kind kind,
+                          uint32_t partition)
 {
+    struct search_change *c = change_new(kind);
+    if (c == NULL) {
+        return WEIR_ENOMEM;
+    }
+    c->partition = partition;
+    search_worker_change(s->worker, c);
+    return 0;
+}
+
+int search_send_change(void *sender, const struct directory_change *change)
+{
+    const Weir__DirectoryEntry *entry = change->entry;
+    if (change->kind != DIRECTORY_ENTRY) {
+        return send_partition(sender,
+                              change->kind == DIRECTORY_SWEEP ? SEARCH_SWEEP : SEARCH_RESTART,
+                              change->partition);
+    }
     if (!entry->is_past) {
         return search_send_channel_named(sender, entry->channel);
     }
-    return findable_is_clip(entry) ? send_clip(sender, entry) : send_broadcast(sender, entry);
+    if (entry->restarts_clips) {
+        return send_name(sender, SEARCH_RESTART_CLIPS, entry->channel);
+    }
+    return findable_is_clip(entry) ? send_clip(sender, change->partition, entry)
+                                   : send_broadcast(sender, change->partition, entry);
 }

@@ -1,5 +1,5 @@
-/* Reads what the views and the directory have now, and gives it to the worker as changes. Hidden
- * and erased texts are left out. Errors are WEIR_ENOMEM, or those of the views. Loop thread. */
+/* Reads what the views and the directory have now, and gives it to the worker as changes. Erased
+ * texts are left out. Errors are WEIR_ENOMEM, or those of the views. Loop thread. */
 #ifndef NODES_API_SEARCH_CHANGES_H
 #define NODES_API_SEARCH_CHANGES_H
 
@@ -21,6 +21,6 @@ int search_send_channel(const struct search_sender *s, const struct account_chan
 int search_send_channels_of(struct search_sender *s, const char *user);
 /* These two are callbacks, with the sender as their data. */
 int search_send_channel_named(void *sender, const char *name);
-int search_send_entry(void *sender, const Weir__DirectoryEntry *entry);
+int search_send_change(void *sender, const struct directory_change *change);
 
 #endif

@@ -24,7 +24,6 @@
 #include "nodes/api/search/changes.h"
 #include "nodes/site/channel_look.h"
 #include "proto/accounts.pb-c.h"
-#include "views/accounts/standing.h"
 #include "views/store/folder.h"
 
 #define SLICE_ITEMS    32 /* read from the views at once: about a third of a millisecond */
@@ -70,7 +69,6 @@ struct search_feed {
 
 static void on_slice(struct work *work);
 static void on_upkeep(struct work *work);
-static void event_add(struct search_feed *f, int kind, const char *name);
 
 static void position_read(const struct search_feed *f, struct search_position *ret)
 {
@@ -148,13 +146,6 @@ static void walk_begin(struct search_feed *f, uint64_t n_needed)
     f->n_needed = n_needed;
 }
 
-static int note_suspended(void *data, const char *name, bool is_channel)
-{
-    struct search_feed *f = data;
-    event_add(f, is_channel ? CHANNEL_CHANGED : USER_CHANGED, name);
-    return f->stage == WAITING;
-}
-
 static void judge_file(struct search_feed *f)
 {
     struct search_position now;
@@ -171,8 +162,6 @@ static void judge_file(struct search_feed *f)
     if (fit == SEARCH_HAS_GAP) {
         walk_begin(f, COMPARED_FIRST);
     }
-    /* A file that 0.4 has written still has their categories. */
-    (void)accounts_each_suspended(f->sender.views, note_suspended, f);
 }
 
 static int begin_index(struct search_feed *f)
@@ -223,11 +212,7 @@ static int events_read(struct search_feed *f)
 
 static int entries_read(struct search_feed *f)
 {
-    int rc = 1;
-    for (; f->left > 0 && rc == 1; f->left--) {
-        rc = directory_read(f->sender.directory, search_send_entry, &f->sender);
-    }
-    return rc;
+    return directory_read(f->sender.directory, search_send_change, &f->sender);
 }
 
 /* Call it only while no event waits. */
@@ -285,6 +270,10 @@ static int advance(struct search_feed *f)
         break;
     case ENTRIES:
         rc = entries_read(f);
+        if (rc == 0 && !directory_videos_are_read(f->sender.directory)) {
+            work_start(&f->work, POLL_US, on_slice);
+            return 0;
+        }
         rc = rc == 0 ? complete(f) : rc;
         break;
     case FOLLOWING:

@@ -10,6 +10,7 @@
 #include "base/text/strbuf.h"
 #include "nodes/site/gate/words.h"
 
+#define MS_BITS         (SEARCH_HASH_BITS / 2)
 #define ID_TRIES        65536
 #define PROGRESS_OPS    16 /* steps of SQLite between two checks; FTS5 reads a page in a few */
 #define WORDS_BYTES_MAX 65536
@@ -237,8 +238,9 @@ int search_index_run(struct search_index *index, enum search_statement which, st
 struct row {
     enum search_kind kind;
     const char *channel;
-    uint64_t number; /* of a broadcast or a clip */
+    uint64_t number; /* of a broadcast or a clip; 1 for a channel's stream */
     int64_t id;      /* or the first free one behind it */
+    char scope[SEARCH_SCOPE_SIZE];
     crypto_generichash_state content;
 };
 
@@ -255,9 +257,7 @@ static sqlite3_stmt *bind_key(struct search_index *index, enum search_statement 
 {
     sqlite3_stmt *stmt = index->statements[which];
     (void)sqlite3_bind_text(stmt, 1, row->channel, -1, SQLITE_STATIC);
-    if (row->kind != SEARCH_CHANNEL) {
-        (void)sqlite3_bind_int64(stmt, 2, (int64_t)row->number);
-    }
+    (void)sqlite3_bind_int64(stmt, 2, (int64_t)row->number);
     return stmt;
 }
 
@@ -268,8 +268,10 @@ static void digest_number(struct row *row, int64_t number)
     (void)crypto_generichash_update(&row->content, bytes, sizeof(bytes));
 }
 
-static void row_begin(struct row *row)
+static void row_begin(struct row *row, enum findable_reach reach)
 {
+    search_scope_of(reach, row->channel, row->scope);
+    row->id |= reach != FINDABLE_BY_ALL ? SEARCH_PROTECTED : 0;
     (void)crypto_generichash_init(&row->content, NULL, 0, crypto_generichash_BYTES_MIN);
     digest_number(row, row->id);
 }
@@ -317,8 +319,7 @@ static int row_mark_seen(struct search_index *index, const struct row *row, stru
     if (index->state != SEARCH_RESUMING || row->id >= SEARCH_NOT_LIVE) {
         return 0;
     }
-    (void)sqlite3_bind_int(index->statements[SEARCH_SEEN_ADD], 1, (int)row->kind);
-    (void)sqlite3_bind_int64(index->statements[SEARCH_SEEN_ADD], 2, row->id);
+    (void)sqlite3_bind_int64(index->statements[SEARCH_SEEN_ADD], 1, row->id);
     return search_index_run(index, SEARCH_SEEN_ADD, err);
 }
 
@@ -336,7 +337,7 @@ static int row_put(struct search_index *index, struct row *row, struct error *er
     if (rc == 0) {
         rc = row_add(index, row, digest, err);
     }
-    return rc < 0 ? rc : row_mark_seen(index, row, err);
+    return rc < 0 ? rc : 0;
 }
 
 static int64_t hash_of(const char *name, uint64_t id)
@@ -383,37 +384,68 @@ static int bind_category_id(sqlite3_stmt *stmt, int at, const char *category, st
     return 0;
 }
 
-int search_index_channel(struct search_index *index, const struct search_channel *channel,
-                         struct error *err)
+/* Only public rows count for categories and languages. */
+static int put_channel_row(struct search_index *index, const struct search_channel *channel,
+                           bool is_stream, struct error *err)
 {
     const struct account_channel *c = &channel->account;
+    const enum findable_reach reach = is_stream ? channel->stream_reach : channel->reach;
+    const bool is_public = reach == FINDABLE_BY_ALL;
+    const bool has_title = is_stream || channel->stream_reach == FINDABLE_BY_ALL;
+    const char *category = has_title ? c->category : "", *spoken = is_public ? c->language : "";
     char language[ACCOUNT_LANGUAGE_MAX + 1], dialect[ACCOUNT_LANGUAGE_MAX + 1];
     char tags[ACCOUNT_TAGS_MAX * (ACCOUNT_TAG_MAX + 1) + 1] = "";
     struct strbuf b = strbuf_over(tags, sizeof(tags));
-    for (uint32_t i = 0; i < c->n_tags; i++) {
+    for (uint32_t i = 0; has_title && i < c->n_tags; i++) {
         strbuf_printf(&b, "%s ", c->tags[i]);
     }
-    struct row row = {.kind = SEARCH_CHANNEL, .channel = c->name};
+    struct row row = {.kind = SEARCH_CHANNEL, .channel = c->name, .number = is_stream};
     row.id = (channel->live ? 0 : SEARCH_NOT_LIVE) + (c->created_ms / 1000 << SEARCH_HASH_BITS) +
              hash_of(c->name, 0);
-    row_begin(&row);
+    row_begin(&row, reach);
     row_text(index, &row, 4, c->owner);
     row_number(index, &row, 5, channel->partition);
-    row_text(index, &row, 6, search_language_key(c->language, 1, language) ? language : NULL);
-    row_text(index, &row, 7, search_language_key(c->language, 2, dialect) ? dialect : NULL);
+    row_text(index, &row, 6, search_language_key(spoken, 1, language) ? language : NULL);
+    row_text(index, &row, 7, search_language_key(spoken, 2, dialect) ? dialect : NULL);
     row_text(index, &row, 9, channel->display_name);
-    row_text(index, &row, 10, c->title);
-    row_text(index, &row, 11, c->category);
+    row_text(index, &row, 10, has_title ? c->title : "");
+    row_text(index, &row, 11, category);
     row_text(index, &row, 12, channel->shown_name);
     row_text(index, &row, 13, tags);
     row_text(index, &row, 14, c->description);
-    int rc = bind_category_id(index->statements[SEARCH_CHANNEL_ADD], 8, c->category, err);
-    return rc == 0 ? row_put(index, &row, err) : rc;
+    row_text(index, &row, 15, row.scope);
+    int rc =
+        bind_category_id(index->statements[SEARCH_CHANNEL_ADD], 8, is_public ? category : "", err);
+    if (rc == 0) {
+        rc = row_put(index, &row, err);
+    }
+    return rc == 0 ? row_mark_seen(index, &row, err) : rc;
+}
+
+static int remove_channel_row(struct search_index *index, const char *name, bool is_stream,
+                              struct error *err)
+{
+    const struct row row = {.kind = SEARCH_CHANNEL, .channel = name, .number = is_stream};
+    return row_remove(index, &row, err);
+}
+
+int search_index_channel(struct search_index *index, const struct search_channel *channel,
+                         struct error *err)
+{
+    int rc = put_channel_row(index, channel, false, err);
+    if (rc != 0) {
+        return rc;
+    }
+    if (channel->stream_reach == FINDABLE_BY_ALL) {
+        return remove_channel_row(index, channel->account.name, true, err);
+    }
+    return put_channel_row(index, channel, true, err);
 }
 
 int search_index_remove_channel(struct search_index *index, const char *name, struct error *err)
 {
-    return row_remove(index, &(struct row){.kind = SEARCH_CHANNEL, .channel = name}, err);
+    int rc = remove_channel_row(index, name, false, err);
+    return rc == 0 ? remove_channel_row(index, name, true, err) : rc;
 }
 
 int search_index_remove_channels_of(struct search_index *index, const char *owner,
@@ -425,47 +457,93 @@ int search_index_remove_channels_of(struct search_index *index, const char *owne
 
 /* --- Broadcasts and clips --- */
 
-static int64_t newest_first(int64_t ms, const char *channel, uint64_t id)
+static int64_t newest_first(int64_t ms)
 {
-    return ((SEARCH_END_S - ms / 1000) << SEARCH_HASH_BITS) + hash_of(channel, id);
+    return (SEARCH_END_S - ms / 1000) << SEARCH_HASH_BITS;
+}
+
+static int video_put(struct search_index *index, struct row *row, uint32_t partition,
+                     struct error *err)
+{
+    sqlite3_stmt *listed = bind_key(index, SEARCH_LISTED_SET, row);
+    (void)sqlite3_bind_int(listed, 3, (int)row->kind);
+    (void)sqlite3_bind_int64(listed, 4, partition);
+    int rc = search_index_run(index, SEARCH_LISTED_SET, err);
+    return rc == 0 ? row_put(index, row, err) : rc;
+}
+
+static int video_remove(struct search_index *index, const struct row *row, struct error *err)
+{
+    (void)sqlite3_bind_int(bind_key(index, SEARCH_LISTED_REMOVE, row), 3, (int)row->kind);
+    int rc = search_index_run(index, SEARCH_LISTED_REMOVE, err);
+    return rc == 0 ? row_remove(index, row, err) : rc;
 }
 
 int search_index_broadcast(struct search_index *index, const struct search_broadcast *b,
                            struct error *err)
 {
     struct row row = {.kind = SEARCH_BROADCAST, .channel = b->channel, .number = b->id};
-    row.id = newest_first(b->started_ms, b->channel, b->id);
-    row_begin(&row);
+    /* Uploads of one second keep their order. */
+    row.id = newest_first(b->started_ms) + ((999 - b->started_ms % 1000) << MS_BITS) +
+             (hash_of(b->channel, b->id) >> MS_BITS);
+    row_begin(&row, b->reach);
     row_text(index, &row, 4, b->title);
     row_text(index, &row, 5, b->category);
     row_number(index, &row, 6, b->started_ms);
     row_number(index, &row, 7, b->duration_ms);
     row_number(index, &row, 8, b->has_thumbnail);
-    return row_put(index, &row, err);
+    row_text(index, &row, 9, row.scope);
+    row_number(index, &row, 10, b->date_ms);
+    row_text(index, &row, 11, b->thumbnail_query);
+    return video_put(index, &row, b->partition, err);
 }
 
 int search_index_remove_broadcast(struct search_index *index, const char *channel, uint64_t id,
                                   struct error *err)
 {
     const struct row row = {.kind = SEARCH_BROADCAST, .channel = channel, .number = id};
-    return row_remove(index, &row, err);
+    return video_remove(index, &row, err);
 }
 
 int search_index_clip(struct search_index *index, const struct search_clip *clip, struct error *err)
 {
     struct row row = {.kind = SEARCH_CLIP, .channel = clip->channel, .number = clip->id};
-    row.id = newest_first(clip->created_ms, clip->channel, clip->id);
-    row_begin(&row);
+    row.id = newest_first(clip->created_ms) + hash_of(clip->channel, clip->id);
+    row_begin(&row, clip->reach);
     row_text(index, &row, 4, clip->title);
     row_text(index, &row, 5, clip->json);
-    return row_put(index, &row, err);
+    row_text(index, &row, 6, row.scope);
+    return video_put(index, &row, clip->partition, err);
 }
 
 int search_index_remove_clip(struct search_index *index, const char *channel, uint64_t id,
                              struct error *err)
 {
     const struct row row = {.kind = SEARCH_CLIP, .channel = channel, .number = id};
-    return row_remove(index, &row, err);
+    return video_remove(index, &row, err);
+}
+
+int search_index_restart(struct search_index *index, uint32_t partition, struct error *err)
+{
+    (void)sqlite3_bind_int64(index->statements[SEARCH_PASS_BEGIN], 1, partition);
+    return search_index_run(index, SEARCH_PASS_BEGIN, err);
+}
+
+int search_index_restart_clips(struct search_index *index, const char *channel, struct error *err)
+{
+    (void)sqlite3_bind_text(index->statements[SEARCH_CLIPS_OUTDATE], 1, channel, -1, SQLITE_STATIC);
+    return search_index_run(index, SEARCH_CLIPS_OUTDATE, err);
+}
+
+int search_index_sweep(struct search_index *index, uint32_t partition, struct error *err)
+{
+    int rc = 0;
+    for (enum search_statement s = SEARCH_BROADCASTS_SWEEP; rc == 0 && s <= SEARCH_LISTED_SWEEP;
+         s++) {
+        (void)sqlite3_bind_int64(index->statements[s], 1, partition);
+        rc = search_index_run(index, s, err);
+    }
+    return rc;
 }
 
 /* --- Completing --- */
@@ -502,9 +580,6 @@ static int end_unseen_streams(struct search_index *index, struct error *err)
 static int complete_opened(struct search_index *index, struct error *err)
 {
     int rc = end_unseen_streams(index, err);
-    if (rc == 0) {
-        rc = search_tables_drop_unseen(index->db, err);
-    }
     if (rc == 0) {
         rc = search_db_run(index->db, "DELETE FROM seen", err);
     }

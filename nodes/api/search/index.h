@@ -5,7 +5,7 @@
  *     open ----- the directory's entries are put again -+
  *
  * Completing a new index indexes its rows in order, which is several times faster than one by one.
- * Completing an opened one drops the broadcasts, clips and live states that were not put again.
+ * Completing an opened one ends the live states that were not put again.
  * Putting what is already there writes nothing. After a failed change the index must be closed.
  * One thread at a time; nothing here knows the loop. */
 #ifndef NODES_API_SEARCH_INDEX_H
@@ -15,8 +15,10 @@
 
 #include <jansson.h>
 
+#include "nodes/api/search/cursor.h"
 #include "nodes/api/search/file.h"
 #include "nodes/api/search/position.h"
+#include "nodes/api/search/scope.h"
 #include "nodes/api/search/text.h"
 #include "nodes/site/shown_name.h"
 #include "views/accounts/accounts.h"
@@ -24,6 +26,7 @@
 #include "views/recording/recording.h"
 
 #define SEARCH_RESULTS_MAX   50
+#define SEARCH_ROWS_MAX      64 /* of one list, in one query */
 #define SEARCH_CLIP_JSON_MAX 4095
 
 struct search_index;
@@ -43,7 +46,11 @@ struct search_channel {
     uint32_t partition;                        /* in `accounts` */
     char display_name[NAME_LEN_MAX + 1];       /* of its owner */
     char shown_name[SHOWN_NAME_BYTES_MAX + 1]; /* the same, or "" */
-    bool live;
+    bool live;                                 /* and public */
+    enum findable_reach reach;
+    /* Not FINDABLE_BY_ALL: the live audience hides the title, category and tags from some who find
+     * the channel. Only a second row, that of the stream, then has them. */
+    enum findable_reach stream_reach;
 };
 int search_index_channel(struct search_index *index, const struct search_channel *channel,
                          struct error *err);
@@ -54,8 +61,12 @@ int search_index_remove_channels_of(struct search_index *index, const char *owne
 struct search_broadcast {
     char channel[NAME_LEN_MAX + 1];
     uint64_t id;
+    uint32_t partition; /* of the directory */
+    enum findable_reach reach;
     int64_t started_ms, duration_ms;
+    int64_t date_ms; /* 0: it has none of its own */
     bool has_thumbnail;
+    char thumbnail_query[32];
     char title[LIFECYCLE_TITLE_MAX + 1], category[LIFECYCLE_CATEGORY_MAX + 1];
 };
 int search_index_broadcast(struct search_index *index, const struct search_broadcast *broadcast,
@@ -66,6 +77,8 @@ int search_index_remove_broadcast(struct search_index *index, const char *channe
 struct search_clip {
     char channel[NAME_LEN_MAX + 1];
     uint64_t id;
+    uint32_t partition; /* of the directory */
+    enum findable_reach reach;
     int64_t created_ms;
     char title[CLIP_TITLE_MAX + 1];
     char json[SEARCH_CLIP_JSON_MAX + 1]; /* its item of the answer */
@@ -74,6 +87,11 @@ int search_index_clip(struct search_index *index, const struct search_clip *clip
                       struct error *err);
 int search_index_remove_clip(struct search_index *index, const char *channel, uint64_t id,
                              struct error *err);
+
+/* These two make videos stale. They stay until a sweep, and beyond it if they are put again. */
+int search_index_restart(struct search_index *index, uint32_t partition, struct error *err);
+int search_index_restart_clips(struct search_index *index, const char *channel, struct error *err);
+int search_index_sweep(struct search_index *index, uint32_t partition, struct error *err);
 
 int search_index_complete(struct search_index *index, struct error *err);
 /* Stores all changes since the last call, or none. Queries need it to see them. Before a new index
@@ -101,12 +119,30 @@ int search_index_purge_step(struct search_index *index, struct error *err);
 
 #define SEARCH_TIME_NS 10000000u
 
-/* The answer of GET /api/search (docs/reference/api.md), at most `limit` items of each kind.
- * `query` has at most SEARCH_QUERY_MAX bytes. With `meant`, a further member names the channel that
- * it comes from. A large index stops after about SEARCH_TIME_NS of processor time. */
+/* About one item of an answer. */
+struct search_note {
+    struct search_cursor behind;
+    bool is_protected;
+    bool has_stream; /* the query's scopes include the row of this channel's stream */
+    bool is_stream;  /* this is that row */
+};
+
+struct search_query {
+    char text[SEARCH_QUERY_MAX + 1];
+    bool is_newest;     /* all broadcasts by their age; the other lists must have ended */
+    bool suggests;      /* `meant`, if it finds nothing */
+    unsigned limit;     /* of each list */
+    const char *scopes; /* scope.h; NULL: only public rows */
+    struct search_cursor at[SEARCH_LISTS];                   /* the query advances them */
+    struct search_note notes[SEARCH_LISTS][SEARCH_ROWS_MAX]; /* out */
+};
+
+/* The answer has the lists of GET /api/search (docs/reference/api.md). With `meant`, a further
+ * member names the channel that it comes from. A large index stops after about SEARCH_TIME_NS of
+ * processor time, and adds `incomplete`. */
 #define SEARCH_MEANT_CHANNEL "meant_channel"
-int search_index_query(struct search_index *index, const char *query, unsigned limit,
-                       json_t **ret_answer, struct error *err);
+int search_index_query(struct search_index *index, struct search_query *query, json_t **ret_answer,
+                       struct error *err);
 
 /* The channels of a language, by partition and then by name. Only the first two parts of a language
  * count: "zh-Hant-TW" gives all of "zh-Hant". */

@@ -1,4 +1,4 @@
-/* Shared by the files of the index: tables.c, index.c, upkeep.c and query.c. */
+/* Shared by the files of the index. */
 #ifndef NODES_API_SEARCH_INDEX_PRIV_H
 #define NODES_API_SEARCH_INDEX_PRIV_H
 
@@ -10,9 +10,11 @@
  * broadcasts and clips from the newest on. Ids follow from the content, so that all nodes have the same
  * order.
  *
- *   bit 61       channels: not live
+ *   bit 62       protected
+ *   bit 61       channels: not live, or protected
  *   bits 20..60  channels: seconds since 1970; others: seconds until SEARCH_END_S
- *   bits 0..19   hash of the name */
+ *   bits 0..19   hash of the name; broadcasts: the milliseconds, and 10 bits of the hash */
+#define SEARCH_PROTECTED (1ll << 62)
 #define SEARCH_NOT_LIVE  (1ll << 61)
 #define SEARCH_END_S     (1ll << 40)
 #define SEARCH_HASH_BITS 20
@@ -28,6 +30,13 @@ enum search_statement {
     SEARCH_CLIP_SAME,
     SEARCH_CLIP_ADD,
     SEARCH_CLIP_REMOVE,
+    SEARCH_LISTED_SET,
+    SEARCH_LISTED_REMOVE,
+    SEARCH_PASS_BEGIN,
+    SEARCH_CLIPS_OUTDATE,
+    SEARCH_BROADCASTS_SWEEP,
+    SEARCH_CLIPS_SWEEP,
+    SEARCH_LISTED_SWEEP,
     SEARCH_SEEN_ADD,
     SEARCH_OFFSET_SET,
     SEARCH_OFFSETS_READ,
@@ -41,6 +50,7 @@ enum search_statement {
     SEARCH_CATEGORIES_FIND,
     SEARCH_CATEGORY_READ,
     SEARCH_BROADCASTS_FIND,
+    SEARCH_BROADCASTS_ALL,
     SEARCH_BROADCAST_READ,
     SEARCH_CLIPS_FIND,
     SEARCH_CLIP_READ,
@@ -53,7 +63,7 @@ enum search_statement {
     SEARCH_STATEMENTS
 };
 
-/* Stored in the table `seen`. */
+/* Stored in the table `listed`. */
 enum search_kind { SEARCH_CHANNEL, SEARCH_BROADCAST, SEARCH_CLIP };
 
 struct search_index {
@@ -86,8 +96,14 @@ int search_tables_create_temporary(sqlite3 *db, struct error *err);
 int search_tables_complete(sqlite3 *db, struct error *err);
 /* Lets completed tables follow each change, until the connection is closed. */
 int search_tables_add_triggers(sqlite3 *db, struct error *err);
-/* Removes the broadcasts and clips that `seen` lacks. */
-int search_tables_drop_unseen(sqlite3 *db, struct error *err);
+
+/* --- items.c --- */
+
+const char *search_text_at(sqlite3_stmt *row, int column);
+/* The caller sets the note's cursor. */
+int search_item_read(struct search_index *index, enum search_list list, int64_t id,
+                     const char *scopes, json_t **ret_item, struct search_note *ret_note,
+                     struct error *err);
 
 /* --- index.c --- */
 

@@ -1,10 +1,19 @@
-/* GET /api/search, on the homes of the directory. The index (nodes/api/search/index.h) is a cache of
+/* The search, on the homes of the directory. The index (nodes/api/search/index.h) is a cache of
  * the accounts and the directory, which feed.h keeps up to date. While there is none, other homes
  * answer, or searches get 503. Loop thread. */
 #ifndef NODES_API_SEARCH_SEARCH_H
 #define NODES_API_SEARCH_SEARCH_H
 
 #include "nodes/api/request.h"
+#include "nodes/api/search/worker.h"
+
+extern const struct endpoint api_search[]; /* pages.c */
+
+/* True: another node answers the request. */
+bool search_hand_over(struct api_request *req);
+/* Waits for the index. The next step finds job->answer, which the request owns. `query` and `job`
+ * must be in the request's memory. */
+void search_ask(struct api_request *req, struct search_query *query, struct search_job *job);
 
 #define SEARCH_NAMES_MAX 128
 

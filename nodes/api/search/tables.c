@@ -3,9 +3,10 @@
  *   channel, broadcast, clip   the rows; `digest` tells whether one has changed
  *   category                   how many channels each has; its id is a hash of its normal spelling
  *   *_text                     their words, in FTS5
+ *   listed, pass               the pass over its partition that last had a video; the newest pass
  *   word                       nodes/api/search/words.h
  *   state, position            the cluster, the purges, and the offsets of the views
- *   seen                       temporary: the rows that were put since the file was opened
+ *   seen                       temporary: the live channels that were put since it was opened
  *   channel_new, channel_gone  temporary: the changes that channel_text gets at the commit
  *
  * FTS5 writes a segment for each statement, so channels reach it together. */
@@ -13,17 +14,20 @@
 
 #include "nodes/api/search/index_priv.h"
 
-#define SQL_MAX  2048
-#define NOT_LIVE "(1 << 61)"
+#define SQL_MAX   2048
+#define NOT_LIVE  "(1 << 61)"
+#define PROTECTED "(1 << 62)"
+_Static_assert(SEARCH_PROTECTED == 1ll << 62, "PROTECTED");
 _Static_assert(SEARCH_NOT_LIVE == 1ll << 61, "NOT_LIVE");
-_Static_assert(SEARCH_CHANNEL == 0 && SEARCH_BROADCAST == 1 && SEARCH_CLIP == 2, "IS_UNSEEN");
+_Static_assert(SEARCH_BROADCAST == 1 && SEARCH_CLIP == 2, "the kinds in `listed`");
 
 /* `language` has the first part of a channel's language, and `dialect` the first two. */
 static const char tables[] =
-    "CREATE TABLE channel(id INTEGER PRIMARY KEY, name TEXT UNIQUE, digest INTEGER, owner TEXT,"
+    "CREATE TABLE channel(id INTEGER PRIMARY KEY, name TEXT, digest INTEGER, owner TEXT,"
     " part INTEGER, language TEXT, dialect TEXT, category_id INTEGER, display_name TEXT,"
     " title TEXT, category TEXT, title_words TEXT, name_words TEXT, category_words TEXT,"
-    " alias_words TEXT, tag_words TEXT, about_words TEXT);"
+    " alias_words TEXT, tag_words TEXT, about_words TEXT, scope TEXT, is_stream INTEGER,"
+    " UNIQUE(name, is_stream));"
     "CREATE INDEX channel_owner ON channel(owner);"
     "CREATE INDEX channel_category ON channel(category_id) WHERE category_id IS NOT NULL;"
     "CREATE INDEX channel_language ON channel(language, part, name) WHERE language IS NOT NULL;"
@@ -32,9 +36,13 @@ static const char tables[] =
     "CREATE TABLE broadcast(id INTEGER PRIMARY KEY, channel TEXT, broadcast INTEGER,"
     " digest INTEGER, title TEXT, category TEXT, started_ms INTEGER, duration_ms INTEGER,"
     " has_thumbnail INTEGER, title_words TEXT, channel_words TEXT, category_words TEXT,"
-    " UNIQUE(channel, broadcast));"
+    " scope TEXT, date_ms INTEGER, thumbnail_query TEXT, UNIQUE(channel, broadcast));"
     "CREATE TABLE clip(id INTEGER PRIMARY KEY, channel TEXT, clip INTEGER, digest INTEGER,"
-    " title_words TEXT, channel_words TEXT, json TEXT, UNIQUE(channel, clip));"
+    " title_words TEXT, channel_words TEXT, json TEXT, scope TEXT, UNIQUE(channel, clip));"
+    "CREATE TABLE listed(kind INTEGER, channel TEXT, number INTEGER, part INTEGER, pass INTEGER,"
+    " PRIMARY KEY(kind, channel, number)) WITHOUT ROWID;"
+    "CREATE INDEX listed_pass ON listed(part, pass);"
+    "CREATE TABLE pass(part INTEGER PRIMARY KEY, n INTEGER);"
     "CREATE TABLE word(text TEXT PRIMARY KEY, n INTEGER) WITHOUT ROWID;"
     "CREATE TABLE position(topic INTEGER, part INTEGER, next INTEGER, PRIMARY KEY(topic, part))"
     " WITHOUT ROWID;"
@@ -42,39 +50,48 @@ static const char tables[] =
     "INSERT INTO state VALUES(0, 0, 0);";
 
 static const char temporary_tables[] =
-    "CREATE TEMP TABLE seen(kind INTEGER, id INTEGER, PRIMARY KEY(kind, id)) WITHOUT ROWID;"
+    "CREATE TEMP TABLE seen(id INTEGER PRIMARY KEY);"
     "CREATE TEMP TABLE channel_new(id INTEGER PRIMARY KEY);"
     "CREATE TEMP TABLE channel_gone(id INTEGER PRIMARY KEY, title_words, name_words,"
-    " category_words, alias_words, tag_words, about_words);";
+    " category_words, alias_words, tag_words, about_words, scope);";
 
-#define IS_UNSEEN(table, kind)                                                                     \
-    "NOT EXISTS (SELECT 1 FROM seen WHERE kind = " kind " AND seen.id = " table ".id)"
+#define IS_UNSEEN     "id NOT IN (SELECT id FROM seen)"
+#define PASS_OF(part) "coalesce((SELECT n FROM pass WHERE part = " part "), 0)"
+#define STALE         "listed INDEXED BY listed_pass WHERE part = ?1 AND pass < " PASS_OF("?1")
+#define SWEEP(table, kind)                                                                         \
+    "DELETE FROM " table " WHERE id IN (SELECT (SELECT id FROM " table                             \
+    " WHERE channel = listed.channel AND " table " = number) FROM " STALE " AND kind = " kind ")"
+#define OR_RENEW                                                                                   \
+    " ON CONFLICT(kind, channel, number) DO UPDATE SET part = excluded.part, pass = excluded.pass" \
+    " WHERE (part, pass) <> (excluded.part, excluded.pass)"
 
 const char *const search_text_tables[] = {"channel_text", "category_text", "broadcast_text",
                                           "clip_text", NULL};
 
 #define CHANNEL_COLUMNS                                                                            \
-    "title_words, name_words, category_words, alias_words, tag_words, about_words"
-#define BROADCAST_COLUMNS "title_words, channel_words, category_words"
-#define CLIP_COLUMNS      "title_words, channel_words"
+    "title_words, name_words, category_words, alias_words, tag_words, about_words, scope"
+#define BROADCAST_COLUMNS "title_words, channel_words, category_words, scope"
+#define CLIP_COLUMNS      "title_words, channel_words, scope"
 #define OPTIONS           "tokenize = 'ascii', columnsize = 0, prefix = '1 2 3 4'"
 
 /* Of a trigger's `row`: "new" or "old". */
 #define CHANNEL_VALUES(row)                                                                        \
     row ".id, " row ".title_words, " row ".name_words, " row ".category_words, " row               \
-        ".alias_words, " row ".tag_words, " row ".about_words"
+        ".alias_words, " row ".tag_words, " row ".about_words, " row ".scope"
 #define BROADCAST_VALUES(row)                                                                      \
-    row ".id, " row ".title_words, " row ".channel_words, " row ".category_words"
-#define CLIP_VALUES(row) row ".id, " row ".title_words, " row ".channel_words"
+    row ".id, " row ".title_words, " row ".channel_words, " row ".category_words, " row ".scope"
+#define CLIP_VALUES(row) row ".id, " row ".title_words, " row ".channel_words, " row ".scope"
 /* Those with live channels are found first. */
 #define CATEGORY_VALUES(row) row ".id + (" row ".n_live = 0) * " NOT_LIVE ", " row ".words"
 
-/* Names and titles correct typing mistakes. `change`: "1" or "-1". */
+/* Public names and titles correct typing mistakes. `change`: "1" or "-1". */
 #define CHANNEL_LEARN(row, change)                                                                 \
     "SELECT learn(" row ".title_words, " change "), learn(" row ".name_words, " change "),"        \
-    " learn(" row ".category_words, " change ");"
+    " learn(" row ".category_words, " change ")"                                                   \
+    " WHERE " row ".id < " PROTECTED ";"
 #define BROADCAST_LEARN(row, change)                                                               \
-    "SELECT learn(" row ".title_words, " change "), learn(" row ".category_words, " change ");"
+    "SELECT learn(" row ".title_words, " change "), learn(" row ".category_words, " change ")"     \
+    " WHERE " row ".id < " PROTECTED ";"
 #define LEARN_ALL(table, columns)                                                                  \
     "CREATE VIRTUAL TABLE temp.terms USING fts5vocab(main, " table ", col);"                       \
     "INSERT INTO word SELECT term, cnt FROM terms WHERE col IN (" columns ") AND length(term) > 1" \
@@ -113,6 +130,10 @@ const char *const search_text_tables[] = {"channel_text", "category_text", "broa
     "INSERT INTO clip_text(clip_text, rowid, " CLIP_COLUMNS ")"                                    \
     " VALUES('delete', " CLIP_VALUES("old") ");"
 
+#define INDEX_ROWS(table, columns, condition)                                                      \
+    "INSERT INTO " table "_text(rowid, " columns ") SELECT id, " columns " FROM " table            \
+    " WHERE " condition " ORDER BY id"
+
 static const char *const texts[] = {
     "CREATE VIRTUAL TABLE channel_text USING fts5(" CHANNEL_COLUMNS ", content = 'channel',"
     " content_rowid = 'id', " OPTIONS ");"
@@ -122,12 +143,9 @@ static const char *const texts[] = {
     " content_rowid = 'id', " OPTIONS ");"
     "CREATE VIRTUAL TABLE category_text USING fts5(words, content = '', " OPTIONS ")",
 
-    "INSERT INTO channel_text(rowid, " CHANNEL_COLUMNS ")"
-    " SELECT id, " CHANNEL_COLUMNS " FROM channel ORDER BY id;"
-    "INSERT INTO broadcast_text(rowid, " BROADCAST_COLUMNS ")"
-    " SELECT id, " BROADCAST_COLUMNS " FROM broadcast ORDER BY id;"
-    "INSERT INTO clip_text(rowid, " CLIP_COLUMNS ") SELECT id, " CLIP_COLUMNS
-    " FROM clip ORDER BY id",
+    INDEX_ROWS("channel", CHANNEL_COLUMNS, "id < " PROTECTED),
+    INDEX_ROWS("broadcast", BROADCAST_COLUMNS, "id < " PROTECTED),
+    INDEX_ROWS("clip", CLIP_COLUMNS, "true"),
 
     "INSERT INTO category SELECT category_id, category_words, count(*), sum(id < " NOT_LIVE ")"
     " FROM channel WHERE category_id IS NOT NULL GROUP BY category_id;"
@@ -137,6 +155,10 @@ static const char *const texts[] = {
     LEARN_ALL("channel_text", "'title_words', 'name_words', 'category_words'"),
     /* Any viewer writes titles of clips, so they correct no typing mistakes. */
     LEARN_ALL("broadcast_text", "'title_words', 'category_words'"),
+
+    /* Only now, so that their words are not learned. */
+    INDEX_ROWS("channel", CHANNEL_COLUMNS, "id >= " PROTECTED),
+    INDEX_ROWS("broadcast", BROADCAST_COLUMNS, "id >= " PROTECTED),
 };
 
 static const struct {
@@ -158,69 +180,91 @@ static const struct {
 };
 
 #define CHANNEL_WORDS                                                                              \
-    "channel.id, channel.title_words, channel.name_words, channel.category_words,"                 \
+    "channel.id, channel.id, channel.title_words, channel.name_words, channel.category_words,"     \
     " channel.alias_words, channel.tag_words, channel.about_words"
+#define MATCHING(table)                                                                            \
+    " WHERE " table " MATCH ?1 AND " table ".rowid > ?2 AND " table ".rowid <= ?3"                 \
+    " ORDER BY " table ".rowid"
 #define NAMES_IN(column)                                                                           \
     "SELECT name FROM channel WHERE " column " = ?1 AND (part, name) > (?2, ?3)"                   \
     " ORDER BY part, name LIMIT ?4"
 
 /* The statements of a kind of row begin with the same parameters: its key, and then its digest. The
- * last parameter of an ADD is the id. */
+ * last parameter of an ADD is the id. A FIND takes a text and a range of places, and gives the
+ * place, the id and the words of each row. */
 const char *const search_statements[SEARCH_STATEMENTS] = {
-    [SEARCH_CHANNEL_SAME] = "SELECT id FROM channel WHERE name = ?1 AND digest = ?3",
+    [SEARCH_CHANNEL_SAME] =
+        "SELECT id FROM channel WHERE name = ?1 AND is_stream = ?2 AND digest = ?3",
     /* alias_words: the shown name, the name without its underscores, and the owner's. */
     [SEARCH_CHANNEL_ADD] =
-        "INSERT OR IGNORE INTO channel VALUES(?15, ?1, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10, ?11,"
+        "INSERT OR IGNORE INTO channel VALUES(?16, ?1, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10, ?11,"
         " words(?10), words(?1), words(?11),"
         " ltrim(words(?12) || ' ') || replace(?1, '_', '') || ' ' || words(?4),"
-        " words(?13), words(?14))",
-    [SEARCH_CHANNEL_REMOVE] = "DELETE FROM channel WHERE name = ?1",
+        " words(?13), words(?14), ?15, ?2)",
+    [SEARCH_CHANNEL_REMOVE] = "DELETE FROM channel WHERE name = ?1 AND is_stream = ?2",
     [SEARCH_OWNER_REMOVE] = "DELETE FROM channel WHERE owner = ?1",
     [SEARCH_BROADCAST_SAME] =
         "SELECT id FROM broadcast WHERE channel = ?1 AND broadcast = ?2 AND digest = ?3",
-    [SEARCH_BROADCAST_ADD] = "INSERT OR IGNORE INTO broadcast VALUES(?9, ?1, ?2, ?3, ?4, ?5, ?6,"
-                             " ?7, ?8, words(?4), words(?1), words(?5))",
+    [SEARCH_BROADCAST_ADD] = "INSERT OR IGNORE INTO broadcast VALUES(?12, ?1, ?2, ?3, ?4, ?5, ?6,"
+                             " ?7, ?8, words(?4), words(?1), words(?5), ?9, ?10, ?11)",
     [SEARCH_BROADCAST_REMOVE] = "DELETE FROM broadcast WHERE channel = ?1 AND broadcast = ?2",
     [SEARCH_CLIP_SAME] = "SELECT id FROM clip WHERE channel = ?1 AND clip = ?2 AND digest = ?3",
     [SEARCH_CLIP_ADD] =
-        "INSERT OR IGNORE INTO clip VALUES(?6, ?1, ?2, ?3, words(?4), words(?1), ?5)",
+        "INSERT OR IGNORE INTO clip VALUES(?7, ?1, ?2, ?3, words(?4), words(?1), ?5, ?6)",
     [SEARCH_CLIP_REMOVE] = "DELETE FROM clip WHERE channel = ?1 AND clip = ?2",
-    [SEARCH_SEEN_ADD] = "INSERT OR IGNORE INTO seen VALUES(?1, ?2)",
+    [SEARCH_LISTED_SET] = "INSERT INTO listed VALUES(?3, ?1, ?2, ?4, " PASS_OF("?4") ")" OR_RENEW,
+    [SEARCH_LISTED_REMOVE] = "DELETE FROM listed WHERE kind = ?3 AND channel = ?1 AND number = ?2",
+    [SEARCH_PASS_BEGIN] =
+        "INSERT INTO pass VALUES(?1, 1) ON CONFLICT(part) DO UPDATE SET n = n + 1",
+    [SEARCH_CLIPS_OUTDATE] = "UPDATE listed SET pass = -1 WHERE kind = 2 AND channel = ?1",
+    [SEARCH_BROADCASTS_SWEEP] = SWEEP("broadcast", "1"),
+    [SEARCH_CLIPS_SWEEP] = SWEEP("clip", "2"),
+    [SEARCH_LISTED_SWEEP] = "DELETE FROM " STALE,
+    [SEARCH_SEEN_ADD] = "INSERT OR IGNORE INTO seen VALUES(?1)",
     [SEARCH_OFFSET_SET] = "INSERT OR REPLACE INTO position VALUES(?1, ?2, ?3)",
     [SEARCH_OFFSETS_READ] = "SELECT next FROM position WHERE topic = ?1 ORDER BY part",
     [SEARCH_CLUSTER_SET] = "UPDATE state SET cluster = ?1 WHERE cluster <> ?1",
     [SEARCH_PURGE_END] = "UPDATE state SET removals = removals - ?1, purged_ms = ?2",
     [SEARCH_CHANNELS_FIND] =
-        "SELECT " CHANNEL_WORDS " FROM channel_text JOIN channel ON channel.id = channel_text.rowid"
-        " WHERE channel_text MATCH ?1 ORDER BY channel_text.rowid LIMIT ?2",
+        "SELECT " CHANNEL_WORDS
+        " FROM channel_text JOIN channel ON channel.id = channel_text.rowid" MATCHING(
+            "channel_text"),
     [SEARCH_CHANNEL_NAMED] =
-        "SELECT " CHANNEL_WORDS " FROM channel WHERE name = replace(?1, ' ', '_') LIMIT ?2",
+        "SELECT " CHANNEL_WORDS " FROM channel WHERE name = replace(?1, ' ', '_')"
+        " AND is_stream = 0 AND id > ?2 AND id <= ?3",
     [SEARCH_CHANNEL_READ] =
-        "SELECT name, display_name, title, category, id < " NOT_LIVE " FROM channel WHERE id = ?1",
+        "SELECT name, display_name, title, category, id < " NOT_LIVE ", is_stream,"
+        " (SELECT scope FROM channel s WHERE s.name = c.name AND s.is_stream = 1)"
+        " FROM channel c WHERE id = ?1",
     [SEARCH_LANGUAGE_READ] = NAMES_IN("language"),
     [SEARCH_DIALECT_READ] = NAMES_IN("dialect"),
     /* A category has the id of its first channel here: a live one, if it has any. */
     [SEARCH_CATEGORIES_FIND] =
-        "SELECT (SELECT min(id) FROM channel WHERE category_id = category.id), category.words"
+        "SELECT category_text.rowid,"
+        " (SELECT min(id) FROM channel WHERE category_id = category.id), category.words"
         " FROM category_text JOIN category ON category.id = category_text.rowid % " NOT_LIVE
-        " WHERE category_text MATCH ?1 ORDER BY category_text.rowid LIMIT ?2",
+            MATCHING("category_text"),
     [SEARCH_CATEGORY_READ] = "SELECT channel.category, category.n_live"
                              " FROM channel JOIN category ON category.id = channel.category_id"
                              " WHERE channel.id = ?1",
     [SEARCH_BROADCASTS_FIND] =
-        "SELECT broadcast.id, broadcast.title_words, broadcast.channel_words,"
+        "SELECT broadcast.id, broadcast.id, broadcast.title_words, broadcast.channel_words,"
         " broadcast.category_words"
-        " FROM broadcast_text JOIN broadcast ON broadcast.id = broadcast_text.rowid"
-        " WHERE broadcast_text MATCH ?1 ORDER BY broadcast_text.rowid LIMIT ?2",
+        " FROM broadcast_text JOIN broadcast ON broadcast.id = broadcast_text.rowid" MATCHING(
+            "broadcast_text"),
+    [SEARCH_BROADCASTS_ALL] = "SELECT id, id FROM broadcast WHERE id > ?2 AND id <= ?3 ORDER BY id",
     [SEARCH_BROADCAST_READ] =
         "SELECT b.channel, coalesce(c.display_name, b.channel), b.broadcast, b.title,"
-        " b.category, b.started_ms, b.duration_ms, b.has_thumbnail"
-        " FROM broadcast b LEFT JOIN channel c ON c.name = b.channel WHERE b.id = ?1",
-    [SEARCH_CLIPS_FIND] = "SELECT clip.id, clip.title_words, clip.channel_words"
-                          " FROM clip_text JOIN clip ON clip.id = clip_text.rowid"
-                          " WHERE clip_text MATCH ?1 ORDER BY clip_text.rowid LIMIT ?2",
-    [SEARCH_CLIP_READ] = "SELECT k.json, coalesce(c.display_name, k.channel)"
-                         " FROM clip k LEFT JOIN channel c ON c.name = k.channel WHERE k.id = ?1",
+        " b.category, b.started_ms, b.duration_ms, b.has_thumbnail, b.date_ms, b.thumbnail_query"
+        " FROM broadcast b LEFT JOIN channel c ON c.name = b.channel AND c.is_stream = 0"
+        " WHERE b.id = ?1",
+    [SEARCH_CLIPS_FIND] =
+        "SELECT clip.id, clip.id, clip.title_words, clip.channel_words"
+        " FROM clip_text JOIN clip ON clip.id = clip_text.rowid" MATCHING("clip_text"),
+    [SEARCH_CLIP_READ] =
+        "SELECT k.json, coalesce(c.display_name, k.channel)"
+        " FROM clip k LEFT JOIN channel c ON c.name = k.channel AND c.is_stream = 0"
+        " WHERE k.id = ?1",
     [SEARCH_GONE_APPLY] = "INSERT INTO channel_text(channel_text, rowid, " CHANNEL_COLUMNS ")"
                           " SELECT 'delete', id, " CHANNEL_COLUMNS " FROM channel_gone ORDER BY id",
     [SEARCH_NEW_APPLY] =
@@ -230,9 +274,8 @@ const char *const search_statements[SEARCH_STATEMENTS] = {
     [SEARCH_NEW_CLEAR] = "DELETE FROM channel_new",
     /* The digest includes that it was live. */
     [SEARCH_LIVE_END] = "UPDATE OR IGNORE channel SET id = id + " NOT_LIVE " + ?1, digest = 0"
-                        " WHERE id < " NOT_LIVE " AND " IS_UNSEEN("channel", "0"),
-    [SEARCH_LIVE_UNSEEN] =
-        "SELECT 1 FROM channel WHERE id < " NOT_LIVE " AND " IS_UNSEEN("channel", "0"),
+                        " WHERE id < " NOT_LIVE " AND " IS_UNSEEN,
+    [SEARCH_LIVE_UNSEEN] = "SELECT 1 FROM channel WHERE id < " NOT_LIVE " AND " IS_UNSEEN,
 };
 
 int search_tables_create(sqlite3 *db, struct error *err)
@@ -271,12 +314,4 @@ int search_tables_add_triggers(sqlite3 *db, struct error *err)
         rc = search_db_run(db, sql, err);
     }
     return rc;
-}
-
-int search_tables_drop_unseen(sqlite3 *db, struct error *err)
-{
-    static const char broadcasts[] = "DELETE FROM broadcast WHERE " IS_UNSEEN("broadcast", "1");
-    static const char clips[] = "DELETE FROM clip WHERE " IS_UNSEEN("clip", "2");
-    int rc = search_db_run(db, broadcasts, err);
-    return rc == 0 ? search_db_run(db, clips, err) : rc;
 }

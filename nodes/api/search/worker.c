@@ -144,6 +144,12 @@ static int apply(struct search_worker *w, const struct search_change *c, struct 
         return search_index_clip(index, &c->clip, err);
     case SEARCH_DELETE_CLIP:
         return search_index_remove_clip(index, c->clip.channel, c->clip.id, err);
+    case SEARCH_RESTART:
+        return search_index_restart(index, c->partition, err);
+    case SEARCH_RESTART_CLIPS:
+        return search_index_restart_clips(index, c->name, err);
+    case SEARCH_SWEEP:
+        return search_index_sweep(index, c->partition, err);
     case SEARCH_COMPLETE:
         return index_complete(w, err);
     case SEARCH_SET_POSITION:
@@ -205,10 +211,10 @@ static void answer(struct search_worker *w, struct search_job *job)
     uint64_t begin_ns = env_now_ns(w->env);
     if (!atomic_load(&w->complete)) {
         job->status = WEIR_EUNAVAILABLE;
-    } else if (job->is_of_language) {
+    } else if (job->query == NULL) {
         job->status = search_index_names(w->index, &job->page, job->limit, &job->answer, &job->err);
     } else {
-        job->status = search_index_query(w->index, job->query, job->limit, &job->answer, &job->err);
+        job->status = search_index_query(w->index, job->query, &job->answer, &job->err);
     }
     if (job->status == WEIR_ECORRUPT || job->status == WEIR_EIO) {
         index_fail(w, job->status, &job->err);

@@ -22,7 +22,10 @@ enum search_change_kind {
     SEARCH_DELETE_BROADCAST,
     SEARCH_SET_CLIP,
     SEARCH_DELETE_CLIP,
-    SEARCH_COMPLETE, /* searches are answered from now on */
+    SEARCH_RESTART,       /* `partition` */
+    SEARCH_RESTART_CLIPS, /* of the channel `name` */
+    SEARCH_SWEEP,         /* `partition` */
+    SEARCH_COMPLETE,      /* searches are answered from now on */
     SEARCH_SET_POSITION,
     SEARCH_PURGE, /* if one is due */
 };
@@ -32,6 +35,7 @@ struct search_change {
     enum search_change_kind kind;
     union {
         char name[NAME_LEN_MAX + 1];
+        uint32_t partition;
         struct search_channel channel;
         struct search_broadcast broadcast;
         struct search_clip clip;
@@ -45,8 +49,7 @@ struct search_change {
 struct search_job {
     void *data;
     void (*cb)(struct search_job *job);
-    bool is_of_language; /* `page` counts instead of `query` */
-    char query[SEARCH_QUERY_MAX + 1];
+    struct search_query *query; /* NULL: the next two count instead */
     struct search_language_page page;
     unsigned limit;
     int status;       /* out: 0, or a negative code */

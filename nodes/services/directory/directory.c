@@ -89,14 +89,12 @@ static void report(struct node_directory *d)
 
 static void stop_input(struct directory_part *part)
 {
-    if (part->input == INPUT_VIEWS) {
-        findable_clear(&part->findable);
-    }
+    directory_unsubscribe_all(part);
+    directory_videos_stop(part);
     call_cancel(&part->call);
     work_close(&part->work);
     part->work = (struct work){0};
     part->input = INPUT_NONE;
-    part->is_following = false;
 }
 
 /* Without memory the partition has no input, and the next tick tries again. */
@@ -140,7 +138,7 @@ static void follow_homes(void *data)
     d->is_fetching = false;
     for (uint32_t p = 0; p < d->n_parts; p++) {
         set_input(&d->parts[p], homes_serves(homes, p) ? INPUT_VIEWS : of_others);
-        directory_feed_follow_rules(&d->parts[p]);
+        directory_unsubscribe_idle(&d->parts[p]);
         directory_limit_tombstones(&d->parts[p]);
         d->is_fetching |= d->parts[p].input == INPUT_HOME;
     }

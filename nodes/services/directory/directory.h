@@ -1,6 +1,7 @@
-/* The live channels, past broadcasts and clips that are listed. A node reads those of the
- * partitions that it serves from its views. A home of HOMES_DIRECTORY also fetches those of all
- * other partitions (docs/internals/homes.md). Entries are valid in this turn of the front loop. */
+/* The site's live channels, recordings and clips. A node reads those of the partitions that it
+ * serves from its views. A home of HOMES_DIRECTORY also fetches those of all other partitions
+ * (docs/internals/homes.md). Only listed live channels are kept: videos pass through to the reader.
+ * Entries are valid in this turn of the front loop. */
 #ifndef NODES_SERVICES_DIRECTORY_DIRECTORY_H
 #define NODES_SERVICES_DIRECTORY_DIRECTORY_H
 
@@ -55,8 +56,18 @@ bool directory_has_live_copy(const struct node_directory *d);
 
 /* --- Changes --- */
 
-/* The only reader gets each change of a past broadcast or a clip (findable.h), and each channel
- * that comes or goes, while this node keeps the directory. */
+struct directory_change {
+    enum {
+        DIRECTORY_ENTRY,   /* a video (findable.h), or a live channel that has come or gone */
+        DIRECTORY_RESTART, /* the partition's videos are stale, and all remaining ones follow */
+        DIRECTORY_SWEEP,   /* they have followed: those that are still stale are gone */
+    } kind;
+    uint32_t partition; /* not for a live channel */
+    const Weir__DirectoryEntry *entry;
+};
+typedef int (*directory_change_cb)(void *data, const struct directory_change *change);
+
+/* The only reader gets each change, while this node keeps the directory. */
 struct directory_reader {
     void *data;
     /* There is something to read, or directory_is_kept or directory_is_filled has changed. */
@@ -66,10 +77,14 @@ struct directory_reader {
 };
 /* Borrowed; NULL: none. */
 void directory_set_reader(struct node_directory *d, const struct directory_reader *reader);
-/* Everything is unread again. */
+/* Everything is unread again. The reader gets no videos before the first call. */
 void directory_rewind(struct node_directory *d);
-/* Passes the next unread entry to cb. 1: there was one; 0: none; negative: the result of cb. */
-int directory_read(struct node_directory *d,
-                   int (*cb)(void *data, const Weir__DirectoryEntry *entry), void *data);
+/* Passes a slice of the unread changes to cb. 1: more may wait; 0: none do; negative: the result of
+ * cb, after which the reader must rewind. */
+int directory_read(struct node_directory *d, directory_change_cb cb, void *data);
+/* Since it rewound, the reader has got the videos of each partition that is not missing. */
+bool directory_videos_are_read(const struct node_directory *d);
+/* False: the channel's partition is missing, so the reader may have videos that are gone. */
+bool directory_follows_videos_of(struct node_directory *d, const char *channel);
 
 #endif

@@ -1,25 +1,13 @@
-/* The entries of all partitions, each partition's in the order of their changes. */
+/* The live channels of all partitions, each partition's in the order of their changes. */
 #include <assert.h>
-#include <inttypes.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
 
 #include "nodes/services/directory/priv.h"
+#include "views/text.h"
 
 /* --- Items --- */
-
-/* "CHANNEL", or "CHANNEL/BROADCAST" for a past one; "CHANNEL/kCLIP" for a clip. */
-static void key_of(const Weir__DirectoryEntry *entry, char ret_key[DIRECTORY_KEY_SIZE])
-{
-    if (entry->is_past) {
-        (void)snprintf(ret_key, DIRECTORY_KEY_SIZE, "%s/%s%" PRIx64, entry->channel,
-                       findable_is_clip(entry) ? "k" : "", entry->broadcast);
-    } else {
-        (void)snprintf(ret_key, DIRECTORY_KEY_SIZE, "%s", entry->channel);
-    }
-}
 
 static struct directory_item *item_new(struct node_directory *d, const Weir__DirectoryEntry *entry)
 {
@@ -27,8 +15,8 @@ static struct directory_item *item_new(struct node_directory *d, const Weir__Dir
     if (item == NULL) {
         return NULL;
     }
-    key_of(entry, item->key);
-    list_init(&item->in_kind);
+    text_copy(item->key, sizeof(item->key), entry->channel);
+    list_init(&item->in_live);
     list_init(&item->in_reader);
     list_init(&item->in_walk);
     map_add(&d->items, &item->link, map_hash_text(item->key));
@@ -55,7 +43,7 @@ static void detach(struct directory_item *item)
     item->part->n_tombstones -= item->entry->is_gone ? 1 : 0;
     item->part = NULL;
     list_remove(&item->in_part);
-    list_remove(&item->in_kind);
+    list_remove(&item->in_live);
 }
 
 /* Makes it the partition's newest change. */
@@ -68,10 +56,8 @@ static void append(struct directory_part *part, struct directory_item *item)
     list_push_back(&part->items, &item->in_part);
     if (item->entry->is_gone) {
         part->n_tombstones++;
-    } else if (!item->entry->is_past) {
-        list_push_back(&part->live, &item->in_kind);
-    } else if (findable_is_clip(item->entry)) {
-        list_push_back(&part->clips, &item->in_kind);
+    } else {
+        list_push_back(&part->live, &item->in_live);
     }
 }
 
@@ -111,12 +97,10 @@ static void item_remove(struct directory_item *item, bool leaves_tombstone)
         return;
     }
     item->entry->is_gone = true;
-    if (!item->entry->is_past) {
-        list_remove(&item->in_walk);
-        (void)directory_live_note(d, item->entry);
-        d->n_live--;
-        d->live_version++;
-    }
+    list_remove(&item->in_walk);
+    (void)directory_live_note(d, item->entry);
+    d->n_live--;
+    d->live_version++;
     if (leaves_tombstone) {
         append(part, item);
     }
@@ -127,17 +111,6 @@ void directory_remove(struct directory_item *item)
 {
     if (item != NULL && !item->entry->is_gone) {
         item_remove(item, item->part->source != 0 && item->part->input == INPUT_VIEWS);
-    }
-}
-
-void directory_remove_clips(struct directory_part *part, const char *channel)
-{
-    LIST_FOREACH_SAFE(it, next, &part->clips)
-    {
-        struct directory_item *item = list_entry(it, struct directory_item, in_kind);
-        if (strcmp(item->entry->channel, channel) == 0) {
-            directory_remove(item);
-        }
     }
 }
 
@@ -181,6 +154,8 @@ void directory_part_clear(struct directory_part *part)
     directory_drop_stale(part);
     assert(part->n_items == 0 && part->n_tombstones == 0);
     part->is_filled = false;
+    directory_videos_stop(part);
+    part->videos.is_read = false;
 }
 
 /* --- Putting --- */
@@ -189,8 +164,7 @@ void directory_part_clear(struct directory_part *part)
 static bool is_same(const Weir__DirectoryEntry *a, const Weir__DirectoryEntry *b)
 {
     return a->broadcast == b->broadcast && a->started_ms == b->started_ms &&
-           a->duration_ms == b->duration_ms && a->has_thumbnail == b->has_thumbnail &&
-           a->has_video == b->has_video && strcmp(a->title, b->title) == 0 &&
+           a->has_thumbnail == b->has_thumbnail && a->has_video == b->has_video &&
            strcmp(a->category, b->category) == 0 && a->json.len == b->json.len &&
            (a->json.len == 0 || memcmp(a->json.data, b->json.data, a->json.len) == 0);
 }
@@ -227,12 +201,10 @@ static struct directory_item *item_set(struct directory_part *part, struct direc
     }
     weir__directory_entry__free_unpacked(item->entry, NULL);
     item->entry = copy;
-    d->live_version += entry->is_past ? 0 : 1;
-    if (is_new && !entry->is_past) {
+    d->live_version++;
+    if (is_new) {
         list_push_back(&d->walked, &item->in_walk);
         d->n_live++;
-    }
-    if (is_new || entry->is_past) {
         append(part, item);
         notify_reader(d, item);
     }
@@ -242,12 +214,10 @@ static struct directory_item *item_set(struct directory_part *part, struct direc
 int directory_put(struct directory_part *part, const Weir__DirectoryEntry *entry, uint64_t gist)
 {
     struct node_directory *d = part->directory;
-    char key[DIRECTORY_KEY_SIZE];
-    if (directory_part_of(d, entry->channel) != part) {
+    if (entry->is_past || directory_part_of(d, entry->channel) != part) {
         return 0;
     }
-    key_of(entry, key);
-    struct directory_item *item = MAP_GET(&d->items, key, struct directory_item, key);
+    struct directory_item *item = MAP_GET(&d->items, entry->channel, struct directory_item, key);
     if (entry->is_gone) {
         directory_remove(item);
         return 0;
@@ -271,6 +241,7 @@ void directory_entries_init(struct node_directory *d)
 {
     list_init(&d->read);
     list_init(&d->unread);
+    list_init(&d->unread_videos);
     list_init(&d->walked);
     list_init(&d->unwalked);
     directory_repartition(d, 1);
@@ -289,7 +260,8 @@ void directory_repartition(struct node_directory *d, uint32_t n_parts)
         *part = (struct directory_part){.directory = d, .partition = p};
         list_init(&part->items);
         list_init(&part->live);
-        list_init(&part->clips);
+        list_init(&part->subscriptions);
+        list_init(&part->videos.in_unread);
     }
     d->n_parts = n_parts;
     MAP_FOREACH(it, &d->items)
@@ -345,6 +317,7 @@ uint64_t directory_live_version(const struct node_directory *d)
 void directory_set_reader(struct node_directory *d, const struct directory_reader *reader)
 {
     d->reader = reader;
+    directory_videos_reset(d, false);
     LIST_FOREACH_SAFE(it, next, &d->unread)
     {
         mark_read(d, list_entry(it, struct directory_item, in_reader));
@@ -354,16 +327,19 @@ void directory_set_reader(struct node_directory *d, const struct directory_reade
 void directory_rewind(struct node_directory *d)
 {
     list_move_all(&d->unread, &d->read);
+    directory_videos_reset(d, true);
 }
 
-int directory_read(struct node_directory *d,
-                   int (*cb)(void *data, const Weir__DirectoryEntry *entry), void *data)
+int directory_read(struct node_directory *d, directory_change_cb cb, void *data)
 {
     if (list_empty(&d->unread)) {
-        return 0;
+        return directory_videos_read(d, cb, data);
     }
-    struct directory_item *item = list_entry(d->unread.next, struct directory_item, in_reader);
-    int rc = cb(data, item->entry);
-    mark_read(d, item);
+    int rc = 0;
+    for (unsigned i = 0; rc == 0 && i < DIRECTORY_SLICE_ITEMS && !list_empty(&d->unread); i++) {
+        struct directory_item *item = list_entry(d->unread.next, struct directory_item, in_reader);
+        rc = cb(data, &(struct directory_change){.kind = DIRECTORY_ENTRY, .entry = item->entry});
+        mark_read(d, item);
+    }
     return rc < 0 ? rc : 1;
 }

@@ -1,5 +1,5 @@
 /* Reads the entries of the served partitions from the views. Live channels follow each event at
- * once. Past broadcasts and clips are read in slices (findable.h). */
+ * once. Of recordings and clips, the subscriptions only note which ones have changed. */
 #include <string.h>
 
 #include "base/logging.h"
@@ -89,7 +89,7 @@ static void remove_ended(struct directory_part *part)
 {
     LIST_FOREACH_SAFE(it, next, &part->live)
     {
-        struct directory_item *item = list_entry(it, struct directory_item, in_kind);
+        struct directory_item *item = list_entry(it, struct directory_item, in_live);
         if (lifecycle_live(part->directory->node->views, item->key) == NULL) {
             directory_remove(item);
         }
@@ -99,53 +99,40 @@ static void remove_ended(struct directory_part *part)
 /* --- Scanning --- */
 
 static void begin_scan(struct work *work);
-static void on_slice(struct work *work);
 
 static void restart(struct directory_part *part, uint64_t delay_us)
 {
-    findable_clear(&part->findable);
-    directory_mark_stale(part);
-    part->is_following = false;
     part->is_filled = false;
+    directory_unsubscribe_all(part);
+    directory_mark_stale(part);
     work_start(&part->work, delay_us, begin_scan);
 }
 
-/* `rc` is negative after a failure, and positive if there is something to read. */
-static void proceed(struct directory_part *part, int rc)
+void directory_feed_fail(struct directory_part *part, int rc)
 {
-    if (rc < 0) {
-        log_warn("directory_scan_failed", "partition=%u reason=\"%s\"", part->partition,
-                 error_name(rc));
-        restart(part, RETRY_US);
-    } else if (rc > 0) {
-        work_start(&part->work, 0, on_slice);
-    }
+    log_warn("directory_scan_failed", "partition=%u reason=\"%s\"", part->partition,
+             error_name(rc));
+    restart(part, RETRY_US);
 }
 
-static int finish_scan(struct directory_part *part)
+/* A slice of its own, so that partitions that begin together share one refresh. */
+static void finish_scan(struct work *work)
 {
+    struct directory_part *part = work->data;
     int rc = directory_refresh_if_due(part->directory);
     if (rc != 0) {
-        return rc;
+        directory_feed_fail(part, rc);
+        return;
     }
     directory_drop_stale(part);
     part->is_filled = true;
+    directory_videos_check(part);
     directory_check_filled(part->directory, false);
-    return 0;
-}
-
-static void on_slice(struct work *work)
-{
-    struct directory_part *part = work->data;
-    int rc = findable_read(&part->findable);
-    if (rc == 0 && !part->is_filled) {
-        rc = finish_scan(part);
-    }
-    proceed(part, rc);
 }
 
 /* The accounts have one partition, which all of them cover. */
-static bool covers(const struct directory_part *part, enum view_topic topic, uint32_t partition)
+bool directory_part_covers(const struct directory_part *part, enum view_topic topic,
+                           uint32_t partition)
 {
     const struct node *node = part->directory->node;
     return homes_covers(node->homes, part->partition, views_partitions(node->views, topic),
@@ -156,7 +143,7 @@ static bool has_caught_up(const struct directory_part *part, enum view_topic top
 {
     const struct views *views = part->directory->node->views;
     for (uint32_t p = 0; p < views_partitions(views, topic); p++) {
-        if (covers(part, topic, p) && !views_partition_caught_up(views, topic, p) &&
+        if (directory_part_covers(part, topic, p) && !views_partition_caught_up(views, topic, p) &&
             views_stop_of(views, topic, p) == NULL) {
             return false;
         }
@@ -164,47 +151,33 @@ static bool has_caught_up(const struct directory_part *part, enum view_topic top
     return views_partitions(views, topic) > 0;
 }
 
-/* A node before 0.4 would list a clip as a broadcast. */
-static bool all_nodes_know_clips(const struct node_directory *d)
-{
-    return views_support_all(d->node->views, VIEW_ACCOUNTS, VIEW_RULES_10);
-}
-
 static void begin_scan(struct work *work)
 {
     struct directory_part *part = work->data;
-    struct node_directory *d = part->directory;
-    int rc = 1;
     remove_ended(part);
     if (!has_caught_up(part, VIEW_ACCOUNTS) || !has_caught_up(part, VIEW_LIFECYCLE)) {
         work_start(work, POLL_US, begin_scan);
         return;
     }
-    part->is_following = true;
-    part->has_clips = all_nodes_know_clips(d);
-    d->refreshed_ns = 0;
-    for (uint32_t p = 0; rc > 0 && p < views_partitions(d->node->views, VIEW_LIFECYCLE); p++) {
-        if (covers(part, VIEW_LIFECYCLE, p) && views_can_read(d->node->views, VIEW_LIFECYCLE, p)) {
-            rc = findable_note_partition(&part->findable, p);
-        }
-    }
-    proceed(part, rc);
+    part->directory->refreshed_ns = 0;
+    work_start(work, 0, finish_scan);
 }
 
 void directory_feed_start(struct directory_part *part)
 {
-    findable_init(&part->findable, part->directory->node->views, part);
     restart(part, 0);
 }
 
-void directory_feed_follow_rules(struct directory_part *part)
+/* --- Events --- */
+
+static void note_live(struct node_directory *d, const char *channel)
 {
-    if (part->is_following && !part->has_clips && all_nodes_know_clips(part->directory)) {
-        restart(part, 0);
+    struct directory_part *part = directory_part_of(d, channel);
+    int rc = part->input == INPUT_VIEWS ? update_live(part, channel) : 0;
+    if (rc != 0) {
+        directory_feed_fail(part, rc);
     }
 }
-
-/* --- Events --- */
 
 /* Most records are parts of video. Only the first one matters here. */
 static bool is_relevant(const struct node_directory *d, const struct lifecycle_outcome *outcome)
@@ -222,13 +195,8 @@ static void on_lifecycle(void *directory, const struct view_event *event)
     if (event->verdict != VERDICT_OK || outcome == NULL || !is_relevant(directory, outcome)) {
         return;
     }
-    struct directory_part *part = directory_part_of(directory, outcome->channel);
-    if (part->input == INPUT_VIEWS) {
-        proceed(part, update_live(part, outcome->channel));
-    }
-    if (part->is_following) {
-        proceed(part, findable_note_event(&part->findable, event));
-    }
+    note_live(directory, outcome->channel);
+    directory_note_event(directory_part_of(directory, outcome->channel), event);
 }
 
 static void on_published(void *directory, const struct lifecycle_outcome *outcome)
@@ -236,18 +204,18 @@ static void on_published(void *directory, const struct lifecycle_outcome *outcom
     if (!is_relevant(directory, outcome)) {
         return;
     }
-    struct directory_part *part = directory_part_of(directory, outcome->channel);
-    if (part->input == INPUT_VIEWS) {
-        proceed(part, update_live(part, outcome->channel));
-    }
+    note_live(directory, outcome->channel);
 }
 
 static void note_channel(struct node_directory *d, const char *channel)
 {
-    struct directory_part *part = directory_part_of(d, channel);
-    if (part->is_following) {
-        proceed(part, findable_note_channel(&part->findable, channel));
-    }
+    directory_note_channel(directory_part_of(d, channel), channel);
+}
+
+static int note_owned_channel(void *directory, const char *channel)
+{
+    note_channel(directory, channel);
+    return 0;
 }
 
 struct maker_walk {
@@ -290,20 +258,19 @@ static void on_chat(void *directory, const struct view_event *event)
 
 static void on_accounts(void *directory, const struct view_event *event)
 {
+    const struct node_directory *d = directory;
     const struct account_outcome *outcome = event->outcome;
     if (event->verdict != VERDICT_OK || outcome == NULL) {
         return;
     }
     if (outcome->standing_changed && outcome->user != NULL) {
         note_maker(directory, outcome->user, NULL);
+        (void)accounts_channels_of(d->node->views, outcome->user, note_owned_channel, directory);
     }
     if (outcome->channel == NULL) {
         return;
     }
-    struct directory_part *part = directory_part_of(directory, outcome->channel);
-    if (part->input == INPUT_VIEWS) {
-        proceed(part, update_live(part, outcome->channel));
-    }
+    note_live(directory, outcome->channel);
     if (outcome->standing_changed) {
         note_channel(directory, outcome->channel);
     }
@@ -313,7 +280,7 @@ static void on_skipped(void *directory, enum view_topic topic, uint32_t partitio
 {
     struct node_directory *d = directory;
     for (struct directory_part *part = d->parts; part < d->parts + d->n_parts; part++) {
-        if (part->input == INPUT_VIEWS && covers(part, topic, partition)) {
+        if (part->input == INPUT_VIEWS && directory_part_covers(part, topic, partition)) {
             restart(part, 0);
         }
     }

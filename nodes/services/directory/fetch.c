@@ -1,4 +1,4 @@
-/* Polls a home of a partition that this node does not serve for its changes. */
+/* Polls a home of a partition that this node does not serve for its live channels. */
 #include "base/logging.h"
 #include "nodes/services/directory/priv.h"
 #include "proto/calls/lists.pb-c.h"
@@ -10,19 +10,39 @@
 #define STAGGER_US (PAUSE_US / CONFIG_PARTITIONS_MAX)
 #define SILENT_NS  15000000000ull /* then the partition leaves the lists */
 
+static bool is_valid(const Weir__DirectoryChanges *changes)
+{
+    for (size_t i = 0; i < changes->n_entries; i++) {
+        if (!name_valid(changes->entries[i]->channel)) {
+            return false;
+        }
+    }
+    return changes->version == DIRECTORY_VERSION && changes->source != 0;
+}
+
+Weir__DirectoryChanges *directory_changes_unpack(const uint8_t *changes, size_t len)
+{
+    if (!checksummed_is_intact(changes, len)) {
+        return NULL;
+    }
+    Weir__DirectoryChanges *unpacked =
+        weir__directory_changes__unpack(NULL, len - CHECKSUMMED_HEAD, changes + CHECKSUMMED_HEAD);
+    if (unpacked != NULL && !is_valid(unpacked)) {
+        weir__directory_changes__free_unpacked(unpacked, NULL);
+        return NULL;
+    }
+    return unpacked;
+}
+
 static int apply(struct directory_part *part, const Weir__DirectoryChanges *changes)
 {
-    if (changes == NULL || changes->version != DIRECTORY_VERSION || changes->source == 0) {
-        return WEIR_EPROTO;
-    }
     if (changes->source != part->source) {
         directory_mark_stale(part);
         part->source = changes->source;
         part->position = 0;
     }
     for (size_t i = 0; i < changes->n_entries; i++) {
-        const Weir__DirectoryEntry *entry = changes->entries[i];
-        int rc = name_valid(entry->channel) ? directory_put(part, entry, 0) : WEIR_EPROTO;
+        int rc = directory_put(part, changes->entries[i], 0);
         if (rc != 0) {
             return rc;
         }
@@ -33,16 +53,17 @@ static int apply(struct directory_part *part, const Weir__DirectoryChanges *chan
     }
     directory_drop_stale(part);
     part->is_filled = true;
+    part->videos_tag = changes->videos_tag;
+    directory_videos_check(part);
     return 0;
 }
 
 int directory_part_update(struct directory_part *part, const uint8_t *changes, size_t len)
 {
-    if (!checksummed_is_intact(changes, len)) {
+    Weir__DirectoryChanges *unpacked = directory_changes_unpack(changes, len);
+    if (unpacked == NULL) {
         return WEIR_EPROTO;
     }
-    Weir__DirectoryChanges *unpacked =
-        weir__directory_changes__unpack(NULL, len - CHECKSUMMED_HEAD, changes + CHECKSUMMED_HEAD);
     int rc = apply(part, unpacked);
     weir__directory_changes__free_unpacked(unpacked, NULL);
     return rc;
@@ -88,6 +109,7 @@ static void poll_home(struct work *work)
     request.partition = part->partition;
     request.source = part->source;
     request.position = part->position;
+    request.only_live = true;
     request.lagging = part->has_failed; /* a home that lags is better than none */
     int rc = call_home(part->directory->node, &request.base, on_reply, part, &part->call);
     if (rc != 0) {

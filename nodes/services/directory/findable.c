@@ -4,11 +4,13 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "nodes/services/directory/priv.h"
 #include "nodes/services/video/recording_json.h"
+#include "nodes/services/video/thumbnail.h"
 #include "nodes/site/audience/right.h"
 #include "nodes/site/audience/standing.h"
 #include "proto/messages.h"
+#include "views/accounts/draft.h"
+#include "views/recording/details.h"
 #include "views/recording/stored.h"
 #include "views/text.h"
 
@@ -51,23 +53,65 @@ static Weir__DirectoryEntry gone_clip(const char *channel, uint64_t id)
     return entry;
 }
 
-/* The broadcast may be deleted. */
-static bool is_listed(struct views *views, const char *channel, uint64_t broadcast)
+static bool admits_all_users(enum audience_level level)
 {
-    return watch_channel_is_public(views, channel) &&
-           watch_broadcast_is_open(views, channel, broadcast);
+    return level == AUDIENCE_PUBLIC || level == AUDIENCE_USERS;
 }
 
-/* `b` NULL, or not a listed past broadcast with pictures: it is gone. */
+enum findable_reach findable_reach_of(enum audience_level channel, enum audience_level video)
+{
+    if (channel == AUDIENCE_PUBLIC && video == AUDIENCE_PUBLIC) {
+        return FINDABLE_BY_ALL;
+    }
+    return admits_all_users(channel) && admits_all_users(video) ? FINDABLE_BY_USERS
+                                                                : FINDABLE_BY_MEMBERS;
+}
+
+/* False: nobody finds it. The broadcast may be deleted. */
+static bool read_reach(struct views *views, const char *channel, uint64_t broadcast,
+                       uint32_t *ret_reach)
+{
+    struct account_audience of_channel, of_video;
+    if (accounts_channel_state_of(views, channel) != ACCOUNT_ACTIVE ||
+        accounts_audience(views, channel, &of_channel) != 0 ||
+        watch_needed_audience(views, channel, broadcast, &of_video) != 0 ||
+        accounts_is_draft(views, channel, broadcast, &of_video)) {
+        return false;
+    }
+    *ret_reach = findable_reach_of(of_channel.level, of_video.level);
+    return true;
+}
+
+/* The entry borrows `path`. */
+static int add_details(struct views *views, Weir__DirectoryEntry *entry,
+                       char path[THUMBNAIL_PATH_SIZE])
+{
+    struct recording r;
+    Weir__RecordingDetails *details = NULL;
+    int rc = recording_open(views, entry->channel, entry->broadcast, &r);
+    if (rc == 0) {
+        rc = recording_details_get(&r, &details);
+    }
+    if (rc == 0) {
+        entry->date_ms = details->date_ms;
+        entry->has_thumbnail = thumbnail_path(&r, details, path);
+        entry->thumbnail_query = path + strcspn(path, "?");
+    }
+    recording_close(&r);
+    return rc;
+}
+
+/* `b` NULL, or no recording that anybody finds: it is gone. */
 static int put_broadcast(const struct findable *f, const char *channel, uint64_t id,
                          const struct lifecycle_broadcast *b)
 {
     Weir__DirectoryEntry entry = past_entry(channel, id);
     struct lifecycle_info info;
+    char thumbnail[THUMBNAIL_PATH_SIZE];
     if (b == NULL || !lifecycle_is_recording(b) || b->trash.offset != 0 ||
-        !is_listed(f->views, channel, id)) {
+        !read_reach(f->views, channel, id, &entry.reach)) {
         entry.is_gone = true;
-        return directory_put(f->part, &entry, 0);
+        return f->cb(f->data, &entry);
     }
     int rc = lifecycle_info(f->views, channel, id, &info);
     if (rc != 0 && rc != WEIR_ENOTFOUND) {
@@ -75,10 +119,10 @@ static int put_broadcast(const struct findable *f, const char *channel, uint64_t
     }
     entry.started_ms = b->started_ms;
     entry.duration_ms = b->duration_us / 1000;
-    entry.has_thumbnail = b->thumbnail.object.size > 0;
     entry.title = info.title;
     entry.category = info.category;
-    return directory_put(f->part, &entry, 0);
+    rc = add_details(f->views, &entry, thumbnail);
+    return rc == 0 ? f->cb(f->data, &entry) : rc;
 }
 
 /* For free(); NULL: it failed. It names the broadcast even after its deletion, so that a deletion
@@ -96,13 +140,7 @@ static char *clip_text(struct views *views, const char *channel, const struct cl
     return text;
 }
 
-static bool is_clip_listed(struct views *views, const char *channel, const struct clip *clip)
-{
-    return is_listed(views, channel, clip->broadcast) &&
-           !standing_hides_title(views, channel, clip->by, clip->created_ms);
-}
-
-/* `clip` NULL, or of a broadcast that is not listed: it is gone. */
+/* `clip` NULL, or one that nobody finds: it is gone. */
 static int put_clip(const struct findable *f, const char *channel, uint64_t id,
                     const struct clip *clip)
 {
@@ -112,8 +150,9 @@ static int put_clip(const struct findable *f, const char *channel, uint64_t id,
     if (rc != 0 && rc != WEIR_ENOTFOUND) {
         return rc;
     }
-    if (clip == NULL || !f->part->has_clips || !is_clip_listed(f->views, channel, clip)) {
-        return directory_put(f->part, &entry, 0);
+    if (clip == NULL || standing_hides_title(f->views, channel, clip->by, clip->created_ms) ||
+        !read_reach(f->views, channel, clip->broadcast, &entry.reach)) {
+        return f->cb(f->data, &entry);
     }
     char *text = clip_text(f->views, channel, clip, b.started_ms);
     if (text == NULL) {
@@ -123,7 +162,7 @@ static int put_clip(const struct findable *f, const char *channel, uint64_t id,
     entry.started_ms = clip->created_ms;
     entry.title = message_text(clip->title);
     entry.json = (ProtobufCBinaryData){strlen(text), (uint8_t *)text};
-    rc = directory_put(f->part, &entry, 0);
+    rc = f->cb(f->data, &entry);
     free(text);
     return rc;
 }
@@ -182,8 +221,11 @@ static int walk_channel(struct job *job)
                                            on_channel_broadcast, job);
     }
     if (job->must_forget_clips) { /* a cut removes clips without naming them */
-        directory_remove_clips(f->part, job->channel);
+        Weir__DirectoryEntry restart = gone_clip(job->channel, 0);
+        restart.restarts_clips = true;
         job->must_forget_clips = false;
+        int rc = f->cb(f->data, &restart);
+        return rc != 0 ? rc : 1;
     }
     return clips_before(f->views, job->channel, job->before, on_channel_clip, job);
 }
@@ -214,9 +256,9 @@ static void walk_begin(struct job *job, bool is_at_clips)
 
 /* --- Jobs --- */
 
-void findable_init(struct findable *f, struct views *views, struct directory_part *part)
+void findable_init(struct findable *f, struct views *views)
 {
-    *f = (struct findable){.views = views, .part = part};
+    *f = (struct findable){.views = views};
     list_init(&f->singles);
     list_init(&f->walks);
 }
@@ -303,6 +345,9 @@ int findable_note_event(struct findable *f, const struct view_event *event)
     case WEIR__LIFECYCLE_RECORD__BODY_BROADCAST_INFO:
         job.id = r->broadcast_info->broadcast_id;
         break;
+    case WEIR__LIFECYCLE_RECORD__BODY_RECORDING_EDIT:
+        job.id = r->recording_edit->broadcast_id;
+        break;
     case WEIR__LIFECYCLE_RECORD__BODY_UPLOAD_END:
         job.id = r->upload_end->id;
         break;
@@ -350,8 +395,10 @@ static int read_walk(struct findable *f)
     return 0;
 }
 
-int findable_read(struct findable *f)
+int findable_read(struct findable *f, findable_cb cb, void *data)
 {
+    f->cb = cb;
+    f->data = data;
     int rc = read_singles(f);
     if (rc == 0 && !list_empty(&f->walks)) {
         rc = read_walk(f);

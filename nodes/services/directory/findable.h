@@ -1,5 +1,5 @@
-/* The past broadcasts and clips that the search may find, read from this node's views in slices.
- * What is protected or unlisted counts as gone, so that not even its words are in an index.
+/* The recordings and clips that the search may find, read from this node's views in slices. Drafts,
+ * and the videos of suspended and closed channels, count as gone.
  *
  * Each is passed on as an entry with `is_past`. That of a clip has the clip's id in `broadcast`,
  * its creation in `started_ms`, and its object of /api/search in `json`. Front loop. */
@@ -8,19 +8,24 @@
 
 #include "base/list.h"
 #include "proto/directory.pb-c.h"
-#include "views/views.h"
+#include "views/accounts/audience.h"
 
 #define FINDABLE_JOBS_MAX 65536
 
-struct directory_part;
+/* Who may find something, at most. The numbers are sent to other nodes. */
+enum findable_reach { FINDABLE_BY_ALL, FINDABLE_BY_USERS, FINDABLE_BY_MEMBERS };
+enum findable_reach findable_reach_of(enum audience_level channel, enum audience_level video);
+
+typedef int (*findable_cb)(void *data, const Weir__DirectoryEntry *entry);
 struct findable {
     struct views *views;
-    struct directory_part *part; /* gets the entries */
     struct list singles, walks;
     unsigned n_jobs;
+    findable_cb cb; /* of the running slice */
+    void *data;
 };
 
-void findable_init(struct findable *f, struct views *views, struct directory_part *part);
+void findable_init(struct findable *f, struct views *views);
 /* Drops what is not read yet. */
 void findable_clear(struct findable *f);
 
@@ -31,7 +36,7 @@ int findable_note_channel(struct findable *f, const char *channel);
 int findable_note_event(struct findable *f, const struct view_event *event);
 
 /* Reads a slice. 1: more waits; 0: nothing does. After an error, everything must be read again. */
-int findable_read(struct findable *f);
+int findable_read(struct findable *f, findable_cb cb, void *data);
 
 /* Also true for a clip that is gone. */
 static inline bool findable_is_clip(const Weir__DirectoryEntry *entry)

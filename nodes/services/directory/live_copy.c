@@ -30,7 +30,7 @@ bool directory_has_live_copy(const struct node_directory *d)
 
 int directory_live_note(struct node_directory *d, const Weir__DirectoryEntry *entry)
 {
-    if (!d->is_kept || entry->is_past) {
+    if (!d->is_kept) {
         return 0;
     }
     if (entry->is_gone || !entry->has_video || entry->is_rerun) {
@@ -49,7 +49,7 @@ void directory_live_restart(struct node_directory *d)
         LIST_FOREACH(it, &d->parts[p].live)
         {
             /* Without memory, the next refresh puts it again. */
-            (void)directory_live_note(d, list_entry(it, struct directory_item, in_kind)->entry);
+            (void)directory_live_note(d, list_entry(it, struct directory_item, in_live)->entry);
         }
     }
 }

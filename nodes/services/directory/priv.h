@@ -1,6 +1,7 @@
 /* Internals of the directory.
  *
- *     the views --- feed.c ---> entries.c <--- fetch.c <--- changes.c of another node
+ *     live channels:  the views --- feed.c ---> entries.c <--- fetch.c <--- changes.c of a home
+ *     videos:         the views --- subscriptions.c ---> videos.c <-------- changes.c of a home
  *
  * directory.c gives each partition one of the two inputs. When an input begins or starts again, the
  * partition's entries become stale. They stay listed until the input has delivered everything. */
@@ -17,19 +18,53 @@
 #include "nodes/services/journal/published.h"
 
 #define DIRECTORY_VERSION        1 /* of Weir__DirectoryChanges; fields may be added within it */
-#define DIRECTORY_KEY_SIZE       (NAME_LEN_MAX + 19)
+#define DIRECTORY_SLICE_ITEMS    32
 #define DIRECTORY_ANSWER_MAX     (4u << 20)
 #define DIRECTORY_PAGE_ENDS      16
 #define DIRECTORY_TOMBSTONES_MIN 1000 /* that a partition keeps at least */
 
-/* One that is gone stays while it is unread, or is a tombstone of a served partition. */
+/* A live channel. One that is gone stays while it is unread, or is a tombstone. */
 struct directory_item {
     struct map_link link;
     struct directory_part *part; /* NULL: it is gone, and no tombstone */
-    struct list in_part, in_kind, in_reader, in_walk;
-    char key[DIRECTORY_KEY_SIZE];
+    struct list in_part, in_live, in_reader, in_walk;
+    char key[NAME_LEN_MAX + 1];
     uint64_t position, gist;
     Weir__DirectoryEntry *entry;
+};
+
+/* What one reader has not yet got of a served partition's videos. It begins with all of them. A
+ * subscription may end at any time; its reader then begins a new one. */
+struct directory_subscription {
+    struct list link; /* the least recently used one is first */
+    struct directory_part *part;
+    struct findable unread;
+
+    /* changes.c, for a reader on another node */
+    uint64_t source, position, used_ns;
+    struct bytes page;       /* the reply that led to `position`, in case it was lost */
+    struct incoming *waiter; /* for the next page; NULL: none */
+    struct work work;
+    /* A node of 0.4 gets only public videos, together with the live channels. */
+    struct {
+        bool is_on, has_clips, must_restart;
+        uint64_t live_source, live_position;
+    } mixed;
+};
+
+/* How far this node's reader has read a partition's videos. */
+struct directory_videos {
+    struct list in_unread;
+    bool must_restart, must_sweep;               /* the reader has not been told yet */
+    bool is_read;                                /* to the end, at least once */
+    struct directory_subscription *subscription; /* INPUT_VIEWS; may be NULL */
+
+    /* INPUT_HOME */
+    struct call *call;
+    uint64_t source, position, tag, answered_ns;
+    Weir__DirectoryChanges *page; /* NULL: it is read */
+    size_t n_taken;
+    bool has_failed; /* the last time */
 };
 
 enum directory_input { INPUT_NONE, INPUT_VIEWS, INPUT_HOME };
@@ -45,15 +80,16 @@ struct directory_part {
     uint64_t source;
 
     /* entries.c */
-    struct list items;       /* by position */
-    struct list live, clips; /* those that are not gone */
+    struct list items; /* by position */
+    struct list live;  /* those that are not gone */
     size_t n_items, n_tombstones;
     uint64_t newest, stale_until; /* positions */
 
-    /* feed.c */
-    struct findable findable;
-    bool is_following; /* false: it waits for the views, or after a failure */
-    bool has_clips;
+    /* subscriptions.c */
+    struct list subscriptions;
+    uint64_t n_video_changes;
+
+    struct directory_videos videos;
 
     /* changes.c */
     struct list *page_ends[DIRECTORY_PAGE_ENDS]; /* of recent replies that had more; NULL: none */
@@ -61,7 +97,7 @@ struct directory_part {
 
     /* fetch.c */
     struct call *call;
-    uint64_t position, answered_ns;
+    uint64_t position, answered_ns, videos_tag;
     bool has_failed; /* the last time */
 };
 
@@ -94,6 +130,10 @@ struct node_directory {
     uint64_t live_version;
     const struct directory_reader *reader;
 
+    /* videos.c */
+    bool reads_videos;
+    struct list unread_videos; /* partitions */
+
     /* live_copy.c */
     struct live_set live_set;
     uint64_t live_source; /* random; the positions of the set count only with it */
@@ -117,10 +157,9 @@ void directory_repartition(struct node_directory *d, uint32_t n_parts);
 struct directory_part *directory_part_of(struct node_directory *d, const char *channel);
 /* NULL: the channel is not live. */
 struct directory_item *directory_live_item(const struct node_directory *d, const char *channel);
-/* Copies the entry, or removes it if it is gone. Ignores one of another partition. WEIR_ENOMEM. */
+/* Copies the entry, or removes a gone one. Ignores videos and other partitions. WEIR_ENOMEM. */
 int directory_put(struct directory_part *part, const Weir__DirectoryEntry *entry, uint64_t gist);
 void directory_remove(struct directory_item *item); /* may be NULL */
-void directory_remove_clips(struct directory_part *part, const char *channel);
 void directory_mark_stale(struct directory_part *part);
 /* Drops the entries that have not been put since they became stale. */
 void directory_drop_stale(struct directory_part *part);
@@ -132,10 +171,34 @@ void directory_part_clear(struct directory_part *part);
 
 void directory_feed_listen(struct node_directory *d);
 void directory_feed_start(struct directory_part *part);
-/* Adds the clips, once all nodes can tell them from broadcasts. */
-void directory_feed_follow_rules(struct directory_part *part);
+/* After an error of the views: reads the partition again, after a pause. */
+void directory_feed_fail(struct directory_part *part, int rc);
+bool directory_part_covers(const struct directory_part *part, enum view_topic topic,
+                           uint32_t partition);
 /* Like directory_refresh, but does nothing shortly after one. */
 int directory_refresh_if_due(struct node_directory *d);
+
+/* --- subscriptions.c --- */
+
+/* For a served partition that is filled. It may end another one. WEIR_ENOMEM. */
+int directory_subscribe(struct directory_part *part, struct directory_subscription **ret_new);
+void directory_unsubscribe(struct directory_subscription *s); /* may be NULL */
+void directory_unsubscribe_all(struct directory_part *part);
+void directory_unsubscribe_idle(struct directory_part *part);
+/* These tell all subscriptions, as in findable.h. */
+void directory_note_channel(struct directory_part *part, const char *channel);
+void directory_note_event(struct directory_part *part, const struct view_event *event);
+
+/* --- videos.c --- */
+
+/* Call it when the partition may have unread videos. */
+void directory_videos_check(struct directory_part *part);
+/* The reader gets all videos again after the next check. */
+void directory_videos_stop(struct directory_part *part);
+/* The same for all partitions, which then count as unread. */
+void directory_videos_reset(struct node_directory *d, bool reads_videos);
+/* As directory_read. */
+int directory_videos_read(struct node_directory *d, directory_change_cb cb, void *data);
 
 /* --- changes.c --- */
 
@@ -153,6 +216,8 @@ void directory_live_on_call(void *directory, struct incoming *in, const void *me
 /* --- fetch.c --- */
 
 void directory_fetch_start(struct directory_part *part);
+/* The caller frees it. NULL: it is damaged, or no memory is left. */
+Weir__DirectoryChanges *directory_changes_unpack(const uint8_t *changes, size_t len);
 /* Takes a reply. 1: more changes wait. WEIR_EPROTO, WEIR_ENOMEM: the same request follows. */
 int directory_part_update(struct directory_part *part, const uint8_t *changes, size_t len);
 

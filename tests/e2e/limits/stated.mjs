@@ -55,7 +55,7 @@ export const STATED = [
   [/ q$/, text('SEARCH_QUERY_MAX')],
   [/webhooks url$/, url(constant('WEBHOOK_URL_MAX') - 1, 'http')],
   [/ endpoint$/, url(constant('PUSH_URL_MAX') - 1, 'https')],
-  [/search limit$/, number('SEARCH_RESULTS_MAX')],
+  [/(search|(api|me)\/videos) limit$/, number('SEARCH_RESULTS_MAX')],
   [/ledger\/entries limit$/, number(500)],
   [/NAME\/(broadcasts|clips) limit$/, number(100)],
   [/ limit$/, number('API_PAGE_MAX')],

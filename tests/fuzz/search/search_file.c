@@ -73,7 +73,9 @@ static void ask(struct search_index *index, bool must_be_right)
     }
     for (size_t i = 0; i < COUNT(queries); i++) {
         json_t *answer = NULL;
-        int rc = search_index_query(index, queries[i], 10, &answer, NULL);
+        struct search_query query = {.limit = 10, .suggests = true, .scopes = SEARCH_ALL_SCOPES};
+        (void)snprintf(query.text, sizeof(query.text), "%s", queries[i]);
+        int rc = search_index_query(index, &query, &answer, NULL);
         if (right_answers[i] == NULL) {
             require(rc == 0);
             right_answers[i] = json_incref(answer);
@@ -89,6 +91,7 @@ static void change(struct search_index *index)
 {
     const struct search_channel channel = {.account = {.name = "tides", .title = "Night Lantern"}};
     if (search_index_channel(index, &channel, NULL) != 0 ||
+        search_index_restart(index, 0, NULL) != 0 || search_index_sweep(index, 0, NULL) != 0 ||
         search_index_complete(index, NULL) != 0 || search_index_commit(index, NULL) != 0) {
         return;
     }

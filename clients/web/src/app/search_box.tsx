@@ -1,11 +1,10 @@
 // The search field in the head of the page, with what it finds while one types.
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { search, type Found } from '../net/api';
-import { Name } from '../parts/name';
+import { ChannelAvatar, ChannelName } from '../parts/channel_identity';
 import { t } from '../text';
 import { Icon } from '../parts/icon';
-import { Pebble } from '../parts/pebble';
-import { ago } from './format';
+import { ago, dateOf } from './format';
 import { address, categoryPath, go } from './router';
 
 const PAUSE_MS = 150;
@@ -20,8 +19,13 @@ export function SearchBox() {
     const query = text.trim();
     find(undefined);
     if (query === '' || !isOpen) return undefined;
-    const timer = setTimeout(() => void search(query, SHOWN).then(find, () => undefined), PAUSE_MS);
-    return () => clearTimeout(timer);
+    let isCurrent = true;
+    const show = (answer: Found) => isCurrent && find(answer);
+    const timer = setTimeout(() => void search(query, SHOWN).then(show, () => undefined), PAUSE_MS);
+    return () => {
+      isCurrent = false;
+      clearTimeout(timer);
+    };
   }, [text, isOpen]);
   const close = () => open(false);
   const key = (e: KeyboardEvent) => {
@@ -49,21 +53,21 @@ export function SearchBox() {
         onInput={(e) => type(e.currentTarget.value)} />
       {isOpen && isFound && (
         <div class="menu" onMouseDown={(e) => e.preventDefault()} onClick={close}>
-          {found.channels.slice(0, SHOWN).map((c) => (
+          {found.channels.map((c) => (
             <a key={c.name} href={`/${c.name}`}>
-              <Pebble user={c.name} text={c.display_name} size="s" />
-              <span class="grow"><Name account={c.display_name} shown={c.shown_name} /><br /><span class="muted small">{c.rerun && t.rerun}{!c.rerun && (c.live ? t.live : t.channel)}{c.category && ' · '}<bdi>{c.category}</bdi></span></span>
+              <ChannelAvatar name={c.name} of={c} size="s" />
+              <span class="grow"><ChannelName name={c.name} of={c} /><br /><span class="muted small">{c.rerun && t.rerun}{!c.rerun && (c.live ? t.live : t.channel)}{c.category && ' · '}<bdi>{c.category}</bdi></span></span>
             </a>
           ))}
-          {found.categories.slice(0, SHOWN).map((c) => (
+          {found.categories.map((c) => (
             <a key={c.name} href={categoryPath(c.name)}><Icon name="w2" /><span><bdi>{c.name}</bdi> <span class="muted small">{t.category}</span></span></a>
           ))}
-          {found.broadcasts.slice(0, SHOWN).map((b) => (
+          {found.broadcasts.map((b) => (
             <a key={b.broadcast} href={`/${b.channel}/vod/${b.broadcast}`}>
-              <Icon name="clock" /><span><bdi>{b.title || b.display_name}</bdi> <span class="muted small">{ago(b.started_ms)}</span></span>
+              <Icon name="clock" /><span><bdi>{b.title || b.display_name}</bdi> <span class="muted small">{dateOf(b, ago)}</span></span>
             </a>
           ))}
-          {found.clips.slice(0, SHOWN).map((c) => (
+          {found.clips.map((c) => (
             <a key={c.clip} href={c.page}>
               <Icon name="cut" /><span><bdi>{c.title}</bdi> <span class="muted small">{t.clips} · {ago(c.created_ms)}</span></span>
             </a>

@@ -113,7 +113,8 @@ export async function search(text: string, limit: number, after = ''): Promise<F
   const query = new URLSearchParams({ q: text, limit: String(limit), ...(after && { after }) });
   // An older node has no personal search, and finds no clips.
   const own = await personal<Found>(`/api/me/search?${query}`);
-  return { ...nothing, ...(own ?? (await json<Found>(`/api/search?${query}`, true))) };
+  const incomplete = cookieUser() !== undefined;
+  return own ?? { ...nothing, incomplete, ...(await json<Found>(`/api/search?${query}`, true)) };
 }
 
 export async function site(): Promise<Partial<Site> & Pick<Site, 'signup'>> {

@@ -1,68 +1,173 @@
-// What a search finds.
-import { useLoaded, useTitle } from '../app/hooks';
+// What a search finds. One request gives the first page of all four lists.
+import type { ComponentChildren } from 'preact';
+import { useMemo } from 'preact/hooks';
+import { useTitle } from '../app/hooks';
 import { categoryPath, type Place } from '../app/router';
-import { search } from '../net/api';
+import { search, type Found, type FoundChannel } from '../net/api';
 import { BroadcastCard, CardsLoading, ClipCard } from '../parts/cards';
+import { ChannelAvatar, ChannelName } from '../parts/channel_identity';
 import { Empty, NoAnswer } from '../parts/empty';
 import { Icon } from '../parts/icon';
-import { Name } from '../parts/name';
-import { Pebble } from '../parts/pebble';
+import { List } from '../parts/list';
+import { usePages, type Paged } from '../parts/use_list';
 import { t } from '../text';
 
-const MOST = 50;
+const FIRST_PAGE = 12;
+const LATER_PAGE = 48;
+
+type Kind = keyof NonNullable<Found['next']>;
+type Find = (after: string) => Promise<Found>;
+
+/** Lists that load at the same time share their first request. */
+function finderOf(text: string): Find {
+  let first: Promise<Found> | undefined;
+  return (after) => {
+    if (after) return search(text, LATER_PAGE, after);
+    first ??= search(text, FIRST_PAGE).finally(() => (first = undefined));
+    return first;
+  };
+}
+
+function useFound<K extends Kind>(kind: K, text: string, find: Find) {
+  return usePages<Found[K][number], Found>(`${kind} ${text}`, async (after) => {
+    const answer = await find(after);
+    const next = answer.next?.[kind];
+    const incomplete = after !== '' && !next && answer.incomplete;
+    return { ok: true, value: { items: answer[kind], next, incomplete, answer } };
+  });
+}
+
+interface SectionProps<T> {
+  title: string;
+  list: Paged<T>;
+  children: (items: T[]) => ComponentChildren;
+}
+
+function Section<T>({ title, list, children }: SectionProps<T>) {
+  if (!list.items?.length) return null;
+  return (
+    <section aria-label={title}>
+      <div class="head">
+        <h2>{title}</h2>
+      </div>
+      <List list={list} empty={null}>
+        {children}
+      </List>
+    </section>
+  );
+}
+
+function ChannelRow({ channel: c }: { channel: FoundChannel }) {
+  return (
+    <li>
+      <ChannelAvatar name={c.name} of={c} />
+      <div class="grow">
+        <strong>
+          <a class="plain" href={`/${c.name}`}>
+            <ChannelName name={c.name} of={c} />
+          </a>
+        </strong>
+        <p class="muted small one">
+          <bdi>{c.title}</bdi>
+        </p>
+      </div>
+      {c.live && <span class="live flow">{c.rerun ? t.rerun : t.live}</span>}
+    </li>
+  );
+}
+
+const channelRows = (channels: Found['channels']) => (
+  <ul class="box list">
+    {channels.map((c) => (
+      <ChannelRow key={c.name} channel={c} />
+    ))}
+  </ul>
+);
+
+const categoryChips = (categories: Found['categories']) => (
+  <div class="row wrap">
+    {categories.map(({ name }) => (
+      <a key={name} class="chip" href={categoryPath(name)}>
+        <Icon name="w2" />
+        <bdi>{name}</bdi>
+      </a>
+    ))}
+  </div>
+);
+
+const videoCards = (videos: Found['broadcasts']) => (
+  <div class="cards">
+    {videos.map((v) => (
+      <BroadcastCard
+        key={v.broadcast}
+        channel={v.channel}
+        broadcast={v}
+        by={<ChannelName name={v.channel} of={v} />}
+      />
+    ))}
+  </div>
+);
+
+const clipCards = (clips: Found['clips']) => (
+  <div class="cards">
+    {clips.map((c) => (
+      <ClipCard
+        key={c.clip}
+        channel={c.channel}
+        clip={c}
+        by={<ChannelName name={c.channel} of={c} />}
+      />
+    ))}
+  </div>
+);
+
+function NothingFound({ meant }: Pick<Found, 'meant'>) {
+  return (
+    <Empty title={t.nothingFound}>
+      {meant && (
+        <p>
+          {t.didYouMean}{' '}
+          <a href={`/-/search?${new URLSearchParams({ q: meant })}`}>
+            <bdi>{meant}</bdi>
+          </a>
+        </p>
+      )}
+    </Empty>
+  );
+}
 
 export default function Search({ query }: Place) {
   const text = query.get('q')?.trim() ?? '';
   useTitle(text === '' ? t.search : `${t.search}: ${text}`);
-  const { value, failed, again } = useLoaded(() => search(text, MOST), text);
-  const n = value ? value.channels.length + value.categories.length + value.broadcasts.length + value.clips.length : 0;
+  const find = useMemo(() => finderOf(text), [text]);
+  const channels = useFound('channels', text, find);
+  const categories = useFound('categories', text, find);
+  const videos = useFound('broadcasts', text, find);
+  const clips = useFound('clips', text, find);
+  const lists = [channels, categories, videos, clips];
+  const { first, problem } = channels;
+  const isEmpty = lists.every((list) => list.items?.length === 0);
   return (
     <main class="page" id="main" tabIndex={-1}>
-      <h1>{t.resultsFor} <bdi>“{text}”</bdi></h1>
-      {failed && <NoAnswer again={again} />}
-      {!value && !failed && <CardsLoading n={4} />}
-      {value && n === 0 && (
-        <Empty title={t.nothingFound}>
-          {value.meant && <p>{t.didYouMean} <a href={`/-/search?${new URLSearchParams({ q: value.meant })}`}><bdi>{value.meant}</bdi></a></p>}
-        </Empty>
-      )}
-      {value && value.channels.length > 0 && (
-        <section>
-          <div class="head"><h2>{t.channels}</h2></div>
-          <ul class="box list">
-            {value.channels.map((c) => (
-              <li key={c.name}>
-                <Pebble user={c.name} text={c.display_name} />
-                <div class="grow">
-                  <strong><a class="plain" href={`/${c.name}`}><Name account={c.display_name} shown={c.shown_name} /></a></strong>
-                  <p class="muted small one" dir="auto">{c.title}</p>
-                </div>
-                {c.live && <span class="live flow">{c.rerun ? t.rerun : t.live}</span>}
-              </li>
-            ))}
-          </ul>
-        </section>
-      )}
-      {value && value.categories.length > 0 && (
-        <section>
-          <div class="head"><h2>{t.categories}</h2></div>
-          <div class="row wrap">
-            {value.categories.map((c) => <a key={c.name} class="chip" href={categoryPath(c.name)}><Icon name="w2" /><bdi>{c.name}</bdi></a>)}
-          </div>
-        </section>
-      )}
-      {value && value.broadcasts.length > 0 && (
-        <section>
-          <div class="head"><h2>{t.pastBroadcasts}</h2></div>
-          <div class="cards">{value.broadcasts.map((b) => <BroadcastCard key={b.broadcast} channel={b.channel} broadcast={b} by={<Name account={b.display_name} shown={b.shown_name} />} />)}</div>
-        </section>
-      )}
-      {value && value.clips.length > 0 && (
-        <section>
-          <div class="head"><h2>{t.clips}</h2></div>
-          <div class="cards">{value.clips.map((c) => <ClipCard key={c.clip} channel={c.channel} clip={c} by={<Name account={c.display_name} shown={c.shown_name} />} />)}</div>
-        </section>
-      )}
+      <h1>
+        {t.resultsFor} <bdi>“{text}”</bdi>
+      </h1>
+      {!first && problem && <NoAnswer again={() => lists.forEach((list) => list.again())} />}
+      {!first && !problem && <CardsLoading n={4} />}
+      {first?.incomplete && <p class="muted">{t.listIncomplete}</p>}
+      {first && isEmpty && <NothingFound meant={first.meant} />}
+      <Section title={t.channels} list={channels}>
+        {channelRows}
+      </Section>
+      <Section title={t.categories} list={categories}>
+        {categoryChips}
+      </Section>
+      <Section title={t.pastBroadcasts} list={videos}>
+        {videoCards}
+      </Section>
+      <Section title={t.clips} list={clips}>
+        {clipCards}
+      </Section>
     </main>
   );
 }

@@ -1,4 +1,4 @@
-foreach(name search_index search_file search_golden)
+foreach(name search_index search_file search_golden search_pages)
   weir_test(${name} SOURCES test_${name}.c indexed.c
     DEPS nodes/api nodes/shared views net store media clients/log proto log config base
     PKGS jansson libuv sqlite3)
@@ -11,6 +11,6 @@ weir_test(search_away SOURCES test_search_away.c
   LIBS -Wl,--wrap=homes_route,--wrap=homes_front,--wrap=homes_rules_known,--wrap=home_is_forwarded
     -Wl,--wrap=api_take_exchange,--wrap=home_forward_to_other)
 weir_test(search SOURCES test_search.c ../../../views/lifecycle/lifecycle_feed.c
-  DEPS nodes/api nodes/shared views net store media clients/log proto log config base
+  DEPS nodes/api nodes/shared nodes/homes views net store media clients/log proto log config base
   PKGS jansson libuv sqlite3
   LIBS -Wl,--wrap=pthread_create)

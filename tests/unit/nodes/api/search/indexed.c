@@ -82,12 +82,20 @@ void complete(void)
 
 /* --- Asking --- */
 
+struct search_query *query_of(const char *text)
+{
+    static struct search_query query;
+    query = (struct search_query){.limit = 10, .suggests = true};
+    (void)snprintf(query.text, sizeof(query.text), "%s", text);
+    return &query;
+}
+
 void ask(const char *query)
 {
     json_decref(answer);
     answer = NULL;
     assert_int_equal(search_index_commit(search, NULL), 0);
-    assert_int_equal(search_index_query(search, query, 10, &answer, NULL), 0);
+    assert_int_equal(search_index_query(search, query_of(query), &answer, NULL), 0);
 }
 
 const char *all(const char *list, const char *member)

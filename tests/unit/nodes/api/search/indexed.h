@@ -31,6 +31,8 @@ void put_channel(const struct entry *e);
 void put_broadcast(const char *channel, uint64_t id, const char *title);
 void complete(void);
 
+/* Of a first page. Valid until the next call. */
+struct search_query *query_of(const char *text);
 void ask(const char *query);
 /* The members `member` of all items, each with a blank behind it. */
 const char *all(const char *list, const char *member);

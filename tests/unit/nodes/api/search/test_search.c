@@ -21,12 +21,11 @@
 #include "nodes/api/list.h"
 #include "nodes/api/search/file.h"
 #include "nodes/runtime/role.h"
-#include "nodes/services/directory/directory.h"
+#include "nodes/services/directory/priv.h"
 #include "proto/accounts.pb-c.h"
 #include "proto/messages.h"
 #include "proto/rules.pb-c.h"
 #include "views/accounts/audience.h"
-#include "views/accounts/standing.h"
 #include "views/chat/erasure.h"
 #include "views/record.h"
 
@@ -302,6 +301,8 @@ static void broadcast__is_found_until_it_is_deleted(void **state)
     make_demo();
     broadcast();
     RUN_UNTIL(has("/api/search?q=lighthouse", "broadcasts", LIGHTHOUSE));
+    assert_true(has("/api/videos", "broadcasts", LIGHTHOUSE));
+    assert_int_equal(node.live_channels->items.n, 0); /* only the index has it */
     assert_int_equal(feed_delete(&f, FEED_BROADCAST, 0), VERDICT_OK);
     RUN_UNTIL(has("/api/search?q=lighthouse", "broadcasts", "[]"));
 }
@@ -352,8 +353,17 @@ static void all_stored_channels__are_read_at_the_start(void **state)
 
 static void odd_parameters__are_400(void **state)
 {
-    static const char *const odd[] = {"",           "limit=5",     "q=a&limit=0",  "q=a&limit=51",
-                                      "q=a&limit=", "q=a&limit=x", "q=a&limit=-1", "q=a&limit=1.5"};
+    static const char *const odd[] = {"",
+                                      "limit=5",
+                                      "q=a&limit=0",
+                                      "q=a&limit=51",
+                                      "q=a&limit=",
+                                      "q=a&limit=x",
+                                      "q=a&limit=-1",
+                                      "q=a&limit=1.5",
+                                      "q=a&after=x",
+                                      "q=a&after=4.0.0.0.0.0",
+                                      "q=a&after=0.3.0.0.0"};
     char path[1024] = "/api/search?q=";
     size_t len = strlen(path);
     (void)state;
@@ -474,23 +484,13 @@ static void suspend(const char *name, bool is_channel, bool is_on)
     feed_body(&m.base);
 }
 
-static int count_suspended(void *n, const char *name, bool is_channel)
-{
-    assert_string_equal(name, is_channel ? FEED_CHANNEL : "alice");
-    ++*(unsigned *)n;
-    return 0;
-}
-
 static void category__is_hidden_during_a_suspension(void **state)
 {
-    unsigned n = 0;
     (void)state;
     raise_rules();
     store_demo();
     suspend(FEED_CHANNEL, true, true);
     suspend("alice", false, true);
-    assert_int_equal(accounts_each_suspended(f.views, count_suspended, &n), 0);
-    assert_int_equal(n, 2);
     start_node();
     RUN_UNTIL(has("/api/search?q=game", "categories", "[]"));
     suspend(FEED_CHANNEL, true, false);

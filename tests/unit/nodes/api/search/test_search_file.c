@@ -142,8 +142,13 @@ static void opened_index__drops_what_the_directory_no_longer_has(void **state)
     fill();
     assert_int_equal(reopen(), 0);
     assert_int_equal(search_index_channel(search, &runs, NULL), 0);
+    assert_int_equal(search_index_restart(search, 0, NULL), 0);
     put_broadcast("tides", 1, "Chess kept");
     put_clip(2, "Chess kept");
+    assert_int_equal(search_index_sweep(search, 1, NULL), 0);
+    ask("deleted");
+    assert_string_equal(all("broadcasts", "title"), "Chess deleted ");
+    assert_int_equal(search_index_sweep(search, 0, NULL), 0);
     complete();
     finds("chess", "runs ended ");
     assert_string_equal(all("broadcasts", "title"), "Chess kept ");
@@ -212,7 +217,7 @@ static int try_file(void)
     json_t *found = NULL;
     int rc = reopen();
     rc = rc == 0 ? search_index_complete(search, NULL) : rc;
-    rc = rc == 0 ? search_index_query(search, "lantern", 10, &found, NULL) : rc;
+    rc = rc == 0 ? search_index_query(search, query_of("lantern"), &found, NULL) : rc;
     assert_true(rc != 0 || json_equal(found, answer));
     json_decref(found);
     close_index();

@@ -37,6 +37,9 @@ static void put_rows(void)
                     "pt-BR", 0);
     put_in_language(&(struct entry){"paper_boats", "Café Straße 東京", "Crafts", NULL, NULL, false},
                     "fi", 1);
+    const struct search_broadcast hidden = {
+        .channel = "tides", .id = 2, .reach = FINDABLE_BY_MEMBERS, .title = "Lantern lesson"};
+    assert_int_equal(search_index_broadcast(search, &hidden, NULL), 0);
     put_broadcast("tides", 1, "The lantern harbour");
     assert_int_equal(search_index_clip(search, &clip, NULL), 0);
     complete();
@@ -100,7 +103,8 @@ static struct bytes describe(void)
     static const char sql[] =
         "SELECT sql FROM main.sqlite_master WHERE name NOT GLOB '*_text_*' ORDER BY name;"
         "SELECT * FROM channel; SELECT * FROM category; SELECT * FROM broadcast;"
-        "SELECT * FROM clip; SELECT * FROM word; SELECT * FROM position; SELECT * FROM state";
+        "SELECT * FROM clip; SELECT * FROM word; SELECT * FROM position; SELECT * FROM state;"
+        "SELECT * FROM listed";
     struct bytes text;
     bytes_init(&text, 1U << 20);
     assert_int_equal(sqlite3_exec(search->db, sql, put_row, &text, NULL), SQLITE_OK);
@@ -166,6 +170,15 @@ static void golden_file__has_the_documented_checksums(void **state)
     bytes_close(&db);
 }
 
+static void file_of_version_1__is_refused(void **state)
+{
+    (void)state;
+    search_index_close(search);
+    search = NULL;
+    copy_file("tests/golden/search/index-v1.db", own_path());
+    assert_int_equal(search_index_open(&file, NULL, &search, NULL), WEIR_EVERSION);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int main(void)
@@ -174,6 +187,7 @@ int main(void)
         TEST(new_index__has_the_tables_and_words_of_the_golden_file),
         TEST(golden_file__is_resumed_and_answers),
         TEST(golden_file__has_the_documented_checksums),
+        TEST(file_of_version_1__is_refused),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

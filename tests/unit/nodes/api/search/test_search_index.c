@@ -283,7 +283,7 @@ static void query_without_memory__leaves_the_index_usable(void **state)
     (void)state;
     fill();
     (void)sqlite3_hard_heap_limit64(1);
-    int rc = search_index_query(search, "lantern", 10, &found, NULL);
+    int rc = search_index_query(search, query_of("lantern"), &found, NULL);
     (void)sqlite3_hard_heap_limit64(0);
     assert_int_equal(rc, WEIR_ENOMEM);
     finds("lantern", "tides ");

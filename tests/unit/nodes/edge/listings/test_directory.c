@@ -134,7 +134,7 @@ static void directory__reads_the_golden_file_and_no_other_version(void **state)
     assert_int_equal(fclose(file), 0);
     assert_int_equal(directory_part_update(part, golden, len), 1);
     assert_true(part->source == 9 && part->position == 3);
-    assert_true(directory->n_live == 1 && directory->items.n == 2);
+    assert_true(directory->n_live == 1 && directory->items.n == 1); /* not its recording */
     const Weir__DirectoryEntry *alice = directory_live(directory, "alice");
     assert_true(alice->broadcast == 0xabc && alice->started_ms == 1700000000000);
     assert_true(alice->viewers == 42 && alice->category_key == 77);
@@ -201,10 +201,11 @@ static void tombstones__are_dropped_after_the_last_reader_has_left(void **state)
 {
     (void)state;
     Weir__DirectoryEntry entry = WEIR__DIRECTORY_ENTRY__INIT;
-    entry.channel = message_text(FEED_CHANNEL);
-    entry.is_past = true;
+    char name[16];
+    entry.channel = name;
     part->source = 1;
-    for (entry.broadcast = 1; entry.broadcast <= DIRECTORY_TOMBSTONES_MIN; entry.broadcast++) {
+    for (unsigned i = 0; i < DIRECTORY_TOMBSTONES_MIN; i++) {
+        (void)snprintf(name, sizeof(name), "c%u", i);
         entry.is_gone = false;
         assert_int_equal(directory_put(part, &entry, 0), 0);
         entry.is_gone = true;

@@ -1,0 +1,86 @@
+/* Turns rows of the index into items of a response. */
+#include <inttypes.h>
+#include <stdio.h>
+
+#include "nodes/api/search/index_priv.h"
+
+const char *search_text_at(sqlite3_stmt *row, int column)
+{
+    const char *text = (const char *)sqlite3_column_text(row, column);
+    return text == NULL ? "" : text;
+}
+
+static json_int_t number_at(sqlite3_stmt *row, int column)
+{
+    return sqlite3_column_int64(row, column);
+}
+
+static json_t *channel_json(sqlite3_stmt *row)
+{
+    return json_pack("{s:s, s:s, s:s, s:s, s:b}", "name", search_text_at(row, 0), "display_name",
+                     search_text_at(row, 1), "title", search_text_at(row, 2), "category",
+                     search_text_at(row, 3), "live", sqlite3_column_int(row, 4));
+}
+
+static json_t *category_json(sqlite3_stmt *row)
+{
+    return json_pack("{s:s, s:I}", "name", search_text_at(row, 0), "channels", number_at(row, 1));
+}
+
+static json_t *video_json(sqlite3_stmt *row)
+{
+    char id[17];
+    const char *channel = search_text_at(row, 0);
+    json_t *thumbnail = NULL;
+    json_t *date = number_at(row, 8) != 0 ? json_integer(number_at(row, 8)) : NULL;
+    (void)snprintf(id, sizeof(id), "%016" PRIx64, (uint64_t)number_at(row, 2));
+    if (number_at(row, 7) != 0) {
+        thumbnail = json_sprintf("/hls/%s/%s/thumb.jpg%s", channel, id, search_text_at(row, 9));
+    }
+    return json_pack("{s:s, s:s, s:s, s:s, s:s, s:I, s:I, s:o?, s:o*}", "channel", channel,
+                     "display_name", search_text_at(row, 1), "broadcast", id, "title",
+                     search_text_at(row, 3), "category", search_text_at(row, 4), "started_ms",
+                     number_at(row, 5), "duration_ms", number_at(row, 6), "thumbnail", thumbnail,
+                     "date_ms", date);
+}
+
+static json_t *found_clip_json(sqlite3_stmt *row)
+{
+    json_t *clip = json_loads(search_text_at(row, 0), 0, NULL);
+    (void)json_object_set_new(clip, "display_name", json_string(search_text_at(row, 1)));
+    return clip;
+}
+
+static const struct {
+    enum search_statement read;
+    json_t *(*make)(sqlite3_stmt *row);
+} lists[SEARCH_LISTS] = {
+    [SEARCH_CHANNELS] = {SEARCH_CHANNEL_READ, channel_json},
+    [SEARCH_CATEGORIES] = {SEARCH_CATEGORY_READ, category_json},
+    [SEARCH_BROADCASTS] = {SEARCH_BROADCAST_READ, video_json},
+    [SEARCH_CLIPS] = {SEARCH_CLIP_READ, found_clip_json},
+};
+
+int search_item_read(struct search_index *index, enum search_list list, int64_t id,
+                     const char *scopes, json_t **ret_item, struct search_note *ret_note,
+                     struct error *err)
+{
+    sqlite3_stmt *row = index->statements[lists[list].read];
+    (void)sqlite3_bind_int64(row, 1, id);
+    json_t *item = sqlite3_step(row) == SQLITE_ROW ? lists[list].make(row) : NULL;
+    struct search_note note = {.is_protected = id >= SEARCH_PROTECTED};
+    if (item != NULL && list == SEARCH_CHANNELS) {
+        note.is_stream = number_at(row, 5) != 0;
+        note.has_stream = search_scopes_include(scopes, search_text_at(row, 6));
+    }
+    if (sqlite3_reset(row) != SQLITE_OK) {
+        json_decref(item);
+        return search_db_error(index->db, err);
+    }
+    if (item == NULL) {
+        return error_set(err, WEIR_ENOMEM, "search: out of memory");
+    }
+    *ret_item = item;
+    *ret_note = note;
+    return 0;
+}

@@ -1,0 +1,184 @@
+#include "nodes/api/search/visibility.h"
+
+#include <string.h>
+
+#include "nodes/services/directory/directory.h"
+#include "nodes/site/audience/right.h"
+#include "nodes/site/audience/standing.h"
+#include "nodes/site/channel_look.h"
+
+/* A question to the homes is {CHANNEL: {BROADCAST: true}}. The answer has the same form, and only
+ * what the user may see. In it, STREAM has the fields `live` and `rerun` of the channel's row. */
+#define STREAM "stream" /* as a BROADCAST: the live audience */
+
+static const char *text_of(const json_t *row, const char *field)
+{
+    const char *text = json_string_value(json_object_get(row, field));
+    return text != NULL ? text : "";
+}
+
+static const char *channel_of(enum search_list list, const json_t *row)
+{
+    return text_of(row, list == SEARCH_CHANNELS ? "name" : "channel");
+}
+
+static const char *broadcast_of(enum search_list list, const json_t *row)
+{
+    return list == SEARCH_CHANNELS ? STREAM : text_of(row, "broadcast");
+}
+
+/* --- At a home --- */
+
+static json_t *stream_json(struct views *views, const char *channel)
+{
+    const struct lifecycle_channel *live = lifecycle_live(views, channel);
+    bool is_rerun = live != NULL && lifecycle_is_rerun(&live->broadcast);
+    return json_pack("{s:b, s:o*}", "live", live != NULL, "rerun", is_rerun ? json_true() : NULL);
+}
+
+/* A broadcast that is gone would be judged by the live audience. */
+static bool lists_video(const struct api_request *req, const char *channel, uint64_t broadcast)
+{
+    struct recording r;
+    bool exists =
+        recording_open(req->views, channel, broadcast, &r) == 0 && (!r.deleted || r.n_clips > 0);
+    recording_close(&r);
+    return exists && watch_lists_broadcast(req->node, channel, broadcast, req->who.user);
+}
+
+static json_t *granted_json(const struct api_request *req, const char *channel, json_t *asked)
+{
+    json_t *granted = json_object();
+    for (void *it = json_object_iter(asked); it != NULL; it = json_object_iter_next(asked, it)) {
+        const char *broadcast = json_object_iter_key(it);
+        bool is_stream = strcmp(broadcast, STREAM) == 0;
+        if (is_stream && watch_lists_live(req->node, channel, req->who.user)) {
+            (void)json_object_set_new(granted, STREAM, stream_json(req->views, channel));
+        } else if (!is_stream && lists_video(req, channel, node_id_parse(broadcast))) {
+            (void)json_object_set_new(granted, broadcast, json_true());
+        }
+    }
+    return granted;
+}
+
+static void answer_rights(struct api_request *req)
+{
+    const char *channel = NULL;
+    json_t *asked = NULL;
+    json_object_foreach(req->body, channel, asked)
+    {
+        if (name_valid(channel) && api_covers(req, channel) &&
+            watch_lists_channel(req->node, channel, req->who.user)) {
+            (void)json_object_set_new(req->prepared, channel, granted_json(req, channel, asked));
+        }
+    }
+}
+
+const struct api_home_step home_search_rights = {.name = "search_rights", .run = answer_rights};
+
+/* --- Asking --- */
+
+static int add_question(json_t *questions, json_t *channels, enum search_list list,
+                        const json_t *row)
+{
+    const char *channel = channel_of(list, row);
+    if (json_object_get(questions, channel) == NULL &&
+        (json_object_set_new(questions, channel, json_object()) != 0 ||
+         api_add_name(channels, channel) != 0)) {
+        return WEIR_ENOMEM;
+    }
+    json_t *asked = json_object_get(questions, channel);
+    return json_object_set_new(asked, broadcast_of(list, row), json_true()) == 0 ? 0 : WEIR_ENOMEM;
+}
+
+void search_ask_rights(struct api_request *req, const struct search_query *query,
+                       const json_t *answer)
+{
+    json_t *channels = api_own_json(req, json_array());
+    int rc = 0;
+    req->body = api_own_json(req, json_object());
+    req->remote = NULL;
+    for (enum search_list list = 0; list < SEARCH_LISTS; list++) {
+        const json_t *rows = json_object_get(answer, search_list_names[list]);
+        for (size_t i = 0; rc == 0 && i < json_array_size(rows); i++) {
+            const struct search_note *note = &query->notes[list][i];
+            if (note->is_protected || note->has_stream) {
+                rc = add_question(req->body, channels, list, json_array_get(rows, i));
+            }
+        }
+    }
+    if (api_check(req, rc, "search") && json_array_size(channels) > 0) {
+        api_ask_homes_of(req, &home_search_rights, channels);
+    }
+}
+
+/* --- Deciding --- */
+
+/* NULL: no home has admitted the user to the channel. */
+static json_t *granted_in(const struct api_request *req, const char *channel)
+{
+    json_t *granted = NULL;
+    for (size_t i = 0; granted == NULL && i < json_array_size(req->remote); i++) {
+        granted = json_object_get(json_array_get(req->remote, i), channel);
+    }
+    return granted;
+}
+
+/* Of a channel's two rows, the reader gets one. */
+static bool admit_channel(const struct api_request *req, const char *channel,
+                          const struct search_note *note, json_t *row)
+{
+    const json_t *granted = granted_in(req, channel);
+    json_t *stream = json_object_get(granted, STREAM);
+    if (note->has_stream && note->is_stream != (stream != NULL)) {
+        return false;
+    }
+    if (note->is_protected) {
+        (void)json_object_update(row, stream);
+        return granted != NULL;
+    }
+    const Weir__DirectoryEntry *live = directory_live(req->node->live_channels, channel);
+    if (live != NULL && live->is_rerun && json_is_true(json_object_get(row, "live"))) {
+        (void)json_object_set_new(row, "rerun", json_true());
+    }
+    return watch_site_lists_channel(req->views, channel);
+}
+
+/* Only rows of clips have a maker. */
+static bool has_hidden_maker(struct views *views, const char *channel, const json_t *row)
+{
+    const char *maker = json_string_value(json_object_get(row, "by"));
+    int64_t created_ms = json_integer_value(json_object_get(row, "created_ms"));
+    return maker != NULL && standing_hides_title(views, channel, maker, created_ms);
+}
+
+static bool shows_video(const struct api_request *req, const char *channel,
+                        const struct search_note *note, const json_t *row)
+{
+    const char *broadcast = text_of(row, "broadcast");
+    int64_t started_ms = json_integer_value(json_object_get(row, "started_ms"));
+    if (!directory_follows_videos_of(req->node->live_channels, channel) ||
+        has_hidden_maker(req->views, channel, row)) {
+        return false;
+    }
+    if (note->is_protected) {
+        return json_object_get(granted_in(req, channel), broadcast) != NULL;
+    }
+    return watch_site_lists_channel(req->views, channel) &&
+           watch_broadcast_is_public(req->views, channel, node_id_parse(broadcast), started_ms);
+}
+
+bool search_admit_row(const struct api_request *req, enum search_list list,
+                      const struct search_note *note, json_t *row)
+{
+    if (list == SEARCH_CATEGORIES) {
+        return true;
+    }
+    const char *channel = channel_of(list, row);
+    bool is_shown = list == SEARCH_CHANNELS ? admit_channel(req, channel, note, row)
+                                            : shows_video(req, channel, note, row);
+    if (is_shown) {
+        channel_byline_add(req->views, channel, row);
+    }
+    return is_shown;
+}

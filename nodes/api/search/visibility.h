@@ -1,0 +1,19 @@
+/* Decides which rows of the index a reader sees. The index follows changes only a little later, and
+ * its protected rows are only candidates. So each row is checked against the views: a public one on
+ * this node, and a protected one at its channel's home. Loop thread. */
+#ifndef NODES_API_SEARCH_VISIBILITY_H
+#define NODES_API_SEARCH_VISIBILITY_H
+
+#include "nodes/api/homes.h"
+#include "nodes/api/search/index.h"
+
+extern const struct api_home_step home_search_rights;
+
+/* Asks the homes about the rows of an answer, if any needs that. Replaces req->body. */
+void search_ask_rights(struct api_request *req, const struct search_query *query,
+                       const json_t *answer);
+/* In the next step. False: the reader must not see the row. True: it has its remaining fields. */
+bool search_admit_row(const struct api_request *req, enum search_list list,
+                      const struct search_note *note, json_t *row);
+
+#endif

@@ -1,0 +1,170 @@
+/* Cursors and protected rows of the search index. */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "indexed.h"
+
+enum { MANY = 900 }; /* more than are ranked */
+
+static void put_video(const char *channel, unsigned id, enum findable_reach reach,
+                      const char *title)
+{
+    struct search_broadcast b = {.id = id, .reach = reach, .started_ms = START_MS + id};
+    (void)snprintf(b.channel, sizeof(b.channel), "%s", channel);
+    (void)snprintf(b.title, sizeof(b.title), "%s %u", title, id);
+    assert_int_equal(search_index_broadcast(search, &b, NULL), 0);
+}
+
+static const char *scopes_of_pupil(void)
+{
+    static const struct related_channels related = {.n = 1, .n_tied = 1, .names = {"school"}};
+    static char scopes[SEARCH_SCOPES_SIZE];
+    search_scopes_of(&related, scopes);
+    return scopes;
+}
+
+static void run(struct search_query *query)
+{
+    json_decref(answer);
+    answer = NULL;
+    assert_int_equal(search_index_commit(search, NULL), 0);
+    assert_int_equal(search_index_query(search, query, &answer, NULL), 0);
+}
+
+/* Follows the cursors as a client does. No item may come twice. */
+static size_t count_all(struct search_query *query, enum search_list list, const char *key,
+                        void (*between_pages)(void))
+{
+    json_t *seen = json_object();
+    query->limit = 37;
+    for (size_t n = query->limit; n == query->limit;) {
+        char cursor[SEARCH_CURSOR_SIZE];
+        run(query);
+        const json_t *items = json_object_get(answer, search_list_names[list]);
+        n = json_array_size(items);
+        for (size_t i = 0; i < n; i++) {
+            const char *name = json_string_value(json_object_get(json_array_get(items, i), key));
+            assert_null(json_object_get(seen, name));
+            assert_int_equal(json_object_set_new(seen, name, json_true()), 0);
+            search_cursor_format(list, &query->notes[list][i].behind, cursor);
+            assert_true(search_cursor_parse(cursor, &list, &query->at[list]));
+        }
+        if (between_pages != NULL) {
+            between_pages();
+        }
+    }
+    size_t count = json_object_size(seen);
+    json_decref(seen);
+    return count;
+}
+
+static void pages__have_each_channel_and_category_once(void **state)
+{
+    char name[16], text[32];
+    (void)state;
+    for (unsigned i = 1; i < MANY; i++) {
+        (void)snprintf(name, sizeof(name), "ch%u", i);
+        (void)snprintf(text, sizeof(text), "%s %u", i % 3 == 0 ? "Chess" : "Fast chess", i);
+        put_channel(&(struct entry){name, text, text, .live = i % 7 == 0});
+    }
+    put_channel(&(struct entry){"chess", "Late", "Chessboards", .live = false});
+    complete();
+    assert_int_equal(count_all(query_of("chess"), SEARCH_CHANNELS, "name", NULL), MANY);
+    assert_int_equal(count_all(query_of("chess"), SEARCH_CATEGORIES, "name", NULL), MANY);
+}
+
+static void add_best_match(void)
+{
+    static unsigned id = MANY;
+    put_video("club", ++id, FINDABLE_BY_ALL, "Chess");
+}
+
+static void pages__have_each_video_once_while_new_ones_arrive(void **state)
+{
+    (void)state;
+    for (unsigned id = 1; id <= MANY; id++) {
+        put_video("school", id, id % 10 == 0 ? FINDABLE_BY_MEMBERS : FINDABLE_BY_ALL,
+                  id % 3 == 0 ? "Chess" : "Fast chess");
+    }
+    complete();
+    struct search_query *query = query_of("chess");
+    query->scopes = scopes_of_pupil();
+    assert_int_equal(count_all(query, SEARCH_BROADCASTS, "broadcast", NULL), MANY);
+    assert_int_equal(count_all(query_of("chess"), SEARCH_BROADCASTS, "broadcast", add_best_match),
+                     MANY - MANY / 10);
+}
+
+static void put_of_each_reach(void)
+{
+    put_video("school", 1, FINDABLE_BY_MEMBERS, "Algebra");
+    put_video("club", 2, FINDABLE_BY_ALL, "Rowing");
+    complete();
+    put_video("club", 3, FINDABLE_BY_MEMBERS, "Algebra");
+    put_video("club", 4, FINDABLE_BY_USERS, "Algebra");
+}
+
+static const char *titles_for(const char *scopes, const char *text)
+{
+    struct search_query *query = query_of(text);
+    query->scopes = scopes;
+    run(query);
+    return all("broadcasts", "title");
+}
+
+static void protected_video__is_found_only_in_its_scope(void **state)
+{
+    (void)state;
+    put_of_each_reach();
+    assert_string_equal(titles_for(NULL, "algebra"), "");
+    assert_string_equal(titles_for(scopes_of_pupil(), "alg"), "Algebra 4 Algebra 1 ");
+    assert_string_equal(titles_for(SEARCH_ALL_SCOPES, "algebra"), "Algebra 4 Algebra 3 Algebra 1 ");
+    assert_string_equal(titles_for(SEARCH_ALL_SCOPES, "§users"), "");
+    put_video("club", 5, FINDABLE_BY_ALL, "Algebro");
+    means("algebra", "Algebro 5"); /* a known word would not be corrected */
+}
+
+static void protected_stream__gives_no_category_and_no_suggestion(void **state)
+{
+    struct search_channel c = channel_of(&(struct entry){"school", "Algebra", .category = "Maths"});
+    (void)state;
+    c.stream_reach = FINDABLE_BY_MEMBERS;
+    assert_int_equal(search_index_channel(search, &c, NULL), 0);
+    complete();
+    finds("school", "school ");
+    assert_string_equal(all("channels", "title"), " ");
+    means("algebar", "");
+    finds("maths", "");
+    assert_string_equal(all("categories", "name"), "");
+    (void)titles_for(scopes_of_pupil(), "maths");
+    assert_string_equal(all("channels", "title"), "Algebra ");
+}
+
+static void newest_videos__are_merged_by_their_milliseconds(void **state)
+{
+    static struct search_query query = {.is_newest = true, .limit = 2};
+    (void)state;
+    put_of_each_reach();
+    for (enum search_list list = 0; list < SEARCH_LISTS; list++) {
+        query.at[list].stage = list == SEARCH_BROADCASTS ? SEARCH_REST : SEARCH_ENDED;
+    }
+    query.scopes = scopes_of_pupil();
+    run(&query);
+    assert_string_equal(all("broadcasts", "title"), "Algebra 4 Rowing 2 ");
+    run(&query);
+    assert_string_equal(all("broadcasts", "title"), "Algebra 1 ");
+}
+
+#define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST(pages__have_each_channel_and_category_once),
+        TEST(pages__have_each_video_once_while_new_ones_arrive),
+        TEST(protected_video__is_found_only_in_its_scope),
+        TEST(protected_stream__gives_no_category_and_no_suggestion),
+        TEST(newest_videos__are_merged_by_their_milliseconds),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
