@@ -11,8 +11,8 @@ after(() => browser?.close());
 
 const link = (page, name) => page.getByRole('link', { name, exact: true });
 
-async function openSetup(t, config = '') {
-  const cluster = await Cluster.start(config, undefined, 1);
+async function openSetup(t, config = '', nodes = 1) {
+  const cluster = await Cluster.start(config, undefined, nodes);
   t.after(() => cluster.stop());
   const { setup_code: code } = await cluster.admin('GET', '/api/admin/setup');
   const page = await openAs(t, browser, cluster.nodes[0], undefined, `/-/setup#${code}`);
@@ -69,7 +69,7 @@ test('the site of one streamer opens on the channel, and hides Go live from othe
 });
 
 test('a school gets no channel until it is private, and a failure is shown', async (t) => {
-  const { cluster, page } = await openSetup(t, 'accounts.signup = open');
+  const { cluster, page } = await openSetup(t, 'accounts.signup = open', 3);
   const failure = { status: 500, json: { error: 'internal', message: 'The disk is full.' } };
   await page.route('**/api/admin/audience', (route) => route.fulfill(failure));
   await page.getByRole('radio', { name: 'School or club' }).check();

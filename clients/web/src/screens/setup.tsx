@@ -58,7 +58,7 @@ export default function Setup() {
       >
         <PurposeChoice preset={preset} choose={setPurpose} />
         <Field
-          label={t.name}
+          label={t.userName}
           hint={t.nameHint}
           name="name"
           autocomplete="username"
