@@ -101,7 +101,7 @@ test('a viewer replies, completes, picks emotes, stakes points, mutes and follow
   await studio.use('Winner: Yes');
   await page.getByText('Points: 15').waitFor();
 
-  const phone = await open(t, teo, '/mara', {
+  const phone = await open(t, teo, '/mara/chat', {
     viewport: { width: 390, height: 480 },
     hasTouch: true,
     isMobile: true,

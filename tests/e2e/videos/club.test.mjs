@@ -122,21 +122,17 @@ const clock = (s) => `${Math.floor(s / 60)}:${String(s % 60).padStart(2, '0')}`;
 async function protect(page, visitor) {
   await openPage(page, 'videos');
   await selectMatching(page, 'Sailing', COUNT / 2);
-  // The first attempt skips a video.
-  const skipOne = async (route) => {
-    const {
-      broadcasts: [broadcast, ...others],
-      ...rest
-    } = route.request().postDataJSON();
-    const response = await route.fetch({ postData: { ...rest, broadcasts: others } });
-    const failed = [{ broadcast, error: 'unavailable', message: '' }];
-    await route.fulfill({ response, json: { ...(await response.json()), failed } });
+  // In the first attempt, the node does not find one of the videos.
+  const skipOne = (route) => {
+    const body = route.request().postDataJSON();
+    body.broadcasts[0] = '0123456789abcdef';
+    return route.continue({ postData: JSON.stringify(body) });
   };
   await page.route('**/bulk/audience*', skipOne, { times: 1 });
   await button(page, 'Audience').click();
   await page.locator('dialog [name=audience]').selectOption('users');
   await button(page, `Apply to ${COUNT / 2} videos`).click();
-  await page.getByText(`Changed ${COUNT / 2 - 1} of ${COUNT / 2}. ${SAILING.at(-1)}:`).waitFor();
+  await page.getByText(`Changed ${COUNT / 2 - 1} of ${COUNT / 2}.`).waitFor();
   await confirmDialog(page, 'Apply to 1 video');
   await visitUntil(visitor, '/club/collections', CARDS, 'Rowing course');
 }

@@ -21,6 +21,7 @@ before(async () => {
   const [short, long] = [await site.film(1), await site.film(LENGTH_S)];
   for (const title of RACES) ids[title] = await club.add(title, short);
   for (const title of PARTS) ids[title] = await club.add(title, long);
+  await club.must('PUT', `/audience/${ids['Knots 2']}`, { audience: 'users' });
   ({ collection } = await club.must('POST', '/collections', { title: 'All about knots' }));
   const broadcasts = PARTS.map((title) => ids[title]);
   await club.must('POST', `/collections/${collection}/videos`, { broadcasts });
@@ -92,7 +93,7 @@ test('a viewer continues a series', async (t) => {
 });
 
 test('Back and a reload restore the search, the order and the pages', async (t) => {
-  const page = await site.open(t, undefined, '/club');
+  const page = await site.open(t, undefined, '/club', PHONE);
   await openTab(page, 'Videos');
   await page.getByLabel('Search videos').fill('race');
   await page.waitForURL(/q=race/);

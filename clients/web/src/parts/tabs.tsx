@@ -17,12 +17,20 @@ interface Props {
   choose(id: string): void;
 }
 
+function middleOf(element: Element): number {
+  const { left, right } = element.getBoundingClientRect();
+  return (left + right) / 2;
+}
+
 export function Tabs({ label, tabs, chosen, choose }: Props) {
   const base = useId();
   const list = useRef<HTMLDivElement>(null);
   useEffect(() => { // phones show a part of a long list
     const { current } = list;
-    if (current && current.scrollWidth > current.clientWidth) current.querySelector('[aria-selected=true]')?.scrollIntoView({ block: 'nearest', inline: 'center' });
+    if (!current || current.scrollWidth <= current.clientWidth) return;
+    const tab = current.querySelector('[aria-selected=true]');
+    // Only sideways: Back may have restored a position far below.
+    if (tab) current.scrollLeft += middleOf(tab) - middleOf(current);
   }, [chosen]);
   const open = (id: string) => {
     if (id === chosen || mayLeave(document.getElementById(`${base}-panel`))) choose(id);

@@ -64,6 +64,8 @@ export function ThumbnailForm({ channel, video: first }: Props) {
     choice.kind === 'frame' ? choice.second : Math.floor((video.thumbnail_ms ?? 0) / 1000);
   const isChosen =
     choice.kind !== 'stored' || video.has_own_thumbnail || video.thumbnail_ms !== undefined;
+  const isFrame =
+    choice.kind === 'stored' ? video.thumbnail_ms !== undefined : choice.kind === 'frame';
   const pick = (input: HTMLInputElement) => {
     const file = input.files?.[0];
     if (file) choose({ kind: 'image', file, url: URL.createObjectURL(file) });
@@ -80,7 +82,7 @@ export function ThumbnailForm({ channel, video: first }: Props) {
       <div class="frame">
         <Preview channel={channel} video={video} choice={choice} />
       </div>
-      <Labelled label={t.thumbnailFrame} hint={clock(second)}>
+      <Labelled label={t.thumbnailFrame} hint={isFrame && clock(second)}>
         {(link) => (
           <input
             {...link}
