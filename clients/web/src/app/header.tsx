@@ -1,6 +1,7 @@
 // The head of every page: where one can go, search, news, and the user's own menu.
 import { brand } from '../brand/brand';
 import { Logo, PageLinks } from '../brand/parts';
+import { ChannelAvatar } from '../parts/channel_identity';
 import { Icon } from '../parts/icon';
 import { Menu } from '../parts/menu';
 import { WithOpenReports } from '../parts/open_reports';
@@ -21,8 +22,8 @@ function Bell() {
       {news.value.length === 0 && <p class="muted small hint">{t.noNews}</p>}
       {news.value.map((n) => (
         <a key={n.broadcast} href={`/${n.channel}`}>
-          <Pebble user={n.channel} text={n.display_name} size="s" />
-          <span><bdi>{t.isLive(n.display_name)}</bdi><br /><span class="muted small">{ago(n.started_ms)}</span></span>
+          <ChannelAvatar name={n.channel} of={n} size="s" />
+          <span><bdi>{t.isLive(n.channel_shown_name ?? n.display_name)}</bdi><br /><span class="muted small">{ago(n.started_ms)}</span></span>
         </a>
       ))}
       <a href="/-/account/notifications"><Icon name="gear" />{t.notifications}</a>
