@@ -2,7 +2,7 @@
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { Cluster, until } from '../../tests/e2e/lib/cluster.mjs';
 import { print, range } from '../lib/run.mjs';
-import { folded, produce } from '../years/records.mjs';
+import { produce } from '../years/records.mjs';
 import { recordingRecords } from './recordings.mjs';
 import { misspelt, requestMs, wordAt, wordOf } from './search.mjs';
 
@@ -43,7 +43,8 @@ async function createAccounts(cluster, channels) {
 async function restart(node) {
   await node.kill('SIGTERM');
   node.start();
-  await until('the node', () => node.get('/readyz'), WAIT_MS);
+  await until('the node', () => node.ended ?? node.get('/readyz'), WAIT_MS);
+  if (node.ended) throw new Error(node.logTail());
 }
 
 const searches = (node) => until('the search', () => node.get('/api/search?q=club'), WAIT_MS, 200);
@@ -60,11 +61,12 @@ async function writeRecordings(cluster, channels) {
   const config = readFileSync(node.config, 'utf8');
   writeFileSync(node.config, `${config}\nnode.roles = log\n`);
   await restart(node);
-  const offset = await folded(cluster, node, 'lifecycle');
-  await produce(node, 'lifecycle', recordingRecords(channels, offset, titleOf));
+  await cluster.leaderOf('lifecycle');
+  const [log] = JSON.parse(await cluster.cli('log', 'describe', 'lifecycle', '--json'));
+  await produce(node, 'lifecycle', recordingRecords(channels, log.end_offset, titleOf));
   await node.kill('SIGTERM');
   writeFileSync(node.config, config);
-  rmSync(`${node.dir}/views/search.db`); // a new index is filled much faster
+  rmSync(`${node.dir}/data/views/search.db`); // a new index is filled much faster
 }
 
 /** Without the mapped files of the views, which the kernel can drop. */
@@ -144,6 +146,8 @@ export async function measureLibrary({ videos, rounds }) {
     const many = await grow(cluster, channels.slice(fifth));
     const bytes = ((many.mib - few.mib) * 2 ** 20) / (many.videos - few.videos);
     print('scale.library.memory_per_video', bytes, 'bytes', 1);
+    const firstList = [() => club({ order: 'newest' }), hasPage];
+    print('scale.library.channel_first_list', await requestMs(node, firstList, 1), 'ms', 1);
     const times = [];
     for (const [name, kind] of Object.entries(await kindsOf(node, guest))) {
       times.push(await requestMs(node, kind, rounds));

@@ -57,7 +57,7 @@ async function lists(person, path, expected) {
 
 before(async () => {
   const options = { fronts: 2, direct: 'it asks every node' };
-  const config = `${UNCHECKED}\nmedia.ladder = none\npayments.provider = test`;
+  const config = `${UNCHECKED}\nmedia.ladder = none`;
   cluster = await Cluster.start(config, undefined, 3, options);
   [node] = cluster.nodes;
   browser = await launch();
