@@ -20,13 +20,16 @@ export function Moderators({ channel }: { channel: string }) {
   const path = `/api/channels/${channel}/roles` as const;
   const list = useList<RoleList['roles'][number]>(path, 'roles');
   const set = async (user: string, role: Role) =>
-    confirmRole(user, role) ? ask('PUT', `${path}/${encodeURIComponent(user)}`, { role }) : undefined;
+    confirmRole(user, role)
+      ? ask('PUT', `${path}/${encodeURIComponent(user)}`, { role })
+      : undefined;
   const remove = async (user: string) => {
     const answer = await set(user, '');
     if (answer) toast(answer.ok ? t.saved : explain(answer));
     list.again();
   };
-  const add = ({ user = '', role }: Values) => set(user.trim().replace(/^@/, '').toLowerCase(), role as Role);
+  const add = ({ user = '', role }: Values) =>
+    set(user.trim().replace(/^@/, '').toLowerCase(), role as Role);
   const added = (_: unknown, form: HTMLFormElement) => {
     (form.elements.namedItem('user') as HTMLInputElement).value = '';
     toast(t.saved);
@@ -36,16 +39,43 @@ export function Moderators({ channel }: { channel: string }) {
     <div class="box stack">
       <p class="muted">{t.teamText}</p>
       <p class="muted">{t.teamWatches}</p>
-      <CustomForm class="row wrap bottom" button={t.add} buttonClass="btn main" send={add} done={added}>
-        <Field label={t.name} name="user" required autocomplete="off" autocapitalize="none" spellcheck={false} />
-        <SelectField label={t.role} name="role" defaultValue="moderator" options={ROLES.map((r) => [r, t.roles[r] ?? r])} />
+      <CustomForm
+        class="row wrap bottom"
+        button={t.add}
+        buttonClass="btn main"
+        send={add}
+        done={added}
+      >
+        <Field
+          label={t.name}
+          name="user"
+          required
+          autocomplete="off"
+          autocapitalize="none"
+          spellcheck={false}
+        />
+        <SelectField
+          label={t.role}
+          name="role"
+          defaultValue="moderator"
+          options={ROLES.map((r) => [r, t.roles[r] ?? r])}
+        />
       </CustomForm>
       <Rows list={list} empty={t.nobodyYet}>
         {(r) => (
           <li key={r.user}>
             <Pebble user={r.user} size="s" />
-            <div class="grow"><strong><bdi>{r.user}</bdi></strong><p class="muted small">{t.roles[r.role] ?? r.role} · {t.byAt(r.by, day(r.since_ms))}</p></div>
-            <button type="button" class="btn danger" onClick={() => void remove(r.user)}>{t.remove}</button>
+            <div class="grow">
+              <strong>
+                <bdi>{r.user}</bdi>
+              </strong>
+              <p class="muted small">
+                {t.roles[r.role] ?? r.role} · {t.byAt(r.by, day(r.since_ms))}
+              </p>
+            </div>
+            <button type="button" class="btn danger" onClick={() => void remove(r.user)}>
+              {t.remove}
+            </button>
           </li>
         )}
       </Rows>

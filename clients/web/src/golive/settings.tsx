@@ -30,7 +30,9 @@ function Encode({ channel, stored: { encode } }: Props) {
         {(link) => (
           <select name="encode" {...link}>
             <option {...option('')}>{t.encodeDefault(names[encode.cluster])}</option>
-            <option {...option('always')} disabled={!encode.may_choose_always}>{names.always}</option>
+            <option {...option('always')} disabled={!encode.may_choose_always}>
+              {names.always}
+            </option>
             <option {...option('on_demand')}>{names.on_demand}</option>
           </select>
         )}
@@ -54,12 +56,21 @@ function Qualities({ channel, stored }: Props) {
   return (
     <div class="box stack">
       <h2>{t.qualities}</h2>
-      <Form method="PUT" path={`/api/channels/${channel}/ladder`} prepare={prepare}
-        done={(answer: { ladder: string }) => setLadder(answer.ladder)}>
+      <Form
+        method="PUT"
+        path={`/api/channels/${channel}/ladder`}
+        prepare={prepare}
+        done={(answer: { ladder: string }) => setLadder(answer.ladder)}
+      >
         <p class="muted">{isFixed ? t.qualitiesFixed : offer}</p>
         {(isFixed ? chosen : offered).map((name) => (
-          <SwitchField key={name} name={name} label={name === 'audio' ? t.qualitySound : name}
-            defaultChecked={chosen.includes(name)} disabled={isFixed} />
+          <SwitchField
+            key={name}
+            name={name}
+            label={name === 'audio' ? t.qualitySound : name}
+            defaultChecked={chosen.includes(name)}
+            disabled={isFixed}
+          />
         ))}
       </Form>
       {hasChoice && <Encode channel={channel} stored={stored} />}
@@ -71,10 +82,16 @@ function Outage({ channel, stored }: Props) {
   return (
     <div class="box stack">
       <h2>{t.ifEncoderFails}</h2>
-      <Form method="PUT" path={`/api/channels/${channel}/placeholder`}
-        prepare={(values) => ({ placeholder: 'placeholder' in values })}>
-        <SwitchField name="placeholder" defaultChecked={stored.placeholder}
-          label={t.showPlaceholder(Math.round(stored.grace_ms / 1000))} />
+      <Form
+        method="PUT"
+        path={`/api/channels/${channel}/placeholder`}
+        prepare={(values) => ({ placeholder: 'placeholder' in values })}
+      >
+        <SwitchField
+          name="placeholder"
+          defaultChecked={stored.placeholder}
+          label={t.showPlaceholder(Math.round(stored.grace_ms / 1000))}
+        />
       </Form>
       <CopyField label={t.backupServer} value={stored.backup_server} />
       <p class="muted small">{t.backupText}</p>
@@ -95,13 +112,19 @@ function Tracks({ channel, stored }: Props) {
       <p class="muted">{t.trackLanguagesText}</p>
       <Form method="PUT" path={`/api/channels/${channel}/languages`} prepare={prepare}>
         {tracks.map((code, i) => (
-          <LanguageField key={i} name={`track${i}`} label={t.trackNumber(i + 1)} none={t.noLanguage}
-            defaultValue={code === UNKNOWN_LANGUAGE ? '' : code} />
+          <LanguageField
+            key={i}
+            name={`track${i}`}
+            label={t.trackNumber(i + 1)}
+            none={t.noLanguage}
+            defaultValue={code === UNKNOWN_LANGUAGE ? '' : code}
+          />
         ))}
         {tracks.length < TRACKS_MAX && (
           <p>
             <button type="button" class="btn" onClick={() => setTracks([...tracks, ''])}>
-              <Icon name="plus" />{t.addTrack}
+              <Icon name="plus" />
+              {t.addTrack}
             </button>
           </p>
         )}

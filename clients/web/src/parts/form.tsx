@@ -4,7 +4,14 @@ import { useContext, useLayoutEffect, useMemo, useRef, useState } from 'preact/h
 import { toast } from '../app/toast';
 import { guardEdits } from '../app/unsaved';
 import { Edits, type Control } from '../forms/edits';
-import { checkControls, clearError, controlNamed, focusError, labelOf, showError } from '../forms/field_errors';
+import {
+  checkControls,
+  clearError,
+  controlNamed,
+  focusError,
+  labelOf,
+  showError,
+} from '../forms/field_errors';
 import { GroupContext, type Outcome } from '../forms/group';
 import { askUnchecked, type Result } from '../net/api';
 import type { AnswerOf, BodyOf, Change } from '../net/requests';
@@ -46,7 +53,9 @@ function controlAtFault(form: HTMLFormElement, why: Why, edited: string[]): Cont
   if (why.status >= 500) return undefined;
   if (why.code === 'wrong_old') return controlNamed(form, 'old') ?? controlNamed(form, 'password');
   const isEvident = edited.length === 1 && ABOUT_A_VALUE.includes(why.code);
-  return controlNamed(form, fieldOf(why)) ?? (isEvident ? controlNamed(form, edited[0]) : undefined);
+  return (
+    controlNamed(form, fieldOf(why)) ?? (isEvident ? controlNamed(form, edited[0]) : undefined)
+  );
 }
 
 /** Gives the form's element and edits, the error that belongs to no field, and `save`. */
@@ -68,8 +77,8 @@ function useSaving<T>(props: CustomProps<T>) {
       const filled = [...new FormData(form)].filter(([, value]) => value !== '');
       if (pressed?.name) filled.push([pressed.name, pressed.value]);
       const sent = edits.snapshot();
-const edited = edits.changedNames();
-const answer = await send(Object.fromEntries(filled) as Values, form, edited);
+      const edited = edits.changedNames();
+      const answer = await send(Object.fromEntries(filled) as Values, form, edited);
       if (!answer) return 'cancelled';
       if (answer.ok) {
         edits.markSaved(sent);
@@ -97,7 +106,10 @@ export function CustomForm<T>(props: CustomProps<T>) {
   const group = button === undefined ? around : undefined;
   useLayoutEffect(edits.observe);
   useLayoutEffect(() => group?.join(member), [group]);
-  useLayoutEffect(() => (isDisposable ? undefined : guardEdits(element.current!, edits)), [isDisposable]);
+  useLayoutEffect(
+    () => (isDisposable ? undefined : guardEdits(element.current!, edits)),
+    [isDisposable],
+  );
   const submit = async (event: SubmitEvent) => {
     event.preventDefault();
     if (isBusy || event.target !== element.current) return;
@@ -105,7 +117,7 @@ export function CustomForm<T>(props: CustomProps<T>) {
     if (!member.check()) return focusError(element.current);
     setBusy(true);
     const pressed = event.submitter as HTMLButtonElement | null;
-const outcome = await member.save(pressed).finally(() => setBusy(false));
+    const outcome = await member.save(pressed).finally(() => setBusy(false));
     if (outcome === 'failed') focusError(element.current);
     if (outcome === 'saved' && button === undefined) toast(t.saved);
   };
@@ -126,8 +138,8 @@ const outcome = await member.save(pressed).finally(() => setBusy(false));
       {children}
       {problem && <Problem why={problem} />}
       {/* Enter submits only a form with a button. */}
-{group && <button hidden />}
-{!group && button !== false && (
+      {group && <button hidden />}
+      {!group && button !== false && (
         <button class={buttonClass} aria-disabled={isBusy} aria-busy={isBusy}>
           {isBusy ? t.wait : (button ?? t.save)}
         </button>
@@ -165,9 +177,12 @@ export function Form<P extends string, M extends Change = 'POST'>(props: Props<M
     const members = Object.entries({ ...fixed, ...(prepare?.(values) ?? values) });
     const body = Object.fromEntries(members.filter(([name]) => !isPatch || edited.includes(name)));
     const reviewed: Reviewed = review ? await review(body) : { ok: true, value: {} };
-    const answer = !reviewed?.ok ? reviewed : await askUnchecked<AnswerOf<M, P>>(method, path, { ...body, ...reviewed.value });
+    const answer = !reviewed?.ok
+      ? reviewed
+      : await askUnchecked<AnswerOf<M, P>>(method, path, { ...body, ...reviewed.value });
     if (!answer || answer.ok) return answer;
-    if (malformed && answer.code === 'malformed') return { ...answer, code: '', message: malformed };
+    if (malformed && answer.code === 'malformed')
+      return { ...answer, code: '', message: malformed };
     return { ...answer, code: codeOf(answer.code, path, values) };
   };
   return <CustomForm {...common} send={send} />;

@@ -56,7 +56,8 @@ const SAME_TEXT: Record<string, string> = {
 
 /** In English, the node's own message is more exact. */
 function generalText({ code, message }: Why): string {
-  if (readsEnglish()) return message.charAt(0).toUpperCase() + message.slice(1) || t.problems.no_answer;
+  if (readsEnglish())
+    return message.charAt(0).toUpperCase() + message.slice(1) || t.problems.no_answer;
   const key = SAME_TEXT[code] ?? code;
   return t.apiErrors[key] ?? t.chatErrors[key] ?? t.unknownProblem;
 }
@@ -64,7 +65,13 @@ function generalText({ code, message }: Why): string {
 export function explain(why: Why): string {
   if (why.code === '' && why.message !== '') return why.message; // from `invalid`
   const about = `${why.code} ${fieldOf(why)}`;
-  return t.problemsAbout[SAME_TEXT[about] ?? about] ?? brokenRule(why) ?? t.problems[why.code] ?? t.refusals[why.code] ?? generalText(why);
+  return (
+    t.problemsAbout[SAME_TEXT[about] ?? about] ??
+    brokenRule(why) ??
+    t.problems[why.code] ??
+    t.refusals[why.code] ??
+    generalText(why)
+  );
 }
 
 export function Problem({ why }: { why: Why }) {
