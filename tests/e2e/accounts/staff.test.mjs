@@ -2,10 +2,9 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { after, before, test } from 'node:test';
-import { inspect, launch, openAs } from '../lib/browser.mjs';
+import { inspect, launch, openAs, openPage } from '../lib/browser.mjs';
 import { Cluster, until } from '../lib/cluster.mjs';
 import { Member, OPEN_SITE, PASSWORD } from '../lib/members.mjs';
-import { openPage } from '../lib/navigation.mjs';
 import { statusOf, stream } from '../lib/recording.mjs';
 import { picture } from '../lib/room.mjs';
 import { totp } from '../lib/totp.mjs';

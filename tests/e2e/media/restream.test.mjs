@@ -6,12 +6,11 @@ import { connect } from 'node:net';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { createServer } from 'node:tls';
-import { launch } from '../lib/browser.mjs';
+import { launch, openPage } from '../lib/browser.mjs';
 import { Child } from '../lib/child.mjs';
 import { Cluster, freePorts, until } from '../lib/cluster.mjs';
 import { liveReady } from '../lib/hls.mjs';
 import { makeClip, pictures, send } from '../lib/inputs.mjs';
-import { openPage } from '../lib/navigation.mjs';
 import { signUpReady } from '../lib/people.mjs';
 import { join as signUp, logInAs } from '../lib/site.mjs';
 

@@ -3,10 +3,9 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { after, before, test } from 'node:test';
-import { clickTool, launch, playerState, WAIT_LIMIT_MS } from '../lib/browser.mjs';
+import { clickTool, launch, openPage, playerState, WAIT_LIMIT_MS } from '../lib/browser.mjs';
 import { Cluster, until } from '../lib/cluster.mjs';
 import { startFirefox } from '../lib/firefox.mjs';
-import { openPage } from '../lib/navigation.mjs';
 import { CHANNELS, logInAs, populate } from '../lib/site.mjs';
 import { publish } from '../lib/stream.mjs';
 

@@ -1,8 +1,7 @@
 // Recordings and channels in the trash: hidden, restored with everything, or erased.
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
-import { inspect, launch, openAs } from '../lib/browser.mjs';
-import { openPage } from '../lib/navigation.mjs';
+import { inspect, launch, openAs, openPage } from '../lib/browser.mjs';
 import { Cluster, until } from '../lib/cluster.mjs';
 import * as homes from '../lib/homes.mjs';
 import { Member, OPEN_SITE, PASSWORD } from '../lib/members.mjs';

@@ -1,9 +1,8 @@
 // A streamer chooses a name, pictures and an address on the page, and a viewer sees them.
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
-import { inspect, launch, openAs } from '../lib/browser.mjs';
+import { inspect, launch, openAs, openPage } from '../lib/browser.mjs';
 import { Cluster, until } from '../lib/cluster.mjs';
-import { openPage } from '../lib/navigation.mjs';
 import { SMALL, statusOf, studio } from '../lib/recording.mjs';
 import { openRoom, picture } from '../lib/room.mjs';
 

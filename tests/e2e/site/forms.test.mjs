@@ -1,10 +1,9 @@
 // The web app's forms and lists: one Save, errors at fields, unsaved edits, pages, and Back.
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
-import { inspect, launch, openAs } from '../lib/browser.mjs';
+import { inspect, launch, openAs, openPage } from '../lib/browser.mjs';
 import { Cluster, until } from '../lib/cluster.mjs';
 import { Member } from '../lib/members.mjs';
-import { openPage } from '../lib/navigation.mjs';
 
 const USERS = Array.from({ length: 110 }, (_, i) => `user${100 + i}`);
 let cluster, browser, node, ada;

@@ -4,9 +4,15 @@ import assert from 'node:assert/strict';
 import { appendFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
-import { chatLoaded, launch, openAs, playerState, WAIT_LIMIT_MS } from '../lib/browser.mjs';
+import {
+  chatLoaded,
+  launch,
+  openAs,
+  openPage,
+  playerState,
+  WAIT_LIMIT_MS,
+} from '../lib/browser.mjs';
 import { Cluster, freePorts, until } from '../lib/cluster.mjs';
-import { openPage } from '../lib/navigation.mjs';
 import { Relay, UNCHECKED } from '../lib/relay.mjs';
 import { picture } from '../lib/room.mjs';
 import { publish } from '../lib/stream.mjs';

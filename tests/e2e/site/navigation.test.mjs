@@ -1,10 +1,9 @@
 // The side bars of the studio and the administration, on a site that sells nothing.
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
-import { inspect, launch, openAs, playerState } from '../lib/browser.mjs';
+import { inspect, launch, openAs, openPage, playerState } from '../lib/browser.mjs';
 import { Cluster, until } from '../lib/cluster.mjs';
 import { Member } from '../lib/members.mjs';
-import { openPage } from '../lib/navigation.mjs';
 import { publish } from '../lib/stream.mjs';
 
 const PHONE = { viewport: { width: 390, height: 844 } };

@@ -47,7 +47,7 @@ async function walkSteps(page, ids) {
 test('a community is open, and no purpose is chosen by default', async (t) => {
   const { cluster, page } = await openSetup(t);
   await page.use('Sign up');
-  await page.locator('[name=purpose][aria-invalid=true]').first().waitFor();
+  await page.getByRole('alert').getByText('Choose one of these.').waitFor();
   await inspect(page, 'no-purpose');
   await signUpFor(page, 'Community');
   await page.getByText('Your site is public').waitFor();

@@ -1,9 +1,8 @@
 // The owner's one answer to who can watch, and the errors of class lists and user names.
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
-import { inspect, launch, openAs } from '../lib/browser.mjs';
+import { inspect, launch, openAs, openPage } from '../lib/browser.mjs';
 import { Cluster } from '../lib/cluster.mjs';
-import { openPage } from '../lib/navigation.mjs';
 import { SMALL, studio } from '../lib/recording.mjs';
 import { account } from '../lib/room.mjs';
 import { enter, PHONE } from '../videos/site.mjs';

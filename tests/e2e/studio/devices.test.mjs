@@ -1,11 +1,10 @@
 // The studio's controls, and what it says when it can't work.
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
-import { inspect } from '../lib/browser.mjs';
+import { inspect, openPage } from '../lib/browser.mjs';
 import { Cluster, until } from '../lib/cluster.mjs';
 import { probe, recording } from '../lib/media.mjs';
 import { publicName } from '../lib/names.mjs';
-import { openPage } from '../lib/navigation.mjs';
 import {
   CONFIG,
   brightness,

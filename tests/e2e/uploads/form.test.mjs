@@ -5,9 +5,8 @@ import { writeFileSync } from 'node:fs';
 import { createServer, request } from 'node:http';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
-import { inspect, launch, openAs, plays } from '../lib/browser.mjs';
+import { inspect, launch, openAs, openPage, plays } from '../lib/browser.mjs';
 import { Cluster, until } from '../lib/cluster.mjs';
-import { openPage } from '../lib/navigation.mjs';
 import { SMALL } from '../lib/recording.mjs';
 import { H264, makeFile, MIB, padded, PICTURE, SOUND, uploader } from './upload.mjs';
 

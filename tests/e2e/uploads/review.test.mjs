@@ -2,9 +2,8 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { after, before, test } from 'node:test';
-import { inspect, launch, openAs } from '../lib/browser.mjs';
+import { inspect, launch, openAs, openPage } from '../lib/browser.mjs';
 import { Cluster } from '../lib/cluster.mjs';
-import { openPage } from '../lib/navigation.mjs';
 import { SMALL } from '../lib/recording.mjs';
 import { CONVERSION_MS, makeFile, MIB, TWO_TRACKS, uploader } from './upload.mjs';
 

@@ -3,9 +3,8 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
-import { inspect, launch, openAs } from '../lib/browser.mjs';
+import { inspect, launch, openAs, openPage } from '../lib/browser.mjs';
 import { Cluster, until } from '../lib/cluster.mjs';
-import { openPage } from '../lib/navigation.mjs';
 import { SMALL } from '../lib/recording.mjs';
 import { CONVERSION_MS, H264, makeFile, PICTURE, TUS, uploader } from './upload.mjs';
 

@@ -2,9 +2,8 @@
 // Only the set-up code comes from outside the browser.
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
-import { inspect, playerState, pressOn } from '../lib/browser.mjs';
+import { inspect, openPage, playerState, pressOn } from '../lib/browser.mjs';
 import { until } from '../lib/cluster.mjs';
-import { openPage } from '../lib/navigation.mjs';
 import { goLive } from '../studio/controls.mjs';
 import { enter, PHONE, Site } from './site.mjs';
 

@@ -1,9 +1,8 @@
 // A club publishes its archive as collections, in the browser alone. WEIR_VIDEOS sets its size.
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
-import { inspect, pressOn } from '../lib/browser.mjs';
+import { inspect, openPage, pressOn } from '../lib/browser.mjs';
 import { until } from '../lib/cluster.mjs';
-import { openPage } from '../lib/navigation.mjs';
 import { CONVERSION_MS } from '../uploads/upload.mjs';
 import { expectTexts, showAll } from './lists.mjs';
 import { enter, Site } from './site.mjs';

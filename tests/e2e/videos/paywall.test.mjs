@@ -1,9 +1,8 @@
 // A visitor on a phone pays and watches: three nodes, a relay, and stand-ins for Stripe and mail.
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
-import { inspect, playerState } from '../lib/browser.mjs';
+import { inspect, openPage, playerState } from '../lib/browser.mjs';
 import { freePorts, until } from '../lib/cluster.mjs';
-import { openPage } from '../lib/navigation.mjs';
 import { Mailbox } from '../lib/people.mjs';
 import { openStripe } from '../lib/stripe_site.mjs';
 import { goLive } from '../studio/controls.mjs';

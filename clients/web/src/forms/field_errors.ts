@@ -18,7 +18,18 @@ export function controlNamed(form: HTMLFormElement, name: string): Control | und
   );
 }
 
-export function clearError(control: Control): void {
+/** A group of radio buttons has one error, at its last button. */
+function bearerOf(control: Control): Control {
+  if (control.type !== 'radio' || !control.form) return control;
+  return (
+    controlsOf(control.form)
+      .filter(({ name }) => name === control.name)
+      .pop() ?? control
+  );
+}
+
+export function clearError(edited: Control): void {
+  const control = bearerOf(edited);
   const note = notes.get(control);
   if (!note) return;
   notes.delete(control);
@@ -30,7 +41,8 @@ export function clearError(control: Control): void {
   else control.removeAttribute('aria-describedby');
 }
 
-export function showError(control: Control, text: string): void {
+export function showError(wrong: Control, text: string): void {
+  const control = bearerOf(wrong);
   clearError(control);
   const note = document.createElement('span');
   note.id = `field-error-${++lastId}`;
@@ -54,6 +66,7 @@ function brokenConstraint(control: Control): string {
   const { validity, min, max, type } = control as HTMLInputElement;
   const label = labelOf(control);
   if (validity.customError) return control.validationMessage;
+  if (type === 'radio') return t.chooseAnOption;
   if (validity.valueMissing) return t.fieldRules.required(label);
   if (validity.rangeUnderflow) return t.fieldAtLeast(label, min);
   if (validity.rangeOverflow) return t.fieldAtMost(label, max);
