@@ -35,7 +35,7 @@ static int encode(AVFrame *f, struct bytes *out)
     return picture_encode_webp("libwebp_anim", one, COARSE, LOGO_RESULT_MAX, out);
 }
 
-static int append_square(const AVFrame *f, struct bytes *out)
+static int write_square(const AVFrame *f, struct bytes *out)
 {
     int longest = f->width > f->height ? f->width : f->height;
     AVFrame *scaled = picture_frame_new(f->width * LOGO_SIDE / longest,
@@ -55,7 +55,14 @@ static int append_wide(const AVFrame *f, struct bytes *out)
 {
     AVFrame *scaled =
         picture_frame_new(f->width * WIDE_HEIGHT / f->height, WIDE_HEIGHT, AV_PIX_FMT_RGB32);
-    int rc = scaled != NULL && picture_scale(f, scaled) ? encode(scaled, out) : WEIR_ENOMEM;
+    struct bytes wide;
+    bytes_init(&wide, LOGO_RESULT_MAX);
+    int rc = scaled != NULL && picture_scale(f, scaled) ? encode(scaled, &wide) : WEIR_ENOMEM;
+    if (rc == 0) {
+        bytes_put(out, wide.data, wide.len);
+        rc = bytes_error(out);
+    }
+    bytes_free(&wide);
     av_frame_free(&scaled);
     return rc == WEIR_ETOOBIG ? 0 : rc; /* the square one serves instead */
 }
@@ -65,7 +72,7 @@ static int convert_frame(const AVFrame *f, struct bytes *out)
     if (f->width > RATIO_MAX * f->height || f->height > RATIO_MAX * f->width) {
         return WEIR_ETOOBIG;
     }
-    int rc = append_square(f, out);
+    int rc = write_square(f, out);
     bool is_wide = 2 * f->width >= 3 * f->height;
     return rc == 0 && is_wide ? append_wide(f, out) : rc;
 }

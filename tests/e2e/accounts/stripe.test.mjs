@@ -9,7 +9,7 @@ import { Cluster, freePorts, until } from '../lib/cluster.mjs';
 import { restartAll } from '../lib/homes.mjs';
 import { Member, PASSWORD } from '../lib/members.mjs';
 import { CURRENT, FakeStripe, OLD } from '../lib/stripe.mjs';
-import { typeProblems } from '../lib/stripe_types.mjs';
+import { typeProblems } from './stripe_types.mjs';
 
 const folder = mkdtempSync(join(tmpdir(), 'weir-stripe-'));
 let stripe, trial, cluster, other;

@@ -16,7 +16,7 @@ import { Cluster, freePorts, until } from '../lib/cluster.mjs';
 import { Relay, UNCHECKED } from '../lib/relay.mjs';
 import { picture } from '../lib/room.mjs';
 import { publish } from '../lib/stream.mjs';
-import { openStripe } from '../lib/stripe_site.mjs';
+import { openStripe } from '../accounts/stripe_site.mjs';
 
 const PASSWORD = 'nine yellow ferries';
 const SCHOOL = 'Harbour School';

@@ -4,7 +4,7 @@ import { after, before, test } from 'node:test';
 import { inspect, openPage, playerState } from '../lib/browser.mjs';
 import { freePorts, until } from '../lib/cluster.mjs';
 import { Mailbox } from '../lib/people.mjs';
-import { openStripe } from '../lib/stripe_site.mjs';
+import { openStripe } from '../accounts/stripe_site.mjs';
 import { goLive } from '../studio/controls.mjs';
 import { enter, PHONE, Site } from './site.mjs';
 

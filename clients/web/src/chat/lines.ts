@@ -83,7 +83,6 @@ export class Lines {
   setUser(user: string | undefined): void {
     this.user = user;
     this.hasTools = user !== undefined;
-    this.list.tabIndex = this.hasTools ? -1 : 0;
     const lines = [...this.list.querySelectorAll<HTMLElement>('.message')].filter((line) => !this.mark(line).hidden);
     this.setStop(lines[lines.length - 1]);
   }
@@ -285,6 +284,7 @@ export class Lines {
     if (this.stop) this.stop.tabIndex = -1;
     this.stop = line;
     if (line && this.hasTools) line.tabIndex = 0;
+    this.list.tabIndex = line && this.hasTools ? -1 : 0;
   }
 
   private key(e: KeyboardEvent): void {

@@ -2,8 +2,8 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { freePorts } from './cluster.mjs';
-import { FakeStripe } from './stripe.mjs';
+import { freePorts } from '../lib/cluster.mjs';
+import { FakeStripe } from '../lib/stripe.mjs';
 
 export async function openStripe(t) {
   const stripe = new FakeStripe({ key: 'sk_live_weir', signing: 'whsec_weir', random: () => 0.25 });

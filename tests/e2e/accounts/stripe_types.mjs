@@ -3,7 +3,7 @@
 // members, but invent none.
 import { fileURLToPath } from 'node:url';
 import ts from 'typescript';
-import { CURRENT, OLD } from './stripe.mjs';
+import { CURRENT, OLD } from '../lib/stripe.mjs';
 
 const PACKAGES = { [CURRENT]: 'stripe', [OLD]: 'stripe-2024' };
 const MODULES = fileURLToPath(new URL('../node_modules/', import.meta.url));
