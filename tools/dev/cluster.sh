@@ -223,6 +223,14 @@ demo_stream_start() {
     runs demo-stream || WEIR_STREAM_KEY=$KEY spawn demo-stream tools/dev/demo-stream.sh "${urls[@]}"
 }
 
+# In the background, and only once: what the user deletes afterwards stays deleted.
+demo_library_start() {
+    . "$UP/ports"
+    if [ -f "$UP/library$SET" ] || runs demo-library; then return; fi
+    spawn demo-library nice -n 19 node tools/dev/demo/library.mjs "$UP" "http://127.0.0.1:$HTTP" \
+        "$UP/library$SET"
+}
+
 write_up_json() {
     . "$UP/ports"
     . "$UP/demo$SET"
@@ -251,6 +259,9 @@ print_addresses() {
     for n in $(relay_names); do
         echo "  relay $n      $(relay_url "$n")/   (IRC: $(relay_option "$n" listen.irc))"
     done
+    if runs demo-library; then
+        echo "  videos        http://127.0.0.1:$HTTP/riverside   (they are being generated)"
+    fi
     echo
     echo "  OBS server    rtmp://127.0.0.1:$RTMP/live   ($((RTMP + 1)) and $((RTMP + 2)) too)"
     echo "  stream key    $KEY"

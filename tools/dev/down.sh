@@ -8,7 +8,7 @@ cd "$(dirname "$(readlink -f "$0")")/../.."
 . tools/dev/fronts.sh
 
 stopped=0
-for what in demo-stream $(relay_names) $(front_names) $NODES; do
+for what in demo-library demo-stream $(relay_names) $(front_names) $NODES; do
     if runs "$what"; then
         stop "$what"
         stopped=$((stopped + 1))

@@ -56,5 +56,8 @@ demo_accounts
 events_wait
 relays_up "$relays"
 write_up_json
-if [ $stream = 1 ]; then demo_stream_start; fi
+if [ $stream = 1 ]; then
+    demo_stream_start
+    demo_library_start
+fi
 print_addresses

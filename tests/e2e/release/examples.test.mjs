@@ -1,6 +1,6 @@
 // Runs the manual's examples at the cluster of ./dev up, in namespaces of their own.
 import assert from 'node:assert/strict';
-import { readFileSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { top, until } from '../lib/cluster.mjs';
@@ -135,6 +135,18 @@ async function run(commands) {
 
 const runnable = (commands) => commands.filter((command) => !lookUp(ELSEWHERE, command));
 
+async function expectSamples() {
+  await until('the sample videos', () => existsSync(join(work, 'up/library')), 300_000);
+  const get = async (list) =>
+    JSON.parse(await shell(`curl -fs ${SITE}/api/channels/riverside/${list}`));
+  assert.equal((await get('broadcasts')).broadcasts.length, 4);
+  assert.deepEqual(
+    (await get('collections')).collections.map((one) => one.videos),
+    [4],
+  );
+  assert.equal((await get('schedule')).events.length, 1);
+}
+
 before(async () => {
   await place.open();
   await shell('ffmpeg -v error -f lavfi -i testsrc2=160x90 -f lavfi -i sine -g 25 -t 3 film.mp4');
@@ -146,6 +158,9 @@ test('the README starts a site with a stream and subscriptions', LONG, async () 
   await run(runnable(EXAMPLES.get('README.md')));
   const streams = () => shell(`curl -fs ${SITE}/api/streams`);
   await until('the demo stream', async () => (await streams()).includes('"channel":"demo"'));
+  await expectSamples();
+  await run(['rm up/library', './dev up']); // as after an interruption
+  await expectSamples();
   await shell('weir user create alice; weir channel create alice_live --owner alice');
   const buyer = `Authorization: Bearer ${await tokenOf('alice')}`;
   const key = 'k7Qw2nVx9LpR4tZb';

@@ -115,6 +115,9 @@ test('wrong events, strangers and the 51st event are refused', async () => {
     { minutes: 0 },
     { minutes: 1441 },
     { weekly: 'yes' },
+    { until: '2090-07-01' },
+    { weekly: true, until: '2090-02-28' },
+    { weekly: true, until: '2090-06-31' },
     { exceptions: ['2090-03-08'] },
     { weekly: true, exceptions: ['2090-03-09'] },
   ]) {
@@ -181,6 +184,79 @@ test('single weeks are left out and moved, also in calendars', async () => {
   const weeks = series.iterator();
   const next = () => series.getOccurrenceDetails(weeks.next()).startDate.toUnixTime() * 1000;
   assert.deepEqual([next(), next()], [event.start_ms, Date.parse('2090-03-15T18:00Z')]);
+});
+
+test('a school year has an end and holidays, in the list and in calendars', async () => {
+  const owner = await streamer('school');
+  const path = '/api/channels/school/holidays';
+  const holidays = [
+    '2030-10-14/2030-10-27 Autumn',
+    '2030-12-21/2031-01-06 Christmas',
+    '2030-12-30',
+    '2031-02-03/2031-02-14',
+    '2031-04-07/2031-04-21 Easter',
+    '2031-06-02/2031-06-29 夏休み',
+  ];
+  for (const wrong of ['2031-02-29', '2031-03-02/2031-03-01', '2031-01-01/2034-01-01']) {
+    assert.equal((await ask(owner, 'PUT', path, { holidays: [wrong] })).status, 400);
+  }
+  assert.equal((await ask(await account(cluster, 'pupil'), 'PUT', path, { holidays })).status, 403);
+  const [node] = cluster.nodes;
+  const year = { start: '2030-09-02T08:00', until: '2031-07-14', weekly: true };
+  const events = [];
+  for (const zone of ['Europe/Berlin', 'America/Los_Angeles', 'Pacific/Auckland']) {
+    events.push(await owner.add({ ...year, zone, exceptions: ['2030-09-09', '2030-10-14'] }));
+  }
+  assert.equal((await ask(owner, 'PUT', path, { holidays })).holidays.length, 6);
+  for (const { id, zone } of events) {
+    const { dates, next } = await node.json(`${owner.path}/${id}/dates?from=2030-01-01&limit=100`);
+    const held = dates.filter((date) => !date.cancelled).map((date) => date.start_ms);
+    assert.deepEqual([dates.length, held.length, next], [46, 31, null]);
+    assert.ok(held.every((ms) => onClocks(ms, zone).endsWith('08:00')));
+    const [series] = await calendarAt(node, `${owner.path}/${id}/event.ics`);
+    const weeks = series.iterator();
+    assert.deepEqual(
+      held.map(() => weeks.next().toUnixTime() * 1000),
+      held,
+    );
+    assert.ok(!weeks.next() && series.sequence === 1);
+  }
+  const { dates } = await node.json(`${owner.path}/${events[0].id}/dates?from=2030-01-01&limit=20`);
+  await owner.add({ ...year, exceptions: dates.map(({ date }) => date) });
+  assert.equal((await ask(owner, 'GET', '/api/me/export')).channel_data.school.holidays.length, 6);
+});
+
+test('a teacher enters a term, and pupils read which dates are cancelled', async (t) => {
+  const owner = await streamer('term');
+  await owner.add({ weekly: true });
+  const [node] = cluster.nodes;
+  const inBerlin = { ...PHONE, timezoneId: 'Europe/Berlin' };
+  const studio = await openAs(t, browser, node, owner, '/-/go-live/term/schedule', inBerlin);
+  await studio.use('Edit');
+  await studio.getByLabel('Last date').fill('2090-02-01');
+  await studio.use('Save');
+  await studio.getByText('The last date can’t be before the start.').waitFor();
+  await studio.getByLabel('Last date').fill('2090-07-05');
+  await studio.use('Save');
+  await studio.getByText('Every week until 5 Jul 2090').waitFor();
+  await studio.use('Set holidays');
+  await studio.getByLabel('First day').fill('2090-03-06');
+  await studio.getByLabel('Last day').fill('2090-03-17');
+  await studio.getByLabel('Name (optional)').fill('Spring');
+  await inspect(studio, 'schedule-holidays');
+  await studio.use('Save');
+  const notice = /Cancelled: 8 Mar · 15 Mar \(.Spring.\)/;
+  await studio.getByText(notice).waitFor();
+
+  const page = await openAs(t, browser, node, undefined, '/term/about', inBerlin);
+  const schedule = page.getByRole('region', { name: 'Schedule' });
+  await schedule.getByText(notice).waitFor();
+  await schedule.getByRole('link', { name: 'Lesson' }).click();
+  await page.getByRole('link', { name: /15 Mar/ }).click();
+  await page.getByRole('link', { name: 'All dates' }).waitFor();
+  await page.getByText('Cancelled · Spring').waitFor();
+  assert.equal(await page.getByRole('button', { name: 'Remind me' }).count(), 0);
+  await inspect(page, 'schedule-cancelled');
 });
 
 test('an event can be moved ten times an hour, and still be renamed', async () => {
