@@ -1,5 +1,7 @@
 // A club publishes its archive as collections, in the browser alone. WEIR_VIDEOS sets its size.
 import assert from 'node:assert/strict';
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { inspect, openPage, pressOn } from '../lib/browser.mjs';
 import { until } from '../lib/cluster.mjs';
@@ -53,10 +55,13 @@ async function upload(page) {
   await enter(page, 'club');
   await page.getByRole('button', { name: 'Your menu' }).waitFor();
   await link(page, 'Upload').click();
+  await page.getByRole('heading', { level: 1, name: 'Studio' }).waitFor();
   await page.getByRole('button', { name: /^Create/ }).click();
   const buffer = await site.film(1);
-  const files = ALL.map((title) => ({ name: `${title}.mp4`, mimeType: 'video/mp4', buffer }));
+  const files = ALL.map((title) => join(site.cluster.dir, `${title}.mp4`));
+  for (const file of files) writeFileSync(file, buffer);
   await page.getByLabel('Choose files').setInputFiles(files);
+  await inspect(page, 'upload-queue');
   await page.getByText(`${COUNT} videos`, { exact: true }).waitFor({ timeout: CONVERSION_MS });
   assert.equal(await page.getByRole('alert').count(), 0);
   await page.getByLabel('Sort by').selectOption('Oldest');
