@@ -43,16 +43,13 @@ function statusOfSending({ file, sent, state, failure }: Sending): Status {
   return { text, share: sent / (file.size || 1) };
 }
 
-function statusOfUpload({
-  state,
-  offset,
-  length,
-  percent,
-  reason = '',
-  message = '',
-}: Upload): Status {
+function statusOfUpload(
+  { state, offset, length, percent, reason = '', message = '' }: Upload,
+  mayClose: boolean,
+): Status {
+  const converting = mayClose ? t.uploadConverting : t.uploadConvertingInQueue;
   if (state === 'receiving') return { text: t.uploadIncomplete, share: offset / length };
-  if (state !== 'refused') return { text: t.uploadConverting(percent), share: percent / 100 };
+  if (state !== 'refused') return { text: converting(percent), share: percent / 100 };
   return { text: refusal({ status: UNSUPPORTED, code: reason, message }) };
 }
 
@@ -178,7 +175,10 @@ export function Uploads({ channel, changed, deleteRecording }: Props) {
             <Row
               key={u.upload}
               title={u.title || channel}
-              {...statusOfUpload(u)}
+              {...statusOfUpload(
+                u,
+                own.every((s) => s.failure),
+              )}
               remove={() => void remove(u.upload)}
             />
           ))}
