@@ -2,7 +2,6 @@
 // only the page and an encoder. A node is killed during each broadcast.
 import assert from 'node:assert/strict';
 import { appendFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import {
   chatLoaded,
@@ -12,7 +11,7 @@ import {
   playerState,
   WAIT_LIMIT_MS,
 } from '../lib/browser.mjs';
-import { Cluster, freePorts, until } from '../lib/cluster.mjs';
+import { Cluster, until } from '../lib/cluster.mjs';
 import { Relay, UNCHECKED } from '../lib/relay.mjs';
 import { picture } from '../lib/room.mjs';
 import { publish } from '../lib/stream.mjs';

@@ -26,7 +26,7 @@ let cluster, club, servers, clip;
 before(async () => {
   cluster = await Cluster.start(CONFIG, undefined, 3, { fronts: 1 });
   club = await uploader(cluster, 'club');
-  const film = makeFile(
+  const film = await makeFile(
     cluster.dir,
     'f.mp4',
     `-f lavfi -i testsrc2=size=160x90:rate=5 -t 8 ${H264}`,

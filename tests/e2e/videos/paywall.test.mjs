@@ -20,7 +20,7 @@ before(async () => {
   const mail = `mail.server = smtp://127.0.0.1:${port}\nmail.from = weir@example.org`;
   site = await Site.start(`${payments.config}\n${mail}`, { trusted: true });
   club = await site.channel('club');
-  const id = await club.add('The final', site.film(20), { audience: 'subscribers', tier: 2 });
+  const id = await club.add('The final', await site.film(20), { audience: 'subscribers', tier: 2 });
   final = `/club/vod/${id}`;
 });
 after(async () => {

@@ -8,6 +8,7 @@ import { explain } from '../parts/problem';
 import { storeMailLanguage } from './mail_language';
 import { address, go } from './router';
 import { toast } from './toast';
+import { takeWish } from './wish';
 
 const AGAIN_MS = 5000;
 const RETRIES = { firstMs: AGAIN_MS, maxMs: 30_000 };
@@ -117,6 +118,7 @@ export async function logOut(everywhere = false): Promise<boolean> {
     toast(explain(answer));
     return false;
   }
+  takeWish('purchase'); // the next person at this browser has not chosen it
   forgetCookieUser();
   loggedOut();
   return true;

@@ -11,7 +11,7 @@ const AGAIN_MS = 10_000;
 
 export function AudienceSentence({ children }: { children: ComponentChildren }) {
   return (
-    <p class="note who-watches">
+    <p class="note">
       <Icon name="eye" />
       <span>{children}</span>
     </p>

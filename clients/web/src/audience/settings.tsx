@@ -108,7 +108,7 @@ function Audiences({
   };
   const now = people();
   return (
-    <>
+    <div class="side">
       <CustomForm<unknown> class="box stack" send={send}>
         {whole.fields}
         <h2>{t.audienceExceptions}</h2>
@@ -116,16 +116,20 @@ function Audiences({
         <p class="small">
           <a href={`/-/go-live/${channel}/videos`}>{t.videoExceptions}</a>
         </p>
+      </CustomForm>
+      <div class="stack wide-gap">
+        {' '}
         <div aria-live="polite">
           <AudienceSentence>
             <strong>{t.streamsOpenTo(now.live)}</strong>{' '}
             {now.whole !== now.live && t.channelOpenTo(now.whole)}
           </AudienceSentence>
         </div>
-      </CustomForm>
+        {isSelling && <PaywallPreview channel={channel} />}
+      </div>
       {whole.dialog}
       {live.dialog}
-    </>
+    </div>
   );
 }
 
@@ -158,7 +162,6 @@ export function AudienceSettings({ channel }: { channel: string }) {
   return (
     <FormGroup>
       <Audiences channel={channel} ofChannel={whole.value} ofLive={live.value} />
-      {isSelling && <PaywallPreview channel={channel} />}
     </FormGroup>
   );
 }
