@@ -11,6 +11,7 @@ import { explain, Problem } from '../parts/problem';
 import { t } from '../text';
 import { TierEditor } from '../tiers/editor';
 import { tierName } from '../tiers/names';
+import { isSelling } from '../tiers/offer';
 
 const DETAILS_MAX = 500;
 
@@ -85,7 +86,7 @@ function Prices({ channel }: { channel: string }) {
 export function Money({ channel }: { channel: string }) {
   return (
     <>
-      <TierEditor channel={channel} />
+      {isSelling && <TierEditor channel={channel} />}
       <Prices channel={channel} />
     </>
   );

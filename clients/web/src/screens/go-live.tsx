@@ -22,6 +22,7 @@ import { LiveStage, StageMessage } from '../player/stage';
 import { CutButton } from '../recording/cut';
 import { phase, studioChannel } from '../studio/state';
 import { t } from '../text';
+import { loadTierNames } from '../tiers/offer';
 
 const Source = later(async () => (await import('../golive/source')).Source, () => null);
 const Restream = later(async () => (await import('../golive/restream')).Restream, () => null);
@@ -200,6 +201,7 @@ function Studio({ query, ...props }: StudioProps & Pick<Place, 'query'>) {
   const { user, name, page } = props;
   const isOwner = user.channels.includes(name);
   const hasMoney = useMoney(name, isOwner);
+  loadTierNames(name);
   const right = useLoaded(() => ask('GET', `/api/channels/${name}/health`), name).value;
   if (!right && !isOwner) {
     return <PlainScreen title={t.studioName}><CardsLoading n={2} /></PlainScreen>;

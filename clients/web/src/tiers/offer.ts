@@ -32,8 +32,9 @@ export async function loadOffer(channel: string, { broadcast = 'live', clip }: S
 
 const asked = new Set<string>();
 
+/** Asks once per channel. */
 export function loadTierNames(channel: string): void {
-  if (tierNames.peek().has(channel) || asked.has(channel)) return;
+  if (!isSelling || tierNames.peek().has(channel) || asked.has(channel)) return;
   asked.add(channel);
   void askOffer(channel);
 }
