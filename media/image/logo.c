@@ -62,7 +62,7 @@ static int append_wide(const AVFrame *f, struct bytes *out)
         bytes_put(out, wide.data, wide.len);
         rc = bytes_error(out);
     }
-    bytes_free(&wide);
+    bytes_close(&wide);
     av_frame_free(&scaled);
     return rc == WEIR_ETOOBIG ? 0 : rc; /* the square one serves instead */
 }
