@@ -159,8 +159,8 @@ test('an operator adds and revokes a relay on the page; the staff may not', asyn
   const dialog = page.getByRole('dialog');
   await page.getByRole('button', { name: 'Add a relay' }).click();
   await dialog.getByLabel('Name').fill('Fra-1');
-  await dialog.getByLabel('Public address').fill('fra-1.example.org');
-  await dialog.getByLabel('Public address').press('Enter');
+  await dialog.getByLabel('Public URL').fill('fra-1.example.org');
+  await dialog.getByLabel('Public URL').press('Enter');
   assert.match(await dialog.getByLabel('Token', { exact: true }).inputValue(), /^wr_fra-1_/);
   assert.match(
     await dialog.getByLabel('Command', { exact: true }).inputValue(),

@@ -135,7 +135,7 @@ test('a viewer chooses the language, and keeps it in each mode', async (t) => {
   await choose(page, 'français');
   await shows(page, 'Bonsoir');
   await pressControl(page, 'Quality');
-  await pressOn(page.getByRole('menuitemradio', { name: 'Sound only', exact: true }));
+  await pressOn(page.getByRole('menuitemradio', { name: 'Audio only', exact: true }));
   await say('fr', 'Bonsoir à tous');
   await page.locator('.cues', { hasText: 'Bonsoir à tous' }).waitFor();
   await inspect(page, 'captions-sound');

@@ -81,7 +81,7 @@ test('a page whose first screen cannot be loaded keeps saying so', async (t) => 
     route.request().method() === 'HEAD' ? route.abort() : route.continue(),
   );
   await page.goto(`${node.http}/river`);
-  const message = page.getByText('The server does not answer');
+  const message = page.getByText('The server does not respond');
   await message.waitFor();
   await page.clock.runFor(10_000);
   assert.ok(await message.isVisible());

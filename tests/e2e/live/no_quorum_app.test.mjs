@@ -34,7 +34,7 @@ test('the studio explains the outage, and audio continues in instant mode', asyn
     openAs(t, browser, node, person, path, { viewport: { width: 500, height: 900 } });
   const listener = await open(undefined, '/embed/river');
   await pressControl(listener, 'Quality');
-  await pressOn(listener.getByRole('menuitemradio', { name: 'Sound only', exact: true }));
+  await pressOn(listener.getByRole('menuitemradio', { name: 'Audio only', exact: true }));
   await playsOn(listener, 'video[data-mode=hls]');
   const early = await open(channel.owner, '/-/go-live');
   await early.getByText(HEALTH).waitFor();

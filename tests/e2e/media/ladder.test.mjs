@@ -75,7 +75,7 @@ test('a ladder', { concurrency: true }, (t) => Promise.all([
       isAlien = false;
       await until('the picture', async () => (await playerState(page)).width > 0);
       await page.unrouteAll({ behavior: 'wait' });
-      for (const [name, width] of [['90p', 160], ['Sound only', 0]]) {
+      for (const [name, width] of [['90p', 160], ['Audio only', 0]]) {
         await choose(page, name);
         await until(name, async () => { const s = await playerState(page); return s.width === width && s.time > 0; });
       }

@@ -114,10 +114,10 @@ describe('WHIP from Chromium', () => {
       '/-/go-live',
     );
     await page.getByText('WHIP, for encoders').click();
-    assert.equal(await page.getByLabel('WHIP address', { exact: true }).inputValue(), node.whip);
+    assert.equal(await page.getByLabel('WHIP URL', { exact: true }).inputValue(), node.whip);
     for (const width of [390, 1440]) {
       await page.setViewportSize({ width, height: 900 });
-      await page.getByLabel('WHIP address', { exact: true }).scrollIntoViewIfNeeded();
+      await page.getByLabel('WHIP URL', { exact: true }).scrollIntoViewIfNeeded();
       await inspect(page, `whip-${width}`);
     }
     const sender = await send(t, 'watched');

@@ -43,7 +43,7 @@ test('a viewer replies, completes, picks emotes, stakes points, mutes and follow
   const studio = await open(t, owner, '/-/go-live/mara/emotes');
   await studio.getByLabel('Name', { exact: true }).fill(':Lantern:');
   await studio
-    .getByLabel('Picture')
+    .getByLabel('Image')
     .setInputFiles({ name: 'a.gif', mimeType: 'image/gif', buffer: picture(3) });
   await studio.use('Add');
   await studio.getByText(':lantern:').waitFor();

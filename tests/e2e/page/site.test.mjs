@@ -56,7 +56,7 @@ test('a streamer signs up, goes live, changes the title and appoints a moderator
   await page.goto(`${front}/-/signup`);
   await signUp(page, 'rita');
   await page.getByRole('button', { name: 'Create your channel' }).click();
-  await page.getByText('Waiting for your picture').waitFor();
+  await page.getByText('Waiting for your stream').waitFor();
   await page.getByText('You have no stream key yet').waitFor();
   await page.getByRole('button', { name: 'Create a stream key' }).click();
   const key = await page.getByLabel('Stream key', { exact: true }).inputValue();

@@ -46,7 +46,7 @@ test('the page sets a camera, shows why it fails, and plays it', async (t) => {
   t.after(() => browser.close());
   const box = page.getByRole('region', { name: 'Camera or other source' });
   const enter = async (text, outcome) => {
-    await box.getByLabel(/address of the source/i).fill(text);
+    await box.getByLabel(/source URL/i).fill(text);
     await page.use('Connect');
     await box.getByText(outcome).waitFor();
   };

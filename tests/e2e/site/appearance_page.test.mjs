@@ -41,11 +41,11 @@ test('a viewer sees the name, the pictures and the address of a channel', async 
 
   await own.goto(`${node.http}/-/go-live/mara/look`);
   await upload(own, 'Banner');
-  await upload(own, 'Offline picture');
-  await own.getByLabel('New address').fill('admin');
+  await upload(own, 'Offline image');
+  await own.getByLabel('New URL').fill('admin');
   await own.use('Save');
   await own.getByRole('alert').waitFor();
-  await own.getByLabel('New address').fill('Tides');
+  await own.getByLabel('New URL').fill('Tides');
   await own.use('Save');
   await own.getByRole('link', { name: /\/tides$/ }).waitFor();
   await inspect(own, 'appearance');

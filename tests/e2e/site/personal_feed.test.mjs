@@ -113,7 +113,7 @@ test('on a private site, the page gives a pupil an address for the lessons', asy
   const phone = { viewport: { width: 390, height: 844 } };
   const page = await openAs(t, browser, cluster.nodes[0], pupil, '/teacher', phone);
   await page.getByRole('tab', { name: 'About' }).click();
-  const field = page.getByLabel('Address for calendar apps', { exact: true });
+  const field = page.getByLabel('URL for calendar apps', { exact: true });
   await answersWith(200, pathOf(await field.inputValue()));
   await inspect(page, 'schedule-personal');
 });

@@ -29,7 +29,7 @@ test('an owner adds a webhook, tests it, repeats a delivery and removes it', asy
   const page = await openAs(t, browser, cluster.nodes[0], mara, '/-/go-live/mara/webhooks', PHONE);
   const dialog = page.getByRole('dialog');
   await page.use('Add a webhook');
-  await dialog.getByLabel('Address of the receiver').fill(hook.url);
+  await dialog.getByLabel('Webhook URL').fill(hook.url);
   await dialog.getByLabel('Clip').uncheck();
   await inspect(page, 'webhooks-add');
   await dialog.getByRole('button', { name: 'Add', exact: true }).click();
@@ -58,7 +58,7 @@ test('an operator adds a webhook for reports in the format of Slack', async (t) 
   const page = await openAs(t, browser, cluster.nodes[0], boss, '/-/admin/webhooks');
   const dialog = page.getByRole('dialog');
   await page.use('Add a webhook');
-  await dialog.getByLabel('Address of the receiver').fill(hook.url);
+  await dialog.getByLabel('Webhook URL').fill(hook.url);
   await dialog.getByLabel('Format').selectOption('slack');
   assert.ok(await dialog.getByLabel('Report').isChecked());
   await dialog.getByRole('button', { name: 'Add', exact: true }).click();
