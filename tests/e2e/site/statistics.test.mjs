@@ -192,7 +192,7 @@ test('the page has charts, a table and a file without formulas', async (t) => {
   await page.getByRole('img', { name: 'Income (EUR)' }).locator('svg').waitFor();
   assert.equal(await page.evaluate(() => document.documentElement.scrollWidth), 390);
   const playback = page.getByRole('group', { name: 'Playback for your viewers' });
-  assert.match(await playback.innerText(), /0\.4 s\s+1\.25%\s+90p\s+77%\s+Sound only\s+23%/);
+  assert.match(await playback.innerText(), /0\.4 s\s+1\.25%\s+90p\s+77%\s+Audio only\s+23%/);
   const totals = page.getByRole('region', { name: 'All time' });
   await totals.getByText('Income (EUR)').waitFor();
   assert.match(await totals.innerText(), /Live watch time\s+[1-9]\d* (s|min)\b/);
