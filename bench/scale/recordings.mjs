@@ -20,30 +20,28 @@ const RENDITION = [
 const SEGMENT =
   field(5, SEGMENT_US) + field(7, 1000) + field(9, 1) + field(10, 1) + field(13, 'n1');
 
-/** One stream that is divided again and again needs the fewest records: four for a recording. */
-function* bodiesOf({ first, count }, session, titleOf) {
+/** SessionClaim, TranscodeAssign, RenditionStart, PartCommitted, BroadcastEnd, BroadcastInfo. */
+function bodiesOf(id, session, title) {
   const worker = field(1, session + 1);
-  yield field(2, field(1, 'n1'), fixed64(2, idOf(first))); // SessionClaim
-  yield field(3, field(1, session), field(2, 'n1')); // TranscodeAssign
-  for (let msn = 0; msn < count; msn++) {
-    const id = idOf(first + msn);
-    const folder = Buffer.from(id).reverse().toString('hex');
-    const place = field(3, msn) + field(6, msn * SEGMENT_US) + field(14, Date.now());
-    if (msn > 0) yield field(8, worker, fixed64(2, id)); // BroadcastDivide
-    yield field(4, worker, RENDITION, field(9, `${folder}/init.mp4`), field(12, msn));
-    yield field(5, worker, SEGMENT, place, field(11, `${folder}/0.m4s`)); // PartCommitted
-    yield field(21, fixed64(1, id), field(2, titleOf(first + msn))); // BroadcastInfo
-  }
-  yield field(6, field(1, session), field(2, 'unpublished')); // BroadcastEnd
+  const folder = Buffer.from(id).reverse().toString('hex');
+  return [
+    field(2, field(1, 'n1'), fixed64(2, id)),
+    field(3, field(1, session), field(2, 'n1')),
+    field(4, worker, RENDITION, field(9, `${folder}/init.mp4`)),
+    field(5, worker, SEGMENT, field(11, `${folder}/0.m4s`), field(14, Date.now())),
+    field(6, field(1, session), field(2, 'unpublished')),
+    field(21, fixed64(1, id), field(2, title)),
+  ];
 }
 
 /** For the only partition of `lifecycle`, from this offset on. Nothing else may write meanwhile. */
 export function* recordingRecords(channels, firstOffset, titleOf) {
   let offset = firstOffset;
-  for (const channel of channels) {
-    for (const body of bodiesOf(channel, offset, titleOf)) {
-      yield [channel.name, field(1, channel.name) + body];
-      offset++;
+  for (const { name, first, count } of channels) {
+    for (let i = first; i < first + count; i++) {
+      const bodies = bodiesOf(idOf(i), offset, titleOf(i));
+      yield* bodies.map((body) => [name, field(1, name) + body]);
+      offset += bodies.length;
     }
   }
 }
