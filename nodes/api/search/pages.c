@@ -6,6 +6,8 @@
  *
  * A page is filled with visible rows, and has a `next` only if one more follows. So neither its
  * length nor its cursor tells that a hidden row has matched. */
+#include <string.h>
+
 #include "nodes/api/search/search.h"
 #include "nodes/api/search/visibility.h"
 #include "nodes/site/audience/right.h"
@@ -20,7 +22,13 @@ struct page_list {
     bool has_more;
 };
 
+struct reader {
+    struct related_channels related;
+    char scopes[SEARCH_SCOPES_SIZE];
+};
+
 struct page {
+    struct reader *reader; /* NULL: anybody, or the staff */
     struct search_job job;
     struct search_query query;
     unsigned limit, n_rounds;
@@ -108,24 +116,48 @@ static void take_list(struct api_request *req, enum search_list list, const json
     }
 }
 
+/* Later rounds skip a channel that the reader has lost, such as after a subscription. */
+static void drop_refused_channels(const struct api_request *req, struct reader *reader)
+{
+    struct related_channels *related = &reader->related;
+    size_t n = 0;
+    for (size_t i = 0; i < related->n_tied; i++) {
+        if (!search_refuses_channel(req, related->names[i])) {
+            memmove(related->names[n++], related->names[i], sizeof(related->names[i]));
+        }
+    }
+    related->n = related->n_tied = n;
+    search_scopes_of(related, reader->scopes);
+}
+
 static void take_rows(struct api_request *req)
 {
     struct page *page = req->state;
-    bool had_rows = false, has_open_list = false;
+    bool had_rows = false, has_open_list = false, lacks_cursor = false;
     for (enum search_list list = 0; list < SEARCH_LISTS; list++) {
         json_t *rows = json_object_get(page->job.answer, search_list_names[list]);
         take_list(req, list, rows);
+        bool is_open = page->query.at[list].stage != SEARCH_ENDED;
         had_rows |= json_array_size(rows) > 0;
-        has_open_list |= page->query.at[list].stage != SEARCH_ENDED;
+        has_open_list |= is_open;
+        lacks_cursor |=
+            is_open && json_array_size(page->lists[list].rows) == 0 && json_array_size(rows) > 0;
         (void)json_array_clear(rows);
     }
-    page->is_incomplete = json_is_true(json_object_get(page->job.answer, "incomplete")) ||
-                          ++page->n_rounds == ROUNDS_MAX;
+    page->is_incomplete |= json_is_true(json_object_get(page->job.answer, "incomplete")) ||
+                           ++page->n_rounds == ROUNDS_MAX;
     /* Only a round without rows makes a suggestion, and hidden rows must not prevent that. */
-    bool lacks_suggestion = page->query.suggests && had_rows;
-    if (page->is_incomplete || (!has_open_list && !lacks_suggestion) || !api_is_awaited(req)) {
+    bool goes_on = has_open_list || (page->query.suggests && had_rows);
+    if (page->is_incomplete) { /* a last round gets the public rows behind the hidden ones */
+        goes_on = lacks_cursor && page->query.scopes != NULL;
+        page->query.scopes = NULL;
+    }
+    if (!goes_on || !api_is_awaited(req)) {
         respond(req);
         return;
+    }
+    if (page->reader != NULL) {
+        drop_refused_channels(req, page->reader);
     }
     page->query.limit = SEARCH_ROWS_MAX;
     API_STEPS(req, ask_index);
@@ -171,24 +203,26 @@ static void read_cursor(struct api_request *req, struct search_query *query)
     keep_only(query, list, at);
 }
 
-/* NULL: the reader gets only public rows, or the request was answered. */
-static const char *scopes_of_reader(struct api_request *req)
+static void read_scopes(struct api_request *req, struct page *page)
 {
     if (req->endpoint->right == API_ANYONE || !api_find_self(req)) {
-        return NULL;
+        return;
     }
     if (req->who.role >= ACCOUNT_STAFF) {
-        return SEARCH_ALL_SCOPES;
+        page->query.scopes = SEARCH_ALL_SCOPES;
+        return;
     }
-    struct related_channels *related = api_alloc(req, sizeof(*related));
-    char *scopes = api_alloc(req, SEARCH_SCOPES_SIZE);
-    if (related == NULL || scopes == NULL ||
-        !api_check(req, watch_related_channels(req->views, req->who.user, related), "search")) {
-        return NULL;
+    page->reader = api_alloc(req, sizeof(*page->reader));
+    if (page->reader == NULL) {
+        return;
+    }
+    struct related_channels *related = &page->reader->related;
+    if (!api_check(req, watch_related_channels(req->views, req->who.user, related), "search")) {
+        return;
     }
     req->is_incomplete |= related->n_tied == RELATED_CHANNELS_MAX;
-    search_scopes_of(related, scopes);
-    return scopes;
+    search_scopes_of(related, page->reader->scopes);
+    page->query.scopes = page->reader->scopes;
 }
 
 static void begin(struct api_request *req, struct page *page)
@@ -199,7 +233,7 @@ static void begin(struct api_request *req, struct page *page)
         return;
     }
     page->query.limit = page->limit + 1;
-    page->query.scopes = scopes_of_reader(req);
+    read_scopes(req, page);
     for (enum search_list list = 0; list < SEARCH_LISTS; list++) {
         page->lists[list].rows = api_own_json(req, json_array());
     }

@@ -124,6 +124,11 @@ static json_t *granted_in(const struct api_request *req, const char *channel)
     return granted;
 }
 
+bool search_refuses_channel(const struct api_request *req, const char *channel)
+{
+    return json_object_get(req->body, channel) != NULL && granted_in(req, channel) == NULL;
+}
+
 /* Of a channel's two rows, the reader gets one. */
 static bool admit_channel(const struct api_request *req, const char *channel,
                           const struct search_note *note, json_t *row)

@@ -15,5 +15,7 @@ void search_ask_rights(struct api_request *req, const struct search_query *query
 /* In the next step. False: the reader must not see the row. True: it has its remaining fields. */
 bool search_admit_row(const struct api_request *req, enum search_list list,
                       const struct search_note *note, json_t *row);
+/* Also then. True: the homes were asked about the channel, and the reader sees nothing of it. */
+bool search_refuses_channel(const struct api_request *req, const char *channel);
 
 #endif

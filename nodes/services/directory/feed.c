@@ -256,6 +256,13 @@ static void on_chat(void *directory, const struct view_event *event)
     }
 }
 
+/* A draft that is published for guests keeps the level of its audience. */
+static bool may_publish(const Weir__AccountsRecord *r)
+{
+    return r != NULL && r->body_case == WEIR__ACCOUNTS_RECORD__BODY_AUDIENCE_SET &&
+           r->audience_set->broadcast != 0 && !r->audience_set->begins_draft;
+}
+
 static void on_accounts(void *directory, const struct view_event *event)
 {
     const struct node_directory *d = directory;
@@ -271,7 +278,7 @@ static void on_accounts(void *directory, const struct view_event *event)
         return;
     }
     note_live(directory, outcome->channel);
-    if (outcome->standing_changed) {
+    if (outcome->standing_changed || may_publish(event->record)) {
         note_channel(directory, outcome->channel);
     }
 }

@@ -113,6 +113,19 @@ test('results follow subscriptions and invitations', async () => {
   await lists(ann, '/search?q=ann', []);
 });
 
+test('a draft is found once it is published for a guest', async () => {
+  await club.must('PUT', `/audience/${ids['Rowing draft']}`, FOR_BEN);
+  await lists(ben, '/search?q=draft', ['Rowing draft']);
+});
+
+test("a video's guest needs the channel's right too, and the staff finds all", async () => {
+  const audience = { audience: 'invited', guests: ['ann', 'cleo'] };
+  await school.must('PUT', `/audience/${ids['Rowing in class']}`, audience);
+  await lists(cleo, '/search?q=rowing', ['Rowing for money', 'Rowing for users', ...PUBLIC]);
+  await cluster.admin('POST', '/api/admin/roles', { user: 'cleo', role: 'staff' });
+  await lists(cleo, '/search?q=class', ['Rowing in class']);
+});
+
 test('protected channels and live streams are found once, only by their audience', async (t) => {
   const finds = (person, q, expected) => {
     const read = async () => (await get(person, `/search?q=${q}`)).channels;

@@ -32,7 +32,7 @@ function Videos({ category }: { category: string }) {
   });
   if (!list.items?.length) return null;
   return (
-    <Shelf title={t.pastBroadcasts}>
+    <Shelf title={t.videosTab}>
       <List list={list} empty={null}>
         {(videos) => (
           <div class="cards">

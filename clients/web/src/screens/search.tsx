@@ -162,7 +162,7 @@ export default function Search({ query }: Place) {
       <Section title={t.categories} list={categories}>
         {categoryChips}
       </Section>
-      <Section title={t.pastBroadcasts} list={videos}>
+      <Section title={t.videosTab} list={videos}>
         {videoCards}
       </Section>
       <Section title={t.clips} list={clips}>
