@@ -122,7 +122,7 @@ test("a video's guest needs the channel's right too, and the staff finds all", a
   const audience = { audience: 'invited', guests: ['ann', 'cleo'] };
   await school.must('PUT', `/audience/${ids['Rowing in class']}`, audience);
   await lists(cleo, '/search?q=rowing', ['Rowing for money', 'Rowing for users', ...PUBLIC]);
-  await cluster.admin('POST', '/api/admin/roles', { user: 'cleo', role: 'staff' });
+  await cluster.admin('PUT', '/api/admin/users/cleo/role', { role: 'staff' });
   await lists(cleo, '/search?q=class', ['Rowing in class']);
 });
 
