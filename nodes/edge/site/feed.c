@@ -111,7 +111,7 @@ static int put_entry(void *data, const struct lifecycle_broadcast *b)
     f->updated_ms = updated_ms > f->updated_ms ? updated_ms : f->updated_ms;
     bytes_printf(out, "<entry>\n");
     put_id(out, "broadcast", s->channel.name, b->id);
-    put_title(out, live && info.title[0] == '\0' ? s->channel.title : info.title, s->owner);
+    put_title(out, live && info.title[0] == '\0' ? s->channel.title : info.title, s->author);
     put_time(out, "published", recording_shown_ms(s->edge->node->views, s->channel.name, b));
     put_time(out, "updated", updated_ms);
     put_link(s, out, "rel=\"alternate\" type=\"text/html\"", path);
@@ -151,13 +151,13 @@ static int render(const struct edge_subject *s, struct bytes *out)
     (void)snprintf(own, sizeof(own), "%s/feed.atom", path);
     bytes_printf(out, XML_BEGIN);
     put_id(out, "channel", s->channel.name, (uint64_t)s->channel.created_ms);
-    put_title(out, s->channel.title, s->owner);
+    put_title(out, s->channel.title, s->author);
     put_branding(s, out);
     put_time(out, "updated", f.updated_ms);
     put_link(s, out, "rel=\"self\" type=\"application/atom+xml\"", own);
     put_link(s, out, "rel=\"alternate\" type=\"text/html\"", path);
     bytes_printf(out, "<author><name>");
-    edge_text_put(out, s->owner);
+    edge_text_put(out, s->author);
     bytes_printf(out, "</name></author>\n");
     rc = rc < 0 ? rc : bytes_error(&f.entries);
     bytes_put(out, f.entries.data, f.entries.len);

@@ -68,7 +68,7 @@ static json_t *answer_json(const struct edge_subject *s, struct size box)
     json_t *answer =
         json_pack("{s:s, s:s, s:s, s:s, s:s, s:s, s:o, s:i, s:i, s:o}", "type", "video", "version",
                   "1.0", "provider_name", s->site_name, "provider_url", s->site, "title",
-                  title[0] != '\0' ? title : s->owner, "author_name", s->owner, "author_url",
+                  title[0] != '\0' ? title : s->author, "author_name", s->author, "author_url",
                   json_sprintf("%s/%s", s->site, s->channel.name), "width", (int)size.width,
                   "height", (int)size.height, "html", html_json(s, size));
     /* A picture must have a size, and fit as well. */

@@ -14,6 +14,7 @@
 #include "nodes/edge/site/address.h"
 #include "nodes/site/branding.h"
 #include "nodes/site/schedule/event.h"
+#include "nodes/site/shown_name.h"
 #include "views/accounts/accounts.h"
 
 #define EDGE_PAGE_MAX (4u << 20)
@@ -41,7 +42,7 @@ struct edge_subject {
     bool hides_live;                      /* the live audience is not public */
     bool known;                           /* the members below are filled */
     struct account_channel channel;       /* of EDGE_CHANNEL, with the next three */
-    char owner[NAME_LEN_MAX + 1];         /* display name */
+    char author[SHOWN_NAME_LABEL_SIZE];   /* the channel's own name, or its owner's */
     const struct lifecycle_channel *live; /* NULL: it is not live */
     struct lifecycle_broadcast broadcast; /* of has_broadcast, with its title and category */
     struct lifecycle_info info;

@@ -75,7 +75,7 @@ static void put_channel_description(const struct edge_subject *s, struct bytes *
     if (s->address->has_broadcast && edge_subject_put_description(s, s->broadcast.id, out)) {
         return;
     }
-    edge_text_put(out, s->owner);
+    edge_text_put(out, s->author);
     if (s->address->has_broadcast) {
         bytes_printf(out, "%s", lifecycle_is_upload(&s->broadcast) ? ", " : " streamed this on ");
         put_date(out, recording_shown_ms(s->edge->node->views, s->address->channel, &s->broadcast));
@@ -178,7 +178,7 @@ static void put_discovery(const struct edge_subject *s, struct bytes *out)
         put_end(out);
     }
     bytes_printf(out, "<link rel=\"alternate\" type=\"application/atom+xml\" title=\"");
-    edge_text_put(out, s->owner);
+    edge_text_put(out, s->author);
     bytes_printf(out, "\" href=\"");
     put_url(s, out, "/");
     bytes_printf(out, "%s/feed.atom\">\n", s->address->channel);
@@ -320,7 +320,7 @@ static int put_past(void *data, const struct lifecycle_broadcast *b)
         watch_broadcast_is_open(p->subject->edge->node->views, channel, b->id)) {
         (void)lifecycle_info(p->subject->edge->node->views, channel, b->id, &info);
         bytes_printf(p->out, "%s<li><a href=\"/%s/vod/%016" PRIx64 "\">",
-                     p->n == 0 ? "<h2>Past broadcasts</h2>\n<ul>\n" : "", channel, b->id);
+                     p->n == 0 ? "<h2>Videos</h2>\n<ul>\n" : "", channel, b->id);
         put_date(p->out, recording_shown_ms(p->subject->edge->node->views, channel, b));
         bytes_printf(p->out, " <bdi>");
         edge_text_put(p->out, info.title);

@@ -10,6 +10,7 @@
 #include "nodes/services/video/thumbnail.h"
 #include "nodes/site/audience/right.h"
 #include "nodes/site/audience/standing.h"
+#include "nodes/site/channel_look.h"
 #include "views/accounts/private.h"
 #include "views/accounts/standing.h"
 #include "views/schedule/link.h"
@@ -121,6 +122,17 @@ static void read_live(struct edge_subject *s)
     }
 }
 
+static void read_author(struct edge_subject *s)
+{
+    struct views *views = s->edge->node->views;
+    char shown[SHOWN_NAME_BYTES_MAX + 1];
+    if (channel_shown_name(views, s->channel.name, shown)) {
+        shown_name_label(shown, s->channel.name, s->author);
+    } else {
+        edge_display_name(views, s->channel.owner, s->author);
+    }
+}
+
 void edge_subject_read(struct edge *e, const struct edge_address *address, const char *site,
                        struct edge_subject *s)
 {
@@ -152,7 +164,7 @@ void edge_subject_read(struct edge *e, const struct edge_address *address, const
         return;
     }
     s->known = true;
-    edge_display_name(views, s->channel.owner, s->owner);
+    read_author(s);
     read_live(s);
     if (address->has_broadcast) {
         read_broadcast(s);
@@ -175,7 +187,7 @@ void edge_subject_put_title(const struct edge_subject *s, struct bytes *out)
     if (s->known) {
         edge_text_put(out, title);
         bytes_printf(out, "%s", title[0] != '\0' ? " - " : "");
-        edge_text_put(out, s->owner);
+        edge_text_put(out, s->author);
     } else if (a->place == EDGE_CATEGORY) {
         edge_text_put(out, a->category);
     } else {

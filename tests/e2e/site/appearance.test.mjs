@@ -221,6 +221,11 @@ test('a channel has its own name and avatar in lists and in the search', async (
   for (const path of ['/api/channels', '/api/search?q=geometry']) {
     await everywhere(path, async (at) => (await at.json(path)).channels.some(isOwn));
   }
+  for (const path of ['/class7', '/class7/feed.atom']) {
+    await everywhere(path, async (at) => {
+      return (await (await at.fetch(path)).text()).includes('Geometry 7b (@class7)');
+    });
+  }
   assert.equal(sizeOf(await bytesOf(relay, artwork.avatar)), 'webp,192,192');
   await nameIsKnown('class7', 'Frau Ünal');
 
