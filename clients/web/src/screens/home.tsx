@@ -94,7 +94,8 @@ function Sections({ user }: { user: string }) {
   if ((awaitsOwn || awaitsLive) && !isLate) return <CardsLoading />;
 
   const live = site.list.items ?? [];
-  const isPersonal = content?.hasOwnChannels || news.value.length > 0;
+  const hasUnfinished = user !== '' && Boolean(content?.unfinished.length);
+  const isPersonal = content?.hasOwnChannels || hasUnfinished || news.value.length > 0;
   const forUser = isPersonal ? streamsForUser(live, content) : [];
   const hasMoreLive = live.some((s) => !forUser.includes(s)) || site.list.hasMore;
   const endsWithLive = forUser.length > 0 && (hasMoreLive || site.language !== '');
@@ -110,7 +111,8 @@ function Sections({ user }: { user: string }) {
       )}
       {content && <Shelves content={content} live={[...forUser, ...live]} />}
       {endsWithLive && <AllLive {...site} />}
-      {content?.hasOwnChannels && <RecentClips content={content} />}
+      {forUser.length > 1 && !endsWithLive && <Categories streams={live} />}
+      {content && (content.hasOwnChannels || live.length === 0) && <RecentClips content={content} />}
       {content?.channels.length === 0 && user === '' && <NoOperator />}
     </Fragment>
   );
