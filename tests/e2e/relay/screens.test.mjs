@@ -12,7 +12,7 @@ import { PageRecording } from './page_recording.mjs';
 
 /** Four minutes of a page's time. */
 const STEPS_S = [...Array(5).fill(3), ...Array(7).fill(32)];
-const PICTURE = /\/(picture|emotes\/|artwork\/|thumb\.jpg)/;
+const PICTURE = /\/(picture\b|emotes\/|artwork\/|thumb\.jpg)/;
 const FACE = 'img[src*="/users/river/picture"]';
 const CALM = 'img[src$="/calm.svg"]';
 let cluster, node, relay, river, lake, broadcast, clip, stream, browser;
@@ -186,10 +186,9 @@ async function assertOnlyForOwner(path) {
 
 test("a user's list with hidden recordings is not asked for at each refresh", async (t) => {
   const recording = await open(t, '/river', { user: lake.owner });
-  await recording.page.getByRole('tab', { name: /Past/ }).dispatchEvent('click');
-  const isAsked = () => askedOf(recording, 'relay').some((what) => what.includes('/broadcasts?'));
-  await stepUntil(recording, 'a refresh', isAsked);
-  assert.ok(askedOf(recording, 'node').some((what) => what.endsWith('personal=1')));
+  await recording.page.getByRole('tab', { name: 'Videos' }).dispatchEvent('click');
+  const isAsked = () => askedOf(recording, 'node').some((what) => what.endsWith('personal=1'));
+  await stepUntil(recording, 'the personal list', isAsked);
   const repeated = await repeatedAt(recording, 'node');
   assert.deepEqual(
     repeated.filter((what) => what.includes('/api/channels/')),

@@ -146,6 +146,9 @@ async function trash(page) {
   await page.waitForURL((url) => !url.searchParams.has('q'));
   await page.getByLabel('Filter').selectOption('Protected');
   await showAll(page, ROWS, SAILING.toReversed());
+  await link(page, 'Edit').first().click();
+  await link(page, 'All videos').click();
+  await expectTexts(page, ROWS, SAILING.toReversed());
   await page.getByLabel('Sailing 1', { exact: true }).check();
   await page.getByLabel('Sailing 3', { exact: true }).click({ modifiers: ['Shift'] });
   await button(page, 'Delete').click();

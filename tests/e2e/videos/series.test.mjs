@@ -92,6 +92,14 @@ test('a viewer continues a series', async (t) => {
   );
 });
 
+test('a video that was watched live to its end starts again', async (t) => {
+  const page = await site.open(t, undefined, '/club');
+  const seen = `${ids['Knots 1']} ${LENGTH_S - 4}`;
+  await page.evaluate((value) => localStorage.setItem('weir.seen.club', value), seen);
+  await link(page, 'Knots 1').click();
+  assert.ok((await playing(page, 'Knots 1')) < 1);
+});
+
 test('Back and a reload restore the search, the order and the pages', async (t) => {
   const page = await site.open(t, undefined, '/club', PHONE);
   await openTab(page, 'Videos');

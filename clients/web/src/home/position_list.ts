@@ -6,9 +6,9 @@ const CREDITS_MS = 30_000;
 const CREDITS_SHARE = 0.05;
 
 /** A position in a live stream has no duration, and never leaves the browser. */
-export const isOfRecording = (p: Position) => p.duration_ms > 0;
+export const isOfRecording = (p: Pick<Position, 'duration_ms'>) => p.duration_ms > 0;
 
-export function isFinished(p: Position): boolean {
+export function isFinished(p: Pick<Position, 'position_ms' | 'duration_ms'>): boolean {
   const creditsMs = Math.min(CREDITS_MS, CREDITS_SHARE * p.duration_ms);
   return isOfRecording(p) && p.position_ms >= p.duration_ms - creditsMs;
 }

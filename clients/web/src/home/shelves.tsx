@@ -1,5 +1,4 @@
 // The sections of the home screen below the live streams. An empty one is left out.
-import type { ComponentChildren } from 'preact';
 import { useLoaded } from '../app/hooks';
 import { toast } from '../app/toast';
 import type { UpcomingEvent } from '../net/api';
@@ -8,31 +7,13 @@ import { BroadcastCard, ClipCard } from '../parts/cards';
 import { ChannelName } from '../parts/channel_identity';
 import { Directory } from '../parts/directory';
 import { Icon } from '../parts/icon';
+import { Shelf } from '../parts/shelf';
 import { RemindButton, UnreachableNote, useReminders } from '../schedule/remind';
 import { EventRow } from '../schedule/row';
 import { t } from '../text';
 import { loadClips, type Content, type Video } from './content';
 import { forgetPosition, progressOf } from './positions';
 import type { Live } from './use_streams';
-
-interface ShelfProps {
-  title: string;
-  /** Beside the title. */
-  tools?: ComponentChildren;
-  children: ComponentChildren;
-}
-
-export function Shelf({ title, tools, children }: ShelfProps) {
-  return (
-    <section aria-label={title}>
-      <div class="head">
-        <h2>{title}</h2>
-        {tools}
-      </div>
-      {children}
-    </section>
-  );
-}
 
 function ComingUp({ events }: { events: UpcomingEvent[] }) {
   const reminders = useReminders(events);

@@ -1,23 +1,23 @@
 // The captions of a recording, for its editors.
-import { useId, useState } from 'preact/hooks';
+import { useState } from 'preact/hooks';
 import { languageName } from '../app/format';
 import { useLoaded } from '../app/hooks';
 import { ask, type CaptionList, type CaptionTrack, type NewCaptions } from '../net/api';
 import { NoAnswer } from '../parts/empty';
 import { Field } from '../parts/field';
 import { Dialog } from '../parts/dialog';
+import { CustomForm, type Values } from '../parts/form';
 import { Icon } from '../parts/icon';
-import { Problem, type Why } from '../parts/problem';
-import { LANGUAGES, readsEnglish, t } from '../text';
+import { LanguageField } from '../parts/language_field';
+import { explain, invalid, Problem, type Why } from '../parts/problem';
+import { readsEnglish, t } from '../text';
 
 const FILE_BYTES_MAX = 8 << 20;
 
-const said = (message: string): Why => ({ status: 400, code: '', message });
-
 /** The node's English names the exact fault. Other languages keep its line. */
-function worded(why: Why): Why {
+function worded(why: Why): string {
   const line = /^line (\d+):/.exec(why.message)?.[1];
-  return line && !readsEnglish() ? said(t.captionsBadLine(line)) : why;
+  return line && !readsEnglish() ? t.captionsBadLine(line) : explain(why);
 }
 
 type CaptionsPath = `/api/channels/${string}/broadcasts/${string}/captions`;
@@ -33,7 +33,7 @@ function faultsOf({ skipped_lines: faults = [] }: NewCaptions): string[] {
 }
 
 function Result({ stored }: { stored: NewCaptions }) {
-  const { encoding, skipped, sample, invalid } = stored;
+  const { encoding, skipped, sample } = stored;
   return (
     <div class="stack" role="status">
       <div class="note">
@@ -49,11 +49,11 @@ function Result({ stored }: { stored: NewCaptions }) {
           )}
         </div>
       </div>
-      {invalid && (
+      {stored.invalid && (
         <div class="note warn">
           <Icon name="warn" />
           <div class="grow">
-            <strong>{t.captionsInvalid(invalid)}</strong>
+            <strong>{t.captionsInvalid(stored.invalid)}</strong>
             {faultsOf(stored).map((text) => (
               <p key={text}>{text}</p>
             ))}
@@ -65,57 +65,41 @@ function Result({ stored }: { stored: NewCaptions }) {
 }
 
 function Upload({ path, done }: { path: CaptionsPath; done(): void }) {
-  const list = useId();
-  const [state, set] = useState<{ isBusy?: boolean; why?: Why; stored?: NewCaptions }>({});
-  const submit = async (e: SubmitEvent) => {
-    e.preventDefault();
-    const values = new FormData(e.currentTarget as HTMLFormElement);
-    const file = values.get('file') as File;
-    const language = encodeURIComponent(String(values.get('language')).trim());
-    if (file.size > FILE_BYTES_MAX) return set({ why: said(t.captionsTooLarge) });
-    set({ isBusy: true });
+  const [stored, show] = useState<NewCaptions>();
+  const send = async ({ language = '' }: Values, form: HTMLFormElement) => {
+    const file = new FormData(form).get('file') as File;
+    show(undefined);
+    if (file.size > FILE_BYTES_MAX) return invalid('file', t.captionsTooLarge);
     const answer = await ask('PUT', `${path}/${language}`, file);
-    set(answer.ok ? { stored: answer.value } : { why: worded(answer) });
-    if (answer.ok) done();
+    return !answer.ok && answer.code === 'captions' ? invalid('file', worded(answer)) : answer;
   };
-  const { isBusy, why, stored } = state;
+  const finish = (answer: NewCaptions) => {
+    show(answer);
+    done();
+  };
   return (
-    <form class="stack" onSubmit={(e) => void submit(e)}>
-      <Field
+    <CustomForm send={send} done={finish} button={t.add}>
+      <LanguageField
         label={t.language}
         hint={t.captionsLanguageHint}
         name="language"
-        list={list}
         defaultValue={document.documentElement.lang}
-        autocapitalize="none"
         required
       />
-      <datalist id={list}>
-        {Object.keys(LANGUAGES).map((code) => (
-          <option key={code} value={code} label={languageName(code)} />
-        ))}
-      </datalist>
-      <label class="field">
-        {t.captionsFile}
-        <input type="file" name="file" accept=".vtt,.srt,.txt" required />
-      </label>
-      {why && <Problem why={why} />}
+      <Field label={t.captionsFile} type="file" name="file" accept=".vtt,.srt,.txt" required />
       {stored && <Result stored={stored} />}
-      <button class="btn main" disabled={isBusy} aria-busy={isBusy}>
-        {isBusy ? t.wait : t.add}
-      </button>
-    </form>
+    </CustomForm>
   );
 }
 
 function Track({ track, removed }: { track: CaptionTrack; removed(): void }) {
   const [isAsking, setAsking] = useState(false);
-  const [why, explain] = useState<Why>();
+  const [why, setWhy] = useState<Why>();
   const name = languageName(track.language);
   const remove = async () => {
     const answer = await ask('DELETE', track.download as `${CaptionsPath}/${string}`);
     if (answer.ok) removed();
-    else explain(answer);
+    else setWhy(answer);
   };
   return (
     <li>

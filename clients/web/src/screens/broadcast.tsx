@@ -4,6 +4,7 @@ import { useLoaded, useTitle } from '../app/hooks';
 import { clock, dateOf, hue } from '../app/format';
 import { categoryPath, type Place } from '../app/router';
 import { useKept } from '../app/visit';
+import { isFinished } from '../home/position_list';
 import { loadPositions } from '../home/positions';
 import * as api from '../net/api';
 import { ChannelAvatar, channelLabel, ChannelName } from '../parts/channel_identity';
@@ -64,7 +65,10 @@ export default function PastBroadcast({ name, id, query }: Place) {
   const tab = [wanted, 'chapters', 'series'].find((each) => isOffered[each]) ?? 'past';
   const asked = startOf(query.get('t') ?? '');
   const length = one?.live ? Infinity : (one?.duration_ms ?? 0) / 1000;
-  const start = asked < length ? asked : timeline.left < length ? timeline.left : 0;
+  // A position from the live stream was stored without the video's length.
+  const sawAll = isFinished({ position_ms: timeline.left * 1000, duration_ms: length * 1000 });
+  const resumed = sawAll ? 0 : timeline.left;
+  const start = asked < length ? asked : resumed;
   const isAllCut = timeline.overview.value?.live === false && timeline.playable(0) > timeline.duration;
   const gaps = timeline.overview.value?.gaps ?? [];
   const tabs = [

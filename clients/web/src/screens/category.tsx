@@ -5,7 +5,6 @@ import { useTitle } from '../app/hooks';
 import type { Place } from '../app/router';
 import { useKept } from '../app/visit';
 import { NobodyLive, OrderChips, StreamList } from '../home/live';
-import { Shelf } from '../home/shelves';
 import { unlistedStreams, useStreams, type Order } from '../home/use_streams';
 import { search } from '../net/api';
 import { BroadcastCard } from '../parts/cards';
@@ -13,6 +12,7 @@ import { ChannelName } from '../parts/channel_identity';
 import { List } from '../parts/list';
 import { SiteImage } from '../parts/site_image';
 import { usePages } from '../parts/use_list';
+import { Shelf } from '../parts/shelf';
 import { t } from '../text';
 import { comparable } from '../text/forms';
 

@@ -123,7 +123,7 @@ export default function Channel(place: Place) {
     if (watched?.stream.ready) return <LiveStage stream={watched.stream} timeline={timeline} hasTheatre />;
     if (stream) return <StageMessage title={t.starting} isBusy />;
     if (live.failed) return <StageMessage title={t.noAnswerTrying} isBusy />;
-    if (live.value === null) return <OfflineStage channel={name} who={who} picture={known?.artwork?.offline} isTall={wasLive.current} />;
+    if (live.value === null) return <OfflineStage channel={name} who={who} picture={known?.artwork?.offline} wasLive={wasLive.current} />;
     return <StageMessage title={t.loading} isBusy />;
   };
   return (

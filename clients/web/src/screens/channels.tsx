@@ -7,12 +7,12 @@ import type { Place } from '../app/router';
 import { expectedUser } from '../app/session';
 import { followedChannels } from '../home/content';
 import { StreamList } from '../home/live';
-import { Shelf } from '../home/shelves';
 import { hasLanguage, useStreams } from '../home/use_streams';
 import { channels, type News, type PersonalChannel } from '../net/api';
 import { Directory } from '../parts/directory';
 import { List } from '../parts/list';
 import { Pager, pagesAt, usePages } from '../parts/use_list';
+import { Shelf } from '../parts/shelf';
 import { t } from '../text';
 
 const PAGE = 60;

@@ -11,12 +11,13 @@ import { Welcome } from '../brand/parts';
 import type { Content } from '../home/content';
 import { Categories, NobodyLive, OrderChips, StreamCards, StreamList } from '../home/live';
 import { viewer } from '../home/positions';
-import { RecentClips, Shelf, Shelves } from '../home/shelves';
+import { RecentClips, Shelves } from '../home/shelves';
 import { useContent } from '../home/use_content';
 import { asLive, useStreams, type Live, type Order } from '../home/use_streams';
 import { CardsLoading, StreamCard } from '../parts/cards';
 import { Icon } from '../parts/icon';
 import { NoOperator } from '../parts/no_operator';
+import { Shelf } from '../parts/shelf';
 import { t } from '../text';
 
 const PAGE = 24;

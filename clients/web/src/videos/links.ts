@@ -1,10 +1,15 @@
 // The URLs of a channel's tabs, videos and collections.
+import { channelAt } from '../app/addresses';
+
+const withQuery = (path: string, query: URLSearchParams) =>
+  [path, String(query)].filter(Boolean).join('?');
 
 /** A guest link's ticket stays in the URL, so that a reload still admits the guest. */
 function linkTo(channel: string, rest: string, query = new URLSearchParams()): string {
   const ticket = new URLSearchParams(location.search).get('ticket');
-  if (ticket && location.pathname.split('/')[1] === channel) query.set('ticket', ticket);
-  return [`/${channel}${rest}`, String(query)].filter(Boolean).join('?');
+  const shown = location.pathname.split('/')[1]?.toLowerCase() ?? '';
+  if (ticket && channelAt(shown) === channelAt(channel)) query.set('ticket', ticket);
+  return withQuery(`/${channel}${rest}`, query);
 }
 
 export function tabLink(channel: string, tab: string): string {
@@ -19,6 +24,11 @@ export function videoLink(channel: string, video: string, collection?: string): 
   return linkTo(channel, `/vod/${video}`, new URLSearchParams(collection && { collection }));
 }
 
+/** Between a list and its editor, the list's search and order stay in the URL. */
 export function editorLink(channel: string, page: 'videos' | 'collections', id?: string): string {
-  return `/-/go-live/${channel}/${page}${id ? `?edit=${id}` : ''}`;
+  const path = `/-/go-live/${channel}/${page}`;
+  const query = new URLSearchParams(location.pathname === path ? location.search : '');
+  if (id) query.set('edit', id);
+  else query.delete('edit');
+  return withQuery(path, query);
 }

@@ -1,9 +1,9 @@
 // What a channel shows while it is not live: its next event, and its latest videos.
-import type { ComponentChildren } from 'preact';
 import { ago } from '../app/format';
 import { useLoaded } from '../app/hooks';
 import type { ScheduledEvent } from '../net/api';
 import { Icon } from '../parts/icon';
+import { Shelf } from '../parts/shelf';
 import { StageMessage } from '../player/stage';
 import { upcoming, useSchedule } from '../schedule/events';
 import { useReminders } from '../schedule/remind';
@@ -16,10 +16,34 @@ import { lastLiveMs, useCollections, useVideos } from './requests';
 
 const SHELF_SIZE = 6;
 
-function NextEvent({ events, now }: { events: ScheduledEvent[]; now: number }) {
+function TellMeButton({ event, events }: { event: ScheduledEvent; events: ScheduledEvent[] }) {
   const reminders = useReminders(events);
-  const event = events.reduce((first, other) => (other.start_ms < first.start_ms ? other : first));
   const isOn = reminders.has(event);
+  return (
+    <button
+      type="button"
+      class="btn main"
+      aria-pressed={isOn}
+      onClick={() => reminders.toggle(event)}
+    >
+      <Icon name={isOn ? 'check' : 'bell'} />
+      {t.tellMeAtStart}
+    </button>
+  );
+}
+
+function NextEvent({
+  events,
+  now,
+  wasLive,
+}: {
+  events: ScheduledEvent[];
+  now: number;
+  wasLive: boolean;
+}) {
+  const event = events.reduce((first, other) => (other.start_ms < first.start_ms ? other : first));
+  // At the end of a stream, the button would make all its viewers ask a node at once.
+  const offersReminder = event.start_ms > now && !wasLive;
   return (
     <>
       <div class="next-event">
@@ -31,19 +55,7 @@ function NextEvent({ events, now }: { events: ScheduledEvent[]; now: number }) {
         </p>
         <Cancellations event={event} />
       </div>
-      {event.start_ms <= now ? (
-        <p>{t.startsHere}</p>
-      ) : (
-        <button
-          type="button"
-          class="btn main"
-          aria-pressed={isOn}
-          onClick={() => reminders.toggle(event)}
-        >
-          <Icon name={isOn ? 'check' : 'bell'} />
-          {t.tellMeAtStart}
-        </button>
-      )}
+      {offersReminder ? <TellMeButton event={event} events={events} /> : <p>{t.startsHere}</p>}
     </>
   );
 }
@@ -52,34 +64,23 @@ interface StageProps {
   channel: string;
   who: string;
   picture?: string;
-  isTall: boolean;
+  /** A stream has ended while this page was open. */
+  wasLive: boolean;
 }
 
-export function OfflineStage({ channel, who, picture, isTall }: StageProps) {
+export function OfflineStage({ channel, who, picture, wasLive }: StageProps) {
   const lastMs = useLoaded(() => lastLiveMs(channel), channel).value;
   const schedule = useSchedule(channel, true).value;
-  const events = schedule ? upcoming(schedule).filter((event) => !event.cancelled) : [];
+  const events = schedule ? upcoming(schedule) : [];
   const otherwise = <p>{lastMs ? t.lastLive(ago(lastMs)) : t.startsHere}</p>;
   return (
-    <StageMessage isTall={isTall || Boolean(picture)} picture={picture} title={t.isOffline(who)}>
+    <StageMessage isTall={wasLive || Boolean(picture)} picture={picture} title={t.isOffline(who)}>
       {schedule && events.length > 0 ? (
-        <NextEvent events={events} now={schedule.now()} />
+        <NextEvent events={events} now={schedule.now()} wasLive={wasLive} />
       ) : (
         otherwise
       )}
     </StageMessage>
-  );
-}
-
-function Shelf(props: { title: string; all: string; href: string; children: ComponentChildren }) {
-  return (
-    <section>
-      <div class="head">
-        <h2>{props.title}</h2>
-        <a href={props.href}>{props.all}</a>
-      </div>
-      {props.children}
-    </section>
   );
 }
 
@@ -89,12 +90,18 @@ export function Latest({ channel }: { channel: string }) {
   return (
     <>
       {videos.length > 0 && (
-        <Shelf title={t.latestVideos} all={t.allVideos} href={tabLink(channel, 'videos')}>
+        <Shelf
+          title={t.latestVideos}
+          tools={<a href={tabLink(channel, 'videos')}>{t.allVideos}</a>}
+        >
           <VideoCards channel={channel} videos={videos} />
         </Shelf>
       )}
       {collections.length > 0 && (
-        <Shelf title={t.collections} all={t.allCollections} href={tabLink(channel, 'collections')}>
+        <Shelf
+          title={t.collections}
+          tools={<a href={tabLink(channel, 'collections')}>{t.allCollections}</a>}
+        >
           <CollectionCards channel={channel} items={collections} />
         </Shelf>
       )}
