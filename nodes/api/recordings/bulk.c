@@ -2,7 +2,7 @@
 
 #include <inttypes.h>
 
-#include "views/recording/recording.h"
+#include "nodes/services/video/recording_json.h"
 
 /* Records that arrive together are folded together, while live video waits. */
 #define AT_ONCE 8
@@ -14,7 +14,7 @@ static void add_once(struct bulk *bulk, uint64_t id)
             return;
         }
     }
-    bulk->items[bulk->n++] = (struct bulk_item){id, WEIR_EUNAVAILABLE};
+    bulk->items[bulk->n++] = (struct bulk_item){.id = id, .result = WEIR_EUNAVAILABLE};
 }
 
 struct bulk *bulk_read(struct api_request *req)
@@ -96,6 +96,18 @@ static struct failure failure_of(int result)
     }
 }
 
+static int64_t first_removed_offset(const struct bulk *bulk)
+{
+    int64_t first = INT64_MAX;
+    for (size_t i = 0; i < bulk->n; i++) {
+        const int64_t offset = bulk->items[i].removed_offset;
+        if (offset != 0 && offset < first) {
+            first = offset;
+        }
+    }
+    return first;
+}
+
 void bulk_reply(struct api_request *req)
 {
     const struct bulk *bulk = req->state;
@@ -112,6 +124,7 @@ void bulk_reply(struct api_request *req)
         rc = json_array_append_new(failed, json_pack("{s:o, s:s, s:s}", "broadcast", id, "error",
                                                      f.code, "message", f.message));
     }
-    api_reply_query(req, rc == 0 ? 0 : WEIR_ENOMEM, "result",
-                    json_pack("{s:o, s:o}", "done", done, "failed", failed));
+    json_t *answer = json_pack("{s:o, s:o}", "done", done, "failed", failed);
+    (void)recording_add_untraced(answer, req->views, req->name, first_removed_offset(bulk));
+    api_reply_query(req, rc == 0 ? 0 : WEIR_ENOMEM, "result", answer);
 }

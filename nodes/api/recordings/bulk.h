@@ -11,7 +11,8 @@
 
 struct bulk_item {
     uint64_t id;
-    int result; /* a verdict, or a negative error; VERDICT_ORDER: it is live */
+    int result;             /* a verdict, or a negative error; VERDICT_ORDER: it is live */
+    int64_t removed_offset; /* its start offset, if the change removes it; else 0 */
 };
 
 /* Sets the result, at once or with api_submit_noted. */

@@ -200,6 +200,7 @@ static void move_item(struct api_request *req, struct bulk_item *item, bool rest
     m.restore = restores;
     m.keep_ms = restores ? 0 : site_trash_ms(req->node);
     if (bulk_find_ended(req, item, &b)) {
+        item->removed_offset = restores ? 0 : b.start_offset;
         api_submit_noted(req, VIEW_LIFECYCLE, req->name, &m.base, &item->result);
     }
 }
@@ -221,6 +222,7 @@ static void delete_item(struct api_request *req, struct bulk_item *item)
     m.broadcast_id = item->id;
     m.by = api_author(req);
     if (bulk_find_ended(req, item, &b)) {
+        item->removed_offset = b.start_offset;
         api_submit_noted(req, VIEW_LIFECYCLE, req->name, &m.base, &item->result);
     }
 }

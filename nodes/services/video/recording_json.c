@@ -177,8 +177,14 @@ json_t *recording_add_copies(json_t *response, struct views *views, const char *
                              const struct lifecycle_broadcast *removed)
 {
     struct copy_listing paths = {.channel = channel, .list = json_object_get(response, "purge")};
-    struct copy_listing untraced = {views, channel, removed->start_offset, json_array(), 0};
     (void)copies_of_origin(views, channel, removed->id, add_paths, &paths);
+    return recording_add_untraced(response, views, channel, removed->start_offset);
+}
+
+json_t *recording_add_untraced(json_t *response, struct views *views, const char *channel,
+                               int64_t start_offset)
+{
+    struct copy_listing untraced = {views, channel, start_offset, json_array(), 0};
     (void)lifecycle_broadcasts(views, channel, add_if_untraced, &untraced);
     if (json_array_size(untraced.list) > 0) {
         (void)json_object_set(response, "untraced_reruns", untraced.list);

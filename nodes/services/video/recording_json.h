@@ -17,5 +17,8 @@ json_t *recording_purge_json(const char *channel, uint64_t broadcast);
  * origins are unknown. Returns `response`, which may be NULL. */
 json_t *recording_add_copies(json_t *response, struct views *views, const char *channel,
                              const struct lifecycle_broadcast *removed);
+/* Only `untraced_reruns`, for removed recordings from this start offset on. */
+json_t *recording_add_untraced(json_t *response, struct views *views, const char *channel,
+                               int64_t start_offset);
 
 #endif

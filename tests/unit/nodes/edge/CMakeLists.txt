@@ -25,6 +25,7 @@ target_link_options(test_edge_published PRIVATE -Wl,--wrap=published_live,--wrap
   -Wl,--wrap=home_playlist_need_us,--wrap=call_node,--wrap=env_now_ns)
 edge_test(edge_captions hls/test_captions.c)
 target_link_options(test_edge_captions PRIVATE -Wl,--wrap=captions_between)
+edge_test(edge_library library/test_library.c)
 edge_test(edge_streams listings/test_streams.c)
 edge_test(edge_directory listings/test_directory.c)
 weir_test(live_set SOURCES listings/test_live_set.c DEPS nodes/shared views base)
