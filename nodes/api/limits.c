@@ -49,6 +49,8 @@ static const struct {
     [LIMIT_UPLOADS] = {"uploads", 240, HOUR_S / 6, NULL, "new uploads in ten minutes"},
     [LIMIT_VIDEO_EDITS] = {"video_edits", 240, HOUR_S / 12, NULL,
                            "changes of videos and collections in five minutes"},
+    [LIMIT_BULK_CHANGES] = {"bulk_changes", 60, HOUR_S, NULL,
+                            "changes of more than ten videos an hour"},
     [LIMIT_FOLLOWS] = {"follows", 240, HOUR_S / 6, NULL, "new follows in ten minutes"},
     [LIMIT_UNFOLLOWS] = {"unfollows", 240, HOUR_S / 6, NULL, "unfollows in ten minutes"},
     [LIMIT_POSITIONS] = {"positions", 240, HOUR_S / 6, NULL, "watch positions in ten minutes"},
@@ -79,7 +81,8 @@ static const bool divided[sizeof(limits) / sizeof(limits[0])] = {
     [LIMIT_FOLLOWS] = true,   [LIMIT_RIGHTS] = true,           [LIMIT_NEW_REMINDERS] = true,
     [LIMIT_EXPORTS] = true,   [LIMIT_PAID_LISTS] = true,       [LIMIT_WEBHOOK_REQUESTS] = true,
     [LIMIT_UNFOLLOWS] = true, [LIMIT_PICTURE_REMOVALS] = true, [LIMIT_GROUP_CHANGES] = true,
-    [LIMIT_UPLOADS] = true,   [LIMIT_VIDEO_EDITS] = true,      [LIMIT_POSITIONS] = true,
+    [LIMIT_UPLOADS] = true,   [LIMIT_VIDEO_EDITS] = true,      [LIMIT_BULK_CHANGES] = true,
+    [LIMIT_POSITIONS] = true,
 };
 
 struct reservation {

@@ -47,6 +47,7 @@ enum api_limit {
     LIMIT_GROUP_CHANGES,
     LIMIT_UPLOADS,
     LIMIT_VIDEO_EDITS,
+    LIMIT_BULK_CHANGES,
 };
 
 /* A rate. `subject` is any text; only a keyed hash of it is stored. A repeated `item` counts once;

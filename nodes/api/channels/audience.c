@@ -379,6 +379,7 @@ static void change_many(struct api_request *req)
     if (model->n_guests > 0) {
         budget_charge_text(req, bulk->n * weir__audience_set__get_packed_size(model));
     }
+    API_STEPS(req, bulk_limit);
 }
 
 static void put_bulk_audience(struct api_request *req)

@@ -2,10 +2,12 @@
 
 #include <inttypes.h>
 
+#include "nodes/api/limits.h"
 #include "nodes/services/video/recording_json.h"
 
 /* Records that arrive together are folded together, while live video waits. */
-#define AT_ONCE 8
+#define AT_ONCE   8
+#define SMALL_MAX 10 /* videos of a request without LIMIT_BULK_CHANGES */
 
 static void add_once(struct bulk *bulk, uint64_t id)
 {
@@ -76,6 +78,14 @@ void bulk_run(struct api_request *req, bulk_change change)
     API_STEPS(req, change_next, bulk_reply);
 }
 
+void bulk_limit(struct api_request *req)
+{
+    const struct bulk *bulk = req->state;
+    if (bulk->n > SMALL_MAX) {
+        api_limit_rate(req, LIMIT_BULK_CHANGES, req->who.user, NULL);
+    }
+}
+
 struct failure {
     const char *code, *message;
 };
@@ -90,7 +100,7 @@ static struct failure failure_of(int result)
     case VERDICT_LIMIT:
         return (struct failure){"full", "the collection is full"};
     case VERDICT_FENCED:
-        return (struct failure){"forbidden", "only the staff can restore what it has removed"};
+        return (struct failure){"forbidden", "the staff has removed it, or it has left the trash"};
     default:
         return (struct failure){"unavailable", "the change was not confirmed; try again"};
     }

@@ -31,6 +31,8 @@ struct bulk {
 struct bulk *bulk_read(struct api_request *req);
 /* Adds the steps that change each item, and then answer. */
 void bulk_run(struct api_request *req, bulk_change change);
+/* A step before those, for a change that can be repeated: each of its records purges caches. */
+void bulk_limit(struct api_request *req);
 /* Also in the trash. False: it is missing or live, which its result says. */
 bool bulk_find_ended(struct api_request *req, struct bulk_item *item,
                      struct lifecycle_broadcast *ret_broadcast);

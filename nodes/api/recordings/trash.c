@@ -221,10 +221,17 @@ static void delete_item(struct api_request *req, struct bulk_item *item)
     struct lifecycle_broadcast b;
     m.broadcast_id = item->id;
     m.by = api_author(req);
-    if (bulk_find_ended(req, item, &b)) {
-        item->removed_offset = b.start_offset;
-        api_submit_noted(req, VIEW_LIFECYCLE, req->name, &m.base, &item->result);
+    if (!bulk_find_ended(req, item, &b)) {
+        return;
     }
+    const bool only_trashed = api_flag(req, "only_trashed", false);
+    if (only_trashed && b.trash.offset == 0) {
+        item->result = VERDICT_NOT_FOUND;
+        return;
+    }
+    m.trash_offset = only_trashed ? b.trash.offset : 0;
+    item->removed_offset = b.start_offset;
+    api_submit_noted(req, VIEW_LIFECYCLE, req->name, &m.base, &item->result);
 }
 
 static void change_many(struct api_request *req, bulk_change change)
@@ -245,11 +252,13 @@ static void post_bulk_restore(struct api_request *req)
 {
     if (require_listed_channel(req)) {
         change_many(req, restore_item);
+        API_STEPS(req, bulk_limit);
     }
 }
 
 static void post_bulk_delete(struct api_request *req)
 {
+    (void)api_flag(req, "only_trashed", false);
     change_many(req, delete_item);
 }
 
@@ -336,8 +345,8 @@ const struct endpoint api_recording_trash[] = {
             post_bulk_restore, TAKES(BULK_FIELD), "BulkResult", "brings them back",
             .limit = LIMIT_CHANNEL_CHANGES, .catch_up = WITH_LIFECYCLE),
     API_ROW("POST", "/api/channels/NAME/bulk/delete", API_EDITOR, AT_HOME, PURGES, post_bulk_delete,
-            TAKES(BULK_FIELD), "BulkResult", "erases them, in the trash or not", .pass = true,
-            .limit = LIMIT_CHANNEL_CHANGES, .catch_up = WITH_LIFECYCLE),
+            TAKES(BULK_FIELD, OPTIONAL("only_trashed", FLAG)), "BulkResult", "erases them",
+            .pass = true, .limit = LIMIT_CHANNEL_CHANGES, .catch_up = WITH_LIFECYCLE),
     API_ROW("GET", "/api/admin/trash/broadcasts", API_STAFF, AT_ANY, UNCACHED, get_trash,
             TAKES(PAGE_FIELDS, PARTIAL_FIELD), "BroadcastTrash", "all recordings in the trash"),
     API_ROW("GET", "/api/admin/channels/NAME/trash", API_STAFF, AT_HOME, UNCACHED, get_trash,

@@ -16,6 +16,7 @@ struct collection_walk {
 
 struct summary {
     json_int_t n_videos, duration_ms;
+    bool has_open_video; /* else a paywall shows only its title */
     const struct library_video *first;
     /* Of the walk's broadcast: */
     json_int_t position; /* from 1; 0: it is not among them */
@@ -27,10 +28,12 @@ static struct summary summarise(struct collection_walk *w, const Weir__Collectio
     struct summary s = {0};
     for (size_t i = 0; i < c->n_broadcasts; i++) {
         const struct library_video *v = video_index_find(w->visitor.index, c->broadcasts[i]);
-        if (v == NULL || visitor_access(&w->visitor, v) == VIDEO_HIDDEN) {
+        const enum video_access access = visitor_access(&w->visitor, v);
+        if (v == NULL || access == VIDEO_HIDDEN) {
             continue;
         }
         s.n_videos++;
+        s.has_open_video |= access == VIDEO_OPEN;
         s.duration_ms += v->duration_ms;
         if (s.first == NULL) {
             s.first = v;
@@ -51,7 +54,8 @@ static json_t *collection_json(struct collection_walk *w, uint64_t id, const Wei
 {
     return json_pack("{s:o, s:s, s:s, s:I, s:I, s:o}", "collection",
                      json_sprintf("%016" PRIx64, id), "title", c->title, "description",
-                     c->description, "videos", s->n_videos, "duration_ms", s->duration_ms, "first",
+                     s->has_open_video || w->is_editor ? c->description : "", "videos", s->n_videos,
+                     "duration_ms", s->duration_ms, "first",
                      visitor_video_json(&w->visitor, s->first));
 }
 

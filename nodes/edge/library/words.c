@@ -100,18 +100,21 @@ struct words_terms words_split(char *folded)
 /* "7" is in "part 007", but not in "part 17". */
 static bool has_number(const char *text, const char *number)
 {
-    number += strspn(number, "0");
-    const size_t wanted_len = strlen(number);
-    if (strstr(text, number) == NULL) {
-        return false;
+    while (number[0] == '0' && number[1] != '\0') {
+        number++;
     }
-    for (text = strpbrk(text, DIGITS); text != NULL; text = strpbrk(text, DIGITS)) {
-        text += strspn(text, "0");
-        const size_t len = strspn(text, DIGITS);
-        if (len == wanted_len && memcmp(text, number, len) == 0) {
+    const size_t len = strlen(number);
+    for (const char *at = strstr(text, number); at != NULL; at = strstr(at + 1, number)) {
+        if (isdigit((unsigned char)at[len])) {
+            continue;
+        }
+        const char *start = at;
+        while (start > text && start[-1] == '0') {
+            start--;
+        }
+        if (start == text || !isdigit((unsigned char)start[-1])) {
             return true;
         }
-        text += len;
     }
     return false;
 }

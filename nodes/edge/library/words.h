@@ -6,7 +6,7 @@
 #include <stddef.h>
 
 #define WORDS_QUERY_MAX 560 /* bytes */
-#define WORDS_TERMS_MAX 16  /* further ones are ignored */
+#define WORDS_TERMS_MAX 8   /* further ones are ignored */
 #define WORDS_KEY_SIZE  192
 
 /* Of the first `max` bytes. Punctuation becomes blanks. The caller frees the result. NULL: out of

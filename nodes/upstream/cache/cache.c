@@ -485,7 +485,7 @@ static void drop_channel(struct cache *cache, struct cache_channel *channel, str
 
 static bool is_of_file(const struct cache_object *object)
 {
-    return object->kind == CACHE_FILE ||
+    return object->kind == CACHE_FILE || cache_object_is(object, EDGE_VOD_THUMB) ||
            (object->kind == CACHE_VIDEO && object->path.target == EDGE_SEGMENT &&
             rendition_language(object->path.rendition) != NULL);
 }

@@ -24,7 +24,8 @@ function WholeTrash({ channel, list }: { channel: string; list: Paged<TrashedBro
   const [problem, setProblem] = useState<Why>();
   const change = async (videos: TrashedBroadcast[], action: string, success: string) => {
     const path = `/api/channels/${channel}/bulk/${action}`;
-    const result = await changeVideos(videos, { method: 'POST', path }, list.again);
+    const body = action === 'delete' ? { only_trashed: true } : {};
+    const result = await changeVideos(videos, { method: 'POST', path, body }, list.again);
     setProblem(result.ok ? undefined : result);
     if (result.ok) toast(success);
   };

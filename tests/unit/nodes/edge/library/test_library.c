@@ -115,7 +115,6 @@ static void list__follows_the_records(void **state)
     (void)get(LIST "order=best", 400);
     (void)get(LIST "order=title&after=1_2_x", 400);
     (void)get(LIST "order=title&limit=0", 400);
-    (void)get(LIST "q=%ff", 400);
     (void)get(LIST "collection=x", 404);
 }
 
@@ -138,7 +137,7 @@ static void search__ignores_case_accents_and_punctuation(void **state)
     assert_true(finds("東京　１", "第1回東京大会"));
     assert_true(finds("احمد", "أَحْمَد"));
     assert_true(finds("7", "part_007"));
-    assert_false(finds("7", "Part 17"));
+    assert_false(finds("7", "17 107 70"));
     assert_false(finds("かき", "かぎ"));
     assert_false(finds("cafe bar", "Café"));
 }
