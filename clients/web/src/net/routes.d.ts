@@ -123,7 +123,8 @@ export interface Routes {
     groups?: Array<string>; broadcast?: string }, A.AudiencePreview];
   'POST /api/channels/*/broadcasts/*/export': [Empty, A.ExportJob];
   'POST /api/channels/*/broadcasts/*/views': [Empty, object];
-  'POST /api/channels/*/bulk/delete': [{ broadcasts: Array<string> }, A.BulkResult];
+  'POST /api/channels/*/bulk/delete': [{ broadcasts: Array<string>; only_trashed?: boolean },
+    A.BulkResult];
   'POST /api/channels/*/bulk/restore': [{ broadcasts: Array<string> }, A.BulkResult];
   'POST /api/channels/*/bulk/trash': [{ broadcasts: Array<string> }, A.BulkResult];
   'POST /api/channels/*/captions': [{ language: string; text: string; id?: string;
