@@ -42,8 +42,6 @@ if(WEIR_ASAN)
   add_link_options(-fsanitize=address,undefined)
   find_program(WEIR_MOLD ld.mold)
   if(WEIR_MOLD AND CMAKE_C_COMPILER_ID STREQUAL "GNU") # links the many tests much faster
-    # mold 1.10 can begin the RELRO segment on an unmapped page, and such a program does not load.
-    add_link_options(-fuse-ld=mold -Wl,--no-threads,--no-fork,-z,norelro)
     set(CMAKE_C_LINKER_LAUNCHER ${CMAKE_SOURCE_DIR}/tools/dev/link.sh)
   endif()
 elseif(WEIR_TSAN)
