@@ -218,7 +218,7 @@ test('a channel has its own name and avatar in lists and in the search', async (
   const isOwn = (row) =>
     row.channel_shown_name === 'Geometry 7b' && row.channel_avatar === artwork.avatar;
   await everywhere('the channel', async (at) => isOwn(await at.json('/api/channels/class7')));
-  for (const path of ['/api/channels', '/api/search?q=geometry']) {
+  for (const path of ['/api/channels?limit=50', '/api/search?q=geometry']) {
     await everywhere(path, async (at) => (await at.json(path)).channels.some(isOwn));
   }
   for (const path of ['/class7', '/class7/feed.atom']) {
