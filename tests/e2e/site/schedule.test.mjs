@@ -241,11 +241,11 @@ test('a teacher enters a term, and pupils read which dates are cancelled', async
   await studio.getByText('Every week until 5 Jul 2090').waitFor();
   await studio.use('Set holidays');
   await studio.getByLabel('First day').fill('2090-03-06');
-  await studio.getByLabel('Last day').fill('2090-03-17');
+  await studio.getByLabel('Last day').fill('2090-03-24');
   await studio.getByLabel('Name (optional)').fill('Spring');
   await inspect(studio, 'schedule-holidays');
   await studio.use('Save');
-  const notice = /Cancelled: 8 Mar · 15 Mar \(.Spring.\)/;
+  const notice = /Cancelled: 8 Mar – 22 Mar \(.Spring.\)/;
   await studio.getByText(notice).waitFor();
 
   const page = await openAs(t, browser, node, undefined, '/term/about', inBerlin);

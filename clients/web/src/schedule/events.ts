@@ -6,6 +6,7 @@ import { json, type EventList, type Holiday, type ScheduledEvent } from '../net/
 const REFRESH_MS = 30_000;
 /** A stream that starts so long before an event belongs to it. */
 export const EARLY_MS = 30 * 60_000;
+export const WEEK_MS = 7 * 86_400_000;
 export const FIRST_DAY = '2000-01-01';
 export const LAST_DAY = '2099-12-31';
 

@@ -10,9 +10,7 @@ import { ask, type ReminderList, type ScheduledEvent } from '../net/api';
 import { Icon } from '../parts/icon';
 import { explain } from '../parts/problem';
 import { t } from '../text';
-import { apiPath } from './events';
-
-const WEEK_MS = 7 * 86_400_000;
+import { apiPath, WEEK_MS } from './events';
 
 export interface Reminders {
   has(event: ScheduledEvent): boolean;

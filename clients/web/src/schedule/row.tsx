@@ -3,7 +3,7 @@ import type { ComponentChildren } from 'preact';
 import { calendarDays, period, shortDay } from '../app/format';
 import type { EventDate, ScheduledEvent } from '../net/api';
 import { t } from '../text';
-import { pagePath } from './events';
+import { pagePath, WEEK_MS } from './events';
 
 export function Period({ of }: { of: Pick<EventDate, 'start_ms' | 'end_ms' | 'cancelled'> }) {
   const time = (
@@ -24,14 +24,28 @@ export function When({ event }: { event: ScheduledEvent }) {
   );
 }
 
-/** The cancelled dates of the next weeks. Each holiday is named behind its last one. */
-export function Cancellations({ event }: { event: ScheduledEvent }) {
-  const dates = event.cancelled_dates;
-  if (!dates) return null;
-  const texts = dates.map(({ start_ms: ms, holiday }, i) => {
-    const isNamed = holiday && holiday !== dates[i + 1]?.holiday;
-    return isNamed ? `${shortDay(ms)} (\u2068${holiday}\u2069)` : shortDay(ms);
+/** Joins the dates of consecutive weeks that have the same reason. */
+function breaksOf(dates: EventDate[]): EventDate[][] {
+  const breaks: EventDate[][] = [];
+  dates.forEach((date, i) => {
+    const before = dates[i - 1];
+    const follows = before && Date.parse(date.date) - Date.parse(before.date) === WEEK_MS;
+    if (follows && before.holiday === date.holiday) breaks[breaks.length - 1]!.push(date);
+    else breaks.push([date]);
   });
+  return breaks;
+}
+
+function describeBreak(dates: EventDate[]): string {
+  const days = dates.map((date) => shortDay(date.start_ms));
+  const text = days.length > 2 ? `${days[0]} – ${days[days.length - 1]}` : days.join(' · ');
+  return dates[0]?.holiday ? `${text} (\u2068${dates[0].holiday}\u2069)` : text;
+}
+
+/** The cancelled dates of the next weeks. */
+export function Cancellations({ event }: { event: ScheduledEvent }) {
+  if (!event.cancelled_dates) return null;
+  const texts = breaksOf(event.cancelled_dates).map(describeBreak);
   return <p class="small cancelled">{t.datesCancelled(texts.join(' · '))}</p>;
 }
 
