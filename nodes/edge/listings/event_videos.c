@@ -7,6 +7,7 @@
 #include "nodes/edge/listings/json.h"
 #include "nodes/edge/listings/reader.h"
 #include "nodes/services/video/broadcast_json.h"
+#include "nodes/site/audience/paywall.h"
 #include "nodes/site/schedule/event.h"
 #include "views/schedule/link.h"
 
@@ -19,7 +20,7 @@ struct video_page {
     uint64_t limit;
     struct event_place place;
     unsigned n_read;
-    bool has_more;
+    bool shows_locked, has_more;
     json_t *videos;
 };
 
@@ -41,10 +42,19 @@ static int add_video(void *data, struct event_place place, uint64_t id)
     if (rc != 0) {
         return rc == WEIR_ENOTFOUND ? 0 : rc; /* in the trash */
     }
-    if ((b.ended_ms != 0 && !lifecycle_is_recording(&b)) || !list_reader_sees(&p->reader, id)) {
+    if (b.ended_ms != 0 && !lifecycle_is_recording(&b)) {
+        return 0;
+    }
+    const bool sees = list_reader_sees(&p->reader, id);
+    const int tier =
+        !sees && p->shows_locked ? watch_video_tier(views, p->reader.channel, id, true) : 0;
+    if (!sees && tier <= 0) {
         return 0;
     }
     json_t *video = broadcast_json(views, p->reader.channel, &b);
+    if (!sees) {
+        video = paywall_lock(video, p->reader.channel, id, tier);
+    }
     (void)json_object_set_new(video, "date", json_string(event_day_format(place.day, date)));
     return json_array_append_new(p->videos, video) == 0 ? 0 : WEIR_ENOMEM;
 }
@@ -95,6 +105,7 @@ static void get_videos(const struct endpoint_call *call)
     if (!read_query(call, &p) || !list_reader_open(call, &p.reader)) {
         return;
     }
+    p.shows_locked = !p.reader.is_closed && paywall_is_shown(p.reader.node, call->name);
     p.videos = json_array();
     int rc = event_broadcasts_before(p.reader.node->views, call->name, node_id_parse(call->id),
                                      p.place, add_video, &p);

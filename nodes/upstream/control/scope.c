@@ -38,6 +38,7 @@ unsigned scope_of_request(struct http_exchange *ex, uint32_t n_partitions)
     }
     if (is_at_or_below(CHANNELS "*/broadcasts", path) || is_at_or_below(CHANNELS "*/clips", path) ||
         is_at_or_below(CHANNELS "*/collections", path) ||
+        is_at_or_below(CHANNELS "*/schedule/*/videos", path) ||
         is_at_or_below(CHANNELS "*/offer", path)) {
         return scope_of_channel(path + strlen(CHANNELS), n_partitions);
     }

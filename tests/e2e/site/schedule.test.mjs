@@ -324,9 +324,10 @@ test('a streamer schedules on the page, and a viewer sees it in another zone', a
   const inNewYork = { ...PHONE, timezoneId: 'America/New_York' };
   const page = await openAs(t, browser, second, viewer, '/teo', inNewYork);
   await page.getByRole('tab', { name: 'About' }).click();
-  await page.getByText(/14:00\s*–\s*15:30/).waitFor();
+  const schedule = page.getByRole('region', { name: 'Schedule' });
+  await schedule.getByText(/14:00\s*–\s*15:30/).waitFor();
   await inspect(page, 'schedule-channel');
-  await page.getByRole('link', { name: '<b>Pottery</b>' }).click();
+  await schedule.getByRole('link', { name: '<b>Pottery</b>' }).click();
   assert.match(await page.getByRole('timer').innerText(), /days · \d+:\d\d/);
   await page.use('Remind me');
   await page.getByRole('link', { name: /confirm an e-mail address/ }).waitFor();

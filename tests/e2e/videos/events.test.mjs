@@ -202,8 +202,19 @@ describe('scheduled events', { concurrency: 3 }, () => {
     assert.doesNotMatch(await page.content(), /Fractions/);
     await inspect(page, 'event-protected');
     await leadsToVideo(pupil);
+    await own.must('PUT', '/settings', { paywall_preview: true });
+    await own.must('PUT', `/audience/${id}`, { audience: 'subscribers', tier: 1 });
+    await isListed(true);
+    assert.ok((await own.must('GET', `${event.api}/videos`)).videos[0].locked);
     await own.must('DELETE', `/broadcasts/${id}`);
     assert.deepEqual(await own.titlesOf(event), []);
+  });
+
+  test('during a protected event, its URL leads to the password field', async (t) => {
+    const own = await classroom(t, 'locked');
+    await own.must('PUT', '/audience/live', { audience: 'password', password: 'a long river' });
+    const page = await openAs(t, browser, node, undefined, (await own.plan('Exam', -1)).page);
+    await page.locator('[type=password]').waitFor();
   });
 
   test('each date of a series has its own recording, also after an early start', async (t) => {

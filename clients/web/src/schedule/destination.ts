@@ -1,5 +1,7 @@
 // Where the URL of an event leads: to its stream, to its recording, or nowhere yet.
+import { liveRefusalOf } from '../audience/guard';
 import type { ScheduledEvent, Stream } from '../net/api';
+import { tabLink, videoLink } from '../videos/links';
 import { EARLY_MS } from './events';
 import type { Videos } from './videos';
 
@@ -21,12 +23,20 @@ function isOnAir({ event, stream, videos, now }: Facts): boolean {
   return now >= event.start_ms - (mayBeEarly ? EARLY_MS : 0);
 }
 
+/** The channel's page then asks for the log-in, the password or the subscription. */
+function isOnBehindRefusal({ channel, event, videos, now }: Facts): boolean {
+  if (!liveRefusalOf(channel) || !event || event.cancelled) return false;
+  const newest = videos.items?.[0];
+  if (newest && newest.date === event.date) return newest.live;
+  return now >= event.start_ms && now < event.end_ms;
+}
+
 export function destinationOf(facts: Facts): string | undefined {
   const { channel, event, videos, now } = facts;
-  if (isOnAir(facts)) return `/${channel}`;
+  if (isOnAir(facts) || isOnBehindRefusal(facts)) return tabLink(channel, 'home');
   const [video, another] = videos.items ?? [];
   if (!video || another || event?.weekly) return undefined;
   const wasRehearsal =
     event && now < event.end_ms && video.started_ms + video.duration_ms < event.start_ms;
-  return wasRehearsal ? undefined : `/${channel}/vod/${video.broadcast}`;
+  return wasRehearsal ? undefined : videoLink(channel, video.broadcast);
 }

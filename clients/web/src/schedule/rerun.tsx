@@ -136,6 +136,7 @@ function Recordings({ channel, rerun, minutes, change }: Props) {
           {t.search}
           <input
             type="search"
+            onKeyDown={(e) => e.key === 'Enter' && e.preventDefault()}
             dir="auto"
             maxLength={WORDS_MAX}
             onInput={(e) => setWords(e.currentTarget.value.trim())}
@@ -153,6 +154,8 @@ function Recordings({ channel, rerun, minutes, change }: Props) {
   return (
     <>
       {chooser}
+      {/* So the form notices a changed list. */}
+      <input type="hidden" value={ids.join()} />
       <Chosen {...list} />
       <Result channel={channel} />
       {needed > minutes && (

@@ -1,5 +1,5 @@
 // The recordings of an event, or of one of its dates.
-import { calendarDays } from '../app/format';
+import { day } from '../app/format';
 import { logInPath, me } from '../app/session';
 import { listFor, type EventVideo, type EventVideoList } from '../net/api';
 import { BroadcastCard } from '../parts/cards';
@@ -26,8 +26,8 @@ function inOrder(videos: EventVideo[]): EventVideo[] {
 
 function labelOf(video: EventVideo, all: EventVideo[]): string {
   const parts = all.filter((other) => other.date === video.date);
-  const day = calendarDays(video.date);
-  return parts.length > 1 ? `${day} · ${t.eventPart(parts.indexOf(video) + 1)}` : day;
+  const start = day(video.started_ms);
+  return parts.length > 1 ? `${start} · ${t.eventPart(parts.indexOf(video) + 1)}` : start;
 }
 
 function NoVideo({ isProtected }: { isProtected: boolean }) {
