@@ -4,7 +4,6 @@
 #include <stdlib.h>
 
 #include "proto/lifecycle.pb-c.h"
-#include "views/lifecycle/lifecycle.h"
 #include "views/text.h"
 
 #define LISTED_PER_STEP 32
@@ -32,7 +31,7 @@ static void entry_free(struct video_index *index, struct video_entry *entry)
     index->bytes -= sizeof(*entry) + (entry->video != NULL ? entry->video->bytes : 0);
     map_remove(&index->by_id, &entry->link);
     list_remove(&entry->in_all);
-    list_remove(&entry->in_stale);
+    list_remove(&entry->in_queue);
     free(entry->video);
     free(entry);
 }
@@ -43,7 +42,8 @@ static void entry_expire(struct video_index *index, struct video_entry *entry)
         index->bytes -= entry->video->bytes;
         free(entry->video);
         entry->video = NULL;
-        list_push_back(&index->stale, &entry->in_stale);
+        list_remove(&entry->in_queue);
+        list_push_back(&index->stale, &entry->in_queue);
     }
 }
 
@@ -63,16 +63,17 @@ static int mark_stale(struct video_index *index, uint64_t id)
     index->bytes += sizeof(*entry);
     map_add(&index->by_id, &entry->link, hash_of_id(id));
     list_push_back(&index->all, &entry->in_all);
-    list_push_back(&index->stale, &entry->in_stale);
+    list_push_back(&index->stale, &entry->in_queue);
     return 0;
 }
 
 void video_index_init(struct video_index *index, struct views *views, const char *channel)
 {
-    *index = (struct video_index){.views = views, .unread_before = INT64_MAX};
+    *index = (struct video_index){.views = views};
     text_copy(index->channel, sizeof(index->channel), channel);
     list_init(&index->all);
     list_init(&index->stale);
+    list_init(&index->undescribed);
 }
 
 void video_index_clear(struct video_index *index)
@@ -82,7 +83,8 @@ void video_index_clear(struct video_index *index)
         entry_free(index, list_entry(it, struct video_entry, in_all));
     }
     assert(index->bytes == 0);
-    index->unread_before = INT64_MAX;
+    index->is_listed = false;
+    index->place = (struct lifecycle_place){0};
 }
 
 /* --- Records --- */
@@ -143,53 +145,57 @@ void video_index_note_account(struct video_index *index, const struct view_event
 
 /* --- Reading --- */
 
-struct listing {
-    struct video_index *index;
-    unsigned n;
-};
-
-static int add_listed(void *data, const struct lifecycle_broadcast *b)
+static int add_listed(void *index, const char *channel, const struct lifecycle_broadcast *b)
 {
-    struct listing *l = data;
-    int rc = mark_stale(l->index, b->id);
-    if (rc != 0) {
-        return rc;
-    }
-    l->index->unread_before = b->start_offset;
-    return ++l->n == LISTED_PER_STEP;
+    (void)channel;
+    return mark_stale(index, b->id);
 }
 
+/* By id, as in all other tables. Videos in a row then share the store's blocks. */
 static int list_more(struct video_index *index)
 {
-    int rc = lifecycle_broadcasts_before(index->views, index->channel, index->unread_before,
-                                         add_listed, &(struct listing){.index = index});
-    if (rc == 0) {
-        index->unread_before = 0;
-    }
+    int rc = lifecycle_listed_of(index->views, index->channel, &index->place, LISTED_PER_STEP,
+                                 add_listed, index);
+    index->is_listed = rc == 0;
     return rc < 0 ? rc : 0;
 }
 
-bool video_index_is_current(const struct video_index *index)
+static int read_first(struct video_index *index, struct list *queue, enum video_depth depth)
 {
-    return index->unread_before == 0 && list_empty(&index->stale);
-}
-
-int video_index_step(struct video_index *index)
-{
-    if (list_empty(&index->stale)) {
-        return list_more(index);
-    }
-    struct video_entry *entry = list_entry(list_next(&index->stale), struct video_entry, in_stale);
-    int rc = library_video_read(index->views, index->channel, entry->id, &entry->video);
+    assert(!list_empty(queue));
+    struct video_entry *entry = list_entry(list_next(queue), struct video_entry, in_queue);
+    entry_expire(index, entry);
+    int rc = library_video_read(index->views, index->channel, entry->id, depth, &entry->video);
     if (rc == WEIR_ENOTFOUND) {
         entry_free(index, entry);
         return 0;
     }
-    if (rc == 0) {
-        index->bytes += entry->video->bytes;
-        list_remove(&entry->in_stale);
+    if (rc != 0) {
+        return rc;
     }
-    return rc;
+    index->bytes += entry->video->bytes;
+    list_remove(&entry->in_queue);
+    if (entry->video->lacks_description) {
+        list_push_back(&index->undescribed, &entry->in_queue);
+    }
+    return 0;
+}
+
+bool video_index_is_current(const struct video_index *index, enum video_depth depth)
+{
+    return index->is_listed && list_empty(&index->stale) &&
+           (depth == FOR_LISTS || list_empty(&index->undescribed));
+}
+
+int video_index_step(struct video_index *index)
+{
+    if (!list_empty(&index->stale)) {
+        return read_first(index, &index->stale, FOR_LISTS);
+    }
+    if (!index->is_listed) {
+        return list_more(index);
+    }
+    return read_first(index, &index->undescribed, FOR_SEARCH);
 }
 
 const struct library_video *video_index_find(const struct video_index *index, uint64_t id)

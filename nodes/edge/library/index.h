@@ -5,10 +5,12 @@
 
 #include "base/map.h"
 #include "nodes/edge/library/video.h"
+#include "views/lifecycle/lifecycle.h"
 
 struct video_entry {
     struct map_link link;
-    struct list in_all, in_stale;
+    struct list in_all;
+    struct list in_queue; /* `stale`, `undescribed` or none */
     uint64_t id;
     struct library_video *video; /* NULL only while it is stale */
 };
@@ -21,8 +23,9 @@ struct video_index {
 
     /* Internals */
     struct map by_id;
-    struct list stale;
-    int64_t unread_before; /* broadcasts with a lower start offset lack an entry; 0: none */
+    struct list stale, undescribed;
+    bool is_listed;               /* each broadcast has had an entry */
+    struct lifecycle_place place; /* until then, how far that is true */
 };
 
 void video_index_init(struct video_index *index, struct views *views, const char *channel);
@@ -33,7 +36,7 @@ void video_index_clear(struct video_index *index);
 void video_index_note_lifecycle(struct video_index *index, const struct view_event *event);
 void video_index_note_account(struct video_index *index, const struct view_event *event);
 
-bool video_index_is_current(const struct video_index *index);
+bool video_index_is_current(const struct video_index *index, enum video_depth depth);
 /* Reads a little of an index that is not current. WEIR_ENOMEM; errors of the views. */
 int video_index_step(struct video_index *index);
 /* NULL: there is no such video. */

@@ -6,7 +6,7 @@
 #include "nodes/edge/edge.h"
 #include "nodes/site/audience/right.h"
 
-#define STEPS_AT_ONCE 64 /* within a request */
+#define STEPS_AT_ONCE 32 /* within a request */
 
 struct library {
     const struct node *node;
@@ -32,6 +32,12 @@ struct waiter {
 };
 
 /* --- Requests that wait --- */
+
+static enum video_depth depth_of(const struct endpoint_call *call)
+{
+    const char *query = http_query(call->ex, "q");
+    return query != NULL && query[0] != '\0' ? FOR_SEARCH : FOR_LISTS;
+}
 
 static void waiter_free(struct waiter *w)
 {
@@ -73,12 +79,24 @@ static struct endpoint_call take_waiter(struct list *link)
     return call;
 }
 
-/* The answer of a channel that has become protected meanwhile must not reach a cache. */
-static void serve_first_waiter(struct cached_channel *c)
+/* NULL: none can be answered yet. */
+static struct waiter *ready_waiter(struct cached_channel *c)
 {
-    struct waiter *first = list_entry(list_next(&c->waiters), struct waiter, link);
-    const bool was_protected = first->was_protected;
-    const struct endpoint_call call = take_waiter(&first->link);
+    LIST_FOREACH(it, &c->waiters)
+    {
+        struct waiter *w = list_entry(it, struct waiter, link);
+        if (video_index_is_current(&c->index, depth_of(&w->call))) {
+            return w;
+        }
+    }
+    return NULL;
+}
+
+/* The answer of a channel that has become protected meanwhile must not reach a cache. */
+static void serve_waiter(const struct cached_channel *c, struct waiter *w)
+{
+    const bool was_protected = w->was_protected;
+    const struct endpoint_call call = take_waiter(&w->link);
     if (!was_protected && watch_is_protected(c->index.views, call.name)) {
         edge_fail(call.ex, WEIR_EUNAVAILABLE, "videos");
         return;
@@ -118,7 +136,7 @@ static void update_size(struct cached_channel *c)
 static void on_slice(struct work *work)
 {
     struct cached_channel *c = work->data;
-    while (!video_index_is_current(&c->index)) {
+    while (!video_index_is_current(&c->index, FOR_SEARCH)) {
         if (video_index_step(&c->index) != 0) {
             lru_drop(&c->library->channels, &c->entry);
             return;
@@ -128,11 +146,12 @@ static void on_slice(struct work *work)
         }
     }
     update_size(c);
-    if (!video_index_is_current(&c->index)) {
+    struct waiter *w = ready_waiter(c);
+    if (w != NULL) {
+        serve_waiter(c, w);
+    }
+    if (has_waiters(c) || !video_index_is_current(&c->index, FOR_SEARCH)) {
         work_start(work, 0, on_slice);
-    } else if (has_waiters(c)) {
-        work_start(work, 0, on_slice);
-        serve_first_waiter(c);
     }
 }
 
@@ -156,7 +175,7 @@ static struct cached_channel *channel_get(struct library *library, const char *n
     return c;
 }
 
-static int read_at_once(struct cached_channel *c)
+static int read_at_once(struct cached_channel *c, enum video_depth depth)
 {
     const struct views *views = c->index.views;
     const uint64_t resets =
@@ -166,7 +185,8 @@ static int read_at_once(struct cached_channel *c)
         c->resets = resets;
         video_index_clear(&c->index);
     }
-    for (unsigned i = 0; rc == 0 && i < STEPS_AT_ONCE && !video_index_is_current(&c->index); i++) {
+    for (unsigned i = 0; rc == 0 && i < STEPS_AT_ONCE && !video_index_is_current(&c->index, depth);
+         i++) {
         rc = video_index_step(&c->index);
     }
     update_size(c);
@@ -176,12 +196,14 @@ static int read_at_once(struct cached_channel *c)
 const struct video_index *library_index(struct library *library, const struct endpoint_call *call)
 {
     struct cached_channel *c = channel_get(library, call->name);
-    int rc = c != NULL ? read_at_once(c) : WEIR_ENOMEM;
-    if (rc == 0 && video_index_is_current(&c->index)) {
+    int rc = c != NULL ? read_at_once(c, depth_of(call)) : WEIR_ENOMEM;
+    if (rc == 0 && !video_index_is_current(&c->index, FOR_SEARCH)) {
+        work_start(&c->work, 0, on_slice);
+    }
+    if (rc == 0 && video_index_is_current(&c->index, depth_of(call))) {
         return &c->index;
     }
     if (rc == 0) {
-        work_start(&c->work, 0, on_slice);
         rc = add_waiter(c, call);
     }
     if (rc != 0) {
@@ -199,9 +221,9 @@ static void note(struct library *library, const char *channel, const struct view
     if (c == NULL) {
         return;
     }
-    const bool was_current = video_index_is_current(&c->index);
+    const bool was_current = video_index_is_current(&c->index, FOR_SEARCH);
     apply(&c->index, event);
-    if (was_current && !video_index_is_current(&c->index)) {
+    if (was_current && !video_index_is_current(&c->index, FOR_SEARCH)) {
         work_start(&c->work, 0, on_slice);
     }
 }

@@ -15,8 +15,8 @@ struct library;
 int library_new(const struct node *node, struct library **ret_library);
 void library_free(struct library *library); /* may be NULL */
 
-/* The current index of the channel NAME, valid until the handler returns. NULL: the request was
- * answered, or its handler runs again later. */
+/* The current index of the channel NAME, with descriptions if the request has `q`. It is valid
+ * until the handler returns. NULL: the request was answered, or its handler runs again later. */
 const struct video_index *library_index(struct library *library, const struct endpoint_call *call);
 
 #endif

@@ -104,7 +104,8 @@ static struct library_video *pack(const struct library_video *facts, const struc
     return v;
 }
 
-static int read_open(struct views *views, const struct recording *r, struct library_video **ret)
+static int read_open(struct views *views, const struct recording *r, enum video_depth depth,
+                     struct library_video **ret)
 {
     const struct lifecycle_broadcast *b = &r->broadcast;
     Weir__RecordingDetails *details = NULL;
@@ -131,13 +132,15 @@ static int read_open(struct views *views, const struct recording *r, struct libr
         .views = (int64_t)(info.views + n_views),
         .is_upload = lifecycle_is_upload(b),
         .is_rerun = lifecycle_is_rerun(b),
+        .lacks_description = depth == FOR_LISTS && details->description[0] != '\0',
     };
     rc = read_rights(views, r->channel, &facts, &guests);
     if (rc != 0) {
         return rc;
     }
     char *title = words_fold(info.title, LIFECYCLE_TITLE_MAX);
-    char *description = words_fold(details->description, VIDEO_SEARCHED_MAX);
+    char *description =
+        words_fold(depth == FOR_SEARCH ? details->description : "", VIDEO_SEARCHED_MAX);
     *ret = title != NULL && description != NULL ? pack(&facts, &guests, title, description) : NULL;
     free(title);
     free(description);
@@ -145,14 +148,15 @@ static int read_open(struct views *views, const struct recording *r, struct libr
 }
 
 int library_video_read(struct views *views, const char *channel, uint64_t id,
-                       struct library_video **ret_video)
+                       enum video_depth depth, struct library_video **ret_video)
 {
     struct recording r;
     int rc = recording_open_listed(views, channel, id, &r);
     if (rc != 0) {
         return rc;
     }
-    rc = lifecycle_is_recording(&r.broadcast) ? read_open(views, &r, ret_video) : WEIR_ENOTFOUND;
+    rc = lifecycle_is_recording(&r.broadcast) ? read_open(views, &r, depth, ret_video)
+                                              : WEIR_ENOTFOUND;
     recording_close(&r);
     return rc;
 }

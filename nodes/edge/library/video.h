@@ -6,10 +6,14 @@
 
 #define VIDEO_SEARCHED_MAX 2000 /* bytes of its description */
 
+/* Folding descriptions takes most of the time, and only a search needs them. */
+enum video_depth { FOR_LISTS, FOR_SEARCH };
+
 struct library_video {
     uint64_t id;
     int64_t start_offset, started_ms, ended_ms, date_ms, duration_ms, views;
     bool is_upload, is_rerun, is_draft;
+    bool lacks_description; /* it has one, but was read FOR_LISTS */
     enum audience_level level;
     /* Videos with the same number admit the same users, apart from their guests. */
     uint64_t rule;
@@ -21,7 +25,7 @@ struct library_video {
 
 /* Release it with free(). WEIR_ENOTFOUND: it is no recording, or is in the trash. Loop thread. */
 int library_video_read(struct views *views, const char *channel, uint64_t id,
-                       struct library_video **ret_video);
+                       enum video_depth depth, struct library_video **ret_video);
 uint64_t library_guest_hash(const char *user);
 
 #endif

@@ -35,7 +35,9 @@ static utf8proc_int32_t simplify(utf8proc_int32_t code, void *data)
 static bool fold_ascii(char *text)
 {
     for (; *text != '\0' && isascii(*text); text++) {
-        *text = (char)(isalnum(*text) ? tolower(*text) : simplify(*text, NULL));
+        if (*text != ' ' && (*text < 'a' || *text > 'z')) {
+            *text = (char)simplify(tolower(*text), NULL);
+        }
     }
     return *text == '\0';
 }

@@ -16,6 +16,7 @@ const ids = {};
 let cluster, node, relay, club, group, series;
 
 const idsOf = (titles) => [...titles].map((title) => ids[title]);
+const missingIds = (length) => Array.from({ length }, (_, i) => String(i + 1).padStart(16, '0'));
 const loginOf = (name) => (name ? { authorization: `Bearer ${people[name].token}` } : {});
 const choose = (titles, audience) =>
   club.must('PUT', '/bulk/audience', { broadcasts: idsOf(titles), ...audience });
@@ -113,6 +114,12 @@ test('a paywall lists titles, and keeps descriptions secret', async () => {
   await lists('q=whistle', undefined, '');
   const [video] = (await get(node, '/broadcasts?state=protected')).broadcasts;
   assert.deepEqual([video.locked, video.tier], [true, 2]);
+  const paid = await club.must('POST', '/collections', { title: 'Paid', description: 'Secret' });
+  const path = `/collections/${paid.collection}`;
+  await club.must('POST', `${path}/videos`, { broadcasts: [ids.E] });
+  await everywhere(async (server) => (await get(server, path)).description, '');
+  assert.equal((await get(node, path, 'patron')).description, 'Secret');
+  await club.must('DELETE', path);
   await club.must('PUT', '/settings', { paywall_preview: false });
 });
 
@@ -191,7 +198,7 @@ test('the export has details, views and collections', async () => {
 test('a bulk change names its failures, and the trash keeps date and position', async () => {
   const encoder = stream(node, club.key, 60, { burst: 2 });
   const { broadcast: live } = await club.live(1);
-  const missing = Array.from({ length: 197 }, (_, i) => String(i + 1).padStart(16, '0'));
+  const missing = missingIds(197);
   const broadcasts = [live, ids.G, ...missing, ids.B];
   const trashed = await club.must('POST', '/bulk/trash', { broadcasts });
   await encoder.stop();
@@ -203,6 +210,8 @@ test('a bulk change names its failures, and the trash keeps date and position', 
   await cluster.admin('PUT', `/api/admin/channels/club/trash/${ids.B}`, {});
   const restored = await club.must('POST', '/bulk/restore', { broadcasts: idsOf('GB') });
   assert.deepEqual(errorsOf(restored), ['forbidden']);
+  const late = await club.must('POST', '/bulk/delete', { broadcasts: [ids.G], only_trashed: true });
+  assert.deepEqual(errorsOf(late), ['not_found']);
   await lists(`collection=${series}`, 'club', 'GFA');
   await until('its end', async () => (await get(node, '/broadcasts?order=newest')).last_live_ms);
 });
@@ -245,4 +254,11 @@ test('a protected channel shows its collections only to its audience', async () 
   }
   await club.must('PUT', '/audience', { audience: 'public', applies_to: 'new' });
   await lists(`collection=${series}`, undefined, '');
+});
+
+test('large bulk changes have a limit of their own', async () => {
+  const restore = async (n) =>
+    (await club.ask('POST', '/bulk/restore', { broadcasts: missingIds(n) })).status;
+  for (let i = 0; i < 60; i++) assert.equal(await restore(200), 200);
+  assert.deepEqual([await restore(11), await restore(10)], [429, 200]);
 });
