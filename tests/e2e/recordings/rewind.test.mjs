@@ -99,7 +99,7 @@ test('a broadcast is rewound, clipped, cut, replayed, exported and deleted', asy
     await page.locator('a[href="/"]').first().click();
     const card = page.getByRole('link', { name: 'First storm' }).first();
     await card.waitFor();
-    const left = Number(await page.evaluate(() => localStorage.getItem('weir.seen.mara').split(' ')[1]));
+    const left = await page.evaluate(() => Math.floor(JSON.parse(localStorage.getItem('weir.user_positions')).list[0].position_ms / 1000));
     assert.ok(left > earlyAt - 1, `left at ${left}`);
     await card.click();
     await page.locator('.missed', { hasText: /You were away.*First storm/ }).waitFor();
@@ -169,6 +169,7 @@ test('a broadcast is rewound, clipped, cut, replayed, exported and deleted', asy
     await page.unroute('**/*.m4s');
     await playsAt(page, 0, Infinity);
     await page.locator('.stalled').waitFor({ state: 'hidden' });
+    await page.getByRole('tab', { name: 'Chat' }).click();
     const clip = page.locator('[data-tab=chat]').getByRole('button', { name: 'Clip', exact: true });
     await clip.waitFor();
     assert.ok((await page.locator('.info h1').boundingBox()).width > 200);
