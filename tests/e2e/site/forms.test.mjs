@@ -37,6 +37,19 @@ async function answer(page, reply, action) {
   await Promise.all([page.waitForEvent('dialog').then((dialog) => dialog[reply]()), action()]);
 }
 
+function requestsOf(page, part) {
+  const urls = [];
+  page.on('request', (request) => request.url().includes(part) && urls.push(request.url()));
+  return urls;
+}
+
+/** Adds members to the response for `path`, with any query. */
+async function amend(page, path, members) {
+  const json = { ...(await ada.must('GET', path)), ...members };
+  const isMeant = (url) => url.pathname === path.split('?')[0];
+  await page.route(isMeant, (route) => route.fulfill({ json }));
+}
+
 /** The text that describes the focused field, once that is invalid. */
 function errorAt(page, name) {
   return page.locator(`[name=${name}][aria-invalid=true]:focus`).evaluate((field) => {
@@ -146,8 +159,10 @@ test('a list survives a failed page, and Back restores it with its position', as
   await page.locator('.note.err').waitFor();
   assert.equal(await rows.count(), 50);
   await page.unrouteAll();
+  const asked = requestsOf(page, '/api/admin/users?');
   await page.use('Try now');
   await rows.nth(99).waitFor();
+  assert.equal(asked.length, 1, 'the shown page stays as it is');
   await page.use('Show more');
   await rows.nth(109).waitFor();
   await page.evaluate(() => scrollTo(0, 5000));
@@ -157,6 +172,67 @@ test('a list survives a failed page, and Back restores it with its position', as
   await until('the position', () => page.evaluate(() => scrollY === 5000));
   assert.equal(await rows.count(), 110);
   assert.equal(await page.locator('.find').inputValue(), 'user');
+});
+
+test('Save does not claim an unsent list, and logging out asks first', async (t) => {
+  await ada.must('POST', '/api/admin/groups', { name: 'Choir' });
+  const page = await open(t, '/-/admin/groups');
+  await page.locator('.panel li', { hasText: 'Choir' }).getByRole('button').first().click();
+  await page.locator('[name=list]').fill('user100');
+  await page.use('Save');
+  await page.locator('.toast', { hasText: 'changes to save' }).waitFor();
+  assert.equal(await page.locator(':focus').innerText(), 'Add');
+  await page.use('Your menu');
+  await answer(page, 'dismiss', () => page.use('Log out'));
+  assert.equal(await page.evaluate(async () => (await fetch('/api/me')).status), 200);
+});
+
+test('an unconfirmed address can get its link again', async (t) => {
+  const page = await open(t, '/');
+  await amend(page, '/api/site', { mail: true });
+  await amend(page, '/api/me', { email: 'ada@example.org', verified: false });
+  await page.route('**/api/me/email', (route) => route.fulfill({ json: {} }));
+  await page.goto(`${node.http}/-/account`);
+  await page.use('Send the link');
+  await page.locator('dialog [name=password]').fill('her password');
+  await inspect(page, 'link-again');
+  const sent = page.waitForRequest('**/api/me/email');
+  await page.locator('dialog .btn.main').click();
+  assert.equal((await sent).postDataJSON().email, 'ada@example.org');
+});
+
+test('a list says that its personal part has failed, and ends with the log-in', async (t) => {
+  const page = await open(t, '/');
+  await amend(page, '/api/channels/club/clips', { is_partial: true });
+  await page.route('**/club/clips?*personal=1', (route) =>
+    route.fulfill({ status: 429, json: { error: 'rate_limited' } }),
+  );
+  await page.goto(`${node.http}/club/clips`);
+  await page.getByText('Some entries may be missing').waitFor();
+
+  await amend(page, '/api/me/search?q=only', { categories: [{ name: 'Only for Ada' }] });
+  await page.goto(`${node.http}/-/search?q=only`);
+  await page.getByText('Only for Ada').waitFor();
+  await page.context().clearCookies();
+  await page.evaluate(() => document.dispatchEvent(new Event('visibilitychange')));
+  await page.getByText('Only for Ada').waitFor({ state: 'detached' });
+});
+
+test('the URL of a deleted video does not read the whole library', async (t) => {
+  const page = await open(t, '/-/account');
+  const asked = requestsOf(page, '/broadcasts?limit=100');
+  await page.goto(`${node.http}/club/vod/${'1'.repeat(16)}`);
+  await page.locator('.empty h1').waitFor();
+  assert.deepEqual(asked, []);
+});
+
+test('a user who may not stream is offered no channel', async (t) => {
+  const allow = (streamers) => ada.must('PUT', '/api/admin/site/settings', { streamers });
+  await allow('chosen');
+  t.after(() => allow('everyone'));
+  const page = await openAs(t, browser, node, await Member.join(cluster, 'pupil'), '/-/account');
+  await page.getByLabel('Display name').waitFor();
+  assert.equal(await page.getByText('Create your channel').count(), 0);
 });
 
 async function walk(path, member, limit) {

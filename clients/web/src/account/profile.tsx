@@ -2,9 +2,10 @@
 import { useState } from 'preact/hooks';
 import { useLoaded } from '../app/hooks';
 import { go } from '../app/router';
-import { loadMe } from '../app/session';
+import { loadMe, mayStream } from '../app/session';
 import { toast } from '../app/toast';
 import { ask, site, type Me } from '../net/api';
+import { Dialog } from '../parts/dialog';
 import { Field } from '../parts/field';
 import { Form } from '../parts/form';
 import { FormGroup } from '../parts/form_group';
@@ -29,6 +30,27 @@ function OwnPicture({ user }: { user: Me }) {
   );
 }
 
+function SendLinkAgain({ user }: { user: Me }) {
+  const [isOpen, setOpen] = useState(false);
+  const done = () => {
+    setOpen(false);
+    toast(t.notVerified);
+  };
+  return (
+    <div>
+      <button type="button" class="btn" onClick={() => setOpen(true)}>{t.sendLink}</button>
+      {isOpen && (
+        <Dialog title={t.sendLink} close={() => setOpen(false)}>
+          <Form path="/api/me/email" fixed={{ email: user.email }} button={t.sendLink} done={done}>
+            <p><bdi>{user.email}</bdi></p>
+            <Proof user={user} />
+          </Form>
+        </Dialog>
+      )}
+    </div>
+  );
+}
+
 export function Profile({ user }: { user: Me }) {
   const hasMail = useLoaded(site, 'site').value?.mail !== false;
   const [isLeaving, leave] = useState(false);
@@ -49,7 +71,7 @@ export function Profile({ user }: { user: Me }) {
         <OwnPicture user={user} />
         <p><strong><Name account={user.display_name} shown={user.shown_name} /></strong>{user.email && <>, <bdi>{user.email}</bdi></>}</p>
         {user.channels.length === 0
-          ? <p class="row wrap"><button type="button" class="btn main" onClick={() => void create()}><Icon name="cam" />{t.createChannel}</button></p>
+          ? mayStream() && <p class="row wrap"><button type="button" class="btn main" onClick={() => void create()}><Icon name="cam" />{t.createChannel}</button></p>
           : <p class="row wrap">{user.channels.map((c) => <a key={c} class="btn" href={`/-/go-live/${c}`}><Icon name="cam" /><span class="one">{t.yourChannel(c)}</span></a>)}</p>}
       </div>
       <ShownName user={user} />
@@ -60,6 +82,7 @@ export function Profile({ user }: { user: Me }) {
             hint={hasMail ? mailHint : t.noMail} />
           <Proof user={user} />
         </Form>
+        {hasMail && user.email && !user.verified && <SendLinkAgain user={user} />}
       </div>
       <div class="box row wrap">
         <div class="grow"><h2>{t.takeAlong}</h2><p class="muted">{t.takeAlongText}</p></div>

@@ -12,7 +12,6 @@ export function ShownName({ user }: { user: Me }) {
         method="PUT"
         path="/api/me/shown-name"
         fixed={{ shown_name: '' }}
-
         done={() => void loadMe()}
       >
         <Field

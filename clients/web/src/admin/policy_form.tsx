@@ -79,7 +79,6 @@ export function PolicyForm({ group, title }: { group: string; title: string }) {
       <Form
         method="PUT"
         path={SETTINGS_PATH}
-
         isPatch
         prepare={withMib}
         review={(body) => reviewQuota(fields, body.quota_mib)}

@@ -105,7 +105,6 @@ export function SiteForm({ group }: { group: string }) {
     <Form
       method="PUT"
       path={PATH}
-
       isPatch
       prepare={(values) => complete(fields, values)}
       done={() => void reloadBrand()}

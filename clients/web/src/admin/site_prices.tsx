@@ -33,7 +33,6 @@ function PriceForm({ stored, saved }: { stored: Price[]; saved(): void }) {
     <Form
       method="PUT"
       path={SETTINGS_PATH}
-
       prepare={(values) => ({ prices: pricesText(currencies, values) })}
       malformed={t.pricesUnpayable}
       done={saved}

@@ -1,5 +1,4 @@
 // The head of every page: where one can go, search, news, and the user's own menu.
-import { brand } from '../brand/brand';
 import { Logo, PageLinks } from '../brand/parts';
 import { ChannelAvatar } from '../parts/channel_identity';
 import { Icon } from '../parts/icon';
@@ -12,7 +11,7 @@ import { ModeratedInMenu } from './moderated';
 import { news, seeNews, seenMs } from './news';
 import { address } from './router';
 import { SearchBox } from './search_box';
-import { logInPath, logOut, me, startAfresh } from './session';
+import { logInPath, logOut, mayStream, me, startAfresh } from './session';
 import { changeTheme } from './theme';
 
 function Bell() {
@@ -43,13 +42,6 @@ function Settings() {
       <PageLinks />
     </>
   );
-}
-
-/** Also true for visitors of a site on which every user may stream. */
-function mayStream(): boolean {
-  const user = me.value;
-  if (user && (user.channels.length > 0 || user.role === 'operator')) return true;
-  return brand.value.streamers !== 'chosen';
 }
 
 function uploadPath(): string {

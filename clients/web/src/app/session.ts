@@ -1,5 +1,6 @@
 // Who is logged in.
 import { effect, signal } from '@preact/signals';
+import { brand } from '../brand/brand';
 import { ask, askAt, type LoggedIn, type Me, type Pass } from '../net/api';
 import { backoffMs } from '../net/backoff';
 import * as nodes from '../net/nodes';
@@ -8,6 +9,7 @@ import { explain } from '../parts/problem';
 import { storeMailLanguage } from './mail_language';
 import { address, go } from './router';
 import { toast } from './toast';
+import { mayLeave } from './unsaved';
 import { takeWish } from './wish';
 
 const AGAIN_MS = 5000;
@@ -32,6 +34,13 @@ export const hasMeFailed = signal(false);
 /** The cookie names the user before a node has confirmed it, so buttons need not move later. */
 export function expectedUser(): string | undefined {
   return me.value === undefined ? userName() : me.value?.user;
+}
+
+/** Also true for visitors of a site on which every user may stream. */
+export function mayStream(): boolean {
+  const user = me.value;
+  if (user && (user.channels.length > 0 || user.role === 'operator')) return true;
+  return brand.value.streamers !== 'chosen';
 }
 
 export async function loadMe(): Promise<void> {
@@ -109,8 +118,9 @@ export function followLogIns(): void {
 /** Work that still needs the log-in. */
 export const beforeLogOut = new Set<() => unknown>();
 
-/** Ends the log-in on this device, or on all. False: it goes on, and the user was told why. */
+/** Ends the log-in on this device, or on all. False: it goes on, and the user knows why. */
 export async function logOut(everywhere = false): Promise<boolean> {
+  if (!mayLeave()) return false;
   await Promise.all([...beforeLogOut].map((finish) => finish()));
   const answer = await ask('POST', '/api/logout', { everywhere });
   const hasEnded = answer.ok || (answer.status === 401 && await nodes.answers(location.origin));

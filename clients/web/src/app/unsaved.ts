@@ -15,8 +15,10 @@ function changedIn(area: Node): Unsaved[] {
     .map(([, edits]) => edits);
 }
 
+export const hasUnsaved = (area: Node) => changedIn(area).length > 0;
+
 function beforeUnload(event: Event): void {
-  if (changedIn(document).length > 0) event.preventDefault();
+  if (hasUnsaved(document)) event.preventDefault();
 }
 
 /** Guards the edits in `element` until the result is called. */

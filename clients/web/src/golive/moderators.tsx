@@ -47,7 +47,7 @@ export function Moderators({ channel }: { channel: string }) {
         done={added}
       >
         <Field
-          label={t.name}
+          label={t.userName}
           name="user"
           required
           autocomplete="off"

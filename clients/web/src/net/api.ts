@@ -1,7 +1,7 @@
 // What the nodes answer under /api (docs/reference/api.md).
 import { getAdmitted } from './access';
 import { ask } from './ask';
-import type { Broadcast, BroadcastList, Category, CategoryList, Channel, ChannelList, Clip, Follows, Found, Site, Stream, StreamPage, Video } from './generated';
+import type { Category, CategoryList, Channel, ChannelList, Clip, Follows, Found, Site, Stream, StreamPage, Video } from './generated';
 import { cookieUser } from './pass';
 import { PersonalAnswer } from './personal';
 import { noteTierSettings } from './tier_names';
@@ -65,8 +65,10 @@ export async function channel(name: string, isRefresh = false): Promise<Channel 
 /** A list of broadcasts or clips, with those that only this user may see. */
 export async function listFor<T extends object>(path: string, isRefresh = false): Promise<T | undefined> {
   const shared = await json<T & { is_partial?: boolean }>(path, isRefresh);
-  if (!shared?.is_partial) return shared;
-  return (await personal<T>(`${path}${path.includes('?') ? '&' : '?'}personal=1`)) ?? shared;
+  if (!shared?.is_partial || cookieUser() === undefined) return shared;
+  const own = await ask<T>('GET', `${path}${path.includes('?') ? '&' : '?'}personal=1`);
+  if (own.ok) return own.value;
+  return own.status === 401 || own.status === 403 ? shared : { ...shared, incomplete: true };
 }
 
 /** The channels that the user follows, the newest first. */
@@ -83,19 +85,8 @@ export async function channels(language: string, limit: number, after = ''): Pro
   return page.channels.length === 0 && page.next ? channels(language, limit, page.next) : page;
 }
 
-export async function broadcast(name: string, id: string): Promise<Video | undefined> {
-  const one = await json<Video>(`/api/channels/${name}/broadcasts/${id}`).catch(() => undefined);
-  return one ?? findInList(name, id);
-}
-
-/** A node of an earlier version has no route for one broadcast. */
-async function findInList(name: string, id: string): Promise<Broadcast | undefined> {
-  for (let after = ''; ;) {
-    const page = await json<BroadcastList>(`/api/channels/${name}/broadcasts?limit=100${after && `&after=${after}`}`);
-    const found = page?.broadcasts.find((b) => b.broadcast === id);
-    if (found || !page?.next) return found;
-    after = page.next;
-  }
+export function broadcast(name: string, id: string): Promise<Video | undefined> {
+  return json<Video>(`/api/channels/${name}/broadcasts/${id}`);
 }
 
 export function clip(name: string, id: string): Promise<Clip | undefined> {

@@ -3,6 +3,7 @@ import { signal } from '@preact/signals';
 import type { ComponentChildren } from 'preact';
 import { useContext, useMemo } from 'preact/hooks';
 import { toast } from '../app/toast';
+import { hasUnsaved } from '../app/unsaved';
 import { focusError } from '../forms/field_errors';
 import { GroupContext, type Group, type Member, type Outcome } from '../forms/group';
 import { t } from '../text';
@@ -33,9 +34,16 @@ class SharedSave implements Group {
       if (!outcomes.includes('cancelled')) outcomes.push(await member.save());
     }
     this.isBusy.value = false;
-    if (outcomes.every((outcome) => outcome === 'saved')) toast(t.saved);
+    if (outcomes.every((outcome) => outcome === 'saved')) this.succeed();
     else if (outcomes.includes('saved')) this.fail(t.partlySaved);
     else if (outcomes.includes('failed')) this.fail(t.nothingSaved);
+  }
+
+  /** A form with a button of its own was not sent, so the user is led to that button. */
+  private succeed() {
+    const unsent = [...(this.area.current?.querySelectorAll('form') ?? [])].find(hasUnsaved);
+    unsent?.querySelector<HTMLElement>('button:not([type=button])')?.focus();
+    toast(unsent ? t.unsavedEdits : t.saved);
   }
 
   private fail(text: string) {

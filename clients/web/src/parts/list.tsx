@@ -31,7 +31,7 @@ export function List<T>({ list, empty, loading = t.loading, children }: Props<T>
           class="btn list-more"
           aria-disabled={isLoading}
           aria-busy={isLoading}
-          onClick={problem ? list.again : list.more}
+          onClick={problem ? list.retry : list.more}
         >
           {problem ? t.tryNow : t.listMore}
         </button>

@@ -1,9 +1,9 @@
 // Loads a list page by page. Back restores the loaded pages. `List` shows the result.
 import { signal } from '@preact/signals';
 import { useLayoutEffect, useMemo } from 'preact/hooks';
+import { expectedUser } from '../app/session';
 import { keep, recall, useKept } from '../app/visit';
 import { ask, type Result } from '../net/api';
-import { cookieUser } from '../net/pass';
 import type { Why } from './problem';
 
 export interface Page<T, A = unknown> {
@@ -31,6 +31,8 @@ export interface Paged<T, A = unknown> {
   all: () => Promise<T[] | undefined>;
   /** Loads the shown pages again. They stay until then. */
   again: () => void;
+  /** Repeats what has failed. */
+  retry: () => void;
   change: (edit: (items: T[]) => T[]) => void;
 }
 
@@ -62,6 +64,7 @@ export class Pager<T, A> {
   private queue: Promise<unknown> = Promise.resolve();
   private waiting = 0;
   private isStopped = false;
+  private wasExtending = false;
 
   constructor(
     public load: Load<T, A>,
@@ -82,8 +85,15 @@ export class Pager<T, A> {
     return this.enqueue(() => this.read(undefined, isRefresh));
   }
 
+  /** A further page is added to the shown ones, because the user may have changed those. */
+  retry(isRefresh = false) {
+    const start = () => (this.wasExtending ? this.shown.peek() : undefined);
+    return this.enqueue(() => this.read(start(), isRefresh));
+  }
+
   refresh(): void {
-    if (this.waiting === 0) void this.reload(true);
+    if (this.waiting > 0) return;
+    void (this.problem.peek() ? this.retry(true) : this.reload(true));
   }
 
   stop(): void {
@@ -101,12 +111,14 @@ export class Pager<T, A> {
   }
 
   private async read(start: Joined<T, A> | undefined, isRefresh: boolean) {
+    this.wasExtending = start !== undefined;
     let joined = start;
     while (!joined || (joined.next && joined.count < this.wanted)) {
       if (this.isStopped) return undefined;
       const page = await this.load(joined?.next ?? '', isRefresh).catch(() => NO_ANSWER);
       if (!page.ok) {
         if (page.status === 401 || page.status === 403) this.shown.value = undefined;
+        if (page.status === 400) this.wasExtending = false; // the cursor is no longer valid
         this.problem.value = page;
         return undefined;
       }
@@ -120,7 +132,7 @@ export class Pager<T, A> {
 
 /** A list from any source. It starts anew when `key` changes, which is unique on its screen. */
 export function usePages<T, A = unknown>(key: string, load: Load<T, A>, everyMs = 0): Paged<T, A> {
-  const name = `list ${cookieUser()} ${key}`;
+  const name = `list ${expectedUser()} ${key}`;
   const pager = useMemo(() => new Pager(load, recall<Joined<T, A>>(name)), [name]);
   pager.load = load;
   const shown = pager.shown.value;
@@ -147,6 +159,7 @@ export function usePages<T, A = unknown>(key: string, load: Load<T, A>, everyMs 
     more: () => void pager.extend(1),
     all: () => pager.extend(Infinity),
     again: () => void pager.reload(),
+    retry: () => void pager.retry(),
     change: (edit) => {
       const now = pager.shown.peek();
       if (now) pager.shown.value = { ...now, items: edit(now.items) };

@@ -5,8 +5,8 @@ import type { Place } from '../app/router';
 import { siteName } from '../brand/brand';
 import * as api from '../net/api';
 import { Picture } from '../parts/cards';
+import { ChannelAvatar } from '../parts/channel_identity';
 import { Icon } from '../parts/icon';
-import { Pebble } from '../parts/pebble';
 import { LiveStage, Stage, StageMessage } from '../player/stage';
 import { useTimeline } from '../player/timeline';
 import { useWatched } from '../player/watched';
@@ -78,7 +78,7 @@ export default function Embed({ name, id, query }: Place) {
     <main id="main" class="embed">
       <h1 class="sr">{t.onWeir(name, siteName())}</h1>
       {stage()}
-      <a class="btn from" href={pageOf(name, id)} target="_blank" rel="noopener"><Pebble user={name} size="s" /><span class="one">{t.onWeir(name, siteName())}</span></a>
+      <a class="btn from" href={pageOf(name, id)} target="_blank" rel="noopener"><ChannelAvatar name={name} of={watched?.stream} size="s" /><span class="one">{t.onWeir(name, siteName())}</span></a>
     </main>
   );
 }

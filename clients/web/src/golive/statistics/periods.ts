@@ -1,6 +1,6 @@
 // The figures of a channel's broadcasts and months, as the API has them.
 import type { BroadcastFigures, MonthFigures, Playback, Result } from '../../net/api';
-import { pagesAt } from '../../parts/use_list';
+import { Pager, pagesAt } from '../../parts/use_list';
 
 export type Kind = 'broadcasts' | 'months';
 
@@ -21,15 +21,9 @@ export function pathOf(channel: string, kind: Kind): string {
 }
 
 export async function allPeriods(channel: string, kind: Kind): Promise<Result<Period[]>> {
-  const load = pagesAt<Period>(pathOf(channel, kind), kind, { size: LARGEST_PAGE });
-  const periods: Period[] = [];
-  for (let after: string | null = ''; after !== null;) {
-    const page = await load(after, false);
-    if (!page.ok) return page;
-    periods.push(...page.value.items);
-    after = page.value.next ?? null;
-  }
-  return { ok: true, value: periods };
+  const pager = new Pager(pagesAt<Period>(pathOf(channel, kind), kind, { size: LARGEST_PAGE }));
+  const periods = await pager.extend(Infinity);
+  return periods ? { ok: true, value: periods } : { ...pager.problem.value!, ok: false };
 }
 
 /** Only months have them. */

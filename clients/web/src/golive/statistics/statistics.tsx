@@ -3,7 +3,6 @@ import { day, monthName, shortDay, shortMonth } from '../../app/format';
 import { useKept } from '../../app/visit';
 import { CardsLoading } from '../../parts/cards';
 import { BarChart } from '../../parts/chart';
-import { Empty } from '../../parts/empty';
 import { Icon } from '../../parts/icon';
 import { List } from '../../parts/list';
 import { useList } from '../../parts/use_list';
@@ -128,11 +127,6 @@ function Periods({ channel, kind, periods }: { channel: string; kind: Kind; peri
 export function Statistics({ channel }: { channel: string }) {
   const [kind, choose] = useKept<Kind>('statistics', 'broadcasts');
   const list = useList<Period>(pathOf(channel, kind), kind, { size: PAGE });
-  const empty = (
-    <Empty title={t.noBroadcasts}>
-      <p>{t.noStatisticsText}</p>
-    </Empty>
-  );
   return (
     <div class="stack wide-gap">
       <Totals channel={channel} />
@@ -154,7 +148,7 @@ export function Statistics({ channel }: { channel: string }) {
           {t.downloadCsv}
         </button>
       </div>
-      <List list={list} empty={empty} loading={<CardsLoading n={2} />}>
+      <List list={list} empty={t.noStatisticsText} loading={<CardsLoading n={2} />}>
         {(periods) => <Periods channel={channel} kind={kind} periods={periods} />}
       </List>
     </div>
