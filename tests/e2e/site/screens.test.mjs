@@ -59,7 +59,7 @@ const SCREENS = {
   teo: [
     ['channel', '/mara', 'img.banner', showAbout],
     ['admit-player', '/-/admit-player/mara', '.empty p'],
-    ['closed-broadcast', '/sora', '.watch .empty'],
+    ['closed-broadcast', '/sora', '.watch .paywall'],
     ['event', '/mara/event/EVENT', '.note.warn'],
     ['for-subscribers', '/noor', '.paywall form'],
     ['paywall-tiers', '/noor', '.tiers', (page) => page.locator('.paywall summary').click()],
@@ -90,7 +90,7 @@ const SCREENS = {
     ['collections', '/-/go-live/mara/collections', '.ordered li'],
     ['collection-editor', '/-/go-live/mara/collections?edit=COLLECTION', '.ordered li'],
     ['trash', '/-/go-live/mara/trash', '.panel .box'],
-    ['storage', '/-/go-live/mara/storage', '[name=gib]'],
+    ['storage', '/-/go-live/mara/storage', '[name=retain_mib]'],
     ['library', '/mara/videos', '.card h3'],
     ['collection', '/mara/collection/COLLECTION', '.card h3'],
     [
