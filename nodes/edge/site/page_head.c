@@ -195,6 +195,20 @@ static void put_state(struct bytes *out, const struct bytes *json)
     }
 }
 
+/* The web app hides what the site does not offer. */
+static void put_features(const struct config *config, struct bytes *out)
+{
+    if (config->payments_provider[0] != '\0') {
+        bytes_printf(out, "<meta name=\"weir-payments\" content=\"yes\">\n");
+    }
+    if (config->upload_max_mib == 0) {
+        bytes_printf(out, "<meta name=\"weir-uploads\" content=\"no\">\n");
+    }
+    if (config->trash_keep_ms == 0) {
+        bytes_printf(out, "<meta name=\"weir-trash\" content=\"no\">\n");
+    }
+}
+
 /* Nothing for a site without settings. */
 static void put_site_state(const struct edge_subject *s, struct bytes *out)
 {
@@ -277,9 +291,7 @@ void edge_page_put_head(const struct edge_subject *s, struct bytes *out)
         put_description(s, out);
         put_end(out);
     }
-    if (s->edge->node->config->payments_provider[0] != '\0') {
-        bytes_printf(out, "<meta name=\"weir-payments\" content=\"yes\">\n");
-    }
+    put_features(s->edge->node->config, out);
     put_meta(out, "og:site_name");
     edge_text_put(out, s->site_name);
     put_end(out);

@@ -155,3 +155,17 @@ test('the statistics begin with the totals of all months', async (t) => {
   const totals = await page.locator('.totals .big').allInnerTexts();
   assert.deepEqual(totals, ['1,200', '1 min 12 s', '3 h 5 min', '7', '4']);
 });
+
+test('uploads and the trash are hidden where the configuration turns them off', async (t) => {
+  const bare = await Cluster.start(
+    `${CONFIG}\nupload.max_mib = 0\ntrash.keep_ms = 0`,
+    undefined,
+    1,
+  );
+  const cleo = await Member.streamer(bare, 'cleo');
+  const page = await openAs(t, browser, bare.nodes[0], cleo, '/-/go-live/cleo');
+  t.after(() => bare.stop());
+  const pages = await pagesOf(page);
+  assert.ok(pages.includes('videos') && !pages.includes('trash'));
+  assert.equal(await link(page, 'Upload').count(), 0);
+});

@@ -7,6 +7,7 @@ import { siteTime } from '../net/clock';
 import { CardsLoading } from '../parts/cards';
 import { Pebble } from '../parts/pebble';
 import { explain } from '../parts/problem';
+import { SlicedRows } from '../parts/sliced_rows';
 import { t } from '../text';
 import { loadedTierName } from '../tiers/offer';
 import { subscriptions } from '../tiers/own';
@@ -46,8 +47,8 @@ export function Subscriptions({ user }: { user: string }) {
       <h2>{t.youSupport}</h2>
       {value.incomplete && <p class="muted">{t.supportIncomplete}</p>}
       {!value.incomplete && value.subscriptions.length === 0 && <p class="muted">{t.supportNobody}</p>}
-      <ul class="list">
-        {value.subscriptions.map((s) => (
+      <SlicedRows name="subscriptions" items={value.subscriptions}>
+        {(s) => (
           <li key={s.channel} class="wrap">
             <Pebble user={s.channel} text={s.channel} size="s" />
             <div class="grow">
@@ -63,8 +64,8 @@ export function Subscriptions({ user }: { user: string }) {
             {s.plan && s.card && <button type="button" class="btn" onClick={() => void manage(s)}>{t.card}</button>}
             {s.plan && !s.paused && <button type="button" class={s.renews ? 'btn danger' : 'btn'} onClick={() => void renew(s)}>{s.renews ? t.stopPaying : t.keepPaying}</button>}
           </li>
-        ))}
-      </ul>
+        )}
+      </SlicedRows>
     </div>
   );
 }

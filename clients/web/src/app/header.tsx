@@ -6,6 +6,7 @@ import { Menu } from '../parts/menu';
 import { WithOpenReports } from '../parts/open_reports';
 import { Pebble } from '../parts/pebble';
 import { LANGUAGES, changeLanguage, t } from '../text';
+import { isOff } from './features';
 import { ago } from './format';
 import { ModeratedInMenu } from './moderated';
 import { news, seeNews, seenMs } from './news';
@@ -58,7 +59,7 @@ function OwnMenu() {
       <a href="/-/channels"><Icon name="users" />{t.homeChannels}</a>
       {user.channels.map((name) => <a key={name} href={`/${name}`}><Icon name="play" />{t.yourChannel(name)}</a>)}
       {mayStream() && <a href="/-/go-live"><Icon name="cam" />{t.studioName}</a>}
-      {mayStream() && <a href={uploadPath()}><Icon name="upload" />{t.uploadLink}</a>}
+      {mayStream() && !isOff('uploads') && <a href={uploadPath()}><Icon name="upload" />{t.uploadLink}</a>}
       {user.channels.slice(0, 1).map((name) => <a key={name} href={`/-/moderate/${name}`}><Icon name="shield" />{t.moderate}</a>)}
       {isStaff && <a href="/-/admin"><Icon name="server" /><WithOpenReports title={t.administration} /></a>}
       <Settings />
@@ -80,7 +81,7 @@ export function Header() {
           <a href="/" aria-current={current('/')}>{t.watch}</a>
           <a href="/-/channels" aria-current={current('/-/channels')}>{t.channels}</a>
           {mayStream() && <a href="/-/go-live" aria-current={current('/-/go-live')}>{t.goLive}</a>}
-          {mayStream() && <a href={uploadPath()}>{t.uploadLink}</a>}
+          {mayStream() && !isOff('uploads') && <a href={uploadPath()}>{t.uploadLink}</a>}
         </nav>
         <SearchBox />
         {me.value && <Bell />}

@@ -5,6 +5,7 @@ import { askRoom, useAct, useAnswer, type InRoom } from '../chat/hooks';
 import { nameOf } from '../chat/text';
 import { Field } from '../parts/field';
 import { CustomForm, type Values } from '../parts/form';
+import { SlicedRows } from '../parts/sliced_rows';
 import { t } from '../text';
 
 interface Trial { checked: number; matched: number; complete: boolean; items: { user: string; text: string }[] }
@@ -25,8 +26,8 @@ export function Filters({ room }: InRoom) {
   return (
     <section class="box stack">
       <h2>{t.filters}</h2>
-      <ul class="list">
-        {items.map((item) => {
+      <SlicedRows name="filters" items={items}>
+        {(item) => {
           const name = item.type === 'filter' ? item.pattern : t.bansOf(item.channel);
           return (
             <li key={name}>
@@ -35,8 +36,8 @@ export function Filters({ room }: InRoom) {
               <button type="button" class="btn" aria-label={`${t.remove}: ${name}`} onClick={() => void act({ ...item, action: 'off', on: false })}>{t.remove}</button>
             </li>
           );
-        })}
-      </ul>
+        }}
+      </SlicedRows>
       <CustomForm button={false} send={filter}>
         <Field label={t.wordOrPattern} hint={t.wordHint} name="pattern" required autocapitalize="none" dir="auto" />
         <label class="switch"><input type="checkbox" role="switch" name="regex" />{t.isRegex}</label>

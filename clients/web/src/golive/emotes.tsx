@@ -6,6 +6,7 @@ import { Field } from '../parts/field';
 import { CustomForm, type Values } from '../parts/form';
 import { Problem } from '../parts/problem';
 import { SiteImage } from '../parts/site_image';
+import { SlicedRows } from '../parts/sliced_rows';
 import { t } from '../text';
 import { withTierName } from '../tiers/names';
 
@@ -21,12 +22,12 @@ export function Emotes({ channel }: { channel: string }) {
     <div class="cols">
       <section class="box stack">
         <h2>{t.emotes}</h2>
-        <ul class="list">
-          {room?.emotes.value.map((e) => (
-            <li key={e.name}><SiteImage class="emote" path={room.emoteUrl(e.name)} /><code class="grow">:{e.name}:</code><span class="muted small">{tierText(channel, e.tier)}</span>
+        <SlicedRows name="emotes" items={room?.emotes.value ?? []}>
+          {(e) => (
+            <li key={e.name}><SiteImage class="emote" path={room!.emoteUrl(e.name)} /><code class="grow">:{e.name}:</code><span class="muted small">{tierText(channel, e.tier)}</span>
               <button type="button" class="btn" aria-label={`${t.remove}: ${e.name}`} onClick={() => void ask('DELETE', `${path}/${e.name}`).then(answered)}>{t.remove}</button></li>
-          ))}
-        </ul>
+          )}
+        </SlicedRows>
         {answer && !answer.ok && <Problem why={answer} />}
         <CustomForm button={t.add} send={upload} done={(_, form) => form.reset()}>
           <Field label={t.name} hint={t.emoteNameHint} name="name" required pattern="\s*:?\w{2,20}:?\s*" autocapitalize="none" />

@@ -1,5 +1,6 @@
 // The pages of the studio, and who sees them. Each is loaded when it is opened.
 import type { ComponentChildren } from 'preact';
+import { isOff } from '../app/features';
 import type { Me } from '../net/api';
 import { later } from '../parts/later';
 import type { Section } from '../parts/side_bar';
@@ -84,7 +85,7 @@ function videoPages(channel: string, query: URLSearchParams): Section['pages'] {
       title: t.collections,
       content: <OwnCollections channel={channel} id={id} />,
     },
-    { id: 'trash', title: t.trash, content: <Trash channel={channel} /> },
+    { id: 'trash', title: t.trash, content: <Trash channel={channel} />, isUnused: isOff('trash') },
     { id: 'storage', title: t.storage, content: <StoragePage channel={channel} /> },
   ];
 }

@@ -8,6 +8,7 @@ import { CardsLoading } from '../parts/cards';
 import { Field } from '../parts/field';
 import { Form } from '../parts/form';
 import { explain, Problem } from '../parts/problem';
+import { SlicedRows } from '../parts/sliced_rows';
 import { t } from '../text';
 import { GroupPage } from './group';
 import type { Base } from './links';
@@ -23,8 +24,8 @@ function Kept({ base, open }: { base: Base; open: (id: string) => void }) {
     <section class="box stack">
       <h2>{t.groups}</h2>
       <p class="muted">{base === '/api/me' ? t.ownGroupsText : t.siteGroupsText}</p>
-      <ul class="list">
-        {groups.map(({ id, name, size }) => (
+      <SlicedRows name="groups" items={groups}>
+        {({ id, name, size }) => (
           <li key={id}>
             <div class="grow">
               <strong id={`group-${id}`}>
@@ -41,8 +42,8 @@ function Kept({ base, open }: { base: Base; open: (id: string) => void }) {
               {t.edit}
             </button>
           </li>
-        ))}
-      </ul>
+        )}
+      </SlicedRows>
       {canCreate && (
         <Form path={`${base}/groups`} button={t.createGroup} done={({ id }) => open(id)}>
           <Field label={t.groupName} name="name" dir="auto" autocomplete="off" required />
@@ -67,8 +68,8 @@ function Joined() {
     <section class="box stack">
       <h2>{t.memberships}</h2>
       {answer.value.memberships.length === 0 && <p class="muted">{t.noMemberships}</p>}
-      <ul class="list">
-        {answer.value.memberships.map(({ id, name, owner }) => (
+      <SlicedRows name="memberships" items={answer.value.memberships}>
+        {({ id, name, owner }) => (
           <li key={id}>
             <div class="grow">
               <strong>
@@ -80,8 +81,8 @@ function Joined() {
               {t.leaveGroup}
             </button>
           </li>
-        ))}
-      </ul>
+        )}
+      </SlicedRows>
     </section>
   );
 }
