@@ -88,6 +88,9 @@ test('an encoder interrupts a rerun, and only its video is kept', async (t) => {
   const fan = await account(cluster, 'fan');
   await mara.must('PUT', '/follow', undefined, fan);
   const news = async () => (await (await fan.api('GET', '/api/me/news')).json()).news;
+  // For some seconds, a node may still list the stream that made the recording.
+  const isStale = ({ broadcast }) => broadcast === one.broadcast;
+  await until('the end of the earlier stream', async () => !(await news()).some(isStale));
   assert.deepEqual(await news(), []);
   const encoder = stream(node, mara.key, 60, { rate: 1 });
   t.after(() => encoder.stop());
@@ -213,7 +216,7 @@ test('a streamer schedules it on the page, and viewers see that it is a rerun', 
   const mark = page.locator('.mark', { hasText: 'Rerun' });
   await page.goto(`${node.http}/`);
   await inspectBothWidths(page, 'rerun-list', mark);
-  await page.goto(`${node.http}/mara`);
+  await page.goto(`${node.http}/mara/about`);
   await page.locator('.player').getByText('Rerun').waitFor({ state: 'attached' });
   await page.getByText('· Rerun').waitFor({ state: 'attached' });
   await inspectBothWidths(page, 'rerun-channel', mark);
