@@ -1,8 +1,10 @@
 #include "nodes/api/notify/members.h"
 
 #include <string.h>
+#include <sys/param.h>
 
 #include "nodes/site/audience/right.h"
+#include "nodes/site/policy/policy.h"
 #include "views/accounts/audience_index.h"
 #include "views/follows/follows.h"
 #include "views/ledger/ledger.h"
@@ -11,7 +13,15 @@ struct members {
     const struct node *node;
     struct account_channel channel;
     struct account_audience whole, live;
+    bool has_invited; /* guests, groups and the team count too */
 };
+
+/* An owner can invite users without asking them, so a stranger could send titles to anybody. */
+static bool can_strangers_stream(const struct node *node)
+{
+    return policy_signup(node) == CONFIG_SIGNUP_OPEN &&
+           policy_streamers(node) == STREAMERS_EVERYONE;
+}
 
 static int read_members(struct members *m, const char *channel)
 {
@@ -35,8 +45,8 @@ static int find_next(const struct members *m, const char *after, char ret_next[N
     struct views *views = m->node->views;
     ret_next[0] = '\0';
     int rc = ledger_subs_by_channel_after(views, m->channel.name, after, take_subscriber, ret_next);
-    if (rc < 0) {
-        return rc;
+    if (rc < 0 || !m->has_invited) {
+        return MIN(rc, 0);
     }
     rc = accounts_next_invited(views, &m->whole, after, ret_next);
     if (rc != 0) {
@@ -59,7 +69,7 @@ static int visit(const struct members *m, const char *user, accounts_name_cb cb,
 int notify_members_slice(const struct node *node, const char *channel, char after[NAME_LEN_MAX + 1],
                          unsigned max, accounts_name_cb cb, void *data)
 {
-    struct members m = {.node = node};
+    struct members m = {.node = node, .has_invited = !can_strangers_stream(node)};
     int rc = read_members(&m, channel);
     if (rc != 0 || !(audience_is_protected(m.whole.level) || audience_is_protected(m.live.level))) {
         return rc;

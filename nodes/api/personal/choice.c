@@ -128,17 +128,19 @@ static int gather_candidates(struct api_request *req, struct choosing *c)
     const json_t *follows = json_object_get(req->remote, "follows");
     struct related_channels related;
     int rc = watch_related_channels(req->views, req->user.name, &related);
+    if (rc == 0 && c->options.with_others) {
+        rc = watch_add_untied_channels(req->views, req->user.name, &related);
+    }
     if (rc != 0) {
         return rc;
     }
-    size_t n_related = c->options.with_others ? related.n : related.n_tied;
     size_t n_follows = json_array_size(follows);
     c->choice.channels =
-        api_alloc(req, (n_follows + n_related + 1) * sizeof(struct chosen_channel));
+        api_alloc(req, (n_follows + related.n + 1) * sizeof(struct chosen_channel));
     if (c->choice.channels == NULL) {
         return WEIR_ENOMEM;
     }
-    req->is_incomplete |= related.is_incomplete && n_related == related.n;
+    req->is_incomplete |= related.is_incomplete;
     for (size_t i = 0; i < n_follows; i++) {
         const json_t *name = json_object_get(json_array_get(follows, i), "channel");
         if (!json_is_string(name)) {
@@ -147,7 +149,7 @@ static int gather_candidates(struct api_request *req, struct choosing *c)
         add_candidate(c, json_string_value(name), true);
     }
     sort_candidates(c);
-    for (size_t i = 0; i < n_related; i++) {
+    for (size_t i = 0; i < related.n; i++) {
         if (json_object_set_new(c->related, related.names[i], json_true()) != 0) {
             return WEIR_ENOMEM;
         }

@@ -59,17 +59,21 @@ static int add_tied(struct views *views, const char *user, struct related_channe
 
 int watch_related_channels(struct views *views, const char *user, struct related_channels *ret)
 {
-    enum account_role role = ACCOUNT_NONE;
     ret->n = 0;
     ret->is_incomplete = false;
     int rc = add_tied(views, user, ret);
     ret->n_tied = ret->n;
-    if (rc == 0) {
-        rc = accounts_role(views, "", user, &role);
+    return MIN(rc, 0);
+}
+
+int watch_add_untied_channels(struct views *views, const char *user, struct related_channels *found)
+{
+    enum account_role role = ACCOUNT_NONE;
+    int rc = accounts_role(views, "", user, &role);
+    if (rc != 0) {
+        return rc;
     }
-    if (rc == 0) {
-        uint64_t group = role >= ACCOUNT_STAFF ? AUDIENCE_OF_STAFF : AUDIENCE_OF_USERS;
-        rc = accounts_channels_admitting(views, group, add_channel, ret);
-    }
+    uint64_t group = role >= ACCOUNT_STAFF ? AUDIENCE_OF_STAFF : AUDIENCE_OF_USERS;
+    rc = accounts_channels_admitting(views, group, add_channel, found);
     return MIN(rc, 0);
 }

@@ -17,8 +17,10 @@ struct related_channels {
     char names[RELATED_CHANNELS_MAX][NAME_LEN_MAX + 1];
 };
 
-/* Each channel comes once. Below rules level 15, it finds only the first three ties. Errors of the
- * views. */
+/* Those with a tie, each once. Below rules level 15, it finds no guests. Errors of the views. */
 int watch_related_channels(struct views *views, const char *user, struct related_channels *ret);
+/* Adds the others. Their number grows with the site. */
+int watch_add_untied_channels(struct views *views, const char *user,
+                              struct related_channels *found);
 
 #endif

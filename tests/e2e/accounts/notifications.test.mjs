@@ -202,11 +202,22 @@ test('members get one notification of a protected stream, also without following
   }
   const audience = { audience: 'subscribers', tier: 2, guests: ['guest'], groups: [id] };
   await school.must('PUT', '/api/channels/school/audience/live', audience);
-  const stream = publish(school.urls[0], undefined, 'testsrc2=size=160x90:rate=15');
-  t.after(() => stream.stop());
-  await until('the end of the walk', () => logged('notified', 'school').length > 0);
   const received = (person) => [person.browsers[0].messages.length, person.mails().length];
-  for (const person of members) assert.deepEqual(received(person), [1, 1], person.name);
+  const allow = (streamers) => cluster.admin('PUT', '/api/admin/site/settings', { streamers });
+  t.after(() => allow('everyone'));
+  // While anybody can stream, an invitation alone causes none.
+  for (const [streamers, walks, totals] of [
+    ['everyone', 1, [1, 0, 0, 1, 0]],
+    ['chosen', 2, [2, 1, 1, 2, 1]],
+  ]) {
+    await allow(streamers);
+    const stream = publish(school.urls[0], undefined, 'testsrc2=size=160x90:rate=15');
+    t.after(() => stream.stop());
+    await until('the end of the walk', () => logged('notified', 'school').length === walks);
+    assert.deepEqual(members.map(received), totals.map((n) => [n, n]));
+    await stream.stop();
+    await until('its end', async () => !(await isLive(members[0], 'school')));
+  }
   for (const person of outsiders) assert.deepEqual(received(person), [0, 0], person.name);
 });
 

@@ -7,7 +7,7 @@ import { publish } from '../lib/stream.mjs';
 import { PageRecording } from '../relay/page_recording.mjs';
 import { PHONE, Site } from './site.mjs';
 
-let site, ann, school, first, second, lesson;
+let site, ann, club, school, first, second, lesson;
 before(async () => (site = await Site.start()));
 after(async () => {
   await lesson?.stop();
@@ -55,7 +55,7 @@ test('an empty site says in one line that nobody is live', async (t) => {
 
 test('a visitor gets public events and videos, and each video keeps its position', async (t) => {
   ann = await site.user('ann');
-  const club = await site.channel('club');
+  club = await site.channel('club');
   school = await site.channel('school');
   await school.must('PUT', '/audience', { audience: 'invited', guests: ['ann'] });
   await school.must('POST', '', { title: 'Fractions', category: 'Maths' });
@@ -137,4 +137,22 @@ test('the lists of channels and of a category have the lesson too', async (t) =>
   await inspectTranslated(t, ann, '/-/channels', 'channels', '.directory .live');
   await inspectTranslated(t, ann, '/category/Maths', 'category', '.card a[href="/school"]');
   await inspectTranslated(t, undefined, '/category/Maths', 'category-empty', '.nobody-live');
+});
+
+test('a finished video leads to its sequel, and new videos have pages', async (t) => {
+  const { collection } = await club.must('POST', '/collections', { title: 'Parts' });
+  await club.must('POST', `/collections/${collection}/videos`, { broadcasts: [first, second] });
+  const page = await site.open(t, undefined, '/');
+  await watch(page, first, 190);
+  await page.route('**/api/videos?*', (route) =>
+    route.continue({ url: route.request().url().replace('limit=12', 'limit=1') }),
+  );
+  await page.locator('a.logo').click();
+  await page.use('Show more');
+  await link(shelf(page, 'New videos'), 'Part 1').waitFor();
+  const titles = await shelf(page, 'Continue watching').locator('h3').allInnerTexts();
+  assert.deepEqual(titles, ['Part 2']);
+  await page.use('Remove Part 2');
+  await page.reload();
+  assert.equal(await headings(page), 'Coming up, Channels, New videos');
 });

@@ -3,7 +3,7 @@
 import { ticketAtHand } from '../net/access';
 import * as api from '../net/api';
 import type { ChannelFacts } from '../parts/channel_identity';
-import { isFinished, isOfRecording } from './position_list';
+import { isFinished, isUnfinished } from './position_list';
 import { loadPositions, positions } from './positions';
 
 const CHANNELS = 12;
@@ -12,6 +12,7 @@ const VIDEOS = 12;
 const PER_CHANNEL = 2;
 const CLIPS = 8;
 const UNFINISHED = 8;
+const SERIES = 2;
 const UNFINISHED_TRIED = 24; // some may be deleted
 
 export type Video = (api.FoundVideo | api.Broadcast) & ChannelFacts & { channel: string };
@@ -19,10 +20,13 @@ export type Video = (api.FoundVideo | api.Broadcast) & ChannelFacts & { channel:
 export interface Content {
   events: api.UpcomingEvent[];
   unfinished: Video[];
+  /** What follows the videos that the viewer has just finished, in their collections. */
+  sequels: Video[];
   /** The user's own, or else some of the site. */
   channels: api.PersonalChannel[];
   hasOwnChannels: boolean;
   videos: Video[];
+  videosNext: string | null | undefined;
   /** A node has failed to answer a part. */
   isIncomplete: boolean;
 }
@@ -35,7 +39,7 @@ async function get<T>(path: string): Promise<T | undefined> {
   return undefined;
 }
 
-function firstOfEach<T>(items: T[], keyOf: (item: T) => string): T[] {
+export function firstOfEach<T>(items: T[], keyOf: (item: T) => string): T[] {
   const keys = items.map(keyOf);
   return items.filter((item, i) => keys.indexOf(keyOf(item)) === i);
 }
@@ -50,16 +54,37 @@ async function ownPart(): Promise<Partial<api.PersonalHome>> {
   return home ?? { channels: (await followedChannels()).slice(0, CHANNELS) };
 }
 
-async function videoAt({ channel, broadcast }: api.Position): Promise<Video[]> {
-  const ticket = ticketAtHand(channel, broadcast); // of a password
-  const path = `/api/channels/${channel}/broadcasts/${broadcast}`;
-  const video = await get<api.Broadcast>(ticket ? `${path}?ticket=${ticket}` : path);
-  return video ? [{ ...video, channel }] : [];
+/** The browser may have the ticket of a password. */
+function pathOf({ channel, broadcast }: api.Position, rest = ''): string {
+  const ticket = ticketAtHand(channel, broadcast);
+  const query = new URLSearchParams({ ...(rest && { personal: '1' }), ...(ticket && { ticket }) });
+  return `/api/channels/${channel}/broadcasts/${broadcast}${rest}?${query}`;
+}
+
+async function videoAt(position: api.Position): Promise<Video[]> {
+  const video = await get<api.Broadcast>(pathOf(position));
+  return video ? [{ ...video, channel: position.channel }] : [];
+}
+
+async function videoAfter(position: api.Position): Promise<Video[]> {
+  const places = await get<api.CollectionPlaces>(pathOf(position, '/collections'));
+  const next = places?.collections.find((place) => place.next)?.next;
+  return next ? [{ ...next, channel: position.channel }] : [];
+}
+
+async function findSequels(): Promise<Video[]> {
+  await loadPositions(true);
+  const finished = firstOfEach(positions.peek().filter(isFinished), (p) => p.channel);
+  return (await Promise.all(finished.slice(0, SERIES).map(videoAfter))).flat();
+}
+
+export function newVideos(isUser: boolean, after = ''): Promise<api.NewVideos | undefined> {
+  const query = new URLSearchParams({ limit: String(VIDEOS), ...(after && { after }) });
+  return isUser ? get(`/api/me/videos?${query}`) : api.json(`/api/videos?${query}`, true);
 }
 
 async function unfinishedVideos(): Promise<Video[]> {
   await loadPositions(true);
-  const isUnfinished = (p: api.Position) => isOfRecording(p) && !isFinished(p);
   const untried = positions.peek().filter(isUnfinished).slice(0, UNFINISHED_TRIED);
   const videos: Video[] = [];
   while (untried.length > 0 && videos.length < UNFINISHED) {
@@ -85,7 +110,7 @@ async function withVideosOf(channels: api.PersonalChannel[], ofSite: Video[]): P
     .filter((video) => !video.live && !video.draft)
     .sort((a, b) => b.started_ms - a.started_ms)
     .slice(0, VIDEOS / 3);
-  return [...ofSite.slice(0, VIDEOS - own.length), ...own];
+  return [...ofSite, ...own];
 }
 
 export async function loadClips(channels: api.PersonalChannel[]) {
@@ -106,14 +131,12 @@ export async function loadContent(isUser: boolean): Promise<Content> {
     hasFailed = true;
     return undefined;
   };
-  const newest = isUser
-    ? get<api.NewVideos>(`/api/me/videos?limit=${VIDEOS}`)
-    : api.json<api.NewVideos>(`/api/videos?limit=${VIDEOS}`, true);
-  const [own, schedule, ofSite, unfinished = []] = await Promise.all([
+  const [own, schedule, ofSite, unfinished = [], sequels = []] = await Promise.all([
     isUser ? ownPart().catch(fail) : undefined,
     api.json<api.UpcomingEvents>('/api/schedule', true).catch(fail),
-    newest.catch(fail),
+    newVideos(isUser).catch(fail),
     unfinishedVideos().catch(fail),
+    findSequels().catch(fail),
   ]);
   let channels = own?.channels ?? [];
   const hasOwnChannels = channels.length > 0;
@@ -126,5 +149,15 @@ export async function loadContent(isUser: boolean): Promise<Content> {
   const otherEvents = [...(own?.other_events ?? []), ...(schedule?.events ?? [])];
   const events = chooseEvents(own?.events ?? [], otherEvents);
   const isIncomplete = hasFailed || Boolean(own?.incomplete || ofSite?.incomplete);
-  return { events, unfinished, channels, hasOwnChannels, videos, isIncomplete };
+  const videosNext = ofSite?.next;
+  return {
+    events,
+    unfinished,
+    sequels,
+    channels,
+    hasOwnChannels,
+    videos,
+    videosNext,
+    isIncomplete,
+  };
 }

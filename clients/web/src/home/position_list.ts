@@ -13,6 +13,9 @@ export function isFinished(p: Pick<Position, 'position_ms' | 'duration_ms'>): bo
   return isOfRecording(p) && p.position_ms >= p.duration_ms - creditsMs;
 }
 
+export const isUnfinished = (p: Position) =>
+  isOfRecording(p) && p.position_ms > 0 && !isFinished(p);
+
 /** The newest position of each video, the newest first. */
 export function merged(...lists: Position[][]): Position[] {
   const newest = new Map<string, Position>();

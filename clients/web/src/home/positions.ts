@@ -61,7 +61,7 @@ export async function loadPositions(isPatient = false): Promise<void> {
   await Promise.race([loading.done, sleep(isPatient ? ANSWER_MS : PATIENCE_MS)]);
 }
 
-/** Unlike `ask`, it outlasts the page. */
+/** Unlike `ask`, it outlasts the page. False: it is worth another try. */
 async function put({ broadcast, channel, position_ms, duration_ms }: Position): Promise<boolean> {
   const origin = usualOrigin();
   const pass = passFor(origin);
@@ -72,7 +72,7 @@ async function put({ broadcast, channel, position_ms, duration_ms }: Position): 
     keepalive: true,
     signal: AbortSignal.timeout(ANSWER_MS),
   }).catch(() => undefined);
-  return answer?.ok ?? false;
+  return answer !== undefined && (answer.ok || answer.status === 400);
 }
 
 /** Without retries: what fails stays in the browser, for the next time. */

@@ -7,12 +7,15 @@ import { BroadcastCard, ClipCard } from '../parts/cards';
 import { ChannelName } from '../parts/channel_identity';
 import { Directory } from '../parts/directory';
 import { Icon } from '../parts/icon';
+import { List } from '../parts/list';
 import { Shelf } from '../parts/shelf';
+import { usePages } from '../parts/use_list';
 import { RemindButton, UnreachableNote, useReminders } from '../schedule/remind';
 import { EventRow } from '../schedule/row';
 import { t } from '../text';
-import { loadClips, type Content, type Video } from './content';
-import { forgetPosition, progressOf } from './positions';
+import { firstOfEach, loadClips, newVideos, type Content, type Video } from './content';
+import { isUnfinished } from './position_list';
+import { forgetPosition, notePosition, positions, sendPositions, viewer } from './positions';
 import type { Live } from './use_streams';
 
 function ComingUp({ events }: { events: UpcomingEvent[] }) {
@@ -47,19 +50,29 @@ function VideoCard({ video, content }: { video: Video; content: Content }) {
   return <BroadcastCard channel={channel} broadcast={video} by={byline(content, channel)} />;
 }
 
+/** A sequel without a position would be offered again, so it gets one at its start. */
+async function dismiss({ channel, broadcast, duration_ms }: Video, { sequels }: Content) {
+  if (sequels.every((video) => video.broadcast !== broadcast)) return forgetPosition(broadcast);
+  notePosition({ channel, broadcast, position_ms: 0, duration_ms });
+  await sendPositions();
+  return true;
+}
+
 /** The button goes with its card, so the focus needs another place. */
-async function remove(video: Video, card: HTMLElement | null): Promise<void> {
+async function remove(video: Video, content: Content, card: HTMLElement | null): Promise<void> {
   const neighbour = card?.nextElementSibling ?? card?.previousElementSibling;
-  if (!(await forgetPosition(video.broadcast))) return toast(t.problems.no_answer!);
+  if (!(await dismiss(video, content))) return toast(t.problems.no_answer!);
   const next = neighbour?.querySelector('a') ?? document.getElementById('main');
   next?.focus({ preventScroll: true });
 }
 
 function ContinueWatching({ content }: { content: Content }) {
-  const videos = content.unfinished.filter((video) => {
-    const progress = progressOf(video.channel, video.broadcast);
-    return progress > 0 && progress < 1;
-  });
+  const positionsOf = (video: Video) =>
+    positions.value.filter((p) => p.broadcast === video.broadcast);
+  const videos = [
+    ...content.unfinished.filter((video) => positionsOf(video).some(isUnfinished)),
+    ...content.sequels.filter((video) => positionsOf(video).length === 0),
+  ];
   if (videos.length === 0) return null;
   return (
     <Shelf title={t.homeContinue}>
@@ -72,13 +85,37 @@ function ContinueWatching({ content }: { content: Content }) {
               class="ib"
               title={t.remove}
               aria-label={t.homeForget(video.title || video.channel)}
-              onClick={(e) => void remove(video, e.currentTarget.parentElement)}
+              onClick={(e) => void remove(video, content, e.currentTarget.parentElement)}
             >
               <Icon name="x" />
             </button>
           </div>
         ))}
       </div>
+    </Shelf>
+  );
+}
+
+function NewVideos({ content }: { content: Content }) {
+  const first = { items: content.videos, next: content.videosNext };
+  const list = usePages<Video>(first.items.map((v) => v.broadcast).join(), async (after) => {
+    if (after === '') return { ok: true, value: first };
+    const page = await newVideos(viewer.peek() !== '', after);
+    return { ok: true, value: { ...page, items: page?.broadcasts ?? [] } };
+  });
+  const videos = firstOfEach(list.items ?? first.items, (video) => video.broadcast);
+  const hasMore = list.items ? list.hasMore : Boolean(first.next);
+  return (
+    <Shelf title={t.homeVideos}>
+      <List list={{ ...list, items: videos, hasMore }} empty={null}>
+        {() => (
+          <div class="cards">
+            {videos.map((video) => (
+              <VideoCard key={video.broadcast} video={video} content={{ ...content, videos }} />
+            ))}
+          </div>
+        )}
+      </List>
     </Shelf>
   );
 }
@@ -100,15 +137,7 @@ export function Shelves({ content, live }: { content: Content; live: Live[] }) {
           <Directory channels={channels} live={live} />
         </Shelf>
       )}
-      {videos.length > 0 && (
-        <Shelf title={t.homeVideos}>
-          <div class="cards">
-            {videos.map((video) => (
-              <VideoCard key={video.broadcast} video={video} content={content} />
-            ))}
-          </div>
-        </Shelf>
-      )}
+      {videos.length > 0 && <NewVideos content={content} />}
     </>
   );
 }

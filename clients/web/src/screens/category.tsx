@@ -27,10 +27,11 @@ function Videos({ category }: { category: string }) {
     const found = await search(category, VIDEOS, after);
     const items = found.broadcasts.filter((b) => comparable(b.category) === comparable(category));
     // A common word in titles must not make the list read all results.
-    const isEnd = items.length === 0 && ++emptyPages.current > EMPTY_PAGES;
-    return { ok: true, value: { items, next: isEnd ? null : found.next?.broadcasts } };
+    emptyPages.current = items.length === 0 && after !== '' ? emptyPages.current + 1 : 0;
+    const incomplete = emptyPages.current > EMPTY_PAGES;
+    return { ok: true, value: { items, incomplete, next: incomplete ? null : found.next?.broadcasts } };
   });
-  if (!list.items?.length) return null;
+  if (!list.items?.length && !list.problem && !list.isIncomplete) return null;
   return (
     <Shelf title={t.videosTab}>
       <List list={list} empty={null}>

@@ -106,7 +106,7 @@ function Sections({ user }: { user: string }) {
       {content?.isIncomplete && !site.list.problem && (
         <p class="note warn wrap">
           <Icon name="warn" />
-          <span class="grow">{t.homeIncomplete}</span>
+          <span class="grow">{t.listIncomplete}</span>
           <button type="button" class="btn" onClick={again}>{t.tryNow}</button>
         </p>
       )}
