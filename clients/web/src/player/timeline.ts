@@ -1,6 +1,6 @@
 // A whole broadcast, and where its viewer is. The player and the parts around it share it. Times are seconds.
 import { signal, type Signal } from '@preact/signals';
-import { useEffect, useMemo } from 'preact/hooks';
+import { useEffect, useLayoutEffect, useMemo } from 'preact/hooks';
 import { beforeLogOut } from '../app/session';
 import { notePosition, resumeAt, sendPositions, viewer } from '../home/positions';
 import { json, type Chapter, type Overview } from '../net/api';
@@ -151,7 +151,8 @@ export function useRefreshed(timeline: Timeline | undefined): void {
     const timer = setInterval(() => void timeline.load(true), LOAD_MS);
     return () => clearInterval(timer);
   }, [timeline, isCalm]);
-  useEffect(() => timeline && keepPosition(timeline), [timeline]);
+  // An ordinary effect ends only after the next screen has read the positions.
+  useLayoutEffect(() => timeline && keepPosition(timeline), [timeline]);
 }
 
 /** The account gets the position when the video stops, or the viewer leaves. The result ends it. */
