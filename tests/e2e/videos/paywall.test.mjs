@@ -82,6 +82,8 @@ test('a visitor finds a video, signs up, pays and watches it', async (t) => {
   assert.equal(session.success_url, `${site.relay.http}${final}?thanks`);
   await button(page, 'Pay').tap();
   await page.getByText('Your payment is being confirmed').waitFor();
+  await page.reload();
+  await page.getByText('Your payment is being confirmed').waitFor();
   assert.equal(await button(page, WATCH).count(), 0);
   await stripe.deliver(site.nodes, 1);
   await plays(page);
@@ -155,6 +157,9 @@ test('one purchase admits to a channel and to its stream of a higher tier', asyn
   await studio.getByLabel('Limit live streams to').selectOption('subscribers');
   await studio.getByLabel('Lowest tier').nth(1).selectOption({ label: 'Season <b>ticket' });
   await save(studio);
+  const early = await onPhone(t, undefined, '/club');
+  await button(early, 'Watch for €5.00 a month').waitFor(); // nothing is live yet
+  await early.close();
   await openPage(studio, 'studio');
   await goLive(studio);
   await studio.locator('.studio').getByText('open to subscribers of “Season <b>ticket”').waitFor();

@@ -128,7 +128,9 @@ export async function logOut(everywhere = false): Promise<boolean> {
     toast(explain(answer));
     return false;
   }
-  takeWish('purchase'); // the next person at this browser has not chosen it
+  // The next person at this browser has neither chosen nor paid them.
+  takeWish('purchase');
+  takeWish('paid');
   forgetCookieUser();
   loggedOut();
   return true;

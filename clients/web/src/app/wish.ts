@@ -16,6 +16,8 @@ const MINUTES = {
   checkout: 24 * 60,
   /** The channel, if that payment is a gift or a tip. */
   gift: 24 * 60,
+  /** The channel of a subscription that is paid, until the site knows it. */
+  paid: 24 * 60,
 };
 type Kind = keyof typeof MINUTES;
 

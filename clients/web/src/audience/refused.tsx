@@ -18,7 +18,6 @@ import { logInForFrame } from './frame_login';
 import { pastOf } from './guard';
 
 const AGAIN_MS = 5000;
-const OFFER_MS = 30_000;
 
 function Password({ why: { channel, broadcast } }: { why: Refusal }) {
   const enter = async ({ ticket }: Issued) => {
@@ -80,14 +79,16 @@ function LogIn({ why, isBare, isMain }: Props & { isMain: boolean }) {
 
 /** null: there is nothing to buy. undefined: not known yet. */
 function useOffer({ channel, audience }: Refusal, video: Subject) {
-  const load = async (isRefresh: boolean) => {
+  const load = async () => {
     if (audience !== 'subscribers') return null;
     const answer = await loadOffer(channel, video);
-    if (!answer.ok) return isRefresh ? undefined : null;
+    if (!answer.ok && [401, 403, 404].includes(answer.status)) return null;
+    if (!answer.ok) throw new Error(answer.message); // it is asked for again
     return answer.value.prices.length > 0 ? answer.value : null;
   };
   const key = JSON.stringify([channel, audience, video, expectedUser()]);
-  return useLoaded(load, key, OFFER_MS).value;
+  const { value, failed } = useLoaded(load, key);
+  return failed ? null : value;
 }
 
 export function RefusedNotice({ why, isBare, level }: Props & { level: 1 | 2 }) {

@@ -118,7 +118,6 @@ function Audiences({
         </p>
       </CustomForm>
       <div class="stack wide-gap">
-        {' '}
         <div aria-live="polite">
           <AudienceSentence>
             <strong>{t.streamsOpenTo(now.live)}</strong>{' '}

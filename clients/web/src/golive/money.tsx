@@ -10,7 +10,7 @@ import { pricesText, TierFields } from '../parts/prices';
 import { explain, Problem } from '../parts/problem';
 import { t } from '../text';
 import { TierEditor } from '../tiers/editor';
-import { tierName } from '../tiers/names';
+import { tierName, TIERS } from '../tiers/names';
 import { isSelling } from '../tiers/offer';
 
 const DETAILS_MAX = 500;
@@ -19,11 +19,20 @@ function FixedPrices({ channel, prices }: { channel: string; prices: Price[] }) 
   return (
     <>
       <p>{t.pricesFixed}</p>
-      {prices.map((p) => (
-        <p key={p.currency} class="num">
-          {p.tiers.map((minor, i) => `${tierName(channel, i + 1)}: ${money(minor, p)}`).join(' · ')}
-        </p>
-      ))}
+      <ul class="list">
+        {TIERS.map((tier) => (
+          <li key={tier} class="wrap">
+            <span class="grow">
+              <bdi>{tierName(channel, tier)}</bdi>
+            </span>
+            {prices.map((p) => (
+              <bdi key={p.currency} class="num">
+                {money(p.tiers[tier - 1]!, p)}
+              </bdi>
+            ))}
+          </li>
+        ))}
+      </ul>
     </>
   );
 }

@@ -14,7 +14,7 @@ const Purchase = later(
   () => null,
 );
 
-function usePurchase(source: 'page' | 'chat', channel: string, title: string) {
+function usePurchase(source: 'page' | 'chat', channel: string, title?: string) {
   const [opened, open] = useState<What>();
   useResumed(source, (what) => open(what as What));
   const start = (what: What) => (me.value === null ? void signUpToBuy(source, what) : open(what));
@@ -32,7 +32,7 @@ function usePurchase(source: 'page' | 'chat', channel: string, title: string) {
 
 export function SupportButtons({ channel, title }: { channel: string; title: string }) {
   const { start, dialog } = usePurchase('page', channel, title);
-  const own = useOwn(channel, dialog !== undefined);
+  const { own } = useOwn(channel, dialog !== undefined);
   const subscribes = own && isRunning(own);
   if (!isSelling) return null;
   return (
@@ -56,7 +56,7 @@ export function SupportButtons({ channel, title }: { channel: string; title: str
 
 /** For a room in which only subscribers may write. */
 export function SubscribeToChat({ channel }: { channel: string }) {
-  const { start, dialog } = usePurchase('chat', channel, channel);
+  const { start, dialog } = usePurchase('chat', channel);
   if (!isSelling) return null;
   return (
     <div>

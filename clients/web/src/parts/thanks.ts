@@ -3,7 +3,7 @@ import { signal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import { go, placeOf } from '../app/router';
 import { toast } from '../app/toast';
-import { takeWish } from '../app/wish';
+import { keepWish, readWish, takeWish } from '../app/wish';
 import { t } from '../text';
 
 const AWAITED_MS = 60_000;
@@ -16,6 +16,8 @@ export function awaitPayment(channel: string): void {
   setTimeout(() => (awaitedChannel.value = ''), AWAITED_MS);
 }
 
+if (readWish('paid') !== '') awaitPayment(readWish('paid')); // after a reload
+
 /** The provider knows only the video's path, and this browser the whole URL. */
 function pageOfBuyer(channel: string): string {
   const page = takeWish('checkout');
@@ -27,7 +29,10 @@ export function useThanks(query: URLSearchParams): void {
   useEffect(() => {
     if (!query.has('thanks') || !location.search.includes('thanks')) return;
     const { name } = placeOf(location.href);
-    if (takeWish('gift') !== name) awaitPayment(name);
+    if (takeWish('gift') !== name) {
+      awaitPayment(name);
+      if (readWish('checkout') !== '') keepWish('paid', name); // any link can have ?thanks
+    }
     toast(t.thanks);
     go(pageOfBuyer(name), 'replace');
   }, []);

@@ -1,6 +1,7 @@
 // The choice of a tier and a currency. Each tier says what it unlocks.
 import { useState } from 'preact/hooks';
 import { money } from '../app/format';
+import { readWish } from '../app/wish';
 import { ask, type ChannelOffer, type Price, type Subscription } from '../net/api';
 import { SelectField } from '../parts/field';
 import { Icon } from '../parts/icon';
@@ -11,14 +12,16 @@ import { cheapestTier } from './offer';
 
 /** Each with whether the tier unlocks it. */
 function videoBenefits(offer: ChannelOffer, tier: number): [string, boolean][] {
-  const example = offer.videos?.find((video) => video.tier === tier && video.title !== '');
   const ofChannel = offer.channel_tier;
   const needs: [string, number | null | undefined][] = [
     [t.unlocks.video, offer.video_tier],
     [t.unlocks.live, offer.live_tier],
     [t.unlocks.channel, 0],
   ];
-  if (example) needs.push([t.unlocksVideosLike(example.title), tier]);
+  for (const needed of TIERS) {
+    const example = offer.videos?.find((video) => video.tier === needed && video.title !== '');
+    if (example) needs.push([t.unlocksVideosLike(example.title), needed]);
+  }
   return needs.flatMap<[string, boolean]>(([text, own]) => {
     const needed = typeof own === 'number' ? Math.max(own, ofChannel) : 0;
     return needed > 0 ? [[text, tier >= needed]] : [];
@@ -39,6 +42,10 @@ export function Benefits({ offer, tier }: { offer: ChannelOffer; tier: number })
       ))}
     </span>
   );
+}
+
+export function PaymentUnderWay({ channel }: { channel: string }) {
+  return readWish('paid') === channel ? <p class="note warn">{t.paymentUnderWay}</p> : null;
 }
 
 /** A plan stays in its currency. */

@@ -5,6 +5,7 @@ import { useLoaded } from '../app/hooks';
 import { placeOf } from '../app/router';
 import { pastOf } from '../audience/guard';
 import type { ChannelOffer, Subscription } from '../net/api';
+import { channelLabel } from '../parts/channel_identity';
 import { Dialog } from '../parts/dialog';
 import { Field, SelectField, SwitchField } from '../parts/field';
 import { CustomForm, type Values } from '../parts/form';
@@ -13,7 +14,7 @@ import { Problem } from '../parts/problem';
 import { t } from '../text';
 import { amountOf } from '../text/forms';
 import { useCheckout, type What } from './checkout';
-import { Benefits, useTierChoice } from './choice';
+import { Benefits, PaymentUnderWay, useTierChoice } from './choice';
 import { TIERS, withTierName } from './names';
 import { loadOffer, subjectTier } from './offer';
 import { hasPlan, isRunning, useOwn } from './own';
@@ -143,19 +144,27 @@ function ForMe({ own, ...props }: OrderProps & { own: Subscription | null }) {
   );
 }
 
+/** The tier for what the page plays. If that is free, the lowest one for its locked videos. */
+function tierOfPage(offer: ChannelOffer): number {
+  const needed = Math.max(offer.channel_tier, subjectTier(offer) ?? 0);
+  if (needed > 0) return needed;
+  return TIERS.find((tier) => offer.videos?.some((video) => video.tier === tier)) ?? 1;
+}
+
 interface Props {
   channel: string;
-  title: string;
+  title?: string;
   first: What;
   isForChat?: boolean;
   close: () => void;
 }
 
-export function Purchase({ channel, title, first, isForChat, close }: Props) {
+export function Purchase({ channel, title: given, first, isForChat, close }: Props) {
   const [what, choose] = useState(first);
   const answer = useLoaded(() => loadOffer(channel, pastOf(placeOf(location.href))), channel).value;
-  const own = useOwn(channel);
-  if (!answer || (answer.ok && own === undefined)) return null;
+  const { own, failed } = useOwn(channel);
+  if (!answer) return null;
+  const title = given ?? channelLabel(channel, answer.ok ? answer.value : undefined);
   const heading = what === 'tip' ? t.tipFor(title) : t.subscribeTo(title);
   if (!answer.ok)
     return (
@@ -164,8 +173,7 @@ export function Purchase({ channel, title, first, isForChat, close }: Props) {
       </Dialog>
     );
   const offer = answer.value;
-  const needed =
-    isForChat && what === 'me' ? 1 : Math.max(offer.channel_tier, subjectTier(offer) ?? 0);
+  const needed = isForChat && what === 'me' ? 1 : tierOfPage(offer);
   const order = { channel, offer, needed, share: t.shareText(offer.share, title) };
   const titles: Record<What, string> = { me: t.forMe, gift: t.asGift, tip: t.tip };
   return (
@@ -184,7 +192,11 @@ export function Purchase({ channel, title, first, isForChat, close }: Props) {
         ))}
       </div>
       {what === 'me' && isForChat && <p>{t.anyTierChats}</p>}
-      {what === 'me' && <ForMe {...order} own={own ?? null} />}
+      {what === 'me' && own === undefined && (
+        <p role="status">{failed ? t.noAnswerTrying : t.loading}</p>
+      )}
+      {what === 'me' && <PaymentUnderWay channel={channel} />}
+      {what === 'me' && own !== undefined && <ForMe {...order} own={own} />}
       {what === 'gift' && <Gift {...order} />}
       {what === 'tip' && <Tip {...order} />}
     </Dialog>

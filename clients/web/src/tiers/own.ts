@@ -1,6 +1,7 @@
 // The user's own subscriptions.
 import { useLoaded } from '../app/hooks';
 import { me } from '../app/session';
+import { readWish, takeWish } from '../app/wish';
 import { ask, type Subscription, type SubscriptionList } from '../net/api';
 import { siteTime } from '../net/clock';
 import { awaitedChannel } from '../parts/thanks';
@@ -21,16 +22,24 @@ export async function subscriptions(channel?: string): Promise<SubscriptionList>
   return { ...answer.value, subscriptions: present };
 }
 
-/** null: there is none. undefined: not known yet. It is loaded again when `turn` changes. */
-export function useOwn(channel: string, turn = false): Subscription | null | undefined {
+/** `own` is null without one, and undefined until it is known. A new `turn` loads it again. */
+export function useOwn(channel: string, turn = false) {
   const user = isSelling ? me.value?.user : undefined;
   const isAwaited = awaitedChannel.value === channel;
   const whose = `${user} ${channel}`;
   const load = async () => {
     const all = user === undefined ? [] : (await subscriptions(channel)).subscriptions;
-    return { whose, own: all.find((s) => s.channel === channel) ?? null };
+    const own = all.find((s) => s.channel === channel) ?? null;
+    if (own && hasPlan(own) && readWish('paid') === channel) takeWish('paid');
+    return { whose, own };
   };
   const everyMs = isAwaited ? AWAITED_STEP_MS : 0;
-  const { value } = useLoaded(load, `${whose} ${turn} ${isAwaited}`, everyMs, undefined, true);
-  return value?.whose === whose ? value.own : undefined;
+  const { value, failed } = useLoaded(
+    load,
+    `${whose} ${turn} ${isAwaited}`,
+    everyMs,
+    undefined,
+    true,
+  );
+  return { own: value?.whose === whose ? value.own : undefined, failed };
 }

@@ -17,7 +17,7 @@ import { Problem, type Why } from '../parts/problem';
 import { awaitedChannel } from '../parts/thanks';
 import { t } from '../text';
 import { useCheckout } from './checkout';
-import { useTierChoice } from './choice';
+import { PaymentUnderWay, useTierChoice } from './choice';
 import { tierName } from './names';
 import { signUpToBuy, useResumed } from './newcomer';
 import { subjectTier } from './offer';
@@ -41,7 +41,8 @@ async function enter({ channel, subject }: Sale): Promise<boolean> {
 }
 
 function Confirming(sale: Sale) {
-  useLoaded(() => enter(sale), sale.channel, CONFIRMATION_MS);
+  const everyMs = awaitedChannel.value === sale.channel ? CONFIRMATION_MS : 0;
+  useLoaded(() => enter(sale), `${sale.channel} ${everyMs}`, everyMs);
   return (
     <p class="note" role="status">
       <Icon name="clock" />
@@ -87,6 +88,7 @@ function Buy({ own, ...sale }: Sale & { own: Subscription | null }) {
         </p>
       )}
       {tier < needed && <p class="note warn">{t.tierTooLow}</p>}
+      <PaymentUnderWay channel={channel} />
       {problem && <Problem why={problem} />}
       <CustomForm<unknown>
         button={plan ? t.upgradeFor(cost) : forNewPlan}
@@ -107,7 +109,8 @@ function Buy({ own, ...sale }: Sale & { own: Subscription | null }) {
 
 /** Nobody who has paid gets a button that would charge again. */
 function Action(sale: Sale) {
-  const own = useOwn(sale.channel);
+  const { own, failed } = useOwn(sale.channel);
+  if (own === undefined && failed) return <p role="status">{t.noAnswerTrying}</p>;
   if (own === undefined || me.value === undefined) return null;
   const isPaid = own !== null && isRunning(own);
   const isAwaited = me.value !== null && awaitedChannel.value === sale.channel;
@@ -149,10 +152,13 @@ function Preview({ of }: { of: NonNullable<ChannelOffer['preview']> }) {
   );
 }
 
-/** A refusal names only the first right that is missing. A tab of the channel needs no other. */
+/** A refusal names only the first right that is missing. */
 function neededTier(why: Refusal, offer: ChannelOffer, { screen, id }: Place): number {
-  const isTab = screen === 'channel' && id !== '' && why.broadcast === undefined;
-  return isTab ? why.tier : Math.max(why.tier, subjectTier(offer) ?? 0);
+  const isOffline = offer.videos !== undefined && !offer.preview;
+  const wantsOnlyChannel = screen === 'channel' && (id !== '' || isOffline);
+  return wantsOnlyChannel && why.broadcast === undefined
+    ? why.tier
+    : Math.max(why.tier, subjectTier(offer) ?? 0);
 }
 
 interface Props {
@@ -171,7 +177,8 @@ export function Paywall({ why, offer, place, level, children }: Props) {
   const isBare = place.screen === 'embed';
   const seller = <bdi>{channelLabel(channel, offer)}</bdi>;
   const sale = { channel, offer, needed: neededTier(why, offer, place), subject: { broadcast } };
-  const ofChannel = broadcast === 'live' ? t.paywallTitles.live : t.paywallTitles.channel;
+  const isForLive = broadcast === 'live' || sale.needed > why.tier;
+  const ofChannel = isForLive ? t.paywallTitles.live : t.paywallTitles.channel;
   const general = Object.keys(pastOf(place)).length > 0 ? t.paywallTitles.video : ofChannel;
   return (
     <>
