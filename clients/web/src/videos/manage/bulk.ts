@@ -23,8 +23,6 @@ export interface BulkRequest {
 export interface Outcome extends BulkResult {
   /** A whole request has failed, and the remaining videos were not tried. */
   refusal?: Why;
-  /** Reruns of an earlier version may still contain the video. */
-  untraced_reruns?: unknown;
 }
 
 async function changeEach(
