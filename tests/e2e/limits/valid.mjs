@@ -219,7 +219,7 @@ export const needsSecret = (route) => /^\/(internal|metrics|api\/admin\/restore)
 
 /** These change their scene, so they can't use the one that all other GETs share. */
 export const needsOwnScene = (route) =>
-  route.method !== 'GET' || /personal.ics|addresses|payout$|admin\/webhooks/.test(route.path);
+  route.method !== 'GET' || /personal.ics|addresses|offer|payout$|admin\/webhooks/.test(route.path);
 
 async function valuesOf(route, scene, words) {
   const values = {};
