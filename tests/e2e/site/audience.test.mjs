@@ -371,8 +371,10 @@ test('a signed address opens only the recording that it names', async () => {
 
   await chooseFor('live', { audience: 'public' });
   await choose({ audience: 'users' });
-  await answersWith(200, recording(ofOne.ticket));
-  await answersWith(403, `/api/streams?channel=lesson&ticket=${ofOne.ticket}`);
+  await answersWith(403, recording(ofOne.ticket)); // it was signed for a wider audience
+  const renewed = await must('POST', `${API}/addresses`, owner, { broadcast });
+  await answersWith(200, recording(renewed.ticket));
+  await answersWith(403, `/api/streams?channel=lesson&ticket=${renewed.ticket}`);
   await choose({ audience: 'public' });
 
   await chooseFor(broadcast, { audience: 'unlisted' });
