@@ -47,10 +47,9 @@ export function SignupForm({ known, invitation, query }: Props) {
     if (fault) return invalid('name', fault);
     const body = { ...(invitation !== '' && { invitation }), ...withConsent(values), name };
     const answer = await ask('POST', '/api/signup', body);
-    const isTaken = !answer.ok && ['exists', 'reserved'].includes(answer.code);
-    return isTaken
-      ? invalid('name', answer.code === 'exists' ? t.nameTaken(name) : t.apiErrors.reserved)
-      : answer;
+    if (answer.ok) return answer;
+    if (answer.code === 'reserved') return invalid('name', t.apiErrors.reserved);
+    return answer.code === 'exists' ? invalid('name', t.nameTaken(name)) : answer;
   };
   return (
     <CustomForm button={t.signUp} send={send} done={(answer) => void done(answer)} isDisposable>
