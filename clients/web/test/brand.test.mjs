@@ -5,6 +5,7 @@ import { load } from './load.mjs';
 
 const { colorTokens } = await load('brand/colors.ts');
 const { render } = await load('brand/markdown.ts');
+const { welcomePieces } = await load('brand/welcome_text.ts');
 const sheet = readFileSync(new URL('../src/style/tokens.css', import.meta.url), 'utf8');
 
 function rgb(hex) {
@@ -73,4 +74,14 @@ test('markdown: headings begin below the title of the screen', () => {
 
 test('markdown: a postal address keeps its lines', () => {
   assert.equal(render('Hill School\r\nMill Lane 4'), '<p>Hill School<br>\nMill Lane 4</p>\n');
+});
+
+test('the welcome text has plain and labelled links, but none that runs a script', () => {
+  const text = '[Mail](mailto:a@example.org) https://example.org/a [x](javascript:x)';
+  assert.deepEqual(welcomePieces(text), [
+    { text: 'Mail', href: 'mailto:a@example.org' },
+    { text: ' ' },
+    { text: 'https://example.org/a', href: 'https://example.org/a' },
+    { text: ' [x](javascript:x)' },
+  ]);
 });

@@ -284,3 +284,23 @@ test('on a phone, a private site opens with its own name, welcome and images', a
   await putImage('logo', '64x64');
   await allNodesHave('only the square logo', (known) => known.logo && !known.wide_logo);
 });
+
+test('a wide logo leaves room for the search, and the log-in has no mascot', async (t) => {
+  await putImage('logo', '480x96');
+  await cluster.admin('DELETE', '/api/admin/site/cover');
+  await until('the first page', async () => {
+    const html = await (await cluster.nodes[1].fetch('/')).text();
+    return html.includes('"wide_logo"') && !html.includes('"cover"');
+  });
+  const page = await visit(t, cluster.nodes[1].https);
+  await page.setViewportSize({ width: 340, height: 700 });
+  await page.getByText('Private site').waitFor();
+  const [logo, search] = [page.locator('.top .wordmark'), page.getByRole('searchbox')];
+  await logo.evaluate((image) => image.decode());
+  const { x, width } = await logo.boundingBox();
+  assert.ok(x + width <= (await search.boundingBox()).x);
+  await search.focus();
+  assert.ok((await search.boundingBox()).width > 100);
+  await page.locator('#main').getByRole('link', { name: 'Log in' }).click();
+  await page.locator('.quay img[src="/water.svg"]').evaluate((image) => image.decode());
+});

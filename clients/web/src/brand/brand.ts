@@ -22,7 +22,7 @@ export function siteLogo(): string {
 
 /** Beside the log-in, and behind messages in the player's place. */
 export function siteCover(): string {
-  return brand.value.cover ?? '/calm.svg';
+  return brand.value.cover ?? (hasOwnLook() ? '/water.svg' : '/calm.svg');
 }
 
 /** Such a site does not show Weir's mascot. */

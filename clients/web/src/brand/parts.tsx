@@ -2,6 +2,7 @@
 import { LinkedText } from '../parts/linked_text';
 import { t } from '../text';
 import { brand, siteLogo, siteName } from './brand';
+import { welcomePieces } from './welcome_text';
 
 export function pagePath(page: string): string {
   return `/-/page/${page}`;
@@ -70,7 +71,7 @@ export function Welcome({ isEntrance = false }: { isEntrance?: boolean }) {
         </h2>
         {welcome && (
           <p dir="auto">
-            <LinkedText text={welcome} />
+            <LinkedText text={welcome} split={welcomePieces} />
           </p>
         )}
       </div>

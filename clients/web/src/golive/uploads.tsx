@@ -4,7 +4,7 @@ import { useLoaded } from '../app/hooks';
 import { toast } from '../app/toast';
 import { ask, type Upload, type UploadList } from '../net/api';
 import { Icon } from '../parts/icon';
-import { explain, type Why } from '../parts/problem';
+import { explain, generalText, type Why } from '../parts/problem';
 import { readsEnglish, t } from '../text';
 import { size } from '../storage/size';
 import { UploadReview } from './upload_review';
@@ -33,7 +33,7 @@ const UNSUPPORTED = 415;
 
 /** About a file, the node's own message is more exact. */
 function refusal(why: Why): string {
-  if (why.status === UNSUPPORTED && readsEnglish()) return explain({ ...why, status: 0, code: '' });
+  if (why.status === UNSUPPORTED && readsEnglish()) return generalText(why);
   return t.uploadRefusals[why.code] ?? explain(why);
 }
 

@@ -55,7 +55,7 @@ const SAME_TEXT: Record<string, string> = {
 };
 
 /** In English, the node's own message is more exact. */
-function generalText({ code, message }: Why): string {
+export function generalText({ code, message }: Why): string {
   if (readsEnglish())
     return message.charAt(0).toUpperCase() + message.slice(1) || t.problems.no_answer;
   const key = SAME_TEXT[code] ?? code;

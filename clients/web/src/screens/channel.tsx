@@ -45,13 +45,19 @@ function Info({ name, channel, stream, timeline, id }: { name: string; id: strin
   const isEditor = useEditor(name, channel?.owner);
   const who = channelLabel(name, channel ?? stream);
   const category = stream?.category || channel?.category;
+  const title = stream?.title || channel?.title;
+  const named = <ChannelName name={name} of={channel ?? stream} />;
   const viewers = Math.max(1, stream?.viewers ?? 0); // the count includes this viewer only after some seconds
   return (
     <div class="info">
       <ChannelAvatar name={name} of={channel ?? stream} size="l" />
       <div class="grow">
-        <h1 class="two" dir="auto"><bdi>{stream?.title || channel?.title || who}</bdi></h1>
-        <p class="one"><strong><ChannelName name={name} of={channel ?? stream} /></strong>{category && <> · <a href={categoryPath(category)}><bdi>{category}</bdi></a></>}</p>
+        <h1 class="two" dir="auto">{title ? <bdi>{title}</bdi> : named}</h1>
+        <p class="one">
+          {title && <strong>{named}</strong>}
+          {title && category && ' · '}
+          {category && <a href={categoryPath(category)}><bdi>{category}</bdi></a>}
+        </p>
         <p class="muted small num one">
           {stream ? <>{stream.rerun && <><span class="mark">{t.rerun}</span> </>}<span class="live flow">{t.watching(viewers)}</span> {t.forTime(since(stream.started_ms))}</>
             : channel?.followers !== undefined && t.followers(channel.followers)}
