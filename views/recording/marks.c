@@ -2,6 +2,21 @@
 #include "views/recording/details.h"
 #include "views/recording/priv.h"
 
+/* Stored with each picture. */
+enum picture_use {
+    USE_PREVIEW = 0,
+    USE_OPTIONAL = 1,  /* only the newest picture was repaired, so this one may be lost */
+    USE_THUMBNAIL = 2, /* a preview that can also be the default thumbnail */
+};
+
+static enum picture_use use_at_level(uint32_t rules)
+{
+    if (rules < VIEW_RULES_7) {
+        return USE_OPTIONAL;
+    }
+    return rules < DETAILS_RULES ? USE_PREVIEW : USE_THUMBNAIL;
+}
+
 int recording_add_picture(struct lifecycle_fold *f, const struct lifecycle_thumbnail *t)
 {
     const uint64_t id = f->channel->broadcast.id;
@@ -12,24 +27,33 @@ int recording_add_picture(struct lifecycle_fold *f, const struct lifecycle_thumb
     bytes_put_be64(&b, t->msn);
     bytes_put_be32(&b, t->width);
     bytes_put_be32(&b, t->height);
-    bytes_put_u8(&b, fold_rules(f->txn) < VIEW_RULES_7);
+    bytes_put_u8(&b, (uint8_t)use_at_level(fold_rules(f->txn)));
     lifecycle_encode_object(&b, &t->object);
     int rc = view_put_bytes(f->txn, KEY(recording_pictures, f->name, id, t->msn), &b);
     return rc == 0 ? effects_create(f->txn, &e) : rc;
 }
 
-int recording_decode_picture(const uint8_t *value, size_t len, struct lifecycle_thumbnail *ret,
-                             bool *ret_optional)
+static int decode(const uint8_t *value, size_t len, struct lifecycle_thumbnail *ret,
+                  enum picture_use *ret_use)
 {
     struct cursor c;
     cursor_init(&c, value, len);
     ret->msn = cursor_be64(&c);
     ret->width = cursor_be32(&c);
     ret->height = cursor_be32(&c);
-    *ret_optional = cursor_u8(&c) != 0;
+    *ret_use = (enum picture_use)cursor_u8(&c);
     size_t left = cursor_left(&c);
     return cursor_ok(&c) ? lifecycle_decode_object(value + len - left, left, &ret->object)
                          : WEIR_ECORRUPT;
+}
+
+int recording_decode_picture(const uint8_t *value, size_t len, struct lifecycle_thumbnail *ret,
+                             bool *ret_optional)
+{
+    enum picture_use use = USE_PREVIEW;
+    int rc = decode(value, len, ret, &use);
+    *ret_optional = use == USE_OPTIONAL;
+    return rc;
 }
 
 static int take_picture(void *data, const struct stored_key *kv)
@@ -78,17 +102,17 @@ int recording_picture(struct recording *r, int64_t position_ms, struct lifecycle
     return rc;
 }
 
-/* Before rules level 7, only the newest picture was repaired, so others may be lost. */
-static int require_repaired(const struct recording *r, uint64_t msn)
+/* An upgrade does not change the thumbnails of earlier recordings. */
+static int require_thumbnail_use(const struct recording *r, uint64_t msn)
 {
     struct lifecycle_thumbnail t;
     struct cursor value;
-    bool is_optional = false;
+    enum picture_use use = USE_PREVIEW;
     int rc = view_read(r->txn, KEY(recording_pictures, r->channel, r->id, msn), &value);
     if (rc == 0) {
-        rc = recording_decode_picture(value.data, value.len, &t, &is_optional);
+        rc = decode(value.data, value.len, &t, &use);
     }
-    return rc == 0 && is_optional ? WEIR_ENOTFOUND : rc;
+    return rc == 0 && use != USE_THUMBNAIL ? WEIR_ENOTFOUND : rc;
 }
 
 /* Videos begin with titles or a waiting screen, and end with credits. */
@@ -104,7 +128,7 @@ static int picture_after_third(struct recording *r, struct lifecycle_thumbnail *
         const int64_t at_us = kept.from.position_us + left_us;
         if (at_us < kept.to.position_us) {
             rc = picture_at(r, at_us / 1000, ret);
-            return rc == 0 ? require_repaired(r, ret->msn) : rc;
+            return rc == 0 ? require_thumbnail_use(r, ret->msn) : rc;
         }
         left_us = at_us - kept.to.position_us;
     }

@@ -35,7 +35,7 @@ TABLE(recording_incomplete, "Jm", "An added rendition that lacks frames.",
 
 TABLE(recording_pictures, "p", "A preview picture.",
       .key = {CHANNEL_PART, BROADCAST_PART, PART("msn", U64)},
-      .value = AS_CUSTOM("be64 msn, be32 width, be32 height, u8 optional, an object"),
+      .value = AS_CUSTOM("be64 msn, be32 width, be32 height, u8 use, an object"),
       .with_channel = ERASED_BY("broadcast_delete"), .with_broadcast = DELETED(BY_SUBJECT),
       .media = {FILES_PICTURE, FILES_MOVABLE, 3});
 

@@ -4,7 +4,10 @@ export type Listed = [reason: string, ...patterns: RegExp[]];
 
 /** Each pattern must match a difference. Empty this list at a release. */
 export const INTENDED: Listed[] = [
-  ['Channels have more settings.', /weir channel [gs]et .*: adds .*(paywall_preview|tier\d_)/],
+  [
+    'Channels have more settings.',
+    /weir channel [gs]et .*: adds .*(paywall_preview|shown_name|tier\d_)/,
+  ],
   ['Accounts have a storage budget.', /site\/settings .*fields: adds .*"account_mib"/],
   ["The operator decides whose groups' links sign people up.", /fields: adds .*"group_signup"/],
   ['The set-up stores what the site is for.', /fields: adds .*"purpose"/],
