@@ -126,7 +126,7 @@ static bool address_of(const struct edge *e, const char *site, const char *url,
     path[n] = '\0';
     edge_address_parse(path, ret);
     edge_moved_resolve(e->node, ret);
-    return ret->place == EDGE_CHANNEL && !ret->dock;
+    return ret->place == EDGE_CHANNEL && !ret->dock && ret->collection == 0;
 }
 
 void edge_api_oembed(const struct endpoint_call *call)

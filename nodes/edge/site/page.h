@@ -17,7 +17,8 @@
 #include "nodes/site/shown_name.h"
 #include "views/accounts/accounts.h"
 
-#define EDGE_PAGE_MAX (4u << 20)
+#define EDGE_PAGE_MAX        (4u << 20)
+#define EDGE_DESCRIPTION_MAX 200 /* code points */
 
 struct edge_pages;
 int edge_pages_new(struct edge *e, struct edge_pages **ret_pages);
@@ -29,6 +30,13 @@ void edge_page_send(struct edge *e, struct http_exchange *ex, const struct edge_
 
 /* Header lines of HTML. `embed`: pages of any site may frame it. */
 const char *edge_page_headers(bool embed);
+
+/* What anybody may see of a collection. */
+struct edge_collection {
+    char title[ACCOUNT_TITLE_MAX + 1];
+    char description[4 * (EDGE_DESCRIPTION_MAX + 2)]; /* its start */
+    uint64_t cover;                                   /* its first public video; 0: none */
+};
 
 /* What a page is about. */
 struct edge_subject {
@@ -49,6 +57,7 @@ struct edge_subject {
     struct clip clip; /* of a clip, with its folder below /hls/ */
     char clip_folder[80];
     struct schedule_event event; /* of an event */
+    struct edge_collection collection;
 };
 /* Reads the views. `address` and `site` must outlive the subject. */
 void edge_subject_read(struct edge *e, const struct edge_address *address, const char *site,
@@ -56,7 +65,6 @@ void edge_subject_read(struct edge *e, const struct edge_address *address, const
 const char *edge_subject_title(const struct edge_subject *s);
 /* "A title - Alice", as text. */
 void edge_subject_put_title(const struct edge_subject *s, struct bytes *out);
-#define EDGE_DESCRIPTION_MAX 200 /* code points */
 /* The start of the description of one of its channel's videos. False: that has none. */
 bool edge_subject_put_description(const struct edge_subject *s, uint64_t broadcast,
                                   struct bytes *out);

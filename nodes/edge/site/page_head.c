@@ -62,10 +62,8 @@ static void put_date(struct bytes *out, int64_t ms)
     bytes_close(&text);
 }
 
-/* A preview has no reader's zone, and may be kept for weeks: it gives no time. */
-static void put_event_description(const struct edge_subject *s, struct bytes *out)
+static void put_own_description(const struct edge_subject *s, const char *own, struct bytes *out)
 {
-    const char *own = s->event.description;
     edge_text_put_short(out, own[0] != '\0' ? own : s->channel.description, EDGE_DESCRIPTION_MAX);
 }
 
@@ -104,7 +102,10 @@ static void put_site_description(const struct edge_subject *s, struct bytes *out
 static void put_description(const struct edge_subject *s, struct bytes *out)
 {
     if (s->known && s->address->event != 0) {
-        put_event_description(s, out);
+        /* A preview has no reader's zone, and may be kept for weeks: it gives no time. */
+        put_own_description(s, s->event.description, out);
+    } else if (s->known && s->address->collection != 0) {
+        put_own_description(s, s->collection.description, out);
     } else if (s->known) {
         put_channel_description(s, out);
     } else if (s->address->place == EDGE_CATEGORY) {
@@ -119,6 +120,11 @@ static void put_description(const struct edge_subject *s, struct bytes *out)
 
 /* --- Previews --- */
 
+static bool has_player(const struct edge_subject *s)
+{
+    return s->known && s->address->collection == 0;
+}
+
 static void put_preview(const struct edge_subject *s, struct bytes *out)
 {
     struct edge_picture picture;
@@ -126,7 +132,7 @@ static void put_preview(const struct edge_subject *s, struct bytes *out)
     bool has_picture = edge_subject_picture(s, &picture) ||
                        site_image_path(s->edge->node, SITE_LOGO, picture.path);
     put_meta(out, "og:type");
-    bytes_printf(out, "%s\">\n", s->known ? "video.other" : "website");
+    bytes_printf(out, "%s\">\n", has_player(s) ? "video.other" : "website");
     put_meta(out, "og:url");
     put_address(s, out);
     put_end(out);
@@ -151,7 +157,7 @@ static void put_preview(const struct edge_subject *s, struct bytes *out)
         bytes_printf(out,
                      "/video.mp4\">\n<meta property=\"og:video:type\" content=\"video/mp4\">\n");
     }
-    if (s->known) {
+    if (has_player(s)) {
         edge_address_path(s->address, true, embed);
         put_meta(out, "og:video");
         put_url(s, out, embed);
@@ -305,7 +311,7 @@ void edge_page_put_head(const struct edge_subject *s, struct bytes *out)
         put_end(out);
         put_preview(s, out);
     }
-    if (s->known) {
+    if (has_player(s)) {
         put_discovery(s, out);
     }
     if (s->known && !s->hides_live) {

@@ -8,14 +8,17 @@
 #include "nodes/edge/site/page.h"
 #include "nodes/edge/site/text.h"
 #include "nodes/services/video/thumbnail.h"
+#include "nodes/site/audience/paywall.h"
 #include "nodes/site/audience/right.h"
 #include "nodes/site/audience/standing.h"
 #include "nodes/site/channel_look.h"
 #include "views/accounts/private.h"
 #include "views/accounts/standing.h"
+#include "views/recording/collections.h"
 #include "views/schedule/link.h"
 
-#define READ_MAX 20 /* broadcasts, to find a picture */
+#define READ_MAX            20  /* broadcasts, to find a picture */
+#define COLLECTION_READ_MAX 100 /* videos, to find one that anybody may see */
 
 /* 404 only if this node has read everything. */
 static void not_found(struct edge_subject *s, int rc)
@@ -88,6 +91,9 @@ static void read_event(struct edge_subject *s)
 
 const char *edge_subject_title(const struct edge_subject *s)
 {
+    if (s->address->collection != 0) {
+        return s->collection.title;
+    }
     if (s->address->event != 0) {
         return s->event.title;
     }
@@ -106,6 +112,55 @@ static void hide(struct edge_subject *s)
     s->live = NULL;
     s->known = false;
     s->is_protected = true;
+}
+
+static bool is_video(struct views *views, const char *channel, uint64_t id)
+{
+    struct lifecycle_broadcast b;
+    return lifecycle_broadcast(views, channel, id, &b) == 0 && lifecycle_is_recording(&b) &&
+           b.trash.offset == 0;
+}
+
+/* As in the channel's list, a paywall shows only the title. */
+static int take_collection(void *subject, uint64_t id, const Weir__Collection *c)
+{
+    struct edge_subject *s = subject;
+    struct edge_collection *shown = &s->collection;
+    struct views *views = s->edge->node->views;
+    const char *channel = s->address->channel;
+    const bool has_paywall = paywall_is_shown(s->edge->node, channel);
+    bool is_for_sale = false;
+    (void)id;
+    for (size_t i = 0; i < c->n_broadcasts && i < COLLECTION_READ_MAX && shown->cover == 0; i++) {
+        const uint64_t video = c->broadcasts[i];
+        if (!is_video(views, channel, video)) {
+            continue;
+        }
+        if (watch_broadcast_is_open(views, channel, video)) {
+            shown->cover = video;
+        } else if (has_paywall && !is_for_sale) {
+            is_for_sale = watch_video_tier(views, channel, video, true) > 0;
+        }
+    }
+    if (shown->cover == 0 && !is_for_sale) {
+        hide(s);
+        return 0;
+    }
+    (void)utf8_printable(shown->title, sizeof(shown->title), c->title, strlen(c->title));
+    if (shown->cover != 0) {
+        (void)snprintf(shown->description, sizeof(shown->description), "%s", c->description);
+    }
+    return 0;
+}
+
+static void read_collection(struct edge_subject *s)
+{
+    const struct edge_address *a = s->address;
+    int rc = collection_find(s->edge->node->views, a->channel, a->collection, take_collection, s);
+    if (rc != 0) {
+        not_found(s, rc);
+        s->known = false;
+    }
 }
 
 /* The channel's title, category and tags are those of its live broadcast. */
@@ -152,7 +207,8 @@ void edge_subject_read(struct edge *e, const struct edge_address *address, const
         return;
     }
     enum account_state state = accounts_channel_state(views, &s->channel);
-    bool is_item = address->has_broadcast || address->clip != 0 || address->event != 0;
+    bool is_item = address->has_broadcast || address->clip != 0 || address->event != 0 ||
+                   address->collection != 0;
     bool says_closed = state == ACCOUNT_CLOSED && !is_item;
     if (!watch_serves(state, false) && !says_closed) {
         s->channel = (struct account_channel){0};
@@ -172,6 +228,8 @@ void edge_subject_read(struct edge *e, const struct edge_address *address, const
         read_clip(s);
     } else if (address->event != 0) {
         read_event(s);
+    } else if (address->collection != 0) {
+        read_collection(s);
     }
     uint64_t broadcast = address->clip != 0 ? s->clip.broadcast : s->broadcast.id;
     if (s->known && broadcast != 0 &&
@@ -272,6 +330,11 @@ bool edge_subject_picture(const struct edge_subject *s, struct edge_picture *ret
     if (s->address->clip != 0) {
         (void)snprintf(ret->path, sizeof(ret->path), "%s/thumb.jpg", s->clip_folder);
         return true;
+    }
+    if (s->address->collection != 0) {
+        const uint64_t cover = s->collection.cover;
+        return (cover != 0 && thumbnail(search.views, channel, cover, ret)) ||
+               owner_picture(s, ret);
     }
     return thumbnail(search.views, channel, s->broadcast.id, ret) ||
            (!s->address->has_broadcast &&
