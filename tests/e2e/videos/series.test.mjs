@@ -92,6 +92,45 @@ test('a viewer continues a series', async (t) => {
   );
 });
 
+test('full screen lasts from video to video, and ends on another screen', async (t) => {
+  const page = await site.open(t, undefined, `/club/collection/${collection}`);
+  const isFull = () => page.evaluate(() => document.fullscreenElement !== null);
+  await link(page, 'Play all').click();
+  await playing(page, 'Knots 1');
+  await page.getByText('Video 1 of 2').waitFor();
+  await page.keyboard.press('f');
+  await until('full screen', isFull);
+  await seek(page, LENGTH_S - 1);
+  await until('the next video', async () => (await page.title()).includes('Knots 3'));
+  await until('it plays', async () => (await playerState(page)).time > 0);
+  assert.ok(await isFull());
+  const box = await page.locator('.player').boundingBox();
+  assert.deepEqual(box, { x: 0, y: 0, ...page.viewportSize() });
+  await page.evaluate(() => window.history.go(-2));
+  await until('its end', async () => !(await isFull()));
+});
+
+test("a collection's link preview has only what anybody may see", async (t) => {
+  const texts = { title: 'Ropes & rigs', description: 'For sailors' };
+  const { collection: id } = await club.must('POST', '/collections', texts);
+  t.after(() => club.must('DELETE', `/collections/${id}`));
+  const add = (title) =>
+    club.must('POST', `/collections/${id}/videos`, { broadcasts: [ids[title]] });
+  const html = async (server) => (await server.get(`/club/collection/${id}`)).text();
+  await add('Knots 2');
+  await site.cluster.settled();
+  assert.doesNotMatch(await html(site.nodes[0]), /Ropes|sailors|og:image/);
+  await add('Race 2');
+  for (const server of [...site.nodes, site.relay]) {
+    await until('the title', async () => /og:title" content="Ropes &/.test(await html(server)));
+    const page = await html(server);
+    assert.match(page, /og:description" content="For sailors/);
+    assert.match(page, new RegExp(`og:image" content="[^"]*${ids['Race 2']}`));
+    assert.doesNotMatch(page, /og:video/);
+    assert.equal((await server.fetch('/club/collection/0123456789abcdef')).status, 404);
+  }
+});
+
 test('a video that was watched live to its end starts again', async (t) => {
   const page = await site.open(t, undefined, '/club');
   const seen = `${ids['Knots 1']} ${LENGTH_S - 4}`;

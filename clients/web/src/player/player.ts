@@ -29,6 +29,8 @@ export interface PlayerOptions {
   hasTheatre?: boolean;
   /** Starts without sound, as the streamer's own preview: the encoder may record what is heard. */
   isMuted?: boolean;
+  /** Another video may follow. Full screen then takes the page, which outlasts this player. */
+  hasSequel?(): boolean;
   lost(why: string): void;
 }
 
@@ -156,6 +158,7 @@ export class Player {
     }
     document.addEventListener('keydown', this.onKey);
     document.addEventListener('fullscreenchange', this.onFull);
+    this.onFull();
     this.wake();
   }
 
@@ -273,8 +276,9 @@ export class Player {
 
   private toggleFull(): void {
     const video: HTMLVideoElement & { webkitEnterFullscreen?: () => void } = this.video;
+    const frame = this.options.hasSequel?.() ? document.documentElement : this.element;
     if (document.fullscreenElement) void document.exitFullscreen();
-    else if (this.element.requestFullscreen) void this.element.requestFullscreen().catch(() => undefined);
+    else if (frame.requestFullscreen) void frame.requestFullscreen().catch(() => undefined);
     else video.webkitEnterFullscreen?.(); // iPhones know full screen for videos only
   }
 

@@ -26,7 +26,7 @@ interface Props {
   isMuted?: boolean;
   /** Of a live stream. Only a sample of a large audience reports. */
   viewers?: number;
-  /** A recording has played to its end. */
+  /** Leads to the next video when a recording has played to its end. */
   ended?: () => void;
 }
 
@@ -58,6 +58,7 @@ export function Stage({ url, live, channel, thumbnail, start = 0, timeline, hasT
     const player = new Player({
       url, live, timeline, hasTheatre, isMuted, start: live ? undefined : at.current,
       picture: tile,
+      hasSequel: () => onEnd.current !== undefined,
       lost: () => {
         if (timer !== undefined) return;
         at.current = player.video.currentTime || at.current;

@@ -88,7 +88,7 @@ export default function PastBroadcast({ name, id, query }: Place) {
   return (
     <div class={hasChat ? 'watch' : 'watch alone'} style={{ '--hue': hue(name) }} data-tab={tab}>
       <main id="main" tabIndex={-1}>
-        {isAllCut ? <StageMessage title={timeline.isGap(0) ? t.notRecorded : t.wasCut} isTall /> : one ? <Stage key={revision} url={one.playlist} live={false} channel={name} thumbnail={one.thumbnail} start={start} timeline={timeline} hasTheatre ended={() => playOn(name, series)} />
+        {isAllCut ? <StageMessage title={timeline.isGap(0) ? t.notRecorded : t.wasCut} isTall /> : one ? <Stage key={revision} url={one.playlist} live={false} channel={name} thumbnail={one.thumbnail} start={start} timeline={timeline} hasTheatre ended={series && (() => playOn(name, series))} />
           : failed ? <NoAnswer again={again} /> : <StageMessage title={t.loading} isBusy />}
         <div class="info">
           <ChannelAvatar name={name} of={value?.channel} size="l" />

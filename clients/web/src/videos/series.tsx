@@ -1,7 +1,7 @@
 // Leads from a video to its neighbours in a collection, and plays on at its end.
 import { signal } from '@preact/signals';
 import { useLoaded } from '../app/hooks';
-import { go } from '../app/router';
+import { address, go, placeOf } from '../app/router';
 import { recall, remember } from '../app/store';
 import type { CollectionPlace } from '../net/api';
 import { Switch } from '../parts/field';
@@ -10,6 +10,12 @@ import { collectionLink, videoLink } from './links';
 import { placesOf } from './requests';
 
 const playsOn = signal(recall('autoplay') !== 'false');
+
+// The page stays in full screen from video to video, but not on other screens.
+address.subscribe((href) => {
+  const isPageFull = document.fullscreenElement === document.documentElement;
+  if (isPageFull && placeOf(href).screen !== 'broadcast') void document.exitFullscreen();
+});
 
 function choosePlayingOn(isOn: boolean): void {
   playsOn.value = isOn;
@@ -23,8 +29,8 @@ export function useSeries(channel: string, video: string, wanted: string | null)
 }
 
 /** Not into a paywall, and not while the viewer uses a dialog. */
-export function playOn(channel: string, place: CollectionPlace | undefined): void {
-  if (!place?.next || place.next.locked || !playsOn.peek()) return;
+export function playOn(channel: string, place: CollectionPlace): void {
+  if (!place.next || place.next.locked || !playsOn.peek()) return;
   if (document.querySelector('dialog[open]')) return;
   go(videoLink(channel, place.next.broadcast, place.collection));
 }
