@@ -154,7 +154,7 @@ static int send_broadcast(const struct search_sender *s, uint32_t partition,
     struct search_broadcast *b = &c->broadcast;
     *b = (struct search_broadcast){.id = entry->broadcast,
                                    .partition = partition,
-                                   .reach = (enum findable_reach)entry->reach,
+                                   .reach = entry->reach,
                                    .date_ms = entry->date_ms,
                                    .started_ms = entry->started_ms,
                                    .duration_ms = entry->duration_ms,
@@ -178,7 +178,7 @@ static int send_clip(const struct search_sender *s, uint32_t partition,
     struct search_clip *clip = &c->clip;
     clip->id = entry->broadcast;
     clip->partition = partition;
-    clip->reach = (enum findable_reach)entry->reach;
+    clip->reach = entry->reach;
     clip->created_ms = entry->started_ms;
     (void)snprintf(clip->channel, sizeof(clip->channel), "%s", entry->channel);
     (void)snprintf(clip->title, sizeof(clip->title), "%s", entry->title);

@@ -240,7 +240,7 @@ struct row {
     const char *channel;
     uint64_t number; /* of a broadcast or a clip; 1 for a channel's stream */
     int64_t id;      /* or the first free one behind it */
-    char scope[SEARCH_SCOPE_SIZE];
+    char scope[SEARCH_ROW_SCOPE_SIZE];
     crypto_generichash_state content;
 };
 
@@ -268,7 +268,7 @@ static void digest_number(struct row *row, int64_t number)
     (void)crypto_generichash_update(&row->content, bytes, sizeof(bytes));
 }
 
-static void row_begin(struct row *row, enum findable_reach reach)
+static void row_begin(struct row *row, uint32_t reach)
 {
     search_scope_of(reach, row->channel, row->scope);
     row->id |= reach != FINDABLE_BY_ALL ? SEARCH_PROTECTED : 0;

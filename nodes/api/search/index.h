@@ -62,7 +62,7 @@ struct search_broadcast {
     char channel[NAME_LEN_MAX + 1];
     uint64_t id;
     uint32_t partition; /* of the directory */
-    enum findable_reach reach;
+    uint32_t reach;     /* findable_video_reach */
     int64_t started_ms, duration_ms;
     int64_t date_ms; /* 0: it has none of its own */
     bool has_thumbnail;
@@ -78,7 +78,7 @@ struct search_clip {
     char channel[NAME_LEN_MAX + 1];
     uint64_t id;
     uint32_t partition; /* of the directory */
-    enum findable_reach reach;
+    uint32_t reach;     /* findable_video_reach */
     int64_t created_ms;
     char title[CLIP_TITLE_MAX + 1];
     char json[SEARCH_CLIP_JSON_MAX + 1]; /* its item of the answer */

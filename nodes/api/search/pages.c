@@ -24,6 +24,7 @@ struct page_list {
 
 struct reader {
     struct related_channels related;
+    struct search_refusals refusals;
     char scopes[SEARCH_SCOPES_SIZE];
 };
 
@@ -116,18 +117,19 @@ static void take_list(struct api_request *req, enum search_list list, const json
     }
 }
 
-/* Later rounds skip a channel that the reader has lost, such as after a subscription. */
-static void drop_refused_channels(const struct api_request *req, struct reader *reader)
+/* Later rounds skip the channels and the audiences that have refused the reader. */
+static void narrow_scopes(const struct api_request *req, struct reader *reader)
 {
     struct related_channels *related = &reader->related;
     size_t n = 0;
     for (size_t i = 0; i < related->n_tied; i++) {
+        search_note_refusals(req, related->names[i], &reader->refusals);
         if (!search_refuses_channel(req, related->names[i])) {
             memmove(related->names[n++], related->names[i], sizeof(related->names[i]));
         }
     }
     related->n = related->n_tied = n;
-    search_scopes_of(related, reader->scopes);
+    search_scopes_of(related, &reader->refusals, reader->scopes);
 }
 
 static void take_rows(struct api_request *req)
@@ -157,7 +159,7 @@ static void take_rows(struct api_request *req)
         return;
     }
     if (page->reader != NULL) {
-        drop_refused_channels(req, page->reader);
+        narrow_scopes(req, page->reader);
     }
     page->query.limit = SEARCH_ROWS_MAX;
     API_STEPS(req, ask_index);
@@ -221,7 +223,7 @@ static void read_scopes(struct api_request *req, struct page *page)
         return;
     }
     req->is_incomplete |= related->n_tied == RELATED_CHANNELS_MAX;
-    search_scopes_of(related, page->reader->scopes);
+    search_scopes_of(related, &page->reader->refusals, page->reader->scopes);
     page->query.scopes = page->reader->scopes;
 }
 

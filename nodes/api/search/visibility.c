@@ -9,7 +9,8 @@
 
 /* A question to the homes is {CHANNEL: {BROADCAST: true}}. The answer has the same form, and only
  * what the user may see. In it, STREAM has the fields `live` and `rerun` of the channel's row. */
-#define STREAM "stream" /* as a BROADCAST: the live audience */
+#define STREAM  "stream"  /* as a BROADCAST: the live audience */
+#define REFUSED "refused" /* in the answer: the reaches of the videos that the user may not see */
 
 static const char *text_of(const json_t *row, const char *field)
 {
@@ -37,25 +38,48 @@ static json_t *stream_json(struct views *views, const char *channel)
 }
 
 /* A broadcast that is gone would be judged by the live audience. */
-static bool lists_video(const struct api_request *req, const char *channel, uint64_t broadcast)
+static bool has_video(const struct api_request *req, const char *channel, uint64_t broadcast)
 {
     struct recording r;
     bool exists =
         recording_open(req->views, channel, broadcast, &r) == 0 && (!r.deleted || r.n_clips > 0);
     recording_close(&r);
-    return exists && watch_lists_broadcast(req->node, channel, broadcast, req->who.user);
+    return exists;
+}
+
+/* Equal lists of guests may then mean the user, or the name's earlier holder. */
+static bool may_have_reused_name(const struct api_request *req)
+{
+    struct account_user user;
+    return accounts_user(req->views, req->who.user, &user) != 0 || user.reused;
+}
+
+static void judge_video(const struct api_request *req, const char *channel, const char *broadcast,
+                        json_t *granted)
+{
+    const uint64_t id = node_id_parse(broadcast);
+    uint32_t reach = 0;
+    if (!has_video(req, channel, id)) {
+        return;
+    }
+    if (watch_lists_broadcast(req->node, channel, id, req->who.user)) {
+        (void)json_object_set_new(granted, broadcast, json_true());
+    } else if (!may_have_reused_name(req) &&
+               findable_video_reach(req->views, channel, id, &reach)) {
+        (void)json_array_append_new(json_object_get(granted, REFUSED), json_integer(reach));
+    }
 }
 
 static json_t *granted_json(const struct api_request *req, const char *channel, json_t *asked)
 {
-    json_t *granted = json_object();
+    json_t *granted = json_pack("{s:[]}", REFUSED);
     for (void *it = json_object_iter(asked); it != NULL; it = json_object_iter_next(asked, it)) {
         const char *broadcast = json_object_iter_key(it);
         bool is_stream = strcmp(broadcast, STREAM) == 0;
         if (is_stream && watch_lists_live(req->node, channel, req->who.user)) {
             (void)json_object_set_new(granted, STREAM, stream_json(req->views, channel));
-        } else if (!is_stream && lists_video(req, channel, node_id_parse(broadcast))) {
-            (void)json_object_set_new(granted, broadcast, json_true());
+        } else if (!is_stream) {
+            judge_video(req, channel, broadcast, granted);
         }
     }
     return granted;
@@ -127,6 +151,16 @@ static json_t *granted_in(const struct api_request *req, const char *channel)
 bool search_refuses_channel(const struct api_request *req, const char *channel)
 {
     return json_object_get(req->body, channel) != NULL && granted_in(req, channel) == NULL;
+}
+
+void search_note_refusals(const struct api_request *req, const char *channel,
+                          struct search_refusals *refusals)
+{
+    const json_t *reaches = json_object_get(granted_in(req, channel), REFUSED);
+    for (size_t i = 0; i < json_array_size(reaches); i++) {
+        const json_int_t reach = json_integer_value(json_array_get(reaches, i));
+        search_refusals_add(refusals, channel, (uint32_t)reach);
+    }
 }
 
 /* Of a channel's two rows, the reader gets one. */

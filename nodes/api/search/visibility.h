@@ -17,5 +17,8 @@ bool search_admit_row(const struct api_request *req, enum search_list list,
                       const struct search_note *note, json_t *row);
 /* Also then. True: the homes were asked about the channel, and the reader sees nothing of it. */
 bool search_refuses_channel(const struct api_request *req, const char *channel);
+/* Also then. Adds the channel's audiences that have refused the reader. */
+void search_note_refusals(const struct api_request *req, const char *channel,
+                          struct search_refusals *refusals);
 
 #endif

@@ -256,11 +256,11 @@ static void on_chat(void *directory, const struct view_event *event)
     }
 }
 
-/* A draft that is published for guests keeps the level of its audience. */
-static bool may_publish(const Weir__AccountsRecord *r)
+/* A video's reach follows its tier, groups and guests, and not only its level. */
+static bool may_change_reach(const Weir__AccountsRecord *r)
 {
     return r != NULL && r->body_case == WEIR__ACCOUNTS_RECORD__BODY_AUDIENCE_SET &&
-           r->audience_set->broadcast != 0 && !r->audience_set->begins_draft;
+           !r->audience_set->ends_addresses && !r->audience_set->begins_draft;
 }
 
 static void on_accounts(void *directory, const struct view_event *event)
@@ -278,7 +278,7 @@ static void on_accounts(void *directory, const struct view_event *event)
         return;
     }
     note_live(directory, outcome->channel);
-    if (outcome->standing_changed || may_publish(event->record)) {
+    if (outcome->standing_changed || may_change_reach(event->record)) {
         note_channel(directory, outcome->channel);
     }
 }

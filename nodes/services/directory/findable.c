@@ -4,8 +4,10 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/crc32c.h"
 #include "nodes/services/video/recording_json.h"
 #include "nodes/services/video/thumbnail.h"
+#include "nodes/site/audience/origins.h"
 #include "nodes/site/audience/right.h"
 #include "nodes/site/audience/standing.h"
 #include "proto/messages.h"
@@ -67,9 +69,47 @@ enum findable_reach findable_reach_of(enum audience_level channel, enum audience
                                                                 : FINDABLE_BY_MEMBERS;
 }
 
-/* False: nobody finds it. The broadcast may be deleted. */
-static bool read_reach(struct views *views, const char *channel, uint64_t broadcast,
-                       uint32_t *ret_reach)
+static void hash_number(uint32_t *hash, uint64_t number)
+{
+    uint8_t bytes[8];
+    store_le64(bytes, number);
+    *hash = crc32c(*hash, bytes, sizeof(bytes));
+}
+
+static int hash_guest(void *data, const char *user)
+{
+    uint32_t *hash = data;
+    *hash = crc32c(*hash, user, strlen(user) + 1);
+    return 0;
+}
+
+static int stop_at_origin(void *data, const struct account_audience *origin)
+{
+    (void)data;
+    (void)origin;
+    return 1;
+}
+
+/* A rerun that also needs the audiences of its origins gets no hash. */
+static uint32_t reach_of_members(struct views *views, const char *channel, uint64_t broadcast)
+{
+    struct account_audience own;
+    uint32_t hash = 0;
+    if (watch_broadcast_audience(views, channel, broadcast, &own) != 0 ||
+        origin_audiences(views, channel, broadcast, &own, stop_at_origin, NULL) != 0 ||
+        accounts_invited_names(views, &own, hash_guest, &hash) != 0) {
+        return FINDABLE_BY_MEMBERS;
+    }
+    hash_number(&hash, own.level);
+    hash_number(&hash, own.tier);
+    for (uint32_t i = 0; i < own.groups.n; i++) {
+        hash_number(&hash, own.groups.ids[i]);
+    }
+    return hash > FINDABLE_BY_MEMBERS ? hash : FINDABLE_BY_MEMBERS;
+}
+
+bool findable_video_reach(struct views *views, const char *channel, uint64_t broadcast,
+                          uint32_t *ret_reach)
 {
     struct account_audience of_channel, of_video;
     if (accounts_channel_state_of(views, channel) != ACCOUNT_ACTIVE ||
@@ -79,6 +119,9 @@ static bool read_reach(struct views *views, const char *channel, uint64_t broadc
         return false;
     }
     *ret_reach = findable_reach_of(of_channel.level, of_video.level);
+    if (!admits_all_users(of_video.level)) {
+        *ret_reach = reach_of_members(views, channel, broadcast);
+    }
     return true;
 }
 
@@ -109,7 +152,7 @@ static int put_broadcast(const struct findable *f, const char *channel, uint64_t
     struct lifecycle_info info;
     char thumbnail[THUMBNAIL_PATH_SIZE];
     if (b == NULL || !lifecycle_is_recording(b) || b->trash.offset != 0 ||
-        !read_reach(f->views, channel, id, &entry.reach)) {
+        !findable_video_reach(f->views, channel, id, &entry.reach)) {
         entry.is_gone = true;
         return f->cb(f->data, &entry);
     }
@@ -151,7 +194,7 @@ static int put_clip(const struct findable *f, const char *channel, uint64_t id,
         return rc;
     }
     if (clip == NULL || standing_hides_title(f->views, channel, clip->by, clip->created_ms) ||
-        !read_reach(f->views, channel, clip->broadcast, &entry.reach)) {
+        !findable_video_reach(f->views, channel, clip->broadcast, &entry.reach)) {
         return f->cb(f->data, &entry);
     }
     char *text = clip_text(f->views, channel, clip, b.started_ms);

@@ -16,6 +16,12 @@
 enum findable_reach { FINDABLE_BY_ALL, FINDABLE_BY_USERS, FINDABLE_BY_MEMBERS };
 enum findable_reach findable_reach_of(enum audience_level channel, enum audience_level video);
 
+/* The reach of a video may be a number above FINDABLE_BY_MEMBERS, which is a hash of its audience.
+ * A channel's videos with the same such number admit the same names. False: nobody finds the
+ * broadcast. It may be deleted. */
+bool findable_video_reach(struct views *views, const char *channel, uint64_t broadcast,
+                          uint32_t *ret_reach);
+
 typedef int (*findable_cb)(void *data, const Weir__DirectoryEntry *entry);
 struct findable {
     struct views *views;

@@ -126,6 +126,41 @@ test("a video's guest needs the channel's right too, and the staff finds all", a
   await lists(cleo, '/search?q=class', ['Rowing in class']);
 });
 
+test('a pupil finds the videos and clips of their group, behind those of others', async () => {
+  await add(club, 'Welcome', FOR_ANN); // her tie to the channel
+  const groups = {};
+  for (const name of ['ann', 'ben']) {
+    const { id } = await cluster.create('/api/admin/groups', { name });
+    const request = { method: 'POST', headers: { 'x-weir-secret': cluster.secret }, body: name };
+    assert.ok((await node.fetch(`/api/admin/groups/${id}/members`, request)).ok);
+    groups[name] = { audience: 'invited', groups: [id] };
+  }
+  const words = `-f lavfi -i testsrc2=160x90:5 -t 8 ${H264}`;
+  const long = await makeFile(cluster.dir, 'b.mp4', words);
+  const broadcast = await club.send(long, { metadata: { title: 'Biology 1' } });
+  await club.ended(broadcast);
+  await club.must('PUT', `/audience/${broadcast}`, groups.ben);
+  await club.must('POST', '/clips', { broadcast, from_ms: 0, to_ms: 6000, title: 'Biology' });
+  const ofBen = [5, 4, 3, 2].map((n) => `Biology ${n}`);
+  for (const title of ofBen.toReversed()) await add(club, title, groups.ben);
+  const path = '/search?q=biology';
+  const clips = (person, n) =>
+    becomes('the clips', async () => (await get(person, path)).clips.length, n);
+  await lists(ben, path, [...ofBen, 'Biology 1']);
+  await clips(ben, 1);
+  await lists(ann, path, []);
+  await clips(ann, 0);
+
+  for (const audience of [groups.ann, { ...groups.ben, guests: ['ann'] }]) {
+    await club.must('PUT', `/audience/${broadcast}`, audience);
+    await lists(ann, path, ['Biology 1']);
+    assert.equal((await titlesOf(ann, '/videos?'))[0], 'Biology 1');
+    await clips(ann, 1);
+    await clips(ben, audience.guests ? 1 : 0);
+    await clips(undefined, 0);
+  }
+});
+
 test('protected channels and live streams are found once, only by their audience', async (t) => {
   const finds = (person, q, expected) => {
     const read = async () => (await get(person, `/search?q=${q}`)).channels;

@@ -7,8 +7,7 @@
 
 enum { MANY = 900 }; /* more than are ranked */
 
-static void put_video(const char *channel, unsigned id, enum findable_reach reach,
-                      const char *title)
+static void put_video(const char *channel, unsigned id, uint32_t reach, const char *title)
 {
     struct search_broadcast b = {.id = id, .reach = reach, .started_ms = START_MS + id};
     (void)snprintf(b.channel, sizeof(b.channel), "%s", channel);
@@ -20,7 +19,7 @@ static const char *scopes_of_pupil(void)
 {
     static const struct related_channels related = {.n = 1, .n_tied = 1, .names = {"school"}};
     static char scopes[SEARCH_SCOPES_SIZE];
-    search_scopes_of(&related, scopes);
+    search_scopes_of(&related, &(struct search_refusals){0}, scopes);
     return scopes;
 }
 
@@ -124,6 +123,28 @@ static void protected_video__is_found_only_in_its_scope(void **state)
     means("algebra", "Algebro 5"); /* a known word would not be corrected */
 }
 
+static void refused_audience__is_skipped_only_in_its_channel(void **state)
+{
+    enum { CLASS_A = 1000, CLASS_B };
+    static const struct related_channels related = {.n_tied = 2, .names = {"school", "club"}};
+    static char scopes[SEARCH_SCOPES_SIZE];
+    struct search_refusals refusals = {0};
+    (void)state;
+    put_video("school", 1, FINDABLE_BY_MEMBERS, "Algebra");
+    put_video("school", 2, CLASS_A, "Algebra");
+    put_video("club", 3, CLASS_B, "Algebra");
+    for (unsigned id = 4; id < MANY; id++) {
+        put_video("school", id, CLASS_B, "Algebra");
+    }
+    complete();
+    search_refusals_add(&refusals, "school", FINDABLE_BY_MEMBERS);
+    for (uint32_t i = 0; i < 2 * SEARCH_REFUSALS_MAX; i++) {
+        search_refusals_add(&refusals, "school", CLASS_B + i);
+    }
+    search_scopes_of(&related, &refusals, scopes);
+    assert_string_equal(titles_for(scopes, "algebra"), "Algebra 3 Algebra 2 Algebra 1 ");
+}
+
 static void protected_stream__gives_no_category_and_no_suggestion(void **state)
 {
     struct search_channel c = channel_of(&(struct entry){"school", "Algebra", .category = "Maths"});
@@ -163,6 +184,7 @@ int main(void)
         TEST(pages__have_each_channel_and_category_once),
         TEST(pages__have_each_video_once_while_new_ones_arrive),
         TEST(protected_video__is_found_only_in_its_scope),
+        TEST(refused_audience__is_skipped_only_in_its_channel),
         TEST(protected_stream__gives_no_category_and_no_suggestion),
         TEST(newest_videos__are_merged_by_their_milliseconds),
     };
