@@ -132,6 +132,21 @@ test('an open home screen asks no node, and still shows a lesson that begins', a
   await expectOnlyRelay();
 });
 
+test('a guest hides a channel from the home screen and the bell', async (t) => {
+  const page = await site.open(t, ann, '/-/channels', PHONE);
+  const yours = shelf(page, 'Your channels');
+  await yours.locator('.live').waitFor();
+  await page.getByRole('button', { name: 'Hide school in this browser' }).tap();
+  await yours.getByRole('link').waitFor({ state: 'detached' });
+  await inspect(page, 'hidden-channel');
+  await page.goto(site.nodes[0].http);
+  await shelf(page, 'New videos').waitFor();
+  assert.doesNotMatch(await page.locator('#app').textContent(), /school|Fractions|Exam|Homework/);
+  await page.goBack();
+  await page.use('Show hidden channels');
+  await yours.locator('.live').waitFor();
+});
+
 test('the lists of channels and of a category have the lesson too', async (t) => {
   await inspectTranslated(t, ann, '/', 'home', '.card .live');
   await inspectTranslated(t, ann, '/-/channels', 'channels', '.directory .live');

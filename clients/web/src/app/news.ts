@@ -5,6 +5,7 @@ import { siteTime } from '../net/clock';
 import { hasRelays } from '../net/nodes';
 import { isRelay, publicStream, stateOfSignal, streamChanges } from '../net/site_server';
 import { t } from '../text';
+import { isShown } from './hidden_channels';
 import { NewsCheck } from './news_check';
 import { loggedOut, me, userName } from './session';
 import { recall, remember } from './store';
@@ -14,9 +15,11 @@ const POLL_MS = 15_000;
 const AT_NODE_POLL_MS = 60_000; // sites with relays have far more viewers per node
 const PATIENCE_MS = 6000;
 
-export const news = signal<News[]>([]);
+const allNews = signal<News[]>([]);
+const allOthers = signal<News[]>([]);
+export const news = computed(() => allNews.value.filter((n) => isShown(n.channel)));
 /** Further protected streams that the user may watch, while `followOthers` lasts. */
-export const otherNews = signal<News[]>([]);
+export const otherNews = computed(() => allOthers.value.filter((n) => isShown(n.channel)));
 /** The first answer has arrived, or nobody is logged in. */
 export const isKnown = signal(false);
 export const seenMs = signal(Number(recall('news_seen') ?? 0));
@@ -38,9 +41,9 @@ const pollMs = () => (asksNode() || isRelay() ? POLL_MS : AT_NODE_POLL_MS);
 /** Call it before `next` replaces the news. */
 function announce(next: News[]): void {
   const streamOf = (n: News) => `${n.channel} ${n.started_ms}`; // a long one changes its broadcast
-  const before = new Set(news.peek().map(streamOf));
+  const before = new Set(allNews.peek().map(streamOf));
   const since = siteTime() - 4 * (hasRelays.peek() ? AT_NODE_POLL_MS : POLL_MS);
-  const fresh = next.find((n) => !before.has(streamOf(n)) && n.started_ms > since);
+  const fresh = next.find((n) => !before.has(streamOf(n)) && n.started_ms > since && isShown(n.channel));
   if (fresh) toast(t.isLive(fresh.channel_shown_name || fresh.display_name || fresh.channel));
 }
 
@@ -58,8 +61,8 @@ export async function loadNews(withFollows = true): Promise<void> {
     return;
   }
   if (!isFirst) announce(answer.value.news);
-  news.value = answer.value.news;
-  otherNews.value = answer.value.others ?? [];
+  allNews.value = answer.value.news;
+  allOthers.value = answer.value.others ?? [];
   check.take(answer.value, Date.now());
 }
 
@@ -76,12 +79,12 @@ async function describe(channel: string): Promise<News | undefined> {
 
 /** All followers of a channel do this within one poll, so it must not lead to a node. */
 async function applyChanges(changes: StreamChanges): Promise<void> {
-  const before = news.peek();
+  const before = allNews.peek();
   const updated = await check.update(before, changes, describe);
-  if (news.peek() !== before) return; // a node has answered meanwhile, or the user has left
+  if (allNews.peek() !== before) return; // a node has answered meanwhile, or the user has left
   if (!updated) return loadNews();
   announce(updated);
-  news.value = updated;
+  allNews.value = updated;
 }
 
 async function poll(): Promise<void> {
@@ -104,7 +107,7 @@ export function followOthers(): () => void {
 export function followNews(): void {
   setTimeout(() => { isKnown.value = true; }, PATIENCE_MS); // a node that fails: screens do not wait longer
   effect(() => {
-    news.value = otherNews.value = [];
+    allNews.value = allOthers.value = [];
     if (!reader.value) {
       isKnown.value = true;
       return undefined;

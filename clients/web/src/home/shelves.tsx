@@ -1,4 +1,5 @@
 // The sections of the home screen below the live streams. An empty one is left out.
+import { isShown } from '../app/hidden_channels';
 import { useLoaded } from '../app/hooks';
 import { toast } from '../app/toast';
 import type { UpcomingEvent } from '../net/api';
@@ -101,7 +102,8 @@ function NewVideos({ content }: { content: Content }) {
   const list = usePages<Video>(first.items.map((v) => v.broadcast).join(), async (after) => {
     if (after === '') return { ok: true, value: first };
     const page = await newVideos(viewer.peek() !== '', after);
-    return { ok: true, value: { ...page, items: page?.broadcasts ?? [] } };
+    const items = page?.broadcasts.filter(({ channel }) => isShown(channel)) ?? [];
+    return { ok: true, value: { ...page, items } };
   });
   const videos = firstOfEach(list.items ?? first.items, (video) => video.broadcast);
   const hasMore = list.items ? list.hasMore : Boolean(first.next);

@@ -1,5 +1,6 @@
 // The user's channels, and all that the viewer may watch. With ?language=de, those of a language.
 import { languageName } from '../app/format';
+import { hiddenChannels, isShown, setHiddenChannels } from '../app/hidden_channels';
 import { useTitle } from '../app/hooks';
 import { Moderated } from '../app/moderated';
 import { news } from '../app/news';
@@ -25,12 +26,26 @@ async function yourPage(after: string) {
   return { ok: true, value: { items: await followedChannels() } } as const;
 }
 
+/** The pressed button disappears, so the focus needs another place. */
+function changeHidden(names: string[]): void {
+  setHiddenChannels(names);
+  document.getElementById('main')?.focus({ preventScroll: true });
+}
+
 function Yours({ live }: { live: News[] }) {
   const list = usePages('yours', yourPage);
+  const hidden = hiddenChannels.value;
+  const shown = { ...list, items: list.items?.filter(({ name }) => isShown(name)) };
+  const hide = (name: string) => changeHidden([...hidden, name]);
+  const restore = hidden.length > 0 && (
+    <button type="button" class="btn" onClick={() => changeHidden([])}>
+      {t.showHiddenChannels}
+    </button>
+  );
   return (
-    <Shelf title={t.homeChannels}>
-      <List list={list} empty={t.followNobody}>
-        {(items) => <Directory channels={items} live={live} />}
+    <Shelf title={t.homeChannels} tools={restore}>
+      <List list={shown} empty={restore ? null : t.followNobody}>
+        {(items) => <Directory channels={items} live={live} hide={hide} />}
       </List>
     </Shelf>
   );
