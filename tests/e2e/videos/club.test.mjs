@@ -161,6 +161,26 @@ async function trash(page) {
   await page.getByText(`${COUNT} videos`, { exact: true }).waitFor();
 }
 
+async function deleteCollection(page) {
+  await openPage(page, 'collections');
+  await link(page, 'Edit: Sailing course').click();
+  await button(page, 'Delete').click();
+  await expectTexts(page, '.ordered strong', ['Rowing course']);
+  await openPage(page, 'videos');
+  await page.getByText(`${COUNT} videos`, { exact: true }).waitFor();
+}
+
+async function emptyTrash(page) {
+  await selectMatching(page, 'Sailing', COUNT / 2);
+  await button(page, 'Delete').click();
+  await confirmDialog(page, 'Move to the trash');
+  await openPage(page, 'trash');
+  await button(page, 'Empty the trash').click();
+  await page.getByText('The trash is empty').waitFor();
+  await openPage(page, 'videos');
+  await page.getByText(`${COUNT / 2} videos`, { exact: true }).waitFor();
+}
+
 test(`a club publishes ${COUNT} videos as collections`, async (t) => {
   const page = await site.open(t, undefined, '/-/signup');
   await t.test('files that are chosen at once all arrive, in order', () => upload(page));
@@ -170,4 +190,6 @@ test(`a club publishes ${COUNT} videos as collections`, async (t) => {
   await t.test('the keyboard orders collections and their videos', () => reorder(page, visitor));
   await t.test('a partial failure is reported, and can be repeated', () => protect(page, visitor));
   await t.test('a range of videos goes to the trash, and returns', () => trash(page));
+  await t.test('a deleted collection leaves its videos', () => deleteCollection(page));
+  await t.test('one action empties the trash', () => emptyTrash(page));
 });

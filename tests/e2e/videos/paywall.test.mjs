@@ -65,6 +65,27 @@ test('the paywall shows a title only after the owner has chosen so', async (t) =
   await save(studio);
 });
 
+test('the library and a collection show locked cards', async (t) => {
+  const texts = { title: 'Cup', description: 'We won' };
+  const { collection } = await club.must('POST', '/collections', texts);
+  const broadcasts = [final.split('/').at(-1)];
+  await club.must('POST', `/collections/${collection}/videos`, { broadcasts });
+  await site.cluster.settled();
+  const path = `/club/collection/${collection}`;
+  const preview = await (await site.relay.get(path)).text();
+  assert.match(preview, /og:title" content="Cup/);
+  assert.doesNotMatch(preview, /We won/);
+  for (const [name, url] of Object.entries({ library: '/club/videos', collection: path })) {
+    const page = await onPhone(t, undefined, url);
+    const card = page.locator('.card', { hasText: 'The final' });
+    await card.getByText('Season <b>ticket').scrollIntoViewIfNeeded();
+    await until('its thumbnail', () => card.locator('img').evaluate((img) => img.naturalWidth));
+    await inspect(page, `locked-${name}`);
+    await card.getByRole('link').tap();
+    await button(page, WATCH).waitFor();
+  }
+});
+
 test('a visitor finds a video, signs up, pays and watches it', async (t) => {
   const page = await onPhone(t, undefined, '/club/videos');
   await link(page, 'The final').first().tap();
