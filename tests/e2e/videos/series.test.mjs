@@ -59,6 +59,10 @@ test('a viewer continues a series', async (t) => {
   await page.goBack();
   assert.ok((await playing(page, 'Knots 1')) >= 60, 'each video has its own position');
 
+  const video = await page.locator('video').first().elementHandle();
+  await until('the check of the right', async () => (await playerState(page)).time > 69);
+  assert.ok(await video.evaluate((v) => v.isConnected), 'it plays on without the ticket of part 2');
+
   await page.getByText('Video 1 of 3').waitFor();
   await seek(page, LENGTH_S - 1);
   await playing(page, 'Knots 2');

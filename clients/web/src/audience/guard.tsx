@@ -1,7 +1,7 @@
 // Shows a screen only while the visitor may watch its channel.
 import type { ComponentChildren } from 'preact';
 import { Fragment } from 'preact';
-import { useEffect, useLayoutEffect } from 'preact/hooks';
+import { useEffect, useLayoutEffect, useRef } from 'preact/hooks';
 import { useLoaded } from '../app/hooks';
 import type { Place } from '../app/router';
 import { json, type Access } from '../net/api';
@@ -97,16 +97,27 @@ function refusalOf(channel: string, screen: string, isPast: boolean): Refusal | 
   return OF_LIVE.has(screen) ? liveRefusalOf(channel) : undefined;
 }
 
+/**
+ * Counts how often the screen must start again. Before a first ticket, its player and its chat may
+ * have been refused. A public recording plays on when the ticket of the previous video is dropped.
+ */
+function useStarts(hasTicket: boolean, isPast: boolean): number {
+  const { current } = useRef({ hasTicket, starts: 0 });
+  if (hasTicket !== current.hasTicket && (hasTicket || !isPast)) current.starts++;
+  current.hasTicket = hasTicket;
+  return current.starts;
+}
+
 export function Guard({ place, children }: { place: Place; children: ComponentChildren }) {
   const channel = OF_CHANNEL.has(place.screen) ? place.name.toLowerCase() : '';
   const past = pastOf(place);
   const isPast = Object.keys(past).length > 0;
+  const hasTicket = tickets.value.has(channel);
+  const starts = useStarts(hasTicket, isPast);
   const why = refusalOf(channel, place.screen, isPast);
   if (why) return <Refused why={why} isBare={place.screen === 'embed'} />;
-  // With a first ticket the screen starts again: its player and its chat may have been refused.
-  const hasTicket = tickets.value.has(channel);
   return (
-    <Fragment key={hasTicket}>
+    <Fragment key={starts}>
       <Steering channel={channel} />
       {children}
       {(hasTicket || isPast) && <RightCheck channel={channel} past={past} />}
