@@ -12,7 +12,7 @@ test('peopleOf: names the narrower audience, or both if neither contains the oth
     [rule('public'), rule('unlisted'), 'everybody with the link'],
     [rule('users'), rule('unlisted'), 'users who are logged in'],
     [rule('password'), rule('invited'), 'your team only'],
-    [rule('subscribers', { tier: 3 }), rule('subscribers'), 'subscribers of “Tier 3” or higher'],
+    [rule('subscribers', { tier: 3 }), rule('subscribers'), 'subscribers of “Tier 3”'],
     [rule('users'), rule('subscribers', { invited: ['ann'] }), 'subscribers and your guests (ann)'],
     [rule('public'), rule('users', { invited: ['ann'] }), 'users who are logged in'],
     [

@@ -42,6 +42,7 @@ function optionOf(settings: AudienceSettings): Option {
 
 /** `public` adds no limit, which means everybody only if nothing around it has one. */
 function optionName(option: Option, scope: Scope, isLimited: boolean): string {
+  if (option === 'unlisted' && isLimited) return t.onlyUnlisted;
   if (option !== 'public' || !isLimited) return t.audiences[option];
   return scope === 'channel' ? t.everybodyOfSite : t.likeChannel;
 }

@@ -1,4 +1,5 @@
 // What a visitor needs in order to watch a protected channel or broadcast, or a private site.
+import { useEffect } from 'preact/hooks';
 import { useLoaded, useTitle } from '../app/hooks';
 import { address, placeOf } from '../app/router';
 import { expectedUser, logInPath, me } from '../app/session';
@@ -11,7 +12,7 @@ import { PasswordField } from '../parts/field';
 import { Form } from '../parts/form';
 import { useThanks } from '../parts/thanks';
 import { t } from '../text';
-import { tierName } from '../tiers/names';
+import { needsTierText } from '../tiers/names';
 import { loadOffer } from '../tiers/offer';
 import { Paywall } from '../tiers/paywall';
 import { logInForFrame } from './frame_login';
@@ -48,7 +49,7 @@ function Password({ why: { channel, broadcast } }: { why: Refusal }) {
 function needOf({ channel, audience, tier }: Refusal): string {
   if (channel === '') return t.siteIsPrivate;
   return audience === 'subscribers'
-    ? t.needsTier(tierName(channel, tier))
+    ? needsTierText(channel, tier)
     : (t.audienceNeeds[audience] ?? '');
 }
 
@@ -87,7 +88,12 @@ function useOffer({ channel, audience }: Refusal, video: Subject) {
     return answer.value.prices.length > 0 ? answer.value : null;
   };
   const key = JSON.stringify([channel, audience, video, expectedUser()]);
-  const { value, failed } = useLoaded(load, key);
+  const { value, failed, again } = useLoaded(load, key);
+  // A stream may have begun meanwhile. Polling would send all refused viewers to the nodes.
+  useEffect(() => {
+    window.addEventListener('focus', again);
+    return () => window.removeEventListener('focus', again);
+  }, []);
   return failed ? null : value;
 }
 

@@ -1,7 +1,7 @@
 // Words who can watch. A viewer needs the rights of the site, the channel and the video.
 import type { Audience } from '../net/api';
 import { t } from '../text';
-import { tierName } from '../tiers/names';
+import { tierName, TIERS } from '../tiers/names';
 
 /** Only an owner knows the optional members. */
 export interface Rule {
@@ -33,7 +33,10 @@ function describe(channel: string, rule: Rule): string {
   const guests = guestsOf(rule);
   if (isTeam(rule)) return t.people.only_team;
   let people: string = t.people[audience];
-  if (audience === 'subscribers' && tier > 1) people = t.peopleFromTier(tierName(channel, tier));
+  if (audience === 'subscribers' && tier > 1) {
+    const name = tierName(channel, tier);
+    people = tier < TIERS.length ? t.peopleFromTier(name) : t.peopleOfTopTier(name);
+  }
   if (guests.length === 0) return people;
   return t.peopleAndGuests(audience === 'invited' ? t.people.team : people, guests.join(', '));
 }

@@ -18,7 +18,7 @@ import { awaitedChannel } from '../parts/thanks';
 import { t } from '../text';
 import { useCheckout } from './checkout';
 import { PaymentUnderWay, useTierChoice } from './choice';
-import { tierName } from './names';
+import { needsTierText } from './names';
 import { signUpToBuy, useResumed } from './newcomer';
 import { subjectTier } from './offer';
 import { hasPlan, isRunning, useOwn } from './own';
@@ -192,7 +192,7 @@ export function Paywall({ why, offer, place, level, children }: Props) {
           <Heading class="big">
             <bdi>{preview?.title ? preview.title : general}</bdi>
           </Heading>
-          <p>{t.needsTier(tierName(channel, sale.needed))}</p>
+          <p>{needsTierText(channel, sale.needed)}</p>
           {isBare ? <LinkToPage {...sale} video={pastOf(place)} /> : <Action {...sale} />}
           {children}
         </div>
