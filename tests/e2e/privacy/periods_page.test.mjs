@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { after, before, test } from 'node:test';
-import { inspect, launch, openAs, playerState, pressOn } from '../lib/browser.mjs';
+import { inspect, launch, openAs, playerState } from '../lib/browser.mjs';
 import { Cluster, top, until } from '../lib/cluster.mjs';
 import { SMALL, statusOf, stream, studio } from '../lib/recording.mjs';
 
