@@ -45,6 +45,14 @@ const seek = (page, to) =>
     .first()
     .evaluate((v, s) => (v.currentTime = s), to);
 
+test('a collection of only protected videos opens for those who may watch', async (t) => {
+  const inner = (await club.must('POST', '/collections', { title: 'For members' })).collection;
+  t.after(() => club.must('DELETE', `/collections/${inner}`));
+  await club.must('POST', `/collections/${inner}/videos`, { broadcasts: [ids['Knots 2']] });
+  const page = await site.open(t, await site.user('member'), `/club/collection/${inner}`);
+  await expectTexts(page, CARDS, ['Knots 2']);
+});
+
 test('a viewer continues a series', async (t) => {
   const page = await site.open(t, undefined, '/-/signup?to=/club');
   await enter(page, 'lou');

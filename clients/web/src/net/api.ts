@@ -62,13 +62,15 @@ export async function channel(name: string, isRefresh = false): Promise<Channel 
   return { ...shared, title, category, tags, hides_title };
 }
 
-/** A list of broadcasts or clips, with those that only this user may see. */
+/** A list with what only this user may see. For others, a wholly protected collection is missing. */
 export async function listFor<T extends object>(path: string, isRefresh = false): Promise<T | undefined> {
   const shared = await json<T & { is_partial?: boolean }>(path, isRefresh);
-  if (!shared?.is_partial || cookieUser() === undefined) return shared;
+  if ((shared && !shared.is_partial) || cookieUser() === undefined) return shared;
   const own = await ask<T>('GET', `${path}${path.includes('?') ? '&' : '?'}personal=1`);
   if (own.ok) return own.value;
-  return own.status === 401 || own.status === 403 ? shared : { ...shared, incomplete: true };
+  if ([401, 403, 404].includes(own.status)) return shared;
+  if (!shared) throw new Error(`${path}: HTTP ${own.status}`);
+  return { ...shared, incomplete: true };
 }
 
 /** The channels that the user follows, the newest first. */
