@@ -99,7 +99,7 @@ test('the errors and the mail of a sign-up have the language of the menu', async
   await page.locator('[name=password]').fill('correct horse');
   await page.locator('[name=email]').fill('sora@example.org');
   await page.keyboard.press('Enter');
-  await page.getByRole('alert').getByText('すでに存在します。').waitFor();
+  await page.getByRole('alert').getByText('ユーザー名「ready」は使用されています。').waitFor();
   await page.locator('[name=name]').fill('sora');
   await page.keyboard.press('Enter');
   const { subject } = await mailWith('sora@example.org', 'soraさん');
