@@ -25,7 +25,9 @@ export function project(t) {
     'clients/web/test/skipped.test.mjs': nodeTest('t.skip();'),
     'tests/plan.txt': '[gate]\nunit/* 1\npage/* 1\n',
   });
-  checkout.copy('dev', ...readdirSync(join(top, 'tools/dev')).map((name) => `tools/dev/${name}`));
+  const entries = readdirSync(join(top, 'tools/dev'), { withFileTypes: true });
+  const scripts = entries.filter((entry) => entry.isFile());
+  checkout.copy('dev', ...scripts.map(({ name }) => `tools/dev/${name}`));
   return checkout;
 }
 

@@ -13,7 +13,7 @@ globalThis.HTMLMediaElement = { HAVE_CURRENT_DATA: 2 };
 function watching() {
   globalThis.document = { hidden: false };
   const video = Object.assign(new EventTarget(), { currentTime: 0, readyState: 4 });
-  const timeline = Object.assign(new Timeline('river', 'a'), { load() {} });
+  const timeline = Object.assign(new Timeline('river', 'a', { resumeAt: () => 0 }), { load() {} });
   const starts = [];
   const engine = {
     live: true,

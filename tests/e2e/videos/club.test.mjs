@@ -145,15 +145,15 @@ async function trash(page) {
   await page.getByLabel('Search videos').fill('');
   await page.waitForURL((url) => !url.searchParams.has('q'));
   await page.getByLabel('Filter').selectOption('Protected');
-  await showAll(page, ROWS, SAILING.toReversed());
+  await showAll(page, ROWS, [...SAILING].reverse());
   await link(page, 'Edit').first().click();
   await link(page, 'All videos').click();
-  await expectTexts(page, ROWS, SAILING.toReversed());
+  await expectTexts(page, ROWS, [...SAILING].reverse());
   await page.getByLabel('Sailing 1', { exact: true }).check();
   await page.getByLabel('Sailing 3', { exact: true }).click({ modifiers: ['Shift'] });
   await button(page, 'Delete').click();
   await confirmDialog(page, 'Move to the trash');
-  await expectTexts(page, ROWS, SAILING.slice(3).toReversed());
+  await expectTexts(page, ROWS, SAILING.slice(3).reverse());
   await openPage(page, 'trash');
   await button(page, 'Restore all').click();
   await page.getByText('The trash is empty').waitFor();

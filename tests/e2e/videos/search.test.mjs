@@ -142,7 +142,7 @@ test('a pupil finds the videos and clips of their group, behind those of others'
   await club.must('PUT', `/audience/${broadcast}`, groups.ben);
   await club.must('POST', '/clips', { broadcast, from_ms: 0, to_ms: 6000, title: 'Biology' });
   const ofBen = [5, 4, 3, 2].map((n) => `Biology ${n}`);
-  for (const title of ofBen.toReversed()) await add(club, title, groups.ben);
+  for (const title of [...ofBen].reverse()) await add(club, title, groups.ben);
   const path = '/search?q=biology';
   const clips = (person, n) =>
     becomes('the clips', async () => (await get(person, path)).clips.length, n);

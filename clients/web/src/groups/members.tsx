@@ -48,7 +48,9 @@ function AddList({ base, group, changed }: GroupProps) {
             type="file"
             name="file"
             accept=".csv,.tsv,.txt"
-            onChange={(e) => e.currentTarget.form?.requestSubmit()}
+            onChange={(e) =>
+              e.currentTarget.form?.querySelector<HTMLElement>('button.main')?.click()
+            }
           />
         </label>
       </div>

@@ -1,16 +1,19 @@
 // A whole broadcast, and where its viewer is. The player and the parts around it share it. Times are seconds.
 import { signal, type Signal } from '@preact/signals';
-import { useEffect, useLayoutEffect, useMemo } from 'preact/hooks';
-import { beforeLogOut } from '../app/session';
-import { notePosition, resumeAt, sendPositions, viewer } from '../home/positions';
+import type { notePosition, resumeAt } from '../home/positions';
 import { json, type Chapter, type Overview } from '../net/api';
-import { useCalm } from './calm';
 
-const LOAD_MS = 5000;
+export const LOAD_MS = 5000;
 const PICTURE_S = 10;
 const MOVED_S = 0.2;
 const BEFORE_CUT_S = 0.4; // playing stalls a little before a hole
 const AFTER_CUT_S = 0.1;
+
+export interface PositionStore {
+  resumeAt: typeof resumeAt;
+  notePosition: typeof notePosition;
+  isOpen(): boolean;
+}
 
 function holeAt(holes: Overview['cuts'], at: number) {
   return holes.find(
@@ -44,10 +47,9 @@ export class Timeline {
   private loadedAt = 0;
   private leftAt: number | undefined;
   private savedAt = 0;
-  private readonly viewer = viewer.peek();
   private readonly id: Signal<string>;
 
-  constructor(readonly channel: string, broadcast: string, private readonly isRecording = false) {
+  constructor(readonly channel: string, broadcast: string, private readonly store: PositionStore, private readonly isRecording = false) {
     this.id = signal(broadcast);
     this.newest = broadcast;
   }
@@ -58,7 +60,7 @@ export class Timeline {
 
   /** Where the viewer stopped the last time, or 0. It is fixed once this visit saves another. */
   get left(): number {
-    return this.leftAt ?? resumeAt(this.channel, this.broadcast);
+    return this.leftAt ?? this.store.resumeAt(this.channel, this.broadcast);
   }
 
   set left(at: number) {
@@ -95,11 +97,11 @@ export class Timeline {
     const overview = this.overview.peek();
     // A video that stands still must not overwrite what another device has watched since.
     const hasMoved = Math.abs(at - (this.savedAt || this.left)) >= MOVED_S;
-    if (!overview || at === 0 || !hasMoved || this.viewer !== viewer.peek()) return false;
+    if (!overview || at === 0 || !hasMoved || !this.store.isOpen()) return false;
     this.leftAt = this.left;
     this.savedAt = at;
     const duration_ms = this.isRecording && !overview.live ? overview.duration_ms : 0;
-    notePosition({ channel: this.channel, broadcast: this.broadcast, position_ms: Math.floor(at * 1000), duration_ms });
+    this.store.notePosition({ channel: this.channel, broadcast: this.broadcast, position_ms: Math.floor(at * 1000), duration_ms });
     return true;
   }
 
@@ -135,47 +137,4 @@ export class Timeline {
     const second = Math.ceil(this.playable(Math.round(at / PICTURE_S) * PICTURE_S));
     return `/hls/${this.channel}/${this.broadcast}/preview-${second}.jpg?${this.cut}`;
   }
-}
-
-export function useTimeline(channel: string, broadcast: string | undefined): Timeline | undefined {
-  const timeline = useMemo(() => (broadcast ? new Timeline(channel, broadcast, true) : undefined), [channel, broadcast]);
-  useRefreshed(timeline);
-  return timeline;
-}
-
-export function useRefreshed(timeline: Timeline | undefined): void {
-  const isCalm = useCalm();
-  useEffect(() => {
-    if (!timeline || !isCalm) return undefined;
-    void timeline.load(true); // all waiting pages do this when a broadcast begins
-    const timer = setInterval(() => void timeline.load(true), LOAD_MS);
-    return () => clearInterval(timer);
-  }, [timeline, isCalm]);
-  // An ordinary effect ends only after the next screen has read the positions.
-  useLayoutEffect(() => timeline && keepPosition(timeline), [timeline]);
-}
-
-/** The account gets the position when the video stops, or the viewer leaves. The result ends it. */
-function keepPosition(timeline: Timeline): () => void {
-  let wasMoving = false;
-  const timer = setInterval(() => {
-    const isMoving = timeline.save();
-    if (wasMoving && !isMoving) void sendPositions();
-    wasMoving = isMoving;
-  }, LOAD_MS);
-  const leave = () => {
-    timeline.save();
-    void sendPositions();
-  };
-  const onVisibility = () => { if (document.hidden) leave(); };
-  document.addEventListener('visibilitychange', onVisibility);
-  window.addEventListener('pagehide', leave);
-  beforeLogOut.add(leave);
-  return () => {
-    leave();
-    clearInterval(timer);
-    document.removeEventListener('visibilitychange', onVisibility);
-    window.removeEventListener('pagehide', leave);
-    beforeLogOut.delete(leave);
-  };
 }

@@ -1,7 +1,8 @@
 // The stream that a live player shows. It stays after its end, until its viewer has reached that.
 import { useLayoutEffect, useRef } from 'preact/hooks';
 import type { Stream } from '../net/api';
-import { Timeline, useRefreshed } from './timeline';
+import { Timeline } from './timeline';
+import { storeOfViewer, useRefreshed } from './use_timeline';
 
 export interface Watched {
   stream: Stream;
@@ -15,7 +16,11 @@ function follow(old: Watched | undefined, live: Stream | undefined): Watched | u
   }
   if (old?.timeline.isWatched.value) return { ...old, status: live ? 'replaced' : 'ended' };
   if (!live) return undefined;
-  return { stream: live, timeline: new Timeline(live.channel, live.broadcast), status: 'live' };
+  return {
+    stream: live,
+    timeline: new Timeline(live.channel, live.broadcast, storeOfViewer()),
+    status: 'live',
+  };
 }
 
 /** `live` is the channel's stream now. */

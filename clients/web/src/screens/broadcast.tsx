@@ -20,7 +20,7 @@ import { Tabs } from '../parts/tabs';
 import { useThanks } from '../parts/thanks';
 import { Replay } from '../player/replay';
 import { Stage, StageMessage } from '../player/stage';
-import { useTimeline } from '../player/timeline';
+import { useTimeline } from '../player/use_timeline';
 import { Chapters } from '../recording/chapters';
 import { ClipButton } from '../recording/clips';
 import { CutButton } from '../recording/cut';

@@ -8,7 +8,7 @@ import { Picture } from '../parts/cards';
 import { ChannelAvatar } from '../parts/channel_identity';
 import { Icon } from '../parts/icon';
 import { LiveStage, Stage, StageMessage } from '../player/stage';
-import { useTimeline } from '../player/timeline';
+import { useTimeline } from '../player/use_timeline';
 import { useWatched } from '../player/watched';
 import { t } from '../text';
 import { startOf } from '../text/forms';
