@@ -17,8 +17,9 @@
 #include "views/accounts/standing.h"
 #include "views/recording/recording.h"
 
-#define CAPITALS    "ABCDEFGHIJKLMNOPQRSTUVWXYZ"
-#define PATTERN_MAX 96
+#define CAPITALS               "ABCDEFGHIJKLMNOPQRSTUVWXYZ"
+#define ENDPOINT_LONG_BODY_MAX 131072
+#define PATTERN_MAX            96
 
 struct route {
     const struct node *node;
@@ -330,6 +331,25 @@ static const char *fault_of(const struct endpoint *e)
     return NULL;
 }
 
+static bool exceeds_usual_body(const struct field *field)
+{
+    const size_t character_bytes = 4;
+    return field->type == FIELD_TEXT && (size_t)field->max * character_bytes > ENDPOINT_BODY_MAX;
+}
+
+static size_t body_max_of(const struct endpoint *e)
+{
+    if (endpoint_takes_file(e)) {
+        return (size_t)e->takes->max;
+    }
+    for (const struct field *field = e->takes; field != NULL && field->name != NULL; field++) {
+        if (exceeds_usual_body(field)) {
+            return ENDPOINT_LONG_BODY_MAX;
+        }
+    }
+    return ENDPOINT_BODY_MAX;
+}
+
 static int add_route(const struct node *node, struct route *route, struct error *err)
 {
     const struct endpoint *e = route->endpoint;
@@ -342,7 +362,7 @@ static int add_route(const struct node *node, struct route *route, struct error 
     struct http_route http = {
         .method = e->method,
         .path = pattern,
-        .body_max = endpoint_takes_file(e) ? (size_t)e->takes->max : ENDPOINT_BODY_MAX,
+        .body_max = body_max_of(e),
         .handler = handle,
         .data = route,
         .admit = admits_before_body(e) ? admit : NULL,

@@ -90,6 +90,9 @@ bool channel_identity_changes(const struct view_event *event, char ret_channel[N
         return false;
     }
     size_t len = strcspn(r->name, ".");
+    if (len > NAME_LEN_MAX) {
+        return false;
+    }
     const char *suffix = r->name + len;
     (void)snprintf(ret_channel, NAME_LEN_MAX + 1, "%.*s", (int)len, r->name);
     if (r->body_case == PRIVATE_BODY(SETTING)) {

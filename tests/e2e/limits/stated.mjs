@@ -58,7 +58,7 @@ export const STATED = [
   [/ endpoint$/, url(constant('PUSH_URL_MAX') - 1, 'https')],
   [/(search|(api|me)\/videos) limit$/, number('SEARCH_RESULTS_MAX')],
   [/ledger\/entries limit$/, number(500)],
-  [/NAME\/(broadcasts|clips|collections|schedule\/ID\/videos) limit$/, number(100)],
+  [/NAME\/(broadcasts|clips|collections|schedule\/ID\/\w+) limit$/, number(100)],
   [/(me\/channels|admin\/payments) limit$/, number(100)],
   [/me\/payments limit$/, number(200)],
   [/admin\/invitations limit$/, number(5000)],
@@ -75,7 +75,7 @@ export const STATED = [
 ];
 
 /** The bytes of a route's body. */
-export function bodyLimit({ file, path }) {
+export function bodyLimit({ file, path, name }) {
   if (path === '/api/playback') return constant('PLAYBACK_REPORT_BYTES_MAX');
   if (path === '/api/relay/playback') return 160 << 10;
   if (path.endsWith('weir-join')) return 1 + 2 * constant('JOIN_KEY_SIZE');
@@ -83,6 +83,8 @@ export function bodyLimit({ file, path }) {
     const line = constant('RIGHTS_ID_DIGITS') + 1 + constant('RIGHTS_TICKET_SIZE');
     return constant('RIGHTS_BATCH_MAX') * line;
   }
+  const hasDescription = /^(PUT|POST) .*\/(details|collections(\/ID)?)$/.test(name);
+  if (hasDescription) return constant('ENDPOINT_LONG_BODY_MAX');
   if (!file) return constant('ENDPOINT_BODY_MAX');
   if (file === 'markdown') return constant('SITE_PAGE_BYTES_MAX');
   return file === 'picture' || file === 'captions' ? 8 << 20 : 256 << 10;
