@@ -165,7 +165,7 @@ test('the API describes itself, and answers with JSON everywhere', async () => {
   const [node] = cluster.nodes;
   const { paths } = await node.json('/api/openapi.json');
   assert.equal(paths['/api/channels/{name}/key'].post['x-right'], 'owner');
-  assert.deepEqual(paths['/api/channels/{name}/broadcasts'].get.parameters.map((p) => p.name), ['name', 'limit', 'after', 'personal', 'shared']);
+  assert.deepEqual(paths['/api/channels/{name}/broadcasts'].get.parameters.map((p) => p.name), ['name', 'limit', 'after', 'personal', 'shared', 'order', 'q', 'state', 'kind', 'collection']);
   assert.ok(paths['/api/channels/{name}/broadcasts/{id}/chat'].get && paths['/api/oembed'].get);
   assert.ok(paths['/api/streams'].get && paths['/api/login'].post.requestBody);
   const person = new Person(cluster);

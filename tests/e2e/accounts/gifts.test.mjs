@@ -73,7 +73,7 @@ test('gifts to the room skip banned, suspended and deleted users, and are one al
   assert.deepEqual(ids, ['submysterygift', 'subgift', 'subgift']);
   assert.match(irc.text, /login=gina;msg-id=submysterygift;msg-param-mass-gift-count=2;/);
   const alert = page.locator('.alert');
-  assert.equal(await alert.textContent(), 'gina gifted 2 tier 1 subscriptions to the community');
+  assert.equal(await alert.textContent(), 'gina gifted 2 tier 1 subscriptions to the room');
   await page.reload();
   assert.equal(await alert.textContent(), 'Somebody tipped 20.00 EUR: for the boat');
 });
@@ -103,7 +103,7 @@ test('the recent activity has one entry for each purchase, with who paid', async
   const purchases = (await lines.allTextContents()).filter((line) => !line.includes('banned'));
   assert.deepEqual(purchases.sort(), [
     'Somebody tipped €20.00',
-    'gina gifted 2 tier 1 subscriptions to the community',
+    'gina gifted 2 tier 1 subscriptions to the room',
     'gina gifted a tier 3 subscription to vera',
     'otto gifted a tier 1 subscription to vera',
   ]);

@@ -210,7 +210,7 @@ test('gifts to the room reach those who chat; tips show their text, which the st
   const page = await context.newPage();
   await page.goto(`${node.https}/mara`);
   await page.getByText('€5.00 of €20.00').waitFor();
-  await page.getByText('Somebody gifted 2 tier 1 subscriptions to the community').waitFor();
+  await page.getByText('Somebody gifted 2 tier 1 subscriptions to the room').waitFor();
   const line = page.locator('.message', { hasText: 'jane tipped 5.00 EUR: for <b>tea</b>' });
   await clickTool(line, 'Delete');
   await page.getByText('message deleted').waitFor();

@@ -28,6 +28,12 @@ const FILES = [
 // that has this text, if the test file imports it.
 const DIFFERENCES = [
   {
+    file: 'accounts/accounts',
+    reason: 'the list of broadcasts has more optional parameters',
+    released: "'personal', 'shared']",
+    now: "'personal', 'shared', 'order', 'q', 'state', 'kind', 'collection']",
+  },
+  {
     file: 'cluster/commands',
     reason: 'TRUSTED is the last column, so that the others are where scripts for 0.3 read them',
     released: 'https:..relay.example.org +-$/',
