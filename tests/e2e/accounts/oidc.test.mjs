@@ -149,7 +149,7 @@ test('while the provider is down, the page says so', async () => {
   const page = await context.newPage();
   await page.goto(`${node.https}/login`);
   await page.getByRole('link', { name: 'Log in with Example' }).click();
-  await page.getByText('The log-in service does not work').waitFor();
+  await page.getByText('The SSO provider does not work').waitFor();
   await context.close();
   await counted(cluster, 'weir_logins_total{method="oidc",result="failed"}');
 });

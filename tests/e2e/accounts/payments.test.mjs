@@ -273,7 +273,7 @@ test('the streamer sees a statement that matches the ledger, and the operator no
   await cluster.admin('PUT', '/api/admin/users/mara/role', { role: 'operator' });
   await page.goto(`${node.https}/-/admin/payouts`);
   const line = page.getByRole('listitem').filter({ hasText: '¥' });
-  await line.getByRole('button', { name: 'Note a payment' }).click();
+  await line.getByRole('button', { name: 'Record a payout' }).click();
   await page.getByLabel('Reference').fill('P-0412');
   await page.getByRole('button', { name: 'Save' }).click();
   await line.waitFor({ state: 'detached' });

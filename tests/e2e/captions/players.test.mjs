@@ -128,7 +128,7 @@ test('a viewer chooses the language, and keeps it in each mode', async (t) => {
   await pressControl(page, 'Captions');
   await inspect(page, 'captions-menu');
   await pressControl(page, 'Quality');
-  await pressOn(page.getByRole('menuitemcheckbox', { name: 'Lowest delay' }));
+  await pressOn(page.getByRole('menuitemcheckbox', { name: 'Lowest latency' }));
   await page.locator('video[data-mode=hls]').waitFor();
   await shows(page, 'Guten Abend');
   await say('fr', 'Bonsoir');

@@ -6,7 +6,7 @@ import { Cluster, until } from '../lib/cluster.mjs';
 import { SMALL, stream, studio } from '../lib/recording.mjs';
 
 const OUTAGE = 'The site is not fully available.';
-const HEALTH = /Your signal is fine|would make it better/;
+const HEALTH = /Your stream is healthy|would make it better/;
 let browser, cluster, encoder;
 
 before(async () => {

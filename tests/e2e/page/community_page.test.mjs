@@ -163,9 +163,9 @@ test('a moderator reviews, filters, times out and undoes by keyboard', async (t)
   await page.getByRole('button', { name: 'Unban' }).waitFor();
   await page.evaluate(() => scrollTo(0, 0));
   await inspect(page, 'moderator');
-  await page.use('Let through');
+  await page.use('Approve');
   await page.line('the cat').waitFor();
-  await page.use('Take back a period');
+  await page.use('Undo a period');
   await page.getByRole('dialog').getByLabel('Moderator').fill('@Otto');
   await page.keyboard.press('Enter');
   await page.line('<b>here</b>').waitFor();

@@ -211,7 +211,7 @@ test('a broadcast from its category to its deletion', async (t) => {
   await studio.use('Delete');
   await studio.getByText('1 clip stays').waitFor();
   await studio.getByLabel('Delete the clips too').check();
-  await studio.use('Delete for good');
+  await studio.use('Delete permanently');
   await studio.getByRole('dialog').waitFor({ state: 'detached' });
   assert.deepEqual((await node.json('/api/channels/mara/clips')).clips, []);
 });

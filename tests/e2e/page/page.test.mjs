@@ -240,7 +240,7 @@ test('captions of the encoder can be switched on', async (t) => {
     .some((track) => track.mode === 'showing' && [...track.activeCues ?? []].some((cue) => cue.text.includes('good evening'))));
   await until('the captions', isShown);
   await pressControl(page, 'Quality');
-  await page.getByRole('menuitemcheckbox', { name: 'Lowest delay' }).click();
+  await page.getByRole('menuitemcheckbox', { name: 'Lowest latency' }).click();
   await page.locator('video[data-mode=hls]').waitFor();
   await until('the captions of LL-HLS', isShown);
   const { time } = await playerState(page);

@@ -206,7 +206,7 @@ test('a broadcast is rewound, clipped, cut, replayed, exported and deleted', asy
     await desk.getByRole('heading', { name: 'Removed' }).waitFor();
     await desk.goBack();
     await desk.use('Delete');
-    await desk.use('Delete for good');
+    await desk.use('Delete permanently');
     await until('the deletion', async () => (await mara.must('GET', '/storage')).bytes === 0);
   });
 });

@@ -25,7 +25,7 @@ const fits = (page) => page.evaluate(() => document.documentElement.scrollWidth 
 async function upload(page, title) {
   const box = page.getByRole('region', { name: title });
   const file = { name: 'a.png', mimeType: 'image/png', buffer: picture(1, '640x360') };
-  await box.getByLabel('Choose a picture').setInputFiles(file);
+  await box.getByLabel('Choose an image').setInputFiles(file);
   await page.use('Save');
   await loaded(box.getByRole('img', { name: title }));
 }

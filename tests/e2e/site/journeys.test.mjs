@@ -118,7 +118,7 @@ async function brandSchool(page) {
   await page.getByLabel('Colour', { exact: true }).fill('#7a3cc4');
   await save(name);
   const logo = { name: 'logo.png', mimeType: 'image/png', buffer: picture(1) };
-  await page.getByLabel('Choose a picture').first().setInputFiles(logo);
+  await page.getByLabel('Choose an image').first().setInputFiles(logo);
   await save(name);
   await page.locator('.logo img[src*="/api/site/logo"]').waitFor();
   await follow(page, 'Next step');
