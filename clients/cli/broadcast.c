@@ -260,7 +260,7 @@ const struct cli_command *const cli_broadcast_commands[] = {
         .summary = "end a running broadcast",
         .doc = "End the channel's running broadcast and disconnect its encoder. The encoder is "
                "refused for a minute, and then while it keeps trying. `weir broadcast allow` "
-               "admits it. So can the owner, on the page Go live.",
+               "admits it. So can the owner, under Go live in the web app.",
         .options = end_options,
         ADMIN_REQUEST("POST", ADMIN_CHANNEL_PATH "/end",
                       .done = "broadcast {broadcast} of $0 ended", .run = end),

@@ -70,7 +70,8 @@ static const struct cli_option set_options[] = {
     {"BROADCAST", CLI_TEXT(call.words[1]), .take = admin_take_broadcast},
     {"LANGUAGE", CLI_TEXT(call.words[2])},
     {"FILE", CLI_TEXT(file)},
-    {"--encoding", "NAME", "Of a file that is not Unicode; else it is guessed", CLI_TEXT(encoding)},
+    {"--encoding", "NAME", "Character encoding of a file that is not Unicode (default: guessed)",
+     CLI_TEXT(encoding)},
     {.table = admin_options},
     {0},
 };

@@ -232,9 +232,9 @@ static const struct cli_option restream_options[] = {
 static const struct cli_option pull_options[] = {
     ADMIN_WORD(0, "NAME"),
     {"[ADDRESS]", .take = take_source, .data = "address"},
-    {"--pause", NULL, "Disconnect, and keep the address", .take = take_pull_action},
+    {"--pause", NULL, "Disconnect, and keep the URL", .take = take_pull_action},
     {"--resume", NULL, "Connect again", .take = take_pull_action},
-    {"--remove", NULL, "Disconnect, and erase the address", .take = take_pull_action},
+    {"--remove", NULL, "Disconnect, and erase the URL", .take = take_pull_action},
     {.table = admin_options},
     {0},
 };
@@ -303,22 +303,22 @@ const struct cli_command *const cli_channel_commands[] = {
     &(const struct cli_command){
         .name = "ladder",
         .summary = "set the qualities of a channel",
-        .doc = "Set the qualities of a channel: a list such as 720p60,480p,audio, or all, none or "
-               "default. They apply when an encoder connects.",
+        .doc = "Set the ABR ladder of a channel, which is its qualities: a list such as "
+               "720p60,480p,audio, or all, none or default. They apply when an encoder connects.",
         .options = ladder_options,
         ADMIN_REQUEST("PUT", CHANNEL "/ladder", .is_repeatable = true, .print = print_ladder),
     },
     &(const struct cli_command){
         .name = "languages",
         .summary = "name the languages of the audio tracks",
-        .doc = "Name the languages of the audio tracks: a list such as en,pt-BR, or none.",
+        .doc = "Set the languages of the audio tracks: a list such as en,pt-BR, or none.",
         .options = languages_options,
         ADMIN_REQUEST("PUT", CHANNEL "/languages", .is_repeatable = true, .print = print_languages),
     },
     &(const struct cli_command){
         .name = "placeholder",
         .summary = "show a picture while the encoder is disconnected",
-        .doc = "Show a picture while the encoder is disconnected.",
+        .doc = "Show a placeholder image while the encoder is disconnected.",
         .options = ADMIN_ROWS(ADMIN_WORD(0, "NAME"), {"on|off", .take = take_placeholder}),
         ADMIN_REQUEST("PUT", CHANNEL "/placeholder", .is_repeatable = true,
                       .print = print_placeholder),
@@ -326,9 +326,9 @@ const struct cli_command *const cli_channel_commands[] = {
     &(const struct cli_command){
         .name = "pull",
         .summary = "set, show or remove a camera or another source",
-        .doc = "Fetch the channel's stream from an RTSP, SRT or HLS address. Without an address, "
-               "show the source and its status. The ADDRESS - is read from standard input, which "
-               "keeps a password out of the process list.",
+        .doc = "Fetch the channel's stream from an RTSP, SRT or HLS URL. Without a URL, show the "
+               "source and its status. The ADDRESS - is read from standard input, which keeps a "
+               "password out of the process list.",
         .hides_arguments = true,
         .options = pull_options,
         ADMIN_REQUEST("GET", CHANNEL "/pull", .is_repeatable = true, .print = print_source,

@@ -22,8 +22,8 @@ enum cli_exit {
     CLI_UNAVAILABLE = 4, /* no answer in time, or the outcome is unknown */
 };
 #define CLI_EXIT_HELP                                                                              \
-    "Exit status: 0 done, 1 failed, 2 wrong usage, 3 verify found differences, 4 no answer from "  \
-    "the cluster in time or the outcome is not known."
+    "Exit status: 0 done, 1 failed, 2 wrong usage, 3 verify found differences, 4 no response "     \
+    "from the cluster in time or the outcome is unknown."
 
 struct cli_group {
     const char *name;                          /* first word */

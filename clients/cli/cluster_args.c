@@ -45,7 +45,7 @@ const struct cli_option cli_cluster_options[] = {
     {"--secret-file", "FILE", "Instead of --config: holds cluster.secret", CLI_TEXT(secret_path)},
     {"--tls", "CA,CERT,KEY", "Instead of --config: PEM files, when the nodes use TLS",
      .take = take_tls},
-    {"--timeout", "MS", "Longest wait for an answer, milliseconds (default: 10000)",
+    {"--timeout", "MS", "Timeout for a response, in milliseconds (default: 10000)",
      CLI_NUMBER(timeout_ms, 1, 3600000)},
     {"--json", NULL, "Print JSON", CLI_FLAG(json)},
     {.check = check_tls},

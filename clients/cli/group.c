@@ -11,7 +11,7 @@
 #define LIST_BYTES_MAX (256U << 10)
 #define DAYS_MAX       365
 
-#define OWNER_HELP "The user who keeps it (default: the site)"
+#define OWNER_HELP "The user who owns it (default: the site)"
 #define OWNER      {"--owner", "USER", OWNER_HELP, CLI_TEXT(words[2])}
 #define GROUP_ROWS ADMIN_WORD(0, "GROUP"), OWNER
 #define GROUP_NOTE "GROUP is a name or an id."

@@ -89,7 +89,7 @@ static const struct cli_option options[] = {
 
 const struct cli_command cli_health_command = {
     .doc = "Ask the node on this machine whether it is ready for viewers and encoders.",
-    .exits = "Exit status: 0 ready, 1 not ready or no answer, 2 wrong usage or configuration.",
+    .exits = "Exit status: 0 ready, 1 not ready or no response, 2 wrong usage or configuration.",
     CLI_OPTIONS(options),
     .run = run_command,
 };

@@ -98,8 +98,8 @@ const struct cli_command *const cli_ledger_commands[] = {
     &(const struct cli_command){
         .name = "export",
         .summary = "print all entries as a table",
-        .doc = "Print all entries as a table for spreadsheets: a line for each posting, with "
-               "amounts in the smallest unit of the currency.",
+        .doc = "Print all entries as CSV: a line for each posting, with amounts in the smallest "
+               "unit of the currency.",
         .options = admin_options,
         ADMIN_REQUEST("GET", LEDGER "/entries", .list = "entries", .print_item = print_entry,
                       .run = export_entries),

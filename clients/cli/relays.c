@@ -45,7 +45,7 @@ static void print_heading(const struct admin_call *a)
 
 static const struct cli_option add_options[] = {
     {"NAME", ADMIN_BODY("name")},
-    {"--public", "URL", "Address at which viewers and other relays reach it", ADMIN_BODY("public"),
+    {"--public", "URL", "URL at which viewers and other relays reach it", ADMIN_BODY("public"),
      .is_required = true},
     {"--region", "NAME", "Relays of one region fetch from each other", ADMIN_BODY("region")},
     {"--upstream-region", "NAME", "Region from which its region fetches (default: the nodes)",
@@ -104,7 +104,7 @@ const struct cli_command *const cli_relays_commands[] = {
     &(const struct cli_command){
         .name = "revoke",
         .summary = "end the token of a relay",
-        .doc = "End the token of a relay. The relay stops serving at once.",
+        .doc = "Revoke the token of a relay. The relay stops serving at once.",
         .options = ADMIN_ROWS(ADMIN_WORD(0, "NAME"), ADMIN_REASON),
         ADMIN_REQUEST("DELETE", RELAYS "/$0", .done = "relay {name} revoked"),
     },

@@ -121,8 +121,8 @@ const struct cli_command *const cli_schedule_commands[] = {
     &(const struct cli_command){
         .name = "replace",
         .summary = "replace an event",
-        .doc = "Replace all of an event but its address and its reminders. A running rerun follows "
-               "the change.",
+        .doc = "Replace an event, but keep its URL and its reminders. A running rerun follows the "
+               "change.",
         .options =
             ADMIN_ROWS(ADMIN_WORD(0, "CHANNEL"), ADMIN_WORD(1, "EVENT"), {.table = event_options}),
         ADMIN_REQUEST("PUT", SCHEDULE "/$1", .is_repeatable = true, .print = print_answer),

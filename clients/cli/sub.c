@@ -87,9 +87,9 @@ const struct cli_command *const cli_sub_commands[] = {
     &(const struct cli_command){
         .name = "refund",
         .summary = "take a booked subscription back",
-        .doc =
-            "Take back the subscription that was booked under GRANT-KEY: its postings, and what is "
-            "left of its months. The same --key books once, however often the command is given.",
+        .doc = "Refund the subscription that was booked under GRANT-KEY: reverse its postings, and "
+               "remove its remaining months. The same --key books once, however often the command "
+               "is given.",
         .options = refund_options,
         ADMIN_REQUEST("POST", SUBS "/refund", .is_repeatable = true, .print = print_refund),
     },

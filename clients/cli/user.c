@@ -149,7 +149,7 @@ static const struct cli_option token_options[] = {
 
 static const struct cli_option password_options[] = {
     ADMIN_WORD(0, "NAME"),
-    {"--end-tokens", NULL, "Also end the tokens of the user's programs", ADMIN_BODY("end_tokens")},
+    {"--end-tokens", NULL, "Also revoke the user's API tokens", ADMIN_BODY("end_tokens")},
     {.table = admin_options},
     {0},
 };
@@ -233,9 +233,8 @@ const struct cli_command *const cli_user_commands[] = {
     &(const struct cli_command){
         .name = "password",
         .summary = "set a password, which enables log-in",
-        .doc =
-            "Set a user's password, which enables log-in in the web app. It is read from standard "
-            "input. All log-ins of the user end.",
+        .doc = "Set a user's password, which enables log-in in the web app. It is read from "
+               "standard input. All sessions of the user are logged out.",
         .hides_arguments = true,
         .options = password_options,
         ADMIN_REQUEST("POST", USER "/password", .done = "password of {user} set",
@@ -244,21 +243,21 @@ const struct cli_command *const cli_user_commands[] = {
     &(const struct cli_command){
         .name = "reset",
         .summary = "create a link for a new password",
-        .doc = "Print a link with which the user can choose a new password within an hour.",
+        .doc = "Print a password reset link, which is valid for an hour.",
         .options = ADMIN_ROWS(ADMIN_WORD(0, "NAME")),
         ADMIN_REQUEST("POST", USER "/reset", .done = "{link}"),
     },
     &(const struct cli_command){
         .name = "role",
         .summary = "make a user staff or operator",
-        .doc = "Make a user `staff` or `operator`, or take that away with `none`.",
+        .doc = "Give a user the role `staff` or `operator`, or remove it with `none`.",
         .options = role_options,
         ADMIN_REQUEST("PUT", USER "/role", .done = "{user}: $1"),
     },
     &(const struct cli_command){
         .name = "invite",
         .summary = "create an invitation to sign up",
-        .doc = "Print a code with which one person can sign up, valid for 7 days.",
+        .doc = "Print an invitation code for one person, valid for 7 days.",
         .options = invite_options,
         ADMIN_REQUEST("POST", "/api/admin/invitations", .done = "{invitation}"),
     },
@@ -293,7 +292,8 @@ const struct cli_command *const cli_user_commands[] = {
     &(const struct cli_command){
         .name = "export",
         .summary = "print the data of a user",
-        .doc = "Print what is stored about a user, as JSON. This is recorded as an action.",
+        .doc = "Print what is stored about a user as JSON, such as for a GDPR request. This is "
+               "recorded as an action.",
         .options = ADMIN_ROWS(ADMIN_WORD(0, "NAME")),
         ADMIN_REQUEST("GET", USER "/export", .run = export_user),
     },
@@ -308,14 +308,14 @@ const struct cli_command *const cli_user_commands[] = {
     &(const struct cli_command){
         .name = "remove-factor",
         .summary = "remove a second factor",
-        .doc = "Remove the second factor of a user who has lost it.",
+        .doc = "Turn off two-factor authentication for a user who has lost the authenticator app.",
         .options = ADMIN_ROWS(ADMIN_WORD(0, "NAME"), ADMIN_REASON),
         ADMIN_REQUEST("DELETE", USER "/factor", .done = "user $0 has no second factor now"),
     },
     &(const struct cli_command){
         .name = "remove-picture",
         .summary = "remove the picture of a user",
-        .doc = "Remove the picture of a user.",
+        .doc = "Remove the profile picture of a user.",
         .options = ADMIN_ROWS(ADMIN_WORD(0, "NAME"), ADMIN_REASON),
         ADMIN_REQUEST("DELETE", USER "/picture", .done = "user $0 has no picture now"),
     },
@@ -337,7 +337,7 @@ const struct cli_command *const cli_user_commands[] = {
     &(const struct cli_command){
         .name = "actions",
         .summary = "list what the staff and the operators did",
-        .doc = "List the newest 1000 actions of the staff and the operators.",
+        .doc = "Print the audit log: the newest 1000 actions of the staff and the operators.",
         .options = admin_options,
         ADMIN_REQUEST("GET", "/api/admin/actions?limit=1000", .list = "actions",
                       .print_item = print_action),

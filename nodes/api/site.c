@@ -94,7 +94,7 @@ static void get_site(struct api_request *req)
 
 const struct endpoint api_site[] = {
     API_ROW("GET", "/api/site", API_ANYONE, AT_ANY, UNCACHED, get_site, NULL, "Site",
-            "who may sign up, the OpenID provider's name, whether mails are sent, addresses for "
+            "who may sign up, the OpenID provider's name, whether e-mails are sent, URLs for "
             "encoders, what subscriptions cost",
             .guard = GUARD_NONE),
     {0},

@@ -104,7 +104,7 @@ static const struct cli_option rule_options[] = {
     {"--topic", "NAME", "On this topic; may be repeated", ON(ACCESS_TOPIC)},
     {"--group", "NAME", "On this consumer group", ON(ACCESS_GROUP)},
     {"--producer", "NAME", "On this name of a producer", ON(ACCESS_PRODUCER)},
-    {"--transactional-id", "NAME", "The same, as Kafka calls it", ON(ACCESS_PRODUCER)},
+    {"--transactional-id", "NAME", "Like --producer, under Kafka's name", ON(ACCESS_PRODUCER)},
     {"--cluster", NULL, "On the cluster. With alter, the user can change all users and rights",
      ON(ACCESS_CLUSTER)},
     {"--host", "ADDRESS", "Only for connections from this numeric address", CLI_TEXT(host)},

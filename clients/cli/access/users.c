@@ -94,7 +94,7 @@ static const struct cli_option password_options[] = {
 
 static const struct cli_option quota_options[] = {
     {"--produce", "RATE", "Bytes per second, such as 500k or 10M; or none", .take = take_produce},
-    {"--fetch", "RATE", "The same for reading", .take = take_fetch},
+    {"--fetch", "RATE", "Bytes per second that the user may read, or none", .take = take_fetch},
     {.check = check_quota},
     {.table = user_options},
     {0},

@@ -129,7 +129,7 @@ static const struct cli_option options[] = {
      CLI_TEXT(group)},
     {"--commit-every", "MS", "Interval between offset commits of a member (1000)",
      CLI_NUMBER(commit_ms, 1, UINT32_MAX)},
-    {"--session", "MS", "Silence after which other members take over (10000)",
+    {"--session", "MS", "Session timeout, after which other members take over (10000)",
      CLI_NUMBER(session_ms, 500, 600000)},
     {.check = check_arguments},
     {CLI_INCLUDE(cluster, cli_login_options)},

@@ -140,7 +140,7 @@ static const struct cli_option options[] = {
      "Write 'partition offset crc32c' of every acknowledged record; compare with weir log consume "
      "--format crc",
      CLI_TEXT(ack_path)},
-    {"--report", NULL, "A line each second on standard error", CLI_FLAG(report)},
+    {"--report", NULL, "Print progress to standard error each second", CLI_FLAG(report)},
     {.help = "Generated records:"},
     {"--records", "N", "Generate N records instead of reading lines",
      CLI_NUMBER(records, 1, UINT64_MAX)},
@@ -149,7 +149,7 @@ static const struct cli_option options[] = {
      CLI_NUMBER(first, 0, UINT64_MAX)},
     {"--size", "B", "Bytes of a generated value, at least 16",
      CLI_NUMBER(size, VALUE_MIN, SIZE_MAX_BYTES), .initial = "100"},
-    {"--rate", "R", "Generate R records a second (as many as the window allows)",
+    {"--rate", "R", "Generate R records per second (as many as the window allows)",
      CLI_NUMBER(rate, 1, 100000000)},
     {"--partitions-all", NULL, "Generate for all partitions in turn (the default)", CLI_FLAG(all)},
     {.check = check_arguments},

@@ -95,7 +95,7 @@ static const struct cli_option defaults_options[] = {
 
 static const struct cli_option delete_options[] = {
     {"TOPIC", CLI_TEXT(name), .min = 1},
-    {"--yes", NULL, "Delete without a question", CLI_FLAG(is_confirmed)},
+    {"--yes", NULL, "Delete without asking for confirmation", CLI_FLAG(is_confirmed)},
     {CLI_INCLUDE(cluster, cli_login_options)},
     {0},
 };

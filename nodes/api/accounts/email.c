@@ -230,8 +230,9 @@ const struct endpoint api_email[] = {
     API_ROW(
         "POST", "/api/me/email", API_USER, AT_ANY, NO_PURGE, post_email,
         TAKES(REQUIRED("email", STRING, .max = EMAIL_MAX, DEFERRED), OPTIONAL("password", STRING)),
-        "Email", "asks a new address for a confirmation; \"\" removes the address"),
+        "Email", "sends a confirmation link to a new address; \"\" removes the address"),
     API_ROW("POST", "/api/verify", API_ANYONE, AT_ANY, NO_PURGE, post_verify,
-            TAKES(REQUIRED("code", STRING)), "{user, verified: bool}", "confirms an address"),
+            TAKES(REQUIRED("code", STRING)), "{user, verified: bool}",
+            "confirms an e-mail address"),
     {0},
 };

@@ -55,6 +55,6 @@ static void put_language(struct api_request *req)
 const struct endpoint api_language[] = {
     API_ROW("PUT", "/api/me/language", API_USER, AT_ANY, NO_PURGE, put_language,
             TAKES(REQUIRED("language", STRING, .max = 3, DEFERRED)), "{language}",
-            "sets the language of the user's mails, such as `de`; \"\" forgets it", .pass = true),
+            "sets the language of the user's e-mails, such as `de`; \"\" forgets it", .pass = true),
     {0},
 };

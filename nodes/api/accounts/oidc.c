@@ -492,11 +492,11 @@ static void delete_connection(struct api_request *req)
 
 const struct endpoint api_oidc[] = {
     API_ROW("GET", "/api/oidc/login", API_ANYONE, AT_ANY, UNCACHED, get_login,
-            TAKES(OPTIONAL("moved", STRING)), "303", "sends the browser to the provider",
+            TAKES(OPTIONAL("moved", STRING)), "303", "redirects the browser to the SSO provider",
             .guard = GUARD_NONE),
     API_ROW("GET", "/api/oidc/return", API_ANYONE, AT_ANY, UNCACHED, get_return,
             TAKES(REQUIRED("code", STRING), REQUIRED("state", STRING)), "303 LoggedIn",
-            "where the provider sends it back", .guard = GUARD_NONE),
+            "the redirect URI of the SSO provider", .guard = GUARD_NONE),
     API_ROW("POST", "/api/me/oidc", API_USER, AT_ANY, NO_PURGE, post_connection,
             TAKES(OPTIONAL("password", STRING)), "Redirect",
             "connects the account: `location` is the provider's page"),

@@ -102,7 +102,7 @@ const struct endpoint api_picture[] = {
     API_ROW("DELETE", "/api/me/picture", API_USER, AT_ANY, NO_PURGE, delete_picture, NULL, "{user}",
             "removes it", .pass = true, .limit = LIMIT_PICTURE_REMOVALS),
     API_ROW("DELETE", "/api/admin/users/NAME/picture", API_STAFF, AT_ANY, NO_PURGE,
-            delete_any_picture, TAKES(REASON_FIELD), "{user}", "removes a user's picture",
+            delete_any_picture, TAKES(REASON_FIELD), "{user}", "removes a user's profile picture",
             .pass = true, .catch_up = WITH_PRIVATE),
     {0},
 };

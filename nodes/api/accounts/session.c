@@ -350,10 +350,10 @@ const struct endpoint api_session[] = {
             "LoggedIn",
             "logs in: sets the cookie `" NODE_COOKIE "`; `name` may be the e-mail address"),
     API_ROW("POST", "/api/me/pass", API_USER, AT_ANY, NO_PURGE, post_pass, NULL, "Pass",
-            "a `pass`, with which the web app uses its log-in at other nodes for a day",
+            "a `pass`, with which the web app uses its session at other nodes for a day",
             .ignores_private = true),
     API_ROW("POST", "/api/logout", API_USER, AT_ANY, NO_PURGE, post_logout,
-            TAKES(OPTIONAL("everywhere", FLAG)), "{user}", "ends this log-in, or all of the user's",
-            .pass = true),
+            TAKES(OPTIONAL("everywhere", FLAG)), "{user}",
+            "ends this session, or all of the user's", .pass = true),
     {0},
 };

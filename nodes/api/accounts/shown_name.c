@@ -62,10 +62,11 @@ static void delete_any_name(struct api_request *req)
 const struct endpoint api_shown_name[] = {
     API_ROW("PUT", "/api/me/shown-name", API_USER, AT_ANY, NO_PURGE, put_name,
             TAKES(REQUIRED("shown_name", TEXT, .max = SHOWN_NAME_CHARACTERS_MAX, DEFERRED)),
-            "{user, shown_name}", "sets a name of up to 32 characters in any script; empty: none",
-            .pass = true, .limit = LIMIT_SHOWN_NAMES),
+            "{user, shown_name}",
+            "sets a display name of up to 32 characters in any script; empty: none", .pass = true,
+            .limit = LIMIT_SHOWN_NAMES),
     API_ROW("DELETE", "/api/admin/users/NAME/shown-name", API_STAFF, AT_ANY, NO_PURGE,
-            delete_any_name, TAKES(REASON_FIELD), "{user}", "removes a user's shown name",
+            delete_any_name, TAKES(REASON_FIELD), "{user}", "removes a user's display name",
             .pass = true),
     {0},
 };

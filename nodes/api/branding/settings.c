@@ -132,6 +132,6 @@ const struct endpoint api_site_settings[] = {
             "SiteSettings", "the settings of the site, and the fields for a form"),
     API_ROW("PUT", "/api/admin/site/settings", API_OPERATOR, AT_ANY, NO_PURGE, put_settings,
             TAKES(OPTIONAL("SITE_SETTING", GROUP, .member = setting_field)), "SiteSettings",
-            "changes the settings that are members of the body; empty: the default"),
+            "changes the settings that are fields of the body; empty: the default"),
     {0},
 };

@@ -137,11 +137,10 @@ void channel_erase_address(struct api_request *req)
 
 const struct endpoint api_address[] = {
     API_ROW("GET", "/api/addresses/NAME", API_ANYONE, AT_ANY, UNCACHED, get_address, NULL,
-            "ChannelName", "the channel that has taken this address in addition to its name"),
+            "ChannelName", "the channel that has taken this URL in addition to its name"),
     API_ROW("PUT", "/api/channels/NAME/address", API_OWNER, AT_HOME, NO_PURGE, put_address,
             TAKES(REQUIRED("address", STRING, .min = 2, .max = NAME_LEN_MAX, DEFERRED)),
-            "{channel, address}",
-            "moves the channel's page to /ADDRESS; earlier addresses redirect",
+            "{channel, address}", "moves the channel's page to /ADDRESS; earlier URLs redirect",
             .limit = LIMIT_CHANNEL_CHANGES),
     API_ROW(
         "PUT", "/api/admin/channels/NAME/address", API_STAFF, AT_HOME, NO_PURGE, put_address,

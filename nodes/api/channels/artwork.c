@@ -116,17 +116,17 @@ static void get_picture(struct api_request *req)
 
 const struct endpoint api_artwork[] = {
     API_ROW("GET", "/api/channels/NAME/artwork/ID", API_ANYONE, AT_HOME, CACHED_FILE, get_picture,
-            NULL, "image/webp", "the picture `avatar`, `banner` or `offline` as WebP",
+            NULL, "image/webp", "the image `avatar`, `banner` or `offline` as WebP",
             .cache_by = "v"),
     API_ROW("PUT", "/api/channels/NAME/artwork/ID", API_EDITOR, AT_HOME, NO_PURGE, put_picture,
             TAKES(PICTURE_FILE), "ChannelArtwork",
-            "sets the picture `avatar`, `banner` or `offline`: JPEG, PNG, WebP or GIF, up to 8 MiB",
+            "sets the image `avatar`, `banner` or `offline`: JPEG, PNG, WebP or GIF, up to 8 MiB",
             .pass = true, .limit = LIMIT_PICTURES),
     API_ROW("DELETE", "/api/channels/NAME/artwork/ID", API_EDITOR, AT_HOME, NO_PURGE,
             delete_picture, NULL, "ChannelArtwork", "removes it", .pass = true,
             .limit = LIMIT_PICTURE_REMOVALS),
     API_ROW("DELETE", "/api/admin/channels/NAME/artwork/ID", API_STAFF, AT_HOME, NO_PURGE,
             delete_picture, TAKES(REASON_FIELD), "ChannelArtwork",
-            "removes a channel's picture `avatar`, `banner` or `offline`", .pass = true),
+            "removes a channel's image `avatar`, `banner` or `offline`", .pass = true),
     {0},
 };

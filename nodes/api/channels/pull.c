@@ -158,7 +158,7 @@ const struct endpoint api_pull[] = {
             "sets, pauses or resumes the source; only its server is shown again",
             .limit = LIMIT_CHANNEL_CHANGES),
     API_ROW("DELETE", "/api/channels/NAME/pull", API_OWNER, AT_HOME, NO_PURGE, begin_delete, NULL,
-            "Pull", "removes the source and erases its address", .pass = true),
+            "Pull", "removes the source and erases its URL", .pass = true),
     API_ROW("GET", "/api/admin/channels/NAME/pull", API_OPERATOR, AT_HOME, UNCACHED, get_source,
             NULL, "Pull", "the source of any channel"),
     API_ROW("PUT", "/api/admin/channels/NAME/pull", API_OPERATOR, AT_HOME, NO_PURGE, begin_put,

@@ -349,7 +349,7 @@ const struct endpoint api_relays[] = {
                   OPTIONAL("upstream_region", STRING, .max = ACCOUNT_RELAY_NAME_MAX, DEFERRED),
                   OPTIONAL("trusted", FLAG)),
             "201 NewRelay",
-            "adds a relay; the answer has its token, and the command that starts it"),
+            "adds a relay; the response has its token, and the command that starts it"),
     API_ROW("DELETE", "/api/admin/relays/ID", API_OPERATOR, AT_ANY, NO_PURGE, delete_relay,
             TAKES(REASON_FIELD), "{name, revoked: bool}",
             "revokes the token of the relay named ID"),

@@ -145,7 +145,7 @@ const struct endpoint api_views[] = {
     API_ROW(
         "GET", "/api/nodes", API_ANYONE, AT_ANY, UNCACHED, get_nodes,
         TAKES(OPTIONAL("channel", STRING), OPTIONAL("trusted", FLAG), OPTIONAL("viewer", STRING)),
-        "NodeAddresses", "addresses of all nodes, and of the viewer's relays", .guard = GUARD_NONE),
+        "NodeAddresses", "URLs of all nodes, and of the viewer's relays", .guard = GUARD_NONE),
     API_ROW("GET", "/internal/views", API_OPERATOR, AT_ANY, UNCACHED, get_views,
             TAKES(OPTIONAL("topic", STRING), OPTIONAL("partition", INTEGER)), "object",
             "offsets of this node's views; with a partition also its hash"),

@@ -252,7 +252,7 @@ static void delete_group(struct api_request *req)
 
 const struct endpoint api_groups[] = {
     API_ROW("GET", "/api/me/groups", API_USER, AT_ANY, UNCACHED, list_groups, NULL, "GroupList",
-            "the groups that the user keeps", .ignores_private = true),
+            "the groups that the user owns", .ignores_private = true),
     API_ROW("POST", "/api/me/groups", API_USER, AT_ANY, NO_PURGE, post_group, TAKES(NAME_FIELD),
             "201 GroupDetails", "creates a group for all of the user's channels",
             .limit = LIMIT_GROUP_CHANGES, .ignores_private = true),

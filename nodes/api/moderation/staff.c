@@ -170,6 +170,6 @@ const struct endpoint api_staff[] = {
             set_channel, TAKES(REASON_FIELD), "{channel, suspended: bool}", "restores the channel"),
     API_ROW("GET", "/api/admin/actions", API_STAFF, AT_ANY, UNCACHED, get_actions,
             TAKES(PAGE_FIELDS), "StaffActionList",
-            "what the staff and operators did, newest first"),
+            "the audit log of staff and operators, newest first"),
     {0},
 };

@@ -44,8 +44,8 @@ static void get_unsubscribe(struct api_request *req)
 const struct endpoint api_unsubscribe[] = {
     API_ROW("POST", "/api/unsubscribe", API_ANYONE, AT_ANY, NO_PURGE, post_unsubscribe,
             TAKES(SMALL_FILE("ignored", "*/*"), REQUIRED("code", STRING)), "{live_email: bool}",
-            "stops the mails about live channels; mail programs call it (RFC 8058)"),
+            "stops the e-mails about live channels; mail clients call it (RFC 8058)"),
     API_ROW("GET", "/api/unsubscribe", API_ANYONE, AT_ANY, UNCACHED, get_unsubscribe, NULL, "303",
-            "sends the browser to the settings of notifications", .guard = GUARD_NONE),
+            "redirects to the notification settings", .guard = GUARD_NONE),
     {0},
 };

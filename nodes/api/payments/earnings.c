@@ -265,7 +265,7 @@ const struct endpoint api_earnings[] = {
             TAKES(OPTIONAL("month", STRING), OPTIONAL("line", STRING, .max = WANTED_MAX(line)),
                   OPTIONAL("tier", INTEGER),
                   OPTIONAL("currency", STRING, .max = WANTED_MAX(currency)), PAGE_FIELDS),
-            "EarningsEntries", "the entries behind it; `minor` is the channel's part"),
+            "EarningsEntries", "the entries behind it; `minor` is the channel's share"),
     API_ROW("GET", "/api/channels/NAME/prices", API_USER, AT_HOME, UNCACHED, get_prices, NULL,
             "Offer", "what the channel charges, the site's prices, and the limits for own ones",
             .guard = GUARD_BUYERS),

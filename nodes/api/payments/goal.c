@@ -60,7 +60,7 @@ const struct endpoint api_goal[] = {
     API_ROW("PUT", "/api/channels/NAME/goal", API_OWNER, AT_HOME, NO_PURGE, put_goal,
             TAKES(OPTIONAL("title", STRING, .max = LEDGER_GOAL_MAX, DEFERRED),
                   OPTIONAL("minor", INTEGER), OPTIONAL("currency", STRING)),
-            "{title, currency, minor: int}", "sets a new goal; without members there is none",
+            "{title, currency, minor: int}", "sets a new goal; an empty object removes it",
             .pass = true, .limit = LIMIT_CHANNEL_CHANGES),
     {0},
 };

@@ -632,6 +632,6 @@ static void post_event(struct api_request *req)
 const struct endpoint api_payments_stripe[] = {
     API_ROW("POST", "/api/payments/stripe", API_ANYONE, AT_CHOSEN, NO_PURGE, post_event,
             TAKES(SMALL_FILE("a report of Stripe", "*/*")), "{received: bool}",
-            "the address for Stripe's webhooks; each report is signed"),
+            "the URL for Stripe's webhooks; each event is signed"),
     {0},
 };

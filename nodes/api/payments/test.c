@@ -86,7 +86,7 @@ static void get_test(struct api_request *req)
 const struct endpoint api_payments_test[] = {
     API_ROW("GET", "/api/payments/test", API_ANYONE, AT_CHOSEN, UNCACHED, get_test,
             TAKES(REQUIRED("order", STRING)), "303",
-            "the page of the test provider: pays, and leads back to the channel",
+            "the page of the test provider: pays, and redirects to the channel",
             .guard = GUARD_NONE),
     {0},
 };

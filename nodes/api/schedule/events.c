@@ -378,7 +378,7 @@ const struct endpoint api_schedule[] = {
             "adds an event; `start` is a local time in the IANA zone `zone`", .pass = true,
             .limit = LIMIT_CHANNEL_CHANGES, .catch_up = WITH_PRIVATE),
     API_ROW("PUT", "/api/channels/NAME/schedule/ID", API_EDITOR, AT_HOME, NO_PURGE, put_event,
-            event_fields, "ScheduledEvent", "replaces an event; its address and its reminders stay",
+            event_fields, "ScheduledEvent", "replaces an event; its URL and its reminders stay",
             .pass = true, .limit = LIMIT_CHANNEL_CHANGES, .catch_up = WITH_PRIVATE),
     API_ROW("DELETE", "/api/channels/NAME/schedule/ID", API_EDITOR, AT_HOME, NO_PURGE, delete_event,
             NULL, "Deleted", "deletes an event, and ends its reminders", .pass = true,

@@ -122,7 +122,7 @@ void reminders_erase(struct api_request *req)
 const struct endpoint api_reminders[] = {
     API_ROW("GET", "/api/me/reminders", API_USER, AT_ANY, UNCACHED, get_reminders, NULL,
             "ReminderList",
-            "the events of which the user is reminded, and whether by push and by mail"),
+            "the events of which the user is reminded, and whether by push and by e-mail"),
     API_ROW("PUT", "/api/channels/NAME/schedule/ID/reminder", API_USER, AT_HOME, NO_PURGE,
             put_reminder, NULL, "ReminderChange",
             "asks for a reminder before each start of the event", .pass = true,

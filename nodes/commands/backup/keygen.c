@@ -20,7 +20,8 @@ struct keygen {
 static const struct cli_option options[] = {
     {"PRIVATE_KEY_FILE", NULL, "name a file, such as weir-backup.key", CLI_TEXT(private_path)},
     {"--public-key", "FILE",
-     "For the public key (default: backup.public_key, else backup.pub beside the configuration)",
+     "File for the public key (default: backup.public_key, else backup.pub beside the "
+     "configuration)",
      CLI_PATH(given_public_path)},
     {CLI_INCLUDE(config_path, cli_config_options)},
     {0},
@@ -103,8 +104,8 @@ static int run_keygen(const struct cli_call *call)
 const struct cli_command backup_keygen_command = {
     .name = "keygen",
     .summary = "make the key pair",
-    .doc = "Make the key pair of backups. `weir backup run` needs only the public key. If the "
-           "private key exists already, its public key is written again.",
+    .doc = "Generate the key pair that encrypts backups. `weir backup run` needs only the public "
+           "key. If the private key exists already, its public key is written again.",
     CLI_OPTIONS(options),
     .run = run_keygen,
 };

@@ -50,8 +50,8 @@ static const struct cli_option options[] = {
      CLI_FLAG(at_homes)},
     {"--repair", NULL, "Like --once, and copy damaged or missing files again", CLI_FLAG(repair)},
     {"--public-key", "FILE",
-     "Of `weir backup keygen` (default: backup.public_key, else backup.pub beside the "
-     "configuration)",
+     "The public key from `weir backup keygen` (default: backup.public_key, else backup.pub beside "
+     "the configuration)",
      CLI_PATH(given_public_path)},
     {"--default-target", "FOLDER",
      "For a service: the target if neither backup.env nor $TARGET names one",

@@ -742,9 +742,9 @@ const struct cli_command cluster_remove_command = {
 const struct cli_command cluster_balance_command = {
     .name = "balance",
     .summary = "even out replicas and leaders",
-    .doc = "Even out replicas and leaders. The cluster does so by itself, slowly; this starts at "
-           "once. With --wait it succeeds when that is done, every member is up and no replica is "
-           "behind: then the next node may be restarted.",
+    .doc = "Rebalance replicas and leaders. The cluster does so automatically, but slowly; this "
+           "command starts at once. With --wait it succeeds when that is done, every member is up "
+           "and no replica is behind: then the next node may be restarted.",
     CLI_OPTIONS(wait_options),
     .data = &(const struct change_kind){WEIR__CLUSTER_CHANGE__ACTION__BALANCE, "balanced"},
     .init = init_arguments,

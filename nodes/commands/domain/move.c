@@ -31,12 +31,12 @@ struct move {
 static const struct cli_option options[] = {
     {"ADDRESS", NULL, "a name such as tv.example.org, or a URL without a path", CLI_MEMBER(to),
      .take = domain_take_address},
-    {"--from", "ADDRESS", "A further address that redirects", CLI_MEMBER(from),
+    {"--from", "ADDRESS", "Another URL that redirects to the new one", CLI_MEMBER(from),
      .take = domain_take_address},
-    {"--acme", "URL", "Directory of the certificate authority (default: the present one)",
+    {"--acme", "URL", "ACME directory of the certificate authority (default: the present one)",
      CLI_TEXT(acme)},
-    {"--ca", "FILE", "Authorities that the check trusts (default: the system's)", CLI_PATH(ca)},
-    {"--no-check", NULL, "Don't connect to the new address, if this machine can't reach it",
+    {"--ca", "FILE", "CA certificates that the check trusts (default: the system's)", CLI_PATH(ca)},
+    {"--no-check", NULL, "Don't connect to the new URL, if this machine can't reach it",
      CLI_FLAG(skips_checks)},
     {CLI_INCLUDE(cluster, cli_cluster_options)},
     {0},
@@ -272,9 +272,9 @@ static int run_command(const struct cli_call *call)
 const struct cli_command domain_move_command = {
     .name = "move",
     .summary = "give the site a new address; the old one redirects",
-    .doc = "Move the running site to a new address, on all nodes and relays. It first checks that "
-           "the address leads to the site, and orders a certificate if needed. With that, you "
-           "accept the authority's terms.",
+    .doc = "Move the running site to a new URL, on all nodes and relays. It first checks that the "
+           "URL leads to the site, and orders a certificate if needed. With that, you accept the "
+           "authority's terms.",
     CLI_OPTIONS(options),
     .run = run_command,
 };

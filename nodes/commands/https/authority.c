@@ -56,7 +56,8 @@ static void check_binding(struct cli_parser *p)
 #define CLI_ARGS struct authority_choice
 const struct cli_option authority_options[] = {
     {"--acme", "URL",
-     "Directory of the certificate authority (default: the site's last one, else Let's Encrypt)",
+     "ACME directory of the certificate authority (default: the site's last one, else Let's "
+     "Encrypt)",
      CLI_TEXT(url), .min = 1, .max = LENGTH_OF(authority), .take = take_word},
     {"--profile", "NAME", "The authority's certificate profile, such as shortlived; or default",
      CLI_TEXT(profile), .min = 1, .max = LENGTH_OF(profile), .take = take_word},

@@ -44,7 +44,7 @@ static void check_arguments(struct cli_parser *p)
 static const struct cli_option options[] = {
     {"--from", "FOLDER", "Also use this copy of another survivor's data folder; may be repeated",
      .take = take_folder},
-    {"--yes", NULL, "Confirm without a question that all other nodes are stopped", CLI_FLAG(yes)},
+    {"--yes", NULL, "Confirm without a prompt that all other nodes are stopped", CLI_FLAG(yes)},
     {"--join", NULL,
      "On the other survivors, afterwards: discard this node's old log, and keep its video",
      CLI_FLAG(join)},
@@ -269,9 +269,9 @@ static int run_recover(const struct cli_call *call)
 const struct cli_command cluster_recover_command = {
     .name = "recover",
     .summary = "continue after most disks were lost",
-    .doc = "Continue with the data of this node, after most disks were lost for good. Stop all "
+    .doc = "Continue with the data of this node, after most disks were permanently lost. Stop all "
            "nodes, and run it on one survivor. It lists what may be lost, asks for a confirmation, "
-           "and founds a cluster with a new id for the cluster.node lines. Then start this node, "
+           "and creates a cluster with a new id for the cluster.node lines. Then start this node, "
            "and the others with empty data folders.",
     .notes = "It needs free space for a copy of the log. After an interruption, run it again.",
     CLI_OPTIONS(options),

@@ -104,7 +104,7 @@ static const struct cli_option options[] = {
     {"[TARGET]", CLI_TEXT(target)},
     {"--key", "FILE", "The backup's private key (default: $WEIR_BACKUP_KEY)", CLI_TEXT(key_path)},
     {"--time", "T",
-     "Go back to this time instead of the backup's end: " WHEN_EXAMPLES
+     "Point-in-time restore: go back to this time instead of the backup's end: " WHEN_EXAMPLES
      ". What was erased or revoked later stays so. Your own topics and consumer groups keep their "
      "later records",
      CLI_TEXT(time)},
@@ -135,11 +135,11 @@ static const struct cli_option options[] = {
      CLI_NUMBER(restore.partitions, 1, FOUNDING_PARTITIONS_MAX)},
     {"--config-only", NULL, "Write only the configuration and its key files",
      CLI_FLAG(config_only)},
-    {"--url", "ADDRESS", "Another address for the site, as for `weir init`", CLI_MEMBER(setup.url),
+    {"--url", "ADDRESS", "Another URL for the site, as for `weir init`", CLI_MEMBER(setup.url),
      .take = machine_take_url},
     {CLI_INCLUDE(authority, authority_options)},
     {"--finish", NULL,
-     "Confirm that the original is gone for good: end the hold of the running restored cluster, "
+     "Confirm that the original is permanently gone: end the hold of the running restored cluster, "
      "and fetch the payments since the backup",
      CLI_FLAG(finish)},
     {"--skip-payments", NULL, "With --finish: do not ask the payment provider",
@@ -593,7 +593,7 @@ static int run_command(const struct cli_call *call)
 const struct cli_command cli_restore_command = {
     .doc = "Create a new cluster from the backup at TARGET, a folder or a bucket.",
     .notes = "As root on a new machine, it sets up one node with the original's ports, starts it, "
-             "and prints the site's address. Further machines come with `weir join`. TARGET and a "
+             "and prints the site's URL. Further machines come with `weir join`. TARGET and a "
              "bucket's credentials may be in backup.env, beside the configuration. An interrupted "
              "restore continues when it is run again.\n\n"
              "--config names the file of a NEW node instead, which you then start. It needs only "

@@ -57,10 +57,10 @@ static void check_arguments(struct cli_parser *p)
 
 #define CLI_ARGS struct init
 static const struct cli_option options[] = {
-    {"--url", "ADDRESS", "The site's address: live.example.org for HTTPS, or http://HOST:PORT",
+    {"--url", "ADDRESS", "The site's URL: live.example.org for HTTPS, or http://HOST:PORT",
      CLI_MEMBER(site), .take = machine_take_url},
     {"--proxy", "ADDRESS",
-     "A proxy at this IP address serves the site's address; the node serves port 8080",
+     "A reverse proxy at this IP address serves the site's URL; the node serves port 8080",
      CLI_TEXT(proxy), .take = take_proxy},
     {"--records-only", NULL,
      "Create a cluster for Kafka's and Weir's clients, without a site or video. It takes any topic "

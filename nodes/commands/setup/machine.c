@@ -98,7 +98,7 @@ const struct cli_option machine_node_options[] = {
      CLI_MEMBER(host), .take = take_host},
     {"--public", "HOST", "Its address for viewers, encoders and Kafka's clients, if that differs",
      CLI_MEMBER(public_host), .take = take_host},
-    {"--whip-host", "HOST", "Its outside address for WHIP encoders, behind NAT or a proxy",
+    {"--whip-host", "HOST", "Its public address for WHIP encoders, behind NAT or a proxy",
      CLI_MEMBER(whip_host), .take = take_host},
     {"--name", "NAME", "Its name (default: n1, n2, ...)", CLI_TEXT(name), .take = take_name},
     {"--port", "NAME=PORT",

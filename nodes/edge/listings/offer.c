@@ -232,7 +232,7 @@ const struct endpoint edge_offer_endpoints[] = {
                "tiers and prices, and the tier that admits to a clip, a broadcast or `live`",
                .cache_by = "broadcast clip", .guard = GUARD_BUYERS),
     PUBLIC_GET("/api/channels/NAME/offer/ID/thumb.jpg", AT_HOME, CACHED_PAGE, get_thumbnail, NULL,
-               "image/jpeg", "the picture that the paywall shows for a broadcast",
+               "image/jpeg", "the thumbnail that the paywall shows for a broadcast",
                .guard = GUARD_BUYERS),
     {0},
 };
