@@ -20,6 +20,14 @@ static bool is_named(const char *hosts, const char *host)
     return false;
 }
 
+/* An operator may also write the scheme's default port. */
+static bool is_url_named(const char *hosts, const struct public_url *url)
+{
+    char with_port[PUBLIC_URL_HOST_SIZE + sizeof(":443")];
+    (void)snprintf(with_port, sizeof(with_port), "%s:%s", url->host, url->is_https ? "443" : "80");
+    return is_named(hosts, url->host) || (!url->has_port && is_named(hosts, with_port));
+}
+
 static bool may_be_public(const char *host)
 {
     char bare[PUBLIC_URL_HOST_SIZE];
@@ -51,7 +59,7 @@ bool public_url_parse(const char *text, const char *hosts, struct public_url *re
         ret_url->is_https = strcmp(scheme, "https") == 0;
         ret_url->has_port = port != NULL;
         ret_url->may_be_public = may_be_public(host);
-        ret_url->is_named = is_named(hosts, ret_url->host);
+        ret_url->is_named = is_url_named(hosts, ret_url);
     }
     curl_free(port);
     curl_free(host);

@@ -10,11 +10,12 @@
 
 #include "base/text/strbuf.h"
 
+#define STATUS_BYTES 512
+
 static bool has_journal;
 
-void systemd_notify_ready(void)
+static void notify(const char *message)
 {
-    static const char message[] = "READY=1";
     const char *path = getenv("NOTIFY_SOCKET");
     struct sockaddr_un to = {.sun_family = AF_UNIX};
     if (path == NULL || !str_copy(to.sun_path, sizeof(to.sun_path), path)) {
@@ -29,6 +30,19 @@ void systemd_notify_ready(void)
         (void)sendto(fd, message, strlen(message), MSG_NOSIGNAL, (struct sockaddr *)&to, len);
         (void)close(fd);
     }
+}
+
+void systemd_notify_ready(void)
+{
+    notify("READY=1");
+}
+
+void systemd_notify_status(const char *text)
+{
+    char message[STATUS_BYTES];
+    /* A line break would begin another assignment. */
+    (void)str_shorten(message, sizeof(message), "STATUS=%.*s", (int)strcspn(text, "\n"), text);
+    notify(message);
 }
 
 /* A process can inherit the variable without the stream. */

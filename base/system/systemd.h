@@ -6,6 +6,8 @@
 
 /* Ends the start of a unit with Type=notify: `systemctl start` fails if the process exits first. */
 void systemd_notify_ready(void);
+/* Sets the line that `systemctl status` shows to the first line of `text`. "" removes it. */
+void systemd_notify_status(const char *text);
 
 /* Finds out whether standard error leads to the journal. Call it before other threads start. */
 void systemd_detect_journal(void);

@@ -78,9 +78,14 @@ static int check_https(struct env *env, struct config *config, struct error *err
 
 /* --- What a start checks too --- */
 
+static bool is_open(const struct own_listener *l)
+{
+    return l->is_used && l->address->port != 0;
+}
+
 static bool collide(const struct own_listener *a, const struct own_listener *b)
 {
-    return a->is_used && b->is_used && !a->is_udp && !b->is_udp && a->address->port != 0 &&
+    return is_open(a) && is_open(b) && !a->is_udp && !b->is_udp &&
            a->address->port == b->address->port &&
            (config_host_is_any(a->address->host) || config_host_is_any(b->address->host) ||
             strcmp(a->address->host, b->address->host) == 0);
@@ -121,6 +126,17 @@ static int check_networks(const struct config *config, struct error *err)
     return rv == 0 ? 0 : error_set(err, rv, "relay.networks: %.200s", why.text);
 }
 
+/* Earlier versions started with such a word, so it is only a warning. */
+static void warn_of_url_in_hosts(struct config *config, const char *option, const char *hosts)
+{
+    if (strchr(hosts, '/') != NULL) {
+        config_warn(config,
+                    "%s: a URL or a network in this list allows nothing; expected hosts such as "
+                    "server.lan or 10.0.0.5:8080",
+                    option);
+    }
+}
+
 /* Other nodes refill an empty folder, but the only node of a cluster would found a new site. */
 static int check_new_folder(struct config *config, struct error *err)
 {
@@ -142,6 +158,9 @@ int check_start(struct env *env, struct config *config, enum data_access_depth d
 {
     int rv = check_ports(config, err);
     rv = rv == 0 ? check_networks(config, err) : rv;
+    warn_of_url_in_hosts(config, "push.hosts", config->push_hosts);
+    warn_of_url_in_hosts(config, "restream.hosts", config->restream_hosts);
+    warn_of_url_in_hosts(config, "webhooks.hosts", config->webhooks_hosts);
     if (rv == 0 && (config->roles & CONFIG_ROLE_API) != 0) {
         rv = api_check_options(config, err);
     }
@@ -179,30 +198,38 @@ static void check_web(struct config *config)
     char path[CONFIG_PATH_MAX + 16];
     (void)snprintf(path, sizeof(path), "%s/index.html", config->web_dir);
     if (config->web_dir[0] != '\0' && access(path, R_OK) != 0) {
-        config_warn(config, "node.web: %s: %s; the node will serve no page", path, strerror(errno));
+        config_warn(config, "node.web: %s: %s; the node will serve no web app", path,
+                    strerror(errno));
     }
+}
+
+static bool is_first_with_its_host(const struct own_listeners *all, size_t i)
+{
+    for (size_t k = 0; k < i; k++) {
+        if (is_open(&all->at[k]) &&
+            strcmp(all->at[k].address->host, all->at[i].address->host) == 0) {
+            return false;
+        }
+    }
+    return true;
 }
 
 /* On any free port: the node itself may be running. The file may also be meant for another machine,
  * so this is a warning. */
 static void check_listen(struct config *config)
 {
-    const struct config_node *at = &config->listen;
-    for (unsigned i = 0; i < NODE_ADDRESSES; i++) {
-        const char *host = node_address(at, i)->host;
-        bool used = node_address(at, i)->port != 0;
+    const struct own_listeners all = own_listeners_of(config);
+    for (size_t i = 0; i < OWN_LISTENERS; i++) {
+        const struct own_listener *l = &all.at[i];
+        struct config_address any_port = *l->address;
         struct error why = {0};
-        bool seen = false;
-        for (unsigned k = 0; k < i; k++) {
-            seen = seen || strcmp(node_address(at, k)->host, host) == 0;
-        }
-        if (seen || !used) {
-            continue;
-        }
-        struct config_address any_port = *node_address(at, i);
         any_port.port = 0;
-        if (blocking_try_listen(&any_port, &why) != 0) {
-            config_warn(config, "this machine can't listen on %s: %s", host, error_name(why.code));
+        if (is_open(l) && is_first_with_its_host(&all, i) &&
+            blocking_try_listen(&any_port, &why) != 0) {
+            config_warn(config,
+                        "this machine can't listen on %s: %s; the node won't start here until you "
+                        "correct that host, or set %s = *:%u",
+                        any_port.host, error_name(why.code), l->option, l->address->port);
         }
     }
 }

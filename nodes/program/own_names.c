@@ -5,6 +5,7 @@
 
 #include "base/logging.h"
 #include "base/system/own_address.h"
+#include "base/system/systemd.h"
 
 #define RETRY_NS      500000000
 #define TRIES_MAX     600
@@ -76,8 +77,12 @@ int own_names_resolve(struct config *config, struct error *err)
     for (unsigned tries = 0; rc == WEIR_ENOTFOUND && tries < TRIES_MAX; tries++) {
         if (tries % TRIES_PER_LOG == 0) {
             log_warn("waiting_for_own_name", "reason=\"%s\"", err->text);
+            systemd_notify_status(err->text);
         }
         rc = sigtimedwait(&stops, NULL, &pause) > 0 ? WEIR_ECLOSED : resolve_all(config, err);
+    }
+    if (rc == 0) {
+        systemd_notify_status("");
     }
     (void)pthread_sigmask(SIG_SETMASK, &before, NULL);
     return rc;

@@ -196,6 +196,20 @@ payments.key = ${STRIPE_KEY}`;
     await finds(form, stopped('mail.server = imap://localhost'), 'config');
   });
 
+  test('a URL in a list of hosts gets a warning', async () => {
+    for (const option of ['push.hosts', 'restream.hosts', 'webhooks.hosts']) {
+      const warning = new RegExp(`^warning config: ${option}: a URL .* allows nothing`);
+      await finds(warning, stopped(`${option} = bot.lan https://bot.lan/hook`), 'config');
+    }
+  });
+
+  test('--check names the option for a host of another machine', async () => {
+    const config = stopped('', { words: 'srt=192.0.2.1:1935' });
+    const node = new Child(weir, ['node', '--config', config, '--check']);
+    assert.equal((await node.ended).code, 0);
+    assert.match(node.err, /listen on 192\.0\.2\.1: .* won't start .* listen\.srt = \*:1935/);
+  });
+
   test('a node that does not give its state is not good', async (t) => {
     const answer = (req, res) => res.writeHead(req.url === '/readyz' ? 200 : 500).end();
     await listen(t, createHttpServer(answer), service);

@@ -13,7 +13,7 @@
 
 #include "base/system/systemd.h"
 
-static void readiness__reaches_the_socket(void **state)
+static void notifications__reach_the_socket(void **state)
 {
     struct sockaddr_un at = {.sun_family = AF_UNIX};
     char message[16] = "";
@@ -27,6 +27,10 @@ static void readiness__reaches_the_socket(void **state)
     systemd_notify_ready();
     assert_true(recv(fd, message, sizeof(message) - 1, MSG_DONTWAIT) > 0);
     assert_string_equal(message, "READY=1");
+    char status[32] = "";
+    systemd_notify_status("waiting\nREADY=1");
+    assert_true(recv(fd, status, sizeof(status) - 1, MSG_DONTWAIT) > 0);
+    assert_string_equal(status, "STATUS=waiting");
     (void)close(fd);
 }
 
@@ -51,7 +55,7 @@ static void priorities__are_only_for_the_journal(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(readiness__reaches_the_socket),
+        cmocka_unit_test(notifications__reach_the_socket),
         cmocka_unit_test(priorities__are_only_for_the_journal),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -118,6 +118,8 @@ static void push_url__of_a_named_host_is_accepted(void **state)
     assert_non_null(strstr(problem(hosts, "https://127.0.0.1/a"), "public"));
     assert_non_null(strstr(problem(hosts, "https://push.lan:8443/a"), "443"));
     assert_non_null(strstr(problem(hosts, "https://push.la/a"), "/push.la"));
+    assert_string_equal(problem("127.0.0.1:443", "https://127.0.0.1/a"), "https://127.0.0.1");
+    assert_non_null(strstr(problem("127.0.0.1:80", "https://127.0.0.1/a"), "public"));
 }
 
 int main(void)
