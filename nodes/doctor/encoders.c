@@ -210,6 +210,12 @@ static const char *remedy_for(const char *hardware)
         return "Check `nvidia-smi`, libnvidia-encode and media.encoder_device. If /dev/nvidia-uvm "
                "is missing, run `nvidia-modprobe -u -c 0` at boot." OR_X264;
     }
+    if (strstr(hardware, "h264_qsv") == hardware) {
+        return "The archive and the image have no QSV: set media.encoder = h264_vaapi there. "
+               "Elsewhere, install Intel's media driver and QSV runtime, give the node the "
+               "device's "
+               "group (render or video), and check media.encoder_device." OR_X264;
+    }
     return "Install the GPU's VA-API driver, give the node the device's group (render or video), "
            "and check media.encoder_device and LIBVA_DRIVER_NAME." OR_X264;
 }

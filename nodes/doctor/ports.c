@@ -175,11 +175,13 @@ static void check_reachable(struct ports *ports, const struct config_node *node,
 {
     const struct doctor *d = ports->doctor;
     struct doctor_text reached = {""};
+    struct doctor_text udp = {""};
     list_ports(ports, node, own);
     connect_all(ports);
     for (const struct port *p = ports->list; p < ports->list + ports->n; p++) {
-        if (!p->udp && p->status == 0) {
-            doctor_list_add(&reached, doctor_text("%s %u", p->name, p->at.port).text);
+        if (p->status == 0) {
+            doctor_list_add(p->udp ? &udp : &reached,
+                            doctor_text("%s %u", p->name, p->at.port).text);
         }
     }
     if (reached.text[0] == '\0') {
@@ -189,7 +191,9 @@ static void check_reachable(struct ports *ports, const struct config_node *node,
                       describe(ports->list).text, failure_of(ports->list));
         return;
     }
-    doctor_good(d, "%s accepts connections from this machine: %s", node->name, reached.text);
+    doctor_good(d, "%s accepts connections from this machine: %s%s%s", node->name, reached.text,
+                udp.text[0] != '\0' ? "; UDP can't be tested, so check the firewall for " : "",
+                udp.text);
     for (const struct port *p = ports->list; p < ports->list + ports->n; p++) {
         if (p->status != 0) {
             report_closed(d, node->name, p);

@@ -62,8 +62,12 @@ static int make_pair(const struct keygen *k, struct env *env, struct backup_key 
     if (rc == 0 &&
         (!has_private || memcmp(stored.public_key, key->public_key, BACKUP_KEY_BYTES) != 0)) {
         return error_set(err, WEIR_EEXISTS,
-                         "%s has another key. To change keys, remove it, and use an empty target",
+                         "%s has another key, from an earlier run. If you have its private key, "
+                         "keep both. To change keys, remove that file, and use an empty target",
                          k->public_path);
+    }
+    if (rc == 0) {
+        (void)fprintf(stderr, "This key pair exists already; nothing was changed.\n");
     }
     if (rc != WEIR_ENOTFOUND) {
         return rc;

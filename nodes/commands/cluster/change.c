@@ -558,9 +558,9 @@ static enum cli_exit check_media(struct change_args *a, struct ask *ask)
     }
     return cli_fail(
         CLI_FAILED,
-        "the other nodes do not have all media of %s yet: %s (weir cluster drain %s --wait "
+        "the other nodes do not have all media of %s yet: %s (weir cluster drain %s%s --wait "
         "waits; use --dead if the node is gone)",
-        a->change.name, text, a->change.name);
+        a->change.name, text, a->change.name, a->shrinks ? " --shrink" : "");
 }
 
 static enum cli_exit request(struct change_args *a, struct ask *ask)

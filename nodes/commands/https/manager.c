@@ -259,6 +259,18 @@ static void tell_retired(const struct manager *m)
     }
 }
 
+static void tell_removed(const struct manager *m)
+{
+    const struct acme_names *removed = &m->job->request.removed;
+    for (unsigned i = 0; i < removed->n; i++) {
+        const bool is_certified = acme_names_have(&m->present.certificate.names, removed->at[i]);
+        (void)fprintf(stderr, "%s is left out of later orders. %s\n", removed->at[i],
+                      is_certified ? "The current certificate keeps it until its renewal; "
+                                     "`weir https --force` replaces it now."
+                                   : "The current certificate does not have it.");
+    }
+}
+
 static enum cli_exit print_outcome(const struct manager *m, json_t *missing)
 {
     const struct acme_names *names = &m->present.certificate.names;
@@ -287,6 +299,7 @@ static enum cli_exit report(struct manager *m)
     list_missing(m, &m->wanted.all, missing);
     list_missing(m, &m->wanted.surplus, missing);
     tell_retired(m);
+    tell_removed(m);
     bool lacks_name = warn_of_missing(m, missing);
     enum cli_exit rv = print_outcome(m, missing);
     json_decref(missing);

@@ -62,6 +62,8 @@ test('without a key it names the command that makes one, which never replaces a 
   await folder.keygen();
   assert.equal(statSync(folder.key).mode & 0o777, 0o600);
   await assert.rejects(cluster.cli('backup', 'keygen', `${folder.key}2`), /has another key/);
+  const again = await cluster.run(cluster.nodes[0], 'backup', 'keygen', folder.key);
+  assert.match(again.stderr, /exists already; nothing was changed/);
   assert.deepEqual(await cluster.admin('GET', '/api/admin/backups'), { age_ms: null, backups: [] });
   assert.match(await (await cluster.nodes[1].get('/metrics')).text(), /backup_age_seconds -1/);
 });

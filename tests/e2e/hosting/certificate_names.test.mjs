@@ -92,7 +92,9 @@ const STEPS = {
     assert.equal((await https()).code, 1);
     for (let i = 0; i < 4; i++) await must(https());
     assert.deepEqual(site.certified, [C, D, NAME]);
-    await must(https('--remove', A));
+    const removal = await https('--remove', A);
+    assert.equal(removal.code, 0);
+    assert.ok(removal.err.includes(`${A} is left out of later orders.`), removal.err);
   },
 
   async "neither the command nor a node gives up the site's name"() {

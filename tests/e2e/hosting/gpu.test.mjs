@@ -149,6 +149,7 @@ test('QSV passes over the GPUs of other vendors', async () => {
   ];
   const options = 'media.encoder = h264_qsv';
   await finds(/^problem: .*no GPU 0: 0 Intel devices/, ['dri/renderD129'], { options, steps });
+  await finds(/^problem: .*archive and the image have no QSV/, [], { options });
   steps.push('mkdir /dev/dri/renderD131'); // no stand-in has QSV, so an error shows the choice
   await finds(/^problem: .*renderD131: Is a directory/, ['dri/renderD129'], { options, steps });
 });

@@ -95,6 +95,8 @@ async function removeMember() {
 
   await n3.kill('SIGKILL');
   await assert.rejects(cluster.cli('cluster', 'remove', 'n2', '--timeout', '5000'), /do not have all media of n2 yet: n3 does not report its media/);
+  const shrinking = cluster.cli('cluster', 'remove', 'n2', '--shrink', '--timeout', '5000');
+  await assert.rejects(shrinking, /weir cluster drain n2 --shrink --wait/);
   n3.start();
   await until('n3 healthy', () => n3.healthy());
   await until('n2 removed', () => cluster.cli('cluster', 'remove', 'n2'));

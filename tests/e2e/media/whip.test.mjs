@@ -257,7 +257,9 @@ describe('WHIP', () => {
       assert.ok(machine.read('weir.conf').includes(`listen.whip = *:${machine.ports.rtmp + 10}`));
     }
     assert.doesNotMatch(second.read('weir.conf'), /whip\.public/);
-    assert.match((await first.cli(['doctor', 'ports'])).out, /private address 127\.0\.0\.2:7/);
+    const findings = (await first.cli(['doctor', 'ports'])).out.replace(/\s+/g, ' ');
+    assert.match(findings, /private address 127\.0\.0\.2:7/);
+    assert.match(findings, /UDP can't be tested, so check the firewall for (srt \d+, )?whip \d+/);
   });
 
   it('a node without an address names that of the site, as in a container', async (t) => {
