@@ -118,7 +118,7 @@ static int open_decoder(struct input_audio *a, const struct tags_frame *first, s
     size_t len = a->codec == AV_CODEC_ID_OPUS ? first->config_len : 0;
     a->decoder = ffmpeg_sound_decoder(codec, first->config, len);
     if (a->decoder == NULL) {
-        return error_set(err, WEIR_EVERSION, "This %s sound can't be decoded. Set audio to AAC.",
+        return error_set(err, WEIR_EVERSION, "This %s audio can't be decoded. Set audio to AAC.",
                          avcodec_get_name(a->codec));
     }
     return 0;
@@ -232,7 +232,7 @@ static int put_silence(struct input_audio *a, struct error *err)
         emit_passed(a, silence, codec_audio_silence(&a->passed, silence));
     } else if (++a->failures == AUDIO_FAILURES_MAX) {
         return error_set(err, WEIR_EPROTO,
-                         "This %s sound can't be decoded. Set audio to AAC in stereo.",
+                         "This %s audio can't be decoded. Set audio to AAC in stereo.",
                          avcodec_get_name(a->codec));
     }
     return 0;

@@ -441,12 +441,12 @@ static int refuse_useless(const struct intake *in, bool h264, struct error *err)
                          "The encoder sends no valid configuration for its video codec. Restart "
                          "the stream, or set the codec to H.264.");
     }
-    return error_set(err, WEIR_EPROTO,
-                     in->video.known
-                         ? "The encoder's pictures are not valid H.264. Set its video codec to "
-                           "H.264 (AVC)."
-                         : "The encoder sends no H.264 parameter sets, so its pictures cannot be "
-                           "shown. Restart the stream, or use another encoder.");
+    return error_set(
+        err, WEIR_EPROTO,
+        in->video.known
+            ? "The encoder's frames are not valid H.264. Set its video codec to H.264 (AVC)."
+            : "The encoder sends no H.264 parameter sets, so its frames cannot be shown. Restart "
+              "the stream, or use another encoder.");
 }
 
 /* Handles a picture that is not a key frame, while one is needed. */
@@ -458,16 +458,16 @@ static int miss_key_frame(struct intake *in, int64_t now, struct error *err)
     v->waits_ms = v->waits_ms == NONE ? now : v->waits_ms;
     if (!v->marked && v->n_unmarked >= 2 && now - v->waits_ms >= INTAKE_UNMARKED_MS) {
         return error_set(err, WEIR_EPROTO,
-                         "The encoder marks none of its pictures as a key frame, so viewers cannot "
+                         "The encoder marks none of its frames as a keyframe, so viewers cannot "
                          "begin to watch. Update the encoder, or use another one.");
     }
     if (now - v->waits_ms < limit) {
         return 0;
     }
-    return error_set(err, WEIR_EPROTO,
-                     "No key frame has come for %d seconds. Set the encoder's keyframe interval to "
-                     "2 seconds.",
-                     (int)(limit / 1000));
+    return error_set(
+        err, WEIR_EPROTO,
+        "No keyframe has arrived for %d seconds. Set the encoder's keyframe interval to 2 seconds.",
+        (int)(limit / 1000));
 }
 
 /* Key frames get their parameter sets. Tools that read only the first init segment of a playlist, or
@@ -601,7 +601,7 @@ static int take_audio_config(struct intake *in, const uint8_t *data, size_t len,
     if (rc < 0) {
         return rc == WEIR_EVERSION ? rc
                                    : error_set(err, rc,
-                                               "The configuration of the sound is damaged. Set the "
+                                               "The audio configuration is damaged. Set the "
                                                "encoder's audio codec to AAC-LC.");
     }
     if (a->known && is_same_sound(&a->codec, &aac)) {

@@ -498,7 +498,7 @@ int packager_video(struct packager *p, const struct wire_video *frame, struct er
     p->keyless_ticks = frame->key ? 0 : p->keyless_ticks;
     if (rc == 0 && p->keyless_ticks > (int64_t)PACKAGER_KEYLESS_MAX_S * CMAF_VIDEO_HZ) {
         return error_set(err, WEIR_EPROTO,
-                         "no key frame for %u seconds: set the encoder's keyframe interval to 2 s",
+                         "no keyframe for %u seconds: set the encoder's keyframe interval to 2 s",
                          PACKAGER_KEYLESS_MAX_S);
     }
     if (rc < 0) {

@@ -87,7 +87,7 @@ static int source_config(void *data, const struct codec_video *video,
     w->part = (struct follower_part){.announces = true, .again = again};
     sound_close(&w->converted);
     if (audio == NULL) {
-        outlet_warn(&w->outlet, WIRE_WARN_NO_AUDIO, "the encoder sends no sound");
+        outlet_warn(&w->outlet, WIRE_WARN_NO_AUDIO, "the encoder sends no audio");
     } else if (audio->id == CODEC_AAC || !shares_conversion(&w->outlet.start)) {
         w->part.audio = *audio;
     } else {
@@ -120,7 +120,7 @@ static void warn_long_gop(struct worker *w)
     if (!w->long_gop_reported && gop > LONG_GOP_TICKS) {
         w->long_gop_reported = true;
         outlet_warn(&w->outlet, WIRE_WARN_LONG_GOP,
-                    "key frames are %u.%u s apart: set the encoder's keyframe interval to 2 s",
+                    "keyframes are %u.%u s apart: set the encoder's keyframe interval to 2 s",
                     gop / CMAF_VIDEO_HZ, gop % CMAF_VIDEO_HZ * 10 / CMAF_VIDEO_HZ);
     }
 }

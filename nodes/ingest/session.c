@@ -34,7 +34,7 @@ METRIC_STATIC(counter, bytes_total, "weir_ingest_received_bytes_total", "Receive
     "Wrong stream key. Copy the channel's current key into the encoder's stream key field."
 #define NOTHING_CAME                                                                               \
     "Nothing has come from the encoder for 15 seconds. Check its connection. Slide shows need "    \
-    "sound, or a picture every 10 seconds."
+    "audio, or a frame every 10 seconds."
 
 static int64_t now_ms(const struct session *s)
 {

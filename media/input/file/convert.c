@@ -199,7 +199,7 @@ static int finish(struct conversion *c)
         return rc;
     }
     if (c->sound != NULL && c->from.msn == 0 && file_sound_is_unreadable(c->sound)) {
-        return error_set(&c->err, FILE_REFUSED, "damaged the sound of the file can't be decoded");
+        return error_set(&c->err, FILE_REFUSED, "damaged the audio of the file can't be decoded");
     }
     rc = packager_finish(c->packager, &c->err);
     if (rc != 0) {

@@ -162,7 +162,7 @@ static int decode_video(struct pictures *p, struct file_demux *d, struct error *
         show(p, p->decoded);
     }
     if (rc == 0 && !p->has_picture && p->next == 0) {
-        return error_set(err, FILE_REFUSED, "damaged no picture of the file can be decoded");
+        return error_set(err, FILE_REFUSED, "damaged no frame of the file can be decoded");
     }
     return rc;
 }

@@ -315,11 +315,11 @@ static int choose_picture(struct tally *t, const struct file_demux *d, struct er
         return rc;
     }
     if (stream->codecpar->width == 0) {
-        return error_set(err, FILE_REFUSED, "damaged no picture of the file can be decoded");
+        return error_set(err, FILE_REFUSED, "damaged no frame of the file can be decoded");
     }
     if (!read_size(stream, &size)) {
         return error_set(err, FILE_REFUSED,
-                         "size the picture has %d by %d pixels; each side must have 2 to %d",
+                         "size the video has %d by %d pixels; each side must have 2 to %d",
                          stream->codecpar->width, stream->codecpar->height, CODEC_DIMENSION_MAX);
     }
     bool overhangs =
@@ -422,7 +422,7 @@ static int decide(struct tally *t, const struct file_demux *d, struct error *err
             "disabled all tracks of the file are disabled; enable one, and save the file again");
     }
     if (!t->s.has_video && !t->s.has_sound) {
-        return error_set(err, FILE_REFUSED, "empty the file has neither pictures nor sound");
+        return error_set(err, FILE_REFUSED, "empty the file has neither video nor audio");
     }
     int rc = check_codecs(t, d, err);
     if (rc != 0) {

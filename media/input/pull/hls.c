@@ -307,7 +307,7 @@ static void on_failure(struct hls *h, struct loader *l, enum file file, unsigned
     } else if (file == FILE_PLAYLIST) {
         fail(h, l, PULL_PROTOCOL, "It is not an HLS playlist. Those mostly end in .m3u8.");
     } else {
-        fail(h, l, PULL_FORMAT, "Its segments have neither video nor usable sound.");
+        fail(h, l, PULL_FORMAT, "Its segments have neither video nor usable audio.");
     }
 }
 

@@ -182,7 +182,7 @@ static void take_session(struct rtsp *r, const struct message *m)
 static void fail_without_tracks(struct rtsp *r)
 {
     const char *audio = r->description.formats[RTSP_SOUND].name;
-    char detail[ERROR_TEXT_MAX] = "It describes neither video nor usable sound.";
+    char detail[ERROR_TEXT_MAX] = "It describes neither video nor usable audio.";
     if (audio[0] != '\0') {
         (void)str_shorten(detail, sizeof(detail), RTSP_UNSUPPORTED_AUDIO, audio);
     }

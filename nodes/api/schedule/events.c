@@ -372,7 +372,7 @@ static const struct field event_fields[] = {
 const struct endpoint api_schedule[] = {
     API_ROW("GET", "/api/channels/NAME/schedule", API_ANYONE, AT_HOME, UNCACHED, get_schedule,
             TAKES(SHARED_FIELD), "EventList",
-            "the channel's events, by their present or next start"),
+            "the channel's events, by their current or next start"),
     API_ROW("POST", "/api/channels/NAME/schedule", API_EDITOR, AT_HOME, NO_PURGE, post_event,
             event_fields, "ScheduledEvent",
             "adds an event; `start` is a local time in the IANA zone `zone`", .pass = true,

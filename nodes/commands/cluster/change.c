@@ -708,7 +708,7 @@ const struct cli_command cluster_add_command = {
     .name = "add",
     .summary = "make a node a member",
     .doc = "Make a node a member; it takes its share of the partitions. Start it first, with "
-           "cluster.join = yes and all nodes in its cluster.node lines. For a present member: "
+           "cluster.join = yes and all nodes in its cluster.node lines. For an existing member: "
            "change its addresses and cancel its drain.",
     CLI_OPTIONS(add_options),
     .data = &(const struct change_kind){WEIR__CLUSTER_CHANGE__ACTION__ADD, "added"},
@@ -755,7 +755,7 @@ const struct cli_command cluster_partitions_command = {
     .name = "partitions",
     .summary = "give the homes more partitions",
     .doc = "Give the homes more partitions, so that more nodes share the channels. The number is a "
-           "multiple of the present one, and can't be lowered again. The site keeps running. "
+           "multiple of the current one, and can't be lowered again. The site keeps running. "
            "--wait waits until the homes have spread.",
     CLI_OPTIONS(partitions_options),
     .data =

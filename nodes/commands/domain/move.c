@@ -33,7 +33,7 @@ static const struct cli_option options[] = {
      .take = domain_take_address},
     {"--from", "ADDRESS", "Another URL that redirects to the new one", CLI_MEMBER(from),
      .take = domain_take_address},
-    {"--acme", "URL", "ACME directory of the certificate authority (default: the present one)",
+    {"--acme", "URL", "ACME directory of the certificate authority (default: the current one)",
      CLI_TEXT(acme)},
     {"--ca", "FILE", "CA certificates that the check trusts (default: the system's)", CLI_PATH(ca)},
     {"--no-check", NULL, "Don't connect to the new URL, if this machine can't reach it",

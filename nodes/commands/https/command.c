@@ -66,7 +66,7 @@ static const struct cli_option options[] = {
      CLI_MEMBER(job.request.removed), .take = take_name},
     {"--keep-names", NULL, "With NAME: keep the names that were added before",
      CLI_FLAG(job.request.keeps_names)},
-    {"--force", NULL, "Order one with a new key, also if the present one suffices",
+    {"--force", NULL, "Order one with a new key, even if the current one suffices",
      CLI_FLAG(job.is_forced)},
     {"--dir", "DIR",
      "Folder for keys and certificates (default: " DIR_OF_PACKAGE ", or acme in node.data)",

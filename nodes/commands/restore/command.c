@@ -130,7 +130,7 @@ static const struct cli_option options[] = {
      "On each machine of the running restored cluster: fetch the video that belongs there",
      CLI_FLAG(at_homes)},
     {"--partitions", "N",
-     "Give the topics chat and lifecycle N partitions: a multiple of their present number, and of "
+     "Give the topics chat and lifecycle N partitions: a multiple of their current number, and of "
      "that of ledger",
      CLI_NUMBER(restore.partitions, 1, FOUNDING_PARTITIONS_MAX)},
     {"--config-only", NULL, "Write only the configuration and its key files",

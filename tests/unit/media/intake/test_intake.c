@@ -421,7 +421,7 @@ static void unmarked_key_frames__are_reported(void **state)
         put(&r, RTMP_VIDEO, ms, "\x27\1\0\0\0", 5,
             ms % 1000 == 0 ? "\0\0\0\2\x65\x88" : "\0\0\0\2\x41\x9a", 6);
     }
-    expect_warning(&r, ms, 5000, "key frame");
+    expect_warning(&r, ms, 5000, "keyframe");
     assert_int_equal(r.stills, 0);
     end(&r);
 }
