@@ -141,7 +141,7 @@ static enum cli_exit end(struct admin_call *a, struct admin_request *request)
     if (rv == CLI_OK && json_is_false(json_object_get(a->body, "hold")) &&
         !json_is_false(json_object_get(a->answer, "hold"))) {
         return cli_fail(CLI_FAILED, "its encoder is refused, because --no-hold needs 0.5 on the "
-                                    "node; allow streaming on the page Go live");
+                                    "node; allow streaming under Go live in the web app");
     }
     return rv;
 }

@@ -317,7 +317,7 @@ const struct cli_command *const cli_channel_commands[] = {
     },
     &(const struct cli_command){
         .name = "placeholder",
-        .summary = "show a picture while the encoder is disconnected",
+        .summary = "show an image while the encoder is disconnected",
         .doc = "Show a placeholder image while the encoder is disconnected.",
         .options = ADMIN_ROWS(ADMIN_WORD(0, "NAME"), {"on|off", .take = take_placeholder}),
         ADMIN_REQUEST("PUT", CHANNEL "/placeholder", .is_repeatable = true,
@@ -326,9 +326,9 @@ const struct cli_command *const cli_channel_commands[] = {
     &(const struct cli_command){
         .name = "pull",
         .summary = "set, show or remove a camera or another source",
-        .doc = "Fetch the channel's stream from an RTSP, SRT or HLS URL. Without a URL, show the "
-               "source and its status. The ADDRESS - is read from standard input, which keeps a "
-               "password out of the process list.",
+        .doc = "Fetch the channel's stream from ADDRESS, which is an RTSP, SRT or HLS URL. Without "
+               "it, show the source and its status. The ADDRESS - is read from standard input, "
+               "which keeps a password out of the process list.",
         .hides_arguments = true,
         .options = pull_options,
         ADMIN_REQUEST("GET", CHANNEL "/pull", .is_repeatable = true, .print = print_source,

@@ -97,7 +97,7 @@ const struct cli_command *const cli_ledger_commands[] = {
     },
     &(const struct cli_command){
         .name = "export",
-        .summary = "print all entries as a table",
+        .summary = "print all entries as CSV",
         .doc = "Print all entries as CSV: a line for each posting, with amounts in the smallest "
                "unit of the currency.",
         .options = admin_options,

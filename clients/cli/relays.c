@@ -103,7 +103,7 @@ const struct cli_command *const cli_relays_commands[] = {
     },
     &(const struct cli_command){
         .name = "revoke",
-        .summary = "end the token of a relay",
+        .summary = "revoke the token of a relay",
         .doc = "Revoke the token of a relay. The relay stops serving at once.",
         .options = ADMIN_ROWS(ADMIN_WORD(0, "NAME"), ADMIN_REASON),
         ADMIN_REQUEST("DELETE", RELAYS "/$0", .done = "relay {name} revoked"),

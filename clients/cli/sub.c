@@ -86,10 +86,10 @@ const struct cli_command *const cli_sub_commands[] = {
     },
     &(const struct cli_command){
         .name = "refund",
-        .summary = "take a booked subscription back",
-        .doc = "Refund the subscription that was booked under GRANT-KEY: reverse its postings, and "
-               "remove its remaining months. The same --key books once, however often the command "
-               "is given.",
+        .summary = "reverse a booked subscription",
+        .doc = "Reverse the subscription that was booked under GRANT-KEY: its postings, and its "
+               "remaining months. No money is sent. The same --key books once, however often the "
+               "command is given.",
         .options = refund_options,
         ADMIN_REQUEST("POST", SUBS "/refund", .is_repeatable = true, .print = print_refund),
     },

@@ -242,7 +242,7 @@ const struct cli_command *const cli_user_commands[] = {
     },
     &(const struct cli_command){
         .name = "reset",
-        .summary = "create a link for a new password",
+        .summary = "create a password reset link",
         .doc = "Print a password reset link, which is valid for an hour.",
         .options = ADMIN_ROWS(ADMIN_WORD(0, "NAME")),
         ADMIN_REQUEST("POST", USER "/reset", .done = "{link}"),
@@ -307,14 +307,14 @@ const struct cli_command *const cli_user_commands[] = {
     },
     &(const struct cli_command){
         .name = "remove-factor",
-        .summary = "remove a second factor",
+        .summary = "turn off two-factor authentication",
         .doc = "Turn off two-factor authentication for a user who has lost the authenticator app.",
         .options = ADMIN_ROWS(ADMIN_WORD(0, "NAME"), ADMIN_REASON),
         ADMIN_REQUEST("DELETE", USER "/factor", .done = "user $0 has no second factor now"),
     },
     &(const struct cli_command){
         .name = "remove-picture",
-        .summary = "remove the picture of a user",
+        .summary = "remove the profile picture of a user",
         .doc = "Remove the profile picture of a user.",
         .options = ADMIN_ROWS(ADMIN_WORD(0, "NAME"), ADMIN_REASON),
         ADMIN_REQUEST("DELETE", USER "/picture", .done = "user $0 has no picture now"),
@@ -336,7 +336,7 @@ const struct cli_command *const cli_user_commands[] = {
     },
     &(const struct cli_command){
         .name = "actions",
-        .summary = "list what the staff and the operators did",
+        .summary = "print the audit log",
         .doc = "Print the audit log: the newest 1000 actions of the staff and the operators.",
         .options = admin_options,
         ADMIN_REQUEST("GET", "/api/admin/actions?limit=1000", .list = "actions",

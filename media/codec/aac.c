@@ -162,8 +162,8 @@ int aac_put_config(struct bytes *out, const uint8_t *config, size_t len, struct 
     if (!b.failed && h.channels == 0) {
         if (!read_program(&b, &p)) {
             return error_set(err, WEIR_EVERSION,
-                             "The channel layout of the sound cannot be read. Set the encoder to "
-                             "stereo (ffmpeg: -ac 2).");
+                             "The audio's channel layout cannot be read. Set the encoder to stereo "
+                             "(ffmpeg: -ac 2).");
         }
         layout = find_layout(p.elements);
     }

@@ -106,7 +106,7 @@ int downmix_new(const uint8_t *config, size_t len, struct downmix **ret_downmix,
     if (rc < 0) {
         downmix_free(d);
         return error_set(err, rc,
-                         "Browsers cannot play this sound's channel layout. Set the encoder to "
+                         "Browsers cannot play this audio's channel layout. Set the encoder to "
                          "stereo (ffmpeg: -ac 2).");
     }
     *ret_downmix = d;

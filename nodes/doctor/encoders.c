@@ -212,9 +212,8 @@ static const char *remedy_for(const char *hardware)
     }
     if (strstr(hardware, "h264_qsv") == hardware) {
         return "The archive and the image have no QSV: set media.encoder = h264_vaapi there. "
-               "Elsewhere, install Intel's media driver and QSV runtime, give the node the "
-               "device's "
-               "group (render or video), and check media.encoder_device." OR_X264;
+               "Elsewhere, install Intel's media driver and QSV runtime, give the node the group "
+               "of the device (render or video), and check media.encoder_device." OR_X264;
     }
     return "Install the GPU's VA-API driver, give the node the device's group (render or video), "
            "and check media.encoder_device and LIBVA_DRIVER_NAME." OR_X264;

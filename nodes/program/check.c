@@ -226,10 +226,11 @@ static void check_listen(struct config *config)
         any_port.port = 0;
         if (is_open(l) && is_first_with_its_host(&all, i) &&
             blocking_try_listen(&any_port, &why) != 0) {
-            config_warn(config,
-                        "this machine can't listen on %s: %s; the node won't start here until you "
-                        "correct that host, or set %s = *:%u",
-                        any_port.host, error_name(why.code), l->option, l->address->port);
+            config_warn(
+                config,
+                "this machine can't listen on %s: %s; the node won't start here until you correct "
+                "that host, or set %s = *:%u, and likewise for each port on that host",
+                any_port.host, error_name(why.code), l->option, l->address->port);
         }
     }
 }

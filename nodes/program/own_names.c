@@ -1,6 +1,7 @@
 #include "nodes/program/own_names.h"
 
 #include <signal.h>
+#include <stdio.h>
 #include <string.h>
 
 #include "base/logging.h"
@@ -10,6 +11,7 @@
 #define RETRY_NS      500000000
 #define TRIES_MAX     600
 #define TRIES_PER_LOG 20
+#define WAITING       "Waiting for its host name: "
 
 struct own_listeners own_listeners_of(struct config *c)
 {
@@ -57,11 +59,21 @@ static int resolve_all(struct config *config, struct error *err)
         struct config_address *a = l->address;
         struct error why = {0};
         if (l->is_used && own_address_is_name(a->host) && resolve_name(&all, *a, &why) != 0) {
-            return error_set(err, why.code, "%.180s; correct the name, or set %s = *:%u", why.text,
-                             l->option, a->port);
+            return error_set(
+                err, why.code,
+                "%.160s; correct the name, or set %s = *:%u, and likewise for its other ports",
+                why.text, l->option, a->port);
         }
     }
     return 0;
+}
+
+static void report_wait(const struct error *reason)
+{
+    char status[sizeof(WAITING) + ERROR_TEXT_MAX];
+    (void)snprintf(status, sizeof(status), WAITING "%s", reason->text);
+    systemd_notify_status(status);
+    log_warn("waiting_for_own_name", "reason=\"%s\"", reason->text);
 }
 
 /* The signals are blocked and awaited, because process 1 of a container would ignore them. */
@@ -76,8 +88,7 @@ int own_names_resolve(struct config *config, struct error *err)
     int rc = resolve_all(config, err);
     for (unsigned tries = 0; rc == WEIR_ENOTFOUND && tries < TRIES_MAX; tries++) {
         if (tries % TRIES_PER_LOG == 0) {
-            log_warn("waiting_for_own_name", "reason=\"%s\"", err->text);
-            systemd_notify_status(err->text);
+            report_wait(err);
         }
         rc = sigtimedwait(&stops, NULL, &pause) > 0 ? WEIR_ECLOSED : resolve_all(config, err);
     }

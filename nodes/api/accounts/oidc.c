@@ -496,7 +496,7 @@ const struct endpoint api_oidc[] = {
             .guard = GUARD_NONE),
     API_ROW("GET", "/api/oidc/return", API_ANYONE, AT_ANY, UNCACHED, get_return,
             TAKES(REQUIRED("code", STRING), REQUIRED("state", STRING)), "303 LoggedIn",
-            "the redirect URI of the SSO provider", .guard = GUARD_NONE),
+            "the redirect URI to register at the SSO provider", .guard = GUARD_NONE),
     API_ROW("POST", "/api/me/oidc", API_USER, AT_ANY, NO_PURGE, post_connection,
             TAKES(OPTIONAL("password", STRING)), "Redirect",
             "connects the account: `location` is the provider's page"),

@@ -137,7 +137,7 @@ void channel_erase_address(struct api_request *req)
 
 const struct endpoint api_address[] = {
     API_ROW("GET", "/api/addresses/NAME", API_ANYONE, AT_ANY, UNCACHED, get_address, NULL,
-            "ChannelName", "the channel that has taken this URL in addition to its name"),
+            "ChannelName", "the channel whose custom URL is /NAME"),
     API_ROW("PUT", "/api/channels/NAME/address", API_OWNER, AT_HOME, NO_PURGE, put_address,
             TAKES(REQUIRED("address", STRING, .min = 2, .max = NAME_LEN_MAX, DEFERRED)),
             "{channel, address}", "moves the channel's page to /ADDRESS; earlier URLs redirect",

@@ -588,7 +588,7 @@ const struct endpoint api_ledger[] = {
     API_ROW("POST", "/api/admin/subs", API_OPERATOR, AT_CHOSEN, NO_PURGE, post_subs, grant_fields,
             "201 Grant; Grant", "grants a subscription, once per key"),
     API_ROW("POST", "/api/admin/subs/refund", API_OPERATOR, AT_CHOSEN, NO_PURGE, post_refund,
-            refund_fields, "201 Grant; Grant", "refunds a grant"),
+            refund_fields, "201 Grant; Grant", "reverses a grant in the ledger"),
     API_ROW("GET", "/api/admin/ledger/entries", API_OPERATOR, AT_CHOSEN, UNCACHED, get_entries,
             entries_fields, "LedgerEntries",
             "entries with their postings, in the order of the log"),

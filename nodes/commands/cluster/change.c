@@ -741,7 +741,7 @@ const struct cli_command cluster_remove_command = {
 
 const struct cli_command cluster_balance_command = {
     .name = "balance",
-    .summary = "even out replicas and leaders",
+    .summary = "rebalance replicas and leaders",
     .doc = "Rebalance replicas and leaders. The cluster does so automatically, but slowly; this "
            "command starts at once. With --wait it succeeds when that is done, every member is up "
            "and no replica is behind: then the next node may be restarted.",

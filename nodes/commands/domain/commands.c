@@ -28,7 +28,7 @@ static int run_show(const struct cli_call *call)
 
 static const struct cli_command show_command = {
     .name = "show",
-    .summary = "the site's address, and those that redirect to it",
+    .summary = "the site's URL, and those that redirect to it",
     .doc = "Print the site's URL, the former ones, and what still depends on those.",
     CLI_OPTIONS(show_options),
     .run = run_show,

@@ -271,7 +271,7 @@ static int run_command(const struct cli_call *call)
 
 const struct cli_command domain_move_command = {
     .name = "move",
-    .summary = "give the site a new address; the old one redirects",
+    .summary = "give the site a new URL; the old one redirects",
     .doc = "Move the running site to a new URL, on all nodes and relays. It first checks that the "
            "URL leads to the site, and orders a certificate if needed. With that, you accept the "
            "authority's terms.",

@@ -252,7 +252,8 @@ static void tell_retired(const struct manager *m)
 {
     const struct acme_names *before = &m->latest.certificate.names;
     for (unsigned i = 0; i < before->n && m->has_ordered; i++) {
-        if (!acme_names_have(&m->wanted.all, before->at[i])) {
+        if (!acme_names_have(&m->wanted.all, before->at[i]) &&
+            !acme_names_have(&m->job->request.removed, before->at[i])) {
             (void)fprintf(stderr, "%s is left out: it is no longer among the site's names\n",
                           before->at[i]);
         }

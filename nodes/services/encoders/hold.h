@@ -23,8 +23,8 @@
 #define HOLD_MS_MIN INT64_C(60000)
 
 #define HOLD_PAUSE_TEXT                                                                            \
-    "The broadcast was ended, so cameras and reruns are paused. To continue, allow streaming on "  \
-    "the page Go live."
+    "The broadcast was ended, so cameras and reruns are paused. To continue, allow streaming "     \
+    "under Go live in the web app."
 
 struct hold {
     uint64_t broadcast, key_id;

@@ -36,7 +36,7 @@ test('a log-out ends a broadcast with WHIP', async (t) => {
   await goLive(page);
   await storesMore(site.cluster.nodes[0], 'teo', 0);
   await owner.must('POST', '/api/logout', {});
-  await shows(page, 'Your session has expired');
+  await shows(page, 'Your session has ended');
 });
 
 test('a broadcast with WHIP is watched, and continues when its node dies', async (t) => {
