@@ -56,19 +56,26 @@ static void print_entry(const json_t *e)
     }
 }
 
-static enum cli_exit export_entries(struct admin_call *a, struct admin_request *request)
+/* Prints each page, or appends its entries to `collected` if that is not NULL. */
+static enum cli_exit read_pages(struct admin_call *a, const struct admin_request *request,
+                                json_t *collected)
 {
-    long long partition = 0, partitions = 1, from = 0;
+    long long partition = 0;
+    long long partitions = 1;
+    long long from = 0;
     char path[128];
     struct admin_request page = *request;
     page.path = path;
-    printf("day,partition,offset,kind,channel,user,account,currency,amount_minor,reference\n");
     while (partition < partitions) {
         (void)snprintf(path, sizeof(path), "%s?partition=%lld&from=%lld", request->path, partition,
                        from);
-        enum cli_exit rv = admin_send(a, &page);
-        if (rv != CLI_OK || a->cluster.json) {
+        enum cli_exit rv = collected != NULL ? admin_ask(a, &page) : admin_send(a, &page);
+        if (rv != CLI_OK) {
             return rv;
+        }
+        if (collected != NULL &&
+            json_array_extend(collected, json_object_get(a->answer, "entries")) != 0) {
+            return cli_fail(CLI_FAILED, "out of memory");
         }
         partitions = admin_number(a->answer, "partitions");
         const json_t *next = json_object_get(a->answer, "next");
@@ -76,6 +83,31 @@ static enum cli_exit export_entries(struct admin_call *a, struct admin_request *
         partition += json_is_integer(next) ? 0 : 1;
     }
     return CLI_OK;
+}
+
+/* The output has the form of the last page, with the entries of all pages. */
+static enum cli_exit export_json(struct admin_call *a, const struct admin_request *request)
+{
+    json_t *entries = json_array();
+    if (entries == NULL) {
+        return cli_fail(CLI_FAILED, "out of memory");
+    }
+    enum cli_exit rv = read_pages(a, request, entries);
+    if (rv == CLI_OK) {
+        (void)json_object_set(a->answer, "entries", entries); /* replacing a value can't fail */
+        rv = cli_print_json(json_incref(a->answer));
+    }
+    json_decref(entries);
+    return rv;
+}
+
+static enum cli_exit export_entries(struct admin_call *a, struct admin_request *request)
+{
+    if (a->cluster.json) {
+        return export_json(a, request);
+    }
+    printf("day,partition,offset,kind,channel,user,account,currency,amount_minor,reference\n");
+    return read_pages(a, request, NULL);
 }
 
 const struct cli_command *const cli_ledger_commands[] = {

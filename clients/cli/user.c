@@ -1,10 +1,12 @@
 /* weir user: accounts, their tokens and their log-ins. */
 #include <string.h>
+#include <strings.h>
 
 #include "clients/cli/admin.h"
 #include "clients/cli/login.h"
 #include "views/accounts/accounts.h"
 
+#define SCOPES         "chat, channel, captions, account or admin"
 #define CLI_ARGS       struct admin_call
 #define USERS          "/api/admin/users"
 #define USER           USERS "/$0"
@@ -140,9 +142,35 @@ static const struct cli_option create_options[] = {
     {0},
 };
 
+/* The API would accept a mistyped scope, because the cluster secret may invent scopes. */
+static void take_scopes(struct cli_parser *p, char *list)
+{
+    static const char *const known[] = {"chat", "channel", "captions", "account", "admin"};
+    const size_t n_known = sizeof(known) / sizeof(known[0]);
+    json_t *scopes = json_array();
+    char *rest = NULL;
+    for (char *word = strtok_r(list, ", ", &rest); word != NULL;
+         word = strtok_r(NULL, ", ", &rest)) {
+        size_t i = 0;
+        while (i < n_known && strcasecmp(word, known[i]) != 0) {
+            i++;
+        }
+        if (i == n_known) {
+            cli_refuse(p, "--scopes: '%s' is no scope; expected " SCOPES, word);
+        }
+        (void)json_array_append_new(scopes, json_string(known[i]));
+    }
+    if (json_array_size(scopes) == 0) {
+        cli_refuse(p, "--scopes: expected " SCOPES);
+    }
+    (void)admin_set(p->args, "scopes", scopes);
+}
+
 static const struct cli_option token_options[] = {
     ADMIN_WORD(0, "NAME"),
     {"--days", "N", "Days until it expires (default: never)", ADMIN_NUMBER("days", DAYS_MAX)},
+    {"--scopes", "SCOPE,...", "What the token may do: " SCOPES " (default: chat)",
+     .take = take_scopes},
     {.table = admin_options},
     {0},
 };
@@ -203,7 +231,8 @@ const struct cli_command *const cli_user_commands[] = {
     &(const struct cli_command){
         .name = "token",
         .summary = "create a token for a user",
-        .doc = "Create a token for writing in chat as this user. It is shown only once.",
+        .doc = "Create an API token for a user. By default, it can only write in chat. It is shown "
+               "only once.",
         .options = token_options,
         ADMIN_REQUEST("POST", USER "/tokens", .secret = "token"),
     },

@@ -128,6 +128,13 @@ command('user token', async (run) => {
   const chat = await Chat.open(n1.ws, { token });
   assert.equal((await chat.sees('authed')).user, 'ann');
   await chat.close();
+
+  const scoped = (await run('bob', '--scopes', 'Channel, account')).trim();
+  const { tokens } = await get('/api/admin/users/bob/tokens');
+  assert.deepEqual(tokens[0].scopes, ['channel', 'account']);
+  await cluster.cli('user', 'revoke', 'bob', scoped);
+  const mistyped = cluster.cli('user', 'token', 'bob', '--scopes', 'chat,chanel');
+  await assert.rejects(mistyped, /'chanel' is no scope/);
 });
 
 command('user tokens', async (run) => {
@@ -429,6 +436,8 @@ command('ledger export', async (run) => {
   const [head, ...rows] = lines(await run()).map((line) => line.split(','));
   const amounts = rows.map((row) => Number(row[head.indexOf('amount_minor')]));
   assert.deepEqual([rows.length, amounts.reduce((a, b) => a + b)], [9, 0]);
+  const { entries } = JSON.parse(await run('--json'));
+  assert.equal(entries.flatMap((entry) => entry.postings).length, rows.length);
 });
 
 command('replay', async (run) => {
