@@ -54,7 +54,7 @@ int config_ladder_parse(const char *text, char ret_names[CONFIG_LADDER_MAX], str
         if (!name_of(text, n, name)) {
             return error_set(err, WEIR_ECONFIG,
                              "'%.*s' is not a quality; expected all, none, or a list such as "
-                             "720p60 480p30 audio, with at most %d lines",
+                             "720p60,480p30,audio, up to %dp",
                              (int)(n < 40 ? n : 40), text, LINES_MAX);
         }
         if (strstr(names, name) != NULL) {

@@ -99,6 +99,7 @@ static void print_usage(FILE *out)
         fprintf(out, "  weir %s %-*s %s\n", g->name, 24 - (int)strlen(g->name),
                 cli_group_is_command(g) ? s.usage : "COMMAND", g->summary);
     }
+    fputs("\nFor troubleshooting, begin with `weir doctor`.", out);
     fputs("\nEvery command has --help. " CLI_EXIT_HELP "\n", out);
 }
 

@@ -124,8 +124,13 @@ void doctor_check_name(struct doctor *d)
                       doctor_text("Correct %s, or add the name to DNS or /etc/hosts.", option).text,
                       "%s has no address", host);
     } else if (found.error != 0) {
-        doctor_report(d, FINDING_PROBLEM, "Check the name servers in /etc/resolv.conf.",
-                      "%s can't be looked up: %s", host, gai_strerror(found.error));
+        doctor_report(
+            d, FINDING_PROBLEM,
+            doctor_text(
+                "Check the name's spelling in %s, and the name servers in /etc/resolv.conf.",
+                option)
+                .text,
+            "%s can't be looked up: %s", host, gai_strerror(found.error));
     } else if (found.only_loopback && strcasecmp(host, d->config->listen.peer.host) == 0 &&
                has_other_machines(d->config)) {
         /* Debian's installer writes such a line for the machine's own name. */

@@ -93,7 +93,7 @@ void doctor_check_whip(struct doctor *d)
         report_private(d, ADDRESS_TEXT(at.host, at.port));
     } else {
         doctor_report(d, FINDING_UNUSED,
-                      "Run `weir doctor` again while the node runs this version.",
+                      "Start the node, or upgrade it. Then run `weir doctor ports` again.",
                       "the node reports no WHIP candidates, so %s was not tried",
                       ADDRESS_TEXT(at.host, at.port));
     }

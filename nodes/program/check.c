@@ -5,6 +5,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/text/strbuf.h"
 #include "clients/blocking/network.h"
 #include "config/origin.h"
 #include "net/http/networks.h"
@@ -126,14 +127,24 @@ static int check_networks(const struct config *config, struct error *err)
     return rv == 0 ? 0 : error_set(err, rv, "relay.networks: %.200s", why.text);
 }
 
-/* Earlier versions started with such a word, so it is only a warning. */
-static void warn_of_url_in_hosts(struct config *config, const char *option, const char *hosts)
+/* Earlier versions started with such an entry, so it is only a warning. */
+static void warn_of_bad_hosts(struct config *config, const char *option, const char *hosts)
 {
-    if (strchr(hosts, '/') != NULL) {
-        config_warn(config,
-                    "%s: a URL or a network in this list allows nothing; expected hosts such as "
-                    "server.lan or 10.0.0.5:8080",
-                    option);
+    char entry[CONFIG_PATH_MAX];
+    for (size_t n = 0; *(hosts += strspn(hosts, " ,")) != '\0'; hosts += n) {
+        n = strcspn(hosts, " ,");
+        if (str_copy_n(entry, sizeof(entry), hosts, n) &&
+            (strchr(entry, '/') != NULL || allowed_hosts_check(entry, NULL) != 0)) {
+            /* A URL's path may be a secret. */
+            const char *scheme_end = strstr(entry, "://");
+            const char *host = scheme_end != NULL ? scheme_end + strlen("://") : entry;
+            const int shown = (int)(host - entry) + (int)strcspn(host, "/");
+            config_warn(
+                config,
+                "%s: the entry that begins with '%.*s' is ignored; expected only a host and "
+                "an optional port, such as server.lan or 10.0.0.5:8080",
+                option, shown, entry);
+        }
     }
 }
 
@@ -158,9 +169,9 @@ int check_start(struct env *env, struct config *config, enum data_access_depth d
 {
     int rv = check_ports(config, err);
     rv = rv == 0 ? check_networks(config, err) : rv;
-    warn_of_url_in_hosts(config, "push.hosts", config->push_hosts);
-    warn_of_url_in_hosts(config, "restream.hosts", config->restream_hosts);
-    warn_of_url_in_hosts(config, "webhooks.hosts", config->webhooks_hosts);
+    warn_of_bad_hosts(config, "push.hosts", config->push_hosts);
+    warn_of_bad_hosts(config, "restream.hosts", config->restream_hosts);
+    warn_of_bad_hosts(config, "webhooks.hosts", config->webhooks_hosts);
     if (rv == 0 && (config->roles & CONFIG_ROLE_API) != 0) {
         rv = api_check_options(config, err);
     }

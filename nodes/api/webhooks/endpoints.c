@@ -177,8 +177,8 @@ static void parse_address(struct api_request *req, char ret_url[WEBHOOK_URL_MAX]
                    WEBHOOK_URL_MAX);
     } else if (address == WEBHOOK_ADDRESS_PRIVATE) {
         api_field_error(req, "url", 400, "webhook_private",
-                        "This server is not on the public Internet. The operator can allow it with "
-                        "webhooks.hosts.");
+                        "This server is not on the public Internet. The operator can allow it: "
+                        "webhooks.hosts needs its host, and any port of the URL.");
     }
 }
 

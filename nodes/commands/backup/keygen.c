@@ -62,8 +62,8 @@ static int make_pair(const struct keygen *k, struct env *env, struct backup_key 
     if (rc == 0 &&
         (!has_private || memcmp(stored.public_key, key->public_key, BACKUP_KEY_BYTES) != 0)) {
         return error_set(err, WEIR_EEXISTS,
-                         "%s has another key. Keep this public key if you have its private key. To "
-                         "change keys, remove the public key, and use an empty target",
+                         "%s has another key, from an earlier run. Keep it if you have its private "
+                         "key. To change keys, remove the public key, and use an empty target",
                          k->public_path);
     }
     if (rc == 0) {

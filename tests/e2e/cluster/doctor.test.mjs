@@ -198,8 +198,10 @@ payments.key = ${STRIPE_KEY}`;
 
   test('a URL in a list of hosts gets a warning', async () => {
     for (const option of ['push.hosts', 'restream.hosts', 'webhooks.hosts']) {
-      const warning = new RegExp(`^warning config: ${option}: a URL .* allows nothing`);
-      await finds(warning, stopped(`${option} = bot.lan https://bot.lan/hook`), 'config');
+      const config = stopped(`${option} = bot.lan https://bot.lan/${SECRET} bot.lan:99999`);
+      const found = await finds(new RegExp(`^warning config: ${option}: `), config, 'config');
+      const ignored = [...found.matchAll(/'(\S+)' is ignored/g)].map(([, entry]) => entry);
+      assert.deepEqual(ignored, ['https://bot.lan', 'bot.lan:99999']);
     }
   });
 
