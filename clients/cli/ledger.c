@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "clients/cli/admin.h"
+#include "clients/cli/json.h"
 
 #define CLI_ARGS struct admin_call
 #define LEDGER   "/api/admin/ledger"
