@@ -15,6 +15,8 @@ let cluster, client, brokers;
 before(async () => {
   const lines = Object.keys(PROGRAMS).map((topic) => `log.topic = ${topic} partitions=2`);
   cluster = await startLog(lines, { shards: 2 });
+  // The commands of 0.2 fail if they ask while a partition changes its leader.
+  await cluster.cli('cluster', 'balance', '--wait');
   client = new Client(cluster);
   brokers = ['--brokers', `127.0.0.1:${cluster.nodes[0].ports.broker}`];
 });
