@@ -250,13 +250,25 @@ static bool admit(void *role, const struct endpoint *e, struct http_exchange *ex
     return !needs_secret(api->node, e, ex) || node_authorised(api->node, ex);
 }
 
+/* A change may name a user or channel that another node has just created. Some changes must work
+ * without a quorum, so a failure to catch up does not refuse it. */
+static void begin_with_secret(struct api_request *req)
+{
+    req->who.role = ACCOUNT_OPERATOR;
+    if (strcmp(req->endpoint->method, "GET") == 0) {
+        run_endpoint(req);
+        return;
+    }
+    API_STEPS(req, run_endpoint);
+    api_try_catch_up(req, VIEW_ACCOUNTS, req->name);
+}
+
 static void begin(struct api_request *req)
 {
     if (req->endpoint->right == API_ANYONE) {
         run_endpoint(req);
     } else if (needs_secret(req->node, req->endpoint, req->ex)) { /* `admit` has checked it */
-        req->who.role = ACCOUNT_OPERATOR;
-        run_endpoint(req);
+        begin_with_secret(req);
     } else {
         authenticate(req);
     }
