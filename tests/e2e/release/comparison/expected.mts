@@ -44,6 +44,10 @@ export const INTENDED: Listed[] = [
     /^no quorum: weir trash list \.out: adds/,
   ],
   [
+    '0.4 printed a CSV header before the JSON, and only the first page of entries.',
+    /weir ledger export --json \.out: was "day,partition,.*, is \{"entries":\[\{/,
+  ],
+  [
     '0.4 gave visitors only the first 1,000 channels.',
     /^large lists: GET \/api\/channels as visitor \.body\.(channels: adds|next|incomplete)/,
   ],
