@@ -18,6 +18,7 @@ import { Machine } from '../lib/setup.mjs';
 import { publish } from '../lib/stream.mjs';
 import { addDomainCases } from './domain_commands.mjs';
 import { addGroupCases } from './group_commands.mjs';
+import { addLedgerCases } from './ledger_commands.mjs';
 import { checkPartitions } from './partitions_command.mjs';
 import { checkPlan } from './plan_command.mjs';
 import { addRecordingCases } from './recording_commands.mjs';
@@ -422,23 +423,7 @@ command('sub list', async (run) => {
   assert.equal(lines(await run('--channel', 'river')).length, 2);
 });
 
-command('ledger verify', async (run) => {
-  assert.equal(await run(), 'balanced: 3 entries\n');
-});
-
-command('ledger balances', async (run) => {
-  const rows = lines(await run()).map((line) => line.split(/ +/).join(' '));
-  const expected = ['channel:river -699 usd', 'platform -300 usd', 'provider:manual 999 usd'];
-  assert.deepEqual(rows.sort(), expected);
-});
-
-command('ledger export', async (run) => {
-  const [head, ...rows] = lines(await run()).map((line) => line.split(','));
-  const amounts = rows.map((row) => Number(row[head.indexOf('amount_minor')]));
-  assert.deepEqual([rows.length, amounts.reduce((a, b) => a + b)], [9, 0]);
-  const { entries } = JSON.parse(await run('--json'));
-  assert.equal(entries.flatMap((entry) => entry.postings).length, rows.length);
-});
+addLedgerCases(command);
 
 command('replay', async (run) => {
   assert.match(await run('--verify'), /^[1-9]\d* records folded, .* 3 nodes compared, 0 diff/m);
