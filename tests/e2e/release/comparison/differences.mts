@@ -6,6 +6,8 @@ const RANDOM =
   /\b(?:wt|wr|live|whsec)_[\w+/=-]{20,}|[\w-]{32,}|[0-9a-f]{16,}|(?<=^|\?v=|target )[0-9a-f]{8}\b/g;
 const DATE = /\d{4}-?\d\d-?\d\d[ T]\d\d:?\d\d(:?\d\d(\.\d+)?)?/g;
 const COLUMN_GAP = /\S {2,}\S/;
+// The random key of a new anonymous report decides this order. The response does not show that key.
+const ORDERED_BY_HIDDEN_ID = /^restored: GET \/api\/admin\/reports .*\.reasons$/;
 const RUN_MS_MAX = 30 * 60_000;
 
 export interface Rules {
@@ -87,7 +89,8 @@ export class Comparison {
     const found = old.flatMap((item, i) => this.of(`${place}[]`, item, now[i]));
     if (found.length === 0) return found;
     // Random ids may decide the order.
-    const isUnordered = this.maskIds(JSON.stringify(old)).includes('<random>');
+    const isUnordered =
+      ORDERED_BY_HIDDEN_ID.test(place) || this.maskIds(JSON.stringify(old)).includes('<random>');
     return isUnordered && unmatched(place, old, now, areSame, true).length === 0 ? [] : found;
   }
 

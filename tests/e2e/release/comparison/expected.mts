@@ -96,10 +96,6 @@ export const VARYING: Listed[] = [
     /kafka CreateTopics .*topic_id$/,
     /kafka (InitProducerId|ListTransactions) .*producer_id$/,
   ],
-  [
-    'A new anonymous report has a random key, which decides the order of the reasons.',
-    /^restored: GET \/api\/admin\/reports .*\.reasons\[\]$/,
-  ],
   ['Any node may take a camera.', /\/pull .*\.source\.node$/],
   ['Webhooks are retried in the background.', /^(no quorum|restored): .*\.deliveries$/],
 ];
