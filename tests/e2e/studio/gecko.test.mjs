@@ -55,5 +55,5 @@ test('Firefox broadcasts, and loses no picture when its connection breaks', asyn
   const text = await page.evaluate('document.querySelector(".studio").innerText');
   const isSilent = (await pitch(url, 6)) === 0; // on a machine without a sound output
   t.diagnostic(isSilent ? 'without sound' : 'with sound');
-  assert.equal(text.includes('The sound does not start'), isSilent);
+  assert.equal(text.includes('The audio does not start'), isSilent);
 });
