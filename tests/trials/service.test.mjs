@@ -173,6 +173,20 @@ step('the streams end', async () => {
   await machine.must('weir channel pull by_pull --remove');
 });
 
+step('systemd shows the host name for which the node waits, until it resolves', async () => {
+  const name = 'irc.example.org';
+  const status = () => machine.must('systemctl show --value -p StatusText weir');
+  await machine.must(`cp /etc/weir/weir.conf weir.conf
+    echo 'listen.irc = ${name}:6667' >>/etc/weir/weir.conf
+    systemctl restart --no-block weir`);
+  const shown = await eventually('the status', async () => (await status()).trim());
+  assert.match(shown, /^Waiting for its host name: .*irc\.example\.org.*listen\.irc/);
+  appendFileSync('hosts', `${machine.address} ${name}\n`);
+  await machine.must('systemctl start weir; cat weir.conf >/etc/weir/weir.conf');
+  await assertServes();
+  assert.equal(await status(), '\n');
+});
+
 step('the timer replaces an expired certificate', async () => {
   const before = orders();
   await machine.must(`systemctl stop ${UNITS} weir-https`);
