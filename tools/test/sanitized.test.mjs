@@ -48,6 +48,7 @@ function build(checkout) {
     'tests/sanitized/reports.c',
     'media/sandbox.c',
     'base/error.c',
+    'base/system/device_broker.c',
     'base/text/strbuf.c',
     'base/text/utf8.c',
   ];
