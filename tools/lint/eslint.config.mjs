@@ -24,6 +24,11 @@ export default [
           selector: 'ConditionalExpression ConditionalExpression',
           message: 'nested ?: (use if statements)',
         },
+        {
+          selector:
+            "AssignmentExpression[left.object.name='performance'][left.property.name='now']",
+          message: 'performance.now is read-only in Node 18 (use Object.defineProperty)',
+        },
       ],
     },
   },

@@ -79,7 +79,7 @@ function receive({ stats }, line, now) {
 /** Replaces the clock and the timer that hls.js uses. `prepare` gets the player. */
 export function watchRecording(line, prepare) {
   let [now, sn, frag, check] = [0, 0, undefined, ignore];
-  performance.now = () => 1000 * now;
+  Object.defineProperty(performance, 'now', { value: () => 1000 * now, configurable: true });
   globalThis.self = {
     performance,
     setInterval: (callback) => ((check = callback), 1),
