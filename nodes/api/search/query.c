@@ -43,32 +43,46 @@ static const struct search_hit *best_of(const struct search_hits *hits)
     return best;
 }
 
-/* Adds the name, title or category in which the corrected terms were found, and its channel. */
-static void put_meant(struct search_index *index, const struct search_hit *channel,
-                      const struct search_hit *broadcast, json_t *answer)
+/* The field of the row in which the hit was found. */
+static const char *meant_field(enum search_list list, const struct search_hit *hit,
+                               const json_t *row)
 {
-    static const char *const members[] = {"title", "name", "category"};
-    static const char *const broadcast_members[] = {"title", "channel", "category"};
-    const char *member = NULL, *channel_member = "name";
+    static const char *const of_channel[MEANT_COLUMNS] = {"title", "name", "category"};
+    static const char *const of_broadcast[MEANT_COLUMNS] = {"title", "channel", "category"};
+    if (list == SEARCH_BROADCASTS) {
+        return of_broadcast[hit->column];
+    }
+    const char *display = json_string_value(json_object_get(row, "display_name"));
+    const char *name = json_string_value(json_object_get(row, "name"));
+    if (hit->column == 1 && strcasecmp(display, name) == 0) {
+        return "display_name";
+    }
+    return of_channel[hit->column];
+}
+
+/* Adds the name, title or category in which the corrected terms were found, and its channel. */
+static int put_meant(struct search_finder *f, const struct search_hit *channel,
+                     const struct search_hit *broadcast, json_t *answer)
+{
+    bool is_channel = channel != NULL && (broadcast == NULL || channel->rank >= broadcast->rank);
+    const struct search_hit *hit = is_channel ? channel : broadcast;
+    enum search_list list = is_channel ? SEARCH_CHANNELS : SEARCH_BROADCASTS;
     json_t *row = NULL;
     struct search_note note;
-    if (channel != NULL && (broadcast == NULL || channel->rank >= broadcast->rank)) {
-        (void)search_item_read(index, SEARCH_CHANNELS, channel->id, NULL, &row, &note, NULL);
-        member = members[channel->column];
-        const char *display = json_string_value(json_object_get(row, "display_name"));
-        const char *name = json_string_value(json_object_get(row, "name"));
-        if (channel->column == 1 && row != NULL && strcasecmp(display, name) == 0) {
-            member = "display_name";
-        }
-    } else if (broadcast != NULL) {
-        (void)search_item_read(index, SEARCH_BROADCASTS, broadcast->id, NULL, &row, &note, NULL);
-        member = broadcast_members[broadcast->column];
-        channel_member = "channel";
+    if (hit == NULL) {
+        return 0;
     }
-    if (json_object_set(answer, SEARCH_MEANT_CHANNEL, json_object_get(row, channel_member)) == 0) {
-        (void)json_object_set(answer, "meant", json_object_get(row, member));
+    int rc = search_item_read(f->index, list, hit->id, NULL, &row, &note, f->err);
+    if (rc != 0) {
+        return rc;
+    }
+    json_t *channel_name = json_object_get(row, is_channel ? "name" : "channel");
+    if (json_object_set(answer, SEARCH_MEANT_CHANNEL, channel_name) != 0 ||
+        json_object_set(answer, "meant", json_object_get(row, meant_field(list, hit, row))) != 0) {
+        rc = error_set(f->err, WEIR_ENOMEM, "search: out of memory");
     }
     json_decref(row);
+    return rc;
 }
 
 /* Only public rows make suggestions. */
@@ -93,10 +107,7 @@ static int find_meant(struct search_finder *f, json_t *answer)
         rc = search_find_matches(f, SEARCH_BROADCASTS,
                                  &(struct search_cursor){.stage = SEARCH_RANKED}, &broadcasts);
     }
-    if (rc == 0) {
-        put_meant(f->index, best_of(&channels), best_of(&broadcasts), answer);
-    }
-    return rc;
+    return rc == 0 ? put_meant(f, best_of(&channels), best_of(&broadcasts), answer) : rc;
 }
 
 /* --- Queries --- */

@@ -212,23 +212,21 @@ static void unfinished_or_other_file__is_refused(void **state)
 }
 
 /* The result of reading the file. An answer must be right. */
-static int try_file(void)
+static int try_file(const char *query)
 {
     json_t *found = NULL;
     int rc = reopen();
     rc = rc == 0 ? search_index_complete(search, NULL) : rc;
-    rc = rc == 0 ? search_index_query(search, query_of("lantern"), &found, NULL) : rc;
+    rc = rc == 0 ? search_index_query(search, query_of(query), &found, NULL) : rc;
     assert_true(rc != 0 || json_equal(found, answer));
     json_decref(found);
     close_index();
     return rc;
 }
 
-static void damaged_page__is_noticed_or_not_needed(void **state)
+/* `answer` must be that of the query. */
+static void damage_each_page(const char *query)
 {
-    (void)state;
-    fill();
-    finds("lantern", "tides ");
     close_index();
     struct bytes db = read_file("");
     uint8_t *title = memmem(db.data, db.len, "Lantern Tides", 13);
@@ -237,15 +235,31 @@ static void damaged_page__is_noticed_or_not_needed(void **state)
          at += SEARCH_PAGE_SIZE) {
         db.data[at] ^= 1;
         write_file("", db.data, db.len);
-        int rc = try_file();
+        int rc = try_file(query);
         if (rc != WEIR_ECORRUPT && (rc != 0 || db.data + at == title)) {
             fail_msg("page %zu: %s", at / SEARCH_PAGE_SIZE, error_name(rc));
         }
         db.data[at] ^= 1;
     }
     write_file("", db.data, db.len / 2);
-    assert_int_equal(try_file(), WEIR_ECORRUPT);
+    assert_int_equal(try_file(query), WEIR_ECORRUPT);
     bytes_close(&db);
+}
+
+static void damaged_page__is_noticed_or_not_needed(void **state)
+{
+    (void)state;
+    fill();
+    finds("lantern", "tides ");
+    damage_each_page("lantern");
+}
+
+static void damaged_page__does_not_drop_a_suggestion(void **state)
+{
+    (void)state;
+    fill();
+    means("lantren", "Lantern Tides");
+    damage_each_page("lantren");
 }
 
 static void page_that_is_cut_short__is_damaged(void **state)
@@ -410,6 +424,7 @@ int main(void)
                                         teardown),
         cmocka_unit_test_setup_teardown(unfinished_or_other_file__is_refused, setup, teardown),
         cmocka_unit_test_setup_teardown(damaged_page__is_noticed_or_not_needed, setup, teardown),
+        cmocka_unit_test_setup_teardown(damaged_page__does_not_drop_a_suggestion, setup, teardown),
         cmocka_unit_test_setup_teardown(page_that_is_cut_short__is_damaged, setup, teardown),
         cmocka_unit_test_setup_teardown(index__leaves_the_last_space_of_the_disk, setup, teardown),
         cmocka_unit_test_setup_teardown(failed_write__is_reported_and_keeps_the_last_commit, setup,
