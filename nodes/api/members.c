@@ -190,7 +190,12 @@ size_t api_texts(struct api_request *req, const char *name, char **ret_texts)
 
 const json_t *api_query_field(struct api_request *req, const struct field *field)
 {
-    const json_t *value = api_own_json(req, field_of_query(field, api_query(req, field->name)));
+    const char *text = api_query(req, field->name);
+    const json_t *value = api_own_json(req, field_of_query(field, text));
+    if (text != NULL && value == NULL) {
+        (void)api_check(req, WEIR_ENOMEM, field->name);
+        return NULL;
+    }
     return api_check_value(req, field, value) ? value : NULL;
 }
 
