@@ -46,25 +46,26 @@ json_t *channel_artwork_json(struct views *views, const char *channel)
 }
 
 /* Lists keep the identity until a record changes it, so an incomplete view is read too. */
-bool channel_shown_name(struct views *views, const char *channel,
-                        char ret_text[SHOWN_NAME_BYTES_MAX + 1])
+int channel_shown_name(struct views *views, const char *channel,
+                       char ret_text[SHOWN_NAME_BYTES_MAX + 1])
 {
     char name[PRIVATE_NAME_MAX + 1];
     Weir__PrivateRecord *r = NULL;
     (void)snprintf(name, sizeof(name), "%.25s." CHANNEL_NAME_SETTING, channel);
-    if (private_get_so_far(views, PRIVATE_BODY(SETTING), name, &r) != 0) {
-        return false;
+    int rc = private_get_so_far(views, PRIVATE_BODY(SETTING), name, &r);
+    if (rc != 0) {
+        return rc;
     }
     (void)snprintf(ret_text, SHOWN_NAME_BYTES_MAX + 1, "%s", r->setting->value);
     weir__private_record__free_unpacked(r, NULL);
-    return true;
+    return 0;
 }
 
 void channel_identity_add(struct views *views, const char *channel, json_t *object)
 {
     char text[SHOWN_NAME_BYTES_MAX + 1], name[PRIVATE_NAME_MAX + 1];
     Weir__PrivateRecord *r = NULL;
-    if (channel_shown_name(views, channel, text)) {
+    if (channel_shown_name(views, channel, text) == 0) {
         (void)json_object_set_new(object, "channel_shown_name", json_string(text));
     }
     channel_artwork_name(channel, AVATAR, name);

@@ -23,9 +23,9 @@ json_t *channel_artwork_json(struct views *views, const char *channel);
 
 /* A channel without its own name or avatar appears with its owner's. */
 #define CHANNEL_NAME_SETTING "shown_name"
-/* False: it has none, and ret_text is unchanged. */
-bool channel_shown_name(struct views *views, const char *channel,
-                        char ret_text[SHOWN_NAME_BYTES_MAX + 1]);
+/* WEIR_ENOTFOUND: it has none. Any error leaves ret_text unchanged. */
+int channel_shown_name(struct views *views, const char *channel,
+                       char ret_text[SHOWN_NAME_BYTES_MAX + 1]);
 /* Adds `channel_shown_name` and `channel_avatar`, if it has them. `object` may be NULL. */
 void channel_identity_add(struct views *views, const char *channel, json_t *object);
 /* For a row of a list across channels: the same, and the owner's `shown_name`. */

@@ -69,7 +69,8 @@ void notifier_channel(struct api *api, const char *name, struct notify_channel *
         (void)snprintf(ret_channel->display_name, sizeof(ret_channel->display_name), "%s",
                        owner.display_name);
     }
-    if (channel_shown_name(views, name, shown.text) || shown_name_of(views, ch.owner, &shown)) {
+    if (channel_shown_name(views, name, shown.text) == 0 ||
+        shown_name_of(views, ch.owner, &shown)) {
         memcpy(ret_channel->shown_name, shown.text, sizeof(shown.text));
     }
     shown_name_label(ret_channel->shown_name, ret_channel->display_name, ret_channel->label);

@@ -88,7 +88,10 @@ static int channel_read(const struct search_sender *s, const struct account_chan
     if (rc != 0 && rc != WEIR_ENOTFOUND) {
         return rc;
     }
-    (void)channel_shown_name(s->views, channel->name, shown.text);
+    rc = channel_shown_name(s->views, channel->name, shown.text);
+    if (rc != 0 && rc != WEIR_ENOTFOUND) {
+        return rc;
+    }
     ret->account = *channel;
     ret->partition = views_partition(s->views, VIEW_ACCOUNTS, channel->name);
     memcpy(ret->display_name, owner.display_name, sizeof(ret->display_name));

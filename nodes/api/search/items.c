@@ -3,6 +3,7 @@
 #include <stdio.h>
 
 #include "nodes/api/search/index_priv.h"
+#include "nodes/runtime/json/build.h"
 
 const char *search_text_at(sqlite3_stmt *row, int column)
 {
@@ -31,24 +32,24 @@ static json_t *video_json(sqlite3_stmt *row)
 {
     char id[17];
     const char *channel = search_text_at(row, 0);
-    json_t *thumbnail = NULL;
-    json_t *date = number_at(row, 8) != 0 ? json_integer(number_at(row, 8)) : NULL;
+    const json_int_t date_ms = number_at(row, 8);
+    json_t *thumbnail = json_null();
     (void)snprintf(id, sizeof(id), "%016" PRIx64, (uint64_t)number_at(row, 2));
     if (number_at(row, 7) != 0) {
         thumbnail = json_sprintf("/hls/%s/%s/thumb.jpg%s", channel, id, search_text_at(row, 9));
     }
-    return json_pack("{s:s, s:s, s:s, s:s, s:s, s:I, s:I, s:o?, s:o*}", "channel", channel,
-                     "display_name", search_text_at(row, 1), "broadcast", id, "title",
-                     search_text_at(row, 3), "category", search_text_at(row, 4), "started_ms",
-                     number_at(row, 5), "duration_ms", number_at(row, 6), "thumbnail", thumbnail,
-                     "date_ms", date);
+    json_t *video =
+        json_pack("{s:s, s:s, s:s, s:s, s:s, s:I, s:I, s:o}", "channel", channel, "display_name",
+                  search_text_at(row, 1), "broadcast", id, "title", search_text_at(row, 3),
+                  "category", search_text_at(row, 4), "started_ms", number_at(row, 5),
+                  "duration_ms", number_at(row, 6), "thumbnail", thumbnail);
+    return date_ms != 0 ? json_with_field(video, "date_ms", json_integer(date_ms)) : video;
 }
 
 static json_t *found_clip_json(sqlite3_stmt *row)
 {
     json_t *clip = json_loads(search_text_at(row, 0), 0, NULL);
-    (void)json_object_set_new(clip, "display_name", json_string(search_text_at(row, 1)));
-    return clip;
+    return json_with_field(clip, "display_name", json_string(search_text_at(row, 1)));
 }
 
 static const struct {

@@ -10,6 +10,7 @@
 
 #include "nodes/api/search/search.h"
 #include "nodes/api/search/visibility.h"
+#include "nodes/runtime/json/build.h"
 #include "nodes/site/audience/right.h"
 #include "views/text.h"
 
@@ -39,14 +40,14 @@ struct page {
 
 /* --- Responding --- */
 
-/* NULL: the list has ended. */
+/* JSON's null: the list has ended. NULL: out of memory. */
 static json_t *next_json(const struct page *page, enum search_list list)
 {
     const struct page_list *l = &page->lists[list];
     char text[SEARCH_CURSOR_SIZE];
     bool is_cut_short = page->query.at[list].stage != SEARCH_ENDED && json_array_size(l->rows) > 0;
     if (!l->has_more && !is_cut_short) {
-        return NULL;
+        return json_null();
     }
     search_cursor_format(list, &l->behind, text);
     return json_string(text);
@@ -65,7 +66,13 @@ static json_t *found_json(struct views *views, const struct page *page)
     const struct page_list *lists = page->lists;
     json_t *next = json_object();
     for (enum search_list list = 0; list < SEARCH_LISTS; list++) {
-        (void)json_object_set_new(next, search_list_names[list], next_json(page, list));
+        json_t *cursor = next_json(page, list);
+        if (!json_is_null(cursor)) {
+            next = json_with_field(next, search_list_names[list], cursor);
+        }
+    }
+    if (next == NULL) {
+        return NULL;
     }
     json_t *found = json_pack(
         "{s:O, s:O, s:O, s:O, s:O?, s:O*}", "channels", lists[SEARCH_CHANNELS].rows, "categories",
@@ -78,7 +85,7 @@ static json_t *found_json(struct views *views, const struct page *page)
 
 static json_t *newest_json(const struct page *page)
 {
-    return json_pack("{s:O, s:o?}", "broadcasts", page->lists[SEARCH_BROADCASTS].rows, "next",
+    return json_pack("{s:O, s:o}", "broadcasts", page->lists[SEARCH_BROADCASTS].rows, "next",
                      next_json(page, SEARCH_BROADCASTS));
 }
 
@@ -87,7 +94,7 @@ static void respond(struct api_request *req)
     const struct page *page = req->state;
     json_t *json = page->query.is_newest ? newest_json(page) : found_json(req->views, page);
     if (page->is_incomplete || req->is_incomplete) {
-        (void)json_object_set_new(json, "incomplete", json_true());
+        json = json_with_field(json, "incomplete", json_true());
     }
     api_reply(req, 200, json);
 }

@@ -28,6 +28,9 @@ static int correct_terms(struct search_finder *f, struct bytes *out)
         bytes_put_u8(out, ' ');
     }
     bytes_put_u8(out, '\0');
+    if (bytes_error(out) == WEIR_ENOMEM) {
+        return error_set(f->err, WEIR_ENOMEM, "search: out of memory");
+    }
     return rc == 1 && bytes_error(out) != 0 ? 0 : rc;
 }
 

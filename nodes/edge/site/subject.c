@@ -181,7 +181,7 @@ static void read_author(struct edge_subject *s)
 {
     struct views *views = s->edge->node->views;
     char shown[SHOWN_NAME_BYTES_MAX + 1];
-    if (channel_shown_name(views, s->channel.name, shown)) {
+    if (channel_shown_name(views, s->channel.name, shown) == 0) {
         shown_name_label(shown, s->channel.name, s->author);
     } else {
         edge_display_name(views, s->channel.owner, s->author);

@@ -6,6 +6,7 @@
 #include <sys/param.h>
 
 #include "base/text/strbuf.h"
+#include "nodes/runtime/json/build.h"
 #include "proto/checksummed.h"
 
 #define VERSION 1
@@ -79,26 +80,6 @@ struct recorded_end recorded_end_past_cuts(const struct lifecycle_channel *recor
 
 /* --- Writing --- */
 
-/* Takes `o` and `value`. NULL: one of them is NULL, or there is no memory. */
-static json_t *with_member(json_t *o, const char *name, json_t *value)
-{
-    if (json_object_set_new(o, name, value) != 0) {
-        json_decref(o);
-        return NULL;
-    }
-    return o;
-}
-
-/* Takes both arguments. NULL: one of them is NULL, or there is no memory. */
-static json_t *append(json_t *list, json_t *element)
-{
-    if (json_array_append_new(list, element) != 0) {
-        json_decref(list);
-        return NULL;
-    }
-    return list;
-}
-
 static json_t *rendition_json(const struct lifecycle_rendition *r)
 {
     json_t *segments = json_array();
@@ -106,8 +87,8 @@ static json_t *rendition_json(const struct lifecycle_rendition *r)
         const struct lifecycle_segment *s = r->segments[i];
         int has_key = s->parts == NULL || s->parts[0].independent;
         if (r->end_us - s->start_us <= SPAN_US || i + 1 == r->n_segments) {
-            segments = append(segments, json_pack(SEGMENT_FORMAT, (json_int_t)s->msn,
-                                                  (json_int_t)s->start_us, has_key));
+            segments = json_with_element(segments, json_pack(SEGMENT_FORMAT, (json_int_t)s->msn,
+                                                             (json_int_t)s->start_us, has_key));
         }
     }
     json_t *o = json_pack(RENDITION_FORMAT, "id", (int)r->id, "name", r->name, "target_ms",
@@ -130,7 +111,7 @@ static json_t *live_json(const struct lifecycle_channel *c)
     }
     json_t *renditions = json_array();
     for (unsigned i = 0; i < c->n_renditions; i++) {
-        renditions = append(renditions, rendition_json(c->renditions[i]));
+        renditions = json_with_element(renditions, rendition_json(c->renditions[i]));
     }
     json_t *o = json_pack(LIVE_FORMAT, "name", c->name, "broadcast", (json_int_t)c->broadcast.id,
                           "session", (json_int_t)c->session_epoch, "session_ms",
@@ -138,10 +119,10 @@ static json_t *live_json(const struct lifecycle_channel *c)
                           "worker", (json_int_t)c->worker_epoch, "part_ms", (json_int_t)c->part_ms,
                           "end_us", (json_int_t)c->end_us, "renditions", renditions);
     if (c->first_broadcast != c->broadcast.id) {
-        o = with_member(o, FIRST, json_integer((json_int_t)c->first_broadcast));
+        o = json_with_field(o, FIRST, json_integer((json_int_t)c->first_broadcast));
     }
     if (c->floor_msn != 0) {
-        o = with_member(o, FLOOR, json_integer((json_int_t)c->floor_msn));
+        o = json_with_field(o, FLOOR, json_integer((json_int_t)c->floor_msn));
     }
     return o;
 }
@@ -154,14 +135,14 @@ static json_t *copy_json(const struct channel_copy *copy)
                   (json_int_t)copy->end.broadcast, "ended_ms", (json_int_t)copy->end.at_ms,
                   "reason", copy->end.reason, "live", live_json(copy->live));
     if (copy->is_log_full) {
-        o = with_member(o, LOG_FULL, json_true());
+        o = json_with_field(o, LOG_FULL, json_true());
     }
     if (copy->live == NULL || !copy->live->journal.is_open) {
         return o;
     }
-    return with_member(o, RECORDED,
-                       json_pack(RECORDED_FORMAT, (json_int_t)r->session_epoch,
-                                 (json_int_t)r->next_msn, (json_int_t)r->end_us));
+    return json_with_field(o, RECORDED,
+                           json_pack(RECORDED_FORMAT, (json_int_t)r->session_epoch,
+                                     (json_int_t)r->next_msn, (json_int_t)r->end_us));
 }
 
 int channel_copy_write(const struct channel_copy *copy, struct bytes *out)

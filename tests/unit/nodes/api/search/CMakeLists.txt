@@ -10,7 +10,7 @@ weir_test(search_away SOURCES test_search_away.c
   PKGS jansson
   LIBS -Wl,--wrap=homes_route,--wrap=homes_front,--wrap=homes_rules_known,--wrap=home_is_forwarded
     -Wl,--wrap=api_take_exchange,--wrap=home_forward_to_other)
-weir_test(search SOURCES test_search.c ../../../views/lifecycle/lifecycle_feed.c
+weir_test(search SOURCES test_search.c failing.c ../../../views/lifecycle/lifecycle_feed.c
   DEPS nodes/api nodes/shared nodes/homes views net store media clients/log proto log config base
   PKGS jansson libuv sqlite3
-  LIBS -Wl,--wrap=pthread_create)
+  LIBS -Wl,--wrap=pthread_create,--wrap=realloc,--wrap=channel_shown_name)

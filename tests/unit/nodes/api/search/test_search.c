@@ -10,7 +10,6 @@
 
 #include <cmocka.h>
 #include <jansson.h>
-#include <pthread.h>
 #include <sqlite3.h>
 #include <uv.h>
 
@@ -18,6 +17,7 @@
 #include "../../../views/lifecycle/lifecycle_feed.h"
 #include "base/env_uv.h"
 #include "base/system/files.h"
+#include "failing.h"
 #include "nodes/api/list.h"
 #include "nodes/api/search/file.h"
 #include "nodes/runtime/role.h"
@@ -35,26 +35,11 @@ static struct config config;
 static struct lifecycle_feed f;
 static int64_t accounts_next;
 static void *role;
-static unsigned threads_max = UINT_MAX; /* that start; more fail */
-
-int __real_pthread_create(pthread_t *thread, const pthread_attr_t *attr, void *(*run)(void *data),
-                          void *data);
-int __wrap_pthread_create(pthread_t *thread, const pthread_attr_t *attr, void *(*run)(void *data),
-                          void *data);
-int __wrap_pthread_create(pthread_t *thread, const pthread_attr_t *attr, void *(*run)(void *data),
-                          void *data)
-{
-    if (threads_max == 0) {
-        return EAGAIN;
-    }
-    threads_max--;
-    return __real_pthread_create(thread, attr, run, data);
-}
 
 /* --- Requests --- */
 
 struct answer {
-    bool done;
+    bool done, had_failure;
     int status;
     json_t *json;
 };
@@ -64,6 +49,7 @@ static void on_answer(void *data, int status, struct http_body *body)
 {
     struct answer *a = data;
     a->done = true;
+    a->had_failure = failing_allocation_end();
     a->status = status;
     a->json = body == NULL ? NULL : json_loadb((const char *)body->data, body->len, 0, NULL);
 }
@@ -157,6 +143,7 @@ static int teardown(void **state)
     (void)state;
     json_decref(answer.json);
     answer.json = NULL;
+    failing_shown_name(NULL);
     stop_node();
     feed_close(&f);
     env_uv_free(node.env);
@@ -401,13 +388,57 @@ static void index_without_memory__is_503_until_there_is_some(void **state)
     RUN_UNTIL(has("/api/search?q=paper", "channels", DEMO("Paper Boats", "false")));
 }
 
+/* Each allocation of the request fails in turn. */
+static void expect_error_or_whole_response(const char *path)
+{
+    RUN_UNTIL(get(path) == 200);
+    json_t *whole = json_incref(answer.json);
+    bool had_failure = true;
+    for (int n = 0; had_failure; n++) {
+        failing_allocation_after(n);
+        if (get(path) < 500 && !json_equal(answer.json, whole)) {
+            fail_msg("%s without allocation %d: %s", path, n, json_dumps(answer.json, 0));
+        }
+        had_failure = answer.had_failure;
+        assert_true(had_failure || n > 0);
+        RUN_UNTIL(get(path) == 200); /* the failure may have hit the indexing instead */
+    }
+    json_decref(whole);
+}
+
+static void failed_allocation__leaves_nothing_out_of_a_response(void **state)
+{
+    (void)state;
+    make_demo();
+    create_channel("lantern", "alice");
+    broadcast();
+    RUN_UNTIL(has("/api/search?q=lighthouse", "broadcasts", LIGHTHOUSE));
+    assert_true(has("/api/search?q=lighthuose", "meant", "\"The old lighthouse\""));
+    expect_error_or_whole_response("/api/videos");
+    expect_error_or_whole_response("/api/search?q=lighthouse");
+    expect_error_or_whole_response("/api/search?q=lighthuose");
+    expect_error_or_whole_response("/api/search?q=lantern&limit=1");
+    assert_non_null(json_object_get(answer.json, "next"));
+}
+
+static void shown_name_that_cannot_be_read__is_indexed_later(void **state)
+{
+    (void)state;
+    make_demo();
+    RUN_UNTIL(has("/api/search?q=lantern", "channels", DEMO("Lantern Tides", "false")));
+    failing_shown_name("Harbour");
+    describe_channel(FEED_CHANNEL, "Paper Boats", "Games");
+    RUN_UNTIL(has("/api/search?q=paper", "channels", DEMO("Paper Boats", "false")));
+    assert_true(has("/api/search?q=harbour", "channels", DEMO("Paper Boats", "false")));
+}
+
 static void node_without_the_thread__answers_all_but_searches(void **state)
 {
     (void)state;
     stop_node();
-    threads_max = 2; /* those for transfers */
+    failing_threads_after(2); /* those for transfers */
     start_node();
-    threads_max = UINT_MAX;
+    failing_threads_after(UINT_MAX);
     make_demo();
     assert_int_equal(get("/api/search?q=lantern"), 503);
     assert_int_equal(get("/api/channels/demo"), 200);
@@ -659,9 +690,9 @@ static void rare_language__takes_several_pages_without_an_index(void **state)
     (void)state;
     make_crowd();
     set_finnish("ch1150");
-    threads_max = 2; /* those for transfers */
+    failing_threads_after(2); /* those for transfers */
     start_node();
-    threads_max = UINT_MAX;
+    failing_threads_after(UINT_MAX);
     assert_int_equal(n_listed("/api/channels?language=fi&limit=5"), 0);
     assert_int_equal(n_on_next_page("language=fi&limit=5"), 1);
     assert_string_equal(next_of_answer(), "");
@@ -695,36 +726,33 @@ static void list_without_limit__is_whole_for_strangers(void **state)
     }
 }
 
+#define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(channel__is_found_as_it_is_now, setup, teardown),
-        cmocka_unit_test_setup_teardown(broadcast__is_found_until_it_is_deleted, setup, teardown),
-        cmocka_unit_test_setup_teardown(restarted_node__gives_the_same_answers, setup, teardown),
-        cmocka_unit_test_setup_teardown(channel__whose_owner_is_folded_later_is_found, setup,
-                                        teardown),
-        cmocka_unit_test_setup_teardown(all_stored_channels__are_read_at_the_start, setup,
-                                        teardown),
-        cmocka_unit_test_setup_teardown(odd_parameters__are_400, setup, teardown),
-        cmocka_unit_test_setup_teardown(index_without_memory__is_503_until_there_is_some, setup,
-                                        teardown),
-        cmocka_unit_test_setup_teardown(node_without_the_thread__answers_all_but_searches, setup,
-                                        teardown),
-        cmocka_unit_test_setup_teardown(client__may_leave_before_its_answer, setup, teardown),
-        cmocka_unit_test_setup_teardown(file__is_resumed_with_what_has_changed_meanwhile, setup,
-                                        teardown),
-        cmocka_unit_test_setup_teardown(category__is_hidden_during_a_suspension, setup, teardown),
-        cmocka_unit_test_setup_teardown(damaged_file__is_replaced, setup, teardown),
-        cmocka_unit_test_setup_teardown(file_ahead_of_the_views__is_replaced, setup, teardown),
-        cmocka_unit_test_setup_teardown(full_disk__moves_the_index_into_memory, setup, teardown),
-        cmocka_unit_test_setup_teardown(deleted_user__leaves_no_text_in_the_file, setup, teardown),
-        cmocka_unit_test_setup_teardown(rare_language__is_listed_from_the_index, setup, teardown),
-        cmocka_unit_test_setup_teardown(rare_language__takes_several_pages_without_an_index, setup,
-                                        teardown),
-        cmocka_unit_test_setup_teardown(hidden_channels__end_a_page_and_are_never_its_next, setup,
-                                        teardown),
-        cmocka_unit_test_setup_teardown(list_without_limit__is_whole_for_strangers, setup,
-                                        teardown),
+        TEST(channel__is_found_as_it_is_now),
+        TEST(broadcast__is_found_until_it_is_deleted),
+        TEST(restarted_node__gives_the_same_answers),
+        TEST(channel__whose_owner_is_folded_later_is_found),
+        TEST(all_stored_channels__are_read_at_the_start),
+        TEST(odd_parameters__are_400),
+        TEST(index_without_memory__is_503_until_there_is_some),
+        TEST(failed_allocation__leaves_nothing_out_of_a_response),
+        TEST(shown_name_that_cannot_be_read__is_indexed_later),
+        TEST(node_without_the_thread__answers_all_but_searches),
+        TEST(client__may_leave_before_its_answer),
+        TEST(file__is_resumed_with_what_has_changed_meanwhile),
+        TEST(category__is_hidden_during_a_suspension),
+        TEST(damaged_file__is_replaced),
+        TEST(file_ahead_of_the_views__is_replaced),
+        TEST(full_disk__moves_the_index_into_memory),
+        TEST(deleted_user__leaves_no_text_in_the_file),
+        TEST(rare_language__is_listed_from_the_index),
+        TEST(rare_language__takes_several_pages_without_an_index),
+        TEST(hidden_channels__end_a_page_and_are_never_its_next),
+        TEST(list_without_limit__is_whole_for_strangers),
     };
+    failing_init();
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
