@@ -198,7 +198,7 @@ size_t api_texts(struct api_request *req, const char *name, char **ret_texts);
 /* The same for the query. An absent text is NULL. */
 const char *api_query_text(struct api_request *req, const char *name);
 uint64_t api_query_number(struct api_request *req, const char *name, uint64_t otherwise);
-/* The same for a field that many rows share. NULL: absent. */
+/* The same for a field that many rows share. NULL: it is absent, or the request is answered. */
 const json_t *api_body_field(struct api_request *req, const struct field *field);
 const json_t *api_query_field(struct api_request *req, const struct field *field);
 
