@@ -307,6 +307,9 @@ int partition_set_meta(struct partition *p, const struct partition_meta *meta, s
 {
     struct meta m;
     int rv = meta_of(p, meta, &m, err);
+    if (rv == 0 && m.snapshot_index.v > p->meta.snapshot_index.v) {
+        rv = retention_store_start(p, err);
+    }
     if (rv != 0) {
         return rv;
     }

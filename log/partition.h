@@ -112,7 +112,8 @@ int partition_reset(struct partition *p, const struct partition_begin *begin, co
 
 /* Retention: applies a CONTROL_START. Records below `start` are unreadable at once. Segments wholly
  * below it are deleted in the background, with their entries. The start never moves back, but is
- * stored later: a crash may restore an earlier one. */
+ * stored later: a crash may restore an earlier one. It is always stored before the next snapshot in
+ * the metadata, so the entry is then applied again. */
 void partition_set_start(struct partition *p, struct log_offset start);
 /* Entries above `index`, the newest snapshot on disk, must stay. 0 at first. */
 void partition_set_keep(struct partition *p, struct log_index index);
@@ -201,7 +202,8 @@ struct partition_meta {
     uint32_t snapshot_config_len;
 };
 void partition_meta(const struct partition *p, struct partition_meta *ret_meta);
-/* Durable on return. Copies the configuration. */
+/* Durable on return. Copies the configuration. If the log's start can't be stored before a newer
+ * snapshot, nothing is written, and the partition stays usable. */
 int partition_set_meta(struct partition *p, const struct partition_meta *meta, struct error *err);
 
 /* Writes it in the background, without a callback; several calls may share one write. A failed

@@ -382,6 +382,7 @@ int partition_adopt_begin(struct partition *p, const struct partition_begin *to,
     carry_on(p);
     state_repaired(p);
     retention_later(p);
+    meta_resume(p);
     return 0;
 }
 

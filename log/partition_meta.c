@@ -1,5 +1,8 @@
 /* Background writes of the partition's metadata. Losing one (applied index, location of the votes)
- * only costs the next start more reading, or another request. */
+ * only costs the next start more reading, or another request.
+ *
+ * Entries that the stored snapshot covers are not applied again after a restart. So a write waits
+ * until the log's start, which such an entry may have moved, is durable in `begin`. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -11,12 +14,14 @@ struct meta_op {
     struct iovec iov;
     struct partition *p; /* NULL: closed, or replaced by a synchronous write */
     struct meta writing;
+    bool waits; /* `writing` is not submitted yet, because `start` is not stored */
+    struct log_offset start;
     bool again;
     struct meta next;
     uint8_t slot[META_SLOT_SIZE];
 };
 
-static void write_slot(struct meta_op *op);
+static void write_after_start(struct meta_op *op);
 
 static void on_written(struct env_io *io, int status)
 {
@@ -37,7 +42,7 @@ static void on_written(struct env_io *io, int status)
     if (op->again) {
         op->again = false;
         op->writing = op->next;
-        write_slot(op);
+        write_after_start(op);
         return;
     }
     p->meta_op = NULL;
@@ -57,6 +62,24 @@ static void write_slot(struct meta_op *op)
                              .offset = meta_position(op->writing.counter),
                              .sync = true};
     env_file_write(p->meta_file, &op->io, on_written);
+}
+
+void meta_resume(struct partition *p)
+{
+    struct meta_op *op = p->meta_op;
+    if (op != NULL && op->waits && !p->failed && p->start_stored.v >= op->start.v) {
+        op->waits = false;
+        write_slot(op);
+    }
+}
+
+/* Later moves of the start do not prolong the wait. */
+static void write_after_start(struct meta_op *op)
+{
+    op->waits = true;
+    op->start = op->p->begin.start_offset;
+    meta_resume(op->p);
+    retention_store_start_later(op->p);
 }
 
 int meta_of(const struct partition *p, const struct partition_meta *meta, struct meta *ret_meta,
@@ -97,6 +120,7 @@ int partition_save_meta(struct partition *p, const struct partition_meta *meta, 
     if (p->meta_op != NULL) {
         p->meta_op->next = m;
         p->meta_op->again = true;
+        retention_store_start_later(p); /* an earlier attempt may have failed */
         return 0;
     }
     rc = small_file_open(p, "meta", &p->meta_file, err);
@@ -110,15 +134,17 @@ int partition_save_meta(struct partition *p, const struct partition_meta *meta, 
     op->p = p;
     op->writing = m;
     p->meta_op = op;
-    write_slot(op);
+    write_after_start(op);
     return 0;
 }
 
 void meta_overtake(struct partition *p)
 {
     small_file_wait(p->meta_file);
-    if (p->meta_op != NULL) {
+    if (p->meta_op != NULL && p->meta_op->waits) {
+        free(p->meta_op);
+    } else if (p->meta_op != NULL) {
         p->meta_op->p = NULL; /* its callback frees it */
-        p->meta_op = NULL;
     }
+    p->meta_op = NULL;
 }

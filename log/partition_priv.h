@@ -364,6 +364,9 @@ void retention_later(struct partition *p); /* schedules the deletion of leftover
 void retention_stop(struct partition *p);  /* before a close or reset */
 
 void retention_work(struct partition *p); /* writes `begin` if it has changed */
+/* Both do nothing when the start offset is already stored. The first is durable on return. */
+int retention_store_start(struct partition *p, struct error *err);
+void retention_store_start_later(struct partition *p);
 
 /* --- compact.c --- */
 
@@ -402,6 +405,8 @@ int meta_of(const struct partition *p, const struct partition_meta *meta, struct
             struct error *err);
 /* Waits for a running write of meta and drops queued ones; the next write replaces them. */
 void meta_overtake(struct partition *p);
+/* After p->start_stored has moved: submits a write of meta that has waited for it. */
+void meta_resume(struct partition *p);
 
 /* --- partition_append.c --- */
 

@@ -140,6 +140,10 @@ static void on_begin_durable(struct env_io *io, int status)
         retention_later(p);
     }
     op_done(op, status);
+    if (status == 0 && p != NULL) {
+        meta_resume(p);
+        retention_store_start_later(p); /* it may have moved during this write */
+    }
 }
 
 static void on_begin_written(struct env_io *io, int status)
@@ -227,9 +231,9 @@ void retention_work(struct partition *p)
     }
 }
 
-void retention_stop(struct partition *p)
+/* No segment is dropped for it, so an older `begin` may replace what it has written. */
+static void abandon_write(struct partition *p)
 {
-    env_timer_stop(&p->remove_timer);
     if (p->begin_op != NULL) {
         if (p->begin_op->file != NULL) {
             env_file_wait(p->begin_op->file);
@@ -237,6 +241,37 @@ void retention_stop(struct partition *p)
         p->begin_op->p = NULL;
         p->begin_op = NULL;
     }
+}
+
+void retention_stop(struct partition *p)
+{
+    env_timer_stop(&p->remove_timer);
+    abandon_write(p);
+}
+
+static bool start_is_stored(const struct partition *p)
+{
+    return p->start_stored.v >= p->begin.start_offset.v;
+}
+
+void retention_store_start_later(struct partition *p)
+{
+    if (!start_is_stored(p)) {
+        retention_work(p);
+    }
+}
+
+int retention_store_start(struct partition *p, struct error *err)
+{
+    if (start_is_stored(p)) {
+        return 0;
+    }
+    abandon_write(p);
+    int rc = begin_store(p, &p->begin, err);
+    if (rc == 0) {
+        p->start_stored = p->begin.start_offset;
+    }
+    return rc;
 }
 
 void partition_set_start(struct partition *p, struct log_offset start)

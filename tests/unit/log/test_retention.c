@@ -307,6 +307,120 @@ static void retention__with_a_failing_disk_causes_no_damage(void **state)
     }
 }
 
+/* --- A stored snapshot and the start --- */
+
+#define LAST_START 7
+
+typedef int (*meta_writer)(struct partition *p, const struct partition_meta *meta,
+                           struct error *err);
+
+static const meta_writer meta_writers[] = {partition_save_meta, partition_set_meta};
+
+static bool has_snapshot(void)
+{
+    struct partition_meta meta;
+    partition_meta(h.p, &meta);
+    return meta.snapshot_index.v > 0;
+}
+
+static int write_snapshot(meta_writer write)
+{
+    const struct partition_meta meta = {.term = LOG_TERM(h.term),
+                                        .snapshot_index = LOG_INDEX(h.last),
+                                        .snapshot_term = LOG_TERM(h.term),
+                                        .snapshot_config = "members",
+                                        .snapshot_config_len = 7};
+    return write(h.p, &meta, &err);
+}
+
+/* The second start arrives while the first one is being written. */
+static void move_start_twice(void)
+{
+    partition_set_start(h.p, LOG_OFFSET(LAST_START - 1));
+    partition_set_start(h.p, LOG_OFFSET(LAST_START));
+}
+
+/* Two starts and a snapshot, with a crash or failure at one step; returns the number of steps. */
+static unsigned snapshot_once(meta_writer write, unsigned crash_at, unsigned fail_at)
+{
+    live();
+    settle();
+    unsigned first = fault_env_steps(h.env);
+    fault_env_crash_at(h.env, crash_at == 0 ? 0 : first + crash_at);
+    fault_env_fail_at(h.env, fail_at == 0 ? 0 : first + fail_at, WEIR_ENOSPC);
+    move_start_twice();
+    (void)write_snapshot(write);
+    settle();
+    return fault_env_steps(h.env) - first;
+}
+
+/* Entries that a snapshot covers are not applied again, so their start must be on disk. */
+static void restart_and_check_start(enum fault_restart how)
+{
+    die();
+    fault_env_restart(h.env, how);
+    assert_int_equal(harness_open(&h, &err), 0);
+    if (has_snapshot()) {
+        assert_int_equal(partition_start_offset(h.p).v, LAST_START);
+    }
+}
+
+static void snapshot__is_never_stored_before_the_start(void **state)
+{
+    (void)state;
+    static const enum fault_restart hows[] = {FAULT_KILL, FAULT_LOSE_ALL, FAULT_TEAR};
+    for (unsigned w = 0; w < 2; w++) {
+        unsigned steps = snapshot_once(meta_writers[w], 0, 0);
+        restart_and_check_start(FAULT_LOSE_ALL);
+        assert_true(has_snapshot());
+        harness_close(&h);
+        for (unsigned i = 0; i < steps * 3; i++) {
+            (void)snapshot_once(meta_writers[w], i % steps + 1, 0);
+            restart_and_check_start(hows[i / steps]);
+            harness_close(&h);
+        }
+        for (unsigned step = 1; step <= steps; step++) {
+            (void)snapshot_once(meta_writers[w], 0, step);
+            restart_and_check_start(FAULT_LOSE_ALL);
+            harness_close(&h);
+        }
+    }
+}
+
+static void snapshot__follows_a_failed_start_at_the_next_opportunity(void **state)
+{
+    (void)state;
+    live();
+    settle();
+    fault_env_fail_at(h.env, fault_env_steps(h.env) + 1, WEIR_ENOSPC);
+    partition_set_start(h.p, LOG_OFFSET(LAST_START));
+    settle();
+    fault_env_fail_at(h.env, fault_env_steps(h.env) + 1, WEIR_ENOSPC);
+    assert_int_equal(write_snapshot(partition_save_meta), 0);
+    settle();
+    assert_false(has_snapshot());
+    partition_set_keep(h.p, LOG_INDEX(0));
+    settle();
+    assert_true(has_snapshot());
+    restart_and_check_start(FAULT_LOSE_ALL);
+    harness_close(&h);
+}
+
+static void close__drops_a_snapshot_that_waits_for_the_start(void **state)
+{
+    (void)state;
+    live();
+    settle();
+    move_start_twice();
+    assert_int_equal(write_snapshot(partition_save_meta), 0);
+    partition_close(h.p);
+    h.p = NULL;
+    harness_run(&h);
+    assert_int_equal(harness_open(&h, &err), 0);
+    assert_false(has_snapshot());
+    harness_close(&h);
+}
+
 static void span__closes_a_segment_early_and_returns_its_space(void **state)
 {
     size_t size = 0;
@@ -351,6 +465,9 @@ int main(void)
         cmocka_unit_test(span__closes_a_segment_early_and_returns_its_space),
         cmocka_unit_test(retention__is_finished_after_a_crash_at_every_step),
         cmocka_unit_test(retention__with_a_failing_disk_causes_no_damage),
+        cmocka_unit_test(snapshot__is_never_stored_before_the_start),
+        cmocka_unit_test(snapshot__follows_a_failed_start_at_the_next_opportunity),
+        cmocka_unit_test(close__drops_a_snapshot_that_waits_for_the_start),
     };
     log_set_level(LOG_ERROR);
     return cmocka_run_group_tests(tests, NULL, NULL);
