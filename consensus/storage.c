@@ -93,7 +93,7 @@ static struct partition_meta meta_now(const struct group *g)
 
 static void meta_saved(struct group *g)
 {
-    g->snapshot_given = g->snapshot.index;
+    g->snapshot_given = storage_snapshot_stored(g); /* may be older: see partition_set_meta */
     g->snapshot_bytes_pending = 0;
 }
 

@@ -37,6 +37,7 @@ static void partition_free(struct partition *p)
 {
     repairing_drop(p);
     env_timer_close(&p->mark_timer);
+    env_timer_close(&p->begin_timer);
     env_timer_close(&p->remove_timer);
     env_timer_close(&p->compact.timer);
     env_defer_cancel(&p->kick);
@@ -68,13 +69,13 @@ static int partition_alloc(struct env *env, const char *dir,
     set_options(p, options);
     memcpy(p->dir, dir, strlen(dir) + 1);
     list_init(&p->appends);
-    p->mark_timer.data = p->remove_timer.data = p;
+    p->mark_timer.data = p->begin_timer.data = p->remove_timer.data = p;
     p->mark_op = calloc(1, sizeof(*p->mark_op));
     p->next_op = calloc(1, sizeof(*p->next_op));
     int rc = state_init(p);
     if (rc != 0 || p->mark_op == NULL || p->next_op == NULL ||
-        env_timer_init(env, &p->mark_timer) != 0 || env_timer_init(env, &p->remove_timer) != 0 ||
-        compact_init(p) != 0) {
+        env_timer_init(env, &p->mark_timer) != 0 || env_timer_init(env, &p->begin_timer) != 0 ||
+        env_timer_init(env, &p->remove_timer) != 0 || compact_init(p) != 0) {
         partition_free(p);
         return WEIR_ENOMEM;
     }
@@ -303,15 +304,28 @@ void partition_meta(const struct partition *p, struct partition_meta *ret_meta)
     };
 }
 
+/* A stored snapshot that ends before the log's first entry is of no use, and is replaced anyway. */
+static void keep_stored_snapshot(const struct partition *p, struct meta *m)
+{
+    if (p->meta.snapshot_index.v + 1 < p->begin.first_index.v) {
+        return;
+    }
+    m->snapshot_index = p->meta.snapshot_index;
+    m->snapshot_term = p->meta.snapshot_term;
+    m->snapshot_config_index = p->meta.snapshot_config_index;
+    m->config_len = p->meta.config_len;
+    memcpy(m->config, p->meta.config, p->meta.config_len);
+}
+
 int partition_set_meta(struct partition *p, const struct partition_meta *meta, struct error *err)
 {
     struct meta m;
     int rv = meta_of(p, meta, &m, err);
-    if (rv == 0 && m.snapshot_index.v > p->meta.snapshot_index.v) {
-        rv = retention_store_start(p, err);
-    }
     if (rv != 0) {
         return rv;
+    }
+    if (m.snapshot_index.v > p->meta.snapshot_index.v && !retention_store_start(p)) {
+        keep_stored_snapshot(p, &m);
     }
     m.counter = p->meta.counter + 1;
     int rc = meta_write(p, &m, err);

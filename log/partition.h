@@ -203,7 +203,7 @@ struct partition_meta {
 };
 void partition_meta(const struct partition *p, struct partition_meta *ret_meta);
 /* Durable on return. Copies the configuration. If the log's start can't be stored before a newer
- * snapshot, nothing is written, and the partition stays usable. */
+ * snapshot, as on a full disk, the stored snapshot stays and only the other fields change. */
 int partition_set_meta(struct partition *p, const struct partition_meta *meta, struct error *err);
 
 /* Writes it in the background, without a callback; several calls may share one write. A failed

@@ -79,7 +79,6 @@ static void write_after_start(struct meta_op *op)
     op->waits = true;
     op->start = op->p->begin.start_offset;
     meta_resume(op->p);
-    retention_store_start_later(op->p);
 }
 
 int meta_of(const struct partition *p, const struct partition_meta *meta, struct meta *ret_meta,
@@ -120,7 +119,6 @@ int partition_save_meta(struct partition *p, const struct partition_meta *meta, 
     if (p->meta_op != NULL) {
         p->meta_op->next = m;
         p->meta_op->again = true;
-        retention_store_start_later(p); /* an earlier attempt may have failed */
         return 0;
     }
     rc = small_file_open(p, "meta", &p->meta_file, err);

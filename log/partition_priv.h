@@ -196,9 +196,10 @@ struct partition {
     struct partition_hold {
         int64_t from;
         uint64_t until_ns;
-    } holds[2];                /* the lowest one of each period of PARTITION_HOLD_MS, in turns */
-    uint64_t keep;             /* entries above it must stay */
-    struct begin_op *begin_op; /* retention.c */
+    } holds[2];                   /* the lowest one of each period of PARTITION_HOLD_MS, in turns */
+    uint64_t keep;                /* entries above it must stay */
+    struct begin_op *begin_op;    /* retention.c */
+    struct env_timer begin_timer; /* repeats a failed write of `begin` */
     struct env_timer remove_timer;
     uint64_t *leftovers; /* first indexes of segment files to delete, the last one first */
     uint32_t n_leftovers;
@@ -364,9 +365,8 @@ void retention_later(struct partition *p); /* schedules the deletion of leftover
 void retention_stop(struct partition *p);  /* before a close or reset */
 
 void retention_work(struct partition *p); /* writes `begin` if it has changed */
-/* Both do nothing when the start offset is already stored. The first is durable on return. */
-int retention_store_start(struct partition *p, struct error *err);
-void retention_store_start_later(struct partition *p);
+/* Synchronous. True: the start offset is durable. False: the write is repeated later. */
+bool retention_store_start(struct partition *p);
 
 /* --- compact.c --- */
 

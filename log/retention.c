@@ -10,6 +10,7 @@
 #include "log/partition_priv.h"
 
 #define REMOVE_INTERVAL_US 20000
+#define RETRY_US           10000000
 #define HOLD_NS            (PARTITION_HOLD_MS * UINT64_C(1000000))
 
 /* A running write of `begin`. May outlive the partition. */
@@ -96,6 +97,27 @@ static uint32_t count_old(const struct partition *p, uint64_t keep)
     return n;
 }
 
+static void on_retry(struct env_timer *timer)
+{
+    retention_work(timer->data);
+}
+
+/* An idle partition has no other occasion to write `begin` again. */
+static void write_failed(struct partition *p, int status)
+{
+    log_warn("log_begin_not_written", "dir=" LOG_Q " error=" LOG_Q, p->dir, error_name(status));
+    env_timer_start(&p->begin_timer, RETRY_US, on_retry);
+}
+
+/* True when `begin` differs from the file. */
+static bool is_news(const struct partition *p, const struct begin *begin)
+{
+    return begin->first_index.v > p->begin.first_index.v ||
+           begin->start_offset.v > p->start_stored.v ||
+           begin->compacted.v > p->compact.stored.upto ||
+           begin->tombstones_ms > p->compact.stored.tombstones_ms;
+}
+
 static void op_free(struct begin_op *op)
 {
     env_file_close(op->file);
@@ -108,8 +130,7 @@ static void op_done(struct begin_op *op, int status)
     if (p != NULL) {
         p->begin_op = NULL;
         if (status != 0) {
-            log_warn("log_begin_not_written", "dir=" LOG_Q " error=" LOG_Q, p->dir,
-                     error_name(status));
+            write_failed(p, status);
         }
     }
     op_free(op);
@@ -142,7 +163,9 @@ static void on_begin_durable(struct env_io *io, int status)
     op_done(op, status);
     if (status == 0 && p != NULL) {
         meta_resume(p);
-        retention_store_start_later(p); /* it may have moved during this write */
+        if (is_news(p, &p->begin)) { /* a decision came during this write */
+            retention_work(p);
+        }
     }
 }
 
@@ -183,20 +206,12 @@ static void begin_behind(struct partition *p, uint32_t n, struct begin *ret_begi
     ret_begin->config_index = before->config_index;
 }
 
-/* True when `begin` differs from the file. */
-static bool is_news(const struct partition *p, const struct begin *begin)
-{
-    return begin->first_index.v > p->begin.first_index.v ||
-           begin->start_offset.v > p->start_stored.v ||
-           begin->compacted.v > p->compact.stored.upto ||
-           begin->tombstones_ms > p->compact.stored.tombstones_ms;
-}
-
 static void start_writing(struct partition *p, uint32_t n)
 {
     struct begin_op *op = calloc(1, sizeof(*op));
     if (op == NULL) {
-        return; /* tried again later */
+        write_failed(p, WEIR_ENOMEM);
+        return;
     }
     *op = (struct begin_op){.env = p->env, .p = p};
     memcpy(op->dir, p->dir, sizeof(op->dir));
@@ -209,7 +224,7 @@ static void start_writing(struct partition *p, uint32_t n)
     int rc = env_file_open(p->env, partition_path(p, BEGIN_TMP_NAME),
                            ENV_OPEN_WRITE | ENV_OPEN_CREATE, &op->file, &err);
     if (rc != 0) {
-        log_warn("log_begin_not_written", "dir=" LOG_Q " error=" LOG_Q, p->dir, error_name(rc));
+        write_failed(p, rc);
         op_free(op);
         return;
     }
@@ -246,32 +261,24 @@ static void abandon_write(struct partition *p)
 void retention_stop(struct partition *p)
 {
     env_timer_stop(&p->remove_timer);
+    env_timer_stop(&p->begin_timer);
     abandon_write(p);
 }
 
-static bool start_is_stored(const struct partition *p)
+bool retention_store_start(struct partition *p)
 {
-    return p->start_stored.v >= p->begin.start_offset.v;
-}
-
-void retention_store_start_later(struct partition *p)
-{
-    if (!start_is_stored(p)) {
-        retention_work(p);
-    }
-}
-
-int retention_store_start(struct partition *p, struct error *err)
-{
-    if (start_is_stored(p)) {
-        return 0;
+    struct error err = {0};
+    if (p->start_stored.v >= p->begin.start_offset.v) {
+        return true;
     }
     abandon_write(p);
-    int rc = begin_store(p, &p->begin, err);
-    if (rc == 0) {
-        p->start_stored = p->begin.start_offset;
+    int rc = begin_store(p, &p->begin, &err);
+    if (rc != 0) {
+        write_failed(p, rc);
+        return false;
     }
-    return rc;
+    p->start_stored = p->begin.start_offset;
+    return true;
 }
 
 void partition_set_start(struct partition *p, struct log_offset start)

@@ -310,6 +310,7 @@ static void retention__with_a_failing_disk_causes_no_damage(void **state)
 /* --- A stored snapshot and the start --- */
 
 #define LAST_START 7
+#define MINUTE_US  60000000
 
 typedef int (*meta_writer)(struct partition *p, const struct partition_meta *meta,
                            struct error *err);
@@ -326,6 +327,7 @@ static bool has_snapshot(void)
 static int write_snapshot(meta_writer write)
 {
     const struct partition_meta meta = {.term = LOG_TERM(h.term),
+                                        .recovering = true,
                                         .snapshot_index = LOG_INDEX(h.last),
                                         .snapshot_term = LOG_TERM(h.term),
                                         .snapshot_config = "members",
@@ -387,22 +389,59 @@ static void snapshot__is_never_stored_before_the_start(void **state)
     }
 }
 
-static void snapshot__follows_a_failed_start_at_the_next_opportunity(void **state)
+static void fail_next_step(void)
 {
-    (void)state;
+    fault_env_fail_at(h.env, fault_env_steps(h.env) + 1, WEIR_ENOSPC);
+}
+
+static void live_with_unstored_start(void)
+{
     live();
     settle();
-    fault_env_fail_at(h.env, fault_env_steps(h.env) + 1, WEIR_ENOSPC);
+    fail_next_step();
     partition_set_start(h.p, LOG_OFFSET(LAST_START));
     settle();
-    fault_env_fail_at(h.env, fault_env_steps(h.env) + 1, WEIR_ENOSPC);
+}
+
+static void snapshot__follows_a_failed_start_in_an_idle_partition(void **state)
+{
+    (void)state;
+    live_with_unstored_start();
     assert_int_equal(write_snapshot(partition_save_meta), 0);
     settle();
     assert_false(has_snapshot());
-    partition_set_keep(h.p, LOG_INDEX(0));
-    settle();
+    fault_env_advance(h.env, MINUTE_US);
     assert_true(has_snapshot());
     restart_and_check_start(FAULT_LOSE_ALL);
+    harness_close(&h);
+}
+
+/* A replica must be able to mark itself as amnesiac on a full disk. */
+static void set_meta__stores_the_other_fields_when_the_start_fails(void **state)
+{
+    (void)state;
+    struct partition_meta meta;
+    live_with_unstored_start();
+    fail_next_step();
+    assert_int_equal(write_snapshot(partition_set_meta), 0);
+    restart_and_check_start(FAULT_LOSE_ALL);
+    partition_meta(h.p, &meta);
+    assert_true(meta.recovering);
+    assert_false(has_snapshot());
+    harness_close(&h);
+}
+
+static void compaction_limit__is_stored_after_a_running_write(void **state)
+{
+    (void)state;
+    struct partition_compaction compaction;
+    live();
+    partition_set_start(h.p, LOG_OFFSET(1));
+    partition_compact(h.p, LOG_OFFSET(2), 0);
+    settle();
+    restart_and_check_start(FAULT_LOSE_ALL);
+    partition_compaction(h.p, &compaction);
+    assert_int_equal(compaction.upto.v, 2);
     harness_close(&h);
 }
 
@@ -466,7 +505,9 @@ int main(void)
         cmocka_unit_test(retention__is_finished_after_a_crash_at_every_step),
         cmocka_unit_test(retention__with_a_failing_disk_causes_no_damage),
         cmocka_unit_test(snapshot__is_never_stored_before_the_start),
-        cmocka_unit_test(snapshot__follows_a_failed_start_at_the_next_opportunity),
+        cmocka_unit_test(snapshot__follows_a_failed_start_in_an_idle_partition),
+        cmocka_unit_test(set_meta__stores_the_other_fields_when_the_start_fails),
+        cmocka_unit_test(compaction_limit__is_stored_after_a_running_write),
         cmocka_unit_test(close__drops_a_snapshot_that_waits_for_the_start),
     };
     log_set_level(LOG_ERROR);
