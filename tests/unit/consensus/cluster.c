@@ -1,5 +1,6 @@
 #include "cluster.h"
 
+#include <netinet/in.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -7,6 +8,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/socket.h>
 #include <unistd.h>
 
 #include <cmocka.h>
@@ -156,11 +158,29 @@ void cluster_init(struct cluster *c)
     }
 }
 
+/* A bound socket that does not listen keeps the port from other processes while the node is
+ * stopped. Connections to it are refused. */
+static void reserve_port(struct cluster_node *n)
+{
+    struct sockaddr_in at = {.sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
+    socklen_t len = sizeof(at);
+    const int on = 1;
+    n->port_holder = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    assert_true(n->port_holder >= 0);
+    assert_int_equal(setsockopt(n->port_holder, SOL_SOCKET, SO_REUSEADDR, &on, sizeof(on)), 0);
+    assert_int_equal(bind(n->port_holder, (struct sockaddr *)&at, len), 0);
+    assert_int_equal(getsockname(n->port_holder, (struct sockaddr *)&at, &len), 0);
+    n->port = ntohs(at.sin_port);
+}
+
 static int open_transport(struct cluster *c, struct cluster_node *n, struct error *err)
 {
     struct transport_peer peers[CLUSTER_NODES];
     static const char *const names[] = {"", "n1", "n2", "n3"};
     unsigned n_peers = 0;
+    if (n->port == 0) {
+        reserve_port(n);
+    }
     for (uint32_t id = 1; id <= CLUSTER_NODES; id++) {
         if (id != n->id) {
             peers[n_peers++] = (struct transport_peer){
@@ -183,11 +203,7 @@ static int open_transport(struct cluster *c, struct cluster_node *n, struct erro
         .n_shards = c->n_shards[n->id],
         .queue_bytes_max = 64 << 20,
     };
-    int rv = transport_new(n->env, &o, &n->transport, err);
-    if (rv == 0) {
-        n->port = transport_port(n->transport);
-    }
-    return rv;
+    return transport_new(n->env, &o, &n->transport, err);
 }
 
 static int open_group(struct cluster *c, struct cluster_node *n, struct error *err)
@@ -350,6 +366,9 @@ void cluster_close(struct cluster *c)
     for (uint32_t id = 1; id <= CLUSTER_NODES; id++) {
         if (c->nodes[id].group != NULL) {
             cluster_stop(c, id);
+        }
+        if (c->nodes[id].port != 0) {
+            close(c->nodes[id].port_holder);
         }
     }
     uv_run(&c->loop, UV_RUN_DEFAULT);

@@ -22,7 +22,8 @@ struct cluster_node {
     struct transport *transport;
     struct vote_log *votes;
     struct group *group;
-    uint16_t port;
+    uint16_t port;   /* 0 until the first start */
+    int port_holder; /* a socket */
     bool group_closed, transport_closed;
     bool disk_stuck;
     bool (*disk_sticks)(struct cluster *c);
