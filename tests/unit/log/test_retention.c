@@ -317,11 +317,16 @@ typedef int (*meta_writer)(struct partition *p, const struct partition_meta *met
 
 static const meta_writer meta_writers[] = {partition_save_meta, partition_set_meta};
 
-static bool has_snapshot(void)
+static uint64_t stored_snapshot(void)
 {
     struct partition_meta meta;
     partition_meta(h.p, &meta);
-    return meta.snapshot_index.v > 0;
+    return meta.snapshot_index.v;
+}
+
+static bool has_snapshot(void)
+{
+    return stored_snapshot() > 0;
 }
 
 static int write_snapshot(meta_writer write)
@@ -431,6 +436,72 @@ static void set_meta__stores_the_other_fields_when_the_start_fails(void **state)
     harness_close(&h);
 }
 
+/* The stored snapshot is at `index`; then a newer one comes while the start can't be stored. */
+static void replace_snapshot_on_full_disk(uint64_t index)
+{
+    const struct partition_meta old = {.term = LOG_TERM(h.term),
+                                       .snapshot_index = LOG_INDEX(index),
+                                       .snapshot_term = LOG_TERM(h.model[index].term),
+                                       .snapshot_config = "old",
+                                       .snapshot_config_len = 3};
+    assert_int_equal(partition_set_meta(h.p, &old, &err), 0);
+    settle();
+    fail_next_step();
+    partition_set_start(h.p, LOG_OFFSET(partition_start_offset(h.p).v + 1));
+    settle();
+    fail_next_step();
+    assert_int_equal(write_snapshot(partition_set_meta), 0);
+}
+
+static void set_meta__keeps_the_whole_stored_snapshot_when_the_start_fails(void **state)
+{
+    (void)state;
+    struct partition_meta meta;
+    live();
+    replace_snapshot_on_full_disk(2);
+    partition_meta(h.p, &meta);
+    assert_int_equal(meta.snapshot_index.v, 2);
+    assert_int_equal(meta.snapshot_term.v, h.model[2].term);
+    assert_int_equal(meta.snapshot_config_len, 3);
+    assert_memory_equal(meta.snapshot_config, "old", 3);
+    harness_close(&h);
+}
+
+static void set_meta__replaces_a_snapshot_that_ends_before_the_log(void **state)
+{
+    (void)state;
+    live();
+    partition_set_keep(h.p, partition_last_index(h.p));
+    partition_set_start(h.p, LOG_OFFSET(partition_high_watermark(h.p).v / 2));
+    settle();
+    assert_true(partition_first_index(h.p).v > 3);
+    replace_snapshot_on_full_disk(2);
+    assert_int_equal(stored_snapshot(), h.last);
+    harness_close(&h);
+}
+
+/* The start moves, and the snapshot is queued, while older metadata is being written. */
+static void snapshot__behind_a_running_write_waits_for_the_start(void **state)
+{
+    (void)state;
+    bool has_crashed = true;
+    for (unsigned step = 1; has_crashed; step++) {
+        live();
+        settle();
+        const struct partition_meta older = {.term = LOG_TERM(h.term)};
+        fault_env_crash_at(h.env, fault_env_steps(h.env) + step);
+        (void)partition_save_meta(h.p, &older, &err);
+        move_start_twice();
+        (void)write_snapshot(partition_save_meta);
+        settle();
+        has_crashed = fault_env_crashed(h.env);
+        fault_env_crash_at(h.env, 0);
+        restart_and_check_start(FAULT_KILL);
+        assert_true(has_crashed || has_snapshot());
+        harness_close(&h);
+    }
+}
+
 static void compaction_limit__is_stored_after_a_running_write(void **state)
 {
     (void)state;
@@ -507,6 +578,9 @@ int main(void)
         cmocka_unit_test(snapshot__is_never_stored_before_the_start),
         cmocka_unit_test(snapshot__follows_a_failed_start_in_an_idle_partition),
         cmocka_unit_test(set_meta__stores_the_other_fields_when_the_start_fails),
+        cmocka_unit_test(set_meta__keeps_the_whole_stored_snapshot_when_the_start_fails),
+        cmocka_unit_test(set_meta__replaces_a_snapshot_that_ends_before_the_log),
+        cmocka_unit_test(snapshot__behind_a_running_write_waits_for_the_start),
         cmocka_unit_test(compaction_limit__is_stored_after_a_running_write),
         cmocka_unit_test(close__drops_a_snapshot_that_waits_for_the_start),
     };
