@@ -112,8 +112,8 @@ int partition_reset(struct partition *p, const struct partition_begin *begin, co
 
 /* Retention: applies a CONTROL_START. Records below `start` are unreadable at once. Segments wholly
  * below it are deleted in the background, with their entries. The start never moves back, but is
- * stored later: a crash may restore an earlier one. It is always stored before the next snapshot in
- * the metadata, so the entry is then applied again. */
+ * stored later: a crash may restore an earlier one. It is stored before a usable snapshot in the
+ * metadata is replaced, so the entry is then applied again. */
 void partition_set_start(struct partition *p, struct log_offset start);
 /* Entries above `index`, the newest snapshot on disk, must stay. 0 at first. */
 void partition_set_keep(struct partition *p, struct log_index index);
@@ -203,10 +203,10 @@ struct partition_meta {
 };
 void partition_meta(const struct partition *p, struct partition_meta *ret_meta);
 /* Durable on return. Copies the configuration. If the log's start can't be stored before a newer
- * snapshot, as on a full disk, the stored snapshot stays and only the other fields change. */
+ * snapshot, only the other fields change, unless the stored snapshot ends before the log. */
 int partition_set_meta(struct partition *p, const struct partition_meta *meta, struct error *err);
 
-/* Writes it in the background, without a callback; several calls may share one write. A failed
+/* Writes it in the background, once the log's start is stored; calls may share one write. A failed
  * write fails the partition. Returns WEIR_EIO, WEIR_ETOOBIG, WEIR_ENOMEM or an error of open. */
 int partition_save_meta(struct partition *p, const struct partition_meta *meta, struct error *err);
 
