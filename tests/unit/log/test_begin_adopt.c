@@ -196,6 +196,39 @@ static void begin_adoption__discards_the_new_file_of_a_gap(void **state)
     check_adoption();
 }
 
+static uint64_t stored_snapshot(void)
+{
+    struct partition_meta meta;
+    partition_meta(h.p, &meta);
+    return meta.snapshot_index.v;
+}
+
+/* The adoption stores the start, so no later write of `begin` would end the snapshot's wait. */
+static void begin_adoption__releases_a_snapshot_that_waits_for_the_start(void **state)
+{
+    (void)state;
+    const struct partition_meta meta = {.term = LOG_TERM(h.term),
+                                        .snapshot_index = LOG_INDEX(h.last),
+                                        .snapshot_term = LOG_TERM(h.term)};
+    do_damage(NO_BEGIN);
+    assert_int_equal(open_committed(), 0);
+    harness_run(&h);
+    fault_env_fail_at(h.env, fault_env_steps(h.env) + 1, WEIR_ENOSPC);
+    partition_set_start(h.p, others.start_offset);
+    assert_int_equal(partition_save_meta(h.p, &meta, &err), 0);
+    harness_run(&h);
+    assert_int_equal(stored_snapshot(), 0);
+
+    assert_int_equal(partition_adopt_begin(h.p, &others, &err), 0);
+    harness_run(&h);
+    assert_int_equal(stored_snapshot(), h.last);
+    close_partition();
+    assert_int_equal(harness_open(&h, &err), 0);
+    assert_int_equal(stored_snapshot(), h.last);
+    assert_int_equal(partition_start_offset(h.p).v, others.start_offset.v);
+    close_partition();
+}
+
 static void power_loss__at_every_step_of_adopting_harms_nothing(void **state)
 {
     (void)state;
@@ -263,6 +296,7 @@ int main(void)
         T(log_without_its_begin__starts_where_other_replicas_do),
         T(begin_adoption__is_refused_without_need_or_match),
         T(begin_adoption__discards_the_new_file_of_a_gap),
+        T(begin_adoption__releases_a_snapshot_that_waits_for_the_start),
         T(power_loss__at_every_step_of_adopting_harms_nothing),
         T(disk_error__at_every_step_of_adopting_harms_nothing),
         T(no_memory__at_every_allocation_of_adopting_harms_nothing),
