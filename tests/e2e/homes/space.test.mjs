@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { appendFileSync } from 'node:fs';
 import { after, before, test } from 'node:test';
 import { Cluster, until } from '../lib/cluster.mjs';
-import { homes, homesOf } from '../lib/homes.mjs';
+import { homes, homesOf, homesSettled } from '../lib/homes.mjs';
 import { counted } from '../lib/metrics.mjs';
 import { segments, SMALL, stream, studio } from '../lib/recording.mjs';
 
@@ -33,7 +33,8 @@ after(() => cluster?.stop());
 
 test('a channel records although two of its homes are full', async () => {
   for (const node of (await homesOf(cluster, 'alice')).slice(0, 2)) await fill(node);
-  await until('a home with space', async () => (await homes(cluster)).without_space.length === 0);
+  // The writer learns the new homes up to a second after the controller, and the stream is shorter.
+  assert.deepEqual((await homesSettled(cluster)).without_space, []);
   const { playlist } = await channel.record(6);
   const { length } = await until('the recording', () => segments(cluster.nodes[0], playlist));
   assert.ok(length >= 3);
