@@ -3,6 +3,8 @@ weir_test(node_rules SOURCES test_node_rules.c
   DEPS nodes/maintenance nodes/shared nodes/homes store media views proto net clients/log log config base
   PKGS libuv LIBS -Wl,--wrap=weir_produce)
 weir_test(homes_members SOURCES test_homes_members.c LIBS log_harness DEPS nodes/homes log config base)
+weir_test(homes_lists SOURCES test_homes_lists.c LIBS log_harness
+  DEPS nodes/homes proto net clients/log log config base)
 weir_test(routes SOURCES runtime/test_routes.c DEPS nodes/shared store media views net clients/log log config base)
 weir_test(pass SOURCES site/test_pass.c DEPS proto nodes/shared store media views net clients/log log config base nodes/upstream)
 weir_test(rounds SOURCES services/test_rounds.c
