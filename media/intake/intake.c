@@ -528,7 +528,7 @@ static int on_picture(struct intake *in, uint32_t timestamp_ms, const struct flv
     bool h264 = p->codec == CODEC_H264 && v->avc.id == CODEC_H264;
     if (!(h264 ? collect(in, p, &u) : collect_other(v, p))) {
         int failed = bytes_error(&v->unit);
-        return failed != 0 ? error_set(err, failed, "picture of %zu bytes", p->len)
+        return failed != 0 ? error_set(err, failed, "video frame of %zu bytes", p->len)
                            : refuse_useless(in, h264, err);
     }
     v->marked = v->marked || v->held_key;
@@ -688,7 +688,7 @@ static int on_audio_frames(struct intake *in, uint32_t timestamp_ms, const struc
     uint32_t n = 0;
     uint32_t samples = codec_audio_samples(&in->audio.codec, p->data, p->len);
     if (p->codec != in->audio.codec.id || (p->codec == CODEC_OPUS && samples == 0)) {
-        skip(in, "sound that does not match its configuration");
+        skip(in, "audio that does not match its configuration");
         return 0;
     }
     if (samples != in->audio.codec.frame_samples) {
@@ -706,7 +706,7 @@ static int on_audio_frames(struct intake *in, uint32_t timestamp_ms, const struc
         on_sound(in, timestamp_ms + after, frame.data, frame.len);
     }
     if (n == 0 && !in->audio.announced) {
-        skip(in, "sound without a configuration");
+        skip(in, "audio without a configuration");
         return 0;
     }
     if (n == 0) {

@@ -52,7 +52,7 @@ static int follow_overload(struct pipeline *p, const char *why, struct error *er
             outlet_warn(r->sink->outlet, WIRE_WARN_LOW_RENDITION_THIN, "%s: %s shows %s",
                         thin ? why : "transcoding keeps up again",
                         r->sink->outlet->start.names[r->sink->rendition.rendition],
-                        thin ? "key frames only" : "all pictures");
+                        thin ? "key frames only" : "all frames");
         }
     }
     return changed && p->overload.active == 0 ? settle(p, rung_fill, err) : 0;

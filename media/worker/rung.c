@@ -253,7 +253,7 @@ int rung_probe(struct rung *r, const struct codec_audio *audio, struct error *er
     }
     encoder_free(e);
     if (rc == 0 && !probe.has_config) {
-        return error_set(err, WEIR_EPROTO, "the video encoder returns no picture");
+        return error_set(err, WEIR_EPROTO, "the video encoder returns no frame");
     }
     return rc;
 }

@@ -326,7 +326,7 @@ static int on_audio(struct worker *w, const struct wire_frame *f, struct error *
     }
     if (w->downmix != NULL) {
         int rc = downmix_frame(w->downmix, &frame, audio_mixed, w);
-        return rc < 0 ? error_set(err, rc, "mixing sound: %s", error_name(rc)) : 0;
+        return rc < 0 ? error_set(err, rc, "mixing audio: %s", error_name(rc)) : 0;
     }
     return take_audio(w, &frame, err);
 }
@@ -361,7 +361,7 @@ static int handle(struct worker *w, struct wire_frame *f, struct error *err)
     };
     size_t n = sizeof(handlers) / sizeof(handlers[0]);
     if (f->type == WIRE_LENT && wire_resolve_lent(f, &w->outlet.pool) < 0) {
-        return error_set(err, WEIR_EPROTO, "picture outside of the pool");
+        return error_set(err, WEIR_EPROTO, "video frame outside of the pool");
     }
     if (f->type >= n || handlers[f->type] == NULL) {
         return error_set(err, WEIR_EPROTO, "unknown frame type %u", f->type);
