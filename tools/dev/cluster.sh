@@ -251,10 +251,10 @@ print_addresses() {
     echo "Weir is up: $(nodes_in_words) nodes, one cluster."
     echo
     for n in $NODES; do
-        echo "  page on $n    http://127.0.0.1:$(port HTTP "$n")/   (watch: /$DEMO_CHANNEL)"
+        echo "  web app, $n   http://127.0.0.1:$(port HTTP "$n")/   (watch: /$DEMO_CHANNEL)"
     done
     for n in $(front_names); do
-        echo "  page on $n    $(front_url "$n")/   (a front node; OBS server $(front_rtmp "$n"))"
+        echo "  web app, $n   $(front_url "$n")/   (a front node; OBS server $(front_rtmp "$n"))"
     done
     for n in $(relay_names); do
         echo "  relay $n      $(relay_url "$n")/   (IRC: $(relay_option "$n" listen.irc))"
