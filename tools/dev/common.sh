@@ -1,14 +1,5 @@
 # Shared by ./dev and tools/dev/*.sh; sourced with the checkout's top as the working directory.
 
-# The released version. The upgrade test starts from it.
-RELEASED=94fc1d7361f20cf3aba48df2904c8cc85cae5cf2
-FORMAT_3_RELEASE=e8f82d1e688220c16d858a77886d967df4566006
-# The files of this release are exempt from the linters.
-FORMAT_2_RELEASE=43ed45360269a0885c4f8a2b9ba5ce6fcb3dd6a3
-# The commit of each version in CHANGELOG.md.
-declare -A VERSIONS=([0.1]=6ce517de339d05bb13ed73a47bf9ed7538e6e650 [0.2]=$FORMAT_2_RELEASE
-    [0.3]=$FORMAT_3_RELEASE [0.4]=$RELEASED)
-
 die() {
     echo "dev: $*" >&2
     exit 1
@@ -16,6 +7,10 @@ die() {
 
 # shellcheck source=tools/dev/packages.sh
 . "$(dirname "${BASH_SOURCE[0]}")/packages.sh"
+# shellcheck source=tools/dev/files.sh
+. "$(dirname "${BASH_SOURCE[0]}")/files.sh"
+# shellcheck source=tools/dev/releases.sh
+. "$(dirname "${BASH_SOURCE[0]}")/releases.sh"
 
 # reported WHAT LOG COMMAND...: runs it with its output in LOG, and says every ten seconds how far that is. The command stays
 # in the foreground, so that Ctrl-C reaches it.
@@ -198,37 +193,6 @@ build_faults() {
     build_c "${1:-build}" -DWEIR_ASAN=OFF -DWEIR_TESTS=OFF -- weir_faults
 }
 
-# build_commit COMMIT DIR [CMAKE_ARG...]: that commit's program as DIR/weir, by default hardly
-# optimised. It is kept until COMMIT changes.
-build_commit() {
-    local commit
-    commit=$(git rev-parse --verify --quiet "${VERSIONS[$1]:-$1}^{commit}") ||
-        die "the commit $1 is not in this checkout's history; a shallow clone needs git fetch --unshallow"
-    locked "$2" build_archive "$commit" "${@:2}"
-}
-
-build_archive() {
-    local commit=$1 dir=$2 options=("${CHEAP_BUILD[@]}" "${@:3}") libraft=consensus/libraft.cmake
-    # After an upgrade of the system, the libraries of the kept program are gone.
-    if [ -x "$dir/weir" ] && [ "$(cat "$dir/commit" 2>/dev/null)" = "$commit" ] &&
-        [[ $(ldd "$dir/weir") != *"not found"* ]]; then
-        return
-    fi
-    rm -rf "$dir/commit" "$dir/weir" "$dir/source"
-    mkdir "$dir/source"
-    git archive "$commit" | tar -x -C "$dir/source" || die "cannot unpack the commit $commit"
-    # Earlier commits would link whichever libraft the system has.
-    if [ -d "$dir/source/consensus" ] && [ ! -f "$dir/source/$libraft" ]; then
-        options+=("-DCMAKE_PROJECT_INCLUDE=$PWD/$libraft")
-    fi
-    # With a repository, the program's version would name this checkout's commit.
-    (cd "$dir/source" && GIT_DIR=/nonexistent build_c "build-${commit:0:7}" "${options[@]}" -- weir) ||
-        die "the commit $commit does not build"
-    mv "$dir/source/build-${commit:0:7}/weir" "$dir/weir"
-    rm -rf "$dir/source"
-    echo "$commit" >"$dir/commit"
-}
-
 build_page() {
     npm_ready clients/web
     locked clients/web build_page_if_old
@@ -259,16 +223,6 @@ pack_debs() {
     for deb in "$dir"/packages/*_"$version"_*.deb; do
         [ "$deb" -ef "$to/${deb##*/}" ] || cp "$deb" "$to"
         echo "$to/${deb##*/}"
-    done
-}
-
-# Our C sources, in every folder: all that git tracks or would track.
-c_files() {
-    local files file
-    files=$(git ls-files --cached --others --exclude-standard -- '*.c' '*.h') || die "git cannot list the C files"
-    [ -n "$files" ] || die "git lists no C files"
-    for file in $files; do
-        [ ! -f "$file" ] || echo "$file"
     done
 }
 

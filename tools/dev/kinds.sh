@@ -169,9 +169,9 @@ prepare_e2e_surroundings() {
     ! any_has_flag webkit "${names[@]}" || packages_need webkit
     npm_ready tests/e2e
     build_page
-    ! any_has_flag released "${names[@]}" || build_commit "$RELEASED" build/released
-    ! any_has_flag format3 "${names[@]}" || build_commit "$FORMAT_3_RELEASE" build/format3
-    ! any_has_flag format2 "${names[@]}" || build_commit "$FORMAT_2_RELEASE" build/format2
+    for flag in "${!RELEASE_OF_FLAG[@]}"; do
+        ! any_has_flag "$flag" "${names[@]}" || build_commit "${RELEASE_OF_FLAG[$flag]}" "build/$flag"
+    done
     ! any_has_flag package "${names[@]}" || ./dev package --deb
     if any_has_flag archive "${names[@]}"; then
         packages_need roots

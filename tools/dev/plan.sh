@@ -2,18 +2,18 @@
 # Reads tests/plan.txt, which puts each test into the gate or into a share of the long tests.
 
 PLAN=tests/plan.txt
-RELEASE_FLAGS='released|format3|format2' # each builds a release from git
+RELEASE_FLAGS=$(IFS='|' && echo "${!RELEASE_OF_FLAG[*]}") # each builds a release from git
 KNOWN_FLAGS="alone|away|$RELEASE_FLAGS|package|archive|image|tidy|webkit"
 AWAY_PERCENT_MIN=10 # of the end-to-end files
 
 SHARES=() # without the gate
 ROWS=()
 TESTS=() # all that exist
-declare -A SHARE_OF=() SECONDS_OF=() FLAGS_OF=() SOURCES_OF=()
+declare -A SHARE_OF=() SECONDS_OF=() CPU_OF=() FLAGS_OF=() SOURCES_OF=()
 
 read_plan() {
-    local share='' name seconds flags sources
-    while read -r name seconds flags sources || [ -n "$name" ]; do
+    local share='' name seconds cpu flags sources
+    while read -r name seconds cpu flags sources || [ -n "$name" ]; do
         case $name in
         '' | '#'*) ;;
         '[gate]') share=gate ;;
@@ -22,14 +22,14 @@ read_plan() {
             [[ " ${SHARES[*]} " != *" $share "* ]] || die "$PLAN: $name appears twice"
             SHARES+=("$share")
             ;;
-        *) add_row "$share" "$name" "$seconds" "${flags:--}" "$sources" ;;
+        *) add_row "$share" "$name" "$seconds" "${cpu:--}" "${flags:--}" "$sources" ;;
         esac
     done < <(tr -d '\r' <$PLAN)
     [ ${#ROWS[@]} -gt 0 ] || die "$PLAN lists no tests"
 }
 
 add_row() {
-    local share=$1 name=$2 seconds=$3 flags=$4
+    local share=$1 name=$2 seconds=$3 cpu=$4 flags=$5
     [ -n "$share" ] || die "$PLAN: $name comes before the first [share]"
     [ -z "${SHARE_OF[$name]:-}" ] || die "$PLAN: $name has two rows"
     [[ $seconds =~ ^[1-9][0-9]*$ ]] || die "$PLAN: $name: expected seconds, not '$seconds'"
@@ -39,7 +39,8 @@ add_row() {
     SHARE_OF[$name]=$share
     SECONDS_OF[$name]=$seconds
     FLAGS_OF[$name]=$flags
-    SOURCES_OF[$name]=$5
+    CPU_OF[$name]=$cpu
+    SOURCES_OF[$name]=$6
 }
 
 # inherit_row sanitized/NAME: it needs what e2e/NAME needs. Without a row, it runs only by name.
@@ -115,8 +116,7 @@ find_wrong_rows() {
 # Files that look like tests, but that no kind lists.
 find_stray_files() {
     local file
-    for file in $(git ls-files --cached --others --exclude-standard '*.test.*' '*/test_*.c'); do
-        [ -f "$file" ] || continue
+    for file in $(project_files '*.test.*' '*/test_*.c'); do
         case $file in
         tests/e2e/*.test.mjs | clients/web/test/*.test.mjs | tools/test/*.test.mjs) ;;
         # These need programs that Debian lacks: ./dev deployments

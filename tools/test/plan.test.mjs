@@ -8,8 +8,8 @@ const PLAN = `[gate]\n${GATE.join('')}
 [first]
 e2e/a/one 10
 [second]
-e2e/b/log 100 alone log/
-e2e/b/net 100 - net/
+e2e/b/log 100 - alone log/
+e2e/b/net 100 - - net/
 e2e/b/edited 100
 `;
 
@@ -37,7 +37,7 @@ test('plan__has_every_test_once', (t) => {
     'tests/e2e/a/typed.test.ts': '',
     'tests/unit/test_lost.c': '',
   });
-  const result = check(`${PLAN}e2e/a/gone 1 - moved/\ne2e/a/* 1\n[empty]`);
+  const result = check(`${PLAN}e2e/a/gone 1 - - moved/\ne2e/a/* 1\n[empty]`);
   assertFails(result, /e2e\/a\/\* has a row/);
   assertFails(result, /the share empty has no tests/);
   assertFails(result, /e2e\/c\/d\/new is neither in the gate nor in a share/);
@@ -95,9 +95,9 @@ test('ci__drops_no_test_until_the_base_moves', (t) => {
 test('ci__builds_no_second_release_for_changes', (t) => {
   const selected = (flagOfShare) => {
     const checkout = planned(t);
-    const plan = PLAN.replace('one 10', `one 10 ${flagOfShare}`)
-      .replace('log 100 alone', 'log 1 format3')
-      .replace('net 100 -', 'net 1 released');
+    const plan = PLAN.replace('one 10', `one 10 - ${flagOfShare}`)
+      .replace('log 100 - alone', 'log 1 - format3')
+      .replace('net 100 - -', 'net 1 - released');
     checkout.write({ 'tests/plan.txt': plan });
     checkout.write({ '.ci/base': checkout.commit(), 'log/a.c': 'a', 'net/a.c': 'a' });
     const { stdout } = checkout.run('./dev', ['test', '--list', 'ci']);
