@@ -1,6 +1,7 @@
 /* The program `weir`: a sandboxed child of a node, or else the command line. */
 #include <errno.h>
 #include <fcntl.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -8,6 +9,7 @@
 #include "base/fault.h"
 #include "base/system/oom.h"
 #include "base/system/systemd.h"
+#include "base/timing/timing.h"
 #include "clients/cli/terminal/filter.h"
 #include "clients/cli/terminal/secrets.h"
 #include "media/image/artwork.h"
@@ -91,5 +93,10 @@ int main(int argc, char **argv)
     terminal_secrets_find(argc, argv);
     terminal_filter_install();
     (void)on_exit(cli_on_exit, NULL);
+    struct error err = {0};
+    if (timing_read_environment(&err) != 0) {
+        (void)fprintf(stderr, "%sweir: %s\n", systemd_priority(LOG_ERROR), err.text);
+        return CLI_USAGE;
+    }
     return commands_main(program_groups, argc, argv);
 }

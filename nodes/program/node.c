@@ -16,6 +16,7 @@
 #include "base/system/owner.h"
 #include "base/system/resources.h"
 #include "base/system/systemd.h"
+#include "base/timing/timing.h"
 #include "clients/cli/cli.h"
 #include "clients/cli/instance.h"
 #include "config/changes.h"
@@ -653,6 +654,7 @@ static int run_command(const struct cli_call *call)
         for (uint32_t i = 0; i < p->config.n_warnings; i++) {
             log_warn("configuration", "what=\"%s\"", p->config.warnings[i]);
         }
+        timing_log_changes();
         node_find_page(&p->config);
         if (p->config.n_nodes < NODES_MIN && p->config.cluster_join == 0) {
             log_warn("few_nodes", "nodes=%u enough_to_lose_one=%d", p->config.n_nodes, NODES_MIN);

@@ -5,6 +5,7 @@
 
 #include "base/logging.h"
 #include "base/system/systemd.h"
+#include "base/timing/timing.h"
 #include "config/relay.h"
 #include "nodes/relay/cores/certificate.h"
 #include "nodes/relay/cores/child.h"
@@ -105,6 +106,7 @@ static int run_command(const struct cli_call *call)
     for (uint32_t i = 0; i < config->n_warnings; i++) {
         log_warn("configuration", "what=\"%s\"", config->warnings[i]);
     }
+    timing_log_changes();
     bool is_parent = !child_is_open() && config->relay_processes != 0;
     int status = is_parent ? parent_run(config, call->argv + 1) : relay_process_run(config);
     free(config);

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import test from 'node:test';
+import { timingRows } from './timing_rows.mjs';
 
 const root = new URL('../../', import.meta.url);
 const read = (path) => readFileSync(new URL(path, root), 'utf8');
@@ -28,7 +29,8 @@ function fieldsOf(file) {
 test('the page lists each call with its target and timeout', () => {
   const rows = [...read('nodes/runtime/calls/table.c').matchAll(/\{CALL\((\w+)\), (\w+),([^}]*)/g)];
   const expected = rows.map(([, name, target, rest]) => {
-    const seconds = rest.match(/try_ms = (\d+)/)[1] / 1000;
+    const timeout = rest.match(/timeout = TIMING_(\w+)/)[1];
+    const seconds = timingRows().find((row) => row.name === timeout).defaultMs / 1000;
     return `| \`${name}\` | ${TARGETS[target]} | ${seconds} s |`;
   });
   const listed = read('docs/internals/calls.md').match(/^\| `\w+` \|[^|]*\| [\d.]+ s \|/gm);

@@ -5,7 +5,6 @@
 #include <assert.h>
 #include <errno.h>
 #include <stdlib.h>
-#include <sys/param.h>
 
 #include "nodes/runtime/calls/priv.h"
 #include "nodes/upstream/to_homes.h"
@@ -145,7 +144,8 @@ static void try_at(struct call *call, const struct config_node *to)
         call->rc = WEIR_ECLOSED;
         give_up(call);
     } else {
-        uint64_t timeout_ms = MAX(a->type->try_ms, a->type->local_ms) + call_wait_ms(a->request);
+        enum timing timeout = a->type->is_long_locally ? TIMING_CALL_LOCAL_STEP : a->type->timeout;
+        uint64_t timeout_ms = (uint64_t)timing_ms(timeout) + call_wait_ms(a->request);
         env_timer_start(&call->timer, timeout_ms * 1000, on_local_timeout);
         attempt_locally(a);
     }

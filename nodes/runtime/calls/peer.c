@@ -8,8 +8,6 @@
 #include "nodes/runtime/legacy/routes.h"
 #include "nodes/upstream/to_homes.h"
 
-#define QUIET_US   1500000
-#define PROBE_MS   2000
 #define LEGACY_NS  10000000000U /* then the node may have been upgraded */
 #define TARGET_MAX 8192
 
@@ -80,7 +78,7 @@ static void watch_from_now(struct peer *peer)
     if (list_empty(&peer->attempts)) {
         env_timer_stop(&peer->quiet);
     } else {
-        env_timer_start(&peer->quiet, QUIET_US, on_quiet);
+        env_timer_start(&peer->quiet, timing_us(TIMING_CALL_QUIET), on_quiet);
     }
 }
 
@@ -104,7 +102,7 @@ static void on_quiet(struct env_timer *timer)
     struct peer *peer = timer->data;
     const struct node *node = peer->node;
     const struct http_call_options options =
-        node_request(node, &peer->to, "/healthz", PROBE_MS, 4096);
+        node_request(node, &peer->to, "/healthz", timing_ms(TIMING_CALL_PROBE), 4096);
     if (list_empty(&peer->attempts) ||
         http_call(node->calls->probes, &options, on_probed, peer, &peer->probe, NULL) != 0) {
         watch_from_now(peer);
@@ -118,9 +116,9 @@ static void send_request(struct attempt *a, const char *method, struct legacy_re
                          http_call_cb cb)
 {
     bytes_put_u8(&out->target, 0);
-    struct http_call_options options =
-        node_request(a->node, &a->peer->to, (const char *)out->target.data,
-                     a->type->try_ms + call_wait_ms(a->request), call_reply_max(a->type));
+    struct http_call_options options = node_request(
+        a->node, &a->peer->to, (const char *)out->target.data,
+        timing_ms(a->type->timeout) + call_wait_ms(a->request), call_reply_max(a->type));
     int rc = bytes_error(&out->target) != 0 ? bytes_error(&out->target) : bytes_error(&out->body);
     options.method = method;
     options.body = call_body_of(&out->body);

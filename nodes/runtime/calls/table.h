@@ -1,6 +1,6 @@
 /* The table of calls between nodes. These fields of a request, if it has them, adjust its row:
  *
- * | uint32 wait_ms          | is added to `try_ms`, for a long poll or slow work               |
+ * | uint32 wait_ms          | is added to `timeout`, for a long poll or slow work              |
  * | bool at_most_once       | makes this call CALL_ONCE                                        |
  * | uint32 topic_partitions | not 0: the key counts a topic's partitions, and any of its homes |
  * |                         | may reply                                                        |
@@ -9,6 +9,7 @@
 #ifndef NODES_RUNTIME_CALLS_TABLE_H
 #define NODES_RUNTIME_CALLS_TABLE_H
 
+#include "base/timing/timing.h"
 #include "proto/messages.h"
 
 /* As `topic_partitions` of an older node, which sends none: the handler checks the partition. */
@@ -36,10 +37,10 @@ struct call_type {
     /* The request's field that selects the homes: a channel (string) or a partition (uint32).
      * NULL: the homes of the directory. */
     const char *key;
-    uint32_t try_ms;    /* for one node */
-    uint32_t local_ms;  /* if it is longer, for this node */
-    uint32_t total_ms;  /* no try begins later; 0: each home is tried once */
-    uint32_t reply_mib; /* the limit; 0: 1 MiB */
+    enum timing timeout;  /* of a try at one node */
+    bool is_long_locally; /* a try at this node has TIMING_CALL_LOCAL_STEP instead */
+    uint32_t total_ms;    /* no try begins later; 0: each home is tried once */
+    uint32_t reply_mib;   /* the limit; 0: 1 MiB */
 };
 
 extern const struct call_type call_types[];

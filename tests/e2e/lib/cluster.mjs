@@ -21,13 +21,19 @@ const run = promisify(execFile);
 
 export const sleep = (ms) => new Promise((done) => setTimeout(done, ms));
 
-/** Calls `ask` until it returns a true value; the limit only ends endless waits. */
+const LONG_WAIT_MS = 5000;
+
+/** Calls `ask` until it returns a true value; the limit only ends endless waits. It prints long
+ * waits, which show the periods that a test could shorten. */
 export async function until(what, ask, limitMs = 60_000, everyMs = 100) {
-  const end = Date.now() + limitMs;
+  const began = Date.now();
+  const end = began + limitMs;
   let last;
   for (;;) {
     try {
       const answer = await ask();
+      const waitedMs = Date.now() - began;
+      if (answer && waitedMs >= LONG_WAIT_MS) console.error(`waited ${Math.round(waitedMs / 1000)} s for: ${what}`);
       if (answer) return answer;
     } catch (e) {
       last = e;
