@@ -16,6 +16,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/time.h>
 #include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
@@ -602,7 +603,9 @@ static void run_forked(struct totals *t, uint64_t seed, const struct options *o)
         exit(2);
     }
     if (pid == 0) {
-        alarm(120);
+        /* Limits CPU time, not real time, because other processes may use the machine too. */
+        struct itimerval limit = {.it_value = {.tv_sec = 120}};
+        (void)setitimer(ITIMER_PROF, &limit, NULL);
         tally = (struct tally){
             .violations = run(seed, o),
             .committed = sim.committed_last,

@@ -12,17 +12,33 @@ die() {
 # shellcheck source=tools/dev/releases.sh
 . "$(dirname "${BASH_SOURCE[0]}")/releases.sh"
 
-# reported WHAT LOG COMMAND...: runs it with its output in LOG, and says every ten seconds how far that is. The command stays
-# in the foreground, so that Ctrl-C reaches it.
+# rough_duration SECONDS
+rough_duration() {
+    if [ "$1" -lt 90 ]; then echo "$1 s"; else echo "$((($1 + 30) / 60)) min"; fi
+}
+
+# describe_progress LOG SECONDS: its last line. Ninja's count of steps gives the remaining time.
+describe_progress() {
+    local line made all
+    line=$(tail -n 1 "$1" | tr '\r' '\n' | sed '/^ *$/d' | tail -n 1 | cut -c 1-100)
+    if [[ $line =~ ^\[([1-9][0-9]*)/([0-9]+)\] ]]; then
+        made=${BASH_REMATCH[1]} all=${BASH_REMATCH[2]}
+        line="$made of $all files, about $(rough_duration $(($2 * (all - made) / made))) left"
+    fi
+    echo "$line"
+}
+
+# reported WHAT LOG COMMAND...: runs it with its output in LOG, and says every ten seconds how far
+# that is. The command stays in the foreground, so that Ctrl-C reaches it.
 reported() {
-    local what=$1 log=$2 rc=0 reporter
+    local what=$1 log=$2 start=$SECONDS rc=0 reporter
     shift 2
     (
         trap 'kill $(jobs -p) 2>/dev/null; exit' TERM
         while kill -0 $$ 2>/dev/null; do
             sleep 10 &
             wait $!
-            echo "dev: $what: $(tail -n 1 "$log" | tr '\r' '\n' | sed '/^ *$/d' | tail -n 1 | cut -c 1-100)" >&2
+            echo "dev: $what: $(describe_progress "$log" $((SECONDS - start)))" >&2
         done
     ) &
     reporter=$!
@@ -55,6 +71,12 @@ jobs_max() {
     local n
     n=$(nproc)
     echo $((n < 2 ? 1 : n))
+}
+
+# Whether ./dev test has started this process, after it has made the builds. A test of ./dev itself
+# runs another ./dev in a project of its own.
+is_in_test_run() {
+    [[ ${WEIR_RUN:-} == "$PWD"/build/* ]]
 }
 
 # locked DIR COMMAND...: one command at a time works in DIR. Neither ninja nor npm has a lock.
@@ -186,6 +208,12 @@ CHEAP_BUILD=(-DCMAKE_BUILD_TYPE=Debug -DCMAKE_C_FLAGS_DEBUG=-Og -DWEIR_WERROR=OF
 # The program, and the libraries with which tests inject faults into it.
 build_program() {
     build_c build -DWEIR_ASAN=OFF -DWEIR_TESTS=OFF -- weir weir_names weir_slow_sync
+}
+
+build_jepsen() {
+    [ "$(id -u)" -eq 0 ] || die "Jepsen needs root, for network namespaces, mounts and firewalls"
+    build_c build -DWEIR_ASAN=OFF -DWEIR_TESTS=OFF -- weir weir_names weir_slow_sync \
+        weir-jepsen weir-check weir-jepsen-delay
 }
 
 # build_faults [DIR]: DIR/weir-faults.

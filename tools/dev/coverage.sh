@@ -53,7 +53,7 @@ read_plan
 find_tests e2e
 mapfile -t files < <(for name in "$@"; do select_tests "$name"; done)
 [ ${#files[@]} -gt 0 ] || exit 1
-prepare_e2e_surroundings "${files[@]#e2e/}"
+prepare_surroundings "${files[@]}"
 build
 replay_inputs
 trap report EXIT # also if a test fails

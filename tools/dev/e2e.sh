@@ -13,9 +13,8 @@ kind=e2e
 [[ $1 != sanitized* ]] || kind=sanitized
 read_plan
 find_tests $kind
-names=$(for name in "$@"; do select_tests "$name"; done | sort -u)
+selected=$(for name in "$@"; do select_tests "$name"; done | sort -u)
 LIMIT_S=0
 SHOW_OUTPUT=yes
 # shellcheck disable=SC2086 # a list of names
-run_prepared $kind $names
-report_results
+run_tests --prepared $selected

@@ -9,7 +9,7 @@ seconds=${2:-60}
 export build=${3:-build-fuzz}
 
 if [ "$name" = all ]; then
-    build_fuzzers "$build"
+    is_in_test_run || build_fuzzers "$build"
 else
     build_fuzzers "$build" "fuzz_$name"
 fi

@@ -1,11 +1,10 @@
 # shellcheck shell=bash
 # The kinds of tests. A test's name is KIND/NAME, and each kind has three functions:
 #
-#     list_KIND             prints the NAMEs that exist
-#     prepare_KIND NAME...  installs and builds what these tests need
-#     run_KIND NAME         runs one prepared test
+#     list_KIND        prints the NAMEs that exist
+#     needs_KIND NAME  names the packages and the steps (steps.sh) that this test needs
+#     run_KIND NAME    runs one prepared test
 
-# In the order in which they run.
 # shellcheck disable=SC2034 # for plan.sh and runner.sh
 KINDS=(lint page tools unit tsan fuzz e2e sanitized jepsen)
 
@@ -15,16 +14,28 @@ list_lint() {
     printf '%s\n' fast plan bench-types comparison-types clang-tidy clang-tidy-changed
 }
 
-prepare_lint() {
-    packages_need build lint
-    [[ $* != *clang-tidy* ]] || packages_need tidy
-    [[ $* != *-types* ]] || npm_ready tests/e2e
-    npm_ready tools/lint
-    npm_ready clients/web
+needs_lint() {
+    needs_packages lint
+    case $1 in
+    fast) needs lint_modules web_modules ;;
+    plan) needs units ;; # it reads that build's folder
+    *-types) needs e2e_modules web_modules ;;
+    clang-tidy*) needs_packages tidy && needs lint_modules tidy ;;
+    esac
+}
+
+lint_changed_files() {
+    local base
+    if has_history; then
+        base=$(ci_base)
+        lint_clang_tidy --since "$base"
+    else
+        echo "This copy lacks the history that shows changes, so all files are checked."
+        lint_clang_tidy
+    fi
 }
 
 run_lint() {
-    local base
     case $1 in
     fast) lint_fast ;;
     plan) check_plan ;;
@@ -34,10 +45,7 @@ run_lint() {
         ;;
     comparison-types) tests/e2e/node_modules/.bin/tsc --project tests/e2e/release/comparison ;;
     clang-tidy) lint_clang_tidy ;;
-    clang-tidy-changed)
-        base=$(ci_base)
-        lint_clang_tidy --since "$base"
-        ;;
+    clang-tidy-changed) lint_changed_files ;;
     esac
 }
 
@@ -48,6 +56,17 @@ list_node_tests() {
     [ -d "$1" ] || return 0
     find "$1" -name node_modules -prune -o -name '*.test.mjs' -printf '%P\n' |
         sed 's/\.test\.mjs$//'
+}
+
+# node_test_file TEST: sets TEST_FILE, which is empty for the other kinds.
+# shellcheck disable=SC2034 # for results.sh and selection.sh
+node_test_file() {
+    case $1 in
+    e2e/* | sanitized/*) TEST_FILE=tests/e2e/${1#*/}.test.mjs ;;
+    tools/*) TEST_FILE=tools/test/${1#*/}.test.mjs ;;
+    page/*) TEST_FILE=clients/web/test/${1#*/}.test.mjs ;;
+    *) TEST_FILE='' ;;
+    esac
 }
 
 # run_node_test FILE [COMMAND...]: COMMAND starts Node, whose runner alone accepts skipped tests.
@@ -66,8 +85,8 @@ list_page() {
     list_node_tests clients/web/test
 }
 
-prepare_page() {
-    npm_ready clients/web
+needs_page() {
+    needs web_modules
 }
 
 run_page() {
@@ -78,10 +97,10 @@ list_tools() {
     list_node_tests tools/test
 }
 
-prepare_tools() {
-    packages_need build lint
-    ! any_has_flag tidy "${@/#/tools/}" || packages_need tidy
-    npm_ready tools/lint
+needs_tools() {
+    needs_packages lint
+    ! any_has_flag tidy "tools/$1" || needs_packages tidy
+    needs lint_modules
 }
 
 run_tools() {
@@ -107,15 +126,13 @@ ctest_targets() {
 }
 
 list_unit() {
-    locked build-asan configure_c build-asan -DWEIR_ASAN=ON || die "build-asan cannot be configured"
+    is_in_test_run || locked build-asan configure_c build-asan -DWEIR_ASAN=ON ||
+        die "build-asan cannot be configured"
     ctest_targets build-asan | cut -d ' ' -f 1
 }
 
-prepare_unit() {
-    local targets
-    mapfile -t targets < <(ctest_targets build-asan |
-        awk -v names=" $* " 'index(names, " " $1 " ") { print $2 }')
-    build_c build-asan -DWEIR_ASAN=ON -- "${targets[@]}"
+needs_unit() {
+    needs units
 }
 
 run_unit() {
@@ -128,8 +145,8 @@ list_tsan() {
     printf '%s\n' shards broker client client_group client_once
 }
 
-prepare_tsan() {
-    build_c build-tsan -DWEIR_TSAN=ON -- "${@/#/test_}"
+needs_tsan() {
+    needs tsan
 }
 
 run_tsan() {
@@ -142,9 +159,9 @@ list_fuzz() {
     echo all
 }
 
-prepare_fuzz() {
-    packages_need fuzz
-    build_fuzzers "$SHORT_FUZZ"
+needs_fuzz() {
+    needs_packages fuzz
+    needs fuzzers
 }
 
 run_fuzz() {
@@ -159,33 +176,25 @@ list_e2e() {
 }
 
 # The tests have no network, so they can't install anything themselves.
-prepare_e2e_surroundings() {
-    local names=("${@/#/e2e/}")
-    if all_in_gate "${names[@]}"; then
-        packages_need site
-    else
-        packages_need e2e
-    fi
-    ! any_has_flag webkit "${names[@]}" || packages_need webkit
-    npm_ready tests/e2e
-    build_page
-    for flag in "${!RELEASE_OF_FLAG[@]}"; do
-        ! any_has_flag "$flag" "${names[@]}" || build_commit "${RELEASE_OF_FLAG[$flag]}" "build/$flag"
+needs_e2e_surroundings() {
+    local name=e2e/$1 flag
+    needs_packages site
+    all_in_gate "$name" || needs_packages e2e
+    needs e2e_modules page
+    for flag in ${FLAGS_OF[$name]:+${FLAGS_OF[$name]//,/ }}; do
+        case $flag in
+        webkit) needs_packages webkit ;;
+        package) needs_packages package && needs package ;;
+        archive) needs_packages package archive roots && needs archive ;;
+        image) needs_packages package image container && needs image ;;
+        *) [ -z "${RELEASE_OF_FLAG[$flag]:-}" ] || needs "$flag" ;;
+        esac
     done
-    ! any_has_flag package "${names[@]}" || ./dev package --deb
-    if any_has_flag archive "${names[@]}"; then
-        packages_need roots
-        ./dev package
-    fi
-    if any_has_flag image "${names[@]}"; then
-        packages_need container
-        build_image docker
-    fi
 }
 
-prepare_e2e() {
-    prepare_e2e_surroundings "$@"
-    build_program
+needs_e2e() {
+    needs_e2e_surroundings "$1"
+    needs program
 }
 
 # isolated COMMAND...: with a loopback and mounts of its own, and the caller's user and rights.
@@ -208,6 +217,9 @@ run_e2e() {
     local place=()
     ! can_isolate || place=(isolated)
     PATH+=:/usr/sbin:/sbin # nginx; Debian gives these folders only to root
+    if is_in_test_run && [ -x "${WEIR_RUN:?}/bin/weir" ]; then
+        export WEIR_BIN=${WEIR_BIN:-$WEIR_RUN/bin/weir}
+    fi
     cd tests/e2e || return
     run_node_test "$1.test.mjs" "${place[@]}"
 }
@@ -253,14 +265,14 @@ list_jepsen() {
     printf '%s\n' "${!JEPSEN_RUNS[@]}"
 }
 
-prepare_jepsen() {
-    [ "$(id -u)" -eq 0 ] || die "Jepsen needs root, for network namespaces, mounts and firewalls"
-    packages_need jepsen
-    build_c build -DWEIR_ASAN=OFF -DWEIR_TESTS=OFF
-    [[ $* != *finds_* ]] || build_faults
+needs_jepsen() {
+    [ "$(id -u)" -ne 0 ] || needs_packages jepsen
+    needs jepsen
+    [[ $1 != finds_* ]] || needs faults
 }
 
+# A test that starts meanwhile would copy the hosts' mounts, and keep them after a power cut.
 run_jepsen() {
     # shellcheck disable=SC2086 # a list of arguments
-    jepsen/run ${JEPSEN_RUNS[$1]}
+    unshare --mount jepsen/run ${JEPSEN_RUNS[$1]}
 }

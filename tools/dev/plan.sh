@@ -3,20 +3,20 @@
 
 PLAN=tests/plan.txt
 RELEASE_FLAGS=$(IFS='|' && echo "${!RELEASE_OF_FLAG[*]}") # each builds a release from git
-KNOWN_FLAGS="alone|away|$RELEASE_FLAGS|package|archive|image|tidy|webkit"
+KNOWN_FLAGS="alone|idle|away|$RELEASE_FLAGS|package|archive|image|tidy|webkit"
 AWAY_PERCENT_MIN=10 # of the end-to-end files
 
 SHARES=() # without the gate
 ROWS=()
 TESTS=() # all that exist
-declare -A SHARE_OF=() SECONDS_OF=() CPU_OF=() FLAGS_OF=() SOURCES_OF=()
+declare -A SHARE_OF=() SECONDS_OF=() CPU_OF=() IS_MEASURED=() FLAGS_OF=() SOURCES_OF=()
 
 read_plan() {
     local share='' name seconds cpu flags sources
     while read -r name seconds cpu flags sources || [ -n "$name" ]; do
         case $name in
         '' | '#'*) ;;
-        '[gate]') share=gate ;;
+        '[gate]' | '[prepare]') share=${name:1:-1} ;;
         '['*']')
             share=${name:1:-1}
             [[ " ${SHARES[*]} " != *" $share "* ]] || die "$PLAN: $name appears twice"
@@ -33,13 +33,20 @@ add_row() {
     [ -n "$share" ] || die "$PLAN: $name comes before the first [share]"
     [ -z "${SHARE_OF[$name]:-}" ] || die "$PLAN: $name has two rows"
     [[ $seconds =~ ^[1-9][0-9]*$ ]] || die "$PLAN: $name: expected seconds, not '$seconds'"
+    [[ $cpu =~ ^(-|[1-9][0-9]*)$ ]] || die "$PLAN: $name: expected CPU seconds or -, not '$cpu'"
     [[ $flags, =~ ^(-,|(($KNOWN_FLAGS),)+)$ ]] ||
         die "$PLAN: $name: expected - or flags ($KNOWN_FLAGS), not '$flags'"
     ROWS+=("$name")
     SHARE_OF[$name]=$share
     SECONDS_OF[$name]=$seconds
     FLAGS_OF[$name]=$flags
-    CPU_OF[$name]=$cpu
+    if [ "$cpu" = - ]; then
+        CPU_OF[$name]=$(((seconds + 2) / 3)) # usual for an end-to-end test
+    else
+        CPU_OF[$name]=$cpu
+        # shellcheck disable=SC2034 # for schedule.sh
+        IS_MEASURED[$name]=yes
+    fi
     SOURCES_OF[$name]=$6
 }
 
@@ -48,6 +55,7 @@ inherit_row() {
     local plain=e2e/${1#*/}
     SHARE_OF[$1]=${SHARE_OF[$1]:-by-name}
     SECONDS_OF[$1]=${SECONDS_OF[$1]:-${SECONDS_OF[$plain]:-1}}
+    CPU_OF[$1]=${CPU_OF[$1]:-$((3 * ${CPU_OF[$plain]:-1}))}
     FLAGS_OF[$1]=${FLAGS_OF[$1]:--},${FLAGS_OF[$plain]:--}
 }
 
@@ -64,6 +72,7 @@ find_tests() {
             [ -z "${SHARE_OF[$name]:-}" ] || continue
             SHARE_OF[$name]=${SHARE_OF["$kind/*"]:-}
             SECONDS_OF[$name]=${SECONDS_OF["$kind/*"]:-1}
+            CPU_OF[$name]=${CPU_OF["$kind/*"]:-1}
         done
     done
 }
@@ -96,7 +105,11 @@ all_in_gate() {
 # --- The check ---
 
 find_wrong_rows() {
-    local name source
+    local name source known=" ${TESTS[*]} ${KINDS[*]/%//*} "
+    # shellcheck disable=SC2048 # each lane is a list of names
+    for name in ${STEP_LANES[*]}; do
+        known+="prepare/$name "
+    done
     for name in "${SHARES[@]}"; do
         [ -n "$(tests_of "$name")" ] || echo "the share $name has no tests"
     done
@@ -104,7 +117,7 @@ find_wrong_rows() {
         [ -n "${SHARE_OF[$name]}" ] || echo "$name is neither in the gate nor in a share"
     done
     for name in "${ROWS[@]}"; do
-        if [[ " ${TESTS[*]} ${KINDS[*]/%//*} " != *" $name "* ]]; then
+        if [[ $known != *" $name "* ]]; then
             echo "$name has a row, but there is no such test"
         fi
         for source in ${SOURCES_OF[$name]}; do

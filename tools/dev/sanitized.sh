@@ -9,9 +9,9 @@ list_sanitized() {
     list_e2e | sed -E "\#^($NOT_SANITIZED)\$#d"
 }
 
-prepare_sanitized() {
-    prepare_e2e_surroundings "$@"
-    build_c build-asan -DWEIR_ASAN=ON -- weir weir_names weir_slow_sync
+needs_sanitized() {
+    needs_e2e_surroundings "$1"
+    needs sanitized
 }
 
 # install_sanitized FOLDER: a copy of the program for one test, which every user can run. All its

@@ -6,6 +6,15 @@ BASE_FILE=.ci/base
 LANDED=origin/main
 CHANGE_BUDGET_S=120 # for changed tests, and again for the tests of changed sources
 
+# A shallow clone and a copy with one new commit begin with a commit that already names a base.
+has_history() {
+    local first
+    [ -e .git ] || return 1
+    ! git cat-file -e "$(tr -d '[:space:]' <$BASE_FILE)^{commit}" 2>/dev/null || return 0
+    first=$(git rev-list --max-parents=0 HEAD 2>/dev/null | tail -n 1) || return 1
+    ! git cat-file -e "$first:$BASE_FILE" 2>/dev/null
+}
+
 ci_base() {
     local base
     base=$(tr -d '[:space:]' <$BASE_FILE)
@@ -25,7 +34,7 @@ share_in_turn() {
     local turn shares share
     turn=$(git rev-list --count "$1" -- $BASE_FILE)
     mapfile -t shares < <(git show "$1:$PLAN" 2>/dev/null |
-        sed -nE '/^\[gate\]/d; s/^\[(.*)\].*/\1/p')
+        sed -nE '/^\[(gate|prepare)\]/d; s/^\[(.*)\].*/\1/p')
     [ ${#shares[@]} -gt 0 ] || shares=("${SHARES[@]}")
     share=${shares[turn % ${#shares[@]}]}
     [[ " ${SHARES[*]} " == *" $share "* ]] || die "the share $share has its turn; keep it in $PLAN"
@@ -41,10 +50,9 @@ changed_files() {
 
 # own_files TEST
 own_files() {
+    node_test_file "$1"
+    echo "$TEST_FILE"
     case $1 in
-    e2e/* | sanitized/*) echo "tests/e2e/${1#*/}.test.mjs" ;;
-    tools/*) echo "tools/test/${1#*/}.test.mjs" ;;
-    page/*) echo "clients/web/test/${1#*/}.test.mjs" ;;
     unit/* | tsan/*) git ls-files "tests/unit/*/test_${1#*/}.c" ;;
     esac
 }
@@ -120,6 +128,12 @@ choose_beside() {
 # Prints the tests, and on standard error why they were chosen.
 select_for_ci() {
     local base share others changed affected chosen left_out
+    if ! has_history; then
+        echo "ci: this copy lacks the history that selects tests, so the first share runs" >&2
+        printf '%s\n' lint/clang-tidy-changed jepsen/log
+        tests_of "${SHARES[0]}"
+        return
+    fi
     base=$(ci_base) || exit
     share=$(share_in_turn "$base") || exit
     mapfile -t others < <(tests_of "${SHARES[@]}" | grep -vxFf <(tests_of "$share"))

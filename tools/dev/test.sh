@@ -3,6 +3,12 @@
 . tools/dev/plan.sh
 . tools/dev/kinds.sh
 . tools/dev/sanitized.sh
+. tools/dev/steps.sh
+. tools/dev/job.sh
+. tools/dev/schedule.sh
+. tools/dev/results.sh
+. tools/dev/times.sh
+. tools/dev/report.sh
 . tools/dev/runner.sh
 . tools/dev/selection.sh
 
@@ -101,8 +107,9 @@ list_tests() {
 }
 
 cmd_test() {
-    local selected
+    local selected results=()
     export WEIR_WARNINGS=errors
+    unset WEIR_RUN
     case " $* " in
     *' --help '* | *' -h '*)
         usage | grep '^  test'
@@ -110,6 +117,10 @@ cmd_test() {
         ;;
     ' build ')
         build_everything
+        return
+        ;;
+    ' --update-plan ')
+        update_plan
         return
         ;;
     esac
@@ -126,11 +137,9 @@ cmd_test() {
     if [ "$*" = long ] && [ "$(id -u)" -ne 0 ]; then
         die "./dev test long needs root, for network namespaces, loop disks and containers"
     fi
-    if [[ " $* " == *" away "* ]]; then # each cluster has three more nodes
-        export WEIR_E2E_AWAY=1 WEIR_E2E_LANES=${WEIR_E2E_LANES:-1}
-    fi
+    [[ " $* " != *" away "* ]] || export WEIR_E2E_AWAY=1
+    [ "${1:-}" != long ] || results=(--results "build/test-results/$(IFS=- && echo "$*")")
     [ "$(wc -w <<<"$selected")" -gt 3 ] || SHOW_OUTPUT=yes
-    note_duration "packages and the list of tests" 0
     # shellcheck disable=SC2086 # a list of names
-    run_tests $selected
+    run_tests "${results[@]}" $selected
 }

@@ -9,7 +9,8 @@ test('dev_test__builds_and_runs_only_the_named_tests', (t) => {
   const checkout = project(t);
   const { status, output } = checkout.run('./dev', ['test', 'good']);
   assert.equal(status, 0, output);
-  assert.match(output, /passed +page\/good +\d+ s[^]*passed +unit\/good +\d+ s[^]*\n2 passed, 0 f/);
+  assert.match(output, /passed +page\/good +\d+ s[^]*\n2 passed, 0 f/);
+  assert.match(output, /passed +unit\/good +\d+ s/);
   assert.ok(!existsSync(join(checkout.folder, 'build-asan/test_bad')));
 
   assertFails(checkout.run('./dev', ['test', 'bad', 'good']), /unit\/bad FAILED/);
@@ -26,7 +27,7 @@ test('dev_test__long_continues_and_names_each_failure', (t) => {
   });
   const result = checkout.run('./dev', ['test', 'long', 'a', 'b']);
   assertFails(result, /n1\.log\nlast words\n[^]*durations[^]*planted/);
-  assert.deepEqual(result.stdout.trim().split('\n').slice(-3), [
+  assert.deepEqual(result.stdout.trim().split('\n').slice(-3).sort(), [
     '1 passed, 2 failed',
     'page/broken FAILED; repeat it with: ./dev test page/broken',
     'unit/bad FAILED; repeat it with: ./dev test unit/bad',

@@ -1,7 +1,7 @@
 // The compiler's and linker's protections, which builds with sanitizers lack.
 import assert from 'node:assert/strict';
 import { execSync, spawnSync } from 'node:child_process';
-import { dirname, join } from 'node:path';
+import { join } from 'node:path';
 import { test } from 'node:test';
 import { top, weir } from '../lib/cluster.mjs';
 
@@ -15,7 +15,7 @@ test('no two layers define the same function', () => {
   const archives =
     "find base config net log consensus media store views nodes clients -name 'libweir_*.a'";
   const listing = execSync(`nm --extern-only --defined-only $(${archives})`, {
-    cwd: dirname(weir),
+    cwd: join(top, 'build'),
     encoding: 'utf8',
     maxBuffer: 2 ** 26,
   });
