@@ -1,5 +1,7 @@
 // The check of tests/plan.txt, and the tests that CI selects from it.
 import assert from 'node:assert/strict';
+import { rmSync } from 'node:fs';
+import { join } from 'node:path';
 import { test } from 'node:test';
 import { assertFails, assertPasses, project } from './project.mjs';
 
@@ -31,6 +33,7 @@ test('plan__has_every_test_once', (t) => {
   assertFails(check(`${PLAN}e2e/a/one 1`), /e2e\/a\/one has two rows/);
   assertFails(check(PLAN.replace('alone', 'lonely')), /not 'lonely'/);
   assertFails(check(PLAN.replace('one 10', 'one')), /expected seconds/);
+  assertFails(check(PLAN.replace('100 - alone', '100 alone')), /expected CPU seconds/);
 
   checkout.write({
     'tests/e2e/c/d/new.test.mjs': '',
@@ -90,6 +93,18 @@ test('ci__drops_no_test_until_the_base_moves', (t) => {
   assertFails(list(), /has not passed CI/);
   checkout.write({ '.ci/base': '1'.repeat(40) });
   assertFails(list(), /names no commit of this history/);
+});
+
+test('ci__runs_the_first_share_in_a_copy_without_history', (t) => {
+  const checkout = planned(t);
+  const assertRunsFirstShare = () =>
+    assertPasses(checkout.run('./dev', ['test', '--list', 'ci']), /^e2e\/a\/one [^]*lacks the h/m);
+  checkout.write({ '.ci/base': '1'.repeat(40) });
+  rmSync(join(checkout.folder, '.git'), { recursive: true });
+  assertRunsFirstShare();
+  checkout.git('init', '--quiet');
+  checkout.commit();
+  assertRunsFirstShare();
 });
 
 test('ci__builds_no_second_release_for_changes', (t) => {

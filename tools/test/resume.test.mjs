@@ -1,0 +1,72 @@
+// An interrupted ./dev test long continues where it stopped.
+import assert from 'node:assert/strict';
+import { existsSync, readFileSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { assertFails, exitWith, nodeTest, project } from './project.mjs';
+
+// The run's folder is named after the runner's process.
+const INTERRUPT = `if (fs.existsSync('build/interrupt')) {
+  process.kill(Number(process.env.WEIR_RUN.split('/').at(-1)), 'SIGTERM');
+  setInterval(() => {}, 100);
+}`;
+const FAIL_ONCE = `if (!fs.existsSync('build/failed')) {
+  fs.writeFileSync('build/failed', '');
+  throw new Error('planted');
+}`;
+
+const testFile = (name, body = '') => ({
+  [`clients/web/test/${name}.test.mjs`]: nodeTest(
+    `fs.appendFileSync('build/trace', '${name} '); ${body}`,
+  ),
+});
+
+/** Its tests run one at a time: first, flaky, last. */
+function longProject(t) {
+  const checkout = project(t);
+  checkout.write({
+    ...testFile('first'),
+    ...testFile('flaky', FAIL_ONCE),
+    ...testFile('last', INTERRUPT),
+    'tests/plan.txt': '[a]\npage/first 3 1 alone\npage/flaky 2 1 alone\npage/last 1 1 alone\n',
+  });
+  const path = (name) => join(checkout.folder, 'build', name);
+  const run = ({ interrupt, env } = {}) => {
+    checkout.write({ 'build/trace': '', 'build/interrupt': '' });
+    if (!interrupt) rmSync(path('interrupt'));
+    const result = checkout.run('./dev', ['test', 'long', 'a'], env);
+    return { ...result, ran: readFileSync(path('trace'), 'utf8').trim() };
+  };
+  return { checkout, run, path };
+}
+
+test('long__continues_and_keeps_a_failure', (t) => {
+  const { run, path } = longProject(t);
+  assertFails(run({ interrupt: true }), /interrupted in page\/last/);
+
+  const continued = run();
+  assert.equal(continued.ran, 'last');
+  assertFails(continued, /planted[^]*\n2 passed, 1 failed\npage\/flaky FAILED/);
+  assert.ok(!existsSync(path('test-results/long-a')));
+  assert.equal(run().ran, 'first flaky last');
+});
+
+test('long__runs_again_what_has_changed', (t) => {
+  const { checkout, run } = longProject(t);
+  const interrupt = true;
+  run({ interrupt });
+  checkout.write(testFile('first', '/* edited */'));
+  assert.equal(run({ interrupt }).ran, 'first last');
+  checkout.write({ 'good.c': exitWith(2) });
+  assert.equal(run({ interrupt }).ran, 'first flaky last');
+  assert.equal(run({ interrupt, env: { WEIR_E2E_DELAY_MS: '7' } }).ran, 'first flaky last');
+});
+
+test('long__keeps_no_result_of_a_test_that_saw_an_edit', (t) => {
+  const { checkout, run } = longProject(t);
+  const edit = "if (fs.existsSync('build/interrupt')) fs.writeFileSync('good.c', 'edited');";
+  checkout.write(testFile('flaky', edit));
+  run({ interrupt: true });
+  checkout.write({ 'good.c': exitWith(0) });
+  assert.equal(run().ran, 'flaky last');
+});
