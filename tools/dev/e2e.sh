@@ -11,6 +11,7 @@ cd "$(dirname "$(readlink -f "$0")")/../.."
 [ $# -gt 0 ] || set -- e2e
 kind=e2e
 [[ $1 != sanitized* ]] || kind=sanitized
+packages_need test
 read_plan
 find_tests $kind
 selected=$(for name in "$@"; do select_tests "$name"; done | sort -u)

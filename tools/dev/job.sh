@@ -46,19 +46,23 @@ end_group() {
     kill -KILL -- "-$1" 2>/dev/null || true
 }
 
-# supervise JOB NICENESS ARG...: runs in the background. The job gets a session, whose process group
-# ends with it. Linux shares the CPU equally between sessions, so a busy test can't starve the nodes
-# of another one.
+# supervise JOB NICENESS ARG...: runs in the background. Each program around the job has a purpose:
+#
+#     setsid   Linux shares the CPU equally between sessions, so no test starves another one.
+#     tini     adopts the children of killed nodes and browsers, so their CPU time counts too.
+#     timeout  leads a process group, which ends with the job.
 supervise() {
-    local folder=$PWD/$LOGS/$1 limit_s=$LIMIT_S status=0 group TIMEFORMAT='%1R %1U %1S'
+    local folder=$PWD/$LOGS/$1 limit_s=$LIMIT_S status=0 pid TIMEFORMAT='%1R %1U %1S'
     [ "$2" -eq 0 ] || limit_s=$((LIMIT_S * LIMIT_FACTOR_LOW))
     ! any_has_flag away "$1" || export WEIR_E2E_AWAY=${WEIR_E2E_AWAY-1}
-    WEIR_E2E_LOGS=$folder setsid timeout "$limit_s" tools/dev/one_test.sh --nice "$2" "$1" \
-        "${@:3}" </dev/null >"$folder/output" 2>&1 7>&- &
-    group=$!
-    trap : TERM INT HUP # ends the wait
-    { time wait $group; } 2>"$folder/time" || status=$?
-    end_group $group
+    # shellcheck disable=SC2016 # the inner shell expands it
+    WEIR_E2E_LOGS=$folder setsid tini -s -- sh -c 'echo $$ >"$0" && exec "$@"' "$folder/group" \
+        timeout "$limit_s" tools/dev/one_test.sh --nice "$2" "$1" "${@:3}" \
+        </dev/null >"$folder/output" 2>&1 7>&- &
+    pid=$!
+    trap 'kill $pid 2>/dev/null || true' TERM INT HUP # also ends the wait
+    { time wait $pid; } 2>"$folder/time" || status=$?
+    [ ! -s "$folder/group" ] || end_group "$(<"$folder/group")"
     if [ $status -eq 124 ]; then
         echo "dev: it did not end within $limit_s s (WEIR_TEST_LIMIT_S)" >>"$folder/output"
     fi
