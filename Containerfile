@@ -17,7 +17,7 @@ COPY --from=build --chown=10001:0 /image/writable/etc-weir/ /etc/weir/
 ENV PATH=/usr/local/bin:/usr/bin:/bin \
     WEIR_CONFIG=/var/lib/weir/config/weir.conf
 LABEL org.opencontainers.image.title="Weir" \
-      org.opencontainers.image.version="0.5.0" \
+      org.opencontainers.image.version="0.6.0" \
       org.opencontainers.image.description="Live streaming platform"
 USER 10001:10001
 VOLUME /var/lib/weir

@@ -5,24 +5,24 @@
 
 #define BLANKS " \t"
 
-/* A test compares this list with the options of the release. */
-static const char *const names[] = {
-    "cluster.finalize_after_ms",
-    "http.metrics_from",
-    "kafka.group_heartbeat_ms",
-    "kafka.group_members_max",
-    "kafka.group_session_ms",
-    "kafka.group_session_ms_max",
-    "kafka.offset_metadata_bytes_max",
-    "log.transaction_id_retain_ms",
-    "log.transaction_ids_max",
-    "log.transaction_ms_max",
-    "media.encode_recordings",
-    "media.encoder_device",
-    "media.live_reserve_mib",
-    "media.no_quorum_ms",
-    "media.unrecorded_mib",
-    "s3.credentials",
+/* A test compares this list with the options of the releases. */
+static const struct newer_option options[] = {
+    {"cluster.finalize_after_ms", RELEASE_0_5},
+    {"http.metrics_from", RELEASE_0_5},
+    {"kafka.group_heartbeat_ms", RELEASE_0_5},
+    {"kafka.group_members_max", RELEASE_0_5},
+    {"kafka.group_session_ms", RELEASE_0_5},
+    {"kafka.group_session_ms_max", RELEASE_0_5},
+    {"kafka.offset_metadata_bytes_max", RELEASE_0_5},
+    {"log.transaction_id_retain_ms", RELEASE_0_5},
+    {"log.transaction_ids_max", RELEASE_0_5},
+    {"log.transaction_ms_max", RELEASE_0_5},
+    {"media.encode_recordings", RELEASE_0_5},
+    {"media.encoder_device", RELEASE_0_5},
+    {"media.live_reserve_mib", RELEASE_0_5},
+    {"media.no_quorum_ms", RELEASE_0_5},
+    {"media.unrecorded_mib", RELEASE_0_5},
+    {"s3.credentials", RELEASE_0_5},
 };
 
 /* With its line end. */
@@ -38,32 +38,35 @@ static const char *skip_blanks(const char *text)
 }
 
 /* NULL: the line sets no such option. */
-static const char *newer_option_of(const char *line)
+static const struct newer_option *newer_option_of(const char *line)
 {
     const char *name = skip_blanks(line);
-    for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
-        size_t len = strlen(names[i]);
-        if (strncmp(name, names[i], len) == 0 && *skip_blanks(name + len) == '=') {
-            return names[i];
+    for (size_t i = 0; i < sizeof(options) / sizeof(options[0]); i++) {
+        size_t len = strlen(options[i].name);
+        if (strncmp(name, options[i].name, len) == 0 && *skip_blanks(name + len) == '=') {
+            return &options[i];
         }
     }
     return NULL;
 }
 
-const char *newer_options_find(const char *text)
+const struct newer_option *newer_options_find(const char *text, enum release_id release)
 {
-    const char *name = NULL;
-    for (const char *line = text; *line != '\0' && name == NULL; line += line_len(line)) {
-        name = newer_option_of(line);
+    for (const char *line = text; *line != '\0'; line += line_len(line)) {
+        const struct newer_option *option = newer_option_of(line);
+        if (option != NULL && option->since > release) {
+            return option;
+        }
     }
-    return name;
+    return NULL;
 }
 
 void newer_options_mark(const char *text, struct bytes *out)
 {
     for (const char *line = text; *line != '\0'; line += line_len(line)) {
-        if (newer_option_of(line) != NULL) {
-            bytes_printf(out, NEWER_OPTION_MARK " ");
+        const struct newer_option *option = newer_option_of(line);
+        if (option != NULL) {
+            bytes_printf(out, "%s ", releases[option->since].option_mark);
         }
         bytes_put(out, line, line_len(line));
     }
@@ -77,17 +80,19 @@ static bool is_assignment(const char *text)
 
 static const char *skip_mark(const char *line)
 {
-    const char *words = &NEWER_OPTION_MARK[1];
     const char *at = skip_blanks(line);
     if (*at != '#') {
         return line;
     }
     at = skip_blanks(at + 1);
-    if (strncasecmp(at, words, strlen(words)) != 0) {
-        return line;
+    for (enum release_id id = RELEASE_OLDEST + 1; id <= RELEASE_THIS; id++) {
+        const char *words = releases[id].option_mark + 1;
+        if (strncasecmp(at, words, strlen(words)) == 0) {
+            at = skip_blanks(at + strlen(words));
+            return is_assignment(at) ? at : line;
+        }
     }
-    at = skip_blanks(at + strlen(words));
-    return is_assignment(at) ? at : line;
+    return line;
 }
 
 void newer_options_unmark(char *text)

@@ -1,4 +1,4 @@
-/* Options that the previous release refuses. Behind a mark, it takes them for comments:
+/* Options that an earlier release refuses. Behind a mark, it takes them for comments:
  *
  *     #since 0.5: cluster.finalize_after_ms = 72h
  *
@@ -8,11 +8,15 @@
 #define CONFIG_NEWER_OPTIONS_H
 
 #include "base/bytes.h"
+#include "config/release.h"
 
-#define NEWER_OPTION_MARK "#since 0.5:"
+struct newer_option {
+    const char *name;
+    enum release_id since;
+};
 
-/* The name of the first such option without a mark; NULL: there is none. */
-const char *newer_options_find(const char *text);
+/* The first option without a mark that `release` refuses; NULL: there is none. */
+const struct newer_option *newer_options_find(const char *text, enum release_id release);
 /* Appends the text with marks, and without its NUL. Errors stick. */
 void newer_options_mark(const char *text, struct bytes *out);
 /* A line stays a comment unless "NAME =" follows its mark. */

@@ -180,7 +180,7 @@ int link_send_features(struct peer_link *link)
 {
     uint8_t bits[4];
     store_le32(bits, LINK_FEATURES_1 | LINK_FEATURES_PACKS | LINK_FEATURES_WRITES_ASLEEP |
-                         LINK_FEATURES_LEVEL_2 | LINK_FEATURES_LEVEL_3);
+                         LINK_FEATURES_LEVEL_2 | LINK_FEATURES_LEVEL_3 | LINK_FEATURES_LEVEL_4);
     struct transport_message m = {
         .peer_id = link->peer->id,
         .type = PEER_FEATURES,

@@ -108,6 +108,9 @@ static uint32_t level_of(const struct peer_link *link)
     if ((link->features & LINK_FEATURES_1) == 0) {
         return 0;
     }
+    if ((link->features & LINK_FEATURES_LEVEL_4) != 0) {
+        return 4;
+    }
     if ((link->features & LINK_FEATURES_LEVEL_3) != 0) {
         return 3;
     }

@@ -44,6 +44,7 @@
 /* The sender knows this level of the log (MetaLevel). */
 #define LINK_FEATURES_LEVEL_2 8u
 #define LINK_FEATURES_LEVEL_3 16u
+#define LINK_FEATURES_LEVEL_4 32u
 
 /* One message being sent; followed in memory by its iovecs and its header and head. */
 struct out_frame {

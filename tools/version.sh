@@ -3,7 +3,7 @@
 # and FOLDER/version.c. Every build runs it. Both files stay untouched until the commit, a source
 # file, the system or one of the FILEs changes.
 #
-#     0.5.0+20270114093000.debian12.20270115120509
+#     0.6.0+20270114093000.debian12.20270115120509
 #     RELEASE  commit      system   build
 #
 # Times are UTC. dpkg compares from the left: a later commit is higher, then a later system, then a

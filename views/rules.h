@@ -6,7 +6,7 @@
  * also when the view is folded again from the start.
  *
  * A node proposes the record once every node of the cluster has reported that it knows the level
- * (nodes/maintenance/rules.h). Levels above those of the previous release also wait until the
+ * (nodes/maintenance/rules.h). Levels above those of 0.4 also wait until the
  * upgrade is finalized. Levels never fall.
  *
  * The record: key VIEW_RULES_KEY, value Weir__ViewRules (proto/rules.proto). Migrations,

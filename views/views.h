@@ -208,7 +208,8 @@ int views_catch_up_partition(struct views *views, enum view_topic topic, uint32_
 #define VIEW_RULES_13      13u /* follows and the rates of users in `lifecycle` */
 #define VIEW_RULES_14      14u /* pulled sources, uploads, reruns and captions */
 #define VIEW_RULES_15      15u /* the upgrade to 0.5 is finalized; 0.4 stops folding here */
-#define VIEW_RULES_NEWEST  VIEW_RULES_15
+#define VIEW_RULES_16      16u /* the upgrade to 0.6 is finalized; 0.5 stops folding here */
+#define VIEW_RULES_NEWEST  VIEW_RULES_16
 #define VIEW_RULES_KEY     "weir.rules"
 #define VIEW_RULES_DIVIDED VIEW_RULES_9 /* all partitions have it before any node drops one */
 /* The level after the last record folded here; 0: the partition is still unknown.

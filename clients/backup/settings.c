@@ -122,7 +122,7 @@ static int add_configuration(struct collection *c, const char *path)
     if (rc != 0) {
         return has_variables || rc == WEIR_ENOMEM ? rc : add_file(c, "", path);
     }
-    bool is_file_enough = !has_variables && newer_options_find(text) == NULL;
+    bool is_file_enough = !has_variables && newer_options_find(text, RELEASE_OLDEST) == NULL;
     rc = is_file_enough ? add_file(c, "", path) : add_text(c, path, text);
     sodium_memzero(text, strlen(text));
     free(text);

@@ -41,7 +41,7 @@ bool api_require_rules(struct api_request *req, enum view_topic topic, const cha
 {
     bool supported = topic == VIEW_PRIVATE ? private_at_level(req->views, level)
                                            : views_support(req->views, topic, key, level);
-    if (!supported && level > PREVIOUS_FOLD_RULES) {
+    if (!supported && level > releases[RELEASE_OLDEST].fold_rules) {
         api_error(req, 503, "unavailable", "this works " FINALIZE_HINT);
     } else if (!supported) {
         api_error(req, 503, "unavailable", "this works once all nodes run this version");

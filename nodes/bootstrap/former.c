@@ -111,16 +111,17 @@ int former_fold(struct former *former, const struct batch_record *record, bool i
     return rc;
 }
 
-bool former_is_finalized(const struct former *former)
+enum release_id former_release(const struct former *former)
 {
-    return former != NULL && former->level_at_time > PREVIOUS_LOG_LEVEL;
+    return former != NULL ? release_of_log_level(former->level_at_time) : RELEASE_OLDEST;
 }
 
-void former_set_finalized(struct former *former, bool is_finalized)
+void former_set_release(struct former *former, enum release_id release)
 {
     if (former != NULL) {
         struct cluster *c = &former->cluster;
-        c->level = is_finalized ? CLUSTER_LEVEL : MIN(c->level, PREVIOUS_LOG_LEVEL);
+        const uint32_t level = releases[release].log_level;
+        c->level = release == RELEASE_OLDEST ? MIN(c->level, level) : level;
         if (c->level < ACCESS_GROUPS_LEVEL && c->access != NULL) {
             access_groups_clear(&c->access->groups);
         }

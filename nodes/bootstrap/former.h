@@ -4,6 +4,7 @@
 #define NODES_BOOTSTRAP_FORMER_H
 
 #include "config/config.h"
+#include "config/release.h"
 #include "log/batch.h"
 
 struct cluster;
@@ -26,10 +27,10 @@ int former_fold(struct former *former, const struct batch_record *record, bool i
 
 /* `former` may be NULL in the following. */
 
-/* A record before the later ones has finalized the upgrade to this release. */
-bool former_is_finalized(const struct former *former);
-/* After the last record: decides whether the previous release can run the new cluster. */
-void former_set_finalized(struct former *former, bool is_finalized);
+/* The oldest release that could run the cluster before the later records. */
+enum release_id former_release(const struct former *former);
+/* After the last record: sets the oldest release that can run the new cluster. */
+void former_set_release(struct former *former, enum release_id release);
 
 /* False: there is none. A cursor starts at 0. */
 bool former_next_topic(const struct former *former, uint32_t *cursor,

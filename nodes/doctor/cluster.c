@@ -143,17 +143,21 @@ void doctor_check_other_members(struct doctor *d)
 }
 
 /* doctor_read would remove the marks. */
-static void check_newer_options(const struct doctor *d)
+static void check_newer_options(const struct doctor *d, enum release_id release)
 {
     struct bytes file;
     bytes_init(&file, CONFIG_BYTES_MAX);
     (void)file_read_whole(blocking_env(), d->config_path, &file, NULL); /* it may have no file */
     bytes_put_u8(&file, 0);
-    const char *name = bytes_error(&file) == 0 ? newer_options_find((const char *)file.data) : NULL;
-    if (name != NULL) {
-        doctor_report(d, FINDING_WARNING,
-                      "Put `" NEWER_OPTION_MARK "` before its line. It then still applies.",
-                      "after a rollback, " PREVIOUS_RELEASE " would refuse the option %s", name);
+    const struct newer_option *option =
+        bytes_error(&file) == 0 ? newer_options_find((const char *)file.data, release) : NULL;
+    if (option != NULL) {
+        const struct doctor_text remedy =
+            doctor_text("Put `%s` before its line. It then still applies.",
+                        releases[option->since].option_mark);
+        doctor_report(d, FINDING_WARNING, remedy.text,
+                      "after a rollback, %s would refuse the option %s", releases[release].version,
+                      option->name);
     }
     bytes_close(&file);
 }
@@ -166,7 +170,7 @@ static void check_upgrade(const struct doctor *d, struct ask *ask)
     const struct upgrade upgrade = cluster_homes_upgrade(&homes);
     if (cluster_upgrade_words(&upgrade, &words)) {
         doctor_good(d, "%s. %s", words.state, words.next);
-        check_newer_options(d);
+        check_newer_options(d, upgrade.release);
     }
     cluster_homes_close(&homes);
 }

@@ -197,7 +197,7 @@ static void on_tick(struct env_timer *timer)
     homes_save(h, now_ns);
     int rc = client_find_controller(h->client, &controller);
     if (rc == WEIR_ENOTFOUND) {
-        h->upgrade.phase = UPGRADE_FINALIZED;
+        h->upgrade = UPGRADE_DONE;
         take_undivided(h);
     }
     if (rc != 0) {

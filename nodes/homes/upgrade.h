@@ -17,9 +17,14 @@ enum upgrade_phase { UPGRADE_UNKNOWN, UPGRADE_ROLLING, UPGRADE_PENDING, UPGRADE_
 
 struct upgrade {
     enum upgrade_phase phase;
+    /* The oldest one that can run the data, and whose levels are therefore the limit. It is
+     * RELEASE_THIS exactly in UPGRADE_FINALIZED. */
+    enum release_id release;
     int64_t finalize_ms; /* when UPGRADE_PENDING ends by itself; 0: it does not */
     struct upgrade_blocker blocker;
 };
+
+#define UPGRADE_DONE ((struct upgrade){.phase = UPGRADE_FINALIZED, .release = RELEASE_THIS})
 
 /* It is known that the upgrade can still be rolled back. */
 static inline bool upgrade_is_open(enum upgrade_phase phase)

@@ -29,8 +29,9 @@ struct probes {
 /* The level that this node expects its partitions to reach. */
 static uint32_t offered_rules(const struct node *node)
 {
-    bool may_roll_back = upgrade_is_open(homes_upgrade(node->homes).phase);
-    return may_roll_back ? PREVIOUS_FOLD_RULES : VIEW_RULES_NEWEST;
+    const struct upgrade upgrade = homes_upgrade(node->homes);
+    return upgrade_is_open(upgrade.phase) ? releases[upgrade.release].fold_rules
+                                          : VIEW_RULES_NEWEST;
 }
 
 /* Nodes before 0.4 read at most 63 bytes, and expect `rules` first. */

@@ -17,7 +17,7 @@
 #define RANK_MAX     8
 #define LOG_TICKS    240 /* the reason for waiting is logged once a minute */
 
-static_assert(VIEW_RULES_NEWEST > PREVIOUS_FOLD_RULES, "front nodes show their release by it");
+static_assert(VIEW_RULES_NEWEST == THIS_FOLD_RULES, "front nodes show their release by it");
 
 struct rules {
     struct node *node;
@@ -83,8 +83,7 @@ static void on_timer(struct env_timer *timer)
         env_timer_start(timer, DONE_US, on_timer);
         return;
     }
-    bool is_finalized = homes_upgrade(r->node->homes).phase == UPGRADE_FINALIZED;
-    uint32_t allowed = is_finalized ? VIEW_RULES_NEWEST : PREVIOUS_FOLD_RULES;
+    uint32_t allowed = releases[homes_upgrade(r->node->homes).release].fold_rules;
     if (partitions_below(r, allowed, false) == 0) {
         r->ticks = 0; /* after the finalization, the nodes take turns again */
         return;

@@ -18,7 +18,7 @@
 #define NODE_FORMAT "weir-node 1\nid %u\nname %s\n"
 #define SHARDS_KEY  "\nshards "
 #define NEEDS_KEY   "needs Weir "
-#define NEEDS_LINE  NEEDS_KEY "0.5 or later\n"
+#define NEEDS_SIZE  32
 #define NODE_SIZE   256
 
 static int take_lock(const char *path, const char *dir, int *ret_fd, struct error *err)
@@ -125,13 +125,23 @@ static int read_node(struct env *env, const char *path, char have[NODE_SIZE], si
     return rv == WEIR_ENOTFOUND ? 0 : rv;
 }
 
-/* Removes NEEDS_LINE from the end, or the part of it that a crash has left. Returns the length. */
+static size_t print_needs_line(enum release_id release, char ret_line[NEEDS_SIZE])
+{
+    return str_print(ret_line, NEEDS_SIZE, NEEDS_KEY "%s or later\n", releases[release].version);
+}
+
+/* Removes the mark of this or an earlier release from the end, or the part of it that a crash has
+ * left. Returns the length. */
 static size_t remove_needs_line(char *have, size_t n)
 {
-    for (size_t len = MIN(n, strlen(NEEDS_LINE)); len > 0; len--) {
-        if (memcmp(have + n - len, NEEDS_LINE, len) == 0) {
-            have[n - len] = '\0';
-            return n - len;
+    char line[NEEDS_SIZE];
+    for (enum release_id release = RELEASE_THIS; release > RELEASE_OLDEST; release--) {
+        size_t line_len = print_needs_line(release, line);
+        for (size_t len = MIN(n, line_len); len > 0; len--) {
+            if (memcmp(have + n - len, line, len) == 0) {
+                have[n - len] = '\0';
+                return n - len;
+            }
         }
     }
     return n;
@@ -262,15 +272,29 @@ int data_dir_take(struct env *env, const struct config *config, int *ret_lock_fd
     return 0;
 }
 
-int data_dir_mark_finalized(struct env *env, const char *dir, struct error *err)
+/* Whether the text has the mark of this release or of a later one. */
+static bool has_needs_line(const char *text, enum release_id release)
 {
-    char path[PATH_SIZE], text[NODE_SIZE + sizeof(NEEDS_LINE)];
+    char line[NEEDS_SIZE];
+    for (; release <= RELEASE_THIS; release++) {
+        (void)print_needs_line(release, line);
+        if (strstr(text, line) != NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
+int data_dir_mark_finalized(struct env *env, const char *dir, enum release_id release,
+                            struct error *err)
+{
+    char path[PATH_SIZE], text[NODE_SIZE + NEEDS_SIZE];
     size_t n = 0;
     (void)snprintf(path, sizeof(path), "%s/node", dir);
     int rv = read_node(env, path, text, &n, err);
-    if (rv != 0 || n == 0 || strstr(text, NEEDS_LINE) != NULL) {
+    if (rv != 0 || n == 0 || has_needs_line(text, release)) {
         return rv;
     }
-    memcpy(text + remove_needs_line(text, n), NEEDS_LINE, sizeof(NEEDS_LINE));
+    (void)print_needs_line(release, text + remove_needs_line(text, n));
     return write_node(env, dir, path, text, err);
 }

@@ -10,6 +10,7 @@
 
 #include "base/env.h"
 #include "config/config.h"
+#include "config/release.h"
 
 /* Checks the folder like data_dir_take, without creating or locking anything: another node's folder
  * and an unwritable one fail. A new folder also fails with the example secret; in an old one that
@@ -21,9 +22,11 @@ int data_dir_check(struct env *env, struct config *config, struct error *err);
  * folder. */
 int data_dir_take(struct env *env, const struct config *config, int *ret_lock_fd,
                   struct error *err);
-/* Makes earlier releases refuse the folder. They don't check the level of stored views, and would
- * fold on with their own rules. It blocks; any thread. */
-int data_dir_mark_finalized(struct env *env, const char *dir, struct error *err);
+/* Makes the releases before `release` refuse the folder. They don't check the level of stored
+ * views, and would fold on with their own rules. A later release's mark stays. It blocks; any
+ * thread. */
+int data_dir_mark_finalized(struct env *env, const char *dir, enum release_id release,
+                            struct error *err);
 /* The data folder, or the nearest folder above it that exists. */
 void data_dir_nearest(const struct config *config, char ret_path[CONFIG_PATH_MAX]);
 /* No node has run in it, or it does not exist. */

@@ -37,7 +37,7 @@ struct watch_probe {
     struct env *env;
     uint64_t limit_bytes;
     char dir[CONFIG_PATH_MAX];
-    bool must_mark;
+    enum release_id mark; /* to be written; RELEASE_OLDEST: none */
     /* Results */
     bool has_marked, has_free_bytes;
     uint64_t free_bytes;     /* of the data folder */
@@ -95,7 +95,8 @@ static int probe_run(struct env_call *call)
     char path[PATH_SIZE];
     check_reserve(p);
     check_video(p);
-    p->has_marked = p->must_mark && data_dir_mark_finalized(p->env, p->dir, NULL) == 0;
+    p->has_marked =
+        p->mark != RELEASE_OLDEST && data_dir_mark_finalized(p->env, p->dir, p->mark, NULL) == 0;
     (void)snprintf(path, sizeof(path), "%s/lock", p->dir);
     p->missing = access(path, F_OK) != 0 && errno == ENOENT;
     (void)snprintf(path, sizeof(path), "%s/" UNCONFIRMED_SIGNAL_FILE, p->dir);
@@ -154,7 +155,9 @@ static void on_probed(struct env_call *call, int status)
     if (p->watch != NULL) {
         struct metric *missing = condition_gauge(CONDITION_DATA_MISSING);
         p->watch->probe = NULL;
-        p->watch->is_marked_finalized |= p->has_marked;
+        if (p->has_marked) {
+            p->watch->marked = p->mark;
+        }
         p->watch->has_signal_file = p->has_signal_file;
         video_health_probed(&p->watch->video, p->video_errno);
         report_space(p);
@@ -167,11 +170,14 @@ static void on_probed(struct env_call *call, int status)
     free(p);
 }
 
-static bool must_mark_finalized(const struct watch *w)
+/* The release whose mark the data folder lacks. RELEASE_OLDEST has no mark. */
+static enum release_id missing_mark(const struct watch *w)
 {
-    const struct views *views = w->node->views;
-    return !w->is_marked_finalized && views != NULL &&
-           views_rules(views, VIEW_ACCOUNTS, 0) > PREVIOUS_FOLD_RULES;
+    if (w->node == NULL || w->node->views == NULL) {
+        return RELEASE_OLDEST;
+    }
+    enum release_id release = release_of_fold_rules(views_rules(w->node->views, VIEW_ACCOUNTS, 0));
+    return release > w->marked ? release : RELEASE_OLDEST;
 }
 
 static void watch_folder(struct watch *w)
@@ -179,7 +185,7 @@ static void watch_folder(struct watch *w)
     if (w->probe == NULL && (w->probe = malloc(sizeof(*w->probe))) != NULL) {
         probe_init(w->probe, w->node->env, w->node->config);
         w->probe->watch = w;
-        w->probe->must_mark = must_mark_finalized(w);
+        w->probe->mark = missing_mark(w);
         env_call_start(w->node->env, 0, &w->probe->call, probe_run, on_probed);
     }
 }
@@ -341,8 +347,9 @@ void watch_stop(struct watch *w)
 {
     struct error err = {0};
     /* The views are stored next. */
-    if (w->node != NULL && must_mark_finalized(w) &&
-        data_dir_mark_finalized(w->node->env, w->node->config->data_dir, &err) != 0) {
+    const enum release_id mark = missing_mark(w);
+    if (mark != RELEASE_OLDEST &&
+        data_dir_mark_finalized(w->node->env, w->node->config->data_dir, mark, &err) != 0) {
         log_error("file_not_written", "reason=" LOG_Q, err.text);
     }
     env_timer_close(&w->timer);

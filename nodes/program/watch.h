@@ -7,6 +7,7 @@
 #define NODES_PROGRAM_WATCH_H
 
 #include "base/logging.h"
+#include "config/release.h"
 #include "net/tls.h"
 #include "nodes/program/disk_watch.h"
 #include "nodes/runtime/role.h"
@@ -27,8 +28,8 @@ struct watch {
     struct log_throttle key_warnings;
     unsigned misfit_ticks; /* in a row */
     unsigned foreign_ticks;
-    bool is_marked_finalized; /* the data folder */
-    bool has_signal_file;     /* nodes/services/viewers/unconfirmed.h */
+    enum release_id marked; /* in the data folder */
+    bool has_signal_file;   /* nodes/services/viewers/unconfirmed.h */
     bool is_ready_for_viewers;
     unsigned rejoining_s;
     uint64_t n_refusals; /* of the client, at the last tick */

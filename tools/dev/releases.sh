@@ -2,18 +2,19 @@
 # Earlier releases, and their programs, which are built from git's history. Sourced by common.sh.
 
 # The released version. The upgrade test starts from it.
-RELEASED=94fc1d7361f20cf3aba48df2904c8cc85cae5cf2
+RELEASED=826e077c1b883480a8d9a48914f6a663b44d2883
+FORMAT_4_RELEASE=94fc1d7361f20cf3aba48df2904c8cc85cae5cf2
 FORMAT_3_RELEASE=e8f82d1e688220c16d858a77886d967df4566006
 # The files of this release are exempt from the linters.
 FORMAT_2_RELEASE=43ed45360269a0885c4f8a2b9ba5ce6fcb3dd6a3
 # The commit of each version in CHANGELOG.md.
 declare -A VERSIONS=([0.1]=6ce517de339d05bb13ed73a47bf9ed7538e6e650 [0.2]=$FORMAT_2_RELEASE
-    [0.3]=$FORMAT_3_RELEASE [0.4]=$RELEASED)
+    [0.3]=$FORMAT_3_RELEASE [0.4]=$FORMAT_4_RELEASE [0.5]=$RELEASED)
 
 # A test with one of these flags in tests/plan.txt needs that release as build/FLAG/weir.
 # shellcheck disable=SC2034 # for plan.sh and steps.sh
-declare -A RELEASE_OF_FLAG=([released]=$RELEASED [format3]=$FORMAT_3_RELEASE
-    [format2]=$FORMAT_2_RELEASE)
+declare -A RELEASE_OF_FLAG=([released]=$RELEASED [format4]=$FORMAT_4_RELEASE
+    [format3]=$FORMAT_3_RELEASE [format2]=$FORMAT_2_RELEASE)
 
 # build_commit COMMIT DIR [CMAKE_ARG...]: that commit's program as DIR/weir, by default hardly
 # optimised. It is kept until COMMIT changes.

@@ -359,7 +359,8 @@ int broker_handle_cluster_change(struct conn *c, const struct frame *frame,
         add_partitions(c, frame->correlation, m->partitions);
         return 0;
     }
-    if (m->action == WEIR__CLUSTER_CHANGE__ACTION__FINALIZE) {
+    if (m->action == WEIR__CLUSTER_CHANGE__ACTION__FINALIZE ||
+        m->action == WEIR__CLUSTER_CHANGE__ACTION__FINALIZE_0_6) {
         finalize(c, frame->correlation);
         return 0;
     }

@@ -409,6 +409,10 @@ static bool fold_level(struct cluster *c, const uint8_t *value, size_t len)
     bool good = m != NULL && m->level > 0 && m->level >= c->level;
     if (good) {
         c->level = m->level;
+        c->upgrade_wait = (struct upgrade_wait){0};
+    }
+    /* The time that a cluster has spent on another release does not count for this one. */
+    if (good && m->upgraded_level == CLUSTER_LEVEL) {
         c->upgrade_wait = (struct upgrade_wait){m->upgraded_ms, m->upgraded_term};
     }
     weir__meta_level__free_unpacked(m, NULL);
@@ -614,7 +618,8 @@ void cluster_put_level(struct cluster_record *r, uint32_t level, const struct up
 {
     Weir__MetaLevel m = WEIR__META_LEVEL__INIT;
     m.level = level;
-    if (wait != NULL) {
+    if (wait != NULL && wait->term != 0) {
+        m.upgraded_level = CLUSTER_LEVEL;
         m.upgraded_ms = wait->since_ms;
         m.upgraded_term = wait->term;
     }

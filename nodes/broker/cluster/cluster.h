@@ -17,7 +17,7 @@
 #define CLUSTER_REPLICAS_MAX 7
 #define CLUSTER_TOPICS_MAX   48 /* configured ones, over the cluster's lifetime */
 #define CLUSTER_VERSION      1
-#define CLUSTER_LEVEL        3 /* see MetaLevel */
+#define CLUSTER_LEVEL        4 /* see MetaLevel */
 #define CLUSTER_META_TOPIC   CONFIG_TOPIC_META
 #define CLUSTER_META_VOTERS  5 /* of `meta`; all other log nodes are learners */
 #define CLUSTER_KEY_MAX      128

@@ -11,7 +11,7 @@
 
 #define STEADY_CLOCK_MS 60000 /* after a start or a jump, until a single clock is trusted */
 
-static_assert(CLUSTER_LEVEL > PREVIOUS_LOG_LEVEL, "the level marks the finalization");
+static_assert(CLUSTER_LEVEL == THIS_LOG_LEVEL, "the level marks the finalization");
 
 static const struct cluster *cluster_of(const struct controller *k)
 {
@@ -55,7 +55,7 @@ static bool is_new(const struct controller *k)
 static uint32_t immediate_level(const struct controller *k)
 {
     const struct cluster *c = cluster_of(k);
-    uint32_t level = is_new(k) ? CLUSTER_LEVEL : PREVIOUS_LOG_LEVEL;
+    uint32_t level = is_new(k) ? CLUSTER_LEVEL : releases[RELEASE_OLDEST].log_level;
     while (level > c->level && controller_older_node(k, level) != NULL) {
         level--;
     }
@@ -85,13 +85,13 @@ static struct upgrade_blocker find_blocker(const struct controller *k)
         bool is_down = n->node.no_log ? rules == 0 : broker == NULL;
         if (is_down) {
             down = blocker_of(&n->node, true);
-        } else if (n->node.no_log ? rules <= PREVIOUS_FOLD_RULES : broker->level < CLUSTER_LEVEL) {
+        } else if (n->node.no_log ? rules < THIS_FOLD_RULES : broker->level < CLUSTER_LEVEL) {
             return blocker_of(&n->node, false);
         }
     }
     for (uint32_t slot = 0; c->homes != NULL && slot < c->homes->n_slots; slot++) {
         const struct home_front *front = c->homes->fronts[slot];
-        if (front == NULL || front->state == FRONT_REMOVED || front->rules > PREVIOUS_FOLD_RULES ||
+        if (front == NULL || front->state == FRONT_REMOVED || front->rules >= THIS_FOLD_RULES ||
             cluster_node(c, front->front.node.id) != NULL) {
             continue;
         }
@@ -152,7 +152,7 @@ static uint64_t predecessor_term(const struct controller *k)
     return 0;
 }
 
-/* Each controller confirms the wait with its term. A controller of the previous release does not,
+/* Each controller confirms the wait with its term. A controller of an earlier release does not,
  * which reveals a rollback that no node of this release has seen. */
 static struct upgrade_wait next_wait(const struct controller *k)
 {
@@ -237,12 +237,16 @@ struct upgrade levels_describe_upgrade(const struct controller *k)
 {
     const struct cluster *c = cluster_of(k);
     if (c->level >= CLUSTER_LEVEL) {
-        return (struct upgrade){.phase = UPGRADE_FINALIZED};
+        return UPGRADE_DONE;
     }
     if (is_new(k) && !has_older_node(k)) {
         return (struct upgrade){.phase = UPGRADE_UNKNOWN};
     }
-    struct upgrade upgrade = {.phase = UPGRADE_ROLLING, .blocker = k->upgrade_blocker};
+    struct upgrade upgrade = {
+        .phase = UPGRADE_ROLLING,
+        .release = release_of_log_level(c->level),
+        .blocker = k->upgrade_blocker,
+    };
     if (c->upgrade_wait.term != 0 && !has_older_node(k)) {
         upgrade.phase = UPGRADE_PENDING;
         upgrade.finalize_ms = delay_ms(k) > 0 ? c->upgrade_wait.since_ms + delay_ms(k) : 0;

@@ -1,5 +1,5 @@
-/* The controller raises the log's level (MetaLevel in proto/topics.proto). Levels of the previous
- * release rise once every member with the log supports them. The step above them finalizes the
+/* The controller raises the log's level (MetaLevel in proto/topics.proto). The levels of 0.4
+ * rise once every member with the log supports them. The step to CLUSTER_LEVEL finalizes the
  * upgrade, and waits for the operator or for a delay (docs/internals/upgrades.md). Loop thread. */
 #ifndef NODES_BROKER_CLUSTER_LEVELS_H
 #define NODES_BROKER_CLUSTER_LEVELS_H

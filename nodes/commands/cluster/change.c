@@ -624,7 +624,7 @@ static enum cli_exit check_identity(const struct ask *ask, const struct config_n
 enum cli_exit cluster_request_finalization(struct ask *ask)
 {
     struct change_args a = {.cluster = *ask->cluster, .change = WEIR__CLUSTER_CHANGE__INIT};
-    a.change.action = WEIR__CLUSTER_CHANGE__ACTION__FINALIZE;
+    a.change.action = WEIR__CLUSTER_CHANGE__ACTION__FINALIZE_0_6;
     return request(&a, ask);
 }
 

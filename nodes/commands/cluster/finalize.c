@@ -14,7 +14,7 @@ static bool has_previous_rules(const struct cli_cluster *cluster, const struct c
     (void)web_get(cluster, at, "/internal/views", &response);
     const json_t *views = json_object_get(response, "views");
     for (size_t i = 0; i < json_array_size(views); i++) {
-        found |= admin_number(json_array_get(views, i), "rules") <= PREVIOUS_FOLD_RULES;
+        found |= admin_number(json_array_get(views, i), "rules") < THIS_FOLD_RULES;
     }
     json_decref(response);
     return found;
@@ -69,7 +69,7 @@ const struct cli_command cluster_finalize_command = {
     .name = "finalize",
     .summary = "make an upgrade permanent",
     .doc = "Make an upgrade permanent, and enable the features that need new data formats. "
-           "Afterwards, you can't roll back to " PREVIOUS_RELEASE ".",
+           "Afterwards, you can't roll back to " PREVIOUS_RELEASE " or earlier.",
     .notes = "Fails while a node runs an older version, or a member is down. Without this command, "
              "Weir finalizes an upgrade after cluster.finalize_after_ms. Upgrade the backup's "
              "program first.",

@@ -27,7 +27,9 @@ bool cluster_upgrade_words(const struct upgrade *upgrade, struct upgrade_words *
         return false;
     }
     struct strbuf next = strbuf_over(ret_words->next, sizeof(ret_words->next));
-    ret_words->state = "the upgrade is not finalized, so you can roll back to " PREVIOUS_RELEASE;
+    (void)str_print(ret_words->state, sizeof(ret_words->state),
+                    "the upgrade is not finalized, so you can roll back to %s",
+                    releases[upgrade->release].version);
     put_next(upgrade, &next);
     return true;
 }

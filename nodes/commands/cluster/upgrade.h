@@ -5,8 +5,8 @@
 #include "nodes/homes/upgrade.h"
 
 struct upgrade_words {
-    const char *state; /* a clause */
-    char next[256];    /* sentences on what happens next */
+    char state[80]; /* a clause */
+    char next[256]; /* sentences on what happens next */
 };
 
 /* False: no upgrade is known to be open. */

@@ -283,9 +283,9 @@ static void print_totals(const struct restore *r)
                time_text(r->info->newest_ms).text, r->facts.later_users.map.n,
                r->facts.later_channels.map.n);
     }
-    if (!r->is_finalized) {
-        printf("Weir " PREVIOUS_RELEASE
-               " can also run this data, until the upgrade is finalized.\n");
+    if (r->release != RELEASE_THIS) {
+        printf("Weir %s can also run this data, until the upgrade is finalized.\n",
+               releases[r->release].version);
     }
     if (r->splits) {
         printf("The topics chat and lifecycle have %u partitions now.\n", r->partitions);

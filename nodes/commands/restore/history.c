@@ -126,7 +126,7 @@ static int fold_to_time(struct history *h, const struct snapshot *snapshot, stru
     rc = rc == 0 ? walk_records(&p, MAX(snapshot->offset, h->start), fold_earlier) : rc;
     h->rules = views_rules(r->views, h->topic, h->source->partition);
     /* The backup's copy of `meta` can be a moment older than this partition's. */
-    r->is_finalized |= h->rules > PREVIOUS_FOLD_RULES;
+    r->release = MAX(r->release, release_of_fold_rules(h->rules));
     return rc;
 }
 
@@ -197,9 +197,9 @@ static void limit_rules(const struct restore *r, const struct batch_record *reco
         weir__view_rules__unpack(NULL, (size_t)MAX(record->value_len, 0), record->value);
     *ret_rules = (struct limited_rules){.record = *record, .level = m != NULL ? m->level : 0};
     weir__view_rules__free_unpacked(m, NULL);
-    if (!r->is_finalized && ret_rules->level > PREVIOUS_FOLD_RULES) {
+    if (r->release != RELEASE_THIS && ret_rules->level > restore_rules(r)) {
         Weir__ViewRules lowered = WEIR__VIEW_RULES__INIT;
-        lowered.level = ret_rules->level = PREVIOUS_FOLD_RULES;
+        lowered.level = ret_rules->level = restore_rules(r);
         ret_rules->record.value = ret_rules->value;
         ret_rules->record.value_len = (int32_t)weir__view_rules__pack(&lowered, ret_rules->value);
     }
@@ -208,7 +208,7 @@ static void limit_rules(const struct restore *r, const struct batch_record *reco
 /* The nodes would repeat an erasure, but not for a channel that has got a new owner since. */
 bool history_keeps_step(const struct restore *r, const struct batch_record *record)
 {
-    if (!r->is_finalized) {
+    if (r->release < RELEASE_0_5) { /* it has no such steps */
         return false;
     }
     Weir__ViewRules *m =
@@ -439,7 +439,7 @@ static int copy_batch(void *data, const uint8_t *batch, const struct entry_info 
     h->last_ms = MAX(h->last_ms, info->append_ms);
     restore_progress(h->restore, h->source);
     /* Only the ledger is copied beyond T. */
-    if (!h->restore->is_finalized && info->append_ms > h->restore->facts.time_ms) {
+    if (h->restore->release != RELEASE_THIS && info->append_ms > h->restore->facts.time_ms) {
         return copy_with_limited_rules(h, batch, info->size, p->err);
     }
     return h->writer != NULL ? log_writer_batch(h->writer, batch, info->size, p->err) : 0;

@@ -33,7 +33,7 @@ int64_t restore_time_ms(const struct restore *r)
 
 uint32_t restore_rules(const struct restore *r)
 {
-    return r->is_finalized ? VIEW_RULES_NEWEST : PREVIOUS_FOLD_RULES;
+    return releases[r->release].fold_rules;
 }
 
 void restore_progress(struct restore *r, const struct backup_partition *p)
@@ -267,7 +267,7 @@ static int restore_all(struct restore *r, struct error *err)
     struct inheritance inherited = {.restore = r, .err = err};
     backup_choose_time(r->backup, r->facts.time_ms);
     int rc = inherit(r, &inherited);
-    r->is_finalized = former_is_finalized(r->former);
+    r->release = former_release(r->former);
     for (unsigned i = 0; rc == 0 && i < r->info->n_partitions; i++) {
         const struct backup_partition *p = &r->info->partitions[i];
         uint32_t n =
@@ -279,7 +279,7 @@ static int restore_all(struct restore *r, struct error *err)
     rc = rc == 0 ? snapshots_choose(r, err) : rc;
     rc = rc == 0 ? restore_views(r, err) : rc;
     rc = rc == 0 ? restore_others(r, err) : rc;
-    former_set_finalized(r->former, r->is_finalized);
+    former_set_release(r->former, r->release);
     return rc == 0 ? founding_commit(r->founding, &inherited.cluster, &r->cluster_id, err) : rc;
 }
 

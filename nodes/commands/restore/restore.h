@@ -9,6 +9,7 @@
 #define NODES_COMMANDS_RESTORE_RESTORE_H
 
 #include "clients/backup/reader.h"
+#include "config/release.h"
 #include "nodes/bootstrap/founding.h"
 #include "nodes/bootstrap/transactions/coordinators.h"
 #include "nodes/commands/restore/rules.h"
@@ -35,7 +36,7 @@ struct restore {
     bool defers_media;            /* the homes fetch it later (at_homes.h) */
     struct names lost_media;      /* objects that the backup had, but can't give */
     uint64_t cluster_id;          /* the new one */
-    bool is_finalized;            /* at T; else the previous release can run the result */
+    enum release_id release;      /* the oldest one that can run the data at T, and the result */
     bool is_url_given;            /* by an option of the command */
     const char *drafted_from_url; /* the backup's site.url, if the command wrote the node's lines */
 

@@ -234,7 +234,7 @@ static int group_members(const struct later_record *l)
     return keep_rewritten(l, &kept.base);
 }
 
-/* The previous release can't apply it. Then only the channel's audience protects earlier video. */
+/* 0.4 can't apply it. Then only the channel's audience protects earlier video. */
 static int audience_keep(const struct later_record *l)
 {
     const Weir__AudienceKeep *m = l->body;
@@ -245,7 +245,7 @@ static int audience_keep(const struct later_record *l)
     return rc == 0 ? RESTORE_UNDO : rc;
 }
 
-/* A replaced key stays invalid. The previous release has no keys. */
+/* A replaced key stays invalid. 0.4 has no keys. */
 static int alerts_key(const struct later_record *l)
 {
     return keep_if(views_rules(l->then, VIEW_ACCOUNTS, l->event->partition) >= VIEW_RULES_15);

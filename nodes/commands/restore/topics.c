@@ -9,8 +9,8 @@
 #include "proto/groups.pb-c.h"
 #include "proto/messages.h"
 
-#define GROUP_RECORD_MAX      65536 /* holds an offset with the longest metadata */
-#define PREVIOUS_METADATA_MAX 4096  /* the previous release ignores an offset with more */
+#define GROUP_RECORD_MAX    65536 /* holds an offset with the longest metadata */
+#define METADATA_MAX_OF_0_4 4096  /* 0.4 ignores an offset with more */
 
 struct copy {
     struct restore *restore;
@@ -99,7 +99,7 @@ static bool lacks_topic(const struct copy *c, const Weir__GroupsRecord *m)
 /* False: it is unchanged. */
 static bool drop_long_metadata(const struct copy *c, Weir__GroupOffset *offset)
 {
-    if (c->restore->is_finalized || offset->metadata.len <= PREVIOUS_METADATA_MAX) {
+    if (c->restore->release >= RELEASE_0_5 || offset->metadata.len <= METADATA_MAX_OF_0_4) {
         return false;
     }
     offset->metadata.len = 0;

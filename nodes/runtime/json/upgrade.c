@@ -22,7 +22,8 @@ json_t *upgrade_json(const struct upgrade *upgrade)
     if (upgrade->phase == UPGRADE_UNKNOWN) {
         return NULL;
     }
-    const char *rollback_to = upgrade->phase != UPGRADE_FINALIZED ? PREVIOUS_RELEASE : NULL;
+    const char *rollback_to =
+        upgrade_is_open(upgrade->phase) ? releases[upgrade->release].version : NULL;
     json_t *when = upgrade->finalize_ms != 0 ? json_integer(upgrade->finalize_ms) : json_null();
     return json_pack("{s:s, s:s?, s:o, s:o}", "state", phase_names[upgrade->phase], "rollback_to",
                      rollback_to, "finalize_ms", when, "waits_for",

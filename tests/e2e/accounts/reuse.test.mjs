@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Cluster, until, weir } from '../lib/cluster.mjs';
-import { releasedProgram, upgradeReaches } from '../lib/released.mjs';
+import { format4Program, upgradeReaches } from '../lib/released.mjs';
 import { Backup } from '../lib/restore.mjs';
 import { account, openRoom } from '../lib/room.mjs';
 import { publish } from '../lib/stream.mjs';
@@ -75,7 +75,7 @@ test('a node that is no home exports, deletes and reuses an account', async (t) 
 });
 
 test('accounts that 0.4 has deleted are cleaned after the finalization', async (t) => {
-  const prepare = (one) => (one.program = releasedProgram());
+  const prepare = (one) => (one.program = format4Program());
   const frequentRounds = 'log.topic = chat partitions=2 retain_ms=3s';
   const cluster = await Cluster.start(frequentRounds, undefined, 1, { prepare });
   t.after(() => cluster.stop());
@@ -119,7 +119,7 @@ test('a restore with more partitions keeps later erasures, unless a user is exem
 
 test('0.4 runs a restore to before the finalization, despite later erasures', async (t) => {
   const prepare = (one) => {
-    one.program = releasedProgram();
+    one.program = format4Program();
   };
   const cluster = await Cluster.start('', undefined, 1, { prepare });
   t.after(() => cluster.stop());

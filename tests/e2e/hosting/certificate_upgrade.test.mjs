@@ -1,11 +1,11 @@
-// The timers of the released version and of this one take turns during a rolling upgrade.
+// The timers of 0.4 and of this version take turns during a rolling upgrade.
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { Authority } from '../lib/authority.mjs';
 import { Child } from '../lib/child.mjs';
 import { Cluster, until, weir } from '../lib/cluster.mjs';
-import { releasedProgram } from '../lib/released.mjs';
+import { format4Program } from '../lib/released.mjs';
 import { NAME, served } from './certified_site.mjs';
 
 const NAMES = [NAME, 'www.example.org'];
@@ -20,7 +20,7 @@ async function https(node, ...words) {
 }
 
 test('both versions renew for all nodes, with the same names and authority', async (t) => {
-  const options = { https: true, prepare: (node) => (node.program = releasedProgram()) };
+  const options = { https: true, prepare: (node) => (node.program = format4Program()) };
   const cluster = await Cluster.start(`site.url = https://${NAME}`, undefined, 3, options);
   t.after(() => cluster.stop());
   const [upgraded, released] = cluster.nodes;

@@ -5,7 +5,7 @@ import { test } from 'node:test';
 import { openStripe } from '../accounts/stripe_site.mjs';
 import { Cluster, sleep, until } from '../lib/cluster.mjs';
 import { Member } from '../lib/members.mjs';
-import { releasedProgram } from '../lib/released.mjs';
+import { format4Program } from '../lib/released.mjs';
 import { ChargeModel } from './charge_model.mjs';
 
 const SEED = process.env.SEED ?? '1';
@@ -167,11 +167,11 @@ test('the books agree with Stripe after any history, order and repetition', asyn
   });
 });
 
-test('the entries of the release are corrected before the upgrade is finalized', async (t) => {
+test('the entries of 0.4 are corrected before the upgrade is finalized', async (t) => {
   let current;
   const prepare = (node) => {
     current = node.program;
-    node.program = releasedProgram();
+    node.program = format4Program();
   };
   const shop = await Shop.open(t, 1, { prepare });
   const [node] = shop.cluster.nodes;

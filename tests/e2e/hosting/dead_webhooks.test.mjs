@@ -5,7 +5,7 @@ import { inspect, launch, openAs } from '../lib/browser.mjs';
 import { fakeClock } from '../lib/clock.mjs';
 import { Cluster, until, weir } from '../lib/cluster.mjs';
 import { restartAll } from '../lib/homes.mjs';
-import { releasedProgram } from '../lib/released.mjs';
+import { format4Program } from '../lib/released.mjs';
 import { Backup } from '../lib/restore.mjs';
 import { account, knownEverywhere } from '../lib/room.mjs';
 import { Receiver } from '../site/receiver.mjs';
@@ -175,7 +175,7 @@ test('days of failures disable it, and days without a connection lose nothing', 
 });
 
 test('it works before the upgrade is finalized, and survives a rollback', async (t) => {
-  const prepare = (node) => (node.program = releasedProgram());
+  const prepare = (node) => (node.program = format4Program());
   const site = await Cluster.start(config, undefined, 1, { prepare });
   t.after(() => site.stop());
   const restartWith = (program) => {
@@ -187,7 +187,7 @@ test('it works before the upgrade is finalized, and survives a rollback', async 
   await restartWith(weir);
   await site.admin('POST', `${hook.path}/test`);
   await until('the mail', () => pia.mailsWith('was disabled').length === 1);
-  await restartWith(releasedProgram());
+  await restartWith(format4Program());
   assert.equal((await listOf(hook, site)).deliveries.length, 1);
   await restartWith(weir);
   assert.equal(await causeOf(hook, site), 'gone');

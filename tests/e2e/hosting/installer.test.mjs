@@ -210,9 +210,9 @@ test('the installer says how the service gets a site that root has tried', async
   assert.doesNotMatch(await must('v2/install'), /belongs to root/);
 });
 
-test("the release's package is upgraded, or replaced with its services", async (t) => {
+test('the package of 0.4 is upgraded, or replaced with its services', async (t) => {
   const { must, refuses, home } = await newRoot(t);
-  unpackSources('RELEASED', home, ['deploy/package']);
+  unpackSources('FORMAT_4_RELEASE', home, ['deploy/package']);
   await must(`pack 1 deploy/package; pack 2 /real/package
     systemctl_does 'list-units*) dpkg -s weir >/dev/null 2>&1 && echo weir@1.service x; true ;;'`);
   const wants = '/etc/systemd/system/timers.target.wants';

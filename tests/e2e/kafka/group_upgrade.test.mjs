@@ -1,8 +1,8 @@
-// What the release can't read of groups waits for the finalization, and a restore takes it back.
+// What 0.4 can't read of groups waits for the finalization, and a restore takes it back.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { weir } from '../lib/cluster.mjs';
-import { releasedProgram } from '../lib/released.mjs';
+import { format4Program } from '../lib/released.mjs';
 import { Backup } from '../lib/restore.mjs';
 import {
   Client,
@@ -16,7 +16,7 @@ const METADATA_TOO_LARGE = 12;
 const configs = [{ name: 'consumer.session.timeout.ms', value: '60000' }];
 const resources = [{ resource_type: 32, resource_name: 'billing', configs }];
 
-const useRelease = (node) => void (node.program = releasedProgram());
+const useRelease = (node) => void (node.program = format4Program());
 const askConfigs = (client, api) =>
   client.call(
     () => client.anyBroker(),

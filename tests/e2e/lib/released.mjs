@@ -14,6 +14,9 @@ function builtProgram(folder) {
 /** The program of the newest release. */
 export const releasedProgram = () => builtProgram('released');
 
+/** The program of the release of data format 4. It has no finalization, journal or groups. */
+export const format4Program = () => builtProgram('format4');
+
 /** The program of the release of data format 3. It has no transactions, calls or audiences. */
 export const format3Program = () => builtProgram('format3');
 
@@ -34,7 +37,7 @@ export async function upgradeReaches(cluster, state) {
   );
 }
 
-/** Unpacks these paths of a release, or all. `commit` names a variable of tools/dev/common.sh. */
+/** Unpacks these paths of a release, or all. `commit` names a variable of tools/dev/releases.sh. */
 export function unpackSources(commit, folder, paths = []) {
   const script = `. tools/dev/common.sh; git archive "$${commit}" "$@" | tar -x -C "$0"`;
   execFileSync('bash', ['-euo', 'pipefail', '-c', script, folder, ...paths], { cwd: top });
@@ -45,6 +48,7 @@ export const goldenPath = (name) => join(top, 'tests/golden/released', name);
 /** What the release of a data format offers to programs. */
 export class ReleasedInterface {
   constructor(format) {
+    this.format = format;
     this.openapi = JSON.parse(readFileSync(goldenPath(`openapi-v${format}.json`), 'utf8'));
     this.rows = readFileSync(goldenPath(`interface-v${format}.txt`), 'utf8')
       .split('\n')

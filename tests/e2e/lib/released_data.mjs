@@ -1,4 +1,4 @@
-// The data folders of formats 2 to 4 (tests/golden/released/README.md), and the checks that a
+// The data folders of formats 2 to 5 (tests/golden/released/README.md), and the checks that a
 // cluster gives the answers of the release. Further records, list items and members are allowed.
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
@@ -33,6 +33,7 @@ const FORMATS = {
   2: { archives: ['data-v2'], factCount: 173, ageS: 86_400 },
   3: { archives: ['data-v3', 'backup-v3-1', 'backup-v3-2'], factCount: 271, ageS: 60 },
   4: { archives: ['data-v4'], factCount: 606, ageS: 60 },
+  5: { archives: ['data-v5'], factCount: 235, ageS: 60 },
 };
 
 /** An archive is one file, or several with a number after its name. */
@@ -80,12 +81,12 @@ export class ReleasedData {
   portsOf(name) {
     const config = this.read(`${name}/weir.conf`);
     const line = new RegExp(`^cluster.node = ${name} .*$`, 'm').exec(config)[0];
-    const irc = /^listen.irc = .*:(\d+)$/m.exec(config)[1];
+    const irc = /^listen.irc = .*:(\d+)$/m.exec(config)?.[1];
     const ports = [...line.matchAll(/(\w+)=127.0.0.1:(\d+)/g)].map(([, use, port]) => [
       use,
       Number(port),
     ]);
-    return { ...Object.fromEntries(ports), irc: Number(irc) };
+    return { ...Object.fromEntries(ports), ...(irc && { irc: Number(irc) }) };
   }
 
   /** Starts n1 to n3 like other test clusters, with TLS and a proxy. */

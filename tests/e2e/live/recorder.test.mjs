@@ -6,13 +6,13 @@ import { Cluster, until, weir } from '../lib/cluster.mjs';
 import { Disk } from '../lib/disk.mjs';
 import { counted, total } from '../lib/metrics.mjs';
 import { sampleOf, segments, SMALL, stored, stream, studio } from '../lib/recording.mjs';
-import { releasedProgram, upgradeReaches } from '../lib/released.mjs';
+import { format4Program, upgradeReaches } from '../lib/released.mjs';
 import { Witness } from './witness.mjs';
 
 const CONFIG = `${SMALL}media.ladder = none\n`;
 
 test('a stream goes on through the finalization, and is stored twice', async (t) => {
-  const prepare = (node) => Object.assign(node, { program: releasedProgram() });
+  const prepare = (node) => Object.assign(node, { program: format4Program() });
   const cluster = await Cluster.startPlain(CONFIG, undefined, 3, { prepare });
   t.after(() => cluster.stop());
   const { nodes } = cluster;

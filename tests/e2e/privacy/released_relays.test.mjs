@@ -5,7 +5,7 @@ import { Chat } from '../lib/chat.mjs';
 import { Cluster, until, weir } from '../lib/cluster.mjs';
 import { statusOf, studio } from '../lib/recording.mjs';
 import { Relay } from '../lib/relay.mjs';
-import { releasedProgram } from '../lib/released.mjs';
+import { format4Program } from '../lib/released.mjs';
 
 const CONFIG = [
   'media.ladder = none',
@@ -37,7 +37,7 @@ async function checkChainBelow(t, program) {
   const { playlist } = await club.record(4, { burst: 4 });
   await club.must('PUT', '/audience', { audience: 'users' });
   const { ticket } = await club.must('POST', '/addresses', {});
-  const relays = await startChain(cluster, [weir, releasedProgram(), weir]);
+  const relays = await startChain(cluster, [weir, format4Program(), weir]);
   const requestsWith = (text) => {
     const paths = [
       playlist.replace('/hls/', `/hls/~${text}/`),
@@ -61,4 +61,4 @@ async function checkChainBelow(t, program) {
 }
 
 test('mixed relays admit and revoke at a new node', (t) => checkChainBelow(t, weir));
-test('they do so at a node of 0.4', (t) => checkChainBelow(t, releasedProgram()));
+test('they do so at a node of 0.4', (t) => checkChainBelow(t, format4Program()));

@@ -1,9 +1,9 @@
-// Signed URLs and a draft of the previous release, before and after the finalization.
+// Signed URLs and a draft of 0.4, before and after the finalization.
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { Cluster, until, weir } from '../lib/cluster.mjs';
 import { SMALL, studio } from '../lib/recording.mjs';
-import { releasedProgram } from '../lib/released.mjs';
+import { format4Program } from '../lib/released.mjs';
 import { H264, makeFile, PICTURE, uploader } from '../uploads/upload.mjs';
 
 const TEAM = { audience: 'invited', guests: [] };
@@ -24,7 +24,7 @@ const reachRules = (level) =>
   until('the rules', async () => Math.min(...(await node.rulesInUse())) >= level);
 
 before(async () => {
-  const prepare = (one) => (one.program = releasedProgram());
+  const prepare = (one) => (one.program = format4Program());
   cluster = await Cluster.start(`${SMALL}media.ladder = none`, undefined, 1, { prepare });
   [node] = cluster.nodes;
   await reachRules(14);

@@ -1,4 +1,4 @@
-// The upgrade shows no stored video to more people. The release opens each format's data first,
+// The upgrade shows no stored video to more people. 0.4 opens each format's data first,
 // and every known log-in and ticket tries every known URL. Format 1 has only public video.
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
@@ -6,7 +6,7 @@ import { appendFileSync } from 'node:fs';
 import { Agent, request } from 'node:http';
 import { test } from 'node:test';
 import { until, weir } from '../lib/cluster.mjs';
-import { releasedProgram, upgradeReaches } from '../lib/released.mjs';
+import { format4Program, upgradeReaches } from '../lib/released.mjs';
 import { ReleasedData } from '../lib/released_data.mjs';
 
 const NODES = { 2: 3, 3: 4, 4: 3 }; // by format
@@ -61,7 +61,7 @@ for (const format of [2, 3, 4]) {
   test(`format ${format}: nobody gains video, before or after the finalization`, async (t) => {
     const data = new ReleasedData(format);
     const cluster = await data.start('.', NODES[format], (node) => {
-      node.program = releasedProgram();
+      node.program = format4Program();
       if (!data.config.includes('limits.request_ms_per_address')) {
         appendFileSync(node.config, 'limits.request_ms_per_address = 0\n');
       }

@@ -142,7 +142,7 @@ function contractOf({ parameters, requestBody, security, 'x-right': right }) {
   return { offers, demands };
 }
 
-// The releases describe these members as strings, but their handlers read the following types.
+// Releases before 0.5 describe these members as strings, but their handlers read the following types.
 const REAL_TYPES = {
   boolean: 'anonymous|live_email|live_push|now|paused|placeholder|renews',
   integer:
@@ -150,6 +150,7 @@ const REAL_TYPES = {
 };
 
 function withRealType(offer) {
+  if (released.format >= 5) return offer;
   for (const [type, names] of Object.entries(REAL_TYPES)) {
     if (new RegExp(`^(member|query) (${names}): string$`).test(offer))
       return offer.replace('string', type);

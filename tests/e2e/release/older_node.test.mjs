@@ -58,7 +58,7 @@ test('an older node that is added takes no part until it is upgraded', async () 
 test('a node that returns to 0.3 takes no part until it is upgraded again', async () => {
   const node = cluster.nodes[2];
   await until('the finalization', () => cluster.cli('cluster', 'finalize'));
-  assert.match(logs(), / log_level_raised level=3/);
+  assert.match(logs(), / log_level_raised level=4/);
   await restart(node, format3Program());
   await until('its line', async () => /^n3 +TOO OLD: /m.test(await status()));
   await restart(node, weir);

@@ -2,7 +2,16 @@
 // finds its page. Programs of other projects use the log client, from the package and from git.
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
-import { cpSync, existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import {
+  cpSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
@@ -16,13 +25,16 @@ const RELEASED_VERSION = '0.1.0+20261225131255';
 const RELEASES = [
   { format: 2, commit: 'FORMAT_2_RELEASE' },
   { format: 3, commit: 'FORMAT_3_RELEASE' },
-  { format: 4, commit: 'RELEASED' },
+  { format: 4, commit: 'FORMAT_4_RELEASE' },
+  { format: 5, commit: 'RELEASED' },
 ];
 let folder, cluster;
 
 before(async () => {
   folder = mkdtempSync(join(process.env.WEIR_E2E_DIR ?? tmpdir(), 'weir-packages-'));
-  await run(join(top, 'dev'), ['package', '--deb', join(folder, 'packages')], { maxBuffer: 1 << 26 });
+  await run(join(top, 'dev'), ['package', '--deb', join(folder, 'packages')], {
+    maxBuffer: 1 << 26,
+  });
   for (const name of readdirSync(join(folder, 'packages')).filter((n) => n.endsWith('.deb'))) {
     await run('dpkg-deb', ['-x', join(folder, 'packages', name), join(folder, 'root')]);
   }
@@ -40,7 +52,11 @@ after(async () => {
 
 /** Without node.web: the program has to find the page. */
 function configOf(node) {
-  return node.cluster.configOf(node, 'log.topic = deeds partitions=1').split('\n').filter((l) => !l.startsWith('node.web')).join('\n');
+  return node.cluster
+    .configOf(node, 'log.topic = deeds partitions=1')
+    .split('\n')
+    .filter((l) => !l.startsWith('node.web'))
+    .join('\n');
 }
 
 test('the installed program serves a stream and its page', async () => {
@@ -52,11 +68,16 @@ test('the installed program serves a stream and its page', async () => {
 });
 
 test('the program, its packages and its metric have the same version, above that of the release', async () => {
-  const [, version] = /^weir (\S+)/.exec((await run(cluster.nodes[0].program, ['--version'])).stdout);
+  const [, version] = /^weir (\S+)/.exec(
+    (await run(cluster.nodes[0].program, ['--version'])).stdout,
+  );
   const packages = readdirSync(join(folder, 'packages'));
   assert.equal(packages.length, 2);
   for (const name of packages) {
-    assert.equal((await run('dpkg-deb', ['-f', join(folder, 'packages', name), 'Version'])).stdout.trim(), version);
+    assert.equal(
+      (await run('dpkg-deb', ['-f', join(folder, 'packages', name), 'Version'])).stdout.trim(),
+      version,
+    );
   }
   const metrics = await (await cluster.nodes[0].get('/metrics')).text();
   assert.ok(metrics.includes(`\nweir_build_info{version="${version}"} 1\n`), metrics);
@@ -66,15 +87,28 @@ test('the program, its packages and its metric have the same version, above that
 /** Makes the example `program` write and read a record. */
 async function writeAndRead(program, env) {
   const files = ['ca', 'cert', 'key'].map((what) => cluster.pem(what, 'client'));
-  const { stdout } = await run(program, [`127.0.0.1:${cluster.nodes[0].ports.broker}`, cluster.secret, 'deeds', program, ...files],
-    { env: { ...process.env, ...env } });
+  const { stdout } = await run(
+    program,
+    [`127.0.0.1:${cluster.nodes[0].ports.broker}`, cluster.secret, 'deeds', program, ...files],
+    { env: { ...process.env, ...env } },
+  );
   assert.ok(stdout.trim().split('\n').at(-1).endsWith(` ${program}`), stdout);
 }
 
 /** Builds `source`, without optimisation, and runs it. */
 async function example(source, options, env = {}) {
   const build = join(source, 'build');
-  await run('cmake', ['-S', source, '-B', build, '-G', 'Ninja', '-DCMAKE_BUILD_TYPE=Debug', '-DCMAKE_C_FLAGS_DEBUG=-O0', ...options]);
+  await run('cmake', [
+    '-S',
+    source,
+    '-B',
+    build,
+    '-G',
+    'Ninja',
+    '-DCMAKE_BUILD_TYPE=Debug',
+    '-DCMAKE_C_FLAGS_DEBUG=-O0',
+    ...options,
+  ]);
   await run('cmake', ['--build', build, '-j2', '--target', 'example'], { maxBuffer: 1 << 26 });
   await writeAndRead(join(build, 'example'), env);
 }
@@ -88,7 +122,8 @@ test('the package has manual pages and completion', () => {
 });
 
 test('both packages name their licences', () => {
-  const read = (name) => readFileSync(join(folder, 'root/usr/share/doc', name, 'copyright'), 'utf8');
+  const read = (name) =>
+    readFileSync(join(folder, 'root/usr/share/doc', name, 'copyright'), 'utf8');
   assert.match(read('weir'), /GNU General Public License[^]*Apache License/);
   assert.match(read('libweir-dev'), /Apache License/);
 });
@@ -96,20 +131,40 @@ test('both packages name their licences', () => {
 test('another program uses the client of libweir-dev', async () => {
   const source = join(folder, 'installed');
   cpSync(join(folder, 'root/usr/share/doc/weir/example'), source, { recursive: true });
-  await example(source, [`-Dweir_DIR=${join(libraryFolder(), 'cmake/weir')}`], { LD_LIBRARY_PATH: libraryFolder() });
+  await example(source, [`-Dweir_DIR=${join(libraryFolder(), 'cmake/weir')}`], {
+    LD_LIBRARY_PATH: libraryFolder(),
+  });
 });
 
 /** The release exported these, so they stay. No installed header declares them. */
-const UNDECLARED = ['env_loop_env', 'env_loop_free', 'env_loop_new', 'env_loop_on_hangup', 'env_loop_on_signals',
-  'env_loop_run_until', 'env_pair_new', 'env_run_deferred', 'env_uv_status', 'env_uv_stay_awake'];
+const UNDECLARED = [
+  'env_loop_env',
+  'env_loop_free',
+  'env_loop_new',
+  'env_loop_on_hangup',
+  'env_loop_on_signals',
+  'env_loop_run_until',
+  'env_pair_new',
+  'env_run_deferred',
+  'env_uv_status',
+  'env_uv_stay_awake',
+];
 
 function libraryFolder() {
   const lib = join(folder, 'root/usr/lib');
-  return join(lib, readdirSync(lib).find((n) => n.endsWith('-linux-gnu')));
+  return join(
+    lib,
+    readdirSync(lib).find((n) => n.endsWith('-linux-gnu')),
+  );
 }
 
 async function exported() {
-  const { stdout } = await run('nm', ['-D', '--defined-only', '--just-symbols', join(libraryFolder(), 'libweir.so')]);
+  const { stdout } = await run('nm', [
+    '-D',
+    '--defined-only',
+    '--just-symbols',
+    join(libraryFolder(), 'libweir.so'),
+  ]);
   return stdout.trim().split('\n');
 }
 
@@ -117,8 +172,19 @@ async function exported() {
 async function declared(include) {
   const { stdout: headers } = await run('find', [include, '-name', '*.h']);
   const list = join(folder, 'declarations');
-  await run('gcc', ['-I', include, ...headers.trim().split('\n').flatMap((h) => ['-include', h]),
-    '-fsyntax-only', '-aux-info', list, '-xc', '/dev/null']);
+  await run('gcc', [
+    '-I',
+    include,
+    ...headers
+      .trim()
+      .split('\n')
+      .flatMap((h) => ['-include', h]),
+    '-fsyntax-only',
+    '-aux-info',
+    list,
+    '-xc',
+    '/dev/null',
+  ]);
   return [...readFileSync(list, 'utf8').matchAll(/^\/\* (.*?):.*\*\/ extern [^(]*?(\w+) \(/gm)]
     .filter(([, header]) => header.startsWith(include))
     .map(([, , name]) => name);
@@ -140,7 +206,10 @@ test('the library exports no new function outside its headers, and all of weir_l
   const symbols = await exported();
   const functions = await declared(join(folder, 'root/usr/include/weir'));
   assert.deepEqual(symbols.filter((name) => !functions.includes(name)).sort(), UNDECLARED);
-  assert.deepEqual(functions.filter((name) => name.startsWith('weir_') && !symbols.includes(name)), []);
+  assert.deepEqual(
+    functions.filter((name) => name.startsWith('weir_') && !symbols.includes(name)),
+    [],
+  );
 });
 
 test('a program that was compiled with the released headers works with this library', async () => {
@@ -160,13 +229,16 @@ test('a program that was compiled with the released headers works with this libr
 test('another project uses the client from git, without the libraries of the servers', async () => {
   const source = join(folder, 'fetched');
   cpSync(join(top, 'clients/log/library/example'), source, { recursive: true });
-  writeFileSync(join(source, 'CMakeLists.txt'), `cmake_minimum_required(VERSION 3.25)
+  writeFileSync(
+    join(source, 'CMakeLists.txt'),
+    `cmake_minimum_required(VERSION 3.25)
 project(fetched C)
 include(FetchContent)
 FetchContent_Declare(weir GIT_REPOSITORY "file://${top}" GIT_TAG HEAD)
 FetchContent_MakeAvailable(weir)
 add_executable(example example.c)
 target_link_libraries(example PRIVATE weir::client PkgConfig::libuv)
-`);
+`,
+  );
   await example(source, []);
 });

@@ -26,33 +26,7 @@ const FILES = [
 // `now` must reject the behaviour of the release: the test then fails when the difference is gone.
 // A row is { file, reason, released, now }; the last two are source text. `helper` names the module
 // that has this text, if the test file imports it.
-const DIFFERENCES = [
-  {
-    file: 'accounts/accounts',
-    reason: 'the list of broadcasts has more optional parameters',
-    released: "'personal', 'shared']",
-    now: "'personal', 'shared', 'order', 'q', 'state', 'kind', 'collection']",
-  },
-  {
-    file: 'cluster/commands',
-    reason: 'TRUSTED is the last column, so that the others are where scripts for 0.3 read them',
-    released: 'https:..relay.example.org +-$/',
-    now: 'https:..relay.example.org +- +no$/',
-  },
-  {
-    file: 'cluster/commands',
-    reason: 'the help has new commands, and must still have the released ones',
-    released: 'const all = await commands();',
-    now: 'const all = (await commands()).filter((name) => covered.includes(name));',
-  },
-  {
-    file: 'cluster/commands',
-    helper: 'cluster/plan_command.mjs',
-    reason: 'a corrected estimate: cores of twice the speed encode in half the time',
-    released: '[2, 85]',
-    now: '[2, 50]',
-  },
-];
+const DIFFERENCES = [];
 
 const PASSED_TEST = /^# Subtest: .*\nok [^#\n]*\n( {2}.*\n)*/gm;
 

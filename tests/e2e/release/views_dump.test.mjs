@@ -7,8 +7,8 @@ import { Cluster, weir } from '../lib/cluster.mjs';
 import { goldenPath } from '../lib/released.mjs';
 import { ReleasedData } from '../lib/released_data.mjs';
 
-const releases = [2, 3, 4].map((format) => new ReleasedData(format));
-const [v2, v3, v4] = releases.map(({ folder }) => folder);
+const releases = [2, 3, 4, 5].map((format) => new ReleasedData(format));
+const [v2, v3, v4, v5] = releases.map(({ folder }) => folder);
 execFileSync('tar', ['-xJf', goldenPath('data-v1.tar.xz'), '-C', v2]);
 const v1 = join(v2, 'data-v1');
 after(() => releases.forEach((data) => data.remove()));
@@ -29,7 +29,7 @@ const dataOf = (folder, node = 'n1') => ['--data', join(folder, node, 'data')];
 const filesIn = (folder) => String(execFileSync('find', [folder, '-printf', '%p %s %T@\n']));
 
 test('every key of every release has a table, and no file changes', () => {
-  for (const folder of [v1, v2, v3, v4]) {
+  for (const folder of [v1, v2, v3, v4, v5]) {
     const files = filesIn(folder);
     const { tables } = JSON.parse(dump([...dataOf(folder), '--json']).stdout);
     const count = tables.reduce((sum, table) => sum + table.entries, 0);

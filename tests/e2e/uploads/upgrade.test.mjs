@@ -5,11 +5,11 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { Cluster, weir } from '../lib/cluster.mjs';
-import { releasedProgram, upgradeReaches } from '../lib/released.mjs';
+import { format4Program, upgradeReaches } from '../lib/released.mjs';
 import { H264, makeFile, PICTURE, TWO_TRACKS, uploader } from './upload.mjs';
 
 test('the owner is told what is missing, and a rollback still works', async (t) => {
-  const released = releasedProgram();
+  const released = format4Program();
   const prepare = (one) => (one.program = released);
   const cluster = await Cluster.start('media.ladder = none', undefined, 1, { prepare });
   t.after(() => cluster.stop());

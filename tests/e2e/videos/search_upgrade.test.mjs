@@ -6,7 +6,7 @@ import { openStripe } from '../accounts/stripe_site.mjs';
 import { launch, openAs } from '../lib/browser.mjs';
 import { Cluster, until, weir } from '../lib/cluster.mjs';
 import { allNodes, homes, homesSettled } from '../lib/homes.mjs';
-import { releasedProgram } from '../lib/released.mjs';
+import { format4Program } from '../lib/released.mjs';
 import { account } from '../lib/room.mjs';
 import { H264, makeFile, uploader } from '../uploads/upload.mjs';
 import { expectTexts } from './lists.mjs';
@@ -68,7 +68,7 @@ async function useWebApp(t, { cluster, reader, name, owner, id }) {
 
 for (const readerIsNew of [true, false]) {
   test(`only the ${readerIsNew ? 'reader is' : 'homes are'} upgraded`, async (t) => {
-    const prepare = (node) => Object.assign(node, { program: releasedProgram() });
+    const prepare = (node) => Object.assign(node, { program: format4Program() });
     const options = { fronts: 1, prepare, direct: 'it chooses the nodes' };
     const config = `media.ladder = none\n${(await openStripe(t)).config}`;
     const cluster = await Cluster.start(config, undefined, 3, options);

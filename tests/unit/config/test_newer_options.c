@@ -12,22 +12,27 @@
 #include "config/table.h"
 #include "config/text.h"
 
-static void list__has_exactly_the_options_that_the_release_lacks(void **state)
+static void assert_listed(enum release_id release, const char *interface_path)
 {
-    (void)state;
     char *released = NULL;
     char text[160];
-    assert_int_equal(config_text_read("tests/golden/released/interface-v4.txt", &released, NULL),
-                     0);
+    assert_int_equal(config_text_read(interface_path, &released, NULL), 0);
     for (size_t i = 0; i < option_table_len; i++) {
         (void)snprintf(text, sizeof(text), "\noption\t%s\t", option_table[i].name);
         bool is_released = strstr(released, text) != NULL;
         (void)snprintf(text, sizeof(text), "%s = 1", option_table[i].name);
-        if (is_released == (newer_options_find(text) != NULL)) {
+        if (is_released == (newer_options_find(text, release) != NULL)) {
             fail_msg("config/newer_options.c is wrong about %s", option_table[i].name);
         }
     }
     free(released);
+}
+
+static void list__has_exactly_the_options_that_the_release_lacks(void **state)
+{
+    (void)state;
+    assert_listed(RELEASE_0_4, "tests/golden/released/interface-v4.txt");
+    assert_listed(RELEASE_0_5, "tests/golden/released/interface-v5.txt");
 }
 
 static void assert_decoded(const char *stored, const char *expected)
@@ -49,7 +54,7 @@ static void marks__hide_newer_options_until_the_text_is_decoded(void **state)
     bytes_put_u8(&marked, 0);
     assert_string_equal(marked.data, "node.name = a\r\n# cluster.finalize_after_ms = 1\n\n"
                                      "#since 0.5: cluster.finalize_after_ms=2h");
-    assert_null(newer_options_find((const char *)marked.data));
+    assert_null(newer_options_find((const char *)marked.data, RELEASE_OLDEST));
     assert_decoded((const char *)marked.data, text);
     bytes_close(&marked);
 }
@@ -58,10 +63,11 @@ static void marks__work_as_people_type_them(void **state)
 {
     (void)state;
     assert_decoded("\xef\xbb\xbf # Since 0.5:\tmisspelt = 1\r", "misspelt = 1\n");
+    assert_decoded("#since 0.6: a = 1", "a = 1");
     assert_decoded("#since 0.5: we use a = b\n#since 0.5:",
                    "#since 0.5: we use a = b\n#since 0.5:");
-    assert_decoded("#since 0.6: a = 1\n##since 0.5: a = 1",
-                   "#since 0.6: a = 1\n##since 0.5: a = 1");
+    assert_decoded("#since 9.5: a = 1\n##since 0.5: a = 1",
+                   "#since 9.5: a = 1\n##since 0.5: a = 1");
 }
 
 int main(void)

@@ -361,7 +361,7 @@ static void features__are_those_of_the_golden_file_and_none_when_cut(void **stat
     assert_true(cluster_run_until(&c, peer_knows_sleep));
     assert_int_equal(transport_peer(c.nodes[1].transport, 3)->link->features,
                      load_le32(golden + 4) | LINK_FEATURES_PACKS | LINK_FEATURES_WRITES_ASLEEP |
-                         LINK_FEATURES_LEVEL_2 | LINK_FEATURES_LEVEL_3);
+                         LINK_FEATURES_LEVEL_2 | LINK_FEATURES_LEVEL_3 | LINK_FEATURES_LEVEL_4);
     struct transport_message m = {.peer_id = 1, .type = load_le16(golden), .body = golden + 4};
     for (size_t len = 0; len < 4; len++) {
         m.len = len;

@@ -159,23 +159,35 @@ static void data_dir_take__repairs_its_own_file_after_a_flipped_bit_or_truncatio
     }
 }
 
-static void data_dir_take__accepts_only_the_finalization_of_this_release(void **state)
+static void assert_marks(const struct config *config, enum release_id release, const char *expected)
 {
-    static const char marked[] = "weir-node 1\nid 1\nname n1\nneeds Weir 0.5 or later\n";
+    struct error err = {0};
+    char path[128];
+    char text[128] = "";
+    (void)snprintf(path, sizeof(path), "%s/data/node", top);
+    assert_int_equal(take(config, &err), 0);
+    assert_int_equal(data_dir_mark_finalized(env, config->data_dir, release, &err), 0);
+    assert_int_equal(file_read_start(env, path, text, sizeof(text) - 1, &(size_t){0}, &err), 0);
+    assert_string_equal(text, expected);
+}
+
+static void data_dir_take__accepts_only_finalizations_up_to_this_release(void **state)
+{
+    static const char earlier[] = "weir-node 1\nid 1\nname n1\nneeds Weir 0.5 or later\n";
+    static const char marked[] = "weir-node 1\nid 1\nname n1\nneeds Weir 0.6 or later\n";
     static const char later[] = "weir-node 1\nid 1\nname n1\nneeds Weir 9.5 or later\n";
     struct config *config = config_of("n1", 1);
     struct error err = {0};
-    char path[128];
     (void)state;
-    (void)snprintf(path, sizeof(path), "%s/data/node", top);
     assert_int_equal(take(config, &err), 0);
     for (size_t len = 0; len < sizeof(marked); len++) {
-        char text[128] = "";
+        write_node_file(earlier, len);
+        assert_marks(config, RELEASE_0_5, earlier);
+        write_node_file(earlier, len);
+        assert_marks(config, RELEASE_0_6, marked);
         write_node_file(marked, len);
-        assert_int_equal(take(config, &err), 0);
-        assert_int_equal(data_dir_mark_finalized(env, config->data_dir, &err), 0);
-        assert_int_equal(file_read_start(env, path, text, sizeof(text) - 1, &(size_t){0}, &err), 0);
-        assert_string_equal(text, marked);
+        assert_marks(config, RELEASE_0_6, marked);
+        assert_marks(config, RELEASE_0_5, marked);
     }
     write_node_file(later, strlen(later));
     assert_int_equal(take(config, &err), WEIR_ECONFIG);
@@ -203,7 +215,7 @@ int main(void)
         cmocka_unit_test(data_dir_take__names_the_process_that_has_it),
         cmocka_unit_test(data_dir_take__refuses_the_folder_of_another_node),
         cmocka_unit_test(data_dir_take__repairs_its_own_file_after_a_flipped_bit_or_truncation),
-        cmocka_unit_test(data_dir_take__accepts_only_the_finalization_of_this_release),
+        cmocka_unit_test(data_dir_take__accepts_only_finalizations_up_to_this_release),
         cmocka_unit_test(data_dir_take__names_the_folder_it_can_not_create),
     };
     return cmocka_run_group_tests(tests, open_env, close_env);

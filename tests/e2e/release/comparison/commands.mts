@@ -2,12 +2,12 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { CAPTIONS } from './http.mts';
-import { parseIfJson, released, type Run } from './run.mts';
+import { FORMAT, parseIfJson, released, type Run } from './run.mts';
 
 export const COMMANDS: string[] = released.entries('command').map(({ name }) => name);
 const FLAGS = new Set(released.entries('flag').map(({ name }) => name));
 const INPUT = 'a line of standard input\n';
-/** The costs that have changed. With different ones, the two plans would share few figures. */
+/** The costs that have changed since 0.4. With different ones, the two plans would share few figures. */
 const RELEASED_COSTS = `stream=4580
 stream_mbit=1220
 stream_forwarded=1040
@@ -16,13 +16,17 @@ ladder_cores=0.8
 ladder_decoding=0.36
 `;
 const lines = (text: string) => text.trim().split(/\s*[;\n]\s*/);
+const since05 = (text: string) => (FORMAT >= 5 ? lines(text) : []);
 
 export const SITE_LISTS = lines(`
   user list; user tokens mara; user actions; relays list; trash list; trash list early_open
   channel list; channel settings mara; channel get after_stage; channel targets mara
   channel pull after_locked; broadcast list mara; schedule list after_stage
   captions list after_stage be567e7799dc5645; sub list; sub list --user teo
-  sub list --channel mara; ledger verify; ledger balances; ledger export; channel get nobody`);
+  sub list --channel mara; ledger verify; ledger balances; ledger export; channel get nobody`).concat(
+  since05(`group list; group invitations; user storage mara; channel audience after_circle
+  broadcast preview; recording review after_stage; domain show`),
+);
 
 export const LOG_LISTS = lines(`
   topic list; access list; log topics; health; doctor cluster backup; topic describe missing
@@ -38,7 +42,16 @@ export const OTHER_READS = lines(`
   cluster homes; cluster homes mara; cluster keys
   plan --streams 100 --viewers 10000 --costs costs.txt
   backup list shares; backup verify shares --key backup.key; node --check
-  log dump records/n1/data/log/meta-0`);
+  log dump records/n1/data/log/meta-0`).concat(
+  since05('topic defaults; user export mara; views schema; views dump --data records/n1/data'),
+);
+
+const WRITES_SINCE_05 = since05(`
+  group create Pupils; group rename Pupils Class; group add Class names.txt
+  group set Class names.txt; group members Class; group remove Class pia; group invite Class
+  group delete Class; channel audience before_circle users; broadcast disconnect before_circle
+  broadcast allow before_circle; recording date mara 339993211bf73787 2026-01-02
+  topic defaults --set retention.ms=86400000`);
 
 const WRITES = lines(`
   topic create made --partitions 2 --set retention.ms=-1; topic create made
@@ -102,5 +115,6 @@ export async function inBothFormats(run: Run, list: string[]) {
 
 export async function writeCommands(run: Run) {
   writeFileSync(join(run.data.folder, 'captions.vtt'), CAPTIONS);
-  for (const line of WRITES) await command(run, line);
+  writeFileSync(join(run.data.folder, 'names.txt'), 'pia\n');
+  for (const line of [...WRITES_SINCE_05, ...WRITES]) await command(run, line);
 }

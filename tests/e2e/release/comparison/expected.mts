@@ -2,8 +2,7 @@
 
 export type Listed = [reason: string, ...patterns: RegExp[]];
 
-/** Each pattern must match a difference. Empty this list at a release. */
-export const INTENDED: Listed[] = [
+const INTENDED_SINCE_04: Listed[] = [
   [
     'Channels have more settings.',
     /weir channel [gs]et .*: adds .*(paywall_preview|shown_name|tier\d_)/,
@@ -75,6 +74,19 @@ export const INTENDED: Listed[] = [
   ],
 ];
 
+const INTENDED_SINCE_05: Listed[] = [
+  [
+    'Operators must see that an upgrade can still be rolled back.',
+    /weir doctor .*: adds .*the upgrade is not finalized/,
+    /weir cluster status \.out: adds "(Note: the upgrade is not finalized|Weir finalizes|")/,
+    /weir restore .*: adds "Weir 0.5 can also run this data/,
+    /\.upgrade\.(state: was "finalized", is "pending"|(rollback_to|finalize_ms): was null)/,
+  ],
+];
+
+/** By the release's data format. Each pattern must match a difference. */
+export const INTENDED = { 4: INTENDED_SINCE_04, 5: INTENDED_SINCE_05 };
+
 /** Places that also differ between two runs of one program. */
 export const VARYING: Listed[] = [
   [
@@ -100,8 +112,7 @@ export const VARYING: Listed[] = [
   ['Webhooks are retried in the background.', /^(no quorum|restored): .*\.deliveries$/],
 ];
 
-/** Routes and commands of which at most a refusal is compared. */
-export const WITHOUT_SUCCESS: Listed[] = [
+const WITHOUT_SUCCESS_IN_04: Listed[] = [
   [
     'They need live video.',
     /whip/,
@@ -137,3 +148,8 @@ export const WITHOUT_SUCCESS: Listed[] = [
     /^weir (recording upload|replay)$/,
   ],
 ];
+
+const WITHOUT_SUCCESS_IN_05: Listed[] = [...WITHOUT_SUCCESS_IN_04];
+
+/** By the release's data format: routes and commands of which at most a refusal is compared. */
+export const WITHOUT_SUCCESS = { 4: WITHOUT_SUCCESS_IN_04, 5: WITHOUT_SUCCESS_IN_05 };

@@ -96,9 +96,12 @@ function contentOf(run: Run, route: Route, picture: Blob): [Headers, (string | B
     const [, offset] = run.data.secrets.after['unfinished upload'];
     return [{ ...TUS, 'content-type': type, 'upload-offset': `${offset}` }, 'more'];
   }
-  if (route.path.includes('/uploads')) return [{ ...TUS, 'upload-length': '1000' }];
+  if (route.path.includes('/uploads') && type === undefined)
+    return [{ ...TUS, 'upload-length': '1000' }];
   if (type === undefined) return [{}];
   if (type === 'image/*') return [{}, picture];
+  if (/(members|guest-list)$/.test(route.path))
+    return [{ 'content-type': 'text/plain' }, 'teo\nafter_host\n'];
   if (type !== 'application/json') return [{ 'content-type': type }, CAPTIONS];
   const more = ALSO_SENT.find(([pattern]) => pattern.test(route.name))?.[1] ?? [];
   const names = [...(content.schema?.required ?? []), ...more];

@@ -4,13 +4,12 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { weir } from '../../lib/cluster.mjs';
-import { releasedProgram } from '../../lib/released.mjs';
 import { COMMANDS } from './commands.mts';
 import { Comparison } from './differences.mts';
 import { INTENDED, type Listed, VARYING, WITHOUT_SUCCESS } from './expected.mts';
 import { ROUTES } from './http.mts';
 import { PHASES } from './phases.mts';
-import { Run, type Value } from './run.mts';
+import { FORMAT, RELEASE, Run, type Value } from './run.mts';
 
 const patternsOf = (list: Listed[]) => list.flatMap(([, ...patterns]) => patterns);
 const isListed = (list: Listed[], text: string) => patternsOf(list).some((one) => one.test(text));
@@ -64,7 +63,7 @@ test('only added fields and appended columns are compatible', () => {
 });
 
 test('this build answers as the release does', async (t) => {
-  const release = await runPhases('release', releasedProgram());
+  const release = await runPhases('release', RELEASE);
   const build = await runPhases('build', weir);
   const tried = [...ROUTES.map(({ name }) => name), ...COMMANDS];
   t.diagnostic(`${release.results.size} results`);
@@ -72,7 +71,7 @@ test('this build answers as the release does', async (t) => {
 
   await t.test('each route and command of the release succeeds, or is listed', () => {
     assertListed(
-      WITHOUT_SUCCESS,
+      WITHOUT_SUCCESS[FORMAT],
       tried.filter((name) => !release.succeeded.has(name)),
     );
   });
@@ -87,6 +86,6 @@ test('this build answers as the release does', async (t) => {
     const found = [...release.results].flatMap(([key, old]) =>
       comparison.of(`${key} `, old, build.results.get(key)),
     );
-    assertListed(INTENDED, [...new Set(found)]);
+    assertListed(INTENDED[FORMAT], [...new Set(found)]);
   });
 });

@@ -23,12 +23,28 @@ import {
   writeRoutes,
 } from './http.mts';
 import { askChat, askKafka, GROUP } from './protocols.mts';
-import type { Run } from './run.mts';
+import { FORMAT, type Run } from './run.mts';
 
 const MANY = 1020;
 const AT_ONCE = 30;
 
+/** The release creates the kinds of objects that the data lacks, so that they can be read. */
+async function addObjectsOf05(run: Run) {
+  const post = async (who: string, path: string, body: object) => {
+    const headers = { ...credentials(run, who), 'content-type': 'application/json' };
+    const init = { method: 'POST', headers, body: JSON.stringify(body) };
+    await until(path, async () => (await fetch(run.node.inner + path, init)).ok);
+  };
+  await post('after_host', '/api/me/groups', { name: 'Crew' });
+  await post('operator', '/api/admin/groups', { name: 'Staff' });
+  await post('after_host', '/api/channels/after_stage/collections', { title: 'Boats' });
+}
+
 async function stored(run: Run) {
+  if (FORMAT >= 5) {
+    await run.finalizeRelease('.', 3);
+    await addObjectsOf05(run);
+  }
   await run.start('.', 3);
   await homesSettled(run.cluster);
   await awaitSearch(run.cluster);
@@ -120,6 +136,7 @@ async function largeLists(run: Run) {
 }
 
 async function recordsOnly(run: Run) {
+  if (FORMAT >= 5) await run.finalizeRelease('records', 1);
   await run.start('records', 1);
   await backUp(run, 'of-records');
   await inBothFormats(run, LOG_LISTS);

@@ -2,10 +2,17 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { text } from 'node:stream/consumers';
-import { ReleasedInterface } from '../../lib/released.mjs';
+import { until } from '../../lib/cluster.mjs';
+import { format4Program, ReleasedInterface, releasedProgram } from '../../lib/released.mjs';
 import { ReleasedData } from '../../lib/released_data.mjs';
 
-const FORMAT = 4;
+declare const COMPARED_FORMAT: 4 | 5; // from load.mjs
+
+/** Of the compared release. */
+export const FORMAT = COMPARED_FORMAT;
+/** It has the most kinds of objects. A later release upgrades it before the comparison begins. */
+const DATA_FORMAT = 4;
+export const RELEASE: string = FORMAT === 4 ? format4Program() : releasedProgram();
 export const LIMIT_MS = 120_000;
 export const released = new ReleasedInterface(FORMAT);
 
@@ -37,7 +44,7 @@ export function parseIfJson(output: string): Value {
 }
 
 export class Run {
-  readonly data = new ReleasedData(FORMAT);
+  readonly data = new ReleasedData(DATA_FORMAT);
   /** By "PHASE: REQUEST". */
   readonly results = new Map<string, Value>();
   /** The routes, commands and chat requests that have succeeded at least once. */
@@ -56,10 +63,20 @@ export class Run {
   }
 
   /** Replaces the cluster by the one in this folder of the data. */
-  async start(folder: string, nodes: number) {
+  async start(folder: string, nodes: number, program = this.program) {
     await this.cluster?.stop();
-    const prepare = (node?: Node) => Object.assign(node ?? {}, { program: this.program });
+    const prepare = (node?: Node) => Object.assign(node ?? {}, { program });
     this.cluster = (await this.data.start(folder, nodes, prepare)) as unknown as Cluster;
+  }
+
+  /** Starts the release on this folder, and finalizes its upgrade. */
+  async finalizeRelease(folder: string, nodes: number) {
+    await this.start(folder, nodes, RELEASE);
+    const args = ['cluster', 'finalize', '--config', this.node.config];
+    await until(
+      'the finalization',
+      async () => (await this.execute(args, '', RELEASE)).status === 0,
+    );
   }
 
   record(request: string, result: unknown) {
@@ -72,9 +89,9 @@ export class Run {
     this.results.set(key, JSON.parse(portable) as Value);
   }
 
-  async execute(args: string[], input = '') {
+  async execute(args: string[], input = '', program = this.program) {
     const env = { ...process.env, ...this.data.clock, TZ: 'UTC' };
-    const child = spawn(this.program, args, { env, cwd: this.data.folder, timeout: LIMIT_MS });
+    const child = spawn(program, args, { env, cwd: this.data.folder, timeout: LIMIT_MS });
     child.stdin.on('error', () => undefined).end(input); // most commands don't read it
     const [out, err] = await Promise.all([
       text(child.stdout),

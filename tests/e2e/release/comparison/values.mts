@@ -16,6 +16,8 @@ function tableOf(run: Run, route: string): [RegExp, Value][] {
     [/^GET .*\}\/export WHO$/, 'mara'],
     [/ WHO$/, 'after_host'],
     // Parts of paths
+    [/members\/\{name\} \{name\}$/, 'teo'],
+    [/(groups|collections)\/\{id\}.* \{id\}$/, 'LAST_ID'],
     [/^GET \/api\/users.* \{name\}$/, 'mara'],
     [/admin\/users\/\{name\}\/factor \{name\}$/, 'early_factor'],
     [/admin\/users\/\{name\}\/(picture|shown-name|payout) \{name\}$/, 'before_host'],
@@ -49,6 +51,12 @@ function tableOf(run: Run, route: string): [RegExp, Value][] {
     [/ \{quality\}$/, 'source'],
     [/ \{\w+\}$/, 0],
     // Fields
+    [/^POST \/api\/export name$/, 'after_host'],
+    [/ broadcasts$/, [stored.uploads.published]],
+    [/ chapters$/, [{ at_ms: 0, title: 'Start' }]],
+    [/ holidays$/, []],
+    [/ (at_ms|position_ms)$/, 0],
+    [/ duration_ms$/, 600_000],
     [/login password$/, secrets.passwords.teo],
     [/ticket password$/, 'after river password'],
     [/^DELETE \/api\/me password$/, secrets.passwords.yuki],
@@ -96,6 +104,7 @@ export const ALSO_SENT: [RegExp, string[]][] = [
   [/(clips|cut)$/, ['broadcast', 'seconds']],
   [/restream$/, ['key']],
   [/pull$/, ['address', 'paused']],
+  [/details$|collections\/\{id\}$/, ['title']],
   [/goal$/, ['title', 'minor']],
   [/storage$/, ['clips']],
   [/subscriptions/, ['renews']],
@@ -108,5 +117,6 @@ export const LAST_WRITES = [
   /suspension$|cut$/,
   /^DELETE .*(broadcasts|relays)\/\{id\}$/,
   /^DELETE \/api\/admin\/(users|channels)\/\{name\}$/,
-  /^DELETE .*(messages|trash\/channels\/\{name\})$/,
+  /^DELETE .*(messages|trash\/channels\/\{name\})$|bulk\/delete$/,
+  /^DELETE .*(groups|collections)\/\{id\}$/,
 ];

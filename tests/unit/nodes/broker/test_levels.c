@@ -20,7 +20,7 @@ uint32_t __wrap_levels_of_founders(const struct controller *k);
 uint32_t __wrap_levels_of_founders(const struct controller *k)
 {
     (void)k;
-    return PREVIOUS_LOG_LEVEL;
+    return releases[RELEASE_THIS - 1].log_level;
 }
 
 bool __real_levels_tick(struct controller *k);
@@ -39,7 +39,7 @@ void __wrap_controller_take(struct controller *k, uint32_t id, uint32_t shard,
 {
     Weir__Report report = *m;
     if ((older & NODE(id)) != 0) {
-        report.level = PREVIOUS_LOG_LEVEL;
+        report.level = releases[RELEASE_THIS - 1].log_level;
         report.finalize_after_ms = 0;
     }
     __real_controller_take(k, id, shard, &report);
@@ -87,6 +87,7 @@ static void older_node__prevents_the_finalization(void **state)
     pass_hours(30);
     struct upgrade upgrade = settle(UPGRADE_ROLLING);
     assert_string_equal(upgrade.blocker.name, sim.config[follower_id()].node_name);
+    assert_int_equal(upgrade.release, RELEASE_THIS - 1);
     assert_refused("runs an older version");
 }
 
@@ -160,6 +161,29 @@ static void finalization__waits_for_the_longest_delay_and_for_all_members(void *
     assert_int_equal(levels_finalize(controller(), NULL, NULL), LEVELS_UNCHANGED);
 }
 
+static void state__is_understood_between_releases(void **state)
+{
+    (void)state;
+    struct upgrade upgrade = {.phase = UPGRADE_PENDING, .release = RELEASE_0_5};
+    Weir__UpgradeState m = upgrade_to_message(&upgrade);
+    assert_int_equal(m.from_level, 2);
+    assert_int_equal(m.phase, UPGRADE_FINALIZED); /* for a node of 0.5 */
+    assert_int_equal(upgrade_from_message(&m).phase, UPGRADE_PENDING);
+    assert_int_equal(upgrade_from_message(&m).release, RELEASE_0_5);
+
+    m.target_level = THIS_LOG_LEVEL + 1;
+    assert_int_equal(upgrade_from_message(&m).phase, UPGRADE_ROLLING);
+    m.level = THIS_LOG_LEVEL;
+    assert_int_equal(upgrade_from_message(&m).phase, UPGRADE_FINALIZED);
+
+    m.level = m.target_level = m.target_phase = 0; /* from a controller of 0.5 */
+    assert_int_equal(upgrade_from_message(&m).phase, UPGRADE_ROLLING);
+    assert_int_equal(upgrade_from_message(&m).release, RELEASE_0_5);
+    m.phase = UPGRADE_PENDING;
+    assert_int_equal(upgrade_from_message(&m).phase, UPGRADE_ROLLING);
+    assert_int_equal(upgrade_from_message(&m).release, RELEASE_0_4);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -169,6 +193,7 @@ int main(void)
         cmocka_unit_test(wait__begins_again_after_a_rollback_that_no_new_node_saw),
         cmocka_unit_test(wrong_clock__of_the_controller_finalizes_nothing),
         cmocka_unit_test(finalization__waits_for_the_longest_delay_and_for_all_members),
+        cmocka_unit_test(state__is_understood_between_releases),
     };
     return cmocka_run_group_tests(tests, stage_open, stage_close);
 }

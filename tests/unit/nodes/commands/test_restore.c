@@ -41,7 +41,7 @@ static void special_rules__match_the_rows_of_records(void **state)
 
 static bool keeps_step(bool is_finalized, const char *packed)
 {
-    const struct restore r = {.is_finalized = is_finalized};
+    const struct restore r = {.release = is_finalized ? RELEASE_0_5 : RELEASE_0_4};
     const struct batch_record record = {.value = (const uint8_t *)packed,
                                         .value_len = (int32_t)strlen(packed)};
     return history_keeps_step(&r, &record);
