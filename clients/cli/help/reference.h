@@ -1,4 +1,4 @@
-/* weir --help-commands: tools/docs makes the tables of docs/reference/cli.md from it. */
+/* weir --help-commands: a line for each command, with its arguments and flags. */
 #ifndef CLIENTS_CLI_HELP_REFERENCE_H
 #define CLIENTS_CLI_HELP_REFERENCE_H
 

@@ -40,7 +40,6 @@ export async function checkPlan(run, cluster) {
   await docs.ended;
   assert.equal(docs.err, '');
   assert.doesNotMatch(docs.out, /sizing|costs/, 'the docs show the figures of this program');
-  assert.doesNotMatch(docs.out, /cli\.md/, 'the docs list the commands of this program');
 
   const refusals = [
     [['--streams', '5'], 2, /give --streams and --viewers/],

@@ -1,0 +1,199 @@
+// A page for each subject of the HTTP API, and their index.
+import * as md from './markdown.mts';
+import { operations, schemaIn, type Message, type Operation } from './openapi.mts';
+import { problems, weir, type Output } from './project.mts';
+import {
+  collectTypes,
+  describeType,
+  fieldsOf,
+  limitsOf,
+  responseTable,
+  typeOf,
+} from './schemas.mts';
+
+interface Route {
+  /** Such as `GET /api/channels/NAME`. */
+  name: string;
+  /** Such as `editor`, or `anyone, at every node`. */
+  caller: string;
+  takes: string;
+  about: string;
+  /** OpenAPI omits the routes below /internal/. */
+  operation?: Operation;
+}
+
+/** A route belongs to the first subject that matches its path. */
+const SUBJECTS: [page: string, title: string, paths: RegExp][] = [
+  ['internal', 'Internal routes', /^\/internal\//],
+  ['hls', 'HLS and media files', /^\/hls\//],
+  ['webhooks', 'Webhooks', /\/webhooks\b/],
+  ['captions', 'Captions', /\/captions\b/],
+  ['uploads', 'Uploads', /\/uploads\b/],
+  ['collections', 'Collections', /\/collections\b/],
+  ['clips', 'Clips', /\/clips\b/],
+  [
+    'schedule',
+    'Schedules, reruns and reminders',
+    /\/(schedule|calendar|personal\.ics|holidays|reminders)\b/,
+  ],
+  [
+    'audiences',
+    'Audiences and guest links',
+    /\/(audience|ticket|access|guest-list|NAME\/addresses)\b/,
+  ],
+  ['groups', 'Groups and invitations', /\/(groups|memberships|invitations)\b/],
+  [
+    'cluster',
+    'Nodes, relays and backups',
+    /^\/(healthz|readyz|metrics)|\/(nodes|relays|backups|purges|time|admin\/restore)\b/,
+  ],
+  [
+    'payments',
+    'Subscriptions, tips and the ledger',
+    /\/(payments|subs\w*|tip|prices|payouts?|earnings|goal|ledger|refunds|offer)\b/,
+  ],
+  ['statistics', 'Statistics', /\/(statistics|viewers|playback|views)\b/],
+  ['storage', 'Storage limits and the trash', /\/(storage|trash|bulk)\b/],
+  ['chat', 'Chat, emotes and alerts', /\/(chat|bans|emotes|alerts|activity|validate)\b/],
+  ['recordings', 'Broadcasts and recordings', /\/(broadcasts|cut|positions|feed\.atom)\b/],
+  [
+    'ingest',
+    'Stream keys, inputs and restreaming',
+    /\/(whip|key|stream-\w+|ladder|languages|placeholder|restream|pull|health|end|hold|encoders)\b/,
+  ],
+  [
+    'follows',
+    'Follows and notifications',
+    /\/(follow\w*|news|signal|notifications|push|unsubscribe|me\/home|me\/channels)\b/,
+  ],
+  ['moderation', 'Reports, suspensions and the audit log', /\/(reports|suspension|actions)\b/],
+  ['search', 'Search and lists of streams', /\/(search|videos|streams|categories|oembed)\b/],
+  ['site', 'Site settings', /\/(site|setup|first-steps|openapi\.json)\b/],
+  ['channels', 'Channels', /\/(channels|addresses)\b/],
+  [
+    'sessions',
+    'Sign-up, log-in and tokens',
+    /\/(login|logout|signup|oidc|reset|verify|tokens|pass|password|factor)\b/,
+  ],
+  ['users', 'Users and profiles', /\/(me|users|roles|export)\b/],
+];
+
+const shapeOf = (name: string) => name.replace(/(?<= .*)(\{\w+\}|[A-Z]+)/g, '*');
+
+function readRoutes(): Route[] {
+  const cellsOf = (line: string) =>
+    line
+      .split('|')
+      .slice(1, -1)
+      .map((cell) => cell.trim());
+  const byShape = new Map(operations.map((operation) => [shapeOf(operation.name), operation]));
+  return weir('node', '--help-api')
+    .trim()
+    .split('\n\n')
+    .flatMap((table) => {
+      const [[caller], , ...rows] = table.split('\n').map(cellsOf);
+      return rows.map(([route, takes, about]) => {
+        const name = route.replaceAll('`', '');
+        return { name, caller, takes, about, operation: byShape.get(shapeOf(name)) };
+      });
+    });
+}
+
+function subjectOf({ name }: Route): string | undefined {
+  return SUBJECTS.find(([, , paths]) => paths.test(name.split(' ')[1]))?.[0];
+}
+
+function requestOf({ parameters, requestBody }: Operation): string {
+  const inQuery = parameters
+    .filter((parameter) => parameter.in === 'query')
+    .map(({ name, schema, required }) => ({ name, schema, isRequired: required, place: 'query' }));
+  const inBody = fieldsOf(schemaIn(requestBody) ?? {}).map((field) => ({
+    ...field,
+    place: 'body',
+  }));
+  const rows = [...inQuery, ...inBody].map(({ name, schema, isRequired, place }) => [
+    md.code(isRequired ? name : `${name}?`),
+    place,
+    typeOf(schema),
+    limitsOf(schema),
+  ]);
+  const files = Object.keys(schemaIn(requestBody) ? {} : (requestBody?.content ?? {}));
+  return md.blocks(
+    files.length > 0
+      ? md.paragraph(`The body has the type ${files.map(md.code).join(' or ')}.`)
+      : '',
+    md.table(['field', 'in', 'type', 'limits'], rows),
+  );
+}
+
+function ownResponses({ responses }: Operation): [string, Message][] {
+  return Object.entries(responses).filter(([, response]) => !response.$ref);
+}
+
+function describeResponse([status, { content = {} }]: [string, Message]): string {
+  const types = Object.entries(content).map(([type, { schema }]) =>
+    schema ? typeOf(schema) : md.code(type),
+  );
+  return types.length > 0 ? `${status} with ${types.join(' or ')}` : status;
+}
+
+function responsesOf(operation: Operation): string {
+  const responses = ownResponses(operation);
+  return md.blocks(
+    md.paragraph(`Response: ${responses.map(describeResponse).join('; ')}.`),
+    ...responses.map(([, response]) => responseTable(schemaIn(response) ?? {})),
+  );
+}
+
+function describe({ name, caller, takes, about, operation }: Route): string {
+  const pass = operation?.['x-pass'] ? ' It accepts a pass.' : '';
+  const head = md.blocks(
+    md.heading(2, name),
+    md.paragraph(md.sentence(md.escaped(about))),
+    md.paragraph(`Role: ${caller}.${pass}`),
+  );
+  if (!operation) return md.blocks(head, takes && md.paragraph(`It takes ${takes}.`));
+  return md.blocks(head, requestOf(operation), responsesOf(operation));
+}
+
+function typesOf(routes: Route[]): string[] {
+  const names = new Set<string>();
+  for (const { operation } of routes) {
+    const responses = operation ? ownResponses(operation) : [];
+    for (const [, response] of responses) collectTypes(schemaIn(response) ?? {}, names);
+  }
+  return [...names].sort().map(describeType);
+}
+
+function subjectPage(page: string, title: string, routes: Route[]): Output {
+  const types = typesOf(routes);
+  return md.page(
+    `docs/reference/api/${page}.md`,
+    `HTTP API: ${title}`,
+    md.paragraph(
+      'The [overview](../api.md) explains authentication, roles, errors and pagination. ' +
+        '`?` marks optional fields.',
+    ),
+    ...routes.map(describe),
+    types.length > 0 ? md.heading(2, 'Response types') : '',
+    ...types,
+  );
+}
+
+export function routes(): Output[] {
+  const all = readRoutes();
+  for (const route of all.filter((route) => !subjectOf(route))) {
+    problems.add(`tools/reference/routes.mts: add ${route.name} to a subject`);
+  }
+  const index = SUBJECTS.map(([page, title]) => `[${title}](api/${page}.md)`).sort();
+  return [
+    md.section('docs/reference/api.md', md.list(index)),
+    ...SUBJECTS.map(([page, title]) =>
+      subjectPage(
+        page,
+        title,
+        all.filter((route) => subjectOf(route) === page),
+      ),
+    ),
+  ];
+}
