@@ -1,11 +1,6 @@
 # shellcheck shell=bash
 # ./dev lint. Sourced by ./dev after common.sh.
 
-# lint_new [ARG...]: the linters of tools/lint, on the files that FORMAT_2_RELEASE does not have.
-lint_new() {
-    node tools/lint/main.mjs --released "$FORMAT_2_RELEASE" "$@"
-}
-
 # lint_fast [--fix]: every check but clang-tidy. A finding does not stop the other checks.
 lint_fast() {
     local files format=(--dry-run -Werror) failed=()
@@ -17,9 +12,9 @@ lint_fast() {
         format=(-i)
     fi
     # Versions format differently. Debian 12 and 13 both have this one.
-    xargs -P "$(jobs_max)" -n 100 clang-format-19 "${format[@]}" <<<"$files" ||
+    xargs -d '\n' -P "$(jobs_max)" -n 100 clang-format-19 "${format[@]}" <<<"$files" ||
         failed+=(clang-format)
-    lint_new --skip clang-tidy "$@" || failed+=(tools/lint)
+    node tools/lint/main.mjs --skip clang-tidy "$@" || failed+=(tools/lint)
     node tools/tidy || failed+=(tools/tidy)
     (cd clients/web && npm run --silent check) || failed+=(tsc)
     [ ${#failed[@]} -eq 0 ] || die "lint failed: ${failed[*]}"
@@ -30,7 +25,7 @@ lint_fast() {
 lint_clang_tidy() {
     packages_need build lint tidy
     configure_lint
-    locked build-lint lint_new "$@" clang-tidy
+    locked build-lint node tools/lint/main.mjs "$@" clang-tidy
 }
 
 cmd_lint() {

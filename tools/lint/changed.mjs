@@ -1,9 +1,16 @@
 // Finds the C files for which clang-tidy can have another result than at an earlier commit.
-import { existsSync, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { git } from './files.mjs';
+import { projectFiles } from './files.mjs';
+import { outputOf } from './run.mjs';
 
 const CONFIGURATION = /(^|\/)\.clang-tidy$|^tools\/lint\/clang_tidy\.mjs$/;
+
+/** The zero-terminated paths that git prints. */
+async function git(args) {
+  const text = await outputOf('git', args);
+  return text.split('\0').filter((path) => path !== '');
+}
 
 // An include is relative to the top or to the file. A generated header counts as its source.
 function includesOf(path) {
@@ -15,8 +22,7 @@ function includesOf(path) {
 
 async function readIncluders() {
   const includers = new Map();
-  const all = ['ls-files', '-z', '--cached', '--others', '--exclude-standard'];
-  for (const path of (await git([...all, '*.[ch]', '*.proto'])).filter(existsSync)) {
+  for (const path of await projectFiles('*.[ch]', '*.proto')) {
     for (const name of includesOf(path)) {
       if (!includers.has(name)) includers.set(name, []);
       includers.get(name).push(path);

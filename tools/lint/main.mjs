@@ -1,13 +1,13 @@
-// Runs the linters on the new files of the checkout in the working directory, for `./dev lint`.
+// Runs the linters on the files of the checkout in the working directory, for `./dev lint`.
 //
-//   main.mjs --released COMMIT [--since COMMIT] [--build FOLDER] [--fix] [--list]
-//            [--skip LINTER] [LINTER...]
+//   main.mjs [--since COMMIT] [--build FOLDER] [--fix] [--list] [--skip LINTER] [LINTER...]
 //
 // Exit status: 0 without findings, 1 with findings, 2 when a linter could not run.
 import { parseArgs } from 'node:util';
 import { changedSince } from './changed.mjs';
 import { checkClangTidy } from './clang_tidy.mjs';
-import { newSourceFiles } from './files.mjs';
+import { dropExemptions, readExemptions } from './exempt.mjs';
+import { sourceFiles } from './files.mjs';
 import { LintError } from './run.mjs';
 import { checkEslint, checkPrettier, checkShell } from './scripts.mjs';
 import { checkColumns, checkConditionals } from './text.mjs';
@@ -26,7 +26,6 @@ function readArguments() {
   const { values, positionals } = parseArgs({
     allowPositionals: true,
     options: {
-      released: { type: 'string' },
       since: { type: 'string' },
       build: { type: 'string', default: 'build-lint' },
       fix: { type: 'boolean', default: false },
@@ -34,7 +33,6 @@ function readArguments() {
       skip: { type: 'string', multiple: true, default: [] },
     },
   });
-  if (!values.released) throw new LintError('--released COMMIT is missing');
   const known = Object.keys(LINTERS);
   for (const name of [...positionals, ...values.skip]) {
     if (!known.includes(name)) throw new LintError(`no linter '${name}': ${known.join(', ')}`);
@@ -43,22 +41,59 @@ function readArguments() {
   return { ...values, names: names.filter((name) => !values.skip.includes(name)) };
 }
 
+function pathsFor(name, files) {
+  const { languages } = LINTERS[name];
+  return files.filter((file) => languages.includes(file.language)).map((file) => file.path);
+}
+
+// An exemption is stale if its file is gone, or if the file is among `selected` and is clean.
+async function staleExemptions(name, exemptions, all, selected, options) {
+  const stale = [];
+  for (const exemption of exemptions) {
+    if (!all.includes(exemption.path)) {
+      stale.push({ ...exemption, reason: `is no file that ${name} checks` });
+    } else if (selected.includes(exemption.path)) {
+      const findings = await LINTERS[name].check([exemption.path], { ...options, fix: false });
+      if (findings.length === 0) stale.push({ ...exemption, reason: `passes ${name}` });
+    }
+  }
+  return stale;
+}
+
+/** Prints the findings of one linter, and returns their number. */
+async function lint(name, allFiles, selectedFiles, options) {
+  const exemptions = readExemptions(Object.keys(LINTERS)).filter(({ linter }) => linter === name);
+  const exempt = new Set(exemptions.map(({ path }) => path));
+  const selected = pathsFor(name, selectedFiles);
+  const paths = selected.filter((path) => !exempt.has(path));
+  const findings = paths.length > 0 ? await LINTERS[name].check(paths, options) : [];
+
+  const all = pathsFor(name, allFiles);
+  const stale = await staleExemptions(name, exemptions, all, selected, options);
+  if (options.fix) {
+    dropExemptions(stale);
+  } else {
+    for (const { place, path, reason } of stale) {
+      findings.push(`${place}: ${path} ${reason}, so remove this line (./dev lint --fix)`);
+    }
+  }
+
+  findings.forEach((finding) => console.log(finding));
+  console.log(`${name}: ${paths.length} files, ${findings.length} findings, ${exempt.size} exempt`);
+  return findings.length;
+}
+
 async function main() {
   const options = readArguments();
-  let files = await newSourceFiles(options.released);
-  if (options.since) files = await changedSince(options.since, files);
+  const all = await sourceFiles();
+  const selected = options.since ? await changedSince(options.since, all) : all;
   if (options.list) {
-    files.forEach((file) => console.log(file.path));
+    selected.forEach((file) => console.log(file.path));
     return 0;
   }
   let status = 0;
   for (const name of options.names) {
-    const { languages, check } = LINTERS[name];
-    const paths = files.filter((file) => languages.includes(file.language)).map((f) => f.path);
-    const findings = paths.length > 0 ? await check(paths, options) : [];
-    findings.forEach((finding) => console.log(finding));
-    console.log(`${name}: ${paths.length} new files, ${findings.length} findings`);
-    if (findings.length > 0) status = 1;
+    if ((await lint(name, all, selected, options)) > 0) status = 1;
   }
   return status;
 }

@@ -5,9 +5,9 @@ import { spawn } from 'node:child_process';
 export class LintError extends Error {}
 
 /** Resolves to { status, stdout, stderr }. A missing program or a signal is a LintError. */
-export function run(program, args, input = '') {
+export function run(program, args) {
   return new Promise((resolve, reject) => {
-    const child = spawn(program, args);
+    const child = spawn(program, args, { stdio: ['ignore', 'pipe', 'pipe'] });
     const output = { stdout: '', stderr: '' };
     for (const name of Object.keys(output)) {
       child[name].setEncoding('utf8').on('data', (text) => (output[name] += text));
@@ -20,14 +20,12 @@ export function run(program, args, input = '') {
       }
       resolve({ status, ...output });
     });
-    child.stdin.on('error', () => {}); // the exit status says why it did not read its input
-    child.stdin.end(input);
   });
 }
 
 /** The standard output of a program that must succeed. */
-export async function outputOf(program, args, input) {
-  const { status, stdout, stderr } = await run(program, args, input);
+export async function outputOf(program, args) {
+  const { status, stdout, stderr } = await run(program, args);
   if (status !== 0) {
     throw new LintError(`${program} ${args.join(' ')} failed: ${stderr.trim()}`);
   }

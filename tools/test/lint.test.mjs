@@ -1,26 +1,26 @@
 // Each linter finds a planted fault, and none passes when it cannot run.
 import assert from 'node:assert/strict';
 import { execSync } from 'node:child_process';
-import { mkdirSync, rmSync, symlinkSync } from 'node:fs';
+import { mkdirSync, readFileSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { nestedConditionals } from '../lint/text.mjs';
 import { Checkout, top } from './checkout.mjs';
 
+const MAIN = join(top, 'tools/lint/main.mjs');
+const EXEMPT = 'tools/lint/exempt.txt';
+const WIDE = `// ${'x'.repeat(98)}\n`;
 const NULL_DEREFERENCE = 'int get(void)\n{\n    int *p = 0;\n    return *p;\n}\n';
 const NO_COMMANDS = { 'build-lint/compile_commands.json': '[]' };
 
 function lint(checkout, args, env) {
-  const main = join(top, 'tools/lint/main.mjs');
-  return checkout.run(process.execPath, [main, '--released', checkout.released, ...args], env);
+  return checkout.run(process.execPath, [MAIN, ...args], env);
 }
 
 function assertResult({ status, output }, expectedStatus, ...patterns) {
   assert.equal(status, expectedStatus, output);
   patterns.forEach((pattern) => assert.match(output, pattern));
 }
-
-const numberedLines = (word) => Array.from({ length: 20 }, (_, i) => `// ${word} ${i}\n`).join('');
 
 test('linters__find_planted_faults', (t) => {
   const checkout = new Checkout(t);
@@ -31,7 +31,7 @@ test('linters__find_planted_faults', (t) => {
     'tests/same.c':
       'int f(int a)\n{\n    if (a)\n        return 1;\n    else\n        return 1;\n}\n',
     'base/nested.c': 'int f(int a)\n{\n    return a > 1 ? 2 : a < 0 ? 0 : 1;\n}\n',
-    'base/wide.c': `// ${'x'.repeat(98)}\n`,
+    'base/wide.c': WIDE,
     'unused.mjs': 'const unused = 1;\n',
     'nested.mjs': 'export const f = (a) => (a ? String(a > 1 ? 2 : 1) : 0);\n',
     'clock.mjs': 'performance.now = () => 0;\n',
@@ -63,7 +63,7 @@ test('linters__find_planted_faults', (t) => {
 });
 
 test('linters__accept_clean_and_fixed_files', (t) => {
-  const checkout = new Checkout(t, { 'old.c': NULL_DEREFERENCE });
+  const checkout = new Checkout(t, { 'old.c': NULL_DEREFERENCE, [EXEMPT]: 'clang-tidy old.c\n' });
   checkout.write({
     ...NO_COMMANDS,
     'new.c': `// ${'ä'.repeat(97)}\nint one = 1;\n`,
@@ -71,43 +71,87 @@ test('linters__accept_clean_and_fixed_files', (t) => {
     'new.sh': '#!/bin/sh\nls "$1"\n',
   });
   assertResult(lint(checkout, ['--fix', 'prettier']), 0);
-  assertResult(lint(checkout, []), 0, /columns: 3 new files/, /clang-tidy: 1 new files/);
+  assertResult(lint(checkout, []), 0, /columns: 4 files/, /clang-tidy: 1 files.* 1 exempt/);
 });
 
-test('new_files__follow_moves', (t) => {
-  const names = ['kept', 'moved', 'staged', 'deleted'];
-  const released = Object.fromEntries(names.map((name) => [`${name}.c`, numberedLines(name)]));
-  const checkout = new Checkout(t, released);
-  checkout.git('mv', 'moved.c', 'moved once.c');
-  checkout.git('rm', 'deleted.c');
-  checkout.write({ 'added.c': numberedLines('added') });
-  checkout.commit();
-  checkout.write({ 'moved once.c': '// rewritten\n', 'moved.c': '// another file\n' });
-  checkout.commit();
-  checkout.git('mv', 'moved once.c', 'moved twice.c');
-  checkout.git('mv', 'added.c', 'added_and_moved.c');
-  checkout.commit();
-  checkout.git('mv', 'staged.c', 'staged_move.c');
-  checkout.write({ 'untracked.c': '', 'deleted.c': '', 'build/ignored.c': '', 'golden/a.js': '' });
-  const { output } = lint(checkout, ['--list']);
-  assert.equal(output, 'added_and_moved.c\ndeleted.c\nmoved.c\nuntracked.c\n');
+test('exemptions__cover_one_linter_and_one_path', (t) => {
+  const checkout = new Checkout(t, {
+    [EXEMPT]: '# A comment.\ncolumns old file.c\n',
+    'old file.c': WIDE,
+  });
+  assertResult(lint(checkout, ['columns', 'conditionals']), 0);
+  checkout.write({ 'old file.c': `${WIDE}int a = b ? 1 : c ? 2 : 3;\n`, 'new.c': WIDE });
+  const result = lint(checkout, ['columns', 'conditionals']);
+  assertResult(result, 1, /new\.c:1: 101 columns/, /old file\.c:2: nested/);
+  assert.doesNotMatch(result.output, /old file\.c:1/);
 });
 
-test('linters__fail_without_history', (t) => {
-  const checkout = new Checkout(t);
-  checkout.write({ 'new.c': '' });
-  checkout.git('update-ref', '-d', 'HEAD');
-  checkout.commit();
-  assertResult(lint(checkout, ['columns']), 2, /not in this checkout's history/);
-  rmSync(join(checkout.folder, '.git'), { recursive: true });
-  assertResult(lint(checkout, ['columns']), 2, /not in this checkout's history/);
+test('exemptions__end_when_the_file_is_clean_or_gone', (t) => {
+  const kept = '# A comment.\nprettier quotes.ts\n';
+  const quotes = 'export const a = "a";\n';
+  const checkout = new Checkout(t, {
+    [EXEMPT]: `${kept}columns clean.c\ncolumns moved.c\n`,
+    'quotes.ts': quotes,
+    'clean.c': '',
+    'moved.c': WIDE,
+  });
+  checkout.git('mv', 'moved.c', 'target.c');
+  assertResult(
+    lint(checkout, ['columns']),
+    1,
+    /exempt\.txt:3: clean\.c passes columns/,
+    /exempt\.txt:4: moved\.c is no file/,
+    /target\.c:1: 101 columns/,
+  );
+  checkout.write({ 'target.c': '' });
+  assertResult(lint(checkout, ['--fix', 'prettier', 'columns']), 0);
+  assert.equal(readFileSync(join(checkout.folder, EXEMPT), 'utf8'), kept);
+  assert.equal(readFileSync(join(checkout.folder, 'quotes.ts'), 'utf8'), quotes);
+  checkout.write({ [EXEMPT]: 'colums clean.c\n' });
+  assertResult(lint(checkout, ['columns']), 2, /exempt\.txt:1: expected one of/);
 });
+
+// Each script turns a full clone into another kind of copy, and ends in that copy's top folder.
+const UNPACK = 'mkdir "a copy" && git archive HEAD | tar -x -C "a copy"';
+const COMMIT = 'git add --all && git -c user.name=a -c user.email=a@localhost commit -qm First';
+const COPIES = {
+  a_full_clone: 'true',
+  a_shallow_clone: 'git clone -q --depth 1 "file://$PWD" "a copy" && cd "a copy"',
+  an_archive: `${UNPACK} && rm -rf .git && cd "a copy"`,
+  an_archive_in_another_repository: `${UNPACK} && echo "*" >.gitignore && cd "a copy"`,
+  a_copy_with_one_commit: `${UNPACK} && cd "a copy" && git init -q && ${COMMIT}`,
+  // Git's own tests use this variable, because only root can give files away.
+  a_clone_of_another_user: 'export GIT_TEST_ASSUME_DIFFERENT_OWNER=1 && ! git status 2>/dev/null',
+};
+
+for (const [kind, script] of Object.entries(COPIES)) {
+  test(`linters__check_the_same_files_in_${kind}`, (t) => {
+    const checkout = new Checkout(t, { [EXEMPT]: 'columns old.c\n', 'old.c': WIDE });
+    checkout.write({ 'base/grün und weiß.c': WIDE, 'golden/data.c': WIDE });
+    checkout.commit();
+    const { stdout, output } = checkout.run(
+      'bash',
+      [
+        '-c',
+        `${script} && mkdir build && tee untracked.c build/ignored.c <old.c >/dev/null && "$@"`,
+        ...['copy', process.execPath, MAIN, 'columns'],
+      ],
+      { GIT_CONFIG_GLOBAL: '/dev/null', GIT_CONFIG_NOSYSTEM: '1' },
+    );
+    const expected = [
+      'base/grün und weiß.c:1: 101 columns (limit 100)',
+      'untracked.c:1: 101 columns (limit 100)',
+      'columns: 2 files, 2 findings, 1 exempt',
+    ];
+    assert.deepEqual(stdout.trim().split('\n'), expected, output);
+  });
+}
 
 test('linters__fail_without_their_tools', (t) => {
   const checkout = new Checkout(t);
   checkout.write({ ...NO_COMMANDS, 'new.c': 'int one;\n', 'new.sh': '#!/bin/sh\n' });
   const env = { PATH: join(checkout.folder, 'build') };
-  assertResult(lint(checkout, ['columns'], env), 2, /cannot run git/);
+  assertResult(lint(checkout, ['columns'], env), 2, /git cannot list the files/);
   mkdirSync(env.PATH);
   symlinkSync(execSync('command -v git', { encoding: 'utf8' }).trim(), join(env.PATH, 'git'));
   assertResult(lint(checkout, ['shellcheck'], env), 2, /cannot run shellcheck/);
@@ -155,9 +199,12 @@ test('since__selects_changed_files_and_those_that_include_them', (t) => {
   assert.deepEqual(selected(), []);
   checkout.write({ 'base/old.h': 'int a;\n' });
   checkout.commit();
-  assert.deepEqual(selected(), ['base/new.h', 'log/user.c']);
+  assert.deepEqual(selected(), ['base/new.h', 'base/old.h', 'log/user.c']);
   checkout.write({ 'proto/a.proto': '\n', 'log/added.c': '' });
-  assert.deepEqual(selected(), ['base/new.h', 'log/added.c', 'log/message.c', 'log/user.c']);
+  assert.deepEqual(selected(), [
+    ...['base/new.h', 'base/old.h'],
+    ...['log/added.c', 'log/message.c', 'log/user.c', 'proto/a.proto'],
+  ]);
   checkout.write({ '.clang-tidy': '' });
   assert.ok(selected().includes('log/other.c'));
 });
