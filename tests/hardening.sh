@@ -18,6 +18,7 @@ has "stack protector" __stack_chk_fail readelf -sW --dyn-syms "$program"
 if [ "$(uname -m)" = x86_64 ]; then
     has "control-flow protection" endbr64 objdump -d --disassemble=main "$program"
     # base/uv/net.c: its buffers take several pages, each of which is touched.
+    # shellcheck disable=SC2016 # the $ is the assembler's
     has "stack-clash protection" 'or[ql].*\$0x0,(%rsp)' objdump -d --disassemble=net_send "$program"
 fi
 exit $failed

@@ -12,12 +12,23 @@ import { publish } from '../../tests/e2e/lib/stream.mjs';
 const ROUNDS = 10;
 const WINDOW_MS = 5000;
 const password = 'correct horse';
-const cluster = await Cluster.startPlain('accounts.signup = open\nlimits.request_ms_per_address = 0', undefined, 3, { https: true });
+const cluster = await Cluster.startPlain(
+  'accounts.signup = open\nlimits.request_ms_per_address = 0',
+  undefined,
+  3,
+  { https: true },
+);
 const [first, ...others] = cluster.nodes;
-const tls = (node, person) => ({ rejectUnauthorized: false, origin: node.https, headers: { cookie: person.cookie } });
+const tls = (node, person) => ({
+  rejectUnauthorized: false,
+  origin: node.https,
+  headers: { cookie: person.cookie },
+});
 const figure = (name, all, unit = 'ms') => {
   const sorted = all.sort((a, b) => a - b);
-  console.log(`accounts.${name}.median ${sorted[Math.floor(sorted.length / 2)].toFixed(1)} ${unit}\naccounts.${name}.max ${sorted.at(-1).toFixed(1)} ${unit}`);
+  console.log(
+    `accounts.${name}.median ${sorted[Math.floor(sorted.length / 2)].toFixed(1)} ${unit}\naccounts.${name}.max ${sorted.at(-1).toFixed(1)} ${unit}`,
+  );
 };
 
 async function signUp(name) {
@@ -28,7 +39,8 @@ async function signUp(name) {
 }
 
 /** Chats on the other nodes, logged in with the cookie. */
-const chats = (person) => Promise.all(others.map((node) => Chat.open(node.wss, { room: 'room', tls: tls(node, person) })));
+const chats = (person) =>
+  Promise.all(others.map((node) => Chat.open(node.wss, { room: 'room', tls: tls(node, person) })));
 
 /** The time from now until all of the chats got such a message. */
 async function heard(open, match, since) {
@@ -58,11 +70,14 @@ async function keys(owner) {
   for (let i = 0; i < 3; i++) {
     const { hostname, port, pathname } = new URL(others[0].rtmp);
     let ended;
-    const between = createServer((encoder) => { // sees when the node closes the connection
+    const between = createServer((encoder) => {
+      // sees when the node closes the connection
       const node = connect(Number(port), hostname);
       encoder.pipe(node).pipe(encoder);
       for (const s of [encoder, node]) s.on('error', () => undefined);
-      node.on('end', () => { ended = Date.now(); });
+      node.on('end', () => {
+        ended = Date.now();
+      });
     });
     await new Promise((ready) => between.listen(0, '127.0.0.1', ready));
     const stream = publish(`rtmp://127.0.0.1:${between.address().port}${pathname}/${key}`);
@@ -85,16 +100,20 @@ async function viewers(playlist, more) {
   const end = Date.now() + WINDOW_MS;
   const side = more(end);
   while (Date.now() < end) {
-    waiting.push(new Promise((done, fail) => {
-      const since = performance.now();
-      request(first.https + playlist, { agent }, (res) => {
-        res.resume();
-        res.on('end', () => {
-          took.push(performance.now() - since);
-          done();
-        });
-      }).on('error', fail).end();
-    }));
+    waiting.push(
+      new Promise((done, fail) => {
+        const since = performance.now();
+        request(first.https + playlist, { agent }, (res) => {
+          res.resume();
+          res.on('end', () => {
+            took.push(performance.now() - since);
+            done();
+          });
+        })
+          .on('error', fail)
+          .end();
+      }),
+    );
     await sleep(10);
   }
   await Promise.all([...waiting, side]);
@@ -110,11 +129,16 @@ async function logIns(owner) {
   const names = Array.from({ length: 40 }, (_, i) => `person${i}`);
   for (const name of names) await signUp(name);
   let n = 0;
-  const many = (end) => new Promise((done, fail) => {
-    const worker = new Worker(new URL('logins.mjs', import.meta.url), { workerData: { url: first.https, names, password, end } });
-    worker.on('message', (count) => { n += count; });
-    worker.on('error', fail).on('exit', done);
-  });
+  const many = (end) =>
+    new Promise((done, fail) => {
+      const worker = new Worker(new URL('logins.mjs', import.meta.url), {
+        workerData: { url: first.https, names, password, end },
+      });
+      worker.on('message', (count) => {
+        n += count;
+      });
+      worker.on('error', fail).on('exit', done);
+    });
   const without = [];
   const during = [];
   for (let i = 0; i < 3; i++) {
@@ -122,7 +146,7 @@ async function logIns(owner) {
     during.push(await viewers(playlist, many));
   }
   await stream.stop();
-  console.log(`accounts.logins ${(n / (3 * WINDOW_MS / 1000)).toFixed(1)} /s`);
+  console.log(`accounts.logins ${(n / ((3 * WINDOW_MS) / 1000)).toFixed(1)} /s`);
   figure('playlist_p99.without', without);
   figure('playlist_p99.with_logins', during);
 }

@@ -15,8 +15,20 @@ const CONFIG = 'chat.rate_ms = 0\nlog.segment_mib = 64';
 async function grow(cluster, n) {
   while (cluster.nodes.length < n) {
     const node = await cluster.newNode(`n${cluster.nodes.length + 1}`);
-    writeFileSync(node.config, cluster.configOf(node, `${CONFIG}\ncluster.join = yes\nnode.roles = chat`).replace(/ id=(?![123] )/g, ' log=no id='));
-    await cluster.cli('cluster', 'add', node.name, `id=${node.id}`, 'log=no', ...['peer', 'broker', 'http', 'rtmp'].map((k) => `${k}=127.0.0.1:${node.ports[k]}`));
+    writeFileSync(
+      node.config,
+      cluster
+        .configOf(node, `${CONFIG}\ncluster.join = yes\nnode.roles = chat`)
+        .replace(/ id=(?![123] )/g, ' log=no id='),
+    );
+    await cluster.cli(
+      'cluster',
+      'add',
+      node.name,
+      `id=${node.id}`,
+      'log=no',
+      ...['peer', 'broker', 'http', 'rtmp'].map((k) => `${k}=127.0.0.1:${node.ports[k]}`),
+    );
     node.start();
   }
   await cluster.ready();
@@ -29,11 +41,26 @@ async function write(cluster, senders, rate, readers, meanwhile = () => {}) {
   await Promise.all(senders.map((s) => s.ask(Math.ceil(rate / senders.length))));
   await Promise.all([sleep(SECONDS * 1000), meanwhile()]);
   await Promise.all(senders.map((s) => s.ask()));
-  for (const [name, all] of Object.entries(groups)) print(`crowd.${name}.cpu`, sum(running(all), (p) => cpuSeconds(p.pid) - p.before) / SECONDS, 'cores', 2);
-  print('crowd.nodes.memory', sum(running(groups.nodes), (p) => residentMb(p.pid)), 'MB');
+  for (const [name, all] of Object.entries(groups))
+    print(
+      `crowd.${name}.cpu`,
+      sum(running(all), (p) => cpuSeconds(p.pid) - p.before) / SECONDS,
+      'cores',
+      2,
+    );
+  print(
+    'crowd.nodes.memory',
+    sum(running(groups.nodes), (p) => residentMb(p.pid)),
+    'MB',
+  );
   await sleep(3000);
   const reports = await Promise.all(senders.map((s) => s.ask()));
-  for (const what of ['sent', 'acked', 'errors']) print(`crowd.writers.${what}`, sum(reports, (r) => r[what]), 'in all');
+  for (const what of ['sent', 'acked', 'errors'])
+    print(
+      `crowd.writers.${what}`,
+      sum(reports, (r) => r[what]),
+      'in all',
+    );
 }
 
 const modes = {
@@ -41,9 +68,13 @@ const modes = {
     const gateways = Math.ceil(connections / CONNECTIONS_PER_PROCESS);
     await grow(cluster, gateways);
     const senders = [await writers(cluster, cluster.nodes[2], 2 * rate, 1)];
-    const readers = await Promise.all(range(gateways).map((i) => crowd(Math.ceil(connections / gateways), 1, cluster.nodes[i])));
-    for (const i of range(gateways)) { // a gateway's main thread and its clients share a core
-      for (const { pid } of [readers[i], cluster.nodes[i].process]) execFileSync('taskset', ['-cp', i % availableParallelism(), pid]);
+    const readers = await Promise.all(
+      range(gateways).map((i) => crowd(Math.ceil(connections / gateways), 1, cluster.nodes[i])),
+    );
+    for (const i of range(gateways)) {
+      // a gateway's main thread and its clients share a core
+      for (const { pid } of [readers[i], cluster.nodes[i].process])
+        execFileSync('taskset', ['-cp', i % availableParallelism(), pid]);
     }
     await write(cluster, senders, rate, readers);
     await printReaders('crowd.readers', readers);
@@ -58,9 +89,15 @@ const modes = {
     }
     const rooms = 200;
     for (const i of range(rooms - 1)) await cluster.channel(`r${i + 1}`);
-    const senders = await Promise.all(cluster.nodes.slice(0, gateways).map((node) => writers(cluster, node, 1500 / gateways, rooms)));
+    const senders = await Promise.all(
+      cluster.nodes
+        .slice(0, gateways)
+        .map((node) => writers(cluster, node, 1500 / gateways, rooms)),
+    );
     const each = Math.ceil(rooms / gateways);
-    const readers = await Promise.all(range(gateways).map((i) => crowd(each, rooms, cluster.nodes[i], { firstRoom: i * each })));
+    const readers = await Promise.all(
+      range(gateways).map((i) => crowd(each, rooms, cluster.nodes[i], { firstRoom: i * each })),
+    );
     await write(cluster, senders, rate, readers);
     await printReaders('crowd.readers', readers);
   },
@@ -69,7 +106,9 @@ const modes = {
     const [[a, b], victim] = [cluster.nodes, cluster.nodes[number - 1]];
     const senders = [await writers(cluster, a, 10, 1)];
     const others = await Promise.all([a, b].map((node) => crowd(100, 1, node)));
-    const moved = await Promise.all([a, b].map((node) => crowd(connections / 2, 1, victim, { spare: node })));
+    const moved = await Promise.all(
+      [a, b].map((node) => crowd(connections / 2, 1, victim, { spare: node })),
+    );
     for (const [name, meanwhile] of [['before'], ['after', () => victim.kill()]]) {
       await write(cluster, senders, 5, [...others, ...moved], meanwhile);
       await printReaders(`crowd.${name}.others`, others);

@@ -10,7 +10,9 @@ import { cpuMs, percentile, print, words } from '../lib/run.mjs';
 
 const seconds = Number(process.argv[2] ?? 3);
 if (!(seconds >= 1 && seconds <= 600)) {
-  console.error('usage: ./dev bench edge [SECONDS [http|https|http2 [playlist|part|segment]]], 1 to 600 for each of 3 rounds (3)');
+  console.error(
+    'usage: ./dev bench edge [SECONDS [http|https|http2 [playlist|part|segment]]], 1 to 600 for each of 3 rounds (3)',
+  );
   process.exit(2);
 }
 const ROUNDS = 3;
@@ -45,7 +47,18 @@ async function wrk(url) {
 /** HTTP/2. All runs are alike, so both servers have the same number of handshakes per request. */
 async function h2load(url) {
   const n = H2LOAD_REQUESTS;
-  const { stdout } = await run('taskset', ['-c', '1', 'h2load', '-n', String(n), '-c', '64', '-m', '1', url]);
+  const { stdout } = await run('taskset', [
+    '-c',
+    '1',
+    'h2load',
+    '-n',
+    String(n),
+    '-c',
+    '64',
+    '-m',
+    '1',
+    url,
+  ]);
   if (!stdout.includes(` ${n} succeeded`)) throw new Error(`${url}: ${stdout}`);
   return n;
 }
@@ -64,16 +77,28 @@ async function expectSameTls(servers) {
 /** With the same certificate. */
 async function startNginx(dir, certificate) {
   const [http, https] = await freePorts(2);
-  writeFileSync(join(dir, 'nginx.conf'), `
+  writeFileSync(
+    join(dir, 'nginx.conf'),
+    `
     ${process.getuid() === 0 ? 'user root;' : ''} daemon off; worker_processes 1; pid ${dir}/pid; error_log ${dir}/error.log error;
     events { worker_connections 1024; }
     http { access_log off; sendfile on; tcp_nopush on; keepalive_requests 100000000; ssl_protocols TLSv1.2 TLSv1.3;
       server { listen 127.0.0.1:${http}; listen 127.0.0.1:${https} ssl http2; root ${dir}/www;
-        ssl_certificate ${certificate}.pem; ssl_certificate_key ${certificate}.key; } }`);
-  const child = spawn('nginx', ['-p', dir, '-c', join(dir, 'nginx.conf'), '-e', join(dir, 'error.log')], { stdio: 'inherit' });
+        ssl_certificate ${certificate}.pem; ssl_certificate_key ${certificate}.key; } }`,
+  );
+  const child = spawn(
+    'nginx',
+    ['-p', dir, '-c', join(dir, 'nginx.conf'), '-e', join(dir, 'error.log')],
+    { stdio: 'inherit' },
+  );
   const worker = await until('nginx', async () =>
-    readFileSync(`/proc/${child.pid}/task/${child.pid}/children`, 'utf8').trim());
-  return { pid: Number(worker), base: { http: `http://127.0.0.1:${http}`, https: `https://127.0.0.1:${https}` }, stop: () => child.kill('SIGTERM') };
+    readFileSync(`/proc/${child.pid}/task/${child.pid}/children`, 'utf8').trim(),
+  );
+  return {
+    pid: Number(worker),
+    base: { http: `http://127.0.0.1:${http}`, https: `https://127.0.0.1:${https}` },
+    stop: () => child.kill('SIGTERM'),
+  };
 }
 
 const PLAYLIST = '/hls/bench/source.m3u8';

@@ -54,7 +54,10 @@ class Player extends Playback {
 
 /** Uses one node after the other, whenever `use` ends. */
 async function roam(nodes, first, use) {
-  for (let i = first; !isOver; i++) await use(nodes[i % nodes.length]).catch(() => {}).then(() => sleep(20));
+  for (let i = first; !isOver; i++)
+    await use(nodes[i % nodes.length])
+      .catch(() => {})
+      .then(() => sleep(20));
 }
 
 await withCluster('media.ladder = 240p 160p audio', async (cluster) => {
@@ -63,25 +66,39 @@ await withCluster('media.ladder = 240p 160p audio', async (cluster) => {
   const file = film(join(cluster.dir, 'film.mp4'), '640x360', 30, '800k');
   let ingest;
   void roam(nodes, 0, (node) => sendFilm(file, `${(ingest = node).rtmp}/${key}`).exited);
-  const players = Array.from({ length: PLAYERS }, (_, i) => (i % 2 ? new Player('instant', 0.15) : new Player('hls', 0.85)));
+  const players = Array.from({ length: PLAYERS }, (_, i) =>
+    i % 2 ? new Player('instant', 0.15) : new Player('hls', 0.85),
+  );
   const stalled = { instant: 0, hls: 0 };
   const report = async (name) => {
     await sleep(CALM_MS);
     for (const mode of Object.keys(stalled)) {
       const stalls = players.filter((p) => p.mode === mode).flatMap((p) => p.stalls.splice(0));
       stalled[mode] += stalls.reduce((a, b) => a + b, 0);
-      print(`failover.${name}.${mode}.longest_stall`, 1000 * Math.max(0, ...stalls), `ms (${stalls.length} stalls)`);
+      print(
+        `failover.${name}.${mode}.longest_stall`,
+        1000 * Math.max(0, ...stalls),
+        `ms (${stalls.length} stalls)`,
+      );
     }
     const stuck = players.find((p) => !(p.dry > performance.now() / 1000 - 2));
     if (stuck) throw new Error(`a player has not continued: ${JSON.stringify(stuck)}`);
   };
   try {
     await until('the stream', () => liveReady(nodes[2], 'river'));
-    players.forEach((p, i) => roam(nodes, i, (node) => p[p.mode](node, ['source', 'source', '240p', '160p', i % 2 ? 'source' : 'audio'][i % 5])));
+    players.forEach((p, i) =>
+      roam(nodes, i, (node) =>
+        p[p.mode](node, ['source', 'source', '240p', '160p', i % 2 ? 'source' : 'audio'][i % 5]),
+      ),
+    );
     await sleep(3000);
-    players.forEach((p) => { p.stalls = []; });
+    players.forEach((p) => {
+      p.stalls = [];
+    });
     const since = Date.now();
-    for (const node of Array(rounds).fill([...nodes].reverse()).flat()) {
+    for (const node of Array(rounds)
+      .fill([...nodes].reverse())
+      .flat()) {
       process.kill(workerOf(cluster, 'river').pid, 'SIGKILL');
       await report('worker');
       const name = node === ingest ? 'node_of_encoder' : 'other_node';
@@ -90,7 +107,13 @@ await withCluster('media.ladder = 240p 160p audio', async (cluster) => {
       node.start();
       await report(name);
     }
-    for (const [mode, s] of Object.entries(stalled)) print(`failover.${mode}.without_stalls`, 100 - 1e5 * s / (PLAYERS / 2) / (Date.now() - since), '%', 3);
+    for (const [mode, s] of Object.entries(stalled))
+      print(
+        `failover.${mode}.without_stalls`,
+        100 - (1e5 * s) / (PLAYERS / 2) / (Date.now() - since),
+        '%',
+        3,
+      );
   } finally {
     isOver = true;
   }

@@ -6,14 +6,29 @@ import { print } from '../lib/run.mjs';
 
 function readOptions() {
   try {
-    const { values } = parseArgs({ options: { quick: { type: 'boolean' }, streams: { type: 'string' }, seconds: { type: 'string' } } });
+    const { values } = parseArgs({
+      options: {
+        quick: { type: 'boolean' },
+        streams: { type: 'string' },
+        seconds: { type: 'string' },
+      },
+    });
     const streams = Number(values.streams ?? 20);
     const seconds = Number(values.seconds ?? (values.quick ? 10 : 30)); // whole intervals of thumbnails
-    if (Number.isInteger(streams) && streams >= 1 && streams <= 200 && seconds >= 4 && seconds <= 600) return { streams, seconds };
+    if (
+      Number.isInteger(streams) &&
+      streams >= 1 &&
+      streams <= 200 &&
+      seconds >= 4 &&
+      seconds <= 600
+    )
+      return { streams, seconds };
   } catch (e) {
     console.error(e.message);
   }
-  console.error('usage: ./dev bench ingest [--quick] [--streams 1..200 (20)] [--seconds 4..600 (30)]');
+  console.error(
+    'usage: ./dev bench ingest [--quick] [--streams 1..200 (20)] [--seconds 4..600 (30)]',
+  );
   process.exit(2);
 }
 const { streams, seconds } = readOptions();

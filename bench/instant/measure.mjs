@@ -7,7 +7,8 @@ import { cpuSeconds, film, print, sendFilm, stops, withCluster } from '../lib/ru
 
 const viewers = Number(process.argv[2] ?? 1000);
 const SECONDS = 16;
-const REQUEST = 'GET /hls/river/source.ws HTTP/1.1\r\nHost: bench\r\nUpgrade: websocket\r\nConnection: Upgrade\r\n' +
+const REQUEST =
+  'GET /hls/river/source.ws HTTP/1.1\r\nHost: bench\r\nUpgrade: websocket\r\nConnection: Upgrade\r\n' +
   `Sec-WebSocket-Version: 13\r\nSec-WebSocket-Key: ${Buffer.alloc(16).toString('base64')}\r\n\r\n`;
 const PONG = Buffer.from([0x8a, 0x81, 0, 0, 0, 0, 0]);
 
@@ -26,10 +27,19 @@ await withCluster('media.ladder = none\nlimits.chat_per_address = 0', async (clu
   }
   await sleep(3000);
   sockets.forEach((socket) => socket.write(PONG));
-  const [cpu, bytes, since] = [cpuSeconds(edge.process.pid), sockets.map((socket) => socket.bytesRead), Date.now()];
+  const [cpu, bytes, since] = [
+    cpuSeconds(edge.process.pid),
+    sockets.map((socket) => socket.bytesRead),
+    Date.now(),
+  ];
   await sleep(SECONDS * 1000);
   const took = (Date.now() - since) / 1000;
   print('instant.viewers', viewers, 'viewers');
-  print('instant.edge_cpu', 100 * (cpuSeconds(edge.process.pid) - cpu) / took, '%', 1);
-  print('instant.slowest_viewer', Math.min(...sockets.map((socket, i) => socket.bytesRead - bytes[i])) * 8e-6 / took, 'Mbit/s', 2);
+  print('instant.edge_cpu', (100 * (cpuSeconds(edge.process.pid) - cpu)) / took, '%', 1);
+  print(
+    'instant.slowest_viewer',
+    (Math.min(...sockets.map((socket, i) => socket.bytesRead - bytes[i])) * 8e-6) / took,
+    'Mbit/s',
+    2,
+  );
 });

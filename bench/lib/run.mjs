@@ -38,9 +38,12 @@ export async function withCluster(config, measure, nodes = 3, options = {}) {
 /** A file of 8 s with a key frame every 2 s. In each second its corner is white, and it beeps, at the same time. */
 export function film(path, size, rate, bitrate) {
   const pulse = 'between(mod(t,1),0.499,0.699)';
-  execFileSync('ffmpeg', [...words(`-v error -f lavfi -i testsrc2=size=${size}:rate=${rate} -f lavfi -i aevalsrc='0.5*sin(4000*t)*${pulse}':s=48000
+  execFileSync('ffmpeg', [
+    ...words(`-v error -f lavfi -i testsrc2=size=${size}:rate=${rate} -f lavfi -i aevalsrc='0.5*sin(4000*t)*${pulse}':s=48000
     -vf drawbox=w=iw/8:h=ih/8:c=black:t=fill,drawbox=w=iw/8:h=ih/8:c=white:t=fill:enable='${pulse}' -t 8 -c:v libx264 -preset veryfast -tune zerolatency
-    -g ${2 * rate} -sc_threshold 0 -b:v ${bitrate} -maxrate ${bitrate} -bufsize ${bitrate} -nal-hrd cbr -c:a aac`), path]);
+    -g ${2 * rate} -sc_threshold 0 -b:v ${bitrate} -maxrate ${bitrate} -bufsize ${bitrate} -nal-hrd cbr -c:a aac`),
+    path,
+  ]);
   return path;
 }
 
@@ -62,7 +65,9 @@ export function cpuMs(pid) {
 }
 
 export function residentMb(pid) {
-  return Number(/VmRSS:\s*(\d+)/.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))[1]) * 1024 / 1e6;
+  return (
+    (Number(/VmRSS:\s*(\d+)/.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))[1]) * 1024) / 1e6
+  );
 }
 
 export function print(name, value, unit, digits = 0) {

@@ -24,16 +24,21 @@ async function clicks() {
     await page.goto(node.http);
     await page.locator('.card').first().waitFor();
     await sleep(700);
-    took.push(await page.evaluate(() => new Promise((done) => {
-      const begin = performance.now();
-      new MutationObserver((_, observer) => {
-        const video = document.querySelector('video');
-        if (!video) return;
-        observer.disconnect();
-        video.requestVideoFrameCallback((now) => done(now - begin));
-      }).observe(document.body, { childList: true, subtree: true });
-      document.querySelector('.card h3 a').click();
-    })));
+    took.push(
+      await page.evaluate(
+        () =>
+          new Promise((done) => {
+            const begin = performance.now();
+            new MutationObserver((_, observer) => {
+              const video = document.querySelector('video');
+              if (!video) return;
+              observer.disconnect();
+              video.requestVideoFrameCallback((now) => done(now - begin));
+            }).observe(document.body, { childList: true, subtree: true });
+            document.querySelector('.card h3 a').click();
+          }),
+      ),
+    );
     await page.close();
   }
   took.sort((a, b) => a - b);
@@ -48,22 +53,34 @@ async function manyChannels() {
   const page = await browser.newPage();
   await page.route('**/api/streams*', (route) => {
     const limit = Number(new URL(route.request().url()).searchParams.get('limit') ?? LIVE);
-    const streams = Array.from({ length: Math.min(limit, LIVE) }, (_, i) => ({ ...stream, channel: `many${i}`, viewers: LIVE - i }));
+    const streams = Array.from({ length: Math.min(limit, LIVE) }, (_, i) => ({
+      ...stream,
+      channel: `many${i}`,
+      viewers: LIVE - i,
+    }));
     return route.fulfill({ json: { streams, total: LIVE, next: 'x' } });
   });
   await page.goto(`${node.http}/-/search`);
   await page.locator('a.logo').waitFor();
-  const took = await page.evaluate(() => new Promise((done) => {
-    new MutationObserver((_, observer) => {
-      if (document.querySelectorAll('.cards > .card h3').length < 24) return;
-      observer.disconnect();
-      requestAnimationFrame(() => requestAnimationFrame((now) => {
-        const answer = performance.getEntriesByType('resource').filter((e) => e.name.includes('/api/streams')).at(-1);
-        done(now - answer.responseEnd);
-      }));
-    }).observe(document.body, { childList: true, subtree: true });
-    document.querySelector('a.logo').click();
-  }));
+  const took = await page.evaluate(
+    () =>
+      new Promise((done) => {
+        new MutationObserver((_, observer) => {
+          if (document.querySelectorAll('.cards > .card h3').length < 24) return;
+          observer.disconnect();
+          requestAnimationFrame(() =>
+            requestAnimationFrame((now) => {
+              const answer = performance
+                .getEntriesByType('resource')
+                .filter((e) => e.name.includes('/api/streams'))
+                .at(-1);
+              done(now - answer.responseEnd);
+            }),
+          );
+        }).observe(document.body, { childList: true, subtree: true });
+        document.querySelector('a.logo').click();
+      }),
+  );
   print('home_with_10000_channels', Math.round(took), 'ms');
   await page.close();
 }
@@ -78,7 +95,8 @@ async function busyChat() {
     tell({ type: 'welcome', node: 'n1' });
     ws.onMessage((text) => {
       const { type } = JSON.parse(text);
-      if (type === 'join') tell({ type: 'joined', room: 'river', offset: 0, resumed: false, slow: 0, settings: {} });
+      if (type === 'join')
+        tell({ type: 'joined', room: 'river', offset: 0, resumed: false, slow: 0, settings: {} });
       if (type === 'ping') tell({ type: 'pong' });
     });
   });
@@ -87,14 +105,33 @@ async function busyChat() {
   const cdp = await page.context().newCDPSession(page);
   await cdp.send('Performance.enable');
   for (let sent = 0; sent <= HOUR; sent++) {
-    socket.send(JSON.stringify({ type: 'message', room: 'river', offset: sent + 1, time: Date.now(), user: `user${sent % 997}`, display_name: `user${sent % 997}`,
-      text: `message ${sent} with https://example.org/${sent}`, nonce: '', badges: [] }));
+    socket.send(
+      JSON.stringify({
+        type: 'message',
+        room: 'river',
+        offset: sent + 1,
+        time: Date.now(),
+        user: `user${sent % 997}`,
+        display_name: `user${sent % 997}`,
+        text: `message ${sent} with https://example.org/${sent}`,
+        nonce: '',
+        badges: [],
+      }),
+    );
     if (sent % (HOUR / 4) !== 0 || sent === 0) continue;
-    await until('the newest line', () => page.evaluate((n) => document.querySelector(`[data-offset="${n}"]`) !== null, sent + 1), 120_000);
+    await until(
+      'the newest line',
+      () => page.evaluate((n) => document.querySelector(`[data-offset="${n}"]`) !== null, sent + 1),
+      120_000,
+    );
     await cdp.send('HeapProfiler.collectGarbage');
     const { metrics } = await cdp.send('Performance.getMetrics');
     const of = (name) => metrics.find((m) => m.name === name).value;
-    print(`chat_memory.${sent}_messages`, (of('JSHeapUsedSize') / 2 ** 20).toFixed(1), `MiB, ${of('Nodes')} nodes`);
+    print(
+      `chat_memory.${sent}_messages`,
+      (of('JSHeapUsedSize') / 2 ** 20).toFixed(1),
+      `MiB, ${of('Nodes')} nodes`,
+    );
   }
   await page.close();
 }
@@ -102,10 +139,15 @@ async function busyChat() {
 /** What a browser loads, by gzip. */
 function sizes() {
   const dir = join(top, 'clients/web/dist/assets');
-  const size = (names) => Math.round(names.reduce((n, f) => n + gzipSync(readFileSync(join(dir, f))).length, 0) / 1000);
+  const size = (names) =>
+    Math.round(names.reduce((n, f) => n + gzipSync(readFileSync(join(dir, f))).length, 0) / 1000);
   const all = readdirSync(dir).filter((f) => /\.(js|css)$/.test(f));
   const player = all.filter((f) => f.startsWith('stage-'));
-  print('size.without_player', size(all.filter((f) => !player.includes(f))), 'KB, all screens and languages');
+  print(
+    'size.without_player',
+    size(all.filter((f) => !player.includes(f))),
+    'KB, all screens and languages',
+  );
   print('size.player', size(player), 'KB');
 }
 

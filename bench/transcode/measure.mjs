@@ -25,7 +25,10 @@ await withCluster('media.ladder = 480p 360p 160p', async (cluster) => {
   print('transcode.weir', weir, 'cores', 2);
   for (const preset of ['superfast', 'veryfast']) {
     const outputs = Object.entries(KBITS).flatMap(([height, kbits]) =>
-      words(`-vf scale=-2:${height} -c:v libx264 -preset ${preset} -tune zerolatency -g 60 -b:v ${kbits}k -c:a copy -f null -`));
+      words(
+        `-vf scale=-2:${height} -c:v libx264 -preset ${preset} -tune zerolatency -g 60 -b:v ${kbits}k -c:a copy -f null -`,
+      ),
+    );
     const peer = start('ffmpeg', [...words('-v error -re -stream_loop -1 -i'), file, ...outputs]);
     const used = await cores(peer.pid);
     peer.kill();

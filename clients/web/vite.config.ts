@@ -10,7 +10,9 @@ const emoji = {
   enforce: 'pre' as const,
   transform(json: string, id: string) {
     if (!id.endsWith('/data-by-emoji.json')) return undefined;
-    const all = Object.entries<{ slug: string; emoji_version: string }>(JSON.parse(json)).filter(([, e]) => Number(e.emoji_version) <= 15);
+    const all = Object.entries<{ slug: string; emoji_version: string }>(JSON.parse(json)).filter(
+      ([, e]) => Number(e.emoji_version) <= 15,
+    );
     return JSON.stringify([all.map(([text]) => text), all.map(([, e]) => e.slug)]);
   },
 };
@@ -23,7 +25,12 @@ function chunkFileNames({ moduleIds }: { moduleIds: string[] }) {
 
 export default defineConfig({
   plugins: [emoji, texts],
-  build: { target: 'es2020', chunkSizeWarningLimit: 700, modulePreload: { polyfill: false }, rollupOptions: { output: { experimentalMinChunkSize: 1200, chunkFileNames } } },
+  build: {
+    target: 'es2020',
+    chunkSizeWarningLimit: 700,
+    modulePreload: { polyfill: false },
+    rollupOptions: { output: { experimentalMinChunkSize: 1200, chunkFileNames } },
+  },
   esbuild: { jsx: 'automatic', jsxImportSource: 'preact' },
   server: {
     proxy: { '/api': node, '/hls': node, '/chat': { target: node, ws: true } },

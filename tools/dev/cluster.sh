@@ -1,4 +1,6 @@
-# The cluster of ./dev up: where its files are, and how its processes start and end. Sourced after common.sh.
+# shellcheck shell=bash
+# The cluster of ./dev up: where its files are, and how its processes start and end. Sourced after
+# common.sh.
 
 UP=${WEIR_UP_FOLDER:-build/up} # within the checkout
 UP_JSON=$UP.json
@@ -7,8 +9,21 @@ WEIR=build/weir
 DEMO_USER=demo
 DEMO_CHANNEL=demo
 
-# A pid file holds "pid start-time": a pid that was given to another process since is not ours. Nor is one that runs in
-# another checkout, of which this one is a copy.
+# Sets the variables that choose_ports has stored.
+read_ports() {
+    # shellcheck source=/dev/null
+    . "$UP/ports"
+}
+
+# Sets the variables that demo_accounts has stored.
+read_demo() {
+    TOKEN='' KEY='' PASSWORD=''
+    # shellcheck source=/dev/null
+    . "$UP/demo$SET"
+}
+
+# A pid file holds "pid start-time": a pid that was given to another process since is not ours. Nor
+# is one that runs in another checkout, of which this one is a copy.
 start_time() { awk '{print $22}' "/proc/$1/stat" 2>/dev/null; }
 
 runs() {
@@ -58,7 +73,8 @@ ports_free() {
     done
 }
 
-# free_base NAME FIRST STEP: sets NAME to the first of FIRST, FIRST + STEP, ... that is free for all nodes.
+# free_base NAME FIRST STEP: sets NAME to the first of FIRST, FIRST + STEP, ... that is free for all
+# nodes.
 free_base() {
     local i base
     for i in 0 1 2 3 4 5; do
@@ -72,13 +88,15 @@ free_base() {
     die "no free ports from $2 on: set WEIR_UP_$1"
 }
 
-# Ports that are asked for, else those of the last time, else the usual ones, or free ones above them.
+# Prefers the ports that are asked for, then those of the last time, then the usual ones. A port
+# that is taken is replaced by a free one above it.
 #
-# A cluster remembers its members' addresses. It is told new ports for pages and encoders (move_members), but nodes that don't
-# find one another can't be told anything: each set of ports between nodes has a cluster of its own, in folders that end in SET.
+# A cluster remembers its members' addresses. It is told new ports for pages and encoders
+# (move_members), but nodes that don't find one another can't be told anything. So each set of ports
+# between nodes has a cluster of its own, in folders that end in SET.
 choose_ports() {
     local HTTP='' HTTPS='' RTMP='' RTMPS='' IRC='' KAFKA='' BROKER='' PEER='' SET=''
-    [ ! -f "$UP/ports" ] || . "$UP/ports"
+    [ ! -f "$UP/ports" ] || read_ports
     [ -f "$UP/first" ] || [ -z "$PEER" ] || echo "$PEER-$BROKER" >"$UP/first"
     free_base HTTP "${WEIR_UP_HTTP:-${HTTP:-8081}}" 100
     free_base HTTPS "${WEIR_UP_HTTPS:-${HTTPS:-8441}}" 100
@@ -92,18 +110,21 @@ choose_ports() {
     SET=
     if [ "$(cat "$UP/first")" != "$PEER-$BROKER" ]; then
         SET=-$PEER-$BROKER
-        echo "up: a cluster of its own for the ports $PEER and $BROKER; the first one is at ${UP}/n1/data" >&2
+        echo "up: a cluster of its own for the ports $PEER and $BROKER;" \
+            "the first one is at ${UP}/n1/data" >&2
     fi
-    printf '%s\n' "HTTP=$HTTP" "HTTPS=$HTTPS" "RTMP=$RTMP" "RTMPS=$RTMPS" "IRC=$IRC" "KAFKA=$KAFKA" "BROKER=$BROKER" "PEER=$PEER" "SET=$SET" >"$UP/ports"
+    printf '%s\n' "HTTP=$HTTP" "HTTPS=$HTTPS" "RTMP=$RTMP" "RTMPS=$RTMPS" "IRC=$IRC" \
+        "KAFKA=$KAFKA" "BROKER=$BROKER" "PEER=$PEER" "SET=$SET" >"$UP/ports"
 }
 
 # Tells the cluster where pages and encoders are served now.
 move_members() {
-    . "$UP/ports"
+    read_ports
     local n told=$UP/told$SET
     if [ -f "$told" ] && [ "$(cat "$told")" != "$HTTP $RTMP" ]; then
         for n in $NODES; do
-            cli cluster add "$n" "id=${n#n}" "peer=127.0.0.1:$(port PEER "$n")" "broker=127.0.0.1:$(port BROKER "$n")" \
+            cli cluster add "$n" "id=${n#n}" \
+                "peer=127.0.0.1:$(port PEER "$n")" "broker=127.0.0.1:$(port BROKER "$n")" \
                 "http=127.0.0.1:$(port HTTP "$n")" "rtmp=127.0.0.1:$(port RTMP "$n")" >/dev/null
         done
     fi
@@ -115,8 +136,9 @@ port() { echo $((${!1} + ${2#n} - 1)); }
 
 write_configs() {
     local n m
-    . "$UP/ports"
-    [ -f "$UP/secret" ] || (umask 077 && head -c 24 /dev/urandom | base64 | tr '+/' '-_' >"$UP/secret")
+    read_ports
+    [ -f "$UP/secret" ] ||
+        (umask 077 && head -c 24 /dev/urandom | base64 | tr '+/' '-_' >"$UP/secret")
     for n in $NODES; do
         mkdir -p "$UP/$n"
         {
@@ -125,7 +147,7 @@ write_configs() {
             echo "node.data = $PWD/$UP/$n/data$SET"
             echo "node.web = $PWD/clients/web/dist"
             echo "cluster.secret = $(cat "$UP/secret")"
-            # Reserved for each of some forty partitions of each node: small, for a machine that does other things too.
+            # Each node reserves this for each of some forty partitions, so it is small.
             echo "log.segment_mib = 8"
             # One to try things on: build/weir log produce bench
             echo "log.topic = bench partitions=16"
@@ -156,7 +178,7 @@ node_start() {
 
 node_wait() {
     local url i
-    . "$UP/ports"
+    read_ports
     url=http://127.0.0.1:$(port HTTP "$1")/healthz
     for i in $(seq 300); do
         if curl -fs -m 2 -o /dev/null "$url"; then return; fi
@@ -174,7 +196,7 @@ cli() { "$WEIR" "$@" --config "$UP/n1/weir.conf"; }
 
 # Secrets are shown once, when they are made: build/up/demo keeps them for the next time.
 demo_accounts() {
-    . "$UP/ports"
+    read_ports
     if [ -f "$UP/demo$SET" ] && grep -q ^PASSWORD= "$UP/demo$SET"; then return; fi
     local token key
     if [ -f "$UP/demo$SET" ]; then
@@ -189,7 +211,8 @@ demo_accounts() {
     demo_password "$UP/demo$SET"
 }
 
-# Log-ins need a topic that a new cluster has within seconds, and an older one once all nodes are new.
+# Log-ins need a topic that a new cluster has within seconds, and an older one once all nodes are
+# new.
 demo_password() {
     local password i
     password=$(head -c 9 /dev/urandom | base64 | tr '+/' '-_')
@@ -216,8 +239,8 @@ events_wait() {
 }
 
 demo_stream_start() {
-    . "$UP/ports"
-    . "$UP/demo$SET"
+    read_ports
+    read_demo
     local n urls=()
     for n in $NODES; do urls+=("rtmp://127.0.0.1:$(port RTMP "$n")/live"); done
     runs demo-stream || WEIR_STREAM_KEY=$KEY spawn demo-stream tools/dev/demo-stream.sh "${urls[@]}"
@@ -225,27 +248,41 @@ demo_stream_start() {
 
 # In the background, and only once: what the user deletes afterwards stays deleted.
 demo_library_start() {
-    . "$UP/ports"
+    read_ports
     if [ -f "$UP/library$SET" ] || runs demo-library; then return; fi
     spawn demo-library nice -n 19 node tools/dev/demo/library.mjs "$UP" "http://127.0.0.1:$HTTP" \
         "$UP/library$SET"
 }
 
+node_json() {
+    local at=127.0.0.1 http rtmp
+    http=$at:$(port HTTP "$1")
+    rtmp=$at:$(port RTMP "$1")
+    printf '{"name":"%s","pid":%s,' "$1" "$(pid_of "$1")"
+    printf '"http":"http://%s","https":"https://%s",' "$http" "$at:$(port HTTPS "$1")"
+    printf '"rtmp":"rtmp://%s/live","srt":"srt://%s",' "$rtmp" "$rtmp"
+    printf '"whip":"http://%s/whip",' "$http"
+    printf '"broker":"%s","kafka":"%s"}\n' "$at:$(port BROKER "$1")" "$at:$(port KAFKA "$1")"
+}
+
 write_up_json() {
-    . "$UP/ports"
-    . "$UP/demo$SET"
-    local n nodes=()
-    for n in $NODES; do
-        nodes+=("$(printf '{"name":"%s","pid":%s,"http":"http://127.0.0.1:%s","https":"https://127.0.0.1:%s","rtmp":"rtmp://127.0.0.1:%s/live","srt":"srt://127.0.0.1:%s","whip":"http://127.0.0.1:%s/whip","broker":"127.0.0.1:%s","kafka":"127.0.0.1:%s"}' \
-            "$n" "$(pid_of "$n")" "$(port HTTP "$n")" "$(port HTTPS "$n")" "$(port RTMP "$n")" "$(port RTMP "$n")" "$(port HTTP "$n")" "$(port BROKER "$n")" "$(port KAFKA "$n")")")
-    done
-    (umask 077 && printf '{"nodes":[%s],"fronts":[%s],"relays":[%s],"demo":{"channel":"%s","stream_key":"%s","user":"%s","token":"%s","password":"%s"}}\n' \
-        "$(IFS=,; echo "${nodes[*]}")" "$(fronts_json)" "$(relays_json)" $DEMO_CHANNEL "$KEY" $DEMO_USER "$TOKEN" "$PASSWORD" >"$UP_JSON")
+    read_ports
+    read_demo
+    local n nodes
+    nodes=$(for n in $NODES; do node_json "$n"; done | paste -sd,)
+    (
+        umask 077
+        exec >"$UP_JSON"
+        printf '{"nodes":[%s],"fronts":[%s],' "$nodes" "$(fronts_json)"
+        printf '"relays":[%s],' "$(relays_json)"
+        printf '"demo":{"channel":"%s","stream_key":"%s",' $DEMO_CHANNEL "$KEY"
+        printf '"user":"%s","token":"%s","password":"%s"}}\n' $DEMO_USER "$TOKEN" "$PASSWORD"
+    )
 }
 
 print_addresses() {
-    . "$UP/ports"
-    . "$UP/demo$SET"
+    read_ports
+    read_demo
     local n
     echo
     echo "Weir is up: $(nodes_in_words) nodes, one cluster."
@@ -270,10 +307,12 @@ print_addresses() {
     echo "  log-in        $DEMO_USER, password $PASSWORD   (chat token: $TOKEN)"
     echo "  to subscribe  sign up as another user; the payment takes no money"
     echo "  IRC           127.0.0.1:$IRC, with the chat token as password"
-    echo "  HTTPS         https://127.0.0.1:$HTTPS/ and the next two, with a self-signed certificate"
+    echo "  HTTPS         https://127.0.0.1:$HTTPS/ and the next two," \
+        "with a self-signed certificate"
     echo
     echo "  the log       $WEIR log consume lifecycle --follow --config $UP/n1/weir.conf"
-    echo "  with Kafka    kcat -b 127.0.0.1:$KAFKA -C -t weir.lifecycle   (or weir.chat, weir.ledger)"
+    echo "  with Kafka    kcat -b 127.0.0.1:$KAFKA -C -t weir.lifecycle  " \
+        "(or weir.chat, weir.ledger)"
     echo "  the cluster   $WEIR cluster status --config $UP/n1/weir.conf"
     echo "  to stop       ./dev down"
 }

@@ -1,10 +1,11 @@
 #!/bin/bash
-# demo-stream.sh URL...: a picture with a clock and a tone, streamed with the key in WEIR_STREAM_KEY, for ever. When the line
-# breaks, the next URL is tried.
+# demo-stream.sh URL...: streams a picture with a clock and a tone for ever, with the key in
+# WEIR_STREAM_KEY. When the connection breaks, the next URL is tried.
 set -u
 trap 'kill "${pid:-0}" 2>/dev/null; exit 0' TERM INT
 
-# A slow gradient, drawn small and scaled up (cheap), a clock, and a dot that circles once in four seconds.
+# A slow gradient, a clock, and a dot that circles once in four seconds. The gradient is drawn small
+# and scaled up, which is cheap.
 font=/usr/share/fonts/truetype/dejavu/DejaVuSans-Bold.ttf
 picture="gradients=size=160x90:rate=30:speed=0.008:x0=0:y0=0:x1=160:y1=90:nb_colors=4"
 picture+=":c0=0x1b1f4b:c1=0x5b3fd6:c2=0x0fb5ae:c3=0x10243f,scale=1280x720:flags=bilinear"

@@ -1,5 +1,6 @@
 #!/bin/bash
-# down.sh: ends the demo stream, the relays and the nodes that up.sh started, by their pid files. The data stay in build/up.
+# down.sh: ends the demo stream, the relays and the nodes that up.sh started, by their pid files.
+# The data stay in build/up.
 set -euo pipefail
 cd "$(dirname "$(readlink -f "$0")")/../.."
 . tools/dev/common.sh

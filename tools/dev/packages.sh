@@ -148,6 +148,15 @@ is_installed() {
     esac
 }
 
+# are_installed PURPOSE...: whether apt has nothing to do for these purposes.
+are_installed() {
+    local purpose name
+    [ -z "${WEIR_OWN_PACKAGES:-}" ] || return 0
+    for purpose in "$@"; do
+        for name in ${PACKAGES[$purpose]}; do is_installed "$name" || return 1; done
+    done
+}
+
 # apt_install PACKAGE...
 apt_install() {
     local name missing=()

@@ -62,8 +62,7 @@ relay_wait() {
 # relays_up N: starts the first N, and ends the others.
 relays_up() {
     local name i
-    # shellcheck source=/dev/null
-    . "$UP/ports"
+    read_ports
     for name in $(relay_names); do
         if [ "${name#r}" -gt "$1" ]; then
             if runs "$name"; then stop "$name"; fi

@@ -21,7 +21,16 @@ import './style/brand.css';
 import './style/fallbacks.css';
 import { Header } from './app/header';
 import { followNews } from './app/news';
-import { address, followLinks, placeOf, prepare, prepareAll, screenOf, type Place, type Screen } from './app/router';
+import {
+  address,
+  followLinks,
+  placeOf,
+  prepare,
+  prepareAll,
+  screenOf,
+  type Place,
+  type Screen,
+} from './app/router';
 import { restoreScroll } from './app/scroll';
 import { followLogIns, loadMe } from './app/session';
 import { message, toast } from './app/toast';
@@ -46,7 +55,9 @@ const shown = signal<{ place: Place; View: Screen; changes: number } | undefined
 
 /** Screens with the same key stay when the address changes: the tabs of an account, for example. */
 function keyOf(place: Place): string {
-  return ['account', 'admin', 'go-live'].includes(place.screen) ? place.screen : `${place.screen}/${place.name}/${['broadcast', 'clip'].includes(place.screen) ? place.id : ''}`;
+  if (['account', 'admin', 'go-live'].includes(place.screen)) return place.screen;
+  const id = ['broadcast', 'clip'].includes(place.screen) ? place.id : '';
+  return `${place.screen}/${place.name}/${id}`;
 }
 
 /** The old screen stays until the new one has been loaded. */
@@ -55,19 +66,24 @@ async function show(href: string): Promise<void> {
   const View = await screenOf(place);
   if (href !== address.value) return;
   const before = shown.value?.place;
-  const isSame = before !== undefined && keyOf(before) === keyOf(place) && (before.id === place.id || ['go-live', 'channel'].includes(place.screen));
+  const isSame =
+    before !== undefined &&
+    keyOf(before) === keyOf(place) &&
+    (before.id === place.id || ['go-live', 'channel'].includes(place.screen));
   const changes = (shown.value?.changes ?? 0) + (before && !isSame ? 1 : 0);
   if (!before && message.peek() === t.problems.no_answer) message.value = '';
   if (!isSame) forgetRefusals();
   shown.value = { place, View, changes };
   if (['home', 'category', 'search'].includes(place.screen)) prepare('channel');
   if (place.screen === 'login') prepare('signup');
-  const isOtherPage = WITH_SIDE_BAR.has(place.screen) && (before?.name !== place.name || before.id !== place.id);
+  const isOtherPage =
+    WITH_SIDE_BAR.has(place.screen) && (before?.name !== place.name || before.id !== place.id);
   if (!restoreScroll() && (!isSame || isOtherPage)) window.scrollTo(0, 0);
 }
 
 function focusScreen(): void {
-  const first = document.querySelector<HTMLElement>('#main [autofocus]') ?? document.getElementById('main');
+  const first =
+    document.querySelector<HTMLElement>('#main [autofocus]') ?? document.getElementById('main');
   first?.focus({ preventScroll: true });
 }
 
@@ -82,7 +98,10 @@ async function reload(href: string): Promise<void> {
     message.value = t.problems.no_answer!; // it stays, because the page is empty
     return reportFailedStart();
   }
-  const isUp = await fetch(href, { method: 'HEAD' }).then(() => true, () => false);
+  const isUp = await fetch(href, { method: 'HEAD' }).then(
+    () => true,
+    () => false,
+  );
   if (isUp) location.assign(href);
   else toast(t.problems.no_answer!);
 }
@@ -90,14 +109,24 @@ async function reload(href: string): Promise<void> {
 function App() {
   const now = shown.value;
   // A later change of the focus could send a password into the field for the name.
-  useLayoutEffect(() => { if (now?.changes) focusScreen(); }, [now?.changes]);
+  useLayoutEffect(() => {
+    if (now?.changes) focusScreen();
+  }, [now?.changes]);
   return (
     <>
       {!BARE.has(now?.place.screen ?? placeOf(address.value).screen) && <Header />}
-      {now ? <Guard place={now.place}><now.View key={keyOf(now.place)} {...now.place} /></Guard> : <main id="main" />}
+      {now ? (
+        <Guard place={now.place}>
+          <now.View key={keyOf(now.place)} {...now.place} />
+        </Guard>
+      ) : (
+        <main id="main" />
+      )}
       {now && WITH_FOOTER.has(now.place.screen) && <Footer />}
       <OnAirBadge />
-      <div class="toast" role="status">{message.value}</div>
+      <div class="toast" role="status">
+        {message.value}
+      </div>
     </>
   );
 }
@@ -111,7 +140,8 @@ function start(): void {
   render(<App />, document.getElementById('app')!);
   followNews();
   effect(() => {
-    if (nodes.hasOthers.value && !OFF_SITE.has(placeOf(address.peek()).screen)) setTimeout(() => void prepareAll(), PREPARE_MS);
+    if (nodes.hasOthers.value && !OFF_SITE.has(placeOf(address.peek()).screen))
+      setTimeout(() => void prepareAll(), PREPARE_MS);
   });
   followLogIns();
   void loadMe();

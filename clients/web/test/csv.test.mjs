@@ -6,7 +6,10 @@ const { csv } = await load('golive/csv.ts');
 
 test('csv: spreadsheets show every cell as it is', () => {
   const cells = ['a', 'say "hi"', 'a,b;c', '=1+1', '+49', '-x', '-4.99', '@sum', '\tx', 7, -7];
-  assert.equal(csv([cells, ['two']]), '\uFEFF"a","say ""hi""","a,b;c","\'=1+1","\'+49","\'-x","-4.99","\'@sum","\'\tx","7","-7"\r\n"two"\r\n');
+  assert.equal(
+    csv([cells, ['two']]),
+    '\uFEFF"a","say ""hi""","a,b;c","\'=1+1","\'+49","\'-x","-4.99","\'@sum","\'\tx","7","-7"\r\n"two"\r\n',
+  );
 });
 
 test('csv: no formula begins behind a blank or another separator', () => {

@@ -14,23 +14,43 @@ function world(t) {
     timers.push(timer);
     return timer;
   };
-  globalThis.clearTimeout = (timer) => { timers = timers.filter((x) => x !== timer); };
+  globalThis.clearTimeout = (timer) => {
+    timers = timers.filter((x) => x !== timer);
+  };
   Date.now = () => now;
-  t.after(() => { [globalThis.setTimeout, globalThis.clearTimeout, Date.now] = real; });
+  t.after(() => {
+    [globalThis.setTimeout, globalThis.clearTimeout, Date.now] = real;
+  });
   const fire = () => {
     const due = timers.filter((x) => x.at <= now);
     timers = timers.filter((x) => x.at > now);
     due.forEach((x) => x.fn());
   };
   return {
-    run: (ms) => { for (const end = now + ms; now < end;) { now += 100; fire(); } },
-    suspend: (ms) => { now += ms; fire(); },
+    run: (ms) => {
+      for (const end = now + ms; now < end;) {
+        now += 100;
+        fire();
+      }
+    },
+    suspend: (ms) => {
+      now += ms;
+      fire();
+    },
   };
 }
 
 function connection(answers = true) {
   const c = { pings: 0, deaths: 0, answers };
-  c.beat = new Heartbeat(() => { c.pings++; if (c.answers) queueMicrotask(() => c.beat.heard()); }, () => { c.deaths++; });
+  c.beat = new Heartbeat(
+    () => {
+      c.pings++;
+      if (c.answers) queueMicrotask(() => c.beat.heard());
+    },
+    () => {
+      c.deaths++;
+    },
+  );
   return c;
 }
 

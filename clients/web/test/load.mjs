@@ -14,22 +14,36 @@ function textsIn(language) {
   return {
     name: 'texts',
     setup(bundler) {
-      bundler.onResolve({ filter: new RegExp(`^${INDEX}`) }, ({ path }) => ({ path, namespace: 'texts' }));
-      bundler.onLoad({ filter: /./, namespace: 'texts' }, ({ path }) => ({ contents: moduleCode(path, [language]) }));
+      bundler.onResolve({ filter: new RegExp(`^${INDEX}`) }, ({ path }) => ({
+        path,
+        namespace: 'texts',
+      }));
+      bundler.onLoad({ filter: /./, namespace: 'texts' }, ({ path }) => ({
+        contents: moduleCode(path, [language]),
+      }));
     },
   };
 }
 
 /** Several names share their state. */
 export async function load(names, language = 'en') {
-  const exports = [names].flat().map((name) => `export * from './${name}';`).join(' ');
-  const { outputFiles: [js] } = await build({
+  const exports = [names]
+    .flat()
+    .map((name) => `export * from './${name}';`)
+    .join(' ');
+  const {
+    outputFiles: [js],
+  } = await build({
     stdin: {
       contents: `${exports} import { loadTexts } from './text'; await loadTexts('${language}');`,
       resolveDir: fileURLToPath(new URL('../src', import.meta.url)),
     },
     plugins: [textsIn(language)],
-    bundle: true, write: false, format: 'esm', target: 'node18', sourcemap: 'inline',
+    bundle: true,
+    write: false,
+    format: 'esm',
+    target: 'node18',
+    sourcemap: 'inline',
   });
   return import(`data:text/javascript;base64,${Buffer.from(js.contents).toString('base64')}`);
 }

@@ -9,9 +9,17 @@ function world(t) {
   let now = 0;
   let timers = [];
   const real = [globalThis.setTimeout, globalThis.clearTimeout];
-  globalThis.setTimeout = (fn, ms) => { const timer = { fn, at: now + ms }; timers.push(timer); return timer; };
-  globalThis.clearTimeout = (timer) => { timers = timers.filter((x) => x !== timer); };
-  t.after(() => { [globalThis.setTimeout, globalThis.clearTimeout] = real; });
+  globalThis.setTimeout = (fn, ms) => {
+    const timer = { fn, at: now + ms };
+    timers.push(timer);
+    return timer;
+  };
+  globalThis.clearTimeout = (timer) => {
+    timers = timers.filter((x) => x !== timer);
+  };
+  t.after(() => {
+    [globalThis.setTimeout, globalThis.clearTimeout] = real;
+  });
   const w = { told: [], done: [], refused: [] };
   w.outbox = new Outbox('room', {
     tell: (c) => w.told.push(c),

@@ -36,7 +36,8 @@ async function produce(n) {
   for (let i = 0; i < n; i++) {
     const once = i < 200 && newest.size < KEYS; // these are written once, deleted, and never written again
     const key = once ? `once-${i % 100}` : `key-${Math.floor(Math.random() * KEYS)}`;
-    const value = (once ? i >= 100 : Math.random() < 0.1) ? '' : `${i} ${'x'.repeat(Math.floor(Math.random() * 1800))}`;
+    const deletes = once ? i >= 100 : Math.random() < 0.1;
+    const value = deletes ? '' : `${i} ${'x'.repeat(Math.floor(Math.random() * 1800))}`;
     newest.set(key, value === '' ? null : value);
     bytes += value.length;
     if (!child.stdin.write(`${key}:${value}\n`)) await new Promise((done) => child.stdin.once('drain', done));

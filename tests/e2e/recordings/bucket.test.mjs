@@ -38,7 +38,10 @@ test('a move survives refusals, errors, timeouts, a cut and the death of its nod
   all = await samples(n1, one);
   await until('a refusal', () => /s3_failed .*status=403 reason="AccessDenied"/.test(logs()));
   const faults = [503, 'reset', undefined, 500, 'silence'];
-  bucket.fault = ({ method }) => (method !== 'PUT' ? undefined : bucket.stored.length >= 20 ? 'silence' : faults.shift());
+  bucket.fault = ({ method }) => {
+    if (method !== 'PUT') return undefined;
+    return bucket.stored.length >= 20 ? 'silence' : faults.shift();
+  };
   await until('some uploads', () => bucket.stored.length >= 20);
   const early = all.filter((s) => s.from < 4);
   assert.ok(stored(join(cluster.dir, 'bucket'), early).length > 0);

@@ -38,11 +38,15 @@ function SendLinkAgain({ user }: { user: Me }) {
   };
   return (
     <div>
-      <button type="button" class="btn" onClick={() => setOpen(true)}>{t.sendLink}</button>
+      <button type="button" class="btn" onClick={() => setOpen(true)}>
+        {t.sendLink}
+      </button>
       {isOpen && (
         <Dialog title={t.sendLink} close={() => setOpen(false)}>
           <Form path="/api/me/email" fixed={{ email: user.email }} button={t.sendLink} done={done}>
-            <p><bdi>{user.email}</bdi></p>
+            <p>
+              <bdi>{user.email}</bdi>
+            </p>
             <Proof user={user} />
           </Form>
         </Dialog>
@@ -69,25 +73,64 @@ export function Profile({ user }: { user: Me }) {
     <FormGroup>
       <div class="box stack">
         <OwnPicture user={user} />
-        <p><strong><Name account={user.display_name} shown={user.shown_name} /></strong>{user.email && <>, <bdi>{user.email}</bdi></>}</p>
-        {user.channels.length === 0
-          ? mayStream() && <p class="row wrap"><button type="button" class="btn main" onClick={() => void create()}><Icon name="cam" />{t.createChannel}</button></p>
-          : <p class="row wrap">{user.channels.map((c) => <a key={c} class="btn" href={`/-/go-live/${c}`}><Icon name="cam" /><span class="one">{t.yourChannel(c)}</span></a>)}</p>}
+        <p>
+          <strong>
+            <Name account={user.display_name} shown={user.shown_name} />
+          </strong>
+          {user.email && (
+            <>
+              , <bdi>{user.email}</bdi>
+            </>
+          )}
+        </p>
+        {user.channels.length === 0 ? (
+          mayStream() && (
+            <p class="row wrap">
+              <button type="button" class="btn main" onClick={() => void create()}>
+                <Icon name="cam" />
+                {t.createChannel}
+              </button>
+            </p>
+          )
+        ) : (
+          <p class="row wrap">
+            {user.channels.map((c) => (
+              <a key={c} class="btn" href={`/-/go-live/${c}`}>
+                <Icon name="cam" />
+                <span class="one">{t.yourChannel(c)}</span>
+              </a>
+            ))}
+          </p>
+        )}
       </div>
       <ShownName user={user} />
       <div class="box stack">
         <h2>{t.email}</h2>
         <Form path="/api/me/email" fixed={{ email: '' }} done={() => void loadMe()}>
-          <Field label={t.email} name="email" type="email" autocomplete="email" defaultValue={user.email}
-            hint={hasMail ? mailHint : t.noMail} />
+          <Field
+            label={t.email}
+            name="email"
+            type="email"
+            autocomplete="email"
+            defaultValue={user.email}
+            hint={hasMail ? mailHint : t.noMail}
+          />
           <Proof user={user} />
         </Form>
         {hasMail && user.email && !user.verified && <SendLinkAgain user={user} />}
       </div>
       <div class="box row wrap">
-        <div class="grow"><h2>{t.takeAlong}</h2><p class="muted">{t.takeAlongText}</p></div>
-        <a class="btn" href="/api/me/export" download><Icon name="dl" />{t.download}</a>
-        <button type="button" class="btn danger" onClick={() => leave(true)}>{t.deleteAccount}</button>
+        <div class="grow">
+          <h2>{t.takeAlong}</h2>
+          <p class="muted">{t.takeAlongText}</p>
+        </div>
+        <a class="btn" href="/api/me/export" download>
+          <Icon name="dl" />
+          {t.download}
+        </a>
+        <button type="button" class="btn danger" onClick={() => leave(true)}>
+          {t.deleteAccount}
+        </button>
       </div>
       {isLeaving && <DeleteAccount user={user} close={() => leave(false)} />}
     </FormGroup>

@@ -29,11 +29,23 @@ function Connection({ user }: { user: Me }) {
   };
   return (
     <li>
-      <Icon name="globe" /><div class="grow"><strong>{provider}</strong><p class="muted small">{t.providerText(provider)}</p></div>
-      <button type="button" class="btn" onClick={() => void change()}>{user.provider ? t.disconnect(provider) : t.connect(provider)}</button>
+      <Icon name="globe" />
+      <div class="grow">
+        <strong>{provider}</strong>
+        <p class="muted small">{t.providerText(provider)}</p>
+      </div>
+      <button type="button" class="btn" onClick={() => void change()}>
+        {user.provider ? t.disconnect(provider) : t.connect(provider)}
+      </button>
       {needsProof && (
         <Dialog title={t.connect(provider)} close={() => demand(false)}>
-          <Form path="/api/me/oidc" button={t.goOn} done={(answer: { location: string }) => location.assign(answer.location)}><Proof user={user} /></Form>
+          <Form
+            path="/api/me/oidc"
+            button={t.goOn}
+            done={(answer: { location: string }) => location.assign(answer.location)}
+          >
+            <Proof user={user} />
+          </Form>
         </Dialog>
       )}
     </li>
@@ -55,30 +67,76 @@ export function Security({ user }: { user: Me }) {
       <div class="box">
         <ul class="list">
           <li>
-            <Icon name="lock" /><div class="grow"><strong>{t.password}</strong><p class="muted small">{t.passwordText}</p></div>
-            <button type="button" class="btn" onClick={() => open('password')}>{t.change}</button>
+            <Icon name="lock" />
+            <div class="grow">
+              <strong>{t.password}</strong>
+              <p class="muted small">{t.passwordText}</p>
+            </div>
+            <button type="button" class="btn" onClick={() => open('password')}>
+              {t.change}
+            </button>
           </li>
           <li>
             <Icon name="key" class={user.factor ? 'good' : ''} />
-            <div class="grow"><strong>{t.secondFactor}</strong><p class="muted small">{user.factor ? t.factorOn : t.factorAbout}</p></div>
-            <button type="button" class="btn" onClick={() => open(user.factor ? 'remove' : 'factor')}>{user.factor ? t.turnOff : t.setUp}</button>
+            <div class="grow">
+              <strong>{t.secondFactor}</strong>
+              <p class="muted small">{user.factor ? t.factorOn : t.factorAbout}</p>
+            </div>
+            <button
+              type="button"
+              class="btn"
+              onClick={() => open(user.factor ? 'remove' : 'factor')}
+            >
+              {user.factor ? t.turnOff : t.setUp}
+            </button>
           </li>
           {user.factor && (
             <li>
-              <Icon name="undo" /><div class="grow"><strong>{t.recoveryCodes}</strong><p class="muted small">{t.recoveryAbout}</p></div>
-              <button type="button" class="btn" onClick={() => open('recovery')}>{t.makeNew}</button>
+              <Icon name="undo" />
+              <div class="grow">
+                <strong>{t.recoveryCodes}</strong>
+                <p class="muted small">{t.recoveryAbout}</p>
+              </div>
+              <button type="button" class="btn" onClick={() => open('recovery')}>
+                {t.makeNew}
+              </button>
             </li>
           )}
           <Connection user={user} />
         </ul>
       </div>
       <div class="box">
-        <div class="head"><h2>{t.loggedInAt}</h2><button type="button" class="btn danger" onClick={() => void logOut(true).then((done) => { if (done) location.assign('/'); })}>{t.logOutEverywhere}</button></div>
+        <div class="head">
+          <h2>{t.loggedInAt}</h2>
+          <button
+            type="button"
+            class="btn danger"
+            onClick={() =>
+              void logOut(true).then((done) => {
+                if (done) location.assign('/');
+              })
+            }
+          >
+            {t.logOutEverywhere}
+          </button>
+        </div>
         <ul class="list">
           {sessions.map((s) => (
             <li key={s.id}>
-              <Icon name="user" /><div class="grow"><strong><bdi>{s.name || t.logIn}</bdi></strong><p class="muted small">{t.sinceDay(day(s.created_ms))}</p></div>
-              {s.current ? <strong class="good">{t.thisOne}</strong> : <button type="button" class="btn" onClick={() => void end(s)}>{t.logOut}</button>}
+              <Icon name="user" />
+              <div class="grow">
+                <strong>
+                  <bdi>{s.name || t.logIn}</bdi>
+                </strong>
+                <p class="muted small">{t.sinceDay(day(s.created_ms))}</p>
+              </div>
+              {s.current ? (
+                <strong class="good">{t.thisOne}</strong>
+              ) : (
+                <button type="button" class="btn" onClick={() => void end(s)}>
+                  {t.logOut}
+                </button>
+              )}
             </li>
           ))}
         </ul>
@@ -87,16 +145,51 @@ export function Security({ user }: { user: Me }) {
       {isOpen === 'recovery' && <NewRecoveryCodes user={user} close={() => open(undefined)} />}
       {isOpen === 'remove' && (
         <Dialog title={t.secondFactor} close={() => open(undefined)}>
-          <Form method="DELETE" path="/api/me/factor" button={t.turnOff} done={() => { toast(t.factorOff); open(undefined); void loadMe(); }}>
-            <Field label={t.code} hint={t.codeOrRecovery} name="code" autocapitalize="none" autocomplete="one-time-code" required />
+          <Form
+            method="DELETE"
+            path="/api/me/factor"
+            button={t.turnOff}
+            done={() => {
+              toast(t.factorOff);
+              open(undefined);
+              void loadMe();
+            }}
+          >
+            <Field
+              label={t.code}
+              hint={t.codeOrRecovery}
+              name="code"
+              autocapitalize="none"
+              autocomplete="one-time-code"
+              required
+            />
           </Form>
         </Dialog>
       )}
       {isOpen === 'password' && (
         <Dialog title={t.password} close={() => open(undefined)}>
-          <NewPasswordForm done={(answer) => { toast(t.saved); open(undefined); void logInReplaced(answer).then(again); }}>
-            {user.has_password && <PasswordField label={t.oldPassword} name="old" autocomplete="current-password" required />}
-            <PasswordField label={t.newPassword} hint={t.passwordHint} name="password" autocomplete="new-password" required />
+          <NewPasswordForm
+            done={(answer) => {
+              toast(t.saved);
+              open(undefined);
+              void logInReplaced(answer).then(again);
+            }}
+          >
+            {user.has_password && (
+              <PasswordField
+                label={t.oldPassword}
+                name="old"
+                autocomplete="current-password"
+                required
+              />
+            )}
+            <PasswordField
+              label={t.newPassword}
+              hint={t.passwordHint}
+              name="password"
+              autocomplete="new-password"
+              required
+            />
           </NewPasswordForm>
         </Dialog>
       )}

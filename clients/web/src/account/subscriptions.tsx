@@ -15,7 +15,9 @@ import { subscriptions } from '../tiers/own';
 /** Another tier has the channel's present price. */
 function offer(s: Subscription, tier: number): string {
   const minor = s.change_prices?.[tier - 1];
-  return tier !== s.tier && minor && s.price ? `${loadedTierName(s.channel, tier)}: ${money(minor, s.price)}` : loadedTierName(s.channel, tier);
+  return tier !== s.tier && minor && s.price
+    ? `${loadedTierName(s.channel, tier)}: ${money(minor, s.price)}`
+    : loadedTierName(s.channel, tier);
 }
 
 function status(s: Subscription): string {
@@ -32,7 +34,10 @@ export function Subscriptions({ user }: { user: string }) {
     again();
   };
   const change = async (s: Subscription, tier: number) => {
-    const answer = await ask('PUT', `/api/me/subscriptions/${s.channel}`, { tier, minor: s.change_prices?.[tier - 1] });
+    const answer = await ask('PUT', `/api/me/subscriptions/${s.channel}`, {
+      tier,
+      minor: s.change_prices?.[tier - 1],
+    });
     toast(answer.ok ? t.saved : explain(answer));
     again();
   };
@@ -46,23 +51,54 @@ export function Subscriptions({ user }: { user: string }) {
     <div class="box">
       <h2>{t.youSupport}</h2>
       {value.incomplete && <p class="muted">{t.supportIncomplete}</p>}
-      {!value.incomplete && value.subscriptions.length === 0 && <p class="muted">{t.supportNobody}</p>}
+      {!value.incomplete && value.subscriptions.length === 0 && (
+        <p class="muted">{t.supportNobody}</p>
+      )}
       <SlicedRows name="subscriptions" items={value.subscriptions}>
         {(s) => (
           <li key={s.channel} class="wrap">
             <Pebble user={s.channel} text={s.channel} size="s" />
             <div class="grow">
-              <strong><a href={`/${s.channel}`}>{s.channel}</a></strong>
-              <p class="muted small">{loadedTierName(s.channel, s.tier)}, {t.monthsLong(s.months_total)}{s.by !== user && ` · ${s.by === '' ? t.giftBySomebody : t.giftFrom(s.by)}`} · {status(s)}</p>
-              {s.renews && s.price && <p class="small">{t.perMonth(money(s.price.minor, s.price))}</p>}
+              <strong>
+                <a href={`/${s.channel}`}>{s.channel}</a>
+              </strong>
+              <p class="muted small">
+                {loadedTierName(s.channel, s.tier)}, {t.monthsLong(s.months_total)}
+                {s.by !== user && ` · ${s.by === '' ? t.giftBySomebody : t.giftFrom(s.by)}`} ·{' '}
+                {status(s)}
+              </p>
+              {s.renews && s.price && (
+                <p class="small">{t.perMonth(money(s.price.minor, s.price))}</p>
+              )}
             </div>
             {s.renews && (
-              <select class="round" aria-label={t.tierFor(s.channel)} value={s.tier} onChange={(e) => void change(s, Number(e.currentTarget.value))}>
-                {[1, 2, 3].map((x) => <option key={x} value={x}>{offer(s, x)}</option>)}
+              <select
+                class="round"
+                aria-label={t.tierFor(s.channel)}
+                value={s.tier}
+                onChange={(e) => void change(s, Number(e.currentTarget.value))}
+              >
+                {[1, 2, 3].map((x) => (
+                  <option key={x} value={x}>
+                    {offer(s, x)}
+                  </option>
+                ))}
               </select>
             )}
-            {s.plan && s.card && <button type="button" class="btn" onClick={() => void manage(s)}>{t.card}</button>}
-            {s.plan && !s.paused && <button type="button" class={s.renews ? 'btn danger' : 'btn'} onClick={() => void renew(s)}>{s.renews ? t.stopPaying : t.keepPaying}</button>}
+            {s.plan && s.card && (
+              <button type="button" class="btn" onClick={() => void manage(s)}>
+                {t.card}
+              </button>
+            )}
+            {s.plan && !s.paused && (
+              <button
+                type="button"
+                class={s.renews ? 'btn danger' : 'btn'}
+                onClick={() => void renew(s)}
+              >
+                {s.renews ? t.stopPaying : t.keepPaying}
+              </button>
+            )}
           </li>
         )}
       </SlicedRows>

@@ -23,8 +23,18 @@ export function Invitations() {
   return (
     <div class="cols">
       <div class="box stack">
-        <p><button type="button" class="btn main" onClick={() => void invite()}><Icon name="plus" />{t.invite}</button></p>
-        {code && <CopyField label={t.invitationLink} value={`${location.origin}/-/signup?invitation=${encodeURIComponent(code)}`} />}
+        <p>
+          <button type="button" class="btn main" onClick={() => void invite()}>
+            <Icon name="plus" />
+            {t.invite}
+          </button>
+        </p>
+        {code && (
+          <CopyField
+            label={t.invitationLink}
+            value={`${location.origin}/-/signup?invitation=${encodeURIComponent(code)}`}
+          />
+        )}
         <LinkList base="/api/admin" links={list} changed={list.again} />
       </div>
     </div>

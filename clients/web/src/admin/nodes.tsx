@@ -16,8 +16,13 @@ export function Bar({ label, part }: { label: string; part: number }) {
   const percent = `${Math.round(part * 100)} %`;
   return (
     <div class="stack tight">
-      <span class="row small"><span class="grow">{label}</span><span class="num">{percent}</span></span>
-      <div class="bar" style={{ '--v': percent.replace(' ', '') }}><i /></div>
+      <span class="row small">
+        <span class="grow">{label}</span>
+        <span class="num">{percent}</span>
+      </span>
+      <div class="bar" style={{ '--v': percent.replace(' ', '') }}>
+        <i />
+      </div>
     </div>
   );
 }
@@ -32,13 +37,26 @@ function Card({ node: n }: { node: NodeState }) {
   const used = n.disk_bytes ? 1 - (n.disk_free_bytes ?? 0) / n.disk_bytes : 0;
   const hasFigures = n.up && (n.home_of === undefined || Boolean(n.version));
   const others = (n.problems ?? []).filter(({ text }) => text !== n.problem);
-  const state = !n.up ? ['bad', t.down] : n.problem ? ['warm', t.problem] : ['good', t.works];
+  const stateWhenUp = n.problem ? ['warm', t.problem] : ['good', t.works];
+  const state = n.up ? stateWhenUp : ['bad', t.down];
   return (
     <article class="box stack">
-      <div class="row"><Icon name="server" class={state[0]} /><h2 class="grow">{n.name}</h2><strong class={state[0]}>{state[1]}</strong></div>
+      <div class="row">
+        <Icon name="server" class={state[0]} />
+        <h2 class="grow">{n.name}</h2>
+        <strong class={state[0]}>{state[1]}</strong>
+      </div>
       {n.problem && <p class={state[0]}>{n.problem}</p>}
-      {others.map(({ text }) => <p key={text} class={state[0]}>{text}</p>)}
-      {n.home_of !== undefined && <p class="muted">{t.homeOf(n.home_of)} {n.zone && t.zone(n.zone)}</p>}
+      {others.map(({ text }) => (
+        <p key={text} class={state[0]}>
+          {text}
+        </p>
+      ))}
+      {n.home_of !== undefined && (
+        <p class="muted">
+          {t.homeOf(n.home_of)} {n.zone && t.zone(n.zone)}
+        </p>
+      )}
       {hasFigures && <p class="muted">{t.nodeText(n.streams ?? 0, n.viewers ?? 0)}</p>}
       {hasFigures && <Bar label={t.load} part={n.load ?? 0} />}
       {hasFigures && <Bar label={diskLabel(n)} part={used} />}
@@ -58,7 +76,10 @@ export function ClusterNotes({ list: { nodes, upgrade } }: { list: NodeList }) {
     <>
       <p class={isWell ? 'note' : 'note warn'} role="status">
         <Icon name={isWell ? 'check' : 'warn'} />
-        <span><strong>{isWell ? t.allWell : t.notWell}</strong> {t.clusterText(number(sum('streams')), number(sum('viewers')))}</span>
+        <span>
+          <strong>{isWell ? t.allWell : t.notWell}</strong>{' '}
+          {t.clusterText(number(sum('streams')), number(sum('viewers')))}
+        </span>
       </p>
       <UpgradeNote upgrade={upgrade} />
     </>
@@ -72,7 +93,11 @@ export function Nodes() {
   return (
     <div class="stack wide-gap">
       <ClusterNotes list={answer.value} />
-      <div class="cols">{answer.value.nodes.map((n) => <Card key={n.name} node={n} />)}</div>
+      <div class="cols">
+        {answer.value.nodes.map((n) => (
+          <Card key={n.name} node={n} />
+        ))}
+      </div>
       <PlaybackFigures />
       <Backups />
     </div>

@@ -13,7 +13,12 @@ import { money } from '../app/format';
 import { t } from '../text';
 import { PayeeDetails } from './payee';
 
-interface Owed { channel: string; former?: string; currency: string; minor: number }
+interface Owed {
+  channel: string;
+  former?: string;
+  currency: string;
+  minor: number;
+}
 
 /** `channel:NAME`, or `former:NAME:USER` for an earlier owner. */
 const PAYEE = /^(channel|former):/;
@@ -24,7 +29,9 @@ async function owed(): Promise<Owed[]> {
   const answer = await ask<Balances>('GET', '/api/admin/ledger/balances');
   if (!answer.ok) throw new Error(answer.message);
   return Object.entries({ usd: answer.value.balances_minor, ...answer.value.other_currencies })
-    .flatMap(([currency, all]) => Object.entries(all).map(([account, minor]) => ({ account, currency, minor: -minor })))
+    .flatMap(([currency, all]) =>
+      Object.entries(all).map(([account, minor]) => ({ account, currency, minor: -minor })),
+    )
     .filter((x) => PAYEE.test(x.account) && x.minor > 0)
     .map(({ account, ...rest }) => {
       const [, channel = '', former] = account.split(':');
@@ -45,9 +52,16 @@ export function Payouts() {
       <Rows list={list} empty={t.nothingOwed}>
         {(x) => (
           <li key={payee(x) + x.currency} class="wrap">
-            <div class="grow"><strong>{payee(x)}</strong><p class="num">{cost(x)}</p></div>
-            <button type="button" class="btn" onClick={() => show(x)}>{t.payoutDetails}</button>
-            <button type="button" class="btn" onClick={() => pay(x)}>{t.wasPaid}</button>
+            <div class="grow">
+              <strong>{payee(x)}</strong>
+              <p class="num">{cost(x)}</p>
+            </div>
+            <button type="button" class="btn" onClick={() => show(x)}>
+              {t.payoutDetails}
+            </button>
+            <button type="button" class="btn" onClick={() => pay(x)}>
+              {t.wasPaid}
+            </button>
           </li>
         )}
       </Rows>
@@ -58,9 +72,23 @@ export function Payouts() {
       )}
       {paying && (
         <Dialog title={t.paidTo(payee(paying), cost(paying))} close={() => pay(undefined)}>
-          <Form path={`/api/admin/channels/${paying.channel}/payouts`} button={t.save} fixed={{ currency: paying.currency, minor: paying.minor, former: paying.former }}
-            done={() => { pay(undefined); again(); }}>
-            <Field label={t.reference} hint={t.referenceHint} name="reference" required maxLength={100} autocomplete="off" />
+          <Form
+            path={`/api/admin/channels/${paying.channel}/payouts`}
+            button={t.save}
+            fixed={{ currency: paying.currency, minor: paying.minor, former: paying.former }}
+            done={() => {
+              pay(undefined);
+              again();
+            }}
+          >
+            <Field
+              label={t.reference}
+              hint={t.referenceHint}
+              name="reference"
+              required
+              maxLength={100}
+              autocomplete="off"
+            />
           </Form>
         </Dialog>
       )}

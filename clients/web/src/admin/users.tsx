@@ -35,7 +35,10 @@ function useUsers(start: string) {
     const page = await load(after || lastBefore(start), false);
     if (!page.ok) return page;
     const items = page.value.items.filter((user) => user.name.startsWith(start));
-    return { ok: true, value: { items, next: items.length === page.value.items.length ? page.value.next : null } };
+    return {
+      ok: true,
+      value: { items, next: items.length === page.value.items.length ? page.value.next : null },
+    };
   });
 }
 
@@ -46,7 +49,8 @@ export function Users() {
   const users = useUsers(start);
   const roles = useLoaded(() => ask<RoleList>('GET', '/api/admin/roles'), 'roles');
   const { button, dialog } = useActions(users.again);
-  const role = (name: string) => (roles.value?.ok ? roles.value.value.roles.find((r) => r.user === name)?.role ?? '' : '');
+  const role = (name: string) =>
+    roles.value?.ok ? (roles.value.value.roles.find((r) => r.user === name)?.role ?? '') : '';
   const set = async (name: string, to: Me['role']) => {
     if (!confirmRole(name, to)) return roles.again();
     const answer = await ask('PUT', `/api/admin/users/${name}/role`, { role: to });
@@ -62,48 +66,98 @@ export function Users() {
     <div class="box">
       <div class="head">
         <h2>{t.users}</h2>
-        <input type="search" class="find" aria-label={t.findUser} placeholder={t.findUser} autocapitalize="none" value={start}
-          onInput={(e) => { find(e.currentTarget.value.trim().toLowerCase().replace(/[^a-z0-9_]/g, '')); }} />
+        <input
+          type="search"
+          class="find"
+          aria-label={t.findUser}
+          placeholder={t.findUser}
+          autocapitalize="none"
+          value={start}
+          onInput={(e) => {
+            find(
+              e.currentTarget.value
+                .trim()
+                .toLowerCase()
+                .replace(/[^a-z0-9_]/g, ''),
+            );
+          }}
+        />
       </div>
-      <List list={users} empty={t.nothingFound}>{(shown) => <div class="table">
-        <table class="users">
-          <thead><tr><th>{t.name}</th><th>{t.role}</th><th class="wide">{t.since}</th><th><span class="sr">{t.more}</span></th></tr></thead>
-          <tbody>
-            {shown.map((u) => (
-              <tr key={u.name}>
-                <th scope="row"><span class="row"><Pebble user={u.name} text={u.display_name} size="s" /><Name account={u.display_name} shown={u.shown_name} />{u.suspended && <span class="muted small">{t.userSuspended}</span>}</span></th>
-                <td>
-                  <select aria-label={t.roleOf(u.name)} value={role(u.name)} onChange={(e) => void set(u.name, e.currentTarget.value as Me['role'])}>
-                    {['', 'staff', 'operator'].map((r) => <option key={r} value={r} selected={r === role(u.name)}>{t.clusterRoles[r || 'user']}</option>)}
-                  </select>
-                </td>
-                <td class="muted wide">{day(u.created_ms)}</td>
-                <td class="r">
-                  <Menu label={t.moreFor(u.name)} icon="more">
-                    <button type="button" onClick={() => void reset(u.name)}>{t.resetLink}</button>
-                    <button type="button" onClick={() => measure(u.name)}>{t.storage}</button>
-                    {button(u.suspended ? 'restore_user' : 'suspend_user', u.name)}
-                    {button('remove_picture', u.name)}
-                    {u.shown_name && button('remove_shown_name', u.name)}
-                    {button('remove_factor', u.name)}
-                    <a href={`/api/admin/users/${u.name}/export`} download>
-                      {t.staffActions.export_user}
-                    </a>
-                    {button('delete_user', u.name)}
-                  </Menu>
-                </td>
-              </tr>
-            ))}
-          </tbody>
-        </table>
-      </div>}</List>
+      <List list={users} empty={t.nothingFound}>
+        {(shown) => (
+          <div class="table">
+            <table class="users">
+              <thead>
+                <tr>
+                  <th>{t.name}</th>
+                  <th>{t.role}</th>
+                  <th class="wide">{t.since}</th>
+                  <th>
+                    <span class="sr">{t.more}</span>
+                  </th>
+                </tr>
+              </thead>
+              <tbody>
+                {shown.map((u) => (
+                  <tr key={u.name}>
+                    <th scope="row">
+                      <span class="row">
+                        <Pebble user={u.name} text={u.display_name} size="s" />
+                        <Name account={u.display_name} shown={u.shown_name} />
+                        {u.suspended && <span class="muted small">{t.userSuspended}</span>}
+                      </span>
+                    </th>
+                    <td>
+                      <select
+                        aria-label={t.roleOf(u.name)}
+                        value={role(u.name)}
+                        onChange={(e) => void set(u.name, e.currentTarget.value as Me['role'])}
+                      >
+                        {['', 'staff', 'operator'].map((r) => (
+                          <option key={r} value={r} selected={r === role(u.name)}>
+                            {t.clusterRoles[r || 'user']}
+                          </option>
+                        ))}
+                      </select>
+                    </td>
+                    <td class="muted wide">{day(u.created_ms)}</td>
+                    <td class="r">
+                      <Menu label={t.moreFor(u.name)} icon="more">
+                        <button type="button" onClick={() => void reset(u.name)}>
+                          {t.resetLink}
+                        </button>
+                        <button type="button" onClick={() => measure(u.name)}>
+                          {t.storage}
+                        </button>
+                        {button(u.suspended ? 'restore_user' : 'suspend_user', u.name)}
+                        {button('remove_picture', u.name)}
+                        {u.shown_name && button('remove_shown_name', u.name)}
+                        {button('remove_factor', u.name)}
+                        <a href={`/api/admin/users/${u.name}/export`} download>
+                          {t.staffActions.export_user}
+                        </a>
+                        {button('delete_user', u.name)}
+                      </Menu>
+                    </td>
+                  </tr>
+                ))}
+              </tbody>
+            </table>
+          </div>
+        )}
+      </List>
       {dialog}
       {measured && (
         <Dialog title={t.storage} close={() => measure(undefined)}>
           <AccountUse user={measured} />
         </Dialog>
       )}
-      {link && <Dialog title={t.resetLink} close={() => show(undefined)}><p>{t.resetLinkText}</p><CopyField label={t.link} value={link} /></Dialog>}
+      {link && (
+        <Dialog title={t.resetLink} close={() => show(undefined)}>
+          <p>{t.resetLinkText}</p>
+          <CopyField label={t.link} value={link} />
+        </Dialog>
+      )}
     </div>
   );
 }

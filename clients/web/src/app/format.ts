@@ -14,20 +14,37 @@ function once<K, F>(make: (key: K) => F): (key: K) => F {
   return (key) => {
     const id = `${language()} ${JSON.stringify(key)}`;
     let found = made.get(id);
-    if (!found) made.set(id, found = make(key));
+    if (!found) made.set(id, (found = make(key)));
     return found;
   };
 }
 
-const format = once((options: Intl.DateTimeFormatOptions) => new Intl.DateTimeFormat(language() === 'en' ? undefined : language(), options));
-const relatives = once((options: Intl.RelativeTimeFormatOptions) => new Intl.RelativeTimeFormat(language(), options));
-const languageNames = once((code: string) => new Intl.DisplayNames([code], { type: 'language' }).of(code) ?? code);
+const format = once(
+  (options: Intl.DateTimeFormatOptions) =>
+    new Intl.DateTimeFormat(language() === 'en' ? undefined : language(), options),
+);
+const relatives = once(
+  (options: Intl.RelativeTimeFormatOptions) => new Intl.RelativeTimeFormat(language(), options),
+);
+const languageNames = once(
+  (code: string) => new Intl.DisplayNames([code], { type: 'language' }).of(code) ?? code,
+);
 
-const currencies = once(({ currency, digits }: { currency: string; digits: number }) =>
-  new Intl.NumberFormat(language(), { style: 'currency', currency, minimumFractionDigits: digits, maximumFractionDigits: digits }));
+const currencies = once(
+  ({ currency, digits }: { currency: string; digits: number }) =>
+    new Intl.NumberFormat(language(), {
+      style: 'currency',
+      currency,
+      minimumFractionDigits: digits,
+      maximumFractionDigits: digits,
+    }),
+);
 
 /** An amount in the smallest unit of its currency: "€4.99". */
-export function money(minor: number, { currency, digits }: { currency: string; digits: number }): string {
+export function money(
+  minor: number,
+  { currency, digits }: { currency: string; digits: number },
+): string {
   return currencies({ currency, digits }).format(minor / 10 ** digits);
 }
 
@@ -64,7 +81,8 @@ export function dateOf(b: { date_ms?: number; started_ms: number }, otherwise = 
 
 /** "Fri, Mar 1, 7:00 – 8:30 PM", with the year unless it is this one. */
 export function period(fromMs: number, untilMs: number): string {
-  const year = new Date(fromMs).getFullYear() === new Date(siteTime()).getFullYear() ? undefined : 'numeric';
+  const year =
+    new Date(fromMs).getFullYear() === new Date(siteTime()).getFullYear() ? undefined : 'numeric';
   const date = { weekday: 'short', day: 'numeric', month: 'short', year } as const;
   return format({ ...date, hour: 'numeric', minute: '2-digit' }).formatRange(fromMs, untilMs);
 }
@@ -81,12 +99,17 @@ export function dayName(ms: number): string {
 
 /** "Dec 18 – 23, 2026" for days such as "2026-12-18", in any time zone. */
 export function calendarDays(first: string, last = first): string {
-  return format({ dateStyle: 'medium', timeZone: 'UTC' }).formatRange(Date.parse(first), Date.parse(last));
+  return format({ dateStyle: 'medium', timeZone: 'UTC' }).formatRange(
+    Date.parse(first),
+    Date.parse(last),
+  );
 }
 
 /** "December 2026" for "2026-12". */
 export function monthName(month: string): string {
-  return format({ month: 'long', year: 'numeric', timeZone: 'UTC' }).format(Date.parse(`${month}-01T00:00:00Z`));
+  return format({ month: 'long', year: 'numeric', timeZone: 'UTC' }).format(
+    Date.parse(`${month}-01T00:00:00Z`),
+  );
 }
 
 /** "Dec 18", for an axis. */
@@ -114,7 +137,9 @@ export function ago(ms: number, now = siteTime()): string {
 export function span(seconds: number): string {
   if (seconds > 0 && seconds % DAY === 0) return t.daysLong(seconds / DAY);
   if (seconds % HOUR === 0) return `${number(seconds / HOUR)} ${t.hours}`;
-  return seconds % MINUTE === 0 ? `${number(seconds / MINUTE)} ${t.minutes}` : `${number(seconds)} ${t.seconds}`;
+  return seconds % MINUTE === 0
+    ? `${number(seconds / MINUTE)} ${t.minutes}`
+    : `${number(seconds)} ${t.seconds}`;
 }
 
 /** "12 min", "3 h 5 min", "12 d": how long something has been going on. */
@@ -123,7 +148,9 @@ export function since(ms: number, now = siteTime()): string {
   if (minutes < 60) return `${number(minutes)} ${t.minutes}`;
   const hours = Math.floor(minutes / 60);
   if (hours >= 48) return `${number(Math.floor(hours / 24))} ${t.days}`;
-  return minutes % 60 === 0 ? `${number(hours)} ${t.hours}` : `${number(hours)} ${t.hours} ${number(minutes % 60)} ${t.minutes}`;
+  return minutes % 60 === 0
+    ? `${number(hours)} ${t.hours}`
+    : `${number(hours)} ${t.hours} ${number(minutes % 60)} ${t.minutes}`;
 }
 
 export function languageName(code: string): string {

@@ -18,15 +18,27 @@ import { changeTheme } from './theme';
 function Bell() {
   const fresh = news.value.filter((n) => n.started_ms > seenMs.value).length;
   return (
-    <Menu label={fresh > 0 ? t.newsNew(fresh) : t.news} opened={seeNews} class={fresh > 0 ? 'ib fresh' : 'ib'} icon="bell">
+    <Menu
+      label={fresh > 0 ? t.newsNew(fresh) : t.news}
+      opened={seeNews}
+      class={fresh > 0 ? 'ib fresh' : 'ib'}
+      icon="bell"
+    >
       {news.value.length === 0 && <p class="muted small hint">{t.noNews}</p>}
       {news.value.map((n) => (
         <a key={n.broadcast} href={`/${n.channel}`}>
           <ChannelAvatar name={n.channel} of={n} size="s" />
-          <span><bdi>{t.isLive(n.channel_shown_name ?? n.display_name)}</bdi><br /><span class="muted small">{ago(n.started_ms)}</span></span>
+          <span>
+            <bdi>{t.isLive(n.channel_shown_name ?? n.display_name)}</bdi>
+            <br />
+            <span class="muted small">{ago(n.started_ms)}</span>
+          </span>
         </a>
       ))}
-      <a href="/-/account/notifications"><Icon name="gear" />{t.notifications}</a>
+      <a href="/-/account/notifications">
+        <Icon name="gear" />
+        {t.notifications}
+      </a>
     </Menu>
   );
 }
@@ -34,10 +46,21 @@ function Bell() {
 function Settings() {
   return (
     <>
-      <button type="button" onClick={changeTheme}><Icon name="sun" />{t.theme}</button>
+      <button type="button" onClick={changeTheme}>
+        <Icon name="sun" />
+        {t.theme}
+      </button>
       <span class="languages" role="group" aria-label={t.language}>
         {Object.entries(LANGUAGES).map(([code, name]) => (
-          <button key={code} type="button" lang={code} aria-current={code === document.documentElement.lang} onClick={() => changeLanguage(code)}>{name}</button>
+          <button
+            key={code}
+            type="button"
+            lang={code}
+            aria-current={code === document.documentElement.lang}
+            onClick={() => changeLanguage(code)}
+          >
+            {name}
+          </button>
         ))}
       </span>
       <PageLinks />
@@ -55,15 +78,52 @@ function OwnMenu() {
   const isStaff = user.role === 'staff' || user.role === 'operator';
   return (
     <Menu label={t.yourMenu} face={<Pebble user={user.user} text={user.display_name} size="s" />}>
-      <a href="/-/account"><Icon name="user" />{t.account}</a>
-      <a href="/-/channels"><Icon name="users" />{t.homeChannels}</a>
-      {user.channels.map((name) => <a key={name} href={`/${name}`}><Icon name="play" />{t.yourChannel(name)}</a>)}
-      {mayStream() && <a href="/-/go-live"><Icon name="cam" />{t.studioName}</a>}
-      {mayStream() && !isOff('uploads') && <a href={uploadPath()}><Icon name="upload" />{t.uploadLink}</a>}
-      {user.channels.slice(0, 1).map((name) => <a key={name} href={`/-/moderate/${name}`}><Icon name="shield" />{t.moderate}</a>)}
-      {isStaff && <a href="/-/admin"><Icon name="server" /><WithOpenReports title={t.administration} /></a>}
+      <a href="/-/account">
+        <Icon name="user" />
+        {t.account}
+      </a>
+      <a href="/-/channels">
+        <Icon name="users" />
+        {t.homeChannels}
+      </a>
+      {user.channels.map((name) => (
+        <a key={name} href={`/${name}`}>
+          <Icon name="play" />
+          {t.yourChannel(name)}
+        </a>
+      ))}
+      {mayStream() && (
+        <a href="/-/go-live">
+          <Icon name="cam" />
+          {t.studioName}
+        </a>
+      )}
+      {mayStream() && !isOff('uploads') && (
+        <a href={uploadPath()}>
+          <Icon name="upload" />
+          {t.uploadLink}
+        </a>
+      )}
+      {user.channels.slice(0, 1).map((name) => (
+        <a key={name} href={`/-/moderate/${name}`}>
+          <Icon name="shield" />
+          {t.moderate}
+        </a>
+      ))}
+      {isStaff && (
+        <a href="/-/admin">
+          <Icon name="server" />
+          <WithOpenReports title={t.administration} />
+        </a>
+      )}
       <Settings />
-      <button type="button" onClick={() => void logOut().then((done) => (done ? startAfresh() : undefined))}><Icon name="out" />{t.logOut}</button>
+      <button
+        type="button"
+        onClick={() => void logOut().then((done) => (done ? startAfresh() : undefined))}
+      >
+        <Icon name="out" />
+        {t.logOut}
+      </button>
       <ModeratedInMenu user={user.user} />
     </Menu>
   );
@@ -74,13 +134,30 @@ export function Header() {
   const current = (to: string) => (path === to ? 'page' : undefined);
   return (
     <>
-      <a class="btn main skip" href="#main" onClick={(e) => { e.preventDefault(); document.getElementById('main')?.focus(); }}>{t.skip}</a>
+      <a
+        class="btn main skip"
+        href="#main"
+        onClick={(e) => {
+          e.preventDefault();
+          document.getElementById('main')?.focus();
+        }}
+      >
+        {t.skip}
+      </a>
       <header class="top">
         <Logo />
         <nav aria-label={t.mainMenu}>
-          <a href="/" aria-current={current('/')}>{t.watch}</a>
-          <a href="/-/channels" aria-current={current('/-/channels')}>{t.channels}</a>
-          {mayStream() && <a href="/-/go-live" aria-current={current('/-/go-live')}>{t.goLive}</a>}
+          <a href="/" aria-current={current('/')}>
+            {t.watch}
+          </a>
+          <a href="/-/channels" aria-current={current('/-/channels')}>
+            {t.channels}
+          </a>
+          {mayStream() && (
+            <a href="/-/go-live" aria-current={current('/-/go-live')}>
+              {t.goLive}
+            </a>
+          )}
           {mayStream() && !isOff('uploads') && <a href={uploadPath()}>{t.uploadLink}</a>}
         </nav>
         <SearchBox />
@@ -88,11 +165,30 @@ export function Header() {
         {me.value && <OwnMenu />}
         {me.value === null && (
           <>
-            <Menu label={t.settings} icon="gear"><Settings /><a href="/-/channels"><Icon name="users" />{t.channels}</a>{mayStream() && <a href="/-/go-live"><Icon name="cam" />{t.goLive}</a>}</Menu>
-            <a class="btn main account-link" href={logInPath()}>{t.logIn}</a>
+            <Menu label={t.settings} icon="gear">
+              <Settings />
+              <a href="/-/channels">
+                <Icon name="users" />
+                {t.channels}
+              </a>
+              {mayStream() && (
+                <a href="/-/go-live">
+                  <Icon name="cam" />
+                  {t.goLive}
+                </a>
+              )}
+            </Menu>
+            <a class="btn main account-link" href={logInPath()}>
+              {t.logIn}
+            </a>
           </>
         )}
-        {me.value === undefined && <><span class="ib" /><span class="ib" /></>}
+        {me.value === undefined && (
+          <>
+            <span class="ib" />
+            <span class="ib" />
+          </>
+        )}
       </header>
     </>
   );

@@ -43,7 +43,9 @@ function announce(next: News[]): void {
   const streamOf = (n: News) => `${n.channel} ${n.started_ms}`; // a long one changes its broadcast
   const before = new Set(allNews.peek().map(streamOf));
   const since = siteTime() - 4 * (hasRelays.peek() ? AT_NODE_POLL_MS : POLL_MS);
-  const fresh = next.find((n) => !before.has(streamOf(n)) && n.started_ms > since && isShown(n.channel));
+  const fresh = next.find(
+    (n) => !before.has(streamOf(n)) && n.started_ms > since && isShown(n.channel),
+  );
   if (fresh) toast(t.isLive(fresh.channel_shown_name || fresh.display_name || fresh.channel));
 }
 
@@ -89,7 +91,10 @@ async function applyChanges(changes: StreamChanges): Promise<void> {
 
 async function poll(): Promise<void> {
   if (asksNode()) return loadNews(false);
-  const [changes, isSignalled] = await Promise.all([streamChanges(), check.isSignalled(stateOfSignal)]);
+  const [changes, isSignalled] = await Promise.all([
+    streamChanges(),
+    check.isSignalled(stateOfSignal),
+  ]);
   if (check.mustAsk(changes, Date.now()) || isSignalled) await loadNews();
   else if (changes) await applyChanges(changes);
 }
@@ -101,11 +106,15 @@ const reader = computed(() => (me.value === undefined ? userName() : me.value?.u
 export function followOthers(): () => void {
   openLists++;
   if (reader.peek()) void loadNews();
-  return () => { openLists--; };
+  return () => {
+    openLists--;
+  };
 }
 
 export function followNews(): void {
-  setTimeout(() => { isKnown.value = true; }, PATIENCE_MS); // a node that fails: screens do not wait longer
+  setTimeout(() => {
+    isKnown.value = true;
+  }, PATIENCE_MS); // a node that fails: screens do not wait longer
   effect(() => {
     allNews.value = allOthers.value = [];
     if (!reader.value) {

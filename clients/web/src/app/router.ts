@@ -32,7 +32,10 @@ const PAGES: [RegExp, string][] = [
   [new RegExp(`^/${CHANNEL}/vod/([0-9a-f]{16})$`), 'broadcast'],
   [new RegExp(`^/${CHANNEL}/clip/([0-9a-f]{16})$`), 'clip'],
   [new RegExp(`^/${CHANNEL}/event/([0-9a-f]{16})$`), 'event'],
-  [new RegExp(`^/${CHANNEL}(?:/(about|chat|clips|collections|videos|collection/[0-9a-f]{16}))?$`), 'channel'],
+  [
+    new RegExp(`^/${CHANNEL}(?:/(about|chat|clips|collections|videos|collection/[0-9a-f]{16}))?$`),
+    'channel',
+  ],
 ];
 
 /** The address of a category. Its name may contain slashes. */
@@ -59,22 +62,43 @@ export function placeOf(href: string): Place {
   const url = new URL(href);
   const whole = url.pathname.replace(/(.)\/+$/, '$1');
   // Without the end of the sentence that the link stood in. Categories may end like one.
-  const path = whole.startsWith('/category/') ? whole : whole.replace(/([^/])[.,:;!?)\]'*]+$/, '$1');
+  const path = whole.startsWith('/category/')
+    ? whole
+    : whole.replace(/([^/])[.,:;!?)\]'*]+$/, '$1');
   const own = /^\/-\/([a-z-]+)(?:\/([^/]+))?(?:\/([^/]+))?$/.exec(path);
-  if (own && fileOf(own[1]!)) return { screen: own[1]!, name: decode(own[2]), id: decode(own[3]), query: url.searchParams };
+  if (own && fileOf(own[1]!))
+    return { screen: own[1]!, name: decode(own[2]), id: decode(own[3]), query: url.searchParams };
   const home = brand.peek().home_channel;
-  if (path === '/' && home) return { screen: 'channel', name: home, id: '', query: url.searchParams };
+  if (path === '/' && home)
+    return { screen: 'channel', name: home, id: '', query: url.searchParams };
   for (const [pattern, screen] of PAGES) {
     const found = pattern.exec(screen === 'category' ? path : path.toLowerCase());
-    if (found && screen === 'channel') return { screen, name: channelAt(found[1]!), id: found[2] ?? '', query: url.searchParams };
-    if (found) return { screen, name: decode(found[1]), id: found[2] ?? '', query: url.searchParams };
+    if (found && screen === 'channel')
+      return { screen, name: channelAt(found[1]!), id: found[2] ?? '', query: url.searchParams };
+    if (found)
+      return { screen, name: decode(found[1]), id: found[2] ?? '', query: url.searchParams };
   }
   return { screen: 'lost', name: path, id: '', query: url.searchParams };
 }
 
 /** The page of the site that has this short address, such as /login, unless a channel has the name. */
 export function pageNamed(name: string): string | undefined {
-  return fileOf(name) && !['home', 'channel', 'broadcast', 'clip', 'event', 'category', 'embed', 'dock', 'alerts', 'lost', 'page'].includes(name) ? `/-/${name}` : undefined;
+  return fileOf(name) &&
+    ![
+      'home',
+      'channel',
+      'broadcast',
+      'clip',
+      'event',
+      'category',
+      'embed',
+      'dock',
+      'alerts',
+      'lost',
+      'page',
+    ].includes(name)
+    ? `/-/${name}`
+    : undefined;
 }
 
 export async function screenOf(place: Place): Promise<Screen> {
@@ -83,7 +107,8 @@ export async function screenOf(place: Place): Promise<Screen> {
 
 /** Loads the screen of most next clicks, while there is nothing else to do; not where data is paid for. */
 export function prepare(screen: string): void {
-  const isDear = (navigator as { connection?: { saveData?: boolean } }).connection?.saveData === true;
+  const isDear =
+    (navigator as { connection?: { saveData?: boolean } }).connection?.saveData === true;
   const load = () => {
     prepareFormats();
     if (!isDear) void fileOf(screen)?.().catch(() => undefined);
@@ -138,8 +163,16 @@ function followHistory(): void {
 export function followLinks(): void {
   document.addEventListener('click', (e) => {
     const link = (e.target as Element).closest?.('a');
-    const plain = e.button === 0 && !e.metaKey && !e.ctrlKey && !e.shiftKey && !e.altKey && !e.defaultPrevented;
-    if (!link || !plain || link.target || link.hasAttribute('download') || link.origin !== location.origin) return;
+    const plain =
+      e.button === 0 && !e.metaKey && !e.ctrlKey && !e.shiftKey && !e.altKey && !e.defaultPrevented;
+    if (
+      !link ||
+      !plain ||
+      link.target ||
+      link.hasAttribute('download') ||
+      link.origin !== location.origin
+    )
+      return;
     if (/^\/(?:api|hls)\/|\.[a-z]+$/.test(link.pathname)) return;
     e.preventDefault();
     go(link.href);

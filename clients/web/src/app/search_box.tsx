@@ -34,42 +34,87 @@ export function SearchBox() {
     if (e.key === 'Escape') close();
     else if (step !== undefined) {
       e.preventDefault();
-      all[(all.indexOf(document.activeElement as HTMLElement) + step + all.length) % all.length]?.focus();
+      all[
+        (all.indexOf(document.activeElement as HTMLElement) + step + all.length) % all.length
+      ]?.focus();
     }
   };
-  const isFound = found && found.channels.length + found.categories.length + found.broadcasts.length + found.clips.length > 0;
+  const isFound =
+    found &&
+    found.channels.length + found.categories.length + found.broadcasts.length + found.clips.length >
+      0;
   return (
-    <form ref={form} class="search" role="search" onKeyDown={key} onFocusIn={() => open(true)}
-      onFocusOut={(e) => { if (!form.current?.contains(e.relatedTarget as Node)) close(); }}
+    <form
+      ref={form}
+      class="search"
+      role="search"
+      onKeyDown={key}
+      onFocusIn={() => open(true)}
+      onFocusOut={(e) => {
+        if (!form.current?.contains(e.relatedTarget as Node)) close();
+      }}
       onSubmit={(e) => {
         e.preventDefault();
         if (text.trim() === '') return;
         (document.activeElement as HTMLElement | null)?.blur();
         close();
         go(`/-/search?${new URLSearchParams({ q: text.trim() })}`);
-      }}>
+      }}
+    >
       <Icon name="search" />
-      <input type="search" aria-label={t.search} placeholder={t.search} autocomplete="off" enterkeyhint="search" maxLength={100} value={text}
-        onInput={(e) => type(e.currentTarget.value)} />
+      <input
+        type="search"
+        aria-label={t.search}
+        placeholder={t.search}
+        autocomplete="off"
+        enterkeyhint="search"
+        maxLength={100}
+        value={text}
+        onInput={(e) => type(e.currentTarget.value)}
+      />
       {isOpen && isFound && (
         <div class="menu" onMouseDown={(e) => e.preventDefault()} onClick={close}>
           {found.channels.map((c) => (
             <a key={c.name} href={`/${c.name}`}>
               <ChannelAvatar name={c.name} of={c} size="s" />
-              <span class="grow"><ChannelName name={c.name} of={c} /><br /><span class="muted small">{c.rerun && t.rerun}{!c.rerun && (c.live ? t.live : t.channel)}{c.category && ' · '}<bdi>{c.category}</bdi></span></span>
+              <span class="grow">
+                <ChannelName name={c.name} of={c} />
+                <br />
+                <span class="muted small">
+                  {c.rerun && t.rerun}
+                  {!c.rerun && (c.live ? t.live : t.channel)}
+                  {c.category && ' · '}
+                  <bdi>{c.category}</bdi>
+                </span>
+              </span>
             </a>
           ))}
           {found.categories.map((c) => (
-            <a key={c.name} href={categoryPath(c.name)}><Icon name="w2" /><span><bdi>{c.name}</bdi> <span class="muted small">{t.category}</span></span></a>
+            <a key={c.name} href={categoryPath(c.name)}>
+              <Icon name="w2" />
+              <span>
+                <bdi>{c.name}</bdi> <span class="muted small">{t.category}</span>
+              </span>
+            </a>
           ))}
           {found.broadcasts.map((b) => (
             <a key={b.broadcast} href={`/${b.channel}/vod/${b.broadcast}`}>
-              <Icon name="clock" /><span><bdi>{b.title || b.display_name}</bdi> <span class="muted small">{dateOf(b, ago)}</span></span>
+              <Icon name="clock" />
+              <span>
+                <bdi>{b.title || b.display_name}</bdi>{' '}
+                <span class="muted small">{dateOf(b, ago)}</span>
+              </span>
             </a>
           ))}
           {found.clips.map((c) => (
             <a key={c.clip} href={c.page}>
-              <Icon name="cut" /><span><bdi>{c.title}</bdi> <span class="muted small">{t.clips} · {ago(c.created_ms)}</span></span>
+              <Icon name="cut" />
+              <span>
+                <bdi>{c.title}</bdi>{' '}
+                <span class="muted small">
+                  {t.clips} · {ago(c.created_ms)}
+                </span>
+              </span>
             </a>
           ))}
         </div>

@@ -62,7 +62,10 @@ export async function loadMe(): Promise<void> {
 }
 
 export async function loggedIn({ user, pass: given }: LoggedIn): Promise<void> {
-  pass.value = given === undefined ? undefined : { user, pass: given, replacesCookie: true, suitsRelays: false };
+  pass.value =
+    given === undefined
+      ? undefined
+      : { user, pass: given, replacesCookie: true, suitsRelays: false };
   await loadMe();
 }
 
@@ -106,7 +109,9 @@ async function renewPass(): Promise<void> {
 export function followLogIns(): void {
   otherTabs = new BroadcastChannel('log-in');
   otherTabs.onmessage = adoptNewCookie;
-  document.addEventListener('visibilitychange', () => { if (!document.hidden && me.value?.user !== userName()) void loadMe(); });
+  document.addEventListener('visibilitychange', () => {
+    if (!document.hidden && me.value?.user !== userName()) void loadMe();
+  });
   effect(() => {
     if (!me.value || !nodes.hasOthers.value) return undefined;
     void renewPass();
@@ -123,7 +128,7 @@ export async function logOut(everywhere = false): Promise<boolean> {
   if (!mayLeave()) return false;
   await Promise.all([...beforeLogOut].map((finish) => finish()));
   const answer = await ask('POST', '/api/logout', { everywhere });
-  const hasEnded = answer.ok || (answer.status === 401 && await nodes.answers(location.origin));
+  const hasEnded = answer.ok || (answer.status === 401 && (await nodes.answers(location.origin)));
   if (!answer.ok && !hasEnded) {
     toast(explain(answer));
     return false;

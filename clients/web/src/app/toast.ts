@@ -9,5 +9,7 @@ export const message = signal('');
 export function toast(text: string): void {
   message.value = text;
   clearTimeout(timer);
-  timer = window.setTimeout(() => { message.value = ''; }, SHOWN_MS);
+  timer = window.setTimeout(() => {
+    message.value = '';
+  }, SHOWN_MS);
 }

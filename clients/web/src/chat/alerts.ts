@@ -5,7 +5,11 @@ import { ChatClient } from './client';
 import type { RoomEvent, State } from './events';
 import { noticeText } from './notices';
 
-export interface Alert { offset: number; text: string; isTest?: boolean }
+export interface Alert {
+  offset: number;
+  text: string;
+  isTest?: boolean;
+}
 
 const TEST_MS = 30_000;
 
@@ -29,10 +33,17 @@ export type AlertSource = (
 /** Needs the right to watch. After `refused`, no alerts come. */
 export function roomAlerts(room: string, refused: () => void): AlertSource {
   return (after, listener) => {
-    const client = new ChatClient(room, null, {
-      ...listener,
-      error: (why) => { if (why.code === 'room_not_found') refused(); },
-    }, { history: 0, after, sample: false }); // a sample would lack follows
+    const client = new ChatClient(
+      room,
+      null,
+      {
+        ...listener,
+        error: (why) => {
+          if (why.code === 'room_not_found') refused();
+        },
+      },
+      { history: 0, after, sample: false },
+    ); // a sample would lack follows
     const now = async () => {
       const state = await client.ask<State>({ type: 'state' });
       return state.ok ? state.value.now : undefined;
@@ -69,7 +80,9 @@ export function followAlerts(
     if (!shown) next();
   };
   const client = source(stored === null ? undefined : Number(stored), {
-    begins: (offset) => { if (recall(key) === null) remember(key, String(offset)); },
+    begins: (offset) => {
+      if (recall(key) === null) remember(key, String(offset));
+    },
     event: (e) => {
       if (e.type === 'test_alert') void test(e);
       const text = textOf(e);

@@ -21,12 +21,26 @@ function Pinned({ room, pin }: InRoom & { pin: Pin }) {
   const { act, problem } = useAct(room);
   const moderates = room.moderates.value;
   const emotes = room.emotes.value.map((e) => e.name);
-  return isHidden ? null : (
+  if (isHidden) return null;
+  return (
     <section class="pinned" aria-label={t.pinned}>
       <div class="row">
         <Icon name="pin" class="warm" />
-        <p class="grow"><strong>{pin.user}</strong>: <bdi ref={(el) => { if (el) replace(el, ...textNodes(room, pin.text, emotes)); }} /></p>
-        <button type="button" class="quiet" onClick={() => (moderates ? void act({ type: 'pin', target: -1 }) : hide(true))}>{moderates ? t.unpin : t.close}</button>
+        <p class="grow">
+          <strong>{pin.user}</strong>:{' '}
+          <bdi
+            ref={(el) => {
+              if (el) replace(el, ...textNodes(room, pin.text, emotes));
+            }}
+          />
+        </p>
+        <button
+          type="button"
+          class="quiet"
+          onClick={() => (moderates ? void act({ type: 'pin', target: -1 }) : hide(true))}
+        >
+          {moderates ? t.unpin : t.close}
+        </button>
       </div>
       {problem}
     </section>
@@ -36,9 +50,16 @@ function Pinned({ room, pin }: InRoom & { pin: Pin }) {
 function Choosing({ room, contest: c }: InRoom & { contest: Contest }) {
   const { act, problem } = useAct(room);
   const stake = useRef<HTMLInputElement>(null);
-  const [startsOpen] = useState(matchMedia('(min-width: 861px) and (min-height: 600px), (hover: hover) and (min-height: 600px)').matches); // it would cover a phone's chat
+  const [startsOpen] = useState(
+    matchMedia('(min-width: 861px) and (min-height: 600px), (hover: hover) and (min-height: 600px)')
+      .matches,
+  ); // it would cover a phone's chat
   const left = useSecondsUntil(room, c.ends + RESULT_S * 1000) - RESULT_S;
-  const [you, moderates, hasStakes] = [room.you.value, room.moderates.value, c.type === 'prediction'];
+  const [you, moderates, hasStakes] = [
+    room.you.value,
+    room.moderates.value,
+    c.type === 'prediction',
+  ];
   const own = you?.votes.find((v) => v.id === c.id);
   const isUndecided = c.status === 'open' || (hasStakes && c.status === 'closed');
   const mayVote = c.status === 'open' && Boolean(you?.user) && !own;
@@ -51,7 +72,8 @@ function Choosing({ room, contest: c }: InRoom & { contest: Contest }) {
   };
   const vote = async (option: number) => {
     if (stake.current?.reportValidity() === false) return;
-    if (await act({ type: 'vote', id: c.id, option, points: stake.current?.valueAsNumber })) await room.load();
+    if (await act({ type: 'vote', id: c.id, option, points: stake.current?.valueAsNumber }))
+      await room.load();
   };
   // A contest of an earlier audience has no events any more.
   const decideAndLoad = async (status: string, winner?: number) => {
@@ -61,30 +83,73 @@ function Choosing({ room, contest: c }: InRoom & { contest: Contest }) {
   if (!isUndecided && left <= -RESULT_S) return null;
   return (
     <details class={`contest ${c.type}`} open={startsOpen}>
-      <summary><span class="mark">{t.contestKinds[c.type]}</span> <bdi>{c.title}</bdi> <span class="muted small num">{c.status === 'open' ? clock(Math.max(0, left)) : t.contestStates[c.status]}</span></summary>
+      <summary>
+        <span class="mark">{t.contestKinds[c.type]}</span> <bdi>{c.title}</bdi>{' '}
+        <span class="muted small num">
+          {c.status === 'open' ? clock(Math.max(0, left)) : t.contestStates[c.status]}
+        </span>
+      </summary>
       <div class="stack tight">
         {c.options.map((option, i) => (
           <div class="row" key={i}>
-            <button type="button" class="vote grow" aria-pressed={(own?.option ?? picked) === i} aria-disabled={!mayVote} style={{ '--v': `${100 * counts[i]! / total}%` }} onClick={() => press(i)}>
-              <bdi class="grow">{option}</bdi>{c.status === 'resolved' && c.winner === i && <strong>{t.winner}</strong>} <span class="num">{number(counts[i]!)}</span>
+            <button
+              type="button"
+              class="vote grow"
+              aria-pressed={(own?.option ?? picked) === i}
+              aria-disabled={!mayVote}
+              style={{ '--v': `${(100 * counts[i]!) / total}%` }}
+              onClick={() => press(i)}
+            >
+              <bdi class="grow">{option}</bdi>
+              {c.status === 'resolved' && c.winner === i && <strong>{t.winner}</strong>}{' '}
+              <span class="num">{number(counts[i]!)}</span>
             </button>
             {moderates && hasStakes && c.status === 'closed' && (
-              <button type="button" class="quiet" aria-label={`${t.winner}: ${option}`} onClick={() => { if (confirm(t.winnerSure(option))) decide('resolved', i); }}>{t.winner}</button>
+              <button
+                type="button"
+                class="quiet"
+                aria-label={`${t.winner}: ${option}`}
+                onClick={() => {
+                  if (confirm(t.winnerSure(option))) decide('resolved', i);
+                }}
+              >
+                {t.winner}
+              </button>
             )}
           </div>
         ))}
         {mayVote && picked !== undefined && (
           <div class="row">
-            <label class="row small grow">{t.stake(you!.points)}<input ref={stake} type="number" min={1} max={you!.points} required defaultValue={String(Math.min(USUAL_STAKE, you!.points))} /></label>
-            <button type="button" class="btn main" onClick={() => void vote(picked)}>{t.placeStake}</button>
+            <label class="row small grow">
+              {t.stake(you!.points)}
+              <input
+                ref={stake}
+                type="number"
+                min={1}
+                max={you!.points}
+                required
+                defaultValue={String(Math.min(USUAL_STAKE, you!.points))}
+              />
+            </label>
+            <button type="button" class="btn main" onClick={() => void vote(picked)}>
+              {t.placeStake}
+            </button>
           </div>
         )}
-        {hasStakes && mayVote && picked === undefined && <p class="muted small">{t.predictionText}</p>}
+        {hasStakes && mayVote && picked === undefined && (
+          <p class="muted small">{t.predictionText}</p>
+        )}
         {hasStakes && own && <p class="muted small">{t.staked(own.points)}</p>}
         {moderates && isUndecided && (
           <div class="row">
-            {c.status === 'open' && <button type="button" class="quiet" onClick={() => decide('closed')}>{t.endNow}</button>}
-            <button type="button" class="quiet" onClick={() => decide('cancelled')}>{t.cancel}</button>
+            {c.status === 'open' && (
+              <button type="button" class="quiet" onClick={() => decide('closed')}>
+                {t.endNow}
+              </button>
+            )}
+            <button type="button" class="quiet" onClick={() => decide('cancelled')}>
+              {t.cancel}
+            </button>
           </div>
         )}
         {problem}
@@ -96,11 +161,23 @@ function Choosing({ room, contest: c }: InRoom & { contest: Contest }) {
 function Raid({ room, channel, time }: InRoom & { channel: string; time: number }) {
   const left = useSecondsUntil(room, time + RAID_MS);
   const [wasSeen] = useState(left > 0); // a page that was offline stays
-  useEffect(() => { if (wasSeen && left <= 0) go(`/${channel}`); }, [left <= 0]);
+  useEffect(() => {
+    if (wasSeen && left <= 0) go(`/${channel}`);
+  }, [left <= 0]);
   return left <= 0 ? null : (
     <div class="row">
-      <a class="grow" href={`/${channel}`}>{t.raidIn(channel, Math.ceil(left))}</a>
-      <button type="button" class="quiet" onClick={() => { room.raid.value = undefined; }}>{t.stay}</button>
+      <a class="grow" href={`/${channel}`}>
+        {t.raidIn(channel, Math.ceil(left))}
+      </a>
+      <button
+        type="button"
+        class="quiet"
+        onClick={() => {
+          room.raid.value = undefined;
+        }}
+      >
+        {t.stay}
+      </button>
     </div>
   );
 }
@@ -109,15 +186,25 @@ export function Board({ room, followsRaids }: InRoom & { followsRaids: boolean }
   const [pin, raid] = [room.pin.value, room.raid.value];
   const isSampled = useSecondsUntil(room, room.sampledAt.value + SAMPLED_MS) > 0;
   const you = room.you.value;
-  const mayWrite = you ? you.tier > 0 || you.role === 'vip' || room.moderates.value : userName() !== undefined;
+  const mayWrite = you
+    ? you.tier > 0 || you.role === 'vip' || room.moderates.value
+    : userName() !== undefined;
   const needsSubscription = Boolean(room.settings.value.subscribers_only) && !mayWrite;
   return (
     <>
       {needsSubscription && <SubscribeToChat channel={room.name} />}
-      {isSampled && <p class="muted small" role="status">{t.sampled}</p>}
-      {raid && followsRaids && <Raid key={raid.time} room={room} channel={raid.channel} time={raid.time} />}
+      {isSampled && (
+        <p class="muted small" role="status">
+          {t.sampled}
+        </p>
+      )}
+      {raid && followsRaids && (
+        <Raid key={raid.time} room={room} channel={raid.channel} time={raid.time} />
+      )}
       {pin && <Pinned key={pin.target} room={room} pin={pin} />}
-      {Object.values(room.contests.value).map((c) => <Choosing key={c.id} room={room} contest={c} />)}
+      {Object.values(room.contests.value).map((c) => (
+        <Choosing key={c.id} room={room} contest={c} />
+      ))}
     </>
   );
 }

@@ -19,8 +19,15 @@ type Answer =
   | RoomEvent
   | { type: 'welcome'; node: string }
   | { type: 'authed'; user: string; display_name: string }
-  | { type: 'joined'; room: string; offset: number; resumed: boolean; slow: number; stalled?: boolean;
-      /** Not from nodes of the first version. */ settings?: Record<string, number> }
+  | {
+      type: 'joined';
+      room: string;
+      offset: number;
+      resumed: boolean;
+      slow: number;
+      stalled?: boolean;
+      /** Not from nodes of the first version. */ settings?: Record<string, number>;
+    }
   | { type: 'history'; room: string; more: boolean; items: RoomEvent[] }
   | { type: 'lagged'; room: string; offset: number }
   | { type: 'delivery'; room: string; stalled: boolean }
@@ -49,8 +56,19 @@ export interface ChatEvents {
 }
 
 const silent = () => undefined;
-const SILENT: ChatEvents = { state: silent, event: silent, settings: silent, user: silent, error: silent, done: silent, refused: silent,
-  gap: silent, waiting: silent, hint: silent, begins: silent };
+const SILENT: ChatEvents = {
+  state: silent,
+  event: silent,
+  settings: silent,
+  user: silent,
+  error: silent,
+  done: silent,
+  refused: silent,
+  gap: silent,
+  waiting: silent,
+  hint: silent,
+  begins: silent,
+};
 
 const HISTORY = 50;
 const RECONNECTS = { firstMs: 500, maxMs: 5000 };
@@ -69,7 +87,9 @@ export class ChatClient {
   private tries = 0;
   private joined = false;
   private isAuthed = false; // on this connection
-  private readonly unwatchLogIn = replacements.subscribe(() => { if (this.socket) this.drop(this.socket, false); });
+  private readonly unwatchLogIn = replacements.subscribe(() => {
+    if (this.socket) this.drop(this.socket, false);
+  });
   private hasCredential = false; // this connection has sent a token or a pass
   private readonly unwatchPass: () => void;
   private readonly unfollow: () => void;
@@ -77,7 +97,9 @@ export class ChatClient {
   private closed = false;
   private node = '';
   private readonly outbox: Outbox;
-  private readonly questions = new Questions((command) => this.tell({ ...command, room: this.room }));
+  private readonly questions = new Questions((command) =>
+    this.tell({ ...command, room: this.room }),
+  );
   private events: ChatEvents;
   private beat: Heartbeat | undefined;
   private retry: number | undefined;
@@ -92,7 +114,9 @@ export class ChatClient {
     private readonly room: string,
     private token: string | null,
     events: Partial<ChatEvents>,
-    private readonly start: { history: number; after?: number; sample?: boolean } = { history: HISTORY },
+    private readonly start: { history: number; after?: number; sample?: boolean } = {
+      history: HISTORY,
+    },
   ) {
     this.events = { ...SILENT, ...events };
     this.begins = start.after;
@@ -117,14 +141,22 @@ export class ChatClient {
     this.unwatchPass = pass.subscribe(() => this.usePass());
     this.unfollow = delivery.follow(room, () => this.move());
     const steering = delivery.steering(room);
-    if (steering) void steering.then(() => { if (!this.closed && !this.socket) this.open(); });
+    if (steering)
+      void steering.then(() => {
+        if (!this.closed && !this.socket) this.open();
+      });
     else this.open();
   }
 
   /** Leaves the room, as soon as what was typed or decided has been sent. */
   close(): void {
     const isEmpty = () => this.outbox.waiting().length === 0;
-    this.events = { ...SILENT, waiting: () => { if (isEmpty()) this.end(); } };
+    this.events = {
+      ...SILENT,
+      waiting: () => {
+        if (isEmpty()) this.end();
+      },
+    };
     if (isEmpty()) this.end();
     else window.setTimeout(() => this.end(), LEAVING_MS);
   }
@@ -163,7 +195,10 @@ export class ChatClient {
   /** The pass may arrive after the page has moved to another node. */
   private usePass(): void {
     const { socket } = this;
-    const lacksPass = socket?.readyState === WebSocket.OPEN && !this.hasCredential && passFor(this.from) !== undefined;
+    const lacksPass =
+      socket?.readyState === WebSocket.OPEN &&
+      !this.hasCredential &&
+      passFor(this.from) !== undefined;
     const mustLeaveRelay = this.isRouted && nodes.hasRelays.peek() && !this.mayUseRelay();
     if (socket && (lacksPass || mustLeaveRelay)) this.drop(socket, false);
     else if (!this.isRouted) this.move();
@@ -206,12 +241,14 @@ export class ChatClient {
     const asked = this.questions.ask<T>(command);
     if (this.socket?.readyState !== WebSocket.OPEN) this.questions.giveUp();
     const outcome = await asked;
-    if (outcome.ok || outcome.code !== 'cookie_required' || !(await nodes.answers(location.origin))) return outcome;
+    if (outcome.ok || outcome.code !== 'cookie_required' || !(await nodes.answers(location.origin)))
+      return outcome;
     return askAtOwnAddress<T>({ ...command, room: this.room, ticket: ticketOf(this.room) });
   }
 
   private tell(command: object): void {
-    if (this.socket?.readyState === WebSocket.OPEN) this.socket.send(JSON.stringify({ ...command, ticket: ticketOf(this.room) }));
+    if (this.socket?.readyState === WebSocket.OPEN)
+      this.socket.send(JSON.stringify({ ...command, ticket: ticketOf(this.room) }));
   }
 
   private open(): void {
@@ -223,7 +260,10 @@ export class ChatClient {
     this.socket = socket;
     this.joined = false;
     this.isAuthed = false;
-    const beat = new Heartbeat(() => this.tell({ type: 'ping' }), () => this.drop(socket, true));
+    const beat = new Heartbeat(
+      () => this.tell({ type: 'ping' }),
+      () => this.drop(socket, true),
+    );
     this.beat = beat;
     socket.onopen = () => {
       const token = this.token ?? passFor(this.from);
@@ -271,7 +311,9 @@ export class ChatClient {
 
   /** The servers that may get this client's credentials, without `from`. */
   private others(from: string): string[] {
-    return this.isRouted ? delivery.others(this.room, from) : nodes.trusted().filter((other) => other !== from);
+    return this.isRouted
+      ? delivery.others(this.room, from)
+      : nodes.trusted().filter((other) => other !== from);
   }
 
   private withDetour(origin: string): string {
@@ -317,8 +359,16 @@ export class ChatClient {
 
   private join(): void {
     const where =
-      this.begins === undefined ? { history: this.start.history } : { after: Math.max(this.last, this.begins) };
-    this.tell({ type: 'join', room: this.room, sample: this.start.sample ?? true, stalls: true, ...where });
+      this.begins === undefined
+        ? { history: this.start.history }
+        : { after: Math.max(this.last, this.begins) };
+    this.tell({
+      type: 'join',
+      room: this.room,
+      sample: this.start.sample ?? true,
+      stalls: true,
+      ...where,
+    });
   }
 
   private answer(a: Answer): void {

@@ -10,11 +10,20 @@ import { unfinished } from './text';
 const SHOWN = 6;
 
 export class Completion {
-  readonly element = h('ul', { class: 'completion', role: 'listbox', id: 'completion', 'aria-label': t.suggestions, hidden: true });
+  readonly element = h('ul', {
+    class: 'completion',
+    role: 'listbox',
+    id: 'completion',
+    'aria-label': t.suggestions,
+    hidden: true,
+  });
   private found: Choice[] = [];
   private at = -1;
 
-  constructor(private readonly input: HTMLTextAreaElement, private readonly room: RoomState) {
+  constructor(
+    private readonly input: HTMLTextAreaElement,
+    private readonly room: RoomState,
+  ) {
     input.setAttribute('aria-autocomplete', 'list');
     input.setAttribute('aria-controls', this.element.id);
     input.addEventListener('input', () => {
@@ -27,10 +36,17 @@ export class Completion {
   /** False: the key is not for the list. */
   key(e: KeyboardEvent): boolean {
     const n = this.found.length;
-    if (n === 0 || e.isComposing || e.shiftKey || (this.word() === '' && !suggest(this.room, this.before()))) return false;
+    if (
+      n === 0 ||
+      e.isComposing ||
+      e.shiftKey ||
+      (this.word() === '' && !suggest(this.room, this.before()))
+    )
+      return false;
     if (e.key === 'ArrowDown') this.show(this.found, (this.at + 1) % n);
     else if (e.key === 'ArrowUp') this.show(this.found, (Math.max(this.at, 0) + n - 1) % n);
-    else if (e.key === 'Tab' || (e.key === 'Enter' && this.at >= 0)) this.take(this.found[Math.max(this.at, 0)]!);
+    else if (e.key === 'Tab' || (e.key === 'Enter' && this.at >= 0))
+      this.take(this.found[Math.max(this.at, 0)]!);
     else if (e.key === 'Escape') this.close();
     else return false;
     e.preventDefault();
@@ -46,15 +62,25 @@ export class Completion {
   }
 
   private word(): string {
-    return suggest(this.room, this.before())?.word ?? unfinished(this.before())?.toLowerCase() ?? '';
+    return (
+      suggest(this.room, this.before())?.word ?? unfinished(this.before())?.toLowerCase() ?? ''
+    );
   }
 
   private find(): void {
     const forCommand = suggest(this.room, this.before());
     if (forCommand) return this.show(forCommand.choices.slice(0, SHOWN));
     const word = this.word();
-    const names = [...this.room.names].reverse().map((name) => ({ name: '', text: `@${name}` })).filter((c) => word !== '' && c.text.startsWith(word));
-    this.show((word.startsWith(':') ? choices(this.room, word).filter((c) => !c.lockedTier) : names).slice(0, SHOWN));
+    const names = [...this.room.names]
+      .reverse()
+      .map((name) => ({ name: '', text: `@${name}` }))
+      .filter((c) => word !== '' && c.text.startsWith(word));
+    this.show(
+      (word.startsWith(':') ? choices(this.room, word).filter((c) => !c.lockedTier) : names).slice(
+        0,
+        SHOWN,
+      ),
+    );
   }
 
   private take(choice: Choice): void {
@@ -66,10 +92,26 @@ export class Completion {
   private show(found: Choice[], at = -1): void {
     [this.found, this.at] = [found, at];
     this.element.hidden = found.length === 0;
-    replace(this.element, ...found.map((c, i) => h('li', { role: 'option', id: `completion-${i}`, 'aria-selected': String(i === at), onmousedown: (e: Event) => {
-      e.preventDefault(); // the focus stays in the box
-      this.take(c);
-    } }, c.picture ? emoteImage(c.picture) : h('bdi', {}, c.text), ' ', c.name)));
+    replace(
+      this.element,
+      ...found.map((c, i) =>
+        h(
+          'li',
+          {
+            role: 'option',
+            id: `completion-${i}`,
+            'aria-selected': String(i === at),
+            onmousedown: (e: Event) => {
+              e.preventDefault(); // the focus stays in the box
+              this.take(c);
+            },
+          },
+          c.picture ? emoteImage(c.picture) : h('bdi', {}, c.text),
+          ' ',
+          c.name,
+        ),
+      ),
+    );
     if (at < 0) this.input.removeAttribute('aria-activedescendant');
     else this.input.setAttribute('aria-activedescendant', `completion-${at}`);
   }

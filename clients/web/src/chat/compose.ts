@@ -30,8 +30,13 @@ export interface ComposeActions {
 }
 
 export class Compose {
-  private readonly input = h('textarea', { rows: 1, placeholder: t.say, 'aria-label': t.message,
-    enterkeyhint: 'send', dir: 'auto' });
+  private readonly input = h('textarea', {
+    rows: 1,
+    placeholder: t.say,
+    'aria-label': t.message,
+    enterkeyhint: 'send',
+    dir: 'auto',
+  });
   private readonly count = h('span', { class: 'count' });
   private readonly who = h('span', { class: 'who' });
   private readonly slowText = h('span', { class: 'slow-text one' });
@@ -40,11 +45,29 @@ export class Compose {
   private readonly replying = h('p', { class: 'done', hidden: true });
   private readonly banReason = h('p', { class: 'done ban-reason', hidden: true });
   private readonly points = h('span', { class: 'points', title: t.pointsText }, t.points(0));
-  private readonly preferences = h('button', { type: 'button', class: 'quiet', title: t.chatSettings, onclick: () => { this.room.dialog.value = 'preferences'; } },
-    icon('gear'), t.settings);
+  private readonly preferences = h(
+    'button',
+    {
+      type: 'button',
+      class: 'quiet',
+      title: t.chatSettings,
+      onclick: () => {
+        this.room.dialog.value = 'preferences';
+      },
+    },
+    icon('gear'),
+    t.settings,
+  );
   private readonly completion: Completion;
   private replyTo: number | undefined;
-  readonly element = h('div', { class: 'writing' }, this.unsent, this.replying, this.banReason, this.foot);
+  readonly element = h(
+    'div',
+    { class: 'writing' },
+    this.unsent,
+    this.replying,
+    this.banReason,
+    this.foot,
+  );
   private readonly timer = window.setInterval(() => this.tick(), TICK_MS);
   private waiting: Entry[] = [];
   private refused: { text: string; why: string }[] = [];
@@ -58,7 +81,11 @@ export class Compose {
   private saidAt = 0; // when the room took the user's last message, by this page's clock
 
   /** `expected`: who will probably be logged in, so that the box need not change its size. */
-  constructor(private readonly room: RoomState, private readonly actions: ComposeActions, expected: string | undefined) {
+  constructor(
+    private readonly room: RoomState,
+    private readonly actions: ComposeActions,
+    expected: string | undefined,
+  ) {
     this.completion = new Completion(this.input, room);
     this.element.append(this.completion.element);
     this.input.addEventListener('input', () => this.resize());
@@ -85,7 +112,8 @@ export class Compose {
   }
 
   setUser(displayName: string | undefined): void {
-    if (displayName === undefined && !this.isLoggedIn && this.foot.querySelector('.login') !== null) return;
+    if (displayName === undefined && !this.isLoggedIn && this.foot.querySelector('.login') !== null)
+      return;
     this.saidAt = 0;
     if (this.isLoggedIn) this.ban(0); // it was another user's
     this.isLoggedIn = displayName !== undefined;
@@ -144,7 +172,8 @@ export class Compose {
       this.input.placeholder = t.say;
     }
     const wait = this.waitS();
-    const text = this.slowS === 0 ? '' : wait > 0 ? t.slowWait(clock(wait)) : t.slowOn(span(this.slowS));
+    let text = '';
+    if (this.slowS !== 0) text = wait > 0 ? t.slowWait(clock(wait)) : t.slowOn(span(this.slowS));
     if (this.slowText.textContent === text) return;
     this.slowText.textContent = text;
     this.slowText.classList.toggle('waiting', wait > 0);
@@ -160,7 +189,8 @@ export class Compose {
 
   /** The text goes back into the box, or above it when something else has been typed there. */
   refuse(text: string, why: Refusal): void {
-    if (why.code === 'slow_mode') this.saidAt = siteTime() + (why.retry_ms ?? 0) - this.slowS * 1000;
+    if (why.code === 'slow_mode')
+      this.saidAt = siteTime() + (why.retry_ms ?? 0) - this.slowS * 1000;
     if (this.input.value === '') {
       this.input.value = text;
       this.resize();
@@ -174,18 +204,42 @@ export class Compose {
   }
 
   private drawUnsent(): void {
-    const waiting = this.waiting.filter((e) => !this.isConnected || Date.now() - e.since > SHOW_WAITING_MS);
-    const state = JSON.stringify([this.isConnected, this.isLoggedIn, waiting.map((e) => [e.nonce, e.isSent]), this.refused]);
+    const waiting = this.waiting.filter(
+      (e) => !this.isConnected || Date.now() - e.since > SHOW_WAITING_MS,
+    );
+    const state = JSON.stringify([
+      this.isConnected,
+      this.isLoggedIn,
+      waiting.map((e) => [e.nonce, e.isSent]),
+      this.refused,
+    ]);
     if (state === this.drawn) return;
     this.drawn = state;
     const row = (text: string, why: string, ...buttons: (HTMLElement | false)[]) =>
       h('li', {}, h('bdi', { dir: 'auto' }, text), h('span', { class: 'muted' }, why), ...buttons);
-    replace(this.unsent,
-      ...this.refused.map((r) => row(r.text, r.why,
-        this.isLoggedIn && h('button', { class: 'quiet', onclick: () => this.forget(r, () => this.actions.send(r.text)) }, t.sendAgain),
-        h('button', { class: 'quiet', onclick: () => this.forget(r) }, t.remove))),
-      ...waiting.map((e) => row(e.command.text ?? '', this.isConnected ? t.sending : t.waitsForConnection,
-        !e.isSent && h('button', { class: 'quiet', onclick: () => this.takeBack(e) }, t.edit))));
+    replace(
+      this.unsent,
+      ...this.refused.map((r) =>
+        row(
+          r.text,
+          r.why,
+          this.isLoggedIn &&
+            h(
+              'button',
+              { class: 'quiet', onclick: () => this.forget(r, () => this.actions.send(r.text)) },
+              t.sendAgain,
+            ),
+          h('button', { class: 'quiet', onclick: () => this.forget(r) }, t.remove),
+        ),
+      ),
+      ...waiting.map((e) =>
+        row(
+          e.command.text ?? '',
+          this.isConnected ? t.sending : t.waitsForConnection,
+          !e.isSent && h('button', { class: 'quiet', onclick: () => this.takeBack(e) }, t.edit),
+        ),
+      ),
+    );
   }
 
   private forget(refused: { text: string }, then: () => void = () => undefined): void {
@@ -207,7 +261,11 @@ export class Compose {
     this.replyTo = to?.offset;
     this.replying.hidden = !to;
     if (!to) return;
-    replace(this.replying, h('span', { class: 'grow one' }, t.replyTo(to.user)), h('button', { class: 'quiet', onclick: () => this.reply(undefined) }, t.cancel));
+    replace(
+      this.replying,
+      h('span', { class: 'grow one' }, t.replyTo(to.user)),
+      h('button', { class: 'quiet', onclick: () => this.reply(undefined) }, t.cancel),
+    );
     this.input.focus();
   }
 
@@ -218,17 +276,41 @@ export class Compose {
 
   private drawFoot(displayName: string | undefined): void {
     // Who logs in wants to write. After logging out only the keyboard's focus moves on: a finger would open the on-screen keyboard.
-    const isUsed = this.foot.querySelector(displayName === undefined ? ':focus-visible' : ':focus') !== null;
+    const isUsed =
+      this.foot.querySelector(displayName === undefined ? ':focus-visible' : ':focus') !== null;
     if (displayName === undefined) {
-      const field = h('input', { type: 'password', 'aria-label': t.chatToken, placeholder: t.chatToken,
-        autocomplete: 'off', spellcheck: 'false' });
-      const form = h('form', { class: 'login', onsubmit: (e: Event) => {
-        e.preventDefault();
-        const token = field.value.trim();
-        if (token) this.actions.login(token);
-      } }, field, h('button', { class: 'btn' }, t.logIn));
-      const details = h('details', { class: 'small' }, h('summary', {}, t.useToken), h('p', { class: 'muted' }, t.tokenText), form);
-      replace(this.foot, h('a', { class: 'btn main full', href: logInPath() }, t.logInToWrite), details);
+      const field = h('input', {
+        type: 'password',
+        'aria-label': t.chatToken,
+        placeholder: t.chatToken,
+        autocomplete: 'off',
+        spellcheck: 'false',
+      });
+      const form = h(
+        'form',
+        {
+          class: 'login',
+          onsubmit: (e: Event) => {
+            e.preventDefault();
+            const token = field.value.trim();
+            if (token) this.actions.login(token);
+          },
+        },
+        field,
+        h('button', { class: 'btn' }, t.logIn),
+      );
+      const details = h(
+        'details',
+        { class: 'small' },
+        h('summary', {}, t.useToken),
+        h('p', { class: 'muted' }, t.tokenText),
+        form,
+      );
+      replace(
+        this.foot,
+        h('a', { class: 'btn main full', href: logInPath() }, t.logInToWrite),
+        details,
+      );
       if (isUsed) {
         details.open = true;
         field.focus();
@@ -236,14 +318,53 @@ export class Compose {
       return;
     }
     replace(this.who, icon('user'), h('bdi', { class: 'one' }, displayName));
-    const logout = this.actions.hasToken() && h('button', { type: 'button', class: 'quiet', onclick: () => this.actions.logout() }, t.logOut);
-    const send = h('button', { type: 'button', class: 'ib send', 'aria-label': t.send, title: t.send, onclick: () => this.send() }, icon('send'));
-    const pick = h('button', { type: 'button', class: 'ib', 'aria-label': t.emotes, title: t.emotes, onclick: () => {
-      this.input.focus(); // the focus returns here
-      this.room.dialog.value = 'picker';
-    } }, icon('smile'));
-    replace(this.foot, h('div', { class: 'compose' }, this.input, pick, send),
-      h('div', { class: 'me' }, this.who, this.slowText, this.count, h('span', { class: 'grow' }), this.points, this.preferences, logout));
+    const logout =
+      this.actions.hasToken() &&
+      h(
+        'button',
+        { type: 'button', class: 'quiet', onclick: () => this.actions.logout() },
+        t.logOut,
+      );
+    const send = h(
+      'button',
+      {
+        type: 'button',
+        class: 'ib send',
+        'aria-label': t.send,
+        title: t.send,
+        onclick: () => this.send(),
+      },
+      icon('send'),
+    );
+    const pick = h(
+      'button',
+      {
+        type: 'button',
+        class: 'ib',
+        'aria-label': t.emotes,
+        title: t.emotes,
+        onclick: () => {
+          this.input.focus(); // the focus returns here
+          this.room.dialog.value = 'picker';
+        },
+      },
+      icon('smile'),
+    );
+    replace(
+      this.foot,
+      h('div', { class: 'compose' }, this.input, pick, send),
+      h(
+        'div',
+        { class: 'me' },
+        this.who,
+        this.slowText,
+        this.count,
+        h('span', { class: 'grow' }),
+        this.points,
+        this.preferences,
+        logout,
+      ),
+    );
     this.resize();
     if (isUsed) this.input.focus();
   }
@@ -270,7 +391,9 @@ export class Compose {
     if (line.kind === 'unknown') return unknownText(line.meant);
     const you = this.room.you.peek();
     if (line.kind !== 'message' && you?.user && !mayUse(line.command, you.role)) {
-      return (line.command.right === 'owner' ? t.slashForOwner : t.slashForModerators)(isolated(`/${line.command.name}`));
+      return (line.command.right === 'owner' ? t.slashForOwner : t.slashForModerators)(
+        isolated(`/${line.command.name}`),
+      );
     }
     if (line.kind === 'wrong') return faultText(line.command, line.fault);
     const writes = line.kind === 'message' || line.request.type === 'send';
@@ -278,7 +401,8 @@ export class Compose {
   }
 
   private carryOut(command: Slash, request: Slash['request']): void {
-    if (request.type === 'send') this.actions.send(String(request.text), this.replyTo, request.style as Command['style']);
+    if (request.type === 'send')
+      this.actions.send(String(request.text), this.replyTo, request.style as Command['style']);
     else this.actions.run(command, request);
   }
 

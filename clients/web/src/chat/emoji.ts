@@ -2,7 +2,12 @@
 import { signal } from '@preact/signals';
 import type { RoomState } from './state';
 
-export interface Choice { name: string; text: string; picture?: string; lockedTier?: number }
+export interface Choice {
+  name: string;
+  text: string;
+  picture?: string;
+  lockedTier?: number;
+}
 
 const emoji = signal<Choice[]>([]);
 
@@ -15,7 +20,12 @@ export async function loadEmoji(): Promise<void> {
 
 /** The channel's emotes, then emoji, that have a word which starts like this. */
 export function choices(room: RoomState, start: string): Choice[] {
-  const own = room.emotes.value.map((e) => ({ name: e.name, text: `:${e.name}:`, picture: room.emoteUrl(e.name), lockedTier: room.mayUse(e) ? undefined : e.tier }));
+  const own = room.emotes.value.map((e) => ({
+    name: e.name,
+    text: `:${e.name}:`,
+    picture: room.emoteUrl(e.name),
+    lockedTier: room.mayUse(e) ? undefined : e.tier,
+  }));
   const word = `_${start.trim().toLowerCase().replace(/\s+/g, '_').replace(/:/g, '')}`;
   return [...own, ...emoji.value].filter((c) => `_${c.name}`.includes(word));
 }

@@ -81,8 +81,20 @@ export interface Banned {
   time: number;
   until: number;
 }
-export interface Pin { type: 'pin'; target: number; user: string; text: string; by: string }
-export interface Emote { type: 'emote'; name: string; tier: number; removed: boolean; version: number }
+export interface Pin {
+  type: 'pin';
+  target: number;
+  user: string;
+  text: string;
+  by: string;
+}
+export interface Emote {
+  type: 'emote';
+  name: string;
+  tier: number;
+  removed: boolean;
+  version: number;
+}
 export interface Contest {
   type: 'poll' | 'prediction';
   id: number;
@@ -94,13 +106,31 @@ export interface Contest {
   points: number[];
   winner: number;
 }
-export interface Purged { type: 'purged'; user: string; by: string }
-export type RoomEvent = Message | Notice | Ban | Deleted | Restored | Slow | Setting | Head & (Pin | Emote | Contest | Purged
-  | { type: 'undone'; changes: RoomEvent[] }
-  | { type: 'raid' | 'raided'; channel: string; viewers: number }
-  | { type: 'follow'; user: string; again: boolean }
-  | { type: 'test_alert' }
-  | { type: 'sampled'; skipped: number });
+export interface Purged {
+  type: 'purged';
+  user: string;
+  by: string;
+}
+export type RoomEvent =
+  | Message
+  | Notice
+  | Ban
+  | Deleted
+  | Restored
+  | Slow
+  | Setting
+  | (Head &
+      (
+        | Pin
+        | Emote
+        | Contest
+        | Purged
+        | { type: 'undone'; changes: RoomEvent[] }
+        | { type: 'raid' | 'raided'; channel: string; viewers: number }
+        | { type: 'follow'; user: string; again: boolean }
+        | { type: 'test_alert' }
+        | { type: 'sampled'; skipped: number }
+      ));
 
 /** The answer to `state`. */
 export interface State {
@@ -118,13 +148,37 @@ export interface State {
   items: (Pin | Emote | Contest)[];
 }
 
-export interface Filter { type: 'filter'; pattern: string; regex: boolean; exceptions: string[]; action: 'hold' | 'block' | 'off' }
-export interface SharedBans { type: 'ban_list'; channel: string; on: boolean }
+export interface Filter {
+  type: 'filter';
+  pattern: string;
+  regex: boolean;
+  exceptions: string[];
+  action: 'hold' | 'block' | 'off';
+}
+export interface SharedBans {
+  type: 'ban_list';
+  channel: string;
+  on: boolean;
+}
 /** An entry of the moderation log. */
-export type Action = Head & { by: string; undone_by: string } & (Ban | Deleted | Restored | Slow | Setting | Pin | Purged | Filter | SharedBans
-  | { type: 'review'; allow: boolean; user: string; text: string }
-  | { type: 'decide'; status: Contest['status'] });
-export interface Page<T> { items: T[]; more: boolean }
+export type Action = Head & { by: string; undone_by: string } & (
+    | Ban
+    | Deleted
+    | Restored
+    | Slow
+    | Setting
+    | Pin
+    | Purged
+    | Filter
+    | SharedBans
+    | { type: 'review'; allow: boolean; user: string; text: string }
+    | { type: 'decide'; status: Contest['status'] }
+  );
+export interface Page<T> {
+  items: T[];
+  more: boolean;
+}
 
 /** Not events of the room: the log, the held messages or a role have changed; one's own held message was reviewed. */
-export type Hint = { type: 'moderation' } | { type: 'role_changed' } | { type: 'reviewed'; allow: boolean };
+export type Hint =
+  { type: 'moderation' } | { type: 'role_changed' } | { type: 'reviewed'; allow: boolean };

@@ -11,7 +11,14 @@ import type { RoomState } from './state';
 import { marked, pieces } from './text';
 
 const TIMEOUT_S = 600;
-const BADGES: Record<Badge['kind'], IconName> = { owner: 'crown', staff: 'gear', moderator: 'shield', vip: 'gem', sub: 'star', gifter: 'gift' };
+const BADGES: Record<Badge['kind'], IconName> = {
+  owner: 'crown',
+  staff: 'gear',
+  moderator: 'shield',
+  vip: 'gem',
+  sub: 'star',
+  gifter: 'gift',
+};
 
 export function emoteImage(path: string, word?: string): HTMLImageElement {
   const img = h('img', { class: 'emote', alt: word ?? '', title: word });
@@ -27,11 +34,26 @@ export interface LineActions {
   card(message: Message): void;
 }
 
-export function textNodes(room: Pick<RoomState, 'emoteUrl'>, text: string, emotes: string[] = []): Child[] {
-  const mark = (word: string) => (word.startsWith('@') ? h('b', { class: 'mention', 'data-to': word.slice(1).toLowerCase(), dir: 'ltr' }, word)
-    : emoteImage(room.emoteUrl(word.slice(1, -1).toLowerCase()), word));
-  return pieces(text).flatMap<Child>((p) => (p.href === undefined ? marked(p.text, emotes).map((part, i) => (i % 2 === 0 ? part : mark(part)))
-    : h('a', { href: p.href, target: '_blank', rel: 'noopener noreferrer nofollow', dir: 'ltr' }, p.text)));
+export function textNodes(
+  room: Pick<RoomState, 'emoteUrl'>,
+  text: string,
+  emotes: string[] = [],
+): Child[] {
+  const mark = (word: string) =>
+    word.startsWith('@')
+      ? h('b', { class: 'mention', 'data-to': word.slice(1).toLowerCase(), dir: 'ltr' }, word)
+      : emoteImage(room.emoteUrl(word.slice(1, -1).toLowerCase()), word);
+  const withMarks = (words: string) =>
+    marked(words, emotes).map((part, i) => (i % 2 === 0 ? part : mark(part)));
+  return pieces(text).flatMap<Child>((p) =>
+    p.href === undefined
+      ? withMarks(p.text)
+      : h(
+          'a',
+          { href: p.href, target: '_blank', rel: 'noopener noreferrer nofollow', dir: 'ltr' },
+          p.text,
+        ),
+  );
 }
 
 function badgeTitle(b: Badge, room: string): string {
@@ -44,7 +66,19 @@ function badgeTitle(b: Badge, room: string): string {
 function badge(b: Badge, room: string): Child {
   const title = badgeTitle(b, room);
   const months = (b.months ?? 0) > 1 && b.months;
-  return b.kind in BADGES && h('span', { class: `chat-badge ${b.kind === 'moderator' ? 'mod' : b.kind}${b.tier ? ` tier${b.tier}` : ''}`, role: 'img', title, 'data-months': months }, icon(BADGES[b.kind]));
+  return (
+    b.kind in BADGES &&
+    h(
+      'span',
+      {
+        class: `chat-badge ${b.kind === 'moderator' ? 'mod' : b.kind}${b.tier ? ` tier${b.tier}` : ''}`,
+        role: 'img',
+        title,
+        'data-months': months,
+      },
+      icon(BADGES[b.kind]),
+    )
+  );
 }
 
 function tool(users: string, label: Child, title: string, act: () => void): HTMLElement {
@@ -53,40 +87,97 @@ function tool(users: string, label: Child, title: string, act: () => void): HTML
 
 function tools(m: Message, actions: LineActions): HTMLElement {
   const isOwner = m.badges.some((b) => b.kind === 'owner');
-  return h('span', { class: 'tools' },
+  return h(
+    'span',
+    { class: 'tools' },
     tool('mods author', t.delete, t.deleteOf(m.user), () => actions.delete(m)),
-    !isOwner && tool('mods', span(TIMEOUT_S), t.timeOutOf(m.user, span(TIMEOUT_S)), () => actions.ban(m.user, TIMEOUT_S)),
+    !isOwner &&
+      tool('mods', span(TIMEOUT_S), t.timeOutOf(m.user, span(TIMEOUT_S)), () =>
+        actions.ban(m.user, TIMEOUT_S),
+      ),
     !isOwner && tool('mods danger', t.ban, t.banOf(m.user), () => actions.ban(m.user, 0)),
     tool('mods author others', icon('undo'), t.replyTo(m.user), () => actions.reply(m)),
     tool('others', t.report, t.reportOf(m.user), () => actions.report(m)),
-    tool('mods others', icon('more'), t.moreAbout(m.user), () => actions.card(m)));
+    tool('mods others', icon('more'), t.moreAbout(m.user), () => actions.card(m)),
+  );
 }
 
 /** A chosen name is not unique, so the account's name follows it. */
 function nameNodes(m: Message): Child[] {
   if (!m.shown_name) return [m.display_name];
-  return [h('bdi', {}, m.shown_name), ' ', h('bdi', { class: 'handle', dir: 'ltr' }, `@${m.display_name}`)];
+  return [
+    h('bdi', {}, m.shown_name),
+    ' ',
+    h('bdi', { class: 'handle', dir: 'ltr' }, `@${m.display_name}`),
+  ];
 }
 
-export function messageLine(room: Pick<RoomState, 'emoteUrl'>, m: Message, actions?: LineActions): HTMLElement {
+export function messageLine(
+  room: Pick<RoomState, 'emoteUrl'>,
+  m: Message,
+  actions?: LineActions,
+): HTMLElement {
   const at = new Date(m.time);
-  const text = h('bdi', { class: 'text', dir: 'auto', 'data-emotes': m.emotes?.join(' ') },
-    ...(m.deleted_by === undefined ? textNodes(room, m.text, m.emotes) : [h('em', {}, t.messageDeleted)]));
-  const name = h('span', { class: m.color ? 'name chosen' : 'name', title: m.user, onclick: () => actions?.card(m) }, ...nameNodes(m));
+  const text = h(
+    'bdi',
+    { class: 'text', dir: 'auto', 'data-emotes': m.emotes?.join(' ') },
+    ...(m.deleted_by === undefined
+      ? textNodes(room, m.text, m.emotes)
+      : [h('em', {}, t.messageDeleted)]),
+  );
+  const name = h(
+    'span',
+    { class: m.color ? 'name chosen' : 'name', title: m.user, onclick: () => actions?.card(m) },
+    ...nameNodes(m),
+  );
   name.style.setProperty('--hue', String(hue(m.user)));
   if (m.color) name.style.setProperty('--chosen', m.color);
-  const quote = m.reply && h('p', { class: 'quote one', 'data-to': m.reply.user, 'data-target': m.reply.target },
-    icon('undo'), `${m.reply.user}: `, h('bdi', {}, m.reply.text || t.messageDeleted));
+  const quote =
+    m.reply &&
+    h(
+      'p',
+      { class: 'quote one', 'data-to': m.reply.user, 'data-target': m.reply.target },
+      icon('undo'),
+      `${m.reply.user}: `,
+      h('bdi', {}, m.reply.text || t.messageDeleted),
+    );
   // The spaces and the colon are for copied lines, too: "14:58 Ann: hello".
-  return h('li', { class: ['message', m.style, m.first && 'first'].filter(Boolean).join(' '), 'data-offset': m.offset, 'data-user': m.user, tabindex: -1 },
-    quote, m.style === 'announcement' && h('p', { class: 'quote' }, t.announcement),
-    h('time', { datetime: at.toISOString(), title: at.toLocaleString() }, timeOfDay(m.time)), ' ',
-    ...m.badges.map((b) => badge(b, m.room)), name, m.style === 'action' ? ' ' : ': ', text, actions && tools(m, actions));
+  return h(
+    'li',
+    {
+      class: ['message', m.style, m.first && 'first'].filter(Boolean).join(' '),
+      'data-offset': m.offset,
+      'data-user': m.user,
+      tabindex: -1,
+    },
+    quote,
+    m.style === 'announcement' && h('p', { class: 'quote' }, t.announcement),
+    h('time', { datetime: at.toISOString(), title: at.toLocaleString() }, timeOfDay(m.time)),
+    ' ',
+    ...m.badges.map((b) => badge(b, m.room)),
+    name,
+    m.style === 'action' ? ' ' : ': ',
+    text,
+    actions && tools(m, actions),
+  );
 }
 
 /** It has a user's own words, so that it can be deleted like a message. */
 export function tipLine(e: Notice, actions: LineActions): HTMLElement {
-  const text = h('bdi', { class: 'text', dir: 'auto' }, e.deleted_by === undefined ? noticeText(e) : h('em', {}, t.messageDeleted));
-  return h('li', { class: 'message notice', 'data-offset': e.offset, 'data-user': e.user, tabindex: -1 }, icon('star'), text,
-    h('span', { class: 'tools' }, tool('mods', t.delete, t.deleteOf(e.user), () => actions.delete(e))));
+  const text = h(
+    'bdi',
+    { class: 'text', dir: 'auto' },
+    e.deleted_by === undefined ? noticeText(e) : h('em', {}, t.messageDeleted),
+  );
+  return h(
+    'li',
+    { class: 'message notice', 'data-offset': e.offset, 'data-user': e.user, tabindex: -1 },
+    icon('star'),
+    text,
+    h(
+      'span',
+      { class: 'tools' },
+      tool('mods', t.delete, t.deleteOf(e.user), () => actions.delete(e)),
+    ),
+  );
 }

@@ -28,7 +28,9 @@ function textsAt(offset: number): string {
 
 /** The same for all messages of a user; with '', of everyone. */
 function textsOf(user: string): string {
-  return user === '' ? '.message .text, .quote bdi' : `.message[data-user="${user}"] .text, .quote[data-to="${user}"] bdi`;
+  return user === ''
+    ? '.message .text, .quote bdi'
+    : `.message[data-user="${user}"] .text, .quote[data-to="${user}"] bdi`;
 }
 
 function banText(user: string, seconds: number): string {
@@ -36,11 +38,21 @@ function banText(user: string, seconds: number): string {
 }
 
 export class Lines {
-  private readonly list = h('ol', { class: 'lines', 'aria-live': 'polite', 'aria-label': t.messages, tabindex: 0 });
-  private readonly newer = h('button', { type: 'button', class: 'btn main newer', hidden: true, onclick: () => {
-    this.release();
-    this.toBottom();
-  } });
+  private readonly list = h('ol', {
+    class: 'lines',
+    'aria-live': 'polite',
+    'aria-label': t.messages,
+    tabindex: 0,
+  });
+  private readonly newer = h('button', {
+    type: 'button',
+    class: 'btn main newer',
+    hidden: true,
+    onclick: () => {
+      this.release();
+      this.toBottom();
+    },
+  });
   readonly element = h('div', { class: 'chat-body' });
   private readonly removed = new Map<string, Removed>();
   private readonly sizes = new ResizeObserver(() => this.settle());
@@ -56,13 +68,19 @@ export class Lines {
   private stop: HTMLElement | undefined; // the one line that Tab reaches; arrows move on from there
 
   /** `tools` stand over the oldest lines. */
-  constructor(private readonly room: RoomState, private readonly actions: LineActions, private readonly tools: HTMLElement) {
+  constructor(
+    private readonly room: RoomState,
+    private readonly actions: LineActions,
+    private readonly tools: HTMLElement,
+  ) {
     this.element.append(tools, this.list, this.newer);
     this.sizes.observe(this.list);
     this.sizes.observe(tools);
     this.list.addEventListener('scroll', () => this.scrolled());
     this.list.addEventListener('keydown', (e) => this.key(e));
-    this.list.addEventListener('focusin', (e) => this.setStop((e.target as Element).closest<HTMLElement>('.message') ?? undefined));
+    this.list.addEventListener('focusin', (e) =>
+      this.setStop((e.target as Element).closest<HTMLElement>('.message') ?? undefined),
+    );
     this.list.addEventListener('click', (e) => {
       if (e.detail !== 0 && (e.target as Element).closest('.tools, .name')) this.release(); // else a dialog would return the focus here
     });
@@ -72,7 +90,8 @@ export class Lines {
       this.hold();
     });
     this.list.addEventListener('focusin', () => this.hold());
-    for (const element of [this.list, this.newer] as HTMLElement[]) element.addEventListener('pointerleave', (e) => this.left(e));
+    for (const element of [this.list, this.newer] as HTMLElement[])
+      element.addEventListener('pointerleave', (e) => this.left(e));
   }
 
   close(): void {
@@ -83,7 +102,9 @@ export class Lines {
   setUser(user: string | undefined): void {
     this.user = user;
     this.hasTools = user !== undefined;
-    const lines = [...this.list.querySelectorAll<HTMLElement>('.message')].filter((line) => !this.mark(line).hidden);
+    const lines = [...this.list.querySelectorAll<HTMLElement>('.message')].filter(
+      (line) => !this.mark(line).hidden,
+    );
     this.setStop(lines[lines.length - 1]);
   }
 
@@ -94,7 +115,9 @@ export class Lines {
   /** The offset of the user's newest message that still shows its text. */
   newestOf(user: string): number | undefined {
     const lines = [...this.list.querySelectorAll<HTMLElement>('.message')];
-    const line = lines.filter((l) => l.dataset.user === user && l.querySelector('.text em') === null).pop();
+    const line = lines
+      .filter((l) => l.dataset.user === user && l.querySelector('.text em') === null)
+      .pop();
     return line && Number(line.dataset.offset);
   }
 
@@ -102,7 +125,8 @@ export class Lines {
     this.time = e.time;
     switch (e.type) {
       case 'message':
-        if (e.user !== this.user || !this.has(e.offset)) this.append(this.mark(messageLine(this.room, e, this.actions)));
+        if (e.user !== this.user || !this.has(e.offset))
+          this.append(this.mark(messageLine(this.room, e, this.actions)));
         break;
       case 'notice':
         if (e.kind === 'tip') {
@@ -110,7 +134,14 @@ export class Lines {
           break;
         }
         if (noticeText(e, this.user) === '') break; // a badge that goes, or another gift of one purchase
-        this.append(h('li', { class: 'notice', 'data-offset': e.offset }, icon('star'), h('bdi', {}, noticeText(e, this.user))));
+        this.append(
+          h(
+            'li',
+            { class: 'notice', 'data-offset': e.offset },
+            icon('star'),
+            h('bdi', {}, noticeText(e, this.user)),
+          ),
+        );
         break;
       case 'deleted':
         this.delete(textsAt(e.target));
@@ -120,16 +151,38 @@ export class Lines {
         break;
       case 'restored':
         if (e.text === '') break; // deleted again since
-        this.list.querySelectorAll<HTMLElement>(textsAt(e.target)).forEach((el) => replace(el, ...textNodes(this.room, e.text, el.dataset.emotes?.split(' '))));
+        this.list
+          .querySelectorAll<HTMLElement>(textsAt(e.target))
+          .forEach((el) =>
+            replace(el, ...textNodes(this.room, e.text, el.dataset.emotes?.split(' '))),
+          );
         break;
       case 'raid':
       case 'raided':
-        this.append(h('li', { class: 'notice' }, icon('users'), h('a', { href: `/${e.channel}`, target: '_blank' }, e.type === 'raid' ? t.raiding(e.channel) : t.raided(e.channel, e.viewers))));
+        this.append(
+          h(
+            'li',
+            { class: 'notice' },
+            icon('users'),
+            h(
+              'a',
+              { href: `/${e.channel}`, target: '_blank' },
+              e.type === 'raid' ? t.raiding(e.channel) : t.raided(e.channel, e.viewers),
+            ),
+          ),
+        );
         break;
       case 'ban':
-        this.removed.forEach((r, user) => { if (!r.texts.some(([el]) => el.isConnected)) this.removed.delete(user); });
-        this.removed.set(e.user, { time: e.time, texts: [...(this.removed.get(e.user)?.texts ?? []),
-          ...this.erase(textsOf(e.user), t.messageRemoved)] });
+        this.removed.forEach((r, user) => {
+          if (!r.texts.some(([el]) => el.isConnected)) this.removed.delete(user);
+        });
+        this.removed.set(e.user, {
+          time: e.time,
+          texts: [
+            ...(this.removed.get(e.user)?.texts ?? []),
+            ...this.erase(textsOf(e.user), t.messageRemoved),
+          ],
+        });
         this.system(banText(e.user, e.seconds ?? 0), e.offset);
         break;
       case 'unban':
@@ -161,7 +214,10 @@ export class Lines {
   /** Marks what concerns the reader, and hides muted people. */
   private mark(line: HTMLElement): HTMLElement {
     line.classList.toggle('own', line.dataset.user === this.user);
-    line.classList.toggle('to-me', this.user !== undefined && line.querySelector(`[data-to="${this.user}"]`) !== null);
+    line.classList.toggle(
+      'to-me',
+      this.user !== undefined && line.querySelector(`[data-to="${this.user}"]`) !== null,
+    );
     line.hidden = this.room.you.peek()?.muted.includes(line.dataset.user ?? '') ?? false;
     return line;
   }
@@ -188,14 +244,17 @@ export class Lines {
   /** Unlike what a ban has removed, it does not come back with an unban. */
   private delete(selector: string): void {
     this.erase(selector, t.messageDeleted);
-    this.removed.forEach((r) => { r.texts = r.texts.filter(([el]) => !el.matches(selector)); });
+    this.removed.forEach((r) => {
+      r.texts = r.texts.filter(([el]) => !el.matches(selector));
+    });
   }
 
   /** A ban that is undone, or lifted at once, was a mistake: the messages that it removed come back. */
   private restore(user: string, time: number): void {
     const removed = this.removed.get(user);
     this.removed.delete(user);
-    if (removed && time - removed.time <= UNDO_MS) removed.texts.forEach(([el, nodes]) => replace(el, ...nodes));
+    if (removed && time - removed.time <= UNDO_MS)
+      removed.texts.forEach(([el, nodes]) => replace(el, ...nodes));
   }
 
   // --- Scrolling ---
@@ -203,7 +262,8 @@ export class Lines {
   private append(line: HTMLElement): void {
     this.divide(this.time);
     this.list.append(line);
-    if (line.matches('.message:not([hidden])') && !this.list.contains(document.activeElement)) this.setStop(line);
+    if (line.matches('.message:not([hidden])') && !this.list.contains(document.activeElement))
+      this.setStop(line);
     const follows = this.follows && !this.isHeld();
     if (follows) {
       while (this.list.childElementCount > LINES_MAX) this.list.firstElementChild!.remove();
@@ -230,7 +290,11 @@ export class Lines {
   }
 
   private isHeld(): boolean {
-    return this.hasTools && ((this.isMouse && (this.list.matches(':hover') || this.newer.matches(':hover'))) || this.list.contains(document.activeElement));
+    return (
+      this.hasTools &&
+      ((this.isMouse && (this.list.matches(':hover') || this.newer.matches(':hover'))) ||
+        this.list.contains(document.activeElement))
+    );
   }
 
   /** A list that is not full would move up with each new line. One that grows, when a note below it ends, would move down. */
@@ -260,7 +324,9 @@ export class Lines {
     this.list.style.removeProperty('--held');
     this.list.style.maxHeight = '';
     this.list.style.setProperty('--above', `${this.tools.offsetHeight}px`);
-    this.list.querySelectorAll<HTMLElement>('.message[style]').forEach((line) => { line.style.minHeight = ''; });
+    this.list.querySelectorAll<HTMLElement>('.message[style]').forEach((line) => {
+      line.style.minHeight = '';
+    });
     if (this.follows) this.toBottom();
   }
 
@@ -297,7 +363,12 @@ export class Lines {
       ArrowDown: () => lines[lines.indexOf(line) + 1],
       Home: () => lines[0],
       End: () => lines[lines.length - 1],
-      Enter: () => (target === line ? [...line.querySelectorAll<HTMLElement>('.tools button')].find((b) => b.offsetParent !== null) : undefined),
+      Enter: () =>
+        target === line
+          ? [...line.querySelectorAll<HTMLElement>('.tools button')].find(
+              (b) => b.offsetParent !== null,
+            )
+          : undefined,
       Escape: () => (target === line ? undefined : line),
     };
     if (!(e.key in to) || (e.key === 'Enter' && target !== line)) return;

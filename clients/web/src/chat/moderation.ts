@@ -22,29 +22,47 @@ export interface ModerationActions {
 /** "Banned ann": what an action has done. */
 function doneText(c: Command): string {
   switch (c.type) {
-    case 'ban': return c.seconds ? t.timedOut(c.user ?? '', span(c.seconds)) : t.banned(c.user ?? '');
-    case 'unban': return t.unbanned(c.user ?? '');
-    case 'delete': return t.deletedMessage;
-    case 'restore': return t.restoredMessage;
-    default: return '';
+    case 'ban':
+      return c.seconds ? t.timedOut(c.user ?? '', span(c.seconds)) : t.banned(c.user ?? '');
+    case 'unban':
+      return t.unbanned(c.user ?? '');
+    case 'delete':
+      return t.deletedMessage;
+    case 'restore':
+      return t.restoredMessage;
+    default:
+      return '';
   }
 }
 
 function failedText(c: Command): string {
   switch (c.type) {
-    case 'ban': return t.notBanned(c.user ?? '');
-    case 'unban': return t.notUnbanned(c.user ?? '');
-    case 'delete': return t.notDeleted;
-    case 'restore': return t.notRestored;
-    default: return t.notSet;
+    case 'ban':
+      return t.notBanned(c.user ?? '');
+    case 'unban':
+      return t.notUnbanned(c.user ?? '');
+    case 'delete':
+      return t.notDeleted;
+    case 'restore':
+      return t.notRestored;
+    default:
+      return t.notSet;
   }
 }
 
 export class Moderation {
   private readonly settings = new SettingMenus((command) => this.actions.do(command));
-  readonly tools = h('div', { class: 'moderating' }, ...this.settings.elements,
+  readonly tools = h(
+    'div',
+    { class: 'moderating' },
+    ...this.settings.elements,
     h('button', { type: 'button', class: 'quiet', onclick: () => this.actions.more() }, t.tools),
-    h('button', { type: 'button', class: 'quiet', title: t.bansTitle, onclick: () => this.actions.bans() }, t.bans));
+    h(
+      'button',
+      { type: 'button', class: 'quiet', title: t.bansTitle, onclick: () => this.actions.bans() },
+      t.bans,
+    ),
+  );
   readonly notice = h('p', { class: 'done', role: 'status', hidden: true });
   private readonly until = new Map<string, number>(); // bans in force as far as this page saw them: when they end, 0 never
   private readonly undo = new Map<string, () => void>();
@@ -71,7 +89,9 @@ export class Moderation {
   }
 
   delete(m: { offset: number }): void {
-    this.act({ type: 'delete', offset: m.offset }, () => this.act({ type: 'restore', offset: m.offset }));
+    this.act({ type: 'delete', offset: m.offset }, () =>
+      this.act({ type: 'restore', offset: m.offset }),
+    );
   }
 
   /** A typed command. */
@@ -105,12 +125,18 @@ export class Moderation {
   refused(entry: Entry, why: Refusal): void {
     this.undo.delete(entry.nonce);
     this.notice.hidden = true;
-    this.actions.trouble({ code: '', message: `${failedText(entry.command)}: ${refusalText(why)}` });
+    this.actions.trouble({
+      code: '',
+      message: `${failedText(entry.command)}: ${refusalText(why)}`,
+    });
   }
 
   unban(user: string, timeout?: boolean): void {
     const before = this.until.get(user);
-    this.act({ type: 'unban', user, timeout }, before === undefined ? undefined : () => this.banUntil(user, before));
+    this.act(
+      { type: 'unban', user, timeout },
+      before === undefined ? undefined : () => this.banUntil(user, before),
+    );
   }
 
   private banUntil(user: string, until: number | undefined): void {
@@ -128,10 +154,20 @@ export class Moderation {
   }
 
   private say(text: string, label: string | undefined, act: (() => void) | undefined): void {
-    const button = label !== undefined && act !== undefined && h('button', { class: 'quiet', onclick: () => {
-      this.notice.hidden = true;
-      act();
-    } }, label);
+    const button =
+      label !== undefined &&
+      act !== undefined &&
+      h(
+        'button',
+        {
+          class: 'quiet',
+          onclick: () => {
+            this.notice.hidden = true;
+            act();
+          },
+        },
+        label,
+      );
     replace(this.notice, h('span', { class: 'grow' }, text), button);
     this.notice.hidden = false;
     this.hideLater();

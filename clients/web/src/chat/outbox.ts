@@ -55,7 +55,11 @@ const RATE_MS = 1050;
 const SILENCE_MS = 15_000;
 const ATTEMPTS_MAX = 16; // of an action; messages are never given up
 // What the command asked for is so already: the answer to the first attempt got lost.
-const SAME: Partial<Record<Command['type'], string>> = { delete: 'exists', restore: 'not_found', unban: 'not_found' };
+const SAME: Partial<Record<Command['type'], string>> = {
+  delete: 'exists',
+  restore: 'not_found',
+  unban: 'not_found',
+};
 
 function newNonce(): string {
   const bytes = crypto.getRandomValues(new Uint8Array(12));
@@ -68,7 +72,10 @@ export class Outbox {
   private isOpen = false;
   private readonly attempts = new Map<string, number>();
 
-  constructor(private readonly room: string, private readonly events: OutboxEvents) {}
+  constructor(
+    private readonly room: string,
+    private readonly events: OutboxEvents,
+  ) {}
 
   add(command: Command): Entry {
     const entry = { nonce: newNonce(), command, since: Date.now(), isSent: false };
@@ -118,7 +125,9 @@ export class Outbox {
 
   /** False: the error is about none of these commands. */
   failed(nonce: string | undefined, why: Refusal): boolean {
-    const lane = [this.actions, this.messages].find((l) => nonce !== undefined && l.entries[0]?.nonce === nonce);
+    const lane = [this.actions, this.messages].find(
+      (l) => nonce !== undefined && l.entries[0]?.nonce === nonce,
+    );
     const entry = lane?.entries[0];
     if (!lane || !entry) return false;
     const attempts = this.attempts.get(entry.nonce) ?? 0;
@@ -126,7 +135,8 @@ export class Outbox {
       entry.isSent = false;
       this.later(lane, (why.retry_ms ?? RATE_MS) + 20);
       this.events.changed();
-    } else if (PASSING.has(why.code) && (lane === this.messages || attempts < ATTEMPTS_MAX)) this.later(lane, backoffMs(RETRIES, attempts - 1));
+    } else if (PASSING.has(why.code) && (lane === this.messages || attempts < ATTEMPTS_MAX))
+      this.later(lane, backoffMs(RETRIES, attempts - 1));
     else if (SAME[entry.command.type] === why.code && attempts > 1) this.acked(entry.nonce);
     else {
       this.take(entry.nonce);

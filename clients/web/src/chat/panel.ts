@@ -40,8 +40,12 @@ export class ChatPanel {
   private readonly moderation = new Moderation({
     do: (command) => this.client.do(command),
     cancel: (entry) => this.client.cancel(entry),
-    bans: () => { this.state.dialog.value = 'bans'; },
-    more: () => { this.state.dialog.value = 'tools'; },
+    bans: () => {
+      this.state.dialog.value = 'bans';
+    },
+    more: () => {
+      this.state.dialog.value = 'tools';
+    },
     trouble: (why) => this.fail(why),
   });
   readonly state: RoomState;
@@ -50,7 +54,11 @@ export class ChatPanel {
   private readonly board = h('div', { class: 'board' });
   private readonly dialogs = h('div');
   private readonly rules = h('div', { class: 'above-box' });
-  private readonly shield = h('a', { class: 'ib', hidden: true, 'aria-label': t.moderate, title: t.moderate }, icon('shield'));
+  private readonly shield = h(
+    'a',
+    { class: 'ib', hidden: true, 'aria-label': t.moderate, title: t.moderate },
+    icon('shield'),
+  );
   private rulesAt = 0;
   private owner = '';
   private begins: number | undefined; // events up to here are history
@@ -59,47 +67,111 @@ export class ChatPanel {
   private readonly stops: (() => void)[];
 
   /** Fills `element`. */
-  constructor(private readonly room: string, private readonly element: HTMLElement, options: PanelOptions = {}) {
+  constructor(
+    private readonly room: string,
+    private readonly element: HTMLElement,
+    options: PanelOptions = {},
+  ) {
     const state = new RoomState(room, (command) => this.client.ask(command));
     this.state = state;
-    this.lines = new Lines(state, {
-      delete: (m) => (this.shield.hidden ? this.client.do({ type: 'delete', offset: m.offset }) : this.moderation.delete(m)),
-      ban: (user, seconds) => this.moderation.ban(user, seconds),
-      report: (m) => this.report(m.user, m.offset),
-      reply: (m) => this.compose.reply(m),
-      card: (m) => { if (this.user !== undefined) state.card.value = { user: m.user, offset: m.offset }; },
-    }, h('div', { class: 'above' }, this.moderation.tools, this.board));
-    this.compose = new Compose(state, {
-      login: (token) => {
-        remember('token', token);
-        this.client.login(token);
+    this.lines = new Lines(
+      state,
+      {
+        delete: (m) =>
+          this.shield.hidden
+            ? this.client.do({ type: 'delete', offset: m.offset })
+            : this.moderation.delete(m),
+        ban: (user, seconds) => this.moderation.ban(user, seconds),
+        report: (m) => this.report(m.user, m.offset),
+        reply: (m) => this.compose.reply(m),
+        card: (m) => {
+          if (this.user !== undefined) state.card.value = { user: m.user, offset: m.offset };
+        },
       },
-      logout: () => this.client.login(null),
-      hasToken: () => recall('token') !== null,
-      send: (text, replyTo, style) => this.send(text, replyTo, style),
-      run: (command, request) => {
-        this.trouble.hidden = true;
-        run({ room: state, lines: this.lines, moderation: this.moderation, trouble: (why) => this.fail(why) }, command, request);
+      h('div', { class: 'above' }, this.moderation.tools, this.board),
+    );
+    this.compose = new Compose(
+      state,
+      {
+        login: (token) => {
+          remember('token', token);
+          this.client.login(token);
+        },
+        logout: () => this.client.login(null),
+        hasToken: () => recall('token') !== null,
+        send: (text, replyTo, style) => this.send(text, replyTo, style),
+        run: (command, request) => {
+          this.trouble.hidden = true;
+          run(
+            {
+              room: state,
+              lines: this.lines,
+              moderation: this.moderation,
+              trouble: (why) => this.fail(why),
+            },
+            command,
+            request,
+          );
+        },
+        cancel: (entry) => this.client.cancel(entry),
+        trouble: (why) => this.fail(why),
       },
-      cancel: (entry) => this.client.cancel(entry),
-      trouble: (why) => this.fail(why),
-    }, recall('token') === null ? userName() : '');
+      recall('token') === null ? userName() : '',
+    );
     this.shield.href = `/-/moderate/${room}`;
-    const out = h('a', { class: 'ib', href: `/dock/${room}`, target: '_blank', 'aria-label': t.chatWindow, title: t.chatWindow }, icon('out'));
-    replace(element,
-      h('header', {}, h('h2', { class: 'grow' }, t.chat), this.status, options.links && this.shield, options.links && out),
-      this.lines.element, this.trouble, this.moderation.notice, this.rules, this.compose.element, this.dialogs);
+    const out = h(
+      'a',
+      {
+        class: 'ib',
+        href: `/dock/${room}`,
+        target: '_blank',
+        'aria-label': t.chatWindow,
+        title: t.chatWindow,
+      },
+      icon('out'),
+    );
+    replace(
+      element,
+      h(
+        'header',
+        {},
+        h('h2', { class: 'grow' }, t.chat),
+        this.status,
+        options.links && this.shield,
+        options.links && out,
+      ),
+      this.lines.element,
+      this.trouble,
+      this.moderation.notice,
+      this.rules,
+      this.compose.element,
+      this.dialogs,
+    );
     this.compose.element.addEventListener('focusin', () => this.showRules());
-    this.compose.element.addEventListener('input', () => { if (Date.now() - this.rulesAt > RULES_MS) this.showRules(); });
+    this.compose.element.addEventListener('input', () => {
+      if (Date.now() - this.rulesAt > RULES_MS) this.showRules();
+    });
     render(createElement(Board, { room: state, followsRaids: options.links === true }), this.board);
-    render(createElement(Dialogs, { room: state, hasCards: options.hasCards === true, report: this.report,
-      unban: (user) => this.moderation.unban(user),
-      insert: (text) => this.compose.insert(text), announce: (text) => this.send(text, undefined, 'announcement') }), this.dialogs);
+    render(
+      createElement(Dialogs, {
+        room: state,
+        hasCards: options.hasCards === true,
+        report: this.report,
+        unban: (user) => this.moderation.unban(user),
+        insert: (text) => this.compose.insert(text),
+        announce: (text) => this.send(text, undefined, 'announcement'),
+      }),
+      this.dialogs,
+    );
     this.client = new ChatClient(room, recall('token'), {
       state: (now, node) => this.showState(now, node),
       event: (event) => this.show(event),
-      settings: (values) => { state.settings.value = values; },
-      begins: (offset) => { this.begins ??= offset; },
+      settings: (values) => {
+        state.settings.value = values;
+      },
+      begins: (offset) => {
+        this.begins ??= offset;
+      },
       hint: (hint) => {
         if (hint.type === 'moderation') state.revise();
         else if (hint.type === 'role_changed') void state.load();
@@ -107,7 +179,10 @@ export class ChatPanel {
       },
       user: (name, displayName) => this.setUser(name, displayName),
       error: (why) => this.fail(why),
-      done: (entry, offset) => (entry.command.type === 'send' ? window.setTimeout(() => this.echo(entry, offset), ECHO_MS) : this.moderation.done(entry)),
+      done: (entry, offset) =>
+        entry.command.type === 'send'
+          ? window.setTimeout(() => this.echo(entry, offset), ECHO_MS)
+          : this.moderation.done(entry),
       refused: (entry, why) => this.refused(entry, why),
       waiting: (entries) => this.compose.setWaiting(entries),
       gap: () => this.lines.system(t.gap),
@@ -116,8 +191,12 @@ export class ChatPanel {
       follow('token', (token) => this.client.login(token)), // another tab logged in or out
       earnPoints(state),
       state.you.subscribe(() => this.setOwner(this.owner)),
-      state.you.subscribe((you) => { if (you?.ban) this.compose.ban(you.ban.until || Infinity, you.ban.reason); }),
-      state.settings.subscribe((values) => Object.entries(values).forEach(([name, value]) => this.set(name, value))),
+      state.you.subscribe((you) => {
+        if (you?.ban) this.compose.ban(you.ban.until || Infinity, you.ban.reason);
+      }),
+      state.settings.subscribe((values) =>
+        Object.entries(values).forEach(([name, value]) => this.set(name, value)),
+      ),
     ];
   }
 
@@ -135,13 +214,20 @@ export class ChatPanel {
   }
 
   readonly report = (user: string, offset: number): void => {
-    void ask('POST', '/api/reports', { channel: this.room, user, offset, reason: 'chat', ticket: ticketOf(this.room) }).then((answer) => (answer.ok ? toast(t.reported) : this.fail(answer)));
+    void ask('POST', '/api/reports', {
+      channel: this.room,
+      user,
+      offset,
+      reason: 'chat',
+      ticket: ticketOf(this.room),
+    }).then((answer) => (answer.ok ? toast(t.reported) : this.fail(answer)));
   };
 
   setOwner(owner: string): void {
     this.owner = owner;
     const you = this.state.you.peek();
-    const isModerator = this.user !== undefined && (this.user === owner || this.state.moderates.peek());
+    const isModerator =
+      this.user !== undefined && (this.user === owner || this.state.moderates.peek());
     this.element.classList.toggle('moderator', isModerator);
     this.element.classList.toggle('reader', !isModerator && this.user !== undefined);
     this.element.classList.toggle('loaded', you !== undefined);
@@ -157,7 +243,10 @@ export class ChatPanel {
       render(null, this.rules);
       this.compose.element.querySelector('textarea')?.focus();
     };
-    render(createElement(UnreadRules, { room: this.state, user: this.user, turn: this.rulesAt, close }), this.rules);
+    render(
+      createElement(UnreadRules, { room: this.state, user: this.user, turn: this.rulesAt, close }),
+      this.rules,
+    );
   }
 
   private send(text: string, replyTo?: number, style?: Command['style']): void {
@@ -170,7 +259,18 @@ export class ChatPanel {
     const you = this.state.you.value;
     if (!you || offset === undefined || this.state.sampledAt.value === 0) return;
     const emotes = this.state.emotes.value.filter((e) => this.state.mayUse(e)).map((e) => e.name);
-    this.lines.show({ ...you, type: 'message', room: this.room, offset, time: this.state.now(), text: command.text ?? '', style: command.style, nonce, badges: [], emotes });
+    this.lines.show({
+      ...you,
+      type: 'message',
+      room: this.room,
+      offset,
+      time: this.state.now(),
+      text: command.text ?? '',
+      style: command.style,
+      nonce,
+      badges: [],
+      emotes,
+    });
   }
 
   private setUser(name: string | undefined, displayName: string): void {
@@ -217,10 +317,18 @@ export class ChatPanel {
 
   private fail(why: Refusal): void {
     const text = refusalText(why);
-    const wait = why.code === 'banned' && why.retry_ms ? t.writeAgainIn(clock(why.retry_ms / 1000)) : '';
-    replace(this.trouble, h('bdi', {}, wait !== '' && /[\p{L}\p{N}]$/u.test(text) ? `${text}.` : text), ' ', wait);
+    const wait =
+      why.code === 'banned' && why.retry_ms ? t.writeAgainIn(clock(why.retry_ms / 1000)) : '';
+    replace(
+      this.trouble,
+      h('bdi', {}, wait !== '' && /[\p{L}\p{N}]$/u.test(text) ? `${text}.` : text),
+      ' ',
+      wait,
+    );
     this.trouble.hidden = false;
     clearTimeout(this.troubleTimer);
-    this.troubleTimer = window.setTimeout(() => { this.trouble.hidden = true; }, TROUBLE_MS);
+    this.troubleTimer = window.setTimeout(() => {
+      this.trouble.hidden = true;
+    }, TROUBLE_MS);
   }
 }

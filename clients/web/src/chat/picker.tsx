@@ -9,8 +9,13 @@ import type { InRoom } from './hooks';
 function move(e: KeyboardEvent): void {
   const grid = e.currentTarget as HTMLElement;
   const style = getComputedStyle(grid);
-  const [columns, right] = [style.gridTemplateColumns.split(' ').length, style.direction === 'rtl' ? -1 : 1];
-  const step = { ArrowRight: right, ArrowLeft: -right, ArrowDown: columns, ArrowUp: -columns }[e.key];
+  const [columns, right] = [
+    style.gridTemplateColumns.split(' ').length,
+    style.direction === 'rtl' ? -1 : 1,
+  ];
+  const step = { ArrowRight: right, ArrowLeft: -right, ArrowDown: columns, ArrowUp: -columns }[
+    e.key
+  ];
   if (step === undefined) return;
   e.preventDefault();
   const all = [...grid.querySelectorAll('button')];
@@ -22,13 +27,32 @@ export function Picker({ room, insert }: InRoom & { insert(text: string): void }
   useEffect(() => void loadEmoji(), []);
   return (
     <>
-      <input type="search" autofocus aria-label={t.search} placeholder={t.search} onInput={(e) => search(e.currentTarget.value)} />
+      <input
+        type="search"
+        autofocus
+        aria-label={t.search}
+        placeholder={t.search}
+        onInput={(e) => search(e.currentTarget.value)}
+      />
       <div class="picker" onKeyDown={move}>
         {choices(room, query).map((c, i) => {
-          const name = c.name.replace(/_/g, ' ') + (c.lockedTier ? ` (${withTierName(t.fromTier(c.lockedTier), room.name, c.lockedTier)})` : '');
+          const name =
+            c.name.replace(/_/g, ' ') +
+            (c.lockedTier
+              ? ` (${withTierName(t.fromTier(c.lockedTier), room.name, c.lockedTier)})`
+              : '');
           return (
-            <button key={c.text} type="button" tabIndex={i === 0 ? 0 : -1} title={name} aria-label={name} aria-disabled={Boolean(c.lockedTier)}
-              onClick={() => { if (!c.lockedTier) insert(c.text); }}>
+            <button
+              key={c.text}
+              type="button"
+              tabIndex={i === 0 ? 0 : -1}
+              title={name}
+              aria-label={name}
+              aria-disabled={Boolean(c.lockedTier)}
+              onClick={() => {
+                if (!c.lockedTier) insert(c.text);
+              }}
+            >
               {c.picture ? <SiteImage class="emote" path={c.picture} /> : c.text}
             </button>
           );

@@ -11,17 +11,25 @@ const EARNED_POINTS = 10;
 export function earnPoints(room: RoomState): () => void {
   let due = 0;
   const claim = async () => {
-    if (!room.you.value?.user || Date.now() < due || document.querySelector('video')?.paused !== false) return;
+    if (
+      !room.you.value?.user ||
+      Date.now() < due ||
+      document.querySelector('video')?.paused !== false
+    )
+      return;
     due = Date.now() + AGAIN_MS;
     const you = room.you.value;
     const answer = await room.ask({ type: 'watch' });
     due = Date.now() + (answer.ok ? EARNING_MS : (answer.retry_ms ?? AGAIN_MS));
     // A node answers `state`, so the usual claim does without it.
-    if (answer.ok && room.you.value === you) room.you.value = { ...you, points: you.points + EARNED_POINTS };
+    if (answer.ok && room.you.value === you)
+      room.you.value = { ...you, points: you.points + EARNED_POINTS };
     else await room.load();
   };
   const timer = setInterval(() => void claim(), LOOK_MS);
-  const refresh = () => { if (room.you.value?.user) void room.load(); }; // another window may have claimed
+  const refresh = () => {
+    if (room.you.value?.user) void room.load();
+  }; // another window may have claimed
   window.addEventListener('focus', refresh);
   return () => {
     clearInterval(timer);

@@ -34,9 +34,15 @@ export const settings = (): Setting[] => [
     name: 'followers_only',
     label: t.followersOnly,
     choices: [0, 1, 600, 3600, 86_400, 604_800, 2_592_000],
-    text: (seconds) => (seconds > 1 ? t.followersFor(span(seconds)) : t.switched(t.followersOnly, seconds)),
+    text: (seconds) =>
+      seconds > 1 ? t.followersFor(span(seconds)) : t.switched(t.followersOnly, seconds),
   },
-  ...Object.entries(t.modes).map(([name, label]) => ({ name, label, choices: [0, 1], text: (on: number) => t.switched(label, on) })),
+  ...Object.entries(t.modes).map(([name, label]) => ({
+    name,
+    label,
+    choices: [0, 1],
+    text: (on: number) => t.switched(label, on),
+  })),
 ];
 
 /** The setting that an event changes, and its new value. */
@@ -58,10 +64,16 @@ function command(setting: string, value: number): Command {
 /** Menus for the two settings that are needed most. The moderators' page has all. */
 export class SettingMenus {
   private readonly values = new Map<string, number>();
-  private readonly menus = settings().slice(0, 2).map((setting) => ({
-    setting,
-    menu: h('select', { class: 'setting', 'aria-label': setting.label, onchange: () => this.choose(setting) }),
-  }));
+  private readonly menus = settings()
+    .slice(0, 2)
+    .map((setting) => ({
+      setting,
+      menu: h('select', {
+        class: 'setting',
+        'aria-label': setting.label,
+        onchange: () => this.choose(setting),
+      }),
+    }));
   readonly elements = this.menus.map(({ menu }) => menu);
 
   constructor(private readonly act: (command: Command) => void) {
@@ -74,7 +86,10 @@ export class SettingMenus {
     this.values.set(name, value);
     const { choices, text } = found.setting;
     const all = choices.includes(value) ? choices : [...choices, value].sort((a, b) => a - b);
-    replace(found.menu, ...all.map((v) => h('option', { value: v, selected: v === value }, text(v))));
+    replace(
+      found.menu,
+      ...all.map((v) => h('option', { value: v, selected: v === value }, text(v))),
+    );
   }
 
   private choose(setting: Setting): void {

@@ -19,7 +19,9 @@ export function refusalText(why: Refusal): string {
 
 export class RoomState {
   readonly you = signal<State | undefined>(undefined);
-  readonly moderates = computed(() => ['owner', 'staff', 'moderator'].includes(this.you.value?.role ?? ''));
+  readonly moderates = computed(() =>
+    ['owner', 'staff', 'moderator'].includes(this.you.value?.role ?? ''),
+  );
   readonly settings = signal<Record<string, number>>({});
   readonly pin = signal<Pin | undefined>(undefined);
   readonly contests = signal<Partial<Record<Contest['type'], Contest>>>({});
@@ -28,7 +30,9 @@ export class RoomState {
   readonly sampledAt = signal(0);
   /** Grows when moderators' lists must be loaded again. */
   readonly revision = signal(0);
-  readonly dialog = signal<'picker' | 'preferences' | 'tools' | 'commands' | 'many' | 'bans' | undefined>(undefined);
+  readonly dialog = signal<
+    'picker' | 'preferences' | 'tools' | 'commands' | 'many' | 'bans' | undefined
+  >(undefined);
   /** Whose card is open, and from which message. */
   readonly card = signal<{ user: string; offset?: number } | undefined>(undefined);
   /** Who wrote lately, the newest last. */
@@ -36,7 +40,10 @@ export class RoomState {
   private aheadMs = 0; // of the node's clock
   private gathering = 0;
 
-  constructor(readonly name: string, private readonly request: <T>(command: object) => Promise<Outcome<T>>) {}
+  constructor(
+    readonly name: string,
+    private readonly request: <T>(command: object) => Promise<Outcome<T>>,
+  ) {}
 
   /** By the node's clock. */
   now(): number {
@@ -46,8 +53,11 @@ export class RoomState {
   /** Waits once if the request came a moment too soon. */
   async ask<T = object>(command: object): Promise<Outcome<T>> {
     const first = await this.request<T>(command);
-    if (first.ok || first.code !== 'rate_limited' || (first.retry_ms ?? Infinity) > SHORT_WAIT_MS) return first;
-    await new Promise((done) => { setTimeout(done, first.retry_ms! + 20); });
+    if (first.ok || first.code !== 'rate_limited' || (first.retry_ms ?? Infinity) > SHORT_WAIT_MS)
+      return first;
+    await new Promise((done) => {
+      setTimeout(done, first.retry_ms! + 20);
+    });
     return this.request<T>(command);
   }
 
@@ -63,10 +73,13 @@ export class RoomState {
   }
 
   revise(): void {
-    this.gathering ||= window.setTimeout(() => {
-      this.gathering = 0;
-      this.revision.value++;
-    }, this.revision.value === 0 ? 0 : GATHER_MS);
+    this.gathering ||= window.setTimeout(
+      () => {
+        this.gathering = 0;
+        this.revision.value++;
+      },
+      this.revision.value === 0 ? 0 : GATHER_MS,
+    );
   }
 
   mayUse(emote: Emote): boolean {
@@ -81,23 +94,35 @@ export class RoomState {
   event(e: RoomEvent, isNew: boolean): void {
     if (e.type === 'message') {
       this.names.delete(e.user);
-      if (this.names.add(e.user).size > NAMES_KEPT) this.names.delete(this.names.values().next().value!);
+      if (this.names.add(e.user).size > NAMES_KEPT)
+        this.names.delete(this.names.values().next().value!);
     }
     if (!isNew) return;
     const [you, pin, changed] = [this.you.value, this.pin.value, changedSetting(e)];
     if (changed) this.settings.value = { ...this.settings.value, [changed[0]]: changed[1] };
-    if (e.type === 'pin' || e.type === 'emote' || e.type === 'poll' || e.type === 'prediction') this.take(e);
-    if ((e.type === 'deleted' && e.target === pin?.target) || (e.type === 'purged' && ['', pin?.user].includes(e.user))) this.pin.value = undefined;
+    if (e.type === 'pin' || e.type === 'emote' || e.type === 'poll' || e.type === 'prediction')
+      this.take(e);
+    if (
+      (e.type === 'deleted' && e.target === pin?.target) ||
+      (e.type === 'purged' && ['', pin?.user].includes(e.user))
+    )
+      this.pin.value = undefined;
     if ((e.type === 'ban' || e.type === 'unban') && this.dialog.value === 'bans') this.revise();
     if (e.type === 'raid') this.raid.value = e;
     if (e.type === 'sampled') this.sampledAt.value = this.now();
-    const isPaid = e.type === 'prediction' && ['resolved', 'cancelled'].includes(e.status) && you?.votes.some((v) => v.id === e.id);
+    const isPaid =
+      e.type === 'prediction' &&
+      ['resolved', 'cancelled'].includes(e.status) &&
+      you?.votes.some((v) => v.id === e.id);
     if (isPaid || (e.type === 'notice' && e.user === you?.user)) void this.load();
   }
 
   private take(item: Pin | Emote | Contest): void {
     if (item.type === 'pin') this.pin.value = item.text === '' ? undefined : item;
-    else if (item.type === 'emote') this.emotes.value = [...this.emotes.value.filter((e) => e.name !== item.name), item].filter((e) => !e.removed);
+    else if (item.type === 'emote')
+      this.emotes.value = [...this.emotes.value.filter((e) => e.name !== item.name), item].filter(
+        (e) => !e.removed,
+      );
     else this.contests.value = { ...this.contests.value, [item.type]: item };
   }
 }

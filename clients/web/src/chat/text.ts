@@ -20,7 +20,12 @@ export function unfinished(text: string): string | undefined {
 
 /** Plain text at the even places; mentions and the codes of these emotes at the odd ones. */
 export function marked(text: string, emotes: string[]): string[] {
-  return text.split(new RegExp(`(${['\\B@\\w{2,25}\\b', ...emotes.filter((name) => /^\w+$/.test(name)).map((name) => `:${name}:`)].join('|')})`, 'i'));
+  return text.split(
+    new RegExp(
+      `(${['\\B@\\w{2,25}\\b', ...emotes.filter((name) => /^\w+$/.test(name)).map((name) => `:${name}:`)].join('|')})`,
+      'i',
+    ),
+  );
 }
 
 export interface Piece {
@@ -33,7 +38,9 @@ export interface Piece {
 const LINK = new RegExp(
   '(?:https?://|www\\.)(?:(?![,;|]https?://)[^\\s<>"`‘’“”„«»‹›—「」『』【】〈〉《》（）。、，！？；：' +
     '\\p{Extended_Pictographic}\\p{Regional_Indicator}' +
-    '\\u061c\\u200b\\u200e\\u200f\\u202a-\\u202e\\u2060-\\u2069\\ufeff])+', 'giu');
+    '\\u061c\\u200b\\u200e\\u200f\\u202a-\\u202e\\u2060-\\u2069\\ufeff])+',
+  'giu',
+);
 const WHOLE = /^(?:https?:\/\/[^/?#]|www\.[^./?#]+\.[^./?#])/i;
 const SENTENCE = /[.,:;!?'*…‘’؟،؛।]$/;
 const OPENING: Record<string, string> = { ')': '(', ']': '[', '}': '{' };

@@ -8,7 +8,9 @@ export function useStill<T extends { offset: number }>(items: T[]) {
     rows: held?.map((row) => current(row) ?? row) ?? items,
     isGone: (row: T) => current(row) === undefined,
     listeners: {
-      onPointerMove: (e: PointerEvent) => { if (e.pointerType === 'mouse' && !held) hold(items); },
+      onPointerMove: (e: PointerEvent) => {
+        if (e.pointerType === 'mouse' && !held) hold(items);
+      },
       onPointerLeave: () => hold(undefined),
     },
   };

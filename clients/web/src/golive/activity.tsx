@@ -11,7 +11,15 @@ import { withTierName } from '../tiers/names';
 
 const REFRESH_MS = 10_000;
 const PAGE = 12;
-const ICONS: Record<string, IconName> = { follow: 'plus', sub: 'star', start: 'cam', title: 'info', ban: 'ban', gifts: 'gift', tip: 'gem' };
+const ICONS: Record<string, IconName> = {
+  follow: 'plus',
+  sub: 'star',
+  start: 'cam',
+  title: 'info',
+  ban: 'ban',
+  gifts: 'gift',
+  tip: 'gem',
+};
 
 function describe(e: ActivityEvent): string {
   const { by, tier = 1, count = 1, minor = 0, currency = 'usd', digits = 2 } = e;
@@ -23,7 +31,11 @@ function describe(e: ActivityEvent): string {
 }
 
 export function Activity({ channel }: { channel: string }) {
-  const { value } = useLoaded(() => ask<ActivityList>('GET', `/api/channels/${channel}/activity`), channel, REFRESH_MS);
+  const { value } = useLoaded(
+    () => ask<ActivityList>('GET', `/api/channels/${channel}/activity`),
+    channel,
+    REFRESH_MS,
+  );
   const events = value?.ok ? value.value.activity : [];
   const list = useSlices('activity', value && events, PAGE);
   return (
@@ -33,7 +45,10 @@ export function Activity({ channel }: { channel: string }) {
         {(e) => (
           <li key={`${e.at_ms}${e.kind}${e.user}`}>
             <Icon name={ICONS[e.kind] ?? 'info'} class="good" />
-            <div class="grow"><bdi>{withTierName(describe(e), channel, e.tier ?? 0)}</bdi></div><time class="muted small">{ago(e.at_ms)}</time>
+            <div class="grow">
+              <bdi>{withTierName(describe(e), channel, e.tier ?? 0)}</bdi>
+            </div>
+            <time class="muted small">{ago(e.at_ms)}</time>
           </li>
         )}
       </Rows>

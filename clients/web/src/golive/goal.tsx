@@ -30,13 +30,42 @@ export function GoalForm({ channel }: { channel: string }) {
     <div class="box stack">
       <h2>{t.goal}</h2>
       {goal ? (
-        <div class="row"><p class="grow"><bdi>{goal.title}</bdi>: {t.ofGoal(money(goal.paid_minor, goal), money(goal.minor, goal))}</p>
-          <button type="button" class="btn danger" onClick={() => void end()}>{t.remove}</button></div>
+        <div class="row">
+          <p class="grow">
+            <bdi>{goal.title}</bdi>:{' '}
+            {t.ofGoal(money(goal.paid_minor, goal), money(goal.minor, goal))}
+          </p>
+          <button type="button" class="btn danger" onClick={() => void end()}>
+            {t.remove}
+          </button>
+        </div>
       ) : (
-        <Form method="PUT" path={`/api/channels/${channel}/goal`} button={t.save} prepare={prepare} done={again}>
-          <Field label={t.title} name="title" required maxLength={TITLE_MAX} dir="auto" autocomplete="off" />
+        <Form
+          method="PUT"
+          path={`/api/channels/${channel}/goal`}
+          button={t.save}
+          prepare={prepare}
+          done={again}
+        >
+          <Field
+            label={t.title}
+            name="title"
+            required
+            maxLength={TITLE_MAX}
+            dir="auto"
+            autocomplete="off"
+          />
           <Field label={t.amount} name="minor" required autocomplete="off" />
-          <label class="field">{t.currency}<select name="currency">{prices.map((p) => <option key={p.currency} value={p.currency}>{p.currency.toUpperCase()}</option>)}</select></label>
+          <label class="field">
+            {t.currency}
+            <select name="currency">
+              {prices.map((p) => (
+                <option key={p.currency} value={p.currency}>
+                  {p.currency.toUpperCase()}
+                </option>
+              ))}
+            </select>
+          </label>
         </Form>
       )}
     </div>

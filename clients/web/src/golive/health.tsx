@@ -15,8 +15,17 @@ const REFRESH_MS = 5000;
 
 /** The reason is the node's message to the encoder, which is in English. */
 function Refusal({ reason, at_ms }: NonNullable<StreamHealth['refusal']>) {
-  const time = new Date(at_ms).toLocaleTimeString(document.documentElement.lang, { timeStyle: 'short' });
-  return <p class="note warn" role="status"><Icon name="warn" /><span><strong>{t.encoderRefused(time)}</strong> <bdi lang="en">{reason}</bdi></span></p>;
+  const time = new Date(at_ms).toLocaleTimeString(document.documentElement.lang, {
+    timeStyle: 'short',
+  });
+  return (
+    <p class="note warn" role="status">
+      <Icon name="warn" />
+      <span>
+        <strong>{t.encoderRefused(time)}</strong> <bdi lang="en">{reason}</bdi>
+      </span>
+    </p>
+  );
 }
 
 /** Without a quorum, no node confirms a log-in. An absent encoder fails only the health. */
@@ -34,19 +43,38 @@ export function useHealth(channel: string) {
 }
 
 /** Why an encoder is not on air. */
-export function EncoderNote({ channel, health }: { channel: string; health: ReturnType<typeof useHealth> }) {
+export function EncoderNote({
+  channel,
+  health,
+}: {
+  channel: string;
+  health: ReturnType<typeof useHealth>;
+}) {
   const { value } = health;
   if (!value?.ok) return null;
   const { live, refusal, hold, recording, second_encoder: hasSecond } = value.value;
-  if (hold && (!live || hold.pauses)) return <HoldNote channel={channel} hold={hold} onLifted={() => health.again()} />;
-  if (hasSecond) return <p class="note warn" role="status"><Icon name="warn" /><span>{t.secondEncoder}</span></p>;
+  if (hold && (!live || hold.pauses))
+    return <HoldNote channel={channel} hold={hold} onLifted={() => health.again()} />;
+  if (hasSecond)
+    return (
+      <p class="note warn" role="status">
+        <Icon name="warn" />
+        <span>{t.secondEncoder}</span>
+      </p>
+    );
   const repeatsRecordingNote = live && recording?.reason === 'no_space';
   return refusal && !repeatsRecordingNote ? <Refusal {...refusal} /> : null;
 }
 
 export function Health({ measured }: { measured: StreamHealth }) {
   const { video, bitrate = 0, advice = [], encoder, source, backup_ready: hasBackup } = measured;
-  if (source === 'placeholder') return <p class="note warn"><Icon name="warn" /><span>{t.placeholderOnAir}</span></p>;
+  if (source === 'placeholder')
+    return (
+      <p class="note warn">
+        <Icon name="warn" />
+        <span>{t.placeholderOnAir}</span>
+      </p>
+    );
   if (source === 'rerun') return <p class="note">{t.rerunOnAir}</p>;
   const order = { bad: 0, warn: 1, good: 2 };
   const sorted = [...advice].sort((a, b) => order[a.level] - order[b.level]);
@@ -54,23 +82,43 @@ export function Health({ measured }: { measured: StreamHealth }) {
   return (
     <div class="box stack">
       <h2>{n === 0 ? t.streamFine : t.streamAdvice(n)}</h2>
-      {source === 'backup' && <p class="note warn"><Icon name="warn" /><span>{t.backupOnAir}</span></p>}
+      {source === 'backup' && (
+        <p class="note warn">
+          <Icon name="warn" />
+          <span>{t.backupOnAir}</span>
+        </p>
+      )}
       {source === 'pull' && <p class="note">{t.pulledSourceOnAir}</p>}
       <ul class="list">
-        {hasBackup && <li><Icon name="check" class="good" /><strong class="grow">{t.backupReady}</strong></li>}
+        {hasBackup && (
+          <li>
+            <Icon name="check" class="good" />
+            <strong class="grow">{t.backupReady}</strong>
+          </li>
+        )}
         {sorted.map((a) => {
           const isGood = a.level === 'good';
-          const text = isGood ? t.adviceGood[a.code] : t.adviceBad[a.code]?.((a.value ?? 0).toFixed(1));
-          return text && (
-            <li key={a.code}>
-              <Icon name={a.level === 'good' ? 'check' : 'warn'} class={a.level === 'good' ? 'good' : a.level === 'warn' ? 'warm' : 'bad'} />
-              <div class="grow"><strong>{text}</strong>{!isGood && <p class="muted small">{t.adviceFix[a.code]}</p>}</div>
-            </li>
+          const text = isGood
+            ? t.adviceGood[a.code]
+            : t.adviceBad[a.code]?.((a.value ?? 0).toFixed(1));
+          const alarm = a.level === 'warn' ? 'warm' : 'bad';
+          return (
+            text && (
+              <li key={a.code}>
+                <Icon name={isGood ? 'check' : 'warn'} class={isGood ? 'good' : alarm} />
+                <div class="grow">
+                  <strong>{text}</strong>
+                  {!isGood && <p class="muted small">{t.adviceFix[a.code]}</p>}
+                </div>
+              </li>
+            )
           );
         })}
       </ul>
       <p class="muted small num" dir="ltr">
-        {video && `${video.width}×${video.height}, ${Math.round(video.frame_rate)}/s, ${video.codec}, `}{(bitrate / 1e6).toFixed(1)} Mbit/s{encoder && `, ${encoder}`}
+        {video &&
+          `${video.width}×${video.height}, ${Math.round(video.frame_rate)}/s, ${video.codec}, `}
+        {(bitrate / 1e6).toFixed(1)} Mbit/s{encoder && `, ${encoder}`}
       </p>
     </div>
   );

@@ -49,16 +49,29 @@ export function Key({ channel, isLive }: { channel: string; isLive: boolean }) {
       <h2>{t.putIntoObs}</h2>
       <p class="muted">{t.obsPlace}</p>
       {server && <CopyField label={t.server} value={server} />}
-      {key ? <><CopyField label={t.streamKey} value={key} isSecret /><p class="note warn"><Icon name="lock" /><span>{t.keyOnce}</span></p></>
-        : <p class="muted">{isFirst ? t.noKey : t.keyHidden}</p>}
+      {key && (
+        <>
+          <CopyField label={t.streamKey} value={key} isSecret />
+          <p class="note warn">
+            <Icon name="lock" />
+            <span>{t.keyOnce}</span>
+          </p>
+        </>
+      )}
+      {!key && <p class="muted">{isFirst ? t.noKey : t.keyHidden}</p>}
       <p class="row wrap">
         {key && (
           <button type="button" class="btn main" onClick={() => void copy(key)}>
-            <Icon name="copy" />{t.copyKey}
+            <Icon name="copy" />
+            {t.copyKey}
           </button>
         )}
         {settings && (
-          <button type="button" class={isFirst ? 'btn main' : 'btn line'} onClick={() => void renew()}>
+          <button
+            type="button"
+            class={isFirst ? 'btn main' : 'btn line'}
+            onClick={() => void renew()}
+          >
             {isFirst ? t.createKey : t.resetKey}
           </button>
         )}
@@ -67,15 +80,31 @@ export function Key({ channel, isLive }: { channel: string; isLive: boolean }) {
         <summary>{t.goodSettings}</summary>
         <p class="muted small">{t.goodSettingsPlace}</p>
         <ul class="list">
-          <li><span class="grow">{t.keyframeInterval}</span><strong>2 s</strong></li>
-          <li><span class="grow">{t.bitrate}</span><strong>6000 kbit/s</strong></li>
-          <li><span class="grow">{t.rateControl}</span><strong>CBR</strong></li>
+          <li>
+            <span class="grow">{t.keyframeInterval}</span>
+            <strong>2 s</strong>
+          </li>
+          <li>
+            <span class="grow">{t.bitrate}</span>
+            <strong>6000 kbit/s</strong>
+          </li>
+          <li>
+            <span class="grow">{t.rateControl}</span>
+            <strong>CBR</strong>
+          </li>
         </ul>
       </details>
       <details>
         <summary>{t.whatAddsDelay}</summary>
         <ul class="list">
-          {Object.values(t.delays).map(({ setting, why }) => <li key={setting}><div class="grow"><strong>{setting}</strong><p class="muted small">{why}</p></div></li>)}
+          {Object.values(t.delays).map(({ setting, why }) => (
+            <li key={setting}>
+              <div class="grow">
+                <strong>{setting}</strong>
+                <p class="muted small">{why}</p>
+              </div>
+            </li>
+          ))}
         </ul>
       </details>
       {otherServer && <OtherServer url={otherServer} />}
@@ -84,7 +113,11 @@ export function Key({ channel, isLive }: { channel: string; isLive: boolean }) {
           <summary>{t.srtInstead}</summary>
           <div class="stack">
             <p class="muted small">{t.srtText}</p>
-            <CopyField label={t.srtAddress} isSecret={Boolean(srt.passphrase)} value={srt.passphrase ? `${srt.server}?passphrase=${srt.passphrase}` : srt.server} />
+            <CopyField
+              label={t.srtAddress}
+              isSecret={Boolean(srt.passphrase)}
+              value={srt.passphrase ? `${srt.server}?passphrase=${srt.passphrase}` : srt.server}
+            />
           </div>
         </details>
       )}
@@ -97,7 +130,12 @@ export function Key({ channel, isLive }: { channel: string; isLive: boolean }) {
           </div>
         </details>
       )}
-      <p><a class="btn" href={`/dock/${channel}`} target="_blank" rel="noopener"><Icon name="out" />{t.chatDock}</a></p>
+      <p>
+        <a class="btn" href={`/dock/${channel}`} target="_blank" rel="noopener">
+          <Icon name="out" />
+          {t.chatDock}
+        </a>
+      </p>
     </div>
   );
 }

@@ -12,17 +12,29 @@ const REFRESH_MS = 3000;
 
 function Sign({ target }: { target: ListedTarget }) {
   if (target.state === 'live') return <Icon name="check" class="good" />;
-  return target.problem || target.state === 'slow' ? <Icon name="warn" class="warm" /> : <Icon name="out" class="muted" />;
+  return target.problem || target.state === 'slow' ? (
+    <Icon name="warn" class="warm" />
+  ) : (
+    <Icon name="out" class="muted" />
+  );
 }
 
 export function Restream({ channel, canEdit = false }: { channel: string; canEdit?: boolean }) {
   const path = `/api/channels/${channel}/restream` as const;
-  const { value, again } = useLoaded(async () => {
-    const answer = await ask<TargetList>('GET', path);
-    return answer.ok ? answer.value : undefined; // a failed refresh keeps what is being typed
-  }, channel, REFRESH_MS);
+  const { value, again } = useLoaded(
+    async () => {
+      const answer = await ask<TargetList>('GET', path);
+      return answer.ok ? answer.value : undefined; // a failed refresh keeps what is being typed
+    },
+    channel,
+    REFRESH_MS,
+  );
   if (!value || (!canEdit && value.targets.length === 0)) return null;
-  const change = async (method: 'PUT' | 'DELETE', target: ListedTarget, body?: { paused: boolean }) => {
+  const change = async (
+    method: 'PUT' | 'DELETE',
+    target: ListedTarget,
+    body?: { paused: boolean },
+  ) => {
     if (body?.paused === false && !confirm(t.restreamResult)) return;
     const answer = await ask(method, `${path}/${target.id}`, body);
     toast(answer.ok ? t.saved : explain(answer));
@@ -38,18 +50,60 @@ export function Restream({ channel, canEdit = false }: { channel: string; canEdi
           <li key={target.id} class="wrap">
             <Sign target={target} />
             <div class="grow">
-              <strong><bdi>{target.server}</bdi></strong>
-              <p class="muted small">{target.problem && `${t.targetProblems[target.problem] ?? target.problem} `}{t.targetStates[target.state]}</p>
+              <strong>
+                <bdi>{target.server}</bdi>
+              </strong>
+              <p class="muted small">
+                {target.problem && `${t.targetProblems[target.problem] ?? target.problem} `}
+                {t.targetStates[target.state]}
+              </p>
             </div>
-            {canEdit && <button type="button" class="btn" onClick={() => void change('PUT', target, { paused: !target.paused })}>{target.paused ? t.resumeTarget : t.pauseTarget}</button>}
-            {canEdit && <button type="button" class="btn danger" onClick={() => confirm(t.removeTargetSure) && void change('DELETE', target)}>{t.remove}</button>}
+            {canEdit && (
+              <button
+                type="button"
+                class="btn"
+                onClick={() => void change('PUT', target, { paused: !target.paused })}
+              >
+                {target.paused ? t.resumeTarget : t.pauseTarget}
+              </button>
+            )}
+            {canEdit && (
+              <button
+                type="button"
+                class="btn danger"
+                onClick={() => confirm(t.removeTargetSure) && void change('DELETE', target)}
+              >
+                {t.remove}
+              </button>
+            )}
           </li>
         ))}
       </ul>
       {canEdit && value.targets.length < value.targets_max && (
-        <Form path={path} button={t.add} done={(_, form) => { form.reset(); again(); }}>
-          <Field label={t.targetServer} hint={<bdi>rtmps://live.example.com/app</bdi>} name="server" required dir="auto" autocomplete="off" autocapitalize="none" spellcheck={false} />
-          <PasswordField label={t.targetKey} hint={t.targetKeyHint} name="key" autocomplete="new-password" />
+        <Form
+          path={path}
+          button={t.add}
+          done={(_, form) => {
+            form.reset();
+            again();
+          }}
+        >
+          <Field
+            label={t.targetServer}
+            hint={<bdi>rtmps://live.example.com/app</bdi>}
+            name="server"
+            required
+            dir="auto"
+            autocomplete="off"
+            autocapitalize="none"
+            spellcheck={false}
+          />
+          <PasswordField
+            label={t.targetKey}
+            hint={t.targetKeyHint}
+            name="key"
+            autocomplete="new-password"
+          />
           <p class="note warn">{t.restreamResult}</p>
         </Form>
       )}

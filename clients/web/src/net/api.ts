@@ -1,7 +1,19 @@
 // What the nodes answer under /api (docs/reference/api.md).
 import { getAdmitted } from './access';
 import { ask } from './ask';
-import type { Category, CategoryList, Channel, ChannelList, Clip, Follows, Found, Site, Stream, StreamPage, Video } from './generated';
+import type {
+  Category,
+  CategoryList,
+  Channel,
+  ChannelList,
+  Clip,
+  Follows,
+  Found,
+  Site,
+  Stream,
+  StreamPage,
+  Video,
+} from './generated';
 import { cookieUser } from './pass';
 import { PersonalAnswer } from './personal';
 import { noteTierSettings } from './tier_names';
@@ -21,21 +33,35 @@ export async function json<T>(path: string, isRefresh = false): Promise<T | unde
   return (await answer.json()) as T;
 }
 
-export interface StreamQuery { order?: 'viewers' | 'newest' | 'small'; category?: string; language?: string; limit?: number; after?: string; channel?: string }
+export interface StreamQuery {
+  order?: 'viewers' | 'newest' | 'small';
+  category?: string;
+  language?: string;
+  limit?: number;
+  after?: string;
+  channel?: string;
+}
 
 const LISTED_MS = 10_000;
 let listed = { time: 0, streams: [] as Stream[] };
 
 export async function streams(query: StreamQuery, isRefresh = false): Promise<StreamPage> {
-  const words = Object.entries(query).filter(([, v]) => v !== undefined && v !== '').map(([k, v]) => [k, String(v)]);
-  const page = (await json<StreamPage>(`/api/streams?${new URLSearchParams(words)}`, isRefresh)) ?? { streams: [] };
+  const words = Object.entries(query)
+    .filter(([, v]) => v !== undefined && v !== '')
+    .map(([k, v]) => [k, String(v)]);
+  const page = (await json<StreamPage>(
+    `/api/streams?${new URLSearchParams(words)}`,
+    isRefresh,
+  )) ?? { streams: [] };
   listed = { time: Date.now(), streams: page.streams };
   return page;
 }
 
 /** The stream as the newest list had it: a click on its card need not wait for an answer. */
 export function justListed(channel: string): Stream | undefined {
-  return Date.now() - listed.time < LISTED_MS ? listed.streams.find((s) => s.channel === channel) : undefined;
+  return Date.now() - listed.time < LISTED_MS
+    ? listed.streams.find((s) => s.channel === channel)
+    : undefined;
 }
 
 /** The channel's stream; undefined: it is not live. */
@@ -63,7 +89,10 @@ export async function channel(name: string, isRefresh = false): Promise<Channel 
 }
 
 /** A list with what only this user may see. For others, a wholly protected collection is missing. */
-export async function listFor<T extends object>(path: string, isRefresh = false): Promise<T | undefined> {
+export async function listFor<T extends object>(
+  path: string,
+  isRefresh = false,
+): Promise<T | undefined> {
   const shared = await json<T & { is_partial?: boolean }>(path, isRefresh);
   if ((shared && !shared.is_partial) || cookieUser() === undefined) return shared;
   const own = await ask<T>('GET', `${path}${path.includes('?') ? '&' : '?'}personal=1`);

@@ -11,7 +11,10 @@ export class Heartbeat {
   private isSecond = false; // the ping repeats one that a suspension may have hidden the answer to
 
   /** `ping` sends a ping; `dead` is called once, when its answer is overdue. */
-  constructor(private readonly ping: () => void, private readonly dead: () => void) {
+  constructor(
+    private readonly ping: () => void,
+    private readonly dead: () => void,
+  ) {
     this.expect();
   }
 

@@ -28,10 +28,7 @@ const BLOCKED_MS = 5000; // a blocking reload is answered with the next part, in
 
 /** A node that has just been switched to may be a few records behind: it does not know the newest part yet. */
 function mayBeLag(url: string, code: number): boolean {
-  return (
-    (code === 404 && /\/(part|seg|init)-/.test(url)) ||
-    (code === 400 && isBlocking(url))
-  );
+  return (code === 404 && /\/(part|seg|init)-/.test(url)) || (code === 400 && isBlocking(url));
 }
 
 function isBlocking(url: string): boolean {
@@ -103,7 +100,11 @@ export class ClusterLoader implements Loader<Context> {
     clearTimeout(this.timer);
   }
 
-  private attempt(context: Context, config: LoaderConfiguration, cb: LoaderCallbacks<Context>): void {
+  private attempt(
+    context: Context,
+    config: LoaderConfiguration,
+    cb: LoaderCallbacks<Context>,
+  ): void {
     const url = delivery.onCurrent(context.url);
     const again = (delay: number, next = context) => {
       open.delete(this);
@@ -116,16 +117,24 @@ export class ClusterLoader implements Loader<Context> {
     /** Only the first change of the server is made without a pause. */
     const elsewhere = () => {
       const pauses = this.failures - 1;
-      void delivery.failed(url).then((found) => { if (!this.gone) again(found && pauses === 0 ? 0 : backoffMs(PAUSES, pauses)); });
+      void delivery.failed(url).then((found) => {
+        if (!this.gone) again(found && pauses === 0 ? 0 : backoffMs(PAUSES, pauses));
+      });
     };
     /** No new part in time: the stream pauses or the node hangs. */
     const unblock = async () => {
-      const hasMoved = (await readiness(new URL(url).origin)) !== 'ready' && (await delivery.suspect(url));
-      if (!this.gone) again(hasMoved ? 0 : backoffMs(PAUSES, 0), { ...context, url: withoutBlocking(context.url) });
+      const hasMoved =
+        (await readiness(new URL(url).origin)) !== 'ready' && (await delivery.suspect(url));
+      if (!this.gone)
+        again(hasMoved ? 0 : backoffMs(PAUSES, 0), {
+          ...context,
+          url: withoutBlocking(context.url),
+        });
     };
     /** A node may only be a few records behind, so it is asked once more. */
     const afterRefusal = () => {
-      const leaves = this.refusals % REFUSALS_PER_NODE === 0 && delivery.count(delivery.channelOf(url)) > 1;
+      const leaves =
+        this.refusals % REFUSALS_PER_NODE === 0 && delivery.count(delivery.channelOf(url)) > 1;
       if (leaves && this.mayGoOn(url)) elsewhere();
       else again(backoffMs(PAUSES, this.refusals - 1));
     };
@@ -168,6 +177,9 @@ export class ClusterLoader implements Loader<Context> {
   }
 
   private mayGoOn(url: string): boolean {
-    return !this.gone && ++this.failures < Math.min(FAILURES_MAX, delivery.count(delivery.channelOf(url)) * ROUNDS);
+    return (
+      !this.gone &&
+      ++this.failures < Math.min(FAILURES_MAX, delivery.count(delivery.channelOf(url)) * ROUNDS)
+    );
   }
 }

@@ -19,7 +19,8 @@ export const probe: Probe = async (origin, abort) => {
   const state = await readiness(origin, abort);
   if (state === 'unready') await sleep(UNREADY_DELAY_MS);
   // For nodes before 0.5. The answer does not matter, so it need not be readable from another origin.
-  if (state === 'unknown') await fetch(`${origin}/healthz`, { signal: abort, mode: 'no-cors', cache: 'no-store' });
+  if (state === 'unknown')
+    await fetch(`${origin}/healthz`, { signal: abort, mode: 'no-cors', cache: 'no-store' });
 };
 
 const origins = new Origins(location.origin, probe);
@@ -46,7 +47,9 @@ export function count(): number {
 /** `url` of this page's origin, on the node that is in use now. Others are left alone. */
 export function onCurrent(url: string): string {
   const u = new URL(url, location.origin);
-  return u.origin === location.origin || origins.has(u.origin) ? origin() + withTicket(u.pathname + u.search) : url;
+  return u.origin === location.origin || origins.has(u.origin)
+    ? origin() + withTicket(u.pathname + u.search)
+    : url;
 }
 
 /**
@@ -91,13 +94,20 @@ function logInFor(url: string): HeadersInit | undefined {
 }
 
 /** The same among `servers` others: `current` gives the URL to ask now, and `replace` is told of failures. */
-export async function getFrom(current: () => string, replace: (from: string) => Promise<boolean>, servers: number): Promise<Response> {
+export async function getFrom(
+  current: () => string,
+  replace: (from: string) => Promise<boolean>,
+  servers: number,
+): Promise<Response> {
   let error: unknown;
   for (let i = 0; i < Math.min(TRIES_MAX, Math.max(2, servers)); i++) {
     if (i > 1) await sleep(backoffMs(PAUSES, i - 2));
     const from = current();
     try {
-      const answer = await fetch(from, { signal: AbortSignal.timeout(FETCH_TIMEOUT_MS), headers: logInFor(from) });
+      const answer = await fetch(from, {
+        signal: AbortSignal.timeout(FETCH_TIMEOUT_MS),
+        headers: logInFor(from),
+      });
       if (answer.status < 500) return answer;
       error = new Error(`${from}: HTTP ${answer.status}`);
     } catch (e) {
@@ -111,7 +121,10 @@ export async function getFrom(current: () => string, replace: (from: string) => 
 /** For a request that can't be repeated: the node at `at` answers now. A proxy alone gives 502. */
 export async function answers(at: string): Promise<boolean> {
   const options = { signal: AbortSignal.timeout(FETCH_TIMEOUT_MS), cache: 'no-store' } as const;
-  return fetch(`${at}/api/nodes`, options).then((answer) => answer.status < 500, () => false);
+  return fetch(`${at}/api/nodes`, options).then(
+    (answer) => answer.status < 500,
+    () => false,
+  );
 }
 
 let untrusted: string[] = [];
@@ -137,8 +150,15 @@ export async function learn(): Promise<void> {
   const answer = await get('/api/nodes');
   if (!answer.ok) return;
   const { nodes, relays = [] } = (await answer.json()) as NodeAddresses;
-  untrusted = relayOrigins(location.origin, relays.filter((relay) => !relay.trusted));
-  origins.learn(otherOrigins(location.origin, nodes, relays).filter((other) => !needsTrust || !untrusted.includes(other)));
+  untrusted = relayOrigins(
+    location.origin,
+    relays.filter((relay) => !relay.trusted),
+  );
+  origins.learn(
+    otherOrigins(location.origin, nodes, relays).filter(
+      (other) => !needsTrust || !untrusted.includes(other),
+    ),
+  );
   hasOthers.value = origins.count > 1 || relays.length > 0;
   hasRelays.value = relays.length > 0;
   isKnown.value = true;
@@ -147,5 +167,7 @@ export async function learn(): Promise<void> {
 /** Learns the other nodes now and again from time to time. */
 export function watch(): void {
   const again = () => void leaveIfUnready().then(watch);
-  void learn().catch(() => undefined).then(() => setTimeout(again, hasRelays.peek() ? RELAYED_REFRESH_MS : REFRESH_MS));
+  void learn()
+    .catch(() => undefined)
+    .then(() => setTimeout(again, hasRelays.peek() ? RELAYED_REFRESH_MS : REFRESH_MS));
 }

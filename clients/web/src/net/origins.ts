@@ -25,8 +25,12 @@ function isSame(a: URL, b: URL): boolean {
 }
 
 function isUsable(u: URL | undefined, own: URL): u is URL {
-  return u !== undefined && /^https?:$/.test(u.protocol) && !UNSPECIFIED.has(u.hostname) &&
-    (own.protocol !== 'https:' || u.protocol === 'https:');
+  return (
+    u !== undefined &&
+    /^https?:$/.test(u.protocol) &&
+    !UNSPECIFIED.has(u.hostname) &&
+    (own.protocol !== 'https:' || u.protocol === 'https:')
+  );
 }
 
 /** Origins at which the page may reach these relays, in their order. One may be the page's own. */
@@ -44,15 +48,26 @@ export function relayOrigins(page: string, relays: RelayAddress[]): string[] {
  *
  * A page that was loaded from a relay may also use other relays, and nodes on that relay's host.
  */
-export function otherOrigins(page: string, nodes: NodeAddress[], relays: RelayAddress[] = []): string[] {
+export function otherOrigins(
+  page: string,
+  nodes: NodeAddress[],
+  relays: RelayAddress[] = [],
+): string[] {
   const own = new URL(page);
-  const inner = nodes.map((n) => (own.protocol === 'https:' ? parse(n.https ? `https://${n.https}` : '') : parse(`http://${n.http}`)));
+  const inner = nodes.map((n) => {
+    if (own.protocol !== 'https:') return parse(`http://${n.http}`);
+    return parse(n.https ? `https://${n.https}` : '');
+  });
   const listed = relayOrigins(page, relays);
   const isAtRelay = listed.includes(own.origin);
-  const isDirect = inner.some((u) => u && (isSame(u, own) || (isAtRelay && u.hostname === own.hostname)));
+  const isDirect = inner.some(
+    (u) => u && (isSame(u, own) || (isAtRelay && u.hostname === own.hostname)),
+  );
   const others = new Set(isAtRelay ? listed.filter((origin) => origin !== own.origin) : []);
   nodes.forEach((n, i) => {
-    const usable = [isDirect ? inner[i] : undefined, parse(n.public ?? '')].find((u) => isUsable(u, own));
+    const usable = [isDirect ? inner[i] : undefined, parse(n.public ?? '')].find((u) =>
+      isUsable(u, own),
+    );
     if (usable && !isSame(usable, own)) others.add(usable.origin);
   });
   return [...others];
@@ -64,7 +79,10 @@ export class Origins {
   private readonly badUntil = new Map<string, number>();
   private search: Promise<boolean> | undefined;
 
-  constructor(private readonly own: string, private readonly probe: Probe) {
+  constructor(
+    private readonly own: string,
+    private readonly probe: Probe,
+  ) {
     this.current = own;
     this.all = [own];
   }
@@ -158,10 +176,13 @@ export class Origins {
         }
         open++;
         timer = setTimeout(next, STAGGER_MS);
-        this.probe(origin, cancel.signal).then(() => finish(origin), () => {
-          open--;
-          if (!cancel.signal.aborted) next();
-        });
+        this.probe(origin, cancel.signal).then(
+          () => finish(origin),
+          () => {
+            open--;
+            if (!cancel.signal.aborted) next();
+          },
+        );
       };
       const limit = setTimeout(() => finish(undefined), PROBE_MS);
       next();

@@ -15,7 +15,15 @@ const THUMBNAIL_MS = 15_000;
 const RECENT_MS = 7 * 86_400_000;
 
 /** A picture that may be missing. The colour behind it is the channel's. */
-export function Picture({ url, isLive = false, children }: { url: string | null | undefined; isLive?: boolean; children?: ComponentChildren }) {
+export function Picture({
+  url,
+  isLive = false,
+  children,
+}: {
+  url: string | null | undefined;
+  isLive?: boolean;
+  children?: ComponentChildren;
+}) {
   const [missing, miss] = useState('');
   const [turn, next] = useState(0);
   useEffect(() => {
@@ -30,28 +38,56 @@ export function Picture({ url, isLive = false, children }: { url: string | null 
   return (
     <div class="pic">
       {url && url !== missing && (
-        <SiteImage path={url + (turn > 0 ? `?t=${turn}` : '')} width="640" height="360" loading="lazy" onMissing={() => miss(url)} />
+        <SiteImage
+          path={url + (turn > 0 ? `?t=${turn}` : '')}
+          width="640"
+          height="360"
+          loading="lazy"
+          onMissing={() => miss(url)}
+        />
       )}
       {children}
     </div>
   );
 }
 
-export function StreamCard({ stream: s }: { stream: Partial<Stream> & News & { thumbnail: string | null } }) {
+export function StreamCard({
+  stream: s,
+}: {
+  stream: Partial<Stream> & News & { thumbnail: string | null };
+}) {
   const name = channelLabel(s.channel, s);
-  const about = [s.category, s.language ? languageName(s.language) : '', since(s.started_ms)].filter((x) => x !== '');
+  const about = [
+    s.category,
+    s.language ? languageName(s.language) : '',
+    since(s.started_ms),
+  ].filter((x) => x !== '');
   return (
     <article class="card wavy" style={{ '--hue': hue(s.channel) }}>
       <Picture url={s.thumbnail} isLive={!s.unlisted}>
-        <span class="live"><span class="sr">{s.rerun ? t.rerunWatching : t.liveWatching} </span>{number(s.viewers ?? 0)}</span>
+        <span class="live">
+          <span class="sr">{s.rerun ? t.rerunWatching : t.liveWatching} </span>
+          {number(s.viewers ?? 0)}
+        </span>
         {s.rerun && <span class="mark">{t.rerun}</span>}
       </Picture>
       <div class="text">
         <ChannelAvatar name={s.channel} of={s} size="s" />
         <div class="grow">
-          <h3 class="two" dir="auto"><a href={`/${s.channel}`}>{s.title || name}</a></h3>
-          <p class="one" dir="auto"><ChannelName name={s.channel} of={s} /></p>
-          <p class="muted small one">{about.map((x, i) => <>{i > 0 && ' · '}<bdi>{x}</bdi></>)}</p>
+          <h3 class="two" dir="auto">
+            <a href={`/${s.channel}`}>{s.title || name}</a>
+          </h3>
+          <p class="one" dir="auto">
+            <ChannelName name={s.channel} of={s} />
+          </p>
+          <p class="muted small one">
+            {about.map((x, i) => (
+              <>
+                {i > 0 && ' · '}
+                <bdi>{x}</bdi>
+              </>
+            ))}
+          </p>
         </div>
       </div>
     </article>
@@ -60,12 +96,18 @@ export function StreamCard({ stream: s }: { stream: Partial<Stream> & News & { t
 
 /** Names the tier that a paywall asks for. */
 function Lock({ channel, tier = 1 }: { channel: string; tier?: number }) {
-  return <span class="mark corner"><Icon name="lock" /><bdi class="one">{tierName(channel, tier)}</bdi></span>;
+  return (
+    <span class="mark corner">
+      <Icon name="lock" />
+      <bdi class="one">{tierName(channel, tier)}</bdi>
+    </span>
+  );
 }
 
 interface VideoProps {
   channel: string;
-  broadcast: Partial<Broadcast> & Pick<Broadcast, 'broadcast' | 'title' | 'started_ms' | 'duration_ms' | 'thumbnail'>;
+  broadcast: Partial<Broadcast> &
+    Pick<Broadcast, 'broadcast' | 'title' | 'started_ms' | 'duration_ms' | 'thumbnail'>;
   by?: ComponentChildren;
   /** The card is one of this collection's. */
   place?: { collection: string; position: number };
@@ -78,32 +120,79 @@ export function BroadcastCard({ channel, broadcast: b, by, place }: VideoProps) 
   return (
     <article class="card" style={{ '--hue': hue(channel) }}>
       <Picture url={b.thumbnail}>
-        {b.locked ? <Lock channel={channel} tier={b.tier} /> : place && <span class="mark corner">{number(place.position)}</span>}
+        {b.locked ? (
+          <Lock channel={channel} tier={b.tier} />
+        ) : (
+          place && <span class="mark corner">{number(place.position)}</span>
+        )}
         <span class="mark">{clock(b.duration_ms / 1000)}</span>
         {percent > 0 && (
-          <span class="bar watched" dir="ltr" role="progressbar" aria-label={t.watchedShare} aria-valuenow={percent}><i style={{ '--v': `${percent}%` }} /></span>
+          <span
+            class="bar watched"
+            dir="ltr"
+            role="progressbar"
+            aria-label={t.watchedShare}
+            aria-valuenow={percent}
+          >
+            <i style={{ '--v': `${percent}%` }} />
+          </span>
         )}
       </Picture>
       <div class="text">
         <div class="grow">
-          <h3 class="two" dir="auto"><a href={videoLink(channel, b.broadcast, place?.collection)}>{b.title || channel}</a></h3>
-          {by && <p class="one" dir="auto">{by}</p>}
-          <p class="muted small"><bdi>{b.draft ? t.uploadDraft : dateOf(b, recently)}</bdi>{b.views ? <> · <bdi>{t.viewCount(b.views)}</bdi></> : ''}</p>
+          <h3 class="two" dir="auto">
+            <a href={videoLink(channel, b.broadcast, place?.collection)}>{b.title || channel}</a>
+          </h3>
+          {by && (
+            <p class="one" dir="auto">
+              {by}
+            </p>
+          )}
+          <p class="muted small">
+            <bdi>{b.draft ? t.uploadDraft : dateOf(b, recently)}</bdi>
+            {b.views ? (
+              <>
+                {' '}
+                · <bdi>{t.viewCount(b.views)}</bdi>
+              </>
+            ) : (
+              ''
+            )}
+          </p>
         </div>
       </div>
     </article>
   );
 }
 
-export function ClipCard({ channel, clip: c, by }: { channel: string; clip: Clip; by?: ComponentChildren }) {
+export function ClipCard({
+  channel,
+  clip: c,
+  by,
+}: {
+  channel: string;
+  clip: Clip;
+  by?: ComponentChildren;
+}) {
   return (
     <article class="card" style={{ '--hue': hue(channel) }}>
-      <Picture url={c.thumbnail}>{c.locked && <Lock channel={channel} tier={c.tier} />}<span class="mark">{clock(c.duration_ms / 1000)}</span></Picture>
+      <Picture url={c.thumbnail}>
+        {c.locked && <Lock channel={channel} tier={c.tier} />}
+        <span class="mark">{clock(c.duration_ms / 1000)}</span>
+      </Picture>
       <div class="text">
         <div class="grow">
-          <h3 class="two" dir="auto"><a href={c.page}>{c.title || t.clip}</a></h3>
-          {by && <p class="one" dir="auto">{by}</p>}
-          <p class="muted small">{t.clippedBy(c.by || channel)} · {ago(c.created_ms)}</p>
+          <h3 class="two" dir="auto">
+            <a href={c.page}>{c.title || t.clip}</a>
+          </h3>
+          {by && (
+            <p class="one" dir="auto">
+              {by}
+            </p>
+          )}
+          <p class="muted small">
+            {t.clippedBy(c.by || channel)} · {ago(c.created_ms)}
+          </p>
         </div>
       </div>
     </article>
@@ -119,7 +208,11 @@ export function CardsLoading({ n = 8 }: { n?: number }) {
           <div class="pic bed-pic" />
           <div class="text">
             <span class="peb s bed-pic" />
-            <div class="grow stack"><span class="bed" /><span class="bed half" /><span class="bed half" /></div>
+            <div class="grow stack">
+              <span class="bed" />
+              <span class="bed half" />
+              <span class="bed half" />
+            </div>
           </div>
         </article>
       ))}

@@ -26,22 +26,33 @@ function Plot({ label, values, nameOf, draw }: PlotProps) {
   return (
     <div class="chart" role="img" aria-label={label}>
       <div class="chart-values">
-        {ticks.map((tick) => <span key={tick}>{number(tick)}</span>)}
+        {ticks.map((tick) => (
+          <span key={tick}>{number(tick)}</span>
+        ))}
       </div>
       <svg viewBox="0 0 100 100" preserveAspectRatio="none">
-        {ticks.map((tick) => <line key={tick} x2={100} y1={y(tick)} y2={y(tick)} />)}
+        {ticks.map((tick) => (
+          <line key={tick} x2={100} y1={y(tick)} y2={y(tick)} />
+        ))}
         {draw(x, y)}
       </svg>
       <div class="chart-names">
         {labelledOf(values.length).map((i) => (
-          <span key={i} style={{ insetInlineStart: `${x(i)}%` }}>{nameOf(i)}</span>
+          <span key={i} style={{ insetInlineStart: `${x(i)}%` }}>
+            {nameOf(i)}
+          </span>
         ))}
       </div>
     </div>
   );
 }
 
-export function Chart({ label, values, startMs, stepMs }: Props & { startMs: number; stepMs: number }) {
+export function Chart({
+  label,
+  values,
+  startMs,
+  stepMs,
+}: Props & { startMs: number; stepMs: number }) {
   const draw = (x: Axis, y: Axis) => {
     const points = values.map((value, i) => `${x(i)},${y(value)}`).join(' ');
     return (
@@ -60,7 +71,13 @@ export function BarChart({ label, values, names }: Props & { names: string[] }) 
   const width = Math.min(BAR_WIDTH_MAX, 70 / values.length);
   const draw = (x: Axis, y: Axis) =>
     values.map((value, i) => (
-      <rect key={i} x={x(i) - width / 2} y={y(Math.max(0, value))} width={width} height={Math.abs(y(value) - y(0))} />
+      <rect
+        key={i}
+        x={x(i) - width / 2}
+        y={y(Math.max(0, value))}
+        width={width}
+        height={Math.abs(y(value) - y(0))}
+      />
     ));
   return <Plot label={label} values={values} nameOf={(i) => names[i]} draw={draw} />;
 }

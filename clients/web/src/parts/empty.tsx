@@ -4,7 +4,15 @@ import { hasOwnLook, siteName } from '../brand/brand';
 import { t } from '../text';
 import { Icon } from './icon';
 
-export function Empty({ title, children, level = 2 }: { title: ComponentChildren; children?: ComponentChildren; level?: 1 | 2 }) {
+export function Empty({
+  title,
+  children,
+  level = 2,
+}: {
+  title: ComponentChildren;
+  children?: ComponentChildren;
+  level?: 1 | 2;
+}) {
   const Heading = level === 1 ? 'h1' : 'h2';
   return (
     <div class="empty">
@@ -21,7 +29,10 @@ export function NoAnswer({ again }: { again(): void }) {
       <Icon name="warn" class="warm large" />
       <h2>{t.noAnswer(siteName())}</h2>
       <p>{t.noAnswerText}</p>
-      <button type="button" class="btn main" onClick={again}><Icon name="undo" />{t.tryNow}</button>
+      <button type="button" class="btn main" onClick={again}>
+        <Icon name="undo" />
+        {t.tryNow}
+      </button>
     </div>
   );
 }

@@ -40,13 +40,21 @@ export function Labelled({ label, hint, children }: LabelledProps) {
     <div class="field">
       <label for={id}>{label}</label>
       {children({ id, 'aria-describedby': hint ? `${id}-hint` : undefined })}
-      {hint && <span class="muted small" id={`${id}-hint`}>{hint}</span>}
+      {hint && (
+        <span class="muted small" id={`${id}-hint`}>
+          {hint}
+        </span>
+      )}
     </div>
   );
 }
 
 export function Field({ label, hint, ...input }: FieldProps) {
-  return <Labelled label={label} hint={hint}>{(link) => <input {...link} {...(input as object)} />}</Labelled>;
+  return (
+    <Labelled label={label} hint={hint}>
+      {(link) => <input {...link} {...(input as object)} />}
+    </Labelled>
+  );
 }
 
 export function TextField({ label, hint, ...input }: FieldProps & { rows?: number }) {
@@ -57,18 +65,30 @@ export function TextField({ label, hint, ...input }: FieldProps & { rows?: numbe
   );
 }
 
-export interface SelectProps extends Pick<FieldProps, 'label' | 'hint' | 'name' | 'required' | 'defaultValue'> {
+export interface SelectProps extends Pick<
+  FieldProps,
+  'label' | 'hint' | 'name' | 'required' | 'defaultValue'
+> {
   options: readonly (readonly [value: string, label: string])[];
   change?: (value: string) => void;
 }
 
-export function SelectField({ label, hint, options, defaultValue, change, ...select }: SelectProps) {
+export function SelectField({
+  label,
+  hint,
+  options,
+  defaultValue,
+  change,
+  ...select
+}: SelectProps) {
   return (
     <Labelled label={label} hint={hint}>
       {(link) => (
         <select {...link} {...select} onChange={(e) => change?.(e.currentTarget.value)}>
           {options.map(([value, text]) => (
-            <option key={value} value={value} selected={value === defaultValue}>{text}</option>
+            <option key={value} value={value} selected={value === defaultValue}>
+              {text}
+            </option>
           ))}
         </select>
       )}
@@ -98,8 +118,20 @@ export function PasswordField({ label, hint, ...input }: FieldProps) {
     <Labelled label={label} hint={hint}>
       {(link) => (
         <div class="secret">
-          <input {...link} autocapitalize="none" spellcheck={false} {...({ ...input, type: isShown ? 'text' : 'password' } as object)} />
-          <button type="button" class="ib" aria-label={t.showPassword} title={t.showPassword} aria-pressed={isShown} onClick={() => show(!isShown)}>
+          <input
+            {...link}
+            autocapitalize="none"
+            spellcheck={false}
+            {...({ ...input, type: isShown ? 'text' : 'password' } as object)}
+          />
+          <button
+            type="button"
+            class="ib"
+            aria-label={t.showPassword}
+            title={t.showPassword}
+            aria-pressed={isShown}
+            onClick={() => show(!isShown)}
+          >
             <Icon name="eye" />
           </button>
         </div>
@@ -118,31 +150,76 @@ export async function copy(text: string): Promise<void> {
 }
 
 /** A text to copy, hidden at first when it is secret. */
-export function CopyField({ label, value, isSecret = false }: { label: string; value: string; isSecret?: boolean }) {
+export function CopyField({
+  label,
+  value,
+  isSecret = false,
+}: {
+  label: string;
+  value: string;
+  isSecret?: boolean;
+}) {
   const id = useId();
   const [isShown, show] = useState(!isSecret);
   return (
     <div class="field">
       <label for={id}>{label}</label>
       <div class="secret">
-        <input id={id} readOnly dir="ltr" {...({ type: isShown ? 'text' : 'password' } as object)} value={value} autocomplete="off"
-          onFocus={(e) => e.currentTarget.select()} />
+        <input
+          id={id}
+          readOnly
+          dir="ltr"
+          {...({ type: isShown ? 'text' : 'password' } as object)}
+          value={value}
+          autocomplete="off"
+          onFocus={(e) => e.currentTarget.select()}
+        />
         {isSecret && (
-          <button type="button" class="ib" aria-label={t.show} title={t.show} aria-pressed={isShown} onClick={() => show(!isShown)}><Icon name="eye" /></button>
+          <button
+            type="button"
+            class="ib"
+            aria-label={t.show}
+            title={t.show}
+            aria-pressed={isShown}
+            onClick={() => show(!isShown)}
+          >
+            <Icon name="eye" />
+          </button>
         )}
-        <button type="button" class="ib" aria-label={t.copyThis(label)} title={t.copyThis(label)} onClick={() => void copy(value)}><Icon name="copy" /></button>
+        <button
+          type="button"
+          class="ib"
+          aria-label={t.copyThis(label)}
+          title={t.copyThis(label)}
+          onClick={() => void copy(value)}
+        >
+          <Icon name="copy" />
+        </button>
       </div>
     </div>
   );
 }
 
 /** Unlike `disabled`, `isBusy` keeps the focus. The caller then ignores changes. */
-interface SwitchProps { isOn: boolean; change(isOn: boolean): void; disabled?: boolean; isBusy?: boolean; children: ComponentChildren }
+interface SwitchProps {
+  isOn: boolean;
+  change(isOn: boolean): void;
+  disabled?: boolean;
+  isBusy?: boolean;
+  children: ComponentChildren;
+}
 
 export function Switch({ isOn, change, disabled, isBusy, children }: SwitchProps) {
   return (
     <label class="switch">
-      <input type="checkbox" role="switch" checked={isOn} disabled={disabled} aria-disabled={isBusy} onChange={(e) => change(e.currentTarget.checked)} />
+      <input
+        type="checkbox"
+        role="switch"
+        checked={isOn}
+        disabled={disabled}
+        aria-disabled={isBusy}
+        onChange={(e) => change(e.currentTarget.checked)}
+      />
       <span>{children}</span>
     </label>
   );

@@ -38,8 +38,14 @@ export function FollowButton({ channel, isMain = true }: { channel: string; isMa
     go(logInPath());
   };
   return (
-    <button type="button" class={isMain && !isFollowed ? 'btn main follow' : 'btn follow'} aria-pressed={isFollowed} onClick={change}>
-      <Icon name={isFollowed ? 'check' : 'plus'} />{isFollowed ? t.following : t.follow}
+    <button
+      type="button"
+      class={isMain && !isFollowed ? 'btn main follow' : 'btn follow'}
+      aria-pressed={isFollowed}
+      onClick={change}
+    >
+      <Icon name={isFollowed ? 'check' : 'plus'} />
+      {isFollowed ? t.following : t.follow}
     </button>
   );
 }

@@ -11,12 +11,18 @@ export async function goalOf(channel: string, isRefresh = false): Promise<Goal |
 }
 
 export function GoalBar({ channel }: { channel: string }) {
-  const { value: goal } = useChannelState(channel, (isRefresh) => goalOf(channel, isRefresh), REFRESH_MS);
+  const { value: goal } = useChannelState(
+    channel,
+    (isRefresh) => goalOf(channel, isRefresh),
+    REFRESH_MS,
+  );
   if (!goal) return null;
   const paid = Math.max(0, goal.paid_minor);
   return (
     <div class="box stack">
-      <h2><bdi>{goal.title}</bdi></h2>
+      <h2>
+        <bdi>{goal.title}</bdi>
+      </h2>
       <progress aria-label={goal.title} max={goal.minor} value={Math.min(paid, goal.minor)} />
       <p class="num muted">{t.ofGoal(money(paid, goal), money(goal.minor, goal))}</p>
     </div>

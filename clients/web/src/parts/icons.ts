@@ -24,17 +24,20 @@ export const ICONS = {
   gear: '<path d="M4 7h8m6 0h2M4 17h2m6 0h8"/><circle cx="15" cy="7" r="2.5"/><circle cx="9" cy="17" r="2.5"/>',
   gem: '<path d="M7 5h10l4 5-9 10-9-10zM3 10h18"/>',
   gift: '<path d="M4 9h16v11H4zM12 9v11M12 9C6 9 7 2 10.5 5zM12 9c6 0 5-7 1.5-4z"/>',
-  globe: '<circle cx="12" cy="12" r="8.5"/><path d="M3.5 12h17M12 3.5q-7 8.5 0 17M12 3.5q7 8.5 0 17"/>',
+  globe:
+    '<circle cx="12" cy="12" r="8.5"/><path d="M3.5 12h17M12 3.5q-7 8.5 0 17M12 3.5q7 8.5 0 17"/>',
   home: '<path d="m4 11 8-7 8 7v9h-5.5v-6h-5v6H4z"/>',
   info: '<circle cx="12" cy="12" r="8.5"/><path d="M12 11v5M12 8v.01"/>',
   key: '<circle cx="8" cy="15.5" r="4"/><path d="m11 12.5 8-8M16 7.5l3 3M13.5 10l2 2"/>',
   lock: '<rect x="5" y="10.5" width="14" height="9.5" rx="2.5"/><path d="M8 10.5V8a4 4 0 0 1 8 0v2.5"/>',
   mail: '<rect x="3" y="5.5" width="18" height="13" rx="2.5"/><path d="m4 7.5 8 6 8-6"/>',
   mic: '<rect x="9" y="3" width="6" height="11" rx="3"/><path d="M5.5 11a6.5 6.5 0 0 0 13 0M12 17.5V21"/>',
-  micOff: '<rect x="9" y="3" width="6" height="11" rx="3"/><path d="M5.5 11a6.5 6.5 0 0 0 13 0M12 17.5V21M4 3l16 17"/>',
+  micOff:
+    '<rect x="9" y="3" width="6" height="11" rx="3"/><path d="M5.5 11a6.5 6.5 0 0 0 13 0M12 17.5V21M4 3l16 17"/>',
   moon: '<path d="M20 14.5A8.5 8.5 0 0 1 9.5 4a8.5 8.5 0 1 0 10.5 10.5z"/>',
   more: '<path d="M5 12h.01M12 12h.01M19 12h.01" stroke-width="3"/>',
-  muted: '<path d="M4 9.5v5h3.5l4.5 4v-13l-4.5 4z" fill="currentColor"/><path d="m16 9.5 5 5m0-5-5 5"/>',
+  muted:
+    '<path d="M4 9.5v5h3.5l4.5 4v-13l-4.5 4z" fill="currentColor"/><path d="m16 9.5 5 5m0-5-5 5"/>',
   out: '<path d="M14 5h5v5M19 5l-8 8M10 6H5v13h13v-5"/>',
   pause: '<path d="M8.5 6v12M15.5 6v12" stroke-width="3.5"/>',
   pen: '<path d="m4.5 19.5 1-4.5L16 4.5 19.5 8 9 18.5zM13.5 7l3.5 3.5"/>',
@@ -46,7 +49,8 @@ export const ICONS = {
   search: '<circle cx="11" cy="11" r="6.5"/><path d="m16 16 4.5 4.5"/>',
   sections: '<path d="M4 7h16M4 12h16M4 17h16"/>',
   send: '<path d="M4 12 20 4.5 15.5 20l-4-6z"/>',
-  server: '<rect x="4" y="4.5" width="16" height="6" rx="2"/><rect x="4" y="13.5" width="16" height="6" rx="2"/><path d="M7.5 7.5h.01M7.5 16.5h.01" stroke-width="2.6"/>',
+  server:
+    '<rect x="4" y="4.5" width="16" height="6" rx="2"/><rect x="4" y="13.5" width="16" height="6" rx="2"/><path d="M7.5 7.5h.01M7.5 16.5h.01" stroke-width="2.6"/>',
   share: '<path d="M12 15V4m-4 4 4-4 4 4M5 13v6h14v-6"/>',
   shield: '<path d="M12 3.5 19 6v6c0 4.5-3 7-7 8.5C8 19 5 16.5 5 12V6z"/>',
   smile: '<circle cx="12" cy="12" r="8.5"/><path d="M9 10h.01M15 10h.01M8.5 14q3.5 3.5 7 0"/>',
@@ -58,7 +62,8 @@ export const ICONS = {
   unfull: '<path d="M9 4v5H4M15 4v5h5M9 20v-5H4M15 20v-5h5"/>',
   upload: '<path d="M12 15V4M8 8l4-4 4 4M5 15v4.5h14V15"/>',
   user: '<circle cx="12" cy="8.5" r="3.5"/><path d="M5 20c.6-4 3.4-6 7-6s6.4 2 7 6"/>',
-  users: '<circle cx="9" cy="9" r="3"/><path d="M3 19c.4-3.5 2.6-5 6-5s5.6 1.5 6 5M15.5 6.3a3 3 0 0 1 0 5.4M17.5 14.5c2 .6 3.2 2 3.5 4.5"/>',
+  users:
+    '<circle cx="9" cy="9" r="3"/><path d="M3 19c.4-3.5 2.6-5 6-5s5.6 1.5 6 5M15.5 6.3a3 3 0 0 1 0 5.4M17.5 14.5c2 .6 3.2 2 3.5 4.5"/>',
   vol: '<path d="M4 9.5v5h3.5l4.5 4v-13l-4.5 4z" fill="currentColor"/><path d="M15.5 9a4 4 0 0 1 0 6M18 6.5a8 8 0 0 1 0 11"/>',
   w2: '<path d="M3 9q4.5-5 9 0t9 0M3 15q4.5-5 9 0t9 0"/>',
   warn: '<path d="M12 4 2.5 20h19zM12 10v4.5M12 17.3v.01"/>',

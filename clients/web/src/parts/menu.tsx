@@ -46,11 +46,23 @@ export function Menu({ label, icon, face, class: extra = 'ib', opened, children 
   };
   return (
     <span class="pop">
-      <button ref={button} type="button" class={extra} aria-label={label} title={label} aria-expanded={isOpen} aria-controls={isOpen ? id : undefined}
-        onClick={() => open(!isOpen)}>
+      <button
+        ref={button}
+        type="button"
+        class={extra}
+        aria-label={label}
+        title={label}
+        aria-expanded={isOpen}
+        aria-controls={isOpen ? id : undefined}
+        onClick={() => open(!isOpen)}
+      >
         {face ?? (icon ? <Icon name={icon} /> : label)}
       </button>
-      {isOpen && <span ref={list} class="menu" id={id} onKeyDown={key} onClick={() => open(false)}>{children}</span>}
+      {isOpen && (
+        <span ref={list} class="menu" id={id} onKeyDown={key} onClick={() => open(false)}>
+          {children}
+        </span>
+      )}
     </span>
   );
 }

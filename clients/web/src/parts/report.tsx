@@ -16,10 +16,23 @@ export function ReportButton(about: { channel: string; broadcast?: string; clip?
   };
   return (
     <>
-      <button type="button" class="ib" aria-label={t.report} title={t.report} onClick={() => open(true)}><Icon name="flag" /></button>
+      <button
+        type="button"
+        class="ib"
+        aria-label={t.report}
+        title={t.report}
+        onClick={() => open(true)}
+      >
+        <Icon name="flag" />
+      </button>
       {isOpen && (
         <Dialog title={t.report} close={() => open(false)}>
-          <Form path={expectedUser() === undefined ? '/api/reports/anonymous' : '/api/reports'} fixed={about} button={t.send} done={done}>
+          <Form
+            path={expectedUser() === undefined ? '/api/reports/anonymous' : '/api/reports'}
+            fixed={about}
+            button={t.send}
+            done={done}
+          >
             <Field label={t.reportWhy} name="reason" dir="auto" required autofocus />
           </Form>
         </Dialog>

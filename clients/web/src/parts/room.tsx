@@ -4,7 +4,15 @@ import { ChatPanel, type PanelOptions } from '../chat/panel';
 import { useCalm } from '../player/calm';
 import { t } from '../text';
 
-export function Room({ channel, owner, options }: { channel: string; owner: string; options?: PanelOptions & { panel?: (panel: ChatPanel) => void } }) {
+export function Room({
+  channel,
+  owner,
+  options,
+}: {
+  channel: string;
+  owner: string;
+  options?: PanelOptions & { panel?: (panel: ChatPanel) => void };
+}) {
   const element = useRef<HTMLElement>(null);
   const panel = useRef<ChatPanel>(undefined);
   const isCalm = useCalm();

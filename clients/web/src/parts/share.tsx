@@ -19,7 +19,10 @@ const hasShareList = () => 'share' in navigator && matchMedia('(pointer: coarse)
 
 /** False: the list could not be shown. */
 function shareWith(title: string, url: string): Promise<boolean> {
-  return navigator.share({ title, url }).then(() => true, (e: Error) => e.name === 'AbortError');
+  return navigator.share({ title, url }).then(
+    () => true,
+    (e: Error) => e.name === 'AbortError',
+  );
 }
 
 function Links({ path, embed, title, position }: Props) {
@@ -29,9 +32,21 @@ function Links({ path, embed, title, position }: Props) {
   return (
     <>
       <CopyField label={t.link} value={link(path)} />
-      {position && <Switch isOn={hasTime} change={setHasTime}>{t.startAt(clock(at))}</Switch>}
-      <CopyField label={t.embedCode} value={`<iframe src="${link(embed)}" width="640" height="360" allow="autoplay; fullscreen; picture-in-picture" allowfullscreen></iframe>`} />
-      {hasShareList() && <button type="button" class="btn main" onClick={() => void shareWith(title, link(path))}><Icon name="share" />{t.share}</button>}
+      {position && (
+        <Switch isOn={hasTime} change={setHasTime}>
+          {t.startAt(clock(at))}
+        </Switch>
+      )}
+      <CopyField
+        label={t.embedCode}
+        value={`<iframe src="${link(embed)}" width="640" height="360" allow="autoplay; fullscreen; picture-in-picture" allowfullscreen></iframe>`}
+      />
+      {hasShareList() && (
+        <button type="button" class="btn main" onClick={() => void shareWith(title, link(path))}>
+          <Icon name="share" />
+          {t.share}
+        </button>
+      )}
     </>
   );
 }
@@ -39,13 +54,28 @@ function Links({ path, embed, title, position }: Props) {
 export function ShareButton(props: Props) {
   const [isOpen, open] = useState(false);
   const share = async () => {
-    const isDone = !props.position && hasShareList() && (await shareWith(props.title, new URL(props.path, location.origin).href));
+    const isDone =
+      !props.position &&
+      hasShareList() &&
+      (await shareWith(props.title, new URL(props.path, location.origin).href));
     open(!isDone);
   };
   return (
     <>
-      <button type="button" class="ib" aria-label={t.share} title={t.share} onClick={() => void share()}><Icon name="share" /></button>
-      {isOpen && <Dialog title={t.share} close={() => open(false)}><Links {...props} /></Dialog>}
+      <button
+        type="button"
+        class="ib"
+        aria-label={t.share}
+        title={t.share}
+        onClick={() => void share()}
+      >
+        <Icon name="share" />
+      </button>
+      {isOpen && (
+        <Dialog title={t.share} close={() => open(false)}>
+          <Links {...props} />
+        </Dialog>
+      )}
     </>
   );
 }

@@ -25,7 +25,8 @@ function middleOf(element: Element): number {
 export function Tabs({ label, tabs, chosen, choose }: Props) {
   const base = useId();
   const list = useRef<HTMLDivElement>(null);
-  useEffect(() => { // phones show a part of a long list
+  useEffect(() => {
+    // phones show a part of a long list
     const { current } = list;
     if (!current || current.scrollWidth <= current.clientWidth) return;
     const tab = current.querySelector('[aria-selected=true]');
@@ -39,9 +40,17 @@ export function Tabs({ label, tabs, chosen, choose }: Props) {
     const step = { ArrowRight: 1, ArrowDown: 1, ArrowLeft: -1, ArrowUp: -1 }[e.key];
     if (step === undefined) return;
     e.preventDefault();
-    const all = [...(e.currentTarget as Element).querySelectorAll<HTMLElement>('[role=tab]')].filter((b) => b.offsetParent !== null);
-    const isForward = getComputedStyle(e.currentTarget as Element).direction === 'rtl' && e.key.match(/Left|Right/) ? -step : step;
-    const next = all[(all.indexOf(document.activeElement as HTMLElement) + isForward + all.length) % all.length];
+    const all = [
+      ...(e.currentTarget as Element).querySelectorAll<HTMLElement>('[role=tab]'),
+    ].filter((b) => b.offsetParent !== null);
+    const isForward =
+      getComputedStyle(e.currentTarget as Element).direction === 'rtl' && e.key.match(/Left|Right/)
+        ? -step
+        : step;
+    const next =
+      all[
+        (all.indexOf(document.activeElement as HTMLElement) + isForward + all.length) % all.length
+      ];
     next?.focus();
     next?.click();
   };
@@ -49,13 +58,27 @@ export function Tabs({ label, tabs, chosen, choose }: Props) {
     <>
       <div ref={list} class="tabs" role="tablist" aria-label={label} onKeyDown={key}>
         {tabs.map((tab) => (
-          <button key={tab.id} type="button" role="tab" id={`${base}-${tab.id}`} class={tab.class} aria-selected={tab.id === chosen}
-            aria-controls={`${base}-panel`} tabIndex={tab.id === chosen ? 0 : -1} onClick={() => open(tab.id)}>
+          <button
+            key={tab.id}
+            type="button"
+            role="tab"
+            id={`${base}-${tab.id}`}
+            class={tab.class}
+            aria-selected={tab.id === chosen}
+            aria-controls={`${base}-panel`}
+            tabIndex={tab.id === chosen ? 0 : -1}
+            onClick={() => open(tab.id)}
+          >
             {tab.title}
           </button>
         ))}
       </div>
-      <section role="tabpanel" class="panel" id={`${base}-panel`} aria-labelledby={`${base}-${chosen}`}>
+      <section
+        role="tabpanel"
+        class="panel"
+        id={`${base}-panel`}
+        aria-labelledby={`${base}-${chosen}`}
+      >
         {tabs.find((tab) => tab.id === chosen)?.content}
       </section>
     </>

@@ -8,7 +8,9 @@ let first: Promise<void> = Promise.resolve();
 /** A player has begun to load `video`. */
 export function beginsWith(video: HTMLVideoElement): void {
   first = new Promise((done) => {
-    video.addEventListener('loadeddata', () => requestAnimationFrame(() => setTimeout(done)), { once: true });
+    video.addEventListener('loadeddata', () => requestAnimationFrame(() => setTimeout(done)), {
+      once: true,
+    });
     setTimeout(done, LONGEST_MS);
   });
 }
@@ -18,8 +20,12 @@ export function useCalm(): boolean {
   const [isCalm, calm] = useState(false);
   useEffect(() => {
     let isOver = false;
-    void first.then(() => { if (!isOver) calm(true); });
-    return () => { isOver = true; };
+    void first.then(() => {
+      if (!isOver) calm(true);
+    });
+    return () => {
+      isOver = true;
+    };
   }, []);
   return isCalm;
 }

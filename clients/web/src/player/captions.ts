@@ -11,9 +11,12 @@ interface Timeline {
 }
 
 /** hls.js's own forgets a line with each part of a segment, so a line that takes longer never appears. */
-class PartTimeline extends (Hls.DefaultConfig.timelineController as unknown as new (hls: Hls) => Timeline) {
+class PartTimeline extends (Hls.DefaultConfig.timelineController as unknown as new (
+  hls: Hls,
+) => Timeline) {
   override onFragLoading(event: Events.FRAG_LOADING, data: FragLoadingData): void {
-    if (data.part && data.frag.sn === this.lastSn && data.part.index === this.lastPartIndex + 1) this.lastPartIndex++;
+    if (data.part && data.frag.sn === this.lastSn && data.part.index === this.lastPartIndex + 1)
+      this.lastPartIndex++;
     else super.onFragLoading(event, data);
   }
 }
@@ -50,7 +53,7 @@ export function clearCaptions(video: HTMLVideoElement): void {
 /** In instant mode: `text` replaces the caption at that time. */
 export function showCaption(video: HTMLVideoElement, text: string, time: number): void {
   const track = trackOf(video, FIRST);
-  for (const cue of [...track.cues ?? []]) cue.endTime = Math.min(cue.endTime, time);
+  for (const cue of [...(track.cues ?? [])]) cue.endTime = Math.min(cue.endTime, time);
   if (text !== '') track.addCue(new VTTCue(time, time + KEPT_S, text));
   forget(track, video.currentTime);
 }

@@ -34,7 +34,9 @@ const NEAR_S = 1;
 
 function soundName(sounds: Variant[], i: number): string {
   const { language } = sounds[i]!;
-  return language && language !== 'und' && sounds.findIndex((v) => v.language === language) === i ? languageName(language) : t.soundTrack(i + 1);
+  return language && language !== 'und' && sounds.findIndex((v) => v.language === language) === i
+    ? languageName(language)
+    : t.soundTrack(i + 1);
 }
 
 function storedPreference(): Preference {
@@ -83,15 +85,29 @@ export class Engine {
   private readonly listeners = new AbortController();
   private readonly recovery: Recovery;
 
-  constructor(private readonly video: HTMLVideoElement, private url: string, public live: boolean, private readonly events: EngineEvents, start = 0) {
+  constructor(
+    private readonly video: HTMLVideoElement,
+    private url: string,
+    public live: boolean,
+    private readonly events: EngineEvents,
+    start = 0,
+  ) {
     this.liveUrl = url;
     const { signal } = this.listeners;
     signal.addEventListener('abort', delivery.follow(delivery.channelOf(url)));
     this.recovery = new Recovery(video, signal);
-    this.attention = new Attention(video, signal, () => (this.attention.isAway ? this.onAway() : this.onBack()));
+    this.attention = new Attention(video, signal, () =>
+      this.attention.isAway ? this.onAway() : this.onBack(),
+    );
     video.addEventListener('error', () => this.onError(), { signal });
     video.addEventListener('pause', () => this.onPause(), { signal });
-    video.addEventListener('play', () => { if (this.heldAt !== undefined) this.startHls(this.heldAt); }, { signal });
+    video.addEventListener(
+      'play',
+      () => {
+        if (this.heldAt !== undefined) this.startHls(this.heldAt);
+      },
+      { signal },
+    );
     if (!this.wantsInstant) this.startHls(undefined, start);
     void this.learn().then(() => this.startIfIdle());
   }
@@ -157,33 +173,63 @@ export class Engine {
 
   /** The encoder's captions, and timed text. */
   captions(): TextTrack[] {
-    return [...this.video.textTracks].filter((track) => track.kind === 'captions' || track.kind === 'subtitles');
+    return [...this.video.textTracks].filter(
+      (track) => track.kind === 'captions' || track.kind === 'subtitles',
+    );
   }
 
   choices(): Choice[] {
     const { videos, sounds } = this.offer;
     const shown = videos.find((v) => v.name === this.now?.playing);
-    const chosen = this.chosen === SOUND || videos.some((v) => v.name === this.chosen) ? this.chosen : AUTO; // this stream may lack it
-    const quality = (id: string, name: string): Choice => ({ id: `quality ${id}`, name, isChosen: id === chosen, choose: () => this.prefer(id) });
-    const delay = (id: Preference, name: string): Choice => ({ id, name, isChosen: id === this.preference, isSwitch: true, choose: () => this.toggle(id) });
-    const shownName = this.now?.playing === SOUND && videos.length > 0 ? t.soundOnly : shown && label(shown);
+    const chosen =
+      this.chosen === SOUND || videos.some((v) => v.name === this.chosen) ? this.chosen : AUTO; // this stream may lack it
+    const quality = (id: string, name: string): Choice => ({
+      id: `quality ${id}`,
+      name,
+      isChosen: id === chosen,
+      choose: () => this.prefer(id),
+    });
+    const delay = (id: Preference, name: string): Choice => ({
+      id,
+      name,
+      isChosen: id === this.preference,
+      isSwitch: true,
+      choose: () => this.toggle(id),
+    });
+    const shownName =
+      this.now?.playing === SOUND && videos.length > 0 ? t.soundOnly : shown && label(shown);
     return [
       quality(AUTO, chosen === AUTO && shownName ? t.autoNow(shownName) : t.auto),
-      ...videos.filter((v) => Source && videos.find((other) => label(other) === label(v)) === v).map((v) => quality(v.name, label(v))),
+      ...videos
+        .filter((v) => Source && videos.find((other) => label(other) === label(v)) === v)
+        .map((v) => quality(v.name, label(v))),
       ...(sounds.length > 0 && videos.length > 0 ? [quality(SOUND, t.soundOnly)] : []),
-      ...(Source && sounds.length > 1 ? sounds : []).map((_, i) => ({ id: `track ${i}`, name: soundName(sounds, i), isChosen: i === this.track, choose: () => this.choose(this.chosen, i) })),
-      ...(this.live && Source ? [delay('lowest', t.lowDelay), delay('smoothest', t.smoothest)] : []),
+      ...(Source && sounds.length > 1 ? sounds : []).map((_, i) => ({
+        id: `track ${i}`,
+        name: soundName(sounds, i),
+        isChosen: i === this.track,
+        choose: () => this.choose(this.chosen, i),
+      })),
+      ...(this.live && Source
+        ? [delay('lowest', t.lowDelay), delay('smoothest', t.smoothest)]
+        : []),
     ];
   }
 
   /** Renditions come and go during a broadcast. */
   async learn(): Promise<void> {
     const { url } = this;
-    const text = await delivery.get(url).then((answer) => (answer.ok ? answer.text() : '')).catch(() => '');
+    const text = await delivery
+      .get(url)
+      .then((answer) => (answer.ok ? answer.text() : ''))
+      .catch(() => '');
     if (text === '' || url !== this.url) return;
     const { videos, sounds } = parseMaster(text, new URL(this.url, location.origin).href);
     const known = url === this.offerUrl ? this.offer.videos.length : Infinity;
-    this.offer = { videos: videos.filter((v) => Source?.isTypeSupported(mimeType(v.codecs)) ?? true), sounds };
+    this.offer = {
+      videos: videos.filter((v) => Source?.isTypeSupported(mimeType(v.codecs)) ?? true),
+      sounds,
+    };
     this.offerUrl = url;
     this.hasNewQuality ||= this.offer.videos.length > known;
     this.languages = textLanguages(text);
@@ -237,7 +283,8 @@ export class Engine {
     if (isOther) this.refusedUntil.clear();
     if (now instanceof InstantEngine && this.heldAt === undefined) this.steer();
     else if (!(now instanceof HlsEngine)) this.start();
-    else if (!hasSamePlaylist || !now.choose(name, track)) this.startHls(!this.live || now.follows ? undefined : now.date(), this.video.currentTime);
+    else if (!hasSamePlaylist || !now.choose(name, track))
+      this.startHls(!this.live || now.follows ? undefined : now.date(), this.video.currentTime);
     this.events.qualities();
   }
 
@@ -269,9 +316,12 @@ export class Engine {
   /** A recording gets lower qualities while it is watched. Restarting costs nothing in a stall. */
   private async reviewRecording(): Promise<void> {
     const { now, video } = this;
-    const isStalled = () => !video.paused && secondsAhead(video) < NEAR_S
-      && !(video.duration - video.currentTime < 2 * NEAR_S);
-    if (!(now instanceof HlsEngine) || this.isPlain || this.isLookingForQuality || !isStalled()) return;
+    const isStalled = () =>
+      !video.paused &&
+      secondsAhead(video) < NEAR_S &&
+      !(video.duration - video.currentTime < 2 * NEAR_S);
+    if (!(now instanceof HlsEngine) || this.isPlain || this.isLookingForQuality || !isStalled())
+      return;
     this.isLookingForQuality = true;
     if (!this.hasNewQuality) await this.learn();
     this.isLookingForQuality = false;
@@ -297,7 +347,13 @@ export class Engine {
 
   /** A browser pauses videos out of sight, too: then nobody has chosen to be behind. */
   private onPause(): void {
-    if (!(this.now instanceof InstantEngine) || document.hidden || !this.video.paused || this.video.ended) return;
+    if (
+      !(this.now instanceof InstantEngine) ||
+      document.hidden ||
+      !this.video.paused ||
+      this.video.ended
+    )
+      return;
     this.heldAt = this.now.date() ?? siteNow() ?? Date.now();
     this.now.hold();
   }
@@ -319,7 +375,8 @@ export class Engine {
   }
 
   private allowOnly(rendition: string): void {
-    for (const { name } of this.offer.videos) this.refusedUntil.set(name, nowSeconds() + UNDECODABLE_S);
+    for (const { name } of this.offer.videos)
+      this.refusedUntil.set(name, nowSeconds() + UNDECODABLE_S);
     this.refusedUntil.delete(rendition);
   }
 
@@ -341,7 +398,11 @@ export class Engine {
     this.stop();
     if (this.postpones(() => this.start())) return;
     const reconsider = () => this.learn().then(() => this.steer());
-    this.now = new InstantEngine(this.video, variant, { ...this.modeEvents, reconsider, failed: () => this.onInstantFailed() });
+    this.now = new InstantEngine(this.video, variant, {
+      ...this.modeEvents,
+      reconsider,
+      failed: () => this.onInstantFailed(),
+    });
     this.video.dataset.mode = 'instant';
     this.onQualities();
   }
@@ -353,9 +414,23 @@ export class Engine {
     if (this.postpones(() => this.startHls(date, start, rendition))) return;
     const url = sound ? this.url.replace(/(\/master)?\.m3u8$/, `/${sound.name}.m3u8`) : this.url;
     const first = this.live && rendition === AUTO ? this.firstVariant?.name : undefined;
-    const beginning = { rendition: first ?? rendition, track: this.track, date, start, isSlow, isPlain: this.isPlain, languages: sound && this.languages };
+    const beginning = {
+      rendition: first ?? rendition,
+      track: this.track,
+      date,
+      start,
+      isSlow,
+      isPlain: this.isPlain,
+      languages: sound && this.languages,
+    };
     const events = { ...this.modeEvents, lost: this.events.lost, described: () => this.steer() };
-    this.now = new HlsEngine(this.video, new URL(url, location.origin).href, this.live, beginning, events);
+    this.now = new HlsEngine(
+      this.video,
+      new URL(url, location.origin).href,
+      this.live,
+      beginning,
+      events,
+    );
     this.video.dataset.mode = 'hls';
     this.hlsSince = nowSeconds();
     this.hasNewQuality = false;
@@ -409,7 +484,13 @@ export class Engine {
     const chosen = videos.find((v) => v.name === this.chosen && isServed(v.name));
     const sound = this.fallback.isActive ? this.instantSound : undefined;
     return {
-      ladder: this.chosen === SOUND ? [] : ladderOf(this.offer, (name) => isServed(name) && (mode === 'instant' || name !== SOUND)),
+      ladder:
+        this.chosen === SOUND
+          ? []
+          : ladderOf(
+              this.offer,
+              (name) => isServed(name) && (mode === 'instant' || name !== SOUND),
+            ),
       chosen: (sound ?? chosen)?.name,
       preference: this.preferenceNow,
       hasInstant: this.wantsInstant && (Boolean(sound) || this.suitsInstant(chosen ?? videos[0])),
@@ -423,16 +504,31 @@ export class Engine {
     const seen = now?.observe();
     if (!now || !seen) return;
     this.hasInstantFailed = false;
-    this.state = control(before, { ...seen, ...this.conditions(seen.mode), now: nowSeconds(), hasInstantFailed });
+    this.state = control(before, {
+      ...seen,
+      ...this.conditions(seen.mode),
+      now: nowSeconds(),
+      hasInstantFailed,
+    });
     const { decision, selection } = this.state;
     if (selection.lowered > before.selection.lowered) this.relearn.at = 0;
     if (seen.mode === 'instant' && decision.mode === 'hls') return this.startHls();
     now.apply(decision);
-    if (decision.mode === 'instant' && this.followsInHls && nowSeconds() - this.hlsSince > HLS_MIN_S) this.trial ??= this.tryInstant();
+    if (
+      decision.mode === 'instant' &&
+      this.followsInHls &&
+      nowSeconds() - this.hlsSince > HLS_MIN_S
+    )
+      this.trial ??= this.tryInstant();
   }
 
   private get followsInHls(): boolean {
-    return this.now instanceof HlsEngine && this.now.follows && !this.video.paused && this.video.played.length > 0;
+    return (
+      this.now instanceof HlsEngine &&
+      this.now.follows &&
+      !this.video.paused &&
+      this.video.played.length > 0
+    );
   }
 
   private onInstantFailed(): void {
@@ -449,6 +545,11 @@ export class Engine {
       else if (this.followsInHls) this.start();
     };
     const ignore = () => undefined;
-    return new Line(this.firstVariant!.url, { chunk: () => end(true), closed: () => end(false), refused: ignore, probed: ignore });
+    return new Line(this.firstVariant!.url, {
+      chunk: () => end(true),
+      closed: () => end(false),
+      refused: ignore,
+      probed: ignore,
+    });
   }
 }

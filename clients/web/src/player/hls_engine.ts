@@ -8,7 +8,15 @@ import type { Decision, Observation } from './control/types';
 import { HlsFailover } from './hls_failover';
 import { HlsLoads } from './hls_loads';
 import { rememberLoadedParts } from './hls_parts';
-import { empty, isBuffered, play, secondsAhead, setSpeed, timeAfter, type Playback } from './playback';
+import {
+  empty,
+  isBuffered,
+  play,
+  secondsAhead,
+  setSpeed,
+  timeAfter,
+  type Playback,
+} from './playback';
 import { renewOutdatedEstimate } from './recorded_abr';
 import { loaderWithText } from './sound_master';
 import { showLoaded } from './timed_text';
@@ -81,14 +89,22 @@ export class HlsEngine implements Playback {
   }
 
   /** A browser pauses videos out of sight, too: then nobody has chosen to be behind. */
-  private readonly onPause = () => { if (!document.hidden && !this.video.error) this.follows = false; };
-  private readonly onPlay = () => { if (this.follows && this.behind) this.goLive(); };
-  private readonly onWaiting = () => { if (!this.video.seeking && this.video.played.length > 0) this.loads?.sightings.stopped(); };
+  private readonly onPause = () => {
+    if (!document.hidden && !this.video.error) this.follows = false;
+  };
+  private readonly onPlay = () => {
+    if (this.follows && this.behind) this.goLive();
+  };
+  private readonly onWaiting = () => {
+    if (!this.video.seeking && this.video.played.length > 0) this.loads?.sightings.stopped();
+  };
   private readonly onBegun = () => {
     const { date } = this.beginning;
     const fragments = this.hls?.latestLevelDetails?.fragments ?? [];
-    const at = fragments.filter((f) => (f.programDateTime ?? 0) <= (date ?? 0)).pop() ?? fragments[0];
-    if (date !== undefined && at?.programDateTime) this.seek(at.start + (date - at.programDateTime) / 1000);
+    const at =
+      fragments.filter((f) => (f.programDateTime ?? 0) <= (date ?? 0)).pop() ?? fragments[0];
+    if (date !== undefined && at?.programDateTime)
+      this.seek(at.start + (date - at.programDateTime) / 1000);
   };
 
   close(): void {
@@ -113,7 +129,10 @@ export class HlsEngine implements Playback {
 
   /** The video's time, also before it has begun, and the seconds from there to the next segment. */
   place(): { at: number; nextKey: number } {
-    const at = Math.max(this.video.currentTime, this.video.played.length > 0 ? 0 : this.beginning.start);
+    const at = Math.max(
+      this.video.currentTime,
+      this.video.played.length > 0 ? 0 : this.beginning.start,
+    );
     const next = this.hls?.latestLevelDetails?.fragments.find((f) => f.start > at);
     return { at, nextKey: next ? next.start + INTO_SEGMENT_S - at : 0 };
   }
@@ -140,16 +159,23 @@ export class HlsEngine implements Playback {
     if (!hls?.latestLevelDetails || !loads || this.isHeld) return undefined;
     const seen = loads.observe(this.isAtRelay);
     // A viewer who is behind loads video when the buffer has room, however fast the line is.
-    return { ...seen, mode: 'hls', arrivals: this.follows ? seen.arrivals : [], buffer: secondsAhead(this.video) + loads.appending };
+    return {
+      ...seen,
+      mode: 'hls',
+      arrivals: this.follows ? seen.arrivals : [],
+      buffer: secondsAhead(this.video) + loads.appending,
+    };
   }
 
   apply(decision: Decision): void {
     const { video, hls, loads } = this;
     if (!hls || !loads) return;
     loads.apply(decision);
-    const keepsDistance = this.follows && hls.latestLevelDetails?.live === true && video.played.length > 0;
+    const keepsDistance =
+      this.follows && hls.latestLevelDetails?.live === true && video.played.length > 0;
     setSpeed(video, keepsDistance ? decision.speed : 1);
-    if (keepsDistance && decision.skip > 0 && !video.seeking && !video.paused) video.currentTime = timeAfter(video, decision.skip);
+    if (keepsDistance && decision.skip > 0 && !video.seeking && !video.paused)
+      video.currentTime = timeAfter(video, decision.skip);
   }
 
   get playing(): string | undefined {
@@ -208,13 +234,20 @@ export class HlsEngine implements Playback {
     play(this.video);
   }
 
-  private readonly onNative = () => void delivery.failed(this.video.src).then(() => this.events.lost('the browser cannot load the stream'));
+  private readonly onNative = () =>
+    void delivery
+      .failed(this.video.src)
+      .then(() => this.events.lost('the browser cannot load the stream'));
 
   /** Of a live stream up to the place that `goLive` goes to. */
   window(): { start: number; end: number } {
     const { seekable, duration } = this.video;
-    if (!this.live) return { start: 0, end: Number.isFinite(duration) ? duration : seekable.length > 0 ? seekable.end(0) : 0 };
-    const end = this.hls?.liveSyncPosition ?? (seekable.length > 0 ? seekable.end(seekable.length - 1) : 0);
+    if (!this.live) {
+      if (Number.isFinite(duration)) return { start: 0, end: duration };
+      return { start: 0, end: seekable.length > 0 ? seekable.end(0) : 0 };
+    }
+    const end =
+      this.hls?.liveSyncPosition ?? (seekable.length > 0 ? seekable.end(seekable.length - 1) : 0);
     const details = this.hls?.levels[this.hls.currentLevel]?.details;
     const start = details?.fragmentStart ?? (seekable.length > 0 ? seekable.start(0) : end);
     return { start: Math.min(start, end), end };
@@ -280,12 +313,19 @@ export class HlsEngine implements Playback {
   private markEnd(hls: Hls): void {
     const details = hls.latestLevelDetails;
     const last = details?.fragments[details.fragments.length - 1];
-    if (!last || details.live || hls.bufferedToEnd || this.video.currentTime < last.start - NEAR_END_S) return;
+    if (
+      !last ||
+      details.live ||
+      hls.bufferedToEnd ||
+      this.video.currentTime < last.start - NEAR_END_S
+    )
+      return;
     // The sound of a clip's last segment can end before its middle.
     const { buffered } = this.video;
     const end = buffered.length > 0 ? buffered.end(buffered.length - 1) : -Infinity;
     const isLoaded = this.newestBuffered === last.sn && end > last.start - NEAR_END_S;
-    if (isLoaded || isBuffered(this.video, last.start + last.duration / 2)) hls.trigger(Events.BUFFER_EOS, { type: null });
+    if (isLoaded || isBuffered(this.video, last.start + last.duration / 2))
+      hls.trigger(Events.BUFFER_EOS, { type: null });
   }
 
   private onError(data: ErrorData): void {

@@ -36,12 +36,17 @@ export class Menu {
   draw(choices: Choice[]): void {
     const { children } = this.element;
     const buttons = new Map(([...children] as HTMLElement[]).map((b) => [b.dataset.id, b]));
-    buttons.forEach((b, id) => { if (!choices.some((c) => c.id === id)) b.remove(); });
+    buttons.forEach((b, id) => {
+      if (!choices.some((c) => c.id === id)) b.remove();
+    });
     choices.forEach((c, i) => {
       const button = buttons.get(c.id) ?? h('button', { 'data-id': c.id });
       if (children[i] !== button) this.element.insertBefore(button, children[i] ?? null);
       button.setAttribute('role', c.isSwitch ? 'menuitemcheckbox' : 'menuitemradio');
-      button.onclick = () => { this.close(); c.choose(); };
+      button.onclick = () => {
+        this.close();
+        c.choose();
+      };
       button.setAttribute('aria-checked', String(c.isChosen));
       if (button.textContent !== c.name) button.textContent = c.name;
     });

@@ -12,9 +12,15 @@ export function findPoster(thumbnail: string): Promise<string> {
 }
 
 export function picture(channel: string, thumbnail: string | null): HTMLElement {
-  const tile = h('div', { class: 'thumb', style: `--hue:${hue(channel)}` }, h('span', {}, channel.slice(0, 1)));
+  const tile = h(
+    'div',
+    { class: 'thumb', style: `--hue:${hue(channel)}` },
+    h('span', {}, channel.slice(0, 1)),
+  );
   if (thumbnail) {
-    const show = (is: boolean) => () => { img.style.visibility = is ? '' : 'hidden'; };
+    const show = (is: boolean) => () => {
+      img.style.visibility = is ? '' : 'hidden';
+    };
     const img = h('img', { alt: '', loading: 'lazy', onload: show(true) });
     loadPicture(img, thumbnail, show(false));
     tile.append(img);

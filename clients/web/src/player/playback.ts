@@ -19,7 +19,9 @@ export interface Playback {
 }
 
 /** iPhones have only the managed kind. */
-export const Source = (globalThis.MediaSource ?? (globalThis as { ManagedMediaSource?: unknown }).ManagedMediaSource) as typeof MediaSource | undefined;
+export const Source = (globalThis.MediaSource ??
+  (globalThis as { ManagedMediaSource?: unknown }).ManagedMediaSource) as
+  typeof MediaSource | undefined;
 
 export function mimeType(codecs: string): string {
   return `video/mp4; codecs="${codecs}"`;
@@ -43,8 +45,14 @@ export function empty(video: HTMLVideoElement): void {
 export const KEEPS_SPEED = globalThis.navigator?.vendor === 'Apple Computer, Inc.';
 
 /** What is loaded and not yet played, in order. */
-export function rangesAhead({ buffered, currentTime }: HTMLMediaElement): { start: number; end: number }[] {
-  const all = Array.from({ length: buffered.length }, (_, i) => ({ start: Math.max(currentTime, buffered.start(i)), end: buffered.end(i) }));
+export function rangesAhead({
+  buffered,
+  currentTime,
+}: HTMLMediaElement): { start: number; end: number }[] {
+  const all = Array.from({ length: buffered.length }, (_, i) => ({
+    start: Math.max(currentTime, buffered.start(i)),
+    end: buffered.end(i),
+  }));
   return all.filter(({ start, end }) => end > start);
 }
 

@@ -43,7 +43,13 @@ const VOLUME_STEPS = 20;
 const DOUBLE_MS = 220; // a second click within it makes a double click of both
 
 function button(name: IconName, label: string, onclick: () => void, extra = ''): HTMLButtonElement {
-  const b = h('button', { type: 'button', class: `ib ${extra}`, 'aria-label': label, title: label, onclick });
+  const b = h('button', {
+    type: 'button',
+    class: `ib ${extra}`,
+    'aria-label': label,
+    title: label,
+    onclick,
+  });
   setIcon(b, name);
   return b;
 }
@@ -74,19 +80,39 @@ export class Player {
   private readonly speed: Speed;
   private readonly notice = h('p', { class: 'said-by-player', 'aria-live': 'polite' });
   private readonly menuTimer = window.setInterval(() => this.refreshMenu(), MENU_MS);
-  private readonly liveButton = h('button', { type: 'button', class: 'btn live-button', onclick: () => (this.rewind ?? this.engine).goLive() });
+  private readonly liveButton = h('button', {
+    type: 'button',
+    class: 'btn live-button',
+    onclick: () => (this.rewind ?? this.engine).goLive(),
+  });
   private readonly liveText = h('span', { class: 'live flow' });
   private readonly latency = h('span', { class: 'small num latency', title: t.latency });
   private readonly time = h('span', { class: 'small num time' });
-  private readonly unmute = h('button', { type: 'button', class: 'btn main unmute', hidden: true, onclick: () => this.toggleMute() }, icon('vol'), t.soundOn);
+  private readonly unmute = h(
+    'button',
+    { type: 'button', class: 'btn main unmute', hidden: true, onclick: () => this.toggleMute() },
+    icon('vol'),
+    t.soundOn,
+  );
   private readonly noCodec = h('p', { class: 'no-codec', role: 'alert' }, t.noCodec);
-  private readonly stalled = h('p', { class: 'stalled', role: 'status' }, `${t.stopped}. ${t.stoppedText}`);
-  private readonly volume = h('input', { type: 'range', min: 0, max: 1, step: 0.05, 'aria-label': t.volume,
-    oninput: () => this.setVolume(Number(this.volume.value)) });
+  private readonly stalled = h(
+    'p',
+    { class: 'stalled', role: 'status' },
+    `${t.stopped}. ${t.stoppedText}`,
+  );
+  private readonly volume = h('input', {
+    type: 'range',
+    min: 0,
+    max: 1,
+    step: 0.05,
+    'aria-label': t.volume,
+    oninput: () => this.setVolume(Number(this.volume.value)),
+  });
   private readonly bar: SeekBar;
   private readonly rewind: Rewind | undefined;
   private readonly onKey = (e: KeyboardEvent) => this.key(e);
-  private readonly onFull = () => setIcon(this.full, document.fullscreenElement ? 'unfull' : 'full');
+  private readonly onFull = () =>
+    setIcon(this.full, document.fullscreenElement ? 'unfull' : 'full');
 
   constructor(private readonly options: PlayerOptions) {
     this.video = h('video', { playsinline: true });
@@ -94,27 +120,68 @@ export class Player {
     this.video.muted = options.isMuted === true || recall('muted') === 'true';
     this.theatre.hidden = !options.hasTheatre;
     this.inset.hidden = !document.pictureInPictureEnabled;
-    this.cast = new Cast(this.video, { setPlain: (isPlain) => this.engine.setPlain(isPlain), say: (text) => this.say(text) });
+    this.cast = new Cast(this.video, {
+      setPlain: (isPlain) => this.engine.setPlain(isPlain),
+      say: (text) => this.say(text),
+    });
     this.castButton.hidden = !this.cast.isPossible;
     this.speed = new Speed(this.video, () => {
       if (this.rewind) this.rewind.rate = undefined;
       this.tick();
     });
     this.liveButton.append(this.liveText);
-    const row = h('div', { class: 'row' }, this.play, this.back, this.mute, h('span', { class: 'vol wide' }, this.volume),
+    const row = h(
+      'div',
+      { class: 'row' },
+      this.play,
+      this.back,
+      this.mute,
+      h('span', { class: 'vol wide' }, this.volume),
       ...(options.live ? [this.liveButton, this.latency] : [this.time]),
-      h('span', { class: 'grow' }), this.cc.button, this.speed.button, this.gear, this.castButton, this.inset, this.theatre, this.full);
-    this.bar = new SeekBar(options.timeline, (to) => (this.whole ? this.rewind! : this.engine).seek(to), (by) => this.move(by));
+      h('span', { class: 'grow' }),
+      this.cc.button,
+      this.speed.button,
+      this.gear,
+      this.castButton,
+      this.inset,
+      this.theatre,
+      this.full,
+    );
+    this.bar = new SeekBar(
+      options.timeline,
+      (to) => (this.whole ? this.rewind! : this.engine).seek(to),
+      (by) => this.move(by),
+    );
     options.picture.hidden = true;
-    this.element = h('div', { class: 'player', tabindex: 0, role: 'region', 'aria-label': t.player }, this.video, options.picture, this.cc.overPicture,
-      h('div', { class: 'spinner' }), this.noCodec, this.stalled, this.notice, this.unmute,
-      h('div', { class: 'ctl', dir: 'ltr' }, this.bar.element, row), this.menu.element, this.speed.menu.element, this.cc.menu.element);
+    this.element = h(
+      'div',
+      { class: 'player', tabindex: 0, role: 'region', 'aria-label': t.player },
+      this.video,
+      options.picture,
+      this.cc.overPicture,
+      h('div', { class: 'spinner' }),
+      this.noCodec,
+      this.stalled,
+      this.notice,
+      this.unmute,
+      h('div', { class: 'ctl', dir: 'ltr' }, this.bar.element, row),
+      this.menu.element,
+      this.speed.menu.element,
+      this.cc.menu.element,
+    );
     beginsWith(this.video);
-    this.engine = new Engine(this.video, options.url, options.live, {
-      qualities: () => this.menu.draw(this.engine.choices()),
-      lost: options.lost,
-    }, options.start);
-    this.rewind = options.timeline && new Rewind(this.video, this.engine, options.timeline, options.live);
+    this.engine = new Engine(
+      this.video,
+      options.url,
+      options.live,
+      {
+        qualities: () => this.menu.draw(this.engine.choices()),
+        lost: options.lost,
+      },
+      options.start,
+    );
+    this.rewind =
+      options.timeline && new Rewind(this.video, this.engine, options.timeline, options.live);
     if (options.timeline && !options.live) options.timeline.position.value = options.start ?? 0;
     if (options.timeline) options.timeline.hush = () => this.hush();
     this.listen();
@@ -142,17 +209,22 @@ export class Player {
 
   private listen(): void {
     const v = this.video;
-    for (const e of ['play', 'pause', 'volumechange', 'seeked']) v.addEventListener(e, () => this.tick());
+    for (const e of ['play', 'pause', 'volumechange', 'seeked'])
+      v.addEventListener(e, () => this.tick());
     const busy = (on: boolean) => () => this.element.classList.toggle('busy', on);
     for (const e of ['waiting', 'loadstart', 'seeking']) v.addEventListener(e, busy(true));
     for (const e of ['playing', 'canplay', 'timeupdate']) v.addEventListener(e, busy(false));
     v.addEventListener('click', (e) => this.onClick(e));
     v.addEventListener('dblclick', () => this.onDoubleClick());
     this.element.addEventListener('pointerdown', (e) => this.onPress(e), { capture: true });
-    this.element.addEventListener('click', (e) => {
-      if (this.isSpent && e.detail !== 0) e.stopPropagation(); // 0: by keyboard
-      this.isSpent = false;
-    }, { capture: true });
+    this.element.addEventListener(
+      'click',
+      (e) => {
+        if (this.isSpent && e.detail !== 0) e.stopPropagation(); // 0: by keyboard
+        this.isSpent = false;
+      },
+      { capture: true },
+    );
     for (const e of ['pointermove', 'focusin', 'keydown']) {
       this.element.addEventListener(e, () => this.wake());
     }
@@ -167,18 +239,25 @@ export class Player {
     this.element.classList.remove('idle');
     clearTimeout(this.hideTimer);
     this.hideTimer = window.setTimeout(() => {
-      const isUsed = this.menu.isOpen || this.speed.menu.isOpen || this.cc.menu.isOpen || this.element.querySelector('.ctl :focus-visible') !== null;
+      const isUsed =
+        this.menu.isOpen ||
+        this.speed.menu.isOpen ||
+        this.cc.menu.isOpen ||
+        this.element.querySelector('.ctl :focus-visible') !== null;
       if (!this.video.paused && !isUsed) this.element.classList.add('idle');
     }, HIDE_MS);
   }
 
   private onPress(e: PointerEvent): void {
     const at = e.target as Node;
-    const left = [this.menu, this.speed.menu, this.cc.menu].find((menu) => menu.isOpen && !menu.contains(at));
+    const left = [this.menu, this.speed.menu, this.cc.menu].find(
+      (menu) => menu.isOpen && !menu.contains(at),
+    );
     const closes = left !== undefined;
     left?.close();
     this.isTouch = e.pointerType !== 'mouse';
-    this.isSpent = closes || (this.isTouch && at === this.video && this.element.classList.contains('idle'));
+    this.isSpent =
+      closes || (this.isTouch && at === this.video && this.element.classList.contains('idle'));
     this.wake();
   }
 
@@ -208,7 +287,9 @@ export class Player {
       play: () => this.togglePlay(),
       mute: () => this.toggleMute(),
       full: () => this.toggleFull(),
-      live: () => { if (this.options.live) (this.rewind ?? this.engine).goLive(); },
+      live: () => {
+        if (this.options.live) (this.rewind ?? this.engine).goLive();
+      },
       back: () => this.move(-SEEK_S),
       forward: () => this.move(SEEK_S),
       theatre: () => this.toggleTheatre(),
@@ -265,13 +346,15 @@ export class Player {
     const now = this.video.muted ? 0 : Math.round(this.video.volume * VOLUME_STEPS);
     const steps = Math.max(0, Math.min(VOLUME_STEPS, now + by));
     this.setVolume(steps / VOLUME_STEPS);
-    this.say(t.volumeAt(number(100 * steps / VOLUME_STEPS)));
+    this.say(t.volumeAt(number((100 * steps) / VOLUME_STEPS)));
   }
 
   private hush(): () => void {
     const wasMuted = this.video.muted;
     this.video.muted = true;
-    return () => { this.video.muted = wasMuted; };
+    return () => {
+      this.video.muted = wasMuted;
+    };
   }
 
   private toggleFull(): void {
@@ -289,8 +372,10 @@ export class Player {
   }
 
   private togglePicture(): void {
-    if (document.pictureInPictureElement) void document.exitPictureInPicture().catch(() => undefined);
-    else if (document.pictureInPictureEnabled) void this.video.requestPictureInPicture().catch(() => undefined);
+    if (document.pictureInPictureElement)
+      void document.exitPictureInPicture().catch(() => undefined);
+    else if (document.pictureInPictureEnabled)
+      void this.video.requestPictureInPicture().catch(() => undefined);
   }
 
   // --- What is shown ---
@@ -299,19 +384,30 @@ export class Player {
   private say(text: string): void {
     this.notice.textContent = text;
     clearTimeout(this.noticeTimer);
-    this.noticeTimer = window.setTimeout(() => { this.notice.textContent = ''; }, NOTICE_MS);
+    this.noticeTimer = window.setTimeout(() => {
+      this.notice.textContent = '';
+    }, NOTICE_MS);
   }
 
   private tick(): void {
     const v = this.video;
     setIcon(this.play, v.paused ? 'play' : 'pause');
     setIcon(this.mute, v.muted || v.volume === 0 ? 'muted' : 'vol');
-    this.options.picture.hidden = v.readyState < HTMLMediaElement.HAVE_CURRENT_DATA || (v.videoWidth > 0 && v.dataset.quality !== SOUND);
+    this.options.picture.hidden =
+      v.readyState < HTMLMediaElement.HAVE_CURRENT_DATA ||
+      (v.videoWidth > 0 && v.dataset.quality !== SOUND);
     this.volume.value = String(v.muted ? 0 : v.volume);
     this.volume.style.setProperty('--v', `${Number(this.volume.value) * 100}%`);
-    this.unmute.hidden = !(v.muted && !v.paused && recall('muted') !== 'true') || this.options.isMuted === true;
+    this.unmute.hidden =
+      !(v.muted && !v.paused && recall('muted') !== 'true') || this.options.isMuted === true;
     this.noCodec.hidden = !this.engine.lacksCodec || v.videoWidth > 0;
-    if (v.paused || v.readyState > HTMLMediaElement.HAVE_CURRENT_DATA || this.engine.lacksCodec || this.cast.isConnected) this.hadPicture = performance.now();
+    if (
+      v.paused ||
+      v.readyState > HTMLMediaElement.HAVE_CURRENT_DATA ||
+      this.engine.lacksCodec ||
+      this.cast.isConnected
+    )
+      this.hadPicture = performance.now();
     this.stalled.hidden = performance.now() - this.hadPicture < STALLED_MS;
     this.cc.tick();
     this.cc.drawOverPicture(!this.options.picture.hidden);
@@ -326,19 +422,26 @@ export class Player {
   private tickSeek(): void {
     const { whole, engine } = this;
     const { start, end } = whole ? { start: 0, end: whole.duration } : engine.window();
-    const at = whole?.position.peek() ?? (engine.live && !engine.behind ? end : Math.min(this.video.currentTime, end));
-    this.bar.show(start, end, at, engine.live ? this.liveText.textContent ?? '' : clock(at));
+    const at =
+      whole?.position.peek() ??
+      (engine.live && !engine.behind ? end : Math.min(this.video.currentTime, end));
+    this.bar.show(start, end, at, engine.live ? (this.liveText.textContent ?? '') : clock(at));
     this.time.textContent = `${clock(at)} / ${clock(end)}`;
   }
 
   private tickLive(): void {
-    const behind = !this.engine.live || this.engine.behind || (this.video.paused && this.video.currentTime > 0);
+    const behind =
+      !this.engine.live || this.engine.behind || (this.video.paused && this.video.currentTime > 0);
     const seconds = this.engine.live ? this.engine.latency() : this.rewind?.behind;
     this.element.classList.toggle('behind', behind);
     this.liveButton.hidden = this.latency.hidden = this.options.timeline?.status === 'ended';
     const present = this.options.timeline?.isRerun ? t.rerun : t.live;
     const text = behind ? t.toLive : present;
     if (this.liveText.textContent !== text) this.liveText.textContent = text;
-    this.latency.textContent = seconds === undefined || seconds < 0 ? '' : behind ? t.behind(clock(seconds)) : `${seconds.toFixed(1)} s`;
+    if (seconds === undefined || seconds < 0) {
+      this.latency.textContent = '';
+      return;
+    }
+    this.latency.textContent = behind ? t.behind(clock(seconds)) : `${seconds.toFixed(1)} s`;
   }
 }

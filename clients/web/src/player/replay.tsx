@@ -23,24 +23,52 @@ const RETRIES = { firstMs: 2000, maxMs: 15_000 };
 const NEAR_END_PX = 60;
 
 function lineOf(timeline: Timeline, { at_ms, event }: Item): HTMLElement {
-  if (event.type === 'notice') return h('li', { class: 'notice', hidden: noticeText(event) === '' }, h('bdi', {}, noticeText(event)));
-  const line = messageLine({ emoteUrl: (name) => `/api/channels/${timeline.channel}/emotes/${name}` }, event);
-  line.querySelector('time')!.replaceWith(h('button', { type: 'button', class: 'num', tabindex: -1, onclick: () => timeline.jump(at_ms / 1000) }, clock(at_ms / 1000)));
+  if (event.type === 'notice')
+    return h(
+      'li',
+      { class: 'notice', hidden: noticeText(event) === '' },
+      h('bdi', {}, noticeText(event)),
+    );
+  const line = messageLine(
+    { emoteUrl: (name) => `/api/channels/${timeline.channel}/emotes/${name}` },
+    event,
+  );
+  line
+    .querySelector('time')!
+    .replaceWith(
+      h(
+        'button',
+        { type: 'button', class: 'num', tabindex: -1, onclick: () => timeline.jump(at_ms / 1000) },
+        clock(at_ms / 1000),
+      ),
+    );
   return line;
 }
 
 /** Returns the function that brings the list up to date. */
 function follow(timeline: Timeline, list: HTMLElement): () => void {
-  const begin = (at: number) => ({ at, loaded: at, offset: -1, history: HISTORY, items: [] as Item[], isBusy: false, cut: timeline.cut });
+  const begin = (at: number) => ({
+    at,
+    loaded: at,
+    offset: -1,
+    history: HISTORY,
+    items: [] as Item[],
+    isBusy: false,
+    cut: timeline.cut,
+  });
   let run = begin(-Infinity);
   let failures = 0;
   const load = async (r: typeof run) => {
     const from = r.loaded - (r.loaded % WINDOW_MS); // all viewers ask a relay for the same windows
     const to = from + WINDOW_MS;
-    const known = timeline.overview.peek()?.live ? Math.max(0, timeline.overview.peek()!.duration_ms - SHARED_AGE_MS) : Infinity;
+    const known = timeline.overview.peek()?.live
+      ? Math.max(0, timeline.overview.peek()!.duration_ms - SHARED_AGE_MS)
+      : Infinity;
     r.isBusy = true;
     const page = await json<{ items: Item[] }>(
-      `/api/channels/${timeline.channel}/broadcasts/${timeline.broadcast}/chat?from_ms=${from}&to_ms=${to}&history=${r.history}`, true).catch(() => undefined);
+      `/api/channels/${timeline.channel}/broadcasts/${timeline.broadcast}/chat?from_ms=${from}&to_ms=${to}&history=${r.history}`,
+      true,
+    ).catch(() => undefined);
     if (page) {
       r.items.push(...page.items.filter((item) => item.event.offset > r.offset));
       r.offset = r.items[r.items.length - 1]?.event.offset ?? r.offset;
@@ -49,7 +77,12 @@ function follow(timeline: Timeline, list: HTMLElement): () => void {
       failures = 0;
     }
     const pause = page ? PAUSE_MS : backoffMs(RETRIES, failures++);
-    setTimeout(() => { r.isBusy = false; }, r.loaded === to ? 0 : pause);
+    setTimeout(
+      () => {
+        r.isBusy = false;
+      },
+      r.loaded === to ? 0 : pause,
+    );
   };
   return () => {
     const at = Math.round(timeline.position.peek() * 1000);
@@ -61,7 +94,8 @@ function follow(timeline: Timeline, list: HTMLElement): () => void {
     if (!run.isBusy && run.loaded < at + AHEAD_MS) void load(run);
     if ((run.items[0]?.at_ms ?? Infinity) > at) return;
     const follows = list.scrollHeight - list.scrollTop - list.clientHeight < NEAR_END_PX;
-    while (run.items[0] && run.items[0].at_ms <= at) list.append(lineOf(timeline, run.items.shift()!));
+    while (run.items[0] && run.items[0].at_ms <= at)
+      list.append(lineOf(timeline, run.items.shift()!));
     while (list.childElementCount > (follows ? 1 : 5) * LINES_MAX) list.firstElementChild!.remove();
     if (follows) list.scrollTop = list.scrollHeight;
   };
@@ -75,9 +109,22 @@ export function Replay({ timeline, toLive }: { timeline: Timeline; toLive?: () =
   }, [timeline]);
   return (
     <aside class="chat replay" aria-label={t.replay}>
-      <header><h2 class="grow">{t.replay}</h2><span class="chat-status num">{clock(timeline.position.value)}</span></header>
-      <div class="chat-body"><ol ref={list} class="lines" aria-label={t.messages} tabIndex={0} /></div>
-      <p class="muted small">{toLive ? <button type="button" class="btn full" onClick={toLive}>{t.liveChat}</button> : t.replayText}</p>
+      <header>
+        <h2 class="grow">{t.replay}</h2>
+        <span class="chat-status num">{clock(timeline.position.value)}</span>
+      </header>
+      <div class="chat-body">
+        <ol ref={list} class="lines" aria-label={t.messages} tabIndex={0} />
+      </div>
+      <p class="muted small">
+        {toLive ? (
+          <button type="button" class="btn full" onClick={toLive}>
+            {t.liveChat}
+          </button>
+        ) : (
+          t.replayText
+        )}
+      </p>
     </aside>
   );
 }

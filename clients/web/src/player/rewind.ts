@@ -19,12 +19,19 @@ export class Rewind {
   /** While the viewer catches up. It replaces the chosen speed. */
   rate: number | undefined;
 
-  constructor(private readonly video: HTMLVideoElement, private readonly engine: Engine, private readonly timeline: Timeline, private readonly live: boolean) {
+  constructor(
+    private readonly video: HTMLVideoElement,
+    private readonly engine: Engine,
+    private readonly timeline: Timeline,
+    private readonly live: boolean,
+  ) {
     this.isPaused = false;
     timeline.jump = (to, rate) => this.seek(to, rate);
     if (timeline.isRewound.peek()) engine.playFrom(timeline.playlist, timeline.position.peek());
     else if (this.hasEnded) this.playRest(POSITION_ERROR_S);
-    video.addEventListener('pause', () => { this.isPaused = !document.hidden && !video.error && !video.ended; });
+    video.addEventListener('pause', () => {
+      this.isPaused = !document.hidden && !video.error && !video.ended;
+    });
     video.addEventListener('play', () => this.onPlay());
   }
 
@@ -54,7 +61,12 @@ export class Rewind {
   /** The end of this broadcast is live video. */
   private get isGrowing(): boolean {
     const { timeline } = this;
-    return this.live && !this.hasEnded && timeline.broadcast === timeline.newest && timeline.overview.peek()?.live !== false;
+    return (
+      this.live &&
+      !this.hasEnded &&
+      timeline.broadcast === timeline.newest &&
+      timeline.overview.peek()?.live !== false
+    );
   }
 
   seek(wanted: number, rate?: number): void {
@@ -105,7 +117,8 @@ export class Rewind {
     const { timeline, engine, video } = this;
     if (!this.isPaused) timeline.moveTo(timeline.newest);
     const late = engine.behind ? engine.window().end - video.currentTime : 0;
-    if (!video.paused || timeline.position.peek() === 0) timeline.position.value = Math.max(0, timeline.duration - late);
+    if (!video.paused || timeline.position.peek() === 0)
+      timeline.position.value = Math.max(0, timeline.duration - late);
     if (!this.isPaused && video.currentTime > this.videoTime) {
       const delay = late || Math.min(DELAY_MAX_S, Math.max(0, engine.latency() ?? 0));
       this.movedAt = performance.now();
@@ -146,11 +159,13 @@ export class Rewind {
 
   private tickRecording(hasNewCut: boolean): void {
     const { timeline, engine, video } = this;
-    if (video.readyState >= HTMLMediaElement.HAVE_CURRENT_DATA) timeline.position.value = timeline.seenUpTo = video.currentTime;
+    if (video.readyState >= HTMLMediaElement.HAVE_CURRENT_DATA)
+      timeline.position.value = timeline.seenUpTo = video.currentTime;
     const at = timeline.position.peek();
     const next = timeline.playable(at);
     const isOver = !this.live && next >= timeline.duration;
-    if (hasNewCut) { // its video may be in the buffer
+    if (hasNewCut) {
+      // its video may be in the buffer
       timeline.position.value = isOver ? timeline.playable(0) : next;
       engine.playFrom(timeline.playlist, timeline.position.peek());
     } else if (next !== at && isOver) video.pause();

@@ -21,13 +21,23 @@ function mark(kind: string, fromMs: number, toMs = fromMs): HTMLElement {
 function waterline({ chat, duration_ms }: Overview): HTMLElement {
   const el = mark('water', 0, duration_ms);
   const most = Math.max(CALM_MESSAGES, ...chat.messages);
-  const points = chat.messages.map((n, i) => `${Math.min(100, 100 * (i + 0.5) * chat.step_ms / duration_ms)}% ${100 - 100 * n / most}%`);
+  const points = chat.messages.map(
+    (n, i) =>
+      `${Math.min(100, (100 * (i + 0.5) * chat.step_ms) / duration_ms)}% ${100 - (100 * n) / most}%`,
+  );
   el.style.clipPath = `polygon(${['0 100%', ...points, '100% 100%'].join()})`;
   return el;
 }
 
 export class SeekBar {
-  private readonly input = h('input', { type: 'range', min: 0, max: 1, step: 'any', value: 0, 'aria-label': t.position });
+  private readonly input = h('input', {
+    type: 'range',
+    min: 0,
+    max: 1,
+    step: 'any',
+    value: 0,
+    'aria-label': t.position,
+  });
   private readonly marks = h('div', { class: 'marks' });
   private readonly image = h('img', { alt: '' });
   private imageUrl = '';
@@ -37,7 +47,11 @@ export class SeekBar {
   private drawn: Overview | undefined;
   private isDragged = false;
 
-  constructor(private readonly timeline: Timeline | undefined, seek: (to: number) => void, move: (by: number) => void) {
+  constructor(
+    private readonly timeline: Timeline | undefined,
+    seek: (to: number) => void,
+    move: (by: number) => void,
+  ) {
     const { input, image } = this;
     const release = () => {
       this.isDragged = false;
@@ -58,10 +72,16 @@ export class SeekBar {
     };
     input.onpointermove = (e) => {
       const thumb = parseFloat(getComputedStyle(this.marks).left);
-      if (!this.isDragged) this.point(Math.max(0, Math.min(1, (e.offsetX - thumb) / this.marks.clientWidth)) * Number(input.max));
+      if (!this.isDragged)
+        this.point(
+          Math.max(0, Math.min(1, (e.offsetX - thumb) / this.marks.clientWidth)) *
+            Number(input.max),
+        );
     };
     input.onpointerleave = input.onblur = release;
-    image.onload = image.onerror = () => { image.hidden = image.naturalWidth === 0; };
+    image.onload = image.onerror = () => {
+      image.hidden = image.naturalWidth === 0;
+    };
   }
 
   show(start: number, end: number, at: number, text: string): void {
@@ -72,14 +92,22 @@ export class SeekBar {
       input.max = String(Math.max(end, start + 1));
       input.value = String(at);
     }
-    input.style.setProperty('--v', `${end > start ? Math.min(1, (input.valueAsNumber - start) / (end - start)) * 100 : 100}%`);
+    input.style.setProperty(
+      '--v',
+      `${end > start ? Math.min(1, (input.valueAsNumber - start) / (end - start)) * 100 : 100}%`,
+    );
     input.setAttribute('aria-valuetext', text);
     this.element.style.setProperty('--end', input.max);
     if (!o || o === this.drawn) return;
     this.drawn = o;
-    replace(this.marks, waterline(o), ...o.cuts.map((c) => mark('hole', c.from_ms, c.to_ms)),
+    replace(
+      this.marks,
+      waterline(o),
+      ...o.cuts.map((c) => mark('hole', c.from_ms, c.to_ms)),
       ...(o.gaps ?? []).map((g) => mark('hole unrecorded', g.from_ms, g.to_ms)),
-      ...o.chapters.map((c) => c.at_ms > 0 && mark('chapter', c.at_ms)), ...o.chat.busy_ms.map((ms) => mark('moment', ms)));
+      ...o.chapters.map((c) => c.at_ms > 0 && mark('chapter', c.at_ms)),
+      ...o.chat.busy_ms.map((ms) => mark('moment', ms)),
+    );
   }
 
   private point(at: number): void {
@@ -89,11 +117,14 @@ export class SeekBar {
     const url = onCurrent(path);
     const isCut = timeline.playable(at) !== at;
     const why = timeline.isGap(at) ? t.notRecorded : t.wasCut;
-    const isBusy = this.drawn.chat.busy_ms.some((ms) => Math.abs(ms - at * 1000) < this.drawn!.chat.step_ms);
+    const isBusy = this.drawn.chat.busy_ms.some(
+      (ms) => Math.abs(ms - at * 1000) < this.drawn!.chat.step_ms,
+    );
     if (this.imageUrl !== url) loadPicture(image, path);
     this.imageUrl = url;
     image.style.visibility = isCut ? 'hidden' : '';
-    this.label.textContent = [clock(at), isCut ? why : isBusy ? t.busyChat : timeline.chapterAt(at)?.title].filter(Boolean).join(' · ');
+    const subject = isBusy ? t.busyChat : timeline.chapterAt(at)?.title;
+    this.label.textContent = [clock(at), isCut ? why : subject].filter(Boolean).join(' · ');
     this.preview.style.setProperty('--from', String(at));
     this.preview.hidden = false;
   }

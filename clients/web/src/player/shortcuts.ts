@@ -1,12 +1,37 @@
 // The player's keys. They work wherever the focus is, except where a key already means something: typing, menus, lists of choices.
 
-export type Action = 'play' | 'mute' | 'full' | 'live' | 'back' | 'forward' | 'theatre' | 'captions' | 'picture' | 'louder' | 'softer';
+export type Action =
+  | 'play'
+  | 'mute'
+  | 'full'
+  | 'live'
+  | 'back'
+  | 'forward'
+  | 'theatre'
+  | 'captions'
+  | 'picture'
+  | 'louder'
+  | 'softer';
 
-const KEYS: Record<string, Action> = { k: 'play', ' ': 'play', m: 'mute', f: 'full', l: 'live', j: 'back', ArrowLeft: 'back', ArrowRight: 'forward',
-  t: 'theatre', c: 'captions', i: 'picture', ArrowUp: 'louder', ArrowDown: 'softer' };
+const KEYS: Record<string, Action> = {
+  k: 'play',
+  ' ': 'play',
+  m: 'mute',
+  f: 'full',
+  l: 'live',
+  j: 'back',
+  ArrowLeft: 'back',
+  ArrowRight: 'forward',
+  t: 'theatre',
+  c: 'captions',
+  i: 'picture',
+  ArrowUp: 'louder',
+  ArrowDown: 'softer',
+};
 const REPEATING: Action[] = ['back', 'forward', 'louder', 'softer'];
 
-const LETTERS_MATTER = 'input:not([type=range]), textarea, select, dialog, [contenteditable], [role=dialog], ' +
+const LETTERS_MATTER =
+  'input:not([type=range]), textarea, select, dialog, [contenteditable], [role=dialog], ' +
   '[role=alertdialog], [role=menu], [role=menubar], [role=listbox], [role=tablist], [role=combobox], [role=textbox]';
 // Space presses, opens or scrolls these, and arrows move them.
 const SPACE_MATTERS = 'button, a, summary, input, .chat';
@@ -20,7 +45,8 @@ export function keyOf({ key, code }: Pick<KeyboardEvent, 'key' | 'code'>): strin
 /** What `e` asks of the player, or nothing. A key that is held down toggles once. */
 export function shortcut(e: KeyboardEvent): Action | undefined {
   const at = e.target instanceof Element ? e.target : document.body;
-  if (e.defaultPrevented || e.isComposing || e.ctrlKey || e.metaKey || e.altKey || e.shiftKey) return undefined;
+  if (e.defaultPrevented || e.isComposing || e.ctrlKey || e.metaKey || e.altKey || e.shiftKey)
+    return undefined;
   if (at.closest(LETTERS_MATTER)) return undefined;
   const key = keyOf(e);
   if (key === 'ArrowUp' || key === 'ArrowDown') {

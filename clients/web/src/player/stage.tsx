@@ -30,7 +30,18 @@ interface Props {
   ended?: () => void;
 }
 
-export function Stage({ url, live, channel, thumbnail, start = 0, timeline, hasTheatre = false, isMuted = false, viewers = 0, ended }: Props) {
+export function Stage({
+  url,
+  live,
+  channel,
+  thumbnail,
+  start = 0,
+  timeline,
+  hasTheatre = false,
+  isMuted = false,
+  viewers = 0,
+  ended,
+}: Props) {
   const onEnd = useRef(ended);
   onEnd.current = ended;
   const host = useRef<HTMLDivElement>(null);
@@ -40,15 +51,19 @@ export function Stage({ url, live, channel, thumbnail, start = 0, timeline, hasT
   const [turn, again] = useState(0);
   const reporter = useRef<Reporter | null>(null); // outlives a failed player, so that the wait for the next one counts
   useLayoutEffect(() => {
-    const own = reporter.current = new Reporter(channel, live);
+    const own = (reporter.current = new Reporter(channel, live));
     return () => own.close();
   }, [url]);
-  useLayoutEffect(() => { reporter.current!.viewers = viewers; }, [url, viewers]);
+  useLayoutEffect(() => {
+    reporter.current!.viewers = viewers;
+  }, [url, viewers]);
   useLayoutEffect(() => noteAudience(channel, viewers), [channel, viewers]);
   useLayoutEffect(() => {
     if (!live || !timeline) return undefined;
     timeline.isWatched.value = true;
-    return () => { timeline.isWatched.value = false; };
+    return () => {
+      timeline.isWatched.value = false;
+    };
   }, [timeline]);
   // A player that keeps failing must not load them each time.
   const tile = useMemo(() => picture(channel, thumbnail), [channel, thumbnail]);
@@ -56,7 +71,12 @@ export function Stage({ url, live, channel, thumbnail, start = 0, timeline, hasT
   useLayoutEffect(() => {
     let timer: number | undefined;
     const player = new Player({
-      url, live, timeline, hasTheatre, isMuted, start: live ? undefined : at.current,
+      url,
+      live,
+      timeline,
+      hasTheatre,
+      isMuted,
+      start: live ? undefined : at.current,
       picture: tile,
       hasSequel: () => onEnd.current !== undefined,
       lost: () => {
@@ -64,10 +84,15 @@ export function Stage({ url, live, channel, thumbnail, start = 0, timeline, hasT
         at.current = player.video.currentTime || at.current;
         lose(true);
         reporter.current!.countError();
-        timer = window.setTimeout(() => again((n) => n + 1), backoffMs(RESTARTS, restarts.current++));
+        timer = window.setTimeout(
+          () => again((n) => n + 1),
+          backoffMs(RESTARTS, restarts.current++),
+        );
       },
     });
-    void poster?.then((address) => { player.video.poster = address; });
+    void poster?.then((address) => {
+      player.video.poster = address;
+    });
     host.current!.replaceChildren(player.element);
     reporter.current!.follow(player.video);
     if (timeline && !live) followViewing(player.video, timeline, () => onEnd.current?.());
@@ -83,18 +108,50 @@ export function Stage({ url, live, channel, thumbnail, start = 0, timeline, hasT
   return (
     <div class="stage">
       <div class="inner" ref={host} />
-      {isLost && <div class="over" role="status"><strong>{t.stopped}</strong><span>{t.stoppedText}</span></div>}
+      {isLost && (
+        <div class="over" role="status">
+          <strong>{t.stopped}</strong>
+          <span>{t.stoppedText}</span>
+        </div>
+      )}
     </div>
   );
 }
 
 /** The player of a live stream. It plays on when the stream is divided into another broadcast. */
-export function LiveStage({ stream, ...more }: { stream: Stream } & Pick<Props, 'timeline' | 'hasTheatre' | 'isMuted'>) {
-  return <Stage key={stream.started_ms} url={stream.playlist} live channel={stream.channel} thumbnail={stream.thumbnail} viewers={stream.viewers} {...more} />;
+export function LiveStage({
+  stream,
+  ...more
+}: { stream: Stream } & Pick<Props, 'timeline' | 'hasTheatre' | 'isMuted'>) {
+  return (
+    <Stage
+      key={stream.started_ms}
+      url={stream.playlist}
+      live
+      channel={stream.channel}
+      thumbnail={stream.thumbnail}
+      viewers={stream.viewers}
+      {...more}
+    />
+  );
 }
 
 /** What stands in the player's place while nothing plays. */
-export function StageMessage({ title, text, picture, isBusy = false, isTall = isBusy, children }: { children?: ComponentChildren; title: string; text?: string; picture?: string; isBusy?: boolean; isTall?: boolean }) {
+export function StageMessage({
+  title,
+  text,
+  picture,
+  isBusy = false,
+  isTall = isBusy,
+  children,
+}: {
+  children?: ComponentChildren;
+  title: string;
+  text?: string;
+  picture?: string;
+  isBusy?: boolean;
+  isTall?: boolean;
+}) {
   return (
     <div class={isTall ? 'stage' : 'stage low'}>
       <div class={picture ? 'player still own' : 'player still'} role="status">

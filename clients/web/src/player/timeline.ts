@@ -49,7 +49,12 @@ export class Timeline {
   private savedAt = 0;
   private readonly id: Signal<string>;
 
-  constructor(readonly channel: string, broadcast: string, private readonly store: PositionStore, private readonly isRecording = false) {
+  constructor(
+    readonly channel: string,
+    broadcast: string,
+    private readonly store: PositionStore,
+    private readonly isRecording = false,
+  ) {
     this.id = signal(broadcast);
     this.newest = broadcast;
   }
@@ -83,7 +88,10 @@ export class Timeline {
 
   async load(isRefresh = false): Promise<void> {
     const { broadcast } = this;
-    const found = await json<Overview>(`/api/channels/${this.channel}/broadcasts/${broadcast}/timeline`, isRefresh).catch(() => null);
+    const found = await json<Overview>(
+      `/api/channels/${this.channel}/broadcasts/${broadcast}/timeline`,
+      isRefresh,
+    ).catch(() => null);
     if (found === null || broadcast !== this.broadcast) return;
     this.isGone = found === undefined;
     if (!found) return;
@@ -101,7 +109,12 @@ export class Timeline {
     this.leftAt = this.left;
     this.savedAt = at;
     const duration_ms = this.isRecording && !overview.live ? overview.duration_ms : 0;
-    this.store.notePosition({ channel: this.channel, broadcast: this.broadcast, position_ms: Math.floor(at * 1000), duration_ms });
+    this.store.notePosition({
+      channel: this.channel,
+      broadcast: this.broadcast,
+      position_ms: Math.floor(at * 1000),
+      duration_ms,
+    });
     return true;
   }
 
@@ -125,12 +138,17 @@ export class Timeline {
   }
 
   chapterAt(at: number): Chapter | undefined {
-    return this.overview.peek()?.chapters.filter((c) => c.at_ms <= at * 1000).pop();
+    return this.overview
+      .peek()
+      ?.chapters.filter((c) => c.at_ms <= at * 1000)
+      .pop();
   }
 
   /** Seconds that are cut; it changes with every cut. */
   get cut(): number {
-    return Math.ceil((this.overview.peek()?.cuts ?? []).reduce((sum, c) => sum + c.to_ms - c.from_ms, 0) / 1000);
+    return Math.ceil(
+      (this.overview.peek()?.cuts ?? []).reduce((sum, c) => sum + c.to_ms - c.from_ms, 0) / 1000,
+    );
   }
 
   picture(at: number): string {

@@ -33,13 +33,24 @@ export function renditionOf(url: string): string {
 export function parseMaster(text: string, base: string): Offer {
   const rows = text.split(/\r?\n/);
   const all = rows.flatMap((row, i): Variant[] => {
-    const value = (name: string) => new RegExp(`[:,]${name}=("[^"]*"|[^,]*)`).exec(row)?.[1]?.replaceAll('"', '');
-    const uri = row.startsWith('#EXT-X-STREAM-INF') ? rows[i + 1] : value('TYPE') === 'AUDIO' ? value('URI') : undefined;
+    const value = (name: string) =>
+      new RegExp(`[:,]${name}=("[^"]*"|[^,]*)`).exec(row)?.[1]?.replaceAll('"', '');
+    const audioUri = value('TYPE') === 'AUDIO' ? value('URI') : undefined;
+    const uri = row.startsWith('#EXT-X-STREAM-INF') ? rows[i + 1] : audioUri;
     if (!uri) return [];
     const average = Number(value('AVERAGE-BANDWIDTH') ?? 0);
-    return [{ name: renditionOf(uri), url: new URL(uri, base).href, codecs: value('CODECS') ?? '', language: value('LANGUAGE'),
-      average, bitRate: Math.max(average, Number(value('BANDWIDTH') ?? 0) / PEAK),
-      lines: Math.min(...(value('RESOLUTION') ?? '0').split('x').map(Number)), rate: Number(value('FRAME-RATE') ?? 0) }];
+    return [
+      {
+        name: renditionOf(uri),
+        url: new URL(uri, base).href,
+        codecs: value('CODECS') ?? '',
+        language: value('LANGUAGE'),
+        average,
+        bitRate: Math.max(average, Number(value('BANDWIDTH') ?? 0) / PEAK),
+        lines: Math.min(...(value('RESOLUTION') ?? '0').split('x').map(Number)),
+        rate: Number(value('FRAME-RATE') ?? 0),
+      },
+    ];
   });
   return { videos: all.filter((v) => v.lines > 0), sounds: all.filter((v) => v.lines === 0) };
 }
@@ -55,7 +66,10 @@ export function label({ lines, rate }: Variant): string {
 }
 
 /** The steps from the best quality down to sound alone. */
-export function ladderOf({ videos, sounds }: Offer, isUsable: (name: string) => boolean): Quality[] {
+export function ladderOf(
+  { videos, sounds }: Offer,
+  isUsable: (name: string) => boolean,
+): Quality[] {
   const ladder: Quality[] = [];
   let declared = Infinity;
   for (const { name, bitRate, average } of videos) {
@@ -64,9 +78,13 @@ export function ladderOf({ videos, sounds }: Offer, isUsable: (name: string) => 
     const stepped = Math.min(bitRate, STEP * (ladder[ladder.length - 1]?.bitRate ?? Infinity));
     ladder.push({ name, bitRate: stepped, average: Math.min(average || stepped, stepped) });
   }
-  if (ladder[0] && ladder[0].bitRate === videos[1]?.bitRate && ladder[0].name === SOURCE) ladder[0].isPeakRaised = true;
+  if (ladder[0] && ladder[0].bitRate === videos[1]?.bitRate && ladder[0].name === SOURCE)
+    ladder[0].isPeakRaised = true;
   const lowest = ladder[ladder.length - 1];
   const hasSound = videos[0]?.codecs.includes(',') ?? false;
   if (!lowest || !hasSound || !isUsable(SOUND)) return ladder;
-  return [...ladder, { name: SOUND, bitRate: Math.min(sounds[0]?.bitRate || SOUND_BIT_RATE, STEP * lowest.bitRate) }];
+  return [
+    ...ladder,
+    { name: SOUND, bitRate: Math.min(sounds[0]?.bitRate || SOUND_BIT_RATE, STEP * lowest.bitRate) },
+  ];
 }

@@ -28,19 +28,64 @@ function Maker({ timeline }: { timeline: Timeline }) {
   const [clip, made] = useState<Clip>();
   const preview = useLoaded(() => import('./preview'), '').value;
   const length = Math.max(SHORTEST_S, Math.min(wanted, Math.ceil(timeline.duration - from)));
-  const slider = (label: string, value: number, min: number, max: number, set: (n: number) => void) => (
-    <label class="field">{label} {clock(value)}
-      <input type="range" min={min} max={max} value={value} style={{ '--v': `${100 * (value - min) / (max - min || 1)}%` }} aria-valuetext={clock(value)} onInput={(e) => set(e.currentTarget.valueAsNumber)} />
+  const slider = (
+    label: string,
+    value: number,
+    min: number,
+    max: number,
+    set: (n: number) => void,
+  ) => (
+    <label class="field">
+      {label} {clock(value)}
+      <input
+        type="range"
+        min={min}
+        max={max}
+        value={value}
+        style={{ '--v': `${(100 * (value - min)) / (max - min || 1)}%` }}
+        aria-valuetext={clock(value)}
+        onInput={(e) => set(e.currentTarget.valueAsNumber)}
+      />
     </label>
   );
-  if (clip) return <><CopyField label={t.link} value={location.origin + clip.page} /><a class="btn main" href={clip.page}>{t.watchClip}</a></>;
+  if (clip)
+    return (
+      <>
+        <CopyField label={t.link} value={location.origin + clip.page} />
+        <a class="btn main" href={clip.page}>
+          {t.watchClip}
+        </a>
+      </>
+    );
   return (
-    <Form path={`/api/channels/${timeline.channel}/clips`} button={t.save} done={made}
-      fixed={{ broadcast: timeline.broadcast, from_ms: from * 1000, to_ms: (from + length) * 1000 }}>
-      {preview ? <preview.ClipPreview timeline={timeline} from={from} to={from + length} /> : <Picture url={timeline.picture(from)} />}
-      {slider(t.from, from, Math.max(0, at - REACH_S), Math.max(0, Math.min(at, Math.floor(timeline.duration - SHORTEST_S))), start)}
+    <Form
+      path={`/api/channels/${timeline.channel}/clips`}
+      button={t.save}
+      done={made}
+      fixed={{ broadcast: timeline.broadcast, from_ms: from * 1000, to_ms: (from + length) * 1000 }}
+    >
+      {preview ? (
+        <preview.ClipPreview timeline={timeline} from={from} to={from + length} />
+      ) : (
+        <Picture url={timeline.picture(from)} />
+      )}
+      {slider(
+        t.from,
+        from,
+        Math.max(0, at - REACH_S),
+        Math.max(0, Math.min(at, Math.floor(timeline.duration - SHORTEST_S))),
+        start,
+      )}
       {slider(t.duration, length, SHORTEST_S, LONGEST_S, want)}
-      <Field label={t.title} name="title" required maxLength={100} dir="auto" autocomplete="off" autofocus />
+      <Field
+        label={t.title}
+        name="title"
+        required
+        maxLength={100}
+        dir="auto"
+        autocomplete="off"
+        autofocus
+      />
     </Form>
   );
 }
@@ -50,19 +95,39 @@ export function ClipButton({ timeline }: { timeline: Timeline }) {
   if (timeline.overview.value?.clips === false && !isOpen) return null;
   return (
     <>
-      <button type="button" class="btn clip" disabled={!timeline.overview.value}
-        onClick={() => (me.value ? open(true) : go(logInPath()))}><Icon name="cut" />{t.clip}</button>
-      {isOpen && <Dialog title={t.makeClip} close={() => open(false)}><Maker timeline={timeline} /></Dialog>}
+      <button
+        type="button"
+        class="btn clip"
+        disabled={!timeline.overview.value}
+        onClick={() => (me.value ? open(true) : go(logInPath()))}
+      >
+        <Icon name="cut" />
+        {t.clip}
+      </button>
+      {isOpen && (
+        <Dialog title={t.makeClip} close={() => open(false)}>
+          <Maker timeline={timeline} />
+        </Dialog>
+      )}
     </>
   );
 }
 
 export function Clips({ channel, without }: { channel: string; without?: string }) {
-  const list = useList<Clip>(`/api/channels/${channel}/clips`, 'clips', { size: CLIPS_PAGE, get: listFor });
+  const list = useList<Clip>(`/api/channels/${channel}/clips`, 'clips', {
+    size: CLIPS_PAGE,
+    get: listFor,
+  });
   const items = list.items?.filter((c) => c.clip !== without);
   return (
     <List list={{ ...list, items }} empty={t.noClips}>
-      {(clips) => <div class="cards">{clips.map((c) => <ClipCard key={c.clip} channel={channel} clip={c} />)}</div>}
+      {(clips) => (
+        <div class="cards">
+          {clips.map((c) => (
+            <ClipCard key={c.clip} channel={channel} clip={c} />
+          ))}
+        </div>
+      )}
     </List>
   );
 }

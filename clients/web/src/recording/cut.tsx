@@ -14,13 +14,22 @@ const CHOICES_S = [10, 30, 60, 300];
 const USUAL_S = 30;
 
 /** With a timeline it asks for a range that starts where the player is. */
-export function CutButton({ channel, broadcast, timeline }: { channel: string; broadcast: string; timeline?: Timeline }) {
+export function CutButton({
+  channel,
+  broadcast,
+  timeline,
+}: {
+  channel: string;
+  broadcast: string;
+  timeline?: Timeline;
+}) {
   const [opened, open] = useState<{ ms: number; at: number }>();
   const [seconds, choose] = useState(USUAL_S);
   // The last seconds count from the first click, so time spent in the dialog leaves nothing behind.
-  const prepare = ({ from, to }: Values) => (timeline
-    ? { broadcast, from_ms: secondsOf(String(from)) * 1000, to_ms: secondsOf(String(to)) * 1000 }
-    : { broadcast, seconds: seconds + Math.ceil((Date.now() - opened!.ms) / 1000) });
+  const prepare = ({ from, to }: Values) =>
+    timeline
+      ? { broadcast, from_ms: secondsOf(String(from)) * 1000, to_ms: secondsOf(String(to)) * 1000 }
+      : { broadcast, seconds: seconds + Math.ceil((Date.now() - opened!.ms) / 1000) };
   const label = timeline ? t.cutRange : t.cutLast(span(seconds));
   const done = (cut: object) => {
     open(undefined);
@@ -29,15 +38,49 @@ export function CutButton({ channel, broadcast, timeline }: { channel: string; b
   };
   return (
     <>
-      <button type="button" class="btn line danger" aria-label={label} onClick={() => open({ ms: Date.now(), at: timeline?.position.peek() ?? 0 })}>
-        <Icon name="bin" /><span>{label}</span>
+      <button
+        type="button"
+        class="btn line danger"
+        aria-label={label}
+        onClick={() => open({ ms: Date.now(), at: timeline?.position.peek() ?? 0 })}
+      >
+        <Icon name="bin" />
+        <span>{label}</span>
       </button>
       {opened && (
         <Dialog title={t.cutAsk} close={() => open(undefined)}>
-          <Form path={`/api/channels/${channel}/cut`} button={t.cutNow} isDisposable prepare={prepare} malformed={t.badRange} done={done}>
-            {timeline
-              ? <><Field label={t.from} name="from" defaultValue={clock(opened.at)} required /><Field label={t.upTo} name="to" defaultValue={clock(opened.at + CHOICES_S[0]!)} required /></>
-              : <div class="row wrap">{CHOICES_S.map((s) => <button type="button" class="chip" aria-pressed={s === seconds} onClick={() => choose(s)}>{span(s)}</button>)}</div>}
+          <Form
+            path={`/api/channels/${channel}/cut`}
+            button={t.cutNow}
+            isDisposable
+            prepare={prepare}
+            malformed={t.badRange}
+            done={done}
+          >
+            {timeline ? (
+              <>
+                <Field label={t.from} name="from" defaultValue={clock(opened.at)} required />
+                <Field
+                  label={t.upTo}
+                  name="to"
+                  defaultValue={clock(opened.at + CHOICES_S[0]!)}
+                  required
+                />
+              </>
+            ) : (
+              <div class="row wrap">
+                {CHOICES_S.map((s) => (
+                  <button
+                    type="button"
+                    class="chip"
+                    aria-pressed={s === seconds}
+                    onClick={() => choose(s)}
+                  >
+                    {span(s)}
+                  </button>
+                ))}
+              </div>
+            )}
             <p>{t.cutText}</p>
             {timeline && <p>{t.reachesReruns}</p>}
           </Form>

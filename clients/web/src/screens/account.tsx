@@ -20,11 +20,18 @@ export default function Account({ name: tab }: Place) {
   useTitle(t.account);
   useUser();
   const user = me.value;
-  useEffect(() => { // a log-in provider always leads here
+  useEffect(() => {
+    // a log-in provider always leads here
     const page = user ? takeWish('page') : '';
     if (page !== '') go(page, 'replace');
   }, [user]);
-  if (!user) return <main class="page mid" id="main" tabIndex={-1}><h1>{t.account}</h1><CardsLoading n={1} /></main>;
+  if (!user)
+    return (
+      <main class="page mid" id="main" tabIndex={-1}>
+        <h1>{t.account}</h1>
+        <CardsLoading n={1} />
+      </main>
+    );
   const tabs = [
     { id: 'profile', title: t.profile, content: <Profile user={user} /> },
     { id: 'security', title: t.security, content: <Security user={user} /> },
@@ -38,7 +45,14 @@ export default function Account({ name: tab }: Place) {
   return (
     <main class="page mid" id="main" tabIndex={-1}>
       <h1>{t.account}</h1>
-      <div class="acc"><Tabs label={t.account} tabs={tabs} chosen={chosen} choose={(id) => go(`/-/account/${id}`)} /></div>
+      <div class="acc">
+        <Tabs
+          label={t.account}
+          tabs={tabs}
+          chosen={chosen}
+          choose={(id) => go(`/-/account/${id}`)}
+        />
+      </div>
     </main>
   );
 }

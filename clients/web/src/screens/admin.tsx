@@ -38,12 +38,21 @@ export default function Admin({ name: page, query }: Place) {
   if (role === 'operator') return <ForOperator page={page} step={query.get('step')} />;
   if (role === 'staff') {
     return (
-      <SideBarScreen title={t.administration} base={BASE} sections={staffSections()} chosen={page} />
+      <SideBarScreen
+        title={t.administration}
+        base={BASE}
+        sections={staffSections()}
+        chosen={page}
+      />
     );
   }
   return (
     <PlainScreen title={t.administration}>
-      {role === '' && <Empty title={t.notForYou}><p>{t.notForYouText}</p></Empty>}
+      {role === '' && (
+        <Empty title={t.notForYou}>
+          <p>{t.notForYouText}</p>
+        </Empty>
+      )}
     </PlainScreen>
   );
 }

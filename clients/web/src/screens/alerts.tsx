@@ -26,10 +26,17 @@ export default function Alerts({ name, query }: Place) {
     loadTierNames(channel);
     // The room may open again, as after a private test.
     let timer: number | undefined;
-    const refused = () => { timer ??= window.setTimeout(() => again(turn + 1), AGAIN_MS); };
+    const refused = () => {
+      timer ??= window.setTimeout(() => again(turn + 1), AGAIN_MS);
+    };
     const key = query.get('key');
     const source = key ? alertFeed(channel, key) : roomAlerts(channel, refused);
-    const stop = followAlerts(channel, 1000 * (Number(query.get('seconds')) || SHOWN_S), show, source);
+    const stop = followAlerts(
+      channel,
+      1000 * (Number(query.get('seconds')) || SHOWN_S),
+      show,
+      source,
+    );
     return () => {
       clearTimeout(timer);
       stop();
@@ -39,7 +46,12 @@ export default function Alerts({ name, query }: Place) {
   return (
     <main id="main" aria-live="polite">
       <h1 class="sr">{t.alerts}</h1>
-      {alert && <p class="alert" key={alert.offset}><Icon name="star" /><bdi>{alert.text}</bdi></p>}
+      {alert && (
+        <p class="alert" key={alert.offset}>
+          <Icon name="star" />
+          <bdi>{alert.text}</bdi>
+        </p>
+      )}
     </main>
   );
 }

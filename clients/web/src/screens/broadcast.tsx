@@ -33,15 +33,25 @@ import { playOn, SeriesBar, useSeries } from '../videos/series';
 import { useEditor } from './channel';
 
 const Captions = later(async () => (await import('../recording/captions')).Captions);
-const Gaps = later(async () => (await import('../recording/gaps')).Gaps, () => null);
-const Ladder = later(async () => (await import('../recording/ladder')).Ladder, () => null);
+const Gaps = later(
+  async () => (await import('../recording/gaps')).Gaps,
+  () => null,
+);
+const Ladder = later(
+  async () => (await import('../recording/ladder')).Ladder,
+  () => null,
+);
 
 const CACHED_MS = 2000; // a relay and the browser each keep the master playlist for a second
 
 export default function PastBroadcast({ name, id, query }: Place) {
   useThanks(query);
   const { value, failed, again } = useLoaded(async () => {
-    const [channel, one] = await Promise.all([api.channel(name), api.broadcast(name, id), loadPositions()]);
+    const [channel, one] = await Promise.all([
+      api.channel(name),
+      api.broadcast(name, id),
+      loadPositions(),
+    ]);
     return { channel, one };
   }, `${name}/${id}`);
   const one = value?.one;
@@ -61,7 +71,13 @@ export default function PastBroadcast({ name, id, query }: Place) {
   };
   const hasChat = !one?.uploaded;
   const series = useSeries(name, id, query.get('collection'));
-  const isOffered: Record<string, boolean> = { chapters: !lacksChapters, series: Boolean(series), past: true, chat: hasChat && isPhone, captions: mayEdit };
+  const isOffered: Record<string, boolean> = {
+    chapters: !lacksChapters,
+    series: Boolean(series),
+    past: true,
+    chat: hasChat && isPhone,
+    captions: mayEdit,
+  };
   const tab = [wanted, 'chapters', 'series'].find((each) => isOffered[each]) ?? 'past';
   const asked = startOf(query.get('t') ?? '');
   const length = one?.live ? Infinity : (one?.duration_ms ?? 0) / 1000;
@@ -69,25 +85,60 @@ export default function PastBroadcast({ name, id, query }: Place) {
   const sawAll = isFinished({ position_ms: timeline.left * 1000, duration_ms: length * 1000 });
   const resumed = sawAll ? 0 : timeline.left;
   const start = asked < length ? asked : resumed;
-  const isAllCut = timeline.overview.value?.live === false && timeline.playable(0) > timeline.duration;
+  const isAllCut =
+    timeline.overview.value?.live === false && timeline.playable(0) > timeline.duration;
   const gaps = timeline.overview.value?.gaps ?? [];
   const tabs = [
     { id: 'chat', title: t.chat, class: 'phone', content: null },
-    { id: 'chapters', title: t.chapters, content: <><h2 class="sr">{t.chapters}</h2><Chapters timeline={timeline} isEditor={isEditor} /></> },
-    { id: 'series', title: t.collection, content: <MoreVideos channel={name} playing={id} collection={series?.collection} /> },
-    { id: 'past', title: `${t.moreOf} ${who}`, content: <MoreVideos channel={name} playing={id} /> },
-    { id: 'captions', title: t.captionsTab, content: <Captions channel={name} broadcast={id} changed={() => setTimeout(reloadPlayer, CACHED_MS)} /> },
+    {
+      id: 'chapters',
+      title: t.chapters,
+      content: (
+        <>
+          <h2 class="sr">{t.chapters}</h2>
+          <Chapters timeline={timeline} isEditor={isEditor} />
+        </>
+      ),
+    },
+    {
+      id: 'series',
+      title: t.collection,
+      content: <MoreVideos channel={name} playing={id} collection={series?.collection} />,
+    },
+    {
+      id: 'past',
+      title: `${t.moreOf} ${who}`,
+      content: <MoreVideos channel={name} playing={id} />,
+    },
+    {
+      id: 'captions',
+      title: t.captionsTab,
+      content: (
+        <Captions
+          channel={name}
+          broadcast={id}
+          changed={() => setTimeout(reloadPlayer, CACHED_MS)}
+        />
+      ),
+    },
   ].filter((each) => isOffered[each.id]);
   if (value && !one) {
     return (
       <main class="page" id="main" tabIndex={-1}>
-        <Empty title={t.noBroadcast} level={1}><p>{t.noBroadcastText}</p><a class="btn main" href={`/${name}`}>{t.toChannel}</a></Empty>
+        <Empty title={t.noBroadcast} level={1}>
+          <p>{t.noBroadcastText}</p>
+          <a class="btn main" href={`/${name}`}>
+            {t.toChannel}
+          </a>
+        </Empty>
       </main>
     );
   }
   const stage = () => {
-    if (isAllCut) return <StageMessage title={timeline.isGap(0) ? t.notRecorded : t.wasCut} isTall />;
-    if (!one) return failed ? <NoAnswer again={again} /> : <StageMessage title={t.loading} isBusy />;
+    if (isAllCut)
+      return <StageMessage title={timeline.isGap(0) ? t.notRecorded : t.wasCut} isTall />;
+    if (!one)
+      return failed ? <NoAnswer again={again} /> : <StageMessage title={t.loading} isBusy />;
     return (
       <Stage
         key={revision}
@@ -109,23 +160,63 @@ export default function PastBroadcast({ name, id, query }: Place) {
         <div class="info">
           <ChannelAvatar name={name} of={value?.channel} size="l" />
           <div class="grow">
-            <h1 class="two" dir="auto"><bdi>{title}</bdi></h1>
-            <p class="one"><a class="plain" href={`/${name}`}><strong><ChannelName name={name} of={value?.channel} /></strong></a>
-              {one?.category && <> · <a href={categoryPath(one.category)}><bdi>{one.category}</bdi></a></>}</p>
-            {one && <p class="muted small num one">{one.draft && <strong>{t.uploadDraft} · </strong>}<bdi>{dateOf(one)}</bdi> · {clock(one.duration_ms / 1000)} · <bdi>{t.viewCount(one.views)}</bdi></p>}
+            <h1 class="two" dir="auto">
+              <bdi>{title}</bdi>
+            </h1>
+            <p class="one">
+              <a class="plain" href={`/${name}`}>
+                <strong>
+                  <ChannelName name={name} of={value?.channel} />
+                </strong>
+              </a>
+              {one?.category && (
+                <>
+                  {' '}
+                  ·{' '}
+                  <a href={categoryPath(one.category)}>
+                    <bdi>{one.category}</bdi>
+                  </a>
+                </>
+              )}
+            </p>
+            {one && (
+              <p class="muted small num one">
+                {one.draft && <strong>{t.uploadDraft} · </strong>}
+                <bdi>{dateOf(one)}</bdi> · {clock(one.duration_ms / 1000)} ·{' '}
+                <bdi>{t.viewCount(one.views)}</bdi>
+              </p>
+            )}
           </div>
           <div class="row acts">
-            {isEditor ? <CutButton channel={name} broadcast={id} timeline={timeline} /> : <FollowButton channel={name} />}
-            {mayEdit && <a class="btn" href={editorLink(name, 'videos', id)}><Icon name="pen" />{t.edit}</a>}
+            {isEditor ? (
+              <CutButton channel={name} broadcast={id} timeline={timeline} />
+            ) : (
+              <FollowButton channel={name} />
+            )}
+            {mayEdit && (
+              <a class="btn" href={editorLink(name, 'videos', id)}>
+                <Icon name="pen" />
+                {t.edit}
+              </a>
+            )}
             {!isEditor && <SupportButtons channel={name} title={who} />}
             <ClipButton timeline={timeline} />
             <ReportButton channel={name} broadcast={id} />
-            <ShareButton path={`/${name}/vod/${id}`} embed={`/embed/${name}/${id}`} title={title} position={() => timeline.position.peek()} />
+            <ShareButton
+              path={`/${name}/vod/${id}`}
+              embed={`/embed/${name}/${id}`}
+              title={title}
+              position={() => timeline.position.peek()}
+            />
           </div>
         </div>
         <div class="stack video-about">
           {series && <SeriesBar channel={name} place={series} />}
-          {one?.description && <p class="box text" dir="auto"><LinkedText text={one.description} /></p>}
+          {one?.description && (
+            <p class="box text" dir="auto">
+              <LinkedText text={one.description} />
+            </p>
+          )}
         </div>
         {gaps.length > 0 && <Gaps gaps={gaps} />}
         {isEditor && one?.live === false && <Ladder channel={name} broadcast={id} />}

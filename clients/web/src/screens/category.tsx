@@ -29,7 +29,10 @@ function Videos({ category }: { category: string }) {
     // A common word in titles must not make the list read all results.
     emptyPages.current = items.length === 0 && after !== '' ? emptyPages.current + 1 : 0;
     const incomplete = emptyPages.current > EMPTY_PAGES;
-    return { ok: true, value: { items, incomplete, next: incomplete ? null : found.next?.broadcasts } };
+    return {
+      ok: true,
+      value: { items, incomplete, next: incomplete ? null : found.next?.broadcasts },
+    };
   });
   if (!list.items?.length && !list.problem && !list.isIncomplete) return null;
   return (
@@ -37,7 +40,14 @@ function Videos({ category }: { category: string }) {
       <List list={list} empty={null}>
         {(videos) => (
           <div class="cards">
-            {videos.map((b) => <BroadcastCard key={b.broadcast} channel={b.channel} broadcast={b} by={<ChannelName name={b.channel} of={b} />} />)}
+            {videos.map((b) => (
+              <BroadcastCard
+                key={b.broadcast}
+                channel={b.channel}
+                broadcast={b}
+                by={<ChannelName name={b.channel} of={b} />}
+              />
+            ))}
           </div>
         )}
       </List>
@@ -57,19 +67,36 @@ export default function Category({ name }: Place) {
   const tags = found.filter((x, i) => i < TAGS || x === tag);
   const items = found.includes(tag) ? all.filter((s) => s.tags?.includes(tag)) : list.items;
   const top = all.find((s) => s.thumbnail)?.thumbnail;
-  const tools = all.length > 1 ? <OrderChips order={order} choose={choose} /> : <a href="/">{t.allLive}</a>;
+  const tools =
+    all.length > 1 ? <OrderChips order={order} choose={choose} /> : <a href="/">{t.allLive}</a>;
   return (
     <main id="main" tabIndex={-1}>
       <div class="pool wide-pool" style={{ '--hue': hue(name) }}>
         {top && <SiteImage path={top} width="640" height="360" />}
-        <h1 class="big"><bdi>{name}</bdi></h1>
-        {list.items && <p>{t.watching(viewers)} · {t.channelsLive(Math.max(total, all.length))}</p>}
+        <h1 class="big">
+          <bdi>{name}</bdi>
+        </h1>
+        {list.items && (
+          <p>
+            {t.watching(viewers)} · {t.channelsLive(Math.max(total, all.length))}
+          </p>
+        )}
       </div>
       <div class="page">
         <Shelf title={t.liveNow} tools={tools}>
           {tags.length > 0 && (
             <div class="scroll tags" role="group" aria-label={t.tags}>
-              {tags.map((x) => <button key={x} type="button" class="chip" aria-pressed={x === tag} onClick={() => want(x === tag ? '' : x)}><bdi>{x}</bdi></button>)}
+              {tags.map((x) => (
+                <button
+                  key={x}
+                  type="button"
+                  class="chip"
+                  aria-pressed={x === tag}
+                  onClick={() => want(x === tag ? '' : x)}
+                >
+                  <bdi>{x}</bdi>
+                </button>
+              ))}
             </div>
           )}
           <StreamList list={{ ...list, items }} empty={<NobodyLive hint={t.nobodyHereText} />} />

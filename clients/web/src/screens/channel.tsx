@@ -36,11 +36,31 @@ const CHANNEL_MS = 30_000;
 /** Owners and editors manage the channel. */
 export function useEditor(name: string, owner: string | undefined): boolean {
   const user = expectedUser();
-  const roles = useLoaded(async () => (user && user !== owner ? api.ask<OwnRoles>('GET', '/api/me/roles') : null), `${user} ${user === owner}`).value;
-  return user !== undefined && (user === owner || (roles?.ok === true && roles.value.roles.some((r) => r.channel === name && r.role === 'editor')));
+  const roles = useLoaded(
+    async () => (user && user !== owner ? api.ask<OwnRoles>('GET', '/api/me/roles') : null),
+    `${user} ${user === owner}`,
+  ).value;
+  return (
+    user !== undefined &&
+    (user === owner ||
+      (roles?.ok === true &&
+        roles.value.roles.some((r) => r.channel === name && r.role === 'editor')))
+  );
 }
 
-function Info({ name, channel, stream, timeline, id }: { name: string; id: string; channel?: api.Channel; stream?: api.Stream; timeline?: Timeline }) {
+function Info({
+  name,
+  channel,
+  stream,
+  timeline,
+  id,
+}: {
+  name: string;
+  id: string;
+  channel?: api.Channel;
+  stream?: api.Stream;
+  timeline?: Timeline;
+}) {
   const user = expectedUser();
   const isEditor = useEditor(name, channel?.owner);
   const who = channelLabel(name, channel ?? stream);
@@ -52,24 +72,60 @@ function Info({ name, channel, stream, timeline, id }: { name: string; id: strin
     <div class="info">
       <ChannelAvatar name={name} of={channel ?? stream} size="l" />
       <div class="grow">
-        <h1 class="two" dir="auto">{title ? <bdi>{title}</bdi> : named}</h1>
+        <h1 class="two" dir="auto">
+          {title ? <bdi>{title}</bdi> : named}
+        </h1>
         <p class="one">
           {title && <strong>{named}</strong>}
           {title && category && ' · '}
-          {category && <a href={categoryPath(category)}><bdi>{category}</bdi></a>}
+          {category && (
+            <a href={categoryPath(category)}>
+              <bdi>{category}</bdi>
+            </a>
+          )}
         </p>
         <p class="muted small num one">
-          {stream ? <>{stream.rerun && <><span class="mark">{t.rerun}</span> </>}<span class="live flow">{t.watching(viewers)}</span> {t.forTime(since(stream.started_ms))}</>
-            : channel?.followers !== undefined && t.followers(channel.followers)}
+          {stream ? (
+            <>
+              {stream.rerun && (
+                <>
+                  <span class="mark">{t.rerun}</span>{' '}
+                </>
+              )}
+              <span class="live flow">{t.watching(viewers)}</span>{' '}
+              {t.forTime(since(stream.started_ms))}
+            </>
+          ) : (
+            channel?.followers !== undefined && t.followers(channel.followers)
+          )}
         </p>
       </div>
       <div class="row acts">
-        {isEditor ? <a class="btn" href={`/-/go-live/${name}`}><Icon name="cam" />{t.manage}</a> : <FollowButton channel={name} />}
+        {isEditor ? (
+          <a class="btn" href={`/-/go-live/${name}`}>
+            <Icon name="cam" />
+            {t.manage}
+          </a>
+        ) : (
+          <FollowButton channel={name} />
+        )}
         {!isEditor && <SupportButtons channel={name} title={who} />}
-        {isEditor && timeline && <CutButton channel={name} broadcast={timeline.broadcast} timeline={timeline.isRewound.value ? timeline : undefined} />}
+        {isEditor && timeline && (
+          <CutButton
+            channel={name}
+            broadcast={timeline.broadcast}
+            timeline={timeline.isRewound.value ? timeline : undefined}
+          />
+        )}
         {timeline && <ClipButton timeline={timeline} />}
-        {(user === undefined || user !== channel?.owner) && <ReportButton channel={name} broadcast={stream?.broadcast} />}
-        <ShareButton path={`/${channel?.address ?? name}${id.startsWith('collection/') ? `/${id}` : ''}`} embed={`/embed/${name}`} title={who} />
+        {(user === undefined || user !== channel?.owner) && (
+          <ReportButton channel={name} broadcast={stream?.broadcast} />
+        )}
+        <ShareButton
+          path={`/${channel?.address ?? name}${id.startsWith('collection/') ? `/${id}` : ''}`}
+          embed={`/embed/${name}`}
+          title={who}
+        />
       </div>
     </div>
   );
@@ -89,8 +145,18 @@ export default function Channel(place: Place) {
   useThanks(query);
   const [first] = useState(takeFirst);
   const isFirst = first.channel?.name === name;
-  const channel = useChannelState(name, (isRefresh) => loadChannel(name, isRefresh), CHANNEL_MS, isFirst ? first.channel : undefined);
-  const live = useChannelState(name, async (isRefresh) => (await api.stream(name, isRefresh)) ?? null, LIVE_MS, isFirst ? first.stream : api.justListed(name));
+  const channel = useChannelState(
+    name,
+    (isRefresh) => loadChannel(name, isRefresh),
+    CHANNEL_MS,
+    isFirst ? first.channel : undefined,
+  );
+  const live = useChannelState(
+    name,
+    async (isRefresh) => (await api.stream(name, isRefresh)) ?? null,
+    LIVE_MS,
+    isFirst ? first.stream : api.justListed(name),
+  );
   const refused = liveRefusalOf(name);
   const stream = refused ? undefined : (live.value ?? undefined);
   const watched = useWatched(stream);
@@ -110,7 +176,16 @@ export default function Channel(place: Place) {
   const who = channelLabel(name, known);
   useTitle(stream?.title || known?.title || who);
   if (known?.closed) {
-    return <main class="page" id="main" tabIndex={-1}><Empty title={t.closed} level={1}><p>{t.closedText}</p><a class="btn main" href="/">{t.allLive}</a></Empty></main>;
+    return (
+      <main class="page" id="main" tabIndex={-1}>
+        <Empty title={t.closed} level={1}>
+          <p>{t.closedText}</p>
+          <a class="btn main" href="/">
+            {t.allLive}
+          </a>
+        </Empty>
+      </main>
+    );
   }
   if (channel.value === null) {
     const page = pageNamed(name);
@@ -120,27 +195,53 @@ export default function Channel(place: Place) {
     }
     return (
       <main class="page" id="main" tabIndex={-1}>
-        <Empty title={t.noChannel} level={1}><p>{t.noChannelText}</p><a class="btn main" href="/">{t.allLive}</a></Empty>
+        <Empty title={t.noChannel} level={1}>
+          <p>{t.noChannelText}</p>
+          <a class="btn main" href="/">
+            {t.allLive}
+          </a>
+        </Empty>
       </main>
     );
   }
   const stage = () => {
     if (refused) return <LiveRefused why={refused} />;
-    if (watched?.stream.ready) return <LiveStage stream={watched.stream} timeline={timeline} hasTheatre />;
+    if (watched?.stream.ready)
+      return <LiveStage stream={watched.stream} timeline={timeline} hasTheatre />;
     if (stream) return <StageMessage title={t.starting} isBusy />;
     if (live.failed) return <StageMessage title={t.noAnswerTrying} isBusy />;
-    if (live.value === null) return <OfflineStage channel={name} who={who} picture={known?.artwork?.offline} wasLive={wasLive.current} />;
+    if (live.value === null)
+      return (
+        <OfflineStage
+          channel={name}
+          who={who}
+          picture={known?.artwork?.offline}
+          wasLive={wasLive.current}
+        />
+      );
     return <StageMessage title={t.loading} isBusy />;
   };
   return (
-    <div class={`watch ${refused ? 'alone' : ''} ${watched ? '' : 'not-live'}`} style={{ '--hue': hue(name) }} data-tab={tab}>
+    <div
+      class={`watch ${refused ? 'alone' : ''} ${watched ? '' : 'not-live'}`}
+      style={{ '--hue': hue(name) }}
+      data-tab={tab}
+    >
       <main id="main" tabIndex={-1}>
         {stage()}
-        <Info name={name} id={id} channel={known} stream={stream} timeline={isLive ? timeline : undefined} />
+        <Info
+          name={name}
+          id={id}
+          channel={known}
+          stream={stream}
+          timeline={isLive ? timeline : undefined}
+        />
         {timeline?.overview.value && <Missed key={timeline.broadcast} timeline={timeline} />}
         <ChannelTabs place={place} channel={known} tab={tab} {...showing} />
       </main>
-      {isRewound && !hasLiveChat && <Replay key={timeline.broadcast} timeline={timeline} toLive={() => showLiveChat(true)} />}
+      {isRewound && !hasLiveChat && (
+        <Replay key={timeline.broadcast} timeline={timeline} toLive={() => showLiveChat(true)} />
+      )}
       {!refused && <Room channel={name} owner={known?.owner ?? ''} options={{ links: true }} />}
     </div>
   );

@@ -20,43 +20,92 @@ import { useEditor } from './channel';
 
 export default function OneClip({ name, id, query }: Place) {
   useThanks(query);
-  const { value, failed, again } = useLoaded(() => Promise.all([api.clip(name, id), api.channel(name)]), id);
+  const { value, failed, again } = useLoaded(
+    () => Promise.all([api.clip(name, id), api.channel(name)]),
+    id,
+  );
   const [clip, channel] = value ?? [];
   const mayDelete = useEditor(name, channel?.owner) || me.value?.role === 'operator';
-  const toChannel = <a class="btn" href={`/${name}`}>{t.toChannel}</a>;
+  const toChannel = (
+    <a class="btn" href={`/${name}`}>
+      {t.toChannel}
+    </a>
+  );
   useTitle(clip?.title);
   const remove = async () => {
     if (!confirm(t.deleteClipSure)) return;
-    const answer = await api.ask('DELETE', mayDelete ? `/api/channels/${name}/clips/${id}` : `/api/me/clips/${name}/${id}`);
+    const answer = await api.ask(
+      'DELETE',
+      mayDelete ? `/api/channels/${name}/clips/${id}` : `/api/me/clips/${name}/${id}`,
+    );
     toast(answer.ok ? t.deleted : explain(answer));
     if (answer.ok) go(`/${name}`);
   };
+  const withoutClip = () => {
+    if (value)
+      return (
+        <Empty title={t.noClip} level={1}>
+          {toChannel}
+        </Empty>
+      );
+    return failed ? <NoAnswer again={again} /> : <StageMessage title={t.loading} isBusy />;
+  };
   return (
     <main class="page" id="main" tabIndex={-1}>
-      {clip ? (
+      {clip && (
         <div class="side">
           <div class="stack">
-            <div class="frame"><Stage url={clip.playlist} live={false} channel={name} thumbnail={clip.thumbnail} /></div>
+            <div class="frame">
+              <Stage url={clip.playlist} live={false} channel={name} thumbnail={clip.thumbnail} />
+            </div>
             <h1 dir="auto">{clip.title || t.clip}</h1>
             <div class="row wrap">
-              <p class="muted">{t.clippedBy(clip.by || name)} · {ago(clip.created_ms)}</p>
+              <p class="muted">
+                {t.clippedBy(clip.by || name)} · {ago(clip.created_ms)}
+              </p>
               <span class="grow" />
-              <a class="btn main" href={withTicket(clip.download)} download><Icon name="dl" />{t.downloadMp4}</a>
-              <ShareButton path={clip.page} embed={`/embed/${name}/clip-${id}`} title={clip.title} />
-              {mayDelete || me.value?.user === clip.by ? <button type="button" class="btn danger" onClick={() => void remove()}><Icon name="bin" />{t.delete}</button>
-                : <ReportButton channel={name} clip={clip.clip} />}
+              <a class="btn main" href={withTicket(clip.download)} download>
+                <Icon name="dl" />
+                {t.downloadMp4}
+              </a>
+              <ShareButton
+                path={clip.page}
+                embed={`/embed/${name}/clip-${id}`}
+                title={clip.title}
+              />
+              {mayDelete || me.value?.user === clip.by ? (
+                <button type="button" class="btn danger" onClick={() => void remove()}>
+                  <Icon name="bin" />
+                  {t.delete}
+                </button>
+              ) : (
+                <ReportButton channel={name} clip={clip.clip} />
+              )}
             </div>
             <div class="box row wrap">
               <ChannelAvatar name={name} of={channel} size="l" />
-              <strong><ChannelName name={name} of={channel} /></strong>
+              <strong>
+                <ChannelName name={name} of={channel} />
+              </strong>
               <span class="grow" />
               {toChannel}
-              {clip.broadcast && <a class="btn" href={`/${name}/vod/${clip.broadcast}?t=${Math.floor(clip.from_ms / 1000)}`}>{t.wholeBroadcast}</a>}
+              {clip.broadcast && (
+                <a
+                  class="btn"
+                  href={`/${name}/vod/${clip.broadcast}?t=${Math.floor(clip.from_ms / 1000)}`}
+                >
+                  {t.wholeBroadcast}
+                </a>
+              )}
             </div>
           </div>
-          <section class="stack"><h2>{t.moreClips}</h2><Clips channel={name} without={id} /></section>
+          <section class="stack">
+            <h2>{t.moreClips}</h2>
+            <Clips channel={name} without={id} />
+          </section>
         </div>
-      ) : value ? <Empty title={t.noClip} level={1}>{toChannel}</Empty> : failed ? <NoAnswer again={again} /> : <StageMessage title={t.loading} isBusy />}
+      )}
+      {!clip && withoutClip()}
     </main>
   );
 }

@@ -10,13 +10,28 @@ const LIVE_MS = 10_000;
 
 export default function Dock({ name }: Place) {
   const known = useLoaded(async () => (await channel(name)) ?? null, name).value;
-  const live = useChannelState(name, async (isRefresh) => (await stream(name, isRefresh)) ?? null, LIVE_MS).value;
+  const live = useChannelState(
+    name,
+    async (isRefresh) => (await stream(name, isRefresh)) ?? null,
+    LIVE_MS,
+  ).value;
   useTitle(`${t.chat}: ${name}`);
   return (
     <main id="main" class="dock">
-      <h1 class="sr">{t.chat}: {name}</h1>
-      {live && <p class="row small"><span class="live flow">{live.rerun ? t.rerun : t.live}</span>{t.watching(live.viewers ?? 0)}</p>}
-      {known === null ? <p class="note err">{t.noChannel}</p> : <Room channel={name} owner={known?.owner ?? ''} />}
+      <h1 class="sr">
+        {t.chat}: {name}
+      </h1>
+      {live && (
+        <p class="row small">
+          <span class="live flow">{live.rerun ? t.rerun : t.live}</span>
+          {t.watching(live.viewers ?? 0)}
+        </p>
+      )}
+      {known === null ? (
+        <p class="note err">{t.noChannel}</p>
+      ) : (
+        <Room channel={name} owner={known?.owner ?? ''} />
+      )}
     </main>
   );
 }

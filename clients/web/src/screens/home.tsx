@@ -71,16 +71,27 @@ function AllLive(props: ReturnType<typeof useSiteStreams>) {
     <>
       {live.length > 1 && <OrderChips order={order} choose={chooseOrder} />}
       {(languages.size > 1 || language !== '') && (
-        <select class="round" aria-label={t.language} value={language} onChange={(e) => chooseLanguage(e.currentTarget.value)}>
+        <select
+          class="round"
+          aria-label={t.language}
+          value={language}
+          onChange={(e) => chooseLanguage(e.currentTarget.value)}
+        >
           <option value="">{t.anyLanguage}</option>
-          {[...languages].sort().map((code) => <option key={code} value={code}>{languageName(code)}</option>)}
+          {[...languages].sort().map((code) => (
+            <option key={code} value={code}>
+              {languageName(code)}
+            </option>
+          ))}
         </select>
       )}
     </>
   );
   return (
     <>
-      <Shelf title={t.everyoneLive} tools={tools}>{streams}</Shelf>
+      <Shelf title={t.everyoneLive} tools={tools}>
+        {streams}
+      </Shelf>
       <Categories streams={live} />
     </>
   );
@@ -107,13 +118,17 @@ function Sections({ user }: { user: string }) {
         <p class="note warn wrap">
           <Icon name="warn" />
           <span class="grow">{t.listIncomplete}</span>
-          <button type="button" class="btn" onClick={again}>{t.tryNow}</button>
+          <button type="button" class="btn" onClick={again}>
+            {t.tryNow}
+          </button>
         </p>
       )}
       {content && <Shelves content={content} live={[...forUser, ...live]} />}
       {endsWithLive && <AllLive {...site} />}
       {forUser.length > 1 && !endsWithLive && <Categories streams={live} />}
-      {content && (content.hasOwnChannels || live.length === 0) && <RecentClips content={content} />}
+      {content && (content.hasOwnChannels || live.length === 0) && (
+        <RecentClips content={content} />
+      )}
       {content?.channels.length === 0 && user === '' && <NoOperator />}
     </Fragment>
   );

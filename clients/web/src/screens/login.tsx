@@ -30,17 +30,61 @@ export default function Login({ query }: Place) {
   return (
     <Quay title={t.logIn}>
       {readWish('purchase') && <p class="muted">{t.accountToBuy}</p>}
-      {problem && <p class="note err" role="alert"><Icon name="warn" /><span>{problem}</span></p>}
-      <Form path="/api/login" button={t.logIn} failed={failed} isDisposable
-        done={(answer) => void loggedIn(answer).then(() => go(nextPage(query, '/-/account')))}>
-        <Field label={t.nameOrEmail} name="name" autocomplete="username" autocapitalize="none" spellcheck={false} required autofocus />
-        <PasswordField label={t.password} name="password" autocomplete="current-password" required />
-        {needsCode && <Field label={t.code} hint={t.codeOrRecovery} name="code" autocapitalize="none" autocomplete="one-time-code" autofocus />}
+      {problem && (
+        <p class="note err" role="alert">
+          <Icon name="warn" />
+          <span>{problem}</span>
+        </p>
+      )}
+      <Form
+        path="/api/login"
+        button={t.logIn}
+        failed={failed}
+        isDisposable
+        done={(answer) => void loggedIn(answer).then(() => go(nextPage(query, '/-/account')))}
+      >
+        <Field
+          label={t.nameOrEmail}
+          name="name"
+          autocomplete="username"
+          autocapitalize="none"
+          spellcheck={false}
+          required
+          autofocus
+        />
+        <PasswordField
+          label={t.password}
+          name="password"
+          autocomplete="current-password"
+          required
+        />
+        {needsCode && (
+          <Field
+            label={t.code}
+            hint={t.codeOrRecovery}
+            name="code"
+            autocapitalize="none"
+            autocomplete="one-time-code"
+            autofocus
+          />
+        )}
       </Form>
       {isSuspended && <SuspendedExport />}
-      {known?.provider && <p class="stack"><a class="btn full" href="/api/oidc/login" onClick={() => keepWish('page', nextPage(query, ''))}>{t.logInWith(known.provider)}</a></p>}
+      {known?.provider && (
+        <p class="stack">
+          <a
+            class="btn full"
+            href="/api/oidc/login"
+            onClick={() => keepWish('page', nextPage(query, ''))}
+          >
+            {t.logInWith(known.provider)}
+          </a>
+        </p>
+      )}
       <p class="row wrap">
-        {known?.signup !== 'closed' && <a href={`/-/signup${location.search}`}>{t.createAccount}</a>}
+        {known?.signup !== 'closed' && (
+          <a href={`/-/signup${location.search}`}>{t.createAccount}</a>
+        )}
         <a href="/-/reset">{t.forgot}</a>
       </p>
     </Quay>

@@ -7,7 +7,12 @@ export default function Lost() {
   useTitle(t.lost);
   return (
     <main class="page" id="main" tabIndex={-1}>
-      <Empty title={t.lost} level={1}><p>{t.lostText}</p><a class="btn main" href="/">{t.allLive}</a></Empty>
+      <Empty title={t.lost} level={1}>
+        <p>{t.lostText}</p>
+        <a class="btn main" href="/">
+          {t.allLive}
+        </a>
+      </Empty>
     </main>
   );
 }

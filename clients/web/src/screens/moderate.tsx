@@ -24,10 +24,32 @@ function Person({ panel }: { panel: ChatPanel }) {
   useLayoutEffect(() => title.current?.focus(), [card]);
   return (
     <section class="box stack">
-      <CustomForm class="inline" button={false} isDisposable send={({ user }) => ({ ok: true, value: nameOf(user) })} done={(user) => { room.card.value = { user }; }}>
-        <Field label={t.findUser} name="user" required pattern="\s*@?\w{2,25}\s*" autocapitalize="none" /><button class="btn">{t.show}</button>
+      <CustomForm
+        class="inline"
+        button={false}
+        isDisposable
+        send={({ user }) => ({ ok: true, value: nameOf(user) })}
+        done={(user) => {
+          room.card.value = { user };
+        }}
+      >
+        <Field
+          label={t.findUser}
+          name="user"
+          required
+          pattern="\s*@?\w{2,25}\s*"
+          autocapitalize="none"
+        />
+        <button class="btn">{t.show}</button>
       </CustomForm>
-      {card && <><h2 ref={title} tabIndex={-1}>{card.user}</h2><Card key={card.user} room={room} {...card} report={panel.report} /></>}
+      {card && (
+        <>
+          <h2 ref={title} tabIndex={-1}>
+            {card.user}
+          </h2>
+          <Card key={card.user} room={room} {...card} report={panel.report} />
+        </>
+      )}
     </section>
   );
 }
@@ -44,10 +66,33 @@ export default function Moderate({ name }: Place) {
       <div class="desk">
         <Watched name={name} known={known ?? undefined} />
         <div class="rules stack">
-          {room ? <><Held room={room} /><Modes room={room} /><Filters room={room} /></> : panel?.state.you.value && <p class="note err" role="alert">{t.notModerator}</p>}
+          {room ? (
+            <>
+              <Held room={room} />
+              <Modes room={room} />
+              <Filters room={room} />
+            </>
+          ) : (
+            panel?.state.you.value && (
+              <p class="note err" role="alert">
+                {t.notModerator}
+              </p>
+            )
+          )}
         </div>
-        <Room channel={name} owner={known?.owner ?? ''} options={{ hasCards: true, panel: setPanel }} />
-        <div class="stack">{panel && room && <><Person panel={panel} /><Log room={room} /></>}</div>
+        <Room
+          channel={name}
+          owner={known?.owner ?? ''}
+          options={{ hasCards: true, panel: setPanel }}
+        />
+        <div class="stack">
+          {panel && room && (
+            <>
+              <Person panel={panel} />
+              <Log room={room} />
+            </>
+          )}
+        </div>
       </div>
     </main>
   );

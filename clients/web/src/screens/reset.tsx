@@ -19,20 +19,54 @@ export default function Reset({ query }: Place) {
   if (code !== '') {
     return (
       <Quay title={t.newPassword}>
-        <NewPasswordForm code={code} done={() => { toast(t.saved); go('/-/login'); }}>
-          <PasswordField label={t.password} hint={t.passwordHint} name="password" autocomplete="new-password" required autofocus />
+        <NewPasswordForm
+          code={code}
+          done={() => {
+            toast(t.saved);
+            go('/-/login');
+          }}
+        >
+          <PasswordField
+            label={t.password}
+            hint={t.passwordHint}
+            name="password"
+            autocomplete="new-password"
+            required
+            autofocus
+          />
         </NewPasswordForm>
       </Quay>
     );
   }
-  if (hasMail === false) return <Quay title={t.forgot}><p>{t.noMailReset}</p><a class="btn full" href="/-/login">{t.logIn}</a></Quay>;
+  if (hasMail === false)
+    return (
+      <Quay title={t.forgot}>
+        <p>{t.noMailReset}</p>
+        <a class="btn full" href="/-/login">
+          {t.logIn}
+        </a>
+      </Quay>
+    );
   return (
     <Quay title={t.forgot}>
       <p>{t.resetText}</p>
       <Form path="/api/reset" button={t.sendLink} isDisposable done={() => send(true)}>
-        <Field label={t.nameOrEmail} name="name" autocomplete="username" autocapitalize="none" spellcheck={false} required autofocus />
+        <Field
+          label={t.nameOrEmail}
+          name="name"
+          autocomplete="username"
+          autocapitalize="none"
+          spellcheck={false}
+          required
+          autofocus
+        />
       </Form>
-      {isSent && <p class="note" role="status"><Icon name="mail" /><span>{t.linkSent}</span></p>}
+      {isSent && (
+        <p class="note" role="status">
+          <Icon name="mail" />
+          <span>{t.linkSent}</span>
+        </p>
+      )}
       <p class="muted small">{t.noEmailText}</p>
     </Quay>
   );

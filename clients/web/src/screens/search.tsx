@@ -150,7 +150,10 @@ export default function Search({ query }: Place) {
   return (
     <main class="page" id="main" tabIndex={-1}>
       <h1>
-        {t.resultsFor} <q><bdi>{text}</bdi></q>
+        {t.resultsFor}{' '}
+        <q>
+          <bdi>{text}</bdi>
+        </q>
       </h1>
       {!first && problem && <NoAnswer again={() => lists.forEach((list) => list.again())} />}
       {!first && !problem && <CardsLoading n={4} />}

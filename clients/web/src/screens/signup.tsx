@@ -13,13 +13,21 @@ export default function Signup({ query }: Place) {
   const isProvider = query.has('provider');
   const invitation = query.get('invitation') ?? readWish('invitation');
   const isSetup = query.has('setup');
-  const isRefused = known && !isProvider && !isSetup && invitation === '' && known.signup !== 'open';
+  const isRefused =
+    known && !isProvider && !isSetup && invitation === '' && known.signup !== 'open';
   return (
     <Quay title={isProvider ? t.chooseName : t.signUpTitle}>
-      {isRefused && <p class="note warn"><Icon name="info" /><span>{t.signupModes[known.signup]}</span></p>}
+      {isRefused && (
+        <p class="note warn">
+          <Icon name="info" />
+          <span>{t.signupModes[known.signup]}</span>
+        </p>
+      )}
       {readWish('purchase') && <p class="muted">{t.accountToBuy}</p>}
       <SignupForm known={known} invitation={invitation} query={query} />
-      <p><a href={`/-/login${location.search}`}>{t.haveAccount}</a></p>
+      <p>
+        <a href={`/-/login${location.search}`}>{t.haveAccount}</a>
+      </p>
     </Quay>
   );
 }

@@ -17,11 +17,18 @@ export default function Verify({ query }: Place) {
     return answer;
   }, code);
   const video = readWish('video');
+  const outcome = value?.ok ? t.confirmed : t.notConfirmed;
   return (
-    <Quay title={!value ? t.confirming : value.ok ? t.confirmed : t.notConfirmed}>
+    <Quay title={value ? outcome : t.confirming}>
       {value && !value.ok && <Problem why={value} />}
-      {video && <a class="btn main full" href={video}>{t.backToVideo}</a>}
-      <a class={video ? 'btn full' : 'btn main full'} href="/-/account">{t.account}</a>
+      {video && (
+        <a class="btn main full" href={video}>
+          {t.backToVideo}
+        </a>
+      )}
+      <a class={video ? 'btn full' : 'btn main full'} href="/-/account">
+        {t.account}
+      </a>
     </Quay>
   );
 }

@@ -23,10 +23,11 @@ export interface Chunk {
 
 export function parseChunk(message: ArrayBuffer): Chunk | undefined {
   const view = new DataView(message);
-  if (view.byteLength < HEAD || view.getUint8(8) !== VERSION || view.getUint8(9) !== CHUNK) return undefined;
+  if (view.byteLength < HEAD || view.getUint8(8) !== VERSION || view.getUint8(9) !== CHUNK)
+    return undefined;
   const bytes = new Uint8Array(message);
   let at = HEAD;
-  const next = (lengthAt: number) => bytes.subarray(at, at += view.getUint16(lengthAt, true));
+  const next = (lengthAt: number) => bytes.subarray(at, (at += view.getUint16(lengthAt, true)));
   return {
     isKey: view.getUint8(13) !== 0,
     time: Number(view.getBigInt64(20, true)) / HZ,

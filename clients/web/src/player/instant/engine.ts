@@ -1,7 +1,18 @@
 // Instant mode: appends each chunk to the video at once, and plays where the controller says.
 import { showCaption } from '../captions';
 import type { Decision, Observation } from '../control/types';
-import { bufferEnd, empty, mimeType, play, rangesAhead, secondsAhead, setSpeed, Source, timeAfter, type Playback } from '../playback';
+import {
+  bufferEnd,
+  empty,
+  mimeType,
+  play,
+  rangesAhead,
+  secondsAhead,
+  setSpeed,
+  Source,
+  timeAfter,
+  type Playback,
+} from '../playback';
 import { nowSeconds, Sightings } from '../sightings';
 import { showPushed } from '../timed_text';
 import type { Variant } from '../variants';
@@ -57,7 +68,11 @@ export class InstantEngine implements Playback {
   private closed: 'ended' | 'failed' | undefined;
   private soughtAt = 0;
 
-  constructor(private readonly video: HTMLVideoElement, variant: Variant, private readonly events: InstantEvents) {
+  constructor(
+    private readonly video: HTMLVideoElement,
+    variant: Variant,
+    private readonly events: InstantEvents,
+  ) {
     const { signal } = this.listeners;
     this.playing = this.loading = variant.name;
     this.line = new Line(variant.url, {
@@ -89,7 +104,9 @@ export class InstantEngine implements Playback {
   }
 
   date(): number | undefined {
-    return this.newest && this.video.currentTime > 0 ? this.newest.epoch + this.video.currentTime * 1000 : undefined;
+    return this.newest && this.video.currentTime > 0
+      ? this.newest.epoch + this.video.currentTime * 1000
+      : undefined;
   }
 
   window(): { start: number; end: number } {
@@ -106,7 +123,9 @@ export class InstantEngine implements Playback {
 
   private take(chunk: Chunk, rendition: string): void {
     const last = this.newest;
-    const isRestart = last !== undefined && (Math.abs(chunk.epoch - last.epoch) > RESTART_MS || chunk.time < last.time - REPEAT_MAX_S);
+    const isRestart =
+      last !== undefined &&
+      (Math.abs(chunk.epoch - last.epoch) > RESTART_MS || chunk.time < last.time - REPEAT_MAX_S);
     const isChange = rendition !== this.loading;
     if (isRestart) this.sightings.restart();
     if (isChange) this.changes.push({ time: chunk.time, rendition });
@@ -116,7 +135,10 @@ export class InstantEngine implements Playback {
 
     const chunks = [...(chunk.isKey ? [] : this.repeated), chunk];
     const { time, reorder } = chunks[0]!;
-    const replacesDecoded = last !== undefined && time + reorder <= last.time && time < this.video.currentTime + DECODED_S;
+    const replacesDecoded =
+      last !== undefined &&
+      time + reorder <= last.time &&
+      time < this.video.currentTime + DECODED_S;
     if (replacesDecoded) this.replacing = chunks[0];
     if (chunk.caption !== (last?.caption ?? '')) showCaption(this.video, chunk.caption, chunk.time);
     if (chunk.isKey && this.queue.length > QUEUED_MAX) this.queue = []; // the page has slept
@@ -153,7 +175,12 @@ export class InstantEngine implements Playback {
       if (this.trim()) return;
       const head = first.isKey ? this.describe(first) : [];
       const nextKey = this.queue.findIndex((chunk, i) => i > 0 && chunk.isKey);
-      this.buffer!.appendBuffer(join([...head, ...this.queue.splice(0, nextKey < 0 ? Infinity : nextKey).map((chunk) => chunk.fragment)]));
+      this.buffer!.appendBuffer(
+        join([
+          ...head,
+          ...this.queue.splice(0, nextKey < 0 ? Infinity : nextKey).map((chunk) => chunk.fragment),
+        ]),
+      );
     } catch {
       this.events.failed(); // a codec that this browser lacks, or a full buffer
     }
@@ -166,7 +193,9 @@ export class InstantEngine implements Playback {
     if (!this.buffer) {
       this.source.duration = Infinity; // else Safari ends the stream at the end of the buffer
       this.buffer = this.source.addSourceBuffer(mimeType(key.codecs));
-      this.buffer.addEventListener('updateend', () => this.append(), { signal: this.listeners.signal });
+      this.buffer.addEventListener('updateend', () => this.append(), {
+        signal: this.listeners.signal,
+      });
     } else if (withoutProfiles(key.codecs) !== withoutProfiles(last!.codecs)) {
       this.buffer.changeType(mimeType(key.codecs));
     } else if (key.epoch !== last!.epoch && isFirstOfWorker(key)) {
@@ -175,12 +204,16 @@ export class InstantEngine implements Playback {
       this.buffer.abort();
       return [key.init];
     }
-    return last?.init.length === key.init.length && last.init.every((byte, i) => byte === key.init[i]) ? [] : [key.init];
+    return last?.init.length === key.init.length &&
+      last.init.every((byte, i) => byte === key.init[i])
+      ? []
+      : [key.init];
   }
 
   private trim(): boolean {
     const { buffered } = this.video;
-    if (!this.key || buffered.length === 0 || buffered.start(0) > this.key.time - 5 * KEPT_S) return false;
+    if (!this.key || buffered.length === 0 || buffered.start(0) > this.key.time - 5 * KEPT_S)
+      return false;
     this.buffer!.remove(0, this.key.time - 3 * KEPT_S); // removes up to the next key frame, which may be 20 s later
     return true;
   }
@@ -198,17 +231,28 @@ export class InstantEngine implements Playback {
     const isAppending = newest && this.buffer?.updating && this.phase === 'playing';
     const appending = isAppending ? Math.max(0, newest.time - bufferEnd(video)) : 0;
     const buffer = Math.max(0, secondsAhead(video) + appending - this.reorder);
-    return { mode: 'instant', loading: this.loading, queue: this.line.queue, buffer, ...this.sightings.take() };
+    return {
+      mode: 'instant',
+      loading: this.loading,
+      queue: this.line.queue,
+      buffer,
+      ...this.sightings.take(),
+    };
   }
 
   apply(decision: Decision): void {
     const { video } = this;
-    if (this.closed === 'failed' && (video.paused || secondsAhead(video) - this.reorder < 2 * START_S)) return this.events.failed();
+    if (
+      this.closed === 'failed' &&
+      (video.paused || secondsAhead(video) - this.reorder < 2 * START_S)
+    )
+      return this.events.failed();
     this.line.apply(decision);
     this.noteChange();
     if (video.paused || (video.seeking && nowSeconds() - this.soughtAt < SEEK_MAX_S)) return;
     const ahead = secondsAhead(video) - this.reorder;
-    if (this.phase === 'starting' || video.seeking) this.seekAhead(ahead - Math.max(START_S, decision.distance));
+    if (this.phase === 'starting' || video.seeking)
+      this.seekAhead(ahead - Math.max(START_S, decision.distance));
     else if (this.phase === 'stopped' || decision.skip > 0) this.seekAhead(decision.skip);
     else setSpeed(video, this.closed ? 1 : decision.speed);
   }
@@ -231,7 +275,9 @@ export class InstantEngine implements Playback {
   private seekAhead(seconds: number): void {
     const { video } = this;
     const from = timeAfter(video, Math.max(0, seconds));
-    const range = rangesAhead(video).find(({ start, end }) => end - Math.max(start, from) >= START_S - ROUNDING_S + this.reorder);
+    const range = rangesAhead(video).find(
+      ({ start, end }) => end - Math.max(start, from) >= START_S - ROUNDING_S + this.reorder,
+    );
     if (!range || this.repeated.length > 0 || this.replacing) return;
     video.currentTime = Math.max(range.start, from);
     this.soughtAt = nowSeconds();

@@ -47,10 +47,16 @@ export class Line {
   private tries = 0;
   private newest = -Infinity;
   private position: number | undefined; // as in position.ts
-  private readonly failover = new Failover({ reception: () => this.reception(), reconnect: () => this.open() });
+  private readonly failover = new Failover({
+    reception: () => this.reception(),
+    reconnect: () => this.open(),
+  });
   private readonly unfollow: () => void;
 
-  constructor(private readonly playlist: string, private readonly events: LineEvents) {
+  constructor(
+    private readonly playlist: string,
+    private readonly events: LineEvents,
+  ) {
     this.wanted = renditionOf(playlist);
     this.unfollow = delivery.follow(delivery.channelOf(playlist), () => this.move());
     this.open();
@@ -133,7 +139,11 @@ export class Line {
     socket.onmessage = (e: MessageEvent<ArrayBuffer | string>) => this.take(e.data);
     socket.onclose = ({ code }) => this.onClosed(code);
     this.socket = socket;
-    this.commands = new Commands(this.wanted, { send: (text) => socket.send(text), now: nowSeconds }, this.events);
+    this.commands = new Commands(
+      this.wanted,
+      { send: (text) => socket.send(text), now: nowSeconds },
+      this.events,
+    );
   }
 
   private onClosed(code: number): void {
@@ -144,7 +154,9 @@ export class Line {
       return this.open();
     }
     if (this.tries-- === 0) return this.end('failed');
-    void this.findCause(code).then(() => { if (this.socket === socket) this.open(); });
+    void this.findCause(code).then(() => {
+      if (this.socket === socket) this.open();
+    });
   }
 
   private async findCause(code: number): Promise<void> {
@@ -154,7 +166,8 @@ export class Line {
   }
 
   private take(message: ArrayBuffer | string): void {
-    if (typeof message === 'string' && message.startsWith('cue ')) return this.events.cue?.(message);
+    if (typeof message === 'string' && message.startsWith('cue '))
+      return this.events.cue?.(message);
     if (message === 'stopping') return void this.leaveStoppingNode();
     if (typeof message === 'string') return this.commands.take(message);
     const chunk = parseChunk(message);
@@ -186,10 +199,14 @@ export class Line {
   private reception(): Reception {
     const { rendition } = this.commands;
     return {
-      playlist: this.playlist.replace(/[^/]*\.m3u8$/, `${rendition === SOUND ? 'source' : rendition}.m3u8`),
+      playlist: this.playlist.replace(
+        /[^/]*\.m3u8$/,
+        `${rendition === SOUND ? 'source' : rendition}.m3u8`,
+      ),
       origin: new URL(this.from).origin,
       position: this.position ?? -Infinity,
-      mayBeCongested: this.socket?.readyState !== WebSocket.OPEN || (this.queue ?? Infinity) > CONGESTED_S,
+      mayBeCongested:
+        this.socket?.readyState !== WebSocket.OPEN || (this.queue ?? Infinity) > CONGESTED_S,
     };
   }
 
@@ -197,10 +214,13 @@ export class Line {
   private watch(): void {
     const { socket } = this;
     if (++this.silent > this.silentMax) return this.end('failed');
-    if (this.silent < OVERDUE_WATCHES || (this.silent + 1) * WATCH_MS < 1000 * this.distance) return;
+    if (this.silent < OVERDUE_WATCHES || (this.silent + 1) * WATCH_MS < 1000 * this.distance)
+      return;
     if (this.position !== undefined) return this.failover.begin();
     // Before the first chunk, there is no position to compare.
     if (this.silent !== OVERDUE_WATCHES) return;
-    void delivery.suspect(this.from).then((moved) => { if (moved && this.socket === socket && this.silent > 1) this.open(); });
+    void delivery.suspect(this.from).then((moved) => {
+      if (moved && this.socket === socket && this.silent > 1) this.open();
+    });
   }
 }
