@@ -2,6 +2,7 @@
 // is that of video alone: sound, records and thumbnails cancel out.
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { preloading } from '../../tests/e2e/lib/child.mjs';
 import { sleep, top, until } from '../../tests/e2e/lib/cluster.mjs';
 import * as ingest from '../lib/ingest.mjs';
 import { print, sum } from '../lib/run.mjs';
@@ -33,7 +34,7 @@ async function measure(server, clip) {
 
 const clips = [await ingest.makeClip(), await ingest.makeClip(8000)];
 await ingest.inFolder(async (dir) => {
-  const env = { LD_PRELOAD: join(top, 'build/bench/copies/libcopy_meter.so'), COPY_METER: dir };
+  const env = { ...preloading(join(top, 'build/bench/copies/libcopy_meter.so')), COPY_METER: dir };
   Object.assign(process.env, env);
   const servers = [await ingest.startWeir(dir), await ingest.startWeir(dir)];
   const [low, high] = await Promise.all(servers.map((server, i) => measure(server, clips[i])));

@@ -2,6 +2,7 @@
 // Both sides run at the same time, so that they meet the same noise.
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { preloading } from '../../tests/e2e/lib/child.mjs';
 import { sleep, top } from '../../tests/e2e/lib/cluster.mjs';
 import * as ingest from '../lib/ingest.mjs';
 import { print, sum } from '../lib/run.mjs';
@@ -30,7 +31,7 @@ async function syncsPerStream(server, clip, seconds) {
 
 export async function measureSyncs(programs, clip, seconds) {
   await ingest.inFolder(async (dir) => {
-    const env = { LD_PRELOAD: METER, COPY_METER: dir };
+    const env = { ...preloading(METER), COPY_METER: dir };
     const servers = [];
     for (const name of ['released', 'current']) {
       servers.push({ ...(await ingest.startWeir(dir, { program: programs[name], env })), name });

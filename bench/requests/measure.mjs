@@ -1,6 +1,7 @@
 // Starts one node with turn_meter.c, and prints its longest turn during each case.
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
+import { preloading } from '../../tests/e2e/lib/child.mjs';
 import { sleep } from '../../tests/e2e/lib/cluster.mjs';
 import { startKafka } from '../../tests/e2e/lib/kafka.mjs';
 import { range } from '../lib/run.mjs';
@@ -60,7 +61,7 @@ async function setUp() {
   writeFileSync(passwordFile, PASSWORD);
   writeFileSync(meter, Buffer.alloc(8));
   await node.kill();
-  node.env = { LD_PRELOAD: resolve('build/bench/requests/libturn_meter.so'), TURN_METER: meter };
+  node.env = { ...preloading(resolve('build/bench/requests/libturn_meter.so')), TURN_METER: meter };
   await node.start();
   await cluster.ready();
   for (const user of ['guest', 'owner']) {

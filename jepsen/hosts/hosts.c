@@ -635,6 +635,10 @@ int hosts_open(struct hosts *h, const struct hosts_options *o, struct error *err
     h->network = o->network;
     h->disks = o->disks;
     h->lose_names = o->lose_names && o->disks;
+    /* The folder goes unquoted into command lines, and some of them remove files. */
+    if (strpbrk(o->work, " \t\n") != NULL) {
+        return error_set(err, WEIR_EINVAL, "'%s' has a space; choose another --store", o->work);
+    }
     (void)snprintf(h->work, sizeof(h->work), "%s", o->work);
     (void)snprintf(h->tools, sizeof(h->tools), "%s", o->tools);
     (void)snprintf(h->config, sizeof(h->config), "%s", o->config);

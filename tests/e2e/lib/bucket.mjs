@@ -2,10 +2,12 @@
 import { createHash } from 'node:crypto';
 import { once } from 'node:events';
 import { createServer, request } from 'node:http';
+import { fileURLToPath } from 'node:url';
 import aws4 from 'aws4';
 import { Child } from './child.mjs';
 import { freePorts, until } from './cluster.mjs';
 
+const S3RVER = fileURLToPath(new URL('../node_modules/s3rver/bin/s3rver.js', import.meta.url));
 const KEYS = { accessKeyId: 'AKIDWEIR', secretAccessKey: 'a/secret+key' };
 const PAGE = 7; // keys of a listing, so that every one has several pages
 
@@ -41,7 +43,7 @@ export async function startBucket() {
     config: `s3.url = http://127.0.0.1:${proxy.address().port}/video/\ns3.region = eu-west-1\ns3.key = ${KEYS.accessKeyId}\ns3.secret = ${KEYS.secretAccessKey}\n`,
     /** Starts the server with its files in that folder. Its continuation tokens need DES. */
     async open(dir) {
-      child = new Child(process.execPath, ['--openssl-legacy-provider', new URL('../node_modules/s3rver/bin/s3rver.js', import.meta.url).pathname,
+      child = new Child(process.execPath, ['--openssl-legacy-provider', S3RVER,
         '-d', dir, '-a', '127.0.0.1', '-p', String(port), '--silent', '--configure-bucket', 'video']);
       await until('the bucket', async () => (await fetch(`http://127.0.0.1:${port}/video`)).ok);
     },

@@ -1,6 +1,7 @@
 // A program that runs beside the tests, with its output and exit status. None outlives the tests of
 // its file.
 import { spawn } from 'node:child_process';
+import { basename, dirname } from 'node:path';
 import { after } from 'node:test';
 
 const all = new Set();
@@ -8,6 +9,12 @@ const killAll = () => all.forEach((child) => child.kill('SIGKILL'));
 // In a benchmark, a hook would add a test report to the output.
 if (process.argv[1]?.endsWith('.test.mjs')) after(killAll);
 else process.on('exit', killAll);
+
+/** The environment that preloads a library. The loader splits LD_PRELOAD at spaces. */
+export function preloading(library) {
+  if (!library?.includes(' ')) return { LD_PRELOAD: library };
+  return { LD_PRELOAD: basename(library), LD_LIBRARY_PATH: dirname(library) };
+}
 
 export class Child {
   /** `stdio` as for spawn: the output of piped streams is in `out` or `err`. */

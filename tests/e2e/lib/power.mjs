@@ -6,6 +6,7 @@
 import { execFileSync } from 'node:child_process';
 import { closeSync, existsSync, fsyncSync, linkSync, mkdirSync, openSync, readFileSync, readSync, readdirSync, renameSync, rmSync, unlinkSync, writeSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
+import { preloading } from './child.mjs';
 import { weir } from './cluster.mjs';
 
 const run = (...argv) => execFileSync(argv[0], argv.slice(1), { stdio: 'pipe' });
@@ -165,7 +166,7 @@ export function givePowerDisk(node, folder, mib) {
   const library = join(dirname(weir), 'libweir_names.so');
   node.disk = PowerDisk.make(join(folder, `${node.name}.power`), at, mib);
   node.names = join(folder, `${node.name}.names`);
-  node.env = { LD_PRELOAD: library, WEIR_NAMES_LOG: node.names, WEIR_NAMES_DIR: at };
+  node.env = { ...preloading(library), WEIR_NAMES_LOG: node.names, WEIR_NAMES_DIR: at };
   node.data = join(at, 'data');
   node.cluster.rewrite(node, node.cluster.extraConfig);
   return node.disk;

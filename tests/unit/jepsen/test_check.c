@@ -109,7 +109,7 @@ static void golden_histories__have_exactly_their_expected_anomalies(void **state
 static int run(const char *arguments)
 {
     char line[1024];
-    (void)snprintf(line, sizeof(line), "%s %s > /dev/null 2>&1", WEIR_CHECK, arguments);
+    (void)snprintf(line, sizeof(line), "'%s' %s > /dev/null 2>&1", WEIR_CHECK, arguments);
     int status = system(line);
     return WIFEXITED(status) ? WEXITSTATUS(status) : -1;
 }

@@ -15,6 +15,7 @@ import {
 import { networkInterfaces, tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
+import { preloading } from '../child.mjs';
 import { top, weir } from '../cluster.mjs';
 
 /** Where machines reach the caller. */
@@ -58,7 +59,7 @@ export class Machine {
     /** The words before a program that runs on the machine, and its environment. */
     this.wrapper = ['nsenter', `--net=${this.namespace}`];
     this.env = {
-      LD_PRELOAD: SLOW_SYNC,
+      ...preloading(SLOW_SYNC),
       WEIR_SYNC_DELAY: this.delayFile,
       WEIR_SYNC_DELAYED: this.proofFile,
     };
