@@ -226,15 +226,26 @@ test('a program that was compiled with the released headers works with this libr
   }
 });
 
+// Commits the project's files to a new repository, because this copy may have none.
+const COMMIT_PROJECT = `. tools/dev/common.sh
+  files=$(project_files)
+  unset "\${!GIT_@}"
+  git init --quiet --bare "$0"
+  export GIT_DIR=$0 GIT_WORK_TREE=$PWD GIT_CONFIG_GLOBAL=/dev/null
+  git update-index --add --stdin <<<"$files"
+  git -c user.name=test -c user.email=test@localhost -c gc.auto=0 commit --quiet --message Weir`;
+
 test('another project uses the client from git, without the libraries of the servers', async () => {
   const source = join(folder, 'fetched');
   cpSync(join(top, 'clients/log/library/example'), source, { recursive: true });
+  const repository = join(folder, 'weir.git');
+  await run('bash', ['-euo', 'pipefail', '-c', COMMIT_PROJECT, repository], { cwd: top });
   writeFileSync(
     join(source, 'CMakeLists.txt'),
     `cmake_minimum_required(VERSION 3.25)
 project(fetched C)
 include(FetchContent)
-FetchContent_Declare(weir GIT_REPOSITORY "file://${top}" GIT_TAG HEAD)
+FetchContent_Declare(weir GIT_REPOSITORY "file://${repository}" GIT_TAG HEAD)
 FetchContent_MakeAvailable(weir)
 add_executable(example example.c)
 target_link_libraries(example PRIVATE weir::client PkgConfig::libuv)
