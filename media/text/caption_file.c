@@ -141,7 +141,7 @@ static struct line next_line(struct parser *p)
         text += strspn(text, BLANKS);
         if (*text != '\0') {
             line.text = text;
-            line.timing = timing_parse(text, &line.times);
+            line.timing = cue_timing_parse(text, &line.times);
             break;
         }
         line.begins_block = true;

@@ -86,7 +86,7 @@ static bool has_cue_time(const char *line, bool follows_words)
     return false;
 }
 
-enum timing timing_parse(const char *line, struct cue *ret_times)
+enum timing cue_timing_parse(const char *line, struct cue *ret_times)
 {
     struct time start = {0}, end = {0};
     const char *at = take_time(line, &start);

@@ -11,6 +11,6 @@ enum timing {
 };
 
 /* Hours and fractions are optional, and so are leading zeros. What follows the times is ignored. */
-enum timing timing_parse(const char *line, struct cue *ret_times);
+enum timing cue_timing_parse(const char *line, struct cue *ret_times);
 
 #endif
