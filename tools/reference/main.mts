@@ -6,6 +6,7 @@ import { calls } from './calls.mts';
 import { chatCommands } from './chat.mts';
 import { commands } from './commands.mts';
 import { events } from './events.mts';
+import { faults } from './faults.mts';
 import { metrics } from './metrics.mts';
 import { options, plan } from './options.mts';
 import { problems, read, type Output } from './project.mts';
@@ -23,6 +24,7 @@ const SUBJECTS = [
   events,
   tables,
   calls,
+  faults,
   chatCommands,
 ];
 
