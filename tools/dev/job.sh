@@ -7,7 +7,8 @@ LIMIT_FACTOR_LOW=8                 # for a job that gets only the CPU time that 
 
 declare -A RUNNING=() # the pids of the supervisors, by job
 
-# The run's folder has the copy of the program, and the pipe through which jobs report their end.
+# The run's folder has the copy of the program, the pipe through which jobs report their end, and
+# all else that another run in this checkout must not touch.
 open_run() {
     local folder
     for folder in build/test-runs/*; do
@@ -23,16 +24,24 @@ open_run() {
 
 close_run() {
     if [ ${#RUNNING[@]} -gt 0 ]; then
-        echo "== test: interrupted in ${!RUNNING[*]}; the output is in $LOGS" >&2
         kill "${RUNNING[@]}" 2>/dev/null || true
+        trap '' PIPE # a closed output may be the reason
+        echo "== test: interrupted in ${!RUNNING[*]}; the output is in $LOGS" >&2 || true
         wait
     fi
     rm -rf "$WEIR_RUN"
 }
 
+# logs_of JOB: sets JOB_LOGS. Those of a test outlast the run.
+logs_of() {
+    JOB_LOGS=$PWD/$LOGS/$1
+    [[ $1 != prepare/* ]] || JOB_LOGS=$WEIR_RUN/$1
+}
+
 clear_logs() {
-    rm -rf "${LOGS:?}/$1"
-    mkdir -p "$LOGS/$1"
+    logs_of "$1"
+    rm -rf "$JOB_LOGS"
+    mkdir -p "$JOB_LOGS"
 }
 
 # end_group ID: its processes get 20 s, in which Jepsen removes its hosts.
@@ -52,19 +61,19 @@ end_group() {
 #     tini     adopts the children of killed nodes and browsers, so their CPU time counts too.
 #     timeout  leads a process group, which ends with the job.
 supervise() {
-    local folder=$PWD/$LOGS/$1 limit_s=$LIMIT_S status=0 pid TIMEFORMAT='%1R %1U %1S'
+    local folder=$WEIR_RUN/$1 limit_s=$LIMIT_S status=0 pid TIMEFORMAT='%1R %1U %1S'
     [ "$2" -eq 0 ] || limit_s=$((LIMIT_S * LIMIT_FACTOR_LOW))
     ! any_has_flag away "$1" || export WEIR_E2E_AWAY=${WEIR_E2E_AWAY-1}
     # shellcheck disable=SC2016 # the inner shell expands it
-    WEIR_E2E_LOGS=$folder setsid tini -s -- sh -c 'echo $$ >"$0" && exec "$@"' "$folder/group" \
+    WEIR_E2E_LOGS=$JOB_LOGS setsid tini -s -- sh -c 'echo $$ >"$0" && exec "$@"' "$folder/group" \
         timeout "$limit_s" tools/dev/one_test.sh --nice "$2" "$1" "${@:3}" \
-        </dev/null >"$folder/output" 2>&1 7>&- &
+        </dev/null >"$JOB_LOGS/output" 2>&1 7>&- &
     pid=$!
     trap 'kill $pid 2>/dev/null || true' TERM INT HUP # also ends the wait
     { time wait $pid; } 2>"$folder/time" || status=$?
     [ ! -s "$folder/group" ] || end_group "$(<"$folder/group")"
     if [ $status -eq 124 ]; then
-        echo "dev: it did not end within $limit_s s (WEIR_TEST_LIMIT_S)" >>"$folder/output"
+        echo "dev: it did not end within $limit_s s (WEIR_TEST_LIMIT_S)" >>"$JOB_LOGS/output"
     fi
     echo "$1" >&7
     return $status
@@ -73,6 +82,7 @@ supervise() {
 # start_job JOB NICENESS [ARG...]
 start_job() {
     clear_logs "$1"
+    mkdir -p "$WEIR_RUN/$1"
     supervise "$@" &
     RUNNING[$1]=$!
 }
@@ -95,7 +105,7 @@ collect_job() {
     VERDICT=passed
     wait "${RUNNING[$1]}" || VERDICT=FAILED
     unset "RUNNING[$1]"
-    times=$(tail -n 1 "$LOGS/$1/time")
+    times=$(tail -n 1 "$WEIR_RUN/$1/time") || true
     [[ $times =~ ^[0-9.,\ ]+$ ]] || times='0 0 0'
     read -r real user system <<<"${times//[.,]/}"
     USED_S=$(((10#$real + 5) / 10))

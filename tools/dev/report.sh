@@ -23,11 +23,12 @@ log_end() {
 # Prints the end of a test's output, and of its newest logs.
 show_failure() {
     local log
-    tail -n 300 "$LOGS/$1/output" | cut -c 1-500
+    logs_of "$1"
+    tail -n 300 "$JOB_LOGS/output" | cut -c 1-500 || true # another run may have cleared it
     while read -r _ log; do
         echo "--- the end of $log"
         log_end "$log"
-    done < <(find "$LOGS/$1" -name '*.log' -size +0 -printf '%T@ %p\n' | sort -n |
+    done < <(find "$JOB_LOGS" -name '*.log' -size +0 -printf '%T@ %p\n' | sort -n |
         tail -n $NODE_LOGS_MAX)
 }
 
@@ -59,7 +60,7 @@ report_job() {
     if [ "$2" = FAILED ]; then
         show_failure "$1"
     elif [[ $SHOW_OUTPUT == yes && $1 != prepare/* ]]; then
-        cat "$LOGS/$1/output"
+        cat "$LOGS/$1/output" || true
     fi
     printf '%-7s %-44s %4d s %4d s of CPU\n' "$2" "$1" "$3" $((($4 + 5) / 10))
 }
@@ -70,7 +71,7 @@ report_progress() {
     echo "== test: $((${#PASSED[@]} + ${#FAILED[@]})) of $1 done, ${#FAILED[@]} failed," \
         "after $(rough_duration $SECONDS); about $(rough_duration "$2") left"
     for job in "${!RUNNING[@]}"; do
-        [[ $job != prepare/* ]] || tail -n 1 "$LOGS/$job/output" | grep '^dev: ' || true
+        [[ $job != prepare/* ]] || tail -n 1 "$WEIR_RUN/$job/output" | grep '^dev: ' || true
     done
 }
 

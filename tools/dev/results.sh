@@ -3,7 +3,7 @@
 # continues. A result holds for its key: a hash of the test and of all that the test can depend on.
 
 RESULTS='' # the folder of this selection of tests; empty if results are not kept
-declare -A KEY_AT_START=() KEY_OF_KIND=() HASH_OF_FILE=()
+declare -A KEY_OF_KIND=() HASH_OF_FILE=()
 
 # The files on which the tests of a kind do not depend, as patterns for lines of sha256sum. A test
 # for Node depends on its own file, but on no other test. Linters and tools read everything.
@@ -30,18 +30,21 @@ hash_sources() {
     for kind in "${KINDS[@]}"; do
         KEY_OF_KIND[$kind]=$(grep -vE "${NOT_READ[$kind]:-^$}" "$hashes" | sha256sum | cut -c 1-32)
     done
-    HASH_OF_FILE=()
     while read -r hash file; do
         HASH_OF_FILE[$file]=${hash:0:32}
     done < <(grep '\.test\.mjs$' "$hashes")
 }
 
-# Also if a file is gone.
-have_sources_changed() {
-    local newer
+# has_seen_edit TEST: whether one of its files has changed or gone since the start. That holds even
+# after the edit is undone, because a build may have used it.
+has_seen_edit() {
+    local edited
     # shellcheck disable=SC2185 # the paths come from the list
-    newer=$(find -files0-from "$WEIR_RUN/files" -newer "$WEIR_RUN/hashed" 2>&1) || true
-    [ -n "$newer" ]
+    edited=$(find -files0-from "$WEIR_RUN/files" -newer "$WEIR_RUN/hashed" -printf '  %p\n' 2>&1) ||
+        return 0
+    [ -n "$edited" ] || return 1
+    node_test_file "$1"
+    grep -qxF "  $TEST_FILE" <<<"$edited" || grep -qvE "${NOT_READ[${1%%/*}]:-^$}" <<<"$edited"
 }
 
 # compute_key TEST: sets KEY.
@@ -50,30 +53,25 @@ compute_key() {
     KEY=${KEY_OF_KIND[${1%%/*}]}-${HASH_OF_FILE[${TEST_FILE:-none}]:-}-${FLAGS_OF[$1]:-}
 }
 
-# open_results FOLDER TEST...
+# open_results FOLDER
 open_results() {
-    local name
     RESULTS=$1
     hash_sources
-    for name in "${@:2}"; do
-        compute_key "$name"
-        KEY_AT_START[$name]=$KEY
-    done
 }
 
 # load_result TEST: sets VERDICT, USED_S and USED_CPU_DS, or fails if no result holds.
 load_result() {
     local key
     [[ -n $RESULTS && -f $RESULTS/$1 ]] || return 1
-    read -r key VERDICT USED_S USED_CPU_DS <"$RESULTS/$1" && [ "$key" = "${KEY_AT_START[$1]}" ]
+    compute_key "$1"
+    read -r key VERDICT USED_S USED_CPU_DS <"$RESULTS/$1" && [ "$key" = "$KEY" ]
 }
 
 # store_result TEST: after an edit, nobody knows which version the test has seen.
 store_result() {
     [ -n "$RESULTS" ] || return 0
-    ! have_sources_changed || hash_sources
+    ! has_seen_edit "$1" || return 0
     compute_key "$1"
-    [ "$KEY" = "${KEY_AT_START[$1]}" ] || return 0
     mkdir -p "$RESULTS/${1%/*}"
     echo "$KEY $VERDICT $USED_S $USED_CPU_DS" >"$RESULTS/$1"
 }

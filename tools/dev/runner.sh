@@ -10,7 +10,7 @@ fail_unprepared() {
         [[ "${STEPS_OF[$name]} " == *" $1 "* ]] || continue
         drop_test "$name"
         clear_logs "$name"
-        tail -n 10 "$LOGS/$1/output" >"$LOGS/$name/output"
+        tail -n 10 "$WEIR_RUN/$1/output" >"$LOGS/$name/output"
         count_result "$name" FAILED 0
     done
     find_ready_tests
@@ -48,7 +48,7 @@ run_jobs() {
 # continue_run FOLDER TEST...: sets PENDING to the tests that have no result there.
 continue_run() {
     local name
-    open_results "$@"
+    open_results "$1"
     PENDING=()
     for name in "${@:2}"; do
         if load_result "$name"; then

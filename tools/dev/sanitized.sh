@@ -12,6 +12,7 @@ list_sanitized() {
 needs_sanitized() {
     needs_e2e_surroundings "$1"
     needs sanitized
+    [ "$1" != transactions/native ] || needs program # it links the libraries of that build
 }
 
 # install_sanitized FOLDER: a copy of the program for one test, which every user can run. All its

@@ -64,9 +64,23 @@ test('long__runs_again_what_has_changed', (t) => {
 
 test('long__keeps_no_result_of_a_test_that_saw_an_edit', (t) => {
   const { checkout, run } = longProject(t);
-  const edit = "if (fs.existsSync('build/interrupt')) fs.writeFileSync('good.c', 'edited');";
-  checkout.write(testFile('flaky', edit));
+  const editAndUndo = "fs.writeFileSync('good.c', fs.readFileSync('good.c'));";
+  checkout.write(testFile('flaky', editAndUndo));
   run({ interrupt: true });
-  checkout.write({ 'good.c': exitWith(0) });
   assert.equal(run().ran, 'flaky last');
+});
+
+test('long__is_not_disturbed_by_another_run_of_the_same_test', (t) => {
+  const { checkout, run } = longProject(t);
+  const runAgain = `if (!process.env.IS_INNER) {
+    const env = { ...process.env, IS_INNER: '1', NODE_TEST_CONTEXT: undefined };
+    execFileSync('./dev', ['test', 'page/flaky'], { env });
+    throw new Error('outer');
+  }`;
+  const path = 'clients/web/test/flaky.test.mjs';
+  const text = testFile('flaky', runAgain)[path];
+  checkout.write({ [path]: `import { execFileSync } from 'node:child_process';\n${text}` });
+  const result = run();
+  assert.equal(result.ran, 'first flaky flaky last');
+  assertFails(result, /\n2 passed, 1 failed\n/);
 });
