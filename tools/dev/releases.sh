@@ -21,7 +21,8 @@ declare -A RELEASE_OF_FLAG=([released]=$RELEASED [format4]=$FORMAT_4_RELEASE
 build_commit() {
     local commit
     commit=$(git rev-parse --verify --quiet "${VERSIONS[$1]:-$1}^{commit}") ||
-        die "the commit $1 is not in this checkout's history; a shallow clone needs git fetch --unshallow"
+        die "the commit $1 is not in this checkout's history;" \
+            "a shallow clone needs git fetch --unshallow"
     locked "$2" build_archive "$commit" "${@:2}"
 }
 
@@ -40,7 +41,8 @@ build_archive() {
         options+=("-DCMAKE_PROJECT_INCLUDE=$PWD/$libraft")
     fi
     # With a repository, the program's version would name this checkout's commit.
-    (cd "$dir/source" && GIT_DIR=/nonexistent build_c "build-${commit:0:7}" "${options[@]}" -- weir) ||
+    (cd "$dir/source" &&
+        GIT_DIR=/nonexistent build_c "build-${commit:0:7}" "${options[@]}" -- weir) ||
         die "the commit $commit does not build"
     mv "$dir/source/build-${commit:0:7}/weir" "$dir/weir"
     rm -rf "$dir/source"

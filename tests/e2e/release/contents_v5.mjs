@@ -303,7 +303,7 @@ export function testContentsOfV5(from) {
   test("the site's former name redirects, and the forgotten one does not", checkFormerNames);
   test('consumer groups keep their settings and long metadata', checkConsumerGroups);
   test('first use creates a topic, unless its creation was refused', checkFirstUse);
-  test('the data stays open to 0.5 until the finalization, and the views equal the log', async () => {
+  test('the upgrade from 0.5 can be finalized, and the views equal the log', async () => {
     assert.equal((await upgradeReaches(cluster, 'pending')).rollback_to, '0.5');
     await cluster.cli('cluster', 'finalize');
     await upgradeReaches(cluster, 'finalized');

@@ -142,7 +142,7 @@ function contractOf({ parameters, requestBody, security, 'x-right': right }) {
   return { offers, demands };
 }
 
-// Releases before 0.5 describe these members as strings, but their handlers read the following types.
+// Releases before 0.5 describe these members as strings, but their handlers read these types.
 const REAL_TYPES = {
   boolean: 'anonymous|live_email|live_push|now|paused|placeholder|renews',
   integer:

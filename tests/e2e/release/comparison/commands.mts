@@ -7,7 +7,7 @@ import { FORMAT, parseIfJson, released, type Run } from './run.mts';
 export const COMMANDS: string[] = released.entries('command').map(({ name }) => name);
 const FLAGS = new Set(released.entries('flag').map(({ name }) => name));
 const INPUT = 'a line of standard input\n';
-/** The costs that have changed since 0.4. With different ones, the two plans would share few figures. */
+/** The costs that differ from 0.4. With different ones, two plans would share few figures. */
 const RELEASED_COSTS = `stream=4580
 stream_mbit=1220
 stream_forwarded=1040
@@ -23,7 +23,8 @@ export const SITE_LISTS = lines(`
   channel list; channel settings mara; channel get after_stage; channel targets mara
   channel pull after_locked; broadcast list mara; schedule list after_stage
   captions list after_stage be567e7799dc5645; sub list; sub list --user teo
-  sub list --channel mara; ledger verify; ledger balances; ledger export; channel get nobody`).concat(
+  sub list --channel mara; ledger verify; ledger balances; ledger export
+  channel get nobody`).concat(
   since05(`group list; group invitations; user storage mara; channel audience after_circle
   broadcast preview; recording review after_stage; domain show`),
 );
@@ -43,7 +44,7 @@ export const OTHER_READS = lines(`
   plan --streams 100 --viewers 10000 --costs costs.txt
   backup list shares; backup verify shares --key backup.key; node --check
   log dump records/n1/data/log/meta-0`).concat(
-  since05('topic defaults; user export mara; views schema; views dump --data records/n1/data'),
+  since05('topic defaults; user export mara; views schema'),
 );
 
 const WRITES_SINCE_05 = since05(`

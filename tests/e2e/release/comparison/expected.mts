@@ -149,7 +149,19 @@ const WITHOUT_SUCCESS_IN_04: Listed[] = [
   ],
 ];
 
-const WITHOUT_SUCCESS_IN_05: Listed[] = [...WITHOUT_SUCCESS_IN_04];
+const WITHOUT_SUCCESS_IN_05: Listed[] = [
+  ...WITHOUT_SUCCESS_IN_04,
+  [
+    'The compared data has no such object. release/data_v5 has them.',
+    /^GET \/api\/site\/(logo\/wide|cover)$/,
+    /uploads\/\{id\}\/original$|^weir recording (accept|original|convert)$/,
+    /offer\/\{id\}\/thumb.jpg$/,
+  ],
+  ['They need a random key from an earlier response.', /^GET .*\/alerts$/, /^weir group revoke$/],
+  ['It needs a Kafka cluster.', /^weir topic compare$/],
+  ['They change the state of the whole site.', /^weir (cluster finalize|domain (move|forget))$/],
+  ['It prints internal tables, which release/views_dump checks.', /^weir views dump$/],
+];
 
 /** By the release's data format: routes and commands of which at most a refusal is compared. */
 export const WITHOUT_SUCCESS = { 4: WITHOUT_SUCCESS_IN_04, 5: WITHOUT_SUCCESS_IN_05 };

@@ -122,7 +122,7 @@ async function visit(run: Run, route: Route, picture = new Blob([])) {
     const response = await request(run, who, path, init, id);
     if (response === undefined) continue;
     run.succeeded.add(route.name);
-    const named = /"id":\s*"?([\w-]+)/.exec(response);
+    const named = /"(?:id|collection)":\s*"?([\w-]+)/.exec(response);
     if (named) run.lastIds.set(route.path, named[1]);
   }
 }

@@ -23,7 +23,7 @@ import {
   writeRoutes,
 } from './http.mts';
 import { askChat, askKafka, GROUP } from './protocols.mts';
-import { FORMAT, type Run } from './run.mts';
+import { FORMAT, LIMIT_MS, type Run } from './run.mts';
 
 const MANY = 1020;
 const AT_ONCE = 30;
@@ -33,11 +33,26 @@ async function addObjectsOf05(run: Run) {
   const post = async (who: string, path: string, body: object) => {
     const headers = { ...credentials(run, who), 'content-type': 'application/json' };
     const init = { method: 'POST', headers, body: JSON.stringify(body) };
-    await until(path, async () => (await fetch(run.node.inner + path, init)).ok);
+    const response: Response = await until(path, async () => {
+      const answer = await fetch(run.node.inner + path, init);
+      return answer.ok && answer;
+    });
+    return (await response.json()) as Record<string, string>;
   };
-  await post('after_host', '/api/me/groups', { name: 'Crew' });
-  await post('operator', '/api/admin/groups', { name: 'Staff' });
-  await post('after_host', '/api/channels/after_stage/collections', { title: 'Boats' });
+  const crew = await post('after_host', '/api/me/groups', { name: 'Crew' });
+  const crewLink = await post('after_host', `/api/me/groups/${crew.id}/invitations`, {});
+  const staff = await post('operator', '/api/admin/groups', { name: 'Staff' });
+  const staffLink = await post('operator', `/api/admin/groups/${staff.id}/invitations`, {});
+  const boats = await post('after_host', '/api/channels/after_stage/collections', {
+    title: 'Boats',
+  });
+  // An empty collection is hidden.
+  const videos = `/api/channels/after_stage/collections/${boats.collection}/videos`;
+  await post('after_host', videos, { broadcasts: [run.data.secrets.after.broadcast] });
+  run.lastIds.set('/api/me/invitations', crewLink.id);
+  run.lastIds.set('/api/me/memberships', staff.id);
+  run.lastIds.set('/api/invitations', staffLink.invitation);
+  run.lastIds.set('/api/channels/{name}/collections', boats.collection);
 }
 
 async function stored(run: Run) {
@@ -62,10 +77,20 @@ async function backUp(run: Run, target: string) {
   await command(run, `backup run ${target} --once --media --json --public-key ${target}.pub`);
 }
 
+/** The data has a consumer whose session expires, which changes its group's generation. */
+function awaitExpiredSessions(run: Run) {
+  const hasExpired = async () => {
+    const { out } = await run.execute(['log', 'groups', '--json', '--config', run.node.config]);
+    return /"shop\.modern",\s*"members":\s*0\b/.test(out);
+  };
+  return until('the end of the session', hasExpired, LIMIT_MS, 1000);
+}
+
 async function writes(run: Run) {
   await askChat(run);
   await writeRoutes(run);
   await writeCommands(run);
+  await awaitExpiredSessions(run);
   await backUp(run, 'of-site');
 }
 

@@ -17,7 +17,7 @@ function tableOf(run: Run, route: string): [RegExp, Value][] {
     [/ WHO$/, 'after_host'],
     // Parts of paths
     [/members\/\{name\} \{name\}$/, 'teo'],
-    [/(groups|collections)\/\{id\}.* \{id\}$/, 'LAST_ID'],
+    [/(groups|collections|invitations|memberships)\/\{id\}.* \{id\}$/, 'LAST_ID'],
     [/^GET \/api\/users.* \{name\}$/, 'mara'],
     [/admin\/users\/\{name\}\/factor \{name\}$/, 'early_factor'],
     [/admin\/users\/\{name\}\/(picture|shown-name|payout) \{name\}$/, 'before_host'],
@@ -53,7 +53,8 @@ function tableOf(run: Run, route: string): [RegExp, Value][] {
     // Fields
     [/^POST \/api\/export name$/, 'after_host'],
     [/ broadcasts$/, [stored.uploads.published]],
-    [/ chapters$/, [{ at_ms: 0, title: 'Start' }]],
+    [/ chapters$/, ['0:00 Start']],
+    [/memberships invitation$/, run.lastIds.get('/api/invitations') ?? ''],
     [/ holidays$/, []],
     [/ (at_ms|position_ms)$/, 0],
     [/ duration_ms$/, 600_000],
