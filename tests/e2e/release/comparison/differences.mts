@@ -8,6 +8,8 @@ const DATE = /\d{4}-?\d\d-?\d\d[ T]\d\d:?\d\d(:?\d\d(\.\d+)?)?/g;
 const COLUMN_GAP = /\S {2,}\S/;
 // The random key of a new anonymous report decides this order. The response does not show that key.
 const ORDERED_BY_HIDDEN_ID = /^restored: GET \/api\/admin\/reports .*\.reasons$/;
+// A node has this forecast only while the machine's disk fills up.
+const OPTIONAL = /\.full_in_s$/;
 const RUN_MS_MAX = 30 * 60_000;
 
 export interface Rules {
@@ -51,6 +53,7 @@ export class Comparison {
   /** Each difference is "PLACE: WHAT". */
   of(place: string, old: Value, now?: Value): string[] {
     if (JSON.stringify(old) === JSON.stringify(now)) return [];
+    if (now === undefined && OPTIONAL.test(place)) return [];
     const isText = typeof old === 'string' && typeof now === 'string';
     if (isText && old.includes('\n')) return this.ofLines(place, old, now);
     if (this.rules.varies(place) && (typeof old === typeof now || old === null || now === null))
