@@ -133,7 +133,7 @@ static int head_read(struct direct *d, uint64_t offset, uint8_t *out)
 {
     size_t want = offset % BLOCK, done = 0;
     uint64_t at = offset - want;
-    if (d->block_at == at) {
+    if (d->block != NULL && d->block_at == at) {
         memcpy(out, d->block, want);
         return 0;
     }

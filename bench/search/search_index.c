@@ -209,6 +209,10 @@ int main(int argc, char **argv)
     }
     unsigned channels = (unsigned)strtoul(argv[2], NULL, 10);
     unsigned broadcasts = (unsigned)strtoul(argv[3], NULL, 10);
+    if (channels == 0) {
+        fprintf(stderr, "search_index: CHANNELS must be at least 1\n");
+        return 2;
+    }
     uv_loop_t loop;
     struct search_file file = {.folder = argv[1]};
     check(uv_loop_init(&loop), &err);

@@ -302,12 +302,11 @@ static void on_error(struct chat_cli *cli, const json_t *json)
         return;
     }
     (void)cli_fail(CLI_FAILED, "%s", admin_text(json, "message"));
-    if (cli->owner.type != NULL) {
-        finish(cli, CLI_FAILED);
-    } else if (about_line) {
+    const bool is_owner_request = cli->owner.type != NULL;
+    if (!is_owner_request && about_line) {
         cli->status = CLI_FAILED;
         line_done(cli);
-    } else if (!cli->joined || (cli->token != NULL && !cli->authed)) {
+    } else if (is_owner_request || !cli->joined || (cli->token != NULL && !cli->authed)) {
         finish(cli, CLI_FAILED);
     }
 }
