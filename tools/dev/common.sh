@@ -1,3 +1,4 @@
+# shellcheck shell=bash
 # Shared by ./dev and tools/dev/*.sh; sourced with the checkout's top as the working directory.
 
 die() {
@@ -216,9 +217,9 @@ build_jepsen() {
         weir-jepsen weir-check weir-jepsen-delay
 }
 
-# build_faults [DIR]: DIR/weir-faults.
+# build/weir-faults.
 build_faults() {
-    build_c "${1:-build}" -DWEIR_ASAN=OFF -DWEIR_TESTS=OFF -- weir_faults
+    build_c build -DWEIR_ASAN=OFF -DWEIR_TESTS=OFF -- weir_faults
 }
 
 build_page() {

@@ -139,30 +139,34 @@ EOT
     chmod +x "$folder/bin/$name"
 }
 
-is_installed() {
-    # A machine may have Node and npm from elsewhere: the program is what counts.
-    case $1 in
-    nodejs) command -v node >/dev/null ;;
-    npm) command -v npm >/dev/null ;;
-    *) [[ $(dpkg-query -W -f '${db:Status-Status}' "$1" 2>/dev/null) == installed* ]] ;;
-    esac
+# missing_packages PACKAGE...: prints those that are not installed.
+missing_packages() {
+    local name states
+    states=$(dpkg-query -W -f ' ${Package}=${db:Status-Status} ' "$@" 2>/dev/null) || true
+    for name in "$@"; do
+        # A machine may have Node and npm from elsewhere: the program is what counts.
+        case $name in
+        nodejs) command -v node >/dev/null ;;
+        npm) command -v npm >/dev/null ;;
+        *) [[ $states == *" $name=installed "* ]] ;;
+        esac || echo "$name"
+    done
 }
 
 # are_installed PURPOSE...: whether apt has nothing to do for these purposes.
 are_installed() {
-    local purpose name
+    local purpose
     [ -z "${WEIR_OWN_PACKAGES:-}" ] || return 0
     for purpose in "$@"; do
-        for name in ${PACKAGES[$purpose]}; do is_installed "$name" || return 1; done
+        # shellcheck disable=SC2086 # a list of names
+        [ -z "$(missing_packages ${PACKAGES[$purpose]})" ] || return 1
     done
 }
 
 # apt_install PACKAGE...
 apt_install() {
-    local name missing=()
-    for name in "$@"; do
-        is_installed "$name" || missing+=("$name")
-    done
+    local missing
+    mapfile -t missing < <(missing_packages "$@")
     [ ${#missing[@]} -gt 0 ] || return 0
     local root=()
     if [ "$(id -u)" -ne 0 ]; then

@@ -5,7 +5,6 @@
 RELEASED=826e077c1b883480a8d9a48914f6a663b44d2883
 FORMAT_4_RELEASE=94fc1d7361f20cf3aba48df2904c8cc85cae5cf2
 FORMAT_3_RELEASE=e8f82d1e688220c16d858a77886d967df4566006
-# The files of this release are exempt from the linters.
 FORMAT_2_RELEASE=43ed45360269a0885c4f8a2b9ba5ce6fcb3dd6a3
 # The commit of each version in CHANGELOG.md.
 declare -A VERSIONS=([0.1]=6ce517de339d05bb13ed73a47bf9ed7538e6e650 [0.2]=$FORMAT_2_RELEASE
@@ -16,13 +15,21 @@ declare -A VERSIONS=([0.1]=6ce517de339d05bb13ed73a47bf9ed7538e6e650 [0.2]=$FORMA
 declare -A RELEASE_OF_FLAG=([released]=$RELEASED [format4]=$FORMAT_4_RELEASE
     [format3]=$FORMAT_3_RELEASE [format2]=$FORMAT_2_RELEASE)
 
+# find_commit COMMIT|VERSION: prints its full hash.
+find_commit() {
+    local remedy="a copy without git's history needs a full git clone instead"
+    if [ "$(git rev-parse --is-shallow-repository 2>/dev/null)" = true ]; then
+        remedy='this shallow clone needs git fetch --unshallow'
+    fi
+    git rev-parse --verify --quiet "${VERSIONS[$1]:-$1}^{commit}" 2>/dev/null ||
+        die "the commit $1 is not in this checkout's history; $remedy"
+}
+
 # build_commit COMMIT DIR [CMAKE_ARG...]: that commit's program as DIR/weir, by default hardly
 # optimised. It is kept until COMMIT changes.
 build_commit() {
     local commit
-    commit=$(git rev-parse --verify --quiet "${VERSIONS[$1]:-$1}^{commit}") ||
-        die "the commit $1 is not in this checkout's history;" \
-            "a shallow clone needs git fetch --unshallow"
+    commit=$(find_commit "$1") || exit
     locked "$2" build_archive "$commit" "${@:2}"
 }
 

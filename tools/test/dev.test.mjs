@@ -74,7 +74,9 @@ test('build_commit__builds_each_commit_once', (t) => {
   const built = statSync(program).mtimeMs;
   assert.equal(build(checkout.released).status, 0);
   assert.equal(statSync(program).mtimeMs, built);
-  assertFails(build('1'.repeat(40)), /not in this checkout's history/);
+  assertFails(build('1'.repeat(40)), /not in this checkout's history.*needs a full git clone/);
+  checkout.write({ '.git/shallow': `${later}\n` });
+  assertFails(build('1'.repeat(40)), /needs git fetch --unshallow/);
 });
 
 test('build_c__warnings_stop_only_tests', (t) => {

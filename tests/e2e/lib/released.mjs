@@ -39,7 +39,8 @@ export async function upgradeReaches(cluster, state) {
 
 /** Unpacks these paths of a release, or all. `commit` names a variable of tools/dev/releases.sh. */
 export function unpackSources(commit, folder, paths = []) {
-  const script = `. tools/dev/common.sh; git archive "$${commit}" "$@" | tar -x -C "$0"`;
+  const script = `. tools/dev/common.sh; hash=$(find_commit "$${commit}")
+    git archive "$hash" "$@" | tar -x -C "$0"`;
   execFileSync('bash', ['-euo', 'pipefail', '-c', script, folder, ...paths], { cwd: top });
 }
 
