@@ -183,23 +183,18 @@ static void on_event(void *data, const struct view_event *event)
     }
 }
 
-struct limited_rules {
-    struct batch_record record;
-    uint32_t level;   /* 0: it names none */
-    uint8_t value[8]; /* a tag and a varint */
-};
-
-/* Copies a record of the fold rules from after T. A finalization is undone. */
-static void limit_rules(const struct restore *r, const struct batch_record *record,
-                        struct limited_rules *ret_rules)
+void history_limit_rules(const struct restore *r, const struct batch_record *record,
+                         struct limited_rules *ret_rules)
 {
     Weir__ViewRules *m =
         weir__view_rules__unpack(NULL, (size_t)MAX(record->value_len, 0), record->value);
     *ret_rules = (struct limited_rules){.record = *record, .level = m != NULL ? m->level : 0};
+    const bool is_migration = m != NULL && m->migrate;
     weir__view_rules__free_unpacked(m, NULL);
     if (r->release != RELEASE_THIS && ret_rules->level > restore_rules(r)) {
         Weir__ViewRules lowered = WEIR__VIEW_RULES__INIT;
         lowered.level = ret_rules->level = restore_rules(r);
+        lowered.migrate = is_migration && r->release >= RELEASE_0_5;
         ret_rules->record.value = ret_rules->value;
         ret_rules->record.value_len = (int32_t)weir__view_rules__pack(&lowered, ret_rules->value);
     }
@@ -227,12 +222,12 @@ bool history_keeps_step(const struct restore *r, const struct batch_record *reco
 static void spool_rules(struct history *h, const struct batch_record *record)
 {
     struct limited_rules rules;
-    limit_rules(h->restore, record, &rules);
+    history_limit_rules(h->restore, record, &rules);
     if (rules.level > h->rules) {
         h->rules = rules.level;
         history_spool(&h->kept, &rules.record);
     } else if (history_keeps_step(h->restore, record)) {
-        history_spool(&h->kept, record);
+        history_spool(&h->kept, &rules.record);
     }
 }
 
@@ -417,7 +412,7 @@ static int copy_with_limited_rules(struct history *h, const uint8_t *batch, size
         }
         struct limited_rules rules = {.record = record};
         if (rules_is_record(&record)) {
-            limit_rules(h->restore, &record, &rules);
+            history_limit_rules(h->restore, &record, &rules);
         }
         rc = write_record(h, &rules.record, err);
     }

@@ -86,6 +86,17 @@ int history_restore(struct restore *r, enum view_topic topic, const struct backu
 /* Where the new log of such a partition starts: behind the last gap before T. */
 int history_start(struct restore *r, const struct backup_partition *source, int64_t *ret_start,
                   struct error *err);
+
+struct limited_rules {
+    struct batch_record record;
+    uint32_t level;   /* 0: it names none */
+    uint8_t value[8]; /* two tags, the level and a flag */
+};
+
+/* Copies a record of the fold rules from after T. A finalization is undone, so the copy names no
+ * level that the restored release lacks. */
+void history_limit_rules(const struct restore *r, const struct batch_record *record,
+                         struct limited_rules *ret_rules);
 /* For a rules record after T: true if it is a step of an erasure or a migration that stays. */
 bool history_keeps_step(const struct restore *r, const struct batch_record *record);
 /* Adds a closing record (views/record.h). */

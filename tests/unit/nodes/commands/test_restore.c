@@ -60,6 +60,18 @@ static void later_erasures__stay_with_their_migration_if_finalized(void **state)
     assert_false(keeps_step(false, migrate));
 }
 
+static void later_migration__gets_the_level_of_the_restored_release(void **state)
+{
+    const struct restore r = {.release = RELEASE_0_5};
+    const struct batch_record at_level_16 = {.value = (const uint8_t *)"\x08\x10\x18\x01",
+                                             .value_len = 4};
+    struct limited_rules limited;
+    (void)state;
+    history_limit_rules(&r, &at_level_16, &limited);
+    assert_int_equal(limited.record.value_len, 4);
+    assert_memory_equal(limited.record.value, "\x08\x0f\x18\x01", 4);
+}
+
 /* The state at T. */
 static struct feed then;
 static struct restore_facts facts;
@@ -727,6 +739,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(special_rules__match_the_rows_of_records),
         cmocka_unit_test(later_erasures__stay_with_their_migration_if_finalized),
+        cmocka_unit_test(later_migration__gets_the_level_of_the_restored_release),
         WITH_VIEWS(channel__is_closed_only_if_it_is_new),
         WITH_VIEWS(channel__opens_only_if_its_earlier_video_stays_closed),
         WITH_VIEWS(role__can_fall_and_return_but_not_rise),
