@@ -5,7 +5,7 @@ import { read, sorted } from './project.mts';
 
 export interface Source {
   file: string;
-  /** Without comments and the definitions of macros with parameters. */
+  /** Without comments. */
   text: string;
 }
 
@@ -31,7 +31,7 @@ const FOLDERS = [
 ];
 const SKIPPED = /^(web|examples?|node_modules)$/;
 const LITERAL = String.raw`"(?:\\.|[^"\\\n])*"|'(?:\\.|[^'\\\n])*'`;
-const IGNORED = new RegExp(String.raw`(${LITERAL})|/\*[^]*?\*/|^#define \w+\((?:.*\\\n)*.*`, 'gm');
+const COMMENTS = new RegExp(String.raw`(${LITERAL})|/\*[^]*?\*/`, 'g');
 
 /** The sections of the lists of metrics and events. A file belongs to the first that matches. */
 const SUBJECTS: [title: string, files: RegExp][] = [
@@ -70,7 +70,7 @@ const files = FOLDERS.flatMap(filesIn);
 
 export const sources = files
   .filter(({ file }) => file.endsWith('.c'))
-  .map(({ file, text }) => ({ file, text: text.replace(IGNORED, '$1') }));
+  .map(({ file, text }) => ({ file, text: text.replace(COMMENTS, '$1') }));
 
 function macrosIn(text: string): [string, string][] {
   return [...text.matchAll(/^#define (\w+)((?:.*\\\n)*.*)/gm)].map(([, name, body]) => [

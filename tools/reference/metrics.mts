@@ -12,9 +12,10 @@ interface Metric {
   help: string;
 }
 
-/** The labels of metrics that get them from another function, by the start of their names. */
+/** Labels that come from another function or from a table, by the names of their metrics. */
 const DISTANT_LABELS: [RegExp, string][] = [
   [/^weir_cache_/, 'cache="%s"'],
+  [/^weir_child_/, 'kind="%s"'],
   [/^weir_disk_(delay|slow)_/, 'disk="data",disk="media"'],
   [/^weir_views_stopped$/, 'topic="%s",partition="%u",offset="%d"'],
   [/^weir_relays_/, 'relay="%s",region="%s"'],
@@ -51,7 +52,7 @@ function ofMacro({ source, args: [kind, , name, help, ...labels] }: Call): Metri
     file: source.file,
     name: stringsIn(name).join(''),
     type: kind.replace('time_', ''),
-    labels: labels.flatMap(stringsIn).join(''),
+    labels: distantLabelsOf(stringsIn(name)[0]) ?? labels.flatMap(stringsIn).join(''),
     help: stringsIn(help).join(''),
   };
 }
@@ -88,7 +89,7 @@ function describeLabels(series: Metric[]): string {
   ];
   const labels = grouped(pairs, ([, label]) => label).map(([label, found]) => {
     const values = unique(found.map(([, , value]) => value)).filter(
-      (value) => !value.includes('%'),
+      (value) => value !== '' && !value.includes('%'),
     );
     return values.length > 0 ? `${md.code(label)} (${values.join(', ')})` : md.code(label);
   });
