@@ -165,7 +165,8 @@ static const struct endpoint endpoints[] = {
                "TokenUser; 401 {status: int, message}",
                "the user of the token in `Authorization`, for IRC clients", .guard = GUARD_NONE),
     PUBLIC_GET("/auth/validate", AT_ANY, UNCACHED, irc_validate, NULL,
-               "TokenUser; 401 {status: int, message}", "the same", .guard = GUARD_NONE),
+               "TokenUser; 401 {status: int, message}", "the same as /oauth2/validate",
+               .guard = GUARD_NONE),
     {0},
 };
 static const struct endpoint *const tables[] = {endpoints, NULL};

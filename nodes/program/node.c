@@ -160,7 +160,7 @@ static const struct endpoint status_endpoints[] = {
                "200 when the node can serve; else 503 with the reasons",
                .reach = REACH_INTERNAL | REACH_PLAIN),
     PUBLIC_GET("/readyz/viewers", AT_ANY, UNCACHED, NULL, NULL, "text/plain",
-               "the same for viewers alone; also 200 while most nodes are down",
+               "200 when the node can serve viewers; also while most nodes are down",
                .reach = REACH_INTERNAL | REACH_PLAIN),
     PUBLIC_GET("/metrics", AT_ANY, UNCACHED, NULL, NULL, "text/plain",
                "metrics in Prometheus's text format", .reach = REACH_PLAIN | REACH_NO_RELAY),

@@ -499,8 +499,8 @@ const struct endpoint api_oidc[] = {
             "the redirect URI to register at the SSO provider", .guard = GUARD_NONE),
     API_ROW("POST", "/api/me/oidc", API_USER, AT_ANY, NO_PURGE, post_connection,
             TAKES(OPTIONAL("password", STRING)), "Redirect",
-            "connects the account: `location` is the provider's page"),
+            "connects the account to the SSO provider: `location` is the provider's page"),
     API_ROW("DELETE", "/api/me/oidc", API_USER, AT_ANY, NO_PURGE, delete_connection, NULL, "{user}",
-            "ends the connection"),
+            "disconnects the account from the SSO provider"),
     {0},
 };

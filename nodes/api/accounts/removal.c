@@ -132,7 +132,7 @@ const struct endpoint api_removal[] = {
             "deletes the account; its name stays reserved, and its channels are closed"),
     API_ROW("DELETE", "/api/admin/users/NAME", API_OPERATOR, AT_ANY, NO_PURGE, delete_user,
             TAKES(OPTIONAL("channels", FLAG), REASON_FIELD), "{deleted}; 202 {deleting}",
-            "deletes an account in the same way"),
+            "deletes any account, as DELETE /api/me does"),
     API_ROW("DELETE", "/api/admin/users/NAME/messages", API_OPERATOR, AT_ANY, NO_PURGE,
             delete_messages, TAKES(REASON_FIELD), "{erased}",
             "erases the chat messages of an account deleted before 0.3", .catch_up = WITH_ACCOUNTS),

@@ -225,7 +225,7 @@ const struct endpoint api_tokens[] = {
     API_ROW("GET", "/api/me/tokens", API_USER, AT_ANY, UNCACHED, get_own, NULL, "TokenList",
             "the user's sessions and tokens"),
     API_ROW("DELETE", "/api/me/tokens/ID", API_USER, AT_ANY, NO_PURGE, delete_own, NULL,
-            "{user, revoked}", "revokes one of them on every node", .pass = true),
+            "{user, revoked}", "revokes a session or a token on every node", .pass = true),
     API_ROW("GET", "/api/admin/users/NAME/tokens", API_OPERATOR, AT_ANY, UNCACHED, get_tokens, NULL,
             "TokenList", "the user's tokens"),
     API_ROW("DELETE", "/api/admin/users/NAME/tokens/ID", API_OPERATOR, AT_ANY, NO_PURGE,

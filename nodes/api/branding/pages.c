@@ -74,6 +74,6 @@ const struct endpoint api_site_pages[] = {
             "the Markdown of `rules`, `terms`, `privacy` or `contact`", .guard = GUARD_NONE),
     API_ROW("PUT", "/api/admin/site/pages/ID", API_OPERATOR, AT_ANY, NO_PURGE, put_page,
             TAKES(SMALL_FILE("markdown", "text/markdown")), "SitePage",
-            "up to 48,000 bytes; an empty body removes the page"),
+            "sets a page's Markdown, up to 48,000 bytes; an empty body removes the page"),
     {0},
 };

@@ -168,7 +168,7 @@ const struct endpoint api_emotes[] = {
             "{name}", "adds or replaces an emote; with ?tier=1 to 3 it is for subscribers",
             .pass = true, .limit = LIMIT_PICTURES),
     API_ROW("DELETE", "/api/channels/NAME/emotes/ID", API_OWNER, AT_HOME, PURGES, delete_emote,
-            NULL, "{name}", "removes it", .pass = true, .limit = LIMIT_PICTURE_REMOVALS),
+            NULL, "{name}", "removes an emote", .pass = true, .limit = LIMIT_PICTURE_REMOVALS),
     API_ROW("DELETE", "/api/admin/channels/NAME/emotes/ID", API_STAFF, AT_HOME, PURGES,
             delete_emote, TAKES(REASON_FIELD), "{name}", "removes an emote", .pass = true),
     {0},

@@ -261,7 +261,7 @@ const struct endpoint api_settings[] = {
             get_settings, NULL, "ChannelForm", "the settings of any channel"),
     API_ROW("PUT", "/api/admin/channels/NAME/settings", API_OPERATOR, AT_HOME, NO_PURGE,
             put_settings, TAKES(OPTIONAL("SETTING", GROUP, .member = setting_field)), "ChannelForm",
-            "changes them"),
+            "changes the settings of any channel"),
     API_ROW("DELETE", "/api/admin/channels/NAME/shown-name", API_STAFF, AT_HOME, NO_PURGE,
             delete_shown_name, TAKES(REASON_FIELD), "{channel}", "removes a channel's display name",
             .pass = true, .catch_up = WITH_PRIVATE),

@@ -91,6 +91,7 @@ const struct endpoint api_supporters[] = {
             TAKES(PAGE_FIELDS), "Paged & {followers: Follower[]}", "who follows the channel",
             .catch_up = WITH_LIFECYCLE),
     API_ROW("GET", "/api/channels/NAME/subscribers", API_OWNER, AT_HOME, UNCACHED, get_subscribers,
-            TAKES(PAGE_FIELDS), "Paged & {subscribers: Subscriber[]}", "who subscribes to it now"),
+            TAKES(PAGE_FIELDS), "Paged & {subscribers: Subscriber[]}",
+            "the channel's current subscribers"),
     {0},
 };

@@ -186,6 +186,6 @@ const struct endpoint api_restore[] = {
             "a page of Stripe's events since the backup; only with the cluster secret"),
     API_ROW("POST", "/api/admin/restore/payments", API_OPERATOR, AT_CHOSEN, NO_PURGE, post_event,
             TAKES(SMALL_FILE("an event of Stripe", "*/*")), "{received: bool}",
-            "books one of them; only with the cluster secret"),
+            "books an event of Stripe after a restore; only with the cluster secret"),
     {0},
 };

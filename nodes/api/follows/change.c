@@ -198,7 +198,7 @@ const struct endpoint api_follow[] = {
             "Following", "follows the channel", .pass = true, .limit = LIMIT_FOLLOWS,
             .catch_up = WITH_LIFECYCLE),
     API_ROW("DELETE", "/api/channels/NAME/follow", API_USER, AT_HOME, NO_PURGE, set_follow, NULL,
-            "Following", "ends that", .pass = true, .limit = LIMIT_UNFOLLOWS,
+            "Following", "unfollows the channel", .pass = true, .limit = LIMIT_UNFOLLOWS,
             .catch_up = WITH_LIFECYCLE),
     {0},
 };

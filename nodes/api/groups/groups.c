@@ -264,8 +264,8 @@ const struct endpoint api_groups[] = {
     GROUP_ROWS("GET", "/groups/ID", UNCACHED, get_group, NULL, "GroupDetails",
                "a group with its members and invitations"),
     GROUP_ROWS("PUT", "/groups/ID", NO_PURGE, put_group, TAKES(NAME_FIELD), "GroupDetails",
-               "renames it", .limit = LIMIT_GROUP_CHANGES),
+               "renames a group", .limit = LIMIT_GROUP_CHANGES),
     GROUP_ROWS("DELETE", "/groups/ID", NO_PURGE, delete_group, NULL, "Group",
-               "deletes it; its members lose their access"),
+               "deletes a group; its members lose their access"),
     {0},
 };

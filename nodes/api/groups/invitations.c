@@ -256,7 +256,7 @@ const struct endpoint api_invitations[] = {
             "a code that lets one person sign up, or `uses` people"),
     API_ROW("GET", "/api/admin/invitations", API_OPERATOR, AT_ANY, UNCACHED, get_invitations,
             TAKES(LIMIT_FIELD(LISTED_MAX), AFTER_FIELD), "InvitationList",
-            "those that have not expired"),
+            "the invitations that have not expired"),
     GROUP_ROWS("POST", "/groups/ID/invitations", NO_PURGE, post_group_invitation,
                TAKES(TERMS, OPTIONAL("channel", STRING)), "201 Invitation",
                "a link that adds people to the group; by default 30, within 7 days",

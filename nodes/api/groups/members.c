@@ -152,7 +152,7 @@ const struct endpoint api_group_members[] = {
                "GroupDetails", "adds the users of a list or a CSV file",
                .limit = LIMIT_GROUP_CHANGES),
     GROUP_ROWS("PUT", "/groups/ID/members", NO_PURGE, put_members, TAKES(USER_LIST_FILE),
-               "GroupDetails", "the same, and removes all other members",
+               "GroupDetails", "replaces the members with the users of a list or a CSV file",
                .limit = LIMIT_GROUP_CHANGES),
     GROUP_ROWS("DELETE", "/groups/ID/members/NAME", NO_PURGE, delete_member, NULL, "GroupDetails",
                "removes a member"),

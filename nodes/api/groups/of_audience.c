@@ -125,7 +125,7 @@ static void post_guest_list(struct api_request *req)
 
 const struct endpoint api_audience_groups[] = {
     API_ROW("GET", "/api/channels/NAME/groups", API_OWNER, AT_HOME, UNCACHED, get_groups, NULL,
-            "GroupList", "the groups that its audiences can admit"),
+            "GroupList", "the groups that the channel's audiences can admit"),
     API_ROW("POST", "/api/me/guest-list", API_USER, AT_ANY, NO_PURGE, post_guest_list,
             TAKES(USER_LIST_FILE), "GuestList",
             "turns a list or a CSV file into the `guests` of an audience; it stores nothing",

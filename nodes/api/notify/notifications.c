@@ -115,7 +115,7 @@ const struct endpoint api_notifications[] = {
             "NotifySettings", "how the user is notified, and the key for web push"),
     API_ROW("PUT", "/api/me/notifications", API_USER, AT_ANY, NO_PURGE, put_notifications,
             TAKES(OPTIONAL("live_push", FLAG), OPTIONAL("live_email", FLAG)), "NotifyBy",
-            "changes that", .pass = true),
+            "changes how the user is notified", .pass = true),
     API_ROW("POST", "/api/me/push", API_USER, AT_ANY, NO_PURGE, post_push,
             TAKES(REQUIRED("endpoint", STRING, .max = PUSH_URL_MAX - 1, DEFERRED),
                   REQUIRED("p256dh", STRING), REQUIRED("auth", STRING),

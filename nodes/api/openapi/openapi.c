@@ -255,7 +255,7 @@ static void get_openapi(struct api_request *req)
 
 const struct endpoint api_openapi[] = {
     API_ROW("GET", "/api/openapi.json", API_ANYONE, AT_ANY, UNCACHED, get_openapi, NULL, "object",
-            "this table as OpenAPI 3.1", .guard = GUARD_NONE),
+            "all routes as OpenAPI 3.1", .guard = GUARD_NONE),
     {0},
 };
 

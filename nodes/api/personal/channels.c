@@ -152,6 +152,6 @@ const struct endpoint api_own_channels[] = {
             "the channels that the user follows or belongs to; with `unlisted=1`, all that admit "
             "the user and are not public"),
     API_ROW("GET", "/api/me/home", API_USER, AT_ANY, UNCACHED, get_home, NULL, "PersonalHome",
-            "the first channels of both lists, and their next events"),
+            "the channels of the user's home screen, and their next events"),
     {0},
 };

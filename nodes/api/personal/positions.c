@@ -90,10 +90,10 @@ const struct endpoint api_positions[] = {
             TAKES(REQUIRED("channel", STRING),
                   REQUIRED("position_ms", INTEGER, .max = DURATION_MS_MAX),
                   REQUIRED("duration_ms", INTEGER, .min = 1, .max = DURATION_MS_MAX)),
-            "{broadcast}", "stores the position in that recording", .pass = true,
+            "{broadcast}", "stores the user's position in a recording", .pass = true,
             .limit = LIMIT_POSITIONS, .ignores_private = true),
     API_ROW("DELETE", "/api/me/positions/ID", API_USER, AT_ANY, NO_PURGE, delete_position, NULL,
-            "{broadcast}", "removes it", .pass = true, .limit = LIMIT_POSITIONS,
-            .ignores_private = true),
+            "{broadcast}", "removes the user's position in a recording", .pass = true,
+            .limit = LIMIT_POSITIONS, .ignores_private = true),
     {0},
 };

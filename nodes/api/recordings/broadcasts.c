@@ -199,7 +199,7 @@ const struct endpoint api_broadcasts[] = {
     API_ROW("POST", "/api/channels/NAME/end", API_EDITOR, AT_HOME, PURGES, post_end, NULL,
             "{channel, broadcast}", "ends the running broadcast", .pass = true),
     API_ROW("DELETE", "/api/channels/NAME/hold", API_EDITOR, AT_HOME, NO_PURGE, encoder_hold_lift,
-            NULL, "ChannelName", "admits encoders again after that", .pass = true,
+            NULL, "ChannelName", "admits encoders again after the end of a broadcast", .pass = true,
             .limit = LIMIT_CHANNEL_CHANGES),
     API_ROW("DELETE", "/api/channels/NAME/broadcasts/ID", API_EDITOR, AT_HOME, PURGES,
             delete_broadcast, NULL, "Purge & {channel, deleted}",

@@ -210,7 +210,7 @@ const struct endpoint api_recording_details[] = {
             .limit = LIMIT_CHANNEL_CHANGES),
     API_ROW("PUT", "/api/channels/NAME/broadcasts/ID/details", API_EDITOR, AT_HOME, PURGES,
             put_details, details_fields, "Video",
-            "changes the given details; an empty text removes one", .pass = true,
+            "changes the given details of a recording; an empty text removes one", .pass = true,
             .limit = LIMIT_VIDEO_EDITS, .catch_up = WITH_LIFECYCLE),
     API_ROW("PUT", "/api/admin/channels/NAME/broadcasts/ID/details", API_OPERATOR, AT_HOME, PURGES,
             put_details, details_fields, "Video", "changes the details of any recording"),

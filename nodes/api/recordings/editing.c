@@ -370,7 +370,7 @@ const struct endpoint api_editing[] = {
     API_ROW("POST", "/api/channels/NAME/broadcasts/ID/export", API_EDITOR, AT_HOME, PURGES,
             post_export, NULL, "ExportJob", "makes an MP4 file of a recording", .pass = true),
     API_ROW("GET", "/api/channels/NAME/broadcasts/ID/export", API_EDITOR, AT_HOME, UNCACHED,
-            get_export, NULL, "ExportJob", "its progress and URL"),
+            get_export, NULL, "ExportJob", "the progress and the URL of a recording's MP4 file"),
     API_ROW("GET", "/api/channels/NAME/broadcasts/ID/ladder", API_EDITOR, AT_HOME, UNCACHED,
             get_ladder, NULL, "RecordingLadder", "the qualities that a recording still lacks"),
     API_ROW("POST", "/api/admin/channels/NAME/cut", API_OPERATOR, AT_HOME, PURGES, post_cut,

@@ -226,7 +226,7 @@ const struct endpoint api_storage[] = {
             TAKES(OPTIONAL("quota_mib", INTEGER),
                   OPTIONAL("retain_days", INTEGER, .max = DAYS_MAX, DEFERRED),
                   OPTIONAL("retain_mib", INTEGER), OPTIONAL("clips", FLAG)),
-            "StorageUse", "sets its limits; quota 0: the cluster's"),
+            "StorageUse", "sets the storage limits of any channel; quota 0: the cluster's"),
     API_ROW("GET", "/api/channels/NAME/storage/preview", API_OWNER, AT_HOME, UNCACHED, get_preview,
             PREVIEW_FIELDS("retain_mib"), "ErasurePreview", "what these limits would erase",
             .catch_up = WITH_LIFECYCLE),

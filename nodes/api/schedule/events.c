@@ -393,8 +393,10 @@ const struct endpoint api_schedule[] = {
             post_event, event_fields, "ScheduledEvent", "adds an event to any channel",
             .catch_up = WITH_PRIVATE),
     API_ROW("PUT", "/api/admin/channels/NAME/schedule/ID", API_OPERATOR, AT_HOME, NO_PURGE,
-            put_event, event_fields, "ScheduledEvent", "replaces it", .catch_up = WITH_PRIVATE),
+            put_event, event_fields, "ScheduledEvent", "replaces an event of any channel",
+            .catch_up = WITH_PRIVATE),
     API_ROW("DELETE", "/api/admin/channels/NAME/schedule/ID", API_OPERATOR, AT_HOME, NO_PURGE,
-            delete_event, NULL, "Deleted", "deletes it", .catch_up = WITH_PRIVATE),
+            delete_event, NULL, "Deleted", "deletes an event of any channel",
+            .catch_up = WITH_PRIVATE),
     {0},
 };

@@ -128,6 +128,6 @@ const struct endpoint api_reminders[] = {
             "asks for a reminder before each start of the event", .pass = true,
             .limit = LIMIT_NEW_REMINDERS),
     API_ROW("DELETE", "/api/me/reminders/ID", API_USER, AT_ANY, NO_PURGE, delete_reminder, NULL,
-            "ReminderChange", "cancels the reminder of that event", .pass = true),
+            "ReminderChange", "cancels the reminder of an event", .pass = true),
     {0},
 };
