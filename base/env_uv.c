@@ -61,12 +61,16 @@ static void uv_env_random(struct env *env, void *buf, size_t n)
 
 /* --- Timers --- */
 
+#define STALL_MS 50 /* a timer that is so late shows a stall of its loop */
+
 /* Separate from the caller's memory, because libuv uses a handle until the next turn of the
  * loop. */
 struct timer_handle {
     uv_timer_t uv;
     struct env_timer *owner; /* NULL once closed */
     struct env_uv *env;
+    uint64_t due_ms;   /* by the loop's clock */
+    bool may_postpone; /* it has a delay, and has not been postponed yet */
 };
 
 static int timer_init(struct env *env, struct env_timer *timer)
@@ -86,10 +90,27 @@ static int timer_init(struct env *env, struct env_timer *timer)
     return 0;
 }
 
+/* After a stall of this loop, libuv runs the timers before it polls. A timeout would then fail a
+ * request whose response is already in its socket. So the timers of that turn wait for the next
+ * one, in their order. Each waits only once, or a loop that is always late would run none. */
+static bool waits_for_poll(struct timer_handle *h)
+{
+    const uint64_t now_ms = uv_now(h->env->loop);
+    if (h->may_postpone && now_ms >= h->due_ms + STALL_MS) {
+        h->env->stall_end_ms = now_ms;
+    }
+    return h->may_postpone && h->env->stall_end_ms == now_ms;
+}
+
 static void on_timer(uv_timer_t *uv)
 {
     struct timer_handle *h = uv->data;
     struct env_uv *u = h->env;
+    if (waits_for_poll(h)) {
+        h->may_postpone = false;
+        (void)uv_timer_start(uv, on_timer, 1, 0);
+        return;
+    }
     u->in_timer = true;
     h->owner->cb(h->owner);
     u->in_timer = false;
@@ -106,6 +127,8 @@ static void timer_start(struct env_timer *timer, uint64_t delay_us)
     uint64_t due_us = clock_ns(CLOCK_MONOTONIC) / 1000 + delay_us;
     uint64_t due_ms = delay_us == 0 && !h->env->in_timer ? 0 : due_us / 1000 + 1;
     uint64_t base_ms = uv_now(h->env->loop);
+    h->due_ms = due_ms;
+    h->may_postpone = delay_us > 0;
     int rc = uv_timer_start(&h->uv, on_timer, due_ms > base_ms ? due_ms - base_ms : 0, 0);
     assert(rc == 0);
     (void)rc;

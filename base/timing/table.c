@@ -5,6 +5,14 @@
     [TIMING_##name] = {#name, TIMING_##kind, default_ms, min_ms, max_ms, reason}
 
 const struct timing_row timing_table[TIMINGS] = {
+    /* Waiting for the log */
+    ROW(API_BARRIER, DEADLINE, 850, 400, 1500,
+        "Without a majority, a person gets a response within a second. With one, the read barrier "
+        "of a request continues."),
+    ROW(NO_MAJORITY, DEADLINE, 3000, 2000, 30000,
+        "Then the node reports that no majority answers its pings, and requests stop waiting for "
+        "one."),
+
     /* The cluster's calls */
     ROW(CALL_SETTINGS, DEADLINE, 3000, 1500, 30000,
         "The comparison of options leaves out a node that has not replied."),
@@ -20,15 +28,16 @@ const struct timing_row timing_table[TIMINGS] = {
 
     /* The API's calls */
     ROW(CALL_API_STEP, DEADLINE, 4000, 2000, 30000,
-        "A person waits for the step of a request, and the next home may run it instead."),
+        "A person waits for the step of a request, and the next home may run it instead. A read "
+        "barrier gets three quarters of this time."),
     ROW(CALL_LOCAL_STEP, DEADLINE, 60000, 30000, 120000,
         "In a small cluster, one local step does the work of all channels."),
     ROW(CALL_VERDICT, FAILOVER, 2000, 1000, 2000,
         "Three homes must be tried before the submission of the record times out."),
     ROW(CALL_WATCH_RIGHT, DEADLINE, 2000, 1000, 30000,
         "The task of a reminder fails, and runs again later."),
-    ROW(CALL_ENCODER_HEALTH, DEADLINE, 1000, 500, 30000,
-        "A streamer waits for the figures of the encoder."),
+    ROW(CALL_ENCODER_HEALTH, DEADLINE, 4000, 500, 30000,
+        "No other node has the encoder's figures, so the call outlasts the probe of a slow node."),
     ROW(CALL_PULL_STATUS, DEADLINE, 1000, 500, 30000,
         "A streamer waits for the state of a camera, also while a home is frozen."),
     ROW(CALL_PLAYBACK, DEADLINE, 1000, 500, 30000,
@@ -73,8 +82,8 @@ const struct timing_row timing_table[TIMINGS] = {
         "Video stalls until the check has found a better node."),
     ROW(CALL_WHIP_OFFER, DEADLINE, 40000, 40000, 120000,
         "The node replies only when it has admitted or refused the encoder."),
-    ROW(CALL_WHIP_SESSION, DEADLINE, 2000, 1000, 30000,
-        "An encoder waits for the change or the end of its session."),
+    ROW(CALL_WHIP_SESSION, DEADLINE, 4000, 1000, 30000,
+        "No other node has the session, so the call outlasts the probe of a slow node."),
     ROW(CALL_WORKER_LOAD, FAILOVER, 300, 150, 1000,
         "A stream has no worker until all candidates have replied or timed out."),
     ROW(CALL_WORKER_DEMAND, DEADLINE, 1000, 500, 4000,

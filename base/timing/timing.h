@@ -12,6 +12,10 @@
 #define TIMING_VARIABLE "WEIR_TEST_TIMING"
 
 enum timing {
+    /* Waiting for the log */
+    TIMING_API_BARRIER,
+    TIMING_NO_MAJORITY,
+
     /* The cluster's calls */
     TIMING_CALL_SETTINGS,
     TIMING_CALL_NODE_STATE,

@@ -61,8 +61,9 @@ struct env_uv {
     uv_check_t check;
     uv_idle_t idle; /* active while calls are deferred: the loop then does not block */
     uv_async_t async;
-    unsigned n_handles; /* open, of all kinds */
-    bool in_timer;      /* a timer's callback runs */
+    unsigned n_handles;    /* open, of all kinds */
+    bool in_timer;         /* a timer's callback runs */
+    uint64_t stall_end_ms; /* the loop's time when it last found a timer overdue */
     struct list deferred;
     struct list ended_sends; /* env_defer; see net.c */
     pthread_mutex_t post_lock;

@@ -1,8 +1,10 @@
 /* What requests read from the views and write to the log. */
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "base/logging.h"
 #include "base/metrics.h"
+#include "base/timing/timing.h"
 #include "config/release.h"
 #include "nodes/api/homes.h"
 #include "nodes/api/request.h"
@@ -12,7 +14,6 @@
 #include "views/record.h"
 #include "views/stop/stop.h"
 
-#define CATCH_UP_MS   850 /* without a quorum, a person gets an answer within a second */
 #define RULES_WAIT_NS 5000000000ull
 #define ALONE_WAIT_NS 60000000000ull /* no older node can hold the level down */
 #define SETTLE_MS     2000
@@ -204,34 +205,76 @@ void api_submit_noted(struct api_request *req, enum view_topic topic, const char
 
 /* --- Catching up --- */
 
-static void on_caught_up(struct view_catch_up *catch_up, int status)
+/* The first try is short, so that a node without a majority responds soon. While a majority
+ * answers, the cluster is only slow or elects a leader, and further tries follow. */
+struct barrier {
+    struct view_catch_up try;
+    enum view_topic topic;
+    uint32_t partition;
+    bool is_optional;
+    uint32_t left_ms;     /* for further tries; a stall of this node uses none of it */
+    uint64_t deadline_ns; /* of this try */
+};
+
+/* The time after the deadline does not count: this node has not run, so it has pinged no other. */
+static bool had_majority_at_deadline(const struct node *node, const struct barrier *b)
 {
-    struct api_request *req = catch_up->data;
-    if (status != 0 && !api_step_may_be_stale(req)) {
+    const uint64_t now_ns = env_now_ns(node->env);
+    const uint64_t stalled_ns = now_ns > b->deadline_ns ? now_ns - b->deadline_ns : 0;
+    return node->client != NULL &&
+           weir_client_no_majority_ns(node->client) <= timing_ns(TIMING_NO_MAJORITY) + stalled_ns;
+}
+
+static void end_barrier(const struct barrier *b, int status)
+{
+    struct api_request *req = b->try.data;
+    if (status != 0 && !b->is_optional && !api_step_may_be_stale(req)) {
         api_error(req, 503, "unavailable",
                   "this node does not reach the others, so its data may be outdated");
     }
     api_resume(req);
 }
 
-static void on_tried(struct view_catch_up *catch_up, int status)
+static void on_tried(struct view_catch_up *try, int status);
+
+static void try_barrier(struct barrier *b, uint32_t patience_ms)
 {
-    (void)status;
-    api_resume(catch_up->data);
+    const struct api_request *req = b->try.data;
+    b->try.patience_ms = MIN(patience_ms, b->left_ms);
+    b->left_ms -= b->try.patience_ms;
+    b->deadline_ns = env_now_ns(req->node->env) + (uint64_t)b->try.patience_ms * 1000000;
+    int rc = views_catch_up_partition(req->views, b->topic, b->partition, &b->try, on_tried);
+    if (rc != 0) {
+        end_barrier(b, rc);
+    }
 }
 
-static void start_catch_up(struct api_request *req, enum view_topic topic, uint32_t partition,
-                           view_catch_up_cb cb)
+static void on_tried(struct view_catch_up *try, int status)
 {
-    struct view_catch_up *catch_up = api_alloc(req, sizeof(*catch_up));
-    if (catch_up == NULL || !api_wait(req)) {
+    struct barrier *b = container_of(try, struct barrier, try);
+    const struct api_request *req = try->data;
+    if (status == WEIR_ETIMEOUT && b->left_ms > 0 && !req->answered && !req->api->stopping &&
+        had_majority_at_deadline(req->node, b)) {
+        try_barrier(b, VIEWS_CATCH_UP_MS);
+    } else {
+        end_barrier(b, status);
+    }
+}
+
+static void start_barrier(struct api_request *req, enum view_topic topic, uint32_t partition,
+                          bool is_optional)
+{
+    struct barrier *b = api_alloc(req, sizeof(*b));
+    if (b == NULL || !api_wait(req)) {
         return;
     }
-    *catch_up = (struct view_catch_up){.data = req, .patience_ms = CATCH_UP_MS};
-    int rc = views_catch_up_partition(req->views, topic, partition, catch_up, cb);
-    if (rc != 0) {
-        cb(catch_up, rc);
-    }
+    /* In a step at a home, the barrier must end before the caller gives up. */
+    *b = (struct barrier){.try.data = req,
+                          .topic = topic,
+                          .partition = partition,
+                          .is_optional = is_optional,
+                          .left_ms = timing_ms(TIMING_CALL_API_STEP) / 4 * 3};
+    try_barrier(b, timing_ms(TIMING_API_BARRIER));
 }
 
 void api_catch_up_partition(struct api_request *req, enum view_topic topic, uint32_t partition)
@@ -241,12 +284,12 @@ void api_catch_up_partition(struct api_request *req, enum view_topic topic, uint
         api_error(req, 503, "unavailable", "%s", stop->text);
         return;
     }
-    start_catch_up(req, topic, partition, on_caught_up);
+    start_barrier(req, topic, partition, false);
 }
 
 void api_try_catch_up(struct api_request *req, enum view_topic topic, const char *key)
 {
-    start_catch_up(req, topic, views_partition(req->views, topic, key), on_tried);
+    start_barrier(req, topic, views_partition(req->views, topic, key), true);
 }
 
 void api_catch_up(struct api_request *req, enum view_topic topic, const char *key)

@@ -4,17 +4,17 @@
 #include <sys/param.h>
 
 #include "base/system/time_gauge.h"
+#include "base/timing/timing.h"
 #include "nodes/detour/monitor.h"
 #include "nodes/runtime/children/child.h"
 #include "nodes/services/forwarding/isolation.h"
 #include "nodes/site/secrets/keyring.h"
 #include "views/stop/stop.h"
 
-#define NO_MAJORITY_NS 3000000000u
-#define GRADE_HEALTHY  0 /* enum disk_grade */
-#define GRADE_SLOW     2
-#define STALLED_MS     1000
-#define FROZEN_MS      15000
+#define GRADE_HEALTHY 0 /* enum disk_grade */
+#define GRADE_SLOW    2
+#define STALLED_MS    1000
+#define FROZEN_MS     15000
 #define DISK_HINDRANCE                                                                             \
     "slow disk: the log waits for this node's data disk; check the disk, and what else uses it"
 #define RECOVER_HELP "If most disks are lost for good, see `weir cluster recover`"
@@ -226,7 +226,8 @@ const char *condition_hindrance(const struct node *node)
     if (defect != NULL) {
         return defect;
     }
-    if (node->client != NULL && weir_client_no_majority_ns(node->client) > NO_MAJORITY_NS) {
+    if (node->client != NULL &&
+        weir_client_no_majority_ns(node->client) > timing_ns(TIMING_NO_MAJORITY)) {
         if (disk_explains_silence(config)) {
             return DISK_HINDRANCE;
         }

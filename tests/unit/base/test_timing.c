@@ -30,6 +30,15 @@ static void table__has_a_complete_row_for_each_name(void **state)
     }
 }
 
+/* A shorter timeout would give a 503 although the only node that can reply is merely slow. */
+static void defaults__let_the_probe_end_a_call_that_no_other_node_can_serve(void **state)
+{
+    (void)state;
+    const uint32_t probed_ms = timing_ms(TIMING_CALL_QUIET) + timing_ms(TIMING_CALL_PROBE);
+    assert_true(timing_ms(TIMING_CALL_ENCODER_HEALTH) > probed_ms);
+    assert_true(timing_ms(TIMING_CALL_WHIP_SESSION) > probed_ms);
+}
+
 static int parse_one(const struct timing_row *row, uint32_t ms)
 {
     char list[100];
@@ -127,6 +136,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(table__has_a_complete_row_for_each_name),
+        TEST(defaults__let_the_probe_end_a_call_that_no_other_node_can_serve),
         TEST(parse__takes_exactly_the_range_of_each_row),
         TEST(parse__sets_the_named_values_and_resets_the_others),
         TEST(parse__explains_a_wrong_list_and_changes_nothing),

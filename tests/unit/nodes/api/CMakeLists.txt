@@ -3,7 +3,13 @@ weir_test(api SOURCES test_api.c api_node.c ../../views/fake_log.c ../../views/f
   PKGS jansson libuv
   LIBS -Wl,--wrap=weir_topic,--wrap=weir_produce,--wrap=weir_offsets,--wrap=weir_consume
     -Wl,--wrap=weir_consumer_close,--wrap=weir_consumer_pause,--wrap=views_support
-    -Wl,--wrap=client_binding)
+    -Wl,--wrap=client_binding,--wrap=weir_client_no_majority_ns)
+weir_test(api_barrier SOURCES test_barrier.c api_node.c ../../views/fake_log.c ../../views/feed.c
+  DEPS nodes/api nodes/shared nodes/homes views net store media clients/log proto log config base
+  PKGS jansson libuv
+  LIBS -Wl,--wrap=weir_topic,--wrap=weir_produce,--wrap=weir_offsets,--wrap=weir_consume
+    -Wl,--wrap=weir_consumer_close,--wrap=weir_consumer_pause,--wrap=views_catch_up_partition
+    -Wl,--wrap=client_binding,--wrap=weir_client_no_majority_ns)
 weir_test(oidc_token SOURCES accounts/test_oidc_token.c
   DEPS nodes/api nodes/shared views net store media clients/log proto log config base
   PKGS jansson libsodium)
@@ -30,7 +36,8 @@ weir_test(owned SOURCES accounts/test_owned.c accounts/erasure_cases.c accounts/
   PKGS jansson libuv libprotobuf-c
   LIBS -Wl,--wrap=weir_topic,--wrap=weir_produce,--wrap=weir_offsets,--wrap=weir_consume
     -Wl,--wrap=weir_consumer_close,--wrap=weir_consumer_pause,--wrap=client_binding
-    -Wl,--wrap=outbox_from,--wrap=ledger_entry_from,--wrap=erasure_is_indexed)
+    -Wl,--wrap=outbox_from,--wrap=ledger_entry_from,--wrap=erasure_is_indexed
+    -Wl,--wrap=weir_client_no_majority_ns)
 weir_two_nodes_test(api_keys test_keys.c)
 weir_test(endpoints SOURCES test_endpoints.c
   DEPS nodes/api nodes/shared views net store media clients/log proto log config base

@@ -21,6 +21,14 @@ static char dir[64];
 bool done;
 
 struct answer answer;
+uint64_t no_majority_ns;
+
+__typeof__(weir_client_no_majority_ns) __wrap_weir_client_no_majority_ns;
+uint64_t __wrap_weir_client_no_majority_ns(struct weir_client *client)
+{
+    (void)client;
+    return no_majority_ns;
+}
 
 static void on_answer(void *data, int status, struct http_body *body)
 {
@@ -99,6 +107,7 @@ int setup(void **state)
 {
     (void)state;
     config = (struct config){.node_name = "n1", .secret = "s3cret", .n_nodes = 1};
+    no_majority_ns = 0;
     config.nodes[0] = (struct config_node){.name = "n1", .id = 1};
     assert_int_equal(uv_loop_init(&loop), 0);
     assert_int_equal(env_uv_new(&loop, &env, NULL), 0);

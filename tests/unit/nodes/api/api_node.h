@@ -21,6 +21,7 @@ extern struct node node;
 extern struct config config;
 extern void *role;
 extern bool done;
+extern uint64_t no_majority_ns; /* what the client of the log reports */
 extern struct answer answer;
 void ask_start(const char *method, const char *path, const char *body, const char *headers);
 int ask(const char *method, const char *path, const char *body);
