@@ -6,13 +6,13 @@
 #include "base/fault.h"
 #include "base/logging.h"
 #include "base/metrics.h"
+#include "base/timing/timing.h"
 #include "consensus/bootstrap.h"
 #include "log/transactions/stable.h"
 
 METRIC_STATIC(counter, resets_total, "weir_raft_resets_total",
               "Replicas that restarted with an empty log.");
 
-#define DECIDE_MS    10000
 #define TOMBSTONE_MS 86400000 /* Kafka's delete.retention.ms */
 
 void retain_applied(struct group *g, const void *payload, size_t len)
@@ -431,8 +431,9 @@ void retain_tick(struct group *g)
     uint64_t now_ns = env_now_ns(g->env);
     uint64_t every_ms = g->options.decide_ms;
     if (every_ms == 0) {
+        const uint64_t longest_ms = timing_ms(TIMING_LOG_DECISION);
         every_ms = g->options.retain_ms / 4;
-        every_ms = every_ms == 0 || every_ms > DECIDE_MS ? DECIDE_MS : every_ms;
+        every_ms = every_ms == 0 || every_ms > longest_ms ? longest_ms : every_ms;
     }
     if (now_ns < g->retain.paused_until_ns) {
         every_ms += now_ns < g->retain.extended_until_ns ? GROUP_PAUSE_MS_MAX : GROUP_PAUSE_MS;

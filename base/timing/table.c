@@ -99,4 +99,22 @@ const struct timing_row timing_table[TIMINGS] = {
         "It must be repeated within the 3 s that a settlement waits for a member."),
     ROW(CALL_JOURNAL_STATUS, FAILOVER, 900, 450, 900,
         "It must end before the next sweep for journals without a writer, 1 s later."),
+
+    /* Periods */
+    ROW(LOG_DECISION, PERIOD, 10000, 200, 10000,
+        "A leader decides about retention and compaction at least so often. Each decision can add "
+        "an entry to the log."),
+    ROW(FORMER_HOME, PERIOD, 10000, 1000, 20000,
+        "A former home keeps folding for so long, so that its clients can move without a gap."),
+    ROW(CAMERA_REST, PERIOD, 30000, 4000, 30000,
+        "The longest pause between the tries of a failing camera. For such a pause, it gives up "
+        "its place and its lease."),
+    ROW(PLAYBACK_BATCH, PERIOD, 30000, 1000, 30000,
+        "A node collects the reports of a channel's players for so long, and writes them as one "
+        "record."),
+    ROW(CERTIFICATE_CHECK, PERIOD, 5000, 200, 5000,
+        "A node or relay looks for a renewed certificate on its disk."),
+    ROW(STOPPED_CHILD, PERIOD, 4000, 1000, 4000,
+        "A child process that a signal has stopped is killed after so long. It is counted in whole "
+        "seconds."),
 };

@@ -19,7 +19,9 @@ const cases = casesFor([
   ...range(isFull ? 4000 : 200).map((i) => [`topic${i}`, 1]),
 ]);
 
-const cluster = await startKafka(['kafka.login = yes'], { nodes: 1, plain: 'a benchmark' });
+const reason = 'a benchmark';
+const options = { nodes: 1, plain: reason, defaultDeadlines: reason };
+const cluster = await startKafka(['kafka.login = yes'], options);
 const [node] = cluster.nodes;
 const meter = join(cluster.dir, 'meter');
 

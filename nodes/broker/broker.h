@@ -14,7 +14,7 @@ struct bus;
 struct broker_sizes {
     uint64_t segment_bytes, tail_bytes; /* struct partition_options */
     uint32_t index_bytes;
-    uint32_t decide_ms, tombstone_ms; /* struct group_options */
+    uint32_t tombstone_ms; /* struct group_options */
 };
 
 struct broker_options {

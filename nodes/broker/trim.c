@@ -3,12 +3,12 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "base/timing/timing.h"
 #include "nodes/broker/broker_priv.h"
 
 #define SPAN_MS_SHORT 3600000ull
 #define SPAN_MS_MIN   1000ull /* each segment is a file */
 #define DECIDE_MS_MIN 250ull
-#define DECIDE_MS_MAX 10000ull
 #define TIGHT_BYTES   (8ull << 20)
 
 static bool is_snapshots(const struct topic *topic)
@@ -55,10 +55,8 @@ static void set_options_of_created(const struct replica *r, struct group_options
         soonest_ms = MIN(soonest_ms, t->compact_within_ms);
     }
     options->partition.segment_span_ms = span_ms <= TOPIC_MS_MAX ? MAX(span_ms, SPAN_MS_MIN) : 0;
-    if (options->decide_ms == 0) {
-        uint64_t decide_ms = MAX(soonest_ms / 4, DECIDE_MS_MIN);
-        options->decide_ms = MIN(decide_ms, DECIDE_MS_MAX);
-    }
+    const uint64_t decide_ms = MAX(soonest_ms / 4, DECIDE_MS_MIN);
+    options->decide_ms = MIN(decide_ms, timing_ms(TIMING_LOG_DECISION));
 }
 
 /* Streams write to `lifecycle` on a full disk too, so its default retention gives way to them. A
@@ -84,7 +82,7 @@ void trim_set_options(const struct replica *r, struct group_options *options)
     options->compact_after_ms = r->topic->compact_after_ms;
     options->compact_within_ms = r->topic->compact_within_ms;
     options->tombstone_ms = sizes->tombstone_ms > 0 ? sizes->tombstone_ms : r->topic->tombstone_ms;
-    options->decide_ms = sizes->decide_ms;
+    options->decide_ms = 0;
     if (r->topic->line == NULL) {
         set_options_of_created(r, options);
         return;
@@ -92,8 +90,7 @@ void trim_set_options(const struct replica *r, struct group_options *options)
     if (is_snapshots(r->topic)) {
         uint64_t shortest_ms = config_retain_ms_min(r->broker->config);
         options->partition.segment_span_ms = span_ms_for(shortest_ms);
-        options->decide_ms =
-            options->decide_ms != 0 ? options->decide_ms : MIN(shortest_ms / 4, 10000);
+        options->decide_ms = MIN(shortest_ms / 4, timing_ms(TIMING_LOG_DECISION));
     } else if (config_is_trimmed(r->topic->name)) {
         options->retain_ms = r->topic->retain_ms != 0 ? r->topic->retain_ms : CONFIG_RETAIN_MS;
         options->partition.segment_span_ms = span_ms_for(options->retain_ms);

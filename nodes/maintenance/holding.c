@@ -3,14 +3,13 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
+#include "base/timing/timing.h"
 #include "nodes/homes/homes.h"
 #include "nodes/maintenance/copies/copies.h"
 #include "nodes/maintenance/usage.h"
 #include "nodes/services/forwarding/verdicts.h"
 
 #define TICK_US 500000
-/* A former home folds on for this long, so that its clients can move without a gap. */
-#define GRACE_TICKS 20
 
 struct holding {
     struct node *node;
@@ -100,7 +99,7 @@ static bool tend_partitions(struct holding *h)
         }
         /* When the number of partitions grows, those that are cut from this one inherit it. */
         for (uint32_t cut = p, n = homes_partitions(homes); cut < CONFIG_PARTITIONS_MAX; cut += n) {
-            h->grace[cut] = GRACE_TICKS;
+            h->grace[cut] = (uint8_t)(timing_us(TIMING_FORMER_HOME) / TICK_US);
         }
         if (has_caught_up(h->node->views, p)) {
             homes_report_ready(homes, p, HOME_VIEWS, homes_epoch(homes, p));

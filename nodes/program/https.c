@@ -10,6 +10,7 @@
 #include "base/env_call.h"
 #include "base/logging.h"
 #include "base/text/affix.h"
+#include "base/timing/timing.h"
 #include "net/http/parse.h"
 #include "net/http/relayed.h"
 #include "net/tls.h"
@@ -193,7 +194,7 @@ static void on_looked(struct env_call *call, int status)
 static void on_timer(struct env_timer *timer)
 {
     struct https *h = timer->data;
-    env_timer_start(timer, HTTPS_CHECK_US, on_timer);
+    env_timer_start(timer, timing_us(TIMING_CERTIFICATE_CHECK), on_timer);
     if (h->look == NULL && (h->look = malloc(sizeof(*h->look))) != NULL) {
         *h->look = (struct look){.call.data = h->look, .https = h, .config = h->node->config};
         h->look->unverified = h->version != h->verified ? h->version : 0;
@@ -332,7 +333,7 @@ int https_open(struct node *node, struct https **ret_https, struct error *err)
                        config->https_hsts_days * 86400);
         http_server_set_secure_headers(node->http, h->hsts);
     }
-    env_timer_start(&h->timer, HTTPS_CHECK_US, on_timer);
+    env_timer_start(&h->timer, timing_us(TIMING_CERTIFICATE_CHECK), on_timer);
     return 0;
 }
 

@@ -2,14 +2,12 @@
  *
  * The certificate is https.cert; else https/cert.pem in the data folder, which `weir https` obtains;
  * else a self-signed one, which browsers warn about. Changed files are read again within
- * HTTPS_CHECK_US, and on SIGHUP. Loop thread. */
+ * TIMING_CERTIFICATE_CHECK, and on SIGHUP. Loop thread. */
 #ifndef NODES_PROGRAM_HTTPS_H
 #define NODES_PROGRAM_HTTPS_H
 
 #include "net/tls.h"
 #include "nodes/runtime/role.h"
-
-#define HTTPS_CHECK_US 5000000u
 
 struct https;
 struct https_pair {

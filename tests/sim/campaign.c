@@ -1,4 +1,5 @@
 #include "campaign.h"
+#include "base/timing/timing.h"
 
 #include <signal.h>
 #include <stdio.h>
@@ -44,6 +45,39 @@ static void limit_time(void)
     (void)setitimer(ITIMER_PROF, &limit, NULL);
 }
 
+/* Half of the values keep their default. The ends of a range are as likely as all between them. */
+static uint32_t draw_ms(const struct timing_row *row)
+{
+    switch (sim_below(8)) {
+    case 0:
+        return row->min_ms;
+    case 1:
+        return row->max_ms;
+    case 2:
+    case 3:
+        return (uint32_t)sim_between(row->min_ms, row->max_ms);
+    default:
+        return row->default_ms;
+    }
+}
+
+/* It has its own sequence of random numbers, so that a new row of the table does not change the
+ * faults of every seed. */
+static void vary_timing(void)
+{
+    const uint64_t random = sim.random;
+    sim.random = ~random;
+    for (unsigned i = 0; i < TIMINGS; i++) {
+        const struct timing_row *row = &timing_table[i];
+        const uint32_t ms = draw_ms(row);
+        timing_set((enum timing)i, ms);
+        if (ms != row->default_ms) {
+            sim_say("timing: %s=%u", row->name, ms);
+        }
+    }
+    sim.random = random;
+}
+
 static void start(struct job *job, const struct campaign *o, uint64_t seed)
 {
     int fds[2];
@@ -57,6 +91,10 @@ static void start(struct job *job, const struct campaign *o, uint64_t seed)
         options.seed = seed;
         limit_time();
         sim_init(&options);
+        /* A violation must show the deliberate fault, and not an unusual timeout. */
+        if (!o->has_fault) {
+            vary_timing();
+        }
         o->mode->run();
         const struct report report = {sim.trace, sim.now_ns, sim.violation, sim.count};
         (void)fflush(stdout);
@@ -306,6 +344,7 @@ void campaign_take_option(struct campaign *o, int letter)
 #ifdef WEIR_FAULTS
     case 'F':
         fault_set(optarg);
+        o->has_fault = true;
         break;
 #endif
     default:

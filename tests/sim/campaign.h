@@ -25,6 +25,7 @@ struct campaign {
     unsigned seconds; /* of real time; 0: run up to `last` */
     unsigned jobs;
     bool twice, expect;
+    bool has_fault; /* a deliberate one */
 };
 
 /* Rows for getopt_long, whose results go to campaign_take_option. */

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/bytes.h"
+#include "base/timing/timing.h"
 #include "nodes/broker/broker_priv.h"
 #include "sim.h"
 
@@ -104,7 +105,7 @@ void cluster_init(void)
     }
     sim.retain_ms = sim_one_in(2) || sim.options.trim ? (unsigned)sim_between(1000, 6000) : 0;
     sim.keys = sim_one_in(2) ? (unsigned)sim_between(2, 60) : 0;
-    sim.sizes.decide_ms = (unsigned)sim_between(200, 1500);
+    timing_set(TIMING_LOG_DECISION, (uint32_t)sim_between(200, 1500)); /* runs are short */
     sim.sizes.tombstone_ms = (unsigned)sim_between(200, 5000);
     sim.n_topics = n_topics + (sim.keys > 0);
     sim.n_crowds = (unsigned)sim_below(SIM_CROWDS_MAX + 1);

@@ -9,8 +9,7 @@
 #include "nodes/runtime/role.h"
 #include "views/lifecycle/lifecycle.h"
 
-#define PLAYBACK_BATCH_US 30000000U
-#define VIEWS_BATCH_US    5000000U
+#define VIEWS_BATCH_US 5000000U
 
 struct playback_batches {
     const struct node *node;

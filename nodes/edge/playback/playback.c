@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "base/metrics.h"
+#include "base/timing/timing.h"
 #include "nodes/edge/edge.h"
 #include "nodes/edge/playback/batches.h"
 #include "nodes/edge/playback/request.h"
@@ -247,7 +248,8 @@ int playback_new(struct node *node, struct playback **ret_playback, struct error
     p->node = node;
     playback_tally_init(&p->tally);
     *ret_playback = p;
-    const int reports_rc = playback_batches_init(&p->batches, node, PLAYBACK_BATCH_US);
+    const int reports_rc =
+        playback_batches_init(&p->batches, node, (uint32_t)timing_us(TIMING_PLAYBACK_BATCH));
     const int views_rc = playback_batches_init(&p->view_batches, node, VIEWS_BATCH_US);
     if (reports_rc != 0 || views_rc != 0) {
         return error_set(err, WEIR_ENOMEM, "playback reports: out of memory");

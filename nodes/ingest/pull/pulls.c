@@ -7,6 +7,7 @@
 #include "base/logging.h"
 #include "base/metrics.h"
 #include "base/text/strbuf.h"
+#include "base/timing/timing.h"
 #include "media/input/pull/wire.h"
 #include "net/transfer.h"
 #include "nodes/ingest/progress/on_air.h"
@@ -22,7 +23,6 @@ METRIC_STATIC(counter, failures_total, "weir_pull_failures_total",
               "Connections to sources that have failed or ended.");
 
 #define TICK_US      1000000
-#define REST_S       30   /* from this pause on, a source gives up its place and its lease */
 #define LOGIN_REST_S 1800 /* cameras lock an account after a few wrong passwords */
 #define STEADY_S     10   /* of frames, after which earlier failures are forgotten */
 
@@ -73,6 +73,12 @@ static int read_failure(void *data, const Weir__Task *stored)
     return 0;
 }
 
+/* From this pause on, a source gives up its place and its lease. */
+static unsigned rest_s(void)
+{
+    return timing_ms(TIMING_CAMERA_REST) / 1000;
+}
+
 static void rest(struct pull *p)
 {
     struct task *t = p->task;
@@ -95,7 +101,7 @@ static void on_failed(void *data, const char *problem, const char *detail)
     struct pull *p = data;
     struct failure *f = &p->failure;
     p->attempt = NULL;
-    p->pause_s = (unsigned)backoff(1, f->count++, REST_S);
+    p->pause_s = (unsigned)backoff(1, f->count++, rest_s());
     if (is_refused_password(&p->source.address, problem, detail) &&
         is_refused_password(&p->source.address, f->problem, f->detail)) {
         p->pause_s = LOGIN_REST_S;
@@ -194,7 +200,7 @@ static void on_tick(struct env_timer *timer)
             p->failure = (struct failure){0};
         }
         attempt_check_tracks(p->attempt, &p->watchdog);
-    } else if (p->pause_s >= REST_S) {
+    } else if (p->pause_s >= rest_s()) {
         rest(p);
     } else if (p->pause_s > 1) {
         p->pause_s--;

@@ -9,11 +9,11 @@
 #include "base/logging.h"
 #include "base/metrics.h"
 #include "base/system/oom.h"
+#include "base/timing/timing.h"
 #include "media/input/wire.h"
 #include "media/worker_wire.h"
 
 #define SECOND_US       UINT64_C(1000000)
-#define STOPPED_US_MAX  (4 * SECOND_US)
 #define BUSY_US_MIN     (SECOND_US / 16) /* per second, so that a loop with sleeps ends too */
 #define BACKOFF_US_MIN  100000
 #define BACKOFF_US_MAX  6400000
@@ -143,7 +143,7 @@ static void on_second(struct env_timer *timer)
 {
     struct child *c = timer->data;
     measure_stall(c);
-    if (c->stall.stopped_us >= STOPPED_US_MAX ||
+    if (c->stall.stopped_us >= timing_us(TIMING_STOPPED_CHILD) ||
         c->stall.asleep_us + c->stall.busy_us >= c->deadline_s * SECOND_US) {
         log_warn("child_hangs", "kind=%s pid=%ld", child_table[c->options.kind].verb,
                  process_pid(c->process));

@@ -4,8 +4,6 @@ import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Cluster } from '../lib/cluster.mjs';
 
-// A node gives up catching up after a second, which a busy machine can exceed.
-const ATTEMPTS = 3;
 const BACKLOG = 20; // records that the node folds before the owner's
 
 /** Resolves with the refusal, or with null. The request waits in the socket of the paused node. */
@@ -30,9 +28,5 @@ test('a node that lags behind finds the owner of a new channel', async (t) => {
   const cluster = await Cluster.start('', undefined, 3, { direct: 'it pauses a node' });
   t.after(() => cluster.stop());
   await cluster.channel('first');
-  let refusal;
-  for (let i = 0; i < ATTEMPTS && refusal !== null; i++) {
-    refusal = await createAtLaggingNode(cluster, `user${i}`);
-  }
-  assert.ifError(refusal);
+  assert.ifError(await createAtLaggingNode(cluster, 'user'));
 });

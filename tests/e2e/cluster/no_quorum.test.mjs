@@ -16,6 +16,9 @@ let cluster, node, others, club, ticket, open, closed, segment;
 before(async () => {
   cluster = await Cluster.start(
     'media.ladder = none\nmedia.grace_ms = 3000\nrelay.steering = no\nmedia.no_quorum_ms = 0',
+    undefined,
+    3,
+    { defaultDeadlines: 'it tests what ends without a quorum' },
   );
   club = await studio(cluster, 'club');
   [open, closed] = await Promise.all([(await studio(cluster, 'river')).record(4), club.record(4)]);

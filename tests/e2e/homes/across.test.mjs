@@ -11,6 +11,9 @@ import { allNodes, homesOf, homesSettled, kill, viewsDropped } from '../lib/home
 import { Member, PASSWORD } from '../lib/members.mjs';
 import { Mailbox } from '../lib/people.mjs';
 import { FakeStripe } from '../lib/stripe.mjs';
+import { setTiming } from '../lib/timing.mjs';
+
+setTiming({ FORMER_HOME: 1000 });
 
 const PUBLIC_URL = 'https://n1.example.org';
 const folder = mkdtempSync(join(tmpdir(), 'weir-homes-'));

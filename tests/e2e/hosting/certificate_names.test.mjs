@@ -5,7 +5,10 @@ import { request } from 'node:https';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { problem } from '../lib/authority.mjs';
+import { setTiming } from '../lib/timing.mjs';
 import { CertifiedSite, NAME, must, served } from './certified_site.mjs';
+
+setTiming({ CERTIFICATE_CHECK: 200 });
 
 const EXTRAS = ['a', 'b', 'c', 'd'].map((label) => `${label}.example.org`);
 const [A, B, C, D] = EXTRAS;

@@ -8,6 +8,9 @@ import { certificateAt, startAuthority } from '../lib/acme.mjs';
 import { Child } from '../lib/child.mjs';
 import { until, weir } from '../lib/cluster.mjs';
 import { Machine } from '../lib/setup.mjs';
+import { setTiming } from '../lib/timing.mjs';
+
+setTiming({ CERTIFICATE_CHECK: 200 });
 
 const SITE = 'live.weir.test';
 const PATIENT = ['--timeout', '120000'];

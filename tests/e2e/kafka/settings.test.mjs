@@ -16,8 +16,11 @@ import {
   startKafka,
   string,
 } from '../lib/kafka.mjs';
+import { setTiming } from '../lib/timing.mjs';
 import { consume, foldersOf, LOG_ONLY, produce } from './created_topics.mjs';
 import { SETTINGS } from './settings_list.mjs';
+
+setTiming({ LOG_DECISION: 500 });
 
 const API = { fetch: 1, create: 19, logDirs: 35, alter: 44, listResources: 74 };
 const [TOPIC, BROKER] = [2, 4];

@@ -14,6 +14,7 @@ import { observedFetch, observeProgram } from '../api/observed.mjs';
 import { untilStored, refusal, whenAvailable } from './available.mjs';
 import { publicName } from './names.mjs';
 import { PROXY_ADDRESS, startNginx } from './nginx.mjs';
+import { longerDeadlines } from './timing.mjs';
 
 export const top = resolve(dirname(fileURLToPath(import.meta.url)), '../../..');
 export const weir = process.env.WEIR_BIN ?? join(top, 'build/weir');
@@ -110,8 +111,9 @@ class Node {
     const out = openSync(this.log, 'a');
     observeProgram(this.program ?? weir, weir);
     const [program, ...args] = [...(this.machine?.wrapper ?? []), this.program ?? weir];
+    const timing = this.cluster.defaultDeadlines || (this.program ?? weir) !== weir ? {} : longerDeadlines();
     this.process = spawn(program, [...args, 'node', '--config', this.config],
-      { stdio: ['ignore', out, out], env: { ...process.env, ...this.machine?.env, ...this.env } });
+      { stdio: ['ignore', out, out], env: { ...process.env, ...timing, ...this.machine?.env, ...this.env } });
     closeSync(out);
     this.exited = new Promise((done) => this.process.once('exit', (code, signal) => {
       this.ended = { code, signal };
@@ -189,6 +191,8 @@ export class Cluster {
   /** Resolves when the cluster takes all requests. Options:
    * - `plain`: the reason why this test needs no TLS between nodes.
    * - `direct`: the reason why it needs no proxy and no public names.
+   * - `defaultDeadlines`: the reason why it must not get the longer deadlines of timing.mjs.
+   *   Clusters on a `network` never get them, and neither do other programs than this build.
    * - `https`, `srt`, `whip`: nodes have their own listeners for HTTPS and RTMPS, SRT or WHIP.
    * - `kafka`: nodes have a port for Kafka's clients (kafka.mjs).
    * - `shards`, as in the configuration: leaves ports for them.
@@ -203,6 +207,7 @@ export class Cluster {
     c.pastClock = options.pastClock;
     c.whip = options.whip;
     c.network = options.network;
+    c.defaultDeadlines = Boolean(options.defaultDeadlines || options.network);
     c.dir = mkdtempSync(join(folder, 'weir-e2e-'));
     c.secret = options.secret ?? randomBytes(18).toString('hex');
     const away = Boolean(process.env.WEIR_E2E_AWAY) && !options.fronts && !options.divided;
@@ -234,7 +239,7 @@ export class Cluster {
   /** For benchmarks, which measure the nodes alone. */
   static startPlain(extraConfig, folder, nodes, options) {
     const reason = 'a benchmark';
-    return Cluster.start(extraConfig, folder, nodes, { ...options, plain: reason, direct: reason });
+    return Cluster.start(extraConfig, folder, nodes, { ...options, plain: reason, direct: reason, defaultDeadlines: reason });
   }
 
   async makeNode(name, proxyPort, ports) {

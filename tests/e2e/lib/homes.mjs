@@ -5,6 +5,7 @@
 // With WEIR_E2E_AWAY=1 no node of `cluster.nodes` is a home; three such fronts are.
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { until } from './cluster.mjs';
+import { setTiming } from './timing.mjs';
 
 const FIRST_ID = 101;
 
@@ -94,6 +95,7 @@ export function viewsDropped(node) {
 
 /** For Cluster.start, before the nodes start. Returns what starts the fronts and waits. */
 export async function prepareHomes(cluster, count, prepare) {
+  if (cluster.away) setTiming({ FORMER_HOME: 1000 }); // the first nodes lose homes that nobody uses
   for (let i = 0; i < count; i++) prepare(await newFront(cluster));
   return async () => {
     for (const front of cluster.fronts) front.start();

@@ -16,7 +16,9 @@ const signalOthers = (signal) => others.forEach((other) => other.process.kill(si
 
 before(async () => {
   browser = await launch();
-  cluster = await Cluster.start(`${SMALL}media.ladder = none\nrelay.steering = no`);
+  cluster = await Cluster.start(`${SMALL}media.ladder = none\nrelay.steering = no`, undefined, 3, {
+    defaultDeadlines: 'it tests what ends without a quorum',
+  });
   [node, ...others] = cluster.nodes;
   channel = await studio(cluster, 'river');
   relay = await Relay.start(cluster);

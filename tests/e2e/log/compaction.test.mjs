@@ -7,11 +7,14 @@ import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { Child } from '../lib/child.mjs';
 import { Cluster, sleep, until, weir } from '../lib/cluster.mjs';
+import { setTiming } from '../lib/timing.mjs';
+
+setTiming({ LOG_DECISION: 2000 });
 
 const TOPIC = 'state';
 const KEYS = 700;
 const RECORDS = Number(process.env.WEIR_COMPACT_RECORDS ?? 40_000);
-const RATE = 1600; // a second: several compaction decisions of the leader, one per 10 s
+const RATE = 1600; // a second: several compaction decisions of the leader, one per 2 s
 const CONFIG = ['node.roles = log', 'log.own_topics = no', `log.topic = ${TOPIC} partitions=1 compact=yes tombstone_ms=1000`, 'log.topic = meta partitions=1',
   'log.free_mib_min = 1', 'log.scrub_mib_s = 0'].join('\n');
 

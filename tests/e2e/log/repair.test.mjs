@@ -12,6 +12,9 @@ import { closeSync, existsSync, fstatSync, openSync, readFileSync, readdirSync, 
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { Cluster, sleep, until, weir } from '../lib/cluster.mjs';
+import { setTiming } from '../lib/timing.mjs';
+
+setTiming({ LOG_DECISION: 1000 });
 
 const TOPIC = 'deeds';
 const RECORDS = 8000;

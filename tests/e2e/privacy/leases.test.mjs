@@ -55,7 +55,10 @@ async function revocations(scope) {
 }
 
 before(async () => {
-  cluster = await Cluster.start(CONFIG, undefined, 3, { direct: 'it chooses the nodes' });
+  cluster = await Cluster.start(CONFIG, undefined, 3, {
+    direct: 'it chooses the nodes',
+    defaultDeadlines: 'it tests what ends without a quorum',
+  });
   [node, ...others] = cluster.nodes;
   await cluster.channel('foyer');
   const { key } = await cluster.channel('club');

@@ -3,8 +3,11 @@ import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { until } from '../lib/cluster.mjs';
 import { Backup } from '../lib/restore.mjs';
+import { setTiming } from '../lib/timing.mjs';
 import { Camera, footage } from './camera.mjs';
 import { Source, startSite } from './sources.mjs';
+
+setTiming({ CAMERA_REST: 4000 });
 
 const film = footage(1);
 let cluster;

@@ -8,10 +8,13 @@ import { makeClip, send } from '../lib/inputs.mjs';
 import { Person, signUpReady } from '../lib/people.mjs';
 import { SMALL } from '../lib/recording.mjs';
 import { join as signUp } from '../lib/site.mjs';
+import { setTiming } from '../lib/timing.mjs';
 import { closeWhipLibrary, loadFilm, WhipSender } from '../lib/whip/senders.mjs';
 import { Camera, footage } from '../pull/camera.mjs';
 import { loopOf } from '../recordings/rerun.mjs';
 import { ffmpeg, uploader } from '../uploads/upload.mjs';
+
+setTiming({ STOPPED_CHILD: 1000 });
 
 const TABLE = readFileSync(join(top, 'nodes/runtime/children/table.h'), 'utf8');
 const KINDS = [...TABLE.matchAll(/ROW\(\w+, "([^"]+)"/g)].map(([, verb]) => verb);

@@ -9,6 +9,9 @@ import { homesOf, kill } from '../lib/homes.mjs';
 import { Member, OPEN_SITE } from '../lib/members.mjs';
 import { Relay } from '../lib/relay.mjs';
 import { publish } from '../lib/stream.mjs';
+import { setTiming } from '../lib/timing.mjs';
+
+setTiming({ PLAYBACK_BATCH: 2000 });
 
 const TITLE = '=1+1;@SUM(A1) <b>bold</b>';
 const BASE = '/api/channels/mara';

@@ -5,6 +5,7 @@ import { after, before, test } from 'node:test';
 import { healthyPartitions } from '../kafka/created_topics.mjs';
 import { until } from '../lib/cluster.mjs';
 import { kcat } from '../lib/kafka.mjs';
+import { setTiming } from '../lib/timing.mjs';
 import {
   Client,
   createTopic,
@@ -16,6 +17,8 @@ import {
   valuesOf,
 } from './client.mjs';
 import { ask, connectTo, send } from './wire.mjs';
+
+setTiming({ LOG_DECISION: 500 });
 
 let cluster, client;
 let topics = 0;
