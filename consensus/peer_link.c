@@ -30,6 +30,7 @@
 #include <string.h>
 
 #include "base/logging.h"
+#include "base/timing/timing.h"
 #include "consensus/transport_impl.h"
 #include "proto/auth.h"
 #include "proto/port_probe.h"
@@ -750,7 +751,7 @@ void link_tick(struct peer_link *link)
         return;
     }
     if (link->state != LINK_UP) {
-        if (now_ns > link->opened_ns + TRANSPORT_PROOF_NS) {
+        if (now_ns > link->opened_ns + timing_ns(TIMING_HANDSHAKE)) {
             link_close(link, "did not authenticate in time");
         }
         return;

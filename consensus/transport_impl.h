@@ -19,7 +19,6 @@
 #define TRANSPORT_DIAL_RETRY_NS 100000000ull
 /* Delay after a node closed the link before it had proven itself: it may not know this node yet. */
 #define TRANSPORT_REFUSED_NS 1000000000ull
-#define TRANSPORT_PROOF_NS   5000000000ull
 /* After this long without a link the node with the higher id dials too; its dial interval. */
 #define TRANSPORT_LONELY_NS       2000000000ull
 #define TRANSPORT_LONELY_RETRY_NS 500000000ull

@@ -11,6 +11,7 @@
 #include "base/logging.h"
 #include "base/system/socket_options.h"
 #include "base/text/strbuf.h"
+#include "base/timing/timing.h"
 #include "net/tls_priv.h"
 
 #define COMPLAIN_NS    1000000000ull
@@ -418,7 +419,7 @@ static void on_inner_read(struct env_stream *inner, const uint8_t *data, size_t 
 
 static void begin(struct stream *s)
 {
-    env_timer_start(&s->timer, TLS_HANDSHAKE_US, on_timeout);
+    env_timer_start(&s->timer, timing_us(TIMING_HANDSHAKE), on_timeout);
     env_stream_read_start(s->inner, on_inner_read);
     handshake(s);
 }

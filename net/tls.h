@@ -4,7 +4,7 @@
  * A tls_net wraps the sockets of another env. env_listen, env_connect and their streams keep the
  * contract of base/env.h. Between nodes, a stream is handed over, or connected, only when both
  * sides have presented a certificate signed by the cluster's CA, and the server's names the dialled
- * host. A handshake that fails, or exceeds TLS_HANDSHAKE_US, is WEIR_EAUTH to the client and a line
+ * host. A handshake that fails, or exceeds TIMING_HANDSHAKE, is WEIR_EAUTH to the client and a line
  * in the log on both sides. A server that closes before its first byte is WEIR_ECLOSED.
  * Sockets only: clock, timers and disk are the wrapped env's. A slow peer costs at most 128 KiB of
  * encrypted bytes. Loop thread only. */
@@ -13,7 +13,6 @@
 
 #include "base/env.h"
 
-#define TLS_HANDSHAKE_US 5000000u
 /* Unfinished ones per listener; above it the oldest are closed. */
 #define TLS_HANDSHAKES_MAX        256u
 #define TLS_PUBLIC_HANDSHAKES_MAX 4096u

@@ -12,6 +12,9 @@ const struct timing_row timing_table[TIMINGS] = {
     ROW(NO_MAJORITY, DEADLINE, 3000, 2000, 30000,
         "Then the node reports that no majority answers its pings, and requests stop waiting for "
         "one."),
+    ROW(HANDSHAKE, FAILOVER, 5000, 5000, 15000,
+        "A connection without a complete handshake of TLS, Raft or the log must not keep its "
+        "place. A client of the log dials again after three fifths of this time."),
 
     /* The cluster's calls */
     ROW(CALL_SETTINGS, DEADLINE, 3000, 1500, 30000,

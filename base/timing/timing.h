@@ -15,6 +15,7 @@ enum timing {
     /* Waiting for the log */
     TIMING_API_BARRIER,
     TIMING_NO_MAJORITY,
+    TIMING_HANDSHAKE,
 
     /* The cluster's calls */
     TIMING_CALL_SETTINGS,

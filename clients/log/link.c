@@ -6,6 +6,7 @@
 
 #include "base/address.h"
 #include "base/text/strbuf.h"
+#include "base/timing/timing.h"
 #include "clients/log/binding.h"
 #include "clients/log/user.h"
 #include "proto/auth.h"
@@ -16,7 +17,6 @@
 #define REPLY_BYTES_MAX  (64u << 20)
 #define PING_AFTER_NS    500000000u
 #define DEAD_AFTER_NS    3000000000u
-#define HANDSHAKE_NS     3000000000u
 #define TICK_US          250000u
 #define CLIENT_NAME_SIZE 64
 
@@ -436,10 +436,14 @@ static void on_tick(struct env_timer *timer)
 {
     struct broker_link *l = timer->data;
     uint64_t now = env_now_ns(l->env);
-    if (l->state != LINK_READY && now - l->opened_ns > HANDSHAKE_NS) {
-        link_fail(l, WEIR_ETIMEOUT,
-                  l->state == LINK_DIALLING ? "no connection within 3 s"
-                                            : "no handshake within 3 s" LINK_SILENT_HELP);
+    const uint32_t handshake_s = timing_ms(TIMING_HANDSHAKE) * 3 / 5 / 1000;
+    if (l->state != LINK_READY && now - l->opened_ns > handshake_s * UINT64_C(1000000000)) {
+        const bool is_dialling = l->state == LINK_DIALLING;
+        struct error why;
+        (void)error_set(&why, WEIR_ETIMEOUT, "no %s within %u s%s",
+                        is_dialling ? "connection" : "handshake", handshake_s,
+                        is_dialling ? "" : LINK_SILENT_HELP);
+        link_fail(l, why.code, why.text);
         return;
     }
     if (l->state == LINK_READY && now - l->received_ns > DEAD_AFTER_NS) {

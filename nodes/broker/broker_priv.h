@@ -73,7 +73,6 @@
 #define BROKER_USER_FETCH_MAX    (1u << 20) /* bytes */
 #define BROKER_SEARCHES_MAX      1024u      /* by time, per connection; then it is not read */
 #define BROKER_ADDRESS_SHARES    251u
-#define BROKER_HANDSHAKE_NS      5000000000u
 #define BROKER_IDLE_NS           30000000000u /* clients ping; silent ones are closed */
 #define BROKER_SWEEP_US          125000u
 #define BROKER_REQUEST_HEAD_MAX  (64u << 10)

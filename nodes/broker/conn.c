@@ -1,5 +1,6 @@
 /* Connections of clients. The broker speaks first, with a challenge. A peer that can't prove the
  * cluster secret or a user's password, or breaks the protocol, gets an error and is disconnected. */
+#include "base/timing/timing.h"
 #include "nodes/broker/broker_priv.h"
 
 #include <stdio.h>
@@ -444,8 +445,8 @@ void broker_conn_sweep(struct conn *c, uint64_t now_ns)
         if (now_ns >= c->refuse_ns) {
             broker_conn_fail(c, WEIR_EAUTH, c->refusal);
         }
-    } else if (c->state == CONN_HELLO && now_ns - c->opened_ns > BROKER_HANDSHAKE_NS) {
-        broker_conn_fail(c, WEIR_ETIMEOUT, "no hello within 5 s");
+    } else if (c->state == CONN_HELLO && now_ns - c->opened_ns > timing_ns(TIMING_HANDSHAKE)) {
+        broker_conn_fail(c, WEIR_ETIMEOUT, "no hello in time");
     } else if (c->state == CONN_OPEN && !access_is_current(c->broker, &c->session)) {
         broker_conn_fail(c, WEIR_EAUTH, ACCESS_ENDED);
     } else if (c->state == CONN_OPEN && !c->paused && now_ns - c->received_ns > BROKER_IDLE_NS) {

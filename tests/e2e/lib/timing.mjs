@@ -1,6 +1,7 @@
 // Changes the program's timeouts and periods (docs/internals/timing.md). Values are milliseconds.
 
-// A busy machine can exceed these deadlines, and a response would then be a 503 or lack a node.
+// A busy machine can exceed these deadlines. A response would then be a 503 or lack a node, and
+// handshakes that start again and again would add to the load.
 // A call to a frozen node still ends with its probe, and a request without a majority fails as soon
 // as before.
 const LONGER_MS = 12_000;
@@ -18,6 +19,7 @@ const LONGER = [
   'CALL_STORAGE_USE',
   'CALL_WATCH_RIGHT',
   'CALL_WHIP_SESSION',
+  'HANDSHAKE',
 ];
 
 function current() {
