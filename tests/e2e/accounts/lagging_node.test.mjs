@@ -28,5 +28,5 @@ test('a node that lags behind finds the owner of a new channel', async (t) => {
   const cluster = await Cluster.start('', undefined, 3, { direct: 'it pauses a node' });
   t.after(() => cluster.stop());
   await cluster.channel('first');
-  assert.ifError(await createAtLaggingNode(cluster, 'user'));
+  assert.ifError(await createAtLaggingNode(cluster, 'maria'));
 });
