@@ -11,7 +11,7 @@ import { allNodes, homesOf, homesSettled, kill, viewsDropped } from '../lib/home
 import { Member, PASSWORD } from '../lib/members.mjs';
 import { Mailbox } from '../lib/people.mjs';
 import { FakeStripe } from '../lib/stripe.mjs';
-import { setTiming } from '../lib/timing.mjs';
+import { setTiming } from '../lib/time/timing.mjs';
 
 setTiming({ FORMER_HOME: 1000 });
 

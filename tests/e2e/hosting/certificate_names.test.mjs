@@ -5,7 +5,7 @@ import { request } from 'node:https';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { problem } from '../lib/authority.mjs';
-import { setTiming } from '../lib/timing.mjs';
+import { setTiming } from '../lib/time/timing.mjs';
 import { CertifiedSite, NAME, must, served } from './certified_site.mjs';
 
 setTiming({ CERTIFICATE_CHECK: 200 });

@@ -4,7 +4,7 @@ import { randomBytes } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { setTiming } from '../lib/timing.mjs';
+import { setTiming } from '../lib/time/timing.mjs';
 import { CertifiedSite, NAME, must, served } from './certified_site.mjs';
 
 setTiming({ CERTIFICATE_CHECK: 200 });

@@ -8,7 +8,7 @@ import { certificateAt, startAuthority } from '../lib/acme.mjs';
 import { Child } from '../lib/child.mjs';
 import { until, weir } from '../lib/cluster.mjs';
 import { Machine } from '../lib/setup.mjs';
-import { setTiming } from '../lib/timing.mjs';
+import { setTiming } from '../lib/time/timing.mjs';
 
 setTiming({ CERTIFICATE_CHECK: 200 });
 

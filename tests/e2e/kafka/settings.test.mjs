@@ -16,7 +16,7 @@ import {
   startKafka,
   string,
 } from '../lib/kafka.mjs';
-import { setTiming } from '../lib/timing.mjs';
+import { setTiming } from '../lib/time/timing.mjs';
 import { consume, foldersOf, LOG_ONLY, produce } from './created_topics.mjs';
 import { SETTINGS } from './settings_list.mjs';
 

@@ -14,7 +14,7 @@ import { observedFetch, observeProgram } from '../api/observed.mjs';
 import { untilStored, refusal, whenAvailable } from './available.mjs';
 import { publicName } from './names.mjs';
 import { PROXY_ADDRESS, startNginx } from './nginx.mjs';
-import { longerDeadlines } from './timing.mjs';
+import { longerDeadlines } from './time/timing.mjs';
 
 export const top = resolve(dirname(fileURLToPath(import.meta.url)), '../../..');
 export const weir = process.env.WEIR_BIN ?? join(top, 'build/weir');
@@ -191,7 +191,7 @@ export class Cluster {
   /** Resolves when the cluster takes all requests. Options:
    * - `plain`: the reason why this test needs no TLS between nodes.
    * - `direct`: the reason why it needs no proxy and no public names.
-   * - `defaultDeadlines`: the reason why it must not get the longer deadlines of timing.mjs.
+   * - `defaultDeadlines`: the reason why it must not get the longer deadlines of time/timing.mjs.
    *   Clusters on a `network` never get them, and neither do other programs than this build.
    * - `https`, `srt`, `whip`: nodes have their own listeners for HTTPS and RTMPS, SRT or WHIP.
    * - `kafka`: nodes have a port for Kafka's clients (kafka.mjs).

@@ -5,7 +5,7 @@
 // With WEIR_E2E_AWAY=1 no node of `cluster.nodes` is a home; three such fronts are.
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { until } from './cluster.mjs';
-import { setTiming } from './timing.mjs';
+import { setTiming } from './time/timing.mjs';
 
 const FIRST_ID = 101;
 

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { Child } from '../lib/child.mjs';
 import { Cluster, sleep, until, weir } from '../lib/cluster.mjs';
-import { setTiming } from '../lib/timing.mjs';
+import { setTiming } from '../lib/time/timing.mjs';
 
 setTiming({ LOG_DECISION: 2000 });
 

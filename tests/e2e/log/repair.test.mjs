@@ -12,7 +12,7 @@ import { closeSync, existsSync, fstatSync, openSync, readFileSync, readdirSync, 
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { Cluster, sleep, until, weir } from '../lib/cluster.mjs';
-import { setTiming } from '../lib/timing.mjs';
+import { setTiming } from '../lib/time/timing.mjs';
 
 setTiming({ LOG_DECISION: 1000 });
 

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { until } from '../lib/cluster.mjs';
 import { Backup } from '../lib/restore.mjs';
-import { setTiming } from '../lib/timing.mjs';
+import { setTiming } from '../lib/time/timing.mjs';
 import { Camera, footage } from './camera.mjs';
 import { Source, startSite } from './sources.mjs';
 

@@ -8,7 +8,7 @@ import { makeClip, send } from '../lib/inputs.mjs';
 import { Person, signUpReady } from '../lib/people.mjs';
 import { SMALL } from '../lib/recording.mjs';
 import { join as signUp } from '../lib/site.mjs';
-import { setTiming } from '../lib/timing.mjs';
+import { setTiming } from '../lib/time/timing.mjs';
 import { closeWhipLibrary, loadFilm, WhipSender } from '../lib/whip/senders.mjs';
 import { Camera, footage } from '../pull/camera.mjs';
 import { loopOf } from '../recordings/rerun.mjs';

@@ -9,7 +9,7 @@ import { homesOf, kill } from '../lib/homes.mjs';
 import { Member, OPEN_SITE } from '../lib/members.mjs';
 import { Relay } from '../lib/relay.mjs';
 import { publish } from '../lib/stream.mjs';
-import { setTiming } from '../lib/timing.mjs';
+import { setTiming } from '../lib/time/timing.mjs';
 
 setTiming({ PLAYBACK_BATCH: 2000 });
 

@@ -5,7 +5,7 @@ import { after, before, test } from 'node:test';
 import { healthyPartitions } from '../kafka/created_topics.mjs';
 import { until } from '../lib/cluster.mjs';
 import { kcat } from '../lib/kafka.mjs';
-import { setTiming } from '../lib/timing.mjs';
+import { setTiming } from '../lib/time/timing.mjs';
 import {
   Client,
   createTopic,
