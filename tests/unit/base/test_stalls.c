@@ -70,9 +70,9 @@ static void timer__waits_for_the_input_that_arrived_during_a_stall(void **state)
     while (r.n_events < 3) {
         (void)uv_run(&loop, UV_RUN_ONCE);
     }
-    assert_string_equal(r.order, "r12");
     env_timer_close(&r.first);
     env_timer_close(&r.second);
+    assert_string_equal(r.order, "r12");
 }
 
 static void note_timer(struct env_timer *timer)
@@ -91,8 +91,8 @@ static void timer__runs_although_each_turn_stalls(void **state)
         uv_sleep(100);
         (void)uv_run(&loop, UV_RUN_NOWAIT);
     }
-    assert_true(has_run);
     env_timer_close(&timer);
+    assert_true(has_run);
 }
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
