@@ -35,10 +35,9 @@ reported() {
     local what=$1 log=$2 start=$SECONDS rc=0 reporter
     shift 2
     (
-        trap 'kill $(jobs -p) 2>/dev/null; exit' TERM
         while kill -0 $$ 2>/dev/null; do
-            sleep 10 &
-            wait $!
+            # No `sleep`: it would outlive this shell, and keep the caller's locks and pipes open.
+            read -r -t 10 <> <(:) || true
             echo "dev: $what: $(describe_progress "$log" $((SECONDS - start)))" >&2
         done
     ) &
