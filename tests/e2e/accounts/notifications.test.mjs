@@ -214,7 +214,10 @@ test('members get one notification of a protected stream, also without following
     const stream = publish(school.urls[0], undefined, 'testsrc2=size=160x90:rate=15');
     t.after(() => stream.stop());
     await until('the end of the walk', () => logged('notified', 'school').length === walks);
-    assert.deepEqual(members.map(received), totals.map((n) => [n, n]));
+    assert.deepEqual(
+      members.map(received),
+      totals.map((n) => [n, n]),
+    );
     await stream.stop();
     await until('its end', async () => !(await isLive(members[0], 'school')));
   }

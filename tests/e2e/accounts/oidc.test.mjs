@@ -13,9 +13,20 @@ const client = { client_id: 'weir', client_secret: 'a secret: with / and +' };
 
 before(async () => {
   [port] = await freePorts(1);
-  cluster = await Cluster.start(['accounts.signup = provider', `oidc.issuer = http://127.0.0.1:${port}`, 'oidc.client = weir',
-    `oidc.secret = ${client.client_secret}`, 'oidc.name = Example', UNCHECKED].join('\n'));
-  provider = await openProvider(port, { ...client, redirect_uris: cluster.nodes.map((n) => `${n.https}/api/oidc/return`) });
+  cluster = await Cluster.start(
+    [
+      'accounts.signup = provider',
+      `oidc.issuer = http://127.0.0.1:${port}`,
+      'oidc.client = weir',
+      `oidc.secret = ${client.client_secret}`,
+      'oidc.name = Example',
+      UNCHECKED,
+    ].join('\n'),
+  );
+  provider = await openProvider(port, {
+    ...client,
+    redirect_uris: cluster.nodes.map((n) => `${n.https}/api/oidc/return`),
+  });
   browser = await launch();
   await signUpReady(cluster);
 });
@@ -67,9 +78,10 @@ test('a log-in that begins at a relay ends at the address that the provider know
   const relay = await Relay.start(cluster, { https: true, cluster: [node.inner] });
   const follow = async (url) => (await fetch(url, { redirect: 'manual' })).headers.get('location');
   const moved = `${node.https}/api/oidc/login?moved=1`;
-  await until('the move', async () => await follow(`${relay.http}/api/oidc/login`) === moved);
+  await until('the move', async () => (await follow(`${relay.http}/api/oidc/login`)) === moved);
   await until('no second move', async () =>
-    (await follow(`${relay.http}/api/oidc/login?moved=1`)).startsWith(`http://127.0.0.1:${port}/`));
+    (await follow(`${relay.http}/api/oidc/login?moved=1`)).startsWith(`http://127.0.0.1:${port}/`),
+  );
   const answer = await fetch(moved, { redirect: 'manual' });
   assert.match(answer.headers.get('set-cookie'), /^__Host-weir_visit=/);
   const { searchParams } = new URL(answer.headers.get('location'));
@@ -123,7 +135,8 @@ test('a visit counts only in a cookie that no sibling name can set', async () =>
   const person = new Person(cluster);
   const { headers } = await person.askOf(node, 'GET', '/api/oidc/login');
   const back = `/api/oidc/return?state=${new URL(headers.location).searchParams.get('state')}`;
-  const problem = async (cookie) => (await person.askOf(node, 'GET', back, undefined, { cookie })).headers.location;
+  const problem = async (cookie) =>
+    (await person.askOf(node, 'GET', back, undefined, { cookie })).headers.location;
   assert.match(await problem(person.cookie), /denied$/);
   assert.match(await problem(person.cookie.replace('__Host-', '')), /expired$/);
 });
@@ -131,7 +144,10 @@ test('a visit counts only in a cookie that no sibling name can set', async () =>
 test('without the provider nobody signs up; a forged return is refused', async () => {
   const [node] = cluster.nodes;
   const person = new Person(cluster);
-  assert.equal((await person.ask('POST', '/api/signup', { name: 'eve', password: 'long enough' })).error, 'closed');
+  assert.equal(
+    (await person.ask('POST', '/api/signup', { name: 'eve', password: 'long enough' })).error,
+    'closed',
+  );
   person.cookie = '__Host-weir_person=AAAA; __Host-weir_visit=AAAA';
   assert.equal((await person.ask('POST', '/api/signup', { name: 'eve' })).error, 'malformed');
   const answer = await person.askOf(node, 'GET', '/api/oidc/return?code=x&state=y');
@@ -162,7 +178,11 @@ test('a provider is asked only for the scopes that it lists', async () => {
   };
   assert.equal(await scope(), 'openid email profile');
   await provider.close();
-  provider = await openProvider(port, { ...client, redirect_uris: [node.https] }, { claims: { openid: ['sub'] } });
+  provider = await openProvider(
+    port,
+    { ...client, redirect_uris: [node.https] },
+    { claims: { openid: ['sub'] } },
+  );
   await node.kill(); // it remembers the provider's answer for an hour
   node.start();
   assert.equal(await until('a log-in', scope), 'openid');

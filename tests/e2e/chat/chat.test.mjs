@@ -27,18 +27,23 @@ test('a hundred messages from each of three nodes at once appear in the same ord
   const names = Array.from({ length: 3 * PER_NODE }, (_, i) => `guest${i}`);
   const users = [];
   for (let i = 0; i < names.length; i += 50) {
-    users.push(...await Promise.all(names.slice(i, i + 50).map((name) => cluster.user(name))));
+    users.push(...(await Promise.all(names.slice(i, i + 50).map((name) => cluster.user(name)))));
   }
   const writers = await Promise.all(users.map((u, i) => join(i % 3, { token: u.token })));
   const answers = await Promise.all(writers.map((w, i) => w.send(`message ${i}`)));
-  assert.deepEqual(answers.filter((a) => a.type !== 'ack'), []);
+  assert.deepEqual(
+    answers.filter((a) => a.type !== 'ack'),
+    [],
+  );
   await Promise.all(readers.map((r) => heardAll(r, names.length)));
   const orders = readers.map(order);
   assert.equal(orders[0].length, names.length);
   assert.deepEqual(orders[1], orders[0]);
   assert.deepEqual(orders[2], orders[0]);
-  assert.deepEqual(new Set(readers[0].events().map((m) => m.text)),
-    new Set(names.map((_, i) => `message ${i}`)));
+  assert.deepEqual(
+    new Set(readers[0].events().map((m) => m.text)),
+    new Set(names.map((_, i) => `message ${i}`)),
+  );
   await closeAll([...readers, ...writers]);
 });
 
@@ -58,7 +63,10 @@ test('a reader that resumes at another node misses and repeats nothing', async (
   await heardAll(witness, writers.length);
   await heardAll(second, writers.length - seen.length);
   const joinedUp = [...seen, ...second.events()].map((m) => m.offset);
-  assert.deepEqual(joinedUp, witness.events().map((m) => m.offset));
+  assert.deepEqual(
+    joinedUp,
+    witness.events().map((m) => m.offset),
+  );
   await closeAll([...writers, witness, second]);
 });
 
@@ -68,11 +76,21 @@ test('after a ban no node shows new messages of the banned user', async () => {
   const moderator = await join(1, { token: owner.token });
   const writers = await Promise.all([0, 1, 2].map((i) => join(i, { token: loud.token })));
   assert.equal((await writers[0].send('still here')).type, 'ack');
-  moderator.say({ type: 'ban', room: ROOM, user: 'loud', seconds: 0, reason: 'noise', nonce: 'b1' });
+  moderator.say({
+    type: 'ban',
+    room: ROOM,
+    user: 'loud',
+    seconds: 0,
+    reason: 'noise',
+    nonce: 'b1',
+  });
   await moderator.answer((m) => m.type === 'ack' && m.nonce === 'b1');
   // The first node may still answer that the user is too fast: it checks that first.
   const refused = await Promise.all(writers.slice(1).map((w) => w.send('and now?')));
-  assert.deepEqual(refused.map((r) => r.code), ['banned', 'banned']);
+  assert.deepEqual(
+    refused.map((r) => r.code),
+    ['banned', 'banned'],
+  );
   const last = await join(2, { token: owner.token });
   assert.equal((await last.send('quiet')).type, 'ack');
   for (const r of readers) {
@@ -80,19 +98,32 @@ test('after a ban no node shows new messages of the banned user', async () => {
     const events = r.events();
     const at = events.findIndex((m) => m.type === 'ban' && m.user === 'loud');
     assert.ok(at >= 0);
-    assert.deepEqual(events.slice(at + 1).filter((m) => m.user === 'loud'), []);
+    assert.deepEqual(
+      events.slice(at + 1).filter((m) => m.user === 'loud'),
+      [],
+    );
   }
   // The same from a terminal, at each node in turn.
-  const weir = async (i, ...args) => (await cluster.run(cluster.nodes[i], 'chat', ROOM, '--token', owner.token, ...args)).stdout;
+  const weir = async (i, ...args) =>
+    (await cluster.run(cluster.nodes[i], 'chat', ROOM, '--token', owner.token, ...args)).stdout;
   assert.match(await weir(2, '--bans'), /^loud .* permanently .*: noise$/m);
   await assert.rejects(weir(0, '--ban', 'loud', '--for', '1m'), /banned permanently/);
   await weir(0, '--unban', 'Loud');
   for (const r of readers) await r.wait((m) => m.type === 'unban' && m.user === 'loud');
   await weir(1, '--ban', 'loud', '--for', '10m', '--reason', 'one\ttwo');
   for (const r of readers) await r.wait((m) => m.type === 'ban' && m.seconds === 600);
-  const [row] = (await weir(2, '--bans', '--json')).trim().split('\n').map((line) => JSON.parse(line));
-  assert.deepEqual([row.user, row.by, row.reason, row.until - row.time], ['loud', owner.name, 'one two', 600_000]);
-  for (const [setting, seconds] of [['slow=5s', 5], ['Slow=off', 0]]) {
+  const [row] = (await weir(2, '--bans', '--json'))
+    .trim()
+    .split('\n')
+    .map((line) => JSON.parse(line));
+  assert.deepEqual(
+    [row.user, row.by, row.reason, row.until - row.time],
+    ['loud', owner.name, 'one two', 600_000],
+  );
+  for (const [setting, seconds] of [
+    ['slow=5s', 5],
+    ['Slow=off', 0],
+  ]) {
     await weir(0, '--set', setting);
     for (const r of readers) await r.wait((m) => m.type === 'slow' && m.seconds === seconds);
   }
@@ -122,11 +153,21 @@ test('slow mode delays users on every node, not the owner, and survives restarts
     assert.ok(a.seconds > 3500 && a.seconds <= 3600, `${a.seconds} s`);
   }
   assert.equal((await moderator.send('one')).type, 'ack');
-  await until('a second message of the owner', async () => (await moderator.send('two')).type === 'ack');
+  await until(
+    'a second message of the owner',
+    async () => (await moderator.send('two')).type === 'ack',
+  );
   for (const r of readers) {
     await r.wait((m) => m.text === 'two');
-    assert.deepEqual(r.events().map((m) => [m.type, m.user ?? m.seconds]),
-      [['slow', 3600], ['message', 'hasty'], ['message', owner.name], ['message', owner.name]]);
+    assert.deepEqual(
+      r.events().map((m) => [m.type, m.user ?? m.seconds]),
+      [
+        ['slow', 3600],
+        ['message', 'hasty'],
+        ['message', owner.name],
+        ['message', owner.name],
+      ],
+    );
     assert.equal(r.events()[0].offset, slowed.offset);
   }
   await closeAll([...readers, ...writers, moderator]);
@@ -148,7 +189,9 @@ test('a new user is accepted at once on every node', async () => {
   for (let i = 0; i < 20; i++) {
     const { token } = await cluster.user(`new_${i}`);
     sockets.forEach((c) => c.say({ type: 'auth', token }));
-    await Promise.all(sockets.map((c) => c.answer((m) => m.type === 'authed' && m.user === `new_${i}`)));
+    await Promise.all(
+      sockets.map((c) => c.answer((m) => m.type === 'authed' && m.user === `new_${i}`)),
+    );
   }
   await closeAll(sockets);
 });
@@ -165,11 +208,19 @@ test('when only subscribers may write, every node accepts the same users', async
   };
   assert.equal((await set(2, 'm0')).code, 'bad_request');
   let tries = 0;
-  await until('all nodes support the setting', async () => (await set(1, `m1-${tries++}`)).type === 'ack');
-  await other.wait((m) => m.type === 'setting' && m.setting === 'subscribers_only' && m.value === 1);
+  await until(
+    'all nodes support the setting',
+    async () => (await set(1, `m1-${tries++}`)).type === 'ack',
+  );
+  await other.wait(
+    (m) => m.type === 'setting' && m.setting === 'subscribers_only' && m.value === 1,
+  );
   assert.equal((await other.send('let me in')).code, 'subscribers_only');
   await cluster.cli('sub', 'grant', 'fan', ROOM, '--tier', '1', '--key', 'fan-1');
-  await until('the subscriber may write', async () => (await writer.send('thank you')).type === 'ack');
+  await until(
+    'the subscriber may write',
+    async () => (await writer.send('thank you')).type === 'ack',
+  );
   assert.equal((await moderator.send('welcome')).type, 'ack');
   assert.equal((await set(0, 'm2')).type, 'ack');
   await until('everyone may write', async () => (await other.send('at last')).type === 'ack');
@@ -197,7 +248,8 @@ test('forbidden messages are refused with a reason, and the connection stays', a
 test('a subscription granted twice under one key is booked once, and chat shows its badge and its notice', async () => {
   const patron = await cluster.user('patron');
   const readers = await Promise.all([0, 1, 2].map((i) => join(i)));
-  const grant = () => cluster.cli('sub', 'grant', 'patron', ROOM, '--tier', '2', '--key', 'order-1', '--json');
+  const grant = () =>
+    cluster.cli('sub', 'grant', 'patron', ROOM, '--tier', '2', '--key', 'order-1', '--json');
   await grant();
   await grant();
   const list = JSON.parse(await cluster.cli('sub', 'list', '--channel', ROOM, '--json'));
@@ -205,7 +257,8 @@ test('a subscription granted twice under one key is booked once, and chat shows 
   assert.equal(subs.length, 1);
   assert.equal(subs[0].months_total, 1);
   const writer = await join(2, { token: patron.token });
-  for (const r of readers) await r.wait((m) => m.type === 'notice' && m.user === 'patron' && m.tier === 2);
+  for (const r of readers)
+    await r.wait((m) => m.type === 'notice' && m.user === 'patron' && m.tier === 2);
   assert.equal((await writer.send('thank you')).type, 'ack');
   for (const r of readers) {
     const m = await r.wait((x) => x.type === 'message' && x.user === 'patron');

@@ -23,8 +23,10 @@ after(() => cluster?.stop());
 async function refusedWith(text) {
   const path = join(cluster.dir, 'wrong.conf');
   writeFileSync(path, text);
-  const e = await promisify(execFile)(weir, ['node', '--config', path], { timeout: 20_000 })
-    .then(() => undefined, (error) => error);
+  const e = await promisify(execFile)(weir, ['node', '--config', path], { timeout: 20_000 }).then(
+    () => undefined,
+    (error) => error,
+  );
   assert.ok(e, 'it should not have started');
   assert.ok(e.code > 0, `exit ${e.code} ${e.signal}`);
   return e.stderr;
@@ -48,7 +50,9 @@ test('a wrong configuration is refused with file, line, option and expected valu
     ['just some words', /wrong\.conf:\d+/],
   ];
   for (const [line, expected] of cases) {
-    const wrong = line.startsWith('log.segment_mib') ? good.replace(/log\.segment_mib.*\n/, '') : good;
+    const wrong = line.startsWith('log.segment_mib')
+      ? good.replace(/log\.segment_mib.*\n/, '')
+      : good;
     assert.match(await refusedWith(`${wrong}\n${line}\n`), expected, line);
   }
   assert.match(await refusedWith(good.replace(/node\.name.*\n/, 'node.name = n9\n')), /n9/);
@@ -61,11 +65,24 @@ test('an occupied port is reported by name', async () => {
   const taken = ports[2]; // http of the first
   const squatter = createServer().listen(taken, '127.0.0.1');
   await new Promise((done) => squatter.once('listening', done));
-  const nodes = [0, 1, 2].map((i) => `cluster.node = p${i} id=${i + 1} ` +
-    ['peer', 'broker', 'http', 'rtmp'].map((k, j) => `${k}=127.0.0.1:${ports[4 * i + j]}`).join(' '));
+  const nodes = [0, 1, 2].map(
+    (i) =>
+      `cluster.node = p${i} id=${i + 1} ` +
+      ['peer', 'broker', 'http', 'rtmp']
+        .map((k, j) => `${k}=127.0.0.1:${ports[4 * i + j]}`)
+        .join(' '),
+  );
   try {
-    const text = await refusedWith(['node.name = p0', `node.data = ${join(cluster.dir, 'occupied')}`,
-      `cluster.secret = ${cluster.secret}`, 'log.segment_mib = 1', ...nodes, ''].join('\n'));
+    const text = await refusedWith(
+      [
+        'node.name = p0',
+        `node.data = ${join(cluster.dir, 'occupied')}`,
+        `cluster.secret = ${cluster.secret}`,
+        'log.segment_mib = 1',
+        ...nodes,
+        '',
+      ].join('\n'),
+    );
     assert.match(text, new RegExp(`127\\.0\\.0\\.1:${taken}`));
   } finally {
     await new Promise((done) => squatter.close(done));
@@ -86,13 +103,18 @@ function throwAt(port, bytes) {
 test('garbage on every port causes no failure', async () => {
   const http = 'GET / HTTP/1.1\r\nHost: x\r\n';
   const samples = [
-    randomBytes(4096), Buffer.alloc(65_536), Buffer.alloc(3000, 0xff), Buffer.from('\x03'.padEnd(1537, 'z')),
+    randomBytes(4096),
+    Buffer.alloc(65_536),
+    Buffer.alloc(3000, 0xff),
+    Buffer.from('\x03'.padEnd(1537, 'z')),
     Buffer.from(`${http}Content-Length: 99999999999999999999\r\n\r\n`),
     Buffer.from(`GET /${'a'.repeat(20_000)} HTTP/1.1\r\n\r\n`),
     Buffer.from(`${http}${'X: y\r\n'.repeat(500)}\r\n`),
-    Buffer.from(`GET /chat HTTP/1.1\r\nHost: x\r\nUpgrade: websocket\r\nConnection: Upgrade\r\n` +
-      'Sec-WebSocket-Key: AAAAAAAAAAAAAAAAAAAAAA==\r\nSec-WebSocket-Version: 13\r\n' +
-      'Sec-WebSocket-Protocol: weir.chat.v1\r\n\r\n\xff\xff\xff\xff\xff\xff\xff\xff'),
+    Buffer.from(
+      `GET /chat HTTP/1.1\r\nHost: x\r\nUpgrade: websocket\r\nConnection: Upgrade\r\n` +
+        'Sec-WebSocket-Key: AAAAAAAAAAAAAAAAAAAAAA==\r\nSec-WebSocket-Version: 13\r\n' +
+        'Sec-WebSocket-Protocol: weir.chat.v1\r\n\r\n\xff\xff\xff\xff\xff\xff\xff\xff',
+    ),
   ];
   for (const n of cluster.nodes) {
     const ports = n.addresses().map((address) => Number(address.split(':')[1]));
@@ -107,22 +129,39 @@ test('an invalid batch, an unknown topic and a wrong secret have clear errors', 
   const secret = join(cluster.dir, 'wrong-secret');
   writeFileSync(secret, 'not-the-secret-of-this-cluster\n');
   await assert.rejects(
-    promisify(execFile)(weir, ['log', 'describe', '--brokers', `127.0.0.1:${broker}`, '--secret-file', secret,
-      '--timeout', '4000']),
-    (e) => e.code > 0 && /secret|refused|auth/i.test(e.stderr));
+    promisify(execFile)(weir, [
+      'log',
+      'describe',
+      '--brokers',
+      `127.0.0.1:${broker}`,
+      '--secret-file',
+      secret,
+      '--timeout',
+      '4000',
+    ]),
+    (e) => e.code > 0 && /secret|refused|auth/i.test(e.stderr),
+  );
   await assert.rejects(cluster.cli('log', 'consume', 'nosuch', '--timeout', '4000'), /nosuch/);
   writeFileSync(secret, `${cluster.secret}\n`);
   const { http } = cluster.nodes[0].ports;
   const ask = (...args) => promisify(execFile)(weir, [...args, '--secret-file', secret]);
-  await assert.rejects(ask('log', 'topics', '--brokers', `127.0.0.1:${http}`, '--timeout', '500'), new RegExp(`broker 127.0.0.1:${http}: .*the port of broker=`));
-  await assert.rejects(ask('user', 'list', '--http', `127.0.0.1:${broker}`), new RegExp(`127.0.0.1:${broker}: .*the port of http=`));
+  await assert.rejects(
+    ask('log', 'topics', '--brokers', `127.0.0.1:${http}`, '--timeout', '500'),
+    new RegExp(`broker 127.0.0.1:${http}: .*the port of broker=`),
+  );
+  await assert.rejects(
+    ask('user', 'list', '--http', `127.0.0.1:${broker}`),
+    new RegExp(`127.0.0.1:${broker}: .*the port of http=`),
+  );
   // A record above the limit of a batch.
   const produce = execFile(weir, ['log', 'produce', 'meta', '--config', cluster.nodes[0].config]);
   let output = '';
-  produce.stderr.on('data', (d) => { output += d; });
+  produce.stderr.on('data', (d) => {
+    output += d;
+  });
   const ended = new Promise((done) => produce.once('close', done));
   produce.stdin.end(`${'x'.repeat(2_000_000)}\n`);
-  assert.ok(await ended > 0, 'two megabytes in one record');
+  assert.ok((await ended) > 0, 'two megabytes in one record');
   assert.match(output, /too big/);
   await alive();
 });
@@ -130,13 +169,17 @@ test('an invalid batch, an unknown topic and a wrong secret have clear errors', 
 test('a wrong API request gets an error with its reason', async () => {
   const { http } = cluster.nodes[0];
   const headers = { 'X-Weir-Secret': cluster.secret };
-  const post = (path, body, h = headers) => fetch(http + path, { method: 'POST', headers: h, body });
+  const post = (path, body, h = headers) =>
+    fetch(http + path, { method: 'POST', headers: h, body });
   assert.equal((await post('/api/admin/users', '{"name":"someone"}', {})).status, 401);
   assert.equal((await post('/api/admin/users', '{"name":')).status, 400);
   assert.equal((await post('/api/admin/users', '{"name":"Not A Name"}')).status, 400);
   assert.equal((await post('/api/admin/users', `{"name":"${'x'.repeat(100_000)}"}`)).status, 413);
   assert.equal((await post('/api/admin/users/nobody/tokens', '{}')).status, 404);
-  await assert.rejects(cluster.cli('user', 'create', 'NO'), (e) => e.code > 0 && e.stderr.length > 0);
+  await assert.rejects(
+    cluster.cli('user', 'create', 'NO'),
+    (e) => e.code > 0 && e.stderr.length > 0,
+  );
 });
 
 const DISK_MIB = 700;
@@ -152,7 +195,8 @@ test('full disks refuse writes with a clear error, and the nodes recover when th
   let small;
   try {
     small = await Cluster.start('log.free_mib_min = 16', mount);
-    const produce = () => small.cli('log', 'produce', 'chat', '--records', '10', '--timeout', '4000');
+    const produce = () =>
+      small.cli('log', 'produce', 'chat', '--records', '10', '--timeout', '4000');
     await until('it takes records', produce);
     const filler = join(mount, 'filler');
     await until('the reserves of the nodes are used up too', () => {
@@ -161,7 +205,10 @@ test('full disks refuse writes with a clear error, and the nodes recover when th
       assert.match(spawnSync('dd', args, { encoding: 'utf8' }).stderr, /No space/);
       return used;
     });
-    const refused = await produce().then(() => undefined, (e) => e);
+    const refused = await produce().then(
+      () => undefined,
+      (e) => e,
+    );
     assert.ok(refused, 'full disks accepted records');
     assert.match(refused.stderr, /space|disk|full/i);
     for (const n of small.nodes) assert.equal(n.ended, undefined, `${n.name} has died`);

@@ -9,8 +9,13 @@ import { promisify } from 'node:util';
 import { Child } from '../lib/child.mjs';
 import { Cluster, until, weir } from '../lib/cluster.mjs';
 
-const CONFIG = ['node.roles = log', 'log.own_topics = no', 'log.topic = journal partitions=6', 'log.topic = meta partitions=1 compact=yes',
-  'log.free_mib_min = 1'].join('\n');
+const CONFIG = [
+  'node.roles = log',
+  'log.own_topics = no',
+  'log.topic = journal partitions=6',
+  'log.topic = meta partitions=1 compact=yes',
+  'log.free_mib_min = 1',
+].join('\n');
 const RATE = Number(process.env.WEIR_E2E_RATE ?? 2000);
 const run = promisify(execFile);
 
@@ -24,16 +29,35 @@ after(async () => {
 
 /** `weir ...` with the newest node's configuration. */
 async function cli(...args) {
-  const { stdout } = await run(weir, [...args, '--config', cluster.nodes.at(-1).config],
-    { maxBuffer: 1 << 28, timeout: 120_000 });
+  const { stdout } = await run(weir, [...args, '--config', cluster.nodes.at(-1).config], {
+    maxBuffer: 1 << 28,
+    timeout: 120_000,
+  });
   return stdout;
 }
 
 /** Writes until it is stopped; returns its output, including the longest gap. */
 function produce() {
   const acks = join(cluster.dir, 'acks');
-  const child = new Child(weir, ['log', 'produce', 'journal', '--seconds', '600', '--rate', String(RATE), '--size', '100', '--json',
-    '--report', '--ack-log', acks, '--timeout', '60000', '--config', cluster.nodes[0].config]);
+  const child = new Child(weir, [
+    'log',
+    'produce',
+    'journal',
+    '--seconds',
+    '600',
+    '--rate',
+    String(RATE),
+    '--size',
+    '100',
+    '--json',
+    '--report',
+    '--ack-log',
+    acks,
+    '--timeout',
+    '60000',
+    '--config',
+    cluster.nodes[0].config,
+  ]);
   return {
     process: child,
     acks,
@@ -92,8 +116,13 @@ test('a cluster grows, drains, shrinks and is repaired under load', async () => 
   for (const n of [n2, ...others]) await step(`restart ${n.name}`, () => restart(n, false));
 
   const result = await producer.stop();
-  console.log({ ...gaps, acked: result.acked, unknown: result.unknown, failed: result.failed,
-    longest_ack_gap_ms: result.longest_ack_gap_ms });
+  console.log({
+    ...gaps,
+    acked: result.acked,
+    unknown: result.unknown,
+    failed: result.failed,
+    longest_ack_gap_ms: result.longest_ack_gap_ms,
+  });
   assert.equal(result.failed, 0, result.err);
   assert.equal(result.unknown, 0, result.err);
   const lines = (text) => text.split('\n').filter(Boolean);
@@ -101,14 +130,21 @@ test('a cluster grows, drains, shrinks and is repaired under load', async () => 
   const read = lines(await cli('log', 'consume', 'journal', '--format', 'crc'));
   const stored = new Set(read);
   assert.equal(acked.length, result.acked);
-  assert.deepEqual(acked.filter((line) => !stored.has(line)), [], 'acknowledged but missing');
+  assert.deepEqual(
+    acked.filter((line) => !stored.has(line)),
+    [],
+    'acknowledged but missing',
+  );
   assert.equal(read.length, acked.length, 'stored twice');
   await until('all replicas are equal', () => cli('log', 'verify'), 60_000, 500);
 });
 
 test('harmful membership changes are refused', async () => {
   const refused = async (pattern, ...args) => {
-    await assert.rejects(cli('cluster', ...args), (e) => pattern.test(e.stderr) || assert.fail(e.stderr));
+    await assert.rejects(
+      cli('cluster', ...args),
+      (e) => pattern.test(e.stderr) || assert.fail(e.stderr),
+    );
   };
   const [, n2] = cluster.nodes;
   const at = ['peer=127.0.0.1:1', 'broker=127.0.0.1:1', 'http=127.0.0.1:1', 'rtmp=127.0.0.1:1'];
@@ -117,8 +153,16 @@ test('harmful membership changes are refused', async () => {
   await assert.rejects(cli('cluster', 'remove', 'n2'), { code: 1, stderr: /not drained/ });
   await refused(/is alive/, 'remove', 'n2', '--dead');
   await refused(/n6 can't be reached/, 'add', 'n6', 'id=6', ...at);
-  await refused(/at .* is node n2 with id 2, not n6 with id 6/, 'add', 'n6', 'id=6', at[0], `broker=127.0.0.1:${n2.ports.broker}`,
-    at[2], at[3]);
+  await refused(
+    /at .* is node n2 with id 2, not n6 with id 6/,
+    'add',
+    'n6',
+    'id=6',
+    at[0],
+    `broker=127.0.0.1:${n2.ports.broker}`,
+    at[2],
+    at[3],
+  );
   await refused(/id 1 was that of node n1/, 'add', 'n7', 'id=1', 'log=no', ...at);
   await cli('cluster', 'drain', 'n2', '--wait');
   await refused(/2 nodes for 3 replicas/, 'drain', 'n3');

@@ -17,7 +17,8 @@ const SEGMENTS_AFTER = 4;
 const TALKERS = 12;
 const PAUSE_MS = 90; // a round of all users takes the second that each has to wait
 const CONFIG = ['chat=8', 'lifecycle=8', 'ledger=4', 'accounts=1', 'meta=1', 'journal=4']
-  .map((t) => `log.topic = ${t.replace('=', ' partitions=')}`).join('\n');
+  .map((t) => `log.topic = ${t.replace('=', ' partitions=')}`)
+  .join('\n');
 
 let cluster, browser, encoder, owner, users;
 const acked = new Set(); // nonces
@@ -39,7 +40,9 @@ after(async () => {
 /** Twelve users write in turn through one node, without a pause, until stopped; returns the longest
  * time between two acknowledgements. */
 async function talk(node) {
-  const chats = await Promise.all(users.map((u) => Chat.open(node.ws, { room: CHANNEL, token: u.token })));
+  const chats = await Promise.all(
+    users.map((u) => Chat.open(node.ws, { room: CHANNEL, token: u.token })),
+  );
   let going = true;
   let longest = 0;
   const say = async (chat) => {
@@ -49,7 +52,9 @@ async function talk(node) {
       const answer = await chat.send(`at ${Date.now()}`, id);
       chat.received.length = 0;
       if (answer.type === 'ack') return acked.add(id);
-      const again = ['unavailable', 'unknown_outcome', 'busy', 'rate_limited'].includes(answer.code);
+      const again = ['unavailable', 'unknown_outcome', 'busy', 'rate_limited'].includes(
+        answer.code,
+      );
       assert.ok(again, `${answer.code}: ${answer.message}`);
       await sleep(answer.code === 'rate_limited' ? 300 : 20);
     }
@@ -82,7 +87,10 @@ function followPlaylists() {
   const wrong = [];
   const follow = async (n) => {
     while (going) {
-      const text = await n.get(`/hls/${CHANNEL}/source.m3u8`).then((answer) => answer.text()).catch(() => undefined); // a dead node does not answer
+      const text = await n
+        .get(`/hls/${CHANNEL}/source.m3u8`)
+        .then((answer) => answer.text())
+        .catch(() => undefined); // a dead node does not answer
       if (text !== undefined) {
         const { mediaSequenceBase: first, segments } = parseStrictly(text);
         const last = first + segments.length - 1;
@@ -95,7 +103,9 @@ function followPlaylists() {
       await sleep(150);
     }
   };
-  const all = Promise.all(cluster.nodes.map((n) => follow(n).catch((e) => wrong.push(`${n.name}: ${e.message}`))));
+  const all = Promise.all(
+    cluster.nodes.map((n) => follow(n).catch((e) => wrong.push(`${n.name}: ${e.message}`))),
+  );
   return {
     newest: (n) => seen.get(n.name)?.last ?? -1,
     async stop() {
@@ -118,8 +128,11 @@ async function openPlayer(node) {
 
 /** Acknowledged records that can't be read back. */
 async function lostRecords(ackLog) {
-  const crcs = new Set((await cluster.cli('log', 'consume', 'journal', '--format', 'crc')).split('\n')
-    .map((l) => l.split(' ').slice(0, 3).join(' ')));
+  const crcs = new Set(
+    (await cluster.cli('log', 'consume', 'journal', '--format', 'crc'))
+      .split('\n')
+      .map((l) => l.split(' ').slice(0, 3).join(' ')),
+  );
   const lines = readFileSync(ackLog, 'utf8').trim().split('\n');
   return { acknowledged: lines.length, lost: lines.filter((l) => !crcs.has(l)) };
 }
@@ -133,8 +146,22 @@ async function withFault(t, name, survivor, strike) {
   const playlists = followPlaylists();
   const ackLog = join(cluster.dir, `ack-${name}`);
   let page, chat, restore;
-  const producing = () => promisify(execFile)(weir, ['log', 'produce', 'journal', '--config',
-    survivor.config, '--rate', '500', '--size', '100', '--seconds', '9', '--ack-log', ackLog]).catch((e) => e);
+  const producing = () =>
+    promisify(execFile)(weir, [
+      'log',
+      'produce',
+      'journal',
+      '--config',
+      survivor.config,
+      '--rate',
+      '500',
+      '--size',
+      '100',
+      '--seconds',
+      '9',
+      '--ack-log',
+      ackLog,
+    ]).catch((e) => e);
   try {
     page = await openPlayer(survivor);
     chat = await talk(survivor);
@@ -142,7 +169,10 @@ async function withFault(t, name, survivor, strike) {
     await sleep(2000);
     const before = playlists.newest(survivor);
     restore = await strike();
-    await until(`segments go on after ${name}`, () => playlists.newest(survivor) >= before + SEGMENTS_AFTER);
+    await until(
+      `segments go on after ${name}`,
+      () => playlists.newest(survivor) >= before + SEGMENTS_AFTER,
+    );
     const stall = await longestStall(page);
     const { stderr } = await produced;
     const gap = await chat.stop();
@@ -150,17 +180,26 @@ async function withFault(t, name, survivor, strike) {
     restore = undefined;
     await verified();
     const { acknowledged, lost } = await lostRecords(ackLog);
-    t.diagnostic(`${name}: longest player stall ${stall} ms, longest chat ack gap ${gap} ms, ` +
-      `records acknowledged ${acknowledged}, lost ${lost.length}`);
+    t.diagnostic(
+      `${name}: longest player stall ${stall} ms, longest chat ack gap ${gap} ms, ` +
+        `records acknowledged ${acknowledged}, lost ${lost.length}`,
+    );
     assert.deepEqual(lost, []);
     assert.ok(acknowledged > 0, `nothing was acknowledged: ${stderr}`);
     const moving = await playerState(page);
-    await until('the player still plays', async () => (await playerState(page)).frames > moving.frames);
+    await until(
+      'the player still plays',
+      async () => (await playerState(page)).frames > moving.frames,
+    );
   } finally {
     await restore?.();
     await chat?.stop().catch(() => undefined);
     await page?.close();
-    assert.deepEqual(await playlists.stop(), [], 'a playlist was malformed, or its numbers decreased');
+    assert.deepEqual(
+      await playlists.stop(),
+      [],
+      'a playlist was malformed, or its numbers decreased',
+    );
   }
 }
 
@@ -175,14 +214,18 @@ async function killAndReturn(node) {
 for (const i of [0, 1, 2]) {
   test(`kill -9 of node n${i + 1}: nothing acknowledged is lost, the broadcast and the chat continue`, async (t) => {
     const victim = cluster.nodes[i];
-    await withFault(t, `kill-${victim.name}`, cluster.nodes[(i + 1) % 3], () => killAndReturn(victim));
+    await withFault(t, `kill-${victim.name}`, cluster.nodes[(i + 1) % 3], () =>
+      killAndReturn(victim),
+    );
   });
 }
 
 /** The worker process that packages the stream now. */
 function workerPid() {
-  const started = cluster.nodes.flatMap((n) => readFileSync(n.log, 'utf8').split('\n'))
-    .filter((l) => / transcode_started /.test(l)).sort();
+  const started = cluster.nodes
+    .flatMap((n) => readFileSync(n.log, 'utf8').split('\n'))
+    .filter((l) => / transcode_started /.test(l))
+    .sort();
   const pid = Number(/worker_pid=(\d+)/.exec(started.at(-1))[1]);
   process.kill(pid, 0); // throws if the process is gone
   return pid;
@@ -200,9 +243,13 @@ test('a page whose node dies continues through another', async (t) => {
   const page = await openPlayer(victim);
   await victim.kill();
   await until('chat is joined elsewhere', async () =>
-    /via n[23]/.test(await page.locator('.chat-status').textContent()));
+    /via n[23]/.test(await page.locator('.chat-status').textContent()),
+  );
   const at = await playerState(page);
-  await until('the picture continues', async () => (await playerState(page)).frames > at.frames + 90);
+  await until(
+    'the picture continues',
+    async () => (await playerState(page)).frames > at.frames + 90,
+  );
   t.diagnostic(`page of a killed node: longest stall ${await longestStall(page)} ms`);
   const chat = await Chat.open(other.ws, { room: CHANNEL, token: owner.token });
   assert.equal((await chat.ask('send', { text: 'across' })).type, 'ack');
@@ -220,10 +267,18 @@ test('afterwards every node has every acknowledged message once, and views equal
       const shown = new Set(chat.events().map((m) => m.nonce));
       return [...acked].every((id) => shown.has(id));
     });
-    const nonces = chat.events().filter((m) => m.type === 'message').map((m) => m.nonce);
+    const nonces = chat
+      .events()
+      .filter((m) => m.type === 'message')
+      .map((m) => m.nonce);
     assert.equal(new Set(nonces).size, nonces.length, 'a message is duplicated');
     await chat.close();
   }
   await verified();
-  await until('weir replay --verify is clean', () => cluster.cli('replay', '--verify'), 60_000, 500);
+  await until(
+    'weir replay --verify is clean',
+    () => cluster.cli('replay', '--verify'),
+    60_000,
+    500,
+  );
 });

@@ -7,30 +7,55 @@ import { promisify } from 'node:util';
 import { Child } from '../lib/child.mjs';
 import { Cluster, until, weir } from '../lib/cluster.mjs';
 
-const CONFIG = 'node.roles = log\nlog.own_topics = no\nlog.free_mib_min = 64\nlog.topic = events partitions=3\nlog.topic = one partitions=1\n' +
+const CONFIG =
+  'node.roles = log\nlog.own_topics = no\nlog.free_mib_min = 64\nlog.topic = events partitions=3\nlog.topic = one partitions=1\n' +
   'log.topic = groups partitions=1\nlog.topic = meta partitions=1';
 let cluster;
 
-before(async () => { cluster = await Cluster.start(CONFIG); });
+before(async () => {
+  cluster = await Cluster.start(CONFIG);
+});
 after(() => cluster?.stop());
 
 function produce(topic, lines, ...more) {
-  const p = promisify(execFile)(weir, ['log', 'produce', topic, ...more, '--config', cluster.nodes[0].config]);
+  const p = promisify(execFile)(weir, [
+    'log',
+    'produce',
+    topic,
+    ...more,
+    '--config',
+    cluster.nodes[0].config,
+  ]);
   p.child.stdin.end(lines.map((l) => `${l}\n`).join(''));
   return p;
 }
 
-const consume = async (topic, ...more) => (await cluster.cli('log', 'consume', topic, ...more)).split('\n').filter(Boolean);
+const consume = async (topic, ...more) =>
+  (await cluster.cli('log', 'consume', topic, ...more)).split('\n').filter(Boolean);
 const group = async (name) => JSON.parse(await cluster.cli('log', 'groups', name, '--json'));
 const set = async (name, ...settings) =>
-  JSON.parse(await cluster.cli('log', 'groups', name, '--json', ...settings.flatMap((s) => ['--set', s])));
+  JSON.parse(
+    await cluster.cli('log', 'groups', name, '--json', ...settings.flatMap((s) => ['--set', s])),
+  );
 
 test('a command that knows one broker asks all of them', async () => {
-  await produce('events', Array.from({ length: 300 }, (_, i) => `line ${i}`));
+  await produce(
+    'events',
+    Array.from({ length: 300 }, (_, i) => `line ${i}`),
+  );
   for (const n of cluster.nodes) {
-    const ask = async (...args) => (await promisify(execFile)(weir,
-      [...args, '--brokers', `127.0.0.1:${n.ports.broker}`, ...cluster.clientOptions()])).stdout;
-    const lines = (await ask('log', 'consume', 'events', '--from-time', '2020-01-01T00:00:00Z')).split('\n').filter(Boolean);
+    const ask = async (...args) =>
+      (
+        await promisify(execFile)(weir, [
+          ...args,
+          '--brokers',
+          `127.0.0.1:${n.ports.broker}`,
+          ...cluster.clientOptions(),
+        ])
+      ).stdout;
+    const lines = (await ask('log', 'consume', 'events', '--from-time', '2020-01-01T00:00:00Z'))
+      .split('\n')
+      .filter(Boolean);
     assert.equal(lines.length, 300);
     const replicas = JSON.parse(await ask('log', 'describe', 'events', '--json'));
     assert.deepEqual([...new Set(replicas.map((r) => r.node))].sort(), ['n1', 'n2', 'n3']);
@@ -46,7 +71,10 @@ test('a group continues at the offsets that were set, and loses them when delete
   assert.deepEqual(await consume('one', '--group', 'g'), values);
   assert.deepEqual(await consume('one', '--group', 'g'), []);
 
-  assert.deepEqual(await set('g', 'one/0=30'), { group: 'g', partitions: [{ topic: 'one', partition: 0, before: 100, after: 30 }] });
+  assert.deepEqual(await set('g', 'one/0=30'), {
+    group: 'g',
+    partitions: [{ topic: 'one', partition: 0, before: 100, after: 30 }],
+  });
   assert.equal((await group('g')).partitions[0].committed, 30);
   assert.deepEqual(await consume('one', '--group', 'g'), values.slice(30));
   await set('g', 'one=begin');
@@ -57,8 +85,15 @@ test('a group continues at the offsets that were set, and loses them when delete
   assert.deepEqual(await consume('one', '--group', 'g'), []);
 
   const all = await set('new', 'events=begin', 'one=end');
-  assert.deepEqual(all.partitions.map((p) => [p.topic, p.partition, p.before]),
-    [['events', 0, null], ['events', 1, null], ['events', 2, null], ['one', 0, null]]);
+  assert.deepEqual(
+    all.partitions.map((p) => [p.topic, p.partition, p.before]),
+    [
+      ['events', 0, null],
+      ['events', 1, null],
+      ['events', 2, null],
+      ['one', 0, null],
+    ],
+  );
 
   await cluster.cli('log', 'groups', 'g', '--delete');
   await assert.rejects(group('g'), (e) => e.code === 1 && /no such group/.test(e.stderr));
@@ -69,13 +104,28 @@ test('a group continues at the offsets that were set, and loses them when delete
 test('unwritable output is a failure, and its records are not committed', async () => {
   const full = openSync('/dev/full', 'w');
   const lost = async (...args) => {
-    const child = new Child(weir, args, { stdio: ['ignore', full, 'pipe'], env: { ...process.env, WEIR_CONFIG: cluster.nodes[0].config } });
+    const child = new Child(weir, args, {
+      stdio: ['ignore', full, 'pipe'],
+      env: { ...process.env, WEIR_CONFIG: cluster.nodes[0].config },
+    });
     assert.equal((await child.ended).code, 1, args.join(' '));
-    assert.match(child.err, /^weir: can't write to standard output: No space left on device$/m, args.join(' '));
+    assert.match(
+      child.err,
+      /^weir: can't write to standard output: No space left on device$/m,
+      args.join(' '),
+    );
   };
   try {
-    for (const args of ['--version', 'log describe --help', 'node --help-config', 'node --check', 'cluster status --json', 'log consume one',
-      'log consume one --group full --count 1']) await lost(...args.split(' '));
+    for (const args of [
+      '--version',
+      'log describe --help',
+      'node --help-config',
+      'node --check',
+      'cluster status --json',
+      'log consume one',
+      'log consume one --group full --count 1',
+    ])
+      await lost(...args.split(' '));
   } finally {
     closeSync(full);
   }
@@ -83,8 +133,11 @@ test('unwritable output is a failure, and its records are not committed', async 
 });
 
 test('invalid requests are refused, and nothing is changed', async () => {
-  const refused = (code, message, ...args) => assert.rejects(cluster.cli('log', 'groups', ...args),
-    (e) => e.code === code && message.test(e.stderr));
+  const refused = (code, message, ...args) =>
+    assert.rejects(
+      cluster.cli('log', 'groups', ...args),
+      (e) => e.code === code && message.test(e.stderr),
+    );
   const before = await group('new');
   await refused(1, /holds offsets 0 to 100: 101 is out of range/, 'new', '--set', 'one/0=101');
   await refused(1, /no topic 'nowhere'/, 'new', '--set', 'one=begin', '--set', 'nowhere=begin');
@@ -98,21 +151,44 @@ test('invalid requests are refused, and nothing is changed', async () => {
 });
 
 test('a group with members is not changed, even by a new coordinator that does not know them yet', async () => {
-  const member = new Child(weir, ['log', 'consume', 'events', '--group', 'busy', '--follow', '--config', cluster.nodes[0].config],
-    { stdio: 'ignore' });
+  const member = new Child(
+    weir,
+    [
+      'log',
+      'consume',
+      'events',
+      '--group',
+      'busy',
+      '--follow',
+      '--config',
+      cluster.nodes[0].config,
+    ],
+    { stdio: 'ignore' },
+  );
   try {
     await until('it has all partitions', async () => {
       const g = await group('busy');
-      return g.lag === 0 && g.partitions.length === 3 && g.partitions.every((p) => p.member && p.lag === 0);
+      return (
+        g.lag === 0 &&
+        g.partitions.length === 3 &&
+        g.partitions.every((p) => p.member && p.lag === 0)
+      );
     });
-    const refused = () => assert.rejects(cluster.cli('log', 'groups', 'busy', '--set', 'events=begin'),
-      (e) => e.code === 1 && /has members/.test(e.stderr));
+    const refused = () =>
+      assert.rejects(
+        cluster.cli('log', 'groups', 'busy', '--set', 'events=begin'),
+        (e) => e.code === 1 && /has members/.test(e.stderr),
+      );
     await refused();
     await assert.rejects(cluster.cli('log', 'groups', 'busy', '--delete'), /has members/);
     const coordinator = await cluster.leaderOf('groups');
     await coordinator.kill();
     // Commands that only read wait for the elections too.
-    const [, other, lines] = await Promise.all([refused(), group('new'), consume('events', '--from-time', '2020-01-01T00:00:00Z')]);
+    const [, other, lines] = await Promise.all([
+      refused(),
+      group('new'),
+      consume('events', '--from-time', '2020-01-01T00:00:00Z'),
+    ]);
     assert.deepEqual([other.partitions.length, lines.length], [4, 300]);
     coordinator.start();
     await until('it has recovered', () => coordinator.healthy());

@@ -22,15 +22,26 @@ export const WAIT_LIMIT_MS = 90_000;
 export async function launch(program = browserPath('chromium-headless-shell'), more = []) {
   const browser = await chromium.launch({
     executablePath: process.env.CHROMIUM ?? program,
-    args: ['--no-sandbox', '--disable-gpu', '--disable-background-networking', '--disable-sync',
-      '--disable-component-update', '--disable-dev-shm-usage', '--no-first-run',
-      '--autoplay-policy=no-user-gesture-required', '--no-proxy-server', ...chromiumArguments(), ...more],
+    args: [
+      '--no-sandbox',
+      '--disable-gpu',
+      '--disable-background-networking',
+      '--disable-sync',
+      '--disable-component-update',
+      '--disable-dev-shm-usage',
+      '--no-first-run',
+      '--autoplay-policy=no-user-gesture-required',
+      '--no-proxy-server',
+      ...chromiumArguments(),
+      ...more,
+    ],
   });
   const newContext = browser.newContext.bind(browser); // newPage uses it, too
   browser.newContext = async (options) => {
     const context = await newContext(options);
     context.setDefaultTimeout(WAIT_LIMIT_MS);
-    if (process.env.WEIR_E2E_DELAY_MS) await addDelays(context, Number(process.env.WEIR_E2E_DELAY_MS));
+    if (process.env.WEIR_E2E_DELAY_MS)
+      await addDelays(context, Number(process.env.WEIR_E2E_DELAY_MS));
     return context;
   };
   return browser;
@@ -109,7 +120,12 @@ export function playerState(page) {
     const v = document.querySelector('video');
     if (!v) return { time: 0, frames: 0, width: 0 };
     const { totalVideoFrames } = v.getVideoPlaybackQuality();
-    return { time: v.currentTime, frames: totalVideoFrames, width: v.videoWidth, duration: v.duration };
+    return {
+      time: v.currentTime,
+      frames: totalVideoFrames,
+      width: v.videoWidth,
+      duration: v.duration,
+    };
   });
 }
 
@@ -176,7 +192,11 @@ export async function openAs(t, browser, node, person, path, options = {}) {
     assert.deepEqual(errors, []);
   });
   const prefix = node.http.startsWith('https:') ? '__Host-' : '';
-  if (person) await context.addCookies([{ name: `${prefix}weir_session`, value: person.token, url: node.http }, { name: 'weir_user', value: person.name, url: node.http }]);
+  if (person)
+    await context.addCookies([
+      { name: `${prefix}weir_session`, value: person.token, url: node.http },
+      { name: 'weir_user', value: person.name, url: node.http },
+    ]);
   const page = await context.newPage();
   page.on('pageerror', (e) => errors.push(e.message)).on('dialog', (d) => d.accept());
   page.use = (name) => pressOn(page.getByRole('button', { name }));
@@ -191,7 +211,15 @@ export async function inspect(page, name) {
   await page.evaluate(axe);
   for (const colorScheme of ['dark', 'light']) {
     await page.emulateMedia({ colorScheme });
-    if (process.env.WEIR_SHOTS) await page.screenshot({ path: `${process.env.WEIR_SHOTS}/${name}-${colorScheme}.png` });
-    assert.deepEqual(await page.evaluate(async () => (await globalThis.axe.run({ exclude: ['.player'] }, { resultTypes: ['violations'] })).violations.map((v) => `${v.id}: ${v.nodes[0].html}`)), []);
+    if (process.env.WEIR_SHOTS)
+      await page.screenshot({ path: `${process.env.WEIR_SHOTS}/${name}-${colorScheme}.png` });
+    assert.deepEqual(
+      await page.evaluate(async () =>
+        (
+          await globalThis.axe.run({ exclude: ['.player'] }, { resultTypes: ['violations'] })
+        ).violations.map((v) => `${v.id}: ${v.nodes[0].html}`),
+      ),
+      [],
+    );
   }
 }

@@ -12,9 +12,16 @@ const KEYS = { accessKeyId: 'AKIDWEIR', secretAccessKey: 'a/secret+key' };
 const PAGE = 7; // keys of a listing, so that every one has several pages
 
 function isSigned({ method, url, headers }, body) {
-  const own = { Host: headers.host, 'X-Amz-Date': headers['x-amz-date'], 'X-Amz-Content-Sha256': createHash('sha256').update(body).digest('hex') };
+  const own = {
+    Host: headers.host,
+    'X-Amz-Date': headers['x-amz-date'],
+    'X-Amz-Content-Sha256': createHash('sha256').update(body).digest('hex'),
+  };
   if (method === 'PUT') own['Content-MD5'] = createHash('md5').update(body).digest('base64');
-  return aws4.sign({ method, path: url, service: 's3', region: 'eu-west-1', headers: own }, KEYS).headers.Authorization === headers.authorization;
+  return (
+    aws4.sign({ method, path: url, service: 's3', region: 'eu-west-1', headers: own }, KEYS).headers
+      .Authorization === headers.authorization
+  );
 }
 
 /** `bucket.fault(request)` may wait, and returns nothing, a status, 'silence', 'reset' or 'damage'. */
@@ -27,15 +34,31 @@ export async function startBucket() {
     if (!req.complete) return;
     bucket.unsigned += !isSigned(req, body);
     const fault = await bucket.fault(req);
-    if (typeof fault === 'number') res.writeHead(fault).end(`<Error><Code>${fault === 403 ? 'AccessDenied' : 'SlowDown'}</Code></Error>`);
+    if (typeof fault === 'number')
+      res
+        .writeHead(fault)
+        .end(`<Error><Code>${fault === 403 ? 'AccessDenied' : 'SlowDown'}</Code></Error>`);
     else if (fault === 'reset') res.destroy();
     else if (fault !== 'silence') {
       const path = req.url.replace(/max-keys=\d+/, `max-keys=${PAGE}`);
-      request({ host: '127.0.0.1', port, method: req.method, path, headers: req.headers.range ? { range: req.headers.range } : {} }, async (answer) => {
-        const content = Buffer.concat(await answer.toArray().catch(() => []));
-        if (req.method === 'PUT') bucket.stored.push(req.url);
-        res.writeHead(answer.statusCode, bucket.headers).end(fault === 'damage' ? content.reverse() : content);
-      }).on('error', () => res.destroy()).end(body);
+      request(
+        {
+          host: '127.0.0.1',
+          port,
+          method: req.method,
+          path,
+          headers: req.headers.range ? { range: req.headers.range } : {},
+        },
+        async (answer) => {
+          const content = Buffer.concat(await answer.toArray().catch(() => []));
+          if (req.method === 'PUT') bucket.stored.push(req.url);
+          res
+            .writeHead(answer.statusCode, bucket.headers)
+            .end(fault === 'damage' ? content.reverse() : content);
+        },
+      )
+        .on('error', () => res.destroy())
+        .end(body);
     }
   });
   await once(proxy.listen(0, '127.0.0.1'), 'listening');
@@ -43,8 +66,19 @@ export async function startBucket() {
     config: `s3.url = http://127.0.0.1:${proxy.address().port}/video/\ns3.region = eu-west-1\ns3.key = ${KEYS.accessKeyId}\ns3.secret = ${KEYS.secretAccessKey}\n`,
     /** Starts the server with its files in that folder. Its continuation tokens need DES. */
     async open(dir) {
-      child = new Child(process.execPath, ['--openssl-legacy-provider', S3RVER,
-        '-d', dir, '-a', '127.0.0.1', '-p', String(port), '--silent', '--configure-bucket', 'video']);
+      child = new Child(process.execPath, [
+        '--openssl-legacy-provider',
+        S3RVER,
+        '-d',
+        dir,
+        '-a',
+        '127.0.0.1',
+        '-p',
+        String(port),
+        '--silent',
+        '--configure-bucket',
+        'video',
+      ]);
       await until('the bucket', async () => (await fetch(`http://127.0.0.1:${port}/video`)).ok);
     },
     close() {

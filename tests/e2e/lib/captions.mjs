@@ -25,7 +25,8 @@ function unit([a, b]) {
   const data = [0xb5, 0, 0x31, ...Buffer.from('GA94'), 3, 0xc1, 0xff, 0xfc, a, b, 0xff];
   const escaped = [];
   for (const byte of [4, data.length, ...data, 0x80]) {
-    if (byte <= 3 && escaped.length > 1 && escaped.at(-1) === 0 && escaped.at(-2) === 0) escaped.push(3);
+    if (byte <= 3 && escaped.length > 1 && escaped.at(-1) === 0 && escaped.at(-2) === 0)
+      escaped.push(3);
     escaped.push(byte);
   }
   return Buffer.from([0, 0, 0, 1, 6, ...escaped]);
@@ -36,19 +37,77 @@ export function withCaptions(h264, text) {
   const all = codes(text);
   const start = '\0\0\x01';
   let frame = 0;
-  return Buffer.concat(h264.toString('latin1').split(start).slice(1).flatMap((bytes) => {
-    const nal = Buffer.from(start + bytes, 'latin1');
-    return [1, 5].includes(nal[3] & 0x1f) ? [unit(all[frame++ % all.length]), nal] : [nal];
-  }));
+  return Buffer.concat(
+    h264
+      .toString('latin1')
+      .split(start)
+      .slice(1)
+      .flatMap((bytes) => {
+        const nal = Buffer.from(start + bytes, 'latin1');
+        return [1, 5].includes(nal[3] & 0x1f) ? [unit(all[frame++ % all.length]), nal] : [nal];
+      }),
+  );
 }
 
 /** Streams until `stop()`, with `text` as the captions of every second. */
 export function publishCaptioned(url, text) {
-  const camera = new Child('ffmpeg', ['-loglevel', 'error', '-nostdin', '-re', '-f', 'lavfi', '-i', `testsrc2=size=640x360:rate=${RATE}`, '-c:v', 'libx264',
-    '-preset', 'ultrafast', '-tune', 'zerolatency', '-x264-params', 'slices=1:sliced-threads=0', '-g', String(RATE), '-pix_fmt', 'yuv420p', '-f', 'h264', '-'],
-  { stdio: ['ignore', 'pipe', 'ignore'] });
-  const encoder = new Child('ffmpeg', ['-loglevel', 'error', '-f', 'h264', '-framerate', String(RATE), '-i', '-', '-re', '-f', 'lavfi', '-i', 'sine=sample_rate=48000',
-    '-c:v', 'copy', '-c:a', 'aac', '-flush_packets', '1', '-f', 'flv', url], { stdio: ['pipe', 'ignore', 'pipe'] });
+  const camera = new Child(
+    'ffmpeg',
+    [
+      '-loglevel',
+      'error',
+      '-nostdin',
+      '-re',
+      '-f',
+      'lavfi',
+      '-i',
+      `testsrc2=size=640x360:rate=${RATE}`,
+      '-c:v',
+      'libx264',
+      '-preset',
+      'ultrafast',
+      '-tune',
+      'zerolatency',
+      '-x264-params',
+      'slices=1:sliced-threads=0',
+      '-g',
+      String(RATE),
+      '-pix_fmt',
+      'yuv420p',
+      '-f',
+      'h264',
+      '-',
+    ],
+    { stdio: ['ignore', 'pipe', 'ignore'] },
+  );
+  const encoder = new Child(
+    'ffmpeg',
+    [
+      '-loglevel',
+      'error',
+      '-f',
+      'h264',
+      '-framerate',
+      String(RATE),
+      '-i',
+      '-',
+      '-re',
+      '-f',
+      'lavfi',
+      '-i',
+      'sine=sample_rate=48000',
+      '-c:v',
+      'copy',
+      '-c:a',
+      'aac',
+      '-flush_packets',
+      '1',
+      '-f',
+      'flv',
+      url,
+    ],
+    { stdio: ['pipe', 'ignore', 'pipe'] },
+  );
   const all = codes(text);
   let rest = Buffer.alloc(0);
   let frame = 0;

@@ -14,11 +14,13 @@ export class Chat {
     c.received = [];
     c.waiters = [];
     c.socket = new WebSocket(url, 'weir.chat.v1', tls);
-    c.closed = new Promise((done) => c.socket.once('close', (code) => {
-      c.code = code;
-      c.wake();
-      done(code);
-    }));
+    c.closed = new Promise((done) =>
+      c.socket.once('close', (code) => {
+        c.code = code;
+        c.wake();
+        done(code);
+      }),
+    );
     c.socket.on('error', () => undefined); // 'close' follows
     c.socket.on('message', (data) => {
       c.received.push({ ...JSON.parse(data), receivedAt: Date.now() });
@@ -44,7 +46,10 @@ export class Chat {
   /** The first message, past or future, for which `match` returns true. */
   wait(match, limitMs = 60_000) {
     return new Promise((done, fail) => {
-      const timer = setTimeout(() => fail(new Error('chat: the expected message did not arrive')), limitMs);
+      const timer = setTimeout(
+        () => fail(new Error('chat: the expected message did not arrive')),
+        limitMs,
+      );
       const look = () => {
         const found = this.received.find(match);
         if (found === undefined && this.code === undefined) return false;
@@ -80,9 +85,13 @@ export class Chat {
     for (let tries = 0; ; tries++) {
       const seen = this.received.length;
       this.say(request);
-      const answer = await this.wait((m, i) => i >= seen && m.nonce === request.nonce && m.type !== 'message');
-      const isPassing = ['unavailable', 'unknown_outcome'].includes(answer.code) || (answer.code === 'rate_limited' && answer.retry_ms < 2000);
-      await sleep(isPassing ? answer.retry_ms ?? 200 : 21); // 50 requests a second
+      const answer = await this.wait(
+        (m, i) => i >= seen && m.nonce === request.nonce && m.type !== 'message',
+      );
+      const isPassing =
+        ['unavailable', 'unknown_outcome'].includes(answer.code) ||
+        (answer.code === 'rate_limited' && answer.retry_ms < 2000);
+      await sleep(isPassing ? (answer.retry_ms ?? 200) : 21); // 50 requests a second
       if (!isPassing || tries === 100) return answer;
     }
   }
@@ -96,7 +105,11 @@ export class Chat {
 
   /** The first message, past or future, that has these members. */
   sees(type, members = {}) {
-    return this.wait((m) => m.type === type && Object.entries(members).every(([name, value]) => isDeepStrictEqual(m[name], value)));
+    return this.wait(
+      (m) =>
+        m.type === type &&
+        Object.entries(members).every(([name, value]) => isDeepStrictEqual(m[name], value)),
+    );
   }
 
   /** The room's events in order of arrival. */

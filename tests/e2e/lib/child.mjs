@@ -21,14 +21,20 @@ export class Child {
   constructor(program, args, { stdio = ['ignore', 'pipe', 'pipe'], env = process.env } = {}) {
     this.out = this.err = '';
     this.process = spawn(program, args, { stdio, env });
-    this.process.stdout?.on('data', (d) => { this.out += d; });
-    this.process.stderr?.on('data', (d) => { this.err += d; });
+    this.process.stdout?.on('data', (d) => {
+      this.out += d;
+    });
+    this.process.stderr?.on('data', (d) => {
+      this.err += d;
+    });
     all.add(this);
     // Not 'exit', which may precede the last output.
-    this.ended = new Promise((done) => this.process.once('close', (code, signal) => {
-      all.delete(this);
-      done({ code, signal });
-    }));
+    this.ended = new Promise((done) =>
+      this.process.once('close', (code, signal) => {
+        all.delete(this);
+        done({ code, signal });
+      }),
+    );
   }
 
   get stdin() {

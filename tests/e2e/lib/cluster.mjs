@@ -3,7 +3,17 @@
 // ports and its own folder, so it never conflicts with a running ./dev up.
 import { execFile, spawn } from 'node:child_process';
 import { randomBytes, randomInt } from 'node:crypto';
-import { closeSync, copyFileSync, existsSync, mkdirSync, mkdtempSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import {
+  closeSync,
+  copyFileSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  openSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
 import { request } from 'node:https';
 import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
@@ -34,21 +44,24 @@ export async function until(what, ask, limitMs = 60_000, everyMs = 100) {
     try {
       const answer = await ask();
       const waitedMs = Date.now() - began;
-      if (answer && waitedMs >= LONG_WAIT_MS) console.error(`waited ${Math.round(waitedMs / 1000)} s for: ${what}`);
+      if (answer && waitedMs >= LONG_WAIT_MS)
+        console.error(`waited ${Math.round(waitedMs / 1000)} s for: ${what}`);
       if (answer) return answer;
     } catch (e) {
       last = e;
     }
-    if (Date.now() > end) throw new Error(`timed out waiting for: ${what}${last ? ` (${last.message})` : ''}`);
+    if (Date.now() > end)
+      throw new Error(`timed out waiting for: ${what}${last ? ` (${last.message})` : ''}`);
     await sleep(everyMs);
   }
 }
 
-const listens = (port) => new Promise((done) => {
-  const s = createServer();
-  s.once('error', () => done(false));
-  s.listen(port, '127.0.0.1', () => s.close(() => done(true)));
-});
+const listens = (port) =>
+  new Promise((done) => {
+    const s = createServer();
+    s.once('error', () => done(false));
+    s.listen(port, '127.0.0.1', () => s.close(() => done(true)));
+  });
 
 // Below the ports that the kernel gives to outgoing connections: one of those could take the port
 // of a node that is not running yet. Above 10080, which fetch and browsers refuse.
@@ -111,19 +124,25 @@ class Node {
     const out = openSync(this.log, 'a');
     observeProgram(this.program ?? weir, weir);
     const [program, ...args] = [...(this.machine?.wrapper ?? []), this.program ?? weir];
-    const timing = this.cluster.defaultDeadlines || (this.program ?? weir) !== weir ? {} : longerDeadlines();
-    this.process = spawn(program, [...args, 'node', '--config', this.config],
-      { stdio: ['ignore', out, out], env: { ...process.env, ...timing, ...this.machine?.env, ...this.env } });
+    const timing =
+      this.cluster.defaultDeadlines || (this.program ?? weir) !== weir ? {} : longerDeadlines();
+    this.process = spawn(program, [...args, 'node', '--config', this.config], {
+      stdio: ['ignore', out, out],
+      env: { ...process.env, ...timing, ...this.machine?.env, ...this.env },
+    });
     closeSync(out);
-    this.exited = new Promise((done) => this.process.once('exit', (code, signal) => {
-      this.ended = { code, signal };
-      done(this.ended);
-    }));
+    this.exited = new Promise((done) =>
+      this.process.once('exit', (code, signal) => {
+        this.ended = { code, signal };
+        done(this.ended);
+      }),
+    );
     this.ended = undefined;
   }
 
   async healthy() {
-    if (this.ended) throw new Error(`${this.name} ended: ${JSON.stringify(this.ended)}\n${this.logTail()}`);
+    if (this.ended)
+      throw new Error(`${this.name} ended: ${JSON.stringify(this.ended)}\n${this.logTail()}`);
     const answer = await fetch(`${this.inner}/healthz`, { signal: AbortSignal.timeout(15_000) });
     return answer.ok;
   }
@@ -136,20 +155,26 @@ class Node {
   }
 
   logTail(lines = 12) {
-    return readFileSync(this.log, 'utf8').split('\n').slice(-lines - 1).join('\n');
+    return readFileSync(this.log, 'utf8')
+      .split('\n')
+      .slice(-lines - 1)
+      .join('\n');
   }
 
   /** Like fetch, at the address that serves `path`: the proxy hides /metrics and /internal/. */
   fetch(path, options) {
     if (path.startsWith('/internal/') && this.cluster.tls) return this.fetchInternal(path, options);
-    if (path.startsWith('/internal/') || path === '/metrics') return fetch(this.inner + path, options);
+    if (path.startsWith('/internal/') || path === '/metrics')
+      return fetch(this.inner + path, options);
     return observedFetch(this.own ?? this.http, path, options);
   }
 
   async fetchInternal(path, { body, ...options } = {}) {
     const at = { host: this.address, port: this.ports.internal, path, agent: false };
     const answer = await new Promise((done, fail) => {
-      request({ ...at, ...this.cluster.clientCertificate(), ...options }, done).on('error', fail).end(body);
+      request({ ...at, ...this.cluster.clientCertificate(), ...options }, done)
+        .on('error', fail)
+        .end(body);
     });
     const content = Buffer.concat(await answer.toArray());
     return new Response(content.length > 0 ? content : null, { status: answer.statusCode });
@@ -157,7 +182,8 @@ class Node {
 
   async get(path) {
     const answer = await this.fetch(path, { signal: AbortSignal.timeout(15_000) });
-    if (!answer.ok) throw new Error(`GET ${this.name} ${path}: ${answer.status} ${await answer.text()}`);
+    if (!answer.ok)
+      throw new Error(`GET ${this.name} ${path}: ${answer.status} ${await answer.text()}`);
     return answer;
   }
 
@@ -167,7 +193,9 @@ class Node {
 
   /** The value of a metric without labels, which must exist. */
   async metric(name) {
-    const found = new RegExp(`^${name} (\\d+)$`, 'm').exec(await (await this.get('/metrics')).text());
+    const found = new RegExp(`^${name} (\\d+)$`, 'm').exec(
+      await (await this.get('/metrics')).text(),
+    );
     if (!found) throw new Error(`${this.name} has no metric ${name}`);
     return Number(found[1]);
   }
@@ -201,8 +229,21 @@ export class Cluster {
    * - `fronts`, `divided`, `configOf(name)`: see homes.mjs.
    * - `network`: each node runs on a machine of it (faults/network.mjs). It needs `direct`.
    * - `prepare(node)` runs before a node's first start, when its folder exists. */
-  static async start(extraConfig = '', folder = process.env.WEIR_E2E_DIR ?? tmpdir(), nodes = 3, options = {}) {
-    const { plain, direct, https = false, srt = false, kafka = false, shards = 1, prepare = () => {} } = options;
+  static async start(
+    extraConfig = '',
+    folder = process.env.WEIR_E2E_DIR ?? tmpdir(),
+    nodes = 3,
+    options = {},
+  ) {
+    const {
+      plain,
+      direct,
+      https = false,
+      srt = false,
+      kafka = false,
+      shards = 1,
+      prepare = () => {},
+    } = options;
     const c = Object.assign(new Cluster(), { tls: !plain, https, srt, kafka, shards, nodes: [] });
     c.pastClock = options.pastClock;
     c.whip = options.whip;
@@ -212,9 +253,15 @@ export class Cluster {
     c.secret = options.secret ?? randomBytes(18).toString('hex');
     const away = Boolean(process.env.WEIR_E2E_AWAY) && !options.fronts && !options.divided;
     const fronts = away ? 3 : (options.fronts ?? 0);
-    Object.assign(c, { extraConfig, away, divided: fronts > 0 || options.divided, linesOf: options.configOf });
+    Object.assign(c, {
+      extraConfig,
+      away,
+      divided: fronts > 0 || options.divided,
+      linesOf: options.configOf,
+    });
     if (!direct) [c.proxyPort] = await freePorts(1);
-    for (let id = 1; id <= nodes; id++) await c.addNode(`n${id}`, c.proxyPort, options.portsOf?.(`n${id}`));
+    for (let id = 1; id <= nodes; id++)
+      await c.addNode(`n${id}`, c.proxyPort, options.portsOf?.(`n${id}`));
     try {
       if (!direct) c.startProxy();
       for (const n of c.nodes) {
@@ -222,8 +269,10 @@ export class Cluster {
         prepare(n);
       }
       if (c.tls) await c.certificates();
-      const startRelays = process.env.WEIR_E2E_RELAYS && (await import('./relay.mjs')).relaysInFront(c);
-      const startFronts = c.divided && (await (await import('./homes.mjs')).prepareHomes(c, fronts, prepare));
+      const startRelays =
+        process.env.WEIR_E2E_RELAYS && (await import('./relay.mjs')).relaysInFront(c);
+      const startFronts =
+        c.divided && (await (await import('./homes.mjs')).prepareHomes(c, fronts, prepare));
       for (const n of c.nodes) n.start();
       if (startFronts) await startFronts();
       await c.ready();
@@ -239,11 +288,21 @@ export class Cluster {
   /** For benchmarks, which measure the nodes alone. */
   static startPlain(extraConfig, folder, nodes, options) {
     const reason = 'a benchmark';
-    return Cluster.start(extraConfig, folder, nodes, { ...options, plain: reason, direct: reason, defaultDeadlines: reason });
+    return Cluster.start(extraConfig, folder, nodes, {
+      ...options,
+      plain: reason,
+      direct: reason,
+      defaultDeadlines: reason,
+    });
   }
 
   async makeNode(name, proxyPort, ports) {
-    return new Node(this, name, ports ?? byName(await freePorts(PORTS.length, this.shards)), proxyPort);
+    return new Node(
+      this,
+      name,
+      ports ?? byName(await freePorts(PORTS.length, this.shards)),
+      proxyPort,
+    );
   }
 
   async addNode(name, proxyPort, ports) {
@@ -263,15 +322,20 @@ export class Cluster {
   }
 
   configOf(node, extra) {
-    const lines = [`node.name = ${node.name}`, `node.data = ${node.data ?? join(node.machine?.disk ?? node.dir, 'data')}`,
-      `node.web = ${join(top, 'clients/web/dist')}`, `cluster.secret = ${this.secret}`];
+    const lines = [
+      `node.name = ${node.name}`,
+      `node.data = ${node.data ?? join(node.machine?.disk ?? node.dir, 'data')}`,
+      `node.web = ${join(top, 'clients/web/dist')}`,
+      `cluster.secret = ${this.secret}`,
+    ];
     if (!extra.includes('log.segment_mib')) lines.push('log.segment_mib = 4');
     for (const n of this.nodes) {
       const words = [n.name, `id=${n.id}`, ...n.addresses()];
       if (n.public) words.push(`public=${n.public}`);
       lines.push(`cluster.node = ${words.join(' ')}`);
     }
-    if (this.tls) lines.push(...TLS_FILES.map((what) => `tls.${what} = ${this.pem(what, node.name)}`));
+    if (this.tls)
+      lines.push(...TLS_FILES.map((what) => `tls.${what} = ${this.pem(what, node.name)}`));
     if (this.proxy) lines.push(`http.trusted_proxies = ${PROXY_ADDRESS}`);
     if (this.away && this.nodes.includes(node)) lines.push('node.home = no');
     if (this.linesOf) lines.push(this.linesOf(node.name) ?? '');
@@ -285,7 +349,9 @@ export class Cluster {
 
   /** The options of node:tls for a program with a certificate of the cluster. */
   clientCertificate() {
-    return Object.fromEntries(TLS_FILES.map((what) => [what, readFileSync(this.pem(what, 'client'))]));
+    return Object.fromEntries(
+      TLS_FILES.map((what) => [what, readFileSync(this.pem(what, 'client'))]),
+    );
   }
 
   /** The options of a command on another machine, which has no configuration file. */
@@ -293,7 +359,12 @@ export class Cluster {
     const secret = join(this.dir, 'secret');
     writeFileSync(secret, `${this.secret}\n`);
     if (!this.tls) return ['--secret-file', secret];
-    return ['--secret-file', secret, '--tls', TLS_FILES.map((what) => this.pem(what, 'client')).join()];
+    return [
+      '--secret-file',
+      secret,
+      '--tls',
+      TLS_FILES.map((what) => this.pem(what, 'client')).join(),
+    ];
   }
 
   /** Creates the missing certificates. */
@@ -313,7 +384,8 @@ export class Cluster {
 
   /** Writes its configuration again, with the present nodes. */
   rewrite(node, extra = '') {
-    if (node.configure) node.configure(extra); // a front node
+    if (node.configure)
+      node.configure(extra); // a front node
     else writeFileSync(node.config, this.configOf(node, extra));
   }
 
@@ -391,10 +463,13 @@ export class Cluster {
   /** ./dev test names a folder for them, which it keeps when a test has failed. */
   keepLogs() {
     if (!process.env.WEIR_E2E_LOGS) return;
-    const logs = Object.fromEntries([...this.nodes, ...this.fronts, ...this.relays].map(({ name, log }) => [name, log]));
+    const logs = Object.fromEntries(
+      [...this.nodes, ...this.fronts, ...this.relays].map(({ name, log }) => [name, log]),
+    );
     if (this.proxy) logs.nginx = this.proxy.log;
     for (const [name, log] of Object.entries(logs)) {
-      if (existsSync(log)) copyFileSync(log, join(process.env.WEIR_E2E_LOGS, `${basename(this.dir)}-${name}.log`));
+      if (existsSync(log))
+        copyFileSync(log, join(process.env.WEIR_E2E_LOGS, `${basename(this.dir)}-${name}.log`));
     }
   }
 

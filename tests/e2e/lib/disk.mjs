@@ -13,7 +13,13 @@ export class Disk {
   /** Creates an image in `folder` and mounts it at `at`; only root may. */
   static make(folder, at, mib) {
     const disk = new Disk();
-    Object.assign(disk, { folder, at, image: join(folder, 'image'), frozen: false, slow: undefined });
+    Object.assign(disk, {
+      folder,
+      at,
+      image: join(folder, 'image'),
+      frozen: false,
+      slow: undefined,
+    });
     mkdirSync(folder, { recursive: true });
     mkdirSync(at, { recursive: true });
     try {
@@ -51,7 +57,10 @@ export class Disk {
       }
     };
     const ended = cycle();
-    this.slow = () => { going = false; return ended; };
+    this.slow = () => {
+      going = false;
+      return ended;
+    };
   }
 
   async speedUp() {

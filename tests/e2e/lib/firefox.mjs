@@ -10,7 +10,12 @@ export function startFirefox(preferences = {}) {
     headless: true,
     timeout: WAIT_LIMIT_MS,
     acceptInsecureCerts: true,
-    extraPrefsFirefox: { 'media.autoplay.default': 0, 'app.update.enabled': false, 'datareporting.policy.dataSubmissionEnabled': false,
-      'network.dns.localDomains': publicName('live'), ...preferences },
+    extraPrefsFirefox: {
+      'media.autoplay.default': 0,
+      'app.update.enabled': false,
+      'datareporting.policy.dataSubmissionEnabled': false,
+      'network.dns.localDomains': publicName('live'),
+      ...preferences,
+    },
   });
 }

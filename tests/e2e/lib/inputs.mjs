@@ -8,11 +8,38 @@ const H264_AAC = ['-c:v', 'libx264', '-preset', 'ultrafast', '-bf', '2', '-c:a',
 
 /** Writes 4 s with a key frame every 0.5 s. */
 export async function makeClip(path, codecs = H264_AAC) {
-  await ffmpeg('-f', 'lavfi', '-i', 'testsrc2=size=320x180:rate=30', '-f', 'lavfi', '-i', 'sine=sample_rate=48000', '-t', '4', '-g', '15', ...codecs, path);
+  await ffmpeg(
+    '-f',
+    'lavfi',
+    '-i',
+    'testsrc2=size=320x180:rate=30',
+    '-f',
+    'lavfi',
+    '-i',
+    'sine=sample_rate=48000',
+    '-t',
+    '4',
+    '-g',
+    '15',
+    ...codecs,
+    path,
+  );
   return path;
 }
 
 /** Sends the file again and again. */
 export function send(clip, url) {
-  return new Child('ffmpeg', [...QUIET, '-re', '-stream_loop', '-1', '-i', clip, '-c', 'copy', '-f', url.startsWith('srt') ? 'mpegts' : 'flv', url]);
+  return new Child('ffmpeg', [
+    ...QUIET,
+    '-re',
+    '-stream_loop',
+    '-1',
+    '-i',
+    clip,
+    '-c',
+    'copy',
+    '-f',
+    url.startsWith('srt') ? 'mpegts' : 'flv',
+    url,
+  ]);
 }

@@ -4,7 +4,21 @@
 // flushed data (and some written back by chance), and the inner file all written data. Each sector
 // in which they differ may or may not have survived.
 import { execFileSync } from 'node:child_process';
-import { closeSync, existsSync, fsyncSync, linkSync, mkdirSync, openSync, readFileSync, readSync, readdirSync, renameSync, rmSync, unlinkSync, writeSync } from 'node:fs';
+import {
+  closeSync,
+  existsSync,
+  fsyncSync,
+  linkSync,
+  mkdirSync,
+  openSync,
+  readFileSync,
+  readSync,
+  readdirSync,
+  renameSync,
+  rmSync,
+  unlinkSync,
+  writeSync,
+} from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { preloading } from './child.mjs';
 import { weir } from './cluster.mjs';
@@ -26,7 +40,15 @@ export class PowerDisk {
   /** Mounts the disk at `at`; only root may. `folder` becomes a tmpfs. */
   static make(folder, at, mib) {
     const d = new PowerDisk();
-    Object.assign(d, { folder, at, mib, outer: join(folder, 'outer'), copy: join(folder, 'copy'), below: join(folder, 'below'), then: join(folder, 'then') });
+    Object.assign(d, {
+      folder,
+      at,
+      mib,
+      outer: join(folder, 'outer'),
+      copy: join(folder, 'copy'),
+      below: join(folder, 'below'),
+      then: join(folder, 'then'),
+    });
     mkdirSync(folder, { recursive: true });
     mkdirSync(at, { recursive: true });
     try {
@@ -64,8 +86,16 @@ export class PowerDisk {
   /** Copies of the flushed and of the written data, from the same moment: there are no writes in
    * between. */
   picture() {
-    const device = run('losetup', '-n', '-O', 'NAME', '-j', this.inner).toString().trim().split('\n')[0];
-    const writes = () => readFileSync(`/sys/block/${basename(device)}/stat`, 'utf8').trim().split(/\s+/).slice(4, 7).join(' ');
+    const device = run('losetup', '-n', '-O', 'NAME', '-j', this.inner)
+      .toString()
+      .trim()
+      .split('\n')[0];
+    const writes = () =>
+      readFileSync(`/sys/block/${basename(device)}/stat`, 'utf8')
+        .trim()
+        .split(/\s+/)
+        .slice(4, 7)
+        .join(' ');
     for (let before; before !== writes();) {
       before = writes();
       run('cp', '--sparse=always', this.outer, this.copy);
@@ -89,7 +119,9 @@ export class PowerDisk {
 
   /** Writes the `flushed` data and some of the `written` data into the inner file. */
   mix(flushed, written, keeps) {
-    const a = Buffer.alloc(CHUNK), b = Buffer.alloc(CHUNK), now = Buffer.alloc(CHUNK);
+    const a = Buffer.alloc(CHUNK),
+      b = Buffer.alloc(CHUNK),
+      now = Buffer.alloc(CHUNK);
     const [fa, fb, out] = [openSync(flushed), openSync(written), openSync(this.inner, 'r+')];
     let differ = 0;
     for (let at = 0; at < this.mib << 20; at += CHUNK) {
@@ -125,7 +157,10 @@ export function loseNames(log, keeps) {
     const [n, what, ...args] = line.split(' ');
     if (what === 'sync') {
       const [folder, upto] = args;
-      pending.set(folder, (pending.get(folder) ?? []).filter((op) => op.n > Number(upto)));
+      pending.set(
+        folder,
+        (pending.get(folder) ?? []).filter((op) => op.n > Number(upto)),
+      );
     } else {
       const op = { n: Number(n), what, args };
       const folder = dirname(what === 'rename' ? args[1] : args[0]);

@@ -16,8 +16,22 @@ export class Producer extends Child {
   constructor(config, topic, acks, ...options) {
     first += 1e9;
     const other = options.find((o) => o.program);
-    super(other?.program ?? weir, ['log', 'produce', topic, '--seconds', '3600', '--json', '--report', '--ack-log', acks,
-      '--first', String(first), '--config', config, ...options.filter((o) => o !== other)]);
+    super(other?.program ?? weir, [
+      'log',
+      'produce',
+      topic,
+      '--seconds',
+      '3600',
+      '--json',
+      '--report',
+      '--ack-log',
+      acks,
+      '--first',
+      String(first),
+      '--config',
+      config,
+      ...options.filter((o) => o !== other),
+    ]);
     this.acks = acks;
   }
 
@@ -31,12 +45,20 @@ export class Producer extends Child {
     this.kill('SIGINT');
     const end = await this.ended;
     assert.ok(this.out, `it ended without output: ${JSON.stringify(end)}\n${this.err}`);
-    return { ...JSON.parse(this.out), err: this.err, lines: lines(readFileSync(this.acks, 'utf8')) };
+    return {
+      ...JSON.parse(this.out),
+      err: this.err,
+      lines: lines(readFileSync(this.acks, 'utf8')),
+    };
   }
 }
 
 async function read(config, topic, format) {
-  const { stdout } = await run(weir, ['log', 'consume', topic, '--format', format, '--config', config], { maxBuffer: 1 << 29, timeout: 120_000 });
+  const { stdout } = await run(
+    weir,
+    ['log', 'consume', topic, '--format', format, '--config', config],
+    { maxBuffer: 1 << 29, timeout: 120_000 },
+  );
   return lines(stdout);
 }
 
@@ -55,5 +77,5 @@ export async function audit(config, topic, acked) {
     if (numbers.has(number)) doubled.push(number);
     numbers.add(number);
   }
-  return { ...await count(config, topic, acked), doubled };
+  return { ...(await count(config, topic, acked)), doubled };
 }

@@ -7,17 +7,33 @@ export async function openProvider(port, client, settings = {}) {
   const issuer = `http://127.0.0.1:${port}`;
   const provider = new Provider(issuer, {
     clients: [{ grant_types: ['authorization_code'], response_types: ['code'], ...client }],
-    claims: { openid: ['sub'], email: ['email', 'email_verified'], profile: ['preferred_username'] },
+    claims: {
+      openid: ['sub'],
+      email: ['email', 'email_verified'],
+      profile: ['preferred_username'],
+    },
     pkce: { required: () => true },
-    findAccount: (_, id) => ({ accountId: id, claims: () => ({ sub: id, email: `${id}@example.org`, email_verified: true, preferred_username: id }) }),
+    findAccount: (_, id) => ({
+      accountId: id,
+      claims: () => ({
+        sub: id,
+        email: `${id}@example.org`,
+        email_verified: true,
+        preferred_username: id,
+      }),
+    }),
     cookies: { keys: ['a key of the tests'] },
     ...settings,
   });
   const server = await new Promise((ready) => {
     const s = provider.listen(port, '127.0.0.1', () => ready(s));
   });
-  return { issuer, close: () => new Promise((done) => {
-    server.close(done);
-    server.closeAllConnections();
-  }) };
+  return {
+    issuer,
+    close: () =>
+      new Promise((done) => {
+        server.close(done);
+        server.closeAllConnections();
+      }),
+  };
 }

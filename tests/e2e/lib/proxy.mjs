@@ -6,10 +6,13 @@ export async function proxy(node) {
   const sockets = new Set();
   const server = createServer((req, res) => {
     const { url: path, method, headers } = req;
-    const up = request({ host: '127.0.0.1', port: node.ports.http, path, method, headers }, (answer) => {
-      res.writeHead(answer.statusCode, answer.headers);
-      answer.pipe(res);
-    });
+    const up = request(
+      { host: '127.0.0.1', port: node.ports.http, path, method, headers },
+      (answer) => {
+        res.writeHead(answer.statusCode, answer.headers);
+        answer.pipe(res);
+      },
+    );
     up.on('error', () => res.destroy());
     res.on('close', () => up.destroy());
     req.pipe(up);
@@ -21,7 +24,11 @@ export async function proxy(node) {
       up.write(head);
       up.pipe(socket).pipe(up);
     });
-    for (const s of [socket, up]) s.on('error', () => { socket.destroy(); up.destroy(); });
+    for (const s of [socket, up])
+      s.on('error', () => {
+        socket.destroy();
+        up.destroy();
+      });
   });
   server.on('connection', (s) => {
     sockets.add(s);
@@ -32,9 +39,10 @@ export async function proxy(node) {
     http: `http://127.0.0.1:${server.address().port}`,
     /** Ends all connections; new ones are accepted. */
     cut: () => sockets.forEach((s) => s.destroy()),
-    stop: () => new Promise((done) => {
-      server.close(done);
-      sockets.forEach((s) => s.destroy());
-    }),
+    stop: () =>
+      new Promise((done) => {
+        server.close(done);
+        sockets.forEach((s) => s.destroy());
+      }),
   };
 }

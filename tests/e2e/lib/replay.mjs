@@ -17,12 +17,17 @@ function* messages(bytes) {
   let chunkSize = 128;
   for (let at = HANDSHAKE; at < bytes.length;) {
     const form = bytes[at] >> 6;
-    const s = streams[bytes[at] & 63] ??= {};
+    const s = (streams[bytes[at] & 63] ??= {});
     if (form < 3) s.step = bytes.readUIntBE(at + 1, 3);
     if (form < 2) Object.assign(s, { size: bytes.readUIntBE(at + 4, 3), type: bytes[at + 7] });
     s.time = s.step + (form === 0 ? 0 : s.time);
     const body = at + HEADER[form];
-    yield { form, time: s.time, isMedia: s.type === 8 || s.type === 9, bytes: bytes.subarray(at, at = body + s.size + Math.ceil(s.size / chunkSize) - 1) };
+    yield {
+      form,
+      time: s.time,
+      isMedia: s.type === 8 || s.type === 9,
+      bytes: bytes.subarray(at, (at = body + s.size + Math.ceil(s.size / chunkSize) - 1)),
+    };
     if (s.type === 1) chunkSize = bytes.readUInt32BE(body);
   }
 }
@@ -30,12 +35,27 @@ function* messages(bytes) {
 /** The channel's name has six letters, so that its key fits into the recording. */
 export function replay(name, node, key) {
   assert.equal(key.length, RECORDED_KEY.length);
-  const bytes = Buffer.from(readFileSync(recordingPath(name), 'latin1').replaceAll(RECORDED_KEY, key), 'latin1');
+  const bytes = Buffer.from(
+    readFileSync(recordingPath(name), 'latin1').replaceAll(RECORDED_KEY, key),
+    'latin1',
+  );
   const all = [...messages(bytes)];
-  const socket = connect({ port: node.ports.rtmp, host: '127.0.0.1', noDelay: true }).resume().on('error', () => {});
+  const socket = connect({ port: node.ports.rtmp, host: '127.0.0.1', noDelay: true })
+    .resume()
+    .on('error', () => {});
   const joined = (some) => Buffer.concat(some.map((m) => m.bytes));
   let stopped = false;
-  socket.write(Buffer.concat([bytes.subarray(0, HANDSHAKE), joined(all.slice(0, all.findIndex((m) => m.isMedia)))]));
+  socket.write(
+    Buffer.concat([
+      bytes.subarray(0, HANDSHAKE),
+      joined(
+        all.slice(
+          0,
+          all.findIndex((m) => m.isMedia),
+        ),
+      ),
+    ]),
+  );
   const done = (async () => {
     const start = Date.now();
     for (let shift = 0; !stopped; shift += SECONDS * 1000) {

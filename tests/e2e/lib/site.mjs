@@ -8,17 +8,48 @@ import { publish } from './stream.mjs';
 const REPEAT = 'loop=loop=-1:size=30'; // computing every picture would take most of a core
 const SIZE = 'size=640x360:rate=15';
 export const CHANNELS = [
-  { name: 'mara', title: 'No map, no deaths: the last lighthouse 🏮', category: 'Lantern Tides', language: 'en', tags: ['Calm', 'No spoilers'],
-    description: 'I row slowly, paint badly and read every message.', source: `mandelbrot=${SIZE}` },
-  { name: 'layla', title: 'برمجة مباشرة: محرّك خرائط من الصفر', category: 'Live coding', language: 'ar', tags: ['C'], source: `life=${SIZE}:ratio=0.2:mold=40:life_color=#2dd4bf:death_color=#0a2a30` },
-  { name: 'sora', title: '夜のろくろ ─ 茶碗を十個つくります', category: 'Pottery', language: 'ja', tags: ['Calm'], source: `gradients=${SIZE}:c0=#85480a:c1=#091418` },
+  {
+    name: 'mara',
+    title: 'No map, no deaths: the last lighthouse 🏮',
+    category: 'Lantern Tides',
+    language: 'en',
+    tags: ['Calm', 'No spoilers'],
+    description: 'I row slowly, paint badly and read every message.',
+    source: `mandelbrot=${SIZE}`,
+  },
+  {
+    name: 'layla',
+    title: 'برمجة مباشرة: محرّك خرائط من الصفر',
+    category: 'Live coding',
+    language: 'ar',
+    tags: ['C'],
+    source: `life=${SIZE}:ratio=0.2:mold=40:life_color=#2dd4bf:death_color=#0a2a30`,
+  },
+  {
+    name: 'sora',
+    title: '夜のろくろ ─ 茶碗を十個つくります',
+    category: 'Pottery',
+    language: 'ja',
+    tags: ['Calm'],
+    source: `gradients=${SIZE}:c0=#85480a:c1=#091418`,
+  },
 ];
-const LINES = ['good evening from the kitchen 🥘', 'こんばんは', 'that rock again 😬', 'الموسيقى هنا رائعة، ما اسمها؟', 'first time here, is it always this calm?'];
+const LINES = [
+  'good evening from the kitchen 🥘',
+  'こんばんは',
+  'that rock again 😬',
+  'الموسيقى هنا رائعة، ما اسمها؟',
+  'first time here, is it always this calm?',
+];
 
 /** Signs up; returns the person with a cookie. */
 export async function join(cluster, name, email) {
   const person = new Person(cluster);
-  await person.must('POST', '/api/signup', { name, password: 'correct horse', ...(email && { email }) });
+  await person.must('POST', '/api/signup', {
+    name,
+    password: 'correct horse',
+    ...(email && { email }),
+  });
   person.name = name;
   return person;
 }
@@ -34,13 +65,22 @@ export async function populate(cluster) {
     await owner.must('POST', '/api/channels', {});
     await owner.must('POST', `/api/channels/${name}`, about);
     const { stream_key: key } = await owner.must('POST', `/api/channels/${name}/key`);
-    streams.push(publish(`${cluster.nodes[streams.length % cluster.nodes.length].rtmp}/${key}`, undefined, `${source},${REPEAT}`));
+    streams.push(
+      publish(
+        `${cluster.nodes[streams.length % cluster.nodes.length].rtmp}/${key}`,
+        undefined,
+        `${source},${REPEAT}`,
+      ),
+    );
     owners[name] = owner;
   }
   for (const node of cluster.nodes) {
     for (const { name, category } of CHANNELS) {
       await until(`${name} is live on ${node.name}`, () => liveReady(node, name));
-      await until(`${category} is found`, async () => (await node.json(`/api/search?q=${category}`)).categories.length);
+      await until(
+        `${category} is found`,
+        async () => (await node.json(`/api/search?q=${category}`)).categories.length,
+      );
     }
   }
   for (const [i, text] of LINES.entries()) {
@@ -58,5 +98,8 @@ export async function populate(cluster) {
 export async function logInAs(context, person, node) {
   const [name, ...value] = person.cookie.split('=');
   const url = node.https ?? node.http;
-  await context.addCookies([{ name, value: value.join('='), url, httpOnly: true, sameSite: 'Lax' }, { name: 'weir_user', value: person.name, url, sameSite: 'Lax' }]);
+  await context.addCookies([
+    { name, value: value.join('='), url, httpOnly: true, sameSite: 'Lax' },
+    { name: 'weir_user', value: person.name, url, sameSite: 'Lax' },
+  ]);
 }

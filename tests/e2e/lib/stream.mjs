@@ -2,16 +2,63 @@
 import { Child } from './child.mjs';
 import { sleep } from './cluster.mjs';
 
-const picture = (source) => ['-re', '-f', 'lavfi', '-i', source, '-re', '-f', 'lavfi', '-i', 'sine=frequency=330:sample_rate=48000'];
-const CODEC = ['-c:v', 'libx264', '-preset', 'ultrafast', '-tune', 'zerolatency', '-b:v', '800k',
-  '-g', '30', '-keyint_min', '30', '-sc_threshold', '0', '-pix_fmt', 'yuv420p',
-  '-c:a', 'aac', '-b:a', '64k', '-flush_packets', '1', '-f', 'flv'];
+const picture = (source) => [
+  '-re',
+  '-f',
+  'lavfi',
+  '-i',
+  source,
+  '-re',
+  '-f',
+  'lavfi',
+  '-i',
+  'sine=frequency=330:sample_rate=48000',
+];
+const CODEC = [
+  '-c:v',
+  'libx264',
+  '-preset',
+  'ultrafast',
+  '-tune',
+  'zerolatency',
+  '-b:v',
+  '800k',
+  '-g',
+  '30',
+  '-keyint_min',
+  '30',
+  '-sc_threshold',
+  '0',
+  '-pix_fmt',
+  'yuv420p',
+  '-c:a',
+  'aac',
+  '-b:a',
+  '64k',
+  '-flush_packets',
+  '1',
+  '-f',
+  'flv',
+];
 
 /** Streams once; `source` is a picture of ffmpeg's lavfi. `done` resolves with the exit code and ffmpeg's output. */
 export function publish(url, seconds, source = 'testsrc2=size=640x360:rate=30') {
   const length = seconds ? ['-t', String(seconds)] : [];
-  const child = new Child('ffmpeg', ['-hide_banner', '-loglevel', 'info', '-nostats', '-nostdin',
-    ...picture(source), ...length, ...CODEC, url], { stdio: ['ignore', 'ignore', 'pipe'] });
+  const child = new Child(
+    'ffmpeg',
+    [
+      '-hide_banner',
+      '-loglevel',
+      'info',
+      '-nostats',
+      '-nostdin',
+      ...picture(source),
+      ...length,
+      ...CODEC,
+      url,
+    ],
+    { stdio: ['ignore', 'ignore', 'pipe'] },
+  );
   const done = child.ended.then(({ code }) => ({ code, output: child.err }));
   return {
     done,

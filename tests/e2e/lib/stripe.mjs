@@ -341,7 +341,9 @@ export class FakeStripe {
       cancel_at_period_end: false,
       cancel_at: null,
       ended_at: null,
-      items: list([{ id: this.id('si'), price, current_period_start: nowS(), current_period_end: nowS() }]),
+      items: list([
+        { id: this.id('si'), price, current_period_start: nowS(), current_period_end: nowS() },
+      ]),
       own: { declines: false, taxPercent: 0 },
     };
     return this.subscriptions[id];
@@ -435,7 +437,11 @@ export class FakeStripe {
     this.report(status === 'failed' ? 'refund.failed' : 'refund.updated', refund, CURRENT);
   }
 
-  dispute({ id: charge, amount }, status = 'needs_response', withdraws = status === 'needs_response') {
+  dispute(
+    { id: charge, amount },
+    status = 'needs_response',
+    withdraws = status === 'needs_response',
+  ) {
     const dispute = { id: this.id('dp'), object: 'dispute', charge, amount, status };
     dispute.balance_transactions = withdraws ? [{ amount: -amount }] : [];
     this.charges[charge].own.isChargedBack = withdraws;

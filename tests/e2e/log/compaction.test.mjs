@@ -2,7 +2,15 @@
 // start sees exactly the newest value of each key, the disks hold less, all replicas are equal (and
 // never seemed to differ), and a joining node gets the same.
 import assert from 'node:assert/strict';
-import { closeSync, fstatSync, openSync, readdirSync, readSync, statSync, writeSync } from 'node:fs';
+import {
+  closeSync,
+  fstatSync,
+  openSync,
+  readdirSync,
+  readSync,
+  statSync,
+  writeSync,
+} from 'node:fs';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { Child } from '../lib/child.mjs';
@@ -15,8 +23,14 @@ const TOPIC = 'state';
 const KEYS = 700;
 const RECORDS = Number(process.env.WEIR_COMPACT_RECORDS ?? 40_000);
 const RATE = 1600; // a second: several compaction decisions of the leader, one per 2 s
-const CONFIG = ['node.roles = log', 'log.own_topics = no', `log.topic = ${TOPIC} partitions=1 compact=yes tombstone_ms=1000`, 'log.topic = meta partitions=1',
-  'log.free_mib_min = 1', 'log.scrub_mib_s = 0'].join('\n');
+const CONFIG = [
+  'node.roles = log',
+  'log.own_topics = no',
+  `log.topic = ${TOPIC} partitions=1 compact=yes tombstone_ms=1000`,
+  'log.topic = meta partitions=1',
+  'log.free_mib_min = 1',
+  'log.scrub_mib_s = 0',
+].join('\n');
 
 let cluster;
 const newest = new Map(); // key: value, null when it was deleted
@@ -26,14 +40,30 @@ before(async () => {
 after(() => cluster?.stop());
 
 const dirOf = (node) => join(node.dir, 'data/log', `${TOPIC}-0`);
-const segmentsOf = (node) => readdirSync(dirOf(node)).filter((n) => n.endsWith('.log')).sort();
-const bytesOf = (node) => segmentsOf(node).reduce((sum, n) => sum + statSync(join(dirOf(node), n)).size, 0);
+const segmentsOf = (node) =>
+  readdirSync(dirOf(node))
+    .filter((n) => n.endsWith('.log'))
+    .sort();
+const bytesOf = (node) =>
+  segmentsOf(node).reduce((sum, n) => sum + statSync(join(dirOf(node), n)).size, 0);
 
 /** Writes records with random keys, one in ten a tombstone, at a steady rate. When the promise
  * resolves, all are acknowledged. */
 async function produce(n) {
-  const child = new Child(weir, ['log', 'produce', TOPIC, '--key-separator', ':', '--null-empty', '--config', cluster.nodes[0].config],
-    { stdio: ['pipe', 'ignore', 'pipe'] });
+  const child = new Child(
+    weir,
+    [
+      'log',
+      'produce',
+      TOPIC,
+      '--key-separator',
+      ':',
+      '--null-empty',
+      '--config',
+      cluster.nodes[0].config,
+    ],
+    { stdio: ['pipe', 'ignore', 'pipe'] },
+  );
   let bytes = 0;
   const startedMs = Date.now();
   for (let i = 0; i < n; i++) {
@@ -43,7 +73,8 @@ async function produce(n) {
     const value = deletes ? '' : `${i} ${'x'.repeat(Math.floor(Math.random() * 1800))}`;
     newest.set(key, value === '' ? null : value);
     bytes += value.length;
-    if (!child.stdin.write(`${key}:${value}\n`)) await new Promise((done) => child.stdin.once('drain', done));
+    if (!child.stdin.write(`${key}:${value}\n`))
+      await new Promise((done) => child.stdin.once('drain', done));
     const ahead = (i * 1000) / RATE - (Date.now() - startedMs);
     if (ahead > 20) await sleep(ahead);
   }
@@ -62,7 +93,10 @@ const replicas = async () => JSON.parse(await cluster.cli('log', 'describe', TOP
 
 async function read(node) {
   const { stdout } = await cluster.run(node, 'log', 'consume', TOPIC, '--format', 'json');
-  return stdout.trim().split('\n').map((line) => JSON.parse(line));
+  return stdout
+    .trim()
+    .split('\n')
+    .map((line) => JSON.parse(line));
 }
 
 /** Checks that the log folds to the newest values, and has one record per key below the mark. */
@@ -104,28 +138,67 @@ test('exactly the newest value of each key is kept, despite killed nodes', async
   console.log({ verdicts: [...verdicts], written: bytes });
   assert.ok(!verdicts.has('differs') && !verdicts.has('corrupt'), [...verdicts].join());
 
-  const done = await until('all replicas have finished compaction', async () => {
-    for (const n of cluster.nodes) assert.ok(bytesOf(n) < bytes / 2, `${n.name} has ${bytesOf(n)} of ${bytes} bytes on its disk`);
-    const all = await replicas();
-    return all.length === 3 && all.every((r) => !r.compacting && r.compacted_offset > RECORDS / 2 &&
-      r.compacted_offset === all[0].compacted_offset && r.size_bytes < bytes / 2) && all;
-  }, 90_000, 500);
+  const done = await until(
+    'all replicas have finished compaction',
+    async () => {
+      for (const n of cluster.nodes)
+        assert.ok(
+          bytesOf(n) < bytes / 2,
+          `${n.name} has ${bytesOf(n)} of ${bytes} bytes on its disk`,
+        );
+      const all = await replicas();
+      return (
+        all.length === 3 &&
+        all.every(
+          (r) =>
+            !r.compacting &&
+            r.compacted_offset > RECORDS / 2 &&
+            r.compacted_offset === all[0].compacted_offset &&
+            r.size_bytes < bytes / 2,
+        ) &&
+        all
+      );
+    },
+    90_000,
+    500,
+  );
   await cluster.cli('log', 'verify');
   for (const n of cluster.nodes) await check(n, done[0].compacted_offset);
-  console.log({ written: bytes, kept: done.map((r) => r.size_bytes), below: done[0].compacted_offset });
+  console.log({
+    written: bytes,
+    kept: done.map((r) => r.size_bytes),
+    below: done[0].compacted_offset,
+  });
 });
 
 test('tombstones are removed eventually, and their keys stay deleted', async () => {
-  const gone = await until('a decision that removes tombstones', async () => {
-    await produce(8000);
-    const all = await replicas();
-    return all.every((r) => !r.compacting && r.tombstones_ms > 0 && r.tombstones_ms === all[0].tombstones_ms) && all;
-  }, 180_000, 100);
+  const gone = await until(
+    'a decision that removes tombstones',
+    async () => {
+      await produce(8000);
+      const all = await replicas();
+      return (
+        all.every(
+          (r) => !r.compacting && r.tombstones_ms > 0 && r.tombstones_ms === all[0].tombstones_ms,
+        ) && all
+      );
+    },
+    180_000,
+    100,
+  );
   await cluster.cli('log', 'verify');
   const left = await check(cluster.nodes[1], gone[0].compacted_offset);
-  assert.ok(newest.has('once-0') && ![...left.keys()].some((k) => k.startsWith('once-')), 'deleted keys are gone');
+  assert.ok(
+    newest.has('once-0') && ![...left.keys()].some((k) => k.startsWith('once-')),
+    'deleted keys are gone',
+  );
   for (const r of await read(cluster.nodes[2])) {
-    assert.ok(r.value !== null || r.offset >= gone[0].compacted_offset || r.time_ms >= gone[0].tombstones_ms, JSON.stringify(r));
+    assert.ok(
+      r.value !== null ||
+        r.offset >= gone[0].compacted_offset ||
+        r.time_ms >= gone[0].tombstones_ms,
+      JSON.stringify(r),
+    );
   }
 });
 
@@ -154,7 +227,12 @@ test('a flipped bit in a compacted segment is detected and repaired', async () =
     return isInPlace() || isFound;
   });
   assert.ok(isFound);
-  await until('repaired and equal', () => cluster.cli('log', 'verify').then(() => true), 60_000, 500);
+  await until(
+    'repaired and equal',
+    () => cluster.cli('log', 'verify').then(() => true),
+    60_000,
+    500,
+  );
 });
 
 test('a node that joins gets the compacted log', async () => {
@@ -165,11 +243,26 @@ test('a node that joins gets the compacted log', async () => {
   await cluster.cli('cluster', 'add', 'n4', 'id=4', ...n4.addresses(), '--wait');
   await cluster.cli('cluster', 'drain', 'n1', '--wait');
   let state;
-  const all = await until('n4 has caught up', async () => {
-    const list = (await replicas()).filter((r) => r.node !== 'n1');
-    state = JSON.stringify(list, ['node', 'compacting', 'compacted_offset', 'leading', 'high_watermark']);
-    return list.length === 3 && list.every((r) => !r.compacting && r.compacted_offset === list[0].compacted_offset) && list;
-  }, 60_000, 500).catch((e) => assert.fail(`${e.message} ${state}`));
+  const all = await until(
+    'n4 has caught up',
+    async () => {
+      const list = (await replicas()).filter((r) => r.node !== 'n1');
+      state = JSON.stringify(list, [
+        'node',
+        'compacting',
+        'compacted_offset',
+        'leading',
+        'high_watermark',
+      ]);
+      return (
+        list.length === 3 &&
+        list.every((r) => !r.compacting && r.compacted_offset === list[0].compacted_offset) &&
+        list
+      );
+    },
+    60_000,
+    500,
+  ).catch((e) => assert.fail(`${e.message} ${state}`));
   await cluster.cli('log', 'verify');
   await check(n4, all[0].compacted_offset);
   assert.ok(n1.ended === undefined);

@@ -11,13 +11,21 @@ import { masterPlaylist, mediaPlaylist } from '../lib/hls.mjs';
 import { addFront, drain, homesSettled } from '../lib/homes.mjs';
 import { publish } from '../lib/stream.mjs';
 
-const CONFIG = ['chat', 'lifecycle', 'ledger', 'accounts', 'meta', 'groups'].map((t) => `log.topic = ${t} partitions=1`)
-  .concat('media.part_ms = 400', 'media.segment_ms = 1000', 'log.free_mib_min = 1').join('\n');
+const CONFIG = ['chat', 'lifecycle', 'ledger', 'accounts', 'meta', 'groups']
+  .map((t) => `log.topic = ${t} partitions=1`)
+  .concat('media.part_ms = 400', 'media.segment_ms = 1000', 'log.free_mib_min = 1')
+  .join('\n');
 
 let cluster, broadcast, expected;
 const holders = () => (cluster.away ? cluster.fronts : cluster.nodes);
 const others = (node) => holders().filter((n) => n !== node);
-const copies = async (node) => (await node.fetch('/internal/copies', { headers: { 'X-Weir-Secret': cluster.secret }, signal: AbortSignal.timeout(2000) })).json();
+const copies = async (node) =>
+  (
+    await node.fetch('/internal/copies', {
+      headers: { 'X-Weir-Secret': cluster.secret },
+      signal: AbortSignal.timeout(2000),
+    })
+  ).json();
 
 /** All media that one node serves to viewers. */
 async function content(node) {
@@ -25,7 +33,10 @@ async function content(node) {
   for (const rendition of await masterPlaylist(node, `/hls/demo/vod/${broadcast}.m3u8`)) {
     const path = `/hls/demo/vod/${rendition}`;
     const { parsed, uris } = await mediaPlaylist(node, path);
-    for (const uri of new Set([...parsed.segments.map((s) => s.map?.uri).filter(Boolean), ...uris])) {
+    for (const uri of new Set([
+      ...parsed.segments.map((s) => s.map?.uri).filter(Boolean),
+      ...uris,
+    ])) {
       const at = new URL(uri, node.http + path).pathname;
       found.set(at, Buffer.from(await (await node.get(at)).arrayBuffer()).toString('base64'));
     }
@@ -36,7 +47,9 @@ async function content(node) {
 /** Waits until the node knows the same log as the others, and its disk has its share of the
  * media. */
 async function whole(node, members) {
-  const far = Math.max(...await Promise.all(others(node).map(async (n) => (await copies(n)).offset_now)));
+  const far = Math.max(
+    ...(await Promise.all(others(node).map(async (n) => (await copies(n)).offset_now))),
+  );
   await until(`${node.name} has its copies`, async () => {
     const c = await copies(node);
     return c.whole && c.offset >= far && (cluster.away || c.members.length === members);
@@ -64,7 +77,12 @@ test('every disk is emptied, one after the other, and nothing is lost', async ()
     rmSync(join(node.dir, 'data'), { recursive: true });
     node.start();
     await until(`${node.name} healthy`, () => node.healthy());
-    await cluster.run(cluster.nodes.find((n) => n !== node), 'cluster', 'balance', '--wait');
+    await cluster.run(
+      cluster.nodes.find((n) => n !== node),
+      'cluster',
+      'balance',
+      '--wait',
+    );
     await whole(node, 3);
   }
   for (const node of cluster.nodes) assert.deepEqual(await content(node), expected, node.name);
@@ -94,7 +112,10 @@ async function removeMember() {
   await cluster.cli('cluster', 'drain', 'n2', '--wait');
 
   await n3.kill('SIGKILL');
-  await assert.rejects(cluster.cli('cluster', 'remove', 'n2', '--timeout', '5000'), /do not have all media of n2 yet: n3 does not report its media/);
+  await assert.rejects(
+    cluster.cli('cluster', 'remove', 'n2', '--timeout', '5000'),
+    /do not have all media of n2 yet: n3 does not report its media/,
+  );
   const shrinking = cluster.cli('cluster', 'remove', 'n2', '--shrink', '--timeout', '5000');
   await assert.rejects(shrinking, /weir cluster drain n2 --shrink --wait/);
   n3.start();
@@ -107,4 +128,5 @@ async function removeMember() {
   for (const node of [n1, n3]) assert.deepEqual(await content(node), expected, node.name);
 }
 
-test('a node is removed once others have its media', () => (cluster.away ? removeHome() : removeMember()));
+test('a node is removed once others have its media', () =>
+  cluster.away ? removeHome() : removeMember());

@@ -23,18 +23,40 @@ after(async () => {
 test('audio without video, in a channel layout that browsers refuse, plays with a picture', async () => {
   const [n] = cluster.nodes;
   // The whole address in the server field, with a trailing slash, as users enter it.
-  const encoder = new Child('ffmpeg', ['-hide_banner', '-loglevel', 'warning', '-nostdin',
-    '-re', '-f', 'lavfi', '-i', 'sine=frequency=330:sample_rate=48000', '-af', 'aformat=channel_layouts=5.1(side)',
-    '-c:a', 'aac', '-f', 'flv', `${n.rtmp}/${channel.key}/`], { stdio: ['ignore', 'ignore', 'pipe'] });
+  const encoder = new Child(
+    'ffmpeg',
+    [
+      '-hide_banner',
+      '-loglevel',
+      'warning',
+      '-nostdin',
+      '-re',
+      '-f',
+      'lavfi',
+      '-i',
+      'sine=frequency=330:sample_rate=48000',
+      '-af',
+      'aformat=channel_layouts=5.1(side)',
+      '-c:a',
+      'aac',
+      '-f',
+      'flv',
+      `${n.rtmp}/${channel.key}/`,
+    ],
+    { stdio: ['ignore', 'ignore', 'pipe'] },
+  );
   try {
     await until('radio is live', () => liveReady(n, 'radio'));
     const page = await browser.newPage();
     await withSourceQuality(page);
     await page.goto(`${n.http}/radio`);
-    const state = () => page.evaluate(() => {
-      const v = document.querySelector('video');
-      return v && { time: v.currentTime, width: v.videoWidth, sound: v.webkitAudioDecodedByteCount };
-    });
+    const state = () =>
+      page.evaluate(() => {
+        const v = document.querySelector('video');
+        return (
+          v && { time: v.currentTime, width: v.videoWidth, sound: v.webkitAudioDecodedByteCount }
+        );
+      });
     const start = await until('the page plays', async () => {
       const s = await state();
       return s?.time > 0 && s.sound > 0 && s;
@@ -55,14 +77,41 @@ test('a small picture in RGB has a rendition in a colour format that all browser
   const [n] = cluster.nodes;
   const { key } = await cluster.channel('desktop');
   const run = promisify(execFile);
-  await run('ffmpeg', ['-loglevel', 'error', '-nostdin', '-f', 'lavfi', '-i', 'testsrc=size=160x90:rate=15', '-t', '4',
-    '-c:v', 'libx264rgb', '-preset', 'ultrafast', '-g', '30', '-f', 'flv', `${n.rtmp}/${key}`]);
+  await run('ffmpeg', [
+    '-loglevel',
+    'error',
+    '-nostdin',
+    '-f',
+    'lavfi',
+    '-i',
+    'testsrc=size=160x90:rate=15',
+    '-t',
+    '4',
+    '-c:v',
+    'libx264rgb',
+    '-preset',
+    'ultrafast',
+    '-g',
+    '30',
+    '-f',
+    'flv',
+    `${n.rtmp}/${key}`,
+  ]);
   const { playlist } = await until('the recording', async () => {
     const { live, broadcasts } = await n.json('/api/channels/desktop/broadcasts');
     return !live && broadcasts[0];
   });
   const lower = (await masterPlaylist(n, playlist)).find((u) => u.endsWith('/360p.m3u8'));
-  const { stdout } = await run('ffprobe', ['-v', 'error', '-select_streams', 'v:0', '-show_entries', 'stream=height,pix_fmt,color_space',
-    '-of', 'default=noprint_wrappers=1', ...ffmpegInput(new URL(lower, n.http + playlist).href)]);
+  const { stdout } = await run('ffprobe', [
+    '-v',
+    'error',
+    '-select_streams',
+    'v:0',
+    '-show_entries',
+    'stream=height,pix_fmt,color_space',
+    '-of',
+    'default=noprint_wrappers=1',
+    ...ffmpegInput(new URL(lower, n.http + playlist).href),
+  ]);
   assert.match(stdout, /^height=90\npix_fmt=yuv420p\ncolor_space=smpte170m\n/);
 });

@@ -11,10 +11,47 @@ const keys = {};
 
 /** A stream with a key frame every 8 s. */
 function publishRare(url) {
-  return new Child('ffmpeg', ['-hide_banner', '-loglevel', 'error', '-nostdin', '-re', '-f', 'lavfi', '-i', 'testsrc2=size=320x180:rate=30',
-    '-re', '-f', 'lavfi', '-i', 'sine=frequency=330:sample_rate=48000', '-c:v', 'libx264', '-preset', 'ultrafast', '-tune', 'zerolatency',
-    '-b:v', '300k', '-g', '240', '-keyint_min', '240', '-sc_threshold', '0', '-pix_fmt', 'yuv420p', '-c:a', 'aac', '-f', 'flv', url],
-  { stdio: ['ignore', 'ignore', 'pipe'] });
+  return new Child(
+    'ffmpeg',
+    [
+      '-hide_banner',
+      '-loglevel',
+      'error',
+      '-nostdin',
+      '-re',
+      '-f',
+      'lavfi',
+      '-i',
+      'testsrc2=size=320x180:rate=30',
+      '-re',
+      '-f',
+      'lavfi',
+      '-i',
+      'sine=frequency=330:sample_rate=48000',
+      '-c:v',
+      'libx264',
+      '-preset',
+      'ultrafast',
+      '-tune',
+      'zerolatency',
+      '-b:v',
+      '300k',
+      '-g',
+      '240',
+      '-keyint_min',
+      '240',
+      '-sc_threshold',
+      '0',
+      '-pix_fmt',
+      'yuv420p',
+      '-c:a',
+      'aac',
+      '-f',
+      'flv',
+      url,
+    ],
+    { stdio: ['ignore', 'ignore', 'pipe'] },
+  );
 }
 
 const running = () => cluster.nodes.filter((n) => !n.ended);
@@ -24,7 +61,8 @@ const advice = (health, code) => health.advice.find((a) => a.code === code);
 
 before(async () => {
   cluster = await Cluster.start();
-  for (const name of ['alice', 'bob']) ({ key: keys[name] } = await cluster.channel(name, `The day of ${name}`));
+  for (const name of ['alice', 'bob'])
+    ({ key: keys[name] } = await cluster.channel(name, `The day of ${name}`));
   good = publish(`${cluster.nodes[0].rtmp}/${keys.alice}`);
   rare = publishRare(`${cluster.nodes[1].rtmp}/${keys.bob}`);
 });
@@ -63,8 +101,14 @@ test('a good stream needs no advice', async () => {
     return all.every((h) => h.keyframe_interval_s !== null) && all;
   });
   for (const h of answers) {
-    assert.deepEqual(codes.map((code) => advice(h, code).level), codes.map(() => 'good'));
-    assert.deepEqual([h.live, h.video.width, h.video.height, h.keyframe_interval_s], [true, 640, 360, 1]);
+    assert.deepEqual(
+      codes.map((code) => advice(h, code).level),
+      codes.map(() => 'good'),
+    );
+    assert.deepEqual(
+      [h.live, h.video.width, h.video.height, h.keyframe_interval_s],
+      [true, 640, 360, 1],
+    );
     assert.ok(Math.abs(h.video.frame_rate - 30) < 0.5, `${h.video.frame_rate} pictures a second`);
     assert.deepEqual([h.audio.sample_rate, h.audio.channels], [48000, 1]);
     assert.ok(h.bitrate > 100_000 && h.bitrate < 5_000_000, `${h.bitrate} bit/s`);
@@ -74,13 +118,24 @@ test('a good stream needs no advice', async () => {
 
 test('recent activity is the same on every node', async () => {
   const act = async (name, method, path, body) => {
-    const answer = await fetch(cluster.nodes[2].http + path, { method, headers: { authorization: `Bearer ${tokens[name]}` }, body: body && JSON.stringify(body) });
+    const answer = await fetch(cluster.nodes[2].http + path, {
+      method,
+      headers: { authorization: `Bearer ${tokens[name]}` },
+      body: body && JSON.stringify(body),
+    });
     assert.ok(answer.ok, `${method} ${path}: ${answer.status} ${await answer.text()}`);
   };
   const tokens = {};
   for (const name of ['Dora', 'Erin']) {
-    await cluster.admin('POST', '/api/admin/users', { name: name.toLowerCase(), display_name: name });
-    ({ token: tokens[name] } = await cluster.admin('POST', `/api/admin/users/${name.toLowerCase()}/tokens`, { scopes: ['account'] }));
+    await cluster.admin('POST', '/api/admin/users', {
+      name: name.toLowerCase(),
+      display_name: name,
+    });
+    ({ token: tokens[name] } = await cluster.admin(
+      'POST',
+      `/api/admin/users/${name.toLowerCase()}/tokens`,
+      { scopes: ['account'] },
+    ));
   }
   await until('new rules of the views', async () => {
     await act('Dora', 'PUT', '/api/channels/alice/follow');
@@ -90,26 +145,38 @@ test('recent activity is the same on every node', async () => {
   await act('Erin', 'DELETE', '/api/channels/alice/follow');
   await cluster.admin('POST', '/api/admin/channels/alice', { category: 'Music' });
   await cluster.admin('POST', '/api/admin/channels/alice', { title: 'A quiet evening' });
-  await cluster.admin('POST', '/api/admin/subs', { channel: 'alice', user: 'dora', tier: 2, months: 3, key: 'invoice-1' });
+  await cluster.admin('POST', '/api/admin/subs', {
+    channel: 'alice',
+    user: 'dora',
+    tier: 2,
+    months: 3,
+    key: 'invoice-1',
+  });
   await cluster.admin('PUT', '/api/channels/alice/bans/erin', { reason: 'spam' });
   const all = await until('all events', async () => {
     const answers = await askAll('/api/channels/alice/activity');
     return answers.every((a) => a.activity.length === 5) && answers;
   });
   activity = all[0].activity;
-  assert.deepEqual(activity.map((e) => [e.kind, e.user, e.display_name, e.text]), [
-    ['ban', 'erin', 'Erin', 'spam'],
-    ['sub', 'dora', 'Dora', 'tier 2, 3 months in all'],
-    ['title', '', '', 'A quiet evening'],
-    ['follow', 'dora', 'Dora', ''],
-    ['start', 'alice', 'alice', 'A quiet evening'], // the broadcast's present title
-  ]);
+  assert.deepEqual(
+    activity.map((e) => [e.kind, e.user, e.display_name, e.text]),
+    [
+      ['ban', 'erin', 'Erin', 'spam'],
+      ['sub', 'dora', 'Dora', 'tier 2, 3 months in all'],
+      ['title', '', '', 'A quiet evening'],
+      ['follow', 'dora', 'Dora', ''],
+      ['start', 'alice', 'alice', 'A quiet evening'], // the broadcast's present title
+    ],
+  );
   for (const answer of all) assert.deepEqual(answer.activity, activity);
 });
 
 test('after the death of its node, a stream is measured where it arrives again', async () => {
   cluster.nodes[1].process.kill('SIGSTOP'); // its connections stay open
-  await assert.rejects(ask('/api/channels/bob/health', cluster.nodes[0]), /503 .*n2.*does not answer/);
+  await assert.rejects(
+    ask('/api/channels/bob/health', cluster.nodes[0]),
+    /503 .*n2.*does not answer/,
+  );
   await cluster.nodes[1].kill();
   await assert.rejects(ask('/api/channels/bob/health', cluster.nodes[0]), /503 .*n2/);
   rare.kill('SIGTERM');
@@ -118,21 +185,42 @@ test('after the death of its node, a stream is measured where it arrives again',
     const answers = await askAll('/api/channels/bob/health');
     return answers.every((h) => h.video !== null) && answers;
   });
-  assert.deepEqual(all.map((h) => h.video.width), [320, 320]);
+  assert.deepEqual(
+    all.map((h) => h.video.width),
+    [320, 320],
+  );
 });
 
 test('the administration page shows the state of each node, one that is down as well', async () => {
   const pages = await until('all partitions have a leader', async () => {
     const all = await askAll('/api/admin/nodes');
-    return all.every((p) => p.partitions.total > 0 && p.partitions.with_quorum === p.partitions.total) && all;
+    return (
+      all.every((p) => p.partitions.total > 0 && p.partitions.with_quorum === p.partitions.total) &&
+      all
+    );
   });
   for (const { nodes } of pages) {
-    assert.deepEqual(nodes.slice(0, 3).map((n) => [n.name, n.up]), [['n1', true], ['n2', false], ['n3', true]]);
-    assert.deepEqual(nodes.slice(3).map((n) => [n.name, n.up]).sort(), cluster.fronts.map((f) => [f.name, true]));
+    assert.deepEqual(
+      nodes.slice(0, 3).map((n) => [n.name, n.up]),
+      [
+        ['n1', true],
+        ['n2', false],
+        ['n3', true],
+      ],
+    );
+    assert.deepEqual(
+      nodes
+        .slice(3)
+        .map((n) => [n.name, n.up])
+        .sort(),
+      cluster.fronts.map((f) => [f.name, true]),
+    );
     assert.match(nodes[1].problem, /does not run there/);
     for (const n of [nodes[0], nodes[2]]) {
       assert.equal(n.streams, 1);
-      assert.ok(n.load >= 0 && n.load <= 1 && n.disk_free_bytes > 0 && n.disk_bytes > n.disk_free_bytes);
+      assert.ok(
+        n.load >= 0 && n.load <= 1 && n.disk_free_bytes > 0 && n.disk_bytes > n.disk_free_bytes,
+      );
       assert.match(n.version, /^\d+\.\d+/);
       assert.ok(n.started_ms > 1e12);
     }
@@ -141,7 +229,8 @@ test('the administration page shows the state of each node, one that is down as 
 
 test('a broadcast keeps its viewers over time, also for a node that was down', async () => {
   const path = '/api/channels/alice/viewers';
-  const watch = (node, who) => fetch(`${node.http}/hls/alice/source.m3u8`, { headers: { 'user-agent': who } });
+  const watch = (node, who) =>
+    fetch(`${node.http}/hls/alice/source.m3u8`, { headers: { 'user-agent': who } });
   await until('two viewers', async () => {
     await Promise.all(running().map((n, i) => watch(n, `guest ${i}`)));
     return (await cluster.nodes[0].json('/api/streams')).streams.some((s) => s.viewers === 2);
@@ -152,7 +241,10 @@ test('a broadcast keeps its viewers over time, also for a node that was down', a
     const answer = await ask(`${path}?broadcast=${broadcast}`, cluster.nodes[2]);
     return answer.views === 2 && answer;
   });
-  assert.deepEqual([figures.broadcast, figures.step_ms, figures.peak_viewers, figures.views], [broadcast, 60_000, 2, 2]);
+  assert.deepEqual(
+    [figures.broadcast, figures.step_ms, figures.peak_viewers, figures.views],
+    [broadcast, 60_000, 2, 2],
+  );
   assert.equal(Math.max(...figures.viewers), 2);
   cluster.nodes[1].start();
   await until('the same on the node that was down', async () => {
@@ -173,6 +265,9 @@ test('a node without the others names the cause', async () => {
   });
   others.forEach((n) => n.process.kill('SIGCONT'));
   assert.match(page.nodes[0].problem, /^cut off: /);
-  assert.deepEqual(page.nodes.map((n) => n.up), [true, ...others.map(() => false)]);
+  assert.deepEqual(
+    page.nodes.map((n) => n.up),
+    [true, ...others.map(() => false)],
+  );
   assert.equal(page.partitions.with_quorum, 0);
 });

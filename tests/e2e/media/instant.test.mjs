@@ -28,7 +28,11 @@ const receives = (viewer, n) => until(`${n} chunks`, () => viewer.chunks.length 
 test('every node sends each picture once, from a key frame on, also over TLS; viewers are counted', async () => {
   const [n1, n2, n3] = cluster.nodes;
   const viewers = [];
-  for (const url of [instantUrl(n1, 'river', 'source'), instantUrl({ http: n2.innerHttps }, 'river', 'source'), instantUrl(n3, 'river', '90p')]) {
+  for (const url of [
+    instantUrl(n1, 'river', 'source'),
+    instantUrl({ http: n2.innerHttps }, 'river', 'source'),
+    instantUrl(n3, 'river', '90p'),
+  ]) {
     viewers.push(watchInstant(url));
     await receives(viewers.at(-1), 40);
   }
@@ -44,14 +48,20 @@ test('every node sends each picture once, from a key frame on, also over TLS; vi
   }
   process.kill(workerOf(cluster, 'river').pid, 'SIGKILL');
   const { time } = viewers[0].chunks.at(-1);
-  await until('chunks of the next worker', () => viewers.every((viewer) => viewer.chunks.at(-1).time > time + 2));
+  await until('chunks of the next worker', () =>
+    viewers.every((viewer) => viewer.chunks.at(-1).time > time + 2),
+  );
   await until('the count', async () => (await n1.json('/api/streams')).streams[0].viewers === 1);
   for (const { socket } of viewers) socket.close();
 });
 
 test('what is not live video is refused', async () => {
   const [node] = cluster.nodes;
-  for (const [channel, rendition] of [['nobody', 'source'], ['river', '720p'], ['river', 'captions']]) {
+  for (const [channel, rendition] of [
+    ['nobody', 'source'],
+    ['river', '720p'],
+    ['river', 'captions'],
+  ]) {
     const viewer = watchInstant(instantUrl(node, channel, rendition));
     await viewer.closed;
     assert.match(viewer.error, /404/);
@@ -62,24 +72,33 @@ test('what is not live video is refused', async () => {
 /** Waits until half a second has been shown in that mode. */
 async function shows(page, mode) {
   let first;
-  await until(`pictures in the mode ${mode}`, async () => {
-    const { frames } = await playerState(page);
-    const isRight = await page.locator('video').getAttribute('data-mode') === mode;
-    first = isRight ? Math.min(first ?? frames, frames) : undefined;
-    return frames > first + 15;
-  }, 200_000);
+  await until(
+    `pictures in the mode ${mode}`,
+    async () => {
+      const { frames } = await playerState(page);
+      const isRight = (await page.locator('video').getAttribute('data-mode')) === mode;
+      first = isRight ? Math.min(first ?? frames, frames) : undefined;
+      return frames > first + 15;
+    },
+    200_000,
+  );
 }
 
 test('the page uses LL-HLS without WebSockets and after a pause, returns, and outlives its node', async () => {
   const page = await browser.newPage({ viewport: { width: 700, height: 500 } });
   await page.addInitScript(() => {
     window.isBlocked = true;
-    window.WebSocket = new Proxy(WebSocket, { construct: (Real, [url, ...rest]) => new Real(window.isBlocked ? url.replace('.ws', '.none') : url, ...rest) });
+    window.WebSocket = new Proxy(WebSocket, {
+      construct: (Real, [url, ...rest]) =>
+        new Real(window.isBlocked ? url.replace('.ws', '.none') : url, ...rest),
+    });
   });
   // Without the proxy, the page changes to the own address of another node. cluster/faults tests public names.
   await page.goto(`${cluster.nodes[2].inner}/river`);
   await shows(page, 'hls');
-  await page.evaluate(() => { window.isBlocked = false; });
+  await page.evaluate(() => {
+    window.isBlocked = false;
+  });
   await shows(page, 'instant');
   await page.keyboard.press('k');
   await page.locator('.player.behind').waitFor();
@@ -87,7 +106,10 @@ test('the page uses LL-HLS without WebSockets and after a pause, returns, and ou
   await shows(page, 'hls');
   await page.locator('.live-button').dispatchEvent('click');
   await shows(page, 'instant');
-  const moved = page.waitForEvent('websocket', { predicate: (socket) => socket.url().endsWith('.ws'), timeout: 200_000 });
+  const moved = page.waitForEvent('websocket', {
+    predicate: (socket) => socket.url().endsWith('.ws'),
+    timeout: 200_000,
+  });
   await cluster.nodes[2].kill();
   await moved;
   await shows(page, 'instant');

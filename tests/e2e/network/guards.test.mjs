@@ -11,7 +11,9 @@ let cluster;
 let rtmp; // n1's RTMP port, which differs from its cluster.node line
 before(async () => {
   [rtmp] = await freePorts(1);
-  const topics = ['chat', 'lifecycle', 'ledger', 'accounts', 'meta', 'orders', 'lines'].map((t) => `log.topic = ${t} partitions=1`);
+  const topics = ['chat', 'lifecycle', 'ledger', 'accounts', 'meta', 'orders', 'lines'].map(
+    (t) => `log.topic = ${t} partitions=1`,
+  );
   cluster = await Cluster.start(topics.join('\n'), undefined, 3, {
     prepare: (node) => {
       if (node.name === 'n1') appendFileSync(node.config, `listen.rtmp = 127.0.0.1:${rtmp}\n`);
@@ -29,7 +31,9 @@ function idle(port) {
       done(socket);
     });
     socket.once('error', fail);
-    socket.on('close', () => { socket.gone = true; });
+    socket.on('close', () => {
+      socket.gone = true;
+    });
     socket.resume();
   });
 }
@@ -37,7 +41,8 @@ function idle(port) {
 /** In small groups, because a listener's queue is finite. */
 async function idleMany(port, n) {
   const all = [];
-  while (all.length < n) all.push(...await Promise.all(Array.from({ length: 50 }, () => idle(port))));
+  while (all.length < n)
+    all.push(...(await Promise.all(Array.from({ length: 50 }, () => idle(port)))));
   return all;
 }
 
@@ -59,23 +64,46 @@ test('idle connections do not lock encoders out', async () => {
 test('idle connections do not lock log clients out', async () => {
   const { broker } = cluster.nodes[1].ports;
   const held = await idleMany(broker, 1100);
-  await cluster.run(cluster.nodes[1], 'log', 'produce', 'orders', '--records', '1', '--size', '100');
+  await cluster.run(
+    cluster.nodes[1],
+    'log',
+    'produce',
+    'orders',
+    '--records',
+    '1',
+    '--size',
+    '100',
+  );
   assert.ok(held[0].gone, 'the oldest was closed');
   held.forEach((s) => s.destroy());
 });
 
 test('a line is stored whole, or refused whole with the limit', () => {
-  const log = (args, input) => spawnSync(weir, ['log', ...args, '--config', cluster.nodes[0].config],
-    { input, encoding: 'utf8', maxBuffer: 1 << 26 });
-  const { status, stderr } = log(['produce', 'lines'], `first\n${'b'.repeat(2_000_000)}\n${'c'.repeat(1_048_576)}\nlast\n`);
+  const log = (args, input) =>
+    spawnSync(weir, ['log', ...args, '--config', cluster.nodes[0].config], {
+      input,
+      encoding: 'utf8',
+      maxBuffer: 1 << 26,
+    });
+  const { status, stderr } = log(
+    ['produce', 'lines'],
+    `first\n${'b'.repeat(2_000_000)}\n${'c'.repeat(1_048_576)}\nlast\n`,
+  );
   assert.equal(status, 1, stderr);
   assert.match(stderr, /line 2 has 2000000 bytes: .* at most 1048576/);
-  const stored = log(['consume', 'lines', '--partition', '0', '--format', 'json']).stdout.trim().split('\n').map((l) => JSON.parse(l).value);
-  assert.deepEqual(stored.map((v) => `${v[0]} ${v.length}`), ['f 5', 'c 1048576', 'l 4']);
+  const stored = log(['consume', 'lines', '--partition', '0', '--format', 'json'])
+    .stdout.trim()
+    .split('\n')
+    .map((l) => JSON.parse(l).value);
+  assert.deepEqual(
+    stored.map((v) => `${v[0]} ${v.length}`),
+    ['f 5', 'c 1048576', 'l 4'],
+  );
 });
 
 /** Sets the descriptor limit of a running process. */
-const limit = (node, n) => execFileSync('prlimit', ['--pid', String(node.process.pid), `--nofile=${n}:`]);
+const limit = (node, n) =>
+  execFileSync('prlimit', ['--pid', String(node.process.pid), `--nofile=${n}:`]);
 
 /** The lowest number without an open descriptor: with it as the limit, none is free. */
 function firstFree(node) {
@@ -87,12 +115,20 @@ function firstFree(node) {
 
 test('a replica without descriptors uses the reserved ones, refuses records, and recovers', async () => {
   await cluster.cli('cluster', 'balance', '--wait'); // the leader must stay
-  const leader = /^orders-0 +leader (n\d)/m.exec(await until('a complete cluster', () => cluster.cli('cluster', 'status')))[1];
-  const [node, writer] = [cluster.nodes.find((n) => n.name !== leader), cluster.nodes.find((n) => n.name === leader)];
-  const before = /Max open files\s+(\d+)/.exec(readFileSync(`/proc/${node.process.pid}/limits`, 'utf8'))[1];
+  const leader = /^orders-0 +leader (n\d)/m.exec(
+    await until('a complete cluster', () => cluster.cli('cluster', 'status')),
+  )[1];
+  const [node, writer] = [
+    cluster.nodes.find((n) => n.name !== leader),
+    cluster.nodes.find((n) => n.name === leader),
+  ];
+  const before = /Max open files\s+(\d+)/.exec(
+    readFileSync(`/proc/${node.process.pid}/limits`, 'utf8'),
+  )[1];
   limit(node, firstFree(node));
   // Appends are refused; whether the replica also fails depends on what the node closes meanwhile.
-  const failed = /(replica_failed topic=orders|log_append_rejected .*orders-0") .*too many open files/i;
+  const failed =
+    /(replica_failed topic=orders|log_append_rejected .*orders-0") .*too many open files/i;
   for (let i = 0; i < 20 && !failed.test(readFileSync(node.log, 'utf8')); i++) {
     await cluster.run(writer, 'log', 'produce', 'orders', '--records', '20', '--size', '1000000');
   }

@@ -24,7 +24,9 @@ async function watch(node, path) {
   page.on('request', (r) => r.url().includes('.m3u8') && seen.playlists.push(r.url()));
   await page.addInitScript(() => {
     window.weirBlocked = [];
-    document.addEventListener('securitypolicyviolation', (e) => window.weirBlocked.push(`${e.violatedDirective} ${e.blockedURI}`));
+    document.addEventListener('securitypolicyviolation', (e) =>
+      window.weirBlocked.push(`${e.violatedDirective} ${e.blockedURI}`),
+    );
   });
   const answer = await page.goto(node.http + path);
   assert.match(answer.headers()['content-security-policy'], /script-src 'self'/);
@@ -46,7 +48,9 @@ test('the policy of the page blocks none of its requests, and a live broadcast u
     s.src = 'data:text/javascript,window.weirForeign=1';
     document.head.append(s);
   });
-  await until('a foreign script is blocked', () => live.page.evaluate(() => window.weirBlocked.length > 0));
+  await until('a foreign script is blocked', () =>
+    live.page.evaluate(() => window.weirBlocked.length > 0),
+  );
   assert.equal(await live.page.evaluate(() => window.weirForeign), undefined);
   await live.page.close();
 
@@ -59,7 +63,8 @@ test('the policy of the page blocks none of its requests, and a live broadcast u
 
 test('a node that is cut off from the others is alive but not ready', async () => {
   const [node, ...others] = cluster.nodes;
-  const status = async (path) => (await fetch(node.http + path, { signal: AbortSignal.timeout(15_000) })).status;
+  const status = async (path) =>
+    (await fetch(node.http + path, { signal: AbortSignal.timeout(15_000) })).status;
   await until('ready', async () => (await status('/readyz')) === 200);
   for (const n of others) n.process.kill('SIGSTOP');
   try {

@@ -14,21 +14,34 @@ import { publish } from '../lib/stream.mjs';
 function example(name, node, port) {
   return readFileSync(join(top, 'deploy', name), 'utf8')
     .replaceAll(/10\.0\.0\.\d:8080/g, `127.0.0.1:${node.ports.http}`)
-    .replace('listen 80;', `listen 127.0.0.1:${port};`).replace(/^:80 /m, `http://127.0.0.1:${port} `);
+    .replace('listen 80;', `listen 127.0.0.1:${port};`)
+    .replace(/^:80 /m, `http://127.0.0.1:${port} `);
 }
 
 function nginx(dir, node, port) {
   writeFileSync(join(dir, 'weir.conf'), example('nginx.conf', node, port));
-  const paths = ['client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi'].map((p) => `${p}_temp_path ${dir}/${p};`).join(' ');
-  writeFileSync(join(dir, 'nginx.conf'), `daemon off; pid ${dir}/pid; error_log stderr; events {}\n` +
-    `http { access_log off; ${paths} include ${dir}/weir.conf; }\n`);
-  return new Child('nginx', ['-p', dir, '-e', 'stderr', '-c', join(dir, 'nginx.conf')], { stdio: ['ignore', 'ignore', 'pipe'] });
+  const paths = ['client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi']
+    .map((p) => `${p}_temp_path ${dir}/${p};`)
+    .join(' ');
+  writeFileSync(
+    join(dir, 'nginx.conf'),
+    `daemon off; pid ${dir}/pid; error_log stderr; events {}\n` +
+      `http { access_log off; ${paths} include ${dir}/weir.conf; }\n`,
+  );
+  return new Child('nginx', ['-p', dir, '-e', 'stderr', '-c', join(dir, 'nginx.conf')], {
+    stdio: ['ignore', 'ignore', 'pipe'],
+  });
 }
 
 function caddy(dir, node, port) {
-  writeFileSync(join(dir, 'Caddyfile'), `{\n\tadmin off\n\tauto_https off\n}\n${example('Caddyfile', node, port)}`);
-  return new Child('caddy', ['run', '--adapter', 'caddyfile', '--config', join(dir, 'Caddyfile')],
-    { stdio: ['ignore', 'ignore', 'pipe'], env: { ...process.env, HOME: dir, XDG_DATA_HOME: dir, XDG_CONFIG_HOME: dir } });
+  writeFileSync(
+    join(dir, 'Caddyfile'),
+    `{\n\tadmin off\n\tauto_https off\n}\n${example('Caddyfile', node, port)}`,
+  );
+  return new Child('caddy', ['run', '--adapter', 'caddyfile', '--config', join(dir, 'Caddyfile')], {
+    stdio: ['ignore', 'ignore', 'pipe'],
+    env: { ...process.env, HOME: dir, XDG_DATA_HOME: dir, XDG_CONFIG_HOME: dir },
+  });
 }
 
 test('viewers reach a node through nginx and through Caddy', { timeout: 120_000 }, async (t) => {
@@ -58,13 +71,25 @@ test('viewers reach a node through nginx and through Caddy', { timeout: 120_000 
         const [rendition] = await masterPlaylist(seen, '/hls/alice/master.m3u8');
         const { text, last } = await mediaPlaylist(seen, `/hls/alice/${rendition}`);
         const [, part] = /#EXT-X-PART:.*URI="([^"]+)"/.exec(text);
-        assert.ok((await (await seen.get(new URL(part, `${http}/hls/alice/${rendition}`).pathname)).arrayBuffer()).byteLength > 0);
-        assert.ok((await mediaPlaylist(seen, `/hls/alice/${rendition}?_HLS_msn=${last + 1}`)).last > last, 'a blocking reload');
+        assert.ok(
+          (
+            await (
+              await seen.get(new URL(part, `${http}/hls/alice/${rendition}`).pathname)
+            ).arrayBuffer()
+          ).byteLength > 0,
+        );
+        assert.ok(
+          (await mediaPlaylist(seen, `/hls/alice/${rendition}?_HLS_msn=${last + 1}`)).last > last,
+          'a blocking reload',
+        );
         for (const path of ['/internal/views', '/metrics']) {
           assert.equal((await fetch(http + path)).status, 404, path);
         }
         assert.equal((await fetch(`${http}/api/admin/users`)).status, 401, 'for operators');
-        const chat = await Chat.open(`ws://127.0.0.1:${port}/chat`, { token: alice.owner.token, room: 'alice' });
+        const chat = await Chat.open(`ws://127.0.0.1:${port}/chat`, {
+          token: alice.owner.token,
+          room: 'alice',
+        });
         assert.equal((await chat.ask('send', { text: `through ${name}` })).type, 'ack');
         await chat.close();
       });

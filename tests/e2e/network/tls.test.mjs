@@ -12,8 +12,12 @@ import { liveReady, mediaPlaylist } from '../lib/hls.mjs';
 import { allNodes } from '../lib/homes.mjs';
 import { publish } from '../lib/stream.mjs';
 
-const INTERNAL = ['/internal/views', '/internal/store/0000000000000000/a', '/internal/transcode/load',
-  '/internal/transcode/stream/river'];
+const INTERNAL = [
+  '/internal/views',
+  '/internal/store/0000000000000000/a',
+  '/internal/transcode/load',
+  '/internal/transcode/stream/river',
+];
 
 let cluster, browser, channel;
 before(async () => {
@@ -29,11 +33,21 @@ after(async () => {
 /** A request to the listener for nodes: returns its status; rejects when TLS fails. */
 function ask(node, path, options, method = 'GET') {
   return new Promise((done, fail) => {
-    const r = request({ host: '127.0.0.1', port: node.ports.internal, path, method, agent: false,
-      headers: { 'X-Weir-Secret': cluster.secret }, ...options }, (answer) => {
-      answer.resume();
-      answer.once('end', () => done(answer.statusCode));
-    });
+    const r = request(
+      {
+        host: '127.0.0.1',
+        port: node.ports.internal,
+        path,
+        method,
+        agent: false,
+        headers: { 'X-Weir-Secret': cluster.secret },
+        ...options,
+      },
+      (answer) => {
+        answer.resume();
+        answer.once('end', () => done(answer.statusCode));
+      },
+    );
     r.once('error', fail);
     r.end();
   });
@@ -52,8 +66,13 @@ function shown(port) {
 
 /** A counter, summed over all nodes. */
 async function metric(name) {
-  const texts = await Promise.all(allNodes(cluster).map(async (n) => (await n.get('/metrics')).text()));
-  return texts.reduce((sum, text) => sum + Number(text.match(new RegExp(`^${name} (\\d+)`, 'm'))?.[1] ?? 0), 0);
+  const texts = await Promise.all(
+    allNodes(cluster).map(async (n) => (await n.get('/metrics')).text()),
+  );
+  return texts.reduce(
+    (sum, text) => sum + Number(text.match(new RegExp(`^${name} (\\d+)`, 'm'))?.[1] ?? 0),
+    0,
+  );
 }
 
 test('a broadcast plays on each node, and its parts are encrypted between nodes', async () => {
@@ -68,7 +87,10 @@ test('a broadcast plays on each node, and its parts are encrypted between nodes'
       await segment.arrayBuffer();
     }
   }
-  assert.ok(await metric('weir_store_remote_gets_total') > 0, 'no part was fetched from another node');
+  assert.ok(
+    (await metric('weir_store_remote_gets_total')) > 0,
+    'no part was fetched from another node',
+  );
   await encoder.stop();
 });
 
@@ -92,8 +114,15 @@ test('internal requests are refused on the public port, with or without the secr
     for (const path of INTERNAL) {
       for (const method of ['GET', 'PUT']) {
         for (const headers of [{}, { 'X-Weir-Secret': cluster.secret }]) {
-          const answer = await fetch(n.inner + path, { method, headers, ...(method === 'PUT' && { body: 'x' }) });
-          assert.ok([404, 405].includes(answer.status), `${method} ${path} on ${n.name}: ${answer.status}`);
+          const answer = await fetch(n.inner + path, {
+            method,
+            headers,
+            ...(method === 'PUT' && { body: 'x' }),
+          });
+          assert.ok(
+            [404, 405].includes(answer.status),
+            `${method} ${path} on ${n.name}: ${answer.status}`,
+          );
         }
       }
     }
@@ -102,11 +131,20 @@ test('internal requests are refused on the public port, with or without the secr
 
 test('the listener for nodes refuses plain connections, strangers, and a member without the secret', async () => {
   const [n] = cluster.nodes;
-  await assert.rejects(fetch(`http://127.0.0.1:${n.ports.internal}/internal/views`,
-    { headers: { 'X-Weir-Secret': cluster.secret } }));
-  await assert.rejects(ask(n, '/internal/views', { ca: cluster.clientCertificate().ca }), /certificate|hang up|reset/i);
+  await assert.rejects(
+    fetch(`http://127.0.0.1:${n.ports.internal}/internal/views`, {
+      headers: { 'X-Weir-Secret': cluster.secret },
+    }),
+  );
+  await assert.rejects(
+    ask(n, '/internal/views', { ca: cluster.clientCertificate().ca }),
+    /certificate|hang up|reset/i,
+  );
   assert.equal(await ask(n, '/internal/views', cluster.clientCertificate()), 200);
-  assert.equal(await ask(n, '/internal/views', { ...cluster.clientCertificate(), headers: {} }), 401);
+  assert.equal(
+    await ask(n, '/internal/views', { ...cluster.clientCertificate(), headers: {} }),
+    401,
+  );
   assert.equal(await ask(n, '/api/streams', cluster.clientCertificate()), 404);
 });
 
@@ -126,12 +164,17 @@ test('renewed certificates are used after SIGHUP, and streams continue', async (
   for (const what of ['cert', 'key']) unlinkSync(cluster.pem(what, n.name));
   await cluster.certificates();
   n.process.kill('SIGHUP');
-  await until('new certificates', async () => (await Promise.all(ports.map(shown))).every((s) => s !== old[0]));
+  await until('new certificates', async () =>
+    (await Promise.all(ports.map(shown))).every((s) => s !== old[0]),
+  );
   await plays(browser, cluster.nodes[2], '/river');
   // Unreadable files change nothing.
   unlinkSync(cluster.pem('cert', n.name));
   n.process.kill('SIGHUP');
-  await until('the failure is logged', () => (readFileSync(n.log, 'utf8').match(/tls_reload_failed/g) ?? []).length === 2);
+  await until(
+    'the failure is logged',
+    () => (readFileSync(n.log, 'utf8').match(/tls_reload_failed/g) ?? []).length === 2,
+  );
   assert.notEqual((await Promise.all(ports.map(shown)))[0], old[0]);
   assert.equal(n.ended, undefined);
   await encoder.stop();

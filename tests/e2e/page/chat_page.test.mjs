@@ -39,7 +39,9 @@ async function open(token, prepare = () => {}) {
     for (const ws of line.sockets) await ws.close({ code: 4001 });
     await page.locator('.chat-status.connecting').waitFor();
   };
-  page.reconnect = () => { line.isCut = false; };
+  page.reconnect = () => {
+    line.isCut = false;
+  };
   page.say = async (text) => {
     await page.getByLabel('Message', { exact: true }).fill(text);
     await page.keyboard.press('Enter');
@@ -58,7 +60,10 @@ test('typed messages arrive in order, including those typed while disconnected',
   await page.cut();
   for (const text of ['four', 'five']) await page.say(text);
   await page.locator('.unsent').getByText('five').waitFor();
-  assert.ok((await page.locator('.unsent').getByText('five').boundingBox()).width > 200, 'a text has the width of the chat');
+  assert.ok(
+    (await page.locator('.unsent').getByText('five').boundingBox()).width > 200,
+    'a text has the width of the chat',
+  );
   const asked = page.waitForEvent('dialog');
   void page.close({ runBeforeUnload: true });
   const dialog = await asked;
@@ -66,8 +71,13 @@ test('typed messages arrive in order, including those typed while disconnected',
   await dialog.dismiss();
   page.reconnect();
   await witness.wait((m) => m.text === 'five');
-  assert.deepEqual(witness.events().filter((m) => m.user === 'ann').map((m) => m.text),
-    ['one', 'two and a half', 'three', 'four', 'five']);
+  assert.deepEqual(
+    witness
+      .events()
+      .filter((m) => m.user === 'ann')
+      .map((m) => m.text),
+    ['one', 'two and a half', 'three', 'four', 'five'],
+  );
   await page.locator('.unsent li').first().waitFor({ state: 'detached' });
   const lifecycle = await page.context().newCDPSession(page);
   await lifecycle.send('Page.setWebLifecycleState', { state: 'frozen' }); // as phones do to a browser in the background
@@ -75,7 +85,10 @@ test('typed messages arrive in order, including those typed while disconnected',
   for (const text of ['six', 'seven']) await until(text, async () => (await eva.send(text)).offset);
   await lifecycle.send('Page.setWebLifecycleState', { state: 'active' });
   await page.locator('.message', { hasText: 'seven' }).waitFor();
-  assert.deepEqual(await page.locator('.message[data-user=eva] .text').allInnerTexts(), ['six', 'seven']);
+  assert.deepEqual(await page.locator('.message[data-user=eva] .text').allInnerTexts(), [
+    'six',
+    'seven',
+  ]);
   await eva.close();
   await page.close();
 });
@@ -91,9 +104,19 @@ test('the Enter that ends a composition sends nothing; the line break of an on-s
   });
   assert.equal(await box.inputValue(), 'むずかし');
   await box.fill('むずかしい');
-  await box.evaluate((el) => el.dispatchEvent(new InputEvent('beforeinput', { inputType: 'insertLineBreak', cancelable: true })));
+  await box.evaluate((el) =>
+    el.dispatchEvent(
+      new InputEvent('beforeinput', { inputType: 'insertLineBreak', cancelable: true }),
+    ),
+  );
   await witness.wait((m) => m.user === 'sora');
-  assert.deepEqual(witness.events().filter((m) => m.user === 'sora').map((m) => m.text), ['むずかしい']);
+  assert.deepEqual(
+    witness
+      .events()
+      .filter((m) => m.user === 'sora')
+      .map((m) => m.text),
+    ['むずかしい'],
+  );
   await page.close();
 });
 
@@ -168,10 +191,16 @@ test('a message is displayed, copied and dated correctly', async () => {
       range.setEnd(text, i + 1);
       return range.getBoundingClientRect().left;
     };
-    const texts = [el.querySelector('.text').firstChild, document.querySelector('h1 bdi').firstChild];
+    const texts = [
+      el.querySelector('.text').firstChild,
+      document.querySelector('h1 bdi').firstChild,
+    ];
     getSelection().selectAllChildren(el);
-    return { marks: texts.map((t) => left(t, t.length - 1) < left(t, 0)), copied: getSelection().toString().trim(),
-      time: el.querySelector('time').dateTime };
+    return {
+      marks: texts.map((t) => left(t, t.length - 1) < left(t, 0)),
+      copied: getSelection().toString().trim(),
+      time: el.querySelector('time').dateTime,
+    };
   });
   assert.deepEqual(seen.marks, [true, true], 'question marks are at the left end');
   assert.match(seen.copied, /^\d\d:\d\d dina: מה שלומכם היום\?$/);
@@ -184,10 +213,13 @@ test('a message is displayed, copied and dated correctly', async () => {
 /** Hues of names with less than 4.5:1 contrast on the chat's background. */
 const paleHues = () => {
   const canvas = document.createElement('canvas').getContext('2d', { willReadFrequently: true });
-  const light = (colour) => { // any form of CSS
+  const light = (colour) => {
+    // any form of CSS
     canvas.fillStyle = colour;
     canvas.fillRect(0, 0, 1, 1);
-    const [r, g, b] = [...canvas.getImageData(0, 0, 1, 1).data].map((x) => x / 255).map((x) => (x <= 0.03928 ? x / 12.92 : ((x + 0.055) / 1.055) ** 2.4));
+    const [r, g, b] = [...canvas.getImageData(0, 0, 1, 1).data]
+      .map((x) => x / 255)
+      .map((x) => (x <= 0.03928 ? x / 12.92 : ((x + 0.055) / 1.055) ** 2.4));
     return 0.2126 * r + 0.7152 * g + 0.0722 * b;
   };
   const ground = light(getComputedStyle(document.querySelector('.chat')).backgroundColor);
@@ -202,11 +234,19 @@ const paleHues = () => {
 test('the page is legible in both themes, and axe finds no accessibility problems', async () => {
   const page = await open(owner.token);
   await page.locator('.message').first().waitFor();
-  await page.evaluate(readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8'));
+  await page.evaluate(
+    readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8'),
+  );
   for (const colorScheme of ['dark', 'light']) {
     await page.emulateMedia({ colorScheme });
-    const { violations } = await page.evaluate(() => globalThis.axe.run(document, { resultTypes: ['violations'] }));
-    assert.deepEqual(violations.map((v) => `${v.id}: ${v.nodes[0].html}`), [], colorScheme);
+    const { violations } = await page.evaluate(() =>
+      globalThis.axe.run(document, { resultTypes: ['violations'] }),
+    );
+    assert.deepEqual(
+      violations.map((v) => `${v.id}: ${v.nodes[0].html}`),
+      [],
+      colorScheme,
+    );
     assert.deepEqual(await page.evaluate(paleHues), [], colorScheme);
   }
   await page.close();

@@ -5,7 +5,14 @@ import { mkdirSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { promisify } from 'node:util';
-import { enterToken, focusOn, launch, playerState, pressControl, withoutInstantMode } from '../lib/browser.mjs';
+import {
+  enterToken,
+  focusOn,
+  launch,
+  playerState,
+  pressControl,
+  withoutInstantMode,
+} from '../lib/browser.mjs';
 import { Chat } from '../lib/chat.mjs';
 import { Cluster, until } from '../lib/cluster.mjs';
 import { liveReady } from '../lib/hls.mjs';
@@ -32,64 +39,90 @@ after(async () => {
 
 /** A channel's page, playing unless it is the quiet one, in its own browser window unless `context`
  * is given. */
-async function watch({ base = node.http, name = 'river', context, options = {}, prepare = () => {} } = {}) {
-  const window = context ?? await browser.newContext({ viewport: { width: 1000, height: 700 }, ...options });
+async function watch({
+  base = node.http,
+  name = 'river',
+  context,
+  options = {},
+  prepare = () => {},
+} = {}) {
+  const window =
+    context ?? (await browser.newContext({ viewport: { width: 1000, height: 700 }, ...options }));
   const page = await window.newPage();
   const asked = [];
   page.on('request', (r) => asked.push(r.url()));
   page.on('websocket', (w) => asked.push(w.url()));
   await prepare(page);
   await page.goto(`${base}/${name}`);
-  if (name === 'river') await until('the picture', async () => (await playerState(page)).frames > 0);
+  if (name === 'river')
+    await until('the picture', async () => (await playerState(page)).frames > 0);
   await page.locator('.chat-status.joined').waitFor();
   return { page, asked };
 }
 
-const media = (page) => page.evaluate(() => {
-  const v = document.querySelector('video');
-  return { paused: v.paused, muted: v.muted, pauses: window.pauses, full: document.fullscreenElement !== null };
-});
-const countPauses = (page) => page.evaluate(() => {
-  window.pauses = 0;
-  document.querySelector('video').addEventListener('pause', () => { window.pauses++; });
-});
+const media = (page) =>
+  page.evaluate(() => {
+    const v = document.querySelector('video');
+    return {
+      paused: v.paused,
+      muted: v.muted,
+      pauses: window.pauses,
+      full: document.fullscreenElement !== null,
+    };
+  });
+const countPauses = (page) =>
+  page.evaluate(() => {
+    window.pauses = 0;
+    document.querySelector('video').addEventListener('pause', () => {
+      window.pauses++;
+    });
+  });
 
 test('mouse and keyboard', async (t) => {
   const { page, asked } = await watch({ prepare: withoutInstantMode });
   await countPauses(page);
   await t.test('playlists are reloaded when they have changed, not by the clock', () =>
-    until('blocking reload', () => asked.some((u) => /\.m3u8\?.*_HLS_msn=\d+/.test(u))));
+    until('blocking reload', () => asked.some((u) => /\.m3u8\?.*_HLS_msn=\d+/.test(u))),
+  );
   await t.test('a slow press on a button counts', async () => {
     const { muted } = await media(page);
     const { x, y } = await page.getByLabel('Mute (m)').boundingBox();
     await page.mouse.move(x + 9, y - 99); // the controls show while the mouse moves
     await page.mouse.move(x + 9, y + 9);
     await page.mouse.down();
-    await page.evaluate(() => new Promise((done) => {
-      // A volume change redraws the button while it is pressed.
-      const v = document.querySelector('video');
-      v.addEventListener('volumechange', () => setTimeout(done, 300), { once: true });
-      v.volume = 0;
-    }));
+    await page.evaluate(
+      () =>
+        new Promise((done) => {
+          // A volume change redraws the button while it is pressed.
+          const v = document.querySelector('video');
+          v.addEventListener('volumechange', () => setTimeout(done, 300), { once: true });
+          v.volume = 0;
+        }),
+    );
     await page.mouse.up();
     await until('muted or not', async () => (await media(page)).muted === !muted);
   });
-  await t.test('a double click toggles full screen without a pause, a single one pauses', async () => {
-    await page.locator('video').dblclick();
-    await until('full screen', async () => (await media(page)).full);
-    assert.equal((await media(page)).pauses, 0);
-    await page.keyboard.press('f');
-    await until('no full screen', async () => !(await media(page)).full);
-    await page.locator('video').click();
-    await until('a pause', async () => (await media(page)).paused);
-    await page.keyboard.press('k');
-    await until('no pause', async () => !(await media(page)).paused);
-  });
-  await t.test('keys that mean something to what has the focus are not the player\'s', async () => {
+  await t.test(
+    'a double click toggles full screen without a pause, a single one pauses',
+    async () => {
+      await page.locator('video').dblclick();
+      await until('full screen', async () => (await media(page)).full);
+      assert.equal((await media(page)).pauses, 0);
+      await page.keyboard.press('f');
+      await until('no full screen', async () => !(await media(page)).full);
+      await page.locator('video').click();
+      await until('a pause', async () => (await media(page)).paused);
+      await page.keyboard.press('k');
+      await until('no pause', async () => !(await media(page)).paused);
+    },
+  );
+  await t.test("keys that mean something to what has the focus are not the player's", async () => {
     await enterToken(page, channel.owner.token);
     assert.equal(await page.evaluate(() => document.activeElement.tagName), 'TEXTAREA');
     const { muted, pauses } = await media(page);
-    const press = async (...keys) => { for (const k of keys) await page.keyboard.press(k); };
+    const press = async (...keys) => {
+      for (const k of keys) await page.keyboard.press(k);
+    };
     await focusOn(page.getByLabel('Slow mode'));
     await press('m', 'k', 'f');
     await page.getByLabel('Quality').focus();
@@ -107,11 +140,14 @@ test('mouse and keyboard', async (t) => {
   await page.context().close();
 });
 
-const newestInSight = (page) => until('the newest message is visible', () => page.evaluate(() => {
-  const list = document.querySelector('.lines').getBoundingClientRect();
-  const line = document.querySelector('.lines > :last-child').getBoundingClientRect();
-  return line.bottom <= list.bottom + 2 && list.height > 80;
-}));
+const newestInSight = (page) =>
+  until('the newest message is visible', () =>
+    page.evaluate(() => {
+      const list = document.querySelector('.lines').getBoundingClientRect();
+      const line = document.querySelector('.lines > :last-child').getBoundingClientRect();
+      return line.bottom <= list.bottom + 2 && list.height > 80;
+    }),
+  );
 
 test('touch: a tap shows the controls, an on-screen keyboard leaves the newest message visible', async () => {
   const { page } = await watch({ options: PHONE });
@@ -140,7 +176,10 @@ test('touch: a tap shows the controls, an on-screen keyboard leaves the newest m
   await line.getByText('Delete').tap();
   await page.getByText('message deleted').waitFor();
   const chat = await Chat.open(node.ws, { room: 'river', token: channel.owner.token });
-  await until('another message', async () => (await chat.send(`After the deletion ${'more '.repeat(60)}`)).offset);
+  await until(
+    'another message',
+    async () => (await chat.send(`After the deletion ${'more '.repeat(60)}`)).offset,
+  );
   await page.locator('.message', { hasText: 'After the deletion' }).waitFor();
   await newestInSight(page);
   await chat.close();
@@ -151,10 +190,16 @@ test('tabs: logging out in one affects all, and a throttled one keeps its connec
   const context = await browser.newContext();
   const { page: first } = await watch({ context, name: 'quiet' });
   let pongs = 0;
-  const { page: second, asked } = await watch({ context, name: 'quiet', prepare: (page) => {
-    page.on('websocket', (socket) => socket.on('framereceived', ({ payload }) => payload.includes('"pong"') && pongs++));
-    return page.clock.install();
-  } });
+  const { page: second, asked } = await watch({
+    context,
+    name: 'quiet',
+    prepare: (page) => {
+      page.on('websocket', (socket) =>
+        socket.on('framereceived', ({ payload }) => payload.includes('"pong"') && pongs++),
+      );
+      return page.clock.install();
+    },
+  });
   await enterToken(first, channel.owner.token);
   await second.getByLabel('Message', { exact: true }).waitFor();
   const sockets = () => asked.filter((u) => u.startsWith('ws')).length;
@@ -173,41 +218,91 @@ test('tabs: logging out in one affects all, and a throttled one keeps its connec
 test('behind a proxy the page stays at its address, and uses public addresses when that fails', async () => {
   const front = await proxy(node);
   const inner = { name: 'n1', http: `127.0.0.1:${node.ports.http}` };
-  const { page, asked } = await watch({ base: front.http, name: 'quiet',
-    prepare: (p) => p.route('**/api/nodes', (route) => route.fulfill({ json: { nodes: [inner] } })) });
+  const { page, asked } = await watch({
+    base: front.http,
+    name: 'quiet',
+    prepare: (p) => p.route('**/api/nodes', (route) => route.fulfill({ json: { nodes: [inner] } })),
+  });
   await enterToken(page, channel.owner.token); // closes the connection and opens another
   const again = page.waitForEvent('websocket');
   front.cut();
   await again;
   await page.locator('.chat-status.joined').waitFor();
-  assert.deepEqual(asked.filter((u) => !new URL(u).host.startsWith(new URL(front.http).host)), []);
+  assert.deepEqual(
+    asked.filter((u) => !new URL(u).host.startsWith(new URL(front.http).host)),
+    [],
+  );
   await page.context().close();
 
   // On a busy machine the proxy is slow, and the page would rightly take an address that answers sooner.
   const probe = new RegExp(`^${node.http}/(healthz|readyz|hls)`);
-  const { page: other, asked: tried } = await watch({ base: front.http, prepare: (p) => p.route(probe, (route) => route.abort()) });
+  const { page: other, asked: tried } = await watch({
+    base: front.http,
+    prepare: (p) => p.route(probe, (route) => route.abort()),
+  });
   await enterToken(other, channel.owner.token);
-  assert.deepEqual(tried.filter((u) => u.startsWith('ws') && new URL(u).host !== new URL(front.http).host), []);
+  assert.deepEqual(
+    tried.filter((u) => u.startsWith('ws') && new URL(u).host !== new URL(front.http).host),
+    [],
+  );
   await other.unroute(probe);
   await front.stop();
   const at = await playerState(other);
-  await until('the picture continues', async () => (await playerState(other)).frames > at.frames + 90);
+  await until(
+    'the picture continues',
+    async () => (await playerState(other)).frames > at.frames + 90,
+  );
   await other.locator('.chat-status.joined').waitFor();
   await other.context().close();
 });
 
-test('an audio-only stream plays with the channel\'s picture', async () => {
+test("an audio-only stream plays with the channel's picture", async () => {
   const dir = join(cluster.dir, 'sound');
   mkdirSync(dir);
-  await promisify(execFile)('ffmpeg', ['-loglevel', 'error', '-f', 'lavfi', '-i', 'sine=sample_rate=48000', '-t', '20', '-c:a', 'aac',
-    '-hls_segment_type', 'fmp4', '-hls_time', '2', '-hls_list_size', '0', '-master_pl_name', 'master.m3u8', join(dir, 'source.m3u8')]);
-  const stream = { channel: 'quiet', title: 'Radio', category: '', broadcast: '0000000000000001', started_ms: Date.now(), ready: true,
-    playlist: '/hls/quiet/master.m3u8', thumbnail: null, renditions: [] };
-  const { page } = await watch({ name: 'quiet', prepare: async (p) => {
-    await p.route('**/api/streams*', (route) => route.fulfill({ json: { streams: [stream] } }));
-    await p.route('**/hls/quiet/*', (route) => route.fulfill({ path: join(dir, basename(new URL(route.request().url()).pathname)) }));
-  } });
-  await until('the sound', () => page.evaluate(() => document.querySelector('video')?.currentTime > 1));
+  await promisify(execFile)('ffmpeg', [
+    '-loglevel',
+    'error',
+    '-f',
+    'lavfi',
+    '-i',
+    'sine=sample_rate=48000',
+    '-t',
+    '20',
+    '-c:a',
+    'aac',
+    '-hls_segment_type',
+    'fmp4',
+    '-hls_time',
+    '2',
+    '-hls_list_size',
+    '0',
+    '-master_pl_name',
+    'master.m3u8',
+    join(dir, 'source.m3u8'),
+  ]);
+  const stream = {
+    channel: 'quiet',
+    title: 'Radio',
+    category: '',
+    broadcast: '0000000000000001',
+    started_ms: Date.now(),
+    ready: true,
+    playlist: '/hls/quiet/master.m3u8',
+    thumbnail: null,
+    renditions: [],
+  };
+  const { page } = await watch({
+    name: 'quiet',
+    prepare: async (p) => {
+      await p.route('**/api/streams*', (route) => route.fulfill({ json: { streams: [stream] } }));
+      await p.route('**/hls/quiet/*', (route) =>
+        route.fulfill({ path: join(dir, basename(new URL(route.request().url()).pathname)) }),
+      );
+    },
+  });
+  await until('the sound', () =>
+    page.evaluate(() => document.querySelector('video')?.currentTime > 1),
+  );
   await page.locator('.player .thumb').waitFor();
   await page.context().close();
   const { page: seen } = await watch();
@@ -217,15 +312,21 @@ test('an audio-only stream plays with the channel\'s picture', async () => {
 
 test('an open menu follows the qualities, and its entries keep their buttons', async () => {
   const heights = [240, 144];
-  const variant = (height) => `#EXT-X-STREAM-INF:BANDWIDTH=1,CODECS="avc1.42c01e,mp4a.40.2",RESOLUTION=640x${height},FRAME-RATE=30\n${height}p.m3u8\n`;
+  const variant = (height) =>
+    `#EXT-X-STREAM-INF:BANDWIDTH=1,CODECS="avc1.42c01e,mp4a.40.2",RESOLUTION=640x${height},FRAME-RATE=30\n${height}p.m3u8\n`;
   const { page } = await watch();
-  await page.route('**/master.m3u8', (route) => route.fulfill({ body: `#EXTM3U\n${heights.map(variant).join('')}` }));
+  await page.route('**/master.m3u8', (route) =>
+    route.fulfill({ body: `#EXTM3U\n${heights.map(variant).join('')}` }),
+  );
   await pressControl(page, 'Quality');
   const entry = (name) => page.getByRole('menuitemradio', { name, exact: true });
   const lowest = await entry('144p').elementHandle();
   heights.shift();
   await entry('240p').waitFor({ state: 'detached' });
-  assert.deepEqual(await lowest.evaluate((button) => [button.textContent, button.isConnected]), ['144p', true]);
+  assert.deepEqual(await lowest.evaluate((button) => [button.textContent, button.isConnected]), [
+    '144p',
+    true,
+  ]);
   await page.context().close();
 });
 
@@ -236,8 +337,14 @@ test('captions of the encoder can be switched on', async (t) => {
   await until('the stream', () => liveReady(node, 'spoken'));
   const { page } = await watch({ name: 'spoken' });
   await pressControl(page, 'Captions');
-  const isShown = () => page.evaluate(() => [...document.querySelector('video').textTracks]
-    .some((track) => track.mode === 'showing' && [...track.activeCues ?? []].some((cue) => cue.text.includes('good evening'))));
+  const isShown = () =>
+    page.evaluate(() =>
+      [...document.querySelector('video').textTracks].some(
+        (track) =>
+          track.mode === 'showing' &&
+          [...(track.activeCues ?? [])].some((cue) => cue.text.includes('good evening')),
+      ),
+    );
   await until('the captions', isShown);
   await pressControl(page, 'Quality');
   await page.getByRole('menuitemcheckbox', { name: 'Lowest latency' }).click();

@@ -20,21 +20,30 @@ document.getElementById('shown').textContent = state ? JSON.parse(state.textCont
 
 let cluster, nodes, browser, encoder, river;
 before(async () => {
-  cluster = await Cluster.start('', undefined, 3, { prepare(node) {
-    const web = join(node.dir, 'web');
-    mkdirSync(join(web, 'assets'), { recursive: true });
-    writeFileSync(join(web, 'index.html'), PAGE);
-    writeFileSync(join(web, 'assets/app.js'), SCRIPT);
-    writeFileSync(join(web, 'sw.js'), '');
-    // Only the last node has no public name.
-    const own = readFileSync(node.config, 'utf8').replace(/^node\.web = .*$/m, `node.web = ${web}`);
-    writeFileSync(node.config, node.name === 'n3' ? own.replace(` public=${node.public}`, '') : own);
-  } });
+  cluster = await Cluster.start('', undefined, 3, {
+    prepare(node) {
+      const web = join(node.dir, 'web');
+      mkdirSync(join(web, 'assets'), { recursive: true });
+      writeFileSync(join(web, 'index.html'), PAGE);
+      writeFileSync(join(web, 'assets/app.js'), SCRIPT);
+      writeFileSync(join(web, 'sw.js'), '');
+      // Only the last node has no public name.
+      const own = readFileSync(node.config, 'utf8').replace(
+        /^node\.web = .*$/m,
+        `node.web = ${web}`,
+      );
+      writeFileSync(
+        node.config,
+        node.name === 'n3' ? own.replace(` public=${node.public}`, '') : own,
+      );
+    },
+  });
   ({ nodes } = cluster);
   river = await cluster.channel('river', TITLE);
   encoder = publish(`${nodes[0].rtmp}/${river.key}`);
   browser = await launch();
-  for (const n of nodes) await until(`a picture on ${n.name}`, async () => (await liveReady(n, 'river'))?.thumbnail);
+  for (const n of nodes)
+    await until(`a picture on ${n.name}`, async () => (await liveReady(n, 'river'))?.thumbnail);
 });
 after(async () => {
   await encoder?.stop();
@@ -43,12 +52,13 @@ after(async () => {
 });
 
 /** A request as a proxy forwards it, with its own Host, which fetch does not allow. */
-const ask = (node, path, headers = {}) => new Promise((done, fail) => {
-  get(node.inner + path, { headers, localAddress: PROXY_ADDRESS }, async (res) => {
-    const text = (await res.toArray()).join('');
-    done({ status: res.statusCode, headers: res.headers, text });
-  }).on('error', fail);
-});
+const ask = (node, path, headers = {}) =>
+  new Promise((done, fail) => {
+    get(node.inner + path, { headers, localAddress: PROXY_ADDRESS }, async (res) => {
+      const text = (await res.toArray()).join('');
+      done({ status: res.statusCode, headers: res.headers, text });
+    }).on('error', fail);
+  });
 
 /** An XML document as nested arrays [name, attributes, text, children], by a strict parser. */
 function parseXml(text) {
@@ -65,15 +75,25 @@ test('each node describes the channel in the page, and scripts find its data the
   const page = await browser.newPage();
   const problems = [];
   page.on('pageerror', (e) => problems.push(e.message));
-  page.on('console', (m) => m.text().includes('Content Security Policy') && problems.push(m.text()));
+  page.on(
+    'console',
+    (m) => m.text().includes('Content Security Policy') && problems.push(m.text()),
+  );
   for (const n of nodes.slice(0, 2)) {
     await page.goto(`${n.http}/river`);
     await page.locator('#shown', { hasText: 'quoted' }).waitFor();
     const found = await page.evaluate(() => ({
       title: document.title,
       state: JSON.parse(document.getElementById('weir-state').textContent),
-      meta: Object.fromEntries([...document.querySelectorAll('meta')].map((m) => [m.getAttribute('property') ?? m.name, m.content])),
-      links: Object.fromEntries([...document.querySelectorAll('link')].map((l) => [l.type || l.rel, l.href])),
+      meta: Object.fromEntries(
+        [...document.querySelectorAll('meta')].map((m) => [
+          m.getAttribute('property') ?? m.name,
+          m.content,
+        ]),
+      ),
+      links: Object.fromEntries(
+        [...document.querySelectorAll('link')].map((l) => [l.type || l.rel, l.href]),
+      ),
       scripts: document.scripts.length,
     }));
     assert.equal(found.title, `${shownTitle} - river · Weir`);
@@ -89,7 +109,10 @@ test('each node describes the channel in the page, and scripts find its data the
     assert.equal(found.state.stream.broadcast, listed.broadcast);
     const embed = await (await fetch(found.links['application/json+oembed'])).json();
     assert.match(embed.html, new RegExp(`^<iframe src="${n.http}/embed/river" `));
-    assert.equal(parseXml(await (await fetch(found.links['application/atom+xml'])).text())[0], 'feed');
+    assert.equal(
+      parseXml(await (await fetch(found.links['application/atom+xml'])).text())[0],
+      'feed',
+    );
   }
   assert.deepEqual(problems, []);
   await page.close();
@@ -108,7 +131,14 @@ test('without scripts the page has text and links', async () => {
 
 test('addresses have a status', async () => {
   for (const n of nodes) {
-    for (const path of ['/', '/river', '/embed/river', '/dock/river', '/-/search', '/category/24/7%20caf%C3%A9']) {
+    for (const path of [
+      '/',
+      '/river',
+      '/embed/river',
+      '/dock/river',
+      '/-/search',
+      '/category/24/7%20caf%C3%A9',
+    ]) {
       assert.equal((await ask(n, path)).status, 200, path);
     }
     for (const path of ['/lake', '/embed/lake', '/river/vod/0000000000000001', '/river/x']) {
@@ -120,16 +150,27 @@ test('addresses have a status', async () => {
 });
 
 test('links use the configured name, else that of the request', async () => {
-  const link = async (node, headers) => /rel="canonical" href="([^"]*)"/.exec((await ask(node, '/river', headers)).text)[1];
+  const link = async (node, headers) =>
+    /rel="canonical" href="([^"]*)"/.exec((await ask(node, '/river', headers)).text)[1];
   assert.equal(await link(nodes[0], { host: 'forged.example' }), `${nodes[0].public}/river`);
   assert.equal(await link(nodes[2], { host: 'a.example' }), 'http://a.example/river');
-  assert.equal(await link(nodes[2], { host: 'b.example', 'x-forwarded-proto': 'https' }), 'https://b.example/river');
+  assert.equal(
+    await link(nodes[2], { host: 'b.example', 'x-forwarded-proto': 'https' }),
+    'https://b.example/river',
+  );
   assert.equal(await link(nodes[2], { host: '"><script>' }), `${nodes[2].inner}/river`);
 });
 
 test('other sites may frame the player only', async () => {
-  const other = createServer((req, res) => res.setHeader('content-type', 'text/html')
-    .end(['/embed/river', '/river'].map((path) => `<iframe src="${nodes[0].http}${path}"></iframe>`).join('')));
+  const other = createServer((req, res) =>
+    res
+      .setHeader('content-type', 'text/html')
+      .end(
+        ['/embed/river', '/river']
+          .map((path) => `<iframe src="${nodes[0].http}${path}"></iframe>`)
+          .join(''),
+      ),
+  );
   await new Promise((ready) => other.listen(0, '127.0.0.1', ready));
   const page = await browser.newPage();
   // The name differs from that of the node: another site.
@@ -142,12 +183,16 @@ test('other sites may frame the player only', async () => {
   const worker = await ask(nodes[0], '/sw.js');
   assert.match(worker.headers['content-type'], /^text\/javascript/);
   assert.equal(worker.headers['cache-control'], 'no-cache, max-age=0');
-  assert.match((await ask(nodes[0], '/')).headers['content-security-policy'], /manifest-src 'self'/);
+  assert.match(
+    (await ask(nodes[0], '/')).headers['content-security-policy'],
+    /manifest-src 'self'/,
+  );
 });
 
 test('feeds and oEmbed are well-formed, and equal on all nodes', async () => {
   const { broadcast } = await liveReady(nodes[0], 'river');
-  const feeds = async () => Promise.all(nodes.map(async (n) => parseXml((await ask(n, '/river/feed.atom')).text)));
+  const feeds = async () =>
+    Promise.all(nodes.map(async (n) => parseXml((await ask(n, '/river/feed.atom')).text)));
   const idOf = (feed) => child(children(feed, 'entry')[0], 'id')[2];
   const [first, ...others] = await feeds();
   assert.equal(child(first, 'title')[2], shownTitle);
@@ -165,8 +210,16 @@ test('feeds and oEmbed are well-formed, and equal on all nodes', async () => {
   assert.equal(link.href, `${nodes[0].http}/river/vod/${broadcast}`);
   assert.equal((await fetch(link.href)).status, 200);
   assert.equal((await fetch(child(entry, 'thumbnail')[1].url)).status, 200);
-  const xml = parseXml((await ask(nodes[0], `/api/oembed?format=xml&url=${encodeURIComponent(link.href)}`)).text);
-  assert.match(child(xml, 'html')[2], new RegExp(`^<iframe src="${nodes[0].http}/embed/river/${broadcast}" `));
+  const xml = parseXml(
+    (await ask(nodes[0], `/api/oembed?format=xml&url=${encodeURIComponent(link.href)}`)).text,
+  );
+  assert.match(
+    child(xml, 'html')[2],
+    new RegExp(`^<iframe src="${nodes[0].http}/embed/river/${broadcast}" `),
+  );
   const { headers } = await ask(nodes[0], '/river/feed.atom');
-  assert.equal((await ask(nodes[0], '/river/feed.atom', { 'if-none-match': headers.etag })).status, 304);
+  assert.equal(
+    (await ask(nodes[0], '/river/feed.atom', { 'if-none-match': headers.etag })).status,
+    304,
+  );
 });

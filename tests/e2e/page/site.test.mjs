@@ -14,7 +14,11 @@ const axe = readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.mi
 let cluster, site, browser, front;
 
 before(async () => {
-  cluster = await Cluster.start(['accounts.signup = open', 'limits.request_ms_per_address = 0', 'media.rung_height = 0'].join('\n'));
+  cluster = await Cluster.start(
+    ['accounts.signup = open', 'limits.request_ms_per_address = 0', 'media.rung_height = 0'].join(
+      '\n',
+    ),
+  );
   front = cluster.site;
   [site, browser] = await Promise.all([populate(cluster), launch()]);
 });
@@ -26,7 +30,11 @@ after(async () => {
 
 /** A browser window. Errors of its scripts fail the test. */
 async function open(t, { person, ...options } = {}) {
-  const context = await browser.newContext({ viewport: { width: 1300, height: 850 }, locale: 'en-GB', ...options });
+  const context = await browser.newContext({
+    viewport: { width: 1300, height: 850 },
+    locale: 'en-GB',
+    ...options,
+  });
   if (person) await logInAs(context, person, { http: front });
   const page = await context.newPage();
   const errors = [];
@@ -61,9 +69,14 @@ test('a streamer signs up, goes live, changes the title and appoints a moderator
   await page.getByRole('button', { name: 'Create a stream key' }).click();
   const key = await page.getByLabel('Stream key', { exact: true }).inputValue();
   const encoder = publish(`${cluster.nodes[1].rtmp}/${key}`);
-  t.after(async () => { // a broadcast that ends later would move the home page of another test
+  t.after(async () => {
+    // a broadcast that ends later would move the home page of another test
     await cluster.admin('POST', '/api/admin/channels/rita/end', {}).finally(() => encoder.stop());
-    for (const node of cluster.nodes) await until('the end', async () => !(await node.json('/api/streams?channel=rita')).streams.length);
+    for (const node of cluster.nodes)
+      await until(
+        'the end',
+        async () => !(await node.json('/api/streams?channel=rita')).streams.length,
+      );
   });
   await page.getByText('You are live').waitFor();
   await page.getByLabel('Title').fill('Rivers <b>& boats</b>');
@@ -99,7 +112,11 @@ test('an operator sees the nodes, handles a report and gives a role', async (t) 
   await openPage(page, 'nodes');
   for (const { name } of cluster.nodes) await page.getByRole('heading', { name }).waitFor();
   await page.getByText('There is no backup').waitFor();
-  await cluster.admin('PUT', '/internal/backups/00000000000000b1', { target: '/mnt/far', complete_age_ms: 3 * 3_600_000, copied: {} });
+  await cluster.admin('PUT', '/internal/backups/00000000000000b1', {
+    target: '/mnt/far',
+    complete_age_ms: 3 * 3_600_000,
+    copied: {},
+  });
   await page.getByText('Newest backup: 3 hours ago').waitFor();
   await openPage(page, 'reports');
   await page.getByText('こんばんは').waitFor();
@@ -109,17 +126,50 @@ test('an operator sees the nodes, handles a report and gives a role', async (t) 
   await page.getByLabel('Find a user').fill('guest3');
   page.once('dialog', (dialog) => dialog.accept());
   await page.getByLabel('Role of guest3').selectOption('staff');
-  await until('the role', async () => (await cluster.admin('GET', '/api/admin/roles')).roles.some((r) => r.user === 'guest3' && r.role === 'staff'));
+  await until('the role', async () =>
+    (await cluster.admin('GET', '/api/admin/roles')).roles.some(
+      (r) => r.user === 'guest3' && r.role === 'staff',
+    ),
+  );
 });
 
-const SCREENS = ['/', '/mara', '/guest0', '/category/Pottery', '/-/search?q=mara', '/-/channels', '/-/login', '/-/signup', '/-/reset', '/-/account', '/-/account/security',
-  '/-/account/notifications', '/-/account/tokens', '/-/go-live', '/-/go-live/mara/settings', '/-/moderate/mara', '/-/admin', '/-/admin/users', '/embed/mara', '/dock/mara', '/a/b/c'];
+const SCREENS = [
+  '/',
+  '/mara',
+  '/guest0',
+  '/category/Pottery',
+  '/-/search?q=mara',
+  '/-/channels',
+  '/-/login',
+  '/-/signup',
+  '/-/reset',
+  '/-/account',
+  '/-/account/security',
+  '/-/account/notifications',
+  '/-/account/tokens',
+  '/-/go-live',
+  '/-/go-live/mara/settings',
+  '/-/moderate/mara',
+  '/-/admin',
+  '/-/admin/users',
+  '/embed/mara',
+  '/dock/mara',
+  '/a/b/c',
+];
 
 /** What moved visibly without being asked to. */
 const watchShifts = () => {
   window.moved = [];
-  const name = ({ node, previousRect: from, currentRect: to }) => `${node?.localName ?? node?.nodeName}.${node?.className ?? ''} ${from.x},${from.y} to ${to.x},${to.y}`;
-  new PerformanceObserver((list) => list.getEntries().filter((e) => e.value > 0.0005).forEach((e) => { window.moved.push(...e.sources.map(name)); })).observe({ type: 'layout-shift', buffered: true });
+  const name = ({ node, previousRect: from, currentRect: to }) =>
+    `${node?.localName ?? node?.nodeName}.${node?.className ?? ''} ${from.x},${from.y} to ${to.x},${to.y}`;
+  new PerformanceObserver((list) =>
+    list
+      .getEntries()
+      .filter((e) => e.value > 0.0005)
+      .forEach((e) => {
+        window.moved.push(...e.sources.map(name));
+      }),
+  ).observe({ type: 'layout-shift', buffered: true });
 };
 
 /** Nothing may move on these screens. */
@@ -127,9 +177,17 @@ const STEADY = ['/', '/mara'];
 
 /** The answer to /api/me arrives after the screen has been drawn. */
 async function showBeforeLogIn(page, path) {
-  const drawn = () => page.evaluate(() => new Promise((done) => { requestAnimationFrame(() => requestAnimationFrame(done)); }));
+  const drawn = () =>
+    page.evaluate(
+      () =>
+        new Promise((done) => {
+          requestAnimationFrame(() => requestAnimationFrame(done));
+        }),
+    );
   let release;
-  const released = new Promise((done) => { release = done; });
+  const released = new Promise((done) => {
+    release = done;
+  });
   await page.route('**/api/me', (route) => released.then(() => route.fallback()));
   await page.goto(front + path);
   await page.locator('#main :is(h1, h2)').first().waitFor({ state: 'attached' });
@@ -143,7 +201,13 @@ async function showBeforeLogIn(page, path) {
 
 for (const [name, options] of Object.entries({
   'on a desktop, dark': { colorScheme: 'dark' },
-  'on a phone, light, in Arabic': { colorScheme: 'light', locale: 'ar', viewport: { width: 390, height: 844 }, hasTouch: true, isMobile: true },
+  'on a phone, light, in Arabic': {
+    colorScheme: 'light',
+    locale: 'ar',
+    viewport: { width: 390, height: 844 },
+    hasTouch: true,
+    isMobile: true,
+  },
 })) {
   test(`every screen is accessible and fits: ${name}`, async (t) => {
     const page = await open(t, { person: site.owners.layla, ...options });
@@ -152,16 +216,28 @@ for (const [name, options] of Object.entries({
       if (STEADY.includes(path)) await showBeforeLogIn(page, path);
       else await page.goto(front + path);
       await page.locator('#main :is(h1, h2)').first().waitFor({ state: 'attached' });
-      await until(`${path} is complete`, () => page.evaluate(() => document.querySelector('[aria-busy=true]') === null));
+      await until(`${path} is complete`, () =>
+        page.evaluate(() => document.querySelector('[aria-busy=true]') === null),
+      );
       await page.evaluate(axe);
       const found = await page.evaluate(async () => ({
-        violations: (await globalThis.axe.run(document, { resultTypes: ['violations'] })).violations.map((v) => `${v.id}: ${v.nodes[0].html}`),
+        violations: (
+          await globalThis.axe.run(document, { resultTypes: ['violations'] })
+        ).violations.map((v) => `${v.id}: ${v.nodes[0].html}`),
         isWide: document.documentElement.scrollWidth > innerWidth + 1,
         dir: getComputedStyle(document.body).direction,
         moved: window.moved,
       }));
-      assert.deepEqual({ path, ...found }, { path, violations: [], isWide: false, dir: options.locale === 'ar' ? 'rtl' : 'ltr',
-        moved: STEADY.includes(path) ? [] : found.moved });
+      assert.deepEqual(
+        { path, ...found },
+        {
+          path,
+          violations: [],
+          isWide: false,
+          dir: options.locale === 'ar' ? 'rtl' : 'ltr',
+          moved: STEADY.includes(path) ? [] : found.moved,
+        },
+      );
     }
   });
 }
@@ -174,7 +250,9 @@ test('Firefox: home, a channel, its picture and its chat', async (t) => {
   await page.goto(front);
   await page.waitForSelector('a[href="/layla"]');
   await page.$eval('a[href="/layla"]', (link) => link.click());
-  await until('the picture', () => page.evaluate(() => document.querySelector('video')?.currentTime > 1));
+  await until('the picture', () =>
+    page.evaluate(() => document.querySelector('video')?.currentTime > 1),
+  );
   await page.waitForSelector('.chat-status.joined');
 });
 
@@ -194,7 +272,8 @@ test('a viewer finds a channel, watches, signs up, follows and chats while a nod
   await page.waitForURL('**/mara');
   await page.getByRole('button', { name: 'Following' }).waitFor();
   await issued; // the log-in at other nodes
-  for (const node of cluster.nodes) await until('the follower', async () => (await node.json('/api/channels/mara')).followers);
+  for (const node of cluster.nodes)
+    await until('the follower', async () => (await node.json('/api/channels/mara')).followers);
   const victim = cluster.nodes[2];
   await victim.kill();
   await page.getByLabel('Message', { exact: true }).fill('still here');

@@ -33,12 +33,18 @@ test('a person counts once, on any node, with any number of devices', async () =
       await watch(node, { cookie: phone.cookie, 'user-agent': 'phone' });
     }
     await watch(cluster.nodes[2], { 'user-agent': 'guest two' });
-    const all = await Promise.all(cluster.nodes.map(async (n) => (await n.json('/api/streams')).streams[0].viewers));
+    const all = await Promise.all(
+      cluster.nodes.map(async (n) => (await n.json('/api/streams')).streams[0].viewers),
+    );
     return all.every((n) => n >= 3) && all;
   });
   assert.deepEqual(counts, [3, 3, 3]);
-  const [{ thumbnail, ...music }, ...others] = (await cluster.nodes[0].json('/api/categories')).categories;
-  assert.deepEqual([music, others, thumbnail === null || thumbnail.endsWith('.jpg')], [{ name: 'Music', channels: 1, viewers: 3 }, [], true]);
+  const [{ thumbnail, ...music }, ...others] = (await cluster.nodes[0].json('/api/categories'))
+    .categories;
+  assert.deepEqual(
+    [music, others, thumbnail === null || thumbnail.endsWith('.jpg')],
+    [{ name: 'Music', channels: 1, viewers: 3 }, [], true],
+  );
 });
 
 test('a broadcast keeps its title, category, peak and views', async () => {
@@ -47,19 +53,30 @@ test('a broadcast keeps its title, category, peak and views', async () => {
     const { broadcasts } = await cluster.nodes[2].json('/api/channels/alice/broadcasts');
     return broadcasts[0].peak_viewers > 0 && broadcasts;
   });
-  assert.deepEqual([broadcast.title, broadcast.category, broadcast.peak_viewers, broadcast.views], ['A quiet evening', 'Music', 3, 3]);
+  assert.deepEqual(
+    [broadcast.title, broadcast.category, broadcast.peak_viewers, broadcast.views],
+    ['A quiet evening', 'Music', 3, 3],
+  );
 });
 
 test('equal browsers at one address count by their names, up to a limit', async () => {
   const [node] = cluster.nodes;
   stream = publish(`${node.rtmp}/${(await cluster.channel('school')).key}`);
-  for (const [pupils, viewers] of [[20, 20], [300, 256]]) {
-    await until(`${viewers} viewers`, async () => {
-      for (let i = 0; i < pupils; i++) {
-        const headers = { cookie: `weir_viewer=_pupil${i}` };
-        await (await fetch(`${node.http}/hls/school/source.m3u8`, { headers })).text();
-      }
-      return (await node.json('/api/streams?channel=school')).streams[0].viewers === viewers;
-    }, undefined, 1000);
+  for (const [pupils, viewers] of [
+    [20, 20],
+    [300, 256],
+  ]) {
+    await until(
+      `${viewers} viewers`,
+      async () => {
+        for (let i = 0; i < pupils; i++) {
+          const headers = { cookie: `weir_viewer=_pupil${i}` };
+          await (await fetch(`${node.http}/hls/school/source.m3u8`, { headers })).text();
+        }
+        return (await node.json('/api/streams?channel=school')).streams[0].viewers === viewers;
+      },
+      undefined,
+      1000,
+    );
   }
 });

@@ -18,7 +18,8 @@ after(async () => {
 });
 
 test('an encoder with a wrong key is refused with a message and fails', async () => {
-  const { code, output } = await publish(`${cluster.nodes[0].rtmp}/live_river_wrongwrongwrong`, 10).done;
+  const { code, output } = await publish(`${cluster.nodes[0].rtmp}/live_river_wrongwrongwrong`, 10)
+    .done;
   assert.notEqual(code, 0);
   assert.match(output, /key/i);
 });
@@ -38,18 +39,29 @@ test('a stream plays in a browser on each node, and as a past broadcast once it 
     const renditions = await masterPlaylist(cluster.nodes[0], '/hls/river/master.m3u8');
     assert.ok(renditions.length >= 1);
     for (const r of renditions) {
-      for (const n of cluster.nodes) await until(`two segments of ${r}`, async () => (await mediaPlaylist(n, `/hls/river/${r}`)).uris.length >= 2);
-      const lists = await Promise.all(cluster.nodes.map((n) => mediaPlaylist(n, `/hls/river/${r}`)));
+      for (const n of cluster.nodes)
+        await until(
+          `two segments of ${r}`,
+          async () => (await mediaPlaylist(n, `/hls/river/${r}`)).uris.length >= 2,
+        );
+      const lists = await Promise.all(
+        cluster.nodes.map((n) => mediaPlaylist(n, `/hls/river/${r}`)),
+      );
       // The requests come at slightly different times, so compare only the common part.
       const common = lists[0].uris.filter((u) => lists.every((l) => l.uris.includes(u)));
       assert.ok(common.length >= 2, `${r}: ${common.length} segments in common`);
       for (const uri of common) {
-        const bytes = await Promise.all(cluster.nodes.map(async (n) => {
-          const at = new URL(uri, `${n.http}/hls/river/${r}`);
-          return Buffer.from(await (await n.get(at.pathname)).arrayBuffer());
-        }));
+        const bytes = await Promise.all(
+          cluster.nodes.map(async (n) => {
+            const at = new URL(uri, `${n.http}/hls/river/${r}`);
+            return Buffer.from(await (await n.get(at.pathname)).arrayBuffer());
+          }),
+        );
         assert.ok(bytes[0].length > 0);
-        assert.ok(bytes.every((b) => b.equals(bytes[0])), `${uri} differs between nodes`);
+        assert.ok(
+          bytes.every((b) => b.equals(bytes[0])),
+          `${uri} differs between nodes`,
+        );
       }
     }
   });
@@ -71,8 +83,13 @@ test('a stream plays in a browser on each node, and as a past broadcast once it 
 
 test('malformed and missing resources are HTTP errors, and the page shows them', async () => {
   const [n] = cluster.nodes;
-  for (const path of ['/hls/nosuch/master.m3u8', '/hls/river/vod/0000000000000000.m3u8', '/api/channels/nosuch',
-    '/hls/river/..%2f..%2fetc/passwd', '/hls/river/vod/zzz.m3u8']) {
+  for (const path of [
+    '/hls/nosuch/master.m3u8',
+    '/hls/river/vod/0000000000000000.m3u8',
+    '/api/channels/nosuch',
+    '/hls/river/..%2f..%2fetc/passwd',
+    '/hls/river/vod/zzz.m3u8',
+  ]) {
     const answer = await fetch(n.http + path);
     assert.ok(answer.status >= 400 && answer.status < 500, `${path}: ${answer.status}`);
   }
@@ -84,12 +101,17 @@ test('malformed and missing resources are HTTP errors, and the page shows them',
 
 test('users log in on the page and chat across nodes, and the owner deletes and bans', async () => {
   const guest = await cluster.user('guest');
-  const pages = await Promise.all([[0, channel.owner.token], [2, guest.token]].map(async ([i, token]) => {
-    const page = await browser.newPage();
-    await page.goto(`${cluster.nodes[i].http}/river`);
-    await enterToken(page, token);
-    return page;
-  }));
+  const pages = await Promise.all(
+    [
+      [0, channel.owner.token],
+      [2, guest.token],
+    ].map(async ([i, token]) => {
+      const page = await browser.newPage();
+      await page.goto(`${cluster.nodes[i].http}/river`);
+      await enterToken(page, token);
+      return page;
+    }),
+  );
   const [owner, visitor] = pages;
   const say = async (page, text) => {
     await page.getByLabel('Message', { exact: true }).fill(text);

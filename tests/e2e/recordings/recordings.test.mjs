@@ -8,7 +8,8 @@ import { Cluster, until } from '../lib/cluster.mjs';
 import { publish } from '../lib/stream.mjs';
 
 const folder = (node, id) => join(node.dir, 'data/store', id.slice(0, 2), id);
-const files = (node, id) => (existsSync(folder(node, id)) ? readdirSync(folder(node, id)).length : 0);
+const files = (node, id) =>
+  existsSync(folder(node, id)) ? readdirSync(folder(node, id)).length : 0;
 
 test('a deleted recording leaves no playlist and no file', async () => {
   const cluster = await Cluster.start('log.free_mib_min = 1\nmedia.replicas = 3');
@@ -25,7 +26,8 @@ test('a deleted recording leaves no playlist and no file', async () => {
     for (const n of homes) await until(`its files on ${n.name}`, () => files(n, broadcast) > 0);
     await n3.kill();
     assert.match(await cluster.cli('broadcast', 'delete', 'alice', broadcast), /deleted/);
-    for (const n of [n1, n2]) await until(`no files on ${n.name}`, () => !existsSync(folder(n, broadcast)));
+    for (const n of [n1, n2])
+      await until(`no files on ${n.name}`, () => !existsSync(folder(n, broadcast)));
     for (const n of cluster.nodes.slice(0, 2)) {
       assert.equal((await fetch(n.http + playlist)).status, 404);
       assert.deepEqual(await past(n), []);

@@ -22,16 +22,24 @@ const json = async (i, path) => (await fetch(http(i) + path)).json();
 
 let folder, secrets;
 const nodes = [];
-const cli = async (...argv) => (await run(weir, [...argv, '--config', 'n1/weir.conf'], { cwd: folder, maxBuffer: 1 << 26 })).stdout;
+const cli = async (...argv) =>
+  (await run(weir, [...argv, '--config', 'n1/weir.conf'], { cwd: folder, maxBuffer: 1 << 26 }))
+    .stdout;
 
 before(async () => {
-  folder = join(mkdtempSync(join(process.env.WEIR_E2E_DIR ?? tmpdir(), 'weir-released-')), 'data-v1');
+  folder = join(
+    mkdtempSync(join(process.env.WEIR_E2E_DIR ?? tmpdir(), 'weir-released-')),
+    'data-v1',
+  );
   execFileSync('tar', ['-xJf', join(golden, 'data-v1.tar.xz'), '-C', join(folder, '..')]);
   secrets = readFileSync(join(folder, 'secrets.txt'), 'utf8');
   for (const n of ['n1', 'n2', 'n3']) {
-    nodes.push(new Child('sh', ['-c', `cd "${folder}" && exec "${weir}" node --config ${n}/weir.conf`]));
+    nodes.push(
+      new Child('sh', ['-c', `cd "${folder}" && exec "${weir}" node --config ${n}/weir.conf`]),
+    );
   }
-  for (const i of [0, 1, 2]) await until(`node ${i + 1}`, async () => (await fetch(`${http(i)}/healthz`)).ok);
+  for (const i of [0, 1, 2])
+    await until(`node ${i + 1}`, async () => (await fetch(`${http(i)}/healthz`)).ok);
 });
 after(async () => {
   nodes.forEach((n) => n.kill('SIGTERM'));
@@ -49,22 +57,42 @@ test('every record of a released data folder is still there', async () => {
   };
   for (const [topic, [n, hash]] of Object.entries(known)) {
     // Partition 0 has all of them, except for `records`. Later records were added since.
-    const lines = (await cli('log', 'consume', topic, '--format', 'crc')).trim().split('\n').sort()
+    const lines = (await cli('log', 'consume', topic, '--format', 'crc'))
+      .trim()
+      .split('\n')
+      .sort()
       .filter((l) => topic === 'records' || (l.startsWith('0 ') && Number(l.split(' ')[1]) < n));
     assert.equal(lines.length, n, topic);
-    assert.equal(createHash('sha256').update(`${lines.join('\n')}\n`).digest('hex'), hash, topic);
+    assert.equal(
+      createHash('sha256')
+        .update(`${lines.join('\n')}\n`)
+        .digest('hex'),
+      hash,
+      topic,
+    );
   }
   assert.match(await cli('log', 'verify'), /all replicas are equal/);
   assert.match(await cli('replay', '--verify'), / 0 different/);
 });
 
 test('the meaning of the records is unchanged', async () => {
-  const { channels: [channel] } = await json(0, '/api/channels');
-  assert.deepEqual([channel.name, channel.owner, channel.title], ['alice_live', 'alice', 'Erste Sendung – 直播 🎬']);
-  const { subs: [sub] } = JSON.parse(await cli('sub', 'list', '--channel', 'alice_live', '--json'));
+  const {
+    channels: [channel],
+  } = await json(0, '/api/channels');
+  assert.deepEqual(
+    [channel.name, channel.owner, channel.title],
+    ['alice_live', 'alice', 'Erste Sendung – 直播 🎬'],
+  );
+  const {
+    subs: [sub],
+  } = JSON.parse(await cli('sub', 'list', '--channel', 'alice_live', '--json'));
   assert.deepEqual([sub.user, sub.tier, sub.months_total], ['bob', 1, 1]);
   const [, token] = /^bob token: (\S+)$/m.exec(secrets);
-  const chat = await Chat.open('ws://127.0.0.1:24312/chat', { token, room: 'alice_live', history: 100 });
+  const chat = await Chat.open('ws://127.0.0.1:24312/chat', {
+    token,
+    room: 'alice_live',
+    history: 100,
+  });
   const { items } = await chat.wait((m) => m.type === 'history');
   assert.equal(items.length, 31);
   // Tokens can't be checked while the upgrade fills the topic `private`, so clients try again.
@@ -74,13 +102,19 @@ test('the meaning of the records is unchanged', async () => {
   });
   assert.equal(answer.type, 'ack', JSON.stringify(answer));
   await chat.close();
-  const { broadcasts: [past] } = await json(2, '/api/channels/alice_live/broadcasts');
+  const {
+    broadcasts: [past],
+  } = await json(2, '/api/channels/alice_live/broadcasts');
   assert.deepEqual([past.broadcast, past.duration_ms], ['9e50453e871c98b5', 19999]);
-  const playlist = await (await fetch(`${http(1)}/hls/alice_live/vod/9e50453e871c98b5/source.m3u8`)).text();
+  const playlist = await (
+    await fetch(`${http(1)}/hls/alice_live/vod/9e50453e871c98b5/source.m3u8`)
+  ).text();
   const segments = playlist.split('\n').filter((l) => l.endsWith('.m4s'));
   assert.equal(segments.length, 10);
   for (const s of segments) {
-    const answer = await fetch(new URL(s, `${http(1)}/hls/alice_live/vod/9e50453e871c98b5/source.m3u8`));
+    const answer = await fetch(
+      new URL(s, `${http(1)}/hls/alice_live/vod/9e50453e871c98b5/source.m3u8`),
+    );
     assert.ok(answer.ok && (await answer.arrayBuffer()).byteLength > 1000, s);
   }
   const [, key] = /^stream key of alice_live: (\S+)$/m.exec(secrets);
@@ -89,12 +123,35 @@ test('the meaning of the records is unchanged', async () => {
 
 test('a recording of the release can be clipped, cut and exported', async () => {
   const broadcast = '9e50453e871c98b5';
-  const headers = { 'X-Weir-Secret': /^cluster.secret = (\S+)/m.exec(readFileSync(join(folder, 'n1/weir.conf'), 'utf8'))[1], 'Content-Type': 'application/json' };
-  const post = async (path, body) => (await fetch(`${http(0)}/api/channels/alice_live${path}`, { method: 'POST', headers, body: JSON.stringify(body) })).json();
-  const clip = await until('a clip', async () => (await post('/clips', { title: 'old', broadcast, from_ms: 100, to_ms: 9900 })).download);
+  const headers = {
+    'X-Weir-Secret': /^cluster.secret = (\S+)/m.exec(
+      readFileSync(join(folder, 'n1/weir.conf'), 'utf8'),
+    )[1],
+    'Content-Type': 'application/json',
+  };
+  const post = async (path, body) =>
+    (
+      await fetch(`${http(0)}/api/channels/alice_live${path}`, {
+        method: 'POST',
+        headers,
+        body: JSON.stringify(body),
+      })
+    ).json();
+  const clip = await until(
+    'a clip',
+    async () =>
+      (await post('/clips', { title: 'old', broadcast, from_ms: 100, to_ms: 9900 })).download,
+  );
   await post('/cut', { broadcast, from_ms: 2100, to_ms: 5900 });
-  const all = await until('the export', async () => (await post(`/broadcasts/${broadcast}/export`, {})).download);
-  for (const [path, seconds] of [[clip, 6], [all, 16]]) assert.equal(Math.round((await probe(http(0) + path)).audio.duration), seconds);
+  const all = await until(
+    'the export',
+    async () => (await post(`/broadcasts/${broadcast}/export`, {})).download,
+  );
+  for (const [path, seconds] of [
+    [clip, 6],
+    [all, 16],
+  ])
+    assert.equal(Math.round((await probe(http(0) + path)).audio.duration), seconds);
 });
 
 /** "{a, b:[{c}]}": the members that a value must have. */
@@ -124,22 +181,33 @@ test('command output has all members of the release', async () => {
   await cli('log', 'consume', 'records', '--group', 'g1', '--count', '1');
   for (const [command, shape] of Object.entries(released.json)) {
     const output = await cli(...command.split(' '), '--json');
-    check(JSON.parse(command.startsWith('log consume') ? output.split('\n')[0] : output), shape, command);
+    check(
+      JSON.parse(command.startsWith('log consume') ? output.split('\n')[0] : output),
+      shape,
+      command,
+    );
   }
 });
 
 test('commands, options, metrics and error codes of the release still exist', async () => {
   for (const [command, options] of Object.entries(released.commands)) {
     const { stdout } = await run(weir, [...command.split(' '), '--help']);
-    const shared = ['node', 'cluster certs', 'log dump'].includes(command) ? [] : released.cluster_options;
-    for (const option of [...options, ...shared]) assert.match(stdout, new RegExp(`${option}\\b`), `weir ${command} ${option}`);
+    const shared = ['node', 'cluster certs', 'log dump'].includes(command)
+      ? []
+      : released.cluster_options;
+    for (const option of [...options, ...shared])
+      assert.match(stdout, new RegExp(`${option}\\b`), `weir ${command} ${option}`);
   }
   const { stdout: help } = await run(weir, ['node', '--help-config']);
   for (const [name, value] of Object.entries(released.options)) {
-    const found = new RegExp(`^${name.replace('.', '\\.')}(?: \\(repeated\\))?\n.*\n {4}takes (.*)$`, 'm').exec(help);
+    const found = new RegExp(
+      `^${name.replace('.', '\\.')}(?: \\(repeated\\))?\n.*\n {4}takes (.*)$`,
+      'm',
+    ).exec(help);
     assert.ok(found, name);
     if (value !== null) assert.ok(found[1].endsWith(`default ${value}`), `${name}: ${found[1]}`);
   }
   const program = readFileSync(weir, 'latin1');
-  for (const name of [...released.metrics, ...released.chat_errors]) assert.ok(program.includes(`${name}\0`), name);
+  for (const name of [...released.metrics, ...released.chat_errors])
+    assert.ok(program.includes(`${name}\0`), name);
 });
