@@ -63,6 +63,24 @@ function trackAnswers() {
   };
 }
 
+/** In the page. A node refuses a claim of points until five real minutes have passed since the last
+ * one. The rest of that time would make the page's period depend on the speed of the test. */
+function withWholeWaitForPoints() {
+  const claims = new Set();
+  const { send } = globalThis.WebSocket.prototype;
+  globalThis.WebSocket.prototype.send = function sendAndNote(text) {
+    const { type, nonce } = JSON.parse(text);
+    if (type === 'watch') claims.add(nonce);
+    send.call(this, text);
+  };
+  const { parse } = JSON;
+  JSON.parse = (...args) => {
+    const value = parse(...args);
+    if (value?.retry_ms > 0 && claims.has(value.nonce)) value.retry_ms = 300_000;
+    return value;
+  };
+}
+
 export class PageRecording {
   /** In the page's time. */
   seconds = 0;
@@ -76,6 +94,7 @@ export class PageRecording {
     await page.clock.install();
     await page.addInitScript(withoutDecoder);
     await page.addInitScript(trackAnswers);
+    await page.addInitScript(withWholeWaitForPoints);
     return recording;
   }
 
