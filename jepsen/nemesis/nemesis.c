@@ -1,5 +1,6 @@
 #include "jepsen/nemesis/nemesis.h"
 
+#include <assert.h>
 #include <pthread.h>
 #include <stdarg.h>
 #include <stdatomic.h>
@@ -41,6 +42,7 @@ struct nemesis {
 
 uint64_t nemesis_random(struct nemesis_world *w, uint64_t below)
 {
+    assert(below > 0);
     uint64_t x = w->random += 0x9e3779b97f4a7c15u;
     x = (x ^ x >> 30) * 0xbf58476d1ce4e5b9u;
     x = (x ^ x >> 27) * 0x94d049bb133111ebu;

@@ -335,7 +335,8 @@ void timeline_video(struct timeline *t, uint32_t wire_ms, int32_t composition_ms
         composition_ms = 0;
     }
     int64_t wanted = map(t, &t->video, &t->audio, wire_ms) * TICKS_PER_MS;
-    int64_t composition = (int64_t)(composition_ms * TICKS_PER_MS * t->video.rate);
+    const int64_t composition_ticks = (int64_t)composition_ms * TICKS_PER_MS;
+    int64_t composition = (int64_t)((double)composition_ticks * t->video.rate);
     wanted += spread(t, wanted + composition);
     int64_t dts = wanted > t->video_ticks ? wanted : t->video_ticks + 1;
     /* Times already covered are not shown again. */

@@ -1,5 +1,6 @@
 #include "media/package/packager.h"
 
+#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
@@ -198,6 +199,7 @@ static struct part_length even_length(const struct packager *p, int64_t rest)
 {
     const int64_t frame = p->n_paced > 0 ? p->paced_ticks / p->n_paced : p->options.part_ticks + 1;
     if (rest <= 0) {
+        assert(p->options.segment_ticks > 0);
         rest = p->options.segment_ticks + (rest % p->options.segment_ticks);
     }
     return part_even_length(rest, frame, p->options.part_ticks);

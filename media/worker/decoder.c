@@ -1,5 +1,6 @@
 #include "media/worker/decoder.h"
 
+#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -85,6 +86,7 @@ unsigned decoder_transfer(const struct codec_video *source)
     unsigned transfer = source->transfer;
     /* These decoders read the configuration when they are opened. */
     if (source->id != CODEC_H264 && decoder_new(source, NULL, NULL, &d, NULL) == 0) {
+        assert(d != NULL);
         transfer = d->context->color_trc;
     }
     decoder_free(d);

@@ -77,7 +77,7 @@ static int enter(struct conn *c, const char *name, const struct joining *joining
     struct sub *sub = NULL;
     int rc = room_get(c->chat, name, joining->format, &room);
     rc = rc == 0 ? sub_new(c, room, &sub) : rc;
-    if (rc < 0) {
+    if (rc != 0) {
         return rc;
     }
     if (joining->after == NO_OFFSET) {

@@ -20,7 +20,7 @@ int64_t ledger_record_minor(const Weir__LedgerRecord *m)
 
 static int64_t share(int64_t amount, int64_t part, int64_t whole)
 {
-    return (int64_t)((__int128)amount * part / whole);
+    return whole > 0 ? (int64_t)((__int128)amount * part / whole) : 0;
 }
 
 /* The last account takes what rounding leaves. */

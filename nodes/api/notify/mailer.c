@@ -1,5 +1,6 @@
 #include "nodes/api/notify/mailer.h"
 
+#include <assert.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -230,6 +231,7 @@ static void follow_homes(void *data)
     uint32_t n = homes_partitions(node->homes);
     uint32_t first = homes_partition(node->homes, CHANNEL);
     uint32_t skipped = 0;
+    assert(n > 0);
     while (skipped < n && !home_is_running(node, (first + skipped) % n)) {
         skipped++;
     }

@@ -686,7 +686,10 @@ int cluster_each_homes_record(const struct home_table *table, struct cluster_rec
                               int (*put)(void *data, const struct cluster_record *r), void *data)
 {
     int rc = 0;
-    for (uint32_t slot = 0; table != NULL && slot < table->n_slots && rc == 0; slot++) {
+    if (table == NULL) {
+        return 0;
+    }
+    for (uint32_t slot = 0; slot < table->n_slots && rc == 0; slot++) {
         if (table->fronts[slot] != NULL) {
             cluster_put_front(r, table->fronts[slot]);
             rc = put(data, r);

@@ -513,6 +513,7 @@ int coordinator_new(struct broker *b, struct coordinator **ret_coordinator, stru
     txn_metrics_init(&co->txns, b->metric_labels);
     struct groups_part *parts = n > 0 ? calloc(n, sizeof(*parts)) : NULL;
     co->parts = parts;
+    co->n_parts = 0;
     for (uint32_t i = 0; parts != NULL && i < n; i++) {
         struct groups_part *part = &parts[i];
         part->coordinator = co;

@@ -1,4 +1,5 @@
 /* Playlists and lists of clips. A clip's playlist names segments of its broadcast. */
+#include <assert.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <sys/param.h>
@@ -62,6 +63,7 @@ static int list_segments(struct edge *e, const struct edge_path *path, struct re
 {
     struct recording_row first;
     int rc = recording_seek_in(r, of->id, span->from.us, &first);
+    assert(rc <= 0);
     if (rc != 0) {
         return rc;
     }

@@ -562,9 +562,7 @@ void edge_timeline_playlist(struct edge *e, struct http_exchange *ex, const stru
         return;
     }
     t->busy++;
-    if (!list_empty(&t->waiters)) {
-        timeline_wait(e, t, ex, want.skip);
-    } else if (timeline_advance(e, t, &rc)) {
+    if (list_empty(&t->waiters) && timeline_advance(e, t, &rc)) {
         timeline_answer(e, t, ex, want.skip);
     } else if (rc < 0) {
         edge_fail(ex, rc, "playlist");

@@ -1,5 +1,6 @@
 #include "nodes/edge/listings/streams.h"
 
+#include <assert.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -295,7 +296,7 @@ static void render(const struct edge_streams *s, const struct edge_streams_query
         }
     }
     bytes_printf(out, "],\"total\":%u,\"next\":", total);
-    if (more) {
+    if (more && last != NULL) {
         bytes_printf(out, "\"%" PRIu64 ".%s\"}", value_in(q->order, last), last->channel);
     } else {
         bytes_printf(out, "null}");
@@ -387,6 +388,7 @@ static bool query_read(const struct endpoint_call *call, struct edge_streams_que
                                        .language = http_query(ex, "language")};
     while (order != NULL && strcmp(edge_order_names[ret->order], order) != 0) {
         ret->order++;
+        assert(ret->order < EDGE_ORDERS); /* the endpoint's row allows no other name */
     }
     if (after != NULL && !after_parse(after, &ret->after_value, &ret->after)) {
         edge_error(ex, 400, "after: `next` of the page before was expected\n");

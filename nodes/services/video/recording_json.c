@@ -102,7 +102,7 @@ json_t *recording_export_json(struct recording *r)
     if (r->index_bytes > 0 && recording_whole(r, &whole) == 0) {
         int64_t source_bytes = r->video_bytes > 0 ? 0 : recording_kept(r, whole).byte;
         return json_pack("{s:s, s:i, s:I, s:o}", "state", "done", "percent", 100, "bytes",
-                         (json_int_t)(r->index_bytes + source_bytes), "download",
+                         (json_int_t)r->index_bytes + source_bytes, "download",
                          json_sprintf("/hls/%s/%016" PRIx64 "/video.mp4", r->channel, r->id));
     }
     if (recording_task(r, TASK_EXPORT, &t) != 0) {

@@ -101,7 +101,7 @@ static void page__shows_hostile_titles_as_text(void **state)
     demo(HOSTILE);
     feed_live(&f);
     static const char *const paths[] = {"/", "/demo", "/embed/demo", "/dock/demo",
-                                        "/demo/vod/" BROADCAST};
+                                        ("/demo/vod/" BROADCAST)};
     for (unsigned i = 0; i < 5; i++) {
         const char *text = get(paths[i], 200);
         assert_has(text, SAFE);
