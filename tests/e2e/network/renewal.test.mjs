@@ -60,9 +60,14 @@ test("an older version's certificate on one node suffices, unless it is from sta
   for (const [name, issued] of Object.entries({ older: 1, staging: 2 })) {
     const ca = await Authority.start(n2, name);
     await https(n1, `${name}.test`, ...ca.options);
+    // A running node could fetch the original from another one while the files change.
+    await Promise.all(cluster.nodes.map((node) => node.kill('SIGTERM')));
     const file = join(n3.dir, 'data/https/cert.pem');
     writeFileSync(file, readFileSync(file, 'utf8').replace(/^\w+: .*\n/gm, ''));
     for (const node of [n1, n2]) rmSync(join(node.dir, 'data/https/cert.pem'));
+    for (const node of cluster.nodes) node.start();
+    await cluster.ready();
+    await cluster.settled();
     await https(n2, `${name}.test`, ...ca.options);
     assert.equal(ca.issued, issued);
     assert.equal((await shownBy(n1)).issuer.CN, name);
