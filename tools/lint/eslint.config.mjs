@@ -29,6 +29,11 @@ export default [
             "AssignmentExpression[left.object.name='performance'][left.property.name='now']",
           message: 'performance.now is read-only in Node 18 (use Object.defineProperty)',
         },
+        {
+          selector:
+            "MemberExpression[property.name='closeAllConnections'][object.type='CallExpression']",
+          message: 'close() returns nothing in Node 18 (use two statements)',
+        },
       ],
     },
   },

@@ -124,7 +124,10 @@ async function embed(t) {
     response.end(`<iframe src="${node.https}/embed/mara" width="640" height="360"
       allow="autoplay"></iframe>`);
   });
-  t.after(() => blog.close().closeAllConnections());
+  t.after(() => {
+    blog.close();
+    blog.closeAllConnections();
+  });
   await once(blog.listen(0, '127.0.0.2'), 'listening');
   await tab.open(`http://127.0.0.2:${blog.address().port}/`);
   await tab.enterFrame();

@@ -109,7 +109,8 @@ async function trusts(cluster, certificate) {
     await cluster.admin('DELETE', `/api/admin/webhooks/${id}`);
     return outcome === 'trusted';
   } finally {
-    server.close().closeAllConnections();
+    server.close();
+    server.closeAllConnections();
   }
 }
 

@@ -18,7 +18,10 @@ async function standIn(name) {
     response.setHeader('Cache-Control', 'no-store').end(name);
   });
   await once(server.listen(0, '127.0.0.1'), 'listening');
-  const stop = () => server.close().closeAllConnections();
+  const stop = () => {
+    server.close();
+    server.closeAllConnections();
+  };
   return Object.assign(node, { address: `127.0.0.1:${server.address().port}`, stop });
 }
 

@@ -29,7 +29,10 @@ async function startFalseServer(t) {
     response.writeHead(200, { 'Cache-Control': 'max-age=31536000', Refresh: '0' }).end(FALSE);
   });
   await once(server.listen(0, '127.0.0.1'), 'listening');
-  t.after(() => server.close().closeAllConnections());
+  t.after(() => {
+    server.close();
+    server.closeAllConnections();
+  });
   return { server, asked, url: `http://127.0.0.1:${server.address().port}` };
 }
 

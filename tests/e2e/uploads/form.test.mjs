@@ -46,7 +46,10 @@ async function startProxy(t, node) {
   });
   await once(server.listen(0, '127.0.0.1'), 'listening');
   proxy.http = `http://127.0.0.1:${server.address().port}`;
-  proxy.close = () => server.close().closeAllConnections();
+  proxy.close = () => {
+    server.close();
+    server.closeAllConnections();
+  };
   t.after(proxy.close);
   return proxy;
 }
