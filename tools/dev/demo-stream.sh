@@ -1,5 +1,5 @@
 #!/bin/bash
-# demo-stream.sh URL...: streams a picture with a clock and a tone for ever, with the key in
+# demo-stream.sh URL...: streams a picture with a clock and a tone endlessly, with the key in
 # WEIR_STREAM_KEY. When the connection breaks, the next URL is tried.
 set -u
 trap 'kill "${pid:-0}" 2>/dev/null; exit 0' TERM INT
