@@ -85,7 +85,7 @@ declare -A PACKAGES=(
 # Other systems have a libraft that Weir can't use; consensus/libraft.cmake downloads this one.
 [ "$(system_release)" != debian-12 ] || PACKAGES[compiler]+=" libraft-dev"
 PACKAGES[build]="${PACKAGES[compiler]} ca-certificates procps nodejs npm"
-PACKAGES[test]="${PACKAGES[build]} mold tini"
+PACKAGES[test]="${PACKAGES[build]} git mold tini"
 # The end-to-end tests of the gate need only `site`.
 PACKAGES[e2e]+=" ${PACKAGES[site]}"
 
