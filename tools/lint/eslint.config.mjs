@@ -34,6 +34,10 @@ export default [
             "MemberExpression[property.name='closeAllConnections'][object.type='CallExpression']",
           message: 'close() returns nothing in Node 18 (use two statements)',
         },
+        {
+          selector: 'CallExpression[callee.property.name=/^(with|toSorted|toReversed|toSpliced)$/]',
+          message: 'arrays lack this method in Node 18 (change a copy)',
+        },
       ],
     },
   },

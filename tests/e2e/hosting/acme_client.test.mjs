@@ -130,8 +130,10 @@ test('a name that the authority postpones by a day does not end the wait for ano
   assert.deepEqual(ca.certificates[0].names, [NAME]);
 });
 
-const limited = (seconds) =>
-  problem(429, 'rateLimited', 'too many').with(2, { 'retry-after': seconds });
+function limited(seconds) {
+  const [status, body] = problem(429, 'rateLimited', 'too many');
+  return [status, body, { 'retry-after': seconds }];
+}
 
 test('a short rate limit is waited for', async () => {
   ca.faults.newOrder = [limited(1)];
