@@ -1,5 +1,5 @@
 /* Further front nodes on the machine of a node, derived from that node's configuration
- * (docs/operating/homes.md, "One node per core"). */
+ * (docs/operating/nodes/instances.md). */
 #ifndef CONFIG_INSTANCE_H
 #define CONFIG_INSTANCE_H
 

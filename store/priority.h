@@ -1,6 +1,7 @@
 /* Puts and reads with a priority, and ways to abandon them. Live video has its own places in each
- * queue of the store, its own io threads and its own connections (docs/operating/overload.md). The
- * functions of store.h work in the background. Loop thread. */
+ * queue of the store, its own io threads and its own connections
+ * (docs/reference/failures/overload.md). The functions of store.h work in the background. Loop
+ * thread. */
 #ifndef STORE_PRIORITY_H
 #define STORE_PRIORITY_H
 

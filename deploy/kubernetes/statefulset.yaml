@@ -9,7 +9,7 @@ spec:
   # No node is ready before all have met, so they must not wait for each other.
   podManagementPolicy: Parallel
   # A restarted node catches up before the next one stops. With Parallel, Kubernetes before 1.37
-  # can ignore this: see "Upgrade" in docs/operating/kubernetes.md.
+  # can ignore this: see docs/operating/upgrade/containers.md#kubernetes.
   minReadySeconds: 30
   selector:
     matchLabels:

@@ -1,4 +1,4 @@
-/* Keeps a session running while the log can't replace it (docs/operating/quorum.md).
+/* Keeps a session running while the log can't replace it (docs/reference/failures/quorum.md).
  *
  * A new connection would need a claim. So a session that loses its encoder then keeps its worker,
  * and takes over the encoder's next connection. */

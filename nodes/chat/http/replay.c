@@ -1,4 +1,4 @@
-/* The chat of a recording by position (docs/streaming/recordings.md). */
+/* The chat of a recording by position (docs/reference/recordings.md#chat-replay). */
 #include "views/chat/replay.h"
 #include "nodes/chat/chat_priv.h"
 #include "nodes/chat/http/refusal.h"

@@ -1,5 +1,5 @@
 /* A node that starts without a quorum may lack cuts, so it serves no video. An operator overrides
- * that for public recordings, with a file in the data folder (docs/operating/operate.md). Front
+ * that for public recordings, with a file in the data folder (docs/reference/cluster.md). Front
  * loop. */
 #ifndef NODES_SERVICES_VIEWERS_UNCONFIRMED_H
 #define NODES_SERVICES_VIEWERS_UNCONFIRMED_H
