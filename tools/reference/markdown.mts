@@ -9,7 +9,7 @@ export function escaped(text: string): string {
 }
 
 export const sentence = (text: string) =>
-  text.replace(/^[a-z]/, (first) => first.toUpperCase()).replace(/(?<![.?])$/, '.');
+  text.replace(/^(?!\w+:\/\/)[a-z]/, (first) => first.toUpperCase()).replace(/(?<![.?])$/, '.');
 
 /** A line never begins with a word that would start a list, a heading or a quotation. */
 function wrapped(text: string, columns: number): string[] {
