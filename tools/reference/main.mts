@@ -5,6 +5,7 @@ import { dirname } from 'node:path';
 import { calls } from './calls.mts';
 import { chatCommands } from './chat.mts';
 import { commands } from './commands.mts';
+import { errorCodes } from './errors.mts';
 import { events } from './events.mts';
 import { faults } from './faults.mts';
 import { metrics } from './metrics.mts';
@@ -20,6 +21,7 @@ const SUBJECTS = [
   options,
   plan,
   routes,
+  errorCodes,
   metrics,
   events,
   tables,
