@@ -512,6 +512,9 @@ static int on_frame(void *data, struct parent *parent, const struct feed_frame *
     if (m == NULL || m->parent != parent || m->subscription != frame->subscription) {
         return 0; /* of a subscription that has ended */
     }
+    if (!upstream_is_confirmed(chat_upstream(mirrors->chat))) {
+        return 0; /* after a pause of the process; on_lease follows */
+    }
     switch (frame->type) {
     case FEED_EVENT:
         return on_event(m, frame);

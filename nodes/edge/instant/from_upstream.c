@@ -57,6 +57,19 @@ static void enter(struct from_upstream *u, enum instant_state state)
     u->source.changed(&u->source);
 }
 
+/* Ends the source unless the relay may still serve its channel. */
+static bool check_lease(struct from_upstream *u)
+{
+    const bool is_confirmed = upstream_is_confirmed(u->link.upstream);
+    if (is_confirmed && upstream_covers_channel(u->link.upstream, u->source.channel)) {
+        return true;
+    }
+    instant_source_withdraw(&u->source);
+    /* With OFF, children keep this hop for their other channels. */
+    enter(u, is_confirmed ? INSTANT_OFF : INSTANT_UNCONFIRMED);
+    return false;
+}
+
 /* --- The link --- */
 
 static void on_opened(struct hop_link *link)
@@ -81,6 +94,10 @@ static void on_message(struct hop_link *link, const char *text, size_t n)
 {
     struct from_upstream *u = link->data;
     bool is_picture = n > INSTANT_NOTICE_MAX;
+    /* After a pause of the process, sockets are read before the lease's timer runs. */
+    if (!check_lease(u)) {
+        return;
+    }
     if (instant_cues_take(&u->source.cues, text, n)) {
         u->source.changed(&u->source);
     } else if (is_picture && take_picture(u, (const uint8_t *)text, n) < 0) {
@@ -190,12 +207,7 @@ static void check_progress(struct from_upstream *u)
 static void poll_link(struct instant_source *s)
 {
     struct from_upstream *u = container_of(s, struct from_upstream, source);
-    if (is_final(u)) {
-        return;
-    }
-    if (!upstream_covers_channel(u->link.upstream, s->channel)) {
-        instant_source_withdraw(s);
-        enter(u, INSTANT_OFF); /* children must keep this hop for their other channels */
+    if (is_final(u) || !check_lease(u)) {
         return;
     }
     if (has_moved(u)) {
