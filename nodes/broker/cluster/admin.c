@@ -327,11 +327,11 @@ static void add_partitions(struct conn *c, uint64_t correlation, uint32_t n)
     }
 }
 
-static void finalize(struct conn *c, uint64_t correlation)
+static void finalize(struct conn *c, uint64_t correlation, enum release_id release)
 {
     const struct controller_reply reply = {.conn = c, .correlation = correlation};
     struct error why = {0};
-    int rv = levels_finalize(&c->broker->controller, &reply, &why);
+    int rv = levels_finalize(&c->broker->controller, release, &reply, &why);
     if (rv == LEVELS_UNCHANGED) {
         reply_at_once(c, correlation);
     } else if (rv != 0) {
@@ -359,9 +359,12 @@ int broker_handle_cluster_change(struct conn *c, const struct frame *frame,
         add_partitions(c, frame->correlation, m->partitions);
         return 0;
     }
-    if (m->action == WEIR__CLUSTER_CHANGE__ACTION__FINALIZE ||
-        m->action == WEIR__CLUSTER_CHANGE__ACTION__FINALIZE_0_6) {
-        finalize(c, frame->correlation);
+    if (m->action == WEIR__CLUSTER_CHANGE__ACTION__FINALIZE) {
+        finalize(c, frame->correlation, RELEASE_0_5);
+        return 0;
+    }
+    if (m->action == WEIR__CLUSTER_CHANGE__ACTION__FINALIZE_0_6) {
+        finalize(c, frame->correlation, RELEASE_0_6);
         return 0;
     }
     int rv = plan_record(b, m, &node, &b->controller.record, &why);

@@ -213,9 +213,11 @@ bool levels_tick(struct controller *k)
     return is_due(k) && raise_to(k, CLUSTER_LEVEL, NULL) == 0;
 }
 
-int levels_finalize(struct controller *k, const struct controller_reply *reply, struct error *err)
+int levels_finalize(struct controller *k, enum release_id release,
+                    const struct controller_reply *reply, struct error *err)
 {
-    if (cluster_of(k)->level >= CLUSTER_LEVEL) {
+    const uint32_t level = releases[release].log_level;
+    if (cluster_of(k)->level >= level) {
         return LEVELS_UNCHANGED;
     }
     k->upgrade_blocker = find_blocker(k);
@@ -229,7 +231,7 @@ int levels_finalize(struct controller *k, const struct controller_reply *reply, 
                          "`weir cluster remove %s --dead`",
                          name, name);
     }
-    int rv = is_blocked(k) ? WEIR_EBUSY : raise_to(k, CLUSTER_LEVEL, reply);
+    int rv = is_blocked(k) ? WEIR_EBUSY : raise_to(k, level, reply);
     return rv == 0 ? 0 : error_set(err, rv, "%s", error_name(rv));
 }
 

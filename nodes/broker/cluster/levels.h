@@ -4,6 +4,7 @@
 #ifndef NODES_BROKER_CLUSTER_LEVELS_H
 #define NODES_BROKER_CLUSTER_LEVELS_H
 
+#include "config/release.h"
 #include "nodes/broker/cluster/controller.h"
 #include "nodes/homes/upgrade.h"
 
@@ -13,8 +14,10 @@ uint32_t levels_of_founders(const struct controller *k);
 bool levels_tick(struct controller *k);
 struct upgrade levels_describe_upgrade(const struct controller *k);
 
-/* 0: `reply` is answered later. WEIR_EINVAL: a node prevents it. WEIR_EBUSY: try again. */
+/* Finalizes the upgrade to `release`, which is the release of the operator's program.
+ * 0: `reply` is answered later. WEIR_EINVAL: a node prevents it. WEIR_EBUSY: try again. */
 #define LEVELS_UNCHANGED 1
-int levels_finalize(struct controller *k, const struct controller_reply *reply, struct error *err);
+int levels_finalize(struct controller *k, enum release_id release,
+                    const struct controller_reply *reply, struct error *err);
 
 #endif

@@ -92,6 +92,11 @@ class Site {
     assert.match(await this.cluster.cli('replay', '--verify'), / 0 different/);
   }
 
+  finalizeWithProgramOf(version) {
+    const node = { ...this.nodes[0], program: PROGRAMS[version] };
+    return until(`the finalization of ${version}`, () => run(node, 'cluster', 'finalize'));
+  }
+
   async assertRefusesFolder(version, needed) {
     const [node] = this.nodes;
     await node.kill('SIGTERM');
@@ -150,6 +155,17 @@ test('the only node does not finalize early because of its time on 0.5', async (
   assert.ok((await site.reports('pending', '0.4')).finalize_ms >= installedMs + DAY_MS);
 });
 
+test("0.5's command finalizes only 0.5, also if the nodes have skipped it", async (t) => {
+  const site = await Site.start(t, '0.4', 1);
+  await site.install('0.6');
+  assert.match(await site.finalizeWithProgramOf('0.5'), /Weir 0\.4 can't run on this data/);
+  await site.reports('pending', '0.5');
+  await site.use('0.5');
+  await site.assertRefusesFolder('0.4', '0.5');
+  await site.install('0.5');
+  await site.use('0.5');
+});
+
 test('a finalized cluster of 0.5 keeps its features, and offers no return to 0.4', async (t) => {
   const site = await Site.start(t, '0.5');
   const [newer, ...older] = site.nodes;
@@ -163,6 +179,7 @@ test('a finalized cluster of 0.5 keeps its features, and offers no return to 0.4
     await site.use('0.5');
   }
   await site.install('0.6', older);
+  await site.finalizeWithProgramOf('0.5');
   await site.reports('pending', '0.5');
   await site.use('0.5');
   await site.assertRefusesFolder('0.4', '0.5');

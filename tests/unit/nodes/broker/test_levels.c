@@ -76,7 +76,7 @@ static void pass_hours(int hours)
 static void assert_refused(const char *reason)
 {
     struct error err = {0};
-    assert_int_equal(levels_finalize(controller(), NULL, &err), WEIR_EINVAL);
+    assert_int_equal(levels_finalize(controller(), RELEASE_THIS, NULL, &err), WEIR_EINVAL);
     assert_non_null(strstr(err.text, reason));
 }
 
@@ -112,6 +112,13 @@ static void wait__begins_again_after_the_rollback_of_a_follower(void **state)
     (void)settle(UPGRADE_ROLLING);
     older = 0;
     pass_hours(20);
+    (void)settle(UPGRADE_PENDING);
+}
+
+static void command__of_the_previous_release_does_not_finalize_this_one(void **state)
+{
+    (void)state;
+    assert_int_equal(levels_finalize(controller(), RELEASE_THIS - 1, NULL, NULL), LEVELS_UNCHANGED);
     (void)settle(UPGRADE_PENDING);
 }
 
@@ -158,7 +165,7 @@ static void finalization__waits_for_the_longest_delay_and_for_all_members(void *
     stage_isolate(0);
     RUN_UNTIL(sim.machines[id].process->shards[1]->cluster_view.cluster.level == CLUSTER_LEVEL);
     (void)settle(UPGRADE_FINALIZED);
-    assert_int_equal(levels_finalize(controller(), NULL, NULL), LEVELS_UNCHANGED);
+    assert_int_equal(levels_finalize(controller(), RELEASE_THIS, NULL, NULL), LEVELS_UNCHANGED);
 }
 
 static void state__is_understood_between_releases(void **state)
@@ -190,6 +197,7 @@ int main(void)
         cmocka_unit_test(older_node__prevents_the_finalization),
         cmocka_unit_test(wait__begins_with_the_last_node_and_outlasts_restarts),
         cmocka_unit_test(wait__begins_again_after_the_rollback_of_a_follower),
+        cmocka_unit_test(command__of_the_previous_release_does_not_finalize_this_one),
         cmocka_unit_test(wait__begins_again_after_a_rollback_that_no_new_node_saw),
         cmocka_unit_test(wrong_clock__of_the_controller_finalizes_nothing),
         cmocka_unit_test(finalization__waits_for_the_longest_delay_and_for_all_members),
