@@ -12,11 +12,13 @@ const sources = ['base/text', 'media/source', 'net', 'nodes', 'views']
   .join('\n');
 const found = (pattern) => [...sources.matchAll(pattern)].map((match) => match[1]);
 
+const numbers = [...sources.matchAll(/^#define (\w+) +(\d+)u?\b/gm)];
+
 /** The value of a #define that is a plain number. */
 export function constant(name) {
-  const values = found(new RegExp(`^#define ${name} +(\\d+)u?\\b`, 'gm'));
-  assert.equal(values.length, 1, `definitions of ${name}`);
-  return Number(values[0]);
+  const definitions = numbers.filter((match) => match[1] === name);
+  assert.equal(definitions.length, 1, `definitions of ${name}`);
+  return Number(definitions[0][2]);
 }
 
 export const REGION_HEADER = 'x-region';
