@@ -70,7 +70,10 @@ export class Way {
   }
 
   open1(request, done) {
-    const stream = this.client.request(this.url, {
+    // Beside a URL, Node 18's https ignores the path.
+    const stream = this.client.request({
+      hostname: this.url.hostname,
+      port: this.url.port,
       method: request.method,
       path: targetOf(request),
       headers: this.fieldsOf(request),
