@@ -5,7 +5,7 @@
 #include "base/metrics.h"
 
 METRIC_STATIC(counter, rejoins_total, "weir_raft_rejoins_total",
-              "Amnesiac replicas that rejoined.");
+              "Replicas that rejoined their Raft group after losing votes or entries.");
 
 #define BODY_MAX 8192
 /* A learner this close to the leader's last entry may become a voter. */

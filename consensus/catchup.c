@@ -17,7 +17,8 @@ METRIC_STATIC(counter, resets_total, "weir_raft_resets_total",
               "Replicas that restarted with an empty log.");
 
 METRIC_STATIC(counter, catchups_total, "weir_raft_catchups_total",
-              "Followers served from segments");
+              "Times that a replica on this node fell behind and fetched entries from another's "
+              "segment files.");
 
 #define FETCH_UNDURABLE_MAX (8u << 20)
 #define RESET_STATE_MAX     (4u << 20)

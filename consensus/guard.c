@@ -13,7 +13,8 @@
 METRIC_STATIC(counter, unavailable_total, "weir_raft_unavailable_total",
               "Restarts of libraft after it became unavailable.");
 
-METRIC_STATIC(counter, elections_total, "weir_raft_elections_won_total", "Elections won here");
+METRIC_STATIC(counter, elections_total, "weir_raft_elections_won_total",
+              "Raft elections that replicas on this node have won.");
 
 /* Election timeouts without a leader before an unfit server campaigns; fit ones wait at most 2. */
 #define UNFIT_ELECTIONS 3

@@ -639,7 +639,8 @@ int vote_log_open(struct env *env, const char *dir, struct vote_log **ret_log, s
     memcpy(log->dir, dir, strlen(dir) + 1);
     list_init(&log->dirty);
     list_init(&log->kick.link);
-    log->writes = metric_counter("weir_raft_vote_writes_total", "", "Writes of terms and votes");
+    log->writes = metric_counter("weir_raft_vote_writes_total", "",
+                                 "Writes of Raft terms and votes to the vote log.");
     struct error why = {0};
     int rv = vote_log_begin(log, &why);
     if (rv != 0) {

@@ -584,11 +584,12 @@ static struct tls_net *net_new(struct env *env)
 {
     struct tls_net *net = calloc(1, sizeof(*net));
     if (net != NULL) {
-        *net = (struct tls_net){.base = {.ops = &ops, .is_encrypted = true},
-                                .inner = env,
-                                .key_records = TLS_KEY_RECORDS,
-                                .key_updates = metric_counter("weir_tls_key_updates_total", "",
-                                                              "Keys replaced on open links.")};
+        *net =
+            (struct tls_net){.base = {.ops = &ops, .is_encrypted = true},
+                             .inner = env,
+                             .key_records = TLS_KEY_RECORDS,
+                             .key_updates = metric_counter("weir_tls_key_updates_total", "",
+                                                           "TLS key updates on open connections.")};
         bytes_init(&net->wire, WIRE_BYTES_MAX);
     }
     return net;

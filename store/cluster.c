@@ -52,7 +52,8 @@ int store_cluster_new(struct env *env, struct store *local, struct http_client *
                                "Parts also sent to another node because one was slow.");
     c->failures =
         metric_counter("weir_store_node_failures_total", "", "Failed requests to other nodes.");
-    c->remote_gets = metric_counter("weir_store_remote_gets_total", "", "Reads from other nodes.");
+    c->remote_gets =
+        metric_counter("weir_store_remote_gets_total", "", "Reads of media from other nodes.");
     c->fetch_joined = metric_counter("weir_store_fetch_joined_total", "",
                                      "Reads that shared another reader's request.");
     *ret_cluster = c;

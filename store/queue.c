@@ -21,7 +21,7 @@ METRIC_STATIC(counter, dropped_total, "weir_store_dropped_total",
 METRIC_STATIC(counter, refused_total, "weir_store_refused_total",
               "Requests that found their queue for the disk full.");
 METRIC_STATIC(counter, shared_total, "weir_store_shared_syncs_total",
-              "Puts that shared the sync of another put.");
+              "Writes of media that shared the fsync of another write.");
 
 /* A file system commits parallel syncs together, so a slow disk needs many of them. */
 #define LIVE_PUT_SLOTS  16

@@ -51,11 +51,14 @@ uint64_t store_pack_key(const char *object)
 
 static void store_metrics(struct store *s)
 {
-    s->put_bytes = metric_counter("weir_store_put_bytes_total", "", "Bytes stored durably.");
+    s->put_bytes =
+        metric_counter("weir_store_put_bytes_total", "", "Bytes of media stored durably.");
     s->put_errors =
         metric_counter("weir_store_put_errors_total", "", "Parts that could not be stored.");
-    s->cache_hits = metric_counter("weir_store_cache_hits_total", "", "Reads from memory.");
-    s->disk_reads = metric_counter("weir_store_disk_reads_total", "", "Reads from disk.");
+    s->cache_hits = metric_counter("weir_store_cache_hits_total", "",
+                                   "Reads of media that were served from memory.");
+    s->disk_reads =
+        metric_counter("weir_store_disk_reads_total", "", "Reads of media from this node's disk.");
     s->put_us = metric_histogram("weir_store_put_seconds", "", "Time to store a part durably.");
 }
 

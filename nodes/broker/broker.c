@@ -532,8 +532,9 @@ static void metrics_init(struct broker *b)
     b->metrics.displaced =
         metric_gauge("weir_broker_displaced", shard,
                      "1 while the cluster has other peer or broker addresses for this node.");
-    b->metrics.no_controller = metric_gauge("weir_broker_no_controller", shard,
-                                            "1 while this node knows no leader of the topic meta.");
+    b->metrics.no_controller =
+        metric_gauge("weir_broker_no_controller", shard,
+                     "1 while this node has known no controller for more than 3 s.");
     b->metrics.damaged = metric_gauge("weir_log_damaged_ranges", shard,
                                       "Unreadable ranges in the logs on this node.");
     b->metrics.inflight_bytes = metric_gauge("weir_broker_inflight_bytes", shard,

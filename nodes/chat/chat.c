@@ -136,15 +136,15 @@ static int start_ws(struct chat *chat, struct error *err)
 static void chat_metrics(struct chat *chat)
 {
     chat->connections = metric_gauge("weir_chat_connections", "", "Open chat connections.");
-    chat->messages =
-        metric_counter("weir_chat_messages_total", "", "Messages received from clients.");
+    chat->messages = metric_counter("weir_chat_messages_total", "",
+                                    "Chat messages that this node has submitted to the log.");
     chat->delivered =
         metric_counter("weir_chat_delivered_total", "", "Events written to connections.");
     chat->lagged = metric_counter("weir_chat_lagged_total", "",
                                   "Connections that read too slowly and left a room.");
     chat->rested = metric_counter("weir_chat_rested_total", "",
-                                  "Connections paused for a second because their address "
-                                  "requested much history.");
+                                  "Times that a connection was paused because its IP address "
+                                  "exceeded limits.request_ms_per_address.");
     chat->refused = metric_counter("weir_chat_errors_total", "", "Errors sent to clients.");
 }
 

@@ -136,10 +136,10 @@ int machine_new(struct node *node, struct machine **ret_machine)
                            "Share of processor time in use on this machine, in thousandths.");
     m->full_hours =
         metric_gauge("weir_disk_full_hours", "",
-                     "Hours until the disk is too full for video; -1: it does not fill.");
+                     "Hours until the disk is too full for video; -1: its usage is not growing.");
     m->full_s = metric_gauge(
         "weir_disk_full_seconds", "",
-        "Time until recording stops, at the rate of ten minutes; -1: not within a week.");
+        "Time until recording stops, at the last ten minutes' rate; -1: not within a week.");
     metric_set(metric_gauge("weir_start_time_ms", "", "When this node started, Unix time."),
                env_wall_ms(node->env));
     on_timer(&m->timer);

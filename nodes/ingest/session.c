@@ -15,9 +15,10 @@
 #include "views/stop/stop.h"
 
 METRIC_STATIC(gauge, sessions_gauge, "weir_ingest_sessions",
-              "Encoders connected or being finished.");
+              "Encoder sessions on this node, including those that are ending.");
 
-METRIC_STATIC(counter, bytes_total, "weir_ingest_received_bytes_total", "Received from encoders.");
+METRIC_STATIC(counter, bytes_total, "weir_ingest_received_bytes_total",
+              "Bytes received from encoders.");
 
 #define HANDSHAKE_TICKS (15 * TICKS_PER_S) /* from the connection to `publish` */
 #define IDLE_TICKS      (15 * TICKS_PER_S) /* without a byte: the line is dead */

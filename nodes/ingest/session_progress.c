@@ -11,7 +11,7 @@
 METRIC_STATIC(time_counter, sent_total, "weir_ingest_sent_seconds_total",
               "Time for which encoders sent video to this node.");
 METRIC_STATIC(time_counter, late_total, "weir_ingest_late_seconds_total",
-              "The part of that time in which their video was not published in time.");
+              "Time for which encoders sent video that was not published in time.");
 
 _Static_assert(DELAY_TICK_MS == STANDBY_TICK_MS, "sessions have one tick");
 _Static_assert(WATCHDOG_TICK_MS == STANDBY_TICK_MS, "sessions have one tick");

@@ -14,7 +14,8 @@
 #define IDLE_REPORTS   6     /* a channel that is unused for this many reports is forgotten */
 #define MESSAGE_VALUES 16384 /* hashes and channels in one message: about 0.5 MB */
 
-METRIC_STATIC(gauge, watching, "weir_relay_viewers", "People who watch over this relay process.");
+METRIC_STATIC(gauge, watching, "weir_relay_viewers",
+              "Viewers who watch through this relay process.");
 
 struct channel {
     struct lru_entry cached;

@@ -44,9 +44,9 @@
 #define TIMEOUT_MS       1000
 #define TARGET_SIZE      (CONFIG_NAME_MAX + 128)
 
-METRIC_STATIC(gauge, kept, "weir_relay_tickets", "Viewers' tickets whose verdict is kept.");
+METRIC_STATIC(gauge, kept, "weir_relay_tickets", "Viewers' tickets whose check result is cached.");
 METRIC_STATIC(counter, asked, "weir_relay_ticket_questions_total",
-              "Tickets about which a node was asked.");
+              "Tickets that this relay has sent to a node for checking.");
 
 /* Exists while it has verdicts or calls. */
 struct channel {

@@ -94,7 +94,7 @@ static json_t *full_in_days(bool measured)
 {
     int64_t hours = metric_value(
         metric_gauge("weir_disk_full_hours", "",
-                     "Hours until the disk is too full for video; -1: it does not fill."));
+                     "Hours until the disk is too full for video; -1: its usage is not growing."));
     int64_t tenths = hours * 10 / 24;
     return measured && hours >= 0 ? json_real((double)tenths / 10) : json_null();
 }
@@ -112,9 +112,11 @@ static json_t *state_json(const struct node *node)
         metric_gauge("weir_machine_load_permille", "",
                      "Share of processor time in use on this machine, in thousandths."));
     int64_t streams = metric_value(
-        metric_gauge("weir_ingest_sessions", "", "Encoders connected or being finished."));
-    int64_t viewers =
-        metric_value(metric_gauge("weir_edge_viewers", "", "People who watch over this node."));
+        metric_gauge("weir_ingest_sessions", "",
+                     "Encoder sessions on this node, including those that are ending."));
+    int64_t viewers = metric_value(
+        metric_gauge("weir_edge_viewers", "",
+                     "Viewers who watch through this node and the relays that report to it."));
     struct problems list = {0};
     condition_problems(node, &list);
     json_t *problems = problems_json(&list);

@@ -17,7 +17,7 @@ METRIC_STATIC(gauge, links_gauge, "weir_relay_instant_links",
 METRIC_STATIC(counter, failures_total, "weir_relay_instant_failures_total",
               "Links of instant mode that were refused, broken or silent.");
 METRIC_STATIC(counter, purges_total, "weir_relay_instant_purges_total",
-              "Times that the stored pictures of a rendition were withdrawn after a purge.");
+              "Times that a purge dropped the buffered frames of a rendition.");
 
 #define SILENT_POLLS      (600 / INSTANT_POLL_MS)
 #define UNREACHABLE_POLLS (2000 / INSTANT_POLL_MS)

@@ -9,7 +9,7 @@
 #include "nodes/edge/instant/protocol.h"
 
 METRIC_STATIC(counter, probe_bytes_total, "weir_edge_instant_probe_bytes_total",
-              "Bytes sent so that viewers can measure their lines.");
+              "Bytes sent so that players can measure their bandwidth.");
 
 #define HEADER_MAX       10
 #define FILLS_PER_WRITE  4u

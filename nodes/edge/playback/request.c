@@ -13,9 +13,10 @@
 
 METRIC_STATIC_ARRAY(
     counter, reports, "weir_player_reports_total",
-    "Reports of players.", [PLAYBACK_COUNTED] = "result=\"counted\"",
-    [PLAYBACK_IGNORED] = "result=\"ignored\"", [PLAYBACK_LIMITED] = "result=\"limited\"",
-    [PLAYBACK_MALFORMED] = "result=\"malformed\"", [PLAYBACK_SUMMED] = "result=\"summed\"");
+    "Playback reports of players. Summed: passed on to a node as part of a sum.",
+    [PLAYBACK_COUNTED] = "result=\"counted\"", [PLAYBACK_IGNORED] = "result=\"ignored\"",
+    [PLAYBACK_LIMITED] = "result=\"limited\"", [PLAYBACK_MALFORMED] = "result=\"malformed\"",
+    [PLAYBACK_SUMMED] = "result=\"summed\"");
 
 void playback_count_result(enum playback_result result, int64_t n_reports)
 {

@@ -18,7 +18,8 @@
 #include "nodes/services/encoders/hold.h"
 #include "proto/calls/api.pb-c.h"
 
-METRIC_STATIC(gauge, sources_gauge, "weir_pull_sources", "Sources that this node holds.");
+METRIC_STATIC(gauge, sources_gauge, "weir_pull_sources",
+              "Cameras and other sources that this node pulls.");
 METRIC_STATIC(counter, failures_total, "weir_pull_failures_total",
               "Connections to sources that have failed or ended.");
 

@@ -20,7 +20,8 @@
 METRIC_STATIC(counter, failures_total, "weir_restream_failures_total",
               "Connections to restream targets that failed or broke.");
 
-METRIC_STATIC(counter, bytes_total, "weir_restream_sent_bytes_total", "Sent to restream targets.");
+METRIC_STATIC(counter, bytes_total, "weir_restream_sent_bytes_total",
+              "Bytes sent to restream targets.");
 
 #define PAUSE_MS_MIN 1000
 #define PAUSE_MS_MAX 30000

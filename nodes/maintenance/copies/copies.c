@@ -103,8 +103,10 @@ static void add_metrics(struct copies *c)
         metric_gauge("weir_copies_missing", "",
                      "Media objects assigned to this node that are missing or incomplete.");
     c->made = metric_counter("weir_copies_made_total", "", "Parts fetched to restore replicas.");
-    c->made_bytes = metric_counter("weir_copies_made_bytes_total", "", "Bytes of these.");
-    c->bad = metric_counter("weir_copies_bad_total", "", "Parts with a wrong checksum.");
+    c->made_bytes = metric_counter("weir_copies_made_bytes_total", "",
+                                   "Bytes fetched to restore replicas of media.");
+    c->bad = metric_counter("weir_copies_bad_total", "",
+                            "Stored parts that were unreadable or had a wrong checksum.");
     c->scrubbed_bytes =
         metric_counter("weir_copies_read_bytes_total", "", "Bytes of media checked by scrubbing.");
     c->removed = metric_counter("weir_copies_removed_total", "", "Surplus media objects removed.");

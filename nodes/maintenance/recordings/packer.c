@@ -221,7 +221,8 @@ int packer_open(struct recordings *r, struct error *err)
     p->work.data = p->list.data = p;
     p->pace.bytes_per_s = (uint64_t)config->media_pack_mib_s << 20;
     p->files = metric_counter("weir_packing_files_total", "", "Media files moved into packs.");
-    p->bytes = metric_counter("weir_packing_bytes_total", "", "Bytes of these.");
+    p->bytes =
+        metric_counter("weir_packing_bytes_total", "", "Bytes of media files moved into packs.");
     p->errors = metric_counter("weir_packing_errors_total", "", "Failed attempts to pack a file.");
     p->rounds = metric_counter("weir_packing_rounds_total", "",
                                "Completed searches for media files to pack.");

@@ -18,8 +18,9 @@
 
 METRIC_STATIC(counter, passed, "weir_homes_forwarded_total",
               "Requests that this node answered from a home, or from its cache of the homes.");
-METRIC_STATIC(counter, misdirected, "weir_homes_misdirected_total",
-              "Requests of other nodes that this node sent back, for another home.");
+METRIC_STATIC(
+    counter, misdirected, "weir_homes_misdirected_total",
+    "Requests of other nodes that this node refused, because it can't serve them as a home.");
 
 bool home_is_running(const struct node *node, uint32_t partition)
 {

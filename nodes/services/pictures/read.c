@@ -10,7 +10,7 @@
 #include "nodes/services/pictures/priv.h"
 
 METRIC_STATIC(counter, log_reads, "weir_pictures_log_reads_total",
-              "Pictures that were read from the log, because this node had no intact file.");
+              "Images that were read from the log, because this node had no intact file.");
 
 struct shared_read {
     struct pictures *pictures;

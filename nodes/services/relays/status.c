@@ -11,11 +11,13 @@ static const struct {
     const char *name, *help;
 } gauges[GAUGES] = {
     [GAUGE_UP] = {"weir_relays_up", "1 while the relay has a link to a node, and is reachable."},
-    [GAUGE_LOAD] = {"weir_relays_load_ratio", "Processor time that the relay's processes use."},
+    [GAUGE_LOAD] = {"weir_relays_load_ratio",
+                    "Mean CPU usage of the relay's processes; 1 is a full core each."},
     [GAUGE_CONNECTIONS] = {"weir_relays_connections", "Connections to the relay."},
     [GAUGE_VIEWERS] = {"weir_relays_viewers", "Viewers of the relay."},
-    [GAUGE_HIT_RATIO] = {"weir_relays_hit_ratio",
-                         "Recent requests that the relay answered without a fetch of their own."},
+    [GAUGE_HIT_RATIO] =
+        {"weir_relays_hit_ratio",
+         "Share of recent requests that the relay served without a fetch of their own."},
 };
 
 static void measure(const struct node_relays *r, const struct relay *relay, double ret[GAUGES])

@@ -668,8 +668,9 @@ int viewers_new(struct node *node, struct viewers **ret_viewers, struct error *e
     v->timer.data = v;
     v->away = away_viewers_new(node);
     v->seed = derive_seed(node->config->secret);
-    v->served = metric_gauge("weir_edge_viewers", "",
-                             "People who watch over this node and the relays that report to it.");
+    v->served =
+        metric_gauge("weir_edge_viewers", "",
+                     "Viewers who watch through this node and the relays that report to it.");
     v->accounts = v->lifecycle = (struct view_listener){.data = v, .event = on_event};
     views_listen(node->views, VIEW_ACCOUNTS, &v->accounts);
     views_listen(node->views, VIEW_LIFECYCLE, &v->lifecycle);

@@ -11,9 +11,9 @@
 #define ARRIVING_SHARE 2
 
 METRIC_STATIC(gauge, cache_bytes, "weir_relay_cache_bytes",
-              "Memory of stored and arriving answers.");
+              "Memory of cached and arriving responses.");
 METRIC_STATIC(counter, evictions, "weir_relay_evictions_total",
-              "Answers that were removed to make room.");
+              "Cached responses that were evicted to make room.");
 
 struct cache_channel *cache_channel_find(const struct cache *cache, const char *name)
 {
