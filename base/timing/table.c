@@ -103,6 +103,14 @@ const struct timing_row timing_table[TIMINGS] = {
     ROW(CALL_JOURNAL_STATUS, FAILOVER, 900, 450, 900,
         "It must end before the next sweep for journals without a writer, 1 s later."),
 
+    /* Waiting for the next hop */
+    ROW(RELAY_PROBE, FAILOVER, 500, 500, 12000,
+        "A relay's requests leave a silent hop that does not answer a probe for so long. Video "
+        "stalls until then."),
+    ROW(CHAT_LINK, DEADLINE, 3000, 1500, 30000,
+        "A chatter waits for a request while no node takes the command link. After so long, the "
+        "next failed attempt ends all waiting requests."),
+
     /* Periods */
     ROW(LOG_DECISION, PERIOD, 10000, 200, 10000,
         "A leader decides about retention and compaction at least so often. Each decision can add "

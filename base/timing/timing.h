@@ -64,6 +64,10 @@ enum timing {
     TIMING_CALL_JOURNAL_SEAL,
     TIMING_CALL_JOURNAL_STATUS,
 
+    /* Waiting for the next hop */
+    TIMING_RELAY_PROBE,
+    TIMING_CHAT_LINK,
+
     /* Periods */
     TIMING_LOG_DECISION,
     TIMING_FORMER_HOME,

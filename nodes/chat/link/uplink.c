@@ -6,17 +6,17 @@
 #include "base/backoff.h"
 #include "base/logging.h"
 #include "base/metrics.h"
+#include "base/timing/timing.h"
 #include "nodes/upstream/to_homes.h"
 
 #define PING_MS 200
 /* A node has a link for each partition, and most of them are idle. Below a second, so that the
  * confirmation that one ping starts at the home is still fresh at the next. */
-#define IDLE_PING_MS      800
-#define SUSPECT_TICKS     6
-#define UNREACHABLE_TICKS 30
-#define GIVE_UP_TICKS     100
-#define DIAL_MS           750
-#define DIAL_MS_MAX       3000
+#define IDLE_PING_MS  800
+#define SUSPECT_TICKS 6
+#define GIVE_UP_TICKS 100
+#define DIAL_MS       750
+#define DIAL_MS_MAX   3000
 
 METRIC_STATIC(counter, links_total, "weir_relay_command_links_total",
               "Command links that a node has accepted.");
@@ -69,6 +69,11 @@ static void on_opened(struct hop_link *link)
     u->events.connected(u->events.data);
 }
 
+static bool is_unreachable(const struct hop_link *link)
+{
+    return link->quiet_ticks >= timing_ms(TIMING_CHAT_LINK) / UPLINK_TICK_MS;
+}
+
 static void on_failed(struct hop_link *link, int status)
 {
     struct uplink *u = link->data;
@@ -82,7 +87,7 @@ static void on_failed(struct hop_link *link, int status)
         log_warn("relay_command_link_refused", "node=%s:%u status=%d", link->hop.at.host,
                  (unsigned)link->hop.at.port, status);
     }
-    if (link == u->active && link->quiet_ticks >= UNREACHABLE_TICKS) {
+    if (link == u->active && is_unreachable(link)) {
         u->events.unreachable(u->events.data);
     }
 }
@@ -179,7 +184,7 @@ void uplink_tick(struct uplink *u, bool has_requests)
     hop_link_tick(u->active);
     if (u->active->state == HOP_LINK_OPEN) {
         check_open_link(u, has_requests);
-    } else if (u->active->state == HOP_LINK_NO_HOP && u->active->quiet_ticks >= UNREACHABLE_TICKS) {
+    } else if (u->active->state == HOP_LINK_NO_HOP && is_unreachable(u->active)) {
         u->events.unreachable(u->events.data);
     }
 }

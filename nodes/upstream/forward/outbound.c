@@ -2,11 +2,13 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/map.h"
 #include "base/metrics.h"
 #include "base/system/map_key.h"
 #include "base/system/retry_budget.h"
+#include "base/timing/timing.h"
 #include "nodes/upstream/health.h"
 #include "nodes/upstream/links/progress.h"
 
@@ -14,8 +16,8 @@
 #define TICK_US     100000
 #define PROBE_TICKS 4
 /* A node often gets only one stream from a home. The pause between its parts needs no probe. */
-#define HOME_PROBE_TICKS 6
-#define ANSWER_TICKS     5 /* after the probe */
+#define HOME_PROBE_TICKS  6
+#define HOME_ANSWER_TICKS 5 /* after the probe; relays use TIMING_RELAY_PROBE */
 /* Of silence, after which a request ends unless a working hop can take it. */
 #define GIVE_UP_TICKS 33
 /* A second probe gets another connection. The first stays open, because the hop may be slow. */
@@ -391,6 +393,13 @@ static unsigned ticks_before_probe(const struct watch *w)
     return w->hop.is_home ? HOME_PROBE_TICKS : PROBE_TICKS;
 }
 
+/* After so many, the hop counts as silent. */
+static unsigned ticks_before_leaving(const struct watch *w)
+{
+    const unsigned relay_ticks = (unsigned)(timing_us(TIMING_RELAY_PROBE) / TICK_US);
+    return ticks_before_probe(w) + (w->hop.is_home ? HOME_ANSWER_TICKS : relay_ticks);
+}
+
 static void on_probe(void *data, int status, struct http_body *body)
 {
     struct probe *p = data;
@@ -403,8 +412,8 @@ static void on_probe(void *data, int status, struct http_body *body)
 
 static void probe(struct watch *w)
 {
-    struct http_call_options options =
-        upstream_request(&w->hop, PROBE_PATH, PROBE_TIMEOUT_MS, PROBE_MAX);
+    const uint32_t timeout_ms = MAX(PROBE_TIMEOUT_MS, timing_ms(TIMING_RELAY_PROBE));
+    struct http_call_options options = upstream_request(&w->hop, PROBE_PATH, timeout_ms, PROBE_MAX);
     options.headers = NULL; /* with a stamp, the answer might wait */
     for (struct probe *p = w->probes; p < w->probes + PROBES_MAX; p++) {
         if (p->call == NULL) {
@@ -451,7 +460,7 @@ static void leave_silent_hop(struct outbounds *all, struct watch *w)
         if (w->has_answered) {
             o->silent_ticks = 0;
         }
-        o->silent_ticks += ticks_before_probe(w) + ANSWER_TICKS;
+        o->silent_ticks += ticks_before_leaving(w);
         move_or_give_up(o);
     }
     w->quiet_ticks = 0;
@@ -464,7 +473,7 @@ static struct watch *find_silent(const struct outbounds *all)
     MAP_FOREACH(it, &all->watches)
     {
         struct watch *w = container_of(it, struct watch, link);
-        if (w->quiet_ticks >= ticks_before_probe(w) + ANSWER_TICKS) {
+        if (w->quiet_ticks >= ticks_before_leaving(w)) {
             return w;
         }
     }
