@@ -24,7 +24,7 @@ import { observedFetch, observeProgram } from '../api/observed.mjs';
 import { untilStored, refusal, whenAvailable } from './available.mjs';
 import { publicName } from './names.mjs';
 import { PROXY_ADDRESS, startNginx } from './nginx.mjs';
-import { longerDeadlines } from './time/timing.mjs';
+import { longerDeadlines, withTiming } from './time/timing.mjs';
 
 export const top = resolve(dirname(fileURLToPath(import.meta.url)), '../../..');
 export const weir = process.env.WEIR_BIN ?? join(top, 'build/weir');
@@ -124,8 +124,8 @@ class Node {
     const out = openSync(this.log, 'a');
     observeProgram(this.program ?? weir, weir);
     const [program, ...args] = [...(this.machine?.wrapper ?? []), this.program ?? weir];
-    const timing =
-      this.cluster.defaultDeadlines || (this.program ?? weir) !== weir ? {} : longerDeadlines();
+    const keepsDeadlines = this.cluster.defaultDeadlines || (this.program ?? weir) !== weir;
+    const timing = (keepsDeadlines ? withTiming : longerDeadlines)(this.cluster.timing);
     this.process = spawn(program, [...args, 'node', '--config', this.config], {
       stdio: ['ignore', out, out],
       env: { ...process.env, ...timing, ...this.machine?.env, ...this.env },
@@ -215,6 +215,7 @@ class Node {
 export class Cluster {
   relays = []; // relay.mjs
   fronts = []; // homes.mjs
+  timing = {}; // for its nodes alone; the values are as for setTiming
 
   /** Resolves when the cluster takes all requests. Options:
    * - `plain`: the reason why this test needs no TLS between nodes.

@@ -5,7 +5,6 @@
 // With WEIR_E2E_AWAY=1 no node of `cluster.nodes` is a home; three such fronts are.
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { until } from './cluster.mjs';
-import { setTiming } from './time/timing.mjs';
 
 const FIRST_ID = 101;
 
@@ -95,7 +94,8 @@ export function viewsDropped(node) {
 
 /** For Cluster.start, before the nodes start. Returns what starts the fronts and waits. */
 export async function prepareHomes(cluster, count, prepare) {
-  if (cluster.away) setTiming({ FORMER_HOME: 1000 }); // the first nodes lose homes that nobody uses
+  // The first nodes lose homes that nobody uses.
+  if (cluster.away) cluster.timing.FORMER_HOME = 1000;
   for (let i = 0; i < count; i++) prepare(await newFront(cluster));
   return async () => {
     for (const front of cluster.fronts) front.start();

@@ -38,8 +38,13 @@ export function setTiming(values) {
   process.env.WEIR_TEST_TIMING = listOf({ ...current(), ...values });
 }
 
-/** The environment of a node with longer deadlines. The values of setTiming stay. */
-export function longerDeadlines() {
+/** The environment of one program with these values. The other values of setTiming stay. */
+export function withTiming(values) {
+  return { WEIR_TEST_TIMING: listOf({ ...current(), ...values }) };
+}
+
+/** The same for a node, which also gets the longer deadlines. */
+export function longerDeadlines(values) {
   const longer = Object.fromEntries(LONGER.map((name) => [name, LONGER_MS]));
-  return { WEIR_TEST_TIMING: listOf({ ...longer, ...current() }) };
+  return withTiming({ ...longer, ...current(), ...values });
 }
