@@ -6,7 +6,11 @@ import { launch } from '../lib/browser.mjs';
 import { Cluster, until } from '../lib/cluster.mjs';
 import { Relay } from '../lib/relay.mjs';
 import { publish } from '../lib/stream.mjs';
+import { setTiming } from '../lib/time/timing.mjs';
 import { PageRecording } from './page_recording.mjs';
+
+// A page turns to a node when its relay gives up on a slow one.
+setTiming({ RELAY_PROBE: 12_000, CHAT_LINK: 30_000 });
 
 const SUMMED = 'weir_player_reports_total{result="summed"}';
 const FORWARDED = 'weir_homes_forwarded_total';
@@ -183,14 +187,24 @@ test('a page at a relay learns that a followed channel goes live, and ends', asy
   assert.equal(newsRequests().length, earlier, 'the page has asked a node');
 });
 
+/** Until its clock stood still, a slow relay could make the page leave. Then it returns. */
+function settleAtRelay(recording) {
+  const lastWentToRelay = (pattern) =>
+    recording.requests.findLast(({ what }) => pattern.test(what))?.to === 'relay';
+  return until('the page at its relay', async () => {
+    await recording.step(3);
+    await recording.answered();
+    return [/^chat join/, /^GET \/api\/streams\?/].every(lastWentToRelay);
+  });
+}
+
 /** `known` are the requests that the page may repeat. */
 async function checkRecording(t, person, known) {
   const isLacking = ({ what, to, everyS }) =>
     !known.some((one) => one.what === what && one.to === to && one.everyS <= 1.5 * everyS);
-  const record = async () => (await recordedPage(t, person)).periodic();
-  let recorded = await record();
-  // On a busy machine, the page may have left its relay for a while.
-  if (recorded.some(isLacking)) recorded = await record();
+  const recording = await recordedPage(t, person);
+  await settleAtRelay(recording);
+  const recorded = await recording.periodic();
   for (const { what, to, everyS } of recorded) t.diagnostic(`${what}: ${to}, ${everyS} s`);
   assert.deepEqual(recorded.filter(isLacking), []);
   assert.ok(recorded.some(({ what }) => what.startsWith('GET /api/streams?')));

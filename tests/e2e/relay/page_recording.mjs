@@ -26,7 +26,8 @@ function withoutDecoder() {
   Object.defineProperty(media, 'paused', { get: () => false });
 }
 
-/** In the page. `answered` resolves when it has handled the answers to all its requests. */
+/** In the page. `answered` resolves when it has handled the answers to all its requests, and the
+ * chat has joined its room. Otherwise the fast clock would end a slow connection. */
 function trackAnswers() {
   const open = new Set();
   const track = (promise) => {
@@ -39,16 +40,25 @@ function trackAnswers() {
     track(answer.then((response) => response.clone().arrayBuffer()));
     return answer;
   };
-  const { send } = WebSocket.prototype;
-  WebSocket.prototype.send = function sendAndTrack(text) {
-    const { type, nonce } = JSON.parse(text);
-    const isAnswer = (m) => (type === 'ping' ? m.type === 'pong' : m.nonce === nonce);
+  const trackMessage = (socket, isAnswer) => {
     const awaitAnswer = (done) => {
-      this.addEventListener('message', ({ data }) => isAnswer(JSON.parse(data)) && done());
-      this.addEventListener('close', done);
+      socket.addEventListener('message', ({ data }) => isAnswer(JSON.parse(data)) && done());
+      socket.addEventListener('close', done);
     };
-    if (type === 'ping' || nonce !== undefined) track(new Promise(awaitAnswer));
-    send.call(this, text);
+    track(new Promise(awaitAnswer));
+  };
+  globalThis.WebSocket = class extends WebSocket {
+    constructor(...args) {
+      super(...args);
+      trackMessage(this, ({ type }) => type === 'joined' || type === 'error');
+    }
+
+    send(text) {
+      const { type, nonce } = JSON.parse(text);
+      if (type === 'ping') trackMessage(this, (m) => m.type === 'pong');
+      else if (nonce !== undefined) trackMessage(this, (m) => m.nonce === nonce);
+      super.send(text);
+    }
   };
   const nextTask = (done) => {
     const { port1, port2 } = new MessageChannel();
@@ -125,9 +135,13 @@ export class PageRecording {
     });
   }
 
+  answered() {
+    return this.page.evaluate(() => globalThis.answered());
+  }
+
   /** Each timer that is due runs once. */
   async step(seconds) {
-    await this.page.evaluate(() => globalThis.answered());
+    await this.answered();
     this.seconds += seconds;
     await this.page.clock.fastForward(1000 * seconds);
   }
