@@ -9,9 +9,9 @@ import { openIrc } from '../lib/irc.mjs';
 import { linkProxy } from '../lib/link_proxy.mjs';
 import { Relay } from '../lib/relay.mjs';
 import { account } from '../lib/room.mjs';
+import { withTiming } from '../lib/time/timing.mjs';
 
 const ROOM = 'pier';
-const PASSING = ['unavailable', 'unknown_outcome'];
 const links = { refuses: false };
 
 let cluster, relay, proxies, owner;
@@ -119,35 +119,46 @@ test('IRC logs in, gets its badges, and not its own messages', async (t) => {
   });
 });
 
+/** A relay with its own proxies, whose requests wait long for a new link. */
+async function startPatientRelay(t, state) {
+  const own = await Promise.all(cluster.nodes.map((node) => linkProxy(node, state)));
+  t.after(() => own.forEach((proxy) => proxy.stop()));
+  const patient = await Relay.create(cluster, { cluster: own.map((proxy) => proxy.url) });
+  patient.env = withTiming({ CHAT_LINK: 30_000 });
+  patient.start();
+  t.after(() => patient.kill());
+  await patient.ready();
+  return { patient, mute: () => own.forEach((proxy) => proxy.mute()) };
+}
+
 test('requests at a silent node get exactly one answer, and count once', async (t) => {
   const witness = await enter(t, {}, cluster.nodes[0]);
-  const chat = await enter(t, { token: owner.token });
-  const attempt = async () => {
-    const [send, write] = [nonce(), nonce()];
-    await chat.must('state');
-    links.refuses = true;
-    for (const proxy of proxies) proxy.mute();
-    chat.say({ type: 'send', room: ROOM, text: send, nonce: send });
-    chat.say({ type: 'clear', room: ROOM, nonce: write });
-    const seen = witness.received.length;
-    const hasRun = () => witness.received.slice(seen).some((m) => m.type === 'purged');
-    await until('the requests', () => hasRun() || answersTo(chat, write).length > 0);
-    links.refuses = false;
-    await until('the answers', () => [send, write].every((id) => answersTo(chat, id).length > 0));
-    const { offset } = await chat.must('send', { text: 'last' });
-    await witness.sees('message', { offset });
-    const answers = [send, write].flatMap((id) => answersTo(chat, id));
-    const stored = witness.received.filter((m) => m.nonce === send);
-    assert.equal(answers.length, 2);
-    assert.ok(stored.length <= 1);
-    return { answers, stored };
-  };
-  let result = await attempt();
-  // A relay gives up when no node takes its link for some seconds.
-  for (let n = 0; n < 10 && PASSING.includes(result.answers[0].code); n++) result = await attempt();
-  assert.equal(result.answers[0].type, 'ack');
-  assert.equal(result.answers[0].offset, result.stored[0].offset);
-  assert.equal(result.answers[1].code, 'unknown_outcome');
+  const ownLinks = { refuses: false };
+  const { patient, mute } = await startPatientRelay(t, ownLinks);
+  const chat = await enter(t, { token: owner.token }, patient);
+  const [send, write] = [nonce(), nonce()];
+  ownLinks.refuses = true;
+  await chat.must('state'); // its link knows the log-in, and no other one can replace it now
+  mute();
+  chat.say({ type: 'send', room: ROOM, text: send, nonce: send });
+  chat.say({ type: 'clear', room: ROOM, nonce: write });
+  const seen = witness.received.length;
+  const hasRun = () => witness.received.slice(seen).some((m) => m.type === 'purged');
+  await until('the requests', () => hasRun() || answersTo(chat, write).length > 0);
+  ownLinks.refuses = false;
+  await until('the answers', () => [send, write].every((id) => answersTo(chat, id).length > 0));
+  const { offset } = await chat.must('send', { text: 'last' });
+  await witness.sees('message', { offset });
+
+  const answers = [send, write].flatMap((id) => answersTo(chat, id));
+  const stored = witness.received.filter((m) => m.nonce === send);
+  assert.equal(answers.length, 2);
+  assert.equal(answers[0].type, 'ack', JSON.stringify(answers[0]));
+  assert.deepEqual(
+    stored.map((m) => m.offset),
+    [answers[0].offset],
+  );
+  assert.equal(answers[1].code, 'unknown_outcome');
   assert.equal(chat.received.filter((m) => m.type === 'authed').length, 1);
 });
 
