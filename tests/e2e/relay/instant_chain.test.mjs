@@ -8,6 +8,7 @@ import { offers } from '../lib/media.mjs';
 import { SMALL } from '../lib/recording.mjs';
 import { Relay } from '../lib/relay.mjs';
 import { publish } from '../lib/stream.mjs';
+import { undisturbed } from '../lib/time/undisturbed.mjs';
 
 const PLACES = 2; // for viewers, in each process
 const OUTAGES_MS = 200_000; // a relay avoids a parent that was slow for up to a minute
@@ -98,21 +99,57 @@ test('what is not live video is refused as on a node', async () => {
   }
 });
 
+/** In the page. The player leaves instant mode if the first picture takes some seconds, which it
+ * counts with a timer. So the repeating timers rest until that picture has come. */
+function withPatientStart() {
+  const { setInterval, WebSocket } = globalThis;
+  const opening = new Set();
+  globalThis.WebSocket = class extends WebSocket {
+    constructor(...args) {
+      super(...args);
+      if (this.url.includes('.ws')) opening.add(this);
+      const end = () => opening.delete(this);
+      this.addEventListener('message', ({ data }) => typeof data !== 'string' && end());
+      this.addEventListener('close', end);
+    }
+  };
+  globalThis.setInterval = (run, ms) => setInterval(() => opening.size === 0 && run(), ms);
+}
+
+/** Plays the page at a relay. Returns its mode, and the address of its last socket for pictures. */
+async function playAt(browser, relay) {
+  const page = await browser.newPage({ viewport: { width: 500, height: 400 } });
+  let last;
+  page.on('websocket', (socket) => (last = socket.url().includes('.ws') ? socket.url() : last));
+  await page.addInitScript(withPatientStart);
+  // The page would leave a slow relay for any server that answers sooner.
+  await page.route(
+    ({ origin }) => origin !== relay.http,
+    (route) => route.abort(),
+  );
+  await page.goto(`${relay.http}/river`);
+  await until('pictures', async () => (await playerState(page)).frames > 30);
+  const played = { mode: await page.locator('video').getAttribute('data-mode'), address: last };
+  await page.close();
+  return played;
+}
+
 test('the page plays in instant mode at the end of the chain', async (t) => {
   const browser = await launch();
   t.after(() => browser.close());
-  const page = await browser.newPage({ viewport: { width: 500, height: 400 } });
-  const relay = await lastOfChain();
-  let last;
-  page.on('websocket', (socket) => (last = socket.url().includes('.ws') ? socket.url() : last));
-  // On a busy machine, the page may change to LL-HLS or to another relay. Then it is loaded again.
-  const playsHere = async () => {
-    await page.goto(`${relay.http}/river`);
-    await until('pictures', async () => (await playerState(page)).frames > 30);
-    assert.equal(await page.locator('video').getAttribute('data-mode'), 'instant');
-    return last.startsWith(instantUrl(relay, 'river', 'source'));
-  };
-  await until('pictures in instant mode', playsHere, 200_000);
+  const brokenLinks = async () =>
+    String(await Promise.all(relays.map((r) => r.metric('weir_relay_instant_failures_total'))));
+  const { relay, mode, address } = await undisturbed(async () => {
+    const last = await lastOfChain();
+    await until('a place', async () => (await last.metric('weir_edge_instant_viewers')) < PLACES);
+    await until('the master playlist', () => last.get('/hls/river/master.m3u8'));
+    const earlier = await brokenLinks();
+    const played = await playAt(browser, last);
+    const disturbance = (await brokenLinks()) !== earlier && 'a link of the chain has failed';
+    return { relay: last, ...played, disturbance };
+  });
+  assert.equal(mode, 'instant');
+  assert.ok(address.startsWith(instantUrl(relay, 'river', 'source')), address);
 });
 
 test('a cut withdraws the stored pictures, and viewers continue after it', async () => {
