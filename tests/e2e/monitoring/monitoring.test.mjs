@@ -16,6 +16,7 @@ import { Mailbox, Person } from '../lib/people.mjs';
 import { Prometheus } from './prometheus.mjs';
 import { publish } from '../lib/stream.mjs';
 import { FakeStripe } from '../lib/stripe.mjs';
+import { undisturbed } from '../lib/time/undisturbed.mjs';
 
 const CASES = join(top, 'tests/e2e/monitoring/alert_cases.yml');
 /** Their names are in use, and promtool would prefer seconds. */
@@ -143,23 +144,40 @@ async function plays(page, seconds = 1) {
   });
 }
 
-/** Stops the stream's worker until the page has stood still for a second. */
+/** Stops the stream's worker until the page has stood still for a second. Returns the player's mode
+ * at that time, and the seconds that it has played since its last jump or change of the mode. */
 async function stall(page) {
   const { pid } = workerOf(cluster, 'mara');
   process.kill(pid, 'SIGSTOP');
-  await page.evaluate(async () => {
+  const standstill = await page.evaluate(async () => {
     const position = () => document.querySelector('video').currentTime;
     for (let still = 0; still < 10;) {
       const last = position();
       await new Promise((done) => setTimeout(done, 100));
       still = position() === last ? still + 1 : 0;
     }
+    const { dataset, played } = document.querySelector('video');
+    const last = played.length - 1;
+    return { mode: dataset.mode, steadyS: last < 0 ? 0 : played.end(last) - played.start(last) };
   });
   try {
     process.kill(pid, 'SIGCONT');
   } catch (e) {
     assert.equal(e.code, 'ESRCH'); // its node has replaced it
   }
+  return standstill;
+}
+
+/** Loads the page, and makes it stall in this mode. On a busy machine, the player may first change
+ * its mode, or jump ahead. The wait after a jump is no stall. */
+function stallInMode(page, url, mode) {
+  return undisturbed(async () => {
+    await page.goto(url);
+    await plays(page);
+    const standstill = await stall(page);
+    if (standstill.mode !== mode) return { disturbance: `the player has left the mode ${mode}` };
+    return { disturbance: standstill.steadyS < 0.5 && 'the player has jumped before the stall' };
+  });
 }
 
 /** A hidden page reports at once. The headless browser never hides one by itself. */
@@ -182,23 +200,14 @@ for (const [mode, node] of [
     // The headers of a request that outlives its page may never be known.
     page.on('requestfinished', (r) => r.url().endsWith('/api/playback') && requests.push(r));
     await page.evaluate((on) => localStorage.setItem('weir.instant', on), mode === 'instant');
-    // On a busy machine, the player may leave instant mode before the stall.
     const stalled = `weir_player_stalled_seconds_total{mode="${mode}"}`;
     const earlier = await total(cluster, stalled);
     const starts = await total(cluster, 'weir_player_start_seconds_count');
-    await until(
-      'a reported stall',
-      async () => {
-        await page.goto(`${at.http}/mara`);
-        await plays(page);
-        await stall(page);
-        await plays(page, 0.3);
-        await setHidden(page, true);
-        await setHidden(page, false);
-        return counted(cluster, stalled, earlier, 10_000);
-      },
-      300_000,
-    );
+    await stallInMode(page, `${at.http}/mara`, mode);
+    await plays(page, 0.3);
+    await setHidden(page, true);
+    await setHidden(page, false);
+    await counted(cluster, stalled, earlier);
     await counted(cluster, 'weir_player_start_seconds_count', starts);
     const { stall_free: share } = await figures(mara);
     assert.ok(share !== null && share < 0.9999);
