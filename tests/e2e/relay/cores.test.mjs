@@ -11,7 +11,7 @@ import {
   renameSync,
   writeFileSync,
 } from 'node:fs';
-import { get } from 'node:http';
+import { Agent, get } from 'node:http';
 import { connect as connectHttp2 } from 'node:http2';
 import { connect } from 'node:net';
 import { join } from 'node:path';
@@ -23,6 +23,10 @@ import { Child } from '../lib/child.mjs';
 import { Cluster, freePorts, top, until, weir } from '../lib/cluster.mjs';
 import { openIrc } from '../lib/irc.mjs';
 import { Relay, UNCHECKED } from '../lib/relay.mjs';
+import { setTiming } from '../lib/time/timing.mjs';
+
+// A process that finds its sibling silent would fetch from the node itself.
+setTiming({ RELAY_PROBE: 12_000 });
 
 const ACME_LIMIT_MS = 300_000; // the longest that an order may take
 const REQUEST = 'GET /healthz HTTP/1.1\r\nHost: relay\r\n';
@@ -105,25 +109,46 @@ before(async () => {
 });
 after(() => cluster?.stop());
 
-/** A GET request on a connection of its own, from an address of the loopback network. */
-async function request(server, path, { from = '127.0.0.1', headers } = {}) {
-  const options = { agent: false, localAddress: from, headers };
+/** A GET request from an address of the loopback network. Without an `agent`, it has a connection
+ * of its own. */
+async function request(server, path, { from = '127.0.0.1', headers, agent = false } = {}) {
+  const options = { agent, localAddress: from, headers };
   const [answer] = await once(get(server.inner + path, options), 'response');
   return { status: answer.statusCode, text: Buffer.concat(await answer.toArray()).toString() };
 }
 
-test('a machine fetches an object once', async () => {
+const load = (index) => relay.metric(`weir_relay_process_connections{process="${index}"}`);
+
+/** Agents with one open connection each. Both processes have some, and accept each other. */
+async function connectToBoth(t) {
+  const agents = [];
+  t.after(() => agents.forEach((agent) => agent.destroy()));
+  const OTHERS_MAX = 3; // connections that ask for metrics or readiness
+  await until('connections to both processes', async () => {
+    agents.push(new Agent({ keepAlive: true, maxSockets: 1 }));
+    await request(relay, '/healthz', { agent: agents.at(-1) });
+    return agents.length >= 8 && Math.min(await load(0), await load(1)) > OTHERS_MAX;
+  });
+  // A process refuses a sibling whose lease began after its own confirmation. This header demands a
+  // new confirmation. So both have a lease after one round, and are newer than that after two.
+  const headers = { 'X-Weir-Purged': '0' };
+  const isConfirmed = async (agent) =>
+    (await request(relay, '/api/time', { agent, headers })).status === 200;
+  for (const what of ['two leases', 'newer confirmations']) {
+    await Promise.all(agents.map((agent) => until(what, () => isConfirmed(agent))));
+  }
+  return agents;
+}
+
+test('a machine fetches an object once', async (t) => {
   const fetches = (to) => relay.metric(`weir_relay_fetches_total{to="${to}"}`);
-  const files = readdirSync(join(top, 'clients/web/dist/assets'));
-  // A process of a busy machine may find its sibling silent, so each try has a new object.
-  const fetchesOnce = async () => {
-    const before = [await fetches('node'), await fetches('sibling')];
-    const path = `/assets/${files.pop()}`;
-    const answers = await Promise.all(Array.from({ length: 8 }, () => request(relay, path)));
-    assert.ok(answers.every(({ status }) => status === 200));
-    return (await fetches('node')) === before[0] + 1 && (await fetches('sibling')) > before[1];
-  };
-  await until('one fetch for both processes', fetchesOnce, 60_000, 1000);
+  const path = `/assets/${readdirSync(join(top, 'clients/web/dist/assets')).pop()}`;
+  const agents = await connectToBoth(t);
+  const before = { node: await fetches('node'), sibling: await fetches('sibling') };
+  const answers = await Promise.all(agents.map((agent) => request(relay, path, { agent })));
+  assert.deepEqual(new Set(answers.map(({ status }) => status)), new Set([200]));
+  assert.equal(await fetches('node'), before.node + 1);
+  assert.ok((await fetches('sibling')) > before.sibling);
 });
 
 test("a node's processes serve its chat, and pass on its own paths", async () => {
@@ -164,7 +189,6 @@ test('a second relay on the same port fails', async () => {
 });
 
 test('a process that is killed returns, and gets the new connections', async () => {
-  const load = (index) => relay.metric(`weir_relay_process_connections{process="${index}"}`);
   const cpu = () => relay.metric('weir_relay_process_cpu_seconds_total{process="1"}');
   const sockets = [];
   /** Returns how many more connections it took. */

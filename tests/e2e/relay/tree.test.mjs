@@ -2,13 +2,18 @@
 // relay.
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
-import { appendFileSync } from 'node:fs';
+import { appendFileSync, readFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { after, before, test } from 'node:test';
 import { launch, openAs, playerState } from '../lib/browser.mjs';
 import { Cluster, until } from '../lib/cluster.mjs';
 import { Relay, UNCHECKED } from '../lib/relay.mjs';
 import { publish } from '../lib/stream.mjs';
+import { setTiming } from '../lib/time/timing.mjs';
+import { undisturbed } from '../lib/time/undisturbed.mjs';
+
+// A relay that finds its parent silent would fetch from the nodes itself.
+setTiming({ RELAY_PROBE: 12_000 });
 
 const MASTER = '/hls/alice/master.m3u8';
 const PLAYLIST = '/hls/alice/source.m3u8';
@@ -61,31 +66,68 @@ async function listedParts(relay) {
   return names.map(([, name]) => new URL(name, `http://any${PLAYLIST}`).pathname);
 }
 
-/** Reads the next parts at all relays. Returns the relays' copies of each. */
-async function readNewParts(relays) {
-  const old = new Set(await listedParts(relays[0]));
+function readAtAll(relays, path) {
+  const read = async (relay) => Buffer.from(await (await relay.get(path)).arrayBuffer());
+  return Promise.all(relays.map(read));
+}
+
+/** Reads the listed parts at all relays, so that no fetch of them is under way any more, and the
+ * relays have noticed dead parents. Returns their paths. */
+function readOldParts(relays) {
+  return until('the old parts', async () => {
+    const paths = await listedParts(relays[0]);
+    await Promise.all(paths.map((path) => readAtAll(relays, path)));
+    return new Set(paths);
+  });
+}
+
+/** Reads the parts after the `old` ones at all relays. Returns the relays' copies of each. */
+async function readNewParts(relays, old) {
   const copies = new Map();
   await until('new parts', async () => {
     for (const path of await listedParts(relays[0])) {
-      if (old.has(path) || copies.has(path)) continue;
-      const read = async (relay) => Buffer.from(await (await relay.get(path)).arrayBuffer());
-      copies.set(path, await Promise.all(relays.map(read)));
+      if (!old.has(path) && !copies.has(path)) copies.set(path, await readAtAll(relays, path));
     }
     return copies.size >= PARTS;
   });
   return [...copies.values()];
 }
 
-/** A slow hop is replaced, so a busy machine may need several tries. */
-async function untilFetchedOnce(relays) {
-  const tryOnce = async () => {
+/** The relays' log events about hops that have failed or recovered. */
+function hopEvents(relay) {
+  const lines = readFileSync(relay.log, 'utf8').matchAll(/relay_hop_(failed|recovered) .*:(\d+)/g);
+  return [...lines].map(([, event, port]) => ({ event, port: Number(port) }));
+}
+
+/** After a failure, a relay avoids even a working parent for up to a minute. */
+function avoidsAny(relay, parents) {
+  const newest = new Map(hopEvents(relay).map(({ event, port }) => [port, event]));
+  return parents.some(({ ports }) => newest.get(ports.https) === 'failed');
+}
+
+/** A request that is repeated at another hop may fetch its part a second time. */
+async function countReroutings(relays) {
+  const names = ['weir_relay_hop_failures_total', 'weir_relay_retries_total'];
+  const counts = await Promise.all(relays.flatMap((r) => names.map((name) => r.metric(name))));
+  return counts.reduce((sum, n) => sum + n);
+}
+
+async function assertFetchedOnce(relays) {
+  const isWhole = () => !relays.some((relay) => avoidsAny(relay, relays));
+  const { parts, served } = await undisturbed(async () => {
+    await until('a whole tree', isWhole, RETURN_MS);
+    const old = await readOldParts(relays);
+    const reroutings = await countReroutings(relays);
+    if (!isWhole()) return { disturbance: 'a relay has left its parent' };
     const before = await servedByNodes();
-    const parts = await readNewParts(relays);
-    return (await servedByNodes()) - before <= parts.length + FETCHED_AHEAD && parts;
-  };
-  for (const [first, ...others] of await until('one fetch per part', tryOnce, RETURN_MS)) {
-    assert.ok(others.every((bytes) => bytes.equals(first)));
-  }
+    return {
+      parts: await readNewParts(relays, old),
+      served: (await servedByNodes()) - before,
+      disturbance: (await countReroutings(relays)) > reroutings && 'a relay has replaced a hop',
+    };
+  });
+  assert.ok(served <= parts.length + FETCHED_AHEAD, `${served} fetches for ${parts.length} parts`);
+  for (const [first, ...others] of parts) assert.ok(others.every((bytes) => bytes.equals(first)));
 }
 
 before(async () => {
@@ -133,7 +175,7 @@ test('master playlists lead to the first relay of the region', async () => {
   assert.equal(offline.status, 404);
 });
 
-test('a part leaves the cluster once for two regions', () => untilFetchedOnce(cluster.relays));
+test('a part leaves the cluster once for two regions', () => assertFetchedOnce(cluster.relays));
 
 test('a person counts once, on any relay or node, and more viewers get more relays', async () => {
   const counts = await until(
@@ -255,7 +297,7 @@ test('pages refresh their channel at a relay, also offline and embedded', async 
 test("after the root's death, a part still leaves the cluster once", async () => {
   await browser.close();
   await order[0].kill();
-  await untilFetchedOnce(cluster.relays.filter((relay) => !relay.ended));
+  await assertFetchedOnce(cluster.relays.filter((relay) => !relay.ended));
 });
 
 test('a ticket holds at one parent until the revocation, and the token stays secret', async (t) => {
