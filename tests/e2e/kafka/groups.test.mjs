@@ -6,6 +6,7 @@ import { AssignerProtocol } from 'kafkajs';
 import { Child } from '../lib/child.mjs';
 import { until, weir } from '../lib/cluster.mjs';
 import { int32, kcat, python, rawConnection, startKafka } from '../lib/kafka.mjs';
+import { undisturbed } from '../lib/time/undisturbed.mjs';
 import * as groups from './group_clients.mjs';
 
 const PARTITIONS = [0, 1, 2, 3];
@@ -144,6 +145,31 @@ function untilEmpty(group) {
   return eventually(`${group} is empty`, async () => (await describe(group)).members.length === 0);
 }
 
+/** It grows with each election of a coordinator. */
+function coordinatorTerm() {
+  return eventually('a leader of groups', async () => {
+    const replicas = await cliJson('log', 'describe', 'groups');
+    return replicas.some(({ leading }) => leading) && Math.max(...replicas.map(({ term }) => term));
+  });
+}
+
+/** The output of a script that ran while one coordinator had the team. It repeats no request. */
+async function pythonAtOneCoordinator(script) {
+  const NO_COORDINATOR = /GroupLoadInProgress|GroupCoordinatorNotAvailable|NotCoordinatorForGroup/;
+  const { output, error } = await undisturbed(async () => {
+    const term = await coordinatorTerm();
+    await untilBalanced('team', 4);
+    const outcome = await python(cluster, script).then(
+      (printed) => ({ output: printed }),
+      (thrown) => ({ error: thrown }),
+    );
+    const hasMoved = (await coordinatorTerm()) !== term || NO_COORDINATOR.test(outcome.error ?? '');
+    return { ...outcome, disturbance: hasMoved && 'the coordinator has changed' };
+  });
+  assert.ifError(error);
+  return output;
+}
+
 async function restart(node) {
   node.start();
   await eventually(`${node.name} is back`, () => node.healthy());
@@ -250,7 +276,8 @@ test('groups are listed, described and deleted, and so are single offsets', asyn
   const script = `
 import json
 from kafka import KafkaAdminClient
-admin = KafkaAdminClient(bootstrap_servers=BOOTSTRAP.split(','))
+admin = KafkaAdminClient(bootstrap_servers=BOOTSTRAP.split(','),
+    api_version_auto_timeout_ms=${LIMIT_MS}, request_timeout_ms=${LIMIT_MS})
 team = admin.describe_consumer_groups(['team'])[0]
 print(json.dumps({
     'listed': sorted(g for g in admin.list_consumer_groups() if g[0] in ['plain', 'team']),
@@ -264,11 +291,7 @@ print(json.dumps({
     team: ['Stable', 'cooperative-sticky', 4],
     offsets: [[7, 'note']],
   };
-  // This client retries nothing, and a busy machine may elect another coordinator.
-  await eventually('the answers', async () => {
-    assert.deepEqual(JSON.parse(await python(cluster, script)), expected);
-    return true;
-  });
+  assert.deepEqual(JSON.parse(await pythonAtOneCoordinator(script)), expected);
 
   assert.equal(await atCoordinator(groups.deleteGroup, 'team'), ERROR.notEmpty);
   assert.equal(await atCoordinator(groups.deleteGroup, 'never'), ERROR.noSuchGroup);
