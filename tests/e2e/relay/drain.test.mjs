@@ -11,6 +11,10 @@ import { offers } from '../lib/media.mjs';
 import { SMALL } from '../lib/recording.mjs';
 import { Relay } from '../lib/relay.mjs';
 import { publish } from '../lib/stream.mjs';
+import { setTiming } from '../lib/time/timing.mjs';
+
+// ffmpeg ends at its first error, so a relay must not give up on a hop that is only slow.
+setTiming({ RELAY_PROBE: 12_000 });
 
 const PLAYLIST = '/hls/river/source.m3u8';
 let cluster, node, owner, key, encoder, first, second;
@@ -86,16 +90,19 @@ async function openPage(t, url) {
   };
 }
 
-/** The same for ffmpeg. It ends at its first 503, which a busy machine can cause. */
-function openFfmpeg(t, url) {
-  const words = ['-nostdin', '-i', url, '-c', 'copy', '-f', 'null', '-'];
-  let player;
-  t.after(() => player?.kill());
-  return ({ http }) =>
-    until(`ffmpeg at ${http}`, () => {
-      if (player?.process.exitCode !== null) player = new Child('ffmpeg', words);
-      return new RegExp(`Opening '${http}/\\S+\\.m4s`).test(player.err);
-    });
+/** The same for ffmpeg, which must play on until the test ends. */
+async function openFfmpeg(t, server, path) {
+  await becomes(200, server, path);
+  const words = ['-nostdin', '-i', server.http + path, '-c', 'copy', '-f', 'null', '-'];
+  const player = new Child('ffmpeg', words);
+  t.after(() => player.kill());
+  const hasEnded = () => (player.process.exitCode ?? player.process.signalCode) !== null;
+  return async ({ http }) => {
+    const seen = player.err.length;
+    const opens = () => new RegExp(`Opening '${http}/\\S+\\.m4s`).test(player.err.slice(seen));
+    await until(`ffmpeg at ${http}`, () => hasEnded() || opens());
+    assert.ok(!hasEnded(), `ffmpeg has ended:\n${player.err.slice(-2000)}`);
+  };
 }
 
 /** Like connectClients, for a viewer who has only a ticket. */
@@ -153,7 +160,7 @@ test('a node admits its direct viewers, and all while no relay can serve them', 
 test('a drained relay sends all kinds of viewers to another one', async (t) => {
   const pagePlaysAt = await openPage(t, `${node.http}/river`);
   await pagePlaysAt(first, second, node);
-  const ffmpegPlaysAt = openFfmpeg(t, first.http + PLAYLIST);
+  const ffmpegPlaysAt = await openFfmpeg(t, first, PLAYLIST);
   await ffmpegPlaysAt(first);
   const haveLeft = await connectClients(first);
 
@@ -210,7 +217,7 @@ test('viewers of a protected channel keep their tickets, and avoid untrusted rel
   await offersOnly(first, second);
   for (const relay of [first, second]) await becomes(200, relay, playlist);
   const pagePlaysAt = await openPage(t, `${first.http}/embed/river?ticket=${ticket}`);
-  const ffmpegPlaysAt = openFfmpeg(t, first.http + playlist);
+  const ffmpegPlaysAt = await openFfmpeg(t, first, playlist);
   await Promise.all([pagePlaysAt(first), ffmpegPlaysAt(first)]);
 
   await t.test('they move to another trusted relay', async () => {
