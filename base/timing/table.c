@@ -107,6 +107,9 @@ const struct timing_row timing_table[TIMINGS] = {
     ROW(RELAY_PROBE, FAILOVER, 500, 500, 12000,
         "A relay's requests leave a silent hop that does not answer a probe for so long. Video "
         "stalls until then."),
+    ROW(RELAY_PROCESS, FAILOVER, 5000, 5000, 120000,
+        "A relay's process without a sign of life is replaced. Its node has then closed its link "
+        "too. It is counted in whole seconds."),
     ROW(CHAT_LINK, DEADLINE, 3000, 1500, 30000,
         "A chatter waits for a request while no node takes the command link. After so long, the "
         "next failed attempt ends all waiting requests."),

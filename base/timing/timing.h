@@ -66,6 +66,7 @@ enum timing {
 
     /* Waiting for the next hop */
     TIMING_RELAY_PROBE,
+    TIMING_RELAY_PROCESS,
     TIMING_CHAT_LINK,
 
     /* Periods */

@@ -12,6 +12,7 @@
 #include "base/metrics.h"
 #include "base/system/own_program.h"
 #include "base/system/systemd.h"
+#include "base/timing/timing.h"
 #include "nodes/relay/cores/rescue.h"
 #include "nodes/relay/cores/scrape.h"
 #include "nodes/relay/cores/socket_folder.h"
@@ -21,7 +22,6 @@
 #define OWN_ARGUMENTS  3
 #define ARGUMENTS_MAX  256
 #define TICK_US        1000000
-#define SILENT_TICKS   5  /* without a sign of life; its node has then closed its link too */
 #define HUNG_TICKS     30 /* in a state that should have ended */
 #define STOP_TICKS     10
 #define PAUSE_FIRST_NS 50000000U
@@ -72,6 +72,11 @@ struct supervisor {
     void *stopped_data;
 };
 
+static unsigned silent_ticks(void)
+{
+    return (unsigned)(timing_us(TIMING_RELAY_PROCESS) / TICK_US);
+}
+
 static void on_advance(struct env_timer *timer);
 
 static void advance_soon(struct supervisor *s)
@@ -119,7 +124,7 @@ static void on_ready(void *data, const uint8_t *bytes, size_t n)
     struct child *old = child_in(s, index, CHILD_SERVING);
     struct config_address socket = shared_socket(s->shared, s->shared->rows[c->row].serial);
     c->state = CHILD_SERVING;
-    c->ticks_left = SILENT_TICKS;
+    c->ticks_left = silent_ticks();
     s->slots[index].failures = 0;
     s->shared->slots[index].row = (int32_t)c->row;
     scrape_add(s->scrape, c->row, &socket);
@@ -273,7 +278,7 @@ static void on_tick(struct env_timer *timer)
         uint64_t alive_ns = s->shared->rows[row].alive_ns;
         if (c->state == CHILD_SERVING && alive_ns != c->alive_ns) {
             c->alive_ns = alive_ns;
-            c->ticks_left = SILENT_TICKS;
+            c->ticks_left = silent_ticks();
         } else if (c->state != CHILD_NONE && c->ticks_left > 0 && --c->ticks_left == 0) {
             log_error("relay_process_hung", "index=%u pid=%ld", row / 2, process_pid(c->process));
             process_signal(c->process, SIGKILL);

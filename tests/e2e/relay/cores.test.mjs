@@ -23,7 +23,7 @@ import { Child } from '../lib/child.mjs';
 import { Cluster, freePorts, top, until, weir } from '../lib/cluster.mjs';
 import { openIrc } from '../lib/irc.mjs';
 import { Relay, UNCHECKED } from '../lib/relay.mjs';
-import { setTiming } from '../lib/time/timing.mjs';
+import { setTiming, withTiming } from '../lib/time/timing.mjs';
 
 // A process that finds its sibling silent would fetch from the node itself.
 setTiming({ RELAY_PROBE: 12_000 });
@@ -259,17 +259,17 @@ test('a new certificate and new processes drop no connection', async () => {
 });
 
 test('the other process takes the connections of a frozen one', async (t) => {
-  const own = await Relay.start(cluster, { processes: 2 });
+  const own = await Relay.create(cluster, { processes: 2 });
+  own.env = withTiming({ RELAY_PROCESS: 120_000 }); // a new process would take them too
+  own.start();
   t.after(() => own.kill('SIGINT'));
   await until('two processes', () => logged(own, 'relay_process_serving') === 2);
-  // On a busy machine the restart may come first. Then the new process is frozen.
-  const isServedBeforeRestart = async () => {
-    const frozen = pids(own)[1];
-    process.kill(frozen, 'SIGSTOP');
-    const answers = await Promise.all(Array.from({ length: 40 }, () => request(own, '/healthz')));
-    return answers.every(({ status }) => status === 200) && runs(frozen) && frozen;
-  };
-  process.kill(await until('answers while it is frozen', isServedBeforeRestart), 'SIGKILL');
+  const frozen = pids(own)[1];
+  process.kill(frozen, 'SIGSTOP');
+  const answers = await Promise.all(Array.from({ length: 40 }, () => request(own, '/healthz')));
+  assert.ok(runs(frozen));
+  process.kill(frozen, 'SIGKILL');
+  assert.ok(answers.every(({ status }) => status === 200));
 });
 
 test('a relay gets its certificate from an authority, and keeps it', async () => {

@@ -10,6 +10,7 @@ import { linkProxy } from '../lib/link_proxy.mjs';
 import { Relay } from '../lib/relay.mjs';
 import { account } from '../lib/room.mjs';
 import { withTiming } from '../lib/time/timing.mjs';
+import { undisturbed } from '../lib/time/undisturbed.mjs';
 
 const ROOM = 'pier';
 const links = { refuses: false };
@@ -83,14 +84,19 @@ test('a pass logs in; a wrong token counts for the address of the viewer', async
 test('moderators are not sampled; bans and suspensions apply', async (t) => {
   const bob = await enter(t, { token: (await account(cluster, 'bob')).token });
   // If the node answers late, the moderator is sampled at first and gets `lagged`.
-  const moderator = await until('a moderator who gets all messages', async () => {
+  const { moderator, missed } = await undisturbed(async () => {
     const chat = await enter(t, { token: owner.token, sample: true });
     const texts = Array.from({ length: 6 }, nonce);
     await Promise.all(texts.map((text) => bob.must('send', { text })));
     const { offset } = await chat.must('send', { text: 'never skipped' });
     await chat.wait((m) => m.type === 'lagged' || (m.type === 'message' && m.offset === offset));
-    return texts.every((text) => chat.received.some((m) => m.text === text)) && chat;
+    return {
+      moderator: chat,
+      missed: texts.filter((text) => !chat.received.some((m) => m.text === text)),
+      disturbance: chat.received.some(({ type }) => type === 'lagged') && 'the role came late',
+    };
   });
+  assert.deepEqual(missed, []);
 
   assert.equal((await bob.ask('ban', { user: ROOM })).code, 'forbidden');
   await moderator.must('log');
