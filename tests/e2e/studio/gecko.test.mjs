@@ -43,6 +43,8 @@ test('Firefox broadcasts, and loses no picture when its connection breaks', asyn
   for (const script of [smallDevices, numberPictures, 'confirm = () => true; 0'])
     await page.evaluate(script);
   await press('Camera');
+  // A warning about the audio appears after 8 s, and the start must not remove it.
+  await page.evaluate(() => new Promise((done) => setTimeout(done, 10_000)));
   await press('Start the broadcast');
   await storesMore(node, 'mara', 1);
   const from = await page.evaluate('pictures');

@@ -34,6 +34,11 @@ function warn(what: Problem): void {
   if (shownChannel.peek() !== studioChannel.peek()) toast(textOf(what));
 }
 
+/** A new attempt clears the last one's problem. Missing audio outlasts it. */
+function resetProblem(open: Capture): void {
+  problem.value = open.lacksSound ? new Problem('no_sound') : undefined;
+}
+
 export function closeDevices(): void {
   capture.peek()?.close();
   capture.value = studioChannel.value = undefined;
@@ -59,7 +64,7 @@ export function enter(channel: string): () => void {
 export async function adjust(change: (open: Capture) => Promise<void>): Promise<void> {
   const open = capture.peek();
   if (!open || isAsking.peek()) return;
-  problem.value = undefined;
+  resetProblem(open);
   isAsking.value = open.scene.isChanging = true;
   await change(open).catch((error) => warn(problemOf(error, 'device_busy')));
   if (open !== capture.peek()) return;
@@ -93,7 +98,7 @@ export async function start(channel: string): Promise<void> {
   if (!open || phase.peek() !== 'off') return;
   const running = new (hasEncoders ? SocketSender : WhipSender)(channel, open);
   const over = new AbortController();
-  problem.value = undefined;
+  resetProblem(open);
   sender.value = running;
   phase.value = 'connecting';
   guardPage(running, over.signal);

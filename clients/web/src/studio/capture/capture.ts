@@ -25,6 +25,7 @@ export class Capture {
     const streams = this.streams.value;
     return streams.screen && streams.camera ? 'both' : KINDS.find((kind) => streams[kind]);
   });
+  private isSoundDue = false;
   private readonly closing = new AbortController();
 
   /** `warn` gets the problems that leave the rest working. */
@@ -141,7 +142,13 @@ export class Capture {
   }
 
   private checkSound(): void {
-    if (!this.mixer.hasStarted && !this.closing.signal.aborted) this.warn(new Problem('no_sound'));
+    this.isSoundDue = true;
+    if (this.lacksSound && !this.closing.signal.aborted) this.warn(new Problem('no_sound'));
+  }
+
+  /** The audio has had its time to start, and has not. */
+  get lacksSound(): boolean {
+    return this.isSoundDue && !this.mixer.hasStarted;
   }
 
   private set(kind: Kind, stream: MediaStream | undefined): void {
