@@ -5,6 +5,7 @@ import { test } from 'node:test';
 import { load } from './load.mjs';
 
 const { DeviceClock } = await load('studio/capture/device_clock');
+const { Resampler } = await load('studio/capture/resampler');
 const { Backlog } = await load('studio/send/backlog');
 const { messagesOf } = await load('studio/send/messages');
 const { Rate, SOUND_BPS } = await load('studio/send/rate');
@@ -100,4 +101,19 @@ test('the backlog keeps its limit, and repeats a group that it can not encode ag
   const backlog = filled();
   backlog.limit(30_000);
   await assertResumes(backlog, 28_000, () => Promise.reject(new Error('no decoder')));
+});
+
+test('a tone keeps its pitch, length and channel at any rate of the sound card', () => {
+  const toneAt = (seconds) => Math.sin(2 * Math.PI * 440 * seconds);
+  for (const rate of [16_000, 44_100, 48_000, 96_000]) {
+    const frames = [];
+    const resampler = new Resampler(rate, (frame) => frames.push([...frame]));
+    const left = Float32Array.from({ length: rate }, (_, i) => toneAt(i / rate));
+    for (let at = 0; at < rate; at += 100) resampler.write([left.subarray(at)], 100);
+    assert.ok(Math.abs(frames.length - 48_000) <= 1, `${frames.length} frames from ${rate}`);
+    const delayS = 2 / rate;
+    const errors = frames.map(([sample], i) => Math.abs(sample - toneAt(i / 48_000 - delayS)));
+    assert.ok(Math.max(...errors.slice(10)) < 1e-4, `the tone at ${rate}`);
+    assert.ok(frames.every(([, right]) => right === 0));
+  }
 });

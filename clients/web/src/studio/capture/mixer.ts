@@ -7,11 +7,25 @@ import tapUrl from './tap?worker&url';
 const METER_RANGE_DB = 60;
 const METER_BLOCKS = 5;
 
+/** Firefox 140 connects devices only to a context at the sound card's rate. */
+function openContext(): AudioContext {
+  const wanted = new AudioContext({ sampleRate: SAMPLE_RATE });
+  const native = new AudioContext();
+  try {
+    wanted.createMediaStreamSource(native.createMediaStreamDestination().stream);
+  } catch {
+    void wanted.close();
+    return native;
+  }
+  void native.close();
+  return wanted;
+}
+
 export class Mixer {
   /** From 0 to 100. */
   readonly level = signal(0);
   onSound?: (samples: SoundBlock['samples'], atMs: number) => void;
-  private readonly context = new AudioContext({ sampleRate: SAMPLE_RATE });
+  private readonly context = openContext();
   private readonly bus = new GainNode(this.context, {
     channelCount: CHANNELS,
     channelCountMode: 'explicit',

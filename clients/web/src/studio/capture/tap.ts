@@ -1,6 +1,8 @@
 // An audio worklet that hands the mixed sound to the page. Without input, that is silence.
+import { Resampler } from './resampler';
 import { BLOCK_FRAMES, CHANNELS, type SoundBlock } from './sound_block';
 
+declare const sampleRate: number;
 declare class AudioWorkletProcessor {
   readonly port: MessagePort;
 }
@@ -8,19 +10,21 @@ declare function registerProcessor(name: string, processor: typeof AudioWorkletP
 
 class Tap extends AudioWorkletProcessor {
   private readonly samples = new Float32Array(CHANNELS * BLOCK_FRAMES);
+  private readonly resampler = new Resampler(sampleRate, (frame) => this.append(frame));
   private filled = 0;
 
   process([input]: Float32Array[][], [output]: Float32Array[][]): boolean {
-    for (let i = 0; i < output[0].length; i++) {
-      for (let channel = 0; channel < CHANNELS; channel++) {
-        this.samples[channel * BLOCK_FRAMES + this.filled] = input[channel]?.[i] ?? 0;
-      }
-      if (++this.filled === BLOCK_FRAMES) {
-        this.filled = 0;
-        this.port.postMessage({ samples: this.samples, dateMs: Date.now() } satisfies SoundBlock);
-      }
-    }
+    this.resampler.write(input, output[0].length);
     return true;
+  }
+
+  private append(frame: Float32Array): void {
+    for (let channel = 0; channel < CHANNELS; channel++) {
+      this.samples[channel * BLOCK_FRAMES + this.filled] = frame[channel];
+    }
+    if (++this.filled < BLOCK_FRAMES) return;
+    this.filled = 0;
+    this.port.postMessage({ samples: this.samples, dateMs: Date.now() } satisfies SoundBlock);
   }
 }
 
