@@ -18,6 +18,12 @@ after(async () => {
   await cluster.stop();
 });
 
+/** In the page. Makes every version of Chromium send its events as version 150 does. */
+function focusAgainBeforeInput(field) {
+  const focusAgain = () => field.dispatchEvent(new FocusEvent('focusin', { bubbles: true }));
+  document.addEventListener('input', focusAgain, { capture: true, once: true });
+}
+
 test('the owner downloads the original, chooses a track, accepts, and sets a date', async (t) => {
   const mara = await uploader(cluster, 'mara');
   const whole = await makeFile(cluster.dir, 'a.mp4', `${TWO_TRACKS} -t 8 -movflags faststart`);
@@ -44,7 +50,9 @@ test('the owner downloads the original, chooses a track, accepts, and sets a dat
   await page.setViewportSize({ width: 390, height: 1200 });
   await inspect(page, 'review-390');
   await page.getByRole('link', { name: 'Edit', exact: true }).click();
-  await page.getByLabel('Recorded on').fill('1965-07-31');
+  const date = page.getByLabel('Recorded on');
+  await date.evaluate(focusAgainBeforeInput);
+  await date.fill('1965-07-31');
   await inspect(page, 'date-390');
   await page.use('Save');
   await page.getByText('Saved', { exact: true }).waitFor();

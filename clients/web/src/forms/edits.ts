@@ -25,6 +25,7 @@ export class Edits implements Unsaved {
   private stored: Snapshot = new Map();
   isAbandoned = false;
   private isTouched = false;
+  private focused: EventTarget | null = null;
   private readonly defaults = new WeakMap<Control, string>();
 
   constructor(private readonly form: { current: HTMLFormElement | null }) {}
@@ -43,6 +44,12 @@ export class Edits implements Unsaved {
     if (!this.isTouched) this.stored = this.snapshot();
     controlsOf(this.form.current).forEach((control) => this.followDefault(control));
     this.showsChange.value = this.isChanged();
+  };
+
+  /** Chromium 150 focuses a date field again between its new value and its input event. */
+  focus = ({ target }: FocusEvent): void => {
+    if (target !== this.focused) this.observe();
+    this.focused = target;
   };
 
   /** A refresh may bring a new text for a field that the user has left alone. */

@@ -127,7 +127,7 @@ export function CustomForm<T>(props: CustomProps<T>) {
       class={props.class ?? 'stack'}
       noValidate
       onSubmit={(event) => void submit(event)}
-      onFocusIn={edits.observe}
+      onFocusIn={edits.focus}
       onPointerDown={edits.observe}
       onClickCapture={edits.touch}
       onInputCapture={edits.touch}
