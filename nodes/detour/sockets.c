@@ -29,6 +29,7 @@ struct detour_sockets {
     struct detour_table *table;
     struct first_hop full_packets, small_packets;
     struct list streams; /* that follow the table */
+    struct list closing; /* streams that wait for close_later */
     struct env_timer tick;
 };
 
@@ -265,7 +266,9 @@ static void on_closed(void *data)
 
 static void close_later(struct env_defer *defer)
 {
-    on_closed(container_of(defer, struct stream, later));
+    struct stream *s = container_of(defer, struct stream, later);
+    list_remove(&s->link);
+    on_closed(s);
 }
 
 static void stream_close(struct env_stream *stream, env_close_cb cb, void *data)
@@ -282,6 +285,7 @@ static void stream_close(struct env_stream *stream, env_close_cb cb, void *data)
     if (s->inner != NULL) {
         env_stream_close(s->inner, on_closed, s);
     } else {
+        list_push_back(&s->sockets->closing, &s->link);
         env_defer(s->sockets->env, &s->later, close_later);
     }
 }
@@ -449,6 +453,7 @@ int detour_sockets_new(struct env *env, struct env *inner, struct detour_table *
                                  .inner = inner,
                                  .table = table};
     list_init(&d->streams);
+    list_init(&d->closing);
     if (env_timer_init(env, &d->tick) != 0 || first_hop_open(d, &d->full_packets, false) != 0 ||
         first_hop_open(d, &d->small_packets, true) != 0) {
         detour_sockets_free(d);
@@ -468,6 +473,11 @@ void detour_sockets_free(struct detour_sockets *d)
     }
     if (d->small_packets.http != NULL) {
         http_client_free(d->small_packets.http);
+    }
+    while (!list_empty(&d->closing)) { /* the loop may have no further turn */
+        struct stream *s = list_entry(list_pop(&d->closing), struct stream, link);
+        env_defer_cancel(&s->later);
+        on_closed(s);
     }
     env_timer_close(&d->tick);
     free(d);

@@ -711,6 +711,30 @@ static void failed_allocation__only_delays_the_detour(void **state)
     }
 }
 
+static void note_closed(void *is_closed)
+{
+    *(bool *)is_closed = true;
+}
+
+static void stream_without_its_tunnel__closes_without_another_turn(void **state)
+{
+    (void)state;
+    struct detour_sockets *sockets;
+    struct detour_fixed_path through_n3;
+    struct env_stream *stream;
+    bool is_closed = false;
+    assert_int_equal(
+        detour_sockets_new(&network.clock.base, &network.hosts[1], nodes[1].table, &sockets, NULL),
+        0);
+    detour_fixed_path_init(&through_n3, sockets, (struct detour_path){.via = 3});
+    assert_int_equal(
+        env_connect(&through_n3.env, "10.0.0.2", BROKER_PORT, on_connected, NULL, &stream, NULL),
+        0);
+    env_stream_close(stream, note_closed, &is_closed);
+    detour_sockets_free(sockets);
+    assert_true(is_closed);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int main(void)
@@ -750,6 +774,7 @@ int main(void)
         TEST(tunnels__are_limited_and_free_their_places),
         TEST(tunnel__leads_only_to_ports_of_nodes),
         TEST(stop__works_at_any_moment),
+        TEST(stream_without_its_tunnel__closes_without_another_turn),
         TEST(failed_allocation__only_delays_the_detour),
     };
     log_set_level(LOG_ERROR);
