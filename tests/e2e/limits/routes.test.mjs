@@ -10,7 +10,12 @@ import { Trial } from './trial.mjs';
 
 const SELECTED = new RegExp(process.env.WEIR_ROUTES ?? '');
 const LANES = 8;
-const IN_TURN = [/picture|logo|site\/cover|emotes|artwork/, /admin\/webhooks/, /reports/];
+const IN_TURN = [
+  /picture|logo|site\/cover|emotes|artwork/,
+  /admin\/webhooks/,
+  /reports/,
+  /uploads/,
+];
 const site = new Site();
 let scene;
 let routes;
@@ -30,7 +35,7 @@ after(() => site.stop());
 
 const needsStripe = ({ path }) => /stripe|restore\/payments/.test(path);
 
-/** Most of a trial is waiting. Those that share a thing of the whole site run in turn. */
+/** Most of a trial is waiting. Those that share a thing, or replace one, run in turn. */
 async function inLanes(trials, run) {
   const groupOf = ({ route }) => IN_TURN.findIndex((pattern) => pattern.test(route.path));
   const others = trials.filter((trial) => groupOf(trial) < 0);
