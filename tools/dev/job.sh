@@ -27,6 +27,7 @@ close_run() {
         kill "${RUNNING[@]}" 2>/dev/null || true
         trap '' PIPE # a closed output may be the reason
         echo "== test: interrupted in ${!RUNNING[*]}; the output is in $LOGS" >&2 || true
+        [ -z "${RESULTS:-}" ] || echo "== test: the same command continues this run" >&2 || true
         wait
     fi
     rm -rf "$WEIR_RUN"

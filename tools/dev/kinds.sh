@@ -126,6 +126,7 @@ ctest_targets() {
 }
 
 list_unit() {
+    [ -d build-asan ] || echo "dev: configuring build-asan, which lists the unit tests" >&2
     is_in_test_run || locked build-asan configure_c build-asan -DWEIR_ASAN=ON ||
         die "build-asan cannot be configured"
     ctest_targets build-asan | cut -d ' ' -f 1

@@ -198,16 +198,21 @@ drop_test() {
 seconds_left() {
     local cpu=$((CPU_LEFT[timed] + CPU_LEFT[alone] + CPU_LEFT[step] + CPU_LEFT[idle]))
     local job run_s rest_s alone_s=$ALONE_S_LEFT longest_s=0
+    for job in "${ORDER[@]}"; do
+        [ -z "${STARTED_AT[$job]:-}" ] || continue
+        longest_s=${SECONDS_OF[$job]:-1}
+        break
+    done
     for job in "${!RUNNING[@]}"; do
         run_s=$((SECONDS - STARTED_AT[$job]))
         rest_s=$((${SECONDS_OF[$job]:-1} - run_s))
-        [ $rest_s -le $longest_s ] || longest_s=$rest_s
+        [ $rest_s -le "$longest_s" ] || longest_s=$rest_s
         [ $rest_s -ge 0 ] || run_s=${SECONDS_OF[$job]:-1}
         [ "${CLASS_OF[$job]}" != alone ] || alone_s=$((alone_s - run_s))
         # How far an idle test is does not follow from the time.
         [ "${CLASS_OF[$job]}" != idle ] || continue
         cpu=$((cpu - ${CPU_OF[$job]:-1} * run_s / ${SECONDS_OF[$job]:-1}))
     done
-    printf '%s\n' $longest_s $((cpu * MEASURED_CPU_DS / PLANNED_CPU_DS / CORES)) \
+    printf '%s\n' "$longest_s" $((cpu * MEASURED_CPU_DS / PLANNED_CPU_DS / CORES)) \
         $((alone_s + CPU_LEFT[timed] * 100 / BUDGET_MAX / CORES)) | sort -n | tail -n 1
 }

@@ -106,6 +106,17 @@ list_tests() {
     done | awk '!seen[$0]++'
 }
 
+# warn_of_missing_releases TEST...: their builds come last, so they would fail only after minutes.
+warn_of_missing_releases() {
+    local flag
+    for flag in "${!RELEASE_OF_FLAG[@]}"; do
+        any_has_flag "$flag" "$@" || continue
+        (find_commit "${RELEASE_OF_FLAG[$flag]}" >/dev/null) && continue
+        echo "dev: so the tests of older releases will fail; the others still run" >&2
+        return
+    done
+}
+
 cmd_test() {
     local selected results=()
     export WEIR_WARNINGS=errors
@@ -141,5 +152,7 @@ cmd_test() {
     [ "${1:-}" != long ] || results=(--results "build/test-results/$(IFS=- && echo "$*")")
     [ "$(wc -w <<<"$selected")" -gt 3 ] || SHOW_OUTPUT=yes
     # shellcheck disable=SC2086 # a list of names
+    warn_of_missing_releases $selected
+    # shellcheck disable=SC2086
     run_tests "${results[@]}" $selected
 }

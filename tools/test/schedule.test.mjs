@@ -101,3 +101,20 @@ test('dev_test__runs_tests_together_and_reports_progress', (t) => {
     '[gate]\nunit/* 1\nunit/slow 30 20\n\n[a]\npage/one 600 9 - net/\npage/two 500 8\npage/x 5\n',
   );
 });
+
+const afterPlan = (checkout, script) =>
+  checkout.run('bash', ['-c', `${DRIVER.split('collect_needs')[0]}${script}`]);
+
+test('progress__counts_a_test_that_has_not_started', (t) => {
+  const checkout = project(t);
+  checkout.write({ 'tests/plan.txt': '[gate]\npage/short 5 1\npage/long 400 1\n' });
+  assertPasses(afterPlan(checkout, 'schedule_jobs "${ROWS[@]}"; seconds_left'), /^400$/m);
+});
+
+test('start__names_the_missing_history_before_any_build', (t) => {
+  const checkout = project(t);
+  checkout.write({ 'tests/plan.txt': '[a]\npage/old 5 1 format4\npage/new 5 1\n' });
+  const warning = (name) => afterPlan(checkout, `warn_of_missing_releases ${name}`);
+  assertPasses(warning('page/old'), /needs a full git clone[^]*the others still run/);
+  assert.equal(warning('page/new').output, '');
+});
