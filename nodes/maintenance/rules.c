@@ -11,18 +11,19 @@
 #include "proto/messages.h"
 #include "proto/rules.pb-c.h"
 
-#define TICK_US      250000u
-#define DONE_US      30000000u /* a home may gain a partition with a lower level */
-#define TICKS_A_RANK 4         /* delay for each node in front of this one */
-#define RANK_MAX     8
-#define LOG_TICKS    240 /* the reason for waiting is logged once a minute */
+#define TICK_US       250000u
+#define DONE_US       30000000u /* a home may gain a partition with a lower level */
+#define TICKS_A_RANK  4         /* delay for each node in front of this one */
+#define RANK_MAX      8
+#define LOG_TICKS     240 /* the reason for waiting is logged once a minute */
+#define UNKNOWN_TICKS 12  /* a new cluster's phase stays unknown while a founder is down */
 
 static_assert(VIEW_RULES_NEWEST == THIS_FOLD_RULES, "front nodes show their release by it");
 
 struct rules {
     struct node *node;
     struct env_timer timer;
-    uint32_t ticks;
+    uint32_t ticks, unknown_ticks;
 };
 
 static void on_produced(struct weir_produce *produce, int status)
@@ -83,7 +84,13 @@ static void on_timer(struct env_timer *timer)
         env_timer_start(timer, DONE_US, on_timer);
         return;
     }
-    uint32_t allowed = releases[homes_upgrade(r->node->homes).release].fold_rules;
+    /* A new site would pass through the oldest release's level, where requests do less. */
+    const struct upgrade upgrade = homes_upgrade(r->node->homes);
+    if (upgrade.phase == UPGRADE_UNKNOWN && r->unknown_ticks < UNKNOWN_TICKS) {
+        r->unknown_ticks++;
+        return;
+    }
+    uint32_t allowed = releases[upgrade.release].fold_rules;
     if (partitions_below(r, allowed, false) == 0) {
         r->ticks = 0; /* after the finalization, the nodes take turns again */
         return;

@@ -1,7 +1,7 @@
 weir_test(data_dir SOURCES test_data_dir.c ${CMAKE_SOURCE_DIR}/nodes/program/data_dir.c DEPS config base PKGS libuv)
 weir_test(node_rules SOURCES test_node_rules.c
   DEPS nodes/maintenance nodes/shared nodes/homes store media views proto net clients/log log config base
-  PKGS libuv LIBS -Wl,--wrap=weir_produce)
+  PKGS libuv LIBS -Wl,--wrap=weir_produce -Wl,--wrap=homes_upgrade)
 weir_test(homes_members SOURCES test_homes_members.c LIBS log_harness DEPS nodes/homes log config base)
 weir_test(homes_lists SOURCES test_homes_lists.c LIBS log_harness
   DEPS nodes/homes proto net clients/log log config base)

@@ -12,6 +12,7 @@
 
 #include "base/env_loop.h"
 #include "nodes/homes/homes.h"
+#include "nodes/homes/upgrade.h"
 #include "nodes/maintenance/probes.h"
 #include "nodes/maintenance/rules.h"
 
@@ -34,6 +35,18 @@ static enum answer answers[OTHERS];
 static unsigned n_requests[OTHERS];
 static unsigned produced;
 static bool done;
+static unsigned n_unreported; /* further questions that precede the controller's first report */
+
+struct upgrade __wrap_homes_upgrade(const struct homes *h);
+struct upgrade __wrap_homes_upgrade(const struct homes *h)
+{
+    (void)h;
+    if (n_unreported == 0) {
+        return UPGRADE_DONE;
+    }
+    n_unreported--;
+    return (struct upgrade){.phase = UPGRADE_UNKNOWN};
+}
 
 int __wrap_weir_produce(struct weir_client *c, const char *topic, uint32_t partition,
                         const void *key, size_t key_len, const void *value, size_t value_len,
@@ -178,6 +191,15 @@ static void level__is_raised_in_every_partition_when_all_nodes_know_it(void **st
     }
 }
 
+static void level__waits_for_the_first_report_of_the_controller(void **state)
+{
+    (void)state;
+    n_unreported = 6;
+    run();
+    assert_int_equal(n_unreported, 0);
+    assert_int_equal(produced, 3);
+}
+
 /* Ends after five requests to that node, or after a record was written by mistake. */
 static void stays_with(enum answer answer)
 {
@@ -224,6 +246,7 @@ int main(void)
 #define T(t) cmocka_unit_test_setup_teardown(t, setup, teardown)
     const struct CMUnitTest tests[] = {
         T(level__is_raised_in_every_partition_when_all_nodes_know_it),
+        T(level__waits_for_the_first_report_of_the_controller),
         T(level__stays_while_a_node_of_the_first_release_answers_404),
         T(level__stays_while_a_node_of_the_first_release_answers_with_its_page),
         T(level__stays_while_a_node_answers_with_an_error),
