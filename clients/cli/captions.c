@@ -80,7 +80,8 @@ static const struct cli_command set_command = {
     .name = "set",
     .summary = "add a .vtt or .srt file to a recording",
     .doc = "Replace a recording's captions in LANGUAGE, such as en or pt-BR, with a .vtt or .srt "
-           "file. Invalid cues are skipped, and their lines are listed.",
+           "file. Invalid cues are skipped, and their lines are listed. If most cues are invalid, "
+           "nothing is changed.",
     .options = set_options,
     ADMIN_REQUEST("PUT", TRACKS "/$2", .is_repeatable = true, .print = print_stored,
                   .run = send_file),

@@ -187,6 +187,19 @@ static int64_t length_ms_of(const struct api_request *req)
     return rc == 0 ? whole.to.position_us / 1000 : INT64_MAX;
 }
 
+/* Such a file must not replace a good track with the few cues that are left. */
+static bool require_most_cues(struct api_request *req, const struct track_upload *u)
+{
+    const struct caption_faults *faults = &u->report.faults;
+    if (faults->n > u->n_cues) {
+        api_error(req, 400, "captions",
+                  "line %u: %s; %u cues are invalid and only %" PRId64 " valid, so none is stored",
+                  faults->listed[0].line, cue_fault_texts[faults->listed[0].kind].message,
+                  faults->n, u->n_cues);
+    }
+    return !req->answered;
+}
+
 /* The process is not trusted: the fold checks its list. */
 static void store_track(struct api_request *req)
 {
@@ -212,6 +225,9 @@ static void store_track(struct api_request *req)
         if (u->n_cues == 0 || cue.start_ms < length_ms) {
             u->list.len = c.pos;
         }
+    }
+    if (!require_most_cues(req, u)) {
+        return;
     }
     weir__caption_track__init(&u->m);
     u->m.broadcast_id = node_id_parse(req->id);
