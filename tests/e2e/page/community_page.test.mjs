@@ -139,8 +139,10 @@ test('a moderator reviews, filters, times out and undoes by keyboard', async (t)
   await page.getByLabel('Word or pattern').fill('boat*');
   await page.use('Try on last week');
   await page.getByText('It matches 1 of 3 messages.').waitFor();
+  await page.getByLabel('Word or pattern').fill('"bilgewater",\nboat*');
   await page.use('Add filter');
-  // The page grows by the filter and by its entry in the log.
+  // The page grows by the filters and by their entries in the log.
+  await page.getByRole('button', { name: 'Remove: bilgewater' }).waitFor();
   await page.getByRole('button', { name: 'Remove: boat*' }).waitFor();
   await page
     .getByText(/: boat\*/)

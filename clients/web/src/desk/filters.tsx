@@ -3,10 +3,12 @@ import { useState } from 'preact/hooks';
 import type { Filter, SharedBans } from '../chat/events';
 import { askRoom, useAct, useAnswer, type InRoom } from '../chat/hooks';
 import { nameOf } from '../chat/text';
-import { Field } from '../parts/field';
+import { Field, TextField } from '../parts/field';
 import { CustomForm, type Values } from '../parts/form';
+import { invalid } from '../parts/problem';
 import { SlicedRows } from '../parts/sliced_rows';
 import { t } from '../text';
+import { wordsOf } from './word_list';
 
 interface Trial {
   checked: number;
@@ -24,17 +26,26 @@ export function Filters({ room }: InRoom) {
     { type, pattern = '', regex, exceptions = '', action }: Values,
     form: HTMLFormElement,
   ) => {
-    const allowed = exceptions
-      .trim()
-      .split(/\s*[,;،]\s*/)
-      .filter(Boolean);
-    const answer = await askRoom<Trial>(
-      room,
-      { type, pattern: pattern.trim(), action, regex: regex !== undefined, exceptions: allowed },
-      'pattern',
-    );
-    show(answer.ok && type === 'try_filter' ? answer.value : undefined);
-    if (answer.ok && type === 'try_filter') return undefined; // it is still unsaved
+    const isRegex = regex !== undefined;
+    const patterns = isRegex ? [pattern.trim()] : wordsOf(pattern);
+    const send = (one = '') =>
+      askRoom<Trial>(
+        room,
+        { type, pattern: one, action, regex: isRegex, exceptions: wordsOf(exceptions) },
+        'pattern',
+      );
+    show(undefined);
+    if (type === 'try_filter') {
+      if (patterns.length > 1) return invalid('pattern', t.tryOneWord);
+      const answer = await send(patterns[0]);
+      if (!answer.ok) return answer;
+      show(answer.value);
+      return undefined; // it is still unsaved
+    }
+    let answer = await send(patterns[0]);
+    for (const further of patterns.slice(1)) {
+      if (answer.ok) answer = await send(further);
+    }
     if (answer.ok) form.reset();
     return answer;
   };
@@ -75,13 +86,13 @@ export function Filters({ room }: InRoom) {
         }}
       </SlicedRows>
       <CustomForm button={false} send={filter}>
-        <Field
+        <TextField
           label={t.wordOrPattern}
           hint={t.wordHint}
           name="pattern"
           required
           autocapitalize="none"
-          dir="auto"
+          rows={2}
         />
         <label class="switch">
           <input type="checkbox" role="switch" name="regex" />
