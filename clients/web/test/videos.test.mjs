@@ -2,26 +2,21 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { load } from './load.mjs';
 
-const { chapterLine, parseChapters, movedRuns, sorted } = await load([
+const { chapterLine, filledLines, movedRuns, sorted } = await load([
   'videos/manage/chapter_lines.ts',
   'videos/manage/order.ts',
 ]);
 
-test('chapters are read as people paste them', () => {
-  const text = '1:00:00 - End\r\n\n(0:00) Start\n٢:٣٠ عقدة\n0:10.05';
-  const { chapters, invalidLines } = parseChapters(text, 4_000_000);
-  assert.deepEqual(invalidLines, []);
-  assert.deepEqual(chapters.map(chapterLine), [
-    '0:00 Start',
-    '0:10.050',
-    '2:30 عقدة',
-    '1:00:00 End',
+test('chapters are shown as lines, and sent without the empty ones', () => {
+  const marks = [
+    { at_ms: 10_050, title: '' },
+    { at_ms: 3_600_000, title: 'End' },
+  ];
+  assert.deepEqual(marks.map(chapterLine), ['0:10.050', '1:00:00 End']);
+  assert.deepEqual(filledLines('1:00 - End\r\n\n (0:00) Start'), [
+    { number: 1, line: '1:00 - End' },
+    { number: 3, line: '(0:00) Start' },
   ]);
-});
-
-test('all invalid lines of chapters are named', () => {
-  const text = `0:00 A\nno time\n0:00 twice\n1:00 too late\n0:05 ${'x'.repeat(141)}`;
-  assert.deepEqual(parseChapters(text, 60_000).invalidLines, [2, 3, 4, 5]);
 });
 
 test('only moved videos are stored, each run before its successor', () => {

@@ -9,6 +9,7 @@
 #include "nodes/api/channels/pull.h"
 #include "nodes/api/limits.h"
 #include "nodes/api/payments/stopper.h"
+#include "nodes/api/recordings/details.h"
 #include "nodes/api/recordings/editing.h"
 #include "nodes/api/schedule/schedule.h"
 #include "nodes/api/site.h"
@@ -16,15 +17,12 @@
 #include "nodes/api/uploads/uploads.h"
 #include "nodes/api/webhooks/webhooks.h"
 #include "nodes/services/encoders/refusal.h"
-#include "nodes/services/video/recording_json.h"
-#include "nodes/services/video/thumbnail.h"
 #include "nodes/site/channel_settings.h"
 #include "nodes/site/stream_settings.h"
 #include "views/chat/erasure.h"
 #include "views/chat/record.h"
 #include "views/chat/room.h"
 #include "views/ledger/ledger.h"
-#include "views/recording/details.h"
 #include "views/schedule/link.h"
 
 #define LISTED_MAX     10000 /* broadcasts, or clips; the API has all of them in pages */
@@ -63,24 +61,6 @@ static json_t *video_json(const struct api_request *req, const char *kind, uint6
                      json_sprintf("%s/%s/%s/%016" PRIx64, site, req->name, kind, id));
 }
 
-/* NULL: they can't be read. */
-static json_t *details_json(struct recording *r)
-{
-    Weir__RecordingDetails *d = NULL;
-    char thumbnail[THUMBNAIL_PATH_SIZE];
-    uint64_t n_views = 0;
-    if (recording_details_get(r, &d) != 0 || recording_views(r, &n_views) != 0) {
-        return NULL;
-    }
-    const bool is_chosen = (d->has_frame || d->image != 0) && thumbnail_path(r, d, thumbnail);
-    return json_pack("{s:o*, s:o, s:s*, s:s*, s:o*}", "date_ms",
-                     d->date_ms != 0 ? json_integer(d->date_ms) : NULL, "chapters",
-                     recording_chapters_json(r), "description",
-                     d->description[0] != '\0' ? d->description : NULL, "thumbnail",
-                     is_chosen ? thumbnail : NULL, "video_views",
-                     n_views > 0 ? json_integer((json_int_t)n_views) : NULL);
-}
-
 static int add_broadcast(void *data, const struct lifecycle_broadcast *b)
 {
     struct owned_list *list = data;
@@ -95,7 +75,7 @@ static int add_broadcast(void *data, const struct lifecycle_broadcast *b)
         (void)json_object_set_new(video, "event", json_sprintf("%016" PRIx64, link.event));
     }
     int rc = recording_open(req->views, req->name, b->id, &r);
-    if (rc == 0 && json_object_update_new(video, details_json(&r)) != 0) {
+    if (rc == 0 && json_object_update_new(video, details_export_json(&r)) != 0) {
         rc = WEIR_ENOMEM;
     }
     recording_close(&r);

@@ -8,14 +8,18 @@
 #include "views/text.h"
 
 struct chapter_list {
+    size_t n;
     Weir__Chapter items[DETAILS_CHAPTERS_MAX];
     Weir__Chapter *sorted[DETAILS_CHAPTERS_MAX];
 };
 
-/* Why the line can't follow the first `n` items. NULL: it was added. */
-static const char *add_line(struct chapter_list *list, size_t n, const char *line, int64_t end_ms)
+/* Why the line can't follow the list's items. NULL: it was added, or is empty. */
+static const char *add_line(struct chapter_list *list, const char *line, int64_t end_ms)
 {
     Weir__Chapter chapter = WEIR__CHAPTER__INIT;
+    if (line[0] == '\0') {
+        return NULL;
+    }
     const char *title = chapter_line_parse(line, &chapter.at_ms);
     if (title == NULL) {
         return "must look like \"2:03 Title\" or \"1:02:03 Title\"";
@@ -26,14 +30,49 @@ static const char *add_line(struct chapter_list *list, size_t n, const char *lin
     if (chapter.at_ms > end_ms) {
         return "starts after the end of the video";
     }
-    for (size_t i = 0; i < n; i++) {
+    for (size_t i = 0; i < list->n; i++) {
         if (list->items[i].at_ms == chapter.at_ms) {
             return "starts at the same position as an earlier one";
         }
     }
     chapter.title = message_text(title);
-    list->items[n] = chapter;
+    list->sorted[list->n] = &list->items[list->n];
+    list->items[list->n++] = chapter;
     return NULL;
+}
+
+/* The message explains the first invalid entry. Takes the reference to `numbers`. */
+static void refuse_entries(struct api_request *req, json_t *numbers, const char *fault)
+{
+    const struct field field = {.name = "chapters"};
+    const json_int_t first = json_integer_value(json_array_get(numbers, 0));
+    json_t *failure = field_failure(&field, RULE_FORMAT, "malformed");
+    (void)json_object_set_new(failure, "message",
+                              json_sprintf("chapters: entry %lld %s", first, fault));
+    (void)json_object_set_new(failure, "entries", numbers);
+    api_reply(req, 400, failure);
+}
+
+/* False: the request was answered. */
+static bool add_lines(struct api_request *req, struct chapter_list *list, char *const *lines,
+                      size_t n)
+{
+    const int64_t end_ms = details_length_ms(req);
+    const char *first_fault = NULL;
+    json_t *invalid = json_array();
+    for (size_t i = 0; i < n; i++) {
+        const char *fault = add_line(list, api_line(req, lines[i]), end_ms);
+        if (fault != NULL) {
+            first_fault = first_fault != NULL ? first_fault : fault;
+            (void)json_array_append_new(invalid, json_integer((json_int_t)i + 1));
+        }
+    }
+    if (first_fault != NULL) {
+        refuse_entries(req, invalid, first_fault);
+    } else {
+        json_decref(invalid);
+    }
+    return !req->answered;
 }
 
 static int compare_starts(const void *a, const void *b)
@@ -48,22 +87,14 @@ static void put_chapters(struct api_request *req)
     const size_t n = api_texts(req, "chapters", lines);
     struct chapter_list *list = api_alloc(req, sizeof(*list));
     Weir__RecordingEdit *m = details_edit_new(req);
-    if (list == NULL || m == NULL || !details_require_ended(req)) {
+    if (list == NULL || m == NULL || !details_require_ended(req) ||
+        !add_lines(req, list, lines, n)) {
         return;
     }
-    const int64_t end_ms = details_length_ms(req);
-    for (size_t i = 0; i < n; i++) {
-        const char *fault = add_line(list, i, lines[i], end_ms);
-        if (fault != NULL) {
-            API_MALFORMED(req, "chapters", "entry %zu %s", i + 1, fault);
-            return;
-        }
-        list->sorted[i] = &list->items[i];
-    }
-    qsort(list->items, n, sizeof(list->items[0]), compare_starts);
+    qsort(list->items, list->n, sizeof(list->items[0]), compare_starts);
     m->which = DETAIL_CHAPTERS;
     m->chapters = list->sorted;
-    m->n_chapters = n;
+    m->n_chapters = list->n;
     api_prepare(req, 200, json_pack("{s:s}", "broadcast", req->id));
     details_submit(req, m);
 }

@@ -8,7 +8,26 @@
 #include "nodes/api/limits.h"
 #include "nodes/api/recordings/budget.h"
 #include "nodes/services/video/broadcast_json.h"
+#include "nodes/services/video/recording_json.h"
+#include "nodes/services/video/thumbnail.h"
 #include "views/text.h"
+
+json_t *details_export_json(struct recording *r)
+{
+    Weir__RecordingDetails *d = NULL;
+    char thumbnail[THUMBNAIL_PATH_SIZE];
+    uint64_t n_views = 0;
+    if (recording_details_get(r, &d) != 0 || recording_views(r, &n_views) != 0) {
+        return NULL;
+    }
+    const bool is_chosen = (d->has_frame || d->image != 0) && thumbnail_path(r, d, thumbnail);
+    return json_pack("{s:o*, s:o, s:s*, s:s*, s:o*}", "date_ms",
+                     d->date_ms != 0 ? json_integer(d->date_ms) : NULL, "chapters",
+                     recording_chapters_json(r), "description",
+                     d->description[0] != '\0' ? d->description : NULL, "thumbnail",
+                     is_chosen ? thumbnail : NULL, "video_views",
+                     n_views > 0 ? json_integer((json_int_t)n_views) : NULL);
+}
 
 char *details_read_description(struct api_request *req)
 {

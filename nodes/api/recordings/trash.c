@@ -11,6 +11,7 @@
 #include "nodes/api/list.h"
 #include "nodes/api/moderation/staff.h"
 #include "nodes/api/recordings/bulk.h"
+#include "nodes/api/recordings/details.h"
 #include "nodes/api/recordings/editing.h"
 #include "nodes/site/site_limits.h"
 #include "views/accounts/draft.h"
@@ -316,8 +317,19 @@ const struct api_home_step home_trash = {.name = "trash",
 static int export_one(void *data, const char *channel, const struct lifecycle_broadcast *b)
 {
     struct owned_list *list = data;
+    struct recording r;
     list->after = b->id;
-    return owned_list_add(list, trashed_json(list->req->views, channel, b));
+    json_t *video = trashed_json(list->req->views, channel, b);
+    int rc = recording_open(list->req->views, channel, b->id, &r);
+    if (rc == 0 && json_object_update_new(video, details_export_json(&r)) != 0) {
+        rc = WEIR_ENOMEM;
+    }
+    recording_close(&r);
+    if (rc != 0) {
+        json_decref(video);
+        return rc;
+    }
+    return owned_list_add(list, video);
 }
 
 int editing_export_trash(struct owned_list *list)

@@ -164,9 +164,13 @@ test('an editor replaces the chapters of an upload', async () => {
   };
   await put('0:00:20.5 Second half', '0:00 Kick-off');
   await everywhere(read, ['0 Kick-off', '20500 Second half']);
-  for (const bad of ['Goal', '0:5 Goal', '0:05Goal', '9:00 Late', '0:00 Again', '0:05 \n']) {
+  for (const bad of ['Goal', '0:5 Goal', '0:05Goal', '9:00 Late', '0:00 Again', '0:05 \x01']) {
     assert.match((await put('0:00 Start', bad)).message, /entry 2/, bad);
   }
+  const invalid = await put('0:00 A', 'no time', '', '0:00 twice', `0:05 ${'x'.repeat(561)}`);
+  assert.deepEqual([invalid.field, invalid.entries], ['chapters', [2, 4, 5]]);
+  await put('00:00 - Intro\r', ' ', '[0:05] -5°', '(0:10)\t– Two', '0:15\u00a0Three', '٠:٢٠ عقدة');
+  await everywhere(read, ['0 Intro', '5000 -5°', '10000 Two', '15000 Three', '20000 عقدة']);
   await put('0:21');
   await everywhere(read, ['21000 ']);
 });
@@ -198,6 +202,7 @@ test('the export has details, views and collections', async () => {
 test('a bulk change names its failures, and the trash keeps date and position', async () => {
   const encoder = stream(node, club.key, 60, { burst: 2 });
   const { broadcast: live } = await club.live(1);
+  await club.must('PUT', `/broadcasts/${ids.G}/details`, { description: 'In the trash' });
   const missing = missingIds(197);
   const broadcasts = [live, ids.G, ...missing, ids.B];
   const trashed = await club.must('POST', '/bulk/trash', { broadcasts });
@@ -207,6 +212,8 @@ test('a bulk change names its failures, and the trash keeps date and position', 
   await lists(`collection=${series}`, 'club', 'FA');
   const trash = (await club.must('GET', '/trash')).broadcasts;
   assert.equal(trash.find(({ title }) => title === 'G').date_ms, Date.parse('1965-07-31T12:00Z'));
+  const exported = (await (await club.owner.api('GET', '/api/me/export')).json()).channel_data.club;
+  assert.equal(exported.trash.find(({ title }) => title === 'G').description, 'In the trash');
   await cluster.admin('PUT', `/api/admin/channels/club/trash/${ids.B}`, {});
   const restored = await club.must('POST', '/bulk/restore', { broadcasts: idsOf('GB') });
   assert.deepEqual(errorsOf(restored), ['forbidden']);

@@ -17,7 +17,7 @@ import { invalid } from '../../parts/problem';
 import { t } from '../../text';
 import { editorLink, videoLink } from '../links';
 import { Deletion } from './bulk_bar';
-import { chapterLine, parseChapters } from './chapter_lines';
+import { chapterLine, filledLines } from './chapter_lines';
 import { ThumbnailForm } from './thumbnail';
 
 const AudienceButton = later(
@@ -79,17 +79,15 @@ function Details({ channel, video, changed }: Props) {
 }
 
 function ChaptersForm({ channel, video, stored }: Props & { stored: Chapter[] }) {
-  const send = (values: Values) => {
-    const { chapters, invalidLines } = parseChapters(values.chapters ?? '', video.duration_ms);
-    if (invalidLines.length > 0) {
-      return invalid(
-        'chapters',
-        t.invalidChapters(invalidLines.join(', '), clock(video.duration_ms / 1000)),
-      );
-    }
-    return ask('PUT', `${pathOf(channel, video.broadcast)}/chapters`, {
-      chapters: chapters.map(chapterLine),
+  const send = async (values: Values) => {
+    const lines = filledLines(values.chapters ?? '');
+    const answer = await ask('PUT', `${pathOf(channel, video.broadcast)}/chapters`, {
+      chapters: lines.map(({ line }) => line),
     });
+    const entries = answer.ok ? undefined : answer.failure?.entries;
+    if (!entries) return answer;
+    const numbers = entries.map((entry) => lines[entry - 1]?.number).join(', ');
+    return invalid('chapters', t.invalidChapters(numbers, clock(video.duration_ms / 1000)));
   };
   return (
     <CustomForm send={send}>
