@@ -173,7 +173,7 @@ static bool find_audience(struct api_request *req, const char *id, struct accoun
     return api_check(req, rc, "broadcast");
 }
 
-static void get_audience(struct api_request *req)
+static void reply_audience(struct api_request *req, bool has_split)
 {
     struct account_audience a;
     if (!find_audience(req, req->id, &a)) {
@@ -183,7 +183,20 @@ static void get_audience(struct api_request *req)
     if (watch_is_protected(req->views, "")) {
         (void)json_object_set_new(json, "private_site", json_true());
     }
+    if (has_split) {
+        (void)json_object_set_new(json, "split", json_true());
+    }
     api_reply(req, 200, json);
+}
+
+static void get_audience(struct api_request *req)
+{
+    reply_audience(req, false);
+}
+
+static void reply_changed(struct api_request *req)
+{
+    reply_audience(req, audience_has_split(req));
 }
 
 struct change {
@@ -311,7 +324,7 @@ static void change_audience(struct api_request *req)
     struct account_audience old;
     Weir__AudienceSet *record = read_change(req, req->id, &old);
     if (record != NULL && (req->id[0] == '\0' || read_publication(req, &old, record))) {
-        API_STEPS(req, get_audience);
+        API_STEPS(req, reply_changed);
         audience_submit(req, target_of(req->id), &old, record);
     }
 }

@@ -4,6 +4,7 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "nodes/api/channels/audience_show.h"
 #include "nodes/api/channels/boundary.h"
 #include "nodes/api/channels/channels.h"
 #include "nodes/services/journal/published.h"
@@ -13,9 +14,8 @@
 #include "views/accounts/audience_rule.h"
 #include "views/recording/recording.h"
 
-#define POLL_US      100000
-#define COMPARED_MAX 100  /* periods */
-#define COUNTED_MAX  1000 /* broadcasts */
+#define POLL_US     100000
+#define COUNTED_MAX 1000 /* broadcasts */
 
 struct reach {
     Weir__AudienceSet *record;
@@ -27,6 +27,11 @@ struct reach {
     int64_t since_ms; /* the change is for broadcasts that start then or later */
     bool releases;    /* as in AudienceKeep */
     char after[AUDIENCE_SCOPE_SIZE];
+    bool has_split;
+    /* While the running show is narrowed, `record` is that of one part. */
+    Weir__AudienceSet *requested;
+    struct show_part *parts;         /* that are still to be written */
+    const struct show_part *written; /* the latest one; NULL: none */
 };
 
 static void read_rule(const Weir__AudienceSet *m, struct audience_rule *rule)
@@ -55,7 +60,7 @@ static struct reach *reach_new(struct api_request *req, const struct account_aud
         !api_check(req, accounts_audience_rule(req->views, old, &r->old), "audience")) {
         return NULL;
     }
-    r->record = record;
+    r->record = r->requested = record;
     r->next.audience = *old;
     read_rule(record, &r->next);
     r->widens = !audience_rule_is_within(&r->next, &r->old);
@@ -82,6 +87,12 @@ static bool are_alike(const struct audience_rule *a, const struct audience_rule 
     return audience_rule_is_within(a, b) && audience_rule_is_within(b, a);
 }
 
+static void refuse_overtaken(struct api_request *req)
+{
+    api_error(req, 409, "audience_changed",
+              "another request has changed the audience meanwhile; check it, and try again");
+}
+
 /* The record was made from the old audience, so it would undo a change since then. */
 static void require_no_other_change(struct api_request *req)
 {
@@ -97,8 +108,7 @@ static void require_no_other_change(struct api_request *req)
     if (rc != 0) {
         (void)api_check(req, rc, "audience");
     } else if (!are_alike(&now, &r->old) && !are_alike(&now, &r->next)) {
-        api_error(req, 409, "audience_changed",
-                  "another request has changed the audience meanwhile; check it, and try again");
+        refuse_overtaken(req);
     }
 }
 
@@ -146,6 +156,7 @@ static void await_boundary(struct api_request *req)
     }
     const enum boundary_step step = boundary_advance(&r->boundary, published, waited_ms);
     if (live == NULL || step == BOUNDARY_REACHED) {
+        r->has_split = live != NULL && r->boundary.dividing != 0;
         r->since_ms = live != NULL ? live->broadcast.started_ms : time_after_all_video(req);
         API_STEPS(req, require_no_other_change);
         api_catch_up(req, VIEW_ACCOUNTS, req->name);
@@ -154,8 +165,9 @@ static void await_boundary(struct api_request *req)
     if (step == BOUNDARY_GIVE_UP || !api_is_awaited(req) ||
         !node_serves_channel(req->node, req->name)) {
         api_error(req, 503, "unavailable",
-                  "the stream could not be split at a keyframe, so its audience is unchanged; "
-                  "try again, or end the broadcast first");
+                  "the stream could not be split at a keyframe, so %s; try again, or end the "
+                  "broadcast first",
+                  r->written != NULL ? "nobody new is admitted" : "its audience is unchanged");
         return;
     }
     if (!api_require_rules(req, VIEW_LIFECYCLE, req->name, VIEW_RULES_10)) {
@@ -191,7 +203,8 @@ static int64_t go_back(struct api_request *req, period_test passes, int64_t limi
 {
     const struct reach *r = req->state;
     int64_t since_ms = audience_period_start(&r->old.audience);
-    for (unsigned i = 0; i < COMPARED_MAX && since_ms > limit_ms && is_finalized(req); i++) {
+    const unsigned n_compared = is_finalized(req) ? AUDIENCE_PERIODS_COMPARED : 0;
+    for (unsigned i = 0; i < n_compared && since_ms > limit_ms; i++) {
         struct account_audience earlier;
         struct audience_rule rule;
         int rc = accounts_broadcast_audience(req->views, req->name, 0, since_ms - 1, &earlier);
@@ -237,18 +250,58 @@ static void begin_period(struct api_request *req)
     apply_since(req, MAX(r->since_ms, audience_period_start(old) + (needs_own ? 1 : 0)));
 }
 
+/* Writes the next part of the show. After the last one, new viewers get a period of their own. */
+static void narrow_show(struct api_request *req)
+{
+    struct reach *r = req->state;
+    struct show_part *part = r->parts;
+    struct account_audience live;
+    if (!api_check(req, accounts_live_audience(req->views, req->name, &live), "audience") ||
+        !api_check(req, accounts_audience_rule(req->views, &live, &r->old), "audience")) {
+        return;
+    }
+    if (r->written != NULL && !are_alike(&r->old, &r->written->rule)) {
+        refuse_overtaken(req);
+        return;
+    }
+    if (r->written != NULL) { /* later periods inherit the password, so one ticket opens all */
+        r->requested->password.len = 0;
+    }
+    if (part == NULL) {
+        r->record = r->requested;
+        API_STEPS(req, await_boundary, begin_period);
+        return;
+    }
+    const bool is_requested = are_alike(&part->rule, &r->next);
+    r->record = is_requested ? r->requested : show_part_record(req, part, r->requested);
+    if (r->record == NULL) {
+        return;
+    }
+    r->parts = part->later;
+    r->written = part;
+    if (!is_requested) {
+        API_STEPS(req, narrow_show);
+    }
+    apply_since(req, part->since_ms);
+}
+
 /* Without `applies_to`, a request means what it did in 0.4, unless that exposes video. */
 static void submit_as_released(struct api_request *req, const struct lifecycle_channel *live)
 {
-    const struct reach *r = req->state;
+    struct reach *r = req->state;
     const struct account_audience *old = &r->old.audience;
     const int64_t show_ms = live->broadcast.since_ms;
+    const int64_t earliest_ms =
+        is_finalized(req) ? show_ms : MAX(show_ms, audience_period_start(old));
     if (api_flag(req, "running", false)) {
-        apply_since(req, is_finalized(req) ? show_ms : MAX(show_ms, audience_period_start(old)));
+        apply_since(req, earliest_ms);
     } else if (audience_is_protected(old->level) && old->level != r->next.audience.level) {
         api_error(req, 409, "broadcast_running",
                   "a protected broadcast is running; send `applies_to`: \"new\" for its video "
                   "from now on, or `running`: true for all of it");
+    } else if (r->narrows && audience_is_protected(r->next.audience.level)) {
+        r->parts = show_narrow(req, &r->old, &r->next, earliest_ms);
+        API_STEPS(req, narrow_show);
     } else if (r->widens) {
         API_STEPS(req, await_boundary, begin_period);
     } else {
@@ -326,6 +379,12 @@ void audience_submit(struct api_request *req, enum audience_target target,
     } else {
         submit_record(req);
     }
+}
+
+bool audience_has_split(const struct api_request *req)
+{
+    const struct reach *r = req->state;
+    return r->has_split;
 }
 
 /* --- The preview --- */

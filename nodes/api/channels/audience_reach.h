@@ -1,7 +1,7 @@
 /* Which video a change of an audience reaches.
  *
  * A broadcast has one audience. So a change for new video first divides the running stream, and
- * then begins a period with the new broadcast. A failure in between changes no audience. */
+ * then begins a period with the new broadcast. A failure in between admits nobody new. */
 #ifndef NODES_API_CHANNELS_AUDIENCE_REACH_H
 #define NODES_API_CHANNELS_AUDIENCE_REACH_H
 
@@ -18,5 +18,7 @@ void audience_submit(struct api_request *req, enum audience_target target,
                      const struct account_audience *old, Weir__AudienceSet *record);
 void audience_preview(struct api_request *req, enum audience_target target,
                       const struct account_audience *old, Weir__AudienceSet *record);
+/* For a step after audience_submit: the running show has continued in a new broadcast. */
+bool audience_has_split(const struct api_request *req);
 
 #endif

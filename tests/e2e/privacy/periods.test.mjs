@@ -59,7 +59,7 @@ async function newGuest(t) {
   };
   const socket = await watch(ida);
 
-  await room.invite(['ida', 'teo']);
+  assert.equal((await room.invite(['ida', 'teo'])).split, true);
   await watch(teo);
   const second = await room.running(first);
   assert.deepEqual([await room.watchers(first), await room.watchers(second)], ['ida', 'ida,teo']);
@@ -71,6 +71,48 @@ async function newGuest(t) {
   await room.invite(['teo'], { running: true });
   assert.equal(await room.watchers(first), 'teo');
   assert.equal((await room.listed()).length, 2);
+}
+
+async function replacedGuests(t) {
+  const pier = await channel('pier');
+  await pier.invite(['ida']);
+  goLive(t, pier);
+  const first = await pier.running();
+  await pier.invite(['ida', 'teo']);
+  const second = await pier.running(first);
+  const watchers = () => Promise.all([first, second].map(pier.watchers));
+
+  assert.equal((await pier.invite(['teo'])).split, undefined);
+  assert.deepEqual(await watchers(), ['', 'teo']);
+  const { guests, split } = await pier.invite(['ida']);
+  assert.deepEqual([guests, split], [['ida'], true]);
+  assert.deepEqual(await watchers(), ['', '']);
+  assert.equal(await pier.watchers(await pier.running(second)), 'ida');
+}
+
+async function leakedPassword(t) {
+  const vault = await channel('vault');
+  const protect = (password, guests) =>
+    vault.must('PUT', '/audience/live', { audience: 'password', password, guests });
+  const opens = async (password, broadcast) => {
+    const body = JSON.stringify({ password, broadcast });
+    const response = await node.fetch('/api/channels/vault/ticket', { method: 'POST', body });
+    const path = `/hls/~${(await response.json()).ticket}/vault/vod/${broadcast}.m3u8`;
+    return response.ok && (await statusOf(node, path)) === 200;
+  };
+  await protect('leaked on a forum', []);
+  goLive(t, vault);
+  const first = await vault.running();
+  await protect('leaked on a forum', ['ida']);
+  const second = await vault.running(first);
+  assert.ok(await opens('leaked on a forum', first));
+
+  assert.equal((await protect('a new password', ['ida'])).split, undefined);
+  for (const broadcast of [first, second]) {
+    assert.equal(await opens('leaked on a forum', broadcast), false);
+    assert.equal(await opens('a new password', broadcast), true);
+  }
+  assert.deepEqual([await vault.watchers(first), await vault.watchers(second)], ['', 'ida']);
 }
 
 async function closing(t) {
@@ -130,7 +172,7 @@ async function lostEncoder(t) {
   await boat.invite(['teo']);
   goLive(t, boat);
   const second = await boat.running(first);
-  assert.deepEqual([await boat.watchers(first), await boat.watchers(second)], ['ida', 'teo']);
+  assert.deepEqual([await boat.watchers(first), await boat.watchers(second)], ['', 'teo']);
 }
 
 async function overtaken(t, name, path) {
@@ -181,6 +223,8 @@ describe('audiences over time', { concurrency: 3 }, () => {
   test('a stream that has lost its encoder ends before the change', lostEncoder);
   test('no_recording applies to a running camera, and to the next encoder', unrecordedCamera);
   test('a new guest gets only later video, while a removal reaches back', newGuest);
+  test('a replaced guest loses every part of the show', replacedGuests);
+  test('a replaced password opens no part of the show, and the new one all', leakedPassword);
   test('a stream that is closed from now on leaves its earlier video public', closing);
   test('a channel is opened without its earlier video, which can follow later', wholeChannel);
   test('a change that waits for a keyframe does not undo a later one', async (t) => {

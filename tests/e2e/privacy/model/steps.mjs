@@ -78,7 +78,7 @@ export class Steps {
   async stream() {
     await this.withInput(this.pick(ENCODERS), async (film) => {
       await film();
-      await this.liveAudience();
+      await this.liveAudience(this.pickAudience(), this.model.takes.at(-1));
       await film();
     });
     await this.channel.untilOffline();
@@ -91,7 +91,8 @@ export class Steps {
       await filmWithCamera();
       await this.withInput(this.pick(ENCODERS), (film) => film());
       await filmWithCamera();
-      await this.liveAudience(this.pick([this.pickAudience(), ...WITH_PASSWORD]));
+      const audience = this.pick([this.pickAudience(), ...WITH_PASSWORD]);
+      await this.liveAudience(audience, this.model.takes.at(-1));
     });
     await this.channel.untilOffline();
   }
@@ -185,13 +186,17 @@ export class Steps {
 
   // --- Audiences ---
 
-  /** Another password is set as by a program for 0.4, which knows no `applies_to`. */
-  async liveAudience(audience = this.pickAudience()) {
+  /**
+   * Another password is set as by a program for 0.4, which knows no `applies_to`. It also replaces
+   * that of `running`, the take of the running show.
+   */
+  async liveAudience(audience = this.pickAudience(), running = undefined) {
     const former = this.model.liveAudience;
     const isNextPassword = former.password && audience.password && former !== audience;
     const scope = isNextPassword ? undefined : this.pick(['new', 'new', 'new', 'all']);
     await this.channel.putAudience('/live', audience, { applies_to: scope });
     this.model.setLiveAudience(audience, scope === 'all');
+    if (isNextPassword && running) running.audiences = [audience];
     await this.done('live audience', audience, scope);
   }
 
