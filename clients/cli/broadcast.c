@@ -13,8 +13,7 @@
 static void print_broadcast(const json_t *b)
 {
     json_int_t seconds = admin_number(b, "duration_ms") / 1000;
-    const char *date = json_object_get(b, "date_ms") != NULL ? "date_ms" : "started_ms";
-    printf("%s  %s  %3d:%02d:%02d%s", admin_text(b, "broadcast"), admin_day(b, date).text,
+    printf("%s  %s  %3d:%02d:%02d%s", admin_text(b, "broadcast"), admin_day(b, "started_ms").text,
            (int)(seconds / 3600), (int)(seconds / 60 % 60), (int)(seconds % 60),
            admin_flag(b, "live") ? "  live" : "");
     if (admin_flag(b, "has_gaps") && !admin_flag(b, "live")) { /* scripts expect "live" last */
@@ -26,6 +25,9 @@ static void print_broadcast(const json_t *b)
             is_draft = strcmp(admin_text(b, "audience"), "invited") == 0;
         }
         printf("  %s  %s", is_draft ? "draft" : "upload", admin_text(b, "title"));
+    }
+    if (json_object_get(b, "date_ms") != NULL) {
+        printf("  dated %s", admin_day(b, "date_ms").text);
     }
     printf("\n");
 }
@@ -126,6 +128,12 @@ static enum cli_exit cut(struct admin_call *a, struct admin_request *request)
         request->done = "broadcast {broadcast} of $0: cut the last $2 s";
     }
     return admin_send(a, request);
+}
+
+static void take_exact(struct cli_parser *p, char *text)
+{
+    (void)text;
+    (void)admin_set(p->args, "exact", json_true());
 }
 
 static void take_no_hold(struct cli_parser *p, char *text)
@@ -242,6 +250,8 @@ static const struct cli_option cut_options[] = {
     ADMIN_WORD(0, "CHANNEL"),
     {"BROADCAST", .take = take_id_or_live, .data = "broadcast"},
     ADMIN_WORD(2, "RANGE"),
+    {"--exact", NULL, "Do not continue a range from the end of the recorded video to the present",
+     .take = take_exact},
     {.table = admin_options},
     {0},
 };
@@ -250,7 +260,8 @@ const struct cli_command *const cli_broadcast_commands[] = {
     &(const struct cli_command){
         .name = "list",
         .summary = "list a channel's broadcasts",
-        .doc = "List a channel's broadcasts, newest first.",
+        .doc = "List a channel's broadcasts, newest first, with the day of their start or upload. "
+               "A date that a file or an editor has given follows at the end of the line.",
         .options = ADMIN_ROWS(ADMIN_WORD(0, "CHANNEL")),
         ADMIN_REQUEST("GET", "/api/channels/$0/broadcasts?personal=1", .list = "broadcasts",
                       .print_item = print_broadcast),

@@ -58,10 +58,17 @@ bool upload_metadata_parse(const char *header, struct upload_metadata *ret)
             ret->has_title = true;
         } else if (is_key(at, key_len, "filename")) {
             set_filename(ret, value, len);
+        } else if (is_key(at, key_len, "title_tag")) {
+            ret->asks_for_tag = true;
         }
         at += pair_len;
     }
     return true;
+}
+
+bool upload_metadata_prefers_tag(const struct upload_metadata *metadata)
+{
+    return !metadata->has_title && (metadata->asks_for_tag || metadata->filename[0] == '\0');
 }
 
 void upload_title_of_track(const char *title, unsigned track,

@@ -30,7 +30,7 @@
 struct arguments {
     struct cli_cluster cluster;
     const char *channel, *file, *title;
-    bool no_wait;
+    bool prefers_tag, no_wait;
 };
 
 struct sending {
@@ -212,6 +212,9 @@ static enum cli_exit open_file(struct sending *s)
     if (s->args->title != NULL && s->args->title[0] != '\0') {
         put_pair(&metadata, "title", s->args->title);
     }
+    if (s->args->prefers_tag) {
+        put_pair(&metadata, "title_tag", "1");
+    }
     return CLI_OK;
 }
 
@@ -220,13 +223,22 @@ static bool has_state(const json_t *upload, const char *state)
     return strcmp(admin_text(upload, "state"), state) == 0;
 }
 
+/* The web app sends the same pairs, and then `title_tag`. */
+static bool has_same_metadata(const struct sending *s, const json_t *upload)
+{
+    const char *stored = admin_text(upload, "metadata");
+    const size_t len = strlen(s->metadata);
+    return strncmp(stored, s->metadata, len) == 0 &&
+           (stored[len] == '\0' || strcmp(stored + len, ",title_tag MQ==") == 0);
+}
+
 /* A new reference; NULL: no earlier command has begun with this file. */
 static json_t *find_unfinished(const struct sending *s, const json_t *uploads)
 {
     for (size_t i = 0; i < json_array_size(uploads); i++) {
         json_t *u = json_array_get(uploads, i);
         if (!has_state(u, "refused") && (uint64_t)admin_number(u, "length") == s->length &&
-            strcmp(admin_text(u, "metadata"), s->metadata) == 0) {
+            has_same_metadata(s, u)) {
             return json_incref(u);
         }
     }
@@ -363,13 +375,6 @@ static enum cli_exit await_conversion(struct sending *s)
     return rv;
 }
 
-/* Most cameras write a date, and scripts expect one line for such a file. Tags are listed last. */
-static FILE *stream_for_warning(const json_t *upload)
-{
-    const char *first = admin_text(json_array_get(json_object_get(upload, "missing"), 0), "what");
-    return strcmp(first, "title") == 0 || strcmp(first, "date") == 0 ? stderr : stdout;
-}
-
 static enum cli_exit report(struct sending *s)
 {
     if (has_state(s->state, "refused")) {
@@ -379,8 +384,7 @@ static enum cli_exit report(struct sending *s)
         return cli_print_json(json_incref(s->state));
     }
     if (json_object_get(s->state, "warning") != NULL) {
-        (void)fprintf(stream_for_warning(s->state), "warning: %s\n",
-                      admin_text(s->state, "message"));
+        (void)fprintf(stderr, "warning: %s\n", admin_text(s->state, "message"));
     }
     printf("recording %s of %s %s; its owner publishes it under Studio, Videos\n",
            admin_text(s->state, "upload"), s->args->channel,
@@ -411,7 +415,8 @@ static int run(const struct cli_call *call)
 static const struct cli_option options[] = {
     {"CHANNEL", CLI_TEXT(channel), .max = CHANNEL_MAX},
     {"FILE", CLI_PATH(file)},
-    {"--title", "TEXT", "The title, instead of the file's own", CLI_TEXT(title), .max = VALUE_MAX},
+    {"--title", "TEXT", "The title, instead of the file's name", CLI_TEXT(title), .max = VALUE_MAX},
+    {"--title-tag", NULL, "Prefer the file's title tag to its name", CLI_FLAG(prefers_tag)},
     {"--no-wait", NULL, "End when the file is stored, before its conversion", CLI_FLAG(no_wait)},
     {CLI_INCLUDE(cluster, cli_cluster_options)},
     {0},

@@ -9,6 +9,7 @@
 #include <sys/param.h>
 
 #define SEEMS_LIVE_MS 15000
+#define ROUNDING_MS   1000 /* clients may count in whole seconds */
 #define POLL_US       100000
 #define POLLS_MAX     80
 
@@ -115,6 +116,7 @@ bool editing_range(struct api_request *req, uint32_t seconds, struct api_range *
 struct cutting {
     uint64_t newest, oldest; /* of those so far */
     int64_t left_ms;         /* to cut before the oldest */
+    bool reaches_present;    /* its range continues to the end of the published video */
     unsigned n_polls;
     uint64_t began_ns;
     int64_t worker_epoch;
@@ -256,6 +258,9 @@ static void cut_range(struct api_request *req)
     if (is_of_stream) {
         API_STEPS(req, cut_later, cut_earlier);
     }
+    if (c->reaches_present) {
+        range.to_ms = MAX(range.to_ms, length_ms + 1); /* the length is rounded down */
+    }
     submit_cut(req, range.broadcast, range.from_ms, range.last ? 0 : range.to_ms);
 }
 
@@ -285,8 +290,8 @@ static void ask_worker(struct api_request *req)
     const struct config_node *worker =
         live != NULL ? node_named(req->node, live->worker_node) : NULL;
     const json_t *to = json_object_get(req->body, "to_ms");
-    if (worker == NULL ||
-        (to != NULL && json_integer_value(to) <= lifecycle_live_size(live).us / 1000)) {
+    if (worker == NULL || (to != NULL && !c->reaches_present &&
+                           json_integer_value(to) <= lifecycle_live_size(live).us / 1000)) {
         return;
     }
     Weir__JournalLengthRequest m = WEIR__JOURNAL_LENGTH_REQUEST__INIT;
@@ -311,11 +316,29 @@ static void await_published(struct api_request *req)
     }
 }
 
+/* Viewers are ahead of a live broadcast's `duration_ms`, so a range up to there means "until now".
+ * One more segment may have been recorded since the client has read that field. */
+static bool ends_at_recorded_length(struct api_request *req)
+{
+    const struct lifecycle_channel *live = lifecycle_live(req->views, req->name);
+    const json_int_t to_ms = json_integer_value(json_object_get(req->body, "to_ms"));
+    const uint64_t id = node_id_parse(api_text(req, "broadcast"));
+    if (live == NULL || to_ms <= 0 || (id != 0 && id != live->broadcast.id)) {
+        return false;
+    }
+    const struct lifecycle_rendition *source = lifecycle_rendition_by_id(live, 0);
+    const bool has_segment = source != NULL && source->n_segments > 0;
+    const int64_t beyond_ms = to_ms - (lifecycle_live_size(live).us / 1000);
+    return (beyond_ms >= 0 && beyond_ms <= ROUNDING_MS) ||
+           (has_segment && to_ms == source->segments[source->n_segments - 1]->us_before / 1000);
+}
+
 static void post_cut(struct api_request *req)
 {
     struct cutting *c = api_state(req, sizeof(*c));
     if (c != NULL) {
         c->began_ns = env_now_ns(req->node->env);
+        c->reaches_present = !api_flag(req, "exact", false) && ends_at_recorded_length(req);
         API_STEPS(req, ask_worker, await_published, cut_range);
     }
 }
@@ -362,7 +385,8 @@ static void get_ladder(struct api_request *req)
     api_reply_query(req, rc, "broadcast", answer);
 }
 
-static const struct field cut_fields[] = {RANGE_FIELDS(), HIDDEN("title", STRING), {0}};
+static const struct field cut_fields[] = {
+    RANGE_FIELDS(), OPTIONAL("exact", FLAG), HIDDEN("title", STRING), {0}};
 
 const struct endpoint api_editing[] = {
     API_ROW("POST", "/api/channels/NAME/cut", API_EDITOR, AT_HOME, PURGES, post_cut, cut_fields,

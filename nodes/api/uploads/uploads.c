@@ -221,7 +221,7 @@ static bool read_creation(struct api_request *req, struct creation *c)
     }
     c->record.title = c->parsed.title;
     c->record.prefers_file_title =
-        !c->parsed.has_title &&
+        upload_metadata_prefers_tag(&c->parsed) &&
         views_support(req->views, VIEW_LIFECYCLE, req->name, UPLOAD_CONTENTS_RULES);
     c->record.metadata = c->metadata;
     return !req->answered;

@@ -91,8 +91,9 @@ static int note_dropped_tags(struct task *t, const struct wire_frame *f)
     if (file_get_tags(f, &found) != 0) {
         return WEIR_EPROTO;
     }
-    const bool has_own_title = upload_metadata_parse(u->metadata, &given) && given.has_title;
-    if (!has_own_title && found.title[0] != '\0' && strcmp(found.title, u->title) != 0) {
+    const bool prefers_tag =
+        upload_metadata_parse(u->metadata, &given) && upload_metadata_prefers_tag(&given);
+    if (prefers_tag && found.title[0] != '\0' && strcmp(found.title, u->title) != 0) {
         kinds |= 1U << LOSS_NOTE_TITLE;
     }
     if (found.date_ms != 0 && recording_date_valid(found.date_ms, u->created_ms)) {

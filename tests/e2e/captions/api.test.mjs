@@ -79,6 +79,9 @@ test('a file replaces its track, and a bad one leaves it', async () => {
   assert.match(await set('pt-BR'), /1 cue, .*\nskipped line 6: expected times/);
   writeFileSync(file, SRT.replaceAll('> 0', '> x'));
   await assert.rejects(set('de'), /line 2: expected times/);
+  const damaged = ['x', 'y', 'z'].map((end, i) => `\n\n${i + 3}\n0:00:05,000 --> ${end}\nLost`);
+  writeFileSync(file, SRT.trimEnd() + damaged.join(''));
+  await assert.rejects(set('de'), /expected times.*; 3 cues are invalid and only 2 valid/);
   const shifted = await mara.send('PUT', `${tracks}/de`, SRT.replaceAll('0:00:', '1:00:'));
   assert.match(shifted.message, /starts at 1:00:01/);
   await cluster.cli('captions', 'delete', 'mara', film.broadcast, 'pt-BR');
@@ -164,7 +167,7 @@ test('live cues reach viewers with the right, and outlast a node', async (t) => 
   await serves(relay, '/hls/noor/master.m3u8', 'en', '&lt;b&gt;a\n--&gt; b');
   await serves(relay, `/hls/noor/vod/${id}.m3u8`, 'de', 'geheim');
   assert.deepEqual(silent.texts, []);
-  await noor.must('POST', '/cut', { from_ms: 0, to_ms: 1000 });
+  await noor.must('POST', '/cut', { from_ms: 0, to_ms: 1000, exact: true });
   assert.equal((await noor.send('GET', `/broadcasts/${id}/captions/de`)).file, 'WEBVTT\n\n');
 
   for (const [wrong, message] of [

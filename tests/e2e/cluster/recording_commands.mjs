@@ -10,8 +10,10 @@ export function addRecordingCases(command, cluster) {
 
   command('recording review', async (run) => {
     await makeFile(cluster().dir, 'two.mkv', TWO_TRACKS);
-    const out = await cluster().cli('recording', 'upload', 'river', join(cluster().dir, 'two.mkv'));
-    [, bilingual] = /lacks 1 audio track[^]*recording accept river (\w{16})/.exec(out);
+    const upload = ['recording', 'upload', 'river', join(cluster().dir, 'two.mkv')];
+    const { stdout, stderr } = await cluster().run(cluster().nodes[0], ...upload);
+    assert.match(stderr, /lacks 1 audio track/);
+    [, bilingual] = /recording accept river (\w{16})/.exec(stdout);
     assert.match(await run('river'), /1: en, 1 ch \(used\)\n +2: de, 1 ch/);
   });
 
@@ -30,7 +32,7 @@ export function addRecordingCases(command, cluster) {
 
   command('recording date', async (run) => {
     await run('river', bilingual, '1965-07-31');
-    assert.match(await cluster().cli('broadcast', 'list', 'river'), /1965-07-31 .* two$/m);
+    assert.match(await cluster().cli('broadcast', 'list', 'river'), /two {2}dated 1965-07-31$/m);
   });
 
   command('recording accept', async (run) => {

@@ -70,11 +70,16 @@ test('cues, cuts and clips count from the published end', async (t) => {
   await erased(cluster, [secret]);
 });
 
-test('a range cuts unrecorded video only if it ends beyond the recorded length', async (t) => {
-  const { node, mara, broadcast, pathOf, newest } = await startWithBacklog(t);
+test('a range up to the recorded length continues, unless it is exact', async (t) => {
+  const { node, mara, broadcast, answers, pathOf, newest } = await startWithBacklog(t);
   const { duration_ms } = await mara.timeline(broadcast);
-  await mara.must('POST', '/cut', { from_ms: 0, to_ms: duration_ms });
+  await mara.must('POST', '/cut', { from_ms: 0, to_ms: duration_ms, exact: true });
+  await mara.must('POST', '/cut', { from_ms: 0, to_ms: duration_ms + 2000 });
   assert.equal(await statusOf(node, pathOf(24)), 200);
+  const seen = (await newest()) - 1;
+  await mara.must('POST', '/cut', { from_ms: 0, to_ms: duration_ms });
+  assert.equal(await statusOf(node, pathOf(seen)), 410);
+  await answers(pathOf((await newest()) + 3), 200);
   const shown = (await newest()) - 1;
   await mara.must('POST', '/cut', { from_ms: 0, to_ms: Number.MAX_SAFE_INTEGER });
   assert.equal(await statusOf(node, pathOf(shown)), 410);

@@ -185,7 +185,7 @@ test('a broadcast is rewound, clipped, cut, replayed, exported and deleted', asy
       await playsAt(page, (await positionOf(page)) + 6, Infinity);
       await point(page, 36, 'click');
       await playsAt(page, 35);
-      await mara.must('POST', '/cut', { from_ms: 40_000, to_ms: 96_000 });
+      await mara.must('POST', '/cut', { from_ms: 40_000, to_ms: 96_000, exact: true });
       await playsAt(page, 96);
       await point(page, 2, 'click');
       await playsAt(page, 1);

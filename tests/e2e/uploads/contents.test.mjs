@@ -106,7 +106,7 @@ test("a file's title, date, chapters and subtitles are kept", async () => {
   writeFileSync(join(cluster.dir, 'de.srt'), Array.from({ length: 119 }, cue).join(''));
   const words = `${PICTURE} -i de.srt -i tags.txt -map_metadata 2 -t 120 ${H264} -g 100 -c:s srt`;
   const file = await makeFile(cluster.dir, 'tagged.mkv', `${words} -metadata:s:s language=ger`);
-  const { upload: id, warning } = await convert(file, { filename: 'tagged.mkv' });
+  const { upload: id, warning } = await convert(file, { filename: 'tagged.mkv', title_tag: '1' });
   assert.equal(warning, undefined);
   await piecesErased(id);
   const one = await mara.published(id);
@@ -120,6 +120,25 @@ test("a file's title, date, chapters and subtitles are kept", async () => {
   assert.deepEqual([track.language, track.cues], ['de', 119]);
   assert.ok((await cluster.admin('GET', '/api/admin/users/mara/storage')).log_bytes > 119 * 400);
   assert.equal((await convert(file, { title: 'Chosen' })).title, 'Chosen');
+});
+
+test('scripts get the id first, the name of the file, and the day of the upload', async () => {
+  const tags = '-metadata title=Untitled -metadata creation_time=2019-06-01T10:00:00Z';
+  const file = join(cluster.dir, 'Council meeting.mkv');
+  writeFileSync(file, await makeFile(cluster.dir, 'council.mkv', `${TWO_TRACKS} ${tags}`));
+  const upload = async (...options) => {
+    const words = ['recording', 'upload', 'mara', file];
+    const { stdout, stderr } = await cluster.run(cluster.nodes[0], ...words, ...options);
+    assert.match(stderr, /^warning: /m);
+    const [, id] = /^recording (\w{16}) /.exec(stdout);
+    await cluster.cli('recording', 'accept', 'mara', id);
+    const lines = (await cluster.cli('broadcast', 'list', 'mara')).split('\n');
+    return lines.find((line) => line.startsWith(id)).split(/ {2,}/);
+  };
+  const [, day, , , title, date] = await upload();
+  assert.ok(Date.now() - Date.parse(day) < 2 * 86_400_000, day);
+  assert.deepEqual([title, date], ['Council meeting', 'dated 2019-06-01']);
+  assert.equal((await upload('--title-tag'))[4], 'Untitled');
 });
 
 test('an editor sets the date', async () => {

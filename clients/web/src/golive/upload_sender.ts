@@ -44,13 +44,19 @@ export function forget(s: Sending): void {
   sendings.value = sendings.value.filter((other) => other !== s);
 }
 
-const metadataOf = (file: File) => ({ filename: file.name, modified: String(file.lastModified) });
+const identityOf = (file: File) => ({ filename: file.name, modified: String(file.lastModified) });
+const metadataOf = (file: File) => ({ ...identityOf(file), title_tag: '1' });
 
 /** The node knows the file, so it can also be continued after a reload or in another browser. */
 function isOfFile(upload: Upload, file: File): boolean {
   const base64 = (text: string) => btoa(String.fromCharCode(...new TextEncoder().encode(text)));
-  const pairs = Object.entries(metadataOf(file)).map(([key, value]) => `${key} ${base64(value)}`);
-  return upload.length === file.size && upload.metadata === pairs.join(',');
+  const headerOf = (metadata: Record<string, string>) =>
+    Object.entries(metadata)
+      .map(([key, value]) => `${key} ${base64(value)}`)
+      .join(',');
+  // Commands and earlier versions send no `title_tag`.
+  const headers = [metadataOf(file), identityOf(file)].map(headerOf);
+  return upload.length === file.size && headers.includes(upload.metadata);
 }
 
 function whyOf(status: number, body: string): Why {

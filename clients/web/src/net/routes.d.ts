@@ -76,7 +76,7 @@ export interface Routes {
   'POST /api/admin/channels/*': [{ title?: string; category?: string; language?: string;
     tags?: Array<string>; description?: string; owner?: string; reason?: string }, A.ChannelTexts];
   'POST /api/admin/channels/*/cut': [{ broadcast?: string; seconds?: number; from_ms?: number;
-    to_ms?: number }, A.NewCut];
+    to_ms?: number; exact?: boolean }, A.NewCut];
   'POST /api/admin/channels/*/end': [{ reason?: string; hold?: boolean }, object];
   'POST /api/admin/channels/*/key': [Empty, A.NewKey];
   'POST /api/admin/channels/*/payouts': [{ currency: string; minor: number; reference: string;
@@ -137,7 +137,7 @@ export interface Routes {
   'POST /api/channels/*/collections/*/videos': [{ broadcasts: Array<string>; before?: string },
     A.BulkResult];
   'POST /api/channels/*/cut': [{ broadcast?: string; seconds?: number; from_ms?: number;
-    to_ms?: number }, A.NewCut];
+    to_ms?: number; exact?: boolean }, A.NewCut];
   'POST /api/channels/*/end': [Empty, object];
   'POST /api/channels/*/key': [Empty, A.NewKey];
   'POST /api/channels/*/restream': [{ server: string; key?: string }, A.Target];

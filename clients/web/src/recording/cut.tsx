@@ -12,6 +12,15 @@ import { secondsOf } from '../text/forms';
 
 const CHOICES_S = [10, 30, 60, 300];
 const USUAL_S = 30;
+const NEAR_LIVE_MS = 20_000;
+
+function rangeOf({ from, to }: Values, timeline: Timeline) {
+  const range = { from_ms: secondsOf(String(from)) * 1000, to_ms: secondsOf(String(to)) * 1000 };
+  const overview = timeline.overview.peek();
+  // Nodes of 0.5 refuse `exact`, so it is sent only where a node might continue the range.
+  const isNearLive = overview?.live && range.to_ms >= overview.duration_ms - NEAR_LIVE_MS;
+  return isNearLive ? { ...range, exact: true } : range;
+}
 
 /** With a timeline it asks for a range that starts where the player is. */
 export function CutButton({
@@ -26,9 +35,9 @@ export function CutButton({
   const [opened, open] = useState<{ ms: number; at: number }>();
   const [seconds, choose] = useState(USUAL_S);
   // The last seconds count from the first click, so time spent in the dialog leaves nothing behind.
-  const prepare = ({ from, to }: Values) =>
+  const prepare = (values: Values) =>
     timeline
-      ? { broadcast, from_ms: secondsOf(String(from)) * 1000, to_ms: secondsOf(String(to)) * 1000 }
+      ? { broadcast, ...rangeOf(values, timeline) }
       : { broadcast, seconds: seconds + Math.ceil((Date.now() - opened!.ms) / 1000) };
   const label = timeline ? t.cutRange : t.cutLast(span(seconds));
   const done = (cut: object) => {

@@ -82,6 +82,11 @@ const INTENDED_SINCE_05: Listed[] = [
     /weir restore .*: adds "Weir 0.5 can also run this data/,
     /\.upgrade\.(state: was "finalized", is "pending"|(rollback_to|finalize_ms): was null)/,
   ],
+  [
+    "0.5 put a video's own date into the column that scripts for 0.4 read as its age.",
+    /weir broadcast list mara \.out: lacks "339993211bf73787 2026-01-02 /,
+    /weir broadcast list mara \.out: adds "339993211bf73787 .* dated 2026-01-02"$/,
+  ],
 ];
 
 /** By the release's data format. Each pattern must match a difference. */
