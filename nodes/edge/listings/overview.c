@@ -2,14 +2,17 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "nodes/edge/listings/json.h"
 #include "nodes/edge/listings/kept.h"
+#include "nodes/homes/homes.h"
 #include "nodes/services/video/recording_json.h"
 #include "nodes/services/viewers/unconfirmed.h"
 #include "nodes/site/audience/right.h"
 #include "views/chat/replay.h"
 #include "views/lifecycle/pending.h"
+#include "views/recording/copies.h"
 
 #define BINS          120
 #define BUSY_MESSAGES 10 /* a busy moment has this many in a step of the chat ... */
@@ -97,18 +100,39 @@ static json_t *next_json(struct views *views, const struct recording *r)
     return json_sprintf("%016" PRIx64, next);
 }
 
-static json_t *timeline_json(struct views *views, struct recording *r)
+/* Repair needs enough running homes. While they are too few, the newest video is short of copies
+ * if any is, because earlier outages have been repaired. */
+static bool lacks_copies(const struct node *node, struct recording *r)
 {
+    struct home_list homes;
+    homes_targets(node->homes, homes_partition(node->homes, r->channel), &homes);
+    const unsigned wanted = MIN(node->config->media_replicas, homes.n);
+    unsigned n_running = 0;
+    for (unsigned i = 0; i < homes.n; i++) {
+        const uint32_t id = homes.at[i]->id;
+        n_running += id == node->self->id || homes_front(node->homes, id)->is_live;
+    }
+    if (n_running >= wanted || r->moved) {
+        return false;
+    }
+    const unsigned copies = recording_newest_copies(r);
+    return copies > 0 && copies < wanted;
+}
+
+static json_t *timeline_json(const struct node *node, struct recording *r)
+{
+    struct views *views = node->views;
     struct recording_span whole;
     json_t *chapters = recording_chapters_json(r);
     json_int_t ms = recording_whole(r, &whole) == 0 ? whole.to.position_us / 1000 : 0;
     Weir__ChannelLimits limits;
     bool clips = recording_limits(views, r->channel, &limits) == 0 && !limits.no_clips;
-    return json_pack("{s:b, s:b, s:I, s:o, s:o, s:o, s:o, s:o, s:o*}", "live",
+    return json_pack("{s:b, s:b, s:I, s:o, s:o, s:o, s:o, s:o, s:o*, s:o*}", "live",
                      r->broadcast.ended_ms == 0, "clips", clips, "duration_ms", ms, "chapters",
                      chapters, "cuts", recording_cuts_json(r), "gaps", recording_gaps_json(r),
                      "chat", chat_json(views, r, ms), "next", next_json(views, r), "has_pending",
-                     pending_in_recording(r) ? json_true() : NULL);
+                     pending_in_recording(r) ? json_true() : NULL, "lacks_copies",
+                     lacks_copies(node, r) ? json_true() : NULL);
 }
 
 /* Live viewers are ahead of the recording. `timeline` may be NULL. */
@@ -143,7 +167,7 @@ void edge_api_timeline(const struct endpoint_call *call)
                    env_now_ns(e->node->env) / KEPT_NS);
     struct http_body *body = edge_kept_find(&e->kept, name, state);
     if (body == NULL) {
-        body = edge_json_body(add_published(timeline_json(e->node->views, &r), e->node, &r));
+        body = edge_json_body(add_published(timeline_json(e->node, &r), e->node, &r));
         if (body != NULL) {
             edge_kept_add(&e->kept, name, state, body);
         }

@@ -93,10 +93,13 @@ test('two disks record for three, and the third gets its copy later', async (t) 
   t.after(() => cluster.stop());
   const [first, , third] = cluster.nodes;
   const mara = await studio(cluster, 'mara');
+  const earlier = await mara.record(4);
   await third.kill();
   const { broadcast } = await mara.record(8);
   await settles(mara, broadcast);
   assert.deepEqual((await mara.timeline(broadcast)).gaps, []);
+  await until('the lack', async () => (await mara.timeline(broadcast)).lacks_copies);
+  assert.equal((await mara.timeline(earlier.broadcast)).lacks_copies, undefined);
   await counted({ nodes: [first] }, 'weir_copies_lacking');
   await until('the status', async () => {
     const { nodes } = await cluster.admin('GET', '/api/admin/nodes');
@@ -108,4 +111,5 @@ test('two disks record for three, and the third gets its copy later', async (t) 
   third.start();
   await until('the copies', () => stored(join(third.dir, 'data/store'), samples).length === 4);
   await until('no lack', async () => (await total(cluster, 'weir_copies_lacking')) === 0);
+  await until('the timeline', async () => !(await mara.timeline(broadcast)).lacks_copies);
 });
