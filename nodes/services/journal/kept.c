@@ -119,7 +119,19 @@ void journal_file_put_tail(struct journal_file *f, const struct journal_id *id,
         f, &(struct journal_message){.id = *id, .is_ack = true, .ack = ack, .is_closed = is_whole});
 }
 
-/* A disk that has become full keeps what it has taken. */
+static bool is_longer(struct env *env, const char *path, uint64_t than)
+{
+    struct env_file *file = NULL;
+    uint64_t size = 0;
+    if (env_file_open(env, path, ENV_OPEN_READ, &file, NULL) != 0) {
+        return false;
+    }
+    const int rc = env_file_size(file, &size, NULL);
+    env_file_close(file);
+    return rc == 0 && size > than;
+}
+
+/* A disk that has become full keeps what it has taken, unless the last stop's file has more. */
 static int commit(const struct journals *j, struct journal_file *f)
 {
     char path[PATH_MAX];
@@ -129,6 +141,9 @@ static int commit(const struct journals *j, struct journal_file *f)
         return rc;
     }
     (void)path_of(j, FILE_NAME, path); /* it is shorter than f->path */
+    if (f->error != 0 && is_longer(f->env, path, f->size)) {
+        return f->error;
+    }
     rc = env_rename(f->env, f->path, path, NULL);
     if (rc != 0) {
         return rc;

@@ -3,21 +3,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/crc32c.h"
+#include "journal_checksum.h"
 #include "nodes/services/journal/item.h"
 #include "nodes/services/journal/protocol/member.h"
 #include "nodes/services/journal/wire.h"
-#include "proto/frame.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
-
-static void mend_checksum(uint8_t *frame, size_t left)
-{
-    size_t len = left >= FRAME_HEADER_SIZE ? load_le32(frame + 4) : 0;
-    if (len >= FRAME_HEADER_SIZE && len <= left) {
-        store_le32(frame, crc32c(0, frame + 4, len - 4));
-    }
-}
 
 static void write_back(const struct journal_reader *r)
 {

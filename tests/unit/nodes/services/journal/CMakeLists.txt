@@ -10,3 +10,8 @@ weir_test(journal_service
     -Wl,--wrap=views_state,--wrap=store_get_start,--wrap=store_put_start,--wrap=store_put_pieces
     -Wl,--wrap=malloc,--wrap=calloc,--wrap=realloc)
 weir_fuzz(journal_link SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/live/journal_link.c DEPS ${deps})
+set(restarted restarted.c ../../../log/fault_env.c ../../../log/fault_disk.c)
+weir_test(journal_kept SOURCES test_kept.c ${restarted} DEPS ${deps}
+  LIBS -Wl,--wrap=journal_writers_save,--wrap=malloc,--wrap=calloc,--wrap=realloc)
+weir_fuzz(journal_backlog
+  SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/live/journal_backlog.c ${restarted} DEPS ${deps})
