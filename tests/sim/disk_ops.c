@@ -22,6 +22,7 @@ struct file {
     struct event event;
     struct inode *inode;
     bool lock;
+    bool is_video;
 };
 
 struct completion {
@@ -173,6 +174,11 @@ static int do_dir_sync(struct env *env, const char *dir)
 
 /* --- Synchronous calls --- */
 
+static bool is_in_store(const char *path)
+{
+    return strstr(path, "/store") != NULL;
+}
+
 static int op_open(struct env *env, const char *path, int flags, struct env_file **ret_file,
                    struct error *err)
 {
@@ -200,6 +206,7 @@ static int op_open(struct env *env, const char *path, int flags, struct env_file
     struct file *f = sim_alloc(sizeof(*f));
     f->base.env = env;
     f->inode = inode;
+    f->is_video = is_in_store(path);
     f->lock = (flags & ENV_OPEN_LOCK) != 0;
     inode->locked = inode->locked || f->lock;
     list_init(&f->ios);
@@ -255,6 +262,7 @@ static int op_pwrite(struct env_file *file, const void *buf, size_t n, uint64_t 
 
 static int op_sync(struct env_file *file, struct error *err)
 {
+    process_of(file->env)->has_synced_video |= file_of(file)->is_video;
     wait_for(file->env, COST_SYNC);
     int rv = do_sync(file);
     return rv == 0 ? 0 : failed(err, rv);
@@ -284,6 +292,7 @@ static int op_dir_make(struct env *env, const char *path, struct error *err)
 
 static int op_dir_sync(struct env *env, const char *path, struct error *err)
 {
+    process_of(env)->has_synced_video |= is_in_store(path);
     wait_for(env, COST_SYNC);
     int rv = do_dir_sync(env, path);
     return rv == 0 ? 0 : failed(err, rv);

@@ -66,6 +66,9 @@ struct disk {
     unsigned slow;           /* factor; 1: as usual */
     uint64_t stuck_until_ns; /* nothing completes before this time */
     unsigned crash_in;       /* the process dies at the nth change from now on; 0: never */
+    /* Only in streams/, for the syncs below store/: */
+    unsigned video_slow; /* factor; 0: they are like all others */
+    bool is_video_stuck;
 };
 
 enum machine_power { MACHINE_ON, MACHINE_OFF };
@@ -103,6 +106,7 @@ struct process {
     struct process *next_loop;
     struct io_threads *io_threads;
     unsigned *thread_syncs; /* not NULL: an I/O thread runs, and counts its syncs here */
+    bool has_synced_video;  /* that thread has synced something below store/ */
     /* The running program. */
     struct broker *broker; /* its first shard, once all are open; NULL: none */
     struct broker *shards[SIM_SHARDS_MAX];
@@ -156,6 +160,12 @@ enum sim_violation {
     SIM_HANGING,      /* nobody will end a transaction */
     SIM_STALLED,      /* a viewer lost more video than the fault explains */
     SIM_ENDED,        /* a broadcast ended while its encoder was sending */
+    SIM_DISCARDED,    /* a recording lacks video that a running node held */
+    SIM_UNMARKED,     /* or lacks video without a gap */
+    SIM_WRONG_GAP,    /* a gap's length is wrong, or unknown without a need */
+    SIM_UNCUT,        /* a recording still has video that was cut */
+    SIM_WAITED,       /* a successor or an end waited for the disks */
+    SIM_PENDING,      /* video stays pending although the disks work */
     SIM_VIOLATIONS
 };
 

@@ -27,6 +27,12 @@ static const char *const violation_names[SIM_VIOLATIONS] = {
     [SIM_HANGING] = "hanging",
     [SIM_STALLED] = "stalled",
     [SIM_ENDED] = "ended",
+    [SIM_DISCARDED] = "discarded",
+    [SIM_UNMARKED] = "unmarked",
+    [SIM_WRONG_GAP] = "wrong gap",
+    [SIM_UNCUT] = "uncut",
+    [SIM_WAITED] = "waited",
+    [SIM_PENDING] = "pending",
 };
 
 /* --- Random numbers --- */

@@ -3,6 +3,7 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "base/fault.h"
 #include "views/recording/priv.h"
 
 #define GAP_BYTES (RECORDING_SPAN_BYTES + 1)
@@ -23,6 +24,9 @@ bool recording_gap_length(const struct recording_gap *gap, int64_t *ret_us)
 {
     const struct recording_span *span = &gap->span;
     *ret_us = MAX(span->to.us - span->from.us, span->to.position_us - span->from.position_us);
+    if (fault_on("gap_length_halved")) {
+        *ret_us /= 2;
+    }
     return !gap->is_open && *ret_us >= RECORDING_SAME_US;
 }
 
@@ -232,6 +236,9 @@ int recording_note_stored_init(const struct recording *r, uint32_t rendition, ui
 
 int recording_add_open_gap(struct lifecycle_fold *f)
 {
+    if (fault_on("gap_not_at_end")) {
+        return 0;
+    }
     const struct recording_point end = recording_live_end(f->channel);
     struct recording_gap gap = {{end, end}, GAP_LOST, true};
     struct recording r;

@@ -4,6 +4,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+#include "base/fault.h"
 #include "nodes/api/channels/channels.h"
 #include "nodes/api/channels/encoder_hold.h"
 #include "nodes/api/limits.h"
@@ -109,7 +110,9 @@ static void post_end(struct api_request *req)
     API_STEPS(req, check_ended, encoder_hold_set);
     (void)snprintf(req->id, sizeof(req->id), "%016" PRIx64, live->broadcast.id);
     staff_record(req, "end_broadcast", "", req->name, req->id);
-    if (!views_support(req->views, VIEW_LIFECYCLE, req->name, PENDING_RULES)) {
+    if (fault_on("end_discards_backlog")) {
+        end_at_once(req, live);
+    } else if (!views_support(req->views, VIEW_LIFECYCLE, req->name, PENDING_RULES)) {
         submit_end(req, live);
     } else if (api_state(req, sizeof(unsigned)) != NULL) {
         submit_waiting_end(req, live, repeat_if_unsettled);

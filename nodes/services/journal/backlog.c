@@ -3,6 +3,7 @@
  * because the homes hold the bytes too. */
 #include <stdlib.h>
 
+#include "base/fault.h"
 #include "base/logging.h"
 #include "base/metrics.h"
 #include "nodes/services/journal/adoption.h"
@@ -92,6 +93,9 @@ static void on_adopted(void *data, int status)
 
 void journal_backlog_adopt(struct journals *j, const char *channel, bool is_patient)
 {
+    if (fault_on("pending_not_adopted")) {
+        return;
+    }
     struct backlog *b = backlog_new(j, channel);
     if (b == NULL) {
         return;

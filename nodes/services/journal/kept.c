@@ -12,6 +12,7 @@
 #include <limits.h>
 #include <stdlib.h>
 
+#include "base/fault.h"
 #include "base/logging.h"
 #include "base/text/strbuf.h"
 #include "nodes/services/journal/priv.h"
@@ -259,7 +260,7 @@ void journal_kept_load(struct journals *j)
     struct env *env = j->node->env;
     struct env_file *file = NULL;
     char path[PATH_MAX];
-    if (!path_of(j, NEW_NAME, path)) {
+    if (!path_of(j, NEW_NAME, path) || fault_on("backlog_not_loaded")) {
         return;
     }
     j->has_file = env_unlink(env, path, NULL) == 0;

@@ -2,6 +2,7 @@
  * backlog, and the log gets the parts as pending (views/lifecycle/pending.h). */
 #include <string.h>
 
+#include "base/fault.h"
 #include "base/logging.h"
 #include "base/metrics.h"
 #include "nodes/services/recorder/priv.h"
@@ -117,7 +118,7 @@ static void drop_thumbnails(struct lane *lane)
 
 void recorder_pass_backlog(struct recorder *r)
 {
-    if (r->bytes == 0) {
+    if (r->bytes == 0 || fault_on("close_waits_for_disks")) {
         r->hurried_ns = 0;
     }
     if (r->hurried_ns == 0 ||

@@ -38,3 +38,25 @@ add_test(NAME sim_finds_put_repeats
     --jobs 1 --expect-violation)
 set_tests_properties(sim_finds_no_detour sim_finds_put_repeats
   PROPERTIES PASS_REGULAR_EXPRESSION "violation: (stalled|ended)")
+
+# Stories, which end while the backlog grows (story.c).
+add_test(NAME sim_streams_story
+  COMMAND sim_streams --seed 1 --nodes 3 --only video-pause --story reconnect,cut,end,kill)
+add_test(NAME sim_streams_stories COMMAND sim_streams --seeds 1..8 --nodes 3 --story any)
+add_test(NAME sim_streams_stories_one_node COMMAND sim_streams --seeds 1..30 --nodes 1 --story any)
+
+# Each check of a story must find its fault, by its own kind of violation.
+function(weir_story_finds fault nodes story violation)
+  add_test(NAME sim_finds_${fault}
+    COMMAND sim_streams_faults --seeds 1..9 --nodes ${nodes} --only video-pause --story ${story}
+      --fault ${fault} --jobs 1 --expect-violation)
+  set_tests_properties(sim_finds_${fault}
+    PROPERTIES PASS_REGULAR_EXPRESSION "violation: ${violation}")
+endfunction()
+
+weir_story_finds(backlog_not_loaded 1 restart-all discarded)
+weir_story_finds(close_waits_for_disks 1 reconnect waited)
+weir_story_finds(end_discards_backlog 1 end discarded)
+weir_story_finds(gap_length_halved 1 end,kill "wrong gap")
+weir_story_finds(gap_not_at_end 1 kill unmarked)
+weir_story_finds(pending_not_adopted 3 end,kill pending)

@@ -1,132 +1,29 @@
 /* Compares the recordings with what viewers were shown. The simulation runs during each request. */
 #include <inttypes.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
 
-#include "shown.h"
+#include "recorded.h"
+#include "requests.h"
 #include "streams.h"
 
 #define BACKLOG_LIMIT_S 30
-#define RETRY_NS        (500 * SIM_MS)
-#define FILE_SIZE       96
 
-static struct {
-    struct process *process;
-    struct http_client *http;
-    unsigned n_streams;
-    uint64_t limit_ns;
-} audit;
-
-void audit_start(struct env *env, unsigned n_streams)
-{
-    audit.process = process_of(env);
-    audit.n_streams = n_streams;
-    require(http_client_new(env, &audit.http, NULL) == 0, "starting the audit");
-}
-
-/* --- Requests --- */
-
-struct request {
-    unsigned stream;
-    const char *file;
-    bool is_done;
-    struct http_body *body;
-};
-
-static void on_response(void *data, int status, struct http_body *body)
-{
-    struct request *r = data;
-    r->is_done = true;
-    r->body = status == 200 ? http_body_ref(body) : NULL;
-}
-
-static void on_request_due(struct event *event)
-{
-    struct request *r = event->data;
-    unsigned node = (unsigned)sim_between(1, sim.n_nodes);
-    viewer_get(audit.http, node, r->stream, r->file, on_response, r);
-}
-
-/* False: the time is over, or there was a violation. */
-static bool wait_for_retry(void)
-{
-    sim_run_until(sim.now_ns + RETRY_NS);
-    return sim.violation == 0 && sim.now_ns < audit.limit_ns;
-}
-
-/* From any node. NULL: there was a violation. */
-static struct http_body *get(unsigned stream, const char *file)
-{
-    do {
-        struct request r = {.stream = stream, .file = file};
-        struct event due = {0};
-        event_at(&due, audit.process, sim.now_ns, on_request_due, &r);
-        while (!r.is_done && sim_step()) {}
-        if (r.body != NULL) {
-            return r.body;
-        }
-    } while (wait_for_retry());
-    sim_violate(SIM_LOST, "%s of " CHANNEL_FORMAT " can't be read", file, stream);
-    return NULL;
-}
-
-/* --- A recording's playlist --- */
-
-struct recording {
-    uint64_t end_msn; /* after the last listed segment, which may be a gap */
-    unsigned n;
-    uint64_t msns[SHOWN_SEGMENTS_MAX]; /* without gaps */
-};
-
-static void read_recording(unsigned stream, struct recording *ret)
-{
-    char file[FILE_SIZE];
-    (void)snprintf(file, sizeof(file), "vod/%016" PRIx64 "/source.m3u8",
-                   shown_stream(stream)->broadcast);
-    *ret = (struct recording){0};
-    struct http_body *body = get(stream, file);
-    if (body == NULL) {
-        return;
-    }
-    char *text = memcpy(sim_alloc(body->len + 1), body->data, body->len), *rest = text;
-    bool is_gap = false;
-    for (const char *line; (line = strsep(&rest, "\n")) != NULL;) {
-        is_gap |= strcmp(line, "#EXT-X-GAP") == 0;
-        const char *dash = strrchr(line, '-');
-        if (line[0] == '#' || dash == NULL) {
-            continue;
-        }
-        ret->end_msn = strtoull(dash + 1, NULL, 10) + 1;
-        if (!is_gap) {
-            require(ret->n < SHOWN_SEGMENTS_MAX, "reading a recording");
-            ret->msns[ret->n++] = ret->end_msn - 1;
-        }
-        is_gap = false;
-    }
-    free(text);
-    http_body_unref(body);
-}
-
-static bool has_segment(const struct recording *r, uint64_t msn)
+static bool has_segment(const struct recorded *r, uint64_t msn)
 {
     for (unsigned i = 0; i < r->n; i++) {
-        if (r->msns[i] == msn) {
+        if (r->segments[i].msn == msn) {
             return true;
         }
     }
     return false;
 }
 
-/* --- The checks --- */
-
 void audit_note_recorded(void)
 {
-    audit.limit_ns = sim.now_ns + (BACKLOG_LIMIT_S * SIM_S);
-    for (unsigned stream = 0; stream < audit.n_streams && sim.violation == 0; stream++) {
+    requests_limit(BACKLOG_LIMIT_S);
+    for (unsigned stream = 0; stream < streams_count() && sim.violation == 0; stream++) {
         struct shown_stream *shown = shown_stream(stream);
-        struct recording r;
-        read_recording(stream, &r);
+        struct recorded r;
+        recorded_read(stream, &r);
         for (unsigned i = 0; i < shown->n_segments; i++) {
             if (has_segment(&r, shown->segments[i].msn)) {
                 shown->segments[i].fate = FATE_RECORDED;
@@ -137,20 +34,19 @@ void audit_note_recorded(void)
 
 static void check_bytes(unsigned stream, const struct shown_segment *s)
 {
-    char file[FILE_SIZE];
-    (void)snprintf(file, sizeof(file), "%016" PRIx64 "/source/seg-%" PRIu64 ".m4s",
-                   shown_stream(stream)->broadcast, s->msn);
-    struct http_body *body = get(stream, file);
+    struct http_body *body = recorded_segment(stream, s->msn);
     if (body == NULL) {
         return;
     }
     if (!shown_segment_equals(s, body)) {
-        sim_violate(SIM_DIVERGED, "%s of " CHANNEL_FORMAT " differs from its parts", file, stream);
+        sim_violate(SIM_DIVERGED,
+                    "segment %" PRIu64 " of " CHANNEL_FORMAT " differs from its parts", s->msn,
+                    stream);
     }
     http_body_unref(body);
 }
 
-static void check_segments(unsigned stream, const struct recording *r, unsigned lost_max)
+static void check_segments(unsigned stream, const struct recorded *r, unsigned lost_max)
 {
     struct shown_stream *shown = shown_stream(stream);
     unsigned n_lost = 0;
@@ -175,14 +71,14 @@ static void check_segments(unsigned stream, const struct recording *r, unsigned 
 }
 
 /* Reads the recording once it has video from this segment on. */
-static void await_recording(unsigned stream, uint64_t msn, struct recording *ret)
+static void await_recording(unsigned stream, uint64_t msn, struct recorded *ret)
 {
     do {
-        read_recording(stream, ret);
-        if (ret->n > 0 && ret->msns[ret->n - 1] >= msn) {
+        recorded_read(stream, ret);
+        if (ret->n > 0 && ret->segments[ret->n - 1].msn >= msn) {
             return;
         }
-    } while (wait_for_retry());
+    } while (requests_pause());
     sim_violate(SIM_STALLED, "the recording of " CHANNEL_FORMAT " doesn't reach segment %" PRIu64,
                 stream, msn);
 }
@@ -190,12 +86,12 @@ static void await_recording(unsigned stream, uint64_t msn, struct recording *ret
 void audit_recordings(unsigned lost_max)
 {
     uint64_t newest_msns[STREAMS_MAX] = {0}, began_ns = sim.now_ns;
-    for (unsigned stream = 0; stream < audit.n_streams; stream++) {
+    for (unsigned stream = 0; stream < streams_count(); stream++) {
         newest_msns[stream] = shown_stream(stream)->newest_msn;
     }
-    audit.limit_ns = began_ns + (BACKLOG_LIMIT_S * SIM_S);
-    for (unsigned stream = 0; stream < audit.n_streams && sim.violation == 0; stream++) {
-        struct recording r;
+    requests_limit(BACKLOG_LIMIT_S);
+    for (unsigned stream = 0; stream < streams_count() && sim.violation == 0; stream++) {
+        struct recorded r;
         await_recording(stream, newest_msns[stream], &r);
         check_segments(stream, &r, lost_max);
     }

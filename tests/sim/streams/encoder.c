@@ -1,9 +1,10 @@
-/* Encoders that send a small file in a loop over RTMP. One that loses its connection tries the next
- * node after a pause. */
+/* Encoders that send a small file in a loop over RTMP, with a number in each frame. One that loses
+ * its connection tries the next node after a pause. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "frames.h"
 #include "media/rtmp/client.h"
 #include "proto/accounts.pb-c.h"
 #include "streams.h"
@@ -12,9 +13,9 @@
 
 #define FLV_HEADER_SIZE  13
 #define FLV_VIDEO        9
+#define AVC_HEADER_SIZE  5
 #define FILE_MS          2048
 #define PERIOD_MS        128
-#define RECONNECT_US     2000000
 #define CONNECT_LIMIT_US 1000000
 #define FIRST_CONNECT_US 500000
 
@@ -30,6 +31,7 @@ struct encoder {
 
 static struct encoder encoders[STREAMS_MAX];
 static unsigned n_disconnects;
+static bool stay_away;
 static struct {
     uint8_t bytes[8192];
     size_t len;
@@ -47,7 +49,7 @@ static void reconnect_later(struct encoder *e)
     n_disconnects++;
     rtmp_client_close(&e->client);
     e->node = e->node % sim.n_nodes + 1;
-    env_timer_start(&e->timer, RECONNECT_US, on_connect_due);
+    env_timer_start(&e->timer, ENCODER_PAUSE_NS / SIM_US, on_connect_due);
 }
 
 static void flush(struct encoder *e)
@@ -59,6 +61,20 @@ static void flush(struct encoder *e)
     } else {
         bytes_consume(&e->client.out, (size_t)n);
     }
+}
+
+static void put_numbered(struct encoder *e, struct rtmp_message m)
+{
+    struct bytes body;
+    bytes_init(&body, sizeof(file.bytes));
+    bytes_put(&body, m.body, AVC_HEADER_SIZE);
+    frames_put_number(e->number, m.timestamp_ms == 0, &body);
+    bytes_put(&body, m.body + AVC_HEADER_SIZE, m.len - AVC_HEADER_SIZE);
+    require(bytes_error(&body) == 0, "numbering a frame");
+    m.body = body.data;
+    m.len = (uint32_t)body.len;
+    rtmp_client_put(&e->client.out, &m);
+    bytes_close(&body);
 }
 
 static void put_period(struct encoder *e)
@@ -74,7 +90,12 @@ static void put_period(struct encoder *e)
         m.body = cursor_take(&in, m.len + 4);
         m.timestamp_ms = e->sent_ms - from_ms + time_ms;
         bool is_frame = m.type <= FLV_VIDEO && m.body[1] == 1;
-        if (time_ms - from_ms < PERIOD_MS && (is_frame || e->sent_ms == 0)) {
+        if (time_ms - from_ms >= PERIOD_MS) {
+            continue;
+        }
+        if (is_frame && m.type == FLV_VIDEO) {
+            put_numbered(e, m);
+        } else if (is_frame || e->sent_ms == 0) {
             rtmp_client_put(&e->client.out, &m);
         }
     }
@@ -114,8 +135,7 @@ static void on_connected(struct env_stream *stream, int status)
     on_period(&e->timer);
 }
 
-/* The kernel would retry a machine without power at growing intervals. */
-static void on_connect_timeout(struct env_timer *timer)
+static void on_timeout(struct env_timer *timer)
 {
     reconnect_later(timer->data);
 }
@@ -123,12 +143,16 @@ static void on_connect_timeout(struct env_timer *timer)
 static void on_connect_due(struct env_timer *timer)
 {
     struct encoder *e = timer->data;
+    if (stay_away) {
+        return;
+    }
     e->sent_ms = 0;
     rtmp_client_init(&e->client, &e->target);
     int rc = env_connect(timer->env, sim.machines[e->node].host, PORT_RTMP, on_connected, e,
                          &e->stream, NULL);
     require(rc == 0, "connecting an encoder");
-    env_timer_start(timer, CONNECT_LIMIT_US, on_connect_timeout);
+    /* The kernel would retry a machine without power at growing intervals. */
+    env_timer_start(timer, CONNECT_LIMIT_US, on_timeout);
 }
 
 void encoders_leave(unsigned node)
@@ -136,6 +160,33 @@ void encoders_leave(unsigned node)
     for (unsigned i = 0; i < STREAMS_MAX; i++) {
         if (encoders[i].stream != NULL && encoders[i].node == node) {
             reconnect_later(&encoders[i]);
+        }
+    }
+}
+
+void encoders_stay_away(void)
+{
+    stay_away = true;
+}
+
+/* A close right behind it could reset the connection. */
+static void say_goodbye(struct encoder *e)
+{
+    rtmp_client_unpublish(&e->client);
+    env_timer_start(&e->timer, CONNECT_LIMIT_US, on_timeout);
+    flush(e);
+}
+
+void encoders_disconnect(bool with_goodbye)
+{
+    for (struct encoder *e = encoders; e < encoders + STREAMS_MAX; e++) {
+        if (e->stream == NULL) {
+            continue;
+        }
+        if (with_goodbye && e->client.state == RTMP_CLIENT_PUBLISHING) {
+            say_goodbye(e);
+        } else {
+            reconnect_later(e);
         }
     }
 }

@@ -8,6 +8,8 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "faults.h"
+#include "frames.h"
 #include "streams.h"
 
 #define FAILOVER_S       6
@@ -19,33 +21,14 @@
 /* An fsync takes 0.2 to 2 s on average. */
 #define SLOWNESS_MIN 400
 #define SLOWNESS_MAX 4000
+/* An fsync of video takes 1.5 to 10 s on average. */
+#define VIDEO_SLOWNESS_MIN 3000
+#define VIDEO_SLOWNESS_MAX 20000
 /* Below media.free_mib_min, and above log.free_mib_min. */
 #define FULL_DISK_FREE_BYTES (750ULL << 20)
+#define SPACE_NOTICED_MS     6000 /* a disk that has refused a put is avoided for a while */
 #define CRASH_SEGMENTS_MAX   2
 #define ANY_SEGMENTS         UINT_MAX
-
-struct fault {
-    const struct fault_kind *kind;
-    struct machine *node, *peer;
-    uint64_t length_ns;
-};
-
-enum fault_reach {
-    REACH_NONE,     /* every node must go on serving */
-    REACH_NODE,     /* every other node must */
-    REACH_MAJORITY, /* none can */
-};
-
-struct fault_kind {
-    const char *name;
-    void (*inject)(const struct fault *f);
-    enum fault_reach reach;
-    unsigned shortest_s, longest_s;
-    unsigned loss_max_s;     /* of a viewer, unless it reaches a majority */
-    unsigned unrecorded_max; /* published segments of a stream */
-    bool may_move_encoders;
-    bool fits_one_node;
-};
 
 /* --- The kinds --- */
 
@@ -67,6 +50,24 @@ static void slow_disks(const struct fault *f)
     slow_disk(f);
     for (unsigned id = 1; id <= sim.n_nodes; id++) {
         sim.machines[id].disk.slow = f->node->disk.slow;
+    }
+}
+
+static void pause_video_disks(const struct fault *f)
+{
+    (void)f;
+    for (unsigned id = 1; id <= sim.n_nodes; id++) {
+        sim.machines[id].disk.is_video_stuck = true;
+    }
+}
+
+static void slow_video_disks(const struct fault *f)
+{
+    (void)f;
+    const unsigned slowness = (unsigned)sim_between(VIDEO_SLOWNESS_MIN, VIDEO_SLOWNESS_MAX);
+    sim_say("fault: syncs of video are %u times slower", slowness);
+    for (unsigned id = 1; id <= sim.n_nodes; id++) {
+        sim.machines[id].disk.video_slow = slowness;
     }
 }
 
@@ -169,6 +170,10 @@ static const struct fault_kind kinds[] = {
     {"pause", pause_disks, REACH_NONE, 5, 60, .loss_max_s = UNNOTICED_S, .fits_one_node = true},
     {"slow", slow_disk, REACH_NONE, 10, 60, .loss_max_s = UNNOTICED_S},
     {"slow-all", slow_disks, REACH_NONE, 10, 60, .loss_max_s = UNNOTICED_S, .fits_one_node = true},
+    {"video-pause", pause_video_disks, REACH_NONE, 10, 60, .loss_max_s = UNNOTICED_S,
+     .fits_one_node = true, .spares_log = true},
+    {"video-slow", slow_video_disks, REACH_NONE, 10, 60, .loss_max_s = UNNOTICED_S,
+     .fits_one_node = true, .spares_log = true},
     {"frozen", freeze_disk, REACH_NONE, 10, 60, .loss_max_s = UNNOTICED_S},
     {"full", fill_disk, REACH_NONE, 10, 60, .loss_max_s = UNNOTICED_S},
     {"full-all", fill_disks, REACH_NONE, 10, 60, .loss_max_s = UNNOTICED_S,
@@ -198,11 +203,6 @@ const struct fault_kind *fault_kind_named(const char *name)
         }
     }
     return NULL;
-}
-
-bool fault_kind_needs_cluster(const struct fault_kind *kind)
-{
-    return !kind->fits_one_node;
 }
 
 const struct fault_kind *fault_kind_random(void)
@@ -266,35 +266,49 @@ static void on_check(struct event *event)
     event_at(event, NULL, sim.now_ns + CHECK_NS, on_check, event->data);
 }
 
-static struct fault choose(const struct fault_kind *kind)
+/* --- The course of a fault --- */
+
+struct fault fault_inject(const struct fault_kind *kind)
 {
     uint64_t node = sim_below(sim.n_nodes);
     uint64_t peer = (node + sim_between(1, MAX(sim.n_nodes - 1, 1))) % sim.n_nodes;
-    return (struct fault){kind, &sim.machines[1 + node], &sim.machines[1 + peer],
-                          sim_between(kind->shortest_s * SIM_S, kind->longest_s * SIM_S)};
-}
-
-void fault_run(const struct fault_kind *kind)
-{
-    struct fault f = choose(kind);
-    struct event check = {0};
-    unsigned slowness = f.node->disk.slow, disconnects = encoders_disconnects();
+    const struct fault f = {kind, &sim.machines[1 + node], &sim.machines[1 + peer],
+                            sim_between(kind->shortest_s * SIM_S, kind->longest_s * SIM_S),
+                            sim.machines[1 + node].disk.slow};
     audit_note_recorded();
     sim_say("fault: %s for %.1f s, node n%u, peer n%u", kind->name, seconds(f.length_ns),
             f.node->id, f.peer->id);
     viewers_reset_losses();
     kind->inject(&f);
-    event_at(&check, NULL, sim.now_ns, on_check, &f);
-    sim_run_until(sim.now_ns + f.length_ns);
+    return f;
+}
 
+void fault_heal(const struct fault *f)
+{
     sim_say("fault: healed");
     memset(sim.cut, 0, sizeof(sim.cut));
     memset(sim.small_mtu, 0, sizeof(sim.small_mtu));
     sim.cut_port = 0;
     for (unsigned id = 1; id <= sim.n_nodes; id++) {
-        sim.machines[id].disk.slow = slowness;
-        sim.machines[id].disk.capacity = STREAMS_DISK_BYTES;
+        struct disk *d = &sim.machines[id].disk;
+        d->slow = f->usual_slowness;
+        d->video_slow = 0;
+        d->is_video_stuck = false;
+        d->capacity = STREAMS_DISK_BYTES;
     }
+    if (f->kind->unrecorded_max > 0) {
+        frames_allow_loss(f->kind->unrecorded_max == ANY_SEGMENTS ? SPACE_NOTICED_MS : 0);
+    }
+}
+
+void fault_run(const struct fault_kind *kind)
+{
+    const unsigned disconnects = encoders_disconnects();
+    struct fault f = fault_inject(kind);
+    struct event check = {0};
+    event_at(&check, NULL, sim.now_ns, on_check, &f);
+    sim_run_until(sim.now_ns + f.length_ns);
+    fault_heal(&f);
     if (kind->reach == REACH_MAJORITY) {
         viewers_reset_losses();
     }

@@ -3,6 +3,7 @@
  *
  * The configuration, the lock file and the views' RocksDB are real files in a temporary folder. */
 #include <ftw.h>
+#include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -18,6 +19,8 @@
 #include "base/system/resources.h"
 #include "base/system/time_gauge.h"
 #include "base/text/strbuf.h"
+#include "net/transfer_thread.h"
+#include "nodes/api/search/feed.h"
 #include "streams.h"
 #include "views/store.h"
 #include "wrap.h"
@@ -103,6 +106,15 @@ WRAP(void *, map_get,
     return NULL;
 }
 
+/* --- Nonces, which the trace gets through the log --- */
+
+WRAP(void, randombytes_buf, (void *buffer, size_t size))
+{
+    for (size_t i = 0; i < size; i++) {
+        ((uint8_t *)buffer)[i] = (uint8_t)sim_below(UINT8_MAX + 1);
+    }
+}
+
 /* --- Processors --- */
 
 WRAP(void, resources_read, (struct resources * ret_resources))
@@ -120,6 +132,42 @@ WRAP(uv_loop_t *, env_uv_loop, (struct env * env))
 {
     (void)env;
     return uv_default_loop();
+}
+
+/* --- Threads of the API. Nobody searches, and no mail or webhook is sent. --- */
+
+WRAP(int, search_feed_new,
+     (const struct node *node, struct search_feed **ret_feed, struct error *err))
+{
+    (void)node, (void)ret_feed;
+    return error_set(err, WEIR_EUNAVAILABLE, "it is not simulated");
+}
+
+WRAP(bool, transfer_thread_start,
+     (struct transfer_thread * thread, struct env *env, void (*tried)(struct env_post *done)))
+{
+    *thread = (struct transfer_thread){.env = env, .tried = tried};
+    return true;
+}
+
+WRAP(void, transfer_thread_add, (struct transfer_thread * thread, struct transfer *t))
+{
+    (void)thread, (void)t;
+    require(false, "staying without transfers");
+}
+
+WRAP(void, transfer_thread_stop,
+     (struct transfer_thread * thread, void (*cb)(struct env_post *ended), void *data))
+{
+    thread->ended.data = data;
+    if (cb != NULL) {
+        env_post(thread->env, &thread->ended, cb);
+    }
+}
+
+WRAP(void, transfer_thread_join, (struct transfer_thread * thread))
+{
+    (void)thread;
 }
 
 /* --- Metrics, through which the parts of a node report their condition --- */

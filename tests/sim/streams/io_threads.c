@@ -1,7 +1,8 @@
 /* The I/O threads of a loop, with the queues and the order of base/uv/io.c. All threads of a
  * machine share a disk that runs only a few syncs at once, so it can be overloaded.
  *
- * A thread carries out a job at once, and then stays busy for each of the job's syncs. */
+ * A thread carries out a job at once, and then stays busy for each of the job's syncs. A fault may
+ * delay only those of the store, as if video had a disk of its own. */
 #include <stdlib.h>
 #include <sys/param.h>
 
@@ -11,12 +12,14 @@
 
 #define DISK_SYNCS_MAX 8
 #define JOB_NS         (50 * SIM_US) /* without its syncs */
+#define STUCK_POLL_NS  (100 * SIM_MS)
 
 /* The first queue of each kind. A file's address names its queue. */
 enum {
     QUEUE_SLOW = IO_CALL_QUEUES,
     QUEUE_LIVE = QUEUE_SLOW + CALL_KEYS_SLOW,
-    QUEUE_DIRS = QUEUE_LIVE + CALL_KEYS_LIVE,
+    QUEUE_THREAD = QUEUE_LIVE + CALL_KEYS_LIVE,
+    QUEUE_DIRS = QUEUE_THREAD + CALL_THREADS,
     QUEUE_NAMES,
 };
 
@@ -27,6 +30,7 @@ struct job {
     struct env_io *io;
     uintptr_t queue; /* its jobs run one after the other */
     unsigned syncs_left;
+    bool is_video;
 };
 
 struct io_threads {
@@ -62,7 +66,9 @@ static void perform(struct job *job)
     }
     struct env_call *call = io->data;
     job->loop->thread_syncs = &job->syncs_left;
+    job->loop->has_synced_video = job->queue == QUEUE_THREAD + CALL_THREAD_MEDIA_PROBE;
     io->status = call->fn(call);
+    job->is_video = job->loop->has_synced_video;
     job->loop->thread_syncs = NULL;
 }
 
@@ -122,8 +128,16 @@ static void on_step(struct event *event)
         finish(job);
         return;
     }
+    const struct disk *d = &job->loop->machine->disk;
+    if (job->is_video && d->is_video_stuck) {
+        event_at(event, job->loop, sim.now_ns + STUCK_POLL_NS, on_step, job);
+        return;
+    }
     job->syncs_left--;
-    event_at(event, job->loop, start_sync(job->loop->machine, sim.now_ns), on_step, job);
+    const uint64_t end_ns = job->is_video && d->video_slow != 0
+                                ? sim.now_ns + disk_sync_ns(&(struct disk){.slow = d->video_slow})
+                                : start_sync(job->loop->machine, sim.now_ns);
+    event_at(event, job->loop, end_ns, on_step, job);
 }
 
 static void begin(struct job *job)
@@ -174,6 +188,8 @@ static void op_call_start(struct env *env, uint64_t key, struct env_io *io)
         enqueue(env, QUEUE_SLOW + (key - CALL_KEY_SLOW_FIRST), io);
     } else if (key >= CALL_KEY_LIVE_FIRST) {
         enqueue(env, QUEUE_LIVE + (key - CALL_KEY_LIVE_FIRST), io);
+    } else if (key >= CALL_KEY_THREAD_FIRST) {
+        enqueue(env, QUEUE_THREAD + (key - CALL_KEY_THREAD_FIRST), io);
     } else {
         enqueue(env, key % IO_CALL_QUEUES, io);
     }

@@ -5,6 +5,9 @@
 #include <sys/param.h>
 
 #include "campaign.h"
+#include "faults.h"
+#include "requests.h"
+#include "story.h"
 #include "streams.h"
 
 #define FAULTS_PER_RUN 3
@@ -14,18 +17,21 @@
 #define LOADED_DISK_SLOWNESS 100
 
 static const char *only_fault; /* NULL: several, by seed */
+static const char *story;      /* NULL: by seed, or none with `only_fault` */
 
 static const char usage[] =
     "with --streams:\n"
     "  --nodes 1        a site with a single node\n"
-    "  --only KIND      one fault of that kind (tests/sim/streams/faults.c)\n";
+    "  --only KIND      one fault of that kind (tests/sim/streams/faults.c)\n"
+    "  --story STEP,... only a fault during which this happens (tests/sim/streams/story.c)\n"
+    "  --story any      the same, with steps by seed\n";
 
 static bool is_loaded(void)
 {
     return sim.seed % 2 == 0;
 }
 
-static unsigned count_streams(void)
+unsigned streams_count(void)
 {
     return sim.n_nodes * (is_loaded() ? STREAMS_PER_NODE_MAX : 1);
 }
@@ -38,7 +44,7 @@ static void start_nodes(void)
     sim.n_clients = 1;
     unsigned n_with_log = sim_one_in(2) ? sim.n_nodes : MIN(sim.n_nodes, 3);
     sim_say("%u nodes, %u with the log, %u shards, %u streams", sim.n_nodes, n_with_log,
-            sim.n_shards, count_streams());
+            sim.n_shards, streams_count());
     machines_init();
     nodes_configure(n_with_log);
     for (unsigned id = 1; id <= sim.n_nodes; id++) {
@@ -54,9 +60,9 @@ static void start_clients(struct event *event)
 {
     struct env *env = &event->owner->env;
     unsigned n = sim.n_nodes, viewers_each = is_loaded() ? 1 : n;
-    encoders_start(env, count_streams());
-    audit_start(env, count_streams());
-    for (unsigned stream = 0; stream < count_streams(); stream++) {
+    encoders_start(env, streams_count());
+    requests_start(env);
+    for (unsigned stream = 0; stream < streams_count(); stream++) {
         for (unsigned i = 0; i < viewers_each; i++) {
             viewer_start(env, stream, 1 + (stream / n + i) % n);
         }
@@ -81,6 +87,24 @@ static bool start_streams(void)
     return run_until_steady(START_LIMIT_S);
 }
 
+static void run_faults(void)
+{
+    const struct fault_kind *only = only_fault != NULL ? fault_kind_named(only_fault) : NULL;
+    if (story != NULL) {
+        story_run(only, story);
+        return;
+    }
+    if (only != NULL) {
+        fault_run(only);
+        story_end_quietly();
+        return;
+    }
+    for (unsigned i = 0; i < FAULTS_PER_RUN && sim.violation == 0; i++) {
+        fault_run(fault_kind_random());
+    }
+    story_run(NULL, STORY_BY_SEED);
+}
+
 static void run(void)
 {
     (void)clearenv(); /* WEIR_* variables would configure the nodes */
@@ -89,10 +113,8 @@ static void run(void)
     if (!start_streams()) {
         sim_violate(SIM_STUCK, "the streams don't play, without any fault");
     }
-    unsigned n_faults = only_fault != NULL ? 1 : FAULTS_PER_RUN;
-    for (unsigned i = 0; i < n_faults && sim.violation == 0; i++) {
-        fault_run(only_fault != NULL ? fault_kind_named(only_fault) : fault_kind_random());
-    }
+    run_faults();
+    audit_frames();
     host_leave_folder();
 }
 
@@ -102,6 +124,9 @@ static void say_options(const struct sim_options *options)
     printf(" --streams");
     if (only_fault != NULL) {
         printf(" --only %s", only_fault);
+    }
+    if (story != NULL) {
+        printf(" --story %s", story);
     }
 }
 
@@ -114,7 +139,7 @@ static void say_mean(const struct sim_options *options, const struct sim_counts 
 
 static bool is_possible(const struct fault_kind *kind, unsigned n_nodes)
 {
-    return kind != NULL && (n_nodes != 1 || !fault_kind_needs_cluster(kind));
+    return kind != NULL && (n_nodes != 1 || kind->fits_one_node);
 }
 
 static void parse(int argc, char **argv, struct campaign *campaign)
@@ -123,16 +148,19 @@ static void parse(int argc, char **argv, struct campaign *campaign)
         CAMPAIGN_OPTIONS,
         {"streams", no_argument, NULL, 'm'}, /* by it, ./dev sim has chosen this program */
         {"only", required_argument, NULL, 'o'},
+        {"story", required_argument, NULL, 'y'},
         {NULL, 0, NULL, 0},
     };
     for (int letter; (letter = getopt_long(argc, argv, "", names, NULL)) != -1;) {
         if (letter == 'o') {
             only_fault = optarg;
+        } else if (letter == 'y') {
+            story = optarg;
         } else if (letter != 'm') {
             campaign_take_option(campaign, letter);
         }
     }
-    if (optind != argc ||
+    if (optind != argc || (story != NULL && !story_is_valid(story)) ||
         (only_fault != NULL && !is_possible(fault_kind_named(only_fault), campaign->run.nodes))) {
         campaign_usage(campaign);
     }

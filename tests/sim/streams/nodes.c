@@ -1,10 +1,11 @@
-/* Starts and kills `weir node`. This file replaces base/env_loop.c.
+/* Starts, stops and kills `weir node`. This file replaces base/env_loop.c.
  *
  * A node starts on real threads, one at a time, while the simulator waits. Each thread then blocks
  * for good in env_loop_run_until, and the simulator's thread runs the events of its loop. */
 #include <fcntl.h>
 #include <pthread.h>
 #include <semaphore.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/stat.h>
@@ -13,14 +14,23 @@
 #include "base/env_loop.h"
 #include "nodes/program/node.h"
 #include "streams.h"
+#include "wrap.h"
 
-#define PATH_SIZE 32
+#define PATH_SIZE  32
+#define RESTART_NS SIM_S
 
 struct env_loop {
     struct process *process;
     struct event first_turn;
     bool is_front;
+    /* Of a front loop: */
+    env_signal_cb on_signal;
+    void *signal_data;
+    const bool *is_done;
+    struct event signal, alarm;
 };
+
+static struct env_loop *front_loops[SIM_NODES_MAX + 1]; /* NULL: the node is down */
 
 static struct {
     struct machine *machine;
@@ -45,6 +55,7 @@ int env_loop_new(struct env_loop **ret_loop, struct error *err)
     loop->is_front = previous == NULL;
     if (loop->is_front) {
         sim.running = loop->process;
+        front_loops[boot.machine->id] = loop;
     } else {
         loop->process->life = previous->life;
     }
@@ -66,7 +77,8 @@ void env_loop_measure_pauses(struct env_loop *loop)
 
 void env_loop_on_signals(struct env_loop *loop, env_signal_cb cb, void *data)
 {
-    (void)loop, (void)cb, (void)data;
+    loop->on_signal = cb;
+    loop->signal_data = data;
 }
 
 void env_loop_on_hangup(struct env_loop *loop, env_signal_cb cb, void *data)
@@ -81,7 +93,7 @@ void env_loop_on_restart(struct env_loop *loop, env_signal_cb cb, void *data)
 
 void env_loop_run_until(struct env_loop *loop, const bool *done)
 {
-    (void)done;
+    loop->is_done = done;
     if (loop->is_front) {
         (void)sem_post(&boot.is_done);
     }
@@ -95,10 +107,14 @@ void env_loop_free(struct env_loop *loop)
     free(loop);
 }
 
-/* The log's replicas are checked by the other mode. */
+/* A node exits when its front loop is done. The log's replicas are checked by the other mode. */
 void check_process(struct process *p)
 {
-    (void)p;
+    const struct env_loop *front = p->machine->client ? NULL : front_loops[p->machine->id];
+    if (front != NULL && *front->is_done) {
+        sim_say("n%u has stopped", p->machine->id);
+        machine_crash(p->machine, CRASH_KILL, RESTART_NS);
+    }
 }
 
 /* --- Configuration --- */
@@ -127,7 +143,7 @@ void nodes_configure(unsigned n_with_log)
         require(fd >= 0, "writing a configuration");
         /* The path is the same in every run, because the trace includes it. */
         dprintf(fd, "node.name = n%u\nnode.data = /proc/self/cwd/n%u\n", id, id);
-        dprintf(fd, "node.roles = %s ingest transcode edge\n", id <= n_with_log ? "log" : "");
+        dprintf(fd, "node.roles = %s ingest transcode edge api\n", id <= n_with_log ? "log" : "");
         dprintf(fd, "cluster.secret = " STREAMS_SECRET "\ntls.plain = yes\nmedia.ladder = none\n");
         dprintf(fd, "log.shards = %u\nlog.segment_mib = 1\n", sim.n_shards);
         write_members(fd, n_with_log);
@@ -135,7 +151,7 @@ void nodes_configure(unsigned n_with_log)
     }
 }
 
-/* --- Starting and killing --- */
+/* --- Starting, stopping and killing --- */
 
 static void *run_node(void *machine)
 {
@@ -178,9 +194,46 @@ void machine_crash(struct machine *m, enum crash how, uint64_t back_in_ns)
         net_abandon(loop, how == CRASH_KILL);
     }
     m->process = NULL;
+    front_loops[m->id] = NULL;
     if (how == CRASH_POWER) {
         m->power = MACHINE_OFF;
         disk_power_loss(&m->disk);
     }
     machine_boot_in(m, back_in_ns);
+}
+
+static void on_signal_due(struct event *event)
+{
+    const struct env_loop *front = event->data;
+    front->on_signal(front->signal_data, SIGTERM);
+}
+
+void node_stop(struct machine *m)
+{
+    struct env_loop *front = front_loops[m->id];
+    if (front != NULL && front->signal.fn == NULL) {
+        event_at(&front->signal, front->process, sim.now_ns, on_signal_due, front);
+    }
+}
+
+bool node_is_running(const struct machine *m)
+{
+    return front_loops[m->id] != NULL && front_loops[m->id]->signal.fn == NULL;
+}
+
+static void on_alarm(struct event *event)
+{
+    const struct process *front = event->data;
+    if (!front->dead) {
+        sim_say("n%u exits at its alarm", front->machine->id);
+        machine_crash(front->machine, CRASH_KILL, RESTART_NS);
+    }
+}
+
+/* It limits a node's stop. */
+WRAP(unsigned, alarm, (unsigned seconds))
+{
+    struct env_loop *front = front_loops[sim.running->machine->id];
+    event_at(&front->alarm, NULL, sim.now_ns + (seconds * SIM_S), on_alarm, front->process);
+    return 0;
 }

@@ -4,6 +4,7 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "frames.h"
 #include "streams.h"
 
 static struct shown_stream streams[STREAMS_MAX];
@@ -71,9 +72,11 @@ static bool has_at(const struct http_body *whole, size_t at, const struct http_b
 
 void shown_fetched(unsigned stream, const struct part *part, struct http_body *bytes)
 {
-    struct shown_part *known = &find_or_add(&streams[stream], part->msn)->parts[part->index];
+    struct shown_segment *s = find_or_add(&streams[stream], part->msn);
+    struct shown_part *known = &s->parts[part->index];
     if (known->bytes == NULL) {
         known->bytes = http_body_ref(bytes);
+        frames_note_seen(stream, s, bytes);
     } else if (known->bytes->len != bytes->len || !has_at(known->bytes, 0, bytes)) {
         report_fork(stream, part, "has two contents");
     }

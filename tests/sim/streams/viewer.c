@@ -27,6 +27,7 @@ struct viewer {
     struct part played; /* the last one; broadcast 0: none yet */
     struct part listed; /* the newest one of the last playlist */
     uint64_t media_sequence;
+    bool has_ended; /* its broadcast */
     struct part queue[QUEUE_MAX];
     unsigned n_queued;
     uint64_t buffered_until_ns, lost_ns;
@@ -34,6 +35,7 @@ struct viewer {
 
 static struct viewer viewers[STREAMS_MAX];
 static unsigned n_viewers;
+static bool may_end;
 
 /* --- Playing --- */
 
@@ -133,12 +135,13 @@ static void drop_first(struct viewer *v)
 
 static void read_playlist(struct viewer *v, const char *text)
 {
-    bool has_played = v->played.broadcast != 0, has_ended = strstr(text, "#EXT-X-ENDLIST") != NULL;
+    bool has_played = v->played.broadcast != 0;
     struct part newest = {0};
+    v->has_ended = strstr(text, "#EXT-X-ENDLIST") != NULL;
     for (const char *line = text; (line = strstr(line, PART_TAG)) != NULL; line++) {
         const struct part part = parse_part(line);
         if (has_played && part.broadcast != v->played.broadcast) {
-            has_ended = true;
+            v->has_ended = true;
             break;
         }
         shown_listed(v->stream, &newest, &part);
@@ -151,10 +154,16 @@ static void read_playlist(struct viewer *v, const char *text)
         }
         v->queue[v->n_queued++] = part;
     }
-    if (has_ended) {
+    if (!v->has_ended) {
+        check_progress(v, text, &newest);
+    } else if (!may_end) {
         sim_violate(SIM_ENDED, "the broadcast of " CHANNEL_FORMAT, v->stream);
     }
-    check_progress(v, text, &newest);
+}
+
+void viewers_allow_end(void)
+{
+    may_end = true;
 }
 
 /* --- Requests --- */
@@ -164,7 +173,16 @@ static void on_playlist(void *data, int status, struct http_body *body);
 
 static void get(struct viewer *v, const char *file, http_call_cb cb)
 {
-    viewer_get(v->http, v->node, v->stream, file, cb, v);
+    char path[2 * PATH_SIZE];
+    struct http_call *call = NULL;
+    (void)snprintf(path, sizeof(path), "/hls/" CHANNEL_FORMAT "/%s", v->stream, file);
+    const struct http_call_options options = {.method = "GET",
+                                              .host = sim.machines[v->node].host,
+                                              .port = PORT_HTTP,
+                                              .path = path,
+                                              .timeout_ms = TIMEOUT_MS,
+                                              .response_max = 1 << 20};
+    require(http_call(v->http, &options, cb, v, &call, NULL) == 0, "a viewer's request");
 }
 
 static void on_retry(struct env_timer *timer)
@@ -205,26 +223,14 @@ static void on_playlist(void *data, int status, struct http_body *body)
         read_playlist(v, text);
         free(text);
     }
+    if (v->n_queued == 0 && v->has_ended) {
+        return;
+    }
     if (v->n_queued == 0) {
         retry_later(v, "playlist", status);
         return;
     }
     request_next(v);
-}
-
-void viewer_get(struct http_client *http, unsigned node, unsigned stream, const char *file,
-                http_call_cb cb, void *data)
-{
-    char path[2 * PATH_SIZE];
-    struct http_call *call = NULL;
-    (void)snprintf(path, sizeof(path), "/hls/" CHANNEL_FORMAT "/%s", stream, file);
-    const struct http_call_options options = {.method = "GET",
-                                              .host = sim.machines[node].host,
-                                              .port = PORT_HTTP,
-                                              .path = path,
-                                              .timeout_ms = TIMEOUT_MS,
-                                              .response_max = 1 << 20};
-    require(http_call(http, &options, cb, data, &call, NULL) == 0, "a viewer's request");
 }
 
 static void request_next(struct viewer *v)

@@ -1,5 +1,6 @@
 /* Replaces the process `weir worker`, whose threads would make runs differ. It runs the worker's
  * packager and sink for the source, on its node's loop. It makes no other renditions. */
+#include <signal.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
@@ -14,15 +15,18 @@
 #define READ_BYTES (64 << 10)
 
 struct worker {
+    struct list link;
     struct process *loop;
     struct process_events events;
     struct outlet outlet; /* writes to a file in memory */
     off_t n_delivered;    /* of that file's bytes */
-    struct event delivery;
+    struct event delivery, death;
     bool is_read;
     struct packager *packager;
     struct sink sink;
 };
+
+static struct list workers = {&workers, &workers};
 
 /* base/process.h and sim.h each have a `struct process`. */
 static struct worker *worker_of(struct process *child)
@@ -107,6 +111,25 @@ static bool take_frame(struct worker *w, const struct wire_frame *f)
     }
 }
 
+/* --- Crashes --- */
+
+static void on_death(struct event *event)
+{
+    struct worker *w = event->data;
+    w->is_read = false;
+    event_cancel(&w->delivery);
+    w->events.exited(w->events.data, 0, SIGKILL);
+}
+
+void workers_kill(void)
+{
+    LIST_FOREACH(it, &workers)
+    {
+        struct worker *w = list_entry(it, struct worker, link);
+        event_at(&w->death, w->loop, sim.now_ns, on_death, w);
+    }
+}
+
 /* --- base/process.h --- */
 
 /* Without shared memory, pictures are copied like all other frames. */
@@ -128,6 +151,7 @@ WRAP(int, process_spawn,
     w->events = *events;
     w->is_read = true;
     outlet_init(&w->outlet, fd);
+    list_push_back(&workers, &w->link);
     *ret_process = (void *)w;
     return 0;
 }
@@ -175,7 +199,9 @@ WRAP(void, process_free, (struct process * child))
     if (w == NULL) {
         return;
     }
+    list_remove(&w->link);
     event_cancel(&w->delivery);
+    event_cancel(&w->death);
     if (w->packager != NULL) {
         packager_free(w->packager);
         sink_close(&w->sink);
