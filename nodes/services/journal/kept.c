@@ -11,6 +11,7 @@
  * file, it counts as no member's. */
 #include <limits.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "base/fault.h"
 #include "base/logging.h"
@@ -201,6 +202,10 @@ static int take_entry(struct journals *j, struct kept *k, const struct journal_m
     int rc = journal_item_new(m->record, m->record_len, &item);
     if (rc != 0) {
         return rc;
+    }
+    if (strcmp(item->range.channel, m->id.channel) != 0) {
+        journal_item_free(item);
+        return WEIR_ECORRUPT;
     }
     item->added_ns = env_now_ns(j->node->env);
     if (m->body != NULL && journal_item_matches(item, m->body)) {
