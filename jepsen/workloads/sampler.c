@@ -70,7 +70,7 @@ bool sampler_next(struct reader *r)
     strbuf_printf(&value, ":edge \"%s\", :channel %u, :rendition \"%s\", :broadcast \"%s\"",
                   edge->name, r->channel, rendition, p->broadcast);
     if (kind == SAMPLE_RECORDING) {
-        strbuf_printf(&path, "vod/%s/%s.m3u8", p->broadcast, rendition);
+        strbuf_printf(&path, "vod/%s/%s.m3u8?omit=none", p->broadcast, rendition);
     } else if (kind == SAMPLE_SEGMENT) {
         uint64_t msn = p->segments[p->n_segments - 1].msn;
         strbuf_printf(&path, "%s/%s/seg-%" PRIu64 ".m4s", p->broadcast, rendition, msn);

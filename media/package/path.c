@@ -2,12 +2,12 @@
 
 #include <stddef.h>
 #include <string.h>
+#include <strings.h>
 
 #include "media/package/rendition.h"
 
-#define SEGMENTS_MAX 4
-#define TEXT_MAX     128
-#define MSN_MAX      ((1ull << 53) - 1)
+#define SEGMENTS_MAX 5
+#define TEXT_MAX     192
 #define PART_MAX     9999
 #define ROOT         "/hls/"
 #define SPLIT        "/split/"
@@ -82,8 +82,18 @@ static bool strip_prefix(char **text, const char *prefix)
     return true;
 }
 
-static bool take_rendition(struct edge_path *p, const char *text)
+/* Text has no tracks to choose from. */
+static bool take_form(struct edge_path *p, char *text)
 {
+    return edge_form_take(text, &p->form) && (edge_form_of_media(p->form) == EDGE_FORM_STORED ||
+                                              rendition_of(text).kind != RENDITION_CAPTIONS);
+}
+
+static bool take_rendition(struct edge_path *p, char *text)
+{
+    if (!take_form(p, text)) {
+        return false;
+    }
     bool is_text = strlen(text) <= EDGE_RENDITION_MAX && rendition_language(text) != NULL;
     if (!is_text && !is_word(text, 1, EDGE_RENDITION_MAX, false)) {
         return false;
@@ -102,8 +112,12 @@ static bool parse_live(struct edge_path *p, char *name)
         p->target = EDGE_THUMB;
         return true;
     }
-    p->target = strip_suffix(name, ".ws") ? EDGE_INSTANT : EDGE_PLAYLIST;
-    return (p->target == EDGE_INSTANT || strip_suffix(name, ".m3u8")) && take_rendition(p, name);
+    if (strip_suffix(name, ".ws")) {
+        p->target = EDGE_INSTANT;
+        return take_rendition(p, name) && p->form == EDGE_FORM_STORED;
+    }
+    p->target = EDGE_PLAYLIST;
+    return strip_suffix(name, ".m3u8") && take_rendition(p, name);
 }
 
 static bool parse_vod_master(struct edge_path *p, char *name)
@@ -127,7 +141,7 @@ static bool parse_part(struct edge_path *p, char *name)
         return false;
     }
     *dot = 0;
-    if (!edge_number_parse(name, MSN_MAX, &p->msn) ||
+    if (!edge_number_parse(name, EDGE_MSN_MAX, &p->msn) ||
         !edge_number_parse(dot + 1, PART_MAX, &part)) {
         return false;
     }
@@ -136,27 +150,34 @@ static bool parse_part(struct edge_path *p, char *name)
     return true;
 }
 
-static bool parse_media(struct edge_path *p, const char *broadcast, const char *rendition,
-                        char *name)
+static bool parse_media(struct edge_path *p, const char *broadcast, char *rendition, char *name)
 {
-    if (!edge_broadcast_parse(broadcast, &p->broadcast) || !take_rendition(p, rendition)) {
+    if (!edge_broadcast_parse(broadcast, &p->broadcast) || !take_rendition(p, rendition) ||
+        edge_form_of_media(p->form) != p->form) {
         return false;
     }
     if (rendition_language(rendition) != NULL && strncmp(name, "seg-", strlen("seg-")) != 0) {
         return false;
     }
     if (strip_prefix(&name, "part-")) {
-        return strip_suffix(name, ".m4s") && parse_part(p, name);
+        return p->form == EDGE_FORM_STORED && strip_suffix(name, ".m4s") && parse_part(p, name);
     }
     if (strip_prefix(&name, "seg-")) {
         p->target = EDGE_SEGMENT;
         return strip_suffix(name,
                             rendition_of(rendition).kind == RENDITION_CAPTIONS ? ".vtt" : ".m4s") &&
-               edge_number_parse(name, MSN_MAX, &p->msn);
+               edge_number_parse(name, EDGE_MSN_MAX, &p->msn);
     }
     p->target = EDGE_INIT;
     return strip_prefix(&name, "init-") && strip_suffix(name, ".mp4") &&
            edge_number_parse(name, UINT32_MAX, &p->msn);
+}
+
+static bool parse_moved(struct edge_path *p, char *pieces[SEGMENTS_MAX])
+{
+    return parse_media(p, pieces[1], pieces[2], pieces[4]) && p->target == EDGE_SEGMENT &&
+           edge_move_parse(pieces[3], &p->move) &&
+           (!p->move.has_previous || p->move.previous_msn < p->msn);
 }
 
 static bool parse_of_broadcast(struct edge_path *p, char *name)
@@ -256,6 +277,9 @@ bool edge_path_parse(const char *path, struct edge_path *ret_path)
     if (n_pieces == 3) {
         return parse_of_broadcast(p, piece[2]) && edge_broadcast_parse(piece[1], &p->broadcast);
     }
+    if (n_pieces == SEGMENTS_MAX) {
+        return parse_moved(p, piece);
+    }
     if (vod) {
         return parse_vod_playlist(p, piece[2], piece[3]);
     }
@@ -266,6 +290,14 @@ bool edge_path_parse(const char *path, struct edge_path *ret_path)
     return parse_media(p, piece[1], piece[2], piece[3]);
 }
 
+const char *edge_profile_parse(const char *profile, bool *ret_is_tv)
+{
+    *ret_is_tv = profile != NULL && strcasecmp(profile, "tv") == 0;
+    const bool is_default =
+        profile == NULL || profile[0] == '\0' || strcasecmp(profile, "default") == 0;
+    return *ret_is_tv || is_default ? NULL : "profile must be tv or default";
+}
+
 const char *edge_reload_parse(const char *msn, const char *part, const char *skip,
                               struct edge_reload *ret_reload)
 {
@@ -274,7 +306,7 @@ const char *edge_reload_parse(const char *msn, const char *part, const char *ski
     if (r.has_part && !r.has_msn) {
         return "_HLS_part without _HLS_msn";
     }
-    if (r.has_msn && !edge_number_parse(msn, MSN_MAX, &r.msn)) {
+    if (r.has_msn && !edge_number_parse(msn, EDGE_MSN_MAX, &r.msn)) {
         return "_HLS_msn is not a number";
     }
     if (r.has_part && !edge_number_parse(part, PART_MAX, &number)) {

@@ -16,6 +16,12 @@
  *                                                             thumb.jpg, video.mp4
  *   /hls/<channel>/split/...                                  any of these without sound
  *
+ * A <rendition> may have the suffix of a form, such as `source.video`. A segment that a playlist
+ * has moved is in a further folder:
+ *
+ *   .../<rendition>/back-<ticks>/seg-<msn>.m4s
+ *   .../<rendition>/back-<ticks>-after-<msn>-<ticks>/seg-<msn>.m4s     the first one behind a seam
+ *
  * The <rendition> of timed text has its language (rendition.h).
  * <broadcast> is 16 hexadecimal digits in lower case; numbers are decimal without leading zeros, so
  * that an object has one URL. */
@@ -26,8 +32,12 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#define EDGE_CHANNEL_MAX   25
-#define EDGE_RENDITION_MAX 16
+#include "media/package/form.h"
+
+#define EDGE_CHANNEL_MAX       25
+#define EDGE_RENDITION_MAX     16
+#define EDGE_MSN_MAX           ((1ull << 53) - 1)
+#define EDGE_PROFILE_PARAMETER "profile"
 
 enum edge_target {
     EDGE_MASTER,
@@ -56,7 +66,20 @@ struct edge_path {
     uint64_t broadcast, clip;
     uint64_t msn; /* of a segment or part; number of an init; second of a preview */
     uint32_t part;
+    enum edge_form form;
+    struct edge_move move;
 };
+
+static inline bool edge_target_is_master(enum edge_target target)
+{
+    return target == EDGE_MASTER || target == EDGE_VOD_MASTER || target == EDGE_CLIP_MASTER;
+}
+
+/* See omission.h. */
+static inline bool edge_target_takes_omission(enum edge_target target)
+{
+    return target == EDGE_VOD_MASTER || target == EDGE_VOD_PLAYLIST;
+}
 
 /* False: the path has no such form, and *ret_path is undefined. */
 bool edge_path_parse(const char *path, struct edge_path *ret_path);
@@ -77,6 +100,9 @@ struct edge_reload {
 /* Each may be NULL: absent. Returns NULL, or an error text for a 400. */
 const char *edge_reload_parse(const char *msn, const char *part, const char *skip,
                               struct edge_reload *ret_reload);
+
+/* `profile` may be NULL. Returns NULL, or an error text for a 400. */
+const char *edge_profile_parse(const char *profile, bool *ret_is_tv);
 
 /* A decimal number up to max, all of the text. */
 bool edge_number_parse(const char *text, uint64_t max, uint64_t *ret_number);

@@ -8,8 +8,10 @@
 #define US_PER_S  1000000u
 /* yt-dlp's own downloader gives up at a second init segment. It leaves a playlist to FFmpeg when it
  * finds this text anywhere. For players, the line is a comment. */
-#define NOTE_FOR_YT_DLP "# Not encrypted. yt-dlp, use FFmpeg: #EXT-X-KEY:METHOD=\n"
-#define VERSION         9
+#define NOTE_FOR_YT_DLP  "# Not encrypted. yt-dlp, use FFmpeg: #EXT-X-KEY:METHOD=\n"
+#define VERSION          9 /* for delta updates */
+#define TV_VERSION       6 /* for EXT-X-MAP */
+#define UNKNOWN_LANGUAGE "und"
 /* Last millisecond of the year 9999: later ones exceed ISO 8601's four digits. */
 #define WALL_MS_MAX      253402300799999
 #define DATE_ROUNDING_MS 10
@@ -40,9 +42,8 @@ static void put_sound(const struct playlist_variant *first, const struct playlis
     }
     bytes_printf(out, "#EXT-X-MEDIA:TYPE=AUDIO,GROUP-ID=\"audio\",NAME=\"Track %u\",",
                  v->track + 1);
-    if (v->language != NULL && text_ok(v->language)) {
-        bytes_printf(out, "LANGUAGE=\"%s\",", v->language);
-    }
+    const bool has_language = v->language != NULL && text_ok(v->language);
+    bytes_printf(out, "LANGUAGE=\"%s\",", has_language ? v->language : UNKNOWN_LANGUAGE);
     bytes_printf(out, "%s%sURI=\"%s\"\n", v->track == 0 ? "DEFAULT=YES," : "",
                  v->track == 0 || distinct ? "AUTOSELECT=YES," : "", v->uri);
 }
@@ -53,7 +54,7 @@ static void put_subtitles(const struct playlist_variant *v, struct bytes *out)
     if (v->language != NULL && text_ok(v->language)) {
         bytes_printf(out, "NAME=\"%s\",LANGUAGE=\"%s\",AUTOSELECT=YES,", v->language, v->language);
     } else {
-        bytes_printf(out, "NAME=\"Captions\",");
+        bytes_printf(out, "NAME=\"Captions\",LANGUAGE=\"" UNKNOWN_LANGUAGE "\",");
     }
     bytes_printf(out, "URI=\"%s\"\n", v->uri);
 }
@@ -75,44 +76,69 @@ static const char *put_group(const struct playlist_variant *variants, unsigned n
     return attribute;
 }
 
-int playlist_render_variants(const struct playlist_variant *variants, unsigned n, bool independent,
-                             struct bytes *out)
+/* The attributes that variants share with I-frame playlists. */
+static void put_stream(const struct playlist_variant *v, const char *tag, struct bytes *out)
 {
-    for (unsigned i = 0; i < n; i++) {
-        if (!text_ok(variants[i].uri) || !text_ok(variants[i].codecs)) {
+    bytes_printf(out, "%s:BANDWIDTH=%" PRIu32, tag, v->bandwidth);
+    if (v->codecs[0] != 0) {
+        bytes_printf(out, ",CODECS=\"%s\"", v->codecs);
+    }
+    if (v->width != 0 && v->height != 0) {
+        bytes_printf(out, ",RESOLUTION=%" PRIu32 "x%" PRIu32, v->width, v->height);
+    }
+}
+
+/* Once any video is HDR, all of it names its range. */
+static void put_video_range(const struct playlist_master *m, const struct playlist_variant *v,
+                            struct bytes *out)
+{
+    bool has_hdr = false;
+    for (unsigned i = 0; i < m->n; i++) {
+        has_hdr |= m->variants[i].video_range != NULL;
+    }
+    if (v->video_range != NULL || (has_hdr && v->width != 0)) {
+        bytes_printf(out, ",VIDEO-RANGE=%s", v->video_range != NULL ? v->video_range : "SDR");
+    }
+}
+
+static void put_variant(const struct playlist_master *m, const struct playlist_variant *v,
+                        struct bytes *out)
+{
+    put_stream(v, "#EXT-X-STREAM-INF", out);
+    if (v->frame_rate_milli != 0) {
+        bytes_printf(out, ",FRAME-RATE=%" PRIu32 ".%03" PRIu32, v->frame_rate_milli / 1000,
+                     v->frame_rate_milli % 1000);
+    }
+    if (v->average_bandwidth != 0) {
+        bytes_printf(out, ",AVERAGE-BANDWIDTH=%" PRIu32, v->average_bandwidth);
+    }
+    if (v->score != 0) {
+        bytes_printf(out, ",SCORE=%u", v->score);
+    }
+    put_video_range(m, v, out);
+}
+
+int playlist_render_master(const struct playlist_master *m, struct bytes *out)
+{
+    const struct playlist_variant *end = m->variants + m->n;
+    for (const struct playlist_variant *v = m->variants; v < end; v++) {
+        if (!text_ok(v->uri) || !text_ok(v->codecs)) {
             return WEIR_EINVAL;
         }
     }
-    bytes_printf(out, "#EXTM3U\n#EXT-X-VERSION:%d\n%s", VERSION,
-                 independent ? "#EXT-X-INDEPENDENT-SEGMENTS\n" : "");
-    const char *audio = put_group(variants, n, PLAYLIST_AUDIO, out);
-    const char *subtitles = put_group(variants, n, PLAYLIST_SUBTITLES, out);
-    for (unsigned i = 0; i < n; i++) {
-        const struct playlist_variant *v = &variants[i];
-        if (v->role != PLAYLIST_VARIANT) {
-            continue;
+    bytes_printf(out, "#EXTM3U\n#EXT-X-VERSION:%d\n%s", m->is_tv ? TV_VERSION : VERSION,
+                 m->independent ? "#EXT-X-INDEPENDENT-SEGMENTS\n" : "");
+    const char *audio = put_group(m->variants, m->n, PLAYLIST_AUDIO, out);
+    const char *subtitles = put_group(m->variants, m->n, PLAYLIST_SUBTITLES, out);
+    for (const struct playlist_variant *v = m->variants; v < end; v++) {
+        if (v->role == PLAYLIST_VARIANT) {
+            put_variant(m, v, out);
+            bytes_printf(out, "%s%s\n%s\n", audio, subtitles, v->uri);
+        } else if (v->role == PLAYLIST_IFRAMES) {
+            put_stream(v, "#EXT-X-I-FRAME-STREAM-INF", out);
+            put_video_range(m, v, out);
+            bytes_printf(out, ",URI=\"%s\"\n", v->uri);
         }
-        bytes_printf(out, "#EXT-X-STREAM-INF:BANDWIDTH=%" PRIu32, v->bandwidth);
-        if (v->codecs[0] != 0) {
-            bytes_printf(out, ",CODECS=\"%s\"", v->codecs);
-        }
-        if (v->width != 0 && v->height != 0) {
-            bytes_printf(out, ",RESOLUTION=%" PRIu32 "x%" PRIu32, v->width, v->height);
-        }
-        if (v->frame_rate_milli != 0) {
-            bytes_printf(out, ",FRAME-RATE=%" PRIu32 ".%03" PRIu32, v->frame_rate_milli / 1000,
-                         v->frame_rate_milli % 1000);
-        }
-        if (v->average_bandwidth != 0) {
-            bytes_printf(out, ",AVERAGE-BANDWIDTH=%" PRIu32, v->average_bandwidth);
-        }
-        if (v->score != 0) {
-            bytes_printf(out, ",SCORE=%u", v->score);
-        }
-        if (v->video_range != NULL) {
-            bytes_printf(out, ",VIDEO-RANGE=%s", v->video_range);
-        }
-        bytes_printf(out, "%s%s\n%s\n", audio, subtitles, v->uri);
     }
     return bytes_error(out);
 }
@@ -143,7 +169,12 @@ static bool is_open_ended(const struct playlist_media *p)
 /* Parts and hints are only useful at the live edge. */
 static bool is_low_latency(const struct playlist_media *p)
 {
-    return p->kind == PLAYLIST_LIVE && !p->ended && !p->text;
+    return p->kind == PLAYLIST_LIVE && !p->ended && !p->text && p->form == EDGE_FORM_STORED;
+}
+
+static bool has_server_control(const struct playlist_media *p)
+{
+    return is_open_ended(p) && !edge_form_is_for_tv(p->form);
 }
 
 /* Number of the last segments that end less than `us` before the playlist's end. */
@@ -177,7 +208,7 @@ static unsigned segments_beginning_within(const struct playlist_media *p, uint64
 /* Section 6.2.5.1: only segments further from the end than the skip boundary may be skipped. */
 unsigned playlist_skipped(const struct playlist_media *p)
 {
-    if (!is_open_ended(p) || !p->skip) {
+    if (!has_server_control(p) || !p->skip) {
         return 0;
     }
     return p->n_segments - segments_ending_within(p, targets_us(p, PLAYLIST_SKIP_TARGETS));
@@ -237,19 +268,23 @@ static bool has_several_inits(const struct playlist_media *p)
 static void put_head(const struct playlist_media *p, struct bytes *out)
 {
     uint64_t first = p->n_segments > 0 ? p->segments[0].msn : 0;
-    bytes_printf(out, "#EXTM3U\n#EXT-X-VERSION:%d\n#EXT-X-TARGETDURATION:%" PRIu64 "\n", VERSION,
-                 target_duration_s(p));
-    if (is_open_ended(p)) {
+    bytes_printf(out, "#EXTM3U\n#EXT-X-VERSION:%d\n#EXT-X-TARGETDURATION:%" PRIu64 "\n",
+                 edge_form_is_for_tv(p->form) ? TV_VERSION : VERSION, target_duration_s(p));
+    if (edge_form_of_media(p->form) == EDGE_FORM_IFRAMES) {
+        bytes_printf(out, "#EXT-X-I-FRAMES-ONLY\n");
+    }
+    if (has_server_control(p)) {
         put_server_control(p, out);
     }
     if (p->kind != PLAYLIST_LIVE) {
         bytes_printf(out, "#EXT-X-PLAYLIST-TYPE:%s\n", is_open_ended(p) ? "EVENT" : "VOD");
     }
-    if (!is_open_ended(p) && p->kind != PLAYLIST_LIVE && !p->text && has_several_inits(p)) {
+    const bool is_final = !is_open_ended(p) && p->kind != PLAYLIST_LIVE;
+    if (is_final && !p->text && p->form == EDGE_FORM_STORED && has_several_inits(p)) {
         bytes_printf(out, NOTE_FOR_YT_DLP);
     }
     bytes_printf(out, "#EXT-X-MEDIA-SEQUENCE:%" PRIu64 "\n", first);
-    if (p->discontinuity_sequence != 0) {
+    if (p->kind == PLAYLIST_LIVE) {
         bytes_printf(out, "#EXT-X-DISCONTINUITY-SEQUENCE:%" PRIu64 "\n", p->discontinuity_sequence);
     }
 }
@@ -302,8 +337,10 @@ static void put_segment(const struct playlist_media *p, const struct playlist_se
         bytes_printf(out, "%s#EXTINF:", s->gap || s->removed ? "#EXT-X-GAP\n" : "");
         put_seconds(out, s->duration_us);
         /* Some players load gaps too, and a real segment may have that number. */
-        bytes_printf(out, ",\n%s%s-%" PRIu64 ".%s\n", prefix_of(p, s), s->gap ? "gap" : "seg",
-                     number_of(s), p->text ? "vtt" : "m4s");
+        char folder[EDGE_MOVE_FOLDER_SIZE];
+        edge_move_folder(&s->move, folder);
+        bytes_printf(out, ",\n%s%s%s-%" PRIu64 ".%s\n", prefix_of(p, s), folder,
+                     s->gap ? "gap" : "seg", number_of(s), p->text ? "vtt" : "m4s");
     }
 }
 

@@ -1,5 +1,5 @@
 /* HLS playlists rendered from plain structs: master, low-latency live, event and VOD
- * (draft-pantos-hls-rfc8216bis, protocol version 9).
+ * (draft-pantos-hls-rfc8216bis, protocol version 9; 6 for TVs).
  *
  * Pure and deterministic: equal input gives equal bytes on every node, so any edge may answer any
  * reload and every cache agrees. Names in the output: init-<n>.mp4, seg-<msn>.m4s,
@@ -12,6 +12,7 @@
 
 #include "base/bytes.h"
 #include "base/error.h"
+#include "media/package/form.h"
 
 /* Multiples of the target duration, see the clauses named in playlist.c. */
 #define PLAYLIST_PARTS_TARGETS     3
@@ -20,8 +21,8 @@
 /* PART-HOLD-BACK in part targets: players use it as their latency. */
 #define PLAYLIST_PART_HOLD_BACK 3
 
-/* The last two are alternatives within all variants (EXT-X-MEDIA). */
-enum playlist_role { PLAYLIST_VARIANT, PLAYLIST_AUDIO, PLAYLIST_SUBTITLES };
+/* Audio and subtitles are alternatives within all variants (EXT-X-MEDIA). */
+enum playlist_role { PLAYLIST_VARIANT, PLAYLIST_AUDIO, PLAYLIST_SUBTITLES, PLAYLIST_IFRAMES };
 
 struct playlist_variant {
     const char *uri; /* relative to the master */
@@ -37,10 +38,14 @@ struct playlist_variant {
     const char *video_range; /* "PQ" or "HLG"; NULL: SDR */
 };
 
-/* Variants in the order given: players start with the first. `independent`: every segment of every
- * variant starts with a key frame. */
-int playlist_render_variants(const struct playlist_variant *variants, unsigned n, bool independent,
-                             struct bytes *out);
+struct playlist_master {
+    const struct playlist_variant *variants; /* players start with the first */
+    unsigned n;
+    bool independent; /* every segment of every variant starts with a key frame */
+    bool is_tv;
+};
+
+int playlist_render_master(const struct playlist_master *master, struct bytes *out);
 
 struct playlist_part {
     uint32_t duration_us;
@@ -61,6 +66,7 @@ struct playlist_segment {
     bool gap;           /* it has no bytes */
     bool removed;       /* a gap that keeps its URIs, which players compare between reloads */
     uint32_t size;      /* bytes; not rendered */
+    struct edge_move move;
 };
 
 struct playlist_report {
@@ -79,6 +85,7 @@ struct playlist_media {
     enum playlist_kind kind;
     bool ended;                  /* VOD always counts as ended */
     bool text;                   /* WebVTT: seg-<msn>.vtt, without init segments and parts */
+    enum edge_form form;         /* only EDGE_FORM_STORED has parts */
     bool skip;                   /* a delta update was requested; ignored for ended playlists */
     const char *media_prefix;    /* "" or ends with '/' */
     uint32_t target_duration_ms; /* constant for the whole stream */

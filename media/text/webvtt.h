@@ -12,5 +12,7 @@
 
 /* The times, the text with its markup escaped, and an empty line. */
 void webvtt_put_cue(struct bytes *out, const struct cue *cue);
+/* Copies a segment that Weir has written, with all cues that much earlier, but not before 0. */
+void webvtt_put_earlier(struct bytes *out, const char *segment, size_t len, int64_t by_ms);
 
 #endif

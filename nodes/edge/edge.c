@@ -22,6 +22,7 @@
 #include <string.h>
 
 #include "base/admission.h"
+#include "media/package/omission.h"
 #include "nodes/edge/hls/catch_up.h"
 #include "nodes/edge/library/collections.h"
 #include "nodes/edge/library/library.h"
@@ -78,11 +79,13 @@ void edge_fail(struct http_exchange *ex, int code, const char *what)
     edge_error(ex, node_http_status(code), "%s: %s\n", what, error_name(code));
 }
 
-void edge_send_playlist(struct http_exchange *ex, struct http_body *body, uint32_t age_s)
+/* The age follows `caching`. */
+static void send_playlist(struct http_exchange *ex, struct http_body *body, const char *caching,
+                          uint32_t age_s)
 {
     char headers[HEADERS_BYTES];
     struct strbuf out = strbuf_over(headers, sizeof(headers));
-    strbuf_put(&out, "Cache-Control: public, max-age=");
+    strbuf_put(&out, caching);
     http_put_decimal(&out, age_s);
     strbuf_put(&out, ", " EDGE_FRESH "\r\n" EDGE_CORS);
     const struct http_entity entity = {.body = http_body_ref(body),
@@ -90,6 +93,16 @@ void edge_send_playlist(struct http_exchange *ex, struct http_body *body, uint32
                                        .headers = headers,
                                        .compress = true};
     http_respond_entity(ex, &entity);
+}
+
+void edge_send_playlist(struct http_exchange *ex, struct http_body *body, uint32_t age_s)
+{
+    send_playlist(ex, body, "Cache-Control: public, max-age=", age_s);
+}
+
+void edge_send_blocking_playlist(struct http_exchange *ex, struct http_body *body, uint32_t age_s)
+{
+    send_playlist(ex, body, "Cache-Control: public, max-age=0, s-maxage=", age_s);
 }
 
 struct http_body *edge_rendered(struct http_exchange *ex, int rc, const char *what, struct bytes *b)
@@ -157,13 +170,6 @@ static bool has_caught_up(const struct node *node, const char *channel)
             !node_serves_channel(node, channel));
 }
 
-/* They are a setting of the channel. No other video depends on `private`. */
-static bool has_languages(const struct edge_path *path)
-{
-    return path->target == EDGE_MASTER || path->target == EDGE_VOD_MASTER ||
-           path->target == EDGE_CLIP_MASTER;
-}
-
 void edge_answer(struct edge *e, struct http_exchange *ex, const struct edge_path *path)
 {
     static void (*const handlers[EDGE_TARGETS])(struct edge *, struct http_exchange *,
@@ -177,7 +183,8 @@ void edge_answer(struct edge *e, struct http_exchange *ex, const struct edge_pat
         [EDGE_CLIP_MASTER] = edge_clip_playlist, [EDGE_CLIP_PLAYLIST] = edge_clip_playlist,
         [EDGE_CLIP_THUMB] = edge_movie,          [EDGE_CLIP_VIDEO] = edge_movie,
     };
-    if (has_languages(path) && !private_is_complete(e->node->views)) {
+    /* Languages are a setting of the channel. No other video depends on `private`. */
+    if (edge_target_is_master(path->target) && !private_is_complete(e->node->views)) {
         private_guard_refuse(e->node, ex);
         return;
     }
@@ -350,6 +357,8 @@ static void serve_time(const struct endpoint_call *call)
 
 /* These describe serve_hls. */
 #define VIDEO_ROW(path, caching, ...) PUBLIC_GET(path, AT_HOME, caching, NULL, __VA_ARGS__)
+#define PROFILE_FIELD                 OPTIONAL(EDGE_PROFILE_PARAMETER, STRING)
+#define OMIT_FIELD                    OPTIONAL(OMISSION_PARAMETER, STRING)
 
 static const struct endpoint endpoints[] = {
     PUBLIC_GET("/api/streams", AT_CHOSEN, CACHED_PAGE, edge_api_streams,
@@ -399,7 +408,7 @@ static const struct endpoint endpoints[] = {
             "an anonymous report of a player", .serve = playback_receive),
     API_ROW("POST", "/api/channels/NAME/broadcasts/ID/views", API_ANYONE, AT_HOME, NO_PURGE, NULL,
             NULL, "{}", "reports a view of a recording", .serve = playback_receive_view),
-    VIDEO_ROW("/hls/NAME/master.m3u8", CACHED_VIDEO, NULL, EDGE_M3U8 "; 302",
+    VIDEO_ROW("/hls/NAME/master.m3u8", CACHED_VIDEO, TAKES(PROFILE_FIELD), EDGE_M3U8 "; 302",
               "the live broadcast, as an ABR playlist"),
     VIDEO_ROW("/hls/NAME/QUALITY.m3u8", CACHED_VIDEO,
               TAKES(OPTIONAL("_HLS_msn", STRING), OPTIONAL("_HLS_part", STRING),
@@ -407,25 +416,28 @@ static const struct endpoint endpoints[] = {
               EDGE_M3U8, "one quality of the live broadcast"),
     VIDEO_ROW("/hls/NAME/split/QUALITY.m3u8", CACHED_VIDEO, NULL, EDGE_M3U8,
               "one quality of the live broadcast, without audio"),
-    VIDEO_ROW("/hls/NAME/vod/ID/QUALITY.m3u8", CACHED_VIDEO, NULL, EDGE_M3U8,
+    VIDEO_ROW("/hls/NAME/vod/ID/QUALITY.m3u8", CACHED_VIDEO, TAKES(OMIT_FIELD), EDGE_M3U8,
               "one quality of a broadcast"),
     VIDEO_ROW("/hls/NAME/ID/QUALITY/init-NUMBER.mp4", CACHED_VIDEO, NULL, "video/mp4",
               "an init segment"),
     VIDEO_ROW("/hls/NAME/ID/QUALITY/seg-NUMBER.m4s", CACHED_VIDEO, NULL, "video/mp4", "a segment"),
+    VIDEO_ROW("/hls/NAME/ID/QUALITY/back-TIME/seg-NUMBER.m4s", CACHED_VIDEO, NULL, "video/mp4",
+              "a segment behind a cut, a gap or a reconnect, with continuous timestamps"),
     VIDEO_ROW("/hls/NAME/ID/QUALITY/part-NUMBER.PART.m4s", CACHED_VIDEO, NULL, "video/mp4",
               "a part of a segment"),
     VIDEO_ROW("/hls/NAME/QUALITY.ws", UNCACHED, NULL, "101",
               "one quality in instant mode, as a WebSocket"),
     VIDEO_ROW("/hls/NAME/thumb.jpg", CACHED_VIDEO, NULL, "image/jpeg",
               "a thumbnail of the live broadcast"),
-    VIDEO_ROW("/hls/NAME/vod/ID.m3u8", CACHED_VIDEO, NULL, EDGE_M3U8,
+    VIDEO_ROW("/hls/NAME/vod/ID.m3u8", CACHED_VIDEO, TAKES(PROFILE_FIELD, OMIT_FIELD), EDGE_M3U8,
               "a broadcast from its start, for DVR and VOD"),
     VIDEO_ROW("/hls/NAME/ID/thumb.jpg", CACHED_VIDEO, NULL, "image/jpeg; image/webp",
               "the thumbnail of a broadcast; an uploaded one is WebP"),
     VIDEO_ROW("/hls/NAME/ID/preview-SECONDS.jpg", CACHED_VIDEO, NULL, "image/jpeg",
               "the frame of a broadcast at that position"),
     VIDEO_ROW("/hls/NAME/ID/video.mp4", UNCACHED, NULL, "video/mp4", "the export of a recording"),
-    VIDEO_ROW("/hls/NAME/ID/clip-CLIP/master.m3u8", CACHED_VIDEO, NULL, EDGE_M3U8, "a clip"),
+    VIDEO_ROW("/hls/NAME/ID/clip-CLIP/master.m3u8", CACHED_VIDEO, TAKES(PROFILE_FIELD), EDGE_M3U8,
+              "a clip"),
     VIDEO_ROW("/hls/NAME/ID/clip-CLIP/thumb.jpg", CACHED_VIDEO, NULL, "image/jpeg",
               "a thumbnail of a clip"),
     VIDEO_ROW("/hls/NAME/ID/clip-CLIP/video.mp4", UNCACHED, NULL, "video/mp4", "a clip as a file"),

@@ -8,6 +8,9 @@
  *   hls/catch_up.c         requests that wait until this home is current
  *   hls/master.c           the live master playlist
  *   hls/demand.c           reports requests to the worker
+ *   hls/options.c          the query of a playlist
+ *   hls/seams.c            one timeline over cuts, gaps and reconnects
+ *   hls/derived.c          segments with one track, I-frames, moved segments
  *   hls/variants.c         order and groups of the renditions in any master playlist
  *   hls/aligned.c          lower renditions of whole broadcasts, beside the source
  *   hls/vod.c              master playlists of whole broadcasts, the last window of an ended one
@@ -73,9 +76,9 @@ struct edge_waiter {
     bool media;    /* waits for the part itself, not the playlist */
     bool has_part; /* else: the whole segment msn */
     bool skip;
-    bool is_text;   /* for a rendition of cues, which follows the source */
-    bool is_plain;  /* it names no segment */
-    bool is_demand; /* it resumes a rendition that pauses meanwhile */
+    bool is_derived; /* for another form, or a rendition of cues, which follows the source */
+    bool is_plain;   /* it names no segment */
+    bool is_demand;  /* it resumes a rendition that pauses meanwhile */
 };
 
 /* A channel with requests: rendered playlists and blocked requests. The first request creates it;
@@ -87,7 +90,7 @@ struct edge_channel {
     uint64_t first_broadcast; /* of the stream that the slots and waiters belong to */
     /* The state that the bodies were rendered from. */
     uint64_t broadcast, version;
-    struct http_body *master;
+    struct http_body *master[2];                             /* [1]: for TVs */
     struct http_body *playlist[LIFECYCLE_RENDITIONS_MAX][2]; /* by slot; [1]: delta update */
     struct list waiters[LIFECYCLE_RENDITIONS_MAX];           /* same; oldest first */
     uint32_t slot_ids[LIFECYCLE_RENDITIONS_MAX];             /* rendition of each slot */
@@ -168,6 +171,9 @@ void edge_error(struct http_exchange *ex, int status, const char *fmt, ...)
 void edge_fail(struct http_exchange *ex, int code, const char *what);
 /* Answers with a playlist that caches may keep for age_s seconds. Takes a reference. */
 void edge_send_playlist(struct http_exchange *ex, struct http_body *body, uint32_t age_s);
+/* The same for a blocking request. Only shared caches may keep it, because a player that repeats
+ * its request expects a newer playlist. */
+void edge_send_blocking_playlist(struct http_exchange *ex, struct http_body *body, uint32_t age_s);
 /* Owns the bytes. NULL: it has answered, because `rc` is negative or they are incomplete. */
 struct http_body *edge_rendered(struct http_exchange *ex, int rc, const char *what,
                                 struct bytes *b);
@@ -202,6 +208,9 @@ bool edge_rendition_ready(const struct lifecycle_rendition *r);
  * target durations (section 6.2.2). */
 #define EDGE_WINDOW_TARGETS 3
 unsigned edge_window(const struct edge *e, const struct lifecycle_rendition *r);
+/* The same in playlists for TVs, which play further behind. */
+#define EDGE_TV_WINDOW (LIFECYCLE_RING_SEGMENTS - 4)
+unsigned edge_tv_window(const struct edge *e, const struct lifecycle_rendition *r);
 uint64_t edge_window_us(const struct lifecycle_rendition *r);
 /* The peak that players must expect (section 4.4.6.2), also while the video shows slides. */
 uint32_t edge_live_bandwidth(const struct edge *e, const struct lifecycle_channel *c,
@@ -224,18 +233,13 @@ struct edge_gaps {
 /* None if the recording can't be read. */
 struct edge_gaps edge_gaps_of(struct views *views, const char *channel, uint64_t broadcast,
                               int64_t until_us);
-/* For live video: raises each peak to those of the lesser variants. A source that shows slides would
- * otherwise look cheapest, although motion will make it the most expensive. Sorts the list. */
-void edge_order_peaks(struct edge_variant *list, unsigned n);
-struct edge_texts;
-/* Sorts the list. URIs begin with `prefix`; those of pictures without sound with `split_prefix`. */
-int edge_render_variants(struct edge_variant *list, unsigned n, const char *prefix,
-                         const char *split_prefix, const struct config_languages *languages,
-                         const struct edge_texts *texts, struct bytes *out);
-int edge_render_master(const struct edge *e, const struct lifecycle_channel *c, struct bytes *out);
+struct edge_options;
+int edge_render_master(const struct edge *e, const struct lifecycle_channel *c,
+                       const struct edge_options *options, struct bytes *out);
 
 /* Of a broadcast or a clip; initialises `out`. Returns the number of renditions, or an error. */
-int edge_vod_render_master(struct edge *e, const struct edge_path *path, struct bytes *out);
+int edge_vod_render_master(struct edge *e, const struct edge_path *path,
+                           const struct edge_options *options, struct bytes *out);
 int edge_vod_rendition(struct edge *e, const struct edge_path *path, uint64_t broadcast,
                        struct lifecycle_rendition *ret);
 void edge_vod_master(struct edge *e, struct http_exchange *ex, const struct edge_path *path);
@@ -262,6 +266,7 @@ bool edge_source_fits(const struct edge *e, const struct edge_path *path,
 void edge_timeline_playlist(struct edge *e, struct http_exchange *ex, const struct edge_path *path,
                             const struct lifecycle_rendition *rendition);
 
+struct seams;
 /* Iterates over the segments of a lower rendition, as playlists of whole broadcasts list them. */
 #define EDGE_ALIGNED_MAX 128
 struct edge_aligned {
@@ -270,6 +275,7 @@ struct edge_aligned {
     uint64_t broadcast;
     uint32_t rendition;
     const char *source_prefix; /* of URIs of the source's segments; NULL: gaps stay */
+    struct seams *seams;
     uint64_t final_msn; /* the rendition gets no more segments before this one of the source */
     uint64_t source_msn, own_msn; /* position; zero at first */
     uint32_t gap_init;            /* zero at first */
@@ -278,6 +284,10 @@ struct edge_aligned {
  * now. */
 int edge_aligned_next(struct edge_aligned *a, struct playlist_segment *ret, unsigned *ret_n);
 
+#define EDGE_FOLDER_SIZE 64
+/* Where a playlist of that form finds the media. `up` leads from its folder to the channel's. */
+void edge_media_folder(char ret_folder[EDGE_FOLDER_SIZE], const char *up, uint64_t broadcast,
+                       const char *rendition, enum edge_form form);
 void edge_media_init(struct edge *e, struct http_exchange *ex, const struct edge_path *path);
 void edge_media_segment(struct edge *e, struct http_exchange *ex, const struct edge_path *path);
 void edge_media_part(struct edge *e, struct http_exchange *ex, const struct edge_path *path);

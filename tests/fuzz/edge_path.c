@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "media/package/omission.h"
 #include "media/package/path.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
@@ -23,6 +24,13 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     size_t n = strlen(text);
     const char *second = n < size ? text + n + 1 : NULL;
     if (edge_reload_parse(text, second, second, &reload) == NULL && reload.part > 9999) {
+        abort();
+    }
+    struct omission omission, again;
+    char value[OMISSION_TEXT_SIZE];
+    if (omission_parse(text, &omission) == NULL &&
+        (!omission_text(&omission, value) || omission_parse(value, &again) != NULL ||
+         !omission_equal(&omission, &again))) {
         abort();
     }
     free(text);

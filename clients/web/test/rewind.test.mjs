@@ -118,3 +118,50 @@ test('a position in a gap moves behind all adjoining gaps and cuts', () => {
   );
   assert.deepEqual([timeline.isGap(15), timeline.isGap(25)], [true, false]);
 });
+
+/** A recording of 100 s, whose playlist leaves out these ranges. */
+function recorded(omitted, position) {
+  const video = Object.assign(new EventTarget(), { readyState: 4 });
+  const timeline = new Timeline('river', 'a', { resumeAt: () => 0 });
+  const calls = [];
+  const move = (how) => (time) => calls.push(`${how} ${(video.currentTime = time)}`);
+  const engine = { live: false, seek: move('seek'), playFrom: (_, time) => move('load')(time) };
+  const overviewOf = (cuts) => ({ live: false, duration_ms: 100_000, cuts, omitted: cuts });
+  timeline.overview.value = overviewOf(omitted);
+  video.currentTime = timeline.timeOf(position);
+  const rewind = new Rewind(video, engine, timeline, false);
+  const cutTo = async (cuts) => {
+    globalThis.fetch = async () => new Response(JSON.stringify(overviewOf(cuts)));
+    await timeline.load(true);
+  };
+  rewind.tick();
+  return { video, timeline, rewind, calls, cutTo };
+}
+
+const FIRST_CUT = { from_ms: 0, to_ms: 20_000 };
+const SECOND_CUT = { from_ms: 40_000, to_ms: 50_000 };
+
+test('positions include what the playlist leaves out, and playing over it needs no seek', () => {
+  const { video, timeline, rewind, calls } = recorded([FIRST_CUT, SECOND_CUT], 30);
+  const positionAt = (time) => {
+    video.currentTime = time;
+    rewind.tick();
+    return timeline.position.value;
+  };
+  assert.equal(video.currentTime, 10);
+  assert.deepEqual([0, 19.75, 20, 70].map(positionAt), [20, 39.75, 50, 100]);
+  assert.deepEqual(calls, []);
+  rewind.seek(60);
+  assert.deepEqual(calls, ['seek 30']);
+});
+
+test('a new cut loads the playlist again, at the same position', async () => {
+  const { timeline, rewind, calls, cutTo } = recorded([SECOND_CUT], 60);
+  await cutTo([SECOND_CUT]);
+  rewind.tick();
+  assert.deepEqual(calls, []);
+  await cutTo([FIRST_CUT, SECOND_CUT]);
+  rewind.tick();
+  rewind.tick();
+  assert.deepEqual([timeline.position.value, ...calls], [60, 'load 30']);
+});

@@ -5,14 +5,14 @@
 #include <stdlib.h>
 
 #include "nodes/edge/edge.h"
+#include "nodes/edge/hls/seams.h"
 
 #define SOURCE_ID  0
 #define SAME_US    1000   /* times of both are rounded from the same ticks */
 #define SHORTER_US 100000 /* shorter by up to this counts as complete */
 
 struct row {
-    int64_t start_us;
-    uint64_t duration_us;
+    struct seam_source stored;
     struct playlist_segment listed;
 };
 
@@ -29,7 +29,7 @@ static int take_row(void *data, const struct lifecycle_segment *s)
         r->more = true;
         return 1;
     }
-    r->list[r->n++] = (struct row){s->start_us, s->duration_us, edge_recorded_segment(s)};
+    r->list[r->n++] = (struct row){seam_source_of(s), edge_recorded_segment(s)};
     return 0;
 }
 
@@ -46,8 +46,8 @@ static int read_rows(const struct edge_aligned *a, uint32_t rendition, uint64_t 
 static bool covers(const struct row *own, const struct row *source)
 {
     return own->listed.complete && !own->listed.gap &&
-           llabs(own->start_us - source->start_us) <= SAME_US &&
-           own->duration_us + SHORTER_US >= source->duration_us;
+           llabs(own->stored.start_us - source->stored.start_us) <= SAME_US &&
+           own->stored.duration_us + SHORTER_US >= source->stored.duration_us;
 }
 
 /* The source's number and discontinuity; the bytes of `own` if there is one. */
@@ -72,7 +72,7 @@ static int merge(struct edge_aligned *a, const struct rows *source, const struct
     unsigned k = 0;
     for (unsigned i = 0; i < source->n && source->list[i].listed.complete; i++) {
         const struct row *s = &source->list[i];
-        while (k < own->n && own->list[k].start_us < s->start_us - SAME_US) {
+        while (k < own->n && own->list[k].stored.start_us < s->stored.start_us - SAME_US) {
             k++;
         }
         const struct row *o = k < own->n ? &own->list[k] : NULL;
@@ -83,11 +83,17 @@ static int merge(struct edge_aligned *a, const struct rows *source, const struct
         }
         bool own_covers = o != NULL && covers(o, s);
         /* Without a matching segment: has the rendition skipped this one, or will it follow? */
-        bool passed = o != NULL && (o->listed.complete || o->start_us > s->start_us + SAME_US);
+        bool passed =
+            o != NULL && (o->listed.complete || o->stored.start_us > s->stored.start_us + SAME_US);
         if (!own_covers && !passed && s->listed.msn >= a->final_msn) {
             return 0;
         }
-        ret[(*ret_n)++] = listed(a, s, own_covers ? o : NULL);
+        ret[*ret_n] = listed(a, s, own_covers ? o : NULL);
+        const int n_listed = seams_next(a->seams, &s->stored, &ret[*ret_n]);
+        if (n_listed < 0) {
+            return n_listed;
+        }
+        *ret_n += (unsigned)n_listed;
         a->source_msn = s->listed.msn + 1;
     }
     return source->more;

@@ -6,6 +6,8 @@
 
 #include "media/package/rendition.h"
 #include "nodes/edge/hls/demand.h"
+#include "nodes/edge/hls/options.h"
+#include "nodes/edge/hls/seams.h"
 #include "nodes/edge/listings/json.h"
 #include "nodes/edge/listings/reader.h"
 #include "nodes/services/video/recording_json.h"
@@ -56,9 +58,11 @@ static int collect(const struct recording *r, struct edge_aligned *a, int64_t en
     return rc < 0 ? rc : n;
 }
 
-/* Returns the number of segments in that rendition's playlist, or an error. */
+/* Returns the number of segments in that rendition's playlist, or an error. They borrow
+ * `source_prefix`. */
 static int list_segments(struct edge *e, const struct edge_path *path, struct recording *r,
                          const struct recording_span *span, const struct lifecycle_rendition *of,
+                         const char *source_prefix,
                          struct playlist_segment ret_segments[CLIP_SEGMENTS_MAX])
 {
     struct recording_row first;
@@ -67,12 +71,16 @@ static int list_segments(struct edge *e, const struct edge_path *path, struct re
     if (rc != 0) {
         return rc;
     }
+    struct seams seams = {
+        .views = e->node->views, .channel = path->channel, .broadcast = r->id, .rendition = of->id};
+    seams.omission.kind = edge_has_derived_media(e->node, path->channel) ? OMIT_ALL : OMIT_NONE;
     struct edge_aligned aligned = {.views = e->node->views,
                                    .channel = path->channel,
                                    .broadcast = r->id,
                                    .rendition = of->id,
                                    .source_prefix =
-                                       edge_source_fits(e, path, of) ? "../source/" : NULL,
+                                       edge_source_fits(e, path, of) ? source_prefix : NULL,
+                                   .seams = &seams,
                                    .final_msn = UINT64_MAX,
                                    .source_msn = (uint64_t)span->from.msn,
                                    .own_msn = (uint64_t)first.span.from.msn};
@@ -111,7 +119,7 @@ int edge_clip_measure(struct edge *e, const struct edge_path *path, struct edge_
     struct recording_span span;
     int rc = edge_clip_open(e, path, &r, &span);
     for (unsigned i = 0; rc == 0 && i < n; i++) {
-        const int n_listed = list_segments(e, path, &r, &span, list[i].rendition, segments);
+        const int n_listed = list_segments(e, path, &r, &span, list[i].rendition, "", segments);
         if (n_listed >= 0) {
             measure(&list[i], segments, (unsigned)n_listed);
         } else if (n_listed != WEIR_ENOTFOUND) {
@@ -127,15 +135,18 @@ static int render_media(struct edge *e, const struct edge_path *path, struct rec
 {
     struct playlist_segment segments[CLIP_SEGMENTS_MAX];
     struct lifecycle_rendition of;
-    char prefix[32];
+    char prefix[EDGE_FOLDER_SIZE], source_prefix[EDGE_FOLDER_SIZE];
     int rc = edge_vod_rendition(e, path, path->broadcast, &of);
     if (rc != 0) {
         return rc;
     }
-    int n = list_segments(e, path, r, span, &of, segments);
-    (void)snprintf(prefix, sizeof(prefix), "../%s/", of.name);
+    const char *suffix = edge_form_suffix(edge_form_of_media(path->form));
+    (void)snprintf(prefix, sizeof(prefix), "../%s%s/", of.name, suffix);
+    (void)snprintf(source_prefix, sizeof(source_prefix), "../source%s/", suffix);
+    int n = list_segments(e, path, r, span, &of, source_prefix, segments);
     const struct playlist_media media = {.kind = PLAYLIST_VOD,
                                          .text = rendition_of(of.name).kind == RENDITION_CAPTIONS,
+                                         .form = path->form,
                                          .media_prefix = prefix,
                                          .target_duration_ms = of.target_duration_ms,
                                          .segments = segments,
@@ -148,14 +159,15 @@ void edge_clip_playlist(struct edge *e, struct http_exchange *ex, const struct e
     struct recording r;
     struct recording_span span;
     struct bytes out;
+    struct edge_options options;
     uint64_t began_ns = env_now_ns(e->node->env);
-    if (!http_within_budget(ex)) {
+    if (!edge_options_read(e, ex, path, &options) || !http_within_budget(ex)) {
         return;
     }
     bytes_init(&out, EDGE_PLAYLIST_MAX);
     int rc = edge_clip_open(e, path, &r, &span);
     if (rc == 0) {
-        rc = path->target == EDGE_CLIP_MASTER ? edge_vod_render_master(e, path, &out)
+        rc = path->target == EDGE_CLIP_MASTER ? edge_vod_render_master(e, path, &options, &out)
                                               : render_media(e, path, &r, &span, &out);
     }
     recording_close(&r);

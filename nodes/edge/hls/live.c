@@ -8,6 +8,7 @@
 #include "media/package/rendition.h"
 #include "nodes/edge/edge.h"
 #include "nodes/edge/hls/reload.h"
+#include "nodes/edge/hls/variants.h"
 #include "nodes/edge/hls/window.h"
 #include "nodes/edge/listings/kept.h"
 #include "nodes/services/forwarding/forward.h"
@@ -16,8 +17,7 @@
 #include "nodes/services/viewers/steering.h"
 #include "views/lifecycle/journal.h"
 
-#define URI_BYTES    64
-#define MASTER_BYTES 8192
+#define URI_BYTES 64
 /* After so many segments of one rendition, players needn't wait for the others. */
 #define READY_SEGMENTS 3
 /* A rendition missing for so long after a reconnect will not return. */
@@ -32,8 +32,10 @@ static struct edge_channel *channel_find(struct edge *e, const char *name)
 
 static void channel_drop_bodies(struct edge_channel *ch)
 {
-    http_body_unref(ch->master);
-    ch->master = NULL;
+    for (unsigned k = 0; k < 2; k++) {
+        http_body_unref(ch->master[k]);
+        ch->master[k] = NULL;
+    }
     for (unsigned i = 0; i < LIFECYCLE_RENDITIONS_MAX; i++) {
         for (unsigned k = 0; k < 2; k++) {
             http_body_unref(ch->playlist[i][k]);
@@ -156,6 +158,20 @@ static void number_locally(struct edge_channel *ch, const struct lifecycle_rendi
 }
 #endif
 
+/* The rendition whose newest part a report of `r` names; NULL: none. A paused one resumes with the
+ * source's numbers. */
+static const struct lifecycle_rendition *reported_for(const struct lifecycle_channel *c,
+                                                      const struct lifecycle_rendition *r)
+{
+    if (rendition_of(r->name).kind == RENDITION_CAPTIONS) {
+        return NULL;
+    }
+    if (r->is_paused) {
+        r = edge_rendition_stale(c, r) ? NULL : lifecycle_rendition_by_id(c, 0);
+    }
+    return r != NULL && r->n_segments > 0 && lifecycle_rendition_current(c, r) ? r : NULL;
+}
+
 static unsigned reports_of(const struct lifecycle_channel *c, const struct lifecycle_rendition *r,
                            struct playlist_report reports[LIFECYCLE_RENDITIONS_MAX],
                            char uris[LIFECYCLE_RENDITIONS_MAX][URI_BYTES])
@@ -163,12 +179,11 @@ static unsigned reports_of(const struct lifecycle_channel *c, const struct lifec
     unsigned n = 0;
     for (unsigned i = 0; i < c->n_renditions; i++) {
         const struct lifecycle_rendition *o = c->renditions[i];
-        if (o == r || o->n_segments == 0 || o->is_paused ||
-            rendition_of(o->name).kind == RENDITION_CAPTIONS ||
-            !lifecycle_rendition_current(c, o)) {
+        const struct lifecycle_rendition *reported = o != r ? reported_for(c, o) : NULL;
+        if (reported == NULL) {
             continue;
         }
-        const struct lifecycle_segment *last = o->segments[o->n_segments - 1];
+        const struct lifecycle_segment *last = reported->segments[reported->n_segments - 1];
         if (last->msn < c->floor_msn) {
             continue;
         }
@@ -182,8 +197,9 @@ static unsigned reports_of(const struct lifecycle_channel *c, const struct lifec
 
 /* Segments from before a division keep their addresses. Neighbours of one broadcast share their
  * prefix, because each new pointer repeats the init segment. */
-static void address_earlier(const struct lifecycle_rendition *r, struct playlist_segment *window,
-                            unsigned n, char prefixes[LIFECYCLE_RING_SEGMENTS][URI_BYTES])
+static void address_earlier(const struct lifecycle_rendition *r, enum edge_form form,
+                            struct playlist_segment *window, unsigned n,
+                            char prefixes[LIFECYCLE_RING_SEGMENTS][EDGE_FOLDER_SIZE])
 {
     struct lifecycle_segment *const *ring = r->segments + (r->n_segments - n);
     for (unsigned i = 0; i < n && ring[i]->earlier_broadcast != 0; i++) {
@@ -191,21 +207,22 @@ static void address_earlier(const struct lifecycle_rendition *r, struct playlist
             window[i].prefix = window[i - 1].prefix;
             continue;
         }
-        (void)snprintf(prefixes[i], URI_BYTES, "%016" PRIx64 "/%s/", ring[i]->earlier_broadcast,
-                       r->name);
+        edge_media_folder(prefixes[i], "", ring[i]->earlier_broadcast, r->name, form);
         window[i].prefix = prefixes[i];
     }
 }
 
 static int render_playlist(struct edge_channel *ch, const struct lifecycle_channel *c,
-                           const struct lifecycle_rendition *r, bool skip, struct bytes *out)
+                           const struct lifecycle_rendition *r, enum edge_form form, bool skip,
+                           struct bytes *out)
 {
     struct edge *e = ch->edge;
     struct playlist_report reports[LIFECYCLE_RENDITIONS_MAX];
     char uris[LIFECYCLE_RENDITIONS_MAX][URI_BYTES];
-    char prefix[URI_BYTES], earlier[LIFECYCLE_RING_SEGMENTS][URI_BYTES];
-    (void)snprintf(prefix, sizeof(prefix), "%016" PRIx64 "/%s/", c->broadcast.id, r->name);
+    char prefix[EDGE_FOLDER_SIZE], earlier[LIFECYCLE_RING_SEGMENTS][EDGE_FOLDER_SIZE];
+    edge_media_folder(prefix, "", c->broadcast.id, r->name, form);
     struct playlist_media p = {.kind = PLAYLIST_LIVE,
+                               .form = form,
                                .skip = skip,
                                .text = rendition_of(r->name).kind == RENDITION_CAPTIONS,
                                .media_prefix = prefix,
@@ -214,10 +231,10 @@ static int render_playlist(struct edge_channel *ch, const struct lifecycle_chann
                                .reports = reports,
                                .n_reports = reports_of(c, r, reports, uris)};
     edge_window_list(e, c, r, &p);
-    address_earlier(r, e->segments, p.n_segments, earlier);
+    address_earlier(r, form, e->segments, p.n_segments, earlier);
     edge_window_bridge(e, c, r, &p);
-    if (p.text && r->next_part > 0) {
-        p.n_segments--; /* text has no parts */
+    if ((p.text || form != EDGE_FORM_STORED) && r->next_part > 0) {
+        p.n_segments--; /* it has no parts */
     }
 #ifdef WEIR_FAULTS
     if (fault_on("playlist_local")) {
@@ -237,31 +254,34 @@ static struct http_body *playlist_body(struct edge_channel *ch, struct http_exch
     if (*cached == NULL) {
         struct bytes out;
         bytes_init(&out, EDGE_PLAYLIST_MAX);
-        int rc = render_playlist(ch, c, r, skip, &out);
+        int rc = render_playlist(ch, c, r, EDGE_FORM_STORED, skip, &out);
         *cached = edge_rendered(ex, rc, "playlist", &out);
     }
     return *cached;
 }
 
-/* The source's playlist under the name that `ex` requests. A new reference; NULL: it was answered. */
-static struct http_body *text_body(struct edge_channel *ch, struct http_exchange *ex,
-                                   const struct lifecycle_channel *c,
-                                   const struct lifecycle_rendition *source)
+/* The playlist of `r` with the name and the form that `ex` requests. A new reference; NULL: it was
+ * answered. */
+static struct http_body *derived_body(struct edge_channel *ch, struct http_exchange *ex,
+                                      const struct lifecycle_channel *c,
+                                      const struct lifecycle_rendition *r)
 {
     char name[URI_BYTES], state[EDGE_STATE_MAX];
     struct edge_path path;
     struct bytes out;
     (void)edge_path_parse(http_path(ex), &path);
-    (void)snprintf(name, sizeof(name), "text %s %s", c->name, path.rendition);
+    (void)snprintf(name, sizeof(name), "live %s %s%s", c->name, path.rendition,
+                   edge_form_suffix(path.form));
     (void)snprintf(state, sizeof(state), "%" PRIx64 " %" PRIx64, c->broadcast.id, c->version);
     struct http_body *body = edge_kept_find(&ch->edge->kept, name, state);
     if (body != NULL) {
         return body;
     }
-    struct lifecycle_rendition text = *source;
-    memcpy(text.name, path.rendition, sizeof(text.name));
+    struct lifecycle_rendition named = *r;
+    memcpy(named.name, path.rendition, sizeof(named.name));
     bytes_init(&out, EDGE_PLAYLIST_MAX);
-    body = edge_rendered(ex, render_playlist(ch, c, &text, false, &out), "playlist", &out);
+    body =
+        edge_rendered(ex, render_playlist(ch, c, &named, path.form, false, &out), "playlist", &out);
     if (body != NULL) {
         edge_kept_add(&ch->edge->kept, name, state, body);
     }
@@ -275,15 +295,18 @@ static void send_playlist(struct edge_channel *ch, struct http_exchange *ex,
                           const struct edge_waiter *w)
 {
     struct http_body *body =
-        w->is_text ? text_body(ch, ex, c, r) : playlist_body(ch, ex, c, r, w->skip);
+        w->is_derived ? derived_body(ch, ex, c, r) : playlist_body(ch, ex, c, r, w->skip);
     if (body == NULL) {
         return;
     }
     uint32_t target_ms = r->target_duration_ms;
-    uint32_t age_s = w->is_plain ? target_ms / 2000 : 6 * target_ms / 1000;
     metric_add(ch->edge->playlists, 1);
-    edge_send_playlist(ex, body, age_s);
-    if (w->is_text) {
+    if (w->is_plain) {
+        edge_send_playlist(ex, body, target_ms / 2000);
+    } else {
+        edge_send_blocking_playlist(ex, body, 6 * target_ms / 1000);
+    }
+    if (w->is_derived) {
         http_body_unref(body);
     }
 }
@@ -299,7 +322,9 @@ void edge_live_master(struct edge *e, struct http_exchange *ex, const struct edg
         edge_error(ex, 404, "%s is starting: no complete segment yet\n", path->channel);
         return;
     }
-    if (steering_redirect(e->node, ex, path->channel)) {
+    struct edge_options options;
+    if (!edge_options_read(e, ex, path, &options) ||
+        steering_redirect(e->node, ex, path->channel)) {
         return;
     }
     struct edge_channel *ch = channel_get(e, c);
@@ -307,16 +332,16 @@ void edge_live_master(struct edge *e, struct http_exchange *ex, const struct edg
         edge_fail(ex, WEIR_ENOMEM, "master playlist");
         return;
     }
-    if (ch->master == NULL) {
+    struct http_body **body = &ch->master[options.is_tv];
+    if (*body == NULL) {
         struct bytes out;
-        bytes_init(&out, MASTER_BYTES);
-        int rc = edge_render_master(e, c, &out);
-        ch->master = edge_rendered(ex, rc, "master playlist", &out);
-        if (ch->master == NULL) {
-            return;
-        }
+        bytes_init(&out, EDGE_MASTER_BYTES_MAX);
+        int rc = edge_render_master(e, c, &options, &out);
+        *body = edge_rendered(ex, rc, "master playlist", &out);
     }
-    edge_send_playlist(ex, ch->master, 1);
+    if (*body != NULL) {
+        edge_send_playlist(ex, *body, 1);
+    }
 }
 
 /* --- Blocking --- */
@@ -412,7 +437,8 @@ static void answer_or_wait(struct edge_channel *ch, struct http_exchange *ex,
                                   .has_part = want->has_part,
                                   .skip = want->skip,
                                   .is_plain = !want->has_msn,
-                                  .is_text = rendition_language(path->rendition) != NULL,
+                                  .is_derived = path->form != EDGE_FORM_STORED ||
+                                                rendition_language(path->rendition) != NULL,
                                   .is_demand = edge_is_demand(ch->edge, ex, path)};
     const char *wrong = want->has_msn ? edge_reload_refusal(c, r, want) : NULL;
     if (wrong != NULL) {

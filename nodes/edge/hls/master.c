@@ -6,6 +6,7 @@
 #include "media/package/rendition.h"
 #include "nodes/edge/edge.h"
 #include "nodes/edge/hls/text.h"
+#include "nodes/edge/hls/variants.h"
 #include "nodes/services/video/source_copy.h"
 #include "nodes/site/stream_settings.h"
 #include "views/lifecycle/peak.h"
@@ -54,6 +55,18 @@ unsigned edge_window(const struct edge *e, const struct lifecycle_rendition *r)
     while (has_more_than(r, n) &&
            (n < e->node->config->media_window_segments || us < edge_window_us(r))) {
         us += r->segments[complete - 1 - n]->duration_us;
+        n++;
+    }
+    return n;
+}
+
+unsigned edge_tv_window(const struct edge *e, const struct lifecycle_rendition *r)
+{
+    const unsigned complete = edge_complete_segments(r);
+    unsigned n = edge_window(e, r);
+    /* Memory keeps unrecorded video only within the usual window. */
+    while (n < EDGE_TV_WINDOW && has_more_than(r, n) &&
+           lifecycle_segment_is_recorded(r->segments[complete - 1 - n])) {
         n++;
     }
     return n;
@@ -222,7 +235,8 @@ static uint32_t average_of(const struct lifecycle_channel *c, const struct lifec
     return MIN(estimate, of_source);
 }
 
-int edge_render_master(const struct edge *e, const struct lifecycle_channel *c, struct bytes *out)
+int edge_render_master(const struct edge *e, const struct lifecycle_channel *c,
+                       const struct edge_options *options, struct bytes *out)
 {
     const bool has_gaps =
         edge_gaps_of(e->node->views, c->name, c->broadcast.id, INT64_MAX).in_any_rendition;
@@ -235,9 +249,20 @@ int edge_render_master(const struct edge *e, const struct lifecycle_channel *c, 
                 (struct edge_variant){r, edge_live_bandwidth(e, c, r), average_of(c, r, has_gaps)};
         }
     }
-    edge_order_peaks(list, n);
     struct config_languages languages = stream_languages(e->node, c->name);
     struct edge_texts texts;
     int rc = edge_texts_live(e, c->name, c->since_ms, &texts);
-    return rc == 0 ? edge_render_variants(list, n, "", "split/", &languages, &texts, out) : rc;
+    if (rc != 0) {
+        return rc;
+    }
+    struct edge_master master = {.list = list,
+                                 .n = n,
+                                 .prefix = "",
+                                 .split_prefix = "split/",
+                                 .query = "",
+                                 .languages = &languages,
+                                 .texts = &texts,
+                                 .options = options,
+                                 .is_live = true};
+    return edge_render_variants(&master, out);
 }

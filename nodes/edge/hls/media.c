@@ -2,6 +2,7 @@
  * node. An answer waiting for the store keeps no reference to the role, so it may complete after
  * the role has stopped. */
 #include <inttypes.h>
+#include <stdio.h>
 #include <stdlib.h>
 
 #include "base/crc32c.h"
@@ -9,6 +10,7 @@
 #include "media/package/rendition.h"
 #include "nodes/edge/edge.h"
 #include "nodes/edge/hls/demand.h"
+#include "nodes/edge/hls/derived.h"
 #include "nodes/edge/hls/reload.h"
 #include "nodes/edge/hls/text.h"
 #include "nodes/services/journal/published.h"
@@ -73,7 +75,8 @@ static void on_read(void *data, int status, struct http_body *body)
     free(a);
 }
 
-static bool is_live(const struct edge *e, const struct edge_path *path, const struct answer *answer)
+/* `append_ms`: of the segment; 0: there is none. */
+static bool is_live(const struct edge *e, const struct edge_path *path, int64_t append_ms)
 {
     const struct lifecycle_channel *c = published_live(e->node, path->channel);
     if (c == NULL) {
@@ -82,7 +85,7 @@ static bool is_live(const struct edge *e, const struct edge_path *path, const st
     if (path->target == EDGE_INIT) {
         return path->broadcast == c->broadcast.id;
     }
-    return answer->append_ms != 0 && lifecycle_active_ms(c) - answer->append_ms < LIVE_WITHIN_MS;
+    return append_ms != 0 && lifecycle_active_ms(c) - append_ms < LIVE_WITHIN_MS;
 }
 
 /* `segment`: NULL, or what to read unless `o` is all of it and in memory. */
@@ -106,7 +109,8 @@ static void send_stored(struct edge *e, struct answer answer, const struct lifec
                                   .data = a,
                                   .channel = channel,
                                   .is_unrecorded = answer.is_unrecorded,
-                                  .is_live = channel != NULL && is_live(e, &path, &answer)};
+                                  .is_live =
+                                      channel != NULL && is_live(e, &path, answer.append_ms)};
     int rc = a == NULL         ? WEIR_ENOMEM
              : segment != NULL ? reading_segment(&reader, segment, NULL)
                                : reading_object(&reader, o);
@@ -170,6 +174,13 @@ void edge_media_send_part_briefly(struct edge *e, struct http_exchange *ex,
 
 /* --- Choosing the rendition --- */
 
+void edge_media_folder(char ret_folder[EDGE_FOLDER_SIZE], const char *up, uint64_t broadcast,
+                       const char *rendition, enum edge_form form)
+{
+    (void)snprintf(ret_folder, EDGE_FOLDER_SIZE, "%s%016" PRIx64 "/%s%s/", up, broadcast, rendition,
+                   edge_form_suffix(edge_form_of_media(form)));
+}
+
 struct wanted {
     struct edge *e;
     struct http_exchange *ex;
@@ -216,9 +227,11 @@ void edge_media_init(struct edge *e, struct http_exchange *ex, const struct edge
         published_init(e->node, path->channel, path->broadcast, w.id, (uint32_t)path->msn, &object);
     if (rc != 0) {
         edge_fail(ex, rc, "init segment");
-        return;
+    } else if (edge_is_derived(path)) {
+        edge_derived_init(e, ex, path, &object, is_live(e, path, 0));
+    } else {
+        send_object(e, ex, &object, MP4, EDGE_IMMUTABLE EDGE_CORS);
     }
-    send_object(e, ex, &object, MP4, EDGE_IMMUTABLE EDGE_CORS);
 }
 
 /* --- Segments --- */
@@ -250,7 +263,11 @@ static int send_segment(void *data, const struct lifecycle_segment *s)
         edge_error(w->ex, 404, "segment %" PRIu64 " is not complete yet\n", s->msn);
     } else if (s->unrecorded == GAP_LOST && !s->removed) {
         refuse_unrecorded(w->ex); /* a cache may have it with more parts */
-    } else if (!refuse_removed(w->ex, s)) {
+    } else if (refuse_removed(w->ex, s)) {
+        return 0;
+    } else if (edge_is_derived(w->path)) {
+        edge_derived_segment(w->e, w->ex, w->path, w->id, s, is_live(w->e, w->path, s->append_ms));
+    } else {
         lifecycle_part_object(s, 0, &all);
         all.crc32c = checksum_of(w, s);
         all.size = s->size;

@@ -1,6 +1,7 @@
 /* A recording repeats a cue in each of its segments, with the same id and times, so players show it
- * once. It is divided at a discontinuity, where players forget ids. A live cue is divided at each
- * segment: it may still change or meet a discontinuity, and players never correct a cue. */
+ * once. It is divided at a discontinuity or at missing video, and the pieces get their own ids. A
+ * live cue is divided at each segment: it may still change or meet a discontinuity, and players
+ * never correct a cue. */
 #include "nodes/edge/hls/text.h"
 
 #include <inttypes.h>
@@ -72,7 +73,7 @@ struct bounds {
     uint64_t msn;
     int64_t from_ms, to_ms;
     int64_t to_timeline_ms, append_ms;
-    bool follows_break, is_complete, is_removed;
+    bool follows_break, is_complete, is_removed, is_missing;
 };
 
 struct rendering {
@@ -98,7 +99,8 @@ static int take_bounds(void *data, const struct lifecycle_segment *s)
                                .append_ms = s->append_ms,
                                .follows_break = s->discontinuity,
                                .is_complete = s->complete && s->unrecorded != GAP_LOST,
-                               .is_removed = s->removed};
+                               .is_removed = s->removed,
+                               .is_missing = !lifecycle_segment_is_recorded(s)};
     return 0;
 }
 
@@ -107,16 +109,20 @@ static int find_bounds(struct rendering *g, uint64_t msn)
     return edge_published_segment(g->node, g->path, 0, msn, take_bounds, g);
 }
 
-/* The part of the cue between the discontinuities around the segment, on the timeline. */
+/* The part of the cue between the breaks around the segment. */
 static struct cue between_breaks(struct rendering *g, struct cue cue)
 {
     while (cue.start_ms < g->first.from_ms && !g->first.follows_break &&
            find_bounds(g, g->first.msn - 1) == 0) {
-        g->first = g->found;
+        if (g->found.is_missing) {
+            g->first.follows_break = true;
+        } else {
+            g->first = g->found;
+        }
     }
     while (cue.end_ms > g->last.to_ms && !g->has_break_after &&
            find_bounds(g, g->last.msn + 1) == 0) {
-        g->has_break_after = g->found.follows_break;
+        g->has_break_after = g->found.follows_break || g->found.is_missing;
         g->last = g->has_break_after ? g->last : g->found;
     }
     if (g->first.follows_break) {
@@ -125,18 +131,25 @@ static struct cue between_breaks(struct rendering *g, struct cue cue)
     if (g->has_break_after) {
         cue.end_ms = MIN(cue.end_ms, g->last.to_ms);
     }
-    cue.start_ms = MAX(cue.start_ms + g->own.to_timeline_ms, 0);
-    cue.end_ms += g->own.to_timeline_ms;
     return cue;
+}
+
+/* From the axis of the cues to the times of the playlist's video. */
+static void put_cue(struct rendering *g, struct cue cue)
+{
+    const int64_t later_ms = g->own.to_timeline_ms - edge_move_back_ms(&g->path->move);
+    cue.start_ms = MAX(cue.start_ms + later_ms, 0);
+    cue.end_ms = MAX(cue.end_ms + later_ms, 0);
+    webvtt_put_cue(&g->out, &cue);
 }
 
 static int put_recorded(void *data, const struct cue *cue)
 {
     struct rendering *g = data;
     const struct cue part = between_breaks(g, *cue);
-    bytes_printf(&g->out, "%" PRId64 "-%08" PRIx32 "\n", cue->start_ms,
+    bytes_printf(&g->out, "%" PRId64 "-%08" PRIx32 "\n", part.start_ms,
                  crc32c(0, cue->text, strlen(cue->text)));
-    webvtt_put_cue(&g->out, &part);
+    put_cue(g, part);
     return 0;
 }
 
@@ -153,7 +166,7 @@ static int put_live(void *data, const struct live_cue *cue)
                  part.end_ms > g->own.to_ms ? "+" : "");
     part.start_ms = MAX(part.start_ms, g->own.from_ms);
     part.end_ms = MIN(part.end_ms, g->own.to_ms);
-    webvtt_put_cue(&g->out, &part);
+    put_cue(g, part);
     return 0;
 }
 
@@ -217,8 +230,8 @@ void edge_text_segment(struct edge *e, struct http_exchange *ex, const struct ed
         return;
     }
     const struct lifecycle_channel *c = changing_stream(&g);
-    (void)snprintf(name, sizeof(name), "cues %s %" PRIx64 " %s %" PRIx64, path->channel,
-                   path->broadcast, path->rendition, path->msn);
+    (void)snprintf(name, sizeof(name), "cues %s %" PRIx64 " %s %" PRIx64 " %" PRIx64, path->channel,
+                   path->broadcast, path->rendition, path->msn, path->move.back_ticks);
     (void)snprintf(state, sizeof(state), "%" PRIx64 " %" PRIx64, e->n_removals,
                    c != NULL ? c->version + 1 : 0);
     struct http_body *body = edge_kept_find(&e->kept, name, state);

@@ -12,6 +12,8 @@
 #include "media/package/rendition.h"
 #include "media/worker/demand.h"
 #include "nodes/edge/edge.h"
+#include "nodes/edge/hls/options.h"
+#include "nodes/edge/hls/seams.h"
 #include "views/ladder/ladder.h"
 
 #define KEPT_MAX       128
@@ -37,8 +39,10 @@ struct timeline {
     uint64_t broadcast;
     uint32_t rendition;
     struct playlist_media media;
-    char prefix[URI_BYTES], source_prefix[URI_BYTES];
-    struct edge_aligned aligned;       /* a lower rendition's */
+    char prefix[EDGE_FOLDER_SIZE], source_prefix[EDGE_FOLDER_SIZE];
+    struct seams seams;
+    uint64_t next_msn; /* the source's; a lower rendition has its position in `aligned` */
+    struct edge_aligned aligned;
     struct playlist_segment *segments; /* NULL once it has ended and is rendered */
     unsigned n_segments, cap;
     struct piece *pieces;
@@ -191,7 +195,10 @@ static int collect(void *data, const struct lifecycle_segment *s)
         return 1;
     }
     struct playlist_segment listed = edge_recorded_segment(s);
-    c->rc = segment_add(c->t, &listed);
+    const struct seam_source source = seam_source_of(s);
+    const int is_listed = seams_next(&c->t->seams, &source, &listed);
+    c->rc = is_listed == 1 ? segment_add(c->t, &listed) : is_listed;
+    c->t->next_msn = s->msn + 1;
     c->left--;
     return c->rc != 0;
 }
@@ -222,11 +229,8 @@ static int piece_add(struct timeline *t)
 static int collect_source(struct edge *e, struct timeline *t)
 {
     struct collected c = {.t = t, .left = PIECE_SEGMENTS};
-    const struct playlist_segment *last =
-        t->n_segments > 0 ? &t->segments[t->n_segments - 1] : NULL;
-    uint64_t from = last != NULL ? last->msn + (uint64_t)last->ahead + 1 : 0;
-    int rc = lifecycle_segments_from(e->node->views, t->channel, t->broadcast, t->rendition, from,
-                                     collect, &c);
+    int rc = lifecycle_segments_from(e->node->views, t->channel, t->broadcast, t->rendition,
+                                     t->next_msn, collect, &c);
     rc = rc < 0 ? rc : c.rc;
     return rc != 0 ? rc : c.left == 0;
 }
@@ -405,6 +409,15 @@ static uint64_t state_now(struct edge *e, const char *channel, uint64_t broadcas
     return r == NULL ? 0 : r->next_msn + (source != NULL && source != r ? source->next_msn : 0);
 }
 
+static void timeline_reset(struct timeline *t)
+{
+    bodies_drop(t);
+    pieces_drop(t);
+    t->n_segments = 0;
+    t->next_msn = t->aligned.source_msn = t->aligned.own_msn = 0;
+    t->seams.at = (struct seam_position){0};
+}
+
 /* Runs one step. True: all current segments are in. After a failure the next request retries. */
 static bool timeline_advance(struct edge *e, struct timeline *t, int *ret_rc)
 {
@@ -415,6 +428,9 @@ static bool timeline_advance(struct edge *e, struct timeline *t, int *ret_rc)
     }
     int rc = timeline_step(e, t);
     *ret_rc = rc < 0 ? rc : 0;
+    if (rc < 0) {
+        timeline_reset(t); /* it may have passed a segment that it does not list */
+    }
     if (rc != 0) {
         return false;
     }
@@ -506,13 +522,15 @@ static void timeline_wait(struct edge *e, struct timeline *t, struct http_exchan
 
 /* Finds or creates the timeline, and marks it as the newest. */
 static struct timeline *timeline_get(struct edge_timelines *all, const struct edge_path *path,
-                                     const struct lifecycle_rendition *r)
+                                     const struct lifecycle_rendition *r,
+                                     const struct omission *omission)
 {
     LIST_FOREACH(it, &all->kept.by_use)
     {
         struct timeline *t = list_entry(it, struct timeline, cached.use);
         if (t->broadcast == path->broadcast && strcmp(t->name, r->name) == 0 &&
-            strcmp(t->channel, path->channel) == 0) {
+            strcmp(t->channel, path->channel) == 0 && t->media.form == path->form &&
+            omission_equal(&t->seams.omission, omission)) {
             lru_touch(&all->kept, &t->cached);
             if (t->segments != NULL && t->media.target_duration_ms != r->target_duration_ms) {
                 t->media.target_duration_ms = r->target_duration_ms;
@@ -529,18 +547,23 @@ static struct timeline *timeline_get(struct edge_timelines *all, const struct ed
     t->rendition = r->id;
     memcpy(t->channel, path->channel, sizeof(t->channel));
     memcpy(t->name, r->name, sizeof(t->name));
-    (void)snprintf(t->prefix, sizeof(t->prefix), "../../%016" PRIx64 "/%s/", path->broadcast,
-                   r->name);
-    (void)snprintf(t->source_prefix, sizeof(t->source_prefix), "../../%016" PRIx64 "/source/",
-                   path->broadcast);
+    edge_media_folder(t->prefix, "../../", path->broadcast, r->name, path->form);
+    edge_media_folder(t->source_prefix, "../../", path->broadcast, "source", path->form);
+    t->seams = (struct seams){.views = all->edge->node->views,
+                              .channel = t->channel,
+                              .broadcast = t->broadcast,
+                              .rendition = t->rendition,
+                              .omission = *omission};
     t->aligned = (struct edge_aligned){
         .views = all->edge->node->views,
         .channel = t->channel,
         .broadcast = t->broadcast,
         .rendition = t->rendition,
+        .seams = &t->seams,
         .source_prefix = edge_source_fits(all->edge, path, r) ? t->source_prefix : NULL};
     t->media = (struct playlist_media){.kind = PLAYLIST_EVENT,
                                        .text = rendition_of(r->name).kind == RENDITION_CAPTIONS,
+                                       .form = path->form,
                                        .media_prefix = t->prefix,
                                        .target_duration_ms = r->target_duration_ms,
                                        .part_target_ms = r->part_target_ms};
@@ -554,8 +577,12 @@ void edge_timeline_playlist(struct edge *e, struct http_exchange *ex, const stru
                             const struct lifecycle_rendition *r)
 {
     struct edge_reload want = {0};
+    struct edge_options options;
+    if (!edge_options_read(e, ex, path, &options)) {
+        return;
+    }
     (void)edge_reload_parse(NULL, NULL, http_query(ex, "_HLS_skip"), &want);
-    struct timeline *t = timeline_get(e->timelines, path, r);
+    struct timeline *t = timeline_get(e->timelines, path, r, &options.omission);
     int rc = 0;
     if (t == NULL) {
         edge_fail(ex, WEIR_ENOMEM, "playlist");
@@ -578,10 +605,7 @@ void edge_timelines_forget(struct edge_timelines *all, uint64_t broadcast)
     {
         struct timeline *t = list_entry(it, struct timeline, cached.use);
         if (broadcast == 0 || t->broadcast == broadcast) {
-            bodies_drop(t);
-            pieces_drop(t);
-            t->n_segments = 0;
-            t->aligned.source_msn = t->aligned.own_msn = 0;
+            timeline_reset(t);
         }
     }
 }

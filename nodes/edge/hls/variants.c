@@ -1,24 +1,50 @@
-/* Order and groups of the renditions in a master playlist.
- *
- * With several audio tracks, players get pictures and sound from separate playlists: they can't
- * replace the sound of a file that has both. */
+/* With several audio tracks, players get video and audio from separate playlists: they can't
+ * replace the audio of a file that has both. TVs always do. */
+#include "nodes/edge/hls/variants.h"
+
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
 
+#include "media/codec/codec.h"
 #include "media/package/rendition.h"
-#include "nodes/edge/edge.h"
 #include "nodes/edge/hls/text.h"
 
-#define URI_BYTES  96
-#define FAST_MILLI 40000
+#define URI_BYTES    (128 + OMISSION_TEXT_SIZE)
+#define CODECS_BYTES ((2 * LIFECYCLE_CODECS_MAX) + 2)
+/* With the audio that TVs take from a variant, and the I-frames. */
+#define ENTRIES_MAX    (LIFECYCLE_RENDITIONS_MAX + CAPTION_LANGUAGES_MAX + 2)
+#define FAST_MILLI     40000
+#define ASPECT_PERCENT 10 /* of difference: encoders round the sizes of their tracks */
+#define STEP_PERCENT   10 /* by which a live variant's bitrates exceed the next one's */
+#define AAC            "mp4a."
 
 uint32_t edge_average_bandwidth(int64_t bytes, int64_t us)
 {
     const int64_t ms = us / 1000;
     return ms > 0 ? (uint32_t)MIN((uint64_t)bytes * 8000 / (uint64_t)ms, UINT32_MAX) : 0;
 }
+
+static bool has_video(const struct edge_variant *v)
+{
+    return rendition_has_video(v->rendition->name);
+}
+
+static bool has_aac(const struct edge_variant *v)
+{
+    return strstr(v->rendition->codecs, AAC) != NULL;
+}
+
+static const char *video_range_of(const struct lifecycle_rendition *r)
+{
+    if ((r->traits & RENDITION_PQ) != 0) {
+        return "PQ";
+    }
+    return (r->traits & RENDITION_HLG) != 0 ? "HLG" : NULL;
+}
+
+/* --- Which are listed, and their order --- */
 
 static uint64_t rank_of(const struct lifecycle_rendition *r)
 {
@@ -31,122 +57,340 @@ static int compare(const void *left, const void *right)
 {
     const struct lifecycle_rendition *a = ((const struct edge_variant *)left)->rendition;
     const struct lifecycle_rendition *b = ((const struct edge_variant *)right)->rendition;
-    return rank_of(a) != rank_of(b) ? (rank_of(a) > rank_of(b) ? -1 : 1) : (int)a->id - (int)b->id;
+    if (rank_of(a) != rank_of(b)) {
+        return rank_of(a) > rank_of(b) ? -1 : 1;
+    }
+    return (int)a->id - (int)b->id;
 }
 
-void edge_order_peaks(struct edge_variant *list, unsigned n)
+static void remove_at(struct edge_master *m, unsigned i)
 {
-    uint32_t highest = 0;
-    qsort(list, n, sizeof(*list), compare);
-    for (unsigned i = n; i-- > 0;) {
-        highest = MAX(highest, list[i].bandwidth);
-        if (rendition_has_video(list[i].rendition->name)) {
-            list[i].bandwidth = highest;
+    memmove(&m->list[i], &m->list[i + 1], (--m->n - i) * sizeof(m->list[0]));
+}
+
+static bool has_same_aspect(const struct lifecycle_rendition *a,
+                            const struct lifecycle_rendition *b)
+{
+    const uint64_t one = (uint64_t)a->width * b->height, other = (uint64_t)b->width * a->height;
+    return MAX(one, other) * 100 <= MIN(one, other) * (100 + ASPECT_PERCENT);
+}
+
+/* Another track of the encoder may be another picture, such as a vertical canvas. */
+static void omit_other_pictures(struct edge_master *m)
+{
+    const struct lifecycle_rendition *main = NULL;
+    for (unsigned i = 0; i < m->n && main == NULL; i++) {
+        const struct rendition what = rendition_of(m->list[i].rendition->name);
+        if (has_video(&m->list[i]) && what.track == 0 && m->list[i].rendition->width > 0) {
+            main = m->list[i].rendition;
+        }
+    }
+    for (unsigned i = m->n; main != NULL && i-- > 0;) {
+        const struct lifecycle_rendition *r = m->list[i].rendition;
+        if (rendition_of(r->name).kind == RENDITION_TRACK && !has_same_aspect(r, main)) {
+            remove_at(m, i);
         }
     }
 }
 
-/* Without scores, players take the variant with the highest bitrate for the best. */
-static void score_if_misleading(struct playlist_variant *variants, unsigned n)
+/* Players can't switch the audio codec. */
+static void omit_other_audio_codecs(struct edge_master *m)
 {
-    bool is_misleading = false;
-    for (unsigned i = 1; i < n && variants[i].width > 0; i++) {
-        is_misleading |= variants[i].bandwidth >= variants[i - 1].bandwidth ||
-                         variants[i].average_bandwidth > variants[i - 1].average_bandwidth;
+    uint64_t best_with_aac = 0;
+    for (unsigned i = 0; i < m->n; i++) {
+        if (has_video(&m->list[i]) && has_aac(&m->list[i])) {
+            best_with_aac = MAX(best_with_aac, rank_of(m->list[i].rendition));
+        }
     }
-    for (unsigned i = 0; is_misleading && i < n; i++) {
-        variants[i].score = n - i;
+    for (unsigned i = m->n; best_with_aac > 0 && i-- > 0;) {
+        const struct edge_variant *v = &m->list[i];
+        if (has_video(v) && !has_aac(v) && rank_of(v->rendition) <= best_with_aac) {
+            remove_at(m, i);
+        }
     }
+}
+
+/* Every player that shows `lesser` can show `better`. */
+static bool can_replace(const struct edge_variant *better, const struct edge_variant *lesser)
+{
+    const struct lifecycle_rendition *r = better->rendition;
+    return has_video(better) && has_video(lesser) && codec_is_common(r->codecs) &&
+           video_range_of(r) == NULL && !r->dependent;
+}
+
+/* Most players take the variant with the highest bitrate for the best. */
+static void omit_those_that_save_nothing(struct edge_master *m)
+{
+    for (unsigned i = 0; i < m->n; i++) {
+        const struct edge_variant *better = &m->list[i];
+        for (unsigned k = m->n; k-- > i + 1;) {
+            const struct edge_variant *v = &m->list[k];
+            const bool saves = v->bandwidth < better->bandwidth &&
+                               v->average_bandwidth < better->average_bandwidth;
+            if (!saves && can_replace(better, v)) {
+                remove_at(m, k);
+            }
+        }
+    }
+}
+
+static uint32_t above(uint32_t own, uint32_t lesser)
+{
+    const uint64_t raised = lesser + ((uint64_t)lesser * STEP_PERCENT / 100);
+    return own > lesser ? own : (uint32_t)MIN(raised, UINT32_MAX);
+}
+
+/* A source that shows slides looks cheapest, although motion will make it the most expensive. So a
+ * live playlist keeps the lesser variants. */
+static void raise_above_lesser(struct edge_master *m)
+{
+    uint32_t peak = 0, average = 0;
+    for (unsigned i = m->n; i-- > 0;) {
+        struct edge_variant *v = &m->list[i];
+        v->average_bandwidth = MIN(v->average_bandwidth, v->bandwidth);
+        if (has_video(v)) {
+            v->bandwidth = above(v->bandwidth, peak);
+            v->average_bandwidth = above(v->average_bandwidth, average);
+        }
+        peak = MAX(peak, v->bandwidth);
+        average = MAX(average, v->average_bandwidth);
+    }
+}
+
+static void choose(struct edge_master *m)
+{
+    qsort(m->list, m->n, sizeof(m->list[0]), compare);
+    omit_other_pictures(m);
+    omit_other_audio_codecs(m);
+    if (m->is_live) {
+        raise_above_lesser(m);
+    } else {
+        omit_those_that_save_nothing(m);
+    }
+}
+
+/* --- Entries of the playlist --- */
+
+struct entries {
+    const struct edge_master *master;
+    const struct edge_variant *first_track; /* NULL: the stream has only one audio track */
+    unsigned n;
+    struct playlist_variant list[ENTRIES_MAX];
+    char uris[ENTRIES_MAX][URI_BYTES];
+    char codecs[ENTRIES_MAX][CODECS_BYTES];
+};
+
+static const struct edge_variant *first_of_tracks(const struct edge_master *m)
+{
+    const struct edge_variant *first = NULL;
+    bool has_others = false;
+    for (unsigned i = 0; i < m->n; i++) {
+        const struct rendition what = rendition_of(m->list[i].rendition->name);
+        if (what.kind == RENDITION_SOUND && what.track == 0) {
+            first = &m->list[i];
+        }
+        has_others |= what.kind == RENDITION_SOUND && what.track > 0;
+    }
+    return has_others ? first : NULL;
+}
+
+static struct playlist_variant *add_entry(struct entries *e, enum playlist_role role,
+                                          const char *prefix, const char *name, enum edge_form form)
+{
+    const unsigned i = e->n++;
+    (void)snprintf(e->uris[i], URI_BYTES, "%s%s%s.m3u8%s", prefix, name, edge_form_suffix(form),
+                   e->master->query);
+    e->codecs[i][0] = '\0';
+    e->list[i] = (struct playlist_variant){.uri = e->uris[i], .codecs = e->codecs[i], .role = role};
+    return &e->list[i];
+}
+
+/* Of the newest entry. `audio_of` has its audio codec last; NULL: there is no audio. */
+static void set_codecs(struct entries *e, const struct lifecycle_rendition *r,
+                       const struct lifecycle_rendition *audio_of)
+{
+    const char *audio = audio_of != NULL ? audio_of->codecs : "";
+    if (strchr(audio, ',') != NULL) {
+        audio = strchr(audio, ',') + 1;
+    }
+    (void)snprintf(e->codecs[e->n - 1], CODECS_BYTES, "%.*s%s%s", (int)strcspn(r->codecs, ","),
+                   r->codecs, audio[0] != '\0' ? "," : "", audio);
+}
+
+static void describe(struct playlist_variant *entry, const struct edge_variant *v)
+{
+    const struct lifecycle_rendition *r = v->rendition;
+    entry->bandwidth = v->bandwidth;
+    entry->average_bandwidth = MIN(v->average_bandwidth, v->bandwidth);
+    entry->width = r->width;
+    entry->height = r->height;
+    entry->frame_rate_milli = r->frame_rate_milli;
+    entry->video_range = video_range_of(r);
 }
 
 /* A variant's bitrates cover any audio track that a player may add (section 4.4.6.2). */
-static void add_largest_track(struct playlist_variant *v, const struct edge_variant *list,
-                              unsigned n)
+static void add_largest_track(struct playlist_variant *entry, const struct edge_master *m,
+                              const struct edge_variant *contained)
 {
     uint64_t peak = 0, average = 0;
-    for (unsigned i = 0; i < n; i++) {
-        if (rendition_of(list[i].rendition->name).kind == RENDITION_SOUND) {
-            peak = MAX(peak, list[i].bandwidth);
-            average = MAX(average, list[i].average_bandwidth);
+    for (unsigned i = 0; i < m->n; i++) {
+        if (rendition_of(m->list[i].rendition->name).kind == RENDITION_SOUND) {
+            peak = MAX(peak, m->list[i].bandwidth);
+            average = MAX(average, m->list[i].average_bandwidth);
         }
     }
-    v->bandwidth = (uint32_t)MIN(v->bandwidth + peak, UINT32_MAX);
-    v->average_bandwidth = (uint32_t)MIN(v->average_bandwidth + average, v->bandwidth);
-}
-
-/* The first audio track, if there are others; else NULL. */
-static const struct edge_variant *first_of_tracks(const struct edge_variant *list, unsigned n)
-{
-    const struct edge_variant *first = NULL;
-    bool others = false;
-    for (unsigned i = 0; i < n; i++) {
-        struct rendition what = rendition_of(list[i].rendition->name);
-        first = what.kind == RENDITION_SOUND && what.track == 0 ? &list[i] : first;
-        others = others || (what.kind == RENDITION_SOUND && what.track > 0);
+    if (contained != NULL) {
+        peak -= contained->bandwidth;
+        average -= contained->average_bandwidth;
     }
-    return others ? first : NULL;
+    entry->bandwidth = (uint32_t)MIN(entry->bandwidth + peak, UINT32_MAX);
+    entry->average_bandwidth = (uint32_t)MIN(entry->average_bandwidth + average, entry->bandwidth);
 }
 
-static enum playlist_role role_of(const struct rendition *what, bool split)
+static void add_audio(struct entries *e, const char *name, uint8_t track)
 {
-    if (what->kind == RENDITION_SOUND && split) {
-        return PLAYLIST_AUDIO;
+    const struct edge_master *m = e->master;
+    const enum edge_form form = m->options->is_tv ? EDGE_FORM_AUDIO : EDGE_FORM_STORED;
+    struct playlist_variant *entry = add_entry(e, PLAYLIST_AUDIO, m->prefix, name, form);
+    entry->track = track;
+    if (track < CONFIG_LANGUAGES_MAX && m->languages->tags[track][0] != '\0') {
+        entry->language = m->languages->tags[track];
     }
-    return what->kind == RENDITION_CAPTIONS ? PLAYLIST_SUBTITLES : PLAYLIST_VARIANT;
 }
 
-static const char *video_range_of(const struct lifecycle_rendition *r)
+static void add_subtitles(struct entries *e, const char *name, const char *language)
 {
-    if ((r->traits & RENDITION_PQ) != 0) {
-        return "PQ";
+    const enum edge_form form = e->master->options->is_tv ? EDGE_FORM_TV : EDGE_FORM_STORED;
+    add_entry(e, PLAYLIST_SUBTITLES, e->master->prefix, name, form)->language = language;
+}
+
+static void add_muxed(struct entries *e, const struct edge_variant *v)
+{
+    const struct lifecycle_rendition *r = v->rendition;
+    struct playlist_variant *entry =
+        add_entry(e, PLAYLIST_VARIANT, e->master->prefix, r->name, EDGE_FORM_STORED);
+    entry->codecs = r->codecs;
+    describe(entry, v);
+}
+
+/* `audio` is the rendition that players get it from; NULL: there is none. */
+static void add_video_alone(struct entries *e, const struct edge_variant *v,
+                            const struct edge_variant *audio)
+{
+    const struct edge_master *m = e->master;
+    const bool is_tv = m->options->is_tv;
+    struct playlist_variant *entry =
+        add_entry(e, PLAYLIST_VARIANT, is_tv ? m->prefix : m->split_prefix, v->rendition->name,
+                  is_tv ? EDGE_FORM_VIDEO : EDGE_FORM_STORED);
+    describe(entry, v);
+    set_codecs(e, v->rendition, audio != NULL ? audio->rendition : NULL);
+    if (e->first_track != NULL) {
+        add_largest_track(entry, m, is_tv ? e->first_track : NULL);
     }
-    return (r->traits & RENDITION_HLG) != 0 ? "HLG" : NULL;
 }
 
-int edge_render_variants(struct edge_variant *list, unsigned n, const char *prefix,
-                         const char *split_prefix, const struct config_languages *languages,
-                         const struct edge_texts *texts, struct bytes *out)
+/* The best variant lasts longest: it is neither dropped under overload, nor usually paused. */
+static const struct edge_variant *audio_for_tv(const struct edge_master *m)
 {
-    struct playlist_variant variants[LIFECYCLE_RENDITIONS_MAX + CAPTION_LANGUAGES_MAX];
-    char uris[LIFECYCLE_RENDITIONS_MAX + CAPTION_LANGUAGES_MAX][URI_BYTES];
-    char codecs[LIFECYCLE_RENDITIONS_MAX][2 * LIFECYCLE_CODECS_MAX + 2];
-    bool independent = true;
-    qsort(list, n, sizeof(*list), compare);
-    const struct edge_variant *sound = first_of_tracks(list, n);
-    for (unsigned i = 0; i < n; i++) {
-        const struct lifecycle_rendition *r = list[i].rendition;
-        struct rendition what = rendition_of(r->name);
-        bool split = sound != NULL && rendition_has_video(r->name);
-        independent = independent && !r->dependent;
-        (void)snprintf(uris[i], URI_BYTES, "%s%s.m3u8", split ? split_prefix : prefix, r->name);
-        if (split) {
-            (void)snprintf(codecs[i], sizeof(codecs[i]), "%.*s,%s", (int)strcspn(r->codecs, ","),
-                           r->codecs, sound->rendition->codecs);
+    const struct edge_variant *other_codec = NULL;
+    for (const struct edge_variant *v = m->list; v < m->list + m->n; v++) {
+        if (has_aac(v)) {
+            return v;
         }
-        variants[i] = (struct playlist_variant){.uri = uris[i],
-                                                .codecs = split ? codecs[i] : r->codecs,
-                                                .bandwidth = list[i].bandwidth,
-                                                .width = r->width,
-                                                .height = r->height,
-                                                .frame_rate_milli = r->frame_rate_milli,
-                                                .role = role_of(&what, sound != NULL),
-                                                .track = what.track,
-                                                .video_range = video_range_of(r)};
-        variants[i].average_bandwidth = MIN(list[i].average_bandwidth, list[i].bandwidth);
-        if (split) {
-            add_largest_track(&variants[i], list, n);
-        }
-        if (what.kind == RENDITION_SOUND && what.track < CONFIG_LANGUAGES_MAX &&
-            languages->tags[what.track][0] != '\0') {
-            variants[i].language = languages->tags[what.track];
+        if (other_codec == NULL && strchr(v->rendition->codecs, ',') != NULL) {
+            other_codec = v;
         }
     }
-    score_if_misleading(variants, n);
-    for (unsigned i = 0; i < texts->languages.n; i++, n++) {
-        const char *tag = texts->languages.tags[i];
-        (void)snprintf(uris[n], URI_BYTES, "%s%s%s.m3u8", prefix, texts->prefix, tag);
-        variants[n] = (struct playlist_variant){
-            .uri = uris[n], .codecs = "", .role = PLAYLIST_SUBTITLES, .language = tag};
+    return other_codec;
+}
+
+static void add_renditions(struct entries *e)
+{
+    const struct edge_master *m = e->master;
+    const bool is_tv = m->options->is_tv;
+    const struct edge_variant *audio = e->first_track;
+    if (is_tv && audio == NULL) {
+        audio = audio_for_tv(m);
     }
-    return playlist_render_variants(variants, n, independent, out);
+    for (const struct edge_variant *v = m->list; v < m->list + m->n; v++) {
+        const struct rendition what = rendition_of(v->rendition->name);
+        if (what.kind == RENDITION_CAPTIONS) {
+            add_subtitles(e, v->rendition->name, NULL);
+        } else if (!is_tv && audio == NULL) {
+            add_muxed(e, v);
+        } else if (has_video(v)) {
+            add_video_alone(e, v, audio);
+        } else if (e->first_track != NULL) {
+            add_audio(e, v->rendition->name, what.track);
+        }
+    }
+    if (audio != NULL && audio != e->first_track) {
+        add_audio(e, audio->rendition->name, 0);
+    }
+}
+
+/* For players that know scores, if a variant with a better codec has the lower bitrate. */
+static void score_if_misleading(struct entries *e)
+{
+    const struct playlist_variant *better = NULL;
+    bool is_misleading = false;
+    for (const struct playlist_variant *v = e->list; v < e->list + e->n; v++) {
+        if (v->role != PLAYLIST_VARIANT || v->width == 0) {
+            continue;
+        }
+        is_misleading |= better != NULL && (v->bandwidth >= better->bandwidth ||
+                                            v->average_bandwidth > better->average_bandwidth);
+        better = v;
+    }
+    for (unsigned i = 0; is_misleading && i < e->n; i++) {
+        e->list[i].score = e->n - i;
+    }
+}
+
+/* From the smallest variant that has all its segments, so that scrubbing resumes no encoder. The
+ * log lacks the sizes of frames, so the variant's bitrates stand in as upper limits. */
+static void add_iframes(struct entries *e)
+{
+    const struct edge_master *m = e->master;
+    const struct edge_variant *chosen = NULL;
+    for (const struct edge_variant *v = m->list; v < m->list + m->n; v++) {
+        const struct lifecycle_rendition *r = v->rendition;
+        if (r->width > 0 && !r->dependent && (chosen == NULL || !r->has_paused)) {
+            chosen = v;
+        }
+    }
+    if (chosen == NULL) {
+        return;
+    }
+    const enum edge_form form = m->options->is_tv ? EDGE_FORM_TV_IFRAMES : EDGE_FORM_IFRAMES;
+    describe(add_entry(e, PLAYLIST_IFRAMES, m->prefix, chosen->rendition->name, form), chosen);
+    set_codecs(e, chosen->rendition, NULL);
+}
+
+static void add_texts(struct entries *e)
+{
+    const struct edge_texts *texts = e->master->texts;
+    for (unsigned i = 0; i < texts->languages.n; i++) {
+        char name[URI_BYTES / 4];
+        (void)snprintf(name, sizeof(name), "%s%s", texts->prefix, texts->languages.tags[i]);
+        add_subtitles(e, name, texts->languages.tags[i]);
+    }
+}
+
+int edge_render_variants(struct edge_master *m, struct bytes *out)
+{
+    choose(m);
+    struct entries e = {.master = m, .first_track = first_of_tracks(m)};
+    add_renditions(&e);
+    score_if_misleading(&e);
+    add_texts(&e);
+    if (m->options->has_derived_media) {
+        add_iframes(&e);
+    }
+    struct playlist_master playlist = {
+        .variants = e.list, .n = e.n, .independent = true, .is_tv = m->options->is_tv};
+    for (unsigned i = 0; i < m->n; i++) {
+        playlist.independent &= !m->list[i].rendition->dependent;
+    }
+    return playlist_render_master(&playlist, out);
 }

@@ -13,16 +13,19 @@
 #include "nodes/edge/edge.h"
 #include "nodes/edge/hls/demand.h"
 #include "nodes/edge/hls/text.h"
+#include "nodes/edge/hls/variants.h"
 #include "nodes/edge/listings/kept.h"
 #include "nodes/services/video/source_copy.h"
 #include "nodes/site/audience/right.h"
 #include "nodes/site/stream_settings.h"
 #include "views/ladder/ladder.h"
-#include "views/recording/recording.h"
+#include "views/recording/missing.h"
 
 #define URI_BYTES           96
-#define MASTER_BYTES        8192
+#define QUERY_SIZE          (sizeof("?" OMISSION_PARAMETER "=") + OMISSION_TEXT_SIZE)
 #define COVERED_PERCENT_MIN 90
+#define SEGMENT_US_MIN      1000000 /* of ordinary ones */
+#define CUT_AHEAD_MARGIN    2       /* segments: a cut is rounded outwards */
 
 struct kept_key {
     char name[URI_BYTES + NAME_LEN_MAX];
@@ -34,8 +37,8 @@ static struct kept_key key_of(const struct edge *e, const char *kind, const stru
                               uint64_t broadcast, uint64_t version)
 {
     struct kept_key k;
-    (void)snprintf(k.name, sizeof(k.name), "%s %s %" PRIx64 " %s", kind, path->channel, broadcast,
-                   path->rendition);
+    (void)snprintf(k.name, sizeof(k.name), "%s %s %" PRIx64 " %s%s", kind, path->channel, broadcast,
+                   path->rendition, edge_form_suffix(path->form));
     (void)snprintf(k.state, sizeof(k.state), "%" PRIx64 " %" PRIx64, version, e->n_removals);
     return k;
 }
@@ -46,6 +49,7 @@ struct collected {
     struct playlist_segment *segments;
     size_t cap;
     unsigned n, max;          /* newest first */
+    unsigned max_recorded;    /* the window grows up to here, as long as nothing is missing */
     uint64_t us, us_min;      /* listed; at least */
     uint32_t discontinuities; /* of the segment collected last */
     const char *prefix;       /* of the next ones; NULL: the playlist's */
@@ -78,7 +82,8 @@ static int collect(void *data, const struct lifecycle_segment *s)
         return 0;
     }
     bool is_before_pause = c->n > 0 && s->msn + 1 != c->segments[c->n - 1].msn;
-    if (is_before_pause || (c->n >= c->max && c->us >= c->us_min)) {
+    const bool may_grow = c->n < c->max_recorded && lifecycle_segment_is_recorded(s);
+    if (is_before_pause || (c->n >= c->max && c->us >= c->us_min && !may_grow)) {
         return 1;
     }
     struct playlist_segment *grown = grow(c->segments, c->n, &c->cap, sizeof(*grown));
@@ -304,7 +309,65 @@ static void hide_flawed_source(struct variants *v)
     }
 }
 
-int edge_vod_render_master(struct edge *e, const struct edge_path *path, struct bytes *out)
+/* The segments behind the log's end that a cut has already reached. */
+static uint64_t count_cut_ahead(const struct recording *r, const struct recording_span *whole)
+{
+    if (r->n_ahead == 0) {
+        return 0;
+    }
+    const int64_t us = r->ahead[r->n_ahead - 1].to_us - whole->to.position_us;
+    return (uint64_t)(MAX(us, 0) / SEGMENT_US_MIN) + CUT_AHEAD_MARGIN;
+}
+
+/* What a running broadcast lacks so far. If that is too much to name, it is OMIT_ALL. */
+static int list_missing(struct edge *e, const struct edge_path *path, struct omission *ret)
+{
+    struct recording r;
+    struct recording_span whole = {0}, missing;
+    int rc = recording_open(e->node->views, path->channel, path->broadcast, &r);
+    if (rc == 0) {
+        rc = recording_whole(&r, &whole);
+    }
+    if (rc != 0) {
+        recording_close(&r);
+        return rc;
+    }
+    *ret = (struct omission){.kind = OMIT_LISTED};
+    bool fits = true;
+    for (struct recording_span rest = whole; fits && recording_next_missing(&r, &rest, &missing);) {
+        fits = omission_add(ret, (uint64_t)missing.from.msn, (uint64_t)missing.to.msn);
+    }
+    const uint64_t end_msn = (uint64_t)whole.to.msn, n_ahead = count_cut_ahead(&r, &whole);
+    if (!fits || (n_ahead > 0 && !omission_add(ret, end_msn, end_msn + n_ahead))) {
+        *ret = (struct omission){.kind = OMIT_ALL};
+    }
+    recording_close(&r);
+    return 0;
+}
+
+/* For the media playlists. `ret_query` is empty at first. */
+static int write_query(struct edge *e, const struct edge_path *path,
+                       const struct edge_options *options, char ret_query[QUERY_SIZE])
+{
+    struct omission omission = {.kind = OMIT_ALL};
+    char text[OMISSION_TEXT_SIZE];
+    if (path->target != EDGE_VOD_MASTER || !options->has_derived_media) {
+        return 0;
+    }
+    int rc = 0;
+    if (options->omission.kind == OMIT_NONE) {
+        omission.kind = OMIT_NONE;
+    } else if (live_version(e, path) != UINT64_MAX) {
+        rc = list_missing(e, path, &omission);
+    }
+    if (rc == 0 && omission.kind != OMIT_ALL && omission_text(&omission, text)) {
+        (void)snprintf(ret_query, QUERY_SIZE, "?" OMISSION_PARAMETER "=%s", text);
+    }
+    return rc;
+}
+
+int edge_vod_render_master(struct edge *e, const struct edge_path *path,
+                           const struct edge_options *options, struct bytes *out)
 {
     const struct config_languages languages = stream_languages(e->node, path->channel);
     struct variants v = {.e = e, .path = path};
@@ -317,20 +380,36 @@ int edge_vod_render_master(struct edge *e, const struct edge_path *path, struct 
         (void)snprintf(prefix, sizeof(prefix), "%016" PRIx64 "/", path->broadcast);
         (void)snprintf(split_prefix, sizeof(split_prefix), "../split/vod/%s", prefix);
     }
-    bytes_init(out, MASTER_BYTES);
+    bytes_init(out, EDGE_MASTER_BYTES_MAX);
     int rc = lifecycle_renditions(e->node->views, path->channel, path->broadcast, add_variant, &v);
     if (rc == 0 && path->target == EDGE_CLIP_MASTER) {
         rc = edge_clip_measure(e, path, v.list, v.n);
     }
+    if (rc != 0 || v.n == 0) {
+        return rc;
+    }
     struct edge_texts texts;
-    if (rc == 0 && v.n > 0) {
-        rc = edge_texts_recorded(e, path->channel, path->broadcast, &texts);
+    char query[QUERY_SIZE] = "";
+    rc = edge_texts_recorded(e, path->channel, path->broadcast, &texts);
+    if (rc == 0) {
+        rc = write_query(e, path, options, query);
     }
-    if (rc == 0 && v.n > 0) {
-        hide_flawed_source(&v);
-        rc = edge_render_variants(v.list, v.n, prefix, split_prefix, &languages, &texts, out);
+    if (rc != 0) {
+        return rc;
     }
-    return rc != 0 ? rc : (int)v.n;
+    hide_flawed_source(&v);
+    struct edge_master master = {.list = v.list,
+                                 .n = v.n,
+                                 .prefix = prefix,
+                                 .split_prefix = split_prefix,
+                                 .query = query,
+                                 .languages = &languages,
+                                 .texts = &texts,
+                                 .options = options,
+                                 .is_live = path->target == EDGE_VOD_MASTER &&
+                                            live_version(e, path) != UINT64_MAX};
+    rc = edge_render_variants(&master, out);
+    return rc != 0 ? rc : (int)master.n;
 }
 
 void edge_vod_master(struct edge *e, struct http_exchange *ex, const struct edge_path *path)
@@ -341,18 +420,25 @@ void edge_vod_master(struct edge *e, struct http_exchange *ex, const struct edge
         edge_fail(ex, rc, "broadcast");
         return;
     }
+    struct edge_options options;
+    if (!edge_options_read(e, ex, path, &options)) {
+        return;
+    }
     edge_demand_ladder(e, ex, path);
+    char kind[sizeof("master 0 0 0")];
+    (void)snprintf(kind, sizeof(kind), "master %d %d %d", options.has_derived_media, options.is_tv,
+                   options.omission.kind == OMIT_NONE);
     struct config_languages languages = stream_languages(e->node, path->channel);
     uint64_t named = crc32c(0, languages.text, strlen(languages.text));
     struct kept_key key =
-        key_of(e, "master", path, path->broadcast, live_version(e, path) ^ (named << 32));
+        key_of(e, kind, path, path->broadcast, live_version(e, path) ^ (named << 32));
     struct http_body *kept = edge_kept_find(&e->kept, key.name, key.state);
     if (kept != NULL) {
         send_body(e, ex, kept);
         return;
     }
     struct bytes out;
-    int listed = edge_vod_render_master(e, path, &out);
+    int listed = edge_vod_render_master(e, path, &options, &out);
     if (listed == 0) {
         edge_error(ex, 404, "the broadcast has no complete segment\n");
     } else {
@@ -378,12 +464,13 @@ void edge_vod_playlist(struct edge *e, struct http_exchange *ex, const struct ed
 }
 
 /* The last window, with its end. */
-static int render(const struct lifecycle_rendition *r, const struct collected *c,
-                  const char *prefix, struct bytes *out)
+static int render(const struct lifecycle_rendition *r, enum edge_form form,
+                  const struct collected *c, const char *prefix, struct bytes *out)
 {
     struct playlist_media p = {.kind = PLAYLIST_LIVE,
                                .ended = true,
                                .text = rendition_of(r->name).kind == RENDITION_CAPTIONS,
+                               .form = form,
                                .media_prefix = prefix,
                                .target_duration_ms = r->target_duration_ms,
                                .part_target_ms = r->part_target_ms,
@@ -449,12 +536,12 @@ bool edge_vod_last_window(struct edge *e, struct http_exchange *ex, const struct
     }
     struct collected c = {.max = e->node->config->media_window_segments,
                           .us_min = edge_window_us(&rendition)};
+    c.max_recorded = edge_form_is_for_tv(path->form) ? EDGE_TV_WINDOW : 0;
     rc = lifecycle_segments(e->node->views, path->channel, id, rendition.id, true, collect, &c);
-    char earlier_prefix[URI_BYTES];
+    char earlier_prefix[EDGE_FOLDER_SIZE];
     uint64_t earlier = rc == 0 ? edge_vod_before_division(e, path->channel, id) : 0;
     if (earlier != 0) { /* the window is not full yet */
-        (void)snprintf(earlier_prefix, sizeof(earlier_prefix), "%016" PRIx64 "/%s/", earlier,
-                       path->rendition);
+        edge_media_folder(earlier_prefix, "", earlier, path->rendition, path->form);
         c.prefix = earlier_prefix;
         rc = lifecycle_segments(e->node->views, path->channel, earlier, rendition.id, true, collect,
                                 &c);
@@ -465,11 +552,11 @@ bool edge_vod_last_window(struct edge *e, struct http_exchange *ex, const struct
         return false;
     }
     reverse(&c);
-    char prefix[URI_BYTES];
-    (void)snprintf(prefix, sizeof(prefix), "%016" PRIx64 "/%s/", id, path->rendition);
+    char prefix[EDGE_FOLDER_SIZE];
+    edge_media_folder(prefix, "", id, path->rendition, path->form);
     struct bytes out;
     bytes_init(&out, EDGE_PLAYLIST_MAX);
-    rc = render(&rendition, &c, prefix, &out);
+    rc = render(&rendition, path->form, &c, prefix, &out);
     free(c.segments);
     finish(e, ex, &key, rc, &out);
     return true;

@@ -60,7 +60,9 @@ static uint32_t discontinuities(const struct lifecycle_channel *c,
 void edge_window_list(struct edge *e, const struct lifecycle_channel *c,
                       const struct lifecycle_rendition *r, struct playlist_media *ret)
 {
-    const unsigned whole = edge_window(e, r), shared = count_shared(e, c, r, whole);
+    const bool is_for_tv = edge_form_is_for_tv(ret->form);
+    const unsigned whole = is_for_tv ? edge_tv_window(e, r) : edge_window(e, r);
+    const unsigned shared = count_shared(e, c, r, whole);
     unsigned n = (shared > 0 ? shared : whole) + (r->next_part > 0 ? 1 : 0);
     unsigned n_parts = 0;
     const unsigned parts_max = sizeof(e->parts) / sizeof(e->parts[0]);

@@ -4,8 +4,8 @@
 
 #include "nodes/edge/edge.h"
 
-/* Sets the newest segments within the window, in the edge's memory for rendering. Parts are listed
- * from the live edge backwards until that is full. */
+/* Sets the newest segments within the window of its form, in the edge's memory for rendering. Parts
+ * are listed from the live edge backwards until that is full. */
 void edge_window_list(struct edge *e, const struct lifecycle_channel *c,
                       const struct lifecycle_rendition *r, struct playlist_media *ret);
 /* Puts a gap before the first window behind floor_msn. A stalled hls.js continues only in a

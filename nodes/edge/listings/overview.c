@@ -4,6 +4,7 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "nodes/edge/hls/options.h"
 #include "nodes/edge/listings/json.h"
 #include "nodes/edge/listings/kept.h"
 #include "nodes/homes/homes.h"
@@ -127,12 +128,13 @@ static json_t *timeline_json(const struct node *node, struct recording *r)
     json_int_t ms = recording_whole(r, &whole) == 0 ? whole.to.position_us / 1000 : 0;
     Weir__ChannelLimits limits;
     bool clips = recording_limits(views, r->channel, &limits) == 0 && !limits.no_clips;
-    return json_pack("{s:b, s:b, s:I, s:o, s:o, s:o, s:o, s:o, s:o*, s:o*}", "live",
-                     r->broadcast.ended_ms == 0, "clips", clips, "duration_ms", ms, "chapters",
-                     chapters, "cuts", recording_cuts_json(r), "gaps", recording_gaps_json(r),
-                     "chat", chat_json(views, r, ms), "next", next_json(views, r), "has_pending",
-                     pending_in_recording(r) ? json_true() : NULL, "lacks_copies",
-                     lacks_copies(node, r) ? json_true() : NULL);
+    return json_pack(
+        "{s:b, s:b, s:I, s:o, s:o, s:o, s:o, s:o, s:o*, s:o*, s:o}", "live",
+        r->broadcast.ended_ms == 0, "clips", clips, "duration_ms", ms, "chapters", chapters, "cuts",
+        recording_cuts_json(r), "gaps", recording_gaps_json(r), "chat", chat_json(views, r, ms),
+        "next", next_json(views, r), "has_pending", pending_in_recording(r) ? json_true() : NULL,
+        "lacks_copies", lacks_copies(node, r) ? json_true() : NULL, "omitted",
+        edge_has_derived_media(node, r->channel) ? recording_missing_json(r) : json_array());
 }
 
 /* Live viewers are ahead of the recording. `timeline` may be NULL. */

@@ -5,6 +5,7 @@
 #include <sys/param.h>
 
 #include "views/origin/origin.h"
+#include "views/recording/missing.h"
 
 #define COPIES_MAX           100  /* in one response */
 #define LATER_BROADCASTS_MAX 1000 /* that one request reads */
@@ -78,6 +79,22 @@ json_t *recording_cuts_json(const struct recording *r)
             joined.to_us = MAX(joined.to_us, cut_at(r, i).to_us);
         }
         (void)json_array_append_new(list, range_json(joined));
+    }
+    return list;
+}
+
+json_t *recording_missing_json(struct recording *r)
+{
+    json_t *list = json_array();
+    struct recording_span rest, missing;
+    if (recording_whole(r, &rest) != 0) {
+        return list;
+    }
+    while (recording_next_missing(r, &rest, &missing)) {
+        const struct range range = {missing.from.position_us, missing.to.position_us};
+        if (range.from_us < range.to_us) {
+            (void)json_array_append_new(list, range_json(range));
+        }
     }
     return list;
 }

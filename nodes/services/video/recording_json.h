@@ -9,6 +9,8 @@
 json_t *clip_json(struct views *views, const char *channel, const struct clip *clip);
 json_t *recording_cuts_json(const struct recording *r);
 json_t *recording_gaps_json(const struct recording *r);
+/* The positions of both, in order and joined. */
+json_t *recording_missing_json(struct recording *r);
 json_t *recording_chapters_json(struct recording *r);
 json_t *recording_export_json(struct recording *r);
 /* The paths that caches must drop after a cut or a deletion; `*` stands for any ending. */

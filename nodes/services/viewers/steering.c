@@ -200,10 +200,13 @@ bool steering_redirect(const struct node *node, struct http_exchange *ex, const 
         return false;
     }
     char headers[HEADERS_MAX];
+    bool is_tv = false;
+    (void)edge_profile_parse(http_query(ex, EDGE_PROFILE_PARAMETER), &is_tv);
     (void)snprintf(headers, sizeof(headers),
-                   "Location: %s/hls/%.*s%s/master.m3u8?" STEERING_PARAMETER "=1\r\n"
+                   "Location: %s/hls/%.*s%s/master.m3u8?" STEERING_PARAMETER "=1%s\r\n"
                    "Cache-Control: no-store\r\n" HTTP_OPEN,
-                   to->public_url, (int)ticket_len, http_path(ex) + strlen("/hls/"), channel);
+                   to->public_url, (int)ticket_len, http_path(ex) + strlen("/hls/"), channel,
+                   is_tv ? "&" EDGE_PROFILE_PARAMETER "=tv" : "");
     metric_add(redirects, 1);
     http_respond(ex, 302, "text/plain; charset=utf-8", headers, NULL);
     return true;

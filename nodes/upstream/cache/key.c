@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/text/strbuf.h"
+#include "media/package/omission.h"
 #include "net/http/streamed.h"
 
 #define ORIGIN_MAX 300
@@ -56,7 +57,32 @@ bool cache_key_set_reload(struct cache_key *key, const struct edge_reload *reloa
     return !reload->skip || append(key, "?_HLS_skip=YES");
 }
 
-/* Nodes ignore all other parameters. */
+/* False also for an invalid value, which a node must refuse. */
+static bool add_options(struct http_exchange *ex, struct cache_key *key)
+{
+    const enum edge_target target = key->object.path.target;
+    const char *profile =
+        edge_target_is_master(target) ? http_query(ex, EDGE_PROFILE_PARAMETER) : NULL;
+    const char *omit =
+        edge_target_takes_omission(target) ? http_query(ex, OMISSION_PARAMETER) : NULL;
+    struct omission omission;
+    char text[OMISSION_TEXT_SIZE];
+    bool is_tv = false;
+    if (profile == NULL && omit == NULL) {
+        return true;
+    }
+    if (edge_profile_parse(profile, &is_tv) != NULL || omission_parse(omit, &omission) != NULL ||
+        !omission_text(&omission, text)) {
+        return false;
+    }
+    if (is_tv && !append(key, "?" EDGE_PROFILE_PARAMETER "=tv")) {
+        return false;
+    }
+    const char separator = strchr(key->text, '?') != NULL ? '&' : '?';
+    return omit == NULL || append(key, "%c" OMISSION_PARAMETER "=%s", separator, text);
+}
+
+/* Nodes ignore all parameters but these and the options. */
 static bool add_directives(struct http_exchange *ex, struct cache_key *key)
 {
     struct edge_reload reload = {0};
@@ -163,7 +189,8 @@ bool cache_key_of(struct http_exchange *ex, const struct cache_rule *rule,
     }
     ret_key->rule = *rule;
     if (rule->kind == CACHE_VIDEO) {
-        return cache_key_of_video(path, ret_key) && add_directives(ex, ret_key);
+        return cache_key_of_video(path, ret_key) && add_directives(ex, ret_key) &&
+               add_options(ex, ret_key);
     }
     ret_key->object =
         (struct cache_object){.kind = rule->kind, .is_for_admitted = rule->is_for_admitted};

@@ -19,7 +19,7 @@
 struct rendition {
     struct list link;
     char name[EDGE_RENDITION_MAX + 1];
-    bool is_split;
+    unsigned form;                /* from form_of */
     uint64_t hash;                /* its name among the shared positions */
     struct cache_position newest; /* that this process has received */
     /* Keys of the newest blocking answers, without and with _HLS_skip. */
@@ -32,14 +32,21 @@ struct rendition {
     } segments[SEGMENTS_KNOWN]; /* by msn, modulo their number */
 };
 
+/* Tells apart what has the same rendition's name, but other bytes. */
+static unsigned form_of(const char *text, const struct edge_path *path)
+{
+    return (unsigned)path->form << 2 | (unsigned)edge_move_exists(&path->move) << 1 |
+           (unsigned)edge_path_is_split(text);
+}
+
 static struct rendition *rendition_find(const struct cache_channel *channel, const char *text,
                                         const struct cache_object *object)
 {
-    bool is_split = edge_path_is_split(text);
+    const unsigned form = form_of(text, &object->path);
     LIST_FOREACH(it, &channel->renditions)
     {
         struct rendition *r = list_entry(it, struct rendition, link);
-        if (r->is_split == is_split && strcmp(r->name, object->path.rendition) == 0) {
+        if (r->form == form && strcmp(r->name, object->path.rendition) == 0) {
             return r;
         }
     }
@@ -62,8 +69,8 @@ static struct rendition *rendition_get(const struct cache_entry *entry)
     if (r != NULL) {
         memcpy(r->name, entry->object.path.rendition, sizeof(r->name));
         list_init(&r->stored);
-        r->is_split = edge_path_is_split(entry->text);
-        r->hash = order_hash(order_hash(r->is_split, entry->channel->name), r->name);
+        r->form = form_of(entry->text, &entry->object.path);
+        r->hash = order_hash(order_hash(r->form, entry->channel->name), r->name);
         list_push_back(&entry->channel->renditions, &r->link);
     }
     return r;

@@ -135,7 +135,7 @@ test('live video has no speed, and is cast by its playlist', async (t) => {
   const hidden = await menu.evaluate((e) => e.scrollHeight - e.clientHeight);
   assert.equal(hidden, 0, 'a phone shows the whole menu');
   await page.keyboard.press('Escape');
-  assert.match((await cast(page)).href, /\/hls\/mara\/.*\.m3u8$/);
+  assert.match((await cast(page)).href, /\/hls\/mara\/.*\.m3u8\?profile=tv$/);
   await disconnect(page);
   await hasMediaSource(page);
   await isReady(page);

@@ -2,6 +2,7 @@
 import { useId, useState } from 'preact/hooks';
 import { toast } from '../app/toast';
 import { ask, type SignedAddresses } from '../net/api';
+import { forTv } from '../net/profile';
 import { CopyField } from '../parts/field';
 import { Form } from '../parts/form';
 import { explain } from '../parts/problem';
@@ -44,6 +45,7 @@ export function Addresses({ channel, broadcast }: { channel: string; broadcast?:
         <>
           <CopyField label={t.link} value={signed.page} />
           <CopyField label={t.signedPlaylist} value={signed.playlist} />
+          <CopyField label={t.otherPlayers} value={forTv(signed.playlist)} />
           <CopyField label={t.signedEmbed} value={signed.embed} />
         </>
       )}

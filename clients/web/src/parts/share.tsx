@@ -1,6 +1,8 @@
 // Links to a channel or broadcast, and the code that shows it on another page.
 import { useState } from 'preact/hooks';
 import { clock } from '../app/format';
+import { forTv } from '../net/profile';
+import { withTicket } from '../net/tickets';
 import { t } from '../text';
 import { Dialog } from './dialog';
 import { CopyField, Switch } from './field';
@@ -10,6 +12,8 @@ interface Props {
   path: string;
   embed: string;
   title: string;
+  /** The master playlist. */
+  playlist: string;
   /** Of a recording's player, in seconds. */
   position?: () => number;
 }
@@ -25,9 +29,10 @@ function shareWith(title: string, url: string): Promise<boolean> {
   );
 }
 
-function Links({ path, embed, title, position }: Props) {
+function Links({ path, embed, title, playlist, position }: Props) {
   const [at] = useState(Math.floor(position?.() ?? 0));
   const [hasTime, setHasTime] = useState(false);
+  const isPublic = withTicket(playlist) === playlist; // else the owner makes a guest link
   const link = (to: string) => new URL(hasTime ? `${to}?t=${at}` : to, location.origin).href;
   return (
     <>
@@ -41,6 +46,7 @@ function Links({ path, embed, title, position }: Props) {
         label={t.embedCode}
         value={`<iframe src="${link(embed)}" width="640" height="360" allow="autoplay; fullscreen; picture-in-picture" allowfullscreen></iframe>`}
       />
+      {isPublic && <CopyField label={t.otherPlayers} value={forTv(playlist)} />}
       {hasShareList() && (
         <button type="button" class="btn main" onClick={() => void shareWith(title, link(path))}>
           <Icon name="share" />

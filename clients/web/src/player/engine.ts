@@ -4,6 +4,7 @@ import { languageName } from '../app/format';
 import { recall, remember } from '../app/store';
 import { siteNow } from '../net/clock';
 import * as delivery from '../net/delivery';
+import { forTv } from '../net/profile';
 import { t } from '../text';
 import { Attention } from './attention';
 import { clearCaptions } from './captions';
@@ -412,7 +413,8 @@ export class Engine {
     this.fallback.end();
     this.stop();
     if (this.postpones(() => this.startHls(date, start, rendition))) return;
-    const url = sound ? this.url.replace(/(\/master)?\.m3u8$/, `/${sound.name}.m3u8`) : this.url;
+    const master = this.isPlain ? forTv(this.url) : this.url;
+    const url = sound ? this.url.replace(/(\/master)?\.m3u8$/, `/${sound.name}.m3u8`) : master;
     const first = this.live && rendition === AUTO ? this.firstVariant?.name : undefined;
     const beginning = {
       rendition: first ?? rendition,

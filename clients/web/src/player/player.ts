@@ -21,7 +21,7 @@ export interface PlayerOptions {
   live: boolean;
   /** Shown while the stream has sound only. */
   picture: HTMLElement;
-  /** Where a past broadcast begins, in seconds. */
+  /** The position at which a past broadcast begins, in seconds. */
   start?: number;
   /** Without it, the bar covers only what the playlist has. */
   timeline?: Timeline;
@@ -178,7 +178,7 @@ export class Player {
         qualities: () => this.menu.draw(this.engine.choices()),
         lost: options.lost,
       },
-      options.start,
+      options.timeline?.timeOf(options.start ?? 0) ?? options.start,
     );
     this.rewind =
       options.timeline && new Rewind(this.video, this.engine, options.timeline, options.live);

@@ -1,4 +1,4 @@
-// Moves a player through a whole stream: between live video and the recording, over cuts, and to its end.
+// Moves a player through a whole stream: between live video and the recording, and to its end.
 import type { Engine } from './engine';
 import type { Timeline } from './timeline';
 
@@ -12,7 +12,7 @@ const STILL_MS = 3000;
 const PLAY_OUT_MS = 60_000;
 
 export class Rewind {
-  private cut: number | undefined;
+  private revision: number;
   private videoTime = 0;
   private movedAt = performance.now();
   private liveAt = performance.now(); // when the stream was last known to be live
@@ -25,9 +25,10 @@ export class Rewind {
     private readonly timeline: Timeline,
     private readonly live: boolean,
   ) {
+    this.revision = timeline.revision;
     this.isPaused = false;
     timeline.jump = (to, rate) => this.seek(to, rate);
-    if (timeline.isRewound.peek()) engine.playFrom(timeline.playlist, timeline.position.peek());
+    if (timeline.isRewound.peek()) this.playFrom(timeline.position.peek());
     else if (this.hasEnded) this.playRest(POSITION_ERROR_S);
     video.addEventListener('pause', () => {
       this.isPaused = !document.hidden && !video.error && !video.ended;
@@ -77,8 +78,15 @@ export class Rewind {
     this.rate = rate;
     timeline.position.value = to;
     timeline.isRewound.value = this.live;
-    if (engine.live || this.video.readyState === 0) engine.playFrom(timeline.playlist, to);
-    else engine.seek(to);
+    const isOutdated = this.revision !== timeline.revision;
+    if (engine.live || isOutdated || this.video.readyState === 0) this.playFrom(to);
+    else engine.seek(timeline.timeOf(to));
+  }
+
+  private playFrom(position: number): void {
+    const { timeline } = this;
+    this.revision = timeline.revision;
+    this.engine.playFrom(timeline.playlist, timeline.timeOf(position));
   }
 
   /** After the stream's end, the screen shows what the channel has now. */
@@ -98,11 +106,10 @@ export class Rewind {
   tick(): void {
     const { timeline, engine, video } = this;
     const isLoaded = timeline.overview.peek() !== undefined;
-    const hasNewCut = timeline.cut !== (this.cut ?? timeline.cut);
-    this.cut = isLoaded ? timeline.cut : undefined;
     if (engine.live) this.tickLive();
     else if (this.live && !this.isGrowing && (video.ended || timeline.isGone)) this.playNext();
-    else if (isLoaded) this.tickRecording(hasNewCut);
+    else if (isLoaded && this.revision !== timeline.revision) this.reload();
+    else if (isLoaded) this.tickRecording();
   }
 
   private onPlay(): void {
@@ -153,22 +160,25 @@ export class Rewind {
     if (!next) return this.goLive();
     timeline.moveTo(next);
     timeline.isRewound.value = true;
-    this.cut = undefined;
-    this.engine.playFrom(timeline.playlist, 0);
+    this.playFrom(0);
   }
 
-  private tickRecording(hasNewCut: boolean): void {
-    const { timeline, engine, video } = this;
-    if (video.readyState >= HTMLMediaElement.HAVE_CURRENT_DATA)
-      timeline.position.value = timeline.seenUpTo = video.currentTime;
-    const at = timeline.position.peek();
-    const next = timeline.playable(at);
+  /** After a cut, whose video may be in the buffer. */
+  private reload(): void {
+    const { timeline } = this;
+    const next = timeline.playable(timeline.position.peek());
     const isOver = !this.live && next >= timeline.duration;
-    if (hasNewCut) {
-      // its video may be in the buffer
-      timeline.position.value = isOver ? timeline.playable(0) : next;
-      engine.playFrom(timeline.playlist, timeline.position.peek());
-    } else if (next !== at && isOver) video.pause();
+    timeline.position.value = isOver ? timeline.playable(0) : next;
+    this.playFrom(timeline.position.peek());
+  }
+
+  private tickRecording(): void {
+    const { timeline, video } = this;
+    if (video.readyState >= HTMLMediaElement.HAVE_CURRENT_DATA)
+      timeline.position.value = timeline.seenUpTo = timeline.positionOf(video.currentTime);
+    const at = timeline.position.peek();
+    const next = timeline.keepsHoles ? timeline.playable(at) : at;
+    if (next !== at && !this.live && next >= timeline.duration) video.pause();
     else if (next !== at || (this.isGrowing && this.behind < this.nearLive - 1)) {
       this.seek(next, this.rate);
     }

@@ -30,6 +30,15 @@ interface Props {
   ended?: () => void;
 }
 
+/** A position past the start needs the timeline, which says what the playlist leaves out. */
+function usePlaced(timeline: Timeline | undefined, start: number): boolean {
+  const [isPlaced, place] = useState(start === 0 || !timeline || Boolean(timeline.overview.peek()));
+  useLayoutEffect(() => {
+    if (!isPlaced) void timeline?.load().then(() => place(true));
+  }, [timeline]);
+  return isPlaced;
+}
+
 export function Stage({
   url,
   live,
@@ -68,7 +77,9 @@ export function Stage({
   // A player that keeps failing must not load them each time.
   const tile = useMemo(() => picture(channel, thumbnail), [channel, thumbnail]);
   const poster = useMemo(() => (thumbnail ? findPoster(thumbnail) : undefined), [thumbnail]);
+  const isPlaced = usePlaced(live ? undefined : timeline, start);
   useLayoutEffect(() => {
+    if (!isPlaced) return undefined;
     let timer: number | undefined;
     const player = new Player({
       url,
@@ -81,7 +92,8 @@ export function Stage({
       hasSequel: () => onEnd.current !== undefined,
       lost: () => {
         if (timer !== undefined) return;
-        at.current = player.video.currentTime || at.current;
+        const time = player.video.currentTime;
+        if (time > 0) at.current = timeline?.position.peek() ?? time;
         lose(true);
         reporter.current!.countError();
         timer = window.setTimeout(
@@ -104,7 +116,7 @@ export function Stage({
       clearTimeout(timer);
       player.close();
     };
-  }, [url, turn]);
+  }, [url, turn, isPlaced]);
   return (
     <div class="stage">
       <div class="inner" ref={host} />

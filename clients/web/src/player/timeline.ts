@@ -2,11 +2,12 @@
 import { signal, type Signal } from '@preact/signals';
 import type { notePosition, resumeAt } from '../home/positions';
 import { json, type Chapter, type Overview } from '../net/api';
+import { omittedBefore, positionOf, timeOf } from './omitted';
 
 export const LOAD_MS = 5000;
 const PICTURE_S = 10;
 const MOVED_S = 0.2;
-const BEFORE_CUT_S = 0.4; // playing stalls a little before a hole
+const BEFORE_CUT_S = 0.4; // playing stalls a little before a hole that the playlist keeps
 const AFTER_CUT_S = 0.1;
 
 export interface PositionStore {
@@ -15,10 +16,16 @@ export interface PositionStore {
   isOpen(): boolean;
 }
 
-function holeAt(holes: Overview['cuts'], at: number) {
+function holeAt(holes: Overview['cuts'], at: number, margin: number) {
   return holes.find(
-    (h) => h.to_ms > h.from_ms && at > h.from_ms / 1000 - BEFORE_CUT_S && at < h.to_ms / 1000,
+    (h) => h.to_ms > h.from_ms && at >= h.from_ms / 1000 - margin && at < h.to_ms / 1000,
   );
+}
+
+/** Video that a playlist had listed is left out now, so all later video has other times. */
+function haveTimesChanged(before: Overview, now: Overview): boolean {
+  const end = before.duration_ms / 1000;
+  return omittedBefore(before.omitted ?? [], end) !== omittedBefore(now.omitted ?? [], end);
 }
 
 export class Timeline {
@@ -40,6 +47,8 @@ export class Timeline {
   seenUpTo: number | undefined;
   /** The recording is deleted, or this viewer may not see it. */
   isGone = false;
+  /** Grows when a player must load the playlist again. */
+  revision = 0;
   /** Set by the player. */
   jump: (to: number, rate?: number) => void = () => undefined;
   /** Set by the player: turns its sound off. The result restores it. */
@@ -95,8 +104,10 @@ export class Timeline {
     if (found === null || broadcast !== this.broadcast) return;
     this.isGone = found === undefined;
     if (!found) return;
+    const [before, cutBefore] = [this.overview.peek(), this.cut];
     this.loadedAt = performance.now();
     this.overview.value = found;
+    if (before && (this.cut !== cutBefore || haveTimesChanged(before, found))) this.revision++;
   }
 
   /** False: there was nothing new. */
@@ -125,16 +136,31 @@ export class Timeline {
     return ((o.published_ms ?? o.duration_ms) + sinceLoad) / 1000;
   }
 
+  /** The time in the recording's playlist that shows this position. */
+  timeOf(position: number): number {
+    return timeOf(this.overview.peek()?.omitted ?? [], position);
+  }
+
+  positionOf(time: number): number {
+    return positionOf(this.overview.peek()?.omitted ?? [], time);
+  }
+
+  /** Until an upgrade from 0.5 is finalized, playlists keep their holes, and players must jump. */
+  get keepsHoles(): boolean {
+    return !this.overview.peek()?.omitted?.length;
+  }
+
   /** `at`, or the end of the cuts and gaps that are there. */
   playable(at: number): number {
     const { cuts = [], gaps = [] } = this.overview.peek() ?? {};
-    const hole = holeAt(cuts, at) ?? holeAt(gaps, at);
+    const margin = this.keepsHoles ? BEFORE_CUT_S : 0;
+    const hole = holeAt(cuts, at, margin) ?? holeAt(gaps, at, margin);
     return hole ? this.playable(hole.to_ms / 1000 + AFTER_CUT_S) : at;
   }
 
   /** This video was live, but the recording lacks it. */
   isGap(at: number): boolean {
-    return holeAt(this.overview.peek()?.gaps ?? [], at) !== undefined;
+    return holeAt(this.overview.peek()?.gaps ?? [], at, BEFORE_CUT_S) !== undefined;
   }
 
   chapterAt(at: number): Chapter | undefined {

@@ -3,6 +3,8 @@ import { SOUND, SOURCE, type Quality } from './control/types';
 
 const SOUND_BIT_RATE = 130_000; // if the playlist does not say it
 const PEAK = 1.3; // the largest segment, over the bitrate of lasting motion
+const RAISED = 1.1; // nodes before 0.6 make both equal
+const RAISED_ERROR = 0.0001;
 const STEP = 0.9; // a still picture gives all qualities one bit rate
 
 export interface Variant {
@@ -55,14 +57,21 @@ export function parseMaster(text: string, base: string): Offer {
   return { videos: all.filter((v) => v.lines > 0), sounds: all.filter((v) => v.lines === 0) };
 }
 
-/** Of its timed text. The encoder's captions have none. */
+/** Of its timed text. That of the encoder's captions is undetermined. */
 export function textLanguages(master: string): string[] {
-  return [...master.matchAll(/TYPE=SUBTITLES.*LANGUAGE="([^"]+)"/g)].map((match) => match[1]!);
+  const rows = master.split('\n').filter((row) => !row.includes('NAME="Captions"'));
+  return rows.flatMap((row) => /TYPE=SUBTITLES.*LANGUAGE="([^"]+)"/.exec(row)?.[1] ?? []);
 }
 
 /** "720p60" */
 export function label({ lines, rate }: Variant): string {
   return `${lines}p${rate > 40 ? Math.round(rate) : ''}`;
+}
+
+/** The master playlist puts a source that shows a still picture just above the next quality. */
+function isRaised(source: Variant, next: Variant | undefined): boolean {
+  const ratio = source.bitRate / (next?.bitRate ?? NaN);
+  return ratio === 1 || Math.abs(ratio - RAISED) < RAISED_ERROR;
 }
 
 /** The steps from the best quality down to sound alone. */
@@ -78,8 +87,7 @@ export function ladderOf(
     const stepped = Math.min(bitRate, STEP * (ladder[ladder.length - 1]?.bitRate ?? Infinity));
     ladder.push({ name, bitRate: stepped, average: Math.min(average || stepped, stepped) });
   }
-  if (ladder[0] && ladder[0].bitRate === videos[1]?.bitRate && ladder[0].name === SOURCE)
-    ladder[0].isPeakRaised = true;
+  if (ladder[0]?.name === SOURCE && isRaised(videos[0]!, videos[1])) ladder[0].isPeakRaised = true;
   const lowest = ladder[ladder.length - 1];
   const hasSound = videos[0]?.codecs.includes(',') ?? false;
   if (!lowest || !hasSound || !isUsable(SOUND)) return ladder;

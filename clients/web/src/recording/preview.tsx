@@ -17,7 +17,8 @@ function Video({ timeline, from, to, stop }: Props & { stop(): void }) {
   const video = useRef<HTMLVideoElement>(null);
   useEffect(() => {
     const url = new URL(timeline.playlist, location.origin).href;
-    const beginning = { rendition: '', track: 0, start: timeline.playable(from) };
+    const start = timeline.timeOf(timeline.playable(from));
+    const beginning = { rendition: '', track: 0, start };
     const events = { qualities: () => undefined, lost: stop };
     const engine = new HlsEngine(video.current!, url, false, beginning, events);
     const restoreSound = timeline.hush();
@@ -27,9 +28,9 @@ function Video({ timeline, from, to, stop }: Props & { stop(): void }) {
     };
   }, []);
   const follow = ({ currentTarget: v }: { currentTarget: HTMLVideoElement }) => {
-    const next = timeline.playable(v.currentTime);
+    const next = timeline.playable(timeline.positionOf(v.currentTime));
     if (next >= to) stop();
-    else if (next !== v.currentTime) v.currentTime = next;
+    else if (timeline.keepsHoles && next !== v.currentTime) v.currentTime = next;
   };
   return <video ref={video} playsInline onTimeUpdate={follow} onEnded={stop} />;
 }

@@ -205,6 +205,7 @@ export default function PastBroadcast({ name, id, query }: Place) {
             <ShareButton
               path={`/${name}/vod/${id}`}
               embed={`/embed/${name}/${id}`}
+              playlist={timeline.playlist}
               title={title}
               position={() => timeline.position.peek()}
             />

@@ -124,6 +124,7 @@ function Info({
         <ShareButton
           path={`/${channel?.address ?? name}${id.startsWith('collection/') ? `/${id}` : ''}`}
           embed={`/embed/${name}`}
+          playlist={`/hls/${name}/master.m3u8`}
           title={who}
         />
       </div>

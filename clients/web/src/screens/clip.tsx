@@ -71,6 +71,7 @@ export default function OneClip({ name, id, query }: Place) {
               <ShareButton
                 path={clip.page}
                 embed={`/embed/${name}/clip-${id}`}
+                playlist={clip.playlist}
                 title={clip.title}
               />
               {mayDelete || me.value?.user === clip.by ? (

@@ -33,8 +33,9 @@ export function followViewing(
     ended();
   };
   video.addEventListener('ended', finish);
-  // The player pauses before an end that was cut.
+  // The player pauses before an end that was cut, if the playlist keeps it.
   video.addEventListener('pause', () => {
+    if (!timeline.keepsHoles) return;
     const next = timeline.playable(video.currentTime);
     if (!video.ended && next > video.currentTime && next >= timeline.duration) finish();
   });

@@ -112,7 +112,7 @@ export class Channel {
   }
 
   playlistOf(broadcast) {
-    return `/hls/${this.name}/vod/${broadcast}/source.m3u8`;
+    return `/hls/${this.name}/vod/${broadcast}/source.m3u8?omit=none`;
   }
 
   /** The segments of a broadcast, or of a clip of it. */

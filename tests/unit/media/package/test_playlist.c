@@ -115,7 +115,9 @@ static void master__lists_variants_with_their_attributes(void **state)
     };
     struct bytes out;
     bytes_init(&out, 4096);
-    assert_int_equal(playlist_render_variants(variants, 3, true, &out), 0);
+    assert_int_equal(
+        playlist_render_master(&(struct playlist_master){variants, 3, .independent = true}, &out),
+        0);
     bytes_put_u8(&out, 0);
     assert_golden("master", (const char *)out.data);
     bytes_close(&out);
@@ -287,7 +289,9 @@ static void render__refuses_text_that_breaks_out_of_its_attribute(void **state)
     bytes_init(&out, 4096);
     static const struct playlist_variant bad[] = {
         {"a.m3u8", "x\"\n#EXT", 1, 0, 0, 0, 0, 0, PLAYLIST_VARIANT, 0, NULL, NULL}};
-    assert_int_equal(playlist_render_variants(bad, 1, true, &out), WEIR_EINVAL);
+    assert_int_equal(
+        playlist_render_master(&(struct playlist_master){.variants = bad, .n = 1}, &out),
+        WEIR_EINVAL);
     live.media_prefix = "a b/";
     assert_int_equal(playlist_render_media(&live, &out), WEIR_EINVAL);
     assert_int_equal(out.len, 0);

@@ -11,6 +11,7 @@ function(edge_test name source)
     DEPS nodes/edge nodes/shared nodes/homes nodes/upstream store media views net clients/log log
       proto config base
     PKGS libuv jansson)
+  target_link_options(test_${name} PRIVATE -Wl,--wrap=ladder_note_viewer)
 endfunction()
 edge_test(edge test_edge.c)
 edge_test(edge_page site/test_page.c)
@@ -19,6 +20,7 @@ edge_test(edge_priority hls/test_priority.c)
 target_link_options(test_edge_priority PRIVATE
   -Wl,--wrap=store_get_start,--wrap=store_put_start,--wrap=store_request_cancel)
 edge_test(edge_renditions hls/test_renditions.c)
+edge_test(edge_seams hls/test_seams.c)
 edge_test(edge_bitrates hls/test_bitrates.c)
 edge_test(edge_published hls/test_published.c)
 target_link_options(test_edge_published PRIVATE -Wl,--wrap=published_live,--wrap=published_is_known

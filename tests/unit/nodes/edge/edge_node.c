@@ -349,3 +349,12 @@ unsigned count_of(const char *text, const char *needle)
     }
     return n;
 }
+
+/* The node has no role that would encode further qualities. */
+void __wrap_ladder_note_viewer(struct node *n, const char *channel, uint64_t broadcast);
+void __wrap_ladder_note_viewer(struct node *n, const char *channel, uint64_t broadcast)
+{
+    (void)n;
+    (void)channel;
+    (void)broadcast;
+}

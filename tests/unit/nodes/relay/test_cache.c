@@ -65,6 +65,20 @@ static void cache__takes_feeds_without_a_ticket_but_no_service_paths(void **stat
     assert_int_equal(n_fetches(), 1);
 }
 
+static void cache__tells_the_options_of_playlists_apart(void **state)
+{
+    (void)state;
+    fill(MASTER, SECOND, "default");
+    fill(MASTER "?profile=tv", SECOND, "tv");
+    expect(get(MASTER "?steered=1&profile=TV"), 200, "tv");
+    expect(get(MASTER "?profile=default"), 200, "default");
+    fill(WHOLE, SECOND, RUNNING);
+    fill(WHOLE "?omit=none", SECOND, ENDED);
+    fill(WHOLE "?_HLS_skip=YES&omit=lost.3-5", SECOND, "delta");
+    expect(get(WHOLE "?omit=lost.3-5&_HLS_skip=YES"), 200, "delta");
+    assert_int_equal(n_fetches(), 5);
+}
+
 static void cache__subtracts_the_upstream_age(void **state)
 {
     (void)state;
@@ -536,6 +550,7 @@ int run_cache_tests(void)
     const struct CMUnitTest tests[] = {
         HOPS_TEST(cache__fetches_once_for_all_viewers_without_their_logins),
         HOPS_TEST(cache__takes_feeds_without_a_ticket_but_no_service_paths),
+        HOPS_TEST(cache__tells_the_options_of_playlists_apart),
         HOPS_TEST(cache__subtracts_the_upstream_age),
         HOPS_TEST(cache__confirms_lists_after_each_request_has_arrived),
         cmocka_unit_test_setup_teardown(cache__a_node_shows_the_end_of_a_broadcast_at_once,

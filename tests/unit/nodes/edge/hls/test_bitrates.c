@@ -58,14 +58,13 @@ static void assert_kbit(const char *master, unsigned variant, long peak, long av
     assert_int_equal(attribute(master, variant, "AVERAGE-BANDWIDTH="), 1000 * average);
 }
 
-static void live_slides__declare_the_cap_and_their_own_average(void **state)
+static void live_slides__exceed_the_cap_and_keep_their_own_average(void **state)
 {
     (void)state;
     begin(VIEW_RULES_15);
     add_to_both(0, 3, 200, 40);
-    assert_kbit(LIVE, SOURCE, CAP_KBIT, 200);
+    assert_kbit(LIVE, SOURCE, CAP_KBIT * 11 / 10, 200);
     assert_kbit(LIVE, LOWER, CAP_KBIT, 40);
-    assert_true(attribute(LIVE, SOURCE, "SCORE=") > attribute(LIVE, LOWER, "SCORE="));
 }
 
 static void live_peak__outlasts_the_window(void **state)
@@ -92,7 +91,12 @@ static void small_recorded_source__has_its_own_rates_and_the_best_score(void **s
 {
     (void)state;
     begin(VIEW_RULES_15);
+    char hevc[] = "hvc1.1.6.L93.B0,mp4a.40.2"; /* so that some players need the larger quality */
+    Weir__RenditionStart source = feed_start_of(&f, SOURCE, 0);
+    source.codecs = hevc;
+    assert_int_equal(feed_start_record(&f, &source), VERDICT_OK);
     add_to_both(0, 3, 200, 400);
+    assert_int_equal(feed_end(&f, f.session), VERDICT_OK);
     assert_kbit(RECORDED, SOURCE, 200, 200);
     assert_kbit(RECORDED, LOWER, 400, 400);
     assert_true(attribute(RECORDED, SOURCE, "SCORE=") > attribute(RECORDED, LOWER, "SCORE="));
@@ -136,7 +140,7 @@ static void clip__has_the_rates_of_its_own_segments(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        TEST(live_slides__declare_the_cap_and_their_own_average),
+        TEST(live_slides__exceed_the_cap_and_keep_their_own_average),
         TEST(live_peak__outlasts_the_window),
         TEST(paused_rendition__averages_at_most_the_source),
         TEST(small_recorded_source__has_its_own_rates_and_the_best_score),

@@ -42,6 +42,13 @@ static void path__every_form_is_understood(void **state)
     assert_int_equal(p.target, EDGE_PART);
     assert_true(p.msn == 9007199254740991);
     assert_int_equal(p.part, 255);
+    p = parsed("/hls/demo/360p.tv-iframes.m3u8");
+    assert_int_equal(p.form, EDGE_FORM_TV_IFRAMES);
+    assert_string_equal(p.rendition, "360p");
+    p = parsed("/hls/demo/0123456789abcdef/source.audio/back-90-after-3-45/seg-7.m4s");
+    assert_int_equal(p.form, EDGE_FORM_AUDIO);
+    assert_true(p.msn == 7 && p.move.back_ticks == 90);
+    assert_true(p.move.previous_msn == 3 && p.move.previous_back_ticks == 45);
 }
 
 static void path__anything_else_is_refused(void **state)
@@ -78,6 +85,15 @@ static void path__anything_else_is_refused(void **state)
         "/hls/demo/0123456789abcdef/source/seg-1.m4s/x",
         "/hls/demo/0123456789abcdef/source/x/y/z",
         "/other/demo/master.m3u8",
+        "/hls/demo/source.other.m3u8",
+        "/hls/demo/source.video.ws",
+        "/hls/demo/live-en.audio.m3u8",
+        "/hls/demo/0123456789abcdef/source.tv/seg-1.m4s",
+        "/hls/demo/0123456789abcdef/source.video/part-1.0.m4s",
+        "/hls/demo/0123456789abcdef/source/back-0/seg-1.m4s",
+        "/hls/demo/0123456789abcdef/source/back-9/init-0.mp4",
+        "/hls/demo/0123456789abcdef/source/back-9-after-1-0/seg-1.m4s",
+        "/hls/demo/0123456789abcdef/source/back-9-after-0-10/seg-1.m4s",
     };
     for (unsigned i = 0; i < sizeof(bad) / sizeof(bad[0]); i++) {
         struct edge_path p;

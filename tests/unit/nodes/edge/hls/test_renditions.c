@@ -33,7 +33,7 @@ static void master__has_the_bandwidth_of_the_listed_segments(void **state)
     name_segments(1, 0, 3, 20000);
     const char *text = get("master.m3u8", 200);
     assert_has(text, "BANDWIDTH=800000,CODECS=\"avc1.64001f,mp4a.40.2\",RESOLUTION=640x360");
-    assert_has(text, "BANDWIDTH=800000,CODECS=\"avc1.64001f,mp4a.40.2\",RESOLUTION=1280x720");
+    assert_has(text, "BANDWIDTH=880000,CODECS=\"avc1.64001f,mp4a.40.2\",RESOLUTION=1280x720");
     name_segments(0, 3, 1, 200000);
     assert_has(get("master.m3u8", 200), "BANDWIDTH=4160000,");
     name_segments(0, 4, 8, 100000); /* the peak has left the window */
@@ -304,7 +304,7 @@ static void paused_rendition__is_listed_and_answers_when_it_has_resumed(void **s
     begin_session_paused(1);
     name_segments(0, 1, 20, 1000);
     assert_has(get("master.m3u8", 200), "360p.m3u8");
-    assert_false(has(get("source.m3u8", 200), "RENDITION-REPORT"));
+    assert_has(get("source.m3u8", 200), "REPORT:URI=\"360p.m3u8\",LAST-MSN=20,LAST-PART=3\n");
     get("360p.m3u8?_HLS_msn=23", 400);
     start_blocked(&plain, "360p.m3u8");
     start_blocked(&blocking, "360p.m3u8?_HLS_msn=20&_HLS_part=1");
