@@ -34,11 +34,18 @@ static int verdict_of_unknown(const struct lifecycle_fold *f, const Weir__PartCo
     return may_come ? VERDICT_ORDER : VERDICT_NOT_FOUND;
 }
 
-/* The bucket has a recording that has moved, whatever has become of the memory. */
-static int resolve(struct lifecycle_segment *s, const Weir__PartCommitted *m, bool has_moved)
+/* The bucket has a recording that has moved, and a cut drops its bytes on purpose. */
+static bool needs_bytes(const struct recording *r, const Weir__PartCommitted *m,
+                        const struct lifecycle_segment *s)
+{
+    return !r->moved && !recording_cuts_segment(r, m->rendition, s);
+}
+
+static int resolve(const struct recording *r, struct lifecycle_segment *s,
+                   const Weir__PartCommitted *m)
 {
     s->parts[m->part].is_pending = false;
-    if (m->unrecorded != GAP_NONE && has_moved) {
+    if (m->unrecorded != GAP_NONE && !needs_bytes(r, m, s)) {
         return 0;
     }
     if (m->unrecorded > s->unrecorded) {
@@ -75,7 +82,7 @@ static int resolve_in_ring(struct lifecycle_fold *f, const struct recording *r,
     if (s == NULL) {
         return 0;
     }
-    int rc = resolve(s, m, r->moved);
+    int rc = resolve(r, s, m);
     if (rc != 0 || s->earlier_broadcast == 0) {
         return rc;
     }
@@ -101,7 +108,7 @@ static int end_pending(struct lifecycle_fold *f, struct recording *r, struct lif
                        const Weir__PartCommitted *m)
 {
     const bool was_gap = s->unrecorded != GAP_NONE;
-    int rc = resolve(s, m, r->moved);
+    int rc = resolve(r, s, m);
     if (rc != 0) {
         return rc;
     }
@@ -118,7 +125,7 @@ static int end_pending(struct lifecycle_fold *f, struct recording *r, struct lif
     if (m->unrecorded == GAP_NONE) {
         return recording_note_stored_init(r, m->rendition, s->init);
     }
-    return !was_gap && !r->moved ? recording_add_late_gap(f, r, m->rendition, s) : 0;
+    return !was_gap && needs_bytes(r, m, s) ? recording_add_late_gap(f, r, m->rendition, s) : 0;
 }
 
 int pending_fold_end(struct lifecycle_fold *f, const Weir__PendingEnd *end)

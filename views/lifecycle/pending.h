@@ -3,7 +3,7 @@
  * - A part in an open journal may be pending. It names the nodes that hold it in memory, and counts
  *   like a recorded one. So the journal can close without waiting for the disks.
  * - A PendingEnd makes it recorded or a gap, also after the end of its broadcast. The first one
- *   counts, and later ones are VERDICT_DUPLICATE.
+ *   counts, and later ones are VERDICT_DUPLICATE. A part that is cut becomes no gap.
  * - One for a part that the log lacks is VERDICT_ORDER while that worker's journal is open, and
  *   VERDICT_NOT_FOUND afterwards.
  *

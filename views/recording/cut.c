@@ -12,16 +12,23 @@
 #define BACKLOG_MS    30000   /* the most that a new worker replays */
 #define UNRECORDED_MS 600000  /* the most that a journal is taken to be ahead of the log */
 
-int recording_apply(const struct recording *r, uint32_t rendition, struct lifecycle_segment *s)
+bool recording_cuts_segment(const struct recording *r, uint32_t rendition,
+                            const struct lifecycle_segment *s)
 {
     const struct recording_span at = recording_row_of(s).span;
-    s->removed = false;
-    for (unsigned i = 0; i < r->n_cuts && !s->removed; i++) {
+    bool is_cut = false;
+    for (unsigned i = 0; i < r->n_cuts && !is_cut; i++) {
         const struct recording_span *cut = &r->cuts[i];
-        s->removed = rendition == 0 ? at.from.msn >= cut->from.msn && at.from.msn < cut->to.msn
-                                    : at.from.us + RECORDING_SAME_US < cut->to.us &&
-                                          at.to.us - RECORDING_SAME_US > cut->from.us;
+        is_cut = rendition == 0 ? at.from.msn >= cut->from.msn && at.from.msn < cut->to.msn
+                                : at.from.us + RECORDING_SAME_US < cut->to.us &&
+                                      at.to.us - RECORDING_SAME_US > cut->from.us;
     }
+    return is_cut;
+}
+
+int recording_apply(const struct recording *r, uint32_t rendition, struct lifecycle_segment *s)
+{
+    s->removed = recording_cuts_segment(r, rendition, s);
     for (unsigned i = 0; recording_has_moved(r, rendition) && i < s->n_extents; i++) {
         s->extents[i].n_nodes = 0;
     }

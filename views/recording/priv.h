@@ -70,6 +70,8 @@ int recording_cut_copy(struct lifecycle_fold *f, uint64_t id, int64_t from_us, i
 int recording_force_cut(struct lifecycle_fold *f, struct recording *r, struct recording_span cut);
 /* Sets `removed`, and clears the nodes of a moved segment. */
 int recording_apply(const struct recording *r, uint32_t rendition, struct lifecycle_segment *s);
+bool recording_cuts_segment(const struct recording *r, uint32_t rendition,
+                            const struct lifecycle_segment *s);
 /* Applies the cuts to a live channel in memory. */
 int recording_apply_live(struct fold_txn *txn, struct lifecycle_channel *c);
 /* A cut also takes later parts of its segments. It ends with its session. */

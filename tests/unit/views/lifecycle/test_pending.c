@@ -193,6 +193,19 @@ static void removals__apply_to_pending_parts(void **state)
     assert_int_equal(end_part(4, GAP_NONE), VERDICT_NOT_FOUND);
 }
 
+static void cut_part__becomes_no_gap_when_its_bytes_are_dropped(void **state)
+{
+    (void)state;
+    stream(2);
+    end_broadcast();
+    OK(feed_cut(&feed, 2000, 4000));
+    end_segment(1, GAP_LOST);
+    open_recording();
+    assert_false(r.has_gaps);
+    assert_int_equal(r.n_gaps, 0);
+    recording_close(&r);
+}
+
 static void incomplete_close__marks_the_end_as_unknown(void **state)
 {
     (void)state;
@@ -262,6 +275,7 @@ int main(void)
         TEST(loss__reaches_the_live_window_after_a_division),
         TEST(init__is_offered_until_a_part_is_stored),
         TEST(removals__apply_to_pending_parts),
+        TEST(cut_part__becomes_no_gap_when_its_bytes_are_dropped),
         TEST(incomplete_close__marks_the_end_as_unknown),
         TEST(next_worker__measures_a_loss),
         TEST(next_worker__marks_skipped_video),
