@@ -60,6 +60,7 @@ FAULT(node_leave_workers);
 /* faults_disk.c */
 FAULT(disk_full);
 FAULT(disk_full_all);
+FAULT(disk_full_but_one);
 FAULT(disk_empty);
 FAULT(disk_read_only);
 FAULT(disk_writable);
@@ -75,7 +76,12 @@ FAULT(disk_wipe);
 FAULT(slow_one);
 FAULT(slow_all);
 FAULT(slow_freeze_all);
+FAULT(slow_video);
+FAULT(slow_freeze_video);
+FAULT(slow_then_kill);
+FAULT(slow_then_stop);
 FAULT(slow_end);
+FAULT(slow_end_and_start);
 
 /* faults_clock.c */
 FAULT(clock_jump);

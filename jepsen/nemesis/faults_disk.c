@@ -71,11 +71,22 @@ static int shell_at_hit(struct nemesis_world *w, const char *command, struct err
 }
 
 /* In the workloads with video, the log needs 32 MiB, and video 128. */
+static int leave_space_for_log(struct nemesis_world *w, struct error *err)
+{
+    return shell_at_hit(
+        w, "fallocate -l $(($(df -B1M --output=avail $d | tail -1) - 96))M $d/ballast", err);
+}
+
 int disk_full_all(struct nemesis_world *w, char what[NEMESIS_WHAT_MAX], struct error *err)
 {
     nemesis_choose(w, HOSTS_MAX, what);
-    return shell_at_hit(
-        w, "fallocate -l $(($(df -B1M --output=avail $d | tail -1) - 96))M $d/ballast", err);
+    return leave_space_for_log(w, err);
+}
+
+int disk_full_but_one(struct nemesis_world *w, char what[NEMESIS_WHAT_MAX], struct error *err)
+{
+    nemesis_choose(w, nemesis_members(w) - 1, what);
+    return leave_space_for_log(w, err);
 }
 
 int disk_empty(struct nemesis_world *w, char what[NEMESIS_WHAT_MAX], struct error *err)

@@ -15,7 +15,7 @@
 #define EXTRA_ROUNDS 10
 #define SETTLE_S     60
 #define ACTIVE_MAX   2
-#define CHOSEN_MAX   64
+#define CHOSEN_MAX   96
 #define MIX          "mix"
 #define SLICE_NS     50000000 /* interval of checks for the end */
 
