@@ -2,7 +2,7 @@ weir_layer(jepsen/history SOURCES history/history.c history/edn.c history/memory
 
 # The checker does not link any server code.
 weir_layer(jepsen/check SOURCES check/report.c check/table.c check/windows.c check/kafka.c check/transactions.c check/linear.c check/bank.c
-  check/losses.c
+  check/losses.c check/frames.c
   check/ledger.c check/set.c check/chat.c check/lifecycle.c check/archive.c check/endings.c check/probes.c check/removals.c check/stalls.c check/stats.c check/plot.c DEPS jepsen/history LIBS m)
 add_executable(weir-check check/main.c)
 target_link_libraries(weir-check PRIVATE weir_flags weir_jepsen_check weir_jepsen_history)
@@ -15,7 +15,7 @@ weir_layer(jepsen/nemesis SOURCES nemesis/nemesis.c nemesis/faults.c nemesis/fau
   DEPS jepsen/hosts jepsen/history base PKGS jansson)
 weir_layer(jepsen/workloads SOURCES workloads/clients.c workloads/near.c workloads/log.c workloads/log_weir.c workloads/registers.c workloads/web.c workloads/ledger.c workloads/chat.c workloads/chat_wire.c workloads/sessions.c
   workloads/hls.c workloads/encoder.c workloads/stage.c workloads/publisher.c workloads/reader.c workloads/archive.c workloads/copies.c workloads/editor.c workloads/lifecycle.c workloads/player.c workloads/prober.c workloads/broadcast.c
-  workloads/sampler.c
+  workloads/sampler.c workloads/film.c
   DEPS jepsen/hosts jepsen/history clients/log log store net proto config base PKGS jansson libsodium)
 weir_layer(jepsen/control SOURCES control/diagnosis.c control/result.c control/summary.c
   DEPS jepsen/workloads jepsen/nemesis jepsen/hosts jepsen/history base)

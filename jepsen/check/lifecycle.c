@@ -159,7 +159,7 @@ static void judge_playlist(struct lifecycle *l, const struct op *op)
     if (newest >= 0) {
         judge_back(l, &l->newest, op, "newest", newest);
         (void)table_put(&l->shown, lifecycle_field(op, "channel"),
-                        lifecycle_name(edn_get(op->value, "broadcast"), 0), op->index);
+                        lifecycle_name(edn_get(op->value, "broadcast"), 0), op - l->ops->at);
     }
     if (first >= 0) {
         judge_back(l, &l->first, op, "first", first);
@@ -210,6 +210,9 @@ static void judge_publish(struct lifecycle *l, const struct op *op)
                        (long long)lifecycle_field(op, "channel"), (int)broadcast->len,
                        broadcast->text, (long long)op->index);
     }
+    if (*last != now) {
+        (void)table_put(&l->replaced, *last, 0, op->time_ns);
+    }
     *last = now;
 }
 
@@ -240,10 +243,10 @@ static void judge(struct lifecycle *l)
 void check_lifecycle(const struct ops *ops, struct report *r)
 {
     struct lifecycle l = {.ops = ops, .r = r};
-    struct table *tables[] = {&l.crc,      &l.size,    &l.last_of,   &l.top,    &l.newest,
-                              &l.first,    &l.hash,    &l.broadcast, &l.shown,  &l.listed,
-                              &l.sessions, &l.played,  &l.removed,   &l.source, &l.last,
-                              &l.seen,     &l.reached, &l.ended};
+    struct table *tables[] = {&l.crc,      &l.size,    &l.last_of,   &l.top,     &l.newest,
+                              &l.first,    &l.hash,    &l.broadcast, &l.shown,   &l.listed,
+                              &l.sessions, &l.played,  &l.removed,   &l.source,  &l.last,
+                              &l.seen,     &l.reached, &l.ended,     &l.replaced};
     for (size_t i = 0; i < sizeof(tables) / sizeof(tables[0]); i++) {
         table_open(tables[i]);
     }
@@ -254,6 +257,7 @@ void check_lifecycle(const struct ops *ops, struct report *r)
     find_forks(&l);
     losses_open(&l);
     archive_check(&l);
+    frames_check(&l);
     losses_close(&l);
     if (l.playlists + l.plays + l.segments == 0) {
         r->unknown = "no broadcast was read";

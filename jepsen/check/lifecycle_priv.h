@@ -1,5 +1,5 @@
 /* Shared by the files of the checker `lifecycle`: lifecycle.c (live playlists), archive.c (the
- * final reads), stalls.c (players). */
+ * final reads), frames.c (their frames), stalls.c (players). */
 #ifndef JEPSEN_CHECK_LIFECYCLE_PRIV_H
 #define JEPSEN_CHECK_LIFECYCLE_PRIV_H
 
@@ -19,7 +19,10 @@ struct losses {
     struct outage *outages;
     size_t n_outages, cap;
     int64_t n_nodes;
+    bool is_upgrade; /* the nodes follow the rules of an older release */
 };
+
+enum loss_reason { LOSS_NO_REASON, LOSS_FULL_DISKS, LOSS_CRASH };
 
 struct lifecycle {
     const struct ops *ops;
@@ -31,7 +34,7 @@ struct lifecycle {
     struct table first;     /* process, stream -> media sequence */
     struct table hash;      /* where, offset -> hash */
     struct table broadcast; /* channel -> broadcast */
-    struct table shown;     /* channel, broadcast -> index of a playlist with parts of it */
+    struct table shown;     /* channel, broadcast -> position in ops of a playlist with parts */
     struct table listed;    /* channel, broadcast -> 1; channel, 0 -> the list was read */
     struct table sessions;  /* index, session -> 1: it has parts in this list */
     struct table played;    /* process, broadcast -> part */
@@ -41,6 +44,7 @@ struct lifecycle {
     struct table seen;      /* stream, msn -> when it was first shown */
     struct table reached;   /* stream, msn -> its newest part shown to any client */
     struct table ended;     /* stream, 0 -> when its end was first shown */
+    struct table replaced;  /* broadcast, 0 -> when a publisher first got the next one */
     struct losses losses;
     uint64_t playlists, parts, views, plays, vods, segments;
 };
@@ -79,11 +83,15 @@ bool removals_may_lack(struct lifecycle *l, int64_t broadcast);
 void losses_open(struct lifecycle *l);
 void losses_close(struct lifecycle *l);
 bool losses_has_shown(const struct lifecycle *l, const struct op *vod, int64_t before);
+enum loss_reason losses_reason(const struct lifecycle *l, const struct op *vod, int64_t after,
+                               int64_t before);
 /* False: no fault explains it. A lower rendition may lack `n_omitted` segments anyway. */
 bool losses_excuse(struct lifecycle *l, const struct op *vod, int64_t after, int64_t before,
                    int64_t n_omitted);
 void losses_check_recorded(struct lifecycle *l, const struct op *vod, int64_t after,
                            int64_t before);
+/* frames.c; it runs after archive.c */
+void frames_check(struct lifecycle *l);
 /* endings.c */
 void endings_check(struct lifecycle *l);
 /* probes.c */

@@ -1,6 +1,7 @@
 /* When a recording may lack video that was live.
  *
- *   of the nemesis: :cluster {:nodes 3}; :boot {:node "n1"}; :exit {:node "n1", :how :killed}
+ *   of the nemesis: :cluster {:nodes 3}, with :upgrade true if they begin with an older build;
+ *     :boot {:node "n1"}; :exit {:node "n1", :how :killed}
  *   :recording {:edge "n1", :channel 1, :rendition "source", :broadcast "63f5.."}
  *     -> and :recorded [[first-msn last-msn] ..]
  *
@@ -10,9 +11,11 @@
  *   unrecorded      (reported) a loss with one of the reasons below
  *
  * Video is at risk from the time when the segment before it is shown, until the segment after it
- * is. In that time, two nodes, or the only one, must have been down or full. A silent node counts
- * only if it outlasts a settler's wait, from the other node's failure on. Clean stops alone are no
- * reason. Every other loss is a vod-gap or a lost-part (archive.c). */
+ * is, or until slow disks have recovered. In that time, all disks must have been full, or two
+ * nodes, or the only one, must have crashed. A silent or cleanly stopped node keeps its video, so
+ * it counts only if it outlasts a settler's wait, from the other node's failure on. Slow disks and
+ * clean stops alone are no reason. Every other loss is a vod-gap or a lost-part (archive.c), and
+ * discarded (frames.c). */
 #include <stdlib.h>
 #include <sys/param.h>
 
@@ -34,6 +37,7 @@
 struct outage {
     int64_t node, from_ns, to_ns;
     enum outage_kind { OUTAGE_STOPPED, OUTAGE_KILLED, OUTAGE_SILENT, OUTAGE_FULL } kind;
+    bool leaves_no_disk; /* OUTAGE_FULL: the other homes are full too */
 };
 
 struct risk {
@@ -52,7 +56,7 @@ static void add_outage(struct losses *s, struct outage outage)
 static void begin_outage(struct losses *s, const struct op *op, const struct edn *node,
                          enum outage_kind kind)
 {
-    add_outage(s, (struct outage){lifecycle_name(node, 0), op->time_ns, INT64_MAX, kind});
+    add_outage(s, (struct outage){lifecycle_name(node, 0), op->time_ns, INT64_MAX, kind, false});
 }
 
 /* Without a node, those of all full disks. */
@@ -66,21 +70,47 @@ static void end_outages(struct losses *s, const struct op *op, const struct edn 
     }
 }
 
+/* In a divided cluster, the one disk with space may be none of the channel's homes. */
+static void begin_full(struct losses *s, const struct op *op)
+{
+    const bool leaves_no_disk =
+        edn_is(op->f, "start-disk-full-all") || s->n_nodes == 1 ||
+        (edn_is(op->f, "start-disk-full-but-one") && s->n_nodes == DIVIDED_NODES);
+    for (const struct edn *node = edn_at(op->value, 0); node != NULL; node = node->next) {
+        begin_outage(s, op, node, OUTAGE_FULL);
+        s->outages[s->n_outages - 1].leaves_no_disk = leaves_no_disk;
+    }
+}
+
+/* These faults may damage the video that a stopping node has saved. */
+static bool is_being_damaged(const struct losses *s, int64_t ns)
+{
+    for (const struct window *w = s->faults.at; w < s->faults.at + s->faults.n; w++) {
+        if ((window_is(w, "disk-flip") || window_is(w, "disk-truncate")) && w->start_ns <= ns &&
+            ns <= w->stop_ns) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static void read_event(struct losses *s, const struct op *op)
 {
     const struct edn *node = edn_get(op->value, "node");
     if (edn_is(op->f, "cluster")) {
         s->n_nodes = lifecycle_field(op, "nodes");
+        s->is_upgrade = edn_get(op->value, "upgrade") != NULL;
     } else if (edn_is(op->f, "exit")) {
-        bool is_killed = edn_is(edn_get(op->value, "how"), "killed");
+        bool is_killed =
+            edn_is(edn_get(op->value, "how"), "killed") || is_being_damaged(s, op->time_ns);
         begin_outage(s, op, node, is_killed ? OUTAGE_KILLED : OUTAGE_STOPPED);
     } else if (edn_is(op->f, "boot")) {
         end_outages(s, op, node);
-    } else if (edn_is(op->f, "start-disk-full") || edn_is(op->f, "start-disk-full-all")) {
-        for (node = edn_at(op->value, 0); node != NULL; node = node->next) {
-            begin_outage(s, op, node, OUTAGE_FULL);
-        }
-    } else if (edn_is(op->f, "stop-disk-full") || edn_is(op->f, "stop-disk-full-all")) {
+    } else if (edn_is(op->f, "start-disk-full") || edn_is(op->f, "start-disk-full-all") ||
+               edn_is(op->f, "start-disk-full-but-one")) {
+        begin_full(s, op);
+    } else if (edn_is(op->f, "stop-disk-full") || edn_is(op->f, "stop-disk-full-all") ||
+               edn_is(op->f, "stop-disk-full-but-one")) {
         end_outages(s, op, NULL);
     }
 }
@@ -104,8 +134,8 @@ static void read_silence(struct losses *s, const struct window *w)
 {
     const struct edn *node = silences(w) ? edn_at(w->targets, 0) : NULL;
     while (node != NULL && node->type == EDN_STRING) {
-        add_outage(
-            s, (struct outage){lifecycle_name(node, 0), w->start_ns, w->stop_ns, OUTAGE_SILENT});
+        add_outage(s, (struct outage){lifecycle_name(node, 0), w->start_ns, w->stop_ns,
+                                      OUTAGE_SILENT, false});
         node = s->n_nodes == DIVIDED_NODES ? node->next : NULL;
     }
 }
@@ -131,9 +161,37 @@ void losses_close(struct lifecycle *l)
 
 /* --- Missing segments --- */
 
-static struct risk risk_of(const struct lifecycle *l, int64_t stream, int64_t after, int64_t before)
+static bool slows_disks(const struct window *w)
 {
-    struct risk risk = {.to_ns = table_get(&l->ended, stream, 0, INT64_MAX)};
+    static const char *const names[] = {"sync-slow-all",    "sync-frozen-all",
+                                        "sync-video-slow",  "sync-video-frozen",
+                                        "backlog-kill-all", "backlog-stop-all"};
+    for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
+        if (window_is(w, names[i])) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* When the disks can have the video that was shown until then. An end does not wait for them. */
+static int64_t stored_ns(const struct losses *s, int64_t shown_ns)
+{
+    for (const struct window *w = s->faults.at; w < s->faults.at + s->faults.n; w++) {
+        if (slows_disks(w) && w->start_ns <= shown_ns && shown_ns <= w->stop_ns) {
+            return MIN(w->stop_ns, INT64_MAX - DELAY_NS) + DELAY_NS;
+        }
+    }
+    return shown_ns;
+}
+
+static struct risk risk_of(const struct lifecycle *l, const struct op *vod, int64_t after,
+                           int64_t before)
+{
+    const int64_t stream = lifecycle_stream(vod);
+    const int64_t broadcast = lifecycle_name(edn_get(vod->value, "broadcast"), 0);
+    struct risk risk = {.to_ns = MIN(table_get(&l->ended, stream, 0, INT64_MAX),
+                                     table_get(&l->replaced, broadcast, 0, INT64_MAX))};
     int64_t earlier_ns = -1, first_ns = INT64_MAX;
     for (size_t i = 0; l->seen.n > 0 && i <= l->seen.mask; i++) {
         const struct table_entry *e = &l->seen.entries[i];
@@ -153,6 +211,7 @@ static struct risk risk_of(const struct lifecycle *l, int64_t stream, int64_t af
         first_ns = MIN(first_ns, earlier_ns);
     }
     risk.from_ns = first_ns != INT64_MAX ? MAX(first_ns, 0) - DELAY_NS : 0;
+    risk.to_ns = stored_ns(&l->losses, risk.to_ns);
     return risk;
 }
 
@@ -172,8 +231,9 @@ static bool outlasts(const struct outage *o, int64_t since_ns, int64_t wait_ns)
     return o->kind != OUTAGE_SILENT || lasts(MAX(o->from_ns, since_ns), o->to_ns, wait_ns);
 }
 
-static bool are_reason(const struct losses *s, const struct risk *risk, const struct outage *a,
-                       const struct outage *b)
+/* An older release keeps no video across a stop, and needs space for all copies. */
+static bool are_reason_in_upgrade(const struct losses *s, const struct risk *risk,
+                                  const struct outage *a, const struct outage *b)
 {
     const int64_t since_ns = MAX(a->from_ns, b->from_ns);
     if (a->kind != OUTAGE_STOPPED || b->kind != OUTAGE_STOPPED) {
@@ -189,8 +249,33 @@ static bool are_reason(const struct losses *s, const struct risk *risk, const st
     return false;
 }
 
+/* A settler waits less when a quorum has stopped or restarted. */
+static bool keeps_video_away(const struct outage *o, const struct outage *other)
+{
+    const int64_t since_ns = MAX(o->from_ns, other->from_ns);
+    const bool is_short = o->kind == OUTAGE_STOPPED && other->kind == OUTAGE_KILLED;
+    return o->kind == OUTAGE_KILLED ||
+           lasts(since_ns, o->to_ns, is_short ? SILENCE_AFTER_STOPS_NS : SILENCE_NS);
+}
+
+static bool are_reason(const struct losses *s, const struct risk *risk, const struct outage *a,
+                       const struct outage *b)
+{
+    if (s->is_upgrade) {
+        return are_reason_in_upgrade(s, risk, a, b);
+    }
+    if (a->kind == OUTAGE_FULL || b->kind == OUTAGE_FULL ||
+        (a->kind == OUTAGE_STOPPED && b->kind == OUTAGE_STOPPED)) {
+        return false;
+    }
+    return keeps_video_away(a, b) && keeps_video_away(b, a);
+}
+
 static bool is_in_reason(const struct losses *s, const struct risk *risk, const struct outage *a)
 {
+    if (a->leaves_no_disk) {
+        return true;
+    }
     if (s->n_nodes == 1) {
         return a->kind != OUTAGE_STOPPED;
     }
@@ -249,13 +334,31 @@ static int64_t segments_max(const struct losses *s, const struct risk *risk)
 
 bool losses_has_shown(const struct lifecycle *l, const struct op *vod, int64_t before)
 {
-    return risk_of(l, lifecycle_stream(vod), -1, before).n_shown > 0;
+    return risk_of(l, vod, -1, before).n_shown > 0;
+}
+
+enum loss_reason losses_reason(const struct lifecycle *l, const struct op *vod, int64_t after,
+                               int64_t before)
+{
+    const struct losses *s = &l->losses;
+    const struct risk risk = risk_of(l, vod, after, before);
+    enum loss_reason reason = LOSS_NO_REASON;
+    for (const struct outage *o = s->outages; o < s->outages + s->n_outages; o++) {
+        if (!overlaps(&risk, o->from_ns, o->to_ns) || !is_in_reason(s, &risk, o)) {
+            continue;
+        }
+        if (o->kind != OUTAGE_FULL) {
+            return LOSS_CRASH;
+        }
+        reason = LOSS_FULL_DISKS;
+    }
+    return reason;
 }
 
 bool losses_excuse(struct lifecycle *l, const struct op *vod, int64_t after, int64_t before,
                    int64_t n_omitted)
 {
-    const struct risk risk = risk_of(l, lifecycle_stream(vod), after, before);
+    const struct risk risk = risk_of(l, vod, after, before);
     const int64_t end_ns = reasons_end_ns(&l->losses, &risk);
     if (end_ns < 0) {
         return false;

@@ -570,8 +570,10 @@ static void record_life(const struct host *host, int signal)
 /* Video in memory may be lost with its nodes (check/losses.c). */
 static void record_lives(struct run *run)
 {
-    char value[32];
-    (void)snprintf(value, sizeof(value), "{:nodes %u}", run->hosts.founders);
+    const struct run_options *o = run->options;
+    char value[48];
+    (void)snprintf(value, sizeof(value), "{:nodes %u%s}", run->hosts.founders,
+                   nemesis_upgrades(o->nemesis) && o->other != NULL ? ", :upgrade true" : "");
     history_put(run->history, HISTORY_INFO, HISTORY_NEMESIS, "cluster", value, NULL);
     for (unsigned i = 0; i < run->hosts.n; i++) {
         run->hosts.at[i].observe = record_life;

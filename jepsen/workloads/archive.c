@@ -7,6 +7,7 @@
 
 #include "base/crc32c.h"
 #include "base/text/strbuf.h"
+#include "jepsen/history/memory.h"
 #include "jepsen/workloads/copies.h"
 #include "jepsen/workloads/editor.h"
 #include "jepsen/workloads/publisher.h"
@@ -17,6 +18,7 @@
 #define SETTLE_MS  30000 /* until every edge has folded every end */
 #define ERASE_MS   10000
 #define COPY_MS    60000 /* until the homes have all segments */
+#define PENDING_MS 30000 /* until the disks have all video */
 #define PAUSE_MS   300
 #define TRIES      10
 #define ASK_MS     5000
@@ -55,6 +57,7 @@ struct chain {
     void (*again)(struct chain *c);
     char *text; /* TEXT_MAX */
     size_t len;
+    struct strbuf frames, timeline; /* of the source; each over TEXT_MAX */
 };
 
 struct archive {
@@ -76,10 +79,9 @@ int archive_new(struct stage *s, struct archive **ret_archive, struct error *err
     a->stage = s;
     for (unsigned i = 0; i < s->n_readers; i++) {
         a->chains[i] = (struct chain){.archive = a, .edge = i, .p = run_process(s->run, i)};
-        a->chains[i].text = malloc(TEXT_MAX);
-        if (a->chains[i].text == NULL) {
-            abort();
-        }
+        a->chains[i].text = memory_need(malloc(TEXT_MAX));
+        a->chains[i].frames.text = memory_need(malloc(TEXT_MAX));
+        a->chains[i].timeline.text = memory_need(malloc(TEXT_MAX));
     }
     *ret_archive = a;
     return 0;
@@ -90,6 +92,8 @@ void archive_free(struct archive *a)
     if (a != NULL) {
         for (unsigned i = 0; i < HOSTS_MAX; i++) {
             free(a->chains[i].text);
+            free(a->chains[i].frames.text);
+            free(a->chains[i].timeline.text);
         }
         copies_close(&a->copies);
         free(a);
@@ -200,9 +204,39 @@ static void on_segment(void *data, int status, struct http_body *body)
     if (good && c->edge == 0 && run_hosts(c->archive->stage->run)->divided) {
         expect_copies(c, body);
     }
+    if (good) {
+        hls_put_frames(&c->frames, c->playlist.segments[c->segment].msn, body->data, body->len);
+    }
     put_segment(c, status == 410, good ? body : NULL);
     c->segment++;
     next_segment(c);
+}
+
+static void put_source(struct strbuf *out, const struct chain *c)
+{
+    uint64_t us = 0;
+    strbuf_printf(out, ", :frames [%s]%s, :starts-ms [0", c->frames.text, c->timeline.text);
+    for (uint32_t i = 0; i < c->playlist.n_segments; i++) {
+        us += c->playlist.segments[i].duration_us;
+        strbuf_printf(out, " %" PRIu64, us / 1000);
+    }
+    strbuf_put(out, "]");
+}
+
+static void vod_done(struct chain *c)
+{
+    struct strbuf more = strbuf_over(memory_need(malloc(TEXT_MAX)), TEXT_MAX);
+    c->text[c->len] = '\0';
+    strbuf_printf(&more, ", :hash %" PRIu32 ", :stand-ins %" PRIu32 ", :segments [%s]", c->hash,
+                  c->stand_ins, c->text);
+    if (c->rendition == 0) {
+        put_source(&more, c);
+    }
+    if (!strbuf_fits(&more) || !strbuf_fits(&c->frames) || !strbuf_fits(&c->timeline)) {
+        run_failed(c->archive->stage->run, "too many segments for the reader");
+    }
+    vod_end(c, HISTORY_OK, NULL, more.text);
+    free(more.text);
 }
 
 static void next_segment(struct chain *c)
@@ -220,16 +254,7 @@ static void next_segment(struct chain *c)
         }
     }
     if (c->segment == p->n_segments) {
-        char *more = malloc(TEXT_MAX + 64);
-        if (more == NULL) {
-            abort();
-        }
-        c->text[c->len] = '\0';
-        (void)snprintf(more, TEXT_MAX + 64,
-                       ", :hash %" PRIu32 ", :stand-ins %" PRIu32 ", :segments [%s]", c->hash,
-                       c->stand_ins, c->text);
-        vod_end(c, HISTORY_OK, NULL, more);
-        free(more);
+        vod_done(c);
         return;
     }
     (void)snprintf(path, sizeof(path), "/hls/%s/%s/%s/seg-%" PRIu64 ".m4s", channel_name(c),
@@ -264,6 +289,7 @@ static void on_vod(void *data, int status, struct http_body *body)
         c->segment = 0;
         c->stand_ins = 0;
         c->len = 0;
+        c->frames = strbuf_over(c->frames.text, TEXT_MAX);
         next_segment(c);
     }
 }
@@ -274,6 +300,58 @@ static void ask_vod(struct chain *c)
     (void)snprintf(path, sizeof(path), "/hls/%s/vod/%s/%s.m3u8?omit=none", channel_name(c),
                    c->ids[c->broadcast], stage_renditions[c->rendition]);
     get(c, path, on_vod);
+}
+
+static void put_ranges(struct strbuf *out, const json_t *timeline, const char *name)
+{
+    const json_t *list = json_object_get(timeline, name);
+    strbuf_printf(out, ", :%s [", name);
+    for (size_t i = 0; i < json_array_size(list); i++) {
+        const json_t *range = json_array_get(list, i);
+        const json_t *length = json_object_get(range, "length_ms");
+        strbuf_printf(out, "[%" JSON_INTEGER_FORMAT " %" JSON_INTEGER_FORMAT,
+                      json_integer_value(json_object_get(range, "from_ms")),
+                      json_integer_value(json_object_get(range, "to_ms")));
+        if (json_is_integer(length)) {
+            strbuf_printf(out, " %" JSON_INTEGER_FORMAT, json_integer_value(length));
+        }
+        strbuf_put(out, json_is_null(length) ? " nil]" : "]");
+    }
+    strbuf_put(out, "]");
+}
+
+static void ask_timeline(struct chain *c);
+
+static void on_timeline(void *data, int status, json_t *answer)
+{
+    struct chain *c = data;
+    const struct archive *a = c->archive;
+    if (status != 200 && status != 404) {
+        if (!try_again(c, ask_timeline)) {
+            vod_end(c, HISTORY_FAIL, "no timeline", "");
+        }
+        return;
+    }
+    c->tries = 0;
+    const bool is_pending = json_is_true(json_object_get(answer, "has_pending"));
+    if (is_pending && stage_now_ns(a->stage) - a->since_ns < PENDING_MS * MS_NS) {
+        (void)try_again(c, ask_timeline);
+        return;
+    }
+    c->timeline = strbuf_over(c->timeline.text, TEXT_MAX);
+    put_ranges(&c->timeline, answer, "gaps");
+    put_ranges(&c->timeline, answer, "cuts");
+    strbuf_put(&c->timeline, is_pending ? ", :pending true" : "");
+    ask_vod(c);
+}
+
+static void ask_timeline(struct chain *c)
+{
+    const struct stage *s = c->archive->stage;
+    char path[PATH_SIZE];
+    (void)snprintf(path, sizeof(path), "/api/channels/%s/broadcasts/%s/timeline", channel_name(c),
+                   c->ids[c->broadcast]);
+    web_ask(s->web, stage_edge(s, c->edge), "GET", path, NULL, on_timeline, c);
 }
 
 static void next_vod(struct chain *c)
@@ -290,7 +368,11 @@ static void next_vod(struct chain *c)
     }
     at_vod(c, text, sizeof(text));
     process_invoke(c->p, "vod", "%s}", text);
-    ask_vod(c);
+    if (c->rendition == 0) {
+        ask_timeline(c);
+    } else {
+        ask_vod(c);
+    }
 }
 
 /* --- Lists of broadcasts --- */

@@ -8,7 +8,10 @@
  *   :vod {:edge "n1", :channel 0, :broadcast "63f5..", :rendition "source"}
  *     -> :hash of the playlist, :segments [[msn size crc [session ..] place :discontinuity?] ..];
  *     place: its index in the playlist; size and crc nil: it could not be read; crc :gone: cut;
- *     crc :gap: not recorded; :missing true: there is no such playlist */
+ *     crc :gap: not recorded; :missing true: there is no such playlist.
+ *     The source also has :frames [[msn session first last] ..]; :starts-ms, the position of each
+ *     place and of the end; and from the timeline :gaps [[from-ms to-ms length-ms] ..],
+ *     :cuts [[from-ms to-ms] ..], and :pending true if it still has pending video */
 #ifndef JEPSEN_WORKLOADS_ARCHIVE_H
 #define JEPSEN_WORKLOADS_ARCHIVE_H
 

@@ -214,21 +214,32 @@ static void on_playlist(void *data, int status, struct http_body *body)
     web_get(e->stage->web, edge_of(e), e->now.of.path, ASK_MS, on_segment, e);
 }
 
+/* NULL: none. Other brief broadcasts stay, so that the final reads show how they have ended. */
+static const char *choose_broadcast(const struct editor *e, const json_t *list)
+{
+    const char *expendable = e->stage->channels[e->now.of.channel].expendable;
+    const size_t n = json_array_size(list);
+    if (n == 0) {
+        return NULL;
+    }
+    if (e->now.of.channel == STAGE_BRIEF && e->clears == 0) {
+        return expendable[0] != '\0' ? expendable : NULL;
+    }
+    const json_t *chosen = json_array_get(list, run_random(e->stage->run, n));
+    return json_string_value(json_object_get(chosen, "broadcast"));
+}
+
 static void on_broadcasts(void *data, int status, json_t *answer)
 {
     struct editor *e = data;
-    const json_t *list = json_object_get(answer, "broadcasts");
-    size_t n = status == 200 ? json_array_size(list) : 0;
-    size_t at = n == 0                             ? 0
-                : e->now.of.channel == STAGE_BRIEF ? n - 1
-                                                   : run_random(e->stage->run, n);
-    const char *id = json_string_value(json_object_get(json_array_get(list, at), "broadcast"));
+    const char *id =
+        status == 200 ? choose_broadcast(e, json_object_get(answer, "broadcasts")) : NULL;
     char path[128];
     if (id == NULL) {
         end(e, HISTORY_FAIL, NULL);
         return;
     }
-    (void)snprintf(e->now.of.broadcast, sizeof(e->now.of.broadcast), "%s", id);
+    (void)snprintf(e->now.of.broadcast, sizeof(e->now.of.broadcast), "%.16s", id);
     (void)snprintf(path, sizeof(path), "/hls/%s/vod/%s/source.m3u8?omit=none", name_of(e),
                    e->now.of.broadcast);
     web_get(e->stage->web, edge_of(e), path, ASK_MS, on_playlist, e);

@@ -6,82 +6,78 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/prctl.h>
+#include <sys/socket.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "jepsen/workloads/hls.h"
-
-#define PICTURE_S 20
-#define REPEATS   90
-#define PATH_SIZE 512
-#define QUIET     "-hide_banner -loglevel error -nostdin -y"
 #define LIVE_SIGN "Output #0"
 
-/* 16 frames a second, a key frame every half second: each part starts with one, so each has a mark.
- * The container has parameter sets before every key frame, which is where marks are inserted. */
-#define MAKE                                                                                       \
-    "ffmpeg " QUIET " -f lavfi -i testsrc2=size=256x144:rate=16"                                   \
-    " -f lavfi -i sine=frequency=330:sample_rate=48000 -t %d -c:v libx264 -preset ultrafast"       \
-    " -pix_fmt yuv420p -bf 0 -g 8 -sc_threshold 0 -b:v 120k -c:a aac -ac 1 -b:a 32k %s/once.ts"    \
-    " && ffmpeg " QUIET " -stream_loop %d -i %s/once.ts -c copy %s/picture.ts"                     \
-    " && rm %s/once.ts"
-
-int encoder_make_picture(struct run *run, struct error *err)
-{
-    const char *dir = run_dir(run);
-    char line[4 * PATH_SIZE];
-    (void)snprintf(line, sizeof(line), MAKE, PICTURE_S, dir, REPEATS - 1, dir, dir, dir);
-    const char *const argv[] = {"timeout", "60", "sh", "-c", line, NULL};
-    int status = hosts_run(run_hosts(run), argv);
-    return status == 0 ? 0
-                       : error_set(err, WEIR_EIO,
-                                   "no test video: ffmpeg ended with %d (see commands)", status);
-}
-
-void encoder_drop_picture(struct run *run)
-{
-    char path[PATH_SIZE];
-    (void)snprintf(path, sizeof(path), "%s/picture.ts", run_dir(run));
-    (void)unlink(path);
-}
-
 /* Runs in the child. */
-static void become_ffmpeg(const char *picture, const char *mark, const char *url, int out)
+static void become_ffmpeg(const char *url, int in, int out)
 {
     int nothing = open("/dev/null", O_RDWR | O_CLOEXEC);
     (void)prctl(PR_SET_PDEATHSIG, SIGKILL);
-    if (nothing < 0 || dup2(nothing, 0) < 0 || dup2(nothing, 1) < 0 || dup2(out, 2) < 0) {
+    if (nothing < 0 || dup2(in, 0) < 0 || dup2(nothing, 1) < 0 || dup2(out, 2) < 0) {
         _exit(126);
     }
     (void)execlp("ffmpeg", "ffmpeg", "-hide_banner", "-loglevel", "info", "-nostats", "-nostdin",
-                 "-re", "-i", picture, "-c", "copy", "-bsf:v", mark, "-flush_packets", "1", "-f",
+                 "-re", "-f", "flv", "-i", "pipe:0", "-c", "copy", "-flush_packets", "1", "-f",
                  "flv", url, (char *)NULL);
     _exit(127);
 }
 
-int encoder_start(struct encoder *e, struct run *run, const struct host *host, const char *key,
-                  unsigned session, struct error *err)
+static void gone(struct encoder *e)
 {
-    char picture[PATH_SIZE], mark[128], url[256];
-    int pipes[2];
-    (void)snprintf(picture, sizeof(picture), "%s/picture.ts", run_dir(run));
-    (void)snprintf(mark, sizeof(mark),
-                   "h264_metadata=sei_user_data=" HLS_MARK_UUID "+" HLS_MARK_PREFIX "%u", session);
+    (void)close(e->fd);
+    (void)close(e->input_fd);
+    e->pid = 0;
+    e->live = false;
+}
+
+/* The socket holds some seconds of video. */
+static void write_input(struct encoder *e)
+{
+    for (;;) {
+        if (e->n_written == e->tag_len) {
+            e->tag_len = film_next(&e->input, e->tag);
+            e->n_written = 0;
+        }
+        ssize_t n = send(e->input_fd, e->tag + e->n_written, e->tag_len - e->n_written,
+                         MSG_DONTWAIT | MSG_NOSIGNAL);
+        if (n <= 0) {
+            return;
+        }
+        e->n_written += (size_t)n;
+    }
+}
+
+int encoder_start(struct encoder *e, const struct film *film, const struct host *host,
+                  const char *key, unsigned session, struct error *err)
+{
+    char url[256];
+    int input[2], output[2];
     (void)snprintf(url, sizeof(url), "rtmp://%s:%d/live/%s", host->address, HOST_PORT_RTMP, key);
-    if (pipe2(pipes, O_CLOEXEC | O_NONBLOCK) != 0) {
+    if (pipe2(output, O_CLOEXEC | O_NONBLOCK) != 0) {
         return error_set(err, WEIR_EIO, "no pipe: %s", strerror(errno));
     }
-    *e = (struct encoder){.fd = pipes[0]};
+    if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, input) != 0) {
+        (void)close(output[0]);
+        (void)close(output[1]);
+        return error_set(err, WEIR_EIO, "no socket: %s", strerror(errno));
+    }
+    *e = (struct encoder){
+        .fd = output[0], .input_fd = input[1], .input = {.film = film, .session = session}};
     e->pid = fork();
     if (e->pid == 0) {
-        become_ffmpeg(picture, mark, url, pipes[1]);
+        become_ffmpeg(url, input[0], output[1]);
     }
-    (void)close(pipes[1]);
+    (void)close(input[0]);
+    (void)close(output[1]);
     if (e->pid < 0) {
-        (void)close(pipes[0]);
-        e->pid = 0;
+        gone(e);
         return error_set(err, WEIR_EIO, "can't start ffmpeg: %s", strerror(errno));
     }
+    write_input(e);
     return 0;
 }
 
@@ -102,16 +98,10 @@ static void read_output(struct encoder *e)
     } while (n > 0);
 }
 
-static void gone(struct encoder *e)
-{
-    (void)close(e->fd);
-    e->pid = 0;
-    e->live = false;
-}
-
 void encoder_poll(struct encoder *e)
 {
     if (e->pid != 0) {
+        write_input(e);
         read_output(e);
         if (waitpid(e->pid, NULL, WNOHANG) == e->pid) {
             gone(e);

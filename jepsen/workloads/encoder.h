@@ -1,9 +1,9 @@
-/* A real encoder: ffmpeg sends a pre-encoded video (to save CPU) over RTMP in real time. The number
- * of its session is marked in every key frame (hls.h). Loop thread; polled. */
+/* A real encoder: ffmpeg sends the film over RTMP in real time, without encoding it again. Loop
+ * thread; polled. */
 #ifndef JEPSEN_WORKLOADS_ENCODER_H
 #define JEPSEN_WORKLOADS_ENCODER_H
 
-#include "jepsen/workloads/workload.h"
+#include "jepsen/workloads/film.h"
 
 struct encoder {
     pid_t pid; /* 0: none */
@@ -11,14 +11,15 @@ struct encoder {
     bool live; /* the server has accepted the stream */
     char output[512];
     size_t n_output;
+    int input_fd;
+    struct film_stream input;
+    uint8_t tag[FILM_TAG_MAX]; /* the next bytes of its input */
+    size_t tag_len, n_written;
 };
 
-/* Encodes half an hour of video into the run's folder. Blocks for a second or two. */
-int encoder_make_picture(struct run *run, struct error *err);
-void encoder_drop_picture(struct run *run);
-int encoder_start(struct encoder *e, struct run *run, const struct host *host, const char *key,
-                  unsigned session, struct error *err);
-/* Processes its output and exit since the last call. */
+int encoder_start(struct encoder *e, const struct film *film, const struct host *host,
+                  const char *key, unsigned session, struct error *err);
+/* Refills its input, and processes its output and exit since the last call. */
 void encoder_poll(struct encoder *e);
 bool encoder_runs(const struct encoder *e);
 /* SIGTERM: it ends the stream properly; SIGKILL: the connection drops. */

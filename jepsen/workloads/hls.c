@@ -169,19 +169,59 @@ uint32_t hls_hash(const void *text, size_t len)
     return crc;
 }
 
+/* --- Marks --- */
+
+struct mark {
+    unsigned session, frame;
+};
+
+/* Moves *at behind the next `name` and its digits. False: there is none. */
+static bool take_field(const char **at, const char *end, const char *name, unsigned *ret_number)
+{
+    const char *c = memmem(*at, (size_t)(end - *at), name, strlen(name));
+    if (c == NULL) {
+        return false;
+    }
+    *ret_number = 0;
+    for (c += strlen(name); c < end && *c >= '0' && *c <= '9'; c++) {
+        *ret_number = *ret_number * 10 + (unsigned)(*c - '0');
+    }
+    *at = c;
+    return true;
+}
+
+static bool take_mark(const char **at, const char *end, struct mark *ret_mark)
+{
+    return take_field(at, end, HLS_MARK_SESSION, &ret_mark->session) &&
+           take_field(at, end, HLS_MARK_FRAME, &ret_mark->frame);
+}
+
 unsigned hls_sessions(const void *bytes, size_t len, unsigned ret_sessions[HLS_MARKS_MAX])
 {
-    static const char mark[] = HLS_MARK_BYTES HLS_MARK_PREFIX;
     const char *at = bytes, *end = at + len;
+    struct mark mark;
     unsigned n = 0;
-    while ((at = memmem(at, (size_t)(end - at), mark, sizeof(mark) - 1)) != NULL) {
-        unsigned session = 0;
-        for (at += sizeof(mark) - 1; at < end && *at >= '0' && *at <= '9'; at++) {
-            session = session * 10 + (unsigned)(*at - '0');
-        }
-        if (n < HLS_MARKS_MAX && (n == 0 || ret_sessions[n - 1] != session)) {
-            ret_sessions[n++] = session;
+    while (take_mark(&at, end, &mark)) {
+        if (n < HLS_MARKS_MAX && (n == 0 || ret_sessions[n - 1] != mark.session)) {
+            ret_sessions[n++] = mark.session;
         }
     }
     return n;
+}
+
+void hls_put_frames(struct strbuf *out, uint64_t msn, const void *bytes, size_t len)
+{
+    const char *at = bytes, *end = at + len;
+    struct mark next;
+    bool has_next = take_mark(&at, end, &next);
+    while (has_next) {
+        const struct mark first = next;
+        unsigned last;
+        do {
+            last = next.frame;
+            has_next = take_mark(&at, end, &next);
+        } while (has_next && next.session == first.session && next.frame == last + 1);
+        strbuf_printf(out, "%s[%" PRIu64 " %u %u %u]", out->len > 0 ? " " : "", msn, first.session,
+                      first.frame, last);
+    }
 }

@@ -1,8 +1,8 @@
-/* Parses media playlists, and finds the session of a part.
+/* Parses media playlists, and finds the sessions and frames of a part.
  *
- * Encoders of these workloads write a mark into every key frame (encoder.h): the number of their
- * session, as an H.264 SEI message, which transcoders of the source leave unchanged. So the bytes
- * of a part identify its session independently of the servers. Pure functions. */
+ * Encoders of these workloads write a mark into every frame (film.h): the numbers of their session
+ * and of the frame, as an H.264 SEI message, which transcoders of the source leave unchanged. So
+ * the bytes of a part identify its frames independently of the servers. Pure functions. */
 #ifndef JEPSEN_WORKLOADS_HLS_H
 #define JEPSEN_WORKLOADS_HLS_H
 
@@ -10,11 +10,12 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "base/text/strbuf.h"
+
 #define HLS_PARTS_MAX    256
 #define HLS_SEGMENTS_MAX 1024
-#define HLS_MARK_UUID    "57656972-5761-7465-726d-61726b210102"
-#define HLS_MARK_BYTES   "WeirWatermark!\x01\x02"
-#define HLS_MARK_PREFIX  "session="
+#define HLS_MARK_SESSION "WeirWatermark!\x01\x02session=" /* begins with 16 bytes of UUID */
+#define HLS_MARK_FRAME   " frame="
 #define HLS_MARKS_MAX    16
 
 struct hls_part {
@@ -51,5 +52,7 @@ const char *hls_parse(const void *text, size_t len, struct hls_playlist *ret_pla
 uint32_t hls_hash(const void *text, size_t len);
 /* The sessions marked in these bytes, in order, without adjacent repeats. Returns their number. */
 unsigned hls_sessions(const void *bytes, size_t len, unsigned ret_sessions[HLS_MARKS_MAX]);
+/* Appends "[msn session first last]" for each run of consecutive frames in these bytes. */
+void hls_put_frames(struct strbuf *out, uint64_t msn, const void *bytes, size_t len);
 
 #endif

@@ -85,6 +85,9 @@ static void played(struct player *pl, const struct http_body *body)
     if (n > 0) {
         (void)snprintf(session, sizeof(session), ", :session %u", sessions[n - 1]);
     }
+    char text[512];
+    struct strbuf frames = strbuf_over(text, sizeof(text));
+    hls_put_frames(&frames, part.msn, body->data, body->len);
     uint64_t stall_ms = take_stall_ms(pl);
     bool jump = pl->jump;
     pl->channel->seen_ns = stage_now_ns(pl->stage);
@@ -96,11 +99,11 @@ static void played(struct player *pl, const struct http_body *body)
     process_end(pl->p, HISTORY_OK, NULL,
                 "{:player %u, :channel %u, :edge \"%s\", :rendition \"%s\", :broadcast \"%s\", "
                 ":msn %" PRIu64 ", :part %u, :crc %" PRIu32
-                ", :size %zu%s, :buffer :%s, :stall-ms %" PRIu64 "%s}",
+                ", :size %zu%s, :buffer :%s, :stall-ms %" PRIu64 "%s, :frames [%s]}",
                 pl->p->slot, pl->channel->number, stage_edge(pl->stage, pl->edge)->name,
                 stage_renditions[pl->rendition], pl->broadcast, part.msn, part.part,
                 crc32c(0, body->data, body->len), body->len, session, pl->large ? "large" : "small",
-                stall_ms, jump ? ", :jump true" : "");
+                stall_ms, jump ? ", :jump true" : "", text);
 }
 
 static void on_part(void *data, int status, struct http_body *body)

@@ -3,8 +3,8 @@
  * edge refuses, breaks the connection, is silent for EDGE_MS, or lacks the wanted part for LAG_MS.
  *
  *   :play {:player 7, :channel 1} -> and :edge, :rendition, :broadcast, :msn, :part, :crc,
- *     :session, :size, :buffer :large or :small, :stall-ms; :jump true: the wanted part had left
- *     the playlists
+ *     :session, :size, :frames, :buffer :large or :small, :stall-ms; :jump true: the wanted part
+ *     had left the playlists
  *
  * Stalls are counted as a viewer sees them. A player keeps a buffer: a large one of three target
  * durations, like players without low-latency support, or a small one of the playlist's

@@ -13,6 +13,8 @@
 #define MOVES     4    /* possible actions when its time is over */
 #define ZOMBIE_MS 1000 /* at least; at most five times as long */
 
+enum ending { ENDING_STOP, ENDING_DELETION, ENDING_OWNER, ENDING_TAKEOVER };
+
 static void at_request(const struct publisher *pub, char *out, size_t size)
 {
     (void)snprintf(out, size,
@@ -38,11 +40,13 @@ void publisher_dial(struct publisher *pub, unsigned node)
     pub->node = node;
     pub->session = ++pub->stage->sessions;
     pub->ends = c->ends;
-    pub->same = c->published && c->ends == c->ends_at_publish && now - c->seen_ns < SEEN_MS * MS_NS;
+    /* An end that has timed out may still reach the next brief broadcast. */
+    pub->same = !pub->brief && c->published && c->ends == c->ends_at_publish &&
+                now - c->seen_ns < SEEN_MS * MS_NS;
     pub->broadcast[0] = '\0';
     at_request(pub, text, sizeof(text));
     process_invoke(pub->p, "publish", "%s}", text);
-    if (encoder_start(&pub->encoder, pub->stage->run, stage_host(pub->stage, node), c->key,
+    if (encoder_start(&pub->encoder, &pub->stage->film, stage_host(pub->stage, node), c->key,
                       pub->session, &err) != 0) {
         run_failed(pub->stage->run, err.text);
     }
@@ -74,7 +78,7 @@ static void published(struct publisher *pub)
     } else {
         process_end(pub->p, HISTORY_OK, NULL, "%s}", text);
     }
-    enter(pub, PUBLISHER_LIVE, pub->brief ? HOLD_MS : hold);
+    enter(pub, PUBLISHER_LIVE, pub->brief ? (HOLD_MS + hold) / 2 : hold);
     pub->live_ns = stage_now_ns(pub->stage);
 }
 
@@ -154,23 +158,84 @@ static void cut_off(struct publisher *pub)
     unpublished(pub, "cut-off");
 }
 
+/* --- Brief broadcasts --- */
+
+static void on_ended(void *data, int status, json_t *answer)
+{
+    struct publisher *pub = data;
+    const char *error = NULL;
+    const enum history_type type = web_outcome(status, answer, &error);
+    pub->owes_end = status != 200 && status != 404;
+    enter(pub, encoder_runs(&pub->encoder) ? PUBLISHER_LIVE : PUBLISHER_AWAY, LEAVE_MS);
+    process_end(pub->p, type, error, "{:channel %u, :publisher %u, :node \"%s\"}",
+                pub->channel->number, pub->p->slot, stage_host(pub->stage, pub->node)->name);
+    if (pub->state == PUBLISHER_LIVE) {
+        publisher_leave(pub, false);
+    }
+}
+
+static void end_as_owner(struct publisher *pub)
+{
+    const struct host *host = stage_host(pub->stage, ++pub->node);
+    char path[64];
+    process_invoke(pub->p, "end", "{:channel %u, :publisher %u, :node \"%s\"}",
+                   pub->channel->number, pub->p->slot, host->name);
+    enter(pub, PUBLISHER_ENDING, 0);
+    (void)snprintf(path, sizeof(path), "/api/admin/channels/%s/end", pub->channel->name);
+    web_ask(pub->stage->web, host, "POST", path, json_pack("{s:b}", "hold", false), on_ended, pub);
+}
+
+static void end_briefly(struct publisher *pub)
+{
+    static const enum ending endings[] = {ENDING_STOP, ENDING_DELETION, ENDING_DELETION,
+                                          ENDING_OWNER, ENDING_TAKEOVER};
+    struct stage_channel *c = pub->channel;
+    switch (endings[run_random(pub->stage->run, sizeof(endings) / sizeof(endings[0]))]) {
+    case ENDING_OWNER:
+        end_as_owner(pub);
+        return;
+    case ENDING_TAKEOVER:
+        publisher_leave(pub, false);
+        return;
+    case ENDING_DELETION:
+        memcpy(c->expendable, pub->broadcast, sizeof(c->expendable));
+        publisher_leave(pub, true);
+        return;
+    case ENDING_STOP:
+        publisher_leave(pub, true);
+        return;
+    }
+}
+
 /* --- Timers --- */
+
+static void end_hold(struct publisher *pub)
+{
+    if (pub->brief) {
+        end_briefly(pub);
+        return;
+    }
+    uint64_t move = run_random(pub->stage->run, MOVES);
+    if (move == 0) {
+        stop(pub);
+    } else {
+        publisher_leave(pub, move == 1);
+    }
+}
 
 void publisher_next(struct publisher *pub)
 {
     struct run *run = pub->stage->run;
-    if (pub->state == PUBLISHER_AWAY) {
+    if (pub->state == PUBLISHER_AWAY && pub->owes_end) {
+        end_as_owner(pub);
+    } else if (pub->state == PUBLISHER_AWAY) {
         publisher_dial(pub, pub->hold ? pub->node + 1 : (unsigned)run_random(run, 64));
     } else if (pub->state == PUBLISHER_LIVE && !encoder_runs(&pub->encoder)) {
+        pub->owes_end = pub->brief;
         cut_off(pub);
     } else if (pub->state == PUBLISHER_LIVE && !pub->hold &&
                stage_now_ns(pub->stage) > pub->deadline_ns) {
-        uint64_t move = run_random(run, MOVES);
-        if (move == 0 && !pub->brief) {
-            stop(pub);
-        } else {
-            publisher_leave(pub, move == 1 || pub->brief);
-        }
+        end_hold(pub);
     }
 }
 
@@ -208,6 +273,7 @@ void publisher_sweep(struct publisher *pub)
         return;
     case PUBLISHER_AWAY:
     case PUBLISHER_LIVE:
+    case PUBLISHER_ENDING:
         return;
     }
 }

@@ -8,7 +8,12 @@
  *     -> :ended: it stopped properly; :dropped: its connection broke; :cut-off: the node closed it,
  *     because another publisher took the channel while it was silent, or died
  *   :zombie {:channel 0, :publisher 7, :session 12}
- *     its process was stopped for a while, and continues as if nothing had happened */
+ *     its process was stopped for a while, and continues as if nothing had happened
+ *   :end {:channel 2, :publisher 7, :node "n2"}
+ *     the broadcast is ended through the API, as by its owner
+ *
+ * A brief publisher stops after some seconds, or the owner ends its broadcast, or another encoder
+ * takes over. One that is cut off never returns to its broadcast: the owner ends that first. */
 #ifndef JEPSEN_WORKLOADS_PUBLISHER_H
 #define JEPSEN_WORKLOADS_PUBLISHER_H
 
@@ -20,7 +25,8 @@ enum publisher_state {
     PUBLISHER_ASKING,   /* requests the broadcast's id */
     PUBLISHER_LIVE,
     PUBLISHER_STOPPED, /* :zombie is open */
-    PUBLISHER_LEAVING  /* :unpublish is open */
+    PUBLISHER_LEAVING, /* :unpublish is open */
+    PUBLISHER_ENDING   /* :end is open */
 };
 
 struct publisher {
@@ -30,7 +36,8 @@ struct publisher {
     struct encoder encoder;
     enum publisher_state state;
     bool hold;
-    bool brief; /* it ends each broadcast properly, and soon */
+    bool brief;
+    bool owes_end; /* the owner has yet to end its broadcast */
     uint32_t reconnect_ms;
     unsigned node, session, ends; /* ends: the channel's count when it connected */
     uint64_t deadline_ns;         /* of the present state; LIVE: when it leaves */

@@ -83,9 +83,10 @@ static void finish(struct reader *r)
     r->may_sample = true;
     process_end(r->p, HISTORY_OK, NULL,
                 "{:edge \"%s\", :channel %u, :rendition \"%s\", :broadcast \"%s\", :first %" PRIu64
-                ", :parts [%s]%s%s%s}",
+                ", :parts [%s], :frames [%s]%s%s%s%s}",
                 edge_name(r), r->channel, stage_renditions[r->rendition], p->broadcast, p->first,
-                at > 0 ? r->text + 1 : "", where, last, p->ended ? ", :ended true" : "");
+                at > 0 ? r->text + 1 : "", r->frames_text, where, last,
+                p->ended ? ", :ended true" : "", r->channel == STAGE_BRIEF ? ", :brief true" : "");
 }
 
 static void fetch_more(struct reader *r);
@@ -102,6 +103,7 @@ static void on_part(void *data, int status, struct http_body *body)
                                   .crc = crc32c(0, body->data, body->len),
                                   .size = (uint32_t)body->len,
                                   .session = n > 0 ? sessions[n - 1] : 0};
+        hls_put_frames(&r->frames, r->playlist.parts[r->fetched].msn, body->data, body->len);
         r->stage->channels[r->channel].seen_ns = stage_now_ns(r->stage);
     }
     r->fetched = status < 0 ? r->playlist.n_parts : r->fetched + 1;
@@ -156,7 +158,21 @@ static void on_playlist(void *data, int status, struct http_body *body)
     v->next = r->playlist.next;
     r->hash = hls_hash(body->data, body->len);
     r->fetched = 0;
+    r->frames = strbuf_over(r->frames_text, sizeof(r->frames_text));
     fetch_more(r);
+}
+
+/* Every second turn is the source of the brief channel, whose playlists are soon gone. */
+static void take_turn(struct reader *r)
+{
+    const unsigned turn = r->at++;
+    if (turn % 2 == 1) {
+        r->channel = STAGE_BRIEF;
+        r->rendition = 0;
+        return;
+    }
+    r->channel = turn / 2 % STAGE_WATCHED;
+    r->rendition = turn / 2 / STAGE_WATCHED % STAGE_RENDITIONS;
 }
 
 void reader_next(struct reader *r)
@@ -168,11 +184,10 @@ void reader_next(struct reader *r)
     if (samples && sampler_next(r)) {
         return;
     }
-    unsigned turn = r->at++;
-    r->channel = turn % STAGE_WATCHED;
-    r->rendition = turn / STAGE_WATCHED % STAGE_RENDITIONS;
+    take_turn(r);
     const struct reader_view *v = view_of(r);
-    if (v->known && run_random(s->run, 3) != 0) {
+    /* The next part of a brief broadcast may never come. */
+    if (v->known && r->channel != STAGE_BRIEF && run_random(s->run, 3) != 0) {
         (void)snprintf(reload, sizeof(reload), "?_HLS_msn=%" PRIu64 "&_HLS_part=%u", v->next.msn,
                        v->next.part);
     }

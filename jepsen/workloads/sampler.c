@@ -7,8 +7,9 @@
 #include "base/text/strbuf.h"
 #include "net/http.h"
 
-#define TIMEOUT_MS 1000
-#define PATH_SIZE  192
+#define TIMEOUT_MS  1000
+#define ROUNDING_MS 10
+#define PATH_SIZE   192
 
 enum sample { SAMPLE_RECORDING, SAMPLE_SEGMENT, SAMPLE_INIT, N_SAMPLES };
 
@@ -30,6 +31,18 @@ static bool continues(const struct hls_playlist *p, uint32_t i)
            s[i].msn == s[i - 1].msn + 1;
 }
 
+static void keep_stored(struct hls_playlist *p, int64_t stored_ms)
+{
+    int64_t us = 0;
+    for (uint32_t i = 0; i < p->n_segments; i++) {
+        us += p->segments[i].duration_us;
+        if (us / 1000 > stored_ms + ROUNDING_MS) {
+            p->n_segments = i;
+            return;
+        }
+    }
+}
+
 static void on_recording(void *data, int status, struct http_body *body)
 {
     struct reader *r = data;
@@ -42,6 +55,7 @@ static void on_recording(void *data, int status, struct http_body *body)
     if (wrong != NULL) {
         run_found(r->stage->run, "malformed-playlist", wrong);
     }
+    keep_stored(&r->playlist, r->stored_ms);
     struct strbuf ranges = strbuf_over(r->text, sizeof(r->text));
     for (uint32_t i = 0; i < p->n_segments; i++) {
         if (!p->segments[i].unrecorded && !continues(p, i)) {
@@ -52,6 +66,25 @@ static void on_recording(void *data, int status, struct http_body *body)
         }
     }
     process_end(r->p, HISTORY_OK, NULL, "{%s, :recorded [%s]}", r->sample, r->text);
+}
+
+/* A playlist also lists pending video, which a crash may still cost. */
+static void on_timeline(void *data, int status, struct http_body *body)
+{
+    struct reader *r = data;
+    char path[PATH_SIZE];
+    json_t *timeline =
+        status == 200 ? json_loadb((const char *)body->data, body->len, 0, NULL) : NULL;
+    const bool is_stored = timeline != NULL && json_object_get(timeline, "has_pending") == NULL;
+    r->stored_ms = json_integer_value(json_object_get(timeline, "duration_ms"));
+    json_decref(timeline);
+    if (!is_stored) {
+        process_end(r->p, HISTORY_FAIL, NULL, "{%s}", r->sample);
+        return;
+    }
+    (void)snprintf(path, sizeof(path), "/hls/%s/vod/%s/source.m3u8?omit=none",
+                   r->stage->channels[r->channel].name, r->playlist.broadcast);
+    web_get(r->stage->web, stage_edge(r->stage, r->edge), path, TIMEOUT_MS, on_recording, r);
 }
 
 bool sampler_next(struct reader *r)
@@ -66,21 +99,23 @@ bool sampler_next(struct reader *r)
     char text[PATH_SIZE];
     struct strbuf path = strbuf_over(text, sizeof(text));
     struct strbuf value = strbuf_over(r->sample, sizeof(r->sample));
-    strbuf_printf(&path, "/hls/%s/", r->stage->channels[r->channel].name);
+    const char *channel = r->stage->channels[r->channel].name;
     strbuf_printf(&value, ":edge \"%s\", :channel %u, :rendition \"%s\", :broadcast \"%s\"",
                   edge->name, r->channel, rendition, p->broadcast);
     if (kind == SAMPLE_RECORDING) {
-        strbuf_printf(&path, "vod/%s/%s.m3u8?omit=none", p->broadcast, rendition);
+        strbuf_printf(&path, "/api/channels/%s/broadcasts/%s/timeline", channel, p->broadcast);
     } else if (kind == SAMPLE_SEGMENT) {
         uint64_t msn = p->segments[p->n_segments - 1].msn;
-        strbuf_printf(&path, "%s/%s/seg-%" PRIu64 ".m4s", p->broadcast, rendition, msn);
+        strbuf_printf(&path, "/hls/%s/%s/%s/seg-%" PRIu64 ".m4s", channel, p->broadcast, rendition,
+                      msn);
         strbuf_printf(&value, ", :segment %" PRIu64, msn);
     } else {
-        strbuf_printf(&path, "%s/%s/init-%" PRIu64 ".mp4", p->broadcast, rendition, p->init);
+        strbuf_printf(&path, "/hls/%s/%s/%s/init-%" PRIu64 ".mp4", channel, p->broadcast, rendition,
+                      p->init);
         strbuf_printf(&value, ", :init %" PRIu64, p->init);
     }
     process_invoke(r->p, kind == SAMPLE_RECORDING ? "recording" : "fetch", "{%s}", r->sample);
     web_get(r->stage->web, edge, text, TIMEOUT_MS,
-            kind == SAMPLE_RECORDING ? on_recording : on_media, r);
+            kind == SAMPLE_RECORDING ? on_timeline : on_media, r);
     return true;
 }

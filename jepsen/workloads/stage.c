@@ -122,7 +122,7 @@ int stage_open(struct run *run, const struct stage_options *options, struct stag
         s->channels[i].number = i;
         (void)snprintf(s->channels[i].name, sizeof(s->channels[i].name), "live%u", i);
     }
-    int rv = encoder_make_picture(run, err);
+    int rv = film_make(&s->film, run, err);
     rv = rv == 0 ? web_open(run, &s->web, err) : rv;
     rv = rv == 0 ? env_timer_init(run_env(run), &s->timer) : rv;
     s->timer.data = s;
@@ -140,7 +140,7 @@ void stage_close(struct stage *s)
     for (unsigned i = 0; i < s->n_publishers; i++) {
         encoder_close(&s->publishers[i].encoder);
     }
-    encoder_drop_picture(s->run);
+    film_close(&s->film);
     archive_free(s->archive);
     free(s->publishers);
     free(s->editor);

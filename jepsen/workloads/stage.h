@@ -12,8 +12,8 @@
 #include "jepsen/workloads/hls.h"
 #include "jepsen/workloads/web.h"
 
-#define STAGE_WATCHED    2 /* channels with readers and players */
-#define STAGE_BRIEF      2 /* this channel has short broadcasts, so that there are some to delete */
+#define STAGE_WATCHED    2 /* channels with long broadcasts and players */
+#define STAGE_BRIEF      2 /* this channel has short broadcasts, which also end during faults */
 #define STAGE_CHANNELS   3
 #define STAGE_RENDITIONS 2
 #define STAGE_SWEEP_US   50000u
@@ -33,12 +33,14 @@ struct stage_channel {
     /* Must the next publisher resume the broadcast? Only if no proper end was in between. */
     unsigned ends, ends_at_publish; /* proper ends so far; when the last good publish began */
     bool published;
-    uint64_t seen_ns; /* when a reader last saw something new */
+    uint64_t seen_ns;    /* when a reader last saw something new */
+    char expendable[20]; /* the brief broadcast that the editor may delete; "": none */
 };
 
 struct stage {
     struct run *run;
     struct web *web;
+    struct film film;
     struct stage_channel channels[STAGE_CHANNELS];
     unsigned n_channels;
     struct reader *readers;

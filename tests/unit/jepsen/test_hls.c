@@ -123,16 +123,27 @@ static void hash__ignores_lines_about_other_renditions(void **state)
     assert_int_not_equal(hls_hash(a, sizeof(a) - 1), hls_hash(c, sizeof(c) - 1));
 }
 
+#define MARK(session, frame) HLS_MARK_SESSION #session HLS_MARK_FRAME #frame "\x80"
+
 static void sessions__are_identified_by_their_marks(void **state)
 {
-    static const char bytes[] = "xx" HLS_MARK_BYTES "session=12" HLS_MARK_BYTES
-                                "session=12\x80yy" HLS_MARK_BYTES "session=3" HLS_MARK_BYTES "ses";
+    static const char bytes[] = "xx" MARK(12, 0) "yy" MARK(12, 1) MARK(3, 0) HLS_MARK_SESSION "4";
     unsigned sessions[HLS_MARKS_MAX];
     (void)state;
     assert_int_equal(hls_sessions(bytes, sizeof(bytes) - 1, sessions), 2);
     assert_int_equal(sessions[0], 12);
     assert_int_equal(sessions[1], 3);
     assert_int_equal(hls_sessions(bytes, 0, sessions), 0);
+}
+
+static void frames__are_listed_as_runs_of_one_session(void **state)
+{
+    static const char bytes[] = MARK(2, 8) "x" MARK(2, 9) MARK(2, 11) MARK(3, 12) MARK(3, 13);
+    struct strbuf out = strbuf_over(text, sizeof(text));
+    (void)state;
+    hls_put_frames(&out, 7, bytes, 0);
+    hls_put_frames(&out, 7, bytes, sizeof(bytes) - 1);
+    assert_string_equal(text, "[7 2 8 9] [7 2 11 11] [7 3 12 13]");
 }
 
 int main(void)
@@ -145,6 +156,7 @@ int main(void)
         cmocka_unit_test(recording__skips_numbers_only_at_a_discontinuity),
         cmocka_unit_test(hash__ignores_lines_about_other_renditions),
         cmocka_unit_test(sessions__are_identified_by_their_marks),
+        cmocka_unit_test(frames__are_listed_as_runs_of_one_session),
     };
     return cmocka_run_group_tests_name("jepsen_hls", tests, NULL, NULL);
 }
