@@ -247,13 +247,16 @@ declare -A JEPSEN_RUNS=(
     [partial]="--workload broadcast --nodes 3 --time 40 --seed 1 --quiet-ms 1500
         --nemesis link-cut,link-one-way,link-port,link-large-packets,sync-slow-one,sync-slow-all"
     [losses]='--workload broadcast --nodes 3 --time 40 --seed 1 --quiet-ms 7000
-        --nemesis power-all,disk-full-all'
+        --nemesis power-all,disk-full-all,disk-full-but-one'
+    [backlog]='--workload broadcast --nodes 3 --time 25 --seed 1 --quiet-ms 3000 --fault-ms 6000
+        --nemesis sync-video-frozen,backlog-kill-all'
     # One fault, which outlasts media.grace_ms.
     [frozen]='--workload broadcast --nodes 3 --time 80 --seed 1 --fault-ms 160000
         --nemesis sync-frozen-all'
     [kafka]="--workload log-kafka --nodes 3 --time 6 --nemesis power-one $BRIEF"
     [txn]="--workload log-txn --nodes 3 --time 15 --nemesis power-one,partition-one $BRIEF"
     [finds_former_home_answers]='--faults --fault former_home_answers'
+    [finds_gap_length_halved]='--faults --fault gap_length_halved'
     [finds_journal_closes_early]='--faults --fault journal_closes_early'
     [finds_relay_ignores_cuts]='--faults --fault relay_ignores_cuts'
     [finds_report_repeats]='--faults --fault report_repeats'

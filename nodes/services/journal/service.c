@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/fault.h"
 #include "nodes/homes/homes.h"
 #include "nodes/runtime/log_allowance.h"
 #include "nodes/services/journal/priv.h"
@@ -206,7 +207,9 @@ void journals_stop(void *state)
     journal_submissions_stop(j);
     journal_orphans_stop(j);
     journal_settlements_stop(j);
-    journal_kept_save(j);
+    if (!fault_on("stop_discards_backlog")) {
+        journal_kept_save(j);
+    }
     journal_backlogs_stop(j);
     journal_writers_stop(j);
     journal_links_stop(j);

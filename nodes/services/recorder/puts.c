@@ -218,7 +218,7 @@ static void start_put(struct lane *lane, const struct run *run)
         put.lacks_space = on_lacks_space;
     } else {
         put.if_full = STORE_FULL_FAIL;
-        put.accepts_fewer = true;
+        put.accepts_fewer = !fault_on("put_needs_all_copies");
     }
     if (run->last->kind == ENTRY_PART) {
         put.holders = run->last->record->part_committed->nodes;
