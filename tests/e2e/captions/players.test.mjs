@@ -155,7 +155,7 @@ test('a cue across two segments shows once, on time, also after a reconnect', as
   const live = await plainPlayer(t, relay, '/hls/noor/master.m3u8');
   await live.waitForFunction(() => document.querySelector('video').played.length > 0);
   first.kill('SIGKILL');
-  const second = stream(node, noor.key, 120, { burst: 0, size });
+  const second = stream(node, noor.key, 120, { burst: 0, size: '96x54' }); // a discontinuity
   t.after(() => second.stop());
   const earlier = await until(
     'the reconnect',

@@ -25,5 +25,5 @@ export async function mediaPlaylist(node, path) {
 
 export async function masterPlaylist(node, path) {
   const parsed = HLS.parse(await (await node.get(path)).text());
-  return parsed.variants.map((v) => v.uri);
+  return parsed.variants.filter((v) => !v.isIFrameOnly).map((v) => v.uri);
 }

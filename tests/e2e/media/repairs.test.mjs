@@ -360,7 +360,9 @@ describe('repairs', { concurrency: 3 }, () => {
     const second = sendSrt(n1, key, delayed);
     await stored('hushed', 7);
     const one = await finish('hushed', second);
-    const [early] = (await (await n1.get(one.of('source'))).text()).split('#EXT-X-DISCONTINUITY');
+    const [early] = (await (await n1.get(`${one.of('source')}?omit=none`)).text()).split(
+      '#EXT-X-DISCONTINUITY',
+    );
     const seconds = [...early.matchAll(/#EXTINF:([\d.]+)/g)].map((m) => Number(m[1]));
     const clip = await cluster.admin('POST', '/api/channels/hushed/clips', {
       title: 'Across',
@@ -420,7 +422,10 @@ describe('repairs', { concurrency: 3 }, () => {
       const master = await (await n1.get(one.playlist)).text();
       assert.deepEqual(
         [...master.matchAll(/VIDEO-RANGE=(\w+)\n.*\/(\w+)\.m3u8/g)].map((m) => m.slice(1)),
-        [[range, 'source']],
+        [
+          [range, 'source'],
+          ['SDR', '360p'],
+        ],
       );
       for (const shown of [await firstPicture(one.url('360p')), await thumbnail(one)]) {
         const [red, green, blue] = shown.at(80, 40);

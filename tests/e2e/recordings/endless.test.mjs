@@ -66,7 +66,7 @@ test('viewers keep watching across a division', async (t) => {
   const [running, ended] = await division(false);
   const text = String(await bytesOf(n1, LIVE));
   parseStrictly(text);
-  assert.doesNotMatch(text, /DISCONTINUITY|ENDLIST/);
+  assert.doesNotMatch(text, /DISCONTINUITY\n|ENDLIST/);
   const inits = [...text.matchAll(/MAP:URI="(\w+)/g)].map(([, id]) => id);
   assert.deepEqual(inits, [ended.broadcast, running.broadcast]);
   assert.equal(await statusOf(n1, '/hls/mara/thumb.jpg'), 200);

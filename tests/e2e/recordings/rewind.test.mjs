@@ -33,6 +33,15 @@ const playsAt = (page, from, to = from + 8) =>
     assert.ok(at > from && at < to, `at ${at}`);
     return true;
   });
+/** Behind a cut, the seek bar still shows the broadcast's positions, and the video's time is less. */
+const playsBehindCut = (page, from, cutS) =>
+  until(`position ${from}`, async () => {
+    const position = Number(await page.getByLabel('Position').inputValue());
+    const behind = position - (await timeOf(page));
+    assert.ok(position >= from && position < from + 8, `at ${position}`);
+    assert.ok(behind > cutS - 1 && behind < cutS + 5, `the video is ${behind} s behind`);
+    return true;
+  });
 const positionOf = (page) => page.locator('video').evaluate((v) => v.currentTime);
 const replayed = (page) => page.locator('.replay .message .text').allTextContents();
 
@@ -186,7 +195,7 @@ test('a broadcast is rewound, clipped, cut, replayed, exported and deleted', asy
       await point(page, 36, 'click');
       await playsAt(page, 35);
       await mara.must('POST', '/cut', { from_ms: 40_000, to_ms: 96_000, exact: true });
-      await playsAt(page, 96);
+      await playsBehindCut(page, 96, 56);
       await point(page, 2, 'click');
       await playsAt(page, 1);
       await page.locator('video').evaluate((v) => v.pause()); // the end may take any time
@@ -204,7 +213,7 @@ test('a broadcast is rewound, clipped, cut, replayed, exported and deleted', asy
       await page.waitForURL(/\/vod\/\w+\?t=/);
       await playsAt(page, 2, 30);
       await point(page, 38, 'click');
-      await playsAt(page, 96);
+      await playsBehindCut(page, 96, 56);
       await inspect(page, 'recording');
       await page.getByRole('link', { name: 'Out of the harbour' }).click();
       await playsAt(page, 0);
@@ -240,7 +249,7 @@ test('a broadcast is rewound, clipped, cut, replayed, exported and deleted', asy
       await desk.getByLabel('From').fill('0:00');
       await desk.getByLabel('To', { exact: true }).fill('0:34');
       await desk.use('Cut it everywhere, now');
-      await playsAt(desk, 34);
+      await playsBehindCut(desk, 34, 34);
       await desk.setViewportSize({ width: 1440, height: 900 });
       assert.ok(!(await chat('from_ms=34000&history=100')).items.some((i) => i.at_ms < 34_000));
       await desk.goto(`${node.http}/-/go-live/mara/storage`);
