@@ -77,7 +77,7 @@ export async function readRecordings(node: Node): Promise<Recording[]> {
   const list = () => listComplete(node);
   const recordings: Recording[] = [];
   for (const { id, gaps } of await until('complete recordings', list, COMPLETE_LIMIT_MS, 1000)) {
-    const playlist = new URL(`/hls/${CHANNEL}/vod/${id}/source.m3u8?omit=none`, node.http);
+    const playlist = new URL(`/hls/${CHANNEL}/vod/${id}/source.m3u8`, node.http);
     recordings.push({ id, gaps, frames: await readFrames(playlist) });
   }
   return recordings;

@@ -318,10 +318,24 @@ static void judge_broadcasts(struct lifecycle *l, const struct op *op)
     }
 }
 
+static bool has_recorded_video(const struct lifecycle *l, const struct op *playlist)
+{
+    const int64_t broadcast = lifecycle_name(edn_get(playlist->value, "broadcast"), 0);
+    for (size_t i = 0; i < l->ops->n; i++) {
+        const struct op *op = &l->ops->at[i];
+        if (op_is(op, HISTORY_OK, "recording") &&
+            edn_at(edn_get(op->value, "recorded"), 0) != NULL &&
+            lifecycle_name(edn_get(op->value, "broadcast"), 0) == broadcast) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* A broadcast without any recorded video is no recording. A fault can cost all of a brief one. */
 static bool is_all_gaps(struct lifecycle *l, const struct op *playlist)
 {
-    return edn_get(playlist->value, "brief") != NULL &&
+    return edn_get(playlist->value, "brief") != NULL && !has_recorded_video(l, playlist) &&
            losses_excuse(l, playlist, -1, INT64_MAX, 0);
 }
 
@@ -330,8 +344,11 @@ static void find_lost(struct lifecycle *l)
     for (size_t i = 0; l->shown.n > 0 && i <= l->shown.mask; i++) {
         const struct table_entry *e = &l->shown.entries[i];
         int64_t n = e->used ? table_get(&l->listed, e->a, 0, LISTED_MAX) : LISTED_MAX;
-        if (n < LISTED_MAX && table_find(&l->listed, e->a, e->b) == NULL &&
-            !removals_may_lack(l, e->b) && !is_all_gaps(l, &l->ops->at[e->value])) {
+        if (n >= LISTED_MAX || table_find(&l->listed, e->a, e->b) != NULL ||
+            removals_may_lack(l, e->b)) {
+            continue;
+        }
+        if (!is_all_gaps(l, &l->ops->at[e->value])) {
             report_anomaly(l->r, "lost-broadcast", "{:channel %lld :index %lld}", (long long)e->a,
                            (long long)l->ops->at[e->value].index);
         }

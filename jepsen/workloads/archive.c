@@ -297,7 +297,7 @@ static void on_vod(void *data, int status, struct http_body *body)
 static void ask_vod(struct chain *c)
 {
     char path[PATH_SIZE];
-    (void)snprintf(path, sizeof(path), "/hls/%s/vod/%s/%s.m3u8?omit=none", channel_name(c),
+    (void)snprintf(path, sizeof(path), "/hls/%s/vod/%s/%s.m3u8", channel_name(c),
                    c->ids[c->broadcast], stage_renditions[c->rendition]);
     get(c, path, on_vod);
 }

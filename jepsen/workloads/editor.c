@@ -240,7 +240,7 @@ static void on_broadcasts(void *data, int status, json_t *answer)
         return;
     }
     (void)snprintf(e->now.of.broadcast, sizeof(e->now.of.broadcast), "%.16s", id);
-    (void)snprintf(path, sizeof(path), "/hls/%s/vod/%s/source.m3u8?omit=none", name_of(e),
+    (void)snprintf(path, sizeof(path), "/hls/%s/vod/%s/source.m3u8", name_of(e),
                    e->now.of.broadcast);
     web_get(e->stage->web, edge_of(e), path, ASK_MS, on_playlist, e);
 }

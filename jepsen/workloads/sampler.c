@@ -82,7 +82,7 @@ static void on_timeline(void *data, int status, struct http_body *body)
         process_end(r->p, HISTORY_FAIL, NULL, "{%s}", r->sample);
         return;
     }
-    (void)snprintf(path, sizeof(path), "/hls/%s/vod/%s/source.m3u8?omit=none",
+    (void)snprintf(path, sizeof(path), "/hls/%s/vod/%s/source.m3u8",
                    r->stage->channels[r->channel].name, r->playlist.broadcast);
     web_get(r->stage->web, stage_edge(r->stage, r->edge), path, TIMEOUT_MS, on_recording, r);
 }

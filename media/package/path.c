@@ -7,7 +7,7 @@
 #include "media/package/rendition.h"
 
 #define SEGMENTS_MAX 5
-#define TEXT_MAX     192
+#define TEXT_MAX     256
 #define PART_MAX     9999
 #define ROOT         "/hls/"
 #define SPLIT        "/split/"
@@ -244,6 +244,14 @@ bool edge_path_is_split(const char *path)
     return behind != NULL && strncmp(behind, SPLIT, strlen(SPLIT)) == 0;
 }
 
+void edge_path_omission(const char *path, struct omission *ret_omission)
+{
+    const char *folder = strstr(from_channel(path), "/omit-");
+    if (folder == NULL || !omission_parse_folder(folder + 1, ret_omission)) {
+        *ret_omission = (struct omission){.kind = OMIT_NONE};
+    }
+}
+
 bool edge_path_parse(const char *path, struct edge_path *ret_path)
 {
     static const char root[] = ROOT;
@@ -276,6 +284,11 @@ bool edge_path_parse(const char *path, struct edge_path *ret_path)
     }
     if (n_pieces == 3) {
         return parse_of_broadcast(p, piece[2]) && edge_broadcast_parse(piece[1], &p->broadcast);
+    }
+    if (n_pieces == SEGMENTS_MAX && vod) {
+        struct omission omission;
+        return omission_parse_folder(piece[3], &omission) &&
+               parse_vod_playlist(p, piece[2], piece[4]);
     }
     if (n_pieces == SEGMENTS_MAX) {
         return parse_moved(p, piece);

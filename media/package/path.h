@@ -6,6 +6,7 @@
  *   /hls/<channel>/thumb.jpg
  *   /hls/<channel>/vod/<broadcast>.m3u8                       any broadcast from its start
  *   /hls/<channel>/vod/<broadcast>/<rendition>.m3u8
+ *   /hls/<channel>/vod/<broadcast>/omit-.../<rendition>.m3u8  see omission.h
  *   /hls/<channel>/<broadcast>/thumb.jpg
  *   /hls/<channel>/<broadcast>/<rendition>/init-<n>.mp4
  *   /hls/<channel>/<broadcast>/<rendition>/seg-<msn>.m4s      of captions: .vtt
@@ -33,6 +34,7 @@
 #include <stdint.h>
 
 #include "media/package/form.h"
+#include "media/package/omission.h"
 
 #define EDGE_CHANNEL_MAX       25
 #define EDGE_RENDITION_MAX     16
@@ -75,12 +77,6 @@ static inline bool edge_target_is_master(enum edge_target target)
     return target == EDGE_MASTER || target == EDGE_VOD_MASTER || target == EDGE_CLIP_MASTER;
 }
 
-/* See omission.h. */
-static inline bool edge_target_takes_omission(enum edge_target target)
-{
-    return target == EDGE_VOD_MASTER || target == EDGE_VOD_PLAYLIST;
-}
-
 /* False: the path has no such form, and *ret_path is undefined. */
 bool edge_path_parse(const char *path, struct edge_path *ret_path);
 
@@ -90,6 +86,9 @@ size_t edge_path_ticket(const char *path, const char **ret_ticket);
 
 /* Of a path that edge_path_parse accepts. */
 bool edge_path_is_split(const char *path);
+
+/* The same. */
+void edge_path_omission(const char *path, struct omission *ret_omission);
 
 /* Delivery directives (draft-pantos-hls-rfc8216bis, section 6.2.5). */
 struct edge_reload {

@@ -24,6 +24,7 @@
 #include "base/admission.h"
 #include "media/package/omission.h"
 #include "nodes/edge/hls/catch_up.h"
+#include "nodes/edge/hls/derived.h"
 #include "nodes/edge/library/collections.h"
 #include "nodes/edge/library/library.h"
 #include "nodes/edge/library/list.h"
@@ -416,8 +417,10 @@ static const struct endpoint endpoints[] = {
               EDGE_M3U8, "one quality of the live broadcast"),
     VIDEO_ROW("/hls/NAME/split/QUALITY.m3u8", CACHED_VIDEO, NULL, EDGE_M3U8,
               "one quality of the live broadcast, without audio"),
-    VIDEO_ROW("/hls/NAME/vod/ID/QUALITY.m3u8", CACHED_VIDEO, TAKES(OMIT_FIELD), EDGE_M3U8,
-              "one quality of a broadcast"),
+    VIDEO_ROW("/hls/NAME/vod/ID/QUALITY.m3u8", CACHED_VIDEO, NULL, EDGE_M3U8,
+              "one quality of a broadcast, with its cuts and gaps marked"),
+    VIDEO_ROW("/hls/NAME/vod/ID/omit-all/QUALITY.m3u8", CACHED_VIDEO, NULL, EDGE_M3U8,
+              "one quality of a broadcast, as one continuous timeline"),
     VIDEO_ROW("/hls/NAME/ID/QUALITY/init-NUMBER.mp4", CACHED_VIDEO, NULL, "video/mp4",
               "an init segment"),
     VIDEO_ROW("/hls/NAME/ID/QUALITY/seg-NUMBER.m4s", CACHED_VIDEO, NULL, "video/mp4", "a segment"),
@@ -492,6 +495,7 @@ static void close_parts(struct edge *e)
     zones_free(e->zones);
     edge_movies_free(e->movies);
     edge_timelines_free(e->timelines);
+    edge_derived_unref(e->derived);
     viewers_free(e->viewers);
     playback_free(e->playback);
     library_free(e->library);
@@ -506,7 +510,8 @@ static int edge_open(struct edge *e, struct error *err)
 {
     edge_kept_init(&e->kept);
     visibility_init(&e->visibility, e->node->views);
-    int rc = env_timer_init(e->node->env, &e->timer);
+    e->derived = edge_derived_new();
+    int rc = e->derived != NULL ? env_timer_init(e->node->env, &e->timer) : WEIR_ENOMEM;
     rc = rc == 0 ? viewers_new(e->node, &e->viewers, err) : rc;
     rc = rc == 0 ? playback_new(e->node, &e->playback, err) : rc;
     rc = rc == 0 ? zones_new(e->node->env, &e->zones, err) : rc;

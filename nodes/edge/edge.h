@@ -11,6 +11,7 @@
  *   hls/options.c          the query of a playlist
  *   hls/seams.c            one timeline over cuts, gaps and reconnects
  *   hls/derived.c          segments with one track, I-frames, moved segments
+ *   hls/bitrates.c         bitrates of clips, and of recordings with cuts
  *   hls/variants.c         order and groups of the renditions in any master playlist
  *   hls/aligned.c          lower renditions of whole broadcasts, beside the source
  *   hls/vod.c              master playlists of whole broadcasts, the last window of an ended one
@@ -111,6 +112,7 @@ struct edge_checksum {
 #define EDGE_CHECKSUMS 256
 
 struct edge_timelines;
+struct edge_derived;
 struct edge_files;
 struct viewers;
 struct instant;
@@ -130,6 +132,7 @@ struct edge {
     struct env_timer timer;
     uint64_t n_removals; /* of video or tracks: each one outdates the kept playlists and text */
     struct edge_timelines *timelines;
+    struct edge_derived *derived;
     struct edge_files *files;
     uint64_t live_request_ns; /* of the last one for a live playlist */
     struct viewers *viewers;

@@ -27,9 +27,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         abort();
     }
     struct omission omission, again;
-    char value[OMISSION_TEXT_SIZE];
-    if (omission_parse(text, &omission) == NULL &&
-        (!omission_text(&omission, value) || omission_parse(value, &again) != NULL ||
+    char folder[OMISSION_FOLDER_SIZE];
+    if (omission_parse_folder(text, &omission) &&
+        (!omission_folder(&omission, folder) || !omission_parse_folder(folder, &again) ||
          !omission_equal(&omission, &again))) {
         abort();
     }

@@ -2,9 +2,9 @@
 #include <assert.h>
 #include <inttypes.h>
 #include <stdio.h>
-#include <sys/param.h>
 
 #include "media/package/rendition.h"
+#include "nodes/edge/hls/bitrates.h"
 #include "nodes/edge/hls/demand.h"
 #include "nodes/edge/hls/options.h"
 #include "nodes/edge/hls/seams.h"
@@ -13,7 +13,6 @@
 #include "nodes/services/video/recording_json.h"
 #include "nodes/services/viewers/unconfirmed.h"
 #include "nodes/site/audience/paywall.h"
-#include "views/lifecycle/peak.h"
 
 #define LISTED   24
 #define READ_MAX 1000 /* per answer: many may be left out */
@@ -91,24 +90,11 @@ static int list_segments(struct edge *e, const struct edge_path *path, struct re
 static void measure(struct edge_variant *v, const struct playlist_segment *listed,
                     unsigned n_listed)
 {
-    struct peak_segment segments[CLIP_SEGMENTS_MAX], total = {0};
-    unsigned n = 0;
-    uint32_t peak = 0;
-    for (const struct playlist_segment *s = listed; s < listed + n_listed; s++) {
-        if (s->gap || s->removed) {
-            continue;
-        }
-        segments[n++] = (struct peak_segment){s->size, s->duration_us};
-        total.bytes += s->size;
-        total.us += s->duration_us;
-        const uint32_t bps = peak_ending_with(segments, n, v->rendition->target_duration_ms);
-        peak = MAX(peak, bps);
+    struct bitrate_meter meter = {.variant = v};
+    for (unsigned i = 0; i < n_listed; i++) {
+        bitrate_meter_add(&meter, &listed[i]);
     }
-    const uint32_t average = edge_average_bandwidth((int64_t)total.bytes, (int64_t)total.us);
-    if (average > 0) {
-        v->average_bandwidth = average;
-        v->bandwidth = MAX(peak, average);
-    }
+    bitrate_meter_finish(&meter);
 }
 
 int edge_clip_measure(struct edge *e, const struct edge_path *path, struct edge_variant *list,

@@ -1,16 +1,24 @@
 #include "nodes/edge/hls/derived.h"
 
+#include <inttypes.h>
+#include <stdio.h>
 #include <stdlib.h>
 
-#include "base/crc32c.h"
 #include "media/package/cmaf.h"
 #include "media/package/rendition.h"
 #include "media/package/repack.h"
 #include "media/text/webvtt.h"
 #include "nodes/edge/hls/reload.h"
+#include "nodes/edge/listings/kept.h"
 #include "nodes/services/video/reading.h"
 
 #define BYTES_MAX (1u << 30)
+#define NAME_SIZE 224
+
+struct edge_derived {
+    unsigned refs;
+    struct lru kept;
+};
 
 enum input_kind { INPUT_INIT, INPUT_SEGMENT, INPUT_PREVIOUS, INPUT_KINDS };
 
@@ -18,15 +26,35 @@ enum input_kind { INPUT_INIT, INPUT_SEGMENT, INPUT_PREVIOUS, INPUT_KINDS };
 struct derivation {
     struct http_exchange *ex;
     struct edge_path path;
-    struct reader reader; /* for all inputs */
-    unsigned n_waiting;   /* readings, and one until all have been started */
-    int status;           /* the first failure */
+    struct edge_derived *derived;
+    char name[NAME_SIZE], state[EDGE_STATE_MAX]; /* among the kept ones */
+    struct reader reader;                        /* for all inputs */
+    unsigned n_waiting;                          /* readings, and one until all have been started */
+    int status;                                  /* the first failure */
     bool is_removed, is_unrecorded;
     struct input {
         struct derivation *owner;
         struct http_body *body;
     } inputs[INPUT_KINDS];
 };
+
+struct edge_derived *edge_derived_new(void)
+{
+    struct edge_derived *derived = calloc(1, sizeof(*derived));
+    if (derived != NULL) {
+        derived->refs = 1;
+        edge_kept_init_segments(&derived->kept);
+    }
+    return derived;
+}
+
+void edge_derived_unref(struct edge_derived *derived)
+{
+    if (derived != NULL && --derived->refs == 0) {
+        lru_clear(&derived->kept);
+        free(derived);
+    }
+}
 
 bool edge_is_derived(const struct edge_path *path)
 {
@@ -93,6 +121,15 @@ static const char *content_type_of(const struct edge_path *path)
     return path->form == EDGE_FORM_AUDIO ? "audio/mp4" : "video/mp4";
 }
 
+/* Takes the reference. */
+static void send_body(struct http_exchange *ex, const struct edge_path *path,
+                      struct http_body *body)
+{
+    const struct http_entity entity = {
+        .body = body, .content_type = content_type_of(path), .headers = EDGE_IMMUTABLE EDGE_CORS};
+    http_respond_entity(ex, &entity);
+}
+
 static void respond(const struct derivation *d)
 {
     if (d->is_removed) {
@@ -105,17 +142,14 @@ static void respond(const struct derivation *d)
     }
     struct bytes out;
     bytes_init(&out, BYTES_MAX);
+    const uint64_t began_ns = env_now_ns(d->reader.node->env);
     const int rc = d->status != 0 ? d->status : make_bytes(d, &out);
+    http_charge(d->ex, env_now_ns(d->reader.node->env) - began_ns);
     struct http_body *body = edge_rendered(d->ex, rc, "media", &out);
-    if (body == NULL) {
-        return;
+    if (body != NULL) {
+        edge_kept_add(&d->derived->kept, d->name, d->state, body);
+        send_body(d->ex, &d->path, body);
     }
-    const struct http_entity entity = {.body = body,
-                                       .content_type = content_type_of(&d->path),
-                                       .headers = EDGE_IMMUTABLE EDGE_CORS,
-                                       .tag = (uint64_t)crc32c(0, body->data, body->len) << 32 |
-                                              (uint32_t)body->len};
-    http_respond_entity(d->ex, &entity);
 }
 
 /* --- The inputs --- */
@@ -136,6 +170,7 @@ static void end_one_wait(struct derivation *d)
     for (unsigned i = 0; i < INPUT_KINDS; i++) {
         http_body_unref(d->inputs[i].body);
     }
+    edge_derived_unref(d->derived);
     free(d);
 }
 
@@ -196,19 +231,41 @@ static int read_previous(void *data, const struct lifecycle_segment *s)
     return 0;
 }
 
+static void name_result(const struct edge *e, struct derivation *d)
+{
+    const struct edge_path *path = &d->path;
+    char folder[EDGE_MOVE_FOLDER_SIZE];
+    edge_move_folder(&path->move, folder);
+    (void)snprintf(d->name, sizeof(d->name), "%s %" PRIx64 " %s %d %d %d %s%" PRIx64, path->channel,
+                   path->broadcast, path->rendition, (int)path->target, (int)path->form,
+                   edge_path_is_split(http_path(d->ex)), folder, path->msn);
+    (void)snprintf(d->state, sizeof(d->state), "%" PRIx64, e->n_removals);
+}
+
 /* NULL: the request was answered. */
 static struct derivation *derivation_new(struct edge *e, struct http_exchange *ex,
                                          const struct edge_path *path, bool is_live)
 {
+    struct derivation wanted = {.ex = ex, .path = *path, .derived = e->derived, .n_waiting = 1};
+    name_result(e, &wanted);
+    metric_add(e->media, 1);
+    struct http_body *kept = edge_kept_find(&e->derived->kept, wanted.name, wanted.state);
+    if (kept != NULL) {
+        send_body(ex, path, kept);
+        return NULL;
+    }
+    if (!http_within_budget(ex)) {
+        return NULL;
+    }
     struct derivation *d = malloc(sizeof(*d));
     if (d == NULL) {
         edge_fail(ex, WEIR_ENOMEM, "media");
         return NULL;
     }
-    *d = (struct derivation){.ex = ex, .path = *path, .n_waiting = 1};
+    *d = wanted;
+    d->derived->refs++;
     d->reader = (struct reader){
         .node = e->node, .cb = on_read, .channel = d->path.channel, .is_live = is_live};
-    metric_add(e->media, 1);
     return d;
 }
 

@@ -62,11 +62,8 @@ unsigned edge_window(const struct edge *e, const struct lifecycle_rendition *r)
 
 unsigned edge_tv_window(const struct edge *e, const struct lifecycle_rendition *r)
 {
-    const unsigned complete = edge_complete_segments(r);
     unsigned n = edge_window(e, r);
-    /* Memory keeps unrecorded video only within the usual window. */
-    while (n < EDGE_TV_WINDOW && has_more_than(r, n) &&
-           lifecycle_segment_is_recorded(r->segments[complete - 1 - n])) {
+    while (n < EDGE_TV_WINDOW && has_more_than(r, n)) {
         n++;
     }
     return n;
@@ -259,7 +256,6 @@ int edge_render_master(const struct edge *e, const struct lifecycle_channel *c,
                                  .n = n,
                                  .prefix = "",
                                  .split_prefix = "split/",
-                                 .query = "",
                                  .languages = &languages,
                                  .texts = &texts,
                                  .options = options,

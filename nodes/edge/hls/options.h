@@ -1,4 +1,4 @@
-/* What the query of a request for a playlist asks for. Front loop. */
+/* What the query of a request for a master playlist asks for. Front loop. */
 #ifndef NODES_EDGE_HLS_OPTIONS_H
 #define NODES_EDGE_HLS_OPTIONS_H
 
@@ -8,8 +8,8 @@
 struct edge_options {
     /* All nodes serve derived media. Until then, playlists name none, whatever the query says. */
     bool has_derived_media;
-    bool is_tv; /* of a master playlist */
-    struct omission omission;
+    bool is_tv;
+    enum omission_kind omits;
 };
 
 bool edge_has_derived_media(const struct node *node, const char *channel);

@@ -14,15 +14,15 @@ struct seam_source seam_source_of(const struct lifecycle_segment *s)
                                 .duration_us = s->duration_us,
                                 .init = s->init,
                                 .is_missing = !lifecycle_segment_is_recorded(s),
-                                .was_never_recorded = s->unrecorded != GAP_NONE && !s->is_late_gap,
+                                .is_gap = s->unrecorded != GAP_NONE,
                                 .discontinuity = s->discontinuity,
                                 .starts_with_key = s->n_parts == 0 || s->parts[0].independent};
 }
 
 static bool is_omitted(const struct omission *omission, const struct seam_source *s)
 {
-    return s->is_missing && (omission->kind == OMIT_ALL || s->was_never_recorded ||
-                             omission_lists(omission, s->msn));
+    return s->is_missing &&
+           (omission->kind == OMIT_ALL || s->is_gap || omission_lists(omission, s->msn));
 }
 
 /* Stored times are rounded from ticks, so this restores them. */

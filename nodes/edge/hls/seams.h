@@ -19,7 +19,7 @@ struct seam_source {
     int64_t start_us;
     uint64_t duration_us;
     uint32_t init;
-    bool is_missing, was_never_recorded, discontinuity, starts_with_key;
+    bool is_missing, is_gap, discontinuity, starts_with_key;
 };
 struct seam_source seam_source_of(const struct lifecycle_segment *segment);
 

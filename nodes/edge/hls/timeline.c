@@ -12,7 +12,6 @@
 #include "media/package/rendition.h"
 #include "media/worker/demand.h"
 #include "nodes/edge/edge.h"
-#include "nodes/edge/hls/options.h"
 #include "nodes/edge/hls/seams.h"
 #include "views/ladder/ladder.h"
 
@@ -547,8 +546,9 @@ static struct timeline *timeline_get(struct edge_timelines *all, const struct ed
     t->rendition = r->id;
     memcpy(t->channel, path->channel, sizeof(t->channel));
     memcpy(t->name, r->name, sizeof(t->name));
-    edge_media_folder(t->prefix, "../../", path->broadcast, r->name, path->form);
-    edge_media_folder(t->source_prefix, "../../", path->broadcast, "source", path->form);
+    const char *up = omission->kind == OMIT_NONE ? "../../" : "../../../";
+    edge_media_folder(t->prefix, up, path->broadcast, r->name, path->form);
+    edge_media_folder(t->source_prefix, up, path->broadcast, "source", path->form);
     t->seams = (struct seams){.views = all->edge->node->views,
                               .channel = t->channel,
                               .broadcast = t->broadcast,
@@ -577,12 +577,10 @@ void edge_timeline_playlist(struct edge *e, struct http_exchange *ex, const stru
                             const struct lifecycle_rendition *r)
 {
     struct edge_reload want = {0};
-    struct edge_options options;
-    if (!edge_options_read(e, ex, path, &options)) {
-        return;
-    }
+    struct omission omission;
+    edge_path_omission(http_path(ex), &omission);
     (void)edge_reload_parse(NULL, NULL, http_query(ex, "_HLS_skip"), &want);
-    struct timeline *t = timeline_get(e->timelines, path, r, &options.omission);
+    struct timeline *t = timeline_get(e->timelines, path, r, &omission);
     int rc = 0;
     if (t == NULL) {
         edge_fail(ex, WEIR_ENOMEM, "playlist");

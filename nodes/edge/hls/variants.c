@@ -11,7 +11,7 @@
 #include "media/package/rendition.h"
 #include "nodes/edge/hls/text.h"
 
-#define URI_BYTES    (128 + OMISSION_TEXT_SIZE)
+#define URI_BYTES    (EDGE_PREFIX_SIZE + 64)
 #define CODECS_BYTES ((2 * LIFECYCLE_CODECS_MAX) + 2)
 /* With the audio that TVs take from a variant, and the I-frames. */
 #define ENTRIES_MAX    (LIFECYCLE_RENDITIONS_MAX + CAPTION_LANGUAGES_MAX + 2)
@@ -19,12 +19,6 @@
 #define ASPECT_PERCENT 10 /* of difference: encoders round the sizes of their tracks */
 #define STEP_PERCENT   10 /* by which a live variant's bitrates exceed the next one's */
 #define AAC            "mp4a."
-
-uint32_t edge_average_bandwidth(int64_t bytes, int64_t us)
-{
-    const int64_t ms = us / 1000;
-    return ms > 0 ? (uint32_t)MIN((uint64_t)bytes * 8000 / (uint64_t)ms, UINT32_MAX) : 0;
-}
 
 static bool has_video(const struct edge_variant *v)
 {
@@ -110,12 +104,11 @@ static void omit_other_audio_codecs(struct edge_master *m)
     }
 }
 
-/* Every player that shows `lesser` can show `better`. */
-static bool can_replace(const struct edge_variant *better, const struct edge_variant *lesser)
+/* So it can replace any lesser variant. */
+static bool plays_everywhere(const struct edge_variant *v)
 {
-    const struct lifecycle_rendition *r = better->rendition;
-    return has_video(better) && has_video(lesser) && codec_is_common(r->codecs) &&
-           video_range_of(r) == NULL && !r->dependent;
+    const struct lifecycle_rendition *r = v->rendition;
+    return has_video(v) && codec_is_common(r->codecs) && video_range_of(r) == NULL && !r->dependent;
 }
 
 /* Most players take the variant with the highest bitrate for the best. */
@@ -127,7 +120,7 @@ static void omit_those_that_save_nothing(struct edge_master *m)
             const struct edge_variant *v = &m->list[k];
             const bool saves = v->bandwidth < better->bandwidth &&
                                v->average_bandwidth < better->average_bandwidth;
-            if (!saves && can_replace(better, v)) {
+            if (!saves && has_video(v) && plays_everywhere(better)) {
                 remove_at(m, k);
             }
         }
@@ -140,15 +133,15 @@ static uint32_t above(uint32_t own, uint32_t lesser)
     return own > lesser ? own : (uint32_t)MIN(raised, UINT32_MAX);
 }
 
-/* A source that shows slides looks cheapest, although motion will make it the most expensive. So a
- * live playlist keeps the lesser variants. */
+/* The other way to that order. A live source that shows slides looks cheapest, although motion will
+ * make it the most expensive. And programs expect a recording's default variants to stay. */
 static void raise_above_lesser(struct edge_master *m)
 {
     uint32_t peak = 0, average = 0;
     for (unsigned i = m->n; i-- > 0;) {
         struct edge_variant *v = &m->list[i];
         v->average_bandwidth = MIN(v->average_bandwidth, v->bandwidth);
-        if (has_video(v)) {
+        if (has_video(v) && (m->is_live || plays_everywhere(v))) {
             v->bandwidth = above(v->bandwidth, peak);
             v->average_bandwidth = above(v->average_bandwidth, average);
         }
@@ -162,10 +155,10 @@ static void choose(struct edge_master *m)
     qsort(m->list, m->n, sizeof(m->list[0]), compare);
     omit_other_pictures(m);
     omit_other_audio_codecs(m);
-    if (m->is_live) {
-        raise_above_lesser(m);
-    } else {
+    if (m->options->is_tv && !m->is_live) {
         omit_those_that_save_nothing(m);
+    } else {
+        raise_above_lesser(m);
     }
 }
 
@@ -198,8 +191,7 @@ static struct playlist_variant *add_entry(struct entries *e, enum playlist_role 
                                           const char *prefix, const char *name, enum edge_form form)
 {
     const unsigned i = e->n++;
-    (void)snprintf(e->uris[i], URI_BYTES, "%s%s%s.m3u8%s", prefix, name, edge_form_suffix(form),
-                   e->master->query);
+    (void)snprintf(e->uris[i], URI_BYTES, "%s%s%s.m3u8", prefix, name, edge_form_suffix(form));
     e->codecs[i][0] = '\0';
     e->list[i] = (struct playlist_variant){.uri = e->uris[i], .codecs = e->codecs[i], .role = role};
     return &e->list[i];
@@ -264,11 +256,11 @@ static void add_subtitles(struct entries *e, const char *name, const char *langu
     add_entry(e, PLAYLIST_SUBTITLES, e->master->prefix, name, form)->language = language;
 }
 
-static void add_muxed(struct entries *e, const struct edge_variant *v)
+static void add_muxed(struct entries *e, const struct edge_variant *v, enum edge_form form)
 {
     const struct lifecycle_rendition *r = v->rendition;
     struct playlist_variant *entry =
-        add_entry(e, PLAYLIST_VARIANT, e->master->prefix, r->name, EDGE_FORM_STORED);
+        add_entry(e, PLAYLIST_VARIANT, e->master->prefix, r->name, form);
     entry->codecs = r->codecs;
     describe(entry, v);
 }
@@ -304,11 +296,22 @@ static const struct edge_variant *audio_for_tv(const struct edge_master *m)
     return other_codec;
 }
 
+/* For a source. One that is not described yet may have video. */
+static bool is_audio_only(const struct lifecycle_rendition *r)
+{
+    return r->width == 0 && r->codecs[0] != '\0' && strchr(r->codecs, ',') == NULL;
+}
+
 static void add_renditions(struct entries *e)
 {
     const struct edge_master *m = e->master;
     const bool is_tv = m->options->is_tv;
     const struct edge_variant *audio = e->first_track;
+    if (is_tv && m->n > 0 && is_audio_only(m->list[0].rendition)) {
+        audio = audio_for_tv(m);
+        add_muxed(e, audio != NULL ? audio : m->list, EDGE_FORM_TV);
+        return;
+    }
     if (is_tv && audio == NULL) {
         audio = audio_for_tv(m);
     }
@@ -317,7 +320,7 @@ static void add_renditions(struct entries *e)
         if (what.kind == RENDITION_CAPTIONS) {
             add_subtitles(e, v->rendition->name, NULL);
         } else if (!is_tv && audio == NULL) {
-            add_muxed(e, v);
+            add_muxed(e, v, EDGE_FORM_STORED);
         } else if (has_video(v)) {
             add_video_alone(e, v, audio);
         } else if (e->first_track != NULL) {
@@ -371,7 +374,7 @@ static void add_texts(struct entries *e)
 {
     const struct edge_texts *texts = e->master->texts;
     for (unsigned i = 0; i < texts->languages.n; i++) {
-        char name[URI_BYTES / 4];
+        char name[EDGE_RENDITION_MAX + 1];
         (void)snprintf(name, sizeof(name), "%s%s", texts->prefix, texts->languages.tags[i]);
         add_subtitles(e, name, texts->languages.tags[i]);
     }

@@ -6,6 +6,7 @@
 #include "nodes/edge/hls/options.h"
 
 #define EDGE_MASTER_BYTES_MAX 32768
+#define EDGE_PREFIX_SIZE      (64 + OMISSION_FOLDER_SIZE)
 
 struct edge_texts;
 
@@ -14,7 +15,6 @@ struct edge_master {
     unsigned n;
     /* URIs begin with `prefix`; those of video with hidden audio with `split_prefix`. */
     const char *prefix, *split_prefix;
-    const char *query; /* of all URIs, with its question mark; or "" */
     const struct config_languages *languages;
     const struct edge_texts *texts;
     const struct edge_options *options;

@@ -11,6 +11,7 @@
 #include "media/codec/codec.h"
 #include "media/package/rendition.h"
 #include "nodes/edge/edge.h"
+#include "nodes/edge/hls/bitrates.h"
 #include "nodes/edge/hls/demand.h"
 #include "nodes/edge/hls/text.h"
 #include "nodes/edge/hls/variants.h"
@@ -19,10 +20,10 @@
 #include "nodes/site/audience/right.h"
 #include "nodes/site/stream_settings.h"
 #include "views/ladder/ladder.h"
-#include "views/recording/missing.h"
+#include "views/recording/recording.h"
 
 #define URI_BYTES           96
-#define QUERY_SIZE          (sizeof("?" OMISSION_PARAMETER "=") + OMISSION_TEXT_SIZE)
+#define MEASURED_US_MAX     (INT64_C(20) * 60 * 1000000) /* about 5 ms for each rendition */
 #define COVERED_PERCENT_MIN 90
 #define SEGMENT_US_MIN      1000000 /* of ordinary ones */
 #define CUT_AHEAD_MARGIN    2       /* segments: a cut is rounded outwards */
@@ -49,7 +50,6 @@ struct collected {
     struct playlist_segment *segments;
     size_t cap;
     unsigned n, max;          /* newest first */
-    unsigned max_recorded;    /* the window grows up to here, as long as nothing is missing */
     uint64_t us, us_min;      /* listed; at least */
     uint32_t discontinuities; /* of the segment collected last */
     const char *prefix;       /* of the next ones; NULL: the playlist's */
@@ -82,8 +82,7 @@ static int collect(void *data, const struct lifecycle_segment *s)
         return 0;
     }
     bool is_before_pause = c->n > 0 && s->msn + 1 != c->segments[c->n - 1].msn;
-    const bool may_grow = c->n < c->max_recorded && lifecycle_segment_is_recorded(s);
-    if (is_before_pause || (c->n >= c->max && c->us >= c->us_min && !may_grow)) {
+    if (is_before_pause || (c->n >= c->max && c->us >= c->us_min)) {
         return 1;
     }
     struct playlist_segment *grown = grow(c->segments, c->n, &c->cap, sizeof(*grown));
@@ -181,6 +180,7 @@ struct variants {
     struct edge *e;
     const struct edge_path *path;
     int64_t source_us;
+    bool has_seams;   /* the source has discontinuities */
     bool omits_sound; /* without the first track, players would take the others for variants */
     unsigned n;
     struct edge_variant list[LIFECYCLE_RENDITIONS_MAX];
@@ -213,14 +213,15 @@ struct edge_gaps edge_gaps_of(struct views *views, const char *channel, uint64_t
 
 struct totals {
     int64_t stored_bytes, us, end_us;
+    uint32_t discontinuities;
 };
 
 /* 1: this is the newest complete segment. */
 static int take_totals(void *data, const struct lifecycle_segment *s)
 {
-    *(struct totals *)data = (struct totals){s->bytes_before + lifecycle_segment_stored_bytes(s),
-                                             s->us_before + (int64_t)s->duration_us,
-                                             s->start_us + (int64_t)s->duration_us};
+    *(struct totals *)data = (struct totals){
+        s->bytes_before + lifecycle_segment_stored_bytes(s), s->us_before + (int64_t)s->duration_us,
+        s->start_us + (int64_t)s->duration_us, s->discontinuities};
     return s->complete;
 }
 
@@ -280,6 +281,7 @@ static int add_variant(void *data, const struct lifecycle_rendition *r)
     }
     if (r->id == 0) {
         v->source_us = totals.us;
+        v->has_seams = totals.discontinuities > 0;
     } else if (r->has_paused && !is_worth_listing(v, r, totals.us)) {
         v->omits_sound = v->omits_sound || rendition_of(r->name).kind == RENDITION_SOUND;
         return 0;
@@ -312,58 +314,84 @@ static void hide_flawed_source(struct variants *v)
 /* The segments behind the log's end that a cut has already reached. */
 static uint64_t count_cut_ahead(const struct recording *r, const struct recording_span *whole)
 {
-    if (r->n_ahead == 0) {
-        return 0;
-    }
     const int64_t us = r->ahead[r->n_ahead - 1].to_us - whole->to.position_us;
     return (uint64_t)(MAX(us, 0) / SEGMENT_US_MIN) + CUT_AHEAD_MARGIN;
 }
 
-/* What a running broadcast lacks so far. If that is too much to name, it is OMIT_ALL. */
-static int list_missing(struct edge *e, const struct edge_path *path, struct omission *ret)
+/* The cuts of a running broadcast so far. If they are too many to name, it is OMIT_ALL. */
+static struct omission name_cuts(struct recording *r)
 {
-    struct recording r;
-    struct recording_span whole = {0}, missing;
-    int rc = recording_open(e->node->views, path->channel, path->broadcast, &r);
-    if (rc == 0) {
-        rc = recording_whole(&r, &whole);
+    struct omission cuts = {.kind = OMIT_LISTED};
+    struct recording_span whole;
+    char folder[OMISSION_FOLDER_SIZE];
+    bool fits = recording_whole(r, &whole) == 0;
+    for (unsigned i = 0; fits && i < r->n_cuts; i++) {
+        fits = omission_add(&cuts, (uint64_t)r->cuts[i].from.msn, (uint64_t)r->cuts[i].to.msn);
     }
-    if (rc != 0) {
-        recording_close(&r);
-        return rc;
+    if (fits && r->n_ahead > 0) {
+        const uint64_t end_msn = (uint64_t)whole.to.msn;
+        fits = omission_add(&cuts, end_msn, end_msn + count_cut_ahead(r, &whole));
     }
-    *ret = (struct omission){.kind = OMIT_LISTED};
-    bool fits = true;
-    for (struct recording_span rest = whole; fits && recording_next_missing(&r, &rest, &missing);) {
-        fits = omission_add(ret, (uint64_t)missing.from.msn, (uint64_t)missing.to.msn);
-    }
-    const uint64_t end_msn = (uint64_t)whole.to.msn, n_ahead = count_cut_ahead(&r, &whole);
-    if (!fits || (n_ahead > 0 && !omission_add(ret, end_msn, end_msn + n_ahead))) {
-        *ret = (struct omission){.kind = OMIT_ALL};
-    }
-    recording_close(&r);
+    return fits && omission_folder(&cuts, folder) ? cuts : (struct omission){.kind = OMIT_ALL};
+}
+
+static int add_to_meter(void *meter, const struct lifecycle_segment *s)
+{
+    const struct playlist_segment listed = edge_recorded_segment(s);
+    bitrate_meter_add(meter, &listed);
     return 0;
 }
 
-/* For the media playlists. `ret_query` is empty at first. */
-static int write_query(struct edge *e, const struct edge_path *path,
-                       const struct edge_options *options, char ret_query[QUERY_SIZE])
+/* The stored bitrates include what is cut. That matters most in a short recording, which is also
+ * cheap to measure again. */
+static int measure_without_cuts(struct variants *v)
 {
-    struct omission omission = {.kind = OMIT_ALL};
-    char text[OMISSION_TEXT_SIZE];
-    if (path->target != EDGE_VOD_MASTER || !options->has_derived_media) {
-        return 0;
-    }
     int rc = 0;
-    if (options->omission.kind == OMIT_NONE) {
-        omission.kind = OMIT_NONE;
-    } else if (live_version(e, path) != UINT64_MAX) {
-        rc = list_missing(e, path, &omission);
-    }
-    if (rc == 0 && omission.kind != OMIT_ALL && omission_text(&omission, text)) {
-        (void)snprintf(ret_query, QUERY_SIZE, "?" OMISSION_PARAMETER "=%s", text);
+    for (unsigned i = 0; rc == 0 && v->source_us <= MEASURED_US_MAX && i < v->n; i++) {
+        struct bitrate_meter meter = {.variant = &v->list[i]};
+        rc = lifecycle_segments(v->e->node->views, v->path->channel, v->path->broadcast,
+                                v->list[i].rendition->id, false, add_to_meter, &meter);
+        bitrate_meter_finish(&meter);
     }
     return rc;
+}
+
+/* For the media playlists. A recording without a seam needs no folder. Adapts the bitrates. */
+static int choose_omission(struct variants *v, struct omission *ret)
+{
+    struct recording r;
+    int rc = recording_open(v->e->node->views, v->path->channel, v->path->broadcast, &r);
+    if (rc != 0) {
+        return rc;
+    }
+    if (live_version(v->e, v->path) != UINT64_MAX) {
+        *ret = name_cuts(&r);
+    } else if (r.n_cuts > 0 || r.n_gaps > 0 || v->has_seams) {
+        *ret = (struct omission){.kind = OMIT_ALL};
+        rc = r.n_cuts > 0 ? measure_without_cuts(v) : 0;
+    }
+    recording_close(&r);
+    return rc;
+}
+
+struct prefixes {
+    char plain[EDGE_PREFIX_SIZE], split[EDGE_PREFIX_SIZE];
+};
+
+static struct prefixes prefixes_of(const struct edge_path *path, const struct omission *omission)
+{
+    struct prefixes p = {0};
+    char folder[OMISSION_FOLDER_SIZE];
+    if (path->target == EDGE_CLIP_MASTER) {
+        (void)snprintf(p.split, sizeof(p.split), "../../split/%016" PRIx64 "/clip-%016" PRIx64 "/",
+                       path->broadcast, path->clip);
+        return p;
+    }
+    (void)omission_folder(omission, folder); /* name_cuts has checked its length */
+    (void)snprintf(p.plain, sizeof(p.plain), "%016" PRIx64 "/%s", path->broadcast, folder);
+    (void)snprintf(p.split, sizeof(p.split), "../split/vod/%016" PRIx64 "/%s", path->broadcast,
+                   folder);
+    return p;
 }
 
 int edge_vod_render_master(struct edge *e, const struct edge_path *path,
@@ -371,15 +399,6 @@ int edge_vod_render_master(struct edge *e, const struct edge_path *path,
 {
     const struct config_languages languages = stream_languages(e->node, path->channel);
     struct variants v = {.e = e, .path = path};
-    char prefix[20] = "", split_prefix[URI_BYTES];
-    if (path->target == EDGE_CLIP_MASTER) {
-        (void)snprintf(split_prefix, sizeof(split_prefix),
-                       "../../split/%016" PRIx64 "/clip-%016" PRIx64 "/", path->broadcast,
-                       path->clip);
-    } else {
-        (void)snprintf(prefix, sizeof(prefix), "%016" PRIx64 "/", path->broadcast);
-        (void)snprintf(split_prefix, sizeof(split_prefix), "../split/vod/%s", prefix);
-    }
     bytes_init(out, EDGE_MASTER_BYTES_MAX);
     int rc = lifecycle_renditions(e->node->views, path->channel, path->broadcast, add_variant, &v);
     if (rc == 0 && path->target == EDGE_CLIP_MASTER) {
@@ -389,20 +408,20 @@ int edge_vod_render_master(struct edge *e, const struct edge_path *path,
         return rc;
     }
     struct edge_texts texts;
-    char query[QUERY_SIZE] = "";
+    struct omission omission = {.kind = OMIT_NONE};
     rc = edge_texts_recorded(e, path->channel, path->broadcast, &texts);
-    if (rc == 0) {
-        rc = write_query(e, path, options, query);
+    if (rc == 0 && path->target == EDGE_VOD_MASTER && options->omits == OMIT_ALL) {
+        rc = choose_omission(&v, &omission);
     }
     if (rc != 0) {
         return rc;
     }
     hide_flawed_source(&v);
+    const struct prefixes prefixes = prefixes_of(path, &omission);
     struct edge_master master = {.list = v.list,
                                  .n = v.n,
-                                 .prefix = prefix,
-                                 .split_prefix = split_prefix,
-                                 .query = query,
+                                 .prefix = prefixes.plain,
+                                 .split_prefix = prefixes.split,
                                  .languages = &languages,
                                  .texts = &texts,
                                  .options = options,
@@ -427,7 +446,7 @@ void edge_vod_master(struct edge *e, struct http_exchange *ex, const struct edge
     edge_demand_ladder(e, ex, path);
     char kind[sizeof("master 0 0 0")];
     (void)snprintf(kind, sizeof(kind), "master %d %d %d", options.has_derived_media, options.is_tv,
-                   options.omission.kind == OMIT_NONE);
+                   options.omits == OMIT_NONE);
     struct config_languages languages = stream_languages(e->node, path->channel);
     uint64_t named = crc32c(0, languages.text, strlen(languages.text));
     struct kept_key key =
@@ -536,7 +555,9 @@ bool edge_vod_last_window(struct edge *e, struct http_exchange *ex, const struct
     }
     struct collected c = {.max = e->node->config->media_window_segments,
                           .us_min = edge_window_us(&rendition)};
-    c.max_recorded = edge_form_is_for_tv(path->form) ? EDGE_TV_WINDOW : 0;
+    if (edge_form_is_for_tv(path->form)) {
+        c.max = MAX(c.max, EDGE_TV_WINDOW);
+    }
     rc = lifecycle_segments(e->node->views, path->channel, id, rendition.id, true, collect, &c);
     char earlier_prefix[EDGE_FOLDER_SIZE];
     uint64_t earlier = rc == 0 ? edge_vod_before_division(e, path->channel, id) : 0;

@@ -60,8 +60,8 @@ static uint32_t discontinuities(const struct lifecycle_channel *c,
 void edge_window_list(struct edge *e, const struct lifecycle_channel *c,
                       const struct lifecycle_rendition *r, struct playlist_media *ret)
 {
-    const bool is_for_tv = edge_form_is_for_tv(ret->form);
-    const unsigned whole = is_for_tv ? edge_tv_window(e, r) : edge_window(e, r);
+    const unsigned usual = edge_window(e, r);
+    const unsigned whole = edge_form_is_for_tv(ret->form) ? edge_tv_window(e, r) : usual;
     const unsigned shared = count_shared(e, c, r, whole);
     unsigned n = (shared > 0 ? shared : whole) + (r->next_part > 0 ? 1 : 0);
     unsigned n_parts = 0;
@@ -70,6 +70,8 @@ void edge_window_list(struct edge *e, const struct lifecycle_channel *c,
         const struct lifecycle_segment *s = r->segments[r->n_segments - n + i];
         struct playlist_segment *p = &e->segments[i];
         *p = edge_playlist_segment(s);
+        /* Memory keeps unrecorded video only within the usual window. */
+        p->removed |= s->unrecorded != GAP_NONE && s->msn + usual < r->next_msn;
         if (s->n_parts > parts_max - n_parts) {
             n_parts = parts_max; /* nor any older one */
             continue;

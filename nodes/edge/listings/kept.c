@@ -9,6 +9,7 @@
 #define RESPONSES_MAX      512
 #define RESPONSE_BYTES_MAX 262144
 #define VIDEOS_BYTES_MAX   (128U << 20)
+#define SEGMENTS_BYTES_MAX (64U << 20)
 
 struct entry {
     struct lru_entry cached;
@@ -27,6 +28,7 @@ static void release(struct lru *lru, void *element)
 
 LRU_KIND(responses, "rendered_responses", .release = release);
 LRU_KIND(videos, "converted_clips", .release = release);
+LRU_KIND(segments, "repacked_segments", .release = release);
 
 void edge_kept_init(struct lru *kept)
 {
@@ -36,6 +38,11 @@ void edge_kept_init(struct lru *kept)
 void edge_kept_init_videos(struct lru *kept)
 {
     lru_init(kept, &videos, LRU_UNLIMITED, memory_fit(VIDEOS_BYTES_MAX));
+}
+
+void edge_kept_init_segments(struct lru *kept)
+{
+    lru_init(kept, &segments, LRU_UNLIMITED, memory_fit(SEGMENTS_BYTES_MAX));
 }
 
 struct http_body *edge_kept_find(struct lru *kept, const char *name, const char *state)

@@ -5,7 +5,6 @@
 #include <sys/param.h>
 
 #include "views/origin/origin.h"
-#include "views/recording/missing.h"
 
 #define COPIES_MAX           100  /* in one response */
 #define LATER_BROADCASTS_MAX 1000 /* that one request reads */
@@ -83,6 +82,24 @@ json_t *recording_cuts_json(const struct recording *r)
     return list;
 }
 
+/* The first cut or gap in `*rest`, joined with its neighbours; advances `*rest`. False: none is left. */
+static bool next_missing(const struct recording *r, struct recording_span *rest,
+                         struct recording_span *ret_missing)
+{
+    while (rest->from.msn < rest->to.msn) {
+        struct recording_span kept;
+        ret_missing->from = rest->from;
+        if (!recording_next_kept(r, rest, &kept)) {
+            kept.from = rest->from = rest->to;
+        }
+        ret_missing->to = kept.from;
+        if (ret_missing->from.msn < ret_missing->to.msn) {
+            return true;
+        }
+    }
+    return false;
+}
+
 json_t *recording_missing_json(struct recording *r)
 {
     json_t *list = json_array();
@@ -90,7 +107,7 @@ json_t *recording_missing_json(struct recording *r)
     if (recording_whole(r, &rest) != 0) {
         return list;
     }
-    while (recording_next_missing(r, &rest, &missing)) {
+    while (next_missing(r, &rest, &missing)) {
         const struct range range = {missing.from.position_us, missing.to.position_us};
         if (range.from_us < range.to_us) {
             (void)json_array_append_new(list, range_json(range));

@@ -40,7 +40,7 @@ const char *from_parent_content_type(const struct http_head *head)
         "image/jpeg",       "image/webp",
         "text/plain",       "text/plain; charset=utf-8",
         "text/vtt",         "text/vtt; charset=utf-8",
-        "video/mp4",
+        "video/mp4",        "audio/mp4",
     };
     const char *type = http_head_field(head, "content-type");
     if (head->status == 204) {

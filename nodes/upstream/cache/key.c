@@ -57,32 +57,24 @@ bool cache_key_set_reload(struct cache_key *key, const struct edge_reload *reloa
     return !reload->skip || append(key, "?_HLS_skip=YES");
 }
 
-/* False also for an invalid value, which a node must refuse. */
+/* Of a master playlist. False also for an invalid value, which a node must refuse. */
 static bool add_options(struct http_exchange *ex, struct cache_key *key)
 {
     const enum edge_target target = key->object.path.target;
-    const char *profile =
-        edge_target_is_master(target) ? http_query(ex, EDGE_PROFILE_PARAMETER) : NULL;
-    const char *omit =
-        edge_target_takes_omission(target) ? http_query(ex, OMISSION_PARAMETER) : NULL;
-    struct omission omission;
-    char text[OMISSION_TEXT_SIZE];
+    const char *omit = target == EDGE_VOD_MASTER ? http_query(ex, OMISSION_PARAMETER) : NULL;
+    enum omission_kind omits = OMIT_ALL;
     bool is_tv = false;
-    if (profile == NULL && omit == NULL) {
-        return true;
-    }
-    if (edge_profile_parse(profile, &is_tv) != NULL || omission_parse(omit, &omission) != NULL ||
-        !omission_text(&omission, text)) {
+    if (edge_profile_parse(http_query(ex, EDGE_PROFILE_PARAMETER), &is_tv) != NULL ||
+        omission_parse_parameter(omit, &omits) != NULL) {
         return false;
     }
     if (is_tv && !append(key, "?" EDGE_PROFILE_PARAMETER "=tv")) {
         return false;
     }
-    const char separator = strchr(key->text, '?') != NULL ? '&' : '?';
-    return omit == NULL || append(key, "%c" OMISSION_PARAMETER "=%s", separator, text);
+    return omits == OMIT_ALL || append(key, "%c" OMISSION_PARAMETER "=none", is_tv ? '&' : '?');
 }
 
-/* Nodes ignore all parameters but these and the options. */
+/* Nodes ignore all other parameters. */
 static bool add_directives(struct http_exchange *ex, struct cache_key *key)
 {
     struct edge_reload reload = {0};
@@ -189,8 +181,11 @@ bool cache_key_of(struct http_exchange *ex, const struct cache_rule *rule,
     }
     ret_key->rule = *rule;
     if (rule->kind == CACHE_VIDEO) {
-        return cache_key_of_video(path, ret_key) && add_directives(ex, ret_key) &&
-               add_options(ex, ret_key);
+        if (!cache_key_of_video(path, ret_key)) {
+            return false;
+        }
+        return edge_target_is_master(ret_key->object.path.target) ? add_options(ex, ret_key)
+                                                                  : add_directives(ex, ret_key);
     }
     ret_key->object =
         (struct cache_object){.kind = rule->kind, .is_for_admitted = rule->is_for_admitted};

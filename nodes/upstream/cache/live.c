@@ -22,6 +22,7 @@ struct rendition {
     unsigned form;                /* from form_of */
     uint64_t hash;                /* its name among the shared positions */
     struct cache_position newest; /* that this process has received */
+    struct cache_position listed; /* the end of the last playlist, which may have no parts */
     /* Keys of the newest blocking answers, without and with _HLS_skip. */
     char newest_keys[2][CACHE_PATH_BYTES];
     uint64_t read_ahead_until_ns;
@@ -256,6 +257,7 @@ void cache_live_note(struct cache *cache, struct cache_entry *entry,
         line = next + 1;
     }
     response->position = reader.hint;
+    r->listed = reader.after_segments;
     if (is_before(&r->newest, &reader.hint)) {
         bool begins_segment = reader.hint.msn != r->newest.msn;
         r->newest = reader.hint;
@@ -457,8 +459,12 @@ bool cache_live_has(const struct cache *cache, const char *text, const struct ca
     }
     const struct cache_channel *channel = cache_channel_find(cache, path->channel);
     const struct rendition *r = channel != NULL ? rendition_find(channel, text, object) : NULL;
-    return r != NULL && r->newest.broadcast == path->broadcast &&
-           (path->target == EDGE_INIT || path->msn + SEGMENTS_KNOWN >= r->newest.msn);
+    if (r == NULL) {
+        return false;
+    }
+    const struct cache_position *end = edge_form_is_for_tv(path->form) ? &r->listed : &r->newest;
+    return end->broadcast == path->broadcast &&
+           (path->target == EDGE_INIT || path->msn + SEGMENTS_KNOWN >= end->msn);
 }
 
 unsigned cache_live_count_parts(const struct cache_entry *entry)

@@ -173,13 +173,16 @@ const resolve = (uri, base) => new URL(uri, `http://x${base}`).pathname;
 /** The stored segments of all renditions: { path, from, to, isGap }, with positions in seconds. */
 export async function segments(node, master) {
   const all = [];
-  const variants = String(await bytesOf(node, master)).replace(/^#EXT-X-I-FRAME.*/gm, '');
+  const variants = String(await bytesOf(node, `${master}?omit=none`)).replace(
+    /^#EXT-X-I-FRAME.*/gm,
+    '',
+  );
   for (const uri of variants.match(/[^\s"]+\.m3u8/g)) {
     const playlist = resolve(uri, master);
     let at = 0;
-    for (const [, gap, length, name] of String(
-      await bytesOf(node, `${playlist}?omit=none`),
-    ).matchAll(/(#EXT-X-GAP\n)?#EXTINF:([\d.]+),\n(.+)/g)) {
+    for (const [, gap, length, name] of String(await bytesOf(node, playlist)).matchAll(
+      /(#EXT-X-GAP\n)?#EXTINF:([\d.]+),\n(.+)/g,
+    )) {
       all.push({
         path: resolve(name, playlist),
         from: at,

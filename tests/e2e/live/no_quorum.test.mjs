@@ -71,9 +71,7 @@ test('viewers continue in instant mode, and the backlog is recorded', async (t) 
   for (const other of others) other.start();
   await playsIn(page, 'hls');
   assert.equal((await channel.live(BEYOND_LEASE_S + 2)).broadcast, broadcast);
-  const recorded = await (
-    await node.get(`/hls/river/vod/${broadcast}/source.m3u8?omit=none`)
-  ).text();
+  const recorded = await (await node.get(`/hls/river/vod/${broadcast}/source.m3u8`)).text();
   assert.doesNotMatch(recorded, /#EXT-X-(GAP|DISCONTINUITY)\n/);
 });
 

@@ -178,7 +178,7 @@ test('Enhanced RTMP', { concurrency: true }, (t) =>
         const vod = await broadcast(
           name,
           (key) => replay(file, cluster.nodes[1], key),
-          ['source', 'full', '144p', '90p', 'audio'],
+          [...(audio === 'aac' ? ['source'] : []), 'full', '144p', '90p', 'audio'],
           () => plays(browser, node, `/${name}`),
         );
         const all = await aligned(vod, ['full']);

@@ -360,9 +360,7 @@ describe('repairs', { concurrency: 3 }, () => {
     const second = sendSrt(n1, key, delayed);
     await stored('hushed', 7);
     const one = await finish('hushed', second);
-    const [early] = (await (await n1.get(`${one.of('source')}?omit=none`)).text()).split(
-      '#EXT-X-DISCONTINUITY',
-    );
+    const [early] = (await (await n1.get(one.of('source'))).text()).split('#EXT-X-DISCONTINUITY');
     const seconds = [...early.matchAll(/#EXTINF:([\d.]+)/g)].map((m) => Number(m[1]));
     const clip = await cluster.admin('POST', '/api/channels/hushed/clips', {
       title: 'Across',

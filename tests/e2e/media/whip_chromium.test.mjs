@@ -76,9 +76,9 @@ describe('WHIP from Chromium', () => {
 
   it('a stream that starts small and grows gets its full ladder', async (t) => {
     const sender = await send(t, 'growing', { width: 160, height: 90 });
-    await offers(node, 'growing', ['source', 'track0', 'audio']);
+    await offers(node, 'growing', ['track0', 'audio']);
     await sender.resize({ width: 480, height: 270 });
-    await offers(node, 'growing', ['source', 'track0', '240p', '144p', 'audio']);
+    await offers(node, 'growing', ['track0', '240p', '144p', 'audio']);
     await sender.close(); // a proper end too
     await recording(node, 'growing');
   });

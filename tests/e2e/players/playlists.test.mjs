@@ -68,7 +68,7 @@ test('playlists describe one continuous video', async (t) => {
   await t.test('DVR with a cut', async () => {
     await mara.must('POST', '/cut', { from_ms: 4000, to_ms: 6000, exact: true });
     const { variants } = await assertBothProfiles(relay.http + playlist);
-    assert.match(variants[0].URI, /\?omit=lost\.2-3$/);
+    assert.match(variants[0].URI, /\/omit-lost\.2-3\//);
   });
 
   await first.kill('SIGKILL');

@@ -91,7 +91,7 @@ test('on a slow line the bit rate falls until the stream catches up', async (t) 
   await until('a higher rate', async () => (await mbits()) > low);
   const url = await endBroadcast(page, node, 'slow');
   await assertEachPictureOnce(t, page, url);
-  assert.doesNotMatch(await (await fetch(`${url}?omit=none`)).text(), /DISCONTINUITY\n/);
+  assert.doesNotMatch(await (await fetch(url)).text(), /DISCONTINUITY\n/);
 });
 
 test('a line that breaks loses no picture, also while the broadcast ends', async (t) => {

@@ -38,9 +38,8 @@ static void parse_playlist(char *text, struct recorded *r)
 void recorded_read(unsigned stream, struct recorded *ret)
 {
     char path[REQUEST_PATH_SIZE];
-    (void)snprintf(path, sizeof(path),
-                   "/hls/" CHANNEL_FORMAT "/vod/%016" PRIx64 "/source.m3u8?omit=none", stream,
-                   shown_stream(stream)->broadcast);
+    (void)snprintf(path, sizeof(path), "/hls/" CHANNEL_FORMAT "/vod/%016" PRIx64 "/source.m3u8",
+                   stream, shown_stream(stream)->broadcast);
     *ret = (struct recorded){0};
     struct http_body *body = request_get(path);
     if (body == NULL) {

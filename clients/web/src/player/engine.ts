@@ -55,6 +55,7 @@ export class Engine {
   private readonly reloadedFor = new Set<string>(); // languages of timed text
   private languages: string[] = [];
   private offerUrl = '';
+  private soundUrl: string | undefined; // while sound plays alone
   private hasNewQuality = false; // of a recording, since hls.js has read its master playlist
   private isLookingForQuality = false;
   private heldAt: number | undefined; // date of the picture at which instant mode was paused
@@ -236,6 +237,7 @@ export class Engine {
     this.languages = textLanguages(text);
     for (const language of this.languages) languageTrack(this.video, language);
     this.lacksCodec = videos.length > 0 && this.offer.videos.length === 0;
+    this.followSound();
     this.events.qualities();
   }
 
@@ -414,7 +416,8 @@ export class Engine {
     this.stop();
     if (this.postpones(() => this.startHls(date, start, rendition))) return;
     const master = this.isPlain ? forTv(this.url) : this.url;
-    const url = sound ? this.url.replace(/(\/master)?\.m3u8$/, `/${sound.name}.m3u8`) : master;
+    this.soundUrl = sound && this.urlOfSound(sound);
+    const url = this.soundUrl ?? master;
     const first = this.live && rendition === AUTO ? this.firstVariant?.name : undefined;
     const beginning = {
       rendition: first ?? rendition,
@@ -436,6 +439,21 @@ export class Engine {
     this.video.dataset.mode = 'hls';
     this.hlsSince = nowSeconds();
     this.hasNewQuality = false;
+  }
+
+  /** The offer may still be that of the previous playlist. */
+  private urlOfSound(sound: Variant): string {
+    if (this.offerUrl === this.url) return sound.url;
+    const path = this.url.replace(/(\/master)?\.m3u8$/, `/${sound.name}.m3u8`);
+    return new URL(path, location.origin).href;
+  }
+
+  /** A recording's playlists get other URLs with each cut. */
+  private followSound(): void {
+    const { now, soundUrl } = this;
+    const sound = this.offer.sounds[this.track];
+    if (!this.live && now instanceof HlsEngine && soundUrl && sound && sound.url !== soundUrl)
+      this.startHls(undefined, now.place().at);
   }
 
   private get modeEvents() {

@@ -32,9 +32,11 @@ interface Props {
 
 /** A position past the start needs the timeline, which says what the playlist leaves out. */
 function usePlaced(timeline: Timeline | undefined, start: number): boolean {
-  const [isPlaced, place] = useState(start === 0 || !timeline || Boolean(timeline.overview.peek()));
+  const [isGone, noteGone] = useState(false);
+  const isNeeded = useRef(start > 0).current;
+  const isPlaced = !isNeeded || !timeline || isGone || timeline.overview.value !== undefined;
   useLayoutEffect(() => {
-    if (!isPlaced) void timeline?.load().then(() => place(true));
+    if (!isPlaced) void timeline?.load().then(() => noteGone(timeline.isGone));
   }, [timeline]);
   return isPlaced;
 }
@@ -93,7 +95,7 @@ export function Stage({
       lost: () => {
         if (timer !== undefined) return;
         const time = player.video.currentTime;
-        if (time > 0) at.current = timeline?.position.peek() ?? time;
+        if (time > 0) at.current = timeline?.overview.peek() ? timeline.position.peek() : time;
         lose(true);
         reporter.current!.countError();
         timer = window.setTimeout(

@@ -112,7 +112,7 @@ export class Channel {
   }
 
   playlistOf(broadcast) {
-    return `/hls/${this.name}/vod/${broadcast}/source.m3u8?omit=none`;
+    return `/hls/${this.name}/vod/${broadcast}/source.m3u8`;
   }
 
   /** The segments of a broadcast, or of a clip of it. */

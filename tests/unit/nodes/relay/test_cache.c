@@ -1,16 +1,17 @@
 #include "base/system/retry_budget.h"
 #include "hops.h"
 
-#define MEDIA   "/hls/river/00000000000000a1/source/"
-#define PART    MEDIA "part-7.0.m4s"
-#define OTHER   "/hls/lake/00000000000000b2/source/part-7.0.m4s"
-#define MASTER  "/hls/river/master.m3u8"
-#define WHOLE   "/hls/river/vod/00000000000000a1/source.m3u8"
-#define RUNNING "#EXTM3U\n#EXTINF:1,\nseg-0.m4s\n"
-#define ENDED   RUNNING "#EXT-X-ENDLIST\n"
-#define SECOND  "Cache-Control: public, max-age=1\r\n"
-#define CONFIRM "Cache-Control: no-cache\r\n"
-#define COOKIE  "Cookie: weir_session=secret\r\n"
+#define MEDIA     "/hls/river/00000000000000a1/source/"
+#define PART      MEDIA "part-7.0.m4s"
+#define OTHER     "/hls/lake/00000000000000b2/source/part-7.0.m4s"
+#define MASTER    "/hls/river/master.m3u8"
+#define WHOLE     "/hls/river/vod/00000000000000a1/source.m3u8"
+#define RECORDING "/hls/river/vod/00000000000000a1.m3u8"
+#define RUNNING   "#EXTM3U\n#EXTINF:1,\nseg-0.m4s\n"
+#define ENDED     RUNNING "#EXT-X-ENDLIST\n"
+#define SECOND    "Cache-Control: public, max-age=1\r\n"
+#define CONFIRM   "Cache-Control: no-cache\r\n"
+#define COOKIE    "Cookie: weir_session=secret\r\n"
 
 static void fill(const char *target, const char *headers, const char *body)
 {
@@ -72,10 +73,10 @@ static void cache__tells_the_options_of_playlists_apart(void **state)
     fill(MASTER "?profile=tv", SECOND, "tv");
     expect(get(MASTER "?steered=1&profile=TV"), 200, "tv");
     expect(get(MASTER "?profile=default"), 200, "default");
-    fill(WHOLE, SECOND, RUNNING);
-    fill(WHOLE "?omit=none", SECOND, ENDED);
-    fill(WHOLE "?_HLS_skip=YES&omit=lost.3-5", SECOND, "delta");
-    expect(get(WHOLE "?omit=lost.3-5&_HLS_skip=YES"), 200, "delta");
+    fill(RECORDING, SECOND, "continuous");
+    fill(RECORDING "?omit=none", SECOND, "marked");
+    fill(RECORDING "?profile=tv&omit=none", SECOND, "both");
+    expect(get(RECORDING "?omit=none&profile=tv"), 200, "both");
     assert_int_equal(n_fetches(), 5);
 }
 

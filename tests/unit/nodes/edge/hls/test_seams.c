@@ -11,8 +11,9 @@
 #include "../edge_node.h"
 
 #define MASTER   "vod/" BROADCAST ".m3u8"
-#define SOURCE   "vod/" BROADCAST "/source.m3u8"
-#define LOWER    "vod/" BROADCAST "/360p.m3u8"
+#define FOLDER   "vod/" BROADCAST "/"
+#define SOURCE   FOLDER "omit-all/source.m3u8"
+#define LOWER    FOLDER "omit-all/360p.m3u8"
 #define TIMELINE "/api/channels/demo/broadcasts/" BROADCAST "/timeline"
 #define INIT_CRC 7
 
@@ -87,15 +88,16 @@ static void recording__keeps_its_positions_on_request(void **state)
     (void)state;
     go_live(VIEW_RULES_16, 6);
     end();
+    assert_has(get(MASTER, 200), BROADCAST "/source.m3u8\n");
     cut(4, 8);
-    assert_has(get(MASTER, 200), "/source.m3u8\n");
-    assert_has(get(MASTER "?omit=none", 200), "/source.m3u8?omit=none\n");
-    const char *text = get(SOURCE "?omit=none", 200);
+    assert_has(get(MASTER, 200), "/omit-all/source.m3u8\n");
+    assert_has(get(MASTER "?omit=none", 200), BROADCAST "/source.m3u8\n");
+    const char *text = get(FOLDER "source.m3u8", 200);
     assert_int_equal(count_of(text, "#EXTINF"), 6);
     assert_int_equal(count_of(text, "#EXT-X-GAP"), 2);
     assert_false(has(text, "back-"));
-    assert_has(get(SOURCE "?omit=all", 400), "omit must be");
-    assert_has(get(SOURCE "?omit=lost.5-3", 400), "omit must be");
+    assert_has(get(MASTER "?omit=cuts", 400), "omit must be");
+    get(FOLDER "omit-lost.5-3/source.m3u8", 404);
 }
 
 static void playlists__name_nothing_new_until_the_upgrade_is_finalized(void **state)
@@ -103,15 +105,14 @@ static void playlists__name_nothing_new_until_the_upgrade_is_finalized(void **st
     (void)state;
     go_live(VIEW_RULES_15, 6);
     cut(4, 8);
-    assert_int_equal(count_of(get(SOURCE, 200), "#EXT-X-GAP"), 2);
     assert_has(get(TIMELINE, 200), "\"omitted\":[]");
     for (unsigned i = 0; i < 2; i++) {
         const char *text = get(i == 0 ? MASTER "?profile=tv" : "master.m3u8?profile=tv", 200);
         assert_has(text, "source.m3u8\n");
-        assert_false(has(text, "I-FRAME"));
+        assert_false(has(text, "I-FRAME") || has(text, "omit-"));
     }
     feed_rules(&f, VIEW_RULES_16);
-    assert_false(has(get(SOURCE, 200), "#EXT-X-GAP"));
+    assert_has(get(MASTER, 200), "omit-");
 }
 
 static void dvr__only_grows_for_those_who_watch_it(void **state)
@@ -119,14 +120,15 @@ static void dvr__only_grows_for_those_who_watch_it(void **state)
     (void)state;
     go_live(VIEW_RULES_16, 8);
     cut(8, 10);
-    assert_has(get(MASTER, 200), "/source.m3u8?omit=lost.4-5\n");
-    assert_false(has(get(SOURCE "?omit=lost.4-5", 200), "GAP"));
+    assert_has(get(MASTER, 200), "/omit-lost.4-5/source.m3u8\n");
+    assert_false(has(get(FOLDER "omit-lost.4-5/source.m3u8", 200), "GAP"));
     cut(2, 4);
-    const char *text = get(SOURCE "?omit=lost.4-5", 200);
-    assert_has(text, "#EXT-X-GAP\n#EXTINF:2.000000,\n../../" BROADCAST "/source/seg-1.m4s");
+    const char *text = get(FOLDER "omit-lost.4-5/source.m3u8", 200);
+    assert_has(text, "#EXT-X-GAP\n#EXTINF:2.000000,\n../../../" BROADCAST "/source/seg-1.m4s");
     assert_has(text, "/back-180000-after-3-0/seg-5.m4s");
-    assert_has(get(MASTER, 200), "/source.m3u8?omit=lost.1-2.4-5\n");
-    assert_has(get(SOURCE "?omit=lost.1-2.4-5", 200), "/back-360000-after-3-180000/seg-5.m4s");
+    assert_has(get(MASTER, 200), "/omit-lost.1-2.4-5/source.m3u8\n");
+    assert_has(get(FOLDER "omit-lost.1-2.4-5/source.m3u8", 200),
+               "/back-360000-after-3-180000/seg-5.m4s");
 }
 
 static void reconnect__is_a_discontinuity_only_with_another_encoding(void **state)
@@ -138,6 +140,7 @@ static void reconnect__is_a_discontinuity_only_with_another_encoding(void **stat
     connect_encoder(4, INIT_CRC + 1);
     add_segments(4, 2, 1000);
     end();
+    assert_has(get(MASTER, 200), "/omit-all/source.m3u8\n");
     for (unsigned i = 0; i < 2; i++) {
         const char *text = get(i == 0 ? SOURCE : LOWER, 200);
         assert_has(text, "/back-90-after-1-0/seg-2.m4s");
@@ -198,17 +201,18 @@ static void iframes__have_the_segments_of_their_rendition(void **state)
     assert_false(has(text, "#EXT-X-PART"));
 }
 
-static void recording__omits_a_quality_that_saves_nothing(void **state)
+static void quality_that_saves_nothing__is_omitted_for_tvs_and_else_outranked(void **state)
 {
     (void)state;
     feed_rules(&f, VIEW_RULES_16);
     connect_encoder(0, INIT_CRC);
     feed_segments(&f, 0, 0, 4);
     feed_segments(&f, 1, 0, 4);
-    assert_has(get(MASTER, 200), "/360p.m3u8"); /* motion may still come */
+    assert_has(get(MASTER "?profile=tv", 200), "/360p.video.m3u8"); /* motion may still come */
     end();
-    assert_false(has(get(MASTER, 200), "360p"));
-    get(LOWER, 200);
+    assert_false(has(get(MASTER "?profile=tv", 200), "360p"));
+    assert_has(get(MASTER, 200), ":BANDWIDTH=17600,");
+    assert_has(the_reply.text, ":BANDWIDTH=16000,");
 }
 
 static void master__omits_another_picture_and_a_second_audio_codec(void **state)
@@ -237,6 +241,22 @@ static void master__omits_another_picture_and_a_second_audio_codec(void **state)
     get("track1.m3u8", 200);
 }
 
+static void tv__gets_a_stream_without_video_as_it_is_stored(void **state)
+{
+    (void)state;
+    char aac[] = "mp4a.40.2";
+    feed_rules(&f, VIEW_RULES_16);
+    feed_live(&f);
+    Weir__RenditionStart m = feed_start_of(&f, 0, 0);
+    m.codecs = aac;
+    m.width = m.height = m.frame_rate_milli = 0;
+    assert_int_equal(feed_start_record(&f, &m), VERDICT_OK);
+    feed_segments(&f, 0, 0, 4);
+    assert_has(get("master.m3u8?profile=tv", 200), "\nsource.tv.m3u8\n");
+    assert_false(has(the_reply.text, "#EXT-X-MEDIA") || has(the_reply.text, "I-FRAME"));
+    assert_has(get("source.tv.m3u8", 200), "/source/seg-3.m4s");
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, edge_setup, edge_teardown)
 
 int main(void)
@@ -249,8 +269,9 @@ int main(void)
         TEST(reconnect__is_a_discontinuity_only_with_another_encoding),
         TEST(clip__continues_over_a_cut),
         TEST(tv__has_separate_audio_and_a_long_plain_window),
+        TEST(tv__gets_a_stream_without_video_as_it_is_stored),
         TEST(iframes__have_the_segments_of_their_rendition),
-        TEST(recording__omits_a_quality_that_saves_nothing),
+        TEST(quality_that_saves_nothing__is_omitted_for_tvs_and_else_outranked),
         TEST(master__omits_another_picture_and_a_second_audio_codec),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
