@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { launch, openAs } from '../lib/browser.mjs';
 import { Cluster, until } from '../lib/cluster.mjs';
 import { Disk } from '../lib/disk.mjs';
 import { counted, total } from '../lib/metrics.mjs';
@@ -64,9 +65,15 @@ test('another encoder and the end wait for no disk, and lose no video', async (t
   await mara.must('POST', '/end', {});
   await goesOffline(node);
   assert.equal((await mara.timeline(broadcast)).has_pending, true);
+  const browser = await launch();
+  t.after(() => browser.close());
+  const page = await openAs(t, browser, node, mara.owner, `/mara/vod/${broadcast}`);
+  const note = page.getByText('Part of this video is not saved yet');
+  await note.waitFor();
 
   disk.thaw();
   await settles(mara, broadcast);
+  await note.waitFor({ state: 'detached' });
   assert.deepEqual((await mara.timeline(broadcast)).gaps, []);
   await assertIsRecorded(node, broadcast, witness);
 });

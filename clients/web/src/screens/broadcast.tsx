@@ -37,6 +37,10 @@ const Gaps = later(
   async () => (await import('../recording/gaps')).Gaps,
   () => null,
 );
+const PendingNote = later(
+  async () => (await import('../recording/gaps')).PendingNote,
+  () => null,
+);
 const Ladder = later(
   async () => (await import('../recording/ladder')).Ladder,
   () => null,
@@ -220,6 +224,7 @@ export default function PastBroadcast({ name, id, query }: Place) {
           )}
         </div>
         {gaps.length > 0 && <Gaps gaps={gaps} />}
+        {isEditor && timeline.overview.value?.has_pending && <PendingNote />}
         {isEditor && one?.live === false && <Ladder channel={name} broadcast={id} />}
         <Tabs label={t.channel} tabs={tabs} chosen={tab} choose={choose} />
       </main>

@@ -12,8 +12,15 @@ const MANAGED_ACCOUNTS: Listed = [
   /site\/settings .*fields: adds .*"sso_accounts"/,
 ];
 
+const RULES_OF_HLS: Listed = [
+  "Apple's specification requires these tags.",
+  /\.m3u8 .*: adds "#EXT-X-DISCONTINUITY-SEQUENCE:0"$/,
+  /^(live show|uploads): GET .*\.m3u8 .*: adds "#EXT-X-I-FRAME-STREAM-INF:/,
+];
+
 const INTENDED_SINCE_04: Listed[] = [
   MANAGED_ACCOUNTS,
+  RULES_OF_HLS,
   PERSONAL_SCHEDULES,
   [
     'Channels have more settings.',
@@ -90,6 +97,7 @@ const INTENDED_SINCE_04: Listed[] = [
 
 const INTENDED_SINCE_05: Listed[] = [
   MANAGED_ACCOUNTS,
+  RULES_OF_HLS,
   [
     'There are new tables, and these have got an age or a longer value.',
     /weir views schema .*\.tables: adds /,
@@ -144,9 +152,17 @@ const UNCOUNTED_CACHE: Listed = [
   /\/storage as \w+ \.body\.clip_bytes: was \d+, is \d+$/,
 ];
 
-const ONCE_FINALIZED_SINCE_04: Listed[] = [LATER_OFFSETS, UNCOUNTED_CACHE];
+const CONTINUOUS_RECORDINGS: Listed = [
+  'Most players stopped at a cut. The master playlist now names playlists without it, and I-frames.',
+  /\/vod\/be567e7799dc5645\.m3u8 .*: lacks ".*be567e7799dc5645\/[\w-]+\.m3u8/,
+  /\/vod\/be567e7799dc5645\.m3u8 .*: adds ".*be567e7799dc5645\/omit-all\//,
+  /\/vod\/be567e7799dc5645\.m3u8 .*: (lacks|adds) .*,AVERAGE-BANDWIDTH=(444|39[23]|195)\d\d,/,
+  /\/clip-\w+\/master\.m3u8 .*: adds "#EXT-X-I-FRAME-STREAM-INF:/,
+];
 
-const ONCE_FINALIZED_SINCE_05: Listed[] = [LATER_OFFSETS, UNCOUNTED_CACHE];
+const ONCE_FINALIZED_SINCE_04: Listed[] = [LATER_OFFSETS, UNCOUNTED_CACHE, CONTINUOUS_RECORDINGS];
+
+const ONCE_FINALIZED_SINCE_05: Listed[] = [LATER_OFFSETS, UNCOUNTED_CACHE, CONTINUOUS_RECORDINGS];
 
 /** Further differences, which begin with the finalization. */
 export const ONCE_FINALIZED = { 4: ONCE_FINALIZED_SINCE_04, 5: ONCE_FINALIZED_SINCE_05 };
