@@ -12,7 +12,8 @@
 #define VIDEO_FIELDS_SIZE 13
 #define RANGE_SIZE        ((size_t)12)
 
-enum part_flags { PART_INDEPENDENT = 1, PART_LAST = 2 };
+enum part_flags { PART_INDEPENDENT = 1, PART_LAST = 2, PART_ENDS = 4 };
+enum rendition_state { STATE_PAUSED = 1, STATE_JOINS = 2 };
 
 /* --- Frames --- */
 
@@ -92,6 +93,25 @@ static void put_position(struct bytes *out, const struct wire_start *m, unsigned
     bytes_put_le32(out, m->next[i].part);
 }
 
+static void put_ends(struct bytes *out, const struct wire_ends *ends)
+{
+    bytes_put_le32(out, ends->init_crc32c);
+    bytes_put_le32(out, (uint32_t)ends->video_ticks);
+    bytes_put_le32(out, (uint32_t)ends->audio_ticks);
+}
+
+static void put_joins(struct bytes *out, const struct wire_start *m)
+{
+    bytes_put_u8(out, 1);
+    for (uint8_t i = 0; i < WIRE_RENDITIONS; i++) {
+        if (m->joins[i].ends.init_crc32c != 0) {
+            bytes_put_u8(out, i);
+            bytes_put_le64(out, (uint64_t)m->joins[i].end);
+            put_ends(out, &m->joins[i].ends);
+        }
+    }
+}
+
 void wire_put_start(struct bytes *out, const struct wire_start *m)
 {
     size_t at = frame_begin(out, WIRE_START);
@@ -123,6 +143,9 @@ void wire_put_start(struct bytes *out, const struct wire_start *m)
     }
     if (m->planned && m->has_even_parts) {
         bytes_put_le32(out, m->gop_ticks);
+    }
+    if (m->planned && m->has_even_parts && m->marks_ends) {
+        put_joins(out, m);
     }
     wire_seal(out, at);
 }
@@ -232,7 +255,7 @@ void wire_put_rendition(struct bytes *out, const struct wire_rendition *m)
     bytes_put_u8(out, m->rendition);
     bytes_put_u8(out, (uint8_t)(m->traits << 1 | m->discontinuity));
     bytes_put_u8(out, (uint8_t)codecs_len);
-    bytes_put_u8(out, m->paused);
+    bytes_put_u8(out, (uint8_t)((m->paused ? STATE_PAUSED : 0) | (m->joins ? STATE_JOINS : 0)));
     bytes_put_le32(out, m->width);
     bytes_put_le32(out, m->height);
     bytes_put_le32(out, m->bandwidth);
@@ -253,15 +276,19 @@ void wire_put_range(struct bytes *ranges, const struct wire_range *range)
 
 void wire_put_part(struct bytes *out, const struct wire_part *m)
 {
+    const bool has_ends = m->ends.init_crc32c != 0;
     size_t at = frame_begin(out, WIRE_PART);
     bytes_put_u8(out, m->rendition);
-    bytes_put_u8(out,
-                 (uint8_t)((m->independent ? PART_INDEPENDENT : 0) | (m->last ? PART_LAST : 0)));
+    bytes_put_u8(out, (uint8_t)((m->independent ? PART_INDEPENDENT : 0) |
+                                (m->last ? PART_LAST : 0) | (has_ends ? PART_ENDS : 0)));
     bytes_put_le16(out, m->n_ranges);
     bytes_put_le32(out, m->part);
     bytes_put_le64(out, m->msn);
     bytes_put_le64(out, (uint64_t)m->start);
     bytes_put_le32(out, m->duration);
+    if (has_ends) {
+        put_ends(out, &m->ends);
+    }
     bytes_put(out, m->ranges, m->n_ranges * RANGE_SIZE);
     bytes_put(out, m->data, m->len);
     wire_seal(out, at);
@@ -322,6 +349,29 @@ static void get_position(struct cursor *c, struct wire_start *m, unsigned i)
     m->next[i].part = cursor_le32(c);
 }
 
+static struct wire_ends get_ends(struct cursor *c)
+{
+    struct wire_ends ends = {.init_crc32c = cursor_le32(c)};
+    ends.video_ticks = (int32_t)cursor_le32(c);
+    ends.audio_ticks = (int32_t)cursor_le32(c);
+    return ends;
+}
+
+static void get_joins(struct cursor *c, struct wire_start *m)
+{
+    m->marks_ends = cursor_u8(c) == 1;
+    c->failed |= !m->marks_ends;
+    while (cursor_ok(c) && cursor_left(c) > 0) {
+        const uint8_t i = cursor_u8(c);
+        const int64_t end = (int64_t)cursor_le64(c);
+        if (i >= WIRE_RENDITIONS || end < 0 || end > TICKS_MAX) {
+            c->failed = true;
+            return;
+        }
+        m->joins[i] = (struct wire_join){end, get_ends(c)};
+    }
+}
+
 static void get_plan(struct cursor *c, struct wire_start *m)
 {
     m->planned = true;
@@ -329,7 +379,7 @@ static void get_plan(struct cursor *c, struct wire_start *m)
     m->first_target_ms = cursor_le32(c);
     while (cursor_ok(c) && cursor_left(c) > 0) {
         uint8_t i = cursor_u8(c);
-        m->has_even_parts = i == 0 && cursor_left(c) == 3 * sizeof(uint32_t);
+        m->has_even_parts = i == 0 && cursor_left(c) >= 3 * sizeof(uint32_t);
         if (m->has_even_parts || (i == 0 && cursor_left(c) == 2 * sizeof(uint32_t))) {
             m->on_demand = cursor_le32(c) & ~1u;
             m->paused = cursor_le32(c) & m->on_demand;
@@ -361,6 +411,9 @@ int wire_get_start(const struct wire_frame *f, struct wire_start *ret)
     ret->low_rendition_started = cursor_ok(&c) && cursor_left(&c) > 0 && cursor_u8(&c) != 0;
     if (cursor_ok(&c) && cursor_left(&c) > 0) {
         get_plan(&c, ret);
+    }
+    if (ret->has_even_parts && cursor_ok(&c) && cursor_left(&c) > 0) {
+        get_joins(&c, ret);
     }
     bool sane = ret->part_ticks > 0 && ret->segment_ticks >= ret->part_ticks &&
                 ret->segment_ticks <= INT32_MAX && ret->low_rendition_height <= 8192;
@@ -454,7 +507,9 @@ int wire_get_rendition(const struct wire_frame *f, struct wire_rendition *ret)
     ret->discontinuity = (flags & 1) != 0;
     ret->traits = flags >> 1;
     size_t codecs_len = cursor_u8(&c);
-    ret->paused = cursor_u8(&c) != 0;
+    const uint8_t state = cursor_u8(&c);
+    ret->paused = (state & STATE_PAUSED) != 0;
+    ret->joins = (state & STATE_JOINS) != 0;
     ret->width = cursor_le32(&c);
     ret->height = cursor_le32(&c);
     ret->bandwidth = cursor_le32(&c);
@@ -499,6 +554,7 @@ int wire_get_part(const struct wire_frame *f, struct wire_part *ret)
     ret->msn = cursor_le64(&c);
     ret->start = (int64_t)cursor_le64(&c);
     ret->duration = cursor_le32(&c);
+    ret->ends = (flags & PART_ENDS) != 0 ? get_ends(&c) : (struct wire_ends){0};
     ret->ranges = cursor_take(&c, ret->n_ranges * RANGE_SIZE);
     get_rest(&c, &ret->data, &ret->len);
     bool sane = cursor_ok(&c) && ret->rendition < WIRE_RENDITIONS &&

@@ -24,7 +24,9 @@
  *                     broadcast (0: its first segment decides); then for each other rendition
  *                     1 number, 16 name, and 20 bytes as above; may be missing: 1 zero, 4 bits of
  *                     what is made on demand, 4 bits of the renditions that begin paused; only
- *                     for even parts: 4 ticks of the GOP before the first key frame (0: none)
+ *                     for even parts: 4 ticks of the GOP before the first key frame (0: none);
+ *                     only if parts get their ends: 1 one, then for each rendition that may join
+ *                     1 number, 8 time of its end in ticks, 12 ends
  *   VIDEO_CONFIG, AUDIO_CONFIG   as in codec.h
  *   VIDEO         0 8 dts, ticks    8 4 composition, ticks    12 1 key frame
  *                13   a sample as in MP4
@@ -32,14 +34,15 @@
  *   AUDIO         0 8 time, samples    8   one frame
  *   FINISH, END, BEAT   nothing
  *   RENDITION     0 1 rendition    1 1 flags (1 discontinuity; above it the bits of enum
- *                     rendition_trait)    2 1 length of codecs    3 1 it is paused
+ *                     rendition_trait)    2 1 length of codecs    3 1 (1 paused, 2 joins)
  *                 4 4 width    8 4 height    12 4 bits per second, peak
  *                16 4 frames per 1000 s    20 4 target duration in ms
  *                24 8 number of its first segment    32   codecs, then the init segment
- *   PART          0 1 rendition    1 1 flags (1 independent, 2 last of its segment)
+ *   PART          0 1 rendition    1 1 flags (1 independent, 2 last of its segment, 4 ends)
  *                 2 2 number of ranges    4 4 part    8 8 msn    16 8 start, ticks
- *                24 4 duration, ticks    28   ranges, then bytes. A range is a lent picture:
- *                     4 where it belongs in these bytes, 4 offset in the pool, 4 length
+ *                24 4 duration, ticks    28   ends if flagged, ranges, then bytes. A range is a
+ *                     lent picture: 4 where it belongs in these bytes, 4 offset in the pool,
+ *                     4 length. Ends are struct wire_ends, 4 for each field
  *   DUE           0 8 ticks. Until a key frame comes, or a picture whose successor is expected
  *                     after this time, the source gets no further part
  *   THUMBNAIL     0 8 msn    8 4 width    12 4 height    16   JPEG
@@ -60,7 +63,7 @@
  * Tracks, codecs beside H.264 and AAC, and START's bytes from 61 on need fold rules of level 5:
  * then every node knows them. The transcode role sends WATCH to ingest, which returns it among the
  * frames. DATE needs level 10. It comes before its key frame, and the worker returns it to the
- * transcode role. Anything on demand needs level 10, too.
+ * transcode role. Anything on demand needs level 10, too. Ends need level 16.
  *
  * DUE, LENT and ranges (pool/loan.h) never leave their node, so they need no level.
  *
@@ -131,6 +134,18 @@ struct wire_position {
     uint32_t part;
 };
 
+/* What a later session needs to join a part (worker/join.h). */
+struct wire_ends {
+    uint32_t init_crc32c;             /* 0: the ends are unknown */
+    int32_t video_ticks, audio_ticks; /* each track's decode times end so long after the part */
+};
+
+/* The last part of a rendition in the previous session. */
+struct wire_join {
+    int64_t end; /* ticks */
+    struct wire_ends ends;
+};
+
 struct wire_start {
     uint32_t part_ticks, segment_ticks, low_rendition_height, low_rendition_bps;
     uint32_t target_duration_ms;
@@ -145,6 +160,8 @@ struct wire_start {
     uint32_t on_demand, paused;
     bool has_even_parts; /* these two as in packager_options; only with a plan */
     uint32_t gop_ticks;
+    bool marks_ends; /* only with even parts */
+    struct wire_join joins[WIRE_RENDITIONS];
 };
 
 struct wire_watch {
@@ -201,6 +218,7 @@ struct wire_rendition {
     size_t init_len;
     uint8_t traits;
     bool paused; /* no parts follow until the next description */
+    bool joins;  /* the session continues the previous one's encoding and times */
 };
 
 struct wire_range {
@@ -217,6 +235,7 @@ struct wire_part {
     size_t len;
     const uint8_t *ranges; /* from wire_put_range */
     uint16_t n_ranges;
+    struct wire_ends ends;
 };
 
 struct wire_thumbnail {

@@ -357,3 +357,15 @@ size_t codec_audio_silence(const struct codec_audio *a, uint8_t ret_frame[CODEC_
     return a->id == CODEC_OPUS ? opus_silence(a->frame_samples, ret_frame)
                                : aac_silence_for(a->config, a->config_len, ret_frame);
 }
+
+/* Encoders may add three bytes to AAC's usual two, to declare that there is no SBR. */
+bool codec_audio_equal(const struct codec_audio *a, const struct codec_audio *b)
+{
+    static const uint8_t no_sbr[] = {0x56, 0xe5, 0x00};
+    size_t common = a->config_len < b->config_len ? a->config_len : b->config_len;
+    const uint8_t *more = a->config_len > common ? a->config : b->config;
+    size_t n_more = a->config_len + b->config_len - 2 * common;
+    return memcmp(a->config, b->config, common) == 0 &&
+           (n_more == 0 || (n_more == sizeof(no_sbr) && common == 2 &&
+                            memcmp(more + common, no_sbr, n_more) == 0));
+}

@@ -89,5 +89,6 @@ size_t codec_audio_silence(const struct codec_audio *audio, uint8_t ret_frame[CO
 /* True when every browser decodes it: H.264 with 8 bits and 4:2:0, and AAC. `codecs` starts with
  * the name of the video codec. */
 bool codec_is_common(const char *codecs);
+bool codec_audio_equal(const struct codec_audio *a, const struct codec_audio *b);
 
 #endif

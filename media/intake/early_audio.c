@@ -51,6 +51,22 @@ int64_t early_audio_start_ms(const struct early_audio *e, int64_t fallback_ms)
     return e->at < e->frames.len ? next_header(e).start_ms : fallback_ms;
 }
 
+void early_audio_move_back(struct early_audio *e, int64_t by_ms, int64_t from_ms,
+                           uint32_t sample_rate)
+{
+    struct early_audio moved;
+    struct wire_audio frame;
+    early_audio_init(&moved);
+    while (early_audio_next(e, INT64_MAX, &frame)) {
+        frame.samples -= by_ms * sample_rate / 1000;
+        if (frame.samples >= from_ms * sample_rate / 1000) {
+            early_audio_put(&moved, &frame, sample_rate);
+        }
+    }
+    early_audio_close(e);
+    *e = moved;
+}
+
 bool early_audio_next(struct early_audio *e, int64_t before_ms, struct wire_audio *ret_frame)
 {
     if (e->at > 0 && e->at == e->frames.len) {

@@ -13,6 +13,9 @@ struct early_audio {
 void early_audio_init(struct early_audio *e);
 void early_audio_close(struct early_audio *e);
 void early_audio_put(struct early_audio *e, const struct wire_audio *frame, uint32_t sample_rate);
+/* Makes all frames earlier, and drops those that would then start before `from_ms`. */
+void early_audio_move_back(struct early_audio *e, int64_t by_ms, int64_t from_ms,
+                           uint32_t sample_rate);
 /* The time of the next frame, or `fallback_ms` if there is none. */
 int64_t early_audio_start_ms(const struct early_audio *e, int64_t fallback_ms);
 /* Takes the next frame if it starts before that time. It is valid until the next call. */

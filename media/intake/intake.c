@@ -82,6 +82,7 @@ struct intake {
     struct pool *pool;
     struct bytes config;   /* scratch */
     struct tracks *tracks; /* NULL: the encoder has sent no others */
+    bool is_continuing;
 };
 
 int intake_new(int64_t start_ms, const struct intake_events *events, struct intake **ret_intake)
@@ -122,6 +123,11 @@ void intake_free(struct intake *in)
 void intake_set_pool(struct intake *in, struct pool *pool)
 {
     in->pool = pool;
+}
+
+void intake_set_continuing(struct intake *in, bool is_continuing)
+{
+    in->is_continuing = is_continuing;
 }
 
 void intake_set_clock(struct intake *in, int64_t now_ms)
@@ -253,19 +259,37 @@ static void fill_stills(struct intake *in, int64_t now)
     emit_early_audio(in, INT64_MAX);
 }
 
-/* Repeats the first keyframe for the audio before it, as a lead-in (packager.h). A stream that was
- * joined between two keyframes begins at the next one instead. */
+/* A stream that was joined between two keyframes begins at the next one instead. */
+static bool needs_lead_in(const struct intake *in, const struct wire_video *key)
+{
+    const int64_t key_ms = key->dts / TICKS_PER_MS;
+    return key_ms - early_audio_start_ms(&in->audio.early, key_ms) > LATE_MS &&
+           !in->video.was_joined_late && in->tracks == NULL &&
+           !nal_is_open_key(in->video.avc.id, key->data, key->len);
+}
+
+static void move_to_start(struct intake *in, struct wire_video *key)
+{
+    struct timeline *t = &in->timeline;
+    const int64_t by_ms = MAX((key->dts / TICKS_PER_MS) - t->start_ms, 0);
+    key->dts -= by_ms * TICKS_PER_MS;
+    timeline_move_back(t, by_ms);
+    early_audio_move_back(&in->audio.early, by_ms, t->start_ms, t->sample_rate);
+    tracks_forget_times(in->tracks);
+}
+
+/* Repeats the first keyframe for the audio before it, as a lead-in (packager.h). */
 static void fill_start(struct intake *in, const struct wire_video *key)
 {
     const struct video *v = &in->video;
     const int64_t key_ms = key->dts / TICKS_PER_MS;
     const int64_t from_ms = early_audio_start_ms(&in->audio.early, key_ms);
-    if (MAX(key_ms, in->timeline.audio.out_ms) - from_ms <= LATE_MS || v->was_joined_late) {
+    const bool is_short = MAX(key_ms, in->timeline.audio.out_ms) - from_ms <= LATE_MS;
+    if (!in->is_continuing && (is_short || v->was_joined_late)) {
         emit_early_audio(in, INT64_MAX); /* in the order of arrival */
         return;
     }
-    if (key_ms - from_ms <= LATE_MS || in->tracks != NULL ||
-        nal_is_open_key(v->avc.id, key->data, key->len)) {
+    if (!needs_lead_in(in, key)) {
         return;
     }
     const struct wire_track config = {.type = WIRE_VIDEO_CONFIG,
@@ -537,6 +561,9 @@ static int on_picture(struct intake *in, uint32_t timestamp_ms, const struct flv
         .key = p->key || (v->marked && u.idr), .data = v->picture.data, .len = v->picture.len};
     int64_t ticks = in->timeline.video_ticks;
     timeline_video(&in->timeline, timestamp_ms, p->composition_ms, &frame.dts, &frame.composition);
+    if (in->is_continuing && v->source == SOURCE_NONE && frame.key && !needs_lead_in(in, &frame)) {
+        move_to_start(in, &frame);
+    }
     int64_t now = in->timeline.video.out_ms;
     int rc = 0;
     if (frame.key) {
@@ -571,18 +598,6 @@ static void set_frame_samples(struct intake *in, uint32_t samples)
     timeline_set_audio(&in->timeline, a->codec.sample_rate, samples);
 }
 
-/* Encoders may add three bytes to declare that there is no SBR. */
-static bool is_same_sound(const struct codec_audio *a, const struct codec_audio *aac)
-{
-    static const uint8_t no_sbr[] = {0x56, 0xe5, 0x00};
-    size_t common = a->config_len < aac->config_len ? a->config_len : aac->config_len;
-    const uint8_t *more = a->config_len > common ? a->config : aac->config;
-    size_t n_more = a->config_len + aac->config_len - 2 * common;
-    return memcmp(a->config, aac->config, common) == 0 &&
-           (n_more == 0 || (n_more == sizeof(no_sbr) && common == sizeof(usual_sound) &&
-                            memcmp(more + common, no_sbr, n_more) == 0));
-}
-
 static int take_audio_config(struct intake *in, const uint8_t *data, size_t len, struct error *err)
 {
     struct audio *a = &in->audio;
@@ -604,7 +619,7 @@ static int take_audio_config(struct intake *in, const uint8_t *data, size_t len,
                                                "The audio configuration is damaged. Set the "
                                                "encoder's audio codec to AAC-LC.");
     }
-    if (a->known && is_same_sound(&a->codec, &aac)) {
+    if (a->known && codec_audio_equal(&a->codec, &aac)) {
         return 0;
     }
     emit_early_audio(in, INT64_MAX);

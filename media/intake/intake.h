@@ -47,6 +47,9 @@ void intake_free(struct intake *in); /* may be NULL */
 
 /* Key frames that get parameter sets are written to this pool. It is borrowed, and may be NULL. */
 void intake_set_pool(struct intake *in, struct pool *pool);
+/* A session that continues a broadcast begins its video exactly at `start_ms`. Audio before its
+ * first keyframe is dropped, unless it gets a lead-in. */
+void intake_set_continuing(struct intake *in, bool is_continuing);
 /* The node's monotonic time, which limits filling (fill_budget.h). Call it before each message. */
 void intake_set_clock(struct intake *in, int64_t now_ms);
 /* These two are for timeline.h, which explains them. */

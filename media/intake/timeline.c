@@ -313,6 +313,23 @@ int64_t timeline_last(const struct timeline *t, bool is_video, uint32_t wire_ms)
     return (int64_t)floor(timeline_track_position(track, wire_ms) + 0.5);
 }
 
+void timeline_move_back(struct timeline *t, int64_t by_ms)
+{
+    struct timeline_track *both[] = {&t->video, &t->audio};
+    for (unsigned i = 0; i < 2; i++) {
+        if (both[i]->started) {
+            shift(both[i], both[1 - i], (double)-by_ms);
+            both[i]->high_ms -= by_ms;
+        }
+    }
+    t->video_ticks -= by_ms * TICKS_PER_MS;
+    t->last_pts -= by_ms * TICKS_PER_MS;
+    t->align.begin_ms -= by_ms;
+    if (t->audio_samples >= 0) {
+        t->audio_samples = MAX(t->audio_samples - (by_ms * t->sample_rate / 1000), 0);
+    }
+}
+
 /* --- Video --- */
 
 /* Players show only one of the frames that have the same time. Returns the ticks to add. */

@@ -76,6 +76,9 @@ void timeline_video(struct timeline *t, uint32_t wire_ms, int32_t composition_ms
  * frames to add before this one, which follows them; negative: drop this frame. */
 int timeline_audio(struct timeline *t, uint32_t wire_ms, int64_t *ret_samples);
 
+/* Makes both tracks earlier, including their last frames. Requires a video frame. */
+void timeline_move_back(struct timeline *t, int64_t by_ms);
+
 /* Where the next packet of a track will be, in ms. */
 int64_t timeline_predict(const struct timeline *t, bool is_video, uint32_t wire_ms);
 /* The same for the packet that has just come. */

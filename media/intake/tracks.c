@@ -185,6 +185,13 @@ static bool on_video(struct tracks *t, uint8_t track, uint32_t timestamp_ms,
 
 /* --- Sound: the worker fills gaps --- */
 
+void tracks_forget_times(struct tracks *t)
+{
+    for (unsigned i = 0; t != NULL && i < FLV_TRACKS; i++) {
+        timeline_init(&t->sounds[i].timeline, 0);
+    }
+}
+
 static bool on_audio(struct tracks *t, uint8_t track, uint32_t timestamp_ms,
                      const struct flv_packet *p)
 {

@@ -24,5 +24,7 @@ bool tracks_packet(struct tracks *t, uint8_t track, bool video, uint32_t timesta
 void tracks_release(struct tracks *t, int64_t pts);
 /* Fills gaps up to the sound of track 0. One that stays away while track 0 goes on has ended. */
 void tracks_fill(struct tracks *t);
+/* The timeline of track 0 has moved. `t` may be NULL. */
+void tracks_forget_times(struct tracks *t);
 
 #endif

@@ -143,6 +143,19 @@ static int splice_audio(const struct track *own, int64_t start, const struct cod
     return rc;
 }
 
+static int begin_audio_at(int64_t start, const struct codec_audio *codec,
+                          uint8_t silence[CODEC_SILENCE_MAX], struct track *audio)
+{
+    if (start < 0 || llabs(audio->dts - start) > (int64_t)SILENCE_MAX_S * codec->sample_rate) {
+        return 0;
+    }
+    struct track spliced = {0};
+    const int rc = splice_audio(audio, start, codec, silence, &spliced);
+    track_close(audio);
+    *audio = spliced;
+    return rc;
+}
+
 static int continue_audio(const struct repack *what, const struct codec_audio *codec,
                           uint8_t silence[CODEC_SILENCE_MAX], struct track *audio)
 {
@@ -152,14 +165,7 @@ static int continue_audio(const struct repack *what, const struct codec_audio *c
         return rc;
     }
     start -= samples_of(what->previous_back_ticks, codec);
-    if (start < 0 || llabs(audio->dts - start) > (int64_t)SILENCE_MAX_S * codec->sample_rate) {
-        return 0;
-    }
-    struct track spliced = {0};
-    rc = splice_audio(audio, start, codec, silence, &spliced);
-    track_close(audio);
-    *audio = spliced;
-    return rc;
+    return begin_audio_at(start, codec, silence, audio);
 }
 
 static int move_back(const struct repack *what, const struct codec_audio *codec,
@@ -238,5 +244,28 @@ int repack_segment(const struct repack *what, struct bytes *out)
     }
     track_close(&all.video);
     track_close(&all.audio);
+    return rc;
+}
+
+int repack_audio(const struct cmaf_run *audio, int64_t start, const struct codec_audio *codec,
+                 struct pending *out)
+{
+    struct track t = {.dts = audio->dts, .end = audio->dts};
+    uint8_t silence[CODEC_SILENCE_MAX];
+    const uint8_t *bytes = audio->data;
+    int rc = 0;
+    for (uint32_t i = 0; rc == 0 && i < audio->n_samples; i++) {
+        rc = track_add(&t, audio->samples[i], bytes);
+        bytes += audio->samples[i].size;
+    }
+    if (rc == 0 && codec->frame_samples > 0) {
+        rc = begin_audio_at(start, codec, silence, &t);
+    }
+    int64_t dts = t.dts;
+    for (size_t i = 0; rc == 0 && i < t.n; i++) {
+        rc = pending_add(out, dts, t.samples[i], t.bytes[i], NULL);
+        dts += t.samples[i].duration;
+    }
+    track_close(&t);
     return rc;
 }

@@ -6,6 +6,7 @@
 #define MEDIA_PACKAGE_REPACK_H
 
 #include "media/package/box.h"
+#include "media/package/pending.h"
 
 enum repack_tracks { REPACK_ALL, REPACK_VIDEO, REPACK_AUDIO, REPACK_FIRST_FRAME };
 
@@ -24,5 +25,9 @@ struct repack {
 /* WEIR_ENOTFOUND: it lacks the track. WEIR_EINVAL: the time would be negative. */
 int repack_init(const struct repack *what, struct bytes *out);
 int repack_segment(const struct repack *what, struct bytes *out);
+/* Adds the frames of `audio` to the empty `out`, so that they begin at `start` as after `previous`.
+ * Only its last frame is never dropped, and may then be late. */
+int repack_audio(const struct cmaf_run *audio, int64_t start, const struct codec_audio *codec,
+                 struct pending *out);
 
 #endif

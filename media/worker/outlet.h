@@ -12,6 +12,8 @@ struct outlet {
     int fd;
     struct wire_start start; /* constant once there are threads */
     struct pool_view pool;   /* the same; media/pool/loan.h says how long a picture stays */
+    /* The session joins the previous one (join.h). It is set before the source's first part. */
+    bool joins;
     pthread_mutex_t lock;
     char caption[CAPTIONS_TEXT_MAX];
     struct dates dates;

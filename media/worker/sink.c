@@ -29,6 +29,7 @@ void sink_init(struct sink *s, struct outlet *outlet, uint8_t rendition)
         s->resume_msn = outlet->start.next[rendition].msn;
     }
     sound_init(&s->converted);
+    join_init(&s->join);
     chunker_init(&s->chunker, outlet, rendition);
     bytes_init(&s->init, 64u << 10);
     bytes_init(&s->fragment, WIRE_PAYLOAD_MAX);
@@ -39,6 +40,7 @@ void sink_init(struct sink *s, struct outlet *outlet, uint8_t rendition)
 void sink_close(struct sink *s)
 {
     sound_close(&s->converted);
+    join_close(&s->join);
     chunker_close(&s->chunker);
     bytes_close(&s->init);
     bytes_close(&s->fragment);
@@ -104,6 +106,7 @@ int sink_config(void *data, const struct codec_video *video, const struct codec_
     }
     bytes_reset(&s->init);
     cmaf_put_init(&s->init, video, audio);
+    join_config(&s->join, &s->init, audio);
     cmaf_codecs(video, audio, r->codecs);
     sink_add_traits(s, video != NULL ? traits_of(video) : 0);
     r->discontinuity = again;
@@ -208,6 +211,7 @@ static int sink_describe(struct sink *s, uint64_t first_msn, uint32_t target_ms)
     r->frame_rate_milli = s->thin ? 0 : r->frame_rate_milli;
     r->first_msn = first_msn;
     r->paused = s->state == SINK_PAUSED;
+    r->joins = s->outlet->joins;
     r->init = s->init.data;
     r->init_len = s->init.len;
     struct bytes b;
@@ -232,6 +236,7 @@ int sink_pause(struct sink *s, uint32_t bps, uint32_t frame_rate_milli, uint32_t
 {
     assert(s->state == SINK_STOPPED);
     s->state = SINK_PAUSED;
+    s->has_begun = true;
     s->thin = s->was_thin = false;
     s->msn_offset = 0;
     s->bps = bps;
@@ -299,17 +304,20 @@ static uint16_t put_ranges(struct sink *s, const struct packager_part *part, siz
 static int sink_bytes(struct sink *s, const struct packager_part *part, const struct bytes *bytes)
 {
     uint16_t n_ranges = put_ranges(s, part, bytes->len);
-    const struct wire_part out = {.rendition = s->rendition.rendition,
-                                  .independent = part->independent,
-                                  .last = part->last,
-                                  .part = part->part,
-                                  .msn = part->msn + s->msn_offset,
-                                  .start = part->start,
-                                  .duration = part->duration,
-                                  .data = bytes->data,
-                                  .len = bytes->len,
-                                  .ranges = s->ranges.data,
-                                  .n_ranges = n_ranges};
+    struct wire_part out = {.rendition = s->rendition.rendition,
+                            .independent = part->independent,
+                            .last = part->last,
+                            .part = part->part,
+                            .msn = part->msn + s->msn_offset,
+                            .start = part->start,
+                            .duration = part->duration,
+                            .data = bytes->data,
+                            .len = bytes->len,
+                            .ranges = s->ranges.data,
+                            .n_ranges = n_ranges};
+    if (s->outlet->start.marks_ends) {
+        out.ends = join_ends(&s->join, part);
+    }
     int rc = bytes_error(bytes) != 0 ? bytes_error(bytes) : bytes_error(&s->ranges);
     bool skips = sink_skips(s, part->msn, part->part);
     if (!skips || part->video.n_samples > 0) { /* rungs encode nothing for skipped parts */
@@ -332,29 +340,42 @@ static int sink_bytes(struct sink *s, const struct packager_part *part, const st
     return rc;
 }
 
+static int convert_sound(struct sink *s, struct packager_part *part)
+{
+    const int rc = sound_run(&s->converted, &part->audio);
+    if (rc != 0) {
+        return rc;
+    }
+    if (part->video.n_samples == 0) {
+        return sound_take_alone(&s->converted, part, &part->audio);
+    }
+    part->audio = sound_take(&s->converted);
+    return 0;
+}
+
 int sink_part(void *data, const struct packager_part *part)
 {
     struct sink *s = data;
     if (s->state == SINK_STOPPED) {
         return 0;
     }
-    struct packager_part converted = *part;
-    if (s->converted.downmix != NULL) {
-        int rc = sound_run(&s->converted, &part->audio);
-        if (rc == 0 && part->video.n_samples == 0) {
-            rc = sound_take_alone(&s->converted, part, &converted.audio);
-        } else if (rc == 0) {
-            converted.audio = sound_take(&s->converted);
-        }
-        if (rc < 0) {
-            return rc;
-        }
-        part = &converted;
+    if (!s->has_begun && s->outlet->joins) {
+        join_follow(&s->join, &s->outlet->start.joins[s->rendition.rendition]);
     }
+    s->has_begun = true;
+    struct packager_part own = *part;
+    int rc = s->converted.downmix != NULL ? convert_sound(s, &own) : 0;
+    if (rc == 0) {
+        rc = join_part(&s->join, &own);
+    }
+    if (rc < 0) {
+        return rc;
+    }
+    part = &own;
     uint64_t msn = part->msn + s->msn_offset;
     cmaf_put_fragment(&s->fragment, (uint32_t)(msn * 64 + part->part % 64 + 1), &part->video,
                       &part->audio);
-    int rc = sink_bytes(s, part, &s->fragment);
+    rc = sink_bytes(s, part, &s->fragment);
     free_large(&s->fragment);
     return rc;
 }

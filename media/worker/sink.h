@@ -9,6 +9,7 @@
 #include "media/package/packager.h"
 #include "media/package/rendition.h"
 #include "media/worker/chunker.h"
+#include "media/worker/join.h"
 #include "media/worker/sound.h"
 
 /*   RUNNING   nobody needs it         -> PAUSING
@@ -25,7 +26,9 @@ struct sink {
     struct outlet *outlet;
     struct chunker chunker;
     struct sound converted; /* of a rendition that gets Opus, unless it is the source */
-    bool thin, was_thin;    /* now; in the open segment */
+    struct join join;
+    bool has_begun;      /* it has had a part, or a pause */
+    bool thin, was_thin; /* now; in the open segment */
     struct wire_rendition rendition;
     struct bytes init, fragment, ranges, held;
     uint64_t held_msn; /* of the first part in `held` */

@@ -94,7 +94,14 @@ static int source_config(void *data, const struct codec_video *video,
         rc = sound_config(&w->converted, audio, NULL);
         w->part.audio = w->converted.codec;
     }
-    return rc < 0 ? rc : sink_config(&w->sinks[0], video, audio, first_msn, again);
+    if (rc == 0) {
+        rc = sink_config(&w->sinks[0], video, audio, first_msn, again);
+    }
+    const uint32_t previous_init = w->outlet.start.joins[0].ends.init_crc32c;
+    if (!again && previous_init != 0) {
+        w->outlet.joins = previous_init == w->sinks[0].join.init_crc32c;
+    }
+    return rc;
 }
 
 static int source_part(void *data, const struct packager_part *part)

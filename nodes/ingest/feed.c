@@ -256,6 +256,9 @@ static void prepare_start(struct feed *f, const struct lifecycle_channel *c)
     if (has_even_parts) {
         position_even_parts(config, c, &f->backlog, &f->position, &f->start);
     }
+    if (has_even_parts && tracker_rules(f->options.tracker) >= VIEW_RULES_16) {
+        position_join(c, &f->position, &f->start);
+    }
     (void)position_number(c, &f->wanted, &f->numbered);
     position_on_demand(c, &f->numbered, on_demand(f, &f->numbered), &f->position, &f->start);
     f->start.wall_ms = f->options.wall_ms;

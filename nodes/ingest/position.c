@@ -12,6 +12,10 @@
 
 /* A rendition this far behind the source has ended: the others do not wait for its replay. */
 #define ENDED_US 25000000
+/* A session's start is rounded to milliseconds. */
+#define ROUNDING_US 3000
+/* A rendition that lacks more of the previous session's end keeps that hole. */
+#define FILLED_US_MAX 3000000
 
 uint32_t position_number(const struct lifecycle_channel *c, const struct plan *wanted,
                          struct plan *ret)
@@ -181,6 +185,35 @@ static bool resume(const struct lifecycle_channel *c, const struct backlog *back
     return true;
 }
 
+/* NULL: it has none, or its numbers have skipped since. */
+static const struct lifecycle_segment *last_segment(const struct lifecycle_channel *c,
+                                                    const struct lifecycle_rendition *r)
+{
+    if (r == NULL || r->n_segments == 0 || is_at_floor(c, r)) {
+        return NULL;
+    }
+    return r->segments[r->n_segments - 1];
+}
+
+static bool may_join(const struct lifecycle_channel *c, int64_t from_us)
+{
+    const struct lifecycle_rendition *source = lifecycle_rendition_by_id(c, 0);
+    const struct lifecycle_segment *last = last_segment(c, source);
+    return last != NULL && last->ends.init_crc32c != 0 &&
+           source->session_epoch != c->session_epoch && from_us >= source->end_us &&
+           from_us - source->end_us <= ROUNDING_US;
+}
+
+static bool has_joined(const struct lifecycle_channel *c)
+{
+    for (unsigned i = 0; i < c->n_renditions; i++) {
+        if (c->renditions[i]->session_epoch == c->session_epoch) {
+            return c->renditions[i]->session_joins;
+        }
+    }
+    return false;
+}
+
 /* Starts new segments at a key frame. */
 static void begin(const struct lifecycle_channel *c, const struct backlog *backlog,
                   uint32_t renditions, struct position *p)
@@ -192,6 +225,8 @@ static void begin(const struct lifecycle_channel *c, const struct backlog *backl
     *p = (struct position){.from_us = from != NULL ? from->key_us : BACKLOG_NONE,
                            .renditions = renditions,
                            .discontinuity = has_begun};
+    p->may_join = may_join(c, p->from_us);
+    p->discontinuity |= has_joined(c) && !p->may_join; /* the input for that join is lost */
     for (unsigned id = 0; id < WIRE_RENDITIONS; id++) {
         begin_one(c, id, p);
     }
@@ -256,6 +291,23 @@ void position_even_parts(const struct config *config, const struct lifecycle_cha
     start->has_even_parts = true;
     start->part_ticks = MIN(part_limit_of_target(target_ms), start->segment_ticks);
     start->gop_ticks = first != NULL ? first->gop_ticks : 0;
+}
+
+void position_join(const struct lifecycle_channel *c, const struct position *p,
+                   struct wire_start *start)
+{
+    start->marks_ends = true;
+    for (unsigned id = 0; p->may_join && id < WIRE_RENDITIONS; id++) {
+        const struct lifecycle_rendition *r = lifecycle_rendition_by_id(c, id);
+        const struct lifecycle_segment *last = last_segment(c, r);
+        if (last == NULL || r->is_paused || r->session_epoch == c->session_epoch ||
+            p->from_us - r->end_us > FILLED_US_MAX) {
+            continue;
+        }
+        start->joins[id] = (struct wire_join){
+            .end = ((r->end_us * TICKS_PER_MS) + 500) / 1000,
+            .ends = {last->ends.init_crc32c, last->ends.video_ticks, last->ends.audio_ticks}};
+    }
 }
 
 void position_on_demand(const struct lifecycle_channel *c, const struct plan *numbered,

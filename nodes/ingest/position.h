@@ -15,6 +15,7 @@ struct position {
     uint32_t target_duration_ms; /* 0: not yet decided */
     uint32_t renditions;         /* a bit for each number beside the source that can be made */
     bool discontinuity;          /* input before from_us is lost */
+    bool may_join;               /* from_us is where the previous session's source ends */
 };
 
 /* Gives the wanted renditions the numbers of the broadcast, and returns their bits. Those that
@@ -35,6 +36,10 @@ void position_start(const struct config *config, const struct lifecycle_channel 
 void position_even_parts(const struct config *config, const struct lifecycle_channel *channel,
                          const struct backlog *backlog, const struct position *position,
                          struct wire_start *start);
+/* Adds to a START with even parts what the worker needs to join the previous session, and lets it
+ * report the same for the next one. */
+void position_join(const struct lifecycle_channel *channel, const struct position *position,
+                   struct wire_start *start);
 /* Completes that START: these bits of `numbered` are made on demand. They begin paused, unless they
  * continue the work of the previous worker. */
 void position_on_demand(const struct lifecycle_channel *channel, const struct plan *numbered,

@@ -347,6 +347,7 @@ static int start_delivery(struct session *s, const struct lifecycle_channel *c)
     }
     options.pool = s->publisher->pool;
     intake_set_pool(s->intake, options.pool);
+    intake_set_continuing(s->intake, c->end_us > 0);
     rc = session_open_outputs(s);
     return rc == 0 ? feed_new(s->node, &options, &events, &s->feed) : rc;
 }

@@ -276,6 +276,7 @@ static int on_rendition(struct stream *s, const struct wire_frame *f, struct err
     name_rendition(s, m.rendition, r->name, sizeof(r->name));
     Weir__RenditionStart start = worker_output_start(&o, &m, r->name);
     start.discontinuity = m.discontinuity || (!r->started && s->options.discontinuity);
+    start.joins = m.joins;
     start.part_target_ms = s->input.part_target_ms;
     start.paused = r->is_paused = m.paused;
     r->started = true;
@@ -305,6 +306,9 @@ static int on_part(struct stream *s, const struct wire_frame *f, struct error *e
     }
     Weir__PartCommitted part = worker_output_part(&o, &m, r->name, body->data);
     part.position = r->position;
+    part.init_crc32c = m.ends.init_crc32c;
+    part.video_end_ticks = m.ends.video_ticks;
+    part.audio_end_ticks = m.ends.audio_ticks;
     part.wall_ms = dates_epoch_ms(&s->dates, m.start) + part.start_us / 1000;
     r->position += size;
     return outflow_add(&s->outflow, &part.base, body, err);

@@ -229,6 +229,7 @@ static void feed_start(int64_t worker, uint32_t id, uint64_t msn, unsigned bits)
     b.is_unstored = (bits & 4) != 0;
     b.step = next_step(id);
     b.discontinuity = (bits & 2) != 0;
+    b.joins = (bits & 8) != 0;
     b.part_target_ms = b.target_duration_ms = 1000;
     m.body_case = WEIR__LIFECYCLE_RECORD__BODY_RENDITION_START;
     m.rendition_start = &b;
@@ -253,6 +254,8 @@ static void feed_part(int64_t worker, uint32_t id, uint64_t msn, uint32_t part, 
     b.step = next_step(id);
     b.unrecorded = b.step != 0 && (bits & 4) != 0 ? 1 + bits % 3 : 0;
     b.waited_ms = bits;
+    b.init_crc32c = bits & 3;
+    b.audio_end_ticks = -(int32_t)bits;
     b.n_nodes = b.unrecorded != 0 ? 0 : 1 + (bits & 4) / 4;
     b.nodes = nodes;
     m.body_case = WEIR__LIFECYCLE_RECORD__BODY_PART_COMMITTED;

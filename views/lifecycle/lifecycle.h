@@ -6,7 +6,7 @@
  * - The newest SessionClaim owns the channel; its offset is the session's epoch. One that names a
  *   session to follow counts only directly after that session. It continues the running broadcast,
  *   else starts one. It closes every open segment as it is; the renditions continue with the next
- *   number after a discontinuity.
+ *   number after a discontinuity. Live playlists omit that if the session joins the previous one.
  * - A TranscodeAssign of the current session creates a worker; its offset is the worker's epoch.
  * - RenditionStart, PartCommitted, Thumbnail count only from the current worker. A part must be
  *   exactly the next (msn, part) of a rendition that this worker has started. A worker that takes
@@ -91,14 +91,22 @@ enum lifecycle_gap_reason {
     LIFECYCLE_GAP_REASONS
 };
 
+/* What a later session needs to join a part, as in PartCommitted. */
+struct lifecycle_ends {
+    uint32_t init_crc32c; /* 0: unknown */
+    int32_t video_ticks, audio_ticks;
+};
+
 struct lifecycle_segment {
     uint64_t msn;
     int64_t start_us; /* on the broadcast's timeline */
     int64_t wall_ms;
     uint64_t duration_us, size;
     uint32_t init;            /* number of its init segment */
-    uint32_t discontinuities; /* of the rendition so far, its own included */
+    uint32_t discontinuities; /* of the rendition so far, its own included; joins don't count */
     bool discontinuity, complete;
+    bool joins; /* that discontinuity is only a new session: encoding and times continue */
+    struct lifecycle_ends ends;           /* of its last part */
     bool ends_pause;                      /* only set in a journal */
     bool is_borrowed;                     /* by a preview, which frees only its own segments */
     bool removed;                         /* by a cut or a deletion: its bytes must not be used */
@@ -112,6 +120,12 @@ struct lifecycle_segment {
     struct lifecycle_part *parts;
     struct lifecycle_extent *extents;
 };
+
+/* True if live playlists have a discontinuity before it. */
+static inline bool lifecycle_segment_breaks(const struct lifecycle_segment *s)
+{
+    return s->discontinuity && !s->joins;
+}
 
 /* False: recordings, clips and exports have a gap there. */
 static inline bool lifecycle_segment_is_recorded(const struct lifecycle_segment *s)
@@ -156,7 +170,9 @@ struct lifecycle_rendition {
     int64_t worker_epoch, session_epoch;        /* the worker and session that last started it */
     uint64_t start_msn;                         /* first segment of that start */
     bool start_discontinuity;
-    bool start_skips; /* with that, in the same session: a jump of the timeline is lost video */
+    bool start_skips;   /* with that, in the same session: a jump of the timeline is lost video */
+    bool start_joins;   /* with that: the segment joins */
+    bool session_joins; /* the session that last started it has joined the previous one */
     bool is_paused, has_paused; /* now; at any time of the stream, so it may lack segments */
     /* The next part is (next_msn, next_part); next_part > 0: segment next_msn is open. */
     uint64_t next_msn;

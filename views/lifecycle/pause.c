@@ -4,7 +4,7 @@
 #include "views/recording/priv.h"
 
 struct breaks {
-    bool is_found, discontinuity, ends_pause;
+    bool is_found, discontinuity, joins, ends_pause;
     uint32_t discontinuities;
 };
 
@@ -34,7 +34,7 @@ static int read_breaks(const struct lifecycle_fold *f, const struct lifecycle_re
     }
     *ret = (struct breaks){0};
     if (s != NULL && s->msn == msn) {
-        *ret = (struct breaks){true, s->discontinuity, s->ends_pause, s->discontinuities};
+        *ret = (struct breaks){true, s->discontinuity, s->joins, s->ends_pause, s->discontinuities};
     }
     lifecycle_segment_free(stored);
     return 0;
@@ -53,11 +53,14 @@ static int end_pause(struct lifecycle_fold *f, struct lifecycle_rendition *r)
     }
     if (same.is_found) {
         first->discontinuity = same.discontinuity;
+        first->joins = same.joins;
         first->discontinuities = same.discontinuities;
     } else if (source != NULL && before != NULL && before->msn >= c->floor_msn) {
-        first->discontinuity = source->session_epoch != c->session_epoch ||
-                               (source->start_discontinuity && source->start_msn == first->msn);
-        first->discontinuities = before->discontinuities + first->discontinuity;
+        const bool has_begun = source->session_epoch == c->session_epoch;
+        first->discontinuity =
+            !has_begun || (source->start_discontinuity && source->start_msn == first->msn);
+        first->joins = first->discontinuity && (has_begun ? source->start_joins : r->session_joins);
+        first->discontinuities = before->discontinuities + lifecycle_segment_breaks(first);
     }
     first->ends_pause = c->journal.is_open;
     r->is_paused = false;
@@ -84,6 +87,7 @@ static int correct_segment(void *data, const struct stored_key *kv)
     }
     if (s->msn == c->source->msn) {
         s->discontinuity = c->source->discontinuity;
+        s->joins = c->source->joins;
     } else if (s->ends_pause) {
         lifecycle_segment_free(s);
         return 1;
@@ -92,6 +96,7 @@ static int correct_segment(void *data, const struct stored_key *kv)
     struct lifecycle_segment *live = ring_up_to(c->rendition, s->msn);
     if (live != NULL) {
         live->discontinuity = s->discontinuity;
+        live->joins = s->joins;
         live->discontinuities = s->discontinuities;
     }
     rc = lifecycle_put_segment(kv->txn, c->channel, c->rendition->id, s);
@@ -105,7 +110,7 @@ static int correct_rendition(struct lifecycle_fold *f, const struct lifecycle_re
     struct breaks own;
     int rc = read_breaks(f, r, source->msn, &own);
     if (rc != 0 || !own.ends_pause ||
-        (own.discontinuity == source->discontinuity &&
+        (own.discontinuity == source->discontinuity && own.joins == source->joins &&
          own.discontinuities == source->discontinuities)) {
         return rc;
     }

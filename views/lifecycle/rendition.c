@@ -99,6 +99,18 @@ static int start_init(struct lifecycle_fold *f, struct lifecycle_rendition *r,
     return rc == 0 && is_unstored ? recording_note_unstored_init(f, r) : rc;
 }
 
+/* Renditions reach the log in any order, and later workers don't know what the first has found. */
+static bool session_joins(const struct lifecycle_fold *f, const Weir__RenditionStart *m)
+{
+    const struct lifecycle_channel *c = f->channel;
+    for (unsigned i = 0; i < c->n_renditions; i++) {
+        if (c->renditions[i]->session_epoch == c->session_epoch) {
+            return c->renditions[i]->session_joins;
+        }
+    }
+    return m->joins && fold_rules(f->txn) >= VIEW_RULES_16;
+}
+
 /* Sets the start of the next segment, and whether it follows a discontinuity: a declared one, one
  * from a new session, or an earlier declared one without a segment since. A continued segment never
  * does. */
@@ -111,6 +123,8 @@ static void start_position(const struct lifecycle_fold *f, struct lifecycle_rend
     bool other_session = r->session_epoch != c->session_epoch;
     r->start_discontinuity =
         !continues && lifecycle_newest(r) != NULL && (m->discontinuity || other_session || pending);
+    r->start_joins = r->start_discontinuity && !m->discontinuity &&
+                     (other_session ? r->session_joins : r->start_joins);
     const bool skips = pending ? r->start_skips : r->worker_epoch != c->worker_epoch;
     r->start_skips = r->start_discontinuity && skips && !other_session && r->id == 0 &&
                      fold_rules(f->txn) >= PENDING_RULES;
@@ -152,6 +166,7 @@ int lifecycle_fold_start(struct lifecycle_fold *f, const Weir__RenditionStart *m
     struct lifecycle_channel *c = f->channel;
     struct lifecycle_rendition *r = by_id(c, m->rendition);
     const bool is_paused = stays_paused(f, m);
+    const bool joins = session_joins(f, m);
     if (r == NULL) {
         r = lifecycle_rendition_new(c, m->rendition);
         if (r == NULL) {
@@ -172,9 +187,10 @@ int lifecycle_fold_start(struct lifecycle_fold *f, const Weir__RenditionStart *m
     if (fold_rules(f->txn) >= VIEW_RULES_8) {
         r->traits |= (uint8_t)m->traits;
     }
+    r->session_joins = joins;
     if (is_paused) {
         r->is_paused = r->has_paused = true;
-        r->start_discontinuity = false;
+        r->start_discontinuity = r->start_joins = false;
     } else {
         start_position(f, r, m);
     }
@@ -201,10 +217,12 @@ static struct lifecycle_segment *open_segment(const struct lifecycle_channel *c,
     s->wall_ms = m->wall_ms;
     s->init = r->init;
     s->discontinuity = r->start_discontinuity && r->start_msn == m->msn;
+    s->joins = s->discontinuity && r->start_joins;
     s->discontinuities =
-        (before != NULL ? before->discontinuities : 0) + (s->discontinuity ? 1 : 0);
+        (before != NULL ? before->discontinuities : 0) + (lifecycle_segment_breaks(s) ? 1 : 0);
     if (c->floor_msn != 0 && (before == NULL || before->msn < c->floor_msn)) {
         s->discontinuity = true;
+        s->joins = false;
         s->discontinuities = c->floor_discontinuities;
     }
     if (before != NULL && before->earlier_broadcast == 0) {
@@ -271,6 +289,10 @@ static int add_part(struct lifecycle_fold *f, struct lifecycle_rendition *r,
     }
     if (c->journal.is_open && m->unrecorded > s->unrecorded) {
         s->unrecorded = (enum lifecycle_gap_reason)m->unrecorded;
+    }
+    s->ends = (struct lifecycle_ends){0};
+    if (m->init_crc32c != 0 && fold_rules(f->txn) >= VIEW_RULES_16) {
+        s->ends = (struct lifecycle_ends){m->init_crc32c, m->video_end_ticks, m->audio_end_ticks};
     }
     s->append_ms = f->record->append_ms;
     s->waited_ms = waited_ms;

@@ -8,7 +8,7 @@
 #define VERSION     1
 #define FROM_CAMERA 0x80U /* in the byte of the origin */
 
-enum { START_DISCONTINUITY = 1, START_SKIPS = 2 };
+enum { START_DISCONTINUITY = 1, START_SKIPS = 2, START_JOINS = 4, START_SESSION_JOINS = 8 };
 enum { PART_INDEPENDENT = 1, PART_PENDING = 2 };
 
 /* --- Memory --- */
@@ -385,8 +385,10 @@ int lifecycle_put_rendition(struct fold_txn *txn, const struct lifecycle_channel
     bytes_put_be64(&b, (uint64_t)r->worker_epoch);
     bytes_put_be64(&b, (uint64_t)r->session_epoch);
     bytes_put_be64(&b, r->start_msn);
-    bytes_put_u8(&b, (uint8_t)((r->start_discontinuity ? START_DISCONTINUITY : 0) |
-                               (r->start_skips ? START_SKIPS : 0)));
+    bytes_put_u8(&b,
+                 (uint8_t)((r->start_discontinuity ? START_DISCONTINUITY : 0) |
+                           (r->start_skips ? START_SKIPS : 0) | (r->start_joins ? START_JOINS : 0) |
+                           (r->session_joins ? START_SESSION_JOINS : 0)));
     bytes_put_be64(&b, r->next_msn);
     bytes_put_be32(&b, r->peak_bandwidth);
     bytes_put_u8(&b, r->dependent);
@@ -420,6 +422,8 @@ int lifecycle_decode_rendition(const uint8_t *value, size_t len, struct lifecycl
     const unsigned start = cursor_u8(&c);
     ret->start_discontinuity = (start & START_DISCONTINUITY) != 0;
     ret->start_skips = (start & START_SKIPS) != 0;
+    ret->start_joins = (start & START_JOINS) != 0;
+    ret->session_joins = (start & START_SESSION_JOINS) != 0;
     ret->next_msn = cursor_be64(&c);
     ret->peak_bandwidth = cursor_be32(&c);
     ret->dependent = cursor_u8(&c) != 0;
@@ -465,7 +469,9 @@ enum {
     SEGMENT_DISCONTINUITY = 1,
     SEGMENT_COMPLETE = 2,
     SEGMENT_ENDS_PAUSE = 4,
-    SEGMENT_LATE_GAP = 8
+    SEGMENT_LATE_GAP = 8,
+    SEGMENT_JOINS = 16,
+    SEGMENT_HAS_ENDS = 32
 };
 
 void lifecycle_encode_segment(struct bytes *b, const struct lifecycle_segment *s)
@@ -478,10 +484,17 @@ void lifecycle_encode_segment(struct bytes *b, const struct lifecycle_segment *s
     bytes_put_be64(b, (uint64_t)s->bytes_before);
     bytes_put_be32(b, s->init);
     bytes_put_be32(b, s->discontinuities);
-    bytes_put_u8(b, (uint8_t)((s->discontinuity ? SEGMENT_DISCONTINUITY : 0) |
-                              (s->complete ? SEGMENT_COMPLETE : 0) |
-                              (s->ends_pause ? SEGMENT_ENDS_PAUSE : 0) |
-                              (s->is_late_gap ? SEGMENT_LATE_GAP : 0)));
+    bytes_put_u8(
+        b,
+        (uint8_t)((s->discontinuity ? SEGMENT_DISCONTINUITY : 0) |
+                  (s->complete ? SEGMENT_COMPLETE : 0) | (s->ends_pause ? SEGMENT_ENDS_PAUSE : 0) |
+                  (s->is_late_gap ? SEGMENT_LATE_GAP : 0) | (s->joins ? SEGMENT_JOINS : 0) |
+                  (s->ends.init_crc32c != 0 ? SEGMENT_HAS_ENDS : 0)));
+    if (s->ends.init_crc32c != 0) {
+        bytes_put_be32(b, s->ends.init_crc32c);
+        bytes_put_be32(b, (uint32_t)s->ends.video_ticks);
+        bytes_put_be32(b, (uint32_t)s->ends.audio_ticks);
+    }
     bytes_put_be16(b, (uint16_t)s->n_extents);
     for (unsigned i = 0; i < s->n_extents; i++) {
         text_put(b, s->extents[i].object);
@@ -586,6 +599,12 @@ static int decode_segment(struct lifecycle_segment *s, const uint8_t *value, siz
     s->complete = (flags & SEGMENT_COMPLETE) != 0;
     s->ends_pause = (flags & SEGMENT_ENDS_PAUSE) != 0;
     s->is_late_gap = (flags & SEGMENT_LATE_GAP) != 0;
+    s->joins = (flags & SEGMENT_JOINS) != 0;
+    if ((flags & SEGMENT_HAS_ENDS) != 0) {
+        s->ends.init_crc32c = cursor_be32(&c);
+        s->ends.video_ticks = (int32_t)cursor_be32(&c);
+        s->ends.audio_ticks = (int32_t)cursor_be32(&c);
+    }
     take_extents(&c, x);
     int rc = cursor_ok(&c) ? take_parts(&c, x, s) : WEIR_ECORRUPT;
     free(x);

@@ -46,7 +46,8 @@ TABLE(broadcast_renditions, "r", "A rendition, as it was last started.",
       .value = AS_CUSTOM("u8 1, u8 id, name, codecs; be32 width, height, frames per 1000 s, "
                          "bandwidth, part target ms, target duration ms and init; init object; "
                          "be64 worker epoch, session epoch and start msn; "
-                         "u8 start (1 discontinuity, 2 in the same session), "
+                         "u8 start (1 discontinuity, 2 in the same session, 4 joins, "
+                         "8 its session joins), "
                          "be64 next msn, be32 peak bandwidth, u8 dependent[, u8 traits[, "
                          "u8 is paused]]"),
       .with_channel = ERASED_BY("broadcast_delete"),
@@ -61,7 +62,8 @@ TABLE(broadcast_segments, "s", "A segment with its parts.",
       .key = {CHANNEL_PART, BROADCAST_PART, PART("rendition", U8), PART("msn", U64)},
       .value = AS_CUSTOM("u8 1; be64 start us, wall ms, append ms, us before and bytes before; "
                          "be32 init, be32 discontinuities, u8 flags (1 discontinuity, "
-                         "2 complete, 4 ends a pause, 8 a gap that was pending), "
+                         "2 complete, 4 ends a pause, 8 a gap that was pending, 16 joins, "
+                         "32 has ends)[, be32 crc32c of init, video end and audio end], "
                          "be16 extents (object name, u8 nodes, node ...), "
                          "be16 parts (be32 duration us, be32 size, be32 crc32c, be64 position, "
                          "be16 extent, u8 flags (1 independent, 2 pending))"

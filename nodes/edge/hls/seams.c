@@ -15,7 +15,7 @@ struct seam_source seam_source_of(const struct lifecycle_segment *s)
                                 .init = s->init,
                                 .is_missing = !lifecycle_segment_is_recorded(s),
                                 .is_gap = s->unrecorded != GAP_NONE,
-                                .discontinuity = s->discontinuity,
+                                .discontinuity = lifecycle_segment_breaks(s),
                                 .starts_with_key = s->n_parts == 0 || s->parts[0].independent};
 }
 

@@ -62,7 +62,7 @@ struct playlist_segment edge_playlist_segment(const struct lifecycle_segment *s)
                                      .duration_us = s->duration_us,
                                      .size = (uint32_t)MIN(s->size, UINT32_MAX),
                                      .init = s->init,
-                                     .discontinuity = s->discontinuity,
+                                     .discontinuity = lifecycle_segment_breaks(s),
                                      .complete = s->complete,
                                      .removed = !lifecycle_segment_is_playable(s)};
 }
@@ -70,6 +70,7 @@ struct playlist_segment edge_playlist_segment(const struct lifecycle_segment *s)
 struct playlist_segment edge_recorded_segment(const struct lifecycle_segment *s)
 {
     struct playlist_segment listed = edge_playlist_segment(s);
+    listed.discontinuity = s->discontinuity; /* a stand-in may precede a join */
     listed.gap = s->unrecorded != GAP_NONE;
     listed.removed = !lifecycle_segment_is_recorded(s);
     return listed;

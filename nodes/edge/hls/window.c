@@ -89,7 +89,7 @@ void edge_window_list(struct edge *e, const struct lifecycle_channel *c,
         const struct lifecycle_segment *first = r->segments[r->n_segments - n];
         ret->discontinuity_sequence =
             (r->id == 0 ? first->discontinuities : discontinuities(c, first)) -
-            (first->discontinuity ? 1 : 0);
+            (lifecycle_segment_breaks(first) ? 1 : 0);
     }
 }
 

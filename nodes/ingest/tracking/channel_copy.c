@@ -21,7 +21,10 @@
 #define RECORDED_FORMAT  "[I, I, I]"
 #define RENDITION_FORMAT "{s:i, s:s, s:i, s:I, s:I, s:i, s:I, s:o}"
 #define PART_TARGET      "part_target_ms"
-#define PAUSED           "paused"    /* one more member of it, during a pause */
+#define PAUSED           "paused" /* one more member of it, during a pause */
+#define JOINS            "joins"  /* another one, if its session has joined */
+#define ENDS             "ends"   /* of its newest segment, if they are known */
+#define ENDS_FORMAT      "[I, i, i]"
 #define SEGMENT_FORMAT   "[I, I, b]" /* number, start, whether it begins with a key frame */
 
 struct rendition_memory {
@@ -80,6 +83,21 @@ struct recorded_end recorded_end_past_cuts(const struct lifecycle_channel *recor
 
 /* --- Writing --- */
 
+static json_t *with_join(json_t *o, const struct lifecycle_rendition *r)
+{
+    if (r->session_joins) {
+        o = json_with_field(o, JOINS, json_true());
+    }
+    const struct lifecycle_ends *e =
+        r->n_segments > 0 ? &r->segments[r->n_segments - 1]->ends : NULL;
+    if (e == NULL || e->init_crc32c == 0) {
+        return o;
+    }
+    return json_with_field(
+        o, ENDS,
+        json_pack(ENDS_FORMAT, (json_int_t)e->init_crc32c, e->video_ticks, e->audio_ticks));
+}
+
 static json_t *rendition_json(const struct lifecycle_rendition *r)
 {
     json_t *segments = json_array();
@@ -101,7 +119,7 @@ static json_t *rendition_json(const struct lifecycle_rendition *r)
         json_decref(o);
         return NULL;
     }
-    return o;
+    return with_join(o, r);
 }
 
 static json_t *live_json(const struct lifecycle_channel *c)
@@ -183,6 +201,17 @@ static bool parse_segments(const json_t *list, struct rendition_memory *m)
     return true;
 }
 
+static void parse_join(json_t *o, struct lifecycle_rendition *r)
+{
+    json_int_t crc = 0;
+    int video = 0, audio = 0;
+    r->session_joins = json_object_get(o, JOINS) != NULL;
+    if (r->n_segments > 0 &&
+        json_unpack(json_object_get(o, ENDS), ENDS_FORMAT, &crc, &video, &audio) == 0) {
+        r->segments[r->n_segments - 1]->ends = (struct lifecycle_ends){(uint32_t)crc, video, audio};
+    }
+}
+
 static bool parse_rendition(json_t *o, struct rendition_memory *m)
 {
     struct lifecycle_rendition *r = &m->rendition;
@@ -203,7 +232,11 @@ static bool parse_rendition(json_t *o, struct rendition_memory *m)
     r->next_part = (uint32_t)part;
     r->end_us = end_us;
     r->is_paused = json_object_get(o, PAUSED) != NULL;
-    return str_copy(r->name, sizeof(r->name), name) && parse_segments(segments, m);
+    if (!str_copy(r->name, sizeof(r->name), name) || !parse_segments(segments, m)) {
+        return false;
+    }
+    parse_join(o, r);
+    return true;
 }
 
 /* `m` has room for its renditions. */

@@ -7,7 +7,8 @@
  *   live         name, broadcast, session (its epoch), session_ms, node, encoder, worker (its
  *                epoch), part_ms, end_us, renditions
  *   a rendition  id, name, target_ms, session, msn and part (the next ones), end_us, segments,
- *                part_target_ms (missing from 0.4)
+ *                part_target_ms (missing from 0.4); perhaps joins (true), and ends: [crc32c of
+ *                the init segment, video ticks, audio ticks] of the newest segment
  *   a segment    [msn, start in microseconds, whether it begins with a key frame]
  *
  * `live` has the published video, and may have floor_msn. While a journal is open, the copy also

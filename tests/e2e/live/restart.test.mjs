@@ -45,8 +45,9 @@ async function assertStopOfAllLosesNothing({ cluster, node, send }) {
   await restart(cluster.nodes);
 
   const encoder = send();
-  const hasResumed = async () => /DISCONTINUITY\n/.test((await mediaPlaylist(node, LIVE)).text);
+  const hasResumed = async () => (await mediaPlaylist(node, LIVE)).last > before.last + 2;
   await until('the same playlist continues', hasResumed);
+  assert.doesNotMatch((await mediaPlaylist(node, LIVE)).text, /DISCONTINUITY\n|GAP/);
   encoder.kill('SIGTERM');
   const path = (await recording(node, 'river')).of('source');
   const { uris, text } = await mediaPlaylist(node, path);

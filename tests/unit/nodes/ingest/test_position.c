@@ -81,6 +81,14 @@ static void find(const struct world *w, uint32_t renditions, struct position *re
         assert_int_equal(away.next[i].msn, ret->next[i].msn);
         assert_int_equal(away.next[i].part, ret->next[i].part);
     }
+    struct wire_start start = {0}, start_away = {0};
+    position_join(&w->channel, ret, &start);
+    position_join(copy.live, &away, &start_away);
+    for (unsigned i = 0; i < WIRE_RENDITIONS; i++) {
+        assert_int_equal(start.joins[i].end, start_away.joins[i].end);
+        assert_memory_equal(&start.joins[i].ends, &start_away.joins[i].ends,
+                            sizeof(struct wire_ends));
+    }
     channel_copy_close(&copy);
     bytes_close(&sent);
 }
@@ -303,11 +311,61 @@ static void position__continues_behind_an_incomplete_journal(void **state)
     backlog_close(&w.backlog);
 }
 
+/* The source ends at 7 s, and the lower rendition one part earlier. */
+static void world_after_reconnect(struct world *w)
+{
+    world_init(w);
+    has(w, 0, EPOCH - 1, 0, 3, 0);
+    has(w, 1, EPOCH - 1, 0, 2, 3);
+    w->segments[0][2].ends = (struct lifecycle_ends){0xf0000000, 0, -900};
+    w->segments[1][2].ends = (struct lifecycle_ends){8, 3, 450};
+    backlog_trim(&w->backlog, 7000000);
+}
+
+static void new_session__may_join_only_at_the_end_of_the_source(void **state)
+{
+    struct world w;
+    struct position p;
+    struct wire_start start = {0};
+    (void)state;
+    world_after_reconnect(&w);
+    find(&w, LOWER, &p);
+    position_join(&w.channel, &p, &start);
+    assert_true(start.joins[0].end == 7 * SECOND && start.joins[0].ends.audio_ticks == -900);
+    assert_true(start.joins[1].end == 13 * SECOND / 2 && start.joins[1].ends.init_crc32c == 8);
+    w.channel.floor_msn = 1026;
+    find(&w, LOWER, &p);
+    assert_false(p.may_join);
+    w.channel.floor_msn = 0;
+    backlog_trim(&w.backlog, 9000000);
+    find(&w, LOWER, &p);
+    assert_false(p.may_join || p.discontinuity);
+    backlog_close(&w.backlog);
+}
+
+static void join__whose_input_is_lost_gets_a_discontinuity(void **state)
+{
+    struct world w;
+    struct position p;
+    (void)state;
+    world_after_reconnect(&w);
+    w.renditions[1].session_epoch = EPOCH;
+    w.renditions[1].session_joins = true;
+    find(&w, LOWER, &p);
+    assert_true(p.may_join && !p.discontinuity);
+    backlog_trim(&w.backlog, 9000000);
+    find(&w, LOWER, &p);
+    assert_true(!p.may_join && p.discontinuity);
+    backlog_close(&w.backlog);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(position__continues_behind_an_incomplete_journal),
         cmocka_unit_test(new_worker__continues_watched_renditions_and_leaves_others_paused),
+        cmocka_unit_test(new_session__may_join_only_at_the_end_of_the_source),
+        cmocka_unit_test(join__whose_input_is_lost_gets_a_discontinuity),
         cmocka_unit_test(new_broadcast__starts_at_the_first_key_frame),
         cmocka_unit_test(position__is_missing_without_a_key_frame),
         cmocka_unit_test(new_worker__continues_the_open_segment),

@@ -22,6 +22,8 @@ foreach(name journal preview gaps pending)
 endforeach()
 weir_test(lifecycle_pause SOURCES test_pause.c lifecycle_feed.c
   DEPS views clients/log log proto config base)
+weir_test(lifecycle_join SOURCES test_join.c lifecycle_feed.c
+  DEPS views clients/log log proto config base)
 weir_test(lifecycle_viewers SOURCES test_viewers.c lifecycle_feed.c
   DEPS views clients/log log proto config base)
 weir_test(recording SOURCES ../recording/test_recording.c lifecycle_feed.c DEPS views clients/log log proto config base)
