@@ -7,8 +7,10 @@
 #include "media/image/picture_frame.h"
 #include "media/worker/tone.h"
 
-#define PLANES 4
-#define UNITY  (1 << 16) /* contrast and saturation */
+#define PLANES        4
+#define HD_WIDTH_MIN  1280
+#define SD_HEIGHT_MAX 576
+#define UNITY         (1 << 16) /* contrast and saturation */
 
 void scaler_close(struct scaler *s)
 {
@@ -106,6 +108,25 @@ static int scale_hdr(struct scaler *s, const AVFrame *from, AVFrame *to)
     return av;
 }
 
+/* Players guess missing tags from the size, which scaling changes. These are the guesses of mpv. */
+static void tag_colours(const AVFrame *from, AVFrame *to)
+{
+    const bool is_hd = from->width >= HD_WIDTH_MIN || from->height > SD_HEIGHT_MAX;
+    to->colorspace = is_rgb(from) ? AVCOL_SPC_SMPTE170M : from->colorspace; /* swscale's choice */
+    to->color_primaries = from->color_primaries;
+    to->color_trc = from->color_trc;
+    if (to->colorspace == AVCOL_SPC_UNSPECIFIED) {
+        to->colorspace = is_hd ? AVCOL_SPC_BT709 : AVCOL_SPC_SMPTE170M;
+    }
+    if (to->color_primaries == AVCOL_PRI_UNSPECIFIED) {
+        const bool is_wide = to->colorspace == AVCOL_SPC_BT2020_NCL;
+        to->color_primaries = is_wide ? AVCOL_PRI_BT2020 : AVCOL_PRI_BT709;
+    }
+    if (to->color_trc == AVCOL_TRC_UNSPECIFIED) {
+        to->color_trc = AVCOL_TRC_BT709;
+    }
+}
+
 int scaler_run(struct scaler *s, const AVFrame *from, AVFrame *to)
 {
     if (tone_is_hdr(from)) {
@@ -114,8 +135,6 @@ int scaler_run(struct scaler *s, const AVFrame *from, AVFrame *to)
     if (s->deep != NULL) {
         scaler_close(s);
     }
-    to->colorspace = is_rgb(from) ? AVCOL_SPC_SMPTE170M : from->colorspace; /* swscale's choice */
-    to->color_primaries = from->color_primaries;
-    to->color_trc = from->color_trc;
+    tag_colours(from, to);
     return lanczos_applies(from, to) ? lanczos_run(&s->lanczos, from, to) : scale(s, from, to);
 }

@@ -9,10 +9,11 @@
 #define STEPS       1024 /* of a signal: 10 bits */
 #define LIGHT_STEPS 4096
 #define WHITE_NITS  203.0
-#define KNEE        0.6f /* light below it is unchanged; 1 is diffuse white */
+#define KNEE        0.1f /* light below it is unchanged; 1 is diffuse white */
 #define GAMMA       2.2
 
 struct curve {
+    float peak;         /* the light that becomes white */
     float light[STEPS]; /* by signal, in full range */
     float grey[STEPS];  /* SDR luma by HDR luma, both in limited range */
 };
@@ -48,24 +49,30 @@ static int step_of(float value, int steps)
     return step < steps ? step : steps - 1;
 }
 
-/* The factor that brings this light below 1. */
-static float gain_for(float light)
+/* The factor that brings this light to 1 or below. Above the knee it is Reinhard's curve, extended
+ * to reach 1 at the peak. */
+static float gain_for(const struct curve *c, float light)
 {
     if (light <= KNEE) {
         return 1;
     }
-    float above = light - KNEE;
-    return (KNEE + (1 - KNEE) * above / (above + 1 - KNEE)) / light;
+    if (light >= c->peak) {
+        return 1 / light;
+    }
+    const float above = light - KNEE, range = c->peak - KNEE;
+    const float lift = 1 + (above * (1 - KNEE) / (range * range));
+    return (KNEE + ((1 - KNEE) * above * lift / (above + 1 - KNEE))) / light;
 }
 
 static void make_curve(struct curve *c, double (*nits)(double signal))
 {
+    c->peak = (float)(nits(1) / WHITE_NITS);
     for (int i = 0; i < STEPS; i++) {
         c->light[i] = (float)(nits((double)i / (STEPS - 1)) / WHITE_NITS);
     }
     for (int i = 0; i < STEPS; i++) {
         float light = c->light[step_of((float)(i - 64) / 876, STEPS)];
-        c->grey[i] = 16 + 219 * signal_of[step_of(light * gain_for(light), LIGHT_STEPS)];
+        c->grey[i] = 16 + 219 * signal_of[step_of(light * gain_for(c, light), LIGHT_STEPS)];
     }
 }
 
@@ -98,7 +105,7 @@ static struct colour map_colour(const struct curve *c, int luma, int cb, int cr)
     float r = 1.6605f * wide_r - 0.5876f * wide_g - 0.0728f * wide_b;
     float g = -0.1246f * wide_r + 1.1329f * wide_g - 0.0083f * wide_b;
     float b = -0.0182f * wide_r - 0.1006f * wide_g + 1.1187f * wide_b;
-    float gain = gain_for(larger(r, larger(g, b)));
+    float gain = gain_for(c, larger(r, larger(g, b)));
     r = signal_of[step_of(r * gain, LIGHT_STEPS)];
     g = signal_of[step_of(g * gain, LIGHT_STEPS)];
     b = signal_of[step_of(b * gain, LIGHT_STEPS)];

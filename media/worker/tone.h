@@ -1,5 +1,6 @@
-/* Maps HDR pictures (PQ or HLG, BT.2020) to SDR (BT.709). Diffuse white, 203 nits, stays near
- * white; brighter colours are compressed and keep their hue. Pure; any thread. */
+/* Maps HDR pictures (PQ or HLG, BT.2020) to SDR (BT.709). Shadows are unchanged, and brighter
+ * colours are compressed and keep their hue. Diffuse white, 203 nits, gets about 77 % of the signal,
+ * which leaves the rest for highlights. Pure; any thread. */
 #ifndef MEDIA_WORKER_TONE_H
 #define MEDIA_WORKER_TONE_H
 

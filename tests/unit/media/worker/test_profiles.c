@@ -14,6 +14,7 @@
 #include "media/worker/encoding/deinterlace.h"
 #include "media/worker/encoding/file_encoder.h"
 #include "media/worker/scaler.h"
+#include "media/worker/tone.h"
 
 #define WIDTH       192
 #define HEIGHT      128
@@ -261,6 +262,74 @@ static void scaler__uses_one_filter_wherever_frames_are_allocated(void **state)
     }
 }
 
+static void assert_matrix(int width, int height, enum AVColorSpace tag, enum AVColorSpace expected)
+{
+    struct scaler scaler = {0};
+    AVFrame *from = dark_frame(width, height, AV_PIX_FMT_YUV420P);
+    AVFrame *to = dark_frame(WIDTH, HEIGHT, AV_PIX_FMT_YUV420P);
+    from->colorspace = tag;
+    assert_true(scaler_run(&scaler, from, to) >= 0);
+    assert_int_equal(to->colorspace, expected);
+    assert_true(to->color_primaries == AVCOL_PRI_BT709 && to->color_trc == AVCOL_TRC_BT709);
+    av_frame_free(&from);
+    av_frame_free(&to);
+    scaler_close(&scaler);
+}
+
+static void scaler__tags_what_players_guess_for_the_source(void **state)
+{
+    (void)state;
+    assert_matrix(1280, 720, AVCOL_SPC_UNSPECIFIED, AVCOL_SPC_BT709);
+    assert_matrix(1280, 536, AVCOL_SPC_UNSPECIFIED, AVCOL_SPC_BT709);
+    assert_matrix(720, 1280, AVCOL_SPC_UNSPECIFIED, AVCOL_SPC_BT709);
+    assert_matrix(854, 480, AVCOL_SPC_UNSPECIFIED, AVCOL_SPC_SMPTE170M);
+    assert_matrix(854, 480, AVCOL_SPC_BT709, AVCOL_SPC_BT709);
+    assert_matrix(1280, 720, AVCOL_SPC_BT470BG, AVCOL_SPC_BT470BG);
+}
+
+/* Both from 0 to 1, without the limited range. */
+static double mapped_grey(enum AVColorTransferCharacteristic transfer, double signal)
+{
+    AVFrame *from = dark_frame(2, 2, AV_PIX_FMT_YUV420P10);
+    AVFrame *to = dark_frame(2, 2, AV_PIX_FMT_YUV420P);
+    const uint16_t luma = (uint16_t)(64.5 + (876 * signal)), line[] = {luma, luma}, neutral = 512;
+    memcpy(line_of(from, 0), line, sizeof(line));
+    memcpy(line_of(from, 1), line, sizeof(line));
+    memcpy(from->data[1], &neutral, sizeof(neutral));
+    memcpy(from->data[2], &neutral, sizeof(neutral));
+    tone_map(from, transfer, to);
+    const double grey = (to->data[0][0] - 16) / 219.0;
+    av_frame_free(&from);
+    av_frame_free(&to);
+    return grey;
+}
+
+/* The values are from ffmpeg 5.1, with zscale=t=linear:npl=100,tonemap=hable:desat=0. */
+static void hlg__keeps_its_highlights_like_hable(void **state)
+{
+    static const struct {
+        double signal;
+        int grey;
+    } steps[] = {{0.1, 26},   {0.25, 65}, {0.38, 97},  {0.5, 125}, {0.6, 149},  {0.7, 178},
+                 {0.75, 193}, {0.8, 207}, {0.85, 222}, {0.9, 234}, {0.95, 246}, {1, 255}};
+    (void)state;
+    for (size_t i = 0; i < sizeof(steps) / sizeof(steps[0]); i++) {
+        const int grey = (int)(255 * mapped_grey(AVCOL_TRC_ARIB_STD_B67, steps[i].signal));
+        assert_in_range(grey, steps[i].grey - 8, steps[i].grey + 8);
+    }
+}
+
+/* 203, 400, 1,000 and 4,000 nits. */
+static void pq__keeps_its_highlights_apart(void **state)
+{
+    static const double signals[] = {0.58, 0.652, 0.752, 0.903};
+    (void)state;
+    for (size_t i = 1; i < sizeof(signals) / sizeof(signals[0]); i++) {
+        assert_true(mapped_grey(AVCOL_TRC_SMPTE2084, signals[i]) >
+                    mapped_grey(AVCOL_TRC_SMPTE2084, signals[i - 1]) + 0.05);
+    }
+}
+
 /* Lines 10 and 21 are still. A bar appears in the second field, which is the top one. */
 static void deinterlacer__keeps_still_lines_and_removes_combing(void **state)
 {
@@ -298,6 +367,9 @@ int main(void)
         cmocka_unit_test(file_segments__take_odd_sizes_and_formats),
         cmocka_unit_test(scaler__keeps_the_contrast_of_fine_stripes),
         cmocka_unit_test(scaler__uses_one_filter_wherever_frames_are_allocated),
+        cmocka_unit_test(scaler__tags_what_players_guess_for_the_source),
+        cmocka_unit_test(hlg__keeps_its_highlights_like_hable),
+        cmocka_unit_test(pq__keeps_its_highlights_apart),
         cmocka_unit_test(deinterlacer__keeps_still_lines_and_removes_combing),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
