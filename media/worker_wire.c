@@ -13,7 +13,9 @@
 #define RANGE_SIZE        ((size_t)12)
 
 enum part_flags { PART_INDEPENDENT = 1, PART_LAST = 2, PART_ENDS = 4 };
-enum rendition_state { STATE_PAUSED = 1, STATE_JOINS = 2 };
+enum rendition_state { STATE_PAUSED = 1, STATE_JOINS = 2, STATE_LAST_TRAIT = 4 };
+enum start_flags { START_MARKS_ENDS = 1, START_MIXES = 2 };
+#define LAST_TRAIT 128 /* the flags have no room for it */
 
 /* --- Frames --- */
 
@@ -102,7 +104,7 @@ static void put_ends(struct bytes *out, const struct wire_ends *ends)
 
 static void put_joins(struct bytes *out, const struct wire_start *m)
 {
-    bytes_put_u8(out, 1);
+    bytes_put_u8(out, START_MARKS_ENDS | (m->mixes_to_stereo ? START_MIXES : 0));
     for (uint8_t i = 0; i < WIRE_RENDITIONS; i++) {
         if (m->joins[i].ends.init_crc32c != 0) {
             bytes_put_u8(out, i);
@@ -255,7 +257,8 @@ void wire_put_rendition(struct bytes *out, const struct wire_rendition *m)
     bytes_put_u8(out, m->rendition);
     bytes_put_u8(out, (uint8_t)(m->traits << 1 | m->discontinuity));
     bytes_put_u8(out, (uint8_t)codecs_len);
-    bytes_put_u8(out, (uint8_t)((m->paused ? STATE_PAUSED : 0) | (m->joins ? STATE_JOINS : 0)));
+    bytes_put_u8(out, (uint8_t)((m->paused ? STATE_PAUSED : 0) | (m->joins ? STATE_JOINS : 0) |
+                                ((m->traits & LAST_TRAIT) != 0 ? STATE_LAST_TRAIT : 0)));
     bytes_put_le32(out, m->width);
     bytes_put_le32(out, m->height);
     bytes_put_le32(out, m->bandwidth);
@@ -359,8 +362,10 @@ static struct wire_ends get_ends(struct cursor *c)
 
 static void get_joins(struct cursor *c, struct wire_start *m)
 {
-    m->marks_ends = cursor_u8(c) == 1;
-    c->failed |= !m->marks_ends;
+    const uint8_t flags = cursor_u8(c);
+    m->marks_ends = (flags & START_MARKS_ENDS) != 0;
+    m->mixes_to_stereo = (flags & START_MIXES) != 0;
+    c->failed |= !m->marks_ends || flags > (START_MARKS_ENDS | START_MIXES);
     while (cursor_ok(c) && cursor_left(c) > 0) {
         const uint8_t i = cursor_u8(c);
         const int64_t end = (int64_t)cursor_le64(c);
@@ -509,6 +514,7 @@ int wire_get_rendition(const struct wire_frame *f, struct wire_rendition *ret)
     size_t codecs_len = cursor_u8(&c);
     const uint8_t state = cursor_u8(&c);
     ret->paused = (state & STATE_PAUSED) != 0;
+    ret->traits |= (state & STATE_LAST_TRAIT) != 0 ? LAST_TRAIT : 0;
     ret->joins = (state & STATE_JOINS) != 0;
     ret->width = cursor_le32(&c);
     ret->height = cursor_le32(&c);

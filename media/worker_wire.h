@@ -25,8 +25,8 @@
  *                     1 number, 16 name, and 20 bytes as above; may be missing: 1 zero, 4 bits of
  *                     what is made on demand, 4 bits of the renditions that begin paused; only
  *                     for even parts: 4 ticks of the GOP before the first key frame (0: none);
- *                     only if parts get their ends: 1 one, then for each rendition that may join
- *                     1 number, 8 time of its end in ticks, 12 ends
+ *                     may be missing: 1 flags (1 parts get their ends, 2 mixes to stereo), then
+ *                     for each rendition that may join 1 number, 8 its end in ticks, 12 ends
  *   VIDEO_CONFIG, AUDIO_CONFIG   as in codec.h
  *   VIDEO         0 8 dts, ticks    8 4 composition, ticks    12 1 key frame
  *                13   a sample as in MP4
@@ -34,7 +34,8 @@
  *   AUDIO         0 8 time, samples    8   one frame
  *   FINISH, END, BEAT   nothing
  *   RENDITION     0 1 rendition    1 1 flags (1 discontinuity; above it the bits of enum
- *                     rendition_trait)    2 1 length of codecs    3 1 (1 paused, 2 joins)
+ *                     rendition_trait)    2 1 length of codecs    3 1 (1 paused, 2 joins,
+ *                     4 RENDITION_SURROUND)
  *                 4 4 width    8 4 height    12 4 bits per second, peak
  *                16 4 frames per 1000 s    20 4 target duration in ms
  *                24 8 number of its first segment    32   codecs, then the init segment
@@ -160,7 +161,8 @@ struct wire_start {
     uint32_t on_demand, paused;
     bool has_even_parts; /* these two as in packager_options; only with a plan */
     uint32_t gop_ticks;
-    bool marks_ends; /* only with even parts */
+    bool marks_ends;      /* only with even parts */
+    bool mixes_to_stereo; /* only with that: all renditions but the source get stereo */
     struct wire_join joins[WIRE_RENDITIONS];
 };
 

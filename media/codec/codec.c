@@ -369,3 +369,9 @@ bool codec_audio_equal(const struct codec_audio *a, const struct codec_audio *b)
            (n_more == 0 || (n_more == sizeof(no_sbr) && common == 2 &&
                             memcmp(more + common, no_sbr, n_more) == 0));
 }
+
+bool codec_audio_is_surround(const struct codec_audio *audio)
+{
+    return audio->id == CODEC_AAC && strcmp(audio->name, "mp4a.40.2") == 0 &&
+           aac_channel_config(audio->config, audio->config_len) > 2;
+}

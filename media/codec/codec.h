@@ -89,6 +89,8 @@ size_t codec_audio_silence(const struct codec_audio *audio, uint8_t ret_frame[CO
 /* True when every browser decodes it: H.264 with 8 bits and 4:2:0, and AAC. `codecs` starts with
  * the name of the video codec. */
 bool codec_is_common(const char *codecs);
+/* True for AAC-LC with more than two channels in a numbered layout, such as 5.1. */
+bool codec_audio_is_surround(const struct codec_audio *audio);
 bool codec_audio_equal(const struct codec_audio *a, const struct codec_audio *b);
 
 #endif

@@ -8,8 +8,9 @@
 #include "media/package/cmaf.h"
 #include "media/package/rendition.h"
 
-#define FAST_TICKS  (CMAF_VIDEO_HZ / 40)
-#define FAST_FRAMES 8 /* enough to tell */
+#define FAST_TICKS     (CMAF_VIDEO_HZ / 40)
+#define COPY_LINES_MAX 1080
+#define FAST_FRAMES    8 /* enough to tell */
 
 static void see_video(struct plan_input *in, const struct wire_video *frame)
 {
@@ -56,8 +57,9 @@ void plan_see(struct plan_input *in, const struct wire_track *t)
     } else if (t->type == WIRE_AUDIO_CONFIG && t->track > 0) {
         in->audio_tracks |= 1u << t->track;
     } else if (t->type == WIRE_AUDIO_CONFIG) {
-        in->opus = codec_audio_parse(t->config, t->config_len, &audio, NULL) == 0 &&
-                   audio.id == CODEC_OPUS;
+        const bool is_valid = codec_audio_parse(t->config, t->config_len, &audio, NULL) == 0;
+        in->opus = is_valid && audio.id == CODEC_OPUS;
+        in->surround = is_valid && codec_audio_is_surround(&audio);
     }
 }
 
@@ -125,13 +127,25 @@ static bool add_ladder(struct plan *plan, const struct plan_input *in, const cha
     return any;
 }
 
+bool plan_converts_audio(const struct plan_input *in)
+{
+    return in->opus || (in->surround && in->mixes_to_stereo);
+}
+
+/* An encoded copy has AAC too. It does not replace a larger source in another codec. */
+static bool needs_track_with_aac(const struct plan_input *in, bool encodes, bool keyless)
+{
+    const bool is_replaced = keyless || in->flawed || (!in->common && in->lines <= COPY_LINES_MAX);
+    return plan_converts_audio(in) && in->lines > 0 && !(encodes && is_replaced);
+}
+
 bool plan_make(const struct plan_input *in, const char *ladder, bool keyless, struct plan *plan)
 {
     bool own_ladder = in->common_track || (in->common && in->video_tracks != 0);
     *plan = (struct plan){0};
     bool encodes = !own_ladder && in->lines > 0 &&
                    add_ladder(plan, in, ladder, keyless || in->flawed || !in->common);
-    add_tracks(plan, "track", in->video_tracks | (in->opus && in->common && !(encodes && keyless)));
+    add_tracks(plan, "track", in->video_tracks | needs_track_with_aac(in, encodes, keyless));
     if (in->audio_tracks != 0 || strstr(ladder, "audio") != NULL) {
         plan_add(plan, "audio");
     }
@@ -159,7 +173,7 @@ static const char *copy_name(const struct plan_input *in, const struct plan *wan
 }
 
 /* With rare key frames, video could not resume in time. With several audio tracks, recordings have
- * their sound only in its own renditions. */
+ * their sound only in its own renditions. They also need the full size with AAC. */
 uint32_t plan_pausable(const struct plan_input *in, const struct plan *wanted, bool replaces_source,
                        const struct plan *numbered)
 {
@@ -172,8 +186,8 @@ uint32_t plan_pausable(const struct plan_input *in, const struct plan *wanted, b
         } else if (kind == RENDITION_ENCODED && !replaces_source &&
                    strcmp(numbered->names[i], copy) != 0) {
             video |= 1u << i;
-        } else if (strcmp(numbered->names[i], "track0") == 0) {
-            video |= in->keyless_ms <= PLAN_KEYLESS_MS ? 1u << i : 0;
+        } else if (strcmp(numbered->names[i], RENDITION_WITH_AAC) == 0) {
+            video |= in->keyless_ms <= PLAN_KEYLESS_MS && !plan_converts_audio(in) ? 1u << i : 0;
         }
     }
     return sound == 1u << plan_find(numbered, "audio") ? video | sound : video;

@@ -15,8 +15,9 @@ struct plan_input {
     enum codec_video_id codec;
     bool common, common_track; /* every browser decodes the video of track 0; of another track */
     bool opus, captions;
-    bool flawed;                         /* track 0 has been interlaced, or has had open GOPs */
-    bool fast;                           /* above 40 frames a second */
+    bool surround, mixes_to_stereo; /* as in codec.h; the caller sets the second, as in START */
+    bool flawed;                    /* track 0 has been interlaced, or has had open GOPs */
+    bool fast;                      /* above 40 frames a second */
     unsigned video_tracks, audio_tracks; /* a bit for each, from 1 on */
     uint32_t keyless_ms;                 /* the longest time without a key frame, less pauses */
     int64_t last_dts, open_ticks;        /* since the last key frame */
@@ -24,6 +25,9 @@ struct plan_input {
 };
 
 void plan_see(struct plan_input *in, const struct wire_track *input);
+
+/* True if master playlists need other audio than the source's. */
+bool plan_converts_audio(const struct plan_input *in);
 
 struct plan {
     char names[WIRE_RENDITIONS][WIRE_NAME_SIZE]; /* by number; "": none; 0 is the source's */

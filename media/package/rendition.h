@@ -15,6 +15,7 @@
 
 #define RENDITION_LIVE_TEXT "live-"
 #define RENDITION_TEXT      "text-"
+#define RENDITION_WITH_AAC  "track0" /* the source's video, with stereo AAC */
 
 enum rendition_kind {
     RENDITION_SOURCE, /* also any unknown name */
@@ -33,7 +34,8 @@ enum rendition_trait {
     /* The codecs of its pictures, without the placeholder's. */
     RENDITION_COMMON = 16, /* as codec_is_common */
     RENDITION_HEVC = 32,
-    RENDITION_RARE = 64, /* AV1, or a higher profile of H.264 */
+    RENDITION_RARE = 64,      /* AV1, or a higher profile of H.264 */
+    RENDITION_SURROUND = 128, /* its audio has more than two channels; from rules level 16 on */
 };
 
 struct rendition {

@@ -97,8 +97,8 @@ int sink_config(void *data, const struct codec_video *video, const struct codec_
     struct wire_rendition *r = &s->rendition;
     (void)first_msn; /* the next part has the number */
     sound_close(&s->converted);
-    if (r->rendition != 0 && audio != NULL && audio->id != CODEC_AAC) {
-        int rc = sound_config(&s->converted, audio, NULL);
+    if (r->rendition != 0 && audio != NULL && sound_needs_conversion(audio, &s->outlet->start)) {
+        int rc = sound_convert(&s->converted, audio, NULL);
         if (rc < 0) {
             return rc;
         }
@@ -109,6 +109,9 @@ int sink_config(void *data, const struct codec_video *video, const struct codec_
     join_config(&s->join, &s->init, audio);
     cmaf_codecs(video, audio, r->codecs);
     sink_add_traits(s, video != NULL ? traits_of(video) : 0);
+    if (audio != NULL && s->outlet->start.mixes_to_stereo && codec_audio_is_surround(audio)) {
+        sink_add_traits(s, RENDITION_SURROUND);
+    }
     r->discontinuity = again;
     r->width = video != NULL ? video->display_width : 0;
     r->height = video != NULL ? video->height : 0;

@@ -25,7 +25,7 @@ struct sink {
     uint64_t resume_msn; /* the first segment with which it may resume */
     struct outlet *outlet;
     struct chunker chunker;
-    struct sound converted; /* of a rendition that gets Opus, unless it is the source */
+    struct sound converted; /* of a rendition that gets Opus or 5.1, unless it is the source */
     struct join join;
     bool has_begun;      /* it has had a part, or a pause */
     bool thin, was_thin; /* now; in the open segment */

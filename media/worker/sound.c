@@ -19,12 +19,23 @@ void sound_close(struct sound *s)
 
 int sound_config(struct sound *s, const struct codec_audio *in, struct error *err)
 {
+    if (in->id != CODEC_AAC || aac_channel_config(in->config, in->config_len) == 0) {
+        return sound_convert(s, in, err);
+    }
+    sound_close(s);
+    s->codec = *in;
+    return 0;
+}
+
+bool sound_needs_conversion(const struct codec_audio *in, const struct wire_start *start)
+{
+    return in->id != CODEC_AAC || (start->mixes_to_stereo && codec_audio_is_surround(in));
+}
+
+int sound_convert(struct sound *s, const struct codec_audio *in, struct error *err)
+{
     size_t len = 0;
     sound_close(s);
-    if (in->id == CODEC_AAC && aac_channel_config(in->config, in->config_len) != 0) {
-        s->codec = *in;
-        return 0;
-    }
     int rc = downmix_new(in->config, in->config_len, &s->downmix, err);
     const uint8_t *config = rc == 0 ? downmix_config(s->downmix, &len) : NULL;
     return rc < 0 ? rc : codec_audio_parse(config, len, &s->codec, err);

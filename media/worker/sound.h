@@ -21,6 +21,10 @@ void sound_init(struct sound *s);
 void sound_close(struct sound *s);
 /* Discards frames of the old one. Errors as downmix_new; then the track is empty. */
 int sound_config(struct sound *s, const struct codec_audio *input, struct error *err);
+/* The same, but the output is always stereo. */
+int sound_convert(struct sound *s, const struct codec_audio *input, struct error *err);
+/* True if only the source may have this audio. */
+bool sound_needs_conversion(const struct codec_audio *input, const struct wire_start *start);
 /* Gaps become silence; frames for a time that has sound are dropped. Errors as pending_add. */
 int sound_frame(struct sound *s, const struct wire_audio *frame);
 int sound_run(struct sound *s, const struct cmaf_run *run);

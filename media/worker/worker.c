@@ -44,7 +44,7 @@ struct worker {
     unsigned n_chunkers;
     struct moment_clock clock;
     struct follower_part part; /* what the other renditions get with the next one */
-    struct sound converted;    /* their sound, if the source's is Opus */
+    struct sound converted;    /* their sound, if the source's is Opus or 5.1 */
     /* The last configuration sent to the ladder, or one waiting for its key frame. */
     struct codec_video video_config;
     bool video_config_new, has_video;
@@ -88,10 +88,11 @@ static int source_config(void *data, const struct codec_video *video,
     sound_close(&w->converted);
     if (audio == NULL) {
         outlet_warn(&w->outlet, WIRE_WARN_NO_AUDIO, "the encoder sends no audio");
-    } else if (audio->id == CODEC_AAC || !shares_conversion(&w->outlet.start)) {
+    } else if (!sound_needs_conversion(audio, &w->outlet.start) ||
+               !shares_conversion(&w->outlet.start)) {
         w->part.audio = *audio;
     } else {
-        rc = sound_config(&w->converted, audio, NULL);
+        rc = sound_convert(&w->converted, audio, NULL);
         w->part.audio = w->converted.codec;
     }
     if (rc == 0) {
@@ -248,6 +249,15 @@ static int on_audio_config(struct worker *w, const struct wire_frame *f, struct 
     return rc;
 }
 
+static void add_to_source_traits(struct worker *w, unsigned traits)
+{
+    for (unsigned id = 0; id < WIRE_RENDITIONS; id++) {
+        if (id == 0 || strcmp(w->outlet.start.names[id], RENDITION_WITH_AAC) == 0) {
+            sink_add_traits(&w->sinks[id], traits);
+        }
+    }
+}
+
 static void inspect_key_frame(struct worker *w, const struct wire_video *frame)
 {
     struct codec_video *config = &w->video_config;
@@ -259,7 +269,7 @@ static void inspect_key_frame(struct worker *w, const struct wire_video *frame)
     }
     packager_orientation(w->packager, now);
     if (nal_is_open_key(config->id, frame->data, frame->len)) {
-        sink_add_traits(&w->sinks[0], RENDITION_OPEN_GOP);
+        add_to_source_traits(w, RENDITION_OPEN_GOP);
     }
 }
 

@@ -179,7 +179,8 @@ static uint32_t on_demand(const struct feed *f, const struct plan *numbered)
         bits |= plan_pausable(&f->input, &f->wanted, f->replaces_source, numbered);
     }
     if (f->has_sound_failed) {
-        bits &= ~(1u << plan_find(numbered, "audio") | 1u << plan_find(numbered, "track0"));
+        bits &=
+            ~(1u << plan_find(numbered, "audio") | 1u << plan_find(numbered, RENDITION_WITH_AAC));
     }
     return bits;
 }
@@ -208,8 +209,8 @@ static bool plan(struct feed *f, const struct lifecycle_channel *c)
         lacks |= plan_find(&f->tried, name) == 0 && plan_add(&f->tried, name) != 0;
     }
     /* One that may pause can become the source's copy, or fail. */
-    if (f->input.flawed || !f->input.common || f->input.opus || !f->options.on_demand ||
-        f->has_sound_failed) {
+    if (f->input.flawed || !f->input.common || plan_converts_audio(&f->input) ||
+        !f->options.on_demand || f->has_sound_failed) {
         lacks |= (f->start.on_demand & ~on_demand(f, &f->numbered)) != 0;
     }
     return lacks && all_know_plans(f);
@@ -250,6 +251,9 @@ static void prepare_start(struct feed *f, const struct lifecycle_channel *c)
     const bool is_first = f->start.part_ticks == 0;
     const bool has_even_parts =
         is_first ? tracker_rules(f->options.tracker) >= VIEW_RULES_15 : f->start.has_even_parts;
+    if (is_first) {
+        f->input.mixes_to_stereo = tracker_rules(f->options.tracker) >= VIEW_RULES_16;
+    }
     (void)plan(f, c);
     position_start(config, c, &f->backlog, all_know_plans(f) ? &f->wanted : NULL, &f->position,
                    &f->start);
@@ -258,6 +262,7 @@ static void prepare_start(struct feed *f, const struct lifecycle_channel *c)
     }
     if (has_even_parts && tracker_rules(f->options.tracker) >= VIEW_RULES_16) {
         position_join(c, &f->position, &f->start);
+        f->start.mixes_to_stereo = f->input.mixes_to_stereo;
     }
     (void)position_number(c, &f->wanted, &f->numbered);
     position_on_demand(c, &f->numbered, on_demand(f, &f->numbered), &f->position, &f->start);

@@ -4,6 +4,7 @@
 
 #include <libavutil/log.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/param.h>
 
 #include "media/av.h"
@@ -34,7 +35,7 @@ struct reencode {
     /* The present segment */
     struct bytes segment;
     struct follower_part part;
-    struct pending audio;
+    struct pending audio, copied_video;
     uint32_t n_frames;
     struct error err;
 };
@@ -209,7 +210,30 @@ static int extract_audio(struct reencode *r)
     return rc == 0 ? sink_part(&r->sink, &part) : rc;
 }
 
+/* --- The same video with other audio, which the sink converts --- */
+
+static int copy_video(struct reencode *r)
+{
+    struct packager_part part = r->part.part;
+    const struct codec_audio *audio = r->part.audio.config_len > 0 ? &r->part.audio : NULL;
+    int rc = r->part.announces ? sink_config(&r->sink, &r->video, audio, 0, false) : 0;
+    part.video = pending_run(&r->copied_video, r->copied_video.n);
+    if (rc == 0) {
+        rc = sink_part(&r->sink, &part);
+    }
+    pending_drop(&r->copied_video, &part.video);
+    return rc;
+}
+
 /* --- Input --- */
+
+static int convert_segment(struct reencode *r)
+{
+    if (r->what.kind == RENDITION_TRACK) {
+        return copy_video(r);
+    }
+    return r->what.kind == RENDITION_ENCODED ? encode_video(r) : extract_audio(r);
+}
 
 static int survey_sample(void *data, const struct unpack_sample *s)
 {
@@ -224,7 +248,10 @@ static int survey_sample(void *data, const struct unpack_sample *s)
         part->composition = s->facts.composition;
     }
     part->video.len += s->facts.size; /* the limit for the encoded segment */
-    return 0;
+    if (r->what.kind != RENDITION_TRACK) {
+        return 0;
+    }
+    return pending_add(&r->copied_video, s->dts, s->facts, s->data, &r->err);
 }
 
 static int take_segment(struct reencode *r, const struct wire_part *m)
@@ -241,7 +268,7 @@ static int take_segment(struct reencode *r, const struct wire_part *m)
     part->start = m->start;
     part->duration = m->duration;
     part->audio = pending_run(&r->audio, r->audio.n);
-    rc = r->what.kind == RENDITION_ENCODED ? encode_video(r) : extract_audio(r);
+    rc = convert_segment(r);
     r->part.announces = false;
     pending_drop(&r->audio, &part->audio);
     bytes_reset(&r->segment);
@@ -273,6 +300,7 @@ static int on_rendition(struct reencode *r, const struct wire_frame *f)
     r->first_pts = NO_KEYFRAME;
     r->n_undecoded = 0;
     r->outlet.start.target_duration_ms = m.target_duration_ms;
+    r->outlet.start.mixes_to_stereo = (m.traits & RENDITION_SURROUND) != 0;
     r->part = (struct follower_part){.part = {.last = true, .target_ms = m.target_duration_ms},
                                      .announces = true};
     rc = unpack_init(m.init, m.init_len, &r->video, &r->part.audio);
@@ -328,6 +356,7 @@ void reencode_free(struct reencode *r)
     pipeline_close(&r->pipeline);
     sound_close(&r->audio_only);
     pending_close(&r->audio);
+    pending_close(&r->copied_video);
     bytes_close(&r->segment);
     sink_close(&r->sink);
     outlet_close(&r->outlet);
@@ -337,7 +366,8 @@ void reencode_free(struct reencode *r)
 int reencode_new(const char *name, int fd, struct reencode **ret_reencode)
 {
     const struct rendition what = rendition_of(name);
-    if (what.kind != RENDITION_ENCODED && what.kind != RENDITION_SOUND) {
+    if (what.kind != RENDITION_ENCODED && what.kind != RENDITION_SOUND &&
+        strcmp(name, RENDITION_WITH_AAC) != 0) {
         return WEIR_EINVAL;
     }
     struct reencode *r = calloc(1, sizeof(*r));
@@ -353,6 +383,7 @@ int reencode_new(const char *name, int fd, struct reencode **ret_reencode)
     r->pipeline.observer_data = r;
     sound_init(&r->audio_only);
     pending_init(&r->audio);
+    pending_init(&r->copied_video);
     bytes_init(&r->segment, REENCODE_SEGMENT_MAX);
     int rc = request_input(r);
     if (rc != 0) {

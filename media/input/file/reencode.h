@@ -3,7 +3,8 @@
  * The process sends a READ (wire.h) for each input. The node replies with frames of
  * media/worker_wire.h:
  *
- *   RENDITION   an init segment and the target duration; also after a discontinuity, cut or gap
+ *   RENDITION   an init segment, the target duration and the source's traits; also after a
+ *               discontinuity, cut or gap
  *   PART ...    the number, the times and the bytes of a segment, in pieces up to the `last` one
  *   END
  *
@@ -17,7 +18,7 @@
 #define REENCODE_SEGMENT_MAX (512U << 20)
 
 struct reencode;
-/* `name` is that of an encoded rendition, or "audio". The output goes to `fd`. */
+/* `name` is that of an encoded rendition, "audio" or "track0". The output goes to `fd`. */
 int reencode_new(const char *name, int fd, struct reencode **ret_reencode);
 void reencode_free(struct reencode *r);
 /* Returns 1 after END or a refusal, else 0 or an error. */

@@ -10,6 +10,7 @@
 #include "media/codec/codec.h"
 #include "media/package/rendition.h"
 #include "nodes/edge/hls/text.h"
+#include "nodes/services/video/source_copy.h"
 
 #define URI_BYTES    (EDGE_PREFIX_SIZE + 64)
 #define CODECS_BYTES ((2 * LIFECYCLE_CODECS_MAX) + 2)
@@ -25,9 +26,10 @@ static bool has_video(const struct edge_variant *v)
     return rendition_has_video(v->rendition->name);
 }
 
+/* In mono or stereo. */
 static bool has_aac(const struct edge_variant *v)
 {
-    return strstr(v->rendition->codecs, AAC) != NULL;
+    return strstr(v->rendition->codecs, AAC) != NULL && !source_needs_other_audio(v->rendition);
 }
 
 static const char *video_range_of(const struct lifecycle_rendition *r)
@@ -87,7 +89,22 @@ static void omit_other_pictures(struct edge_master *m)
     }
 }
 
-/* Players can't switch the audio codec. */
+/* It has the source's video, and so gives way to the same copy. */
+static void omit_flawed_track(struct edge_master *m)
+{
+    for (unsigned i = 0; i < m->n; i++) {
+        const struct lifecycle_rendition *r = m->list[i].rendition;
+        const bool is_flawed = strcmp(r->name, RENDITION_WITH_AAC) == 0 && source_is_flawed(r);
+        for (unsigned k = 0; is_flawed && k < m->n; k++) {
+            if (source_copy_is(m->list[k].rendition, r)) {
+                remove_at(m, i);
+                return;
+            }
+        }
+    }
+}
+
+/* Players can't switch the audio codec, and not all of them play 5.1. */
 static void omit_other_audio_codecs(struct edge_master *m)
 {
     uint64_t best_with_aac = 0;
@@ -154,6 +171,7 @@ static void choose(struct edge_master *m)
 {
     qsort(m->list, m->n, sizeof(m->list[0]), compare);
     omit_other_pictures(m);
+    omit_flawed_track(m);
     omit_other_audio_codecs(m);
     if (m->options->is_tv && !m->is_live) {
         omit_those_that_save_nothing(m);

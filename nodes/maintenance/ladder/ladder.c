@@ -317,6 +317,9 @@ static void on_measured(struct task *t, const struct storage_report *report)
 static int64_t expected_bytes(const char *quality, struct recording_point source)
 {
     const struct rendition what = rendition_of(quality);
+    if (what.kind == RENDITION_TRACK) {
+        return source.byte + (source.position_us / 1000 * AUDIO_BPS / 8000);
+    }
     const int64_t bps = AUDIO_BPS + rendition_bps(what.lines, what.fps);
     return MIN(source.position_us / 1000 * bps / 8000, source.byte);
 }
@@ -354,6 +357,7 @@ static int prepare(struct task *t, struct recording *r)
     e->all_us = progress.rest.to.position_us;
     e->source = (struct ladder_source){.task = t, .rest = progress.rest};
     e->source.description.target_duration_ms = plan.source.target_duration_ms;
+    e->source.description.traits = plan.source.traits;
     return ladder_decoding_start(r, progress.rest.from.msn, &e->source.rest.from.msn);
 }
 

@@ -6,11 +6,13 @@
 
 #include "media/intake/plan.h"
 #include "media/package/rendition.h"
+#include "nodes/services/video/source_copy.h"
 #include "nodes/site/stream_settings.h"
 #include "views/accounts/private_complete.h"
 #include "views/ladder/cache.h"
 
 #define FAST_MILLI     40000
+#define COPY_LINES_MAX 1080
 #define NOTES_PER_IDLE 4 /* so that a lost one, or a player's full buffer, ends no use */
 /* A rendition that never paused lacks a little at each failover, which is not worth encoding. */
 #define COVERED_PERCENT_MIN 90
@@ -86,12 +88,25 @@ static int note_rendition(void *data, const struct lifecycle_rendition *r)
 static uint32_t rank_of(const struct ladder_name *quality)
 {
     const struct rendition what = rendition_of(quality->text);
+    if (what.kind == RENDITION_TRACK) {
+        return 0;
+    }
     return what.kind == RENDITION_ENCODED ? (2 * what.lines) + (what.fps > 30) : UINT32_MAX;
 }
 
 static int by_rank(const void *a, const void *b)
 {
     return (rank_of(a) > rank_of(b)) - (rank_of(a) < rank_of(b));
+}
+
+/* Other sources have had an encoded copy, which has AAC. Nodes of 0.5 can't make it. */
+static bool needs_track_with_aac(const struct node *node, const struct inventory *in)
+{
+    const struct lifecycle_rendition *source = &in->plan->source;
+    const bool has_copy = source_is_flawed(source) || source_is_mixed(source) ||
+                          (!codec_is_common(source->codecs) && in->input.lines <= COPY_LINES_MAX);
+    return source_needs_other_audio(source) && !has_copy &&
+           views_support(node->views, VIEW_LIFECYCLE, in->recording->channel, VIEW_RULES_16);
 }
 
 static void list_missing(const struct inventory *in, const char *ladder)
@@ -101,9 +116,8 @@ static void list_missing(const struct inventory *in, const char *ladder)
     (void)plan_make(&in->input, ladder, false, &wanted);
     for (unsigned i = 1; i < WIRE_RENDITIONS; i++) {
         const char *name = wanted.names[i];
-        const enum rendition_kind kind = rendition_of(name).kind;
-        if ((kind == RENDITION_ENCODED || (kind == RENDITION_SOUND && in->has_audio)) &&
-            plan_find(&in->complete, name) == 0) {
+        const bool can_be_made = rendition_of(name).kind != RENDITION_SOUND || in->has_audio;
+        if (can_be_made && plan_find(&in->complete, name) == 0) {
             plan->missing[plan->n_missing++] = ladder_quality_of(name);
         }
     }
@@ -131,6 +145,7 @@ int ladder_plan(const struct node *node, struct recording *r, struct ladder_plan
     if (rc != 0) {
         return rc;
     }
+    in.input.opus = needs_track_with_aac(node, &in);
     stream_settings_get(node, r->channel, &settings);
     stream_ladder_or_default(node->config, settings.ladder);
     if ((in.has_paused || settings.encode == CONFIG_ENCODE_ON_DEMAND) &&

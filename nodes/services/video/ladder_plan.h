@@ -9,7 +9,8 @@
 
 struct ladder_plan {
     unsigned n_missing, n_added, n_incomplete;
-    /* Qualities. The smallest video comes first, because it helps the most viewers. */
+    /* Qualities. The source's video with AAC comes first, so that no master playlist mixes audio
+     * codecs. The smallest video follows, because it helps the most viewers. */
     struct ladder_name missing[LIFECYCLE_RENDITIONS_MAX], added[LIFECYCLE_RENDITIONS_MAX];
     struct ladder_name incomplete[LIFECYCLE_RENDITIONS_MAX]; /* added ones that lack frames */
     uint32_t free_id; /* the lowest one that no published rendition has */

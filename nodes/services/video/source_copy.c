@@ -1,6 +1,7 @@
 #include "nodes/services/video/source_copy.h"
 
 #include <assert.h>
+#include <string.h>
 
 #include "media/package/rendition.h"
 #include "views/ladder/cache.h"
@@ -20,6 +21,12 @@ bool source_is_mixed(const struct lifecycle_rendition *source)
 {
     unsigned codecs = source->traits & (RENDITION_COMMON | RENDITION_HEVC | RENDITION_RARE);
     return __builtin_popcount(codecs) > 1;
+}
+
+bool source_needs_other_audio(const struct lifecycle_rendition *source)
+{
+    return strcasestr(source->codecs, ",opus") != NULL ||
+           (source->traits & RENDITION_SURROUND) != 0;
 }
 
 static uint32_t lines_of(const struct lifecycle_rendition *r)

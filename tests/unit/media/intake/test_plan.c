@@ -127,15 +127,29 @@ static void renditions__may_pause_unless_recordings_need_them(void **state)
     assert_int_equal(pausable((struct plan_input){.common = true}, true), 8);
     assert_int_equal(pausable((struct plan_input){.common = true, .audio_tracks = 2}, false), 2);
     struct plan_input opus = {.common = true, .opus = true};
-    assert_int_equal(pausable(opus, false), 2 | 4 | 8);
-    opus.keyless_ms = PLAN_KEYLESS_MS + 1;
     assert_int_equal(pausable(opus, false), 2 | 8);
+    struct plan_input surround = {.common = true, .surround = true, .mixes_to_stereo = true};
+    assert_int_equal(pausable(surround, false), 2 | 8);
+}
+
+static void full_size__always_exists_with_stereo_aac(void **state)
+{
+    (void)state;
+    assert_string_equal(names(H264(720, .surround = true), "360p", false), "360p");
+    assert_string_equal(names(H264(720, .surround = true, .mixes_to_stereo = true), "360p", false),
+                        "360p track0");
+    assert_string_equal(names(H264(720, .opus = true, .flawed = true), "360p", false), "360p full");
+    struct plan_input hevc = {.lines = 1080, .codec = CODEC_HEVC, .opus = true};
+    assert_string_equal(names(&hevc, "360p", false), "360p full");
+    hevc.lines = 2160;
+    assert_string_equal(names(&hevc, "360p", false), "360p full track0");
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(renditions__may_pause_unless_recordings_need_them),
+        cmocka_unit_test(full_size__always_exists_with_stereo_aac),
         cmocka_unit_test(ladder__never_has_more_lines_or_frames_than_the_source),
         cmocka_unit_test(source__that_players_need_otherwise_gets_a_copy),
         cmocka_unit_test(recordings__have_their_codecs_and_tracks),
