@@ -226,6 +226,7 @@ bool edge_rendition_replaced(const struct lifecycle_channel *c,
 struct edge_variant {
     const struct lifecycle_rendition *rendition;
     uint32_t bandwidth, average_bandwidth;
+    bool has_earlier_formats; /* its playlist may reach back to those of the rendition */
 };
 /* Bits per second; 0: unknown. */
 uint32_t edge_average_bandwidth(int64_t bytes, int64_t us);

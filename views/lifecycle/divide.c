@@ -44,6 +44,9 @@ int lifecycle_carry_rendition(struct fold_txn *txn, const struct lifecycle_chann
             return rc;
         }
     }
+    if (r->n_segments == 0 || r->segments[0]->msn >= r->format_msn) {
+        r->format_msn = 0; /* no live playlist has the earlier formats */
+    }
     r->peak_bandwidth = 0;
     r->init = 0;
     memset(r->init_object, 0, sizeof(r->init_object));

@@ -31,19 +31,20 @@
 #include "base/map.h"
 #include "views/views.h"
 
-#define LIFECYCLE_TITLE_MAX      560
-#define LIFECYCLE_CATEGORY_MAX   64
-#define LIFECYCLE_NODE_MAX       63
-#define LIFECYCLE_ENCODER_MAX    128
-#define LIFECYCLE_REASON_MAX     32
-#define LIFECYCLE_NAME_MAX       16 /* rendition: [a-z0-9]{1,16}, not "master", "vod", "thumb" */
-#define LIFECYCLE_CODECS_MAX     64
-#define LIFECYCLE_OBJECT_MAX     81 /* "<16 hex>/<[a-z0-9_-][a-z0-9._-]{0,63}>" */
-#define LIFECYCLE_NODES_MAX      8
-#define LIFECYCLE_RENDITIONS_MAX 16  /* half as many below rules level 5 */
-#define LIFECYCLE_PARTS_MAX      256 /* of one segment; a worker must roll before */
-#define LIFECYCLE_RING_SEGMENTS  64
-#define LIFECYCLE_NO_EPOCH       (-1)
+#define LIFECYCLE_TITLE_MAX          560
+#define LIFECYCLE_CATEGORY_MAX       64
+#define LIFECYCLE_NODE_MAX           63
+#define LIFECYCLE_ENCODER_MAX        128
+#define LIFECYCLE_REASON_MAX         32
+#define LIFECYCLE_NAME_MAX           16 /* rendition: [a-z0-9]{1,16}, not "master", "vod", "thumb" */
+#define LIFECYCLE_CODECS_MAX         64
+#define LIFECYCLE_FORMATS_CODECS_MAX 160
+#define LIFECYCLE_OBJECT_MAX         81 /* "<16 hex>/<[a-z0-9_-][a-z0-9._-]{0,63}>" */
+#define LIFECYCLE_NODES_MAX          8
+#define LIFECYCLE_RENDITIONS_MAX     16  /* half as many below rules level 5 */
+#define LIFECYCLE_PARTS_MAX          256 /* of one segment; a worker must roll before */
+#define LIFECYCLE_RING_SEGMENTS      64
+#define LIFECYCLE_NO_EPOCH           (-1)
 
 /* Reason of a broadcast ended by an operator. Its encoder is refused for a minute, because encoders
  * reconnect by themselves. */
@@ -156,11 +157,20 @@ static inline bool lifecycle_segment_is_pending(const struct lifecycle_segment *
     return false;
 }
 
+/* Covers several formats of a rendition (formats.h). */
+struct lifecycle_formats {
+    uint32_t width, height;                        /* the largest */
+    uint32_t frame_rate_milli;                     /* the highest */
+    char codecs[LIFECYCLE_FORMATS_CODECS_MAX + 1]; /* each once, between commas */
+};
+
 struct lifecycle_rendition {
     uint32_t id; /* the number in records: 0 source, 1 lower rendition, ... */
     char name[LIFECYCLE_NAME_MAX + 1];
     char codecs[LIFECYCLE_CODECS_MAX + 1];
     uint32_t width, height, frame_rate_milli, bandwidth;
+    struct lifecycle_formats earlier;            /* the formats before that one ... */
+    uint64_t format_msn;                         /* ... which begins here; 0: there were none */
     uint32_t part_target_ms, target_duration_ms; /* as first declared: constant for a broadcast */
     uint32_t peak_bandwidth; /* highest of its complete segments, bits per second */
     bool dependent;          /* a segment started without a key frame */

@@ -3,6 +3,7 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "views/lifecycle/formats.h"
 #include "views/lifecycle/peak.h"
 #include "views/lifecycle/pending.h"
 #include "views/origin/priv.h"
@@ -178,6 +179,9 @@ int lifecycle_fold_start(struct lifecycle_fold *f, const Weir__RenditionStart *m
         r->target_duration_ms = m->target_duration_ms;
     } else if (is_paused || m->first_msn > r->next_msn) {
         rc = close_segment(f, r);
+    }
+    if (fold_rules(f->txn) >= VIEW_RULES_16) {
+        formats_note_start(r, m);
     }
     text_copy(r->codecs, sizeof(r->codecs), m->codecs);
     r->width = m->width;

@@ -2,13 +2,20 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "views/lifecycle/formats.h"
 #include "views/recording/priv.h"
 #include "views/text.h"
 
 #define VERSION     1
 #define FROM_CAMERA 0x80U /* in the byte of the origin */
 
-enum { START_DISCONTINUITY = 1, START_SKIPS = 2, START_JOINS = 4, START_SESSION_JOINS = 8 };
+enum {
+    START_DISCONTINUITY = 1,
+    START_SKIPS = 2,
+    START_JOINS = 4,
+    START_SESSION_JOINS = 8,
+    START_FORMATS = 16
+};
 enum { PART_INDEPENDENT = 1, PART_PENDING = 2 };
 
 /* --- Memory --- */
@@ -388,7 +395,11 @@ int lifecycle_put_rendition(struct fold_txn *txn, const struct lifecycle_channel
     bytes_put_u8(&b,
                  (uint8_t)((r->start_discontinuity ? START_DISCONTINUITY : 0) |
                            (r->start_skips ? START_SKIPS : 0) | (r->start_joins ? START_JOINS : 0) |
-                           (r->session_joins ? START_SESSION_JOINS : 0)));
+                           (r->session_joins ? START_SESSION_JOINS : 0) |
+                           (r->format_msn != 0 ? START_FORMATS : 0)));
+    if (r->format_msn != 0) {
+        formats_put(&b, r);
+    }
     bytes_put_be64(&b, r->next_msn);
     bytes_put_be32(&b, r->peak_bandwidth);
     bytes_put_u8(&b, r->dependent);
@@ -424,6 +435,10 @@ int lifecycle_decode_rendition(const uint8_t *value, size_t len, struct lifecycl
     ret->start_skips = (start & START_SKIPS) != 0;
     ret->start_joins = (start & START_JOINS) != 0;
     ret->session_joins = (start & START_SESSION_JOINS) != 0;
+    ret->format_msn = 0;
+    if ((start & START_FORMATS) != 0) {
+        formats_take(&c, ret);
+    }
     ret->next_msn = cursor_be64(&c);
     ret->peak_bandwidth = cursor_be32(&c);
     ret->dependent = cursor_u8(&c) != 0;

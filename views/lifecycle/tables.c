@@ -47,7 +47,8 @@ TABLE(broadcast_renditions, "r", "A rendition, as it was last started.",
                          "bandwidth, part target ms, target duration ms and init; init object; "
                          "be64 worker epoch, session epoch and start msn; "
                          "u8 start (1 discontinuity, 2 in the same session, 4 joins, "
-                         "8 its session joins), "
+                         "8 its session joins, 16 had other formats)[, be64 msn after them, "
+                         "be32 their width, height and frames per 1000 s, their codecs], "
                          "be64 next msn, be32 peak bandwidth, u8 dependent[, u8 traits[, "
                          "u8 is paused]]"),
       .with_channel = ERASED_BY("broadcast_delete"),

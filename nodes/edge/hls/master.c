@@ -232,6 +232,13 @@ static uint32_t average_of(const struct lifecycle_channel *c, const struct lifec
     return MIN(estimate, of_source);
 }
 
+static bool lists_earlier_formats(const struct edge *e, const struct lifecycle_rendition *r,
+                                  bool is_tv)
+{
+    const unsigned n = is_tv ? edge_tv_window(e, r) : edge_window(e, r);
+    return n > 0 && r->segments[edge_complete_segments(r) - n]->msn < r->format_msn;
+}
+
 int edge_render_master(const struct edge *e, const struct lifecycle_channel *c,
                        const struct edge_options *options, struct bytes *out)
 {
@@ -243,7 +250,8 @@ int edge_render_master(const struct edge *e, const struct lifecycle_channel *c,
         const struct lifecycle_rendition *r = c->renditions[i];
         if (is_offered(c, r)) {
             list[n++] =
-                (struct edge_variant){r, edge_live_bandwidth(e, c, r), average_of(c, r, has_gaps)};
+                (struct edge_variant){r, edge_live_bandwidth(e, c, r), average_of(c, r, has_gaps),
+                                      lists_earlier_formats(e, r, options->is_tv)};
         }
     }
     struct config_languages languages = stream_languages(e->node, c->name);

@@ -7,13 +7,15 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "base/text/strbuf.h"
 #include "media/codec/codec.h"
 #include "media/package/rendition.h"
 #include "nodes/edge/hls/text.h"
 #include "nodes/services/video/source_copy.h"
+#include "views/lifecycle/formats.h"
 
 #define URI_BYTES    (EDGE_PREFIX_SIZE + 64)
-#define CODECS_BYTES ((2 * LIFECYCLE_CODECS_MAX) + 2)
+#define CODECS_BYTES ((2 * LIFECYCLE_FORMATS_CODECS_MAX) + 2)
 /* With the audio that TVs take from a variant, and the I-frames. */
 #define ENTRIES_MAX    (LIFECYCLE_RENDITIONS_MAX + CAPTION_LANGUAGES_MAX + 2)
 #define FAST_MILLI     40000
@@ -215,27 +217,45 @@ static struct playlist_variant *add_entry(struct entries *e, enum playlist_role 
     return &e->list[i];
 }
 
-/* Of the newest entry. `audio_of` has its audio codec last; NULL: there is no audio. */
-static void set_codecs(struct entries *e, const struct lifecycle_rendition *r,
-                       const struct lifecycle_rendition *audio_of)
+static struct lifecycle_formats formats_in(const struct edge_variant *v)
 {
-    const char *audio = audio_of != NULL ? audio_of->codecs : "";
-    if (strchr(audio, ',') != NULL) {
-        audio = strchr(audio, ',') + 1;
+    return formats_of(v->rendition, v->has_earlier_formats);
+}
+
+static void put_codecs(struct strbuf *out, const struct edge_variant *v, bool of_audio)
+{
+    struct lifecycle_formats formats = formats_in(v);
+    char *rest = NULL;
+    for (const char *codec = strtok_r(formats.codecs, ",", &rest); codec != NULL;
+         codec = strtok_r(NULL, ",", &rest)) {
+        const bool is_audio =
+            strncmp(codec, AAC, strlen(AAC)) == 0 || strcasecmp(codec, "opus") == 0;
+        if (is_audio == of_audio) {
+            strbuf_printf(out, "%s%s", out->len > 0 ? "," : "", codec);
+        }
     }
-    (void)snprintf(e->codecs[e->n - 1], CODECS_BYTES, "%.*s%s%s", (int)strcspn(r->codecs, ","),
-                   r->codecs, audio[0] != '\0' ? "," : "", audio);
+}
+
+/* Of the newest entry. `audio` may be NULL. */
+static void set_codecs(struct entries *e, const struct edge_variant *video,
+                       const struct edge_variant *audio)
+{
+    struct strbuf out = strbuf_over(e->codecs[e->n - 1], CODECS_BYTES);
+    put_codecs(&out, video, false);
+    if (audio != NULL) {
+        put_codecs(&out, audio, true);
+    }
 }
 
 static void describe(struct playlist_variant *entry, const struct edge_variant *v)
 {
-    const struct lifecycle_rendition *r = v->rendition;
+    const struct lifecycle_formats formats = formats_in(v);
     entry->bandwidth = v->bandwidth;
     entry->average_bandwidth = MIN(v->average_bandwidth, v->bandwidth);
-    entry->width = r->width;
-    entry->height = r->height;
-    entry->frame_rate_milli = r->frame_rate_milli;
-    entry->video_range = video_range_of(r);
+    entry->width = formats.width;
+    entry->height = formats.height;
+    entry->frame_rate_milli = formats.frame_rate_milli;
+    entry->video_range = video_range_of(v->rendition);
 }
 
 /* A variant's bitrates cover any audio track that a player may add (section 4.4.6.2). */
@@ -279,7 +299,7 @@ static void add_muxed(struct entries *e, const struct edge_variant *v, enum edge
     const struct lifecycle_rendition *r = v->rendition;
     struct playlist_variant *entry =
         add_entry(e, PLAYLIST_VARIANT, e->master->prefix, r->name, form);
-    entry->codecs = r->codecs;
+    set_codecs(e, v, v);
     describe(entry, v);
 }
 
@@ -293,7 +313,7 @@ static void add_video_alone(struct entries *e, const struct edge_variant *v,
         add_entry(e, PLAYLIST_VARIANT, is_tv ? m->prefix : m->split_prefix, v->rendition->name,
                   is_tv ? EDGE_FORM_VIDEO : EDGE_FORM_STORED);
     describe(entry, v);
-    set_codecs(e, v->rendition, audio != NULL ? audio->rendition : NULL);
+    set_codecs(e, v, audio);
     if (e->first_track != NULL) {
         add_largest_track(entry, m, is_tv ? e->first_track : NULL);
     }
@@ -385,7 +405,7 @@ static void add_iframes(struct entries *e)
     }
     const enum edge_form form = m->options->is_tv ? EDGE_FORM_TV_IFRAMES : EDGE_FORM_IFRAMES;
     describe(add_entry(e, PLAYLIST_IFRAMES, m->prefix, chosen->rendition->name, form), chosen);
-    set_codecs(e, chosen->rendition, NULL);
+    set_codecs(e, chosen, NULL);
 }
 
 static void add_texts(struct entries *e)

@@ -294,7 +294,7 @@ static int add_variant(void *data, const struct lifecycle_rendition *r)
     const uint32_t average = average_of(v, r, &totals);
     /* A recording that is shorter than half a segment has no peak. */
     const uint32_t peak = r->peak_bandwidth > 0 ? r->peak_bandwidth : MAX(average, 1);
-    v->list[v->n] = (struct edge_variant){&v->renditions[v->n], peak, average};
+    v->list[v->n] = (struct edge_variant){&v->renditions[v->n], peak, average, true};
     v->n++;
     return 0;
 }

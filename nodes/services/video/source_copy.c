@@ -5,6 +5,7 @@
 
 #include "media/package/rendition.h"
 #include "views/ladder/cache.h"
+#include "views/lifecycle/formats.h"
 
 #define ENCODED_LINES_MAX 1080
 
@@ -25,7 +26,7 @@ bool source_is_mixed(const struct lifecycle_rendition *source)
 
 bool source_needs_other_audio(const struct lifecycle_rendition *source)
 {
-    return strcasestr(source->codecs, ",opus") != NULL ||
+    return strcasestr(formats_of(source, true).codecs, ",opus") != NULL ||
            (source->traits & RENDITION_SURROUND) != 0;
 }
 

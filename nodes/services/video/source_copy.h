@@ -8,7 +8,7 @@
 bool source_is_flawed(const struct lifecycle_rendition *source);
 /* True for a source whose encoder has changed the codec. */
 bool source_is_mixed(const struct lifecycle_rendition *source);
-/* True if it has Opus, or more than two channels. */
+/* True if it has had Opus, or more than two channels. */
 bool source_needs_other_audio(const struct lifecycle_rendition *source);
 /* True for an encoded rendition of the source's size, or of the largest size that is encoded. */
 bool source_copy_is(const struct lifecycle_rendition *r, const struct lifecycle_rendition *source);

@@ -257,6 +257,46 @@ static void tv__gets_a_stream_without_video_as_it_is_stored(void **state)
     assert_has(get("source.tv.m3u8", 200), "/source/seg-3.m4s");
 }
 
+#define BOTH_FORMATS                                                                               \
+    "CODECS=\"avc1.42c01e,avc1.64001f,mp4a.40.2\",RESOLUTION=1280x720,FRAME-RATE=30.000"
+#define NEWEST_FORMAT "CODECS=\"avc1.42c01e,mp4a.40.2\",RESOLUTION=640x360,FRAME-RATE=10.000"
+
+static void change_to_placeholder(uint32_t rules)
+{
+    char codecs[] = "avc1.42c01e,mp4a.40.2";
+    feed_rules(&f, rules);
+    feed_live(&f);
+    feed_segments(&f, 0, 0, 2);
+    Weir__RenditionStart m = feed_start_of(&f, 0, 2);
+    m.codecs = codecs;
+    m.width = 640;
+    m.height = 360;
+    m.frame_rate_milli = 10000;
+    assert_int_equal(feed_start_record(&f, &m), VERDICT_OK);
+    feed_segments(&f, 0, 2, 2);
+}
+
+static void master__describes_all_formats_in_its_playlists(void **state)
+{
+    (void)state;
+    change_to_placeholder(VIEW_RULES_16);
+    assert_has(get("master.m3u8", 200), BOTH_FORMATS);
+    feed_segments(&f, 0, 4, 20);
+    assert_has(get("master.m3u8", 200), NEWEST_FORMAT);
+    assert_has(get("master.m3u8?profile=tv", 200), BOTH_FORMATS);
+    end();
+    assert_has(get(MASTER, 200), BOTH_FORMATS);
+    assert_has(the_reply.text, "CODECS=\"avc1.42c01e,avc1.64001f\",RESOLUTION=1280x720");
+}
+
+static void formats__are_not_kept_until_the_upgrade_is_finalized(void **state)
+{
+    (void)state;
+    change_to_placeholder(VIEW_RULES_15);
+    end();
+    assert_has(get(MASTER, 200), NEWEST_FORMAT);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, edge_setup, edge_teardown)
 
 int main(void)
@@ -267,6 +307,8 @@ int main(void)
         TEST(playlists__name_nothing_new_until_the_upgrade_is_finalized),
         TEST(dvr__only_grows_for_those_who_watch_it),
         TEST(reconnect__is_a_discontinuity_only_with_another_encoding),
+        TEST(master__describes_all_formats_in_its_playlists),
+        TEST(formats__are_not_kept_until_the_upgrade_is_finalized),
         TEST(clip__continues_over_a_cut),
         TEST(tv__has_separate_audio_and_a_long_plain_window),
         TEST(tv__gets_a_stream_without_video_as_it_is_stored),
