@@ -135,7 +135,7 @@ struct wire_position {
     uint32_t part;
 };
 
-/* What a later session needs to join a part (worker/join.h). */
+/* What a later session needs to join a part (package/join.h). */
 struct wire_ends {
     uint32_t init_crc32c;             /* 0: the ends are unknown */
     int32_t video_ticks, audio_ticks; /* each track's decode times end so long after the part */

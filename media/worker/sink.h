@@ -6,10 +6,10 @@
 #ifndef MEDIA_WORKER_SINK_H
 #define MEDIA_WORKER_SINK_H
 
+#include "media/package/join.h"
 #include "media/package/packager.h"
 #include "media/package/rendition.h"
 #include "media/worker/chunker.h"
-#include "media/worker/join.h"
 #include "media/worker/sound.h"
 
 /*   RUNNING   nobody needs it         -> PAUSING

@@ -1,6 +1,6 @@
 /* Maps HDR pictures (PQ or HLG, BT.2020) to SDR (BT.709). Shadows are unchanged, and brighter
- * colours are compressed and keep their hue. Diffuse white, 203 nits, gets about 77 % of the signal,
- * which leaves the rest for highlights. Pure; any thread. */
+ * colours are compressed and keep their hue. Diffuse white, 203 nits, gets about 77 % of the
+ * signal, which leaves the rest for highlights. Pure; any thread. */
 #ifndef MEDIA_WORKER_TONE_H
 #define MEDIA_WORKER_TONE_H
 

@@ -31,20 +31,19 @@
 #include "base/map.h"
 #include "views/views.h"
 
-#define LIFECYCLE_TITLE_MAX          560
-#define LIFECYCLE_CATEGORY_MAX       64
-#define LIFECYCLE_NODE_MAX           63
-#define LIFECYCLE_ENCODER_MAX        128
-#define LIFECYCLE_REASON_MAX         32
-#define LIFECYCLE_NAME_MAX           16 /* rendition: [a-z0-9]{1,16}, not "master", "vod", "thumb" */
-#define LIFECYCLE_CODECS_MAX         64
-#define LIFECYCLE_FORMATS_CODECS_MAX 160
-#define LIFECYCLE_OBJECT_MAX         81 /* "<16 hex>/<[a-z0-9_-][a-z0-9._-]{0,63}>" */
-#define LIFECYCLE_NODES_MAX          8
-#define LIFECYCLE_RENDITIONS_MAX     16  /* half as many below rules level 5 */
-#define LIFECYCLE_PARTS_MAX          256 /* of one segment; a worker must roll before */
-#define LIFECYCLE_RING_SEGMENTS      64
-#define LIFECYCLE_NO_EPOCH           (-1)
+#define LIFECYCLE_TITLE_MAX      560
+#define LIFECYCLE_CATEGORY_MAX   64
+#define LIFECYCLE_NODE_MAX       63
+#define LIFECYCLE_ENCODER_MAX    128
+#define LIFECYCLE_REASON_MAX     32
+#define LIFECYCLE_NAME_MAX       16 /* rendition: [a-z0-9]{1,16}, not "master", "vod", "thumb" */
+#define LIFECYCLE_CODECS_MAX     64
+#define LIFECYCLE_OBJECT_MAX     81 /* "<16 hex>/<[a-z0-9_-][a-z0-9._-]{0,63}>" */
+#define LIFECYCLE_NODES_MAX      8
+#define LIFECYCLE_RENDITIONS_MAX 16  /* half as many below rules level 5 */
+#define LIFECYCLE_PARTS_MAX      256 /* of one segment; a worker must roll before */
+#define LIFECYCLE_RING_SEGMENTS  64
+#define LIFECYCLE_NO_EPOCH       (-1)
 
 /* Reason of a broadcast ended by an operator. Its encoder is refused for a minute, because encoders
  * reconnect by themselves. */
@@ -156,6 +155,8 @@ static inline bool lifecycle_segment_is_pending(const struct lifecycle_segment *
     }
     return false;
 }
+
+#define LIFECYCLE_FORMATS_CODECS_MAX 160
 
 /* Covers several formats of a rendition (formats.h). */
 struct lifecycle_formats {

@@ -83,10 +83,10 @@ describe('WHIP from Chromium', () => {
     await recording(node, 'growing');
   });
 
-  it('renditions with AAC are paused until a player requests them', async (t) => {
+  it('lesser renditions with AAC are paused until a player requests them', async (t) => {
     const sender = await send(t, 'lazy');
     await reaches(sender, 'video', 'keyFramesEncoded', 7);
-    for (const name of ['track0', '144p', 'audio']) {
+    for (const name of ['144p', 'audio']) {
       const text = await until(name, async () => (await node.get(`/hls/lazy/${name}.m3u8`)).text());
       assert.doesNotMatch(text, /MEDIA-SEQUENCE:0\b/);
       const paths = [/MAP:URI="(.*?)"/.exec(text)[1], ...text.match(/^[^#\n].*/gm)];

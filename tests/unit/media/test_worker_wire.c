@@ -49,7 +49,7 @@ static void put_all(struct bytes *b)
                                .init = DATA,
                                .init_len = 5};
     wire_put_rendition(b, &r);
-    struct wire_part p = {1, true, false, 3, 45000, 9, 270000, DATA, 5, NULL, 0};
+    struct wire_part p = {1, true, false, 3, 45000, 9, 270000, DATA, 5, NULL, 0, {0}};
     wire_put_part(b, &p);
     wire_put_thumbnail(b, &(struct wire_thumbnail){9, 320, 180, DATA, 5});
     bytes_put(b, STATS, sizeof(STATS));
@@ -129,7 +129,8 @@ static void video_and_part__are_read_as_written(void **state)
     assert_true(v.dts == 90000 && v.composition == -3000 && v.key && v.len == 5);
     assert_memory_equal(v.data, DATA, 5);
     bytes_reset(&b);
-    wire_put_part(&b, &(struct wire_part){1, true, true, 3, 45000, 9, 270000, DATA, 5, NULL, 0});
+    wire_put_part(&b,
+                  &(struct wire_part){1, true, true, 3, 45000, 9, 270000, DATA, 5, NULL, 0, {0}});
     assert_int_equal(wire_next(b.data, b.len, &f, NULL), 1);
     assert_int_equal(wire_get_part(&f, &p), 0);
     assert_true(p.rendition == 1 && p.independent && p.last && p.part == 3 && p.msn == 9);

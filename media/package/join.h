@@ -5,8 +5,8 @@
  *
  * Each part reports where its tracks end. The log keeps that, and START brings it to the next
  * session's worker. Pure; one thread at a time. */
-#ifndef MEDIA_WORKER_JOIN_H
-#define MEDIA_WORKER_JOIN_H
+#ifndef MEDIA_PACKAGE_JOIN_H
+#define MEDIA_PACKAGE_JOIN_H
 
 #include "media/package/packager.h"
 #include "media/package/pending.h"

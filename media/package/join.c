@@ -1,4 +1,4 @@
-#include "media/worker/join.h"
+#include "media/package/join.h"
 
 #include <stdlib.h>
 #include <string.h>
