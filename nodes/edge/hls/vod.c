@@ -238,8 +238,8 @@ static bool is_worth_listing(const struct variants *v, const struct lifecycle_re
     if (source_is_flawed(source) || source_is_mixed(source)) {
         return source_copy_is(r, source);
     }
-    return codec_is_common(source->codecs) && rendition_has_video(r->name) &&
-           us * 100 >= v->source_us * COVERED_PERCENT_MIN;
+    return codec_is_common(source->codecs) && !source_needs_other_audio(source) &&
+           rendition_has_video(r->name) && us * 100 >= v->source_us * COVERED_PERCENT_MIN;
 }
 
 /* Only the source's gaps are listed. Their causes usually affect all renditions. */

@@ -103,8 +103,9 @@ static int by_rank(const void *a, const void *b)
 static bool needs_track_with_aac(const struct node *node, const struct inventory *in)
 {
     const struct lifecycle_rendition *source = &in->plan->source;
+    const bool is_rare = (source->traits & (RENDITION_HEVC | RENDITION_RARE)) != 0;
     const bool has_copy = source_is_flawed(source) || source_is_mixed(source) ||
-                          (!codec_is_common(source->codecs) && in->input.lines <= COPY_LINES_MAX);
+                          (is_rare && in->input.lines <= COPY_LINES_MAX);
     return source_needs_other_audio(source) && !has_copy &&
            views_support(node->views, VIEW_LIFECYCLE, in->recording->channel, VIEW_RULES_16);
 }
