@@ -108,15 +108,19 @@ static int scale_hdr(struct scaler *s, const AVFrame *from, AVFrame *to)
     return av;
 }
 
-/* Players guess missing tags from the size, which scaling changes. These are the guesses of mpv. */
+/* Some players guess missing tags from the size, which scaling changes. For HD, all guess BT.709.
+ * For SD, mpv guesses BT.601 and Chromium BT.709, so any tag would be wrong in one. */
 static void tag_colours(const AVFrame *from, AVFrame *to)
 {
     const bool is_hd = from->width >= HD_WIDTH_MIN || from->height > SD_HEIGHT_MAX;
     to->colorspace = is_rgb(from) ? AVCOL_SPC_SMPTE170M : from->colorspace; /* swscale's choice */
     to->color_primaries = from->color_primaries;
     to->color_trc = from->color_trc;
+    if (to->colorspace == AVCOL_SPC_UNSPECIFIED && !is_hd) {
+        return;
+    }
     if (to->colorspace == AVCOL_SPC_UNSPECIFIED) {
-        to->colorspace = is_hd ? AVCOL_SPC_BT709 : AVCOL_SPC_SMPTE170M;
+        to->colorspace = AVCOL_SPC_BT709;
     }
     if (to->color_primaries == AVCOL_PRI_UNSPECIFIED) {
         const bool is_wide = to->colorspace == AVCOL_SPC_BT2020_NCL;

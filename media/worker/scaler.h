@@ -18,7 +18,7 @@ struct scaler {
 
 void scaler_close(struct scaler *s);
 /* To the size and format of `to`, which never change for a scaler. HDR needs YUV420P or NV12. Sets
- * all colour tags of `to`. Negative: an error of FFmpeg. */
+ * the colour tags of `to`. Negative: an error of FFmpeg. */
 int scaler_run(struct scaler *s, const AVFrame *from, AVFrame *to);
 
 #endif

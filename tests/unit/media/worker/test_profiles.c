@@ -270,7 +270,8 @@ static void assert_matrix(int width, int height, enum AVColorSpace tag, enum AVC
     from->colorspace = tag;
     assert_true(scaler_run(&scaler, from, to) >= 0);
     assert_int_equal(to->colorspace, expected);
-    assert_true(to->color_primaries == AVCOL_PRI_BT709 && to->color_trc == AVCOL_TRC_BT709);
+    assert_int_equal(to->color_primaries == AVCOL_PRI_BT709 && to->color_trc == AVCOL_TRC_BT709,
+                     expected != AVCOL_SPC_UNSPECIFIED);
     av_frame_free(&from);
     av_frame_free(&to);
     scaler_close(&scaler);
@@ -282,7 +283,7 @@ static void scaler__tags_what_players_guess_for_the_source(void **state)
     assert_matrix(1280, 720, AVCOL_SPC_UNSPECIFIED, AVCOL_SPC_BT709);
     assert_matrix(1280, 536, AVCOL_SPC_UNSPECIFIED, AVCOL_SPC_BT709);
     assert_matrix(720, 1280, AVCOL_SPC_UNSPECIFIED, AVCOL_SPC_BT709);
-    assert_matrix(854, 480, AVCOL_SPC_UNSPECIFIED, AVCOL_SPC_SMPTE170M);
+    assert_matrix(854, 480, AVCOL_SPC_UNSPECIFIED, AVCOL_SPC_UNSPECIFIED);
     assert_matrix(854, 480, AVCOL_SPC_BT709, AVCOL_SPC_BT709);
     assert_matrix(1280, 720, AVCOL_SPC_BT470BG, AVCOL_SPC_BT470BG);
 }
