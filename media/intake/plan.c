@@ -135,8 +135,10 @@ bool plan_converts_audio(const struct plan_input *in)
 /* An encoded copy has AAC too. It does not replace a larger source in another codec. */
 static bool needs_track_with_aac(const struct plan_input *in, bool encodes, bool keyless)
 {
-    const bool is_replaced = keyless || in->flawed || (!in->common && in->lines <= COPY_LINES_MAX);
-    return plan_converts_audio(in) && in->lines > 0 && !(encodes && is_replaced);
+    if (!plan_converts_audio(in) || (encodes && (keyless || in->flawed))) {
+        return false;
+    }
+    return in->common || (encodes && in->lines > COPY_LINES_MAX);
 }
 
 bool plan_make(const struct plan_input *in, const char *ladder, bool keyless, struct plan *plan)

@@ -141,6 +141,7 @@ static void full_size__always_exists_with_stereo_aac(void **state)
     assert_string_equal(names(H264(720, .opus = true, .flawed = true), "360p", false), "360p full");
     struct plan_input hevc = {.lines = 1080, .codec = CODEC_HEVC, .opus = true};
     assert_string_equal(names(&hevc, "360p", false), "360p full");
+    assert_string_equal(names(&hevc, "none", false), "");
     hevc.lines = 2160;
     assert_string_equal(names(&hevc, "360p", false), "360p full track0");
 }
