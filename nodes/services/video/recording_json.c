@@ -82,7 +82,7 @@ json_t *recording_cuts_json(const struct recording *r)
     return list;
 }
 
-/* The first cut or gap in `*rest`, joined with its neighbours; advances `*rest`. False: none is left. */
+/* Takes the first cut or gap from `*rest`, joined with its neighbours. False if none is left. */
 static bool next_missing(const struct recording *r, struct recording_span *rest,
                          struct recording_span *ret_missing)
 {

@@ -10,13 +10,13 @@ import { counted, total } from '../lib/metrics.mjs';
 import { bytesOf, sampleOf, segments, SMALL, stored, stream, studio } from '../lib/recording.mjs';
 import { Witness } from './witness.mjs';
 
-const CONFIG = `${SMALL}media.ladder = none\nmedia.grace_ms = 5000\n`;
+const CONFIG = `${SMALL}media.ladder = none\n`;
 const BACKLOG_SEGMENTS = 4;
 
 /** A stream on one node, whose disk for video has hung for some segments. */
-async function behindBacklog(t) {
+async function behindBacklog(t, graceMs) {
   let disk;
-  const cluster = await Cluster.startPlain(CONFIG, undefined, 1, {
+  const cluster = await Cluster.startPlain(`${CONFIG}media.grace_ms = ${graceMs}`, undefined, 1, {
     prepare({ dir }) {
       disk = Disk.make(join(dir, 'disk'), join(dir, 'data/store'), 256);
     },
@@ -57,7 +57,7 @@ async function assertIsRecorded(node, broadcast, witness) {
 }
 
 test('another encoder and the end wait for no disk, and lose no video', async (t) => {
-  const { node, disk, mara, encoder, broadcast, witness } = await behindBacklog(t);
+  const { node, disk, mara, encoder, broadcast, witness } = await behindBacklog(t, 60_000);
   await encoder.kill('SIGKILL');
   const next = stream(node, mara.key, 60, { burst: 0 });
   t.after(() => next.kill());
@@ -79,7 +79,7 @@ test('another encoder and the end wait for no disk, and lose no video', async (t
 });
 
 test('a backlog that is lost after the grace period is a gap of its length', async (t) => {
-  const { node, disk, mara, encoder, broadcast } = await behindBacklog(t);
+  const { node, disk, mara, encoder, broadcast } = await behindBacklog(t, 5000);
   await encoder.kill('SIGKILL');
   await goesOffline(node);
   const killed = node.kill('SIGKILL');

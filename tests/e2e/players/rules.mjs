@@ -38,7 +38,7 @@ function bitratesOf(playlist) {
   return { average: rate(all), peak: Math.max(rate(all), ...runs.filter(fits).map(rate)) };
 }
 
-/** Variants whose measured bitrate, with their largest audio, is not in these shares of the declared. */
+/** Variants whose measured bitrate, audio included, is outside these shares of the declared one. */
 function misdeclared(p, kind, attribute, [least, most], applies) {
   return p.variants.filter((variant) => {
     if (!variant.playlist || !applies(variant.playlist)) return false;

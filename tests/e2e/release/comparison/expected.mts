@@ -153,7 +153,7 @@ const UNCOUNTED_CACHE: Listed = [
 ];
 
 const CONTINUOUS_RECORDINGS: Listed = [
-  'Most players stopped at a cut. The master playlist now names playlists without it, and I-frames.',
+  'Most players stopped at a cut. The master playlist names playlists without it, and I-frames.',
   /\/vod\/be567e7799dc5645\.m3u8 .*: lacks ".*be567e7799dc5645\/[\w-]+\.m3u8/,
   /\/vod\/be567e7799dc5645\.m3u8 .*: adds ".*be567e7799dc5645\/omit-all\//,
   /\/vod\/be567e7799dc5645\.m3u8 .*: (lacks|adds) .*,AVERAGE-BANDWIDTH=(444|39[23]|195)\d\d,/,
