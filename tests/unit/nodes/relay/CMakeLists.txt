@@ -5,6 +5,7 @@ weir_test(relay_http
   SOURCES test_http.c test_cache.c test_live.c test_forward.c test_parent.c hops.c
     ${relay_sources}
     ${PROJECT_SOURCE_DIR}/media/package/path.c ${PROJECT_SOURCE_DIR}/media/package/rendition.c
+    ${PROJECT_SOURCE_DIR}/media/package/form.c ${PROJECT_SOURCE_DIR}/media/package/omission.c
     ${PROJECT_SOURCE_DIR}/nodes/upstream/order.c
     ${PROJECT_SOURCE_DIR}/nodes/runtime/endpoint_lookup.c
     ${PROJECT_SOURCE_DIR}/nodes/runtime/field.c ${PROJECT_SOURCE_DIR}/views/text.c
