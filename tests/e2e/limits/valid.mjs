@@ -102,6 +102,7 @@ const VALUES = [
   [/ audio_track$/, 1],
   [/ QUALITY$/, 'source'],
   [/init-.* NUMBER$/, initNumber],
+  [/back-.* (TIME|NUMBER)$/, 1], // the first segment can't move back
   [/ (NUMBER|PART|SECONDS)$/, 0],
   [/(login|export|\/me\S*) (password|old)$/, the('password')],
   [/ password$/, PASSWORD],

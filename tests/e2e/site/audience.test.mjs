@@ -123,9 +123,9 @@ async function allRequests() {
       const path = row
         .replace('clips/ID', `clips/${clip}`)
         .replace('init-NUMBER', `init-${init}`)
-        .replace(/NAME|ID|CLIP|QUALITY|NUMBER|PART|SECONDS/g, (word) => {
+        .replace(/NAME|ID|CLIP|QUALITY|NUMBER|PART|SECONDS|TIME/g, (word) => {
           const words = { NAME: 'lesson', ID: broadcast, CLIP: clip, QUALITY: 'source' };
-          return { ...words, NUMBER: segment }[word] ?? '0';
+          return { ...words, NUMBER: segment, TIME: 1 }[word] ?? '0';
         });
       return [method, /search|oembed|\/chat$/.test(path) ? `${path}?${query}` : path];
     });
