@@ -61,11 +61,24 @@ static int64_t end_of(const struct cmaf_run *run)
     return end;
 }
 
+/* An encoded rendition ends late if the source lost its last B-frames. The first frames of the
+ * next session then become shorter, down to one tick each. */
+static void absorb_overlap(struct cmaf_sample *samples, uint32_t n_samples, int64_t overlap)
+{
+    for (uint32_t i = 0; overlap > 0 && i < n_samples; i++) {
+        const int64_t spare = (int64_t)samples[i].duration - 1;
+        const int64_t taken = overlap < spare ? overlap : spare;
+        samples[i].duration = (uint32_t)(samples[i].duration - taken);
+        overlap -= taken;
+    }
+}
+
 static int move_video(struct join *j, struct cmaf_run *video)
 {
-    const int64_t duration = video->samples[0].duration + (video->dts - j->video_end);
+    const int64_t hole = video->dts - j->video_end;
     j->moves_video = false;
-    if (duration <= 0 || duration > UINT32_MAX) {
+    if (end_of(video) - j->video_end < video->n_samples ||
+        video->samples[0].duration + hole > UINT32_MAX) {
         return 0;
     }
     const size_t size = video->n_samples * sizeof(*video->samples);
@@ -74,7 +87,11 @@ static int move_video(struct join *j, struct cmaf_run *video)
         return WEIR_ENOMEM;
     }
     memcpy(j->video_samples, video->samples, size);
-    j->video_samples[0].duration = (uint32_t)duration;
+    if (hole >= 0) {
+        j->video_samples[0].duration += (uint32_t)hole;
+    } else {
+        absorb_overlap(j->video_samples, video->n_samples, -hole);
+    }
     video->samples = j->video_samples;
     video->dts = j->video_end;
     return 0;

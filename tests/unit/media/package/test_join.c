@@ -207,12 +207,24 @@ static void rendition__that_ended_early_is_filled(void **state)
     run_session(&s, senders[0]);
 }
 
+/* As a lower rendition, whose source lost the B-frames before its last frame. */
+static void rendition__that_ended_late_is_not_overlapped(void **state)
+{
+    struct stream s = {0};
+    (void)state;
+    run_session(&s, senders[0]);
+    s.last.ends.video_ticks += 3 * FRAME_MS * TICKS_PER_MS;
+    s.ends[true] += 3 * FRAME_MS * TICKS_PER_MS;
+    run_session(&s, senders[0]);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(tracks__continue_exactly_after_any_encoder),
         cmocka_unit_test(audio__stays_in_sync),
         cmocka_unit_test(rendition__that_ended_early_is_filled),
+        cmocka_unit_test(rendition__that_ended_late_is_not_overlapped),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
