@@ -17,8 +17,13 @@ export const FPS = 15;
 const SAMPLE_BYTES = 48;
 let seed = 0;
 
-/** Streams noise, so that no bytes occur twice. It is `rate` times as fast up to second `burst`, which `hurry` changes. It has B-frames. */
-export function stream(node, key, seconds, { rate = 8, burst = seconds, size = '192x108' } = {}) {
+/**
+ * Streams noise, so that no bytes occur twice. It is `rate` times as fast up to second `burst`,
+ * which `hurry` changes.
+ */
+export function stream(node, key, seconds, options = {}) {
+  const { rate = 8, burst: firstBurst = seconds, size = '192x108', bFrames = 2 } = options;
+  let burst = firstBurst;
   const file = join(node.cluster.dir, `${++seed}.flv`);
   execFileSync('ffmpeg', [
     '-v',
@@ -38,7 +43,7 @@ export function stream(node, key, seconds, { rate = 8, burst = seconds, size = '
     '-preset',
     'ultrafast',
     '-bf',
-    '2',
+    String(bFrames),
     '-b:v',
     '200k',
     '-g',
@@ -79,12 +84,13 @@ export function stream(node, key, seconds, { rate = 8, burst = seconds, size = '
     { stdio: ['pipe', 'ignore', 'pipe'] },
   );
   const { stdin } = child.process;
-  let [at, due, last] = [13, 0, Date.now()];
+  let [at, due, last, holdMs] = [13, 0, Date.now(), Infinity];
   stdin.on('error', () => {}).write(flv.subarray(0, at));
   const timer = setInterval(() => {
     const passed = Date.now() - last;
     last += passed;
     due += Math.max(passed, Math.min(passed * rate, burst * 1000 - due));
+    due = Math.min(due, holdMs);
     while (at < flv.length && flv.readUIntBE(at + 4, 3) <= due)
       stdin.write(flv.subarray(at, (at += 15 + flv.readUIntBE(at + 1, 3))));
     if (at >= flv.length) stdin.end();
@@ -94,6 +100,13 @@ export function stream(node, key, seconds, { rate = 8, burst = seconds, size = '
     done,
     hurry: (to) => {
       burst = to;
+    },
+    /** Sends up to `offsetMs` into the next segment, and no more. Returns that segment's number. */
+    holdInNextSegment: (offsetMs) => {
+      const msn = Math.floor(due / 2000) + 1;
+      holdMs = msn * 2000 + offsetMs;
+      burst = holdMs / 1000;
+      return msn;
     },
     stop: () => {
       at = flv.length;

@@ -52,7 +52,8 @@ test('playlists describe one continuous video', async (t) => {
   const [node] = cluster.nodes;
   const mara = await studio(cluster, 'mara');
   const relay = await Relay.start(cluster);
-  const first = stream(node, mara.key, 40, { burst: 14 });
+  // A kill between a frame and its B-frames would make an encoded segment longer than its EXTINF.
+  const first = stream(node, mara.key, 40, { burst: 14, bFrames: 0 });
   t.after(() => first.kill());
   const { broadcast, playlist } = await mara.live(14);
   await offers(node, 'mara', ['source', '54p']);
@@ -71,8 +72,12 @@ test('playlists describe one continuous video', async (t) => {
     assert.match(variants[0].URI, /\/omit-lost\.2-3\//);
   });
 
+  const lastMsn = first.holdInNextSegment(1800);
+  await until('audio and video in the last segment', async () =>
+    (await (await node.get('/hls/mara/source.m3u8')).text()).includes(`part-${lastMsn}.1.`),
+  );
   await first.kill('SIGKILL');
-  await stream(node, mara.key, 8).done;
+  await stream(node, mara.key, 8, { bFrames: 0 }).done;
   await recording(node, 'mara');
   const clip = await mara.must('POST', '/clips', {
     broadcast,
