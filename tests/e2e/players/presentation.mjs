@@ -1,14 +1,14 @@
 // Loads a master playlist with all that it names, as a player would, for rules.mjs.
 import { measure, tracksOf } from './fmp4.mjs';
 
-function attributesOf(text) {
+export function attributesOf(text) {
   const pairs = [...text.matchAll(/([A-Z0-9-]+)=(?:"([^"]*)"|([^,]*))/g)];
   return Object.fromEntries(pairs.map(([, name, quoted, plain]) => [name, quoted ?? plain]));
 }
 
 const linesOf = (text) =>
   text.split('\n').map((line) => {
-    const [, tag, value = ''] = /^#(?:EXT-X-)?([A-Z-]+):?(.*)/.exec(line) ?? [];
+    const [, tag, value = ''] = /^#(?:EXT-X-)?([A-Z0-9-]+):?(.*)/.exec(line) ?? [];
     return { tag, value, uri: /^[^#]/.test(line) ? line : undefined };
   });
 
@@ -26,7 +26,8 @@ function parseMaster(text, base) {
 }
 
 function parseMedia(text, url) {
-  const playlist = { url, tags: {}, segments: [], parts: [], reports: [] };
+  const lines = linesOf(text);
+  const playlist = { url, text, lines, tags: {}, segments: [], parts: [], reports: [] };
   let next = {};
   let [init, discontinuities] = [undefined, 0];
   const take = {
@@ -34,11 +35,12 @@ function parseMedia(text, url) {
     EXTINF: (value) => (next.duration = parseFloat(value)),
     GAP: () => (next.isGap = true),
     DISCONTINUITY: () => (next.isDiscontinuity = ++discontinuities > 0),
-    PART: (value) => playlist.parts.push(attributesOf(value)),
+    PART: (value) =>
+      playlist.parts.push({ ...attributesOf(value), parent: playlist.segments.length }),
     'RENDITION-REPORT': (value) =>
       playlist.reports.push(new URL(attributesOf(value).URI, url).href),
   };
-  for (const { tag, value, uri } of linesOf(text)) {
+  for (const { tag, value, uri } of lines) {
     if (tag) playlist.tags[tag] = value;
     take[tag]?.(value);
     if (!uri) continue;
@@ -88,5 +90,5 @@ export async function load(url, source = network) {
       segment.media = segment.isGap ? undefined : await source.segment(segment);
   }
   const playlists = entries.flatMap(({ playlist }) => playlist ?? []);
-  return { ...master, text, entries, playlists };
+  return { ...master, url, text, lines: linesOf(text), entries, playlists };
 }

@@ -1,7 +1,11 @@
 // Rules for what presentation.mjs loads. Each returns what breaks it.
-// "RFC" names sections of RFC 8216bis, and "Apple" items of the HLS Authoring Specification for
-// Apple Devices. The others are Weir's own.
+// "RFC" names sections of draft-pantos-hls-rfc8216bis-22, and "Apple" items of the HLS Authoring
+// Specification for Apple Devices. The others are Weir's own.
+import { syntaxRules } from './syntax.mjs';
+
 const STEP_MAX_S = 0.003;
+const ROUNDING_S = 2e-6;
+const PART_SHARE_MIN = 0.85;
 
 const sum = (numbers) => numbers.reduce((total, each) => total + each, 0);
 const lengthOf = (segments) => sum(segments.map(({ duration }) => duration));
@@ -17,6 +21,10 @@ const segments = (p) => p.playlists.flatMap((playlist) => playlist.segments);
 const whole = (p) => p.playlists.filter((playlist) => !isIFrames(playlist));
 const live = (p) => p.playlists.filter(({ isLive }) => isLive);
 const withParts = (p) => live(p).filter(({ partTarget }) => partTarget > 0);
+const groupOf = (p, { TYPE, 'GROUP-ID': id }) =>
+  p.renditions.filter((each) => each.TYPE === TYPE && each['GROUP-ID'] === id);
+const subtitles = (p) =>
+  p.renditions.filter(({ TYPE }) => TYPE === 'SUBTITLES').map(({ playlist }) => playlist);
 const audioOf = (p, variant) =>
   p.renditions.filter((each) => each.TYPE === 'AUDIO' && each['GROUP-ID'] === variant.AUDIO);
 
@@ -29,12 +37,28 @@ function continuations(p) {
   );
 }
 
-/** The peak is over neighbours that last 0.5 to 1.5 target durations (RFC 4.1). */
+/** A part may be short if it is independent, is or precedes a gap, or may end its segment. */
+function hasShortPart({ parts, partTarget }) {
+  return parts.some((part, i) => {
+    const next = parts[i + 1];
+    if (next?.parent !== part.parent || part.INDEPENDENT || part.GAP || next.GAP) return false;
+    return part.DURATION < PART_SHARE_MIN * partTarget - ROUNDING_S;
+  });
+}
+
+/** Subtitles and I-frames of a recording may have a target duration of their own. */
+function sharingTarget(p) {
+  const isExempt = (each) => isVod(each) && (isIFrames(each) || subtitles(p).includes(each));
+  return p.playlists.filter((each) => !isExempt(each));
+}
+
+/** The peak is over neighbours that last from 0.5 target durations to 1.5 plus 0.5 s (RFC 4.1). */
 function bitratesOf(playlist) {
   const all = loadedOf(playlist);
   const rate = (some) => sum(some.map(({ media }) => media.bits)) / (lengthOf(some) || 1);
   const runs = all.flatMap((_, i) => [1, 2, 3, 4].map((n) => all.slice(i, i + n)));
-  const fits = (run) => Math.abs(lengthOf(run) / playlist.target - 1) <= 0.5;
+  const fits = (run) =>
+    lengthOf(run) >= 0.5 * playlist.target && lengthOf(run) <= 1.5 * playlist.target + 0.5;
   return { average: rate(all), peak: Math.max(rate(all), ...runs.filter(fits).map(rate)) };
 }
 
@@ -49,12 +73,28 @@ function misdeclared(p, kind, attribute, [least, most], applies) {
 }
 
 export const rules = {
+  ...syntaxRules,
+  'RFC 3.1.2: each fMP4 segment has an EXT-X-MAP': (p) =>
+    p.playlists
+      .filter((each) => !subtitles(p).includes(each))
+      .flatMap((each) => each.segments.filter(({ init }) => !init)),
   'RFC 4.4.3.1: no segment exceeds the target duration': (p) =>
     p.playlists.flatMap((each) =>
       each.segments.filter((s) => Math.round(s.duration) > each.target),
     ),
+  'RFC 4.4.3.8: CAN-SKIP-UNTIL is at least six target durations': (p) =>
+    p.playlists.filter(({ control, target }) => control['CAN-SKIP-UNTIL'] < 6 * target),
+  'RFC 4.4.3.8: HOLD-BACK is at least three target durations': (p) =>
+    p.playlists.filter(({ control, target }) => control['HOLD-BACK'] < 3 * target),
+  'RFC 4.4.4.9: a part has 85 % of the part target': (p) => withParts(p).filter(hasShortPart),
   'RFC 4.4.4.9: no part exceeds the part target': (p) =>
     withParts(p).filter((each) => each.parts.some((part) => part.DURATION > each.partTarget)),
+  'RFC 4.4.6.1: a default rendition does not refuse AUTOSELECT': (p) =>
+    p.renditions.filter((each) => each.DEFAULT === 'YES' && each.AUTOSELECT === 'NO'),
+  'RFC 4.4.6.1.1: a group has distinct names': (p) =>
+    p.renditions.filter((one) => groupOf(p, one).some((r) => r !== one && r.NAME === one.NAME)),
+  'RFC 4.4.6.1.1: a group has at most one default': (p) =>
+    p.renditions.filter((one) => groupOf(p, one).filter((r) => r.DEFAULT === 'YES').length > 1),
   'RFC 4.4.6.2: a variant names groups that exist': (p) =>
     p.variants.filter((variant) =>
       ['AUDIO', 'SUBTITLES'].some(
@@ -63,29 +103,38 @@ export const rules = {
           !p.renditions.some((each) => each.TYPE === type && each['GROUP-ID'] === variant[type]),
       ),
     ),
-  'RFC 4.4.6.2: CODECS has every format': (p) =>
+  'RFC 6.2.1: all that is listed loads': (p) => [
+    ...p.entries.filter(({ playlist }) => !playlist),
+    ...segments(p).filter(({ media, isGap }) => !media && !isGap),
+  ],
+  'RFC 6.2.2: three target durations remain after a removal': (p) =>
+    live(p).filter(
+      ({ tags, segments: all, target }) =>
+        tags['MEDIA-SEQUENCE'] > 0 && lengthOf(all) < 3 * target - 0.1,
+    ),
+  'RFC 6.2.4: CODECS has every format': (p) =>
     [...p.variants, ...p.iframes].filter((entry) =>
       [entry, ...audioOf(p, entry)]
         .flatMap(tracksOf)
         .some(({ codec }) => !entry.CODECS?.toLowerCase().includes(codec.toLowerCase())),
     ),
-  'RFC 6.2.1: all that is listed loads': (p) => [
-    ...p.entries.filter(({ playlist }) => !playlist),
-    ...segments(p).filter(({ media, isGap }) => !media && !isGap),
-  ],
-  'RFC 6.2.2: a live playlist has three target durations': (p) =>
-    live(p).filter((each) => lengthOf(each.segments) < 3 * each.target - 0.1),
   'RFC 6.2.4: all playlists have one target duration': (p) =>
-    differs(p.playlists.map(({ target }) => target)),
+    differs(sharingTarget(p).map(({ target }) => target)),
+  'RFC 6.2.4: all playlists have one EXT-X-PLAYLIST-TYPE': (p) =>
+    differs(p.playlists.map(({ tags }) => tags['PLAYLIST-TYPE'])),
+  'RFC 6.2.4: all playlists have dates, or none': (p) =>
+    differs(p.playlists.map(({ tags }) => 'PROGRAM-DATE-TIME' in tags)),
   'RFC 6.2.4: all playlists have one EXT-X-SERVER-CONTROL': (p) =>
     differs(p.playlists.map(({ tags }) => tags['SERVER-CONTROL'])),
+  // The RFC compares equal content. Weir gives that equal numbers.
   'RFC 6.2.4: all playlists have the same discontinuities': (p) =>
     segments(p).filter((one) =>
       segments(p).some((s) => s.number === one.number && s.discontinuities !== one.discontinuities),
     ),
-  'RFC 8: the version allows EXT-X-MAP': (p) =>
-    p.playlists.filter(({ tags }) => 'MAP' in tags && !(tags.VERSION >= 6)),
-  'RFC B.1: a playlist with parts reports all others': (p) =>
+  'RFC B.1: a playlist with parts has a hint': (p) =>
+    withParts(p).filter(({ parts, tags }) => parts.length > 0 && !('PRELOAD-HINT' in tags)),
+  // The RFC also requires reports of subtitles, and in playlists without parts. Weir has neither.
+  'RFC B.1: playlists with parts report each other': (p) =>
     withParts(p).filter((one) =>
       withParts(p).some((other) => other !== one && !one.reports.includes(other.url)),
     ),

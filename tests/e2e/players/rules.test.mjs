@@ -15,6 +15,8 @@ high.m3u8
 low.m3u8
 #EXT-X-I-FRAME-STREAM-INF:BANDWIDTH=25000,CODECS="avc1.64001f",RESOLUTION=640x360,URI="keys.m3u8"
 `;
+const HINT = '#EXT-X-PRELOAD-HINT:TYPE=PART,URI="c"';
+const reportOf = (name) => `#EXT-X-RENDITION-REPORT:URI="${name}.m3u8",LAST-MSN=6,LAST-PART=1`;
 
 function mediaPlaylist(name, kind) {
   const hasParts = kind === 'live' && name !== 'keys';
@@ -27,8 +29,8 @@ function mediaPlaylist(name, kind) {
     ...only(hasParts, '#EXT-X-PART-INF:PART-TARGET=0.5'),
     '#EXT-X-MAP:URI="init.mp4"\n#EXT-X-PROGRAM-DATE-TIME:2026-01-02T03:04:05Z',
     ...[0, 1, 2, 3, 4, 5].map((n) => `#EXTINF:2,\n${name}-${n}`),
-    ...only(hasParts, '#EXT-X-PART:DURATION=0.5,URI="part"'),
-    ...only(hasParts, ...others.map((other) => `#EXT-X-RENDITION-REPORT:URI="${other}.m3u8"`)),
+    ...only(hasParts, '#EXT-X-PART:DURATION=0.5,URI="a"', '#EXT-X-PART:DURATION=0.45,URI="b"'),
+    ...only(hasParts, HINT, ...others.map(reportOf)),
     ...only(kind === 'vod', '#EXT-X-ENDLIST'),
   ].join('\n');
 }
@@ -69,20 +71,45 @@ const enlarged = (name, media) => {
 
 // By the start of the rule's name.
 const CASES = {
-  'RFC 4.4.3.1': ['live', ['audio', 'EXTINF:2,', 'EXTINF:2.6,']],
-  'RFC 4.4.4.9': ['live', ['low', 'DURATION=0.5', 'DURATION=0.51']],
+  'RFC 3.1.2': ['vod', ['low', /#EXT-X-MAP.*/, '']],
+  'RFC 4.2': ['vod', ['master', 'FRAME-RATE=30', 'FRAME-RATE=30,FRAME-RATE=30']],
+  'RFC 4.4:': ['vod', ['master', 'NAME="Main",', '']],
+  'RFC 4.4.1.1': ['vod', ['master', '#EXTM3U', '\n#EXTM3U']],
+  'RFC 4.4.1.2': ['vod', ['low', 'low-2', 'low-2\n#EXT-X-TARGETDURATION:2']],
+  'RFC 4.4.3.1: no segment': ['live', ['audio', 'EXTINF:2,', 'EXTINF:2.6,']],
+  'RFC 4.4.3.1: the target': ['vod', ['low', 'DURATION:2', 'DURATION:2.0']],
+  'RFC 4.4.3.2': ['live', ['low', 'low-0', 'low-0\n#EXT-X-MEDIA-SEQUENCE:0']],
+  'RFC 4.4.3.7': ['live', ['low', /#EXT-X-PART-INF.*/, '']],
+  'RFC 4.4.3.8: CAN-SKIP': ['live', ['low', 'BACK=1.5', 'BACK=1.5,CAN-SKIP-UNTIL=11.9']],
+  'RFC 4.4.3.8: HOLD-BACK': ['live', ['low', 'BACK=1.5', 'BACK=1.5,HOLD-BACK=5.9']],
+  'RFC 4.4.4.1': ['vod', ['low', '#EXTINF:2,\nlow-2', 'low-2']],
+  'RFC 4.4.4.9: a part': ['live', ['low', 'DURATION=0.5', 'DURATION=0.42']],
+  'RFC 4.4.4.9: a segment': ['live', ['low', 'URI="a"', 'URI="a"\n#EXT-X-DISCONTINUITY']],
+  'RFC 4.4.4.9: no part': ['live', ['low', 'DURATION=0.5', 'DURATION=0.51']],
+  'RFC 4.4.5.3': ['vod', ['low', 'low-5', `low-5\n${HINT}`]],
+  'RFC 4.4.5.4': ['live', ['low', '"high.m3u8"', `"${BASE}high.m3u8"`]],
+  'RFC 4.4.6:': ['vod', ['master', '#EXTM3U', '#EXTM3U\n#EXT-X-TARGETDURATION:2']],
+  'RFC 4.4.6.1:': ['vod', ['master', 'NAME="Main"', 'NAME="Main",DEFAULT=YES,AUTOSELECT=NO']],
+  'RFC 4.4.6.1.1: a group has distinct': ['vod', ['master', /#EXT-X-MEDIA.*\n/, '$&$&']],
+  'RFC 4.4.6.1.1: a group has at most': [
+    'vod',
+    ['master', /(#EXT-X-MEDIA.*)"Main"(.*\n)/, '$1"A",DEFAULT=YES$2$1"B",DEFAULT=YES$2'],
+  ],
   'RFC 4.4.6.2: a variant': ['vod', ['master', 'AUDIO="a"', 'AUDIO="a",SUBTITLES="b"']],
-  'RFC 4.4.6.2: CODECS': ['vod', changed('low-3', { codec: 'avc1.42c01f' })],
   'RFC 6.2.1': ['vod', ['low', 'low-5', 'missing']],
-  'RFC 6.2.2': ['live', ['low', /#EXTINF:2,\nlow-[2-5]\n/g, '']],
+  'RFC 6.2.2': ['live', ['low', /#EXTINF[^]*low-3/, '#EXT-X-MEDIA-SEQUENCE:4']],
+  'RFC 6.2.4: CODECS': ['vod', changed('low-3', { codec: 'avc1.42c01f' })],
+  'RFC 6.2.4: all playlists have dates': ['vod', ['keys', /#EXT-X-PROGRAM.*/, '']],
+  'RFC 6.2.4: all playlists have one EXT-X-PLAYLIST': ['vod', ['low', 'TYPE:VOD', 'TYPE:EVENT']],
   'RFC 6.2.4: all playlists have one target': ['vod', ['low', 'DURATION:2', 'DURATION:3']],
-  'RFC 6.2.4: all playlists have one EXT': ['live', ['keys', 'BACK=1.5', 'BACK=2']],
+  'RFC 6.2.4: all playlists have one EXT-X-SERVER': ['live', ['keys', 'BACK=1.5', 'BACK=2']],
   'RFC 6.2.4: all playlists have the same': [
     'vod',
     ['low', 'low-2', 'low-2\n#EXT-X-DISCONTINUITY'],
   ],
   'RFC 8': ['vod', ['low', 'VERSION:6', 'VERSION:5']],
-  'RFC B.1': ['live', ['high', /.*"low.m3u8"/, '']],
+  'RFC B.1: a playlist': ['live', ['low', HINT, '']],
+  'RFC B.1: playlists': ['live', ['high', reportOf('low'), '']],
   'Apple 1.26': ['vod', ['master', 'AVERAGE-BANDWIDTH=500000', 'AVERAGE-BANDWIDTH=400000']],
   'Apple 1.27': ['vod', enlarged],
   'Apple 1.29': ['live', enlarged],
@@ -109,6 +136,21 @@ const CASES = {
 
 test('the unchanged presentations break no rule', async () => {
   assert.deepEqual([await brokenRules('live'), await brokenRules('vod')], [[], []]);
+});
+
+test('the exceptions of the RFC break none of its rules', async () => {
+  const exceptions = [
+    ['vod', ['keys', 'DURATION:2', 'DURATION:3']],
+    ['vod', ['keys', 'VERSION:6', 'VERSION:5']],
+    ['live', ['low', 'DURATION=0.5', 'DURATION=0.1,INDEPENDENT=YES']],
+    ['live', ['low', 'DURATION=0.45', 'DURATION=0.1']],
+    ['live', ['low', /0\.5(,URI="a"\n.*)/, '0.1$1,GAP=YES']],
+    ['live', ['low', /#EXTINF:2,\nlow-[2-5]\n/g, '']],
+  ];
+  for (const [kind, edit] of exceptions) {
+    const broken = (await brokenRules(kind, edit)).filter((rule) => rule.startsWith('RFC'));
+    assert.deepEqual(broken, [], edit.join(' '));
+  }
 });
 
 for (const rule of Object.keys(rules)) {
