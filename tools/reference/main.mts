@@ -8,6 +8,7 @@ import { commands } from './commands.mts';
 import { errorCodes } from './errors.mts';
 import { events } from './events.mts';
 import { faults } from './faults.mts';
+import { headers } from './headers.mts';
 import { metrics } from './metrics.mts';
 import { options, plan } from './options.mts';
 import { problems, read, type Output } from './project.mts';
@@ -22,6 +23,7 @@ const SUBJECTS = [
   plan,
   routes,
   errorCodes,
+  headers,
   metrics,
   events,
   tables,

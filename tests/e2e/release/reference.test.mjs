@@ -51,6 +51,9 @@ test('the check names stale pages, missing descriptions and wrong examples', (t)
     log_info(names[0], "n=%d", 1);
     metric_counter("weir_silent_total", "", "");
     metric_gauge("weir_described", "", "A new gauge.");
+    field_failure(&field, RULE_FORMAT, "new_code");
+    http_header(ex, "Read-Header");
+    http_respond(ex, 204, "", "Cache-Control: no-store\\r\\nWritten-Header: 1\\r\\n", NULL);
 }`,
   );
   appendFileSync(join(dir, 'docs/reference/cli/user.md'), 'An edit.\n');
@@ -67,6 +70,9 @@ test('the check names stale pages, missing descriptions and wrong examples', (t)
     "can't find the names of names[0]",
     'events.txt: the code has no former_event',
     'the metric weir_silent_total has no description',
+    'describe the error code new_code',
+    'describe the header read-header',
+    'describe the header written-header',
     'weir health has no flag --former',
     'no such command: weir former',
   ]) {
