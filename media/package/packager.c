@@ -29,6 +29,7 @@ struct packager {
     uint64_t msn;
     uint32_t part;
     int64_t segment_start, part_start, last_dts, last_key;
+    int64_t latest_pts;           /* since the last key frame */
     int64_t keyless_ticks;        /* since the last key frame, without pauses */
     int64_t planned_end;          /* of the segment */
     int64_t paced_ticks, n_paced; /* sum and number of its steps between frames, without pauses */
@@ -506,6 +507,8 @@ int packager_video(struct packager *p, const struct wire_video *frame, struct er
     if (rc < 0) {
         return rc;
     }
+    const int64_t pts = frame->dts + frame->composition;
+    p->latest_pts = frame->key ? pts : MAX(p->latest_pts, pts);
     p->last_dts = frame->dts;
     struct cmaf_sample sample = {.duration = p->frame_ticks,
                                  .size = (uint32_t)frame->len,
@@ -535,17 +538,45 @@ int packager_audio(struct packager *p, const struct wire_audio *frame, struct er
     return pending_add(&p->audio, frame->samples, sample, frame->data, err);
 }
 
+/* If a connection has broken between a frame and its B-frames, that frame is shown after the last
+ * decode time. The stream includes it, or the next session's frames would overlap it. */
+static int64_t stream_end(const struct packager *p)
+{
+    const int64_t frame = MIN(p->frame_ticks, LAST_FRAME_TICKS_MAX);
+    const int64_t end = p->last_dts + frame;
+    const int64_t missing = p->latest_pts - p->composition - p->last_dts;
+    if (missing <= frame / 2 || end >= segment_limit(p)) {
+        return end;
+    }
+    return MIN(end + MIN(missing, LAST_FRAME_TICKS_MAX), segment_limit(p));
+}
+
+/* Players wait for the audio of a long last frame, and separate audio needs a sample in each
+ * segment. */
+static int complete_audio(struct packager *p, int64_t end, struct error *err)
+{
+    const bool is_empty = p->part == 0 && p->audio.n == 0;
+    if (!p->has_audio || !(is_empty || has_paused(p, end))) {
+        return 0;
+    }
+    int rc = add_silence(p, to_samples(p, end), err);
+    if (rc == 0 && is_empty && p->audio.n == 0) {
+        rc = add_silence(p, p->next_sound + p->aac.frame_samples, err);
+    }
+    return rc;
+}
+
 int packager_finish(struct packager *p, struct error *err)
 {
     if (!p->started) {
         return 0;
     }
     p->started = p->is_lead_in = false;
-    /* Players wait for the sound of a long last picture. */
-    int64_t end = p->last_dts +
-                  (p->frame_ticks < LAST_FRAME_TICKS_MAX ? p->frame_ticks : LAST_FRAME_TICKS_MAX);
+    const int64_t end = stream_end(p);
     pending_extend(&p->video, end);
-    int rc = p->has_audio && has_paused(p, end) ? add_silence(p, to_samples(p, end), err) : 0;
-    rc = rc == 0 ? close_segment(p, end) : rc;
+    int rc = complete_audio(p, end, err);
+    if (rc == 0) {
+        rc = close_segment(p, end);
+    }
     return rc < 0 ? error_set(err, rc, "last part") : 0;
 }

@@ -17,13 +17,8 @@ export const FPS = 15;
 const SAMPLE_BYTES = 48;
 let seed = 0;
 
-/**
- * Streams noise, so that no bytes occur twice. It is `rate` times as fast up to second `burst`,
- * which `hurry` changes.
- */
-export function stream(node, key, seconds, options = {}) {
-  const { rate = 8, burst: firstBurst = seconds, size = '192x108', bFrames = 2 } = options;
-  let burst = firstBurst;
+/** Streams noise, so that no bytes occur twice. It is `rate` times as fast up to second `burst`, which `hurry` changes. It has B-frames. */
+export function stream(node, key, seconds, { rate = 8, burst = seconds, size = '192x108' } = {}) {
   const file = join(node.cluster.dir, `${++seed}.flv`);
   execFileSync('ffmpeg', [
     '-v',
@@ -43,7 +38,7 @@ export function stream(node, key, seconds, options = {}) {
     '-preset',
     'ultrafast',
     '-bf',
-    String(bFrames),
+    '2',
     '-b:v',
     '200k',
     '-g',
@@ -84,13 +79,12 @@ export function stream(node, key, seconds, options = {}) {
     { stdio: ['pipe', 'ignore', 'pipe'] },
   );
   const { stdin } = child.process;
-  let [at, due, last, holdMs] = [13, 0, Date.now(), Infinity];
+  let [at, due, last] = [13, 0, Date.now()];
   stdin.on('error', () => {}).write(flv.subarray(0, at));
   const timer = setInterval(() => {
     const passed = Date.now() - last;
     last += passed;
     due += Math.max(passed, Math.min(passed * rate, burst * 1000 - due));
-    due = Math.min(due, holdMs);
     while (at < flv.length && flv.readUIntBE(at + 4, 3) <= due)
       stdin.write(flv.subarray(at, (at += 15 + flv.readUIntBE(at + 1, 3))));
     if (at >= flv.length) stdin.end();
@@ -100,13 +94,6 @@ export function stream(node, key, seconds, options = {}) {
     done,
     hurry: (to) => {
       burst = to;
-    },
-    /** Sends up to `offsetMs` into the next segment, and no more. Returns that segment's number. */
-    holdInNextSegment: (offsetMs) => {
-      const msn = Math.floor(due / 2000) + 1;
-      holdMs = msn * 2000 + offsetMs;
-      burst = holdMs / 1000;
-      return msn;
     },
     stop: () => {
       at = flv.length;

@@ -12,6 +12,7 @@ import { validate } from './rules.mjs';
 
 const CONFIG = `${SMALL}media.ladder = 54p30\nmedia.encode = always\nrelay.steering = no`;
 const TV = '?profile=tv';
+const B_FRAMES = 2; // a killed encoder may not have sent those before its last frame
 
 async function assertIsValid(url) {
   const presentation = await load(url);
@@ -52,8 +53,7 @@ test('playlists describe one continuous video', async (t) => {
   const [node] = cluster.nodes;
   const mara = await studio(cluster, 'mara');
   const relay = await Relay.start(cluster);
-  // A kill between a frame and its B-frames would make an encoded segment longer than its EXTINF.
-  const first = stream(node, mara.key, 40, { burst: 14, bFrames: 0 });
+  const first = stream(node, mara.key, 40, { burst: 14 });
   t.after(() => first.kill());
   const { broadcast, playlist } = await mara.live(14);
   await offers(node, 'mara', ['source', '54p']);
@@ -72,12 +72,8 @@ test('playlists describe one continuous video', async (t) => {
     assert.match(variants[0].URI, /\/omit-lost\.2-3\//);
   });
 
-  const lastMsn = first.holdInNextSegment(1800);
-  await until('audio and video in the last segment', async () =>
-    (await (await node.get('/hls/mara/source.m3u8')).text()).includes(`part-${lastMsn}.1.`),
-  );
   await first.kill('SIGKILL');
-  await stream(node, mara.key, 8, { bFrames: 0 }).done;
+  await stream(node, mara.key, 8).done;
   await recording(node, 'mara');
   const clip = await mara.must('POST', '/clips', {
     broadcast,
@@ -100,7 +96,8 @@ test('playlists describe one continuous video', async (t) => {
     const { playlists } = await assertBothProfiles(node.http + playlist);
     assert.ok(playlists.every(({ tags }) => !('DISCONTINUITY' in tags)));
     const frames = await decoded(node.http + playlist);
-    assert.ok(Math.abs(frames.video - ((durationMs - 4000) * FPS) / 1000) <= 1, `${frames.video}`);
+    const missing = ((durationMs - 4000) * FPS) / 1000 - frames.video;
+    assert.ok(missing >= -1 && missing <= 1 + B_FRAMES, `${missing} frames are missing`);
     assert.deepEqual(await decoded(node.http + playlist + TV), frames);
   });
 

@@ -438,10 +438,48 @@ static void even_parts__are_long_enough_and_repeatable_for_any_regular_gop(void 
     }
 }
 
+static void end__includes_a_frame_whose_b_frames_are_lost(void **state)
+{
+    (void)state;
+    static const uint8_t data[4] = {0};
+    static const int32_t shown[] = {0, 3, 1, 2, 6, 4, 5};
+    static const uint32_t lengths[] = {1, 4, 4, 4, 7, 7, 7};
+    const int32_t step = HZ / 30;
+    for (int32_t n = 1; n <= 7; n++) {
+        struct run *r = calloc(1, sizeof(*r));
+        assert_non_null(r);
+        open_run(r, 0, false);
+        for (int32_t i = 0; i < n; i++) {
+            const struct wire_video v = {(int64_t)i * step, (shown[i] + 1 - i) * step, i == 0, data,
+                                         4};
+            assert_int_equal(packager_video(r->p, &v, NULL), 0);
+        }
+        close_run(r);
+        assert_int_equal(r->n, 1);
+        assert_int_equal(r->parts[0].duration, lengths[n - 1] * step);
+        free(r);
+    }
+}
+
+static void end__gives_a_segment_of_one_frame_some_audio(void **state)
+{
+    (void)state;
+    struct run *r = calloc(1, sizeof(*r));
+    assert_non_null(r);
+    open_run(r, 0, true);
+    frames(r, 0, 121, 60000, 120, true);
+    close_run(r);
+    const struct made *last = &r->parts[r->n - 1];
+    assert_true(last->msn == 1 && last->n_video == 1 && last->n_audio == 1);
+    free(r);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(parts__follow_the_rules_at_every_usual_frame_rate),
+        cmocka_unit_test(end__includes_a_frame_whose_b_frames_are_lost),
+        cmocka_unit_test(end__gives_a_segment_of_one_frame_some_audio),
         cmocka_unit_test(segments__end_at_the_first_key_frame_after_two_seconds),
         cmocka_unit_test(parts__are_the_same_when_fed_again_from_a_segments_key_frame),
         cmocka_unit_test(first_segment__ends_after_20_s_without_a_key_frame),
