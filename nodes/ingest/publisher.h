@@ -32,7 +32,7 @@ struct publisher_ops {
     void (*free)(struct publisher *p);
     /* Stops reading the encoder, or continues. NULL: the protocol can't slow its sender down. */
     void (*hold)(struct publisher *p, bool is_held);
-    /* With `hold`: sends the answers that it has kept back while the encoder was ahead. */
+    /* Sends the answers that it has kept back while the encoder was ahead. May be NULL. */
     void (*answer)(struct publisher *p);
 };
 
@@ -76,6 +76,8 @@ bool session_received(struct session *s, size_t n);
 bool session_is_patient(const struct session *s);
 /* True while a live session's encoder is some seconds ahead of real time. */
 bool session_is_ahead(const struct session *s);
+/* Calls `hold` if the encoder must now wait, or may continue. session_handled includes it. */
+void session_throttle(struct session *s);
 /* One FLV tag body of an accepted encoder. */
 void session_media(struct session *s, enum rtmp_media type, uint32_t timestamp_ms,
                    const uint8_t *body, size_t len);

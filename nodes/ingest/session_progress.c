@@ -228,7 +228,7 @@ void session_throttle(struct session *s)
     }
     if (holds) { /* the encoder is not silent */
         s->idle_ticks = s->no_media_ticks = 0;
-    } else if (s->idle_ticks == ANSWER_TICKS) {
+    } else if (s->idle_ticks == ANSWER_TICKS && p->ops->answer != NULL) {
         p->ops->answer(p);
     }
 }

@@ -122,6 +122,9 @@ static void exchange(struct camera *c)
     if (sent > 0) {
         bytes_consume(requests, (size_t)sent);
     }
+    const int64_t before_ms = now_ms();
+    flush(&c->puller->output); /* it blocks while the node slows the source down */
+    rtsp_excuse(c->rtsp, now_ms() - before_ms);
     bool rests = c->puller->is_patient && c->may_rest;
     await(c->puller, !rests, rests ? until_next_ms(PATIENT_MS) : IDLE_MS);
     rtsp_tick(c->rtsp, now_ms());

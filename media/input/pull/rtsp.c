@@ -477,6 +477,11 @@ void rtsp_closed(struct rtsp *r)
     }
 }
 
+void rtsp_excuse(struct rtsp *r, int64_t ms)
+{
+    r->progress_ms += ms;
+}
+
 void rtsp_tick(struct rtsp *r, int64_t now_ms)
 {
     r->now_ms = now_ms;

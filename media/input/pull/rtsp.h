@@ -27,6 +27,8 @@ size_t rtsp_receive(struct rtsp *r, const uint8_t *data, size_t len);
 /* The bytes of a camera that sends MPEG-TS. The caller demuxes and removes them after each
  * rtsp_receive. NULL: it sends other formats, as far as is known. */
 struct bytes *rtsp_mpeg_ts(struct rtsp *r);
+/* The camera was not read for that long, which does not count as its silence. */
+void rtsp_excuse(struct rtsp *r, int64_t ms);
 /* The camera has closed the connection. */
 void rtsp_closed(struct rtsp *r);
 

@@ -134,6 +134,13 @@ static const char *peer(struct publisher *base)
     return of(base)->peer;
 }
 
+static void hold(struct publisher *base, bool is_held)
+{
+    if (of(base)->socket != NULL) {
+        ws_pause(of(base)->socket, is_held);
+    }
+}
+
 static void connection_free(struct publisher *base)
 {
     struct browser_connection *c = of(base);
@@ -158,6 +165,7 @@ static const struct publisher_ops ops = {
     .peer = peer,
     .hang_up = hang_up,
     .free = connection_free,
+    .hold = hold,
 };
 
 /* --- The log-in --- */
@@ -252,6 +260,7 @@ static void on_live_message(struct browser_connection *c, const struct browser_m
     }
     enum rtmp_media type = m->type == BROWSER_VIDEO ? RTMP_VIDEO : RTMP_AUDIO;
     session_media(c->base.session, type, m->time_ms, m->body, m->len);
+    session_throttle(c->base.session);
 }
 
 /* A session that has lost the channel would take it back at a time that the page does not know. */
@@ -315,6 +324,9 @@ static void on_tick(struct env_timer *timer)
     if (c->socket == NULL) {
         browser_connection_closed(c);
         return;
+    }
+    if (c->base.is_held) {
+        c->silent_ticks = 0;
     }
     if ((c->state == GREETING || c->state == LIVE) && ++c->silent_ticks > SILENT_TICKS) {
         refuse(c, BROWSER_UNAVAILABLE, "Nothing has come for 10 seconds.");

@@ -217,6 +217,7 @@ static void on_output(void *data)
             return;
         }
     }
+    session_throttle(a->base.session);
     if (session_is_patient(a->base.session) != a->is_patient && child_is_drained(&a->child)) {
         a->is_patient = !a->is_patient;
         m = (struct input_message){.type = INPUT_WIRE_PACE, .number = a->is_patient};
@@ -371,6 +372,11 @@ static void hang_up(struct publisher *p)
     finish(of(p), "closed", "");
 }
 
+static void hold(struct publisher *p, bool is_held)
+{
+    child_hold(&of(p)->child, is_held);
+}
+
 static void publisher_free(struct publisher *p)
 {
     struct attempt *a = of(p);
@@ -401,6 +407,9 @@ struct attempt *attempt_start(const struct attempt_context *context, const char 
                                     .peer = peer,
                                     .hang_up = hang_up,
                                     .free = publisher_free};
+    if (source->address.protocol != SOURCE_SRT) { /* its sender would drop what is not read */
+        a->ops.hold = hold;
+    }
     a->base = (struct publisher){.ops = &a->ops, .configured_ms = source->changed_ms};
     a->turn = turn;
     a->base.watchdog = *earlier;

@@ -20,18 +20,18 @@ export function makeFilm(path, { size = '320x180', fps = FPS, hasAudio = true } 
   return path;
 }
 
-const OUTPUT = words('-c copy -rw_timeout 5000000 -f flv');
+const output = (patienceS = 5) => words(`-c copy -rw_timeout ${patienceS * 1e6} -f flv`);
 
-/** One connection. It gives up when the node takes no data for 5 s. */
-export function sendFilm(film, url, { speed = 1, repeats = -1 } = {}) {
+/** One connection. It gives up when the node takes no data for `patienceS`. */
+export function sendFilm(film, url, { speed = 1, repeats = -1, patienceS } = {}) {
   const input = words(`-v error -readrate ${speed} -stream_loop ${repeats} -i`);
-  return new Child('ffmpeg', [...input, film, ...OUTPUT, url]);
+  return new Child('ffmpeg', [...input, film, ...output(patienceS), url]);
 }
 
 /** The same for FLV that is produced on demand. @param {Iterable<Buffer>} flv */
 export function sendStream(flv, url) {
   const input = words('-v error -readrate 1 -f flv -i pipe:0');
-  const child = new Child('ffmpeg', [...input, ...OUTPUT, url], { stdio: 'pipe' });
+  const child = new Child('ffmpeg', [...input, ...output(), url], { stdio: 'pipe' });
   pipeline(flv, child.stdin, () => {}); // the pipe breaks when the connection ends
   return child;
 }
