@@ -3,6 +3,7 @@
 #ifndef VIEWS_PRIV_H
 #define VIEWS_PRIV_H
 
+#include "base/limits/commit_pace.h"
 #include "base/logging.h"
 #include "base/metrics.h"
 #include "base/scheduler.h"
@@ -57,6 +58,7 @@ struct view_partition {
     int64_t notified;    /* listeners have seen everything below; above `next` after a rebuild */
     struct list waiting; /* struct view_submit, acknowledged, not yet folded here */
     /* With a client */
+    struct commit_pace pace;
     struct weir_consumer *consumer;
     int64_t high_watermark; /* newest seen; -1: none yet */
     int64_t target;         /* high watermark at the first contact: the view is ready there */

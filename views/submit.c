@@ -101,6 +101,9 @@ static void submit_on_produced(struct weir_produce *produce, int status)
                     : NULL;
     req->partition = produce->partition;
     req->offset = produce->offset;
+    if (p != NULL) {
+        commit_pace_see(&p->pace, req->sent_ns, env_now_ns(views->env));
+    }
     if (p == NULL || views->closing) {
         req->cb(req, status == 0 ? WEIR_EUNKNOWN : status, VERDICT_OK);
     } else if (folds_soon(p)) {
@@ -116,6 +119,7 @@ static int produce(struct view_submit *req, uint32_t partition, const char *key,
 {
     struct views *views = req->views;
     req->produce.data = req;
+    req->sent_ns = env_now_ns(views->env);
     list_init(&req->link);
     int rc = weir_produce(views->client, view_topic_names[req->topic], partition, key, strlen(key),
                           value, len, &req->produce, submit_on_produced);
@@ -156,6 +160,16 @@ int views_submit_rules(struct views *views, enum view_topic topic, uint32_t part
     }
     int rc = prepare(views, topic, NULL, req, cb);
     return rc == 0 ? produce(req, partition, VIEW_RULES_KEY, value, len) : rc;
+}
+
+bool views_commits_are_slow(const struct views *views, enum view_topic topic, const char *key)
+{
+    if (views->client == NULL || views_partitions(views, topic) == 0) {
+        return false;
+    }
+    const struct view_partition *p =
+        view_partition_get(views, topic, views_partition(views, topic, key));
+    return commit_pace_is_slow(&p->pace, env_now_ns(views->env));
 }
 
 static void submit_collect(struct views *views, uint64_t deadline_ns, struct list *out)

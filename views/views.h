@@ -155,10 +155,12 @@ struct view_submit {
     struct list link;
     struct views *views;
     uint32_t topic;
-    uint64_t deadline_ns;
+    uint64_t sent_ns, deadline_ns;
 };
 int views_submit(struct views *views, enum view_topic topic, const char *key, const void *value,
                  size_t len, struct view_submit *req, view_submit_cb cb);
+/* Of this node's records for the key's partition, as commit_pace_is_slow. */
+bool views_commits_are_slow(const struct views *views, enum view_topic topic, const char *key);
 
 /* For view_division. */
 void views_submit_decided(struct view_submit *req, int status, enum verdict verdict,

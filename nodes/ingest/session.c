@@ -648,7 +648,9 @@ void session_handled(struct session *s, const char *wrong)
     if (s->state == SESSION_CHECKING) {
         check_key(s);
     } else if (s->proper_end && s->state == SESSION_LIVE) {
-        session_finish(s, "unpublished");
+        if (!session_park(s)) {
+            session_finish(s, "unpublished");
+        }
     } else if (s->proper_end && s->state == SESSION_STANDBY) {
         session_end(s);
     } else if (wrong != NULL && s->state != SESSION_LINGERING) {

@@ -239,7 +239,7 @@ bool session_on_standby(struct session *s, const char *channel, enum rank rank, 
     if (!is_of(s, channel)) {
         return false;
     }
-    if (s->state >= SESSION_LIVE && !is_probe) {
+    if (s->state == SESSION_PARKED || (s->state >= SESSION_LIVE && !is_probe)) {
         s->successor_ticks[rank] = SUCCESSOR_TICKS;
     }
     if (rank_is_unattended(rank) && session_has_successor_above(s, rank)) {

@@ -1,7 +1,8 @@
 /* Keeps a session running while the log can't replace it (docs/reference/failures/quorum.md).
  *
  * A new connection would need a claim. So a session that loses its encoder then keeps its worker,
- * and takes over the encoder's next connection. */
+ * and takes over the encoder's next connection. It does the same for a few seconds while the log is
+ * slow, because a new session needs five commits in sequence. */
 #include <assert.h>
 #include <inttypes.h>
 #include <string.h>
@@ -15,20 +16,36 @@
 #define ASKING_MS    5000 /* before the limit, the node asks the leaders */
 /* An encoder may have returned by chance, so it is sent to look for a quorum once more. */
 #define RETURNED_TICKS (60 * TICKS_PER_S)
-#define NO_QUORUM      "Most of the site's servers are down, try again later."
-#define DISCONNECTED   "An operator has disconnected this encoder."
+/* OBS reconnects after two seconds, and a person needs a little longer. */
+#define RETURN_TICKS (5 * TICKS_PER_S)
+#define NO_QUORUM    "Most of the site's servers are down, try again later."
+#define DISCONNECTED "An operator has disconnected this encoder."
 
 /* --- Without the encoder --- */
+
+static bool is_irreplaceable(const struct session *s)
+{
+    return !s->proper_end && feed_successor_must_wait(s->owner.reach, &s->delay);
+}
+
+/* Another encoder that waits would get the channel later. */
+static bool is_slow_to_replace(const struct session *s)
+{
+    return views_commits_are_slow(s->node->views, VIEW_LIFECYCLE, s->channel) &&
+           !session_has_successor_above(s, RANK_PLACEHOLDER) && !s->node->is_stopping;
+}
 
 bool session_park(struct session *s)
 {
     assert(s->state == SESSION_LIVE);
-    if (s->key[0] == '\0' || s->proper_end || s->yield_ticks > 0 || s->node->is_stopping ||
-        !feed_successor_must_wait(s->owner.reach, &s->delay)) {
+    if (s->key[0] == '\0' || s->yield_ticks > 0 || s->node->is_stopping) {
+        return false;
+    }
+    if (!is_irreplaceable(s) && !is_slow_to_replace(s)) {
         return false;
     }
     log_info("publish_parked", "channel=%s epoch=%" PRId64, s->channel, s->epoch);
-    outputs_free(s->outputs, false); /* another node may need the targets */
+    outputs_free(s->outputs, s->proper_end); /* another node may need the targets */
     s->outputs = NULL;
     session_enter(s, SESSION_PARKED);
     return true;
@@ -36,12 +53,12 @@ bool session_park(struct session *s)
 
 void session_check_parked(struct session *s)
 {
-    bool is_needed = feed_successor_must_wait(s->owner.reach, &s->delay);
+    bool is_needed = is_irreplaceable(s) || (s->ticks < RETURN_TICKS && is_slow_to_replace(s));
     if (s->ticks > LINGER_TICKS || !is_needed) {
         s->publisher->ops->hang_up(s->publisher);
     }
     if (!is_needed) {
-        session_finish(s, "connection lost");
+        session_finish(s, s->proper_end ? "unpublished" : "connection lost");
     } else if (!session_stop_without_quorum(s)) {
         (void)session_measure_delay(s);
     }
@@ -107,7 +124,7 @@ bool session_resume(struct session *s, struct session *newer)
     log_info("publish_resumed", "channel=%s epoch=%" PRId64, s->channel, s->epoch);
     s->has_resumed = true;
     s->n_returns++;
-    s->accepted = s->proven = false;
+    s->accepted = s->proven = s->proper_end = false;
     session_enter(s, SESSION_LIVE);
     if (session_accept_once(s, &err) < 0 && s->state == SESSION_LIVE) {
         session_finish(s, err.text);

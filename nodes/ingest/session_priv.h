@@ -40,8 +40,9 @@
  *              a track stops, and a backup waits      -> the same
  *              any other claim                        -> STANDBY
  *              its line ends, and a claim would wait  -> PARKED
+ *              it ends, and the log is slow           -> PARKED, for a few seconds
  *   PARKED     the encoder connects again             -> LIVE
- *              claims work again                      -> FINISHING
+ *              claims work again, or that time ends   -> FINISHING
  *   FINISHING  all parts are committed                -> ENDING when it ended properly, else gone
  *   ENDING     the end is folded                      -> gone
  *   LINGERING  a moment has passed                    -> gone */
@@ -170,8 +171,6 @@ bool session_await_path(struct session *s, const struct lifecycle_channel *c);
 /* Keeps the broadcast open for this encoder (grace/presence.h). Limits its own rate. */
 void session_report_presence(struct session *s);
 
-/* Each tick, and after each input. */
-void session_throttle(struct session *s);
 /* Each tick of LIVE and PARKED. The result is that of delay_tick. */
 bool session_measure_delay(struct session *s);
 

@@ -7,6 +7,8 @@
 #include "views/lifecycle/lifecycle.h"
 
 #define PASSED_ROUNDS 3
+/* A node whose workers run elsewhere has no other records for views_commits_are_slow. */
+#define MEASURE_ROUNDS 4
 
 struct probe {
     struct map_link link; /* by partition, which is its hash */
@@ -71,7 +73,8 @@ void write_probes_run(struct write_probes *all, const char *channel)
     p->quiet_rounds = offset == p->offset ? p->quiet_rounds + 1 : 0;
     p->offset = offset;
     p->round = all->round;
-    if (p->quiet_rounds > 0 && !p->is_submitting) {
+    const bool is_due = p->quiet_rounds > 0 || all->round % MEASURE_ROUNDS == 0;
+    if (is_due && !p->is_submitting) {
         submit(all->node, p, channel);
     }
 }

@@ -1,7 +1,8 @@
 /* Finds out whether a partition of `lifecycle` can commit records.
  *
  * Any folded record proves it. A quiet partition gets a record that every fold rejects: the
- * assignment of a worker for no session. Each partition has at most one in flight. Loop thread. */
+ * assignment of a worker for no session. A busy one gets it every few seconds, which measures the
+ * time of a commit. Each partition has at most one in flight. Loop thread. */
 #ifndef NODES_INGEST_GRACE_WRITE_PROBE_H
 #define NODES_INGEST_GRACE_WRITE_PROBE_H
 

@@ -2,7 +2,15 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { FROZEN_MS } from '../lib/faults/network.mjs';
-import { assertUninterrupted, gaugeRaised, PROGRESS_S, startSite, statusSays } from './checks.mjs';
+import { total } from '../lib/metrics.mjs';
+import {
+  assertUninterrupted,
+  gaugeRaised,
+  GRACE_S,
+  PROGRESS_S,
+  startSite,
+  statusSays,
+} from './checks.mjs';
 
 const SYNC_MS = 50;
 
@@ -31,4 +39,19 @@ test("the other nodes serve a broadcast while its leader's disk is slow", async 
   await site.progress(PROGRESS_S, elsewhere);
   await diskNamed(site, site.leader);
   await assertUninterrupted(site);
+});
+
+test('a stream that is stopped and started needs no record in a slow log', async (t) => {
+  const site = await startSite(t, {});
+  const viewers = site.audience.filter(({ kind }) => kind === 'hls');
+  const [{ encoder, key }] = site.streams;
+  for (const { machine } of site.nodes) machine.delaySyncs(700);
+  await site.progress(PROGRESS_S, viewers);
+  const workers = await total(site.cluster, 'weir_ingest_assignments_total');
+
+  await encoder.finish();
+  site.addEncoder(key, encoder.node);
+  await site.progress(GRACE_S, viewers);
+  assert.equal(await total(site.cluster, 'weir_ingest_assignments_total'), workers);
+  assert.deepEqual(await site.endedChannels(), []);
 });

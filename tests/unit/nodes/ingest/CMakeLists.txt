@@ -43,6 +43,7 @@ foreach(f rtmp_new rtmp_free rtmp_receive rtmp_output rtmp_encoder rtmp_publish_
         rtmp_publish_abort rtmp_set_pool feed_new feed_free feed_track feed_finish feed_is_watched
         feed_gap feed_working_node failover_tick presence_report feed_skip_ahead
         views_submit lifecycle_live grace_is_paused grace_is_stalled views_rules
+        views_commits_are_slow
         accounts_by_stream_key accounts_may_stream lifecycle_broadcasts disk_space_get
         stream_settings_get outputs_tick standby_tick refusal_store refusal_clear hold_get)
   list(APPEND session_wraps -Wl,--wrap=${f})

@@ -249,6 +249,16 @@ bool __wrap_grace_is_paused(const struct grace *g, const char *channel)
     return w.is_stalled;
 }
 
+__typeof__(views_commits_are_slow) __wrap_views_commits_are_slow;
+bool __wrap_views_commits_are_slow(const struct views *views, enum view_topic topic,
+                                   const char *key)
+{
+    (void)views;
+    (void)topic;
+    (void)key;
+    return w.is_log_slow;
+}
+
 __typeof__(grace_is_stalled) __wrap_grace_is_stalled;
 bool __wrap_grace_is_stalled(const struct grace *g, const char *channel)
 {

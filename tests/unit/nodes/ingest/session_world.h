@@ -50,7 +50,7 @@ extern struct world {
     struct hold_watch holds;
     struct reach reach;
     enum failover_decision decision; /* of the next tick in a stall */
-    bool passes_path_check, is_stalled;
+    bool passes_path_check, is_stalled, is_log_slow;
     unsigned reports; /* of the encoder's presence */
     uint32_t timestamp_ms;
     const char *key;

@@ -1,4 +1,4 @@
-/* A session while the cluster has no quorum. */
+/* A session while the log has no quorum, or is slow. */
 #include "nodes/services/relays/relays.h"
 #include "session_world.h"
 
@@ -143,10 +143,67 @@ static void proper_end__waits_for_its_backlog(void **state)
     assert_int_equal(w.ends, 1);
 }
 
+static void stops_on_slow_log(void)
+{
+    goes_live();
+    runs(5, true);
+    w.is_log_slow = true;
+    w.rtmp.unpublish(w.rtmp.data);
+    encoder_sends("unpublish");
+    virtual_stream_read(w.stream, NULL, 0, WEIR_ECLOSED);
+    virtual_env_run(&w.env, SECOND_US);
+    assert_int_equal(w.finishes, 0);
+}
+
+static void slow_log__takes_a_restarted_encoder_back_without_a_claim(void **state)
+{
+    (void)state;
+    stops_on_slow_log();
+    encoder_returns();
+    w.frames = 0;
+    runs(20, true);
+    assert_true(w.frames == 20 && w.claims == 1 && w.finishes == 0 && w.ends == 0);
+}
+
+static void slow_log__ends_the_broadcast_after_a_few_seconds(void **state)
+{
+    (void)state;
+    stops_on_slow_log();
+    assert_true(session_on_standby(w.session, "alice", RANK_PLACEHOLDER, false));
+    virtual_env_run(&w.env, 5 * SECOND_US);
+    assert_int_equal(w.finishes, 1);
+    w.feed.finished(w.feed.data);
+    assert_int_equal(w.ends, 1);
+}
+
+static void slow_log__does_not_delay_an_encoder_at_another_node(void **state)
+{
+    (void)state;
+    stops_on_slow_log();
+    assert_false(session_on_standby(w.session, "alice", RANK_PRIMARY, true));
+    virtual_env_run(&w.env, SECOND_US / 2);
+    assert_int_equal(w.finishes, 1);
+}
+
+static void slow_log__does_not_delay_a_backup(void **state)
+{
+    (void)state;
+    goes_live();
+    runs(5, true);
+    w.is_log_slow = true;
+    assert_true(session_on_standby(w.session, "alice", RANK_BACKUP, false));
+    virtual_stream_read(w.stream, NULL, 0, WEIR_ECLOSED);
+    assert_int_equal(w.finishes, 1);
+}
+
 int main(void)
 {
 #define TEST(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
     const struct CMUnitTest tests[] = {
+        TEST(slow_log__takes_a_restarted_encoder_back_without_a_claim),
+        TEST(slow_log__ends_the_broadcast_after_a_few_seconds),
+        TEST(slow_log__does_not_delay_an_encoder_at_another_node),
+        TEST(slow_log__does_not_delay_a_backup),
         TEST(proper_end__waits_for_its_backlog),
         TEST(silence__releases_the_encoder_and_takes_it_back_without_a_claim),
         TEST(next_outage__releases_a_returned_encoder_at_once),
