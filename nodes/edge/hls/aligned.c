@@ -6,10 +6,10 @@
 
 #include "nodes/edge/edge.h"
 #include "nodes/edge/hls/seams.h"
+#include "nodes/services/video/ladder_plan.h"
 
-#define SOURCE_ID  0
-#define SAME_US    1000   /* times of both are rounded from the same ticks */
-#define SHORTER_US 100000 /* shorter by up to this counts as complete */
+#define SOURCE_ID 0
+#define SAME_US   1000 /* times of both are rounded from the same ticks */
 
 struct row {
     struct seam_source stored;
@@ -47,7 +47,7 @@ static bool covers(const struct row *own, const struct row *source)
 {
     return own->listed.complete && !own->listed.gap &&
            llabs(own->stored.start_us - source->stored.start_us) <= SAME_US &&
-           own->stored.duration_us + SHORTER_US >= source->stored.duration_us;
+           own->stored.duration_us + LADDER_SHORTER_US >= source->stored.duration_us;
 }
 
 /* The source's number and discontinuity; the bytes of `own` if there is one. */

@@ -255,6 +255,9 @@ static void describe(struct playlist_variant *entry, const struct edge_variant *
     entry->width = formats.width;
     entry->height = formats.height;
     entry->frame_rate_milli = formats.frame_rate_milli;
+    if (entry->frame_rate_milli == 0) { /* an overloaded worker reports none */
+        entry->frame_rate_milli = rendition_of(v->rendition->name).fps * 1000;
+    }
     entry->video_range = video_range_of(v->rendition);
 }
 

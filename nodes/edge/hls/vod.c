@@ -16,6 +16,7 @@
 #include "nodes/edge/hls/text.h"
 #include "nodes/edge/hls/variants.h"
 #include "nodes/edge/listings/kept.h"
+#include "nodes/services/video/ladder_plan.h"
 #include "nodes/services/video/source_copy.h"
 #include "nodes/site/audience/right.h"
 #include "nodes/site/stream_settings.h"
@@ -181,6 +182,7 @@ struct variants {
     struct edge *e;
     const struct edge_path *path;
     int64_t source_us;
+    bool is_tv;
     bool has_seams;   /* the source has discontinuities */
     bool omits_sound; /* without the first track, players would take the others for variants */
     unsigned n;
@@ -242,6 +244,16 @@ static bool is_worth_listing(const struct variants *v, const struct lifecycle_re
            rendition_has_video(r->name) && us * 100 >= v->source_us * COVERED_PERCENT_MIN;
 }
 
+/* A TV can't change the size within a variant, so it waits until Weir has encoded the rest. Only
+ * the source's copy may be all that it can play. */
+static bool is_too_short_for_tv(const struct variants *v, const struct lifecycle_rendition *r,
+                                int64_t us)
+{
+    return v->is_tv && us + LADDER_SHORTER_US < v->source_us && !ladder_is_added(r->name) &&
+           rendition_of(r->name).kind == RENDITION_ENCODED &&
+           !source_copy_is(r, &v->renditions[0]) && live_version(v->e, v->path) == UINT64_MAX;
+}
+
 /* Only the source's gaps are listed. Their causes usually affect all renditions. */
 static uint32_t average_of(const struct variants *v, const struct lifecycle_rendition *r,
                            const struct totals *totals)
@@ -286,7 +298,8 @@ static int add_variant(void *data, const struct lifecycle_rendition *r)
     } else if (r->has_paused && !is_worth_listing(v, r, totals.us)) {
         v->omits_sound = v->omits_sound || rendition_of(r->name).kind == RENDITION_SOUND;
         return 0;
-    } else if (v->omits_sound && rendition_of(r->name).kind == RENDITION_SOUND) {
+    } else if (is_too_short_for_tv(v, r, totals.us) ||
+               (v->omits_sound && rendition_of(r->name).kind == RENDITION_SOUND)) {
         return 0;
     }
     v->renditions[v->n] = *r;
@@ -399,7 +412,7 @@ int edge_vod_render_master(struct edge *e, const struct edge_path *path,
                            const struct edge_options *options, struct bytes *out)
 {
     const struct config_languages languages = stream_languages(e->node, path->channel);
-    struct variants v = {.e = e, .path = path};
+    struct variants v = {.e = e, .path = path, .is_tv = options->is_tv};
     bytes_init(out, EDGE_MASTER_BYTES_MAX);
     int rc = lifecycle_renditions(e->node->views, path->channel, path->broadcast, add_variant, &v);
     if (rc == 0 && path->target == EDGE_CLIP_MASTER) {

@@ -14,8 +14,6 @@
 #define FAST_MILLI     40000
 #define COPY_LINES_MAX 1080
 #define NOTES_PER_IDLE 4 /* so that a lost one, or a player's full buffer, ends no use */
-/* A rendition that never paused lacks a little at each failover, which is not worth encoding. */
-#define COVERED_PERCENT_MIN 90
 
 bool ladder_is_enabled(const struct node *node, const char *channel)
 {
@@ -30,7 +28,7 @@ struct inventory {
     struct ladder_plan *plan;
     int64_t source_us;
     struct plan_input input;
-    struct plan complete;
+    struct plan complete, partial;
     uint32_t ids; /* a bit for each */
     bool has_paused, has_audio;
 };
@@ -52,6 +50,16 @@ static void note_format(struct inventory *in, const struct lifecycle_rendition *
     }
 }
 
+/* How much shorter than the source a complete rendition may be. */
+static int64_t tolerance_of(const struct inventory *in, const struct lifecycle_rendition *r)
+{
+    if (r->has_paused) {
+        return 0;
+    }
+    /* While it is live, the encoded ones are always a little behind. */
+    return in->recording->broadcast.ended_ms != 0 ? LADDER_SHORTER_US : in->source_us / 10;
+}
+
 static int note_rendition(void *data, const struct lifecycle_rendition *r)
 {
     struct inventory *in = data;
@@ -64,7 +72,8 @@ static int note_rendition(void *data, const struct lifecycle_rendition *r)
     in->has_paused |= r->has_paused;
     note_format(in, r);
     const struct ladder_name quality = ladder_quality_of(r->name);
-    const int64_t percent_min = r->has_paused ? 100 : COVERED_PERCENT_MIN;
+    const int64_t tolerance_us = tolerance_of(in, r);
+    struct plan *list = &in->complete;
     if (ladder_is_added(r->name)) {
         in->plan->added[in->plan->n_added++] = quality;
         rc = ladder_is_incomplete(in->recording, r->id);
@@ -74,11 +83,11 @@ static int note_rendition(void *data, const struct lifecycle_rendition *r)
         if (rc == 1) {
             in->plan->incomplete[in->plan->n_incomplete++] = quality;
         }
-    } else if (last.span.to.position_us * 100 < in->source_us * percent_min) {
-        return 0;
+    } else if (last.span.to.position_us + tolerance_us < in->source_us) {
+        list = &in->partial;
     }
     if (r->id != 0 && strlen(quality.text) < WIRE_NAME_SIZE) {
-        (void)plan_add(&in->complete, quality.text);
+        (void)plan_add(list, quality.text);
     }
     return 0;
 }
@@ -110,7 +119,8 @@ static bool needs_track_with_aac(const struct node *node, const struct inventory
            views_support(node->views, VIEW_LIFECYCLE, in->recording->channel, VIEW_RULES_16);
 }
 
-static void list_missing(const struct inventory *in, const char *ladder)
+/* Without `adds_new`, only the qualities that lack segments, as after a failover. */
+static void list_missing(const struct inventory *in, const char *ladder, bool adds_new)
 {
     struct ladder_plan *plan = in->plan;
     struct plan wanted;
@@ -118,7 +128,8 @@ static void list_missing(const struct inventory *in, const char *ladder)
     for (unsigned i = 1; i < WIRE_RENDITIONS; i++) {
         const char *name = wanted.names[i];
         const bool can_be_made = rendition_of(name).kind != RENDITION_SOUND || in->has_audio;
-        if (can_be_made && plan_find(&in->complete, name) == 0) {
+        const bool is_wanted = adds_new || plan_find(&in->partial, name) != 0;
+        if (can_be_made && is_wanted && plan_find(&in->complete, name) == 0) {
             plan->missing[plan->n_missing++] = ladder_quality_of(name);
         }
     }
@@ -149,9 +160,9 @@ int ladder_plan(const struct node *node, struct recording *r, struct ladder_plan
     in.input.opus = needs_track_with_aac(node, &in);
     stream_settings_get(node, r->channel, &settings);
     stream_ladder_or_default(node->config, settings.ladder);
-    if ((in.has_paused || settings.encode == CONFIG_ENCODE_ON_DEMAND) &&
-        recording_kept(r, whole).msn > 0) {
-        list_missing(&in, settings.ladder);
+    const bool is_on_demand = in.has_paused || settings.encode == CONFIG_ENCODE_ON_DEMAND;
+    if ((is_on_demand || r->broadcast.ended_ms != 0) && recording_kept(r, whole).msn > 0) {
+        list_missing(&in, settings.ladder, is_on_demand);
     }
     return 0;
 }

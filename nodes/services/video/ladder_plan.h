@@ -7,6 +7,9 @@
 #include "nodes/runtime/role.h"
 #include "views/ladder/ladder.h"
 
+/* A rendition or segment that is shorter than the source's by up to this counts as complete. */
+#define LADDER_SHORTER_US 100000
+
 struct ladder_plan {
     unsigned n_missing, n_added, n_incomplete;
     /* Qualities. The source's video with AAC comes first, so that no master playlist mixes audio

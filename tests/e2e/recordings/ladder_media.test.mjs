@@ -8,7 +8,7 @@ import { mediaPlaylist } from '../lib/hls.mjs';
 import { makeClip, send } from '../lib/inputs.mjs';
 import { probe, recording } from '../lib/media.mjs';
 import { bytesOf, segments, stream, studio } from '../lib/recording.mjs';
-import { assertSameFrames, CONFIG, ladderOf, qualitiesOf, watch } from './ladder.mjs';
+import { assertSameFrames, CONFIG, ladderOf, qualitiesOf, reaches, watch } from './ladder.mjs';
 
 const H264 = ['-c:v', 'libx264', '-preset', 'ultrafast'];
 const HEVC = ['-c:v', 'libx265', '-preset', 'ultrafast', '-x265-params', 'log-level=none'];
@@ -96,4 +96,24 @@ test('the web app continues in a new quality when the source stalls', async (t) 
   await until('later video', async () => (await playerState(page)).time > 3, 300_000);
   assert.ok((await playerState(page)).width < 192);
   assert.ok(await video.evaluate((v) => v.isConnected), 'the player has not failed');
+});
+
+test('a quality that lacks segments is completed, also without on_demand', async () => {
+  const reed = await studio(site, 'reed');
+  await site.cli('channel', 'set', 'reed', 'encode', 'always');
+  await site.cli('channel', 'set', 'reed', 'ladder', 'none');
+  const first = stream(node, reed.key, 30, { burst: 2 });
+  await reed.live(2);
+  await first.kill('SIGKILL');
+  await site.cli('channel', 'set', 'reed', 'ladder', '36p');
+  const vod = await reed.record(60);
+  await site.cli('channel', 'set', 'reed', 'ladder', '72p 36p');
+  assert.deepEqual((await ladderOf(reed, vod)).missing, ['36p']);
+  assert.deepEqual(await qualitiesOf(node, vod.playlist), ['source', '36p']);
+  await reaches(reed, vod, 'done');
+  const { text } = await until('the added quality', async () => {
+    const playlist = await mediaPlaylist(node, vod.of('36p'));
+    return playlist.text.includes('36px') && playlist;
+  });
+  assert.doesNotMatch(text, /source/);
 });

@@ -443,7 +443,7 @@ static void end__includes_a_frame_whose_b_frames_are_lost(void **state)
     (void)state;
     static const uint8_t data[4] = {0};
     static const int32_t shown[] = {0, 3, 1, 2, 6, 4, 5};
-    static const uint32_t lengths[] = {1, 4, 4, 4, 7, 7, 7};
+    static const int32_t lengths[] = {1, 4, 4, 4, 7, 7, 7};
     const int32_t step = HZ / 30;
     for (int32_t n = 1; n <= 7; n++) {
         struct run *r = calloc(1, sizeof(*r));

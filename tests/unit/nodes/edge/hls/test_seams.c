@@ -215,6 +215,30 @@ static void quality_that_saves_nothing__is_omitted_for_tvs_and_else_outranked(vo
     assert_has(the_reply.text, ":BANDWIDTH=16000,");
 }
 
+static void quality_that_lacks_segments__is_omitted_for_tvs(void **state)
+{
+    (void)state;
+    go_live(VIEW_RULES_16, 20);
+    feed_segments(&f, 0, 20, 1);
+    assert_has(get(MASTER "?profile=tv", 200), "/360p.video.m3u8");
+    end();
+    assert_false(has(get(MASTER "?profile=tv", 200), "360p"));
+    assert_has(get(MASTER, 200), "/360p.m3u8");
+}
+
+static void dropped_quality__has_the_frame_rate_of_its_name(void **state)
+{
+    (void)state;
+    feed_live(&f);
+    assert_int_equal(feed_start(&f, 0, 0, false), VERDICT_OK);
+    Weir__RenditionStart m = feed_start_of(&f, 1, 0);
+    m.frame_rate_milli = 0;
+    assert_int_equal(feed_start_record(&f, &m), VERDICT_OK);
+    add_segments(0, 2, 0);
+    end();
+    assert_int_equal(count_of(get(MASTER, 200), "FRAME-RATE=30.000"), 2);
+}
+
 static void master__omits_another_picture_and_a_second_audio_codec(void **state)
 {
     (void)state;
@@ -314,6 +338,8 @@ int main(void)
         TEST(tv__gets_a_stream_without_video_as_it_is_stored),
         TEST(iframes__have_the_segments_of_their_rendition),
         TEST(quality_that_saves_nothing__is_omitted_for_tvs_and_else_outranked),
+        TEST(quality_that_lacks_segments__is_omitted_for_tvs),
+        TEST(dropped_quality__has_the_frame_rate_of_its_name),
         TEST(master__omits_another_picture_and_a_second_audio_codec),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
