@@ -249,9 +249,14 @@ static bool is_worth_listing(const struct variants *v, const struct lifecycle_re
 static bool is_too_short_for_tv(const struct variants *v, const struct lifecycle_rendition *r,
                                 int64_t us)
 {
-    return v->is_tv && us + LADDER_SHORTER_US < v->source_us && !ladder_is_added(r->name) &&
-           rendition_of(r->name).kind == RENDITION_ENCODED &&
-           !source_copy_is(r, &v->renditions[0]) && live_version(v->e, v->path) == UINT64_MAX;
+    const struct lifecycle_rendition *source = &v->renditions[0];
+    if (!v->is_tv || us + LADDER_SHORTER_US >= v->source_us || ladder_is_added(r->name) ||
+        rendition_of(r->name).kind != RENDITION_ENCODED) {
+        return false;
+    }
+    const bool needs_copy =
+        source_is_flawed(source) || source_is_mixed(source) || !codec_is_common(source->codecs);
+    return !(needs_copy && source_copy_is(r, source)) && live_version(v->e, v->path) == UINT64_MAX;
 }
 
 /* Only the source's gaps are listed. Their causes usually affect all renditions. */

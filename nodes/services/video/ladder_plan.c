@@ -28,8 +28,9 @@ struct inventory {
     struct ladder_plan *plan;
     int64_t source_us;
     struct plan_input input;
-    struct plan complete, partial;
-    uint32_t ids; /* a bit for each */
+    struct plan complete;
+    struct plan broken; /* they lack segments without a pause, as after a failover */
+    uint32_t ids;       /* a bit for each */
     bool has_paused, has_audio;
 };
 
@@ -84,7 +85,10 @@ static int note_rendition(void *data, const struct lifecycle_rendition *r)
             in->plan->incomplete[in->plan->n_incomplete++] = quality;
         }
     } else if (last.span.to.position_us + tolerance_us < in->source_us) {
-        list = &in->partial;
+        if (r->has_paused || in->recording->broadcast.ended_ms == 0) {
+            return 0;
+        }
+        list = &in->broken;
     }
     if (r->id != 0 && strlen(quality.text) < WIRE_NAME_SIZE) {
         (void)plan_add(list, quality.text);
@@ -119,17 +123,32 @@ static bool needs_track_with_aac(const struct node *node, const struct inventory
            views_support(node->views, VIEW_LIFECYCLE, in->recording->channel, VIEW_RULES_16);
 }
 
-/* Without `adds_new`, only the qualities that lack segments, as after a failover. */
-static void list_missing(const struct inventory *in, const char *ladder, bool adds_new)
+/* They are named directly, because the source may end in a smaller format than they had. */
+static void want_broken(const struct inventory *in, struct plan *wanted)
+{
+    for (unsigned i = 1; i < WIRE_RENDITIONS; i++) {
+        const char *name = in->broken.names[i];
+        const bool is_scaled =
+            rendition_of(name).kind == RENDITION_ENCODED && strcmp(name, "full") != 0;
+        const bool has_aac = in->input.opus && strcmp(name, RENDITION_WITH_AAC) == 0;
+        if (is_scaled || has_aac || strcmp(name, "audio") == 0) {
+            (void)plan_add(wanted, name);
+        }
+    }
+}
+
+static void list_missing(const struct inventory *in, const char *ladder, bool is_on_demand)
 {
     struct ladder_plan *plan = in->plan;
-    struct plan wanted;
-    (void)plan_make(&in->input, ladder, false, &wanted);
+    struct plan wanted = {0};
+    if (is_on_demand) {
+        (void)plan_make(&in->input, ladder, false, &wanted);
+    }
+    want_broken(in, &wanted);
     for (unsigned i = 1; i < WIRE_RENDITIONS; i++) {
         const char *name = wanted.names[i];
         const bool can_be_made = rendition_of(name).kind != RENDITION_SOUND || in->has_audio;
-        const bool is_wanted = adds_new || plan_find(&in->partial, name) != 0;
-        if (can_be_made && is_wanted && plan_find(&in->complete, name) == 0) {
+        if (can_be_made && plan_find(&in->complete, name) == 0) {
             plan->missing[plan->n_missing++] = ladder_quality_of(name);
         }
     }
@@ -161,7 +180,7 @@ int ladder_plan(const struct node *node, struct recording *r, struct ladder_plan
     stream_settings_get(node, r->channel, &settings);
     stream_ladder_or_default(node->config, settings.ladder);
     const bool is_on_demand = in.has_paused || settings.encode == CONFIG_ENCODE_ON_DEMAND;
-    if ((is_on_demand || r->broadcast.ended_ms != 0) && recording_kept(r, whole).msn > 0) {
+    if (recording_kept(r, whole).msn > 0) {
         list_missing(&in, settings.ladder, is_on_demand);
     }
     return 0;
