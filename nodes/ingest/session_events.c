@@ -49,7 +49,7 @@ bool session_is_spare(const struct session *s)
 
 void session_on_displaced(struct session *s)
 {
-    if (s->state <= SESSION_PARKED) {
+    if (!session_unpark(s) && s->state <= SESSION_PARKED) {
         session_dismiss(s, "This server is full, and an account with fewer encoders needed the "
                            "slot. Try again, or use another server.");
     }
@@ -239,7 +239,8 @@ bool session_on_standby(struct session *s, const char *channel, enum rank rank, 
     if (!is_of(s, channel)) {
         return false;
     }
-    if (s->state == SESSION_PARKED || (s->state >= SESSION_LIVE && !is_probe)) {
+    const bool ends_wait = s->state == SESSION_PARKED && rank == RANK_PRIMARY;
+    if (ends_wait || (s->state >= SESSION_LIVE && !is_probe)) {
         s->successor_ticks[rank] = SUCCESSOR_TICKS;
     }
     if (rank_is_unattended(rank) && session_has_successor_above(s, rank)) {

@@ -17,7 +17,7 @@
 /* An encoder may have returned by chance, so it is sent to look for a quorum once more. */
 #define RETURNED_TICKS (60 * TICKS_PER_S)
 /* OBS reconnects after two seconds, and a person needs a little longer. */
-#define RETURN_TICKS (5 * TICKS_PER_S)
+#define RETURN_MS    5000U
 #define NO_QUORUM    "Most of the site's servers are down, try again later."
 #define DISCONNECTED "An operator has disconnected this encoder."
 
@@ -51,15 +51,28 @@ bool session_park(struct session *s)
     return true;
 }
 
+bool session_unpark(struct session *s)
+{
+    if (s->state != SESSION_PARKED || is_irreplaceable(s)) {
+        return false;
+    }
+    s->publisher->ops->hang_up(s->publisher);
+    session_finish(s, s->proper_end ? "unpublished" : "connection lost");
+    return true;
+}
+
 void session_check_parked(struct session *s)
 {
-    bool is_needed = is_irreplaceable(s) || (s->ticks < RETURN_TICKS && is_slow_to_replace(s));
-    if (s->ticks > LINGER_TICKS || !is_needed) {
+    /* The grace period must not end the broadcast first. */
+    const uint32_t wait_ms = MIN(RETURN_MS, s->node->config->media_grace_ms / 2);
+    const bool awaits_return = s->ticks * STANDBY_TICK_MS < wait_ms && is_slow_to_replace(s);
+    if (!awaits_return && session_unpark(s)) {
+        return;
+    }
+    if (s->ticks > LINGER_TICKS) {
         s->publisher->ops->hang_up(s->publisher);
     }
-    if (!is_needed) {
-        session_finish(s, s->proper_end ? "unpublished" : "connection lost");
-    } else if (!session_stop_without_quorum(s)) {
+    if (!session_stop_without_quorum(s)) {
         (void)session_measure_delay(s);
     }
 }
@@ -173,6 +186,8 @@ bool session_disconnect(struct session *s, const char *channel)
         strcmp(s->channel, channel) != 0) {
         return false;
     }
-    session_send_off(s, DISCONNECTED);
+    if (!session_unpark(s)) {
+        session_send_off(s, DISCONNECTED);
+    }
     return true;
 }

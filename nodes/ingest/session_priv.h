@@ -176,6 +176,8 @@ bool session_measure_delay(struct session *s);
 
 /* Enters PARKED. False: the encoder can't resume the session, or need not. */
 bool session_park(struct session *s);
+/* Goes from PARKED to FINISHING. False: it is not parked, or the log could not take its end. */
+bool session_unpark(struct session *s);
 void session_check_parked(struct session *s);
 /* Each tick of LIVE and PARKED. True: media.no_quorum_ms is over, and the encoder was dismissed. */
 bool session_stop_without_quorum(struct session *s);

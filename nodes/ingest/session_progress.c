@@ -18,6 +18,8 @@ METRIC_STATIC(time_counter, late_total, "weir_ingest_late_seconds_total",
 _Static_assert(DELAY_TICK_MS == STANDBY_TICK_MS, "sessions have one tick");
 _Static_assert(WATCHDOG_TICK_MS == STANDBY_TICK_MS, "sessions have one tick");
 
+/* The web app sends up to 30 s and a GOP again after a reconnect. */
+#define RESENT_MS      35000
 #define REPORT_TICKS   (2 * TICKS_PER_S)  /* without a part; less than any grace time */
 #define NO_MEDIA_TICKS (60 * TICKS_PER_S) /* with other messages only */
 #define ANSWER_TICKS   3           /* of silence; the encoder may wait for an acknowledgement */
@@ -65,7 +67,7 @@ void session_start_progress(struct session *s, const struct lifecycle_channel *c
     s->prefers_backup = s->has_resumed = false;
     s->delay =
         (struct delay){.part_ms = config->media_part_ms, .segment_ms = config->media_segment_ms};
-    s->throttle = (struct throttle){0};
+    s->throttle = (struct throttle){.resent_ms = s->publisher->ops->resends ? RESENT_MS : 0};
     failover_reset(&s->failover);
     count_refused_time(s, c);
 }

@@ -51,6 +51,7 @@ static bool may_disconnect(const struct session *s, uint64_t elapsed_ms)
 
 void session_hand_over(struct session *s, uint64_t elapsed_ms)
 {
+    (void)session_unpark(s);
     if (s->state > SESSION_LIVE) {
         if (s->ticks > (s->proper_end ? END_TICKS : FINISH_TICKS)) {
             session_end(s);

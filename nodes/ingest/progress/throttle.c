@@ -13,7 +13,9 @@
 void throttle_see_media(struct throttle *t, int64_t timeline_ms, uint64_t now_ms)
 {
     if (!t->has_media) {
-        *t = (struct throttle){.has_media = true, .first_ms = timeline_ms, .sent_ms = timeline_ms};
+        t->has_media = true;
+        t->first_ms = timeline_ms;
+        t->sent_ms = timeline_ms + t->resent_ms;
     }
     if (timeline_ms <= t->sent_ms) {
         return;

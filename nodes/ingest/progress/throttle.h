@@ -8,6 +8,7 @@
 #include "base/limits/token_bucket.h"
 
 struct throttle {
+    uint32_t resent_ms; /* its first video of this length is no lead; the owner sets it */
     bool has_media;
     int64_t first_ms, sent_ms; /* on the timeline */
     struct token_bucket lead;  /* over real time */

@@ -147,6 +147,7 @@ static void stops_on_slow_log(void)
 {
     goes_live();
     runs(5, true);
+    w.config.media_grace_ms = 30000;
     w.is_log_slow = true;
     w.rtmp.unpublish(w.rtmp.data);
     encoder_sends("unpublish");
@@ -185,6 +186,25 @@ static void slow_log__does_not_delay_an_encoder_at_another_node(void **state)
     assert_int_equal(w.finishes, 1);
 }
 
+static void slow_log__keeps_the_end_if_the_session_must_go(void **state)
+{
+    for (unsigned cause = 0; cause < 3; cause++) {
+        stops_on_slow_log();
+        if (cause == 0) {
+            session_on_displaced(w.session);
+        } else if (cause == 1) {
+            assert_true(session_disconnect(w.session, "alice"));
+        } else {
+            session_hand_over(w.session, 0);
+        }
+        assert_int_equal(w.finishes, 1);
+        w.feed.finished(w.feed.data);
+        assert_int_equal(w.ends, 1);
+        assert_int_equal(teardown(state), 0);
+        assert_int_equal(setup(state), 0);
+    }
+}
+
 static void slow_log__does_not_delay_a_backup(void **state)
 {
     (void)state;
@@ -203,6 +223,7 @@ int main(void)
         TEST(slow_log__takes_a_restarted_encoder_back_without_a_claim),
         TEST(slow_log__ends_the_broadcast_after_a_few_seconds),
         TEST(slow_log__does_not_delay_an_encoder_at_another_node),
+        TEST(slow_log__keeps_the_end_if_the_session_must_go),
         TEST(slow_log__does_not_delay_a_backup),
         TEST(proper_end__waits_for_its_backlog),
         TEST(silence__releases_the_encoder_and_takes_it_back_without_a_claim),

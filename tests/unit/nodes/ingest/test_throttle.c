@@ -66,10 +66,25 @@ static void burst__waits_only_for_a_congested_worker(void **state)
     assert_true(throttle_holds(&t, 0, true, 0));
 }
 
+static void resent_video__is_no_lead(void **state)
+{
+    (void)state;
+    struct throttle t = {.resent_ms = 35000};
+    for (int64_t ms = 0; ms < 33000; ms += FRAME_MS) {
+        throttle_see_media(&t, ms, 0);
+    }
+    assert_false(throttle_holds(&t, -HOUR_MS, true, 0));
+    for (int64_t ms = 33000; ms < 60000; ms += FRAME_MS) {
+        throttle_see_media(&t, ms, 0);
+    }
+    assert_true(throttle_holds(&t, 0, false, 0));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(live_source__is_never_held),
+        cmocka_unit_test(resent_video__is_no_lead),
         cmocka_unit_test(file__follows_the_disks),
         cmocka_unit_test(file__plays_on_while_the_disks_hang),
         cmocka_unit_test(burst__waits_only_for_a_congested_worker),
