@@ -64,7 +64,8 @@
  * Tracks, codecs beside H.264 and AAC, and START's bytes from 61 on need fold rules of level 5:
  * then every node knows them. The transcode role sends WATCH to ingest, which returns it among the
  * frames. DATE needs level 10. It comes before its key frame, and the worker returns it to the
- * transcode role. Anything on demand needs level 10, too. Ends need level 16.
+ * transcode role. Anything on demand needs level 10, too. Ends and WIRE_LIVE_TRACK need
+ * level 16.
  *
  * DUE, LENT and ranges (pool/loan.h) never leave their node, so they need no level.
  *
@@ -86,6 +87,8 @@
 #define WIRE_RENDITIONS  16
 #define WIRE_TRACKS      8
 #define WIRE_NAME_SIZE   16 /* with its NUL */
+/* The encoder's first audio track, while track 0 has the one that is recorded instead. */
+#define WIRE_LIVE_TRACK WIRE_TRACKS
 /* In WATCH and CHUNK, the number of sound alone (worker/blank.h). It needs no place in the plan. */
 #define WIRE_SOUND_CHUNKS WIRE_RENDITIONS
 /* Among the bits of what is made on demand: frequent thumbnails. */
@@ -201,7 +204,7 @@ struct wire_audio {
 
 /* Input of one track of the encoder. */
 struct wire_track {
-    uint8_t track;       /* below WIRE_TRACKS */
+    uint8_t track;       /* below WIRE_TRACKS, or WIRE_LIVE_TRACK */
     enum wire_type type; /* VIDEO_CONFIG, AUDIO_CONFIG, VIDEO or AUDIO */
     const uint8_t *config;
     size_t config_len;

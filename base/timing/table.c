@@ -131,4 +131,6 @@ const struct timing_row timing_table[TIMINGS] = {
     ROW(STOPPED_CHILD, PERIOD, 4000, 1000, 4000,
         "A child process that a signal has stopped is killed after so long. It is counted in whole "
         "seconds."),
+    ROW(LIVE_AUDIO, PERIOD, 120000, 1000, 120000,
+        "After a broadcast's end, live players can still load the audio that its recording omits."),
 };

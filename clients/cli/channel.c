@@ -61,6 +61,17 @@ static void print_encode(const json_t *encode)
     }
 }
 
+/* Only an owner's choice. */
+static void print_tracks(const json_t *tracks)
+{
+    const json_int_t recorded = json_integer_value(json_object_get(tracks, "recorded"));
+    const json_int_t restreamed = json_integer_value(json_object_get(tracks, "restreamed"));
+    if (recorded > 1 || restreamed > 1) {
+        printf("recorded track  %" JSON_INTEGER_FORMAT "\n", recorded);
+        printf("restream track  %" JSON_INTEGER_FORMAT "\n", restreamed);
+    }
+}
+
 static void print_settings(const struct admin_call *a)
 {
     const char *srt = admin_text(json_object_get(a->answer, "srt"), "server");
@@ -73,6 +84,7 @@ static void print_settings(const struct admin_call *a)
     printf("SRT server      %s\n", srt[0] != '\0' ? srt : "none");
     printf("WHIP server     %s\n", whip[0] != '\0' ? whip : "none");
     print_encode(json_object_get(a->answer, "encode"));
+    print_tracks(json_object_get(a->answer, "audio_tracks"));
 }
 
 static void print_values(const struct admin_call *a)

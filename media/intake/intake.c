@@ -1,18 +1,14 @@
-#include "media/intake/intake.h"
+#include "media/intake/intake_priv.h"
 
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
 
 #include "media/codec/aac.h"
-#include "media/codec/codec.h"
 #include "media/codec/g711.h"
 #include "media/codec/h264.h"
 #include "media/codec/nal.h"
-#include "media/intake/early_audio.h"
-#include "media/intake/freeze.h"
 #include "media/intake/still.h"
-#include "media/intake/timeline.h"
 #include "media/intake/tracks.h"
 #include "media/package/packager.h"
 
@@ -23,67 +19,9 @@
 #define MARGIN_MS    100         /* filling ends this much before real packets are expected */
 #define LATE_MS      500         /* a first keyframe within this time is an ordinary start */
 #define TICKS_PER_MS (TIMELINE_HZ / 1000)
-#define NONE         INT64_MIN
 
 /* AAC-LC, 48 kHz, stereo: used by most encoders. */
 static const uint8_t usual_sound[] = {0x11, 0x90};
-
-/* Source of the pictures. */
-enum source {
-    SOURCE_NONE,   /* no picture yet */
-    SOURCE_CAMERA, /* the encoder; `freeze` fills its gaps */
-    SOURCE_STILL,  /* the still picture, until the first key frame */
-};
-
-struct video {
-    enum source source;
-    bool known; /* there is a configuration */
-    bool due;   /* send it before the encoder's next key frame: repeated ones use the old one */
-    struct codec_video avc;
-    struct bytes unit;        /* NAL units since the last picture */
-    struct wire_span picture; /* in `unit`, or in its packet if that needs no repair */
-    struct pool_buffer key;   /* a key frame with its parameter sets */
-    struct freeze freeze;
-    unsigned length_size; /* of NAL units in packets */
-    bool held_key;        /* one of the packets in `unit` was marked as a key frame */
-    bool own_parameters;  /* frames have had others than the configuration */
-    bool was_joined_late; /* frames came before the first keyframe */
-    bool marked;          /* the encoder marks key frames */
-    unsigned n_unmarked;  /* key frames without a mark */
-    unsigned n_useless;   /* packets in a row without a usable picture */
-    int64_t waits_ms;     /* start of the pictures without a key frame; NONE */
-    int64_t last_ms;      /* time of the last picture sent */
-    int64_t lag_ms;       /* behind sound */
-};
-
-struct audio {
-    bool known;     /* a configuration is in force */
-    bool announced; /* and it came from the encoder */
-    bool muted;     /* silence replaces it */
-    struct codec_audio codec;
-    uint8_t silence[CODEC_SILENCE_MAX];
-    size_t silence_len;
-    struct early_audio early;
-    struct bytes last; /* the last frame */
-    int64_t first_ms;  /* of the first frame; NONE */
-    int64_t from_ms;   /* of the first picture: silence starts there without frames; NONE */
-    int64_t lag_ms;    /* behind pictures */
-
-    uint8_t g711[G711_FRAME_SAMPLES]; /* the start of the next frame */
-    size_t g711_len;
-};
-
-struct intake {
-    struct intake_events events;
-    struct timeline timeline;
-    struct video video;
-    struct audio audio;
-    struct fill_budget budget;
-    struct pool *pool;
-    struct bytes config;   /* scratch */
-    struct tracks *tracks; /* NULL: the encoder has sent no others */
-    bool is_continuing;
-};
 
 int intake_new(int64_t start_ms, const struct intake_events *events, struct intake **ret_intake)
 {
@@ -145,7 +83,7 @@ void intake_add_rtp_sample(struct intake *in, const struct sync_sample *sample)
     timeline_add_rtp_sample(&in->timeline, sample);
 }
 
-static void skip(struct intake *in, const char *what)
+void intake_skip(struct intake *in, const char *what)
 {
     in->events.skipped(in->events.data, what);
 }
@@ -397,7 +335,7 @@ static void on_video_config(struct intake *in, const struct flv_packet *p)
     take_parameters(in, &u);
     bytes_reset(&in->video.unit);
     if (!in->video.known) {
-        skip(in, "H.264 configuration without valid parameter sets");
+        intake_skip(in, "H.264 configuration without valid parameter sets");
     }
 }
 
@@ -408,7 +346,7 @@ static void on_other_config(struct intake *in, const struct flv_packet *p)
     if (flv_video_config(p, &config) == 0) {
         set_video_config(&in->video, &config);
     } else {
-        skip(in, "video configuration without a valid header");
+        intake_skip(in, "video configuration without a valid header");
     }
 }
 
@@ -436,7 +374,7 @@ static bool collect(struct intake *in, const struct flv_packet *p, struct h264_u
     }
     take_parameters(in, ret_unit);
     if (ret_unit->damaged) {
-        skip(in, "damaged NAL unit");
+        intake_skip(in, "damaged NAL unit");
     }
     if (ret_unit->picture && !v->known) { /* the two parameter sets may have come separately */
         struct h264_unit all;
@@ -672,7 +610,7 @@ static int on_g711(struct intake *in, uint32_t timestamp_ms, const struct flv_pa
 {
     struct audio *a = &in->audio;
     if (p->len > G711_HZ || (a->first_ms != NONE && !codec_is_g711(a->codec.id))) {
-        skip(in, "audio packet of another codec");
+        intake_skip(in, "audio packet of another codec");
         return 0;
     }
     int rc =
@@ -703,7 +641,7 @@ static int on_audio_frames(struct intake *in, uint32_t timestamp_ms, const struc
     uint32_t n = 0;
     uint32_t samples = codec_audio_samples(&in->audio.codec, p->data, p->len);
     if (p->codec != in->audio.codec.id || (p->codec == CODEC_OPUS && samples == 0)) {
-        skip(in, "audio that does not match its configuration");
+        intake_skip(in, "audio that does not match its configuration");
         return 0;
     }
     if (samples != in->audio.codec.frame_samples) {
@@ -721,7 +659,7 @@ static int on_audio_frames(struct intake *in, uint32_t timestamp_ms, const struc
         on_sound(in, timestamp_ms + after, frame.data, frame.len);
     }
     if (n == 0 && !in->audio.announced) {
-        skip(in, "audio without a configuration");
+        intake_skip(in, "audio without a configuration");
         return 0;
     }
     if (n == 0) {
@@ -733,8 +671,8 @@ static int on_audio_frames(struct intake *in, uint32_t timestamp_ms, const struc
 
 /* --- Packets --- */
 
-static int on_packet(struct intake *in, bool video, uint32_t timestamp_ms,
-                     const struct flv_packet *p, struct error *err)
+int intake_first_track(struct intake *in, bool video, uint32_t timestamp_ms,
+                       const struct flv_packet *p, struct error *err)
 {
     if (p->kind == FLV_FRAME && !video && codec_is_g711(p->codec)) {
         return on_g711(in, timestamp_ms, p, err);
@@ -757,36 +695,4 @@ int64_t intake_predict_ms(const struct intake *in, enum rtmp_media type, uint32_
 int64_t intake_last_ms(const struct intake *in, enum rtmp_media type, uint32_t timestamp_ms)
 {
     return timeline_last(&in->timeline, type == RTMP_VIDEO, timestamp_ms);
-}
-
-int intake_media(struct intake *in, enum rtmp_media type, uint32_t timestamp_ms,
-                 const uint8_t *body, size_t len, struct error *err)
-{
-    struct flv_packet p;
-    bool video = type == RTMP_VIDEO;
-    bool started = video ? in->video.source == SOURCE_CAMERA : in->audio.first_ms != NONE;
-    int rc = video ? flv_parse_video(body, len, &p, err) : flv_parse_audio(body, len, &p, err);
-    if (rc < 0 && started) {
-        skip(in, video ? "video packet of another codec" : "audio packet of another codec");
-        return 0;
-    }
-    if (rc < 0) {
-        return rc;
-    }
-    unsigned further = p.tracks & ~1u;
-    if (p.skipped != NULL && further == 0) {
-        skip(in, p.skipped);
-    }
-    if (further != 0 && in->tracks == NULL &&
-        tracks_new(&in->timeline, &in->events, &in->budget, &in->tracks) < 0) {
-        return error_set(err, WEIR_ENOMEM, "further tracks: out of memory");
-    }
-    rc = on_packet(in, video, timestamp_ms, &p, err);
-    for (uint8_t i = 1; rc == 0 && further >> i != 0; i++) {
-        if ((further >> i & 1) != 0 && (flv_parse_track(body, len, video, i, &p, NULL) < 0 ||
-                                        !tracks_packet(in->tracks, i, video, timestamp_ms, &p))) {
-            skip(in, "further track that can't be played");
-        }
-    }
-    return rc;
 }

@@ -50,6 +50,11 @@ void intake_set_pool(struct intake *in, struct pool *pool);
 /* A session that continues a broadcast begins its video exactly at `start_ms`. Audio before its
  * first keyframe is dropped, unless it gets a lead-in. */
 void intake_set_continuing(struct intake *in, bool is_continuing);
+/* Once the encoder has announced that audio track, it also becomes track 0, and the encoder's first
+ * one becomes WIRE_LIVE_TRACK. Call it before the first message. */
+void intake_choose_audio(struct intake *in, uint8_t track);
+/* True while the first audio track stands in for the chosen one. */
+bool intake_lacks_chosen_audio(const struct intake *in);
 /* The node's monotonic time, which limits filling (fill_budget.h). Call it before each message. */
 void intake_set_clock(struct intake *in, int64_t now_ms);
 /* These two are for timeline.h, which explains them. */

@@ -148,7 +148,11 @@ bool plan_make(const struct plan_input *in, const char *ladder, bool keyless, st
     bool encodes = !own_ladder && in->lines > 0 &&
                    add_ladder(plan, in, ladder, keyless || in->flawed || !in->common);
     add_tracks(plan, "track", in->video_tracks | needs_track_with_aac(in, encodes, keyless));
-    if (in->audio_tracks != 0 || strstr(ladder, "audio") != NULL) {
+    const bool has_live_track = (in->audio_tracks >> WIRE_LIVE_TRACK & 1) != 0;
+    if (has_live_track) {
+        plan_add(plan, RENDITION_LIVE_AUDIO);
+    }
+    if ((in->audio_tracks != 0 && !has_live_track) || strstr(ladder, "audio") != NULL) {
         plan_add(plan, "audio");
     }
     add_tracks(plan, "audio", in->audio_tracks);

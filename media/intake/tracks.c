@@ -37,7 +37,7 @@ struct tracks {
     struct fill_budget *budget;
     int64_t shown; /* highest time of track 0; -1: none */
     struct pictures pictures[FLV_TRACKS];
-    struct sounds sounds[FLV_TRACKS];
+    struct sounds sounds[WIRE_LIVE_TRACK + 1];
 };
 
 int tracks_new(const struct timeline *first, const struct intake_events *events,
@@ -187,7 +187,7 @@ static bool on_video(struct tracks *t, uint8_t track, uint32_t timestamp_ms,
 
 void tracks_forget_times(struct tracks *t)
 {
-    for (unsigned i = 0; t != NULL && i < FLV_TRACKS; i++) {
+    for (unsigned i = 0; t != NULL && i <= WIRE_LIVE_TRACK; i++) {
         timeline_init(&t->sounds[i].timeline, 0);
     }
 }

@@ -17,7 +17,7 @@ struct tracks;
 int tracks_new(const struct timeline *first, const struct intake_events *events,
                struct fill_budget *budget, struct tracks **ret_tracks);
 void tracks_free(struct tracks *t); /* may be NULL */
-/* False: the packet is useless, or memory is short. */
+/* Audio may also be of WIRE_LIVE_TRACK. False: the packet is useless, or memory is short. */
 bool tracks_packet(struct tracks *t, uint8_t track, bool video, uint32_t timestamp_ms,
                    const struct flv_packet *packet);
 /* Track 0 has sent the picture of this time. */

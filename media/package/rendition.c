@@ -46,6 +46,8 @@ struct rendition rendition_of(const char *name)
         r.kind = RENDITION_TRACK;
     } else if (has_track(name, "audio", &r.track) || strcmp(name, "audio") == 0) {
         r.kind = RENDITION_SOUND;
+    } else if (strcmp(name, RENDITION_LIVE_AUDIO) == 0) {
+        r = (struct rendition){.kind = RENDITION_SOUND, .track = WIRE_LIVE_TRACK};
     } else if (strcmp(name, "captions") == 0 || rendition_language(name) != NULL) {
         r.kind = RENDITION_CAPTIONS;
     }

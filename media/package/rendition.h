@@ -5,6 +5,7 @@
  *   full             the same at the source's size, up to 1080p60
  *   track1           that video track of the encoder, with AAC
  *   audio, audio1    sound alone, of track 0 or that track
+ *   audiolive        the encoder's first audio track, if another one is recorded as track 0
  *   captions         WebVTT of the captions within the video
  *   live-de, text-de WebVTT of the cues in that language, as shown live and in the recording */
 #ifndef MEDIA_PACKAGE_RENDITION_H
@@ -13,9 +14,10 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#define RENDITION_LIVE_TEXT "live-"
-#define RENDITION_TEXT      "text-"
-#define RENDITION_WITH_AAC  "track0" /* the source's video, with stereo AAC */
+#define RENDITION_LIVE_TEXT  "live-"
+#define RENDITION_TEXT       "text-"
+#define RENDITION_LIVE_AUDIO "audiolive"
+#define RENDITION_WITH_AAC   "track0" /* the source's video, with stereo AAC */
 
 enum rendition_kind {
     RENDITION_SOURCE, /* also any unknown name */
@@ -41,7 +43,7 @@ enum rendition_trait {
 struct rendition {
     enum rendition_kind kind;
     uint32_t lines, fps; /* ENCODED */
-    uint8_t track;       /* TRACK, SOUND */
+    uint8_t track;       /* TRACK, SOUND; as in media/worker_wire.h */
 };
 
 struct rendition rendition_of(const char *name);

@@ -18,6 +18,7 @@ struct extra {
     struct follower_part cut;  /* TRACK: the part that its follower completes */
     struct sound sound;        /* SOUND */
     struct codec_audio coming; /* its configuration from the next segment on; sample_rate 0: none */
+    bool has_own_input;        /* SOUND: of a further track */
     bool announces;
     bool is_needed;
     struct list kept; /* the source's last parts, while it is paused */
@@ -85,8 +86,15 @@ static int take_coming(struct extra *e)
 {
     int rc = sound_config(&e->sound, &e->coming, NULL);
     e->coming.sample_rate = 0;
+    e->has_own_input = true;
     e->announces = true;
     return rc;
+}
+
+/* Live viewers stay on their rendition when an encoder with only one track takes over. */
+static bool takes_first_track(const struct extra *e)
+{
+    return e->what.track == 0 || (e->what.track == WIRE_LIVE_TRACK && !e->has_own_input);
 }
 
 static int sound_input(struct extra *e, const struct wire_frame *f)
@@ -106,7 +114,7 @@ static int sound_input(struct extra *e, const struct wire_frame *f)
 static int send_sound(struct extra *e, const struct follower_part *p)
 {
     struct packager_part part = p->part;
-    bool first = e->what.track == 0;
+    bool first = takes_first_track(e);
     int rc = 0;
     /* A track that begins late is silent until then. */
     if (p->audio.sample_rate > 0 && (first ? p->announces : e->sound.codec.sample_rate == 0)) {

@@ -54,5 +54,8 @@ unsigned advice_give(const struct health_figures *f, struct advice ret[ADVICE_CO
     if (f->video_stopped_ms > 0) {
         ret[n++] = (struct advice){"no_video", ADVICE_BAD, (double)f->video_stopped_ms / 1e3};
     }
+    if (f->missing_audio_track > 0) {
+        ret[n++] = (struct advice){"audio_track", ADVICE_WARN, f->missing_audio_track};
+    }
     return n;
 }

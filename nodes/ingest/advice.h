@@ -44,9 +44,10 @@ struct advice {
  *   open_gop     none; only if it applies
  *   interlaced   the same
  *   no_video     s since the video has stopped; only if it applies
+ *   audio_track  the chosen audio track that the encoder does not send; only if it applies
  *
  * Returns their number. */
-#define ADVICE_CODES 9
+#define ADVICE_CODES 10
 unsigned advice_give(const struct health_figures *f, struct advice ret[ADVICE_CODES]);
 
 #endif

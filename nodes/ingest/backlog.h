@@ -12,7 +12,7 @@
 
 #define BACKLOG_BYTES_MAX (64u << 20)
 #define BACKLOG_US_MAX    (45 * 1000000ll)
-#define BACKLOG_CONFIGS   (2 * WIRE_TRACKS)
+#define BACKLOG_CONFIGS   (2 * (WIRE_LIVE_TRACK + 1))
 #define BACKLOG_NONE      INT64_MIN
 
 struct backlog_frame {

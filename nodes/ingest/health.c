@@ -237,6 +237,7 @@ void health_read(const struct health *h, int64_t now_ms, struct health_figures *
         .declared_bps = h->declared_bps,
         .video_stopped_ms = h->video_stopped_ms,
         .audio_stopped_ms = h->audio_stopped_ms,
+        .missing_audio_track = h->missing_audio_track,
         .open_gop = h->open_gop,
         .interlaced = h->interlaced,
     };

@@ -59,6 +59,7 @@ struct health {
     int64_t audible_ms;
 
     uint64_t video_stopped_ms, audio_stopped_ms; /* the session sets them (progress/watchdog.h) */
+    unsigned missing_audio_track; /* and this: the owner's choice, counted from 1; 0: none */
 };
 
 void health_init(struct health *h, int64_t now_ms);
@@ -83,6 +84,7 @@ struct health_figures {
     uint64_t declared_bps;     /* as set in the encoder; 0: unknown */
     bool open_gop, interlaced;
     uint64_t video_stopped_ms, audio_stopped_ms;
+    unsigned missing_audio_track;
     uint64_t pixels_s; /* 0: unknown */
 };
 void health_read(const struct health *h, int64_t now_ms, struct health_figures *ret);

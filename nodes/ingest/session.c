@@ -313,12 +313,6 @@ static void take_in(void *data, const struct rtmp_message *m)
     }
 }
 
-int session_open_outputs(struct session *s)
-{
-    return outputs_new(s->node, s->owner.targets, s->channel, &s->recent, &s->health,
-                       s->publisher->ops->keeps_opus, &s->outputs);
-}
-
 static int start_delivery(struct session *s, const struct lifecycle_channel *c)
 {
     struct stream_settings settings;
@@ -348,6 +342,8 @@ static int start_delivery(struct session *s, const struct lifecycle_channel *c)
     options.pool = s->publisher->pool;
     intake_set_pool(s->intake, options.pool);
     intake_set_continuing(s->intake, c->end_us > 0);
+    s->tracks = settings.tracks;
+    intake_choose_audio(s->intake, s->tracks.recorded);
     rc = session_open_outputs(s);
     return rc == 0 ? feed_new(s->node, &options, &events, &s->feed) : rc;
 }
@@ -450,7 +446,8 @@ static void on_good_key(struct session *s, const char *channel)
         return;
     }
     track(s);
-    if (!tracker_is_current(&s->tracker) || !hold_is_known(s->node, channel)) {
+    if (!tracker_is_current(&s->tracker) || !hold_is_known(s->node, channel) ||
+        !stream_tracks_are_known(s->node, channel)) {
         if (s->ticks > VIEW_TICKS) {
             session_dismiss(s, "The servers that keep this channel do not answer, try again.");
         }
@@ -580,7 +577,7 @@ void session_media(struct session *s, enum rtmp_media type, uint32_t timestamp_m
     take_in(s, &m);
     if (s->state == SESSION_LIVE && s->yield_ticks == 0) {
         m.timestamp_ms = (uint32_t)intake_last_ms(s->intake, type, timestamp_ms);
-        outputs_put(s->outputs, &m, kind);
+        outputs_put(s->outputs, &m);
         throttle_see_media(&s->throttle, m.timestamp_ms, (uint64_t)now_ms(s));
     }
 }

@@ -196,6 +196,14 @@ void session_on_record(struct session *s, const char *channel)
     }
 }
 
+int session_open_outputs(struct session *s)
+{
+    const struct outputs_audio audio = {.track = s->tracks.restreamed,
+                                        .keeps_opus = s->publisher->ops->keeps_opus};
+    return outputs_new(s->node, s->owner.targets, s->channel, &s->recent, &s->health, audio,
+                       &s->outputs);
+}
+
 void session_on_target(struct session *s, const char *name)
 {
     size_t n = strlen(s->channel);

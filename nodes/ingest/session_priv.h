@@ -10,6 +10,7 @@
 #include "nodes/ingest/publisher.h"
 #include "nodes/ingest/restream/outputs.h"
 #include "nodes/ingest/standby.h"
+#include "nodes/site/stream_settings.h"
 #include "views/accounts/accounts.h"
 
 #define TICK_US         (STANDBY_TICK_MS * UINT64_C(1000))
@@ -96,9 +97,10 @@ struct session {
     struct feed *feed;                /* from LIVE on */
     const char *skipped[SKIPPED_MAX]; /* kinds of packets already logged */
     unsigned n_skipped;
-    struct health health;    /* from LIVE on */
-    struct intake *intake;   /* the same */
-    struct outputs *outputs; /* the same */
+    struct health health;        /* from LIVE on */
+    struct intake *intake;       /* the same */
+    struct outputs *outputs;     /* the same */
+    struct stream_tracks tracks; /* the same */
     struct recent recent;
     enum rank rank;
     bool accepted; /* the encoder was told to start */

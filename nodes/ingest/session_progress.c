@@ -97,8 +97,31 @@ void session_report_presence(struct session *s)
 
 /* --- Stalls --- */
 
+/* Counted from 1; 0: none. An encoder announces its tracks before its first keyframe. */
+static unsigned missing_audio_track(const struct session *s)
+{
+    const bool is_encoder = s->rank != RANK_RERUN && s->rank != RANK_PLACEHOLDER;
+    if (s->state != SESSION_LIVE || !is_encoder || !s->recent.usable) {
+        return 0;
+    }
+    if (intake_lacks_chosen_audio(s->intake)) {
+        return s->tracks.recorded + 1U;
+    }
+    return outputs_lack_audio_track(s->outputs) ? s->tracks.restreamed + 1U : 0;
+}
+
+static void watch_chosen_audio(struct session *s)
+{
+    const unsigned missing = missing_audio_track(s);
+    if (missing != 0 && missing != s->health.missing_audio_track) {
+        log_info("audio_track_missing", "channel=%s track=%u", s->channel, missing);
+    }
+    s->health.missing_audio_track = missing;
+}
+
 void session_watch_tracks(struct session *s)
 {
+    watch_chosen_audio(s);
     struct watchdog *w = &s->publisher->watchdog;
     bool was_overdue = watchdog_is_overdue(w, 0);
     watchdog_tick(w);

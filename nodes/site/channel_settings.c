@@ -6,6 +6,7 @@
 
 #include "config/ladder.h"
 #include "config/languages.h"
+#include "media/rtmp/flv.h"
 #include "nodes/site/audience/embedding.h"
 #include "nodes/site/audience/paywall.h"
 
@@ -68,6 +69,20 @@ static int normalise_languages(const struct node *node, struct setting_value *va
     return 0;
 }
 
+/* Encoders count their tracks from 1. */
+static int normalise_track(const struct node *node, struct setting_value *value, struct error *err)
+{
+    const char *text = value->text;
+    (void)node;
+    if (strcasecmp(text, "default") == 0) {
+        value->text[0] = '\0';
+    }
+    if (text[0] != '\0' && (text[0] < '1' || text[0] > '0' + FLV_TRACKS || text[1] != '\0')) {
+        return error_set(err, WEIR_EINVAL, "expected a track from 1 to %d, or default", FLV_TRACKS);
+    }
+    return 0;
+}
+
 /* A flag that is on stores since when, in ms. */
 static int normalise_since(const struct node *node, struct setting_value *value, struct error *err)
 {
@@ -114,6 +129,10 @@ const struct channel_setting channel_settings[] = {
     {"tier2_text", SETTING_LINE, TIER_TEXT_MAX, OF_TIER},
     {"tier3_name", SETTING_LINE, TIER_NAME_MAX, OF_TIER, .is_public = true},
     {"tier3_text", SETTING_LINE, TIER_TEXT_MAX, OF_TIER},
+    {RECORDED_TRACK_SETTING, SETTING_LINE, 20, API_OWNER, .normalise = normalise_track,
+     .has_own_form = true, .rules = VIEW_RULES_16},
+    {RESTREAM_TRACK_SETTING, SETTING_LINE, 20, API_OWNER, .normalise = normalise_track,
+     .has_own_form = true, .rules = VIEW_RULES_16},
     {0},
 };
 

@@ -11,7 +11,9 @@
 #include "views/accounts/private.h"
 #include "views/record.h"
 
-#define SETTING_BYTES_MAX 8000
+#define SETTING_BYTES_MAX      8000
+#define RECORDED_TRACK_SETTING "recorded_track"
+#define RESTREAM_TRACK_SETTING "restream_track"
 
 enum setting_type {
     SETTING_FLAG,

@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "media/rtmp/flv.h"
 #include "nodes/site/channel_settings.h"
 #include "nodes/site/secrets/seal.h"
 #include "views/accounts/private.h"
@@ -22,6 +23,29 @@ static void get_encode(const struct node *node, const char *channel, struct stre
     }
 }
 
+/* False: the setting has its default. */
+static bool get_track(const struct node *node, const char *setting, const char *channel,
+                      uint8_t *ret_track)
+{
+    struct setting_value value;
+    channel_setting_get(node, channel_setting_find(setting), channel, &value);
+    if (value.text[0] < '1' || value.text[0] > '0' + FLV_TRACKS) {
+        return false;
+    }
+    *ret_track = (uint8_t)(value.text[0] - '1');
+    return true;
+}
+
+static struct stream_tracks get_tracks(const struct node *node, const char *channel)
+{
+    struct stream_tracks tracks = {0};
+    (void)get_track(node, RECORDED_TRACK_SETTING, channel, &tracks.recorded);
+    tracks.restreamed = tracks.recorded;
+    tracks.has_own_restreamed =
+        get_track(node, RESTREAM_TRACK_SETTING, channel, &tracks.restreamed);
+    return tracks;
+}
+
 void stream_settings_get(const struct node *node, const char *channel,
                          struct stream_settings *ret_settings)
 {
@@ -35,6 +59,7 @@ void stream_settings_get(const struct node *node, const char *channel,
         (void)config_ladder_limit(ret_settings->ladder, allowed);
     }
     get_encode(node, channel, ret_settings);
+    ret_settings->tracks = get_tracks(node, channel);
     channel_setting_get(node, channel_setting_find("placeholder"), channel, &value);
     ret_settings->placeholder = value.text[0] != '\0';
 }
@@ -56,6 +81,17 @@ struct config_languages stream_languages(const struct node *node, const char *ch
     channel_setting_get(node, channel_setting_find("languages"), channel, &value);
     (void)config_languages_parse(value.text, &languages, NULL);
     return languages;
+}
+
+static bool is_caught_up(const struct node *node, const char *setting, const char *channel)
+{
+    return channel_setting_is_caught_up(node, channel_setting_find(setting), channel);
+}
+
+bool stream_tracks_are_known(const struct node *node, const char *channel)
+{
+    return views_ready(node->views) || (is_caught_up(node, RECORDED_TRACK_SETTING, channel) &&
+                                        is_caught_up(node, RESTREAM_TRACK_SETTING, channel));
 }
 
 struct target_walk {

@@ -9,11 +9,18 @@
 
 #define STREAM_TARGET_ID_SIZE 9
 
+/* Audio tracks of the encoder, counted from 0. */
+struct stream_tracks {
+    uint8_t recorded, restreamed;
+    bool has_own_restreamed; /* otherwise it is the recorded one */
+};
+
 struct stream_settings {
     char ladder[CONFIG_LADDER_MAX]; /* within what the operator allows now; "": the cluster's */
     enum config_encode encode;      /* in effect: the channel's choice, else the cluster's */
     bool has_own_encode;
     bool placeholder;
+    struct stream_tracks tracks;
 };
 
 struct stream_target {
@@ -31,6 +38,8 @@ void stream_settings_get(const struct node *node, const char *channel,
 /* Replaces an empty ladder with the cluster's. */
 void stream_ladder_or_default(const struct config *config, char ladder[CONFIG_LADDER_MAX]);
 struct config_languages stream_languages(const struct node *node, const char *channel);
+/* False while a node that has just started may lack the owner's choice of tracks. */
+bool stream_tracks_are_known(const struct node *node, const char *channel);
 /* The oldest targets, oldest first. Returns their number, or an error of the view. */
 int stream_targets_get(const struct node *node, const char *channel,
                        struct stream_target ret_targets[CONFIG_TARGETS_MAX]);

@@ -66,7 +66,8 @@ static void on_track(void *data, const struct wire_track *t)
         on_first_track(s, t);
         return;
     }
-    require(t->track > 0 && t->track < WIRE_TRACKS && t->audio.samples >= 0);
+    require(t->track > 0 && t->audio.samples >= 0);
+    require(t->track < WIRE_TRACKS || (t->track == WIRE_LIVE_TRACK && t->type != WIRE_VIDEO));
     if (t->type == WIRE_VIDEO) {
         require(t->video.dts > s->track_dts[t->track]);
         s->track_dts[t->track] = t->video.dts;
@@ -89,6 +90,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     if (intake_new(1000, &events, &in) < 0) {
         return 0;
     }
+    intake_choose_audio(in, size % 2);
     cursor_init(&c, data, size);
     uint32_t ms = 0;
     int64_t now_ms = 0;

@@ -65,6 +65,12 @@ static json_t *encode_json(const struct api_request *req, const struct stream_se
                      config_encode_is_allowed(config, CONFIG_ENCODE_ALWAYS, is_operator));
 }
 
+static json_t *tracks_json(struct stream_tracks tracks)
+{
+    return json_pack("{s:i, s:i, s:b}", "recorded", tracks.recorded + 1, "restreamed",
+                     tracks.restreamed + 1, "restream_follows", !tracks.has_own_restreamed);
+}
+
 static void get_stream_settings(struct api_request *req)
 {
     const struct node *node = req->node;
@@ -78,11 +84,12 @@ static void get_stream_settings(struct api_request *req)
     config_cluster_ladder(node->config, cluster);
     struct config_languages languages = stream_languages(node, req->name);
     api_reply(req, 200,
-              json_pack("{s:s, s:s, s:s, s:b, s:i, s:o, s:o, s:b, s:o, s:o}", "languages",
+              json_pack("{s:s, s:s, s:s, s:b, s:i, s:o, s:o, s:b, s:o, s:o, s:o}", "languages",
                         languages.text, "ladder", s.ladder, "cluster_ladder", cluster,
                         "placeholder", s.placeholder, "grace_ms", (int)node->config->media_grace_ms,
                         "backup_server", encoder_backup_url(req), "srt", srt_json(req), "has_key",
-                        channel.has_key, "encode", encode_json(req, &s), "whip", whip_json(req)));
+                        channel.has_key, "encode", encode_json(req, &s), "whip", whip_json(req),
+                        "audio_tracks", tracks_json(s.tracks)));
 }
 
 /* --- Changing --- */

@@ -11,6 +11,7 @@
 #include "nodes/edge/edge.h"
 #include "nodes/edge/hls/demand.h"
 #include "nodes/edge/hls/derived.h"
+#include "nodes/edge/hls/live_audio.h"
 #include "nodes/edge/hls/reload.h"
 #include "nodes/edge/hls/text.h"
 #include "nodes/services/journal/published.h"
@@ -210,6 +211,10 @@ static bool resolve(struct wanted *w)
     }
     if (r == NULL) {
         edge_error(w->ex, 404, "no such rendition\n");
+        return false;
+    }
+    if (path->target != EDGE_INIT && live_audio_has_expired(w->e, path, r)) {
+        edge_error(w->ex, 410, "this audio track was only for live viewers\n");
         return false;
     }
     w->id = r->id;

@@ -28,6 +28,11 @@ static bool has_video(const struct edge_variant *v)
     return rendition_has_video(v->rendition->name);
 }
 
+static bool is_live_audio(const struct lifecycle_rendition *r)
+{
+    return strcmp(r->name, RENDITION_LIVE_AUDIO) == 0;
+}
+
 /* In mono or stereo. */
 static bool has_aac(const struct edge_variant *v)
 {
@@ -57,6 +62,9 @@ static int compare(const void *left, const void *right)
     const struct lifecycle_rendition *b = ((const struct edge_variant *)right)->rendition;
     if (rank_of(a) != rank_of(b)) {
         return rank_of(a) > rank_of(b) ? -1 : 1;
+    }
+    if (is_live_audio(a) != is_live_audio(b)) {
+        return is_live_audio(a) ? -1 : 1;
     }
     return (int)a->id - (int)b->id;
 }
@@ -103,6 +111,20 @@ static void omit_flawed_track(struct edge_master *m)
                 return;
             }
         }
+    }
+}
+
+/* `audio` then has the recorded track, which is also listed under its own number. */
+static void omit_recorded_audio(struct edge_master *m)
+{
+    bool has_live_audio = false;
+    for (unsigned i = 0; i < m->n; i++) {
+        const struct rendition what = rendition_of(m->list[i].rendition->name);
+        if (has_live_audio && what.kind == RENDITION_SOUND && what.track == 0) {
+            remove_at(m, i);
+            return;
+        }
+        has_live_audio |= is_live_audio(m->list[i].rendition);
     }
 }
 
@@ -174,6 +196,7 @@ static void choose(struct edge_master *m)
     qsort(m->list, m->n, sizeof(m->list[0]), compare);
     omit_other_pictures(m);
     omit_flawed_track(m);
+    omit_recorded_audio(m);
     omit_other_audio_codecs(m);
     if (m->options->is_tv && !m->is_live) {
         omit_those_that_save_nothing(m);
@@ -199,6 +222,9 @@ static const struct edge_variant *first_of_tracks(const struct edge_master *m)
     bool has_others = false;
     for (unsigned i = 0; i < m->n; i++) {
         const struct rendition what = rendition_of(m->list[i].rendition->name);
+        if (is_live_audio(m->list[i].rendition)) {
+            return &m->list[i];
+        }
         if (what.kind == RENDITION_SOUND && what.track == 0) {
             first = &m->list[i];
         }
@@ -365,7 +391,7 @@ static void add_renditions(struct entries *e)
         } else if (has_video(v)) {
             add_video_alone(e, v, audio);
         } else if (e->first_track != NULL) {
-            add_audio(e, v->rendition->name, what.track);
+            add_audio(e, v->rendition->name, v == e->first_track ? 0 : what.track);
         }
     }
     if (audio != NULL && audio != e->first_track) {

@@ -13,6 +13,7 @@
 #include "nodes/edge/edge.h"
 #include "nodes/edge/hls/bitrates.h"
 #include "nodes/edge/hls/demand.h"
+#include "nodes/edge/hls/live_audio.h"
 #include "nodes/edge/hls/text.h"
 #include "nodes/edge/hls/variants.h"
 #include "nodes/edge/listings/kept.h"
@@ -143,6 +144,10 @@ int edge_vod_rendition(struct edge *e, const struct edge_path *path, uint64_t br
     struct named named = {path->rendition, ret};
     int rc = 0;
     if (path->target == EDGE_VOD_PLAYLIST || path->target == EDGE_CLIP_PLAYLIST) {
+        rc = live_audio_includes(e, path->channel, broadcast, path->rendition);
+        if (rc != 0) {
+            return rc < 0 ? rc : WEIR_ENOTFOUND;
+        }
         rc = lifecycle_renditions(e->node->views, path->channel, broadcast, find_added, &named);
     }
     if (rc == 0) {
@@ -288,7 +293,10 @@ static int add_variant(void *data, const struct lifecycle_rendition *r)
     struct variants *v = data;
     const struct edge_path *path = v->path;
     struct totals totals = {0};
-    int rc = is_replaced(v, r);
+    int rc = live_audio_includes(v->e, path->channel, path->broadcast, r->name);
+    if (rc == 0) {
+        rc = is_replaced(v, r);
+    }
     if (rc != 0) {
         return MIN(rc, 0);
     }
@@ -413,10 +421,20 @@ static struct prefixes prefixes_of(const struct edge_path *path, const struct om
     return p;
 }
 
+/* The channel's first language is not that of another recorded track. */
+static struct config_languages recorded_languages(const struct edge *e,
+                                                  const struct edge_path *path)
+{
+    if (live_audio_exists(e, path->channel, path->broadcast) != 0) {
+        return (struct config_languages){0};
+    }
+    return stream_languages(e->node, path->channel);
+}
+
 int edge_vod_render_master(struct edge *e, const struct edge_path *path,
                            const struct edge_options *options, struct bytes *out)
 {
-    const struct config_languages languages = stream_languages(e->node, path->channel);
+    const struct config_languages languages = recorded_languages(e, path);
     struct variants v = {.e = e, .path = path, .is_tv = options->is_tv};
     bytes_init(out, EDGE_MASTER_BYTES_MAX);
     int rc = lifecycle_renditions(e->node->views, path->channel, path->broadcast, add_variant, &v);

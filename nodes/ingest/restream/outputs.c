@@ -9,6 +9,7 @@
 #include "media/codec/opus.h"
 #include "media/rtmp/amf0.h"
 #include "media/rtmp/client.h"
+#include "nodes/ingest/restream/audio_choice.h"
 #include "nodes/ingest/restream/converter.h"
 #include "nodes/ingest/restream/filler.h"
 #include "nodes/ingest/restream/sender.h"
@@ -57,7 +58,8 @@ struct outputs {
     struct node *node;
     struct shares *slots;
     const char *channel;
-    const struct recent *recent;
+    struct audio_choice audio;
+    struct recent recent; /* the configurations that targets get */
     const struct health *health;
     struct filler filler;
     struct converter converter;
@@ -120,7 +122,7 @@ static void drop_all(struct outputs *o, bool unpublish)
 static void adopt(struct outputs *o, const struct stream_target *target, struct output *ret_output)
 {
     *ret_output =
-        (struct output){.target = *target, .recent = o->recent, .keeps_opus = o->keeps_opus};
+        (struct output){.target = *target, .recent = &o->recent, .keeps_opus = o->keeps_opus};
     for (unsigned i = 0; i < o->n; i++) {
         if (strcmp(o->all[i].target.id, target->id) == 0) {
             *ret_output = o->all[i];
@@ -156,27 +158,39 @@ void outputs_reload(struct outputs *o)
 }
 
 /* A backup encoder has sent its configurations before it takes over. */
-static void show_filler(void *filler, const struct rtmp_message *m)
+static void take_earlier_config(void *data, const struct rtmp_message *m)
 {
-    if (m->type == RTMP_AUDIO) {
-        filler_announce(filler, m);
+    struct outputs *o = data;
+    struct rtmp_message own = *m;
+    if (!audio_choice_apply(&o->audio, &own)) {
+        return;
+    }
+    (void)recent_put(&o->recent, &own, false);
+    if (own.type == RTMP_AUDIO) {
+        filler_announce(&o->filler, &own);
     }
 }
 
 int outputs_new(struct node *node, struct shares *slots, const char *channel,
-                const struct recent *recent, const struct health *health, bool keeps_opus,
-                struct outputs **ret_outputs)
+                const struct recent *recent, const struct health *health,
+                struct outputs_audio audio, struct outputs **ret_outputs)
 {
     struct outputs *o = calloc(1, sizeof(*o));
     if (o == NULL) {
         return WEIR_ENOMEM;
     }
-    *o = (struct outputs){.node = node, .channel = channel, .recent = recent, .health = health};
+    *o = (struct outputs){.node = node, .channel = channel, .health = health};
     o->slots = slots;
-    o->keeps_opus = keeps_opus;
-    o->converter = (struct converter){
-        .env = node->env, .channel = channel, .recent = recent, .cb = forward_converted, .data = o};
-    recent_configs(recent, 0, show_filler, &o->filler);
+    o->keeps_opus = audio.keeps_opus;
+    audio_choice_init(&o->audio, audio.track);
+    recent_init(&o->recent);
+    o->converter = (struct converter){.env = node->env,
+                                      .channel = channel,
+                                      .recent = &o->recent,
+                                      .cb = forward_converted,
+                                      .data = o};
+    recent_configs(recent, 0, take_earlier_config, o);
+    o->recent.has_video = recent->has_video; /* it may have stopped */
     *ret_outputs = o;
     return 0;
 }
@@ -186,8 +200,15 @@ void outputs_free(struct outputs *o, bool unpublish)
     if (o != NULL) {
         converter_stop(&o->converter);
         drop_all(o, unpublish);
+        recent_close(&o->recent);
+        audio_choice_close(&o->audio);
         free(o);
     }
+}
+
+bool outputs_lack_audio_track(const struct outputs *o)
+{
+    return o != NULL && o->n > 0 && o->audio.current != o->audio.chosen;
 }
 
 /* --- Connections --- */
@@ -349,15 +370,16 @@ static void forward_silence(void *data, const struct rtmp_message *m)
     for (unsigned i = 0; i < o->n; i++) {
         struct rtmp_message own = *m;
         /* A configuration from before the connection's start would be dropped. */
-        if (recent_kind(o->recent, m) == PACKET_CONFIG && precedes_start(&o->all[i], m)) {
+        if (recent_kind(&o->recent, m) == PACKET_CONFIG && precedes_start(&o->all[i], m)) {
             own.timestamp_ms = o->all[i].zero_ms;
         }
         forward(&o->all[i], &own);
     }
 }
 
-void outputs_put(struct outputs *o, const struct rtmp_message *m, enum packet_kind kind)
+static void put_chosen(struct outputs *o, const struct rtmp_message *m)
 {
+    const enum packet_kind kind = recent_put(&o->recent, m, false);
     if (kind == PACKET_OTHER || !filler_put(&o->filler, m, kind, forward_silence, o)) {
         return;
     }
@@ -371,7 +393,7 @@ void outputs_put(struct outputs *o, const struct rtmp_message *m, enum packet_ki
                 send_metadata(o, t);
             }
             t->started = t->flowing = true;
-            recent_configs(o->recent, m->timestamp_ms, forward_config, t);
+            recent_configs(&o->recent, m->timestamp_ms, forward_config, t);
             filler_config(&o->filler, m->timestamp_ms, forward_config, t);
         }
         forward(t, m);
@@ -379,6 +401,14 @@ void outputs_put(struct outputs *o, const struct rtmp_message *m, enum packet_ki
             t->dropped++;
             t->slow_until_ms = now_ms(o) + SLOW_MS;
         }
+    }
+}
+
+void outputs_put(struct outputs *o, const struct rtmp_message *m)
+{
+    struct rtmp_message own = *m;
+    if (audio_choice_apply(&o->audio, &own)) {
+        put_chosen(o, &own);
     }
 }
 

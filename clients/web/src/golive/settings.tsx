@@ -1,4 +1,4 @@
-// The channel's qualities and languages, and what happens when its encoder fails.
+// The channel's qualities and audio tracks, and what happens when its encoder fails.
 import { useState } from 'preact/hooks';
 import type { StreamSettings } from '../net/api';
 import { CardsLoading } from '../parts/cards';
@@ -99,6 +99,43 @@ function Outage({ channel, stored }: Props) {
   );
 }
 
+function TrackOptions({ chosen }: { chosen: number | undefined }) {
+  const numbers = Array.from({ length: TRACKS_MAX }, (_, i) => i + 1);
+  return (
+    <>
+      {numbers.map((n) => (
+        <option key={n} value={n} selected={n === chosen}>
+          {t.trackNumber(n)}
+        </option>
+      ))}
+    </>
+  );
+}
+
+function TrackChoice({ channel, stored: { audio_tracks: tracks } }: Props) {
+  return (
+    <Form method="PUT" path={`/api/channels/${channel}/settings`} fixed={{ restream_track: '' }}>
+      <Labelled label={t.recordedTrack} hint={t.recordedTrackHint}>
+        {(link) => (
+          <select name="recorded_track" {...link}>
+            <TrackOptions chosen={tracks.recorded} />
+          </select>
+        )}
+      </Labelled>
+      <Labelled label={t.restreamTrack}>
+        {(link) => (
+          <select name="restream_track" {...link}>
+            <option value="" selected={tracks.restream_follows}>
+              {t.sameAsRecorded}
+            </option>
+            <TrackOptions chosen={tracks.restream_follows ? undefined : tracks.restreamed} />
+          </select>
+        )}
+      </Labelled>
+    </Form>
+  );
+}
+
 function Tracks({ channel, stored }: Props) {
   const [tracks, setTracks] = useState(stored.languages.split(' '));
   const prepare = (values: Values) => {
@@ -129,6 +166,8 @@ function Tracks({ channel, stored }: Props) {
           </p>
         )}
       </Form>
+      {/* Nodes before 0.6 send no `audio_tracks`. */}
+      {stored.audio_tracks && <TrackChoice channel={channel} stored={stored} />}
     </div>
   );
 }

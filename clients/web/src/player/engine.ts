@@ -19,7 +19,15 @@ import { KEEPS_SPEED, mimeType, play, secondsAhead, Source, type Playback } from
 import { qualityFor, Recovery, skipFor } from './recovery';
 import { nowSeconds } from './sightings';
 import { languageTrack } from './timed_text';
-import { label, ladderOf, parseMaster, textLanguages, type Offer, type Variant } from './variants';
+import {
+  containsFirstTrack,
+  label,
+  ladderOf,
+  parseMaster,
+  textLanguages,
+  type Offer,
+  type Variant,
+} from './variants';
 
 const AUTO = '';
 const RATE_MIN = 8; // fewer pictures a second are too far apart for instant mode
@@ -252,7 +260,8 @@ export class Engine {
   }
 
   private suitsInstant(variant: Variant | undefined): boolean {
-    return this.chosen !== SOUND && this.track === 0 && (variant?.rate ?? 0) >= RATE_MIN;
+    const hasItsAudio = this.track === 0 && containsFirstTrack(this.offer);
+    return this.chosen !== SOUND && hasItsAudio && (variant?.rate ?? 0) >= RATE_MIN;
   }
 
   /** *Sound only* in instant mode, which has only the first track. It is used as a fallback. */

@@ -1,6 +1,7 @@
 // The renditions that a master playlist offers.
 import { SOUND, SOURCE, type Quality } from './control/types';
 
+const LIVE_AUDIO = 'audiolive';
 const SOUND_BIT_RATE = 130_000; // if the playlist does not say it
 const PEAK = 1.3; // the largest segment, over the bitrate of lasting motion
 const RAISED = 1.1; // nodes before 0.6 make both equal
@@ -26,6 +27,11 @@ export interface Offer {
   videos: Variant[];
   /** Sound alone: the encoder's first track, then its others. */
   sounds: Variant[];
+}
+
+/** False if the video contains the recorded audio track, and live viewers get another one. */
+export function containsFirstTrack({ sounds }: Offer): boolean {
+  return sounds[0]?.name !== LIVE_AUDIO;
 }
 
 export function renditionOf(url: string): string {

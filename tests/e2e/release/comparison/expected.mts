@@ -24,7 +24,7 @@ const INTENDED_SINCE_04: Listed[] = [
   PERSONAL_SCHEDULES,
   [
     'Channels have more settings.',
-    /weir channel [gs]et .*: adds .*(paywall_preview|shown_name|tier\d_)/,
+    /weir channel [gs]et .*: adds .*(paywall_preview|shown_name|tier\d_|(recorded|restream)_track)/,
   ],
   ['Accounts have a storage budget.', /site\/settings .*fields: adds .*"account_mib"/],
   ["The operator decides whose groups' links sign people up.", /fields: adds .*"group_signup"/],
@@ -97,6 +97,7 @@ const INTENDED_SINCE_04: Listed[] = [
 
 const INTENDED_SINCE_05: Listed[] = [
   MANAGED_ACCOUNTS,
+  ['The owner chooses audio tracks.', /weir channel [gs]et .*: adds .*(recorded|restream)_track/],
   RULES_OF_HLS,
   [
     'There are new tables, and these have got an age or a longer value.',

@@ -6,4 +6,5 @@ weir_test(restream_outputs SOURCES test_outputs.c
   DEPS nodes/ingest nodes/shared views store media net clients/log log proto config base PKGS jansson)
 weir_test(restream_converter SOURCES test_converter.c LIBS virtual_env ${fake_process}
   DEPS nodes/ingest nodes/shared media/input media proto base)
+weir_test(restream_audio_choice SOURCES test_audio_choice.c DEPS nodes/ingest media base)
 weir_fuzz(restream SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/restream.c DEPS media base)

@@ -112,8 +112,9 @@ static void start(struct sender_status status)
     recent_init(&w.recent);
     w.node = (struct node){.config = &w.config, .env = &w.env.base};
     outputs_init_slots(&w.slots);
-    assert_int_equal(
-        outputs_new(&w.node, &w.slots, "alice", &w.recent, &w.health, true, &w.outputs), 0);
+    assert_int_equal(outputs_new(&w.node, &w.slots, "alice", &w.recent, &w.health,
+                                 (struct outputs_audio){.keeps_opus = true}, &w.outputs),
+                     0);
 }
 
 static void stop(void)
@@ -136,7 +137,7 @@ static void put(uint16_t head, uint32_t at_ms)
     uint8_t body[10] = {0};
     store_be16(body, head);
     const struct rtmp_message m = {RTMP_VIDEO, at_ms, 0, body, sizeof(body)};
-    outputs_put(w.outputs, &m, recent_put(&w.recent, &m, false));
+    outputs_put(w.outputs, &m);
 }
 
 static void expect(const char *member, const char *value)
@@ -185,7 +186,7 @@ static void failing_target__is_tried_less_and_less_often(void **state)
 static void put_sound(const char *body, uint32_t at_ms)
 {
     const struct rtmp_message m = {RTMP_AUDIO, at_ms, 0, (const uint8_t *)body, 4};
-    outputs_put(w.outputs, &m, recent_put(&w.recent, &m, false));
+    outputs_put(w.outputs, &m);
 }
 
 static void sound__is_sent_up_to_the_wrap_of_its_time_stamps(void **state)
