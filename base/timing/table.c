@@ -15,6 +15,9 @@ const struct timing_row timing_table[TIMINGS] = {
     ROW(HANDSHAKE, FAILOVER, 5000, 5000, 15000,
         "A connection without a complete handshake of TLS, Raft or the log must not keep its "
         "place. A client of the log dials again after three fifths of this time."),
+    ROW(VIDEO_AT_START, DEADLINE, 10000, 1000, 60000,
+        "A request for video waits while a site's only node reads its log. Some players give up at "
+        "their first 503."),
 
     /* The cluster's calls */
     ROW(CALL_SETTINGS, DEADLINE, 3000, 1500, 30000,

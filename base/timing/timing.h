@@ -16,6 +16,7 @@ enum timing {
     TIMING_API_BARRIER,
     TIMING_NO_MAJORITY,
     TIMING_HANDSHAKE,
+    TIMING_VIDEO_AT_START,
 
     /* The cluster's calls */
     TIMING_CALL_SETTINGS,

@@ -11,6 +11,7 @@
 
 #include "base/address.h"
 #include "base/descriptors.h"
+#include "base/system/kept_ports.h"
 #include "base/system/own_address.h"
 #include "base/system/shared_ports.h"
 #include "base/system/socket_address.h"
@@ -159,7 +160,11 @@ static void on_listener_closed(uv_handle_t *handle)
 
 static void listener_close_handles(struct listener *l)
 {
+    uv_os_fd_t fd = -1;
     shared_ports_detach(&l->base);
+    if (uv_fileno(&l->uv.handle, &fd) == 0) {
+        kept_ports_forget(fd);
+    }
     if (!uv_is_closing(&l->uv.handle)) {
         uv_close(&l->uv.handle, on_listener_closed);
     }
@@ -307,11 +312,14 @@ static void restore_spare_descriptor(uv_prepare_t *prepare)
 
 static int listener_bind(struct listener *l, const char *host, uint16_t port)
 {
-    struct sockaddr_storage addr;
+    struct sockaddr_storage addr = {0};
     int rc = net_local_address(host, port, &addr);
-    if (rc == 0) {
-        rc = uv_tcp_bind(&l->uv.tcp, (struct sockaddr *)&addr, 0);
+    if (rc != 0) {
+        return rc;
     }
+    uv_os_fd_t fd = kept_ports_take(&addr);
+    rc = fd >= 0 ? uv_tcp_open(&l->uv.tcp, fd)
+                 : uv_tcp_bind(&l->uv.tcp, (struct sockaddr *)&addr, 0);
     if (rc == 0) {
         rc = uv_listen(&l->uv.stream, LISTEN_BACKLOG, on_connection);
     }
@@ -319,6 +327,9 @@ static int listener_bind(struct listener *l, const char *host, uint16_t port)
         int len = sizeof(addr);
         rc = uv_tcp_getsockname(&l->uv.tcp, (struct sockaddr *)&addr, &len);
         l->base.port = net_port_of(&addr);
+    }
+    if (rc == 0 && uv_fileno(&l->uv.handle, &fd) == 0) {
+        kept_ports_note(fd);
     }
     return rc;
 }

@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "base/address.h"
+#include "base/system/kept_ports.h"
 #include "base/uv/priv.h"
 
 #define RECEIVES_MAX 16 /* in one turn of the loop */
@@ -44,7 +45,12 @@ static int enable(int fd, int option)
 static int listen_at(const struct sockaddr_storage *address, bool is_first)
 {
     const int off = 0;
-    int fd = socket(address->ss_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+    int fd = kept_ports_take(address);
+    if (fd >= 0) {
+        (void)enable(fd, SO_REUSEPORT); /* a single process may have stored it */
+        return fd;
+    }
+    fd = socket(address->ss_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
     if (fd < 0) {
         return -errno;
     }
@@ -58,12 +64,13 @@ static int listen_at(const struct sockaddr_storage *address, bool is_first)
         (void)close(fd);
         return -reason;
     }
+    kept_ports_note(fd);
     return fd;
 }
 
 static int listen_all(const char *host, uint16_t port, unsigned n, int *ret_fds)
 {
-    struct sockaddr_storage address;
+    struct sockaddr_storage address = {0};
     int rc = net_local_address(host, port, &address);
     if (rc != 0) {
         return rc;
@@ -73,7 +80,8 @@ static int listen_all(const char *host, uint16_t port, unsigned n, int *ret_fds)
         int fd = listen_at(&address, i == 0);
         if (fd < 0) {
             while (i > 0) {
-                (void)close(ret_fds[--i]);
+                kept_ports_forget(ret_fds[--i]);
+                (void)close(ret_fds[i]);
             }
             return fd;
         }

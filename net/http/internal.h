@@ -117,7 +117,8 @@ struct http_server {
     struct metric *slow_closed;
     struct env_timer timer;
     bool ticking, draining, closing;
-    bool is_leaving; /* each answer ends its connection */
+    bool is_leaving;             /* each answer ends its connection */
+    const char *repeated_prefix; /* of http_server_leave_ports; NULL: none */
     struct env_defer finish;
     void (*close_cb)(void *data);
     void *close_data;

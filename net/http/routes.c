@@ -8,6 +8,9 @@
 #include "net/http/internal.h"
 #include "net/http/pieces.h"
 #include "net/http/preflight.h"
+#include "net/http/relayed.h"
+
+#define REPEATED_TARGET_MAX 2048
 
 #define ANY_INITIAL '*'
 
@@ -204,9 +207,28 @@ void exchange_dispatch(struct http_exchange *ex)
     }
 }
 
+/* False: nothing was sent. */
+static bool redirect_to_successor(struct http_exchange *ex)
+{
+    const char *prefix = ex->conn->server->repeated_prefix;
+    char target[REPEATED_TARGET_MAX], headers[REPEATED_TARGET_MAX + 256];
+    if (prefix == NULL || strcmp(http_method(ex), "GET") != 0 || http_is_relayed(ex) ||
+        http_header(ex, "upgrade") != NULL || strncmp(http_path(ex), prefix, strlen(prefix)) != 0 ||
+        http_target(ex, target, sizeof(target)) < 0) {
+        return false;
+    }
+    (void)snprintf(headers, sizeof(headers),
+                   "Location: %s\r\nCache-Control: no-store\r\n" HTTP_OPEN, target);
+    http_respond(ex, 307, "text/plain; charset=utf-8", headers, NULL);
+    return true;
+}
+
 void http_respond_stopping(struct http_exchange *ex)
 {
     static const char text[] = "503 Service Unavailable: this server is stopping\n";
+    if (redirect_to_successor(ex)) {
+        return;
+    }
     http_respond(ex, 503, "text/plain; charset=utf-8",
                  "Weir-Stopping: 1\r\nCache-Control: no-store\r\n" HTTP_OPEN,
                  http_body_copy(text, sizeof(text) - 1));

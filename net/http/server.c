@@ -253,6 +253,23 @@ void http_server_retire(struct http_server *server)
     server->is_leaving = true;
 }
 
+static void close_listeners(struct http_server *server)
+{
+    for (struct http_port *p = server->ports; p < server->ports + HTTP_PORTS_MAX; p++) {
+        if (p->listener != NULL) {
+            env_listener_close(p->listener);
+            p->listener = NULL;
+        }
+    }
+}
+
+void http_server_leave_ports(struct http_server *server, const char *prefix)
+{
+    http_server_retire(server);
+    close_listeners(server);
+    server->repeated_prefix = prefix;
+}
+
 void http_server_drain(struct http_server *server)
 {
     server->draining = true;
@@ -265,11 +282,7 @@ void http_server_close(struct http_server *server, void (*cb)(void *data), void 
     server->is_leaving = true;
     server->close_cb = cb;
     server->close_data = data;
-    for (unsigned i = 0; i < HTTP_PORTS_MAX; i++) {
-        if (server->ports[i].listener != NULL) {
-            env_listener_close(server->ports[i].listener);
-        }
-    }
+    close_listeners(server);
     env_timer_stop(&server->timer);
     LIST_FOREACH(it, &server->conns)
     {

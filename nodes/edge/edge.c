@@ -162,15 +162,6 @@ static bool stays_here(struct edge *e, struct http_exchange *ex, const struct ed
     return !home_forward_channel(e->node, ex, path->channel);
 }
 
-/* Before that, it may lack a cut or a suspension. */
-static bool has_caught_up(const struct node *node, const char *channel)
-{
-    return views_are_screened(node->views, channel) &&
-           views_are_screened(node->views, AUDIENCE_SITE_KEY) &&
-           (views_caught_up(node->views, VIEW_LIFECYCLE, channel) ||
-            !node_serves_channel(node, channel));
-}
-
 void edge_answer(struct edge *e, struct http_exchange *ex, const struct edge_path *path)
 {
     static void (*const handlers[EDGE_TARGETS])(struct edge *, struct http_exchange *,
@@ -276,8 +267,9 @@ static void serve_hls(void *data, struct http_exchange *ex)
     struct edge_path path;
     if (!edge_path_parse(http_path(ex), &path)) {
         edge_error(ex, 404, "no such resource\n");
-    } else if (!has_caught_up(e->node, path.channel) && !admit_unconfirmed(e->node, ex, &path)) {
-        edge_error(ex, 503, "this node has not caught up with the log yet\n");
+    } else if (!edge_has_caught_up(e->node, path.channel) &&
+               !admit_unconfirmed(e->node, ex, &path)) {
+        edge_await_log(e, ex, &path);
     } else if (visibility_hides(&e->visibility, path.channel) &&
                !watch_serves(accounts_channel_state_of(e->node->views, path.channel),
                              pass_admits_staff(e->node, ex))) {

@@ -13,6 +13,7 @@
 #include "base/env_loop.h"
 #include "base/logging.h"
 #include "base/metrics.h"
+#include "base/system/kept_ports.h"
 #include "base/system/owner.h"
 #include "base/system/resources.h"
 #include "base/system/systemd.h"
@@ -38,6 +39,7 @@
 #include "nodes/program/metrics_page.h"
 #include "nodes/program/own_names.h"
 #include "nodes/program/ready.h"
+#include "nodes/program/restart.h"
 #include "nodes/program/services.h"
 #include "nodes/program/topics.h"
 #include "nodes/program/watch.h"
@@ -80,6 +82,7 @@ struct process {
     struct auth_guard auth;
     int lock_fd;
     enum node_phase phase;
+    bool has_started;
     bool failed; /* after its start */
     bool down;
 };
@@ -275,6 +278,9 @@ static void begin_stop(struct process *p)
     watch_stop(&p->watch);
     acme_stop(p->acme);
     domain_stop(p->domain);
+    if (p->services != NULL && p->processes == NULL) {
+        restart_leave_ports(&p->node);
+    }
     calls_drain(&p->node);
     handover_free(p->handover);
     p->handover = NULL;
@@ -553,6 +559,7 @@ static int run(struct process *p)
         log_error("node_failed", "reason=\"%s\"", err.text);
         begin_stop(p);
     } else {
+        p->has_started = true;
         log_info("node_started", "name=%s id=%u pid=%ld http=%s", p->node.self->name,
                  p->node.self->id, (long)getpid(),
                  ADDRESS_TEXT(p->config.listen.http.host, p->config.listen.http.port));
@@ -643,6 +650,7 @@ static int run_command(const struct cli_call *call)
         return EXIT_FAILURE;
     }
     int rv = EXIT_SUCCESS;
+    kept_ports_start();
     if (configure(p, a, &err) != 0) {
         fprintf(stderr, "%sweir node: %s\n", systemd_priority(LOG_ERROR), err.text);
         rv = CLI_USAGE;
@@ -661,6 +669,9 @@ static int run_command(const struct cli_call *call)
         }
         log_resources(&p->config);
         rv = resolve_and_run(p);
+    }
+    if (rv != EXIT_SUCCESS && !p->has_started && !a->check) {
+        systemd_clear_store(); /* the next start would fail too, so nobody should wait for it */
     }
     free(p);
     return rv;

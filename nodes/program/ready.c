@@ -100,7 +100,7 @@ static struct ready_state state_of(const struct node *node)
         .defect = refusal != NULL ? refusal : condition_defect(node),
         .no_majority_ns = node->client != NULL ? weir_client_no_majority_ns(node->client) : 0,
         .views_ready = node->views != NULL && views_running_are_ready(node->views),
-        .is_only_node = node->config->n_nodes == 1 && homes_fronts(node->homes) <= 1,
+        .is_only_node = condition_is_only_node(node),
         .serves_unconfirmed = unconfirmed_is_serving(),
     };
 }

@@ -14,6 +14,7 @@
 #include "nodes/bootstrap/start.h"
 #include "nodes/program/data_dir.h"
 #include "nodes/program/ready.h"
+#include "nodes/program/restart.h"
 #include "nodes/program/view_origin.h"
 #include "nodes/runtime/condition.h"
 #include "nodes/runtime/disk_space.h"
@@ -321,6 +322,7 @@ static void on_timer(struct env_timer *timer)
         unconfirmed_tick(node, w->has_signal_file);
     }
     ready_follow_journals(w->node, &w->rejoining_s);
+    restart_keep_ports(w->node, &w->ready_s);
     watch_update_readiness(w);
     if (w->fatal != NULL) {
         watch_fatal(w);

@@ -31,7 +31,7 @@ struct watch {
     enum release_id marked; /* in the data folder */
     bool has_signal_file;   /* nodes/services/viewers/unconfirmed.h */
     bool is_ready_for_viewers;
-    unsigned rejoining_s;
+    unsigned rejoining_s, ready_s;
     uint64_t n_refusals; /* of the client, at the last tick */
     struct video_health video;
     struct disk_watch data_disk, media_disk;

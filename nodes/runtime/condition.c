@@ -1,5 +1,6 @@
 #include "nodes/runtime/condition.h"
 
+#include "nodes/homes/homes.h"
 #include <stdio.h>
 #include <sys/param.h>
 
@@ -263,4 +264,9 @@ bool condition_settings_differ(const struct node *node)
 {
     return is_set(CONDITION_SETTINGS_DIFFER) ||
            condition_of_log(node->config, "weir_broker_topics_differing") > 0;
+}
+
+bool condition_is_only_node(const struct node *node)
+{
+    return node->config->n_nodes == 1 && homes_fronts(node->homes) <= 1;
 }

@@ -50,5 +50,7 @@ const char *condition_hindrance(const struct node *node);
 const char *condition_defect(const struct node *node);
 /* Its configuration and another node's differ in an option that affects the whole site. */
 bool condition_settings_differ(const struct node *node);
+/* True if the site has no other node, to which viewers and encoders could move. */
+bool condition_is_only_node(const struct node *node);
 
 #endif

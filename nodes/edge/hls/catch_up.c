@@ -3,19 +3,26 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/timing/timing.h"
 #include "net/http/relayed.h"
 #include "nodes/edge/hls/reload.h"
 #include "nodes/runtime/calls/calls.h"
+#include "nodes/runtime/condition.h"
 #include "nodes/services/forwarding/forward.h"
 #include "nodes/services/journal/published.h"
 #include "nodes/upstream/confirmation.h"
 #include "proto/calls/media.pb-c.h"
+#include "views/accounts/audience.h"
+#include "views/accounts/private_complete.h"
 #include "views/lifecycle/journal.h"
+#include "views/stop/stop.h"
+#include "views/stop/withheld.h"
 
 /* Outlasts the settling of a journal, because some players give up at their first 503. */
 #define UNKNOWN_WAIT_US 6000000
 
 enum reason {
+    REASON_LOG,     /* the only node is reading its log */
     REASON_UNKNOWN, /* this node has restarted */
     REASON_MOVED,   /* the client's last playlist may be from another home */
     REASON_AHEAD,   /* the request names video that this home lacks */
@@ -61,6 +68,19 @@ static bool has_journal(const struct edge *e, const char *channel)
 {
     const struct lifecycle_channel *c = lifecycle_live(e->node->views, channel);
     return c != NULL && c->journal.is_open && node_serves_channel(e->node, channel);
+}
+
+bool edge_has_caught_up(const struct node *node, const char *channel)
+{
+    return views_are_screened(node->views, channel) &&
+           views_are_screened(node->views, AUDIENCE_SITE_KEY) &&
+           (views_caught_up(node->views, VIEW_LIFECYCLE, channel) ||
+            !node_serves_channel(node, channel));
+}
+
+static void refuse_before_log(struct http_exchange *ex)
+{
+    edge_error(ex, 503, "this node has not caught up with the log yet\n");
 }
 
 /* --- Rounds --- */
@@ -110,6 +130,11 @@ static void count_received(struct catch_up *u)
 
 /* --- Held requests --- */
 
+static bool asks_worker(enum reason reason)
+{
+    return reason == REASON_MOVED || reason == REASON_AHEAD;
+}
+
 static void held_free(void *data, struct http_exchange *ex)
 {
     struct held *h = data;
@@ -131,7 +156,9 @@ static struct held take(struct held *h)
 static void give_up(struct held h)
 {
     const struct node *node = h.edge->node;
-    if (home_is_forwarded(node, h.ex)) {
+    if (h.reason == REASON_LOG) {
+        refuse_before_log(h.ex);
+    } else if (home_is_forwarded(node, h.ex)) {
         home_refuse_misdirected(h.ex);
     } else if (h.reason == REASON_MOVED) {
         home_forward_channel_to_other(node, h.ex, h.path.channel);
@@ -142,11 +169,16 @@ static void give_up(struct held h)
 
 static bool has_lost_reason(const struct held *h)
 {
+    const struct node *node = h->edge->node;
+    if (h->reason == REASON_LOG) {
+        return edge_has_caught_up(node, h->path.channel) &&
+               (!edge_target_is_master(h->path.target) || private_is_complete(node->views));
+    }
     if (!has_journal(h->edge, h->path.channel)) {
         return true;
     }
     if (h->reason == REASON_UNKNOWN) {
-        return published_is_known(h->edge->node, h->path.channel);
+        return published_is_known(node, h->path.channel);
     }
     return h->reason == REASON_AHEAD && !edge_live_is_ahead(h->edge, h->ex, &h->path);
 }
@@ -172,7 +204,7 @@ static void release_due(struct env_defer *defer)
         } else if (h->deadline_us <= now_us(u->edge)) {
             give_up(take(h));
         } else {
-            needs_round = needs_round || h->reason != REASON_UNKNOWN;
+            needs_round = needs_round || asks_worker(h->reason);
             list_push_back(&u->held, &h->link);
         }
     }
@@ -207,6 +239,16 @@ static struct catch_up *find_or_add(struct edge *e, const struct edge_path *path
     return u;
 }
 
+static int64_t wait_us(const struct edge *e, const struct http_exchange *ex, enum reason reason)
+{
+    if (reason == REASON_LOG) {
+        return (int64_t)timing_us(TIMING_VIDEO_AT_START);
+    }
+    /* A cache tries another home only after the refusal. */
+    const bool has_other_home = node_is_from_relay(e->node, ex) && !homes_is_alone(e->node->homes);
+    return reason == REASON_UNKNOWN && !has_other_home ? UNKNOWN_WAIT_US : CONFIRMATION_WAIT_US;
+}
+
 static void hold(struct edge *e, struct http_exchange *ex, const struct edge_path *path,
                  enum reason reason, int64_t need_us)
 {
@@ -216,15 +258,12 @@ static void hold(struct edge *e, struct http_exchange *ex, const struct edge_pat
         edge_error(ex, 503, "too many waiting requests\n");
         return;
     }
-    /* A cache tries another home only after the refusal. */
-    const bool has_other_home = node_is_from_relay(e->node, ex) && !homes_is_alone(e->node->homes);
-    const bool is_patient = reason == REASON_UNKNOWN && !has_other_home;
     *h = (struct held){.edge = e, .ex = ex, .path = *path, .reason = reason, .need_us = need_us};
-    h->deadline_us = now_us(e) + (is_patient ? UNKNOWN_WAIT_US : CONFIRMATION_WAIT_US);
+    h->deadline_us = now_us(e) + wait_us(e, ex, reason);
     e->n_waiters++;
     list_push_back(&u->held, &h->link);
     http_on_abort(ex, held_free, h);
-    if (reason != REASON_UNKNOWN && u->round == ROUND_IDLE) {
+    if (asks_worker(reason) && u->round == ROUND_IDLE) {
         begin_round(u);
     }
 }
@@ -260,13 +299,23 @@ void edge_catch_up_close(struct edge *e)
         struct catch_up *u = container_of(it, struct catch_up, link);
         while (!list_empty(&u->held)) {
             struct held *h = list_entry(list_pop(&u->held), struct held, link);
-            edge_error(take(h).ex, 503, "this node is stopping\n");
+            http_respond_stopping(take(h).ex);
         }
         catch_up_free(u);
     }
 }
 
 /* --- Admission --- */
+
+void edge_await_log(struct edge *e, struct http_exchange *ex, const struct edge_path *path)
+{
+    const bool has_stopped_fold = views_next_stop(e->node->views, NULL) != NULL;
+    if (condition_is_only_node(e->node) && !has_stopped_fold) {
+        hold(e, ex, path, REASON_LOG, INT64_MAX);
+    } else {
+        refuse_before_log(ex);
+    }
+}
 
 static void answer_from_journal(struct edge *e, struct http_exchange *ex,
                                 const struct edge_path *path, bool is_ahead)

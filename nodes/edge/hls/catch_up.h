@@ -8,6 +8,10 @@
 
 #include "nodes/edge/edge.h"
 
+/* Before that, this node may lack a cut or a suspension. */
+bool edge_has_caught_up(const struct node *node, const char *channel);
+/* For a request before then. A site's only node runs it again later. Others refuse it. */
+void edge_await_log(struct edge *e, struct http_exchange *ex, const struct edge_path *path);
 /* Calls edge_answer now or later, runs the request again, forwards it, or refuses it. */
 void edge_answer_when_current(struct edge *e, struct http_exchange *ex,
                               const struct edge_path *path);

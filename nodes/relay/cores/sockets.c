@@ -3,26 +3,24 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
-#include <stdlib.h>
 #include <unistd.h>
 
-#define SYSTEMD_FIRST_FD 3
-#define DECIMAL          10
+#include "base/system/kept_ports.h"
+#include "base/system/systemd.h"
+
 /* The processes of a killed parent hold its ports a moment longer. */
 #define BUSY_TRIES    20
 #define BUSY_PAUSE_MS 50
 
-static long number_in(const char *variable)
-{
-    const char *text = getenv(variable);
-    return text != NULL ? strtol(text, NULL, DECIMAL) : 0;
-}
-
+/* Those of a socket unit. shared_port_open finds the stored ones. */
 static int take_from_systemd(struct sockets *sockets, const struct shared *shared,
                              struct error *err)
 {
-    long n = number_in("LISTEN_PID") == getpid() ? number_in("LISTEN_FDS") : 0;
-    for (int fd = SYSTEMD_FIRST_FD; fd - SYSTEMD_FIRST_FD < n; fd++) {
+    const int end = SYSTEMD_FIRST_FD + (int)systemd_count_passed();
+    for (int fd = SYSTEMD_FIRST_FD; fd < end; fd++) {
+        if (systemd_was_stored(fd)) {
+            continue;
+        }
         uint16_t number = shared_port_of(fd);
         unsigned port = 0;
         while (port < SHARED_PORTS_MAX && shared->ports[port] != number) {
@@ -100,7 +98,8 @@ void sockets_close(struct sockets *sockets)
     for (unsigned port = 0; port < SHARED_PORTS_MAX; port++) {
         struct sockets_port *p = &sockets->ports[port];
         while (p->n > 0) {
-            (void)close(p->fds[--p->n]);
+            kept_ports_forget(p->fds[--p->n]);
+            (void)close(p->fds[p->n]);
         }
     }
 }
