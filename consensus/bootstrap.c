@@ -106,6 +106,38 @@ static int found(struct group *g, struct error *err)
     return rv != 0 ? rv : repair_start(g, err);
 }
 
+/* The log may have deleted the entry, and its snapshot may be lost with `meta`. */
+static bool knows_last_configuration(const struct group *g)
+{
+    const raft_index at = partition_config_index(g->partition, LOG_INDEX(storage_last(g))).v;
+    return at <= g->snapshot.index || at >= partition_first_index(g->partition).v;
+}
+
+/* A sole voter has promised nothing to others, and no leader could welcome it. With all its entries
+ * it continues. Guard 10 then raises its term above that of the last entry. */
+static int continue_if_sole_voter(struct group *g, struct error *err)
+{
+    struct raft_configuration c;
+    struct error why = {0};
+    const bool may_continue = g->lost_only_votes && g->n_peers == 0 && storage_last(g) > 0;
+    g->lost_only_votes = false;
+    if (!may_continue || !knows_last_configuration(g)) {
+        return 0;
+    }
+    int rv = storage_configuration_at(g, storage_last(g), &c, &why);
+    const bool is_alone = rv == 0 && c.n == 1 && members_sole_voter(g, &c);
+    rv = is_alone ? storage_begin_as_snapshot(g, &c, err) : 0;
+    raft_configuration_close(&c);
+    if (rv != 0 || !is_alone) {
+        return rv;
+    }
+    log_warn("raft_sole_voter_continues", "group=%u last=%llu", g->options.id,
+             (unsigned long long)storage_last(g));
+    g->recovering = false;
+    g->target_role = 0;
+    return storage_save_mark(g, g->term, g->vote, err);
+}
+
 int bootstrap_start(struct group *g, struct error *err)
 {
     bool empty = storage_last(g) == 0;
@@ -118,6 +150,10 @@ int bootstrap_start(struct group *g, struct error *err)
         g->recovering = false;
         g->target_role = 0;
         return empty && is_founder(g) ? storage_bootstrap(g, err) : group_start_raft(g, err);
+    }
+    const int rv = continue_if_sole_voter(g, err);
+    if (rv != 0) {
+        return rv;
     }
     if (!empty && !g->recovering) {
         return repair_start(g, err);

@@ -15,6 +15,8 @@
  *    of its log, and an entry proposed after the first request of this run has been committed in
  *    the leader's term.
  *
+ * A sole voter that knows of no peer, and has lost only its term and vote, continues at once.
+ *
  * A leader removes a member that asks, but only once that member's metadata have the mark.
  * Otherwise the member could still learn that all founders are new, and start as a member although
  * it was removed.

@@ -8,6 +8,7 @@
 #include "consensus/bootstrap.h"
 #include "consensus/entry_heap.h"
 #include "log/control.h"
+#include "log/damage.h"
 
 /* Snapshots are marks, not data: "applied up to here, with this configuration". If the newest is
  * lost, the next start only reads more of the log. So one is written per this much log. */
@@ -264,6 +265,7 @@ static int open_snapshot(struct group *g, struct error *err)
     free(g->snapshot.config);
     memset(&g->snapshot, 0, sizeof(g->snapshot));
     g->recovering = true;
+    g->lost_only_votes = false;
     return save_meta(g, err);
 }
 
@@ -277,9 +279,15 @@ int storage_open(struct group *g, struct error *err)
     g->recovering = meta.recovering;
     g->target_role = meta.target_role;
     g->started_index = meta.started_index.v;
+    g->lost_only_votes = partition_opened_with_all_entries(g->partition);
     int rv = open_snapshot(g, err);
+    if (rv != 0) {
+        return rv;
+    }
     partition_meta(g->partition, &meta);
-    return rv == 0 ? open_votes(g, &meta, err) : rv;
+    rv = open_votes(g, &meta, err);
+    g->lost_only_votes &= g->recovering;
+    return rv;
 }
 
 int storage_reopen(struct group *g, struct error *err)

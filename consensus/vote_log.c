@@ -9,6 +9,7 @@
 #include "base/grow.h"
 #include "base/logging.h"
 #include "base/metrics.h"
+#include "base/system/files.h"
 #include "consensus/vote_block.h"
 
 #define FILE_BYTES  (2u << 20)
@@ -472,7 +473,7 @@ static int take_file(struct vote_log *log, const uint8_t *data, size_t len,
 }
 
 static int read_whole(struct vote_log *log, unsigned i, uint8_t **ret_data, size_t *ret_len,
-                      struct error *err)
+                      unsigned *ret_n_unreadable, struct error *err)
 {
     uint64_t size = 0;
     int rv = env_file_size(log->file[i], &size, err);
@@ -484,10 +485,14 @@ static int read_whole(struct vote_log *log, unsigned i, uint8_t **ret_data, size
     if (data == NULL) {
         return error_set(err, WEIR_ENOMEM, "no memory for the vote log");
     }
-    rv = env_file_pread(log->file[i], data, size, 0, ret_len, err);
+    rv = file_read_around(log->file[i], data, size, 0, ret_len, ret_n_unreadable, err);
     if (rv != 0) {
         free(data);
         return rv;
+    }
+    if (*ret_n_unreadable > 0) {
+        log_error("file_unreadable", "file=\"%s/votes.%u\" blocks=%u", log->dir, i,
+                  *ret_n_unreadable);
     }
     *ret_data = data;
     return 0;
@@ -500,10 +505,11 @@ static int read_files(struct vote_log *log, struct error *err)
 {
     uint8_t *data[2] = {NULL, NULL};
     size_t len[2] = {0, 0};
+    unsigned n_unreadable[2] = {0, 0};
     struct vote_scan *scan = calloc(2, sizeof(*scan));
     int rv = scan == NULL ? error_set(err, WEIR_ENOMEM, "no memory for the vote log") : 0;
     for (unsigned i = 0; i < 2 && rv == 0; i++) {
-        rv = read_whole(log, i, &data[i], &len[i], err);
+        rv = read_whole(log, i, &data[i], &len[i], &n_unreadable[i], err);
         if (rv == 0) {
             vote_scan(data[i], len[i], &scan[i]);
         }
@@ -514,6 +520,8 @@ static int read_files(struct vote_log *log, struct error *err)
         log->generation = scan[newest].generation;
         log->active = newest;
         log->damaged = made && (!scan[newest].whole || len[newest] < FILE_BYTES);
+        /* Both copies of the newest block may be among them. */
+        log->damaged |= n_unreadable[0] > 1 || n_unreadable[1] > 1;
         rv = take_file(log, data[newest], len[newest], &scan[newest]);
         if (rv == 0 && log->damaged) {
             /* The terms that were read are lower bounds. */

@@ -623,6 +623,7 @@ static void take_place(struct partition *p, struct segment *seg)
              "dir=" LOG_Q " segment=%" PRIu64 " upto=%" PRId64 " bytes=%" PRIu64 " before=%" PRIu64
              " merged=%u",
              p->dir, seg->first_index.v, c->clean.upto, c->fresh.s.end, seg->s.end, c->n_merged);
+    salvage_remove_copies(p);
     begin_drop_merged(p, i, c->n_merged);
     env_file_close(seg->file);
     index_close(&seg->index);

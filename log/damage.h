@@ -8,7 +8,8 @@
  *
  * Damage without a known end is salvaged at open: the log's end is lost below the synced mark, or
  * the metadata is lost. The files are copied to the folder `damaged` and the valid prefix stays.
- * partition_meta.recovering then marks the replica as amnesiac. Loop thread only. */
+ * partition_meta.recovering then marks the replica as amnesiac. The copies are removed when the log
+ * next deletes or compacts a segment, or at an opening a day later. Loop thread only. */
 #ifndef LOG_DAMAGE_H
 #define LOG_DAMAGE_H
 
@@ -30,6 +31,8 @@ struct partition_gap {
 /* Fills in the first `max` gaps, in order. Returns the number of all gaps. */
 unsigned partition_damage(struct partition *p, struct partition_gap *ret_gaps, unsigned max);
 bool partition_damaged(const struct partition *p);
+/* False: it was amnesiac before, or its opening has found that the log's end is lost. */
+bool partition_opened_with_all_entries(const struct partition *p);
 /* The entry is in a gap. */
 bool partition_in_gap(const struct partition *p, struct log_index index);
 

@@ -21,6 +21,25 @@ uint64_t meta_position(uint64_t counter)
     return counter % 2 * META_SLOT_SIZE;
 }
 
+static bool has_room_for_start(uint32_t config_len)
+{
+    return META_HEADER_SIZE + config_len <= META_START_OFFSET_AT;
+}
+
+/* A number behind the part that the slot's checksum covers. 0 is not stored. */
+static void store_extra(uint8_t *at, uint64_t value)
+{
+    if (value > 0) {
+        store_le64(at, value);
+        store_le32(at + 8, crc32c(0, at, 8));
+    }
+}
+
+static uint64_t load_extra(const uint8_t *at)
+{
+    return load_le32(at + 8) == crc32c(0, at, 8) ? load_le64(at) : 0;
+}
+
 void meta_encode(const struct meta *meta, uint8_t slot[META_SLOT_SIZE])
 {
     assert(meta->config_len <= META_CONFIG_MAX && meta->target_role <= META_TARGET_ROLE_MAX);
@@ -40,10 +59,10 @@ void meta_encode(const struct meta *meta, uint8_t slot[META_SLOT_SIZE])
     store_le32(slot + 68, flags);
     memcpy(slot + META_HEADER_SIZE, meta->config, meta->config_len);
     store_le32(slot + 8, crc32c(0, slot + 12, META_HEADER_SIZE - 12 + meta->config_len));
-    if (meta->started_index.v > 0) {
-        store_le64(slot + META_STARTED_AT, meta->started_index.v);
-        store_le32(slot + META_STARTED_AT + 8, crc32c(0, slot + META_STARTED_AT, 8));
+    if (has_room_for_start(meta->config_len)) {
+        store_extra(slot + META_START_OFFSET_AT, (uint64_t)meta->start_offset.v);
     }
+    store_extra(slot + META_STARTED_AT, meta->started_index.v);
 }
 
 bool meta_decode(const uint8_t slot[META_SLOT_SIZE], struct meta *ret_meta)
@@ -69,9 +88,10 @@ bool meta_decode(const uint8_t slot[META_SLOT_SIZE], struct meta *ret_meta)
         .config_len = n,
     };
     memcpy(ret_meta->config, slot + META_HEADER_SIZE, n);
-    if (load_le32(slot + META_STARTED_AT + 8) == crc32c(0, slot + META_STARTED_AT, 8)) {
-        ret_meta->started_index = LOG_INDEX(load_le64(slot + META_STARTED_AT));
+    if (has_room_for_start(n)) {
+        ret_meta->start_offset = LOG_OFFSET(load_extra(slot + META_START_OFFSET_AT));
     }
+    ret_meta->started_index = LOG_INDEX(load_extra(slot + META_STARTED_AT));
     return true;
 }
 

@@ -328,6 +328,7 @@ int partition_set_meta(struct partition *p, const struct partition_meta *meta, s
         keep_stored_snapshot(p, &m);
     }
     m.counter = p->meta.counter + 1;
+    m.start_offset = p->start_stored;
     int rc = meta_write(p, &m, err);
     if (rc != 0) {
         partition_fail(p, rc, "meta");

@@ -14,11 +14,13 @@ int begin_load(struct partition *p, bool *ret_damaged, struct error *err)
 {
     uint8_t *buf = malloc(BEGIN_FILE_SIZE);
     size_t n = 0;
+    unsigned n_unreadable = 0;
     if (buf == NULL) {
         return error_set(err, WEIR_ENOMEM, "%s: out of memory", p->dir);
     }
     *ret_damaged = false;
-    int rc = file_read_start(p->env, partition_path(p, BEGIN_NAME), buf, BEGIN_FILE_SIZE, &n, err);
+    int rc = file_salvage_start(p->env, partition_path(p, BEGIN_NAME), buf, BEGIN_FILE_SIZE, &n,
+                                &n_unreadable, err);
     if (rc == WEIR_ENOTFOUND) {
         p->begin = (struct begin){.first_index = LOG_INDEX(1)};
         rc = 0;
@@ -33,6 +35,7 @@ int begin_load(struct partition *p, bool *ret_damaged, struct error *err)
                  "file=" LOG_Q " what=\"one copy has a wrong checksum, the other is used\"",
                  partition_path(p, BEGIN_NAME));
     }
+    *ret_damaged |= n_unreadable > 0;
     free(buf);
     return rc;
 }
@@ -148,6 +151,7 @@ int begin_finish_reset(struct partition *p, struct error *err)
     if (rc == 0) {
         struct meta meta = p->meta;
         meta.counter++;
+        meta.start_offset = p->begin.start_offset;
         meta.snapshot_index = LOG_INDEX(p->begin.first_index.v - 1);
         meta.snapshot_term = p->begin.prev_term;
         meta.snapshot_config_index = p->begin.config_index;

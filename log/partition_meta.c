@@ -54,6 +54,7 @@ static void write_slot(struct meta_op *op)
 {
     struct partition *p = op->p;
     op->writing.counter = p->meta.counter + 1;
+    op->writing.start_offset = p->start_stored;
     meta_encode(&op->writing, op->slot);
     op->iov = (struct iovec){op->slot, sizeof(op->slot)};
     op->io = (struct env_io){.data = op,

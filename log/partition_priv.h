@@ -57,6 +57,7 @@ struct segment {
     bool allocated;         /* `size` is reserved */
     bool lost;              /* no readable file: all of it is a gap */
     bool header_bad;        /* its header must be rewritten */
+    bool header_unreadable; /* at the opening */
     bool has_close;         /* while opening: `close` was read */
     struct segment_close close;
     struct segment_clean clean;
@@ -201,7 +202,9 @@ struct partition {
     struct begin_op *begin_op;    /* retention.c */
     struct env_timer begin_timer; /* repeats a failed write of `begin` */
     struct env_timer remove_timer;
-    uint64_t *leftovers; /* first indexes of segment files to delete, the last one first */
+    bool has_salvaged_copies; /* in DAMAGED_DIR */
+    bool has_all_entries;     /* partition_opened_with_all_entries */
+    uint64_t *leftovers;      /* first indexes of segment files to delete, the last one first */
     uint32_t n_leftovers;
 
     struct env_file *meta_file, *mark_file;
@@ -474,5 +477,10 @@ bool search_is_costly(const struct frame *f, const uint8_t *payload);
  * it, and was copied to `aside`; *ret_record has that batch's first offset and term. */
 int search_records(struct partition *p, int64_t from, int64_t ms, struct bytes *aside,
                    struct partition_record *ret_record, struct error *err);
+
+/* --- partition_salvage.c --- */
+
+/* Call it when records leave the log's files. They must not stay in the folder `damaged`. */
+void salvage_remove_copies(struct partition *p);
 
 #endif

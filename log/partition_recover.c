@@ -36,6 +36,7 @@ static int on_name(void *data, const char *name)
     l->has_next = l->has_next || strcmp(name, NEXT_NAME) == 0;
     l->has_repair = l->has_repair || strcmp(name, REPAIR_NAME) == 0;
     l->has_compact = l->has_compact || strcmp(name, COMPACT_NAME) == 0;
+    l->p->has_salvaged_copies |= strncmp(name, DAMAGED_DIR, strlen(DAMAGED_DIR)) == 0;
     if (first == 0) {
         state_name(l->p, name);
         return 0;
@@ -50,20 +51,22 @@ static int on_name(void *data, const char *name)
 
 /* --- Small files --- */
 
-/* Reads up to n bytes of dir/name into buf; an absent or short file leaves zeros. */
+/* Reads up to n bytes of dir/name into buf; what is absent or unreadable is zeros. */
 static int read_small(struct partition *p, const char *name, uint8_t *buf, size_t n,
-                      struct error *err)
+                      bool *ret_unreadable, struct error *err)
 {
     size_t got;
+    unsigned n_unreadable = 0;
     memset(buf, 0, n);
-    int rc = file_read_start(p->env, partition_path(p, name), buf, n, &got, err);
+    int rc = file_salvage_start(p->env, partition_path(p, name), buf, n, &got, &n_unreadable, err);
+    *ret_unreadable = n_unreadable > 0;
     return rc == WEIR_ENOTFOUND ? 0 : rc;
 }
 
 static int load_meta(struct partition *p, struct recovery *rec, struct error *err)
 {
     uint8_t mark[MARK_SIZE];
-    int rc = read_small(p, "mark", mark, sizeof(mark), err);
+    int rc = read_small(p, "mark", mark, sizeof(mark), &rec->mark_unreadable, err);
     if (rc == 0 && !mark_decode(mark, &p->mark)) {
         p->mark = (struct mark){0};
         rec->mark_bad = p->n_segments > 0;
@@ -77,7 +80,7 @@ static int load_meta(struct partition *p, struct recovery *rec, struct error *er
         rc = error_set(err, WEIR_ENOMEM, "%s: out of memory", p->dir);
     }
     if (rc == 0) {
-        rc = read_small(p, "meta", slots, META_FILE_SIZE, err);
+        rc = read_small(p, "meta", slots, META_FILE_SIZE, &rec->meta_unreadable, err);
     }
     if (rc == 0) {
         for (unsigned i = 0; i < 2; i++) {
@@ -98,7 +101,10 @@ static int load_meta(struct partition *p, struct recovery *rec, struct error *er
 static void check_files(struct partition *p, struct recovery *rec)
 {
     bool has_log = p->n_segments > 0 || p->mark.synced.v > 0;
-    if (p->meta.counter < p->mark.meta_counter || (p->meta.counter == 0 && has_log)) {
+    /* Only the mark of a clean stop proves that an unreadable slot was the older one. */
+    bool may_lack_slot = rec->meta_unreadable && p->mark.clean_end == 0;
+    if (p->meta.counter < p->mark.meta_counter || (p->meta.counter == 0 && has_log) ||
+        may_lack_slot) {
         rec->lost_meta = true;
         log_error("log_meta_lost", "dir=" LOG_Q " counter=%" PRIu64 " expected=%" PRIu64, p->dir,
                   p->meta.counter, p->mark.meta_counter);
@@ -114,11 +120,12 @@ static void check_files(struct partition *p, struct recovery *rec)
 static bool salt_from_index(struct partition *p, struct segment *seg)
 {
     uint8_t head[32];
+    bool is_unreadable;
     struct error ignored;
     char path[sizeof(p->path)];
     memcpy(path, partition_index_path(p, seg->first_index.v), sizeof(path));
     const char *name = strrchr(path, '/') + 1;
-    return read_small(p, name, head, sizeof(head), &ignored) == 0 &&
+    return read_small(p, name, head, sizeof(head), &is_unreadable, &ignored) == 0 &&
            memcmp(head, "WEIRIDX1", 8) == 0 && load_le64(head + 16) == seg->first_index.v &&
            (seg->salt = load_le64(head + 24)) != 0;
 }
@@ -137,9 +144,9 @@ static int load_header(struct partition *p, struct segment *seg, struct error *e
     }
     if (rc == 0) {
         rc = env_file_pread(seg->file, buf, sizeof(buf), 0, &n, err);
-        rc = rc == WEIR_EIO ? 0 : rc;
+        seg->header_unreadable = rc == WEIR_EIO;
     }
-    if (rc != 0) {
+    if (rc != 0 && !seg->header_unreadable) {
         return rc;
     }
     if (segment_header_decode(buf, &header, &first_good) &&
@@ -324,7 +331,9 @@ static int tail_is_clean(struct partition *p, struct segment *seg, bool *ret_cle
     *ret_clean = seg->size >= p->options.segment_bytes || (usual && seg->s.end < seg->size);
     for (uint64_t at = seg->s.end; rc == 0 && *ret_clean && at < seg->size;) {
         size_t n = 0;
-        rc = env_file_pread(seg->file, buf, sizeof(buf), at, &n, err);
+        unsigned n_unreadable = 0;
+        rc = file_read_around(seg->file, buf, sizeof(buf), at, &n, &n_unreadable, err);
+        *ret_clean = n_unreadable == 0;
         for (size_t i = 0; i < n; i++) {
             *ret_clean = *ret_clean && buf[i] == 0;
         }
@@ -481,6 +490,9 @@ static int settle_small(struct partition *p, const struct recovery *rec, struct 
 {
     const int flags = ENV_OPEN_WRITE | ENV_OPEN_CREATE;
     int rc = env_file_open(p->env, partition_path(p, "mark"), flags, &p->mark_file, err);
+    if (rc == 0 && rec->mark_unreadable) { /* its writes are too small to heal a block */
+        rc = env_file_truncate(p->mark_file, 0, err);
+    }
     if (rc == 0 && (rec->lost_meta || rec->lost_end)) {
         rc = partition_salvage(p, rec, err);
     } else if (rc == 0 && p->meta.counter == 0) {
@@ -489,6 +501,9 @@ static int settle_small(struct partition *p, const struct recovery *rec, struct 
         rc = env_file_allocate(p->meta_file, META_FILE_SIZE, err);
         rc = rc == 0 ? meta_write(p, &first, err) : rc;
         p->meta = rc == 0 ? first : p->meta;
+    } else if (rc == 0 && rec->meta_unreadable) {
+        p->meta.counter++; /* into the other slot */
+        rc = meta_write(p, &p->meta, err);
     } else if (rc == 0 && p->meta.counter > p->mark.meta_counter) {
         /* Maybe only in the page cache. Writing the same bytes again is safe, even if torn. */
         rc = meta_write(p, &p->meta, err);
@@ -525,8 +540,9 @@ static int settle_header(struct partition *p, struct segment *seg, struct error 
     uint8_t buf[SEGMENT_HEADER_SIZE];
     segment_header_encode(&(struct segment_header){seg->first_index, seg->first_offset, seg->salt},
                           buf);
-    /* One copy after the other, so that a crash can't damage both. */
-    int rc = env_file_pwrite(seg->file, buf, SEGMENT_CLOSE_AT, 0, err);
+    /* One copy after the other, so that a crash can't damage both, unless both are lost. */
+    const size_t first_bytes = seg->header_unreadable ? sizeof(buf) : SEGMENT_CLOSE_AT;
+    int rc = env_file_pwrite(seg->file, buf, first_bytes, 0, err);
     rc = rc == 0 ? env_file_sync(seg->file, err) : rc;
     if (rc == 0) {
         rc = env_file_pwrite(seg->file, buf + SEGMENT_COPY_AT, SEGMENT_CLOSE_AT, SEGMENT_COPY_AT,
@@ -598,6 +614,21 @@ static int settle(struct partition *p, const struct recovery *rec, const struct 
     return rc;
 }
 
+/* The entries that the snapshot in `meta` covers are not applied again. So without this, a missing
+ * or older `begin` would bring deleted records back. */
+static void restore_start(struct partition *p, struct recovery *rec)
+{
+    const struct log_offset start = p->meta.start_offset;
+    if (p->n_segments == 0 || start.v <= p->begin.start_offset.v ||
+        start.v > partition_active(p)->s.next_offset.v) {
+        return;
+    }
+    log_error("log_begin_outdated", "file=" LOG_Q " had=%" PRId64 " start_offset=%" PRId64,
+              partition_path(p, BEGIN_NAME), p->begin.start_offset.v, start.v);
+    p->begin.start_offset = start;
+    rec->begin_damaged = true;
+}
+
 int partition_recover(struct partition *p, struct error *err)
 {
     struct listing l = {.p = p};
@@ -623,5 +654,15 @@ int partition_recover(struct partition *p, struct error *err)
         check_files(p, &rec);
         rc = load_segments(p, &rec, err);
     }
-    return rc == 0 ? settle(p, &rec, &l, err) : rc;
+    if (rc != 0) {
+        return rc;
+    }
+    if (!p->begin.resetting) {
+        restore_start(p, &rec);
+    }
+    p->has_all_entries = !p->meta.recovering && !rec.lost_end;
+    if (p->has_all_entries && !rec.lost_meta) {
+        salvage_remove_old_copies(p);
+    }
+    return settle(p, &rec, &l, err);
 }

@@ -11,6 +11,7 @@ struct recovery {
     bool has_close;     /* the last segment has a close record although no segment follows */
     bool begin_damaged; /* must be rewritten */
     bool mark_bad;      /* no valid mark: how far the log was durable is unknown */
+    bool mark_unreadable, meta_unreadable;
     bool lost_meta;     /* the newest durable term and vote are lost */
     bool lost_end;      /* durable entries behind the last one are lost */
     uint64_t drop_from; /* segment files from this one on are unusable; 0: none */
@@ -26,5 +27,7 @@ int partition_create_first(struct partition *p, struct error *err);
 /* Copies damaged files into the folder `damaged`. Before anything else changes, it marks the
  * replica as amnesiac in meta, durably. p->segments is what remains. */
 int partition_salvage(struct partition *p, const struct recovery *rec, struct error *err);
+/* Removes the copies that are older than a day. */
+void salvage_remove_old_copies(struct partition *p);
 
 #endif

@@ -2,14 +2,15 @@
  * overwritten, and a torn write leaves a gap.
  *
  * Otherwise the whole segment is rewritten as mend.tmp, and renamed when it is complete and
- * durable. That is needed if the file is missing, or if the other replica has compacted the
- * entries. */
+ * durable. That is needed if the file is missing, if the other replica has compacted the entries,
+ * or if they end within an unreadable block. */
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/logging.h"
 #include "base/metrics.h"
+#include "base/system/files.h"
 #include "log/partition_priv.h"
 
 METRIC_STATIC(counter, mended_total, "weir_log_holes_mended_total",
@@ -172,6 +173,21 @@ static int write_in_place(struct partition *p, struct segment *seg, uint64_t at,
         partition_fail(p, rc, "repair"); /* the failed sync may have been that of an append */
     }
     return rc;
+}
+
+/* A write of a part of a block needs the rest of it. */
+static bool are_ends_readable(const struct segment *seg, uint64_t from, uint64_t to)
+{
+    const uint64_t ends[] = {from, to};
+    for (unsigned i = 0; i < 2; i++) {
+        uint8_t byte;
+        size_t n = 0;
+        if (ends[i] % FILE_BLOCK_BYTES != 0 &&
+            env_file_pread(seg->file, &byte, 1, ends[i] - 1, &n, NULL) == WEIR_EIO) {
+            return false;
+        }
+    }
+    return true;
 }
 
 static int repair_in_place(struct partition *p, struct segment *seg, struct gap *gap,
@@ -423,6 +439,7 @@ int partition_repair(struct partition *p, struct log_index first, const struct l
     gap = gap_at(&p->gaps, first.v);
     bool whole = made.end.last_index.v == gap->last;
     bool fits = gap->end == 0 || (whole ? made.end.end == gap->end : made.end.end < gap->end);
+    fits = fits && are_ends_readable(seg, gap->at, made.end.end);
     if (fits) {
         rc = repair_in_place(p, seg, gap, &made, err);
     }

@@ -2,14 +2,17 @@
  * flag in the metadata, durably, then the mark, then the files. After a crash in between, the
  * replica is marked as amnesiac already, or the same damage is found again. */
 #include <inttypes.h>
+#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/logging.h"
+#include "base/system/files.h"
 #include "log/partition_recover.h"
 
 #define COPY_BYTES (1U << 20)
+#define KEPT_MS    (INT64_C(24) * 3600 * 1000)
 
 /* p->dir/damaged/NAME.MILLISECONDS */
 static void damaged_path(struct partition *p, const char *name, char *out, size_t n)
@@ -23,7 +26,8 @@ static int copy_bytes(struct env_file *from, struct env_file *to, struct error *
     size_t n = COPY_BYTES;
     int rc = buf == NULL ? error_set(err, WEIR_ENOMEM, "copy: out of memory") : 0;
     for (uint64_t at = 0; rc == 0 && n == COPY_BYTES; at += n) {
-        rc = env_file_pread(from, buf, COPY_BYTES, at, &n, err);
+        unsigned n_unreadable = 0;
+        rc = file_read_around(from, buf, COPY_BYTES, at, &n, &n_unreadable, err);
         bool zeros = n > 0 && buf[0] == 0 && memcmp(buf, buf + 1, n - 1) == 0;
         if (rc == 0 && n > 0 && !zeros) {
             rc = env_file_pwrite(to, buf, n, at, err);
@@ -132,6 +136,7 @@ int partition_salvage(struct partition *p, const struct recovery *rec, struct er
     if (rc != 0) {
         return rc;
     }
+    p->has_salvaged_copies = true;
     if (rec->lost_meta) {
         keep_copy(p, "meta", p->meta_file);
     }
@@ -156,4 +161,62 @@ int partition_salvage(struct partition *p, const struct recovery *rec, struct er
                   rec->lost_meta, rec->lost_end, p->n_segments > 0 ? last_index_of(p) : 0);
     }
     return rc;
+}
+
+bool partition_opened_with_all_entries(const struct partition *p)
+{
+    return p->has_all_entries;
+}
+
+/* --- The end of the copies --- */
+
+struct expiry {
+    int64_t before_ms;
+    char name[NAME_MAX + 1]; /* of an expired copy */
+    bool keeps_any;
+};
+
+static int find_expired(void *data, const char *name)
+{
+    struct expiry *x = data;
+    const char *suffix = strrchr(name, '.');
+    if (suffix != NULL && strtoll(suffix + 1, NULL, 10) >= x->before_ms) {
+        x->keeps_any = true;
+        return 0;
+    }
+    (void)snprintf(x->name, sizeof(x->name), "%s", name);
+    return 1;
+}
+
+static void remove_copies_before(struct partition *p, int64_t before_ms)
+{
+    char dir[sizeof(p->path)], path[sizeof(dir) + NAME_MAX + 1];
+    struct error err = {0};
+    if (!p->has_salvaged_copies) {
+        return;
+    }
+    memcpy(dir, partition_path(p, DAMAGED_DIR), sizeof(dir));
+    for (;;) {
+        struct expiry x = {.before_ms = before_ms};
+        const int rc = env_dir_list(p->env, dir, find_expired, &x, NULL);
+        if (x.name[0] == '\0') {
+            p->has_salvaged_copies = x.keeps_any || (rc != 0 && rc != WEIR_ENOTFOUND);
+            return;
+        }
+        (void)snprintf(path, sizeof(path), "%s/%s", dir, x.name);
+        if (env_unlink(p->env, path, &err) != 0) {
+            log_warn("log_segment_not_removed", "dir=" LOG_Q " error=" LOG_Q, p->dir, err.text);
+            return;
+        }
+    }
+}
+
+void salvage_remove_copies(struct partition *p)
+{
+    remove_copies_before(p, INT64_MAX);
+}
+
+void salvage_remove_old_copies(struct partition *p)
+{
+    remove_copies_before(p, env_wall_ms(p->env) - KEPT_MS);
 }

@@ -33,6 +33,7 @@ static void remove_next(struct env_timer *timer)
     if (p->failed || p->n_leftovers == 0 || p->compact.unsynced) {
         return;
     }
+    salvage_remove_copies(p);
     if (begin_remove_leftover(p, &err) != 0) {
         log_warn("log_segment_not_removed", "dir=" LOG_Q " error=" LOG_Q, p->dir, err.text);
         return; /* opening tries again */

@@ -7,6 +7,7 @@
 
 #include "base/bytes.h"
 #include "base/crc32c.h"
+#include "base/system/files.h"
 #include "log/records/pack.h"
 
 #define HEADER_MAGIC   "WEIRSEG1"
@@ -178,8 +179,8 @@ static int reader_want(struct segment_reader *r, size_t n, const uint8_t **ret_p
         }
         r->buf_at = r->at;
         r->len = 0;
-        int rc = env_file_pread(r->file, r->buf, r->cap, r->at, &r->len, err);
-        if (rc != 0) {
+        int rc = file_read_prefix(r->file, r->buf, r->cap, r->at, &r->len, err);
+        if (rc != 0 && r->len < n) { /* an unreadable block behind them costs no good frame */
             return rc;
         }
         if (r->len < n) {

@@ -61,6 +61,11 @@ static int store_code(const char *text)
         text_has(text, "No such file")) {
         return WEIR_ECORRUPT;
     }
+    /* A failed write is no damage. */
+    const bool is_read = text_has(text, "While pread") || text_has(text, "While reading");
+    if (is_read && text_has(text, "Input/output error")) {
+        return WEIR_ECORRUPT;
+    }
     if (text_has(text, "No space left")) {
         return WEIR_ENOSPC;
     }

@@ -1,8 +1,94 @@
 #include "base/system/files.h"
 
 #include <limits.h>
+#include <string.h>
+#include <sys/param.h>
 
+#include "base/logging.h"
 #include "base/text/strbuf.h"
+
+static size_t rest_of_block(uint64_t offset)
+{
+    return FILE_BLOCK_BYTES - (size_t)(offset % FILE_BLOCK_BYTES);
+}
+
+int file_read_prefix(struct env_file *file, void *buf, size_t n, uint64_t offset, size_t *ret_len,
+                     struct error *err)
+{
+    int rc = env_file_pread(file, buf, n, offset, ret_len, err);
+    if (rc != WEIR_EIO) {
+        return rc;
+    }
+    *ret_len = 0;
+    while (*ret_len < n) {
+        const uint64_t at = offset + *ret_len;
+        const size_t wanted = MIN(n - *ret_len, rest_of_block(at));
+        size_t got = 0;
+        rc = env_file_pread(file, (uint8_t *)buf + *ret_len, wanted, at, &got, err);
+        if (rc != 0) {
+            return rc;
+        }
+        *ret_len += got;
+        if (got < wanted) {
+            break;
+        }
+    }
+    return 0;
+}
+
+int file_read_around(struct env_file *file, void *buf, size_t n, uint64_t offset, size_t *ret_len,
+                     unsigned *ret_n_unreadable, struct error *err)
+{
+    uint8_t *bytes = buf;
+    *ret_len = 0;
+    *ret_n_unreadable = 0;
+    while (*ret_len < n) {
+        size_t got = 0;
+        uint64_t size = 0;
+        int rc =
+            file_read_prefix(file, bytes + *ret_len, n - *ret_len, offset + *ret_len, &got, err);
+        *ret_len += got;
+        if (rc != WEIR_EIO) {
+            return rc;
+        }
+        rc = env_file_size(file, &size, err);
+        const uint64_t at = offset + *ret_len;
+        if (rc != 0 || at >= size) {
+            return rc;
+        }
+        const size_t left = (size_t)MIN(n - *ret_len, size - at);
+        const size_t lost = MIN(left, rest_of_block(at));
+        memset(bytes + *ret_len, 0, lost);
+        *ret_len += lost;
+        ++*ret_n_unreadable;
+    }
+    return 0;
+}
+
+int file_salvage_start(struct env *env, const char *path, void *buf, size_t size, size_t *ret_len,
+                       unsigned *ret_n_unreadable, struct error *err)
+{
+    struct env_file *file = NULL;
+    *ret_n_unreadable = 0;
+    int rc = env_file_open(env, path, ENV_OPEN_READ, &file, err);
+    if (rc != 0) {
+        return rc;
+    }
+    rc = file_read_around(file, buf, size, 0, ret_len, ret_n_unreadable, err);
+    env_file_close(file);
+    if (*ret_n_unreadable > 0) {
+        log_error("file_unreadable", "file=" LOG_Q " blocks=%u", path, *ret_n_unreadable);
+    }
+    return rc;
+}
+
+static int read_named(struct env_file *file, const char *path, void *buf, size_t size,
+                      size_t *ret_len, struct error *err)
+{
+    struct error why = {0};
+    const int rc = env_file_pread(file, buf, size, 0, ret_len, &why);
+    return rc == 0 ? 0 : error_set(err, rc, "%s: %s", path, why.text);
+}
 
 int file_read_start(struct env *env, const char *path, void *buf, size_t size, size_t *ret_len,
                     struct error *err)
@@ -10,7 +96,7 @@ int file_read_start(struct env *env, const char *path, void *buf, size_t size, s
     struct env_file *file = NULL;
     int rc = env_file_open(env, path, ENV_OPEN_READ, &file, err);
     if (rc == 0) {
-        rc = env_file_pread(file, buf, size, 0, ret_len, err);
+        rc = read_named(file, path, buf, size, ret_len, err);
     }
     env_file_close(file);
     return rc;
@@ -31,7 +117,7 @@ int file_read_whole(struct env *env, const char *path, struct bytes *out, struct
         rc = error_set(err, WEIR_ENOMEM, "%s: no memory", path);
     }
     if (rc == 0) {
-        rc = env_file_pread(file, out->data, size, 0, &out->len, err);
+        rc = read_named(file, path, out->data, size, &out->len, err);
     }
     env_file_close(file);
     return rc;

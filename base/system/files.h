@@ -5,6 +5,20 @@
 #include "base/bytes.h"
 #include "base/env.h"
 
+/* The unit in which a disk loses data, and in which a write heals it. A write of a part of an
+ * unreadable block fails, because the kernel reads the rest first. */
+#define FILE_BLOCK_BYTES 4096U
+
+/* As env_file_pread. With WEIR_EIO, *ret_len is the number of bytes before the unreadable block. */
+int file_read_prefix(struct env_file *file, void *buf, size_t n, uint64_t offset, size_t *ret_len,
+                     struct error *err);
+/* As env_file_pread, for data with checksums: unreadable blocks are zeros, and are counted. */
+int file_read_around(struct env_file *file, void *buf, size_t n, uint64_t offset, size_t *ret_len,
+                     unsigned *ret_n_unreadable, struct error *err);
+/* The same for the first `size` bytes of a file. It logs unreadable blocks. */
+int file_salvage_start(struct env *env, const char *path, void *buf, size_t size, size_t *ret_len,
+                       unsigned *ret_n_unreadable, struct error *err);
+
 /* The first `size` bytes, or all of a shorter file. */
 int file_read_start(struct env *env, const char *path, void *buf, size_t size, size_t *ret_len,
                     struct error *err);

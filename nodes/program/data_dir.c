@@ -147,7 +147,7 @@ static size_t remove_needs_line(char *have, size_t n)
     return n;
 }
 
-enum node_file { NODE_FILE_GOOD, NODE_FILE_ABSENT, NODE_FILE_DAMAGED };
+enum node_file { NODE_FILE_GOOD, NODE_FILE_ABSENT, NODE_FILE_DAMAGED, NODE_FILE_UNREADABLE };
 
 /* Whether the file must be written, with `want`: a node_file, or a negative code. */
 static int check_node(struct env *env, const struct config *config, const char *path,
@@ -162,6 +162,9 @@ static int check_node(struct env *env, const struct config *config, const char *
                        shards_of(config));
     }
     int rv = read_node(env, path, have, &n, err);
+    if (rv == WEIR_EIO) {
+        return NODE_FILE_UNREADABLE;
+    }
     if (rv != 0 || n == 0) {
         return rv != 0 ? rv : NODE_FILE_ABSENT;
     }
@@ -259,6 +262,10 @@ int data_dir_take(struct env *env, const struct config *config, int *ret_lock_fd
         rv = check_node(env, config, path, want, err);
         if (rv == NODE_FILE_DAMAGED) {
             log_warn("data_dir_mended", "file=%s what=\"damaged in one place: rewritten\"", path);
+        }
+        if (rv == NODE_FILE_UNREADABLE) {
+            log_warn("data_dir_mended", "file=%s what=\"unreadable: replaced\"", path);
+            (void)env_unlink(env, path, NULL); /* if it stays, the write reports that */
         }
         rv = rv > 0 ? write_node(env, config->data_dir, path, want, err) : rv;
     }

@@ -131,7 +131,7 @@ int cluster_view_open(struct cluster_view *m, struct broker *b, struct error *er
         return rv;
     }
     rv = cluster_file_load(b->env, m->path, &m->cluster, &m->cluster_id, &why);
-    if (rv == WEIR_ECORRUPT) {
+    if (rv == WEIR_ECORRUPT || rv == WEIR_EIO) {
         log_warn("cluster_file_ignored", "path=%s reason=\"%s\"", m->path, why.text);
         rv = WEIR_ENOTFOUND;
     }

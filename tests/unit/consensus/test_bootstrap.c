@@ -293,10 +293,64 @@ static void replica_with_a_log_from_before_the_other_members__does_not_elect_its
     cluster_await_equal(&c);
 }
 
+static void sole_voter__continues_without_its_meta_or_its_votes(void **state)
+{
+    (void)state;
+    static const char *const faults[] = {"rm 1/meta", "rm -r votes.1"};
+    c.n_founders = 1;
+    assert_int_equal(cluster_start(&c, 1, &err), 0);
+    for (unsigned i = 0; i < 2; i++) {
+        cluster_propose_many(&c, 20, 10, 100);
+        const uint64_t last = partition_last_index(group_partition(c.nodes[1].group)).v;
+        const uint64_t term = group_term(c.nodes[1].group).v;
+        cluster_stop(&c, 1);
+        run_in_dir(faults[i]);
+        assert_int_equal(cluster_start(&c, 1, &err), 0);
+        assert_false(group_recovering(c.nodes[1].group));
+        assert_int_equal(cluster_await_leader(&c), 1);
+        assert_true(group_term(c.nodes[1].group).v > term);
+        assert_true(partition_last_index(group_partition(c.nodes[1].group)).v >= last);
+    }
+    cluster_propose_many(&c, 20, 10, 100);
+}
+
+static void sole_voter__waits_without_the_end_of_its_log(void **state)
+{
+    (void)state;
+    c.n_founders = 1;
+    assert_int_equal(cluster_start(&c, 1, &err), 0);
+    cluster_propose_many(&c, 20, 10, 1000);
+    cluster_stop(&c, 1);
+    run_in_dir("truncate -s 8192 1/*.log");
+    for (unsigned i = 0; i < 2; i++) {
+        assert_int_equal(cluster_start(&c, 1, &err), 0);
+        assert_true(group_recovering(c.nodes[1].group));
+        cluster_stop(&c, 1);
+    }
+}
+
+static void founder_of_a_grown_group__does_not_continue_alone(void **state)
+{
+    (void)state;
+    c.n_founders = 1;
+    cluster_start_all(&c);
+    make_a_voter(2);
+    make_a_voter(3);
+    cluster_await_equal(&c);
+    cluster_stop(&c, 1);
+    run_in_dir("rm 1/meta");
+    assert_int_equal(cluster_start(&c, 1, &err), 0);
+    assert_true(group_recovering(c.nodes[1].group));
+    await_all_voters();
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
     const struct CMUnitTest tests[] = {
+        TEST(sole_voter__continues_without_its_meta_or_its_votes),
+        TEST(sole_voter__waits_without_the_end_of_its_log),
+        TEST(founder_of_a_grown_group__does_not_continue_alone),
         TEST(group__bootstraps_when_all_founders_have_connected),
         TEST(replica_with_an_empty_disk__rejoins_and_regains_acknowledged_records),
         TEST(replica_with_an_empty_disk__does_not_vote),

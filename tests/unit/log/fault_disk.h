@@ -26,6 +26,7 @@ struct inode {
     struct list link;
     unsigned names, opens;
     bool locked;
+    uint64_t bad_block; /* its number plus 1; 0: all are readable */
     struct content now, durable;
     struct list changes;
 };

@@ -92,6 +92,14 @@ static struct inode *inode_of(struct env_file *file)
     return container_of(file, struct fault_file, base)->inode;
 }
 
+#define BLOCK_BYTES 4096
+
+static bool touches_bad_block(const struct inode *inode, uint64_t offset, size_t n)
+{
+    const uint64_t end = inode->bad_block * BLOCK_BYTES;
+    return n > 0 && end > 0 && offset < end && offset + n > end - BLOCK_BYTES;
+}
+
 static int do_write(struct env_file *file, const void *buf, size_t n, uint64_t offset,
                     struct error *err)
 {
@@ -101,6 +109,13 @@ static int do_write(struct env_file *file, const void *buf, size_t n, uint64_t o
     int rc = step(e, &partly);
     if (rc != 0 && !partly) {
         return failed(err, rc);
+    }
+    if (touches_bad_block(inode, offset, n)) {
+        const uint64_t end = inode->bad_block * BLOCK_BYTES;
+        if (offset > end - BLOCK_BYTES || offset + n < end) {
+            return failed(err, WEIR_EIO);
+        }
+        inode->bad_block = 0;
     }
     size_t taken = rc == 0 || e->crashed ? n : n / 2;
     content_write(&inode->now, buf, taken, offset);
@@ -132,6 +147,9 @@ static int do_resize(struct env_file *file, uint64_t size, struct error *err)
     if (rc == 0 || (partly && of(file->env)->crashed)) {
         content_resize(&inode->now, size);
         change_add(inode, true, size, NULL, 0);
+        if (size + BLOCK_BYTES <= inode->bad_block * BLOCK_BYTES) {
+            inode->bad_block = 0;
+        }
     }
     return rc == 0 ? 0 : failed(err, rc);
 }
@@ -280,10 +298,12 @@ static int op_size(struct env_file *file, uint64_t *ret_size, struct error *err)
 static int op_pread(struct env_file *file, void *buf, size_t n, uint64_t offset, size_t *ret_n,
                     struct error *err)
 {
-    (void)err;
     const struct content *c = &inode_of(file)->now;
     size_t left = offset < c->size ? c->size - offset : 0;
     n = n < left ? n : left;
+    if (touches_bad_block(inode_of(file), offset, n)) {
+        return failed(err, WEIR_EIO);
+    }
     if (n > 0) {
         memcpy(buf, c->data + offset, n);
     }
@@ -655,6 +675,11 @@ uint8_t *fault_env_data(struct env *env, const char *path, size_t *ret_size)
     }
     *ret_size = n->inode->now.size;
     return n->inode->now.data;
+}
+
+void fault_env_spoil(struct env *env, const char *path, uint64_t at)
+{
+    name_find(&of(env)->names, path)->inode->bad_block = (at / BLOCK_BYTES) + 1;
 }
 
 void fault_env_resize(struct env *env, const char *path, size_t size)

@@ -45,6 +45,9 @@ void fault_env_restart(struct env *env, enum fault_restart how);
 
 /* Contents of a file, for damaging it: changes are durable. NULL: absent. */
 uint8_t *fault_env_data(struct env *env, const char *path, size_t *ret_size);
+/* The 4096 bytes around that position can't be read, nor written in part, until they are written
+ * whole or cut off. */
+void fault_env_spoil(struct env *env, const char *path, uint64_t at);
 void fault_env_resize(struct env *env, const char *path, size_t size);
 void fault_env_remove(struct env *env, const char *path);
 /* A copy of the whole disk, for trying many kinds of damage: save once, restore often. */

@@ -103,6 +103,75 @@ static void any_zeroed_file__is_harmless_or_repaired_or_reported_as_amnesia(void
     end(image);
 }
 
+static void any_bad_sector__is_harmless_or_repaired_or_reported_as_amnesia(void **state)
+{
+    (void)state;
+    for (unsigned is_clean = 0; is_clean < 2; is_clean++) {
+        struct fault_image *image = damage_image(&h, is_clean);
+        for (unsigned i = 0; i < FILES; i++) {
+            for (size_t at = 0, size = 1; at < size; at += 4096) {
+                fault_env_restore(h.env, image);
+                const char *path = file_path(i);
+                assert_non_null(fault_env_data(h.env, path, &size));
+                fault_env_spoil(h.env, path, at);
+                damage_survives(&h, 2, path, at);
+            }
+        }
+        end(image);
+    }
+}
+
+static int count_name(void *n, const char *name)
+{
+    (void)name;
+    ++*(unsigned *)n;
+    return 0;
+}
+
+static unsigned count_salvaged_copies(void)
+{
+    unsigned n = 0;
+    assert_int_equal(env_dir_list(h.env, HARNESS_DIR "/" DAMAGED_DIR, count_name, &n, &err), 0);
+    return n;
+}
+
+static void salvaged_copy__is_removed_with_the_next_segment(void **state)
+{
+    (void)state;
+    struct fault_image *image = damage_image(&h, true);
+    fault_env_resize(h.env, damage_last_segment(&h), 4096 + 100);
+    assert_int_equal(harness_open(&h, &err), 0);
+    fault_env_advance(h.env, 1000000);
+    assert_int_equal(count_salvaged_copies(), 1);
+    partition_set_commit(h.p, partition_last_index(h.p));
+    partition_set_keep(h.p, partition_last_index(h.p));
+    partition_set_start(h.p, partition_high_watermark(h.p));
+    for (unsigned i = 0; i < 10; i++) {
+        fault_env_advance(h.env, 30000);
+    }
+    assert_int_equal(count_salvaged_copies(), 0);
+    end(image);
+}
+
+static void lost_or_older_begin__keeps_the_start_that_meta_covers(void **state)
+{
+    (void)state;
+    struct fault_image *image = damage_image(&h, true);
+    assert_int_equal(harness_open(&h, &err), 0);
+    partition_set_commit(h.p, partition_last_index(h.p));
+    partition_set_start(h.p, LOG_OFFSET(3));
+    harness_run(&h);
+    assert_int_equal(harness_set_term(&h, 5), 0);
+    for (unsigned i = 0; i < 2; i++) {
+        partition_close(h.p);
+        harness_run(&h);
+        fault_env_remove(h.env, HARNESS_DIR "/begin"); /* the first opening writes it again */
+        assert_int_equal(harness_open(&h, &err), 0);
+        assert_int_equal(partition_start_offset(h.p).v, 3);
+    }
+    end(image);
+}
+
 static void any_missing_file__is_harmless_or_repaired_or_reported_as_amnesia(void **state)
 {
     (void)state;
@@ -356,6 +425,9 @@ int main(void)
         T(partition_check__keeps_the_segment_of_a_batch_stored_malformed),
         T(any_missing_file__is_harmless_or_repaired_or_reported_as_amnesia),
         T(any_two_missing_segments__are_repaired_or_reported_as_amnesia),
+        T(salvaged_copy__is_removed_with_the_next_segment),
+        T(lost_or_older_begin__keeps_the_start_that_meta_covers),
+        T(any_bad_sector__is_harmless_or_repaired_or_reported_as_amnesia),
         T(any_zeroed_file__is_harmless_or_repaired_or_reported_as_amnesia),
         T(any_shortened_file__is_harmless_or_repaired_or_reported_as_amnesia),
         T(any_flipped_bit__is_harmless_or_repaired_or_reported_as_amnesia),
