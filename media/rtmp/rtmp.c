@@ -6,6 +6,7 @@
 #include "base/text/strbuf.h"
 #include "media/rtmp/amf0.h"
 #include "media/rtmp/chunk.h"
+#include "media/rtmp/vod_track.h"
 
 #define HANDSHAKE_SIZE    1536u
 #define RTMP_VERSION      3
@@ -53,6 +54,8 @@ struct rtmp {
     char app[RTMP_NAME_MAX], name[RTMP_NAME_MAX], encoder[64];
     char url[RTMP_URL_MAX];
     bool can_reconnect;
+    bool takes_vod_track;
+    struct bytes vod_tag;
     /* Acknowledgements: the peer's window, its bytes since the last one, and the running count,
      * which wraps. */
     uint32_t peer_window, unacknowledged, received;
@@ -71,6 +74,7 @@ int rtmp_new(const struct rtmp_events *events, struct rtmp **ret_rtmp)
     bytes_init(&r->in, RTMP_INPUT_MAX);
     bytes_init(&r->out, RTMP_OUTPUT_MAX);
     bytes_init(&r->scratch, 8192);
+    bytes_init(&r->vod_tag, RTMP_MESSAGE_MAX);
     *ret_rtmp = r;
     return 0;
 }
@@ -84,12 +88,18 @@ void rtmp_free(struct rtmp *r)
     bytes_close(&r->in);
     bytes_close(&r->out);
     bytes_close(&r->scratch);
+    bytes_close(&r->vod_tag);
     free(r);
 }
 
 struct bytes *rtmp_output(struct rtmp *r)
 {
     return &r->out;
+}
+
+void rtmp_take_vod_track(struct rtmp *r)
+{
+    r->takes_vod_track = true;
 }
 
 const char *rtmp_encoder(const struct rtmp *r)
@@ -395,12 +405,33 @@ static void metadata_property(void *data, struct amf0_string name, const struct 
     }
 }
 
-static int handle_data(struct rtmp *r, struct cursor *c)
+static void emit_media(struct rtmp *r, uint8_t type, uint32_t timestamp_ms, const uint8_t *body,
+                       size_t len)
+{
+    if (r->state == RTMP_PUBLISHING && len > 0) {
+        r->events.media(r->events.data, type == MSG_AUDIO ? RTMP_AUDIO : RTMP_VIDEO, timestamp_ms,
+                        body, len);
+    }
+}
+
+static void handle_vod_track(struct rtmp *r, uint32_t timestamp_ms, struct cursor *c)
+{
+    bytes_reset(&r->vod_tag);
+    if (r->takes_vod_track && vod_track_convert(c, &r->vod_tag)) {
+        emit_media(r, MSG_AUDIO, timestamp_ms, r->vod_tag.data, r->vod_tag.len);
+    }
+}
+
+static int handle_data(struct rtmp *r, uint32_t timestamp_ms, struct cursor *c)
 {
     struct amf0_value name;
     amf0_read(c, &name);
     if (amf0_equal(name.string, "@setDataFrame")) {
         amf0_read(c, &name);
+    }
+    if (cursor_ok(c) && amf0_equal(name.string, VOD_TRACK_MESSAGE)) {
+        handle_vod_track(r, timestamp_ms, c);
+        return 0;
     }
     if (!cursor_ok(c) || !amf0_equal(name.string, "onMetaData")) {
         return 0;
@@ -419,15 +450,6 @@ static void handle_user_control(struct rtmp *r, struct cursor *c)
     uint32_t value = cursor_be32(c);
     if (cursor_ok(c) && event == CONTROL_PING) {
         put_user_control(r, CONTROL_PONG, value);
-    }
-}
-
-static void emit_media(struct rtmp *r, uint8_t type, uint32_t timestamp_ms, const uint8_t *body,
-                       size_t len)
-{
-    if (r->state == RTMP_PUBLISHING && len > 0) {
-        r->events.media(r->events.data, type == MSG_AUDIO ? RTMP_AUDIO : RTMP_VIDEO, timestamp_ms,
-                        body, len);
     }
 }
 
@@ -507,9 +529,9 @@ static int handle_message(struct rtmp *r, const struct rtmp_message *m, struct e
         return handle_command(r, &c, err);
     case MSG_DATA_AMF3:
         (void)cursor_u8(&c);
-        return handle_data(r, &c);
+        return handle_data(r, m->timestamp_ms, &c);
     case MSG_DATA_AMF0:
-        return handle_data(r, &c);
+        return handle_data(r, m->timestamp_ms, &c);
     case MSG_AGGREGATE:
         return handle_aggregate(r, m, err);
     default:

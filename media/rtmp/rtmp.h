@@ -66,6 +66,9 @@ const char *rtmp_encoder(const struct rtmp *rtmp);
 int rtmp_new(const struct rtmp_events *events, struct rtmp **ret_rtmp);
 void rtmp_free(struct rtmp *rtmp); /* may be NULL */
 
+/* From now on, the messages of vod_track.h become audio. Otherwise they are ignored. */
+void rtmp_take_vod_track(struct rtmp *rtmp);
+
 /* Video messages are put together in this pool from now on. It is borrowed, and may be NULL. */
 void rtmp_set_pool(struct rtmp *rtmp, struct pool *pool);
 

@@ -82,6 +82,8 @@ void session_throttle(struct session *s);
 void session_media(struct session *s, enum rtmp_media type, uint32_t timestamp_ms,
                    const uint8_t *body, size_t len);
 void session_rtp_sample(struct session *s, const struct sync_sample *sample);
+/* True if the channel's owner has chosen that audio track for recordings or restreams. */
+bool session_needs_audio_track(const struct session *s, uint8_t track);
 /* The bit rate that is set in the encoder for video; 0: unknown. */
 void session_declared(struct session *s, uint64_t video_bps);
 /* The media is unusable: sends the encoder the text and disconnects it. */

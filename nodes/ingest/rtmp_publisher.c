@@ -6,6 +6,7 @@
 #include "base/list.h"
 #include "base/logging.h"
 #include "media/rtmp/rtmp.h"
+#include "media/rtmp/vod_track.h"
 #include "nodes/ingest/handover/redirect.h"
 #include "nodes/ingest/pace.h"
 #include "nodes/ingest/publisher.h"
@@ -59,6 +60,9 @@ static void flush(struct rtmp_publisher *p)
 static int accept_publish(struct publisher *base, struct error *err)
 {
     struct rtmp_publisher *p = of(base);
+    if (session_needs_audio_track(p->base.session, VOD_TRACK)) {
+        rtmp_take_vod_track(p->rtmp);
+    }
     p->base.parsing = true;
     int rc = rtmp_publish_accept(p->rtmp, err);
     p->base.parsing = false;

@@ -97,6 +97,13 @@ void session_report_presence(struct session *s)
 
 /* --- Stalls --- */
 
+bool session_needs_audio_track(const struct session *s, uint8_t track)
+{
+    struct stream_settings settings;
+    stream_settings_get(s->node, s->channel, &settings);
+    return settings.tracks.recorded == track || settings.tracks.restreamed == track;
+}
+
 /* Counted from 1; 0: none. An encoder announces its tracks before its first keyframe. */
 static unsigned missing_audio_track(const struct session *s)
 {

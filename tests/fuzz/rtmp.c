@@ -55,6 +55,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     if (size < 1 || rtmp_new(&events, &session) < 0) {
         return 0;
     }
+    rtmp_take_vod_track(session);
     answer = data[0] & 3;
     size_t slice = (data[0] >> 2) + 1u;
     bool handshake = (data[0] & 0x80) == 0;

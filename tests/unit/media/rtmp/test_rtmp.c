@@ -22,6 +22,7 @@ struct seen {
     uint32_t last_ms;
     size_t bytes;
     uint32_t first_byte;
+    uint8_t head[8]; /* of the last body */
     double width;
 };
 
@@ -47,6 +48,7 @@ static void on_media(void *data, enum rtmp_media type, uint32_t ms, const uint8_
     s->last_ms = ms;
     s->bytes += len;
     s->first_byte = body[0];
+    memcpy(s->head, body, len < sizeof(s->head) ? len : sizeof(s->head));
 }
 
 static void on_metadata(void *data, const struct rtmp_metadata *m)
@@ -464,6 +466,39 @@ static void abort__drops_a_half_sent_message(void **state)
     rtmp_free(r);
 }
 
+static void send_data(struct rtmp *r, const void *body, size_t len)
+{
+    struct bytes b;
+    bytes_init(&b, 8192);
+    rtmp_put_message(&b, 128, 4, 18, 1, body, len);
+    assert_int_equal(rtmp_receive(r, b.data, b.len, NULL), 0);
+    bytes_close(&b);
+}
+
+static void vod_track__of_obs_29_becomes_the_second_track_on_request(void **state)
+{
+    (void)state;
+    /* Its byte array has 202 bytes. The object's end follows. */
+    static const char head[] = "\2\0\17additionalMedia\3\0\2id\2\0\7stream0"
+                               "\0\5media\x11\x0c\x83\x15\xaf\1!";
+    uint8_t message[sizeof(head) - 1 + 199 + 3] = {0};
+    memcpy(message, head, sizeof(head) - 1);
+    message[sizeof(message) - 1] = AMF0_OBJECT_END;
+    struct seen s = {0};
+    struct rtmp *r = publishing(&s);
+    send_data(r, message, sizeof(message));
+    rtmp_take_vod_track(r);
+    for (size_t len = 1; len < sizeof(message) - 3; len++) {
+        send_data(r, message, len);
+    }
+    assert_int_equal(s.audios, 0);
+    send_data(r, message, sizeof(message));
+    assert_int_equal(s.audios, 1);
+    assert_int_equal(s.bytes, 7 + 200);
+    assert_memory_equal(s.head, "\x95\1mp4a\1!", sizeof(s.head));
+    rtmp_free(r);
+}
+
 static void aggregate__is_split_and_moved_to_the_messages_time(void **state)
 {
     (void)state;
@@ -688,6 +723,7 @@ int main(void)
         cmocka_unit_test(messages__are_limited_and_allocate_only_received_bytes),
         cmocka_unit_test(acknowledgement__comes_within_the_peers_window),
         cmocka_unit_test(abort__drops_a_half_sent_message),
+        cmocka_unit_test(vod_track__of_obs_29_becomes_the_second_track_on_request),
         cmocka_unit_test(aggregate__is_split_and_moved_to_the_messages_time),
         cmocka_unit_test(ping__is_answered),
         cmocka_unit_test(pings__of_a_peer_that_reads_no_answers_end_the_connection),
