@@ -1,4 +1,4 @@
-/* Older versions of OBS, such as 29, send their VOD track in data messages instead of Enhanced RTMP:
+/* Older versions of OBS, such as 29, send their VOD track in data messages, not in Enhanced RTMP:
  *
  *   "additionalMedia", {id: "stream0", media: an AMF3 byte array with an FLV audio tag of AAC}
  *
