@@ -303,7 +303,8 @@ static int split_last(struct packager *p)
     return close_part(p, latest_part_end(p), false, n_video, n_audio);
 }
 
-static int close_segment(struct packager *p, int64_t end)
+/* Closes all parts of the segment but its last one. */
+static int close_earlier_parts(struct packager *p, int64_t end)
 {
     if (p->target_ms == 0 && !p->is_lead_in) {
         decide_target(p, end);
@@ -312,6 +313,12 @@ static int close_segment(struct packager *p, int64_t end)
     if (rc == 0 && end > p->part_start + p->options.part_ticks) {
         rc = split_last(p);
     }
+    return rc;
+}
+
+static int close_segment(struct packager *p, int64_t end)
+{
+    int rc = close_earlier_parts(p, end);
     if (rc == 0) {
         rc = close_part(p, end, true, p->video.n, p->audio.n);
     }
@@ -566,6 +573,28 @@ static int complete_audio(struct packager *p, int64_t end, struct error *err)
     return rc;
 }
 
+/* If the stream ends too late for the open part, the last part begins with the frame that is shown
+ * last. Otherwise encoded qualities would have no frame in it, and Shaka misplaces such a part. */
+static int split_before_last_frame(struct packager *p, int64_t end)
+{
+    const int64_t at = MIN(latest_part_end(p), end - p->frame_ticks);
+    const bool is_long_enough =
+        (at - p->part_start) * 100 >= (int64_t)p->options.part_ticks * PART_PERCENT_MIN;
+    if (end <= latest_part_end(p) || p->video.n < 2 || !is_long_enough) {
+        return 0;
+    }
+    const uint32_t n_audio = p->has_audio ? pending_before(&p->audio, to_samples(p, at)) : 0;
+    return close_part(p, at, false, p->video.n - 1, n_audio);
+}
+
+/* B-frames delay the video against the audio that came with it. hls.js ends only when it has both
+ * for the last part. */
+static int add_delayed_audio(struct packager *p, int64_t end, struct error *err)
+{
+    const int64_t delay = MIN(MAX(p->composition, 0), (int64_t)p->options.part_ticks);
+    return p->has_audio ? add_silence(p, to_samples(p, end + delay), err) : 0;
+}
+
 int packager_finish(struct packager *p, struct error *err)
 {
     if (!p->started) {
@@ -576,7 +605,17 @@ int packager_finish(struct packager *p, struct error *err)
     pending_extend(&p->video, end);
     int rc = complete_audio(p, end, err);
     if (rc == 0) {
-        rc = close_segment(p, end);
+        rc = split_before_last_frame(p, end);
     }
+    if (rc == 0) {
+        rc = close_earlier_parts(p, end);
+    }
+    if (rc == 0) {
+        rc = add_delayed_audio(p, end, err);
+    }
+    if (rc == 0) {
+        rc = close_part(p, end, true, p->video.n, p->audio.n);
+    }
+    next_segment(p);
     return rc < 0 ? error_set(err, rc, "last part") : 0;
 }

@@ -130,6 +130,38 @@ static void check_rules(const struct run *r, uint64_t msn)
     }
 }
 
+static void finish__adds_the_audio_of_frames_that_are_shown_later(void **state)
+{
+    (void)state;
+    static struct run r;
+    static const uint8_t data[4] = {0};
+    const struct wire_video key = {0, 100 * 90, true, data, 4};
+    open_run(&r, 0, true);
+    assert_int_equal(packager_video(r.p, &key, NULL), 0);
+    frames(&r, 1, 4, 25000, 50, true);
+    close_run(&r);
+    assert_int_equal(r.n, 1);
+    assert_int_equal(r.parts[0].n_audio, (200 + 100) * 48 / 1024);
+}
+
+static void finish__begins_an_additional_part_with_the_frame_that_is_shown_last(void **state)
+{
+    (void)state;
+    static struct run r;
+    static const uint8_t data[4] = {0};
+    const int32_t step = HZ / 25;
+    const int32_t n = ((int32_t)PART / step) - 1; /* the last one lacks its two B-frames */
+    const struct wire_video last = {(int64_t)(n - 1) * step, 2 * step, false, data, 4};
+    open_run(&r, 0, true);
+    frames(&r, 0, (unsigned)n - 1, 25000, 50, true);
+    assert_int_equal(packager_video(r.p, &last, NULL), 0);
+    close_run(&r);
+    check_rules(&r, 0);
+    assert_int_equal(r.n, 2);
+    assert_int_equal(r.parts[1].n_video, 1);
+    assert_int_equal(r.parts[1].duration, step);
+}
+
 static void parts__follow_the_rules_at_every_usual_frame_rate(void **state)
 {
     (void)state;
@@ -477,6 +509,8 @@ static void end__gives_a_segment_of_one_frame_some_audio(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(finish__adds_the_audio_of_frames_that_are_shown_later),
+        cmocka_unit_test(finish__begins_an_additional_part_with_the_frame_that_is_shown_last),
         cmocka_unit_test(parts__follow_the_rules_at_every_usual_frame_rate),
         cmocka_unit_test(end__includes_a_frame_whose_b_frames_are_lost),
         cmocka_unit_test(end__gives_a_segment_of_one_frame_some_audio),
