@@ -166,15 +166,16 @@ static bool is_open_ended(const struct playlist_media *p)
     return p->kind != PLAYLIST_VOD && !p->ended;
 }
 
-/* Parts and hints are only useful at the live edge. */
+/* Parts are only useful at the live edge. They stay at the end, because a player that has loaded
+ * some of the last segment's parts needs the others. */
 static bool is_low_latency(const struct playlist_media *p)
 {
-    return p->kind == PLAYLIST_LIVE && !p->ended && !p->text && p->form == EDGE_FORM_STORED;
+    return p->kind == PLAYLIST_LIVE && !p->text && p->form == EDGE_FORM_STORED;
 }
 
 static bool has_server_control(const struct playlist_media *p)
 {
-    return is_open_ended(p) && !edge_form_is_for_tv(p->form);
+    return (p->kind == PLAYLIST_LIVE || is_open_ended(p)) && !edge_form_is_for_tv(p->form);
 }
 
 /* Number of the last segments that end less than `us` before the playlist's end. */
@@ -208,7 +209,7 @@ static unsigned segments_beginning_within(const struct playlist_media *p, uint64
 /* Section 6.2.5.1: only segments further from the end than the skip boundary may be skipped. */
 unsigned playlist_skipped(const struct playlist_media *p)
 {
-    if (!has_server_control(p) || !p->skip) {
+    if (!has_server_control(p) || p->ended || !p->skip) {
         return 0;
     }
     return p->n_segments - segments_ending_within(p, targets_us(p, PLAYLIST_SKIP_TARGETS));
@@ -218,7 +219,7 @@ unsigned playlist_skipped(const struct playlist_media *p)
 static void put_server_control(const struct playlist_media *p, struct bytes *out)
 {
     uint64_t part_us = (uint64_t)p->part_target_ms * US_PER_MS;
-    if (p->kind != PLAYLIST_LIVE || p->ended) {
+    if (p->kind != PLAYLIST_LIVE) {
         bytes_printf(out, "#EXT-X-SERVER-CONTROL:CAN-SKIP-UNTIL=");
         put_seconds(out, targets_us(p, PLAYLIST_SKIP_TARGETS));
         bytes_printf(out, "\n");
@@ -253,6 +254,13 @@ static bool has_new_date(const struct playlist_segment *s)
 {
     int64_t off_ms = s->wall_ms - s[-1].wall_ms - (int64_t)(s[-1].duration_us / 1000);
     return off_ms < -DATE_ROUNDING_MS || off_ms > DATE_ROUNDING_MS;
+}
+
+/* With separate audio, Shaka places each segment at its date. It would miss the end of a recording
+ * whose dates jump while its timestamps continue. */
+static bool corrects_dates(const struct playlist_media *p)
+{
+    return p->kind == PLAYLIST_LIVE || !edge_form_is_for_tv(p->form);
 }
 
 static bool has_several_inits(const struct playlist_media *p)
@@ -327,7 +335,7 @@ static void put_segment(const struct playlist_media *p, const struct playlist_se
     if (!p->text && (first || has_new_init(p, s))) {
         bytes_printf(out, "#EXT-X-MAP:URI=\"%sinit-%" PRIu32 ".mp4\"\n", prefix_of(p, s), s->init);
     }
-    if (first || s->discontinuity || has_new_date(s)) {
+    if (first || s->discontinuity || (corrects_dates(p) && has_new_date(s))) {
         put_date_time(out, s->wall_ms);
     }
     if (with_parts) {
@@ -431,7 +439,7 @@ int playlist_render_media(const struct playlist_media *p, struct bytes *out)
     for (unsigned i = skipped; i < p->n_segments; i++) {
         put_segment(p, &p->segments[i], i == skipped, p->n_segments - i <= with_parts, out);
     }
-    if (edge) {
+    if (edge && !p->ended) {
         put_hint(p, out);
         put_reports(p, out);
     }

@@ -48,7 +48,6 @@
 #define ERROR_BYTES   512
 #define HEADERS_BYTES 256
 #define PLAIN         "text/plain; charset=utf-8"
-#define ERROR_CACHING "Cache-Control: public, max-age=1, " EDGE_FRESH "\r\n"
 
 /* --- Answers --- */
 
@@ -59,7 +58,7 @@ void edge_error(struct http_exchange *ex, int status, const char *fmt, ...)
     va_start(args, fmt);
     (void)str_vshorten(text, sizeof(text), fmt, args);
     va_end(args);
-    const char *headers = status == 404 || status == 400 ? ERROR_CACHING EDGE_CORS
+    const char *headers = status == 404 || status == 400 ? EDGE_BRIEFLY EDGE_CORS
                                                          : "Cache-Control: no-store\r\n" EDGE_CORS;
     http_respond(ex, status, PLAIN, headers, http_body_copy(text, strlen(text)));
 }
@@ -136,7 +135,7 @@ static void refuse_hidden(struct http_exchange *ex, const char *state)
 {
     char text[ERROR_BYTES];
     (void)snprintf(text, sizeof(text), "this channel is %s\n", state);
-    http_respond(ex, 404, PLAIN, ERROR_CACHING "Vary: Authorization, Cookie\r\n" EDGE_CORS,
+    http_respond(ex, 404, PLAIN, EDGE_BRIEFLY "Vary: Authorization, Cookie\r\n" EDGE_CORS,
                  http_body_copy(text, strlen(text)));
 }
 

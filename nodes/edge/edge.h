@@ -166,6 +166,8 @@ struct edge {
 /* Caches must not serve a stale answer while they revalidate. Else each request gets the answer to
  * the one before (RFC 5861, section 3; Varnish does so by default). */
 #define EDGE_FRESH "stale-while-revalidate=0"
+/* For what is missing. */
+#define EDGE_BRIEFLY "Cache-Control: public, max-age=1, " EDGE_FRESH "\r\n"
 
 /* An error as text, with headers for caches and for players on pages of other origins. */
 void edge_error(struct http_exchange *ex, int status, const char *fmt, ...)

@@ -349,7 +349,8 @@ void edge_live_master(struct edge *e, struct http_exchange *ex, const struct edg
 static bool is_due(const struct edge *e, const struct edge_waiter *w,
                    const struct lifecycle_channel *c, const struct lifecycle_rendition *r)
 {
-    if (w->is_plain && edge_window_excludes_newcomers(e, c, r)) {
+    if (w->is_plain &&
+        (edge_window_excludes_newcomers(e, c, r) || edge_window_ends_in_cut(e, c, r))) {
         return false;
     }
     if (w->is_plain) {
@@ -373,13 +374,19 @@ static void waiter_aborted(void *data, struct http_exchange *ex)
     waiter_free(data);
 }
 
+/* The segment or the broadcast has ended before the hinted part. Shaka reports a 404 as a critical
+ * error, although it has only followed the hint. */
+static void withdraw_hint(struct http_exchange *ex)
+{
+    http_respond(ex, 204, NULL, EDGE_BRIEFLY EDGE_CORS, NULL);
+}
+
 static void send_part(struct edge *e, const struct lifecycle_channel *c,
                       const struct lifecycle_rendition *r, const struct edge_waiter *w)
 {
     const struct lifecycle_segment *s = edge_ring_segment(r, w->msn);
     if (s == NULL || w->part >= s->n_parts) {
-        edge_error(w->ex, 404, "segment %" PRIu64 " ended before part %" PRIu32 "\n", w->msn,
-                   w->part);
+        withdraw_hint(w->ex);
         return;
     }
     uint64_t broadcast = s->earlier_broadcast != 0 ? s->earlier_broadcast : c->broadcast.id;
@@ -552,6 +559,33 @@ static bool hinted_before_division(struct edge *e, const struct lifecycle_channe
            edge_vod_before_division(e, c->name, c->broadcast.id) == path->broadcast;
 }
 
+struct last_part {
+    uint64_t msn;
+    unsigned n_parts;
+};
+
+static int take_last_part(void *data, const struct lifecycle_segment *s)
+{
+    *(struct last_part *)data = (struct last_part){s->msn, s->n_parts};
+    return 1;
+}
+
+/* A player's request for the last hint of a broadcast can arrive after its end. */
+static bool hinted_before_end(struct edge *e, const struct edge_path *path)
+{
+    struct views *views = e->node->views;
+    struct lifecycle_broadcast b;
+    struct lifecycle_rendition r;
+    struct last_part last;
+    if (lifecycle_broadcast(views, path->channel, path->broadcast, &b) != 0 || b.ended_ms == 0 ||
+        edge_vod_rendition(e, path, b.id, &r) != 0 ||
+        lifecycle_segments(views, path->channel, b.id, r.id, true, take_last_part, &last) != 1) {
+        return false;
+    }
+    return (path->msn == last.msn && path->part == last.n_parts) ||
+           (path->msn == last.msn + 1 && path->part == 0);
+}
+
 void edge_live_part(struct edge *e, struct http_exchange *ex, const struct edge_path *path)
 {
     const struct lifecycle_channel *c = published_live(e->node, path->channel);
@@ -559,7 +593,11 @@ void edge_live_part(struct edge *e, struct http_exchange *ex, const struct edge_
         c != NULL ? lifecycle_rendition_find(c, path->rendition) : NULL;
     bool is_next = r != NULL && c->broadcast.id == path->broadcast && hinted(r, path);
     if (r == NULL || (!is_next && !hinted_before_division(e, c, r, path))) {
-        edge_error(ex, 404, "no such part\n");
+        if (hinted_before_end(e, path)) {
+            withdraw_hint(ex);
+        } else {
+            edge_error(ex, 404, "no such part\n");
+        }
         return;
     }
     const struct edge_waiter w = {.ex = ex,
@@ -608,7 +646,7 @@ static void channel_release_stale(struct edge_channel *ch, const struct lifecycl
     }
 }
 
-/* The broadcast has ended: playlist requests get its last window, part requests a 404. */
+/* The broadcast has ended: playlist requests get its last window. */
 static void channel_release_all(struct edge_channel *ch)
 {
     for (unsigned i = 0; i < LIFECYCLE_RENDITIONS_MAX; i++) {
@@ -619,8 +657,10 @@ static void channel_release_all(struct edge_channel *ch)
             waiter_free(w);
             http_on_abort(ex, NULL, NULL);
             struct edge_path path;
-            if (media || !edge_path_parse(http_path(ex), &path) ||
-                !edge_vod_last_window(ch->edge, ex, &path)) {
+            if (media) {
+                withdraw_hint(ex);
+            } else if (!edge_path_parse(http_path(ex), &path) ||
+                       !edge_vod_last_window(ch->edge, ex, &path)) {
                 edge_error(ex, 404, "the broadcast has ended\n");
             }
         }
@@ -708,6 +748,24 @@ void edge_live_skipped(struct edge *e)
     }
 }
 
+/* No video has followed a cut in time, so the request gets the playlist with its gaps. False: it
+ * has waited for something else. */
+static bool answer_despite_cut(struct edge_channel *ch, unsigned slot, struct edge_waiter *w)
+{
+    const struct edge *e = ch->edge;
+    const struct lifecycle_channel *c = w->is_plain ? published_live(e->node, ch->name) : NULL;
+    if (c == NULL || c->first_broadcast != ch->first_broadcast) {
+        return false;
+    }
+    const struct lifecycle_rendition *r = lifecycle_rendition_by_id(c, ch->slot_ids[slot]);
+    if (r == NULL || !edge_window_ends_in_cut(e, c, r) || edge_window_excludes_newcomers(e, c, r)) {
+        return false;
+    }
+    channel_refresh(ch, c);
+    waiter_answer(w, ch, c, r);
+    return true;
+}
+
 static void channel_expire(struct edge_channel *ch, uint64_t now_ns)
 {
     const struct node *node = ch->edge->node;
@@ -717,6 +775,9 @@ static void channel_expire(struct edge_channel *ch, uint64_t now_ns)
             struct edge_waiter *w = list_entry(ch->waiters[i].next, struct edge_waiter, link);
             if (w->deadline_ns > now_ns && stop == NULL) {
                 break; /* all waiters of a rendition have the same timeout */
+            }
+            if (stop == NULL && !node->is_stopping && answer_despite_cut(ch, i, w)) {
+                continue;
             }
             struct http_exchange *ex = w->ex;
             waiter_free(w);

@@ -16,6 +16,7 @@
 #include "nodes/edge/hls/live_audio.h"
 #include "nodes/edge/hls/text.h"
 #include "nodes/edge/hls/variants.h"
+#include "nodes/edge/hls/window.h"
 #include "nodes/edge/listings/kept.h"
 #include "nodes/services/video/ladder_plan.h"
 #include "nodes/services/video/source_copy.h"
@@ -55,6 +56,8 @@ struct collected {
     uint64_t us, us_min;      /* listed; at least */
     uint32_t discontinuities; /* of the segment collected last */
     const char *prefix;       /* of the next ones; NULL: the playlist's */
+    struct edge_parts parts;
+    bool omits_cuts, has_reached_cut;
 };
 
 struct playlist_segment edge_playlist_segment(const struct lifecycle_segment *s)
@@ -85,7 +88,8 @@ static int collect(void *data, const struct lifecycle_segment *s)
         return 0;
     }
     bool is_before_pause = c->n > 0 && s->msn + 1 != c->segments[c->n - 1].msn;
-    if (is_before_pause || (c->n >= c->max && c->us >= c->us_min)) {
+    c->has_reached_cut |= c->omits_cuts && s->removed && c->n > 0 && !c->segments[c->n - 1].removed;
+    if (is_before_pause || c->has_reached_cut || (c->n >= c->max && c->us >= c->us_min)) {
         return 1;
     }
     struct playlist_segment *grown = grow(c->segments, c->n, &c->cap, sizeof(*grown));
@@ -94,6 +98,7 @@ static int collect(void *data, const struct lifecycle_segment *s)
     }
     c->segments = grown;
     c->segments[c->n] = edge_playlist_segment(s);
+    edge_parts_add(&c->parts, s, &c->segments[c->n]);
     c->segments[c->n++].prefix = c->prefix;
     c->discontinuities = s->discontinuities;
     c->us += s->duration_us;
@@ -383,6 +388,23 @@ static int measure_without_cuts(struct variants *v)
     return rc;
 }
 
+static int is_new_session(void *data, const struct lifecycle_segment *s)
+{
+    (void)data;
+    return s->discontinuity;
+}
+
+/* 1: an encoder may have joined its predecessor. No total counts that, and a long recording is not
+ * searched. */
+static int may_have_joins(const struct variants *v)
+{
+    if (v->source_us > MEASURED_US_MAX) {
+        return 1;
+    }
+    return lifecycle_segments(v->e->node->views, v->path->channel, v->path->broadcast, 0, false,
+                              is_new_session, NULL);
+}
+
 /* For the media playlists. A recording without a seam needs no folder. Adapts the bitrates. */
 static int choose_omission(struct variants *v, struct omission *ret)
 {
@@ -396,6 +418,10 @@ static int choose_omission(struct variants *v, struct omission *ret)
     } else if (r.n_cuts > 0 || r.n_gaps > 0 || v->has_seams) {
         *ret = (struct omission){.kind = OMIT_ALL};
         rc = r.n_cuts > 0 ? measure_without_cuts(v) : 0;
+    } else {
+        rc = may_have_joins(v);
+        *ret = (struct omission){.kind = rc == 1 ? OMIT_ALL : OMIT_NONE};
+        rc = MIN(rc, 0);
     }
     recording_close(&r);
     return rc;
@@ -591,7 +617,9 @@ bool edge_vod_last_window(struct edge *e, struct http_exchange *ex, const struct
         return false;
     }
     struct collected c = {.max = e->node->config->media_window_segments,
-                          .us_min = edge_window_us(&rendition)};
+                          .us_min = edge_window_us(&rendition),
+                          .parts = edge_parts_of(e),
+                          .omits_cuts = edge_has_derived_media(e->node, path->channel)};
     if (edge_form_is_for_tv(path->form)) {
         c.max = MAX(c.max, EDGE_TV_WINDOW);
     }

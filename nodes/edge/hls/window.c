@@ -3,6 +3,7 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "nodes/edge/hls/options.h"
 #include "nodes/site/audience/right.h"
 #include "views/accounts/audience_rule.h"
 
@@ -41,6 +42,48 @@ bool edge_window_excludes_newcomers(const struct edge *e, const struct lifecycle
     return edge_rendition_ready(r) && count_shared(e, c, r, 1) == 0;
 }
 
+/* How many of the newest `max` complete segments follow the last cut that has video behind it. */
+static unsigned count_behind_cut(const struct edge *e, const struct lifecycle_channel *c,
+                                 const struct lifecycle_rendition *r, unsigned max)
+{
+    struct lifecycle_segment *const *end = r->segments + edge_complete_segments(r);
+    for (unsigned n = 1; n < max; n++) {
+        struct lifecycle_segment *const *first = end - n;
+        if (first[-1]->removed && !first[0]->removed) {
+            return edge_has_derived_media(e->node, c->name) ? n : max;
+        }
+    }
+    return max;
+}
+
+bool edge_window_ends_in_cut(const struct edge *e, const struct lifecycle_channel *c,
+                             const struct lifecycle_rendition *r)
+{
+    return edge_rendition_ready(r) && r->segments[edge_complete_segments(r) - 1]->removed &&
+           edge_has_derived_media(e->node, c->name);
+}
+
+struct edge_parts edge_parts_of(struct edge *e)
+{
+    return (struct edge_parts){e->parts, sizeof(e->parts) / sizeof(e->parts[0])};
+}
+
+void edge_parts_add(struct edge_parts *parts, const struct lifecycle_segment *s,
+                    struct playlist_segment *listed)
+{
+    if (s->n_parts > parts->n_free) {
+        parts->n_free = 0; /* nor any older one */
+        return;
+    }
+    listed->parts = parts->next;
+    listed->n_parts = s->n_parts;
+    parts->n_free -= s->n_parts;
+    for (unsigned i = 0; i < s->n_parts; i++) {
+        *parts->next++ = (struct playlist_part){.duration_us = s->parts[i].duration_us,
+                                                .independent = s->parts[i].independent};
+    }
+}
+
 /* Discontinuities up to that segment. A rendition that began late takes the source's count, as
  * players match renditions by it (section 6.2.4). */
 static uint32_t discontinuities(const struct lifecycle_channel *c,
@@ -63,25 +106,16 @@ void edge_window_list(struct edge *e, const struct lifecycle_channel *c,
     const unsigned usual = edge_window(e, r);
     const unsigned whole = edge_form_is_for_tv(ret->form) ? edge_tv_window(e, r) : usual;
     const unsigned shared = count_shared(e, c, r, whole);
-    unsigned n = (shared > 0 ? shared : whole) + (r->next_part > 0 ? 1 : 0);
-    unsigned n_parts = 0;
-    const unsigned parts_max = sizeof(e->parts) / sizeof(e->parts[0]);
+    const unsigned complete = count_behind_cut(e, c, r, shared > 0 ? shared : whole);
+    const unsigned n = complete + (r->next_part > 0 ? 1 : 0);
+    struct edge_parts parts = edge_parts_of(e);
     for (unsigned i = n; i-- > 0;) {
         const struct lifecycle_segment *s = r->segments[r->n_segments - n + i];
         struct playlist_segment *p = &e->segments[i];
         *p = edge_playlist_segment(s);
         /* Memory keeps unrecorded video only within the usual window. */
         p->removed |= s->unrecorded != GAP_NONE && s->msn + usual < r->next_msn;
-        if (s->n_parts > parts_max - n_parts) {
-            n_parts = parts_max; /* nor any older one */
-            continue;
-        }
-        p->parts = &e->parts[n_parts];
-        p->n_parts = s->n_parts;
-        for (unsigned k = 0; k < s->n_parts; k++) {
-            e->parts[n_parts++] = (struct playlist_part){.duration_us = s->parts[k].duration_us,
-                                                         .independent = s->parts[k].independent};
-        }
+        edge_parts_add(&parts, s, p);
     }
     ret->segments = e->segments;
     ret->n_segments = n;

@@ -157,7 +157,10 @@ test('a live cut takes the growing segment and files of a dead worker, and the b
   const { duration_ms: length } = await yuki.timeline(one.broadcast);
   process.kill(pid, 'SIGKILL');
   await cluster.cli('broadcast', 'cut', 'yuki', 'live', String(Math.ceil(length / 1000) - 7));
-  await until('gaps', async () => /#EXT-X-GAP/.test(await bytesOf(n2, '/hls/yuki/source.m3u8')));
+  await until('a live window behind the cut', async () => {
+    const text = String(await bytesOf(n2, '/hls/yuki/source.m3u8'));
+    return !text.includes('#EXT-X-GAP') && 2000 * /MEDIA-SEQUENCE:(\d+)/.exec(text)[1] >= length;
+  });
   await until('video after the cut', async () => {
     const { duration_ms, cuts } = await yuki.timeline(one.broadcast);
     return duration_ms > cuts[0].to_ms + 2500;

@@ -219,12 +219,26 @@ static void live__repeats_the_time_where_it_was_corrected(void **state)
     free(text);
 }
 
-static void live__ended_has_an_end_and_no_hint(void **state)
+static void live__ended_keeps_its_parts_without_a_hint(void **state)
 {
     (void)state;
     segments[N_SEGMENTS - 1].complete = true;
     live.ended = true;
     assert_media_golden("live_ended", &live);
+}
+
+static void recording_for_tvs__has_one_date(void **state)
+{
+    (void)state;
+    live.kind = PLAYLIST_VOD;
+    live.n_segments = N_SEGMENTS - 1;
+    for (unsigned i = 2; i < N_SEGMENTS; i++) {
+        segments[i].wall_ms += 60000;
+    }
+    assert_true(has(&live, "seg-101.m4s\n#EXT-X-PROGRAM-DATE-TIME"));
+    live.form = EDGE_FORM_VIDEO;
+    assert_true(has(&live, "#EXT-X-PROGRAM-DATE-TIME"));
+    assert_true(has(&live, "seg-101.m4s\n#EXTINF"));
 }
 
 static void event__grows_without_parts(void **state)
@@ -337,7 +351,8 @@ int main(void)
         TEST(live__delta_update_of_a_short_playlist_is_the_full_one),
         TEST(live__marks_a_discontinuity_with_map_and_time),
         TEST(live__repeats_the_time_where_it_was_corrected),
-        TEST(live__ended_has_an_end_and_no_hint),
+        TEST(live__ended_keeps_its_parts_without_a_hint),
+        TEST(recording_for_tvs__has_one_date),
         TEST(event__grows_without_parts),
         TEST(event__has_delta_updates_until_it_has_ended),
         TEST(event__rendered_in_pieces_is_the_same),

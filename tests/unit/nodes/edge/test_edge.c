@@ -139,7 +139,11 @@ static void blocking__ends_with_the_broadcast(void **state)
     assert_int_equal(playlist.status, 200);
     assert_has(playlist.text, "seg-3.m4s");
     assert_has(playlist.text, "#EXT-X-ENDLIST");
-    assert_int_equal(part.status, 404);
+    assert_has(playlist.text, "part-3.0.m4s");
+    assert_int_equal(part.status, 204);
+    get(BROADCAST "/source/part-3.1.m4s", 204);
+    get(BROADCAST "/source/part-4.0.m4s", 204);
+    get(BROADCAST "/source/part-3.2.m4s", 404);
     /* Never blocks after the end. */
     assert_has(get("source.m3u8?_HLS_msn=9&_HLS_part=1", 200), "#EXT-X-ENDLIST");
     assert_has(get("master.m3u8", 404), "not live");
@@ -250,7 +254,7 @@ static void media__the_hinted_part_waits_until_it_exists(void **state)
     assert_int_equal(feed_start(&f, 0, 2, true), VERDICT_OK);
     commit_part(0, 2, 0, false);
     run_until(&next.done);
-    assert_int_equal(next.status, 404);
+    assert_int_equal(next.status, 204);
 }
 
 static void media__without_replicas_is_503(void **state)

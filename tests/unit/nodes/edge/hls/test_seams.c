@@ -150,6 +150,70 @@ static void reconnect__is_a_discontinuity_only_with_another_encoding(void **stat
     }
 }
 
+static void recording__continues_over_an_encoder_that_has_joined(void **state)
+{
+    (void)state;
+    go_live(VIEW_RULES_16, 2);
+    assert_int_equal(feed_claim(&f, "n1", FEED_BROADCAST), VERDICT_OK);
+    assert_int_equal(feed_assign(&f, f.session, "n1"), VERDICT_OK);
+    for (uint32_t rendition = 0; rendition < 2; rendition++) {
+        Weir__RenditionStart m = feed_start_of(&f, rendition, 2);
+        m.init_crc32c = INIT_CRC;
+        m.joins = true;
+        assert_int_equal(feed_start_record(&f, &m), VERDICT_OK);
+    }
+    add_segments(2, 2, 0);
+    assert_false(has(get("source.m3u8", 200), "#EXT-X-DISCONTINUITY\n"));
+    end();
+    assert_has(get(MASTER, 200), "/omit-all/source.m3u8\n");
+    assert_false(has(get(SOURCE, 200), "DISCONTINUITY"));
+}
+
+static void live_window__begins_behind_a_cut(void **state)
+{
+    (void)state;
+    static const char *const names[] = {"source.m3u8", "source.video.m3u8", "source.audio.m3u8"};
+    go_live(VIEW_RULES_16, 6);
+    cut(4, 8);
+    for (unsigned i = 0; i < 6; i++) {
+        if (i == 3) {
+            end();
+        }
+        const char *text = get(names[i % 3], 200);
+        assert_has(text, "#EXT-X-MEDIA-SEQUENCE:4\n");
+        assert_false(has(text, "GAP"));
+    }
+}
+
+static void live_window__keeps_a_cut_until_the_upgrade_is_finalized(void **state)
+{
+    (void)state;
+    go_live(VIEW_RULES_15, 6);
+    cut(4, 8);
+    assert_int_equal(count_of(get("source.m3u8", 200), "#EXT-X-GAP"), 2);
+}
+
+static void live_playlist__waits_for_a_segment_behind_a_cut(void **state)
+{
+    (void)state;
+    static struct reply held;
+    go_live(VIEW_RULES_16, 6);
+    cut(8, 12);
+    start_blocked(&held, "source.m3u8");
+    assert_has(get("source.m3u8?_HLS_msn=5", 200), "#EXT-X-GAP");
+    add_segments(6, 1, 0);
+    run_until(&held.done);
+    assert_has(held.text, "#EXT-X-MEDIA-SEQUENCE:6\n");
+}
+
+static void live_playlist__has_the_gaps_if_no_segment_follows_a_cut(void **state)
+{
+    (void)state;
+    go_live(VIEW_RULES_16, 6);
+    cut(8, 12);
+    assert_int_equal(count_of(get("source.m3u8", 200), "#EXT-X-GAP"), 2);
+}
+
 static void clip__continues_over_a_cut(void **state)
 {
     (void)state;
@@ -333,6 +397,11 @@ int main(void)
         TEST(reconnect__is_a_discontinuity_only_with_another_encoding),
         TEST(master__describes_all_formats_in_its_playlists),
         TEST(formats__are_not_kept_until_the_upgrade_is_finalized),
+        TEST(recording__continues_over_an_encoder_that_has_joined),
+        TEST(live_window__begins_behind_a_cut),
+        TEST(live_window__keeps_a_cut_until_the_upgrade_is_finalized),
+        TEST(live_playlist__waits_for_a_segment_behind_a_cut),
+        TEST(live_playlist__has_the_gaps_if_no_segment_follows_a_cut),
         TEST(clip__continues_over_a_cut),
         TEST(tv__has_separate_audio_and_a_long_plain_window),
         TEST(tv__gets_a_stream_without_video_as_it_is_stored),
