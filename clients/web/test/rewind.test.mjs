@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { load } from './load.mjs';
+import { simulatedTime } from './time.mjs';
 
 globalThis.location = { origin: 'https://site.example' };
 const { Rewind } = await load('player/rewind.ts');
@@ -130,9 +131,9 @@ function recorded(omitted, position) {
   timeline.overview.value = overviewOf(omitted);
   video.currentTime = timeline.timeOf(position);
   const rewind = new Rewind(video, engine, timeline, false);
-  const cutTo = async (cuts) => {
+  const cutTo = (cuts) => {
     globalThis.fetch = async () => new Response(JSON.stringify(overviewOf(cuts)));
-    await timeline.load(true);
+    return timeline.load(true);
   };
   rewind.tick();
   return { video, timeline, rewind, calls, cutTo };
@@ -155,12 +156,18 @@ test('positions include what the playlist leaves out, and playing over it needs 
   assert.deepEqual(calls, ['seek 30']);
 });
 
-test('a new cut loads the playlist again, at the same position', async () => {
+test('after a cut, the playlist loads at the same position once caches have expired', async (t) => {
   const { timeline, rewind, calls, cutTo } = recorded([SECOND_CUT], 60);
   await cutTo([SECOND_CUT]);
   rewind.tick();
   assert.deepEqual(calls, []);
-  await cutTo([FIRST_CUT, SECOND_CUT]);
+  const pass = simulatedTime(t);
+  const loaded = cutTo([FIRST_CUT, SECOND_CUT]);
+  await pass(1900);
+  rewind.tick();
+  assert.deepEqual([timeline.position.value, ...calls], [60]);
+  await pass(2000);
+  await loaded;
   rewind.tick();
   rewind.tick();
   assert.deepEqual([timeline.position.value, ...calls], [60, 'load 30']);

@@ -309,7 +309,10 @@ export class HlsEngine implements Playback {
     return delivery.isAtRelay(delivery.onCurrent(this.url));
   }
 
-  /** hls.js never ends a recording whose buffer has a small hole, as a discontinuity can leave. */
+  /**
+   * hls.js never ends a recording whose buffer has a small hole. Only a discontinuity or a gap
+   * leaves one: where the encoding changes, or until an upgrade from 0.5 is finalized.
+   */
   private markEnd(hls: Hls): void {
     const details = hls.latestLevelDetails;
     const last = details?.fragments[details.fragments.length - 1];
@@ -320,6 +323,7 @@ export class HlsEngine implements Playback {
       this.video.currentTime < last.start - NEAR_END_S
     )
       return;
+    if (details.endCC === details.startCC && !details.fragments.some(({ gap }) => gap)) return;
     // The sound of a clip's last segment can end before its middle.
     const { buffered } = this.video;
     const end = buffered.length > 0 ? buffered.end(buffered.length - 1) : -Infinity;

@@ -5,6 +5,8 @@ import { json, type Chapter, type Overview } from '../net/api';
 import { omittedBefore, positionOf, timeOf } from './omitted';
 
 export const LOAD_MS = 5000;
+/** A relay and the browser may each keep a recording's playlists for a second. */
+const PLAYLIST_AGE_MS = 2000;
 const PICTURE_S = 10;
 const MOVED_S = 0.2;
 const BEFORE_CUT_S = 0.4; // playing stalls a little before a hole that the playlist keeps
@@ -22,10 +24,18 @@ function holeAt(holes: Overview['cuts'], at: number, margin: number) {
   );
 }
 
-/** Video that a playlist had listed is left out now, so all later video has other times. */
-function haveTimesChanged(before: Overview, now: Overview): boolean {
+function secondsCut({ cuts = [] }: Partial<Overview> = {}): number {
+  return Math.ceil(cuts.reduce((sum, c) => sum + c.to_ms - c.from_ms, 0) / 1000);
+}
+
+/** More is cut, or video that a playlist had listed is left out, so later video has other times. */
+function hasPlaylistChanged(before: Overview | undefined, now: Overview): boolean {
+  if (!before) return false;
   const end = before.duration_ms / 1000;
-  return omittedBefore(before.omitted ?? [], end) !== omittedBefore(now.omitted ?? [], end);
+  return (
+    secondsCut(before) !== secondsCut(now) ||
+    omittedBefore(before.omitted ?? [], end) !== omittedBefore(now.omitted ?? [], end)
+  );
 }
 
 export class Timeline {
@@ -104,10 +114,15 @@ export class Timeline {
     if (found === null || broadcast !== this.broadcast) return;
     this.isGone = found === undefined;
     if (!found) return;
-    const [before, cutBefore] = [this.overview.peek(), this.cut];
-    this.loadedAt = performance.now();
+    const loadedAt = performance.now();
+    if (hasPlaylistChanged(this.overview.peek(), found)) {
+      // A player that reloaded at once could get the old playlist, and take its times for new ones.
+      await new Promise((done) => setTimeout(done, PLAYLIST_AGE_MS));
+      if (broadcast !== this.broadcast || loadedAt < this.loadedAt) return;
+    }
+    if (hasPlaylistChanged(this.overview.peek(), found)) this.revision++;
+    this.loadedAt = loadedAt;
     this.overview.value = found;
-    if (before && (this.cut !== cutBefore || haveTimesChanged(before, found))) this.revision++;
   }
 
   /** False: there was nothing new. */
@@ -172,9 +187,7 @@ export class Timeline {
 
   /** Seconds that are cut; it changes with every cut. */
   get cut(): number {
-    return Math.ceil(
-      (this.overview.peek()?.cuts ?? []).reduce((sum, c) => sum + c.to_ms - c.from_ms, 0) / 1000,
-    );
+    return secondsCut(this.overview.peek());
   }
 
   picture(at: number): string {
