@@ -184,7 +184,7 @@ needs_e2e_surroundings() {
     needs e2e_modules page
     for flag in ${FLAGS_OF[$name]:+${FLAGS_OF[$name]//,/ }}; do
         case $flag in
-        webkit) needs_packages webkit ;;
+        webkit | players) needs_packages "$flag" ;;
         package) needs_packages package && needs package ;;
         archive) needs_packages package archive roots && needs archive ;;
         image) needs_packages package image container && needs image ;;

@@ -78,7 +78,8 @@ declare -A PACKAGES=(
     [jepsen]="iptables e2fsprogs iproute2 mount util-linux ffmpeg strace faketime
         libnetfilter-queue-dev librdkafka-dev"
     [obs]="obs-studio obs-plugins xvfb libgl1-mesa-dri"
-    [players]="mpv vlc-bin vlc-plugin-base streamlink"
+    [players]="mpv vlc-bin vlc-plugin-base streamlink gstreamer1.0-tools gstreamer1.0-libav
+        gstreamer1.0-plugins-base gstreamer1.0-plugins-good gstreamer1.0-plugins-bad"
     [bench]="curl iptables e2fsprogs iproute2 nginx libnginx-mod-rtmp libnginx-mod-nchan nats-server
         nghttp2-client wrk chromium librdkafka-dev"
 )

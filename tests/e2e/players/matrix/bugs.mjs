@@ -1,0 +1,12 @@
+// The players' own faults, as docs/reference/hls/players.md lists them. Each excuses one check of
+// one player in the rows that name it.
+
+/** GStreamer restarts its times at EXT-X-ENDLIST, and so misses the segments that came with it. */
+export const LIVE = { GStreamer: { missesEnd: true } };
+
+export const LIVE_CUT = {
+  /** It never finds its place in a playlist that shares no segment with the previous one. */
+  GStreamer: { mayHang: true },
+  /** It reports a segment that was cut after it was listed, and then plays on. */
+  Shaka: { reports: / 410$/ },
+};
