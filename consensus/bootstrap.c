@@ -1,4 +1,5 @@
 #include "consensus/bootstrap.h"
+#include "log/damage.h"
 
 #include "base/crc32c.h"
 #include "base/logging.h"
@@ -138,6 +139,16 @@ static int continue_if_sole_voter(struct group *g, struct error *err)
     return storage_save_mark(g, g->term, g->vote, err);
 }
 
+/* Its votes show that it has run, so a new group would replace records. */
+static void check_empty_founder(struct group *g)
+{
+    if (g->bootstrap.lost || g->recovering || !is_founder(g) || (g->term <= 1 && g->vote == 0)) {
+        return;
+    }
+    g->bootstrap.lost = true;
+    log_event(g->n_peers == 0 ? LOG_ERROR : LOG_WARN, "raft_folder_lost", "dir=" LOG_Q, g->dir);
+}
+
 int bootstrap_start(struct group *g, struct error *err)
 {
     bool empty = storage_last(g) == 0;
@@ -158,7 +169,10 @@ int bootstrap_start(struct group *g, struct error *err)
     if (!empty && !g->recovering) {
         return repair_start(g, err);
     }
-    if (empty && !g->recovering && all_unfounded(g)) {
+    if (empty) {
+        check_empty_founder(g);
+    }
+    if (empty && !g->recovering && !g->bootstrap.lost && all_unfounded(g)) {
         return found(g, err); /* the sole founder */
     }
     g->phase = GROUP_BOOTSTRAP;
@@ -175,7 +189,7 @@ int group_recover(struct group *g, struct error *err)
     if (g->phase == GROUP_FAILED || g->phase == GROUP_CLOSING || g->leaving) {
         return error_set(err, WEIR_EUNAVAILABLE, "group %u is down", g->options.id);
     }
-    g->recovering = true;
+    g->recovering = g->is_old_copy = true;
     int rv = storage_save_mark(g, g->term, g->vote, err);
     if (rv != 0) {
         return rv;
@@ -209,17 +223,40 @@ static uint8_t target_role_of(enum group_role role)
     return (uint8_t)(1 + role);
 }
 
+/* An old log may have records whose tombstones and markers the others have removed. It stays until
+ * the welcome, because without a leader it may be the best copy for a recovery. The reason for an
+ * earlier run's mark is unknown. */
+static int drop_old_log(struct group *g, struct error *err)
+{
+    static const struct partition_begin nothing = {.first_index = {1}};
+    const bool may_be_old = g->options.compact && !partition_opened_with_all_entries(g->partition);
+    if (storage_last(g) == 0 || !(g->is_old_copy || may_be_old)) {
+        return 0;
+    }
+    g->is_old_copy = false;
+    g->recovering = true;
+    int rv = storage_save_mark(g, g->term, g->vote, err);
+    if (rv == 0) {
+        rv = partition_reset(g->partition, &nothing, "", 0, err);
+    }
+    return rv == 0 ? storage_reopen(g, err) : rv;
+}
+
 /* The leader still leads, and its committed configuration does not have us as a voter. */
 static int rejoin(struct group *g, const struct group_peer *leader, const struct peer_state *s,
                   struct error *err)
 {
     raft_term term = s->term;
     bool newer = term > g->term;
+    int rv = drop_old_log(g, err);
+    if (rv != 0) {
+        return rv;
+    }
     g->bootstrap.floor = s->commit;
     g->started_index = storage_last(g) == 0 ? s->commit : g->started_index;
     g->recovering = true; /* until the log has reached the floor */
     g->target_role = target_role_of(g->bootstrap.want);
-    int rv = storage_begin_as_snapshot(g, &s->configuration, err);
+    rv = storage_begin_as_snapshot(g, &s->configuration, err);
     if (rv == 0) {
         rv = storage_save_mark(g, newer ? term : g->term, newer ? leader->id : g->vote, err);
     }

@@ -21,8 +21,8 @@
  * Otherwise the member could still learn that all founders are new, and start as a member although
  * it was removed.
  *
- * The welcomed replica adopts the leader's term, durably, and libraft starts, with the log as it
- * is. Until that log has everything that was committed at the welcome (the floor), the replica
+ * The welcomed replica adopts the leader's term, durably, and libraft starts. An old copy of
+ * the log is dropped first. Until that log has everything that was committed at the welcome (the floor), the replica
  * accepts entries, but neither votes nor campaigns, nor acknowledges the floor. After a crash it
  * asks again. With the floor on disk the mark is cleared: from then on it remembers its votes and
  * acknowledgements like any replica. It requests its former role (the target role, in the metadata

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/logging.h"
 #include "consensus/bootstrap.h"
@@ -223,6 +224,7 @@ static void send_commit(struct group *g)
         return;
     }
     partition_set_commit(g->partition, applied);
+    vote_log_note_progress(&g->votes, MIN(applied.v, partition_durable_index(g->partition).v));
     if (g->events.committed != NULL) {
         g->events.committed(g->events.data, g);
     }

@@ -89,6 +89,8 @@ void group_put_sole_voter(uint32_t id, struct bytes *out);
 int group_recover(struct group *g, struct error *err);
 /* An amnesiac replica that has not regained its former role. */
 bool group_recovering(const struct group *g);
+/* It has lost entries, and no connected replica has them. */
+bool group_is_beyond_repair(const struct group *g);
 
 struct group_propose;
 /* status 0: committed, base is the first record's offset. WEIR_EUNKNOWN: leadership was lost first,

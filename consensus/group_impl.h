@@ -288,6 +288,7 @@ struct group {
      * known to be complete again. Once libraft runs, the replica accepts entries, but neither votes
      * nor campaigns (bootstrap.h). */
     bool recovering;
+    bool is_old_copy;     /* its log is from an earlier time, and is dropped at the welcome */
     bool lost_only_votes; /* it became amnesiac at this opening, with all its entries */
     /* Also in the metadata: the group's commit index when this log was empty, so every entry here
      * was received later (retain.c). 0: unknown. */

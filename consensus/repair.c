@@ -465,8 +465,26 @@ void repair_asked(struct group *g, struct group_peer *from, const struct peer_re
 
 /* --- Status --- */
 
+static bool waits_alone(const struct group *g)
+{
+    return g->n_peers == 0 && g->phase == GROUP_BOOTSTRAP && (g->recovering || g->bootstrap.lost);
+}
+
+bool group_is_beyond_repair(const struct group *g)
+{
+    return waits_alone(g) ||
+           (partition_damaged(g->partition) && (g->n_peers == 0 || g->repair.unrepairable));
+}
+
 unsigned group_damage(struct group *g, char *ret_text, size_t size)
 {
+    if (waits_alone(g)) {
+        (void)str_shorten(ret_text, size, "%s: %s, and there is no other replica", g->dir,
+                          storage_last(g) == 0
+                              ? "its log is missing"
+                              : "the end of its log is lost, or it is an old copy");
+        return 1;
+    }
     struct partition_gap gap;
     unsigned n = partition_damage(g->partition, &gap, 1);
     if (n > 0) {

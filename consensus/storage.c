@@ -5,6 +5,7 @@
 
 #include "base/fault.h"
 #include "base/logging.h"
+#include "base/system/damage_count.h"
 #include "consensus/bootstrap.h"
 #include "consensus/entry_heap.h"
 #include "log/control.h"
@@ -237,6 +238,20 @@ static int open_votes(struct group *g, const struct partition_meta *meta, struct
     return save_meta(g, err);
 }
 
+/* The vote log is outside the replica's folder, so it notices a folder that has gone back. */
+static int check_progress(struct group *g, bool was_amnesiac, struct error *err)
+{
+    const raft_index last = storage_last(g);
+    if (was_amnesiac || last == 0 || !vote_log_knows_later(&g->votes, last)) {
+        return 0;
+    }
+    damage_count(DAMAGED_LOG);
+    log_error("raft_old_copy", "dir=" LOG_Q " last=%llu", g->dir, (unsigned long long)last);
+    g->recovering = g->is_old_copy = true;
+    g->lost_only_votes = false;
+    return save_meta(g, err);
+}
+
 static int open_snapshot(struct group *g, struct error *err)
 {
     struct partition_meta meta;
@@ -286,6 +301,9 @@ int storage_open(struct group *g, struct error *err)
     }
     partition_meta(g->partition, &meta);
     rv = open_votes(g, &meta, err);
+    if (rv == 0) {
+        rv = check_progress(g, !g->lost_only_votes, err);
+    }
     g->lost_only_votes &= g->recovering;
     return rv;
 }

@@ -26,6 +26,7 @@ void vote_block_encode(uint8_t *out, uint64_t generation, uint64_t sequence,
     for (uint32_t i = 0; i < n; i++) {
         uint8_t *at = out + VOTE_BLOCK_HEADER + (size_t)i * VOTE_RECORD_SIZE;
         store_le32(at, records[i].group);
+        store_le32(at + 4, records[i].progress);
         store_le64(at + 8, records[i].term);
         store_le64(at + 16, records[i].vote);
     }
@@ -61,6 +62,7 @@ void vote_block_record(const struct vote_block *block, uint32_t i, struct vote_r
     const uint8_t *at = block->records + (size_t)i * VOTE_RECORD_SIZE;
     *ret_record = (struct vote_record){
         .group = load_le32(at),
+        .progress = load_le32(at + 4),
         .term = load_le64(at + 8),
         .vote = load_le64(at + 16),
     };

@@ -9,7 +9,10 @@
  *   24  8  sequence of the block in its generation, from 1; the first holds all groups
  *   32  4  number of records, n
  *   36  4  zero
- *   40 24n records: group u32, zero u32, term u64, vote u64 (server id, 0: none)
+ *   40 24n records: group u32, progress u32, term u64, vote u64 (server id, 0: none)
+ *
+ * `progress` is the low half of an index that the replica had committed and stored; 0: unknown.
+ * Versions before 0.6 ignore it, and write 0.
  *
  * Pure functions; any thread. */
 #ifndef CONSENSUS_VOTE_BLOCK_H
@@ -28,6 +31,7 @@
 struct vote_record {
     uint32_t group;
     uint64_t term, vote;
+    uint32_t progress;
 };
 
 struct vote_block {

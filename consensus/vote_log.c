@@ -9,19 +9,23 @@
 #include "base/grow.h"
 #include "base/logging.h"
 #include "base/metrics.h"
+#include "base/system/damage_count.h"
 #include "base/system/files.h"
 #include "consensus/vote_block.h"
 
-#define FILE_BYTES  (2u << 20)
-#define PROBE_AT    (FILE_BYTES - VOTE_BLOCK_ALIGN)
-#define PATH_BYTES  1024
-#define RETRY_US    10000u
-#define WIPE_PAGES  (2u * (VOTE_GROUPS_MAX * VOTE_RECORD_SIZE / VOTE_BLOCK_ALIGN + 1u))
-#define PROBE_EVERY 480000000u /* the beat after half a second may be early */
+#define FILE_BYTES        (2u << 20)
+#define PROBE_AT          (FILE_BYTES - VOTE_BLOCK_ALIGN)
+#define PATH_BYTES        1024
+#define RETRY_US          10000u
+#define WIPE_PAGES        (2u * (VOTE_GROUPS_MAX * VOTE_RECORD_SIZE / VOTE_BLOCK_ALIGN + 1u))
+#define PROGRESS_EVERY_NS UINT64_C(5000000000)
+#define PROBE_EVERY       480000000u /* the beat after half a second may be early */
 
 struct entry {
     uint32_t group;
     uint64_t term, vote;
+    uint32_t progress;
+    bool has_new_progress;
     uint64_t version, durable; /* number of changes, and of those on disk */
     uint64_t writing;          /* the version being written; 0: none */
     bool lost;                 /* only a lower bound is known */
@@ -47,6 +51,7 @@ struct vote_log {
     uint64_t began_ns, wiped_ns, probed_ns; /* start of the requests in progress */
     uint64_t asked_ns;                      /* last request to the disk */
     uint64_t answered_ns;                   /* last completed request of a group */
+    uint64_t progress_ns;                   /* when the groups' progress was last collected */
     bool turning;                           /* the write in progress starts a new generation */
     uint8_t *block;
     size_t block_cap;
@@ -168,10 +173,17 @@ static size_t encode(struct vote_log *log, uint32_t n)
     return 2 * size;
 }
 
+static struct vote_record record_of(const struct entry *e)
+{
+    return (struct vote_record){
+        .group = e->group, .term = e->term, .vote = e->vote, .progress = e->progress};
+}
+
 static void take(struct vote_log *log, struct entry *e, uint32_t *n)
 {
-    log->records[(*n)++] = (struct vote_record){e->group, e->term, e->vote};
-    e->writing = e->version;
+    log->records[(*n)++] = record_of(e);
+    e->has_new_progress = false;
+    e->writing = e->version != e->durable ? e->version : 0;
     list_remove(&e->dirty);
 }
 
@@ -386,6 +398,44 @@ bool vote_log_settled(const struct vote_slot *slot)
     return e == NULL || e->version == e->durable;
 }
 
+/* --- Progress --- */
+
+void vote_log_note_progress(struct vote_slot *slot, uint64_t index)
+{
+    struct entry *e = slot->entry;
+    if (e != NULL && !vote_log_knows_later(slot, index) && e->progress != (uint32_t)index) {
+        e->progress = (uint32_t)index;
+        e->has_new_progress = true;
+    }
+}
+
+bool vote_log_knows_later(const struct vote_slot *slot, uint64_t last_index)
+{
+    const struct entry *e = slot->entry;
+    const uint32_t ahead = e->progress - (uint32_t)last_index;
+    return e->progress != 0 && ahead != 0 && ahead <= INT32_MAX;
+}
+
+/* True: a write follows. */
+static bool collect_progress(struct vote_log *log, uint64_t now_ns)
+{
+    if (now_ns - log->progress_ns < PROGRESS_EVERY_NS || log->failed != 0) {
+        return false;
+    }
+    log->progress_ns = now_ns;
+    for (uint32_t i = 0; i < log->n_entries; i++) {
+        struct entry *e = log->entries[i];
+        if (e->has_new_progress && e->version > 0 && !e->lost && list_empty(&e->dirty)) {
+            list_push_back(&log->dirty, &e->dirty);
+        }
+    }
+    if (list_empty(&log->dirty)) {
+        return false;
+    }
+    flush_later(log);
+    return true;
+}
+
 /* --- Is the disk stuck? --- */
 
 uint64_t vote_log_waits_ns(const struct vote_log *log)
@@ -428,6 +478,9 @@ struct disks *vote_log_disks(struct vote_log *log)
 void vote_log_probe(struct vote_log *log)
 {
     uint64_t now_ns = env_now_ns(log->env);
+    if (collect_progress(log, now_ns)) {
+        return;
+    }
     if (log->writing || log->probing || log->wiping || log->failed != 0 ||
         now_ns - log->asked_ns < PROBE_EVERY) {
         return;
@@ -451,6 +504,7 @@ static void take_record(struct vote_log *log, const struct vote_record *record, 
     }
     e->term = record->term;
     e->vote = record->vote;
+    e->progress = record->progress;
     e->version = e->durable = 1;
 }
 
@@ -491,6 +545,7 @@ static int read_whole(struct vote_log *log, unsigned i, uint8_t **ret_data, size
         return rv;
     }
     if (*ret_n_unreadable > 0) {
+        damage_count(DAMAGED_LOG);
         log_error("file_unreadable", "file=\"%s/votes.%u\" blocks=%u", log->dir, i,
                   *ret_n_unreadable);
     }
@@ -528,6 +583,7 @@ static int read_files(struct vote_log *log, struct error *err)
             for (uint32_t i = 0; i < log->n_entries; i++) {
                 log->entries[i]->lost = true;
             }
+            damage_count(DAMAGED_LOG);
             log_error("vote_log_damaged", "dir=\"%s\" generation=%" PRIu64 " blocks=%u", log->dir,
                       log->generation, scan[newest].n_blocks);
         } else if (rv != 0) {
@@ -552,7 +608,7 @@ static int begin_generation(struct vote_log *log, struct error *err)
     for (uint32_t i = 0; i < log->n_entries; i++) {
         struct entry *e = log->entries[i];
         if (!e->lost) {
-            log->records[n++] = (struct vote_record){e->group, e->term, e->vote};
+            log->records[n++] = record_of(e);
         }
     }
     log->active = 1 - log->active;
@@ -655,7 +711,7 @@ int vote_log_open(struct env *env, const char *dir, struct vote_log **ret_log, s
         vote_log_free(log);
         return error_set(err, rv, "vote log in %.600s: %.300s", dir, why.text);
     }
-    log->asked_ns = env_now_ns(env);
+    log->asked_ns = log->progress_ns = env_now_ns(env);
     *ret_log = log;
     return 0;
 }

@@ -53,6 +53,12 @@ void vote_log_detach(struct vote_slot *slot);
 void vote_log_put(struct vote_slot *slot, uint64_t term, uint64_t vote);
 bool vote_log_settled(const struct vote_slot *slot); /* no change waits for the disk */
 
+/* The replica has committed and stored this entry. Nothing waits for it: vote_log_probe writes it
+ * within a few seconds. */
+void vote_log_note_progress(struct vote_slot *slot, uint64_t index);
+/* True: the replica once had entries behind this one, so its folder is older than the votes. */
+bool vote_log_knows_later(const struct vote_slot *slot, uint64_t last_index);
+
 /* Drops the groups that are not attached and that `is_deleted` names. They leave the files with the
  * next generation, so the caller repeats this after each opening. */
 void vote_log_forget(struct vote_log *log, bool (*is_deleted)(const void *data, uint32_t group_id),

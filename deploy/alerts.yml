@@ -116,6 +116,15 @@ groups:
         for: 1h
         labels: {severity: critical}
         annotations: {summary: "No other replica can repair the damage."}
+      - alert: WeirRecordsLost
+        expr: weir_broker_replicas_beyond_repair > 0
+        for: 5m
+        labels: {severity: critical}
+        annotations: {summary: "A replica has lost records that no connected replica has."}
+      - alert: WeirDiskDamage
+        expr: sum without (files) (weir_disk_damage_total) > 0
+        labels: {severity: warning}
+        annotations: {summary: "A node has found damaged files. Its disk is probably failing."}
       - alert: WeirCopiesMissing
         expr: weir_copies_missing > 0
         for: 1h

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/logging.h"
+#include "base/system/damage_count.h"
 #include "base/system/files.h"
 #include "log/partition_recover.h"
 
@@ -27,10 +28,12 @@ int begin_load(struct partition *p, bool *ret_damaged, struct error *err)
     } else if (rc == 0 && !begin_decode(buf, n, &p->begin, ret_damaged)) {
         /* Entries before the first segment file then count as damaged; other replicas know the
          * start. */
+        damage_count(DAMAGED_LOG);
         log_error("log_begin_lost", "file=" LOG_Q " what=\"no copy with a good checksum\"",
                   partition_path(p, BEGIN_NAME));
         p->begin = (struct begin){.first_index = LOG_INDEX(1)};
     } else if (rc == 0 && *ret_damaged) {
+        damage_count(DAMAGED_LOG);
         log_warn("log_begin_damaged",
                  "file=" LOG_Q " what=\"one copy has a wrong checksum, the other is used\"",
                  partition_path(p, BEGIN_NAME));

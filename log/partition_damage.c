@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/logging.h"
+#include "base/system/damage_count.h"
 #include "log/partition_priv.h"
 
 /* --- The list --- */
@@ -116,6 +117,7 @@ static int gap_add(struct partition *p, const struct gap *gap)
         gaps->all[i] = *gap;
         gaps->n++;
     }
+    damage_count(DAMAGED_LOG);
     log_error("log_damaged",
               "dir=" LOG_Q " segment=%" PRIu64 " first=%" PRIu64 " last=%" PRIu64 " what=" LOG_Q,
               p->dir, gap->segment, gap->first, gap->last, gap->what);

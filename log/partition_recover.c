@@ -17,6 +17,7 @@
 
 #include "base/bytes.h"
 #include "base/logging.h"
+#include "base/system/damage_count.h"
 #include "base/system/files.h"
 #include "log/partition_recover.h"
 
@@ -551,6 +552,7 @@ static int settle_header(struct partition *p, struct segment *seg, struct error 
     rc = rc == 0 ? env_file_sync(seg->file, err) : rc;
     if (rc == 0) {
         seg->header_bad = false;
+        damage_count(DAMAGED_LOG);
         log_info("log_header_restored", "dir=" LOG_Q " segment=%" PRIu64, p->dir,
                  seg->first_index.v);
         if (!seg->loaded) {
@@ -623,6 +625,7 @@ static void restore_start(struct partition *p, struct recovery *rec)
         start.v > partition_active(p)->s.next_offset.v) {
         return;
     }
+    damage_count(DAMAGED_LOG);
     log_error("log_begin_outdated", "file=" LOG_Q " had=%" PRId64 " start_offset=%" PRId64,
               partition_path(p, BEGIN_NAME), p->begin.start_offset.v, start.v);
     p->begin.start_offset = start;

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "base/logging.h"
+#include "base/system/damage_count.h"
 #include "base/system/files.h"
 #include "log/partition_recover.h"
 
@@ -157,6 +158,7 @@ int partition_salvage(struct partition *p, const struct recovery *rec, struct er
         rc = move_unusable(p, rec->drop_from, err);
     }
     if (rc == 0) {
+        damage_count(DAMAGED_LOG);
         log_error("log_salvaged", "dir=" LOG_Q " meta_lost=%d end_lost=%d last=%" PRIu64, p->dir,
                   rec->lost_meta, rec->lost_end, p->n_segments > 0 ? last_index_of(p) : 0);
     }

@@ -8,6 +8,7 @@
 #include <sys/param.h>
 
 #include "base/logging.h"
+#include "base/system/damage_count.h"
 
 #define CHUNK_BYTES (256u << 10)
 
@@ -123,6 +124,7 @@ int media_pack_mend(struct media_pack *p)
     media_pack_reclaim(p);
     int rc = commit_table(p);
     if (rc == 0) {
+        damage_count(DAMAGED_MEDIA);
         log_warn("store_pack_mended", "path=" LOG_Q " slots_lost=%u", p->path, p->table.n_lost);
     }
     return rc;

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/logging.h"
+#include "base/system/damage_count.h"
 #include "base/system/memory.h"
 #include "views/store/edit.h"
 #include "views/store/priority.h"
@@ -262,6 +263,9 @@ int view_store_open(const char *dir, struct view_store **ret_store, bool *ret_re
     bool rebuilt = false;
     int rc = store_try(s, dir, &why);
     if (rc == WEIR_ECORRUPT || rc == WEIR_EVERSION) {
+        if (rc == WEIR_ECORRUPT) {
+            damage_count(DAMAGED_VIEWS);
+        }
         log_warn("view_store_rebuild", "dir=%s reason=\"%s\"", dir, why.text);
         char *text = NULL;
         rocksdb_destroy_db(s->options, dir, &text);

@@ -5,6 +5,7 @@
 #include <sys/param.h>
 
 #include "base/logging.h"
+#include "base/system/damage_count.h"
 #include "base/text/strbuf.h"
 
 static size_t rest_of_block(uint64_t offset)
@@ -77,6 +78,7 @@ int file_salvage_start(struct env *env, const char *path, void *buf, size_t size
     rc = file_read_around(file, buf, size, 0, ret_len, ret_n_unreadable, err);
     env_file_close(file);
     if (*ret_n_unreadable > 0) {
+        damage_count(DAMAGED_LOG);
         log_error("file_unreadable", "file=" LOG_Q " blocks=%u", path, *ret_n_unreadable);
     }
     return rc;

@@ -537,6 +537,9 @@ static void metrics_init(struct broker *b)
                      "1 while this node has known no controller for more than 3 s.");
     b->metrics.damaged = metric_gauge("weir_log_damaged_ranges", shard,
                                       "Unreadable ranges in the logs on this node.");
+    b->metrics.beyond_repair =
+        metric_gauge("weir_broker_replicas_beyond_repair", shard,
+                     "Replicas here that have lost entries which no connected replica has.");
     b->metrics.inflight_bytes = metric_gauge("weir_broker_inflight_bytes", shard,
                                              "Bytes of batches that are not committed yet.");
     b->metrics.produce_us = metric_histogram(

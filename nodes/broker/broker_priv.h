@@ -172,7 +172,7 @@ struct broker {
     struct turn sweep_turn, fold_turn;
     struct replica_census {
         uint32_t next; /* index of a replica */
-        int64_t leading, damaged;
+        int64_t leading, damaged, beyond_repair;
     } census;
     unsigned n_feeding; /* replicas */
     struct env_defer notify_leaders, send_metadata;
@@ -198,8 +198,9 @@ struct broker {
     struct env_defer last;
     struct {
         struct metric *records, *bytes, *repeated, *refused, *invalid, *fetched_bytes, *connections,
-            *leading, *disk_full, *failed_replicas, *damaged, *inflight_bytes, *topics_differing,
-            *duplicate, *replaced, *displaced, *no_controller, *sync_delay_ms, *disk_grade;
+            *leading, *disk_full, *failed_replicas, *damaged, *beyond_repair, *inflight_bytes,
+            *topics_differing, *duplicate, *replaced, *displaced, *no_controller, *sync_delay_ms,
+            *disk_grade;
         struct metric_histogram *produce_us;
     } metrics;
     char metric_labels[32]; /* names the shard, if there are several */

@@ -10,9 +10,9 @@
 const char *problem_kind_name(enum problem_kind kind)
 {
     static const char *const names[PROBLEM_KINDS] = {
-        [PROBLEM_COPIES] = "copies",   [PROBLEM_DISK] = "disk",
-        [PROBLEM_FOLD] = "fold",       [PROBLEM_LINK] = "link",
-        [PROBLEM_PROCESS] = "process", [PROBLEM_RECOVERY] = "recovery"};
+        [PROBLEM_COPIES] = "copies",    [PROBLEM_DAMAGE] = "damage", [PROBLEM_DISK] = "disk",
+        [PROBLEM_FOLD] = "fold",        [PROBLEM_LINK] = "link",     [PROBLEM_PROCESS] = "process",
+        [PROBLEM_RECOVERY] = "recovery"};
     return names[kind];
 }
 
@@ -57,6 +57,28 @@ void problems_add_copies(struct problems *list, int64_t n_files)
                       "%" PRId64 " of its video files have fewer copies than media.replicas; start "
                       "the homes that are down, or replace them",
                       n_files);
+    add(list, &p);
+}
+
+void problems_add_damage(struct problems *list, const char *files, int64_t n_found)
+{
+    struct problem p = {.kind = PROBLEM_DAMAGE};
+    (void)str_shorten(p.subject, sizeof(p.subject), "%s", files);
+    (void)str_shorten(p.text, sizeof(p.text),
+                      "it has found damaged %s files since its start (%" PRId64
+                      " in all); the disk is probably failing, so check it and make a backup",
+                      files, n_found);
+    add(list, &p);
+}
+
+void problems_add_lost_records(struct problems *list, int64_t n_replicas)
+{
+    struct problem p = {.kind = PROBLEM_DAMAGE, .is_failure = true, .subject = "records"};
+    (void)str_shorten(p.text, sizeof(p.text),
+                      "damaged replicas that no other can repair: %" PRId64
+                      "; `weir log describe` names the files. Start missing nodes, restore a "
+                      "backup, or accept the loss with `weir cluster recover`",
+                      n_replicas);
     add(list, &p);
 }
 

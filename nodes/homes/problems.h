@@ -22,6 +22,7 @@
  * PROBLEM_COPIES a fault of the node that reports it. */
 enum problem_kind {
     PROBLEM_COPIES,
+    PROBLEM_DAMAGE,
     PROBLEM_DISK,
     PROBLEM_FOLD,
     PROBLEM_LINK,
@@ -49,6 +50,9 @@ const char *problem_kind_name(enum problem_kind kind);
 void problems_add_disk(struct problems *list, const char *disk, int64_t delay_ms, bool is_frozen);
 void problems_add_recovery(struct problems *list, const char *disk);
 void problems_add_copies(struct problems *list, int64_t n_files);
+/* `files` is a damaged_files_name. */
+void problems_add_damage(struct problems *list, const char *files, int64_t n_found);
+void problems_add_lost_records(struct problems *list, int64_t n_replicas);
 void problems_add_hasher(struct problems *list);
 void problems_add_fold(struct problems *list, const char *topic, uint32_t partition,
                        int64_t offset);

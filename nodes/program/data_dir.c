@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "base/logging.h"
+#include "base/system/damage_count.h"
 #include "base/system/files.h"
 #include "base/text/strbuf.h"
 
@@ -261,9 +262,11 @@ int data_dir_take(struct env *env, const struct config *config, int *ret_lock_fd
         (void)snprintf(path, sizeof(path), "%s/node", config->data_dir);
         rv = check_node(env, config, path, want, err);
         if (rv == NODE_FILE_DAMAGED) {
+            damage_count(DAMAGED_LOG);
             log_warn("data_dir_mended", "file=%s what=\"damaged in one place: rewritten\"", path);
         }
         if (rv == NODE_FILE_UNREADABLE) {
+            damage_count(DAMAGED_LOG);
             log_warn("data_dir_mended", "file=%s what=\"unreadable: replaced\"", path);
             (void)env_unlink(env, path, NULL); /* if it stays, the write reports that */
         }

@@ -1,5 +1,6 @@
 #include "nodes/runtime/condition.h"
 
+#include "base/system/damage_count.h"
 #include "nodes/homes/homes.h"
 #include <stdio.h>
 #include <sys/param.h>
@@ -178,6 +179,19 @@ static void add_copies_problem(struct problems *list)
     }
 }
 
+static void add_damage_problems(struct problems *list, const struct config *config)
+{
+    const int64_t n_replicas = condition_of_log(config, "weir_broker_replicas_beyond_repair");
+    if (n_replicas > 0) {
+        problems_add_lost_records(list, n_replicas);
+    }
+    for (enum damaged_files files = 0; files < DAMAGED_FILES_KINDS; files++) {
+        if (damage_counted(files) > 0) {
+            problems_add_damage(list, damaged_files_name(files), damage_counted(files));
+        }
+    }
+}
+
 void condition_problems(const struct node *node, struct problems *list)
 {
     detour_monitor_each_bad_link(node->links, add_link_problem, list);
@@ -192,6 +206,7 @@ void condition_problems(const struct node *node, struct problems *list)
     if (child_keeps_failing(CHILD_HASHER)) {
         problems_add_hasher(list);
     }
+    add_damage_problems(list, node->config);
     add_recovery(list, node->config);
 }
 

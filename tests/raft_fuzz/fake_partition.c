@@ -543,6 +543,13 @@ void partition_set_span(struct partition *p, uint64_t span_ms, uint64_t span_byt
 
 /* --- Damage: not modelled here --- */
 
+bool partition_opened_with_all_entries(const struct partition *p)
+{
+    struct partition_meta meta;
+    partition_meta(p, &meta);
+    return !meta.recovering;
+}
+
 bool partition_damaged(const struct partition *p)
 {
     (void)p;

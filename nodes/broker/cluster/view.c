@@ -5,6 +5,7 @@
 #include <sys/param.h>
 
 #include "base/logging.h"
+#include "base/system/damage_count.h"
 #include "config/shard.h"
 #include "nodes/broker/broker_priv.h"
 #include "nodes/broker/cluster/file.h"
@@ -132,6 +133,7 @@ int cluster_view_open(struct cluster_view *m, struct broker *b, struct error *er
     }
     rv = cluster_file_load(b->env, m->path, &m->cluster, &m->cluster_id, &why);
     if (rv == WEIR_ECORRUPT || rv == WEIR_EIO) {
+        damage_count(DAMAGED_LOG);
         log_warn("cluster_file_ignored", "path=%s reason=\"%s\"", m->path, why.text);
         rv = WEIR_ENOTFOUND;
     }

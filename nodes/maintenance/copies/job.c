@@ -13,6 +13,7 @@
 
 #include "base/crc32c.h"
 #include "base/logging.h"
+#include "base/system/damage_count.h"
 #include "nodes/maintenance/copies/copies_priv.h"
 
 #define RESERVE_US 10000u
@@ -293,6 +294,7 @@ static void on_read(void *data, int status, struct http_body *body)
         if (!j->scan.suspect) {
             j->damaged = true;
             metric_add(c->bad, 1);
+            damage_count(DAMAGED_MEDIA);
             log_warn("copies_bad", "object=%s position=%" PRIu64 " size=%u error=\"%s\"", j->object,
                      p->position, p->size, error_name(status != 0 ? status : WEIR_ECORRUPT));
         }

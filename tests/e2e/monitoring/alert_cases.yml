@@ -197,6 +197,22 @@ tests:
         exp_samples: [{labels: '{alertname="WeirLogDamaged",job="bad"}', value: 1}]
   - interval: 1m
     input_series:
+      - {series: 'weir_broker_replicas_beyond_repair{job="bad"}', values: 1+0x30}
+      - {series: 'weir_broker_replicas_beyond_repair{job="good"}', values: 0+0x15 1+0x15}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 25m
+        exp_samples: [{labels: '{alertname="WeirRecordsLost",job="bad"}', value: 1}]
+  - interval: 1m
+    input_series:
+      - {series: 'weir_disk_damage_total{job="bad",files="log"}', values: 1+0x30}
+      - {series: 'weir_disk_damage_total{job="good",files="log"}', values: 0+0x30}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 25m
+        exp_samples: [{labels: '{alertname="WeirDiskDamage",job="bad"}', value: 1}]
+  - interval: 1m
+    input_series:
       - {series: 'weir_copies_missing{job="bad"}', values: 3+0x130}
       - {series: 'weir_copies_missing{job="good"}', values: 0+0x90 3+0x40}
     promql_expr_test:

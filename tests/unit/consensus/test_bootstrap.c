@@ -11,6 +11,7 @@
 
 #include "base/metrics.h"
 #include "cluster.h"
+#include "log/damage.h"
 
 static struct cluster c;
 static struct error err;
@@ -329,6 +330,53 @@ static void sole_voter__waits_without_the_end_of_its_log(void **state)
     }
 }
 
+static void sole_voter__does_not_begin_again_without_its_folder(void **state)
+{
+    (void)state;
+    char text[ERROR_TEXT_MAX];
+    c.n_founders = 1;
+    assert_int_equal(cluster_start(&c, 1, &err), 0);
+    cluster_propose_many(&c, 5, 5, 100);
+    cluster_stop(&c, 1);
+    wipe(1);
+    for (unsigned i = 0; i < 2; i++) {
+        assert_int_equal(cluster_start(&c, 1, &err), 0);
+        assert_true(group_is_beyond_repair(c.nodes[1].group));
+        assert_int_equal(group_damage(c.nodes[1].group, text, sizeof(text)), 1);
+        assert_non_null(strstr(text, "/1: its log is missing"));
+        cluster_stop(&c, 1);
+    }
+}
+
+static uint64_t awaited_ns;
+
+static bool is_time_over(struct cluster *cl)
+{
+    return cl->clock_ns >= awaited_ns;
+}
+
+static void folder_from_a_backup__is_amnesiac_and_rejoins_with_an_empty_log(void **state)
+{
+    (void)state;
+    cluster_start_all(&c);
+    cluster_propose_many(&c, 10, 5, 100);
+    cluster_await_equal(&c);
+    cluster_stop(&c, 1);
+    run_in_dir("cp -a 1 old");
+    assert_int_equal(cluster_start(&c, 1, &err), 0);
+    cluster_propose_many(&c, 10, 5, 100);
+    cluster_await_equal(&c);
+    awaited_ns = c.clock_ns + UINT64_C(7000000000);
+    assert_true(cluster_run_until(&c, is_time_over));
+    cluster_stop(&c, 1);
+    run_in_dir("rm -rf 1 && mv old 1");
+    assert_int_equal(cluster_start(&c, 1, &err), 0);
+    assert_true(group_recovering(c.nodes[1].group));
+    await_all_voters();
+    cluster_await_equal(&c);
+    assert_int_equal(partition_resets(group_partition(c.nodes[1].group)), 1);
+}
+
 static void founder_of_a_grown_group__does_not_continue_alone(void **state)
 {
     (void)state;
@@ -350,6 +398,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(sole_voter__continues_without_its_meta_or_its_votes),
         TEST(sole_voter__waits_without_the_end_of_its_log),
+        TEST(sole_voter__does_not_begin_again_without_its_folder),
+        TEST(folder_from_a_backup__is_amnesiac_and_rejoins_with_an_empty_log),
         TEST(founder_of_a_grown_group__does_not_continue_alone),
         TEST(group__bootstraps_when_all_founders_have_connected),
         TEST(replica_with_an_empty_disk__rejoins_and_regains_acknowledged_records),

@@ -115,6 +115,33 @@ static void vote_log__remembers_the_newest_term_and_vote_of_every_group(void **s
     }
 }
 
+static void vote_log__stores_progress_without_holding_a_group(void **state)
+{
+    (void)state;
+    const uint64_t index = (UINT64_C(1) << 32) + 2;
+    assert_int_equal(open_log(NULL), 0);
+    (void)attach(0);
+    put(0, 3, 1);
+    fault_env_run(env);
+    vote_log_note_progress(&members[0].slot, index);
+    vote_log_note_progress(&members[0].slot, index - 1); /* it applies again after a reload */
+    fault_env_advance(env, 6000000);
+    vote_log_probe(vlog);
+    assert_true(vote_log_settled(&members[0].slot));
+    fault_env_run(env);
+    assert_int_equal(members[0].notified, 1);
+    for (unsigned i = 0; i < 2; i++) {
+        close_log();
+        fault_env_restart(env, FAULT_LOSE_ALL);
+        assert_int_equal(open_log(NULL), 0);
+        assert_int_equal(attach(0), VOTES_KNOWN);
+        assert_true(vote_log_knows_later(&members[0].slot, index - 1));
+        assert_true(vote_log_knows_later(&members[0].slot, index - 100));
+        assert_false(vote_log_knows_later(&members[0].slot, index));
+        assert_false(vote_log_knows_later(&members[0].slot, index + 100));
+    }
+}
+
 static void vote_log__works_over_many_generations(void **state)
 {
     (void)state;
@@ -300,6 +327,26 @@ static void vote_log__survives_one_flipped_bit_anywhere(void **state)
     fault_image_free(image);
 }
 
+static void vote_log__survives_a_bad_sector(void **state)
+{
+    (void)state;
+    static struct vote_scan scan;
+    const char *path = NULL;
+    size_t size = 0;
+    make_history();
+    struct fault_image *image = fault_env_save(env);
+    for (uint64_t at = 0; at < UINT64_C(12) * VOTE_BLOCK_ALIGN; at += VOTE_BLOCK_ALIGN) {
+        fault_env_restore(env, image);
+        (void)newest(&size, &scan, &path);
+        fault_env_spoil(env, path, at);
+        assert_int_equal(open_log(NULL), 0);
+        assert_int_equal(attach(0), VOTES_KNOWN);
+        assert_int_equal(members[0].slot.term, members[0].durable_term);
+        close_log();
+    }
+    fault_image_free(image);
+}
+
 static void vote_log__reports_a_missing_block_or_file(void **state)
 {
     (void)state;
@@ -407,7 +454,7 @@ static void vote_log__waits_for_the_old_file_to_be_wiped_too(void **state)
 static void vote_block__has_the_bytes_of_the_golden_file(void **state)
 {
     (void)state;
-    static const struct vote_record records[] = {{7, 12, 3}, {0xfffffc00, UINT64_MAX, 0}};
+    static const struct vote_record records[] = {{7, 12, 3, 0}, {0xfffffc00, UINT64_MAX, 0, 0}};
     uint8_t block[4096], golden[4096];
     struct vote_block b;
     struct vote_record r;
@@ -432,6 +479,8 @@ int main(void)
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
     const struct CMUnitTest tests[] = {
         TEST(vote_log__remembers_the_newest_term_and_vote_of_every_group),
+        TEST(vote_log__stores_progress_without_holding_a_group),
+        TEST(vote_log__survives_a_bad_sector),
         TEST(vote_log__works_over_many_generations),
         TEST(vote_log__keeps_durable_votes_after_a_power_loss_at_any_step),
         TEST(vote_log__reports_a_failed_step_and_keeps_durable_votes),
