@@ -10,6 +10,8 @@
 
 #define FRAME_TICKS_DEFAULT  (CMAF_VIDEO_HZ / 30)
 #define LAST_FRAME_TICKS_MAX CMAF_VIDEO_HZ
+/* A conversion to stereo AAC holds back less audio than this. */
+#define CONVERSION_TICKS (CMAF_VIDEO_HZ / 10)
 /* EXTINF is rounded to the nearest integer. */
 #define ROUNDING_TICKS (CMAF_VIDEO_HZ / 2 - CMAF_VIDEO_HZ / 100)
 /* Rounding changes the steps between frames by less. */
@@ -588,11 +590,17 @@ static int split_before_last_frame(struct packager *p, int64_t end)
 }
 
 /* B-frames delay the video against the audio that came with it. hls.js ends only when it has both
- * for the last part. */
+ * for the last part, also in the qualities whose audio is converted. */
 static int add_delayed_audio(struct packager *p, int64_t end, struct error *err)
 {
-    const int64_t delay = MIN(MAX(p->composition, 0), (int64_t)p->options.part_ticks);
-    return p->has_audio ? add_silence(p, to_samples(p, end + delay), err) : 0;
+    if (!p->has_audio) {
+        return 0;
+    }
+    int64_t delay = MIN(MAX(p->composition, 0), (int64_t)p->options.part_ticks);
+    if (p->aac.id != CODEC_AAC || codec_audio_is_surround(&p->aac)) {
+        delay += CONVERSION_TICKS;
+    }
+    return add_silence(p, to_samples(p, end + delay), err);
 }
 
 int packager_finish(struct packager *p, struct error *err)

@@ -134,14 +134,19 @@ static void finish__adds_the_audio_of_frames_that_are_shown_later(void **state)
 {
     (void)state;
     static struct run r;
-    static const uint8_t data[4] = {0};
+    static const uint8_t data[4] = {0}, surround[] = {0x11, 0xb0};
     const struct wire_video key = {0, 100 * 90, true, data, 4};
-    open_run(&r, 0, true);
-    assert_int_equal(packager_video(r.p, &key, NULL), 0);
-    frames(&r, 1, 4, 25000, 50, true);
-    close_run(&r);
-    assert_int_equal(r.n, 1);
-    assert_int_equal(r.parts[0].n_audio, (200 + 100) * 48 / 1024);
+    for (unsigned converted_ms = 0; converted_ms <= 100; converted_ms += 100) {
+        open_run(&r, 0, true);
+        if (converted_ms > 0) {
+            assert_int_equal(packager_audio_config(r.p, surround, sizeof(surround), NULL), 0);
+        }
+        assert_int_equal(packager_video(r.p, &key, NULL), 0);
+        frames(&r, 1, 4, 25000, 50, true);
+        close_run(&r);
+        assert_int_equal(r.n, 1);
+        assert_int_equal(r.parts[0].n_audio, (200 + 100 + converted_ms) * 48 / 1024);
+    }
 }
 
 static void finish__begins_an_additional_part_with_the_frame_that_is_shown_last(void **state)
