@@ -1,5 +1,6 @@
 // Unmodified players play live broadcasts. Each step waits for all players.
 import { test } from 'node:test';
+import { until } from '../lib/cluster.mjs';
 import { offers, recording } from '../lib/media.mjs';
 import { studio } from '../lib/recording.mjs';
 import { startPlayers } from './matrix/audience.mjs';
@@ -37,11 +38,18 @@ test('live', async (t) => {
   const reaches = (audience, segment) =>
     audience.until(`segment ${segment}`, ({ segments }) => segments.at(-1) >= segment);
 
-  /** Cuts the last second, as a streamer does after a mistake. Returns a segment after the cut. */
+  /**
+   * Cuts a segment that has just begun, so only players of parts have learnt of it. Others may stop
+   * at the 410 for a segment that they know. Returns a segment after the cut.
+   */
   async function cutTheEnd({ channel, broadcast }) {
-    const { duration_ms: endMs } = await channel.timeline(broadcast);
-    await channel.must('POST', '/cut', { broadcast, from_ms: endMs - 1000, to_ms: endMs });
-    return Math.round(endMs / 1000 / SEGMENT_S) + 3;
+    const lengthMs = async () => (await channel.timeline(broadcast)).duration_ms;
+    const beforeMs = await lengthMs();
+    await until('a new segment', async () => (await lengthMs()) > beforeMs);
+    const endMs = await lengthMs();
+    await channel.must('POST', '/cut', { broadcast, from_ms: endMs + 100, to_ms: endMs + 500 });
+    await until('the cut', async () => (await channel.timeline(broadcast)).cuts.length > 0);
+    return Math.round(endMs / 1000 / SEGMENT_S) + 2;
   }
 
   async function changeEncoder(t, show, audience) {

@@ -7,6 +7,6 @@ export const LIVE = { GStreamer: { missesEnd: true } };
 export const LIVE_CUT = {
   /** It never finds its place in a playlist that shares no segment with the previous one. */
   GStreamer: { mayHang: true },
-  /** It reports a segment that was cut after it was listed, and then plays on. */
+  /** It reports the 410 for a cut part, and then plays on. */
   Shaka: { reports: / 410$/ },
 };
