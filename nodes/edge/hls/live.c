@@ -657,10 +657,10 @@ static void channel_release_all(struct edge_channel *ch)
             waiter_free(w);
             http_on_abort(ex, NULL, NULL);
             struct edge_path path;
-            if (media) {
-                withdraw_hint(ex);
-            } else if (!edge_path_parse(http_path(ex), &path) ||
-                       !edge_vod_last_window(ch->edge, ex, &path)) {
+            const bool has_path = edge_path_parse(http_path(ex), &path);
+            if (has_path && media) {
+                edge_media_part(ch->edge, ex, &path); /* it may have come with the end */
+            } else if (!has_path || !edge_vod_last_window(ch->edge, ex, &path)) {
                 edge_error(ex, 404, "the broadcast has ended\n");
             }
         }

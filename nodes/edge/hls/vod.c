@@ -88,7 +88,7 @@ static int collect(void *data, const struct lifecycle_segment *s)
         return 0;
     }
     bool is_before_pause = c->n > 0 && s->msn + 1 != c->segments[c->n - 1].msn;
-    c->has_reached_cut |= c->omits_cuts && s->removed && c->n > 0 && !c->segments[c->n - 1].removed;
+    c->has_reached_cut |= c->omits_cuts && s->removed && c->n > 0;
     if (is_before_pause || c->has_reached_cut || (c->n >= c->max && c->us >= c->us_min)) {
         return 1;
     }

@@ -42,14 +42,15 @@ bool edge_window_excludes_newcomers(const struct edge *e, const struct lifecycle
     return edge_rendition_ready(r) && count_shared(e, c, r, 1) == 0;
 }
 
-/* How many of the newest `max` complete segments follow the last cut that has video behind it. */
+/* How many of the newest `max` complete segments follow the last cut one. The newest always counts,
+ * so a later cut can only move the window's start forward. */
 static unsigned count_behind_cut(const struct edge *e, const struct lifecycle_channel *c,
                                  const struct lifecycle_rendition *r, unsigned max)
 {
     struct lifecycle_segment *const *end = r->segments + edge_complete_segments(r);
     for (unsigned n = 1; n < max; n++) {
         struct lifecycle_segment *const *first = end - n;
-        if (first[-1]->removed && !first[0]->removed) {
+        if (first[-1]->removed) {
             return edge_has_derived_media(e->node, c->name) ? n : max;
         }
     }

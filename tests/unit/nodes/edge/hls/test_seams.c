@@ -211,7 +211,19 @@ static void live_playlist__has_the_gaps_if_no_segment_follows_a_cut(void **state
     (void)state;
     go_live(VIEW_RULES_16, 6);
     cut(8, 12);
-    assert_int_equal(count_of(get("source.m3u8", 200), "#EXT-X-GAP"), 2);
+    assert_int_equal(count_of(get("source.m3u8", 200), "#EXT-X-GAP"), 1);
+}
+
+static void live_window__does_not_go_back_at_a_second_cut(void **state)
+{
+    (void)state;
+    go_live(VIEW_RULES_16, 6);
+    cut(6, 10);
+    assert_has(get("source.m3u8", 200), "#EXT-X-MEDIA-SEQUENCE:5\n");
+    cut(10, 12);
+    assert_has(get("source.m3u8?_HLS_msn=5", 200), "#EXT-X-MEDIA-SEQUENCE:5\n");
+    end();
+    assert_has(get("source.m3u8", 200), "#EXT-X-MEDIA-SEQUENCE:5\n");
 }
 
 static void clip__continues_over_a_cut(void **state)
@@ -399,6 +411,7 @@ int main(void)
         TEST(formats__are_not_kept_until_the_upgrade_is_finalized),
         TEST(recording__continues_over_an_encoder_that_has_joined),
         TEST(live_window__begins_behind_a_cut),
+        TEST(live_window__does_not_go_back_at_a_second_cut),
         TEST(live_window__keeps_a_cut_until_the_upgrade_is_finalized),
         TEST(live_playlist__waits_for_a_segment_behind_a_cut),
         TEST(live_playlist__has_the_gaps_if_no_segment_follows_a_cut),
