@@ -114,20 +114,40 @@ static bool knows_last_configuration(const struct group *g)
     return at <= g->snapshot.index || at >= partition_first_index(g->partition).v;
 }
 
+/* False also if the configuration is unknown. The caller closes `ret`. */
+static bool is_only_member(struct group *g, struct raft_configuration *ret)
+{
+    struct error why = {0};
+    raft_configuration_init(ret);
+    return knows_last_configuration(g) &&
+           storage_configuration_at(g, storage_last(g), ret, &why) == 0 && ret->n == 1 &&
+           members_sole_voter(g, ret);
+}
+
+/* For the status. Without a readable configuration, the founders tell. */
+static void note_if_alone(struct group *g)
+{
+    struct raft_configuration c;
+    if (g->n_peers > 0 ||
+        !(g->recovering || storage_last(g) == 0 || partition_damaged(g->partition))) {
+        return;
+    }
+    g->opened_alone = is_only_member(g, &c) || (c.n == 0 && is_founder(g));
+    raft_configuration_close(&c);
+}
+
 /* A sole voter has promised nothing to others, and no leader could welcome it. With all its entries
  * it continues. Guard 10 then raises its term above that of the last entry. */
 static int continue_if_sole_voter(struct group *g, struct error *err)
 {
     struct raft_configuration c;
-    struct error why = {0};
     const bool may_continue = g->lost_only_votes && g->n_peers == 0 && storage_last(g) > 0;
     g->lost_only_votes = false;
-    if (!may_continue || !knows_last_configuration(g)) {
+    if (!may_continue) {
         return 0;
     }
-    int rv = storage_configuration_at(g, storage_last(g), &c, &why);
-    const bool is_alone = rv == 0 && c.n == 1 && members_sole_voter(g, &c);
-    rv = is_alone ? storage_begin_as_snapshot(g, &c, err) : 0;
+    const bool is_alone = is_only_member(g, &c);
+    const int rv = is_alone ? storage_begin_as_snapshot(g, &c, err) : 0;
     raft_configuration_close(&c);
     if (rv != 0 || !is_alone) {
         return rv;
@@ -162,6 +182,7 @@ int bootstrap_start(struct group *g, struct error *err)
         g->target_role = 0;
         return empty && is_founder(g) ? storage_bootstrap(g, err) : group_start_raft(g, err);
     }
+    note_if_alone(g);
     const int rv = continue_if_sole_voter(g, err);
     if (rv != 0) {
         return rv;
@@ -252,6 +273,7 @@ static int rejoin(struct group *g, const struct group_peer *leader, const struct
     if (rv != 0) {
         return rv;
     }
+    vote_log_clear_progress(&g->votes); /* it may be from a membership long ago */
     g->bootstrap.floor = s->commit;
     g->started_index = storage_last(g) == 0 ? s->commit : g->started_index;
     g->recovering = true; /* until the log has reached the floor */
@@ -424,6 +446,7 @@ static void fenced(struct raft_barrier *barrier, int status)
 static bool led_since(struct group *g, struct group_peer *from, uint64_t nonce)
 {
     raft_index last = storage_last(g);
+    from->has_refused_repair &= from->life == nonce;
     if (from->life != nonce || from->fence_term != g->raft.current_term) {
         from->life = nonce;
         from->fence_term = g->raft.current_term;
@@ -468,7 +491,8 @@ static bool is_welcome(struct group *g, struct group_peer *from,
         }
         return false;
     }
-    return led;
+    /* It may drop its log at the welcome, and that may have the last copy of this one's gaps. */
+    return led && (!partition_damaged(g->partition) || from->has_refused_repair);
 }
 
 /* A welcomed replica requests its former role. */

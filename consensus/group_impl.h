@@ -135,6 +135,7 @@ struct group_peer {
     struct flow flow;
     bool unfit;                      /* unfit to lead; members.c */
     bool no_repair;                  /* lacks the entries requested in this round; repair.c */
+    bool has_refused_repair;         /* at any time in its present `life` */
     struct peer_compacted compacted; /* its last report; retain.c */
     uint64_t read_echo;              /* 13: newest round it confirmed in this term of ours */
     /* sleep.c */
@@ -288,6 +289,7 @@ struct group {
      * known to be complete again. Once libraft runs, the replica accepts entries, but neither votes
      * nor campaigns (bootstrap.h). */
     bool recovering;
+    bool opened_alone;    /* its log, or an empty one's founders, named no other server */
     bool is_old_copy;     /* its log is from an earlier time, and is dropped at the welcome */
     bool lost_only_votes; /* it became amnesiac at this opening, with all its entries */
     /* Also in the metadata: the group's commit index when this log was empty, so every entry here

@@ -386,7 +386,7 @@ void repair_answered(struct group *g, struct group_peer *from, const struct peer
         r->turn--;
         r->gap++; /* a segment that is being rewritten may wait for another one */
     } else {
-        from->no_repair = true;
+        from->no_repair = from->has_refused_repair = true;
         if (n > 0) {
             log_warn("raft_repair_refused", "group=%u from=%u reason=" LOG_Q, g->options.id,
                      from->id, err.text);
@@ -465,15 +465,21 @@ void repair_asked(struct group *g, struct group_peer *from, const struct peer_re
 
 /* --- Status --- */
 
+/* It learns of the other members only when libraft runs, or when they contact it. */
+static bool is_alone(const struct group *g)
+{
+    return g->n_peers == 0 && (g->phase == GROUP_UP || g->opened_alone);
+}
+
 static bool waits_alone(const struct group *g)
 {
-    return g->n_peers == 0 && g->phase == GROUP_BOOTSTRAP && (g->recovering || g->bootstrap.lost);
+    return is_alone(g) && g->phase == GROUP_BOOTSTRAP && (g->recovering || g->bootstrap.lost);
 }
 
 bool group_is_beyond_repair(const struct group *g)
 {
     return waits_alone(g) ||
-           (partition_damaged(g->partition) && (g->n_peers == 0 || g->repair.unrepairable));
+           (partition_damaged(g->partition) && (is_alone(g) || g->repair.unrepairable));
 }
 
 unsigned group_damage(struct group *g, char *ret_text, size_t size)

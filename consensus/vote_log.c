@@ -45,7 +45,8 @@ struct vote_log {
     size_t cap_entries;
     struct list dirty;
     bool damaged; /* when it was opened: unknown votes may be missing */
-    int failed;   /* 0, or the error that ended it */
+    bool has_unreadable_blocks;
+    int failed; /* 0, or the error that ended it */
 
     bool writing, wiping, probing, closing;
     uint64_t began_ns, wiped_ns, probed_ns; /* start of the requests in progress */
@@ -409,6 +410,13 @@ void vote_log_note_progress(struct vote_slot *slot, uint64_t index)
     }
 }
 
+void vote_log_clear_progress(struct vote_slot *slot)
+{
+    struct entry *e = slot->entry;
+    e->progress = 0;
+    e->has_new_progress = true;
+}
+
 bool vote_log_knows_later(const struct vote_slot *slot, uint64_t last_index)
 {
     const struct entry *e = slot->entry;
@@ -575,6 +583,7 @@ static int read_files(struct vote_log *log, struct error *err)
         log->generation = scan[newest].generation;
         log->active = newest;
         log->damaged = made && (!scan[newest].whole || len[newest] < FILE_BYTES);
+        log->has_unreadable_blocks = n_unreadable[0] + n_unreadable[1] > 0;
         /* Both copies of the newest block may be among them. */
         log->damaged |= n_unreadable[0] > 1 || n_unreadable[1] > 1;
         rv = take_file(log, data[newest], len[newest], &scan[newest]);
@@ -629,6 +638,22 @@ static int begin_generation(struct vote_log *log, struct error *err)
     return rv;
 }
 
+/* Heals unreadable blocks. Only the new generation's first block is still needed. */
+static int wipe_unused(struct vote_log *log, struct error *err)
+{
+    int rv = 0;
+    for (unsigned i = 0; i < 2 && rv == 0; i++) {
+        for (size_t at = i == log->active ? log->at : 0; rv == 0 && at < FILE_BYTES;
+             at += sizeof(zeros)) {
+            rv = env_file_pwrite(log->file[i], zeros, sizeof(zeros), at, err);
+        }
+        if (rv == 0) {
+            rv = env_file_sync(log->file[i], err);
+        }
+    }
+    return rv;
+}
+
 static int open_files(struct vote_log *log, struct error *err)
 {
     int rv = 0;
@@ -656,7 +681,10 @@ static int vote_log_begin(struct vote_log *log, struct error *err)
     }
     /* Names first: a generation in one file without the other file would count as damage. */
     rv = rv == 0 ? env_dir_sync(log->env, log->dir, err) : rv;
-    return rv == 0 ? begin_generation(log, err) : rv;
+    if (rv == 0) {
+        rv = begin_generation(log, err);
+    }
+    return rv == 0 && log->has_unreadable_blocks ? wipe_unused(log, err) : rv;
 }
 
 static void vote_log_free(struct vote_log *log)

@@ -56,6 +56,7 @@ bool vote_log_settled(const struct vote_slot *slot); /* no change waits for the 
 /* The replica has committed and stored this entry. Nothing waits for it: vote_log_probe writes it
  * within a few seconds. */
 void vote_log_note_progress(struct vote_slot *slot, uint64_t index);
+void vote_log_clear_progress(struct vote_slot *slot);
 /* True: the replica once had entries behind this one, so its folder is older than the votes. */
 bool vote_log_knows_later(const struct vote_slot *slot, uint64_t last_index);
 

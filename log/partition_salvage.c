@@ -84,6 +84,10 @@ static int salvage_meta(struct partition *p, const struct recovery *rec, struct 
     }
     int rc = env_file_allocate(p->meta_file, META_FILE_SIZE, err);
     rc = rc == 0 ? meta_write(p, m, err) : rc;
+    if (rc == 0 && rec->lost_end) { /* the loss of one slot must not hide that */
+        m->counter++;
+        rc = meta_write(p, m, err);
+    }
     if (rc == 0) {
         p->meta = *m;
     }

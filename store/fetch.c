@@ -6,7 +6,6 @@
 
 #include "base/crc32c.h"
 #include "base/logging.h"
-#include "base/system/damage_count.h"
 #include "store/bucket.h"
 #include "store/cluster_priv.h"
 
@@ -207,9 +206,6 @@ static void fetch_answered(struct fetch *f, unsigned peer, int status, struct ht
     if (peer == 0 && f->own_named) {
         f->own_missing = status == WEIR_ENOTFOUND && f->kind != FETCH_LIVE;
         f->own_damaged = status == 0 && !fetch_good(f, body);
-        if (f->own_damaged) {
-            damage_count(DAMAGED_MEDIA);
-        }
     }
     if (status == 0 && !fetch_good(f, body)) {
         log_warn("store_bad_copy", "node=%s object=%s position=%" PRIu64 " size=%" PRIu64,

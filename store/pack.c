@@ -124,7 +124,9 @@ int media_pack_mend(struct media_pack *p)
     media_pack_reclaim(p);
     int rc = commit_table(p);
     if (rc == 0) {
-        damage_count(DAMAGED_MEDIA);
+        if (p->table.n_lost > 0) { /* a crash between the two writes is no damage */
+            damage_count(DAMAGED_MEDIA);
+        }
         log_warn("store_pack_mended", "path=" LOG_Q " slots_lost=%u", p->path, p->table.n_lost);
     }
     return rc;

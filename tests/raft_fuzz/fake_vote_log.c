@@ -57,6 +57,11 @@ void vote_log_note_progress(struct vote_slot *slot, uint64_t index)
     (void)index;
 }
 
+void vote_log_clear_progress(struct vote_slot *slot)
+{
+    (void)slot;
+}
+
 bool vote_log_knows_later(const struct vote_slot *slot, uint64_t last_index)
 {
     (void)slot;
