@@ -444,6 +444,8 @@ struct log_offset log_time_older(struct group *g, uint64_t age_ms);
 void storage_io(struct group *g, struct raft_io *ret_io);
 int storage_bootstrap(struct group *g, struct error *err);
 int storage_open(struct group *g, struct error *err); /* reads term, vote and snapshot */
+/* Durable on return. Used at opening and closing. */
+int storage_save_meta(struct group *g, struct error *err);
 /* After a reset of the partition: reads its metadata again. */
 int storage_reopen(struct group *g, struct error *err);
 /* For a log that does not start with entry 1 and lost its newest snapshot. Everything before the

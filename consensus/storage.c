@@ -5,11 +5,9 @@
 
 #include "base/fault.h"
 #include "base/logging.h"
-#include "base/system/damage_count.h"
 #include "consensus/bootstrap.h"
 #include "consensus/entry_heap.h"
 #include "log/control.h"
-#include "log/damage.h"
 
 /* Snapshots are marks, not data: "applied up to here, with this configuration". If the newest is
  * lost, the next start only reads more of the log. So one is written per this much log. */
@@ -143,8 +141,7 @@ raft_index storage_snapshot_stored(const struct group *g)
     return meta.snapshot_index.v;
 }
 
-/* Durable on return. Used at opening and closing. */
-static int save_meta(struct group *g, struct error *err)
+int storage_save_meta(struct group *g, struct error *err)
 {
     struct partition_meta meta = meta_now(g);
     int rv = partition_set_meta(g->partition, &meta, err);
@@ -168,7 +165,7 @@ static int save_meta_later(struct group *g, struct error *err)
 
 int storage_save_snapshot(struct group *g, struct error *err)
 {
-    return storage_snapshot_stored(g) == g->snapshot.index ? 0 : save_meta(g, err);
+    return storage_snapshot_stored(g) == g->snapshot.index ? 0 : storage_save_meta(g, err);
 }
 
 int storage_save_snapshot_later(struct group *g, struct error *err)
@@ -201,118 +198,7 @@ void storage_votes_durable(struct group *g)
 int storage_save_mark(struct group *g, raft_term term, raft_id vote, struct error *err)
 {
     storage_promise(g, term, vote);
-    return save_meta(g, err);
-}
-
-/* The vote log's term and vote apply, or, if it has none yet, the metadata's. */
-static int open_votes(struct group *g, const struct partition_meta *meta, struct error *err)
-{
-    enum vote_state state;
-    if (gate_attach(g, &state) != 0) {
-        return error_set(err, WEIR_ENOMEM, "%s: the vote log is full or out of memory", g->dir);
-    }
-    if (state == VOTES_LOST && g->options.first_leader != 0 && storage_last(g) == 0 &&
-        g->term == 0 && g->votes.term == 0) {
-        state = VOTES_NONE; /* like an empty disk, which may still found a new group */
-    }
-    bool newer = g->votes.term > g->term || (g->votes.term == g->term && g->votes.vote != 0);
-    if (state == VOTES_KNOWN && (newer || (meta->votes_shared && g->votes.term == g->term))) {
-        g->term = g->votes.term;
-        g->vote = g->votes.vote;
-        g->term_durable = g->term;
-        return 0;
-    }
-    if (!meta->votes_shared && state != VOTES_LOST) {
-        if (storage_last(g) > 0 || g->term > 0) {
-            storage_promise(g, g->term, g->vote); /* missing there, or older */
-        }
-        return 0;
-    }
-    /* Votes are missing. */
-    log_error("raft_votes_lost", "group=%u term=%llu", g->options.id, (unsigned long long)g->term);
-    g->term = g->votes.term > g->term ? g->votes.term : g->term;
-    g->vote = 0;
-    g->term_durable = g->term;
-    g->votes_shared = true;
-    g->recovering = true;
-    return save_meta(g, err);
-}
-
-/* The vote log is outside the replica's folder, so it notices a folder that has gone back. */
-static int check_progress(struct group *g, bool was_amnesiac, struct error *err)
-{
-    const raft_index last = storage_last(g);
-    if (was_amnesiac || last == 0 || !vote_log_knows_later(&g->votes, last)) {
-        return 0;
-    }
-    damage_count(DAMAGED_LOG);
-    log_error("raft_old_copy", "dir=" LOG_Q " last=%llu", g->dir, (unsigned long long)last);
-    g->recovering = g->is_old_copy = true;
-    g->lost_only_votes = false;
-    return save_meta(g, err);
-}
-
-static int open_snapshot(struct group *g, struct error *err)
-{
-    struct partition_meta meta;
-    partition_meta(g->partition, &meta);
-    /* When the end of the log is lost, the snapshot may cover lost entries. */
-    bool gone = meta.recovering && storage_last(g) < meta.snapshot_index.v;
-    if (meta.snapshot_index.v > 0 && !gone) {
-        g->snapshot.config = malloc(meta.snapshot_config_len);
-        if (g->snapshot.config == NULL) {
-            return error_set(err, WEIR_ENOMEM, "no memory for a configuration");
-        }
-        memcpy(g->snapshot.config, meta.snapshot_config, meta.snapshot_config_len);
-        g->snapshot.config_len = meta.snapshot_config_len;
-        g->snapshot.index = meta.snapshot_index.v;
-        g->snapshot.term = meta.snapshot_term.v;
-        g->snapshot.config_index = meta.snapshot_config_index.v;
-        g->snapshot_given = g->snapshot.index;
-    }
-    if (storage_last(g) >= g->snapshot.index) {
-        return 0;
-    }
-    /* Entries that a snapshot covers were durable before it was taken. So the end of the log is
-     * lost, and no other check found that. */
-    log_error("raft_log_lost", "dir=" LOG_Q " last=%llu snapshot=%llu", g->dir,
-              (unsigned long long)storage_last(g), (unsigned long long)g->snapshot.index);
-    free(g->snapshot.config);
-    memset(&g->snapshot, 0, sizeof(g->snapshot));
-    g->recovering = true;
-    g->lost_only_votes = false;
-    return save_meta(g, err);
-}
-
-int storage_open(struct group *g, struct error *err)
-{
-    struct partition_meta meta;
-    partition_meta(g->partition, &meta);
-    g->term = g->term_durable = meta.term.v;
-    g->vote = meta.vote;
-    g->votes_shared = meta.votes_shared;
-    g->recovering = meta.recovering;
-    g->target_role = meta.target_role;
-    g->started_index = meta.started_index.v;
-    g->lost_only_votes = partition_opened_with_all_entries(g->partition);
-    int rv = open_snapshot(g, err);
-    if (rv != 0) {
-        return rv;
-    }
-    partition_meta(g->partition, &meta);
-    rv = open_votes(g, &meta, err);
-    if (rv == 0) {
-        rv = check_progress(g, !g->lost_only_votes, err);
-    }
-    g->lost_only_votes &= g->recovering;
-    return rv;
-}
-
-int storage_reopen(struct group *g, struct error *err)
-{
-    free(g->snapshot.config);
-    memset(&g->snapshot, 0, sizeof(g->snapshot));
-    return open_snapshot(g, err);
+    return storage_save_meta(g, err);
 }
 
 /* Neither function ever returns an error to libraft. Its convertToCandidate would then become a

@@ -3,6 +3,7 @@ set(consensus ${CMAKE_SOURCE_DIR}/consensus)
 add_executable(raft_fuzz main.c checks.c members.c producers.c stream.c leaver.c transfers.c fake_env.c fake_partition.c fake_transport.c fake_vote_log.c
   fake_transactions.c ${CMAKE_SOURCE_DIR}/log/transactions/open.c
   ${consensus}/group.c ${consensus}/append_clock.c ${consensus}/cluster_clock.c ${consensus}/ages.c ${consensus}/log_time.c ${consensus}/propose.c ${consensus}/guard.c ${consensus}/flow.c ${consensus}/storage.c
+  ${consensus}/storage_open.c
   ${consensus}/catchup.c ${consensus}/failover.c ${consensus}/retain.c ${consensus}/bootstrap.c ${consensus}/gate.c ${consensus}/reads.c ${consensus}/repair.c ${consensus}/members.c ${consensus}/peers.c
   ${consensus}/disks.c ${consensus}/slow_disk.c ${consensus}/sleep.c ${consensus}/contradiction.c ${consensus}/message.c ${consensus}/entry_heap.c
   ${CMAKE_SOURCE_DIR}/log/control.c ${CMAKE_SOURCE_DIR}/log/producers.c)
