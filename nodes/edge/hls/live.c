@@ -7,6 +7,7 @@
 #include "base/fault.h"
 #include "media/package/rendition.h"
 #include "nodes/edge/edge.h"
+#include "nodes/edge/hls/hint.h"
 #include "nodes/edge/hls/reload.h"
 #include "nodes/edge/hls/variants.h"
 #include "nodes/edge/hls/window.h"
@@ -374,19 +375,12 @@ static void waiter_aborted(void *data, struct http_exchange *ex)
     waiter_free(data);
 }
 
-/* The segment or the broadcast has ended before the hinted part. Shaka reports a 404 as a critical
- * error, although it has only followed the hint. */
-static void withdraw_hint(struct http_exchange *ex)
-{
-    http_respond(ex, 204, NULL, EDGE_BRIEFLY EDGE_CORS, NULL);
-}
-
 static void send_part(struct edge *e, const struct lifecycle_channel *c,
                       const struct lifecycle_rendition *r, const struct edge_waiter *w)
 {
     const struct lifecycle_segment *s = edge_ring_segment(r, w->msn);
     if (s == NULL || w->part >= s->n_parts) {
-        withdraw_hint(w->ex);
+        hint_withdraw(w->ex);
         return;
     }
     uint64_t broadcast = s->earlier_broadcast != 0 ? s->earlier_broadcast : c->broadcast.id;
@@ -548,53 +542,15 @@ static bool hinted(const struct lifecycle_rendition *r, const struct edge_path *
     return path->msn == r->next_msn && path->part == r->next_part;
 }
 
-/* The last hint before a division names the new broadcast's first part with the old id. */
-static bool hinted_before_division(struct edge *e, const struct lifecycle_channel *c,
-                                   const struct lifecycle_rendition *r,
-                                   const struct edge_path *path)
-{
-    const struct lifecycle_segment *last = edge_ring_segment(r, path->msn - 1);
-    return path->part == 0 && last != NULL && last->earlier_broadcast != 0 &&
-           last->earlier_broadcast == path->broadcast &&
-           edge_vod_before_division(e, c->name, c->broadcast.id) == path->broadcast;
-}
-
-struct last_part {
-    uint64_t msn;
-    unsigned n_parts;
-};
-
-static int take_last_part(void *data, const struct lifecycle_segment *s)
-{
-    *(struct last_part *)data = (struct last_part){s->msn, s->n_parts};
-    return 1;
-}
-
-/* A player's request for the last hint of a broadcast can arrive after its end. */
-static bool hinted_before_end(struct edge *e, const struct edge_path *path)
-{
-    struct views *views = e->node->views;
-    struct lifecycle_broadcast b;
-    struct lifecycle_rendition r;
-    struct last_part last;
-    if (lifecycle_broadcast(views, path->channel, path->broadcast, &b) != 0 || b.ended_ms == 0 ||
-        edge_vod_rendition(e, path, b.id, &r) != 0 ||
-        lifecycle_segments(views, path->channel, b.id, r.id, true, take_last_part, &last) != 1) {
-        return false;
-    }
-    return (path->msn == last.msn && path->part == last.n_parts) ||
-           (path->msn == last.msn + 1 && path->part == 0);
-}
-
 void edge_live_part(struct edge *e, struct http_exchange *ex, const struct edge_path *path)
 {
     const struct lifecycle_channel *c = published_live(e->node, path->channel);
     const struct lifecycle_rendition *r =
         c != NULL ? lifecycle_rendition_find(c, path->rendition) : NULL;
     bool is_next = r != NULL && c->broadcast.id == path->broadcast && hinted(r, path);
-    if (r == NULL || (!is_next && !hinted_before_division(e, c, r, path))) {
-        if (hinted_before_end(e, path)) {
-            withdraw_hint(ex);
+    if (r == NULL || (!is_next && !hint_precedes_division(e, c, r, path))) {
+        if (hint_precedes_end(e, path)) {
+            hint_withdraw(ex);
         } else {
             edge_error(ex, 404, "no such part\n");
         }

@@ -21,7 +21,9 @@
 #define FAST_MILLI     40000
 #define ASPECT_PERCENT 10 /* of difference: encoders round the sizes of their tracks */
 #define STEP_PERCENT   10 /* by which a live variant's bitrates exceed the next one's */
-#define AAC            "mp4a."
+/* Shaka and Chromium first assume about 1 Mbit/s. This leaves room for a step and their margin. */
+#define STILL_LESSER_BPS 640000
+#define AAC              "mp4a."
 
 static bool has_video(const struct edge_variant *v)
 {
@@ -191,6 +193,28 @@ static void raise_above_lesser(struct edge_master *m)
     }
 }
 
+/* Parts of slides are too small for a player to measure its connection, so it keeps its first
+ * estimate. The source stays within that, and the limits of the lesser variants shrink alike. */
+static void shrink_below_still_source(struct edge_master *m)
+{
+    const uint64_t room = STILL_LESSER_BPS;
+    uint32_t highest = 0;
+    for (unsigned i = 1; i < m->n; i++) {
+        highest = MAX(highest, has_video(&m->list[i]) ? m->list[i].bandwidth : 0);
+    }
+    if (highest <= room || m->list[0].rendition->id != 0 || m->list[0].bandwidth > room) {
+        return;
+    }
+    for (unsigned i = 1; i < m->n; i++) {
+        struct edge_variant *v = &m->list[i];
+        if (has_video(v)) {
+            const uint32_t measured = MAX(v->rendition->peak_bandwidth, v->average_bandwidth);
+            v->bandwidth =
+                MIN(v->bandwidth, MAX(measured, (uint32_t)(v->bandwidth * room / highest)));
+        }
+    }
+}
+
 static void choose(struct edge_master *m)
 {
     qsort(m->list, m->n, sizeof(m->list[0]), compare);
@@ -198,6 +222,9 @@ static void choose(struct edge_master *m)
     omit_flawed_track(m);
     omit_recorded_audio(m);
     omit_other_audio_codecs(m);
+    if (m->is_live) {
+        shrink_below_still_source(m);
+    }
     if (m->options->is_tv && !m->is_live) {
         omit_those_that_save_nothing(m);
     } else {

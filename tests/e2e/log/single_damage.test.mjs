@@ -73,5 +73,8 @@ test('a recovery accepts the loss of a partition, and keeps the others', async (
   await cluster.cli('sub', 'grant', 'cem', 'ada', '--tier=1', '--key=second');
   assert.doesNotMatch(await ledger(), /first/);
   const { problems } = JSON.parse(await cluster.cli('cluster', 'status', '--json'));
-  assert.deepEqual(problems.filter(({ kind }) => kind === 'damage'), []);
+  assert.deepEqual(
+    problems.filter(({ kind }) => kind === 'damage'),
+    [],
+  );
 });

@@ -10,10 +10,11 @@
 
 #include "../edge_node.h"
 
-#define LIVE     "master.m3u8"
-#define RECORDED "vod/" BROADCAST ".m3u8"
-#define CLIP     BROADCAST "/clip-0000000000000007/master.m3u8"
-#define CAP_KBIT 800 /* that feed_start declares for the lower rendition */
+#define LIVE       "master.m3u8"
+#define RECORDED   "vod/" BROADCAST ".m3u8"
+#define CLIP       BROADCAST "/clip-0000000000000007/master.m3u8"
+#define CAP_KBIT   800 /* that feed_start declares for the lower rendition */
+#define STILL_KBIT 640 /* instead, beside a source that needs less */
 
 enum { SOURCE, LOWER };
 
@@ -58,13 +59,21 @@ static void assert_kbit(const char *master, unsigned variant, long peak, long av
     assert_int_equal(attribute(master, variant, "AVERAGE-BANDWIDTH="), 1000 * average);
 }
 
-static void live_slides__exceed_the_cap_and_keep_their_own_average(void **state)
+static void live_slides__exceed_the_lower_quality_within_a_first_estimate(void **state)
 {
     (void)state;
     begin(VIEW_RULES_15);
     add_to_both(0, 3, 200, 40);
-    assert_kbit(LIVE, SOURCE, CAP_KBIT * 11 / 10, 200);
-    assert_kbit(LIVE, LOWER, CAP_KBIT, 40);
+    assert_kbit(LIVE, SOURCE, STILL_KBIT * 11 / 10, 200);
+    assert_kbit(LIVE, LOWER, STILL_KBIT, 40);
+}
+
+static void live_motion__keeps_the_cap(void **state)
+{
+    (void)state;
+    begin(VIEW_RULES_15);
+    add_to_both(0, 3, 600, 300);
+    assert_kbit(LIVE, LOWER, CAP_KBIT, 300);
 }
 
 static void live_peak__outlasts_the_window(void **state)
@@ -84,7 +93,7 @@ static void paused_rendition__averages_at_most_the_source(void **state)
     begin(VIEW_RULES_15);
     assert_int_equal(feed_pause(&f, LOWER), VERDICT_OK);
     add_segment(SOURCE, 0, 4, 200);
-    assert_kbit(LIVE, LOWER, CAP_KBIT, 200);
+    assert_kbit(LIVE, LOWER, STILL_KBIT, 200);
 }
 
 static void small_recorded_source__has_its_own_rates_and_the_best_score(void **state)
@@ -140,7 +149,8 @@ static void clip__has_the_rates_of_its_own_segments(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        TEST(live_slides__exceed_the_cap_and_keep_their_own_average),
+        TEST(live_slides__exceed_the_lower_quality_within_a_first_estimate),
+        TEST(live_motion__keeps_the_cap),
         TEST(live_peak__outlasts_the_window),
         TEST(paused_rendition__averages_at_most_the_source),
         TEST(small_recorded_source__has_its_own_rates_and_the_best_score),
