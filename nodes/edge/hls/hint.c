@@ -1,5 +1,7 @@
 #include "nodes/edge/hls/hint.h"
 
+#include "nodes/edge/hls/reload.h"
+
 bool hint_precedes_division(struct edge *e, const struct lifecycle_channel *c,
                             const struct lifecycle_rendition *r, const struct edge_path *path)
 {
