@@ -18,9 +18,15 @@ const RULES_OF_HLS: Listed = [
   /^(live show|uploads): GET .*\.m3u8 .*: adds "#EXT-X-I-FRAME-STREAM-INF:/,
 ];
 
+const LAST_LIVE_PLAYLIST: Listed = [
+  'A player that follows the parts needs them in the playlist that ends the broadcast.',
+  /after_stage\/(split\/)?source\.m3u8 .*: adds "#EXT-X-(SERVER-CONTROL|PART-INF|PART):/,
+];
+
 const INTENDED_SINCE_04: Listed[] = [
   MANAGED_ACCOUNTS,
   RULES_OF_HLS,
+  LAST_LIVE_PLAYLIST,
   PERSONAL_SCHEDULES,
   [
     'Channels have more settings.',
@@ -99,6 +105,7 @@ const INTENDED_SINCE_05: Listed[] = [
   MANAGED_ACCOUNTS,
   ['The owner chooses audio tracks.', /weir channel [gs]et .*: adds .*(recorded|restream)_track/],
   RULES_OF_HLS,
+  LAST_LIVE_PLAYLIST,
   [
     'There are new tables, and these have got an age or a longer value.',
     /weir views schema .*\.tables: adds /,
@@ -161,12 +168,22 @@ const CONTINUOUS_RECORDINGS: Listed = [
   /\/clip-\w+\/master\.m3u8 .*: adds "#EXT-X-I-FRAME-STREAM-INF:/,
 ];
 
-const ONCE_FINALIZED_SINCE_04: Listed[] = [LATER_OFFSETS, UNCOUNTED_CACHE, CONTINUOUS_RECORDINGS];
+const WINDOW_BEHIND_CUT: Listed = [
+  'Most players stopped at a cut, so the live window begins behind it.',
+  /after_stage\/(split\/)?source\.m3u8 .*: (lacks|adds) "#EXT-X-(MEDIA-SEQUENCE|PROGRAM-DATE)/,
+  /after_stage\/(split\/)?source\.m3u8 .*: (lacks|adds) "\w+\/source\/seg-\d+\.m4s"$/,
+  /after_stage\/(split\/)?source\.m3u8 .*: lacks "#EXT(-X-GAP"|INF:)/,
+];
 
-const ONCE_FINALIZED_SINCE_05: Listed[] = [LATER_OFFSETS, UNCOUNTED_CACHE, CONTINUOUS_RECORDINGS];
+const ONCE_FINALIZED_SINCE_BOTH: Listed[] = [
+  LATER_OFFSETS,
+  UNCOUNTED_CACHE,
+  CONTINUOUS_RECORDINGS,
+  WINDOW_BEHIND_CUT,
+];
 
 /** Further differences, which begin with the finalization. */
-export const ONCE_FINALIZED = { 4: ONCE_FINALIZED_SINCE_04, 5: ONCE_FINALIZED_SINCE_05 };
+export const ONCE_FINALIZED = { 4: ONCE_FINALIZED_SINCE_BOTH, 5: ONCE_FINALIZED_SINCE_BOTH };
 
 /** Places that also differ between two runs of one program. */
 export const VARYING: Listed[] = [
