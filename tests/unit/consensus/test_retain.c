@@ -181,8 +181,12 @@ static uint32_t leave_one_behind(struct log_index *ret_prev)
     run_in_dir(command);
     uint64_t last = partition_last_index(group_partition(c.nodes[away].group)).v;
     c.retain_bytes = 2000 << 10;
+    /* It stops first. If it stored a new leader's entry, its copy would count as an old one. */
+    cluster_stop(&c, away);
     for (uint32_t id = 1; id <= CLUSTER_NODES; id++) {
-        cluster_stop(&c, id);
+        if (id != away) {
+            cluster_stop(&c, id);
+        }
     }
     (void)snprintf(command, sizeof(command), "rm -r %u && mv old %u", away, away);
     run_in_dir(command);

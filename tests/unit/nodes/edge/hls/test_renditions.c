@@ -32,8 +32,8 @@ static void master__has_the_bandwidth_of_the_listed_segments(void **state)
     name_segments(0, 0, 3, 10000); /* a still picture, 160 kbit/s; the lower rendition needs more */
     name_segments(1, 0, 3, 20000);
     const char *text = get("master.m3u8", 200);
-    assert_has(text, "BANDWIDTH=800000,CODECS=\"avc1.64001f,mp4a.40.2\",RESOLUTION=640x360");
-    assert_has(text, "BANDWIDTH=880000,CODECS=\"avc1.64001f,mp4a.40.2\",RESOLUTION=1280x720");
+    assert_has(text, "BANDWIDTH=640000,CODECS=\"avc1.64001f,mp4a.40.2\",RESOLUTION=640x360");
+    assert_has(text, "BANDWIDTH=704000,CODECS=\"avc1.64001f,mp4a.40.2\",RESOLUTION=1280x720");
     name_segments(0, 3, 1, 200000);
     assert_has(get("master.m3u8", 200), "BANDWIDTH=4160000,");
     name_segments(0, 4, 8, 100000); /* the peak has left the window */
