@@ -21,12 +21,13 @@
  * Otherwise the member could still learn that all founders are new, and start as a member although
  * it was removed.
  *
- * The welcomed replica adopts the leader's term, durably, and libraft starts. An old copy of
- * the log is dropped first. Until that log has everything that was committed at the welcome (the floor), the replica
- * accepts entries, but neither votes nor campaigns, nor acknowledges the floor. After a crash it
- * asks again. With the floor on disk the mark is cleared: from then on it remembers its votes and
- * acknowledgements like any replica. It requests its former role (the target role, in the metadata
- * too), learner first, then voter; after a crash it continues, with libraft running.
+ * The welcomed replica adopts the leader's term, durably, and libraft starts. An old copy of the
+ * log is dropped first. Until that log has everything that was committed at the welcome (the
+ * floor), the replica accepts entries, but neither votes nor campaigns, nor acknowledges the floor.
+ * After a crash it asks again. With the floor on disk the mark is cleared: from then on it
+ * remembers its votes and acknowledgements like any replica. It requests its former role (the
+ * target role, in the metadata too), learner first, then voter; after a crash it continues, with
+ * libraft running.
  *
  * So an amnesiac replica rejoins like a new server under its old id, and this is as safe as single
  * server changes are. The configuration without it is committed by a majority outside of it. That

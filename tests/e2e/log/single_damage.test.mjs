@@ -1,4 +1,5 @@
-// The only node starts by itself if no record is lost, and else follows docs/operating/disk-errors.md.
+// The only node starts by itself if no record is lost, and else follows
+// docs/operating/disk-errors.md.
 import assert from 'node:assert/strict';
 import { cpSync, readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
