@@ -16,7 +16,7 @@
  *                             playlist is lower
  *   forked-playlist           a segment ends before a part of it that was shown
  *   playlist-gap              the parts of a playlist do not follow one another
- *   inconsistent-playlist     one offset, two playlists
+ *   inconsistent-playlist     one offset, two playlists, unless a cut has moved the start
  *   malformed-playlist        one that can't be read
  *   inconsistent-view         one offset, two states
  *   broadcast-changed         a returning publisher started another broadcast
@@ -170,8 +170,24 @@ static void judge_playlist(struct lifecycle *l, const struct op *op)
     if (edn_get(op->value, "ended") != NULL) {
         (void)table_put(&l->ended, lifecycle_stream(op), 0, op->time_ns);
     }
-    lifecycle_hash(l, op, lifecycle_stream(op), lifecycle_field(op, "offset"),
-                   edn_get(op->value, "hash"), "inconsistent-playlist");
+}
+
+/* A cut moves the window's start without changing the offset, and edges apply it at different
+ * times. So a playlist that begins behind a cut is compared with those that begin there too. */
+static void compare_playlists(struct lifecycle *l)
+{
+    for (size_t i = 0; i < l->ops->n; i++) {
+        const struct op *op = &l->ops->at[i];
+        if (!op_is(op, HISTORY_OK, "playlist")) {
+            continue;
+        }
+        int64_t where = lifecycle_stream(op), first = lifecycle_field(op, "first");
+        if (first > 0 && removals_may_have_cut(l, op, first - 1)) {
+            where ^= lifecycle_number(first, 0);
+        }
+        lifecycle_hash(l, op, where, lifecycle_field(op, "offset"), edn_get(op->value, "hash"),
+                       "inconsistent-playlist");
+    }
 }
 
 static void find_forks(struct lifecycle *l)
@@ -257,6 +273,7 @@ void check_lifecycle(const struct ops *ops, struct report *r)
     find_forks(&l);
     losses_open(&l);
     archive_check(&l);
+    compare_playlists(&l);
     frames_check(&l);
     losses_close(&l);
     if (l.playlists + l.plays + l.segments == 0) {

@@ -77,6 +77,7 @@ void removals_check(struct lifecycle *l);
 void removals_segment(struct lifecycle *l, const struct op *op, int64_t msn, bool gone);
 /* The source's segments between these numbers were cut, so the homes have dropped their bytes. */
 bool removals_cover(struct lifecycle *l, const struct op *op, int64_t after, int64_t before);
+bool removals_may_have_cut(struct lifecycle *l, const struct op *op, int64_t msn);
 void removals_listed(struct lifecycle *l, const struct op *op, int64_t broadcast);
 bool removals_may_lack(struct lifecycle *l, int64_t broadcast);
 /* losses.c. A :vod lacks the segments between the numbers `after` and `before`. */

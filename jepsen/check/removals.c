@@ -101,6 +101,11 @@ bool removals_cover(struct lifecycle *l, const struct op *op, int64_t after, int
     return true;
 }
 
+bool removals_may_have_cut(struct lifecycle *l, const struct op *op, int64_t msn)
+{
+    return table_get(&l->removed, broadcast_of(op), msn, UNTOUCHED) != UNTOUCHED;
+}
+
 void removals_listed(struct lifecycle *l, const struct op *op, int64_t broadcast)
 {
     if (table_get(&l->removed, broadcast, WHOLE, UNTOUCHED) == CERTAINLY) {
