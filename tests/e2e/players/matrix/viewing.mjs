@@ -8,7 +8,7 @@ export class Viewing {
   errors = [];
   /** The player has stopped by itself, at the end or after an error. */
   isOver = false;
-  /** The first thing that the test has waited for in vain. */
+  /** The first wait that timed out. */
   missed = undefined;
 
   constructor(player) {
