@@ -8,6 +8,8 @@
 #include "base/crc32c.h"
 
 #define REPORT "#EXT-X-RENDITION-REPORT:"
+/* It appears between two parts, so playlists with the same last part may differ in it. */
+#define INIT_HINT "#EXT-X-PRELOAD-HINT:TYPE=MAP"
 
 /* The text after `name` if the line starts with it; else NULL. */
 static const char *value_of(const char *line, const char *name)
@@ -112,6 +114,8 @@ static const char *take_line(const char *line, struct hls_playlist *p)
             value != NULL ? (uint32_t)(strtod(value + strlen("PART-HOLD-BACK="), NULL) * 1000) : 0;
     } else if (value_of(line, "#EXT-X-PLAYLIST-TYPE:") != NULL) {
         p->is_recording = true;
+    } else if (value_of(line, INIT_HINT) != NULL) {
+        return NULL;
     } else if ((value = strstr(line, "/init-")) != NULL) {
         p->init = strtoull(value + strlen("/init-"), NULL, 10);
     } else if (value_of(line, "#EXT-X-ENDLIST") != NULL) {
@@ -160,6 +164,7 @@ uint32_t hls_hash(const void *text, size_t len)
         size_t n = nl != NULL ? (size_t)(nl - at) + 1 : (size_t)(end - at);
         const char *gap = memmem(at, n, ",GAP=YES", 8);
         if (memmem(at, n, REPORT, strlen(REPORT)) == NULL &&
+            memmem(at, n, INIT_HINT, strlen(INIT_HINT)) == NULL &&
             memmem(at, n, "#EXT-X-GAP", 10) == NULL) {
             crc = gap != NULL ? crc32c(crc32c(crc, at, (size_t)(gap - at)), "\n", 1)
                               : crc32c(crc, at, n);

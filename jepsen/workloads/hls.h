@@ -48,7 +48,8 @@ struct hls_playlist {
  * broadcast lists the source's segments where its own are missing; there its own numbers only need
  * to rise. A recording may skip numbers at a discontinuity. */
 const char *hls_parse(const void *text, size_t len, struct hls_playlist *ret_playlist);
-/* CRC-32C of the text without the lines about other renditions, and without the marks of cuts. */
+/* CRC-32C of the text without the lines about other renditions, the hint of an init segment, and
+ * the marks of cuts. */
 uint32_t hls_hash(const void *text, size_t len);
 /* The sessions marked in these bytes, in order, without adjacent repeats. Returns their number. */
 unsigned hls_sessions(const void *bytes, size_t len, unsigned ret_sessions[HLS_MARKS_MAX]);

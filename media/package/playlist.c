@@ -365,13 +365,29 @@ static void put_hint(const struct playlist_media *p, struct bytes *out)
                  p->media_prefix, msn, part);
 }
 
+/* It follows the part's hint, which programs expect to be the first one. */
+static void put_init_hint(const struct playlist_media *p, struct bytes *out)
+{
+    if (!p->knows_next_init || p->n_segments == 0) {
+        return;
+    }
+    const struct playlist_segment *last = &p->segments[p->n_segments - 1];
+    if (last->complete && (last->init != p->next_init || prefix_of(p, last) != p->media_prefix)) {
+        bytes_printf(out, "#EXT-X-PRELOAD-HINT:TYPE=MAP,URI=\"%sinit-%" PRIu32 ".mp4\"\n",
+                     p->media_prefix, p->next_init);
+    }
+}
+
 static void put_reports(const struct playlist_media *p, struct bytes *out)
 {
     for (unsigned i = 0; i < p->n_reports; i++) {
         const struct playlist_report *r = &p->reports[i];
-        bytes_printf(
-            out, "#EXT-X-RENDITION-REPORT:URI=\"%s\",LAST-MSN=%" PRIu64 ",LAST-PART=%" PRIu32 "\n",
-            r->uri, r->last_msn, r->last_part);
+        bytes_printf(out, "#EXT-X-RENDITION-REPORT:URI=\"%s\",LAST-MSN=%" PRIu64, r->uri,
+                     r->last_msn);
+        if (!r->is_text) {
+            bytes_printf(out, ",LAST-PART=%" PRIu32, r->last_part);
+        }
+        bytes_printf(out, "\n");
     }
 }
 
@@ -441,6 +457,9 @@ int playlist_render_media(const struct playlist_media *p, struct bytes *out)
     }
     if (edge && !p->ended) {
         put_hint(p, out);
+        put_init_hint(p, out);
+    }
+    if (p->kind == PLAYLIST_LIVE && !p->ended) {
         put_reports(p, out);
     }
     if (!is_open_ended(p)) {

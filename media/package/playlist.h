@@ -73,6 +73,7 @@ struct playlist_report {
     const char *uri; /* of another rendition's media playlist, relative to this one */
     uint64_t last_msn;
     uint32_t last_part;
+    bool is_text; /* it has no parts */
 };
 
 enum playlist_kind {
@@ -93,6 +94,8 @@ struct playlist_media {
     uint64_t discontinuity_sequence;         /* discontinuities before the first segment's own */
     const struct playlist_segment *segments; /* consecutive, oldest first */
     unsigned n_segments;
+    bool knows_next_init;
+    uint32_t next_init; /* of the segment that follows the last one */
     const struct playlist_report *reports;
     unsigned n_reports;
 };

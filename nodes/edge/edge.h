@@ -5,6 +5,7 @@
  *   visibility.c           channels that are not served
  *   hls/live.c             live playlists, rendered once per state; blocking requests
  *   hls/reload.c           whether a request names video that is published
+ *   hls/reports.c          what a live playlist says about the others
  *   hls/catch_up.c         requests that wait until this home is current
  *   hls/master.c           the live master playlist
  *   hls/demand.c           reports requests to the worker
@@ -77,7 +78,7 @@ struct edge_waiter {
     bool media;    /* waits for the part itself, not the playlist */
     bool has_part; /* else: the whole segment msn */
     bool skip;
-    bool is_derived; /* for another form, or a rendition of cues, which follows the source */
+    bool is_derived; /* for another form, split/, or a rendition of cues */
     bool is_plain;   /* it names no segment */
     bool is_demand;  /* it resumes a rendition that pauses meanwhile */
 };

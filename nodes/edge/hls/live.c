@@ -9,6 +9,7 @@
 #include "nodes/edge/edge.h"
 #include "nodes/edge/hls/hint.h"
 #include "nodes/edge/hls/reload.h"
+#include "nodes/edge/hls/reports.h"
 #include "nodes/edge/hls/variants.h"
 #include "nodes/edge/hls/window.h"
 #include "nodes/edge/listings/kept.h"
@@ -18,7 +19,7 @@
 #include "nodes/services/viewers/steering.h"
 #include "views/lifecycle/journal.h"
 
-#define URI_BYTES 64
+#define KEPT_NAME_SIZE 96
 /* After so many segments of one rendition, players needn't wait for the others. */
 #define READY_SEGMENTS 3
 /* A rendition missing for so long after a reconnect will not return. */
@@ -159,43 +160,6 @@ static void number_locally(struct edge_channel *ch, const struct lifecycle_rendi
 }
 #endif
 
-/* The rendition whose newest part a report of `r` names; NULL: none. A paused one resumes with the
- * source's numbers. */
-static const struct lifecycle_rendition *reported_for(const struct lifecycle_channel *c,
-                                                      const struct lifecycle_rendition *r)
-{
-    if (rendition_of(r->name).kind == RENDITION_CAPTIONS) {
-        return NULL;
-    }
-    if (r->is_paused) {
-        r = edge_rendition_stale(c, r) ? NULL : lifecycle_rendition_by_id(c, 0);
-    }
-    return r != NULL && r->n_segments > 0 && lifecycle_rendition_current(c, r) ? r : NULL;
-}
-
-static unsigned reports_of(const struct lifecycle_channel *c, const struct lifecycle_rendition *r,
-                           struct playlist_report reports[LIFECYCLE_RENDITIONS_MAX],
-                           char uris[LIFECYCLE_RENDITIONS_MAX][URI_BYTES])
-{
-    unsigned n = 0;
-    for (unsigned i = 0; i < c->n_renditions; i++) {
-        const struct lifecycle_rendition *o = c->renditions[i];
-        const struct lifecycle_rendition *reported = o != r ? reported_for(c, o) : NULL;
-        if (reported == NULL) {
-            continue;
-        }
-        const struct lifecycle_segment *last = reported->segments[reported->n_segments - 1];
-        if (last->msn < c->floor_msn) {
-            continue;
-        }
-        (void)snprintf(uris[n], URI_BYTES, "%s.m3u8", o->name);
-        reports[n] = (struct playlist_report){
-            .uri = uris[n], .last_msn = last->msn, .last_part = last->n_parts - 1};
-        n++;
-    }
-    return n;
-}
-
 /* Segments from before a division keep their addresses. Neighbours of one broadcast share their
  * prefix, because each new pointer repeats the init segment. */
 static void address_earlier(const struct lifecycle_rendition *r, enum edge_form form,
@@ -214,12 +178,16 @@ static void address_earlier(const struct lifecycle_rendition *r, enum edge_form 
 }
 
 static int render_playlist(struct edge_channel *ch, const struct lifecycle_channel *c,
-                           const struct lifecycle_rendition *r, enum edge_form form, bool skip,
-                           struct bytes *out)
+                           const struct lifecycle_rendition *r,
+                           const struct edge_reporter *requested, bool skip, struct bytes *out)
 {
     struct edge *e = ch->edge;
-    struct playlist_report reports[LIFECYCLE_RENDITIONS_MAX];
-    char uris[LIFECYCLE_RENDITIONS_MAX][URI_BYTES];
+    const enum edge_form form = requested->form;
+    struct edge_reports reports;
+    int rc = edge_reports_list(e, c, requested, &reports);
+    if (rc != 0) {
+        return rc;
+    }
     char prefix[EDGE_FOLDER_SIZE], earlier[LIFECYCLE_RING_SEGMENTS][EDGE_FOLDER_SIZE];
     edge_media_folder(prefix, "", c->broadcast.id, r->name, form);
     struct playlist_media p = {.kind = PLAYLIST_LIVE,
@@ -229,8 +197,10 @@ static int render_playlist(struct edge_channel *ch, const struct lifecycle_chann
                                .media_prefix = prefix,
                                .target_duration_ms = r->target_duration_ms,
                                .part_target_ms = r->part_target_ms,
-                               .reports = reports,
-                               .n_reports = reports_of(c, r, reports, uris)};
+                               .knows_next_init = r->init_object[0] != '\0',
+                               .next_init = r->init,
+                               .reports = reports.list,
+                               .n_reports = reports.n};
     edge_window_list(e, c, r, &p);
     address_earlier(r, form, e->segments, p.n_segments, earlier);
     edge_window_bridge(e, c, r, &p);
@@ -255,7 +225,8 @@ static struct http_body *playlist_body(struct edge_channel *ch, struct http_exch
     if (*cached == NULL) {
         struct bytes out;
         bytes_init(&out, EDGE_PLAYLIST_MAX);
-        int rc = render_playlist(ch, c, r, EDGE_FORM_STORED, skip, &out);
+        const struct edge_reporter requested = {.name = r->name, .form = EDGE_FORM_STORED};
+        int rc = render_playlist(ch, c, r, &requested, skip, &out);
         *cached = edge_rendered(ex, rc, "playlist", &out);
     }
     return *cached;
@@ -265,14 +236,16 @@ static struct http_body *playlist_body(struct edge_channel *ch, struct http_exch
  * answered. */
 static struct http_body *derived_body(struct edge_channel *ch, struct http_exchange *ex,
                                       const struct lifecycle_channel *c,
-                                      const struct lifecycle_rendition *r)
+                                      const struct lifecycle_rendition *r, bool skip)
 {
-    char name[URI_BYTES], state[EDGE_STATE_MAX];
+    char name[KEPT_NAME_SIZE], state[EDGE_STATE_MAX];
     struct edge_path path;
     struct bytes out;
     (void)edge_path_parse(http_path(ex), &path);
-    (void)snprintf(name, sizeof(name), "live %s %s%s", c->name, path.rendition,
-                   edge_form_suffix(path.form));
+    const struct edge_reporter requested = {
+        .name = path.rendition, .form = path.form, .is_split = edge_path_is_split(http_path(ex))};
+    (void)snprintf(name, sizeof(name), "live %s %s%s %d %d", c->name, path.rendition,
+                   edge_form_suffix(path.form), requested.is_split, skip);
     (void)snprintf(state, sizeof(state), "%" PRIx64 " %" PRIx64, c->broadcast.id, c->version);
     struct http_body *body = edge_kept_find(&ch->edge->kept, name, state);
     if (body != NULL) {
@@ -282,7 +255,7 @@ static struct http_body *derived_body(struct edge_channel *ch, struct http_excha
     memcpy(named.name, path.rendition, sizeof(named.name));
     bytes_init(&out, EDGE_PLAYLIST_MAX);
     body =
-        edge_rendered(ex, render_playlist(ch, c, &named, path.form, false, &out), "playlist", &out);
+        edge_rendered(ex, render_playlist(ch, c, &named, &requested, skip, &out), "playlist", &out);
     if (body != NULL) {
         edge_kept_add(&ch->edge->kept, name, state, body);
     }
@@ -296,7 +269,7 @@ static void send_playlist(struct edge_channel *ch, struct http_exchange *ex,
                           const struct edge_waiter *w)
 {
     struct http_body *body =
-        w->is_derived ? derived_body(ch, ex, c, r) : playlist_body(ch, ex, c, r, w->skip);
+        w->is_derived ? derived_body(ch, ex, c, r, w->skip) : playlist_body(ch, ex, c, r, w->skip);
     if (body == NULL) {
         return;
     }
@@ -427,6 +400,12 @@ static void wait_for(struct edge_channel *ch, struct http_exchange *ex,
     http_on_abort(ex, waiter_aborted, w);
 }
 
+static bool is_derived(const struct http_exchange *ex, const struct edge_path *path)
+{
+    return path->form != EDGE_FORM_STORED || rendition_language(path->rendition) != NULL ||
+           edge_path_is_split(http_path(ex));
+}
+
 static void answer_or_wait(struct edge_channel *ch, struct http_exchange *ex,
                            const struct lifecycle_channel *c, const struct lifecycle_rendition *r,
                            const struct edge_reload *want, const struct edge_path *path)
@@ -438,8 +417,7 @@ static void answer_or_wait(struct edge_channel *ch, struct http_exchange *ex,
                                   .has_part = want->has_part,
                                   .skip = want->skip,
                                   .is_plain = !want->has_msn,
-                                  .is_derived = path->form != EDGE_FORM_STORED ||
-                                                rendition_language(path->rendition) != NULL,
+                                  .is_derived = is_derived(ex, path),
                                   .is_demand = edge_is_demand(ch->edge, ex, path)};
     const char *wrong = want->has_msn ? edge_reload_refusal(c, r, want) : NULL;
     if (wrong != NULL) {

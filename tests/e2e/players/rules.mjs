@@ -133,10 +133,9 @@ export const rules = {
     ),
   'RFC B.1: a playlist with parts has a hint': (p) =>
     withParts(p).filter(({ parts, tags }) => parts.length > 0 && !('PRELOAD-HINT' in tags)),
-  // The RFC also requires reports of subtitles, and in playlists without parts. Weir has neither.
-  'RFC B.1: playlists with parts report each other': (p) =>
-    withParts(p).filter((one) =>
-      withParts(p).some((other) => other !== one && !one.reports.includes(other.url)),
+  'RFC B.1: playlists beside parts report all but I-frames': (p) =>
+    (withParts(p).length > 0 ? live(p) : []).filter((one) =>
+      whole(p).some((other) => other !== one && !one.reports.includes(other.url)),
     ),
   'Apple 1.26: the average of a recording is within 10 %': (p) =>
     misdeclared(p, 'average', 'AVERAGE-BANDWIDTH', [0.9, 1.1], isVod),

@@ -30,7 +30,8 @@ function mediaPlaylist(name, kind) {
     '#EXT-X-MAP:URI="init.mp4"\n#EXT-X-PROGRAM-DATE-TIME:2026-01-02T03:04:05Z',
     ...[0, 1, 2, 3, 4, 5].map((n) => `#EXTINF:2,\n${name}-${n}`),
     ...only(hasParts, '#EXT-X-PART:DURATION=0.5,URI="a"', '#EXT-X-PART:DURATION=0.45,URI="b"'),
-    ...only(hasParts, HINT, ...others.map(reportOf)),
+    ...only(hasParts, HINT),
+    ...only(kind === 'live', ...others.map(reportOf)),
     ...only(kind === 'vod', '#EXT-X-ENDLIST'),
   ].join('\n');
 }
@@ -109,7 +110,7 @@ const CASES = {
   ],
   'RFC 8': ['vod', ['low', 'VERSION:6', 'VERSION:5']],
   'RFC B.1: a playlist': ['live', ['low', HINT, '']],
-  'RFC B.1: playlists': ['live', ['high', reportOf('low'), '']],
+  'RFC B.1: playlists': ['live', ['keys', reportOf('low'), '']],
   'Apple 1.26': ['vod', ['master', 'AVERAGE-BANDWIDTH=500000', 'AVERAGE-BANDWIDTH=400000']],
   'Apple 1.27': ['vod', enlarged],
   'Apple 1.29': ['live', enlarged],

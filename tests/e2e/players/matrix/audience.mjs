@@ -1,7 +1,7 @@
 // Seven unmodified players that watch one video together: a row of the matrix.
 import { until } from '../../lib/cluster.mjs';
 import { IN_BROWSER, startBrowser } from './browser.mjs';
-import { assertCell } from './checks.mjs';
+import { assertCell, showsEnd } from './checks.mjs';
 import { ON_DESKTOP, startDesktop } from './desktop.mjs';
 import { Viewing } from './viewing.mjs';
 
@@ -34,7 +34,10 @@ class Audience {
   /** Waits for the end, and checks each cell. checks.mjs describes `expected`. */
   async assertPlayed(expected) {
     const { t, wantsLowest, bugs } = this;
-    await this.until('the end', ({ isOver }) => isOver);
+    const isAtEnd = (viewing) =>
+      viewing.isOver ||
+      (bugs[viewing.player]?.mayStayOpen && showsEnd(viewing, expected.lastFrame));
+    await this.until('the end', isAtEnd);
     for (const viewing of this.viewings) {
       const { player } = viewing;
       console.log(`${t.name}: ${viewing}`);

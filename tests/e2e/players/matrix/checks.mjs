@@ -14,6 +14,8 @@ function isSubsequence(some, all) {
   return found === some.length;
 }
 
+export const showsEnd = ({ frames }, lastFrame) => frames.at(-1) >= lastFrame - FRAMES_UNSHOWN;
+
 /** Chromium's native HLS has no menu of qualities. */
 export const hasLowest = ({ player, lines }) => player === 'native' || lines.has(LOW_LINES);
 
@@ -39,7 +41,7 @@ export function assertCell(viewing, expected, bug = {}) {
   if (bug.mayHang) return;
 
   check(!missed, `never reaches ${missed}`);
-  check(viewing.isOver, 'does not end');
+  check(viewing.isOver || bug.mayStayOpen, 'does not end');
   check(
     errors.every((error) => bug.reports?.test(error)),
     'reports an error',
@@ -49,5 +51,5 @@ export function assertCell(viewing, expected, bug = {}) {
 
   for (const span of spans) check(span.some(isShown), `misses the segments ${span}`);
   check(isSubsequence(spans.flat().map(toneOf), tones), 'misses audio');
-  check(frames.at(-1) >= lastFrame - FRAMES_UNSHOWN, `ends before frame ${lastFrame}`);
+  check(showsEnd(viewing, lastFrame), `ends before frame ${lastFrame}`);
 }

@@ -16,7 +16,7 @@
 #define N_SEGMENTS 12
 static struct playlist_part parts[5];
 static struct playlist_segment segments[N_SEGMENTS];
-static const struct playlist_report REPORTS[] = {{"360p.m3u8", 111, 1}};
+static const struct playlist_report REPORTS[] = {{"360p.m3u8", 111, 1, false}};
 static struct playlist_media live;
 
 static int setup(void **state)
@@ -169,6 +169,18 @@ static void live__hints_part_zero_after_a_complete_segment(void **state)
     (void)state;
     live.n_segments = N_SEGMENTS - 1;
     assert_true(has(&live, "TYPE=PART,URI=\"00000000000000ab/source/part-111.0.m4s\""));
+}
+
+static void live__hints_an_init_segment_that_changes(void **state)
+{
+    (void)state;
+    live.n_segments = N_SEGMENTS - 1;
+    live.knows_next_init = true;
+    assert_false(has(&live, "TYPE=MAP"));
+    live.next_init = 1;
+    assert_true(has(&live, "HINT:TYPE=MAP,URI=\"00000000000000ab/source/init-1.mp4\"\n"));
+    live.knows_next_init = false;
+    assert_false(has(&live, "TYPE=MAP"));
 }
 
 static void live__delta_update_skips_segments_older_than_six_targets(void **state)
@@ -347,6 +359,7 @@ int main(void)
         TEST(live__names_parts_only_within_three_targets_of_the_edge),
         TEST(live__names_all_parts_of_a_long_segment_that_grows),
         TEST(live__hints_part_zero_after_a_complete_segment),
+        TEST(live__hints_an_init_segment_that_changes),
         TEST(live__delta_update_skips_segments_older_than_six_targets),
         TEST(live__delta_update_of_a_short_playlist_is_the_full_one),
         TEST(live__marks_a_discontinuity_with_map_and_time),

@@ -72,6 +72,30 @@ static void live_text__lasts_as_long_as_its_stream(void **state)
     (void)get("live-en.m3u8", 404);
 }
 
+static void live_text__is_reported_and_reports(void **state)
+{
+    (void)state;
+    commit_part(0, 4, 0, false);
+    assert_has(get("source.m3u8", 200), "REPORT:URI=\"live-en.m3u8\",LAST-MSN=3\n");
+    assert_has(get("split/source.m3u8", 200), "REPORT:URI=\"../live-en.m3u8\",LAST-MSN=3\n");
+    const char *text = get("live-en.m3u8", 200);
+    assert_has(text, "REPORT:URI=\"source.m3u8\",LAST-MSN=4,LAST-PART=0\n");
+    assert_false(has(text, "URI=\"live-en"));
+    assert_has(get("source.iframes.m3u8", 200), "REPORT:URI=\"source.m3u8\"");
+    assert_false(has(get("live-en.tv.m3u8", 200), "REPORT"));
+}
+
+static void playlists_without_parts__have_delta_updates(void **state)
+{
+    (void)state;
+    feed_segments(&f, 0, 4, 8);
+    assert_false(has(get("live-en.m3u8", 200), "#EXT-X-SKIP"));
+    assert_has(get("live-en.m3u8?_HLS_skip=YES", 200), "#EXT-X-SKIP");
+    assert_has(get("source.iframes.m3u8?_HLS_skip=YES", 200), "#EXT-X-SKIP");
+    assert_false(has(get("source.iframes.m3u8", 200), "#EXT-X-SKIP"));
+    assert_false(has(get("live-en.tv.m3u8?_HLS_skip=YES", 200), "#EXT-X-SKIP"));
+}
+
 static bool pushes(struct instant_cues *cues, const char *text)
 {
     size_t n = 0;
@@ -121,6 +145,8 @@ int main(void)
 #define T(test) cmocka_unit_test_setup_teardown(test, begin, edge_teardown)
     const struct CMUnitTest tests[] = {
         T(live_text__lasts_as_long_as_its_stream),
+        T(live_text__is_reported_and_reports),
+        T(playlists_without_parts__have_delta_updates),
         T(cue__is_served_only_with_its_broadcast),
         T(settled_text__is_rendered_once),
     };

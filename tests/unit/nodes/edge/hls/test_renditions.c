@@ -416,6 +416,25 @@ static void recording__lists_a_rendition_that_has_rarely_paused(void **state)
     assert_true(count_of(text, "source/seg-") == 5 && count_of(text, "360p/seg-") == 45);
 }
 
+static void reports__name_the_urls_of_a_master_playlist_with_audio_tracks(void **state)
+{
+    static char names[][8] = {"audio", "audio1"};
+    (void)state;
+    feed_live(&f);
+    for (uint32_t i = 0; i < 2; i++) {
+        Weir__RenditionStart m = feed_start_of(&f, 2 + i, 0);
+        m.name = names[i];
+        m.width = m.height = 0;
+        assert_int_equal(feed_message(&f, &m.base), VERDICT_OK);
+        name_segments(2 + i, 0, 1, 1000);
+    }
+    name_segments(0, 0, 1, 1000);
+    assert_has(get("master.m3u8", 200), "\nsplit/source.m3u8\n");
+    assert_has(get("split/source.m3u8", 200), "REPORT:URI=\"../audio1.m3u8\"");
+    assert_has(get("source.m3u8", 200), "REPORT:URI=\"audio1.m3u8\"");
+    assert_has(get("audio.m3u8", 200), "REPORT:URI=\"split/source.m3u8\"");
+}
+
 static void recording__omits_further_sound_without_the_first_track(void **state)
 {
     static char names[][8] = {"audio", "audio1"};
@@ -445,6 +464,7 @@ int main(void)
         TEST(paused_rendition__that_resumes_slowly_is_held),
         TEST(paused_rendition__is_held_until_it_has_the_segments_of_the_source),
         TEST(paused_rendition__ends_when_the_next_worker_does_not_declare_it),
+        TEST(reports__name_the_urls_of_a_master_playlist_with_audio_tracks),
         TEST(master__has_the_bandwidth_of_the_listed_segments),
         TEST(master__lists_only_continuing_renditions),
         TEST(playlist__of_an_ending_rendition_refers_viewers_to_another),
