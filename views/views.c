@@ -5,6 +5,7 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "base/fiber/fiber.h"
 #include "views/priv.h"
 #include "views/rules.h"
 #include "views/store/edit.h"
@@ -401,12 +402,14 @@ int view_read_begin(struct view_partition *p, struct fold_txn **ret_txn)
     txn_init(txn, p->views, p->topic, p->partition);
     arena_init(&txn->own);
     txn->arena = &txn->own;
+    fiber_forbid_waits();
     *ret_txn = txn;
     return 0;
 }
 
 void views_read_end(struct fold_txn *txn)
 {
+    fiber_allow_waits();
     arena_close(&txn->own);
     free(txn);
 }

@@ -104,7 +104,7 @@ bool api_gate(struct api_request *req, enum gate_kind kind, const char *text)
     return !req->answered;
 }
 
-/* --- Steps --- */
+/* --- From the credential to the handler --- */
 
 /* A channel that is suspended or closed can only be read and emptied. */
 static void check_channel_state(struct api_request *req)
@@ -121,7 +121,7 @@ static void check_channel_state(struct api_request *req)
     }
 }
 
-static void run_first_step(struct api_request *req)
+static void run_handler(struct api_request *req)
 {
     static const enum view_topic topics[] = {[WITH_PRIVATE] = VIEW_PRIVATE,
                                              [WITH_ACCOUNTS] = VIEW_ACCOUNTS,
@@ -131,10 +131,10 @@ static void run_first_step(struct api_request *req)
     if (req->ex == NULL) {
         return;
     }
-    API_STEPS(req, e->run);
     if (e->catch_up != NO_CATCH_UP) {
         api_catch_up(req, topics[e->catch_up], e->catch_up == WITH_PRIVATE ? NULL : req->name);
     }
+    api_run(req, e->run);
 }
 
 static void require_private(struct api_request *req)
@@ -153,15 +153,19 @@ static void run_endpoint(struct api_request *req)
     if (endpoint_takes_json(e)) {
         api_parse_body(req);
     }
-    req->state = NULL;
-    API_STEPS(req, require_private, check_channel_state, channel_require_watcher,
-              api_limit_endpoint, shared_bans_ask, staff_check_reason, run_first_step);
     if (strcmp(e->method, "GET") != 0) {
-        API_STEPS(req, api_await_rules);
+        api_await_rules(req);
     }
+    api_run(req, require_private);
+    api_run(req, check_channel_state);
+    api_run(req, channel_require_watcher);
+    api_run(req, api_limit_endpoint);
+    api_run(req, shared_bans_ask);
+    api_run(req, staff_check_reason);
+    api_run(req, run_handler);
 }
 
-static void check_right(struct api_request *req)
+static bool check_right(struct api_request *req)
 {
     enum api_right right = req->endpoint->right;
     const char *channel = is_of_channel(right) ? req->name : "";
@@ -175,6 +179,7 @@ static void check_right(struct api_request *req)
                   req->who.user, api_right_name(right), is_of_channel(right) ? " in " : "",
                   channel);
     }
+    return !req->answered;
 }
 
 static void refuse_login(struct api_request *req, const char *text)
@@ -183,9 +188,8 @@ static void refuse_login(struct api_request *req, const char *text)
     api_error(req, 401, "unauthorized", "%s", problem != NULL ? problem : text);
 }
 
-static void identify(struct api_request *req)
+static bool identify(struct api_request *req, const struct pass *credential)
 {
-    const struct pass *credential = req->state;
     const char *token = credential->token, *scope = scope_of(req->endpoint->right);
     struct account_identity id;
     int rc = pass_find_user(req->views, credential, &id);
@@ -193,7 +197,7 @@ static void identify(struct api_request *req)
         refuse_login(req, "this log-in or token has ended; log in again");
     }
     if (!api_check(req, rc, "log-in")) {
-        return;
+        return false;
     }
     req->who.since_ms = id.issued_ms;
     req->who.session = account_has_scope(&id, ACCOUNT_SESSION);
@@ -207,15 +211,16 @@ static void identify(struct api_request *req)
     } else if (pass_is_limited(credential) && !endpoint_takes_pass(req->endpoint)) {
         api_error(req, 403, PASS_REFUSAL_CODE, PASS_REFUSAL_TEXT);
     }
+    return !req->answered;
 }
 
-static void authenticate(struct api_request *req)
+static bool authenticate(struct api_request *req)
 {
-    struct pass *credential = api_state(req, sizeof(*credential));
-    char user[NAME_LEN_MAX + 1];
+    struct pass *credential = api_alloc(req, sizeof(*credential));
+    char user[NAME_LEN_MAX + 1] = "";
     bool changes = strcmp(req->endpoint->method, "GET") != 0;
     if (credential == NULL) {
-        return;
+        return false;
     }
     if (!api_credential(req, credential)) {
         refuse_login(req, "log in first, or send a token");
@@ -224,14 +229,16 @@ static void authenticate(struct api_request *req)
         api_error(req, 403, "wrong_origin", "requests with a cookie must come from this site");
     } else if (!account_token_user(credential->token, user)) {
         api_error(req, 401, "unauthorized", "this is no token of this site");
-    } else {
-        API_STEPS(req, identify, check_right, run_endpoint);
-        api_catch_up(req, VIEW_ACCOUNTS, user);
-        /* Users see what they changed on another node. */
-        if (req->endpoint->right == API_USER && !req->endpoint->ignores_private) {
-            api_catch_up(req, VIEW_PRIVATE, NULL);
-        }
     }
+    if (req->answered) {
+        return false;
+    }
+    api_start_catch_up(req, VIEW_ACCOUNTS, user);
+    /* Users see what they changed on another node. */
+    if (req->endpoint->right == API_USER && !req->endpoint->ignores_private) {
+        api_start_catch_up(req, VIEW_PRIVATE, NULL);
+    }
+    return api_await(req, "views") && identify(req, credential) && check_right(req);
 }
 
 /* With the secret, or without anything that could be checked later. */
@@ -252,25 +259,28 @@ static bool admit(void *role, const struct endpoint *e, struct http_exchange *ex
 
 /* A change may name a user or channel that another node has just created. Some changes must work
  * without a quorum, so a failure to catch up does not refuse it. */
-static void begin_with_secret(struct api_request *req)
+static bool accept_secret(struct api_request *req)
 {
     req->who.role = ACCOUNT_OPERATOR;
-    if (strcmp(req->endpoint->method, "GET") == 0) {
-        run_endpoint(req);
-        return;
+    return strcmp(req->endpoint->method, "GET") == 0 ||
+           api_try_catch_up(req, VIEW_ACCOUNTS, req->name);
+}
+
+static bool learn_who_asks(struct api_request *req)
+{
+    if (req->endpoint->right == API_ANYONE) {
+        return true;
     }
-    API_STEPS(req, run_endpoint);
-    api_try_catch_up(req, VIEW_ACCOUNTS, req->name);
+    if (needs_secret(req->node, req->endpoint, req->ex)) { /* `admit` has checked it */
+        return accept_secret(req);
+    }
+    return authenticate(req);
 }
 
 static void begin(struct api_request *req)
 {
-    if (req->endpoint->right == API_ANYONE) {
+    if (learn_who_asks(req)) {
         run_endpoint(req);
-    } else if (needs_secret(req->node, req->endpoint, req->ex)) { /* `admit` has checked it */
-        begin_with_secret(req);
-    } else {
-        authenticate(req);
     }
 }
 

@@ -20,6 +20,11 @@ uint32_t api_step_partitions(const struct api_request *req, const struct api_hom
     return step->is_of_ledger ? MIN(n, views_partitions(req->views, VIEW_LEDGER)) : n;
 }
 
+bool api_is_at_home(const struct api_request *req)
+{
+    return req->home_step != NULL;
+}
+
 bool api_covers(const struct api_request *req, const char *channel)
 {
     return req->home_step == NULL ||
@@ -72,14 +77,14 @@ static void catch_up(struct api_request *req)
     if (step->freshness == FRESH_AS_IT_IS) {
         return;
     }
-    api_catch_up(req, VIEW_LEDGER, NULL);
+    api_start_catch_up(req, VIEW_LEDGER, NULL);
     if (!step->is_of_ledger) {
-        api_catch_up(req, VIEW_LIFECYCLE, NULL);
-        api_catch_up(req, VIEW_CHAT, NULL);
+        api_start_catch_up(req, VIEW_LIFECYCLE, NULL);
+        api_start_catch_up(req, VIEW_CHAT, NULL);
     }
     if (step->freshness == FRESH_ACCOUNTS) {
-        api_catch_up(req, VIEW_ACCOUNTS, NULL);
-        api_catch_up(req, VIEW_PRIVATE, NULL);
+        api_start_catch_up(req, VIEW_ACCOUNTS, NULL);
+        api_start_catch_up(req, VIEW_PRIVATE, NULL);
     }
 }
 
@@ -127,10 +132,8 @@ static int parse_query(json_t *query, char *text)
     return 0;
 }
 
-static void begin(struct api_request *req)
+static void take_message(struct api_request *req, const Weir__ApiStepRequest *m)
 {
-    const Weir__ApiStepRequest *m = req->state;
-    req->state = NULL;
     req->n_partitions = m->topic_partitions == CALL_ANY_HOME
                             ? api_step_partitions(req, req->home_step)
                             : m->topic_partitions;
@@ -148,13 +151,22 @@ static void begin(struct api_request *req)
     req->query = api_own_json(req, query);
     (void)api_check(req, rc, "query");
     api_prepare(req, 200, json_object());
-    API_STEPS(req, require_home, catch_up, require_home, run_step, require_home, reply_if_large);
+}
+
+static void run_at_home(struct api_request *req)
+{
+    api_run(req, require_home);
+    api_run(req, catch_up);
+    api_run(req, require_home);
+    api_run(req, run_step);
+    api_run(req, require_home);
+    api_run(req, reply_if_large);
 }
 
 static void serve(void *api, struct incoming *in, const void *message)
 {
-    Weir__ApiStepRequest request = *(const Weir__ApiStepRequest *)message;
-    const struct api_home_step *step = step_named(request.step);
+    const Weir__ApiStepRequest *request = message;
+    const struct api_home_step *step = step_named(request->step);
     if (step == NULL) {
         call_fail(in, CALL_NOT_SERVED);
         return;
@@ -167,8 +179,8 @@ static void serve(void *api, struct incoming *in, const void *message)
     req->incoming = in;
     req->is_local_step = call_is_local(in);
     req->home_step = step;
-    req->state = &request;
-    api_request_start(req, begin);
+    take_message(req, request);
+    api_request_start(req, run_at_home);
 }
 
 /* After 421 or 503, the caller tries the next home. A later refusal must not hide an unknown

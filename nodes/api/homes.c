@@ -25,12 +25,13 @@ struct step_result {
 };
 
 struct step_calls {
+    struct api_request *req;
     Weir__ApiStepRequest request;
     char target[TARGET_MAX];
     enum use use;
     bool may_have_run; /* at a home that has not replied */
     json_t *answers;
-    uint32_t n_results, n_parsed;
+    uint32_t n_results;
     struct step_result results[]; /* one, or by partition */
 };
 
@@ -39,8 +40,8 @@ struct step_calls {
 static void note_reply(void *data, uint32_t index, int rc, const void *message)
 {
     const Weir__ApiStepReply *reply = message;
-    struct api_request *req = data;
-    struct step_calls *s = req->step_calls;
+    struct step_calls *s = data;
+    struct api_request *req = s->req;
     struct step_result *result = &s->results[index];
     bool is_optional = s->use == USE_REACHABLE || s->use == USE_ONE_IF_REACHED;
     s->may_have_run |= rc == WEIR_EUNKNOWN;
@@ -64,59 +65,60 @@ static void note_reply(void *data, uint32_t index, int rc, const void *message)
     api_charge(req, env_now_ns(req->node->env) - reply->work_ns);
 }
 
-static void parse_replies(struct api_request *req)
+static void note_only_reply(void *data, int rc, const void *reply)
 {
-    struct step_calls *s = req->step_calls;
+    note_reply(data, 0, rc, reply);
+}
+
+/* False: the request is answered. Jobs have no client, so this can't use api_yield. */
+static bool parse_replies(struct step_calls *s)
+{
+    struct api_request *req = s->req;
     uint64_t began_ns = env_now_ns(req->node->env);
-    while (s->n_parsed < s->n_results) {
-        struct step_result *result = &s->results[s->n_parsed];
-        int rc = result->status > 0 ? json_reader_step(&result->reader) : 0;
+    for (uint32_t i = 0; i < s->n_results;) {
+        struct step_result *result = &s->results[i];
+        const int rc = result->status > 0 ? json_reader_step(&result->reader) : 0;
         if (rc < 0) {
             result->status = rc;
         } else if (rc == 0) {
-            s->n_parsed++;
+            i++;
         } else if (env_now_ns(req->node->env) - began_ns >= SCHEDULER_TURN_NS) {
-            API_STEPS(req, parse_replies);
-            api_sleep(req, 0);
-            break;
+            api_charge(req, began_ns);
+            if (!api_sleep(req, 0)) {
+                return false;
+            }
+            began_ns = env_now_ns(req->node->env);
         }
     }
     api_charge(req, began_ns);
+    return true;
 }
 
 /* `unavailable` tells a client that nothing was stored. */
-static const char *failure_code(const struct api_request *req)
+static const char *failure_code(const struct step_calls *s)
 {
-    bool is_read = req->ex != NULL && strcmp(http_method(req->ex), "GET") == 0;
-    return req->step_calls->may_have_run && !is_read ? "unknown_outcome" : "unavailable";
+    bool is_read = s->req->ex != NULL && strcmp(http_method(s->req->ex), "GET") == 0;
+    return s->may_have_run && !is_read ? "unknown_outcome" : "unavailable";
 }
 
-static void conclude(struct api_request *req)
+/* Returns the array of answers. NULL: the request is answered. */
+static json_t *conclude(struct step_calls *s)
 {
-    const struct step_calls *s = req->step_calls;
+    struct api_request *req = s->req;
+    if (req->answered || !parse_replies(s)) {
+        return NULL;
+    }
     for (uint32_t i = 0; i < s->n_results && !req->answered; i++) {
         int status = s->results[i].status;
         if (status < 0) {
-            api_error(req, 503, failure_code(req),
+            api_error(req, 503, failure_code(s),
                       "no home of partition %u answers (%s); `weir cluster` shows its nodes",
                       s->request.partition + i, error_name(status));
         } else if (status >= 300 || s->use == USE_AS_ANSWER) {
             api_reply(req, status, json_incref(json_array_get(s->answers, i)));
         }
     }
-    req->remote = s->use >= USE_ALL ? s->answers : json_array_get(s->answers, 0);
-}
-
-static void on_all_replied(void *req)
-{
-    API_STEPS(req, parse_replies, conclude);
-    api_resume(req);
-}
-
-static void on_one_replied(void *req, int rc, const void *reply)
-{
-    note_reply(req, 0, rc, reply);
-    on_all_replied(req);
+    return req->answered ? NULL : s->answers;
 }
 
 /* --- Calls --- */
@@ -160,6 +162,7 @@ static struct step_calls *prepare(struct api_request *req, const struct api_home
     if (s == NULL) {
         return NULL;
     }
+    s->req = req;
     s->use = use;
     s->answers = api_own_json(req, json_array());
     for (; s->n_results < n; s->n_results++) {
@@ -168,29 +171,31 @@ static struct step_calls *prepare(struct api_request *req, const struct api_home
         }
     }
     fill_request(req, step, s);
-    req->step_calls = s;
     return req->answered ? NULL : s;
 }
 
-static void call_one(struct api_request *req, const struct api_home_step *step, enum use use,
-                     const char *name, uint32_t partition)
+static json_t *call_one(struct api_request *req, const struct api_home_step *step, enum use use,
+                        const char *name, uint32_t partition)
 {
     struct step_calls *s = prepare(req, step, use);
-    if (s != NULL) {
-        s->request.name = message_text(name);
-        s->request.partition = partition;
-        api_call(req, NULL, &s->request.base, on_one_replied);
+    if (s == NULL) {
+        return NULL;
     }
+    s->request.name = message_text(name);
+    s->request.partition = partition;
+    api_call_with(req, NULL, &s->request.base, note_only_reply, s);
+    return json_array_get(conclude(s), 0);
 }
 
-void api_ask_home(struct api_request *req, const struct api_home_step *step, const char *channel)
+json_t *api_ask_home(struct api_request *req, const struct api_home_step *step, const char *channel)
 {
-    call_one(req, step, USE_ONE, channel, homes_partition(req->node->homes, channel));
+    return call_one(req, step, USE_ONE, channel, homes_partition(req->node->homes, channel));
 }
 
-void api_try_home(struct api_request *req, const struct api_home_step *step, const char *channel)
+json_t *api_try_home(struct api_request *req, const struct api_home_step *step, const char *channel)
 {
-    call_one(req, step, USE_ONE_IF_REACHED, channel, homes_partition(req->node->homes, channel));
+    return call_one(req, step, USE_ONE_IF_REACHED, channel,
+                    homes_partition(req->node->homes, channel));
 }
 
 /* A home's request is never handed on: the caller has the next home. */
@@ -202,7 +207,7 @@ static void hand_over(struct api_request *req, const struct api_home_step *step,
         return;
     }
     home_count_forwarded();
-    call_one(req, step, USE_AS_ANSWER, name, partition);
+    (void)call_one(req, step, USE_AS_ANSWER, name, partition);
 }
 
 bool api_hand_to_home(struct api_request *req, const struct api_home_step *step,
@@ -241,32 +246,29 @@ bool api_hand_to_directory(struct api_request *req)
 
 static bool wants_partition(void *data, uint32_t partition)
 {
-    const struct api_request *req = data;
-    return !req->answered && !req->step_calls->results[partition].is_skipped;
+    const struct step_calls *s = data;
+    return !s->req->answered && !s->results[partition].is_skipped;
 }
 
-static bool call_each(struct api_request *req, const struct api_home_step *step, enum use use)
+/* `s` may be NULL. */
+static json_t *call_each(struct step_calls *s)
 {
-    static const struct fanout_events events = {
-        .wants = wants_partition, .each = note_reply, .done = on_all_replied};
-    if (req->home_step != NULL) {
-        return false;
+    if (s == NULL) {
+        return NULL;
     }
-    const struct step_calls *s = prepare(req, step, use);
-    if (s != NULL) {
-        api_fanout(req, &s->request.base, events);
-    }
-    return true;
+    assert(!api_is_at_home(s->req));
+    const struct fanout_events events = {.data = s, .wants = wants_partition, .each = note_reply};
+    return api_fanout(s->req, &s->request.base, events) ? conclude(s) : NULL;
 }
 
-bool api_ask_partitions(struct api_request *req, const struct api_home_step *step)
+json_t *api_ask_partitions(struct api_request *req, const struct api_home_step *step)
 {
-    return call_each(req, step, USE_ALL);
+    return call_each(prepare(req, step, USE_ALL));
 }
 
-bool api_ask_reachable(struct api_request *req, const struct api_home_step *step)
+json_t *api_ask_reachable(struct api_request *req, const struct api_home_step *step)
 {
-    return call_each(req, step, USE_REACHABLE);
+    return call_each(prepare(req, step, USE_REACHABLE));
 }
 
 /* Other clients would take a part for the whole. Open pages of released versions don't send
@@ -280,17 +282,23 @@ static bool accepts_partial_list(struct api_request *req)
                          : is_own_page && api_needs_other_homes(req);
 }
 
-bool api_gather(struct api_request *req, const struct api_home_step *step)
+static enum use use_for_list(struct api_request *req)
 {
-    if (req->home_step != NULL) {
-        return false;
-    }
-    return call_each(req, step, accepts_partial_list(req) ? USE_REACHABLE : USE_ALL);
+    return accepts_partial_list(req) ? USE_REACHABLE : USE_ALL;
 }
 
-static void skip_other_partitions(struct api_request *req, const json_t *channels)
+json_t *api_gather(struct api_request *req, const struct api_home_step *step)
 {
-    struct step_calls *s = req->step_calls;
+    return call_each(prepare(req, step, use_for_list(req)));
+}
+
+static json_t *call_homes_of(struct api_request *req, const struct api_home_step *step,
+                             enum use use, const json_t *channels)
+{
+    struct step_calls *s = prepare(req, step, use);
+    if (s == NULL) {
+        return NULL;
+    }
     assert(s->n_results > 0);
     for (uint32_t i = 0; i < s->n_results; i++) {
         s->results[i].is_skipped = true;
@@ -299,22 +307,19 @@ static void skip_other_partitions(struct api_request *req, const json_t *channel
         const char *channel = json_string_value(json_array_get(channels, i));
         s->results[homes_partition(req->node->homes, channel) % s->n_results].is_skipped = false;
     }
+    return call_each(s);
 }
 
-void api_ask_homes_of(struct api_request *req, const struct api_home_step *step,
-                      const json_t *channels)
+json_t *api_ask_homes_of(struct api_request *req, const struct api_home_step *step,
+                         const json_t *channels)
 {
-    if (api_gather(req, step) && !req->answered) {
-        skip_other_partitions(req, channels);
-    }
+    return call_homes_of(req, step, use_for_list(req), channels);
 }
 
-void api_try_homes_of(struct api_request *req, const struct api_home_step *step,
-                      const json_t *channels)
+json_t *api_try_homes_of(struct api_request *req, const struct api_home_step *step,
+                         const json_t *channels)
 {
-    if (api_ask_reachable(req, step) && !req->answered) {
-        skip_other_partitions(req, channels);
-    }
+    return call_homes_of(req, step, USE_REACHABLE, channels);
 }
 
 bool api_needs_other_homes(const struct api_request *req)
@@ -327,11 +332,11 @@ bool api_needs_other_homes(const struct api_request *req)
     return false;
 }
 
-json_t *api_joined(const struct api_request *req, const char *member)
+json_t *api_joined(const json_t *answers, const char *member)
 {
     json_t *all = json_array();
-    for (size_t i = 0; all != NULL && i < json_array_size(req->remote); i++) {
-        json_t *part = json_object_get(json_array_get(req->remote, i), member);
+    for (size_t i = 0; all != NULL && i < json_array_size(answers); i++) {
+        json_t *part = json_object_get(json_array_get(answers, i), member);
         if (part != NULL && json_array_extend(all, part) != 0) {
             json_decref(all);
             return NULL;
@@ -370,21 +375,22 @@ static int add_joined(struct api_list *list)
 }
 
 /* A partition with more items has sent a whole page, so no item of a later one is listed. */
-void api_list_answers(struct api_request *req, const char *what, const char *second)
+void api_list_answers(struct api_request *req, const json_t *answers, const char *what,
+                      const char *second)
 {
-    struct joined_list *joined = api_alloc(req, sizeof(*joined));
-    json_t *items = api_own_json(req, api_joined(req, what));
+    json_t *items = api_own_json(req, api_joined(answers, what));
     (void)api_check(req, items != NULL ? 0 : WEIR_ENOMEM, what);
-    struct api_list *list = api_list_paged(req, what, add_joined);
+    struct api_list *list = api_list_new_paged(req, what, add_joined);
     if (list == NULL) {
         return;
     }
-    *joined = (struct joined_list){.items = items, .second = second};
-    for (size_t i = 0; i < json_array_size(req->remote); i++) {
-        const json_t *next = json_object_get(json_array_get(req->remote, i), "next");
-        joined->has_more = joined->has_more || json_is_string(next);
+    struct joined_list joined = {.items = items, .second = second};
+    for (size_t i = 0; i < json_array_size(answers); i++) {
+        const json_t *next = json_object_get(json_array_get(answers, i), "next");
+        joined.has_more = joined.has_more || json_is_string(next);
     }
-    list->state = joined;
+    list->state = &joined;
+    api_list_send(list);
 }
 
 static int add_nothing(struct api_list *list)

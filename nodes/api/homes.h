@@ -45,6 +45,8 @@ extern const struct api_home_step home_follows, home_erase_follows, home_clear_c
 void api_serve_steps(struct api *api);
 /* Replies to the request's call, if it has one. Takes the reference; NULL: out of memory. */
 void api_end_call(struct api_request *req, int status, struct http_body *body);
+/* True for the request that a step runs in. */
+bool api_is_at_home(const struct api_request *req);
 /* 0: not known yet. */
 uint32_t api_step_partitions(const struct api_request *req, const struct api_home_step *step);
 /* True: the step goes on with this node's views, though they could not catch up. */
@@ -56,11 +58,14 @@ bool api_covers_partition(const struct api_request *req, enum view_topic topic, 
 
 /* --- One home. Its error, or 503 if none is reached, is the request's answer --- */
 
-/* The next step finds the answer in req->remote. At the home, req->name is the channel. */
-void api_ask_home(struct api_request *req, const struct api_home_step *step, const char *channel);
-/* The same, but if none is reached, the request goes on, and req->remote is null. */
-void api_try_home(struct api_request *req, const struct api_home_step *step, const char *channel);
-/* True: this node does not serve the channel, and the step at a home answers the request. */
+/* Returns the step's answer, which belongs to the request. NULL: the request is answered. At the
+ * home, req->name is the channel. */
+json_t *api_ask_home(struct api_request *req, const struct api_home_step *step,
+                     const char *channel);
+/* The same, but if none is reached, it returns JSON's null. */
+json_t *api_try_home(struct api_request *req, const struct api_home_step *step,
+                     const char *channel);
+/* True: this node does not serve the channel, and the step at a home has answered the request. */
 bool api_hand_to_home(struct api_request *req, const struct api_home_step *step,
                       const char *channel);
 /* The same for a partition of a topic. */
@@ -72,30 +77,32 @@ bool api_hand_to_directory(struct api_request *req);
 
 /* --- One home of each partition ---
  *
- * False: this is a home's request already. The caller does the work.
- * True: the next step finds the answers in the array req->remote, by partition. */
+ * These return an array of the answers, by partition, which belongs to the request. NULL: the
+ * request is answered. A request that is at a home does the work itself instead. */
 
 /* All partitions are asked. If one has failed, the request is then answered with its error. */
-bool api_ask_partitions(struct api_request *req, const struct api_home_step *step);
+json_t *api_ask_partitions(struct api_request *req, const struct api_home_step *step);
 /* A partition without a home that answers is null, and sets req->is_incomplete. */
-bool api_ask_reachable(struct api_request *req, const struct api_home_step *step);
+json_t *api_ask_reachable(struct api_request *req, const struct api_home_step *step);
 #define PARTIAL_FIELD OPTIONAL("partial", INTEGER, .max = 1)
 /* For a list: api_ask_reachable if the client expects `incomplete`, else api_ask_partitions. */
-bool api_gather(struct api_request *req, const struct api_home_step *step);
+json_t *api_gather(struct api_request *req, const struct api_home_step *step);
 /* The same for only the partitions of these channels. */
-void api_ask_homes_of(struct api_request *req, const struct api_home_step *step,
-                      const json_t *channels);
+json_t *api_ask_homes_of(struct api_request *req, const struct api_home_step *step,
+                         const json_t *channels);
 /* The same, always as api_ask_reachable. */
-void api_try_homes_of(struct api_request *req, const struct api_home_step *step,
-                      const json_t *channels);
+json_t *api_try_homes_of(struct api_request *req, const struct api_home_step *step,
+                         const json_t *channels);
 /* For a paged list whose cursor is the member `channel` of an item, and then "/" and the
- * member `second`, unless that is NULL. The first call is for the next step. The step at the homes
- * makes its list as usual, calls the second, and leaves out what it does not cover. */
+ * member `second`, unless that is NULL. The first function sends the list of those answers. The
+ * step at the homes makes its list as usual, calls the second, and leaves out what it does not
+ * cover. */
 struct api_list;
-void api_list_answers(struct api_request *req, const char *what, const char *second);
+void api_list_answers(struct api_request *req, const json_t *answers, const char *what,
+                      const char *second);
 void api_list_in_partition(struct api_list *list);
 /* Moves the arrays `member` of those answers into one. NULL: out of memory. */
-json_t *api_joined(const struct api_request *req, const char *member);
+json_t *api_joined(const json_t *answers, const char *member);
 /* Those calls cost other nodes some work. */
 bool api_needs_other_homes(const struct api_request *req);
 

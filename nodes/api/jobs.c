@@ -29,15 +29,22 @@ struct run {
     bool is_done;
 };
 
-void api_job_request(struct api_request *req, const struct api_job *job, const char *name,
-                     uint64_t id, uint32_t wait_ms)
+void api_start_job_request(struct api_request *req, const struct api_job *job, const char *name,
+                           uint64_t id, uint32_t wait_ms)
 {
     Weir__TaskStep m = WEIR__TASK_STEP__INIT;
     m.broadcast_id = id;
     m.kind = job->kind;
     m.step = TASK_REQUEST;
     m.wait_ms = wait_ms;
-    api_submit(req, "task", VIEW_LIFECYCLE, name, &m.base, ACCEPT(EXISTS));
+    api_start_submit(req, "task", VIEW_LIFECYCLE, name, &m.base, ACCEPT(EXISTS));
+}
+
+bool api_job_request(struct api_request *req, const struct api_job *job, const char *name,
+                     uint64_t id, uint32_t wait_ms)
+{
+    api_start_job_request(req, job, name, id, wait_ms);
+    return api_await(req, "record");
 }
 
 /* --- One run --- */
@@ -51,17 +58,11 @@ static void on_request_freed(void *data)
     task_end(t, is_done ? 0 : WEIR_EUNAVAILABLE);
 }
 
-static void note_done(struct api_request *req)
-{
-    struct run *run = req->task->state;
-    run->is_done = true;
-}
-
-static void begin(struct api_request *req)
+static void run_job(struct api_request *req)
 {
     const struct job_queue *q = req->task->owner;
-    API_STEPS(req, q->job->run, note_done);
-    (void)api_own(req, req->task, on_request_freed);
+    struct run *run = req->task->state;
+    run->is_done = api_run(req, q->job->run);
 }
 
 static void start(struct task *t)
@@ -77,10 +78,11 @@ static void start(struct task *t)
     req->task = t;
     req->who.role = ACCOUNT_OPERATOR;
     memcpy(req->name, t->channel, sizeof(req->name));
-    api_request_start(req, begin);
+    (void)api_own(req, t, on_request_freed);
+    api_request_start(req, run_job);
 }
 
-/* No further step runs, so the request ends with its present waits. */
+/* Further operations are refused, so the request ends with its present ones. */
 static void abort_run(struct task *t)
 {
     const struct run *run = t->state;

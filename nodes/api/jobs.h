@@ -1,6 +1,6 @@
-/* Jobs: tasks (nodes/runtime/task_queue.h) whose work is the steps of a request. The request has no
- * client, and an operator's rights. req->name is the task's channel. An answer before the last step
- * is a failure, and the job runs again. Loop thread. */
+/* Jobs: tasks (nodes/runtime/task_queue.h) whose work is the handler of a request. The request has
+ * no client, and an operator's rights. req->name is the task's channel. An answer before the handler
+ * has returned is a failure, and the job runs again. Loop thread. */
 #ifndef NODES_API_JOBS_H
 #define NODES_API_JOBS_H
 
@@ -11,7 +11,7 @@ struct api_job {
     enum task_kind kind;
     api_step run;
     bool writes_outside;   /* as in struct task_work */
-    bool ends_with_answer; /* 200 before the last step is a success, too */
+    bool ends_with_answer; /* such an answer with 200 is a success, too */
     /* For a job that follows from other state; both are NULL for one that is requested. */
     int (*offer)(struct api *api, struct task_queue *queue);
     bool (*is_needed)(struct api *api, const struct task *task);
@@ -26,7 +26,9 @@ int api_jobs_new(struct api *api, struct api_jobs **ret_jobs, struct error *err)
 void api_jobs_stop(struct api_jobs *jobs); /* may be NULL; the role frees it later */
 
 /* Submits the record that makes a job run after `wait_ms`. */
-void api_job_request(struct api_request *req, const struct api_job *job, const char *name,
+bool api_job_request(struct api_request *req, const struct api_job *job, const char *name,
                      uint64_t id, uint32_t wait_ms);
+void api_start_job_request(struct api_request *req, const struct api_job *job, const char *name,
+                           uint64_t id, uint32_t wait_ms);
 
 #endif

@@ -218,8 +218,8 @@ static void reserve(struct api_request *req, enum api_limit limit, const char *s
     submit_reservation(r);
 }
 
-void api_limit_rate(struct api_request *req, enum api_limit limit, const char *subject,
-                    const char *item)
+void api_start_limit_rate(struct api_request *req, enum api_limit limit, const char *subject,
+                          const char *item)
 {
     char random[17];
     Weir__Reservation m = WEIR__RESERVATION__INIT;
@@ -231,7 +231,14 @@ void api_limit_rate(struct api_request *req, enum api_limit limit, const char *s
     reserve(req, limit, subject, m);
 }
 
-void api_limit_client(struct api_request *req, enum api_limit limit)
+bool api_limit_rate(struct api_request *req, enum api_limit limit, const char *subject,
+                    const char *item)
+{
+    api_start_limit_rate(req, limit, subject, item);
+    return api_await(req, "limit");
+}
+
+void api_start_limit_client(struct api_request *req, enum api_limit limit)
 {
     char key[17];
     bool loopback = true;
@@ -240,12 +247,18 @@ void api_limit_client(struct api_request *req, enum api_limit limit)
     if (req->ex == NULL) { /* else a disconnect would avoid the limit */
         refuse(req, limit, limits[limit].max, 0);
     } else if (!loopback) {
-        api_limit_rate(req, limit, key, NULL);
+        api_start_limit_rate(req, limit, key, NULL);
     }
 }
 
-void api_limit_count(struct api_request *req, enum api_limit limit, const char *subject,
-                     const char *item, const json_t *present, uint32_t max)
+bool api_limit_client(struct api_request *req, enum api_limit limit)
+{
+    api_start_limit_client(req, limit);
+    return api_await(req, "limit");
+}
+
+void api_start_limit_count(struct api_request *req, enum api_limit limit, const char *subject,
+                           const char *item, const json_t *present, uint32_t max)
 {
     char *names[RESERVATIONS_MAX];
     Weir__Reservation m = WEIR__RESERVATION__INIT;
@@ -266,12 +279,26 @@ void api_limit_count(struct api_request *req, enum api_limit limit, const char *
     reserve(req, limit, subject, m);
 }
 
-void api_limit_release(struct api_request *req, enum api_limit limit, const char *subject,
-                       const char *item)
+bool api_limit_count(struct api_request *req, enum api_limit limit, const char *subject,
+                     const char *item, const json_t *present, uint32_t max)
+{
+    api_start_limit_count(req, limit, subject, item, present, max);
+    return api_await(req, "limit");
+}
+
+void api_start_limit_release(struct api_request *req, enum api_limit limit, const char *subject,
+                             const char *item)
 {
     Weir__Reservation m = WEIR__RESERVATION__INIT;
     m.item = message_text(item);
     reserve(req, limit, subject, m);
+}
+
+bool api_limit_release(struct api_request *req, enum api_limit limit, const char *subject,
+                       const char *item)
+{
+    api_start_limit_release(req, limit, subject, item);
+    return api_await(req, "limit");
 }
 
 void api_limit_endpoint(struct api_request *req)

@@ -53,18 +53,25 @@ enum api_limit {
 
 /* A rate. `subject` is any text; only a keyed hash of it is stored. A repeated `item` counts once;
  * NULL: each request counts. */
-void api_limit_rate(struct api_request *req, enum api_limit limit, const char *subject,
+bool api_limit_rate(struct api_request *req, enum api_limit limit, const char *subject,
                     const char *item);
+void api_start_limit_rate(struct api_request *req, enum api_limit limit, const char *subject,
+                          const char *item);
 /* The same for the client's address, unless that is this machine: it may be a proxy for
  * everybody. */
-void api_limit_client(struct api_request *req, enum api_limit limit);
+bool api_limit_client(struct api_request *req, enum api_limit limit);
+void api_start_limit_client(struct api_request *req, enum api_limit limit);
 /* A number of things. `present` lists those that exist, as texts or as objects with an `id`. */
-void api_limit_count(struct api_request *req, enum api_limit limit, const char *subject,
+bool api_limit_count(struct api_request *req, enum api_limit limit, const char *subject,
                      const char *item, const json_t *present, uint32_t max);
+void api_start_limit_count(struct api_request *req, enum api_limit limit, const char *subject,
+                           const char *item, const json_t *present, uint32_t max);
 /* For a thing that is deleted. */
-void api_limit_release(struct api_request *req, enum api_limit limit, const char *subject,
+bool api_limit_release(struct api_request *req, enum api_limit limit, const char *subject,
                        const char *item);
-/* A step: the rate that applies to all requests to this endpoint, if it has one. */
+void api_start_limit_release(struct api_request *req, enum api_limit limit, const char *subject,
+                             const char *item);
+/* The rate that applies to all requests to this endpoint, if it has one. */
 void api_limit_endpoint(struct api_request *req);
 
 #endif

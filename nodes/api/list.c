@@ -194,30 +194,30 @@ static int ration(struct api_list *l)
     return 0;
 }
 
-static void make_slice(struct api_request *req)
+/* False: the list is finished, or has failed. */
+static bool make_slice(struct api_list *l)
 {
-    struct api_list *l = req->state;
-    uint64_t begin_ns = env_now_ns(req->node->env);
-    bool awaited = l->shared && !list_empty(&shared_answer_of(l)->waiting);
-    if (!api_is_awaited(req) && !awaited) {
-        return;
+    struct api_request *req = l->req;
+    const uint64_t begin_ns = env_now_ns(req->node->env);
+    const bool others_wait = l->shared && !list_empty(&shared_answer_of(l)->waiting);
+    if (!api_is_awaited(req) && !others_wait) {
+        return false;
     }
     if (!api_check(req, ration(l), "long lists without `limit` or a token")) {
-        return;
+        return false;
     }
     l->left = SLICE_ITEMS;
-    int rc = l->step(l);
+    const int rc = l->step(l);
     if (!api_check(req, rc, l->what)) {
-        return;
+        return false;
     }
     if (rc == 0 || l->more) {
         finish(l);
-        return;
+        return false;
     }
     list_pack(l, PIECE_BYTES);
     api_charge(req, begin_ns);
-    API_STEPS(req, make_slice);
-    api_sleep(req, 0);
+    return true;
 }
 
 static void release_list(void *list)
@@ -259,38 +259,56 @@ bool api_begin_slices(struct api_request *req)
     return api_own(req, lists, end_slices) != NULL;
 }
 
-static void begin(struct api_request *req)
+/* Uses the answer that another request has made, or waits for it. True: this request must make
+ * it. */
+static bool must_make_shared(struct api_list *l)
 {
-    struct api_list *l = req->state;
     struct shared_answer *shared = shared_answer_of(l);
-    if (l->shared && shared->body != NULL && shared->version >= l->version) {
-        send_body(l, shared->body);
-        return;
-    }
-    if (l->shared && shared->maker != NULL) {
-        API_STEPS(req, begin);
-        if (api_wait(req)) {
+    for (;;) {
+        if (shared->body != NULL && shared->version >= l->version) {
+            send_body(l, shared->body);
+            return false;
+        }
+        if (shared->maker == NULL) {
+            return true;
+        }
+        if (api_wait(l->req)) {
             list_push_back(&shared->waiting, &l->link);
         }
-        return;
-    }
-    if (!api_begin_slices(req)) {
-        return;
-    }
-    if (l->shared) {
-        shared->maker = l;
-        l->version = req->api->lists->version;
-    }
-    if (api_own(req, l, release_list) != NULL) {
-        bytes_printf(&l->out, "{\"%s\":%s", l->what, (const char[]){l->bracket, '\0'});
-        make_slice(req);
+        if (!api_await(l->req, "list")) {
+            return false;
+        }
     }
 }
 
-struct api_list *api_list(struct api_request *req, const char *what, char bracket,
-                          api_list_step step)
+void api_list_send(struct api_list *l)
 {
-    struct api_list *l = req->answered ? NULL : api_state(req, sizeof(*l));
+    if (l == NULL || !api_await(l->req, "operations")) {
+        return;
+    }
+    struct api_request *req = l->req;
+    if ((l->shared && !must_make_shared(l)) || !api_begin_slices(req)) {
+        return;
+    }
+    if (l->shared) {
+        shared_answer_of(l)->maker = l;
+        l->version = req->api->lists->version;
+    }
+    if (api_own(req, l, release_list) == NULL) {
+        return;
+    }
+    bytes_printf(&l->out, "{\"%s\":%s", l->what, (const char[]){l->bracket, '\0'});
+    while (make_slice(l)) {
+        if (!api_sleep(req, 0)) {
+            return;
+        }
+    }
+}
+
+struct api_list *api_list_new(struct api_request *req, const char *what, char bracket,
+                              api_list_step step)
+{
+    struct api_list *l = req->answered ? NULL : api_alloc(req, sizeof(*l));
     if (l != NULL) {
         *l = (struct api_list){.req = req,
                                .views = req->views,
@@ -299,7 +317,6 @@ struct api_list *api_list(struct api_request *req, const char *what, char bracke
                                .bracket = bracket,
                                .version = req->api->lists->version};
         bytes_init(&l->out, BYTES_MAX);
-        API_STEPS(req, begin);
     }
     return l;
 }
@@ -318,7 +335,7 @@ static bool cursor_parse(const struct api_request *req, const char *after,
     return is_valid;
 }
 
-struct api_list *api_list_paged(struct api_request *req, const char *what, api_list_step step)
+struct api_list *api_list_new_paged(struct api_request *req, const char *what, api_list_step step)
 {
     static const struct field limit_field = LIMIT_FIELD(API_PAGE_MAX);
     char cursor[API_CURSOR_MAX] = "";
@@ -330,7 +347,7 @@ struct api_list *api_list_paged(struct api_request *req, const char *what, api_l
     if (after != NULL && !cursor_parse(req, after, cursor)) {
         API_MALFORMED(req, "after", "`next` of the page before was expected");
     }
-    struct api_list *l = api_list(req, what, '[', step);
+    struct api_list *l = api_list_new(req, what, '[', step);
     if (l != NULL && (limit != NULL || after != NULL)) {
         l->limit = limit != NULL ? (uint64_t)json_integer_value(limit) : API_PAGE_MAX;
         memcpy(l->cursor, cursor, sizeof(l->cursor));

@@ -57,13 +57,15 @@ struct api_list {
     struct list link;
 };
 
-/* Makes the list the request's next step and its answer; the caller may set the position first.
- * NULL: it was answered. */
-struct api_list *api_list(struct api_request *req, const char *what, char bracket,
-                          api_list_step step);
+/* A list in the request's memory. The caller may set its position, and then sends it. NULL: the
+ * request is answered, or nobody waits for it. */
+struct api_list *api_list_new(struct api_request *req, const char *what, char bracket,
+                              api_list_step step);
 /* The same for an array with the query's `limit` (1 to 1000) and `after`. With either, the answer
  * is a page whose member `next` leads to the following page. */
-struct api_list *api_list_paged(struct api_request *req, const char *what, api_list_step step);
+struct api_list *api_list_new_paged(struct api_request *req, const char *what, api_list_step step);
+/* Makes the list, which may be NULL, and answers with it. Its step function must not wait. */
+void api_list_send(struct api_list *list);
 
 /* Takes ownership of the item; NULL: out of memory. 0: continue; 1: the slice or the page is full
  * (with `more`: the item belongs to the next page); negative: failed. Return any value but 0. */

@@ -16,7 +16,6 @@ struct api_lock {
     const struct node *node;
     Weir__Reservation record;
     char subject[RESERVATION_WORD_MAX + 1], item[17];
-    uint64_t deadline_ns, pause_us;
     bool may_hold;
 };
 
@@ -30,51 +29,50 @@ static void release(void *data)
     free(lock);
 }
 
-static void try_lock(struct api_request *req);
+/* True if it has the lock now, or if the request is answered. */
+static bool try_lock(struct api_request *req, struct api_lock *lock)
+{
+    if (reservation_wait_ms(req->views, VIEW_ACCOUNTS, &lock->record, api_now_ms(req)) != 0) {
+        return false;
+    }
+    lock->may_hold = true;
+    if (!api_submit(req, "request", VIEW_ACCOUNTS, lock->subject, &lock->record.base,
+                    ACCEPT(LIMIT))) {
+        return true;
+    }
+    lock->may_hold = req->verdict == VERDICT_OK;
+    return lock->may_hold;
+}
 
 /* The pause is random, so that few of the waiting requests write a record at each release. */
-static void wait_if_taken(struct api_request *req)
+static bool await_turn(struct api_request *req, struct api_lock *lock)
 {
-    struct api_lock *lock = req->lock;
-    if (req->verdict == VERDICT_OK) {
-        return;
+    struct env *env = req->node->env;
+    const uint64_t deadline_ns = env_now_ns(env) + PATIENCE_NS;
+    uint64_t pause_us = PAUSE_US_MIN;
+    while (!try_lock(req, lock)) {
+        if (!api_is_awaited(req) || req->api->stopping || env_now_ns(env) > deadline_ns) {
+            return api_check(req, WEIR_EBUSY, "request");
+        }
+        if (!api_sleep(req, env_random_u64(env) % pause_us)) {
+            return false;
+        }
+        pause_us = MIN(2 * pause_us, PAUSE_US_MAX);
     }
-    lock->may_hold = false;
-    if (!api_is_awaited(req) || req->api->stopping ||
-        env_now_ns(req->node->env) > lock->deadline_ns) {
-        (void)api_check(req, WEIR_EBUSY, "request");
-        return;
-    }
-    API_STEPS(req, try_lock);
-    api_sleep(req, env_random_u64(req->node->env) % lock->pause_us);
-    lock->pause_us = MIN(2 * lock->pause_us, PAUSE_US_MAX);
+    return !req->answered;
 }
 
-static void try_lock(struct api_request *req)
-{
-    struct api_lock *lock = req->lock;
-    API_STEPS(req, wait_if_taken);
-    req->verdict = VERDICT_LIMIT;
-    if (reservation_wait_ms(req->views, VIEW_ACCOUNTS, &lock->record, api_now_ms(req)) == 0) {
-        lock->may_hold = true;
-        api_submit(req, "request", VIEW_ACCOUNTS, lock->subject, &lock->record.base, ACCEPT(LIMIT));
-    }
-}
-
-void api_lock(struct api_request *req, const char *kind, const char *subject)
+bool api_lock(struct api_request *req, const char *kind, const char *subject)
 {
     struct env *env = req->node->env;
     if (!api_require_rules(req, VIEW_ACCOUNTS, subject, RESERVATION_RULES)) {
-        return;
+        return false;
     }
     struct api_lock *lock = api_own(req, calloc(1, sizeof(*lock)), release);
     if (lock == NULL) {
-        (void)api_check(req, WEIR_ENOMEM, "request");
-        return;
+        return api_check(req, WEIR_ENOMEM, "request");
     }
     lock->node = req->node;
-    lock->deadline_ns = env_now_ns(env) + PATIENCE_NS;
-    lock->pause_us = PAUSE_US_MIN;
     (void)snprintf(lock->subject, sizeof(lock->subject), "%s", subject);
     (void)snprintf(lock->item, sizeof(lock->item), "%016" PRIx64, env_random_u64(env));
     weir__reservation__init(&lock->record);
@@ -83,6 +81,5 @@ void api_lock(struct api_request *req, const char *kind, const char *subject)
     lock->record.item = lock->item;
     lock->record.max = 1;
     lock->record.seconds = LEASE_S;
-    req->lock = lock;
-    API_STEPS(req, try_lock);
+    return await_turn(req, lock);
 }

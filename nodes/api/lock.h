@@ -6,8 +6,8 @@
 
 #include "nodes/api/request.h"
 
-/* The next step runs with the lock, which the end of the request releases. After a long wait, the
+/* Waits for the lock, which the end of the request releases. After a long wait, the
  * request gets 503. `kind` is static. Both words are stored. */
-void api_lock(struct api_request *req, const char *kind, const char *subject);
+bool api_lock(struct api_request *req, const char *kind, const char *subject);
 
 #endif

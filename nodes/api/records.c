@@ -63,21 +63,21 @@ static bool has_first_rules(const struct views *views)
 }
 
 /* All requests share one deadline: beside a node of the first release, the level stays. */
-void api_await_rules(struct api_request *req)
+bool api_await_rules(struct api_request *req)
 {
     struct api *api = req->api;
-    uint64_t now_ns = env_now_ns(req->node->env);
-    if (req->ex == NULL || api->stopping || !has_first_rules(req->views)) {
-        return;
-    }
-    if (api->rules_wait_end_ns == 0) {
-        api->rules_wait_end_ns =
-            now_ns + (req->node->config->n_nodes == 1 ? ALONE_WAIT_NS : RULES_WAIT_NS);
-    }
-    if (now_ns < api->rules_wait_end_ns) {
-        API_STEPS(req, api_await_rules);
+    while (!req->answered && req->ex != NULL && !api->stopping && has_first_rules(req->views)) {
+        const uint64_t now_ns = env_now_ns(req->node->env);
+        if (api->rules_wait_end_ns == 0) {
+            api->rules_wait_end_ns =
+                now_ns + (req->node->config->n_nodes == 1 ? ALONE_WAIT_NS : RULES_WAIT_NS);
+        }
+        if (now_ns >= api->rules_wait_end_ns) {
+            break;
+        }
         api_sleep(req, RULES_POLL_US);
     }
+    return !req->answered;
 }
 
 char *api_author(struct api_request *req)
@@ -164,40 +164,56 @@ static void submit(struct api_request *req, const struct submission *model, enum
     }
 }
 
-void api_submit(struct api_request *req, const char *what, enum view_topic topic, const char *name,
-                const ProtobufCMessage *message, uint64_t accepted)
+void api_start_submit(struct api_request *req, const char *what, enum view_topic topic,
+                      const char *name, const ProtobufCMessage *message, uint64_t accepted)
 {
     submit(req, &(struct submission){.what = what, .accepted = accepted}, topic, name, message);
 }
 
-void api_submit_settling(struct api_request *req, const ProtobufCMessage *end, uint64_t accepted)
+bool api_submit(struct api_request *req, const char *what, enum view_topic topic, const char *name,
+                const ProtobufCMessage *message, uint64_t accepted)
+{
+    api_start_submit(req, what, topic, name, message, accepted);
+    return api_await(req, "record");
+}
+
+bool api_submit_settling(struct api_request *req, const ProtobufCMessage *end, uint64_t accepted)
 {
     const struct submission model = {.what = "broadcast", .accepted = accepted, .settles = true};
     submit(req, &model, VIEW_LIFECYCLE, req->name, end);
+    return api_await(req, "journal");
 }
 
-void api_submit_counted(struct api_request *req, const char *what, enum view_topic topic,
-                        const char *name, const ProtobufCMessage *message, uint64_t accepted,
-                        struct metric *counter)
+void api_start_submit_counted(struct api_request *req, const char *what, enum view_topic topic,
+                              const char *name, const ProtobufCMessage *message, uint64_t accepted,
+                              struct metric *counter)
 {
     const struct submission model = {.what = what, .accepted = accepted, .counter = counter};
     submit(req, &model, topic, name, message);
 }
 
-void api_submit_beside(struct api_request *req, const char *what, enum view_topic topic,
-                       const char *name, const ProtobufCMessage *message)
+bool api_submit_counted(struct api_request *req, const char *what, enum view_topic topic,
+                        const char *name, const ProtobufCMessage *message, uint64_t accepted,
+                        struct metric *counter)
+{
+    api_start_submit_counted(req, what, topic, name, message, accepted, counter);
+    return api_await(req, "record");
+}
+
+void api_start_submit_beside(struct api_request *req, const char *what, enum view_topic topic,
+                             const char *name, const ProtobufCMessage *message)
 {
     submit(req, &(struct submission){.what = what, .beside = true}, topic, name, message);
 }
 
-void api_submit_optional(struct api_request *req, const char *what, enum view_topic topic,
-                         const char *name, const ProtobufCMessage *message)
+void api_start_submit_optional(struct api_request *req, const char *what, enum view_topic topic,
+                               const char *name, const ProtobufCMessage *message)
 {
     submit(req, &(struct submission){.what = what, .is_optional = true}, topic, name, message);
 }
 
-void api_submit_noted(struct api_request *req, enum view_topic topic, const char *name,
-                      const ProtobufCMessage *message, int *ret_result)
+void api_start_submit_noted(struct api_request *req, enum view_topic topic, const char *name,
+                            const ProtobufCMessage *message, int *ret_result)
 {
     *ret_result = WEIR_EUNKNOWN;
     submit(req, &(struct submission){.result = ret_result}, topic, name, message);
@@ -277,7 +293,8 @@ static void start_barrier(struct api_request *req, enum view_topic topic, uint32
     try_barrier(b, timing_ms(TIMING_API_BARRIER));
 }
 
-void api_catch_up_partition(struct api_request *req, enum view_topic topic, uint32_t partition)
+void api_start_catch_up_partition(struct api_request *req, enum view_topic topic,
+                                  uint32_t partition)
 {
     const struct view_stop *stop = views_stop_of(req->views, topic, partition);
     if (stop != NULL) {
@@ -287,23 +304,41 @@ void api_catch_up_partition(struct api_request *req, enum view_topic topic, uint
     start_barrier(req, topic, partition, false);
 }
 
-void api_try_catch_up(struct api_request *req, enum view_topic topic, const char *key)
+bool api_catch_up_partition(struct api_request *req, enum view_topic topic, uint32_t partition)
+{
+    api_start_catch_up_partition(req, topic, partition);
+    return api_await(req, "views");
+}
+
+void api_start_try_catch_up(struct api_request *req, enum view_topic topic, const char *key)
 {
     start_barrier(req, topic, views_partition(req->views, topic, key), true);
 }
 
-void api_catch_up(struct api_request *req, enum view_topic topic, const char *key)
+bool api_try_catch_up(struct api_request *req, enum view_topic topic, const char *key)
+{
+    api_start_try_catch_up(req, topic, key);
+    return api_await(req, "views");
+}
+
+void api_start_catch_up(struct api_request *req, enum view_topic topic, const char *key)
 {
     if (key != NULL) {
-        api_catch_up_partition(req, topic, views_partition(req->views, topic, key));
+        api_start_catch_up_partition(req, topic, views_partition(req->views, topic, key));
         return;
     }
     uint32_t n = views_partitions(req->views, topic);
     for (uint32_t i = 0; i < n; i++) {
         if (api_covers_partition(req, topic, i)) {
-            api_catch_up_partition(req, topic, i);
+            api_start_catch_up_partition(req, topic, i);
         }
     }
+}
+
+bool api_catch_up(struct api_request *req, enum view_topic topic, const char *key)
+{
+    api_start_catch_up(req, topic, key);
+    return api_await(req, "views");
 }
 
 /* --- The topic `private` --- */
@@ -324,12 +359,19 @@ Weir__PrivateRecord *api_private(struct api_request *req, Weir__PrivateRecord__B
     return api_own(req, record, release_record);
 }
 
-void api_erase_private(struct api_request *req, Weir__PrivateRecord__BodyCase kind,
-                       const char *name)
+void api_start_erase_private(struct api_request *req, Weir__PrivateRecord__BodyCase kind,
+                             const char *name)
 {
     union record_body empty;
-    api_submit(req, "personal data", VIEW_PRIVATE, name,
-               record_body_init(&empty, VIEW_PRIVATE, kind), 0);
+    api_start_submit(req, "personal data", VIEW_PRIVATE, name,
+                     record_body_init(&empty, VIEW_PRIVATE, kind), 0);
+}
+
+bool api_erase_private(struct api_request *req, Weir__PrivateRecord__BodyCase kind,
+                       const char *name)
+{
+    api_start_erase_private(req, kind, name);
+    return api_await(req, "record");
 }
 
 Weir__PrivateRecord *api_personal(struct api_request *req, Weir__PrivateRecord__BodyCase kind)
@@ -339,24 +381,42 @@ Weir__PrivateRecord *api_personal(struct api_request *req, Weir__PrivateRecord__
     return api_private(req, kind, name);
 }
 
-void api_put_personal(struct api_request *req, const ProtobufCMessage *body)
+void api_start_put_personal(struct api_request *req, const ProtobufCMessage *body)
 {
     char name[ACCOUNT_PRIVATE_NAME];
     account_private_name(req->user.name, req->user.credential, name);
-    api_submit(req, "personal data", VIEW_PRIVATE, name, body, 0);
+    api_start_submit(req, "personal data", VIEW_PRIVATE, name, body, 0);
 }
 
-void api_erase_personal(struct api_request *req, Weir__PrivateRecord__BodyCase kind)
+bool api_put_personal(struct api_request *req, const ProtobufCMessage *body)
+{
+    api_start_put_personal(req, body);
+    return api_await(req, "record");
+}
+
+void api_start_erase_personal(struct api_request *req, Weir__PrivateRecord__BodyCase kind)
 {
     union record_body empty;
-    api_put_personal(req, record_body_init(&empty, VIEW_PRIVATE, kind));
+    api_start_put_personal(req, record_body_init(&empty, VIEW_PRIVATE, kind));
 }
 
-void api_clear_personal(struct api_request *req, Weir__PrivateRecord__BodyCase kind)
+bool api_erase_personal(struct api_request *req, Weir__PrivateRecord__BodyCase kind)
+{
+    api_start_erase_personal(req, kind);
+    return api_await(req, "record");
+}
+
+void api_start_clear_personal(struct api_request *req, Weir__PrivateRecord__BodyCase kind)
 {
     if (api_personal(req, kind) != NULL) {
-        api_erase_personal(req, kind);
+        api_start_erase_personal(req, kind);
     }
+}
+
+bool api_clear_personal(struct api_request *req, Weir__PrivateRecord__BodyCase kind)
+{
+    api_start_clear_personal(req, kind);
+    return api_await(req, "record");
 }
 
 ProtobufCBinaryData api_seal(struct api_request *req, const void *text, size_t n)

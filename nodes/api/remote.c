@@ -1,6 +1,4 @@
 /* Requests that wait for a provider or for another node. */
-#include "nodes/api/remote.h"
-
 #include <assert.h>
 #include <errno.h>
 #include <stdarg.h>
@@ -9,6 +7,8 @@
 #include "base/metrics.h"
 #include "base/text/strbuf.h"
 #include "config/redact.h"
+#include "net/transfer.h"
+#include "nodes/api/request.h"
 
 METRIC_STATIC_ARRAY(
     counter, payment_requests, "weir_payments_provider_requests_total",
@@ -31,7 +31,6 @@ struct transfer *api_transfer(struct api_request *req, struct transfer_lane *lan
     va_start(args, fmt);
     t->incomplete = !str_vformat(t->url, sizeof(t->url), fmt, args);
     va_end(args);
-    t->data = req;
     t->timeout_ms = FETCH_MS;
     return t;
 }
@@ -48,8 +47,17 @@ void api_count_payment_request(const struct transfer *t)
     metric_add(payment_requests[outcome], 1);
 }
 
-void api_take_fetched(struct api_request *req, struct transfer *t)
+struct fetch {
+    struct api_request *req;
+    void (*inspect)(void *data, const struct transfer *transfer);
+    void *data;
+    struct api_fetched *result;
+};
+
+static void on_fetched(struct transfer *t)
 {
+    const struct fetch *fetch = t->data;
+    struct api_request *req = fetch->req;
     if (t->lane == req->api->payment_provider) {
         api_count_payment_request(t);
     }
@@ -57,60 +65,139 @@ void api_take_fetched(struct api_request *req, struct transfer *t)
         config_redact(t->url);
         log_warn("fetch_failed", "url=\"%s\" reason=\"%s\"", t->url, t->reason);
     }
-    req->remote_status = t->error != 0 ? t->error : (int)t->status;
-    req->remote =
+    fetch->result->status = t->error != 0 ? t->error : (int)t->status;
+    fetch->result->json =
         api_own_json(req, json_loadb((const char *)t->answer.data, t->answer.len, 0, NULL));
+    if (fetch->inspect != NULL) {
+        fetch->inspect(fetch->data, t);
+    }
+    api_resume(req);
 }
 
-static void on_fetched(struct transfer *t)
+bool api_fetch_with(struct api_request *req, struct transfer *t,
+                    void (*inspect)(void *data, const struct transfer *transfer), void *data,
+                    struct api_fetched *ret_fetched)
 {
-    api_take_fetched(t->data, t);
-    api_resume(t->data);
-}
-
-void api_fetch(struct api_request *req, struct transfer *t)
-{
-    api_fetch_with(req, t, on_fetched);
-}
-
-void api_fetch_with(struct api_request *req, struct transfer *t, transfer_cb cb)
-{
-    req->remote = NULL;
-    req->remote_status = transfer_start(t, cb);
-    if (req->remote_status == 0 && !api_wait(req)) {
+    struct fetch fetch = {req, inspect, data, ret_fetched};
+    if (t != NULL) {
+        t->data = &fetch;
+    }
+    *ret_fetched = (struct api_fetched){.status = transfer_start(t, on_fetched)};
+    if (ret_fetched->status == 0 && !api_wait(req)) {
         transfer_cancel(t);
     }
+    return api_await(req, "provider");
+}
+
+bool api_fetch(struct api_request *req, struct transfer *t, struct api_fetched *ret_fetched)
+{
+    return api_fetch_with(req, t, NULL, NULL, ret_fetched);
 }
 
 /* --- Nodes --- */
 
-void api_call(struct api_request *req, const struct config_node *to,
-              const ProtobufCMessage *request, call_cb cb)
+/* One call, or a fan-out. */
+struct calling {
+    struct api_request *req;
+    struct call *call;
+    call_cb take;
+    void *data;
+    struct fanout *fanout;
+    struct fanout_events events;
+};
+
+static void give_up(void *data)
 {
-    assert(req->call == NULL && req->fanout == NULL);
-    if (api_wait(req) &&
-        !api_check(req, call_node(req->node, to, request, cb, req, &req->call), "call")) {
-        api_resume(req);
+    struct calling *calling = data;
+    if (calling->call == NULL && calling->fanout == NULL) {
+        return; /* it has ended, but another operation has not */
     }
+    call_cancel(&calling->call);
+    fanout_cancel(&calling->fanout);
+    (void)api_check(calling->req, WEIR_ECLOSED, "request");
+    api_resume(calling->req);
 }
 
-static void resume(void *req)
+static bool await_calling(struct calling *calling, int started)
 {
-    api_resume(req);
+    if (started != 0) {
+        (void)api_check(calling->req, started, "call");
+        api_resume(calling->req);
+    }
+    return api_await_interruptibly(calling->req, "call", give_up, calling);
 }
 
-void api_fanout(struct api_request *req, const ProtobufCMessage *request,
+static void on_called(void *data, int rc, const void *reply)
+{
+    const struct calling *calling = data;
+    calling->take(calling->data, rc, reply);
+    api_resume(calling->req);
+}
+
+bool api_call_with(struct api_request *req, const struct config_node *to,
+                   const ProtobufCMessage *request, call_cb take, void *data)
+{
+    struct calling calling = {.req = req, .take = take, .data = data};
+    if (!api_wait(req)) {
+        return false;
+    }
+    return await_calling(&calling,
+                         call_node(req->node, to, request, on_called, &calling, &calling.call));
+}
+
+struct copied_reply {
+    int rc;
+    ProtobufCMessage *message;
+};
+
+static void copy_reply(void *data, int rc, const void *reply)
+{
+    *(struct copied_reply *)data =
+        (struct copied_reply){rc, rc == 0 ? call_message_copy(reply) : NULL};
+}
+
+static void release_message(void *message)
+{
+    protobuf_c_message_free_unpacked(message, NULL);
+}
+
+bool api_call(struct api_request *req, const struct config_node *to,
+              const ProtobufCMessage *request, struct api_called *ret_called)
+{
+    struct copied_reply copy = {.rc = WEIR_ECLOSED};
+    api_call_with(req, to, request, copy_reply, &copy);
+    *ret_called = (struct api_called){copy.rc, api_own(req, copy.message, release_message)};
+    return api_check(req, copy.rc == 0 && copy.message == NULL ? WEIR_ENOMEM : 0, "call");
+}
+
+static bool wants_target(void *data, uint32_t target)
+{
+    const struct fanout_events *events = &((const struct calling *)data)->events;
+    return events->wants == NULL || events->wants(events->data, target);
+}
+
+static void on_target_replied(void *data, uint32_t target, int rc, const void *reply)
+{
+    const struct fanout_events *events = &((const struct calling *)data)->events;
+    events->each(events->data, target, rc, reply);
+}
+
+static void on_all_replied(void *data)
+{
+    const struct calling *calling = data;
+    api_resume(calling->req);
+}
+
+bool api_fanout(struct api_request *req, const ProtobufCMessage *request,
                 struct fanout_events events)
 {
-    assert(req->call == NULL && req->fanout == NULL);
-    events.data = req;
-    if (events.done == NULL) {
-        events.done = resume;
+    struct calling calling = {.req = req, .events = events};
+    const struct fanout_events own = {&calling, wants_target, on_target_replied, on_all_replied};
+    assert(events.done == NULL);
+    if (!api_wait(req)) {
+        return false;
     }
-    if (api_wait(req) &&
-        !api_check(req, fanout_start(req->node, request, &events, &req->fanout), "call")) {
-        api_resume(req);
-    }
+    return await_calling(&calling, fanout_start(req->node, request, &own, &calling.fanout));
 }
 
 const char *api_call_reason(int rc)

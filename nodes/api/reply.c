@@ -179,12 +179,8 @@ void api_error(struct api_request *req, int status, const char *code, const char
 void api_error_later(struct api_request *req, uint64_t us, int status, const char *code,
                      const char *text)
 {
-    req->n_steps = 0;
-    api_prepare(req, status, json_pack("{s:s, s:s}", "error", code, "message", text));
-    if (us > 0) {
-        api_sleep(req, us);
-    } else {
-        api_reply(req, status, json_incref(req->prepared));
+    if (us == 0 || api_sleep(req, us)) {
+        api_reply(req, status, json_pack("{s:s, s:s}", "error", code, "message", text));
     }
 }
 

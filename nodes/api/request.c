@@ -1,4 +1,4 @@
-/* Runs the steps of a request, and owns its waits and its memory. */
+/* Runs a request on its fiber, and owns its memory. */
 #include "nodes/api/request.h"
 
 #include <assert.h>
@@ -32,12 +32,6 @@ void *api_alloc(struct api_request *req, size_t size)
 {
     struct possession *p = possess(req, size);
     return p != NULL ? p->memory : NULL;
-}
-
-void *api_state(struct api_request *req, size_t size)
-{
-    req->state = api_alloc(req, size);
-    return req->state;
 }
 
 void *api_own(struct api_request *req, void *thing, void (*release)(void *thing))
@@ -84,7 +78,6 @@ static void request_free(struct api_request *req)
         free(p);
     }
     assert(req->incoming == NULL);
-    work_close(&req->sleep);
     json_decref(req->prepared);
     list_remove(&req->link);
     if (has_waited) {
@@ -94,7 +87,7 @@ static void request_free(struct api_request *req)
     free(req);
 }
 
-/* --- Steps --- */
+/* --- Running --- */
 
 void api_push_steps(struct api_request *req, const api_step *steps)
 {
@@ -108,17 +101,57 @@ void api_push_steps(struct api_request *req, const api_step *steps)
     }
 }
 
-static void run_steps(struct api_request *req)
+bool api_run(struct api_request *req, api_step handler)
 {
-    req->running = true;
-    while (!req->answered && req->n_waits == 0 && req->n_steps > 0) {
+    const unsigned floor = req->n_steps;
+    API_STEPS(req, handler);
+    while (api_await(req, "operations") && req->n_steps > floor) {
         req->steps[--req->n_steps](req);
     }
-    req->running = false;
-    if (req->n_waits == 0) {
-        api_reply(req, req->prepared_status, json_incref(req->prepared));
-        request_free(req);
+    return !req->answered;
+}
+
+static void finish(struct api_request *req)
+{
+    api_reply(req, req->prepared_status, json_incref(req->prepared));
+    request_free(req);
+}
+
+struct start {
+    struct api_request *req;
+    void (*handler)(struct api_request *req, void *data);
+    void *data;
+};
+
+static void run_on_fiber(void *data)
+{
+    const struct start start = *(const struct start *)data;
+    struct api_request *req = start.req;
+    req->fiber = fiber_current();
+    req->resumed_ns = env_now_ns(req->node->env);
+    if (!req->answered) {
+        start.handler(req, start.data);
     }
+    while (api_await(req, "operations") && req->n_steps > 0) {
+        req->steps[--req->n_steps](req);
+    }
+    finish(req);
+}
+
+void api_request_start_with(struct api_request *req,
+                            void (*handler)(struct api_request *req, void *data), void *data)
+{
+    struct start start = {req, handler, data};
+    const int rc = fiber_start(req->node->env, run_on_fiber, &start);
+    if (rc != 0) {
+        (void)api_check(req, rc, "request");
+        finish(req);
+    }
+}
+
+static void run_plain(struct api_request *req, void *handler)
+{
+    (*(const api_step *)handler)(req);
 }
 
 static void on_disconnect(void *data, struct http_exchange *ex)
@@ -139,19 +172,17 @@ struct api_request *api_request_new(struct api *api, const struct endpoint *endp
     req->node = api->node;
     req->views = api->node->views;
     req->endpoint = endpoint;
-    req->sleep.data = req;
     list_init(&req->link);
     list_init(&req->possessions);
     return req;
 }
 
-void api_request_start(struct api_request *req, api_step first)
+void api_request_start(struct api_request *req, api_step handler)
 {
-    API_STEPS(req, first);
-    run_steps(req);
+    api_request_start_with(req, run_plain, &handler);
 }
 
-void api_request_run(const struct endpoint_call *call, api_step first)
+void api_request_run(const struct endpoint_call *call, api_step handler)
 {
     struct api_request *req = api_request_new(call->role, call->endpoint);
     if (req == NULL) {
@@ -162,15 +193,16 @@ void api_request_run(const struct endpoint_call *call, api_step first)
     memcpy(req->name, call->name, sizeof(req->name));
     memcpy(req->id, call->id, sizeof(req->id));
     http_on_abort(req->ex, on_disconnect, req);
-    api_request_start(req, first);
+    api_request_start(req, handler);
 }
 
 /* --- Waits --- */
 
-bool api_wait(struct api_request *req)
+/* A request keeps its place from its first operation to its end. */
+static bool take_place(struct api_request *req)
 {
     struct api *api = req->api;
-    bool is_first = list_empty(&req->link);
+    const bool is_first = list_empty(&req->link);
     if (api->stopping) {
         (void)api_check(req, WEIR_ECLOSED, "request");
     } else if (is_first && *places_used(req) >= API_WAITING_MAX) {
@@ -184,57 +216,64 @@ bool api_wait(struct api_request *req)
         (*places_used(req))++;
         api_hold(api);
     }
-    req->n_waits++;
     return true;
+}
+
+bool api_wait(struct api_request *req)
+{
+    return take_place(req) && api_check(req, fiber_begin_operation(req->fiber), "request");
 }
 
 void api_resume(struct api_request *req)
 {
-    assert(req->n_waits > 0);
-    req->n_waits--;
-    if (!req->running) {
-        run_steps(req);
+    fiber_end_operation(req->fiber);
+}
+
+bool api_await_interruptibly(struct api_request *req, const char *what,
+                             void (*interrupt)(void *data), void *data)
+{
+    assert(req->fiber == fiber_current());
+    fiber_await_interruptibly(what, interrupt, data);
+    req->resumed_ns = env_now_ns(req->node->env);
+    return !req->answered;
+}
+
+bool api_await(struct api_request *req, const char *what)
+{
+    return api_await_interruptibly(req, what, NULL, NULL);
+}
+
+void api_start_sleep(struct api_request *req, uint64_t us)
+{
+    if (take_place(req)) {
+        (void)api_check(req, fiber_begin_sleep(req->fiber, api_is_awaited(req) ? us : 0),
+                        "request");
     }
 }
 
-static void end_sleep(struct work *work)
+bool api_sleep(struct api_request *req, uint64_t us)
 {
-    struct api_request *req = work->data;
-    req->sleeping = false;
-    api_resume(req);
-}
-
-void api_sleep(struct api_request *req, uint64_t us)
-{
-    assert(!req->sleeping);
-    if (req->sleep.cb == NULL &&
-        !api_check(req, work_init(req->node->env, &req->sleep), "request")) {
-        return;
-    }
-    if (api_wait(req)) {
-        req->sleeping = true;
-        work_start(&req->sleep, api_is_awaited(req) ? us : 0, end_sleep);
-    }
+    api_start_sleep(req, us);
+    return api_await(req, us == 0 ? "turn" : "time") &&
+           api_check(req, req->api->stopping ? WEIR_ECLOSED : 0, "request");
 }
 
 void api_wake(struct api_request *req)
 {
-    if (req->sleeping) {
-        work_start(&req->sleep, 0, end_sleep);
+    if (req->fiber != NULL) {
+        fiber_wake(req->fiber);
     }
 }
 
-void api_requests_wake(struct api *api)
+/* A request that ends may end others, so the list is not walked. */
+void api_requests_cancel(struct api *api)
 {
-    LIST_FOREACH_SAFE(it, next, &api->waiting)
-    {
-        struct api_request *req = list_entry(it, struct api_request, link);
-        api_wake(req);
-        if (req->call != NULL || req->fanout != NULL) {
-            call_cancel(&req->call);
-            fanout_cancel(&req->fanout);
-            (void)api_check(req, WEIR_ECLOSED, "request");
-            api_resume(req);
-        }
+    struct list uncancelled;
+    list_init(&uncancelled);
+    list_move_all(&uncancelled, &api->waiting);
+    while (!list_empty(&uncancelled)) {
+        struct api_request *req = list_entry(list_pop(&uncancelled), struct api_request, link);
+        list_push_back(&api->waiting, &req->link);
+        fiber_cancel(req->fiber);
     }
 }

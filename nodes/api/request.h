@@ -1,25 +1,31 @@
-/* A request to the API, from its route to its answer.
+/* A request to the API, from its route to its response.
  *
- * An endpoint is a list of steps. A step may answer, start waits, and put more steps in front of
- * the remaining ones. The next step runs when all waits are over:
+ * Its handler runs on a fiber (base/fiber/fiber.h), from top to bottom. A function that waits
+ * returns false or NULL if the request has been answered, and the handler then returns:
  *
  *     static void post_channel(struct api_request *req)
  *     {
- *         API_STEPS(req, reply_channel);
- *         api_submit(req, "channel", VIEW_ACCOUNTS, req->name, &update.base, 0);
+ *         ...
+ *         if (api_submit(req, "channel", VIEW_ACCOUNTS, req->name, &update.base, 0)) {
+ *             reply_channel(req);
+ *         }
  *     }
  *
- * The first answer counts, and ends the request: no step runs after it, and waits are refused. So a
- * step can read all its members, and test req->answered once. Without an answer, the last step is
- * followed by the prepared one.
+ * Functions named api_start_... only begin an operation. Several of them run in parallel, and the
+ * next wait is for all of them. At a wait the views change, so pointers into them become invalid.
  *
- * The request owns its memory, and outlives its client: a change that has begun is completed. Loop
- * thread. */
+ * The first answer counts, and further operations are refused. So a handler can read all its
+ * fields, and test req->answered once. A handler that returns without an answer gets the prepared
+ * one.
+ *
+ * The request owns its memory, and outlives its client: a change that has begun is completed. A
+ * stopping node cancels it, and its next wait answers 503. Loop thread. */
 #ifndef NODES_API_REQUEST_H
 #define NODES_API_REQUEST_H
 
 #include <jansson.h>
 
+#include "base/fiber/fiber.h"
 #include "base/scheduler.h"
 #include "nodes/api/api.h"
 #include "nodes/runtime/calls/calls.h"
@@ -73,7 +79,6 @@ struct api_request {
 
     struct shared_bans *shared_bans;       /* moderation/shared_bans.h */
     bool over_limit;                       /* of a tolerant request (limits.h) */
-    struct api_lock *lock;                 /* lock.c: the newest one */
     struct api_budget *budget;             /* recordings/budget.c */
     struct owned_walk *owned;              /* accounts/owned.c */
     struct task *task;                     /* jobs.h; NULL: it has a client */
@@ -92,42 +97,50 @@ struct api_request {
 
     /* Internals */
     api_step steps[API_STEPS_MAX]; /* a stack */
-    unsigned n_steps, n_waits;
-    bool running, sleeping;
-    bool is_local_step; /* it is counted apart, because its caller waits too */
+    unsigned n_steps;
+    struct fiber *fiber; /* NULL: it has not started */
+    bool is_local_step;  /* it is counted apart, because its caller waits too */
     struct list link, possessions;
-    struct work sleep;
-    struct step_calls *step_calls; /* homes.c */
-    struct call *call;
-    struct fanout *fanout;
+    uint64_t resumed_ns, charged_ns; /* api_yield */
     int prepared_status;
 };
 
-/* --- Steps (request.c) --- */
+/* --- Running and waiting (request.c) --- */
 
-/* They run in this order, before the remaining ones. */
 #define API_STEPS(req, ...) api_push_steps(req, (const api_step[]){__VA_ARGS__, NULL})
 void api_push_steps(struct api_request *req, const api_step *steps);
-/* Creates the request, and runs it. */
-void api_request_run(const struct endpoint_call *call, api_step first);
+/* Creates the request, and runs the handler. */
+void api_request_run(const struct endpoint_call *call, api_step handler);
 /* The same in two parts, for a request without a client. NULL: out of memory. */
 struct api_request *api_request_new(struct api *api, const struct endpoint *endpoint);
 extern const struct endpoint api_no_route; /* for those */
-void api_request_start(struct api_request *req, api_step first);
-/* Ends all sleeps and all calls, for the end of the role. */
-void api_requests_wake(struct api *api);
+/* The request may be freed when these return. An answered one runs no handler. */
+void api_request_start(struct api_request *req, api_step handler);
+void api_request_start_with(struct api_request *req,
+                            void (*handler)(struct api_request *req, void *data), void *data);
+/* Cancels all requests, for the end of the role. */
+void api_requests_cancel(struct api *api);
+/* Calls a handler unless the request is answered, and waits for what that has started. */
+bool api_run(struct api_request *req, api_step handler);
 
-/* Begins a wait, which api_resume ends. False: the request was answered, now or before. */
+/* Begins an operation, whose callback calls api_resume. False: the request was answered, now or
+ * before, and the operation must not start. */
 bool api_wait(struct api_request *req);
 void api_resume(struct api_request *req);
-/* Waits for this time, and for the loop's budget (base/scheduler.h). A disconnect ends it early. */
-void api_sleep(struct api_request *req, uint64_t us);
+/* Waits for all operations, even if the request is answered. So their callbacks can use the
+ * caller's variables. `what` is for people, and static. */
+bool api_await(struct api_request *req, const char *what);
+/* The same with fiber_await_interruptibly. */
+bool api_await_interruptibly(struct api_request *req, const char *what,
+                             void (*interrupt)(void *data), void *data);
+/* Waits for this time, and for the loop's budget (base/scheduler.h). A disconnect ends it early,
+ * and so does api_wake. */
+bool api_sleep(struct api_request *req, uint64_t us);
+void api_start_sleep(struct api_request *req, uint64_t us);
 void api_wake(struct api_request *req);
 
 /* Zeroed memory, which is wiped and freed with the request. NULL: it was answered. */
 void *api_alloc(struct api_request *req, size_t size);
-/* The same, as req->state. */
-void *api_state(struct api_request *req, size_t size);
 /* Releases the thing with the request. NULL: `thing` is, or it was released now and the request
  * answered. */
 void *api_own(struct api_request *req, void *thing, void (*release)(void *thing));
@@ -141,7 +154,7 @@ void api_reply(struct api_request *req, int status, json_t *json);
 void api_reply_with(struct api_request *req, int status, json_t *json, const char *headers);
 /* 200, or the error `rc` of the query that made the JSON. */
 void api_reply_query(struct api_request *req, int rc, const char *what, json_t *json);
-/* The answer after the last step. */
+/* The answer for when the handler has returned. */
 void api_prepare(struct api_request *req, int status, json_t *json);
 /* 303. `headers` as above. */
 void api_redirect(struct api_request *req, const char *location, const char *headers);
@@ -155,7 +168,7 @@ void api_count(struct api_request *req, enum api_outcome outcome);
 
 /* A client or a call still waits for the answer. */
 bool api_is_awaited(const struct api_request *req);
-/* Charges the time since then to the client's address. */
+/* Charges the time since then to the client's address. No wait may lie in between. */
 void api_charge(struct api_request *req, uint64_t began_ns);
 /* False: the client's address has used up its time (http_within_budget), and was answered. */
 bool api_within_budget(struct api_request *req);
@@ -165,7 +178,7 @@ void api_error(struct api_request *req, int status, const char *code, const char
     __attribute__((format(printf, 4, 5)));
 /* Such a message, made safe to show. */
 json_t *api_message(const char *fmt, va_list args) __attribute__((format(printf, 1, 0)));
-/* An error after a delay, instead of the remaining steps. */
+/* Sleeps, and then answers with an error. */
 void api_error_later(struct api_request *req, uint64_t us, int status, const char *code,
                      const char *text);
 /* Answers an error code with its HTTP error. True: the request is not answered. */
@@ -240,56 +253,70 @@ bool api_find_channel(struct api_request *req, struct account_channel *ret_chann
 /* Answers 503 until all nodes know this level of rules. */
 bool api_require_rules(struct api_request *req, enum view_topic topic, const char *key,
                        uint32_t level);
-/* A step. A new site raises its level of rules a moment after its start: this waits for that, for a
+/* A new site raises its level of rules a moment after its start: this waits for that, for a
  * limited time. */
-void api_await_rules(struct api_request *req);
+bool api_await_rules(struct api_request *req);
 /* The author for a record: the user, or "operator" for the cluster secret. */
 char *api_author(struct api_request *req);
 int64_t api_now_ms(const struct api_request *req);
 
-/* Waits until this node has folded the record (views_submit_message). A verdict other than OK that
- * is not among `accepted` is answered as an error about `what`. */
+/* Waits until this node has folded the record (views_submit_message), and sets req->verdict. A
+ * verdict other than OK that is not among `accepted` is answered as an error about `what`. */
 #define ACCEPT(verdict) (1ull << VERDICT_##verdict)
 #define ACCEPT_ANY      UINT64_MAX
-void api_submit(struct api_request *req, const char *what, enum view_topic topic, const char *name,
+bool api_submit(struct api_request *req, const char *what, enum view_topic topic, const char *name,
                 const ProtobufCMessage *message, uint64_t accepted);
+void api_start_submit(struct api_request *req, const char *what, enum view_topic topic,
+                      const char *name, const ProtobufCMessage *message, uint64_t accepted);
 /* The same, and adds 1 to `counter` if the verdict is OK. It may be NULL. */
-void api_submit_counted(struct api_request *req, const char *what, enum view_topic topic,
+bool api_submit_counted(struct api_request *req, const char *what, enum view_topic topic,
                         const char *name, const ProtobufCMessage *message, uint64_t accepted,
                         struct metric *counter);
-/* The same for a record beside the main one: it leaves req->verdict as it is. */
-void api_submit_beside(struct api_request *req, const char *what, enum view_topic topic,
-                       const char *name, const ProtobufCMessage *message);
-/* The same for one that a job repairs: its failure is only logged, as in a tolerant request. */
-void api_submit_optional(struct api_request *req, const char *what, enum view_topic topic,
-                         const char *name, const ProtobufCMessage *message);
-/* The same for one of many: no failure ends the request. *ret_result is set before the next step,
- * to the verdict or a negative error. */
-void api_submit_noted(struct api_request *req, enum view_topic topic, const char *name,
-                      const ProtobufCMessage *message, int *ret_result);
+void api_start_submit_counted(struct api_request *req, const char *what, enum view_topic topic,
+                              const char *name, const ProtobufCMessage *message, uint64_t accepted,
+                              struct metric *counter);
+/* For a record beside the main one: it leaves req->verdict as it is. */
+void api_start_submit_beside(struct api_request *req, const char *what, enum view_topic topic,
+                             const char *name, const ProtobufCMessage *message);
+/* For one that a job repairs: its failure is only logged, as in a tolerant request. */
+void api_start_submit_optional(struct api_request *req, const char *what, enum view_topic topic,
+                               const char *name, const ProtobufCMessage *message);
+/* For one of many: no failure ends the request. After the next wait, *ret_result is the verdict or
+ * a negative error. */
+void api_start_submit_noted(struct api_request *req, enum view_topic topic, const char *name,
+                            const ProtobufCMessage *message, int *ret_result);
 /* api_submit for the BroadcastEnd of req->name, which may wait for the journal. If that stays open
- * for two seconds, the next step runs with VERDICT_JOURNAL_OPEN. */
-void api_submit_settling(struct api_request *req, const struct ProtobufCMessage *end,
+ * for two seconds, the verdict is VERDICT_JOURNAL_OPEN. */
+bool api_submit_settling(struct api_request *req, const struct ProtobufCMessage *end,
                          uint64_t accepted);
 /* Waits until this node has everything that was acknowledged under the key; NULL: in the topic,
  * as far as this node serves it, or the partition of a home's request. */
-void api_catch_up(struct api_request *req, enum view_topic topic, const char *key);
-void api_catch_up_partition(struct api_request *req, enum view_topic topic, uint32_t partition);
+bool api_catch_up(struct api_request *req, enum view_topic topic, const char *key);
+void api_start_catch_up(struct api_request *req, enum view_topic topic, const char *key);
+bool api_catch_up_partition(struct api_request *req, enum view_topic topic, uint32_t partition);
+void api_start_catch_up_partition(struct api_request *req, enum view_topic topic,
+                                  uint32_t partition);
 /* The same for a key. After a failure, the request goes on with what this node has. */
-void api_try_catch_up(struct api_request *req, enum view_topic topic, const char *key);
+bool api_try_catch_up(struct api_request *req, enum view_topic topic, const char *key);
+void api_start_try_catch_up(struct api_request *req, enum view_topic topic, const char *key);
 
 /* The personal data of req->user. The record belongs to the request; NULL: none, or it was
  * answered. */
 Weir__PrivateRecord *api_personal(struct api_request *req, Weir__PrivateRecord__BodyCase kind);
-void api_put_personal(struct api_request *req, const ProtobufCMessage *body);
-void api_erase_personal(struct api_request *req, Weir__PrivateRecord__BodyCase kind);
+bool api_put_personal(struct api_request *req, const ProtobufCMessage *body);
+void api_start_put_personal(struct api_request *req, const ProtobufCMessage *body);
+bool api_erase_personal(struct api_request *req, Weir__PrivateRecord__BodyCase kind);
+void api_start_erase_personal(struct api_request *req, Weir__PrivateRecord__BodyCase kind);
 /* The same for any name in the topic `private`. */
 Weir__PrivateRecord *api_private(struct api_request *req, Weir__PrivateRecord__BodyCase kind,
                                  const char *name);
-void api_erase_private(struct api_request *req, Weir__PrivateRecord__BodyCase kind,
+bool api_erase_private(struct api_request *req, Weir__PrivateRecord__BodyCase kind,
                        const char *name);
+void api_start_erase_private(struct api_request *req, Weir__PrivateRecord__BodyCase kind,
+                             const char *name);
 /* api_erase_personal, without a record if there is nothing to erase. */
-void api_clear_personal(struct api_request *req, Weir__PrivateRecord__BodyCase kind);
+bool api_clear_personal(struct api_request *req, Weir__PrivateRecord__BodyCase kind);
+void api_start_clear_personal(struct api_request *req, Weir__PrivateRecord__BodyCase kind);
 /* Encrypts a field of a record, in the request's memory. Empty: it was answered. */
 ProtobufCBinaryData api_seal(struct api_request *req, const void *text, size_t n);
 
@@ -298,15 +325,31 @@ ProtobufCBinaryData api_seal(struct api_request *req, const void *text, size_t n
 /* A transfer to a provider, for api_fetch. NULL: it was answered. */
 struct transfer *api_transfer(struct api_request *req, struct transfer_lane *lane, const char *fmt,
                               ...) __attribute__((format(printf, 3, 4)));
-/* Sets req->remote_status and req->remote. */
-void api_fetch(struct api_request *req, struct transfer *transfer);
+struct api_fetched {
+    int status;   /* of HTTP, or an error */
+    json_t *json; /* it belongs to the request; NULL: the response is no JSON */
+};
+/* Waits for the transfer, which may be NULL. Its failure is no answer to the request. */
+bool api_fetch(struct api_request *req, struct transfer *transfer, struct api_fetched *ret_fetched);
+/* The same. `inspect` borrows the finished transfer first, and must not wait. */
+bool api_fetch_with(struct api_request *req, struct transfer *transfer,
+                    void (*inspect)(void *data, const struct transfer *transfer), void *data,
+                    struct api_fetched *ret_fetched);
 /* Counts a finished transfer to the payment provider. api_fetch does so by itself. */
 void api_count_payment_request(const struct transfer *transfer);
-/* Waits for call_node, or with `to` NULL for call_home. cb gets the request, and resumes it. */
-void api_call(struct api_request *req, const struct config_node *to,
-              const ProtobufCMessage *request, call_cb cb);
-/* Waits for a fan-out. The events get the request; a `done` must resume it. */
-void api_fanout(struct api_request *req, const ProtobufCMessage *request,
+
+struct api_called {
+    int rc;            /* as for a call_cb */
+    const void *reply; /* it belongs to the request; NULL unless `rc` is 0 */
+};
+/* Waits for call_node, or with `to` NULL for call_home. Its failure is no answer to the request. */
+bool api_call(struct api_request *req, const struct config_node *to,
+              const ProtobufCMessage *request, struct api_called *ret_called);
+/* The same without a copy of the reply. `take` must not wait. */
+bool api_call_with(struct api_request *req, const struct config_node *to,
+                   const ProtobufCMessage *request, call_cb take, void *data);
+/* Waits for a fan-out. The events have no `done`, and must not wait. */
+bool api_fanout(struct api_request *req, const ProtobufCMessage *request,
                 struct fanout_events events);
 /* Why a node gave no reply, for people. */
 const char *api_call_reason(int rc);
@@ -328,5 +371,7 @@ bool api_credential(const struct api_request *req, struct pass *ret);
 bool api_is_from_elsewhere(const struct api_request *req);
 /* False for a request of another site's page, which was answered with 403. */
 bool api_require_own_origin(struct api_request *req);
+
+#include "nodes/api/old.h"
 
 #endif

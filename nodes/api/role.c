@@ -76,7 +76,7 @@ static void api_stop(void *state, void (*cb)(void *data), void *data)
     api->stop_cb = cb;
     api->stop_data = data;
     api_hold(api);
-    api_requests_wake(api);
+    api_requests_cancel(api);
     for (size_t i = N_SUBJECTS; i-- > 0;) {
         if (api_subjects[i]->stop != NULL) {
             api_subjects[i]->stop(api);

@@ -2,6 +2,7 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "nodes/runtime/json/dump.h"
 #include "nodes/runtime/json/out.h"
@@ -9,24 +10,14 @@
 #define DEPTH_MAX 4 /* deeper values are written at once */
 #define BYTES_MAX (256U << 20)
 
-void api_in_slices(struct api_request *req, api_step self, bool (*next)(struct api_request *req))
+bool api_yield(struct api_request *req)
 {
-    uint64_t began_ns = env_now_ns(req->node->env);
-    uint64_t took_ns = 0;
-    bool has_more = true;
-    while (has_more && !req->answered && took_ns < SCHEDULER_TURN_NS) {
-        has_more = next(req);
-        took_ns = env_now_ns(req->node->env) - began_ns;
-    }
     if (!api_is_awaited(req)) {
-        (void)api_check(req, WEIR_ECLOSED, "request"); /* nobody waits for the rest */
-        return;
+        return api_check(req, WEIR_ECLOSED, "request");
     }
-    api_charge(req, began_ns);
-    if (has_more) {
-        API_STEPS(req, self);
-        api_sleep(req, 0);
-    }
+    api_charge(req, MAX(req->resumed_ns, req->charged_ns));
+    req->charged_ns = env_now_ns(req->node->env);
+    return req->charged_ns - req->resumed_ns < SCHEDULER_TURN_NS || api_sleep(req, 0);
 }
 
 /* --- Large answers --- */
@@ -39,7 +30,6 @@ struct level {
 
 struct writer {
     struct bytes out;
-    const char *headers;
     struct level levels[DEPTH_MAX];
     unsigned depth;
 };
@@ -65,9 +55,9 @@ static void begin_value(struct writer *w, json_t *value)
     w->levels[w->depth++] = (struct level){.container = value, .member = json_object_iter(value)};
 }
 
-static bool write_next(struct api_request *req)
+/* False: that was the end. */
+static bool write_next(struct writer *w)
 {
-    struct writer *w = req->state;
     struct level *l = &w->levels[w->depth - 1];
     const json_t *element = json_array_get(l->container, l->n_written);
     void *member = l->member;
@@ -90,35 +80,22 @@ static bool write_next(struct api_request *req)
     return true;
 }
 
-static void write_slice(struct api_request *req)
-{
-    api_in_slices(req, write_slice, write_next);
-}
-
-static void send_written(struct api_request *req)
-{
-    struct writer *w = req->state;
-    if (api_check(req, bytes_error(&w->out), "answer")) {
-        api_reply_body(req, http_body_new(w->out.data, w->out.len), w->headers);
-        bytes_init(&w->out, 0);
-    }
-}
-
-static void release_writer(void *data)
-{
-    struct writer *w = data;
-    bytes_close(&w->out);
-}
-
 void api_reply_large(struct api_request *req, json_t *object, const char *headers)
 {
-    (void)api_check(req, api_own_json(req, object) != NULL ? 0 : WEIR_ENOMEM, "answer");
-    struct writer *w = api_own(req, api_state(req, sizeof(*w)), release_writer);
-    if (w == NULL || req->answered) {
+    if (!api_check(req, api_own_json(req, object) != NULL ? 0 : WEIR_ENOMEM, "answer")) {
         return;
     }
-    w->headers = headers;
-    bytes_init(&w->out, BYTES_MAX);
-    begin_value(w, object);
-    API_STEPS(req, write_slice, send_written);
+    struct writer w = {0};
+    bytes_init(&w.out, BYTES_MAX);
+    begin_value(&w, object);
+    bool has_more = true;
+    while (has_more && !req->answered) {
+        has_more = write_next(&w);
+        api_yield(req);
+    }
+    if (api_check(req, bytes_error(&w.out), "answer")) {
+        api_reply_body(req, http_body_new(w.out.data, w.out.len), headers); /* owns the memory */
+    } else {
+        bytes_close(&w.out);
+    }
 }

@@ -7,12 +7,11 @@
 /* In list.c: unfinished answers hold memory, so they share the limit on lists that are being made.
  * False: the request was answered. */
 bool api_begin_slices(struct api_request *req);
-/* For the step `self`: calls `next`, which does a little work, until that returns false. When a
- * slice is over before, `self` runs again later. The client's address is charged for the time. */
-void api_in_slices(struct api_request *req, api_step self, bool (*next)(struct api_request *req));
+/* Long work calls this after each small piece. When the slice is over, it waits for the next one.
+ * The client's address is charged for the time. False also if nobody waits for the rest. */
+bool api_yield(struct api_request *req);
 
-/* Like api_reply_with and status 200, for an object of any size. It empties its arrays, and
- * replaces req->state. `headers` must outlive the request. */
+/* Like api_reply_with and status 200, for an object of any size. It empties its arrays. */
 void api_reply_large(struct api_request *req, json_t *object, const char *headers);
 
 /* In reply.c: like api_reply_with and status 200, for JSON as text. Owns the reference. */

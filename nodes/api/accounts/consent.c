@@ -53,6 +53,6 @@ void consent_store(struct api_request *req)
         m.accepted_ms = api_now_ms(req);
         m.terms = digests.terms;
         m.privacy = digests.privacy;
-        api_put_personal(req, &m.base);
+        api_old_put_personal(req, &m.base);
     }
 }

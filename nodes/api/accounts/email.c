@@ -100,7 +100,7 @@ static void store(struct api_request *req, const struct addresses *now)
     m.address = seal_address(req, now->main);
     m.pending = seal_address(req, now->pending);
     m.verified = now->verified;
-    api_put_personal(req, &m.base);
+    api_old_put_personal(req, &m.base);
     if (old.verified && strcasecmp(old.main, now->main) != 0) {
         mailbox_set(req, old.main, false);
     }
@@ -122,8 +122,8 @@ void email_limit(struct api_request *req, enum api_limit limit, const char *addr
 {
     char mailbox[EMAIL_MAX + 1];
     mailbox_normalise(address, true, mailbox, sizeof(mailbox));
-    api_limit_rate(req, limit, mailbox, NULL);
-    api_limit_client(req, LIMIT_MAILS_OF_CLIENT);
+    api_old_limit_rate(req, limit, mailbox, NULL);
+    api_old_limit_client(req, LIMIT_MAILS_OF_CLIENT);
 }
 
 static void ask_for_confirmation(struct api_request *req)
@@ -191,7 +191,7 @@ static void limit_mails(struct api_request *req)
 {
     const char *address = api_text(req, "email");
     if (address[0] != '\0' && req->api->mailer != NULL) {
-        api_limit_rate(req, LIMIT_CONFIRMATIONS, req->user.name, NULL);
+        api_old_limit_rate(req, LIMIT_CONFIRMATIONS, req->user.name, NULL);
         email_limit(req, LIMIT_CONFIRMATIONS_TO, address);
     }
 }

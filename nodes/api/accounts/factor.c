@@ -122,7 +122,7 @@ static void spend_recovery_code(struct api_request *req)
     parse_code(req, code);
     if (strlen(code) == RECOVERY_LEN) {
         (void)snprintf(subject, sizeof(subject), "%s %s", req->user.name, code);
-        api_limit_rate(req, LIMIT_RECOVERY_USES, subject, NULL);
+        api_old_limit_rate(req, LIMIT_RECOVERY_USES, subject, NULL);
     }
 }
 
@@ -134,7 +134,7 @@ static void judge_code(struct api_request *req)
     }
     if (use_code(req, f)) {
         API_STEPS(req, spend_recovery_code);
-        api_put_personal(req, &f->base);
+        api_old_put_personal(req, &f->base);
     } else if (req->endpoint->right == API_ANYONE) {
         session_refuse(req, req->user.name, "wrong_code", "this code is wrong or was used");
     } else {
@@ -154,7 +154,7 @@ void factor_require(struct api_request *req)
         return;
     }
     API_STEPS(req, judge_code);
-    api_limit_rate(req, LIMIT_CODES, req->user.name, NULL);
+    api_old_limit_rate(req, LIMIT_CODES, req->user.name, NULL);
 }
 
 /* Stores the factor with new recovery codes, and prepares the answer that shows them. */
@@ -178,7 +178,7 @@ static void store_with_recovery(struct api_request *req, const Weir__PrivateFact
     f.recovery = list;
     f.n_recovery = RECOVERY_CODES;
     api_prepare(req, 201, json_pack("{s:b, s:o}", "enabled", 1, "recovery_codes", codes));
-    api_put_personal(req, &f.base);
+    api_old_put_personal(req, &f.base);
 }
 
 /* --- Endpoints --- */
@@ -210,7 +210,7 @@ static void make_factor(struct api_request *req)
     base32(secret, text);
     api_prepare(req, 201, json_pack("{s:s, s:o}", "secret", text, "url", factor_url(req, text)));
     f.secret = api_seal(req, secret, sizeof(secret));
-    api_put_personal(req, &f.base);
+    api_old_put_personal(req, &f.base);
     sodium_memzero(secret, sizeof(secret));
 }
 
@@ -246,7 +246,7 @@ static void post_confirm(struct api_request *req)
         factor_require(req);
     } else {
         API_STEPS(req, confirm_factor);
-        api_limit_rate(req, LIMIT_CODES, req->user.name, NULL);
+        api_old_limit_rate(req, LIMIT_CODES, req->user.name, NULL);
     }
 }
 
@@ -270,7 +270,7 @@ static void erase_factor(struct api_request *req)
 {
     api_prepare(req, req->endpoint->right == API_USER ? 201 : 200,
                 json_pack("{s:b}", "enabled", 0));
-    api_clear_personal(req, PRIVATE_BODY(FACTOR));
+    api_old_clear_personal(req, PRIVATE_BODY(FACTOR));
 }
 
 /* Its code is the fresh proof. */
@@ -286,7 +286,7 @@ static void delete_any_factor(struct api_request *req)
     if (proof_find_other(req)) {
         API_STEPS(req, erase_factor);
         staff_record(req, "remove_factor", req->name, "", "");
-        api_catch_up(req, VIEW_PRIVATE, NULL); /* another node may just have stored it */
+        api_old_catch_up(req, VIEW_PRIVATE, NULL); /* another node may just have stored it */
     }
 }
 

@@ -68,7 +68,7 @@ static void link_person(struct api_request *req)
     account_private_name(req->user.name, req->user.credential, name);
     link.to = name;
     if (identity_of(req->api, &req->user, identity)) {
-        api_submit(req, "provider", VIEW_PRIVATE, identity, &link.base, 0);
+        api_old_submit(req, "provider", VIEW_PRIVATE, identity, &link.base, 0);
     }
 }
 
@@ -77,12 +77,12 @@ void identity_link(struct api_request *req, const char *identity)
     Weir__PrivateLink link = WEIR__PRIVATE_LINK__INIT;
     link.to = message_text(identity);
     API_STEPS(req, link_person);
-    api_put_personal(req, &link.base);
+    api_old_put_personal(req, &link.base);
 }
 
 static void erase_own_link(struct api_request *req)
 {
-    api_erase_personal(req, PRIVATE_BODY(LINK));
+    api_old_erase_personal(req, PRIVATE_BODY(LINK));
 }
 
 void identity_erase(struct api_request *req)
@@ -90,6 +90,6 @@ void identity_erase(struct api_request *req)
     char identity[IDENTITY_SIZE];
     if (identity_of(req->api, &req->user, identity)) {
         API_STEPS(req, erase_own_link);
-        api_erase_private(req, PRIVATE_BODY(LINK), identity);
+        api_old_erase_private(req, PRIVATE_BODY(LINK), identity);
     }
 }

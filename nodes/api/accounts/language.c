@@ -49,7 +49,7 @@ static void put_language(struct api_request *req)
     }
     m.language = language.code;
     api_prepare(req, 200, json_pack("{s:s}", "language", language.code));
-    api_put_personal(req, &m.base);
+    api_old_put_personal(req, &m.base);
 }
 
 const struct endpoint api_language[] = {

@@ -61,7 +61,7 @@ void mailbox_set(struct api_request *req, const char *address, bool present)
     m.present = present;
     name_of(req->api, address, req->user.name, name);
     if (private_at_level(req->views, VIEW_RULES_8)) {
-        api_submit(req, "e-mail", VIEW_PRIVATE, name, &m.base, 0);
+        api_old_submit(req, "e-mail", VIEW_PRIVATE, name, &m.base, 0);
     }
 }
 

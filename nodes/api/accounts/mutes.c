@@ -23,7 +23,7 @@ static int remove_name(void *data, const Weir__PrivateRecord *record)
         }
     }
     if (kept.n_muted < stored->n_muted) {
-        api_submit(req, "mute list", VIEW_PRIVATE, record->name, &kept.base, 0);
+        api_old_submit(req, "mute list", VIEW_PRIVATE, record->name, &kept.base, 0);
     }
     free((void *)kept.muted);
     return 0;
@@ -38,12 +38,12 @@ static bool search_next(struct api_request *req)
 
 static void search(struct api_request *req)
 {
-    api_in_slices(req, search, search_next);
+    api_old_in_slices(req, search, search_next);
 }
 
 void mutes_forget(struct api_request *req)
 {
-    if (api_state(req, sizeof(struct private_place)) != NULL) {
+    if (api_old_state(req, sizeof(struct private_place)) != NULL) {
         API_STEPS(req, search);
     }
 }

@@ -233,7 +233,7 @@ static void get_login(struct api_request *req)
 {
     if (!move_from_relay(req)) {
         req->counters = logins; /* only a failure ends the log-in here */
-        API_STEPS(req, api_await_rules, load_metadata, send_to_provider);
+        API_STEPS(req, api_old_await_rules, load_metadata, send_to_provider);
     }
 }
 
@@ -251,7 +251,7 @@ static void fetch_token(struct api_request *req)
     transfer_form_add(&t->body, "code", v->code);
     transfer_form_add(&t->body, "code_verifier", v->verifier);
     add_return(&t->body, req);
-    api_fetch(req, t);
+    api_old_fetch(req, t);
 }
 
 /* Takes what is still missing. req->name gets the name that the provider suggests. */
@@ -342,7 +342,7 @@ static void log_in(struct api_request *req)
 
 static void erase_grant(struct api_request *req)
 {
-    api_clear_personal(req, PRIVATE_BODY(GRANT));
+    api_old_clear_personal(req, PRIVATE_BODY(GRANT));
 }
 
 /* Otherwise a person could move the account to somebody whom the provider keeps, or to nobody. */
@@ -434,7 +434,7 @@ static void admit_person(struct api_request *req)
 
 static void get_return(struct api_request *req)
 {
-    struct visit *v = api_state(req, sizeof(*v));
+    struct visit *v = api_old_state(req, sizeof(*v));
     const json_t *cookie = read_cookie(req, VISIT_COOKIE);
     const char *state = api_query(req, "state"), *code = api_query(req, "code"),
                *why = api_query(req, "error");

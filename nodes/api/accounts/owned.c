@@ -90,7 +90,7 @@ static bool export_next(struct api_request *req)
 
 static void export_rows(struct api_request *req)
 {
-    api_in_slices(req, export_rows, export_next);
+    api_old_in_slices(req, export_rows, export_next);
 }
 
 static void export_table(struct api_request *req, const struct owned_kind *table, json_t *answer)
@@ -125,8 +125,8 @@ const struct api_home_step home_export_channel = {.name = "export_channel",
 static void join_partitions(struct api_request *req)
 {
     for (const struct owned_kind *row = owned_by_user; row->name != NULL; row++) {
-        if (row->is_in_channels &&
-            json_object_set_new(req->owned->answer, row->name, api_joined(req, row->name)) != 0) {
+        if (row->is_in_channels && json_object_set_new(req->owned->answer, row->name,
+                                                       api_old_joined(req, row->name)) != 0) {
             (void)api_check(req, WEIR_ENOMEM, row->name);
         }
     }
@@ -145,7 +145,7 @@ static void ask_next_channel(struct api_request *req)
 {
     if (take_channel(req, req->owned)) {
         API_STEPS(req, add_channel, ask_next_channel);
-        api_ask_home(req, &home_export_channel, req->name);
+        api_old_ask_home(req, &home_export_channel, req->name);
     }
 }
 
@@ -177,7 +177,7 @@ static void ask_homes(struct api_request *req)
     channels_owned(req, req->owned->channels);
     req->owned->row = owned_by_user;
     API_STEPS(req, join_partitions, fetch_next_row, ask_next_channel);
-    (void)api_ask_partitions(req, &home_export_user);
+    (void)api_old_ask_partitions(req, &home_export_user);
 }
 
 void owned_export(struct api_request *req, json_t *answer)
@@ -187,7 +187,7 @@ void owned_export(struct api_request *req, json_t *answer)
     export_table(req, owned_by_user, answer);
     /* Bans and clips have no index across partitions, so each export costs all homes some work. */
     if (api_needs_other_homes(req)) {
-        api_limit_rate(req, LIMIT_EXPORTS, req->user.name, NULL);
+        api_old_limit_rate(req, LIMIT_EXPORTS, req->user.name, NULL);
     }
 }
 
@@ -214,8 +214,8 @@ static bool begin_table(struct api_request *req, struct owned_walk *w)
 
 static void see_changes_of_home(struct api_request *req)
 {
-    api_catch_up(req, VIEW_ACCOUNTS, NULL);
-    api_catch_up(req, VIEW_PRIVATE, NULL);
+    api_old_catch_up(req, VIEW_ACCOUNTS, NULL);
+    api_old_catch_up(req, VIEW_PRIVATE, NULL);
 }
 
 /* Another request may have reused the name, while this node lagged or during the walk. */
@@ -239,11 +239,11 @@ static void run_row(struct api_request *req)
     if (w->row == owned_by_channel && req->home_step == NULL) {
         w->row = NULL;
         API_STEPS(req, see_changes_of_home, run_row);
-        api_ask_home(req, w->erases ? &home_erase_channel : &home_suspend_channel, req->name);
+        api_old_ask_home(req, w->erases ? &home_erase_channel : &home_suspend_channel, req->name);
         return;
     }
     if (w->erases && w->row->personal != 0) {
-        api_clear_personal(req, w->row->personal);
+        api_old_clear_personal(req, w->row->personal);
     }
     api_step step = w->erases ? w->row->erase : w->row->suspend;
     w->row++;
@@ -274,7 +274,7 @@ static void hide_channels(struct api_request *req)
 void owned_close_channels(struct api_request *req)
 {
     API_STEPS(req, hide_channels);
-    api_catch_up(req, VIEW_ACCOUNTS, NULL);
+    api_old_catch_up(req, VIEW_ACCOUNTS, NULL);
 }
 
 static void list_channels(struct api_request *req)
@@ -302,7 +302,7 @@ static void walk(struct api_request *req, bool erases, bool with_user)
                                       .with_user = with_user};
     API_STEPS(req, list_channels, run_row);
     for (enum view_topic topic = 0; topic < VIEW_TOPICS; topic++) {
-        api_catch_up(req, topic, NULL);
+        api_old_catch_up(req, topic, NULL);
     }
 }
 
@@ -310,7 +310,7 @@ static void walk(struct api_request *req, bool erases, bool with_user)
 void owned_erase_user(struct api_request *req)
 {
     walk(req, true, true);
-    (void)api_ask_partitions(req, &home_reach);
+    (void)api_old_ask_partitions(req, &home_reach);
 }
 
 static void note_task(struct api_request *req)
@@ -323,8 +323,8 @@ void owned_ensure_end(struct api_request *req)
     if (req->task == NULL && req->user.created_ms != 0 &&
         views_support(req->views, VIEW_LIFECYCLE, req->user.name, VIEW_RULES_9)) {
         API_STEPS(req, note_task);
-        api_job_request(req, &job_delete_user, req->user.name, (uint64_t)req->user.created_ms,
-                        FINISH_AFTER_MS);
+        api_old_job_request(req, &job_delete_user, req->user.name, (uint64_t)req->user.created_ms,
+                            FINISH_AFTER_MS);
     }
 }
 
@@ -352,7 +352,7 @@ void owned_suspend_channel(struct api_request *req)
 
 static void confirm_state(struct api_request *req)
 {
-    api_catch_up(req, VIEW_ACCOUNTS, req->name);
+    api_old_catch_up(req, VIEW_ACCOUNTS, req->name);
 }
 
 /* A transfer may reopen the channel meanwhile. It has then made a sweep of its own. */
@@ -378,6 +378,6 @@ void owned_sweep_channel(struct api_request *req)
     *req->owned = (struct owned_walk){.row = owned_by_channel};
     API_STEPS(req, sweep_row);
     for (enum view_topic topic = 0; topic < VIEW_TOPICS; topic++) {
-        api_catch_up(req, topic, topic == VIEW_PRIVATE ? NULL : req->name);
+        api_old_catch_up(req, topic, topic == VIEW_PRIVATE ? NULL : req->name);
     }
 }

@@ -213,7 +213,7 @@ static void lock_channel(struct api_request *req)
 static void erase_notified(struct api_request *req)
 {
     if (api_private(req, PRIVATE_BODY(LIVE), req->name) != NULL) {
-        api_erase_private(req, PRIVATE_BODY(LIVE), req->name);
+        api_old_erase_private(req, PRIVATE_BODY(LIVE), req->name);
     }
 }
 
@@ -233,7 +233,7 @@ static void erase_room(struct api_request *req)
     m.by = api_author(req);
     if (views_support(req->views, VIEW_CHAT, req->name, VIEW_RULES_8)) {
         API_STEPS(req, erase_rest_of_room);
-        api_submit(req, "room", VIEW_CHAT, req->name, &m.base, 0);
+        api_old_submit(req, "room", VIEW_CHAT, req->name, &m.base, 0);
     }
 }
 
@@ -246,16 +246,16 @@ static void close_channel(struct api_request *req)
     close.name = empty.name = req->name;
     bool can_close = views_support(req->views, VIEW_ACCOUNTS, req->name, VIEW_RULES_8);
     if (api_find_channel(req, &ch)) {
-        api_submit(req, "channel", VIEW_ACCOUNTS, req->name, can_close ? &close.base : &empty.base,
-                   0);
-        api_limit_release(req, LIMIT_CHANNELS, ch.owner, req->name);
+        api_old_submit(req, "channel", VIEW_ACCOUNTS, req->name,
+                       can_close ? &close.base : &empty.base, 0);
+        api_old_limit_release(req, LIMIT_CHANNELS, ch.owner, req->name);
     }
 }
 
 static void end_late_plans(struct api_request *req)
 {
     API_STEPS(req, plans_end_of_channel);
-    api_catch_up(req, VIEW_LEDGER, req->name);
+    api_old_catch_up(req, VIEW_LEDGER, req->name);
 }
 
 static void erase_room_unless_empty(struct api_request *req)
@@ -270,7 +270,7 @@ static void erase_room_unless_empty(struct api_request *req)
 static void erase_late_chat(struct api_request *req)
 {
     API_STEPS(req, erase_room_unless_empty);
-    api_catch_up(req, VIEW_CHAT, req->name);
+    api_old_catch_up(req, VIEW_CHAT, req->name);
 }
 
 const struct owned_kind owned_by_channel[] = {

@@ -59,7 +59,7 @@ static void add_arrays(struct api_request *req, enum owner_kind kind, json_t *an
         for (size_t i = 0; (table = schema_table(topic, i)) != NULL; i++) {
             const char *field = table->exported_as;
             if (is_exported(table, kind) && json_object_get(answer, field) == NULL &&
-                json_object_set_new(answer, field, api_joined(req, field)) != 0) {
+                json_object_set_new(answer, field, api_old_joined(req, field)) != 0) {
                 (void)api_check(req, WEIR_ENOMEM, field);
             }
         }
@@ -137,7 +137,7 @@ static bool export_next(struct api_request *req)
 
 static void export_slices(struct api_request *req)
 {
-    api_in_slices(req, export_slices, export_next);
+    api_old_in_slices(req, export_slices, export_next);
 }
 
 static void mark_incomplete(struct api_request *req, json_t *answer)
@@ -156,7 +156,7 @@ void owned_take_incomplete(struct api_request *req, json_t *part, json_t *answer
 
 static void export_entries(struct api_request *req, enum owner_kind kind)
 {
-    struct entry_export *x = api_state(req, sizeof(*x));
+    struct entry_export *x = api_old_state(req, sizeof(*x));
     if (x != NULL) {
         *x = (struct entry_export){.owner = owner_of(req, kind), .answer = req->prepared};
         API_STEPS(req, export_slices);
@@ -221,7 +221,7 @@ static void erase_next(struct api_request *req)
 
 static void erase_entries(struct api_request *req, enum owner_kind kind)
 {
-    struct erasure_step *step = api_state(req, sizeof(*step));
+    struct erasure_step *step = api_old_state(req, sizeof(*step));
     if (step == NULL) {
         return;
     }
@@ -234,13 +234,13 @@ static void erase_entries(struct api_request *req, enum owner_kind kind)
     text_copy(step->name, sizeof(step->name), owner_of(req, kind).name);
     API_STEPS(req, erase_next);
     if (covers(req, VIEW_ACCOUNTS, 0)) {
-        api_catch_up(req, VIEW_ACCOUNTS, NULL);
+        api_old_catch_up(req, VIEW_ACCOUNTS, NULL);
     }
 }
 
 void owned_erase_user_entries(struct api_request *req)
 {
-    if (!api_ask_partitions(req, &home_erase_messages)) {
+    if (!api_old_ask_partitions(req, &home_erase_messages)) {
         erase_entries(req, OWNER_USER);
     }
 }
@@ -271,7 +271,7 @@ void owned_clear_channel(struct api_request *req)
     if (req->home_step == NULL && !is_finalized(req)) {
         return;
     }
-    if (!api_ask_partitions(req, &home_clear_channel) && require_complete_index(req)) {
+    if (!api_old_ask_partitions(req, &home_clear_channel) && require_complete_index(req)) {
         erase_entries(req, OWNER_CHANNEL);
     }
 }
@@ -303,12 +303,12 @@ static bool search_next_room(struct api_request *req)
 /* Older rules can't erase entries. Only points and votes would matter to a new owner. */
 static void refuse_points(struct api_request *req)
 {
-    api_in_slices(req, refuse_points, search_next_room);
+    api_old_in_slices(req, refuse_points, search_next_room);
 }
 
 void owned_require_index(struct api_request *req)
 {
-    if (api_ask_partitions(req, &home_message_index)) {
+    if (api_old_ask_partitions(req, &home_message_index)) {
         return;
     }
     if (!views_migrated(req->views, VIEW_CHAT, CHAT_ERASURE_RULES)) {
@@ -321,7 +321,7 @@ void owned_require_index(struct api_request *req)
     }
     if (is_finalized(req)) {
         (void)require_complete_index(req);
-    } else if (api_state(req, sizeof(struct user_index_place)) != NULL) {
+    } else if (api_old_state(req, sizeof(struct user_index_place)) != NULL) {
         API_STEPS(req, refuse_points);
     }
 }

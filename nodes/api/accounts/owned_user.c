@@ -161,8 +161,8 @@ static json_t *devices_json(struct api_request *req)
 
 static void erase_secrets(struct api_request *req)
 {
-    api_clear_personal(req, PRIVATE_BODY(FACTOR));
-    api_clear_personal(req, PRIVATE_BODY(PASSWORD));
+    api_old_clear_personal(req, PRIVATE_BODY(FACTOR));
+    api_old_clear_personal(req, PRIVATE_BODY(PASSWORD));
 }
 
 static int end_role(void *data, const char *channel)
@@ -172,7 +172,7 @@ static int end_role(void *data, const char *channel)
     m.channel = message_text(channel);
     m.user = req->user.name;
     m.by = api_author(req);
-    api_submit(req, "role", VIEW_ACCOUNTS, account_role_key(channel), &m.base, 0);
+    api_old_submit(req, "role", VIEW_ACCOUNTS, account_role_key(channel), &m.base, 0);
     return 0;
 }
 
@@ -187,7 +187,7 @@ static void delete_user(struct api_request *req)
     Weir__UserDelete m = WEIR__USER_DELETE__INIT;
     m.user = req->user.name;
     m.by = api_author(req);
-    api_submit(req, "account", VIEW_ACCOUNTS, m.user, &m.base, ACCEPT(NOT_FOUND));
+    api_old_submit(req, "account", VIEW_ACCOUNTS, m.user, &m.base, ACCEPT(NOT_FOUND));
 }
 
 const struct owned_kind owned_by_user[] = {

@@ -128,7 +128,7 @@ static void on_hashed(struct hasher_job *job, int status)
     Weir__PrivatePassword m = WEIR__PRIVATE_PASSWORD__INIT;
     m.hash = job->hash;
     if (api_check(req, status, "password")) {
-        api_put_personal(req, &m.base);
+        api_old_put_personal(req, &m.base);
     }
     api_resume(req);
 }
@@ -201,7 +201,7 @@ static void end_sessions(struct api_request *req)
 
 static void replace_password(struct api_request *req)
 {
-    struct change *change = api_state(req, sizeof(*change));
+    struct change *change = api_old_state(req, sizeof(*change));
     if (change == NULL || !sso_require_password_use(req)) {
         return;
     }
@@ -323,12 +323,12 @@ static void mail_link(struct api_request *req)
 /* The answer and its time are always the same: they tell nobody who has an account. */
 static void find_address(struct api_request *req)
 {
-    char *address = api_state(req, EMAIL_MAX + 1);
+    char *address = api_old_state(req, EMAIL_MAX + 1);
     req->tolerant = true;
     api_prepare(req, 202,
                 json_pack("{s:s}", "message",
                           "if this account has a confirmed address, a mail is on its way"));
-    api_sleep(req, RESET_ANSWER_US);
+    api_old_sleep(req, RESET_ANSWER_US);
     if (address != NULL && accounts_user(req->views, req->name, &req->user) == 0 &&
         email_verified(req->api, &req->user, address) && sso_control(req) == SSO_INDEPENDENT &&
         may_mail(req->api, req->name)) {

@@ -12,7 +12,7 @@ static void store_picture(struct api_request *req)
     const struct conversion *c = req->state;
     Weir__PrivatePicture m = WEIR__PRIVATE_PICTURE__INIT;
     m.jpeg = c->result;
-    api_put_personal(req, &m.base);
+    api_old_put_personal(req, &m.base);
 }
 
 static void put_picture(struct api_request *req)
@@ -33,7 +33,7 @@ static void delete_picture(struct api_request *req)
 {
     if (api_find_self(req)) {
         api_prepare(req, 200, json_pack("{s:s}", "user", req->who.user));
-        api_clear_personal(req, PRIVATE_BODY(PICTURE));
+        api_old_clear_personal(req, PRIVATE_BODY(PICTURE));
     }
 }
 
@@ -42,7 +42,7 @@ static void delete_any_picture(struct api_request *req)
     if (api_find_user(req, req->name)) {
         api_prepare(req, 200, json_pack("{s:s}", "user", req->name));
         staff_record(req, "remove_picture", req->name, "", "");
-        api_clear_personal(req, PRIVATE_BODY(PICTURE));
+        api_old_clear_personal(req, PRIVATE_BODY(PICTURE));
     }
 }
 

@@ -103,7 +103,7 @@ static void finish_deletion(struct api_request *req)
 static void run_deletion(struct api_request *req)
 {
     API_STEPS(req, finish_deletion);
-    api_catch_up(req, VIEW_ACCOUNTS, req->name);
+    api_old_catch_up(req, VIEW_ACCOUNTS, req->name);
 }
 
 const struct api_job job_delete_user = {.kind = TASK_DELETE_USER, .run = run_deletion};

@@ -22,14 +22,14 @@ METRIC_STATIC_ARRAY(counter, logins, "weir_logins_total", SESSION_LOGINS_HELP,
 
 void session_catch_up(struct api_request *req, const char *user)
 {
-    api_catch_up(req, VIEW_ACCOUNTS, user);
-    api_catch_up(req, VIEW_PRIVATE, NULL);
+    api_old_catch_up(req, VIEW_ACCOUNTS, user);
+    api_old_catch_up(req, VIEW_PRIVATE, NULL);
 }
 
 static void find_by_address(struct api_request *req)
 {
     mailbox_user(req->api, api_text(req, "name"), req->name);
-    api_catch_up(req, VIEW_ACCOUNTS, req->name);
+    api_old_catch_up(req, VIEW_ACCOUNTS, req->name);
 }
 
 void session_find_account(struct api_request *req)
@@ -243,7 +243,7 @@ void session_start(struct api_request *req, int status)
 void session_start_with(struct api_request *req, int status, json_t *fields,
                         const char *sso_session)
 {
-    struct new_session *s = api_state(req, sizeof(*s));
+    struct new_session *s = api_old_state(req, sizeof(*s));
     if (s != NULL) {
         s->status = status;
         s->fields = fields;
@@ -256,7 +256,7 @@ void session_start_with(struct api_request *req, int status, json_t *fields,
 
 static void check_password(struct api_request *req)
 {
-    struct new_session *s = api_state(req, sizeof(*s));
+    struct new_session *s = api_old_state(req, sizeof(*s));
     if (s == NULL) {
         return;
     }
@@ -284,7 +284,7 @@ static void compare_password(struct api_request *req)
 static void confirm_password(struct api_request *req)
 {
     API_STEPS(req, compare_password);
-    api_catch_up(req, VIEW_PRIVATE, NULL);
+    api_old_catch_up(req, VIEW_PRIVATE, NULL);
 }
 
 /* Before the second factor, whose codes work once. */
@@ -348,7 +348,7 @@ void sessions_end(struct api_request *req, const char *user, bool tokens_too)
     Weir__SessionsEnd m = WEIR__SESSIONS_END__INIT;
     m.user = message_text(user);
     m.all_tokens = tokens_too;
-    api_submit(req, "log-out", VIEW_ACCOUNTS, user, &m.base, ACCEPT(NOT_FOUND));
+    api_old_submit(req, "log-out", VIEW_ACCOUNTS, user, &m.base, ACCEPT(NOT_FOUND));
 }
 
 static void reply_logged_out(struct api_request *req)

@@ -73,7 +73,7 @@ static void get_setup(struct api_request *req)
 static void catch_up_for_setup(struct api_request *req)
 {
     API_STEPS(req, get_setup);
-    api_catch_up(req, VIEW_ACCOUNTS, account_role_key(""));
+    api_old_catch_up(req, VIEW_ACCOUNTS, account_role_key(""));
 }
 
 const struct endpoint api_setup[] = {

@@ -8,14 +8,14 @@
 
 static void erase_name(struct api_request *req)
 {
-    api_clear_personal(req, PRIVATE_BODY(SHOWN_NAME));
+    api_old_clear_personal(req, PRIVATE_BODY(SHOWN_NAME));
 }
 
 /* Another node may just have stored it. */
 static void erase_newest_name(struct api_request *req)
 {
     API_STEPS(req, erase_name);
-    api_catch_up(req, VIEW_PRIVATE, NULL);
+    api_old_catch_up(req, VIEW_PRIVATE, NULL);
 }
 
 static void store_name(struct api_request *req, char *text)
@@ -27,7 +27,7 @@ static void store_name(struct api_request *req, char *text)
     if (shown_name_get(req->views, &req->user, &stored) == 0 && strcmp(stored.text, text) == 0) {
         m.version = stored.version; /* earlier chat messages keep it */
     }
-    api_put_personal(req, &m.base);
+    api_old_put_personal(req, &m.base);
 }
 
 static void put_name(struct api_request *req)

@@ -83,7 +83,7 @@ static void create_user(struct api_request *req)
     m.display_name = req->user.display_name;
     m.credential = req->user.credential;
     API_STEPS(req, check_created);
-    api_submit(req, "user", VIEW_ACCOUNTS, m.name, &m.base, ACCEPT(EXISTS));
+    api_old_submit(req, "user", VIEW_ACCOUNTS, m.name, &m.base, ACCEPT(EXISTS));
 }
 
 static void refuse_used_code(struct api_request *req)
@@ -122,7 +122,7 @@ static void appoint_founder(struct api_request *req)
     m.by = message_text("setup");
     req->tolerant = false;
     API_STEPS(req, check_appointed);
-    api_submit(req, "role", VIEW_ACCOUNTS, account_role_key(""), &m.base, ACCEPT(EXISTS));
+    api_old_submit(req, "role", VIEW_ACCOUNTS, account_role_key(""), &m.base, ACCEPT(EXISTS));
 }
 
 static void accept_proof(struct api_request *req)
@@ -269,12 +269,12 @@ static void limit_client(struct api_request *req)
 {
     const struct signup *s = req->state;
     bool is_trusted = is_invited(s) && joining_is_trusted(req, s->invitation);
-    api_limit_client(req, is_trusted ? LIMIT_INVITED_OF_CLIENT : LIMIT_SIGNUPS_OF_CLIENT);
+    api_old_limit_client(req, is_trusted ? LIMIT_INVITED_OF_CLIENT : LIMIT_SIGNUPS_OF_CLIENT);
 }
 
 static void post_signup(struct api_request *req)
 {
-    struct signup *s = api_state(req, sizeof(*s));
+    struct signup *s = api_old_state(req, sizeof(*s));
     if (!api_require_own_origin(req)) {
         return;
     }
@@ -289,10 +289,10 @@ static void post_signup(struct api_request *req)
               limit_client, check_invitation, store_credential, use_invitation, consent_store,
               create_user, appoint_founder, accept_proof, join_group, store_email, log_in);
     if (api_has(req, "setup_code")) {
-        api_catch_up(req, VIEW_ACCOUNTS, account_role_key(""));
+        api_old_catch_up(req, VIEW_ACCOUNTS, account_role_key(""));
     }
     if (!views_ready(req->views)) { /* the site's policy may not be folded yet */
-        api_catch_up(req, VIEW_PRIVATE, NULL);
+        api_old_catch_up(req, VIEW_PRIVATE, NULL);
     }
 }
 

@@ -32,7 +32,7 @@ void token_issue(struct api_request *req, const Weir__TokenIssue *issue, const c
     m.token_hash = (ProtobufCBinaryData){sizeof(hash), hash};
     /* A token is random: an existing one is this one, sent twice. */
     API_STEPS(req, check_issued);
-    api_submit(req, "token", VIEW_ACCOUNTS, m.user, &m.base, ACCEPT(EXISTS) | ACCEPT(LIMIT));
+    api_old_submit(req, "token", VIEW_ACCOUNTS, m.user, &m.base, ACCEPT(EXISTS) | ACCEPT(LIMIT));
 }
 
 static void refuse_ended(struct api_request *req)
@@ -166,7 +166,7 @@ void token_revoke(struct api_request *req, const char *user, const uint8_t hash[
     m.user = message_text(user);
     m.token_hash = (ProtobufCBinaryData){ACCOUNT_HASH_SIZE, (uint8_t *)(uintptr_t)hash};
     /* NOT_FOUND: a concurrent request revoked it first. */
-    api_submit(req, "token", VIEW_ACCOUNTS, user, &m.base, ACCEPT(NOT_FOUND));
+    api_old_submit(req, "token", VIEW_ACCOUNTS, user, &m.base, ACCEPT(NOT_FOUND));
 }
 
 struct token_find {

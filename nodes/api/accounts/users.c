@@ -46,7 +46,7 @@ static void create_user(struct api_request *req)
 {
     const Weir__UserCreate m = creation_of(req);
     API_STEPS(req, reply_created);
-    api_submit(req, "user", VIEW_ACCOUNTS, m.name, &m.base, ACCEPT(EXISTS));
+    api_old_submit(req, "user", VIEW_ACCOUNTS, m.name, &m.base, ACCEPT(EXISTS));
 }
 
 static void record_reuse(struct api_request *req)
@@ -97,7 +97,7 @@ static int users_step(struct api_list *l)
 
 static void get_users(struct api_request *req)
 {
-    (void)api_list_paged(req, "users", users_step);
+    (void)api_old_list_paged(req, "users", users_step);
 }
 
 const struct endpoint api_users[] = {

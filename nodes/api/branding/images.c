@@ -35,7 +35,7 @@ static void store(struct api_request *req, enum site_image image, ProtobufCBinar
 {
     Weir__PrivateSiteLogo m = WEIR__PRIVATE_SITE_LOGO__INIT;
     m.webp = webp;
-    api_submit(req, "image", VIEW_PRIVATE, site_images[image].record, &m.base, 0);
+    api_old_submit(req, "image", VIEW_PRIVATE, site_images[image].record, &m.base, 0);
 }
 
 static void store_logo(struct api_request *req)
@@ -80,7 +80,7 @@ static void put_cover(struct api_request *req)
 static void erase(struct api_request *req, enum site_image image)
 {
     if (api_private(req, PRIVATE_BODY(SITE_LOGO), site_images[image].record) != NULL) {
-        api_erase_private(req, PRIVATE_BODY(SITE_LOGO), site_images[image].record);
+        api_old_erase_private(req, PRIVATE_BODY(SITE_LOGO), site_images[image].record);
     }
 }
 
@@ -116,7 +116,7 @@ static void get_image(struct api_request *req)
     if (version != NULL &&
         !(site_image_path(req->node, image, path) && strstr(path, version) != NULL)) {
         private_key(PRIVATE_BODY(SITE_LOGO), site_images[image].record, key);
-        api_catch_up(req, VIEW_PRIVATE, key);
+        api_old_catch_up(req, VIEW_PRIVATE, key);
     }
 }
 

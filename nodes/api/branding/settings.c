@@ -98,7 +98,7 @@ static void store(struct api_request *req, const char *name, struct site_value *
     Weir__PrivateSiteSetting m = WEIR__PRIVATE_SITE_SETTING__INIT;
     m.value = value->text;
     log_info("site_setting", "name=%s by=%s", name, api_author(req));
-    api_submit(req, "setting", VIEW_PRIVATE, name, &m.base, 0);
+    api_old_submit(req, "setting", VIEW_PRIVATE, name, &m.base, 0);
 }
 
 /* Nothing is stored unless all members are valid. */
@@ -124,7 +124,7 @@ static void change_settings(struct api_request *req)
 
 static void put_settings(struct api_request *req)
 {
-    API_STEPS(req, api_await_rules, change_settings, get_settings);
+    API_STEPS(req, api_old_await_rules, change_settings, get_settings);
 }
 
 const struct endpoint api_site_settings[] = {

@@ -65,7 +65,7 @@ static void write_event(struct api_request *req, void *record)
 {
     Weir__ChatRecord *r = record;
     r->copy->hidden = r->copy->hidden || shared_bans_refuse(req, r->room, bridge_source_actor(r));
-    api_submit(req, "event", VIEW_CHAT, r->room, &r->base, ACCEPT_ANY);
+    api_old_submit(req, "event", VIEW_CHAT, r->room, &r->base, ACCEPT_ANY);
 }
 
 static void copy_event(struct api_request *req)
@@ -117,7 +117,7 @@ static void ask_home(struct api_request *req)
 {
     API_STEPS(req, note_delivered);
     if (api_own(req, req->state, on_request_freed) != NULL) {
-        api_ask_home(req, &home_copy_event, req->name);
+        api_old_ask_home(req, &home_copy_event, req->name);
     }
 }
 

@@ -84,7 +84,7 @@ static bool write_next(struct api_request *req)
 
 static void write_file(struct api_request *req)
 {
-    api_in_slices(req, write_file, write_next);
+    api_old_in_slices(req, write_file, write_next);
 }
 
 static void send_file(struct api_request *req)
@@ -110,7 +110,7 @@ void captions_download(struct api_request *req, const char *language)
 {
     const char *times = api_query_text(req, "times");
     const bool reads_trash = api_query_number(req, "trash", 0) != 0;
-    struct download *d = api_state(req, sizeof(*d));
+    struct download *d = api_old_state(req, sizeof(*d));
     if (d == NULL || !api_begin_slices(req) || api_own(req, &d->out, release) == NULL) {
         return;
     }

@@ -176,8 +176,8 @@ static void submit_piece(struct api_request *req)
     u->m.cues = (ProtobufCBinaryData){MIN(left, CAPTION_PIECE_BYTES), u->list.data + at};
     u->m.more = left > CAPTION_PIECE_BYTES;
     API_STEPS(req, check_piece);
-    api_submit(req, "captions", VIEW_LIFECYCLE, req->name, &u->m.base,
-               ACCEPT(LIMIT) | ACCEPT(FENCED) | ACCEPT(TOO_SHORT));
+    api_old_submit(req, "captions", VIEW_LIFECYCLE, req->name, &u->m.base,
+                   ACCEPT(LIMIT) | ACCEPT(FENCED) | ACCEPT(TOO_SHORT));
 }
 
 /* After an error, the fold decides. */
@@ -210,7 +210,7 @@ static bool require_most_cues(struct api_request *req, const struct track_upload
 static void store_track(struct api_request *req)
 {
     const ProtobufCBinaryData result = ((const struct conversion *)req->state)->result;
-    struct track_upload *u = api_state(req, sizeof(*u));
+    struct track_upload *u = api_old_state(req, sizeof(*u));
     if (u == NULL || !read_language(req, u->language)) {
         return;
     }
@@ -273,7 +273,7 @@ static void delete_track(struct api_request *req)
     m.language = language;
     if (read_language(req, language) && require_ended(req)) {
         api_prepare(req, 200, json_pack("{s:s, s:b}", "id", language, "deleted", true));
-        api_submit(req, "captions", VIEW_LIFECYCLE, req->name, &m.base, 0);
+        api_old_submit(req, "captions", VIEW_LIFECYCLE, req->name, &m.base, 0);
     }
 }
 

@@ -114,8 +114,8 @@ static void post_cue(struct api_request *req)
         m.published = lifecycle_published_end(published_live(req->node, req->name),
                                               env_wall_ms(req->node->env), &end);
         budget_charge_cue(req, strlen(text));
-        api_submit(req, "cue", VIEW_LIFECYCLE, req->name, &m.base,
-                   ACCEPT(NOT_FOUND) | ACCEPT(ORDER) | ACCEPT(RATE) | ACCEPT(LIMIT));
+        api_old_submit(req, "cue", VIEW_LIFECYCLE, req->name, &m.base,
+                       ACCEPT(NOT_FOUND) | ACCEPT(ORDER) | ACCEPT(RATE) | ACCEPT(LIMIT));
     }
 }
 

@@ -190,12 +190,12 @@ static void read_partition(struct api_request *req)
                                  from, &events, &s->consumer, NULL),
                     "activity");
     API_STEPS(req, read_partition);
-    api_sleep(req, TIMEOUT_US);
+    api_old_sleep(req, TIMEOUT_US);
 }
 
 void activity_get(struct api_request *req)
 {
-    struct search *s = api_own(req, api_state(req, sizeof(*s)), stop_reading);
+    struct search *s = api_own(req, api_old_state(req, sizeof(*s)), stop_reading);
     if (s == NULL ||
         !api_check(req, accounts_channel(req->views, req->name, &s->channel), "activity")) {
         return;

@@ -20,7 +20,7 @@ static void store(struct api_request *req, const char *address)
         text_copy(value.text, sizeof(value.text), address);
     }
     channel_setting_record(&channel_address_setting, req->name, &value, &record);
-    api_submit(req, "address", VIEW_PRIVATE, record.name, &record.body.base, 0);
+    api_old_submit(req, "address", VIEW_PRIVATE, record.name, &record.body.base, 0);
 }
 
 /* --- Steps; the wanted address is req->state --- */
@@ -50,8 +50,8 @@ static void claim_address(struct api_request *req)
     m.address = req->state;
     m.channel = req->name;
     API_STEPS(req, check_claimed);
-    api_submit(req, "address", VIEW_ACCOUNTS, m.address, &m.base,
-               ACCEPT(DUPLICATE) | ACCEPT(EXISTS));
+    api_old_submit(req, "address", VIEW_ACCOUNTS, m.address, &m.base,
+                   ACCEPT(DUPLICATE) | ACCEPT(EXISTS));
 }
 
 /* As for a new channel, the name of a user is only for that user. */
@@ -82,13 +82,13 @@ static void claim_if_free(struct api_request *req)
                         "/%s is an address of this site; choose another name", address);
     } else if (api_require_rules(req, VIEW_ACCOUNTS, address, ADDRESS_RULES)) {
         API_STEPS(req, claim_address);
-        api_limit_rate(req, LIMIT_ADDRESSES, req->name, address);
+        api_old_limit_rate(req, LIMIT_ADDRESSES, req->name, address);
     }
 }
 
 static void put_address(struct api_request *req)
 {
-    char *address = api_state(req, NAME_LEN_MAX + 1);
+    char *address = api_old_state(req, NAME_LEN_MAX + 1);
     if (address == NULL || !api_find_channel(req, NULL)) {
         return;
     }
@@ -103,7 +103,7 @@ static void put_address(struct api_request *req)
     API_STEPS(req, use_address);
     if (strcmp(address, req->name) != 0) {
         API_STEPS(req, claim_if_free);
-        api_catch_up(req, VIEW_ACCOUNTS, address);
+        api_old_catch_up(req, VIEW_ACCOUNTS, address);
     }
 }
 

@@ -62,7 +62,7 @@ static void store_picture(struct api_request *req)
     channel_artwork_name(req->name, req->id, name);
     m.webp = c->result;
     m.version = (uint32_t)env_random_u64(req->node->env);
-    api_submit(req, "picture", VIEW_PRIVATE, name, &m.base, 0);
+    api_old_submit(req, "picture", VIEW_PRIVATE, name, &m.base, 0);
 }
 
 static void put_picture(struct api_request *req)
@@ -79,7 +79,7 @@ static void erase_kind(struct api_request *req, const char *kind)
     char name[PRIVATE_NAME_MAX + 1];
     channel_artwork_name(req->name, kind, name);
     if (api_private(req, PRIVATE_BODY(ARTWORK), name) != NULL) {
-        api_erase_private(req, PRIVATE_BODY(ARTWORK), name);
+        api_old_erase_private(req, PRIVATE_BODY(ARTWORK), name);
     }
 }
 
@@ -94,7 +94,7 @@ static void delete_picture(struct api_request *req)
     if (kind != NULL) {
         staff_record(req, kind->removal, "", req->name, "");
         API_STEPS(req, erase_picture, reply_artwork);
-        api_catch_up(req, VIEW_PRIVATE, NULL); /* another node may just have stored it */
+        api_old_catch_up(req, VIEW_PRIVATE, NULL); /* another node may just have stored it */
     }
 }
 

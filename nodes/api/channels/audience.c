@@ -345,21 +345,21 @@ static void preview_change(struct api_request *req)
 
 static void catch_up_with_broadcasts(struct api_request *req)
 {
-    api_catch_up(req, VIEW_LIFECYCLE, req->name);
+    api_old_catch_up(req, VIEW_LIFECYCLE, req->name);
 }
 
 /* The guests may have signed up at another node a moment ago. */
 static void put_audience(struct api_request *req)
 {
     API_STEPS(req, catch_up_with_broadcasts, change_audience);
-    api_catch_up(req, VIEW_ACCOUNTS, NULL);
+    api_old_catch_up(req, VIEW_ACCOUNTS, NULL);
 }
 
 static void post_preview(struct api_request *req)
 {
     if (api_within_budget(req)) {
         API_STEPS(req, catch_up_with_broadcasts, preview_change);
-        api_catch_up(req, VIEW_ACCOUNTS, NULL);
+        api_old_catch_up(req, VIEW_ACCOUNTS, NULL);
     }
 }
 
@@ -377,7 +377,7 @@ static void change_item(struct api_request *req, struct bulk_item *item)
     m.broadcast = item->id;
     item->result = accounts_broadcast_audience(req->views, req->name, b.id, b.started_ms, &old);
     if (item->result == 0 && read_publication(req, &old, &m)) {
-        api_submit_noted(req, VIEW_ACCOUNTS, req->name, &m.base, &item->result);
+        api_old_submit_noted(req, VIEW_ACCOUNTS, req->name, &m.base, &item->result);
     }
 }
 
@@ -402,7 +402,7 @@ static void change_many(struct api_request *req)
 static void put_bulk_audience(struct api_request *req)
 {
     API_STEPS(req, catch_up_with_broadcasts, change_many);
-    api_catch_up(req, VIEW_ACCOUNTS, NULL);
+    api_old_catch_up(req, VIEW_ACCOUNTS, NULL);
 }
 
 /* --- The whole site --- */
@@ -421,7 +421,7 @@ static void put_site_audience(struct api_request *req)
     m.tier = 1;
     if (api_require_rules(req, VIEW_ACCOUNTS, AUDIENCE_SITE_KEY, AUDIENCE_RULES)) {
         API_STEPS(req, get_site_audience);
-        api_submit(req, "site", VIEW_ACCOUNTS, AUDIENCE_SITE_KEY, &m.base, 0);
+        api_old_submit(req, "site", VIEW_ACCOUNTS, AUDIENCE_SITE_KEY, &m.base, 0);
     }
 }
 

@@ -41,7 +41,7 @@ struct reach {
 static struct reach *reach_new(struct api_request *req, const struct account_audience *old,
                                Weir__AudienceSet *record)
 {
-    struct reach *r = api_state(req, sizeof(*r));
+    struct reach *r = api_old_state(req, sizeof(*r));
     if (r == NULL ||
         !api_check(req, accounts_audience_rule(req->views, old, &r->old), "audience")) {
         return NULL;
@@ -67,7 +67,7 @@ static bool is_finalized(const struct api_request *req)
 static void submit_record(struct api_request *req)
 {
     const struct reach *r = req->state;
-    api_submit(req, "audience", VIEW_ACCOUNTS, req->name, &r->record->base, 0);
+    api_old_submit(req, "audience", VIEW_ACCOUNTS, req->name, &r->record->base, 0);
 }
 
 static bool are_alike(const struct audience_rule *a, const struct audience_rule *b)
@@ -147,7 +147,7 @@ static void end_idle_stream(struct api_request *req, const struct lifecycle_chan
     m.reason = message_text("timeout");
     m.idle_since_ms = lifecycle_active_ms(live);
     m.waits_for_journal = live->journal.is_open;
-    api_submit_settling(req, &m.base, ACCEPT(FENCED) | ACCEPT(NOT_FOUND));
+    api_old_submit_settling(req, &m.base, ACCEPT(FENCED) | ACCEPT(NOT_FOUND));
 }
 
 /* Sets since_ms. */
@@ -166,7 +166,7 @@ static void await_boundary(struct api_request *req)
         r->has_split = live != NULL && r->boundary.dividing != 0;
         r->since_ms = start_of_new_period(req, live);
         API_STEPS(req, require_no_other_change);
-        api_catch_up(req, VIEW_ACCOUNTS, req->name);
+        api_old_catch_up(req, VIEW_ACCOUNTS, req->name);
         return;
     }
     if (step == BOUNDARY_GIVE_UP || !api_is_awaited(req) ||
@@ -188,7 +188,7 @@ static void await_boundary(struct api_request *req)
     if (step == BOUNDARY_DIVIDE) {
         request_division(req->node, live);
     }
-    api_sleep(req, POLL_US);
+    api_old_sleep(req, POLL_US);
 }
 
 /* --- The live audience --- */
@@ -352,7 +352,7 @@ static void change_earlier_video(struct api_request *req)
     if (last[0] != '\0') {
         API_STEPS(req, change_earlier_video);
     }
-    api_submit(req, "audience", VIEW_ACCOUNTS, req->name, &m.base, 0);
+    api_old_submit(req, "audience", VIEW_ACCOUNTS, req->name, &m.base, 0);
     memcpy(r->after, last, sizeof(last));
 }
 
@@ -379,7 +379,7 @@ static void announce_events(struct api_request *req)
 
 static void catch_up_with_events(struct api_request *req)
 {
-    api_catch_up(req, VIEW_PRIVATE, NULL);
+    api_old_catch_up(req, VIEW_PRIVATE, NULL);
 }
 
 /* A program for 0.5 that replaces the live password expects its viewers to keep the schedule. */

@@ -91,15 +91,16 @@ static void create_channel(struct api_request *req)
     m.title = message_text(api_text(req, "title"));
     (void)api_check_limits(req, "title");
     API_STEPS(req, reply_created);
-    api_submit(req, "channel", VIEW_ACCOUNTS, m.name, &m.base, ACCEPT(EXISTS) | ACCEPT(MALFORMED));
+    api_old_submit(req, "channel", VIEW_ACCOUNTS, m.name, &m.base,
+                   ACCEPT(EXISTS) | ACCEPT(MALFORMED));
 }
 
 static void limit_channels(struct api_request *req)
 {
     json_t *own = api_own_json(req, json_array());
     channels_owned(req, own);
-    api_limit_count(req, LIMIT_CHANNELS, req->user.name, req->name, own,
-                    policy_channels_max(req->node));
+    api_old_limit_count(req, LIMIT_CHANNELS, req->user.name, req->name, own,
+                        policy_channels_max(req->node));
 }
 
 static void post_channels(struct api_request *req)
@@ -129,7 +130,7 @@ static void post_channels(struct api_request *req)
     }
     if (req->who.role != ACCOUNT_OPERATOR) {
         API_STEPS(req, limit_channels);
-        api_catch_up(req, VIEW_ACCOUNTS, NULL);
+        api_old_catch_up(req, VIEW_ACCOUNTS, NULL);
     }
 }
 
@@ -186,7 +187,7 @@ static void post_channel(struct api_request *req)
     (void)api_check_text(req, "category", m.category);
     (void)api_check_limits(req, "title");
     API_STEPS(req, reply_changed);
-    api_submit(req, "channel", VIEW_ACCOUNTS, ch.name, &m.base, ACCEPT(MALFORMED));
+    api_old_submit(req, "channel", VIEW_ACCOUNTS, ch.name, &m.base, ACCEPT(MALFORMED));
 }
 
 /* The new owner may have been banned in the room. */
@@ -195,7 +196,7 @@ static void unban_owner(struct api_request *req)
     Weir__ChatUnban m = WEIR__CHAT_UNBAN__INIT;
     m.user = req->user.name;
     m.by = api_author(req);
-    api_submit(req, "ban", VIEW_CHAT, req->name, &m.base, ACCEPT(NOT_FOUND));
+    api_old_submit(req, "ban", VIEW_CHAT, req->name, &m.base, ACCEPT(NOT_FOUND));
 }
 
 static void transfer(struct api_request *req)
@@ -204,7 +205,7 @@ static void transfer(struct api_request *req)
     m.name = req->name;
     m.owner = req->user.name;
     staff_record(req, "transfer_channel", m.owner, m.name, "");
-    api_submit(req, "channel", VIEW_ACCOUNTS, m.name, &m.base, 0);
+    api_old_submit(req, "channel", VIEW_ACCOUNTS, m.name, &m.base, 0);
 }
 
 /* Restream targets, the source and webhooks are those of the previous owner. */
@@ -228,7 +229,7 @@ static void post_any_channel(struct api_request *req)
         /* With a reused name, the owner of a closed channel was somebody else. */
         if (strcmp(owner, ch.owner) != 0 || req->user.reused) {
             API_STEPS(req, payments_hand_over);
-            api_catch_up(req, VIEW_LEDGER, req->name);
+            api_old_catch_up(req, VIEW_LEDGER, req->name);
         }
         if (ch.closed) {
             API_STEPS(req, owned_sweep_channel, owned_clear_channel);
@@ -244,7 +245,7 @@ void channel_replace_key(struct api_request *req, char ret_key[ACCOUNT_SECRET_MA
     account_stream_key_make(req->name, random, ret_key, hash);
     m.channel = req->name;
     m.key_hash = (ProtobufCBinaryData){sizeof(hash), hash};
-    api_submit(req, "stream key", VIEW_ACCOUNTS, req->name, &m.base, 0);
+    api_old_submit(req, "stream key", VIEW_ACCOUNTS, req->name, &m.base, 0);
 }
 
 static void post_key(struct api_request *req)

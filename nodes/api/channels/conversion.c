@@ -87,7 +87,7 @@ void conversion_start_of(struct api_request *req, const struct conversion_kind *
     size_t n = 0;
     uint8_t size[4];
     const uint8_t *data = req->ex != NULL ? http_request_body(req->ex, &n) : NULL;
-    struct conversion *c = api_state(req, sizeof(*c));
+    struct conversion *c = api_old_state(req, sizeof(*c));
     if (data == NULL || n == 0) {
         api_error(req, 400, code, "the body must be a %s", noun);
     } else if (req->api->n_pictures >= AT_ONCE_MAX) {
@@ -113,7 +113,7 @@ void conversion_start_of(struct api_request *req, const struct conversion_kind *
     child_send(&c->child, size, sizeof(size));
     send_more(c);
     API_STEPS(req, read_result);
-    api_sleep(req, TIMEOUT_US);
+    api_old_sleep(req, TIMEOUT_US);
 }
 
 static void charge_picture(struct api_request *req)

@@ -39,7 +39,7 @@ static void list_emote(struct api_request *req)
     m.name = req->id;
     m.tier = c->purpose;
     API_STEPS(req, check_listed);
-    api_submit(req, "emote", VIEW_CHAT, req->name, &m.base, ACCEPT_ANY);
+    api_old_submit(req, "emote", VIEW_CHAT, req->name, &m.base, ACCEPT_ANY);
 }
 
 static void store_picture(struct api_request *req)
@@ -49,7 +49,7 @@ static void store_picture(struct api_request *req)
     Weir__PrivateEmote m = WEIR__PRIVATE_EMOTE__INIT;
     picture_name(req, name);
     m.webp = c->result;
-    api_submit(req, "emote", VIEW_PRIVATE, name, &m.base, 0);
+    api_old_submit(req, "emote", VIEW_PRIVATE, name, &m.base, 0);
 }
 
 static void check_change(struct api_request *req)
@@ -89,7 +89,7 @@ static void erase_picture(struct api_request *req)
 {
     char name[PRIVATE_NAME_MAX + 1];
     picture_name(req, name);
-    api_erase_private(req, PRIVATE_BODY(EMOTE), name);
+    api_old_erase_private(req, PRIVATE_BODY(EMOTE), name);
 }
 
 static void unlist_emote(struct api_request *req)
@@ -97,7 +97,7 @@ static void unlist_emote(struct api_request *req)
     Weir__ChatEmote m = WEIR__CHAT_EMOTE__INIT;
     m.name = req->id;
     m.removed = true;
-    api_submit(req, "emote", VIEW_CHAT, req->name, &m.base, 0);
+    api_old_submit(req, "emote", VIEW_CHAT, req->name, &m.base, 0);
 }
 
 static void record_removal(struct api_request *req)
@@ -134,7 +134,7 @@ static void delete_emote(struct api_request *req)
 {
     check_change(req);
     API_STEPS(req, record_removal, remove_if_present);
-    api_catch_up(req, VIEW_CHAT, req->name); /* another home may just have listed it */
+    api_old_catch_up(req, VIEW_CHAT, req->name); /* another home may just have listed it */
 }
 
 void channel_erase_emotes(struct api_request *req)

@@ -14,7 +14,7 @@ static void store(struct api_request *req, const struct hold *hold)
     struct setting_record record;
     hold_encode(hold, &value);
     channel_setting_record(&hold_setting, req->name, &value, &record);
-    api_submit(req, "hold", VIEW_PRIVATE, record.name, &record.body.base, 0);
+    api_old_submit(req, "hold", VIEW_PRIVATE, record.name, &record.body.base, 0);
 }
 
 static void set(struct api_request *req, uint64_t broadcast, bool is_lifted)
@@ -64,7 +64,7 @@ void encoder_hold_repair(struct api_request *req)
 {
     if (channel_setting_ready(req->node, &hold_setting) && broadcast_without_hold(req) != 0) {
         API_STEPS(req, set_if_missing);
-        api_catch_up(req, VIEW_PRIVATE, NULL); /* another node may have set and lifted it */
+        api_old_catch_up(req, VIEW_PRIVATE, NULL); /* another node may have set and lifted it */
     }
 }
 
@@ -97,7 +97,7 @@ void encoder_hold_lift(struct api_request *req)
     }
     api_prepare(req, 200, json_pack("{s:s}", "channel", req->name));
     API_STEPS(req, lift);
-    api_catch_up(req, VIEW_PRIVATE, NULL); /* another node may just have ended the broadcast */
+    api_old_catch_up(req, VIEW_PRIVATE, NULL); /* another node may just have ended the broadcast */
 }
 
 /* A hold that has lapsed for encoders matters only if it has stopped something else. */

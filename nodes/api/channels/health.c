@@ -28,7 +28,7 @@ void channel_ask_ingest(struct api_request *req)
     request.channel = req->name;
     req->remote_status = WEIR_ENOTFOUND;
     if (at != NULL) {
-        api_call(req, at, &request.base, on_figures);
+        api_old_call(req, at, &request.base, on_figures);
     }
 }
 

@@ -163,7 +163,7 @@ static bool is_from_stranger(const struct api_request *req)
 void channels_list(struct api_request *req)
 {
     struct listing *listing = listing_new(req, api_query(req, "language"));
-    struct api_list *list = api_list_paged(req, "channels", channels_step);
+    struct api_list *list = api_old_list_paged(req, "channels", channels_step);
     if (list == NULL || listing == NULL) {
         return;
     }
@@ -182,7 +182,7 @@ void channels_list_for_staff(struct api_request *req)
         return;
     }
     struct listing *listing = listing_new(req, NULL);
-    struct api_list *list = api_list(req, "channels", '[', named_step);
+    struct api_list *list = api_old_list(req, "channels", '[', named_step);
     if (list != NULL) {
         list->state = listing;
         api_name_parse(name, list->channel);

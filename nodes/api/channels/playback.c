@@ -55,12 +55,12 @@ static void get_sums(struct api_request *req)
     Weir__PlaybackRequest request = WEIR__PLAYBACK_REQUEST__INIT;
     request.channel = req->name;
     if ((req->name[0] != '\0' && !api_find_channel(req, NULL)) ||
-        api_state(req, sizeof(struct sums)) == NULL) {
+        api_old_state(req, sizeof(struct sums)) == NULL) {
         return;
     }
     API_STEPS(req, reply_sums);
-    api_fanout(req, &request.base,
-               (struct fanout_events){.wants = has_reports, .each = add_figures});
+    api_old_fanout(req, &request.base,
+                   (struct fanout_events){.wants = has_reports, .each = add_figures});
 }
 
 const struct endpoint api_playback[] = {

@@ -68,7 +68,8 @@ static void get_source(struct api_request *req)
     request.channel = req->name;
     request.changed_ms = s.changed_ms;
     if (!s.paused) {
-        api_fanout(req, &request.base, (struct fanout_events){.wants = is_home, .each = on_status});
+        api_old_fanout(req, &request.base,
+                       (struct fanout_events){.wants = is_home, .each = on_status});
     }
 }
 
@@ -114,13 +115,13 @@ static void put_source(struct api_request *req)
     m.paused = api_flag(req, "paused", false);
     m.changed_ms = MAX(api_now_ms(req), m.changed_ms + 1);
     API_STEPS(req, get_source);
-    api_submit(req, "source", VIEW_PRIVATE, req->name, &m.base, 0);
+    api_old_submit(req, "source", VIEW_PRIVATE, req->name, &m.base, 0);
 }
 
 void channel_erase_source(struct api_request *req)
 {
     if (api_private(req, PRIVATE_BODY(PULL), req->name) != NULL) {
-        api_erase_private(req, PRIVATE_BODY(PULL), req->name);
+        api_old_erase_private(req, PRIVATE_BODY(PULL), req->name);
     }
 }
 
@@ -130,13 +131,13 @@ static void after_barrier(struct api_request *req, api_step next)
     char key[PRIVATE_KEY_MAX];
     private_key(PRIVATE_BODY(PULL), req->name, key);
     API_STEPS(req, next);
-    api_catch_up(req, VIEW_PRIVATE, key);
+    api_old_catch_up(req, VIEW_PRIVATE, key);
 }
 
 static void begin_put(struct api_request *req)
 {
     after_barrier(req, put_source);
-    API_STEPS(req, api_await_rules);
+    API_STEPS(req, api_old_await_rules);
 }
 
 static void begin_delete(struct api_request *req)

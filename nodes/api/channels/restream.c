@@ -78,7 +78,7 @@ static void put_record(struct api_request *req, const char *id, const Weir__Priv
 {
     char name[2 * PRIVATE_NAME_MAX];
     (void)snprintf(name, sizeof(name), "%s.%s", req->name, id);
-    api_submit(req, "target", VIEW_PRIVATE, name, &m->base, 0);
+    api_old_submit(req, "target", VIEW_PRIVATE, name, &m->base, 0);
 }
 
 static void store_added(struct api_request *req)
@@ -129,7 +129,7 @@ static void post_target(struct api_request *req)
         api_field_error(req, "key", 400, "target",
                         "This is the channel's own key. Enter that of the other platform.");
     }
-    struct stream_target *added = api_state(req, sizeof(*added));
+    struct stream_target *added = api_old_state(req, sizeof(*added));
     json_t *ids = api_own_json(req, json_array());
     if (req->answered) {
         return;
@@ -140,7 +140,8 @@ static void post_target(struct api_request *req)
     *added = t;
     (void)snprintf(added->id, sizeof(added->id), "%08x", (unsigned)env_random_u64(req->node->env));
     API_STEPS(req, store_added);
-    api_limit_count(req, LIMIT_TARGETS, req->name, added->id, ids, config->restream_targets_max);
+    api_old_limit_count(req, LIMIT_TARGETS, req->name, added->id, ids,
+                        config->restream_targets_max);
 }
 
 /* NULL: it was answered. */
@@ -168,7 +169,7 @@ static void delete_target(struct api_request *req)
 {
     if (find_target(req) != NULL) {
         api_prepare(req, 200, json_pack("{s:s, s:b}", "id", req->id, "deleted", 1));
-        api_limit_release(req, LIMIT_TARGETS, req->name, req->id);
+        api_old_limit_release(req, LIMIT_TARGETS, req->name, req->id);
         put_record(req, req->id, &(Weir__PrivateTarget)WEIR__PRIVATE_TARGET__INIT);
     }
 }

@@ -160,7 +160,7 @@ static void store(struct api_request *req, const struct channel_setting *s,
 {
     struct setting_record record;
     channel_setting_record(s, req->name, value, &record);
-    api_submit(req, "setting", VIEW_PRIVATE, record.name, &record.body.base, 0);
+    api_old_submit(req, "setting", VIEW_PRIVATE, record.name, &record.body.base, 0);
 }
 
 /* Nothing is stored unless all members are valid. */

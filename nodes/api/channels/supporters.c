@@ -13,7 +13,8 @@
 /* Without `limit`, the answer is the first page of the greatest size. */
 static struct api_list *begin_list(struct api_request *req, const char *what, api_list_step step)
 {
-    struct api_list *list = api_find_channel(req, NULL) ? api_list_paged(req, what, step) : NULL;
+    struct api_list *list =
+        api_find_channel(req, NULL) ? api_old_list_paged(req, what, step) : NULL;
     if (list == NULL) {
         return NULL;
     }

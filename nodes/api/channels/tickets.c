@@ -213,7 +213,7 @@ static void post_ticket(struct api_request *req)
         api_error(req, 403, "private_site", "this site is private: log in first");
     } else if (api_has(req, "password")) {
         API_STEPS(req, check_password);
-        api_limit_client(req, LIMIT_WATCH_PASSWORDS);
+        api_old_limit_client(req, LIMIT_WATCH_PASSWORDS);
     } else if (!is_protected(req, subject)) {
         api_reply(req, 200, json_pack("{s:n}", "ticket"));
     } else if (!offer_login(req, subject, channel_password_at_hand(req))) {
@@ -303,7 +303,7 @@ static void find_signing(struct api_request *req, const struct account_audience 
     }
     if (accounts_find_signing(req->views, &m, &ticket->signing) != 0) {
         API_STEPS(req, take_signing);
-        api_submit(req, "channel", VIEW_ACCOUNTS, req->name, &m.base, 0);
+        api_old_submit(req, "channel", VIEW_ACCOUNTS, req->name, &m.base, 0);
     }
 }
 
@@ -339,7 +339,7 @@ static void sign_address(struct api_request *req)
 static void post_address(struct api_request *req)
 {
     API_STEPS(req, sign_address);
-    api_try_catch_up(req, VIEW_ACCOUNTS, req->name);
+    api_old_try_catch_up(req, VIEW_ACCOUNTS, req->name);
 }
 
 static void end_addresses(struct api_request *req)
@@ -347,7 +347,7 @@ static void end_addresses(struct api_request *req)
     Weir__AudienceSet m = WEIR__AUDIENCE_SET__INIT;
     m.channel = req->name;
     m.ends_addresses = true;
-    api_submit(req, "channel", VIEW_ACCOUNTS, req->name, &m.base, 0);
+    api_old_submit(req, "channel", VIEW_ACCOUNTS, req->name, &m.base, 0);
 }
 
 static void delete_addresses(struct api_request *req)
@@ -388,7 +388,7 @@ static void post_alerts_address(struct api_request *req)
     if (api_find_channel(req, NULL) &&
         api_require_rules(req, VIEW_ACCOUNTS, req->name, SIGNING_RULES)) {
         API_STEPS(req, reply_alerts);
-        api_submit(req, "channel", VIEW_ACCOUNTS, req->name, &m.base, 0);
+        api_old_submit(req, "channel", VIEW_ACCOUNTS, req->name, &m.base, 0);
     }
 }
 

@@ -18,7 +18,7 @@ static void submit_step(struct api_request *req, Weir__ChannelTrash__Step step, 
     m.name = req->name;
     m.step = step;
     m.until_ms = until_ms;
-    api_submit(req, "channel", VIEW_ACCOUNTS, req->name, &m.base, accepted);
+    api_old_submit(req, "channel", VIEW_ACCOUNTS, req->name, &m.base, accepted);
 }
 
 static bool has_trash(const struct api_request *req)
@@ -39,8 +39,8 @@ void channel_begin_erasure(struct api_request *req)
 {
     if (has_trash(req)) {
         API_STEPS(req, forbid_restoring);
-        api_job_request(req, &job_erase_channel, req->name, (uint64_t)api_now_ms(req),
-                        FINISH_AFTER_MS);
+        api_old_job_request(req, &job_erase_channel, req->name, (uint64_t)api_now_ms(req),
+                            FINISH_AFTER_MS);
     }
 }
 
@@ -105,7 +105,7 @@ static void delete_channel(struct api_request *req)
 {
     struct account_channel ch;
     const uint32_t keep_ms = api_flag(req, "now", false) ? 0 : site_trash_ms(req->node);
-    int64_t *until_ms = api_state(req, sizeof(*until_ms));
+    int64_t *until_ms = api_old_state(req, sizeof(*until_ms));
     if (until_ms == NULL || !api_find_channel(req, &ch) ||
         !api_require_rules(req, VIEW_ACCOUNTS, req->name, VIEW_RULES_8)) {
         return;
@@ -119,7 +119,7 @@ static void delete_channel(struct api_request *req)
         *until_ms = api_now_ms(req) + keep_ms;
         API_STEPS(req, put_into_trash);
         staff_record(req, "delete_channel", "", req->name, "");
-        api_job_request(req, &job_erase_channel, req->name, (uint64_t)*until_ms, keep_ms);
+        api_old_job_request(req, &job_erase_channel, req->name, (uint64_t)*until_ms, keep_ms);
     }
 }
 
@@ -175,7 +175,7 @@ static int list_step(struct api_list *l)
 
 static void get_trash(struct api_request *req)
 {
-    (void)api_list_paged(req, "channels", list_step);
+    (void)api_old_list_paged(req, "channels", list_step);
 }
 
 const struct endpoint api_channel_trash[] = {

@@ -125,7 +125,7 @@ static void send_offer(struct api_request *req, const struct config_node *to, bo
     m.backup = asks_for_backup(req);
     m.needs_free_slot = needs_free_slot;
     o->asked_id = to->id;
-    api_call(req, to, &m.base, on_answer);
+    api_old_call(req, to, &m.base, on_answer);
 }
 
 static void offer_to_next(struct api_request *req)
@@ -152,7 +152,7 @@ static void offer_to_next(struct api_request *req)
 /* The client may stream to req->name. */
 static void start_offer(struct api_request *req)
 {
-    struct offer *o = api_state(req, sizeof(*o));
+    struct offer *o = api_old_state(req, sizeof(*o));
     if (o == NULL || !api_require_type(req, SDP)) {
         return;
     }
@@ -189,8 +189,8 @@ static void check_key(struct api_request *req)
         start_offer(req);
     } else if (rc == WEIR_EAUTH && req->ex != NULL) {
         API_STEPS(req, refuse_key);
-        api_sleep(req,
-                  auth_failed(req->node->auth, "whip", http_peer(req->ex), "wrong stream key"));
+        api_old_sleep(req,
+                      auth_failed(req->node->auth, "whip", http_peer(req->ex), "wrong stream key"));
     } else {
         (void)api_check(req, rc, "stream key");
     }
@@ -223,7 +223,7 @@ static void post_offer(struct api_request *req)
     if (find_key(req, key)) {
         API_STEPS(req, check_key);
         if (accounts_by_stream_key(req->views, key, &known) != 0 && api_within_budget(req)) {
-            api_catch_up(req, VIEW_ACCOUNTS, NULL); /* the key may be new */
+            api_old_catch_up(req, VIEW_ACCOUNTS, NULL); /* the key may be new */
         }
     } else if (channel != NULL) {
         check_login(req, channel);
@@ -281,7 +281,7 @@ static void call_session(struct api_request *req)
     if (req->ex != NULL && strcmp(req->endpoint->method, "PATCH") == 0) {
         m.fragment.data = (uint8_t *)(uintptr_t)http_request_body(req->ex, &m.fragment.len);
     }
-    api_call(req, to, &m.base, on_session);
+    api_old_call(req, to, &m.base, on_session);
 }
 
 /* ICE-lite needs no candidates. "If-Match: *" is no sign of a restart: some always send it. */

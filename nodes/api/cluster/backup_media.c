@@ -108,7 +108,7 @@ static void catch_up_then(struct api_request *req, api_step step)
     }
     API_STEPS(req, step);
     if (api_query(req, "after") == NULL) {
-        api_catch_up(req, VIEW_LIFECYCLE, req->name);
+        api_old_catch_up(req, VIEW_LIFECYCLE, req->name);
     }
 }
 
@@ -144,7 +144,7 @@ static void list_at_home(struct api_request *req)
     }
     if (!api_hand_to_partition(req, &home_recordings, VIEW_LIFECYCLE, place.partition)) {
         API_STEPS(req, list_partition);
-        api_catch_up_partition(req, VIEW_LIFECYCLE, place.partition);
+        api_old_catch_up_partition(req, VIEW_LIFECYCLE, place.partition);
     }
 }
 

@@ -65,7 +65,7 @@ static void forget_oldest(struct api_request *req)
     int rc = private_each(req->views, PRIVATE_BODY(BACKUP), find_oldest, &oldest);
     if (rc == 0 && oldest.n > 1 &&
         (oldest.n > BACKUP_REPORTS_MAX || oldest.reported_ms < api_now_ms(req) - FORGET_MS)) {
-        api_erase_private(req, PRIVATE_BODY(BACKUP), oldest.name);
+        api_old_erase_private(req, PRIVATE_BODY(BACKUP), oldest.name);
     }
 }
 
@@ -95,7 +95,7 @@ static void store_report(struct api_request *req)
     if (api_require_rules(req, VIEW_PRIVATE, req->id, VIEW_RULES_9)) {
         api_prepare(req, 200, json_object());
         API_STEPS(req, forget_oldest);
-        api_submit(req, "backup", VIEW_PRIVATE, req->id, &m.base, 0);
+        api_old_submit(req, "backup", VIEW_PRIVATE, req->id, &m.base, 0);
     }
 }
 
@@ -110,7 +110,7 @@ static void store_failure(struct api_request *req)
     if (record != NULL && api_require_rules(req, VIEW_PRIVATE, record->name, VIEW_RULES_10)) {
         record->backup->failing = true;
         record->backup->reported_ms = api_now_ms(req);
-        api_submit(req, "backup", VIEW_PRIVATE, record->name, &record->backup->base, 0);
+        api_old_submit(req, "backup", VIEW_PRIVATE, record->name, &record->backup->base, 0);
     }
 }
 

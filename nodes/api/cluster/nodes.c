@@ -118,7 +118,7 @@ static bool add_row(void *data, uint32_t node_id)
 static void get_nodes(struct api_request *req)
 {
     const Weir__NodeStateRequest request = WEIR__NODE_STATE_REQUEST__INIT;
-    struct node_rows *rows = api_state(req, sizeof(*rows));
+    struct node_rows *rows = api_old_state(req, sizeof(*rows));
     const struct upgrade upgrade = homes_upgrade(req->node->homes);
     api_prepare(req, 200, json_pack("{s:[], s:o*}", "nodes", "upgrade", upgrade_json(&upgrade)));
     if (rows == NULL || req->prepared == NULL || !api_wait(req)) {
@@ -133,7 +133,7 @@ static void get_nodes(struct api_request *req)
         api_resume(req);
     }
     rows->counts = api_own_json(req, count_homes(req->node->homes));
-    api_fanout(req, &request.base, (struct fanout_events){.wants = add_row, .each = on_state});
+    api_old_fanout(req, &request.base, (struct fanout_events){.wants = add_row, .each = on_state});
 }
 
 const struct endpoint api_nodes[] = {

@@ -43,14 +43,14 @@ static void on_figures(void *data, int rc, const void *reply)
 static void fetch_figures(struct api_request *req)
 {
     if (operator_figures_need_fetch(req->node->relays)) {
-        api_call(req, NULL, &operator_figures_request.base, on_figures);
+        api_old_call(req, NULL, &operator_figures_request.base, on_figures);
     }
 }
 
 static void get_relays(struct api_request *req)
 {
     API_STEPS(req, fetch_figures, reply_list);
-    api_catch_up(req, VIEW_ACCOUNTS, ACCOUNT_RELAYS_KEY);
+    api_old_catch_up(req, VIEW_ACCOUNTS, ACCOUNT_RELAYS_KEY);
 }
 
 /* --- Trust --- */
@@ -76,8 +76,8 @@ static void submit_trust(struct api_request *req, char *name, bool is_trusted)
     Weir__RelayTrust m = WEIR__RELAY_TRUST__INIT;
     m.name = name;
     m.trusted = is_trusted;
-    api_submit(req, "relay", VIEW_ACCOUNTS, ACCOUNT_RELAYS_KEY, &m.base,
-               ACCEPT(NOT_FOUND) | ACCEPT(MALFORMED));
+    api_old_submit(req, "relay", VIEW_ACCOUNTS, ACCOUNT_RELAYS_KEY, &m.base,
+                   ACCEPT(NOT_FOUND) | ACCEPT(MALFORMED));
 }
 
 static bool is_put(const struct api_request *req)
@@ -112,8 +112,8 @@ static void set_drain(struct api_request *req)
     m.drained = is_put(req);
     if (api_require_rules(req, VIEW_ACCOUNTS, ACCOUNT_RELAYS_KEY, VIEW_RULES_12)) {
         API_STEPS(req, finish_drain);
-        api_submit(req, "relay", VIEW_ACCOUNTS, ACCOUNT_RELAYS_KEY, &m.base,
-                   ACCEPT(NOT_FOUND) | ACCEPT(MALFORMED));
+        api_old_submit(req, "relay", VIEW_ACCOUNTS, ACCOUNT_RELAYS_KEY, &m.base,
+                       ACCEPT(NOT_FOUND) | ACCEPT(MALFORMED));
     }
 }
 
@@ -299,13 +299,13 @@ static void submit_addition(struct api_request *req)
     m.region = a->region;
     m.upstream_region = a->upstream_region;
     API_STEPS(req, finish_addition);
-    api_submit(req, "relay", VIEW_ACCOUNTS, ACCOUNT_RELAYS_KEY, &m.base,
-               ACCEPT(EXISTS) | ACCEPT(LIMIT));
+    api_old_submit(req, "relay", VIEW_ACCOUNTS, ACCOUNT_RELAYS_KEY, &m.base,
+                   ACCEPT(EXISTS) | ACCEPT(LIMIT));
 }
 
 static void post_relay(struct api_request *req)
 {
-    struct addition *a = api_state(req, sizeof(*a));
+    struct addition *a = api_old_state(req, sizeof(*a));
     if (a == NULL) {
         return;
     }
@@ -318,7 +318,7 @@ static void post_relay(struct api_request *req)
         API_MALFORMED(req, "upstream_region", "a region can't fetch from itself");
     }
     API_STEPS(req, submit_addition);
-    api_catch_up(req, VIEW_ACCOUNTS, ACCOUNT_RELAYS_KEY);
+    api_old_catch_up(req, VIEW_ACCOUNTS, ACCOUNT_RELAYS_KEY);
 }
 
 /* --- Revoking --- */
@@ -334,8 +334,8 @@ static void delete_relay(struct api_request *req)
     m.name = req->id;
     if (api_require_rules(req, VIEW_ACCOUNTS, ACCOUNT_RELAYS_KEY, VIEW_RULES_9)) {
         API_STEPS(req, finish_revocation);
-        api_submit(req, "relay", VIEW_ACCOUNTS, ACCOUNT_RELAYS_KEY, &m.base,
-                   ACCEPT(NOT_FOUND) | ACCEPT(MALFORMED));
+        api_old_submit(req, "relay", VIEW_ACCOUNTS, ACCOUNT_RELAYS_KEY, &m.base,
+                       ACCEPT(NOT_FOUND) | ACCEPT(MALFORMED));
     }
 }
 

@@ -56,7 +56,8 @@ static void post_stage(struct api_request *req)
     if (require_secret(req) &&
         api_require_rules(req, VIEW_ACCOUNTS, RESTORE_STATE_KEY, RESTORE_RULES)) {
         API_STEPS(req, get_state);
-        api_submit(req, "restore", VIEW_ACCOUNTS, RESTORE_STATE_KEY, &m.base, ACCEPT(DUPLICATE));
+        api_old_submit(req, "restore", VIEW_ACCOUNTS, RESTORE_STATE_KEY, &m.base,
+                       ACCEPT(DUPLICATE));
     }
 }
 
@@ -105,7 +106,7 @@ static void delete_payer(struct api_request *req)
     m.by = api_author(req);
     if (req->verdict == VERDICT_OK) {
         log_warn("restore_name_reserved", "user=%s", m.user);
-        api_submit(req, "account", VIEW_ACCOUNTS, m.user, &m.base, ACCEPT(NOT_FOUND));
+        api_old_submit(req, "account", VIEW_ACCOUNTS, m.user, &m.base, ACCEPT(NOT_FOUND));
     }
 }
 
@@ -118,7 +119,7 @@ static void reserve_payer(struct api_request *req)
     m.name = m.display_name = e->order.user;
     if (m.name[0] != '\0' && accounts_user(req->views, m.name, &known) == WEIR_ENOTFOUND) {
         API_STEPS(req, delete_payer);
-        api_submit(req, "account", VIEW_ACCOUNTS, m.name, &m.base, ACCEPT(EXISTS));
+        api_old_submit(req, "account", VIEW_ACCOUNTS, m.name, &m.base, ACCEPT(EXISTS));
     }
 }
 
@@ -129,7 +130,7 @@ static void close_channel(struct api_request *req)
     m.name = e->order.channel;
     if (req->verdict == VERDICT_OK) {
         log_warn("restore_name_reserved", "channel=%s", m.name);
-        api_submit(req, "channel", VIEW_ACCOUNTS, m.name, &m.base, 0);
+        api_old_submit(req, "channel", VIEW_ACCOUNTS, m.name, &m.base, 0);
     }
 }
 
@@ -142,7 +143,7 @@ static void reserve_channel(struct api_request *req)
     m.name = m.owner = e->order.channel;
     if (m.name[0] != '\0' && accounts_channel(req->views, m.name, &known) == WEIR_ENOTFOUND) {
         API_STEPS(req, close_channel);
-        api_submit(req, "channel", VIEW_ACCOUNTS, m.name, &m.base, ACCEPT(EXISTS));
+        api_old_submit(req, "channel", VIEW_ACCOUNTS, m.name, &m.base, ACCEPT(EXISTS));
     }
 }
 

@@ -48,7 +48,7 @@ static void await_level(struct api_request *req)
         return;
     }
     API_STEPS(req, submit_change);
-    api_sleep(req, LEVEL_PAUSE_US);
+    api_old_sleep(req, LEVEL_PAUSE_US);
 }
 
 /* --- While older nodes run --- */
@@ -71,8 +71,8 @@ static void submit_earlier_change(struct api_request *req)
     m.channel = req->name;
     m.follow = follows(req);
     API_STEPS(req, after_earlier_change);
-    api_submit(req, "follow", VIEW_ACCOUNTS, m.user, &m.base,
-               ACCEPT(DUPLICATE) | ACCEPT(LIMIT) | ACCEPT(FENCED));
+    api_old_submit(req, "follow", VIEW_ACCOUNTS, m.user, &m.base,
+                   ACCEPT(DUPLICATE) | ACCEPT(LIMIT) | ACCEPT(FENCED));
 }
 
 /* --- The user's side decides, and the channel's side gets the result --- */
@@ -86,7 +86,7 @@ static void confirm_and_reply(struct api_request *req)
     m.channels = &channel;
     m.n_channels = 1;
     m.version = follows_version(c->submit.offset);
-    api_submit_optional(req, "follow", VIEW_LIFECYCLE, req->who.user, &m.base);
+    api_old_submit_optional(req, "follow", VIEW_LIFECYCLE, req->who.user, &m.base);
     reply_followers(req);
 }
 
@@ -187,7 +187,7 @@ static void submit_change(struct api_request *req)
 
 static void set_follow(struct api_request *req)
 {
-    if (api_state(req, sizeof(struct change)) != NULL &&
+    if (api_old_state(req, sizeof(struct change)) != NULL &&
         (!follows(req) || api_find_channel(req, NULL))) {
         submit_change(req);
     }

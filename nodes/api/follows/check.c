@@ -16,7 +16,7 @@ static void check(struct api_request *req, const char *user, const char *channel
     m.channel = message_text(channel);
     int rc = accounts_follow(req->views, user, channel, &m.earlier_ms);
     if (rc == WEIR_ENOTFOUND || api_check(req, rc, "follow")) {
-        api_submit(req, "follow", VIEW_LIFECYCLE, user, &m.base, 0);
+        api_old_submit(req, "follow", VIEW_LIFECYCLE, user, &m.base, 0);
     }
 }
 
@@ -80,7 +80,7 @@ static void check_of_user(struct api_request *req, const struct follow_names *na
     int rc = accounts_user(req->views, names->owner, &user);
     if (rc == WEIR_ENOTFOUND || (rc == 0 && user.created_ms > account_ms)) {
         m.account_ms = account_ms;
-        api_submit(req, "follows", VIEW_LIFECYCLE, names->owner, &m.base, ACCEPT(NOT_FOUND));
+        api_old_submit(req, "follows", VIEW_LIFECYCLE, names->owner, &m.base, ACCEPT(NOT_FOUND));
     } else if (api_check(req, rc, "user")) {
         check(req, names->owner, names->other);
     }
@@ -111,13 +111,13 @@ static void note_progress(struct api_request *req)
         m.done = m.of_channel;
         m.of_channel = true;
     }
-    api_submit(req, "follows", VIEW_LIFECYCLE, req->name, &m.base, 0);
+    api_old_submit(req, "follows", VIEW_LIFECYCLE, req->name, &m.base, 0);
 }
 
 /* The catch-up comes after the read, so that no account of the batch is too new for this node. */
 static void sweep_batch(struct api_request *req)
 {
-    struct batch *b = api_state(req, sizeof(*b));
+    struct batch *b = api_old_state(req, sizeof(*b));
     if (b == NULL || !api_check(req, find_place(req->views, req->name, &b->sweep), "follows") ||
         b->sweep.is_done) {
         return;
@@ -126,7 +126,7 @@ static void sweep_batch(struct api_request *req)
     int rc = follows_sweep_next(req->views, partition, &b->sweep, add_follow, b);
     if (api_check(req, rc, "follows")) {
         API_STEPS(req, check_batch, note_progress);
-        api_catch_up(req, VIEW_ACCOUNTS, NULL);
+        api_old_catch_up(req, VIEW_ACCOUNTS, NULL);
     }
 }
 

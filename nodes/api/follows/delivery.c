@@ -27,7 +27,7 @@ void follows_deliver(struct api_request *req, const char *user, const char *chan
     m.version = version;
     int rc = accounts_follow(req->views, user, channel, &m.earlier_ms);
     if (rc == WEIR_ENOTFOUND || api_check(req, rc, "follow")) {
-        api_submit(req, "follow", VIEW_LIFECYCLE, channel, &m.base, ACCEPT(DUPLICATE));
+        api_old_submit(req, "follow", VIEW_LIFECYCLE, channel, &m.base, ACCEPT(DUPLICATE));
     }
 }
 
@@ -54,7 +54,7 @@ static void confirm_batch(struct api_request *req)
     }
     m.channels = channels;
     m.n_channels = b->n;
-    api_submit(req, "follows", VIEW_LIFECYCLE, req->name, &m.base, 0);
+    api_old_submit(req, "follows", VIEW_LIFECYCLE, req->name, &m.base, 0);
 }
 
 static void deliver_batch(struct api_request *req)
@@ -76,7 +76,7 @@ static void deliver_batch(struct api_request *req)
 static void deliver_all(struct api_request *req)
 {
     if (api_require_rules(req, VIEW_ACCOUNTS, req->name, FOLLOWS_RULES) &&
-        api_state(req, sizeof(struct batch)) != NULL) {
+        api_old_state(req, sizeof(struct batch)) != NULL) {
         deliver_batch(req);
     }
 }
@@ -104,7 +104,7 @@ static void erase_at_home(struct api_request *req)
     m.account_ms = req->user.created_ms;
     if (views_support(req->views, VIEW_LIFECYCLE, req->name, FOLLOWS_RULES)) {
         API_STEPS(req, deliver_all);
-        api_submit(req, "follows", VIEW_LIFECYCLE, req->name, &m.base, ACCEPT(NOT_FOUND));
+        api_old_submit(req, "follows", VIEW_LIFECYCLE, req->name, &m.base, ACCEPT(NOT_FOUND));
     }
 }
 
@@ -115,6 +115,6 @@ const struct api_home_step home_erase_follows = {
 void follows_erase(struct api_request *req)
 {
     if (follows_are_divided(req->views, req->user.name) && req->user.created_ms > 0) {
-        api_ask_home(req, &home_erase_follows, req->user.name);
+        api_old_ask_home(req, &home_erase_follows, req->user.name);
     }
 }

@@ -48,12 +48,12 @@ static void forget_batch(struct api_request *req)
     m.names = names;
     m.n_names = b->n;
     API_STEPS(req, forget_batch);
-    api_submit(req, "follows", VIEW_LIFECYCLE, req->name, &m.base, 0);
+    api_old_submit(req, "follows", VIEW_LIFECYCLE, req->name, &m.base, 0);
 }
 
 static void forget_side(struct api_request *req, enum follow_side side)
 {
-    struct batch *b = api_state(req, sizeof(*b));
+    struct batch *b = api_old_state(req, sizeof(*b));
     if (b != NULL) {
         b->req = req;
         b->side = side;

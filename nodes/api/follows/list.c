@@ -36,7 +36,7 @@ static void prepare_list(struct api_request *req)
 static void list_at_home(struct api_request *req)
 {
     API_STEPS(req, read_list, prepare_list);
-    api_try_catch_up(req, VIEW_LIFECYCLE, req->user.name);
+    api_old_try_catch_up(req, VIEW_LIFECYCLE, req->user.name);
 }
 
 const struct api_home_step home_follows = {.name = "follows", .run = list_at_home};
@@ -80,7 +80,7 @@ void follows_fetch(struct api_request *req)
         return;
     }
     API_STEPS(req, remember_list);
-    api_ask_home(req, &home_follows, req->user.name);
+    api_old_ask_home(req, &home_follows, req->user.name);
 }
 
 /* False: a home must be asked. */
@@ -111,7 +111,7 @@ void follows_try_recent(struct api_request *req)
 {
     if (!read_recent(req)) {
         API_STEPS(req, remember_list);
-        api_try_home(req, &home_follows, req->user.name);
+        api_old_try_home(req, &home_follows, req->user.name);
     }
 }
 

@@ -24,7 +24,7 @@ bool group_is_operator(const struct api_request *req)
 void group_catch_up(struct api_request *req, api_step next)
 {
     API_STEPS(req, next);
-    api_catch_up(req, VIEW_ACCOUNTS, NULL);
+    api_old_catch_up(req, VIEW_ACCOUNTS, NULL);
 }
 
 bool group_find(struct api_request *req, uint64_t id, struct account_group *ret)
@@ -173,8 +173,8 @@ static void store_name(struct api_request *req, const struct account_group *grou
     }
     group_record_action(req, group);
     API_STEPS(req, check_stored);
-    api_submit(req, "group", VIEW_ACCOUNTS, account_group_key(m.owner), &m.base,
-               ACCEPT(DUPLICATE) | ACCEPT(EXISTS) | ACCEPT(LIMIT));
+    api_old_submit(req, "group", VIEW_ACCOUNTS, account_group_key(m.owner), &m.base,
+                   ACCEPT(DUPLICATE) | ACCEPT(EXISTS) | ACCEPT(LIMIT));
 }
 
 static int stop_at_channel(void *data, const char *channel)
@@ -237,7 +237,8 @@ static void remove_group(struct api_request *req)
     m.group = group.id;
     group_record_action(req, &group);
     api_prepare(req, 200, group_json(&group));
-    api_submit(req, "group", VIEW_ACCOUNTS, account_group_key(m.owner), &m.base, ACCEPT(NOT_FOUND));
+    api_old_submit(req, "group", VIEW_ACCOUNTS, account_group_key(m.owner), &m.base,
+                   ACCEPT(NOT_FOUND));
 }
 
 static void delete_group(struct api_request *req)

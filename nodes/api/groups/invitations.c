@@ -172,7 +172,7 @@ static void create(struct api_request *req, const struct account_group *group, c
     prepare_answer(req, &invite, code);
     group_record_action(req, group);
     API_STEPS(req, check_created);
-    api_submit(req, "invitation", VIEW_ACCOUNTS, key, &m.base, ACCEPT(EXISTS) | ACCEPT(LIMIT));
+    api_old_submit(req, "invitation", VIEW_ACCOUNTS, key, &m.base, ACCEPT(EXISTS) | ACCEPT(LIMIT));
 }
 
 static void post_invitation(struct api_request *req)
@@ -238,7 +238,7 @@ static void revoke_invitation(struct api_request *req)
     invitation_key(&group, search.found.hash, key);
     group_record_action(req, &group);
     api_prepare(req, 200, invite_json(req->node, &search.found));
-    api_submit(req, "invitation", VIEW_ACCOUNTS, key, &m.base, ACCEPT(NOT_FOUND));
+    api_old_submit(req, "invitation", VIEW_ACCOUNTS, key, &m.base, ACCEPT(NOT_FOUND));
 }
 
 static void delete_invitation(struct api_request *req)

@@ -35,7 +35,7 @@ static int look_up(struct api_request *req, const char *code, struct joining *re
 void joining_catch_up(struct api_request *req, const char *code)
 {
     struct joining known;
-    api_catch_up(req, VIEW_ACCOUNTS, look_up(req, code, &known) == 0 ? known.key : NULL);
+    api_old_catch_up(req, VIEW_ACCOUNTS, look_up(req, code, &known) == 0 ? known.key : NULL);
 }
 
 bool joining_is_trusted(struct api_request *req, const char *code)
@@ -81,7 +81,7 @@ static void submit_use(struct api_request *req, struct joining *joining, bool jo
     m.user = req->user.name;
     m.joins = joins;
     API_STEPS(req, check_used);
-    api_submit(req, "invitation", VIEW_ACCOUNTS, joining->key, &m.base, ACCEPT_ANY);
+    api_old_submit(req, "invitation", VIEW_ACCOUNTS, joining->key, &m.base, ACCEPT_ANY);
 }
 
 void joining_reserve(struct api_request *req, struct joining *joining)
@@ -103,7 +103,7 @@ static void accept_membership(struct api_request *req, const struct joining *joi
     m.answer = WEIR__TIE_ANSWER__ANSWER__ACCEPTED;
     if (views_support(req->views, VIEW_ACCOUNTS, joining->key, TIE_RULES) &&
         tie_to_group(req->views, m.user, &joining->group) != TIE_ACCEPTED) {
-        api_submit(req, "membership", VIEW_ACCOUNTS, joining->key, &m.base, ACCEPT(NOT_FOUND));
+        api_old_submit(req, "membership", VIEW_ACCOUNTS, joining->key, &m.base, ACCEPT(NOT_FOUND));
     }
 }
 
@@ -151,7 +151,7 @@ static void reply_joined(struct api_request *req)
 
 static void join_group(struct api_request *req)
 {
-    struct joining *joining = api_state(req, sizeof(*joining));
+    struct joining *joining = api_old_state(req, sizeof(*joining));
     if (joining == NULL || !api_find_self(req) ||
         !joining_find(req, api_text(req, "invitation"), joining)) {
         return;

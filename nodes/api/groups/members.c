@@ -28,7 +28,7 @@ static void submit_change(struct api_request *req, const struct account_group *g
     m.n_users = n_users;
     group_record_action(req, group);
     API_STEPS(req, check_room);
-    api_submit(req, "group", VIEW_ACCOUNTS, account_group_key(m.owner), &m.base, ACCEPT(LIMIT));
+    api_old_submit(req, "group", VIEW_ACCOUNTS, account_group_key(m.owner), &m.base, ACCEPT(LIMIT));
 }
 
 static void remove_user(struct api_request *req, const struct account_group *group,

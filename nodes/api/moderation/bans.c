@@ -39,7 +39,7 @@ static void explain_verdict(struct api_request *req)
 static void submit(struct api_request *req, const ProtobufCMessage *m)
 {
     API_STEPS(req, explain_verdict);
-    api_submit(req, "ban", VIEW_CHAT, req->name, m, ACCEPT(EXISTS) | ACCEPT(NOT_FOUND));
+    api_old_submit(req, "ban", VIEW_CHAT, req->name, m, ACCEPT(EXISTS) | ACCEPT(NOT_FOUND));
 }
 
 static void check_rank(struct api_request *req, const char *user)

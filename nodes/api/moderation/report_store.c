@@ -81,7 +81,7 @@ static void put_record(struct api_request *req, const char *name, const struct r
     m.created_ms = report->created_ms;
     m.content = (ProtobufCBinaryData){sealed.len, sealed.data};
     (void)api_check(req, bytes_error(&sealed), "report");
-    api_submit(req, "report", VIEW_PRIVATE, name, &m.base, 0);
+    api_old_submit(req, "report", VIEW_PRIVATE, name, &m.base, 0);
     bytes_close(&sealed);
 }
 
@@ -139,13 +139,13 @@ static void sweep_slice(struct api_request *req)
         private_slice(req->views, PRIVATE_BODY(REPORT), &s->place, SLICE_RECORDS, s->change, req);
     if (api_check(req, rc, "reports") && rc > 0) {
         API_STEPS(req, sweep_slice);
-        api_sleep(req, 0);
+        api_old_sleep(req, 0);
     }
 }
 
 static void sweep(struct api_request *req, private_cb change)
 {
-    struct sweep *s = api_state(req, sizeof(*s));
+    struct sweep *s = api_old_state(req, sizeof(*s));
     if (s != NULL) {
         s->change = change;
         sweep_slice(req);
@@ -158,7 +158,7 @@ static int erase_handled(void *data, const Weir__PrivateRecord *record)
     const char *id = strchr(record->name, '.');
     if (id != NULL && strcmp(id + 1, req->id) == 0) {
         ((struct sweep *)req->state)->n_erased++;
-        api_erase_private(req, PRIVATE_BODY(REPORT), record->name);
+        api_old_erase_private(req, PRIVATE_BODY(REPORT), record->name);
     }
     return 0;
 }

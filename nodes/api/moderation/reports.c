@@ -135,14 +135,14 @@ static void post_reports(struct api_request *req)
         api_error(req, 409, "exists", "you have reported this already");
     } else if (rc == WEIR_EBUSY) {
         api_error(req, 429, "rate_limited", "at most %d reports an hour", REPORTS_PER_HOUR);
-    } else if (api_check(req, rc, "report") && api_state(req, sizeof(r)) != NULL) {
+    } else if (api_check(req, rc, "report") && api_old_state(req, sizeof(r)) != NULL) {
         memcpy(req->state, &r, sizeof(r));
         api_prepare(req, 201, json_pack("{s:s}", "id", r.id));
         if (is_of_visitor(req)) {
             API_STEPS(req, announce_report, store_anonymous);
         } else {
             API_STEPS(req, announce_report, store_report);
-            api_limit_rate(req, LIMIT_REPORTS, r.by, r.id);
+            api_old_limit_rate(req, LIMIT_REPORTS, r.by, r.id);
         }
     }
 }
@@ -166,7 +166,7 @@ const struct api_home_step home_report = {.name = "report",
 
 static void limit_visitors(struct api_request *req)
 {
-    api_limit_rate(req, LIMIT_REPORTS_OF_VISITORS, "", NULL);
+    api_old_limit_rate(req, LIMIT_REPORTS_OF_VISITORS, "", NULL);
 }
 
 /* What one address is refused does not count against the other visitors. */
@@ -179,7 +179,7 @@ static void post_anonymous(struct api_request *req)
     if (api_require_own_origin(req) && api_find_channel(req, NULL) &&
         api_require_rules(req, VIEW_ACCOUNTS, r.channel, VIEW_RULES_8)) {
         API_STEPS(req, limit_visitors, post_reports);
-        api_limit_client(req, LIMIT_REPORTS_OF_CLIENT);
+        api_old_limit_client(req, LIMIT_REPORTS_OF_CLIENT);
     }
 }
 
@@ -292,7 +292,7 @@ static int reports_step(struct api_list *list)
 static void get_reports(struct api_request *req)
 {
     struct listing *l = api_alloc(req, sizeof(*l));
-    struct api_list *list = api_list(req, "reports", '[', reports_step);
+    struct api_list *list = api_old_list(req, "reports", '[', reports_step);
     if (list != NULL) {
         *l = (struct listing){.api = req->api, .by_id = api_own_json(req, json_object())};
         list->state = l;

@@ -99,7 +99,7 @@ static void ask_next_list(struct api_request *req)
         if (is_list_to_ask(req->node, e)) {
             s->list = e->ban_list->channel;
             API_STEPS(req, note_answer, ask_next_list);
-            api_try_home(req, &home_shared_ban, s->list);
+            api_old_try_home(req, &home_shared_ban, s->list);
             return;
         }
     }

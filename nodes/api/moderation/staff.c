@@ -56,7 +56,7 @@ void staff_record(struct api_request *req, const char *action, const char *user,
     log_info("staff_action", "action=%s by=%s user=%s channel=%s target=%s", action, m.by, user,
              channel, target);
     if (views_support(req->views, VIEW_ACCOUNTS, STAFF_ACTION_KEY, VIEW_RULES_8)) {
-        api_submit_beside(req, "action", VIEW_ACCOUNTS, STAFF_ACTION_KEY, &m.base);
+        api_old_submit_beside(req, "action", VIEW_ACCOUNTS, STAFF_ACTION_KEY, &m.base);
     }
 }
 
@@ -92,7 +92,7 @@ static void submit_suspension(struct api_request *req, bool of_channel)
     if (m.on) {
         API_STEPS(req, of_channel ? owned_suspend_channel : owned_suspend_user);
     }
-    api_submit(req, "suspension", VIEW_ACCOUNTS, req->name, &m.base, 0);
+    api_old_submit(req, "suspension", VIEW_ACCOUNTS, req->name, &m.base, 0);
 }
 
 static void set_user(struct api_request *req)
@@ -145,7 +145,7 @@ static int actions_step(struct api_list *l)
 
 static void list_actions(struct api_request *req)
 {
-    struct api_list *list = api_list_paged(req, "actions", actions_step);
+    struct api_list *list = api_old_list_paged(req, "actions", actions_step);
     if (list != NULL && list->limit == 0) {
         list->limit = ACTIONS_PAGE;
     }
@@ -154,7 +154,7 @@ static void list_actions(struct api_request *req)
 static void get_actions(struct api_request *req)
 {
     API_STEPS(req, list_actions);
-    api_catch_up(req, VIEW_ACCOUNTS, STAFF_ACTION_KEY);
+    api_old_catch_up(req, VIEW_ACCOUNTS, STAFF_ACTION_KEY);
 }
 
 const struct endpoint api_staff[] = {

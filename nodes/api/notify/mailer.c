@@ -73,7 +73,7 @@ void mailer_queue(struct api *api, struct api_request *req, const char *to, cons
     m.content = (ProtobufCBinaryData){sealed.len, sealed.data};
     m.created_ms = env_wall_ms(api->node->env);
     if (req != NULL && api_check(req, bytes_error(&sealed), "mail")) {
-        api_submit(req, "mail", VIEW_PRIVATE, id, &m.base, 0);
+        api_old_submit(req, "mail", VIEW_PRIVATE, id, &m.base, 0);
     } else if (req == NULL && bytes_error(&sealed) == 0) {
         node_submit_detached(api->node, VIEW_PRIVATE, id, &m.base);
     }

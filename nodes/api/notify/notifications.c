@@ -28,7 +28,7 @@ static void put_notifications(struct api_request *req)
     m.no_push = !api_flag(req, "live_push", s.push);
     m.mail = api_flag(req, "live_email", s.mail);
     api_prepare(req, 200, json_pack("{s:b, s:b}", "live_push", !m.no_push, "live_email", m.mail));
-    api_submit(req, "notifications", VIEW_PRIVATE, req->who.user, &m.base, 0);
+    api_old_submit(req, "notifications", VIEW_PRIVATE, req->who.user, &m.base, 0);
 }
 
 /* --- Devices --- */
@@ -76,7 +76,7 @@ static void store_device(struct api_request *req)
 
 static void post_push(struct api_request *req)
 {
-    struct notify_device *d = api_state(req, sizeof(*d)), old;
+    struct notify_device *d = api_old_state(req, sizeof(*d)), old;
     if (d == NULL) {
         return;
     }
@@ -89,7 +89,7 @@ static void post_push(struct api_request *req)
         (void)api_check(req, rc, "device");
     } else {
         const json_t *present = api_own_json(req, notify_devices(req->api, req->who.user));
-        api_limit_count(req, LIMIT_DEVICES, req->who.user, d->id, present, NOTIFY_DEVICES_MAX);
+        api_old_limit_count(req, LIMIT_DEVICES, req->who.user, d->id, present, NOTIFY_DEVICES_MAX);
     }
     d->created_ms = rc == 0 ? old.created_ms : api_now_ms(req);
     api_prepare(req, 200,
@@ -106,7 +106,7 @@ static void delete_push(struct api_request *req)
     if (api_check(req, notify_device(req->api, req->who.user, req->id, &d), "device")) {
         api_prepare(req, 200, json_pack("{s:s}", "deleted", d.id));
         notify_device_erase(req, req->who.user, d.id);
-        api_limit_release(req, LIMIT_DEVICES, req->who.user, d.id);
+        api_old_limit_release(req, LIMIT_DEVICES, req->who.user, d.id);
     }
 }
 

@@ -20,7 +20,7 @@ static void stop_mails(struct api_request *req)
     m.no_push = !settings.push;
     api_prepare(req, 200, json_pack("{s:b}", "live_email", false));
     if (settings.mail) {
-        api_submit(req, "notifications", VIEW_PRIVATE, req->name, &m.base, 0);
+        api_old_submit(req, "notifications", VIEW_PRIVATE, req->name, &m.base, 0);
     }
 }
 
@@ -32,7 +32,7 @@ static void post_unsubscribe(struct api_request *req)
         return;
     }
     API_STEPS(req, stop_mails);
-    api_catch_up(req, VIEW_PRIVATE, NULL);
+    api_old_catch_up(req, VIEW_PRIVATE, NULL);
 }
 
 /* Mail filters open links, so this changes nothing. */

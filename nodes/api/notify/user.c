@@ -154,11 +154,11 @@ void notify_device_put(struct api_request *req, const struct notify_device *devi
     (void)api_check(req, bytes_error(&sealed), "device");
     m.created_ms = device->created_ms;
     m.content = (ProtobufCBinaryData){sealed.len, sealed.data};
-    api_submit(req, "device", VIEW_PRIVATE, name, &m.base, 0);
+    api_old_submit(req, "device", VIEW_PRIVATE, name, &m.base, 0);
     bytes_close(&sealed);
     seal_code(&req->api->seal, "device", req->who.user, code);
     m.content = (ProtobufCBinaryData){strlen(code), (uint8_t *)code};
-    api_submit(req, "device", VIEW_PRIVATE, device->id, &m.base, 0);
+    api_old_submit(req, "device", VIEW_PRIVATE, device->id, &m.base, 0);
 }
 
 void notify_device_erase(struct api_request *req, const char *user, const char *id)
@@ -166,9 +166,9 @@ void notify_device_erase(struct api_request *req, const char *user, const char *
     char name[PRIVATE_NAME_MAX + 1];
     (void)snprintf(name, sizeof(name), "%s.%s", user, id);
     if (notify_device_belongs(req->api, user, id)) {
-        api_erase_private(req, PRIVATE_BODY(DEVICE), id);
+        api_old_erase_private(req, PRIVATE_BODY(DEVICE), id);
     }
-    api_erase_private(req, PRIVATE_BODY(DEVICE), name);
+    api_old_erase_private(req, PRIVATE_BODY(DEVICE), name);
 }
 
 static int erase_one(void *data, const Weir__PrivateRecord *record)
@@ -185,6 +185,6 @@ void notify_erase(struct api_request *req)
         req, private_each_of(req->views, PRIVATE_BODY(DEVICE), req->user.name, erase_one, req),
         "devices");
     if (api_private(req, PRIVATE_BODY(NOTIFY), req->user.name) != NULL) {
-        api_erase_private(req, PRIVATE_BODY(NOTIFY), req->user.name);
+        api_old_erase_private(req, PRIVATE_BODY(NOTIFY), req->user.name);
     }
 }

@@ -234,7 +234,7 @@ static bool describe_next(struct api_request *req)
 
 static void describe(struct api_request *req)
 {
-    api_in_slices(req, describe, describe_next);
+    api_old_in_slices(req, describe, describe_next);
 }
 
 static void reply_description(struct api_request *req)
@@ -245,7 +245,7 @@ static void reply_description(struct api_request *req)
 
 static void get_openapi(struct api_request *req)
 {
-    struct description *d = api_state(req, sizeof(*d));
+    struct description *d = api_old_state(req, sizeof(*d));
     if (d != NULL && api_begin_slices(req)) {
         *d = description_begin(req->node->described);
         (void)api_own_json(req, d->root);

@@ -141,11 +141,11 @@ static void get_payments(struct api_request *req)
     }
     if (channel[0] != '\0' && !name_valid(channel)) {
         purchase_list_reply(req, &empty);
-    } else if (channel[0] == '\0' && api_gather(req, &home_purchases)) {
+    } else if (channel[0] == '\0' && api_old_gather(req, &home_purchases)) {
         API_STEPS(req, join_partitions);
     } else if (!api_hand_to_home(req, &home_purchases, channel)) {
         API_STEPS(req, list_here);
-        api_catch_up(req, VIEW_LEDGER, channel);
+        api_old_catch_up(req, VIEW_LEDGER, channel);
     }
 }
 
@@ -177,7 +177,7 @@ static void refund_in_books(struct api_request *req)
  * so it names no anonymous payer. */
 static void post_refund(struct api_request *req)
 {
-    struct purchase *p = api_state(req, sizeof(*p));
+    struct purchase *p = api_old_state(req, sizeof(*p));
     if (p == NULL || !read_purchase(req, p)) {
         return;
     }

@@ -94,7 +94,7 @@ static void index_subscription(struct api_request *req, const char *channel,
     m.channel = message_text(channel);
     if (m.user != NULL && views_support(req->views, VIEW_ACCOUNTS, m.user, VIEW_RULES_9) &&
         accounts_subscription_indexed(req->views, m.user, channel) == WEIR_ENOTFOUND) {
-        api_submit_optional(req, "subscription", VIEW_ACCOUNTS, m.user, &m.base);
+        api_old_submit_optional(req, "subscription", VIEW_ACCOUNTS, m.user, &m.base);
     }
 }
 
@@ -119,7 +119,8 @@ void payments_submit(struct api_request *req, const char *channel, const char *k
         req->verdict = VERDICT_DUPLICATE;
         return;
     }
-    api_submit_counted(req, "payment", VIEW_LEDGER, channel, &r.base, accepted, counter_of(body));
+    api_old_submit_counted(req, "payment", VIEW_LEDGER, channel, &r.base, accepted,
+                           counter_of(body));
 }
 
 /* Who gets what; what is free has no postings. Tax is not shared. */

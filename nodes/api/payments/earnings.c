@@ -132,7 +132,7 @@ static bool parse_month(struct api_request *req, int64_t *ret_from_ms, int64_t *
 static void get_entries(struct api_request *req)
 {
     struct wanted *w = api_alloc(req, sizeof(*w));
-    struct api_list *list = api_list_paged(req, "entries", entries_step);
+    struct api_list *list = api_old_list_paged(req, "entries", entries_step);
     if (list == NULL || !parse_month(req, &list->from, &w->until_ms)) {
         return;
     }

@@ -252,7 +252,7 @@ static void name_copy(char out[NAME_LEN_MAX + 1], const char *name, size_t n)
 
 static void list_answers(struct api_request *req)
 {
-    api_list_answers(req, "subs", api_query(req, "user") != NULL ? NULL : "user");
+    api_old_list_answers(req, "subs", api_query(req, "user") != NULL ? NULL : "user");
 }
 
 static void get_subs(struct api_request *req)
@@ -261,11 +261,11 @@ static void get_subs(struct api_request *req)
     if (channel != NULL && api_hand_to_home(req, &home_subs, channel)) {
         return;
     }
-    if (channel == NULL && api_gather(req, &home_subs)) {
+    if (channel == NULL && api_old_gather(req, &home_subs)) {
         API_STEPS(req, list_answers);
         return;
     }
-    struct api_list *list = api_list_paged(req, "subs", all_subs_step);
+    struct api_list *list = api_old_list_paged(req, "subs", all_subs_step);
     if (list == NULL) {
         return;
     }
@@ -367,7 +367,7 @@ static int balances_step(struct api_list *l)
 static struct api_list *list_balances(struct api_request *req)
 {
     struct balances *b = api_alloc(req, sizeof(*b));
-    struct api_list *list = api_list(req, "balances_minor", '{', balances_step);
+    struct api_list *list = api_old_list(req, "balances_minor", '{', balances_step);
     if (list != NULL) {
         b->sums = api_own_json(req, json_object());
         b->others = api_own_json(req, json_object());
@@ -421,7 +421,7 @@ static void join_balances(struct api_request *req)
 
 static void get_balances(struct api_request *req)
 {
-    if (api_ask_partitions(req, &home_balances)) {
+    if (api_old_ask_partitions(req, &home_balances)) {
         API_STEPS(req, join_balances);
     } else {
         (void)list_balances(req);
@@ -480,11 +480,11 @@ static void join_checks(struct api_request *req)
 
 static void get_check(struct api_request *req)
 {
-    if (api_ask_partitions(req, &home_check)) {
+    if (api_old_ask_partitions(req, &home_check)) {
         API_STEPS(req, join_checks);
         return;
     }
-    struct api_list *list = api_own(req, api_list(req, "balanced", 0, check_step), check_free);
+    struct api_list *list = api_own(req, api_old_list(req, "balanced", 0, check_step), check_free);
     if (list != NULL) {
         list->end = check_end;
         list->partition = req->partition;
@@ -565,7 +565,7 @@ static void get_entries(struct api_request *req)
     if (api_hand_to_partition(req, &home_entries, VIEW_LEDGER, partition)) {
         return;
     }
-    struct api_list *list = api_list(req, "entries", '[', entries_step);
+    struct api_list *list = api_old_list(req, "entries", '[', entries_step);
     if (list != NULL) {
         list->end = entries_end;
         list->partition = partition;

@@ -261,7 +261,7 @@ static int add_sub(void *data, const struct ledger_sub *stored)
 static void join_subs(struct api_request *req)
 {
     api_reply_with(req, 200,
-                   json_pack("{s:o, s:o*}", "subscriptions", api_joined(req, "subscriptions"),
+                   json_pack("{s:o, s:o*}", "subscriptions", api_old_joined(req, "subscriptions"),
                              "incomplete", req->is_incomplete ? json_true() : NULL),
                    "");
 }
@@ -285,7 +285,7 @@ static void ask_subscribed_homes(struct api_request *req)
     json_t *channels = api_own_json(req, json_array());
     int rc = accounts_subscribed_channels(req->views, req->who.user, api_add_name, channels);
     if (api_check(req, rc, "subscriptions")) {
-        api_ask_homes_of(req, &home_own_subs, channels);
+        api_old_ask_homes_of(req, &home_own_subs, channels);
     }
 }
 
@@ -301,13 +301,13 @@ static void get_subs(struct api_request *req)
     if (channel == NULL && req->home_step == NULL && api_needs_other_homes(req) &&
         has_complete_index(req)) {
         API_STEPS(req, ask_subscribed_homes, join_subs);
-        api_catch_up(req, VIEW_ACCOUNTS, req->who.user);
+        api_old_catch_up(req, VIEW_ACCOUNTS, req->who.user);
         return;
     }
     if (channel != NULL && api_hand_to_home(req, &home_own_subs, channel)) {
         return;
     }
-    if (channel == NULL && api_gather(req, &home_own_subs)) {
+    if (channel == NULL && api_old_gather(req, &home_own_subs)) {
         API_STEPS(req, join_subs);
         return;
     }
@@ -322,7 +322,7 @@ const struct api_home_step home_own_subs = {
 /* The user's plan in the channel, as the request's state. NULL: it was answered. */
 static struct ledger_plan *find_plan(struct api_request *req, bool to_stop)
 {
-    struct ledger_plan *plan = provider_of(req) != NULL ? api_state(req, sizeof(*plan)) : NULL;
+    struct ledger_plan *plan = provider_of(req) != NULL ? api_old_state(req, sizeof(*plan)) : NULL;
     if (plan == NULL) {
         return NULL;
     }
@@ -419,7 +419,7 @@ void payments_reset_user(struct api_request *req)
     struct ledger_sub sub = {0};
     struct ledger_plan plan;
     Weir__SubscriptionReset m = WEIR__SUBSCRIPTION_RESET__INIT;
-    if (api_ask_partitions(req, &home_reset_user)) {
+    if (api_old_ask_partitions(req, &home_reset_user)) {
         return;
     }
     int rc =

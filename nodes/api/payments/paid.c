@@ -50,7 +50,7 @@ static void list_paid(struct api_request *req)
     if (!purchase_list_begin(req, LISTED_MAX, &l.list)) {
         return;
     }
-    if (api_gather(req, &home_paid)) {
+    if (api_old_gather(req, &home_paid)) {
         API_STEPS(req, join_partitions);
         return;
     }
@@ -72,7 +72,7 @@ static void get_paid(struct api_request *req)
     }
     API_STEPS(req, list_paid);
     if (api_needs_other_homes(req)) {
-        api_limit_rate(req, LIMIT_PAID_LISTS, req->user.name, NULL);
+        api_old_limit_rate(req, LIMIT_PAID_LISTS, req->user.name, NULL);
     }
 }
 

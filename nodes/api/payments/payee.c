@@ -52,7 +52,7 @@ static void get_any(struct api_request *req)
 {
     if (api_find_user(req, req->name)) {
         API_STEPS(req, reply_to_operator);
-        api_catch_up(req, VIEW_PRIVATE, NULL);
+        api_old_catch_up(req, VIEW_PRIVATE, NULL);
     }
 }
 
@@ -62,7 +62,7 @@ static void store(struct api_request *req)
     Weir__PrivatePayee m = WEIR__PRIVATE_PAYEE__INIT;
     struct bytes sealed;
     if (value->text[0] == '\0') {
-        api_erase_personal(req, PRIVATE_BODY(PAYEE));
+        api_old_erase_personal(req, PRIVATE_BODY(PAYEE));
         return;
     }
     bytes_init(&sealed, SETTING_BYTES_MAX);
@@ -70,7 +70,7 @@ static void store(struct api_request *req)
     if (api_check(req, bytes_error(&sealed), "details")) {
         m.content = (ProtobufCBinaryData){sealed.len, sealed.data};
         m.changed_ms = api_now_ms(req);
-        api_put_personal(req, &m.base);
+        api_old_put_personal(req, &m.base);
     }
     bytes_close(&sealed);
 }
@@ -78,7 +78,7 @@ static void store(struct api_request *req)
 /* A stolen log-in or a token must not redirect the money. */
 static void put_own(struct api_request *req)
 {
-    struct setting_value *value = api_state(req, sizeof(*value));
+    struct setting_value *value = api_old_state(req, sizeof(*value));
     struct error err = {0};
     if (value == NULL) {
         return;

@@ -156,7 +156,7 @@ void purchase_list_reply(struct api_request *req, const struct dated_list *list)
 
 void purchase_list_join(struct api_request *req, size_t max)
 {
-    const json_t *all = api_own_json(req, api_joined(req, "payments"));
+    const json_t *all = api_own_json(req, api_old_joined(req, "payments"));
     struct dated_list list;
     if (!purchase_list_begin(req, max, &list)) {
         return;

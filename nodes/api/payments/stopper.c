@@ -77,14 +77,14 @@ static void request_job(struct api_request *req, enum stop_job job)
     m.broadcast_id = job;
     m.kind = TASK_STOP_PLANS;
     m.step = TASK_REQUEST;
-    api_submit(req, "subscriptions", VIEW_LIFECYCLE, name, &m.base, ACCEPT(EXISTS));
+    api_old_submit(req, "subscriptions", VIEW_LIFECYCLE, name, &m.base, ACCEPT(EXISTS));
 }
 
 /* A task that waits for a partition could end the plans of the next person with this name. */
 void plans_end_of_user(struct api_request *req)
 {
     if (req->api->payments != NULL) {
-        (void)api_ask_partitions(req, &home_end_plans);
+        (void)api_old_ask_partitions(req, &home_end_plans);
     }
 }
 
@@ -102,7 +102,7 @@ static void stop_rest_later(struct api_request *req)
 
 void plans_stop_of_user(struct api_request *req)
 {
-    if (req->api->payments != NULL && api_ask_reachable(req, &home_stop_plans)) {
+    if (req->api->payments != NULL && api_old_ask_reachable(req, &home_stop_plans)) {
         API_STEPS(req, stop_rest_later);
     }
 }
@@ -135,7 +135,7 @@ static int request_one(void *data, const struct ledger_sub *sub)
     m.kind = TASK_STOP_PLANS;
     m.step = TASK_REQUEST;
     m.subject = message_text(sub->user);
-    api_submit(req, "subscriptions", VIEW_LIFECYCLE, sub->channel, &m.base, ACCEPT(EXISTS));
+    api_old_submit(req, "subscriptions", VIEW_LIFECYCLE, sub->channel, &m.base, ACCEPT(EXISTS));
     return 0;
 }
 
@@ -157,9 +157,9 @@ static void ask_homes(struct api_request *req)
         t->stored.failures > 0 && accounts_user_state(req->views, req->name) == ACCOUNT_ACTIVE;
     memcpy(req->user.name, req->name, sizeof(req->user.name));
     if (ends_at_once(t->id)) {
-        (void)api_ask_partitions(req, &home_end_plans);
+        (void)api_old_ask_partitions(req, &home_end_plans);
     } else if (!is_lifted) {
-        (void)api_ask_partitions(req, &home_stop_plans);
+        (void)api_old_ask_partitions(req, &home_stop_plans);
     }
 }
 

@@ -133,7 +133,7 @@ void stripe_check_answer(struct api_request *req)
 static void stripe_send(struct api_request *req, struct transfer *t)
 {
     API_STEPS(req, stripe_check_answer);
-    api_fetch(req, t);
+    api_old_fetch(req, t);
 }
 
 void stripe_get(struct api_request *req, const char *fmt, ...)
@@ -327,7 +327,7 @@ static void renew(struct api_request *req, const char *plan, bool renews)
     } else {
         API_STEPS(req, check_stopped);
     }
-    api_fetch(req, t);
+    api_old_fetch(req, t);
 }
 
 /* --- Another tier --- */
@@ -362,7 +362,7 @@ static void create_product(struct api_request *req)
     put(t, "id", id);
     put(t, "name", name);
     API_STEPS(req, check_product);
-    api_fetch(req, t);
+    api_old_fetch(req, t);
 }
 
 /* The subscription has the names that the change needs. Stripe would credit the rest of a month

@@ -173,7 +173,7 @@ static void compare(struct api_request *req)
 static void catch_up(struct api_request *req)
 {
     const struct reconciliation *r = req->state;
-    api_catch_up(req, VIEW_LEDGER, r->order->channel);
+    api_old_catch_up(req, VIEW_LEDGER, r->order->channel);
 }
 
 static bool lists_withdrawal(const json_t *disputes, const char *id)
@@ -214,7 +214,7 @@ static void keep_charge(struct api_request *req)
     }
     (void)snprintf(path, sizeof(path), "disputes?charge=%s&limit=%d", r->charge_id, DISPUTES_MAX);
     API_STEPS(req, keep_disputes);
-    api_fetch(req, stripe_transfer(req, path, ""));
+    api_old_fetch(req, stripe_transfer(req, path, ""));
 }
 
 static void request_state(struct api_request *req)

@@ -15,11 +15,11 @@
 #include "base/logging.h"
 #include "base/metrics.h"
 #include "base/text/strbuf.h"
+#include "net/transfer.h"
 #include "nodes/api/homes.h"
 #include "nodes/api/payments/stopper.h"
 #include "nodes/api/payments/stripe_page.h"
 #include "nodes/api/payments/stripe_unbooked.h"
-#include "nodes/api/remote.h"
 #include "views/text.h"
 
 METRIC_STATIC_ARRAY(counter, webhooks, "weir_payments_webhooks_total",
@@ -224,7 +224,7 @@ void stripe_stop_unwanted_plan(struct api_request *req)
             payments_stripe.stop(p, t, name, true);
         }
         API_STEPS(req, check_ended);
-        api_fetch(req, t);
+        api_old_fetch(req, t);
     } else if ((standing == ACCOUNT_SUSPENDED && plan.renews) || is_second_plan(req, &plan)) {
         payments_stripe.renew(req, name, false);
     }
@@ -510,7 +510,7 @@ static void on_page(struct transfer *t)
 {
     struct api_request *req = t->data;
     bool is_too_long = t->status == 200 && bytes_error(&t->answer) == WEIR_ETOOBIG;
-    api_take_fetched(req, t);
+    api_old_take_fetched(req, t);
     if (req->remote == NULL && (req->remote_status == 200 || is_too_long)) {
         req->remote_status = 200;
         req->remote =
@@ -532,7 +532,7 @@ void stripe_list_events(struct api_request *req, int64_t from_s, const char *aft
     }
     assert(strbuf_fits(&path));
     API_STEPS(req, stripe_check_answer, require_list);
-    api_fetch_with(req, stripe_transfer(req, text, ""), on_page);
+    api_old_fetch_with(req, stripe_transfer(req, text, ""), on_page);
 }
 
 static void book_snapshot(struct api_request *req)
@@ -554,7 +554,7 @@ void stripe_book_event(struct api_request *req, const struct api_home_step *at_h
         const uint8_t *body = http_request_body(req->ex, &n);
         req->body = api_own_json(req, json_loadb((const char *)body, n, 0, NULL));
     }
-    struct stripe_event *e = api_state(req, sizeof(*e));
+    struct stripe_event *e = api_old_state(req, sizeof(*e));
     if (req->answered) {
         return;
     }

@@ -164,7 +164,7 @@ static void note_result(struct api_request *req)
         f->has_failed |= f->child_status != 400;
     }
     remove_last(f->events);
-    api_sleep(req, 0);
+    api_old_sleep(req, 0);
 }
 
 static void book_events(struct api_request *req)
@@ -210,14 +210,14 @@ static void request_next(struct api_request *req)
     const struct fetch *f = req->state;
     if (api_check(req, f->has_failed ? WEIR_EUNAVAILABLE : 0, "events")) {
         uint64_t id = MAX((uint64_t)f->began_ms, req->task->id + 1);
-        api_job_request(req, &job_fetch_payments, STRIPE_TASK_CHANNEL, id, INTERVAL_MS);
+        api_old_job_request(req, &job_fetch_payments, STRIPE_TASK_CHANNEL, id, INTERVAL_MS);
     }
 }
 
 /* The events before a restore belong to `weir restore --finish`, which may skip them. */
 static void begin_fetch(struct api_request *req, const Weir__RestoreState *restore)
 {
-    struct fetch *f = api_own(req, api_state(req, sizeof(*f)), release_fetch);
+    struct fetch *f = api_own(req, api_old_state(req, sizeof(*f)), release_fetch);
     if (f == NULL) {
         return;
     }

@@ -72,7 +72,7 @@ static void create_refund(struct api_request *req, const char *payment_intent)
     transfer_form_add(&t->body, "payment_intent", payment_intent);
     transfer_header(t, "Idempotency-Key: %s", key);
     API_STEPS(req, check_refund);
-    api_fetch(req, t);
+    api_old_fetch(req, t);
 }
 
 static void refund_invoice(struct api_request *req)

@@ -58,5 +58,5 @@ void stripe_expand_thin_event(struct api_request *req)
         return;
     }
     API_STEPS(req, take_snapshot);
-    api_fetch(req, stripe_transfer(req, "events", id));
+    api_old_fetch(req, stripe_transfer(req, "events", id));
 }

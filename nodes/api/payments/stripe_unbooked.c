@@ -51,7 +51,7 @@ bool stripe_note_unbooked(struct api_request *req, const json_t *event, int stat
     if (!make_request(stripe_text(event, "id"), &m)) {
         return false;
     }
-    api_submit(req, "task", VIEW_LIFECYCLE, STRIPE_TASK_CHANNEL, &m.base, ACCEPT(EXISTS));
+    api_old_submit(req, "task", VIEW_LIFECYCLE, STRIPE_TASK_CHANNEL, &m.base, ACCEPT(EXISTS));
     return true;
 }
 

@@ -55,7 +55,7 @@ static void pay(struct api_request *req)
 {
     const struct payments *p = req->api->payments;
     const char *text = api_query(req, "order");
-    struct payment_order *o = api_state(req, sizeof(*o));
+    struct payment_order *o = api_old_state(req, sizeof(*o));
     if (o == NULL) {
         return;
     }
@@ -66,7 +66,7 @@ static void pay(struct api_request *req)
     }
     memcpy(req->name, o->channel, sizeof(req->name));
     if (req->home_step == NULL && !node_serves_channel(req->node, o->channel)) {
-        api_ask_home(req, &home_test_payment, o->channel);
+        api_old_ask_home(req, &home_test_payment, o->channel);
     } else if (o->kind == PAYMENT_SUB) {
         book_month(req, o);
     } else {

@@ -121,7 +121,7 @@ static void find_payment(struct api_request *req)
         }
     }
     API_STEPS(req, find_payment);
-    api_sleep(req, 0);
+    api_old_sleep(req, 0);
 }
 
 static void run(struct api_request *req)
@@ -131,9 +131,9 @@ static void run(struct api_request *req)
     }
     /* Without a claim, all nodes would walk at once. */
     if (api_require_rules(req, VIEW_LIFECYCLE, TASK_CHANNEL, VIEW_RULES_9) &&
-        api_state(req, sizeof(struct walk)) != NULL) {
+        api_old_state(req, sizeof(struct walk)) != NULL) {
         API_STEPS(req, find_payment);
-        api_catch_up(req, VIEW_LEDGER, NULL);
+        api_old_catch_up(req, VIEW_LEDGER, NULL);
     }
 }
 

@@ -144,7 +144,7 @@ static bool visit_next(struct api_request *req)
 
 static void visit_channels(struct api_request *req)
 {
-    api_in_slices(req, visit_channels, visit_next);
+    api_old_in_slices(req, visit_channels, visit_next);
 }
 
 static void shelf_init(struct shelf *shelf, const json_t *home, const char *channels,
@@ -158,7 +158,7 @@ static void shelf_init(struct shelf *shelf, const json_t *home, const char *chan
 static void prepare_home(struct api_request *req)
 {
     const struct choice *choice = req->state;
-    struct home_screen *home = api_state(req, sizeof(*home));
+    struct home_screen *home = api_old_state(req, sizeof(*home));
     if (home == NULL) {
         return;
     }

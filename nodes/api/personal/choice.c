@@ -78,12 +78,12 @@ static bool judge_next_for_caller(struct api_request *req)
 
 static void judge_for_caller(struct api_request *req)
 {
-    api_in_slices(req, judge_for_caller, judge_next_for_caller);
+    api_old_in_slices(req, judge_for_caller, judge_next_for_caller);
 }
 
 static void begin_at_home(struct api_request *req)
 {
-    struct choosing *c = api_state(req, sizeof(*c));
+    struct choosing *c = api_old_state(req, sizeof(*c));
     if (c == NULL) {
         return;
     }
@@ -202,13 +202,13 @@ static bool judge_next(struct api_request *req)
 
 static void judge_here(struct api_request *req)
 {
-    api_in_slices(req, judge_here, judge_next);
+    api_old_in_slices(req, judge_here, judge_next);
 }
 
 static void join_verdicts(struct api_request *req)
 {
     const struct choosing *c = req->state;
-    if (json_array_extend(c->verdicts, api_own_json(req, api_joined(req, "verdicts"))) != 0) {
+    if (json_array_extend(c->verdicts, api_own_json(req, api_old_joined(req, "verdicts"))) != 0) {
         (void)api_check(req, WEIR_ENOMEM, "channels");
     }
 }
@@ -224,7 +224,7 @@ static void ask_other_homes(struct api_request *req)
                                     c->options.with_signals, "only_live", c->options.only_live));
     if (api_check(req, req->body != NULL ? 0 : WEIR_ENOMEM, "channels")) {
         API_STEPS(req, join_verdicts);
-        api_try_homes_of(req, &home_judge_channels, c->elsewhere);
+        api_old_try_homes_of(req, &home_judge_channels, c->elsewhere);
     }
 }
 
@@ -270,7 +270,7 @@ static bool weigh_next(struct api_request *req)
 
 static void weigh_ties(struct api_request *req)
 {
-    api_in_slices(req, weigh_ties, weigh_next);
+    api_old_in_slices(req, weigh_ties, weigh_next);
 }
 
 static void apply_verdicts(struct api_request *req)
@@ -304,7 +304,7 @@ void choice_add_tie(const struct chosen_channel *channel, json_t *object)
 
 void choose_channels(struct api_request *req, struct choice_options options)
 {
-    struct choosing *c = api_state(req, sizeof(*c));
+    struct choosing *c = api_old_state(req, sizeof(*c));
     if (c == NULL) {
         return;
     }

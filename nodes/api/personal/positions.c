@@ -32,7 +32,7 @@ static void prepare_choice(struct api_request *req)
 static void choice_at_home(struct api_request *req)
 {
     API_STEPS(req, prepare_choice);
-    api_try_catch_up(req, VIEW_LIFECYCLE, req->user.name);
+    api_old_try_catch_up(req, VIEW_LIFECYCLE, req->user.name);
 }
 
 const struct api_home_step home_history = {.name = "history", .run = choice_at_home};
@@ -68,7 +68,7 @@ static void prepare_list(struct api_request *req)
 static void list_at_home(struct api_request *req)
 {
     API_STEPS(req, prepare_list);
-    api_try_catch_up(req, VIEW_LIFECYCLE, req->user.name);
+    api_old_try_catch_up(req, VIEW_LIFECYCLE, req->user.name);
 }
 
 const struct api_home_step home_positions = {.name = "positions", .run = list_at_home};
@@ -132,7 +132,7 @@ static void store_position(struct api_request *req, bool is_enabled)
     }
     const Weir__PositionSet m = position_of(req);
     API_STEPS(req, reply_verdict);
-    api_submit(req, "position", VIEW_LIFECYCLE, req->user.name, &m.base, ACCEPT(PAUSED));
+    api_old_submit(req, "position", VIEW_LIFECYCLE, req->user.name, &m.base, ACCEPT(PAUSED));
 }
 
 static void store_as_chosen(struct api_request *req)
@@ -153,7 +153,7 @@ static void put_position(struct api_request *req)
         return;
     }
     API_STEPS(req, store_as_chosen);
-    api_ask_home(req, &home_history, req->user.name);
+    api_old_ask_home(req, &home_history, req->user.name);
 }
 
 static void delete_position(struct api_request *req)
@@ -162,7 +162,7 @@ static void delete_position(struct api_request *req)
     m.broadcast_id = node_id_parse(req->id);
     if (may_change_position(req)) {
         api_prepare(req, 200, json_pack("{s:s}", "broadcast", req->id));
-        api_submit(req, "position", VIEW_LIFECYCLE, req->user.name, &m.base, 0);
+        api_old_submit(req, "position", VIEW_LIFECYCLE, req->user.name, &m.base, 0);
     }
 }
 
@@ -171,7 +171,7 @@ static void delete_positions(struct api_request *req)
     const Weir__PositionsClear m = WEIR__POSITIONS_CLEAR__INIT;
     if (may_change(req, HISTORY_RULES)) {
         api_prepare(req, 200, json_pack("{s:b}", "cleared", true));
-        api_submit(req, "history", VIEW_LIFECYCLE, req->user.name, &m.base, 0);
+        api_old_submit(req, "history", VIEW_LIFECYCLE, req->user.name, &m.base, 0);
     }
 }
 
@@ -181,7 +181,7 @@ static void put_history(struct api_request *req)
     m.enabled = api_flag(req, "enabled", false);
     if (!req->answered && may_change(req, HISTORY_RULES)) {
         api_prepare(req, 200, json_pack("{s:b}", "enabled", m.enabled));
-        api_submit(req, "history", VIEW_LIFECYCLE, req->user.name, &m.base, 0);
+        api_old_submit(req, "history", VIEW_LIFECYCLE, req->user.name, &m.base, 0);
     }
 }
 

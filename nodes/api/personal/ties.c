@@ -76,7 +76,7 @@ static void submit_answer(struct api_request *req, const char *key, const Weir__
 {
     if (api_require_rules(req, VIEW_ACCOUNTS, key, TIE_RULES)) {
         API_STEPS(req, check_room, reply_ties);
-        api_submit(req, "membership", VIEW_ACCOUNTS, key, &m->base, ACCEPT(LIMIT));
+        api_old_submit(req, "membership", VIEW_ACCOUNTS, key, &m->base, ACCEPT(LIMIT));
     }
 }
 

@@ -204,7 +204,7 @@ static bool scan_slice(struct api_request *req)
 
 static void scan_events(struct api_request *req)
 {
-    api_in_slices(req, scan_events, scan_slice);
+    api_old_in_slices(req, scan_events, scan_slice);
 }
 
 static void reply_events(struct api_request *req)
@@ -228,7 +228,7 @@ static void reply_events(struct api_request *req)
 static void get_schedule(struct api_request *req)
 {
     struct memo *memo = &req->api->upcoming;
-    struct scan *scan = api_state(req, sizeof(*scan));
+    struct scan *scan = api_old_state(req, sizeof(*scan));
     if (scan == NULL) {
         return;
     }

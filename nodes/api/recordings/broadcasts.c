@@ -30,8 +30,8 @@ static Weir__BroadcastEnd end_of(const struct lifecycle_channel *live)
 static void end_at_once(struct api_request *req, const struct lifecycle_channel *live)
 {
     const Weir__BroadcastEnd m = end_of(live);
-    api_submit(req, "broadcast", VIEW_LIFECYCLE, req->name, &m.base,
-               ACCEPT(FENCED) | ACCEPT(NOT_FOUND));
+    api_old_submit(req, "broadcast", VIEW_LIFECYCLE, req->name, &m.base,
+                   ACCEPT(FENCED) | ACCEPT(NOT_FOUND));
 }
 
 /* A takedown must not wait for the disks, even if the recording loses its end. */
@@ -49,7 +49,8 @@ static void submit_waiting_end(struct api_request *req, const struct lifecycle_c
     Weir__BroadcastEnd m = end_of(live);
     m.waits_for_journal = true;
     API_STEPS(req, next);
-    api_submit_settling(req, &m.base, ACCEPT(FENCED) | ACCEPT(NOT_FOUND) | ACCEPT(JOURNAL_OPEN));
+    api_old_submit_settling(req, &m.base,
+                            ACCEPT(FENCED) | ACCEPT(NOT_FOUND) | ACCEPT(JOURNAL_OPEN));
 }
 
 static void submit_end(struct api_request *req, const struct lifecycle_channel *live)
@@ -114,7 +115,7 @@ static void post_end(struct api_request *req)
         end_at_once(req, live);
     } else if (!views_support(req->views, VIEW_LIFECYCLE, req->name, PENDING_RULES)) {
         submit_end(req, live);
-    } else if (api_state(req, sizeof(unsigned)) != NULL) {
+    } else if (api_old_state(req, sizeof(unsigned)) != NULL) {
         submit_waiting_end(req, live, repeat_if_unsettled);
     }
 }
@@ -157,12 +158,12 @@ static void answer_disconnected(struct api_request *req)
 static void post_disconnect(struct api_request *req)
 {
     Weir__EncoderDisconnectRequest m = WEIR__ENCODER_DISCONNECT_REQUEST__INIT;
-    if (!api_find_channel(req, NULL) || api_state(req, sizeof(struct disconnection)) == NULL) {
+    if (!api_find_channel(req, NULL) || api_old_state(req, sizeof(struct disconnection)) == NULL) {
         return;
     }
     m.channel = req->name;
     API_STEPS(req, answer_disconnected);
-    api_fanout(req, &m.base, (struct fanout_events){.each = on_disconnected});
+    api_old_fanout(req, &m.base, (struct fanout_events){.each = on_disconnected});
 }
 
 static void submit_deletion(struct api_request *req, uint64_t id, bool keeps_reruns)
@@ -173,7 +174,7 @@ static void submit_deletion(struct api_request *req, uint64_t id, bool keeps_rer
     m.has_expired = keeps_reruns;
     (void)api_require_rules(req, VIEW_LIFECYCLE, req->name, VIEW_RULES_2);
     /* NOT_FOUND: a concurrent request deleted it first. */
-    api_submit(req, "broadcast", VIEW_LIFECYCLE, req->name, &m.base, ACCEPT(NOT_FOUND));
+    api_old_submit(req, "broadcast", VIEW_LIFECYCLE, req->name, &m.base, ACCEPT(NOT_FOUND));
 }
 
 static void delete_broadcast(struct api_request *req)

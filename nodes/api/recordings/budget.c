@@ -74,7 +74,7 @@ static void measure(struct api_request *req)
     struct api_budget *b = req->budget;
     if (api_check(req, storage_measure(req->node, &b->question, &b->measurement), "storage")) {
         API_STEPS(req, require_report);
-        api_sleep(req, MEASURE_US);
+        api_old_sleep(req, MEASURE_US);
     }
 }
 
@@ -110,7 +110,7 @@ static bool is_tight(const struct api_budget *b, enum storage_limit limit)
 static void lock_site_if_tight(struct api_request *req)
 {
     if (is_tight(req->budget, STORAGE_SITE) || is_tight(req->budget, STORAGE_DISK)) {
-        api_lock(req, "new_upload", "site");
+        api_old_lock(req, "new_upload", "site");
     }
 }
 
@@ -121,7 +121,7 @@ static void take_turn_if_tight(struct api_request *req)
     const struct api_budget *b = req->budget;
     if (is_tight(b, STORAGE_ACCOUNT) || is_tight(b, STORAGE_SITE) || is_tight(b, STORAGE_DISK)) {
         API_STEPS(req, lock_site_if_tight, measure, require_room);
-        api_lock(req, "new_upload", b->subject.text);
+        api_old_lock(req, "new_upload", b->subject.text);
     }
 }
 
@@ -148,7 +148,7 @@ static void submit_charge(struct api_request *req)
         storage_log_record(req->node, &b->subject, b->bytes, b->log_bytes_max);
     req->verdict = VERDICT_LIMIT;
     if (may_fit_log(req)) {
-        api_submit(req, "storage", VIEW_ACCOUNTS, m.subject, &m.base, ACCEPT(LIMIT));
+        api_old_submit(req, "storage", VIEW_ACCOUNTS, m.subject, &m.base, ACCEPT(LIMIT));
     }
 }
 

@@ -24,7 +24,7 @@ struct bulk *bulk_read(struct api_request *req)
 {
     char *ids[BULK_MAX];
     const size_t n = api_texts(req, "broadcasts", ids);
-    struct bulk *bulk = api_state(req, sizeof(*bulk));
+    struct bulk *bulk = api_old_state(req, sizeof(*bulk));
     if (bulk == NULL || !api_find_channel(req, NULL)) {
         return NULL;
     }
@@ -83,7 +83,7 @@ void bulk_limit(struct api_request *req)
 {
     const struct bulk *bulk = req->state;
     if (bulk->n > SMALL_MAX) {
-        api_limit_rate(req, LIMIT_BULK_CHANGES, req->who.user, NULL);
+        api_old_limit_rate(req, LIMIT_BULK_CHANGES, req->who.user, NULL);
     }
 }
 

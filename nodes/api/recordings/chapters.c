@@ -115,7 +115,7 @@ static void delete_chapter(struct api_request *req)
     m.at_ms = api_number64(req, "at_ms", 0);
     if (!req->answered && api_require_rules(req, VIEW_LIFECYCLE, req->name, VIEW_RULES_15)) {
         API_STEPS(req, reply_chapter_deleted);
-        api_submit(req, "chapter", VIEW_LIFECYCLE, req->name, &m.base, ACCEPT(NOT_FOUND));
+        api_old_submit(req, "chapter", VIEW_LIFECYCLE, req->name, &m.base, ACCEPT(NOT_FOUND));
     }
 }
 

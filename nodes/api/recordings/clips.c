@@ -99,7 +99,7 @@ static void post_clip(struct api_request *req)
 {
     Weir__ClipCreate m = WEIR__CLIP_CREATE__INIT;
     struct api_range range;
-    struct clipping *c = api_state(req, sizeof(*c));
+    struct clipping *c = api_old_state(req, sizeof(*c));
     m.title = message_text(api_text(req, "title"));
     (void)api_gate(req, GATE_TITLE, clip_title_valid(m.title) ? m.title : "");
     if (!channel_require_broadcast(req, node_id_parse(api_text(req, "broadcast"))) ||
@@ -181,7 +181,7 @@ static int take_place(void *data, const char *channel, int64_t id)
 
 void user_erase_clips(struct api_request *req)
 {
-    if (!api_ask_partitions(req, &home_erase_clips)) {
+    if (!api_old_ask_partitions(req, &home_erase_clips)) {
         (void)api_check(req, clips_of_user(req->views, req->user.name, take_place, req), "clips");
     }
 }

@@ -47,12 +47,12 @@ static void reply_edited(struct api_request *req)
 static void submit_edit(struct api_request *req)
 {
     const Weir__CollectionEdit *m = req->state;
-    api_submit(req, "collection", VIEW_LIFECYCLE, req->name, &m->base, ACCEPT(LIMIT));
+    api_old_submit(req, "collection", VIEW_LIFECYCLE, req->name, &m->base, ACCEPT(LIMIT));
 }
 
 static void edit_collection(struct api_request *req)
 {
-    Weir__CollectionEdit *m = api_state(req, sizeof(*m));
+    Weir__CollectionEdit *m = api_old_state(req, sizeof(*m));
     if (m == NULL) {
         return;
     }
@@ -81,7 +81,7 @@ static void delete_collection(struct api_request *req)
     m.id = node_id_parse(req->id);
     if (require_collections(req)) {
         api_prepare(req, 200, json_pack("{s:s}", "deleted", req->id));
-        api_submit(req, "collection", VIEW_LIFECYCLE, req->name, &m.base, 0);
+        api_old_submit(req, "collection", VIEW_LIFECYCLE, req->name, &m.base, 0);
     }
 }
 
@@ -128,7 +128,7 @@ static void submit_videos(struct api_request *req, Weir__CollectionVideos m)
             ids[m.n_broadcasts++] = bulk->items[i].id;
         }
     }
-    api_submit(req, "collection", VIEW_LIFECYCLE, req->name, &m.base, ACCEPT(ORDER));
+    api_old_submit(req, "collection", VIEW_LIFECYCLE, req->name, &m.base, ACCEPT(ORDER));
 }
 
 static void post_videos(struct api_request *req)

@@ -67,7 +67,7 @@ Weir__RecordingEdit *details_edit_new(struct api_request *req)
 static void submit_edit(struct api_request *req)
 {
     const Weir__RecordingEdit *edit = req->state;
-    api_submit(req, "broadcast", VIEW_LIFECYCLE, req->name, &edit->base, 0);
+    api_old_submit(req, "broadcast", VIEW_LIFECYCLE, req->name, &edit->base, 0);
 }
 
 void details_submit(struct api_request *req, Weir__RecordingEdit *edit)
@@ -124,7 +124,7 @@ static void store_title(struct api_request *req)
     m.peak_viewers = info.peak_viewers;
     m.views = info.views;
     m.viewers = viewers.now;
-    api_submit(req, "broadcast", VIEW_LIFECYCLE, req->name, &m.base, 0);
+    api_old_submit(req, "broadcast", VIEW_LIFECYCLE, req->name, &m.base, 0);
 }
 
 static void put_title(struct api_request *req)

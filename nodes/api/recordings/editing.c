@@ -23,7 +23,7 @@ void editing_submit(struct api_request *req, const char *what, const ProtobufCMe
                     uint64_t accepted)
 {
     (void)api_require_rules(req, VIEW_LIFECYCLE, req->name, VIEW_RULES_7);
-    api_submit(req, what, VIEW_LIFECYCLE, req->name, message, accepted);
+    api_old_submit(req, what, VIEW_LIFECYCLE, req->name, message, accepted);
 }
 
 void editing_poll(struct api_request *req, unsigned *n_polls, api_step again, const char *obstacle)
@@ -33,7 +33,7 @@ void editing_poll(struct api_request *req, unsigned *n_polls, api_step again, co
         return;
     }
     API_STEPS(req, again);
-    api_sleep(req, POLL_US);
+    api_old_sleep(req, POLL_US);
 }
 
 /* --- Ranges --- */
@@ -303,7 +303,7 @@ static void ask_worker(struct api_request *req)
     Weir__JournalLengthRequest m = WEIR__JOURNAL_LENGTH_REQUEST__INIT;
     m.channel = req->name;
     m.worker_epoch = c->worker_epoch = live->worker_epoch;
-    api_call(req, worker, &m.base, on_length);
+    api_old_call(req, worker, &m.base, on_length);
 }
 
 /* A node that has restarted, or is behind the worker, would cut less than viewers have seen. */
@@ -342,7 +342,7 @@ static bool ends_at_recorded_length(struct api_request *req)
 
 static void post_cut(struct api_request *req)
 {
-    struct cutting *c = api_state(req, sizeof(*c));
+    struct cutting *c = api_old_state(req, sizeof(*c));
     if (c != NULL) {
         c->began_ns = env_now_ns(req->node->env);
         c->reaches_present = !api_flag(req, "exact", false) && ends_at_recorded_length(req);

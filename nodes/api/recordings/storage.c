@@ -131,7 +131,7 @@ static void get_preview(struct api_request *req)
     } else if (api_find_channel(req, NULL)) {
         limits.retain_mib = proposed_limit(req, "retain_mib");
     }
-    api_call(req, req->node->self, &request.base, on_preview);
+    api_old_call(req, req->node->self, &request.base, on_preview);
 }
 
 #define PREVIEW_FIELDS(size)                                                                       \
@@ -191,13 +191,13 @@ static void join_purges(struct api_request *req)
             next_ms = json_integer_value(next);
         }
     }
-    reply_purges(req, 0, api_joined(req, "removals"), next_ms);
+    reply_purges(req, 0, api_old_joined(req, "removals"), next_ms);
 }
 
 /* No partition may be left out: the next request would begin behind its purges. */
 static void get_purges(struct api_request *req)
 {
-    if (api_ask_partitions(req, &home_purges)) {
+    if (api_old_ask_partitions(req, &home_purges)) {
         API_STEPS(req, join_purges);
         return;
     }

@@ -17,14 +17,14 @@ static void erase_known_image(struct api_request *req)
     char name[PRIVATE_NAME_MAX + 1];
     thumbnail_image_name(req->name, broadcast_of(req), name);
     if (api_private(req, PRIVATE_BODY(ARTWORK), name) != NULL) {
-        api_erase_private(req, PRIVATE_BODY(ARTWORK), name);
+        api_old_erase_private(req, PRIVATE_BODY(ARTWORK), name);
     }
 }
 
 void thumbnail_erase_image(struct api_request *req)
 {
     API_STEPS(req, erase_known_image);
-    api_catch_up(req, VIEW_PRIVATE, NULL); /* another node may just have stored it */
+    api_old_catch_up(req, VIEW_PRIVATE, NULL); /* another node may just have stored it */
 }
 
 /* 0: none. */
@@ -34,7 +34,7 @@ static void name_image(struct api_request *req, uint32_t version)
     if (m != NULL) {
         m->which = DETAIL_THUMBNAIL;
         m->details->image = version;
-        api_submit(req, "broadcast", VIEW_LIFECYCLE, req->name, &m->base, 0);
+        api_old_submit(req, "broadcast", VIEW_LIFECYCLE, req->name, &m->base, 0);
     }
 }
 
@@ -53,12 +53,12 @@ static void store_image(struct api_request *req)
     thumbnail_image_name(req->name, broadcast_of(req), name);
     m.webp = c->result;
     m.version = c->purpose;
-    api_submit(req, "picture", VIEW_PRIVATE, name, &m.base, 0);
+    api_old_submit(req, "picture", VIEW_PRIVATE, name, &m.base, 0);
 }
 
 static void catch_up_with_details(struct api_request *req)
 {
-    api_catch_up(req, VIEW_LIFECYCLE, req->name);
+    api_old_catch_up(req, VIEW_LIFECYCLE, req->name);
 }
 
 /* A deletion or another choice may have come between the two records. */

@@ -78,7 +78,7 @@ static void submit(struct api_request *req, Weir__BroadcastTrash *m, uint64_t ac
     m->by = api_author(req);
     m->by_staff = is_of_staff(req);
     (void)api_require_rules(req, VIEW_LIFECYCLE, req->name, VIEW_RULES_9);
-    api_submit(req, "broadcast", VIEW_LIFECYCLE, req->name, &m->base, accepted);
+    api_old_submit(req, "broadcast", VIEW_LIFECYCLE, req->name, &m->base, accepted);
 }
 
 /* --- Into the trash --- */
@@ -185,8 +185,8 @@ static void delete_trashed(struct api_request *req)
     m.trash_offset = b.trash.offset;
     api_prepare(req, 200, json_pack("{s:s, s:s}", "channel", req->name, "deleted", req->id));
     API_STEPS(req, check_erased);
-    api_submit(req, "broadcast", VIEW_LIFECYCLE, req->name, &m.base,
-               ACCEPT(NOT_FOUND) | ACCEPT(FENCED));
+    api_old_submit(req, "broadcast", VIEW_LIFECYCLE, req->name, &m.base,
+                   ACCEPT(NOT_FOUND) | ACCEPT(FENCED));
 }
 
 /* --- Many at once --- */
@@ -201,7 +201,7 @@ static void move_item(struct api_request *req, struct bulk_item *item, bool rest
     m.keep_ms = restores ? 0 : site_trash_ms(req->node);
     if (bulk_find_ended(req, item, &b)) {
         item->removed_offset = restores ? 0 : b.start_offset;
-        api_submit_noted(req, VIEW_LIFECYCLE, req->name, &m.base, &item->result);
+        api_old_submit_noted(req, VIEW_LIFECYCLE, req->name, &m.base, &item->result);
     }
 }
 
@@ -236,7 +236,7 @@ static void delete_item(struct api_request *req, struct bulk_item *item)
     }
     m.trash_offset = only_trashed ? b.trash.offset : 0;
     item->removed_offset = m.has_expired ? 0 : b.start_offset;
-    api_submit_noted(req, VIEW_LIFECYCLE, req->name, &m.base, &item->result);
+    api_old_submit_noted(req, VIEW_LIFECYCLE, req->name, &m.base, &item->result);
 }
 
 static void change_many(struct api_request *req, bulk_change change)
@@ -294,7 +294,7 @@ static int list_step(struct api_list *l)
 
 static void list_answers(struct api_request *req)
 {
-    api_list_answers(req, "broadcasts", "broadcast");
+    api_old_list_answers(req, "broadcasts", "broadcast");
 }
 
 static void get_trash(struct api_request *req)
@@ -302,11 +302,11 @@ static void get_trash(struct api_request *req)
     if (req->name[0] != '\0' && !api_find_channel(req, NULL)) {
         return;
     }
-    if (req->name[0] == '\0' && api_gather(req, &home_trash)) {
+    if (req->name[0] == '\0' && api_old_gather(req, &home_trash)) {
         API_STEPS(req, list_answers);
         return;
     }
-    struct api_list *list = api_list_paged(req, "broadcasts", list_step);
+    struct api_list *list = api_old_list_paged(req, "broadcasts", list_step);
     if (list != NULL) {
         memcpy(list->channel, req->name, sizeof(list->channel));
         api_list_in_partition(list);

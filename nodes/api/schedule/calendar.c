@@ -170,7 +170,7 @@ static bool put_next(struct api_request *req)
 
 static void put_components(struct api_request *req)
 {
-    api_in_slices(req, put_components, put_next);
+    api_old_in_slices(req, put_components, put_next);
 }
 
 /* Takes the memory of `text`. */
@@ -228,7 +228,7 @@ static void release_calendar(void *data)
 static void reply_calendar(struct api_request *req, struct schedule_reader *reader,
                            const struct schedule_event *only)
 {
-    struct calendar *c = api_own(req, api_state(req, sizeof(*c)), release_calendar);
+    struct calendar *c = api_own(req, api_old_state(req, sizeof(*c)), release_calendar);
     if (c == NULL || !api_begin_slices(req)) {
         return;
     }

@@ -330,7 +330,7 @@ void schedule_submit_event(struct api_request *req, const struct schedule_event 
     m.changes = e->changes;
     put_audience(req, e, &periods, &m);
     event_record_name(e->channel, e->id, name);
-    api_submit(req, "event", VIEW_PRIVATE, name, &m.base, 0);
+    api_old_submit(req, "event", VIEW_PRIVATE, name, &m.base, 0);
 }
 
 static void store(struct api_request *req)
@@ -346,7 +346,7 @@ static int erase_event(void *req, const struct schedule_event *e)
 {
     char name[PRIVATE_NAME_MAX + 1];
     event_record_name(e->channel, e->id, name);
-    api_erase_private(req, PRIVATE_BODY(EVENT), name);
+    api_old_erase_private(req, PRIVATE_BODY(EVENT), name);
     return 0;
 }
 
@@ -363,7 +363,7 @@ static int list_or_erase(void *data, const struct schedule_event *e)
 
 static void add_event(struct api_request *req)
 {
-    struct schedule_event *e = api_state(req, sizeof(*e));
+    struct schedule_event *e = api_old_state(req, sizeof(*e));
     struct listing ids = {.req = req, .list = api_own_json(req, json_array())};
     char id[ENDPOINT_ID_SIZE];
     if (e == NULL || !api_find_channel(req, NULL) || !read_members(req, e) ||
@@ -373,7 +373,7 @@ static void add_event(struct api_request *req)
     e->id = env_random_u64(req->node->env) | 1;
     (void)snprintf(id, sizeof(id), "%016" PRIx64, e->id);
     API_STEPS(req, store);
-    api_limit_count(req, LIMIT_EVENTS, req->name, id, ids.list, EVENTS_MAX);
+    api_old_limit_count(req, LIMIT_EVENTS, req->name, id, ids.list, EVENTS_MAX);
 }
 
 static int64_t next_start_ms(struct api_request *req, const struct schedule_event *e)
@@ -385,7 +385,7 @@ static int64_t next_start_ms(struct api_request *req, const struct schedule_even
 /* Each move can send all reminders again, so moves have a low limit. */
 static void replace_event(struct api_request *req)
 {
-    struct schedule_event *e = api_state(req, sizeof(*e));
+    struct schedule_event *e = api_old_state(req, sizeof(*e));
     char name[PRIVATE_NAME_MAX + 1];
     if (e == NULL || !schedule_find_event(req, e)) {
         return;
@@ -398,16 +398,16 @@ static void replace_event(struct api_request *req)
     API_STEPS(req, store);
     if (next_start_ms(req, e) != former_ms) {
         event_record_name(e->channel, e->id, name);
-        api_limit_rate(req, LIMIT_EVENT_MOVES, name, NULL);
+        api_old_limit_rate(req, LIMIT_EVENT_MOVES, name, NULL);
     }
 }
 
 /* The audience may have changed at another node a moment ago, or a recording may have ended. */
 static void catch_up_with_channel(struct api_request *req)
 {
-    api_catch_up(req, VIEW_ACCOUNTS, req->name);
+    api_old_catch_up(req, VIEW_ACCOUNTS, req->name);
     if (json_array_size(json_object_get(req->body, "recordings")) > 0) {
-        api_catch_up(req, VIEW_LIFECYCLE, req->name);
+        api_old_catch_up(req, VIEW_LIFECYCLE, req->name);
     }
 }
 
@@ -426,7 +426,7 @@ static void delete_event(struct api_request *req)
     struct schedule_event e;
     if (schedule_find_event(req, &e)) {
         api_prepare(req, 200, json_pack("{s:s, s:b}", "id", req->id, "deleted", 1));
-        api_limit_release(req, LIMIT_EVENTS, req->name, req->id);
+        api_old_limit_release(req, LIMIT_EVENTS, req->name, req->id);
         (void)erase_event(req, &e);
     }
 }

@@ -29,7 +29,7 @@ json_t *holidays_export(struct api_request *req)
 void holidays_erase(struct api_request *req)
 {
     if (api_private(req, PRIVATE_BODY(HOLIDAYS), req->name) != NULL) {
-        api_erase_private(req, PRIVATE_BODY(HOLIDAYS), req->name);
+        api_old_erase_private(req, PRIVATE_BODY(HOLIDAYS), req->name);
     }
 }
 
@@ -81,7 +81,7 @@ static void put_holidays(struct api_request *req)
     m.changed_ms = api_now_ms(req);
     m.changes = holidays.changes + 1;
     api_prepare(req, 200, json_pack("{s:o}", "holidays", holidays_json(&holidays)));
-    api_submit(req, "holidays", VIEW_PRIVATE, req->name, &m.base, 0);
+    api_old_submit(req, "holidays", VIEW_PRIVATE, req->name, &m.base, 0);
 }
 
 const struct endpoint api_holidays[] = {

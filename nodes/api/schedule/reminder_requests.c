@@ -56,7 +56,7 @@ static void store(struct api_request *req)
     m.channel = req->name;
     m.created_ms = api_now_ms(req);
     event_record_name(req->user.name, node_id_parse(req->id), name);
-    api_submit(req, "reminder", VIEW_PRIVATE, name, &m.base, 0);
+    api_old_submit(req, "reminder", VIEW_PRIVATE, name, &m.base, 0);
 }
 
 static void put_reminder(struct api_request *req)
@@ -80,7 +80,7 @@ static void put_reminder(struct api_request *req)
     const json_t *present = api_own_json(req, reminders_of(req, req->user.name));
     if (!req->answered) {
         API_STEPS(req, store);
-        api_limit_count(req, LIMIT_REMINDERS, req->user.name, req->id, present, REMINDERS_MAX);
+        api_old_limit_count(req, LIMIT_REMINDERS, req->user.name, req->id, present, REMINDERS_MAX);
     }
 }
 
@@ -93,8 +93,8 @@ static void delete_reminder(struct api_request *req)
     event_record_name(req->user.name, node_id_parse(req->id), name);
     prepare_answer(req, false);
     if (api_private(req, PRIVATE_BODY(REMINDER), name) != NULL) {
-        api_limit_release(req, LIMIT_REMINDERS, req->user.name, req->id);
-        api_erase_private(req, PRIVATE_BODY(REMINDER), name);
+        api_old_limit_release(req, LIMIT_REMINDERS, req->user.name, req->id);
+        api_old_erase_private(req, PRIVATE_BODY(REMINDER), name);
     }
 }
 
@@ -105,7 +105,7 @@ json_t *reminders_export(struct api_request *req)
 
 static int erase_record(void *req, const Weir__PrivateRecord *record)
 {
-    api_erase_private(req, record->body_case, record->name);
+    api_old_erase_private(req, record->body_case, record->name);
     return 0;
 }
 

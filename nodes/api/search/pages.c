@@ -261,7 +261,7 @@ static void take_rows(struct api_request *req)
     page->is_filled = has_open_list && are_lists_filled(page);
     page->query.limit = SEARCH_ROWS_MAX;
     API_STEPS(req, ask_index);
-    api_sleep(req, 0);
+    api_old_sleep(req, 0);
 }
 
 static void ask_rights(struct api_request *req)
@@ -391,7 +391,7 @@ static void begin(struct api_request *req, struct page *page)
 static void get_search(struct api_request *req)
 {
     const char *text = api_query_text(req, "q");
-    struct page *page = req->answered ? NULL : api_state(req, sizeof(*page));
+    struct page *page = req->answered ? NULL : api_old_state(req, sizeof(*page));
     if (page == NULL) {
         return;
     }
@@ -402,7 +402,7 @@ static void get_search(struct api_request *req)
 
 static void get_newest(struct api_request *req)
 {
-    struct page *page = api_state(req, sizeof(*page));
+    struct page *page = api_old_state(req, sizeof(*page));
     if (page == NULL) {
         return;
     }

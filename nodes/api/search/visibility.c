@@ -132,7 +132,7 @@ void search_ask_rights(struct api_request *req, const struct search_query *query
         }
     }
     if (api_check(req, rc, "search") && json_array_size(channels) > 0) {
-        api_ask_homes_of(req, &home_search_rights, channels);
+        api_old_ask_homes_of(req, &home_search_rights, channels);
     }
 }
 

@@ -121,13 +121,13 @@ static void catch_up_personal(struct api_request *req, Weir__PrivateRecord__Body
     char key[PRIVATE_KEY_MAX];
     account_private_name(req->user.name, req->user.credential, name);
     private_key(kind, name, key);
-    api_catch_up(req, VIEW_PRIVATE, key);
+    api_old_catch_up(req, VIEW_PRIVATE, key);
 }
 
 static void erase_unless_linked(struct api_request *req)
 {
     if (api_personal(req, PRIVATE_BODY(LINK)) == NULL && !req->answered) {
-        api_clear_personal(req, PRIVATE_BODY(GRANT));
+        api_old_clear_personal(req, PRIVATE_BODY(GRANT));
         sso_set_state(req, SSO_CONFIRMED);
     }
 }
@@ -342,7 +342,7 @@ static void send_token(struct api_request *req)
     if (t != NULL) {
         transfer_form_add(&t->body, "refresh_token", c->grant.refresh_token);
         API_STEPS(req, read_answer);
-        api_fetch(req, t);
+        api_old_fetch(req, t);
     }
 }
 
@@ -399,13 +399,13 @@ static void end(void *data)
 static void begin(struct api_request *req)
 {
     struct confirmation *confirmation = api_own(req, req->state, end);
-    struct check *c = confirmation != NULL ? api_state(req, sizeof(*c)) : NULL;
+    struct check *c = confirmation != NULL ? api_old_state(req, sizeof(*c)) : NULL;
     if (c == NULL || !api_find_user(req, req->name)) {
         return;
     }
     c->confirmation = confirmation;
     API_STEPS(req, meet_need);
-    api_catch_up(req, VIEW_ACCOUNTS, req->name);
+    api_old_catch_up(req, VIEW_ACCOUNTS, req->name);
     catch_up_personal(req, PRIVATE_BODY(GRANT));
 }
 

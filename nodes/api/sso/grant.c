@@ -80,7 +80,7 @@ void grant_write(struct api_request *req, const struct grant *grant)
     m.confirmed_ms = grant->confirmed_ms;
     m.may_stream = grant->may_stream;
     m.is_idle = grant->is_idle;
-    api_put_personal(req, &m.base);
+    api_old_put_personal(req, &m.base);
 }
 
 json_t *grant_json(struct api_request *req)
@@ -132,7 +132,7 @@ void sso_keep_default(struct api_request *req)
     Weir__PrivateSiteSetting m = WEIR__PRIVATE_SITE_SETTING__INIT;
     if (policy_sso_manages(req->node) && policy_sso_chosen(req->node) == WEIR_ENOTFOUND) {
         m.value = message_text(policy_sso_modes[SSO_ACCOUNTS_MANAGED]);
-        api_submit(req, "setting", VIEW_PRIVATE, SSO_SETTING, &m.base, 0);
+        api_old_submit(req, "setting", VIEW_PRIVATE, SSO_SETTING, &m.base, 0);
     }
 }
 
@@ -231,7 +231,7 @@ void sso_set_state(struct api_request *req, enum sso_state state)
     m.state = state;
     m.owns_channels = sso_owns_channels(req->views, m.user);
     if (api_require_rules(req, VIEW_ACCOUNTS, m.user, SSO_RULES)) {
-        api_submit(req, "account", VIEW_ACCOUNTS, m.user, &m.base, ACCEPT(NOT_FOUND));
+        api_old_submit(req, "account", VIEW_ACCOUNTS, m.user, &m.base, ACCEPT(NOT_FOUND));
     }
 }
 

@@ -94,7 +94,7 @@ static void fetch_keys(struct api_request *req)
         return;
     }
     API_STEPS(req, store_keys);
-    api_fetch(req, api_transfer(req, req->api->logout_provider, "%s", url));
+    api_old_fetch(req, api_transfer(req, req->api->logout_provider, "%s", url));
 }
 
 static void take_metadata(struct api_request *req)
@@ -148,7 +148,7 @@ static void refuse_replay(struct api_request *req)
 static void note_use(struct api_request *req)
 {
     const Weir__Reservation m = use_of(req->state, "used");
-    api_submit(req, "log-out", VIEW_ACCOUNTS, m.subject, &m.base, ACCEPT(LIMIT));
+    api_old_submit(req, "log-out", VIEW_ACCOUNTS, m.subject, &m.base, ACCEPT(LIMIT));
 }
 
 /* --- Its effects --- */
@@ -174,7 +174,7 @@ static void await_provider(struct api_request *req)
         return;
     }
     API_STEPS(req, await_provider);
-    api_sleep(req, POLL_US);
+    api_old_sleep(req, POLL_US);
 }
 
 static int is_open_session(void *req, const struct account_token *token)
@@ -266,7 +266,7 @@ static void post_logout(struct api_request *req)
                                            .client = config->oidc_client,
                                            .now_s = api_now_ms(req) / 1000};
     struct error err = {0};
-    struct logout *l = api_state(req, sizeof(*l));
+    struct logout *l = api_old_state(req, sizeof(*l));
     if (l == NULL) {
         return;
     }

@@ -88,8 +88,8 @@ bool provider_fetch_metadata(struct api_request *req, struct transfer_lane *lane
         return false;
     }
     int n = (int)strlen(issuer);
-    api_fetch(req,
-              api_transfer(req, lane, "%.*s" METADATA_PLACE, n - (issuer[n - 1] == '/'), issuer));
+    api_old_fetch(
+        req, api_transfer(req, lane, "%.*s" METADATA_PLACE, n - (issuer[n - 1] == '/'), issuer));
     return true;
 }
 
@@ -165,7 +165,7 @@ bool provider_fetch_userinfo(struct api_request *req, struct transfer_lane *lane
     struct transfer *t = api_transfer(req, lane, "%s", url);
     if (t != NULL) {
         transfer_header(t, "Authorization: Bearer %s", token);
-        api_fetch(req, t);
+        api_old_fetch(req, t);
     }
     return true;
 }

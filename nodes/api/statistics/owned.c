@@ -30,6 +30,6 @@ void statistics_erase(struct api_request *req)
     int rc = statistics_broadcasts(req->views, req->name, INT64_MAX, find_any, NULL);
     if (api_check(req, rc, "statistics") && rc == 1) {
         API_STEPS(req, statistics_erase);
-        api_submit(req, "statistics", VIEW_LIFECYCLE, req->name, &m.base, 0);
+        api_old_submit(req, "statistics", VIEW_LIFECYCLE, req->name, &m.base, 0);
     }
 }

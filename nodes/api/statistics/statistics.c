@@ -53,7 +53,7 @@ static struct statistics_page *page_new(struct api_request *req, const char *wha
     if (!api_require_rules(req, VIEW_LIFECYCLE, req->name, VIEW_RULES_10)) {
         return NULL;
     }
-    struct api_list *list = api_list_paged(req, what, run_stage);
+    struct api_list *list = api_old_list_paged(req, what, run_stage);
     if (list == NULL) {
         return NULL;
     }

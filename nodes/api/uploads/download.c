@@ -111,7 +111,7 @@ void upload_download(struct api_request *req, const struct upload *u)
         return;
     }
     put_headers(&headers, req, u);
-    api_sleep(req, DURATION_US_MAX);
+    api_old_sleep(req, DURATION_US_MAX);
     d->req = req;
     d->ex = api_take_exchange(req);
     const struct http_flow_events events = {d, on_more, on_done};

@@ -40,7 +40,7 @@ static void submit_refusal(struct api_request *req)
     m.how = UPLOAD_UNSUPPORTED;
     m.reason = p->refusal.reason;
     m.message = p->refusal.message;
-    api_submit(req, "upload", VIEW_LIFECYCLE, req->name, &m.base, ACCEPT(ORDER));
+    api_old_submit(req, "upload", VIEW_LIFECYCLE, req->name, &m.base, ACCEPT(ORDER));
 }
 
 static void on_output(void *data)
@@ -70,7 +70,7 @@ static void start_child(struct api_request *req)
     file_put_range(&frame, FILE_PROBE, &(struct file_range){p->length, p->head.data, p->head.len});
     if (bytes_error(&frame) == 0 && child_start(&p->child, req->node->env, &options) == 0) {
         API_STEPS(req, submit_refusal);
-        api_sleep(req, TIMEOUT_US);
+        api_old_sleep(req, TIMEOUT_US);
         child_send(&p->child, frame.data, frame.len);
     }
     bytes_close(&frame);
@@ -123,7 +123,7 @@ void upload_probe_if_due(struct api_request *req, const Weir__UploadPiece *piece
         u.n_pieces > PIECES_MAX) {
         return;
     }
-    struct probe *p = api_state(req, sizeof(*p));
+    struct probe *p = api_old_state(req, sizeof(*p));
     if (p == NULL) {
         return;
     }

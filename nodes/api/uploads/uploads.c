@@ -174,15 +174,15 @@ static void drop_audience_if_refused(struct api_request *req)
     c->verdict = req->verdict;
     if (c->verdict != VERDICT_OK && c->verdict != VERDICT_DUPLICATE) {
         const Weir__AudienceSet m = audience_of_draft(req->name, c->record.id, DRAFT_DROPPED);
-        api_submit(req, "audience", VIEW_ACCOUNTS, req->name, &m.base, 0);
+        api_old_submit(req, "audience", VIEW_ACCOUNTS, req->name, &m.base, 0);
     }
 }
 
 static void submit_creation(struct api_request *req)
 {
     const struct creation *c = req->state;
-    api_submit(req, "upload", VIEW_LIFECYCLE, req->name, &c->record.base,
-               ACCEPT(RATE) | ACCEPT(LIMIT) | ACCEPT(DUPLICATE) | ACCEPT(NOT_FOUND));
+    api_old_submit(req, "upload", VIEW_LIFECYCLE, req->name, &c->record.base,
+                   ACCEPT(RATE) | ACCEPT(LIMIT) | ACCEPT(DUPLICATE) | ACCEPT(NOT_FOUND));
 }
 
 /* This comes first, so no failure leaves a public recording. */
@@ -191,7 +191,7 @@ static void submit_audience(struct api_request *req)
     const struct creation *c = req->state;
     const Weir__AudienceSet m = audience_of_draft(req->name, c->record.id, DRAFT_BEGUN);
     (void)api_require_rules(req, VIEW_ACCOUNTS, req->name, AUDIENCE_RULES);
-    api_submit(req, "audience", VIEW_ACCOUNTS, req->name, &m.base, 0);
+    api_old_submit(req, "audience", VIEW_ACCOUNTS, req->name, &m.base, 0);
 }
 
 static bool read_creation(struct api_request *req, struct creation *c)
@@ -254,7 +254,7 @@ static void create(struct api_request *req, struct creation *c)
 
 static void post_upload(struct api_request *req)
 {
-    struct creation *c = api_state(req, sizeof(*c));
+    struct creation *c = api_old_state(req, sizeof(*c));
     if (c != NULL && read_creation(req, c)) {
         create(req, c);
     }
@@ -291,7 +291,7 @@ static void on_stored(void *data, int status, const char *const *nodes, unsigned
         }
         piece.nodes = names;
         piece.n_nodes = n;
-        api_submit(req, "upload", VIEW_LIFECYCLE, req->name, &piece.base, ACCEPT(ORDER));
+        api_old_submit(req, "upload", VIEW_LIFECYCLE, req->name, &piece.base, ACCEPT(ORDER));
     }
     api_resume(req);
 }
@@ -300,7 +300,7 @@ static void store_piece(struct api_request *req, const struct upload *u)
 {
     char name[LIFECYCLE_OBJECT_MAX + 1];
     struct http_body *body = http_request_take_body(req->ex);
-    Weir__UploadPiece *piece = api_state(req, sizeof(*piece));
+    Weir__UploadPiece *piece = api_old_state(req, sizeof(*piece));
     if (body == NULL || piece == NULL) {
         (void)api_check(req, WEIR_ENOMEM, "upload");
     } else if (api_wait(req)) {
@@ -445,7 +445,7 @@ static void submit_cancellation(struct api_request *req, uint64_t id)
     Weir__UploadEnd m = WEIR__UPLOAD_END__INIT;
     m.id = id;
     m.how = UPLOAD_CANCELLED;
-    api_submit(req, "upload", VIEW_LIFECYCLE, req->name, &m.base, ACCEPT(NOT_FOUND));
+    api_old_submit(req, "upload", VIEW_LIFECYCLE, req->name, &m.base, ACCEPT(NOT_FOUND));
 }
 
 static void delete_upload(struct api_request *req)
@@ -517,7 +517,7 @@ static bool has_audio_track(const struct upload *u, uint32_t number)
 static void convert_original(struct api_request *req)
 {
     const uint32_t track = api_number(req, "audio_track", 0);
-    struct creation *c = api_state(req, sizeof(*c));
+    struct creation *c = api_old_state(req, sizeof(*c));
     struct lifecycle_info info;
     struct upload u;
     if (c == NULL || !find_original(req, &u) ||

@@ -15,7 +15,7 @@ void webhook_submit_health(struct api_request *req, const struct webhook *hook,
 {
     struct webhook_delivery record;
     if (api_check(req, webhook_health_record(&req->api->seal, hook, health, &record), "webhook")) {
-        api_submit(req, "webhook", VIEW_PRIVATE, record.name, &record.m.base, 0);
+        api_old_submit(req, "webhook", VIEW_PRIVATE, record.name, &record.m.base, 0);
     }
     webhook_delivery_close(&record);
 }
@@ -64,7 +64,7 @@ static void note_told(struct api_request *req)
 
 void webhook_announce(struct api_request *req, const struct webhook *hook)
 {
-    struct webhook *own = api_state(req, sizeof(*own));
+    struct webhook *own = api_old_state(req, sizeof(*own));
     if (own != NULL) {
         *own = *hook;
         API_STEPS(req, tell, note_told);

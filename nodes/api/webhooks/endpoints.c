@@ -217,7 +217,7 @@ static void store_hook(struct api_request *req)
     m.types = a->hook.types | (a->hook.gets_unlisted ? WEBHOOK_UNLISTED_BIT : 0);
     m.created_ms = a->hook.created_ms;
     webhook_record_name(scope_of(req), a->hook.id, name);
-    api_submit(req, "webhook", VIEW_PRIVATE, name, &m.base, 0);
+    api_old_submit(req, "webhook", VIEW_PRIVATE, name, &m.base, 0);
 }
 
 static void limit_hooks(struct api_request *req)
@@ -225,8 +225,8 @@ static void limit_hooks(struct api_request *req)
     const struct addition *a = req->state;
     struct webhook_list list;
     if (find_all(req, &list)) {
-        api_limit_count(req, LIMIT_WEBHOOKS, scope_of(req), a->hook.id,
-                        api_own_json(req, hooks_json(req, &list)), WEBHOOKS_MAX);
+        api_old_limit_count(req, LIMIT_WEBHOOKS, scope_of(req), a->hook.id,
+                            api_own_json(req, hooks_json(req, &list)), WEBHOOKS_MAX);
     }
 }
 
@@ -242,7 +242,7 @@ static void require_rules(struct api_request *req)
 
 static void post_hook(struct api_request *req)
 {
-    struct addition *a = api_state(req, sizeof(*a));
+    struct addition *a = api_old_state(req, sizeof(*a));
     if (a == NULL) {
         return;
     }
@@ -259,7 +259,7 @@ static void post_hook(struct api_request *req)
     require_rules(req);
     if (!req->answered) {
         API_STEPS(req, limit_hooks, store_hook);
-        api_limit_rate(req, LIMIT_WEBHOOK_REQUESTS, req->who.user, NULL);
+        api_old_limit_rate(req, LIMIT_WEBHOOK_REQUESTS, req->who.user, NULL);
     }
 }
 
@@ -268,8 +268,8 @@ static void erase_hook(struct api_request *req, const struct webhook *hook)
 {
     char name[PRIVATE_NAME_MAX + 1];
     webhook_record_name(hook->scope, hook->id, name);
-    api_limit_release(req, LIMIT_WEBHOOKS, hook->scope, hook->id);
-    api_erase_private(req, PRIVATE_BODY(WEBHOOK), name);
+    api_old_limit_release(req, LIMIT_WEBHOOKS, hook->scope, hook->id);
+    api_old_erase_private(req, PRIVATE_BODY(WEBHOOK), name);
 }
 
 static void delete_hook(struct api_request *req)
@@ -294,7 +294,7 @@ static void erase_all(struct api_request *req)
 void webhooks_erase(struct api_request *req)
 {
     API_STEPS(req, erase_all);
-    api_catch_up(req, VIEW_PRIVATE, NULL); /* another node may just have added one */
+    api_old_catch_up(req, VIEW_PRIVATE, NULL); /* another node may just have added one */
 }
 
 /* --- Enabling; req->state is the webhook --- */
@@ -311,7 +311,7 @@ static void clear_health(struct api_request *req)
 
 static void post_enable(struct api_request *req)
 {
-    struct webhook *hook = api_state(req, sizeof(*hook));
+    struct webhook *hook = api_old_state(req, sizeof(*hook));
     struct webhook_health health;
     if (hook == NULL || !find_one(req, hook) || !find_health(req, hook, &health)) {
         return;
@@ -319,7 +319,7 @@ static void post_enable(struct api_request *req)
     API_STEPS(req, reply_hook);
     if (webhook_is_disabled(&health)) {
         API_STEPS(req, clear_health);
-        api_limit_rate(req, LIMIT_WEBHOOK_REQUESTS, req->who.user, NULL);
+        api_old_limit_rate(req, LIMIT_WEBHOOK_REQUESTS, req->who.user, NULL);
     }
 }
 
@@ -340,7 +340,7 @@ static void store_result(struct api_request *req)
 {
     const struct manual *m = req->state;
     api_prepare(req, 200, delivery_json(req, &m->delivery));
-    api_submit(req, "delivery", VIEW_PRIVATE, m->delivery.name, &m->delivery.m.base, 0);
+    api_old_submit(req, "delivery", VIEW_PRIVATE, m->delivery.name, &m->delivery.m.base, 0);
     /* No task repeats this attempt, so only a final response counts. */
     struct webhook_health health;
     if (m->outcome == WEBHOOK_GONE && find_health(req, &m->hook, &health) &&
@@ -388,7 +388,7 @@ static void attempt(struct api_request *req)
 /* NULL: it was answered. */
 static struct manual *begin_manual(struct api_request *req)
 {
-    struct manual *m = api_state(req, sizeof(*m));
+    struct manual *m = api_old_state(req, sizeof(*m));
     struct webhook_health health;
     if (m == NULL || !find_one(req, &m->hook) || !find_health(req, &m->hook, &health)) {
         return NULL;
@@ -403,7 +403,7 @@ static struct manual *begin_manual(struct api_request *req)
 static void limit_and_attempt(struct api_request *req)
 {
     API_STEPS(req, attempt);
-    api_limit_rate(req, LIMIT_WEBHOOK_REQUESTS, req->who.user, NULL);
+    api_old_limit_rate(req, LIMIT_WEBHOOK_REQUESTS, req->who.user, NULL);
 }
 
 static void post_test(struct api_request *req)

@@ -55,7 +55,7 @@ void webhooks_announce_report(struct api_request *req, const struct report *repo
         struct webhook_delivery delivery;
         int rc = webhook_delivery_new(&req->api->seal, &list.at[i], event.id, json, &delivery);
         if (api_check(req, rc, "webhooks")) {
-            api_submit_beside(req, "webhooks", VIEW_PRIVATE, delivery.name, &delivery.m.base);
+            api_old_submit_beside(req, "webhooks", VIEW_PRIVATE, delivery.name, &delivery.m.base);
         }
         webhook_delivery_close(&delivery);
     }

@@ -56,8 +56,6 @@ void incoming_abandon(struct incoming *in);
 void call_peers_close(struct calls *calls);
 int calls_route(const struct node *node, struct error *err);
 
-/* NULL: out of memory. */
-ProtobufCMessage *call_message_copy(const ProtobufCMessage *message);
 /* Takes the bytes. NULL: they have an error, or memory is short. */
 struct http_body *call_body_of(struct bytes *bytes);
 size_t call_reply_max(const struct call_type *type);
