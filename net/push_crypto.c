@@ -12,6 +12,8 @@
 #include <openssl/rand.h>
 #include <sodium.h>
 
+#include "net/json_text.h"
+
 #define CURVE        "P-256"
 #define RECORD_SIZE  4096
 #define TAG_SIZE     16
@@ -213,7 +215,7 @@ bool push_token(EVP_PKEY *key, const char *origin, int64_t expires_s, const char
     if (contact[0] != '\0') {
         (void)json_object_set_new(json, "sub", json_string(contact));
     }
-    char *claims = json != NULL ? json_dumps(json, JSON_COMPACT) : NULL;
+    char *claims = json != NULL ? json_to_text(json, JSON_COMPACT) : NULL;
     json_decref(json);
     if (claims == NULL) {
         return false;

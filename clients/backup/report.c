@@ -6,6 +6,7 @@
 #include <sys/stat.h>
 
 #include "clients/backup/writer_priv.h"
+#include "net/json_text.h"
 #include "views/snapshot/format.h"
 
 #define ANSWER_MAX 65536
@@ -91,7 +92,7 @@ static char *report_text(struct writer *w)
     for (size_t i = 0; rc == 0 && i < m->n_streams; i++) {
         rc = add_offset(json_object_get(report, "copied"), &m->streams[i]);
     }
-    char *text = rc == 0 ? json_dumps(report, JSON_COMPACT) : NULL;
+    char *text = rc == 0 ? json_to_text(report, JSON_COMPACT) : NULL;
     json_decref(report);
     return text;
 }
@@ -148,7 +149,7 @@ void writer_report_failure(struct writer *w)
     struct error why;
     w->last_pass = PASS_FAILED;
     json_t *report = json_pack("{s:o}", "target", target_json(w));
-    char *text = json_dumps(report, JSON_COMPACT);
+    char *text = json_to_text(report, JSON_COMPACT);
     json_decref(report);
     if (text == NULL) {
         return;

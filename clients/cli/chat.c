@@ -14,6 +14,7 @@
 #include "clients/cli/admin.h"
 #include "clients/cli/chat_owner.h"
 #include "clients/cli/cli.h"
+#include "net/json_text.h"
 #include "net/tls.h"
 #include "net/ws_client.h"
 
@@ -167,7 +168,7 @@ static void *read_lines(void *arg)
 
 static void say(struct chat_cli *cli, json_t *json)
 {
-    char *text = json == NULL ? NULL : json_dumps(json, JSON_COMPACT);
+    char *text = json == NULL ? NULL : json_to_text(json, JSON_COMPACT);
     if (text != NULL && cli->open) {
         (void)ws_client_send(cli->ws, text, strlen(text));
     }

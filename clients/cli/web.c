@@ -8,6 +8,7 @@
 #include "clients/blocking/network.h"
 #include "clients/cli/admin.h"
 #include "config/release.h"
+#include "net/json_text.h"
 
 /* One request to one node. */
 struct web_call {
@@ -26,7 +27,7 @@ static enum cli_exit call_node(struct web_call *c, const struct cli_cluster *clu
     if (rv != CLI_OK) {
         return rv;
     }
-    char *text = ask->body == NULL ? NULL : json_dumps(ask->body, JSON_COMPACT);
+    char *text = ask->body == NULL ? NULL : json_to_text(ask->body, JSON_COMPACT);
     struct http_body *json = text != NULL ? http_body_new((uint8_t *)text, strlen(text)) : NULL;
     const struct http_call_options options = {
         .method = ask->method,

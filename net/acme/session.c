@@ -9,6 +9,7 @@
 
 #include "base/text/affix.h"
 #include "base/text/strbuf.h"
+#include "net/json_text.h"
 #include "net/outbound/authorities_curl.h"
 
 #define ANSWER_MAX        (1U << 20)
@@ -158,7 +159,7 @@ static int exchange(struct acme_session *s, const char *url, const char *body, s
 
 static char *encode_json(const json_t *json)
 {
-    char *text = json_dumps(json, JSON_COMPACT);
+    char *text = json_to_text(json, JSON_COMPACT);
     char *encoded = text != NULL ? acme_base64url(text, strlen(text)) : NULL;
     free(text);
     return encoded;
@@ -198,7 +199,7 @@ static char *sign(const struct acme_session *s, const char *url, const char *pay
 {
     char *header = encode_header(s, url);
     json_t *message = sign_with(acme_key_sign, s->key, header, payload);
-    char *text = json_dumps(message, JSON_COMPACT);
+    char *text = json_to_text(message, JSON_COMPACT);
     json_decref(message);
     free(header);
     return text;

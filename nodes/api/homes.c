@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "net/json_text.h"
 #include "nodes/api/list.h"
 #include "nodes/homes/homes.h"
 #include "nodes/runtime/json/reader.h"
@@ -138,7 +139,7 @@ static void fill_request(struct api_request *req, const struct api_home_step *st
     m->reused = req->user.reused;
     m->who = req->who.user;
     m->role = req->who.role;
-    m->body = api_own(req, json_dumps(req->body, JSON_COMPACT), free);
+    m->body = api_own(req, json_to_text(req->body, JSON_COMPACT), free);
     if (req->body != NULL && m->body == NULL) {
         (void)api_check(req, WEIR_ENOMEM, "homes");
     }

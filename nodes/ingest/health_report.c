@@ -4,6 +4,7 @@
 
 #include <jansson.h>
 
+#include "net/json_text.h"
 #include "nodes/ingest/advice.h"
 #include "proto/calls/api.pb-c.h"
 
@@ -64,7 +65,7 @@ void health_respond(struct incoming *call, const struct health *h, int64_t now_m
                   lost_json(&f), "gaps", (int)f.gaps, "advice", advice_json(&f));
     (void)json_object_update_new(o, more);
     Weir__EncoderHealthReply reply = WEIR__ENCODER_HEALTH_REPLY__INIT;
-    reply.json = o != NULL ? json_dumps(o, JSON_COMPACT | JSON_REAL_PRECISION(12)) : NULL;
+    reply.json = o != NULL ? json_to_text(o, JSON_COMPACT | JSON_REAL_PRECISION(12)) : NULL;
     json_decref(o);
     if (reply.json == NULL) {
         call_fail(call, WEIR_ENOMEM);

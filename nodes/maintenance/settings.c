@@ -5,6 +5,7 @@
 #include <sys/param.h>
 
 #include "base/logging.h"
+#include "net/json_text.h"
 #include "nodes/homes/homes.h"
 #include "nodes/runtime/calls/calls.h"
 #include "nodes/runtime/condition.h"
@@ -68,7 +69,7 @@ static void on_request(void *data, struct incoming *in, const void *request)
     Weir__SettingsReply reply = WEIR__SETTINGS_REPLY__INIT;
     json_t *own = own_json(node->config);
     (void)request;
-    reply.options = json_dumps(own, JSON_COMPACT);
+    reply.options = json_to_text(own, JSON_COMPACT);
     if (reply.options != NULL) {
         call_reply(in, &reply.base);
     } else {

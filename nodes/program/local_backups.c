@@ -10,6 +10,7 @@
 #include "base/system/files.h"
 #include "config/records_only.h"
 #include "log/batch.h"
+#include "net/json_text.h"
 #include "nodes/bootstrap/folder.h"
 #include "nodes/services/backups/reports.h"
 #include "proto/messages.h"
@@ -232,7 +233,7 @@ static void get_backups(void *data, struct http_exchange *ex)
         return;
     }
     int rc = backup_list_json(&b->reports, env_wall_ms(b->node->env), &list);
-    char *text = rc == 0 ? json_dumps(list, JSON_COMPACT) : NULL;
+    char *text = rc == 0 ? json_to_text(list, JSON_COMPACT) : NULL;
     json_decref(list);
     if (text == NULL) {
         http_respond_text(ex, 500, "out of memory");

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "net/http/preflight.h"
+#include "net/json_text.h"
 #include "nodes/edge/playback/collector.h"
 #include "nodes/program/https.h"
 #include "nodes/program/metrics_page.h"
@@ -142,7 +143,7 @@ static void on_steer(void *data, struct http_exchange *ex)
     }
     json_t *answer =
         json_pack("{s:o*}", "relays", steering_relays_json(s->node, ex, http_query(ex, "channel")));
-    char *text = json_dumps(answer, JSON_COMPACT);
+    char *text = json_to_text(answer, JSON_COMPACT);
     struct http_body *body = text != NULL ? http_body_new((uint8_t *)text, strlen(text)) : NULL;
     json_decref(answer);
     http_respond(ex, body != NULL ? 200 : 503, "application/json",

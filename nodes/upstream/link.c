@@ -3,6 +3,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "net/json_text.h"
+
 /* --- Receiving --- */
 
 /* Takes the head. */
@@ -44,7 +46,7 @@ int link_receive_piece(struct viewer_pieces *pieces, link_message_cb cb, void *d
 
 struct http_body *link_encode(enum link_type type, const json_t *head)
 {
-    char *text = head != NULL ? json_dumps(head, JSON_COMPACT) : NULL;
+    char *text = head != NULL ? json_to_text(head, JSON_COMPACT) : NULL;
     if (text == NULL) {
         return NULL;
     }

@@ -2,10 +2,12 @@
 
 #include <string.h>
 
+#include "net/json_text.h"
+
 /* Takes `failure`. */
 static void respond_failure(struct http_exchange *ex, int status, json_t *failure)
 {
-    char *text = json_dumps(failure, JSON_COMPACT);
+    char *text = json_to_text(failure, JSON_COMPACT);
     json_decref(failure);
     http_respond(ex, status, "application/json", HTTP_OPEN,
                  text != NULL ? http_body_new((uint8_t *)text, strlen(text)) : NULL);

@@ -7,6 +7,7 @@
 
 #include "base/crc32c.h"
 #include "base/text/strbuf.h"
+#include "net/json_text.h"
 
 #define HEAD_FORMAT "weir-https-plan 1 %08x\n"
 #define HEAD_SIZE   sizeof("weir-https-plan 1 00000000\n")
@@ -75,7 +76,7 @@ char *https_plan_encode(const struct https_plan *plan)
     for (unsigned i = 0; i < plan->n_names && rc == 0; i++) {
         rc = json_array_append_new(names, encode_struct(name_members, &plan->names[i]));
     }
-    char *body = rc == 0 ? json_dumps(object, JSON_COMPACT) : NULL;
+    char *body = rc == 0 ? json_to_text(object, JSON_COMPACT) : NULL;
     char *text = NULL;
     if (body != NULL &&
         asprintf(&text, HEAD_FORMAT "%s", crc32c(0, body, strlen(body)), body) < 0) {

@@ -8,6 +8,7 @@
 #include "clients/blocking/wait.h"
 #include "clients/cli/admin.h"
 #include "clients/cli/json.h"
+#include "net/json_text.h"
 #include "views/accounts/restored.h"
 
 #define ASK_MS        2000 /* then the next node */
@@ -115,7 +116,7 @@ static enum cli_exit enter_stage(const struct cli_cluster *cluster, enum restore
 static enum cli_exit keep_events(json_t *texts, const json_t *events)
 {
     for (size_t i = 0; i < json_array_size(events); i++) {
-        char *text = json_dumps(json_array_get(events, i), JSON_COMPACT);
+        char *text = json_to_text(json_array_get(events, i), JSON_COMPACT);
         int rc = text != NULL ? json_array_append_new(texts, json_string(text)) : -1;
         free(text);
         if (rc != 0) {

@@ -13,6 +13,7 @@
 #include "clients/cli/json.h"
 #include "config/text.h"
 #include "net/join_wire.h"
+#include "net/json_text.h"
 #include "nodes/commands/cluster/cluster.h"
 #include "nodes/commands/setup/bundle.h"
 #include "nodes/commands/setup/files.h"
@@ -55,7 +56,7 @@ static json_t *pack_invitation(const struct invite *in, const json_t *bundle, ui
     const struct join_key proof = join_proof_key(&in->token);
     struct bytes parcel;
     json_t *body = NULL;
-    char *content = json_dumps(bundle, JSON_COMPACT);
+    char *content = json_to_text(bundle, JSON_COMPACT);
     if (content == NULL) {
         return NULL;
     }

@@ -7,6 +7,7 @@
 #include "base/admission.h"
 #include "base/map.h"
 #include "base/metrics.h"
+#include "net/json_text.h"
 #include "nodes/runtime/role.h"
 
 #define HEADERS "Cache-Control: no-store\r\n" HTTP_OPEN
@@ -33,7 +34,7 @@ uint32_t playback_address_hash(const char *peer)
 /* Takes the reference to `json`, which may be NULL. */
 static void respond(struct http_exchange *ex, int status, const char *headers, json_t *json)
 {
-    char *text = json_dumps(json, JSON_COMPACT);
+    char *text = json_to_text(json, JSON_COMPACT);
     json_decref(json);
     struct http_body *body = text != NULL ? http_body_new((uint8_t *)text, strlen(text)) : NULL;
     http_respond(ex, body != NULL ? status : 503, "application/json", headers, body);

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/text/strbuf.h"
+#include "net/json_text.h"
 
 void playback_sums_clear(struct playback_sums *sums)
 {
@@ -119,7 +120,7 @@ char *playback_sums_encode(const struct playback_sums *sums)
         }
     }
     json_t *object = json_pack("{s:i, s:o}", "version", PLAYBACK_SUMS_VERSION, "rows", rows);
-    char *text = json_dumps(object, JSON_COMPACT);
+    char *text = json_to_text(object, JSON_COMPACT);
     json_decref(object);
     return text;
 }

@@ -6,6 +6,7 @@
 #include <sys/param.h>
 
 #include "base/text/strbuf.h"
+#include "net/json_text.h"
 #include "nodes/runtime/json/build.h"
 #include "proto/checksummed.h"
 
@@ -166,7 +167,7 @@ static json_t *copy_json(const struct channel_copy *copy)
 int channel_copy_write(const struct channel_copy *copy, struct bytes *out)
 {
     json_t *o = copy_json(copy);
-    char *text = json_dumps(o, JSON_COMPACT);
+    char *text = json_to_text(o, JSON_COMPACT);
     json_decref(o);
     if (text == NULL) {
         return WEIR_ENOMEM;

@@ -5,6 +5,7 @@
 
 #include "base/text/strbuf.h"
 #include "base/text/url.h"
+#include "net/json_text.h"
 #include "nodes/ingest/udp/gathering.h"
 #include "nodes/services/encoders/whip.h"
 
@@ -45,7 +46,7 @@ static void on_gathered(void *data, const struct candidates *chosen, const struc
     struct report *r = data;
     json_t *body = json_pack("{s:o, s:o}", "candidates", list_json(chosen, false), "other_nodes",
                              list_json(all, true));
-    char *text = json_dumps(body, JSON_COMPACT);
+    char *text = json_to_text(body, JSON_COMPACT);
     r->gathering = NULL;
     respond(r, text);
     free(text);

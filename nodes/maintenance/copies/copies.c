@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "base/address.h"
+#include "net/json_text.h"
 #include "nodes/maintenance/copies/copies_priv.h"
 #include "nodes/runtime/condition.h"
 
@@ -85,7 +86,7 @@ static void get_copies(void *data, struct http_exchange *ex)
                   (json_int_t)c->scanned_offset, "offset_now", (json_int_t)sum_offsets(c),
                   "missing", (json_int_t)c->n_missing, "lacking", (json_int_t)c->n_lacking, "made",
                   (json_int_t)metric_value(c->made), "bad", (json_int_t)metric_value(c->bad));
-    char *text = o != NULL ? json_dumps(o, JSON_COMPACT) : NULL;
+    char *text = o != NULL ? json_to_text(o, JSON_COMPACT) : NULL;
     json_decref(o);
     if (text == NULL) {
         http_respond_text(ex, 503, "out of memory");

@@ -8,6 +8,7 @@
 #include "base/env_call.h"
 #include "base/logging.h"
 #include "base/text/strbuf.h"
+#include "net/json_text.h"
 #include "nodes/commands/https/command.h"
 #include "nodes/commands/https/report.h"
 #include "nodes/program/certificates/files.h"
@@ -150,7 +151,7 @@ static void respond(struct job *job, int rc)
     if (rc != 0) {
         (void)json_object_set_new(job->texts, "message", json_string(job->err.text));
     }
-    char *text = json_dumps(job->texts, JSON_COMPACT);
+    char *text = json_to_text(job->texts, JSON_COMPACT);
     if (text == NULL) {
         http_respond_text(job->ex, 500, "out of memory");
         return;

@@ -4,6 +4,7 @@
 #include "base/text/strbuf.h"
 #include "config/move/json.h"
 #include "config/move/stored.h"
+#include "net/json_text.h"
 #include "nodes/commands/restore/start.h"
 #include "nodes/program/domain/priv.h"
 #include "nodes/services/relays/relays.h"
@@ -16,7 +17,7 @@
 /* Takes `json`. */
 static void respond(struct http_exchange *ex, int status, json_t *json)
 {
-    char *text = json_dumps(json, JSON_COMPACT);
+    char *text = json_to_text(json, JSON_COMPACT);
     struct http_body *body = text != NULL ? http_body_new((uint8_t *)text, strlen(text)) : NULL;
     json_decref(json);
     http_respond(ex, body != NULL ? status : 503, "application/json", "Cache-Control: no-store\r\n",

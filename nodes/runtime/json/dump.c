@@ -6,6 +6,7 @@
 
 #include "base/bytes.h"
 #include "base/text/utf8.h"
+#include "net/json_text.h"
 
 #define FIRST_BYTES "\x7f\xc2\xd8\xe2" /* of the controls that Jansson does not escape */
 
@@ -25,27 +26,9 @@ static void put_escaped(struct bytes *out, const char *text)
     bytes_put(out, text, strlen(text) + 1);
 }
 
-static int put_piece(const char *text, size_t n, void *out)
-{
-    bytes_put(out, text, n);
-    return bytes_error(out) == 0 ? 0 : -1;
-}
-
-/* json_dumps ignores an allocation that fails while it writes a key, and returns broken text. */
-static char *dump_compact(const json_t *value)
-{
-    struct bytes out;
-    bytes_init(&out, SIZE_MAX);
-    int rc = json_dump_callback(value, put_piece, &out, JSON_COMPACT | JSON_ENCODE_ANY);
-    bytes_put_u8(&out, '\0');
-    char *text = rc == 0 && bytes_error(&out) == 0 ? strdup((const char *)out.data) : NULL;
-    bytes_close(&out);
-    return text;
-}
-
 char *json_dump_printable(const json_t *value)
 {
-    char *text = dump_compact(value);
+    char *text = json_to_text(value, JSON_COMPACT | JSON_ENCODE_ANY);
     if (text == NULL || strpbrk(text, FIRST_BYTES) == NULL) {
         return text;
     }

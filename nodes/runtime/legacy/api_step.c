@@ -2,6 +2,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "net/json_text.h"
 #include "nodes/runtime/calls/table.h"
 #include "nodes/runtime/legacy/routes.h"
 #include "proto/calls/api.pb-c.h"
@@ -34,7 +35,7 @@ int legacy_step_read_request(struct http_exchange *ex, struct bytes *packed)
     json_t *fields = json_loadb((const char *)text, len, 0, NULL);
     m.step = message_text(http_path(ex) + strlen(LEGACY_STEPS_PATH));
     m.query = target + strcspn(target, "?");
-    m.body = json_dumps(json_object_get(fields, "body"), JSON_COMPACT);
+    m.body = json_to_text(json_object_get(fields, "body"), JSON_COMPACT);
     m.topic_partitions = CALL_ANY_HOME;
     message_pack(packed, &m.base);
     free(m.body);

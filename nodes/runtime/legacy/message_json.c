@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "net/json_text.h"
 #include "nodes/runtime/legacy/routes.h"
 #include "proto/print.h"
 
@@ -104,7 +105,7 @@ json_t *legacy_json_of(const ProtobufCMessage *message)
 
 void legacy_put_json(struct bytes *out, json_t *json)
 {
-    char *text = json_dumps(json, JSON_COMPACT);
+    char *text = json_to_text(json, JSON_COMPACT);
     if (text != NULL) {
         bytes_put(out, text, strlen(text));
     } else {

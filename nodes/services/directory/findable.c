@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/crc32c.h"
+#include "net/json_text.h"
 #include "nodes/services/video/recording_json.h"
 #include "nodes/services/video/thumbnail.h"
 #include "nodes/site/audience/origins.h"
@@ -177,7 +178,7 @@ static char *clip_text(struct views *views, const char *channel, const struct cl
     json_t *origin =
         json_pack("{s:o, s:I}", "broadcast", json_sprintf("%016" PRIx64, clip->broadcast),
                   "started_ms", (json_int_t)started_ms);
-    char *text = json_object_update(json, origin) == 0 ? json_dumps(json, JSON_COMPACT) : NULL;
+    char *text = json_object_update(json, origin) == 0 ? json_to_text(json, JSON_COMPACT) : NULL;
     json_decref(origin);
     json_decref(json);
     return text;

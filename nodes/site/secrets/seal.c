@@ -5,6 +5,8 @@
 
 #include <sodium.h>
 
+#include "net/json_text.h"
+
 #define CODE_BYTES 24
 
 void seal_derive(const char *text, uint8_t ret_key[SEAL_KEY_SIZE])
@@ -117,7 +119,7 @@ bool seal_is_signed(const struct seal *seal, const char *purpose, const char *te
 
 void seal_put_json(const struct seal *seal, json_t *json, struct bytes *out)
 {
-    char *text = json_dumps(json, JSON_COMPACT);
+    char *text = json_to_text(json, JSON_COMPACT);
     json_decref(json);
     if (text == NULL) {
         out->error = WEIR_ENOMEM;
