@@ -1,6 +1,7 @@
 #include <assert.h>
 #include <string.h>
 
+#include "base/fiber/fiber.h"
 #include "views/ladder/priv.h"
 #include "views/recording/priv.h"
 #include "views/stop/stop.h"
@@ -12,7 +13,9 @@ const struct lifecycle_channel *lifecycle_live(struct views *views, const char *
     if (state == NULL || views_partitions(views, VIEW_LIFECYCLE) == 0) {
         return NULL;
     }
-    return lifecycle_find(state, views_partition(views, VIEW_LIFECYCLE, channel), channel);
+    const struct lifecycle_channel *live =
+        lifecycle_find(state, views_partition(views, VIEW_LIFECYCLE, channel), channel);
+    return fiber_lend(live, sizeof(*live));
 }
 
 int lifecycle_live_each(struct views *views, lifecycle_live_cb cb, void *data)

@@ -3,6 +3,7 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "base/fiber/fiber.h"
 #include "nodes/homes/homes.h"
 #include "nodes/services/journal/priv.h"
 
@@ -73,7 +74,10 @@ const struct lifecycle_channel *published_live(const struct node *node, const ch
 {
     const struct lifecycle_channel *recorded = lifecycle_live(node->views, channel);
     const struct lifecycle_preview *preview = preview_of(node, recorded);
-    return preview != NULL ? lifecycle_preview_channel(preview) : recorded;
+    if (preview == NULL) {
+        return recorded;
+    }
+    return fiber_lend(lifecycle_preview_channel(preview), sizeof(*recorded));
 }
 
 bool published_is_known(const struct node *node, const char *channel)

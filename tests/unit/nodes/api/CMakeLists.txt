@@ -19,7 +19,7 @@ weir_test(sso_rules SOURCES accounts/test_sso_rules.c
 weir_test(payments SOURCES payments/test_payments.c
   DEPS nodes/api nodes/shared views net store media clients/log proto log config base
   PKGS jansson libsodium)
-weir_two_nodes_test(api_request test_request.c)
+weir_two_nodes_test(api_request test_request.c -Wl,--wrap=fiber_await_interruptibly)
 weir_two_nodes_test(bridge test_bridge.c -Wl,--wrap=outbox_from,--wrap=ledger_entry_from)
 weir_two_nodes_test(api_follows test_follows.c -Wl,--wrap=env_wall_ms,--wrap=follows_era)
 weir_two_nodes_test(api_follow_lists test_follow_lists.c

@@ -1,4 +1,4 @@
-/* The steps of requests, with endpoints of the test. */
+/* The life of requests, with handlers of the test. */
 #include "../two_nodes.h"
 
 #include <string.h>
@@ -6,6 +6,9 @@
 #include "base/text/strbuf.h"
 #include "nodes/api/accounts/owned.h"
 #include "nodes/api/homes.h"
+#include "nodes/api/limits.h"
+#include "nodes/api/list.h"
+#include "nodes/api/lock.h"
 #include "nodes/api/moderation/report_store.h"
 #include "nodes/api/request.h"
 #include "nodes/api/slices.h"
@@ -17,10 +20,10 @@
 
 static struct api api;
 static struct api_request *waiting;
-static char trace[16]; /* a letter for each step and release */
+static char trace[16]; /* a letter for each stage and release */
 static int status;
 static struct http_body *answer;
-static api_step chosen_step; /* of /api/chosen */
+static api_step chosen_handler; /* of /api/chosen */
 
 static void note(char letter)
 {
@@ -32,19 +35,14 @@ static void release(void *letter)
     note(*(const char *)letter);
 }
 
-static void step_wait(struct api_request *req)
+static void wait_for_the_test(struct api_request *req)
 {
     note('w');
     waiting = api_wait(req) ? req : NULL;
+    api_await(req, "test");
 }
 
-static void step_sleep(struct api_request *req)
-{
-    note('s');
-    api_sleep(req, 3600000000);
-}
-
-static void step_fail(struct api_request *req)
+static void answer_twice(struct api_request *req)
 {
     note('f');
     api_error(req, 409, "exists", "the first answer");
@@ -52,26 +50,24 @@ static void step_fail(struct api_request *req)
     assert_false(api_wait(req));
 }
 
-static void step_last(struct api_request *req)
-{
-    note('l');
-    api_prepare(req, 201, json_object());
-}
-
 static void begin(struct api_request *req)
 {
     static char first = '1', second = '2';
     assert_non_null(api_own(req, &first, release));
     assert_non_null(api_own(req, &second, release));
-    API_STEPS(req, step_last);
     if (strcmp(req->name, "wait") == 0) {
-        API_STEPS(req, step_wait);
+        wait_for_the_test(req);
     } else if (strcmp(req->name, "sleep") == 0) {
-        API_STEPS(req, step_sleep);
+        note('s');
+        api_sleep(req, 3600000000);
     } else if (strcmp(req->name, "chosen") == 0) {
-        API_STEPS(req, chosen_step);
+        api_run(req, chosen_handler);
     } else {
-        API_STEPS(req, step_fail);
+        answer_twice(req);
+    }
+    if (!req->answered) {
+        note('l');
+        api_prepare(req, 201, json_object());
     }
 }
 
@@ -132,7 +128,7 @@ static struct http_call *get(const char *path)
     return call;
 }
 
-static void steps__continue_after_a_wait_and_release_in_reverse(void **state)
+static void handler__continues_after_a_wait_and_releases_in_reverse(void **state)
 {
     (void)state;
     (void)get("/api/wait");
@@ -235,7 +231,7 @@ static void on_other_work(struct env_defer *defer)
     (void)defer;
 }
 
-static bool use_a_slice(struct api_request *req)
+static void use_a_slice(struct api_request *req)
 {
     struct env *env = req->node->env;
     assert_false(other_work.scheduled);
@@ -243,18 +239,19 @@ static bool use_a_slice(struct api_request *req)
     uint64_t end_ns = env_now_ns(env) + SCHEDULER_TURN_NS;
     while (env_now_ns(env) < end_ns) {}
     n_slices++;
-    return true;
 }
 
-static void step_endless(struct api_request *req)
+static void work_endlessly(struct api_request *req)
 {
-    api_in_slices(req, step_endless, use_a_slice);
+    do {
+        use_a_slice(req);
+    } while (api_yield(req));
 }
 
 static void slices__let_other_work_run_and_end_with_their_client(void **state)
 {
     (void)state;
-    chosen_step = step_endless;
+    chosen_handler = work_endlessly;
     struct http_call *call = get("/api/chosen");
     RUN_UNTIL(n_slices >= 5);
     http_call_cancel(call);
@@ -262,11 +259,11 @@ static void slices__let_other_work_run_and_end_with_their_client(void **state)
     assert_string_equal(trace, "21");
 }
 
-static int run_step(api_step step)
+static int run_handler(api_step handler)
 {
     memset(trace, 0, sizeof(trace));
     status = 0;
-    chosen_step = step;
+    chosen_handler = handler;
     (void)get("/api/chosen");
     RUN_UNTIL(status != 0);
     return status;
@@ -275,7 +272,7 @@ static int run_step(api_step step)
 static const char nested[] = "{\"a\":[],\"\\\"\":{},\"b\":[1,null,[2]],\"c\":{\"d\":{\"e\":{\"f\":"
                              "{\"g\":[3]}}}},\"h\":\"\\u007f\\u009b£\\u061cب\\u202e…\\u2069\"}";
 
-static void step_large(struct api_request *req)
+static void reply_large(struct api_request *req)
 {
     api_reply_large(req, json_loads(nested, 0, NULL), "");
 }
@@ -283,14 +280,14 @@ static void step_large(struct api_request *req)
 static void large_answer__is_the_same_json_with_escapes(void **state)
 {
     (void)state;
-    assert_int_equal(run_step(step_large), 200);
+    assert_int_equal(run_handler(reply_large), 200);
     assert_int_equal(answer->len, strlen(nested));
     assert_memory_equal(answer->data, nested, answer->len);
 }
 
 enum { ITEMS = 2 * OWNED_SLICE_ITEMS + 1 };
 
-static void step_report(struct api_request *req)
+static void put_reports(struct api_request *req)
 {
     static unsigned number;
     number++;
@@ -324,17 +321,13 @@ static void put_ban_and_broadcast(unsigned number)
     put(VIEW_LIFECYCLE, "ann", &end.base);
 }
 
-static void step_send_export(struct api_request *req)
-{
-    api_reply_large(req, json_incref(req->state), "");
-}
-
-static void step_export(struct api_request *req)
+static void export_ann(struct api_request *req)
 {
     assert_true(api_find_user(req, "ann"));
-    req->state = api_own_json(req, json_object());
-    API_STEPS(req, step_send_export);
-    owned_export(req, req->state);
+    json_t *all = api_own_json(req, json_object());
+    if (owned_export(req, all)) {
+        api_reply_large(req, json_incref(all), "");
+    }
 }
 
 static void assert_each_once(const json_t *object, const char *member)
@@ -357,10 +350,10 @@ static void export__has_each_item_of_long_lists_once(void **state)
     put(VIEW_ACCOUNTS, "ann", &channel.base);
     for (unsigned i = 1; i <= ITEMS; i++) {
         put_ban_and_broadcast(i);
-        assert_int_equal(run_step(step_report), 201);
+        assert_int_equal(run_handler(put_reports), 201);
     }
     api.n_waiting += API_WAITING_MAX - 1; /* its local steps are counted apart */
-    assert_int_equal(run_step(step_export), 200);
+    assert_int_equal(run_handler(export_ann), 200);
     api.n_waiting -= API_WAITING_MAX - 1;
     json_t *all = json_loadb((const char *)answer->data, answer->len, 0, NULL);
     assert_each_once(all, "bans");
@@ -369,12 +362,117 @@ static void export__has_each_item_of_long_lists_once(void **state)
     json_decref(all);
 }
 
+static void nest_deeply(struct api_request *req)
+{
+    static char text[2 * JSON_PARSER_MAX_DEPTH + 1];
+    memset(text, '[', JSON_PARSER_MAX_DEPTH);
+    memset(text + JSON_PARSER_MAX_DEPTH, ']', JSON_PARSER_MAX_DEPTH);
+    api_reply(req, 200, json_loads(text, 0, NULL));
+}
+
+static void deepest_json__fits_the_stack(void **state)
+{
+    (void)state;
+    assert_int_equal(run_handler(nest_deeply), 200);
+}
+
+/* --- Cancelling --- */
+
+static unsigned n_waits, cancelled_wait;
+static struct env_defer cancellation;
+static env_defer_cb cancel;
+
+__typeof__(fiber_await_interruptibly) __real_fiber_await_interruptibly,
+    __wrap_fiber_await_interruptibly;
+void __wrap_fiber_await_interruptibly(const char *what, void (*interrupt)(void *data), void *data)
+{
+    if (strcmp(what, "operations") != 0 && ++n_waits == cancelled_wait) {
+        env_defer(nodes[0].env, &cancellation, cancel);
+    }
+    __real_fiber_await_interruptibly(what, interrupt, data);
+}
+
+static int add_numbers(struct api_list *list)
+{
+    int rc = 0;
+    while (rc == 0 && list->from < 200) {
+        rc = api_list_add(list, json_integer(list->from++), "");
+    }
+    return rc;
+}
+
+static void wait_in_every_way(struct api_request *req)
+{
+    static unsigned number;
+    char name[NAME_LEN_MAX + 1];
+    (void)str_print(name, sizeof(name), "user%u", ++number);
+    Weir__UserCreate user = WEIR__USER_CREATE__INIT;
+    user.name = user.display_name = name;
+    if (api_catch_up(req, VIEW_ACCOUNTS, NULL) && api_limit_rate(req, LIMIT_CODES, name, NULL) &&
+        api_lock(req, "test", name) &&
+        api_submit(req, "user", VIEW_ACCOUNTS, name, &user.base, 0) && api_sleep(req, 1000) &&
+        api_ask_home(req, &home_reach, name) != NULL &&
+        api_ask_partitions(req, &home_reach) != NULL) {
+        api_list_send(api_list_new(req, "numbers", '[', add_numbers));
+    }
+}
+
+static void close_connection(struct env_defer *defer)
+{
+    if (status == 0) {
+        http_call_cancel(defer->data);
+        status = WEIR_ECLOSED;
+    }
+}
+
+static void stop_role(struct env_defer *defer)
+{
+    (void)defer;
+    api.stopping = true;
+    api_requests_cancel(&api);
+}
+
+/* Returns the status that the client gets. ASan finds what the request has not freed. */
+static int cancel_at(unsigned wait, env_defer_cb how)
+{
+    memset(trace, 0, sizeof(trace));
+    status = 0;
+    n_waits = 0;
+    cancelled_wait = wait;
+    cancel = how;
+    chosen_handler = wait_in_every_way;
+    cancellation.data = get("/api/chosen");
+    RUN_UNTIL(status != 0 && api.n_waiting == 0 && api.n_local_steps == 0);
+    assert_non_null(strstr(trace, "21"));
+    assert_int_equal(api.n_holds, 1);
+    api.stopping = false;
+    return status;
+}
+
+static void cancel_at_each_wait__leaks_nothing(void **state)
+{
+    (void)state;
+    seal_init(&api.seal, nodes[0].config);
+    assert_int_equal(api_lists_new(&api, &api.lists, NULL), 0);
+    api_hold(&api); /* so the role does not end */
+    assert_int_equal(cancel_at(0, NULL), 200);
+    const unsigned n_all = n_waits;
+    assert_true(n_all >= 9);
+    for (unsigned wait = 1; wait <= n_all; wait++) {
+        assert_int_equal(cancel_at(wait, close_connection), WEIR_ECLOSED);
+        assert_int_equal(cancel_at(wait, stop_role), 503);
+    }
+    cancelled_wait = 0;
+    api_release(&api);
+    api_lists_free(api.lists);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        TEST(steps__continue_after_a_wait_and_release_in_reverse),
+        TEST(handler__continues_after_a_wait_and_releases_in_reverse),
         TEST(first_answer__ends_the_request),
         TEST(disconnect__lets_a_change_complete),
         TEST(disconnect__ends_a_sleep),
@@ -383,6 +481,8 @@ int main(void)
         TEST(slices__let_other_work_run_and_end_with_their_client),
         TEST(large_answer__is_the_same_json_with_escapes),
         TEST(export__has_each_item_of_long_lists_once),
+        TEST(deepest_json__fits_the_stack),
+        TEST(cancel_at_each_wait__leaks_nothing),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
