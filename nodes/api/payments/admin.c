@@ -127,11 +127,6 @@ const struct api_home_step home_purchases = {.name = "purchases",
                                              .is_of_ledger = true,
                                              .works_without_quorum = true};
 
-static void join_partitions(struct api_request *req)
-{
-    purchase_list_join(req, LISTED_MAX);
-}
-
 static void get_payments(struct api_request *req)
 {
     const char *channel = query_text(req, "channel");
@@ -141,15 +136,15 @@ static void get_payments(struct api_request *req)
     }
     if (channel[0] != '\0' && !name_valid(channel)) {
         purchase_list_reply(req, &empty);
-    } else if (channel[0] == '\0' && api_old_gather(req, &home_purchases)) {
-        API_STEPS(req, join_partitions);
-    } else if (!api_hand_to_home(req, &home_purchases, channel)) {
-        API_STEPS(req, list_here);
-        api_old_catch_up(req, VIEW_LEDGER, channel);
+    } else if (channel[0] == '\0') {
+        purchase_list_gather(req, &home_purchases, LISTED_MAX);
+    } else if (!api_hand_to_home(req, &home_purchases, channel) &&
+               api_catch_up(req, VIEW_LEDGER, channel)) {
+        list_here(req);
     }
 }
 
-/* --- A refund; req->state is the struct purchase --- */
+/* --- A refund --- */
 
 static bool read_purchase(struct api_request *req, struct purchase *ret_purchase)
 {
@@ -157,42 +152,49 @@ static bool read_purchase(struct api_request *req, struct purchase *ret_purchase
     return api_check(req, rc, "payment to refund");
 }
 
-static void reply_purchase(struct api_request *req)
+static bool refund_in_books(struct api_request *req, const struct purchase *p)
 {
-    if (read_purchase(req, req->state)) {
-        api_reply(req, 200, purchase_json(req->state));
-    }
-}
-
-static void refund_in_books(struct api_request *req)
-{
-    const struct purchase *p = req->state;
     const struct refund whole = {.by = api_author(req), .reason = "refund"};
     char key[LEDGER_KEY_MAX + 1];
     payments_key(req->api, "refund", key);
-    payments_refund_order(req, &p->order, key, &whole);
+    return payments_refund_order(req, &p->order, key, &whole);
+}
+
+static bool require_provider(struct api_request *req, const struct payment_provider *provider)
+{
+    const struct payments *payments = req->api->payments;
+    if (payments == NULL || payments->provider != provider) {
+        api_error(req, 409, "other_provider", "this refund needs payments.provider = %s",
+                  provider->name);
+        return false;
+    }
+    return payments_require_no_hold(req);
 }
 
 /* The record of the action comes first, so that no money moves without one. The staff reads it, and
  * so it names no anonymous payer. */
 static void post_refund(struct api_request *req)
 {
-    struct purchase *p = api_old_state(req, sizeof(*p));
-    if (p == NULL || !read_purchase(req, p)) {
+    struct purchase p;
+    if (!read_purchase(req, &p)) {
         return;
     }
-    const struct payment_order *o = &p->order;
-    const struct payments *payments = req->api->payments;
-    bool moves_money = p->provider != NULL && p->provider->refund != NULL;
-    if (p->refunded_minor == p->paid_minor) {
-        api_reply(req, 200, purchase_json(p));
-    } else if (moves_money && (payments == NULL || payments->provider != p->provider)) {
-        api_error(req, 409, "other_provider", "this refund needs payments.provider = %s",
-                  p->provider->name);
-    } else if (!moves_money || payments_require_no_hold(req)) {
-        API_STEPS(req, moves_money ? p->provider->refund : refund_in_books, reply_purchase);
-        staff_record(req, "refund_payment", o->anonymous ? "" : o->user, o->channel,
-                     text_valid_within(o->key, STAFF_TARGET_MAX) ? o->key : "");
+    if (p.refunded_minor == p.paid_minor) {
+        api_reply(req, 200, purchase_json(&p));
+        return;
+    }
+    const struct payment_order *o = &p.order;
+    const bool moves_money = p.provider != NULL && p.provider->refund != NULL;
+    if (moves_money && !require_provider(req, p.provider)) {
+        return;
+    }
+    if (!staff_record(req, "refund_payment", o->anonymous ? "" : o->user, o->channel,
+                      text_valid_within(o->key, STAFF_TARGET_MAX) ? o->key : "")) {
+        return;
+    }
+    const bool is_refunded = moves_money ? p.provider->refund(req, &p) : refund_in_books(req, &p);
+    if (is_refunded && read_purchase(req, &p)) {
+        api_reply(req, 200, purchase_json(&p));
     }
 }
 

@@ -94,12 +94,13 @@ static void index_subscription(struct api_request *req, const char *channel,
     m.channel = message_text(channel);
     if (m.user != NULL && views_support(req->views, VIEW_ACCOUNTS, m.user, VIEW_RULES_9) &&
         accounts_subscription_indexed(req->views, m.user, channel) == WEIR_ENOTFOUND) {
-        api_old_submit_optional(req, "subscription", VIEW_ACCOUNTS, m.user, &m.base);
+        api_start_submit_optional(req, "subscription", VIEW_ACCOUNTS, m.user, &m.base);
     }
 }
 
-void payments_submit(struct api_request *req, const char *channel, const char *key,
-                     const ProtobufCMessage *body, struct postings *postings, uint64_t accepted)
+void payments_start_submit(struct api_request *req, const char *channel, const char *key,
+                           const ProtobufCMessage *body, struct postings *postings,
+                           uint64_t accepted)
 {
     Weir__LedgerRecord r = WEIR__LEDGER_RECORD__INIT;
     struct ledger_entry known;
@@ -119,8 +120,15 @@ void payments_submit(struct api_request *req, const char *channel, const char *k
         req->verdict = VERDICT_DUPLICATE;
         return;
     }
-    api_old_submit_counted(req, "payment", VIEW_LEDGER, channel, &r.base, accepted,
-                           counter_of(body));
+    api_start_submit_counted(req, "payment", VIEW_LEDGER, channel, &r.base, accepted,
+                             counter_of(body));
+}
+
+bool payments_submit(struct api_request *req, const char *channel, const char *key,
+                     const ProtobufCMessage *body, struct postings *postings, uint64_t accepted)
+{
+    payments_start_submit(req, channel, key, body, postings, accepted);
+    return api_await(req, "record");
 }
 
 /* Who gets what; what is free has no postings. Tax is not shared. */
@@ -139,7 +147,7 @@ static void share_out(const struct api *api, const struct payment *paid, struct 
     postings_add(p, accounts->platform, "", share - paid->minor);
 }
 
-void payments_book(struct api_request *req, const struct payment *p)
+void payments_start_book(struct api_request *req, const struct payment *p)
 {
     struct postings postings = {.currency = p->currency};
     Weir__SubscriptionPayment m = WEIR__SUBSCRIPTION_PAYMENT__INIT;
@@ -156,10 +164,16 @@ void payments_book(struct api_request *req, const struct payment *p)
         m.index = p->index;
     }
     share_out(req->api, p, &postings);
-    payments_submit(req, p->channel, p->key, &m.base, &postings, REPEATED);
+    payments_start_submit(req, p->channel, p->key, &m.base, &postings, REPEATED);
 }
 
-void payments_tip(struct api_request *req, const struct payment_order *o)
+bool payments_book(struct api_request *req, const struct payment *p)
+{
+    payments_start_book(req, p);
+    return api_await(req, "record");
+}
+
+bool payments_tip(struct api_request *req, const struct payment_order *o)
 {
     struct postings postings = {.currency = o->currency};
     const struct payment paid = {.channel = o->channel,
@@ -171,7 +185,7 @@ void payments_tip(struct api_request *req, const struct payment_order *o)
     m.text = message_text(o->text);
     m.anonymous = o->anonymous;
     share_out(req->api, &paid, &postings);
-    payments_submit(req, o->channel, o->key, &m.base, &postings, REPEATED);
+    return payments_submit(req, o->channel, o->key, &m.base, &postings, REPEATED);
 }
 
 /* --- Refunds --- */
@@ -200,8 +214,8 @@ static const ProtobufCMessage *refund_body(union record_body *body, const char *
 }
 
 /* The fold decides whether the entry may be refunded. */
-int payments_refund(struct api_request *req, const char *channel, const char *of, const char *key,
-                    const struct refund *r, uint64_t accepted)
+int payments_start_refund(struct api_request *req, const char *channel, const char *of,
+                          const char *key, const struct refund *r, uint64_t accepted)
 {
     struct ledger_entry e;
     Weir__LedgerRecord *booked = NULL;
@@ -229,7 +243,8 @@ int payments_refund(struct api_request *req, const char *channel, const char *of
     if (is_part && is_booked) {
         rc = WEIR_EEXISTS;
     } else {
-        payments_submit(req, channel, key, refund_body(&body, of, r, is_part), &postings, accepted);
+        payments_start_submit(req, channel, key, refund_body(&body, of, r, is_part), &postings,
+                              accepted);
     }
     weir__ledger_record__free_unpacked(booked, NULL);
     return rc;

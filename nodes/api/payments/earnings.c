@@ -131,19 +131,20 @@ static bool parse_month(struct api_request *req, int64_t *ret_from_ms, int64_t *
 
 static void get_entries(struct api_request *req)
 {
-    struct wanted *w = api_alloc(req, sizeof(*w));
-    struct api_list *list = api_old_list_paged(req, "entries", entries_step);
-    if (list == NULL || !parse_month(req, &list->from, &w->until_ms)) {
+    struct wanted w = {0};
+    struct api_list *list = api_list_new_paged(req, "entries", entries_step);
+    if (list == NULL || !parse_month(req, &list->from, &w.until_ms)) {
         return;
     }
     const char *line = api_query_text(req, "line"), *currency = api_query_text(req, "currency");
     const char *tier = api_query(req, "tier"); /* any other text counts as 0 */
-    (void)snprintf(w->line, sizeof(w->line), "%s", line != NULL ? line : "");
-    (void)snprintf(w->currency, sizeof(w->currency), "%s", currency != NULL ? currency : "");
-    w->tier = tier != NULL ? (uint32_t)strtoul(tier, NULL, 10) : UINT32_MAX;
-    list->state = w;
+    (void)snprintf(w.line, sizeof(w.line), "%s", line != NULL ? line : "");
+    (void)snprintf(w.currency, sizeof(w.currency), "%s", currency != NULL ? currency : "");
+    w.tier = tier != NULL ? (uint32_t)strtoul(tier, NULL, 10) : UINT32_MAX;
+    list->state = &w;
     list->limit = list->limit == 0 ? API_PAGE_MAX : list->limit;
     memcpy(list->channel, req->name, sizeof(list->channel));
+    api_list_send(list);
 }
 
 /* --- Own prices --- */
@@ -170,13 +171,6 @@ static void get_prices(struct api_request *req)
 }
 
 /* --- Payouts --- */
-
-static void check_new(struct api_request *req)
-{
-    if (req->verdict == VERDICT_DUPLICATE) {
-        api_field_error(req, "reference", 409, "exists", "this reference was booked before");
-    }
-}
 
 /* The channel's account, or that of the member `former`. */
 static void payee_of(struct api_request *req, char ret_account[LEDGER_ACCOUNT_MAX + 1])
@@ -218,42 +212,60 @@ static void post_payout(struct api_request *req)
     (void)snprintf(key, sizeof(key), "payout:%s", m.reference);
     postings_add(&postings, payee, "", minor);
     postings_add(&postings, "paid_out", "", -minor);
-    api_prepare(req, 201,
-                json_pack("{s:s, s:s, s:I, s:s}", "channel", req->name, "currency",
-                          postings.currency, "minor", (json_int_t)minor, "reference", m.reference));
-    API_STEPS(req, check_new);
-    payments_submit(req, req->name, key, &m.base, &postings, ACCEPT(DUPLICATE));
+    if (!payments_submit(req, req->name, key, &m.base, &postings, ACCEPT(DUPLICATE))) {
+        return;
+    }
+    if (req->verdict == VERDICT_DUPLICATE) {
+        api_field_error(req, "reference", 409, "exists", "this reference was booked before");
+        return;
+    }
+    api_reply(req, 201,
+              json_pack("{s:s, s:s, s:I, s:s}", "channel", req->name, "currency", postings.currency,
+                        "minor", (json_int_t)minor, "reference", m.reference));
 }
 
 /* --- Another owner --- */
 
-/* Money that arrives meanwhile makes the fold refuse the end, so this repeats until no line is
- * left. */
-void payments_hand_over(struct api_request *req)
+/* Moves the first amount that is owed to the account for the former owner. Without one, the record
+ * ends the handover. */
+static bool submit_handover(struct api_request *req, struct account_channel *ch, json_t *all_owed)
 {
-    struct account_channel ch;
-    struct statement s = {api_own_json(req, json_array()), api_own_json(req, json_object())};
-    if (!api_find_channel(req, &ch) ||
-        !api_check(req, ledger_earnings(req->views, req->name, add_line, &s), "earnings") ||
-        json_array_size(s.lines) == 0) {
-        return;
-    }
     char key[LEDGER_KEY_MAX + 1], own[LEDGER_ACCOUNT_MAX + 1], former[LEDGER_ACCOUNT_MAX + 1];
     struct postings postings = {.currency = LEDGER_CURRENCY};
     Weir__Handover m = WEIR__HANDOVER__INIT;
-    m.owner = ch.owner;
-    ledger_channel_account(ch.name, own);
-    ledger_former_account(ch.name, ch.owner, former);
-    for (void *it = json_object_iter(s.owed); it != NULL && postings.n == 0;
-         it = json_object_iter_next(s.owed, it)) {
+    m.owner = ch->owner;
+    ledger_channel_account(ch->name, own);
+    ledger_former_account(ch->name, ch->owner, former);
+    for (void *it = json_object_iter(all_owed); it != NULL && postings.n == 0;
+         it = json_object_iter_next(all_owed, it)) {
         int64_t owed = json_integer_value(json_object_get(json_object_iter_value(it), "minor"));
         postings.currency = json_object_iter_key(it);
         postings_add(&postings, own, "", owed);
         postings_add(&postings, former, "", -owed);
     }
     payments_key(req->api, "handover", key);
-    API_STEPS(req, payments_hand_over);
-    payments_submit(req, req->name, key, &m.base, &postings, ACCEPT(DUPLICATE) | ACCEPT(FENCED));
+    return payments_submit(req, req->name, key, &m.base, &postings,
+                           ACCEPT(DUPLICATE) | ACCEPT(FENCED));
+}
+
+/* Money that arrives meanwhile makes the fold refuse the end, so this repeats until no line is
+ * left. */
+bool payments_hand_over(struct api_request *req)
+{
+    for (;;) {
+        struct account_channel ch;
+        struct statement s = {api_own_json(req, json_array()), api_own_json(req, json_object())};
+        if (!api_find_channel(req, &ch) ||
+            !api_check(req, ledger_earnings(req->views, req->name, add_line, &s), "earnings")) {
+            return false;
+        }
+        if (json_array_size(s.lines) == 0) {
+            return true;
+        }
+        if (!submit_handover(req, &ch, s.owed)) {
+            return false;
+        }
+    }
 }
 
 #define WANTED_MAX(member) (sizeof((struct wanted){0}.member) - 1)

@@ -34,23 +34,25 @@ static void put_goal(struct api_request *req)
         api_refuse(req, "title", "goal", "Write a short title and an amount.");
     }
     payments_key(req->api, "goal", key);
-    api_prepare(req, 200,
-                json_pack("{s:s, s:s, s:I}", "title", m.title, "currency", none.currency, "minor",
-                          (json_int_t)m.amount_minor));
-    payments_submit(req, req->name, key, &m.base, &none, 0);
+    if (payments_submit(req, req->name, key, &m.base, &none, 0)) {
+        api_reply(req, 200,
+                  json_pack("{s:s, s:s, s:I}", "title", m.title, "currency", none.currency, "minor",
+                            (json_int_t)m.amount_minor));
+    }
 }
 
-void channel_erase_goal(struct api_request *req)
+bool channel_erase_goal(struct api_request *req)
 {
     char key[LEDGER_KEY_MAX + 1];
     struct ledger_goal g;
     struct postings none = {.currency = LEDGER_CURRENCY};
     Weir__Goal m = WEIR__GOAL__INIT;
     m.by = req->who.user;
-    if (ledger_goal_of(req->views, req->name, &g) == 0) {
-        payments_key(req->api, "goal", key);
-        payments_submit(req, req->name, key, &m.base, &none, 0);
+    if (ledger_goal_of(req->views, req->name, &g) != 0) {
+        return !req->answered;
     }
+    payments_key(req->api, "goal", key);
+    return payments_submit(req, req->name, key, &m.base, &none, 0);
 }
 
 const struct endpoint api_goal[] = {

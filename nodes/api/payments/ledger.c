@@ -61,10 +61,11 @@ static json_t *entry_json(const struct ledger_entry *e, bool duplicate)
     return json;
 }
 
-/* The same key with another grant is an error of the caller, not a repetition. */
-static void reply_entry(struct api_request *req)
+/* The same key with another grant is an error of the caller, not a repetition. `of` is the key
+ * of the refunded entry; "" for a grant. */
+static void reply_entry(struct api_request *req, const char *of)
 {
-    const char *key = api_text(req, "key"), *of = req->state;
+    const char *key = api_text(req, "key");
     struct ledger_entry e;
     if (!api_check(req, ledger_entry_by_key(req->views, api_text(req, "channel"), key, &e),
                    "grant")) {
@@ -113,9 +114,9 @@ static void post_subs(struct api_request *req)
     postings_add(&postings, "provider", "manual", price);
     postings_add(&postings, "channel", channel, -share);
     postings_add(&postings, "platform", "", share - price);
-    req->state = message_text("");
-    API_STEPS(req, reply_entry);
-    payments_submit(req, channel, key, &m.base, &postings, ACCEPT(DUPLICATE));
+    if (payments_submit(req, channel, key, &m.base, &postings, ACCEPT(DUPLICATE))) {
+        reply_entry(req, "");
+    }
 }
 
 /* The fold checks the reason, once the payment is found. */
@@ -131,15 +132,13 @@ static void post_refund(struct api_request *req)
     const char *channel = api_text(req, "channel"), *key = api_text(req, "key"),
                *of = api_text(req, "of");
     const struct refund refund = {.by = api_text(req, "by"), .reason = api_text(req, "reason")};
-    if (api_hand_to_home(req, &home_refund, channel)) {
+    if (api_hand_to_home(req, &home_refund, channel) || req->answered) {
         return;
     }
-    req->state = message_text(of);
     req->before_error = explain_verdict;
-    API_STEPS(req, reply_entry);
-    if (!req->answered) {
-        (void)api_check(req, payments_refund(req, channel, of, key, &refund, ACCEPT(DUPLICATE)),
-                        "payment to refund");
+    int rc = payments_start_refund(req, channel, of, key, &refund, ACCEPT(DUPLICATE));
+    if (api_check(req, rc, "payment to refund") && api_await(req, "record")) {
+        reply_entry(req, of);
     }
 }
 
@@ -250,22 +249,21 @@ static void name_copy(char out[NAME_LEN_MAX + 1], const char *name, size_t n)
     out[n] = '\0';
 }
 
-static void list_answers(struct api_request *req)
-{
-    api_old_list_answers(req, "subs", api_query(req, "user") != NULL ? NULL : "user");
-}
-
 static void get_subs(struct api_request *req)
 {
     const char *channel = api_query(req, "channel"), *user = api_query(req, "user");
     if (channel != NULL && api_hand_to_home(req, &home_subs, channel)) {
         return;
     }
-    if (channel == NULL && api_old_gather(req, &home_subs)) {
-        API_STEPS(req, list_answers);
+    if (channel == NULL && !api_is_at_home(req)) {
+        const char *second = user != NULL ? NULL : "user";
+        const json_t *answers = api_gather(req, &home_subs);
+        if (answers != NULL) {
+            api_list_answers(req, answers, "subs", second);
+        }
         return;
     }
-    struct api_list *list = api_old_list_paged(req, "subs", all_subs_step);
+    struct api_list *list = api_list_new_paged(req, "subs", all_subs_step);
     if (list == NULL) {
         return;
     }
@@ -283,6 +281,7 @@ static void get_subs(struct api_request *req)
         name_copy(list->channel, list->cursor, n);
         name_copy(list->user, after, strlen(after));
     }
+    api_list_send(list);
 }
 
 const struct api_home_step home_subs = {.name = "subs",
@@ -364,10 +363,9 @@ static int balances_step(struct api_list *l)
 }
 
 /* NULL: it was answered. */
-static struct api_list *list_balances(struct api_request *req)
+static struct api_list *new_balances_list(struct api_request *req, struct balances *b)
 {
-    struct balances *b = api_alloc(req, sizeof(*b));
-    struct api_list *list = api_old_list(req, "balances_minor", '{', balances_step);
+    struct api_list *list = api_list_new(req, "balances_minor", '{', balances_step);
     if (list != NULL) {
         b->sums = api_own_json(req, json_object());
         b->others = api_own_json(req, json_object());
@@ -409,23 +407,27 @@ static void add_partition(struct api_request *req, const struct balances *b, con
 
 static void join_balances(struct api_request *req)
 {
-    struct api_list *list = list_balances(req);
+    const json_t *answers = api_ask_partitions(req, &home_balances);
+    struct balances b = {0};
+    struct api_list *list = answers != NULL ? new_balances_list(req, &b) : NULL;
     if (list == NULL) {
         return;
     }
     list->partition = UINT32_MAX; /* nothing is left to sum */
-    for (size_t i = 0; i < json_array_size(req->remote); i++) {
-        add_partition(req, list->state, json_array_get(req->remote, i));
+    for (size_t i = 0; i < json_array_size(answers); i++) {
+        add_partition(req, &b, json_array_get(answers, i));
     }
+    api_list_send(list);
 }
 
 static void get_balances(struct api_request *req)
 {
-    if (api_old_ask_partitions(req, &home_balances)) {
-        API_STEPS(req, join_balances);
-    } else {
-        (void)list_balances(req);
+    if (!api_is_at_home(req)) {
+        join_balances(req);
+        return;
     }
+    struct balances b = {0};
+    api_list_send(new_balances_list(req, &b));
 }
 
 const struct api_home_step home_balances = {.name = "balances",
@@ -471,23 +473,28 @@ static void check_end(struct api_list *l)
 
 static void join_checks(struct api_request *req)
 {
+    const json_t *answers = api_ask_partitions(req, &home_check);
+    if (answers == NULL) {
+        return;
+    }
     json_int_t entries = 0;
-    for (size_t i = 0; i < json_array_size(req->remote); i++) {
-        entries += json_integer_value(json_object_get(json_array_get(req->remote, i), "entries"));
+    for (size_t i = 0; i < json_array_size(answers); i++) {
+        entries += json_integer_value(json_object_get(json_array_get(answers, i), "entries"));
     }
     api_reply(req, 200, json_pack("{s:b, s:I}", "balanced", 1, "entries", entries));
 }
 
 static void get_check(struct api_request *req)
 {
-    if (api_old_ask_partitions(req, &home_check)) {
-        API_STEPS(req, join_checks);
+    if (!api_is_at_home(req)) {
+        join_checks(req);
         return;
     }
-    struct api_list *list = api_own(req, api_old_list(req, "balanced", 0, check_step), check_free);
+    struct api_list *list = api_own(req, api_list_new(req, "balanced", 0, check_step), check_free);
     if (list != NULL) {
         list->end = check_end;
         list->partition = req->partition;
+        api_list_send(list);
     }
 }
 
@@ -565,12 +572,13 @@ static void get_entries(struct api_request *req)
     if (api_hand_to_partition(req, &home_entries, VIEW_LEDGER, partition)) {
         return;
     }
-    struct api_list *list = api_old_list(req, "entries", '[', entries_step);
+    struct api_list *list = api_list_new(req, "entries", '[', entries_step);
     if (list != NULL) {
         list->end = entries_end;
         list->partition = partition;
         list->from = (int64_t)api_query_number(req, "from", 0);
         list->limit = api_query_number(req, "limit", ENTRIES_MAX);
+        api_list_send(list);
     }
 }
 

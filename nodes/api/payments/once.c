@@ -160,8 +160,8 @@ void order_entry_key(const struct payment_order *o, const char *key, uint32_t in
     }
 }
 
-static void book_gift(struct api_request *req, const struct payment_order *o, const char *user,
-                      uint32_t index)
+static void start_gift(struct api_request *req, const struct payment_order *o, const char *user,
+                       uint32_t index)
 {
     char key[LEDGER_KEY_MAX + 1];
     uint32_t odd_tax = index < o->tax_minor % o->count ? 1 : 0;
@@ -180,43 +180,33 @@ static void book_gift(struct api_request *req, const struct payment_order *o, co
                               .minor = o->minor,
                               .tax_minor = o->tax_minor / o->count + odd_tax,
                               .is_trial = o->is_trial};
-    payments_book(req, &p);
+    payments_start_book(req, &p);
 }
 
 /* Months that nobody can get since the order are the giver's. */
-static void book_for_room(struct api_request *req, void *order)
+static bool give_to_room(struct api_request *req, const struct payment_order *o)
 {
-    const struct payment_order *o = order;
+    if (shared_bans_are_away(req->node, o->channel) &&
+        !shared_bans_ask_about(req, o->channel, payments_room_writers(req, o->channel, o->user))) {
+        return false;
+    }
     struct room room = {.req = req, .channel = o->channel, .giver = o->user};
     choose_people(&room, o->count);
     for (uint32_t i = 0; i < o->count; i++) {
-        book_gift(req, o, i < room.n_chosen ? room.chosen[i] : o->user, i);
+        start_gift(req, o, i < room.n_chosen ? room.chosen[i] : o->user, i);
     }
+    return api_await(req, "records");
 }
 
-static void give_to_room(struct api_request *req, const struct payment_order *order)
-{
-    struct payment_order *o = api_alloc(req, sizeof(*o));
-    if (o == NULL) {
-        return;
-    }
-    *o = *order;
-    if (shared_bans_are_away(req->node, o->channel)) {
-        json_t *writers = payments_room_writers(req, o->channel, o->user);
-        shared_bans_ask_about(req, o->channel, writers, book_for_room, o);
-    } else {
-        book_for_room(req, o);
-    }
-}
-
-void payments_once(struct api_request *req, const struct payment_order *o)
+bool payments_once(struct api_request *req, const struct payment_order *o)
 {
     if (o->kind == PAYMENT_TIP) {
-        payments_tip(req, o);
-    } else if (is_for_room(o)) {
-        give_to_room(req, o);
-    } else {
-        bool is_deleted = accounts_user_state(req->views, o->to) == ACCOUNT_CLOSED;
-        book_gift(req, o, is_deleted ? o->user : o->to, 0);
+        return payments_tip(req, o);
     }
+    if (is_for_room(o)) {
+        return give_to_room(req, o);
+    }
+    bool is_deleted = accounts_user_state(req->views, o->to) == ACCOUNT_CLOSED;
+    start_gift(req, o, is_deleted ? o->user : o->to, 0);
+    return api_await(req, "record");
 }

@@ -103,11 +103,23 @@ static bool can_receive(struct api_request *req, const char *user)
     return !req->answered;
 }
 
-static void subscribe(struct api_request *req, void *unused)
+static bool ask_bans_of_recipients(struct api_request *req)
+{
+    char to[NAME_LEN_MAX + 1];
+    if (!shared_bans_are_away(req->node, req->name)) {
+        return true;
+    }
+    api_name_parse(api_text(req, "to"), to);
+    json_t *recipients = api_number(req, "count", 0) > 0
+                             ? payments_room_writers(req, req->name, req->who.user)
+                             : json_pack("[s]", to);
+    return shared_bans_ask_about(req, req->name, recipients);
+}
+
+static void post_subscribe(struct api_request *req)
 {
     struct payment_order o = {0};
-    (void)unused;
-    if (!parse_order(req, &o)) {
+    if (!ask_bans_of_recipients(req) || !parse_order(req, &o)) {
         return;
     }
     const char *to = api_text(req, "to");
@@ -135,20 +147,6 @@ static void subscribe(struct api_request *req, void *unused)
     if (api_gate(req, GATE_PURCHASE, "") && (o.to[0] == '\0' || can_receive(req, o.to))) {
         req->api->payments->provider->buy(req, &o);
     }
-}
-
-static void post_subscribe(struct api_request *req)
-{
-    char to[NAME_LEN_MAX + 1];
-    if (!shared_bans_are_away(req->node, req->name)) {
-        subscribe(req, NULL);
-        return;
-    }
-    api_name_parse(api_text(req, "to"), to);
-    json_t *recipients = api_number(req, "count", 0) > 0
-                             ? payments_room_writers(req, req->name, req->who.user)
-                             : json_pack("[s]", to);
-    shared_bans_ask_about(req, req->name, recipients, subscribe, NULL);
 }
 
 static void post_tip(struct api_request *req)
@@ -258,14 +256,6 @@ static int add_sub(void *data, const struct ledger_sub *stored)
                   change_prices_json(own, s.channel, &plan), "tiers", tiers_json(own, stored)));
 }
 
-static void join_subs(struct api_request *req)
-{
-    api_reply_with(req, 200,
-                   json_pack("{s:o, s:o*}", "subscriptions", api_old_joined(req, "subscriptions"),
-                             "incomplete", req->is_incomplete ? json_true() : NULL),
-                   "");
-}
-
 static int add_subs(struct own_subs *own, const char *channel)
 {
     const char *user = own->req->who.user;
@@ -280,35 +270,49 @@ static int add_subs(struct own_subs *own, const char *channel)
     return add_sub(own, &sub);
 }
 
-static void ask_subscribed_homes(struct api_request *req)
-{
-    json_t *channels = api_own_json(req, json_array());
-    int rc = accounts_subscribed_channels(req->views, req->who.user, api_add_name, channels);
-    if (api_check(req, rc, "subscriptions")) {
-        api_old_ask_homes_of(req, &home_own_subs, channels);
-    }
-}
-
 static bool has_complete_index(const struct api_request *req)
 {
     uint32_t n = MAX(homes_partitions(req->node->homes), views_partitions(req->views, VIEW_LEDGER));
     return accounts_partitions_indexed(req->views, 0, n) == 0;
 }
 
+/* The answers of the homes at which the user may have a subscription. NULL: it was answered. */
+static json_t *ask_subscribed_homes(struct api_request *req)
+{
+    if (!api_needs_other_homes(req) || !has_complete_index(req)) {
+        return api_gather(req, &home_own_subs);
+    }
+    if (!api_catch_up(req, VIEW_ACCOUNTS, req->who.user)) {
+        return NULL;
+    }
+    json_t *channels = api_own_json(req, json_array());
+    int rc = accounts_subscribed_channels(req->views, req->who.user, api_add_name, channels);
+    if (!api_check(req, rc, "subscriptions")) {
+        return NULL;
+    }
+    return api_ask_homes_of(req, &home_own_subs, channels);
+}
+
+static void join_subs(struct api_request *req)
+{
+    const json_t *answers = ask_subscribed_homes(req);
+    if (answers == NULL) {
+        return;
+    }
+    api_reply_with(req, 200,
+                   json_pack("{s:o, s:o*}", "subscriptions", api_joined(answers, "subscriptions"),
+                             "incomplete", req->is_incomplete ? json_true() : NULL),
+                   "");
+}
+
 static void get_subs(struct api_request *req)
 {
     const char *channel = api_query(req, "channel");
-    if (channel == NULL && req->home_step == NULL && api_needs_other_homes(req) &&
-        has_complete_index(req)) {
-        API_STEPS(req, ask_subscribed_homes, join_subs);
-        api_old_catch_up(req, VIEW_ACCOUNTS, req->who.user);
+    if (channel == NULL && !api_is_at_home(req)) {
+        join_subs(req);
         return;
     }
     if (channel != NULL && api_hand_to_home(req, &home_own_subs, channel)) {
-        return;
-    }
-    if (channel == NULL && api_old_gather(req, &home_own_subs)) {
-        API_STEPS(req, join_subs);
         return;
     }
     struct own_subs own = {req, req->views, json_array(), req->api->payments, api_now_ms(req)};
@@ -319,26 +323,39 @@ static void get_subs(struct api_request *req)
 const struct api_home_step home_own_subs = {
     .name = "own_subs", .run = get_subs, .freshness = FRESH_PARTITION, .is_of_ledger = true};
 
-/* The user's plan in the channel, as the request's state. NULL: it was answered. */
-static struct ledger_plan *find_plan(struct api_request *req, bool to_stop)
+/* The user's plan in the channel. False: it was answered. */
+static bool find_plan(struct api_request *req, bool to_stop, struct ledger_plan *ret_plan)
 {
-    struct ledger_plan *plan = provider_of(req) != NULL ? api_old_state(req, sizeof(*plan)) : NULL;
-    if (plan == NULL) {
-        return NULL;
+    if (provider_of(req) == NULL) {
+        return false;
     }
-    int rc = ledger_plan_of(req->views, req->name, req->who.user, plan);
-    bool is_reached = rc == 0 && (payments_plan_name(req->api->payments, plan->id) != NULL ||
-                                  (to_stop && payments_is_trial(plan->id)));
-    if (rc == 0 && (plan->ended_ms != 0 || !is_reached)) {
+    int rc = ledger_plan_of(req->views, req->name, req->who.user, ret_plan);
+    bool is_reached = rc == 0 && (payments_plan_name(req->api->payments, ret_plan->id) != NULL ||
+                                  (to_stop && payments_is_trial(ret_plan->id)));
+    if (rc == 0 && (ret_plan->ended_ms != 0 || !is_reached)) {
         rc = WEIR_ENOTFOUND;
     }
-    return api_check(req, rc, "subscription that renews itself") ? plan : NULL;
+    return api_check(req, rc, "subscription that renews itself");
+}
+
+static bool change_tier(struct api_request *req, struct ledger_plan *plan, uint32_t tier)
+{
+    const struct payment_provider *provider = req->api->payments->provider;
+    plan->tier = tier;
+    return provider->change == NULL || provider->change(req, plan);
+}
+
+static bool change_renewal(struct api_request *req, struct ledger_plan *plan, bool renews)
+{
+    const struct payment_provider *provider = req->api->payments->provider;
+    const char *name = payments_plan_name(req->api->payments, plan->id);
+    plan->renews = renews;
+    return name == NULL || provider->renew == NULL || provider->renew(req, name, renews);
 }
 
 /* The provider reports the change, too; the page need not wait for that. */
-static void book_change(struct api_request *req)
+static bool book_change(struct api_request *req, const struct ledger_plan *wanted)
 {
-    const struct ledger_plan *wanted = req->state;
     struct ledger_plan now = *wanted;
     char key[LEDGER_KEY_MAX + 1];
     Weir__SubscriptionPlan m = WEIR__SUBSCRIPTION_PLAN__INIT;
@@ -349,10 +366,7 @@ static void book_change(struct api_request *req)
     m.tier = wanted->tier;
     m.renews = wanted->renews;
     m.version = MAX((uint64_t)api_now_ms(req) / 1000, now.version); /* clocks differ */
-    api_prepare(req, 200,
-                json_pack("{s:s, s:b, s:i}", "channel", req->name, "renews", m.renews, "tier",
-                          (int)m.tier));
-    payments_submit(req, req->name, key, &m.base, NULL, ACCEPT(DUPLICATE));
+    return payments_submit(req, req->name, key, &m.base, NULL, ACCEPT(DUPLICATE));
 }
 
 static void put_sub(struct api_request *req)
@@ -363,39 +377,37 @@ static void put_sub(struct api_request *req)
         api_error(req, 400, "malformed", "expected `renews` or a tier");
     }
     bool stops = tier == 0 && !renews;
-    struct ledger_plan *plan = find_plan(req, stops);
-    if (plan == NULL || (!stops && !api_gate(req, GATE_PURCHASE, ""))) {
+    struct ledger_plan plan = {0};
+    if (!find_plan(req, stops, &plan) || (!stops && !api_gate(req, GATE_PURCHASE, ""))) {
         return;
     }
-    if (!stops && plan->paused_ms != 0) {
+    if (!stops && plan.paused_ms != 0) {
         api_error(req, 409, "subscription_paused",
                   "This subscription is paused. Continue it under Card and invoices, or subscribe "
                   "again.");
         return;
     }
-    const struct payment_provider *provider = req->api->payments->provider;
-    const char *name = payments_plan_name(req->api->payments, plan->id);
-    API_STEPS(req, book_change);
-    if (tier != 0) {
-        plan->tier = tier;
-    } else {
-        plan->renews = renews;
-    }
-    if (tier != 0 && provider->change != NULL) {
-        provider->change(req);
-    } else if (tier == 0 && name != NULL && provider->renew != NULL) {
-        provider->renew(req, name, renews);
+    bool is_changed =
+        tier != 0 ? change_tier(req, &plan, tier) : change_renewal(req, &plan, renews);
+    if (is_changed && book_change(req, &plan)) {
+        api_reply(req, 200,
+                  json_pack("{s:s, s:b, s:i}", "channel", req->name, "renews", plan.renews, "tier",
+                            (int)plan.tier));
     }
 }
 
 static void post_manage(struct api_request *req)
 {
-    const struct ledger_plan *plan = find_plan(req, false);
-    if (plan != NULL && req->api->payments->provider->manage == NULL) {
-        api_error(req, 503, "provider", "the payment provider has no such page");
-    } else if (plan != NULL) {
-        req->api->payments->provider->manage(req);
+    struct ledger_plan plan = {0};
+    if (!find_plan(req, false, &plan)) {
+        return;
     }
+    const struct payment_provider *provider = req->api->payments->provider;
+    if (provider->manage == NULL) {
+        api_error(req, 503, "provider", "the payment provider has no such page");
+        return;
+    }
+    provider->manage(req, &plan);
 }
 
 /* --- Another person with the same name --- */
@@ -413,37 +425,44 @@ static int take_first(void *data, const struct ledger_sub *sub)
 }
 
 /* A plan that is charged stays listed, so that stopper.h finds it. */
-void payments_reset_user(struct api_request *req)
+static bool reset_sub(struct api_request *req, const struct ledger_sub *sub)
 {
     char key[LEDGER_KEY_MAX + 1];
-    struct ledger_sub sub = {0};
     struct ledger_plan plan;
     Weir__SubscriptionReset m = WEIR__SUBSCRIPTION_RESET__INIT;
-    if (api_old_ask_partitions(req, &home_reset_user)) {
-        return;
-    }
-    int rc =
-        ledger_subs_by_user(req->views, req->user.name, take_first, &(struct first_sub){req, &sub});
-    if (rc == 0 || !api_check(req, MIN(rc, 0), "subscriptions")) {
-        return;
-    }
     if (req->api->payments != NULL &&
-        ledger_plan_of(req->views, sub.channel, sub.user, &plan) == 0 &&
+        ledger_plan_of(req->views, sub->channel, sub->user, &plan) == 0 &&
         ledger_plan_runs(&plan, api_now_ms(req))) {
         api_error(req, 409, "subscribed",
                   "the subscription of the deleted user %s to %s is still being ended; try again "
                   "in a minute",
-                  sub.user, sub.channel);
-        return;
+                  sub->user, sub->channel);
+        return false;
     }
-    m.user = sub.user;
+    m.user = message_text(sub->user);
     payments_key(req->api, "reset", key);
-    API_STEPS(req, payments_reset_user);
-    payments_submit(req, sub.channel, key, &m.base, NULL, ACCEPT(DUPLICATE));
+    return payments_submit(req, sub->channel, key, &m.base, NULL, ACCEPT(DUPLICATE));
+}
+
+static void reset_at_home(struct api_request *req)
+{
+    for (;;) {
+        struct ledger_sub sub = {0};
+        struct first_sub first = {req, &sub};
+        int rc = ledger_subs_by_user(req->views, req->user.name, take_first, &first);
+        if (rc == 0 || !api_check(req, MIN(rc, 0), "subscriptions") || !reset_sub(req, &sub)) {
+            return;
+        }
+    }
+}
+
+bool payments_reset_user(struct api_request *req)
+{
+    return api_ask_partitions(req, &home_reset_user) != NULL;
 }
 
 const struct api_home_step home_reset_user = {.name = "reset_user",
-                                              .run = payments_reset_user,
+                                              .run = reset_at_home,
                                               .freshness = FRESH_PARTITION,
                                               .is_of_ledger = true,
                                               .is_slow = true};

@@ -39,19 +39,14 @@ static int add_entry(void *data, const struct ledger_entry *e, const Weir__Ledge
     return dated_list_add(&l->list, item);
 }
 
-static void join_partitions(struct api_request *req)
-{
-    purchase_list_join(req, LISTED_MAX);
-}
-
 static void list_paid(struct api_request *req)
 {
     struct listing l = {.req = req};
     if (!purchase_list_begin(req, LISTED_MAX, &l.list)) {
         return;
     }
-    if (api_old_gather(req, &home_paid)) {
-        API_STEPS(req, join_partitions);
+    if (!api_is_at_home(req)) {
+        purchase_list_gather(req, &home_paid, LISTED_MAX);
         return;
     }
     uint64_t began_ns = env_now_ns(req->node->env);
@@ -70,10 +65,11 @@ static void get_paid(struct api_request *req)
     if (!api_find_self(req) || !api_within_budget(req)) {
         return;
     }
-    API_STEPS(req, list_paid);
-    if (api_needs_other_homes(req)) {
-        api_old_limit_rate(req, LIMIT_PAID_LISTS, req->user.name, NULL);
+    if (api_needs_other_homes(req) &&
+        !api_limit_rate(req, LIMIT_PAID_LISTS, req->user.name, NULL)) {
+        return;
     }
+    list_paid(req);
 }
 
 const struct endpoint api_paid[] = {

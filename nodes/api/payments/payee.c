@@ -39,46 +39,40 @@ static void get_own(struct api_request *req)
     }
 }
 
-/* With a reused name, the money may be owed to somebody else. */
-static void reply_to_operator(struct api_request *req)
+/* Money follows this answer, so it must be the newest. With a reused name, the money may be owed to
+ * somebody else. */
+static void get_any(struct api_request *req)
 {
+    if (!api_find_user(req, req->name) || !api_catch_up(req, VIEW_PRIVATE, NULL)) {
+        return;
+    }
     json_t *json = payee_json(req);
     (void)json_object_set_new(json, "reused", json_boolean(req->user.reused));
     api_reply_with(req, 200, json, "");
 }
 
-/* Money follows this answer, so it must be the newest. */
-static void get_any(struct api_request *req)
+static bool store(struct api_request *req, const struct setting_value *value)
 {
-    if (api_find_user(req, req->name)) {
-        API_STEPS(req, reply_to_operator);
-        api_old_catch_up(req, VIEW_PRIVATE, NULL);
-    }
-}
-
-static void store(struct api_request *req)
-{
-    const struct setting_value *value = req->state;
     Weir__PrivatePayee m = WEIR__PRIVATE_PAYEE__INIT;
     struct bytes sealed;
     if (value->text[0] == '\0') {
-        api_old_erase_personal(req, PRIVATE_BODY(PAYEE));
-        return;
+        return api_erase_personal(req, PRIVATE_BODY(PAYEE));
     }
     bytes_init(&sealed, SETTING_BYTES_MAX);
     seal_put_json(&req->api->seal, json_pack("{s:s}", "details", value->text), &sealed);
     if (api_check(req, bytes_error(&sealed), "details")) {
         m.content = (ProtobufCBinaryData){sealed.len, sealed.data};
         m.changed_ms = api_now_ms(req);
-        api_old_put_personal(req, &m.base);
+        api_put_personal(req, &m.base);
     }
     bytes_close(&sealed);
+    return !req->answered;
 }
 
 /* A stolen log-in or a token must not redirect the money. */
 static void put_own(struct api_request *req)
 {
-    struct setting_value *value = api_old_state(req, sizeof(*value));
+    struct setting_value *value = api_alloc(req, sizeof(*value));
     struct error err = {0};
     if (value == NULL) {
         return;
@@ -88,8 +82,9 @@ static void put_own(struct api_request *req)
         API_MALFORMED(req, "details", "%s", err.text);
     }
     (void)api_require_rules(req, VIEW_PRIVATE, "", VIEW_RULES_10);
-    API_STEPS(req, store, reply_payee);
-    proof_require(req, PROOF_PASSWORD);
+    if (proof_require(req, PROOF_PASSWORD) && store(req, value)) {
+        reply_payee(req);
+    }
 }
 
 const struct endpoint api_payee[] = {

@@ -84,28 +84,27 @@ bool payments_require_no_hold(struct api_request *req);
 /* A transfer to the provider, still without its address. NULL: it was answered. */
 struct transfer *payments_transfer(struct api_request *req);
 
-/* Functions with a request are steps: it waits for the provider, and is answered if that refuses.
- * `plan` is the provider's own name of it. */
+struct purchase;
+/* Functions with a request wait for the provider, and answer the request if that refuses. They then
+ * return false. A `plan` that is a text is the provider's own name of it. */
 struct payment_provider {
     const char *name; /* plans and accounts begin with it: "stripe:sub_...", "provider:stripe" */
     bool has_secrets; /* payments.key and payments.signing are needed */
     /* Answers with the `location` where the browser goes. */
     void (*buy)(struct api_request *req, const struct payment_order *order);
     /* Lets a plan end with its paid time, or go on. NULL: it needs no request. */
-    void (*renew)(struct api_request *req, const char *plan, bool renews);
+    bool (*renew)(struct api_request *req, const char *plan, bool renews);
     /* Makes the transfer end a plan, at once or with its paid time. NULL: it needs none. */
     void (*stop)(const struct payments *payments, struct transfer *transfer, const char *plan,
                  bool at_once);
-    /* For these two, req->state is the struct ledger_plan. Another tier, the member `tier`, from
-     * now on; the rest of the month is credited, or must be paid first. NULL: it needs no
-     * request. */
-    api_step change;
-    /* `location`: where the payer changes the card and finds invoices. NULL: there is no such
-     * page. */
-    api_step manage;
-    /* Returns what is left of req->state, a struct purchase, and books that. NULL: it has taken no
-     * money. */
-    api_step refund;
+    /* Another tier, the member `tier`, from now on; the rest of the month is credited, or must be
+     * paid first. NULL: it needs no request. */
+    bool (*change)(struct api_request *req, const struct ledger_plan *plan);
+    /* Answers with the `location` where the payer changes the card and finds invoices. NULL: there
+     * is no such page. */
+    void (*manage)(struct api_request *req, const struct ledger_plan *plan);
+    /* Pays back what is left of the purchase, and books that. NULL: it has taken no money. */
+    bool (*refund)(struct api_request *req, const struct purchase *purchase);
 };
 extern const struct payment_provider payments_stripe, payments_test;
 
@@ -129,17 +128,18 @@ struct refund {
     bool reverses;       /* what it takes back is itself a refund */
     bool failed;         /* partial refunds came back: `total_minor` is the lower total, also 0 */
 };
-/* The functions below submit records (api_submit). A repetition is no error. */
+/* The functions below submit records, and wait as api_submit does. Those named payments_start_...
+ * don't wait. A repetition is no error. */
 
 /* Gifts and tips, once they are paid. `order->key` books once. */
-void payments_once(struct api_request *req, const struct payment_order *order);
+bool payments_once(struct api_request *req, const struct payment_order *order);
 /* How many people in the room can get a gift from `user`; at most PAYMENTS_GIFTS_MAX. */
 uint32_t payments_room(const struct api_request *req, const char *channel, const char *user);
 /* The names among which they are chosen, for shared_bans_ask_about. NULL: out of memory. */
 json_t *payments_room_writers(const struct api_request *req, const char *channel, const char *user);
 
 /* Takes back all that was booked under `order->key`, and books that under `key` (refunds.c). */
-void payments_refund_order(struct api_request *req, const struct payment_order *order,
+bool payments_refund_order(struct api_request *req, const struct payment_order *order,
                            const char *key, const struct refund *refund);
 /* What the payer has got back from the provider. */
 struct returned_total {
@@ -150,11 +150,12 @@ struct returned_total {
 };
 /* Moves each entry of the order one record towards the total. False: the books have it already.
  * Repeat it until then, because another node's record can make the fold reject this one. */
-bool payments_approach_total(struct api_request *req, const struct payment_order *order,
+bool payments_start_approach(struct api_request *req, const struct payment_order *order,
                              const struct returned_total *total);
 
-void payments_book(struct api_request *req, const struct payment *payment);
-void payments_tip(struct api_request *req, const struct payment_order *order);
+bool payments_book(struct api_request *req, const struct payment *payment);
+void payments_start_book(struct api_request *req, const struct payment *payment);
+bool payments_tip(struct api_request *req, const struct payment_order *order);
 /* Any other entry. `postings` may be NULL. */
 struct postings {
     Weir__Posting items[LEDGER_POSTINGS_MAX], *list[LEDGER_POSTINGS_MAX];
@@ -164,17 +165,20 @@ struct postings {
 };
 /* The account is "kind", or with a name "kind:name". Amounts of 0 are left out. */
 void postings_add(struct postings *postings, const char *kind, const char *name, int64_t minor);
-void payments_submit(struct api_request *req, const char *channel, const char *key,
+bool payments_submit(struct api_request *req, const char *channel, const char *key,
                      const ProtobufCMessage *body, struct postings *postings, uint64_t accepted);
+void payments_start_submit(struct api_request *req, const char *channel, const char *key,
+                           const ProtobufCMessage *body, struct postings *postings,
+                           uint64_t accepted);
 
 /* Takes back what was booked under `of`. WEIR_ENOTFOUND: this node's view has no such entry.
  * WEIR_EEXISTS: that part has been returned. These two submit and answer nothing. */
-int payments_refund(struct api_request *req, const char *channel, const char *of, const char *key,
-                    const struct refund *refund, uint64_t accepted);
-/* Steps. The channel req->name leaves its earnings with its present owner (earnings.c). */
-void payments_hand_over(struct api_request *req);
+int payments_start_refund(struct api_request *req, const char *channel, const char *of,
+                          const char *key, const struct refund *refund, uint64_t accepted);
+/* The channel req->name leaves its earnings with its present owner (earnings.c). */
+bool payments_hand_over(struct api_request *req);
 /* The name req->user goes to another person, without its subscriptions (orders.c). */
-void payments_reset_user(struct api_request *req);
+bool payments_reset_user(struct api_request *req);
 /* The kind of an entry in answers: "sub", "payment", ... */
 const char *ledger_kind_name(enum ledger_kind kind);
 /* A key that no other record has: "goal:" and random digits. */

@@ -154,9 +154,13 @@ void purchase_list_reply(struct api_request *req, const struct dated_list *list)
                    "");
 }
 
-void purchase_list_join(struct api_request *req, size_t max)
+void purchase_list_gather(struct api_request *req, const struct api_home_step *step, size_t max)
 {
-    const json_t *all = api_own_json(req, api_old_joined(req, "payments"));
+    const json_t *answers = api_gather(req, step);
+    if (answers == NULL) {
+        return;
+    }
+    const json_t *all = api_own_json(req, api_joined(answers, "payments"));
     struct dated_list list;
     if (!purchase_list_begin(req, max, &list)) {
         return;

@@ -10,7 +10,6 @@ struct purchase {
     struct payment_order order;              /* without `minor`, `tax_minor` and `text` */
     const struct payment_provider *provider; /* NULL: an operator has granted it */
     int64_t paid_minor, refunded_minor;      /* with tax */
-    char at_provider[LEDGER_KEY_MAX + 1];    /* for the steps of its refund */
 };
 
 /* False for an entry that is no purchase, or a later one of gifts to the room. */
@@ -28,8 +27,8 @@ bool purchase_is_own(const struct api_request *req, const struct ledger_entry *e
 /* An empty list of payments, the newest first. False: the request is answered. */
 bool purchase_list_begin(struct api_request *req, size_t max, struct dated_list *ret_list);
 void purchase_list_reply(struct api_request *req, const struct dated_list *list);
-/* Answers with the newest items of those that the homes have sent. */
-void purchase_list_join(struct api_request *req, size_t max);
+/* Answers with the newest items of those that the step lists at the homes. */
+void purchase_list_gather(struct api_request *req, const struct api_home_step *step, size_t max);
 
 /* admin.c */
 extern const struct api_home_step home_purchases;

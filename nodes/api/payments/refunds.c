@@ -6,7 +6,7 @@
 
 #define REPEATED (ACCEPT(DUPLICATE) | ACCEPT(EXISTS))
 
-void payments_refund_order(struct api_request *req, const struct payment_order *o, const char *key,
+bool payments_refund_order(struct api_request *req, const struct payment_order *o, const char *key,
                            const struct refund *refund)
 {
     for (uint32_t i = 0; i < o->count && !req->answered; i++) {
@@ -14,9 +14,11 @@ void payments_refund_order(struct api_request *req, const struct payment_order *
         char entry_key[LEDGER_KEY_MAX + 1];
         order_entry_key(o, o->key, i, of);
         order_entry_key(o, key, i, entry_key);
-        (void)api_check(req, payments_refund(req, o->channel, of, entry_key, refund, REPEATED),
+        (void)api_check(req,
+                        payments_start_refund(req, o->channel, of, entry_key, refund, REPEATED),
                         "payment to refund");
     }
+    return api_await(req, "records");
 }
 
 /* --- Following the total at the provider --- */
@@ -51,8 +53,8 @@ static int submit(struct api_request *req, const struct share *s, const char *of
 {
     char entry_key[LEDGER_KEY_MAX + 1];
     order_entry_key(s->order, key, s->index, entry_key);
-    int rc = payments_refund(req, s->order->channel, of, entry_key, refund,
-                             REPEATED | ACCEPT(UNBALANCED));
+    int rc = payments_start_refund(req, s->order->channel, of, entry_key, refund,
+                                   REPEATED | ACCEPT(UNBALANCED));
     return rc == 0 || rc == WEIR_EEXISTS ? 1 : rc;
 }
 
@@ -79,7 +81,7 @@ static int approach(struct api_request *req, const struct share *s,
 }
 
 /* A part of the money takes back the first gifts. */
-bool payments_approach_total(struct api_request *req, const struct payment_order *o,
+bool payments_start_approach(struct api_request *req, const struct payment_order *o,
                              const struct returned_total *total)
 {
     int64_t left_minor = MAX(total->minor, 0);

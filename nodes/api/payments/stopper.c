@@ -65,51 +65,50 @@ static int find_any(void *data, const struct ledger_sub *sub)
     return 1;
 }
 
-static void request_job(struct api_request *req, enum stop_job job)
+static bool request_job(struct api_request *req, enum stop_job job)
 {
     Weir__TaskStep m = WEIR__TASK_STEP__INIT;
     const char *name = is_of_user(job) ? req->user.name : req->name;
     int rc = is_of_user(job) ? 1 : ledger_subs_by_channel(req->views, name, find_any, NULL);
     if (rc == 0 || req->api->payments == NULL || !api_check(req, MIN(rc, 0), "subscriptions") ||
         !api_require_rules(req, VIEW_LIFECYCLE, name, task_level(TASK_STOP_PLANS))) {
-        return;
+        return !req->answered;
     }
     m.broadcast_id = job;
     m.kind = TASK_STOP_PLANS;
     m.step = TASK_REQUEST;
-    api_old_submit(req, "subscriptions", VIEW_LIFECYCLE, name, &m.base, ACCEPT(EXISTS));
+    return api_submit(req, "subscriptions", VIEW_LIFECYCLE, name, &m.base, ACCEPT(EXISTS));
 }
 
 /* A task that waits for a partition could end the plans of the next person with this name. */
-void plans_end_of_user(struct api_request *req)
+bool plans_end_of_user(struct api_request *req)
 {
-    if (req->api->payments != NULL) {
-        (void)api_old_ask_partitions(req, &home_end_plans);
+    if (req->api->payments == NULL || api_is_at_home(req)) {
+        return !req->answered;
     }
+    return api_ask_partitions(req, &home_end_plans) != NULL;
 }
 
-void plans_end_of_channel(struct api_request *req)
+bool plans_end_of_channel(struct api_request *req)
 {
-    request_job(req, END_OF_CHANNEL);
+    return request_job(req, END_OF_CHANNEL);
 }
 
-static void stop_rest_later(struct api_request *req)
+/* A job stops those of the partitions that are not reached. */
+bool plans_stop_of_user(struct api_request *req)
 {
-    if (req->is_incomplete) {
-        request_job(req, STOP_OF_USER);
+    if (req->api->payments == NULL || api_is_at_home(req)) {
+        return !req->answered;
     }
-}
-
-void plans_stop_of_user(struct api_request *req)
-{
-    if (req->api->payments != NULL && api_old_ask_reachable(req, &home_stop_plans)) {
-        API_STEPS(req, stop_rest_later);
+    if (api_ask_reachable(req, &home_stop_plans) == NULL) {
+        return false;
     }
+    return !req->is_incomplete || request_job(req, STOP_OF_USER);
 }
 
-void plans_stop_of_channel(struct api_request *req)
+bool plans_stop_of_channel(struct api_request *req)
 {
-    request_job(req, STOP_OF_CHANNEL);
+    return request_job(req, STOP_OF_CHANNEL);
 }
 
 /* --- A user's plans: each becomes a task of its channel's homes --- */
@@ -135,7 +134,7 @@ static int request_one(void *data, const struct ledger_sub *sub)
     m.kind = TASK_STOP_PLANS;
     m.step = TASK_REQUEST;
     m.subject = message_text(sub->user);
-    api_old_submit(req, "subscriptions", VIEW_LIFECYCLE, sub->channel, &m.base, ACCEPT(EXISTS));
+    api_start_submit(req, "subscriptions", VIEW_LIFECYCLE, sub->channel, &m.base, ACCEPT(EXISTS));
     return 0;
 }
 
@@ -143,6 +142,7 @@ static void request_each(struct api_request *req)
 {
     (void)api_check(req, ledger_subs_by_user(req->views, req->user.name, request_one, req),
                     "subscriptions");
+    api_await(req, "records");
 }
 
 const struct api_home_step home_end_plans = {
@@ -157,9 +157,9 @@ static void ask_homes(struct api_request *req)
         t->stored.failures > 0 && accounts_user_state(req->views, req->name) == ACCOUNT_ACTIVE;
     memcpy(req->user.name, req->name, sizeof(req->user.name));
     if (ends_at_once(t->id)) {
-        (void)api_old_ask_partitions(req, &home_end_plans);
+        (void)api_ask_partitions(req, &home_end_plans);
     } else if (!is_lifted) {
-        (void)api_old_ask_partitions(req, &home_stop_plans);
+        (void)api_ask_partitions(req, &home_stop_plans);
     }
 }
 

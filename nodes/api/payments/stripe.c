@@ -97,23 +97,23 @@ struct transfer *stripe_transfer(struct api_request *req, const char *path, cons
     return t;
 }
 
-static const char *error_text(const struct api_request *req, const char *name)
+static const char *error_text(const struct api_fetched *fetched, const char *name)
 {
-    return stripe_text(json_object_get(req->remote, "error"), name);
+    return stripe_text(json_object_get(fetched->json, "error"), name);
 }
 
-static bool is_about_amount(const struct api_request *req)
+static bool is_about_amount(const struct api_fetched *fetched)
 {
-    return strstr(error_text(req, "code"), "amount") != NULL ||
-           strstr(error_text(req, "param"), "amount") != NULL;
+    return strstr(error_text(fetched, "code"), "amount") != NULL ||
+           strstr(error_text(fetched, "param"), "amount") != NULL;
 }
 
-void stripe_check_answer(struct api_request *req)
+bool stripe_check_answer(struct api_request *req, const struct api_fetched *fetched)
 {
-    int status = req->remote_status;
-    const char *reason = error_text(req, "message");
+    int status = fetched->status;
+    const char *reason = error_text(fetched, "message");
     if (status == 200) {
-        return;
+        return !req->answered;
     }
     log_warn("payment_refused", "provider=stripe request=\"%s\" status=%d reason=\"%s\"",
              req->endpoint->path, status, reason);
@@ -123,20 +123,25 @@ void stripe_check_answer(struct api_request *req)
         api_error(req, 503, "provider", "the payment provider refuses this site's key");
     } else if (status == 402) {
         api_error(req, 402, "declined", "The payment failed, so nothing has changed. %s", reason);
-    } else if (is_about_amount(req)) {
+    } else if (is_about_amount(fetched)) {
         api_error(req, 400, "amount", "This amount can't be paid. %s", reason);
     } else {
         api_error(req, 503, "provider", "the payment provider refuses this: %s", reason);
     }
+    return false;
 }
 
-static void stripe_send(struct api_request *req, struct transfer *t)
+/* Returns what stripe_get does. */
+static json_t *stripe_send(struct api_request *req, struct transfer *t)
 {
-    API_STEPS(req, stripe_check_answer);
-    api_old_fetch(req, t);
+    struct api_fetched fetched;
+    if (!api_fetch(req, t, &fetched) || !stripe_check_answer(req, &fetched)) {
+        return NULL;
+    }
+    return fetched.json != NULL ? fetched.json : json_null();
 }
 
-void stripe_get(struct api_request *req, const char *fmt, ...)
+json_t *stripe_get(struct api_request *req, const char *fmt, ...)
 {
     char path[PATH_MAX_BYTES];
     va_list args;
@@ -145,9 +150,9 @@ void stripe_get(struct api_request *req, const char *fmt, ...)
     va_end(args);
     if (!fits) {
         api_error(req, 503, "provider", "the payment provider has sent an id that is too long");
-        return;
+        return NULL;
     }
-    stripe_send(req, stripe_transfer(req, path, ""));
+    return stripe_send(req, stripe_transfer(req, path, ""));
 }
 
 static void put(struct transfer *t, const char *name, const char *value)
@@ -173,9 +178,14 @@ static void put_page(struct api_request *req, struct transfer *t, const char *na
     put(t, name, url);
 }
 
-static void reply_location(struct api_request *req)
+/* The transfer creates a session on one of Stripe's pages. Answers with its address. */
+static void open_page(struct api_request *req, struct transfer *t)
 {
-    const char *url = stripe_text(req->remote, "url");
+    const json_t *session = stripe_send(req, t);
+    if (session == NULL) {
+        return;
+    }
+    const char *url = stripe_text(session, "url");
     if (url[0] == '\0') {
         api_error(req, 503, "provider", "the payment provider has named no page");
     } else {
@@ -282,8 +292,7 @@ static void buy(struct api_request *req, const struct payment_order *o)
     put_metadata(t, renews ? "subscription_data[metadata]" : "payment_intent_data[metadata]", p, o);
     put_metadata(t, "metadata", p, o);
     put_idempotency_key(t, o->key);
-    API_STEPS(req, reply_location);
-    stripe_send(req, t);
+    open_page(req, t);
 }
 
 /* --- Renewals --- */
@@ -300,34 +309,34 @@ static void stop(const struct payments *p, struct transfer *t, const char *plan,
 
 /* Earlier versions booked test subscriptions like real ones. Live keys don't reach them, and they
  * charge nothing. Only the message tells this from a key of another account. */
-static void check_stopped(struct api_request *req)
+static bool is_test_plan(const struct payments *p, const struct api_fetched *fetched)
 {
-    bool is_test_plan = req->remote_status == 404 && req->api->payments->mode == PAYMENTS_LIVE &&
-                        strstr(error_text(req, "message"), "exists in test mode") != NULL;
-    if (!is_test_plan) {
-        stripe_check_answer(req);
-    }
+    return fetched->status == 404 && p->mode == PAYMENTS_LIVE &&
+           strstr(error_text(fetched, "message"), "exists in test mode") != NULL;
 }
 
-static void clear_end_date(struct api_request *req)
+static bool clear_end_date(struct api_request *req, const json_t *subscription)
 {
-    if (!stripe_renews(req->remote)) {
-        struct transfer *t = stripe_transfer(req, "subscriptions", stripe_text(req->remote, "id"));
-        put(t, "cancel_at", "");
-        stripe_send(req, t);
-    }
+    struct transfer *t = stripe_transfer(req, "subscriptions", stripe_text(subscription, "id"));
+    put(t, "cancel_at", "");
+    return stripe_send(req, t) != NULL;
 }
 
-static void renew(struct api_request *req, const char *plan, bool renews)
+static bool renew(struct api_request *req, const char *plan, bool renews)
 {
+    struct api_fetched fetched;
     struct transfer *t = stripe_transfer(req, "subscriptions", plan);
     put(t, "cancel_at_period_end", renews ? "false" : "true");
-    if (renews) {
-        API_STEPS(req, stripe_check_answer, clear_end_date);
-    } else {
-        API_STEPS(req, check_stopped);
+    if (!api_fetch(req, t, &fetched)) {
+        return false;
     }
-    api_old_fetch(req, t);
+    if (!renews) {
+        return is_test_plan(req->api->payments, &fetched) || stripe_check_answer(req, &fetched);
+    }
+    if (!stripe_check_answer(req, &fetched)) {
+        return false;
+    }
+    return stripe_renews(fetched.json) || clear_end_date(req, fetched.json);
 }
 
 /* --- Another tier --- */
@@ -346,38 +355,35 @@ static void name_product(struct api_request *req, char ret_id[PRODUCT_MAX])
                    tier, version);
 }
 
-static void check_product(struct api_request *req)
+static bool create_product(struct api_request *req)
 {
-    if (strcmp(error_text(req, "code"), "resource_already_exists") != 0) {
-        stripe_check_answer(req);
-    }
-}
-
-static void create_product(struct api_request *req)
-{
+    struct api_fetched fetched;
     char id[PRODUCT_MAX], name[PRODUCT_MAX];
     struct transfer *t = stripe_transfer(req, "products", "");
     name_product(req, id);
     describe_tier(req, api_number(req, "tier", 1), "", name);
     put(t, "id", id);
     put(t, "name", name);
-    API_STEPS(req, check_product);
-    api_old_fetch(req, t);
+    if (!api_fetch(req, t, &fetched)) {
+        return false;
+    }
+    return strcmp(error_text(&fetched, "code"), "resource_already_exists") == 0 ||
+           stripe_check_answer(req, &fetched);
 }
 
 /* The subscription has the names that the change needs. Stripe would credit the rest of a month
  * that was not paid, so an open invoice prevents the change. */
-static void change_price(struct api_request *req)
+static bool change_price(struct api_request *req, const json_t *subscription)
 {
     char product[PRODUCT_MAX];
-    const json_t *item = json_array_get(stripe_list(req->remote, "items"), 0);
+    const json_t *item = json_array_get(stripe_list(subscription, "items"), 0);
     const char *currency = stripe_text(json_object_get(item, "price"), "currency"),
-               *status = stripe_text(req->remote, "status");
+               *status = stripe_text(subscription, "status");
     uint32_t tier = api_number(req, "tier", 0),
              minor = payments_price(req->node, req->name, tier, currency);
-    const char *present = stripe_text(json_object_get(req->remote, "metadata"), "weir_tier");
+    const char *present = stripe_text(json_object_get(subscription, "metadata"), "weir_tier");
     if (strtoul(present, NULL, 10) == tier) {
-        return; /* it keeps its price */
+        return !req->answered; /* it keeps its price */
     }
     if (minor == 0) {
         api_error(req, 503, "provider",
@@ -387,7 +393,7 @@ static void change_price(struct api_request *req)
     } else if (strcmp(status, "past_due") == 0 || strcmp(status, "unpaid") == 0) {
         api_error(req, 409, "unpaid", "Pay the open invoice before you change the tier.");
     }
-    struct transfer *t = stripe_transfer(req, "subscriptions", stripe_text(req->remote, "id"));
+    struct transfer *t = stripe_transfer(req, "subscriptions", stripe_text(subscription, "id"));
     name_product(req, product);
     put(t, "items[0][id]", stripe_text(item, "id"));
     put(t, "items[0][price_data][currency]", currency);
@@ -397,38 +403,40 @@ static void change_price(struct api_request *req)
     put_number(t, "metadata[weir_tier]", tier);
     put(t, "proration_behavior", "always_invoice");
     put(t, "payment_behavior", "error_if_incomplete"); /* by default it applies unpaid */
-    stripe_send(req, t);
+    return stripe_send(req, t) != NULL;
 }
 
-static void get_own_subscription(struct api_request *req)
+static json_t *get_subscription(struct api_request *req, const struct ledger_plan *plan)
 {
-    const struct ledger_plan *plan = req->state;
-    stripe_get(req, "subscriptions/%s", payments_plan_name(req->api->payments, plan->id));
+    return stripe_get(req, "subscriptions/%s", payments_plan_name(req->api->payments, plan->id));
 }
 
 /* Stripe also counts a month that it has refunded as paid. */
-static void change(struct api_request *req)
+static bool change(struct api_request *req, const struct ledger_plan *plan)
 {
-    const struct ledger_plan *plan = req->state;
     if (plan->until_ms <= api_now_ms(req)) {
         api_error(req, 409, "unpaid", "The tier can be changed after the next payment.");
+        return false;
     }
-    API_STEPS(req, create_product, get_own_subscription, change_price);
+    if (!create_product(req)) {
+        return false;
+    }
+    const json_t *subscription = get_subscription(req, plan);
+    return subscription != NULL && change_price(req, subscription);
 }
 
 /* --- Stripe's page for cards and invoices --- */
 
-static void open_portal(struct api_request *req)
+static void manage(struct api_request *req, const struct ledger_plan *plan)
 {
+    const json_t *subscription = get_subscription(req, plan);
+    if (subscription == NULL) {
+        return;
+    }
     struct transfer *t = stripe_transfer(req, "billing_portal/sessions", "");
-    put(t, "customer", stripe_text(req->remote, "customer"));
+    put(t, "customer", stripe_text(subscription, "customer"));
     put_page(req, t, "return_url", "-/account/subscriptions", "");
-    stripe_send(req, t);
-}
-
-static void manage(struct api_request *req)
-{
-    API_STEPS(req, get_own_subscription, open_portal, reply_location);
+    open_page(req, t);
 }
 
 const struct payment_provider payments_stripe = {.name = "stripe",

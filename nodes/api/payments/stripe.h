@@ -14,10 +14,11 @@ bool stripe_is_provider(const struct api *api);
 
 /* A transfer to /v1/PATH/ID for api_fetch; `id` may be "". NULL: it was answered. */
 struct transfer *stripe_transfer(struct api_request *req, const char *path, const char *id);
-/* A step behind it, which answers a refusal. */
-void stripe_check_answer(struct api_request *req);
-/* GET /v1/PATH; the next step finds the object in req->remote. A refusal is answered. */
-void stripe_get(struct api_request *req, const char *fmt, ...)
+/* Answers the request if Stripe has refused the transfer. False: the request is answered. */
+bool stripe_check_answer(struct api_request *req, const struct api_fetched *fetched);
+/* GET /v1/PATH. Returns the response, which belongs to the request, or JSON's null if it is no
+ * JSON. NULL: the request is answered, as after a refusal. */
+json_t *stripe_get(struct api_request *req, const char *fmt, ...)
     __attribute__((format(printf, 2, 3)));
 
 /* Makes the transfer a request for /v1/PATH. */
@@ -36,7 +37,7 @@ bool stripe_renews(const json_t *subscription);
 /* True for an id that is safe in a URL and in the log. */
 bool stripe_is_id(const char *text);
 
-/* The provider's step `refund` (stripe_pay_back.c). */
-void stripe_pay_back(struct api_request *req);
+/* The provider's `refund` (stripe_pay_back.c). */
+bool stripe_pay_back(struct api_request *req, const struct purchase *purchase);
 
 #endif

@@ -12,13 +12,10 @@
 #define DISPUTES_MAX 100
 
 struct reconciliation {
-    void *caller_state;
     const struct payment_order *order;
     const char *charge_id;
     const char *chargeback_id; /* of the dispute whose withdrawal the event shows; NULL: none */
     const json_t *charge, *disputes;
-    int64_t booked_minor; /* as returned, before the charge was requested */
-    bool has_written;     /* since then */
     unsigned n_rounds;
 };
 
@@ -79,9 +76,9 @@ static struct withdrawal withdrawal_of(const json_t *dispute)
 
 /* --- Writing --- */
 
-static void make_key(struct api_request *req, const char *kind, char ret_key[LEDGER_KEY_MAX + 1])
+static void make_key(struct api_request *req, const struct reconciliation *r, const char *kind,
+                     char ret_key[LEDGER_KEY_MAX + 1])
 {
-    const struct reconciliation *r = req->state;
     char prefix[SHOWN_BYTES + 32];
     (void)snprintf(prefix, sizeof(prefix), STRIPE_PREFIX "%s-%.*s", kind, SHOWN_BYTES,
                    r->charge_id);
@@ -90,10 +87,9 @@ static void make_key(struct api_request *req, const char *kind, char ret_key[LED
 
 /* A dispute's first entries have its id as their key. Exports show it, and a node of 0.4 would
  * otherwise book the dispute again. True: a full chargeback is not in the books yet. */
-static bool add_dispute(struct api_request *req, const json_t *dispute,
-                        struct returned_total *total)
+static bool add_dispute(struct api_request *req, const struct reconciliation *r,
+                        const json_t *dispute, struct returned_total *total)
 {
-    const struct reconciliation *r = req->state;
     const struct withdrawal w = withdrawal_of(dispute);
     bool was_whole = w.taken_minor >= stripe_number(r->charge, "amount");
     char key[LEDGER_KEY_MAX + 1];
@@ -118,62 +114,32 @@ static bool add_dispute(struct api_request *req, const json_t *dispute,
 
 /* A full chargeback ends what was bought. So it is booked even if it has been won meanwhile, and
  * the order of its events makes no difference. False: the books agree. */
-static bool write_difference(struct api_request *req)
+static bool start_writing_difference(struct api_request *req, const struct reconciliation *r)
 {
-    const struct reconciliation *r = req->state;
     struct returned_total total = {
         .minor = refunded_minor(r->charge), .reason = "refund", .prefix = STRIPE_PREFIX};
-    make_key(req, "refund", total.rise_key);
-    make_key(req, "failed", total.fall_key);
+    make_key(req, r, "refund", total.rise_key);
+    make_key(req, r, "failed", total.fall_key);
     for (size_t i = 0; i < json_array_size(r->disputes); i++) {
-        if (!add_dispute(req, json_array_get(r->disputes, i), &total)) {
+        if (!add_dispute(req, r, json_array_get(r->disputes, i), &total)) {
             continue;
         }
         struct returned_total everything = total;
         everything.minor = INT64_MAX;
-        if (payments_approach_total(req, r->order, &everything)) {
+        if (payments_start_approach(req, r->order, &everything)) {
             return true;
         }
     }
-    return payments_approach_total(req, r->order, &total);
+    return payments_start_approach(req, r->order, &total);
 }
 
 /* --- Rounds --- */
 
-static void request_state(struct api_request *req);
-
-static int64_t booked_minor(const struct api_request *req)
+static int64_t booked_minor(const struct api_request *req, const struct reconciliation *r)
 {
-    const struct reconciliation *r = req->state;
     struct purchase purchase;
     int rc = purchase_read(req->views, r->order->channel, r->order->key, &purchase);
     return rc == 0 ? purchase.refunded_minor : 0;
-}
-
-static void compare(struct api_request *req)
-{
-    struct reconciliation *r = req->state;
-    req->verdict = VERDICT_OK;
-    if (++r->n_rounds > ROUNDS_MAX) {
-        api_error(req, 503, "unavailable", "the ledger does not settle on the charge's refunds");
-        return;
-    }
-    /* Another request may have booked a newer state. */
-    bool is_overtaken = !r->has_written && booked_minor(req) != r->booked_minor;
-    if (!is_overtaken && write_difference(req)) {
-        r->has_written = true;
-        API_STEPS(req, compare);
-    } else if (is_overtaken || r->has_written) {
-        API_STEPS(req, request_state);
-    } else {
-        req->state = r->caller_state;
-    }
-}
-
-static void catch_up(struct api_request *req)
-{
-    const struct reconciliation *r = req->state;
-    api_old_catch_up(req, VIEW_LEDGER, r->order->channel);
 }
 
 static bool lists_withdrawal(const json_t *disputes, const char *id)
@@ -188,73 +154,92 @@ static bool lists_withdrawal(const json_t *disputes, const char *id)
 }
 
 /* An event that is acknowledged before the list has its withdrawal would never be booked. */
-static void keep_disputes(struct api_request *req)
+static bool get_disputes(struct api_request *req, struct reconciliation *r)
 {
-    struct reconciliation *r = req->state;
-    if (req->remote_status == 403) {
+    char path[STRIPE_ID_MAX + 64];
+    struct api_fetched fetched;
+    (void)snprintf(path, sizeof(path), "disputes?charge=%s&limit=%d", r->charge_id, DISPUTES_MAX);
+    if (!api_fetch(req, stripe_transfer(req, path, ""), &fetched)) {
+        return false;
+    }
+    if (fetched.status == 403) { /* stripe_check_answer still logs it */
         api_error(req, 503, "provider", "let the restricted key in payments.key read disputes");
     }
-    stripe_check_answer(req);
-    r->disputes = json_object_get(req->remote, "data");
-    if (!json_is_array(r->disputes) || json_is_true(json_object_get(req->remote, "has_more"))) {
+    if (!stripe_check_answer(req, &fetched)) {
+        return false;
+    }
+    r->disputes = json_object_get(fetched.json, "data");
+    if (!json_is_array(r->disputes) || json_is_true(json_object_get(fetched.json, "has_more"))) {
         api_error(req, 503, "provider", "the payment provider has not listed all disputes");
     } else if (r->chargeback_id != NULL && !lists_withdrawal(r->disputes, r->chargeback_id)) {
         api_error(req, 503, "provider", "the payment provider does not list this chargeback yet");
     }
+    return !req->answered;
 }
 
-static void keep_charge(struct api_request *req)
+static bool get_state(struct api_request *req, struct reconciliation *r)
 {
-    struct reconciliation *r = req->state;
-    char path[STRIPE_ID_MAX + 64];
-    r->charge = req->remote;
+    r->charge = stripe_get_charge(req, r->charge_id);
     r->disputes = NULL;
-    if (r->chargeback_id == NULL && !json_is_true(json_object_get(r->charge, "disputed"))) {
-        return;
+    if (r->charge == NULL) {
+        return false;
     }
-    (void)snprintf(path, sizeof(path), "disputes?charge=%s&limit=%d", r->charge_id, DISPUTES_MAX);
-    API_STEPS(req, keep_disputes);
-    api_old_fetch(req, stripe_transfer(req, path, ""));
+    if (r->chargeback_id == NULL && !json_is_true(json_object_get(r->charge, "disputed"))) {
+        return true;
+    }
+    return get_disputes(req, r);
 }
 
-static void request_state(struct api_request *req)
+/* A round compares the books with the charge. The verdict of the previous one no longer counts. */
+static bool begin_round(struct api_request *req, struct reconciliation *r)
 {
-    struct reconciliation *r = req->state;
-    r->booked_minor = booked_minor(req);
-    r->has_written = false;
-    API_STEPS(req, keep_charge, catch_up, compare);
-    stripe_get_charge(req, r->charge_id);
+    req->verdict = VERDICT_OK;
+    if (++r->n_rounds > ROUNDS_MAX) {
+        api_error(req, 503, "unavailable", "the ledger does not settle on the charge's refunds");
+    }
+    return !req->answered;
 }
 
-void stripe_reconcile(struct api_request *req, const struct payment_order *order,
+bool stripe_reconcile(struct api_request *req, const struct payment_order *order,
                       const char *charge, const json_t *dispute)
 {
-    struct reconciliation *r = api_alloc(req, sizeof(*r));
-    if (r == NULL) {
-        return;
-    }
-    *r = (struct reconciliation){.caller_state = req->state, .order = order, .charge_id = charge};
+    struct reconciliation r = {.order = order, .charge_id = charge};
     if (withdrawal_of(dispute).taken_minor > 0) {
-        r->chargeback_id = stripe_text(dispute, "id");
+        r.chargeback_id = stripe_text(dispute, "id");
     }
-    req->state = r;
-    request_state(req);
+    for (;;) {
+        const int64_t before_minor = booked_minor(req, &r);
+        if (!get_state(req, &r) || !api_catch_up(req, VIEW_LEDGER, order->channel) ||
+            !begin_round(req, &r)) {
+            return false;
+        }
+        if (booked_minor(req, &r) != before_minor) {
+            continue; /* another request may have booked a newer state */
+        }
+        bool has_written = false;
+        while (start_writing_difference(req, &r)) {
+            has_written = true;
+            if (!api_await(req, "records") || !begin_round(req, &r)) {
+                return false;
+            }
+        }
+        if (!has_written || req->answered) {
+            return !req->answered;
+        }
+    }
 }
 
-/* Anything else would count as a charge without refunds. */
-static void require_charge(struct api_request *req)
-{
-    if (!json_is_integer(json_object_get(req->remote, "amount"))) {
-        api_error(req, 503, "provider", "the payment provider has answered without a charge");
-    }
-}
-
-void stripe_get_charge(struct api_request *req, const char *charge)
+json_t *stripe_get_charge(struct api_request *req, const char *charge)
 {
     if (!stripe_is_id(charge)) {
         api_error(req, 400, "malformed", "the id of a charge was expected");
-        return;
+        return NULL;
     }
-    API_STEPS(req, require_charge);
-    stripe_get(req, "charges/%s?expand%%5B%%5D=refunds", charge);
+    json_t *object = stripe_get(req, "charges/%s?expand%%5B%%5D=refunds", charge);
+    /* Anything else would count as a charge without refunds. */
+    if (object != NULL && !json_is_integer(json_object_get(object, "amount"))) {
+        api_error(req, 503, "provider", "the payment provider has answered without a charge");
+        return NULL;
+    }
+    return object;
 }

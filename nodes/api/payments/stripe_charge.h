@@ -12,11 +12,11 @@
 
 #include "nodes/api/payments/payments.h"
 
-/* Steps at a home of the order's channel. The arguments must belong to the request. `dispute` is
- * the object of the event, or NULL. If it shows a withdrawal, Stripe must list that, too. */
-void stripe_reconcile(struct api_request *req, const struct payment_order *order,
+/* At a home of the order's channel. `dispute` is the object of the event, or NULL. If it shows a
+ * withdrawal, Stripe must list that, too. False: the request is answered. */
+bool stripe_reconcile(struct api_request *req, const struct payment_order *order,
                       const char *charge, const json_t *dispute);
 /* stripe_get for the charge with its refunds. */
-void stripe_get_charge(struct api_request *req, const char *charge);
+json_t *stripe_get_charge(struct api_request *req, const char *charge);
 
 #endif

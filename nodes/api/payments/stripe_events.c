@@ -115,11 +115,10 @@ static void refuse_if_marked(struct stripe_event *e, const json_t *metadata)
     }
 }
 
-/* Only a home knows what is in the books. */
+/* Only a home knows what is in the books. True: it has answered the request. */
 static bool hand_on(struct stripe_event *e, const char *channel)
 {
-    e->is_handed_on = api_hand_to_home(e->req, e->at_home, channel);
-    return e->is_handed_on;
+    return api_hand_to_home(e->req, e->at_home, channel);
 }
 
 static bool has_plan(const struct stripe_event *e, const char *channel)
@@ -188,17 +187,23 @@ bool stripe_parse_one_time(struct stripe_event *e, const json_t *object)
 
 /* --- Plans that must not go on --- */
 
-static void check_ended(struct api_request *req)
+static bool end_plan(struct api_request *req, const char *name)
 {
-    if (req->remote_status != 200 && req->remote_status != 404) {
+    struct api_fetched fetched;
+    struct transfer *t = payments_transfer(req);
+    if (t != NULL) {
+        payments_stripe.stop(req->api->payments, t, name, true);
+    }
+    if (api_fetch(req, t, &fetched) && fetched.status != 200 && fetched.status != 404) {
         api_error(req, 503, "provider", "the subscription can't be ended now");
     }
+    return !req->answered;
 }
 
 /* A user who paid on two open pages has two plans. The second one ends with its paid month. */
-static bool is_second_plan(struct api_request *req, const struct ledger_plan *own)
+static bool is_second_plan(struct api_request *req, const struct stripe_event *e,
+                           const struct ledger_plan *own)
 {
-    const struct stripe_event *e = req->state;
     struct ledger_plan first;
     return ledger_plan_of(req->views, req->name, e->order.user, &first) == 0 &&
            strcmp(first.id, own->id) != 0 &&
@@ -207,35 +212,30 @@ static bool is_second_plan(struct api_request *req, const struct ledger_plan *ow
 }
 
 /* The task of stopper.h misses a plan that is paid after a deletion, on a page that was open. */
-void stripe_stop_unwanted_plan(struct api_request *req)
+bool stripe_stop_unwanted_plan(struct api_request *req, const struct stripe_event *e)
 {
-    const struct stripe_event *e = req->state;
-    const struct payments *p = req->api->payments;
-    const char *name = payments_plan_name(p, e->plan);
+    const char *name = payments_plan_name(req->api->payments, e->plan);
     struct ledger_plan plan;
     if (name == NULL || ledger_plan_by_id(req->views, req->name, e->plan, &plan) != 0 ||
         plan.ended_ms != 0) {
-        return;
+        return !req->answered;
     }
     enum account_state standing = plan_standing(req->views, req->name, e->order.user);
     if (standing == ACCOUNT_CLOSED) {
-        struct transfer *t = payments_transfer(req);
-        if (t != NULL) {
-            payments_stripe.stop(p, t, name, true);
-        }
-        API_STEPS(req, check_ended);
-        api_old_fetch(req, t);
-    } else if ((standing == ACCOUNT_SUSPENDED && plan.renews) || is_second_plan(req, &plan)) {
-        payments_stripe.renew(req, name, false);
+        return end_plan(req, name);
     }
+    if ((standing == ACCOUNT_SUSPENDED && plan.renews) || is_second_plan(req, e, &plan)) {
+        return payments_stripe.renew(req, name, false);
+    }
+    return !req->answered;
 }
 
 /* --- Payments --- */
 
 /* Weir refunds nothing by itself. */
-static void log_late_payment(struct api_request *req)
+static void log_late_payment(const struct stripe_event *e)
 {
-    const struct stripe_event *e = req->state;
+    const struct api_request *req = e->req;
     if (req->verdict == VERDICT_OK &&
         plan_standing(req->views, req->name, e->order.user) == ACCOUNT_CLOSED) {
         log_warn("payment_after_deletion", "provider=stripe key=%s channel=%s user=%s",
@@ -310,8 +310,10 @@ static void on_invoice_paid(struct stripe_event *e)
                               .version = invoice_version(e),
                               .is_trial = e->is_test};
     memcpy(e->key, e->order.key, sizeof(e->key));
-    API_STEPS(e->req, log_late_payment, stripe_stop_unwanted_plan);
-    payments_book(e->req, &p);
+    if (payments_book(e->req, &p)) {
+        log_late_payment(e);
+        stripe_stop_unwanted_plan(e->req, e);
+    }
 }
 
 static void on_session(struct stripe_event *e)
@@ -335,8 +337,9 @@ static void on_session(struct stripe_event *e)
         return;
     }
     memcpy(e->key, o->key, sizeof(e->key));
-    API_STEPS(e->req, log_late_payment);
-    payments_once(e->req, o);
+    if (payments_once(e->req, o)) {
+        log_late_payment(e);
+    }
 }
 
 /* --- Plans --- */
@@ -347,9 +350,10 @@ static void book_plan(struct stripe_event *e, Weir__SubscriptionPlan *m)
     m->id = e->plan;
     m->user = e->order.user;
     m->tier = e->order.tier;
-    API_STEPS(e->req, stripe_stop_unwanted_plan);
-    payments_submit(e->req, e->req->name, e->key, &m->base, NULL,
-                    ACCEPT(DUPLICATE) | ACCEPT(EXISTS));
+    if (payments_submit(e->req, e->req->name, e->key, &m->base, NULL,
+                        ACCEPT(DUPLICATE) | ACCEPT(EXISTS))) {
+        stripe_stop_unwanted_plan(e->req, e);
+    }
 }
 
 /* Only a renewal gets time to pay. Below rules level 8, that needs the newest version. */
@@ -454,7 +458,7 @@ static void on_subscription(struct stripe_event *e)
 
 /* --- The address for reports --- */
 
-static const struct {
+static const struct event_type {
     const char *type;
     void (*book)(struct stripe_event *e);
     enum { REQUIRED, OPTIONAL } need;
@@ -499,27 +503,23 @@ bool stripe_event_is_required(size_t i)
     return events[i].need == REQUIRED;
 }
 
-static void require_list(struct api_request *req)
-{
-    if (!json_is_array(json_object_get(req->remote, "data"))) {
-        api_error(req, 503, "provider", "the payment provider has answered without a list");
-    }
-}
+struct page {
+    struct api_request *req;
+    struct api_fetched fetched;
+};
 
-static void on_page(struct transfer *t)
+static void salvage_page(void *data, const struct transfer *t)
 {
-    struct api_request *req = t->data;
+    struct page *page = data;
     bool is_too_long = t->status == 200 && bytes_error(&t->answer) == WEIR_ETOOBIG;
-    api_old_take_fetched(req, t);
-    if (req->remote == NULL && (req->remote_status == 200 || is_too_long)) {
-        req->remote_status = 200;
-        req->remote =
-            api_own_json(req, stripe_salvage_page((const char *)t->answer.data, t->answer.len));
+    if (page->fetched.json == NULL && (page->fetched.status == 200 || is_too_long)) {
+        page->fetched.status = 200;
+        page->fetched.json = api_own_json(
+            page->req, stripe_salvage_page((const char *)t->answer.data, t->answer.len));
     }
-    api_resume(req);
 }
 
-void stripe_list_events(struct api_request *req, int64_t from_s, const char *after)
+json_t *stripe_list_events(struct api_request *req, int64_t from_s, const char *after)
 {
     char text[TRANSFER_URL_MAX];
     struct strbuf path = strbuf_over(text, sizeof(text));
@@ -531,56 +531,74 @@ void stripe_list_events(struct api_request *req, int64_t from_s, const char *aft
         strbuf_printf(&path, "&starting_after=%s", after);
     }
     assert(strbuf_fits(&path));
-    API_STEPS(req, stripe_check_answer, require_list);
-    api_old_fetch_with(req, stripe_transfer(req, text, ""), on_page);
+    struct page page = {.req = req};
+    if (!api_fetch_with(req, stripe_transfer(req, text, ""), salvage_page, &page, &page.fetched) ||
+        !stripe_check_answer(req, &page.fetched)) {
+        return NULL;
+    }
+    if (!json_is_array(json_object_get(page.fetched.json, "data"))) {
+        api_error(req, 503, "provider", "the payment provider has answered without a list");
+        return NULL;
+    }
+    return page.fetched.json;
 }
 
-static void book_snapshot(struct api_request *req)
+/* NULL: such events are not booked. */
+static const struct event_type *find_type(const char *type)
 {
-    struct stripe_event *e = req->state;
+    for (size_t i = 0; stripe_event_type(i) != NULL; i++) {
+        if (strcmp(events[i].type, type) == 0) {
+            return &events[i];
+        }
+    }
+    return NULL;
+}
+
+static void book_body(struct stripe_event *e)
+{
+    struct api_request *req = e->req;
+    const char *given = stripe_text(req->body, "type");
+    if (given[0] == '\0') {
+        api_error(req, 400, "malformed", "the event is unreadable, too large, or has no type");
+        return;
+    }
+    const char *name = stripe_snapshot_type(given);
+    const struct event_type *type = find_type(name);
+    if (type == NULL || (e->is_test && req->api->payments->mode == PAYMENTS_LIVE)) {
+        return;
+    }
+    if (name != given && !stripe_expand_thin_event(req, e->is_test)) {
+        return;
+    }
     e->created_s = (uint64_t)stripe_number(req->body, "created");
     e->object = json_object_get(json_object_get(req->body, "data"), "object");
     if (!json_is_object(e->object)) {
         api_error(req, 400, "malformed", "the event has no object");
         return;
     }
-    e->book(e);
+    type->book(e);
 }
 
-void stripe_book_event(struct api_request *req, const struct api_home_step *at_home)
+struct stripe_event *stripe_book_event(struct api_request *req, const struct api_home_step *at_home)
 {
     if (req->home_step == NULL && req->ex != NULL) {
         size_t n = 0;
         const uint8_t *body = http_request_body(req->ex, &n);
         req->body = api_own_json(req, json_loadb((const char *)body, n, 0, NULL));
     }
-    struct stripe_event *e = api_old_state(req, sizeof(*e));
+    struct stripe_event *e = api_alloc(req, sizeof(*e));
     if (req->answered) {
-        return;
+        return NULL;
     }
     *e = (struct stripe_event){.req = req,
                                .at_home = at_home,
                                .is_test = json_is_false(json_object_get(req->body, "livemode"))};
-    (void)api_own(req, e, log_rejection);
+    if (api_own(req, e, log_rejection) == NULL) {
+        return NULL;
+    }
     api_prepare(req, 200, json_pack("{s:b}", "received", 1));
-    const char *given = stripe_text(req->body, "type");
-    const char *type = stripe_snapshot_type(given);
-    if (given[0] == '\0') {
-        api_error(req, 400, "malformed", "the event is unreadable, too large, or has no type");
-        return;
-    }
-    for (size_t i = 0; stripe_event_type(i) != NULL; i++) {
-        if (strcmp(events[i].type, type) == 0) {
-            e->book = events[i].book;
-        }
-    }
-    if (e->book == NULL || (e->is_test && req->api->payments->mode == PAYMENTS_LIVE)) {
-        return;
-    }
-    API_STEPS(req, book_snapshot);
-    if (type != given) {
-        stripe_expand_thin_event(req);
-    }
+    book_body(e);
+    return req->answered ? NULL : e;
 }
 
 static void book_trusted_event(struct api_request *req)

@@ -22,17 +22,12 @@
 #define PAGES_MAX   200000
 
 struct fetch {
-    struct api_request *req;
-    int64_t began_ms, from_s;
+    int64_t from_s;
     json_t *cursors;    /* the id of the last event of each page before `events` */
     json_t *first_page; /* it is kept, because new events would shift it */
     json_t *events;     /* left to book, newest first */
     bool has_more;
     bool has_failed;
-
-    struct api_request *child;
-    int child_status;
-    char child_problem[TASK_ERROR_MAX + 1];
 };
 
 static json_t *last_of(const json_t *array)
@@ -52,75 +47,66 @@ static void set_events(struct fetch *f, json_t *events)
     f->events = events;
 }
 
-static void release_fetch(void *data)
-{
-    struct fetch *f = data;
-    json_decref(f->cursors);
-    json_decref(f->first_page);
-    json_decref(f->events);
-}
-
 /* --- Child requests --- */
+
+struct child {
+    struct api_request *parent, *req;
+    int status; /* of its answer */
+    char problem[TASK_ERROR_MAX + 1];
+};
 
 static void on_child_freed(void *data)
 {
-    struct fetch *f = data;
-    f->child_status = f->child->status;
-    (void)snprintf(f->child_problem, sizeof(f->child_problem), "%s", f->child->problem);
-    f->child = NULL;
-    api_resume(f->req);
+    struct child *child = data;
+    child->status = child->req->status;
+    (void)snprintf(child->problem, sizeof(child->problem), "%s", child->req->problem);
+    api_resume(child->parent);
 }
 
-/* The task waits for it. `body` may be NULL. */
-static void run_child(struct fetch *f, api_step step, json_t *body)
+/* Waits until the child has ended. False: `req` is answered. */
+static bool run_child(struct api_request *req,
+                      void (*handler)(struct api_request *child, void *data), void *data,
+                      struct child *ret_child)
 {
     static const struct endpoint route = {
         .method = "", .path = "missed events", .right = API_OPERATOR};
-    if (!api_wait(f->req)) {
-        return;
+    if (!api_wait(req)) {
+        return false;
     }
-    struct api_request *child = api_request_new(f->req->api, &route);
+    struct api_request *child = api_request_new(req->api, &route);
     if (child == NULL) {
-        (void)api_check(f->req, WEIR_ENOMEM, "events");
-        api_resume(f->req);
-        return;
+        (void)api_check(req, WEIR_ENOMEM, "events");
+        api_resume(req);
+        return false;
     }
-    f->child = child;
-    child->state = f;
-    child->who = f->req->who;
-    (void)api_own(child, f, on_child_freed);
-    child->body = api_own_json(child, json_incref(body));
-    api_request_start(child, step);
+    *ret_child = (struct child){.parent = req, .req = child};
+    child->who = req->who;
+    (void)api_own(child, ret_child, on_child_freed);
+    api_request_start_with(child, handler, data);
+    return api_await(req, "request");
 }
 
 /* --- Pages --- */
 
-static void keep_page(struct api_request *child)
+static void request_page(struct api_request *child, void *fetch)
 {
-    struct fetch *f = child->state;
-    set_events(f, json_incref(json_object_get(child->remote, "data")));
-    f->has_more = json_is_true(json_object_get(child->remote, "has_more"));
+    struct fetch *f = fetch;
+    const char *after = json_string_value(last_of(f->cursors));
+    const json_t *page = stripe_list_events(child, f->from_s, after != NULL ? after : "");
+    if (page == NULL) {
+        return;
+    }
+    set_events(f, json_incref(json_object_get(page, "data")));
+    f->has_more = json_is_true(json_object_get(page, "has_more"));
     api_reply(child, 200, json_object());
 }
 
-static void request_page(struct api_request *child)
+/* The one behind the last cursor. */
+static bool load_page(struct api_request *req, struct fetch *f)
 {
-    const struct fetch *f = child->state;
-    const char *after = json_string_value(last_of(f->cursors));
-    API_STEPS(child, keep_page);
-    stripe_list_events(child, f->from_s, after != NULL ? after : "");
-}
-
-static void require_page(struct api_request *req)
-{
-    const struct fetch *f = req->state;
-    (void)api_check(req, f->child_status == 200 ? 0 : WEIR_EUNAVAILABLE, "events");
-}
-
-static void load_page(struct api_request *req)
-{
-    API_STEPS(req, require_page);
-    run_child(req->state, request_page, NULL);
+    struct child child;
+    return run_child(req, request_page, f, &child) &&
+           api_check(req, child.status == 200 ? 0 : WEIR_EUNAVAILABLE, "events");
 }
 
 /* NULL: no event has one. */
@@ -135,57 +121,69 @@ static json_t *last_id(const json_t *events)
     return NULL;
 }
 
-static void seek_last_page(struct api_request *req)
+static bool seek_last_page(struct api_request *req, struct fetch *f)
 {
-    struct fetch *f = req->state;
-    if (f->first_page == NULL) {
-        f->first_page = json_incref(f->events);
+    if (!load_page(req, f)) {
+        return false;
     }
-    if (!f->has_more) {
-        return;
+    f->first_page = json_incref(f->events);
+    while (f->has_more) {
+        if (json_array_size(f->cursors) == PAGES_MAX ||
+            json_array_append(f->cursors, last_id(f->events)) != 0) {
+            return api_check(req, WEIR_EPROTO, "events");
+        }
+        if (!load_page(req, f)) {
+            return false;
+        }
     }
-    if (json_array_size(f->cursors) == PAGES_MAX ||
-        json_array_append(f->cursors, last_id(f->events)) != 0) {
-        (void)api_check(req, WEIR_EPROTO, "events");
-        return;
-    }
-    API_STEPS(req, load_page, seek_last_page);
+    return true;
 }
 
 /* --- Booking --- */
 
+static void book_event(struct api_request *child, void *event)
+{
+    child->body = api_own_json(child, json_incref(event));
+    if (!child->answered) {
+        home_stripe_event.run(child);
+    }
+}
+
 /* Events of one second are listed in any order, so a refund may come before its payment. Its own
  * task then books it. Without one, the whole fetch is repeated, unless the event is refused. */
-static void note_result(struct api_request *req)
+static bool book_page(struct api_request *req, struct fetch *f)
 {
-    struct fetch *f = req->state;
-    if (f->child_status != 200 &&
-        !stripe_note_unbooked(req, last_of(f->events), f->child_status, f->child_problem)) {
-        f->has_failed |= f->child_status != 400;
+    while (json_array_size(f->events) > 0) {
+        json_t *event = last_of(f->events);
+        struct child child;
+        if (!run_child(req, book_event, event, &child)) {
+            return false;
+        }
+        if (child.status != 200 &&
+            !stripe_start_note_unbooked(req, event, child.status, child.problem)) {
+            f->has_failed |= child.status != 400;
+        }
+        remove_last(f->events);
+        if (!api_sleep(req, 0)) {
+            return false;
+        }
     }
-    remove_last(f->events);
-    api_old_sleep(req, 0);
+    return true;
 }
 
-static void book_events(struct api_request *req)
+static bool book_pages(struct api_request *req, struct fetch *f)
 {
-    struct fetch *f = req->state;
-    if (json_array_size(f->events) > 0) {
-        API_STEPS(req, note_result, book_events);
-        run_child(f, home_stripe_event.run, last_of(f->events));
+    if (!seek_last_page(req, f) || !book_page(req, f)) {
+        return false;
     }
-}
-
-static void book_newer_pages(struct api_request *req)
-{
-    struct fetch *f = req->state;
-    if (json_array_size(f->cursors) > 1) {
+    while (json_array_size(f->cursors) > 1) {
         remove_last(f->cursors);
-        API_STEPS(req, load_page, book_events, book_newer_pages);
-        return;
+        if (!load_page(req, f) || !book_page(req, f)) {
+            return false;
+        }
     }
-    set_events(f, json_incref(f->first_page));
-    book_events(req);
+    set_events(f, json_incref(f->first_page)); /* it is empty by now if it was the only one */
+    return book_page(req, f);
 }
 
 /* --- The task --- */
@@ -205,30 +203,21 @@ static int64_t fetched_until_ms(struct views *views)
     return newest_ms;
 }
 
-static void request_next(struct api_request *req)
-{
-    const struct fetch *f = req->state;
-    if (api_check(req, f->has_failed ? WEIR_EUNAVAILABLE : 0, "events")) {
-        uint64_t id = MAX((uint64_t)f->began_ms, req->task->id + 1);
-        api_old_job_request(req, &job_fetch_payments, STRIPE_TASK_CHANNEL, id, INTERVAL_MS);
-    }
-}
-
 /* The events before a restore belong to `weir restore --finish`, which may skip them. */
-static void begin_fetch(struct api_request *req, const Weir__RestoreState *restore)
+static void fetch_events(struct api_request *req, const Weir__RestoreState *restore)
 {
-    struct fetch *f = api_own(req, api_old_state(req, sizeof(*f)), release_fetch);
-    if (f == NULL) {
-        return;
-    }
     int64_t now_ms = api_now_ms(req);
+    int64_t began_ms = MAX(now_ms, req->api->payments->started_ms);
     int64_t from_ms = MIN((int64_t)req->task->id, now_ms - INTERVAL_MS) - OVERLAP_MS;
     int64_t earliest_ms = restore->stage != RESTORE_NONE ? restore->restored_ms : 0;
-    f->req = req;
-    f->began_ms = MAX(now_ms, req->api->payments->started_ms);
-    f->from_s = MAX(from_ms, earliest_ms) / 1000;
-    f->cursors = json_array();
-    API_STEPS(req, load_page, seek_last_page, book_events, book_newer_pages, request_next);
+    struct fetch f = {.from_s = MAX(from_ms, earliest_ms) / 1000, .cursors = json_array()};
+    if (book_pages(req, &f) && api_check(req, f.has_failed ? WEIR_EUNAVAILABLE : 0, "events")) {
+        uint64_t next_id = MAX((uint64_t)began_ms, req->task->id + 1);
+        api_job_request(req, &job_fetch_payments, STRIPE_TASK_CHANNEL, next_id, INTERVAL_MS);
+    }
+    json_decref(f.cursors);
+    json_decref(f.first_page);
+    json_decref(f.events);
 }
 
 static void run(struct api_request *req)
@@ -247,7 +236,7 @@ static void run(struct api_request *req)
         (void)api_check(req, WEIR_EUNAVAILABLE, "restore");
         return;
     }
-    begin_fetch(req, &restore);
+    fetch_events(req, &restore);
 }
 
 static int offer(struct api *api, struct task_queue *queue)

@@ -13,50 +13,44 @@ const char *stripe_snapshot_type(const char *type)
     return strncmp(type, prefix, strlen(prefix)) == 0 ? type + strlen(prefix) : type;
 }
 
-static void wrap_object(struct api_request *req)
+static bool use_present_object(struct api_request *req, bool is_test)
 {
-    const struct stripe_event *e = req->state;
-    const char *type = stripe_snapshot_type(stripe_text(req->body, "type"));
-    json_t *event = json_pack("{s:s, s:s, s:I, s:b, s:{s:O}}", "id", stripe_text(req->body, "id"),
-                              "type", type, "created", (json_int_t)e->created_s, "livemode",
-                              !e->is_test, "data", "object", req->remote);
-    req->body = api_own_json(req, event);
-}
-
-static void get_object(struct api_request *req)
-{
-    struct stripe_event *e = req->state;
     const char *url = stripe_text(json_object_get(req->body, "related_object"), "url");
     if (strncmp(url, API_ROOT, strlen(API_ROOT)) != 0 ||
         url[strspn(url, STRIPE_ID_LETTERS "/")] != '\0') {
         api_error(req, 400, "malformed", "related_object.url: a path below /v1/ was expected");
-        return;
+        return false;
     }
-    e->created_s = (uint64_t)api_now_ms(req) / 1000;
-    API_STEPS(req, wrap_object);
-    stripe_get(req, "%s", url + strlen(API_ROOT));
+    const int64_t created_s = api_now_ms(req) / 1000;
+    json_t *object = stripe_get(req, "%s", url + strlen(API_ROOT));
+    if (object == NULL) {
+        return false;
+    }
+    const char *type = stripe_snapshot_type(stripe_text(req->body, "type"));
+    json_t *event =
+        json_pack("{s:s, s:s, s:I, s:b, s:{s:O}}", "id", stripe_text(req->body, "id"), "type", type,
+                  "created", (json_int_t)created_s, "livemode", !is_test, "data", "object", object);
+    req->body = api_own_json(req, event);
+    return !req->answered;
 }
 
-/* A restricted key may lack the right to read events. */
-static void take_snapshot(struct api_request *req)
-{
-    if (req->remote_status == 403 || req->remote_status == 404) {
-        get_object(req);
-        return;
-    }
-    stripe_check_answer(req);
-    if (!req->answered) {
-        req->body = req->remote;
-    }
-}
-
-void stripe_expand_thin_event(struct api_request *req)
+bool stripe_expand_thin_event(struct api_request *req, bool is_test)
 {
     const char *id = stripe_text(req->body, "snapshot_event");
     if (id[0] == '\0' || id[strspn(id, STRIPE_ID_LETTERS)] != '\0') {
-        get_object(req);
-        return;
+        return use_present_object(req, is_test);
     }
-    API_STEPS(req, take_snapshot);
-    api_old_fetch(req, stripe_transfer(req, "events", id));
+    struct api_fetched snapshot;
+    if (!api_fetch(req, stripe_transfer(req, "events", id), &snapshot)) {
+        return false;
+    }
+    /* A restricted key may lack the right to read events. */
+    if (snapshot.status == 403 || snapshot.status == 404) {
+        return use_present_object(req, is_test);
+    }
+    if (!stripe_check_answer(req, &snapshot)) {
+        return false;
+    }
+    req->body = snapshot.json;
+    return true;
 }

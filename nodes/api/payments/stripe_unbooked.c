@@ -43,15 +43,15 @@ static void log_unbooked(const json_t *event, int status, const char *problem)
              stripe_text(event, "id"), stripe_text(event, "type"), status, problem);
 }
 
-bool stripe_note_unbooked(struct api_request *req, const json_t *event, int status,
-                          const char *problem)
+bool stripe_start_note_unbooked(struct api_request *req, const json_t *event, int status,
+                                const char *problem)
 {
     Weir__TaskStep m = WEIR__TASK_STEP__INIT;
     log_unbooked(event, status, problem);
     if (!make_request(stripe_text(event, "id"), &m)) {
         return false;
     }
-    api_old_submit(req, "task", VIEW_LIFECYCLE, STRIPE_TASK_CHANNEL, &m.base, ACCEPT(EXISTS));
+    api_start_submit(req, "task", VIEW_LIFECYCLE, STRIPE_TASK_CHANNEL, &m.base, ACCEPT(EXISTS));
     return true;
 }
 
@@ -130,25 +130,28 @@ static void tell_operators(struct api_request *req)
     json_decref(first.events);
 }
 
-static void note_failure(struct api_request *req)
+static void note_attempt(struct api_request *req, unsigned failures_max)
 {
     struct task *t = req->task;
-    bool is_missing = req->body == NULL && req->remote_status == 404;
     (void)snprintf(t->error, sizeof(t->error), "%s", req->problem);
     t->wait_ms = t->stored.failures >= HOURLY_FROM ? HOUR_MS : 0;
     if (t->stored.failures >= TELL_FROM) {
         tell_operators(req);
     }
-    if (t->stored.failures >= (is_missing ? MISSING_UNTIL : TRIED_UNTIL)) {
+    if (t->stored.failures >= failures_max) {
         log_warn("payment_event_abandoned", "provider=stripe event=%s", t->stored.subject);
         t->refusal = "abandoned";
     }
 }
 
-static void book(struct api_request *req)
+static void note_failure(struct api_request *req)
 {
-    req->body = req->remote;
-    home_stripe_event.run(req);
+    note_attempt(req, TRIED_UNTIL);
+}
+
+static void note_missing(struct api_request *req)
+{
+    note_attempt(req, MISSING_UNTIL);
 }
 
 static void run(struct api_request *req)
@@ -157,8 +160,17 @@ static void run(struct api_request *req)
         return; /* another node has ended it before this claim */
     }
     req->before_error = note_failure;
-    API_STEPS(req, book);
-    stripe_get(req, "events/%s", req->task->stored.subject);
+    struct api_fetched event;
+    if (!api_fetch(req, stripe_transfer(req, "events", req->task->stored.subject), &event)) {
+        return;
+    }
+    if (event.status == 404) {
+        req->before_error = note_missing;
+    }
+    if (stripe_check_answer(req, &event)) {
+        req->body = event.json;
+        home_stripe_event.run(req);
+    }
 }
 
 static bool is_needed(struct api *api, const struct task *t)

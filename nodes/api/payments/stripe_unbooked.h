@@ -13,9 +13,9 @@
 
 #define STRIPE_TASK_CHANNEL "payments"
 
-/* Logs the event, and submits the request of its task. False: no task can have its id. */
-bool stripe_note_unbooked(struct api_request *req, const json_t *event, int status,
-                          const char *problem);
+/* Logs the event, and begins to submit the request of its task. False: no task can have its id. */
+bool stripe_start_note_unbooked(struct api_request *req, const json_t *event, int status,
+                                const char *problem);
 /* The same as a `before_error`. It does not wait, because Stripe repeats the event. */
 void stripe_note_failed_webhook(struct api_request *req);
 

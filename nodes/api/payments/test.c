@@ -24,7 +24,7 @@ static void buy(struct api_request *req, const struct payment_order *o)
 const struct payment_provider payments_test = {.name = "test", .buy = buy};
 
 /* A month that renews itself, until it is not paid any more. */
-static void book_month(struct api_request *req, const struct payment_order *o)
+static bool book_month(struct api_request *req, const struct payment_order *o)
 {
     int64_t now = api_now_ms(req);
     char plan[LEDGER_PLAN_MAX + 1];
@@ -40,47 +40,49 @@ static void book_month(struct api_request *req, const struct payment_order *o)
                               .minor = o->minor,
                               .until_ms = now + MONTH_MS,
                               .version = (uint64_t)now / 1000};
-    payments_book(req, &p);
+    return payments_book(req, &p);
 }
 
-static void show_thanks(struct api_request *req)
-{
-    const struct payment_order *o = req->state;
-    char place[64];
-    (void)snprintf(place, sizeof(place), "/%s%s?thanks", o->channel, o->page);
-    api_redirect(req, place, "");
-}
-
-static void pay(struct api_request *req)
+static bool read_order(struct api_request *req, struct payment_order *ret_order)
 {
     const struct payments *p = req->api->payments;
     const char *text = api_query(req, "order");
-    struct payment_order *o = api_old_state(req, sizeof(*o));
-    if (o == NULL) {
-        return;
-    }
     if (p == NULL || p->provider != &payments_test || text == NULL ||
-        !order_take(api_own_json(req, seal_from_text(&req->api->seal, text)), o)) {
+        !order_take(api_own_json(req, seal_from_text(&req->api->seal, text)), ret_order)) {
         api_error(req, 404, "not_found", "no such order");
-        return;
+        return false;
     }
-    memcpy(req->name, o->channel, sizeof(req->name));
-    if (req->home_step == NULL && !node_serves_channel(req->node, o->channel)) {
-        api_old_ask_home(req, &home_test_payment, o->channel);
-    } else if (o->kind == PAYMENT_SUB) {
-        book_month(req, o);
-    } else {
-        payments_once(req, o);
+    memcpy(req->name, ret_order->channel, sizeof(req->name));
+    return true;
+}
+
+static bool pay(struct api_request *req, const struct payment_order *o)
+{
+    if (!api_is_at_home(req) && !node_serves_channel(req->node, o->channel)) {
+        return api_ask_home(req, &home_test_payment, o->channel) != NULL;
+    }
+    return o->kind == PAYMENT_SUB ? book_month(req, o) : payments_once(req, o);
+}
+
+static void pay_at_home(struct api_request *req)
+{
+    struct payment_order order;
+    if (read_order(req, &order)) {
+        pay(req, &order);
     }
 }
 
 const struct api_home_step home_test_payment = {
-    .name = "test_payment", .run = pay, .freshness = FRESH_ACCOUNTS, .is_slow = true};
+    .name = "test_payment", .run = pay_at_home, .freshness = FRESH_ACCOUNTS, .is_slow = true};
 
 static void get_test(struct api_request *req)
 {
-    API_STEPS(req, show_thanks);
-    pay(req);
+    struct payment_order order;
+    char place[64];
+    if (read_order(req, &order) && pay(req, &order)) {
+        (void)snprintf(place, sizeof(place), "/%s%s?thanks", order.channel, order.page);
+        api_redirect(req, place, "");
+    }
 }
 
 const struct endpoint api_payments_test[] = {

@@ -15,9 +15,8 @@
 #define TEST_ACCOUNT "provider:test"
 #define SLICE        64 /* entries */
 
-struct walk {
-    int64_t next; /* offset */
-    /* Of the payment that was refunded last: */
+struct booked_payment {
+    bool is_test; /* the provider `test` has booked it */
     int64_t offset, earned_minor;
     char channel[NAME_LEN_MAX + 1], currency[4];
 };
@@ -45,83 +44,82 @@ static bool has_test_money(struct views *views, uint32_t partition)
 }
 
 /* A payout that was noted for test money would be deducted from real earnings. */
-static void take_back_payout(struct api_request *req)
+static bool take_back_payout(struct api_request *req, const struct booked_payment *p)
 {
-    const struct walk *w = req->state;
     char key[LEDGER_KEY_MAX + 1], account[LEDGER_ACCOUNT_MAX + 1];
-    struct postings postings = {.currency = w->currency};
+    struct postings postings = {.currency = p->currency};
     Weir__Payout m = WEIR__PAYOUT__INIT;
     int64_t debt = 0;
-    int rc = ledger_earner(req->views, w->channel, w->offset, account);
-    rc = rc == 0
-             ? ledger_balance_of(req->views, partition_of(req->task), w->currency, account, &debt)
-             : rc;
-    int64_t minor = MIN(debt, w->earned_minor);
+    int rc = ledger_earner(req->views, p->channel, p->offset, account);
+    if (rc == 0) {
+        rc = ledger_balance_of(req->views, partition_of(req->task), p->currency, account, &debt);
+    }
+    int64_t minor = MIN(debt, p->earned_minor);
     if (!api_check(req, rc, "balance") || minor <= 0) {
-        return;
+        return !req->answered;
     }
     m.reference = message_text("end of the trial");
-    (void)snprintf(key, sizeof(key), "trial-payout:%lld", (long long)w->offset);
+    (void)snprintf(key, sizeof(key), "trial-payout:%lld", (long long)p->offset);
     postings_add(&postings, account, "", -minor);
     postings_add(&postings, "paid_out", "", minor);
-    payments_submit(req, w->channel, key, &m.base, &postings, ACCEPT(DUPLICATE));
+    return payments_submit(req, p->channel, key, &m.base, &postings, ACCEPT(DUPLICATE));
 }
 
-/* Notes the entry in the walk if the provider `test` has booked it. */
-static int read_payment(struct views *views, const struct ledger_entry *e, struct walk *w,
-                        bool *ret_is_test)
+static int read_payment(struct views *views, const struct ledger_entry *e, struct booked_payment *p)
 {
     Weir__LedgerRecord *m = NULL;
     int rc = ledger_entry_record(views, e->partition, e->offset, &m);
     if (rc != 0) {
         return rc;
     }
-    *ret_is_test = m->n_postings > 0 && strcmp(m->postings[0]->account, TEST_ACCOUNT) == 0;
-    w->offset = e->offset;
-    w->earned_minor = ledger_earned_minor(m);
-    memcpy(w->channel, e->after.channel, sizeof(w->channel));
-    (void)snprintf(w->currency, sizeof(w->currency), "%.3s", m->currency);
+    p->is_test = m->n_postings > 0 && strcmp(m->postings[0]->account, TEST_ACCOUNT) == 0;
+    p->offset = e->offset;
+    p->earned_minor = ledger_earned_minor(m);
+    memcpy(p->channel, e->after.channel, sizeof(p->channel));
+    (void)snprintf(p->currency, sizeof(p->currency), "%.3s", m->currency);
     weir__ledger_record__free_unpacked(m, NULL);
     return 0;
 }
 
-static void refund(struct api_request *req, const struct ledger_entry *e)
+static bool refund(struct api_request *req, const struct ledger_entry *e)
 {
     static const struct refund whole = {.by = "", .reason = "end of the trial"};
     char key[LEDGER_KEY_MAX + 1];
     (void)snprintf(key, sizeof(key), "trial-refund:%lld", (long long)e->offset);
     log_info("test_payment_refunded", "channel=%s key=%s", e->after.channel, e->key);
     (void)api_check(req,
-                    payments_refund(req, e->after.channel, e->key, key, &whole,
-                                    ACCEPT(DUPLICATE) | ACCEPT(EXISTS)),
+                    payments_start_refund(req, e->after.channel, e->key, key, &whole,
+                                          ACCEPT(DUPLICATE) | ACCEPT(EXISTS)),
                     "refund");
+    return api_await(req, "record");
 }
 
-static void find_payment(struct api_request *req)
+static void refund_partition(struct api_request *req)
 {
-    struct walk *w = req->state;
-    for (unsigned i = 0; i < SLICE; i++) {
-        struct ledger_entry e;
-        bool is_test = false;
-        int rc = ledger_entry_from(req->views, partition_of(req->task), w->next, &e);
+    struct ledger_entry e = {.offset = -1};
+    unsigned n_read = 0; /* since the last wait */
+    while (!req->answered) {
+        struct booked_payment payment = {0};
+        int rc = ledger_entry_from(req->views, partition_of(req->task), e.offset + 1, &e);
         if (rc == WEIR_ENOTFOUND) {
             return;
         }
         if (rc == 0 && ledger_is_refundable(e.kind)) {
-            rc = read_payment(req->views, &e, w, &is_test);
+            rc = read_payment(req->views, &e, &payment);
         }
         if (!api_check(req, rc, "ledger")) {
             return;
         }
-        w->next = e.offset + 1;
-        if (is_test) {
-            API_STEPS(req, take_back_payout, find_payment);
-            refund(req, &e);
-            return;
+        if (payment.is_test) {
+            n_read = 0;
+            if (!refund(req, &e) || !take_back_payout(req, &payment)) {
+                return;
+            }
+        } else if (++n_read == SLICE) {
+            n_read = 0;
+            api_sleep(req, 0);
         }
     }
-    API_STEPS(req, find_payment);
-    api_old_sleep(req, 0);
 }
 
 static void run(struct api_request *req)
@@ -131,9 +129,8 @@ static void run(struct api_request *req)
     }
     /* Without a claim, all nodes would walk at once. */
     if (api_require_rules(req, VIEW_LIFECYCLE, TASK_CHANNEL, VIEW_RULES_9) &&
-        api_old_state(req, sizeof(struct walk)) != NULL) {
-        API_STEPS(req, find_payment);
-        api_old_catch_up(req, VIEW_LEDGER, NULL);
+        api_catch_up(req, VIEW_LEDGER, NULL)) {
+        refund_partition(req);
     }
 }
 

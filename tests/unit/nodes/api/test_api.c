@@ -262,11 +262,6 @@ bool __wrap_views_support(const struct views *views, enum view_topic topic, cons
            __real_views_support(views, topic, key, level);
 }
 
-static void note_success(struct api_request *req)
-{
-    answer.status = req->verdict == VERDICT_OK ? 201 : 500;
-}
-
 static void grant_as_home(struct api_request *req)
 {
     Weir__SubscriptionGrant m = WEIR__SUBSCRIPTION_GRANT__INIT;
@@ -276,10 +271,12 @@ static void grant_as_home(struct api_request *req)
     postings_add(&postings, "provider", "manual", 500);
     postings_add(&postings, "channel", "demo", -500);
     (void)api_own(req, &done, on_done);
-    API_STEPS(req, note_success);
     overstates_rules = true;
-    payments_submit(req, "demo", "k1", &m.base, &postings, 0);
+    payments_start_submit(req, "demo", "k1", &m.base, &postings, 0);
     overstates_rules = false;
+    if (api_await(req, "record")) {
+        answer.status = req->verdict == VERDICT_OK ? 201 : 500;
+    }
 }
 
 /* The fold refuses the entry, because `accounts` is below its level of rules. */
