@@ -10,31 +10,30 @@
 
 _Static_assert(WEBHOOK_HOST_MAX <= NOTICE_NAME_MAX, "a notice names the host");
 
-void webhook_submit_health(struct api_request *req, const struct webhook *hook,
-                           const struct webhook_health *health)
+void webhook_start_submit_health(struct api_request *req, const struct webhook *hook,
+                                 const struct webhook_health *health)
 {
     struct webhook_delivery record;
     if (api_check(req, webhook_health_record(&req->api->seal, hook, health, &record), "webhook")) {
-        api_old_submit(req, "webhook", VIEW_PRIVATE, record.name, &record.m.base, 0);
+        api_start_submit(req, "webhook", VIEW_PRIVATE, record.name, &record.m.base, 0);
     }
     webhook_delivery_close(&record);
 }
 
 /* False also if the owner has enabled it meanwhile. */
-static bool is_unannounced(struct api_request *req, struct webhook_health *ret_health)
+static bool is_unannounced(struct api_request *req, const struct webhook *hook,
+                           struct webhook_health *ret_health)
 {
-    const struct webhook *hook = req->state;
     return api_check(req, webhook_health_get(req->views, hook->id, ret_health), "webhook") &&
            ret_health->stage == WEBHOOK_DISABLED;
 }
 
-static void tell(struct api_request *req)
+static bool tell(struct api_request *req, const struct webhook *hook)
 {
-    const struct webhook *hook = req->state;
     struct webhook_health health;
     char path[NAME_LEN_MAX + 32] = "/-/admin/webhooks";
-    if (!is_unannounced(req, &health)) {
-        return;
+    if (!is_unannounced(req, hook, &health)) {
+        return !req->answered;
     }
     const struct webhook_receiver receiver = webhook_receiver_of(req->api, hook);
     const struct problem_notice notice = {
@@ -45,28 +44,21 @@ static void tell(struct api_request *req)
     log_warn("webhook_disabled", "scope=%s id=%s status=%u problem=%s", hook->scope, hook->id,
              health.status, health.problem);
     if (strcmp(hook->scope, WEBHOOK_SITE) == 0) {
-        problem_notices_queue(req, &notice, NULL);
-        return;
+        return problem_notices_queue(req, &notice, NULL);
     }
     const struct channel_owner owner = channel_owner_of(req->node, hook->scope);
     (void)snprintf(path, sizeof(path), "/-/go-live/%s/webhooks", hook->scope);
-    problem_notices_queue(req, &notice, owner.name);
+    return problem_notices_queue(req, &notice, owner.name);
 }
 
-static void note_told(struct api_request *req)
+bool webhook_announce(struct api_request *req, const struct webhook *hook)
 {
+    const struct webhook own = *hook; /* the caller's may change at a wait */
     struct webhook_health health;
-    if (is_unannounced(req, &health)) {
-        health.stage = WEBHOOK_ANNOUNCED;
-        webhook_submit_health(req, req->state, &health);
+    if (!tell(req, &own) || !is_unannounced(req, &own, &health)) {
+        return !req->answered;
     }
-}
-
-void webhook_announce(struct api_request *req, const struct webhook *hook)
-{
-    struct webhook *own = api_old_state(req, sizeof(*own));
-    if (own != NULL) {
-        *own = *hook;
-        API_STEPS(req, tell, note_told);
-    }
+    health.stage = WEBHOOK_ANNOUNCED;
+    webhook_start_submit_health(req, &own, &health);
+    return api_await(req, "record");
 }

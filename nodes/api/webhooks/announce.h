@@ -5,10 +5,10 @@
 #include "nodes/api/request.h"
 #include "nodes/api/webhooks/health.h"
 
-/* Steps: they store the mails, and then note that in the webhook's health. */
-void webhook_announce(struct api_request *req, const struct webhook *hook);
-/* api_submit for the record of its health. */
-void webhook_submit_health(struct api_request *req, const struct webhook *hook,
-                           const struct webhook_health *health);
+/* Stores the mails, and then notes that in the webhook's health. False: the request is answered. */
+bool webhook_announce(struct api_request *req, const struct webhook *hook);
+/* api_start_submit for the record of its health. */
+void webhook_start_submit_health(struct api_request *req, const struct webhook *hook,
+                                 const struct webhook_health *health);
 
 #endif

@@ -200,49 +200,56 @@ static uint32_t parse_types(struct api_request *req)
     return types;
 }
 
-static void store_hook(struct api_request *req)
+static bool store_hook(struct api_request *req, const struct addition *a)
 {
-    const struct addition *a = req->state;
     Weir__PrivateWebhook m = WEIR__PRIVATE_WEBHOOK__INIT;
     char name[PRIVATE_NAME_MAX + 1];
-    char secret[sodium_base64_ENCODED_LEN(WEBHOOK_SECRET_SIZE, sodium_base64_VARIANT_ORIGINAL)];
-    json_t *answer = hook_json(&a->hook, a->secrets.url);
-    (void)sodium_bin2base64(secret, sizeof(secret), a->secrets.key, sizeof(a->secrets.key),
-                            sodium_base64_VARIANT_ORIGINAL);
-    (void)json_object_set_new(answer, "secret", json_sprintf("whsec_%s", secret));
-    api_prepare(req, 201, answer);
     m.url = api_seal(req, a->secrets.url, strlen(a->secrets.url));
     m.secret = api_seal(req, a->secrets.key, sizeof(a->secrets.key));
     m.format = a->hook.format;
     m.types = a->hook.types | (a->hook.gets_unlisted ? WEBHOOK_UNLISTED_BIT : 0);
     m.created_ms = a->hook.created_ms;
     webhook_record_name(scope_of(req), a->hook.id, name);
-    api_old_submit(req, "webhook", VIEW_PRIVATE, name, &m.base, 0);
+    return api_submit(req, "webhook", VIEW_PRIVATE, name, &m.base, 0);
 }
 
-static void limit_hooks(struct api_request *req)
+static void reply_with_secret(struct api_request *req, const struct addition *a)
 {
-    const struct addition *a = req->state;
+    char secret[sodium_base64_ENCODED_LEN(WEBHOOK_SECRET_SIZE, sodium_base64_VARIANT_ORIGINAL)];
+    json_t *answer = hook_json(&a->hook, a->secrets.url);
+    (void)sodium_bin2base64(secret, sizeof(secret), a->secrets.key, sizeof(a->secrets.key),
+                            sodium_base64_VARIANT_ORIGINAL);
+    (void)json_object_set_new(answer, "secret", json_sprintf("whsec_%s", secret));
+    api_reply(req, 201, answer);
+}
+
+static bool limit_requests(struct api_request *req)
+{
+    return api_limit_rate(req, LIMIT_WEBHOOK_REQUESTS, req->who.user, NULL);
+}
+
+static bool limit_hooks(struct api_request *req, const char *id)
+{
     struct webhook_list list;
-    if (find_all(req, &list)) {
-        api_old_limit_count(req, LIMIT_WEBHOOKS, scope_of(req), a->hook.id,
-                            api_own_json(req, hooks_json(req, &list)), WEBHOOKS_MAX);
-    }
+    return find_all(req, &list) &&
+           api_limit_count(req, LIMIT_WEBHOOKS, scope_of(req), id,
+                           api_own_json(req, hooks_json(req, &list)), WEBHOOKS_MAX);
 }
 
 /* Below that level, outboxes have no times, and tasks no claims. */
-static void require_rules(struct api_request *req)
+static bool require_rules(struct api_request *req)
 {
     if (api_require_rules(req, VIEW_PRIVATE, "", VIEW_RULES_10) &&
         (!views_support_all(req->views, VIEW_ACCOUNTS, VIEW_RULES_10) ||
          !views_support_all(req->views, VIEW_LIFECYCLE, VIEW_RULES_10))) {
         api_error(req, 503, "unavailable", "this works once all nodes run this version");
     }
+    return !req->answered;
 }
 
 static void post_hook(struct api_request *req)
 {
-    struct addition *a = api_old_state(req, sizeof(*a));
+    struct addition *a = api_alloc(req, sizeof(*a));
     if (a == NULL) {
         return;
     }
@@ -256,76 +263,72 @@ static void post_hook(struct api_request *req)
     int rc = webhook_make_id(req->views, (uint32_t)env_random_u64(req->node->env), &a->hook);
     (void)api_check(req, rc, "webhook");
     env_random(req->node->env, a->secrets.key, sizeof(a->secrets.key));
-    require_rules(req);
-    if (!req->answered) {
-        API_STEPS(req, limit_hooks, store_hook);
-        api_old_limit_rate(req, LIMIT_WEBHOOK_REQUESTS, req->who.user, NULL);
+    if (require_rules(req) && limit_requests(req) && limit_hooks(req, a->hook.id) &&
+        store_hook(req, a)) {
+        reply_with_secret(req, a);
     }
 }
 
 /* Its task then erases its deliveries. */
-static void erase_hook(struct api_request *req, const struct webhook *hook)
+static void start_erase_hook(struct api_request *req, const struct webhook *hook)
 {
     char name[PRIVATE_NAME_MAX + 1];
     webhook_record_name(hook->scope, hook->id, name);
-    api_old_limit_release(req, LIMIT_WEBHOOKS, hook->scope, hook->id);
-    api_old_erase_private(req, PRIVATE_BODY(WEBHOOK), name);
+    api_start_limit_release(req, LIMIT_WEBHOOKS, hook->scope, hook->id);
+    api_start_erase_private(req, PRIVATE_BODY(WEBHOOK), name);
 }
 
 static void delete_hook(struct api_request *req)
 {
     struct webhook hook;
-    if (find_one(req, &hook)) {
-        api_prepare(req, 200, json_pack("{s:s, s:b}", "id", hook.id, "deleted", true));
-        erase_hook(req, &hook);
+    if (!find_one(req, &hook)) {
+        return;
+    }
+    start_erase_hook(req, &hook);
+    if (api_await(req, "records")) {
+        api_reply(req, 200, json_pack("{s:s, s:b}", "id", hook.id, "deleted", true));
     }
 }
 
-static void erase_all(struct api_request *req)
+bool webhooks_erase(struct api_request *req)
 {
     struct webhook_list list = {0};
+    if (!api_catch_up(req, VIEW_PRIVATE, NULL)) { /* another node may just have added one */
+        return false;
+    }
     if (!is_of_site(req) && api_check(req, webhooks_of(req->views, req->name, &list), "webhooks")) {
         for (unsigned i = 0; i < list.n; i++) {
-            erase_hook(req, &list.at[i]);
+            start_erase_hook(req, &list.at[i]);
         }
     }
+    return api_await(req, "records");
 }
 
-void webhooks_erase(struct api_request *req)
-{
-    API_STEPS(req, erase_all);
-    api_old_catch_up(req, VIEW_PRIVATE, NULL); /* another node may just have added one */
-}
+/* --- Enabling --- */
 
-/* --- Enabling; req->state is the webhook --- */
-
-static void reply_hook(struct api_request *req)
+static bool clear_health(struct api_request *req, const struct webhook *hook)
 {
-    api_reply(req, 200, stored_hook_json(req, req->state));
-}
-
-static void clear_health(struct api_request *req)
-{
-    webhook_submit_health(req, req->state, &(struct webhook_health){.stage = WEBHOOK_WORKING});
+    webhook_start_submit_health(req, hook, &(struct webhook_health){.stage = WEBHOOK_WORKING});
+    return api_await(req, "record");
 }
 
 static void post_enable(struct api_request *req)
 {
-    struct webhook *hook = api_old_state(req, sizeof(*hook));
+    struct webhook hook;
     struct webhook_health health;
-    if (hook == NULL || !find_one(req, hook) || !find_health(req, hook, &health)) {
+    if (!find_one(req, &hook) || !find_health(req, &hook, &health)) {
         return;
     }
-    API_STEPS(req, reply_hook);
-    if (webhook_is_disabled(&health)) {
-        API_STEPS(req, clear_health);
-        api_old_limit_rate(req, LIMIT_WEBHOOK_REQUESTS, req->who.user, NULL);
+    if (webhook_is_disabled(&health) && (!limit_requests(req) || !clear_health(req, &hook))) {
+        return;
     }
+    api_reply(req, 200, stored_hook_json(req, &hook));
 }
 
 /* --- Tests and repeats: one attempt, whose result is the answer --- */
 
 struct manual {
+    struct api_request *req;
     struct webhook hook;
     struct webhook_delivery delivery;
     enum webhook_outcome outcome;
@@ -336,59 +339,59 @@ static void close_delivery(void *delivery)
     webhook_delivery_close(delivery);
 }
 
-static void store_result(struct api_request *req)
+static void store_result(struct api_request *req, const struct manual *m)
 {
-    const struct manual *m = req->state;
     api_prepare(req, 200, delivery_json(req, &m->delivery));
-    api_old_submit(req, "delivery", VIEW_PRIVATE, m->delivery.name, &m->delivery.m.base, 0);
+    api_start_submit(req, "delivery", VIEW_PRIVATE, m->delivery.name, &m->delivery.m.base, 0);
     /* No task repeats this attempt, so only a final response counts. */
     struct webhook_health health;
     if (m->outcome == WEBHOOK_GONE && find_health(req, &m->hook, &health) &&
         webhook_health_count(&health, m->outcome, &m->delivery)) {
-        webhook_submit_health(req, &m->hook, &health);
+        webhook_start_submit_health(req, &m->hook, &health);
     }
+    api_await(req, "records");
 }
 
 static void on_attempted(struct transfer *transfer)
 {
-    struct api_request *req = transfer->data;
-    struct manual *m = req->state;
-    m->outcome = webhook_attempt_end(req->api, transfer, &m->delivery).outcome;
-    api_resume(req);
+    struct manual *m = transfer->data;
+    m->outcome = webhook_attempt_end(m->req->api, transfer, &m->delivery).outcome;
+    api_resume(m->req);
 }
 
-static void attempt(struct api_request *req)
+/* False: the request is answered. A delivery that fails is no answer. */
+static bool attempt(struct api_request *req, struct manual *m)
 {
-    struct manual *m = req->state;
     if (accounts_restore_holds(req->views)) {
         api_error(req, 409, "on_hold", "a restored site sends nothing until its hold has ended");
     }
     if (!api_check(req, req->api->webhooks != NULL ? 0 : WEIR_ECLOSED, "webhook")) {
-        return;
+        return false;
     }
     const struct webhook_receiver receiver = webhook_receiver_of(req->api, &m->hook);
     if (webhook_pause_ms(req->api, &receiver) > 0) {
         api_error(req, 503, "busy", "the receiver has asked this site to wait; try again later");
-        return;
+        return false;
     }
-    API_STEPS(req, store_result);
     m->delivery.m.state = WEBHOOK_FAILED; /* unless it succeeds: no task tries it again */
     struct transfer *transfer =
         webhook_attempt_begin(req->api, req->api->webhooks->on_request, &m->hook, &m->delivery);
     if (transfer == NULL) {
-        return;
+        return true;
     }
-    transfer->data = req;
+    m->req = req;
+    transfer->data = m;
     transfer->queue_ms = QUEUE_MS;
     if (api_check(req, transfer_start(transfer, on_attempted), "webhook") && !api_wait(req)) {
         transfer_cancel(transfer);
     }
+    return api_await(req, "receiver");
 }
 
 /* NULL: it was answered. */
 static struct manual *begin_manual(struct api_request *req)
 {
-    struct manual *m = api_old_state(req, sizeof(*m));
+    struct manual *m = api_alloc(req, sizeof(*m));
     struct webhook_health health;
     if (m == NULL || !find_one(req, &m->hook) || !find_health(req, &m->hook, &health)) {
         return NULL;
@@ -400,10 +403,11 @@ static struct manual *begin_manual(struct api_request *req)
     return api_own(req, &m->delivery, close_delivery) != NULL ? m : NULL;
 }
 
-static void limit_and_attempt(struct api_request *req)
+static void deliver(struct api_request *req, struct manual *m)
 {
-    API_STEPS(req, attempt);
-    api_old_limit_rate(req, LIMIT_WEBHOOK_REQUESTS, req->who.user, NULL);
+    if (limit_requests(req) && attempt(req, m)) {
+        store_result(req, m);
+    }
 }
 
 static void post_test(struct api_request *req)
@@ -418,7 +422,7 @@ static void post_test(struct api_request *req)
         api_own_json(req, webhook_event_json(req->node, &event, req->name, json_object()));
     int rc = webhook_delivery_new(&req->api->seal, &m->hook, event.id, json, &m->delivery);
     if (api_check(req, rc, "webhook")) {
-        limit_and_attempt(req);
+        deliver(req, m);
     }
 }
 
@@ -440,7 +444,7 @@ static void post_repeat(struct api_request *req)
     if (m->delivery.m.state == WEBHOOK_PENDING) {
         api_error(req, 409, "pending", "this delivery is still being tried, in its order");
     } else {
-        limit_and_attempt(req);
+        deliver(req, m);
     }
 }
 

@@ -40,13 +40,13 @@ static void webhooks_stop(struct api *api)
 }
 
 /* The reporter and the texts stay in the report, which is erased once it is handled. */
-void webhooks_announce_report(struct api_request *req, const struct report *report)
+bool webhooks_announce_report(struct api_request *req, const struct report *report)
 {
     struct webhook_list list = {0};
     struct webhook_event event;
     webhook_event_now(req->node->env, WEBHOOK_REPORT, report->channel, &event);
     if (!api_check(req, webhooks_wanting(req->views, &event, &list), "webhooks") || list.n == 0) {
-        return;
+        return !req->answered;
     }
     json_t *data = json_pack("{s:s, s:s?}", "report", report->id, "user",
                              report->user[0] != '\0' ? report->user : NULL);
@@ -55,10 +55,11 @@ void webhooks_announce_report(struct api_request *req, const struct report *repo
         struct webhook_delivery delivery;
         int rc = webhook_delivery_new(&req->api->seal, &list.at[i], event.id, json, &delivery);
         if (api_check(req, rc, "webhooks")) {
-            api_old_submit_beside(req, "webhooks", VIEW_PRIVATE, delivery.name, &delivery.m.base);
+            api_start_submit_beside(req, "webhooks", VIEW_PRIVATE, delivery.name, &delivery.m.base);
         }
         webhook_delivery_close(&delivery);
     }
+    return api_await(req, "records");
 }
 
 const struct api_subject api_subject_webhooks = {

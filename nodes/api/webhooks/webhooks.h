@@ -18,12 +18,13 @@ struct webhooks {
 /* Sets api->webhooks. webhooks_stop follows, also after a failure. */
 extern const struct endpoint api_webhooks[];
 
-/* Stores the deliveries of a report. Call it before the report is stored, so none is lost. */
+/* Stores the deliveries of a report. Call it before the report is stored, so none is lost. False:
+ * the request is answered. */
 struct report;
-void webhooks_announce_report(struct api_request *req, const struct report *report);
+bool webhooks_announce_report(struct api_request *req, const struct report *report);
 
-/* For the channel req->name: the list for its export, and a step that removes them. */
+/* For the channel req->name: the list for its export, and their removal. */
 json_t *webhooks_export(struct api_request *req);
-void webhooks_erase(struct api_request *req);
+bool webhooks_erase(struct api_request *req);
 
 #endif
